@@ -26,7 +26,8 @@ class CallActivity : Activity() {
         subscription = ringApp.phone?.telecom?.subscribe(::update) ?: return finish()
     }
 
-    override fun onRequestPermissionsResult(code: Int, permissions: Array<String>, results: IntArray) {
+    override fun onResume() {
+        super.onResume()
         media?.permissionsChanged()
     }
 

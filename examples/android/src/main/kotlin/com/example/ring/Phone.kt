@@ -25,7 +25,8 @@ class Phone(app: Application, account: Account) {
     }
     val media = mutableMapOf<TelecomCall, CallMedia>()
     val telecom = Telecom(app, client, CallActivity::class.java) { shown ->
-        media[shown] = CallMedia(app, shown.call).apply { shown.onMute { isMuted = it } }
+        media[shown] = CallMedia(app, shown.call, cameraOn = shown.startsWithCamera)
+            .apply { shown.onMute { isMuted = it } }
     }
 
     init {

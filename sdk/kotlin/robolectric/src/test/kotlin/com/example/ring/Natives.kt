@@ -41,6 +41,9 @@ class Hardware {
     val sending = ConcurrentHashMap<Long, Boolean>()
     val enabled = ConcurrentHashMap<Long, Boolean>()
     val camera = CopyOnWriteArrayList<String>()
+
+    @Volatile
+    var isCameraOpen = false
     var settings: PeerConnection.RTCConfiguration? = null
     var observer: PeerConnection.Observer? = null
     var tone: Int? = null
@@ -160,9 +163,16 @@ class NativeCameras {
 
     @Implementation
     fun createCapturer(name: String, events: CameraVideoCapturer.CameraEventsHandler?): CameraVideoCapturer {
-        val log = hardware.camera.apply { add(name) }
+        val own = hardware.apply { camera += name }
         val type = CameraVideoCapturer::class.java
-        return type.cast(Proxy.newProxyInstance(type.classLoader, arrayOf(type)) { _, call, _ -> log.add(call.name) })
+        val capturer = Proxy.newProxyInstance(type.classLoader, arrayOf(type)) { _, call, _ ->
+            // libwebrtc's CameraCapturer ignores a start while its session is open.
+            val starts = call.name == "startCapture"
+            if (!starts || !own.isCameraOpen) own.camera += call.name
+            if (starts || call.name == "stopCapture") own.isCameraOpen = starts
+            null
+        }
+        return type.cast(capturer)
     }
 }
 

@@ -10,6 +10,7 @@ import android.media.ToneGenerator
 import android.telecom.CallAudioState
 import android.telecom.Connection
 import android.telecom.DisconnectCause
+import android.telecom.VideoProfile
 import com.ringfleet.CallState
 import com.ringfleet.Client
 import com.ringfleet.ConnectionState
@@ -88,6 +89,28 @@ class TalkingTest : PhoneTest() {
     }
 
     @Test
+    fun `a video call that is answered with audio only leaves the camera off until the user turns it on`() {
+        push(video = true)
+        ring(CallAudioState.ROUTE_BLUETOOTH).onAnswer(VideoProfile.STATE_AUDIO_ONLY)
+        awaitMedia()
+        assertFalse("startCapture" in hardware.camera)
+        checkNotNull(device.ongoing).contentIntent.send()
+        device.tap("Camera on or off")
+        assertTrue(hardware.isCameraOpen)
+    }
+
+    @Test
+    fun `a camera that another app has taken opens again when the user returns`() {
+        push(video = true)
+        ring()
+        answer()
+        val screen = device.screens.single().pause()
+        hardware.isCameraOpen = false
+        screen.resume()
+        assertTrue(hardware.isCameraOpen)
+    }
+
+    @Test
     fun `a headset answers in the background, and the service gets the microphone when Android allows it`() {
         push(video = true)
         val connection = ring(CallAudioState.ROUTE_BLUETOOTH)
@@ -113,7 +136,6 @@ class TalkingTest : PhoneTest() {
         val screen = device.screens.single().pause()
         val request = shadowOf(screen.get()).lastRequestedPermission
         request.requestedPermissions.forEach { shadowOf(device.app).grantPermissions(it) }
-        screen.get().onRequestPermissionsResult(request.requestCode, request.requestedPermissions, intArrayOf(0))
         screen.resume()
         device.settle()
         assertEquals(true, hardware.sending[AUDIO])

@@ -4,6 +4,7 @@ import android.telecom.CallAudioState
 import android.telecom.Connection
 import android.telecom.DisconnectCause
 import android.telecom.TelecomManager
+import android.telecom.VideoProfile
 import com.ringfleet.SystemCalls.EndCause
 
 /** A call as Telecom sees it. It passes on what the user does on a headset, on a watch or in a car. */
@@ -59,7 +60,10 @@ internal class CallConnection(private val shown: TelecomCall, private val system
 
     override fun onSilence() = system.post { isSilenced = true }
 
-    override fun onAnswer(videoState: Int) = shown.answer()
+    override fun onAnswer(videoState: Int) {
+        shown.startsWithCamera = VideoProfile.isTransmissionEnabled(videoState)
+        shown.answer()
+    }
 
     override fun onHold() = system.coordinator.hold(call.key, true)
 

@@ -26,6 +26,10 @@ public class TelecomCall internal constructor(public val call: Call, private val
     /** Whether the call waits for this user's answer. */
     public val isRinging: Boolean get() = !isTaken
 
+    /** False if the user has answered with audio only, which is how a headset or a car answers a video call. */
+    public var startsWithCamera: Boolean = true
+        internal set
+
     /** The app sets it, and so does the mute button of a headset or a car. [onMute] passes it to the media. */
     public var isMuted: Boolean = false
         set(value) {

@@ -19,12 +19,14 @@ import org.webrtc.VideoTrack
  * The microphone and the camera run only from the answer to the hang-up, and not during a hold. Any thread may call it.
  *
  * @param iceServers the app's own servers. If there are any, the node's servers are not used.
+ * @param cameraOn the first value of [isCameraOn].
  * @param onError is called if the media cannot start or the negotiation fails. The default logs and hangs up.
  */
 public class CallMedia @JvmOverloads constructor(
     context: Context,
     private val call: Call,
     private val iceServers: List<IceServer> = emptyList(),
+    cameraOn: Boolean = true,
     onError: Consumer<Exception>? = null,
 ) {
     private val context = context.applicationContext
@@ -37,7 +39,7 @@ public class CallMedia @JvmOverloads constructor(
     public var isMuted: Boolean by Delegates.observable(false) { _, _, _ -> update() }
 
     /** It has no effect in an audio call. */
-    public var isCameraOn: Boolean by Delegates.observable(true) { _, _, _ -> update() }
+    public var isCameraOn: Boolean by Delegates.observable(cameraOn) { _, _, _ -> update() }
 
     /** Gets the frames of the camera. It is usually a `SurfaceViewRenderer` that was initialized with [eglContext]. */
     @Volatile
@@ -57,7 +59,10 @@ public class CallMedia @JvmOverloads constructor(
         synchronized(lock) { devices?.camera?.switch() }
     }
 
-    /** Starts the microphone or the camera if the user has allowed it during the call. */
+    /**
+     * Starts the microphone or the camera if that has become possible. Call it in `onResume` of the call screen: the
+     * user may have granted a permission, and Android may have refused or taken the camera in the background.
+     */
     public fun permissionsChanged(): Unit = update()
 
     private fun open(listener: MediaConnection.Listener): MediaConnection = synchronized(lock) {

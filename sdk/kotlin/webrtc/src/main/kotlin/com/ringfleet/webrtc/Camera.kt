@@ -17,8 +17,9 @@ internal class Camera(context: Context, factory: PeerConnectionFactory) {
 
     val track: VideoTrack = factory.createVideoTrack("video", source)
 
+    /** A start is repeated, because Android may have refused or taken the camera. An open capturer ignores it. */
     fun setRunning(next: Boolean) {
-        if (next == running) return
+        if (!next && !running) return
         running = next
         track.setEnabled(next)
         if (next) capturer?.startCapture(WIDTH, HEIGHT, FRAMES_PER_SECOND) else capturer?.stopCapture()
