@@ -14,14 +14,6 @@ function userOf(url) {
   return /^[\w.@-]{1,64}$/.test(user) ? user : undefined;
 }
 
-/** @type {Map<string, (user: string) => object>} */
-const api = new Map();
-api.set("/api/login", async (user) => ({
-  urls: RINGFLEET_URL.split(","),
-  // A node in development mode needs no token.
-  token: tokenSecret && (await signToken(user, { secret: tokenSecret })),
-}));
-
 /** @type {Record<string, string>} */
 const types = { html: "text/html; charset=utf-8", css: "text/css", js: "text/javascript" };
 
@@ -41,11 +33,12 @@ const server = createServer(async (request, response) => {
     response.writeHead(status, { "Content-Type": type, "Cache-Control": "no-store" }).end(body);
   if (!request.url || !URL.canParse(request.url, "http://localhost")) return reply(400, "text/plain", "Bad request.");
   const url = new URL(request.url, "http://localhost");
-  const handler = api.get(url.pathname);
-  if (handler) {
+  if (url.pathname === "/api/login") {
     const user = userOf(url);
     if (!user) return reply(401, "text/plain", "A name has 1 to 64 letters, digits or .@-_");
-    return reply(200, "application/json", JSON.stringify(await handler(user)));
+    // A node in development mode needs no token.
+    const token = tokenSecret && (await signToken(user, { secret: tokenSecret }));
+    return reply(200, "application/json", JSON.stringify({ urls: RINGFLEET_URL.split(","), token }));
   }
   const file = await staticFile(url.pathname === "/" ? "/index.html" : url.pathname);
   return file ? reply(200, file.type, file.body) : reply(404, "text/plain", "Not found.");
