@@ -113,7 +113,7 @@ func (g *Gateway) admitTask(t task, over time.Duration) (rejection wire.Reply, a
 		return wire.Reply{Error: invitation.InvalidArgument}, false
 	case over > 0:
 		return wire.Reply{Error: invitation.LimitExceeded, RetryAfter: over}, false
-	case t.enabled && t.urgent:
+	case t.enabled && t.urgent: // admitted without the limits below
 	case !t.enabled || g.shed.rejects(g.now()):
 		return wire.Reply{Error: invitation.Unavailable}, false
 	case g.queries.Add(1) > maxQueries:

@@ -31,7 +31,7 @@ const (
 
 // Config names the servers.
 type Config struct {
-	// URLs are such as stun:example.com, turn:example.com?transport=tcp and turns:example.com:443.
+	// URLs name the servers, for example stun:example.com, turn:example.com?transport=tcp and turns:example.com:443.
 	URLs []string
 	// Secret returns the secret that all TURN servers share. It is called for each credential, so it can be rotated.
 	Secret func() []byte

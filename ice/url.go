@@ -25,7 +25,8 @@ func checkURL(url string) (relays bool, err error) {
 		return false, fmt.Errorf("%.300q: want stun:HOST, turn:HOST or turns:HOST, without //, and optionally with :PORT "+
 			"and ?transport=tcp", url)
 	}
-	relays, ipv6, port, transport := strings.HasPrefix(parts[1], "turn"), parts[2], parts[3], parts[4]
+	scheme, ipv6, port, transport := parts[1], parts[2], parts[3], parts[4]
+	relays = strings.HasPrefix(scheme, "turn")
 	if address, _ := netip.ParseAddr(ipv6); ipv6 != "" && !address.Is6() {
 		return false, fmt.Errorf("%q: want an IPv6 address in the brackets", url)
 	}
@@ -35,10 +36,10 @@ func checkURL(url string) (relays bool, err error) {
 	if transport != "" && !relays {
 		return false, fmt.Errorf("%q: remove the transport, which only TURN has", url)
 	}
-	if parts[1] == "turns" && transport == "udp" {
+	if scheme == "turns" && transport == "udp" {
 		return false, fmt.Errorf("%q: want transport=tcp, because browsers have no TURN over DTLS", url)
 	}
-	if _, err := strconv.Atoi(url[len(parts[1])+1:]); err == nil {
+	if _, err := strconv.Atoi(strings.TrimPrefix(url, scheme+":")); err == nil {
 		return false, fmt.Errorf("%q: want a host before the port", url)
 	}
 	return relays, nil

@@ -131,16 +131,16 @@ export function startPhone(client: Client, modules: NativeModules, options: Phon
     if (currentState === "background") client.suspend();
     if (currentState !== "active" || signedOut) return;
     client.resume();
-    if (client.connection === "disconnected") client.login().then(askOnce, loginFailed).catch(onError);
+    if (client.connection === "disconnected") client.login().then(askForNotifications, loginFailed).catch(onError);
     void updateService();
   };
   const loginFailed = (error: RingfleetError) => {
     const temporary = ["UNREACHABLE", "TIMEOUT"].includes(error.code) || !!error.retryAfterMs;
-    if (!temporary || retry === undefined) onError(error);
+    if (!temporary || retry === undefined) onError(error); // a retry that fails again is not reported
     if (temporary) retry = setTimeout(followApp, Math.max(error.retryAfterMs ?? 0, retryMs * (1 + Math.random())));
   };
   let asked: Promise<unknown> | undefined;
-  const askOnce = () => (asked ??= Notifications.requestPermissionsAsync());
+  const askForNotifications = () => (asked ??= Notifications.requestPermissionsAsync());
 
   const subscriptions = [
     { remove: client.on("call", refresh) },

@@ -18,7 +18,7 @@ final class FakeMedia {
   /// The kinds of tracks for which the app has no permission.
   final denied = <String>{};
 
-  /// A capture waits for this future, as it does for a dialog that asks for the permission.
+  /// A capture waits for this future, which simulates the dialog that asks for the permission.
   Future<void>? dialog;
 
   /// Fault: opening the microphone takes the focus, and only the disposal of a connection returns it.

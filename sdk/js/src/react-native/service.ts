@@ -8,7 +8,7 @@
 import { afterWith, atMost } from "../platform/clock.js";
 import type { NativeModules, ServiceOptions } from "./modules.js";
 
-/** What the calls need of the service. */
+/** The reason why the calls need the service. */
 export type Need = "nothing" | "timers" | "microphone";
 
 /** How long the task may take to begin. The module does not report that Android has refused the service. */

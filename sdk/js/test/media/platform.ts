@@ -1,5 +1,5 @@
 /**
- * What media.test.ts needs from each SDK: a phone that is controlled by lines of text.
+ * Each SDK gives media.test.ts a phone that is controlled by lines of text.
  *
  * The phone is joinable, accepts every call, uses `connect` with the node's servers, and sends a tone of 440 Hz. It takes
  * the commands `call USER`, `hold`, `resume` and `hangup`. It prints `ready` after the login, `hears N` several times a

@@ -100,7 +100,7 @@ export function newSystem(android: boolean) {
     sessions: [] as Session[],
     reasons: [] as string[],
     refuses: false,
-    /** What the system does some time after a request has returned. */
+    /** The system does this work some time after a request has returned. */
     work: [] as (() => void)[],
     end(id: string) {
       emit("ended", { id });

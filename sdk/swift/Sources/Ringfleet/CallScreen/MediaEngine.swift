@@ -1,6 +1,6 @@
 import Foundation
 
-/// The media of all calls, as the module RingfleetCallKit uses it.
+/// The module RingfleetCallKit controls the media of all calls through this protocol.
 ///
 /// The module RingfleetWebRTC implements it. An app with a media server implements it with that server's SDK.
 @MainActor

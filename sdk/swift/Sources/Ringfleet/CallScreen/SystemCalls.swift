@@ -1,6 +1,6 @@
 import Foundation
 
-/// The system's call screen, as a ``CallCoordinator`` uses it. The module RingfleetCallKit implements it.
+/// The system's call screen, to which a ``CallCoordinator`` reports. The module RingfleetCallKit implements it.
 ///
 /// What the user does on that screen goes the other way, to the coordinator's `answer`, `hold`, `end` and `reset`.
 @MainActor

@@ -1,4 +1,4 @@
-/// A WebRTC connection with its tracks, as ``Call/connect(nodeServers:onError:makeConnection:)`` uses it. The module
+/// A WebRTC connection with its tracks, for ``Call/connect(nodeServers:onError:makeConnection:)``. The module
 /// RingfleetWebRTC implements it. At most one of the async methods runs at a time.
 @MainActor
 public protocol PeerConnection: AnyObject, Sendable {

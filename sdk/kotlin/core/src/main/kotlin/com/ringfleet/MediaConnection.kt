@@ -3,7 +3,7 @@ package com.ringfleet
 import java.util.concurrent.CompletableFuture
 
 /**
- * A peer connection of a WebRTC library, as [connect] uses it. The module ringfleet-webrtc implements it for Android.
+ * The part of a WebRTC connection that [connect] uses. The module ringfleet-webrtc implements it for Android.
  *
  * The methods are called one at a time on [Platform.listenerExecutor], and never after [close]. An exception or a
  * failed future ends the negotiation.
