@@ -30,7 +30,7 @@ func (s *iceSettings) register(f *flag.FlagSet) {
 	f.StringVar(&s.secretFile, "turn-secret-file", "",
 		"`file` with the secret that the TURN servers share, at least 16 bytes; it is read again when it changes")
 	f.DurationVar(&s.config.TTL, "turn-credential-ttl", ice.DefaultTTL,
-		"how long a device can open relays with one TURN credential; 1s to 48h")
+		"how long a device can open relays with one TURN credential; more than 0, from 1s to 48h")
 	f.BoolVar(&s.config.RelayOnly, "ice-relay-only", false,
 		"send all media through TURN, so that users do not learn each other's IP addresses")
 }
