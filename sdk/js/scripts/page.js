@@ -11,7 +11,7 @@ const file = fileURLToPath(new URL("../../../internal/web/pages/phones/ringfleet
 
 const { outputFiles } = await build({
   stdin: {
-    contents: 'export * from "./index.js"; export * from "./webrtc.js";',
+    contents: 'export * from "./index.js"; export * from "./webrtc.js"; export * from "./ui.js";',
     resolveDir: fileURLToPath(new URL("../src", import.meta.url)),
   },
   bundle: true,

@@ -12,6 +12,7 @@ const entries = {
   rtm: "default",
   react: "useRingfleet",
   webrtc: "connect",
+  ui: "RingfleetCallElement",
 };
 
 for (const [entry, name] of Object.entries(entries)) {

@@ -18,6 +18,7 @@ const layers = [
   "calls",
   "webrtc",
   "api",
+  "ui",
   "react-native",
   "rtm",
   "server",

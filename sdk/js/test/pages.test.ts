@@ -58,7 +58,6 @@ const open = async (
     const response = await route.fetch();
     const script = (await response.text())
       .replace(/frameTime = \d+/, "frameTime = 400")
-      .replace("...output.stream.getTracks(),", "")
       .replace("tone.start()", "audio.suspend()");
     await route.fulfill({ response, body: script });
   });
@@ -74,14 +73,20 @@ const shows = (where: Locator, text: string) => where.getByText(text, { exact: t
 /** Waits until a phone has decoded a frame of the other side's video. */
 const plays = (side: Locator) =>
   until(() =>
-    side.locator(".remote").evaluate((v: HTMLVideoElement) => v.videoWidth > 0 && v.readyState >= v.HAVE_CURRENT_DATA),
+    side
+      .locator("[part=remote-video]")
+      .evaluate((v: HTMLVideoElement) => v.videoWidth > 0 && v.readyState >= v.HAVE_CURRENT_DATA),
   );
 /** Hangs up on one side, and waits until both sides show that. */
 const hangUp = async (side: Locator, other: Locator) => {
   await click(side, "Hang up");
-  await shows(side, "you hung up");
-  await shows(other, `${await side.locator(".user").textContent()} hung up`);
-  for (const one of [side, other]) await click(one, "OK");
+  await shows(side, "You hung up");
+  const name = (await other.locator("[part=name]").textContent())!;
+  await other
+    .locator("[part=status]", { hasText: name.slice(0, 20) })
+    .filter({ hasText: "hung up" })
+    .waitFor();
+  for (const one of [side, other]) await click(one, "Close");
 };
 /** Whether the page's content fits its width. */
 const fits = (page: Page) => page.evaluate(() => document.documentElement.scrollWidth <= window.innerWidth);
@@ -104,30 +109,32 @@ describe("pages", { concurrency: inFirefox ? 1 : 2, timeout: 600_000 }, () => {
       await hangUp(alice, bob);
 
       await click(bob, "Call alice");
-      await click(alice, "Refuse");
+      await click(alice, "Decline");
       for (const side of [alice, bob]) {
-        await shows(side, "Refused");
-        await click(side, "OK");
+        await shows(side, "Declined");
+        await click(side, "Close");
       }
 
       await click(alice, "Call bob");
-      await shows(bob, "alice calls you");
+      await shows(bob, "alice: Incoming video call");
       const network = alice.getByRole("switch", { name: "Network" });
       await network.uncheck();
       await shows(alice, "reconnecting");
       await click(bob, "Accept");
-      await shows(bob, "connecting …");
+      await shows(bob, "Connecting…");
       await network.check();
       await plays(bob);
       await network.uncheck();
-      await shows(bob, "alice is reconnecting …");
+      await shows(bob, "alice is reconnecting…");
       await network.check();
       await hangUp(bob, alice);
 
       await alice.getByRole("button", { name: "Call bob" }).press("Enter");
-      await shows(bob, "alice calls you");
-      await page.keyboard.press("Enter"); // the button to cancel has the focus
-      for (const side of [alice, bob]) await shows(side, "Canceled");
+      await shows(bob, "alice: Incoming video call");
+      await alice.locator("[part=panel]:focus").waitFor();
+      await alice.getByRole("button", { name: "Hang up" }).press("Enter");
+      await shows(alice, "Canceled");
+      await shows(bob, "Missed call");
 
       for (const text of ["alice: accepted", "bob: refused", "alice: canceled", "accepted: do you confirm?"])
         await shows(log, text);
@@ -150,22 +157,22 @@ describe("pages", { concurrency: inFirefox ? 1 : 2, timeout: 600_000 }, () => {
     await alice.getByRole("textbox").fill("a leak");
     await click(alice, "Call both");
     for (const side of [bob, carol]) await shows(side, "“a leak”");
-    for (const text of ["bob: it rings", "carol: it rings"]) await shows(alice, text);
+    for (const text of ["bob: Ringing…", "carol: Ringing…"]) await shows(alice, text);
     await click(carol, "Accept");
-    await shows(bob, "somebody else has answered");
-    await click(bob, "OK");
+    await shows(bob, "Answered elsewhere");
+    await click(bob, "Close");
     await click(bob, "Call carol");
     await shows(bob, "Busy");
-    await click(bob, "OK");
+    await click(bob, "Close");
     await hangUp(carol, alice);
 
     await bob.getByRole("switch", { name: "Do not disturb" }).check();
     await click(alice, "Call both");
-    await shows(alice, "bob: busy");
+    await shows(alice, "bob: Busy");
     await shows(bob, "called meanwhile: alice");
-    await click(carol, "Refuse");
-    for (const text of ["No answer", "bob: busy", "carol: refused"]) await shows(alice, text);
-    for (const side of [alice, carol]) await click(side, "OK");
+    await click(carol, "Decline");
+    for (const text of ["No answer", "bob: Busy", "carol: Declined"]) await shows(alice, text);
+    for (const side of [alice, carol]) await click(side, "Close");
     await bob.getByRole("switch", { name: "Do not disturb" }).uncheck();
 
     await click(page.locator("#wire"), "alice and bob call each other");
@@ -190,17 +197,17 @@ describe("pages", { concurrency: inFirefox ? 1 : 2, timeout: 600_000 }, () => {
     const node = await TestNode.start(...patient);
     t.after(() => node.kill());
     const problems: string[] = [];
-    const page = await open(`http://127.0.0.1:${node.port}/`, problems);
+    const page = await open(`http://127.0.0.1:${node.port}/?key=a%2Bb`, problems);
     await shows(phone(page, "alice"), "connected");
     const link = (await page.locator("#link").getAttribute("href"))!;
+    assert.equal(new URL(link).search, "?key=a%2Bb");
     for (const [user, url] of [
       ["dave", `${link}&name=${encodeURIComponent(`Zoë ${markup}`)}`],
       [strange, link.replace("dave", encodeURIComponent(strange))],
     ] as const) {
       const other = await open(url, problems, { width: 390 });
       await click(phone(other, user), "Call alice");
-      await shows(phone(page, "alice"), `${user} calls you`);
-      if (user === "dave") await shows(phone(page, "alice"), `Zoë ${markup}`);
+      await shows(phone(page, "alice"), user === "dave" ? `Zoë ${markup}` : user);
       await click(phone(page, "alice"), "Accept");
       await plays(phone(other, user));
       await hangUp(phone(other, user), phone(page, "alice"));
@@ -237,7 +244,9 @@ describe("pages", { concurrency: inFirefox ? 1 : 2, timeout: 600_000 }, () => {
       ringTime: 1000,
     });
     await click(phone(calls, markup), "Call carol");
-    await shows(phone(calls, markup), "No answer");
+    await phone(calls, markup)
+      .getByText(/^(No answer|Not reachable)$/)
+      .waitFor();
 
     for (const width of [1280, 360]) {
       const page = await open(`http://127.0.0.1:${node.admin}/`, problems, { width });

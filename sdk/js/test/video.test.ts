@@ -184,7 +184,7 @@ describe("video", { timeout: 600_000 }, () => {
     const click = (page: Page, name: string) => page.getByRole("button", { name, exact: true }).click();
     const enter = async (user: string) => {
       const page = await open(t, `http://127.0.0.1:${port}/`);
-      await page.evaluate((noScreen) => {
+      await page.addInitScript((noScreen) => {
         // Small pictures and unprocessed sound save processor time.
         const devices = navigator.mediaDevices;
         const [camera, screen] = [devices.getUserMedia.bind(devices), devices.getDisplayMedia.bind(devices)];
@@ -199,6 +199,7 @@ describe("video", { timeout: 600_000 }, () => {
           }
         };
       }, inFirefox); // a headless Firefox has no screen to share
+      await page.reload();
       await page.getByLabel("Your name").fill(user);
       await click(page, "Log in");
       await page.getByText(`Hello, ${user}`).waitFor();
@@ -227,13 +228,18 @@ describe("video", { timeout: 600_000 }, () => {
 
     await click(bob, "Share screen");
     await decodes(alice, 2);
-    assert.equal(await alice.locator("#remote video").count(), 2);
-    await click(bob, "Share screen");
-    await until(async () => (await alice.locator("#remote video").count()) === 1);
+    for (const part of ["video", "screen"]) await alice.locator(`[part=remote-${part}]`).waitFor();
+    await click(bob, "Stop sharing");
+    await alice.locator("[part=remote-screen]").waitFor({ state: "hidden" });
+
+    await bob.evaluate("Date.now = () => new Date().getTime(); 0"); // the next page compares its clock with this clock
+    await bob.reload();
+    await bob.getByText("Connected", { exact: true }).waitFor();
+    for (const page of [alice, bob]) await decodes(page, 1);
 
     await click(alice, "Hang up");
-    await bob.getByText("alice hung up after").waitFor();
-    await alice.getByText("You hung up after").waitFor();
+    await bob.getByText("alice hung up", { exact: true }).waitFor();
+    await alice.getByText("You hung up", { exact: true }).waitFor();
   });
 
   test("a node is killed during a call, a second video is negotiated, and the hang-up arrives", async (t) => {

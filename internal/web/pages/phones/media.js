@@ -1,4 +1,4 @@
-// The media of a phone: a generated picture and tone, which the camera and the microphone can replace.
+// The devices of a demo phone: a generated picture and tone stand in for a camera and a microphone.
 
 const width = 240;
 const height = 480;
@@ -36,70 +36,46 @@ function draw(context, hue, time) {
   ellipse(dark, x, y + 32, 17, 11 + 5 * Math.sin(time * 9), Math.PI);
 }
 
-// generate returns a stream with the picture and the tone of a user, and a function that stops it.
-function generate(user) {
-  const hue = hueOf(user);
-  const canvas = Object.assign(document.createElement("canvas"), { width, height });
-  const context = canvas.getContext("2d", { willReadFrequently: true });
-  const timer = setInterval(() => draw(context, hue, performance.now() / 1000 + hue), frameTime);
-
-  const audio = new AudioContext();
-  const output = audio.createMediaStreamDestination();
-  const tone = new OscillatorNode(audio, { frequency: 260 + hue });
-  tone.connect(new GainNode(audio, { gain: 0.05 })).connect(output);
-  tone.start();
-
-  return {
-    stream: new MediaStream([...output.stream.getTracks(), ...canvas.captureStream().getTracks()]),
-    stop() {
-      clearInterval(timer);
-      audio.close();
-    },
+// onStop returns the track of a stream, and calls `release` when the track is stopped, which fires no event.
+function onStop(stream, release) {
+  const [track] = stream.getTracks();
+  track.stop = () => {
+    delete track.stop;
+    track.stop();
+    release();
   };
+  return track;
 }
 
-// openCamera returns the camera, with the microphone if there is one. It returns undefined if there is no camera, if
-// the user says no, or if the page is not a secure context.
-async function openCamera() {
-  const devices = navigator.mediaDevices;
-  return devices
-    ?.getUserMedia({ video: true, audio: true })
-    .catch((error) => (error.name === "NotFoundError" ? devices.getUserMedia({ video: true }) : undefined))
-    .catch(() => undefined);
-}
+const generators = {
+  video(hue) {
+    const canvas = Object.assign(document.createElement("canvas"), { width, height });
+    const context = canvas.getContext("2d", { willReadFrequently: true });
+    const timer = setInterval(() => draw(context, hue, performance.now() / 1000 + hue), frameTime);
+    return onStop(canvas.captureStream(), () => clearInterval(timer));
+  },
+  audio(hue) {
+    const audio = new AudioContext();
+    const output = audio.createMediaStreamDestination();
+    const tone = new OscillatorNode(audio, { frequency: 260 + hue });
+    tone.connect(new GainNode(audio, { gain: 0.05 })).connect(output);
+    tone.start();
+    return onStop(output.stream, () => audio.close());
+  },
+};
 
-const stopTracks = (stream) => stream?.getTracks().forEach((track) => track.stop());
-
-// newMedia adds the generated picture and tone to a connection, and shows them in a video element.
-export function newMedia(user, connection, preview) {
-  const generated = generate(user);
-  const senders = generated.stream.getTracks().map((track) => [track, connection.addTrack(track, generated.stream)]);
-  let camera;
-  let changes = 0; // a camera that opens after a later change is closed again
-
-  const use = (stream) => {
-    stopTracks(camera);
-    camera = stream;
-    preview.srcObject = camera ?? generated.stream;
-    for (const [track, sender] of senders)
-      sender.replaceTrack(camera?.getTracks().find(({ kind }) => kind === track.kind) ?? track).catch(() => {});
-  };
-  use(undefined);
-
+// newDevices returns the mediaDevices of a phone. With `real` it generates only the devices that this machine lacks.
+export function newDevices(user, real) {
+  const devices = real ? navigator.mediaDevices : undefined;
   return {
-    // setCamera resolves to false if the camera was wanted and cannot be opened.
-    async setCamera(on) {
-      const change = ++changes;
-      const stream = on ? await openCamera() : undefined;
-      if (change === changes) use(stream);
-      else stopTracks(stream);
-      return !on || !!stream;
-    },
-    stop() {
-      changes++;
-      stopTracks(camera);
-      stopTracks(generated.stream);
-      generated.stop();
+    getDisplayMedia: devices?.getDisplayMedia?.bind(devices),
+    async getUserMedia(wanted) {
+      const present = (await devices?.enumerateDevices()) ?? [];
+      const has = (kind) => present.some((device) => device.kind === `${kind}input`);
+      const [audio, video] = [has("audio") && wanted.audio, has("video") && wanted.video];
+      const stream = audio || video ? await devices.getUserMedia({ audio, video }) : new MediaStream();
+      for (const kind of ["audio", "video"]) if (wanted[kind] && !has(kind)) stream.addTrack(generators[kind](hueOf(user)));
+      return stream;
     },
   };
 }

@@ -1,7 +1,7 @@
 // Phones that call each other, using the client of sdk/js/ as an app would. All text from users and from the node is
 // inserted into the page as plain text.
-import { hueOf, newMedia } from "./media.js";
-import { Client, connect, isSignal } from "./ringfleet.js";
+import { hueOf, newDevices } from "./media.js";
+import { Client, isSignal } from "./ringfleet.js";
 
 const people = ["alice", "bob", "carol", "dave", "erin", "frank", "grace", "heidi"];
 const ringTime = 20000; // calls ring for only 20 s here, so that a visitor can watch one expire
@@ -14,6 +14,7 @@ const quietTime = 3600000; // how long do-not-disturb lasts
 const wishes = new URLSearchParams(`user=${location.hash.slice(1)}`);
 const alone = wishes.get("user");
 const users = alone ? [alone] : people.slice(0, 3);
+const loopback = ["localhost", "127.0.0.1", "[::1]"].includes(location.hostname);
 const sides = ["left", "right", "far"]; // the side of the node on which the log shows each phone's frames
 
 const id = (name) => document.getElementById(name);
@@ -154,90 +155,7 @@ function logNote(side, text, className = "") {
 
 // Phones
 
-const reasons = {
-  ANSWERED_ELSEWHERE: "somebody else has answered",
-  REJECTED_ELSEWHERE: "refused on another device",
-  CALLER_GONE: "the caller is gone",
-  CALLER_LOGGED_OUT: "the caller has logged out",
-  CALLEE_OFFLINE: "no phone came online",
-  NO_RESPONSE: "the phone did not respond",
-  EXPIRED: "the time was over",
-  CALLER_OFFLINE: "the caller has no connection",
-  ACCEPT_NOT_CONFIRMED: "the caller did not confirm in time",
-  CALLEE_LOST: "the connection was lost",
-  OUTCOME_FORGOTTEN: "how it ended is forgotten",
-};
-
-// ending describes the outcome of an invitation that was not accepted, as a headline and a detail.
-function ending({ direction, outcome: { outcome, response, reason, code, message } }) {
-  const said = response ? `“${response}”` : "";
-  if (reason === "CALLEE_BUSY") return ["Busy", said];
-  if (outcome === "refused") return ["Refused", said];
-  if (outcome === "canceled") return ["Canceled", reasons[reason] ?? ""];
-  return [direction === "outgoing" ? "No answer" : "Missed call", reasons[reason] ?? message ?? words(code)];
-}
-
-// hangUpText says who has ended a call that was accepted.
-function hangUpText({ peer, end: { reason, by } }) {
-  if (reason === "LOST") return "the connection was lost";
-  if (by === "server") return "the server hung up";
-  return `${by === "self" ? "you" : peer} ${reason === "LOGGED_OUT" ? "logged out" : "hung up"}`;
-}
-
 const clock = (ms) => `${Math.floor(ms / 60000)}:${String(Math.floor(ms / 1000) % 60).padStart(2, "0")}`;
-
-const accepted = (call) => call.outcome?.outcome === "accepted";
-
-// team returns the invitations of a call to several users, until one of them has accepted.
-const team = (call) => (call.invitations.length > 1 && !accepted(call) ? call.invitations : undefined);
-
-// newTalk starts the media of an accepted call. It returns the elements that show it, and a function that updates them.
-function newTalk(client, call, camera) {
-  const video = (className) => element("video", { className, autoplay: true, muted: true, playsInline: true });
-  const [remote, local] = [video("remote"), video("local")];
-
-  const connection = new RTCPeerConnection(); // on one machine no STUN or TURN server is needed
-  const media = newMedia(client.user, connection, local);
-  connection.ontrack = ({ streams: [stream] }) => (remote.srcObject = stream);
-  connect(call, connection);
-  call.ended.then(media.stop);
-
-  const toggle = (text, set) => {
-    const b = button(text, "", () => set(b.ariaPressed !== "true"));
-    b.ariaPressed = false;
-    return b;
-  };
-  const setCamera = async (on) => {
-    cameraButton.ariaPressed = on;
-    const works = await media.setCamera(on);
-    cameraButton.textContent = works ? "Camera" : "No camera";
-    if (!works) cameraButton.ariaPressed = false;
-  };
-  const cameraButton = toggle("Camera", setCamera);
-  // The sound is off at first, because phones on one machine would hear their own echo.
-  const soundButton = toggle("Sound", (on) => {
-    soundButton.ariaPressed = on;
-    remote.muted = !on;
-  });
-  if (camera) setCamera(true);
-
-  const state = element("p", { className: "state", ariaLive: "off" });
-  return {
-    call,
-    elements: [
-      remote, line(nameOf(call), "big"), state, element("span", { className: "space" }), local,
-      element("div", { className: "toggles" }, cameraButton, soundButton),
-      element("div", { className: "actions" }, button("Hang up", "no", () => call.hangUp())),
-    ],
-    update() {
-      if (call.state === "ending") state.textContent = "hanging up …";
-      else if (call.peerState === "reconnecting") state.textContent = `${call.peer} is reconnecting …`;
-      else if (call.peerState === "unsupported") state.textContent = "this phone has no video";
-      else if (connection.connectionState === "failed") state.textContent = "no path for the video";
-      else state.textContent = clock(call.talkMs);
-    },
-  };
-}
 
 function newPhone(user, side) {
   const network = cable();
@@ -256,7 +174,7 @@ function newPhone(user, side) {
     missed.push(nameOf(call));
     show();
   });
-  const phone = id("phone").content.firstElementChild.cloneNode(true);
+  const phone = document.importNode(id("phone").content.firstElementChild, true);
   const part = (selector) => phone.querySelector(selector);
   const view = part(".view");
   part(".user").textContent = user;
@@ -268,17 +186,20 @@ function newPhone(user, side) {
     show();
   });
 
-  let shown; // the call on the screen: live, or ended a moment ago
-  let talk; // its media, once it is accepted
+  // Only the first phone of a page uses the camera, so that the two sides of a call look different.
+  const screen = part("ringfleet-call");
+  Object.assign(screen, { client, endedMs: endTime, mediaDevices: newDevices(user, user === users[0]) });
+  const setSound = (on) => screen.toggleAttribute("muted", !(part(".sound").checked = on));
+  part(".sound").addEventListener("change", (event) => setSound(event.target.checked));
+  setSound(!!alone && !loopback); // phones on one machine would hear their own echo
+
   let message = ""; // the content of the next call
   let online = new Map();
   let problem = "";
 
   const ring = (...callees) => {
     const options = { content: message, video: true, expireMs: ringTime, noResponseMs: ringTime };
-    shown = client.call(callees.length > 1 ? callees : callees[0], options);
-    follow(shown);
-    show();
+    follow(screen.dial(callees.length > 1 ? callees : callees[0], options));
   };
 
   const followed = new WeakSet();
@@ -290,14 +211,7 @@ function newPhone(user, side) {
     await call.answered;
     if (call.direction !== direction) logNote(side, `${user}: the crossing calls were merged`);
     await call.ended;
-    if (accepted(call)) logNote(side, `${user}: talked ${clock(call.end.talkMs)}`);
-    setTimeout(() => close(call), endTime);
-  };
-
-  const close = (call) => {
-    if (shown !== call) return;
-    shown = undefined;
-    show();
+    if (call.outcome.outcome === "accepted") logNote(side, `${user}: talked ${clock(call.end.talkMs)}`);
   };
 
   const contacts = () => {
@@ -321,80 +235,22 @@ function newPhone(user, side) {
     return [text, element("ul", { className: "contacts" }, ...list), turnedAway];
   };
 
-  const timeLeft = element("i", {});
-  const time = element("div", { className: "time" }, timeLeft);
-  const tick = () => {
-    const remainingMs = Math.max(0, ...(shown?.invitations ?? []).map((i) => i.remainingMs));
-    timeLeft.style.width = `${Math.min(100, (remainingMs / ringTime) * 100)}%`;
-    talk?.update();
-  };
-  setInterval(tick, 250);
-
-  const peers = (call) => (team(call) ?? [call]).map(({ peer }) => peer);
-  const faces = (call) => element("span", { className: "faces" }, ...peers(call).map(face));
-
-  // standing describes the state of each callee of a team.
-  const standing = (call) => {
-    const now = { sending: "calling …", ringing: "it rings", ending: "…", accepting: "connecting …", accepted: "connected" };
-    return team(call).map((i) => line(`${i.peer}: ${now[i.state] ?? ending(i)[0].toLowerCase()}`, "dim"));
-  };
-
-  const callView = (call) => {
-    const outgoing = call.direction === "outgoing";
-    const state = {
-      sending: call.invitation.calleeOffline ? `${call.peer} is offline: it rings when a phone connects` : `calling ${call.peer} …`,
-      ringing: outgoing ? `ringing at ${call.peer}` : `${call.peer} calls you`,
-      accepting: "connecting …",
-      ending: "ending …",
-    }[call.state];
-    const actions = outgoing
-      ? [button("Cancel", "no", () => call.hangUp())]
-      : [button("Refuse", "no", () => call.hangUp()), button("Accept", "yes", () => call.accept())];
-    for (const action of actions) action.disabled = call.state !== "ringing" && call.state !== "sending";
-    return [
-      faces(call), line((team(call) ?? [call]).map(nameOf).join(", "), "big"), ...(team(call) ? standing(call) : [line(state, "dim")]),
-      line(call.content && `“${call.content}”`),
-      element("span", { className: "space" }), time, element("div", { className: "actions" }, ...actions),
-    ];
-  };
-
-  const endLines = (call) => {
-    if (accepted(call)) return [line("Call ended", "big"), line(hangUpText(call), "dim"), line(clock(call.end.talkMs))];
-    if (team(call)) return [line(call.end.by === "self" ? "Canceled" : "No answer", "big"), ...standing(call)];
-    const [headline, more] = ending(call);
-    return [line(headline, "big"), line(nameOf(call), "dim"), line(more)];
-  };
-
-  const endView = (call) => [
-    faces(call), ...endLines(call), element("span", { className: "space" }),
-    element("div", { className: "actions" }, button("OK", "", () => close(call))),
-  ];
-
   const loginView = () => [
     face(user), line("Logged out", "big"), line(problem, "dim"),
     element("span", { className: "space" }),
     element("div", { className: "actions" }, button("Log in", "", login)),
   ];
 
-  // show draws the phone. It leaves the videos unchanged, and also a field that somebody is typing into.
+  // show draws the phone behind its call screen. It leaves a field unchanged that somebody is typing into.
   const show = () => {
     part(".connection").textContent = client.connection;
     part(".connection").className = `connection ${client.connection}`;
-    if (!shown || (shown.end && client.calls.length)) shown = client.calls[0];
-    const talking = shown && accepted(shown) && !shown.end;
-    if (talking && talk?.call === shown) return tick();
-    const idle = client.connection !== "disconnected" && !shown;
-    if (idle && view.contains(document.activeElement) && document.activeElement.type === "text") return;
-    const focus = view.contains(document.activeElement) && document.activeElement.type !== "text";
-    const contact = focus && document.activeElement.dataset.contact;
-    // Only the first phone of a page asks for the camera by itself, so that the two sides of a call look different.
-    talk = talking ? newTalk(client, shown, user === users[0]) : undefined;
-    view.className = `view ${!shown ? "" : talk ? "talking" : shown.end ? "ended" : "ringing"}`;
-    if (shown) view.replaceChildren(...(talk?.elements ?? (shown.end ? endView : callView)(shown)));
-    else view.replaceChildren(...(idle ? contacts() : loginView()));
-    const next = part(".actions button:enabled:last-child") ?? part(`[data-contact="${contact}"]`) ?? view;
-    if (focus) next.focus(); // for those who use the keyboard
-    tick();
+    if (screen.call) return;
+    const loggedIn = client.connection !== "disconnected";
+    const focused = view.contains(document.activeElement) ? document.activeElement : undefined;
+    if (loggedIn && focused?.type === "text") return;
+    view.replaceChildren(...(loggedIn ? contacts() : loginView()));
+    if (focused) (part(".actions button") ?? part(`[data-contact="${focused.dataset.contact}"]`) ?? view).focus();
   };
 
   const login = () => {
@@ -407,6 +263,7 @@ function newPhone(user, side) {
 
   client.on("call", follow);
   client.on("change", show);
+  screen.addEventListener("statechange", show);
   client.on("connection", (state, error) => {
     if (state === "disconnected" && error) problem = error.code === "REMOTE_LOGIN" ? `${user} is on another page now.` : error.message;
   });
@@ -421,7 +278,7 @@ function newPhone(user, side) {
       const found = await client.online(...people).catch(() => undefined);
       if (found && people.some((name) => found.get(name) !== online.get(name))) {
         online = found;
-        if (!shown) show();
+        show();
       }
       return found;
     },
@@ -435,7 +292,7 @@ id("lanes").append(...[users[0], "node", ...users.slice(1)].map((name) => elemen
 id("cross").hidden = alone;
 if (alone) {
   document.body.className = "single";
-  id("intro").textContent = `The phone of ${alone}. Call somebody on the other page, or let them call you.`;
+  id("intro").textContent = `The phone of ${alone}. Call somebody on another page, or let them call you.`;
 }
 try {
   phones.push(...users.map((user, i) => newPhone(user, sides[i])));
@@ -449,7 +306,7 @@ try {
 function invite(online) {
   const next = people.slice(3).find((name) => name !== alone && !online?.get(name)) ?? "ivan";
   id("next").textContent = next;
-  id("link").href = `${location.origin}/#${next}`;
+  id("link").href = `${location.origin}/${location.search}#${next}`;
   id("link").textContent = id("link").href;
 }
 

@@ -123,7 +123,7 @@ Future<void> main(List<String> filters) async {
       await prints('bob: {"webrtc":');
       await page.click('Hang up');
       await prints('HUNG_UP');
-      await page.click('OK');
+      await page.click('Close');
       await page.click('Clear');
     }
 
@@ -137,7 +137,7 @@ Future<void> main(List<String> filters) async {
       await talk();
 
       await start();
-      await page.click('Refuse');
+      await page.click('Decline');
       await prints('refused or canceled');
     } finally {
       program?.kill();

@@ -60,11 +60,17 @@ final class Chromium {
   }
 
   /// Waits until the page has a text.
-  Future<void> shows(String text) => _waitFor('document.body.innerText.includes(${jsonEncode(text)})');
+  Future<void> shows(String text) => _waitFor('$_areas.some((area) => area.innerText.includes(${jsonEncode(text)}))');
+
+  /// The body and the visible call screens, whose shadow roots are not part of the body's text.
+  static const _areas = """
+    [document.body, ...[...document.querySelectorAll('ringfleet-call')]
+      .flatMap((screen) => screen.shadowRoot?.querySelector('[part=panel]:not([hidden])') ?? [])]""";
 
   /// Waits for a button whose text includes [name], and clicks it.
   Future<void> click(String name) => _waitFor("""
-    [...document.querySelectorAll('button')]
+    $_areas.flatMap((area) => [...area.querySelectorAll('button')])
+      .filter((button) => button.checkVisibility())
       .some((button) => button.innerText.includes(${jsonEncode(name)}) && (button.click(), true))""");
 
   Future<void> _waitFor(String expression) => until(() async {

@@ -1,0 +1,87 @@
+/**
+ * The buttons of the call on the screen, and the banner of each other call.
+ *
+ * @module
+ */
+
+import type { Source } from "./devices.js";
+import { h, newButton, setText } from "./dom.js";
+import type { Line } from "./line.js";
+import { statusOf, titleOf } from "./status.js";
+import type { Switchboard } from "./switchboard.js";
+import type { Translate } from "./texts.js";
+
+/** Buttons belong to one call, so a press that began for one caller never accepts the next caller. */
+export interface Controls {
+  readonly line: Line;
+  readonly element: HTMLElement;
+  update(t: Translate): void;
+}
+
+function answerButtons(line: Line) {
+  const decline = newButton("decline", () => line.call.hangUp());
+  const audioOnly = newButton("audio-only", () => line.accept(false));
+  const accept = newButton("accept", () => line.accept(line.call.video));
+  return {
+    elements: [decline.element, audioOnly.element, accept.element],
+    update(t: Translate) {
+      decline.update(line.rings, t("decline"), "hangUp");
+      audioOnly.update(line.rings && line.call.video, t("audioOnly"), "answer");
+      accept.update(line.rings, t("accept"), line.call.video ? "camera" : "answer");
+    },
+  };
+}
+
+export function newControls(line: Line, board: Switchboard): Controls {
+  const { call } = line;
+  const toggle = (source: Source) => newButton(source, () => line.devices?.set(source, !line.devices.on[source]));
+  const answer = answerButtons(line);
+  const [microphone, camera, screen] = [toggle("microphone"), toggle("camera"), toggle("screen")];
+  const hold = newButton("hold", () => call.hold(!call.held));
+  const hangUp = newButton("hang-up", () => call.hangUp());
+  const close = newButton("close", () => board.dismiss());
+  const buttons = [microphone, camera, screen, hold, hangUp, close].map((button) => button.element);
+  const element = h("div", { class: "controls", part: "controls" }, ...answer.elements, ...buttons);
+  return {
+    line,
+    element,
+    update(t) {
+      const { devices, over } = line;
+      const [taken, active] = [!!devices && !over, call.state === "active"];
+      const [muted, films, shares] = [!devices?.on.microphone, devices?.on.camera, devices?.on.screen];
+      element.classList.toggle("captioned", !taken);
+      answer.update(t);
+      microphone.update(taken, t(muted ? "unmute" : "mute"), muted ? "microphoneOff" : "microphone", muted);
+      camera.update(
+        taken,
+        t(films ? "stopCamera" : "startCamera"),
+        films ? "camera" : "cameraOff",
+        !films && call.video,
+      );
+      screen.update(active && !!devices?.canShare, t(shares ? "stopSharing" : "startSharing"), "screen", shares);
+      hold.update(active, t(call.held ? "resume" : "hold"), call.held ? "play" : "pause", call.held);
+      hangUp.update(taken, t("hangUp"), "hangUp");
+      close.update(over, t("close"), "close");
+    },
+  };
+}
+
+export function newBanner(line: Line, board: Switchboard): Controls {
+  const [name, status] = [h("bdi"), h("span")];
+  const answer = answerButtons(line);
+  const resume = newButton("hold", () => board.resume(line));
+  const element = h("div", { class: "banner", part: "banner", role: "group" }, h("p", {}, name, status));
+  element.append(...answer.elements, resume.element);
+  return {
+    line,
+    element,
+    update(t) {
+      const title = titleOf(line.call);
+      element.setAttribute("aria-label", t("call", title));
+      setText(name, title);
+      setText(status, t(statusOf(line)[1], title));
+      answer.update(t);
+      resume.update(!line.rings && !line.over, t("resume"), "play");
+    },
+  };
+}

@@ -1,0 +1,44 @@
+/**
+ * Moves the focus, and drops accidental presses. The focus goes to the panel and never to a button.
+ *
+ * @module
+ */
+
+function focused() {
+  let element = document.activeElement;
+  while (element?.shadowRoot?.activeElement) element = element.shadowRoot.activeElement;
+  return element as HTMLElement | null;
+}
+
+/** Anything but a plain button or link may take keys: a field, an editor, a frame, a game. */
+const mayBeTyping = (element: HTMLElement | null) =>
+  !!element && (element.isContentEditable || !element.matches("body, button, a"));
+
+/** Returns a function to call before each redraw. Call its result after the redraw. */
+export function manageFocus(panel: HTMLElement): () => (opened: "by user" | "by caller" | undefined) => void {
+  let previous: HTMLElement | null = null;
+  let clicked: Element | null = null;
+
+  // The second half of a double click on Accept must not hit the button that has taken its place.
+  const dropStrayClick = (event: MouseEvent) => {
+    const button = (event.target as Element).closest("button");
+    if (event.detail > 1 && button !== clicked) event.stopPropagation();
+    else clicked = button;
+  };
+  panel.addEventListener("click", dropStrayClick, true);
+
+  return () => {
+    const before = focused();
+    const inside = panel.contains(before);
+    return (opened) => {
+      if (opened && !inside) previous = before;
+      if (panel.hidden) {
+        if (inside) previous?.focus({ preventScroll: true });
+        previous = null;
+        return;
+      }
+      const lost = inside && (!before!.isConnected || !!before!.closest("[hidden]"));
+      if (lost || opened === "by user" || (opened && !mayBeTyping(before))) panel.focus({ preventScroll: true });
+    };
+  };
+}

@@ -1,0 +1,84 @@
+/**
+ * Decides what the user is told about a call.
+ *
+ * @module
+ */
+
+import type { Call, CallEnd } from "../calls/call.js";
+import type { Invitation } from "../invitations/invitation.js";
+import type { FailureCode, Outcome } from "../wire/outcome.js";
+import type { Line } from "./line.js";
+import type { TextKey } from "./texts.js";
+
+/** The values of the element's attribute `state`. */
+export type ScreenState =
+  "idle" | "incoming" | "calling" | "connecting" | "connected" | "held" | "reconnecting" | "no-media" | "ended";
+
+const failures: Partial<Record<FailureCode, TextKey>> = {
+  REMOTE_OFFLINE: "unreachable",
+  REMOTE_NO_RESPONSE: "noAnswer",
+  EXPIRE: "noAnswer",
+  LOCAL_OFFLINE: "offline",
+  NOT_LOGGED_IN: "offline",
+  FORBIDDEN: "forbidden",
+  LIMIT_EXCEEDED: "tooManyCalls",
+};
+
+export const nameOf = ({ peer, peerName }: Call | Invitation): string => peerName.trim() || peer;
+
+/** Returns the invitations of a call to a team, until a member has accepted. */
+export const teamOf = (call: Call): readonly Invitation[] =>
+  call.invitations.length > 1 && call.outcome?.outcome !== "accepted" ? call.invitations : [];
+
+export const titleOf = (call: Call): string => teamOf(call).map(nameOf).join(", ") || nameOf(call);
+
+function outcomeText(outcome: Outcome, outgoing: boolean): TextKey {
+  if (outcome.outcome === "accepted") return "connecting";
+  if (outcome.reason === "ANSWERED_ELSEWHERE") return "answeredElsewhere";
+  if (outcome.reason === "REJECTED_ELSEWHERE") return "declinedElsewhere";
+  if (outcome.reason === "CALLEE_BUSY") return outgoing ? "busy" : "missed";
+  if (outcome.outcome === "refused") return "declined";
+  if (outcome.outcome === "canceled") return outgoing ? "canceled" : "missed";
+  return outgoing || outcome.code === "ACCEPT_FAILURE" ? (failures[outcome.code] ?? "failed") : "missed";
+}
+
+export const memberText = ({ outcome, state }: Invitation): TextKey =>
+  outcome ? outcomeText(outcome, true) : state === "ringing" ? "ringing" : "calling";
+
+function endText(call: Call, { reason, by, moved, timeLimit }: CallEnd): TextKey {
+  if (teamOf(call).length) return by === "self" ? "canceled" : "noAnswer";
+  if (call.outcome!.outcome !== "accepted") return outcomeText(call.outcome!, call.direction === "outgoing");
+  if (moved) return "moved";
+  if (timeLimit) return "timeLimit";
+  if (reason === "LOST") return "lost";
+  if (reason === "LIMIT_EXCEEDED") return "tooManyCalls";
+  if (by === "self") return reason === "LOGGED_OUT" ? "loggedOut" : "hungUp";
+  return by === "peer" ? "peerHungUp" : "ended";
+}
+
+export function statusOf(line: Line): [ScreenState, TextKey] {
+  const { call } = line;
+  if (line.over) return ["ended", line.failed ? "mediaFailed" : call.end ? endText(call, call.end) : "ended"];
+  if (line.rings) return ["incoming", call.video ? "incomingVideo" : "incomingAudio"];
+  if (call.state === "ringing") return ["calling", "ringing"];
+  if (call.state === "sending") {
+    const offline = call.invitations.every((i) => i.direction === "outgoing" && i.calleeOffline);
+    return ["calling", offline ? "calleeOffline" : "calling"];
+  }
+  if (call.peerState === "unsupported") return ["no-media", "unsupported"];
+  if (call.media === "failed" || line.stalled) return ["no-media", "noMedia"];
+  if (call.media === "stopped") return ["reconnecting", "reconnecting"];
+  if (call.held || call.peerHeld) return ["held", call.held ? "held" : "peerHeld"];
+  return call.media === "connected" ? ["connected", "connected"] : ["connecting", "connecting"];
+}
+
+/** Returns what the user must know besides the state. A lost server is only a notice, because media flows without it. */
+export function noticesOf({ call, devices, over, awaitsPermission }: Line, online: boolean): TextKey[] {
+  if (over || !devices) return [];
+  const notices: TextKey[] = [];
+  if (awaitsPermission) notices.push("permission");
+  if (devices.tracks.screen) notices.push("sharing");
+  if (!online) notices.push("serverAway");
+  else if (call.peerState === "reconnecting") notices.push("peerAway");
+  return notices;
+}

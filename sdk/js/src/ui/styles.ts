@@ -1,0 +1,162 @@
+/**
+ * The style sheet. Lengths are in em, so the element follows the user's font size and not the page's root.
+ *
+ * @module
+ */
+
+export const styles = `
+:host {
+  --_background: var(--ringfleet-background, #141822);
+  --_text: var(--ringfleet-text, #f5f7fb);
+  --_accent: var(--ringfleet-accent, #5468e8);
+  --_surface: color-mix(in srgb, var(--_text) 14%, var(--_background));
+  --_dim: color-mix(in srgb, var(--_text) 80%, var(--_background));
+  --_glass: color-mix(in srgb, var(--_background) 82%, transparent);
+  display: block;
+  position: fixed;
+  inset-block-end: 1.5em;
+  inset-inline-end: 1.5em;
+  z-index: 1000;
+  width: min(23em, 100vw - 3em);
+  height: min(30em, 100dvh - 3em);
+  border-radius: 1.5em;
+  box-shadow: 0 1em 3em #0005, 0 0 0 1px #8884;
+  font: medium/1.35 system-ui, sans-serif;
+}
+:host([video]) { width: min(46em, 100vw - 3em); }
+@media (max-width: 36em), (max-height: 30em) {
+  :host, :host([video]) { inset: 0; width: auto; height: auto; border-radius: 0; }
+}
+:host([inline]) { position: relative; inset: auto; z-index: auto; width: auto; height: 30em; box-shadow: none; }
+:host(:not([state])), :host([state=idle]) {
+  position: absolute !important; width: 0 !important; height: 0 !important; box-shadow: none !important;
+}
+:host([hidden]), [hidden], :is(p, div, span):empty:not(.spoken) { display: none !important; }
+* { box-sizing: border-box; }
+p { margin: 0; overflow-wrap: anywhere; }
+svg {
+  flex: none; width: 1.5em; height: 1.5em; pointer-events: none;
+  fill: none; stroke: currentColor; stroke-width: 1.8; stroke-linecap: round; stroke-linejoin: round;
+}
+[data-icon=answer], [data-icon=hangUp], [data-icon=pause], [data-icon=play] { fill: currentColor; stroke-width: 1; }
+[data-icon=answer] { rotate: -135deg; }
+.spoken, .caption { position: absolute; width: 1px; height: 1px; overflow: hidden; clip-path: inset(50%); }
+
+.panel {
+  container-type: size; position: relative; isolation: isolate; overflow: hidden;
+  display: flex; flex-direction: column; gap: .6em; height: 100%;
+  padding: max(.75em, env(safe-area-inset-top)) .75em max(1em, env(safe-area-inset-bottom));
+  border-radius: inherit; outline: none; background: var(--_background); color: var(--_text); text-align: center;
+}
+.panel:fullscreen { border-radius: 0; }
+.stage { display: grid; grid-template: minmax(0, 1fr) / minmax(0, 1fr); flex: 1; min-height: 0; }
+.stage > * { grid-area: 1 / 1; }
+
+.tile { display: flex; flex-direction: column; align-items: center; justify-content: center; gap: 1.4em; }
+.avatar {
+  position: relative; display: grid; place-items: center; flex: none; width: 2.5em; height: 2.5em;
+  border-radius: 50%; background: var(--_accent); color: #fff; font-size: min(2.8em, 9cqh); font-weight: 600;
+  box-shadow: 0 0 3em .4em color-mix(in srgb, var(--_accent) 28%, transparent);
+}
+.avatar span:not(:empty) + svg { display: none; }
+.avatar img, .avatar::before { position: absolute; inset: 0; width: 100%; height: 100%; border-radius: 50%; }
+.avatar img { object-fit: cover; }
+:host([state=incoming]) .avatar::before, :host([state=calling]) .avatar::before {
+  content: ""; z-index: -1; background: var(--_accent); opacity: .25; scale: 1.18;
+}
+:host([state=ended]) .avatar { background: var(--_surface); color: var(--_dim); box-shadow: none; }
+.about { display: grid; justify-items: center; gap: .3em; max-width: 100%; padding: 0 .5em; overflow: hidden; }
+.name, .message { display: -webkit-box; overflow: hidden; -webkit-box-orient: vertical; -webkit-line-clamp: 2; }
+.name { font-size: 1.6em; font-weight: 600; line-height: 1.25; }
+.status { display: flex; flex-wrap: wrap; justify-content: center; gap: 0 .6em; color: var(--_dim); }
+.time { font-variant-numeric: tabular-nums; }
+:host([state=reconnecting]) #status, :host([state=no-media]) #status { color: var(--ringfleet-warning, #ffc857); }
+.team, .badge { color: var(--_dim); font-size: .875em; }
+.message { margin-top: .4em; }
+.badge { display: flex; align-items: center; gap: .3em; }
+.badge svg { font-size: .75em; }
+
+.remote-video, .remote-screen { position: absolute; inset: 0; z-index: -1; width: 100%; height: 100%; }
+@container (orientation: landscape) { .remote-video:not(.portrait) { object-fit: cover; } }
+@container (orientation: portrait) { .remote-video.portrait { object-fit: cover; } }
+.has-video { align-items: start; justify-content: space-between; }
+.has-video .avatar { display: none; }
+.has-video .about {
+  justify-items: start; gap: 0; max-width: calc(100% - 3.6em); padding: .55em 1em;
+  border-radius: 1em; background: var(--_glass); font-size: .875em; text-align: start;
+}
+.has-video .name { font-size: 1.15em; -webkit-line-clamp: 1; }
+.has-video .status { justify-content: start; }
+.local-video, .has-screen .remote-video {
+  position: static; width: auto; height: auto; max-width: min(30cqw, 14em); max-height: 24cqh;
+  border-radius: .9em; box-shadow: 0 .2em 1em #0006, 0 0 0 1px #fff4;
+}
+.local-video { place-self: end; }
+.tile:not(.has-video) + .local-video { place-self: start; max-width: 26cqw; }
+.mirrored { scale: -1 1; }
+
+button {
+  position: relative; display: flex; flex-direction: column; align-items: center; gap: .5em; padding: 0;
+  border: 0; outline: none; background: none; color: inherit; font: inherit; cursor: pointer;
+  touch-action: manipulation; -webkit-tap-highlight-color: transparent;
+}
+.face {
+  display: grid; place-items: center; width: 3em; height: 3em;
+  border: 1px solid transparent; border-radius: 2em; background: var(--_surface);
+}
+button:focus-visible:not(.allow-sound) .face, .allow-sound:focus-visible {
+  outline: 2px solid var(--_text); outline-offset: 2px; box-shadow: 0 0 0 5px var(--_background);
+}
+@media (hover: hover) { button:hover .face { filter: brightness(1.2); } }
+.highlighted .face { background: var(--_text); color: var(--_background); }
+.accept .face { background: var(--ringfleet-accept, #17914f); color: #fff; }
+.decline .face, .hang-up .face { background: var(--ringfleet-decline, #dc3545); color: #fff; }
+.hang-up .face { width: 4em; }
+.controls {
+  display: flex; flex-wrap: wrap; justify-content: center; gap: min(.6em, 1.8cqw); width: fit-content;
+  margin: auto; padding: .5em; border-radius: 2em; background: var(--_glass);
+}
+.captioned { flex-wrap: nowrap; width: auto; max-width: 21em; padding: 0 0 3cqh; background: none; }
+.captioned button { flex: 0 1 7em; }
+.captioned .face { font-size: 1.25em; }
+.captioned .caption, .allow-sound .caption {
+  position: static; width: auto; height: auto; clip-path: none; font-size: .875em;
+}
+.tools { display: grid; gap: .5em; place-self: start end; font-size: .92em; }
+.tools .face { background: var(--_glass); }
+
+.notice { align-self: center; padding: .55em 1em; border-radius: 1.2em; background: var(--_surface); font-size: .875em; }
+.problem {
+  display: flex; align-items: center; gap: .5em; padding-inline-end: .4em; text-align: start;
+  border: 1px solid var(--ringfleet-warning, #ffc857);
+}
+.dismiss { font-size: .8em; }
+.allow-sound {
+  flex-direction: row; align-self: center; gap: 0; margin-bottom: .5em; padding-inline: .3em 1.1em;
+  border-radius: 2em; background: var(--_text); color: var(--_background); font-weight: 600;
+}
+.allow-sound .face { background: none; font-size: .85em; }
+.banners { display: grid; grid-template-columns: minmax(0, 1fr); gap: .4em; }
+.banner {
+  display: flex; align-items: center; gap: .5em; padding: .6em; padding-inline-start: 1em;
+  border-radius: 1.1em; background: var(--_surface); font-size: .875em; text-align: start;
+}
+.banner p { display: grid; flex: 1; justify-items: start; min-width: 0; }
+.banner bdi { max-width: 100%; overflow: hidden; font-weight: 600; text-overflow: ellipsis; white-space: nowrap; }
+.banner :is(.audio-only, .hold) .face { background: var(--_background); }
+
+@container (max-width: 15em) {
+  .stage, .controls, .allow-sound { font-size: .8em; }
+  .notice, .banner { font-size: .72em; }
+  .controls:not(.captioned) { padding: .35em; font-size: .68em; }
+  .hang-up .face { width: 3em; }
+  .banner { flex-wrap: wrap; }
+  .banner p { flex-basis: 100%; }
+}
+@container (max-height: 19em) { .avatar { display: none; } }
+@media (prefers-reduced-motion: no-preference) {
+  .avatar::before { animation: ring 1.6s ease-out infinite; }
+  .face { transition: background-color .15s, filter .15s; }
+}
+@keyframes ring { from { opacity: .5; scale: 1; } to { opacity: 0; scale: 1.5; } }
+`;

@@ -1,0 +1,104 @@
+/**
+ * The calls of one client: which call is on the screen, and which calls wait or are on hold.
+ *
+ * @module
+ */
+
+import type { Client } from "../api/client.js";
+import type { Call } from "../calls/call.js";
+import type { MediaSources } from "./devices.js";
+import { Line } from "./line.js";
+
+export interface Screen {
+  changed(): void;
+  media(): MediaSources | undefined;
+  endedMs(): number;
+}
+
+const boards = new WeakMap<Client, Switchboard>();
+const maxTimerMs = 2 ** 31 - 1;
+
+/** A switchboard belongs to the client, so a call continues when a framework moves or replaces the element. */
+export class Switchboard {
+  /** The calls that are not over, the oldest first. */
+  lines: Line[] = [];
+  /** The call that has ended last, while the user is told why. */
+  ended: Line | undefined;
+  /** The only call that may get the user's media. All other answered calls are on hold. */
+  private selected: Line | undefined;
+  private endedTimer: ReturnType<typeof setTimeout> | undefined;
+  private readonly known = new WeakSet<Call>();
+  private readonly screens = new Set<Screen>();
+  private readonly unlisten: (() => void)[];
+
+  private constructor(readonly client: Client) {
+    // Invitations become calls only while the event `call` has a listener.
+    this.unlisten = [client.on("call", (call) => this.update(call)), client.on("change", () => this.update())];
+  }
+
+  static attach(client: Client, screen: Screen): Switchboard {
+    const board = boards.get(client) ?? new Switchboard(client);
+    boards.set(client, board);
+    board.screens.add(screen);
+    queueMicrotask(() => board.update());
+    return board;
+  }
+
+  /** Unless another screen attaches at once, the user's calls end. Calls that only ring continue to ring. */
+  detach(screen: Screen): void {
+    this.screens.delete(screen);
+    queueMicrotask(() => {
+      if (this.screens.size || boards.get(this.client) !== this) return;
+      boards.delete(this.client);
+      clearTimeout(this.endedTimer);
+      for (const unlisten of this.unlisten) unlisten();
+      for (const line of this.lines) if (line.devices) void line.call.hangUp();
+    });
+  }
+
+  /** The call that fills the screen. */
+  get front(): Line | undefined {
+    return this.selected ?? this.lines[0] ?? this.ended;
+  }
+
+  resume(line: Line): void {
+    this.selected = line;
+    line.call.hold(false);
+    this.update();
+  }
+
+  dismiss(): void {
+    this.ended = undefined;
+    this.update();
+  }
+
+  /** Follows the client's calls. `more` has calls that may have ended before they were listed. */
+  update(...more: Call[]): void {
+    const [screen] = this.screens;
+    if (!screen) return;
+    for (const call of [...this.client.calls, ...more]) {
+      if (this.known.has(call)) continue;
+      this.known.add(call);
+      this.lines.push(new Line(call, () => this.update()));
+      this.ended = undefined;
+    }
+    for (const line of this.lines) {
+      if (line.over) this.showEnd(line, screen.endedMs());
+      else if (!line.rings && !line.devices) {
+        if (!line.call.held) this.selected = line;
+        void line.start(screen.media());
+      }
+    }
+    this.lines = this.lines.filter((line) => !line.over);
+    if (!this.selected || this.selected.over) this.selected = this.lines.filter((line) => line.devices).pop();
+    for (const { call } of this.lines)
+      if (call !== this.selected?.call && call.state === "active" && !call.held) call.hold(true);
+    for (const each of this.screens) each.changed();
+  }
+
+  private showEnd(line: Line, ms: number) {
+    this.ended = line;
+    clearTimeout(this.endedTimer);
+    this.endedTimer = setTimeout(() => this.dismiss(), Math.min(ms, maxTimerMs));
+  }
+}

@@ -1,0 +1,107 @@
+/**
+ * Every text that the element shows or announces.
+ *
+ * @module
+ */
+
+/** The English texts. In a state, an ending or a notice, `{name}` stands for the other user's name. */
+export const defaultTexts = {
+  // Labels and buttons
+  call: "Call with {name}",
+  accept: "Accept",
+  audioOnly: "Audio only",
+  decline: "Decline",
+  hangUp: "Hang up",
+  close: "Close",
+  dismiss: "Dismiss",
+  mute: "Mute",
+  unmute: "Unmute",
+  startCamera: "Turn camera on",
+  stopCamera: "Turn camera off",
+  flipCamera: "Switch camera",
+  startSharing: "Share screen",
+  stopSharing: "Stop sharing",
+  hold: "Hold",
+  resume: "Resume",
+  fullScreen: "Full screen",
+  exitFullScreen: "Exit full screen",
+  allowSound: "Turn on sound",
+
+  // States
+  incomingAudio: "Incoming call",
+  incomingVideo: "Incoming video call",
+  calling: "Calling…",
+  calleeOffline: "Waiting for {name} to come online…",
+  ringing: "Ringing…",
+  connecting: "Connecting…",
+  connected: "Connected",
+  held: "On hold",
+  peerHeld: "{name} put you on hold",
+  reconnecting: "Reconnecting…",
+  noMedia: "No audio or video. Still trying…",
+  unsupported: "The app of {name} has no audio or video",
+  peerMuted: "Muted",
+
+  // Endings
+  ended: "Call ended",
+  hungUp: "You hung up",
+  peerHungUp: "{name} hung up",
+  loggedOut: "You were logged out",
+  lost: "The connection was lost",
+  moved: "The call continues on another device",
+  timeLimit: "The time limit was reached",
+  mediaFailed: "Audio and video could not be set up",
+  declined: "Declined",
+  busy: "Busy",
+  canceled: "Canceled",
+  missed: "Missed call",
+  noAnswer: "No answer",
+  unreachable: "Not reachable",
+  answeredElsewhere: "Answered elsewhere",
+  declinedElsewhere: "Declined on another device",
+  offline: "You are not connected",
+  forbidden: "You cannot call {name}",
+  tooManyCalls: "Too many calls. Try again later.",
+  failed: "The call failed",
+
+  // Notices
+  permission: "Allow access if your browser asks for the microphone or camera.",
+  insecure: "The microphone and camera need a page with HTTPS.",
+  cameraDenied: "The camera is blocked, so you send audio only.",
+  cameraMissing: "No camera was found, so you send audio only.",
+  cameraBusy: "The camera is in use or not working, so you send audio only.",
+  microphoneDenied: "The microphone is blocked. {name} cannot hear you.",
+  microphoneMissing: "No microphone was found. {name} cannot hear you.",
+  microphoneBusy: "The microphone is in use or not working. {name} cannot hear you.",
+  sharing: "You are sharing your screen.",
+  sharingFailed: "The screen could not be shared.",
+  serverAway: "Reconnecting to the server…",
+  peerAway: "{name} is reconnecting…",
+};
+
+export type CallTexts = typeof defaultTexts;
+export type TextKey = keyof CallTexts;
+
+/** Returns a text with the name in it. */
+export type Translate = (key: TextKey, name?: string) => string;
+
+/** Prepares a name for a sentence, so that neither its length nor its writing direction displaces the other words. */
+export function embed(name: string): string {
+  const short = name.replace(/[\u2066-\u2069]/g, "").replace(/^(.{30}).{2,}/su, "$1…");
+  return /[\u0590-\uffff]/.test(name) ? `\u2068${short}\u2069` : short;
+}
+
+export const translator =
+  (texts: Partial<CallTexts>): Translate =>
+  (key, name = "") =>
+    (texts[key] ?? defaultTexts[key]).replace(/\{name\}/g, () => embed(name));
+
+/** Formats a duration like 1:05 or 1:01:05. */
+export function duration(ms: number): string {
+  const seconds = Math.floor(ms / 1000);
+  const parts = [Math.floor(seconds / 3600), Math.floor(seconds / 60) % 60, seconds % 60];
+  return parts
+    .map((n) => String(n).padStart(2, "0"))
+    .join(":")
+    .replace(/^(00:)?0?/, "");
+}

@@ -1,0 +1,171 @@
+/**
+ * Draws a switchboard into a shadow root, and plays its sounds.
+ *
+ * @module
+ */
+
+import { newBanner, newControls } from "./controls.js";
+import type { Controls } from "./controls.js";
+import { h, newButton, setParagraphs, setText } from "./dom.js";
+import { manageFocus } from "./focus.js";
+import type { Line } from "./line.js";
+import { Player } from "./player.js";
+import { memberText, nameOf, noticesOf, statusOf, teamOf, titleOf } from "./status.js";
+import type { ScreenState } from "./status.js";
+import { styles } from "./styles.js";
+import type { Switchboard } from "./switchboard.js";
+import { duration, embed } from "./texts.js";
+import type { Translate } from "./texts.js";
+import { newTile } from "./tile.js";
+import { Tone } from "./tone.js";
+import type { Pattern } from "./tone.js";
+
+/** Further calls get a banner when an earlier call has ended. */
+const maxBanners = 3;
+
+function patternOf({ front, lines }: Switchboard): Pattern | undefined {
+  if (front?.rings) return "incoming";
+  if (lines.some((line) => line.rings)) return "waiting";
+  return front?.call.state === "ringing" ? "outgoing" : undefined;
+}
+
+/** Returns a function that keeps one child of `parent` for each line. */
+function newList(parent: HTMLElement, make: (line: Line, board: Switchboard) => Controls) {
+  let items: Controls[] = [];
+  return (lines: Line[], board: Switchboard | undefined, t: Translate) => {
+    for (const item of items) if (!lines.includes(item.line)) item.element.remove();
+    items = board ? lines.map((line) => items.find((item) => item.line === line) ?? make(line, board)) : [];
+    for (const item of items) {
+      item.update(t);
+      if (!item.element.parentNode) parent.append(item.element);
+    }
+  };
+}
+
+/** Returns the function that draws. The view calls `changed` when it must be drawn again. */
+export function newView(host: HTMLElement, changed: () => void) {
+  let front: Line | undefined;
+  const root = host.attachShadow({ mode: "open" });
+  const tone = new Tone();
+
+  const [status, time] = [h("span", { id: "status", part: "status" }), h("span", { class: "time", part: "time" })];
+  const team = h("div", { class: "team" });
+  const message = h("p", { class: "message", part: "message", dir: "auto" });
+  const tile = newTile(changed, h("p", { class: "status" }, status, time), team, message);
+  const preview = new Player("video", "local-video", changed);
+
+  const flip = newButton("flip", () => front?.devices?.flip());
+  const toggleFullScreen = () =>
+    (root.fullscreenElement ? document.exitFullscreen() : panel.requestFullscreen()).catch(() => undefined);
+  const fullScreen = newButton("full-screen", toggleFullScreen);
+  const allowSound = newButton("allow-sound", changed); // every click in the panel unblocks the sound
+  const dismiss = newButton("dismiss", () => front?.devices?.dismissProblems());
+  const problemText = h("p");
+  const problem = h("div", { class: "notice problem", part: "notice" }, problemText, dismiss.element);
+  const notices = h("div", { class: "notice", part: "notice" });
+
+  const [banners, footer] = [h("div", { class: "banners" }), h("div")];
+  const [showBanners, showControls] = [newList(banners, newBanner), newList(footer, newControls)];
+  const tools = h("div", { class: "tools" }, fullScreen.element, flip.element);
+  const panel = h(
+    "div",
+    { class: "panel", part: "panel", role: "dialog", "aria-describedby": "status", tabindex: "-1", hidden: "" },
+    banners,
+    h("div", { class: "stage" }, tile.element, preview.element, tools),
+    problem,
+    notices,
+    allowSound.element,
+    footer,
+  );
+  panel.addEventListener("fullscreenchange", changed);
+  panel.addEventListener("click", () => [tone, tile].forEach((part) => part.unblock()));
+  const watchFocus = manageFocus(panel);
+
+  // Screen readers announce only changes of a region that already exists, so these are outside of the hidden panel.
+  const urgent = h("div", { class: "spoken", "aria-live": "assertive" });
+  const polite = h("div", { class: "spoken", "aria-live": "polite" });
+  root.append(panel, urgent, polite);
+
+  // Unlike a style element, a constructed sheet needs no 'unsafe-inline'. Simulated DOMs of unit tests lack it.
+  if ("adoptedStyleSheets" in root) {
+    const sheet = new CSSStyleSheet();
+    sheet.replaceSync(styles);
+    root.adoptedStyleSheets = [sheet];
+  }
+
+  const drawDetails = (line: Line, t: Translate) => {
+    const { call } = line;
+    panel.setAttribute("aria-label", t("call", titleOf(call)));
+    setText(status, t(statusOf(line)[1], titleOf(call)));
+    setText(time, call.outcome?.outcome === "accepted" ? duration(call.talkMs) : "");
+    setParagraphs(
+      team,
+      teamOf(call).map((i) => `${embed(nameOf(i))}: ${t(memberText(i), nameOf(i))}`),
+    );
+    const said = call.end?.by === "peer" ? call.end.text : call.outcome ? "" : call.content;
+    setText(message, said && `“${said}”`);
+  };
+
+  const drawMedia = (state: ScreenState, t: Translate) => {
+    const { call, devices, link } = front ?? {};
+    const live = state !== "ended" && state !== "idle";
+    const peer = live ? link?.peerMedia : undefined;
+    // A frozen picture would pretend that the call works.
+    const media = state === "connected" ? peer : { microphone: state === "held" ? undefined : peer?.microphone };
+    const picture = call && !teamOf(call).length ? call.peerPicture : "";
+    tile.update({ name: call ? titleOf(call) : "", picture, ...media }, host.hasAttribute("muted"), t);
+    preview.update(state === "held" ? undefined : devices?.tracks.camera);
+    preview.element.classList.toggle("mirrored", devices?.facing !== "environment");
+
+    // Once a call has had video the element stays large, so that the buttons do not move under the pointer.
+    const video = live && (host.hasAttribute("video") || !!(peer?.camera ?? peer?.screen ?? devices?.on.camera));
+    const full = !!root.fullscreenElement;
+    host.toggleAttribute("video", video);
+    if (full && !live) void toggleFullScreen();
+    fullScreen.update(
+      video && document.fullscreenEnabled,
+      t(full ? "exitFullScreen" : "fullScreen"),
+      full ? "shrink" : "expand",
+    );
+    flip.update(!!devices?.facing && navigator.maxTouchPoints > 0, t("flipCamera"), "flip");
+  };
+
+  /** Returns the texts that it shows. */
+  const drawNotices = (online: boolean, t: Translate) => {
+    const name = front && titleOf(front.call);
+    const problems = front?.over ? undefined : front?.devices?.problems;
+    const worst = problems?.get("microphone") ?? problems?.get("screen") ?? problems?.get("camera");
+    const texts = front ? noticesOf(front, online).map((key) => t(key, name)) : [];
+    setText(problemText, worst ? t(worst, name) : "");
+    problem.hidden = !worst;
+    dismiss.update(true, t("dismiss"), "close");
+    setParagraphs(notices, texts);
+    const blocked = tone.blocked || tile.blocked();
+    allowSound.update(blocked, t("allowSound"), "sound");
+    return [problemText.textContent, ...texts, blocked ? t("allowSound") : ""];
+  };
+
+  return (board: Switchboard | undefined, t: Translate): ScreenState => {
+    const moveFocus = watchFocus();
+    const isNew = board?.front !== front;
+    front = board?.front;
+    const state = front ? statusOf(front)[0] : "idle";
+    const lines = board ? board.lines.concat(board.ended ?? []) : [];
+
+    // The attribute changes before the focus moves, because the styles of a page may hide or show the target.
+    if (host.getAttribute("state") !== state) host.setAttribute("state", state);
+    panel.hidden = !front;
+    if (front) drawDetails(front, t);
+    drawMedia(state, t);
+    showControls(front ? [front] : [], board, t);
+    showBanners(lines.filter((line) => line !== front).slice(0, maxBanners), board, t);
+    tone.play(board && !host.matches("[muted], [no-tone]") ? patternOf(board) : undefined);
+    const noticed = drawNotices(board?.client.connection !== "reconnecting", t);
+
+    const summary = (line: Line) => `${embed(titleOf(line.call))}: ${t(statusOf(line)[1], titleOf(line.call))}`;
+    setParagraphs(urgent, lines.filter((line) => line.rings).map(summary));
+    setParagraphs(polite, [...lines.filter((line) => !line.rings).map(summary), ...noticed]);
+    moveFocus(isNew && front ? (state === "calling" ? "by user" : "by caller") : undefined);
+    return state;
+  };
+}
