@@ -30,6 +30,9 @@ func TestDockerfile(t *testing.T) {
 		"RUN mkdir /out/node-image && mv /out/ringfleet /out/node-image/ && ln -s ringfleet /out/node-image/node") {
 		t.Error("the image has no /node, which containers may be started with")
 	}
+	if !slices.Contains(instructions, "ENV CGO_ENABLED=0") {
+		t.Error("the binaries are built with cgo, but the image has no libc")
+	}
 	var from, last []string
 	for _, line := range instructions {
 		if strings.HasPrefix(line, "FROM ") {

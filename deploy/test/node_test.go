@@ -3,6 +3,7 @@ package deploy
 import (
 	"debug/elf"
 	"errors"
+	"flag"
 	"fmt"
 	"os"
 	"os/exec"
@@ -19,7 +20,11 @@ import (
 	corev1 "k8s.io/api/core/v1"
 )
 
-// binaries builds the commands as the Dockerfile does, and returns their directory.
+// static is off by default, because -trimpath and CGO_ENABLED=0 keep Go from using the build cache of other tests. Go
+// then compiles every package again, including the standard library and SQLite, which takes minutes.
+var static = flag.Bool("static", false, "build the commands with the Dockerfile's flags (make deploy-test FULL=1)")
+
+// binaries builds the Dockerfile's commands, and returns their directory.
 var binaries = sync.OnceValues(func() (string, error) {
 	dockerfile, err := os.ReadFile(filepath.Join(root, "Dockerfile"))
 	if err != nil {
@@ -33,15 +38,20 @@ var binaries = sync.OnceValues(func() (string, error) {
 	if build == nil {
 		return "", errors.New("the Dockerfile has no RUN go build of the known form")
 	}
-	dir, err := os.MkdirTemp("", "ringfleet-deploy")
+	dir, err := tree() // TestMain removes it
 	if err != nil {
 		return "", err
 	}
+	dir = filepath.Join(dir, "bin")
+	args, env := []string{"build"}, append(os.Environ(), "GOWORK=off")
+	if *static {
+		args, env = append(args, strings.Fields(build[1])...), append(env, "CGO_ENABLED=0")
+	}
 	// Build without the version, because a checkout may have no .git.
-	args := slices.Concat([]string{"build"}, strings.Fields(build[1]),
+	args = slices.Concat(args,
 		[]string{"-buildvcs=false", "-ldflags", build[2], "-o", dir + "/"}, strings.Fields(build[3]))
 	cmd := exec.Command("go", args...)
-	cmd.Dir, cmd.Env = root, append(os.Environ(), "CGO_ENABLED=0", "GOWORK=off")
+	cmd.Dir, cmd.Env = root, env
 	if out, err := cmd.CombinedOutput(); err != nil {
 		return dir, fmt.Errorf("go %v: %w: %s", args, err, out)
 	}
@@ -60,6 +70,9 @@ func command(t *testing.T, name string) string {
 
 // TestBinariesAreStatic checks that the binaries run in an image without libc.
 func TestBinariesAreStatic(t *testing.T) {
+	if !*static {
+		t.Skip("make deploy-test FULL=1 runs this")
+	}
 	for _, name := range []string{"ringfleet", "loadtest"} {
 		f, err := elf.Open(command(t, name))
 		if err != nil {

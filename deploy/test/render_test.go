@@ -123,9 +123,6 @@ func TestMain(m *testing.M) {
 	if dir, _ := tree(); dir != "" {
 		_ = os.RemoveAll(dir)
 	}
-	if dir, _ := binaries(); dir != "" {
-		_ = os.RemoveAll(dir)
-	}
 	os.Exit(code)
 }
 
