@@ -243,18 +243,22 @@ overload-smoke: ## Send a node more calls at once than it takes, and check that 
 
 .PHONY: rolling-test
 rolling-test: ## Restart three nodes under load as Kubernetes does, from the manifests (FULL=1: for longer)
-	cd deploy/test && go test -count=1 $(VERBOSE) -timeout 20m -run TestRolling -rolling $(if $(FULL),full,short) .
+	cd deploy/test && go test -count=1 $(VERBOSE) -timeout 20m -run TestRolling . -rolling $(if $(FULL),full -static,short)
+
+WITH_HELM = ../../scripts/with-program helm:kubernetes-helm=4
 
 .PHONY: k8s-test
 k8s-test: ## Make calls on a real Kubernetes while pods come and go (root; SCENARIO=cached/rollout selects one)
 	go mod download # the test builds the node where there is no network
-	cd deploy/test && go test -count=1 -v -timeout 40m -exec "$$PWD/kubernetes/run" \
-		-run '^TestKubernetes$$/^$(SCENARIO)' .
+	cd deploy/test && $(WITH_HELM) go test -count=1 -v -timeout 50m -exec "$$PWD/kubernetes/run" \
+		-run '^TestKubernetes$$/^$(SCENARIO)' . -static
 
 .PHONY: deploy-test
-deploy-test: ## Test the manifests, the Dockerfile, the alerts and the dashboard
+# -count=1: Go's test cache does not see changes outside of the module.
+# -vet=all: a separate go vet would analyze the packages of Kubernetes a second time.
+deploy-test: ## Test the manifests, the Helm chart, the Dockerfile, the alerts and the dashboard (FULL=1: with the image's static build)
 	go test ./deploy/monitoring
-	cd deploy/test && go vet . && go test -count=1 . # -count=1: Go's test cache does not see changes outside of the module
+	cd deploy/test && $(WITH_HELM) go test -vet=all -count=1 -timeout 20m . $(if $(FULL),-static)
 
 .PHONY: compose-test
 compose-test: ## Start the services of deploy/compose as processes, and call through the balancer (needs HAProxy, PostgreSQL)
@@ -368,7 +372,7 @@ actor-coverage: ## Count with Go's coverage that protoactor spawns, delivers and
 ci: ## Run everything that CI runs
 	bash .ci/run
 
-NIGHTLY := platforms install-check js-node22 js-load bench-smoke race explore-smoke sim fuzz cluster-test compat \
+NIGHTLY := platforms install-check deploy-test js-node22 js-load bench-smoke race explore-smoke sim fuzz cluster-test compat \
 	network-test rolling-test k8s-test overload-smoke overload hold chaos-broken chaos swift-sanitize js-install dist-test \
 	js-firefox js-random js-long-call media-test
 

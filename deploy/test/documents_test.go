@@ -14,7 +14,7 @@ func TestDocuments(t *testing.T) {
 	known := settings(t)
 	foreign := []string{ // flags of other programs
 		"target", "user", "token", "no-create-home", "shell", "system", "now", "previous", "help",
-		"replicas", "from-cluster", "version", "admin", "platform",
+		"replicas", "from-cluster", "version", "admin", "platform", "from-file", "from-literal", "wait",
 		"api", "from", "to", "key", "jwt-key-file", "jwt-audience", "allow-reconnects", "rate", "duration",
 	}
 	for _, name := range []string{"operations.md", "security.md"} {

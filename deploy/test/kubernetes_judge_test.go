@@ -162,9 +162,9 @@ type serviceLoad struct {
 	file string
 }
 
-func startLoad(t *testing.T) *serviceLoad {
+func startLoad(t *testing.T, name string) *serviceLoad {
 	t.Helper()
-	service := runKubectl(t, "get", "service", "ringfleet", "-o", "jsonpath={.spec.clusterIP}")
+	service := runKubectl(t, "get", "service", name, "-o", "jsonpath={.spec.clusterIP}")
 	awaitService(t, service+":8080")
 	useNewAddress(t, service)
 	l := &serviceLoad{file: filepath.Join(t.TempDir(), "result.json")}

@@ -149,9 +149,11 @@ func overlayPath(t *testing.T, path ...string) string {
 	return filepath.Join(append([]string{dir, "overlays", production}, path...)...)
 }
 
-func install(t *testing.T) {
+// applyOverlay changes nothing if an earlier scenario has applied the overlay.
+func applyOverlay(t *testing.T) (service string) {
 	t.Helper()
 	runKubectl(t, "apply", "-k", overlayPath(t))
+	return "ringfleet"
 }
 
 // uninstall removes the namespace, and waits until its pods have ended.

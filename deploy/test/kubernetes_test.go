@@ -6,8 +6,8 @@ import (
 	"time"
 )
 
-// TestKubernetes applies the default overlay to a real Kubernetes, and makes calls while pods come and go. It runs
-// inside kubernetes/run (make k8s-test).
+// TestKubernetes installs the default overlay and the Helm chart on a real Kubernetes, and makes calls while pods come
+// and go. It runs inside kubernetes/run (make k8s-test).
 //
 // In each scenario no container restarts, ready pods never form separate clusters, every pod lists all members at the
 // end, and no call is lost unless all pods are lost.
@@ -15,6 +15,9 @@ func TestKubernetes(t *testing.T) {
 	address := os.Getenv("RINGFLEET_TEST_KUBERNETES")
 	if address == "" {
 		t.Skip("make k8s-test runs this")
+	}
+	if !*static {
+		t.Fatal("the image has no libc: add -static")
 	}
 	importImages(t)
 	startAPIProxy(t)
@@ -35,6 +38,8 @@ func TestKubernetes(t *testing.T) {
 // scenario is something that happens to the pods.
 type scenario struct {
 	name string
+	// install starts the cluster and returns the name of the clients' service. The default is applyOverlay.
+	install func(t *testing.T) (service string)
 	// act returns when Kubernetes has done what it was asked. If it is nil, the scenario is the installation.
 	act func(t *testing.T)
 	// outage says that no pod serves for a while. The calls that are in progress then may be lost.
@@ -68,6 +73,7 @@ var scenarios = []scenario{
 	{name: "all-killed", outage: true, act: func(t *testing.T) {
 		runKubectl(t, "delete", "pods", "--all", "--force")
 	}},
+	{name: "helm", install: installChart, act: upgradeChart}, // must be last, because its release stays
 }
 
 // settleTime is how long calls go on before and after a scenario's action.
@@ -81,11 +87,14 @@ func (s scenario) run(t *testing.T) {
 	})
 	defer watchPods(t)()
 	began := time.Now()
-	install(t) // changes nothing if an earlier scenario has run
+	if s.install == nil {
+		s.install = applyOverlay
+	}
+	service := s.install(t)
 	awaitCluster(t, 3)
 	took := time.Since(began)
 
-	load := startLoad(t)
+	load := startLoad(t, service)
 	time.Sleep(settleTime)
 	if s.act != nil {
 		began = time.Now()

@@ -17,10 +17,12 @@ import (
 )
 
 var update = flag.Bool("update", false,
-	"write deploy/k8s/components/monitoring/prometheusrule.yaml anew from deploy/monitoring/rules.yml")
+	"copy deploy/monitoring/rules.yml into the component monitoring and the Helm chart")
 
-const ruleHead = `# Generated from deploy/monitoring/rules.yml. Do not edit: run "go test -run PrometheusRule . -update" in deploy/test.
-apiVersion: monitoring.coreos.com/v1
+const generatedNote = `# Generated from deploy/monitoring/rules.yml. Do not edit: ` +
+	`run "go test -run PrometheusRule . -update" in deploy/test.` + "\n"
+
+const ruleHead = generatedNote + `apiVersion: monitoring.coreos.com/v1
 kind: PrometheusRule
 metadata:
   name: ringfleet
@@ -30,7 +32,7 @@ metadata:
 spec:
 `
 
-// TestPrometheusRule compares the operator's object with the rules file.
+// TestPrometheusRule compares the operator's object and the chart's copy with the rules file.
 func TestPrometheusRule(t *testing.T) {
 	rules, err := os.ReadFile(filepath.Join(root, "deploy", "monitoring", "rules.yml"))
 	if err != nil {
@@ -41,7 +43,13 @@ func TestPrometheusRule(t *testing.T) {
 		t.Fatal("rules.yml has no groups")
 	}
 	want := ruleHead + regexp.MustCompile(`(?m)^(.)`).ReplaceAllString("groups:\n"+string(rules), "  $1")
-	name := filepath.Join(root, "deploy", "k8s", "components", "monitoring", "prometheusrule.yaml")
+	checkRulesCopy(t, filepath.Join(root, "deploy", "k8s", "components", "monitoring", "prometheusrule.yaml"), want)
+	// A chart cannot read files outside its folder.
+	checkRulesCopy(t, filepath.Join(chart, "rules.yml"), generatedNote+"groups:\n"+string(rules))
+}
+
+func checkRulesCopy(t *testing.T, name, want string) {
+	t.Helper()
 	if *update {
 		if err := os.WriteFile(name, []byte(want), 0o644); err != nil { //nolint:gosec // a file of the repository
 			t.Fatal(err)

@@ -1,0 +1,85 @@
+{{/* All settings as a JSON object of strings. The user's settings override the components' settings. */}}
+{{- define "ringfleet.settings" -}}
+  {{- $all := dict "cluster-name" (include "ringfleet.name" .) -}}
+  {{- if .Values.components.api.enabled -}}
+    {{- $_ := set $all "api-address" ":9190" -}}
+    {{- $_ := set $all "api-tokens-file" "/etc/ringfleet/api/tokens" -}}
+  {{- end -}}
+  {{- if .Values.components.push.enabled -}}
+    {{- $_ := set $all "push-apps-file" "/etc/ringfleet/push/apps.yaml" -}}
+    {{- $_ := set $all "links-key-file" "/etc/ringfleet/push/links.key" -}}
+  {{- end -}}
+  {{- if .Values.components.tls.enabled -}}
+    {{- $_ := set $all "client-tls-cert-file" "/etc/ringfleet/clients/tls.crt" -}}
+    {{- $_ := set $all "client-tls-key-file" "/etc/ringfleet/clients/tls.key" -}}
+  {{- end -}}
+  {{- if and .Values.components.store.enabled .Values.settings.store -}}
+    {{- fail "settings.store and components.store both name the database: remove one" -}}
+  {{- end -}}
+  {{- range $name, $value := .Values.settings -}}
+    {{- if kindIs "slice" $value -}}
+      {{- $value = join "," $value -}}
+    {{- else if not (kindIs "string" $value) -}}
+      {{- /* Helm reads numbers as floats, and toString would write 1000000 as 1e+06. */ -}}
+      {{- $value = toJson $value -}}
+    {{- end -}}
+    {{- $_ := set $all $name $value -}}
+  {{- end -}}
+  {{- toJson $all -}}
+{{- end -}}
+
+{{/* The environment variable of a setting. */}}
+{{- define "ringfleet.variable" -}}
+  RINGFLEET_{{ upper . | replace "-" "_" }}
+{{- end -}}
+
+{{/* The ports on which a pod listens, as a JSON object with the keys client, admin, gossip, peer and api. */}}
+{{- define "ringfleet.ports" -}}
+  {{- $settings := include "ringfleet.settings" . | fromJson -}}
+  {{- $ports := dict -}}
+  {{- range list "client" "admin" "gossip" "peer" (ternary "api" "" .Values.components.api.enabled) | compact -}}
+    {{- $port := get $settings (print . "-address") | regexFind ":[1-9][0-9]*$" | trimPrefix ":" -}}
+    {{- $_ := required (printf "settings.%s-address must end with a port, such as 0.0.0.0:7000" .) $port -}}
+    {{- $_ := set $ports . $port -}}
+  {{- end -}}
+  {{- toJson $ports -}}
+{{- end -}}
+
+{{/*
+The settings that depend on the pod or on a required secret, as a JSON object of the container's variables by setting.
+They are not in the ConfigMap, because Kubernetes does not expand $(POD_IP) there.
+*/}}
+{{- define "ringfleet.podSettings" -}}
+  {{- $ports := include "ringfleet.ports" . | fromJson -}}
+  {{- $all := dict
+    "name" (dict "valueFrom" (dict "fieldRef" (dict "fieldPath" "metadata.name")))
+    "cluster-namespace" (dict "valueFrom" (dict "fieldRef" (dict "fieldPath" "metadata.namespace")))
+    "gossip-advertise" (dict "value" (print "$(POD_IP):" $ports.gossip))
+    "peer-advertise" (dict "value" (print "$(POD_IP):" $ports.peer))
+    "client-advertise" (dict "value" (print "$(POD_IP):" $ports.client))
+    "join" (dict "value" (print (include "ringfleet.name" .) "-nodes:" $ports.gossip))
+    "gossip-keys-file" (dict "value" "/etc/ringfleet/gossip/keys")
+    "peer-tls-cert-file" (dict "value" "/etc/ringfleet/peers/tls.crt")
+    "peer-tls-key-file" (dict "value" "/etc/ringfleet/peers/tls.key")
+    "peer-tls-ca-file" (dict "value" "/etc/ringfleet/peers/ca.crt")
+    "admin-tokens-file" (dict "value" "/etc/ringfleet/admin/tokens") -}}
+  {{- if .Values.secrets.tokens -}}
+    {{- $_ := set $all "token-public-keys-file" (dict "value" "/etc/ringfleet/tokens/public-keys.pem") -}}
+  {{- end -}}
+  {{- if .Values.components.store.enabled -}}
+    {{- $url := dict "name" .Values.components.store.secret "key" "url" -}}
+    {{- $_ := set $all "store" (dict "valueFrom" (dict "secretKeyRef" $url)) -}}
+  {{- end -}}
+  {{- range $name, $value := include "ringfleet.settings" . | fromJson -}}
+    {{- if hasKey $all $name -}}
+      {{- $_ := set $all $name (dict "value" $value) -}}
+    {{- end -}}
+  {{- end -}}
+  {{- toJson $all -}}
+{{- end -}}
+
+{{/* The setting shutdown-timeout in seconds. Templates can parse a duration only by adding it to a date. */}}
+{{- define "ringfleet.shutdownSeconds" -}}
+  {{- $timeout := get .Values.settings "shutdown-timeout" | default "30s" -}}
+  {{- toDate "2006Z07" "1970Z" | mustDateModify $timeout | unixEpoch -}}
+{{- end -}}

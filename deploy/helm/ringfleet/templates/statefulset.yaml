@@ -1,0 +1,126 @@
+{{- $name := include "ringfleet.name" . -}}
+{{- $pods := include "ringfleet.podLabels" . -}}
+{{- $ports := include "ringfleet.ports" . | fromJson -}}
+{{- $secrets := include "ringfleet.secrets" . | fromJson -}}
+apiVersion: apps/v1
+kind: StatefulSet
+{{ include "ringfleet.metadata" (list . "") }}
+    app.kubernetes.io/name: ringfleet
+    app.kubernetes.io/component: node
+spec:
+  serviceName: {{ $name }}-nodes
+  {{- if .Values.components.hpa.enabled }}
+  {{- /* An upgrade keeps the current number, because Kubernetes would scale to one pod if the field were removed. */}}
+  {{- with lookup "apps/v1" "StatefulSet" .Release.Namespace $name }}
+  replicas: {{ .spec.replicas }}
+  {{- end }}
+  {{- else }}
+  replicas: {{ .Values.replicas }}
+  {{- end }}
+  podManagementPolicy: Parallel
+  minReadySeconds: 10
+  revisionHistoryLimit: 5
+  selector:
+    matchLabels: {{ $pods }}
+  template:
+    metadata:
+      labels: {{ $pods }}
+      annotations:
+        kubectl.kubernetes.io/default-container: node
+        checksum/settings: {{ include "ringfleet.settings" . | sha256sum | quote }}
+        {{- with .Values.podAnnotations }}
+        {{- toYaml . | nindent 8 }}
+        {{- end }}
+    spec:
+      serviceAccountName: {{ quote $name }}
+      automountServiceAccountToken: false
+      enableServiceLinks: false
+      {{- /* The sum of the wait in preStop, the shutdown, and a margin. */}}
+      terminationGracePeriodSeconds: {{ add 5 (include "ringfleet.shutdownSeconds" .) 10 }}
+      {{- range $field, $value := pick .Values "imagePullSecrets" "nodeSelector" "tolerations" }}
+      {{- if $value }}
+      {{ $field }}: {{- toYaml $value | nindent 8 }}
+      {{- end }}
+      {{- end }}
+      securityContext:
+        runAsNonRoot: true
+        runAsUser: 65532
+        runAsGroup: 65532
+        fsGroup: 65532
+        seccompProfile:
+          type: RuntimeDefault
+      topologySpreadConstraints:
+        {{- range list "kubernetes.io/hostname" "topology.kubernetes.io/zone" }}
+        - maxSkew: 1
+          topologyKey: {{ . }}
+          whenUnsatisfiable: ScheduleAnyway
+          labelSelector:
+            matchLabels: {{ $pods }}
+        {{- end }}
+      containers:
+        - name: node
+          image: {{ print .Values.image.repository ":" .Values.image.tag | quote }}
+          imagePullPolicy: {{ .Values.image.pullPolicy }}
+          ports:
+            - {name: clients, containerPort: {{ $ports.client }}, protocol: TCP}
+            - {name: admin, containerPort: {{ $ports.admin }}, protocol: TCP}
+            - {name: gossip, containerPort: {{ $ports.gossip }}, protocol: TCP}
+            - {name: gossip-udp, containerPort: {{ $ports.gossip }}, protocol: UDP}
+            - {name: peers, containerPort: {{ $ports.peer }}, protocol: TCP}
+            {{- with $ports.api }}
+            - {name: api, containerPort: {{ . }}, protocol: TCP}
+            {{- end }}
+          envFrom:
+            - configMapRef:
+                name: {{ $name }}-settings
+          env:
+            - name: POD_IP
+              valueFrom:
+                fieldRef:
+                  fieldPath: status.podIP
+            - name: GOMEMLIMIT
+              valueFrom:
+                resourceFieldRef:
+                  resource: requests.memory
+            {{- with .Values.extraEnv }}
+            {{- toYaml . | nindent 12 }}
+            {{- end }}
+            {{- range $setting, $source := include "ringfleet.podSettings" . | fromJson }}
+            - name: {{ include "ringfleet.variable" $setting }}
+              {{- toYaml $source | nindent 14 }}
+            {{- end }}
+          resources: {{- toYaml .Values.resources | nindent 12 }}
+          startupProbe:
+            httpGet: {path: /healthz, port: admin}
+            periodSeconds: 2
+            timeoutSeconds: 2
+            failureThreshold: 60
+          readinessProbe:
+            httpGet: {path: /readyz, port: admin}
+            periodSeconds: 5
+            timeoutSeconds: 3
+            failureThreshold: 3
+          livenessProbe:
+            httpGet: {path: /healthz, port: admin}
+            periodSeconds: 10
+            timeoutSeconds: 10
+            failureThreshold: 6
+          lifecycle:
+            preStop:
+              sleep:
+                seconds: 5
+          terminationMessagePolicy: FallbackToLogsOnError
+          securityContext:
+            allowPrivilegeEscalation: false
+            readOnlyRootFilesystem: true
+            capabilities:
+              drop: [ALL]
+          volumeMounts:
+            {{- range $folder, $_ := $secrets }}
+            - {name: {{ quote $folder }}, mountPath: /etc/ringfleet/{{ $folder }}, readOnly: true}
+            {{- end }}
+      volumes:
+        {{- range $folder, $source := $secrets }}
+        - name: {{ quote $folder }}
+          secret: {{ set $source "defaultMode" 0440 | toJson }}
+        {{- end }}
