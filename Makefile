@@ -346,6 +346,10 @@ bench: ## Compare CPU time, throughput and delay with nats-server and centrifuge
 bench-smoke: ## The same in some seconds, to see that it works
 	cd tools/beside && go vet ./... && go run . --runs 1 --pairs 64 --warm 100ms --duration 300ms
 
+.PHONY: relay-bench
+relay-bench: ## Measure the relay's CPU time per packet, and video calls per core (30 s, on an idle machine; RELAYED=50)
+	go test ./internal/command/nodecmd -count=1 -v -run TestRelayCost -relay.calls $(or $(RELAYED),50)
+
 .PHONY: benchmarks
 benchmarks: ## Run the packages' benchmarks, BENCHTIME each
 	go test -run '^$$' -bench '$(BENCH)' -benchmem -benchtime $(BENCHTIME) $(PKG)

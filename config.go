@@ -118,6 +118,8 @@ type Config struct {
 	// Metrics, if set, is a further registry for the node's metrics, until Shutdown. For several nodes of one process wrap
 	// it: prometheus.WrapRegistererWith(prometheus.Labels{"node": "a"}, registerer).
 	Metrics prometheus.Registerer
+	// Collectors are further metrics that the node serves with its own, for example the metrics of package relay.
+	Collectors []prometheus.Collector
 	// Trace exports traces of some invitations. The default is none.
 	Trace TraceConfig
 

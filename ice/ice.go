@@ -95,10 +95,14 @@ func (s *Servers) Configuration(user invitation.User) invitation.ICEConfiguratio
 	secret, expiry := s.config.Secret(), time.Now().Add(c.TTL+time.Second-1).Unix()
 	name := fmt.Sprintf("%d:%x", expiry, sign(sha256.New, secret, "turn user "+string(user))[:8])
 	c.Servers = append(c.Servers, invitation.ICEServer{
-		URLs: slices.Clone(s.turn), Username: name,
-		Credential: base64.StdEncoding.EncodeToString(sign(sha1.New, secret, name)),
+		URLs: slices.Clone(s.turn), Username: name, Credential: Password(secret, name),
 	})
 	return c
+}
+
+// Password returns the TURN password that belongs to a user name.
+func Password(secret []byte, username string) string {
+	return base64.StdEncoding.EncodeToString(sign(sha1.New, secret, username))
 }
 
 func sign(h func() hash.Hash, secret []byte, text string) []byte {

@@ -9,6 +9,7 @@ import (
 	"maps"
 	"net/http"
 	"net/http/httptest"
+	"net/netip"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -28,6 +29,7 @@ import (
 	"github.com/ringfleet/ringfleet/internal/verify/testdb"
 	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/push"
+	"github.com/ringfleet/ringfleet/relay"
 )
 
 // values are the values of a metric's labels, by label.
@@ -47,7 +49,17 @@ func registered(t *testing.T) (metrics map[string]values, histograms map[string]
 	if err != nil {
 		t.Fatal(err)
 	}
+	turn, err := relay.Start(relay.Config{
+		Address: "127.0.0.1:0", PublicIPs: []netip.Addr{netip.MustParseAddr("127.0.0.1")},
+		Secret: func() []byte { return []byte("secret") },
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer turn.Close()
 	node, err := ringfleet.Start(ringfleet.Config{
+		Collectors: []prometheus.Collector{turn.Collector()},
+
 		Cluster:       &ringfleet.ClusterConfig{PeerAddress: "127.0.0.1:0", GossipAddress: "127.0.0.1:0"},
 		Gateway:       gateway.Config{Authenticator: authenticator},
 		ClientAddress: "127.0.0.1:0", ClientTLS: clientTLS(t),

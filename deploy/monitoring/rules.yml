@@ -282,3 +282,25 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} drops pushes because a queue is full"
           runbook: docs/operations.md#ringfleetpushqueuefull
+
+      - alert: RingfleetRelayFull
+        expr: |
+          sum by (job, namespace, instance) (ringfleet_relay_allocations)
+              > 0.8 * sum by (job, namespace, instance) (ringfleet_relay_ports)
+            or sum by (job, namespace, instance) (increase(ringfleet_relay_refused_total{reason="no_port"}[10m])) > 0
+        for: 2m
+        labels: {severity: page}
+        annotations:
+          summary: "the relay of {{ $labels.instance }} is running out of ports"
+          runbook: docs/operations.md#ringfleetrelayfull
+
+      - alert: RingfleetRelayRejectsCredentials
+        expr: |
+          sum by (job, namespace, instance) (
+              increase(ringfleet_relay_refused_total{reason=~"wrong_credential|expired_credential"}[10m])) > 5
+            unless on (job, namespace, instance) increase(ringfleet_relay_allocations_opened_total[10m]) > 0
+        for: 5m
+        labels: {severity: ticket}
+        annotations:
+          summary: "the relay of {{ $labels.instance }} rejects all credentials"
+          runbook: docs/operations.md#ringfleetrelayrejectscredentials

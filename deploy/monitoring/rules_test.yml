@@ -708,3 +708,46 @@ tests:
             exp_annotations:
               summary: "a drops pushes because a queue is full"
               runbook: docs/operations.md#ringfleetpushqueuefull
+
+  - name: the relay
+    interval: 15s
+    input_series:
+      - series: 'ringfleet_relay_ports{job="ringfleet",namespace="n",instance="a"}'
+        values: '100x40'
+      - series: 'ringfleet_relay_allocations{job="ringfleet",namespace="n",instance="a",transport="udp"}'
+        values: '50x40'
+      - series: 'ringfleet_relay_allocations{job="ringfleet",namespace="n",instance="a",transport="tcp"}'
+        values: '40x40'
+      - series: 'ringfleet_relay_ports{job="ringfleet",namespace="n",instance="good"}'
+        values: '100x40'
+      - series: 'ringfleet_relay_allocations{job="ringfleet",namespace="n",instance="good",transport="udp"}'
+        values: '70x40'
+      - series: 'ringfleet_relay_refused_total{job="ringfleet",namespace="n",instance="b",reason="no_port"}'
+        values: '0+1x40'
+      - series: 'ringfleet_relay_refused_total{job="ringfleet",namespace="n",instance="c",reason="wrong_credential"}'
+        values: '0+2x40'
+      - series: 'ringfleet_relay_allocations_opened_total{job="ringfleet",namespace="n",instance="c"}'
+        values: '7x40'
+      - series: 'ringfleet_relay_refused_total{job="ringfleet",namespace="n",instance="good",reason="wrong_credential"}'
+        values: '0+2x40'
+      - series: 'ringfleet_relay_allocations_opened_total{job="ringfleet",namespace="n",instance="good"}'
+        values: '0+1x40'
+    alert_rule_test:
+      - eval_time: 9m
+        alertname: RingfleetRelayFull
+        exp_alerts:
+          - exp_labels: {job: ringfleet, namespace: n, severity: page, instance: a}
+            exp_annotations:
+              summary: "the relay of a is running out of ports"
+              runbook: docs/operations.md#ringfleetrelayfull
+          - exp_labels: {job: ringfleet, namespace: n, severity: page, instance: b}
+            exp_annotations:
+              summary: "the relay of b is running out of ports"
+              runbook: docs/operations.md#ringfleetrelayfull
+      - eval_time: 9m
+        alertname: RingfleetRelayRejectsCredentials
+        exp_alerts:
+          - exp_labels: {job: ringfleet, namespace: n, severity: ticket, instance: c}
+            exp_annotations:
+              summary: "the relay of c rejects all credentials"
+              runbook: docs/operations.md#ringfleetrelayrejectscredentials

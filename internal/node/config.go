@@ -49,9 +49,11 @@ type Config struct {
 	MaxHomes, MaxInvitations int
 	MaxOutcomes              int // 0: the default; negative: the node stores none
 
-	Metrics   prometheus.Registerer // an additional registry for the node's metrics, or nil
-	Logger    *slog.Logger
-	WallClock func() time.Time
+	Metrics prometheus.Registerer // an additional registry for the node's metrics, or nil
+
+	Collectors []prometheus.Collector // further metrics that the node serves
+	Logger     *slog.Logger
+	WallClock  func() time.Time
 	// Ended, if set, is called when an invitation has ended. It must not block.
 	Ended func(homes.Stage)
 	// Status returns a state as operators see it, to be encoded as JSON.

@@ -35,6 +35,16 @@ func (n *Node) Metrics() prometheus.Gatherer { return n.metrics.all() }
 
 func (m *metrics) all() prometheus.Gatherer { return prometheus.Gatherers{m.registry, m.process} }
 
+// add registers the metrics of the embedding program.
+func (m *metrics) add(more []prometheus.Collector) error {
+	for _, c := range more {
+		if err := m.registry.Register(c); err != nil {
+			return fmt.Errorf("ringfleet: Collectors: %w", err)
+		}
+	}
+	return nil
+}
+
 // registerWith registers the node's metrics, except the process metrics, in a registry of the embedding program, if
 // there is one.
 func (m *metrics) registerWith(registerer prometheus.Registerer) error {

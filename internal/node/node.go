@@ -115,6 +115,7 @@ func Start(config Config) (*Node, error) {
 	n.metrics.register(n)
 	for _, begin := range []func() error{
 		n.openLink, n.openAPI, n.listen,
+		func() error { return n.metrics.add(n.config.Collectors) },
 		func() error { return n.metrics.registerWith(n.config.Metrics) },
 		func() error { return n.peers.Announce(n.ClientAddress()) },
 	} {

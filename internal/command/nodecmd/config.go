@@ -6,6 +6,7 @@ import (
 	"flag"
 	"fmt"
 	"io"
+	"maps"
 	"net"
 	"strings"
 	"time"
@@ -24,7 +25,10 @@ import (
 const envPrefix = "RINGFLEET"
 
 // listSettings are the settings whose value is a comma-separated list.
-var listSettings = []string{"ice-servers", "join", "nats-url", "origins", "trusted-proxies", "webhook-events"}
+var listSettings = []string{
+	"ice-servers", "join", "nats-url", "origins", "relay-allowed-peers", "relay-public-ip", "trusted-proxies",
+	"webhook-events",
+}
 
 // settings are the settings of the command. A setting has the same name on the command line, in the environment and in
 // the file.
@@ -37,6 +41,7 @@ type settings struct {
 	edge            edgeSettings
 	invite          inviteSettings
 	ice             iceSettings
+	relay           relaySettings
 	ticketKeysFile  string
 	insecureAdmin   bool
 	pages           bool
@@ -80,6 +85,7 @@ environment overrides the file. Unknown names are errors.
 
   NODE config check FLAGS   lists all mistakes in the settings, and starts nothing
   NODE config print FLAGS   prints the settings in use as such a file, each with its origin
+  NODE relay FLAGS          runs a STUN and TURN relay without a node
   NODE version              prints the version, as --version does
 
 Settings:
@@ -102,6 +108,7 @@ func (s *settings) register(f *flag.FlagSet) {
 	s.edge.register(f)
 	s.invite.register(f)
 	s.ice.register(f)
+	s.relay.register(f)
 	f.StringVar(&n.AdminTokenFile, "admin-tokens-file", "",
 		"`file` of tokens for admin-address, one a line: name, scopes, token; only /healthz and /readyz need none")
 	f.BoolVar(&n.AdminOpenMetrics, "admin-open-metrics", false, "show /metrics without a token")
@@ -186,21 +193,27 @@ func (s *settings) register(f *flag.FlagSet) {
 func parse(args, environ []string) (*settings, error) {
 	s := &settings{}
 	f := flag.NewFlagSet("node", flag.ContinueOnError)
-	f.SetOutput(io.Discard)
 	s.register(f)
+	return s, s.read(f, args, environ, s.resolve)
+}
+
+// read sets the flags of f, and then calls resolve. Its errors are the errors of parse.
+func (s *settings) read(f *flag.FlagSet, args, environ []string, resolve func(failed bool) error) error {
+	f.SetOutput(io.Discard)
 	s.flags = f
+	synonyms := maps.Clone(renamed.Settings) // a relay lacks most of these settings
+	maps.DeleteFunc(synonyms, func(_, name string) bool { return f.Lookup(name) == nil })
 	var err error
 	s.origins, err = flagset.Parse(f, args, flagset.Sources{
-		Prefix: envPrefix, Environ: environ, File: "config", Synonyms: renamed.Settings, Lists: listSettings,
+		Prefix: envPrefix, Environ: environ, File: "config", Synonyms: synonyms, Lists: listSettings,
 	})
 	if err != nil {
-		return s, err
+		return err
 	}
 	if f.NArg() > 0 {
 		err = fmt.Errorf("unexpected argument %q: settings are flags (see --help)", redact.URL(f.Arg(0)))
 	}
-	err = s.origins.Err(err, s.resolve(err != nil || s.origins.Err() != nil))
-	return s, err
+	return s.origins.Err(err, resolve(err != nil || s.origins.Err() != nil))
 }
 
 // resolve turns the settings into the node's configuration. The error lists all mistakes. If failed is set, parse has
@@ -213,9 +226,7 @@ func (s *settings) resolve(failed bool) error {
 	if s.tokens.mode == "development" && s.origins.Origin("peer-messages") == (flagset.Origin{}) {
 		s.node.PeerMessages = true
 	}
-	if s.shutdownTimeout <= 0 {
-		errs = append(errs, fmt.Errorf("shutdown-timeout is %v: want more than 0", s.shutdownTimeout))
-	}
+	errs = append(errs, s.checkShutdownTimeout())
 	if s.node.Gateway.PresenceRate == 0 {
 		s.node.Gateway.PresenceRate = -1 // in the gateway, 0 would mean the default
 	}
@@ -240,7 +251,7 @@ func (s *settings) resolve(failed bool) error {
 	errs = append(errs, err, checkListen("client-address", s.node.ClientAddress),
 		checkListen("admin-address", s.node.AdminAddress))
 	errs = append(errs, s.trace.resolve(&s.node), s.resolveAuth(), s.edge.resolve(&s.node), s.invite.resolve(&s.node),
-		s.ice.resolve(&s.node), s.checkNodes(), s.checkAdmin())
+		s.resolveICE(), s.checkNodes(), s.checkAdmin())
 	errs = append(errs, s.push.resolve(&s.node), s.store.resolve(&s.node, s.push.file != ""))
 	failed = failed || errors.Join(errs...) != nil
 	s.node.Events, err = s.events.resolve(failed || s.check || s.nodes > 0)
@@ -250,6 +261,13 @@ func (s *settings) resolve(failed bool) error {
 		s.node.Gateway.Authenticator = auth.Development{} // lets Check pass; errs already has the mistake
 	}
 	return errors.Join(append(errs, withSettingNames(s.node.Check()))...)
+}
+
+func (s *settings) checkShutdownTimeout() error {
+	if s.shutdownTimeout <= 0 {
+		return fmt.Errorf("shutdown-timeout is %v: want more than 0", s.shutdownTimeout)
+	}
+	return nil
 }
 
 // checkListen returns the mistake in a host:port to listen on. "" is valid.

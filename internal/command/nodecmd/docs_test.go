@@ -32,7 +32,7 @@ func TestDocumentedNames(t *testing.T) {
 	for _, name := range []string{
 		"../README.md", "agora.md", "api.md", "cluster.md", "codes.md", "events.md", "go.md", "guarantees.md",
 		"javascript.md", "phones.md",
-		"protocol.md", "recipes.md", "spec.md", "start.md",
+		"protocol.md", "recipes.md", "relay.md", "spec.md", "start.md",
 	} {
 		text := page(t, name)
 		for _, m := range regexp.MustCompile("[ `(](--[a-z][a-z-]+)").FindAllStringSubmatch(text, -1) {

@@ -74,14 +74,19 @@ func (s *edgeSettings) resolve(node *ringfleet.Config) error {
 	return errors.Join(errs...)
 }
 
-// prefixes parses addresses, each with or without a prefix length.
+// parsePrefix parses an address with or without a prefix length.
+func parsePrefix(text string) (netip.Prefix, error) {
+	if a, err := netip.ParseAddr(text); err == nil {
+		return netip.PrefixFrom(a, a.BitLen()), nil
+	}
+	return netip.ParsePrefix(text)
+}
+
+// prefixes parses the value of trusted-proxies.
 func prefixes(text string) ([]netip.Prefix, error) {
 	var list []netip.Prefix
 	for _, entry := range flagset.Split(text) {
-		p, err := netip.ParsePrefix(entry)
-		if a, addrErr := netip.ParseAddr(entry); addrErr == nil {
-			p, err = netip.PrefixFrom(a, a.BitLen()), nil
-		}
+		p, err := parsePrefix(entry)
 		if err != nil {
 			return nil, fmt.Errorf("trusted-proxies: %q: want addresses like 10.0.0.0/8, 192.0.2.1 or fd00::/8", entry)
 		}

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"flag"
 	"fmt"
+	"log/slog"
 
 	"github.com/ringfleet/ringfleet"
 	"github.com/ringfleet/ringfleet/ice"
@@ -18,15 +19,17 @@ const minTURNSecret = 16
 
 // iceSettings are the settings for STUN and TURN servers.
 type iceSettings struct {
-	config     ice.Config
-	urls       string
-	secretFile string
-	secret     *filereload.Source[[]byte]
+	config      ice.Config
+	urls        string
+	defaultURLs []string // the URLs of the node's own relay
+	secretFile  string
+	secret      *filereload.Source[[]byte]
 }
 
 func (s *iceSettings) register(f *flag.FlagSet) {
 	f.StringVar(&s.urls, "ice-servers", "",
-		"`URLs` of the STUN and TURN servers for calls, separated by commas, such as turn:turn.example.com; default: none")
+		"`URLs` of the STUN and TURN servers for calls, separated by commas, such as turn:turn.example.com; default: the "+
+			"node's own relay, if it has one")
 	f.StringVar(&s.secretFile, "turn-secret-file", "",
 		"`file` with the secret that the TURN servers share, at least 16 bytes; it is read again when it changes")
 	f.DurationVar(&s.config.TTL, "turn-credential-ttl", ice.DefaultTTL,
@@ -36,16 +39,15 @@ func (s *iceSettings) register(f *flag.FlagSet) {
 }
 
 // resolve sets the configuration's ICE.
-func (s *iceSettings) resolve(node *ringfleet.Config) (err error) {
-	s.config.URLs = flagset.Split(s.urls)
+func (s *iceSettings) resolve(node *ringfleet.Config) error {
+	if s.config.URLs = flagset.Split(s.urls); len(s.config.URLs) == 0 {
+		s.config.URLs = s.defaultURLs
+	}
 	if len(s.config.URLs) == 0 && s.secretFile == "" && !s.config.RelayOnly {
 		return nil
 	}
-	if s.secretFile != "" {
-		if s.secret, err = filereload.New("TURN secret", node.Logger, s.readSecret, s.secretFile); err != nil {
-			return fmt.Errorf("turn-secret-file: %w", err)
-		}
-		s.config.Secret = s.secret.Get
+	if err := s.openSecret(node.Logger); err != nil {
+		return err
 	}
 	servers, err := ice.New(s.config)
 	switch {
@@ -59,6 +61,18 @@ func (s *iceSettings) resolve(node *ringfleet.Config) (err error) {
 		return fmt.Errorf("ice-servers: %w", err)
 	}
 	node.Gateway.ICE = servers.Configuration
+	return nil
+}
+
+// openSecret reads the file of the secret, if there is one.
+func (s *iceSettings) openSecret(log *slog.Logger) (err error) {
+	if s.secretFile == "" {
+		return nil
+	}
+	if s.secret, err = filereload.New("TURN secret", log, s.readSecret, s.secretFile); err != nil {
+		return fmt.Errorf("turn-secret-file: %w", err)
+	}
+	s.config.Secret = s.secret.Get
 	return nil
 }
 

@@ -37,6 +37,10 @@ const (
 )
 
 func run(program string, args, environ []string, stdout, stderr io.Writer) int {
+	parse, help := parse, help
+	if len(args) > 0 && args[0] == "relay" {
+		parse, help, args = parseRelay, relayHelp, args[1:]
+	}
 	verb := ""
 	switch {
 	case len(args) > 0 && args[0] == "version":
@@ -82,6 +86,9 @@ func run(program string, args, environ []string, stdout, stderr io.Writer) int {
 	ctx, restore := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	defer restore()
 	serve := s.serve
+	if s.relay.alone {
+		serve = s.serveRelay
+	}
 	if s.nodes > 0 {
 		serve = func(ctx context.Context, stdout io.Writer, restore func()) error {
 			return s.serveMany(ctx, args, stdout, stderr, restore)
@@ -130,6 +137,13 @@ func (s *settings) serve(ctx context.Context, stdout io.Writer, restore func()) 
 	if s.node.Store != nil {
 		defer s.node.Store.Close()
 	}
+	if err := s.startRelay(ctx); err != nil {
+		return err
+	}
+	if relay := s.relay.server; relay != nil {
+		defer relay.Close()
+		s.node.Collectors = append(s.node.Collectors, relay.Collector())
+	}
 	gc, limit := tuneMemory()
 	node, err := ringfleet.Start(s.node)
 	if err != nil {
@@ -165,7 +179,7 @@ func (s *settings) startLines(node *ringfleet.Node) string {
 		lines += fmt.Sprintf("ringfleet %s gossips on %s and listens for peers on %s, cluster %s\n",
 			node.Name(), node.GossipAddress(), node.PeerAddress(), s.node.Cluster.Name)
 	}
-	lines += s.api.startLine(node)
+	lines += s.api.startLine(node) + s.relay.startLine()
 	if s.node.DemoPage && node.ClientAddress() != nil {
 		lines += fmt.Sprintf(phonesPageLine, location(strings.Replace(scheme, "ws", "http", 1), node.ClientAddress()))
 	}
@@ -213,7 +227,7 @@ func (s *settings) reload(node *ringfleet.Node, gossip *gossipKeys) {
 	log := s.node.Logger
 	ctx, cancel := context.WithTimeout(context.Background(), auth.JWKSTimeout+time.Second)
 	defer cancel()
-	if err := errors.Join(node.Reload(), s.tokens.reload(ctx), s.ice.reload()); err != nil {
+	if err := errors.Join(node.Reload(), s.tokens.reload(ctx), s.ice.reload(), s.relay.reload()); err != nil {
 		log.Error("reload incomplete: earlier versions kept", "error", err)
 	} else {
 		log.Info("files read again")

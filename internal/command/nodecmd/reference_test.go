@@ -6,6 +6,7 @@ import (
 	"flag"
 	"fmt"
 	"io"
+	"net/netip"
 	"os"
 	"regexp"
 	"slices"
@@ -23,6 +24,7 @@ import (
 	"github.com/ringfleet/ringfleet/internal/verify/pushmock"
 	"github.com/ringfleet/ringfleet/internal/verify/testdb"
 	"github.com/ringfleet/ringfleet/push"
+	"github.com/ringfleet/ringfleet/relay"
 )
 
 var update = flag.Bool("update", false, "write docs/reference.md")
@@ -65,7 +67,7 @@ func TestReference(t *testing.T) {
 		strings.ReplaceAll(settingsText, "~", "`"))
 	writeSettings(&want)
 	want.WriteString("\n## Metrics\n\nA node in a cluster has these metrics, in addition to `go_…` and " +
-		"`process_…`. The metrics for events, traces, push and the store exist only\n" +
+		"`process_…`. The metrics for events, traces, push, the relay and the store exist only\n" +
 		"if they are configured; TLS, an issuer of tokens and the API add more.\n\n| metric | kind | labels | what it is " +
 		"|\n|---|---|---|---|\n")
 	writeMetrics(t, &want)
@@ -108,7 +110,17 @@ func (discardSink) Shutdown(context.Context) error                  { return nil
 
 func writeMetrics(t *testing.T, out io.Writer) {
 	t.Helper()
+	turn, err := relay.Start(relay.Config{
+		Address: "127.0.0.1:0", PublicIPs: []netip.Addr{netip.MustParseAddr("127.0.0.1")},
+		Secret: func() []byte { return []byte("secret") },
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer turn.Close()
 	node, err := ringfleet.Start(ringfleet.Config{
+		Collectors: []prometheus.Collector{turn.Collector()},
+
 		Store:   testdb.SQLite(t),
 		Cluster: &ringfleet.ClusterConfig{PeerAddress: "127.0.0.1:0", GossipAddress: "127.0.0.1:0"},
 		Gateway: gateway.Config{Authenticator: auth.Development{}},

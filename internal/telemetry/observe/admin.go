@@ -28,7 +28,7 @@ var Scopes = []string{ScopeMetrics, ScopeStatus, ScopeUsers, ScopeOperate, Scope
 type Admin struct {
 	Gatherer prometheus.Gatherer
 	Ready    func() error // nil while the node serves
-	Status   func() any   // returns the node's state, to be encoded as JSON
+	Status   func() any   // returns the node's state, to be encoded as JSON; nil for a relay
 	// StatusOfAll returns the state of all nodes of the cluster, to be encoded as JSON.
 	StatusOfAll   func(ctx context.Context) any
 	AcceptMembers func() error // see peers.Peers.AcceptMembers
@@ -67,13 +67,6 @@ func (a Admin) Handler() http.Handler {
 		}
 		writeText(w, http.StatusOK, "ready")
 	})
-	mux.Handle("POST /cluster/agree", a.require(ScopeOperate, func(w http.ResponseWriter, _ *http.Request) {
-		if err := a.AcceptMembers(); err != nil {
-			writeText(w, http.StatusConflict, err.Error())
-			return
-		}
-		writeText(w, http.StatusOK, "ok")
-	}))
 	if a.Events != nil {
 		mux.Handle("/events/", a.require(ScopeOperate, a.Events.ServeHTTP))
 	}
@@ -85,18 +78,32 @@ func (a Admin) Handler() http.Handler {
 		metrics = a.require(ScopeMetrics, metrics.ServeHTTP)
 	}
 	mux.Handle("GET /metrics", metrics)
-	mux.Handle("GET /status", a.require(ScopeStatus, func(w http.ResponseWriter, _ *http.Request) {
-		writeJSON(w, a.Status())
-	}))
-	mux.Handle("GET /status/nodes", a.require(ScopeStatus, func(w http.ResponseWriter, r *http.Request) {
-		writeJSON(w, a.StatusOfAll(r.Context()))
-	}))
+	if a.Status != nil {
+		a.handleCluster(mux)
+	}
 	if !a.NoPage {
 		mux.Handle("GET /{$}", pages.Operator())
 		mux.Handle("GET /page/", pages.Operator())
 	}
 	mux.Handle("GET /debug/pprof/", a.Tokens.Require(ScopeDebug, http.StripPrefix("/debug/pprof/", profiles())))
 	return http.NewCrossOriginProtection().Handler(mux)
+}
+
+// handleCluster adds the paths that a node has and a relay lacks.
+func (a Admin) handleCluster(mux *http.ServeMux) {
+	mux.Handle("POST /cluster/agree", a.require(ScopeOperate, func(w http.ResponseWriter, _ *http.Request) {
+		if err := a.AcceptMembers(); err != nil {
+			writeText(w, http.StatusConflict, err.Error())
+			return
+		}
+		writeText(w, http.StatusOK, "ok")
+	}))
+	mux.Handle("GET /status", a.require(ScopeStatus, func(w http.ResponseWriter, _ *http.Request) {
+		writeJSON(w, a.Status())
+	}))
+	mux.Handle("GET /status/nodes", a.require(ScopeStatus, func(w http.ResponseWriter, r *http.Request) {
+		writeJSON(w, a.StatusOfAll(r.Context()))
+	}))
 }
 
 // require checks the token, if tokens are configured.

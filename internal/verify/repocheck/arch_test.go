@@ -226,6 +226,15 @@ var rules = []rule{
 		bites:  sample{"store/store.go", "modernc.org/sqlite"},
 	},
 	{
+		in: []string{"./..."},
+		except: []string{
+			"./relay", "./internal/relayprobe", "./internal/command/...", "./cmd/...", "./internal/verify/...", "./loadtest",
+		},
+		never:  []string{"github.com/pion/..."},
+		reason: "a program that embeds a node links the TURN library only if it imports package relay",
+		bites:  sample{"node.go", "github.com/pion/turn/v5"},
+	},
+	{
 		in: []string{"./examples/..."},
 		only: []string{
 			"std", "others", ".", "./client/...", "./events", "./gateway/auth", "./invitation", "./examples/...",

@@ -1,0 +1,84 @@
+package nodecmd
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"net"
+	"net/netip"
+	"slices"
+	"time"
+
+	"github.com/ringfleet/ringfleet/internal/sys/ipaddr"
+)
+
+const lookupTimeout = 10 * time.Second
+
+// findPublicIPs returns the default of relay-public-ip.
+func findPublicIPs(ctx context.Context, host string, log *slog.Logger) ([]netip.Addr, error) {
+	if host == "localhost" {
+		host = "127.0.0.1"
+	}
+	if ip, err := netip.ParseAddr(host); err == nil {
+		return []netip.Addr{ip.Unmap()}, nil
+	}
+	interfaces, err := ipaddr.Interfaces()
+	if err != nil {
+		return nil, fmt.Errorf("list the machine's addresses: %w", err)
+	}
+	ctx, cancel := context.WithTimeout(ctx, lookupTimeout)
+	defer cancel()
+	resolved, lookupErr := net.DefaultResolver.LookupNetIP(ctx, "ip", host)
+	for i, ip := range resolved {
+		resolved[i] = ip.Unmap()
+	}
+	ips, err := choosePublicIPs(resolved, interfaces)
+	switch {
+	case err != nil && lookupErr != nil:
+		return nil, fmt.Errorf("relay-host: %w: add the DNS record, or set relay-public-ip", lookupErr)
+	case err != nil:
+		return nil, fmt.Errorf("relay-host %s resolves to %v: %w: set relay-public-ip", host, resolved, err)
+	case !slices.Contains(resolved, ips[0]) || !ipaddr.IsPublic(ips[0]):
+		log.Warn("relay-host resolves to no public address: check the address that the relay uses",
+			"resolved", resolved, "used", ips, "hint", "--relay-public-ip")
+	}
+	return ips, nil
+}
+
+// choosePublicIPs chooses at most one address of each family among the addresses of the relay's name. If the name has
+// only loopback addresses or none, it chooses the machine's public IPv4 address, provided that there is exactly one.
+func choosePublicIPs(resolved, interfaces []netip.Addr) ([]netip.Addr, error) {
+	usable := selectIPs(resolved, netip.Addr.IsGlobalUnicast)
+	if len(usable) == 0 {
+		if own := selectIPs(selectIPs(interfaces, netip.Addr.Is4), ipaddr.IsPublic); len(own) == 1 {
+			return own, nil
+		}
+		return nil, errors.New("devices cannot reach that address, which is probably from /etc/hosts")
+	}
+	var chosen []netip.Addr
+	for _, family := range [][]netip.Addr{selectIPs(usable, netip.Addr.Is4), selectIPs(usable, netip.Addr.Is6)} {
+		if public := selectIPs(family, ipaddr.IsPublic); len(public) > 0 {
+			family = public
+		}
+		switch own := selectIPs(family, func(ip netip.Addr) bool { return slices.Contains(interfaces, ip) }); {
+		case len(own) > 0:
+			chosen = append(chosen, own[0])
+		case len(family) > 1:
+			return nil, errors.New("it is unclear which of these addresses leads to this machine")
+		default:
+			chosen = append(chosen, family...)
+		}
+	}
+	return chosen, nil
+}
+
+// selectIPs returns the distinct addresses for which keep is true.
+func selectIPs(ips []netip.Addr, keep func(netip.Addr) bool) (kept []netip.Addr) {
+	for _, ip := range ips {
+		if keep(ip) && !slices.Contains(kept, ip) {
+			kept = append(kept, ip)
+		}
+	}
+	return kept
+}

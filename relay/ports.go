@@ -1,0 +1,110 @@
+package relay
+
+import (
+	"cmp"
+	"errors"
+	"maps"
+	"math/rand/v2"
+	"net"
+	"net/netip"
+	"slices"
+
+	"golang.org/x/time/rate"
+)
+
+// maxBindFailures bounds the system calls of one search for a port. Other programs may use ports of the range.
+const maxBindFailures = 100
+
+// user has the limits that all allocations of a user share.
+type user struct {
+	allocations   int           // guarded by Server.mu
+	send, receive *rate.Limiter // in bytes
+}
+
+// open gives an allocation its port and its user. network is udp4 or udp6.
+func (s *Server) open(a *allocation, network string) (refusal, error) {
+	family := slices.IndexFunc(s.config.PublicIPs, func(ip netip.Addr) bool { return ip.Is4() == (network == "udp4") })
+	pseudonym := a.credential.pseudonym
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	switch {
+	case s.draining:
+		return draining, errors.New("the relay is shutting down")
+	case family < 0:
+		return unsupported, errors.New("the relay has no public address for " + network)
+	case s.atQuota(pseudonym):
+		return userAllocations, errors.New("the user has too many allocations")
+	}
+	if err := s.bind(a, network, s.config.PublicIPs[family]); err != nil {
+		return noPort, err
+	}
+	if a.user = s.users[pseudonym]; a.user == nil {
+		bytes := s.config.UserMbps * (1_000_000 / 8)
+		a.user = &user{send: rate.NewLimiter(rate.Limit(bytes), bytes), receive: rate.NewLimiter(rate.Limit(bytes), bytes)}
+		s.users[pseudonym] = a.user
+	}
+	a.user.allocations++
+	s.allocations[a.public] = a
+	s.metrics.allocations.WithLabelValues(a.endpoint.transport).Inc()
+	s.metrics.opened.Inc()
+	return "", nil
+}
+
+// atQuota reports whether a user may have no further allocation. The caller holds s.mu.
+func (s *Server) atQuota(pseudonym string) bool {
+	u := s.users[pseudonym]
+	return u != nil && u.allocations >= s.config.UserAllocations
+}
+
+// bind opens a random free port of the range. The caller holds s.mu.
+func (s *Server) bind(a *allocation, network string, public netip.Addr) error {
+	local := s.localIP(public)
+	ports := int(s.config.MaxPort-s.config.MinPort) + 1
+	first := rand.IntN(ports)
+	err := errors.New("all ports of the range are allocated")
+	for i, failures := 0, 0; i < ports && failures < maxBindFailures; i++ {
+		port := s.config.MinPort + uint16((first+i)%ports)
+		if a.public = netip.AddrPortFrom(public, port); s.allocations[a.public] != nil {
+			continue
+		}
+		if a.UDPConn, err = net.ListenUDP(network, &net.UDPAddr{IP: local, Port: int(port)}); err == nil {
+			return nil
+		}
+		failures++
+	}
+	return err
+}
+
+// localIP returns the address on which the ports of a public address are opened, or nil for every interface.
+func (s *Server) localIP(public netip.Addr) net.IP {
+	if slices.Contains(s.filter.Load().interfaces, public) {
+		return public.AsSlice()
+	}
+	if listener := addrPort(cmp.Or(s.Address(), s.TLSAddress())).Addr(); listener.Is4() == public.Is4() {
+		return listener.AsSlice()
+	}
+	return nil
+}
+
+// release undoes open.
+func (s *Server) release(a *allocation) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	delete(s.allocations, a.public)
+	a.user.allocations--
+	s.metrics.allocations.WithLabelValues(a.endpoint.transport).Dec()
+}
+
+func (s *Server) allocationAt(public netip.AddrPort) *allocation {
+	s.mu.RLock()
+	defer s.mu.RUnlock()
+	return s.allocations[public]
+}
+
+// forgetIdleUsers removes the users without allocations. release keeps them, because otherwise a user would get a new
+// burst of bandwidth with each allocation.
+func (s *Server) forgetIdleUsers() {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	maps.DeleteFunc(s.users, func(_ string, u *user) bool { return u.allocations == 0 })
+}
