@@ -21,7 +21,7 @@ const (
 	inboxSize = 256
 	// maxPacket is the size of pion's buffers in bytes. Only smaller packets are relayed.
 	maxPacket = 1600
-	// minCharge is how many bytes of bandwidth a small packet uses up, because it costs as much CPU time as a large packet.
+	// minCharge is how many bytes a small packet counts as, because it costs as much CPU time as a large packet.
 	minCharge = 250
 )
 

@@ -145,9 +145,10 @@ func TestCoturn(t *testing.T) {
 	t.Cleanup(func() { _ = cmd.Wait() })
 	ctx, cancel := context.WithTimeout(t.Context(), 30*time.Second)
 	defer cancel()
+	poll := time.Tick(20 * time.Millisecond) // until coturn listens
 	for _, url := range []string{"stun:" + address, "turn:" + address + "?transport=tcp"} {
 		for Probe(ctx, url, username, password, nil) != nil && ctx.Err() == nil {
-			time.Sleep(20 * time.Millisecond)
+			<-poll
 		}
 	}
 	probeAll(t, address)

@@ -40,6 +40,9 @@ func (s *iceSettings) register(f *flag.FlagSet) {
 
 // resolve sets the configuration's ICE.
 func (s *iceSettings) resolve(node *ringfleet.Config) error {
+	if s.config.TTL == 0 {
+		return fmt.Errorf("turn-credential-ttl is 0s: %w", ice.ErrTTL)
+	}
 	if s.config.URLs = flagset.Split(s.urls); len(s.config.URLs) == 0 {
 		s.config.URLs = s.defaultURLs
 	}
@@ -55,7 +58,7 @@ func (s *iceSettings) resolve(node *ringfleet.Config) error {
 		return fmt.Errorf("ice-servers: %w: want turn-secret-file, too", err)
 	case errors.Is(err, ice.ErrNoTURN) || len(s.config.URLs) == 0:
 		return errors.New("turn-secret-file and ice-relay-only need a URL such as turn:turn.example.com in ice-servers")
-	case errors.Is(err, ice.ErrTTL) || s.config.TTL == 0:
+	case errors.Is(err, ice.ErrTTL):
 		return fmt.Errorf("turn-credential-ttl is %v: %w", s.config.TTL, ice.ErrTTL)
 	case err != nil:
 		return fmt.Errorf("ice-servers: %w", err)

@@ -29,7 +29,7 @@ type callSide struct {
 	video, audio []byte
 }
 
-// TestRelayCost is make relay-bench. It measures the CPU time of a relay process under evenly paced calls.
+// TestRelayCost is make relay-bench. It measures the CPU time of a relay process under paced calls.
 func TestRelayCost(t *testing.T) {
 	if *relayCalls == 0 {
 		t.Skip("make relay-bench runs it")
@@ -98,9 +98,11 @@ func (p relayProcess) runCalls(sides []callSide) (sent, arrived float64) {
 		}()
 	}
 	gap := time.Second / time.Duration(packetsPerSecond*len(sides))
-	packets, begin := int(costDuration/gap), time.Now()
+	packets, begin, tick := int(costDuration/gap), time.Now(), time.Tick(time.Millisecond)
 	for i := range packets {
-		time.Sleep(time.Duration(i)*gap - time.Since(begin))
+		for time.Since(begin) < time.Duration(i)*gap {
+			<-tick
+		}
 		side := sides[i%len(sides)]
 		packet := side.video
 		if i/len(sides)%audioEvery == 0 {
@@ -111,7 +113,7 @@ func (p relayProcess) runCalls(sides []callSide) (sent, arrived float64) {
 		}
 	}
 	for end := time.Now().Add(time.Second); received.Load() < int64(packets) && time.Now().Before(end); {
-		time.Sleep(time.Millisecond)
+		<-tick
 	}
 	return float64(packets), float64(received.Load())
 }

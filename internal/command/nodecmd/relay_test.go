@@ -75,7 +75,8 @@ func startRelayProcess(t *testing.T, args ...string) relayProcess {
 // find waits until the output matches a pattern, and returns the pattern's group.
 func (p relayProcess) find(pattern string) string {
 	p.t.Helper()
-	for end := time.Now().Add(time.Minute); time.Now().Before(end); time.Sleep(10 * time.Millisecond) {
+	poll := time.Tick(10 * time.Millisecond)
+	for end := time.Now().Add(time.Minute); time.Now().Before(end); <-poll {
 		if m := regexp.MustCompile(pattern).FindStringSubmatch(p.stderr.String()); m != nil {
 			return m[1]
 		}
