@@ -27,7 +27,7 @@ try {
 
   cpSync(join(root, "test/consumer"), folder, { recursive: true });
   run(folder, "npm", "install", "--silent", "--no-audit", "--no-fund");
-  for (const page of ["javascript.md", "agora.md", "video.md"]) {
+  for (const page of ["javascript.md", "agora.md", "video.md", "web-element.md"]) {
     for (const [file] of readFileSync(join(root, "../../docs", page), "utf8").matchAll(/\bdist\/[\w./]+\w/g))
       if (!existsSync(join(folder, "node_modules/ringfleet", file)))
         throw new Error(`docs/${page} names ${file}, which is not in the package`);
@@ -45,7 +45,11 @@ try {
   process.env.NODE_OPTIONS = "--openssl-legacy-provider";
   run(folder, join(folder, "node_modules/.bin/webpack"), "--mode", "production", "./page.js", "-o", "webpack");
   delete process.env.NODE_OPTIONS;
-  for (const page of ["esbuild.js", "webpack/main.js"]) run(folder, process.execPath, page);
+  for (const page of ["esbuild.js", "webpack/main.js"]) {
+    run(folder, process.execPath, page);
+    if (!readFileSync(join(folder, page), "utf8").includes("customElements.define"))
+      throw new Error(`${page} lacks ringfleet/ui: check sideEffects in package.json`);
+  }
 } catch (error) {
   console.error(String(error.message).split("\n")[0]);
   process.exitCode = 1;

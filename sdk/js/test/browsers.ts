@@ -18,7 +18,7 @@ function pathOf(program: string) {
 }
 
 /** Starts the system's Chromium, which reaches this machine only. With `camera` it has fake devices. */
-export function launchChromium({ backForwardCache = false, camera = false } = {}): Promise<Browser> {
+export function launchChromium({ backForwardCache = false, camera = false, autoplay = true } = {}): Promise<Browser> {
   return chromium.launch({
     executablePath: pathOf("chromium"),
     chromiumSandbox: false, // root cannot have it, nor can most containers
@@ -27,7 +27,7 @@ export function launchChromium({ backForwardCache = false, camera = false } = {}
       "--disable-component-update",
       "--host-resolver-rules=MAP stranger.test 127.0.0.1 , MAP * ~NOTFOUND , EXCLUDE 127.0.0.1",
       "--allow-loopback-in-peer-connection",
-      "--autoplay-policy=no-user-gesture-required",
+      `--autoplay-policy=${autoplay ? "no-user-gesture-required" : "document-user-activation-required"}`,
       "--disable-features=WebRtcHideLocalIpsWithMdns", // mDNS would send multicast packets
       ...(camera ? ["--use-fake-device-for-media-stream=fps=5", "--use-fake-ui-for-media-stream"] : []),
     ],

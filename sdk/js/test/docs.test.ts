@@ -31,6 +31,7 @@ const pages = [
   "docs/agora.md",
   "docs/recipes.md",
   "docs/video.md",
+  "docs/web-element.md",
   "sdk/js/README.md",
   "README.md",
 ];
@@ -86,6 +87,7 @@ declare function toast(text: string): void;
       "ringfleet/rtm": ["../../src/rtm.ts"],
       "ringfleet/react": ["../../src/react.ts"],
       "ringfleet/webrtc": ["../../src/webrtc.ts"],
+      "ringfleet/ui": ["../../src/ui.ts"],
       "ringfleet/crossing": ["../../src/crossing.ts"],
       "ringfleet/group": ["../../src/group.ts"],
       "ringfleet/busy": ["../../src/busy.ts"],

@@ -237,6 +237,7 @@ describe("video", { timeout: 600_000 }, () => {
     await bob.getByText("Connected", { exact: true }).waitFor();
     for (const page of [alice, bob]) await decodes(page, 1);
 
+    for (const page of [alice, bob]) await page.evaluate("document.querySelector('ringfleet-call').endedMs = Infinity");
     await click(alice, "Hang up");
     await bob.getByText("alice hung up", { exact: true }).waitFor();
     await alice.getByText("You hung up", { exact: true }).waitFor();

@@ -69,6 +69,7 @@ svg {
 .name, .message { display: -webkit-box; overflow: hidden; -webkit-box-orient: vertical; -webkit-line-clamp: 2; }
 .name { font-size: 1.6em; font-weight: 600; line-height: 1.25; }
 .status { display: flex; flex-wrap: wrap; justify-content: center; gap: 0 .6em; color: var(--_dim); }
+:host([state=ended]) .status { flex-direction: column; }
 .time { font-variant-numeric: tabular-nums; }
 :host([state=reconnecting]) #status, :host([state=no-media]) #status { color: var(--ringfleet-warning, #ffc857); }
 .team, .badge { color: var(--_dim); font-size: .875em; }
@@ -93,6 +94,12 @@ svg {
 }
 .local-video { place-self: end; }
 .tile:not(.has-video) + .local-video { place-self: start; max-width: 26cqw; }
+@container (min-width: 42em) {
+  .has-video + .local-video, .has-screen .remote-video { position: absolute; bottom: 1em; max-width: 22cqw; }
+  .has-video + .local-video { inset-inline-end: .75em; grid-area: auto; }
+  .has-screen .remote-video { top: auto; inset-inline: .75em auto; }
+}
+.has-screen + .local-video, .has-screen .remote-video { max-height: 16cqh; }
 .mirrored { scale: -1 1; }
 
 button {
@@ -116,6 +123,7 @@ button:focus-visible:not(.allow-sound) .face, .allow-sound:focus-visible {
   display: flex; flex-wrap: wrap; justify-content: center; gap: min(.6em, 1.8cqw); width: fit-content;
   margin: auto; padding: .5em; border-radius: 2em; background: var(--_glass);
 }
+.controls:not(.captioned) { font-size: min(1em, 5.3cqw); }
 .captioned { flex-wrap: nowrap; width: auto; max-width: 21em; padding: 0 0 3cqh; background: none; }
 .captioned button { flex: 0 1 7em; }
 .captioned .face { font-size: 1.25em; }
@@ -125,7 +133,10 @@ button:focus-visible:not(.allow-sound) .face, .allow-sound:focus-visible {
 .tools { display: grid; gap: .5em; place-self: start end; font-size: .92em; }
 .tools .face { background: var(--_glass); }
 
-.notice { align-self: center; padding: .55em 1em; border-radius: 1.2em; background: var(--_surface); font-size: .875em; }
+.notice {
+  z-index: 1; align-self: center; padding: .55em 1em;
+  border-radius: 1.2em; background: var(--_surface); font-size: .875em;
+}
 .problem {
   display: flex; align-items: center; gap: .5em; padding-inline-end: .4em; text-align: start;
   border: 1px solid var(--ringfleet-warning, #ffc857);
@@ -148,8 +159,9 @@ button:focus-visible:not(.allow-sound) .face, .allow-sound:focus-visible {
 @container (max-width: 15em) {
   .stage, .controls, .allow-sound { font-size: .8em; }
   .notice, .banner { font-size: .72em; }
-  .controls:not(.captioned) { padding: .35em; font-size: .68em; }
+  .controls:not(.captioned) { margin-bottom: -.4em; padding: .35em; font-size: 5.8cqw; }
   .hang-up .face { width: 3em; }
+  .local-video { max-height: 19cqh; }
   .banner { flex-wrap: wrap; }
   .banner p { flex-basis: 100%; }
 }

@@ -96,8 +96,9 @@ export function newView(host: HTMLElement, changed: () => void) {
   const drawDetails = (line: Line, t: Translate) => {
     const { call } = line;
     panel.setAttribute("aria-label", t("call", titleOf(call)));
-    setText(status, t(statusOf(line)[1], titleOf(call)));
-    setText(time, call.outcome?.outcome === "accepted" ? duration(call.talkMs) : "");
+    const [state, text] = statusOf(line);
+    setText(status, t(text, titleOf(call)));
+    setText(time, state === "connected" || call.end?.talkMs ? duration(call.talkMs) : "");
     setParagraphs(
       team,
       teamOf(call).map((i) => `${embed(nameOf(i))}: ${t(memberText(i), nameOf(i))}`),
@@ -114,7 +115,8 @@ export function newView(host: HTMLElement, changed: () => void) {
     const media = state === "connected" ? peer : { microphone: state === "held" ? undefined : peer?.microphone };
     const picture = call && !teamOf(call).length ? call.peerPicture : "";
     tile.update({ name: call ? titleOf(call) : "", picture, ...media }, host.hasAttribute("muted"), t);
-    preview.update(state === "held" ? undefined : devices?.tracks.camera);
+    // The preview stays while the peer holds the call, because the peer can resume at any moment.
+    preview.update(call?.held ? undefined : devices?.tracks.camera);
     preview.element.classList.toggle("mirrored", devices?.facing !== "environment");
 
     // Once a call has had video the element stays large, so that the buttons do not move under the pointer.

@@ -1,4 +1,5 @@
 import { Client } from "ringfleet";
+import "ringfleet/ui";
 import AgoraRTM, { createInstance } from "ringfleet/rtm";
 import { signToken } from "ringfleet/server";
 

@@ -1,5 +1,6 @@
 import { Client, RingfleetError } from "ringfleet";
 import type { IncomingInvitation, Outcome } from "ringfleet";
+import "ringfleet/ui";
 import AgoraRTM from "ringfleet/rtm";
 import type { LocalInvitation, RtmClient, RtmStatusCode } from "ringfleet/rtm";
 import { createApi } from "ringfleet/server";
@@ -25,6 +26,8 @@ export async function ring(): Promise<string> {
 }
 
 export const videoCall = () => connect(client.call("bob"), new RTCPeerConnection());
+
+export const dial = () => document.querySelector("ringfleet-call")?.dial("bob", { video: true }).ended;
 
 export const codeOf = (error: unknown) => (error instanceof RingfleetError ? error.code : "");
 

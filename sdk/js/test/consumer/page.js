@@ -1,4 +1,5 @@
 import { Client } from "ringfleet";
+import "ringfleet/ui";
 import AgoraRTM from "ringfleet/rtm";
 
 const client = new Client("ws://localhost:8080", { user: "alice" });

@@ -1,0 +1,120 @@
+/** Pages with <ringfleet-call> for ui.test.ts, and the checks that apply to every state. */
+
+import assert from "node:assert/strict";
+import { createHash } from "node:crypto";
+import { once } from "node:events";
+import { readFileSync } from "node:fs";
+import { createServer } from "node:http";
+import type { AddressInfo } from "node:net";
+import axeCore from "axe-core";
+import type { Page } from "playwright-core";
+import type { ScreenState } from "../src/ui.js";
+import { codeBelow } from "./manual.js";
+
+declare const axe: typeof axeCore;
+
+/** What a test can see and break in a page. */
+export interface Probe {
+  tracks: MediaStreamTrack[];
+  connections: RTCPeerConnection[];
+  tones: AudioContext[];
+  /** The names of the errors with which the devices fail. */
+  errors: { audio?: string; video?: string };
+  /** The devices open when this promise has resolved. */
+  prompt?: Promise<void>;
+  allow?: () => void;
+}
+
+export const manualPage = codeBelow("docs/web-element.md", "A page that makes and takes calls")[0]!;
+
+/** Serves the manual's page and the files, under a policy that allows only the page's own script inline. */
+export async function startSite(files: Map<string, string>) {
+  const hash = createHash("sha256")
+    .update(/<script>(.*)<\/script>/s.exec(manualPage)![1]!)
+    .digest("base64");
+  const policy = `default-src 'self'; script-src 'self' 'sha256-${hash}'; connect-src ws:; require-trusted-types-for 'script'`;
+  files.set("/", manualPage);
+  for (const file of ["dist/ringfleet.js", "dist/ui.js"])
+    files.set(`/node_modules/ringfleet/${file}`, readFileSync(new URL(`../../${file}`, import.meta.url), "utf8"));
+  const server = createServer(({ url = "" }, response) => {
+    const type = { js: "text/javascript", css: "text/css" }[url.split(".")[1] ?? ""] ?? "text/html";
+    response.writeHead(200, { "Content-Type": type, "Content-Security-Policy": policy }).end(files.get(url));
+  }).unref();
+  await once(server.listen(0, "127.0.0.1"), "listening");
+  return `http://127.0.0.1:${(server.address() as AddressInfo).port}/`;
+}
+
+/** Runs in a page before its scripts. It defines `probe`, and sends the manual's address to the test's node. */
+export function installProbe({ node, width }: { node: string; width: number }): void {
+  const probe: Probe = { tracks: [], connections: [], tones: [], errors: {} };
+  const devices = navigator.mediaDevices;
+  const open = devices.getUserMedia.bind(devices);
+  devices.getUserMedia = devices.getDisplayMedia = async ({ audio, video }: MediaStreamConstraints = {}) => {
+    await probe.prompt;
+    const error = (audio && probe.errors.audio) || (video && probe.errors.video);
+    if (error) throw new DOMException("", error);
+    // Small pictures and unprocessed sound save processor time.
+    const stream = await open({ audio: audio && { echoCancellation: false }, video: video && { width } });
+    probe.tracks.push(...stream.getTracks());
+    return stream;
+  };
+  const recorded = <T extends object>(Class: new () => T, list: T[]) =>
+    new Proxy(Class, { construct: () => list[list.push(new Class()) - 1]! });
+  Object.assign(window, {
+    probe,
+    RTCPeerConnection: recorded(RTCPeerConnection, probe.connections),
+    AudioContext: recorded(AudioContext, probe.tones),
+    WebSocket: class extends WebSocket {
+      constructor(url: string, protocol: string) {
+        super(url.replace("ws://localhost:8080", node), protocol);
+      }
+    },
+  });
+}
+
+export const reaches = (page: Page, state: ScreenState) =>
+  page.locator(`ringfleet-call[state=${state}]`).waitFor({ state: "attached" });
+
+export const part = (page: Page, name: string) => page.locator(`[part=${name}]`);
+
+export const shows = (page: Page, text: string) => part(page, "panel").getByText(text).first().waitFor();
+
+/** Moves to a button with the Tab key, and presses Enter. */
+export async function press(page: Page, name: string): Promise<void> {
+  const button = page.getByRole("button", { name, exact: true });
+  const direction = (b: Element) => {
+    const { activeElement } = b.getRootNode() as Document;
+    if (activeElement === b) return "Enter";
+    return activeElement && b.compareDocumentPosition(activeElement) & b.DOCUMENT_POSITION_FOLLOWING
+      ? "Shift+Tab"
+      : "Tab";
+  };
+  for (let presses = 0, key; key !== "Enter"; presses++) {
+    assert.ok(presses < 20, `the keyboard does not reach ${name}`);
+    await page.keyboard.press((key = await button.evaluate(direction)));
+  }
+}
+
+export const phoneSize = { width: 360, height: 640 };
+
+/** Waits for a state and a text. Then axe-core must find nothing, and the buttons and the name must fit the display. */
+export async function inspect(page: Page, state: ScreenState, text: string, shot: string = state): Promise<void> {
+  await reaches(page, state);
+  await shows(page, text);
+  if (!(await page.evaluate("!!window.axe"))) await page.evaluate(axeCore.source);
+  const findings = await page.evaluate(async () => {
+    const { violations } = await axe.run({ preload: false, resultTypes: ["violations"] });
+    const parts = document.querySelector("ringfleet-call")!.shadowRoot!.querySelectorAll("button, p:not(.spoken p)");
+    const outside = Array.from(parts).filter((element) => {
+      const { left, top, right, bottom } = element.getBoundingClientRect();
+      return left < 0 || top < 0 || right > innerWidth || bottom > innerHeight;
+    });
+    return [...violations.map(({ id, nodes }) => `${id}: ${nodes[0]!.html}`), ...outside.map((e) => e.outerHTML)];
+  });
+  assert.deepEqual(findings, [], shot);
+  if (!process.env.SHOTS) return;
+  for (const [name, size] of Object.entries({ desktop: { width: 1024, height: 640 }, phone: phoneSize })) {
+    await page.setViewportSize(size);
+    await page.screenshot({ path: `${process.env.SHOTS}/${shot}-${name}.png` });
+  }
+}

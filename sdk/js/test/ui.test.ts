@@ -1,0 +1,309 @@
+/** <ringfleet-call> in Chromium, on the page of docs/web-element.md. */
+
+import assert from "node:assert/strict";
+import { after, before, describe, test } from "node:test";
+import type { TestContext } from "node:test";
+import type { Browser, Page } from "playwright-core";
+import { createElement } from "react";
+import { renderToString } from "react-dom/server";
+import { WebSocket } from "ws";
+import { Client } from "../src/index.js";
+import type { ClientOptions, IncomingCall } from "../src/index.js";
+import { defaultTexts } from "../src/ui.js";
+import type { RingfleetCallElement } from "../src/ui.js";
+import { launchChromium } from "./browsers.js";
+import {
+  inspect,
+  installProbe,
+  manualPage,
+  part,
+  phoneSize,
+  press,
+  reaches,
+  shows,
+  startSite,
+} from "./element-page.js";
+import type { Probe } from "./element-page.js";
+import { bundleSnippet, codeBelow } from "./manual.js";
+import { TestNode } from "./node.js";
+import { until } from "./phone.js";
+
+// The globals of a page.
+declare const element: RingfleetCallElement;
+declare const probe: Probe;
+declare const ringfleet: { Client: typeof Client };
+
+const files = new Map<string, string>();
+let browser: Browser;
+let node: TestNode;
+let site: string;
+before(async () => {
+  [browser, node, site] = await Promise.all([
+    launchChromium({ camera: true, autoplay: false }),
+    TestNode.start(),
+    startSite(files),
+  ]);
+});
+after(() => Promise.all([browser.close(), node.kill()]));
+
+/** An error in the page's console fails the test. That includes violations of its policy and React's warnings. */
+async function newPage(t: TestContext) {
+  const page = await browser.newPage({ viewport: phoneSize, reducedMotion: "reduce" });
+  page.setDefaultTimeout(60_000);
+  const errors: string[] = [];
+  page.on("pageerror", (error) => errors.push(String(error)));
+  page.on("console", (message) => message.type() === "error" && errors.push(message.text()));
+  t.after(async () => {
+    await page.close();
+    assert.deepEqual(errors, []);
+  });
+  await page.addInitScript(installProbe, { node: node.url, width: process.env.SHOTS ? 640 : 160 });
+  return page;
+}
+
+const holds = (page: Page, condition: () => boolean) => until(() => page.evaluate(condition), String(condition));
+
+/** Opens the manual's page. With options, another client replaces the page's client. */
+async function open(t: TestContext, user: string, options?: ClientOptions) {
+  const page = await newPage(t);
+  await page.goto(`${site}#${user}${options ? "-unused" : ""}`);
+  await page.evaluate(
+    async (own) => {
+      element.endedMs = Infinity;
+      if (own) await (element.client = new ringfleet.Client("ws://localhost:8080", own)).login();
+    },
+    options && { user, ...options },
+  );
+  await holds(page, () => element.client!.connection === "connected");
+  return page;
+}
+
+/** A user without a browser and without media. */
+async function caller(t: TestContext, user: string, name?: string) {
+  const client = new Client(node.url, { user, name, WebSocket });
+  t.after(() => client.logout());
+  await client.login();
+  return client;
+}
+
+const dial = (page: Page, user: string, video = true) =>
+  page.evaluate(([u, video]) => void element.dial(u, { video }), [user, video] as const);
+
+/** Waits until the open devices are these. */
+async function uses(page: Page, wanted: string) {
+  const list = () =>
+    probe.tracks
+      .filter((t) => t.readyState === "live")
+      .map((t) => (t.enabled ? t.kind : "muted"))
+      .join(" ");
+  await until(async () => (await page.evaluate(list)) === wanted, `the open devices are "${wanted}"`);
+}
+
+const plays = (page: Page, name = "remote-video") =>
+  part(page, name)
+    .filter({ visible: true })
+    .evaluate((video: HTMLVideoElement) => new Promise((resolve) => video.requestVideoFrameCallback(resolve)));
+
+describe("the element", { concurrency: 2, timeout: 600_000 }, () => {
+  test("the manual's page goes through each state of a video call by keyboard", async (t) => {
+    assert.ok(manualPage.trim().split("\n").length <= 15);
+    const [alice, bob] = await Promise.all([open(t, "alice"), open(t, "bob")]);
+    await bob.getByLabel("User").focus();
+    await alice.getByLabel("User").fill("bob");
+    await press(alice, "Call");
+    await inspect(alice, "calling", "Ringing…");
+    await bob.keyboard.type("a b\n");
+    assert.equal(await bob.getByLabel("User").inputValue(), "a b");
+    await inspect(bob, "incoming", "Incoming video call");
+    assert.equal(await bob.locator("[aria-live=assertive]").textContent(), "alice: Incoming video call");
+    assert.equal(await bob.evaluate(() => probe.tracks.length + probe.connections.length), 0);
+    assert.equal(await bob.evaluate(() => element.shadowRoot!.getAnimations().length), 0);
+    await holds(bob, () => probe.tones[0]!.state === "running");
+
+    await bob.evaluate(() => void (probe.prompt = new Promise((resolve) => (probe.allow = resolve))));
+    await press(bob, "Accept");
+    await inspect(bob, "connecting", "Allow access");
+    await bob.evaluate(() => probe.allow!());
+    for (const page of [alice, bob]) await plays(page);
+    await inspect(alice, "connected", "Connected");
+    await holds(bob, () => probe.tones.every(({ state }) => state === "closed"));
+
+    for (const first of [true, false]) {
+      await press(bob, "Share screen");
+      await plays(alice, "remote-screen");
+      if (first) await inspect(alice, "connected", "Connected", "screen");
+      await press(bob, "Stop sharing");
+      await part(alice, "remote-screen").waitFor({ state: "hidden" });
+    }
+    assert.equal(await bob.evaluate(() => probe.connections[0]!.getTransceivers().length), 3);
+
+    await press(alice, "Hold");
+    await inspect(alice, "held", "On hold");
+    await inspect(bob, "held", "alice put you on hold", "held-by-peer");
+    await press(alice, "Resume");
+    await press(bob, "Turn camera off");
+    await press(bob, "Turn camera on");
+    await plays(alice);
+    await press(bob, "Turn camera off");
+    await press(bob, "Mute");
+    await uses(bob, "muted");
+    await inspect(alice, "connected", "Muted", "peer-muted");
+    assert.ok(await part(alice, "remote-video").isHidden());
+
+    await alice.evaluate(() => probe.connections[0]!.close());
+    await inspect(alice, "reconnecting", "Reconnecting…");
+    await alice.evaluate("{ const now = performance.now.bind(performance); performance.now = () => now() + 15000; 0 }");
+    await inspect(alice, "no-media", "No audio or video");
+
+    await bob.reload();
+    await plays(bob);
+    await uses(bob, "muted"); // the reload has turned nothing on
+    await press(bob, "Turn camera on");
+    await plays(alice);
+
+    await press(bob, "Hang up");
+    await inspect(alice, "ended", "bob hung up");
+    for (const page of [alice, bob]) await uses(page, "");
+    await press(alice, "Close");
+    await reaches(alice, "idle");
+    assert.equal(await alice.evaluate(() => document.activeElement!.textContent), "Call");
+  });
+
+  test("a call continues without a camera, and a second call puts it on hold", async (t) => {
+    const [carol, dave] = await Promise.all([open(t, "carol"), open(t, "dave", { callWaiting: true })]);
+    await carol.evaluate(() => (probe.errors.video = "NotAllowedError"));
+    await dial(carol, "dave");
+    await press(dave, "Audio only");
+    await inspect(carol, "connected", defaultTexts.cameraDenied, "camera-blocked");
+    for (const page of [carol, dave]) await uses(page, "audio");
+    for (const [error, key] of [
+      ["NotFoundError", "cameraMissing"],
+      ["NotReadableError", "cameraBusy"],
+      ["", "connected"],
+    ] as const) {
+      await carol.evaluate((name) => (probe.errors.video = name), error);
+      await press(carol, "Turn camera on");
+      await shows(carol, defaultTexts[key]);
+    }
+    await carol.evaluate(() => {
+      Object.defineProperty(navigator, "maxTouchPoints", { value: 5 });
+      probe.tracks[1]!.getSettings = () => ({ facingMode: "user" });
+    });
+    await press(carol, "Switch camera");
+    await holds(carol, () => probe.tracks.map((track) => track.readyState).join() === "live,ended,live");
+    await plays(dave);
+
+    const second = (await caller(t, "erin")).call("dave", { video: true });
+    await inspect(dave, "connected", "Incoming video call", "second-call");
+    await press(dave, "Accept");
+    await reaches(carol, "held");
+    await holds(dave, () => probe.connections[0]!.getSenders()[0]!.getParameters().encodings[0]!.active === false);
+    await press(dave, "Resume");
+    await reaches(carol, "connected");
+    await until(() => second.peerHeld);
+    await second.hangUp();
+    await shows(dave, "erin hung up");
+    await uses(dave, "audio");
+
+    // An element of another document gets its class only when it is inserted, after the property was set.
+    await dave.evaluate(() => {
+      const early = document.implementation.createHTMLDocument().createElement("ringfleet-call");
+      element.replaceWith(Object.assign(early, { client: element.client }));
+    });
+    await plays(dave);
+    await dave.evaluate(() => document.querySelector("ringfleet-call")!.remove());
+    await shows(carol, "dave hung up");
+    await uses(dave, "");
+  });
+
+  test("names stay text, texts and colours can be replaced, and each ending has its reason", async (t) => {
+    const name = `<img src=x> $& ${"مكتب الاستقبال ".repeat(3)}`.trim();
+    const [page, grace] = await Promise.all([open(t, "frank"), caller(t, "grace", name)]);
+    const missed = grace.call("frank", { content: "<b>w</b>".repeat(200) });
+    await inspect(page, "incoming", name, "long-name");
+    await page.locator("[part=panel]:focus").press("Enter");
+    await missed.hangUp();
+    await inspect(page, "ended", "Missed call", "missed");
+
+    // The devices open only after the call has ended.
+    await page.evaluate(() => void (probe.prompt = new Promise((resolve) => (probe.allow = resolve))));
+    grace.on("call", (call) => void call.hangUp("later"));
+    await dial(page, "grace");
+    for (const text of ["Declined", "“later”"]) await shows(page, text);
+    await page.evaluate(() => probe.allow!());
+    await holds(page, () => probe.tracks.length === 2);
+    await uses(page, "");
+
+    const [script, css] = codeBelow("docs/web-element.md", "Texts and colours");
+    files.set("/theme.css", css!).set("/theme.js", await bundleSnippet(script!));
+    await page.addStyleTag({ url: "theme.css" });
+    await page.evaluate('document.dir = "rtl"; import("/theme.js")');
+    const call = grace.call("frank");
+    await inspect(page, "incoming", "Annehmen", "themed");
+    assert.equal(await part(page, "panel").evaluate((e) => getComputedStyle(e).backgroundColor), "rgb(255, 255, 255)");
+    await page.getByRole("button", { name: "Annehmen" }).click();
+    await call.answered;
+    await page
+      .getByRole("button", { name: "Hang up" })
+      .evaluate((b) => b.dispatchEvent(new MouseEvent("click", { detail: 2 })));
+    assert.equal((await call.hangUp()).by, "self", "a double click has hung up");
+    await shows(page, "hat aufgelegt");
+
+    await assert.rejects(page.evaluate('element.texts = { acept: "" }'), /texts.acept does not exist/);
+    await page.evaluate(() => element.client!.logout());
+    await dial(page, "grace");
+    await shows(page, defaultTexts.offline);
+    await page.evaluate(() => (element.endedMs = 1));
+    await dial(page, "grace");
+    await reaches(page, "idle");
+    await page.evaluate(() => (element.client = null));
+    await assert.rejects(dial(page, "grace"), /dial needs the property client/);
+  });
+
+  test("a browser that blocks the tone and the sound gets a button", async (t) => {
+    const [heidi, ivan] = await Promise.all([open(t, "heidi"), newPage(t)]);
+    // Each command of Playwright counts as a click, so this page watches itself. An open microphone would allow sound.
+    await ivan.addInitScript(() => {
+      probe.errors.audio = "NotAllowedError";
+      setInterval(() => {
+        if (!document.querySelector("ringfleet-call")?.shadowRoot?.querySelector(".allow-sound:not([hidden])")) return;
+        if (element.state === "incoming") void (element.call as IncomingCall).accept();
+        if (element.state === "connected") console.log("blocked");
+      }, 100);
+    });
+    await ivan.goto(`${site}#ivan`);
+    await Promise.all([ivan.waitForEvent("console", (m) => m.text() === "blocked"), dial(heidi, "ivan", false)]);
+    await inspect(ivan, "connected", "heidi cannot hear you", "sound-blocked");
+    await press(ivan, "Turn on sound");
+    await holds(ivan, () => element.shadowRoot!.querySelector("audio")!.currentTime > 0);
+  });
+
+  test("React hydrates it under StrictMode, replaces it during a call, and unmounts it", async (t) => {
+    const html = ["button", "ringfleet-call"].map((tag, i) =>
+      renderToString(createElement(tag, null, i ? null : "Call")),
+    );
+    const app = `${codeBelow("docs/web-element.md", "In React")[0]!}
+      import { StrictMode } from "react";
+      import { hydrateRoot } from "react-dom/client";
+      import * as ringfleet from "ringfleet";
+      const client = new ringfleet.Client("${node.url}", { user: "judy" });
+      await client.login();
+      window.root = hydrateRoot(document.querySelector("main"), <StrictMode><Phone client={client} peer="ken" /></StrictMode>);
+      window.replace = () => root.render(<StrictMode><ringfleet-call client={client} inline /></StrictMode>);`;
+    files.set("/react.js", await bundleSnippet(app, "tsx"));
+    files.set("/react", `<!doctype html><main>${html.join("")}</main><script type="module" src="react.js"></script>`);
+    const [judy, ken] = await Promise.all([newPage(t), open(t, "ken")]);
+    await judy.goto(`${site}react`);
+    await reaches(judy, "idle");
+    await press(judy, "Call");
+    await press(ken, "Accept");
+    await plays(judy);
+    await judy.evaluate("replace()");
+    await judy.locator("[inline][state=connected]").waitFor();
+    await plays(judy);
+    assert.deepEqual(await judy.evaluate(() => [probe.connections.length, probe.tracks.length]), [1, 2]);
+    await judy.evaluate("root.unmount()");
+    await shows(ken, "judy hung up");
+    await uses(judy, "");
+  });
+});
