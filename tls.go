@@ -1,6 +1,7 @@
 package ringfleet
 
 import (
+	"crypto/tls"
 	"errors"
 	"fmt"
 
@@ -23,6 +24,16 @@ type TLS struct {
 	// Name is the DNS name in the certificates of all nodes. It is only for [ClusterConfig].TLS. The default is
 	// "ringfleet-node".
 	Name string
+
+	// Source provides the certificate for clients in place of Cert and Key.
+	Source CertificateSource
+}
+
+// A CertificateSource provides certificates that are not in files. certmagic's Config and autocert's Manager implement
+// it, and the node lets them answer ACME's challenge TLS-ALPN-01. If a source has a method NotAfter() time.Time, the
+// node's metrics show when its certificate expires.
+type CertificateSource interface {
+	GetCertificate(*tls.ClientHelloInfo) (*tls.Certificate, error)
 }
 
 // ClientTLS is a [TLS].
@@ -49,6 +60,9 @@ func (t *TLS) checkServer(field string) error {
 
 // checkLink checks the settings between nodes.
 func (t *TLS) checkLink() error {
+	if t.Source != nil {
+		return errors.New("ringfleet: Cluster.TLS: Source is for clients only: want Cert, Key and CA")
+	}
 	if t.CA == "" {
 		return errors.New("ringfleet: Cluster.TLS: want CA, because nodes check each other's certificates")
 	}
@@ -59,7 +73,7 @@ func (t *TLS) files() *certs.Files {
 	if t == nil {
 		return nil
 	}
-	return &certs.Files{Cert: t.Cert, Key: t.Key, MinVersion: t.MinVersion}
+	return &certs.Files{Cert: t.Cert, Key: t.Key, MinVersion: t.MinVersion, Source: t.Source}
 }
 
 func (t *TLS) link() *link.TLS { return &link.TLS{Cert: t.Cert, Key: t.Key, CA: t.CA, Name: t.Name} }

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"slices"
 	"sync"
 	"time"
 
@@ -50,23 +51,44 @@ func (t *TLS) Check() error {
 	if err != nil {
 		return err
 	}
-	leaf := m.cert.Leaf
-	if err := leaf.VerifyHostname(t.Name); err != nil {
+	if err := m.cert.Leaf.VerifyHostname(t.Name); err != nil {
 		return fmt.Errorf("link: the certificate in %s: %w", t.Cert, err)
 	}
 	for _, usage := range []x509.ExtKeyUsage{x509.ExtKeyUsageClientAuth, x509.ExtKeyUsageServerAuth} {
-		chain := x509.NewCertPool()
-		for _, der := range m.cert.Certificate[1:] {
-			if c, err := x509.ParseCertificate(der); err == nil {
-				chain.AddCert(c)
-			}
-		}
-		options := x509.VerifyOptions{Roots: m.roots, Intermediates: chain, KeyUsages: []x509.ExtKeyUsage{usage}}
-		if _, err := leaf.Verify(options); err != nil {
+		if _, err := m.chains(usage); err != nil {
 			return fmt.Errorf("link: the certificate in %s, by the authorities in %s: %w", t.Cert, t.CA, err)
 		}
 	}
 	return nil
+}
+
+// NotAfter returns until when the node can open links: the expiry of its certificate, or of the certificate's authority
+// if that is earlier. It returns the start of 1970 if the files are unreadable or no longer valid.
+func (t *TLS) NotAfter() time.Time {
+	latest := time.Unix(0, 0)
+	m, err := t.load()
+	if err != nil {
+		return latest
+	}
+	chains, _ := m.chains(x509.ExtKeyUsageAny) // there are none after an error
+	for _, chain := range chains {
+		first := slices.MinFunc(chain, func(a, b *x509.Certificate) int { return a.NotAfter.Compare(b.NotAfter) })
+		if first.NotAfter.After(latest) {
+			latest = first.NotAfter
+		}
+	}
+	return latest
+}
+
+// chains returns the valid chains from the node's certificate to a trusted authority.
+func (m *material) chains(usage x509.ExtKeyUsage) ([][]*x509.Certificate, error) {
+	options := x509.VerifyOptions{Roots: m.roots, Intermediates: x509.NewCertPool(), KeyUsages: []x509.ExtKeyUsage{usage}}
+	for _, der := range m.cert.Certificate[1:] {
+		if c, err := x509.ParseCertificate(der); err == nil {
+			options.Intermediates.AddCert(c)
+		}
+	}
+	return m.cert.Leaf.Verify(options)
 }
 
 // load returns the content of the files, which it reads again if they have changed.

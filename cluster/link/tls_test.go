@@ -197,3 +197,17 @@ func TestTLSRenewal(t *testing.T) {
 	}
 	eventually(t, "connected with what is in the files now", connected(b, 1))
 }
+
+func TestTLSNotAfter(t *testing.T) {
+	a := newAuthority(t)
+	soon := a.cert.NotAfter.Add(-10 * time.Minute)
+	for name, c := range map[string]struct{ until, want time.Time }{
+		"before its authority": {soon, soon},
+		"after its authority":  {a.cert.NotAfter.Add(10 * time.Minute), a.cert.NotAfter},
+		"expired":              {time.Now().Add(-time.Minute), time.Unix(0, 0)},
+	} {
+		if got := a.issue(name, "ringfleet-node", c.until, both...).NotAfter(); !got.Equal(c.want) {
+			t.Errorf("%s: NotAfter is %v, want %v", name, got, c.want)
+		}
+	}
+}

@@ -522,12 +522,12 @@ tests:
               summary: "a has not fetched the token issuer's keys for 1h 13m 20s"
               runbook: docs/operations.md#ringfleetissueraway
 
-  - name: clients' certificate
+  - name: certificates
     interval: 5m
     input_series:
-      - series: 'ringfleet_client_certificate_expiry_timestamp_seconds{job="ringfleet",namespace="n",instance="a"}'
+      - series: 'ringfleet_certificate_expiry_timestamp_seconds{job="ringfleet",namespace="n",instance="a",use="peers"}'
         values: '1209600x30' # 14 days after the start
-      - series: 'ringfleet_client_certificate_expiry_timestamp_seconds{job="ringfleet",namespace="n",instance="b"}'
+      - series: 'ringfleet_certificate_expiry_timestamp_seconds{job="ringfleet",namespace="n",instance="a",use="clients"}'
         values: '2592000x30'
     alert_rule_test:
       - eval_time: 30m
@@ -536,9 +536,9 @@ tests:
       - eval_time: 2h
         alertname: RingfleetCertificateEnds
         exp_alerts:
-          - exp_labels: {job: ringfleet, namespace: n, severity: ticket, instance: a}
+          - exp_labels: {job: ringfleet, namespace: n, severity: ticket, instance: a, use: peers}
             exp_annotations:
-              summary: "the certificate that a shows to clients expires in 13d 22h 0m 0s"
+              summary: "the certificate of a for peers expires in 13d 22h 0m 0s"
               runbook: docs/operations.md#ringfleetcertificateends
 
   - name: a receiver of events that is gone

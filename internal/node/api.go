@@ -3,7 +3,6 @@ package node
 import (
 	"context"
 	"crypto/tls"
-	"errors"
 	"fmt"
 	"net"
 	"net/http"
@@ -13,7 +12,6 @@ import (
 
 	"github.com/ringfleet/ringfleet/events"
 	"github.com/ringfleet/ringfleet/internal/apiserver"
-	"github.com/ringfleet/ringfleet/internal/files/certs"
 	"github.com/ringfleet/ringfleet/internal/rpc/apierror"
 	"github.com/ringfleet/ringfleet/internal/tokenfile"
 	"github.com/ringfleet/ringfleet/invitation"
@@ -51,30 +49,20 @@ func (n *Node) openAPI() error {
 			return fmt.Errorf("ringfleet: api address: %w", err)
 		}
 	}
-	config, err := n.apiTLS()
-	if err != nil {
-		return errors.Join(err, listener.Close())
-	}
 	handler := n.api.Handler()
 	if tokens == nil {
 		handler = requireLocalHost(handler)
 	}
-	n.listeners.serve("api", listener, apiserver.NewHTTPServer(handler), config)
+	n.listeners.serve("api", listener, apiserver.NewHTTPServer(handler), n.apiTLS())
 	return nil
 }
 
 // apiTLS returns the TLS configuration of the API's address, nil for no TLS.
-func (n *Node) apiTLS() (*tls.Config, error) {
-	c := n.config.API
-	if c.Cert == nil {
-		return c.TLS.Clone(), nil
+func (n *Node) apiTLS() *tls.Config {
+	if cert := n.listeners.apiCert; cert != nil {
+		return cert.ServerConfig()
 	}
-	cert, err := certs.Open("the API's certificate", *c.Cert, n.config.Logger)
-	if err != nil {
-		return nil, err
-	}
-	n.listeners.apiCert = cert
-	return cert.ServerConfig(), nil
+	return n.config.API.TLS.Clone()
 }
 
 // requireLocalHost rejects requests for other hosts. An API without tokens needs this against DNS rebinding: otherwise

@@ -65,9 +65,12 @@ func (l *listeners) shutdown(ctx context.Context) error {
 	return errors.Join(errs...)
 }
 
-func (l *listeners) openClientCert(files *certs.Files) (err error) {
-	if files != nil {
-		l.clientCert, err = certs.Open("clients' certificate", *files, l.logger)
+func (l *listeners) openCerts(c *Config) (err error) {
+	if c.ClientCert != nil {
+		l.clientCert, err = certs.Open("clients' certificate", *c.ClientCert, l.logger)
+	}
+	if err == nil && c.API != nil && c.API.Cert != nil {
+		l.apiCert, err = certs.Open("the API's certificate", *c.API.Cert, l.logger)
 	}
 	return err
 }

@@ -71,9 +71,7 @@ func (m *metrics) register(n *Node) {
 			m.registry.MustRegister(c)
 		}
 	}
-	if cert := n.listeners.clientCert; cert != nil {
-		m.registry.MustRegister(certExpiry(cert))
-	}
+	m.registerCertificates(n)
 	if s := n.events.Stream(); s != nil {
 		m.registry.MustRegister(s)
 	}
@@ -100,10 +98,25 @@ func (m *metrics) register(n *Node) {
 	)
 }
 
-func certExpiry(cert *certs.Cert) prometheus.Collector {
+func (m *metrics) registerCertificates(n *Node) {
+	if cert := n.listeners.clientCert; cert != nil {
+		m.registry.MustRegister(observe.CertificateExpiry("clients", cert.NotAfter), clientCertExpiry(cert))
+	}
+	if cert := n.listeners.apiCert; cert != nil {
+		m.registry.MustRegister(observe.CertificateExpiry("api", cert.NotAfter))
+	}
+	if c := n.config.Cluster; c != nil && c.Stream.TLS != nil {
+		m.registry.MustRegister(observe.CertificateExpiry("peers", c.Stream.TLS.NotAfter))
+	}
+}
+
+// clientCertExpiry is the metric without the label use, which existing alerts of operators query.
+func clientCertExpiry(cert *certs.Cert) prometheus.Collector {
 	expiry := renamed.NewMetric("ringfleet_client_certificate_expiry_timestamp_seconds",
 		"Expiry of the certificate for clients, in seconds since 1970.")
 	return prometheus.CollectorFunc(func(ch chan<- prometheus.Metric) {
-		expiry.Collect(ch, prometheus.GaugeValue, float64(cert.NotAfter().Unix()))
+		if end := cert.NotAfter(); !end.IsZero() {
+			expiry.Collect(ch, prometheus.GaugeValue, float64(end.Unix()))
+		}
 	})
 }

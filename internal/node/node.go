@@ -183,7 +183,7 @@ func (n *Node) open() (err error) {
 			return fmt.Errorf("ringfleet: admin tokens: %w", err)
 		}
 	}
-	if err := n.listeners.openClientCert(c.ClientCert); err != nil {
+	if err := n.listeners.openCerts(&n.config); err != nil {
 		return err
 	}
 	if n.tracer, err = tracing.New(c.Trace); err != nil {

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"slices"
 	"time"
 
 	"github.com/ringfleet/ringfleet/internal/files/filereload"
@@ -16,12 +17,22 @@ import (
 type Files struct {
 	Cert, Key  string // PEM files
 	MinVersion uint16 // of TLS; the default, 0, is TLS 1.2
+	Source     Source // replaces Cert and Key
 }
+
+// A Source provides and renews a certificate by itself. It may have a method NotAfter() time.Time.
+type Source interface {
+	GetCertificate(*tls.ClientHelloInfo) (*tls.Certificate, error)
+}
+
+// challengeProtocol is the protocol in which a certificate authority checks a server (RFC 8737).
+const challengeProtocol = "acme-tls/1"
 
 // Cert is a certificate that is reloaded when its files change. Open connections are not affected. After an error,
 // which is logged, the earlier certificate stays.
 type Cert struct {
-	source     *filereload.Source[*tls.Certificate]
+	files      *filereload.Source[*tls.Certificate] // nil if there is a source
+	source     Source
 	minVersion uint16
 }
 
@@ -34,10 +45,16 @@ func Open(what string, files Files, logger *slog.Logger) (*Cert, error) {
 	default:
 		return nil, fmt.Errorf("ringfleet: %s: MinVersion is %#x: want TLS 1.2 or 1.3", what, files.MinVersion)
 	}
+	if files.Source != nil {
+		if files.Cert != "" || files.Key != "" {
+			return nil, errors.New("ringfleet: " + what + ": want either Source, or Cert and Key")
+		}
+		return &Cert{source: files.Source, minVersion: files.MinVersion}, nil
+	}
 	if files.Cert == "" || files.Key == "" {
 		return nil, errors.New("ringfleet: " + what + ": want both Cert and Key")
 	}
-	source, err := filereload.New(what, logger, func() (*tls.Certificate, error) {
+	pair, err := filereload.New(what, logger, func() (*tls.Certificate, error) {
 		cert, err := textfile.KeyPair(files.Cert, files.Key)
 		if err != nil {
 			return nil, fmt.Errorf("ringfleet: %s: %w", what, err)
@@ -51,19 +68,44 @@ func Open(what string, files Files, logger *slog.Logger) (*Cert, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &Cert{source, files.MinVersion}, nil
+	return &Cert{files: pair, minVersion: files.MinVersion}, nil
 }
 
 // Reload reads the files at once.
-func (c *Cert) Reload() error { return c.source.Reload() }
+func (c *Cert) Reload() error {
+	if c.files == nil {
+		return nil
+	}
+	return c.files.Reload()
+}
 
-// NotAfter returns when the certificate expires.
-func (c *Cert) NotAfter() time.Time { return c.source.Get().Leaf.NotAfter }
+// NotAfter returns when the certificate expires. It returns the zero time if the source does not tell.
+func (c *Cert) NotAfter() time.Time {
+	if c.files != nil {
+		return c.files.Get().Leaf.NotAfter
+	}
+	if source, ok := c.source.(interface{ NotAfter() time.Time }); ok {
+		return source.NotAfter()
+	}
+	return time.Time{}
+}
 
 // ServerConfig returns the TLS configuration of a server, without NextProtos.
 func (c *Cert) ServerConfig() *tls.Config {
-	return &tls.Config{
-		MinVersion:     c.minVersion,
-		GetCertificate: func(*tls.ClientHelloInfo) (*tls.Certificate, error) { return c.source.Get(), nil },
+	config := &tls.Config{MinVersion: c.minVersion}
+	if c.files != nil {
+		config.GetCertificate = func(*tls.ClientHelloInfo) (*tls.Certificate, error) { return c.files.Get(), nil }
+		return config
 	}
+	config.GetCertificate = c.source.GetCertificate
+	// The challenge has its own configuration, because a server that lists a protocol rejects clients that offer only
+	// other protocols.
+	challenge := &tls.Config{GetCertificate: c.source.GetCertificate, NextProtos: []string{challengeProtocol}}
+	config.GetConfigForClient = func(hello *tls.ClientHelloInfo) (*tls.Config, error) {
+		if slices.Equal(hello.SupportedProtos, challenge.NextProtos) {
+			return challenge, nil
+		}
+		return nil, nil
+	}
+	return config
 }

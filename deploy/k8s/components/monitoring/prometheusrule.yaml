@@ -201,11 +201,11 @@ spec:
             runbook: docs/operations.md#ringfleetissueraway
 
         - alert: RingfleetCertificateEnds
-          expr: ringfleet_client_certificate_expiry_timestamp_seconds - time() < 14 * 86400
+          expr: ringfleet_certificate_expiry_timestamp_seconds - time() < 14 * 86400
           for: 1h
           labels: {severity: ticket}
           annotations:
-            summary: "the certificate that {{ $labels.instance }} shows to clients expires in {{ $value | humanizeDuration }}"
+            summary: "the certificate of {{ $labels.instance }} for {{ $labels.use }} expires in {{ $value | humanizeDuration }}"
             runbook: docs/operations.md#ringfleetcertificateends
 
         - alert: RingfleetEventsDisabled

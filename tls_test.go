@@ -1,0 +1,99 @@
+package ringfleet_test
+
+import (
+	"crypto/ed25519"
+	"crypto/rand"
+	"crypto/tls"
+	"crypto/x509"
+	"encoding/pem"
+	"maps"
+	"os"
+	"path/filepath"
+	"testing"
+	"time"
+
+	"github.com/ringfleet/ringfleet"
+	"github.com/ringfleet/ringfleet/gateway/auth"
+)
+
+// selfSigned is a CertificateSource, and also has its certificate and key in one file.
+type selfSigned struct {
+	cert tls.Certificate
+	file string
+}
+
+func (s *selfSigned) GetCertificate(*tls.ClientHelloInfo) (*tls.Certificate, error) {
+	return &s.cert, nil
+}
+func (s *selfSigned) NotAfter() time.Time { return s.cert.Leaf.NotAfter }
+
+func newSelfSigned(t *testing.T, days int) *selfSigned {
+	t.Helper()
+	public, key, _ := ed25519.GenerateKey(nil)
+	template := &x509.Certificate{DNSNames: []string{"ringfleet-node"}, NotAfter: time.Now().AddDate(0, 0, days)}
+	der, _ := x509.CreateCertificate(rand.Reader, template, template, public, key)
+	private, _ := x509.MarshalPKCS8PrivateKey(key)
+	text := append(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: der}),
+		pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: private})...)
+	s := &selfSigned{file: filepath.Join(t.TempDir(), "pair.pem")}
+	err := os.WriteFile(s.file, text, 0o600)
+	if err == nil {
+		s.cert, err = tls.X509KeyPair(text, text)
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	return s
+}
+
+func TestCertificates(t *testing.T) {
+	clients, api, peers := newSelfSigned(t, 1), newSelfSigned(t, 2), newSelfSigned(t, 3)
+	node, err := ringfleet.Start(ringfleet.Config{
+		Authenticator: auth.Development{}, ClientAddress: "127.0.0.1:0", ClientTLS: &ringfleet.TLS{Source: clients},
+		API: &ringfleet.APIConfig{Address: "127.0.0.1:0", ClientTLS: &ringfleet.TLS{Cert: api.file, Key: api.file}},
+		Cluster: &ringfleet.ClusterConfig{
+			PeerAddress: "127.0.0.1:0", GossipAddress: "127.0.0.1:0",
+			TLS: &ringfleet.TLS{Cert: peers.file, Key: peers.file, CA: peers.file},
+		},
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer node.Shutdown(t.Context())
+
+	t.Run("each has a metric", func(t *testing.T) {
+		families, err := node.Registry().Gather()
+		got := map[string]int64{}
+		for _, family := range families {
+			if family.GetName() == "ringfleet_certificate_expiry_timestamp_seconds" {
+				for _, m := range family.GetMetric() {
+					got[m.GetLabel()[0].GetValue()] = int64(m.GetGauge().GetValue())
+				}
+			}
+		}
+		want := map[string]int64{
+			"clients": clients.NotAfter().Unix(), "api": api.NotAfter().Unix(), "peers": peers.NotAfter().Unix(),
+		}
+		if err != nil || !maps.Equal(got, want) {
+			t.Errorf("got %v, %v, want %v", got, err, want)
+		}
+	})
+	t.Run("a source serves browsers and authorities", func(t *testing.T) {
+		if err := node.Reload(); err != nil {
+			t.Error(err)
+		}
+		roots := x509.NewCertPool()
+		roots.AddCert(clients.cert.Leaf)
+		for want, offer := range map[string][]string{"http/1.1": {"h2", "http/1.1"}, "acme-tls/1": {"acme-tls/1"}} {
+			conn, err := tls.Dial("tcp", node.ClientAddress().String(),
+				&tls.Config{RootCAs: roots, ServerName: "ringfleet-node", NextProtos: offer})
+			if err != nil {
+				t.Fatal(err)
+			}
+			if got := conn.ConnectionState().NegotiatedProtocol; got != want {
+				t.Errorf("offered %v: got %q, want %q", offer, got, want)
+			}
+			conn.Close()
+		}
+	})
+}
