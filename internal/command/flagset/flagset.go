@@ -342,3 +342,11 @@ func names(f *flag.FlagSet) []string {
 	f.VisitAll(func(fl *flag.Flag) { list = append(list, fl.Name) })
 	return list
 }
+
+// Named puts the name of a setting before an error. It returns nil if err is nil.
+func Named(setting string, err error) error {
+	if err == nil {
+		return nil
+	}
+	return fmt.Errorf("%s: %w", setting, err)
+}

@@ -98,12 +98,12 @@ func (a *apiSettings) listen(config *ringfleet.APIConfig) error {
 }
 
 // startLine returns the line that is printed with the API's URL, "" without an API.
-func (a *apiSettings) startLine(node *ringfleet.Node) string {
+func (a *apiSettings) startLine(node *ringfleet.Node, config *ringfleet.APIConfig) string {
 	if node.APIAddress() == nil {
 		return ""
 	}
 	scheme := "http"
-	if a.cert != "" {
+	if config.ClientTLS != nil {
 		scheme = "https"
 	}
 	return fmt.Sprintf("ringfleet %s serves its API on %s\n", node.Name(), location(scheme, node.APIAddress()))

@@ -17,6 +17,7 @@ import (
 	"github.com/ringfleet/ringfleet/internal/command/guide"
 	"github.com/ringfleet/ringfleet/internal/files/redact"
 	"github.com/ringfleet/ringfleet/internal/telemetry/renamed"
+	"github.com/ringfleet/ringfleet/internal/web/acme"
 	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/invitation/session"
 )
@@ -39,6 +40,7 @@ type settings struct {
 	store           storeSettings
 	push            pushSettings
 	edge            edgeSettings
+	acme            acme.Manager
 	invite          inviteSettings
 	ice             iceSettings
 	relay           relaySettings
@@ -63,6 +65,9 @@ type settings struct {
 // usage is the help text. NODE and RINGCTL are replaced by the commands, and CLUSTER by the location of a page of the
 // manual.
 const usage = `ringfleet: makes phones ring.
+
+  NODE try                  lets the phones in your Wi-Fi call each other
+  NODE init --domain NAME   sets up this machine as a production server
 
 Without any setting it serves clients on 127.0.0.1:8080 and its operator on
 127.0.0.1:9090, and lets every client from this machine log in as any user. To
@@ -106,6 +111,7 @@ func (s *settings) register(f *flag.FlagSet) {
 	f.StringVar(&n.AdminAddress, "admin-address", "127.0.0.1:9090",
 		"`host:port` for health, metrics and status; keep it private")
 	s.edge.register(f)
+	registerACME(f, &s.acme)
 	s.invite.register(f)
 	s.ice.register(f)
 	s.relay.register(f)
@@ -249,7 +255,7 @@ func (s *settings) resolve(failed bool) error {
 	errs = append(errs, err)
 	s.node.API, err = s.api.resolve(s.tokens.mode == "development")
 	errs = append(errs, err, checkListen("client-address", s.node.ClientAddress),
-		checkListen("admin-address", s.node.AdminAddress))
+		checkListen("admin-address", s.node.AdminAddress), s.resolveACME())
 	errs = append(errs, s.trace.resolve(&s.node), s.resolveAuth(), s.edge.resolve(&s.node), s.invite.resolve(&s.node),
 		s.resolveICE(), s.checkNodes(), s.checkAdmin())
 	errs = append(errs, s.push.resolve(&s.node), s.store.resolve(&s.node, s.push.file != ""))

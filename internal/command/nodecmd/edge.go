@@ -42,13 +42,12 @@ func (s *edgeSettings) register(f *flag.FlagSet) {
 // resolve sets these parts of the configuration. The error lists all mistakes.
 func (s *edgeSettings) resolve(node *ringfleet.Config) error {
 	var errs []error
-	lowest := map[string]uint16{"1.2": tls.VersionTLS12, "1.3": tls.VersionTLS13}[s.minVersion]
 	switch {
 	case s.cert == "" && s.key == "":
 	case s.cert == "" || s.key == "":
 		errs = append(errs, errors.New("client-tls-cert-file and client-tls-key-file: want both, or none"))
 	default:
-		files := &ringfleet.TLS{Cert: s.cert, Key: s.key, MinVersion: lowest}
+		files := &ringfleet.TLS{Cert: s.cert, Key: s.key, MinVersion: s.lowestVersion()}
 		if err := files.Check(); err != nil {
 			errs = append(errs, fmt.Errorf("client-tls-cert-file, client-tls-key-file: %w", err))
 		} else {
@@ -72,6 +71,10 @@ func (s *edgeSettings) resolve(node *ringfleet.Config) error {
 		node.Gateway.Origins = append(node.Gateway.Origins, origin)
 	}
 	return errors.Join(errs...)
+}
+
+func (s *edgeSettings) lowestVersion() uint16 {
+	return map[string]uint16{"1.2": tls.VersionTLS12, "1.3": tls.VersionTLS13}[s.minVersion]
 }
 
 // parsePrefix parses an address with or without a prefix length.

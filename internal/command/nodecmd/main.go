@@ -37,6 +37,9 @@ const (
 )
 
 func run(program string, args, environ []string, stdout, stderr io.Writer) int {
+	if len(args) > 0 && subcommands[args[0]] != nil {
+		return runSubcommand(program+" "+args[0], subcommands[args[0]](), args[1:], stdout, stderr)
+	}
 	parse, help := parse, help
 	if len(args) > 0 && args[0] == "relay" {
 		parse, help, args = parseRelay, relayHelp, args[1:]
@@ -149,6 +152,11 @@ func (s *settings) serve(ctx context.Context, stdout io.Writer, restore func()) 
 	if err != nil {
 		return explainAddressInUse(err)
 	}
+	stopACME, err := s.startACME(node)
+	if err != nil {
+		return errors.Join(err, node.Shutdown(ctx))
+	}
+	defer stopACME()
 	log.Info("garbage collection", "gogc", gc, "gomemlimit", limit)
 	s.announce(stdout, s.startLines(node))
 	if s.tokens.set != nil {
@@ -179,7 +187,7 @@ func (s *settings) startLines(node *ringfleet.Node) string {
 		lines += fmt.Sprintf("ringfleet %s gossips on %s and listens for peers on %s, cluster %s\n",
 			node.Name(), node.GossipAddress(), node.PeerAddress(), s.node.Cluster.Name)
 	}
-	lines += s.api.startLine(node) + s.relay.startLine()
+	lines += s.api.startLine(node, s.node.API) + s.relay.startLine()
 	if s.node.DemoPage && node.ClientAddress() != nil {
 		lines += fmt.Sprintf(phonesPageLine, location(strings.Replace(scheme, "ws", "http", 1), node.ClientAddress()))
 	}

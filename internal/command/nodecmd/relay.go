@@ -148,7 +148,7 @@ func (s *settings) startRelay(ctx context.Context) (err error) {
 		}
 	}
 	if t := s.node.ClientTLS; c.TLSAddress != "" {
-		files := certs.Files{Cert: t.Cert, Key: t.Key, MinVersion: t.MinVersion}
+		files := certs.Files{Cert: t.Cert, Key: t.Key, MinVersion: t.MinVersion, Source: t.Source}
 		if r.cert, err = certs.Open("relay certificate", files, c.Logger); err != nil {
 			return err
 		}

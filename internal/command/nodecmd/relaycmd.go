@@ -123,10 +123,7 @@ func (s *settings) relayAdmin(ctx context.Context) (admin observe.Admin, err err
 	registry.MustRegister(s.relay.server.Collector(), collectors.NewGoCollector(),
 		collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}))
 	if cert := s.relay.cert; cert != nil {
-		registry.MustRegister(prometheus.NewGaugeFunc(prometheus.GaugeOpts{
-			Name: "ringfleet_certificate_expiry_timestamp_seconds", ConstLabels: prometheus.Labels{"use": "relay"},
-			Help: "Expiry of a certificate, in seconds since 1970.",
-		}, func() float64 { return float64(cert.NotAfter().Unix()) }))
+		registry.MustRegister(observe.CertificateExpiry("relay", cert.NotAfter))
 	}
 	admin = observe.Admin{Gatherer: registry, OpenMetrics: s.node.AdminOpenMetrics, NoPage: true}
 	admin.Ready = func() error {

@@ -12,7 +12,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/ringfleet/ringfleet/internal/push/keys"
+	"github.com/ringfleet/ringfleet/internal/files/keys"
 	"github.com/ringfleet/ringfleet/internal/push/provider"
 	"github.com/ringfleet/ringfleet/push"
 )

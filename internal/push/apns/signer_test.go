@@ -4,7 +4,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/ringfleet/ringfleet/internal/push/keys"
+	"github.com/ringfleet/ringfleet/internal/files/keys"
 	"github.com/ringfleet/ringfleet/internal/verify/pushmock"
 )
 

@@ -9,8 +9,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/ringfleet/ringfleet/internal/files/keys"
 	"github.com/ringfleet/ringfleet/internal/push/apps"
-	"github.com/ringfleet/ringfleet/internal/push/keys"
 	"github.com/ringfleet/ringfleet/internal/push/provider"
 	"github.com/ringfleet/ringfleet/internal/verify/pushmock"
 	"github.com/ringfleet/ringfleet/push"

@@ -13,7 +13,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/ringfleet/ringfleet/internal/push/keys"
+	"github.com/ringfleet/ringfleet/internal/files/keys"
 	"github.com/ringfleet/ringfleet/internal/push/provider"
 	"github.com/ringfleet/ringfleet/push"
 )

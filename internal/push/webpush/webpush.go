@@ -17,8 +17,8 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/ringfleet/ringfleet/internal/files/keys"
 	"github.com/ringfleet/ringfleet/internal/push/hosts"
-	"github.com/ringfleet/ringfleet/internal/push/keys"
 	"github.com/ringfleet/ringfleet/internal/push/provider"
 	"github.com/ringfleet/ringfleet/push"
 )

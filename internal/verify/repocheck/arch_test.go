@@ -140,6 +140,7 @@ var rules = []rule{
 		in: []string{"./push", "./internal/push/..."},
 		only: []string{
 			"std", "./push", "./internal/push/...", "./invitation", "./internal/files/textfile", "./internal/files/redact",
+			"./internal/files/keys",
 			"github.com/golang-jwt/jwt/v5", "go.yaml.in/yaml/v3", "golang.org/x/oauth2/...",
 		},
 		reason: "a provider sends one push and returns a verdict; queues, actors and the database belong to the node",
@@ -233,6 +234,16 @@ var rules = []rule{
 		never:  []string{"github.com/pion/..."},
 		reason: "a program that embeds a node links the TURN library only if it imports package relay",
 		bites:  sample{"node.go", "github.com/pion/turn/v5"},
+	},
+	{
+		in: []string{"./..."},
+		except: []string{
+			"./internal/web/acme", "./internal/command/...", "./cmd/node", "./cmd/ringfleet", "./internal/verify/...",
+			"./loadtest",
+		},
+		never:  []string{"github.com/caddyserver/...", "go.uber.org/zap/..."},
+		reason: "a program that embeds a node links an ACME client only if it imports one itself",
+		bites:  sample{"tls.go", "github.com/caddyserver/certmagic"},
 	},
 	{
 		in: []string{"./examples/..."},

@@ -1,7 +1,8 @@
-// Package keys parses the key files of push services. Its errors contain nothing of a key.
+// Package keys parses the private keys for push services and for tokens. Its errors contain nothing of a key.
 package keys
 
 import (
+	"crypto"
 	"crypto/ecdsa"
 	"crypto/elliptic"
 	"crypto/rsa"
@@ -33,6 +34,17 @@ func P256(data []byte) (*ecdsa.PrivateKey, error) {
 		}
 	}
 	return nil, errors.New("want an unencrypted private key on the curve P-256, in PEM (BEGIN PRIVATE KEY)")
+}
+
+// Signer parses a private key of any kind from PEM.
+func Signer(text string) (crypto.Signer, error) {
+	if key, ok := privateKey(text).(crypto.Signer); ok {
+		return key, nil
+	}
+	if strings.Contains(text, "PUBLIC KEY-----") {
+		return nil, errors.New("this is a public key: want the private key that belongs to it")
+	}
+	return nil, errors.New("want an unencrypted private key in PEM (BEGIN PRIVATE KEY)")
 }
 
 var pemBoundary = regexp.MustCompile(`\s*(-----(BEGIN|END) [A-Z ]+-----)\s*`)

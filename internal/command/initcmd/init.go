@@ -1,0 +1,131 @@
+// Package initcmd is the command ringfleet init. It writes the keys, the settings and the systemd unit of one production
+// server. It only adds files, so running it again completes a folder and destroys nothing.
+package initcmd
+
+import (
+	"context"
+	"embed"
+	"errors"
+	"flag"
+	"fmt"
+	"io"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"regexp"
+	"runtime"
+	"strings"
+	"text/template"
+
+	"github.com/ringfleet/ringfleet/gateway"
+	"github.com/ringfleet/ringfleet/internal/command/flagset"
+	"github.com/ringfleet/ringfleet/internal/command/guide"
+	"github.com/ringfleet/ringfleet/internal/web/acme"
+)
+
+const help = `ringfleet init: sets up this machine as a production server.
+
+  sudo ringfleet init --domain calls.example.com
+
+It writes a folder with keys, settings and a systemd unit, and prints the next
+steps. It starts nothing, and never overwrites a file.
+`
+
+// usualProgram is where the unit expects the command if it cannot name the running one.
+const usualProgram = "/usr/local/bin/ringfleet"
+
+//go:embed templates
+var templates embed.FS
+
+// plainPath matches the paths that need no quoting in a unit, in the settings and in a shell.
+var plainPath = regexp.MustCompile(`^[\pL\pN/._@+-]+$`)
+
+// Command has the flags of the command. Its exported fields are the data of the templates.
+type Command struct {
+	Domain, Email, Origins, Authority string
+	Folder                            string
+	Program                           string // the command that the unit starts
+	MustInstall                       bool   // Program is not the running command
+}
+
+// Register declares the flags, and returns the help text.
+func (c *Command) Register(f *flag.FlagSet) string {
+	f.StringVar(&c.Domain, "domain", "", "DNS `name` under which phones reach this machine; required")
+	f.StringVar(&c.Email, "email", "", "`address` at which the certificate authority and push services can reach you")
+	f.StringVar(&c.Origins, "origins", "*",
+		"comma-separated `origins` of the web pages that may connect with a token, such as https://app.example.com")
+	f.StringVar(&c.Authority, "acme-url", acme.LetsEncrypt, "`URL` of the certificate authority's ACME directory")
+	f.StringVar(&c.Folder, "folder", "/etc/ringfleet", "`folder` to write")
+	return help
+}
+
+// Resolve returns the mistakes in the flags.
+func (c *Command) Resolve() (err error) {
+	if runtime.GOOS == "windows" {
+		return errors.New("this command sets up a Linux server: run it there")
+	}
+	c.Domain, err = acme.Domain(c.Domain)
+	errs := []error{
+		flagset.Named("--domain", err), flagset.Named("--email", acme.CheckEmail(c.Email)),
+		flagset.Named("--acme-url", acme.CheckDirectory(c.Authority)),
+	}
+	origins := flagset.Split(c.Origins)
+	for _, origin := range origins {
+		errs = append(errs, flagset.Named("--origins", gateway.CheckOrigin(origin)))
+	}
+	c.Origins = strings.Join(origins, ",")
+	path, err := filepath.Abs(c.Folder)
+	if err != nil || c.Folder == "" || !plainPath.MatchString(path) {
+		errs = append(errs, fmt.Errorf("--folder %q: want a folder whose whole path has only letters, digits and /._@+-",
+			c.Folder))
+	}
+	c.Folder = path
+	// go run builds the command in a temporary folder or in Go's cache.
+	if c.Program, _ = os.Executable(); !plainPath.MatchString(c.Program) || strings.Contains(c.Program, "/go-build") {
+		c.Program, c.MustInstall = usualProgram, true
+	}
+	return errors.Join(errs...)
+}
+
+// Run writes the missing files, and prints the next steps.
+func (c *Command) Run(_ context.Context, stdout io.Writer) error {
+	f := openFolder(c.Folder)
+	addKeys(f)
+	var different []string
+	for _, name := range []string{"node/settings", "node/push-apps.yaml", "ringfleet.service"} {
+		text := c.render(filepath.Base(name))
+		if f.add(name, forNode, func() string { return text }); f.read(name) != text {
+			different = append(different, name)
+		}
+	}
+	if errors.Is(f.err, fs.ErrPermission) {
+		return fmt.Errorf("%w: use sudo, or choose another --folder", f.err)
+	} else if f.err != nil {
+		return f.err
+	}
+	report := fmt.Sprintf("Wrote %d files to %s.\n", len(f.written), c.Folder)
+	if f.kept {
+		report = fmt.Sprintf("Kept the existing files in %s.\n", c.Folder)
+		for _, name := range f.written {
+			report += "Wrote the missing file " + name + ".\n"
+		}
+	}
+	if len(different) == 0 {
+		report += c.render("next-steps.txt")
+	} else { // the steps could name another domain than the settings do
+		report += "These files differ from what the flags ask for: " + strings.Join(different, ", ") +
+			".\nTo apply the flags, edit those files, or remove them and run this command again.\n"
+	}
+	_, err := io.WriteString(stdout, report)
+	return err
+}
+
+func (c *Command) render(name string) string {
+	functions := template.FuncMap{"quote": flagset.Quote, "manual": guide.URL}
+	var text strings.Builder
+	t := template.Must(template.New(name).Funcs(functions).ParseFS(templates, "templates/"+name))
+	if err := t.Execute(&text, c); err != nil {
+		panic(err) // the templates are part of the program
+	}
+	return text.String()
+}
