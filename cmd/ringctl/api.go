@@ -69,17 +69,22 @@ type apiOptions struct {
 
 // isAPICommand reports whether the first argument that is neither a flag nor a flag's value is a command of the API.
 func isAPICommand(args []string) bool {
+	_, ok := apiCommands[commandName(args)]
+	return ok
+}
+
+// commandName returns the first argument that is neither a flag nor the value of a flag.
+func commandName(args []string) string {
 	for i := 0; i < len(args); i++ {
 		name, isFlag := strings.CutPrefix(args[i], "-")
 		if !isFlag {
-			_, ok := apiCommands[args[i]]
-			return ok
+			return args[i]
 		}
 		if name = strings.TrimPrefix(name, "-"); !strings.Contains(name, "=") && !slices.Contains(booleanFlags, name) {
 			i++ // its value
 		}
 	}
-	return false
+	return ""
 }
 
 // booleanFlags are the flags without a value, of all commands.

@@ -13,12 +13,14 @@ import (
 	"os"
 	"os/signal"
 	"syscall"
+	"time"
 
 	"github.com/ringfleet/ringfleet/client"
 	"github.com/ringfleet/ringfleet/internal/command/flagset"
 	"github.com/ringfleet/ringfleet/internal/command/guide"
 	"github.com/ringfleet/ringfleet/internal/command/printable"
 	"github.com/ringfleet/ringfleet/internal/command/version"
+	"github.com/ringfleet/ringfleet/invitation"
 )
 
 const usage = `ringctl: a phone for a terminal, and the API on the command line.
@@ -36,6 +38,19 @@ Flags of phone:
   --device ID     the id of this device; default: a new one
   --token FILE    file with the token to log in with; "-" reads it from the
                   variable RINGCTL_TOKEN. demo needs a node in development mode
+
+For a new server:
+
+  ringctl token USER --key FILE      print a token for a test user
+  ringctl check SERVER --key FILE    check a server as a phone meets it: address,
+                                     certificate, WebSocket, login, a call, the relay
+
+Flags of both:
+  --key FILE      the private key that signs tokens; or --secret FILE for HS256
+  --audience AUD (default ringfleet), --issuer ISS, --name TEXT, --expire TIME (default 1h)
+Flags of check:
+  --origin URL    also check that pages of this origin may connect
+  --wait TIME     how long to wait for a server that is starting, default 15s
 
 Over the API of a node, for the whole cluster:
 
@@ -103,6 +118,9 @@ type options struct {
 	user    string
 	device  string
 	token   string
+	signer  signer
+	origin  string
+	wait    time.Duration
 }
 
 // values is the value of a flag that may be given several times.
@@ -135,6 +153,10 @@ func run(ctx context.Context, args []string, stdin io.Reader, stdout, stderr io.
 			err = runDemo(ctx, o, stdout)
 		case "phone":
 			err = runPhone(ctx, o, stdin, stdout)
+		case "token":
+			err = runToken(o, stdout)
+		case "check":
+			err = runCheck(ctx, o, stdout)
 		}
 		if err == nil || errors.Is(err, context.Canceled) {
 			return exitOK
@@ -165,14 +187,25 @@ func parse(args []string) (string, *options, error) {
 	f.Var(&o.targets, "target", "")
 	f.BoolVar(&o.json, "json", false, "")
 	f.StringVar(&o.user, "user", "", "")
-	f.StringVar(&o.device, "device", "", "")
-	f.StringVar(&o.token, "token", "", "")
+	if name := commandName(args); name == "token" || name == "check" {
+		o.signer.register(f)
+		f.StringVar(&o.origin, "origin", "", "")
+		f.DurationVar(&o.wait, "wait", 15*time.Second, "")
+	} else {
+		f.StringVar(&o.device, "device", "", "")
+		f.StringVar(&o.token, "token", "", "")
+	}
 	if err := flagset.Arguments(f, args, nil); err != nil {
 		return "", nil, err
 	}
 	command := f.Arg(0)
 	if f.NArg() > 0 {
 		if err := flagset.Arguments(f, f.Args()[1:], nil); err != nil {
+			return "", nil, err
+		}
+	}
+	if operand := map[string]string{"token": "--user=", "check": "--target="}[command]; operand != "" && f.NArg() > 0 {
+		if err := flagset.Arguments(f, append([]string{operand + f.Arg(0)}, f.Args()[1:]...), nil); err != nil {
 			return "", nil, err
 		}
 	}
@@ -188,6 +221,14 @@ func parse(args []string) (string, *options, error) {
 		return "", nil, flag.ErrHelp
 	case command == "version":
 		return "", nil, flagset.ErrVersion
+	case command == "token" && !invitation.User(o.user).Valid():
+		return "", nil, errors.New("token needs a user id of printable ASCII: ringctl token alice --key key.pem")
+	case command == "token" && !o.signer.hasKey():
+		return "", nil, errors.New("token needs --key or --secret")
+	case o.wait < 0:
+		return "", nil, fmt.Errorf("--wait is %v: want 0 or more", o.wait)
+	case command == "token" || command == "check":
+		return command, o, o.signer.check()
 	case command != "demo" && command != "phone":
 		return "", nil, fmt.Errorf("unknown command %q", command)
 	case command == "phone" && o.user == "":
