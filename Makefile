@@ -300,6 +300,10 @@ push-test: ## Test push notifications against local servers and other people's l
 media-test: ## Test the media and call screens of the SDKs for phones (needs the packages of .ci/run; QUICK=1, ONLY=dart)
 	@QUICK='$(QUICK)' scripts/media-test '$(ONLY)'
 
+.PHONY: server-test
+server-test: ## Test try, init, ACME and the relay with browsers behind NATs (needs the packages of .ci/run; FULL=1: a long call)
+	@FULL='$(FULL)' scripts/server-test '$(ONLY)'
+
 .PHONY: chaos-smoke
 chaos-smoke: ## Make calls while faults of every kind are injected into real nodes (two minutes)
 	go run ./internal/verify/chaostest --users 120 --rate 40 --chaos-count 12 --chaos-longest 4s --chaos-every 3s --linger 10s \
@@ -378,7 +382,7 @@ ci: ## Run everything that CI runs
 
 NIGHTLY := platforms install-check deploy-test js-node22 js-load bench-smoke race explore-smoke sim fuzz cluster-test compat \
 	network-test rolling-test k8s-test overload-smoke overload hold chaos-broken chaos swift-sanitize js-install dist-test \
-	js-firefox js-random js-long-call media-test
+	js-firefox js-random js-long-call media-test server-test
 
 .PHONY: nightly
 nightly: ## Run what takes too long for CI: explorer, simulator, fuzz targets, real clusters, Kubernetes, faults (hours)
