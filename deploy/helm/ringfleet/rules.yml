@@ -193,11 +193,11 @@ groups:
           runbook: docs/operations.md#ringfleetissueraway
 
       - alert: RingfleetCertificateEnds
-        expr: ringfleet_client_certificate_expiry_timestamp_seconds - time() < 14 * 86400
+        expr: ringfleet_certificate_expiry_timestamp_seconds - time() < 14 * 86400
         for: 1h
         labels: {severity: ticket}
         annotations:
-          summary: "the certificate that {{ $labels.instance }} shows to clients expires in {{ $value | humanizeDuration }}"
+          summary: "the certificate of {{ $labels.instance }} for {{ $labels.use }} expires in {{ $value | humanizeDuration }}"
           runbook: docs/operations.md#ringfleetcertificateends
 
       - alert: RingfleetEventsDisabled
@@ -276,3 +276,25 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} drops pushes because a queue is full"
           runbook: docs/operations.md#ringfleetpushqueuefull
+
+      - alert: RingfleetRelayFull
+        expr: |
+          sum by (job, namespace, instance) (ringfleet_relay_allocations)
+              > 0.8 * sum by (job, namespace, instance) (ringfleet_relay_ports)
+            or sum by (job, namespace, instance) (increase(ringfleet_relay_refused_total{reason="no_port"}[10m])) > 0
+        for: 2m
+        labels: {severity: page}
+        annotations:
+          summary: "the relay of {{ $labels.instance }} is running out of ports"
+          runbook: docs/operations.md#ringfleetrelayfull
+
+      - alert: RingfleetRelayRejectsCredentials
+        expr: |
+          sum by (job, namespace, instance) (
+              increase(ringfleet_relay_refused_total{reason=~"wrong_credential|expired_credential"}[10m])) > 5
+            unless on (job, namespace, instance) increase(ringfleet_relay_allocations_opened_total[10m]) > 0
+        for: 5m
+        labels: {severity: ticket}
+        annotations:
+          summary: "the relay of {{ $labels.instance }} rejects all credentials"
+          runbook: docs/operations.md#ringfleetrelayrejectscredentials
