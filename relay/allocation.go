@@ -7,6 +7,7 @@ import (
 	"net"
 	"net/netip"
 	"os"
+	"runtime"
 	"sync"
 	"time"
 
@@ -78,6 +79,10 @@ func (a *allocation) deliver(p []byte, from netip.AddrPort) {
 	select {
 	case a.inbox <- &packet{from, bytes.Clone(p)}:
 		_ = a.SetReadDeadline(time.Unix(1, 0)) // wakes ReadFrom
+		if len(a.inbox) > inboxSize/8 {
+			// If no core is free, a sender with a backlog would fill the inbox before its reader gets to run.
+			runtime.Gosched()
+		}
 	default:
 		a.server.metrics.droppedSlowClient.Inc()
 	}

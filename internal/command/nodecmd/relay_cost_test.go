@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"net"
 	"net/netip"
+	"regexp"
 	"strconv"
 	"strings"
 	"sync/atomic"
@@ -70,7 +71,9 @@ func TestRelayCost(t *testing.T) {
 		fmt.Printf("%-16s %5.1f µs per packet, %4.0f calls per core (load %.0f %%, loss %.1f %%)\n", kind.name,
 			perPacket*1e6, 1/(perPacket*2*packetsPerSecond), 100*cpu/time.Since(begin).Seconds(), 100*(1-arrived/sent))
 		if arrived < 0.99*sent {
-			t.Errorf("%s: too many packets were lost: use an idle machine, or fewer calls", kind.name)
+			counters := regexp.MustCompile(`(?m)^ringfleet_relay_packets.*\n`).FindAllString(p.page("/metrics", ""), -1)
+			t.Errorf("%s: %.0f of %.0f packets arrived: use an idle machine, or fewer calls\n%s", kind.name, arrived, sent,
+				strings.Join(counters, ""))
 		}
 	}
 }
