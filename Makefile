@@ -51,18 +51,17 @@ test: ## Run every test (what CI and the README run)
 
 .PHONY: race
 # These packages have no goroutines, or their tests only start other processes.
-RACELESS = /(invitation(/.*)?|internal/verify/sim|deploy/test$(if $(FULL),,|$(TOOLS)))$$
-# The load generator and the node's command are slow under the detector, and serve no calls. FULL=1 adds them.
-TOOLS = loadtest(/.*)?|internal/command/nodecmd
-# These tests run large clusters for minutes of simulated time. Smaller tests run the same code, and FULL=1 adds them.
-LARGE = BalanceAtAPeak|BalanceGivesUp|BusyUsersSurviveARollingRestart|ShortCutsUnderLoad|ManyCallers|RequestsCostTheSame.*
+RACELESS = /(invitation(/.*)?|internal/verify/sim|deploy/test$(if $(FULL),,|$(TOOLS)|$(WITH_SQLITE)))$$
+# These packages are slow under the detector, and FULL=1 adds them. The tools serve no calls. The tests
+# of the others compile and run SQLite, and internal/verify/e2e runs whole nodes without it.
+TOOLS = (loadtest|cmd|deploy|examples|internal/command|internal/verify/(chaostest|conformance|fleet|repocheck))(/.*)?
+WITH_SQLITE = store(/.*)?|internal/node(/calllog|/storage)?|internal/verify/testdb
 
 # -cpu 1: in Go 1.26 the timers of a synctest bubble share one state of the race detector, which crashes when two threads
 # fire them at once (compare go.dev/issue/78156). The detector finds races between goroutines of one thread, too.
 # -parallel 1: a bubble would take that thread from tests with real sockets.
-race: ## Run the tests of concurrent packages with the race detector (FULL=1: the large ones, too)
-	go test -race -short -cpu 1 -parallel 1 -timeout 20m $(if $(FULL),,-skip '^Test($(LARGE))$$') \
-		$$(go list $(PKG) | grep -vE '$(RACELESS)')
+race: ## Run the tests of concurrent packages with the race detector (FULL=1: the slow ones, too)
+	go test -race -short -cpu 1 -parallel 1 -timeout 30m $$(go list $(PKG) | grep -vE '$(RACELESS)')
 
 .PHONY: lint
 lint: ## go vet, golangci-lint and buf's rules for the messages
@@ -158,17 +157,17 @@ dart: ## Check, test and install the Dart SDK in sdk/dart (needs Chromium, and D
 	scripts/with-dart sdk/dart/tool/check
 
 .PHONY: swift
-swift: ## Check and test the Swift SDK, its example for iOS, and its installation (installs Swift 6 if it is missing)
-	sdk/swift/check
+swift: ## Check and test the Swift SDK, its example for iOS, and unless QUICK=1 its installation (installs Swift 6 if it is missing)
+	sdk/swift/check $(if $(QUICK),format test manual)
 
 .PHONY: swift-sanitize
 swift-sanitize: ## Run the tests of the Swift SDK under the thread sanitizer
 	sdk/swift/check sanitize
 
 .PHONY: kotlin
-kotlin: ## Lint, test and install the Kotlin SDK, compile its example, and call with the installed JAR (needs Maven, a JDK 17, and Gradle or micromamba)
+kotlin: ## Lint and test the Kotlin SDK, compile its example, and unless QUICK=1 call with the installed JAR (needs Maven, a JDK 17, and Gradle or micromamba)
 	cd sdk/kotlin && mvn --batch-mode --no-transfer-progress -P checks verify
-	TEST_NODE=$${TEST_NODE:-$(CURDIR)/sdk/kotlin/rtm/target/node} sdk/kotlin/install-check
+	$(if $(QUICK),,TEST_NODE=$${TEST_NODE:-$(CURDIR)/sdk/kotlin/rtm/target/node} sdk/kotlin/install-check)
 
 .PHONY: kotlin-format
 kotlin-format: ## Format the Kotlin SDK and its example
@@ -382,7 +381,7 @@ ci: ## Run everything that CI runs
 
 NIGHTLY := platforms install-check deploy-test js-node22 js-load bench-smoke race explore-smoke sim fuzz cluster-test compat \
 	network-test rolling-test k8s-test overload-smoke overload hold chaos-broken chaos swift-sanitize js-install dist-test \
-	js-firefox js-random js-long-call media-test server-test
+	js-firefox js-random js-long-call media-test server-test swift kotlin conformance-mixed
 
 .PHONY: nightly
 nightly: ## Run what takes too long for CI: explorer, simulator, fuzz targets, real clusters, Kubernetes, faults (hours)
