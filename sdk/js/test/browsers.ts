@@ -72,6 +72,7 @@ export async function launchFirefox({ camera = false } = {}): Promise<Browser> {
       "media.navigator.permission.disabled": true,
       "media.navigator.video.default_fps": 5,
       "media.autoplay.default": 0,
+      "media.devices.unfocused.enabled": true, // a click of a test does not focus the window, and devices wait for that
     },
     timeout: 120_000,
   });

@@ -185,6 +185,7 @@ describe("the element", { concurrency: 2, timeout: 600_000 }, () => {
       await press(carol, "Turn camera on");
       await shows(carol, defaultTexts[key]);
     }
+    await uses(carol, "audio video");
     await carol.evaluate(() => {
       Object.defineProperty(navigator, "maxTouchPoints", { value: 5 });
       probe.tracks[1]!.getSettings = () => ({ facingMode: "user" });
@@ -266,7 +267,8 @@ describe("the element", { concurrency: 2, timeout: 600_000 }, () => {
     await ivan.addInitScript(() => {
       probe.errors.audio = "NotAllowedError";
       setInterval(() => {
-        if (!document.querySelector("ringfleet-call")?.shadowRoot?.querySelector(".allow-sound:not([hidden])")) return;
+        const element = document.querySelector("ringfleet-call");
+        if (!element?.shadowRoot?.querySelector(".allow-sound:not([hidden])")) return;
         if (element.state === "incoming") void (element.call as IncomingCall).accept();
         if (element.state === "connected") console.log("blocked");
       }, 100);
