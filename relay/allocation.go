@@ -102,6 +102,10 @@ func (a *allocation) ReadFrom(p []byte) (int, net.Addr, error) {
 		case errors.Is(err, os.ErrDeadlineExceeded):
 			_ = a.SetReadDeadline(time.Time{})
 		case n == len(p): // the packet was truncated, which Windows reports as an error
+		case errors.Is(err, net.ErrClosed):
+			// After an error pion deletes the allocation of the client's address, which may be a new allocation by now. That
+			// is all that its goroutine has left to do.
+			runtime.Goexit()
 		case err != nil:
 			return 0, nil, err
 		case a.permits(from.Addr()) && a.charge(a.user.receive, n):

@@ -115,17 +115,30 @@ func (e *endpoint) authenticate(r *turn.RequestAttributes) (pseudonym string, ke
 		return a.credential.pseudonym, a.credential.key, true
 	}
 	now := e.server.now()
-	c, ok := e.server.secrets.verify(e.request(), r.Username, now)
+	request := e.request()
+	c, ok := e.server.secrets.verify(request, r.Username, now)
 	switch {
 	case !ok:
 		e.server.refuse(wrongCredential, e.client)
 		return "", nil, false
+	case a == nil && r.Method != stun.MethodAllocate:
+		e.reportNoAllocation(request, c.key)
 	case c.expiry < now.Unix():
 		e.server.refuse(expiredCredential, e.client)
 		return "", nil, false
 	}
 	e.credential = c
 	return c.pseudonym, c.key, true
+}
+
+// reportNoAllocation tells a client that its allocation is gone, for example because a NAT has changed the client's
+// port. pion would not answer.
+func (e *endpoint) reportNoAllocation(request *stun.Message, key stun.MessageIntegrity) {
+	response, err := stun.Build(stun.NewTransactionIDSetter(request.TransactionID),
+		stun.NewType(request.Type.Method, stun.ClassErrorResponse), stun.CodeAllocMismatch, key)
+	if err == nil {
+		_, _ = e.WriteTo(response.Raw, net.UDPAddrFromAddrPort(e.client))
+	}
 }
 
 // withinQuota lets pion answer with the error code for a quota. Server.open checks again, because another endpoint may

@@ -1,7 +1,9 @@
 package relay
 
 import (
+	"encoding/binary"
 	"fmt"
+	"math"
 	"net"
 	"net/netip"
 	"slices"
@@ -13,6 +15,7 @@ import (
 type filter struct {
 	public     []netip.Addr
 	interfaces []netip.Addr
+	broadcasts []netip.Addr
 	allowed    []netip.Prefix
 }
 
@@ -21,8 +24,31 @@ func (s *Server) updateFilter() error {
 	if err != nil {
 		return fmt.Errorf("relay: list the machine's addresses: %w", err)
 	}
-	s.filter.Store(&filter{public: s.config.PublicIPs, interfaces: interfaces, allowed: s.config.AllowedPeers})
+	s.filter.Store(newFilter(s.config.PublicIPs, interfaces, s.config.AllowedPeers))
 	return nil
+}
+
+func newFilter(public []netip.Addr, interfaces, allowed []netip.Prefix) *filter {
+	f := &filter{public: public, interfaces: ipaddr.Addresses(interfaces), allowed: allowed}
+	for _, network := range interfaces {
+		f.broadcasts = append(f.broadcasts, broadcastsOf(network)...)
+	}
+	return f
+}
+
+// broadcastsOf returns the addresses that the hosts of a network share: the first, and in IPv4 also the last. A packet
+// for them can arrive at any of this machine's ports that listens on every interface.
+func broadcastsOf(network netip.Prefix) []netip.Addr {
+	first := network.Masked().Addr()
+	switch {
+	case first.BitLen()-network.Bits() < 2: // all addresses of so small a network are hosts
+		return nil
+	case first.Is6():
+		return []netip.Addr{first}
+	}
+	last := first.As4()
+	binary.BigEndian.PutUint32(last[:], binary.BigEndian.Uint32(last[:])|uint32(math.MaxUint32)>>network.Bits())
+	return []netip.Addr{first, netip.AddrFrom4(last)}
 }
 
 // maySend reports whether a packet for ip may go to the network. Packets between allocations do not use the network.
@@ -31,7 +57,8 @@ func (f *filter) maySend(ip netip.Addr) bool {
 	switch {
 	case ip.IsUnspecified(): // the system would deliver the packet to this machine
 		return false
-	case ip.IsLoopback() || slices.Contains(f.public, ip) || slices.Contains(f.interfaces, ip):
+	case ip.IsLoopback(), slices.Contains(f.public, ip), slices.Contains(f.interfaces, ip),
+		slices.Contains(f.broadcasts, ip):
 		// An operator who allows the network of a media server does not mean to open the node's gossip port.
 		return slices.Contains(f.allowed, netip.PrefixFrom(ip, ip.BitLen()))
 	}

@@ -15,11 +15,11 @@ func parseAll[T any](parse func(string) T, text string) (list []T) {
 
 // TestFilter tests the pure function, and sends no packets.
 func TestFilter(t *testing.T) {
-	f := filter{
-		public:     parseAll(netip.MustParseAddr, "203.0.113.1 2001:db8::1"),
-		interfaces: parseAll(netip.MustParseAddr, "10.1.0.5 10.1.0.6 198.51.100.5"),
-		allowed:    parseAll(netip.MustParsePrefix, "10.1.0.0/16 10.1.0.6/32 fd01::/64 0.0.0.0/32 127.0.0.0/8"),
-	}
+	f := newFilter(
+		parseAll(netip.MustParseAddr, "203.0.113.1 2001:db8::1"),
+		parseAll(netip.MustParsePrefix, "10.1.0.5/20 10.1.0.6/32 198.51.100.5/25 192.0.2.0/31 fd01::5/64"),
+		parseAll(netip.MustParsePrefix, "10.1.0.0/16 10.1.0.6/32 fd01::/64 0.0.0.0/32 127.0.0.0/8"),
+	)
 	for _, test := range []struct {
 		addresses    string
 		permit, send bool
@@ -28,6 +28,8 @@ func TestFilter(t *testing.T) {
 		{"10.1.2.3 ::ffff:10.1.2.3 fd01::1 10.1.0.6", true, true},
 		{"203.0.113.1 ::ffff:203.0.113.1 2001:db8::1 2001:db8::1%eth0", true, false},
 		{"10.1.0.5 198.51.100.5 ::ffff:198.51.100.5 127.0.0.1 127.9.9.9 ::1 0.0.0.0 ::", false, false},
+		{"10.1.0.0 10.1.15.255 198.51.100.0 198.51.100.127 fd01::", false, false},
+		{"10.1.0.255 198.51.100.126 198.51.100.255", true, true},
 		{"0.1.2.3 10.2.0.1 100.64.0.1 100.127.255.255 169.254.1.1 172.31.0.1 192.168.1.1 192.0.0.8", false, false},
 		{"198.19.0.1 192.88.99.1 224.0.0.1 240.0.0.1 255.255.255.255", false, false},
 		{"::ffff:10.2.0.1 ::10.2.0.1 64:ff9b::a02:1 64:ff9b:1::1 2002:a02:1::1 2001::1", false, false},

@@ -107,9 +107,9 @@ func TestSlowClientDelaysNobody(t *testing.T) {
 
 func TestRequestsWithoutAllocation(t *testing.T) {
 	l := &udpListener{server: newFixture(t).Server, seed: maphash.MakeSeed(), sources: map[netip.AddrPort][]byte{}}
-	admitted := 0
+	admitted, request := 0, stun.MustBuild(stun.BindingRequest).Raw
 	for port := range uint16(1000) {
-		if l.admit(netip.AddrPortFrom(loopback, port), nil) {
+		if l.admit(netip.AddrPortFrom(loopback, port), request, nil) {
 			admitted++
 		}
 	}
@@ -117,7 +117,7 @@ func TestRequestsWithoutAllocation(t *testing.T) {
 		t.Errorf("%d requests were admitted", admitted)
 	}
 	client := netip.AddrPortFrom(loopback, 1)
-	if l.opened(client); !l.admit(client, nil) {
+	if l.opened(client); !l.admit(client, request, nil) {
 		t.Error("the limit hits a client with an allocation")
 	}
 }

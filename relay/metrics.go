@@ -59,6 +59,7 @@ type metrics struct {
 
 	droppedBandwidth, droppedForbidden, droppedNoPermission prometheus.Counter
 	droppedRequestRate, droppedSendError, droppedSlowClient prometheus.Counter
+	droppedNoAllocation                                     prometheus.Counter
 }
 
 type traffic struct{ packets, bytes prometheus.Counter }
@@ -94,6 +95,7 @@ func newMetrics(ports int) *metrics {
 
 		droppedBandwidth:    dropped.WithLabelValues("bandwidth"),
 		droppedForbidden:    dropped.WithLabelValues("forbidden_peer"),
+		droppedNoAllocation: dropped.WithLabelValues("no_allocation"),
 		droppedNoPermission: dropped.WithLabelValues("no_permission"),
 		droppedRequestRate:  dropped.WithLabelValues("request_rate"),
 		droppedSendError:    dropped.WithLabelValues("send_error"),

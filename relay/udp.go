@@ -1,19 +1,21 @@
 package relay
 
 import (
+	"encoding/binary"
 	"hash/maphash"
 	"net"
 	"net/netip"
 	"runtime"
 	"sync"
 
+	"github.com/pion/stun/v4"
 	"golang.org/x/net/ipv4"
 	"golang.org/x/net/ipv6"
 	"golang.org/x/time/rate"
 )
 
 const (
-	// strangerRate is how many packets per second the relay handles from one source's ports that have no allocation. It
+	// strangerRate is how many requests per second the relay handles from one source's ports that have no allocation. It
 	// bounds the replies that requests with a forged source can aim at a victim.
 	strangerRate = 200
 	// strangerBuckets is the number of limiters. Sources share them by a hash, so that forged sources take no memory.
@@ -62,19 +64,25 @@ func (l *udpListener) ReadFrom(p []byte) (int, net.Addr, error) {
 			if !l.server.retryAfter(err) {
 				return 0, nil, err
 			}
-		case l.admit(addrPort(from), l.control[:controlSize]):
+		case l.admit(addrPort(from), p[:n], l.control[:controlSize]):
 			return n, from, nil
 		}
 	}
 }
 
 // admit reports whether to handle a packet, and notes the source for the reply.
-func (l *udpListener) admit(client netip.AddrPort, control []byte) bool {
+func (l *udpListener) admit(client netip.AddrPort, data, control []byte) bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if source, allocated := l.sources[client]; allocated {
 		l.lastSource = source
 		return true
+	}
+	if !isRequest(data) {
+		// A phone that has lost its allocation keeps sending video. That must not use up the rate that it and its neighbors
+		// need for new allocations.
+		l.server.metrics.droppedNoAllocation.Inc()
+		return false
 	}
 	bucket := maphash.Comparable(l.seed, sourceOf(client.Addr())) % strangerBuckets
 	if l.strangers[bucket] == nil {
@@ -86,6 +94,16 @@ func (l *udpListener) admit(client netip.AddrPort, control []byte) bool {
 	}
 	l.lastSource = replySource(control)
 	return true
+}
+
+// isRequest reports whether a packet has the header of a STUN request.
+func isRequest(data []byte) bool {
+	if !stun.IsMessage(data) {
+		return false
+	}
+	var kind stun.MessageType
+	kind.ReadValue(binary.BigEndian.Uint16(data))
+	return kind.Class == stun.ClassRequest
 }
 
 // replySource converts the control message of a received packet to the control message of the reply.

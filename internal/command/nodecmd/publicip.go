@@ -13,7 +13,15 @@ import (
 	"github.com/ringfleet/ringfleet/internal/sys/ipaddr"
 )
 
-const lookupTimeout = 10 * time.Second
+const (
+	lookupTimeout = 10 * time.Second
+	// A start waits for DNS for lookupPatience, because the resolver is often not ready right after a boot.
+	lookupPatience = time.Minute
+	lookupPause    = 2 * time.Second
+)
+
+// lookupFunc is the type of [net.Resolver.LookupNetIP].
+type lookupFunc func(ctx context.Context, network, host string) ([]netip.Addr, error)
 
 // findPublicIPs returns the default of relay-public-ip.
 func findPublicIPs(ctx context.Context, host string, log *slog.Logger) ([]netip.Addr, error) {
@@ -27,9 +35,39 @@ func findPublicIPs(ctx context.Context, host string, log *slog.Logger) ([]netip.
 	if err != nil {
 		return nil, fmt.Errorf("list the machine's addresses: %w", err)
 	}
+	return awaitPublicIPs(ctx, net.DefaultResolver.LookupNetIP, host, ipaddr.Addresses(interfaces), log)
+}
+
+// awaitPublicIPs repeats resolvePublicIPs while DNS does not answer. It does not wait for a name that does not exist.
+func awaitPublicIPs(
+	ctx context.Context, lookup lookupFunc, host string, interfaces []netip.Addr, log *slog.Logger,
+) ([]netip.Addr, error) {
+	ctx, cancel := context.WithTimeout(ctx, lookupPatience)
+	defer cancel()
+	for attempt := 0; ; attempt++ {
+		ips, err := resolvePublicIPs(ctx, lookup, host, interfaces, log)
+		dns, failed := errors.AsType[*net.DNSError](err)
+		if !failed || dns.IsNotFound {
+			return ips, err
+		}
+		if attempt == 0 {
+			log.Warn("waiting for DNS to resolve relay-host", "error", dns, "timeout", lookupPatience,
+				"hint", "--relay-public-ip")
+		}
+		select {
+		case <-ctx.Done():
+			return nil, fmt.Errorf("relay-host: %w: check this machine's DNS resolver, or set relay-public-ip", dns)
+		case <-time.After(lookupPause):
+		}
+	}
+}
+
+func resolvePublicIPs(
+	ctx context.Context, lookup lookupFunc, host string, interfaces []netip.Addr, log *slog.Logger,
+) ([]netip.Addr, error) {
 	ctx, cancel := context.WithTimeout(ctx, lookupTimeout)
 	defer cancel()
-	resolved, lookupErr := net.DefaultResolver.LookupNetIP(ctx, "ip", host)
+	resolved, lookupErr := lookup(ctx, "ip", host)
 	for i, ip := range resolved {
 		resolved[i] = ip.Unmap()
 	}

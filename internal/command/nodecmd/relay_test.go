@@ -1,11 +1,14 @@
 package nodecmd
 
 import (
+	"context"
 	"crypto/tls"
 	"crypto/x509"
 	"encoding/pem"
 	"fmt"
 	"io"
+	"log/slog"
+	"net"
 	"net/http"
 	"net/http/httptest"
 	"net/netip"
@@ -15,6 +18,7 @@ import (
 	"strings"
 	"syscall"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/pion/stun/v4"
@@ -218,6 +222,32 @@ func TestRelayUnit(t *testing.T) {
 	if limit, _ := time.ParseDuration(value); limit <= s.shutdownTimeout {
 		t.Errorf("systemd kills the relay after %s, but it drains for %v", value, s.shutdownTimeout)
 	}
+}
+
+func TestRelayWaitsForDNS(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		for _, test := range []struct {
+			notFound     bool
+			outage, wait time.Duration
+			want         string
+		}{
+			{false, 20 * time.Second, 20 * time.Second, "[192.0.2.1] <nil>"},
+			{false, time.Hour, lookupPatience, "DNS resolver"},
+			{true, time.Hour, 0, "add the DNS record"},
+		} {
+			begin := time.Now()
+			lookup := func(context.Context, string, string) ([]netip.Addr, error) {
+				if time.Since(begin) < test.outage {
+					return nil, &net.DNSError{IsNotFound: test.notFound}
+				}
+				return []netip.Addr{netip.MustParseAddr("192.0.2.1")}, nil
+			}
+			got := fmt.Sprint(awaitPublicIPs(t.Context(), lookup, "a.invalid", nil, slog.New(slog.DiscardHandler)))
+			if !strings.Contains(got, test.want) || time.Since(begin) != test.wait {
+				t.Errorf("%+v: got %s after %v", test, got, time.Since(begin))
+			}
+		}
+	})
 }
 
 func TestChoosePublicIPs(t *testing.T) {

@@ -41,15 +41,25 @@ func InAny(networks []netip.Prefix, ip netip.Addr) bool {
 	return slices.ContainsFunc(networks, func(p netip.Prefix) bool { return p.Contains(ip) })
 }
 
-// Interfaces returns the addresses of the machine's network interfaces.
-func Interfaces() ([]netip.Addr, error) {
+// Interfaces returns the addresses of the machine's network interfaces, each with the prefix length of its network.
+func Interfaces() ([]netip.Prefix, error) {
 	addresses, err := net.InterfaceAddrs()
-	var ips []netip.Addr
+	var prefixes []netip.Prefix
 	for _, address := range addresses {
 		if network, ok := address.(*net.IPNet); ok {
 			ip, _ := netip.AddrFromSlice(network.IP)
-			ips = append(ips, ip.Unmap())
+			ip = ip.Unmap()
+			ones, bits := network.Mask.Size()
+			prefixes = append(prefixes, netip.PrefixFrom(ip, ip.BitLen()-(bits-ones)))
 		}
 	}
-	return ips, err
+	return prefixes, err
+}
+
+// Addresses returns the addresses without their prefix lengths.
+func Addresses(prefixes []netip.Prefix) (ips []netip.Addr) {
+	for _, p := range prefixes {
+		ips = append(ips, p.Addr())
+	}
+	return ips
 }
