@@ -34,7 +34,7 @@ type server struct {
 // serve starts a server, which runs until shutdown. Without a config there is no TLS.
 func (l *listeners) serve(name string, listener net.Listener, srv *http.Server, config *tls.Config) {
 	l.servers = append(l.servers, &server{name, srv, listener})
-	srv.TLSConfig = config
+	srv.TLSConfig, srv.ErrorLog = config, newHTTPLog(l.logger.With("server", name))
 	go func() {
 		var err error
 		if config != nil {

@@ -1,0 +1,27 @@
+package node
+
+import (
+	"log"
+	"log/slog"
+	"strings"
+
+	"github.com/ringfleet/ringfleet/internal/telemetry/logsample"
+)
+
+// newHTTPLog returns the ErrorLog of an HTTP server. It is sampled, because anybody can make handshakes fail.
+func newHTTPLog(logger *slog.Logger) *log.Logger {
+	return log.New(httpLog{logsample.Sampled(logger)}, "", 0)
+}
+
+type httpLog struct{ logger *slog.Logger }
+
+// Write implements io.Writer. It receives one line at a time.
+func (l httpLog) Write(line []byte) (int, error) {
+	text := strings.TrimSpace(string(line))
+	if cause, ok := strings.CutPrefix(text, "http: TLS handshake error from "); ok {
+		l.logger.Warn("TLS handshake error", "error", cause)
+	} else {
+		l.logger.Warn("HTTP server error", "error", text)
+	}
+	return len(line), nil
+}
