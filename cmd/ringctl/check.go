@@ -51,6 +51,9 @@ func runCheck(ctx context.Context, o *options, out io.Writer) error {
 		}
 		c := &checker{options: o, out: out, server: server}
 		c.run(ctx)
+		if ctx.Err() != nil {
+			return errors.New("the check was interrupted")
+		}
 		failed += c.failed
 	}
 	if failed > 0 {
@@ -104,7 +107,7 @@ func (c *checker) step(ctx context.Context, name string, run func(context.Contex
 	limited, cancel := context.WithTimeout(ctx, stepTimeout+c.wait)
 	defer cancel()
 	text, err := run(limited)
-	return c.report(name, text, err)
+	return ctx.Err() == nil && c.report(name, text, err)
 }
 
 // report prints the result of a step, and reports whether it has passed.

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"context"
 	"crypto"
 	"crypto/ecdsa"
 	"crypto/ed25519"
@@ -60,6 +61,7 @@ func TestCheckNamesWhatToFix(t *testing.T) {
 	defer other.Close()
 	defer untrusted.Close()
 	public := savedOnWindows(t, pem.EncodeToMemory(&pem.Block{Type: "PUBLIC KEY"}))
+	private := savedOnWindows(t, pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY"}))
 	for _, c := range []struct {
 		line   string
 		status int
@@ -75,6 +77,7 @@ func TestCheckNamesWhatToFix(t *testing.T) {
 		{"check 127.0.0.1:1 --wait 0s", exitError, `FAIL +address .*start the node`},
 		{"check ftp://a.example", exitError, `want a name such as`},
 		{"token alice --key " + public, exitError, `this is a public key`},
+		{"token alice --secret " + private, exitError, `name it with --key`},
 		{"token alice", exitUsage, `needs --key or --secret`},
 		{"token alice bob" + secret, exitUsage, `unexpected argument "bob"`},
 		{"token alice --expire 0s" + secret, exitUsage, `want 1s or more`},
@@ -82,5 +85,15 @@ func TestCheckNamesWhatToFix(t *testing.T) {
 		if status, out := runLine(t, c.line); status != c.status || !regexp.MustCompile(c.want).MatchString(out) {
 			t.Errorf("%s: status %d and\n%.600s\nwant %d and %s", c.line, status, out, c.status, c.want)
 		}
+	}
+}
+
+func TestInterruptedCheckDoesNotBlameTheServer(t *testing.T) {
+	ctx, cancel := context.WithCancel(t.Context())
+	cancel()
+	var out strings.Builder
+	status := run(ctx, []string{"check", "127.0.0.1:1"}, nil, &out, &out)
+	if status != exitError || out.String() != "ringctl: the check was interrupted\n" {
+		t.Errorf("status %d and %q", status, &out)
 	}
 }

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"bytes"
 	"errors"
 	"flag"
 	"fmt"
@@ -66,6 +67,9 @@ func (s *signer) readKey() (jwt.SigningMethod, any, error) {
 		secret, err := textfile.ReadBytes(s.secretFile)
 		if err == nil {
 			secret, _, err = textfile.Secret(secret)
+		}
+		if err == nil && bytes.Contains(secret, []byte("PRIVATE KEY-----")) {
+			err = errors.New("this is a private key: name it with --key")
 		}
 		if err == nil {
 			_, err = auth.SecretKey(secret)
