@@ -155,6 +155,8 @@ func TestChartRejectsMistakes(t *testing.T) {
 		{"settings: {store: off}", "store"}, // YAML reads false, which the node would take for a file
 		{"settings: {webhook-url: [https://a.example, https://b.example]}", "webhook-url"},
 		{"settings: {gossip-address: 'off'}", "gossip-address must end with a port"},
+		{"settings: {acme-domain: a.example}", "for a single server"},
+		{"settings: {relay-address: ':3478'}", "run ringfleet relay"},
 		{"components: {tls: {enabled: true}}", "components.tls.secret"},
 		{"{settings: {store: a.db}, components: {store: {enabled: true, secret: db}}}", "both name the database"},
 		{"extraSecrets: {gossip: other}", "extraSecrets.gossip"},

@@ -16,6 +16,12 @@
   {{- if and .Values.components.store.enabled .Values.settings.store -}}
     {{- fail "settings.store and components.store both name the database: remove one" -}}
   {{- end -}}
+  {{- if get .Values.settings "acme-domain" -}}
+    {{- fail "settings.acme-domain is for a single server: terminate TLS in an Ingress, or enable components.tls" -}}
+  {{- end -}}
+  {{- if or (get .Values.settings "relay-address") (get .Values.settings "relay-tls-address") -}}
+    {{- fail "devices cannot reach a relay in these pods: run ringfleet relay (docs/relay.md), and set ice-servers" -}}
+  {{- end -}}
   {{- range $name, $value := .Values.settings -}}
     {{- if kindIs "slice" $value -}}
       {{- $value = join "," $value -}}
