@@ -1,6 +1,7 @@
 package initcmd
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -8,6 +9,7 @@ import (
 	"path/filepath"
 	"slices"
 
+	"github.com/ringfleet/ringfleet/internal/command/flagset"
 	"github.com/ringfleet/ringfleet/internal/files/textfile"
 )
 
@@ -81,6 +83,13 @@ func (f *folder) read(name string) (text string) {
 	if f.err == nil {
 		text, f.err = textfile.Read(filepath.Join(f.path, name))
 	}
+	return text
+}
+
+// derive returns the public part of the secret in a file.
+func (f *folder) derive(name string, public func(secret string) (string, error)) string {
+	text, err := public(f.read(name))
+	f.err = cmp.Or(f.err, flagset.Named(name, err))
 	return text
 }
 

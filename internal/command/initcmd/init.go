@@ -64,7 +64,7 @@ func (c *Command) Resolve() (err error) {
 	if runtime.GOOS == "windows" {
 		return errors.New("this command sets up a Linux server: run it there")
 	}
-	c.Domain, err = acme.Domain(c.Domain)
+	c.Domain, err = acme.Domain(c.Domain, c.Authority)
 	errs := []error{
 		flagset.Named("--domain", err), flagset.Named("--email", acme.CheckEmail(c.Email)),
 		flagset.Named("--acme-url", acme.CheckDirectory(c.Authority)),
@@ -87,6 +87,17 @@ func (c *Command) Resolve() (err error) {
 	return errors.Join(errs...)
 }
 
+// ProgramIsPrivate reports whether the unit's user lacks the permission to run the program.
+func (c *Command) ProgramIsPrivate() bool {
+	info, err := os.Stat(c.Program)
+	return err == nil && info.Mode()&0o001 == 0
+}
+
+// ProgramIsTemporary reports whether the program is in the folder for temporary files.
+func (c *Command) ProgramIsTemporary() bool {
+	return strings.HasPrefix(c.Program, filepath.Clean(os.TempDir())+"/")
+}
+
 // Run writes the missing files, and prints the next steps.
 func (c *Command) Run(_ context.Context, stdout io.Writer) error {
 	f := openFolder(c.Folder)
@@ -98,6 +109,7 @@ func (c *Command) Run(_ context.Context, stdout io.Writer) error {
 			different = append(different, name)
 		}
 	}
+	notes := describeSecrets(f)
 	if errors.Is(f.err, fs.ErrPermission) {
 		return fmt.Errorf("%w: use sudo, or choose another --folder", f.err)
 	} else if f.err != nil {
@@ -109,6 +121,7 @@ func (c *Command) Run(_ context.Context, stdout io.Writer) error {
 		for _, name := range f.written {
 			report += "Wrote the missing file " + name + ".\n"
 		}
+		report += notes
 	}
 	if len(different) == 0 {
 		report += c.render("next-steps.txt")

@@ -1,7 +1,6 @@
 package initcmd
 
 import (
-	"cmp"
 	"crypto/ecdsa"
 	"crypto/ed25519"
 	"crypto/elliptic"
@@ -13,7 +12,6 @@ import (
 	"encoding/pem"
 	"fmt"
 
-	"github.com/ringfleet/ringfleet/internal/command/flagset"
 	"github.com/ringfleet/ringfleet/internal/files/keys"
 	"github.com/ringfleet/ringfleet/internal/files/textfile"
 )
@@ -21,24 +19,16 @@ import (
 // addKeys adds the missing keys. The node gets only the public key and the hashes of tokens. While it has those, their
 // secrets are not made again, because the operator may have moved them off the server.
 func addKeys(f *folder) {
-	secret := func(name string, generate func() string) string {
-		f.add(name, forOwner, generate)
-		return f.read(name)
-	}
 	tokenLine := func(holder, scopes, name string) string {
-		token, err := textfile.Token(secret(name, newToken))
-		f.err = cmp.Or(f.err, flagset.Named(name, err))
-		return fmt.Sprintf("%s %s sha256:%x\n", holder, scopes, sha256.Sum256([]byte(token)))
+		f.add(name, forOwner, newToken)
+		return fmt.Sprintf("%s %s %s\n", holder, scopes, f.derive(name, tokenHash))
 	}
 	operator := func() string { return tokenLine("operator", "*", "operator-token") }
 
 	f.add("node/tokens.pem", forNode, func() string {
 		const name = "backend/key.pem"
-		key, err := keys.Signer(secret(name, func() string { return privatePEM(ed25519.NewKeyFromSeed(random())) }))
-		if f.err = cmp.Or(f.err, flagset.Named(name, err)); f.err != nil {
-			return ""
-		}
-		return encodePEM("PUBLIC KEY", must(x509.MarshalPKIXPublicKey(key.Public())))
+		f.add(name, forOwner, func() string { return privatePEM(ed25519.NewKeyFromSeed(random())) })
+		return f.derive(name, publicPEM)
 	})
 	f.add("node/api-tokens", forNode, func() string {
 		return tokenLine("backend", "read,call", "backend/api-token") + operator()
@@ -49,6 +39,20 @@ func addKeys(f *folder) {
 	f.add("node/vapid.pem", forNode, func() string {
 		return privatePEM(must(ecdsa.GenerateKey(elliptic.P256(), rand.Reader)))
 	})
+}
+
+func tokenHash(text string) (string, error) {
+	token, err := textfile.Token(text)
+	return fmt.Sprintf("sha256:%x", sha256.Sum256([]byte(token))), err
+}
+
+func publicPEM(private string) (string, error) {
+	key, err := keys.Signer(private)
+	if err != nil {
+		return "", err
+	}
+	der, err := x509.MarshalPKIXPublicKey(key.Public())
+	return encodePEM("PUBLIC KEY", der), err
 }
 
 func random() []byte {

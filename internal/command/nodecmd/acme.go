@@ -44,7 +44,7 @@ func (s *settings) resolveACME() error {
 		return errors.New("acme-domain needs a client-address that the certificate authority reaches, such as :443")
 	}
 	var err error
-	m.Domain, err = acme.Domain(m.Domain)
+	m.Domain, err = acme.Domain(m.Domain, m.Directory)
 	return errors.Join(flagset.Named("acme-domain", err), flagset.Named("acme-email", acme.CheckEmail(m.Email)),
 		flagset.Named("acme-url", acme.CheckDirectory(m.Directory)))
 }

@@ -73,6 +73,38 @@ func TestInitReplacesNothing(t *testing.T) {
 	}
 }
 
+func TestInitForPrivateNetworkWithoutPages(t *testing.T) {
+	folder := t.TempDir()
+	initFolder(t, folder, "--domain", "calls.internal", "--acme-url", "https://127.0.0.1:1", "--origins", "")
+	s, err := parse([]string{"--config", folder + "/node/settings", "--check"}, nil)
+	if err != nil || len(s.node.Gateway.Origins) != 0 {
+		t.Errorf("want valid settings without origins: %v", err)
+	}
+}
+
+func TestInitSaysWhichSecretsAreValid(t *testing.T) {
+	for removed, want := range map[string]string{
+		"":                               ".\n\nPoint",
+		"backend/key.pem":                "stays valid. To replace it, also remove node/tokens.pem",
+		"operator-token node/api-tokens": "node/admin-tokens does not match operator-token",
+		"backend node/api-tokens":        "backend/api-token is new",
+	} {
+		folder := t.TempDir()
+		initFolder(t, folder, "--domain", "a.example")
+		for name := range strings.FieldsSeq(removed) {
+			if err := os.RemoveAll(filepath.Join(folder, name)); err != nil {
+				t.Fatal(err)
+			}
+		}
+		if removed == "" {
+			want = folder + want // there is no note in between
+		}
+		if stdout, _ := initFolder(t, folder, "--domain", "a.example"); !strings.Contains(stdout, want) {
+			t.Errorf("without %q: want %q in\n%s", removed, want, stdout)
+		}
+	}
+}
+
 func TestMistakesForOneServer(t *testing.T) {
 	secret := writeFile(t, "secret", strings.Repeat("s", 32))
 	jwt := "--check --auth jwt --token-secret-file " + secret
@@ -83,14 +115,18 @@ func TestMistakesForOneServer(t *testing.T) {
 		setUp + "--domian a.example":         "domain",
 		setUp + "--domain https://a.example": "without a scheme",
 		setUp + "--domain *.a.example":       "wildcard",
+		setUp + "--domain 192.0.2.1000":      "DNS name",
+		setUp + "--domain laptop.local":      "want a public name",
 		setUp + "--domain 192.0.2.1":         "DNS name",
 
 		setUp + "--domain a.example --email ops":                   "--email: want one address",
 		"init --domain a.example --folder " + t.TempDir() + "/%n":  "only letters",
 		"init --domain a.example --folder " + filepath.Dir(secret): "has other files",
 
-		"try --address 8443":        "want host:port",
-		"try --host https://laptop": "without a scheme",
+		"try --address 192.0.2.77:0":               "with --host instead",
+		"try --address 127.0.0.1:x --host 0.0.0.0": "a phone cannot open",
+		"try --address 8443":                       "want host:port",
+		"try --host https://laptop":                "without a scheme",
 
 		"--check --acme-domain a.example":                 "needs auth jwt",
 		jwt + " --acme-domain a.example":                  "such as :443",

@@ -15,6 +15,9 @@ var (
 )
 
 func checkHost(host string) error {
+	if net.ParseIP(host).IsUnspecified() {
+		return errors.New("a phone cannot open that address: leave the flag out, because every interface is the default")
+	}
 	if net.ParseIP(host) == nil && !hostName.MatchString(host) {
 		return errors.New("want a name or an IP address such as 192.168.1.20, without a scheme or a port")
 	}

@@ -16,6 +16,7 @@ import (
 	"net/http"
 	"os"
 	"strings"
+	"syscall"
 	"time"
 
 	"github.com/ringfleet/ringfleet"
@@ -77,7 +78,11 @@ func (c *Command) Run(ctx context.Context, stdout io.Writer) error {
 	}
 	listener, err := net.Listen("tcp", c.address)
 	if err != nil {
-		return fmt.Errorf("%w: choose another port, for example with --address :8444", err)
+		advice := "choose another port, for example with --address :8444"
+		if errors.Is(err, syscall.EADDRNOTAVAIL) {
+			advice = "this machine does not have that address: if it is forwarded here, name it with --host instead"
+		}
+		return fmt.Errorf("%w: %s", err, advice)
 	}
 	defer listener.Close()
 	node, err := ringfleet.Start(ringfleet.Config{

@@ -8,7 +8,6 @@ import (
 	"fmt"
 	"log/slog"
 	"net"
-	"os"
 	"sync/atomic"
 	"time"
 
@@ -46,6 +45,9 @@ type running struct {
 // uses the manager must already listen on address, because certmagic would otherwise take that port.
 func (m *Manager) Start(address *net.TCPAddr, log *slog.Logger) (stop func(), err error) {
 	if err := checkWritable(m.Folder); err != nil {
+		return nil, err
+	}
+	if err := m.setAsideDamaged((&certmagic.ACMEIssuer{CA: m.Directory}).IssuerKey(), log); err != nil {
 		return nil, err
 	}
 	r, logger := &running{}, zap.New(logCore{log})
@@ -103,18 +105,6 @@ func (m *Manager) obtain(ctx context.Context, config *certmagic.Config, log *slo
 		case <-time.After(retryInterval):
 		}
 	}
-}
-
-// checkWritable creates the folder, and checks that a certificate could be stored there.
-func checkWritable(folder string) error {
-	if err := os.MkdirAll(folder, 0o700); err != nil {
-		return err
-	}
-	probe, err := os.MkdirTemp(folder, "probe")
-	if err != nil {
-		return err
-	}
-	return os.Remove(probe)
 }
 
 // GetCertificate implements ringfleet.CertificateSource.

@@ -2,19 +2,24 @@ package acme
 
 import (
 	"errors"
-	"net"
 	"net/mail"
 	"net/url"
 	"strings"
 
+	"github.com/caddyserver/certmagic"
 	"golang.org/x/net/idna"
 )
 
-// Domain returns a name in the form that certificates have, or an error if no authority can issue one for it.
-func Domain(name string) (string, error) {
+// Domain returns a name in the form that certificates have, or an error if the authority cannot issue one for it.
+func Domain(name, directory string) (string, error) {
 	ascii, err := idna.Registration.ToASCII(strings.ToLower(strings.TrimSuffix(name, ".")))
-	if err != nil || !strings.Contains(ascii, ".") || net.ParseIP(ascii) != nil {
+	endsInNumber := strings.HasSuffix(strings.TrimRight(ascii, "0123456789"), ".") // an IP address, or a mistyped one
+	if err != nil || !strings.Contains(ascii, ".") || endsInNumber {
 		return "", errors.New("want one DNS name such as calls.example.com, without a scheme, a port or a wildcard")
+	}
+	if directory == LetsEncrypt && !certmagic.SubjectQualifiesForPublicCert(ascii) {
+		return "", errors.New("want a public name, or your own authority in acme-url; for a test in the local network, " +
+			"run ringfleet try")
 	}
 	return ascii, nil
 }
