@@ -13,6 +13,7 @@ import (
 	"github.com/pion/logging"
 	"github.com/pion/stun/v4"
 	"github.com/pion/turn/v5"
+	"golang.org/x/time/rate"
 )
 
 var errUnsupported = errors.New("the relay has no TCP allocations and no port reservations")
@@ -35,7 +36,8 @@ type endpoint struct {
 	clientConn
 	server    *Server
 	transport string
-	finished  func() // called after the last packet
+	finished  func()        // called after the last packet
+	strangers *rate.Limiter // for the requests of a TCP connection that has no allocation
 
 	// These fields describe the packet that is being handled. Only the goroutine that reads uses them.
 	packet     []byte
@@ -50,7 +52,7 @@ type endpoint struct {
 func (s *Server) serve(conn clientConn, transport string) error {
 	e := &endpoint{
 		clientConn: conn, server: s, transport: transport, finished: sync.OnceFunc(s.goroutines.Done),
-		allocations: map[netip.AddrPort]*allocation{},
+		allocations: map[netip.AddrPort]*allocation{}, strangers: rate.NewLimiter(strangerRate, 2*strangerRate),
 	}
 	s.goroutines.Add(1)
 	_, err := turn.NewServer(turn.ServerConfig{
@@ -73,13 +75,26 @@ func (s *Server) serve(conn clientConn, transport string) error {
 
 // ReadFrom implements net.PacketConn.
 func (e *endpoint) ReadFrom(p []byte) (int, net.Addr, error) {
-	n, from, err := e.clientConn.ReadFrom(p)
-	if err != nil {
-		e.finish()
-		return 0, nil, err
+	for {
+		n, from, err := e.clientConn.ReadFrom(p)
+		if err != nil {
+			e.finish()
+			return 0, nil, err
+		}
+		if e.packet, e.client = p[:n], addrPort(from); !isRequest(e.packet) || e.chargeRequest() {
+			return n, from, nil
+		}
+		e.server.metrics.droppedRequestRate.Inc()
 	}
-	e.packet, e.client = p[:n], addrPort(from)
-	return n, from, nil
+}
+
+// chargeRequest reports whether the current request is within the rate of its user. A request without an allocation
+// counts for its TCP connection, or the UDP listener has counted it for its source.
+func (e *endpoint) chargeRequest() bool {
+	if a := e.allocationOf(e.client); a != nil {
+		return a.user.requests.AllowN(e.server.now(), 1)
+	}
+	return e.transport == transportUDP || e.strangers.AllowN(e.server.now(), 1)
 }
 
 // finish closes all sockets. pion closes the allocations too, but Server.Close cannot wait for that.

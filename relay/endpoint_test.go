@@ -143,12 +143,14 @@ func TestMediaWithoutAllocationLocksNobodyOut(t *testing.T) {
 
 // pion does not recover from a panic, which would end the node. None of these requests sends a packet to a peer.
 func TestMalformedAttributes(t *testing.T) {
-	c := newFixture(t).raw()
+	f := newFixture(t)
+	c := f.raw()
 	for _, method := range []stun.Method{
 		stun.MethodBinding, stun.MethodAllocate, stun.MethodRefresh, stun.MethodCreatePermission, stun.MethodChannelBind,
 		stun.MethodConnect, stun.MethodConnectionBind,
 	} {
 		for attribute := range stun.AttrConnectionID + 1 {
+			f.seconds.Add(1) // to stay within the rate of requests
 			requests := []*stun.Message{c.sign(stun.MethodAllocate, overUDP)}
 			for _, size := range []int{0, 1, 3, 4, 5, 21} {
 				if method == stun.MethodAllocate {

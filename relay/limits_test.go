@@ -17,6 +17,8 @@ import (
 	"time"
 
 	"github.com/pion/stun/v4"
+
+	"github.com/ringfleet/ringfleet/internal/relayprobe"
 )
 
 func TestAllocationsOfAUser(t *testing.T) {
@@ -181,4 +183,18 @@ func FuzzReadFrame(f *testing.F) {
 			}
 		}
 	})
+}
+
+func TestRequestRates(t *testing.T) {
+	f := newFixture(t)
+	flood := func(c *relayprobe.Client, requests, dropped int) {
+		go func() { _, _ = io.Copy(io.Discard, c.Conn) }()
+		_, err := c.Conn.Write(bytes.Repeat(stun.MustBuild(stun.TransactionID, stun.BindingRequest).Raw, requests))
+		f.must(err)
+		f.eventually("dropped requests", func() bool { return count(f.metrics.droppedRequestRate) >= dropped })
+	}
+	flood(f.dial("stranger", transportTCP), 2*strangerRate+1, 1)
+	alice := f.allocate("alice", transportUDP)
+	flood(f.allocate("alice", transportTCP), userRequestBurst, 2)
+	f.talk(alice, f.allocate("bob", transportTCP)) // neither media nor other users are affected
 }

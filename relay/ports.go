@@ -15,10 +15,18 @@ import (
 // maxBindFailures bounds the system calls of one search for a port. Other programs may use ports of the range.
 const maxBindFailures = 100
 
+// userRequestRate is how many requests per second the clients of one user may send. The burst lets each of the user's
+// allocations ask for all of its permissions at once.
+const (
+	userRequestRate  = 200
+	userRequestBurst = 2 * DefaultUserAllocations * maxPermissions
+)
+
 // user has the limits that all allocations of a user share.
 type user struct {
 	allocations   int           // guarded by Server.mu
 	send, receive *rate.Limiter // in bytes
+	requests      *rate.Limiter
 }
 
 // open gives an allocation its port and its user. network is udp4 or udp6.
@@ -41,6 +49,7 @@ func (s *Server) open(a *allocation, network string) (refusal, error) {
 	if a.user = s.users[pseudonym]; a.user == nil {
 		bytes := s.config.UserMbps * (1_000_000 / 8)
 		a.user = &user{send: rate.NewLimiter(rate.Limit(bytes), bytes), receive: rate.NewLimiter(rate.Limit(bytes), bytes)}
+		a.user.requests = rate.NewLimiter(userRequestRate, userRequestBurst)
 		s.users[pseudonym] = a.user
 	}
 	a.user.allocations++

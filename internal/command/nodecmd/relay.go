@@ -88,7 +88,8 @@ func (s *settings) resolveRelay() error {
 		"relay-host is empty: want the relay's public name, such as calls.example.com")
 	if r.host = strings.Trim(r.host, "[]"); r.host != "" {
 		_, err := ice.New(ice.Config{URLs: []string{"stun:" + net.JoinHostPort(r.host, "3478")}})
-		want(err == nil, "relay-host %q: want a name or an IP address, without a scheme or a port", redacted(r.host))
+		want(err == nil && !net.ParseIP(r.host).IsUnspecified(),
+			"relay-host %q: want a name or an IP address, without a scheme or a port", redacted(r.host))
 	}
 	for _, entry := range flagset.Split(r.publicIPs) {
 		ip, err := netip.ParseAddr(entry)
