@@ -34,7 +34,7 @@ export async function startSite(files: Map<string, string>) {
     .digest("base64");
   const policy = `default-src 'self'; script-src 'self' 'sha256-${hash}'; connect-src ws:; require-trusted-types-for 'script'`;
   files.set("/", manualPage);
-  for (const file of ["dist/ringfleet.js", "dist/ui.js"])
+  for (const file of ["dist/ringfleet.js", "dist/ui.js", "dist/webrtc.js"])
     files.set(`/node_modules/ringfleet/${file}`, readFileSync(new URL(`../../${file}`, import.meta.url), "utf8"));
   const server = createServer(({ url = "" }, response) => {
     const type = { js: "text/javascript", css: "text/css" }[url.split(".")[1] ?? ""] ?? "text/html";

@@ -11,6 +11,7 @@ import { Client } from "../src/index.js";
 import type { ClientOptions, IncomingCall } from "../src/index.js";
 import { defaultTexts } from "../src/ui.js";
 import type { RingfleetCallElement } from "../src/ui.js";
+import type { connect } from "../src/webrtc.js";
 import { launchChromium } from "./browsers.js";
 import {
   inspect,
@@ -32,6 +33,11 @@ import { until } from "./phone.js";
 declare const element: RingfleetCallElement;
 declare const probe: Probe;
 declare const ringfleet: { Client: typeof Client };
+declare const ringfleetWebRTC: { connect: typeof connect };
+declare const plainCall: IncomingCall;
+
+/** Calls ring for longer than a slow machine needs to inspect them. */
+const patient = { expireMs: 300_000, noResponseMs: 300_000 };
 
 const files = new Map<string, string>();
 let browser: Browser;
@@ -40,7 +46,7 @@ let site: string;
 before(async () => {
   [browser, node, site] = await Promise.all([
     launchChromium({ camera: true, autoplay: false }),
-    TestNode.start(),
+    TestNode.start("--grace", "5m", "--accept-window", "5m"),
     startSite(files),
   ]);
 });
@@ -74,13 +80,17 @@ async function open(t: TestContext, user: string, options?: ClientOptions) {
     },
     options && { user, ...options },
   );
+  await page.evaluate((limits) => {
+    const dial = element.dial.bind(element);
+    element.dial = (peer, options) => dial(peer, { ...limits, ...options });
+  }, patient);
   await holds(page, () => element.client!.connection === "connected");
   return page;
 }
 
 /** A user without a browser and without media. */
 async function caller(t: TestContext, user: string, name?: string) {
-  const client = new Client(node.url, { user, name, WebSocket });
+  const client = new Client(node.url, { user, name, WebSocket, joinable: true });
   t.after(() => client.logout());
   await client.login();
   return client;
@@ -103,6 +113,38 @@ const plays = (page: Page, name = "remote-video") =>
   part(page, name)
     .filter({ visible: true })
     .evaluate((video: HTMLVideoElement) => new Promise((resolve) => video.requestVideoFrameCallback(resolve)));
+
+/** Opens a page that accepts a call with `connect` instead of the element. Its tracks belong to no stream. */
+async function openPlain(t: TestContext, user: string) {
+  const page = await open(t, user);
+  await page.evaluate(
+    files.get("/node_modules/ringfleet/dist/webrtc.js")! + ";window.ringfleetWebRTC = ringfleetWebRTC",
+  );
+  await page.evaluate(async () => {
+    element.remove();
+    const video = Object.assign(document.createElement("video"), { autoplay: true, muted: true });
+    document.body.append(video);
+    const stream = await navigator.mediaDevices.getUserMedia({ video: true });
+    element.client!.on("call", (call) => {
+      Object.assign(window, { plainCall: call });
+      ringfleetWebRTC.connect(call, () => {
+        const connection = new RTCPeerConnection();
+        connection.addTrack(stream.getTracks()[0]!);
+        connection.ontrack = ({ streams }) => (video.srcObject = streams[0]!);
+        return connection;
+      });
+      void call.accept();
+    });
+  });
+  return page;
+}
+
+/** Runs in a page of `openPlain`, and returns whether its video shows anything but black. */
+function hasPicture() {
+  const context = new OffscreenCanvas(1, 1).getContext("2d")!;
+  context.drawImage(document.querySelector("video")!, 0, 0, 1, 1);
+  return context.getImageData(0, 0, 1, 1).data[1]! > 30;
+}
 
 describe("the element", { concurrency: 2, timeout: 600_000 }, () => {
   test("the manual's page goes through each state of a video call by keyboard", async (t) => {
@@ -194,7 +236,7 @@ describe("the element", { concurrency: 2, timeout: 600_000 }, () => {
     await holds(carol, () => probe.tracks.map((track) => track.readyState).join() === "live,ended,live");
     await plays(dave);
 
-    const second = (await caller(t, "erin")).call("dave", { video: true });
+    const second = (await caller(t, "erin")).call("dave", { ...patient, video: true });
     await inspect(dave, "connected", "Incoming video call", "second-call");
     await press(dave, "Accept");
     await reaches(carol, "held");
@@ -217,10 +259,103 @@ describe("the element", { concurrency: 2, timeout: 600_000 }, () => {
     await uses(dave, "");
   });
 
+  test("a peer without the element keeps no picture of a camera that is off, and gets nothing on hold", async (t) => {
+    const [lena, mike] = await Promise.all([open(t, "lena"), openPlain(t, "mike")]);
+    await dial(lena, "mike");
+    await holds(mike, hasPicture);
+    await press(lena, "Turn camera off");
+    await until(async () => !(await mike.evaluate(hasPicture)), "the picture is black");
+
+    // A report describes only its sender, whatever it contains.
+    await mike.evaluate(() => plainCall.send("null"));
+    await mike.evaluate(() => plainCall.send('{"webrtc":"devices","microphone":false,"camera":true,"screen":{}}'));
+    await shows(lena, "Muted");
+    await uses(lena, "audio");
+    await press(lena, "Turn camera on");
+    await holds(mike, hasPicture);
+
+    await press(lena, "Hold");
+    await lena.reload();
+    await holds(lena, () => element.state === "held" && element.call!.media === "connected");
+    await uses(lena, "audio video");
+    const sent = await lena.evaluate(async () => {
+      let bytes = 0;
+      (await probe.connections[0]!.getStats()).forEach((s: RTCOutboundRtpStreamStats) => {
+        if (s.type === "outbound-rtp") bytes += s.bytesSent!;
+      });
+      return bytes;
+    });
+    assert.equal(sent, 0);
+    await press(lena, "Resume");
+    await holds(mike, hasPicture);
+
+    await plays(lena);
+    await mike.evaluate(() => probe.connections[1]!.removeTrack(probe.connections[1]!.getSenders()[0]!));
+    await part(lena, "remote-video").waitFor({ state: "hidden" });
+  });
+
+  test("a call that a push has accepted moves away, and comes back without the camera", async (t) => {
+    const [nina, oscar] = await Promise.all([open(t, "nina"), caller(t, "oscar")]);
+    await nina.evaluate(() => element.client!.logout());
+    const call = oscar.call("nina", { ...patient, video: true });
+    await until(() => !!call.id);
+    const push = { invitation: call.id, caller: "oscar", video: "true" };
+    await nina.evaluate((data) => element.client!.expect(data).accept(), push);
+    await uses(nina, "audio video");
+    await holds(nina, () => element.call!.joinable);
+
+    await (await caller(t, "nina")).join(call.id);
+    await uses(nina, "");
+    await nina.evaluate(async (id) => {
+      await element.client!.login();
+      await element.client!.join(id);
+    }, call.id);
+    await uses(nina, "audio");
+  });
+
+  test("a hold stops sharing, and a call that is answered in the background starts on hold", async (t) => {
+    const [peggy, quinn, rita] = await Promise.all([open(t, "peggy"), caller(t, "quinn"), caller(t, "rita")]);
+    quinn.on("call", (call) => void call.accept());
+    const second = new Promise<IncomingCall>((resolve) => rita.on("call", resolve));
+    await dial(peggy, "quinn", false);
+    await press(peggy, "Share screen");
+    await uses(peggy, "audio video");
+    await dial(peggy, "rita", false);
+    await press(peggy, "Resume");
+    await uses(peggy, "audio audio");
+
+    // Without callWaiting this answer ends the first call, perhaps in the middle of a sentence.
+    await (await second).accept();
+    await holds(peggy, () => element.call!.peer === "rita");
+    assert.ok(await peggy.evaluate(() => element.call!.held));
+    await until(async () => (await second).peerHeld);
+  });
+
+  test("a camera that opens during the prompt for the microphone is not shown as off", async (t) => {
+    const page = await open(t, "sybil");
+    await page.evaluate(() => {
+      const prompt = new Promise<void>((resolve) => (probe.allow = resolve));
+      element.mediaDevices = {
+        async getUserMedia(wanted) {
+          if (wanted!.audio && wanted!.video) throw new DOMException("", "NotReadableError");
+          if (wanted!.audio) await prompt;
+          return navigator.mediaDevices.getUserMedia(wanted);
+        },
+      };
+    });
+    await dial(page, "nobody");
+    await press(page, "Turn camera off");
+    await press(page, "Turn camera on");
+    await uses(page, "video");
+    await page.evaluate(() => probe.allow!());
+    await uses(page, "video audio");
+    assert.ok(await page.getByRole("button", { name: "Turn camera off" }).isVisible());
+  });
+
   test("names stay text, texts and colours can be replaced, and each ending has its reason", async (t) => {
     const name = `<img src=x> $& ${"مكتب الاستقبال ".repeat(3)}`.trim();
     const [page, grace] = await Promise.all([open(t, "frank"), caller(t, "grace", name)]);
-    const missed = grace.call("frank", { content: "<b>w</b>".repeat(200) });
+    const missed = grace.call("frank", { ...patient, content: "<b>w</b>".repeat(200) });
     await inspect(page, "incoming", name, "long-name");
     await page.locator("[part=panel]:focus").press("Enter");
     await missed.hangUp();
@@ -239,7 +374,7 @@ describe("the element", { concurrency: 2, timeout: 600_000 }, () => {
     files.set("/theme.css", css!).set("/theme.js", await bundleSnippet(script!));
     await page.addStyleTag({ url: "theme.css" });
     await page.evaluate('document.dir = "rtl"; import("/theme.js")');
-    const call = grace.call("frank");
+    const call = grace.call("frank", patient);
     await inspect(page, "incoming", "Annehmen", "themed");
     assert.equal(await part(page, "panel").evaluate((e) => getComputedStyle(e).backgroundColor), "rgb(255, 255, 255)");
     await page.getByRole("button", { name: "Annehmen" }).click();

@@ -59,6 +59,7 @@ export function newControls(line: Line, board: Switchboard): Controls {
         !films && call.video,
       );
       screen.update(active && !!devices?.canShare, t(shares ? "stopSharing" : "startSharing"), "screen", shares);
+      screen.element.disabled = call.held; // hiding it would move Hang up under the pointer
       hold.update(active, t(call.held ? "resume" : "hold"), call.held ? "play" : "pause", call.held);
       hangUp.update(taken, t("hangUp"), "hangUp");
       close.update(over, t("close"), "close");

@@ -123,7 +123,8 @@ export class Devices {
   }
 
   private fail(source: Source, error: string | undefined) {
-    if (!error) return;
+    // The user may have opened the device since the error. A device that sends must never be shown as off.
+    if (!error || this.tracks[source]) return;
     this.on[source] = false;
     const denied = error === "NotAllowedError" || error === "SecurityError";
     const missing = error === "NotFoundError" || error === "OverconstrainedError";

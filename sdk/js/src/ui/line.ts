@@ -8,7 +8,7 @@ import type { Call } from "../calls/call.js";
 import { connect } from "../webrtc/connect.js";
 import { savedChoices, saveChoices } from "./choices.js";
 import { Devices } from "./devices.js";
-import type { MediaSources } from "./devices.js";
+import type { Choices, MediaSources } from "./devices.js";
 import { Link } from "./link.js";
 
 /** After this time without devices, the browser is probably showing a prompt. */
@@ -23,8 +23,11 @@ export class Line {
   link: Link | undefined;
   /** Whether this side has hung up because WebRTC has failed. */
   failed = false;
-  /** A call that was taken over starts without the camera, because the user may have turned it off earlier. */
-  private allowsCamera: boolean;
+  /** Whether the call comes from the previous page in this tab. */
+  reloaded = false;
+  /** Whether the call was answered before the element saw it. */
+  private readonly takenOver: boolean;
+  private allowsCamera = true;
   private startedAt = Infinity;
   private stoppedAt = Infinity;
   private reported = "";
@@ -34,7 +37,7 @@ export class Line {
     readonly call: Call,
     private readonly changed: () => void,
   ) {
-    this.allowsCamera = call.state !== "active";
+    this.takenOver = call.state === "active";
     call.on("media", (media) => (this.stoppedAt = media === "stopped" ? performance.now() : Infinity));
     call.on("change", () => this.update());
   }
@@ -65,7 +68,8 @@ export class Line {
     const { call } = this;
     const devices = (this.devices = new Devices(media, () => this.update()));
     this.startedAt = performance.now();
-    await devices.start(savedChoices(call) ?? { microphone: true, camera: call.video && this.allowsCamera });
+    const fresh = { microphone: true, camera: call.video && this.allowsCamera };
+    await devices.start(this.takenOver ? await this.earlierChoices() : fresh);
     if (this.over) return;
 
     const newConnection = () => {
@@ -87,10 +91,19 @@ export class Line {
     }
   }
 
+  /** Only a reload restores the camera. After a move, the user may have turned it off on the other device. */
+  private async earlierChoices(): Promise<Choices> {
+    const { microphone = true, camera = false } = savedChoices(this.call) ?? {};
+    await new Promise((resolve) => setTimeout(resolve)); // the client lists a call before it fires `rejoined`
+    return { microphone, camera: camera && this.reloaded };
+  }
+
   private update() {
     const { call, devices, link } = this;
     if (this.over) devices?.close();
     else if (devices) {
+      // The screen may show something else by the time that the user resumes the call.
+      if (call.held && devices.on.screen) void devices.set("screen", false);
       if (call.joinable) saveChoices(call, devices.on);
       link?.sendTracks();
       // Connected media proves that the peer has its listener.

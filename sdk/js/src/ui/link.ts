@@ -4,6 +4,7 @@
  * @module
  */
 
+import { blackTrack } from "./black.js";
 import { sources } from "./devices.js";
 import type { Devices, Source } from "./devices.js";
 
@@ -27,18 +28,19 @@ export class Link {
   private readonly screenStream = new MediaStream();
   private readonly sent = new Map<Source, { sender: RTCRtpSender; track?: MediaStreamTrack }>();
   /** The id of the stream of each track that arrives. */
-  private readonly received = new Map<MediaStreamTrack, string>();
+  private readonly received = new Map<RTCRtpTransceiver, string>();
   private peerReport: Report = {};
 
   constructor(
     private readonly devices: Devices,
     private readonly changed: () => void,
   ) {
-    this.connection.addEventListener("track", ({ track, streams: [stream] }) => {
-      this.received.set(track, stream?.id ?? "");
-      if (stream) stream.onremovetrack = (event) => this.received.delete(event.track) && changed();
+    this.connection.addEventListener("track", ({ track, transceiver, streams: [stream] }) => {
+      this.received.set(transceiver, stream?.id ?? "");
+      track.onended = () => this.received.delete(transceiver);
       changed();
     });
+    this.connection.addEventListener("signalingstatechange", changed);
     // Without any track the two sides would have nothing to connect.
     if (!devices.tracks.microphone) this.connection.addTransceiver("audio", { direction: "recvonly" });
     this.sendTracks();
@@ -47,7 +49,9 @@ export class Link {
   get peerMedia(): PeerMedia {
     const { microphone, camera, screen } = this.peerReport;
     const media: PeerMedia = { muted: microphone === false };
-    for (const [track, stream] of this.received) {
+    for (const [{ currentDirection, receiver }, stream] of this.received) {
+      if (!currentDirection?.includes("recv")) continue; // the peer has removed the track
+      const { track } = receiver;
       if (track.kind === "audio") media.microphone ??= track;
       else if (stream === screen || media.camera) media.screen = track;
       else if (camera !== false) media.camera = track;
@@ -81,9 +85,12 @@ export class Link {
       if (track === sent?.track) continue;
       const sender =
         sent?.sender ?? connection.addTrack(track!, source === "screen" ? this.screenStream : this.mainStream);
-      this.sent.set(source, { sender, track });
+      const entry = { sender, track };
+      this.sent.set(source, entry);
       if (!sent) continue;
-      if (track) sender.replaceTrack(track).catch(() => undefined); // it fails if the connection closes meanwhile
+      const current = () => this.sent.get(source) === entry && connection.signalingState !== "closed";
+      const next = track ?? (source === "camera" && blackTrack(current));
+      if (next) sender.replaceTrack(next).catch(() => undefined); // it fails if the connection closes meanwhile
       if (source === "screen")
         connection.getTransceivers().find((t) => t.sender === sender)!.direction = track ? "sendrecv" : "recvonly";
     }

@@ -111,6 +111,7 @@ button {
   display: grid; place-items: center; width: 3em; height: 3em;
   border: 1px solid transparent; border-radius: 2em; background: var(--_surface);
 }
+button:disabled { opacity: .4; pointer-events: none; }
 button:focus-visible:not(.allow-sound) .face, .allow-sound:focus-visible {
   outline: 2px solid var(--_text); outline-offset: 2px; box-shadow: 0 0 0 5px var(--_background);
 }

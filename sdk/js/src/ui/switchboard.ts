@@ -33,7 +33,14 @@ export class Switchboard {
 
   private constructor(readonly client: Client) {
     // Invitations become calls only while the event `call` has a listener.
-    this.unlisten = [client.on("call", (call) => this.update(call)), client.on("change", () => this.update())];
+    this.unlisten = [
+      client.on("call", (call) => this.update(call)),
+      client.on("change", () => this.update()),
+      client.on("rejoined", (call) => {
+        this.update(call);
+        for (const line of this.lines) if (line.call === call) line.reloaded = true;
+      }),
+    ];
   }
 
   static attach(client: Client, screen: Screen): Switchboard {
@@ -90,9 +97,10 @@ export class Switchboard {
       }
     }
     this.lines = this.lines.filter((line) => !line.over);
-    if (!this.selected || this.selected.over) this.selected = this.lines.filter((line) => line.devices).pop();
+    // The hold comes before the next selection, because an answer in the background may have ended the selected call.
     for (const { call } of this.lines)
-      if (call !== this.selected?.call && call.state === "active" && !call.held) call.hold(true);
+      if (call !== this.selected?.call && ["accepting", "active"].includes(call.state) && !call.held) call.hold(true);
+    if (!this.selected || this.selected.over) this.selected = this.lines.filter((line) => line.devices).pop();
     for (const each of this.screens) each.changed();
   }
 
