@@ -112,7 +112,7 @@ func (c *checker) step(ctx context.Context, name string, run func(context.Contex
 
 // report prints the result of a step, and reports whether it has passed.
 func (c *checker) report(name, text string, err error) bool {
-	if _, mild := errors.AsType[warning](err); mild {
+	if _, mild := errors.AsType[warning](err); mild || errors.Is(err, relayprobe.ErrUntested) {
 		c.print("warn", name, err.Error())
 		return true
 	}

@@ -37,7 +37,8 @@ func parseServer(target string) (*url.URL, error) {
 		u.Scheme = map[string]string{"ws": "http", "wss": "https", "http": "http", "https": "https"}[u.Scheme]
 	}
 	if err != nil || u.Scheme == "" || u.Hostname() == "" {
-		return nil, fmt.Errorf("server %q: want a name such as calls.example.com, or a URL with ws or wss", redact.URL(target))
+		return nil, fmt.Errorf("server %q: want a name such as calls.example.com, or a URL with ws or wss",
+			redact.URL(target))
 	}
 	if u.Path == "" || u.Path == "/" {
 		u.Path = client.Path

@@ -19,6 +19,7 @@ import (
 	"testing"
 
 	"github.com/ringfleet/ringfleet/gateway/auth"
+	"github.com/ringfleet/ringfleet/internal/relayprobe"
 )
 
 // savedOnWindows writes a file with a byte-order mark and CRLF.
@@ -95,5 +96,14 @@ func TestInterruptedCheckDoesNotBlameTheServer(t *testing.T) {
 	status := run(ctx, []string{"check", "127.0.0.1:1"}, nil, &out, &out)
 	if status != exitError || out.String() != "ringctl: the check was interrupted\n" {
 		t.Errorf("status %d and %q", status, &out)
+	}
+}
+
+// A relay must not send to an operator in its private network, and that is no fault of the server.
+func TestUntestedRelayIsAWarning(t *testing.T) {
+	var out strings.Builder
+	c := checker{out: &out}
+	if c.report("relay", "", relayprobe.ErrUntested); c.failed != 0 || !strings.HasPrefix(out.String(), "warn") {
+		t.Errorf("%d failed: %s", c.failed, &out)
 	}
 }

@@ -14,7 +14,8 @@ import (
 type logCore struct{ log *slog.Logger }
 
 func (c logCore) Enabled(level zapcore.Level) bool {
-	return level >= zapcore.ErrorLevel || level > zapcore.DebugLevel && c.log.Enabled(context.Background(), slog.LevelDebug)
+	return level >= zapcore.ErrorLevel ||
+		level > zapcore.DebugLevel && c.log.Enabled(context.Background(), slog.LevelDebug)
 }
 
 func (c logCore) With(fields []zapcore.Field) zapcore.Core {
