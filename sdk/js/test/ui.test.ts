@@ -277,7 +277,7 @@ describe("the element", { concurrency: 2, timeout: 600_000 }, () => {
     await press(lena, "Hold");
     await lena.reload();
     await holds(lena, () => element.state === "held" && element.call!.media === "connected");
-    await uses(lena, "audio video");
+    await uses(lena, "muted video");
     const sent = await lena.evaluate(async () => {
       let bytes = 0;
       (await probe.connections[0]!.getStats()).forEach((s: RTCOutboundRtpStreamStats) => {
@@ -287,6 +287,7 @@ describe("the element", { concurrency: 2, timeout: 600_000 }, () => {
     });
     assert.equal(sent, 0);
     await press(lena, "Resume");
+    await uses(lena, "audio video");
     await holds(mike, hasPicture);
 
     await plays(lena);

@@ -361,6 +361,36 @@ describe("video", { timeout: 600_000 }, () => {
     assert.ok(await bob.isHidden("#answer"));
   });
 
+  test("hold silences the microphone of Firefox, and keeps the app's mute", { skip: !inFirefox }, async (t) => {
+    const [alice, bob] = await talking(t, "silent");
+    await alice.evaluate(async () => {
+      tab.tracks.push(...(await navigator.mediaDevices.getUserMedia({ audio: true })).getTracks());
+      tab.connection.addTrack(tab.tracks[1]!);
+    });
+    await waitFor(bob, () => tab.connection.getReceivers()[1]);
+    await bob.evaluate(() => {
+      document.querySelector("video")!.srcObject = new MediaStream([tab.connection.getReceivers()[1]!.track]);
+    });
+    // The fake microphone plays a constant tone. The level of the last packet stays when no more packets arrive.
+    const level = async () => {
+      const last = () => tab.connection.getReceivers()[1]!.getSynchronizationSources()[0];
+      const before = last()?.rtpTimestamp;
+      await new Promise((resolve) => setTimeout(resolve, 500));
+      return last()?.rtpTimestamp === before ? 0 : (last()?.audioLevel ?? 0);
+    };
+    const hears = (wanted: boolean) =>
+      until(async () => (await bob.evaluate(level)) > 0.001 === wanted, `bob hears alice: ${wanted}`);
+    await hears(true);
+    for (const held of [true, false, true]) {
+      await alice.evaluate((held) => tab.call.hold(held), held);
+      await hears(!held);
+    }
+    await alice.evaluate(() => (tab.connection.getSenders()[1]!.track!.enabled = false));
+    assert.equal(await alice.evaluate(() => tab.tracks[1]!.enabled), false);
+    await bob.evaluate(() => tab.call.hangUp());
+    assert.equal(await endOf(alice), "HUNG_UP peer closed ended");
+  });
+
   test("hold pauses both sides, and the recipe for a transfer works", async (t) => {
     const [[alice, bob], carol] = await Promise.all([talking(t, "recipes"), login(t, "carol")]);
     const source = snippet("Transfer");

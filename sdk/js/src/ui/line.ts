@@ -105,6 +105,9 @@ export class Line {
       // The screen may show something else by the time that the user resumes the call.
       if (call.held && devices.on.screen) void devices.set("screen", false);
       if (call.joinable) saveChoices(call, devices.on);
+      // In Firefox, connect would silence a microphone that opens during a hold only at its next check.
+      const { microphone } = devices.tracks;
+      if (microphone) microphone.enabled = devices.on.microphone && !call.held && !call.peerHeld;
       link?.sendTracks();
       // Connected media proves that the peer has its listener.
       if (link && call.media === "connected") this.report(link.report);

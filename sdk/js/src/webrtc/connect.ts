@@ -9,6 +9,7 @@ import { afterWith } from "../platform/clock.js";
 import type { TimerFunctions } from "../platform/clock.js";
 import { negotiate } from "./negotiation.js";
 import type { Settings } from "./negotiation.js";
+import { setSilent } from "./silence.js";
 
 export interface ConnectOptions {
   /** Leaves the tracks of this side running after the call. By default they are stopped, which frees the camera. */
@@ -106,12 +107,14 @@ function release(track: (MediaStreamTrack & { release?(): void }) | null) {
 function attach(call: Call, connection: RTCPeerConnection, tracks: Set<MediaStreamTrack | null>, settings: Settings) {
   /** Which encodings of each sender were active before the hold. A track's `enabled` stays the app's mute. */
   const paused = new Map<RTCRtpSender, boolean[]>();
+  let wasHeld = false;
   let holding = Promise.resolve();
 
   const onHold = () => call.held || call.peerHeld;
 
   const applyHold = async () => {
     for (const sender of connection.getSenders()) {
+      await setSilent(sender, onHold());
       const [parameters, before, pauses] = [sender.getParameters(), paused.get(sender), onHold()];
       const active = parameters.encodings.map((encoding) => encoding.active !== false);
       if (pauses ? !active.includes(true) : !before) continue;
@@ -127,7 +130,8 @@ function attach(call: Call, connection: RTCPeerConnection, tracks: Set<MediaStre
   };
 
   const followHold = () => {
-    if (onHold() || paused.size) holding = holding.then(applyHold).catch(settings.onError);
+    wasHeld ||= onHold();
+    if (wasHeld) holding = holding.then(applyHold).catch(settings.onError);
   };
 
   const check = () => {
