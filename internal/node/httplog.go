@@ -1,7 +1,7 @@
 package node
 
 import (
-	"log"
+	"log" //nolint:depguard // http.Server needs a *log.Logger
 	"log/slog"
 	"strings"
 
