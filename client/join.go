@@ -86,10 +86,7 @@ func (c *Client) Join(ctx context.Context, id invitation.ID) (*Call, error) {
 }
 
 func joinError(why invitation.Cause) error {
-	codes := map[invitation.Cause]invitation.CallError{
-		invitation.NotJoinable: invitation.Forbidden, invitation.SendRate: invitation.LimitExceeded,
-	}
-	return callError(cmp.Or(codes[why], invitation.NotFound), 0, why.Refusal())
+	return callError(why.CallError(), 0, why.Refusal())
 }
 
 // Joinable reports whether the call can outlive a restart and move to another device; see [Options.Joinable].

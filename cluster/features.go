@@ -24,6 +24,8 @@ const (
 	FeatureCalls
 	// FeatureSeats says that the member knows the seats of calls: media, time limits, joins and the back end's orders.
 	FeatureSeats
+	// FeatureGroups says that the member knows calls with more than two seats.
+	FeatureGroups
 
 	endOfFeatures
 )

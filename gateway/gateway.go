@@ -22,6 +22,7 @@ type Gateway struct {
 	config     Config
 	backend    Backend
 	talks      talkBackend // the same as backend; nil: it does not know calls
+	adds       addQueues
 	log        *slog.Logger
 	sampledLog *logsample.Logger // for records that clients can cause at any rate
 	originLog  *logsample.Logger // rejected pages, sampled by origin

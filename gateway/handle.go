@@ -184,7 +184,7 @@ func (c *conn) handleUp(up invitation.Up, over time.Duration) func() {
 		c.answer(call, c.g.unavailable(nil))
 		return nil
 	}
-	if call.Request == invitation.Send && c.g.Restricted() {
+	if c.g.waits(call) {
 		return c.checkPermission(up)
 	}
 	c.forward(up)
@@ -198,13 +198,13 @@ const maxPendingHooks = 32
 // checkPermission calls MayInvite for a Send, in its own goroutine. If too many Sends are already waiting, it starts no
 // goroutine, and returns the check as a function for the reader to call.
 func (c *conn) checkPermission(up invitation.Up) func() {
-	judge := func() {
-		if a := c.g.maySend(c.user, &up); a.Error != invitation.OK {
+	judge := c.g.adds.inTurn(c.id, up.Call, func() {
+		if a := c.g.maySend(c.user, c.device, &up); a.Error != invitation.OK {
 			c.answer(up.Call, a)
 			return
 		}
 		c.forward(up)
-	}
+	})
 	if c.pendingHooks.Add(1) > maxPendingHooks {
 		c.pendingHooks.Add(-1)
 		return judge

@@ -111,7 +111,7 @@ func (l *Local) Say(up invitation.Up) error {
 	if up.Call != nil {
 		l.g.timing.begin(l.id, up.Call.RequestID, l.g.now())
 	}
-	if l.g.Restricted() && up.Call != nil && up.Call.Request == invitation.Send {
+	if up.Call != nil && l.g.waits(up.Call) {
 		l.sendAfterHook(up)
 		return nil
 	}
@@ -125,10 +125,11 @@ func (l *Local) sendAfterHook(up invitation.Up) {
 		l.answer(up.Call, l.g.unavailable(nil))
 		return
 	}
+	// If the connection has ended, the client repeats the Send.
+	send := l.g.adds.inTurn(l.id, up.Call, func() { _ = l.send(up) })
 	go func() {
 		defer l.hooks.Add(-1)
-		// If the connection has ended, the client repeats the Send.
-		if !l.g.contain("panic while handling a frame", func() { _ = l.send(up) }) {
+		if !l.g.contain("panic while handling a frame", send) {
 			l.deliver(invitation.Down{Ending: &invitation.Ending{End: invitation.EndInternal}})
 		}
 	}()
@@ -176,8 +177,8 @@ func (l *Local) check(up *invitation.Up) invitation.Answer {
 	}
 	// The API resumes only calls that another node has permitted. A rejection would leave such a call without an outcome.
 	permitted := l.device == invitation.Agent && call.Resumed != nil && call.Resumed.Local != invitation.LocalIdle
-	if call.Request == invitation.Send && l.g.Restricted() {
-		if a := l.g.maySend(l.user, up); !permitted { // a permitted call still needs its time limit
+	if l.g.waits(call) {
+		if a := l.g.maySend(l.user, l.device, up); !permitted { // a permitted call still needs its time limit
 			return a
 		}
 	}

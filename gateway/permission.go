@@ -13,9 +13,22 @@ import (
 // Restricted reports whether the deployment decides who may invite whom.
 func (g *Gateway) Restricted() bool { return g.config.MayInvite != nil || g.config.Decide != nil }
 
-// maySend returns the answer to a Send; its Error is OK if the Send may go on. It adds the call's time limit to up.
-func (g *Gateway) maySend(caller invitation.User, up *invitation.Up) invitation.Answer {
-	a, maxTalk := g.mayCall(invitation.Question{Caller: caller, Callee: up.Call.Callee})
+// waits reports whether a request is a Send that needs maySend, which may block.
+func (g *Gateway) waits(call *invitation.Call) bool {
+	return call.Request == invitation.Send && (g.Restricted() || call.Adds != nil)
+}
+
+// maySend returns the answer to a Send; its Error is OK if the Send may go on. It adds the call's time limit and its
+// members to up.
+func (g *Gateway) maySend(caller invitation.User, device invitation.Device, up *invitation.Up) invitation.Answer {
+	if a := g.prepareAdd(caller, device, up); a.Error != invitation.OK || !g.Restricted() {
+		return a
+	}
+	q := invitation.Question{Caller: caller, Callee: up.Call.Callee}
+	if adds := up.Call.Adds; adds != nil {
+		q.Call = adds.Roster
+	}
+	a, maxTalk := g.mayCall(q)
 	if maxTalk > 0 {
 		up.Call = new(*up.Call) // an in-process client still uses the original
 		up.Call.MaxTalkSeconds = uint32(maxTalk / time.Second)

@@ -16,7 +16,7 @@ func checkCall(user invitation.User, call *invitation.Call) *invitation.Refusal 
 		if !invitation.ValidKey(call.Key) {
 			return invitation.SendKey.Refusal()
 		}
-		if call.Group != "" && !invitation.ValidKey(call.Group) {
+		if (call.Group != "" || call.Adds != nil && call.Adds.Open) && !invitation.ValidKey(call.Group) {
 			return &invitation.Refusal{
 				Cause: invitation.SendKey, Message: "the group's name is malformed: use 1 to 64 letters and digits",
 			}

@@ -11,6 +11,8 @@ type Question struct {
 	// InProgress is set if a device says that the call was already answered, but has no valid ticket that proves it. Skip
 	// checks such as "is already in a call" then. Do not skip the others, because a device can lie.
 	InProgress bool
+	// Call is the group call to which Caller wants to add Callee, or nil. Its members include Caller.
+	Call *Roster
 }
 
 // Decision is the answer to a [Question].

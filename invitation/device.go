@@ -32,6 +32,8 @@ type Login struct {
 	Profile Profile
 	// Leaving is set by the gateway if the login resumes only to log out. It never replaces a newer login of the device.
 	Leaving bool
+	// Groups is set if the app can be in a call with more than two users.
+	Groups bool
 }
 
 // Busy is sent for a user who wants no calls for a while. New invitations to the user are refused at once. The zero
@@ -51,6 +53,8 @@ type Welcome struct {
 	CallGrace time.Duration
 	// MaxAbsence replaces CallGrace for a call whose media is connected. It is 0 if the node does not know [Media].
 	MaxAbsence time.Duration
+	// MaxMembers is how many users can be in a call. It is 0 if the node or the [Login] does not know groups.
+	MaxMembers int
 }
 
 // Retell requests the state of one invitation, which the server may have lost. The device that sent a live invitation

@@ -80,10 +80,11 @@ type Call struct {
 	Timers         Timers // zero fields: the deployment's
 	Important      bool   // rings even if the callee is busy; only a back end may set it
 	Video          bool
-	Conference     bool     // all callees of the group may join
-	MaxTalkSeconds uint32   // the time limit of the call that follows; only the node sets it; 0: none
-	Profile        Profile  // replaces the profile of the login; only a back end may set it
-	Resumed        *Resumed // set if the device repeats the send; nil: first send
+	Conference     bool      // all callees of the group may join
+	MaxTalkSeconds uint32    // the time limit of the call that follows; only the node sets it; 0: none
+	Profile        Profile   // replaces the profile of the login; only a back end may set it
+	Adds           *Addition // nil: the invitation does not lead into a group call
+	Resumed        *Resumed  // set if the device repeats the send; nil: first send
 }
 
 // About returns the id of the call's invitation. For a send, the id is derived from the user, the device and the key.

@@ -94,6 +94,14 @@ const (
 	CallMoved   Cause = "CALL_MOVED"
 )
 
+// The causes for which a user cannot be added to a call.
+const (
+	GroupsUnsupported Cause = "GROUPS_UNSUPPORTED"
+	CallFull          Cause = "CALL_FULL"
+	AlreadyMember     Cause = "ALREADY_MEMBER"
+	MemberRemoved     Cause = "MEMBER_REMOVED"
+)
+
 // The causes of rejected logins and requests.
 const (
 	NodeBusy       Cause = "NODE_BUSY"
@@ -226,6 +234,16 @@ var Causes = []CauseRow{
 		"set the option `joinable` in the apps of both users",
 	},
 	{CallMoved, "NOT_FOUND", "another device of the user has just taken over the call", "join it again"},
+	{
+		GroupsUnsupported, "FORBIDDEN", "an app in the call does not know group calls, or a node is too old for them",
+		"set the option `groups` in the apps of all users",
+	},
+	{
+		CallFull, "LIMIT_EXCEEDED", "the call has 16 users, including those who ring, or has had 48 different users",
+		"wait until somebody has left, or make a new call",
+	},
+	{AlreadyMember, "INVALID_ARGUMENT", "the user is in the call, or already rings for it", "add another user"},
+	{MemberRemoved, "FORBIDDEN", "the back end has removed the user from this call", "make a new call"},
 	{NodeBusy, "OVERLOADED or UNAVAILABLE", "the node is overloaded", "retry after the given time"},
 	{HookUndecided, "UNAVAILABLE", "the deployment's check of who may invite whom failed", "retry after the given time"},
 	{NodeRecovering, "UNAVAILABLE", "the node is recovering after the loss of another one", "retry after the given time"},

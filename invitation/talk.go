@@ -18,7 +18,7 @@ const (
 	// MaxOngoingCalls is the largest number of calls in a list of [OngoingCall].
 	MaxOngoingCalls = 100
 	// MaxTicket is the largest size of a ticket, in bytes.
-	MaxTicket = 8 << 10
+	MaxTicket = 24 << 10
 )
 
 // Talk is a message about a call, or a text for another user. One field is set.
@@ -63,6 +63,7 @@ type Leg struct {
 	// Replaces is the leg of the same user from which this leg asks to take over the call. It is 0 again after a
 	// LegView with Joined.
 	Replaces uint32
+	Group    *LegGroup // nil: as far as the device knows, the call has two users
 }
 
 // Media is what an app has reported about the media from the other side. Muted and held media counts as connected.
@@ -104,6 +105,7 @@ type OngoingCall struct {
 	Video       bool
 	ChannelID   string
 	Talk        time.Duration // the time since the answer
+	Roster      *Roster       // of a group call, without the members who have left
 }
 
 // CallEndReason is why a call has ended.
@@ -151,6 +153,10 @@ type LegView struct {
 	// One of these answers a Leg with Replaces.
 	Joined    *OngoingCall
 	JoinError Cause
+
+	Roster *Roster // in a group call it replaces Peers; nil: the device keeps its last roster
+	CanAdd bool    // all apps in the call know groups
+	Room   *Room   // nil: the device keeps its last room
 }
 
 // PeerLeg is a leg of the other side.
@@ -169,6 +175,7 @@ type CallMessage struct {
 	Seq       uint32 // the number of Text between these two legs, from 1; 0: the message only acknowledges
 	Ack       uint32 // the sender has received all texts of the other leg up to this number
 	Text      string
+	Peer      User // in a group call: the user of PeerLegID; "": [Leg.Peer]
 }
 
 // PeerMessage carries a text to the connected devices of a user, without a call. Nodes may drop it.

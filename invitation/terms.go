@@ -97,14 +97,15 @@ type Terms struct {
 	Group          string // the caller's name for a call to several users; "": none
 	Important      bool   // set by the back end: it rings even if the callee is busy
 	Video          bool
-	Conference     bool    // all callees of the group may join
-	MaxTalkSeconds uint32  // the time limit of the call that follows; 0: none
-	Profile        Profile // the caller's
+	Conference     bool      // all callees of the group may join
+	MaxTalkSeconds uint32    // the time limit of the call that follows; 0: none
+	Profile        Profile   // the caller's
+	Adds           *Addition // nil: the invitation does not lead into a group call
 }
 
 // Separate reports whether the invitation is something other than a private call from a person. A device never merges
 // such an invitation with its own call to the caller.
-func (t *Terms) Separate() bool { return t.Conference || t.Device == Agent }
+func (t *Terms) Separate() bool { return t.Conference || t.Adds != nil || t.Device == Agent }
 
 // Check returns InvalidArgument for invalid terms, else OK. It does not check the caller, its device and the id, which
 // the node sets.

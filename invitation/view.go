@@ -159,6 +159,7 @@ type Notice struct {
 
 	Remaining   time.Duration
 	PeerProfile Profile // the zero value: unknown
+	Roster      *Roster // callee: the group call into which the invitation leads; nil: none
 }
 
 // Notice returns the notice for the caller's device, or for a device of the callee. Every notice about an invitation
@@ -185,6 +186,9 @@ func (v *View) Notice(side Side, device Device, now Time) Notice {
 	n.Content, n.ChannelID = v.Terms.Content, v.Terms.ChannelID
 	n.PeerProfile, n.Video = v.Terms.Profile, v.Terms.Video
 	n.Separate, n.Interrupts = v.Terms.Separate(), v.Terms.Important
+	if a := v.Terms.Adds; a != nil {
+		n.Roster = a.Roster
+	}
 	if device != v.Chosen {
 		n.Response = ""
 	}

@@ -68,6 +68,25 @@ type question struct {
 	Caller     invitation.User `json:"caller"`
 	Callee     invitation.User `json:"callee"`
 	InProgress bool            `json:"in_progress,omitempty"`
+	Call       *group          `json:"call,omitempty"`
+}
+
+// group is the call to which the caller wants to add the callee.
+type group struct {
+	ID      string            `json:"id"`
+	Open    bool              `json:"open,omitempty"`
+	Members []invitation.User `json:"members"` // who is in the call or rings, including the caller
+}
+
+func questionOf(about invitation.Question) question {
+	q := question{Caller: about.Caller, Callee: about.Callee, InProgress: about.InProgress}
+	if r := about.Call; r != nil {
+		q.Call = &group{ID: r.ID.String(), Open: r.Open}
+		for _, m := range r.Members {
+			q.Call.Members = append(q.Call.Members, m.User)
+		}
+	}
+	return q
 }
 
 // MayInvite is [Backend.Decide] for gateway.Config.MayInvite. It cannot pass a time limit on, so it refuses a call that
@@ -84,7 +103,7 @@ func (b *Backend) MayInvite(ctx context.Context, caller, callee invitation.User)
 // [*invitation.Refusal], which the caller receives. Any other error means that the back end has not answered before ctx
 // was done, or that the answer is malformed. A malformed time limit is returned as a negative one.
 func (b *Backend) Decide(ctx context.Context, about invitation.Question) (invitation.Decision, error) {
-	q := question(about)
+	q := questionOf(about)
 	if a, ok := b.answers.get(q, time.Now()); ok {
 		return a.verdict()
 	}
@@ -92,7 +111,7 @@ func (b *Backend) Decide(ctx context.Context, about invitation.Question) (invita
 	if err != nil {
 		return invitation.Decision{}, fmt.Errorf("permission: %w", err)
 	}
-	if age > 0 {
+	if age > 0 && q.Call == nil { // the members change
 		b.answers.put(q, a, time.Now().Add(age))
 	}
 	return a.verdict()

@@ -32,6 +32,10 @@ type CallOptions struct {
 	Silence func(conn uint64) time.Duration
 	// Orders returns what the back end has recently ordered for the calls of a user in this node's part of the directory.
 	Orders func(invitation.User) []call.Order
+	// Member is called when a user has joined or left a group call.
+	Member func(*call.MemberEvent)
+	// Room is as in [call.Step].
+	Room func(name string, user invitation.User, profile invitation.Profile) *invitation.Room
 }
 
 // The inputs of a home that concern calls, in addition to *call.Envelope and a *deviceInput with Talk.
@@ -122,6 +126,7 @@ func (h *Host) changeCall(ctx context.Context, d facts.Device, change func(*call
 func (h *Host) ReceiveCall(e *call.Envelope) {
 	switch user := e.To.Device.User; {
 	case e.To.Node != h.options.Self: // the envelope is for an earlier process of this node
+	case e.Listing != nil && h.listings.receive(h.system.Now(), e):
 	case e.Route == facts.Lookup:
 		for _, next := range call.Forward(h.view.Load(), h.Places(user), h.Presence(user), e) {
 			h.sendCall(next)
@@ -161,7 +166,7 @@ func (h *Host) sendCall(e *call.Envelope) {
 // is about a call.
 func (a *homeActor) step(now invitation.Time, input func(*home.Step), msg any) {
 	options := a.host.options.Calls
-	if a.calls == nil && (options == nil || !aboutCalls(msg)) {
+	if a.calls == nil && (options == nil || !aboutCalls(msg) && !addsMember(msg)) {
 		a.host.step(now, input)
 		return
 	}
@@ -171,6 +176,7 @@ func (a *homeActor) step(now invitation.Time, input func(*home.Step), msg any) {
 			Step: step, Config: cmp.Or(a.host.rekeyed.Load(), &options.Config), Home: &a.machine,
 			PausedAt:  a.host.system.PausedAt(now),
 			WallClock: uint64(max(a.host.options.WallClock().UnixMilli(), 1)), Silence: options.Silence,
+			Room: options.Room,
 		}
 		if m, ok := msg.(disconnect); ok && m.conn == a.machine.Conn() {
 			s.Silence = func(uint64) time.Duration { return m.silence }
@@ -206,6 +212,10 @@ func aboutCalls(msg any) bool {
 }
 
 func (a *homeActor) receiveCall(s *call.Step, msg any) {
+	if m, ok := msg.(*deviceInput); ok && m.up.Talk == nil {
+		a.calls.Overhear(s, &m.up)
+		return
+	}
 	if !aboutCalls(msg) {
 		a.calls.Update(s)
 		return
@@ -236,6 +246,8 @@ func (h *Host) carryOutCall(d facts.Device, e call.Effect) {
 		})
 	case e.Ended != nil:
 		h.options.Calls.Ended(e.Ended)
+	case e.Member != nil && h.options.Calls.Member != nil:
+		h.options.Calls.Member(e.Member)
 	}
 }
 

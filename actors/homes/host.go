@@ -81,8 +81,9 @@ type Host struct {
 	directory   directoryParts
 	talking     talking
 	rekeyed     atomic.Pointer[call.Config] // replaces CallOptions.Config after SetTicketKeys
-	steps       sync.Pool                   // of *home.Step
-	connects    sync.Pool                   // of *connect
+	listings    listings
+	steps       sync.Pool // of *home.Step
+	connects    sync.Pool // of *connect
 	halted      chan struct{}
 	halt        sync.Once
 }

@@ -85,6 +85,9 @@ func (l *leg) seatLeftAt(p *peer) Time {
 
 // seatLostAt returns when another seat counts as lost. Before the answer the invitation's timers apply instead.
 func (l *leg) seatLostAt(s *Step, p *peer) Time {
+	if l.group != nil {
+		return l.memberLostAt(s, p)
+	}
 	since := p.missingSince(s.Now)
 	if since == 0 || p.standing != seen || !l.stage.seated() {
 		return 0
@@ -128,7 +131,15 @@ func (l *leg) limitAt() Time {
 	if l.limit.MaxTalk == 0 || !l.stage.seated() {
 		return 0
 	}
-	return max(l.own.answeredAt.Add(l.limit.MaxTalk), 1)
+	return max(l.own.answeredAt.Add(l.maxTalk()), 1)
+}
+
+// maxTalk returns the call's time limit on the clock of this seat; 0: it has none.
+func (l *leg) maxTalk() time.Duration {
+	if l.limit.MaxTalk == 0 {
+		return 0
+	}
+	return max(l.limit.MaxTalk-l.group.offset(l.own.Stay), time.Millisecond)
 }
 
 // abandonedAt returns when the leg is dropped without ending the call, because its device has stayed disconnected. A

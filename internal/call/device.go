@@ -16,6 +16,8 @@ const maxReportedTalk = 24 * time.Hour
 
 // link is what a leg knows about its device.
 type link struct {
+	peer invitation.User // the other side of the invitation
+
 	openedAt   Time // when this home has got the leg
 	reportedAt Time // when the device first reported the leg on its current connection
 	// awayAt is when the device disconnected. It stays set until the device reports the leg again, because a program may
@@ -38,6 +40,9 @@ type link struct {
 func reportedLeg(s *Step, h *Home, r *invitation.Leg) *leg {
 	l := newLeg(s, h, r.ID, r.Side, facts.Device{User: r.Peer, Name: r.PeerDevice})
 	l.own.LegID = r.LegID
+	if l.openInGroup(s, r) {
+		return l
+	}
 	if r.Replaces != 0 {
 		l.stage, l.peers[0] = joining, newPeer(s.Now, facts.Device{User: r.Peer})
 		return l
@@ -64,12 +69,17 @@ func reportedLeg(s *Step, h *Home, r *invitation.Leg) *leg {
 // report merges a report of the device.
 func (l *leg) report(s *Step, r *invitation.Leg) {
 	l.link.busy, l.link.keepsTicket, l.link.replaces = l.link.busy || r.Busy, r.KeepsTicket, r.Replaces
+	if l.group != nil {
+		l.reportGroup(s, r)
+	}
 	switch {
 	case l.stage == moved || l.stage == ended:
 	case l.stage == joining && r.End != nil, r.End != nil && r.End.Moved && !l.anyPeer((*peer).heard):
 		l.fire(onDropped)
 	case l.stage != joining:
-		l.reportPartner(s.Now, r)
+		if l.group == nil {
+			l.reportPartner(s.Now, r)
+		}
 		l.reportAnswer(s, r)
 		l.reportMedia(s.Now, r)
 		if r.End != nil {
@@ -90,7 +100,7 @@ func (l *leg) returned(now Time, r *invitation.Leg) {
 	if r.End == nil { // the call has not ended elsewhere
 		k.doubtedSince = 0
 	}
-	k.viewDue = l.limit.Version != 0 || l.anyPeer(func(p *peer) bool { return p.shown != notShown })
+	k.viewDue = l.group != nil || l.limit.Version != 0 || l.anyPeer(func(p *peer) bool { return p.shown != notShown })
 	l.changed()
 }
 
@@ -138,7 +148,7 @@ func (l *leg) reportAnswer(s *Step, r *invitation.Leg) {
 	}
 	o.answeredAt = min(o.answeredAt, max(s.Now.Add(-r.Talk), l.link.openedAt))
 	if r.Joinable && o.Details == nil {
-		o.Details = &Details{Profile: s.Home.Profile(), Video: r.Video}
+		o.Details = &Details{Profile: s.Home.Profile(), Video: r.Video, Groups: s.Home.KnowsGroups()}
 		if invitation.ValidText(r.ChannelID, invitation.MaxChannel) {
 			o.Details.ChannelID = r.ChannelID
 		}
@@ -163,7 +173,11 @@ func (l *leg) reportMedia(now Time, r *invitation.Leg) {
 		o.stopMedia()
 		o.Media = max(o.Media, r.Media)
 	}
-	if o.Occupant != before {
+	switch {
+	case o.Occupant == before:
+	case l.group != nil: // each change costs a Sync and a view for each member
+		l.group.notifyAt = max(now, l.group.notifiedAt.Add(holdViews))
+	default:
 		l.changed()
 	}
 }
@@ -203,8 +217,8 @@ func (l *leg) reportEnd(s *Step, r *invitation.Leg) {
 func (l *leg) endOf(now Time, r *invitation.Leg) (invitation.CallEnd, origin) {
 	end := invitation.CallEnd{Reason: r.End.Reason, By: l.side}
 	switch {
-	case r.End.TimeLimit && l.limit.MaxTalk != 0 && r.Talk >= l.limit.MaxTalk-tolerance &&
-		l.own.clock(now) >= l.limit.MaxTalk-tolerance:
+	case r.End.TimeLimit && l.limit.MaxTalk != 0 && r.Talk >= l.maxTalk()-tolerance &&
+		l.own.clock(now) >= l.maxTalk()-tolerance:
 		return timeIsUp, endedHere
 	case r.End.By != l.side || end.Reason > invitation.CallNotAccepted:
 		// The device repeats what an earlier home has told it. If the other side does not know that end, the call ends as
@@ -243,7 +257,7 @@ func (l *leg) wasPresentAtEnd() {
 	if claim.Held = l.own.clock(l.finale.at); l.finale.end.Reason != invitation.CallHungUp {
 		claim.Held = claim.lastHeard()
 	}
-	if l.partner().Vacated == 0 {
+	if l.group == nil && l.partner().Vacated == 0 {
 		l.own.Held = max(l.own.Held, claim.Held)
 	}
 }
@@ -294,7 +308,7 @@ func (l *leg) loginEnded(s *Step, why invitation.CallEndReason) {
 	case l.stage == vacant:
 	case l.stage == moved:
 		l.fire(onDropped)
-	case l.stage == talking && l.open(s):
+	case l.stage == talking && (l.open(s) || l.group != nil):
 		l.vacate(s.Now, why)
 	default:
 		l.endCall(s, invitation.CallEnd{Reason: why, By: l.side}, endedHere)

@@ -10,6 +10,7 @@
 // messages between paired legs and do not store them. The devices number, acknowledge and repeat the messages.
 //
 // Each user has one [Seat] in a call, which one leg holds at a time. stage.go has the life of a leg as a table.
+// group.go explains calls with more than two seats.
 //
 // # One call
 //
@@ -29,8 +30,9 @@
 //
 //  1. Keep a Home beside each [home.Home] that gets an input of this package, until it is Done. Both take their inputs
 //     one at a time.
-//  2. Call Update after each input of the home.Home, within the same step, and when Deadline is due.
+//  2. Call Update after each input of the home.Home, within the same step, and when Deadline is due. After a
+//     message from the device call Overhear instead. A send with Adds needs the result of PrepareAdd, and a Home.
 //  3. Carry out the effects in the home.Step first, and then the effects in the [Step].
-//  4. Pass a received [Envelope] with the route Lookup to [Forward] and [Enforce], and any other to the home of
-//     To.Device. If there is no such home, send what [WithoutHome] returns.
+//  4. Pass a received [Envelope] with the route Lookup to [Listings], [Forward] and [Enforce], and any other to the
+//     home of To.Device. If there is no such home, send what [WithoutHome] returns.
 package call

@@ -10,7 +10,7 @@ import (
 
 // Envelope is a message between the homes of two devices. It may be lost, duplicated, delayed and reordered, and it
 // does not change after it was sent. It has durations instead of times, so the clocks of nodes need not agree. One of
-// the last five fields is set.
+// the last six fields is set.
 type Envelope struct {
 	From  facts.Address
 	To    facts.Address // with the route Lookup and without a device name: all devices of the user
@@ -21,6 +21,7 @@ type Envelope struct {
 	Peer    *PeerText
 	Receipt *Receipt
 	Order   *Ordered
+	Listing *Listing
 }
 
 // Version orders the states of a leg: by the device's connection, then by the changes that the home has made.
@@ -55,6 +56,8 @@ type Sync struct {
 	Done    bool                // the sender's device knows the end, or its login is over
 	Follows bool                // the sender has its end from the receiver
 	Event   Event
+
+	Group *GroupSync // nil: the call has two users, or the sender has no seat in it
 
 	// These fields repeat parts of Own and Event in a Sync that a home sends, for programs that read them through package
 	// actors/homes. This package ignores them.

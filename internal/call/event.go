@@ -84,6 +84,10 @@ func (l *leg) awaitsConfirmation(now Time) bool {
 
 // emit emits the event of the end, if the home owes it and the call is known to be permitted.
 func (l *leg) emit(s *Step) {
+	if l.group != nil {
+		l.emitGroup(s, true)
+		return
+	}
 	if !l.owesEvent(s.Now) || l.trust.permission != permitted {
 		return
 	}

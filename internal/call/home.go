@@ -1,6 +1,7 @@
 package call
 
 import (
+	"cmp"
 	"slices"
 	"time"
 
@@ -31,6 +32,7 @@ type Home struct {
 	busyUntil  Time         // 0: no leg makes the user busy
 	counts     Counts
 	inbox      inbox
+	groups     *groups // nil: the device has nothing to do with a group call
 }
 
 // Counts are numbers of legs that have not ended.
@@ -75,6 +77,8 @@ func (h *Home) Receive(s *Step, e *Envelope) {
 		h.receiveReceipt(s, e)
 	case e.Order != nil:
 		h.receiveOrder(s, e)
+	case e.Listing != nil:
+		h.receiveListing(s, e.Listing)
 	}
 	h.finish(s)
 }
@@ -82,7 +86,7 @@ func (h *Home) Receive(s *Step, e *Envelope) {
 // Checked handles the result of the effect Check.
 func (h *Home) Checked(s *Step, c *Check, v Verdict) {
 	h.follow(s)
-	if l := h.find(c.ID); l != nil && l.check() == (Check{ID: c.ID, Caller: c.Caller, Callee: c.Callee}) {
+	if l := h.find(c.ID); l != nil && l.group == nil && l.check() == (Check{ID: c.ID, Caller: c.Caller, Callee: c.Callee}) {
 		if v.Permitted && l.trust.permission != permitted {
 			l.permit(s.Now, permitted)
 			l.setLimit(firstLimit(v.MaxTalk))
@@ -142,6 +146,9 @@ func (h *Home) report(s *Step, r *invitation.Leg) {
 // the new leg gets no record.
 func (h *Home) admit(s *Step, known *leg, r *invitation.Leg) *leg {
 	var why invitation.Cause
+	if known == nil && r.Replaces != 0 && r.Group != nil {
+		known = h.inCall(r.Group.ID)
+	}
 	switch joins := r.Replaces != 0; {
 	case joins && !r.Joinable:
 		why = invitation.NotJoinable
@@ -152,6 +159,10 @@ func (h *Home) admit(s *Step, known *leg, r *invitation.Leg) *leg {
 	case known.stage == moved, !known.own.answered() && (joins || known.link.awayAt != 0):
 		h.remove(known) // the device has only rung, or has given up the seat
 		return h.open(s, r)
+	case joins && known.group != nil:
+		if known, why = h.joinGroup(s, known, r); why == "" {
+			return known
+		}
 	case joins && known.stage.seated() && known.link.awayAt != 0 && known.link.doubtedSince != 0:
 		h.remove(known) // the call may have ended during a pause, so the other side's home has to admit the leg
 		return h.open(s, r)
@@ -169,8 +180,8 @@ func (h *Home) admit(s *Step, known *leg, r *invitation.Leg) *leg {
 // open adds a leg. It returns nil if it has ended the leg instead.
 func (h *Home) open(s *Step, r *invitation.Leg) *leg {
 	l, why := reportedLeg(s, h, r), invitation.CallLimitExceeded
-	if c := l.check(); c.Caller == c.Callee || r.ID.Shard() != invitation.ShardOf(c.Caller) { // no such invitation
-		why = invitation.CallNotAccepted
+	if c := l.check(); l.group == nil && (c.Caller == c.Callee || r.ID.Shard() != invitation.ShardOf(c.Caller)) {
+		why = invitation.CallNotAccepted // there can be no such invitation
 	} else if h.add(s, l) {
 		return l
 	}
@@ -212,14 +223,14 @@ func (h *Home) removeOldestEnded(s *Step) bool {
 // receiveSync handles the state of the other side's leg.
 func (h *Home) receiveSync(s *Step, e *Envelope) {
 	in := e.Sync
-	l := h.find(in.ID)
+	l := h.inCall(in.ID)
 	if l != nil {
 		l.noteSignOfLife(s, h.session.Conn)
 		if l.receive(s, e) {
 			h.update(s, l)
 			return
 		}
-	} else if l = vacatedLeg(s, h, e); l != nil && h.add(s, l) {
+	} else if l = vacatedLeg(s, h, e); l != nil && h.find(l.id) == nil && h.add(s, l) {
 		h.update(s, l)
 		return
 	}
@@ -245,8 +256,10 @@ func (h *Home) update(s *Step, l *leg) {
 
 func (h *Home) remove(l *leg) {
 	h.count(l, Counts{})
-	i, _ := h.search(l.id)
-	h.legs = slices.Delete(h.legs, i, i+1)
+	l.unregister()
+	if i, found := h.search(l.id); found && h.legs[i] == l { // the update of another leg may have removed it
+		h.legs = slices.Delete(h.legs, i, i+1)
+	}
 }
 
 // count updates the home's counts after a leg's contribution to them has changed. `now` is the new contribution.
@@ -260,6 +273,9 @@ func (h *Home) count(l *leg, now Counts) {
 
 // finish completes the handling of each input.
 func (h *Home) finish(s *Step) {
+	if h.groups != nil {
+		h.updateGroups(s)
+	}
 	switch {
 	case h.counts.Busy == 0:
 		h.busyUntil = 0
@@ -281,8 +297,8 @@ func (h *Home) separatedPeer() invitation.User {
 		return ""
 	}
 	l := h.legs[slices.IndexFunc(h.legs, func(l *leg) bool { return l.counted.Busy > 0 })]
-	if p := l.partner(); l.link.awayAt != 0 || p.shown == shownAway {
-		return p.user
+	if l.group == nil && (l.link.awayAt != 0 || l.partner().shown == shownAway) {
+		return l.link.peer
 	}
 	return ""
 }
@@ -296,11 +312,15 @@ func (h *Home) renewBusyAt() Time {
 
 // Deadline returns when to call Update; 0: never.
 func (h *Home) Deadline() Time {
-	return invitation.Earliest(invitation.Earliest(h.due, h.renewBusyAt()), h.inbox.until)
+	at := invitation.Earliest(invitation.Earliest(h.due, h.renewBusyAt()), h.inbox.until)
+	if h.groups != nil {
+		at = invitation.Earliest(at, h.groups.due)
+	}
+	return at
 }
 
 // Done reports whether the host can drop h. The host also drops h whenever it drops the device's home.
-func (h *Home) Done() bool { return len(h.legs) == 0 && h.inbox.until == 0 }
+func (h *Home) Done() bool { return len(h.legs) == 0 && h.inbox.until == 0 && h.groups == nil }
 
 // Counts returns the numbers of legs. O(1).
 func (h *Home) Counts() Counts { return h.counts }
@@ -316,6 +336,9 @@ func (h *Home) find(id invitation.ID) *leg {
 	}
 	return nil
 }
+
+// named returns the leg that a request names by the id of its call or of its invitation, or nil.
+func (h *Home) named(id invitation.ID) *leg { return cmp.Or(h.inCall(id), h.find(id)) }
 
 func (h *Home) address(s *Step) facts.Address {
 	return facts.Address{Node: s.View.Self, Device: h.session.Device}

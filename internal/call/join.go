@@ -20,6 +20,9 @@ const (
 
 // joinable reports whether all apps in the call can continue with a new leg.
 func (l *leg) joinable() bool {
+	if l.group != nil {
+		return l.group.arrived && l.own.Details != nil
+	}
 	return l.own.Details != nil && l.trust.permission == permitted &&
 		!l.anyPeer(func(p *peer) bool { return p.Details == nil })
 }
@@ -62,6 +65,7 @@ func (l *leg) joinHere(s *Step, r *invitation.Leg) invitation.Cause {
 		return invitation.NoSuchCall
 	}
 	l.link.busy = false
+	l.adoptDetails(s)
 	l.takeSeat(s.Now, r.LegID)
 	return ""
 }
@@ -101,12 +105,17 @@ func (l *leg) receiveAnswer(s *Step, e *Envelope) {
 func (l *leg) inherit(s *Step, e *Envelope) {
 	in := e.Sync
 	l.own, l.limit, l.trust.permission, l.trust.proof = in.Yours.local(s.Now), in.Limit, permitted, matched
-	details := *l.own.Details
-	details.Profile = s.Home.Profile()
-	l.own.Details = &details
+	l.adoptDetails(s)
 	l.peers[0] = newPeer(s.Now, e.From.Device)
 	l.peers[0].merge(s, e)
 	l.peers[0].startInquiries(s.Now)
+}
+
+// adoptDetails puts what the device's login says into the details of a seat that it takes over.
+func (l *leg) adoptDetails(s *Step) {
+	details := *l.own.Details
+	details.Profile, details.Groups = s.Home.Profile(), s.Home.KnowsGroups()
+	l.own.Details = &details
 }
 
 func (l *leg) advanceJoining(s *Step) {
@@ -115,7 +124,7 @@ func (l *leg) advanceJoining(s *Step) {
 		l.fire(onDropped)
 	case s.reached(l.forgetAt(s)):
 		l.refuse(s, invitation.NoSuchCall)
-	default:
+	case l.group == nil || l.register(s):
 		l.inform(s, false)
 	}
 }
@@ -162,7 +171,9 @@ func (l *leg) advanceMoved(s *Step) {
 // handOver passes a vacant seat to the device's next home, in the form of the Sync that the other side's home would
 // send. That home may itself be leaving, because a new version of a site reloads both pages at once.
 func (l *leg) handOver(s *Step) {
-	if p := l.partner(); l.stage == vacant && l.link.doubtedSince == 0 && p.heard() {
+	if l.group != nil {
+		l.handOverGroup(s)
+	} else if p := l.partner(); l.stage == vacant && l.link.doubtedSince == 0 && p.heard() {
 		since := p.missingSince(s.Now)
 		s.send(lookup(s.View, Envelope{From: p.address(), To: l.home.address(s), Sync: &Sync{
 			ID: l.id, Side: opposite(l.side), Version: p.version, Seen: l.version, Permitted: true, Limit: l.limit,
@@ -175,6 +186,9 @@ func (l *leg) handOver(s *Step) {
 // not describe such a seat.
 func vacatedLeg(s *Step, h *Home, e *Envelope) *leg {
 	in := e.Sync
+	if in.Group != nil {
+		return handedOverLeg(s, h, e)
+	}
 	earlierLogin := in.Yours.Device == h.session.Device.Name && in.Seen.Number != 0 &&
 		in.Seen.Number < h.session.Number && !sameLogin(in.Seen.Number, h.session.Number)
 	open := in.End == nil && in.Permitted && in.Own.Details != nil && in.Yours.Details != nil && in.Yours.recent(s)
@@ -190,13 +204,12 @@ func vacatedLeg(s *Step, h *Home, e *Envelope) *leg {
 
 // ongoing describes the call for a device that joins it.
 func (l *leg) ongoing(now Time) *invitation.OngoingCall {
+	if l.group != nil {
+		return l.ongoingGroup(now)
+	}
 	o, p := &l.own, l.partner()
-	c := &invitation.OngoingCall{
+	return &invitation.OngoingCall{
 		ID: l.id, Side: l.side, LegID: o.LegID, Device: o.Device, Connected: l.link.awayAt == 0, Peer: p.user,
-		Video: o.Details.Video, ChannelID: o.Details.ChannelID, Talk: o.clock(now),
+		Video: o.Details.Video, ChannelID: o.Details.ChannelID, Talk: o.clock(now), PeerProfile: p.profile(),
 	}
-	if p.Details != nil {
-		c.PeerProfile = p.Details.Profile
-	}
-	return c
 }

@@ -15,10 +15,11 @@ type leg struct {
 	stage stage
 
 	own seat
-	// peers are the other seats, and there is at least one. While the invitation rings, a caller has an entry for each
-	// device that may get the callee's seat.
+	// peers are the other seats, and a call of two has at least one. While the invitation rings, a caller has an entry
+	// for each device that may get the callee's seat.
 	peers []peer
 	limit Limit
+	group *group // nil: the call has two users
 
 	link   link   // the device's connection
 	trust  trust  // whether the call is permitted, and who pays for it
@@ -44,13 +45,14 @@ const (
 	endedHere   origin = iota + 1 // by this device, this home, or the back end through this home
 	endedByPeer                   // the other side's home has sent it
 	endedBefore                   // the device repeats an end that it got from an earlier home
+	endedAlone                    // all other members of the group have left
 )
 
 // newLeg returns a leg that knows nothing but the two users.
 func newLeg(s *Step, h *Home, id invitation.ID, side invitation.Side, other facts.Device) *leg {
 	l := &leg{
 		home: h, id: id, side: side, stage: ringing, peers: []peer{newPeer(s.Now, other)},
-		link: link{openedAt: s.Now, reportedAt: s.Now}, version: Version{h.session.Number, 1},
+		link: link{peer: other.User, openedAt: s.Now, reportedAt: s.Now}, version: Version{h.session.Number, 1},
 	}
 	l.own.Device = h.session.Device.Name
 	if !s.Config.Restricted {
@@ -59,7 +61,7 @@ func newLeg(s *Step, h *Home, id invitation.ID, side invitation.Side, other fact
 	return l
 }
 
-// partner returns the other side of the leg's invitation.
+// partner returns the other side of a call of two.
 func (l *leg) partner() *peer { return &l.peers[0] }
 
 // anyPeer reports whether one of the other seats has a property.
@@ -95,8 +97,13 @@ func (l *leg) setLimit(m Limit) {
 func (l *leg) endCall(s *Step, end invitation.CallEnd, from origin) {
 	if l.stage.allows(onCallEnded) {
 		l.noteSignOfLife(s, l.home.session.Conn)
-		if end.Talk = l.measure(s.Now).talk; from == endedByPeer {
+		switch {
+		case l.group != nil:
+			end.Talk = l.own.Held
+		case from == endedByPeer:
 			end.Talk = l.partner().end.Talk
+		default:
+			end.Talk = l.measure(s.Now).talk
 		}
 		l.finale.end, l.finale.at, l.finale.origin = &end, s.Now, from
 		l.fire(onCallEnded)
@@ -114,11 +121,15 @@ func (l *leg) advance(s *Step) {
 		l.advanceJoining(s)
 	case l.home.session.Left:
 		l.emit(s)
-		l.inform(s, true) // the device may never report the leg to its next home
+		if l.group == nil || l.own.answered() {
+			l.inform(s, true) // the device may never report the leg to its next home
+		}
 		l.handOver(s)
 		l.fire(onDropped)
 	case s.reached(l.abandonedAt(s)):
 		l.fire(onDropped)
+	case l.group != nil:
+		l.advanceGroup(s)
 	default:
 		l.advanceCall(s)
 	}
@@ -155,8 +166,12 @@ func (l *leg) deadline(s *Step) (next Time) {
 	if l.stage == moved {
 		return next
 	}
-	consider(l.abandonedAt(s), l.doubtEndsAt(), l.checkAt(), l.payAt(), l.searchEndsAt(), l.eventAt(s.Now),
-		l.limitAt(), l.ownSeatLostAt(s), l.aloneAt(s), l.busyEndsAt(s), l.holdViewAt())
+	consider(l.abandonedAt(s), l.doubtEndsAt(), l.payAt(), l.limitAt(), l.busyEndsAt(s))
+	if l.group != nil {
+		l.groupDeadlines(s, consider)
+	} else {
+		consider(l.checkAt(), l.searchEndsAt(), l.eventAt(s.Now), l.ownSeatLostAt(s), l.aloneAt(s), l.holdViewAt())
+	}
 	for i := range l.peers {
 		p := &l.peers[i]
 		consider(l.askAt(s, p), p.silentAt(), p.inquireAt)
@@ -168,9 +183,17 @@ func (l *leg) deadline(s *Step) (next Time) {
 // busy only because the other side says that it has media.
 func (l *leg) busyEndsAt(s *Step) Time { return after(l.link.awayAt, s.Config.Grace+ownExtraGrace) }
 
+// countsAsCaller is true for one leg of each call.
+func (l *leg) countsAsCaller() bool {
+	if l.group == nil {
+		return l.side == invitation.Caller
+	}
+	return l.group.accepted && !l.anyPeer(func(p *peer) bool { return p.seated() && l.precedes(p) })
+}
+
 func (l *leg) counts(s *Step) (c Counts) {
 	switch {
-	case l.stage.seated() && l.side == invitation.Caller:
+	case l.stage.seated() && l.countsAsCaller():
 		c.Callers = 1
 	case l.stage.seated():
 		c.Callees = 1

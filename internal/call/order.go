@@ -3,6 +3,7 @@ package call
 import (
 	"time"
 
+	"github.com/ringfleet/ringfleet/internal/call/ticket"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -30,6 +31,9 @@ type Order struct {
 type Ordered struct {
 	ID  invitation.ID
 	End invitation.CallEnd
+	// In a group an order ends one stay of its user. An order that names the call also keeps the user out.
+	Stay    uint64
+	Removed bool
 }
 
 // end returns the end of a call in which the order's user has the given side.
@@ -49,8 +53,14 @@ func Enforce(orders []Order, e *Envelope) *Envelope {
 	}
 	for i := range orders {
 		o := &orders[i]
-		if (o.ID == in.ID || o.ID.IsZero() && in.Own.Talk > o.Age) && (o.Device == "" || o.Device == in.Yours.Device) {
-			return &Envelope{From: e.To, To: e.From, Order: &Ordered{in.ID, o.end(opposite(in.Side))}}
+		earlier := in.Own.Talk > o.Age
+		if in.Group != nil {
+			earlier = in.Yours.Talk > o.Age
+		}
+		if (o.ID == in.ID || o.ID.IsZero() && earlier) && (o.Device == "" || o.Device == in.Yours.Device) {
+			return &Envelope{From: e.To, To: e.From, Order: &Ordered{
+				ID: in.ID, End: o.end(opposite(in.Side)), Stay: in.Yours.Stay, Removed: in.Group != nil && o.ID == in.ID,
+			}}
 		}
 	}
 	return nil
@@ -72,14 +82,45 @@ func (l *leg) inquire(s *Step, p *peer) {
 
 // receiveOrder ends a call for which the directory has an order. A leg that was made up does not learn of it.
 func (h *Home) receiveOrder(s *Step, e *Envelope) {
-	l := h.find(e.Order.ID)
-	if l != nil && l.stage.seated() && l.trust.proof != unproven && l.partner().user == e.From.Device.User {
-		l.endCall(s, e.Order.End, endedHere)
-		h.update(s, l)
+	o, l := e.Order, h.inCall(e.Order.ID)
+	if l == nil || !l.stage.seated() || l.trust.proof == unproven {
+		return
 	}
+	switch p := l.member(e.From.Device.User); {
+	case p == nil:
+	case l.group == nil:
+		l.endCall(s, o.End, endedHere)
+	case o.Removed:
+		l.remove(s.Now, p, &o.End)
+	case p.Stay == o.Stay && (p.seated() || p.status == ticket.Lost):
+		p.depart(s.Now, ticket.Left, &o.End)
+		l.changed()
+	}
+	h.update(s, l)
 }
 
-// End ends the call o.ID on behalf of the back end, and reports whether the device was in that call.
+// Remove takes a user out of a call of this device for good, on behalf of the back end. That may be the device's own
+// user, or one who rings or has left. A call of two ends. Remove reports whether the call knows the user.
+func (h *Home) Remove(s *Step, id invitation.ID, user invitation.User, text string) (known bool) {
+	h.atCall(s, id, func(l *leg) {
+		end, group := invitation.CallEnd{Reason: invitation.CallHungUp, Text: text}, l.group != nil && l.group.admitted
+		known = user == l.user() || l.group == nil && user == l.link.peer || group && l.describeGroup(s.Now).Find(user) != nil
+		switch {
+		case !known:
+		case l.group == nil:
+			l.endCall(s, end, endedHere)
+		case user == l.user():
+			l.group.removed = true
+			l.endCall(s, end, endedHere)
+		default:
+			l.remove(s.Now, l.entryFor(s.Now, user), &end)
+		}
+	})
+	return known
+}
+
+// End ends the call o.ID on behalf of the back end, and reports whether the device was in that call. In a group
+// it ends only the seat of the device.
 func (h *Home) End(s *Step, o *Order) bool {
 	return h.atCall(s, o.ID, func(l *leg) {
 		l.endCall(s, o.end(l.side), endedHere)
@@ -97,7 +138,7 @@ func (h *Home) SetLimit(s *Step, id invitation.ID, maxTalk time.Duration) bool {
 
 func (h *Home) atCall(s *Step, id invitation.ID, change func(*leg)) bool {
 	h.follow(s)
-	l := h.find(id)
+	l := h.named(id)
 	found := l != nil && l.stage.seated()
 	if found {
 		change(l)

@@ -13,6 +13,7 @@ const silentAfter = 5 * time.Second
 // peer is what a home knows about another user's seat.
 type peer struct {
 	seat
+	*membership // nil in a call of two
 
 	user    invitation.User
 	node    facts.Member // where its home is; zero: unknown
@@ -38,6 +39,7 @@ type peer struct {
 	older     bool  // see Sync.Older
 	acked     bool  // its home has the current version of this leg
 	sendNow   bool
+	replyDue  bool // in a group: its home has asked, and gets an answer even if it has no seat
 }
 
 // standing is how certain it is that a device has the other seat.
@@ -126,7 +128,7 @@ func (p *peer) mergeSeat(s *Step, in *Sync) {
 	p.mergeClock(s.Now, &in.Own)
 	before, clock := p.Occupant, p.clock(s.Now)
 	p.Occupant = in.Own.Occupant
-	p.Source, p.Rank = before.Source, max(p.Rank, before.Rank)
+	p.Source, p.Rank, p.Comebacks = before.Source, max(p.Rank, before.Rank), max(p.Comebacks, before.Comebacks)
 	switch {
 	case in.End == nil:
 		p.Held = max(clock-(in.Own.Talk-in.Own.Held), 0)

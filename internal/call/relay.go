@@ -1,6 +1,7 @@
 package call
 
 import (
+	"cmp"
 	"slices"
 	"time"
 
@@ -20,12 +21,12 @@ func (h *Home) sendText(s *Step, m *invitation.CallMessage) {
 		}
 		return
 	}
-	p := l.paired(m.PeerLegID)
+	p := l.paired(cmp.Or(m.Peer, l.link.peer), m.PeerLegID)
 	if p == nil || l.stage.over() && m.Seq != 0 {
 		return
 	}
 	e := &Envelope{From: h.address(s), To: p.address(), Text: &Text{
-		ID: m.ID, From: l.own.LegID, To: p.LegID, Seq: m.Seq, Ack: m.Ack, Text: m.Text,
+		ID: l.callID(), From: l.linkID(p, l.own.LegID), To: m.PeerLegID, Seq: m.Seq, Ack: m.Ack, Text: m.Text,
 	}}
 	if !s.View.Members.Has(p.node) {
 		e = lookup(s.View, *e)
@@ -36,26 +37,31 @@ func (h *Home) sendText(s *Step, m *invitation.CallMessage) {
 // receiveText passes a message from a paired leg to the device.
 func (h *Home) receiveText(s *Step, e *Envelope) {
 	t := e.Text
-	l := h.find(t.ID)
-	if l == nil || l.own.LegID != t.To || l.link.awayAt != 0 {
+	l := h.inCall(t.ID)
+	if l == nil || l.link.awayAt != 0 {
 		return
 	}
-	if p := l.paired(t.From); p == nil || p.address().Device != e.From.Device {
+	p := l.paired(e.From.Device.User, t.From)
+	if p == nil || p.address().Device != e.From.Device || l.linkID(p, l.own.LegID) != t.To {
 		return
 	}
 	if t.Seq == 0 || !l.stage.over() && h.inbox.admit(&h.inbox.calls, s.Now, t.Text) {
-		s.toDevice(h.session.Conn, &invitation.Talk{Message: &invitation.CallMessage{
-			ID: t.ID, PeerLegID: t.From, Seq: t.Seq, Ack: t.Ack, Text: t.Text,
-		}})
+		m := &invitation.CallMessage{ID: l.id, PeerLegID: t.From, Seq: t.Seq, Ack: t.Ack, Text: t.Text}
+		if l.group != nil {
+			m.Peer = p.user
+		}
+		s.toDevice(h.session.Conn, &invitation.Talk{Message: m})
 	}
 }
 
-// paired returns the leg of the other side with an id, or nil.
-func (l *leg) paired(legID uint32) *peer {
+// paired returns the leg of another user that messages name with an id, or nil.
+func (l *leg) paired(user invitation.User, legID uint32) *peer {
 	if l.trust.permission != permitted || l.stage == moved {
 		return nil
 	}
-	return l.findPeer(func(p *peer) bool { return p.heard() && p.LegID == legID })
+	return l.findPeer(func(p *peer) bool {
+		return p.heard() && p.user == user && l.linkID(p, p.LegID) == legID && !l.former(p)
+	})
 }
 
 // sendPeerText passes a message from the device to the directory, which forwards it to the user's devices.

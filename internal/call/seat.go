@@ -23,6 +23,9 @@ type Occupant struct {
 	// Rank orders the legs that have held the seat. It is 0 for the leg that has answered; see nextRank.
 	Rank  uint64
 	LegID uint32 // 0: not known yet
+	// Comebacks and Stay are for groups; see [ticket.Member].
+	Comebacks uint32
+	Stay      uint64
 
 	Source  Source
 	Witness Witness
@@ -41,6 +44,7 @@ type Details struct {
 	Profile   invitation.Profile
 	ChannelID string
 	Video     bool
+	Groups    bool // the app knows groups
 }
 
 // Source says where the clock of a seat comes from. A higher source replaces a lower one.
@@ -73,6 +77,13 @@ type seat struct {
 }
 
 func (o *Occupant) answered() bool { return o.Source != Unanswered }
+
+func (o *Occupant) profile() invitation.Profile {
+	if o.Details == nil {
+		return invitation.Profile{}
+	}
+	return o.Details.Profile
+}
 
 // outranks reports whether o is another leg that takes the seat from other.
 func (o *Occupant) outranks(other *Occupant) bool {

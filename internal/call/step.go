@@ -37,14 +37,17 @@ type Step struct {
 	// Silence returns for how long nothing has come from a connection that has missed a keep-alive, and 0 for any other
 	// connection. It must also know a connection whose end is the current input. nil: always 0.
 	Silence func(conn uint64) time.Duration
+	// Room returns what a member needs to join the call's room on the media server. nil: the deployment has none.
+	Room    func(name string, user invitation.User, profile invitation.Profile) *invitation.Room
 	Effects []Effect
 }
 
 // Effect is one action of the host. One field is set.
 type Effect struct {
-	Envelope *Envelope // send it to its node, possibly this one; it may be dropped
-	Check    *Check    // find out whether the caller may invite the callee, and call [Home.Checked]; it may be dropped
-	Ended    *Ended    // tell the back end
+	Envelope *Envelope    // send it to its node, possibly this one; it may be dropped
+	Check    *Check       // find out whether the caller may invite the callee, and call [Home.Checked]; it may be dropped
+	Ended    *Ended       // tell the back end
+	Member   *MemberEvent // tell the back end
 }
 
 // Check asks whether the users of a leg may be in a call. It is needed if no home has seen the leg's invitation.
@@ -80,6 +83,9 @@ type Ended struct {
 	// Unconfirmed is the time beyond End.Talk that only one side has reported.
 	Unconfirmed time.Duration
 	Media       invitation.MediaResult
+	// Group is set for a group call. Then Caller and Callee are as in [ticket.Charter], End.By says only whether the back
+	// end has ended the call, and Estimated means that a member was lost, and so may still be talking to others.
+	Group bool
 }
 
 // reached reports whether a time has come. The time 0 never comes.

@@ -21,6 +21,11 @@ type Summary struct {
 	Hold, PeerHold   bool
 	Media, PeerMedia invitation.Media
 	Ongoing          *invitation.OngoingCall // nil: no new leg can take over the call
+
+	Room string // the name of the call's room on a media server; "": no other home has confirmed the seat
+	// Roster is set for a group call. Then Peer has only the other user of the device's invitation, and the other fields
+	// about that user are not set.
+	Roster *invitation.Roster
 }
 
 // Calls returns the calls that were answered and have not ended, by id.
@@ -31,11 +36,19 @@ func (h *Home) Calls(s *Step) []Summary {
 			continue
 		}
 		l.noteSignOfLife(s, h.session.Conn)
-		p := l.partner()
 		c := Summary{
-			ID: l.id, Side: l.side, Peer: p.address().Device, Talk: l.own.clock(s.Now), MaxTalk: l.limit.MaxTalk,
-			Connected: l.link.awayAt == 0, PeerConnected: p.shown >= shownConnected, Unsupported: p.shown == shownUnsupported,
-			Hold: l.own.Hold, PeerHold: p.Hold, Media: l.own.Media, PeerMedia: p.Media,
+			ID: l.id, Side: l.side, Talk: l.own.clock(s.Now), MaxTalk: l.limit.MaxTalk, Connected: l.link.awayAt == 0,
+			Hold: l.own.Hold, Media: l.own.Media,
+		}
+		if l.group != nil {
+			c.Peer.User, c.Roster = l.link.peer, l.roster(s.Now)
+		} else {
+			p := l.partner()
+			c.Peer, c.PeerConnected, c.Unsupported = p.address().Device, p.shown >= shownConnected, p.shown == shownUnsupported
+			c.PeerHold, c.PeerMedia = p.Hold, p.Media
+		}
+		if l.agreed() {
+			c.Room = l.charter().Room()
 		}
 		if l.open(s) {
 			c.Ongoing = l.ongoing(s.Now)

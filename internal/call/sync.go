@@ -20,6 +20,9 @@ const (
 // receive handles a Sync, and reports whether it comes from the other side of this leg.
 func (l *leg) receive(s *Step, e *Envelope) bool {
 	in, from := e.Sync, e.From.Device
+	if l.group != nil || in.Group != nil {
+		return l.receiveInGroup(s, e)
+	}
 	p := l.findPeer(func(p *peer) bool { return p.user == from.User })
 	switch {
 	case p == nil || in.Side == l.side:
@@ -123,8 +126,8 @@ func (l *leg) merge(s *Step, p *peer, e *Envelope) {
 		l.finale.event = in.Event
 	}
 	seen := in.Seen
-	if !in.Older && in.Yours.Device != l.own.Device { // that version is of the device which had the seat before
-		seen = Version{}
+	if !in.Older && in.Yours.Device != l.own.Device || in.Yours.Stay != l.own.Stay {
+		seen = Version{} // that version is of the leg which had the seat before
 	}
 	if seen.Number > own && l.link.awayAt != 0 { // a later home of the device has the leg
 		l.emit(s)
@@ -154,7 +157,7 @@ func (l *leg) merge(s *Step, p *peer, e *Envelope) {
 // mergeOwn applies what another home remembers of this seat, which this home may know only from its device.
 func (l *leg) mergeOwn(s *Step, in *Seat) {
 	o := &l.own
-	if !o.answered() || !in.answered() {
+	if !o.answered() || !in.answered() || in.Stay != o.Stay {
 		return
 	}
 	learns := in.Source > o.Source
@@ -185,8 +188,8 @@ func (l *leg) receiveGone(now Time, from facts.Device, number uint64) {
 func (l *leg) inform(s *Step, last bool) {
 	for i := range l.peers {
 		p := &l.peers[i]
-		if ask := s.reached(l.askAt(s, p)); p.sendNow || ask {
-			l.sendSync(s, p, !last && (ask || !p.acked))
+		if ask := s.reached(l.askAt(s, p)); p.sendNow && l.concerns(s, p) || p.replyDue || ask {
+			l.sendSync(s, p, !last && (ask || !p.acked && !l.former(p)))
 		}
 		l.inquire(s, p)
 	}
@@ -194,6 +197,9 @@ func (l *leg) inform(s *Step, last bool) {
 
 // askAt returns when to ask the home of a leg of the other side; 0: never.
 func (l *leg) askAt(s *Step, p *peer) Time {
+	if l.former(p) {
+		return l.askFormerAt(p)
+	}
 	mayBeForged := l.trust.permission == denied || l.trust.permission == undecided && !p.heard() && l.stage != joining
 	if p.done || mayBeForged { // such a leg is sent only when it changes
 		return 0
@@ -213,7 +219,7 @@ func (l *leg) askAt(s *Step, p *peer) Time {
 		}
 		return at
 	}
-	if l.side == invitation.Callee {
+	if l.group == nil && l.side == invitation.Callee || l.group != nil && l.precedes(p) {
 		return last.Add(askIdle + silentAfter)
 	}
 	return last.Add(askIdle)
@@ -235,7 +241,7 @@ func (l *leg) sendSync(s *Step, p *peer, wantReply bool) {
 		}
 		s.send(search)
 	}
-	p.sendNow = false
+	p.sendNow, p.replyDue = false, false
 	if wantReply {
 		p.askedAt, p.sentAt = invitation.Earliest(p.askedAt, s.Now), s.Now
 		p.tries++
@@ -245,14 +251,20 @@ func (l *leg) sendSync(s *Step, p *peer, wantReply bool) {
 // sync returns the state of the leg for the home of another seat.
 func (l *leg) sync(now Time, p *peer) *Sync {
 	m := &Sync{
-		ID: l.id, Side: l.side, Version: l.version, Seen: p.version, Permitted: l.trust.permission == permitted,
+		ID: l.callID(), Side: l.side, Version: l.version, Seen: p.version, Permitted: l.trust.permission == permitted,
 		Own: l.own.describe(now), Yours: p.describe(now), Limit: l.limit,
 		End: l.finale.end, Done: l.stage == ended, Follows: l.finale.origin == endedByPeer, Event: l.finale.event,
 	}
 	m.LegID, m.Answered, m.Talk = m.Own.LegID, m.Own.answered(), m.Own.Talk
 	m.Measured, m.Emitted = m.Own.Source == Measured, m.Event.Grade != NotEmitted
-	if l.stage == joining {
+	switch {
+	case l.stage == joining:
 		m.Replaces = l.link.replaces
+	case l.group == nil:
+	case l.group.admitted:
+		m.Group = &GroupSync{Group: *l.describeGroup(now), Guests: l.ownGuests(now), YourEnd: p.end}
+	default:
+		m.Replaces = l.own.LegID
 	}
 	if l.link.awayAt != 0 {
 		m.Away, m.AwayFor = true, now.Sub(l.link.awayAt)

@@ -19,10 +19,16 @@ const (
 	ticketMargin = 5 * time.Minute
 )
 
-// earnsTicket reports whether all homes agree that the call was answered and is permitted.
+// agreed reports whether another home agrees that the call was answered and is permitted.
+func (l *leg) agreed() bool {
+	if l.group != nil {
+		return l.group.accepted
+	}
+	return l.trust.permission == permitted && !l.anyPeer(func(p *peer) bool { return !p.heard() || !p.answered() })
+}
+
 func (l *leg) earnsTicket(s *Step) bool {
-	return l.link.keepsTicket && l.stage == talking && l.trust.permission == permitted && s.Config.Keys != nil &&
-		!l.anyPeer(func(p *peer) bool { return !p.heard() || !p.answered() })
+	return l.link.keepsTicket && l.stage == talking && s.Config.Keys != nil && l.agreed()
 }
 
 // needsTicket reports whether the device has no recent ticket, although the home knows something newer.
@@ -39,8 +45,13 @@ func (l *leg) holder() ticket.Holder {
 func (l *leg) ticket(s *Step) string {
 	t := ticket.Ticket{
 		IssuedAt: s.WallClock, Rank: l.own.Rank, Talk: l.own.clock(s.Now), MaxTalk: l.limit.MaxTalk,
-		LimitVersion: l.limit.Version, Others: make([]ticket.Seat, len(l.peers)),
+		LimitVersion: l.limit.Version,
 	}
+	if l.group != nil {
+		t.Group, t.Arrived = l.describeGroup(s.Now), l.group.arrived
+		return s.Config.Keys.Seal(l.holder(), &t)
+	}
+	t.Others = make([]ticket.Seat, len(l.peers))
 	for i := range l.peers {
 		p, o := &l.peers[i], &t.Others[i]
 		now := p.describe(s.Now)
@@ -52,18 +63,24 @@ func (l *leg) ticket(s *Step) string {
 	return s.Config.Keys.Seal(l.holder(), &t)
 }
 
+// openTicket returns the content and the age of a ticket; nil if it is not this leg's, or is from the future.
+func (l *leg) openTicket(s *Step, text string) (*ticket.Ticket, time.Duration) {
+	if s.Config.Keys == nil {
+		return nil, 0
+	}
+	t := s.Config.Keys.Open(l.holder(), text)
+	if t == nil || t.IssuedAt > s.WallClock+uint64(ticketMargin.Milliseconds()) {
+		return nil, 0
+	}
+	return t, time.Duration(int64(s.WallClock)-int64(t.IssuedAt)) * time.Millisecond
+}
+
 // redeem applies a valid ticket to a new leg. A ticket's life counts from the last sign of the other side, so a device
 // cannot keep a call alive alone by having its ticket renewed.
 func (l *leg) redeem(s *Step, text string) {
-	if s.Config.Keys == nil {
-		return
-	}
-	t := s.Config.Keys.Open(l.holder(), text)
-	if t == nil || t.Others[0].User != l.partner().user {
-		return
-	}
-	age := time.Duration(int64(s.WallClock)-int64(t.IssuedAt)) * time.Millisecond
-	if age < -ticketMargin || age+t.Others[0].Talk-t.Others[0].Held > s.Config.MaxAbsence+ticketMargin {
+	t, age := l.openTicket(s, text)
+	if t == nil || t.Group != nil || t.Others[0].User != l.partner().user ||
+		age+t.Others[0].Talk-t.Others[0].Held > s.Config.MaxAbsence+ticketMargin {
 		return
 	}
 	l.trust.permission, l.trust.proof = permitted, matched

@@ -57,7 +57,7 @@ const (
 )
 
 func (l *leg) check() Check {
-	c := Check{ID: l.id, Caller: l.home.session.Device.User, Callee: l.partner().user}
+	c := Check{ID: l.id, Caller: l.home.session.Device.User, Callee: l.link.peer}
 	if l.side == invitation.Callee {
 		c.Caller, c.Callee = c.Callee, c.Caller
 	}

@@ -45,20 +45,31 @@ func (l *leg) holdViewAt() Time {
 	return 0
 }
 
-// show sends a view to the device if something has changed.
-func (l *leg) show(s *Step, settled bool) {
-	k := &l.link
-	for i := 0; i < len(l.peers) && !l.stage.over(); i++ {
+// updateShown makes a view due if another seat appears differently now.
+func (l *leg) updateShown(s *Step) {
+	if l.group != nil {
+		l.updateRoster(s.Now)
+		return
+	}
+	for i := range l.peers {
 		p := &l.peers[i]
 		now := l.toShow(s, p)
 		if onlyHold := min(now, p.shown) >= shownConnected; now != p.shown && (!onlyHold || s.reached(l.holdViewAt())) {
-			p.shown, k.viewDue = now, true
+			p.shown, l.link.viewDue = now, true
 		}
+	}
+}
+
+// show sends a view to the device if something has changed.
+func (l *leg) show(s *Step, settled bool) {
+	k := &l.link
+	if !l.stage.over() {
+		l.updateShown(s)
 	}
 	// If this device has ended the call, it gets the view of that end only after the other home has acknowledged the end.
 	// From then on neither user is busy.
-	showEnd := l.stage == ending ||
-		l.stage == ended && (k.endShown || settled || !l.anyPeer(func(p *peer) bool { return !p.acked && !p.done }))
+	unaware := func(p *peer) bool { return !p.acked && !p.done && !l.former(p) }
+	showEnd := l.stage == ending || l.stage == ended && (k.endShown || settled || !l.anyPeer(unaware))
 	if k.awayAt != 0 || !k.viewDue && !settled && showEnd == k.endShown && !l.needsTicket(s) {
 		return
 	}
@@ -68,15 +79,24 @@ func (l *leg) show(s *Step, settled bool) {
 	}
 	if l.earnsTicket(s) {
 		v.Ticket, k.ticketAt = l.ticket(s), s.Now
+		if s.Room != nil {
+			v.Room = s.Room(l.charter().Room(), l.user(), s.Home.Profile())
+		}
 	}
 	k.viewDue, k.viewAt, k.endShown = false, s.Now, showEnd
 	s.show(l.home.session.Conn, v)
 }
 
 func (l *leg) view(now Time) *invitation.LegView {
-	v := &invitation.LegView{ID: l.id, LegID: l.own.LegID, MaxTalk: l.limit.MaxTalk, Joinable: l.joinable()}
+	v := &invitation.LegView{
+		ID: l.id, LegID: l.own.LegID, MaxTalk: l.maxTalk(), Joinable: l.joinable() || l.group != nil, CanAdd: l.knowsGroups(),
+	}
 	if l.link.replaces != 0 && l.own.Details != nil {
 		v.Joined = l.ongoing(now)
+	}
+	if l.group != nil {
+		v.Roster = l.group.shown
+		return v
 	}
 	for i := range l.peers {
 		p := &l.peers[i]
@@ -93,6 +113,9 @@ func (l *leg) view(now Time) *invitation.LegView {
 // endToShow returns the end for the device. While the other side is missing, the record has only the time that both
 // have confirmed. The user has talked for as long as the media was connected.
 func (l *leg) endToShow(now Time) *invitation.CallEnd {
+	if l.group != nil {
+		return l.finale.end
+	}
 	end, p := l.finale.end, l.partner()
 	if heard := l.own.lastHeard(); heard > end.Talk+tolerance && !p.done && p.missingSince(now) != 0 {
 		end = new(*end)

@@ -40,6 +40,9 @@ func (n *Node) sendCall(e *call.Envelope) {
 	if e.Order != nil {
 		needs = cluster.FeatureSeats
 	}
+	if e.Listing != nil || e.Sync != nil && e.Sync.Group != nil {
+		needs = cluster.FeatureGroups
+	}
 	if node := e.To.Node.Name(); n.peers.Supports(node, needs) {
 		_ = n.peers.Send(node, peerwire.KindCall, e)
 	} else if e.Route == facts.Lookup && e.To.Device.Name != "" {
@@ -58,6 +61,21 @@ func (n *Node) callEnded(e *call.Ended) {
 // Talk is the optional method of gateway.Backend for calls.
 func (b backend) Talk(conn uint64, user invitation.User, device invitation.Device, t *invitation.Talk) error {
 	return b.node.homes.FromDevice(facts.Device{User: user, Name: device}, conn, invitation.Up{Talk: t})
+}
+
+// PrepareAdd is the optional method of gateway.Backend for group calls. It needs all nodes to know them, because an older
+// node would offer the invitation as a call of two.
+func (b backend) PrepareAdd(
+	ctx context.Context, user invitation.User, device invitation.Device, send *invitation.Call,
+) (*invitation.Addition, invitation.Cause) {
+	if !b.node.peers.AllSupport(cluster.FeatureGroups) {
+		return nil, invitation.GroupsUnsupported
+	}
+	a, why, err := b.node.homes.PrepareAdd(ctx, facts.Device{User: user, Name: device}, send)
+	if err != nil {
+		return nil, invitation.NodeBusy
+	}
+	return a, why
 }
 
 func (n *Node) ongoingCalls(ctx context.Context, user invitation.User) ([]invitation.OngoingCall, error) {

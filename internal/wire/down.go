@@ -62,6 +62,7 @@ func welcomeMessage(f ServerFrame) *clientpb.Welcome {
 	m := &clientpb.Welcome{
 		Stamp: f.Down.Welcome.Stamp, Tell: f.Down.Welcome.Tell, ServerTimeMs: unixMilliseconds(f.Time),
 		CallGraceMs: milliseconds(f.Down.Welcome.CallGrace), MaxAbsenceMs: milliseconds(f.Down.Welcome.MaxAbsence),
+		MaxMembers: uint32(f.Down.Welcome.MaxMembers),
 	}
 	if f.Info == nil {
 		return m
@@ -184,7 +185,7 @@ func welcomeFrame(m *clientpb.Welcome) ServerFrame {
 	return ServerFrame{
 		Down: invitation.Down{Welcome: &invitation.Welcome{
 			Stamp: m.GetStamp(), Tell: m.GetTell(), CallGrace: duration(m.GetCallGraceMs()),
-			MaxAbsence: duration(m.GetMaxAbsenceMs()),
+			MaxAbsence: duration(m.GetMaxAbsenceMs()), MaxMembers: int(m.GetMaxMembers()),
 		}},
 		Info: &Info{
 			Version:      m.GetVersion(),
@@ -321,6 +322,7 @@ func remoteNotice(m *clientpb.RemoteView) (*invitation.Notice, error) {
 		Video:       m.GetVideo(),
 		Separate:    m.GetSeparate(),
 		Interrupts:  m.GetInterrupts(),
+		Roster:      parseRoster(m.GetRoster()),
 	}, nil
 }
 

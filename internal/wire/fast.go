@@ -103,6 +103,7 @@ func appendField(buf []byte, field protowire.Number, m fastMessage) (out []byte,
 func sendIsUTF8(m *clientpb.Send) bool {
 	return allUTF8(
 		m.GetKey(), m.GetCallee(), m.GetContent(), m.GetChannelId(), m.GetGroup(), m.GetResumed().GetConfirmedDevice(),
+		m.GetAddTo(),
 	)
 }
 
@@ -121,8 +122,13 @@ func localIsUTF8(m *clientpb.LocalView) bool {
 }
 
 func remoteIsUTF8(m *clientpb.RemoteView) bool {
+	for _, member := range m.GetRoster().GetMembers() {
+		if !allUTF8(member.GetUser(), member.GetName(), member.GetPicture()) {
+			return false
+		}
+	}
 	return allUTF8(m.GetInvitationId(), m.GetCaller(), m.GetContent(), m.GetChannelId(), m.GetResponse()) &&
-		allUTF8(m.GetCallerName(), m.GetCallerPicture())
+		allUTF8(m.GetCallerName(), m.GetCallerPicture(), m.GetRoster().GetCallId())
 }
 
 func allUTF8(texts ...string) bool {

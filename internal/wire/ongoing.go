@@ -45,7 +45,7 @@ func OngoingCallMessage(c *invitation.OngoingCall) *clientpb.OngoingCall {
 	return &clientpb.OngoingCall{
 		InvitationId: c.ID.String(), Side: clientpb.Side(c.Side), LegId: c.LegID, Device: string(c.Device),
 		Connected: c.Connected, Peer: string(c.Peer), PeerName: c.PeerProfile.Name, PeerPicture: c.PeerProfile.Picture,
-		Video: c.Video, ChannelId: c.ChannelID, TalkMs: milliseconds(c.Talk),
+		Video: c.Video, ChannelId: c.ChannelID, TalkMs: milliseconds(c.Talk), Roster: RosterMessage(c.Roster),
 	}
 }
 
@@ -59,6 +59,6 @@ func ParseOngoingCall(m *clientpb.OngoingCall) (*invitation.OngoingCall, error) 
 		ID: id, Side: invitation.Side(m.GetSide()), LegID: m.GetLegId(), Device: invitation.Device(m.GetDevice()),
 		Connected: m.GetConnected(), Peer: invitation.User(m.GetPeer()), Video: m.GetVideo(),
 		PeerProfile: invitation.Profile{Name: m.GetPeerName(), Picture: m.GetPeerPicture()},
-		ChannelID:   m.GetChannelId(), Talk: duration(m.GetTalkMs()),
+		ChannelID:   m.GetChannelId(), Talk: duration(m.GetTalkMs()), Roster: parseRoster(m.GetRoster()),
 	}, nil
 }

@@ -103,6 +103,7 @@ func (s *scratch) setRemote(n *invitation.Notice, now time.Time) {
 	m.Caller = string(n.Peer)
 	m.CallerName, m.CallerPicture = n.PeerProfile.Name, n.PeerProfile.Picture
 	m.Video, m.Separate, m.Interrupts = n.Video, n.Separate, n.Interrupts
+	m.Roster = RosterMessage(n.Roster)
 	m.Content = n.Content
 	m.ChannelId = n.ChannelID
 	m.Response = n.Response

@@ -94,7 +94,7 @@ func legMessage(l *invitation.Leg) *clientpb.Leg {
 		PeerDevice: string(l.PeerDevice), PeerSeen: l.PeerSeen, Answered: l.Answered, Busy: l.Busy,
 		TalkMs: milliseconds(l.Talk), End: callEndMessage(l.End), KeepsTicket: l.KeepsTicket, Ticket: l.Ticket,
 		Media: clientpb.Media(l.Media), MediaUntilMs: milliseconds(l.MediaUntil), Hold: l.Hold, Joinable: l.Joinable,
-		Video: l.Video, ChannelId: l.ChannelID, Replaces: l.Replaces,
+		Video: l.Video, ChannelId: l.ChannelID, Replaces: l.Replaces, Group: legGroupMessage(l.Group),
 	}
 }
 
@@ -122,6 +122,9 @@ func parseLeg(m *clientpb.Leg) (*invitation.Leg, error) {
 		return nil, badFrame("leg with unknown media %d", m.GetMedia())
 	case len(l.Ticket) > invitation.MaxTicket:
 		return nil, badFrame("leg whose ticket has more than %d bytes", invitation.MaxTicket)
+	}
+	if l.Group, err = parseLegGroup(m.GetGroup()); err != nil {
+		return nil, err
 	}
 	l.End, err = parseCallEnd(m.GetEnd())
 	return l, err
@@ -157,7 +160,10 @@ func legViewMessage(v *invitation.LegView) *clientpb.LegView {
 	m := &clientpb.LegView{
 		InvitationId: v.ID.String(), LegId: v.LegID, Unsupported: v.Unsupported, End: callEndMessage(v.End),
 		Settled: v.Settled, Ticket: v.Ticket, MaxTalkMs: milliseconds(v.MaxTalk), Joinable: v.Joinable,
-		JoinError: string(v.JoinError),
+		JoinError: string(v.JoinError), Roster: RosterMessage(v.Roster), CanAdd: v.CanAdd,
+	}
+	if v.Room != nil {
+		m.Room = &clientpb.Room{Url: v.Room.URL, Token: v.Room.Token}
 	}
 	if v.Joined != nil {
 		m.Joined = OngoingCallMessage(v.Joined)
@@ -178,6 +184,10 @@ func parseLegView(m *clientpb.LegView) (*invitation.LegView, error) {
 	v := &invitation.LegView{
 		ID: id, LegID: m.GetLegId(), Unsupported: m.GetUnsupported(), Settled: m.GetSettled(), Ticket: m.GetTicket(),
 		MaxTalk: duration(m.GetMaxTalkMs()), Joinable: m.GetJoinable(), JoinError: invitation.Cause(m.GetJoinError()),
+		Roster: parseRoster(m.GetRoster()), CanAdd: m.GetCanAdd(),
+	}
+	if room := m.GetRoom(); room != nil {
+		v.Room = &invitation.Room{URL: room.GetUrl(), Token: room.GetToken()}
 	}
 	if m.GetJoined() != nil {
 		if v.Joined, err = ParseOngoingCall(m.GetJoined()); err != nil {
@@ -196,7 +206,7 @@ func parseLegView(m *clientpb.LegView) (*invitation.LegView, error) {
 
 func callMessage(m *invitation.CallMessage) *clientpb.CallMessage {
 	return &clientpb.CallMessage{
-		InvitationId: m.ID.String(), PeerLegId: m.PeerLegID, Seq: m.Seq, Ack: m.Ack, Text: m.Text,
+		InvitationId: m.ID.String(), PeerLegId: m.PeerLegID, Seq: m.Seq, Ack: m.Ack, Text: m.Text, Peer: string(m.Peer),
 	}
 }
 
@@ -207,6 +217,7 @@ func parseCallMessage(m *clientpb.CallMessage) (*invitation.CallMessage, error) 
 	}
 	return &invitation.CallMessage{
 		ID: id, PeerLegID: m.GetPeerLegId(), Seq: m.GetSeq(), Ack: m.GetAck(), Text: m.GetText(),
+		Peer: invitation.User(m.GetPeer()),
 	}, nil
 }
 

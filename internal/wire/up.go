@@ -125,6 +125,7 @@ func sendCall(m *clientpb.Send) *invitation.Call {
 		Resumed:    parseResumed(m.GetResumed()),
 		Video:      m.GetVideo(),
 		Conference: m.GetConference(),
+		Adds:       parseAddition(m),
 	}
 }
 
@@ -172,6 +173,7 @@ func loginFrame(m *clientpb.Login) (ClientFrame, error) {
 
 			MoreWords:      m.GetMoreWords(),
 			MissedWelcomes: m.GetMissedWelcomes(),
+			Groups:         m.GetGroups(),
 			Profile:        invitation.Profile{Name: m.GetName(), Picture: m.GetPicture()},
 		},
 		Token:      m.GetToken(),
@@ -315,6 +317,7 @@ func loginMessage(l *Login) (*clientpb.Login, error) {
 
 		MoreWords:      l.MoreWords,
 		MissedWelcomes: l.MissedWelcomes,
+		Groups:         l.Groups,
 		Name:           l.Profile.Name,
 		Picture:        l.Profile.Picture,
 	}
@@ -345,6 +348,8 @@ func setCall(m *clientpb.ClientFrame, c *invitation.Call) error {
 			Resumed:    resumedMessage(c.Resumed),
 			Video:      c.Video,
 			Conference: c.Conference,
+			AddTo:      addTo(c.Adds),
+			Open:       c.Adds != nil && c.Adds.Open,
 		}}
 	case invitation.Cancel:
 		m.Frame = &clientpb.ClientFrame_Cancel{Cancel: &clientpb.Cancel{

@@ -96,6 +96,7 @@ func (v *Invitation) send(now Time, call *invitation.Call, profile invitation.Pr
 		MaxTalkSeconds: call.MaxTalkSeconds,
 		Conference:     call.Conference,
 		Profile:        profile,
+		Adds:           call.Adds,
 	}
 	f.Deadlines[invitation.Offering] = now.Add(f.Invite.Timers.NoResponse)
 	v.begun = now

@@ -34,6 +34,7 @@ type Home struct {
 	logout   invitation.End
 	left     bool // the device is connected to another node, and the home is done
 	replaced bool // with left: another program is connected there
+	groups   bool // see invitation.Login.Groups
 
 	// These flags leave work for finish, so that it need not look at every invitation after each input.
 	hasClosed     bool // one of incoming is closed
@@ -108,6 +109,7 @@ func (h *Home) Connect(s *Step, wallClock, conn uint64, age time.Duration, login
 
 	h.conn = conn
 	h.profile = login.Profile.Clean().OrNil()
+	h.groups = login.Groups
 	h.since = s.Now
 	h.connectedAt = opened
 	h.logout = 0
@@ -130,7 +132,7 @@ func (h *Home) Connect(s *Step, wallClock, conn uint64, age time.Duration, login
 	h.setBusy(s.Now, busy(s.Now, &login.Busy))
 	h.expectReports(s.Now, login)
 
-	s.toDevice(conn, &invitation.Down{Welcome: &invitation.Welcome{Stamp: h.place.Number}})
+	s.toDevice(conn, &invitation.Down{Welcome: h.welcome()})
 	for _, c := range h.incoming {
 		c.reconnect()
 	}

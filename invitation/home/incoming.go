@@ -160,6 +160,7 @@ func (c *incoming) update(s *Step, in *facts.Message) {
 		}
 	default:
 		c.completeFacts(s.Now)
+		c.refuseGroup()
 		c.deriveState()
 		c.checkReported(s)
 		c.noteCallBack()

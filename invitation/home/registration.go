@@ -184,7 +184,7 @@ func (h *Home) raise(s *Step, m *facts.Registered) {
 		h.noteRaised()
 		h.place.Number = facts.LoginNumber(m.Place.Login() + 1)
 	}
-	s.toDevice(h.conn, &invitation.Down{Welcome: &invitation.Welcome{Stamp: h.place.Number}})
+	s.toDevice(h.conn, &invitation.Down{Welcome: h.welcome()})
 	h.placeChanged(s)
 }
 

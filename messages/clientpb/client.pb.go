@@ -585,6 +585,62 @@ func (Media) EnumDescriptor() ([]byte, []int) {
 	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{8}
 }
 
+// MemberState says whether a member is in the call.
+type MemberState int32
+
+const (
+	MemberState_MEMBER_STATE_UNSPECIFIED  MemberState = 0
+	MemberState_MEMBER_STATE_RINGING      MemberState = 1
+	MemberState_MEMBER_STATE_CONNECTED    MemberState = 2
+	MemberState_MEMBER_STATE_RECONNECTING MemberState = 3
+	MemberState_MEMBER_STATE_LEFT         MemberState = 4
+)
+
+// Enum value maps for MemberState.
+var (
+	MemberState_name = map[int32]string{
+		0: "MEMBER_STATE_UNSPECIFIED",
+		1: "MEMBER_STATE_RINGING",
+		2: "MEMBER_STATE_CONNECTED",
+		3: "MEMBER_STATE_RECONNECTING",
+		4: "MEMBER_STATE_LEFT",
+	}
+	MemberState_value = map[string]int32{
+		"MEMBER_STATE_UNSPECIFIED":  0,
+		"MEMBER_STATE_RINGING":      1,
+		"MEMBER_STATE_CONNECTED":    2,
+		"MEMBER_STATE_RECONNECTING": 3,
+		"MEMBER_STATE_LEFT":         4,
+	}
+)
+
+func (x MemberState) Enum() *MemberState {
+	p := new(MemberState)
+	*p = x
+	return p
+}
+
+func (x MemberState) String() string {
+	return protoimpl.X.EnumStringOf(x.Descriptor(), protoreflect.EnumNumber(x))
+}
+
+func (MemberState) Descriptor() protoreflect.EnumDescriptor {
+	return file_ringfleet_client_v1_client_proto_enumTypes[9].Descriptor()
+}
+
+func (MemberState) Type() protoreflect.EnumType {
+	return &file_ringfleet_client_v1_client_proto_enumTypes[9]
+}
+
+func (x MemberState) Number() protoreflect.EnumNumber {
+	return protoreflect.EnumNumber(x)
+}
+
+// Deprecated: Use MemberState.Descriptor instead.
+func (MemberState) EnumDescriptor() ([]byte, []int) {
+	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{9}
+}
+
 // ClientFrame is a frame from a device. The first frame is a Login, which is sent once per connection.
 type ClientFrame struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -1423,8 +1479,10 @@ type Login struct {
 	MissedWelcomes uint32 `protobuf:"varint,12,opt,name=missed_welcomes,json=missedWelcomes,proto3" json:"missed_welcomes,omitempty"`
 	// The name and the picture's URL that the other side of a call sees. Only a node in development mode uses them.
 	// Other nodes take them from the token.
-	Name          string `protobuf:"bytes,13,opt,name=name,proto3" json:"name,omitempty"`
-	Picture       string `protobuf:"bytes,14,opt,name=picture,proto3" json:"picture,omitempty"`
+	Name    string `protobuf:"bytes,13,opt,name=name,proto3" json:"name,omitempty"`
+	Picture string `protobuf:"bytes,14,opt,name=picture,proto3" json:"picture,omitempty"`
+	// The app can be in a call with more than two users. All its answered legs must be joinable.
+	Groups        bool `protobuf:"varint,15,opt,name=groups,proto3" json:"groups,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1555,6 +1613,13 @@ func (x *Login) GetPicture() string {
 		return x.Picture
 	}
 	return ""
+}
+
+func (x *Login) GetGroups() bool {
+	if x != nil {
+		return x.Groups
+	}
+	return false
 }
 
 // Busy says that the device's user wants no calls for a while, on any device. New invitations are refused at once, with
@@ -1812,7 +1877,10 @@ type Welcome struct {
 	// QueryCalls nor the fields of Leg from keeps_ticket on.
 	MaxAbsenceMs uint32 `protobuf:"varint,23,opt,name=max_absence_ms,json=maxAbsenceMs,proto3" json:"max_absence_ms,omitempty"`
 	// The node has STUN or TURN servers, and knows QueryIce.
-	Ice           bool `protobuf:"varint,24,opt,name=ice,proto3" json:"ice,omitempty"`
+	Ice bool `protobuf:"varint,24,opt,name=ice,proto3" json:"ice,omitempty"`
+	// How many users can be in a call. It is set only if the Login had groups. 0: the node must not be sent add_to or
+	// open, because it may ignore them.
+	MaxMembers    uint32 `protobuf:"varint,25,opt,name=max_members,json=maxMembers,proto3" json:"max_members,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2006,6 +2074,13 @@ func (x *Welcome) GetIce() bool {
 		return x.Ice
 	}
 	return false
+}
+
+func (x *Welcome) GetMaxMembers() uint32 {
+	if x != nil {
+		return x.MaxMembers
+	}
+	return 0
 }
 
 // Renew replaces the connection's token with a new token of the same user. It is answered by a TokenState. Send it only
@@ -3008,7 +3083,11 @@ type Send struct {
 	// The caller wants a video call.
 	Video bool `protobuf:"varint,9,opt,name=video,proto3" json:"video,omitempty"`
 	// All callees of the group may join.
-	Conference    bool `protobuf:"varint,10,opt,name=conference,proto3" json:"conference,omitempty"`
+	Conference bool `protobuf:"varint,10,opt,name=conference,proto3" json:"conference,omitempty"`
+	// The invitation adds the callee to a call. This is the invitation_id of this device's Leg in that call.
+	AddTo string `protobuf:"bytes,11,opt,name=add_to,json=addTo,proto3" json:"add_to,omitempty"`
+	// With group: the invitations begin an open call, which all their callees may join and leave while it lasts.
+	Open          bool `protobuf:"varint,12,opt,name=open,proto3" json:"open,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3109,6 +3188,20 @@ func (x *Send) GetVideo() bool {
 func (x *Send) GetConference() bool {
 	if x != nil {
 		return x.Conference
+	}
+	return false
+}
+
+func (x *Send) GetAddTo() string {
+	if x != nil {
+		return x.AddTo
+	}
+	return ""
+}
+
+func (x *Send) GetOpen() bool {
+	if x != nil {
+		return x.Open
 	}
 	return false
 }
@@ -4283,7 +4376,9 @@ type RemoteView struct {
 	// It is a conference or a call of the back end, so the device never merges it with its own call to the caller.
 	Separate bool `protobuf:"varint,15,opt,name=separate,proto3" json:"separate,omitempty"`
 	// It rings even during a call, because it is important, or because the other side of that call is calling back.
-	Interrupts    bool `protobuf:"varint,16,opt,name=interrupts,proto3" json:"interrupts,omitempty"`
+	Interrupts bool `protobuf:"varint,16,opt,name=interrupts,proto3" json:"interrupts,omitempty"`
+	// The invitation leads into a group call, which had these members when it was sent.
+	Roster        *Roster `protobuf:"bytes,17,opt,name=roster,proto3" json:"roster,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -4430,6 +4525,13 @@ func (x *RemoteView) GetInterrupts() bool {
 	return false
 }
 
+func (x *RemoteView) GetRoster() *Roster {
+	if x != nil {
+		return x.Roster
+	}
+	return nil
+}
+
 // Ending is the last frame of a connection; the WebSocket close frame follows with the same code.
 type Ending struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -4546,7 +4648,9 @@ type Leg struct {
 	Video     bool   `protobuf:"varint,17,opt,name=video,proto3" json:"video,omitempty"`
 	ChannelId string `protobuf:"bytes,18,opt,name=channel_id,json=channelId,proto3" json:"channel_id,omitempty"`
 	// Not 0: the leg asks to take over the call from this leg of its user. It is 0 again after a LegView with joined.
-	Replaces      uint32 `protobuf:"varint,19,opt,name=replaces,proto3" json:"replaces,omitempty"`
+	Replaces uint32 `protobuf:"varint,19,opt,name=replaces,proto3" json:"replaces,omitempty"`
+	// Present if the device knows that this is a group call.
+	Group         *LegGroup `protobuf:"bytes,20,opt,name=group,proto3" json:"group,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -4714,6 +4818,13 @@ func (x *Leg) GetReplaces() uint32 {
 	return 0
 }
 
+func (x *Leg) GetGroup() *LegGroup {
+	if x != nil {
+		return x.Group
+	}
+	return nil
+}
+
 // CallEnd is how a call has ended.
 type CallEnd struct {
 	state  protoimpl.MessageState `protogen:"open.v1"`
@@ -4819,7 +4930,7 @@ type LegView struct {
 	End *CallEnd `protobuf:"bytes,5,opt,name=end,proto3" json:"end,omitempty"`
 	// Both devices know the end: the device forgets the leg.
 	Settled bool `protobuf:"varint,6,opt,name=settled,proto3" json:"settled,omitempty"`
-	// Proves the call to the device's next node. At most 8 KB of ASCII. Empty: the device keeps its last ticket.
+	// Proves the call to the device's next node. At most 24 KB of ASCII. Empty: the device keeps its last ticket.
 	Ticket string `protobuf:"bytes,7,opt,name=ticket,proto3" json:"ticket,omitempty"`
 	// The call ends when this leg's talk_ms reaches this value; 0: it has no time limit.
 	MaxTalkMs uint32 `protobuf:"varint,8,opt,name=max_talk_ms,json=maxTalkMs,proto3" json:"max_talk_ms,omitempty"`
@@ -4828,7 +4939,13 @@ type LegView struct {
 	// The answer to a Leg with replaces: this leg now has the call.
 	Joined *OngoingCall `protobuf:"bytes,10,opt,name=joined,proto3" json:"joined,omitempty"`
 	// The other answer to a Leg with replaces: the cause of the failure, such as NO_SUCH_CALL. The view is settled.
-	JoinError     string `protobuf:"bytes,11,opt,name=join_error,json=joinError,proto3" json:"join_error,omitempty"`
+	JoinError string `protobuf:"bytes,11,opt,name=join_error,json=joinError,proto3" json:"join_error,omitempty"`
+	// In a group call it replaces peers. Absent: the device keeps its last roster.
+	Roster *Roster `protobuf:"bytes,12,opt,name=roster,proto3" json:"roster,omitempty"`
+	// All apps in the call know groups.
+	CanAdd bool `protobuf:"varint,13,opt,name=can_add,json=canAdd,proto3" json:"can_add,omitempty"`
+	// The call's room on the deployment's media server. Absent: the device keeps its last room.
+	Room          *Room `protobuf:"bytes,14,opt,name=room,proto3" json:"room,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -4940,6 +5057,27 @@ func (x *LegView) GetJoinError() string {
 	return ""
 }
 
+func (x *LegView) GetRoster() *Roster {
+	if x != nil {
+		return x.Roster
+	}
+	return nil
+}
+
+func (x *LegView) GetCanAdd() bool {
+	if x != nil {
+		return x.CanAdd
+	}
+	return false
+}
+
+func (x *LegView) GetRoom() *Room {
+	if x != nil {
+		return x.Room
+	}
+	return nil
+}
+
 // PeerLeg is a leg of the other side.
 type PeerLeg struct {
 	state  protoimpl.MessageState `protogen:"open.v1"`
@@ -5033,7 +5171,9 @@ type CallMessage struct {
 	// The sender has received all texts of the other leg up to this number.
 	Ack uint32 `protobuf:"varint,4,opt,name=ack,proto3" json:"ack,omitempty"`
 	// At most max_message_bytes of the Welcome, without U+0000.
-	Text          string `protobuf:"bytes,5,opt,name=text,proto3" json:"text,omitempty"`
+	Text string `protobuf:"bytes,5,opt,name=text,proto3" json:"text,omitempty"`
+	// In a group call: the user of peer_leg_id. Empty: the peer of the Leg.
+	Peer          string `protobuf:"bytes,6,opt,name=peer,proto3" json:"peer,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -5099,6 +5239,13 @@ func (x *CallMessage) GetAck() uint32 {
 func (x *CallMessage) GetText() string {
 	if x != nil {
 		return x.Text
+	}
+	return ""
+}
+
+func (x *CallMessage) GetPeer() string {
+	if x != nil {
+		return x.Peer
 	}
 	return ""
 }
@@ -5787,7 +5934,9 @@ type OngoingCall struct {
 	Video     bool   `protobuf:"varint,9,opt,name=video,proto3" json:"video,omitempty"`
 	ChannelId string `protobuf:"bytes,10,opt,name=channel_id,json=channelId,proto3" json:"channel_id,omitempty"`
 	// The time since the answer.
-	TalkMs        uint32 `protobuf:"varint,11,opt,name=talk_ms,json=talkMs,proto3" json:"talk_ms,omitempty"`
+	TalkMs uint32 `protobuf:"varint,11,opt,name=talk_ms,json=talkMs,proto3" json:"talk_ms,omitempty"`
+	// Present for a group call. It lacks the members who have left.
+	Roster        *Roster `protobuf:"bytes,12,opt,name=roster,proto3" json:"roster,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -5897,6 +6046,13 @@ func (x *OngoingCall) GetTalkMs() uint32 {
 		return x.TalkMs
 	}
 	return 0
+}
+
+func (x *OngoingCall) GetRoster() *Roster {
+	if x != nil {
+		return x.Roster
+	}
+	return nil
 }
 
 // QueryIce asks for the STUN and TURN servers of a call. It is answered by Ice. Send it only to a node whose Welcome has
@@ -6094,6 +6250,293 @@ func (x *IceServer) GetCredential() string {
 	return ""
 }
 
+// Roster has the other users of a group call.
+type Roster struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The id of the call, which is the same for all members.
+	CallId string `protobuf:"bytes,1,opt,name=call_id,json=callId,proto3" json:"call_id,omitempty"`
+	// Everybody who was invited may join, leave and return.
+	Open          bool          `protobuf:"varint,2,opt,name=open,proto3" json:"open,omitempty"`
+	Members       []*CallMember `protobuf:"bytes,3,rep,name=members,proto3" json:"members,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Roster) Reset() {
+	*x = Roster{}
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[58]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Roster) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Roster) ProtoMessage() {}
+
+func (x *Roster) ProtoReflect() protoreflect.Message {
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[58]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Roster.ProtoReflect.Descriptor instead.
+func (*Roster) Descriptor() ([]byte, []int) {
+	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{58}
+}
+
+func (x *Roster) GetCallId() string {
+	if x != nil {
+		return x.CallId
+	}
+	return ""
+}
+
+func (x *Roster) GetOpen() bool {
+	if x != nil {
+		return x.Open
+	}
+	return false
+}
+
+func (x *Roster) GetMembers() []*CallMember {
+	if x != nil {
+		return x.Members
+	}
+	return nil
+}
+
+// CallMember is another user of a group call.
+type CallMember struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	User  string                 `protobuf:"bytes,1,opt,name=user,proto3" json:"user,omitempty"`
+	// Empty: the device keeps what it knows.
+	Name    string      `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`
+	Picture string      `protobuf:"bytes,3,opt,name=picture,proto3" json:"picture,omitempty"`
+	State   MemberState `protobuf:"varint,4,opt,name=state,proto3,enum=ringfleet.client.v1.MemberState" json:"state,omitempty"`
+	// The peer_leg_id of messages from and to the member. When it changes, messages and media begin again. 0: the node
+	// does not know it, and the device keeps the last one.
+	LegId uint32 `protobuf:"varint,5,opt,name=leg_id,json=legId,proto3" json:"leg_id,omitempty"`
+	// The member has put the call on hold.
+	Hold bool `protobuf:"varint,6,opt,name=hold,proto3" json:"hold,omitempty"`
+	// Toward this device the member has the caller's part, for example in the negotiation of media.
+	Leads         bool `protobuf:"varint,7,opt,name=leads,proto3" json:"leads,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *CallMember) Reset() {
+	*x = CallMember{}
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[59]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *CallMember) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*CallMember) ProtoMessage() {}
+
+func (x *CallMember) ProtoReflect() protoreflect.Message {
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[59]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use CallMember.ProtoReflect.Descriptor instead.
+func (*CallMember) Descriptor() ([]byte, []int) {
+	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{59}
+}
+
+func (x *CallMember) GetUser() string {
+	if x != nil {
+		return x.User
+	}
+	return ""
+}
+
+func (x *CallMember) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+func (x *CallMember) GetPicture() string {
+	if x != nil {
+		return x.Picture
+	}
+	return ""
+}
+
+func (x *CallMember) GetState() MemberState {
+	if x != nil {
+		return x.State
+	}
+	return MemberState_MEMBER_STATE_UNSPECIFIED
+}
+
+func (x *CallMember) GetLegId() uint32 {
+	if x != nil {
+		return x.LegId
+	}
+	return 0
+}
+
+func (x *CallMember) GetHold() bool {
+	if x != nil {
+		return x.Hold
+	}
+	return false
+}
+
+func (x *CallMember) GetLeads() bool {
+	if x != nil {
+		return x.Leads
+	}
+	return false
+}
+
+// LegGroup is what a device knows of its group call. A node uses the first three fields only without a valid ticket.
+type LegGroup struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// From the last Roster.
+	CallId string `protobuf:"bytes,1,opt,name=call_id,json=callId,proto3" json:"call_id,omitempty"`
+	// Until the caller of an open call has a Roster: the group of its Sends.
+	Name string `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`
+	// The members of the last Roster who are connected or reconnecting.
+	Users []string `protobuf:"bytes,3,rep,name=users,proto3" json:"users,omitempty"`
+	// The members from whom the media is connected.
+	Hears         []string `protobuf:"bytes,4,rep,name=hears,proto3" json:"hears,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *LegGroup) Reset() {
+	*x = LegGroup{}
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[60]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *LegGroup) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*LegGroup) ProtoMessage() {}
+
+func (x *LegGroup) ProtoReflect() protoreflect.Message {
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[60]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use LegGroup.ProtoReflect.Descriptor instead.
+func (*LegGroup) Descriptor() ([]byte, []int) {
+	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{60}
+}
+
+func (x *LegGroup) GetCallId() string {
+	if x != nil {
+		return x.CallId
+	}
+	return ""
+}
+
+func (x *LegGroup) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+func (x *LegGroup) GetUsers() []string {
+	if x != nil {
+		return x.Users
+	}
+	return nil
+}
+
+func (x *LegGroup) GetHears() []string {
+	if x != nil {
+		return x.Hears
+	}
+	return nil
+}
+
+// Room lets a member join the call's room on a LiveKit server.
+type Room struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Url           string                 `protobuf:"bytes,1,opt,name=url,proto3" json:"url,omitempty"`
+	Token         string                 `protobuf:"bytes,2,opt,name=token,proto3" json:"token,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Room) Reset() {
+	*x = Room{}
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[61]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Room) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Room) ProtoMessage() {}
+
+func (x *Room) ProtoReflect() protoreflect.Message {
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[61]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Room.ProtoReflect.Descriptor instead.
+func (*Room) Descriptor() ([]byte, []int) {
+	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{61}
+}
+
+func (x *Room) GetUrl() string {
+	if x != nil {
+		return x.Url
+	}
+	return ""
+}
+
+func (x *Room) GetToken() string {
+	if x != nil {
+		return x.Token
+	}
+	return ""
+}
+
 var File_ringfleet_client_v1_client_proto protoreflect.FileDescriptor
 
 const file_ringfleet_client_v1_client_proto_rawDesc = "" +
@@ -6151,7 +6594,7 @@ const file_ringfleet_client_v1_client_proto_rawDesc = "" +
 	"\ahistory\x18\x13 \x01(\v2\x1c.ringfleet.client.v1.HistoryH\x00R\ahistory\x12H\n" +
 	"\rongoing_calls\x18\x14 \x01(\v2!.ringfleet.client.v1.OngoingCallsH\x00R\fongoingCalls\x12,\n" +
 	"\x03ice\x18\x15 \x01(\v2\x18.ringfleet.client.v1.IceH\x00R\x03iceB\a\n" +
-	"\x05frame\"\xad\x03\n" +
+	"\x05frame\"\xc5\x03\n" +
 	"\x05Login\x12\x1f\n" +
 	"\vmin_version\x18\x01 \x01(\rR\n" +
 	"minVersion\x12\x1f\n" +
@@ -6170,7 +6613,8 @@ const file_ringfleet_client_v1_client_proto_rawDesc = "" +
 	"more_words\x18\v \x01(\bR\tmoreWords\x12'\n" +
 	"\x0fmissed_welcomes\x18\f \x01(\rR\x0emissedWelcomes\x12\x12\n" +
 	"\x04name\x18\r \x01(\tR\x04name\x12\x18\n" +
-	"\apicture\x18\x0e \x01(\tR\apicture\"E\n" +
+	"\apicture\x18\x0e \x01(\tR\apicture\x12\x16\n" +
+	"\x06groups\x18\x0f \x01(\bR\x06groups\"E\n" +
 	"\x04Busy\x12!\n" +
 	"\fremaining_ms\x18\x01 \x01(\rR\vremainingMs\x12\x1a\n" +
 	"\bresponse\x18\x02 \x01(\tR\bresponse\"Z\n" +
@@ -6184,7 +6628,7 @@ const file_ringfleet_client_v1_client_proto_rawDesc = "" +
 	"\x05error\x18\x02 \x01(\x0e2+.ringfleet.client.v1.InvitationApiCallErrorR\x05error\x12$\n" +
 	"\x0eretry_after_ms\x18\x03 \x01(\rR\fretryAfterMs\x12!\n" +
 	"\fremaining_ms\x18\x04 \x01(\rR\vremainingMs\x12\x1a\n" +
-	"\bresponse\x18\x05 \x01(\tR\bresponse\"\xa6\x06\n" +
+	"\bresponse\x18\x05 \x01(\tR\bresponse\"\xc7\x06\n" +
 	"\aWelcome\x12\x18\n" +
 	"\aversion\x18\x01 \x01(\rR\aversion\x12\x12\n" +
 	"\x04user\x18\x02 \x01(\tR\x04user\x12\x14\n" +
@@ -6210,7 +6654,9 @@ const file_ringfleet_client_v1_client_proto_rawDesc = "" +
 	"\vmissed_seen\x18\x16 \x01(\bR\n" +
 	"missedSeen\x12$\n" +
 	"\x0emax_absence_ms\x18\x17 \x01(\rR\fmaxAbsenceMs\x12\x10\n" +
-	"\x03ice\x18\x18 \x01(\bR\x03ice\"\x1d\n" +
+	"\x03ice\x18\x18 \x01(\bR\x03ice\x12\x1f\n" +
+	"\vmax_members\x18\x19 \x01(\rR\n" +
+	"maxMembers\"\x1d\n" +
 	"\x05Renew\x12\x14\n" +
 	"\x05token\x18\x01 \x01(\tR\x05token\"\x85\x01\n" +
 	"\n" +
@@ -6293,7 +6739,7 @@ const file_ringfleet_client_v1_client_proto_rawDesc = "" +
 	"\texpire_ms\x18\x02 \x01(\rR\bexpireMs\x12(\n" +
 	"\x10accept_window_ms\x18\x03 \x01(\rR\x0eacceptWindowMs\x12\x19\n" +
 	"\bgrace_ms\x18\x04 \x01(\rR\agraceMs\x12\x1b\n" +
-	"\tlinger_ms\x18\x05 \x01(\rR\blingerMs\"\xc1\x02\n" +
+	"\tlinger_ms\x18\x05 \x01(\rR\blingerMs\"\xec\x02\n" +
 	"\x04Send\x12\x1d\n" +
 	"\n" +
 	"request_id\x18\x01 \x01(\x04R\trequestId\x12\x10\n" +
@@ -6309,7 +6755,9 @@ const file_ringfleet_client_v1_client_proto_rawDesc = "" +
 	"\n" +
 	"conference\x18\n" +
 	" \x01(\bR\n" +
-	"conference\"\x98\x01\n" +
+	"conference\x12\x15\n" +
+	"\x06add_to\x18\v \x01(\tR\x05addTo\x12\x12\n" +
+	"\x04open\x18\f \x01(\bR\x04open\"\x98\x01\n" +
 	"\aResumed\x12?\n" +
 	"\x05state\x18\x01 \x01(\x0e2).ringfleet.client.v1.LocalInvitationStateR\x05state\x12!\n" +
 	"\fremaining_ms\x18\x02 \x01(\rR\vremainingMs\x12)\n" +
@@ -6389,7 +6837,7 @@ const file_ringfleet_client_v1_client_proto_rawDesc = "" +
 	"\x0ecallee_offline\x18\f \x01(\bR\rcalleeOffline\x12\x1f\n" +
 	"\vcallee_name\x18\r \x01(\tR\n" +
 	"calleeName\x12%\n" +
-	"\x0ecallee_picture\x18\x0e \x01(\tR\rcalleePicture\"\xd2\x04\n" +
+	"\x0ecallee_picture\x18\x0e \x01(\tR\rcalleePicture\"\x87\x05\n" +
 	"\n" +
 	"RemoteView\x12#\n" +
 	"\rinvitation_id\x18\x01 \x01(\tR\finvitationId\x12@\n" +
@@ -6412,12 +6860,13 @@ const file_ringfleet_client_v1_client_proto_rawDesc = "" +
 	"\bseparate\x18\x0f \x01(\bR\bseparate\x12\x1e\n" +
 	"\n" +
 	"interrupts\x18\x10 \x01(\bR\n" +
-	"interrupts\"r\n" +
+	"interrupts\x123\n" +
+	"\x06roster\x18\x11 \x01(\v2\x1b.ringfleet.client.v1.RosterR\x06roster\"r\n" +
 	"\x06Ending\x12\x12\n" +
 	"\x04code\x18\x01 \x01(\rR\x04code\x12$\n" +
 	"\x0eretry_after_ms\x18\x02 \x01(\rR\fretryAfterMs\x12\x18\n" +
 	"\amessage\x18\x03 \x01(\tR\amessage\x12\x14\n" +
-	"\x05cause\x18\x04 \x01(\tR\x05cause\"\xcf\x04\n" +
+	"\x05cause\x18\x04 \x01(\tR\x05cause\"\x84\x05\n" +
 	"\x03Leg\x12#\n" +
 	"\rinvitation_id\x18\x01 \x01(\tR\finvitationId\x12\x15\n" +
 	"\x06leg_id\x18\x02 \x01(\rR\x05legId\x12-\n" +
@@ -6440,7 +6889,8 @@ const file_ringfleet_client_v1_client_proto_rawDesc = "" +
 	"\x05video\x18\x11 \x01(\bR\x05video\x12\x1d\n" +
 	"\n" +
 	"channel_id\x18\x12 \x01(\tR\tchannelId\x12\x1a\n" +
-	"\breplaces\x18\x13 \x01(\rR\breplaces\"\xd2\x01\n" +
+	"\breplaces\x18\x13 \x01(\rR\breplaces\x123\n" +
+	"\x05group\x18\x14 \x01(\v2\x1d.ringfleet.client.v1.LegGroupR\x05group\"\xd2\x01\n" +
 	"\aCallEnd\x12:\n" +
 	"\x06reason\x18\x01 \x01(\x0e2\".ringfleet.client.v1.CallEndReasonR\x06reason\x12)\n" +
 	"\x02by\x18\x02 \x01(\x0e2\x19.ringfleet.client.v1.SideR\x02by\x12\x12\n" +
@@ -6448,7 +6898,7 @@ const file_ringfleet_client_v1_client_proto_rawDesc = "" +
 	"\atalk_ms\x18\x04 \x01(\rR\x06talkMs\x12\x14\n" +
 	"\x05moved\x18\x05 \x01(\bR\x05moved\x12\x1d\n" +
 	"\n" +
-	"time_limit\x18\x06 \x01(\bR\ttimeLimit\"\x92\x03\n" +
+	"time_limit\x18\x06 \x01(\bR\ttimeLimit\"\x8f\x04\n" +
 	"\aLegView\x12#\n" +
 	"\rinvitation_id\x18\x01 \x01(\tR\finvitationId\x12\x15\n" +
 	"\x06leg_id\x18\x02 \x01(\rR\x05legId\x122\n" +
@@ -6462,19 +6912,23 @@ const file_ringfleet_client_v1_client_proto_rawDesc = "" +
 	"\x06joined\x18\n" +
 	" \x01(\v2 .ringfleet.client.v1.OngoingCallR\x06joined\x12\x1d\n" +
 	"\n" +
-	"join_error\x18\v \x01(\tR\tjoinError\"\x82\x01\n" +
+	"join_error\x18\v \x01(\tR\tjoinError\x123\n" +
+	"\x06roster\x18\f \x01(\v2\x1b.ringfleet.client.v1.RosterR\x06roster\x12\x17\n" +
+	"\acan_add\x18\r \x01(\bR\x06canAdd\x12-\n" +
+	"\x04room\x18\x0e \x01(\v2\x19.ringfleet.client.v1.RoomR\x04room\"\x82\x01\n" +
 	"\aPeerLeg\x12\x15\n" +
 	"\x06leg_id\x18\x01 \x01(\rR\x05legId\x12\x16\n" +
 	"\x06device\x18\x02 \x01(\tR\x06device\x12\x1c\n" +
 	"\tconnected\x18\x03 \x01(\bR\tconnected\x12\x12\n" +
 	"\x04hold\x18\x04 \x01(\bR\x04hold\x12\x16\n" +
-	"\x06joined\x18\x05 \x01(\bR\x06joined\"\x8a\x01\n" +
+	"\x06joined\x18\x05 \x01(\bR\x06joined\"\x9e\x01\n" +
 	"\vCallMessage\x12#\n" +
 	"\rinvitation_id\x18\x01 \x01(\tR\finvitationId\x12\x1e\n" +
 	"\vpeer_leg_id\x18\x02 \x01(\rR\tpeerLegId\x12\x10\n" +
 	"\x03seq\x18\x03 \x01(\rR\x03seq\x12\x10\n" +
 	"\x03ack\x18\x04 \x01(\rR\x03ack\x12\x12\n" +
-	"\x04text\x18\x05 \x01(\tR\x04text\"_\n" +
+	"\x04text\x18\x05 \x01(\tR\x04text\x12\x12\n" +
+	"\x04peer\x18\x06 \x01(\tR\x04peer\"_\n" +
 	"\vPeerMessage\x12\x12\n" +
 	"\x04peer\x18\x01 \x01(\tR\x04peer\x12\x16\n" +
 	"\x06stream\x18\x02 \x01(\rR\x06stream\x12\x10\n" +
@@ -6527,7 +6981,7 @@ const file_ringfleet_client_v1_client_proto_rawDesc = "" +
 	"request_id\x18\x01 \x01(\x04R\trequestId\x12A\n" +
 	"\x05error\x18\x02 \x01(\x0e2+.ringfleet.client.v1.InvitationApiCallErrorR\x05error\x12$\n" +
 	"\x0eretry_after_ms\x18\x03 \x01(\rR\fretryAfterMs\x126\n" +
-	"\x05calls\x18\x04 \x03(\v2 .ringfleet.client.v1.OngoingCallR\x05calls\"\xd0\x02\n" +
+	"\x05calls\x18\x04 \x03(\v2 .ringfleet.client.v1.OngoingCallR\x05calls\"\x85\x03\n" +
 	"\vOngoingCall\x12#\n" +
 	"\rinvitation_id\x18\x01 \x01(\tR\finvitationId\x12-\n" +
 	"\x04side\x18\x02 \x01(\x0e2\x19.ringfleet.client.v1.SideR\x04side\x12\x15\n" +
@@ -6541,7 +6995,8 @@ const file_ringfleet_client_v1_client_proto_rawDesc = "" +
 	"\n" +
 	"channel_id\x18\n" +
 	" \x01(\tR\tchannelId\x12\x17\n" +
-	"\atalk_ms\x18\v \x01(\rR\x06talkMs\")\n" +
+	"\atalk_ms\x18\v \x01(\rR\x06talkMs\x123\n" +
+	"\x06roster\x18\f \x01(\v2\x1b.ringfleet.client.v1.RosterR\x06roster\")\n" +
 	"\bQueryIce\x12\x1d\n" +
 	"\n" +
 	"request_id\x18\x01 \x01(\x04R\trequestId\"\xfd\x01\n" +
@@ -6559,7 +7014,28 @@ const file_ringfleet_client_v1_client_proto_rawDesc = "" +
 	"\busername\x18\x02 \x01(\tR\busername\x12\x1e\n" +
 	"\n" +
 	"credential\x18\x03 \x01(\tR\n" +
-	"credential*\xc3\x02\n" +
+	"credential\"p\n" +
+	"\x06Roster\x12\x17\n" +
+	"\acall_id\x18\x01 \x01(\tR\x06callId\x12\x12\n" +
+	"\x04open\x18\x02 \x01(\bR\x04open\x129\n" +
+	"\amembers\x18\x03 \x03(\v2\x1f.ringfleet.client.v1.CallMemberR\amembers\"\xc7\x01\n" +
+	"\n" +
+	"CallMember\x12\x12\n" +
+	"\x04user\x18\x01 \x01(\tR\x04user\x12\x12\n" +
+	"\x04name\x18\x02 \x01(\tR\x04name\x12\x18\n" +
+	"\apicture\x18\x03 \x01(\tR\apicture\x126\n" +
+	"\x05state\x18\x04 \x01(\x0e2 .ringfleet.client.v1.MemberStateR\x05state\x12\x15\n" +
+	"\x06leg_id\x18\x05 \x01(\rR\x05legId\x12\x12\n" +
+	"\x04hold\x18\x06 \x01(\bR\x04hold\x12\x14\n" +
+	"\x05leads\x18\a \x01(\bR\x05leads\"c\n" +
+	"\bLegGroup\x12\x17\n" +
+	"\acall_id\x18\x01 \x01(\tR\x06callId\x12\x12\n" +
+	"\x04name\x18\x02 \x01(\tR\x04name\x12\x14\n" +
+	"\x05users\x18\x03 \x03(\tR\x05users\x12\x14\n" +
+	"\x05hears\x18\x04 \x03(\tR\x05hears\".\n" +
+	"\x04Room\x12\x10\n" +
+	"\x03url\x18\x01 \x01(\tR\x03url\x12\x14\n" +
+	"\x05token\x18\x02 \x01(\tR\x05token*\xc3\x02\n" +
 	"\x14LocalInvitationState\x12+\n" +
 	"'LOCAL_INVITATION_STATE_IDLE_UNSPECIFIED\x10\x00\x12)\n" +
 	"%LOCAL_INVITATION_STATE_SENT_TO_REMOTE\x10\x01\x12-\n" +
@@ -6629,7 +7105,13 @@ const file_ringfleet_client_v1_client_proto_rawDesc = "" +
 	"\x11MEDIA_UNSPECIFIED\x10\x00\x12\x14\n" +
 	"\x10MEDIA_CONNECTING\x10\x01\x12\x13\n" +
 	"\x0fMEDIA_CONNECTED\x10\x02\x12\x11\n" +
-	"\rMEDIA_STOPPED\x10\x03B;Z9github.com/ringfleet/ringfleet/messages/clientpb;clientpbb\x06proto3"
+	"\rMEDIA_STOPPED\x10\x03*\x97\x01\n" +
+	"\vMemberState\x12\x1c\n" +
+	"\x18MEMBER_STATE_UNSPECIFIED\x10\x00\x12\x18\n" +
+	"\x14MEMBER_STATE_RINGING\x10\x01\x12\x1a\n" +
+	"\x16MEMBER_STATE_CONNECTED\x10\x02\x12\x1d\n" +
+	"\x19MEMBER_STATE_RECONNECTING\x10\x03\x12\x15\n" +
+	"\x11MEMBER_STATE_LEFT\x10\x04B;Z9github.com/ringfleet/ringfleet/messages/clientpb;clientpbb\x06proto3"
 
 var (
 	file_ringfleet_client_v1_client_proto_rawDescOnce sync.Once
@@ -6643,8 +7125,8 @@ func file_ringfleet_client_v1_client_proto_rawDescGZIP() []byte {
 	return file_ringfleet_client_v1_client_proto_rawDescData
 }
 
-var file_ringfleet_client_v1_client_proto_enumTypes = make([]protoimpl.EnumInfo, 9)
-var file_ringfleet_client_v1_client_proto_msgTypes = make([]protoimpl.MessageInfo, 58)
+var file_ringfleet_client_v1_client_proto_enumTypes = make([]protoimpl.EnumInfo, 10)
+var file_ringfleet_client_v1_client_proto_msgTypes = make([]protoimpl.MessageInfo, 62)
 var file_ringfleet_client_v1_client_proto_goTypes = []any{
 	(LocalInvitationState)(0),   // 0: ringfleet.client.v1.LocalInvitationState
 	(RemoteInvitationState)(0),  // 1: ringfleet.client.v1.RemoteInvitationState
@@ -6655,165 +7137,177 @@ var file_ringfleet_client_v1_client_proto_goTypes = []any{
 	(Side)(0),                   // 6: ringfleet.client.v1.Side
 	(CallEndReason)(0),          // 7: ringfleet.client.v1.CallEndReason
 	(Media)(0),                  // 8: ringfleet.client.v1.Media
-	(*ClientFrame)(nil),         // 9: ringfleet.client.v1.ClientFrame
-	(*ServerFrame)(nil),         // 10: ringfleet.client.v1.ServerFrame
-	(*Login)(nil),               // 11: ringfleet.client.v1.Login
-	(*Busy)(nil),                // 12: ringfleet.client.v1.Busy
-	(*DoNotDisturb)(nil),        // 13: ringfleet.client.v1.DoNotDisturb
-	(*DoNotDisturbState)(nil),   // 14: ringfleet.client.v1.DoNotDisturbState
-	(*Welcome)(nil),             // 15: ringfleet.client.v1.Welcome
-	(*Renew)(nil),               // 16: ringfleet.client.v1.Renew
-	(*TokenState)(nil),          // 17: ringfleet.client.v1.TokenState
-	(*QueryPresence)(nil),       // 18: ringfleet.client.v1.QueryPresence
-	(*Presence)(nil),            // 19: ringfleet.client.v1.Presence
-	(*QueryMissed)(nil),         // 20: ringfleet.client.v1.QueryMissed
-	(*Missed)(nil),              // 21: ringfleet.client.v1.Missed
-	(*MissedCall)(nil),          // 22: ringfleet.client.v1.MissedCall
-	(*QueryHistory)(nil),        // 23: ringfleet.client.v1.QueryHistory
-	(*History)(nil),             // 24: ringfleet.client.v1.History
-	(*PastCall)(nil),            // 25: ringfleet.client.v1.PastCall
-	(*Heartbeat)(nil),           // 26: ringfleet.client.v1.Heartbeat
-	(*Retell)(nil),              // 27: ringfleet.client.v1.Retell
-	(*Timers)(nil),              // 28: ringfleet.client.v1.Timers
-	(*Send)(nil),                // 29: ringfleet.client.v1.Send
-	(*Resumed)(nil),             // 30: ringfleet.client.v1.Resumed
-	(*Cancel)(nil),              // 31: ringfleet.client.v1.Cancel
-	(*Accept)(nil),              // 32: ringfleet.client.v1.Accept
-	(*Refuse)(nil),              // 33: ringfleet.client.v1.Refuse
-	(*Query)(nil),               // 34: ringfleet.client.v1.Query
-	(*Word)(nil),                // 35: ringfleet.client.v1.Word
-	(*Sent)(nil),                // 36: ringfleet.client.v1.Sent
-	(*Seen)(nil),                // 37: ringfleet.client.v1.Seen
-	(*Accepting)(nil),           // 38: ringfleet.client.v1.Accepting
-	(*Confirmed)(nil),           // 39: ringfleet.client.v1.Confirmed
-	(*LocalDone)(nil),           // 40: ringfleet.client.v1.LocalDone
-	(*RemoteDone)(nil),          // 41: ringfleet.client.v1.RemoteDone
-	(*Logout)(nil),              // 42: ringfleet.client.v1.Logout
-	(*Ping)(nil),                // 43: ringfleet.client.v1.Ping
-	(*Pong)(nil),                // 44: ringfleet.client.v1.Pong
-	(*Answer)(nil),              // 45: ringfleet.client.v1.Answer
-	(*LocalView)(nil),           // 46: ringfleet.client.v1.LocalView
-	(*RemoteView)(nil),          // 47: ringfleet.client.v1.RemoteView
-	(*Ending)(nil),              // 48: ringfleet.client.v1.Ending
-	(*Leg)(nil),                 // 49: ringfleet.client.v1.Leg
-	(*CallEnd)(nil),             // 50: ringfleet.client.v1.CallEnd
-	(*LegView)(nil),             // 51: ringfleet.client.v1.LegView
-	(*PeerLeg)(nil),             // 52: ringfleet.client.v1.PeerLeg
-	(*CallMessage)(nil),         // 53: ringfleet.client.v1.CallMessage
-	(*PeerMessage)(nil),         // 54: ringfleet.client.v1.PeerMessage
-	(*PeerReceipt)(nil),         // 55: ringfleet.client.v1.PeerReceipt
-	(*MessageError)(nil),        // 56: ringfleet.client.v1.MessageError
-	(*PushApp)(nil),             // 57: ringfleet.client.v1.PushApp
-	(*RegisterPush)(nil),        // 58: ringfleet.client.v1.RegisterPush
-	(*UnregisterPush)(nil),      // 59: ringfleet.client.v1.UnregisterPush
-	(*PushAnswer)(nil),          // 60: ringfleet.client.v1.PushAnswer
-	(*QueryCalls)(nil),          // 61: ringfleet.client.v1.QueryCalls
-	(*OngoingCalls)(nil),        // 62: ringfleet.client.v1.OngoingCalls
-	(*OngoingCall)(nil),         // 63: ringfleet.client.v1.OngoingCall
-	(*QueryIce)(nil),            // 64: ringfleet.client.v1.QueryIce
-	(*Ice)(nil),                 // 65: ringfleet.client.v1.Ice
-	(*IceServer)(nil),           // 66: ringfleet.client.v1.IceServer
+	(MemberState)(0),            // 9: ringfleet.client.v1.MemberState
+	(*ClientFrame)(nil),         // 10: ringfleet.client.v1.ClientFrame
+	(*ServerFrame)(nil),         // 11: ringfleet.client.v1.ServerFrame
+	(*Login)(nil),               // 12: ringfleet.client.v1.Login
+	(*Busy)(nil),                // 13: ringfleet.client.v1.Busy
+	(*DoNotDisturb)(nil),        // 14: ringfleet.client.v1.DoNotDisturb
+	(*DoNotDisturbState)(nil),   // 15: ringfleet.client.v1.DoNotDisturbState
+	(*Welcome)(nil),             // 16: ringfleet.client.v1.Welcome
+	(*Renew)(nil),               // 17: ringfleet.client.v1.Renew
+	(*TokenState)(nil),          // 18: ringfleet.client.v1.TokenState
+	(*QueryPresence)(nil),       // 19: ringfleet.client.v1.QueryPresence
+	(*Presence)(nil),            // 20: ringfleet.client.v1.Presence
+	(*QueryMissed)(nil),         // 21: ringfleet.client.v1.QueryMissed
+	(*Missed)(nil),              // 22: ringfleet.client.v1.Missed
+	(*MissedCall)(nil),          // 23: ringfleet.client.v1.MissedCall
+	(*QueryHistory)(nil),        // 24: ringfleet.client.v1.QueryHistory
+	(*History)(nil),             // 25: ringfleet.client.v1.History
+	(*PastCall)(nil),            // 26: ringfleet.client.v1.PastCall
+	(*Heartbeat)(nil),           // 27: ringfleet.client.v1.Heartbeat
+	(*Retell)(nil),              // 28: ringfleet.client.v1.Retell
+	(*Timers)(nil),              // 29: ringfleet.client.v1.Timers
+	(*Send)(nil),                // 30: ringfleet.client.v1.Send
+	(*Resumed)(nil),             // 31: ringfleet.client.v1.Resumed
+	(*Cancel)(nil),              // 32: ringfleet.client.v1.Cancel
+	(*Accept)(nil),              // 33: ringfleet.client.v1.Accept
+	(*Refuse)(nil),              // 34: ringfleet.client.v1.Refuse
+	(*Query)(nil),               // 35: ringfleet.client.v1.Query
+	(*Word)(nil),                // 36: ringfleet.client.v1.Word
+	(*Sent)(nil),                // 37: ringfleet.client.v1.Sent
+	(*Seen)(nil),                // 38: ringfleet.client.v1.Seen
+	(*Accepting)(nil),           // 39: ringfleet.client.v1.Accepting
+	(*Confirmed)(nil),           // 40: ringfleet.client.v1.Confirmed
+	(*LocalDone)(nil),           // 41: ringfleet.client.v1.LocalDone
+	(*RemoteDone)(nil),          // 42: ringfleet.client.v1.RemoteDone
+	(*Logout)(nil),              // 43: ringfleet.client.v1.Logout
+	(*Ping)(nil),                // 44: ringfleet.client.v1.Ping
+	(*Pong)(nil),                // 45: ringfleet.client.v1.Pong
+	(*Answer)(nil),              // 46: ringfleet.client.v1.Answer
+	(*LocalView)(nil),           // 47: ringfleet.client.v1.LocalView
+	(*RemoteView)(nil),          // 48: ringfleet.client.v1.RemoteView
+	(*Ending)(nil),              // 49: ringfleet.client.v1.Ending
+	(*Leg)(nil),                 // 50: ringfleet.client.v1.Leg
+	(*CallEnd)(nil),             // 51: ringfleet.client.v1.CallEnd
+	(*LegView)(nil),             // 52: ringfleet.client.v1.LegView
+	(*PeerLeg)(nil),             // 53: ringfleet.client.v1.PeerLeg
+	(*CallMessage)(nil),         // 54: ringfleet.client.v1.CallMessage
+	(*PeerMessage)(nil),         // 55: ringfleet.client.v1.PeerMessage
+	(*PeerReceipt)(nil),         // 56: ringfleet.client.v1.PeerReceipt
+	(*MessageError)(nil),        // 57: ringfleet.client.v1.MessageError
+	(*PushApp)(nil),             // 58: ringfleet.client.v1.PushApp
+	(*RegisterPush)(nil),        // 59: ringfleet.client.v1.RegisterPush
+	(*UnregisterPush)(nil),      // 60: ringfleet.client.v1.UnregisterPush
+	(*PushAnswer)(nil),          // 61: ringfleet.client.v1.PushAnswer
+	(*QueryCalls)(nil),          // 62: ringfleet.client.v1.QueryCalls
+	(*OngoingCalls)(nil),        // 63: ringfleet.client.v1.OngoingCalls
+	(*OngoingCall)(nil),         // 64: ringfleet.client.v1.OngoingCall
+	(*QueryIce)(nil),            // 65: ringfleet.client.v1.QueryIce
+	(*Ice)(nil),                 // 66: ringfleet.client.v1.Ice
+	(*IceServer)(nil),           // 67: ringfleet.client.v1.IceServer
+	(*Roster)(nil),              // 68: ringfleet.client.v1.Roster
+	(*CallMember)(nil),          // 69: ringfleet.client.v1.CallMember
+	(*LegGroup)(nil),            // 70: ringfleet.client.v1.LegGroup
+	(*Room)(nil),                // 71: ringfleet.client.v1.Room
 }
 var file_ringfleet_client_v1_client_proto_depIdxs = []int32{
-	11, // 0: ringfleet.client.v1.ClientFrame.login:type_name -> ringfleet.client.v1.Login
-	29, // 1: ringfleet.client.v1.ClientFrame.send:type_name -> ringfleet.client.v1.Send
-	31, // 2: ringfleet.client.v1.ClientFrame.cancel:type_name -> ringfleet.client.v1.Cancel
-	32, // 3: ringfleet.client.v1.ClientFrame.accept:type_name -> ringfleet.client.v1.Accept
-	33, // 4: ringfleet.client.v1.ClientFrame.refuse:type_name -> ringfleet.client.v1.Refuse
-	34, // 5: ringfleet.client.v1.ClientFrame.query:type_name -> ringfleet.client.v1.Query
-	35, // 6: ringfleet.client.v1.ClientFrame.word:type_name -> ringfleet.client.v1.Word
-	42, // 7: ringfleet.client.v1.ClientFrame.logout:type_name -> ringfleet.client.v1.Logout
-	43, // 8: ringfleet.client.v1.ClientFrame.ping:type_name -> ringfleet.client.v1.Ping
-	16, // 9: ringfleet.client.v1.ClientFrame.renew:type_name -> ringfleet.client.v1.Renew
-	18, // 10: ringfleet.client.v1.ClientFrame.query_presence:type_name -> ringfleet.client.v1.QueryPresence
-	12, // 11: ringfleet.client.v1.ClientFrame.busy:type_name -> ringfleet.client.v1.Busy
-	20, // 12: ringfleet.client.v1.ClientFrame.query_missed:type_name -> ringfleet.client.v1.QueryMissed
-	13, // 13: ringfleet.client.v1.ClientFrame.do_not_disturb:type_name -> ringfleet.client.v1.DoNotDisturb
-	49, // 14: ringfleet.client.v1.ClientFrame.leg:type_name -> ringfleet.client.v1.Leg
-	53, // 15: ringfleet.client.v1.ClientFrame.call_message:type_name -> ringfleet.client.v1.CallMessage
-	54, // 16: ringfleet.client.v1.ClientFrame.peer_message:type_name -> ringfleet.client.v1.PeerMessage
-	55, // 17: ringfleet.client.v1.ClientFrame.peer_receipt:type_name -> ringfleet.client.v1.PeerReceipt
-	58, // 18: ringfleet.client.v1.ClientFrame.register_push:type_name -> ringfleet.client.v1.RegisterPush
-	59, // 19: ringfleet.client.v1.ClientFrame.unregister_push:type_name -> ringfleet.client.v1.UnregisterPush
-	23, // 20: ringfleet.client.v1.ClientFrame.query_history:type_name -> ringfleet.client.v1.QueryHistory
-	61, // 21: ringfleet.client.v1.ClientFrame.query_calls:type_name -> ringfleet.client.v1.QueryCalls
-	64, // 22: ringfleet.client.v1.ClientFrame.query_ice:type_name -> ringfleet.client.v1.QueryIce
-	15, // 23: ringfleet.client.v1.ServerFrame.welcome:type_name -> ringfleet.client.v1.Welcome
-	45, // 24: ringfleet.client.v1.ServerFrame.answer:type_name -> ringfleet.client.v1.Answer
-	46, // 25: ringfleet.client.v1.ServerFrame.local:type_name -> ringfleet.client.v1.LocalView
-	47, // 26: ringfleet.client.v1.ServerFrame.remote:type_name -> ringfleet.client.v1.RemoteView
-	48, // 27: ringfleet.client.v1.ServerFrame.ending:type_name -> ringfleet.client.v1.Ending
-	44, // 28: ringfleet.client.v1.ServerFrame.pong:type_name -> ringfleet.client.v1.Pong
-	27, // 29: ringfleet.client.v1.ServerFrame.retell:type_name -> ringfleet.client.v1.Retell
-	17, // 30: ringfleet.client.v1.ServerFrame.token:type_name -> ringfleet.client.v1.TokenState
-	19, // 31: ringfleet.client.v1.ServerFrame.presence:type_name -> ringfleet.client.v1.Presence
-	26, // 32: ringfleet.client.v1.ServerFrame.heartbeat:type_name -> ringfleet.client.v1.Heartbeat
-	21, // 33: ringfleet.client.v1.ServerFrame.missed:type_name -> ringfleet.client.v1.Missed
-	14, // 34: ringfleet.client.v1.ServerFrame.do_not_disturb:type_name -> ringfleet.client.v1.DoNotDisturbState
-	51, // 35: ringfleet.client.v1.ServerFrame.leg:type_name -> ringfleet.client.v1.LegView
-	53, // 36: ringfleet.client.v1.ServerFrame.call_message:type_name -> ringfleet.client.v1.CallMessage
-	54, // 37: ringfleet.client.v1.ServerFrame.peer_message:type_name -> ringfleet.client.v1.PeerMessage
-	55, // 38: ringfleet.client.v1.ServerFrame.peer_receipt:type_name -> ringfleet.client.v1.PeerReceipt
-	56, // 39: ringfleet.client.v1.ServerFrame.message_error:type_name -> ringfleet.client.v1.MessageError
-	60, // 40: ringfleet.client.v1.ServerFrame.push_answer:type_name -> ringfleet.client.v1.PushAnswer
-	24, // 41: ringfleet.client.v1.ServerFrame.history:type_name -> ringfleet.client.v1.History
-	62, // 42: ringfleet.client.v1.ServerFrame.ongoing_calls:type_name -> ringfleet.client.v1.OngoingCalls
-	65, // 43: ringfleet.client.v1.ServerFrame.ice:type_name -> ringfleet.client.v1.Ice
-	35, // 44: ringfleet.client.v1.Login.words:type_name -> ringfleet.client.v1.Word
-	12, // 45: ringfleet.client.v1.Login.busy:type_name -> ringfleet.client.v1.Busy
-	12, // 46: ringfleet.client.v1.DoNotDisturb.set:type_name -> ringfleet.client.v1.Busy
-	4,  // 47: ringfleet.client.v1.DoNotDisturbState.error:type_name -> ringfleet.client.v1.InvitationApiCallError
-	28, // 48: ringfleet.client.v1.Welcome.timers:type_name -> ringfleet.client.v1.Timers
-	57, // 49: ringfleet.client.v1.Welcome.push_apps:type_name -> ringfleet.client.v1.PushApp
-	4,  // 50: ringfleet.client.v1.Presence.error:type_name -> ringfleet.client.v1.InvitationApiCallError
-	4,  // 51: ringfleet.client.v1.Missed.error:type_name -> ringfleet.client.v1.InvitationApiCallError
-	22, // 52: ringfleet.client.v1.Missed.calls:type_name -> ringfleet.client.v1.MissedCall
-	5,  // 53: ringfleet.client.v1.MissedCall.reason:type_name -> ringfleet.client.v1.Reason
-	4,  // 54: ringfleet.client.v1.History.error:type_name -> ringfleet.client.v1.InvitationApiCallError
-	25, // 55: ringfleet.client.v1.History.calls:type_name -> ringfleet.client.v1.PastCall
-	6,  // 56: ringfleet.client.v1.PastCall.side:type_name -> ringfleet.client.v1.Side
-	5,  // 57: ringfleet.client.v1.PastCall.reason:type_name -> ringfleet.client.v1.Reason
-	6,  // 58: ringfleet.client.v1.Retell.side:type_name -> ringfleet.client.v1.Side
-	28, // 59: ringfleet.client.v1.Send.timers:type_name -> ringfleet.client.v1.Timers
-	30, // 60: ringfleet.client.v1.Send.resumed:type_name -> ringfleet.client.v1.Resumed
-	0,  // 61: ringfleet.client.v1.Resumed.state:type_name -> ringfleet.client.v1.LocalInvitationState
-	37, // 62: ringfleet.client.v1.Word.seen:type_name -> ringfleet.client.v1.Seen
-	39, // 63: ringfleet.client.v1.Word.confirmed:type_name -> ringfleet.client.v1.Confirmed
-	40, // 64: ringfleet.client.v1.Word.local_done:type_name -> ringfleet.client.v1.LocalDone
-	41, // 65: ringfleet.client.v1.Word.remote_done:type_name -> ringfleet.client.v1.RemoteDone
-	36, // 66: ringfleet.client.v1.Word.sent:type_name -> ringfleet.client.v1.Sent
-	38, // 67: ringfleet.client.v1.Seen.accepting:type_name -> ringfleet.client.v1.Accepting
-	0,  // 68: ringfleet.client.v1.LocalDone.state:type_name -> ringfleet.client.v1.LocalInvitationState
-	1,  // 69: ringfleet.client.v1.RemoteDone.state:type_name -> ringfleet.client.v1.RemoteInvitationState
-	4,  // 70: ringfleet.client.v1.Answer.error:type_name -> ringfleet.client.v1.InvitationApiCallError
-	46, // 71: ringfleet.client.v1.Answer.local:type_name -> ringfleet.client.v1.LocalView
-	47, // 72: ringfleet.client.v1.Answer.remote:type_name -> ringfleet.client.v1.RemoteView
-	0,  // 73: ringfleet.client.v1.LocalView.state:type_name -> ringfleet.client.v1.LocalInvitationState
-	2,  // 74: ringfleet.client.v1.LocalView.code:type_name -> ringfleet.client.v1.LocalInvitationError
-	5,  // 75: ringfleet.client.v1.LocalView.reason:type_name -> ringfleet.client.v1.Reason
-	1,  // 76: ringfleet.client.v1.RemoteView.state:type_name -> ringfleet.client.v1.RemoteInvitationState
-	3,  // 77: ringfleet.client.v1.RemoteView.code:type_name -> ringfleet.client.v1.RemoteInvitationError
-	5,  // 78: ringfleet.client.v1.RemoteView.reason:type_name -> ringfleet.client.v1.Reason
-	6,  // 79: ringfleet.client.v1.Leg.side:type_name -> ringfleet.client.v1.Side
-	50, // 80: ringfleet.client.v1.Leg.end:type_name -> ringfleet.client.v1.CallEnd
-	8,  // 81: ringfleet.client.v1.Leg.media:type_name -> ringfleet.client.v1.Media
-	7,  // 82: ringfleet.client.v1.CallEnd.reason:type_name -> ringfleet.client.v1.CallEndReason
-	6,  // 83: ringfleet.client.v1.CallEnd.by:type_name -> ringfleet.client.v1.Side
-	52, // 84: ringfleet.client.v1.LegView.peers:type_name -> ringfleet.client.v1.PeerLeg
-	50, // 85: ringfleet.client.v1.LegView.end:type_name -> ringfleet.client.v1.CallEnd
-	63, // 86: ringfleet.client.v1.LegView.joined:type_name -> ringfleet.client.v1.OngoingCall
-	4,  // 87: ringfleet.client.v1.MessageError.error:type_name -> ringfleet.client.v1.InvitationApiCallError
-	4,  // 88: ringfleet.client.v1.PushAnswer.error:type_name -> ringfleet.client.v1.InvitationApiCallError
-	4,  // 89: ringfleet.client.v1.OngoingCalls.error:type_name -> ringfleet.client.v1.InvitationApiCallError
-	63, // 90: ringfleet.client.v1.OngoingCalls.calls:type_name -> ringfleet.client.v1.OngoingCall
-	6,  // 91: ringfleet.client.v1.OngoingCall.side:type_name -> ringfleet.client.v1.Side
-	4,  // 92: ringfleet.client.v1.Ice.error:type_name -> ringfleet.client.v1.InvitationApiCallError
-	66, // 93: ringfleet.client.v1.Ice.servers:type_name -> ringfleet.client.v1.IceServer
-	94, // [94:94] is the sub-list for method output_type
-	94, // [94:94] is the sub-list for method input_type
-	94, // [94:94] is the sub-list for extension type_name
-	94, // [94:94] is the sub-list for extension extendee
-	0,  // [0:94] is the sub-list for field type_name
+	12,  // 0: ringfleet.client.v1.ClientFrame.login:type_name -> ringfleet.client.v1.Login
+	30,  // 1: ringfleet.client.v1.ClientFrame.send:type_name -> ringfleet.client.v1.Send
+	32,  // 2: ringfleet.client.v1.ClientFrame.cancel:type_name -> ringfleet.client.v1.Cancel
+	33,  // 3: ringfleet.client.v1.ClientFrame.accept:type_name -> ringfleet.client.v1.Accept
+	34,  // 4: ringfleet.client.v1.ClientFrame.refuse:type_name -> ringfleet.client.v1.Refuse
+	35,  // 5: ringfleet.client.v1.ClientFrame.query:type_name -> ringfleet.client.v1.Query
+	36,  // 6: ringfleet.client.v1.ClientFrame.word:type_name -> ringfleet.client.v1.Word
+	43,  // 7: ringfleet.client.v1.ClientFrame.logout:type_name -> ringfleet.client.v1.Logout
+	44,  // 8: ringfleet.client.v1.ClientFrame.ping:type_name -> ringfleet.client.v1.Ping
+	17,  // 9: ringfleet.client.v1.ClientFrame.renew:type_name -> ringfleet.client.v1.Renew
+	19,  // 10: ringfleet.client.v1.ClientFrame.query_presence:type_name -> ringfleet.client.v1.QueryPresence
+	13,  // 11: ringfleet.client.v1.ClientFrame.busy:type_name -> ringfleet.client.v1.Busy
+	21,  // 12: ringfleet.client.v1.ClientFrame.query_missed:type_name -> ringfleet.client.v1.QueryMissed
+	14,  // 13: ringfleet.client.v1.ClientFrame.do_not_disturb:type_name -> ringfleet.client.v1.DoNotDisturb
+	50,  // 14: ringfleet.client.v1.ClientFrame.leg:type_name -> ringfleet.client.v1.Leg
+	54,  // 15: ringfleet.client.v1.ClientFrame.call_message:type_name -> ringfleet.client.v1.CallMessage
+	55,  // 16: ringfleet.client.v1.ClientFrame.peer_message:type_name -> ringfleet.client.v1.PeerMessage
+	56,  // 17: ringfleet.client.v1.ClientFrame.peer_receipt:type_name -> ringfleet.client.v1.PeerReceipt
+	59,  // 18: ringfleet.client.v1.ClientFrame.register_push:type_name -> ringfleet.client.v1.RegisterPush
+	60,  // 19: ringfleet.client.v1.ClientFrame.unregister_push:type_name -> ringfleet.client.v1.UnregisterPush
+	24,  // 20: ringfleet.client.v1.ClientFrame.query_history:type_name -> ringfleet.client.v1.QueryHistory
+	62,  // 21: ringfleet.client.v1.ClientFrame.query_calls:type_name -> ringfleet.client.v1.QueryCalls
+	65,  // 22: ringfleet.client.v1.ClientFrame.query_ice:type_name -> ringfleet.client.v1.QueryIce
+	16,  // 23: ringfleet.client.v1.ServerFrame.welcome:type_name -> ringfleet.client.v1.Welcome
+	46,  // 24: ringfleet.client.v1.ServerFrame.answer:type_name -> ringfleet.client.v1.Answer
+	47,  // 25: ringfleet.client.v1.ServerFrame.local:type_name -> ringfleet.client.v1.LocalView
+	48,  // 26: ringfleet.client.v1.ServerFrame.remote:type_name -> ringfleet.client.v1.RemoteView
+	49,  // 27: ringfleet.client.v1.ServerFrame.ending:type_name -> ringfleet.client.v1.Ending
+	45,  // 28: ringfleet.client.v1.ServerFrame.pong:type_name -> ringfleet.client.v1.Pong
+	28,  // 29: ringfleet.client.v1.ServerFrame.retell:type_name -> ringfleet.client.v1.Retell
+	18,  // 30: ringfleet.client.v1.ServerFrame.token:type_name -> ringfleet.client.v1.TokenState
+	20,  // 31: ringfleet.client.v1.ServerFrame.presence:type_name -> ringfleet.client.v1.Presence
+	27,  // 32: ringfleet.client.v1.ServerFrame.heartbeat:type_name -> ringfleet.client.v1.Heartbeat
+	22,  // 33: ringfleet.client.v1.ServerFrame.missed:type_name -> ringfleet.client.v1.Missed
+	15,  // 34: ringfleet.client.v1.ServerFrame.do_not_disturb:type_name -> ringfleet.client.v1.DoNotDisturbState
+	52,  // 35: ringfleet.client.v1.ServerFrame.leg:type_name -> ringfleet.client.v1.LegView
+	54,  // 36: ringfleet.client.v1.ServerFrame.call_message:type_name -> ringfleet.client.v1.CallMessage
+	55,  // 37: ringfleet.client.v1.ServerFrame.peer_message:type_name -> ringfleet.client.v1.PeerMessage
+	56,  // 38: ringfleet.client.v1.ServerFrame.peer_receipt:type_name -> ringfleet.client.v1.PeerReceipt
+	57,  // 39: ringfleet.client.v1.ServerFrame.message_error:type_name -> ringfleet.client.v1.MessageError
+	61,  // 40: ringfleet.client.v1.ServerFrame.push_answer:type_name -> ringfleet.client.v1.PushAnswer
+	25,  // 41: ringfleet.client.v1.ServerFrame.history:type_name -> ringfleet.client.v1.History
+	63,  // 42: ringfleet.client.v1.ServerFrame.ongoing_calls:type_name -> ringfleet.client.v1.OngoingCalls
+	66,  // 43: ringfleet.client.v1.ServerFrame.ice:type_name -> ringfleet.client.v1.Ice
+	36,  // 44: ringfleet.client.v1.Login.words:type_name -> ringfleet.client.v1.Word
+	13,  // 45: ringfleet.client.v1.Login.busy:type_name -> ringfleet.client.v1.Busy
+	13,  // 46: ringfleet.client.v1.DoNotDisturb.set:type_name -> ringfleet.client.v1.Busy
+	4,   // 47: ringfleet.client.v1.DoNotDisturbState.error:type_name -> ringfleet.client.v1.InvitationApiCallError
+	29,  // 48: ringfleet.client.v1.Welcome.timers:type_name -> ringfleet.client.v1.Timers
+	58,  // 49: ringfleet.client.v1.Welcome.push_apps:type_name -> ringfleet.client.v1.PushApp
+	4,   // 50: ringfleet.client.v1.Presence.error:type_name -> ringfleet.client.v1.InvitationApiCallError
+	4,   // 51: ringfleet.client.v1.Missed.error:type_name -> ringfleet.client.v1.InvitationApiCallError
+	23,  // 52: ringfleet.client.v1.Missed.calls:type_name -> ringfleet.client.v1.MissedCall
+	5,   // 53: ringfleet.client.v1.MissedCall.reason:type_name -> ringfleet.client.v1.Reason
+	4,   // 54: ringfleet.client.v1.History.error:type_name -> ringfleet.client.v1.InvitationApiCallError
+	26,  // 55: ringfleet.client.v1.History.calls:type_name -> ringfleet.client.v1.PastCall
+	6,   // 56: ringfleet.client.v1.PastCall.side:type_name -> ringfleet.client.v1.Side
+	5,   // 57: ringfleet.client.v1.PastCall.reason:type_name -> ringfleet.client.v1.Reason
+	6,   // 58: ringfleet.client.v1.Retell.side:type_name -> ringfleet.client.v1.Side
+	29,  // 59: ringfleet.client.v1.Send.timers:type_name -> ringfleet.client.v1.Timers
+	31,  // 60: ringfleet.client.v1.Send.resumed:type_name -> ringfleet.client.v1.Resumed
+	0,   // 61: ringfleet.client.v1.Resumed.state:type_name -> ringfleet.client.v1.LocalInvitationState
+	38,  // 62: ringfleet.client.v1.Word.seen:type_name -> ringfleet.client.v1.Seen
+	40,  // 63: ringfleet.client.v1.Word.confirmed:type_name -> ringfleet.client.v1.Confirmed
+	41,  // 64: ringfleet.client.v1.Word.local_done:type_name -> ringfleet.client.v1.LocalDone
+	42,  // 65: ringfleet.client.v1.Word.remote_done:type_name -> ringfleet.client.v1.RemoteDone
+	37,  // 66: ringfleet.client.v1.Word.sent:type_name -> ringfleet.client.v1.Sent
+	39,  // 67: ringfleet.client.v1.Seen.accepting:type_name -> ringfleet.client.v1.Accepting
+	0,   // 68: ringfleet.client.v1.LocalDone.state:type_name -> ringfleet.client.v1.LocalInvitationState
+	1,   // 69: ringfleet.client.v1.RemoteDone.state:type_name -> ringfleet.client.v1.RemoteInvitationState
+	4,   // 70: ringfleet.client.v1.Answer.error:type_name -> ringfleet.client.v1.InvitationApiCallError
+	47,  // 71: ringfleet.client.v1.Answer.local:type_name -> ringfleet.client.v1.LocalView
+	48,  // 72: ringfleet.client.v1.Answer.remote:type_name -> ringfleet.client.v1.RemoteView
+	0,   // 73: ringfleet.client.v1.LocalView.state:type_name -> ringfleet.client.v1.LocalInvitationState
+	2,   // 74: ringfleet.client.v1.LocalView.code:type_name -> ringfleet.client.v1.LocalInvitationError
+	5,   // 75: ringfleet.client.v1.LocalView.reason:type_name -> ringfleet.client.v1.Reason
+	1,   // 76: ringfleet.client.v1.RemoteView.state:type_name -> ringfleet.client.v1.RemoteInvitationState
+	3,   // 77: ringfleet.client.v1.RemoteView.code:type_name -> ringfleet.client.v1.RemoteInvitationError
+	5,   // 78: ringfleet.client.v1.RemoteView.reason:type_name -> ringfleet.client.v1.Reason
+	68,  // 79: ringfleet.client.v1.RemoteView.roster:type_name -> ringfleet.client.v1.Roster
+	6,   // 80: ringfleet.client.v1.Leg.side:type_name -> ringfleet.client.v1.Side
+	51,  // 81: ringfleet.client.v1.Leg.end:type_name -> ringfleet.client.v1.CallEnd
+	8,   // 82: ringfleet.client.v1.Leg.media:type_name -> ringfleet.client.v1.Media
+	70,  // 83: ringfleet.client.v1.Leg.group:type_name -> ringfleet.client.v1.LegGroup
+	7,   // 84: ringfleet.client.v1.CallEnd.reason:type_name -> ringfleet.client.v1.CallEndReason
+	6,   // 85: ringfleet.client.v1.CallEnd.by:type_name -> ringfleet.client.v1.Side
+	53,  // 86: ringfleet.client.v1.LegView.peers:type_name -> ringfleet.client.v1.PeerLeg
+	51,  // 87: ringfleet.client.v1.LegView.end:type_name -> ringfleet.client.v1.CallEnd
+	64,  // 88: ringfleet.client.v1.LegView.joined:type_name -> ringfleet.client.v1.OngoingCall
+	68,  // 89: ringfleet.client.v1.LegView.roster:type_name -> ringfleet.client.v1.Roster
+	71,  // 90: ringfleet.client.v1.LegView.room:type_name -> ringfleet.client.v1.Room
+	4,   // 91: ringfleet.client.v1.MessageError.error:type_name -> ringfleet.client.v1.InvitationApiCallError
+	4,   // 92: ringfleet.client.v1.PushAnswer.error:type_name -> ringfleet.client.v1.InvitationApiCallError
+	4,   // 93: ringfleet.client.v1.OngoingCalls.error:type_name -> ringfleet.client.v1.InvitationApiCallError
+	64,  // 94: ringfleet.client.v1.OngoingCalls.calls:type_name -> ringfleet.client.v1.OngoingCall
+	6,   // 95: ringfleet.client.v1.OngoingCall.side:type_name -> ringfleet.client.v1.Side
+	68,  // 96: ringfleet.client.v1.OngoingCall.roster:type_name -> ringfleet.client.v1.Roster
+	4,   // 97: ringfleet.client.v1.Ice.error:type_name -> ringfleet.client.v1.InvitationApiCallError
+	67,  // 98: ringfleet.client.v1.Ice.servers:type_name -> ringfleet.client.v1.IceServer
+	69,  // 99: ringfleet.client.v1.Roster.members:type_name -> ringfleet.client.v1.CallMember
+	9,   // 100: ringfleet.client.v1.CallMember.state:type_name -> ringfleet.client.v1.MemberState
+	101, // [101:101] is the sub-list for method output_type
+	101, // [101:101] is the sub-list for method input_type
+	101, // [101:101] is the sub-list for extension type_name
+	101, // [101:101] is the sub-list for extension extendee
+	0,   // [0:101] is the sub-list for field type_name
 }
 
 func init() { file_ringfleet_client_v1_client_proto_init() }
@@ -6881,8 +7375,8 @@ func file_ringfleet_client_v1_client_proto_init() {
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_ringfleet_client_v1_client_proto_rawDesc), len(file_ringfleet_client_v1_client_proto_rawDesc)),
-			NumEnums:      9,
-			NumMessages:   58,
+			NumEnums:      10,
+			NumMessages:   62,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

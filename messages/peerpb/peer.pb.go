@@ -1051,8 +1051,10 @@ type Terms struct {
 	Conference    bool   `protobuf:"varint,13,opt,name=conference,proto3" json:"conference,omitempty"`
 	// The time limit of the call that follows; 0: none.
 	MaxTalkSeconds uint32 `protobuf:"varint,14,opt,name=max_talk_seconds,json=maxTalkSeconds,proto3" json:"max_talk_seconds,omitempty"`
-	unknownFields  protoimpl.UnknownFields
-	sizeCache      protoimpl.SizeCache
+	// The group call into which the invitation leads, encoded as in a ticket.
+	CallGroup     []byte `protobuf:"bytes,15,opt,name=call_group,json=callGroup,proto3" json:"call_group,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Terms) Reset() {
@@ -1181,6 +1183,13 @@ func (x *Terms) GetMaxTalkSeconds() uint32 {
 		return x.MaxTalkSeconds
 	}
 	return 0
+}
+
+func (x *Terms) GetCallGroup() []byte {
+	if x != nil {
+		return x.CallGroup
+	}
+	return nil
 }
 
 // Outcomes carries records of ended invitations. A node sends them when their users move to another node. It also sends
@@ -5331,6 +5340,7 @@ type CallEnvelope struct {
 	//	*CallEnvelope_PeerText
 	//	*CallEnvelope_PeerReceipt
 	//	*CallEnvelope_Order
+	//	*CallEnvelope_Listing
 	Message       isCallEnvelope_Message `protobuf_oneof:"message"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -5439,6 +5449,15 @@ func (x *CallEnvelope) GetOrder() *CallOrder {
 	return nil
 }
 
+func (x *CallEnvelope) GetListing() *CallListing {
+	if x != nil {
+		if x, ok := x.Message.(*CallEnvelope_Listing); ok {
+			return x.Listing
+		}
+	}
+	return nil
+}
+
 type isCallEnvelope_Message interface {
 	isCallEnvelope_Message()
 }
@@ -5464,6 +5483,10 @@ type CallEnvelope_Order struct {
 	Order *CallOrder `protobuf:"bytes,8,opt,name=order,proto3,oneof"`
 }
 
+type CallEnvelope_Listing struct {
+	Listing *CallListing `protobuf:"bytes,9,opt,name=listing,proto3,oneof"`
+}
+
 func (*CallEnvelope_Sync) isCallEnvelope_Message() {}
 
 func (*CallEnvelope_Text) isCallEnvelope_Message() {}
@@ -5473,6 +5496,8 @@ func (*CallEnvelope_PeerText) isCallEnvelope_Message() {}
 func (*CallEnvelope_PeerReceipt) isCallEnvelope_Message() {}
 
 func (*CallEnvelope_Order) isCallEnvelope_Message() {}
+
+func (*CallEnvelope_Listing) isCallEnvelope_Message() {}
 
 // LegSync is the state of a leg, for the home of the other side.
 type LegSync struct {
@@ -5518,8 +5543,13 @@ type LegSync struct {
 	// The sender has its end from the receiver.
 	Follows bool `protobuf:"varint,23,opt,name=follows,proto3" json:"follows,omitempty"`
 	// With event_emitted: how far that event can still be corrected (call.Grade), and its talk time.
-	EventGrade    uint32 `protobuf:"varint,24,opt,name=event_grade,json=eventGrade,proto3" json:"event_grade,omitempty"`
-	EventTalkUs   int64  `protobuf:"varint,25,opt,name=event_talk_us,json=eventTalkUs,proto3" json:"event_talk_us,omitempty"`
+	EventGrade  uint32 `protobuf:"varint,24,opt,name=event_grade,json=eventGrade,proto3" json:"event_grade,omitempty"`
+	EventTalkUs int64  `protobuf:"varint,25,opt,name=event_talk_us,json=eventTalkUs,proto3" json:"event_talk_us,omitempty"`
+	// The remaining fields are for group calls.
+	Group  *CallGroup   `protobuf:"bytes,26,opt,name=group,proto3" json:"group,omitempty"`
+	Guests []*CallGuest `protobuf:"bytes,27,rep,name=guests,proto3" json:"guests,omitempty"`
+	// How the receiver's seat has ended, if the sender knows that.
+	YourEnd       *LegEnd `protobuf:"bytes,28,opt,name=your_end,json=yourEnd,proto3" json:"your_end,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -5720,6 +5750,27 @@ func (x *LegSync) GetEventTalkUs() int64 {
 		return x.EventTalkUs
 	}
 	return 0
+}
+
+func (x *LegSync) GetGroup() *CallGroup {
+	if x != nil {
+		return x.Group
+	}
+	return nil
+}
+
+func (x *LegSync) GetGuests() []*CallGuest {
+	if x != nil {
+		return x.Guests
+	}
+	return nil
+}
+
+func (x *LegSync) GetYourEnd() *LegEnd {
+	if x != nil {
+		return x.YourEnd
+	}
+	return nil
 }
 
 // LegEnd is how a call has ended.
@@ -6194,11 +6245,16 @@ type CallSeat struct {
 	Hold    bool                   `protobuf:"varint,10,opt,name=hold,proto3" json:"hold,omitempty"`
 	Vacated uint32                 `protobuf:"varint,11,opt,name=vacated,proto3" json:"vacated,omitempty"`
 	// The remaining fields are set only with joinable.
-	Joinable      bool   `protobuf:"varint,12,opt,name=joinable,proto3" json:"joinable,omitempty"`
-	Name          string `protobuf:"bytes,13,opt,name=name,proto3" json:"name,omitempty"`
-	Picture       string `protobuf:"bytes,14,opt,name=picture,proto3" json:"picture,omitempty"`
-	Video         bool   `protobuf:"varint,15,opt,name=video,proto3" json:"video,omitempty"`
-	ChannelId     string `protobuf:"bytes,16,opt,name=channel_id,json=channelId,proto3" json:"channel_id,omitempty"`
+	Joinable  bool   `protobuf:"varint,12,opt,name=joinable,proto3" json:"joinable,omitempty"`
+	Name      string `protobuf:"bytes,13,opt,name=name,proto3" json:"name,omitempty"`
+	Picture   string `protobuf:"bytes,14,opt,name=picture,proto3" json:"picture,omitempty"`
+	Video     bool   `protobuf:"varint,15,opt,name=video,proto3" json:"video,omitempty"`
+	ChannelId string `protobuf:"bytes,16,opt,name=channel_id,json=channelId,proto3" json:"channel_id,omitempty"`
+	// The app knows groups.
+	Groups bool `protobuf:"varint,17,opt,name=groups,proto3" json:"groups,omitempty"`
+	// As in CallMember.
+	Stay          uint64 `protobuf:"varint,18,opt,name=stay,proto3" json:"stay,omitempty"`
+	Comebacks     uint32 `protobuf:"varint,19,opt,name=comebacks,proto3" json:"comebacks,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -6345,11 +6401,35 @@ func (x *CallSeat) GetChannelId() string {
 	return ""
 }
 
+func (x *CallSeat) GetGroups() bool {
+	if x != nil {
+		return x.Groups
+	}
+	return false
+}
+
+func (x *CallSeat) GetStay() uint64 {
+	if x != nil {
+		return x.Stay
+	}
+	return 0
+}
+
+func (x *CallSeat) GetComebacks() uint32 {
+	if x != nil {
+		return x.Comebacks
+	}
+	return 0
+}
+
 // CallOrder tells a home that the back end has ended a call for the user on the other side.
 type CallOrder struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	InvitationId  []byte                 `protobuf:"bytes,1,opt,name=invitation_id,json=invitationId,proto3" json:"invitation_id,omitempty"`
-	End           *LegEnd                `protobuf:"bytes,2,opt,name=end,proto3" json:"end,omitempty"`
+	state        protoimpl.MessageState `protogen:"open.v1"`
+	InvitationId []byte                 `protobuf:"bytes,1,opt,name=invitation_id,json=invitationId,proto3" json:"invitation_id,omitempty"`
+	End          *LegEnd                `protobuf:"bytes,2,opt,name=end,proto3" json:"end,omitempty"`
+	// In a group call: the stay that the order ends, and whether the user must stay out.
+	Stay          uint64 `protobuf:"varint,3,opt,name=stay,proto3" json:"stay,omitempty"`
+	Removed       bool   `protobuf:"varint,4,opt,name=removed,proto3" json:"removed,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -6398,6 +6478,382 @@ func (x *CallOrder) GetEnd() *LegEnd {
 	return nil
 }
 
+func (x *CallOrder) GetStay() uint64 {
+	if x != nil {
+		return x.Stay
+	}
+	return 0
+}
+
+func (x *CallOrder) GetRemoved() bool {
+	if x != nil {
+		return x.Removed
+	}
+	return false
+}
+
+// CallGroup is what one home knows of a group call.
+type CallGroup struct {
+	state  protoimpl.MessageState `protogen:"open.v1"`
+	CallId []byte                 `protobuf:"bytes,1,opt,name=call_id,json=callId,proto3" json:"call_id,omitempty"`
+	// The users of the first invitation. An open call has no callee.
+	Caller string `protobuf:"bytes,2,opt,name=caller,proto3" json:"caller,omitempty"`
+	Callee string `protobuf:"bytes,3,opt,name=callee,proto3" json:"callee,omitempty"`
+	// The wall clock at the first answer, in ms since 1970.
+	StartedMs     uint64        `protobuf:"varint,4,opt,name=started_ms,json=startedMs,proto3" json:"started_ms,omitempty"`
+	Video         bool          `protobuf:"varint,5,opt,name=video,proto3" json:"video,omitempty"`
+	ChannelId     string        `protobuf:"bytes,6,opt,name=channel_id,json=channelId,proto3" json:"channel_id,omitempty"`
+	Members       []*CallMember `protobuf:"bytes,7,rep,name=members,proto3" json:"members,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *CallGroup) Reset() {
+	*x = CallGroup{}
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[61]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *CallGroup) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*CallGroup) ProtoMessage() {}
+
+func (x *CallGroup) ProtoReflect() protoreflect.Message {
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[61]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use CallGroup.ProtoReflect.Descriptor instead.
+func (*CallGroup) Descriptor() ([]byte, []int) {
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{61}
+}
+
+func (x *CallGroup) GetCallId() []byte {
+	if x != nil {
+		return x.CallId
+	}
+	return nil
+}
+
+func (x *CallGroup) GetCaller() string {
+	if x != nil {
+		return x.Caller
+	}
+	return ""
+}
+
+func (x *CallGroup) GetCallee() string {
+	if x != nil {
+		return x.Callee
+	}
+	return ""
+}
+
+func (x *CallGroup) GetStartedMs() uint64 {
+	if x != nil {
+		return x.StartedMs
+	}
+	return 0
+}
+
+func (x *CallGroup) GetVideo() bool {
+	if x != nil {
+		return x.Video
+	}
+	return false
+}
+
+func (x *CallGroup) GetChannelId() string {
+	if x != nil {
+		return x.ChannelId
+	}
+	return ""
+}
+
+func (x *CallGroup) GetMembers() []*CallMember {
+	if x != nil {
+		return x.Members
+	}
+	return nil
+}
+
+// CallMember is one user of a group call. The type ticket.Member explains the fields.
+type CallMember struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	User          string                 `protobuf:"bytes,1,opt,name=user,proto3" json:"user,omitempty"`
+	Name          string                 `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`
+	Device        string                 `protobuf:"bytes,3,opt,name=device,proto3" json:"device,omitempty"`
+	LegId         uint32                 `protobuf:"varint,4,opt,name=leg_id,json=legId,proto3" json:"leg_id,omitempty"`
+	Stay          uint64                 `protobuf:"varint,5,opt,name=stay,proto3" json:"stay,omitempty"`
+	Rank          uint64                 `protobuf:"varint,6,opt,name=rank,proto3" json:"rank,omitempty"`
+	Comebacks     uint32                 `protobuf:"varint,7,opt,name=comebacks,proto3" json:"comebacks,omitempty"`
+	Status        uint32                 `protobuf:"varint,8,opt,name=status,proto3" json:"status,omitempty"`
+	HeldUs        int64                  `protobuf:"varint,9,opt,name=held_us,json=heldUs,proto3" json:"held_us,omitempty"`
+	Away          bool                   `protobuf:"varint,10,opt,name=away,proto3" json:"away,omitempty"`
+	Heard         bool                   `protobuf:"varint,11,opt,name=heard,proto3" json:"heard,omitempty"`
+	Rings         bool                   `protobuf:"varint,12,opt,name=rings,proto3" json:"rings,omitempty"`
+	Reported      bool                   `protobuf:"varint,13,opt,name=reported,proto3" json:"reported,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *CallMember) Reset() {
+	*x = CallMember{}
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[62]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *CallMember) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*CallMember) ProtoMessage() {}
+
+func (x *CallMember) ProtoReflect() protoreflect.Message {
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[62]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use CallMember.ProtoReflect.Descriptor instead.
+func (*CallMember) Descriptor() ([]byte, []int) {
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{62}
+}
+
+func (x *CallMember) GetUser() string {
+	if x != nil {
+		return x.User
+	}
+	return ""
+}
+
+func (x *CallMember) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+func (x *CallMember) GetDevice() string {
+	if x != nil {
+		return x.Device
+	}
+	return ""
+}
+
+func (x *CallMember) GetLegId() uint32 {
+	if x != nil {
+		return x.LegId
+	}
+	return 0
+}
+
+func (x *CallMember) GetStay() uint64 {
+	if x != nil {
+		return x.Stay
+	}
+	return 0
+}
+
+func (x *CallMember) GetRank() uint64 {
+	if x != nil {
+		return x.Rank
+	}
+	return 0
+}
+
+func (x *CallMember) GetComebacks() uint32 {
+	if x != nil {
+		return x.Comebacks
+	}
+	return 0
+}
+
+func (x *CallMember) GetStatus() uint32 {
+	if x != nil {
+		return x.Status
+	}
+	return 0
+}
+
+func (x *CallMember) GetHeldUs() int64 {
+	if x != nil {
+		return x.HeldUs
+	}
+	return 0
+}
+
+func (x *CallMember) GetAway() bool {
+	if x != nil {
+		return x.Away
+	}
+	return false
+}
+
+func (x *CallMember) GetHeard() bool {
+	if x != nil {
+		return x.Heard
+	}
+	return false
+}
+
+func (x *CallMember) GetRings() bool {
+	if x != nil {
+		return x.Rings
+	}
+	return false
+}
+
+func (x *CallMember) GetReported() bool {
+	if x != nil {
+		return x.Reported
+	}
+	return false
+}
+
+// CallGuest is a user whom the sender has invited to a group call.
+type CallGuest struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	User  string                 `protobuf:"bytes,1,opt,name=user,proto3" json:"user,omitempty"`
+	// The user has arrived once a later stay is known.
+	AfterStay uint64 `protobuf:"varint,2,opt,name=after_stay,json=afterStay,proto3" json:"after_stay,omitempty"`
+	// How long the receiver waits for the user.
+	RemainingUs   int64 `protobuf:"varint,3,opt,name=remaining_us,json=remainingUs,proto3" json:"remaining_us,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *CallGuest) Reset() {
+	*x = CallGuest{}
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[63]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *CallGuest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*CallGuest) ProtoMessage() {}
+
+func (x *CallGuest) ProtoReflect() protoreflect.Message {
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[63]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use CallGuest.ProtoReflect.Descriptor instead.
+func (*CallGuest) Descriptor() ([]byte, []int) {
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{63}
+}
+
+func (x *CallGuest) GetUser() string {
+	if x != nil {
+		return x.User
+	}
+	return ""
+}
+
+func (x *CallGuest) GetAfterStay() uint64 {
+	if x != nil {
+		return x.AfterStay
+	}
+	return 0
+}
+
+func (x *CallGuest) GetRemainingUs() int64 {
+	if x != nil {
+		return x.RemainingUs
+	}
+	return 0
+}
+
+// CallListing tells a user who is not in a group call about it.
+type CallListing struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Group *CallGroup             `protobuf:"bytes,1,opt,name=group,proto3" json:"group,omitempty"`
+	// The invitation that rings. Empty: the directory lists the call as one that the user can join.
+	InvitationId []byte `protobuf:"bytes,2,opt,name=invitation_id,json=invitationId,proto3" json:"invitation_id,omitempty"`
+	// The directory removes the call from that list.
+	Withdrawn     bool `protobuf:"varint,3,opt,name=withdrawn,proto3" json:"withdrawn,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *CallListing) Reset() {
+	*x = CallListing{}
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[64]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *CallListing) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*CallListing) ProtoMessage() {}
+
+func (x *CallListing) ProtoReflect() protoreflect.Message {
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[64]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use CallListing.ProtoReflect.Descriptor instead.
+func (*CallListing) Descriptor() ([]byte, []int) {
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{64}
+}
+
+func (x *CallListing) GetGroup() *CallGroup {
+	if x != nil {
+		return x.Group
+	}
+	return nil
+}
+
+func (x *CallListing) GetInvitationId() []byte {
+	if x != nil {
+		return x.InvitationId
+	}
+	return nil
+}
+
+func (x *CallListing) GetWithdrawn() bool {
+	if x != nil {
+		return x.Withdrawn
+	}
+	return false
+}
+
 var File_ringfleet_peer_v1_peer_proto protoreflect.FileDescriptor
 
 const file_ringfleet_peer_v1_peer_proto_rawDesc = "" +
@@ -6428,7 +6884,7 @@ const file_ringfleet_peer_v1_peer_proto_rawDesc = "" +
 	"\texpire_us\x18\x02 \x01(\x03R\bexpireUs\x12(\n" +
 	"\x10accept_window_us\x18\x03 \x01(\x03R\x0eacceptWindowUs\x12\x19\n" +
 	"\bgrace_us\x18\x04 \x01(\x03R\agraceUs\x12\x1b\n" +
-	"\tlinger_us\x18\x05 \x01(\x03R\blingerUs\"\xc9\x03\n" +
+	"\tlinger_us\x18\x05 \x01(\x03R\blingerUs\"\xe8\x03\n" +
 	"\x05Terms\x12#\n" +
 	"\rinvitation_id\x18\x01 \x01(\fR\finvitationId\x12\x16\n" +
 	"\x06caller\x18\x02 \x01(\tR\x06caller\x12#\n" +
@@ -6448,7 +6904,9 @@ const file_ringfleet_peer_v1_peer_proto_rawDesc = "" +
 	"\n" +
 	"conference\x18\r \x01(\bR\n" +
 	"conference\x12(\n" +
-	"\x10max_talk_seconds\x18\x0e \x01(\rR\x0emaxTalkSeconds\"L\n" +
+	"\x10max_talk_seconds\x18\x0e \x01(\rR\x0emaxTalkSeconds\x12\x1d\n" +
+	"\n" +
+	"call_group\x18\x0f \x01(\fR\tcallGroup\"L\n" +
 	"\bOutcomes\x12@\n" +
 	"\boutcomes\x18\x01 \x03(\v2$.ringfleet.peer.v1.RememberedOutcomeR\boutcomes\"\x0f\n" +
 	"\rOutcomesHeard\"E\n" +
@@ -6836,7 +7294,7 @@ const file_ringfleet_peer_v1_peer_proto_rawDesc = "" +
 	"\banswerer\x18\x02 \x01(\tR\banswerer\x124\n" +
 	"\aoutcome\x18\x03 \x01(\x0e2\x1a.ringfleet.peer.v1.OutcomeR\aoutcome\x12\x16\n" +
 	"\x06reason\x18\x04 \x01(\rR\x06reason\x12\x17\n" +
-	"\agave_up\x18\x05 \x01(\bR\x06gaveUp\"\xd1\x03\n" +
+	"\agave_up\x18\x05 \x01(\bR\x06gaveUp\"\x8d\x04\n" +
 	"\fCallEnvelope\x122\n" +
 	"\x04from\x18\x01 \x01(\v2\x1e.ringfleet.peer.v1.HomeAddressR\x04from\x12.\n" +
 	"\x02to\x18\x02 \x01(\v2\x1e.ringfleet.peer.v1.HomeAddressR\x02to\x122\n" +
@@ -6845,8 +7303,9 @@ const file_ringfleet_peer_v1_peer_proto_rawDesc = "" +
 	"\x04text\x18\x05 \x01(\v2\x1b.ringfleet.peer.v1.CallTextH\x00R\x04text\x12:\n" +
 	"\tpeer_text\x18\x06 \x01(\v2\x1b.ringfleet.peer.v1.PeerTextH\x00R\bpeerText\x12G\n" +
 	"\fpeer_receipt\x18\a \x01(\v2\".ringfleet.peer.v1.PeerTextReceiptH\x00R\vpeerReceipt\x124\n" +
-	"\x05order\x18\b \x01(\v2\x1c.ringfleet.peer.v1.CallOrderH\x00R\x05orderB\t\n" +
-	"\amessage\"\xa4\x06\n" +
+	"\x05order\x18\b \x01(\v2\x1c.ringfleet.peer.v1.CallOrderH\x00R\x05order\x12:\n" +
+	"\alisting\x18\t \x01(\v2\x1e.ringfleet.peer.v1.CallListingH\x00R\alistingB\t\n" +
+	"\amessage\"\xc4\a\n" +
 	"\aLegSync\x12#\n" +
 	"\rinvitation_id\x18\x01 \x01(\fR\finvitationId\x12+\n" +
 	"\x04side\x18\x02 \x01(\x0e2\x17.ringfleet.peer.v1.SideR\x04side\x12\x15\n" +
@@ -6876,7 +7335,10 @@ const file_ringfleet_peer_v1_peer_proto_rawDesc = "" +
 	"\afollows\x18\x17 \x01(\bR\afollows\x12\x1f\n" +
 	"\vevent_grade\x18\x18 \x01(\rR\n" +
 	"eventGrade\x12\"\n" +
-	"\revent_talk_us\x18\x19 \x01(\x03R\veventTalkUsB\n" +
+	"\revent_talk_us\x18\x19 \x01(\x03R\veventTalkUs\x122\n" +
+	"\x05group\x18\x1a \x01(\v2\x1c.ringfleet.peer.v1.CallGroupR\x05group\x124\n" +
+	"\x06guests\x18\x1b \x03(\v2\x1c.ringfleet.peer.v1.CallGuestR\x06guests\x124\n" +
+	"\byour_end\x18\x1c \x01(\v2\x19.ringfleet.peer.v1.LegEndR\ayourEndB\n" +
 	"\n" +
 	"\b_talk_usB\n" +
 	"\n" +
@@ -6917,7 +7379,7 @@ const file_ringfleet_peer_v1_peer_proto_rawDesc = "" +
 	"\n" +
 	"logged_out\x18\x04 \x01(\bR\tloggedOut\x12\x12\n" +
 	"\x04text\x18\x05 \x01(\tR\x04text\x12\x15\n" +
-	"\x06age_us\x18\x06 \x01(\x03R\x05ageUs\"\x8f\x03\n" +
+	"\x06age_us\x18\x06 \x01(\x03R\x05ageUs\"\xd9\x03\n" +
 	"\bCallSeat\x12\x16\n" +
 	"\x06device\x18\x01 \x01(\tR\x06device\x12\x15\n" +
 	"\x06leg_id\x18\x02 \x01(\rR\x05legId\x12\x12\n" +
@@ -6936,10 +7398,50 @@ const file_ringfleet_peer_v1_peer_proto_rawDesc = "" +
 	"\apicture\x18\x0e \x01(\tR\apicture\x12\x14\n" +
 	"\x05video\x18\x0f \x01(\bR\x05video\x12\x1d\n" +
 	"\n" +
-	"channel_id\x18\x10 \x01(\tR\tchannelId\"]\n" +
+	"channel_id\x18\x10 \x01(\tR\tchannelId\x12\x16\n" +
+	"\x06groups\x18\x11 \x01(\bR\x06groups\x12\x12\n" +
+	"\x04stay\x18\x12 \x01(\x04R\x04stay\x12\x1c\n" +
+	"\tcomebacks\x18\x13 \x01(\rR\tcomebacks\"\x8b\x01\n" +
 	"\tCallOrder\x12#\n" +
 	"\rinvitation_id\x18\x01 \x01(\fR\finvitationId\x12+\n" +
-	"\x03end\x18\x02 \x01(\v2\x19.ringfleet.peer.v1.LegEndR\x03end*\x89\x01\n" +
+	"\x03end\x18\x02 \x01(\v2\x19.ringfleet.peer.v1.LegEndR\x03end\x12\x12\n" +
+	"\x04stay\x18\x03 \x01(\x04R\x04stay\x12\x18\n" +
+	"\aremoved\x18\x04 \x01(\bR\aremoved\"\xe1\x01\n" +
+	"\tCallGroup\x12\x17\n" +
+	"\acall_id\x18\x01 \x01(\fR\x06callId\x12\x16\n" +
+	"\x06caller\x18\x02 \x01(\tR\x06caller\x12\x16\n" +
+	"\x06callee\x18\x03 \x01(\tR\x06callee\x12\x1d\n" +
+	"\n" +
+	"started_ms\x18\x04 \x01(\x04R\tstartedMs\x12\x14\n" +
+	"\x05video\x18\x05 \x01(\bR\x05video\x12\x1d\n" +
+	"\n" +
+	"channel_id\x18\x06 \x01(\tR\tchannelId\x127\n" +
+	"\amembers\x18\a \x03(\v2\x1d.ringfleet.peer.v1.CallMemberR\amembers\"\xb6\x02\n" +
+	"\n" +
+	"CallMember\x12\x12\n" +
+	"\x04user\x18\x01 \x01(\tR\x04user\x12\x12\n" +
+	"\x04name\x18\x02 \x01(\tR\x04name\x12\x16\n" +
+	"\x06device\x18\x03 \x01(\tR\x06device\x12\x15\n" +
+	"\x06leg_id\x18\x04 \x01(\rR\x05legId\x12\x12\n" +
+	"\x04stay\x18\x05 \x01(\x04R\x04stay\x12\x12\n" +
+	"\x04rank\x18\x06 \x01(\x04R\x04rank\x12\x1c\n" +
+	"\tcomebacks\x18\a \x01(\rR\tcomebacks\x12\x16\n" +
+	"\x06status\x18\b \x01(\rR\x06status\x12\x17\n" +
+	"\aheld_us\x18\t \x01(\x03R\x06heldUs\x12\x12\n" +
+	"\x04away\x18\n" +
+	" \x01(\bR\x04away\x12\x14\n" +
+	"\x05heard\x18\v \x01(\bR\x05heard\x12\x14\n" +
+	"\x05rings\x18\f \x01(\bR\x05rings\x12\x1a\n" +
+	"\breported\x18\r \x01(\bR\breported\"a\n" +
+	"\tCallGuest\x12\x12\n" +
+	"\x04user\x18\x01 \x01(\tR\x04user\x12\x1d\n" +
+	"\n" +
+	"after_stay\x18\x02 \x01(\x04R\tafterStay\x12!\n" +
+	"\fremaining_us\x18\x03 \x01(\x03R\vremainingUs\"\x84\x01\n" +
+	"\vCallListing\x122\n" +
+	"\x05group\x18\x01 \x01(\v2\x1c.ringfleet.peer.v1.CallGroupR\x05group\x12#\n" +
+	"\rinvitation_id\x18\x02 \x01(\fR\finvitationId\x12\x1c\n" +
+	"\twithdrawn\x18\x03 \x01(\bR\twithdrawn*\x89\x01\n" +
 	"\x04Kind\x12\x14\n" +
 	"\x10KIND_UNSPECIFIED\x10\x00\x12\r\n" +
 	"\tKIND_HOME\x10\x05\x12\x0f\n" +
@@ -7033,7 +7535,7 @@ func file_ringfleet_peer_v1_peer_proto_rawDescGZIP() []byte {
 }
 
 var file_ringfleet_peer_v1_peer_proto_enumTypes = make([]protoimpl.EnumInfo, 11)
-var file_ringfleet_peer_v1_peer_proto_msgTypes = make([]protoimpl.MessageInfo, 61)
+var file_ringfleet_peer_v1_peer_proto_msgTypes = make([]protoimpl.MessageInfo, 65)
 var file_ringfleet_peer_v1_peer_proto_goTypes = []any{
 	(Kind)(0),                  // 0: ringfleet.peer.v1.Kind
 	(LocalState)(0),            // 1: ringfleet.peer.v1.LocalState
@@ -7107,6 +7609,10 @@ var file_ringfleet_peer_v1_peer_proto_goTypes = []any{
 	(*StandingOrder)(nil),      // 69: ringfleet.peer.v1.StandingOrder
 	(*CallSeat)(nil),           // 70: ringfleet.peer.v1.CallSeat
 	(*CallOrder)(nil),          // 71: ringfleet.peer.v1.CallOrder
+	(*CallGroup)(nil),          // 72: ringfleet.peer.v1.CallGroup
+	(*CallMember)(nil),         // 73: ringfleet.peer.v1.CallMember
+	(*CallGuest)(nil),          // 74: ringfleet.peer.v1.CallGuest
+	(*CallListing)(nil),        // 75: ringfleet.peer.v1.CallListing
 }
 var file_ringfleet_peer_v1_peer_proto_depIdxs = []int32{
 	0,  // 0: ringfleet.peer.v1.Envelope.kind:type_name -> ringfleet.peer.v1.Kind
@@ -7171,18 +7677,24 @@ var file_ringfleet_peer_v1_peer_proto_depIdxs = []int32{
 	66, // 59: ringfleet.peer.v1.CallEnvelope.peer_text:type_name -> ringfleet.peer.v1.PeerText
 	67, // 60: ringfleet.peer.v1.CallEnvelope.peer_receipt:type_name -> ringfleet.peer.v1.PeerTextReceipt
 	71, // 61: ringfleet.peer.v1.CallEnvelope.order:type_name -> ringfleet.peer.v1.CallOrder
-	6,  // 62: ringfleet.peer.v1.LegSync.side:type_name -> ringfleet.peer.v1.Side
-	64, // 63: ringfleet.peer.v1.LegSync.end:type_name -> ringfleet.peer.v1.LegEnd
-	70, // 64: ringfleet.peer.v1.LegSync.own:type_name -> ringfleet.peer.v1.CallSeat
-	70, // 65: ringfleet.peer.v1.LegSync.yours:type_name -> ringfleet.peer.v1.CallSeat
-	6,  // 66: ringfleet.peer.v1.LegEnd.by:type_name -> ringfleet.peer.v1.Side
-	54, // 67: ringfleet.peer.v1.DeviceCallsRequest.device:type_name -> ringfleet.peer.v1.DeviceName
-	64, // 68: ringfleet.peer.v1.CallOrder.end:type_name -> ringfleet.peer.v1.LegEnd
-	69, // [69:69] is the sub-list for method output_type
-	69, // [69:69] is the sub-list for method input_type
-	69, // [69:69] is the sub-list for extension type_name
-	69, // [69:69] is the sub-list for extension extendee
-	0,  // [0:69] is the sub-list for field type_name
+	75, // 62: ringfleet.peer.v1.CallEnvelope.listing:type_name -> ringfleet.peer.v1.CallListing
+	6,  // 63: ringfleet.peer.v1.LegSync.side:type_name -> ringfleet.peer.v1.Side
+	64, // 64: ringfleet.peer.v1.LegSync.end:type_name -> ringfleet.peer.v1.LegEnd
+	70, // 65: ringfleet.peer.v1.LegSync.own:type_name -> ringfleet.peer.v1.CallSeat
+	70, // 66: ringfleet.peer.v1.LegSync.yours:type_name -> ringfleet.peer.v1.CallSeat
+	72, // 67: ringfleet.peer.v1.LegSync.group:type_name -> ringfleet.peer.v1.CallGroup
+	74, // 68: ringfleet.peer.v1.LegSync.guests:type_name -> ringfleet.peer.v1.CallGuest
+	64, // 69: ringfleet.peer.v1.LegSync.your_end:type_name -> ringfleet.peer.v1.LegEnd
+	6,  // 70: ringfleet.peer.v1.LegEnd.by:type_name -> ringfleet.peer.v1.Side
+	54, // 71: ringfleet.peer.v1.DeviceCallsRequest.device:type_name -> ringfleet.peer.v1.DeviceName
+	64, // 72: ringfleet.peer.v1.CallOrder.end:type_name -> ringfleet.peer.v1.LegEnd
+	73, // 73: ringfleet.peer.v1.CallGroup.members:type_name -> ringfleet.peer.v1.CallMember
+	72, // 74: ringfleet.peer.v1.CallListing.group:type_name -> ringfleet.peer.v1.CallGroup
+	75, // [75:75] is the sub-list for method output_type
+	75, // [75:75] is the sub-list for method input_type
+	75, // [75:75] is the sub-list for extension type_name
+	75, // [75:75] is the sub-list for extension extendee
+	0,  // [0:75] is the sub-list for field type_name
 }
 
 func init() { file_ringfleet_peer_v1_peer_proto_init() }
@@ -7218,6 +7730,7 @@ func file_ringfleet_peer_v1_peer_proto_init() {
 		(*CallEnvelope_PeerText)(nil),
 		(*CallEnvelope_PeerReceipt)(nil),
 		(*CallEnvelope_Order)(nil),
+		(*CallEnvelope_Listing)(nil),
 	}
 	file_ringfleet_peer_v1_peer_proto_msgTypes[52].OneofWrappers = []any{}
 	type x struct{}
@@ -7226,7 +7739,7 @@ func file_ringfleet_peer_v1_peer_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_ringfleet_peer_v1_peer_proto_rawDesc), len(file_ringfleet_peer_v1_peer_proto_rawDesc)),
 			NumEnums:      11,
-			NumMessages:   61,
+			NumMessages:   65,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -108,6 +108,13 @@ func (m *Terms) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
 	}
+	if len(m.CallGroup) > 0 {
+		i -= len(m.CallGroup)
+		copy(dAtA[i:], m.CallGroup)
+		i = protohelpers.EncodeVarint(dAtA, i, uint64(len(m.CallGroup)))
+		i--
+		dAtA[i] = 0x7a
+	}
 	if m.MaxTalkSeconds != 0 {
 		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.MaxTalkSeconds))
 		i--
@@ -1473,6 +1480,10 @@ func (m *Terms) SizeVT() (n int) {
 	if m.MaxTalkSeconds != 0 {
 		n += 1 + protohelpers.SizeOfVarint(uint64(m.MaxTalkSeconds))
 	}
+	l = len(m.CallGroup)
+	if l > 0 {
+		n += 1 + l + protohelpers.SizeOfVarint(uint64(l))
+	}
 	n += len(m.unknownFields)
 	return n
 }
@@ -2523,6 +2534,40 @@ func (m *Terms) UnmarshalVT(dAtA []byte) error {
 					break
 				}
 			}
+		case 15:
+			if wireType != 2 {
+				return fmt.Errorf("proto: wrong wireType = %d for field CallGroup", wireType)
+			}
+			var byteLen int
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				byteLen |= int(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
+			if byteLen < 0 {
+				return protohelpers.ErrInvalidLength
+			}
+			postIndex := iNdEx + byteLen
+			if postIndex < 0 {
+				return protohelpers.ErrInvalidLength
+			}
+			if postIndex > l {
+				return io.ErrUnexpectedEOF
+			}
+			m.CallGroup = append(m.CallGroup[:0], dAtA[iNdEx:postIndex]...)
+			if m.CallGroup == nil {
+				m.CallGroup = []byte{}
+			}
+			iNdEx = postIndex
 		default:
 			iNdEx = preIndex
 			skippy, err := protohelpers.Skip(dAtA[iNdEx:])

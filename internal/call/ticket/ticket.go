@@ -34,7 +34,9 @@ type Ticket struct {
 	Talk         time.Duration
 	MaxTalk      time.Duration
 	LimitVersion uint64
-	Others       []Seat // at least one
+	Others       []Seat // the other seat of a call of two
+	Group        *Group // in a group call it replaces Others
+	Arrived      bool   // with Group: another member knows the holder's seat
 }
 
 // Seat is the seat of another user.
@@ -60,6 +62,9 @@ func (k Keys) Seal(h Holder, t *Ticket) string {
 		b = appendNumbers(b, uint64(o.LegID), o.Rank, milliseconds(o.Talk), milliseconds(o.Held), bit(o.Joinable),
 			bit(o.Video))
 	}
+	if t.Group != nil {
+		b = appendNumbers(t.Group.appendTo(b), bit(t.Arrived))
+	}
 	return base64.RawURLEncoding.EncodeToString(append(b, sign(k[0], h, b)...))
 }
 
@@ -84,7 +89,10 @@ func (k Keys) Open(h Holder, text string) *Ticket {
 			Joinable: r.number() != 0, Video: r.number() != 0,
 		})
 	}
-	if r.failed || len(t.Others) == 0 {
+	if len(t.Others) == 0 {
+		t.Group, t.Arrived = r.group(), r.number() != 0
+	}
+	if r.failed {
 		return nil
 	}
 	return t

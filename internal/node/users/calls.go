@@ -21,7 +21,14 @@ import (
 // listCalls handles [rpc.ListUserCalls].
 func (u *Users) listCalls(ctx context.Context, r *apipb.ListUserCallsRequest) (*apipb.ListUserCallsResponse, error) {
 	calls, err := u.atDevices(ctx, rpc.ListCallsHere, invitation.User(r.GetUser()), "", &peerpb.DeviceCallsRequest{})
-	return &apipb.ListUserCallsResponse{Calls: calls}, err
+	out := &apipb.ListUserCallsResponse{Calls: calls}
+	for _, c := range u.Homes.JoinableCalls(invitation.User(r.GetUser())) {
+		seated := func(o *apipb.Call) bool { return o.GetOngoing().GetRoster().GetCallId() == c.ID.String() }
+		if !slices.ContainsFunc(calls, seated) {
+			out.Joinable = append(out.Joinable, wire.OngoingCallMessage(&c))
+		}
+	}
+	return out, err
 }
 
 // OngoingCalls implements gateway.Config.OngoingCalls.
@@ -33,8 +40,12 @@ func (u *Users) OngoingCalls(ctx context.Context, user invitation.User) ([]invit
 	}
 	list, _ := response.(*apipb.ListUserCallsResponse)
 	var calls []invitation.OngoingCall
+	var listed []*clientpb.OngoingCall
 	for _, m := range list.GetCalls() {
-		c, err := wire.ParseOngoingCall(m.GetOngoing())
+		listed = append(listed, m.GetOngoing())
+	}
+	for _, m := range append(listed, list.GetJoinable()...) {
+		c, err := wire.ParseOngoingCall(m)
 		if err != nil {
 			continue // the call is not joinable
 		}

@@ -409,6 +409,10 @@ func (e *encoder) writeLogin(m *clientpb.Login) {
 		e.name(`"picture":`)
 		e.string(v)
 	}
+	if v := m.GetGroups(); v {
+		e.name(`"groups":`)
+		e.bool(v)
+	}
 	e.end('}')
 }
 
@@ -460,6 +464,9 @@ func (d *decoder) readLogin(m *clientpb.Login) *clientpb.Login {
 		case "picture":
 			d.once(&seen, 13)
 			m.Picture = d.string()
+		case "groups":
+			d.once(&seen, 14)
+			m.Groups = d.bool()
 		default:
 			d.fail()
 		}
@@ -676,6 +683,10 @@ func (e *encoder) writeWelcome(m *clientpb.Welcome) {
 		e.name(`"ice":`)
 		e.bool(v)
 	}
+	if v := m.GetMaxMembers(); v != 0 {
+		e.name(`"maxMembers":`)
+		e.uint32(v)
+	}
 	e.end('}')
 }
 
@@ -754,6 +765,9 @@ func (d *decoder) readWelcome(m *clientpb.Welcome) *clientpb.Welcome {
 		case "ice":
 			d.once(&seen, 22)
 			m.Ice = d.bool()
+		case "maxMembers", "max_members":
+			d.once(&seen, 23)
+			m.MaxMembers = d.uint32()
 		default:
 			d.fail()
 		}
@@ -1438,6 +1452,14 @@ func (e *encoder) writeSend(m *clientpb.Send) {
 		e.name(`"conference":`)
 		e.bool(v)
 	}
+	if v := m.GetAddTo(); v != "" {
+		e.name(`"addTo":`)
+		e.string(v)
+	}
+	if v := m.GetOpen(); v {
+		e.name(`"open":`)
+		e.bool(v)
+	}
 	e.end('}')
 }
 
@@ -1475,6 +1497,12 @@ func (d *decoder) readSend(m *clientpb.Send) *clientpb.Send {
 		case "conference":
 			d.once(&seen, 9)
 			m.Conference = d.bool()
+		case "addTo", "add_to":
+			d.once(&seen, 10)
+			m.AddTo = d.string()
+		case "open":
+			d.once(&seen, 11)
+			m.Open = d.bool()
 		default:
 			d.fail()
 		}
@@ -2183,6 +2211,10 @@ func (e *encoder) writeRemoteView(m *clientpb.RemoteView) {
 		e.name(`"interrupts":`)
 		e.bool(v)
 	}
+	if v := m.GetRoster(); v != nil {
+		e.name(`"roster":`)
+		e.writeRoster(v)
+	}
 	e.end('}')
 }
 
@@ -2238,6 +2270,9 @@ func (d *decoder) readRemoteView(m *clientpb.RemoteView) *clientpb.RemoteView {
 		case "interrupts":
 			d.once(&seen, 15)
 			m.Interrupts = d.bool()
+		case "roster":
+			d.once(&seen, 16)
+			m.Roster = d.readRoster(new(clientpb.Roster))
 		default:
 			d.fail()
 		}
@@ -2367,6 +2402,10 @@ func (e *encoder) writeLeg(m *clientpb.Leg) {
 		e.name(`"replaces":`)
 		e.uint32(v)
 	}
+	if v := m.GetGroup(); v != nil {
+		e.name(`"group":`)
+		e.writeLegGroup(v)
+	}
 	e.end('}')
 }
 
@@ -2431,6 +2470,9 @@ func (d *decoder) readLeg(m *clientpb.Leg) *clientpb.Leg {
 		case "replaces":
 			d.once(&seen, 18)
 			m.Replaces = d.uint32()
+		case "group":
+			d.once(&seen, 19)
+			m.Group = d.readLegGroup(new(clientpb.LegGroup))
 		default:
 			d.fail()
 		}
@@ -2546,6 +2588,18 @@ func (e *encoder) writeLegView(m *clientpb.LegView) {
 		e.name(`"joinError":`)
 		e.string(v)
 	}
+	if v := m.GetRoster(); v != nil {
+		e.name(`"roster":`)
+		e.writeRoster(v)
+	}
+	if v := m.GetCanAdd(); v {
+		e.name(`"canAdd":`)
+		e.bool(v)
+	}
+	if v := m.GetRoom(); v != nil {
+		e.name(`"room":`)
+		e.writeRoom(v)
+	}
 	e.end('}')
 }
 
@@ -2588,6 +2642,15 @@ func (d *decoder) readLegView(m *clientpb.LegView) *clientpb.LegView {
 		case "joinError", "join_error":
 			d.once(&seen, 10)
 			m.JoinError = d.string()
+		case "roster":
+			d.once(&seen, 11)
+			m.Roster = d.readRoster(new(clientpb.Roster))
+		case "canAdd", "can_add":
+			d.once(&seen, 12)
+			m.CanAdd = d.bool()
+		case "room":
+			d.once(&seen, 13)
+			m.Room = d.readRoom(new(clientpb.Room))
 		default:
 			d.fail()
 		}
@@ -2668,6 +2731,10 @@ func (e *encoder) writeCallMessage(m *clientpb.CallMessage) {
 		e.name(`"text":`)
 		e.string(v)
 	}
+	if v := m.GetPeer(); v != "" {
+		e.name(`"peer":`)
+		e.string(v)
+	}
 	e.end('}')
 }
 
@@ -2690,6 +2757,9 @@ func (d *decoder) readCallMessage(m *clientpb.CallMessage) *clientpb.CallMessage
 		case "text":
 			d.once(&seen, 4)
 			m.Text = d.string()
+		case "peer":
+			d.once(&seen, 5)
+			m.Peer = d.string()
 		default:
 			d.fail()
 		}
@@ -3152,6 +3222,10 @@ func (e *encoder) writeOngoingCall(m *clientpb.OngoingCall) {
 		e.name(`"talkMs":`)
 		e.uint32(v)
 	}
+	if v := m.GetRoster(); v != nil {
+		e.name(`"roster":`)
+		e.writeRoster(v)
+	}
 	e.end('}')
 }
 
@@ -3192,6 +3266,9 @@ func (d *decoder) readOngoingCall(m *clientpb.OngoingCall) *clientpb.OngoingCall
 		case "talkMs", "talk_ms":
 			d.once(&seen, 10)
 			m.TalkMs = d.uint32()
+		case "roster":
+			d.once(&seen, 11)
+			m.Roster = d.readRoster(new(clientpb.Roster))
 		default:
 			d.fail()
 		}
@@ -3322,6 +3399,200 @@ func (d *decoder) readIceServer(m *clientpb.IceServer) *clientpb.IceServer {
 		case "credential":
 			d.once(&seen, 2)
 			m.Credential = d.string()
+		default:
+			d.fail()
+		}
+	}
+	return m
+}
+
+func (e *encoder) writeRoster(m *clientpb.Roster) {
+	e.begin('{')
+	if v := m.GetCallId(); v != "" {
+		e.name(`"callId":`)
+		e.string(v)
+	}
+	if v := m.GetOpen(); v {
+		e.name(`"open":`)
+		e.bool(v)
+	}
+	if list := m.GetMembers(); len(list) > 0 {
+		e.name(`"members":`)
+		e.begin('[')
+		for _, v := range list {
+			e.writeCallMember(v)
+		}
+		e.end(']')
+	}
+	e.end('}')
+}
+
+func (d *decoder) readRoster(m *clientpb.Roster) *clientpb.Roster {
+	var seen uint64
+	for d.begin('{'); d.more('}'); {
+		switch string(d.name()) {
+		case "callId", "call_id":
+			d.once(&seen, 0)
+			m.CallId = d.string()
+		case "open":
+			d.once(&seen, 1)
+			m.Open = d.bool()
+		case "members":
+			d.once(&seen, 2)
+			for d.begin('['); d.more(']'); {
+				m.Members = append(m.Members, d.readCallMember(new(clientpb.CallMember)))
+			}
+		default:
+			d.fail()
+		}
+	}
+	return m
+}
+
+func (e *encoder) writeCallMember(m *clientpb.CallMember) {
+	e.begin('{')
+	if v := m.GetUser(); v != "" {
+		e.name(`"user":`)
+		e.string(v)
+	}
+	if v := m.GetName(); v != "" {
+		e.name(`"name":`)
+		e.string(v)
+	}
+	if v := m.GetPicture(); v != "" {
+		e.name(`"picture":`)
+		e.string(v)
+	}
+	if v := m.GetState(); v != 0 {
+		e.name(`"state":`)
+		e.enum(int32(v), clientpb.MemberState_name)
+	}
+	if v := m.GetLegId(); v != 0 {
+		e.name(`"legId":`)
+		e.uint32(v)
+	}
+	if v := m.GetHold(); v {
+		e.name(`"hold":`)
+		e.bool(v)
+	}
+	if v := m.GetLeads(); v {
+		e.name(`"leads":`)
+		e.bool(v)
+	}
+	e.end('}')
+}
+
+func (d *decoder) readCallMember(m *clientpb.CallMember) *clientpb.CallMember {
+	var seen uint64
+	for d.begin('{'); d.more('}'); {
+		switch string(d.name()) {
+		case "user":
+			d.once(&seen, 0)
+			m.User = d.string()
+		case "name":
+			d.once(&seen, 1)
+			m.Name = d.string()
+		case "picture":
+			d.once(&seen, 2)
+			m.Picture = d.string()
+		case "state":
+			d.once(&seen, 3)
+			m.State = clientpb.MemberState(d.enum(clientpb.MemberState_value))
+		case "legId", "leg_id":
+			d.once(&seen, 4)
+			m.LegId = d.uint32()
+		case "hold":
+			d.once(&seen, 5)
+			m.Hold = d.bool()
+		case "leads":
+			d.once(&seen, 6)
+			m.Leads = d.bool()
+		default:
+			d.fail()
+		}
+	}
+	return m
+}
+
+func (e *encoder) writeLegGroup(m *clientpb.LegGroup) {
+	e.begin('{')
+	if v := m.GetCallId(); v != "" {
+		e.name(`"callId":`)
+		e.string(v)
+	}
+	if v := m.GetName(); v != "" {
+		e.name(`"name":`)
+		e.string(v)
+	}
+	if list := m.GetUsers(); len(list) > 0 {
+		e.name(`"users":`)
+		e.begin('[')
+		for _, v := range list {
+			e.string(v)
+		}
+		e.end(']')
+	}
+	if list := m.GetHears(); len(list) > 0 {
+		e.name(`"hears":`)
+		e.begin('[')
+		for _, v := range list {
+			e.string(v)
+		}
+		e.end(']')
+	}
+	e.end('}')
+}
+
+func (d *decoder) readLegGroup(m *clientpb.LegGroup) *clientpb.LegGroup {
+	var seen uint64
+	for d.begin('{'); d.more('}'); {
+		switch string(d.name()) {
+		case "callId", "call_id":
+			d.once(&seen, 0)
+			m.CallId = d.string()
+		case "name":
+			d.once(&seen, 1)
+			m.Name = d.string()
+		case "users":
+			d.once(&seen, 2)
+			for d.begin('['); d.more(']'); {
+				m.Users = append(m.Users, d.string())
+			}
+		case "hears":
+			d.once(&seen, 3)
+			for d.begin('['); d.more(']'); {
+				m.Hears = append(m.Hears, d.string())
+			}
+		default:
+			d.fail()
+		}
+	}
+	return m
+}
+
+func (e *encoder) writeRoom(m *clientpb.Room) {
+	e.begin('{')
+	if v := m.GetUrl(); v != "" {
+		e.name(`"url":`)
+		e.string(v)
+	}
+	if v := m.GetToken(); v != "" {
+		e.name(`"token":`)
+		e.string(v)
+	}
+	e.end('}')
+}
+
+func (d *decoder) readRoom(m *clientpb.Room) *clientpb.Room {
+	var seen uint64
+	for d.begin('{'); d.more('}'); {
+		switch string(d.name()) {
+		case "url":
+			d.once(&seen, 0)
+			m.Url = d.string()
+		case "token":
+			d.once(&seen, 1)
+			m.Token = d.string()
 		default:
 			d.fail()
 		}

@@ -29,7 +29,11 @@ func callEnvelopeMessage(e *call.Envelope) (*peerpb.CallEnvelope, error) {
 		}}
 	case e.Order != nil:
 		p.Message = &peerpb.CallEnvelope_Order{Order: &peerpb.CallOrder{
-			InvitationId: idBytes(e.Order.ID), End: legEndMessage(&e.Order.End),
+			InvitationId: idBytes(e.Order.ID), End: legEndMessage(&e.Order.End), Stay: e.Order.Stay, Removed: e.Order.Removed,
+		}}
+	case e.Listing != nil:
+		p.Message = &peerpb.CallEnvelope_Listing{Listing: &peerpb.CallListing{
+			Group: groupMessage(e.Listing.Group), InvitationId: idBytes(e.Listing.Invitation), Withdrawn: e.Listing.Withdrawn,
 		}}
 	default:
 		return nil, errors.New("an empty envelope about a call")
@@ -81,6 +85,8 @@ func callEnvelope(data []byte) (*call.Envelope, error) {
 		e.Receipt = &call.Receipt{Stream: r.GetStream(), Seq: r.GetSeq(), Offline: r.GetOffline()}
 	case *peerpb.CallEnvelope_Order:
 		e.Order, errs[1] = callOrderOf(m.Order)
+	case *peerpb.CallEnvelope_Listing:
+		e.Listing, errs[1] = listingOf(m.Listing)
 	default:
 		errs[1] = unknown("envelope about a call")
 	}
@@ -99,5 +105,5 @@ func callOrderOf(p *peerpb.CallOrder) (*call.Ordered, error) {
 	if end == nil {
 		return nil, malformed("an order without an end")
 	}
-	return &call.Ordered{ID: id, End: *end}, errors.Join(idErr, endErr)
+	return &call.Ordered{ID: id, End: *end, Stay: p.GetStay(), Removed: p.GetRemoved()}, errors.Join(idErr, endErr)
 }

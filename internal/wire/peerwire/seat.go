@@ -29,6 +29,9 @@ func legSyncMessage(s *call.Sync) *peerpb.LegSync {
 		p.LimitUs, p.LimitVersion = microseconds(s.Limit.MaxTalk), s.Limit.Version
 		p.EventGrade, p.EventTalkUs = uint32(s.Event.Grade), microseconds(s.Event.Talk)
 	}
+	if s.Group != nil {
+		setGroupSync(p, s.Group)
+	}
 	return p
 }
 
@@ -39,7 +42,7 @@ func legSyncOf(p *peerpb.LegSync) (*call.Sync, error) {
 		WantReply: p.GetWantReply(), Permitted: p.GetPermitted(), Gone: p.GetGone(), Away: p.AwayUs != nil,
 		AwayFor: duration(p.GetAwayUs()), Done: p.GetDone(),
 	}
-	var errs [7]error
+	var errs [8]error
 	s.ID, errs[0] = parseID(p.GetInvitationId())
 	s.Side, errs[1] = enum[invitation.Side](p.GetSide(), int(invitation.Callee)+1, "side")
 	s.End, errs[2] = legEndOf(p.GetEnd())
@@ -53,6 +56,9 @@ func legSyncOf(p *peerpb.LegSync) (*call.Sync, error) {
 		s.Own, errs[3] = seatOf(p.GetOwn())
 		s.Yours, errs[4] = seatOf(p.GetYours())
 		s.Event.Grade, errs[5] = code[call.Grade](p.GetEventGrade(), "grade")
+		if p.GetGroup() != nil {
+			s.Group, errs[7] = groupSyncOf(p)
+		}
 	}
 	if errs[1] == nil && s.Side == 0 || s.Own.LegID == 0 && !s.Gone {
 		errs[6] = malformed("a leg without a side or an id")
@@ -82,10 +88,11 @@ func seatMessage(s *call.Seat) *peerpb.CallSeat {
 	p := &peerpb.CallSeat{
 		Device: string(s.Device), LegId: s.LegID, Rank: s.Rank, Source: uint32(s.Source), TalkUs: microseconds(s.Talk),
 		HeldUs: microseconds(s.Held), Witness: uint32(s.Witness), Media: uint32(s.Media), HeardUs: microseconds(s.Heard),
-		Hold: s.Hold, Vacated: uint32(s.Vacated),
+		Hold: s.Hold, Vacated: uint32(s.Vacated), Stay: s.Stay, Comebacks: s.Comebacks,
 	}
 	if d := s.Details; d != nil {
 		p.Joinable, p.Name, p.Picture, p.Video, p.ChannelId = true, d.Profile.Name, d.Profile.Picture, d.Video, d.ChannelID
+		p.Groups = d.Groups
 	}
 	return p
 }
@@ -93,12 +100,12 @@ func seatMessage(s *call.Seat) *peerpb.CallSeat {
 func seatOf(p *peerpb.CallSeat) (call.Seat, error) {
 	s := call.Seat{Talk: duration(p.GetTalkUs()), Occupant: call.Occupant{
 		Device: invitation.Device(p.GetDevice()), LegID: p.GetLegId(), Rank: p.GetRank(), Hold: p.GetHold(),
-		Held: duration(p.GetHeldUs()), Heard: duration(p.GetHeardUs()),
+		Held: duration(p.GetHeldUs()), Heard: duration(p.GetHeardUs()), Stay: p.GetStay(), Comebacks: p.GetComebacks(),
 	}}
 	if p.GetJoinable() {
 		s.Details = &call.Details{
 			Profile: invitation.Profile{Name: p.GetName(), Picture: p.GetPicture()}, Video: p.GetVideo(),
-			ChannelID: p.GetChannelId(),
+			ChannelID: p.GetChannelId(), Groups: p.GetGroups(),
 		}
 	}
 	var errs [4]error

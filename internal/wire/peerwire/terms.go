@@ -28,6 +28,9 @@ func (s *termsScratch) set(t *invitation.Terms) *peerpb.Terms {
 		CallerName:     t.Profile.Name,
 		CallerPicture:  t.Profile.Picture,
 	}
+	if t.Adds != nil {
+		s.terms.CallGroup = []byte(t.Adds.Seats)
+	}
 	if !t.ID.IsZero() {
 		s.terms.InvitationId = t.ID[:] // idBytes would allocate
 	}
@@ -40,6 +43,10 @@ func terms(p *peerpb.Terms) (*invitation.Terms, error) {
 		return nil, nil //nolint:nilnil // terms are optional
 	}
 	id, err := parseID(p.GetInvitationId())
+	if err != nil {
+		return nil, err
+	}
+	adds, err := additionOf(p)
 	if err != nil {
 		return nil, err
 	}
@@ -57,6 +64,7 @@ func terms(p *peerpb.Terms) (*invitation.Terms, error) {
 		Conference:     p.GetConference(),
 		MaxTalkSeconds: p.GetMaxTalkSeconds(),
 		Profile:        invitation.Profile{Name: p.GetCallerName(), Picture: p.GetCallerPicture()},
+		Adds:           adds,
 	}, nil
 }
 

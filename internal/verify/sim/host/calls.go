@@ -28,6 +28,9 @@ type CallEnvironment interface {
 
 // ReceiveCall passes an envelope from another node, or from this node, to the directory or to its home.
 func (n *Node) ReceiveCall(e *call.Envelope) {
+	if n.Listings.Receive(n.Env.Now(), e) {
+		return
+	}
 	if user := e.To.Device.User; e.Route == facts.Lookup {
 		presence := n.Directory.Presence(n.Env.Now(), n.View.Members, user)
 		for _, next := range call.Forward(n.View, n.Directory.Places(user), presence, e) {
@@ -87,6 +90,8 @@ func (n *Node) stepWithCalls(h *Home, input func(*call.Step)) {
 			n.CallEnv.CheckCall(h.Key, e.Check)
 		case e.Ended != nil:
 			n.CallEnv.CallEnded(e.Ended)
+		case e.Member != nil:
+			n.MemberEvent(e.Member)
 		}
 	}
 }

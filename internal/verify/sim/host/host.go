@@ -87,9 +87,11 @@ type Node struct {
 	Directory *directory.Table
 
 	// Set both of these if devices use calls.
-	CallEnv    CallEnvironment
-	CallConfig *call.Config
-	PausedAt   call.Time // see [call.Step]
+	CallEnv     CallEnvironment
+	CallConfig  *call.Config
+	MemberEvent func(*call.MemberEvent) // needed only for group calls
+	Listings    call.Listings
+	PausedAt    call.Time // see [call.Step]
 
 	Homes       []*Home       // in the order of their creation
 	Invitations []*Invitation // in the order of their creation
@@ -151,7 +153,12 @@ func (n *Node) FromDevice(d facts.Device, conn uint64, up *invitation.Up) bool {
 		return n.AtCalls(d, func(c *call.Home, s *call.Step) { c.FromDevice(s, conn, up.Talk) })
 	}
 	h := n.Home(d)
-	if h != nil {
+	if h != nil && (h.Calls != nil || up.Call != nil && up.Call.Adds != nil) {
+		n.AtCalls(d, func(c *call.Home, s *call.Step) {
+			h.Machine.FromDevice(s.Step, conn, up)
+			c.Overhear(s, up)
+		})
+	} else if h != nil {
 		n.AtHome(h, func(s *home.Step) { h.Machine.FromDevice(s, conn, up) })
 	}
 	return h != nil

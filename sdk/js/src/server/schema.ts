@@ -378,6 +378,8 @@ export interface ListUserCallsRequest {
 /** ListUserCallsResponse has the calls, by device. */
 export interface ListUserCallsResponse {
   calls?: Call[];
+  /** The group calls that the user can join: open calls, and calls in which the user's device is missing. */
+  joinable?: OngoingCall[];
 }
 
 /** Call is a call in progress, from one user's side. */
@@ -428,6 +430,35 @@ export interface OngoingCall {
   channelId?: string;
   /** The time since the answer. */
   talkMs?: number;
+  /** Present for a group call. It lacks the members who have left. */
+  roster?: Roster;
+}
+
+/** Roster has the other users of a group call. */
+export interface Roster {
+  /** The id of the call, which is the same for all members. */
+  callId?: string;
+  /** Everybody who was invited may join, leave and return. */
+  open?: boolean;
+  members?: CallMember[];
+}
+
+/** CallMember is another user of a group call. */
+export interface CallMember {
+  user?: string;
+  /** Empty: the device keeps what it knows. */
+  name?: string;
+  picture?: string;
+  state?: MemberState;
+  /**
+   * The peer_leg_id of messages from and to the member. When it changes, messages and media begin again. 0: the node
+   * does not know it, and the device keeps the last one.
+   */
+  legId?: number;
+  /** The member has put the call on hold. */
+  hold?: boolean;
+  /** Toward this device the member has the caller's part, for example in the negotiation of media. */
+  leads?: boolean;
 }
 
 /** HangUpRequest names a user, and one of the user's calls. */
@@ -1004,6 +1035,14 @@ export type Media =
   | "MEDIA_CONNECTED"
   /** It was connected, and is not now. */
   | "MEDIA_STOPPED";
+
+/** MemberState says whether a member is in the call. */
+export type MemberState =
+  | "MEMBER_STATE_UNSPECIFIED"
+  | "MEMBER_STATE_RINGING"
+  | "MEMBER_STATE_CONNECTED"
+  | "MEMBER_STATE_RECONNECTING"
+  | "MEMBER_STATE_LEFT";
 
 /** PushResult is the result of a push. */
 export type PushResult =

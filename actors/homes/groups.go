@@ -1,0 +1,69 @@
+package homes
+
+import (
+	"context"
+	"sync"
+	"time"
+
+	"github.com/ringfleet/ringfleet/internal/call"
+	"github.com/ringfleet/ringfleet/invitation"
+	"github.com/ringfleet/ringfleet/invitation/facts"
+)
+
+// An actor must not call the methods of this file that take a context. They fail only when it is done.
+
+// listings are the group calls that the users in this node's part of the directory can join.
+type listings struct {
+	mu    sync.Mutex
+	table call.Listings
+}
+
+func (l *listings) receive(now invitation.Time, e *call.Envelope) bool {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return l.table.Receive(now, e)
+}
+
+// JoinableCalls returns the group calls that a user in this node's part of the directory can join.
+func (h *Host) JoinableCalls(user invitation.User) []invitation.OngoingCall {
+	h.listings.mu.Lock()
+	defer h.listings.mu.Unlock()
+	return h.listings.table.Of(h.system.Now(), user)
+}
+
+// PrepareAdd is [call.Home.PrepareAdd] for a device on this node.
+func (h *Host) PrepareAdd(
+	ctx context.Context, d facts.Device, send *invitation.Call,
+) (*invitation.Addition, invitation.Cause, error) {
+	var a *invitation.Addition
+	why := invitation.NoSuchCall
+	_, err := h.changeCall(ctx, d, func(c *call.Home, s *call.Step) bool {
+		a, why = c.PrepareAdd(s, send)
+		return a != nil
+	})
+	if err != nil {
+		return nil, "", err
+	}
+	return a, why, nil
+}
+
+// ExpectGuest is [call.Home.Expect] for a device on this node.
+func (h *Host) ExpectGuest(
+	ctx context.Context, d facts.Device, id invitation.ID, user invitation.User, a *invitation.Addition,
+	wait time.Duration,
+) (bool, error) {
+	return h.changeCall(ctx, d, func(c *call.Home, s *call.Step) bool { return c.Expect(s, id, user, a, wait) })
+}
+
+// RemoveMember is [call.Home.Remove] for a device on this node.
+func (h *Host) RemoveMember(
+	ctx context.Context, d facts.Device, id invitation.ID, user invitation.User, text string,
+) (bool, error) {
+	return h.changeCall(ctx, d, func(c *call.Home, s *call.Step) bool { return c.Remove(s, id, user, text) })
+}
+
+// addsMember reports whether an input of a home is a send that leads into a group call.
+func addsMember(msg any) bool {
+	m, ok := msg.(*deviceInput)
+	return ok && m.up.Call != nil && m.up.Call.Adds != nil
+}

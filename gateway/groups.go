@@ -1,0 +1,80 @@
+package gateway
+
+import (
+	"context"
+	"sync"
+	"time"
+
+	"github.com/ringfleet/ringfleet/invitation"
+)
+
+// groupBackend is the optional method of a [Backend] that knows group calls. It returns what the invitation of a send
+// with Adds has to carry, or why there can be none. It may block until ctx is done.
+type groupBackend interface {
+	PrepareAdd(
+		ctx context.Context, user invitation.User, device invitation.Device, send *invitation.Call,
+	) (*invitation.Addition, invitation.Cause)
+}
+
+// addAgain is when a device repeats an add whose node does not know the call's members yet.
+const addAgain = 200 * time.Millisecond
+
+// prepareAdd replaces what a device says in the Adds of its send with what the backend knows. Its Error is OK if the
+// send may go on. The API's sends are already prepared.
+func (g *Gateway) prepareAdd(user invitation.User, device invitation.Device, up *invitation.Up) invitation.Answer {
+	if up.Call.Adds == nil || device == invitation.Agent && up.Call.Adds.Roster != nil {
+		return invitation.Answer{}
+	}
+	var a *invitation.Addition
+	why := invitation.GroupsUnsupported
+	if b, ok := g.backend.(groupBackend); ok {
+		ctx, cancel := context.WithTimeout(context.Background(), g.config.HookTimeout)
+		defer cancel()
+		a, why = b.PrepareAdd(ctx, user, device, up.Call)
+	}
+	if why == "" {
+		up.Call = new(*up.Call) // an in-process client still uses the original
+		up.Call.Adds = a
+		return invitation.Answer{}
+	}
+	if code := why.CallError(); code != invitation.Unavailable {
+		return invitation.Answer{Error: code, Refusal: why.Refusal()}
+	}
+	return invitation.Answer{Error: invitation.Unavailable, Refusal: why.Refusal(), RetryAfter: addAgain}
+}
+
+// addQueues make the adds of each connection run one after another. So each add sees the guests of the earlier ones,
+// and so does MayInvite.
+type addQueues struct {
+	mu   sync.Mutex
+	last map[uint64]chan struct{} // by connection; closed when that add is done
+}
+
+// inTurn returns a function that calls handle after the connection's earlier adds. That function must be called.
+func (q *addQueues) inTurn(conn uint64, send *invitation.Call, handle func()) func() {
+	if send.Adds == nil {
+		return handle
+	}
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	if q.last == nil {
+		q.last = map[uint64]chan struct{}{}
+	}
+	earlier, done := q.last[conn], make(chan struct{})
+	q.last[conn] = done
+	return func() {
+		defer q.finish(conn, done)
+		if earlier != nil {
+			<-earlier
+		}
+		handle()
+	}
+}
+
+func (q *addQueues) finish(conn uint64, done chan struct{}) {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	if close(done); q.last[conn] == done {
+		delete(q.last, conn)
+	}
+}

@@ -1,0 +1,300 @@
+package call
+
+import (
+	"slices"
+	"time"
+
+	"github.com/ringfleet/ringfleet/internal/call/ticket"
+	"github.com/ringfleet/ringfleet/invitation"
+)
+
+// A guest is a user whose invitation to a group call rings. The home of the member who has sent the invitation names its
+// guests in its Syncs. The others show them as ringing, and do not end the call while they wait for one.
+
+const (
+	// arrivalTime is how long members wait for a guest whose accept was confirmed.
+	arrivalTime = 15 * time.Second
+	// briefGuests is the interval at which a guest is told who is in the call. A push may wake its phone at any time.
+	briefGuests = 3 * time.Second
+)
+
+// Guest is a user for whom the sender of a Sync waits.
+type Guest struct {
+	User  invitation.User
+	After uint64 // the user has arrived once a later stay is known
+	For   time.Duration
+}
+
+// awaited is a [Guest] on the clock of this node.
+type awaited struct {
+	user  invitation.User
+	after uint64
+	until Time
+}
+
+// guest is the record of an invitation that this device, or the back end on its behalf, has sent.
+type guest struct {
+	awaited
+
+	charter    ticket.Charter
+	invitation invitation.ID
+	briefAt    Time
+	rings      bool // the device's invitation has not ended
+	confirmed  bool
+}
+
+func (g *guest) live(now Time) bool { return g.rings || now < g.until }
+
+// openCall returns the open call that this device begins under a name, before anybody has answered.
+func (h *Home) openCall(name string, video bool, channelID string) *ticket.Group {
+	d := h.session.Device
+	c := ticket.Charter{ID: invitation.NewID(d.User, d.Name, name), Caller: d.User, Video: video}
+	if invitation.ValidText(channelID, invitation.MaxChannel) {
+		c.ChannelID = channelID
+	}
+	return h.unansweredCall(c)
+}
+
+func (h *Home) unansweredCall(c ticket.Charter) *ticket.Group {
+	d := h.session.Device
+	out := &ticket.Group{Charter: c, Members: []ticket.Member{{User: d.User, Device: d.Name, Status: ticket.Seated}}}
+	for _, g := range h.guests() {
+		if g.charter.ID == c.ID {
+			markRinging(out, g.user, g.rings || g.confirmed)
+		}
+	}
+	return out
+}
+
+func (h *Home) guests() []guest {
+	if h.groups == nil {
+		return nil
+	}
+	return h.groups.guests
+}
+
+// PrepareAdd returns what the invitation of a send with Adds has to carry, or why it cannot be sent. It changes nothing.
+// After the cause NodeRecovering the sender should try again soon.
+func (h *Home) PrepareAdd(s *Step, send *invitation.Call) (*invitation.Addition, invitation.Cause) {
+	h.Update(s)
+	known, why := h.groupOf(s, send)
+	if why != "" {
+		return nil, why
+	}
+	known.Members[0].Name = s.Home.Profile().Name
+	id := send.About(h.session.Device.User, h.session.Device.Name)
+	repeats := send.Resumed != nil && send.Resumed.Local != invitation.LocalIdle ||
+		slices.ContainsFunc(h.guests(), func(g guest) bool { return g.invitation == id })
+	m, a := known.Find(send.Callee), known.Addition(send.Callee)
+	switch {
+	case m != nil && m.Status == ticket.Removed:
+		return nil, invitation.MemberRemoved
+	case m != nil && !repeats && (m.Status == ticket.Seated || m.Rings && send.Resumed == nil):
+		return nil, invitation.AlreadyMember
+	case m == nil && len(known.Members) >= invitation.MaxRoster, len(a.Roster.Members) >= invitation.MaxMembers:
+		return nil, invitation.CallFull
+	}
+	return a, ""
+}
+
+// groupOf returns the call to which a send adds a user. A leg that is new to this home must first hear from the other
+// members, who may know that its user has left.
+func (h *Home) groupOf(s *Step, send *invitation.Call) (*ticket.Group, invitation.Cause) {
+	l := h.named(send.Adds.To)
+	if !s.Home.KnowsGroups() {
+		return nil, invitation.GroupsUnsupported
+	}
+	if send.Adds.Open {
+		known := h.openCall(send.Group, send.Video, send.ChannelID)
+		if l = h.inCall(known.ID); l == nil {
+			return known, ""
+		}
+	}
+	switch {
+	case l == nil && s.Now < h.session.ConnectedAt.Add(settleTime):
+		return nil, invitation.NodeRecovering
+	case l == nil || !l.stage.seated():
+		return nil, invitation.NoSuchCall
+	case l.group == nil:
+		return l.pairAsGroup(s)
+	case !l.group.admitted, !l.group.accepted && l.anyPeer((*peer).seated),
+		l.anyPeer(func(p *peer) bool { return p.seated() && !p.heard() && p.missingSince(s.Now) == 0 }):
+		return nil, invitation.NodeRecovering
+	}
+	return l.describeGroup(s.Now), ""
+}
+
+// pairAsGroup returns the group that a call of two would become.
+func (l *leg) pairAsGroup(s *Step) (*ticket.Group, invitation.Cause) {
+	p := l.partner()
+	switch {
+	case s.reached(l.searchEndsAt()):
+		return nil, invitation.GroupsUnsupported
+	case !p.heard() || !p.answered() || l.trust.permission == undecided:
+		return nil, invitation.NodeRecovering
+	case !l.knowsGroups():
+		return nil, invitation.GroupsUnsupported
+	}
+	members := []ticket.Member{l.own.entry(l.user()), p.entry(p.user)}
+	members[0].Status, members[1].Status = ticket.Seated, ticket.Seated
+	return &ticket.Group{Charter: l.pairCharter(s), Members: members}, ""
+}
+
+// Overhear replaces Update after the device's home has got a message from the device, other than a Talk.
+func (h *Home) Overhear(s *Step, up *invitation.Up) {
+	d := h.session.Device
+	if w := up.Word; w != nil && w.Kind == invitation.WordConfirmed {
+		h.confirmGuest(s, w.ID)
+	}
+	h.follow(s)
+	if send := up.Call; send != nil && send.Adds != nil && d.Name != invitation.Agent {
+		if id := send.About(d.User, d.Name); s.Home.Rings(id) {
+			h.expect(s, guest{awaited: awaited{user: send.Callee}, invitation: id, rings: true}, send.Adds)
+			if send.Resumed != nil && send.Resumed.Confirmed != "" {
+				h.confirmGuest(s, id)
+			}
+		}
+	}
+	h.finish(s)
+}
+
+// Expect makes the members wait for a user whom the back end has invited, with the result of PrepareAdd. The back end
+// renews the wait while its invitation rings, and ends it with the duration 0. Expect reports whether the device is still
+// in the call.
+func (h *Home) Expect(s *Step, id invitation.ID, user invitation.User, a *invitation.Addition, d time.Duration) bool {
+	return h.atCall(s, a.Roster.ID, func(l *leg) {
+		if g := h.guestOf(id); g != nil {
+			g.until = s.Now.Add(d)
+			l.changed()
+		} else if d > 0 {
+			h.expect(s, guest{awaited: awaited{user: user, until: s.Now.Add(d)}, invitation: id}, a)
+		}
+	})
+}
+
+func (h *Home) guestOf(id invitation.ID) *guest {
+	if i := slices.IndexFunc(h.guests(), func(g guest) bool { return g.invitation == id }); i >= 0 {
+		return &h.groups.guests[i]
+	}
+	return nil
+}
+
+// expect adds a guest. It replaces an earlier invitation of that user to the call.
+func (h *Home) expect(s *Step, g guest, a *invitation.Addition) {
+	known := ticket.ParseGroup(a.Seats)
+	if known == nil || h.guestOf(g.invitation) != nil {
+		return
+	}
+	g.charter, g.briefAt = known.Charter, s.Now.Add(retryFirst)
+	if m := known.Find(g.user); m != nil && m.Status != ticket.Seated {
+		g.after = m.Stay
+	}
+	replaced := func(o guest) bool { return o.user == g.user && o.charter.ID == known.ID }
+	h.useGroups().guests = append(slices.DeleteFunc(h.guests(), replaced), g)
+	if l := h.inCall(known.ID); l != nil && l.stage.seated() && l.charter().Same(&known.Charter) {
+		if l.group == nil {
+			l.becomeGroup(s, known.Charter)
+		}
+		l.learnMember(s, &ticket.Member{User: g.user})
+		l.changed()
+		h.update(s, l)
+	}
+}
+
+func (h *Home) confirmGuest(s *Step, id invitation.ID) {
+	if g := h.guestOf(id); g != nil && g.rings && !g.confirmed {
+		g.confirmed, g.until = true, s.Now.Add(arrivalTime)
+	}
+}
+
+// updateGroups follows the invitations from and to the device. It runs after each input, because only the device's
+// home knows them.
+func (h *Home) updateGroups(s *Step) {
+	all := h.groups
+	if all.awaiting {
+		all.awaiting = false
+		for _, l := range slices.Clone(h.legs) {
+			if l.group != nil && !l.group.admitted {
+				h.update(s, l)
+			}
+		}
+	}
+	all.due = 0
+	var unanswered []invitation.ID // the open calls whose list of invited users is kept only here
+	for i := range all.guests {
+		g := &all.guests[i]
+		if h.updateGuest(s, g); g.live(s.Now) && h.inCall(g.charter.ID) == nil {
+			unanswered = append(unanswered, g.charter.ID)
+		}
+	}
+	all.guests = slices.DeleteFunc(all.guests, func(g guest) bool {
+		return !g.live(s.Now) && !slices.Contains(unanswered, g.charter.ID)
+	})
+	if len(all.guests) == 0 && len(all.legs) == 0 && !all.awaiting {
+		h.groups = nil
+	}
+}
+
+func (h *Home) updateGuest(s *Step, g *guest) {
+	l, stops := h.groups.legs[g.charter.ID], g.rings && !s.Home.Rings(g.invitation)
+	if stops {
+		if g.rings = false; g.confirmed {
+			g.until = s.Now.Add(arrivalTime)
+		}
+	}
+	switch {
+	case l != nil && l.hasArrived(g.awaited):
+		g.rings, g.until = false, 0
+	case l != nil && (stops || !g.live(s.Now)):
+		l.changed()
+		h.update(s, l)
+	}
+	if !g.live(s.Now) {
+		return
+	}
+	if s.reached(g.briefAt) {
+		g.briefAt = s.Now.Add(briefGuests)
+		h.brief(s, l, g)
+	}
+	if h.groups.due = invitation.Earliest(h.groups.due, g.briefAt); !g.rings {
+		h.groups.due = min(h.groups.due, g.until)
+	}
+}
+
+func (l *leg) hasArrived(a awaited) bool {
+	p := l.member(a.user)
+	return a.user == l.user() || p != nil && (p.Stay > a.after || p.status == ticket.Removed)
+}
+
+// ownGuests returns the guests of this leg that have not arrived. A device cancels its invitations when it leaves, so
+// only those that it has confirmed count after that.
+func (l *leg) ownGuests(now Time) (out []Guest) {
+	for _, g := range l.home.guests() {
+		if g.rings && (g.confirmed || !l.stage.over()) {
+			g.until = now.Add(wordTime)
+		}
+		if g.charter.ID == l.group.ID && now < g.until && !l.hasArrived(g.awaited) {
+			out = append(out, Guest{g.user, g.after, g.until.Sub(now)})
+		}
+	}
+	return out
+}
+
+// eachAwaited passes the guests of all members that have not arrived.
+func (l *leg) eachAwaited(now Time, f func(awaited)) {
+	for _, g := range l.ownGuests(now) {
+		f(awaited{g.User, g.After, now.Add(g.For)})
+	}
+	for i := range l.peers {
+		for _, a := range l.peers[i].guests {
+			if now < a.until && !l.hasArrived(a) {
+				f(a)
+			}
+		}
+	}
+}
+
+func (l *leg) awaitsGuests(now Time) (awaits bool) {
+	l.eachAwaited(now, func(awaited) { awaits = true })
+	return awaits
+}

@@ -1,0 +1,92 @@
+package wire
+
+import (
+	"github.com/ringfleet/ringfleet/invitation"
+	"github.com/ringfleet/ringfleet/messages/clientpb"
+)
+
+// This file has the parts of frames that belong to group calls. Each function returns nil for nil.
+
+// RosterMessage encodes a roster.
+func RosterMessage(r *invitation.Roster) *clientpb.Roster {
+	if r == nil {
+		return nil
+	}
+	out := &clientpb.Roster{CallId: r.ID.String(), Open: r.Open}
+	for _, m := range r.Members {
+		out.Members = append(out.Members, &clientpb.CallMember{
+			User: string(m.User), Name: m.Profile.Name, Picture: m.Profile.Picture, State: clientpb.MemberState(m.State),
+			LegId: m.LegID, Hold: m.Hold, Leads: m.Leads,
+		})
+	}
+	return out
+}
+
+// parseRoster reads a state that this version does not know as left.
+func parseRoster(r *clientpb.Roster) *invitation.Roster {
+	if r == nil {
+		return nil
+	}
+	out := &invitation.Roster{ID: callID(r.GetCallId()), Open: r.GetOpen()}
+	for _, m := range r.GetMembers() {
+		state := invitation.MemberLeft
+		if s := m.GetState(); s > 0 && s < clientpb.MemberState_MEMBER_STATE_LEFT {
+			state = invitation.MemberState(s)
+		}
+		out.Members = append(out.Members, invitation.Member{
+			User: invitation.User(m.GetUser()), Profile: invitation.Profile{Name: m.GetName(), Picture: m.GetPicture()},
+			State: state, LegID: m.GetLegId(), Hold: m.GetHold(), Leads: m.GetLeads(),
+		})
+	}
+	return out
+}
+
+func legGroupMessage(g *invitation.LegGroup) *clientpb.LegGroup {
+	if g == nil {
+		return nil
+	}
+	m := &clientpb.LegGroup{Name: g.Name, Users: convertTexts[string](g.Users), Hears: convertTexts[string](g.Hears)}
+	if !g.ID.IsZero() {
+		m.CallId = g.ID.String()
+	}
+	return m
+}
+
+func parseLegGroup(m *clientpb.LegGroup) (*invitation.LegGroup, error) {
+	if m == nil {
+		return nil, nil //nolint:nilnil // most calls have two users
+	}
+	g := &invitation.LegGroup{
+		ID: callID(m.GetCallId()), Name: m.GetName(),
+		Users: convertTexts[invitation.User](m.GetUsers()), Hears: convertTexts[invitation.User](m.GetHears()),
+	}
+	switch {
+	case g.ID.IsZero() && !invitation.ValidKey(g.Name):
+		return nil, badFrame("leg of a group without a valid call id or name")
+	case max(len(g.Users), len(g.Hears)) > invitation.MaxRoster:
+		return nil, badFrame("leg of a group with more than %d users", invitation.MaxRoster)
+	}
+	return g, nil
+}
+
+func convertTexts[To, From ~string](texts []From) (out []To) {
+	for _, text := range texts {
+		out = append(out, To(text))
+	}
+	return out
+}
+
+func parseAddition(m *clientpb.Send) *invitation.Addition {
+	if m.GetAddTo() == "" && !m.GetOpen() {
+		return nil
+	}
+	return &invitation.Addition{To: callID(m.GetAddTo()), Open: m.GetAddTo() == ""}
+}
+
+// addTo returns the field add_to of a Send.
+func addTo(a *invitation.Addition) string {
+	if a == nil || a.Open {
+		return ""
+	}
+	return a.To.String()
+}

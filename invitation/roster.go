@@ -1,0 +1,86 @@
+package invitation
+
+// This file has the vocabulary of calls with more than two users. See docs/groups.md.
+
+const (
+	// MaxMembers is how many users can be in a call at once, including those who ring.
+	MaxMembers = 16
+	// MaxRoster is how many different users a call can have while it lasts.
+	MaxRoster = 48
+)
+
+// Roster has the other users of a group call. It is never changed, and is shared by pointer.
+type Roster struct {
+	ID      ID   // the id of the call, which is the same for all members
+	Open    bool // everybody who was invited may join, leave and return
+	Members []Member
+}
+
+// Member is another user of a call.
+type Member struct {
+	User    User
+	Profile Profile // the zero value: unknown
+	State   MemberState
+	Hold    bool // the member has put the call on hold
+	Leads   bool // toward this device the member has the caller's part, for example in the negotiation of media
+	// LegID is the [CallMessage.PeerLegID] of the member; 0: unknown. When it changes, messages and media begin again.
+	LegID uint32
+}
+
+// MemberState says whether a member is in the call.
+type MemberState uint8
+
+// The states.
+const (
+	MemberRinging MemberState = iota + 1
+	MemberConnected
+	MemberReconnecting
+	MemberLeft
+)
+
+// String returns the name of the state.
+func (s MemberState) String() string {
+	return name([]string{"unknown", "ringing", "connected", "reconnecting", "left"}, int(s))
+}
+
+// Seated reports whether the member is connected or reconnecting.
+func (s MemberState) Seated() bool { return s == MemberConnected || s == MemberReconnecting }
+
+// Addition makes an invitation lead into a group call. A device sets one of the first two fields, and its node the rest.
+type Addition struct {
+	To   ID   // the id of the sender's [Leg] in that call
+	Open bool // the invitations of a [Call.Group] begin an open call
+
+	Roster *Roster // as the callee sees it
+	Seats  string  // for the callee's node; not a text
+}
+
+// LegGroup is what a device knows of its group call. A node uses the first three fields only without a valid ticket.
+type LegGroup struct {
+	ID    ID     // from the last [Roster]
+	Name  string // until the caller of an open call has a Roster: its [Call.Group]
+	Users []User // the seated members of the last Roster
+	Hears []User // the members from whom the media is connected
+}
+
+// Room lets a member join the call's room on a LiveKit server.
+type Room struct {
+	URL   string
+	Token string
+}
+
+// CallError returns the error of a request to add a user or to join a call that has failed with this cause.
+func (c Cause) CallError() CallError {
+	switch c {
+	case NotJoinable, GroupsUnsupported, MemberRemoved:
+		return Forbidden
+	case SendRate, CallFull:
+		return LimitExceeded
+	case AlreadyMember:
+		return InvalidArgument
+	case NodeRecovering, NodeBusy:
+		return Unavailable
+	default:
+		return NotFound
+	}
+}
