@@ -19,6 +19,7 @@ type branch struct {
 // received is a text that waits for [Call.Receive].
 type received struct {
 	from   *branch
+	user   invitation.User
 	device invitation.Device
 	text   string
 }
@@ -42,6 +43,9 @@ func (c *Client) followInvitation(inv *common) {
 	s := p.newStep()
 	if c.options.Joinable {
 		b.leg.AllowJoin(inv.video && !b.call.audioOnly, inv.channelID)
+	}
+	if inv.remote != nil {
+		b.leg.SetRoster(s, inv.remote.roster)
 	}
 	switch accepted := b.outcome() == invitation.Accepted; {
 	case accepted && inv.local != nil:
@@ -76,7 +80,7 @@ func (b *branch) handle(e *side.Event) {
 	call := b.call
 	switch {
 	case e.Kind == side.Received && (call.decider == nil || b == call.main):
-		call.inbox = append(call.inbox, received{b, e.Device, e.Text})
+		call.inbox = append(call.inbox, received{b, e.User, e.Device, e.Text})
 	case e.Kind == side.PeerJoined:
 		call.peerJoins++
 		call.unseen = true
@@ -106,8 +110,10 @@ func (call *Call) update(changed *branch) {
 		if call.done != nil {
 			close(call.done)
 		}
+		call.cancelAdds()
 		p.remove(call)
 	}
+	call.membersDue = call.onMembers != nil
 	call.queueChange()
 	call.wake()
 	before := call.wasEngaged
@@ -124,7 +130,9 @@ func (call *Call) update(changed *branch) {
 func (call *Call) decide(changed *branch) {
 	switch {
 	case changed.leg.Answered():
+		rung := call.branches
 		call.main, call.decider, call.branches = changed, changed, []*branch{changed}
+		call.releaseBranches(rung)
 		call.dropOthersTexts()
 		call.giveUpCrossing()
 	case slices.ContainsFunc(call.branches, func(b *branch) bool { return b.leg.End() == nil }):
@@ -184,6 +192,7 @@ func (call *Call) hangUp(text string) {
 		return
 	}
 	call.hungUp = true
+	call.cancelAdds()
 	call.giveUpCrossing()
 	p := call.phone()
 	s := p.newStep()
@@ -235,7 +244,7 @@ func (call *Call) peerState() PeerState {
 
 func (call *Call) queueChange() {
 	due := call.onPeer != nil && call.peerState() != call.shownPeer || call.onChange != nil && call.unseen
-	if p := call.phone(); due && !call.queued {
+	if p := call.phone(); (due || call.membersDue) && !call.queued {
 		call.queued, p.changes = true, append(p.changes, call)
 		eventBatches.add(&call.c.events, Event{Kind: callChanged})
 	}
@@ -246,7 +255,9 @@ func (call *Call) changeHandler() func(Event) {
 	onPeer, onChange, state := call.onPeer, call.onChange, call.peerState()
 	peerChanged, changed := onPeer != nil && state != call.shownPeer, onChange != nil && call.unseen
 	call.queued, call.unseen, call.shownPeer = false, false, state
+	tellMembers := call.membersHandler()
 	return func(Event) {
+		tellMembers()
 		if changed {
 			onChange()
 		}

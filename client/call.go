@@ -32,6 +32,11 @@ type Call struct {
 	onPeer   func(PeerState)
 	onChange func()
 
+	adds         []*LocalInvitation // the invitations of an open call, and those for which Add waits
+	onMembers    func([]invitation.Member)
+	shownMembers []invitation.Member // the last ones that were passed to onMembers
+	membersDue   bool                // they may have changed
+
 	shownPeer  PeerState // the last one that was passed to onPeer
 	peerJoins  int32
 	unseen     bool // onChange has not been told of a change
@@ -234,11 +239,19 @@ func (call *Call) Answered(ctx context.Context) (Answer, error) {
 //   - LIMIT_EXCEEDED with the cause MESSAGE_BACKLOG if 512 texts or 256 KB wait for the other side.
 //   - LIMIT_EXCEEDED as a [*RetryError] if the client sends more than 50 texts a second, after a burst of 1,000.
 //   - [errors.ErrUnsupported] if the other side is [PeerUnsupported]; [ErrCallEnded]; [ErrClosed].
-func (call *Call) Send(text string) error {
+//   - NOT_FOUND in a group that has no other member now. Otherwise the text goes to all members.
+func (call *Call) Send(text string) error { return call.send("", text) }
+
+func (call *Call) send(to invitation.User, text string) error {
 	call.c.mu.Lock()
 	defer call.c.unlockAndFlush()
-	if err := call.sendError(); err != nil {
+	switch err := call.sendError(); {
+	case err != nil:
 		return err
+	case call.main.leg.InGroup():
+		return call.sendInGroup(to, text)
+	case to != "" && (to != call.main.inv.peer || len(call.branches) > 1):
+		return errNoReceiver
 	}
 	legs := make([]*side.Leg, 0, 2)
 	for _, b := range call.branches {
@@ -274,9 +287,14 @@ func (call *Call) sendError() error {
 // the device in the call. Call it before [Call.HangUp] if the last texts matter. After [ErrCallEnded] they may or may
 // not have arrived. The error is [errors.ErrUnsupported] if the other side is [PeerUnsupported], and
 // [ErrPeerJoined] if a new leg has replaced it before the last text was acknowledged.
+//
+// In a group it waits for all members. [ErrMemberMissed] is about any text since the last Flush.
 func (call *Call) Flush(ctx context.Context) error {
 	call.c.mu.Lock()
 	defer call.c.unlockAndFlush()
+	if call.main.leg.InGroup() {
+		return call.flushGroup(ctx)
+	}
 	var last uint32
 	for _, b := range append(slices.Clip(call.branches), call.crossing) {
 		if b != nil {
@@ -311,7 +329,7 @@ func (call *Call) Receive(ctx context.Context) (Message, error) {
 	}
 	next := pop(&call.inbox)
 	next.from.leg.Read(next.text)
-	return Message{From: next.from.inv.peer, Text: next.text}, nil
+	return Message{From: next.user, Text: next.text}, nil
 }
 
 // Messages yields the results of [Call.Receive] until Receive returns an error.

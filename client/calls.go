@@ -47,21 +47,33 @@ func (c *Client) Call(ctx context.Context, callee invitation.User, options CallO
 // ringing. It leaves out duplicates and the client's own user. It fails only if nobody could be called, with the error
 // of [GroupInvitation.Send]; otherwise an invitation that the node has rejected is IDLE in [Call.Invitations].
 func (c *Client) CallTeam(ctx context.Context, callees []invitation.User, options CallOptions) (*Call, error) {
-	g := c.NewGroupInvitation(callees...)
-	g.content, g.channelID, g.timers, g.video = options.Content, options.ChannelID, options.Timers, options.Video
+	g := c.newTeam(callees, options)
 	if len(g.members) == 0 {
 		return nil, g.Send(ctx)
 	}
-	users, invitations := make([]invitation.User, len(g.members)), make([]*common, len(g.members))
+	users := make([]invitation.User, len(g.members))
 	for i, l := range g.members {
-		users[i], invitations[i] = l.peer, &l.common
+		users[i] = l.peer
 	}
 	call, err := c.lockToCall(ctx, options.Video, users...)
 	if call != nil || err != nil {
 		return call, err
 	}
-	call, g.sent = c.lazy.phone.add(invitations...), true
+	call, g.sent = c.lazy.phone.add(g.commons()...), true
 	return call.afterSend(ctx, g.send(ctx, slices.Clone(g.members)))
+}
+
+func (c *Client) newTeam(callees []invitation.User, options CallOptions) *GroupInvitation {
+	g := c.NewGroupInvitation(callees...)
+	g.content, g.channelID, g.timers, g.video = options.Content, options.ChannelID, options.Timers, options.Video
+	return g
+}
+
+func (g *GroupInvitation) commons() (all []*common) {
+	for _, l := range g.members {
+		all = append(all, &l.common)
+	}
+	return all
 }
 
 // lockToCall returns the call that the client already has with these users, or an error. If there is neither, it
@@ -170,7 +182,7 @@ func (p *phone) remove(call *Call) {
 func (p *phone) callWith(users []invitation.User, video bool) *Call {
 	toOther := func(b *branch) bool { return !slices.Contains(users, b.inv.peer) }
 	for _, call := range p.calls {
-		if call.decider != nil || call.hungUp || slices.ContainsFunc(call.branches, toOther) {
+		if call.decider != nil || call.hungUp || call.main.leg.InGroup() || slices.ContainsFunc(call.branches, toOther) {
 			continue
 		}
 		if call.main.accepting() && !call.main.inv.separate() ||
@@ -218,7 +230,7 @@ func (p *phone) arrived(r *RemoteInvitation) {
 // crossedBy returns the branch of an outgoing call that is ringing the user who sent r, or nil if there is none.
 func (p *phone) crossedBy(r *RemoteInvitation) *branch {
 	for inv := p.c.live.first; inv != nil && len(p.calls) > 0; inv = inv.next {
-		if inv.local != nil && inv.branch != nil && inv.peer == r.peer && inv.unanswered() {
+		if inv.local != nil && inv.branch != nil && inv.peer == r.peer && inv.unanswered() && !inv.separate() {
 			return inv.branch
 		}
 	}

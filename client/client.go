@@ -53,6 +53,8 @@ type Options struct {
 	// Joinable lets a call outlive a restart of the program and move to another device, if the other user's app sets it
 	// too; see [Client.Join]. The application must connect its media again whenever [Call.PeerJoins] grows.
 	Joinable bool
+	// Groups lets a call have more than two users, if all its apps set it; see [Call.Add]. It includes Joinable.
+	Groups bool
 
 	// HTTPClient requests the links of a push; see [Client.Expect]. The default is [http.DefaultClient].
 	HTTPClient *http.Client
@@ -67,7 +69,8 @@ var defaults = Options{}.withDefaults()
 // shared returns the options with defaults. Clients with default options share one value, to save memory.
 func (o Options) shared() *Options {
 	if o.Observer == nil && o.MaxInvitations == 0 && o.MaxEnded == 0 && o.Linger == 0 && o.DialTimeout == 0 &&
-		o.MaxBackoff == 0 && !o.CallWaiting && !o.Joinable && o.HTTPClient == nil && o.Profile == (invitation.Profile{}) {
+		o.MaxBackoff == 0 && !o.CallWaiting && !o.Joinable && !o.Groups && o.HTTPClient == nil &&
+		o.Profile == (invitation.Profile{}) {
 		return &defaults
 	}
 	return new(o.withDefaults())
@@ -80,6 +83,7 @@ func (o Options) withDefaults() Options {
 	o.DialTimeout = positive(o.DialTimeout, 10*time.Second)
 	o.MaxBackoff = positive(o.MaxBackoff, 10*time.Second)
 	o.Profile = o.Profile.Clean()
+	o.Joinable = o.Joinable || o.Groups
 	return o
 }
 

@@ -33,6 +33,7 @@ type connection struct {
 	next     *connection           // in lazyState.stale
 	flushing bool
 	welcomed bool
+	groups   bool // the node knows group calls
 	// These are the Welcome's durations, or 0 if the node does not know them. They are in seconds, so that they fit in
 	// the struct's padding.
 	callGrace, maxAbsence uint16
@@ -246,7 +247,7 @@ func (conn *connection) awaitWelcome(ctx context.Context, link Link) {
 
 // newLogin returns the login for a new connection.
 func (c *Client) newLogin() invitation.Login {
-	login := invitation.Login{User: c.user, Device: c.device, Profile: c.options.Profile}
+	login := invitation.Login{User: c.user, Device: c.device, Profile: c.options.Profile, Groups: c.options.Groups}
 	login.Words, login.MoreWords = c.loginReports()
 	if b := c.readLazy().busy; b != nil {
 		login.Busy, b.sent = c.remainingBusy(), b.sent || !b.explicitZero
@@ -268,7 +269,7 @@ func (c *Client) receiveWelcome(conn *connection, w *invitation.Welcome) {
 	first := !conn.welcomed
 	switch {
 	case first:
-		conn.welcomed = true
+		conn.welcomed, conn.groups = true, w.MaxMembers > 0
 		conn.callGrace, conn.maxAbsence = wholeSeconds(w.CallGrace), wholeSeconds(w.MaxAbsence)
 		conn.wake()
 		c.ignoreSleep()
@@ -289,6 +290,7 @@ func (c *Client) receiveWelcome(conn *connection, w *invitation.Welcome) {
 	c.sendQueuedReports(reportBurst)
 	if first { // before the requests, so that a hang-up comes before the next call
 		c.readLazy().phone.welcome(conn)
+		c.rejectUnsupported()
 	}
 	if c.pending.len()+c.live.n > 0 {
 		c.writeLazy().fastRetryUntil = c.now() + fastRetryTime

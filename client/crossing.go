@@ -62,7 +62,7 @@ func (c *Client) findCrossing(inv *common) {
 // separate reports whether the invitation never merges with a call that crosses it.
 func (inv *common) separate() bool {
 	if inv.local != nil {
-		return inv.local.group != nil && inv.local.group.open
+		return inv.local.adds != nil || inv.local.group != nil && inv.local.group.open
 	}
 	return inv.remote.neverMerges
 }

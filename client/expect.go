@@ -165,7 +165,7 @@ func (r *RemoteInvitation) receiveExpected(n *invitation.Notice) {
 	case r.expectation.refused: // the link is refusing it, and the node repeats the notice
 	case n.Remote == invitation.RemoteIdle || n.Remote == invitation.RemoteInvitationReceived:
 		r.stopExpecting()
-		r.content, r.deadline = n.Content, 0
+		r.content, r.roster, r.deadline = n.Content, n.Roster, 0
 		r.video, r.neverMerges, r.interrupts = r.video || n.Video, r.neverMerges || n.Separate, r.interrupts || n.Interrupts
 		c.lazy.phone.reviewHeld()
 		c.applyNotice(&r.common, n)

@@ -42,8 +42,8 @@ func (c *Client) OngoingCalls(ctx context.Context) ([]invitation.OngoingCall, er
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	return slices.DeleteFunc(calls, func(o invitation.OngoingCall) bool {
-		b := c.readLazy().phone.seatIn(o.ID)
-		return b != nil && b.leg.Answered()
+		b := c.readLazy().phone.seatIn(callID(&o))
+		return b != nil && b.leg.Answered() || o.Roster != nil && !c.options.Groups
 	}), err
 }
 
@@ -54,7 +54,7 @@ func (c *Client) OngoingCalls(ctx context.Context) ([]invitation.OngoingCall, er
 // CALL_MOVED, or one of OngoingCalls. If ctx is done while the node decides, the call may still appear in [Client.Calls].
 func (c *Client) Join(ctx context.Context, id invitation.ID) (*Call, error) {
 	if !c.options.Joinable {
-		return nil, joinError(invitation.NotJoinable)
+		return nil, causeError(invitation.NotJoinable)
 	}
 	calls, err := c.OngoingCalls(ctx)
 	if err != nil {
@@ -68,9 +68,9 @@ func (c *Client) Join(ctx context.Context, id invitation.ID) (*Call, error) {
 	p := c.usePhone()
 	b := p.seatIn(id)
 	if b == nil {
-		i := slices.IndexFunc(calls, func(o invitation.OngoingCall) bool { return o.ID == id })
+		i := slices.IndexFunc(calls, func(o invitation.OngoingCall) bool { return o.ID == id || callID(&o) == id })
 		if l := p.device.Leg(id); i < 0 || l != nil && l.End() == nil { // this device is hanging up, or still rings
-			return nil, joinError(invitation.NoSuchCall)
+			return nil, causeError(invitation.NoSuchCall)
 		}
 		b = p.join(&calls[i])
 		c.unlockAndFlush()
@@ -80,12 +80,12 @@ func (c *Client) Join(ctx context.Context, id invitation.ID) (*Call, error) {
 		return nil, err
 	}
 	if _, why := b.leg.JoinResult(); !b.leg.Answered() {
-		return nil, cmp.Or(c.sessionError(), joinError(cmp.Or(why, invitation.NoSuchCall)))
+		return nil, cmp.Or(c.sessionError(), causeError(cmp.Or(why, invitation.NoSuchCall)))
 	}
 	return b.call, nil
 }
 
-func joinError(why invitation.Cause) error {
+func causeError(why invitation.Cause) error {
 	return callError(why.CallError(), 0, why.Refusal())
 }
 
@@ -101,12 +101,22 @@ func (p *phone) seatIn(id invitation.ID) *branch {
 	if p == nil {
 		return nil
 	}
-	if l := p.device.Leg(id); l != nil && !l.Over() {
-		if b, ok := l.Owner.(*branch); ok && (l.Answered() || b.joins()) {
+	for _, l := range p.device.Legs() {
+		group, _ := l.Group()
+		named := l.ID() == id || group == id && !id.IsZero()
+		if b, ok := l.Owner.(*branch); ok && named && !l.Over() && (l.Answered() || b.joins()) {
 			return b
 		}
 	}
 	return nil
+}
+
+// callID returns the id that all users of a call have for it.
+func callID(o *invitation.OngoingCall) invitation.ID {
+	if o.Roster != nil {
+		return o.Roster.ID
+	}
+	return o.ID
 }
 
 // join asks the node for a call.
@@ -115,6 +125,7 @@ func (p *phone) join(o *invitation.OngoingCall) *branch {
 	b := call.newBranch(&common{c: p.c, side: o.Side, peer: o.Peer})
 	call.main, call.branches = b, []*branch{b}
 	s := p.newStep()
+	b.leg.SetRoster(s, o.Roster)
 	b.leg.Join(s, o.ID, o.LegID, !p.c.options.CallWaiting)
 	p.apply(s)
 	return b

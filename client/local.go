@@ -25,7 +25,8 @@ type LocalInvitation struct {
 	important bool
 	overdue   bool // the client has slept for longer than the time for a response (sleep.go)
 
-	profile         *invitation.Profile // see SetProfile
+	profile         *invitation.Profile  // see SetProfile
+	adds            *invitation.Addition // nil: it does not lead into a group call
 	onCalleeOffline func(offline bool)
 }
 
@@ -187,10 +188,10 @@ func (l *LocalInvitation) beginSend() (*waiter, error) {
 func (l *LocalInvitation) newSend() invitation.Call {
 	call := invitation.Call{
 		Request: invitation.Send, Key: l.key, Callee: l.peer, Content: l.content, ChannelID: l.channelID, Timers: l.limits(),
-		Important: l.important, Video: l.video, Profile: l.profile.OrZero(),
+		Important: l.important, Video: l.video, Profile: l.profile.OrZero(), Adds: l.adds,
 	}
 	if l.group != nil {
-		call.Group, call.Conference = l.group.name, l.group.open
+		call.Group, call.Conference = l.group.name, l.group.open && l.adds == nil
 	}
 	return call
 }

@@ -19,6 +19,7 @@ type RemoteInvitation struct {
 	interrupts  bool // it rings even during a call
 	busy        bool // the client has refused it because the user is in a call
 	response    string
+	roster      *invitation.Roster // nil: it does not lead into a group call
 
 	expectation *expectation // nil unless only a push has announced it; see expect.go
 }
@@ -27,7 +28,7 @@ func newRemote(c *Client, n *invitation.Notice) *RemoteInvitation {
 	r := &RemoteInvitation{common: common{
 		c: c, side: invitation.Callee, peer: n.Peer, content: n.Content, channelID: n.ChannelID,
 		peerProfile: n.PeerProfile.OrNil(), video: n.Video,
-	}, neverMerges: n.Separate, interrupts: n.Interrupts}
+	}, neverMerges: n.Separate, interrupts: n.Interrupts, roster: n.Roster}
 	r.remote = r
 	return r
 }

@@ -157,7 +157,7 @@ func (c *Client) sendRequest(p *pending) {
 	if call == nil {
 		call = &p.call
 	}
-	if p.inv == nil || !p.inv.expected() {
+	if p.inv == nil || !p.inv.expected() && !c.unsupported(p) {
 		p.sent = c.send(invitation.Up{Call: call}) || p.sent
 	}
 	c.armTimer(p.retryAt)

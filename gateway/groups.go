@@ -16,8 +16,12 @@ type groupBackend interface {
 	) (*invitation.Addition, invitation.Cause)
 }
 
-// addAgain is when a device repeats an add whose node does not know the call's members yet.
-const addAgain = 200 * time.Millisecond
+// An add that follows the answer at once has to wait until the node has heard from the other members. The gateway tries
+// it addTries times at the interval addAgain, and then leaves the repetitions to the device.
+const (
+	addAgain = 50 * time.Millisecond
+	addTries = 10
+)
 
 // prepareAdd replaces what a device says in the Adds of its send with what the backend knows. Its Error is OK if the
 // send may go on. The API's sends are already prepared.
@@ -31,6 +35,10 @@ func (g *Gateway) prepareAdd(user invitation.User, device invitation.Device, up 
 		ctx, cancel := context.WithTimeout(context.Background(), g.config.HookTimeout)
 		defer cancel()
 		a, why = b.PrepareAdd(ctx, user, device, up.Call)
+		for tries := 1; why == invitation.NodeRecovering && tries < addTries; tries++ {
+			time.Sleep(addAgain)
+			a, why = b.PrepareAdd(ctx, user, device, up.Call)
+		}
 	}
 	if why == "" {
 		up.Call = new(*up.Call) // an in-process client still uses the original
@@ -40,7 +48,7 @@ func (g *Gateway) prepareAdd(user invitation.User, device invitation.Device, up 
 	if code := why.CallError(); code != invitation.Unavailable {
 		return invitation.Answer{Error: code, Refusal: why.Refusal()}
 	}
-	return invitation.Answer{Error: invitation.Unavailable, Refusal: why.Refusal(), RetryAfter: addAgain}
+	return invitation.Answer{Error: invitation.Unavailable, Refusal: why.Refusal(), RetryAfter: addTries * addAgain}
 }
 
 // addQueues make the adds of each connection run one after another. So each add sees the guests of the earlier ones,

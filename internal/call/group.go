@@ -158,6 +158,9 @@ func (l *leg) advanceGroup(s *Step) {
 		l.advanceSeeking(s)
 		return
 	}
+	if p := l.firstGuest(s.Now); p != nil && p.sentAt == 0 { // its first Sync has probably come before this leg's answer
+		l.sendSync(s, p, true)
+	}
 	if s.reached(g.notifyAt) {
 		g.notifyAt, g.notifiedAt = 0, s.Now
 		l.changed()
@@ -172,6 +175,16 @@ func (l *leg) advanceGroup(s *Step) {
 	if l.list(s); settled {
 		l.fire(onDropped)
 	}
+}
+
+// firstGuest returns the callee who has answered this device's open call, as long as the leg waits for that callee's
+// home. The device already counts the callee as a member, so it gets no roster until then.
+func (l *leg) firstGuest(now Time) *peer {
+	g, p := l.group, l.member(l.link.peer)
+	if g.shown != nil || l.own.Stay != 0 || p == nil || p.status != ticket.Invited || l.own.clock(now) >= arrivalTime {
+		return nil
+	}
+	return p
 }
 
 // groupDeadlines passes the times at which advanceGroup has something to do.
@@ -225,7 +238,7 @@ func (l *leg) roster(now Time) *invitation.Roster {
 // updateRoster makes a view and the listings due if the roster has changed.
 func (l *leg) updateRoster(now Time) {
 	g, r := l.group, l.roster(now)
-	if g.shown != nil && slices.Equal(g.shown.Members, r.Members) {
+	if l.firstGuest(now) != nil || g.shown != nil && slices.Equal(g.shown.Members, r.Members) {
 		return
 	}
 	sameState := func(a, b invitation.Member) bool { return a.State == b.State }

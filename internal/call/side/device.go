@@ -48,7 +48,7 @@ func (d *Device) Welcome(s *Step, grace, maxAbsence time.Duration, maxMessage in
 func (d *Device) Disconnected(s *Step) {
 	if d.online {
 		d.online, d.offlineAt = false, s.Now
-		d.eachLeg(s, func(l *Leg) { l.texts.pause() })
+		d.eachLeg(s, func(l *Leg) { l.eachTexts((*texts).pause) })
 	}
 }
 
@@ -114,7 +114,7 @@ func (d *Device) Send(s *Step, text string, legs ...*Leg) Rejection {
 		if l.Over() {
 			continue
 		}
-		if !l.backlog().Fits(text) {
+		if !l.backlog(&l.texts).Fits(text) {
 			return Rejection{Cause: invitation.MessageBacklog}
 		}
 		frames += invitation.MessageFrames(text) * max(len(l.texts.streams), 1)
@@ -124,7 +124,7 @@ func (d *Device) Send(s *Step, text string, legs ...*Leg) Rejection {
 	}
 	for _, l := range legs {
 		if !l.Over() {
-			l.send(s, text)
+			l.send(s, &l.texts, text)
 			l.finish(s)
 		}
 	}

@@ -11,6 +11,7 @@ type seat struct {
 	video     bool
 	allowed   bool // this app is joinable
 	open      bool // both apps are
+	canAdd    bool
 }
 
 // AllowJoin makes the leg joinable. Call it before Accepted. The arguments are for the user's other devices.
@@ -63,7 +64,7 @@ func (l *Leg) followPeer(s *Step, p invitation.PeerLeg) {
 		return
 	}
 	if l.peerDevice = p.Device; len(t.streams) > 0 {
-		*t = texts{unread: t.unread, earlier: l.Sent(), earlierAcked: l.Acknowledged()}
+		t.restart()
 		s.emit(Event{Kind: PeerJoined, Leg: l})
 	}
 }

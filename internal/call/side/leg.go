@@ -1,6 +1,7 @@
 package side
 
 import (
+	"cmp"
 	"time"
 
 	"github.com/ringfleet/ringfleet/invitation"
@@ -71,6 +72,9 @@ type Leg struct {
 	media   media
 	seat    seat
 	texts   texts
+	unread  Backlog
+	group   *group // nil: the call has two users
+	room    *invitation.Room
 }
 
 // NewLeg returns the leg for an invitation. legID is a random number other than 0. The device tracks the leg only after
@@ -110,6 +114,9 @@ func (l *Leg) Accepted(s *Step, confirmed invitation.Device, busy bool) {
 		l.peerDevice = confirmed
 		l.peerSeen = l.texts.answered(confirmed)
 	}
+	if l.group != nil && l.group.id.IsZero() {
+		l.adoptPeer()
+	}
 	switch {
 	case l.end == nil:
 		l.report(s)
@@ -147,7 +154,7 @@ func (l *Leg) HangUp(s *Step, text string) {
 func (l *Leg) endWith(s *Step, next stage) {
 	l.endedAt = s.Now
 	l.report(s)
-	l.texts.discard()
+	l.eachTexts((*texts).discard)
 	if next == hangingUp && l.reported && !l.settled {
 		l.stage = hangingUp
 		l.device.hangingUp++
@@ -181,6 +188,9 @@ func (l *Leg) frame(now Time) *invitation.Leg {
 	if l.endedAt != 0 {
 		r.End = l.end
 	}
+	if l.group != nil {
+		r.Group = l.group.frame()
+	}
 	if l.device.maxAbsence == 0 || !l.Answered() && l.stage != joining {
 		return r
 	}
@@ -201,7 +211,11 @@ func (l *Leg) receiveView(s *Step, v *invitation.LegView) {
 	case l.stage == joining:
 	case v.End == nil && l.stage <= talking:
 		l.unsupported = v.Unsupported
-		l.receivePeers(s, v.Peers)
+		if v.Roster != nil {
+			l.receiveRoster(s, v.Roster)
+		} else if l.group == nil {
+			l.receivePeers(s, v.Peers)
+		}
 		l.receiveTerms(s, v)
 	case v.End == nil:
 	case l.stage == hangingUp:
@@ -227,11 +241,16 @@ func (l *Leg) receiveTerms(s *Step, v *invitation.LegView) {
 			peerHold = p.Hold
 		}
 	}
+	if l.group != nil {
+		peerHold = l.allHold()
+	}
 	maxTalk := l.maxTalk
 	if l.device.maxAbsence != 0 {
 		maxTalk = v.MaxTalk
 	}
-	if maxTalk != l.maxTalk || v.Joinable != l.seat.open || peerHold != l.media.peerHold {
+	if maxTalk != l.maxTalk || v.Joinable != l.seat.open || peerHold != l.media.peerHold ||
+		v.CanAdd != l.seat.canAdd || v.Room != nil {
+		l.seat.canAdd, l.room = v.CanAdd, cmp.Or(v.Room, l.room)
 		l.maxTalk, l.seat.open, l.media.peerHold = maxTalk, v.Joinable, peerHold
 		s.emit(Event{Kind: Changed, Leg: l})
 	}
@@ -243,7 +262,7 @@ func (l *Leg) welcome(s *Step) {
 	}
 	l.report(s)
 	if l.device.online {
-		l.texts.resume(s.Now)
+		l.eachTexts(func(t *texts) { t.resume(s.Now) })
 	}
 }
 
@@ -260,7 +279,7 @@ func (l *Leg) sessionEnded(s *Step) {
 }
 
 func (l *Leg) tick(s *Step) {
-	l.repeat(s)
+	l.eachTexts(func(t *texts) { l.repeat(s, t) })
 	if at := l.mediaFailsAt(); at != 0 && at <= s.Now {
 		l.media.state = MediaFailed
 		s.emit(Event{Kind: Changed, Leg: l})
@@ -330,12 +349,15 @@ func (l *Leg) finish(s *Step) {
 		l.peerState = state
 		s.emit(Event{Kind: PeerChanged, Leg: l})
 	}
-	l.device.due = invitation.Earliest(l.device.due, invitation.Earliest(l.stageEndsAt(), l.texts.deadline()))
+	l.device.due = invitation.Earliest(l.device.due, l.stageEndsAt())
+	l.eachTexts(func(t *texts) { l.device.due = invitation.Earliest(l.device.due, t.deadline()) })
 	l.device.timersDue = invitation.Earliest(l.device.timersDue, invitation.Earliest(l.timeIsUpAt(), l.mediaFailsAt()))
 }
 
 func (l *Leg) currentPeer() PeerState {
 	switch {
+	case l.group != nil:
+		return l.groupState()
 	case l.device.unsupported && !l.reported, l.unsupported:
 		return PeerUnsupported
 	case !l.device.unsupported && l.texts.connected():

@@ -36,7 +36,22 @@ type media struct {
 }
 
 // ReportMedia notes whether the media from the other side is connected.
-func (l *Leg) ReportMedia(s *Step, connected bool) {
+func (l *Leg) ReportMedia(s *Step, connected bool) { l.ReportMemberMedia(s, l.peer, connected) }
+
+// ReportMemberMedia is ReportMedia for any user in the call.
+func (l *Leg) ReportMemberMedia(s *Step, user invitation.User, connected bool) {
+	switch m := l.member(user); {
+	case m != nil && m.State.Seated():
+		changed := m.heard != connected
+		m.heard = connected
+		l.setMedia(s, l.anyMember(func(m *member) bool { return m.heard }), changed)
+	case len(l.members()) == 0 && user == l.peer:
+		l.setMedia(s, connected, false)
+	}
+}
+
+// setMedia notes whether any media is connected. changed is set if the node needs a report in any case.
+func (l *Leg) setMedia(s *Step, connected, changed bool) {
 	next := l.media.state
 	switch {
 	case connected:
@@ -46,8 +61,12 @@ func (l *Leg) ReportMedia(s *Step, connected bool) {
 	case next == MediaUnreported:
 		next = MediaConnecting
 	}
-	if next != l.media.state && !l.Over() {
+	switch {
+	case l.Over():
+	case next != l.media.state:
 		l.media.state, l.media.since = next, s.Now
+		l.reportChange(s)
+	case changed:
 		l.reportChange(s)
 	}
 }

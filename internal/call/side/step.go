@@ -21,13 +21,14 @@ type EventKind uint8
 
 // The kinds of event. A leg has no event after Ended.
 const (
-	Received     EventKind = iota + 1 // Text has arrived in the call, from Device
-	Acknowledged                      // [Leg.Acknowledged] has grown
-	PeerChanged                       // [Leg.Peer] has changed
-	Changed                           // [Leg.Media], [Leg.Hold], [Leg.EndsAt] or [Leg.Joinable] has changed
-	Joined                            // the leg has taken over its call
-	PeerJoined                        // a new leg has replaced the other side
-	Ended                             // [Leg.End] is set; it comes once
+	Received       EventKind = iota + 1 // Text has arrived in the call, from Device
+	Acknowledged                        // [Leg.Acknowledged] has grown
+	PeerChanged                         // [Leg.Peer] has changed
+	Changed                             // Media, Hold, EndsAt, Joinable, CanAdd or Room of the leg has changed
+	Joined                              // the leg has taken over its call
+	PeerJoined                          // a new leg has replaced the other side
+	MembersChanged                      // [Leg.Members] has changed
+	Ended                               // [Leg.End] is set; it comes once
 
 	PeerTextReceived // Text has arrived from User, without a call
 	PeerTextDone     // the text that [Device.SendToUser] has numbered Seq has a Result

@@ -1,6 +1,7 @@
 package side
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/ringfleet/ringfleet/invitation"
@@ -15,9 +16,11 @@ const (
 	maxStreams = 128
 )
 
-// texts are the messages of a leg. All streams carry the same texts with the same numbers, so there is one log.
+// texts are the messages of a leg for one user. All streams carry the same texts with the same numbers, so there is one
+// log.
 type texts struct {
-	log     []string // the texts that were sent, except for the oldest `dropped` ones
+	peer    invitation.User // set in a group
+	log     []string        // the texts that were sent, except for the oldest `dropped` ones
 	dropped uint32
 	// replayed is how many texts a caller had sent when the call was answered. The caller keeps these texts until a later
 	// text is acknowledged. The reason is that the accepting app may have been restarted while the call rang, and then
@@ -27,7 +30,6 @@ type texts struct {
 	// earlier counts the texts for earlier legs of the other side, which a join has replaced. The numbers above and in the
 	// streams leave them out. earlierAcked is what Leg.Acknowledged was at that join.
 	earlier, earlierAcked uint32
-	unread                Backlog
 	streams               []stream
 }
 
@@ -44,11 +46,22 @@ type stream struct {
 }
 
 // Sent returns the number of the last text that the app has sent. The first has the number 1.
-func (l *Leg) Sent() uint32 { return l.texts.earlier + l.texts.dropped + uint32(len(l.texts.log)) }
+func (l *Leg) Sent() uint32 { return l.texts.sent() }
+
+func (t *texts) sent() uint32 { return t.earlier + t.dropped + uint32(len(t.log)) }
+
+func (t *texts) acknowledged() uint32 { return t.earlier + t.acked }
+
+// restart gives up the streams and their texts, because the user has a new leg or has left.
+func (t *texts) restart() {
+	if len(t.streams) > 0 {
+		*t = texts{peer: t.peer, earlier: t.sent(), earlierAcked: t.acknowledged()}
+	}
+}
 
 // Acknowledged returns the number up to which the texts have arrived. While the invitation rings, that is the highest
 // number of any device of the other side. Afterwards only the device in the call counts, so the number may fall.
-func (l *Leg) Acknowledged() uint32 { return l.texts.earlier + l.texts.acked }
+func (l *Leg) Acknowledged() uint32 { return l.texts.acknowledged() }
 
 // Dropped reports whether a text was still unacknowledged at the last event PeerJoined. Acknowledged counts such a text,
 // although it may not have arrived.
@@ -62,12 +75,11 @@ func (l *Leg) CopyTexts(from *Leg) { l.texts.log, l.media = slices.Clone(from.te
 
 // Read notes that the app has consumed the text of a Received event. While too many texts are unread, no further text
 // is acknowledged.
-func (l *Leg) Read(text string) { l.texts.unread.Remove(text) }
+func (l *Leg) Read(text string) { l.unread.Remove(text) }
 
 // backlog returns the texts that wait for the other side. While the invitation rings, all texts wait, because another
 // device may still appear.
-func (l *Leg) backlog() (b Backlog) {
-	t := &l.texts
+func (l *Leg) backlog(t *texts) (b Backlog) {
 	waiting := t.log
 	if l.stage == talking {
 		waiting = t.log[max(t.acked, t.dropped)-t.dropped:]
@@ -78,17 +90,16 @@ func (l *Leg) backlog() (b Backlog) {
 	return b
 }
 
-func (l *Leg) send(s *Step, text string) {
-	l.texts.log = append(l.texts.log, text)
-	for i := range l.texts.streams {
-		to := &l.texts.streams[i]
-		l.transmit(s, to, to.sent)
+func (l *Leg) send(s *Step, t *texts, text string) {
+	t.log = append(t.log, text)
+	for i := range t.streams {
+		to := &t.streams[i]
+		l.transmit(s, t, to, to.sent)
 	}
 }
 
 // transmit sends the texts with numbers above `after` to a leg of the other side, as far as the window allows.
-func (l *Leg) transmit(s *Step, to *stream, after uint32) {
-	t := &l.texts
+func (l *Leg) transmit(s *Step, t *texts, to *stream, after uint32) {
 	if !l.device.online || !to.connected || l.Over() || to.acked < t.dropped {
 		return
 	}
@@ -103,7 +114,7 @@ func (l *Leg) transmit(s *Step, to *stream, after uint32) {
 		if seq := to.acked + uint32(i) + 1; seq > after {
 			to.sent = max(to.sent, seq)
 			s.send(invitation.Talk{Message: &invitation.CallMessage{
-				ID: l.id, PeerLegID: to.legID, Seq: seq, Ack: to.received, Text: text,
+				ID: l.id, PeerLegID: to.legID, Seq: seq, Ack: to.received, Text: text, Peer: t.peer,
 			}})
 		}
 	}
@@ -112,10 +123,10 @@ func (l *Leg) transmit(s *Step, to *stream, after uint32) {
 	}
 }
 
-func (l *Leg) repeat(s *Step) {
-	for i := range l.texts.streams {
-		if to := &l.texts.streams[i]; to.repeater.due(s.Now) {
-			l.transmit(s, to, to.acked)
+func (l *Leg) repeat(s *Step, t *texts) {
+	for i := range t.streams {
+		if to := &t.streams[i]; to.repeater.due(s.Now) {
+			l.transmit(s, t, to, to.acked)
 		}
 	}
 }
@@ -138,10 +149,10 @@ func (l *Leg) receivePeers(s *Step, peers []invitation.PeerLeg) {
 		l.peerSeen = l.peerDevice != ""
 		if to := t.streamFor(p); to != nil {
 			to.listed, to.connected = true, p.Connected
-			l.transmit(s, to, to.acked)
+			l.transmit(s, t, to, to.acked)
 		}
 	}
-	l.countAcks(s)
+	l.countAcks(s, t)
 }
 
 // streamFor returns the stream for a leg of the other side, which it adds if needed; nil if there is no room.
@@ -170,30 +181,34 @@ func (t *texts) find(legID uint32) *stream {
 // receiveMessage handles a text or an acknowledgement. It drops a message from a leg that no view has listed, because
 // that leg's device is not known. The sender repeats the message.
 func (l *Leg) receiveMessage(s *Step, m *invitation.CallMessage) {
-	t := &l.texts
+	t, user := &l.texts, cmp.Or(m.Peer, l.peer)
+	if sender := l.member(user); sender != nil {
+		t = sender.texts
+	}
 	from := t.find(m.PeerLegID)
-	if from == nil || l.stage == ended {
+	if from == nil || user != cmp.Or(t.peer, l.peer) || l.stage == ended {
 		return
 	}
-	if m.Seq == from.received+1 && !l.Over() && t.unread.Fits(m.Text) {
+	if m.Seq == from.received+1 && !l.Over() && l.unread.Fits(m.Text) {
 		from.received++
-		t.unread.Add(m.Text)
-		s.emit(Event{Kind: Received, Leg: l, User: l.peer, Device: from.device, Text: m.Text})
+		l.unread.Add(m.Text)
+		s.emit(Event{Kind: Received, Leg: l, User: user, Device: from.device, Text: m.Text})
 	}
 	if m.Seq != 0 {
-		s.send(invitation.Talk{Message: &invitation.CallMessage{ID: l.id, PeerLegID: from.legID, Ack: from.received}})
+		s.send(invitation.Talk{Message: &invitation.CallMessage{
+			ID: l.id, PeerLegID: from.legID, Ack: from.received, Peer: t.peer,
+		}})
 	}
 	if ack := min(m.Ack, from.sent); ack > from.acked {
 		from.acked = ack
 		from.repeater.stop()
-		l.transmit(s, from, from.sent)
-		l.countAcks(s)
+		l.transmit(s, t, from, from.sent)
+		l.countAcks(s, t)
 	}
 }
 
 // countAcks updates Acknowledged, and drops the texts that no leg of the other side is going to need.
-func (l *Leg) countAcks(s *Step) {
-	t := &l.texts
+func (l *Leg) countAcks(s *Step, t *texts) {
 	before := t.acked
 	if t.recount(); t.acked > before {
 		s.emit(Event{Kind: Acknowledged, Leg: l})
@@ -224,11 +239,13 @@ func (t *texts) recount() {
 // later texts.
 func (l *Leg) receiveError(s *Step, e *invitation.MessageError) {
 	first := false
-	for i := range l.texts.streams {
-		to := &l.texts.streams[i]
-		to.repeater.postpone(s.Now.Add(e.RetryAfter))
-		first = first || e.Seq == to.acked+1
-	}
+	l.eachTexts(func(t *texts) {
+		for i := range t.streams {
+			to := &t.streams[i]
+			to.repeater.postpone(s.Now.Add(e.RetryAfter))
+			first = first || e.Seq == to.acked+1
+		}
+	})
 	if e.Error == invitation.NotFound && first { // the frame of the leg was lost
 		l.report(s)
 	}

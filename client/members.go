@@ -1,0 +1,276 @@
+package client
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/ringfleet/ringfleet/internal/call/side"
+	"github.com/ringfleet/ringfleet/invitation"
+)
+
+// This file has the calls with more than two users: docs/groups.md.
+
+// ErrMemberMissed means that a member of a group may have missed a text. The member has left, has a new leg, or had too
+// many texts waiting.
+var ErrMemberMissed = errors.New("client: a member of the call may have missed a text")
+
+// CallOpen rings several users for an open call, which is answered when the first accepts. The others keep ringing, and
+// all may join, leave and return while it lasts. It needs [Options.Groups]. The errors are as for [Client.CallTeam] and
+// [Call.Add].
+func (c *Client) CallOpen(ctx context.Context, callees []invitation.User, options CallOptions) (*Call, error) {
+	g := c.newTeam(callees, options)
+	if g.open = true; len(g.members) == 0 || ctx.Err() != nil {
+		return nil, g.Send(ctx)
+	}
+	if len(g.members) >= invitation.MaxMembers {
+		return nil, causeError(invitation.CallFull)
+	}
+	if err := c.lockToInvite(ctx); err != nil {
+		return nil, err
+	}
+	if err := cmp.Or(c.sessionError(), c.groupsError()); err != nil {
+		c.unlockAndFlush()
+		return nil, err
+	}
+	p := c.usePhone()
+	sameCallee := func(a, b *LocalInvitation) bool { return a.peer == b.peer }
+	for _, call := range p.calls { // a double click rings once
+		if call.decider == nil && !call.hungUp && slices.EqualFunc(call.adds, g.members, sameCallee) {
+			c.unlockAndFlush()
+			return call, nil
+		}
+	}
+	call := p.add(g.commons()...)
+	call.adds, g.sent = slices.Clone(g.members), true
+	for _, l := range g.members {
+		l.adds = &invitation.Addition{Open: true}
+		l.branch.leg.BeginOpen(g.name)
+	}
+	return call.afterSend(ctx, g.send(ctx, slices.Clone(g.members)))
+}
+
+func (c *Client) groupsError() error {
+	if !c.options.Groups || c.conn != nil && c.conn.welcomed && !c.conn.groups {
+		return causeError(invitation.GroupsUnsupported)
+	}
+	return nil
+}
+
+// unsupported reports whether a request is an add that the connection's node would offer as a call of two.
+func (c *Client) unsupported(p *pending) bool {
+	return p.call.Adds != nil && p.call.Adds.Roster == nil && c.groupsError() != nil
+}
+
+// rejectUnsupported ends the adds that a new connection's node cannot take.
+func (c *Client) rejectUnsupported() {
+	for _, p := range c.sortedPending() {
+		if c.unsupported(p) && p.call.Resumed == nil {
+			c.receiveSendAnswer(p, &invitation.Answer{
+				Error: invitation.Forbidden, Refusal: invitation.GroupsUnsupported.Refusal(),
+			})
+		}
+	}
+}
+
+// SetAddition makes the invitation lead into a group call, with terms that a node has prepared. It is for the node's own
+// API; apps use [Call.Add]. After Send it returns ALREADY_SENT and changes nothing.
+func (l *LocalInvitation) SetAddition(a *invitation.Addition) error {
+	return l.set(func() { l.adds = a })
+}
+
+// Add rings another user for an active call, and returns how that invitation has ended. After an accept it also waits
+// until the user is a member. Of the options it uses Content and Timers. The invitation is canceled when ctx is done or
+// the call ends.
+//
+// The errors are as for [LocalInvitation.Send], with the further causes NO_SUCH_CALL, GROUPS_UNSUPPORTED, ALREADY_MEMBER,
+// CALL_FULL and MEMBER_REMOVED.
+func (call *Call) Add(ctx context.Context, user invitation.User, options CallOptions) (Answer, error) {
+	c, l := call.c, call.c.NewLocalInvitation(user)
+	c.mu.Lock()
+	w, err := call.beginAdd(ctx, l, options)
+	c.unlockAndFlush()
+	if err != nil {
+		return Answer{}, err
+	}
+	if _, err = c.awaitAnswer(ctx, w); err == nil {
+		err = l.Wait(ctx)
+	}
+	c.mu.Lock()
+	defer c.unlockAndFlush()
+	call.adds = slices.DeleteFunc(call.adds, func(o *LocalInvitation) bool { return o == l })
+	if err != nil {
+		_ = l.withdraw(false) // it may have ended
+		return Answer{}, err
+	}
+	answer := (&branch{inv: &l.common}).answer()
+	return answer, call.wait(ctx, func() bool {
+		return !answer.Accepted() || call.ended || call.main.leg.MemberState(user) != invitation.MemberRinging
+	})
+}
+
+func (call *Call) beginAdd(ctx context.Context, l *LocalInvitation, options CallOptions) (*waiter, error) {
+	if err := cmp.Or(context.Cause(ctx), call.c.groupsError()); err != nil {
+		return nil, err
+	}
+	if call.state() != CallActive {
+		return nil, causeError(invitation.NoSuchCall)
+	}
+	l.content, l.timers = options.Content, &options.Timers
+	l.channelID, l.video = call.main.inv.channelID, call.main.inv.video && !call.audioOnly
+	l.adds = &invitation.Addition{To: call.main.id()}
+	w, err := l.beginSend()
+	if err == nil {
+		call.adds = append(call.adds, l)
+	}
+	return w, err
+}
+
+// cancelAdds cancels the invitations into a call that this side leaves.
+func (call *Call) cancelAdds() {
+	for _, l := range call.adds {
+		_ = l.withdraw(false) // it may have ended, or have been confirmed
+	}
+}
+
+// releaseBranches ends the legs of an open call that another of its legs carries. Their invitations go on as adds.
+func (call *Call) releaseBranches(branches []*branch) {
+	p := call.phone()
+	s := p.newStep()
+	for _, b := range branches {
+		if b != call.main && b.leg.InGroup() {
+			b.inv.branch, b.leg.Owner = nil, nil
+			b.leg.NotAccepted(s)
+		}
+	}
+	p.apply(s)
+}
+
+// CanAdd reports whether the call is active, and all its apps have [Options.Groups].
+func (call *Call) CanAdd() bool { return read(call, func() bool { return call.main.leg.CanAdd() }) }
+
+// GroupID returns the id that all members and the back end have for a group. It is zero in a call of two.
+func (call *Call) GroupID() invitation.ID {
+	return read(call, func() invitation.ID {
+		id, _ := call.main.leg.Group()
+		return id
+	})
+}
+
+// Open reports whether everybody who was invited may join, leave and return while the call lasts.
+func (call *Call) Open() bool {
+	return read(call, func() bool {
+		_, open := call.main.leg.Group()
+		return open
+	})
+}
+
+// Room returns what the app needs to join the call's room on the deployment's LiveKit server, or nil. The token is
+// renewed during the call.
+func (call *Call) Room() *invitation.Room {
+	return read(call, func() *invitation.Room { return call.main.leg.Room() })
+}
+
+// Members returns the other users of the call. A call of two has one.
+func (call *Call) Members() []invitation.Member { return read(call, call.members) }
+
+func (call *Call) members() (all []invitation.Member) {
+	leg := call.main.leg
+	if id, _ := leg.Group(); !id.IsZero() {
+		return leg.Members()
+	}
+	add := func(inv *common, state invitation.MemberState) {
+		_, hold := leg.Hold()
+		all = append(all, invitation.Member{
+			User: inv.peer, Profile: inv.peerProfile.OrZero(), State: state, Hold: hold, Leads: inv.side == invitation.Callee,
+		})
+	}
+	for _, b := range call.branches {
+		switch {
+		case b.inv.local != nil && !b.leg.Answered():
+			if !b.leg.Over() {
+				add(b.inv, invitation.MemberRinging)
+			}
+		case call.peerState() == PeerReconnecting:
+			add(b.inv, invitation.MemberReconnecting)
+		default:
+			add(b.inv, invitation.MemberConnected)
+		}
+	}
+	for _, l := range call.adds {
+		if leg.InGroup() && l.branch == nil && l.list == &call.c.live {
+			add(&l.common, invitation.MemberRinging)
+		}
+	}
+	return all
+}
+
+// OnMembers sets the function that is called with [Call.Members], now and after each change. It is called like the other
+// callbacks, and once for several changes if it is slow. From now on [Call.Send] leaves out a newcomer until f, Members
+// or [Call.Add] has reported that user.
+func (call *Call) OnMembers(f func([]invitation.Member)) {
+	call.c.mu.Lock()
+	defer call.c.unlockAndFlush()
+	call.main.leg.Members()
+	call.onMembers, call.shownMembers, call.membersDue = f, nil, true
+	call.queueChange()
+}
+
+// membersHandler returns what an event callChanged does about the members.
+func (call *Call) membersHandler() func() {
+	f, before := call.onMembers, call.shownMembers
+	if call.membersDue = false; f == nil {
+		return func() {}
+	}
+	members := call.members()
+	call.shownMembers = members
+	return func() {
+		if !slices.Equal(before, members) {
+			f(slices.Clone(members))
+		}
+	}
+}
+
+// SendTo is [Call.Send] for one member. The error is NOT_FOUND if that user is not in the call.
+func (call *Call) SendTo(user invitation.User, text string) error {
+	if user == "" {
+		return errNoReceiver
+	}
+	return call.send(user, text)
+}
+
+var errNoReceiver = fmt.Errorf("client: the receiver of the text is not in the call: %w", invitation.NotFound)
+
+func (call *Call) sendInGroup(to invitation.User, text string) error {
+	p, leg := call.phone(), call.main.leg
+	if call.onMembers == nil {
+		leg.Members() // the app does not want to be told first
+	}
+	s := p.newStep()
+	n, why := leg.SendInGroup(s, text, to)
+	if p.apply(s); n == 0 && why.Cause == "" {
+		return errNoReceiver
+	}
+	return p.rejected(why)
+}
+
+func (call *Call) flushGroup(ctx context.Context) error {
+	leg := call.main.leg
+	flushed := leg.Flushed()
+	switch err := call.wait(ctx, func() bool { return flushed() || call.ended }); {
+	case err != nil:
+		return err
+	case leg.TakeMissed():
+		return ErrMemberMissed
+	case !flushed():
+		return ErrCallEnded
+	}
+	return nil
+}
+
+// ReportMemberMedia is [Call.ReportMedia] for any member.
+func (call *Call) ReportMemberMedia(user invitation.User, connected bool) {
+	call.changeLegs(func(l *side.Leg, s *side.Step) { l.ReportMemberMedia(s, user, connected) })
+}
