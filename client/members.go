@@ -185,6 +185,7 @@ func (call *Call) members() (all []invitation.Member) {
 		_, hold := leg.Hold()
 		all = append(all, invitation.Member{
 			User: inv.peer, Profile: inv.peerProfile.OrZero(), State: state, Hold: hold, Leads: inv.side == invitation.Callee,
+			LegID: leg.PeerLegID(),
 		})
 	}
 	for _, b := range call.branches {

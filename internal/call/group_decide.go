@@ -94,7 +94,7 @@ func (l *leg) memberLostAt(s *Step, p *peer) Time {
 	case p.Vacated != 0:
 		at = p.vacatedAt.Add(vacancy)
 	case p.heard() && p.Media == invitation.MediaUnreported:
-	case l.hears(p) && l.stage.seated():
+	case l.hears(p) && l.stage.seated(), l.stage.over() && l.mayTalkOn(p):
 		at = longest
 	case p.mutedAt > lastTrace(s.Now, p):
 		at = min(max(p.mutedAt.Add(s.Config.Grace), p.heardUntil), longest)
@@ -102,6 +102,11 @@ func (l *leg) memberLostAt(s *Step, p *peer) Time {
 		at = min(max(at, p.heardUntil), longest)
 	}
 	return max(at, l.link.reportedAt.Add(settleTime), l.home.holdUntil, p.keptUntil)
+}
+
+// mayTalkOn reports whether a missing member may still have media with a third one, and has a home to report its end.
+func (l *leg) mayTalkOn(p *peer) bool {
+	return p.Media == invitation.MediaConnected && p.nodeLostAt == 0 && l.countPeers((*peer).seated) > 1
 }
 
 // giveUpAt returns when the home gives up its own leg. Usually another member says earlier that the seat is lost.

@@ -35,6 +35,9 @@ func (l *leg) describeGroup(now Time) *ticket.Group {
 			m.Held, m.Away = p.clock(p.aliveAt(now)), p.missingSince(now) != 0
 			m.Heard = l.hears(p) && !own.Away && l.stage == talking
 		}
+		if p.status == ticket.Lost && l.stage.over() { // a leg that has left cannot tell whom the others still hear
+			m.Status, m.Away = ticket.Seated, true
+		}
 		out.Members = append(out.Members, m)
 	}
 	l.eachAwaited(now, func(a awaited) { markRinging(out, a.user, true) })
@@ -214,7 +217,7 @@ func (l *leg) learnMember(s *Step, m *ticket.Member) {
 	case m.Heard && sameLeg:
 		p.heardUntil = s.Now.Add(wordTime)
 	}
-	if m.Reported && (m.Status >= ticket.Left && sameStay || m.Status == p.status && sameLeg) {
+	if m.Reported && (m.Status >= ticket.Left && sameStay || p.status == ticket.Lost && sameLeg) {
 		p.reported = true
 	}
 }

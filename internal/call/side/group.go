@@ -98,14 +98,27 @@ func (l *Leg) eachTexts(f func(*texts)) {
 	}
 }
 
-// adoptPeer makes the other side of the leg's invitation the first member, with the texts and the media that it has.
-func (l *Leg) adoptPeer() {
-	t, last := &l.texts, stream{}
+// lastStream returns the stream of the other side's latest leg in a call of two; the zero value if there is none.
+func (t *texts) lastStream() (last stream) {
 	for _, o := range t.streams {
 		if o.listed || !last.listed {
 			last = o
 		}
 	}
+	return last
+}
+
+// PeerLegID returns the other side's leg in an answered call of two; 0 if it is not known.
+func (l *Leg) PeerLegID() uint32 {
+	if !l.Answered() {
+		return 0
+	}
+	return l.texts.lastStream().legID
+}
+
+// adoptPeer makes the other side of the leg's invitation the first member, with the texts and the media that it has.
+func (l *Leg) adoptPeer() {
+	t, last := &l.texts, l.texts.lastStream()
 	t.peer, t.streams = l.peer, []stream{last}
 	l.group.members = []*member{{
 		Member: invitation.Member{User: l.peer, State: invitation.MemberConnected, LegID: last.legID},

@@ -29,6 +29,7 @@ type setup struct {
 	callWaiting  bool
 	joinCrossing bool
 	joinable     bool
+	groups       bool
 	ownProcess   bool          // the adapter may be killed or stopped. In a pair it holds only for the tested SDK
 	nodes        []*fleet.Node // the default is all nodes of the site
 }
@@ -95,7 +96,7 @@ func (s *scene) create(k *sdk, name string, o setup) *phone {
 	p.do(command{
 		Do: "create", URLs: urls, User: p.user, Device: p.device, Tokens: s.site.secret != nil, Listen: o.listen,
 		Messages: o.messages, CallWaiting: o.callWaiting, JoinCrossing: o.joinCrossing, Name: o.claimedName,
-		Joinable: o.joinable,
+		Joinable: o.joinable, Groups: o.groups,
 	})
 	return p
 }

@@ -48,6 +48,11 @@ func (r *runner) run(ctx context.Context) (err error) {
 		for _, k := range r.tested {
 			r.runPart(k.name, func() { r.test(ctx, k) })
 		}
+		if len(r.tested) > 1 && r.only.MatchString(allInOneCall.name) {
+			r.runPart("all SDKs", func() {
+				r.record(ctx, "all", allInOneCall.name, func() error { return r.play(ctx, allInOneCall, r.reference, noRole) })
+			})
+		}
 	}
 	total := r.report.total
 	if err := context.Cause(ctx); err != nil {

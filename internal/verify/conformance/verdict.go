@@ -34,6 +34,7 @@ type side struct {
 	started  string // the command that started it; empty if it came in
 	several  bool   // a group or a team, whose outcome may belong to an invitation with another id
 	during   period
+	grouped  bool // the call has had a third user, so its scenario checks its messages
 	shown    int
 	outcome  *event
 	ended    *event
@@ -136,6 +137,8 @@ func (s *side) observe(e *event, at time.Time) error {
 			return fmt.Errorf("%s: a call ends once, after its outcome, but got %v", s.name, e)
 		}
 		s.ended = e
+	case "members":
+		s.grouped = true
 	case "message":
 		s.received = append(s.received, e.Text)
 	}
@@ -185,7 +188,7 @@ func checkSides(sides []*side, complete bool, hadOutage func(period) bool) error
 	if v := judge.CheckAgreement(callerRecord, records, excuse); v != nil {
 		return fmt.Errorf("%s: %w", caller.name, v)
 	}
-	if len(callees) != 1 || caller.several {
+	if len(callees) != 1 || caller.several || caller.grouped {
 		return nil
 	}
 	final := complete && callerRecord.End == device.Accepted

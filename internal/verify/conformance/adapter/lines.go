@@ -17,7 +17,7 @@ type Command struct {
 
 	// The fields of create.
 	URLs         []string `json:"urls,omitempty"`
-	User         string   `json:"user,omitempty"` // also of sendMessage
+	User         string   `json:"user,omitempty"` // also of send, sendMessage and reportMedia
 	Device       string   `json:"device,omitempty"`
 	Tokens       bool     `json:"tokens,omitempty"`
 	Listen       string   `json:"listen,omitempty"` // "call" or "invitation"; also of listen
@@ -25,6 +25,7 @@ type Command struct {
 	CallWaiting  bool     `json:"callWaiting,omitempty"`
 	JoinCrossing bool     `json:"joinCrossing,omitempty"`
 	Joinable     bool     `json:"joinable,omitempty"`
+	Groups       bool     `json:"groups,omitempty"`
 	Name         string   `json:"name,omitempty"`
 	Picture      string   `json:"picture,omitempty"`
 	Scripted     bool     `json:"scripted,omitempty"`
@@ -113,6 +114,14 @@ type Event struct {
 	Moved       bool    `json:"moved,omitempty"`
 	TimeLimit   bool    `json:"timeLimit,omitempty"`
 
+	// The fields of group calls.
+	GroupID   string   `json:"groupId,omitempty"`
+	Open      bool     `json:"open,omitempty"`
+	Members   []Member `json:"members,omitempty"`
+	CanAdd    bool     `json:"canAdd,omitempty"`
+	RoomURL   string   `json:"roomUrl,omitempty"`
+	RoomToken string   `json:"roomToken,omitempty"`
+
 	// The fields of the events of the fake network.
 	At      float64 `json:"at,omitempty"`
 	Socket  int     `json:"socket,omitempty"`
@@ -122,6 +131,14 @@ type Event struct {
 
 	// Line is the event as the adapter wrote it. It is empty in an event that was not read from an adapter.
 	Line string `json:"-"`
+}
+
+// A Member is another user of a group call.
+type Member struct {
+	User  string `json:"user"`
+	Name  string `json:"name,omitempty"`
+	State string `json:"state"`
+	Held  bool   `json:"held,omitempty"`
 }
 
 // An Error is what an SDK has thrown or returned.
@@ -143,6 +160,8 @@ type Listed struct {
 	Video       bool    `json:"video,omitempty"`
 	Seen        bool    `json:"seen,omitempty"`
 	Missed      bool    `json:"missed,omitempty"`
+	GroupID     string  `json:"groupId,omitempty"`
+	Open        bool    `json:"open,omitempty"`
 	TalkMs      float64 `json:"talkMs,omitempty"`
 }
 

@@ -149,7 +149,7 @@ var eventNames = []string{
 	"turnedAway",
 	"joined",
 	"changed",
-	"peerJoined",
+	"peerJoined", "members", "memberJoined",
 }
 
 func parsePattern(text string) (pattern, error) {

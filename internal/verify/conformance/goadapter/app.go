@@ -55,6 +55,7 @@ func newApp(h *host, c command) *app {
 	options := client.Options{
 		User: invitation.User(c.User), Device: invitation.Device(c.Device), CallWaiting: c.CallWaiting,
 		Observer: a.observe, Profile: invitation.Profile{Name: c.Name, Picture: c.Picture}, Joinable: c.Joinable,
+		Groups: c.Groups,
 	}
 	if h.script != nil {
 		fake := network{h.script, a.name}
@@ -211,6 +212,8 @@ func (a *app) request(ctx context.Context, c command, result *event) (err error)
 		result.User = string(a.client.User())
 	case "logout":
 		a.logout(ctx)
+	case "add":
+		*result, err = a.add(ctx, c)
 	case "send":
 		result.Delivered, err = a.send(ctx, c)
 	case "sendMessage":

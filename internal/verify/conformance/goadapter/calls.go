@@ -17,9 +17,12 @@ func (a *app) call(c command) {
 	options := client.CallOptions{Content: c.Content, ChannelID: c.ChannelID, Timers: timersOf(c), Video: c.Video}
 	var returned *client.Call
 	sent := begin(a.ctx, func(ctx context.Context) (err error) {
-		if len(c.Callees) == 1 {
+		switch {
+		case c.Open:
+			returned, err = a.client.CallOpen(ctx, users(c.Callees), options)
+		case len(c.Callees) == 1:
 			returned, err = a.client.Call(ctx, invitation.User(c.Callees[0]), options)
-		} else {
+		default:
 			returned, err = a.client.CallTeam(ctx, users(c.Callees), options)
 		}
 		return err
@@ -72,6 +75,7 @@ func (a *app) followCall(call *client.Call, sent *task) {
 	ref := a.findRef(call)
 	call.OnPeer(func(state client.PeerState) { a.emit(event{Event: "peer", Ref: ref, State: state.String()}) })
 	a.followChanges(call, ref)
+	a.followMembers(call, ref)
 	received := make(chan struct{})
 	go func() {
 		defer close(received)
@@ -106,11 +110,16 @@ func (a *app) send(ctx context.Context, c command) (delivered bool, err error) {
 	if !ok {
 		return false, fmt.Errorf("%w: there is no call %q", errCommand, c.Ref)
 	}
-	if err = call.Send(c.Text); err == nil {
+	if c.User == "" {
+		err = call.Send(c.Text)
+	} else {
+		err = call.SendTo(invitation.User(c.User), c.Text)
+	}
+	if err == nil {
 		err = call.Flush(ctx)
 	}
 	if errors.Is(err, client.ErrCallEnded) || errors.Is(err, errors.ErrUnsupported) ||
-		errors.Is(err, client.ErrPeerJoined) {
+		errors.Is(err, client.ErrPeerJoined) || errors.Is(err, client.ErrMemberMissed) || errors.Is(err, invitation.NotFound) {
 		return false, nil
 	}
 	return err == nil, err

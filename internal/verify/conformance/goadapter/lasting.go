@@ -17,6 +17,8 @@ func (a *app) setMedia(c command) error {
 		return fmt.Errorf("%w: there is no call %q", errCommand, c.Ref)
 	case c.Do == "hold":
 		call.Hold(c.On)
+	case c.User != "":
+		call.ReportMemberMedia(invitation.User(c.User), c.On)
 	default:
 		call.ReportMedia(c.On)
 	}
@@ -30,7 +32,10 @@ func (a *app) followChanges(call *client.Call, ref string) {
 		for ; joins < call.PeerJoins(); joins++ {
 			a.emit(event{Event: "peerJoined", Ref: ref})
 		}
-		e := event{Event: "changed", Ref: ref, Joinable: call.Joinable()}
+		e := event{Event: "changed", Ref: ref, Joinable: call.Joinable(), CanAdd: call.CanAdd()}
+		if room := call.Room(); room != nil {
+			e.RoomURL, e.RoomToken = room.URL, room.Token
+		}
 		e.Held, e.PeerHeld = call.Held()
 		if media := call.Media(); media != client.MediaUnreported {
 			e.Media = media.String()
@@ -45,10 +50,14 @@ func (a *app) followChanges(call *client.Call, ref string) {
 func (a *app) ongoingCalls(ctx context.Context) (list []adapter.Listed, err error) {
 	calls, err := a.client.OngoingCalls(ctx)
 	for _, c := range calls {
-		list = append(list, adapter.Listed{
+		listed := adapter.Listed{
 			ID: c.ID.String(), PeerName: c.PeerProfile.Name, PeerPicture: c.PeerProfile.Picture, Video: c.Video,
 			TalkMs: float64(c.Talk.Milliseconds()),
-		})
+		}
+		if c.Roster != nil {
+			listed.GroupID, listed.Open = c.Roster.ID.String(), c.Roster.Open
+		}
+		list = append(list, listed)
 	}
 	return list, err
 }

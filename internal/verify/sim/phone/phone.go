@@ -351,7 +351,7 @@ func (p *Phone) applyOutput(l *Line, m device.Output, out *Output) {
 	if m.Request != invitation.NoRequest {
 		p.call(l, invitation.Call{Request: m.Request, Elsewhere: l.Lost}, out)
 	}
-	if m.Word.Kind == invitation.WordConfirmed && l.Send.Group != "" {
+	if m.Word.Kind == invitation.WordConfirmed && l.Send.Group != "" && l.Send.Adds == nil {
 		p.cancelOthers(l, out)
 	}
 	if m.Event != device.NoEvent {

@@ -43,12 +43,17 @@ type app struct {
 
 	offerFrom string // the leg whose offer it has; the media needs the offers of both sides
 	texts     int    // how many have reached its connection
+
+	member *member // nil: the app does not know groups
 }
 
 func (w *world) start(user invitation.User, device invitation.Device) *app {
 	a := &app{
 		Device: facts.Device{User: user, Name: device}, w: w, machine: side.New(1),
 		delay: w.between(time.Millisecond, 150*time.Millisecond),
+	}
+	if w.party != nil {
+		a.member = newMember(a)
 	}
 	w.apps = append(w.apps, a)
 	a.connect()
@@ -61,14 +66,21 @@ func (a *app) connect() {
 	n := w.nodes[w.IntN(len(w.nodes))]
 	switch {
 	case a.stopped || a.node != nil:
-	case n.down || w.balancerDown || a.blocked:
+	case n.down || n.paused || w.balancerDown || a.blocked:
 		w.after(w.between(0, time.Second), a.connect)
 	default:
 		conn, login := w.next(), &invitation.Login{User: a.User, Device: a.Name, Resume: a.stamp != 0, Stamp: a.stamp}
+		if a.member != nil {
+			login = a.member.login(conn)
+		}
 		a.node, a.conn = n, conn
 		w.log("%v connects to %v", a.Device, n.View.Self)
 		// Package sim covers logins under skewed clocks. Here the skew applies only to calls.
-		w.after(a.delay, func() { n.do(func() { n.Connect(a.Device, uint64(w.now)/1e6, conn, 0, login) }) })
+		w.after(a.delay, func() {
+			if !n.paused { // a node closes the logins that have waited during a pause
+				n.do(func() { n.Connect(a.Device, uint64(w.now)/1e6, conn, 0, login) })
+			}
+		})
 	}
 }
 
@@ -99,11 +111,14 @@ func (a *app) stop(logsOut bool) {
 
 func (a *app) say(up *invitation.Up) {
 	if n, conn := a.node, a.conn; n != nil {
-		a.w.after(a.delay, func() { n.do(func() { n.FromDevice(a.Device, conn, up) }) })
+		a.w.after(a.delay, func() { n.do(func() { n.gateway(a, conn, up) }) })
 	}
 }
 
 func (a *app) receive(conn uint64, down *invitation.Down) {
+	if a.member != nil && conn == a.conn && down.Talk == nil {
+		defer a.member.receive(down)
+	}
 	switch {
 	case conn != a.conn:
 	case down.Welcome != nil:
@@ -115,9 +130,10 @@ func (a *app) receive(conn uint64, down *invitation.Down) {
 		a.step(func(s *side.Step) { a.machine.Welcome(s, down.Welcome.CallGrace, maxAbsence, 0) })
 	case down.Talk != nil:
 		if v := down.Talk.View; v != nil && a.User == "mallory" {
-			a.w.require(len(v.Peers) == 0 && v.Joined == nil && v.Ticket == "", "a stranger gets the view %+v", *v)
+			a.w.require(len(v.Peers) == 0 && v.Joined == nil && v.Ticket == "" && v.Roster == nil,
+				"a stranger gets the view %+v", *v)
 		} else if v != nil && *trace {
-			a.w.log("%v gets %v %v %v", a.Device, v.Peers, v.End, v.JoinError)
+			a.w.log("%v gets %v %v %v %v", a.Device, v.Roster, v.Peers, v.End, v.JoinError)
 		}
 		if down.Talk.Message != nil {
 			a.texts++
@@ -139,9 +155,16 @@ func (a *app) step(input func(*side.Step)) {
 		if t.Leg != nil && a.User == "alice" && a.w.aliceLies {
 			a.w.exaggerate(t.Leg)
 		}
+		if t.Leg != nil && a.member != nil {
+			a.member.distort(t.Leg)
+		}
 		a.say(&invitation.Up{Talk: t})
 	}
 	for _, e := range s.Events {
+		if a.member != nil {
+			a.member.handle(&e)
+			continue
+		}
 		switch e.Kind {
 		case side.Received:
 			a.w.require(e.Text != lie, "%v gets a text of a stranger", a.Device)
@@ -204,6 +227,10 @@ func (a *app) hasMedia() bool {
 const mediaDelay = 3 * time.Second
 
 func (a *app) watchMedia() {
+	if a.member != nil {
+		a.member.watchMedia()
+		return
+	}
 	if a.w.kinds[a.User] != modern || a.stopped || a.leg != nil && a.leg.Over() {
 		return
 	}

@@ -77,7 +77,7 @@ var mutants = []struct{ rule, file, old, new string }{
 	},
 	{
 		"a ticket allows for skew", "ticket.go",
-		`age < -ticketMargin`, `age < 0`,
+		`+uint64(ticketMargin.Milliseconds())`, ``,
 	},
 	{
 		"a ticket is renewed", "ticket.go",
@@ -121,7 +121,7 @@ var mutants = []struct{ rule, file, old, new string }{
 	},
 	{
 		"a logout leaves the seat vacant", "device.go",
-		`l.stage == talking && l.open(s)`, `false`,
+		`l.stage == talking && (l.open(s) || l.group != nil)`, `false`,
 	},
 	{
 		"a vacant seat is handed over", "leg.go",
@@ -155,6 +155,75 @@ var mutants = []struct{ rule, file, old, new string }{
 		"an order spares later calls", "order.go",
 		`in.Own.Talk > o.Age`, `true`,
 	},
+	{
+		"a stay that was left cannot be revived", "group_roster.go",
+		`p.status >= ticket.Left && in.End == nil`, `false`,
+	},
+	{
+		"a leg ends when its seat is denied", "group_roster.go",
+		`l.endCall(s, seenBy(l.side, in.YourEnd), endedHere)`, ``,
+	},
+	{
+		"homes pass on whom they know", "group_roster.go",
+		`l.learn(s, &in.Group.Group)`, ``,
+	},
+	{
+		"a lost member can refute that", "group_roster.go",
+		`l.refute(s, m)`, ``,
+	},
+	{
+		"lost members are asked again", "group_roster.go",
+		`p.sentAt < p.goneAt.Add(OrderTime)`, `false`,
+	},
+	{
+		"a third member's media keeps a seat", "group_roster.go",
+		`p.heardUntil = s.Now.Add(wordTime)`, ``,
+	},
+	{
+		"a comeback restarts the streams of both sides", "group.go",
+		`legID+l.own.Comebacks+p.Comebacks`, `legID`,
+	},
+	{
+		"a leg waits for guests", "group_decide.go",
+		`!l.awaitsGuests(now)`, `true`,
+	},
+	{
+		"the last member leaves", "group_decide.go",
+		`case l.alone(s.Now):`, `case false:`,
+	},
+	{
+		"media keeps a member", "group_decide.go",
+		`l.hears(p) && l.stage.seated()`, `false`,
+	},
+	{
+		"only an open call lets users return", "group_entry.go",
+		`!seated && !in.Group.Open()`, `false`,
+	},
+	{
+		"a later stay has a higher number", "group_entry.go",
+		`max(stay, known.Members[i].Stay+1)`, `max(stay, uint64(i))`,
+	},
+	{
+		"members vouch for a leg without a ticket", "group_entry.go",
+		`l.recoverSeat(s, mine, e)`, ``,
+	},
+	{
+		"a vacant seat of a group is handed over", "group_entry.go",
+		`l.stage == vacant &&`, `false &&`,
+	},
+	{
+		"a new leg adds nobody before it has heard the others", "group_guests.go",
+		`!l.group.admitted, !l.group.accepted && l.anyPeer((*peer).seated),
+		l.any`, `!l.group.admitted, false && l.any`,
+	},
+	{
+		"others report a lost member", "group_events.go",
+		`p.status < ticket.Lost ||`, `p.status < ticket.Left ||`,
+	},
+	{
+		"members who leave together report the end", "group_events.go",
+		`f.event.Grade != NotEmitted ||`, `f.event.Grade != NotEmitted || f.origin != endedAlone ||`,
+	},
 }
 
 // TestMutants shows that the worlds detect the absence of each rule. Without the flag it only checks that each mutant
@@ -185,8 +254,12 @@ func runWith(t *testing.T, path, source string) {
 	if err != nil {
 		t.Fatal(err)
 	}
+	test := "TestWorlds"
+	if strings.HasPrefix(filepath.Base(path), "group") {
+		test = "TestGroups"
+	}
 	out, _ := exec.CommandContext(t.Context(), "go", "test", "-vet=off", "-failfast", "-overlay", overlay,
-		"-run", "TestWorlds", ".", "-seats.worlds", "2000").CombinedOutput()
+		"-run", test, ".", "-seats.worlds", "2000", "-seats.groups", "1000").CombinedOutput()
 	if !strings.Contains(string(out), "violation after") {
 		t.Errorf("no world has a violation:\n%s", out)
 	}

@@ -59,6 +59,7 @@ type world struct {
 	apps       []*app
 	answeredAt call.Time
 	events     []call.Ended
+	party      *party // nil: the call has two users
 }
 
 type timed struct {
@@ -127,10 +128,12 @@ func (w *world) arm(timer *call.Time, at call.Time, tick func()) {
 type node struct {
 	host.Node
 
-	w     *world
-	down  bool
-	skew  time.Duration
-	timer call.Time
+	w       *world
+	down    bool
+	paused  bool
+	waiting []func() // the inputs during the pause
+	skew    time.Duration
+	timer   call.Time
 }
 
 // startNodes replaces the nodes that are down with new processes.
@@ -141,6 +144,7 @@ func (w *world) startNodes() {
 			n.Node = host.Node{
 				Env: n, Config: &w.session, View: &home.View{Self: facts.NewMember(fmt.Sprint("n", i), w.next())},
 				Directory: host.NewDirectory(w.now, &w.session, false), CallEnv: n, CallConfig: &w.config,
+				MemberEvent: func(e *call.MemberEvent) { w.party.memberEvent(e) },
 			}
 			w.nodes[i] = n
 		}
@@ -151,14 +155,16 @@ func (w *world) startNodes() {
 func (w *world) updateViews() {
 	var members facts.Members
 	for _, n := range w.nodes {
-		if !n.down {
+		if !n.down && !n.paused {
 			members = append(members, n.View.Self)
 		}
 	}
 	owner := func(u invitation.User) facts.Member { return members[int(u[0])%len(members)] }
 	for _, n := range w.nodes {
-		n.View = &home.View{Self: n.View.Self, Members: members, Owner: owner}
-		n.do(n.Update)
+		if !n.paused {
+			n.View = &home.View{Self: n.View.Self, Members: members, Owner: owner, ResumedAt: n.View.ResumedAt}
+			n.do(n.Update)
+		}
 	}
 }
 
@@ -174,8 +180,33 @@ func (n *node) kill() {
 	w.after(w.between(time.Second, 4*time.Second), w.updateViews)
 }
 
+// pause suspends the node's process. Its devices go to other nodes.
+func (n *node) pause(d time.Duration) {
+	w, since := n.w, n.w.now
+	w.log("%v is paused", n.View.Self)
+	n.paused = true
+	for _, a := range w.apps {
+		if a.node == n {
+			a.disconnect(0)
+		}
+	}
+	w.after(3*time.Second, w.updateViews)
+	w.after(d, func() {
+		view := *n.View
+		view.ResumedAt = w.now
+		n.paused, n.PausedAt, n.View = false, since, &view
+		for _, input := range n.waiting {
+			n.do(input)
+		}
+		n.waiting = nil
+		w.updateViews()
+	})
+}
+
 func (n *node) do(input func()) {
-	if !n.down {
+	if n.paused {
+		n.waiting = append(n.waiting, input)
+	} else if !n.down {
 		input()
 		n.w.arm(&n.timer, n.Deadline(), func() { n.do(n.Tick) })
 	}
@@ -193,7 +224,7 @@ func (w *world) post(to facts.Member, input func(*node)) {
 func (w *world) atHomes(user invitation.User, input func(*call.Home, *call.Step)) {
 	for _, n := range w.nodes {
 		for _, h := range slices.Clone(n.Homes) {
-			if h.Key.User == user && h.Calls != nil {
+			if h.Key.User == user && h.Calls != nil && !n.paused {
 				n.do(func() { n.AtCalls(h.Key, input) })
 			}
 		}
@@ -209,9 +240,11 @@ func (w *world) busy(user invitation.User) bool {
 func (n *node) Now() call.Time    { return n.w.now }
 func (n *node) WallClock() uint64 { return uint64(n.w.now.Add(n.skew)) / 1e6 }
 
-func (n *node) SendToInvitation(*home.ToInvitation) { panic("these worlds have no invitations") }
-func (n *node) SendToHome(*home.ToHome)             { panic("these worlds have no invitations") }
-func (n *node) SendBack(*home.ToInvitation)         { panic("these worlds have no invitations") }
+func (n *node) SendToInvitation(m *home.ToInvitation) { n.soon(func() { n.ToInvitation(m) }) }
+func (n *node) SendToHome(m *home.ToHome)             { n.soon(func() { n.ToHome(m) }) }
+func (n *node) SendBack(m *home.ToInvitation)         { n.soon(func() { n.Undelivered(m) }) }
+
+func (n *node) soon(input func()) { n.w.after(0, func() { n.do(input) }) }
 
 func (n *node) SendToNode(m *facts.Message) { n.w.post(m.To.Node, func(to *node) { to.Receive(m) }) }
 
@@ -227,8 +260,13 @@ func (n *node) SendToDevice(conn uint64, down *invitation.Down) {
 func (n *node) SendCall(e *call.Envelope) {
 	w := n.w
 	lost := e.To.Node != n.View.Self && (w.partitioned || w.lossy && w.now.Sub(w.lostAt) > time.Second && w.chance(4))
+	if w.party != nil && w.lossy && e.To.Node != n.View.Self && !lost { // a group has many more envelopes
+		if lost = w.chance(10); w.chance(10) {
+			w.after(w.between(0, time.Second), func() { w.post(e.To.Node, func(to *node) { to.ReceiveCall(e) }) })
+		}
+	}
 	if *trace && e.Sync != nil && e.From.Device.User != "mallory" {
-		w.log("%v -> %v %d lost=%v %v %v", e.From, e.To, e.Route, lost, *e.Sync, e.Sync.End)
+		w.log("%v -> %v %d lost=%v %v %v %v", e.From, e.To, e.Route, lost, *e.Sync, e.Sync.End, e.Sync.Group)
 	}
 	if lost {
 		w.lostAt = w.now
@@ -245,7 +283,7 @@ func (n *node) CheckCall(d facts.Device, c *call.Check) {
 
 func (n *node) CallEnded(e *call.Ended) {
 	n.w.log("event %+v", *e)
-	n.w.require(e.Caller.User == "alice" && e.Callee.User == "bob", "an event names a stranger: %+v", *e)
+	n.w.require(e.Caller.User == "alice" && (e.Callee.User == "bob" || e.Group), "an event names a stranger: %+v", *e)
 	n.w.events = append(n.w.events, *e)
 }
 

@@ -1,0 +1,42 @@
+package main
+
+import (
+	"context"
+	"fmt"
+
+	"github.com/ringfleet/ringfleet/client"
+	"github.com/ringfleet/ringfleet/internal/verify/conformance/adapter"
+	"github.com/ringfleet/ringfleet/invitation"
+)
+
+// followMembers writes the events members and memberJoined.
+func (a *app) followMembers(call *client.Call, ref string) {
+	legs := map[invitation.User]uint32{}
+	call.OnMembers(func(members []invitation.Member) {
+		events := []event{{Event: "members", Ref: ref, GroupID: call.GroupID().String(), Open: call.Open()}}
+		for _, m := range members {
+			events[0].Members = append(events[0].Members, adapter.Member{
+				User: string(m.User), Name: m.Profile.Name, State: m.State.String(), Held: m.Hold,
+			})
+			if m.LegID != 0 && m.LegID != legs[m.User] {
+				events = append(events, event{Event: "memberJoined", Ref: ref, User: string(m.User)})
+			}
+			legs[m.User] = m.LegID
+		}
+		if !call.GroupID().IsZero() {
+			for _, e := range events {
+				a.emit(e)
+			}
+		}
+	})
+}
+
+func (a *app) add(ctx context.Context, c command) (event, error) {
+	call, ok := a.find(c.Ref).(*client.Call)
+	if !ok {
+		return event{}, fmt.Errorf("%w: there is no call %q", errCommand, c.Ref)
+	}
+	answer, err := call.Add(ctx, invitation.User(c.Callee), client.CallOptions{Content: c.Content})
+	e := callOutcome(call, answer)
+	return event{Outcome: e.Outcome, Reason: e.Reason, Response: e.Response}, err
+}
