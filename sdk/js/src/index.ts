@@ -14,6 +14,7 @@ export type {
   OutgoingInvitation,
 } from "./invitations/invitation.js";
 export type {
+  AddOptions,
   Call,
   CallBase,
   CallEnd,
@@ -21,10 +22,13 @@ export type {
   CallEvents,
   CallOptions,
   CallOutcome,
+  CallRoom,
   CallState,
   IceConfiguration,
   IncomingCall,
   MediaState,
+  Member,
+  MemberState,
   OutgoingCall,
   PeerState,
 } from "./calls/call.js";

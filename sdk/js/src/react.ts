@@ -6,6 +6,7 @@
 
 import { useCallback, useEffect, useMemo, useSyncExternalStore } from "react";
 import type { Call, IncomingCall } from "./calls/call.js";
+import { isGroup } from "./calls/members.js";
 import type { Client } from "./api/client.js";
 import type { IncomingInvitation, Invitation, OutgoingInvitation } from "./invitations/invitation.js";
 import type { ConnectionState } from "./session/session.js";
@@ -32,9 +33,14 @@ export interface CallsState {
   readonly calls: readonly Call[];
 }
 
-/** The fields of a call that change. The optional ones are absent while they are unknown or false. */
+/**
+ * The fields of a call that change. The optional ones are absent while they are unknown or false. `members` is present
+ * in a group, and in a call that can become one.
+ */
 export type CallSnapshot = Pick<Call, "state" | "peer" | "peerState" | "outcome" | "end"> &
-  Partial<Pick<Call, "media" | "held" | "peerHeld" | "endsAt" | "joinable">> &
+  Partial<
+    Pick<Call, "media" | "held" | "peerHeld" | "endsAt" | "joinable" | "members" | "canAdd" | "groupId" | "room">
+  > &
   CallDetails;
 
 /** The fields of an invitation that change. */
@@ -92,10 +98,31 @@ export function useCall(call: Call): CallSnapshot {
   const peerHeld = useValue(subscribe, () => call.peerHeld);
   const endsAt = useValue(subscribe, () => call.endsAt);
   const joinable = useValue(subscribe, () => call.joinable);
+  const members = useValue(subscribe, () => (isGroup(call) || call.canAdd) && call.members);
+  const canAdd = useValue(subscribe, () => call.canAdd);
+  const groupId = useValue(subscribe, () => call.groupId);
+  const room = useValue(subscribe, () => call.room);
   return useMemo(() => {
-    const present = Object.entries({ media, held, peerHeld, endsAt, joinable }).filter(([, value]) => value);
+    const optional = { media, held, peerHeld, endsAt, joinable, members, canAdd, groupId, room };
+    const present = Object.entries(optional).filter(([, value]) => value);
     return { state, peer, peerState, outcome, end, ...details, ...Object.fromEntries(present) };
-  }, [state, peer, peerState, outcome, end, details, media, held, peerHeld, endsAt, joinable]);
+  }, [
+    state,
+    peer,
+    peerState,
+    outcome,
+    end,
+    details,
+    media,
+    held,
+    peerHeld,
+    endsAt,
+    joinable,
+    members,
+    canAdd,
+    groupId,
+    room,
+  ]);
 }
 
 /**

@@ -74,6 +74,7 @@ class World {
       checkSleep: () => undefined,
       due: (time) => time > 0 && time <= this.time,
       listening: () => true,
+      lacksGroups: () => true,
       changed: (call) => (this.call = call),
       send: (frame: ClientFrame) => {
         for (const kind of ["send", "cancel", "accept", "refuse", "query"] as RequestKind[])

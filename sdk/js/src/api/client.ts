@@ -77,6 +77,8 @@ export interface ClientOptions {
    * must then handle the events `rejoined` of the client and `peerJoined` of a call.
    */
   joinable?: boolean;
+  /** Lets calls have more than two users, if the apps of all members set it. It includes `joinable`. */
+  groups?: boolean;
   /** Called with every frame and every change of state. */
   observe?: (step: Step) => void;
 }
@@ -143,7 +145,8 @@ export interface Client {
   ongoingCalls(): Promise<OngoingCall[]>;
   /**
    * Takes over one of the ongoing calls. On the device that had it, it ends with `moved`. Rejects with the `cause`
-   * `NOT_JOINABLE`, `NO_SUCH_CALL`, `CALL_MOVED` or `SEND_RATE`.
+   * `NOT_JOINABLE`, `NO_SUCH_CALL`, `CALL_MOVED`, `SEND_RATE`, `CALL_FULL` or `MEMBER_REMOVED`. For a group, `id` may
+   * be its `groupId`.
    */
   join(id: string): Promise<Call>;
   /**
@@ -225,6 +228,9 @@ export interface Client {
 interface Terms extends Omit<GroupOptions, "open"> {
   group?: string;
   conference?: boolean;
+  addTo?: string;
+  /** The invitation begins an open call. */
+  opensCall?: boolean;
   /** Called when this client confirms an accept, before anything else happens. It may be called again. */
   confirm?: () => void;
 }
@@ -318,6 +324,7 @@ const newClient = (url: string | readonly string[], options: ClientOptions = {})
     WebSocket: options.WebSocket,
     timers: options.timers,
     profile: limitProfile(options),
+    groups: options.groups,
     token(refused) {
       const source = (refused && freshToken) || token;
       return typeof source === "function" ? source() : source;
@@ -362,11 +369,12 @@ const newClient = (url: string | readonly string[], options: ClientOptions = {})
     },
   });
 
-  const callOptions = { session, callWaiting: !!options.callWaiting, joinable: !!options.joinable };
+  const callOptions = { session, callWaiting: !!options.callWaiting, joinable: !!(options.joinable || options.groups) };
 
   const phone = newPhone({
     ...crossingHost,
     ...callOptions,
+    inviteGuest: (guest, terms): OutgoingInvitation => invite(guest, terms),
     changed: () => events.emit("change"),
     turnedAway: (call) => events.emit("turnedAway", call),
   });
@@ -392,7 +400,13 @@ const newClient = (url: string | readonly string[], options: ClientOptions = {})
     const wait = noResponseMs || session.timers().noResponseMs || 30000;
     const error = session.open() ? "" : "NOT_LOGGED_IN";
     const timers = { expireMs, noResponseMs };
-    const more = { group, video: !!terms.video || undefined, conference: !!terms.conference || undefined };
+    const more = {
+      group,
+      video: !!terms.video || undefined,
+      conference: !!terms.conference || undefined,
+      addTo: terms.addTo,
+      open: terms.opensCall,
+    };
     const call = session.invitations.invite(callee, content, channelId, timers, wait, error, more, phone.hangingUp());
     call.confirm = confirm;
     whenAborted(signal, () => {
@@ -400,6 +414,19 @@ const newClient = (url: string | readonly string[], options: ClientOptions = {})
     });
     findCrossing();
     return handleOf(call).invitation as OutgoingInvitation;
+  };
+
+  const inviteAll = (callees: readonly string[], terms: Terms) => {
+    const inviteMember = (callee: string, group: Group) => {
+      const confirm = () => {
+        group.confirmed(invitation);
+      };
+      const invitation = invite(callee, { ...terms, group: group.id, confirm });
+      groups.set(invitation, group);
+      return invitation;
+    };
+    const allMayAccept = !!(terms.conference || terms.opensCall);
+    return newGroup({ user: session.user(), invite: inviteMember, supersede }, callees, allMayAccept);
   };
 
   const needLogin = (method: string) => {
@@ -477,11 +504,12 @@ const newClient = (url: string | readonly string[], options: ClientOptions = {})
     reconnect: session.reconnect,
     suspend: session.suspend,
     resume: session.resume,
-    call(callee, { video, content, channelId, expireMs, noResponseMs, signal } = {}) {
-      const terms = { video, content, channelId, expireMs, noResponseMs };
-      const users = ([] as string[]).concat(callee).filter((id) => id !== session.user());
-      const call = phone.call(users, !!video, () =>
-        Array.isArray(callee) ? client.inviteGroup(callee, terms).invitations : [invite(callee as string, terms)],
+    call(callee, { video, content, channelId, expireMs, noResponseMs, signal, open } = {}) {
+      const terms = { video, content, channelId, expireMs, noResponseMs, opensCall: !!open || undefined };
+      const callees = ([] as string[]).concat(callee);
+      const users = callees.filter((id) => id !== session.user());
+      const call = phone.call(users, !!video, !!open, () =>
+        Array.isArray(callee) || open ? inviteAll(callees, terms).invitations : [invite(callee as string, terms)],
       );
       whenAborted(signal, () => void call.hangUp());
       return call;
@@ -493,17 +521,7 @@ const newClient = (url: string | readonly string[], options: ClientOptions = {})
     unregisterPush: pushes.unregister,
     sendMessage: messages.send,
     invite,
-    inviteGroup(callees, { open = false, ...terms } = {}) {
-      const inviteMember = (callee: string, group: Group) => {
-        const confirm = () => {
-          group.confirmed(invitation);
-        };
-        const invitation = invite(callee, { ...terms, group: group.id, conference: open, confirm });
-        groups.set(invitation, group);
-        return invitation;
-      };
-      return newGroup({ user: session.user(), invite: inviteMember, supersede }, callees, open);
-    },
+    inviteGroup: (callees, { open, ...terms } = {}) => inviteAll(callees, { ...terms, conference: open }),
     joinCrossing(joined) {
       const remove = events.on("joined", joined);
       findCrossing();

@@ -11,6 +11,34 @@ import type { Accepted, Canceled, Failed, Refused } from "../wire/outcome.js";
 export interface CallOptions extends Omit<InviteOptions, keyof DeprecatedInviteOptions> {
   /** Aborting this signal hangs up the call. */
   signal?: AbortSignal;
+  /** All callees may join, leave and return while the call lasts. It needs the client's option `groups`. */
+  open?: boolean;
+}
+
+export type AddOptions = Pick<InviteOptions, "content" | "expireMs" | "noResponseMs" | "signal">;
+
+export type MemberState = "ringing" | "connected" | "reconnecting" | "left";
+
+/** Another user of a call. */
+export interface Member {
+  readonly user: string;
+  /** The user's name, or empty if it is unknown. Never show it as HTML. */
+  readonly name: string;
+  /** The URL of the user's picture, or empty. */
+  readonly picture: string;
+  readonly state: MemberState;
+  /** Whether the member has put the call on hold. */
+  readonly held: boolean;
+  /** It is 0 until media can be negotiated with the member, and changes when the member reloads, moves or returns. */
+  readonly legId: number;
+  /** Whether the member has the caller's part toward this device. With a `legId`, exactly one of the two has it. */
+  readonly leads: boolean;
+}
+
+/** Lets this user join the call's room on a LiveKit server. */
+export interface CallRoom {
+  readonly url: string;
+  readonly token: string;
 }
 
 /**
@@ -77,6 +105,10 @@ export interface CallEvents {
   media: [state: MediaState];
   /** The other side has reloaded, restarted or moved. It has no media and none of the earlier messages. */
   peerJoined: [];
+  /** `members` has changed. */
+  members: [members: readonly Member[]];
+  /** The media of a member has to be connected. In a group it replaces `peerJoined`. It comes after `members`. */
+  memberJoined: [user: string];
 }
 
 /** The part of a call that is the same on both sides. */
@@ -120,18 +152,35 @@ export interface CallBase {
   readonly media: MediaState | undefined;
   /** Whether this side has put the call on hold. */
   readonly held: boolean;
-  /** Whether the other side has. */
+  /** Whether the other side has. In a group: whether all other members have. */
   readonly peerHeld: boolean;
   /** When the call reaches the time limit that your back end has set. Undefined without one, and before the answer. */
   readonly endsAt: Date | undefined;
   /** Whether the apps of both sides have the option `joinable`. It is false before the answer. */
   readonly joinable: boolean;
+  /** The other users of the call. Each change creates a new array. */
+  readonly members: readonly Member[];
+  /** Whether the call is active, and all its apps have the option `groups`. */
+  readonly canAdd: boolean;
+  /** The id that all members and your back end have for a group; empty in a call of two. */
+  readonly groupId: string;
+  /** Whether everybody who was invited may join, leave and return. */
+  readonly open: boolean;
+  /** It arrives with the answer if the nodes have a LiveKit server. Read it at each use, because the token changes. */
+  readonly room: CallRoom | undefined;
+  /**
+   * Invites a user into the call, and resolves to the outcome. After an accept it waits until `members` no longer lists
+   * the user as ringing, or the call has ended. Rejects with the `cause` `NO_SUCH_CALL`, `GROUPS_UNSUPPORTED`,
+   * `ALREADY_MEMBER`, `CALL_FULL` or `MEMBER_REMOVED`, and for invalid arguments.
+   */
+  add(user: string, options?: AddOptions): Promise<CallOutcome>;
   /**
    * Says whether the media from the other side is connected, which it also is during mute and hold. Report false when
    * you begin to connect, and then each change. While both apps report true, the call outlasts the loss of all nodes
-   * for 30 minutes. `connect` from ringfleet/webrtc reports by itself.
+   * for 30 minutes. `connect` from ringfleet/webrtc reports by itself. In a group, report each `user`. The default is
+   * `peer`.
    */
-  reportMedia(connected: boolean): void;
+  reportMedia(connected: boolean, user?: string): void;
   /**
    * Resolves to the node's STUN and TURN servers, which may be none, with credentials that have at least half of their
    * lifetime left. Rejects after 10 s without a node. `connect` from ringfleet/webrtc asks by itself.
@@ -146,6 +195,9 @@ export interface CallBase {
    * `RingfleetError` whose `cause` is `MESSAGE_TEXT`, `MESSAGE_RATE` or `MESSAGE_BACKLOG`.
    */
   send(text: string): Promise<boolean>;
+  /** Sends a text to one member. Without `to` it goes to all members, and resolves to true when all of them have it. */
+  // eslint-disable-next-line @typescript-eslint/unified-signatures -- `texts.map(call.send)` needs the first signature
+  send(text: string, options: { to?: string }): Promise<boolean>;
   /**
    * Cancels, refuses or hangs up, depending on the state, and returns `ended`. The other side gets the first 256 bytes
    * of the text, unless the call is canceled.

@@ -5,7 +5,9 @@
  * @module
  */
 
-import type { Call } from "./call.js";
+import type { Call, Member } from "./call.js";
+import { readMembers } from "./members.js";
+import { seatedUsers } from "./roster.js";
 import type { Phone } from "./phone.js";
 import type { Invitation } from "../invitations/invitation.js";
 import { randomId } from "../invitations/table.js";
@@ -25,6 +27,10 @@ export interface OngoingCall extends Pick<
   readonly device: string;
   /** False if the app that has the call is disconnected, was closed or was restarted. */
   readonly connected: boolean;
+  /** This and the next properties are present for a group. */
+  readonly groupId?: string;
+  readonly open?: boolean;
+  readonly members?: readonly Member[];
 }
 
 export interface JoinsHost {
@@ -39,7 +45,7 @@ export interface JoinsHost {
 }
 
 /** The leg that a join replaces. */
-type Seat = Pick<OngoingCallFrame, "invitationId" | "side" | "peer" | "legId"> & { hold?: boolean };
+type Seat = Pick<OngoingCallFrame, "invitationId" | "side" | "peer" | "legId"> & Pick<LegFrame, "hold" | "group">;
 
 interface Pending {
   readonly seat: Seat;
@@ -53,6 +59,9 @@ const errors: Record<string, [code: string, message: string]> = {
   NOT_JOINABLE: ["FORBIDDEN", "both apps need the option joinable, and nodes that know it"],
   SEND_RATE: ["LIMIT_EXCEEDED", "this user calls and joins too fast"],
   CALL_MOVED: ["NOT_FOUND", "another device has just taken over the call"],
+  CALL_FULL: ["LIMIT_EXCEEDED", "the call has no free seat"],
+  MEMBER_REMOVED: ["FORBIDDEN", "the back end has removed the user from this call"],
+  GROUPS_UNSUPPORTED: ["FORBIDDEN", "a group call needs the client's option groups, and a node that knows it"],
 };
 
 function joinError(cause: string) {
@@ -62,10 +71,19 @@ function joinError(cause: string) {
 
 function describe(frame: OngoingCallFrame): OngoingCall {
   const { invitationId: id, peer, peerName = "", peerPicture = "", video = false, channelId = "" } = frame;
-  const { talkMs = 0, device = "", connected = false } = frame;
+  const { talkMs = 0, device = "", connected = false, roster } = frame;
+  const group = roster && { groupId: roster.callId, open: !!roster.open, members: readMembers(roster) };
   const direction = frame.side === "SIDE_CALLER" ? "outgoing" : "incoming";
-  return { id, direction, peer, peerName, peerPicture, video, channelId, talkMs, device, connected };
+  return { id, direction, peer, peerName, peerPicture, video, channelId, talkMs, device, connected, ...group };
 }
+
+const seatOf = ({ roster, ...frame }: OngoingCallFrame): Seat => ({
+  ...frame,
+  group: roster && { callId: roster.callId, users: seatedUsers(readMembers(roster)) },
+});
+
+/** The legs of one group have different invitations, so a call is also known by its group's id. */
+const idsOf = ({ invitationId, group }: Seat) => (group?.callId ? [invitationId, group.callId] : [invitationId]);
 
 export function newJoins(host: JoinsHost) {
   const { session, phone } = host;
@@ -74,7 +92,13 @@ export function newJoins(host: JoinsHost) {
   /** When the pending joins fail, because there is no connection; 0: there is one. */
   let giveUpAt = 0;
 
-  const active = (id: string) => phone.calls().find((call) => call.id === id && call.state === "active");
+  const own = (ids: string[]) =>
+    phone.calls().find(({ id, groupId }) => [id, groupId].some((each) => each && ids.includes(each)));
+
+  const joining = (ids: string[]) =>
+    Array.from(pending.values()).find(({ seat }) => idsOf(seat).some((id) => ids.includes(id)))?.seat;
+
+  const isHere = (ids: string[]) => own(ids)?.state === "active" || !!joining(ids);
 
   const query = () =>
     host
@@ -98,7 +122,17 @@ export function newJoins(host: JoinsHost) {
       const { invitationId, side, peer, legId: replaces } = seat;
       if (!pending.has(invitationId)) {
         const busy = !host.callWaiting;
-        const leg = { invitationId, legId: randomId(), side, peer, busy, keepsTicket: true, joinable: true, replaces };
+        const leg: LegFrame = {
+          invitationId,
+          legId: randomId(),
+          side,
+          peer,
+          busy,
+          keepsTicket: true,
+          joinable: true,
+          replaces,
+        };
+        if (seat.group) leg.group = { callId: seat.group.callId, users: seat.group.users };
         pending.set(invitationId, { seat, leg, waiters: [] });
         session.send({ leg });
         session.checkLiveness();
@@ -109,6 +143,7 @@ export function newJoins(host: JoinsHost) {
   const admitted = ({ seat, waiters }: Pending, view: LegView) => {
     const { id, direction, peer, channelId, peerName, peerPicture, video } = describe(view.joined!);
     const record = session.invitations.answeredEarlier(direction === "outgoing", id, peer, channelId);
+    record.roster = view.joined!.roster;
     const call = phone.joined(host.invitationOf({ ...record, peerName, peerPicture, video }), view);
     call.hold(!!seat.hold);
     waiters.forEach((waiter) => waiter.resolve(call));
@@ -152,22 +187,32 @@ export function newJoins(host: JoinsHost) {
       const seats: Seat[] = [...legs, ...Array.from(pending.values(), ({ seat }) => seat)];
       leaveNote(
         session.user(),
-        seats.map(({ invitationId, side, peer, legId, hold }) => ({ invitationId, side, peer, legId, hold })),
+        seats.map(({ invitationId, side, peer, legId, hold, group }) => ({
+          invitationId,
+          side,
+          peer,
+          legId,
+          hold,
+          group,
+        })),
       );
     },
     ended: failAll,
   });
 
   return {
-    list: async () => (await query()).map(describe).filter(({ id }) => !active(id) && !pending.has(id)),
+    list: async () =>
+      (await query())
+        .filter((frame) => !own([frame.roster?.callId ?? ""]) && !isHere(idsOf(seatOf(frame))))
+        .map(describe),
 
     async join(id: string): Promise<Call> {
       if (!host.joinable) throw joinError("NOT_JOINABLE");
-      const listed = active(id) || pending.has(id) ? [] : await query();
-      const seat = pending.get(id)?.seat ?? listed.find(({ invitationId }) => invitationId === id);
-      const call = active(id);
-      if (call) return call;
-      if (!seat || !session.open() || phone.calls().some((other) => other.id === id)) throw joinError("NO_SUCH_CALL");
+      const listed = (isHere([id]) ? [] : await query()).map(seatOf).find((each) => idsOf(each).includes(id));
+      const ids = listed ? idsOf(listed) : [id];
+      const [seat, call] = [joining(ids) ?? listed, own(ids)];
+      if (call?.state === "active") return call;
+      if (!seat || !session.open() || call) throw joinError("NO_SUCH_CALL");
       return askFor(seat);
     },
   };

@@ -7,9 +7,11 @@
  * @module
  */
 
-import type { PeerState } from "./call.js";
+import type { CallRoom, PeerState } from "./call.js";
 import { advanceMedia, hasConnected, mediaFields } from "./media.js";
 import type { Media } from "./media.js";
+import { groupField } from "./roster.js";
+import type { Roster } from "./roster.js";
 import type { LegEnd, LegFrame, LegView, Welcome } from "../wire/frames.js";
 import { newStream, setConnected } from "../wire/stream.js";
 import type { Stream } from "../wire/stream.js";
@@ -64,6 +66,10 @@ export interface Leg {
   maxTalkMs?: number;
   joinable?: boolean;
   peerHeld?: boolean;
+  canAdd?: boolean;
+  room?: CallRoom;
+  /** Present in a group call, where it replaces `streams`. */
+  roster?: Roster;
 }
 
 /** What a leg needs to know about its invitation. */
@@ -149,10 +155,13 @@ export function followInvitation(leg: Leg, invitation: InvitationFacts, now: num
     leg.streams.forEach((_, device) => device === leg.peerDevice || leg.streams.delete(device));
     if (leg.waitUntil) leg.waitUntil = now + hangUpWaitMs;
     if (leg.earlyEnd) setEnd(leg, leg.earlyEnd, now);
-  } else if (invitation.accepted === false) {
-    leg.waitUntil = 0;
-    setEnd(leg, ownEnd(leg, "NOT_ACCEPTED", now), now);
-  }
+  } else if (invitation.accepted === false) endUnanswered(leg, now);
+}
+
+export function endUnanswered(leg: Leg, now: number): void {
+  if (leg.end) return;
+  leg.waitUntil = 0;
+  setEnd(leg, ownEnd(leg, "NOT_ACCEPTED", now), now);
 }
 
 /** The app hangs up. If the invitation has not ended, the caller of this function also cancels or refuses it. */
@@ -188,7 +197,7 @@ export function applyView(leg: Leg, view: LegView, now: number, peerJoined: () =
   if (view.legId !== leg.legId || leg.settled) return;
   leg.unsupported = !!view.unsupported;
   leg.streams.forEach((stream) => setConnected(stream, false));
-  for (const { legId = 0, device = "", connected = false, hold, joined } of view.peers || []) {
+  for (const { legId = 0, device = "", connected = false, hold, joined } of (!leg.roster && view.peers) || []) {
     if (joined && leg.answeredAt && !leg.end && peerStream(leg)?.legId !== legId) {
       if (leg.streams.size) peerJoined();
       leg.streams.clear();
@@ -206,6 +215,9 @@ export function applyView(leg: Leg, view: LegView, now: number, peerJoined: () =
   if (!view.end) {
     leg.ticket = view.ticket || leg.ticket;
     leg.joinable = view.joinable;
+    leg.canAdd = view.canAdd;
+    const { url = "", token = "" } = view.room ?? {};
+    if (view.room && (url !== leg.room?.url || token !== leg.room.token)) leg.room = { url, token };
     if (leg.maxAbsenceMs) leg.maxTalkMs = view.maxTalkMs;
     return;
   }
@@ -288,6 +300,7 @@ export function frameOf(leg: Leg, seat: Partial<LegFrame>, now: number): LegFram
     busy: leg.busy || undefined,
     talkMs: talkMs(leg, now) || undefined,
     end: leg.end,
+    group: leg.roster && groupField(leg.roster),
     ...(lasts && { keepsTicket: true, ticket: leg.ticket, ...mediaFields(leg.media, leg.answeredAt), ...seat }),
   };
 }
@@ -297,6 +310,8 @@ export const finalEnd = (leg: Leg): LegEnd | undefined => (leg.waitUntil ? undef
 
 /** The state of the other side of an answered leg; undefined while it is not known. */
 export function peerStateOf(leg: Leg, nodeKnowsCalls: boolean): PeerState | undefined {
+  const { roster } = leg;
+  if (roster) return (["connected", "reconnecting"] as const).find((is) => roster.members.some((m) => m.state === is));
   const stream = peerStream(leg);
   if (stream) return stream.connected && nodeKnowsCalls ? "connected" : "reconnecting";
   return leg.unsupported || !nodeKnowsCalls ? "unsupported" : undefined;

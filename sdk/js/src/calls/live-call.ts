@@ -1,22 +1,28 @@
 /**
  * One call on this device. It connects the call's invitations, their legs and their streams to the session and to the
- * application. The rules are in leg.ts and stream.ts.
+ * application. The rules are in leg.ts, roster.ts and stream.ts.
  *
  * @module
  */
 
-import type { Call, CallEnd, CallEndReason, CallEvents, CallOutcome, CallState, PeerState } from "./call.js";
+import { newAdds } from "./adds.js";
+import type { InviteGuest } from "./adds.js";
+import type { Call, CallEnd, CallEndReason, CallEvents, CallOutcome, CallState, Member, PeerState } from "./call.js";
 import { randomId } from "../invitations/table.js";
 import type { InvitationRecord } from "../invitations/table.js";
-import { repairText } from "../wire/check.js";
+import { checkId, repairText } from "../wire/check.js";
 import { emitter } from "../platform/emitter.js";
-import type { CallMessage, LegEnd, LegFrame, LegView } from "../wire/frames.js";
+import type { CallMessage, LegEnd, LegFrame, LegView, RosterFrame } from "../wire/frames.js";
 import type { IncomingInvitation, Invitation } from "../invitations/invitation.js";
 import { iceRequests } from "./ice.js";
 import * as legs from "./leg.js";
 import type { Leg } from "./leg.js";
 import { hasConnected, reportMedia } from "./media.js";
 import type { Media } from "./media.js";
+import { giveUp, newMail, post, resolveReceipts } from "./mail.js";
+import { invitedMembers, isSeated } from "./members.js";
+import { applyRoster, heardUsers, newRoster, setMembers } from "./roster.js";
+import type { Link } from "./roster.js";
 import { plain } from "../invitations/machine.js";
 import { hasRoom, measure } from "../wire/message-limits.js";
 import type { Session } from "../session/session.js";
@@ -27,6 +33,7 @@ export interface CallHost {
   readonly session: Session;
   readonly callWaiting: boolean;
   readonly joinable: boolean;
+  readonly inviteGuest: InviteGuest;
   recordOf(invitation: Invitation): InvitationRecord;
   /** Routes the frames about the invitation with this id to `call`. */
   route(id: string, call: LiveCall): void;
@@ -109,11 +116,14 @@ export function newLiveCall(host: CallHost, first: readonly Invitation[]): LiveC
   const answered = deferred<CallOutcome>();
   const ended = deferred<CallEnd>();
   const media: Media = { since: 0, held: false };
+  const adds = newAdds(host.inviteGuest);
 
   const newBranch = (invitation: Invitation): Branch => {
     const record = host.recordOf(invitation);
     record.stepped = () => update();
-    return { invitation, record, leg: legs.newLeg(randomId(), record.caller, record.peer, host.callWaiting, media) };
+    const leg = legs.newLeg(randomId(), record.caller, record.peer, host.callWaiting, media);
+    if (record.terms?.open) leg.roster = newRoster(record.terms.group);
+    return { invitation, record, leg };
   };
 
   /** The branches that decide the outcome. */
@@ -126,9 +136,11 @@ export function newLiveCall(host: CallHost, first: readonly Invitation[]): LiveC
   /** The branch of the user who has accepted. Until a user accepts, it is the first branch. */
   let main = branches[0]!;
   let invitations = first;
-  let outbox = streams.newOutbox(main.leg.caller);
-  /** The functions that resolve the results of `send`, by the numbers of the messages. */
-  const receipts = new Map<number, (received: boolean) => void>();
+  /** The outgoing messages of a call that is not a group. */
+  let mail = newMail(main.leg.caller);
+  let members: readonly Member[] = [];
+  /** `members` as JSON, to notice a change. */
+  let shownMembers = "";
   let inbox: Received[] = [];
   let holds = 0;
   let hungUp = false;
@@ -145,7 +157,38 @@ export function newLiveCall(host: CallHost, first: readonly Invitation[]): LiveC
   /** The call grace of the connection's node; 0 without a connection, or if the node does not support calls. */
   const grace = () => session.welcome()?.callGraceMs || 0;
 
-  const sendMessages = (leg: Leg, stream: Stream) => {
+  /** Returns the links on which a leg can exchange messages, each with the `peer` that its frames name. */
+  const linksOf = (leg: Leg): [peer: string | undefined, link: Link][] => {
+    if (leg.roster) return leg.answeredAt ? Array.from(leg.roster.links) : [];
+    return Array.from(leg.streams.values(), (stream) => [undefined, { stream, mail }]);
+  };
+
+  const receiversOf = (to: string | undefined): Link[] => {
+    const { leg } = main;
+    if (leg.roster)
+      return Array.from(leg.roster.links).flatMap(([user, link]) => (link.listed && (to ?? user) === user ? link : []));
+    // While a team rings, all its members share one outbox, so a message cannot be kept from the others.
+    const reachesOnlyPeer = !!outcome || branches.length === 1;
+    return !to || (to === leg.peer && reachesOnlyPeer) ? [{ stream: legs.peerStream(leg), mail }] : [];
+  };
+
+  const takeRoster = (leg: Leg, frame: RosterFrame) => {
+    if (!leg.roster) {
+      const roster = newRoster();
+      roster.members = currentMembers();
+      const link = { stream: legs.peerStream(leg), mail, heard: media.state === "connected" };
+      roster.links.set(leg.peer, { ...link, listed: true, announced: !!outcome });
+      leg.roster = roster;
+      leg.streams.clear();
+    }
+    applyRoster(leg.roster, frame);
+    if (media.state !== "connected" || heardUsers(leg.roster).length) return;
+    reportMedia(media, false, now());
+    leg.changed = true;
+  };
+
+  const sendMessages = (leg: Leg, peer: string | undefined, { stream, mail: outbox }: Link) => {
+    if (!stream) return;
     streams.repeatIfDue(stream, now());
     for (let message; (message = streams.nextMessage(stream, outbox));) {
       const pause = session.limits.pace(message);
@@ -154,7 +197,7 @@ export function newLiveCall(host: CallHost, first: readonly Invitation[]): LiveC
         break;
       }
       const seq = streams.markSent(stream, now());
-      session.send({ callMessage: { invitationId: leg.id, peerLegId: stream.legId, seq, text: message.text } });
+      session.send({ callMessage: { invitationId: leg.id, peer, peerLegId: stream.legId, seq, text: message.text } });
     }
     if (stream.repeatAt) wakeAt(stream.repeatAt);
   };
@@ -165,6 +208,7 @@ export function newLiveCall(host: CallHost, first: readonly Invitation[]): LiveC
   const updateLeg = (branch: Branch) => {
     const { record, leg } = branch;
     const { confirmed } = record;
+    if (record.roster && !leg.roster) takeRoster(leg, record.roster);
     const id = record.expected ? "" : record.id; // a leg without an id is not sent
     const accepting = !record.caller && record.shown === "accepting";
     const accepted = record.outcome && record.outcome.outcome === "accepted";
@@ -186,19 +230,43 @@ export function newLiveCall(host: CallHost, first: readonly Invitation[]): LiveC
     if (!taken && (holds || branches.some(({ leg }) => !leg.end))) return;
     const last = branches.reduce((a, b) => (b.leg.endedAt > a.leg.endedAt ? b : a));
     outcome = (taken ?? last).record.outcome!;
-    if (taken) {
-      if (taken.leg.caller) outbox.keepThrough = streams.lastSeq(outbox);
+    if (taken?.leg.roster) {
+      for (const other of branches.filter((branch) => branch !== taken)) {
+        adds.adopt(other.invitation);
+        legs.endUnanswered(other.leg, now());
+        updateLeg(other);
+      }
+      showMembers(); // code that waits for the answer may send at once
+    } else if (taken) {
+      if (taken.leg.caller) mail.keepThrough = streams.lastSeq(mail);
       inbox = inbox.filter(({ stream }) => stream === legs.peerStream(taken.leg));
     }
     answered.resolve(outcome);
   };
 
-  /** Resolves the results of `send` up to a number. */
-  const resolveReceipts = (through: number, received: boolean) => {
-    for (const [seq, resolve] of receipts) {
-      if (seq > through) break;
-      receipts.delete(seq);
-      resolve(received);
+  const currentMembers = (): readonly Member[] => {
+    const { leg, invitation } = main;
+    if (leg.roster) return leg.roster.members;
+    if (!leg.answeredAt) return invitedMembers(invitations);
+    const seat = end ? "left" : peerState === "reconnecting" ? peerState : "connected";
+    const legId = legs.peerStream(leg)?.legId ?? 0;
+    return invitedMembers([invitation]).map((peer) => ({ ...peer, state: seat, held: !!leg.peerHeld, legId }));
+  };
+
+  const showMembers = () => {
+    const { leg } = main;
+    const { roster } = leg;
+    if (roster && !roster.callId) setMembers(roster, invitedMembers(invitations));
+    // This microtask runs just before the listeners of the event.
+    roster?.links.forEach((link) => link.listed || void Promise.resolve().then(() => (link.listed = true)));
+    const next = currentMembers();
+    const text = JSON.stringify([next, call.groupId]);
+    if (text !== shownMembers) events.emit("members", (members = next));
+    shownMembers = text;
+    for (const [user, link] of linksOf(leg)) {
+      if (!user || !link.stream || link.announced || leg.end) continue;
+      link.announced = true;
+      events.emit("memberJoined", user);
     }
   };
 
@@ -219,20 +287,23 @@ export function newLiveCall(host: CallHost, first: readonly Invitation[]): LiveC
     }
     const final = outcome && legs.finalEnd(leg);
     if (final) end = publicEnd(leg, final, outcome!);
-    if (end || peerState === "unsupported") resolveReceipts(Infinity, false);
+    const mails = leg.roster ? Array.from(leg.roster.links.values(), (link) => link.mail) : [mail];
+    if (end || peerState === "unsupported") mails.forEach(giveUp);
+    showMembers();
     const before = state;
     state = currentState();
     if (media.state !== shownMedia) events.emit("media", (shownMedia = media.state!));
     const ms = leg.answeredAt ? leg.maxTalkMs : undefined;
     if (ms !== limit.ms) limit = { ms, endsAt: ms ? new Date(Date.now() + ms - call.talkMs) : undefined };
     const { id, content, peerName, peerPicture, video, held, peerHeld, joinable } = call;
-    const details = [peerName, peerPicture, video, media.state, held, peerHeld, joinable, ms];
+    const group = [shownMembers, call.canAdd, leg.room?.url, leg.room?.token];
+    const details = [peerName, peerPicture, video, media.state, held, peerHeld, joinable, ms, ...group];
     const properties = [state, peerState, id, leg.legId, !outcome, !content, ...details].join();
     if (properties === shown) return;
     shown = properties;
     events.emit("change", state);
     if (end) {
-      streams.discard(outbox);
+      mails.forEach(streams.discard);
       ended.resolve(end); // after the listeners
     }
     host.changed(live, before);
@@ -242,7 +313,8 @@ export function newLiveCall(host: CallHost, first: readonly Invitation[]): LiveC
     open.forEach(updateLeg);
     if (!outcome) decideOutcome();
     for (const { leg } of outcome ? [main] : branches)
-      if (grace() && !leg.end) leg.streams.forEach((stream) => sendMessages(leg, stream));
+      if (grace() && !leg.end) linksOf(leg).forEach(([peer, link]) => sendMessages(leg, peer, link));
+    if (main.leg.end) adds.cancel();
     if (!end) show();
     if (end && !open.size) host.done(live);
     else if (grace() && live.waiting()) session.checkLiveness();
@@ -260,18 +332,27 @@ export function newLiveCall(host: CallHost, first: readonly Invitation[]): LiveC
 
   /** The new leg of the other side gets no earlier message, and its streams begin at 1. */
   const followPeer = () => {
-    resolveReceipts(Infinity, false);
-    outbox = streams.newOutbox(false);
+    giveUp(mail);
+    mail = newMail();
     events.emit("peerJoined");
   };
 
   const changeMedia = (change: () => unknown) => {
     if (hungUp || end) return;
-    const before = { ...media };
+    const { leg } = main;
+    const reported = () => JSON.stringify([media.state, media.held, leg.roster && heardUsers(leg.roster)]);
+    const before = reported();
     change();
-    if ((media.state !== before.state || media.held !== before.held) && outcome && main.leg.maxAbsenceMs)
-      main.leg.changed = true;
+    if (reported() !== before && outcome && leg.maxAbsenceMs) leg.changed = true;
     update();
+  };
+
+  const reportMember = (connected: boolean, user = main.leg.peer) => {
+    const { roster, peer } = main.leg;
+    const link = roster?.links.get(user);
+    if (link) link.heard = connected;
+    if (roster) reportMedia(media, heardUsers(roster).length > 0, now());
+    else if (user === peer) reportMedia(media, connected, now());
   };
 
   const legOf = (id: string | undefined) => Array.from(open).find(({ leg }) => leg.id === id)?.leg;
@@ -335,7 +416,8 @@ export function newLiveCall(host: CallHost, first: readonly Invitation[]): LiveC
       return media.held;
     },
     get peerHeld() {
-      return !!main.leg.peerHeld;
+      const seated = members.filter(isSeated);
+      return main.leg.roster ? seated.length > 0 && seated.every(({ held }) => held) : !!main.leg.peerHeld;
     },
     get endsAt() {
       return limit.endsAt;
@@ -343,22 +425,41 @@ export function newLiveCall(host: CallHost, first: readonly Invitation[]): LiveC
     get joinable() {
       return !!main.leg.joinable;
     },
-    reportMedia: (connected: boolean) => changeMedia(() => reportMedia(media, connected, now())),
+    get members() {
+      return members;
+    },
+    get canAdd() {
+      return state === "active" && !!main.leg.canAdd;
+    },
+    get groupId() {
+      return main.leg.roster?.callId ?? "";
+    },
+    get open() {
+      return !!main.leg.roster?.open;
+    },
+    get room() {
+      return main.leg.room;
+    },
+    add: (user, options): Promise<CallOutcome> => adds.add(call, user, options),
+    reportMedia: (connected: boolean, user?: string) => changeMedia(() => reportMember(connected, user)),
     iceConfiguration: iceRequests(session),
     hold: (held: unknown) => changeMedia(() => (media.held = !!held)),
     async accept(response?: string) {
       if (main.invitation.direction === "incoming") await main.invitation.accept(response);
       return answered.promise;
     },
-    send(text: string) {
+    send(text: string, options?: { to?: string }) {
       const message = session.limits.check(text);
-      if (hungUp || end) return Promise.resolve(false);
-      session.limits.admit(message, streams.backlog(outbox, legs.peerStream(main.leg)));
-      outbox.messages.push(message);
-      const { promise, resolve } = deferred<boolean>();
-      receipts.set(streams.lastSeq(outbox), resolve);
+      if (options?.to !== undefined) checkId("to", options.to);
+      const receivers = receiversOf(options?.to);
+      if (hungUp || end || !receivers.length) return Promise.resolve(false);
+      const backlogs = receivers.map((link) => streams.backlog(link.mail, link.stream));
+      session.limits.admit(message, ...backlogs);
+      const results = receivers.map((link, i) =>
+        hasRoom(backlogs[i]!, message) ? post(link.mail, message) : Promise.resolve(false),
+      );
       update();
-      return promise;
+      return results.length > 1 ? Promise.all(results).then((all) => all.every(Boolean)) : results[0]!;
     },
     hangUp(given?: string) {
       if (hungUp || end) return ended.promise;
@@ -385,33 +486,40 @@ export function newLiveCall(host: CallHost, first: readonly Invitation[]): LiveC
     takeSeat(view) {
       legs.takeSeat(main.leg, view, session.welcome()!, now());
       host.route(main.leg.id, live);
+      if (main.record.roster) takeRoster(main.leg, main.record.roster);
       live.receiveView(view);
     },
     hasMedia: () => state === "active" && hasConnected(media),
     receiveView(view) {
       const leg = legOf(view.invitationId);
+      if (leg && view.roster && view.legId === leg.legId && !view.end && !leg.end) takeRoster(leg, view.roster);
       if (leg) legs.applyView(leg, view, now(), followPeer);
       update();
     },
-    receiveMessage({ invitationId, peerLegId, seq, ack = 0, text = "" }) {
+    receiveMessage({ invitationId, peer: sender, peerLegId, seq, ack = 0, text = "" }) {
       const leg = legOf(invitationId);
-      const stream = leg && Array.from(leg.streams.values()).find(({ legId }) => legId === peerLegId);
       // After the answer, other members of a team may still ring for a moment.
-      if (!stream || (outcome ? leg !== main.leg : leg.end)) return;
-      streams.acknowledge(stream, outbox, ack, now());
-      resolveReceipts(stream.acked, true);
+      if (!leg || (outcome ? leg !== main.leg : leg.end)) return;
+      const from = sender || leg.peer;
+      const [peer, link] =
+        linksOf(leg).find(([user = leg.peer, { stream }]) => user === from && stream?.legId === peerLegId) ?? [];
+      const stream = link?.stream;
+      if (!stream) return;
+      streams.acknowledge(stream, link.mail, ack, now());
+      resolveReceipts(link.mail, stream.acked, true);
       if (seq) {
-        const message = { ...measure(text), from: leg.peer, stream };
+        const message = { ...measure(text), from, stream };
         if (!leg.end && hasRoom(inbox, message) && streams.takeIfNext(stream, seq)) {
           inbox.push(message);
           deliver();
         }
-        session.send({ callMessage: { invitationId, peerLegId, ack: stream.received } });
+        session.send({ callMessage: { invitationId, peer, peerLegId, ack: stream.received } });
       }
       if (ack) update();
     },
     waiting() {
       const { leg } = main;
+      if (!leg.end && leg.roster) return linksOf(leg).some(([, { stream }]) => stream?.repeatAt);
       if (!leg.end) return !!legs.peerStream(leg)?.repeatAt;
       return !!leg.answeredAt && !leg.settled && now() < leg.endedAt + leg.graceMs;
     },
@@ -439,7 +547,7 @@ export function newLiveCall(host: CallHost, first: readonly Invitation[]): LiveC
       branches = [main];
       open.add(main);
       invitations = [invitation];
-      outbox.keepThrough = 0;
+      mail.keepThrough = 0;
       void invitation.accept();
     },
   };

@@ -23,6 +23,7 @@ export interface PhoneHost extends Omit<CrossingHost, "join"> {
   readonly session: Session;
   readonly callWaiting: boolean;
   readonly joinable: boolean;
+  readonly inviteGuest: CallHost["inviteGuest"];
   /** The list of calls, or one of the calls, has changed. */
   changed(): void;
   turnedAway(call: TurnedAway): void;
@@ -80,6 +81,7 @@ export function newPhone(host: PhoneHost) {
     callWaiting: host.callWaiting,
     recordOf: host.recordOf,
     joinable: host.joinable,
+    inviteGuest: host.inviteGuest,
     route: (id, live) => byId.set(id, live),
     unroute: (id, live) => byId.get(id) === live && byId.delete(id),
     changed({ call }, before) {
@@ -201,16 +203,17 @@ export function newPhone(host: PhoneHost) {
     ring: (invitation: IncomingInvitation) => (owners.get(invitation)?.call ?? add([invitation])) as IncomingCall,
 
     /** Returns the call with these users. `invite` sends its invitations, unless there is such a call already. */
-    call(users: readonly string[], video: boolean, invite: () => readonly Invitation[]): Call {
+    call(users: readonly string[], video: boolean, open: boolean, invite: () => readonly Invitation[]): Call {
       const wanted = new Set(users);
-      const merges = (i: Invitation) => wanted.has(i.peer) && !host.recordOf(i).separate;
+      const merges = (i: Invitation) => !open && wanted.has(i.peer) && !host.recordOf(i).separate;
       const same = ({ direction, invitation, invitations }: Call) =>
         direction === "incoming"
           ? merges(invitation)
           : invitations.length === wanted.size && invitations.every((i) => wanted.has(i.peer));
       const ringing = host.live().find((i): i is IncomingInvitation => rings(i) && merges(i));
       const call =
-        calls.find((c) => !c.outcome && c.state !== "ending" && same(c)) ?? add(ringing ? [ringing] : invite());
+        calls.find((c) => !c.outcome && c.state !== "ending" && c.open === open && same(c)) ??
+        add(ringing ? [ringing] : invite());
       acceptByDialling(owners.get(call.invitation)!, video);
       return call;
     },

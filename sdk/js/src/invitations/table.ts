@@ -38,6 +38,8 @@ export interface Host extends Pick<Clock, "now" | "wakeAt" | "due"> {
   send(frame: ClientFrame): boolean;
   /** Whether an offer may be shown now. If not, it is kept for {@link InvitationTable.showKept}. */
   listening(): boolean;
+  /** Whether the app, or the node of the current connection, does not know group calls. */
+  lacksGroups(): boolean;
   /** The application's view of an invitation has changed. */
   changed(call: InvitationRecord): void;
 }
@@ -50,10 +52,12 @@ export interface InvitationRecord extends Machine {
   peerName: string;
   peerPicture: string;
   video: boolean;
-  /** The invitation belongs to a conference or comes from a back end, so it never merges with a crossing call. */
+  /** The invitation never merges with a crossing call: it is for a conference or a group, or from a back end. */
   separate: boolean;
   /** Callee: the invitation rings even during a call. */
   interrupts: boolean;
+  /** Callee: the members of the group call into which the invitation leads. */
+  roster?: View["roster"];
   /** Callee: the client has refused by itself, because the user is in a call. */
   busy?: true;
   /** A property other than the state has changed since the last change event. */
@@ -183,11 +187,12 @@ const outcomeOf = (c: InvitationRecord, answer?: Answer): Outcome => {
 
 /** Copies the names and flags of a view. A view that lacks one of them does not clear it. */
 const learnDetails = (c: InvitationRecord, view: View) => {
+  c.roster ??= view.roster;
   const details = {
     peerName: c.caller ? view.calleeName : view.callerName,
     peerPicture: c.caller ? view.calleePicture : view.callerPicture,
     video: view.video,
-    separate: view.separate,
+    separate: view.separate || !!view.roster,
     interrupts: view.interrupts,
   };
   for (const [name, value] of Object.entries(details))
@@ -229,7 +234,7 @@ export function newInvitationTable(host: Host) {
     peerName: "",
     peerPicture: "",
     video: !!terms?.video,
-    separate: !!terms?.conference,
+    separate: !!(terms?.conference || terms?.addTo || terms?.open),
     interrupts: false,
     calleeOffline: false,
     beganAt: now(),
@@ -266,6 +271,11 @@ export function newInvitationTable(host: Host) {
   };
 
   const transmit = (p: Pending) => {
+    if ((p.body.addTo || p.body.open) && host.lacksGroups()) {
+      const message = "a group call needs the client's option groups, and a node that knows it";
+      if (!ended(p.call)) applyOutput(p.call, fail(p.call, "FORBIDDEN", ""), { cause: "GROUPS_UNSUPPORTED", message });
+      return;
+    }
     p.busy = false;
     p.sentAt = now();
     p.next = p.sentAt + p.wait;
@@ -557,7 +567,7 @@ export function newInvitationTable(host: Host) {
       timers: Timers | undefined,
       sendFor: number,
       error = "",
-      more?: Pick<Request, "group" | "video" | "conference">,
+      more?: Pick<Request, "group" | "video" | "conference" | "addTo" | "open">,
       after: Promise<unknown> = Promise.resolve(),
     ) {
       host.checkSleep(); // a sleep that came before this call must not count for it

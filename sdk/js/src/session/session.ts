@@ -36,6 +36,7 @@ export interface SessionHost {
   readonly WebSocket: SocketConstructor | undefined;
   readonly timers?: TimerFunctions | undefined;
   readonly profile?: Profile;
+  readonly groups?: boolean;
   /** Returns the token for a login, undefined for none. `refused` says that a node has rejected the last token. */
   token(refused: boolean): string | undefined | Promise<string | undefined>;
   /** A node has rejected the token of a reconnect. Returns whether {@link SessionHost.token} may have a better one. */
@@ -218,6 +219,7 @@ export function newSession(host: SessionHost) {
   const events = emitter<{ turnedAway: [TurnedAway] }>();
 
   const invitations = newInvitationTable({
+    lacksGroups: () => !host.groups || (!!welcome && !welcome.maxMembers),
     ...clock,
     send,
     checkSleep: () => checkSleep(),
@@ -379,7 +381,7 @@ export function newSession(host: SessionHost) {
     checkSleep();
     const setting = busy.forLogin();
     const frame = { minVersion: 1, maxVersion: 1, user: user() || undefined, device: host.device, heartbeat: true };
-    const extras = { ...host.profile, ...(setting && { busy: setting }) };
+    const extras = { ...host.profile, ...(host.groups && { groups: true }), ...(setting && { busy: setting }) };
     const first = { ...frame, ...extras };
     if (!lastWelcome || !resumable) return first;
     const room = maxBytes - token.length - jsonBytes(extras) - loginBytes;

@@ -56,6 +56,7 @@ export interface View extends CallerFields {
   calleePicture?: string;
   separate?: boolean;
   interrupts?: boolean;
+  roster?: RosterFrame;
 }
 
 /** A `word`: a device's report on an invitation. Exactly one field besides the id is set. */
@@ -89,6 +90,8 @@ export interface Request {
   group?: string;
   video?: boolean;
   conference?: boolean;
+  addTo?: string;
+  open?: boolean;
   busy?: boolean;
   answeredElsewhere?: boolean;
   resumed?: { state?: string; remainingMs?: number; confirmedDevice?: string };
@@ -125,6 +128,7 @@ export interface Welcome {
   history?: boolean;
   callGraceMs?: number;
   maxAbsenceMs?: number;
+  maxMembers?: number;
   maxMessageBytes?: number;
   pushApps?: PushApp[];
 }
@@ -231,6 +235,29 @@ export interface LegFrame {
   video?: boolean;
   channelId?: string;
   replaces?: number;
+  group?: LegGroup;
+}
+
+export interface LegGroup {
+  callId?: string;
+  name?: string;
+  users?: string[];
+  hears?: string[];
+}
+
+/** The message Roster: the other users of a group call (docs/protocol-groups.md). */
+export interface RosterFrame {
+  callId?: string;
+  open?: boolean;
+  members?: {
+    user?: string;
+    name?: string;
+    picture?: string;
+    state?: string;
+    legId?: number;
+    hold?: boolean;
+    leads?: boolean;
+  }[];
 }
 
 export interface LegView {
@@ -245,10 +272,14 @@ export interface LegView {
   joinable?: boolean;
   joined?: OngoingCallFrame;
   joinError?: string;
+  roster?: RosterFrame;
+  canAdd?: boolean;
+  room?: { url?: string; token?: string };
 }
 
 export interface CallMessage {
   invitationId?: string;
+  peer?: string;
   peerLegId?: number;
   seq?: number;
   ack?: number;
@@ -315,6 +346,7 @@ export interface Login {
   moreWords?: boolean;
   missedWelcomes?: number;
   heartbeat: boolean;
+  groups?: boolean;
   busy?: BusyFrame;
 }
 
@@ -352,6 +384,7 @@ export interface OngoingCallFrame {
   video?: boolean;
   channelId?: string;
   talkMs?: number;
+  roster?: RosterFrame;
 }
 
 export interface OngoingAnswer extends QueryAnswer {

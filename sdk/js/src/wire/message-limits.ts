@@ -35,9 +35,9 @@ export const hasRoom = (queue: readonly Message[], message: Message): boolean =>
 function newBucket(now: () => number, framesPerSecond: number, burst: number) {
   const frameMs = 1_000 / framesPerSecond;
   let fullAt = 0;
-  return ({ bytes }: Message) => {
+  return ({ bytes }: Message, copies = 1) => {
     const time = now();
-    const next = Math.max(fullAt, time) + (1 + Math.floor(bytes / 2_048)) * frameMs;
+    const next = Math.max(fullAt, time) + copies * (1 + Math.floor(bytes / 2_048)) * frameMs;
     const wait = Math.ceil(next - time - burst * frameMs);
     if (wait > 0) return wait;
     fullAt = next;
@@ -68,13 +68,17 @@ export function newMessageLimits(now: () => number, maxBytes: () => number | und
   return {
     check,
 
-    /** Counts a message of the app, or throws. `waiting` has the earlier messages for the same receiver. */
-    admit(message: Message, waiting: readonly Message[]) {
-      if (!hasRoom(waiting, message)) {
+    /**
+     * Counts a message of the app once for each receiver that has room for it, or throws. `waiting` has the earlier
+     * messages of each receiver.
+     */
+    admit(message: Message, ...waiting: (readonly Message[])[]) {
+      const copies = waiting.filter((queue) => hasRoom(queue, message)).length;
+      if (!copies) {
         const text = "512 messages or 256 KB wait for the other side: wait for earlier messages before you send more";
         throw new RingfleetError("LIMIT_EXCEEDED", text, undefined, "MESSAGE_BACKLOG");
       }
-      const wait = rate(message);
+      const wait = rate(message, copies);
       if (!wait) return;
       const text = "this client sends more than 50 messages or 100 KB a second: send again after retryAfterMs";
       throw new RingfleetError("LIMIT_EXCEEDED", text, wait, "MESSAGE_RATE");

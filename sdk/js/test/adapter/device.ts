@@ -15,10 +15,11 @@ export class Device {
   private missed: MissedCall[] = [];
 
   constructor(
-    { urls = [], user, device, name, picture, tokens, listen, messages, callWaiting, joinable, joinCrossing }: Command,
+    { urls = [], user, device, name, picture, tokens, listen, messages, joinCrossing, ...options }: Command,
     private readonly emit: Emit,
     WebSocket: SocketConstructor,
   ) {
+    const { callWaiting, joinable, groups } = options;
     const auth = tokens && { token: () => this.askForToken(false), freshToken: () => this.askForToken(true) };
     const client = new Client(urls, {
       user,
@@ -28,6 +29,7 @@ export class Device {
       ...auth,
       callWaiting,
       joinable,
+      groups,
       WebSocket,
     });
     this.client = client;
@@ -78,7 +80,7 @@ export class Device {
         refs.addGroup(ref, client.inviteGroup(callees, { ...options, open: command.open }));
         break;
       case "call": {
-        const call = client.call(callees.length === 1 ? callees[0]! : callees, options);
+        const call = client.call(callees.length === 1 ? callees[0]! : callees, { ...options, open: command.open });
         const same = refs.refOf(call);
         refs.addCall(ref, call);
         return { same };
@@ -101,11 +103,15 @@ export class Device {
       case "hangUp":
         void refs.get(ref, "hangUp").hangUp(text);
         break;
+      case "add":
+        return { ...(await refs.get(ref, "send").add(command.callee ?? "", options)) };
       case "send":
-        return { delivered: await refs.get(ref, "send").send(text) };
+        return { delivered: await refs.get(ref, "send").send(text, { to: command.user || undefined }) };
       case "reportMedia":
+        refs.get(ref, "reportMedia").reportMedia(!!command.on, command.user || undefined);
+        break;
       case "hold":
-        refs.get(ref, "hold")[command.do](!!command.on);
+        refs.get(ref, "hold").hold(!!command.on);
         break;
       case "ongoingCalls":
         return { calls: await client.ongoingCalls() };

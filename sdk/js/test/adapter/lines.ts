@@ -18,6 +18,7 @@ export interface Command {
   messages?: boolean;
   callWaiting?: boolean;
   joinable?: boolean;
+  groups?: boolean;
   id?: string;
   on?: boolean;
   joinCrossing?: boolean;

@@ -48,9 +48,16 @@ export class Refs {
     if (this.refs.get(call.invitation) !== ref) this.watch(ref, call, call.answered);
     this.refs.set(call.invitation, ref);
     call.on("change", () => {
-      const { media, held, peerHeld, joinable, endsAt } = call;
-      this.emit("changed", { ref, media, held, peerHeld, joinable, remainingMs: endsAt && +endsAt - Date.now() });
+      const { media, held, peerHeld, joinable, endsAt, canAdd, room } = call;
+      const more = { roomUrl: room?.url, roomToken: room?.token, remainingMs: endsAt && +endsAt - Date.now() };
+      this.emit("changed", { ref, media, held, peerHeld, joinable, canAdd, ...more });
     });
+    const showMembers = (members: Call["members"]) => {
+      if (call.groupId) this.emit("members", { ref, groupId: call.groupId, open: call.open, members });
+    };
+    queueMicrotask(() => showMembers(call.members)); // after the outcome of a call that was joined
+    call.on("members", showMembers);
+    call.on("memberJoined", (user) => this.emit("memberJoined", { ref, user }));
     call.on("peerJoined", () => this.emit("peerJoined", { ref }));
     call.on("peer", (state) => this.emit("peer", { ref, state }));
     call.on("message", (text, from) => this.emit("message", { ref, from, text }));
