@@ -99,6 +99,9 @@ type Config struct {
 	// Push wakes the devices of a callee with push notifications; see package [push]. It needs Events.Links, and a store
 	// for the registrations. The default is to send none. All nodes of a cluster need the same settings.
 	Push push.Config
+	// LiveKit gives each answered call a room on a LiveKit server, and each member a token for it. The default is none.
+	// All nodes of a cluster need the same settings.
+	LiveKit *LiveKitConfig
 
 	// AdminAddress is the host:port that the node listens on for health, metrics and status. The default, "", means that
 	// the node does not listen. In that case, mount [Node.AdminHandler].
@@ -202,7 +205,7 @@ func (c Config) Check() error {
 		c.Gateway.Timers = invitation.DefaultTimers // the errors below name the timers
 	}
 	errs := []error{ambiguous, c.Gateway.Check(), c.Cluster.check(c.Name), c.Events.Check(), c.API.check()}
-	errs = append(errs, c.checkStore(), c.checkPush())
+	errs = append(errs, c.checkStore(), c.checkPush(), c.LiveKit.settings().Check())
 	want := func(ok bool, format string, args ...any) {
 		if !ok {
 			errs = append(errs, fmt.Errorf("ringfleet: "+format, args...))

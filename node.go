@@ -101,7 +101,8 @@ func (n *Node) Reload() error { return n.node.Reload() }
 
 // Handler returns the handler for devices. It serves WebSockets at /v1/connect, and /readyz. With Config.Events.Links
 // it also serves signed links at [events.ValidPath], [events.RingingPath] and [events.DeclinePath]. With Config.Push it
-// serves the signed links at /v1/unregister/, and with Config.DemoPage a page at /.
+// serves the signed links at /v1/unregister/, with Config.LiveKit the webhook /v1/livekit, and with Config.DemoPage a
+// page at /.
 func (n *Node) Handler() http.Handler { return n.node.Handler() }
 
 // AdminHandler returns the handler of health, metrics, status and profiles. It is for operators only; see

@@ -22,6 +22,7 @@ type Saved struct {
 	Invitations        []SavedInvitation
 	Video              bool
 	Profile            invitation.Profile
+	Addition           *invitation.Addition // only for a single invitation; see [LocalInvitation.SetAddition]
 }
 
 // SavedInvitation is the state of one invitation of a [Saved] call.
@@ -55,7 +56,7 @@ func (l *LocalInvitation) Save() Saved {
 	defer l.c.mu.Unlock()
 	s := Saved{
 		Stamp: l.c.stamp, Key: l.key, Content: l.content, ChannelID: l.channelID, Timers: l.limits(), Important: l.important,
-		Video: l.video, Profile: l.profile.OrZero(),
+		Video: l.video, Profile: l.profile.OrZero(), Addition: l.adds,
 	}
 	s.add(l)
 	return s
@@ -110,7 +111,7 @@ func (c *Client) RestoreLocal(s *Saved) (*LocalInvitation, error) {
 	l := c.NewLocalInvitation(s.Invitations[0].Callee)
 	l.key, l.keySet, l.content, l.channelID, l.timers, l.important =
 		s.Key, true, s.Content, s.ChannelID, new(s.Timers), s.Important
-	l.video, l.profile = s.Video, s.Profile.OrNil()
+	l.video, l.profile, l.adds = s.Video, s.Profile.OrNil(), s.Addition
 	l.restore(&s.Invitations[0])
 	return l, nil
 }

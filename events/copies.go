@@ -64,7 +64,7 @@ type keptCopy struct {
 // isCopied reports whether another node keeps a copy of an event. That is so for the events that a node cannot recreate
 // from the reports of devices. This file calls these events outcomes.
 func isCopied(e *invitation.Event) bool {
-	return e.Kind == invitation.EventEnded || e.Kind == invitation.EventCallEnded
+	return e.Kind == invitation.EventEnded || e.Kind == invitation.EventCallEnded || e.Member != nil
 }
 
 // copyID returns the id under which the tables have an outcome. An invitation and its call can both have an undelivered
@@ -73,6 +73,9 @@ func isCopied(e *invitation.Event) bool {
 func copyID(e *invitation.Event) invitation.ID {
 	id := e.ID
 	switch {
+	case e.Member != nil:
+		id = stayID(e)
+		id[idBytes-1] ^= byte(e.Kind)
 	case e.OneSided:
 		id[idBytes-1] ^= 2
 	case e.Kind == invitation.EventCallEnded:

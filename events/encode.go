@@ -30,6 +30,9 @@ func (c *Config) encode(e *invitation.Event) Encoded {
 		},
 	}
 	d := &m.Data
+	if e.GroupCall != nil {
+		d.CallID = e.GroupCall.ID.String()
+	}
 	var revision string
 	switch e.Kind {
 	case invitation.EventClose:
@@ -46,6 +49,9 @@ func (c *Config) encode(e *invitation.Event) Encoded {
 	case invitation.EventCallEnded:
 		d.setCallEnd(e)
 		revision = callRevision(d)
+	case invitation.EventMemberJoined, invitation.EventMemberLeft:
+		m.setMember(e)
+		revision = memberRevision(e)
 	default:
 		expires := encodable(m.Time.Add(e.Remaining))
 		d.RemainingMs, d.ExpiresAt = e.Remaining.Milliseconds(), &expires
@@ -89,10 +95,12 @@ func (d *Data) setCallEnd(e *invitation.Event) {
 	if e.Media != invitation.MediaResultUnknown {
 		d.Media = e.Media.String()
 	}
-	switch e.CallEnd.By {
-	case invitation.Caller:
+	switch by := e.CallEnd.By; {
+	case by != 0 && e.GroupCall != nil:
+		d.EndedBy = "member"
+	case by == invitation.Caller:
 		d.EndedBy = "caller"
-	case invitation.Callee:
+	case by == invitation.Callee:
 		d.EndedBy = "callee"
 	default:
 		d.EndedBy = "backend"

@@ -12,7 +12,7 @@ const typePrefix = "com.ringfleet.invitation."
 // Message is an event as it is delivered: a CloudEvent 1.0 in the JSON format.
 type Message struct {
 	SpecVersion     string    `json:"specversion"` // "1.0"
-	ID              string    `json:"id"`          // ID(kind, invitation)
+	ID              string    `json:"id"`          // ID(kind, invitation), with a suffix in events about a member
 	Source          string    `json:"source"`      // the same for all nodes of a deployment
 	Type            string    `json:"type"`        // Type(kind)
 	Subject         string    `json:"subject"`     // the invitation's id
@@ -96,6 +96,19 @@ type Data struct {
 	// TimeLimit is set if the call has reached its time limit.
 	TimeLimit bool `json:"time_limit,omitempty"`
 
+	// CallID is the id of a group call, in its own events and in the events of an invitation that leads into it. In a
+	// group call EndedBy is "member" or "backend".
+	CallID string `json:"call_id,omitempty"`
+	// These fields are set in member_joined and member_left events; see [invitation.MemberChange]. A member_left event
+	// also has Reason, TalkMs, EndedBy, Text, Estimated and TimeLimit, for this stay of the member.
+	Member           string  `json:"member,omitempty"`
+	MemberDevice     string  `json:"member_device,omitempty"`
+	MemberName       string  `json:"member_name,omitempty"`
+	MemberInvitation string  `json:"member_invitation,omitempty"`
+	Stay             *uint64 `json:"stay,omitempty"`
+	Removed          bool    `json:"removed,omitempty"`
+	Last             bool    `json:"last,omitempty"`
+
 	// Callees has the outcome for each callee of a group_ended event, and is nil for other events. The fields above
 	// describe the invitation that was accepted or, if none was, the last one to end. It is a pointer, so that Data stays
 	// comparable.
@@ -126,8 +139,8 @@ type Encoded struct {
 	Type    string
 	Subject string // the invitation's id
 	Body    []byte // a CloudEvent 1.0 in the JSON format
-	// Revision is a hash of the outcome in ended, group_ended and call_ended events, "" in others. Such an event may be
-	// sent again with the same ID and a corrected outcome, and then has another Revision. docs/events.md says which of
-	// them to keep.
+	// Revision is a hash of the outcome in ended, group_ended, call_ended and the events about a member, "" in others.
+	// Such an event may be sent again with the same ID and a corrected outcome, and then has another Revision.
+	// docs/events.md says which of them to keep.
 	Revision string
 }

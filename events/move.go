@@ -8,7 +8,7 @@ import (
 )
 
 // Rest is for a node that shuts down. It removes the undelivered events, and returns them grouped by the node that
-// should deliver them instead. It omits ended and call_ended, because other nodes have copies of them. It also omits
+// should deliver them instead. It omits the events of which other nodes have copies. It also omits
 // group_ended, because the API has that result.
 func (s *Stream) Rest() map[string][]*Undelivered {
 	rest := map[string][]*Undelivered{}

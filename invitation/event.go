@@ -20,15 +20,19 @@ const (
 	EventCallerOffline EventKind = 6
 	EventGroupEnded    EventKind = 7 // all invitations of a call to several users have ended
 	EventCallEnded     EventKind = 8 // a call that was answered is over
+	// A group call has these two events for each stay of each user.
+	EventMemberJoined EventKind = 9
+	EventMemberLeft   EventKind = 10
 )
 
 // EventKinds is the number of kinds of event, 0 included.
-const EventKinds = 9
+const EventKinds = 11
 
 // String returns the name that is used in an event's id and type.
 func (k EventKind) String() string {
 	return name([]string{
 		"none", "sent", "callee_offline", "ringing", "close", "ended", "caller_offline", "group_ended", "call_ended",
+		"member_joined", "member_left",
 	}, int(k))
 }
 
@@ -96,6 +100,30 @@ type Event struct {
 	Media MediaResult
 	// Unconfirmed is the time beyond CallEnd.Talk that only one side has reported.
 	Unconfirmed time.Duration
+
+	// GroupCall is set for the events of a group call, and for the events of an invitation that leads into one.
+	GroupCall *GroupCall
+	// Member is set for member_joined and member_left, whose ID, Caller and Callee are the same as in GroupCall. A
+	// member_left also has Estimated, and a CallEnd with the member's own time.
+	Member *MemberChange
+}
+
+// GroupCall identifies a call with more than two users. The id alone does not, because any two devices can make up a call
+// with any id.
+type GroupCall struct {
+	ID             ID
+	Caller, Callee User // of the first invitation; an open call has no Callee
+}
+
+// MemberChange describes a user who has joined or left a group call.
+type MemberChange struct {
+	User       User
+	Device     Device
+	Name       string
+	Stay       uint64 // higher each time that the user enters the call
+	Invitation ID     // the id by which the user's app knows the call; zero if another member's node reports
+	Removed    bool   // the back end keeps the user out
+	Last       bool   // the user's call has ended because all others had left
 }
 
 // GroupResult is the result of a call to several users.

@@ -261,3 +261,22 @@ func TestSlowUserDoesNotStarveOthers(t *testing.T) {
 		})
 	}
 }
+
+func TestQuestionAboutAGroupCall(t *testing.T) {
+	roster := &invitation.Roster{Open: true, Members: []invitation.Member{{User: "alice"}, {User: "bob"}}}
+	want := `{"caller":"alice","callee":"carol","call":{"id":"` + roster.ID.String() +
+		`","open":true,"members":["alice","bob"]}}`
+	b, asked := backend(t, func(w http.ResponseWriter, r *http.Request) {
+		if body, _ := io.ReadAll(r.Body); string(body) != want {
+			t.Errorf("asked %s", body)
+		}
+		w.Header().Set("Cache-Control", "max-age=60")
+		_, _ = io.WriteString(w, `{"allow": true}`)
+	}, permission.Config{})
+	for i := range int32(2) {
+		d, err := b.Decide(t.Context(), invitation.Question{Caller: "alice", Callee: "carol", Call: roster})
+		if err != nil || !d.Allow || asked.Load() != i+1 {
+			t.Errorf("got %+v, %v after %d requests", d, err, asked.Load())
+		}
+	}
+}

@@ -82,7 +82,7 @@ func enable(components ...string) []string {
 	for _, name := range components {
 		flags = append(flags, "--set=components."+name+".enabled=true")
 		switch name {
-		case "api", "events", "may-invite", "push", "store":
+		case "api", "events", "livekit", "may-invite", "push", "store":
 			flags = append(flags, "--set=components."+name+".secret=ringfleet-"+name)
 		case "tls":
 			flags = append(flags, "--set=components.tls.secret=ringfleet-clients")

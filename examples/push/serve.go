@@ -53,6 +53,9 @@ func (p *printer) event(m *events.Message) {
 	kind := m.Type[strings.LastIndexByte(m.Type, '.')+1:]
 	line := fmt.Sprintf("event %s: %s calls %s %s", kind, m.Data.Caller, m.Data.Callee,
 		cmp.Or(m.Data.Outcome, m.Data.Reason))
+	if m.Data.Member != "" {
+		line = fmt.Sprintf("event %s: %s in call %s %s", kind, m.Data.Member, m.Data.CallID, m.Data.Reason)
+	}
 	p.print("%s", strings.TrimSpace(line))
 }
 

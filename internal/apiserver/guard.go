@@ -41,6 +41,9 @@ var scopes = map[string]string{
 	apipbconnect.PushServiceTestPushProcedure:               ScopeCall,
 	apipbconnect.PushServiceListPushesProcedure:             ScopeRead,
 	apipbconnect.CallLimitServiceSetCallLimitProcedure:      ScopeCall,
+	apipbconnect.MemberServiceListMembersProcedure:          ScopeRead,
+	apipbconnect.MemberServiceAddMemberProcedure:            ScopeCall,
+	apipbconnect.MemberServiceRemoveMemberProcedure:         ScopeCall,
 	apipbconnect.BusyServiceSetUserBusyProcedure:            ScopeCall,
 	apipbconnect.DiagnosisServiceExplainProcedure:           ScopeRead,
 	apipbconnect.UserServiceGetUserProcedure:                ScopeRead,
@@ -254,6 +257,11 @@ func subjectOf(request any) string {
 		return strings.TrimSpace(truncated(r.GetUser()) + " " + truncated(r.GetInvitationId()))
 	case *apipb.ExplainRequest:
 		return truncated(r.GetUser() + r.GetInvitationId())
+	case interface {
+		GetMember() string
+		GetCallId() string
+	}:
+		return truncated(r.GetMember()) + " in " + truncated(r.GetCallId())
 	case interface{ GetInvitationId() string }:
 		return truncated(r.GetInvitationId())
 	case interface {

@@ -125,6 +125,7 @@ func (s *Server) Handler() http.Handler {
 	mux.Handle(apipbconnect.NewCallServiceHandler(calls{s}, options...))
 	mux.Handle(apipbconnect.NewPushServiceHandler(pushes{s}, options...))
 	mux.Handle(apipbconnect.NewCallLimitServiceHandler(calls{s}, options...))
+	mux.Handle(apipbconnect.NewMemberServiceHandler(members{s}, options...))
 	mux.Handle(apipbconnect.NewBusyServiceHandler(busy{s}, options...))
 	mux.Handle(apipbconnect.NewUserServiceHandler(users{s}, options...))
 	mux.Handle(apipbconnect.NewHistoryServiceHandler(history{s}, options...))

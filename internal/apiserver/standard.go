@@ -31,7 +31,7 @@ var services = []string{
 	apipbconnect.PushServiceName,
 	apipbconnect.InvitationServiceName, apipbconnect.AnswerServiceName, apipbconnect.GroupServiceName,
 	apipbconnect.CallServiceName, apipbconnect.BusyServiceName, apipbconnect.UserServiceName,
-	apipbconnect.CallLimitServiceName,
+	apipbconnect.CallLimitServiceName, apipbconnect.MemberServiceName,
 	apipbconnect.HistoryServiceName, apipbconnect.DiagnosisServiceName, apipbconnect.ClusterServiceName,
 }
 

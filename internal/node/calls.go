@@ -18,15 +18,21 @@ const legsPerInvitation = 4
 // callOptions connects the calls of this node's devices to its other parts; see docs/adr/0018-calls.md.
 func (n *Node) callOptions() *homes.CallOptions {
 	limits := n.config.Session.WithDefaults()
-	return &homes.CallOptions{
+	options := &homes.CallOptions{
 		Config: call.Config{
 			Grace: n.config.CallGrace, MaxAbsence: invitation.MaxAbsence, Linger: limits.Timers.Linger,
 			MaxLegs: legsPerInvitation * (limits.MaxIncoming + limits.MaxOutgoing), MaxPeers: limits.MaxDevices,
 			Restricted: n.gateway.Restricted(), Keys: new(n.config.ticketKeys()),
 		},
 		Send: n.sendCall, Decide: n.decideCall, Ended: n.callEnded, Silence: n.gateway.Silence,
-		Orders: func(user invitation.User) []call.Order { return n.orders.Of(user) },
+		Orders: func(user invitation.User) []call.Order { return n.orders.Of(user) }, Member: n.memberChanged,
 	}
+	if n.config.LiveKit != nil {
+		options.Room = func(name string, user invitation.User, profile invitation.Profile) *invitation.Room {
+			return n.rooms.Admit(name, user, profile)
+		}
+	}
+	return options
 }
 
 func (n *Node) decideCall(c *call.Check, done func(call.Verdict)) {
@@ -56,6 +62,14 @@ func (n *Node) callEnded(e *call.Ended) {
 		n.metrics.calls.Ended(e.End, e.Measured && !(e.OneSided && e.Recovered))
 	}
 	n.events.CallEnded(e)
+	n.rooms.CallEnded(e)
+}
+
+// memberChanged is called when a user has joined or left a group call.
+func (n *Node) memberChanged(e *call.MemberEvent) {
+	n.metrics.calls.MemberChanged(e.End, e.Removed)
+	n.events.MemberChanged(e)
+	n.rooms.MemberChanged(e)
 }
 
 // Talk is the optional method of gateway.Backend for calls.

@@ -12,6 +12,7 @@ import (
 	"github.com/ringfleet/ringfleet/events"
 	"github.com/ringfleet/ringfleet/gateway"
 	"github.com/ringfleet/ringfleet/internal/files/certs"
+	"github.com/ringfleet/ringfleet/internal/node/livekit"
 	"github.com/ringfleet/ringfleet/internal/node/peers"
 	"github.com/ringfleet/ringfleet/internal/telemetry/tracing"
 	"github.com/ringfleet/ringfleet/invitation/session"
@@ -37,6 +38,7 @@ type Config struct {
 	Events  events.Config
 	Push    push.Config
 	Trace   tracing.Config
+	LiveKit *livekit.Settings // nil: none
 
 	Store            *store.Store // nil: none
 	HistoryRetention time.Duration

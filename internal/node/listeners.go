@@ -12,6 +12,7 @@ import (
 	"github.com/ringfleet/ringfleet/gateway"
 	"github.com/ringfleet/ringfleet/internal/apiserver"
 	"github.com/ringfleet/ringfleet/internal/files/certs"
+	"github.com/ringfleet/ringfleet/internal/node/livekit"
 	"github.com/ringfleet/ringfleet/internal/node/pushes"
 	"github.com/ringfleet/ringfleet/internal/telemetry/observe"
 	"github.com/ringfleet/ringfleet/internal/web/pages"
@@ -123,7 +124,7 @@ func (n *Node) APIAddress() net.Addr { return n.listeners.address("api") }
 
 // Handler returns the handler for devices.
 func (n *Node) Handler() http.Handler {
-	if n.config.Events.Links == nil && !n.config.DemoPage {
+	if n.config.Events.Links == nil && !n.config.DemoPage && n.rooms == nil {
 		return n.gateway.Handler()
 	}
 	mux := http.NewServeMux()
@@ -133,6 +134,9 @@ func (n *Node) Handler() http.Handler {
 	}
 	if n.pushes != nil {
 		n.links.HandlePost(mux, pushes.UnregisterPath, n.pushes.ServeUnregister)
+	}
+	if n.rooms != nil {
+		mux.HandleFunc("POST "+livekit.WebhookPath, n.rooms.ServeWebhook)
 	}
 	if n.config.DemoPage {
 		mux.Handle("GET /{$}", pages.Phones())

@@ -80,6 +80,7 @@ func (m *metrics) register(n *Node) {
 		m.registry.MustRegister(n.tracer)
 	}
 	m.registry.MustRegister(n.pushes.Collectors()...)
+	m.registry.MustRegister(n.rooms.Collectors()...)
 	m.process.MustRegister(collectors.NewGoCollector(), collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}))
 	m.registry.MustRegister(
 		m.invitations,

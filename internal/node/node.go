@@ -12,6 +12,7 @@
 //	orders         the calls that the back end has ended
 //	replication    copies the state of the last four to other nodes
 //	pushes         push notifications, and the registrations of devices
+//	livekit        the rooms of calls on a LiveKit server
 //	storage        the database, with the history of calls that outlasts the nodes
 //
 // Programs use this package through package ringfleet.
@@ -37,6 +38,7 @@ import (
 	"github.com/ringfleet/ringfleet/internal/node/calllog"
 	"github.com/ringfleet/ringfleet/internal/node/eventsource"
 	"github.com/ringfleet/ringfleet/internal/node/history"
+	"github.com/ringfleet/ringfleet/internal/node/livekit"
 	"github.com/ringfleet/ringfleet/internal/node/orders"
 	"github.com/ringfleet/ringfleet/internal/node/peers"
 	"github.com/ringfleet/ringfleet/internal/node/pushes"
@@ -70,6 +72,7 @@ type Node struct {
 	events   *eventsource.Source // nil: there are no sinks
 	pushes   *pushes.Pushes      // nil: there are no push apps
 	outcomes *outcomes.Store     // nil: the node stores none
+	rooms    *livekit.Rooms      // nil: there is no LiveKit
 	busy     *busy.Users
 	orders   *orders.Orders
 	replicas *replication.Group
@@ -254,9 +257,12 @@ func (n *Node) connect() {
 	n.users = &users.Users{
 		Self: c.Name, Homes: n.homes, Peers: n.peers, Remote: n.remote, Outcomes: store, WallClock: c.WallClock,
 		Grace: c.Session.Timers.Grace, Linger: c.Session.Timers.Linger, Replicas: n.replicas,
-		Locations: users.NewLocations(c.Name, n.replicas), Orders: n.orders,
+		Locations: users.NewLocations(c.Name, n.replicas), Orders: n.orders, HasRooms: c.LiveKit != nil,
 	}
 	n.users.Register()
+	n.rooms = livekit.Start(livekit.Config{
+		Settings: c.LiveKit, Calls: n.users, ChangedWithin: n.peers.ChangedWithin, WallClock: c.WallClock, Logger: c.Logger,
+	})
 	n.handlers = apihandlers.New(apihandlers.Config{
 		Self: n.self(), Cluster: agentCluster{n}, Nodes: n.remote, Users: n.users, Busy: n.busy, Outcomes: store,
 		Linger: c.Session.Timers.Linger, WallClock: c.WallClock, Carrier: n,
@@ -356,6 +362,7 @@ func (n *Node) Shutdown(ctx context.Context) error {
 		n.pushes.Drain(ctx)
 		n.awaitReconnects(ctx)
 		n.handOver(ctx)
+		n.rooms.Close()
 		n.peers.Leave(ctx)
 		n.closeSavers(ctx)
 		n.halt()

@@ -31,6 +31,14 @@ func Terms(r *apipb.SendInvitationRequest) (invitation.Terms, invitation.CallErr
 	return terms, terms.Check()
 }
 
+// SendOf returns the part of an add's invitation that does not depend on the call.
+func SendOf(r *apipb.AddMemberRequest) *apipb.SendInvitationRequest {
+	return &apipb.SendInvitationRequest{
+		Caller: r.GetUser(), Callee: r.GetMember(), Key: r.GetKey(), Content: r.GetContent(), Timers: r.GetTimers(),
+		Important: r.GetImportant(),
+	}
+}
+
 // Outcome returns what the call log needs of an invitation that has ended. The id is zero if it is malformed.
 func Outcome(i *apipb.Invitation) *outcomes.Outcome {
 	id, _ := invitation.ParseID(i.GetId())

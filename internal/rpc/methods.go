@@ -14,6 +14,9 @@ const (
 	ListUserCalls       = "ListUserCalls"
 	HangUp              = "HangUp"
 	SetCallLimit        = "SetCallLimit"
+	ListMembers         = "ListMembers"
+	AddMember           = "AddMember"
+	RemoveMember        = "RemoveMember"
 	PutRegistration     = "PutRegistration"
 	ListRegistrations   = "ListRegistrations"
 	DeleteRegistrations = "DeleteRegistrations"
@@ -53,6 +56,12 @@ const (
 	HangUpHere    = "HangUpHere"
 	// LimitCallHere is like HangUpHere, but sets the time limit of the call.
 	LimitCallHere = "LimitCallHere"
+	// These methods take the same request, and call the methods of homes.Host that they are named after. ExpectGuest goes
+	// to the user's owner, and names no device.
+	RemoveMemberHere = "RemoveMemberHere"
+	PrepareAddHere   = "PrepareAddHere"
+	ExpectGuest      = "ExpectGuest"
+	ExpectGuestHere  = "ExpectGuestHere"
 
 	// ListPushesHere does the same as ListPushes for the records of one node.
 	ListPushesHere = "ListPushesHere"

@@ -86,6 +86,11 @@ components:
     enabled: false
     egress:
       - ports: [{protocol: TCP, port: 443}]
+  livekit: # also set livekit-url, livekit-key and livekit-secret-file
+    enabled: false
+    secret: "" # optional
+    egress:
+      - ports: [{protocol: TCP, port: 443}, {protocol: TCP, port: 7880}]
   may-invite: # also set may-invite-url and may-invite-secret-file
     enabled: false
     secret: "" # optional

@@ -13,7 +13,7 @@ const (
 )
 
 // laterServices are not in the interface Api, because programs may implement that interface.
-var laterServices = map[string]bool{"CallLimitService": true}
+var laterServices = map[string]bool{"CallLimitService": true, "MemberService": true}
 
 // writeMethods writes the methods of the later services or of the others, and closes the interface.
 func writeMethods(out *protogen.GeneratedFile, s *schema, later bool) {

@@ -44,6 +44,7 @@ type settings struct {
 	invite          inviteSettings
 	ice             iceSettings
 	relay           relaySettings
+	liveKit         liveKitSettings
 	ticketKeysFile  string
 	insecureAdmin   bool
 	pages           bool
@@ -115,6 +116,7 @@ func (s *settings) register(f *flag.FlagSet) {
 	s.invite.register(f)
 	s.ice.register(f)
 	s.relay.register(f)
+	s.liveKit.register(f)
 	f.StringVar(&n.AdminTokenFile, "admin-tokens-file", "",
 		"`file` of tokens for admin-address, one a line: name, scopes, token; only /healthz and /readyz need none")
 	f.BoolVar(&n.AdminOpenMetrics, "admin-open-metrics", false, "show /metrics without a token")
@@ -257,7 +259,7 @@ func (s *settings) resolve(failed bool) error {
 	errs = append(errs, err, checkListen("client-address", s.node.ClientAddress),
 		checkListen("admin-address", s.node.AdminAddress), s.resolveACME())
 	errs = append(errs, s.trace.resolve(&s.node), s.resolveAuth(), s.edge.resolve(&s.node), s.invite.resolve(&s.node),
-		s.resolveICE(), s.checkNodes(), s.checkAdmin())
+		s.resolveICE(), s.liveKit.resolve(&s.node), s.checkNodes(), s.checkAdmin())
 	errs = append(errs, s.push.resolve(&s.node), s.store.resolve(&s.node, s.push.file != ""))
 	failed = failed || errors.Join(errs...) != nil
 	s.node.Events, err = s.events.resolve(failed || s.check || s.nodes > 0)

@@ -169,6 +169,7 @@ func kindsOf(names []string) (kinds []invitation.EventKind, err error) {
 var allKinds = []invitation.EventKind{
 	invitation.EventSent, invitation.EventCalleeOffline, invitation.EventRinging, invitation.EventClose,
 	invitation.EventCallerOffline, invitation.EventEnded, invitation.EventGroupEnded, invitation.EventCallEnded,
+	invitation.EventMemberJoined, invitation.EventMemberLeft,
 }
 
 // addWebhooksFile adds the webhooks of webhooks-file.

@@ -10,6 +10,10 @@ import (
 var fieldSettings = map[string]string{
 	"CallGrace":                         "call-grace",
 	"HistoryRetention":                  "history-retention",
+	"LiveKit.APIURL":                    "livekit-api-url",
+	"LiveKit.Key":                       "livekit-key",
+	"LiveKit.Secret":                    "livekit-secret-file",
+	"LiveKit.URL":                       "livekit-url",
 	"MaxOutcomes":                       "max-outcomes",
 	"Name":                              "name",
 	"Push.Apps":                         "push-apps-file",

@@ -67,7 +67,7 @@ func TestReference(t *testing.T) {
 		strings.ReplaceAll(settingsText, "~", "`"))
 	writeSettings(&want)
 	want.WriteString("\n## Metrics\n\nA node in a cluster has these metrics, in addition to `go_…` and " +
-		"`process_…`. The metrics for events, traces, push, the relay and the store exist only\n" +
+		"`process_…`. The metrics for events, traces, push, LiveKit, the relay and the store exist only\n" +
 		"if they are configured; TLS, an issuer of tokens and the API add more.\n\n| metric | kind | labels | what it is " +
 		"|\n|---|---|---|---|\n")
 	writeMetrics(t, &want)
@@ -122,6 +122,7 @@ func writeMetrics(t *testing.T, out io.Writer) {
 		Collectors: []prometheus.Collector{turn.Collector()},
 
 		Store:   testdb.SQLite(t),
+		LiveKit: &ringfleet.LiveKitConfig{URL: "ws://livekit.invalid", Key: "key", Secret: strings.Repeat("s", 32)},
 		Cluster: &ringfleet.ClusterConfig{PeerAddress: "127.0.0.1:0", GossipAddress: "127.0.0.1:0"},
 		Gateway: gateway.Config{Authenticator: auth.Development{}},
 		Events: events.Config{

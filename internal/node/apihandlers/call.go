@@ -37,6 +37,7 @@ type call struct {
 	claim claim
 	local *client.LocalInvitation // nil for a group
 	group *client.GroupInvitation // nil for a single invitation
+	guest *guest                  // nil unless the invitation adds a user to a call
 	sent  chan struct{}           // closed when the first Send has returned
 	err   error                   // the result of the first Send; it is set before the channel `sent` is closed
 
@@ -99,6 +100,7 @@ func (of *agent) start(c *call) {
 		c.group.OnEvent(wake)
 	} else {
 		c.local.OnEvent(wake)
+		c.guest = startGuest(c)
 	}
 	invitations := c.invitations()
 	of.mu.Lock()
@@ -114,6 +116,7 @@ func (of *agent) start(c *call) {
 		finished := c.run()
 		of.running.Done()
 		if finished {
+			c.guest.finish()
 			of.release()
 		}
 	}()

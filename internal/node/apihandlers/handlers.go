@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/ringfleet/ringfleet/client"
+	"github.com/ringfleet/ringfleet/internal/call/ticket"
 	"github.com/ringfleet/ringfleet/internal/replica/outcomes"
 	"github.com/ringfleet/ringfleet/internal/rpc"
 	"github.com/ringfleet/ringfleet/internal/wire/peerwire"
@@ -48,6 +49,13 @@ type Users interface {
 	// LogOut and Cancel have the same effect as a request from the device itself.
 	LogOut(ctx context.Context, user invitation.User, d *peerwire.KnownDevice) error
 	Cancel(ctx context.Context, user invitation.User, d *peerwire.KnownDevice, id invitation.ID) error
+	// PrepareAdd returns the call to which a request adds a user, with the request's user as the first member.
+	PrepareAdd(ctx context.Context, r *apipb.AddMemberRequest) (*ticket.Group, error)
+	// ExpectGuest makes any member of a call wait for the callee of an add. It returns the users who have a seat, this
+	// member first, or none if this member has no seat.
+	ExpectGuest(
+		ctx context.Context, member invitation.User, terms *invitation.Terms, wait time.Duration,
+	) ([]invitation.User, error)
 	Now() invitation.Time
 }
 
@@ -79,6 +87,7 @@ func New(config Config) *Handlers {
 	rpc.Handle(n, rpc.SendInvitation, h.send, rpc.Idempotent)
 	rpc.Handle(n, rpc.CancelInvitation, h.cancel, rpc.Recoverable)
 	rpc.Handle(n, rpc.Answer, h.answer)
+	rpc.Handle(n, rpc.AddMember, h.addMember, rpc.Idempotent)
 
 	rpc.Handle(n, rpc.GetGroup, h.getGroup, rpc.ReadOnly)
 	rpc.Handle(n, rpc.SendGroup, h.sendGroup, rpc.Idempotent)

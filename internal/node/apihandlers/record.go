@@ -9,6 +9,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/ringfleet/ringfleet/client"
+	"github.com/ringfleet/ringfleet/internal/call/ticket"
 	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/invitation/facts"
 	"github.com/ringfleet/ringfleet/messages/peerpb"
@@ -54,6 +55,9 @@ func (r *Record) Caller() invitation.User { return r.key.caller }
 func (r *Record) size() int {
 	n := 64 + len(r.key.caller) + len(r.key.key) + len(r.call.Content) + len(r.call.ChannelID)
 	n += len(r.call.Profile.Name) + len(r.call.Profile.Picture)
+	if a := r.call.Addition; a != nil {
+		n += len(a.Seats)
+	}
 	for i := range r.call.Invitations {
 		n += 16 + len(r.call.Invitations[i].Callee) + len(r.call.Invitations[i].Confirmed)
 	}
@@ -101,6 +105,9 @@ func EncodeRecord(r *Record) ([]byte, error) {
 		NoResponseUs: t.NoResponse.Microseconds(), ExpireUs: t.Expire.Microseconds(),
 		AcceptWindowUs: t.AcceptWindow.Microseconds(), GraceUs: t.Grace.Microseconds(), LingerUs: t.Linger.Microseconds(),
 	}
+	if call.Addition != nil { // an older node must take it for ended, because it would resume it as a call of two
+		m.CallGroup, m.Ended, m.Admitted = []byte(call.Addition.Seats), true, true
+	}
 	for _, i := range call.Invitations {
 		m.Invitations = append(m.Invitations, &peerpb.AgentInvitation{
 			Callee: string(i.Callee), Round: uint32(i.Round), State: uint32(i.State), RemainingUs: i.Remaining.Microseconds(),
@@ -127,7 +134,7 @@ func DecodeRecord(data []byte) (*Record, error) {
 		admitted: m.GetAdmitted(), lasts: span(m.GetLastsUs()),
 	}
 	switch {
-	case m.GetEnded():
+	case m.GetEnded() && len(m.GetCallGroup()) == 0:
 		r.state = ended
 		return r, nil
 	case len(m.GetInvitations()) == 0 || len(m.GetInvitations()) > 1 && !m.GetGroup():
@@ -153,6 +160,13 @@ func DecodeRecord(data []byte) (*Record, error) {
 			Remaining: span(i.GetRemainingUs()), Confirmed: invitation.Device(i.GetConfirmed()),
 			Cancel: invitation.Reason(i.GetCancel()),
 		})
+	}
+	if len(m.GetCallGroup()) > 0 {
+		g := ticket.ParseGroup(string(m.GetCallGroup()))
+		if g == nil || r.key.group {
+			return nil, errMalformedRecord
+		}
+		r.call.Addition, r.admitted = g.Addition(r.call.Invitations[0].Callee), false
 	}
 	return r, nil
 }

@@ -7,9 +7,13 @@ import (
 	"testing"
 	"time"
 
+	"google.golang.org/protobuf/proto"
+
 	"github.com/ringfleet/ringfleet/client"
+	"github.com/ringfleet/ringfleet/internal/call/ticket"
 	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/invitation/facts"
+	"github.com/ringfleet/ringfleet/messages/peerpb"
 )
 
 func sampleRecords() []*Record {
@@ -27,6 +31,17 @@ func sampleRecords() []*Record {
 				},
 			},
 		}},
+		{key: callKey{"alice", "k", false}, claim: held, call: client.Saved{
+			Key: "k", Invitations: []client.SavedInvitation{{Callee: "carol"}},
+			Addition: (&ticket.Group{Members: []ticket.Member{{User: "alice", Status: ticket.Seated}}}).Addition("carol"),
+		}},
+	}
+}
+
+func TestOlderNodeDoesNotResumeAnAdd(t *testing.T) {
+	data, _ := EncodeRecord(sampleRecords()[2])
+	if m := new(peerpb.AgentCall); proto.Unmarshal(data, m) != nil || !m.GetEnded() {
+		t.Errorf("the record is %v", m)
 	}
 }
 

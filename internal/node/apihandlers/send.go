@@ -98,6 +98,13 @@ func (h *Handlers) atOlderAgent(
 func (h *Handlers) sendHere(
 	ctx context.Context, r *apipb.SendInvitationRequest,
 ) (*apipb.SendInvitationResponse, error) {
+	return h.sendAdding(ctx, r, nil)
+}
+
+// sendAdding is sendHere for an invitation that leads into a group call, unless adds is nil.
+func (h *Handlers) sendAdding(
+	ctx context.Context, r *apipb.SendInvitationRequest, adds *invitation.Addition,
+) (*apipb.SendInvitationResponse, error) {
 	terms, code := rpc.Terms(r)
 	if code != invitation.OK {
 		return nil, apierror.Call(code, "not an invitation: %s", code.Row().When)
@@ -114,6 +121,7 @@ func (h *Handlers) sendHere(
 			_ = l.SetVideo()
 		}
 		_ = l.SetProfile(invitation.Profile{Name: r.GetCallerName(), Picture: r.GetCallerPicture()})
+		_ = l.SetAddition(adds)
 		c.local = l
 	})
 	switch {
@@ -129,6 +137,7 @@ func (h *Handlers) sendHere(
 	if err := c.awaitSent(ctx); err != nil {
 		return nil, err
 	}
+	c.guest.awaitAnnounced(ctx)
 	return &apipb.SendInvitationResponse{Invitation: fromClient(&terms, c.local)}, nil
 }
 

@@ -49,10 +49,11 @@ func decodeEvent(data []byte, age time.Duration) (*events.Undelivered, error) {
 }
 
 // Backup implements events.Peers. It prefers the callee's owner, which receives the outcome anyway, and otherwise picks
-// another node. Older members cannot decode the end of a call.
+// another node. Older members cannot decode the end of a call, or the events of a group call.
 func (c *copies) Backup(e *invitation.Event) string {
 	suits := func(name string) bool {
 		return name != "" && name != c.config.Self &&
+			(e.GroupCall == nil || c.peers.Supports(name, cluster.FeatureGroups)) &&
 			(e.Kind != invitation.EventCallEnded || c.peers.Supports(name, cluster.FeatureCalls))
 	}
 	if name, _ := c.peers.Owner(e.Callee); suits(name) {

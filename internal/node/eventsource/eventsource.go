@@ -9,6 +9,7 @@ import (
 	"github.com/ringfleet/ringfleet/actors/homes"
 	"github.com/ringfleet/ringfleet/events"
 	"github.com/ringfleet/ringfleet/internal/call"
+	"github.com/ringfleet/ringfleet/internal/call/ticket"
 	"github.com/ringfleet/ringfleet/internal/node/peers"
 	"github.com/ringfleet/ringfleet/internal/node/replication"
 	"github.com/ringfleet/ringfleet/internal/replica/outcomes"
@@ -106,6 +107,11 @@ func (s *Source) Happened(kind invitation.EventKind, stage homes.Stage, final bo
 	if s.config.Events.Content {
 		e.Content = terms.Content
 	}
+	if terms.Adds != nil {
+		if g := ticket.ParseGroup(terms.Adds.Seats); g != nil {
+			e.GroupCall = &invitation.GroupCall{ID: g.ID, Caller: g.Caller, Callee: g.Callee}
+		}
+	}
 	switch kind {
 	case invitation.EventEnded:
 		e.Outcome, e.Replied, e.Unattended, e.Decided = v.Outcome, stage.Answered != 0, v.Unattended, stage.Decided
@@ -140,16 +146,45 @@ func (s *Source) CallEnded(c *call.Ended) {
 	if s == nil {
 		return
 	}
-	end := c.End
+	e := &invitation.Event{
+		Kind: invitation.EventCallEnded, ID: c.ID, At: s.config.WallClock().UnixMicro(),
+		Caller: c.Caller.User, CallerDevice: c.Caller.Name, Callee: c.Callee.User, CalleeDevice: c.Callee.Name,
+		CallEnd: s.shownEnd(c.End), OneSided: c.OneSided, Recovered: c.Recovered,
+		Estimated: c.Estimated, Correction: c.Correction, Unconfirmed: c.Unconfirmed, Media: c.Media,
+	}
+	if c.Group {
+		e.GroupCall = &invitation.GroupCall{ID: e.ID, Caller: e.Caller, Callee: e.Callee}
+	}
+	s.stream.Emit(e)
+}
+
+// MemberChanged emits the event for a user who has joined or left a group call.
+func (s *Source) MemberChanged(m *call.MemberEvent) {
+	if s == nil {
+		return
+	}
+	c := &m.Call
+	e := &invitation.Event{
+		Kind: invitation.EventMemberJoined, ID: c.ID, At: s.config.WallClock().UnixMicro(), Caller: c.Caller,
+		Callee: c.Callee, ChannelID: c.ChannelID, Video: c.Video,
+		GroupCall: &invitation.GroupCall{ID: c.ID, Caller: c.Caller, Callee: c.Callee},
+		Member: &invitation.MemberChange{
+			User: m.Member.User, Device: m.Member.Name, Name: m.Name, Stay: m.Stay, Invitation: m.Invitation,
+			Removed: m.Removed, Last: m.Last,
+		},
+	}
+	if m.End != nil {
+		e.Kind, e.CallEnd, e.Estimated = invitation.EventMemberLeft, s.shownEnd(*m.End), m.Estimated
+	}
+	s.stream.Emit(e)
+}
+
+// shownEnd removes the text of a hang-up, unless events may have the texts of users.
+func (s *Source) shownEnd(end invitation.CallEnd) *invitation.CallEnd {
 	if !s.config.Events.Content {
 		end.Text = ""
 	}
-	s.stream.Emit(&invitation.Event{
-		Kind: invitation.EventCallEnded, ID: c.ID, At: s.config.WallClock().UnixMicro(),
-		Caller: c.Caller.User, CallerDevice: c.Caller.Name, Callee: c.Callee.User, CalleeDevice: c.Callee.Name,
-		CallEnd: &end, OneSided: c.OneSided, Recovered: c.Recovered,
-		Estimated: c.Estimated, Correction: c.Correction, Unconfirmed: c.Unconfirmed, Media: c.Media,
-	})
+	return &end
 }
 
 // durations returns three durations of an ended invitation: from the send to the ringing, from the ringing to the

@@ -6,6 +6,8 @@ import (
 	"slices"
 	"time"
 
+	"google.golang.org/protobuf/proto"
+
 	"github.com/ringfleet/ringfleet/cluster"
 	"github.com/ringfleet/ringfleet/internal/call"
 	"github.com/ringfleet/ringfleet/internal/rpc"
@@ -31,14 +33,20 @@ func (u *Users) listCalls(ctx context.Context, r *apipb.ListUserCallsRequest) (*
 	return out, err
 }
 
-// OngoingCalls implements gateway.Config.OngoingCalls.
-func (u *Users) OngoingCalls(ctx context.Context, user invitation.User) ([]invitation.OngoingCall, error) {
+// Calls returns the calls of any user.
+func (u *Users) Calls(ctx context.Context, user invitation.User) (*apipb.ListUserCallsResponse, error) {
 	response, err := u.Remote.DoAtOwner(ctx, invitation.ShardOf(user), rpc.ListUserCalls,
 		&apipb.ListUserCallsRequest{User: string(user)})
+	list, _ := response.(*apipb.ListUserCallsResponse)
+	return list, err
+}
+
+// OngoingCalls implements gateway.Config.OngoingCalls.
+func (u *Users) OngoingCalls(ctx context.Context, user invitation.User) ([]invitation.OngoingCall, error) {
+	list, err := u.Calls(ctx, user)
 	if err != nil {
 		return nil, err
 	}
-	list, _ := response.(*apipb.ListUserCallsResponse)
 	var calls []invitation.OngoingCall
 	var listed []*clientpb.OngoingCall
 	for _, m := range list.GetCalls() {
@@ -92,6 +100,12 @@ func (u *Users) order(ctx context.Context, user invitation.User, o call.Order) (
 		r.InvitationId = o.ID[:]
 	}
 	calls, err := u.atDevices(ctx, rpc.HangUpHere, user, o.Device, r)
+	for _, c := range calls { // the other members of a group do not know the id of this user's invitation
+		if id, _ := invitation.ParseID(callID(c)); !o.ID.IsZero() && !id.IsZero() && id != o.ID {
+			o.ID = id
+			awaitCopy = u.Orders.Put(user, o)
+		}
+	}
 	if err == nil {
 		awaitCopy(ctx)
 	}
@@ -110,11 +124,15 @@ func (u *Users) setCallLimit(ctx context.Context, r *apipb.SetCallLimitRequest) 
 		return nil, err
 	}
 	if len(calls) == 0 {
-		return nil, apierror.Call(invitation.NotFound, "the user has no such call: it was not answered yet, it has ended, "+
-			"or the user's device has not reconnected after the loss of its node; in that case name the other user")
+		return nil, noSuchCall()
 	}
 	calls[0].MaxTalkMs = r.GetMaxTalkMs()
 	return &apipb.SetCallLimitResponse{Call: calls[0]}, nil
+}
+
+func noSuchCall() error {
+	return apierror.Call(invitation.NotFound, "the user has no such call: it was not answered yet, it has ended, "+
+		"or the user's device has not reconnected after the loss of its node; in that case name another user")
 }
 
 func parseID(text string) (invitation.ID, error) {
@@ -125,12 +143,25 @@ func parseID(text string) (invitation.ID, error) {
 	return id, nil
 }
 
-// atDevices sends a request about calls to the homes of a user in this node's part of the directory, and returns the
-// calls in the responses. If only is not "", it asks only the home of that device. An older member answers a method that
-// it lacks with UNIMPLEMENTED.
+// atDevices is askDevices for a method that responds with calls. It returns them sorted by device.
 func (u *Users) atDevices(
 	ctx context.Context, method string, user invitation.User, only invitation.Device, r *peerpb.DeviceCallsRequest,
-) ([]*apipb.Call, error) {
+) (calls []*apipb.Call, err error) {
+	responses, err := u.askDevices(ctx, method, user, only, r)
+	for _, response := range responses {
+		if found, ok := response.(interface{ GetCalls() []*apipb.Call }); ok {
+			calls = append(calls, found.GetCalls()...)
+		}
+	}
+	slices.SortStableFunc(calls, func(a, b *apipb.Call) int { return cmp.Compare(a.GetDevice(), b.GetDevice()) })
+	return calls, err
+}
+
+// askDevices sends a request about calls to the homes of a user in this node's part of the directory. If only is not "",
+// it asks only the home of that device. An older member answers a method that it lacks with UNIMPLEMENTED.
+func (u *Users) askDevices(
+	ctx context.Context, method string, user invitation.User, only invitation.Device, r *peerpb.DeviceCallsRequest,
+) (responses []proto.Message, err error) {
 	known, err := u.User(ctx, user)
 	if err != nil {
 		return nil, err
@@ -139,7 +170,6 @@ func (u *Users) atDevices(
 	if r.GetLoggedOut() { // on an older member the logout itself ends the calls
 		needs = cluster.FeatureSeats
 	}
-	var calls []*apipb.Call
 	for _, d := range known.Devices {
 		node := cmp.Or(d.Node, u.Self)
 		if only != "" && only != d.Name || !u.Peers.Supports(node, needs) {
@@ -150,12 +180,9 @@ func (u *Users) atDevices(
 		if err != nil {
 			return nil, err
 		}
-		if found, ok := response.(interface{ GetCalls() []*apipb.Call }); ok {
-			calls = append(calls, found.GetCalls()...)
-		}
+		responses = append(responses, response)
 	}
-	slices.SortStableFunc(calls, func(a, b *apipb.Call) int { return cmp.Compare(a.GetDevice(), b.GetDevice()) })
-	return calls, nil
+	return responses, nil
 }
 
 // listCallsHere handles [rpc.ListCallsHere].
@@ -164,7 +191,7 @@ func (u *Users) listCallsHere(ctx context.Context, r *peerpb.DeviceCallsRequest)
 	calls, err := u.Homes.Calls(ctx, device)
 	out := new(apipb.ListUserCallsResponse)
 	for _, c := range calls {
-		out.Calls = append(out.Calls, callMessage(device.Name, c))
+		out.Calls = append(out.Calls, u.callMessage(device.Name, c))
 	}
 	return out, err
 }
@@ -175,21 +202,24 @@ func (u *Users) hangUpHere(ctx context.Context, r *peerpb.DeviceCallsRequest) (*
 	if r.GetLoggedOut() {
 		reason = invitation.CallLoggedOut
 	}
-	return u.changeCalls(ctx, r, func(d facts.Device, id invitation.ID) (bool, error) {
-		return u.Homes.EndCall(ctx, d, &call.Order{ID: id, Reason: reason, Text: r.GetText()})
+	return u.changeCalls(ctx, r, func(d facts.Device, c *call.Summary) (bool, error) {
+		if c.Roster != nil && len(r.GetInvitationId()) > 0 {
+			return u.Homes.RemoveMember(ctx, d, c.ID, d.User, r.GetText())
+		}
+		return u.Homes.EndCall(ctx, d, &call.Order{ID: c.ID, Reason: reason, Text: r.GetText()})
 	})
 }
 
 // limitCallHere handles [rpc.LimitCallHere].
 func (u *Users) limitCallHere(ctx context.Context, r *peerpb.DeviceCallsRequest) (*apipb.HangUpResponse, error) {
-	return u.changeCalls(ctx, r, func(d facts.Device, id invitation.ID) (bool, error) {
-		return u.Homes.LimitCall(ctx, d, id, time.Duration(r.GetMaxTalkMs())*time.Millisecond)
+	return u.changeCalls(ctx, r, func(d facts.Device, c *call.Summary) (bool, error) {
+		return u.Homes.LimitCall(ctx, d, c.ID, time.Duration(r.GetMaxTalkMs())*time.Millisecond)
 	})
 }
 
 // changeCalls changes the calls that r selects, and returns them as they were before.
 func (u *Users) changeCalls(
-	ctx context.Context, r *peerpb.DeviceCallsRequest, change func(facts.Device, invitation.ID) (found bool, err error),
+	ctx context.Context, r *peerpb.DeviceCallsRequest, change func(facts.Device, *call.Summary) (found bool, err error),
 ) (*apipb.HangUpResponse, error) {
 	device := deviceOf(r.GetDevice())
 	calls, err := u.Homes.Calls(ctx, device)
@@ -198,26 +228,32 @@ func (u *Users) changeCalls(
 	}
 	out := new(apipb.HangUpResponse)
 	for _, c := range calls {
-		if only := r.GetInvitationId(); len(only) > 0 && !slices.Equal(only, c.ID[:]) {
+		only := r.GetInvitationId()
+		named := slices.Equal(only, c.ID[:]) || c.Roster != nil && slices.Equal(only, c.Roster.ID[:])
+		if len(only) > 0 && !named {
 			continue
 		}
-		found, err := change(device, c.ID)
+		found, err := change(device, &c)
 		if err != nil {
 			return nil, err
 		}
 		if found {
-			out.Calls = append(out.Calls, callMessage(device.Name, c))
+			out.Calls = append(out.Calls, u.callMessage(device.Name, c))
 		}
 	}
 	return out, nil
 }
 
-func callMessage(device invitation.Device, c call.Summary) *apipb.Call {
+func (u *Users) callMessage(device invitation.Device, c call.Summary) *apipb.Call {
 	m := &apipb.Call{
 		InvitationId: c.ID.String(), Side: clientpb.Side(c.Side), Device: string(device), Connected: c.Connected,
 		Peer: string(c.Peer.User), PeerDevice: string(c.Peer.Name), PeerConnected: c.PeerConnected,
 		PeerUnsupported: c.Unsupported, TalkMs: rpc.DurationMs(c.Talk), MaxTalkMs: rpc.DurationMs(c.MaxTalk),
 		Hold: c.Hold, PeerHold: c.PeerHold, Media: clientpb.Media(c.Media), PeerMedia: clientpb.Media(c.PeerMedia),
+		Roster: wire.RosterMessage(c.Roster),
+	}
+	if u.HasRooms {
+		m.Room = c.Room
 	}
 	if c.Ongoing != nil {
 		m.Ongoing = wire.OngoingCallMessage(c.Ongoing)

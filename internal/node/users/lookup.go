@@ -36,6 +36,7 @@ type Users struct {
 	Replicas  *replication.Group
 	Grace     time.Duration
 	Linger    time.Duration // how long the outcomes of invitations are remembered
+	HasRooms  bool          // calls have rooms on a LiveKit server
 
 	WallClock func() time.Time
 }
@@ -53,6 +54,12 @@ func (u *Users) Register() {
 	rpc.Handle(u.Remote, rpc.HangUpHere, u.hangUpHere)
 	rpc.Handle(u.Remote, rpc.SetCallLimit, u.setCallLimit)
 	rpc.Handle(u.Remote, rpc.LimitCallHere, u.limitCallHere)
+	rpc.Handle(u.Remote, rpc.ListMembers, u.listMembers, rpc.ReadOnly)
+	rpc.Handle(u.Remote, rpc.RemoveMember, u.removeMember)
+	rpc.Handle(u.Remote, rpc.RemoveMemberHere, u.removeMemberHere)
+	rpc.Handle(u.Remote, rpc.PrepareAddHere, u.prepareAddHere, rpc.ReadOnly)
+	rpc.Handle(u.Remote, rpc.ExpectGuest, u.expectGuest)
+	rpc.Handle(u.Remote, rpc.ExpectGuestHere, u.expectGuestHere)
 }
 
 // Now implements apihandlers.Users.

@@ -8,8 +8,9 @@ import (
 
 // Calls has the metrics of calls that were answered. Make it with [NewCalls].
 type Calls struct {
-	ended *prometheus.CounterVec
-	talk  prometheus.Histogram
+	ended   *prometheus.CounterVec
+	talk    prometheus.Histogram
+	members *prometheus.CounterVec
 }
 
 // NewCalls returns the metrics of the calls of one node.
@@ -23,6 +24,13 @@ func NewCalls() *Calls {
 			Name: "ringfleet_call_talk_seconds", Help: "From the accept to the end of a call.",
 			Buckets: []float64{1, 5, 15, 60, 300, 900, 3600, 4 * 3600},
 		}),
+		members: prometheus.NewCounterVec(prometheus.CounterOpts{
+			Name: "ringfleet_call_member_changes_total",
+			Help: "Users who have entered or left a group call, by change: joined, left, lost or removed.",
+		}, []string{"change"}),
+	}
+	for _, change := range []string{"joined", "left", "lost", "removed"} {
+		m.members.WithLabelValues(change)
 	}
 	for _, reason := range []invitation.CallEndReason{
 		invitation.CallHungUp, invitation.CallLoggedOut, invitation.CallLost,
@@ -40,6 +48,20 @@ func (m *Calls) Ended(end invitation.CallEnd, verified bool) {
 	}
 }
 
+// MemberChanged counts a user who has left a group call or, if end is nil, has joined it.
+func (m *Calls) MemberChanged(end *invitation.CallEnd, removed bool) {
+	change := "left"
+	switch {
+	case end == nil:
+		change = "joined"
+	case removed:
+		change = "removed"
+	case end.Reason == invitation.CallLost:
+		change = "lost"
+	}
+	m.members.WithLabelValues(change).Inc()
+}
+
 // Collector returns the metrics. talking returns how many calls in progress have their caller on the node, and how many
 // have their callee on it.
 func (m *Calls) Collector(talking func() (callers, callees int)) prometheus.Collector {
@@ -52,5 +74,6 @@ func (m *Calls) Collector(talking func() (callers, callees int)) prometheus.Coll
 		ch <- prometheus.MustNewConstMetric(live, prometheus.GaugeValue, float64(callees), "callee")
 		m.ended.Collect(ch)
 		m.talk.Collect(ch)
+		m.members.Collect(ch)
 	})
 }

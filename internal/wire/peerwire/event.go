@@ -110,7 +110,7 @@ func eventsOf(m *peerpb.Events) (*Events, error) {
 }
 
 func eventMessage(e *events.Undelivered) *peerpb.Event {
-	return &peerpb.Event{
+	p := &peerpb.Event{
 		Kind:         peerpb.EventKind(e.Kind),
 		InvitationId: idBytes(e.ID),
 		AtUs:         e.At,
@@ -145,6 +145,16 @@ func eventMessage(e *events.Undelivered) *peerpb.Event {
 		Unattended: e.Unattended, Missed: e.Missed, DecidedUs: e.Decided,
 		Estimated: e.Estimated, Correction: e.Correction, UnconfirmedUs: microseconds(e.Unconfirmed), Media: uint32(e.Media),
 	}
+	if c := e.GroupCall; c != nil {
+		p.GroupCall = &peerpb.EventCall{Id: c.ID[:], Caller: string(c.Caller), Callee: string(c.Callee)}
+	}
+	if m := e.Member; m != nil {
+		p.Member = &peerpb.EventMember{
+			User: string(m.User), Device: string(m.Device), Name: m.Name, Stay: m.Stay, InvitationId: idBytes(m.Invitation),
+			Removed: m.Removed, Last: m.Last,
+		}
+	}
+	return p
 }
 
 func event(p *peerpb.Event) (*events.Undelivered, error) {
@@ -161,7 +171,7 @@ func event(p *peerpb.Event) (*events.Undelivered, error) {
 	e.Video, e.Separate, e.Interrupts = p.GetVideo(), p.GetSeparate(), p.GetInterrupts()
 	e.Unattended, e.Missed, e.Decided = p.GetUnattended(), p.GetMissed(), p.GetDecidedUs()
 	e.Estimated, e.Correction, e.Unconfirmed = p.GetEstimated(), p.GetCorrection(), duration(p.GetUnconfirmedUs())
-	var errs [9]error
+	var errs [10]error
 	e.Kind, errs[0] = enum[invitation.EventKind](p.GetKind(), invitation.EventKinds, "event")
 	e.ID, errs[1] = parseID(p.GetInvitationId())
 	e.Remote, errs[2] = enum[invitation.RemoteState](p.GetRemote(), invitation.RemoteStates, "remote state")
@@ -171,6 +181,17 @@ func event(p *peerpb.Event) (*events.Undelivered, error) {
 	e.Reason, errs[6] = code[invitation.Reason](p.GetReason(), "reason")
 	e.CallEnd, errs[7] = legEndOf(p.GetCallEnd())
 	e.Media, errs[8] = code[invitation.MediaResult](p.GetMedia(), "media")
+	if c := p.GetGroupCall(); c != nil {
+		e.GroupCall = &invitation.GroupCall{Caller: invitation.User(c.GetCaller()), Callee: invitation.User(c.GetCallee())}
+		e.GroupCall.ID, errs[9] = parseID(c.GetId())
+	}
+	if m := p.GetMember(); m != nil {
+		e.Member = &invitation.MemberChange{
+			User: invitation.User(m.GetUser()), Device: invitation.Device(m.GetDevice()), Name: m.GetName(), Stay: m.GetStay(),
+			Removed: m.GetRemoved(), Last: m.GetLast(),
+		}
+		copy(e.Member.Invitation[:], m.GetInvitationId())
+	}
 	if err := errors.Join(errs[:]...); err != nil {
 		return nil, err
 	}

@@ -151,9 +151,19 @@ func bodies() map[string]body {
 		Kind: invitation.EventCallEnded, ID: otherID, Caller: "zoe", Callee: "bob", Estimated: true, Correction: true,
 		Unconfirmed: time.Minute, Media: invitation.MediaResultOneSided,
 	}}}
+	members := []*events.Undelivered{{Event: invitation.Event{
+		Kind: invitation.EventMemberLeft, ID: otherID, Caller: "zoe", Callee: "bob",
+		GroupCall: &invitation.GroupCall{ID: otherID, Caller: "zoe", Callee: "bob"},
+		Member: &invitation.MemberChange{
+			User: "carol", Device: "phone", Name: "Carol", Stay: 7, Invitation: sampleID, Removed: true, Last: true,
+		},
+	}}}
 	named := known()
 	named.Invitations[0].View.CalleeProfile, named.Invitations[0].View.Unattended = bob, true
 	return map[string]body{
+		"events_members": {peerwire.TakeEventsRequest(members), members, func(m proto.Message) (any, error) {
+			return peerwire.MovedEvents(m.(*peerpb.TakeEventsRequest))
+		}},
 		"known_named": {peerwire.KnownMessage(named, now), named, func(m proto.Message) (any, error) {
 			return peerwire.KnownOf(m.(*peerpb.HomeLookResponse), now)
 		}},

@@ -37,6 +37,8 @@ const (
 	CallServiceName = "ringfleet.api.v1.CallService"
 	// CallLimitServiceName is the fully-qualified name of the CallLimitService service.
 	CallLimitServiceName = "ringfleet.api.v1.CallLimitService"
+	// MemberServiceName is the fully-qualified name of the MemberService service.
+	MemberServiceName = "ringfleet.api.v1.MemberService"
 	// PushServiceName is the fully-qualified name of the PushService service.
 	PushServiceName = "ringfleet.api.v1.PushService"
 	// BusyServiceName is the fully-qualified name of the BusyService service.
@@ -92,6 +94,14 @@ const (
 	// CallLimitServiceSetCallLimitProcedure is the fully-qualified name of the CallLimitService's
 	// SetCallLimit RPC.
 	CallLimitServiceSetCallLimitProcedure = "/ringfleet.api.v1.CallLimitService/SetCallLimit"
+	// MemberServiceListMembersProcedure is the fully-qualified name of the MemberService's ListMembers
+	// RPC.
+	MemberServiceListMembersProcedure = "/ringfleet.api.v1.MemberService/ListMembers"
+	// MemberServiceAddMemberProcedure is the fully-qualified name of the MemberService's AddMember RPC.
+	MemberServiceAddMemberProcedure = "/ringfleet.api.v1.MemberService/AddMember"
+	// MemberServiceRemoveMemberProcedure is the fully-qualified name of the MemberService's
+	// RemoveMember RPC.
+	MemberServiceRemoveMemberProcedure = "/ringfleet.api.v1.MemberService/RemoveMember"
 	// PushServicePutRegistrationProcedure is the fully-qualified name of the PushService's
 	// PutRegistration RPC.
 	PushServicePutRegistrationProcedure = "/ringfleet.api.v1.PushService/PutRegistration"
@@ -565,7 +575,8 @@ func (UnimplementedGroupServiceHandler) CancelGroup(context.Context, *connect.Re
 type CallServiceClient interface {
 	// ListUserCalls returns the calls that a user's devices are in. Scope read.
 	ListUserCalls(context.Context, *connect.Request[apipb.ListUserCallsRequest]) (*connect.Response[apipb.ListUserCallsResponse], error)
-	// HangUp ends a call of a user, or all of them, for both sides. It is not an error if there is none. Scope call.
+	// HangUp ends a call of a user, or all of them, for both sides. It is not an error if there is none. A group call
+	// goes on without the user, who cannot come back if the request names that call. Scope call.
 	HangUp(context.Context, *connect.Request[apipb.HangUpRequest]) (*connect.Response[apipb.HangUpResponse], error)
 }
 
@@ -617,7 +628,8 @@ func (c *callServiceClient) HangUp(ctx context.Context, req *connect.Request[api
 type CallServiceHandler interface {
 	// ListUserCalls returns the calls that a user's devices are in. Scope read.
 	ListUserCalls(context.Context, *connect.Request[apipb.ListUserCallsRequest]) (*connect.Response[apipb.ListUserCallsResponse], error)
-	// HangUp ends a call of a user, or all of them, for both sides. It is not an error if there is none. Scope call.
+	// HangUp ends a call of a user, or all of them, for both sides. It is not an error if there is none. A group call
+	// goes on without the user, who cannot come back if the request names that call. Scope call.
 	HangUp(context.Context, *connect.Request[apipb.HangUpRequest]) (*connect.Response[apipb.HangUpResponse], error)
 }
 
@@ -739,6 +751,142 @@ type UnimplementedCallLimitServiceHandler struct{}
 
 func (UnimplementedCallLimitServiceHandler) SetCallLimit(context.Context, *connect.Request[apipb.SetCallLimitRequest]) (*connect.Response[apipb.SetCallLimitResponse], error) {
 	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("ringfleet.api.v1.CallLimitService.SetCallLimit is not implemented"))
+}
+
+// MemberServiceClient is a client for the ringfleet.api.v1.MemberService service.
+type MemberServiceClient interface {
+	// ListMembers returns the users of a call, which may be a call of two. Scope read.
+	ListMembers(context.Context, *connect.Request[apipb.ListMembersRequest]) (*connect.Response[apipb.ListMembersResponse], error)
+	// AddMember invites a further user into a call, on behalf of the request's user. It does not wait for the answer.
+	// Repeating the request with the same key returns the same invitation. Scope call.
+	AddMember(context.Context, *connect.Request[apipb.AddMemberRequest]) (*connect.Response[apipb.AddMemberResponse], error)
+	// RemoveMember takes a user out of a call, and keeps that user out. A call of two ends. Scope call.
+	RemoveMember(context.Context, *connect.Request[apipb.RemoveMemberRequest]) (*connect.Response[apipb.RemoveMemberResponse], error)
+}
+
+// NewMemberServiceClient constructs a client for the ringfleet.api.v1.MemberService service. By
+// default, it uses the Connect protocol with the binary Protobuf Codec, asks for gzipped responses,
+// and sends uncompressed requests. To use the gRPC or gRPC-Web protocols, supply the
+// connect.WithGRPC() or connect.WithGRPCWeb() options.
+//
+// The URL supplied here should be the base URL for the Connect or gRPC server (for example,
+// http://api.acme.com or https://acme.com/grpc).
+func NewMemberServiceClient(httpClient connect.HTTPClient, baseURL string, opts ...connect.ClientOption) MemberServiceClient {
+	baseURL = strings.TrimRight(baseURL, "/")
+	memberServiceMethods := apipb.File_ringfleet_api_v1_api_proto.Services().ByName("MemberService").Methods()
+	return &memberServiceClient{
+		listMembers: connect.NewClient[apipb.ListMembersRequest, apipb.ListMembersResponse](
+			httpClient,
+			baseURL+MemberServiceListMembersProcedure,
+			connect.WithSchema(memberServiceMethods.ByName("ListMembers")),
+			connect.WithIdempotency(connect.IdempotencyNoSideEffects),
+			connect.WithClientOptions(opts...),
+		),
+		addMember: connect.NewClient[apipb.AddMemberRequest, apipb.AddMemberResponse](
+			httpClient,
+			baseURL+MemberServiceAddMemberProcedure,
+			connect.WithSchema(memberServiceMethods.ByName("AddMember")),
+			connect.WithIdempotency(connect.IdempotencyIdempotent),
+			connect.WithClientOptions(opts...),
+		),
+		removeMember: connect.NewClient[apipb.RemoveMemberRequest, apipb.RemoveMemberResponse](
+			httpClient,
+			baseURL+MemberServiceRemoveMemberProcedure,
+			connect.WithSchema(memberServiceMethods.ByName("RemoveMember")),
+			connect.WithIdempotency(connect.IdempotencyIdempotent),
+			connect.WithClientOptions(opts...),
+		),
+	}
+}
+
+// memberServiceClient implements MemberServiceClient.
+type memberServiceClient struct {
+	listMembers  *connect.Client[apipb.ListMembersRequest, apipb.ListMembersResponse]
+	addMember    *connect.Client[apipb.AddMemberRequest, apipb.AddMemberResponse]
+	removeMember *connect.Client[apipb.RemoveMemberRequest, apipb.RemoveMemberResponse]
+}
+
+// ListMembers calls ringfleet.api.v1.MemberService.ListMembers.
+func (c *memberServiceClient) ListMembers(ctx context.Context, req *connect.Request[apipb.ListMembersRequest]) (*connect.Response[apipb.ListMembersResponse], error) {
+	return c.listMembers.CallUnary(ctx, req)
+}
+
+// AddMember calls ringfleet.api.v1.MemberService.AddMember.
+func (c *memberServiceClient) AddMember(ctx context.Context, req *connect.Request[apipb.AddMemberRequest]) (*connect.Response[apipb.AddMemberResponse], error) {
+	return c.addMember.CallUnary(ctx, req)
+}
+
+// RemoveMember calls ringfleet.api.v1.MemberService.RemoveMember.
+func (c *memberServiceClient) RemoveMember(ctx context.Context, req *connect.Request[apipb.RemoveMemberRequest]) (*connect.Response[apipb.RemoveMemberResponse], error) {
+	return c.removeMember.CallUnary(ctx, req)
+}
+
+// MemberServiceHandler is an implementation of the ringfleet.api.v1.MemberService service.
+type MemberServiceHandler interface {
+	// ListMembers returns the users of a call, which may be a call of two. Scope read.
+	ListMembers(context.Context, *connect.Request[apipb.ListMembersRequest]) (*connect.Response[apipb.ListMembersResponse], error)
+	// AddMember invites a further user into a call, on behalf of the request's user. It does not wait for the answer.
+	// Repeating the request with the same key returns the same invitation. Scope call.
+	AddMember(context.Context, *connect.Request[apipb.AddMemberRequest]) (*connect.Response[apipb.AddMemberResponse], error)
+	// RemoveMember takes a user out of a call, and keeps that user out. A call of two ends. Scope call.
+	RemoveMember(context.Context, *connect.Request[apipb.RemoveMemberRequest]) (*connect.Response[apipb.RemoveMemberResponse], error)
+}
+
+// NewMemberServiceHandler builds an HTTP handler from the service implementation. It returns the
+// path on which to mount the handler and the handler itself.
+//
+// By default, handlers support the Connect, gRPC, and gRPC-Web protocols with the binary Protobuf
+// and JSON codecs. They also support gzip compression.
+func NewMemberServiceHandler(svc MemberServiceHandler, opts ...connect.HandlerOption) (string, http.Handler) {
+	memberServiceMethods := apipb.File_ringfleet_api_v1_api_proto.Services().ByName("MemberService").Methods()
+	memberServiceListMembersHandler := connect.NewUnaryHandler(
+		MemberServiceListMembersProcedure,
+		svc.ListMembers,
+		connect.WithSchema(memberServiceMethods.ByName("ListMembers")),
+		connect.WithIdempotency(connect.IdempotencyNoSideEffects),
+		connect.WithHandlerOptions(opts...),
+	)
+	memberServiceAddMemberHandler := connect.NewUnaryHandler(
+		MemberServiceAddMemberProcedure,
+		svc.AddMember,
+		connect.WithSchema(memberServiceMethods.ByName("AddMember")),
+		connect.WithIdempotency(connect.IdempotencyIdempotent),
+		connect.WithHandlerOptions(opts...),
+	)
+	memberServiceRemoveMemberHandler := connect.NewUnaryHandler(
+		MemberServiceRemoveMemberProcedure,
+		svc.RemoveMember,
+		connect.WithSchema(memberServiceMethods.ByName("RemoveMember")),
+		connect.WithIdempotency(connect.IdempotencyIdempotent),
+		connect.WithHandlerOptions(opts...),
+	)
+	return "/ringfleet.api.v1.MemberService/", http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		switch r.URL.Path {
+		case MemberServiceListMembersProcedure:
+			memberServiceListMembersHandler.ServeHTTP(w, r)
+		case MemberServiceAddMemberProcedure:
+			memberServiceAddMemberHandler.ServeHTTP(w, r)
+		case MemberServiceRemoveMemberProcedure:
+			memberServiceRemoveMemberHandler.ServeHTTP(w, r)
+		default:
+			http.NotFound(w, r)
+		}
+	})
+}
+
+// UnimplementedMemberServiceHandler returns CodeUnimplemented from all methods.
+type UnimplementedMemberServiceHandler struct{}
+
+func (UnimplementedMemberServiceHandler) ListMembers(context.Context, *connect.Request[apipb.ListMembersRequest]) (*connect.Response[apipb.ListMembersResponse], error) {
+	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("ringfleet.api.v1.MemberService.ListMembers is not implemented"))
+}
+
+func (UnimplementedMemberServiceHandler) AddMember(context.Context, *connect.Request[apipb.AddMemberRequest]) (*connect.Response[apipb.AddMemberResponse], error) {
+	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("ringfleet.api.v1.MemberService.AddMember is not implemented"))
+}
+
+func (UnimplementedMemberServiceHandler) RemoveMember(context.Context, *connect.Request[apipb.RemoveMemberRequest]) (*connect.Response[apipb.RemoveMemberResponse], error) {
+	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("ringfleet.api.v1.MemberService.RemoveMember is not implemented"))
 }
 
 // PushServiceClient is a client for the ringfleet.api.v1.PushService service.

@@ -10,7 +10,7 @@ import { after, before, test } from "node:test";
 import express from "express";
 import { jwtVerify } from "jose";
 import { Webhook } from "standardwebhooks";
-import { ApiError, createApi, signToken, verifyMayInvite, verifyWebhook } from "../src/server.js";
+import { ApiError, createApi, memberEvent, signToken, verifyMayInvite, verifyWebhook } from "../src/server.js";
 import type { RawBody, TokenOptions } from "../src/server.js";
 import { freePort, TestNode } from "./node.js";
 import { logout, phone } from "./phone.js";
@@ -147,6 +147,13 @@ test("the types of events have the fields and kinds that the node has", () => {
   assert.deepEqual(all(ts, /^ {2}(\w+\??):/gm), fields);
   const table = /^## The events$.*?(^\|[^\n]*\n)+/ms.exec(readFileSync(join(root, "docs/events.md"), "utf8"))![0];
   assert.deepEqual(all(/EventKind =(.*?);/s.exec(ts)![1]!, /"(\w+)"/g), all(table, /^\| `(\w+)` \|/gm));
+});
+
+test("memberEvent returns only the events about members", () => {
+  for (const kind of ["member_joined", "member_left", "call_ended"]) {
+    const event = { type: `com.ringfleet.invitation.${kind}` } as Parameters<typeof memberEvent>[0];
+    assert.equal(memberEvent(event), kind === "call_ended" ? undefined : event);
+  }
 });
 
 test("the API client places and cancels a call", async () => {

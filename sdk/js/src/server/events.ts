@@ -69,7 +69,7 @@ export interface EventData {
   duration_ms?: number;
   /** The time from the accept to the end of the call. */
   talk_ms?: number;
-  /** "caller", "callee" or "backend". */
+  /** "caller", "callee" or "backend". In a group call, "member" or "backend". */
   ended_by?: string;
   /** The text of the hang-up. */
   text?: string;
@@ -85,6 +85,20 @@ export interface EventData {
   media?: string;
   /** The call has reached its time limit. */
   time_limit?: boolean;
+  /** The id of a group call, in its own events and in the events of an invitation that leads into it. */
+  call_id?: string;
+  /** The user who has joined or left a group call; see `memberEvent`. */
+  member?: string;
+  member_device?: string;
+  member_name?: string;
+  /** The id by which that user's app knows the call. */
+  member_invitation?: string;
+  /** Higher each time that the user enters the call. */
+  stay?: number;
+  /** The back end keeps the user out of the call. */
+  removed?: boolean;
+  /** The user's call has ended because all others had left. */
+  last?: boolean;
   /** The outcome for each callee of a call to several users. */
   callees?: CalleeData[];
 }

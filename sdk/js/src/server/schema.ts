@@ -51,7 +51,10 @@ export interface Api {
   cancelGroup(request: CancelGroupRequest, options?: RequestOptions): Promise<CancelGroupResponse>;
   /** ListUserCalls returns the calls that a user's devices are in. Scope read. */
   listUserCalls(request: ListUserCallsRequest, options?: RequestOptions): Promise<ListUserCallsResponse>;
-  /** HangUp ends a call of a user, or all of them, for both sides. It is not an error if there is none. Scope call. */
+  /**
+   * HangUp ends a call of a user, or all of them, for both sides. It is not an error if there is none. A group call
+   * goes on without the user, who cannot come back if the request names that call. Scope call.
+   */
   hangUp(request: HangUpRequest, options?: RequestOptions): Promise<HangUpResponse>;
   /** PutRegistration registers a device, as the device's own RegisterPush does. Scope call. */
   putRegistration(request: PutRegistrationRequest, options?: RequestOptions): Promise<PutRegistrationResponse>;
@@ -130,6 +133,15 @@ export interface FullApi extends Api {
    * UNIMPLEMENTED: the user's node has an older version. Scope call.
    */
   setCallLimit(request: SetCallLimitRequest, options?: RequestOptions): Promise<SetCallLimitResponse>;
+  /** ListMembers returns the users of a call, which may be a call of two. Scope read. */
+  listMembers(request: ListMembersRequest, options?: RequestOptions): Promise<ListMembersResponse>;
+  /**
+   * AddMember invites a further user into a call, on behalf of the request's user. It does not wait for the answer.
+   * Repeating the request with the same key returns the same invitation. Scope call.
+   */
+  addMember(request: AddMemberRequest, options?: RequestOptions): Promise<AddMemberResponse>;
+  /** RemoveMember takes a user out of a call, and keeps that user out. A call of two ends. Scope call. */
+  removeMember(request: RemoveMemberRequest, options?: RequestOptions): Promise<RemoveMemberResponse>;
 }
 
 /** GetInvitationRequest names an invitation. */
@@ -410,6 +422,13 @@ export interface Call {
   peerMedia?: Media;
   /** What the user's devices learn about the call. Absent: no other device can take it over. */
   ongoing?: OngoingCall;
+  /**
+   * The id and the other users of a group call. Then peer is the other user of this user's invitation, and the other
+   * fields about the peer are empty. Absent in a call of two.
+   */
+  roster?: Roster;
+  /** The name of the call's LiveKit room. Empty: the node has no LiveKit, or has not heard from another member yet. */
+  room?: string;
 }
 
 /** OngoingCall is an answered call of the user in which both sides are joinable. */
@@ -465,7 +484,7 @@ export interface CallMember {
 export interface HangUpRequest {
   /** The caller or the callee. */
   user?: string;
-  /** The invitation's id or uuid, but not its callUuid. Empty: all calls of the user. */
+  /** The invitation's id or uuid, but not its callUuid, or the id of a group call. Empty: all calls of the user. */
   invitationId?: string;
   /** For the apps of both sides, at most 256 bytes. */
   text?: string;
@@ -480,7 +499,7 @@ export interface HangUpResponse {
 export interface SetCallLimitRequest {
   /** The caller or the callee. */
   user?: string;
-  /** The invitation's id or uuid, but not its callUuid. */
+  /** The invitation's id or uuid, but not its callUuid, or the id of a group call. */
   invitationId?: string;
   /**
    * Required. The limit counts from the answer, and is at most 30 days. 0 removes it. A call that is already longer
@@ -493,6 +512,72 @@ export interface SetCallLimitRequest {
 export interface SetCallLimitResponse {
   call?: Call;
 }
+
+/** ListMembersRequest names a call. */
+export interface ListMembersRequest {
+  /** Any user who is in the call. */
+  user?: string;
+  /** The id of the group call, or the id or uuid of that user's invitation. */
+  callId?: string;
+}
+
+/** ListMembersResponse describes a call as the node of the request's user knows it. */
+export interface ListMembersResponse {
+  /** The id that is the same for all members. */
+  callId?: string;
+  /** Everybody who was invited may join, leave and return. */
+  open?: boolean;
+  /** As in Call. */
+  room?: string;
+  /** All users who are in the call, ring for it or have left it, sorted by user. */
+  members?: MemberStatus[];
+}
+
+/** MemberStatus is a user of a call. */
+export interface MemberStatus {
+  user?: string;
+  state?: MemberState;
+  /** The user has put the call on hold. */
+  hold?: boolean;
+}
+
+/** AddMemberRequest names a call, and a user to invite. */
+export interface AddMemberRequest {
+  /** Any user who is in the call. */
+  user?: string;
+  /** The id of the group call, or the id or uuid of that user's invitation. */
+  callId?: string;
+  /** The user to invite. */
+  member?: string;
+  /** 1 to 64 bytes of the characters of a user id, unique for each add to this call. */
+  key?: string;
+  /** At most 8,192 bytes. */
+  content?: string;
+  /** If absent, the node's settings apply. */
+  timers?: Timers;
+  /** The invitation rings even if its callee is busy. */
+  important?: boolean;
+}
+
+/** AddMemberResponse has the invitation in its current state. GetInvitation and CancelInvitation take its id. */
+export interface AddMemberResponse {
+  invitation?: Invitation;
+}
+
+/** RemoveMemberRequest names a call, and a user to remove. */
+export interface RemoveMemberRequest {
+  /** Any user who is in the call. */
+  user?: string;
+  /** The id of the group call, or the id or uuid of that user's invitation. */
+  callId?: string;
+  /** The user to remove, who is in the call, rings for it or has left it. */
+  member?: string;
+  /** For the app of the removed user, at most 256 bytes. */
+  text?: string;
+}
+
+/** RemoveMemberResponse is empty. The user is removed. */
+export type RemoveMemberResponse = Record<string, never>;
 
 /** PutRegistrationRequest has a user, a device, and the fields of ringfleet.client.v1.RegisterPush. */
 export interface PutRegistrationRequest {
@@ -819,6 +904,11 @@ export interface HistoryRecord {
   call?: EndedCall;
   /** The caller gave this call up for a crossing call of the callee, which has its own record. */
   merged?: boolean;
+  /** The id of a group call. Then call has the own time of the request's user, and is absent without a user. */
+  callId?: string;
+  /** The own times of the caller and the callee in a group call. Each user's time is in one record of that call. */
+  callerTalkMs?: number;
+  calleeTalkMs?: number;
 }
 
 /** EndedCall is the call that followed an accept. */

@@ -29,13 +29,22 @@ export async function verifyWebhook(
   return events && [events].flat();
 }
 
+/** Asks whether `caller` may ring `callee`. */
+export type MayInviteQuestion = {
+  caller: string;
+  callee: string;
+  in_progress?: boolean;
+  /** The group call that the callee would enter. `members` are in the call or ring, and include the caller. */
+  call?: { id: string; open?: boolean; members: string[] };
+};
+
 /** Like `verifyWebhook`, for the question that nodes post to `--may-invite-url`. */
 export async function verifyMayInvite(
   body: RawBody,
   headers: RequestHeaders,
   secret: string,
-): Promise<{ caller: string; callee: string; in_progress?: boolean } | undefined> {
-  return (await verify(body, headers, secret)) as { caller: string; callee: string } | undefined;
+): Promise<MayInviteQuestion | undefined> {
+  return (await verify(body, headers, secret)) as MayInviteQuestion | undefined;
 }
 
 /** Returns the parsed body if one of the secrets has signed it. */

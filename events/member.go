@@ -1,0 +1,41 @@
+package events
+
+import (
+	"crypto/sha256"
+	"encoding/hex"
+	"fmt"
+
+	"github.com/ringfleet/ringfleet/invitation"
+)
+
+// stayID identifies the stay that an event is about. It covers the call's first users, so that a call with a made-up id
+// cannot replace the events of the real call.
+func stayID(e *invitation.Event) (id invitation.ID) {
+	sum := sha256.Sum256(fmt.Appendf(nil, "%s\n%s\n%s\n%s\n%d", e.ID, e.Caller, e.Callee, e.Member.User, e.Member.Stay))
+	copy(id[:], sum[:])
+	return id
+}
+
+// setMember completes a member_joined or member_left event.
+func (m *Message) setMember(e *invitation.Event) {
+	if e.Member == nil {
+		return
+	}
+	d, member, stay := &m.Data, e.Member, stayID(e)
+	m.ID += "." + hex.EncodeToString(stay[:])
+	d.Member, d.MemberDevice, d.MemberName = string(member.User), string(member.Device), member.Name
+	d.Stay, d.Removed, d.Last = &member.Stay, member.Removed, member.Last
+	if !member.Invitation.IsZero() {
+		d.MemberInvitation = member.Invitation.String()
+	}
+	d.setCallEnd(e)
+}
+
+// memberRevision returns the [Encoded.Revision] of such an event. The time of a member_joined counts, because a member
+// who was lost joins again in the same stay.
+func memberRevision(e *invitation.Event) string {
+	if e.CallEnd == nil {
+		return hash(fmt.Append(nil, e.At))
+	}
+	return hash(fmt.Append(nil, e.CallEnd.Reason, e.Estimated, e.CallEnd.Talk.Milliseconds()))
+}

@@ -1,0 +1,107 @@
+package users
+
+import (
+	"context"
+	"time"
+
+	"github.com/ringfleet/ringfleet/cluster"
+	"github.com/ringfleet/ringfleet/internal/call"
+	"github.com/ringfleet/ringfleet/internal/call/ticket"
+	"github.com/ringfleet/ringfleet/internal/rpc"
+	"github.com/ringfleet/ringfleet/internal/rpc/apierror"
+	"github.com/ringfleet/ringfleet/invitation"
+	"github.com/ringfleet/ringfleet/invitation/facts"
+	"github.com/ringfleet/ringfleet/messages/apipb"
+	"github.com/ringfleet/ringfleet/messages/peerpb"
+)
+
+// This file connects the invitations of AddMember to the homes of a call's members.
+
+// prepareTime is how long an add waits for a home that has not heard from the other members yet.
+const prepareTime = 2 * time.Second
+
+// PrepareAdd implements apihandlers.Users.
+func (u *Users) PrepareAdd(ctx context.Context, r *apipb.AddMemberRequest) (*ticket.Group, error) {
+	if !u.Peers.AllSupport(cluster.FeatureGroups) {
+		return nil, refusedAdd(invitation.GroupsUnsupported)
+	}
+	c, err := u.findCall(ctx, r.GetUser(), r.GetCallId())
+	if err != nil {
+		return nil, err
+	}
+	id, err := parseID(c.GetInvitationId())
+	if err != nil {
+		return nil, err
+	}
+	for until := time.Now().Add(prepareTime); ; {
+		responses, err := u.askDevices(ctx, rpc.PrepareAddHere, invitation.User(r.GetUser()),
+			invitation.Device(c.GetDevice()), &peerpb.DeviceCallsRequest{InvitationId: id[:], Member: r.GetMember()})
+		if err != nil {
+			return nil, err
+		}
+		why := invitation.NodeRecovering
+		for _, response := range responses {
+			if prepared, ok := response.(*peerpb.PreparedAdd); ok {
+				if g := ticket.ParseGroup(string(prepared.GetCallGroup())); g != nil {
+					return g, nil
+				}
+				why = invitation.Cause(prepared.GetCause())
+			}
+		}
+		if why != invitation.NodeRecovering || time.Now().After(until) || rpc.WaitToPoll(ctx) != nil {
+			return nil, refusedAdd(why)
+		}
+	}
+}
+
+func refusedAdd(why invitation.Cause) error {
+	return apierror.Refused(why.CallError(), 0, why.Refusal(), "the add")
+}
+
+// prepareAddHere handles [rpc.PrepareAddHere].
+func (u *Users) prepareAddHere(ctx context.Context, r *peerpb.DeviceCallsRequest) (*peerpb.PreparedAdd, error) {
+	send := &invitation.Call{
+		Request: invitation.Send, Callee: invitation.User(r.GetMember()), Adds: new(invitation.Addition),
+	}
+	copy(send.Adds.To[:], r.GetInvitationId())
+	a, why, err := u.Homes.PrepareAdd(ctx, deviceOf(r.GetDevice()), send)
+	if a == nil {
+		return &peerpb.PreparedAdd{Cause: string(why)}, err
+	}
+	return &peerpb.PreparedAdd{CallGroup: []byte(a.Seats)}, nil
+}
+
+// ExpectGuest implements apihandlers.Users.
+func (u *Users) ExpectGuest(
+	ctx context.Context, member invitation.User, terms *invitation.Terms, wait time.Duration,
+) ([]invitation.User, error) {
+	response, err := u.Remote.DoAtOwner(ctx, invitation.ShardOf(member), rpc.ExpectGuest, &peerpb.DeviceCallsRequest{
+		Device: &peerpb.DeviceName{User: string(member)}, InvitationId: terms.Adds.Roster.ID[:], WaitMs: rpc.DurationMs(wait),
+		Member: string(terms.Callee), GuestInvitationId: terms.ID[:], CallGroup: []byte(terms.Adds.Seats),
+	})
+	if found, _ := response.(*apipb.HangUpResponse); len(found.GetCalls()) > 0 {
+		return seated(member, found.GetCalls()[0]), nil
+	}
+	if err == nil && u.Peers.LostWithin(u.Grace) { // the member's device may bring the call back
+		err = errRegistering
+	}
+	return nil, err
+}
+
+// expectGuest handles [rpc.ExpectGuest].
+func (u *Users) expectGuest(ctx context.Context, r *peerpb.DeviceCallsRequest) (*apipb.HangUpResponse, error) {
+	calls, err := u.atDevices(ctx, rpc.ExpectGuestHere, deviceOf(r.GetDevice()).User, "", r)
+	return &apipb.HangUpResponse{Calls: calls}, err
+}
+
+// expectGuestHere handles [rpc.ExpectGuestHere].
+func (u *Users) expectGuestHere(ctx context.Context, r *peerpb.DeviceCallsRequest) (*apipb.HangUpResponse, error) {
+	g, guest := ticket.ParseGroup(string(r.GetCallGroup())), invitation.User(r.GetMember())
+	if g == nil || len(r.GetGuestInvitationId()) != len(invitation.ID{}) {
+		return nil, apierror.Call(invitation.InvalidArgument, "the invitation of a guest is malformed")
+	}
+	id, wait := invitation.ID(r.GetGuestInvitationId()), time.Duration(r.GetWaitMs())*time.Millisecond
+	return u.changeCalls(ctx, r, func(d facts.Device, _ *call.Summary) (bool, error) {
+		return u.Homes.ExpectGuest(ctx, d, id, guest, g.Addition(guest), wait)
+	})
+}
