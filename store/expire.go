@@ -38,6 +38,7 @@ func (s *Store) Expire(ctx context.Context, now time.Time, retention time.Durati
 	if retention > 0 {
 		oldest := []any{now.Add(-retention).UnixMilli()}
 		rules = append(rules, rule{"ringfleet_history", historyKey, "ended_at < $1", oldest},
+			rule{"ringfleet_stays", stayKey, "ended_at < $1", oldest},
 			rule{"ringfleet_seen", "user_hash", "until_at < $1", oldest})
 	}
 	for _, r := range rules {

@@ -49,6 +49,12 @@ type Record struct {
 	Estimated   bool
 	Unconfirmed time.Duration
 	Media       invitation.MediaResult
+
+	// CallID is the id of a group call, and zero for a call of two. In a group call, Call has the own time and the last
+	// end of [Query.User], and is nil without a user.
+	CallID invitation.ID
+	// CallerTalk and CalleeTalk are the two users' own times in a group call. Each user's time is in only one record.
+	CallerTalk, CalleeTalk time.Duration
 }
 
 // Position is the place of a record in the history.
@@ -62,7 +68,8 @@ func (r *Record) Position() Position { return Position{r.Ended, r.ID} }
 
 // Query selects records. Zero fields select all.
 type Query struct {
-	// User is the caller or the callee.
+	// User is the caller or the callee. Of a group call the user has one record, and the invitations that the user has
+	// missed or refused.
 	User invitation.User
 	// Side selects the calls in which User has this side.
 	Side invitation.Side
@@ -84,7 +91,7 @@ var historyColumns = `invitation, caller, callee, ended_at, caller_device, calle
 	outcome, local_state, local_error, reason, unanswered, sent_at, ring_ms,
 	call_ended_at, call_reason, call_ended_by, call_one_sided, talk_ms,
 	call_estimated, call_time_limit, unconfirmed_ms, call_media,
-	caller_name, caller_picture, callee_name, callee_picture, video, ` + isMerged + ` AS merged`
+	caller_name, caller_picture, callee_name, callee_picture, video, ` + isMerged + ` AS merged, ` + groupColumns
 
 // History returns the records that q selects, the newest first.
 func (s *Store) History(ctx context.Context, q Query) (all []Record, err error) {
@@ -93,7 +100,10 @@ func (s *Store) History(ctx context.Context, q Query) (all []Record, err error) 
 		return nil, nil
 	}
 	err = s.do(ctx, opReadHistory, q.User, func() error {
-		all, err = collect(ctx, s.config.DB, scanRecord, query, args...)
+		rows, err := collect(ctx, s.config.DB, scanRecord, query, args...)
+		if err == nil {
+			all, err = s.withStays(ctx, rows, q.User)
+		}
 		return err
 	})
 	return all, err
@@ -131,10 +141,10 @@ func (q Query) sql(d Dialect) (query string, args arguments) {
 	user := arg(string(q.User))
 	var sides []string
 	if q.Side != invitation.Callee && !q.Unanswered && q.MissedBy == "" {
-		sides = append(sides, from+"caller = "+user+" AND "+where+order)
+		sides = append(sides, from+"caller = "+user+" AND "+shownToCaller+" AND "+where+order)
 	}
 	if q.Side != invitation.Caller {
-		sides = append(sides, from+"callee = "+user+" AND "+where+order)
+		sides = append(sides, from+"callee = "+user+" AND "+shownToCallee+" AND "+where+order)
 	}
 	if len(sides) < 2 {
 		return strings.Join(sides, ""), args
@@ -142,8 +152,8 @@ func (q Query) sql(d Dialect) (query string, args arguments) {
 	return "SELECT * FROM (" + sides[0] + ") AS made UNION ALL SELECT * FROM (" + sides[1] + ") AS taken" + order, args
 }
 
-func scanRecord(rows *sql.Rows) (r Record, err error) {
-	var id string
+func scanRecord(rows *sql.Rows) (r historyRow, err error) {
+	var id, callID string
 	var ended, sent, ring, callEnded, talk, unconfirmed int64
 	var call invitation.CallEnd
 	var oneSided, estimated bool
@@ -152,7 +162,10 @@ func scanRecord(rows *sql.Rows) (r Record, err error) {
 		&r.Outcome, &r.Local, &r.LocalCode, &r.Reason, &r.Unanswered, &sent, &ring,
 		&callEnded, &call.Reason, &call.By, &oneSided, &talk, &estimated, &call.TimeLimit, &unconfirmed, &media,
 		&r.CallerProfile.Name, &r.CallerProfile.Picture, &r.CalleeProfile.Name, &r.CalleeProfile.Picture,
-		&r.Video, &r.Merged)
+		&r.Video, &r.Merged, &callID, &r.callHash, &r.callerMain, &r.calleeMain, &r.hasStays)
+	if err == nil && callID != "" {
+		r.CallID, err = invitation.ParseID(callID)
+	}
 	if err != nil {
 		return r, err
 	}
@@ -166,9 +179,9 @@ func scanRecord(rows *sql.Rows) (r Record, err error) {
 	return r, err
 }
 
-// AddEvents adds the events ended and call_ended to the history in one transaction, and ignores other kinds. Events may
-// repeat and come in any order, except that a call_ended with OneSided and Recovered is ignored before its ended.
-// A node with a HistoryRetention calls it.
+// AddEvents adds the events ended, call_ended and member_left to the history in one transaction, and ignores other
+// kinds. Events may repeat and come in any order, except that a call_ended with OneSided and Recovered is ignored
+// before its ended. A node with a HistoryRetention calls it.
 func (s *Store) AddEvents(ctx context.Context, events []*invitation.Event) error {
 	if len(events) == 0 {
 		return nil
@@ -190,7 +203,7 @@ func (s *Store) AddEvents(ctx context.Context, events []*invitation.Event) error
 			case erased.covers(e.Caller, millisOf(e)) || erased.covers(e.Callee, millisOf(e)):
 			case e.Kind == invitation.EventEnded:
 				ended.add(e.ID, outcomeRow(e)...)
-			case e.Kind != invitation.EventCallEnded || e.CallEnd == nil:
+			case e.Kind != invitation.EventCallEnded || e.CallEnd == nil || e.GroupCall != nil:
 			case e.OneSided && e.Recovered:
 				claims.add(e.ID, claimRow(e)...)
 			default:
@@ -204,6 +217,9 @@ func (s *Store) AddEvents(ctx context.Context, events []*invitation.Event) error
 			return err
 		}
 		if err := calls.write(ctx, tx, s.config.Dialect, upsertCall); err != nil {
+			return err
+		}
+		if err := stayRows(events, erased).write(ctx, tx, s.config.Dialect, upsertStay); err != nil {
 			return err
 		}
 		return claims.write(ctx, tx, s.config.Dialect, updateClaim)
@@ -231,14 +247,15 @@ func rank(row string) string {
 // A repeated outcome changes nothing, so that the record keeps its position.
 var upsertOutcome = `INSERT INTO ringfleet_history AS h (invitation, caller, callee, ended_at, caller_device,
 		callee_device, channel_id, group_key, outcome, local_state, local_error, reason, unanswered, sent_at, ring_ms,
-		caller_name, caller_picture, callee_name, callee_picture, video)
+		caller_name, caller_picture, callee_name, callee_picture, video, call_id, call_hash, caller_began, callee_began)
 	VALUES {rows}
 	ON CONFLICT (invitation, caller, callee) DO UPDATE SET ended_at = excluded.ended_at,
 		caller_device = excluded.caller_device, callee_device = excluded.callee_device, channel_id = excluded.channel_id,
 		group_key = excluded.group_key, outcome = excluded.outcome, local_state = excluded.local_state,
 		local_error = excluded.local_error, reason = excluded.reason, unanswered = excluded.unanswered,
 		sent_at = excluded.sent_at, ring_ms = excluded.ring_ms, video = h.video OR excluded.video,
-		` + unlessEmpty("caller_name", "caller_picture", "callee_name", "callee_picture") + `
+		caller_began = h.caller_began OR excluded.caller_began, callee_began = h.callee_began OR excluded.callee_began,
+		` + unlessEmpty("caller_name", "caller_picture", "callee_name", "callee_picture", "call_id", "call_hash") + `
 	WHERE ` + rank("excluded") + ` > ` + rank("h") + ` OR ` + rank("excluded") + ` = ` + rank("h") + `
 		AND (h.outcome <> excluded.outcome OR h.reason <> excluded.reason OR h.callee_device <> excluded.callee_device)`
 
@@ -256,13 +273,13 @@ func outcomeRow(e *invitation.Event) []any {
 	if !e.Recovered {
 		sent = (e.At - e.Total.Microseconds()) / 1_000
 	}
-	return []any{
+	return append([]any{
 		e.ID.String(), string(e.Caller), string(e.Callee), millisOf(e),
 		string(e.CallerDevice), string(e.CalleeDevice), storable(e.ChannelID), storable(e.Group), int(e.Outcome),
 		int(e.Local), int(e.Code), int(e.Reason), outcomes.MissedEvent(e), sent, e.Ring.Milliseconds(),
 		storable(e.CallerProfile.Name), storable(e.CallerProfile.Picture),
 		storable(e.CalleeProfile.Name), storable(e.CalleeProfile.Picture), e.Video,
-	}
+	}, groupValues(e)...)
 }
 
 // callRank is an expression that orders the ends of one call. One device cannot overrule what both devices have

@@ -94,6 +94,13 @@ func fillSample(t *testing.T, s *store.Store) {
 		})
 	}
 	add(t, s, sampleEarlyCall)
+	group := &invitation.GroupCall{ID: invitation.ID{0, 6, 6}, Caller: "gina", Callee: "hal"} // from format 4 on
+	for _, e := range []*invitation.Event{
+		into(group, ended("added", "gina", "ivy", invitation.Accepted, 0)), memberLeft(group, "ivy", 1, 40, true),
+	} {
+		e.At = sampleTime(350).UnixMicro()
+		add(t, s, e)
+	}
 	_, err := s.EraseUser(ctx, "erased", sampleTime(400))
 	must(t, err)
 	request(t, s, sampleTime(0), "sample", 30*day)
@@ -189,6 +196,10 @@ func testSamples(t *testing.T, fresh database) {
 			must(t, os.WriteFile(d.location, data, 0o600))
 		}
 		checkSample(t, d.open(t))
+		if format >= 4 {
+			same(t, "a stay", talks(t, d.open(t), "ivy"), "added=40~")
+			same(t, "an add", talks(t, d.open(t), "gina"), "")
+		}
 		if format >= 3 {
 			records, err := d.open(t).History(t.Context(), store.Query{User: "erin"})
 			must(t, err)

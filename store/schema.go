@@ -146,6 +146,36 @@ var migrations = []migration{{
 		)`,
 		`CREATE INDEX IF NOT EXISTS ringfleet_seen_time ON ringfleet_seen (until_at)`,
 	},
+}, {
+	minReader: 1,
+	statements: []string{
+		// These columns are set if the invitation leads into a group call; see groups.go. A user has "begun" the call if
+		// it was a call of two with that user at first.
+		`ALTER TABLE ringfleet_history ADD COLUMN call_id {key} NOT NULL DEFAULT ''`,
+		`ALTER TABLE ringfleet_history ADD COLUMN call_hash {key} NOT NULL DEFAULT ''`,
+		`ALTER TABLE ringfleet_history ADD COLUMN caller_began BOOLEAN NOT NULL DEFAULT FALSE`,
+		`ALTER TABLE ringfleet_history ADD COLUMN callee_began BOOLEAN NOT NULL DEFAULT FALSE`,
+		`CREATE INDEX ringfleet_history_call ON ringfleet_history (call_hash) WHERE call_hash <> ''`,
+
+		// A row is one stay of a user in a group call. It has only hashes of user ids, because an erasure by a node of an
+		// earlier version leaves it behind.
+		`CREATE TABLE IF NOT EXISTS ringfleet_stays (
+			call_id    {key} NOT NULL,
+			call_hash  {key} NOT NULL,
+			user_hash  {key} NOT NULL,
+			stay       BIGINT NOT NULL,
+			ended_at   BIGINT NOT NULL,
+			talk_ms    BIGINT NOT NULL,
+			reason     INTEGER NOT NULL,
+			by_backend BOOLEAN NOT NULL,
+			was_last   BOOLEAN NOT NULL,
+			time_limit BOOLEAN NOT NULL,
+			estimated  BOOLEAN NOT NULL,
+			PRIMARY KEY (call_id, call_hash, user_hash, stay)
+		)`,
+		`CREATE INDEX IF NOT EXISTS ringfleet_stays_user ON ringfleet_stays (user_hash)`,
+		`CREATE INDEX IF NOT EXISTS ringfleet_stays_time ON ringfleet_stays (ended_at)`,
+	},
 }}
 
 // probes name the columns that this version uses. They fail if one is missing.
@@ -154,6 +184,7 @@ var probes = []string{
 	`SELECT ` + doNotDisturbColumns + ` FROM ringfleet_do_not_disturb LIMIT 0`,
 	`SELECT ` + historyColumns + `, call_corrected FROM ringfleet_history LIMIT 0`,
 	`SELECT ` + orderColumns + ` FROM ringfleet_orders LIMIT 0`,
+	`SELECT ` + stayColumns + ` FROM ringfleet_stays LIMIT 0`,
 	`SELECT user_hash, until_at FROM ringfleet_seen LIMIT 0`,
 	`SELECT user_hash, erased_at FROM ringfleet_erasures LIMIT 0`,
 	`SELECT id, ` + retentionColumns + ` FROM ringfleet_retention LIMIT 0`,

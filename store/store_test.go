@@ -86,6 +86,8 @@ var tests = []struct {
 	{"Seen", testSeen},
 	{"FailedTeam", testFailedTeam},
 	{"Merged", testMerged},
+	{"GroupCall", testGroupCall},
+	{"OpenCall", testOpenCall},
 	{"Erase", testErase},
 	{"MissedAmongAnswered", testMissedAmongAnswered},
 	{"RepeatsInOneBatch", testRepeatsInOneBatch},

@@ -70,6 +70,10 @@ func recordMessage(r *store.Record, user invitation.User) *apipb.HistoryRecord {
 		},
 		Unanswered: r.Unanswered, RingMs: rpc.DurationMs(r.Ring), Merged: r.Merged,
 	}
+	if !r.CallID.IsZero() {
+		out.CallId = r.CallID.String()
+		out.CallerTalkMs, out.CalleeTalkMs = rpc.DurationMs(r.CallerTalk), rpc.DurationMs(r.CalleeTalk)
+	}
 	switch user {
 	case r.Caller:
 		out.Side = clientpb.Side_SIDE_CALLER

@@ -35,7 +35,7 @@ func (s *Storage) WithSink(config events.Config) events.Config {
 	if s.KeepsHistory() {
 		config.Sinks = append(slices.Clip(config.Sinks), events.SinkConfig{
 			Name: "store", Sink: sink{s.config.Store},
-			Kinds:    []invitation.EventKind{invitation.EventEnded, invitation.EventCallEnded},
+			Kinds:    []invitation.EventKind{invitation.EventEnded, invitation.EventCallEnded, invitation.EventMemberLeft},
 			Parallel: 2,
 			Longest:  5 * time.Second, // bounds the pause after an outage
 		})

@@ -27,6 +27,9 @@ func (s *Storage) Recent(
 		if r.Callee == user {
 			c.Side, c.Peer, c.PeerProfile, c.Missed = invitation.Callee, r.Caller, r.CallerProfile, r.Unanswered
 		}
+		if !r.CallID.IsZero() && r.Call != nil { // the user may have joined an open call after it has stopped ringing
+			c.Accepted, c.Missed, c.Reason = true, false, invitation.NoReason
+		}
 		if c.Missed { // the user has not talked, even if voicemail has
 			c.Accepted, c.Reason = false, missedCall(&r, "").Reason
 		} else if r.Call != nil {
