@@ -144,8 +144,10 @@ func count(c prometheus.Collector) int { return int(testutil.ToFloat64(c)) }
 func socket(t *testing.T, ip string) (*net.UDPConn, netip.AddrPort) {
 	t.Helper()
 	conn, err := net.ListenUDP("udp", &net.UDPAddr{IP: net.ParseIP(ip)})
-	if err != nil {
+	if err != nil && ip != "127.0.0.1" { // some machines have no other loopback address
 		t.Skip(err)
+	} else if err != nil {
+		t.Fatal(err)
 	}
 	t.Cleanup(func() { conn.Close() })
 	_ = conn.SetDeadline(time.Now().Add(30 * time.Second))

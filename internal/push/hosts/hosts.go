@@ -11,6 +11,8 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"github.com/ringfleet/ringfleet/internal/sys/ipaddr"
 )
 
 // browsers are the push services of Chrome, Chromium, Safari, Firefox and Edge.
@@ -121,25 +123,15 @@ func matches(pattern, host string) bool {
 }
 
 var (
-	globalIPv6 = netip.MustParsePrefix("2000::/3")
-	nat64      = netip.MustParsePrefix("64:ff9b::/96")
+	nat64 = netip.MustParsePrefix("64:ff9b::/96")
 
-	// special are the ranges that are not public, although netip calls them global unicast and not private.
-	special = []netip.Prefix{
-		netip.MustParsePrefix("0.0.0.0/8"),        // this network
-		netip.MustParsePrefix("100.64.0.0/10"),    // carrier-grade NAT
-		netip.MustParsePrefix("168.63.129.16/32"), // Azure's host services
-		netip.MustParsePrefix("192.0.0.0/24"),     // protocol assignments
-		netip.MustParsePrefix("192.0.2.0/24"),     // documentation
-		netip.MustParsePrefix("192.88.99.0/24"),   // 6to4 relays
-		netip.MustParsePrefix("198.18.0.0/15"),    // benchmarks
-		netip.MustParsePrefix("198.51.100.0/24"),  // documentation
-		netip.MustParsePrefix("203.0.113.0/24"),   // documentation
-		netip.MustParsePrefix("240.0.0.0/4"),      // reserved
-		netip.MustParsePrefix("2001::/23"),        // protocol assignments, including Teredo
-		netip.MustParsePrefix("2001:db8::/32"),    // documentation
-		netip.MustParsePrefix("2002::/16"),        // 6to4
-		netip.MustParsePrefix("3fff::/20"),        // documentation
+	// documentation are the networks that package ipaddr counts as public, although they have no push service.
+	documentation = []netip.Prefix{
+		netip.MustParsePrefix("192.0.2.0/24"),
+		netip.MustParsePrefix("198.51.100.0/24"),
+		netip.MustParsePrefix("203.0.113.0/24"),
+		netip.MustParsePrefix("2001:db8::/32"),
+		netip.MustParsePrefix("3fff::/20"),
 	}
 )
 
@@ -151,8 +143,5 @@ func Public(addr netip.Addr) bool {
 		bytes := addr.As16()
 		addr = netip.AddrFrom4([4]byte(bytes[12:]))
 	}
-	if !addr.IsGlobalUnicast() || addr.IsPrivate() || addr.Is6() && !globalIPv6.Contains(addr) {
-		return false
-	}
-	return !slices.ContainsFunc(special, func(p netip.Prefix) bool { return p.Contains(addr) })
+	return ipaddr.IsPublic(addr) && !ipaddr.InAny(documentation, addr)
 }
