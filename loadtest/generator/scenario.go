@@ -27,6 +27,7 @@ type scenario struct {
 	wait     delay                // time until the callee answers and the caller cancels
 	outcomes []invitation.Outcome // the outcomes that are not errors
 	talk     delay                // how long both sides send messages after the accept; zero: only an invitation
+	seats    int                  // how many users the call gets; 0: it is not a group
 }
 
 func (s *scenario) talks() bool { return s.talk.most > 0 }
@@ -117,6 +118,14 @@ var scenarios = []*scenario{
 	{
 		name: "long-talk", about: "the callee accepts, both send messages for up to 20 s, and one hangs up",
 		answer: invitation.Accept, talk: longDelay, outcomes: []invitation.Outcome{invitation.Accepted},
+	},
+	{
+		name: "meet-4", about: "a call grows to 4 users, who send messages for a second and leave", seats: 4,
+		answer: invitation.Accept, talk: delay{most: time.Second}, outcomes: []invitation.Outcome{invitation.Accepted},
+	},
+	{
+		name: "meet-16", about: "a call grows to 16 users, who send messages for a second and leave", seats: 16,
+		answer: invitation.Accept, talk: delay{most: time.Second}, outcomes: []invitation.Outcome{invitation.Accepted},
 	},
 	{
 		name: "long-accept", about: "the callee accepts after up to 20 s",

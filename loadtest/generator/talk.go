@@ -45,14 +45,18 @@ type talker struct {
 	sent, received int // numbers of messages
 }
 
-// talkingGuests logs in the two users of a call with messages.
-func (r *Run) talkingGuests(ctx context.Context, draw int64) (caller, callee *user) {
+// talkingGuest logs in the user for one seat of a call with messages. The caller has the seat 0.
+func (r *Run) talkingGuest(ctx context.Context, s *scenario, draw int64, seat int) *user {
 	receiveCalls := func(c *client.Client) error {
-		c.OnCall(func(*client.Call) {}) // call.answer accepts the invitation, and the call follows that
+		c.OnCall(func(in *client.Call) {
+			if seat > 1 { // for the callee, call.answer accepts the invitation, and the call follows that
+				_ = in.Accept(ctx, "") // the member who adds this user judges the outcome
+			}
+		})
 		return nil
 	}
-	caller = r.guest(ctx, "talk-caller", 4*lateStream+uint64(draw), receiveCalls)
-	return caller, r.guest(ctx, "talk-callee", 5*lateStream+uint64(draw), receiveCalls)
+	return r.guest(ctx, fmt.Sprint("talk-", seat), uint64(4+seat)*lateStream+uint64(draw), receiveCalls,
+		func(o *client.Options) { o.Groups = s.seats > 0 })
 }
 
 // sendCall sends the invitation of a call with messages.
@@ -82,6 +86,8 @@ func (c *call) talk() {
 		}
 	case callee.call == nil:
 		t.violate(promiseEnd, "the callee's call has ended right after the accept")
+	case c.history.scenario.seats > 0:
+		t.meet([]*talker{caller, callee})
 	default:
 		t.converse(caller, callee)
 	}

@@ -1,8 +1,10 @@
 package generator
 
 import (
+	"cmp"
 	"context"
 	"io"
+	"slices"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -55,10 +57,21 @@ func (l faultyLink) Receive(down invitation.Down) {
 
 func TestTalksAreJudged(t *testing.T) {
 	for name, test := range map[string]struct {
+		mix   string
 		fault faultyTalk
 		want  string // in the output; "": no violation
 	}{
 		"no fault": {},
+		"groups":   {mix: "meet-4=1,meet-16=1"},
+		"a ghost stays": {mix: "meet-4=1", want: "in a call of 3", fault: faultyTalk{
+			down: func(t invitation.Talk) *invitation.Talk {
+				left := func(m invitation.Member) bool { return m.State == invitation.MemberLeft }
+				if v := t.View; v != nil && v.End == nil && v.Roster != nil && slices.ContainsFunc(v.Roster.Members, left) {
+					return nil
+				}
+				return &t
+			},
+		}},
 		"a message is repeated": {want: `has received "1" as message 2`, fault: faultyTalk{
 			down: func(t invitation.Talk) *invitation.Talk {
 				if t.Message != nil && t.Message.Seq == 2 {
@@ -108,7 +121,7 @@ func TestTalksAreJudged(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				test.fault.Carrier = startNodes(t, []string{"a"}, "")[0]
 				o, err := parseOptions(strings.Fields(
-					"--target a --users 4 --mix talk=1,long-talk=1 --rate 10 --calls 8 --seed 1"), io.Discard)
+					"--target a --users 4 --rate 10 --calls 8 --seed 1 --mix "+cmp.Or(test.mix, "talk=1,long-talk=1")), io.Discard)
 				if err != nil {
 					t.Fatal(err)
 				}

@@ -143,8 +143,10 @@ func (r *Run) makeCrossing(ctx context.Context, a attempt) {
 
 // guest logs in a user who takes part in one call only. The call has begun, so the login continues even if the run
 // ends.
-func (r *Run) guest(ctx context.Context, kind string, number uint64, prepare func(*client.Client) error) *user {
-	u := r.newUser(invitation.User(fmt.Sprintf("%s-%s-%d", r.prefix, kind, number%lateStream)), number)
+func (r *Run) guest(
+	ctx context.Context, kind string, number uint64, prepare func(*client.Client) error, options ...func(*client.Options),
+) *user {
+	u := r.newUser(invitation.User(fmt.Sprintf("%s-%s-%d", r.prefix, kind, number%lateStream)), number, options...)
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), r.requestTimeout())
 	defer cancel()
 	if err := errors.Join(prepare(u.client), u.loginUntil(ctx)); err != nil && ctx.Err() == nil {

@@ -34,7 +34,7 @@ type user struct {
 }
 
 // newUser returns a user who is not logged in. number selects the random stream that orders its nodes.
-func (r *Run) newUser(name invitation.User, number uint64) *user {
+func (r *Run) newUser(name invitation.User, number uint64, options ...func(*client.Options)) *user {
 	u := &user{
 		run: r, name: name, carrier: r.newCarrier(number),
 		outgoing: map[*client.LocalInvitation]*call{}, incoming: map[invitation.ID]*call{},
@@ -42,10 +42,14 @@ func (r *Run) newUser(name invitation.User, number uint64) *user {
 	// Users try about three times within the timeout. They never wait longer than the SDK does by default, because a
 	// generous timeout would otherwise make them come back later than real phones.
 	retry := min(max(r.options.reconnectTimeout/3, time.Second), 10*time.Second)
-	u.client = client.New(u.carrier, client.Options{
+	o := client.Options{
 		User: name, Device: "load", Observer: u.observe, OnEvent: func(client.Event) {},
 		DialTimeout: retry, MaxBackoff: retry,
-	})
+	}
+	for _, change := range options {
+		change(&o)
+	}
+	u.client = client.New(u.carrier, o)
 	return u
 }
 
