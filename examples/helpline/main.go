@@ -2,10 +2,9 @@
 //
 //	go run ./examples/helpline
 //
-// The type helpline is a program that is logged in as "help", so a caller sees the call ring. It
-// rings one agent after the other, with the caller's channel, and accepts the call when an agent has accepted. If no
-// agent accepts in time, it accepts the call to record a message. Your own helpline can run as a separate program, and
-// connect to any node with a client.WebSocket.
+// The type helpline is a program that is logged in as "help". It accepts each call, adds one agent after the other until
+// one answers, and leaves. The caller and the agent then have the call to themselves, with messages and media. Your own
+// helpline can run as a separate program, and connect to any node with a client.WebSocket.
 package main
 
 import (
@@ -53,9 +52,9 @@ func show(ctx context.Context, node client.Carrier, h *helpline) error {
 	defer h.device.Close()
 	for _, agent := range []invitation.User{"bob", "carol"} {
 		phone, err := client.Dial(ctx, node, client.Options{
-			User: agent, OnRemoteInvitation: func(r *client.RemoteInvitation) {
-				if agent == "carol" {
-					_ = r.Accept(ctx, "") // then the app joins r.ChannelID()
+			User: agent, Groups: true, OnCall: func(call *client.Call) {
+				if agent == "carol" && call.Accept(ctx, "") == nil {
+					_ = call.Send("how can I help?") // it fails only if the call has ended
 				}
 			},
 		})
@@ -66,16 +65,24 @@ func show(ctx context.Context, node client.Carrier, h *helpline) error {
 		h.free <- agent
 	}
 	for _, caller := range []invitation.User{"alice", "dave"} {
-		phone, err := client.Dial(ctx, node, client.Options{User: caller})
+		phone, err := client.Dial(ctx, node, client.Options{User: caller, Groups: true})
 		if err != nil {
 			return err
 		}
 		defer phone.Close()
-		call := phone.NewLocalInvitation("help")
-		if err := errors.Join(call.SetChannelID("room of "+string(caller)), call.Send(ctx), call.Wait(ctx)); err != nil {
+		call, err := phone.Call(ctx, "help", client.CallOptions{})
+		if err != nil {
 			return err
 		}
-		h.report("%s hears: %s", caller, call.Response())
+		if m, err := call.Receive(ctx); err == nil {
+			h.report("%s hears %s: %s", caller, m.From, m.Text)
+			call.HangUp("thank you")
+		}
+		end, err := call.Ended(ctx)
+		if err != nil {
+			return err
+		}
+		h.report("the call of %s has ended: %s", caller, end.Text)
 	}
 	return nil
 }

@@ -45,7 +45,8 @@ func TestRun(t *testing.T) {
 		if err := run(t.Context(), &out); err != nil {
 			t.Fatal(err)
 		}
-		out.has(t, "bob does not answer: FAILURE", "alice hears: carol", "dave hears: record a message")
+		out.has(t, "bob does not answer: expired", "alice hears carol: how can I help?",
+			"the call of dave has ended: no agent is free")
 	})
 }
 
@@ -66,30 +67,30 @@ func TestHangUp(t *testing.T) {
 		}
 		var ringing *client.RemoteInvitation
 		agent, err := client.Dial(t.Context(), node, client.Options{
-			User: "bob", OnRemoteInvitation: func(r *client.RemoteInvitation) { ringing = r },
+			User: "bob", Groups: true, OnRemoteInvitation: func(r *client.RemoteInvitation) { ringing = r },
 		})
 		if err != nil {
 			t.Fatal(err)
 		}
 		h.free <- "bob"
-		phone, err := client.Dial(t.Context(), node, client.Options{User: "alice"})
+		phone, err := client.Dial(t.Context(), node, client.Options{User: "alice", Groups: true})
 		if err != nil {
 			t.Fatal(err)
 		}
-		call := phone.NewLocalInvitation("help")
-		if err := call.Send(t.Context()); err != nil {
+		call, err := phone.Call(t.Context(), "help", client.CallOptions{})
+		if err != nil {
 			t.Fatal(err)
 		}
 		time.Sleep(3 * time.Second)
-		if err := call.Cancel(t.Context()); err != nil {
-			t.Fatal(err)
-		}
+		call.HangUp("")
 		time.Sleep(time.Second)
 		synctest.Wait()
 		if ringing == nil || ringing.Reason() != invitation.CallerCanceled {
 			t.Errorf("the agent's phone still rings: %v", ringing)
 		}
-		out.has(t, "alice has hung up")
+		if len(h.free) != 1 || len(h.device.Calls()) > 0 {
+			t.Error("the agent is not free again, or the helpline is still in the call")
+		}
 		for _, c := range []*client.Client{phone, agent, h.device} {
 			_ = c.Close()
 		}
