@@ -115,6 +115,8 @@ const invalidText = "\xff"
 func replaceTexts(m protoreflect.Message) {
 	for field, value := range m.Range {
 		switch {
+		case field.IsList() && field.Kind() == protoreflect.MessageKind:
+			replaceTexts(value.List().Get(0).Message())
 		case field.IsList():
 		case field.Kind() == protoreflect.StringKind:
 			m.Set(field, protoreflect.ValueOfString(invalidText))

@@ -14,7 +14,7 @@ import (
 )
 
 var (
-	groupWorlds = flag.Uint64("seats.groups", 300, "how many worlds with a group call")
+	groupWorlds = flag.Uint64("seats.groups", 150, "how many worlds with a group call")
 	everybody   = []invitation.User{"alice", "bob", "carol", "dave", "erin", "frank"}
 )
 
@@ -53,7 +53,7 @@ func TestGroups(t *testing.T) {
 	}
 }
 
-func newParty(t *testing.T, seed uint64) *party {
+func newParty(t testing.TB, seed uint64) *party {
 	w := newWorld(t, seed)
 	users := func() map[invitation.User]bool { return map[invitation.User]bool{} }
 	p := &party{

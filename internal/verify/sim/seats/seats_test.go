@@ -27,7 +27,7 @@ func TestWorlds(t *testing.T) {
 	}
 }
 
-func newWorld(t *testing.T, seed uint64) *world {
+func newWorld(t testing.TB, seed uint64) *world {
 	w := &world{
 		Rand: rand.New(rand.NewPCG(seed, 1)), t: t, now: call.Time(100 * time.Hour), nodes: make([]*node, 3),
 		session: session.Config{}.WithDefaults(), orders: map[invitation.User]timedOrder{},

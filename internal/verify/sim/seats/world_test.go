@@ -36,7 +36,7 @@ const (
 type world struct {
 	*rand.Rand
 
-	t       *testing.T
+	t       testing.TB
 	now     call.Time
 	queue   []timed // the latest first
 	serial  uint64
@@ -59,7 +59,8 @@ type world struct {
 	apps       []*app
 	answeredAt call.Time
 	events     []call.Ended
-	party      *party // nil: the call has two users
+	party      *party                              // nil: the call has two users
+	carry      func(*call.Envelope) *call.Envelope // gets each envelope between two nodes; may be nil
 }
 
 type timed struct {
@@ -271,6 +272,9 @@ func (n *node) SendCall(e *call.Envelope) {
 	if lost {
 		w.lostAt = w.now
 		return
+	}
+	if w.carry != nil && e.To.Node != n.View.Self {
+		e = w.carry(e)
 	}
 	w.post(e.To.Node, func(to *node) { to.ReceiveCall(e) })
 }

@@ -1,0 +1,56 @@
+package fleet_test
+
+import (
+	"cmp"
+	"errors"
+	"os/exec"
+	"strings"
+	"testing"
+
+	"github.com/ringfleet/ringfleet/client"
+	"github.com/ringfleet/ringfleet/internal/verify/fleet"
+	"github.com/ringfleet/ringfleet/internal/verify/testnode"
+	"github.com/ringfleet/ringfleet/invitation"
+)
+
+// TestOlderPartsStayOutOfGroups adds a phone of the promised commit to a call, and then tries an add while the cluster
+// has a node of that commit.
+func TestOlderPartsStayOutOfGroups(t *testing.T) {
+	requireSize(t)
+	before, b := builtAt(t, fleet.Promised), startCluster(t, fleet.Config{}, "node")
+	ctx, target := within(t, limit), b.Nodes()[0].ClientURL()
+	must := func(err error) {
+		if t.Helper(); err != nil {
+			t.Fatal(err)
+		}
+	}
+	member := func(user invitation.User) *client.Client {
+		return testnode.Dial(t, &client.WebSocket{URLs: []string{target}}, client.Options{
+			User: user, Groups: true, OnCall: func(c *client.Call) { _ = c.Accept(ctx, "") },
+		})
+	}
+	member("bob")
+	talk, err := member("alice").Call(ctx, "bob", client.CallOptions{})
+	must(err)
+	_, err = talk.Answered(ctx)
+	must(err)
+
+	older := exec.CommandContext(ctx, before.Path("ringctl"), "phone", "--user", "carol", "--target", target)
+	var screen strings.Builder
+	older.Stdout = &screen
+	keys, err := older.StdinPipe()
+	must(cmp.Or(err, older.Start()))
+	answer, err := talk.Add(ctx, "carol", client.CallOptions{Timers: invitation.Timers{NoResponse: limit}})
+	must(cmp.Or(err, keys.Close(), older.Wait()))
+	if answer.Outcome != invitation.Refused || answer.Response != string(invitation.GroupsUnsupported) ||
+		strings.Contains(screen.String(), "alice calls") {
+		t.Errorf("the answer is %+v, and the older phone shows:\n%s", answer, &screen)
+	}
+
+	_, err = b.Add(ctx, fleet.NodeOptions{Name: "older", Binary: before.Path("node")})
+	must(cmp.Or(err, b.Settled(ctx)))
+	_, err = talk.Add(ctx, "dave", client.CallOptions{})
+	if why, ok := errors.AsType[*invitation.Refusal](err); !ok || why.Cause != invitation.GroupsUnsupported {
+		t.Errorf("with an older node the error is %v", err)
+	}
+}

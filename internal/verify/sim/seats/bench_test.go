@@ -1,0 +1,108 @@
+package seats_test
+
+import (
+	"fmt"
+	"runtime"
+	"testing"
+	"time"
+
+	"github.com/ringfleet/ringfleet/internal/call"
+	"github.com/ringfleet/ringfleet/internal/wire/peerwire"
+	"github.com/ringfleet/ringfleet/invitation"
+)
+
+// BenchmarkSeats counts what a call costs on 100 nodes, where nearly each message goes to another node. Users enter and
+// leave one by one, and exchange one text with each member. The invitations themselves are left out.
+func BenchmarkSeats(b *testing.B) {
+	for _, seats := range []int{2, 4, invitation.MaxMembers} {
+		b.Run(fmt.Sprint(seats), func(b *testing.B) {
+			var m meter
+			parties := make([]*party, 2*b.N)
+			m.report(b, "begin", len(parties), func() {
+				for i := range parties {
+					parties[i] = m.meeting(b, uint64(i), seats)
+				}
+			})
+			m.report(b, "minute", 10*b.N, func() {
+				for _, p := range parties[:b.N] {
+					p.wait(10 * time.Minute)
+				}
+			})
+			m.report(b, "end", b.N, func() {
+				for _, p := range parties[:b.N] {
+					for _, member := range p.talkers() {
+						member.leave()
+						p.wait(time.Second)
+					}
+				}
+			})
+			b.ReportMetric(memoryOfCalls(parties[b.N:])/1000/float64(b.N), "KB-memory")
+			runtime.KeepAlive(parties)
+		})
+	}
+}
+
+// meter counts the envelopes between nodes, except for texts.
+type meter struct{ envelopes, bytes float64 }
+
+func (m *meter) report(b *testing.B, unit string, n int, run func()) {
+	*m = meter{}
+	run()
+	b.ReportMetric(m.envelopes/float64(n), "messages/"+unit)
+	b.ReportMetric(m.bytes/1000/float64(n), "KB/"+unit)
+}
+
+func (m *meter) meeting(b *testing.B, seed uint64, seats int) *party {
+	p := newParty(b, seed)
+	for _, a := range p.apps {
+		a.stop(true)
+	}
+	p.liar, p.nodes = "", append(p.nodes, make([]*node, 100-len(p.nodes))...)
+	p.startNodes()
+	p.carry = func(e *call.Envelope) *call.Envelope {
+		data, err := peerwire.Codec{}.Append(nil, peerwire.KindCall, e)
+		decoded, decodeErr := peerwire.Codec{}.Decode(peerwire.KindCall, data)
+		if p.require(err == nil && decodeErr == nil, "%v, %v", err, decodeErr); e.Text == nil {
+			m.envelopes, m.bytes = m.envelopes+1, m.bytes+float64(len(data))
+		}
+		return decoded.(*call.Envelope)
+	}
+	var members []*member
+	for i := range seats {
+		user := invitation.User(fmt.Sprintf("%c-user", 'a'+i))
+		if i < len(everybody) {
+			user = everybody[i]
+		}
+		p.kinds[user], p.replies[user], p.accepted[user] = modern, invitation.Accept, true
+		members = append(members, p.start(user, "tablet").member)
+	}
+	p.wait(time.Minute)
+	members[0].invite("bob", nil)
+	for i := 1; i < seats; i++ {
+		if p.wait(5 * time.Second); i+1 < seats {
+			members[i].add(members[i+1].User)
+		}
+	}
+	p.require(len(p.talkers()) == seats, "the call is incomplete")
+	return p
+}
+
+// memoryOfCalls returns the bytes that the homes keep for calls, by dropping them.
+func memoryOfCalls(parties []*party) float64 {
+	heap := func() float64 {
+		var stats runtime.MemStats
+		runtime.GC()
+		runtime.GC() // the second one empties the pools
+		runtime.ReadMemStats(&stats)
+		return float64(stats.HeapAlloc)
+	}
+	before := heap()
+	for _, p := range parties {
+		for _, n := range p.nodes {
+			for _, h := range n.Homes {
+				h.Calls = nil
+			}
+		}
+	}
+	return before - heap()
+}

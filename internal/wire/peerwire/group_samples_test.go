@@ -1,0 +1,40 @@
+package peerwire_test
+
+import (
+	"time"
+
+	"github.com/ringfleet/ringfleet/internal/call"
+	"github.com/ringfleet/ringfleet/internal/call/ticket"
+	"github.com/ringfleet/ringfleet/internal/wire/peerwire"
+	"github.com/ringfleet/ringfleet/invitation"
+	"github.com/ringfleet/ringfleet/invitation/facts"
+)
+
+func init() {
+	group := ticket.Group{
+		Charter: ticket.Charter{ID: sampleID, Caller: "alice", Callee: "bob", Started: 1 << 40, Video: true, ChannelID: "room"},
+		Members: []ticket.Member{{
+			User: "zoe", Name: "Zoë", Device: "car", Stay: 1 << 41, Rank: 2, LegID: 9, Comebacks: 1, Held: time.Minute,
+			Status: ticket.Seated, Away: true, Heard: true, Rings: true, Reported: true,
+		}},
+	}
+	end := invitation.CallEnd{Reason: invitation.CallHungUp}
+	for name, e := range map[string]*call.Envelope{
+		"sync_group": {Sync: &call.Sync{
+			ID: sampleID, Side: invitation.Callee,
+			Own:   call.Seat{Occupant: call.Occupant{LegID: 8, Stay: 3, Comebacks: 2, Details: &call.Details{Groups: true}}},
+			Group: &call.GroupSync{Group: group, Guests: []call.Guest{{User: "carol", After: 4, For: time.Second}}, YourEnd: &end},
+		}},
+		"order_removal": {Order: &call.Ordered{ID: sampleID, End: end, Stay: 3, Removed: true}},
+		"listing":       {Listing: &call.Listing{Group: &group, Withdrawn: true}},
+		"listing_rings": {Listing: &call.Listing{Group: &group, Invitation: sampleID}},
+	} {
+		e.From, e.To = aliceHome, bobHome
+		samples["call_"+name] = sample{peerwire.KindCall, e}
+	}
+	samples["home_add"] = sample{peerwire.KindHome, &facts.Message{
+		From: aliceHome, To: bobHome, SentAt: now, Sync: &facts.Sync{ID: sampleID, Side: invitation.Callee, Facts: facts.Facts{
+			Invite: &invitation.Terms{ID: sampleID, Caller: "alice", Device: "phone", Callee: "bob", Adds: group.Addition("bob")},
+		}},
+	}}
+}
