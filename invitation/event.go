@@ -108,8 +108,8 @@ type Event struct {
 	Member *MemberChange
 }
 
-// GroupCall identifies a call with more than two users. The id alone does not, because any two devices can make up a call
-// with any id.
+// GroupCall identifies a call with more than two users. The id alone does not, because any two devices can make up a
+// call with any id.
 type GroupCall struct {
 	ID             ID
 	Caller, Callee User // of the first invitation; an open call has no Callee

@@ -12,8 +12,8 @@ import (
 )
 
 // A group call has a row for each of its invitations, and a row in ringfleet_stays for each time that a user was in it.
-// Queries choose one invitation as each user's main record, and give it the sum of that user's stays. So an event writes
-// only its own row, and events may come in any order.
+// Queries choose one invitation as each user's main record, and give it the sum of that user's stays. So an event
+// writes only its own row, and events may come in any order.
 
 const (
 	stayKey     = "call_id, call_hash, user_hash, stay"

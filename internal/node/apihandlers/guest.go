@@ -47,8 +47,8 @@ func (h *Handlers) addMember(ctx context.Context, r *apipb.AddMemberRequest) (*a
 	return &apipb.AddMemberResponse{Invitation: sent.GetInvitation()}, nil
 }
 
-// guest tells the members of a call about an invitation of AddMember. Their homes cannot see it, because the agent has a
-// home of its own. A nil guest does nothing.
+// guest tells the members of a call about an invitation of AddMember. Their homes cannot see it, because the agent has
+// a home of its own. A nil guest does nothing.
 type guest struct {
 	call    *call
 	terms   invitation.Terms  // only ID, Callee and Adds
@@ -120,7 +120,8 @@ func (g *guest) renew(ctx context.Context) {
 	}
 }
 
-// awaitAnnounced waits until the members know the guest. After that the call outlasts a member who leaves in a transfer.
+// awaitAnnounced waits until the members know the guest. After that the call outlasts a member who leaves in a
+// transfer.
 func (g *guest) awaitAnnounced(ctx context.Context) {
 	if g != nil {
 		select {

@@ -9,8 +9,8 @@ import (
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
-// The event of one home is not enough to cut somebody's media. That home may be outdated, and a member may have returned
-// since. So a review first asks the homes that have the call now.
+// The event of one home is not enough to cut somebody's media. That home may be outdated, and a member may have
+// returned since. So a review first asks the homes that have the call now.
 
 const (
 	// recoveryTime is how long devices get to bring a call back that no home knows, after a node has started or left.

@@ -157,8 +157,8 @@ func (u *Users) atDevices(
 	return calls, err
 }
 
-// askDevices sends a request about calls to the homes of a user in this node's part of the directory. If only is not "",
-// it asks only the home of that device. An older member answers a method that it lacks with UNIMPLEMENTED.
+// askDevices sends a request about calls to the homes of a user in this node's part of the directory. If only is not
+// "", it asks only the home of that device. An older member answers a method that it lacks with UNIMPLEMENTED.
 func (u *Users) askDevices(
 	ctx context.Context, method string, user invitation.User, only invitation.Device, r *peerpb.DeviceCallsRequest,
 ) (responses []proto.Message, err error) {

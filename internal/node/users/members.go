@@ -59,8 +59,8 @@ func (u *Users) Seats(ctx context.Context, user invitation.User, room string) (a
 	return all, err
 }
 
-// findCall returns a call of a user in this node's part of the directory. While the call moves, two devices have it, and
-// the connected one wins.
+// findCall returns a call of a user in this node's part of the directory. While the call moves, two devices have it,
+// and the connected one wins.
 func (u *Users) findCall(ctx context.Context, user, id string) (found *apipb.Call, err error) {
 	calls, err := u.atDevices(ctx, rpc.ListCallsHere, invitation.User(user), "", &peerpb.DeviceCallsRequest{})
 	for _, c := range calls {
