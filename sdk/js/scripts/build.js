@@ -55,6 +55,7 @@ const bundle = (name, entry, more) =>
   });
 await bundle("ringfleet", "src/index.ts", { globalName: "ringfleet" });
 await bundle("webrtc", "src/webrtc.ts", { globalName: "ringfleetWebRTC" });
+await bundle("livekit", "src/livekit.ts", { globalName: "ringfleetLiveKit" });
 await bundle("ui", "src/ui.ts", { globalName: "ringfleetUI" });
 await bundle("rtm", "src/rtm.global.ts");
 await bundle("service-worker", "src/service-worker.ts", { globalName: "ringfleet" });

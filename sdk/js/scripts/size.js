@@ -12,6 +12,7 @@ const entries = {
   rtm: "default",
   react: "useRingfleet",
   webrtc: "connect",
+  livekit: "connectRoom",
   ui: "RingfleetCallElement",
 };
 

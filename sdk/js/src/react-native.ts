@@ -6,6 +6,7 @@
 
 import type { Client } from "./api/client.js";
 import type { Call } from "./calls/call.js";
+import { isSeated } from "./calls/members.js";
 import type { Push } from "./push/links.js";
 import { endReason, foremost } from "./react-native/calls.js";
 import { newMedia, videoOf } from "./react-native/media.js";
@@ -38,6 +39,8 @@ export interface PhoneState {
   /** The values for the property `streamURL` of an `RTCView`. They are undefined while there is no picture. */
   readonly localVideo: string | undefined;
   readonly remoteVideo: string | undefined;
+  /** In a group: the videos of the members, by user. `remoteVideo` is the first of them. */
+  readonly memberVideos?: ReadonlyMap<string, string>;
 }
 
 export interface Phone {
@@ -109,8 +112,15 @@ export function startPhone(client: Client, modules: NativeModules, options: Phon
     client.calls.forEach(follow);
     media.forEach((each) => each.update());
     const call = foremost(client.calls);
-    const { muted = false, local, remoteVideo } = media.get(call) ?? {};
+    const { muted = false, local, videos } = media.get(call) ?? {};
+    const memberVideos = new Map<string, string>();
+    for (const { user } of call?.members.filter(isSeated) ?? []) {
+      const url = videos?.get(user);
+      if (url) memberVideos.set(user, url);
+    }
+    const [remoteVideo] = memberVideos.values();
     state = { call, muted, speaker, remoteVideo, localVideo: videoOf(local)?.enabled ? local!.toURL() : undefined };
+    if (call?.groupId) state = { ...state, memberVideos };
     void screen.update();
     void updateService();
     listeners.forEach((listener) => listener());

@@ -7,10 +7,11 @@
 import type { Client } from "./api/client.js";
 import { RingfleetCallElement } from "./ui/element.js";
 import type { CallTexts } from "./ui/texts.js";
+import type { UserPicker } from "./ui/view.js";
 
 export { RingfleetCallElement };
 export { defaultTexts } from "./ui/texts.js";
-export type { CallTexts };
+export type { CallTexts, UserPicker };
 export type { MediaSources } from "./ui/devices.js";
 export type { ScreenState } from "./ui/status.js";
 
@@ -22,6 +23,8 @@ export interface RingfleetCallProps {
   client?: Client | null;
   texts?: Partial<CallTexts>;
   endedMs?: number;
+  pickUser?: UserPicker;
+  "no-add"?: true;
   inline?: true;
   muted?: true;
   "no-tone"?: true;

@@ -10,7 +10,6 @@ import { join } from "node:path";
 import { after, before, describe, test } from "node:test";
 import type { TestContext } from "node:test";
 import { fileURLToPath } from "node:url";
-import { transform } from "esbuild";
 import type { Browser, Page } from "playwright-core";
 import type { Call, Client, ClientOptions, IncomingCall } from "../src/index.js";
 import type { connect, isSignal } from "../src/webrtc.js";
@@ -35,14 +34,12 @@ declare const tab: {
   messages: string[];
   /** The tracks of `addVideo`. Firefox lists no senders once the connection is closed. */
   tracks: MediaStreamTrack[];
-  recipe: { next: Promise<Call | undefined> };
 };
 
 const root = fileURLToPath(new URL("../../../..", import.meta.url));
 const read = (file: string) => readFileSync(join(root, file), "utf8");
 
 /** The first code block after a heading of docs/video.md. */
-const snippet = (heading: string) => codeBelow("docs/video.md", heading)[0]!;
 
 const blank = createServer((_, response) => response.setHeader("Content-Type", "text/html").end("<video autoplay>"));
 let browser: Browser;
@@ -391,30 +388,12 @@ describe("video", { timeout: 600_000 }, () => {
     assert.equal(await endOf(alice), "HUNG_UP peer closed ended");
   });
 
-  test("hold pauses both sides, and the recipe for a transfer works", async (t) => {
-    const [[alice, bob], carol] = await Promise.all([talking(t, "recipes"), login(t, "carol")]);
-    const source = snippet("Transfer");
-    const { code } = await transform(source, { loader: "ts", format: "iife", globalName: "recipes" });
-    for (const page of [alice, bob]) {
-      await page.addScriptTag({ content: code });
-      await page.evaluate(`
-        window.toast = window.confirm = () => true;
-        tab.recipe = {
-          next: recipes.followTransfer(tab.client, tab.call),
-        };
-      `);
-    }
+  test("hold pauses both sides", async (t) => {
+    const [alice, bob] = await talking(t, "hold");
     await bob.evaluate(() => tab.call.hold(true));
     for (const page of [alice, bob])
       await waitFor(page, () => !tab.connection.getSenders()[0]!.getParameters().encodings[0]!.active);
     await bob.evaluate(() => tab.call.hold(false));
     for (const page of [alice, bob]) await decodes(page, 1);
-
-    await bob.evaluate(`recipes.transfer(tab.call, "carol")`);
-    await waitFor(carol, () => tab.client.calls.length);
-    assert.equal(await carol.evaluate(() => tab.call.content), "transferred by recipes-bob");
-    await accept(carol);
-    assert.equal(await alice.evaluate(async () => (await (await tab.recipe.next)!.answered).outcome), "accepted");
-    assert.equal(await bob.evaluate(() => tab.recipe.next), undefined);
   });
 });

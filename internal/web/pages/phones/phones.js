@@ -163,6 +163,7 @@ function newPhone(user, side) {
   const client = new Client(location.origin, {
     user,
     name: (alone && wishes.get("name")) || undefined,
+    groups: true,
     WebSocket: network.WebSocket,
     observe(step) {
       if (step.type === "sent" || step.type === "received") logFrame(side, step);
@@ -170,6 +171,8 @@ function newPhone(user, side) {
       else if (step.state !== "connecting") logNote(side, `${user}: ${step.state}`);
     },
   });
+  // The page stores nothing, so its calls cannot come back after a reload, and the others need not wait for that.
+  addEventListener("pagehide", () => client.calls.forEach((call) => call.joinable && call.hangUp()));
   client.on("turnedAway", (call) => {
     missed.push(nameOf(call));
     show();

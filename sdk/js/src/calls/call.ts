@@ -223,3 +223,6 @@ export interface IncomingCall extends CallBase {
 }
 
 export type Call = OutgoingCall | IncomingCall;
+
+/** After a hang-up the end may wait for a connection to the node, but the media must stop at once. */
+export const isOver = ({ state }: Call): boolean => state === "ending" || state === "ended";

@@ -18,12 +18,16 @@ export const isGroup = (call: Call): boolean => !!call.groupId || call.open;
 
 /** Converts a roster, and takes what it lacks from `known`. It skips members in a state of a newer version. */
 export const readMembers = ({ members = [] }: RosterFrame, known: readonly Member[] = []): Member[] =>
-  members.flatMap(({ user = "", hold: held = false, ...frame }) => {
+  members.flatMap(({ user = "", hold, ...frame }) => {
     const state = states.find((name) => frame.state === `MEMBER_STATE_${name.toUpperCase()}`);
     if (!state) return [];
     const before = known.find((member) => member.user === user);
     const [name, picture] = [frame.name || before?.name || "", frame.picture || before?.picture || ""];
-    const { legId = 0, leads = false } = (isSeated({ state }) && (frame.legId ? frame : before)) || {};
+    const {
+      legId = 0,
+      leads = false,
+      held = false,
+    } = (isSeated({ state }) && (frame.legId ? { ...frame, held: hold } : before)) || {};
     return { user, name, picture, state, held, legId, leads };
   });
 

@@ -4,13 +4,11 @@
  * @module
  */
 
+import { isOver } from "../calls/call.js";
 import type { Call } from "../calls/call.js";
 import type { EndReason } from "./modules.js";
 
 export const rings = (call: Call): boolean => call.direction === "incoming" && call.state === "ringing";
-
-/** The screen closes at the user's hang-up, because the end of the call may need a connection. */
-export const isOver = ({ state }: Call): boolean => state === "ending" || state === "ended";
 
 /** Returns the call for the screen, which has room for one. */
 export function foremost(calls: readonly Call[]): Call | undefined {

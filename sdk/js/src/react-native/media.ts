@@ -4,9 +4,10 @@
  * @module
  */
 
+import { isOver } from "../calls/call.js";
 import type { Call } from "../calls/call.js";
 import { connect } from "../webrtc/connect.js";
-import { isOver, rings } from "./calls.js";
+import { rings } from "./calls.js";
 import type { NativeModules, Stream, Track } from "./modules.js";
 
 export interface Media {
@@ -14,7 +15,8 @@ export interface Media {
   camera: boolean;
   /** The microphone and the camera, while they are open. */
   local?: Stream;
-  remoteVideo?: string;
+  /** The URL of the video of each member who has sent one. */
+  readonly videos: Map<string, string | undefined>;
   /** Opens or closes the devices if the state of the call demands it, and applies `muted` and `camera`. */
   update(): void;
   switchCamera(): Promise<void>;
@@ -36,14 +38,14 @@ export function newMedia(
     onError(error);
   };
 
-  const newConnection = (local: Stream) => {
+  const newConnection = (local: Stream, user: string) => {
     const connection = new RTCPeerConnection();
     local.getTracks().forEach((track) => connection.addTrack(track, local));
     connection.ontrack = ({ track, streams }: { track: Track; streams: Stream[] }) => {
-      if (track.kind === "video") media.remoteVideo = streams[0]?.toURL();
+      if (track.kind === "video") media.videos.set(user, streams[0]?.toURL());
       changed();
     };
-    media.remoteVideo = undefined;
+    media.videos.delete(user);
     changed();
     return connection;
   };
@@ -60,12 +62,14 @@ export function newMedia(
     media.local = local;
     media.update();
     if (isOver(call)) return;
-    connect(call, () => newConnection(local), { keepTracks: true, nodeServers: true, onError: fail });
+    const options = { keepTracks: true, nodeServers: true, onError: fail, onMemberError: onError };
+    connect(call, (user) => newConnection(local, user), options);
   };
 
   const media: Media = {
     muted: false,
     camera: true,
+    videos: new Map(),
     update() {
       if (isOver(call)) {
         media.local?.release();

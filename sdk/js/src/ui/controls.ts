@@ -7,7 +7,7 @@
 import type { Source } from "./devices.js";
 import { h, newButton, setText } from "./dom.js";
 import type { Line } from "./line.js";
-import { statusOf, titleOf } from "./status.js";
+import { memberName, statusOf, titleOf } from "./status.js";
 import type { Switchboard } from "./switchboard.js";
 import type { Translate } from "./texts.js";
 
@@ -79,7 +79,8 @@ export function newBanner(line: Line, board: Switchboard): Controls {
     update(t) {
       const title = titleOf(line.call);
       element.setAttribute("aria-label", t("call", title));
-      setText(name, title);
+      // The person must know before the accept who else will see and hear them.
+      setText(name, line.rings && line.call.groupId ? line.call.members.map(memberName).join(", ") : title);
       setText(status, t(statusOf(line)[1], title));
       answer.update(t);
       resume.update(!line.rings && !line.over, t("resume"), "play");

@@ -14,6 +14,7 @@ import type { Screen } from "./switchboard.js";
 import { defaultTexts, translator } from "./texts.js";
 import type { CallTexts } from "./texts.js";
 import { newView } from "./view.js";
+import type { UserPicker } from "./view.js";
 
 /** A server that renders pages has no HTMLElement. */
 const Base = (typeof HTMLElement === "undefined" ? Object : HTMLElement) as typeof HTMLElement;
@@ -25,12 +26,14 @@ const invalid = (message: string) => new RingfleetError("INVALID_ARGUMENT", `<ri
 
 /** Shows all calls of a client, with their audio and video. It fires `statechange` when `state` has changed. */
 export class RingfleetCallElement extends Base {
-  static readonly observedAttributes = ["muted", "no-tone"];
+  static readonly observedAttributes = ["muted", "no-tone", "no-add"];
 
   /** Replaces `navigator.mediaDevices` for later calls, for example to select a device or to blur the background. */
   declare mediaDevices: MediaSources | undefined;
   /** How long the end of a call is shown. The default is 5,000. With Infinity it stays until the user closes it. */
   declare endedMs: number | undefined;
+  /** Replaces the field for a user id that the button "Add somebody" opens, for example with a list of contacts. */
+  declare pickUser: UserPicker | undefined;
 
   private ownClient: Client | undefined;
   private ownTexts: Partial<CallTexts> = {};

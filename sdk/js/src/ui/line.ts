@@ -1,10 +1,11 @@
 /**
- * One call with its devices and its connection.
+ * One call with its devices and its connections.
  *
  * @module
  */
 
-import type { Call } from "../calls/call.js";
+import type { Call, CallOutcome } from "../calls/call.js";
+import { isOver } from "../calls/call.js";
 import { connect } from "../webrtc/connect.js";
 import { savedChoices, saveChoices } from "./choices.js";
 import { Devices } from "./devices.js";
@@ -14,13 +15,18 @@ import { Link } from "./link.js";
 /** After this time without devices, the browser is probably showing a prompt. */
 const promptMs = 2_000;
 /** After this time without media, "reconnecting" would promise too much. */
-const stalledMs = 15_000;
+export const stalledMs = 15_000;
 const reportAgainMs = 500;
 
 export class Line {
   /** Undefined until the user has dialled or accepted. */
   devices: Devices | undefined;
-  link: Link | undefined;
+  /** The last connection to each user. */
+  readonly links = new Map<string, Link>();
+  /** Whether the form that adds a user is open. */
+  asking = false;
+  /** The last add that has not brought its user into the call, until the message about it is dismissed. */
+  failedAdd: { user: string; outcome?: CallOutcome; error?: unknown } | undefined;
   /** Whether this side has hung up because WebRTC has failed. */
   failed = false;
   /** Whether the call comes from the previous page in this tab. */
@@ -30,7 +36,6 @@ export class Line {
   private allowsCamera = true;
   private startedAt = Infinity;
   private stoppedAt = Infinity;
-  private reported = "";
   private reportTimer: ReturnType<typeof setTimeout> | undefined;
 
   constructor(
@@ -47,11 +52,11 @@ export class Line {
   }
 
   get over(): boolean {
-    return this.call.state === "ending" || this.call.state === "ended";
+    return isOver(this.call);
   }
 
   get awaitsPermission(): boolean {
-    return !this.link && performance.now() - this.startedAt > promptMs;
+    return !this.links.size && performance.now() - this.startedAt > promptMs;
   }
 
   get stalled(): boolean {
@@ -63,6 +68,29 @@ export class Line {
     if (this.call.direction === "incoming") void this.call.accept();
   }
 
+  ask(asking: boolean): void {
+    this.asking = asking;
+    this.failedAdd = undefined;
+    this.changed();
+  }
+
+  /** Adds a user to the call. It never rejects. */
+  async add(user: string): Promise<void> {
+    this.ask(false);
+    try {
+      const outcome = await this.call.add(user);
+      if (outcome.outcome !== "accepted") this.failedAdd = { user, outcome };
+    } catch (error) {
+      this.failedAdd = { user, error };
+    }
+    this.changed();
+  }
+
+  dismissProblem(): void {
+    if (this.failedAdd) this.ask(this.asking);
+    else this.devices?.dismissProblems();
+  }
+
   /** Opens the devices, and then connects them. It never rejects. */
   async start(media: MediaSources | undefined): Promise<void> {
     const { call } = this;
@@ -72,20 +100,26 @@ export class Line {
     await devices.start(this.takenOver ? await this.earlierChoices() : fresh);
     if (this.over) return;
 
-    const newConnection = () => {
-      this.reported = "";
-      this.link = new Link(devices, this.changed);
-      return this.link.connection;
+    const newConnection = (user: string) => {
+      const link = new Link(devices, () => this.update());
+      this.links.set(user, link);
+      return link.connection;
     };
     const onError = (error: unknown) => {
       console.error("ringfleet: WebRTC has failed:", error);
       this.failed = true;
       void call.hangUp();
     };
+    const onMemberError = (error: unknown, user: string) => {
+      console.error("ringfleet: WebRTC has failed for a member:", user, error);
+      const link = this.links.get(user);
+      if (link) link.failed = true;
+      this.changed();
+    };
     try {
       // An earlier listener would consume the messages that wait for connect.
-      call.on("message", (text, from) => from === call.peer && this.link?.receive(text));
-      connect(call, newConnection, { keepTracks: true, onError });
+      call.on("message", (text, from) => this.links.get(from)?.receive(text));
+      connect(call, newConnection, { keepTracks: true, onError, onMemberError });
     } catch (error) {
       onError(error);
     }
@@ -99,7 +133,7 @@ export class Line {
   }
 
   private update() {
-    const { call, devices, link } = this;
+    const { call, devices, links } = this;
     if (this.over) devices?.close();
     else if (devices) {
       // The screen may show something else by the time that the user resumes the call.
@@ -108,19 +142,20 @@ export class Line {
       // In Firefox, connect would silence a microphone that opens during a hold only at its next check.
       const { microphone } = devices.tracks;
       if (microphone) microphone.enabled = devices.on.microphone && !call.held && !call.peerHeld;
-      link?.sendTracks();
-      // Connected media proves that the peer has its listener.
-      if (link && call.media === "connected") this.report(link.report);
+      for (const [user, link] of links) {
+        link.sendTracks();
+        if (link.connected) this.report(user, link); // connected media proves that the peer has its listener
+      }
     }
     this.changed();
   }
 
-  private report(text: string) {
-    clearTimeout(this.reportTimer);
+  private report(to: string, link: Link) {
     try {
-      if (text !== this.reported) void this.call.send(text);
-      this.reported = text;
+      if (link.report !== link.reported) void this.call.send(link.report, { to });
+      link.reported = link.report;
     } catch {
+      clearTimeout(this.reportTimer);
       this.reportTimer = setTimeout(() => this.update(), reportAgainMs); // the call is over its rate of messages
     }
   }

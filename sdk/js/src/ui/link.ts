@@ -24,6 +24,13 @@ interface Report {
 
 export class Link {
   readonly connection = new RTCPeerConnection();
+  /** The last `report` that the peer was sent. */
+  reported = "";
+  /** Whether the negotiation with this member of a group has failed. */
+  failed = false;
+  /** When the connection was made, or was last seen connected. */
+  private seenAt = performance.now();
+  private wasConnected = false;
   private readonly mainStream = new MediaStream();
   private readonly screenStream = new MediaStream();
   private readonly sent = new Map<Source, { sender: RTCRtpSender; track?: MediaStreamTrack }>();
@@ -41,9 +48,23 @@ export class Link {
       changed();
     });
     this.connection.addEventListener("signalingstatechange", changed);
+    this.connection.addEventListener("connectionstatechange", () => {
+      if (this.wasConnected) this.seenAt = performance.now();
+      this.wasConnected = this.connected;
+      changed();
+    });
     // Without any track the two sides would have nothing to connect.
     if (!devices.tracks.microphone) this.connection.addTransceiver("audio", { direction: "recvonly" });
     this.sendTracks();
+  }
+
+  get connected(): boolean {
+    return this.connection.connectionState === "connected";
+  }
+
+  /** For how long there has been no path. */
+  get downMs(): number {
+    return this.connected || this.wasConnected ? 0 : performance.now() - this.seenAt;
   }
 
   get peerMedia(): PeerMedia {

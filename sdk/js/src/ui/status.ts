@@ -4,9 +4,11 @@
  * @module
  */
 
-import type { Call, CallEnd } from "../calls/call.js";
+import type { Call, CallEnd, Member } from "../calls/call.js";
+import { isGroup, isSeated } from "../calls/members.js";
 import type { Invitation } from "../invitations/invitation.js";
-import type { FailureCode, Outcome } from "../wire/outcome.js";
+import type { FailureCode, Outcome, RingfleetError } from "../wire/outcome.js";
+import { stalledMs } from "./line.js";
 import type { Line } from "./line.js";
 import type { TextKey } from "./texts.js";
 
@@ -30,7 +32,52 @@ export const nameOf = ({ peer, peerName }: Call | Invitation): string => peerNam
 export const teamOf = (call: Call): readonly Invitation[] =>
   call.invitations.length > 1 && call.outcome?.outcome !== "accepted" ? call.invitations : [];
 
-export const titleOf = (call: Call): string => teamOf(call).map(nameOf).join(", ") || nameOf(call);
+export const memberName = ({ user, name }: Member): string => name.trim() || user;
+
+/** Returns the members of an answered group who have not left. */
+export const groupOf = (call: Call): Member[] =>
+  isGroup(call) && call.outcome?.outcome === "accepted" ? call.members.filter(({ state }) => state !== "left") : [];
+
+export function titleOf(call: Call): string {
+  const group = groupOf(call);
+  const names = (group.some(isSeated) ? group.filter(isSeated) : group).map(memberName);
+  return names.concat(teamOf(call).map(nameOf)).join(", ") || nameOf(call);
+}
+
+export const presenceText = ({ state }: Member): TextKey =>
+  state === "left" ? "memberLeft" : state === "ringing" ? "memberInvited" : "memberPresent";
+
+/** A member who has lost only the node counts as connected, because the media continues. */
+export function memberStatus({ call, links }: Line, { user, state, held }: Member): TextKey {
+  const link = links.get(user);
+  if (state === "ringing") return "ringing";
+  if (held || call.held) return "held";
+  if (link?.connected) return "connected";
+  if (state === "reconnecting") return "reconnecting";
+  if (link?.failed) return "mediaFailed";
+  return link && link.downMs > stalledMs ? "noMedia" : "connecting";
+}
+
+/** The texts about a failed add, by its cause or code. */
+const addFailures: Partial<Record<string, TextKey>> = {
+  ...failures,
+  REMOTE_OFFLINE: "addUnreachable",
+  REMOTE_NO_RESPONSE: "addNoAnswer",
+  EXPIRE: "addNoAnswer",
+  INVALID_ARGUMENT: "addInvalid",
+  GROUPS_UNSUPPORTED: "addUnsupported",
+  ALREADY_MEMBER: "addPresent",
+  CALL_FULL: "addFull",
+  MEMBER_REMOVED: "addRemoved",
+};
+
+export function failedAddText({ outcome, error }: NonNullable<Line["failedAdd"]>): TextKey {
+  if (outcome?.reason === "CALLEE_BUSY") return "addBusy";
+  if (outcome?.outcome === "refused")
+    return outcome.response === "GROUPS_UNSUPPORTED" ? "addUnsupported" : "addDeclined";
+  const { cause = "", code = "" } = Object(outcome ?? error) as Partial<RingfleetError>;
+  return addFailures[cause] ?? addFailures[code] ?? "addFailed";
+}
 
 function outcomeText(outcome: Outcome, outgoing: boolean): TextKey {
   if (outcome.outcome === "accepted") return "connecting";
@@ -65,6 +112,7 @@ export function statusOf(line: Line): [ScreenState, TextKey] {
     const offline = call.invitations.every((i) => i.direction === "outgoing" && i.calleeOffline);
     return ["calling", offline ? "calleeOffline" : "calling"];
   }
+  if (call.state === "active" && !call.members.some(isSeated)) return ["connecting", "waitingForOthers"];
   if (call.peerState === "unsupported") return ["no-media", "unsupported"];
   if (call.media === "failed" || line.stalled) return ["no-media", "noMedia"];
   if (call.media === "stopped") return ["reconnecting", "reconnecting"];

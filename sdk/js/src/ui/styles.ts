@@ -102,6 +102,45 @@ svg {
 .has-screen + .local-video, .has-screen .remote-video { max-height: 16cqh; }
 .mirrored { scale: -1 1; }
 
+.gallery { display: contents; }
+.tiled {
+  --_columns: var(--_narrow);
+  position: relative; grid-template: 2.9em / repeat(var(--_columns), minmax(0, 1fr));
+  grid-auto-rows: minmax(0, 1fr); gap: .4em;
+}
+@container (orientation: landscape) { .tiled { --_columns: var(--_wide); } }
+.tiled > .tile { grid-column: 1 / -1; align-items: start; padding-inline-end: 9em; text-align: start; }
+.tiled > .tile .avatar { display: none; }
+.tiled > .tile .about { justify-items: start; gap: 0; font-size: .875em; }
+.tiled > .tile .status { flex-wrap: nowrap; white-space: nowrap; }
+.tiled .name { font-size: 1.05em; -webkit-line-clamp: 1; }
+.tiled > .tools { position: absolute; grid-area: auto; top: 0; inset-inline-end: 0; grid-auto-flow: column; }
+.tiled > .tools button:not(.highlighted) .face { background: var(--_surface); }
+.stage.tiled > .tile + .local-video {
+  grid-area: auto; order: 1; width: 100%; height: 100%; max-width: none; max-height: none;
+  object-fit: cover; box-shadow: none;
+}
+.gallery .tile {
+  container-type: size; position: relative; isolation: isolate; overflow: hidden; gap: .5em;
+  border-radius: .9em; background: var(--_surface);
+}
+.gallery .tile:not(.has-video) .avatar { display: grid; font-size: min(2em, 14cqmin); }
+.gallery .about { gap: 0; font-size: clamp(.7em, 10cqmin, .875em); }
+.gallery .has-video { justify-content: end; padding: .4em; }
+.gallery .has-video .about { max-width: 100%; padding: .25em .7em; }
+.gallery .has-screen { order: -1; grid-area: span 3 / 1 / auto / -1; }
+.gallery .tile.has-screen .remote-video { position: absolute; inset: .4em .4em auto auto; }
+.adder {
+  display: flex; align-items: center; gap: .4em; max-width: 24em; margin: auto; padding: .4em;
+  border-radius: 2em; background: var(--_surface); position: relative; z-index: 1;
+}
+.adder input {
+  flex: 1; min-width: 0; padding: .55em 1em; border: 1px solid var(--_dim); border-radius: 2em;
+  background: var(--_background); color: inherit; font: inherit;
+}
+.adder input::placeholder { color: var(--_dim); }
+.adder button { font-size: .85em; }
+
 button {
   position: relative; display: flex; flex-direction: column; align-items: center; gap: .5em; padding: 0;
   border: 0; outline: none; background: none; color: inherit; font: inherit; cursor: pointer;
@@ -117,7 +156,7 @@ button:focus-visible:not(.allow-sound) .face, .allow-sound:focus-visible {
 }
 @media (hover: hover) { button:hover .face { filter: brightness(1.2); } }
 .highlighted .face { background: var(--_text); color: var(--_background); }
-.accept .face { background: var(--ringfleet-accept, #17914f); color: #fff; }
+.accept .face, .ring .face { background: var(--ringfleet-accept, #17914f); color: #fff; }
 .decline .face, .hang-up .face { background: var(--ringfleet-decline, #dc3545); color: #fff; }
 .hang-up .face { width: 4em; }
 .controls {
@@ -132,7 +171,7 @@ button:focus-visible:not(.allow-sound) .face, .allow-sound:focus-visible {
   position: static; width: auto; height: auto; clip-path: none; font-size: .875em;
 }
 .tools { display: grid; gap: .5em; place-self: start end; font-size: .92em; }
-.tools .face { background: var(--_glass); }
+.tools :not(.highlighted) > .face { background: var(--_glass); }
 
 .notice {
   z-index: 1; align-self: center; padding: .55em 1em;

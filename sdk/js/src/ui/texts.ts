@@ -4,8 +4,7 @@
  * @module
  */
 
-/** The English texts. In a state, an ending or a notice, `{name}` stands for the other user's name. */
-export const defaultTexts = {
+const pairTexts = {
   // Labels and buttons
   call: "Call with {name}",
   accept: "Accept",
@@ -79,7 +78,36 @@ export const defaultTexts = {
   peerAway: "{name} is reconnecting…",
 };
 
-export type CallTexts = typeof defaultTexts;
+const groupTexts = {
+  add: "Add somebody",
+  addUser: "User to add",
+  addRing: "Ring",
+  addCancel: "Cancel",
+  memberPresent: "{name} is in the call",
+  memberInvited: "{name} is invited",
+  memberLeft: "{name} has left",
+  moreMembers: "and {name} more",
+  waitingForOthers: "Waiting for the others…",
+  addDeclined: "{name} declined.",
+  addBusy: "{name} is busy.",
+  addNoAnswer: "{name} did not answer.",
+  addUnreachable: "{name} is not reachable.",
+  addUnsupported: "{name} cannot be added, because an app does not support group calls.",
+  addPresent: "{name} is already in the call or invited.",
+  addFull: "The call is full.",
+  addRemoved: "{name} was removed from this call.",
+  addInvalid: "“{name}” is not a user whom you can add.",
+  addFailed: "{name} could not be added.",
+};
+
+/**
+ * The English texts. In a state, an ending or a notice, `{name}` stands for the other user's name. In `moreMembers` it
+ * is a number.
+ */
+export const defaultTexts = { ...pairTexts, ...groupTexts };
+
+/** A translation for an app without groups is complete without the texts of groups. */
+export type CallTexts = typeof pairTexts & Partial<typeof groupTexts>;
 export type TextKey = keyof CallTexts;
 
 /** Returns a text with the name in it. */

@@ -4,13 +4,28 @@
  * @module
  */
 
+import type { Call } from "../calls/call.js";
+import { isGroup } from "../calls/members.js";
+import { newAdder } from "./adder.js";
 import { newBanner, newControls } from "./controls.js";
 import type { Controls } from "./controls.js";
 import { h, newButton, setParagraphs, setText } from "./dom.js";
 import { manageFocus } from "./focus.js";
+import { newGallery } from "./gallery.js";
 import type { Line } from "./line.js";
 import { Player } from "./player.js";
-import { memberText, nameOf, noticesOf, statusOf, teamOf, titleOf } from "./status.js";
+import {
+  failedAddText,
+  groupOf,
+  memberName,
+  memberText,
+  nameOf,
+  noticesOf,
+  presenceText,
+  statusOf,
+  teamOf,
+  titleOf,
+} from "./status.js";
 import type { ScreenState } from "./status.js";
 import { styles } from "./styles.js";
 import type { Switchboard } from "./switchboard.js";
@@ -22,6 +37,17 @@ import type { Pattern } from "./tone.js";
 
 /** Further calls get a banner when an earlier call has ended. */
 const maxBanners = 3;
+/** How many other members a ringing call names. */
+const maxListed = 4;
+
+/** Resolves to the user whom the person wants to add, or to nothing. */
+export type UserPicker = (call: Call) => string | null | undefined | Promise<string | null | undefined>;
+
+/** Returns a sentence about each member of a group. The caller of a ringing call is named elsewhere. */
+function presenceOf({ call, rings, over }: Line, t: Translate) {
+  const members = isGroup(call) && !over ? call.members.filter(({ user }) => !rings || user !== call.peer) : [];
+  return members.map((member) => t(presenceText(member), memberName(member)));
+}
 
 function patternOf({ front, lines }: Switchboard): Pattern | undefined {
   if (front?.rings) return "incoming";
@@ -43,7 +69,7 @@ function newList(parent: HTMLElement, make: (line: Line, board: Switchboard) => 
 }
 
 /** Returns the function that draws. The view calls `changed` when it must be drawn again. */
-export function newView(host: HTMLElement, changed: () => void) {
+export function newView(host: HTMLElement & { pickUser?: UserPicker }, changed: () => void) {
   let front: Line | undefined;
   const root = host.attachShadow({ mode: "open" });
   const tone = new Tone();
@@ -53,32 +79,45 @@ export function newView(host: HTMLElement, changed: () => void) {
   const message = h("p", { class: "message", part: "message", dir: "auto" });
   const tile = newTile(changed, h("p", { class: "status" }, status, time), team, message);
   const preview = new Player("video", "local-video", changed);
+  const gallery = newGallery(changed);
+
+  const add = newButton("add", async () => {
+    const line = front!;
+    line.ask(!host.pickUser && !line.asking);
+    if (host.pickUser && root.fullscreenElement) void toggleFullScreen(); // the app's picker is outside of the panel
+    const user = await host.pickUser?.(line.call);
+    if (user) await line.add(user);
+  });
+  const adder = h("div");
+  const showAdder = newList(adder, newAdder);
 
   const flip = newButton("flip", () => front?.devices?.flip());
   const toggleFullScreen = () =>
     (root.fullscreenElement ? document.exitFullscreen() : panel.requestFullscreen()).catch(() => undefined);
   const fullScreen = newButton("full-screen", toggleFullScreen);
   const allowSound = newButton("allow-sound", changed); // every click in the panel unblocks the sound
-  const dismiss = newButton("dismiss", () => front?.devices?.dismissProblems());
+  const dismiss = newButton("dismiss", () => front?.dismissProblem());
   const problemText = h("p");
   const problem = h("div", { class: "notice problem", part: "notice" }, problemText, dismiss.element);
   const notices = h("div", { class: "notice", part: "notice" });
 
   const [banners, footer] = [h("div", { class: "banners" }), h("div")];
   const [showBanners, showControls] = [newList(banners, newBanner), newList(footer, newControls)];
-  const tools = h("div", { class: "tools" }, fullScreen.element, flip.element);
+  const tools = h("div", { class: "tools" }, fullScreen.element, flip.element, add.element);
+  const stage = h("div", { class: "stage" }, tile.element, preview.element, gallery.element, tools);
   const panel = h(
     "div",
     { class: "panel", part: "panel", role: "dialog", "aria-describedby": "status", tabindex: "-1", hidden: "" },
     banners,
-    h("div", { class: "stage" }, tile.element, preview.element, tools),
+    stage,
+    adder,
     problem,
     notices,
     allowSound.element,
     footer,
   );
   panel.addEventListener("fullscreenchange", changed);
-  panel.addEventListener("click", () => [tone, tile].forEach((part) => part.unblock()));
+  panel.addEventListener("click", () => [tone, tile, gallery].forEach((part) => part.unblock()));
   const watchFocus = manageFocus(panel);
 
   // Screen readers announce only changes of a region that already exists, so these are outside of the hidden panel.
@@ -99,28 +138,35 @@ export function newView(host: HTMLElement, changed: () => void) {
     const [state, text] = statusOf(line);
     setText(status, t(text, titleOf(call)));
     setText(time, state === "connected" || call.end?.talkMs ? duration(call.talkMs) : "");
-    setParagraphs(
-      team,
-      teamOf(call).map((i) => `${embed(nameOf(i))}: ${t(memberText(i), nameOf(i))}`),
-    );
+    const others = line.rings ? presenceOf(line, t) : [];
+    if (others.length > maxListed + 1) others.push(t("moreMembers", `${others.splice(maxListed).length}`));
+    setParagraphs(team, others.concat(teamOf(call).map((i) => `${embed(nameOf(i))}: ${t(memberText(i), nameOf(i))}`)));
     const said = call.end?.by === "peer" ? call.end.text : call.outcome ? "" : call.content;
     setText(message, said && `“${said}”`);
   };
 
   const drawMedia = (state: ScreenState, t: Translate) => {
-    const { call, devices, link } = front ?? {};
+    const { call, devices, links } = front ?? {};
     const live = state !== "ended" && state !== "idle";
-    const peer = live ? link?.peerMedia : undefined;
+    const group = call ? groupOf(call) : [];
+    // The only other member fills the screen, as in a call of two. With more members that tile is just the heading.
+    const tiled = live && group.length > 1;
+    const peer = call && live && !tiled ? links?.get(group[0]?.user ?? call.peer)?.peerMedia : undefined;
+    gallery.update(front, tiled ? group : [], host.hasAttribute("muted"), t);
     // A frozen picture would pretend that the call works.
     const media = state === "connected" ? peer : { microphone: state === "held" ? undefined : peer?.microphone };
-    const picture = call && !teamOf(call).length ? call.peerPicture : "";
+    const picture = call && !teamOf(call).length && group.length < 2 ? (group[0]?.picture ?? call.peerPicture) : "";
     tile.update({ name: call ? titleOf(call) : "", picture, ...media }, host.hasAttribute("muted"), t);
     // The preview stays while the peer holds the call, because the peer can resume at any moment.
-    preview.update(call?.held ? undefined : devices?.tracks.camera);
+    const cells = group.length + Number(preview.update(call?.held ? undefined : devices?.tracks.camera));
+    stage.classList.toggle("tiled", tiled);
+    stage.style.setProperty("--_wide", `${Math.ceil(Math.sqrt(cells))}`);
+    stage.style.setProperty("--_narrow", `${Math.floor(Math.sqrt(cells))}`);
     preview.element.classList.toggle("mirrored", devices?.facing !== "environment");
 
     // Once a call has had video the element stays large, so that the buttons do not move under the pointer.
-    const video = live && (host.hasAttribute("video") || !!(peer?.camera ?? peer?.screen ?? devices?.on.camera));
+    const shown = [peer, ...group.map(({ user }) => links?.get(user)?.peerMedia)].some((m) => m?.camera ?? m?.screen);
+    const video = live && (host.hasAttribute("video") || shown || !!devices?.on.camera);
     const full = !!root.fullscreenElement;
     host.toggleAttribute("video", video);
     if (full && !live) void toggleFullScreen();
@@ -138,11 +184,12 @@ export function newView(host: HTMLElement, changed: () => void) {
     const problems = front?.over ? undefined : front?.devices?.problems;
     const worst = problems?.get("microphone") ?? problems?.get("screen") ?? problems?.get("camera");
     const texts = front ? noticesOf(front, online).map((key) => t(key, name)) : [];
-    setText(problemText, worst ? t(worst, name) : "");
-    problem.hidden = !worst;
+    const failedAdd = front?.over ? undefined : front?.failedAdd;
+    setText(problemText, failedAdd ? t(failedAddText(failedAdd), failedAdd.user) : worst ? t(worst, name) : "");
+    problem.hidden = !worst && !failedAdd;
     dismiss.update(true, t("dismiss"), "close");
     setParagraphs(notices, texts);
-    const blocked = tone.blocked || tile.blocked();
+    const blocked = tone.blocked || tile.blocked() || gallery.blocked();
     allowSound.update(blocked, t("allowSound"), "sound");
     return [problemText.textContent, ...texts, blocked ? t("allowSound") : ""];
   };
@@ -160,13 +207,17 @@ export function newView(host: HTMLElement, changed: () => void) {
     if (front) drawDetails(front, t);
     drawMedia(state, t);
     showControls(front ? [front] : [], board, t);
+    const canAdd = !!front?.call.canAdd && !host.hasAttribute("no-add");
+    add.update(canAdd, t("add"), "add", front?.asking);
+    showAdder(canAdd && front?.asking ? [front] : [], board, t);
     showBanners(lines.filter((line) => line !== front).slice(0, maxBanners), board, t);
     tone.play(board && !host.matches("[muted], [no-tone]") ? patternOf(board) : undefined);
     const noticed = drawNotices(board?.client.connection !== "reconnecting", t);
 
     const summary = (line: Line) => `${embed(titleOf(line.call))}: ${t(statusOf(line)[1], titleOf(line.call))}`;
+    const present = front ? presenceOf(front, t) : [];
     setParagraphs(urgent, lines.filter((line) => line.rings).map(summary));
-    setParagraphs(polite, [...lines.filter((line) => !line.rings).map(summary), ...noticed]);
+    setParagraphs(polite, [...lines.filter((line) => !line.rings).map(summary), ...present, ...noticed]);
     moveFocus(isNew && front ? (state === "calling" ? "by user" : "by caller") : undefined);
     return state;
   };

@@ -4,12 +4,12 @@
  * @module
  */
 
+import { isOver } from "../calls/call.js";
 import type { Call } from "../calls/call.js";
+import { isGroup, isSeated } from "../calls/members.js";
 import { afterWith } from "../platform/clock.js";
 import type { TimerFunctions } from "../platform/clock.js";
-import { negotiate } from "./negotiation.js";
-import type { Settings } from "./negotiation.js";
-import { setSilent } from "./silence.js";
+import { attach } from "./attach.js";
 
 export interface ConnectOptions {
   /** Leaves the tracks of this side running after the call. By default they are stopped, which frees the camera. */
@@ -19,6 +19,11 @@ export interface ConnectOptions {
    * negotiation takes place. The default logs the error and hangs up.
    */
   onError?: (error: unknown) => void;
+  /**
+   * Replaces `onError` for the connection to one member of a group. That connection is closed, and the call goes on.
+   * The default logs the error.
+   */
+  onMemberError?: (error: unknown, user: string) => void;
   /**
    * Whether the connection gets the node's STUN and TURN servers. By default it does if it has none of its own. With
    * react-native-webrtc, which does not reveal its configuration, the default is false, and true replaces all of it.
@@ -41,8 +46,15 @@ export interface PeerConnection {
   close(): void;
 }
 
-/** How often the state of a connection is read, because closing it fires no event. */
-const checkMs = 2_000;
+/** The connection to one member. It stays after a failure, so that only a new leg of the member starts again. */
+interface Link {
+  user: string;
+  /** The member's leg with which it negotiates; 0 until that is known. */
+  legId: number;
+  /** Begins the negotiation. Further calls do nothing. */
+  start?: (memberLeads: boolean) => void;
+  close?: () => void;
+}
 
 /**
  * Negotiates the connection over the call, negotiates again when a side adds or removes a track, restarts ICE when the
@@ -51,15 +63,19 @@ const checkMs = 2_000;
  * a device that only rings learns no address of the other side.
  *
  * With the option `joinable`, pass a function that makes the connection with its tracks and listeners. It is called at
- * once, and again whenever the other side has reloaded or moved.
+ * once, and again whenever the other side has reloaded or moved. With the option `groups` it is called for each
+ * member, whose connection is closed when that member leaves. The first call is for `call.peer`, who may never answer.
  */
 export function connect(
   call: Call,
-  connection: PeerConnection | (() => PeerConnection),
+  connection: PeerConnection | ((user: string) => PeerConnection),
   options: ConnectOptions = {},
 ): void {
-  const { keepTracks = false, onError = hangUp, nodeServers } = options;
-  const settings = { onError, nodeServers, after: afterWith(options.timers) };
+  const { keepTracks = false, onError = hangUp, onMemberError = logFailure, nodeServers } = options;
+  const after = afterWith(options.timers);
+  const make = typeof connection === "function" ? connection : undefined;
+  const links = new Set<Link>();
+  let gaveUp = false;
   /** The tracks of closed connections. The next connection may use them, so they run until the end. */
   const tracks = new Set<MediaStreamTrack | null>();
 
@@ -68,93 +84,89 @@ export function connect(
     void call.hangUp();
   }
 
-  const open = () =>
-    attach(call, (typeof connection === "function" ? connection() : connection) as RTCPeerConnection, tracks, settings);
-  let close: (() => void) | undefined = open();
-
-  const unlisten = call.on("peerJoined", () => {
-    close?.();
-    close = undefined;
-    try {
-      if (typeof connection !== "function")
-        throw new Error("the other side has reloaded or moved: pass connect a function that makes the connection");
-      close = open();
-    } catch (error) {
-      onError(error);
-    }
-  });
-
-  // After a hang-up the end may wait for a connection to the node, but the camera must go off at once.
-  const closeIfOver = () => {
-    if (call.state !== "ending" && call.state !== "ended") return;
-    unlisten();
-    close?.();
-    close = undefined;
-    if (!keepTracks) tracks.forEach(release);
-    tracks.clear();
+  const close = (link: Link) => {
+    link.close?.();
+    link.close = undefined;
   };
-  call.on("change", closeIfOver);
-  closeIfOver();
+
+  const drop = (link: Link) => {
+    links.delete(link);
+    close(link);
+  };
+
+  const fail = (link: Link, error: unknown) => {
+    if (isGroup(call)) {
+      close(link);
+      onMemberError(error, link.user);
+    } else onError(error);
+  };
+
+  const open = (link: Link) => {
+    links.add(link);
+    const started = new Promise<boolean>((resolve) => (link.start = resolve));
+    const own = { user: () => link.user, started, onError: (error: unknown) => fail(link, error) };
+    const made = (make ? make(link.user) : connection) as RTCPeerConnection;
+    link.close = attach(call, made, tracks, { ...own, nodeServers, after });
+  };
+
+  const reopen = (user: string) => {
+    const link: Link = { user, legId: 0 };
+    try {
+      open(link);
+    } catch (error) {
+      fail(link, error);
+    }
+    return link;
+  };
+
+  const giveUp = (why: string) => {
+    links.forEach(drop);
+    if (!gaveUp) onError(new Error(`${why}: pass connect a function that makes the connection`));
+    gaveUp = true;
+  };
+
+  const followMembers = () => {
+    const [group, seated] = [isGroup(call), call.members.filter(isSeated)];
+    for (const link of links) {
+      // Any member of a team may have answered. A connection that was not made for a certain user serves that member.
+      if (!group && !make?.length) link.user = call.peer;
+      const member = seated.find(({ user }) => user === link.user);
+      if (!member || (group && link.legId && link.legId !== member.legId)) drop(link);
+    }
+    for (const { user, legId, leads } of seated) {
+      if (group && !legId) continue;
+      const link = Array.from(links).find((each) => each.user === user) ?? reopen(user);
+      link.legId = legId;
+      link.start?.(leads);
+    }
+  };
+
+  const follow = () => {
+    if (isOver(call)) {
+      links.forEach(drop);
+      if (!keepTracks) tracks.forEach(release);
+      tracks.clear();
+    } else if (!make && isGroup(call)) giveUp("a group call needs a connection for each member");
+    else if (call.state === "active" && !gaveUp) followMembers();
+  };
+
+  // The first connection exists even if nobody answers, because it reveals the tracks that the end has to stop.
+  open({ user: call.peer, legId: 0 });
+  call.on("peerJoined", () => {
+    links.forEach(drop);
+    if (make || isOver(call)) follow();
+    else giveUp("the other side has reloaded or moved");
+  });
+  call.on("change", follow); // it fires after `members`, so the app knows of a member before any media goes there
+  follow();
+}
+
+function logFailure(error: unknown, user: string) {
+  console.error("ringfleet: the WebRTC negotiation with a member has failed:", user, error);
 }
 
 /** A track of react-native-webrtc keeps its device until it is released. */
 function release(track: (MediaStreamTrack & { release?(): void }) | null) {
   track?.stop();
   track?.release?.();
-}
-
-/** Ties one connection to the call. Returns the function that closes it and adds its tracks to `tracks`. */
-function attach(call: Call, connection: RTCPeerConnection, tracks: Set<MediaStreamTrack | null>, settings: Settings) {
-  /** Which encodings of each sender were active before the hold. A track's `enabled` stays the app's mute. */
-  const paused = new Map<RTCRtpSender, boolean[]>();
-  let wasHeld = false;
-  let holding = Promise.resolve();
-
-  const onHold = () => call.held || call.peerHeld;
-
-  const applyHold = async () => {
-    for (const sender of connection.getSenders()) {
-      await setSilent(sender, onHold());
-      const [parameters, before, pauses] = [sender.getParameters(), paused.get(sender), onHold()];
-      const active = parameters.encodings.map((encoding) => encoding.active !== false);
-      if (pauses ? !active.includes(true) : !before) continue;
-      parameters.encodings.forEach((encoding, i) => (encoding.active = !pauses && before?.[i] !== false));
-      if (pauses) paused.set(sender, before ?? active);
-      // If a negotiation gets in the way, the next check tries again.
-      await sender.setParameters(parameters).then(
-        () => pauses || paused.delete(sender),
-        // react-native-webrtc returns the same object next time, which must not look paused.
-        () => parameters.encodings.forEach((encoding, i) => (encoding.active = active[i])),
-      );
-    }
-  };
-
-  const followHold = () => {
-    wasHeld ||= onHold();
-    if (wasHeld) holding = holding.then(applyHold).catch(settings.onError);
-  };
-
-  const check = () => {
-    call.reportMedia(connection.signalingState !== "closed" && connection.connectionState === "connected");
-    followHold();
-  };
-
-  const events = ["connectionstatechange", "signalingstatechange"];
-  events.forEach((event) => connection.addEventListener(event, check));
-  const unlisten = call.on("change", followHold);
-  let cancelPoll: () => void;
-  const poll = () => {
-    cancelPoll = settings.after(checkMs, poll);
-    check();
-  };
-  poll();
-  const stop = negotiate(call, connection, settings);
-  return () => {
-    unlisten();
-    cancelPoll();
-    events.forEach((event) => connection.removeEventListener(event, check));
-    connection.getSenders().forEach(({ track }) => tracks.add(track));
-    stop();
-    call.reportMedia(false);
-  };
 }

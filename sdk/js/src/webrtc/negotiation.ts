@@ -9,6 +9,7 @@
  */
 
 import type { Call } from "../calls/call.js";
+import { isGroup } from "../calls/members.js";
 import type { After } from "../platform/clock.js";
 import { serverUpdates } from "./servers.js";
 
@@ -48,6 +49,10 @@ const isTemporary = (error: unknown) => {
 };
 
 export interface Settings {
+  /** Returns the user at the other end. In a call to a team that can change until the answer. */
+  readonly user: () => string;
+  /** Resolves when the negotiation may begin, to whether that user has the caller's part. */
+  readonly started: Promise<boolean>;
   readonly onError: (error: unknown) => void;
   readonly after: After;
   readonly nodeServers: boolean | undefined;
@@ -55,7 +60,7 @@ export interface Settings {
 
 /** Negotiates with one leg of the other side, and restarts ICE. Returns the function that closes the connection. */
 export function negotiate(call: Call, connection: RTCPeerConnection, settings: Settings): () => void {
-  const { onError, after } = settings;
+  const { onError, after, user } = settings;
   const updateServers = serverUpdates(call, connection, settings.nodeServers);
   let hasTurn = false;
   /** Whether this side has asked for the turn and waits for it. */
@@ -72,9 +77,8 @@ export function negotiate(call: Call, connection: RTCPeerConnection, settings: S
   // The callee begins by giving the turn away, and the caller by asking for it. If the receiving side has not called
   // connect yet, its app's own listener may consume one of these two messages. In that case the other message starts
   // the negotiation.
-  let queue = call.answered.then(({ outcome }) => {
-    if (outcome !== "accepted") stopped = true;
-    needsOffer = call.direction === "outgoing";
+  let queue = settings.started.then((otherLeads) => {
+    needsOffer = !otherLeads;
     owesTurn = !needsOffer;
   });
 
@@ -103,7 +107,7 @@ export function negotiate(call: Call, connection: RTCPeerConnection, settings: S
   const send = async (signal: Signal) => {
     while (active()) {
       try {
-        void call.send(JSON.stringify(signal));
+        void call.send(JSON.stringify(signal), { to: user() });
         return;
       } catch (error) {
         if (!isTemporary(error)) throw error;
@@ -191,9 +195,9 @@ export function negotiate(call: Call, connection: RTCPeerConnection, settings: S
     if (candidate) enqueue(() => send({ webrtc: "candidate", candidate: candidate.toJSON() }));
   });
   const unlisten = call.on("message", (text, from) => {
-    const signal = parse(text);
+    const signal = (from === user() || !isGroup(call)) && parse(text);
     // Any member of a team can send messages while the call rings, but only the member who has accepted gets media.
-    if (signal) enqueue(() => from === call.peer && receive(signal));
+    if (signal) enqueue(() => from === user() && receive(signal));
   });
 
   enqueue();

@@ -1,0 +1,32 @@
+/**
+ * The form that asks whom to add to a call.
+ *
+ * @module
+ */
+
+import type { Controls } from "./controls.js";
+import { h, newButton } from "./dom.js";
+import type { Line } from "./line.js";
+
+export function newAdder(line: Line): Controls {
+  const input = h("input", { autocomplete: "off", autocapitalize: "none", spellcheck: "false", enterkeyhint: "go" });
+  const submit = () => (input.value.trim() ? void line.add(input.value.trim()) : input.focus());
+  const [ring, cancel] = [newButton("ring", submit), newButton("dismiss", () => line.ask(false))];
+  const element = h("div", { class: "adder", part: "adder", role: "group" }, input, ring.element, cancel.element);
+  element.addEventListener("keydown", ({ key, target, isComposing }) => {
+    if (isComposing) return;
+    if (key === "Escape") line.ask(false);
+    else if (key === "Enter" && target === input) submit();
+  });
+  queueMicrotask(() => input.focus()); // the view has inserted the form by then
+  return {
+    line,
+    element,
+    update(t) {
+      element.setAttribute("aria-label", t("add"));
+      input.setAttribute("aria-label", (input.placeholder = t("addUser")));
+      ring.update(true, t("addRing"), "answer");
+      cancel.update(true, t("addCancel"), "close");
+    },
+  };
+}

@@ -1,0 +1,77 @@
+/**
+ * Ties one connection to one member of a call: its negotiation, the reports about its media, and hold.
+ *
+ * @module
+ */
+
+import type { Call } from "../calls/call.js";
+import { negotiate } from "./negotiation.js";
+import type { Settings } from "./negotiation.js";
+import { setSilent } from "./silence.js";
+
+/** How often the state of a connection is read, because closing it fires no event. */
+const checkMs = 2_000;
+
+/** Returns the function that closes the connection and adds its tracks to `tracks`. */
+export function attach(
+  call: Call,
+  connection: RTCPeerConnection,
+  tracks: Set<MediaStreamTrack | null>,
+  settings: Settings,
+) {
+  /** Which encodings of each sender were active before the hold. A track's `enabled` stays the app's mute. */
+  const paused = new Map<RTCRtpSender, boolean[]>();
+  let wasHeld = false;
+  let holding = Promise.resolve();
+
+  const onHold = () => call.held || call.members.some(({ user, held }) => held && user === settings.user());
+
+  const applyHold = async () => {
+    for (const sender of connection.getSenders()) {
+      await setSilent(sender, onHold());
+      const [parameters, before, pauses] = [sender.getParameters(), paused.get(sender), onHold()];
+      const active = parameters.encodings.map((encoding) => encoding.active !== false);
+      if (pauses ? !active.includes(true) : !before) continue;
+      parameters.encodings.forEach((encoding, i) => (encoding.active = !pauses && before?.[i] !== false));
+      if (pauses) paused.set(sender, before ?? active);
+      // If a negotiation gets in the way, the next check tries again.
+      await sender.setParameters(parameters).then(
+        () => pauses || paused.delete(sender),
+        // react-native-webrtc returns the same object next time, which must not look paused.
+        () => parameters.encodings.forEach((encoding, i) => (encoding.active = active[i])),
+      );
+    }
+  };
+
+  const followHold = () => {
+    wasHeld ||= onHold();
+    if (wasHeld) holding = holding.then(applyHold).catch(settings.onError);
+  };
+
+  const check = () => {
+    call.reportMedia(
+      connection.signalingState !== "closed" && connection.connectionState === "connected",
+      settings.user(),
+    );
+    followHold();
+  };
+
+  const events = ["connectionstatechange", "signalingstatechange"];
+  events.forEach((event) => connection.addEventListener(event, check));
+  const unlisten = call.on("change", followHold);
+  let cancelPoll: () => void;
+  const poll = () => {
+    cancelPoll = settings.after(checkMs, poll);
+    check();
+  };
+  poll();
+  const stop = negotiate(call, connection, settings);
+  return () => {
+    unlisten();
+    cancelPoll();
+    events.forEach((event) => connection.removeEventListener(event, check));
+    connection.getSenders().forEach(({ track }) => tracks.add(track));
+    stop();
+    call.reportMedia(false, settings.user());
+  };
+}

@@ -1,0 +1,128 @@
+/** The retries and permissions of ringfleet/livekit on a stopped clock. livekit-room.test.ts has a real server. */
+
+import assert from "node:assert/strict";
+import { EventEmitter } from "node:events";
+import { afterEach, beforeEach, mock, test } from "node:test";
+import { DisconnectReason } from "livekit-client";
+import { connectRoom } from "../src/livekit.js";
+import type { LegView } from "../src/wire/frames.js";
+import { lasting, settled, stopClock, takeOver, world } from "./fake.js";
+
+let pass: (ms: number) => Promise<void>;
+beforeEach(() => {
+  pass = stopClock();
+});
+afterEach(() => {
+  mock.timers.reset();
+  mock.reset();
+});
+
+class FakeRoom extends EventEmitter {
+  state = "disconnected";
+  down = false;
+  readonly log: string[] = [];
+  readonly remoteParticipants = new Map<string, never>();
+  readonly microphone = { source: "microphone", isMuted: false, pauseUpstream: settled, resumeUpstream: settled };
+  readonly localParticipant = {
+    trackPublications: new Map<string, FakeRoom["microphone"]>(),
+    setMicrophoneEnabled: () => {
+      this.localParticipant.trackPublications.set("track", this.microphone);
+      return this.record("microphone");
+    },
+    setCameraEnabled: () => this.record("camera"),
+    setTrackSubscriptionPermissions: (all: boolean, allowed: { participantIdentity: string }[]) =>
+      void this.record(`allow ${all ? "all" : allowed.map((each) => each.participantIdentity).join()}`),
+  };
+
+  connect(_: string, token: string) {
+    if (this.down) return Promise.reject(new Error("down"));
+    this.state = "connected";
+    return this.record(`connect ${token}`);
+  }
+
+  disconnect() {
+    this.lose(DisconnectReason.CLIENT_INITIATED);
+    return this.record("disconnect");
+  }
+
+  lose(reason: DisconnectReason) {
+    this.localParticipant.trackPublications.clear();
+    this.emit("connectionStateChanged", (this.state = "disconnected"));
+    this.emit("disconnected", reason);
+  }
+
+  private record(what: string) {
+    return Promise.resolve(this.log.push(what));
+  }
+}
+
+async function talking() {
+  let legId = 0;
+  const w = world({
+    groups: true,
+    observe: (step) => (legId ||= (step.type === "sent" && step.frame.leg?.legId) || 0),
+  });
+  await w.login({ ...lasting, maxMembers: 16 });
+  const call = await takeOver(w);
+  const errors: unknown[] = [];
+  const room = connectRoom(call, new FakeRoom(), { onError: (error) => errors.push(error) });
+  const show = (view: LegView) => w.socket().say({ leg: { invitationId: call.id, legId, ...view } });
+  const peers = [{ legId: 7, device: "tablet", connected: true }];
+  const grant = (token: string) => show({ peers, room: { url: "wss://media.test", token } });
+  return { call, room, errors, show, grant, done: () => room.log.splice(0).join("; ") };
+}
+
+test("it retries with the newest token, reports once, and limits the subscribers before it publishes", async () => {
+  const { call, room, errors, grant, done } = await talking();
+  room.down = true;
+  await grant("old");
+  await pass(10_000);
+  await grant("new");
+  room.down = false;
+  await pass(4_000);
+  assert.deepEqual([done(), errors.length], ["connect new; allow bob; microphone", 1]);
+  void call.hangUp();
+  await pass(5_000);
+  assert.equal(done(), "disconnect");
+});
+
+test("members who ring, hold or have left cannot subscribe", async () => {
+  const { room, show, grant } = await talking();
+  await grant("t");
+  const states = { bob: "LEFT", carol: "RINGING", dave: "CONNECTED", erin: "RECONNECTING", frank: "CONNECTED" };
+  const members = Object.entries(states).map(([user, state]) => ({
+    user,
+    state: `MEMBER_STATE_${state}`,
+    legId: 7,
+    hold: user === "frank",
+  }));
+  await show({ roster: { callId: "i", members } });
+  assert.equal(room.log.at(-1), "allow dave,erin");
+});
+
+for (const muted of [false, true])
+  test(`after an outage the microphone is still ${muted ? "muted" : "on"}`, async () => {
+    const { room, grant, done } = await talking();
+    await grant("t");
+    room.microphone.isMuted = muted;
+    await pass(1_000);
+    done();
+    room.lose(DisconnectReason.SERVER_SHUTDOWN);
+    await pass(1_000);
+    assert.equal(done(), `connect t; allow bob${muted ? "" : "; microphone"}`);
+  });
+
+test("another device that takes over the room is not pushed out, and the call goes on", async () => {
+  const { call, room, grant, done } = await talking();
+  await grant("t");
+  done();
+  room.lose(DisconnectReason.DUPLICATE_IDENTITY);
+  await pass(10_000);
+  assert.deepEqual([done(), call.state], ["", "active"]);
+});
+
+test("a node without LiveKit is named as the cause", async () => {
+  const { errors } = await talking();
+  await pass(16_000);
+  assert.match(errors.join(), /--livekit-url/);
+});

@@ -1,0 +1,96 @@
+/** Group calls against a real node. The conformance suite checks their frames and timers. */
+
+import assert from "node:assert/strict";
+import { after, before, describe, test } from "node:test";
+import type { TestContext } from "node:test";
+import type { Call, ClientOptions } from "../src/index.js";
+import { TestNode } from "./node.js";
+import { until } from "./phone.js";
+import { connect, heard, talker } from "./talker.js";
+
+let node: TestNode;
+before(async () => (node = await TestNode.start()));
+after(() => node.kill());
+
+let lastWorld = 0;
+
+/** Logs in three users with the names Alice, Bob and Carol. */
+function people(t: TestContext, ofCarol?: ClientOptions) {
+  const world = ++lastWorld;
+  const login = async (name: string, options?: ClientOptions) => {
+    const person = await talker(node, `${name}-${world}`, { name, groups: true, ...options });
+    t.after(() => person.client.logout());
+    return { ...person, user: person.client.user };
+  };
+  return Promise.all([login("Alice"), login("Bob"), login("Carol", ofCarol)]);
+}
+
+const rosterOf = ({ members }: Call) =>
+  members
+    .map(({ user, state }) => `${user.split("-")[0]} ${state}`)
+    .sort()
+    .join(", ");
+
+const lists = (call: Call, roster: string) => until(() => rosterOf(call) === roster, roster);
+
+describe("group calls", { concurrency: true }, () => {
+  test("a third user gets no earlier message, and the call outlasts its caller", async (t) => {
+    const [alice, bob, carol] = await people(t);
+    const [a, b] = await connect(alice, bob);
+    const joined: string[] = [];
+    b.on("memberJoined", (user) => joined.push(user));
+    const added = a.add(carol.user);
+    const c = await carol.next();
+    const [atBob, atCarol] = [heard(b), heard(c)];
+    assert.equal(rosterOf(c), "Alice connected, Bob connected");
+    await lists(b, "Alice connected, Carol ringing");
+    assert.deepEqual([await a.send("before"), await a.send("early", { to: carol.user })], [true, false]);
+
+    await c.accept();
+    assert.equal((await added).outcome, "accepted");
+    assert.deepEqual([await a.send("private", { to: carol.user }), await a.send("all")], [true, true]);
+    assert.deepEqual([atBob.join(), atCarol.join()], ["before,all", "private,all"]);
+    assert.deepEqual([b.groupId, c.groupId], [a.id, a.id]);
+
+    await a.hangUp();
+    await lists(b, "Alice left, Carol connected");
+    assert.equal(await b.send("still here"), true);
+    assert.deepEqual(joined, [carol.user]);
+    await c.hangUp();
+    assert.equal((await b.ended).by, "peer");
+  });
+
+  test("add says why it fails, and a hang-up cancels it", async (t) => {
+    const [alice, bob, carol] = await people(t, { groups: false });
+    const [a] = await connect(alice, bob);
+    await assert.rejects(a.add(bob.user), { cause: "ALREADY_MEMBER" });
+    await assert.rejects(a.add(""), { code: "INVALID_ARGUMENT" });
+    assert.deepEqual(await a.add(carol.user), { outcome: "refused", response: "GROUPS_UNSUPPORTED" });
+    const ringing = a.add("nobody");
+    await lists(a, "Bob connected, nobody ringing");
+    await a.hangUp();
+    assert.equal((await ringing).outcome, "canceled");
+    await assert.rejects(a.add("nobody"), { cause: "NO_SUCH_CALL" });
+    for (const call of await connect(alice, carol))
+      await assert.rejects(call.add(bob.user), { cause: "GROUPS_UNSUPPORTED" });
+  });
+
+  test("an open call keeps ringing after the first accept, and a member returns to it", async (t) => {
+    const [alice, bob, carol] = await people(t);
+    const a = alice.client.call([bob.user, carol.user], { open: true });
+    assert.equal(rosterOf(a), "Bob ringing, Carol ringing");
+    const greeted = a.answered.then(() => a.send("hello"));
+    const [b, c] = [await bob.next(), await carol.next()];
+    await c.accept();
+    assert.equal(await greeted, true);
+    await b.accept();
+    await lists(a, "Bob connected, Carol connected");
+    await b.hangUp();
+    await until(async () => (await bob.client.ongoingCalls()).some(({ open }) => open));
+    const again = await bob.client.join(a.groupId);
+    await lists(again, "Alice connected, Carol connected");
+    assert.equal(await again.send("back"), true);
+    assert.deepEqual(await bob.client.ongoingCalls(), []);
+    assert.equal(await bob.client.join(a.groupId), again);
+  });
+});
