@@ -135,6 +135,10 @@ js-firefox: sdk/js/node_modules/.package-lock.json ## Also test the node's pages
 js-long-call: sdk/js/node_modules/.package-lock.json ## Let Chromium and Firefox talk through an outage of three minutes, reloads and a move (needs HAProxy)
 	cd sdk/js && npm run build && npm run test:long-call
 
+.PHONY: livekit-test
+livekit-test: sdk/js/node_modules/.package-lock.json ## Let three browsers talk through a real LiveKit server, and evict a removed user (builds that server once)
+	cd sdk/js && npm run test:livekit
+
 .PHONY: js-random
 js-random: sdk/js/node_modules/.package-lock.json ## Let random users dial, answer and crash, and check their calls and call logs (SEED=1 WORLDS=100)
 	cd sdk/js && WORLDS=$${WORLDS:-100} npm run test:random
@@ -381,7 +385,7 @@ ci: ## Run everything that CI runs
 
 NIGHTLY := platforms install-check deploy-test js-node22 js-load bench-smoke race explore-smoke sim fuzz cluster-test compat \
 	network-test rolling-test k8s-test overload-smoke overload hold chaos-broken chaos swift-sanitize js-install dist-test \
-	js-firefox js-random js-long-call media-test server-test swift kotlin conformance-mixed
+	js-firefox js-random js-long-call livekit-test media-test server-test swift kotlin conformance-mixed
 
 .PHONY: nightly
 nightly: ## Run what takes too long for CI: explorer, simulator, fuzz targets, real clusters, Kubernetes, faults (hours)

@@ -65,13 +65,19 @@ export class TestNode {
   }
 
   /** Starts nodes that form a cluster, and waits until each node knows all the others. */
-  static async cluster(size: number, ...flags: string[]): Promise<TestNode[]> {
+  static cluster(size: number, ...flags: string[]): Promise<TestNode[]> {
+    return TestNode.clusterOf(Array.from({ length: size }, () => flags));
+  }
+
+  /** Like `cluster`, with the flags of each node. */
+  static async clusterOf(flags: string[][]): Promise<TestNode[]> {
+    const size = flags.length;
     const gossip: string[] = [];
     while (gossip.length < size) gossip.push(`127.0.0.1:${await freePort()}`);
     const nodes: TestNode[] = [];
     for (const [i, address] of gossip.entries()) {
       const join = i ? ["--join", gossip[0]!] : [];
-      nodes.push(await TestNode.start("--name", `node-${i}`, "--gossip-address", address, ...join, ...flags));
+      nodes.push(await TestNode.start("--name", `node-${i}`, "--gossip-address", address, ...join, ...flags[i]!));
     }
     const deadline = Date.now() + 60_000;
     while ((await Promise.all(nodes.map((node) => node.members()))).some((members) => members < size)) {

@@ -14,7 +14,7 @@ import type { Browser, Page } from "playwright-core";
 import type { Call, Client, ClientOptions, IncomingCall } from "../src/index.js";
 import type { connect, isSignal } from "../src/webrtc.js";
 import { inFirefox, launchBrowser } from "./browsers.js";
-import { bundleSnippet, codeBelow, videoPage } from "./manual.js";
+import { bundleSnippet, videoPage } from "./manual.js";
 import { freePort, TestNode } from "./node.js";
 import { until } from "./phone.js";
 import { serve, startTurn } from "./servers.js";

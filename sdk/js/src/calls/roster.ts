@@ -65,14 +65,7 @@ export function setMembers(roster: Roster, members: readonly Member[]): void {
 export function applyRoster(roster: Roster, frame: RosterFrame): void {
   roster.callId = frame.callId ?? "";
   roster.open = !!frame.open;
-  // The caller of an open call learns of an accept before its node has heard from that member.
-  const hasAccepted = ({ user, state }: Member) =>
-    !!roster.name && state === "ringing" && roster.links.has(user) && !roster.links.get(user)!.stream;
-  const members = readMembers(frame, roster.members);
-  setMembers(
-    roster,
-    members.map((member) => (hasAccepted(member) ? { ...member, state: "connected" } : member)),
-  );
+  setMembers(roster, readMembers(frame, roster.members));
   for (const { user = "", state, legId } of frame.members ?? []) {
     const stream = roster.links.get(user)?.stream;
     if (stream) setConnected(stream, !!legId && state === "MEMBER_STATE_CONNECTED");
