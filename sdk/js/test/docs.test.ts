@@ -29,6 +29,7 @@ const pages = [
   "docs/calls.md",
   "docs/long-calls.md",
   "docs/groups.md",
+  "docs/livekit.md",
   "docs/agora.md",
   "docs/recipes.md",
   "docs/video.md",

@@ -119,7 +119,7 @@ test("a group talks through LiveKit despite faults, and a removed user stays out
   };
 
   // LiveKit is down until after the answer.
-  await alice.evaluate(() => void take(client.call("bob", { video: true })));
+  await alice.evaluate(() => take(client.call("bob", { video: true })));
   await until(() => alice.evaluate(() => !!call.room));
   await startLiveKit(t, port, nodes[0]!);
   await see(alice, bob);

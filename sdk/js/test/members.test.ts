@@ -4,6 +4,7 @@ import assert from "node:assert/strict";
 import { after, before, describe, test } from "node:test";
 import type { TestContext } from "node:test";
 import type { Call, ClientOptions } from "../src/index.js";
+import { connect as connectMedia } from "../src/webrtc.js";
 import { TestNode } from "./node.js";
 import { until } from "./phone.js";
 import { connect, heard, talker } from "./talker.js";
@@ -32,6 +33,59 @@ const rosterOf = ({ members }: Call) =>
     .join(", ");
 
 const lists = (call: Call, roster: string) => until(() => rosterOf(call) === roster, roster);
+
+/** A connection with one track. The other side never calls `connect`, so nothing is negotiated. */
+class IdleConnection extends EventTarget {
+  signalingState = "stable";
+  connectionState = "new";
+  stopped = false;
+  setLocalDescription = () => Promise.resolve();
+  restartIce = () => undefined;
+  getSenders = () => [{ track: { stop: () => (this.stopped = true) } }];
+  close = () => (this.signalingState = "closed");
+}
+
+describe("connect in a group", { concurrency: true }, () => {
+  test("a single connection gets one clear error", async (t) => {
+    const [alice, bob, carol] = await people(t);
+    const [a, b] = await connect(alice, bob);
+    const errors: unknown[] = [];
+    connectMedia(b, new IdleConnection(), { onError: (error) => errors.push(error) });
+    void a.add(carol.user);
+    await (await carol.next()).accept();
+    await lists(b, "Alice connected, Carol connected");
+    assert.equal(errors.length, 1);
+    assert.match(String(errors[0]), /a connection for each member: pass connect a function/);
+  });
+
+  for (const open of [false, true])
+    test(`in ${open ? "an open" : "a team's"} call the app hears of a member before its connection is made`, async (t) => {
+      const [alice, bob, carol] = await people(t);
+      const a = alice.client.call([bob.user, carol.user], { open });
+      const made: [user: string, shown: string, connection: IdleConnection][] = [];
+      let shown = "";
+      connectMedia(a, (user) => made[made.push([user, shown, new IdleConnection()]) - 1]![2]);
+      a.on("members", () => (shown = rosterOf(a)));
+      const c = await carol.next();
+      const signals = heard(c);
+      await c.accept();
+      await until(() => signals.length > 0);
+      assert.deepEqual(
+        made.map(([user, , { signalingState }]) => `${user} ${signalingState}`),
+        [`${bob.user} closed`, `${carol.user} stable`],
+      );
+      assert.match(made[1]![1], /Carol connected/);
+    });
+
+  test("an open call that nobody answers frees the camera", async (t) => {
+    const [alice, bob] = await people(t);
+    const [call, connection] = [alice.client.call(bob.user, { open: true }), new IdleConnection()];
+    connectMedia(call, () => connection);
+    await (await bob.next()).hangUp();
+    await call.ended;
+    assert.ok(connection.stopped);
+  });
+});
 
 describe("group calls", { concurrency: true }, () => {
   test("a third user gets no earlier message, and the call outlasts its caller", async (t) => {

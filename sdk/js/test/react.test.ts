@@ -213,3 +213,26 @@ test("the hooks have a joined call, with its media, hold and time limit", async 
   assert.equal(await after(() => call.reportMedia(true)), "active,connected,,true,true,3597000");
   assert.equal(await after(() => call.hold(true)), "active,connected,true,true,true,3597000");
 });
+
+test("useCall follows the members of a group", async () => {
+  const w = world({ groups: true });
+  await w.login({ ...lasting, maxMembers: 16 });
+  const call = await takeOver(w);
+  call.hold(true);
+  const { invitationId, legId } = w
+    .socket()
+    .take()
+    .find(({ leg }) => leg)!.leg!;
+  const Members = memo(() =>
+    useCall(call)
+      .members?.map(({ user, state }) => `${user} ${state}`)
+      .join(),
+  );
+  let tree!: ReactTestRenderer;
+  await act(() => Promise.resolve(void (tree = create(createElement(Members)))));
+  for (const state of ["ringing", "left"]) {
+    const members = [{ user: "carol", state: `MEMBER_STATE_${state.toUpperCase()}` }];
+    await act(() => w.socket().say({ leg: { invitationId, legId, roster: { callId: "i", members } } }));
+    assert.equal(tree.toJSON(), `carol ${state}`);
+  }
+});
