@@ -318,10 +318,12 @@ func TestCheck(t *testing.T) {
 	r := &receiver{t: t}
 	good := r.sink("crm")
 	for name, config := range map[string]events.Config{
-		"no sink":    {Sinks: []events.SinkConfig{{Name: "x"}}},
-		"no name":    {Sinks: []events.SinkConfig{{Sink: good.Sink}}},
-		"two":        {Sinks: []events.SinkConfig{good, good}},
-		"kind":       {Sinks: []events.SinkConfig{{Name: "x", Sink: good.Sink, Kinds: []invitation.EventKind{9}}}},
+		"no sink": {Sinks: []events.SinkConfig{{Name: "x"}}},
+		"no name": {Sinks: []events.SinkConfig{{Sink: good.Sink}}},
+		"two":     {Sinks: []events.SinkConfig{good, good}},
+		"kind": {Sinks: []events.SinkConfig{
+			{Name: "x", Sink: good.Sink, Kinds: []invitation.EventKind{invitation.EventKinds}},
+		}},
 		"batch":      {Sinks: []events.SinkConfig{{Name: "x", Sink: good.Sink, Batch: 5_000}}},
 		"parallel":   {Sinks: []events.SinkConfig{{Name: "x", Sink: good.Sink, Parallel: -1}}},
 		"longest":    {Sinks: []events.SinkConfig{{Name: "x", Sink: good.Sink, First: time.Minute}}},

@@ -30,13 +30,13 @@ export async function verifyWebhook(
 }
 
 /** Asks whether `caller` may ring `callee`. */
-export type MayInviteQuestion = {
+export interface MayInviteQuestion {
   caller: string;
   callee: string;
   in_progress?: boolean;
   /** The group call that the callee would enter. `members` are in the call or ring, and include the caller. */
   call?: { id: string; open?: boolean; members: string[] };
-};
+}
 
 /** Like `verifyWebhook`, for the question that nodes post to `--may-invite-url`. */
 export async function verifyMayInvite(
