@@ -198,7 +198,9 @@ button:focus-visible:not(.allow-sound) .face, .allow-sound:focus-visible {
 
 @container (max-width: 15em) {
   .stage, .controls, .allow-sound { font-size: .8em; }
-  .notice, .banner { font-size: .72em; }
+  .notice, .banner, .adder { font-size: .72em; }
+  .tiled > .tile { padding-inline-end: 6em; }
+  .tiled .time { display: none; }
   .controls:not(.captioned) { margin-bottom: -.4em; padding: .35em; font-size: 5.8cqw; }
   .hang-up .face { width: 3em; }
   .local-video { max-height: 19cqh; }
