@@ -15,6 +15,7 @@ export 'src/history.dart';
 export 'src/ice.dart';
 export 'src/invitation.dart';
 export 'src/lasting.dart';
+export 'src/members.dart';
 export 'src/outcome.dart';
 export 'src/push.dart' show Push, PushApp, PushKind, PushStatus;
 export 'src/screen/background_calls.dart';

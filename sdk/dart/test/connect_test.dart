@@ -37,8 +37,10 @@ final class _Connection implements PeerConnection {
 final class _Bob {
   final node = ScriptedNode();
   final connections = <_Connection>[];
+  final byUser = <String, _Connection>{};
+  final observers = <String, PeerObserver>{};
   final errors = <Object>[];
-  late final client = Client('ws://node.test', user: 'bob', network: node, clock: node.clock, joinable: true);
+  late final client = Client('ws://node.test', user: 'bob', network: node, clock: node.clock, groups: true);
   late Call call;
   late PeerObserver observer;
   var _peerLeg = 0;
@@ -97,6 +99,31 @@ final class _Bob {
 
   Future<void> _say(Fields fields) =>
       node.say('callMessage', {'invitationId': invitationId, 'peerLegId': _peerLeg, ...fields});
+
+  void startMesh() => connectMembers(call, (user, observer) {
+    observers[user] = observer;
+    return byUser[user] = _Connection();
+  }, onError: (user, _, _) => errors.add(user));
+
+  /// Lists alice with her first leg, and carol.
+  Future<void> roster([Fields carol = const {}]) => node.say('leg', {
+    'invitationId': invitationId,
+    'legId': node.sent('leg').last['legId'],
+    'roster': {
+      'callId': invitationId,
+      'members': [
+        {'user': 'alice', 'state': 'MEMBER_STATE_CONNECTED', 'legId': 1, 'leads': true},
+        {'user': 'carol', 'state': 'MEMBER_STATE_CONNECTED', 'legId': 9, ...carol},
+      ],
+    },
+  });
+
+  Future<void> carolSays(int seq, String kind, [String sdp = '']) => _say({
+    'peer': 'carol',
+    'peerLegId': 9,
+    'seq': seq,
+    'text': jsonEncode({'webrtc': kind, 'sdp': sdp}),
+  });
 
   Future<void> grant(String credential) => node.say('ice', {
     ...node.sent('queryIce').last,
@@ -261,6 +288,55 @@ void connectTests() {
     opening.complete();
     await bob.node.clock.advance();
     expect((bob.call.state, bob.log.single), (CallState.ending, 'close'));
+  });
+
+  _test('mesh: each member has its own connection, part, hold and report', (bob) async {
+    bob.startMesh();
+    await bob.accept();
+    await bob.signal('offer', {'sdp': 'first'});
+    await bob.roster({'legId': 0});
+    expect([...bob.byUser.keys], ['alice']);
+    await bob.roster();
+    await bob.carolSays(1, 'turn');
+    bob.observers['carol']!.onPathState(PathState.connected);
+    expect((bob.node.sent('leg').last['group'] as Fields)['hears'], ['carol']);
+    await bob.roster({'hold': true});
+    final first = bob.byUser['carol']!;
+    await bob.roster({'legId': 10});
+    await bob.roster({'state': 'MEMBER_STATE_LEFT'});
+    await bob.signal('offer', {'sdp': 'second'});
+    expect(first.log.toSet().toList(), ['offer', 'pause', 'close']);
+    expect(bob.byUser['carol']!.log, ['close']);
+    expect(bob.byUser['alice']!.log, ['answer first', 'answer second']);
+    expect(bob.sent, ['turn', 'answer', 'answer']);
+  });
+
+  _test('mesh: the failure of one member does not hang up', (bob) async {
+    runZonedGuarded(() => connectMembers(bob.call, (_, _) => _Connection()), (error, _) => bob.errors.add(error));
+    await bob.accept();
+    await bob.roster();
+    await bob.carolSays(1, 'offer', 'broken');
+    expect((bob.call.state, '${bob.errors.removeLast()}'), (CallState.active, 'Exception: answer broken'));
+  });
+
+  _test('mesh: the signals that wait for the accept are limited', (bob) async {
+    bob.startMesh();
+    await bob.roster();
+    for (var seq = 1; seq <= 20; seq++) {
+      await bob.carolSays(seq, 'offer', 'x' * 30000);
+    }
+    expect(bob.byUser.length, 0);
+    await bob.accept();
+    expect(bob.byUser['carol']!.log.length, 8);
+  });
+
+  _test('connect: a group is an error, and its signals stay out of the connection', (bob) async {
+    await bob.talk();
+    await bob.roster();
+    await bob.carolSays(1, 'offer', 'of carol');
+    await bob.signal('offer', {'sdp': 'of alice'});
+    expect(bob.connections.single.log, ['answer of alice']);
+    expect((bob.errors.removeLast() as RingfleetException).cause, 'GROUPS_UNSUPPORTED');
   });
 
   test('isSignal separates the messages of the app', () {

@@ -155,6 +155,8 @@ abstract interface class Call {
   /// The result is true when a device of the other side has the text, and false if the call ends first or the peer is
   /// [PeerState.unsupported]. It never fails. If the text cannot be sent, this method throws a [RingfleetException] at
   /// once, with the cause `MESSAGE_TEXT`, `MESSAGE_RATE` or `MESSAGE_BACKLOG`.
+  ///
+  /// In a group it goes to all members who are in the call, and the result is true when all of them have it.
   Future<bool> send(String text);
 
   /// Cancels, refuses or hangs up, depending on the state, and returns [ended].

@@ -2,6 +2,7 @@ import 'dart:async';
 import 'dart:math';
 
 import 'call.dart';
+import 'calls/causes.dart';
 import 'calls/joins.dart';
 import 'calls/limits.dart';
 import 'calls/peer_messages.dart';
@@ -54,6 +55,8 @@ interface class Client {
   ///
   /// With [joinable] in both apps, a call can outlive a restart and move to another device. The app must then connect
   /// its media again after each event of [LastingCall.peerJoins].
+  ///
+  /// With [groups] in all apps, a call can have more than two users. It includes [joinable].
   Client(
     String url, {
     Iterable<String> moreUrls = const [],
@@ -68,6 +71,7 @@ interface class Client {
     String name = '',
     String picture = '',
     bool joinable = false,
+    bool groups = false,
   }) {
     if (user != null) checkUser('user', user);
     if (device != null) checkDevice(device);
@@ -91,6 +95,7 @@ interface class Client {
       limits,
       callWaiting: callWaiting,
       joinable: joinable,
+      groups: groups,
       changes: _changes,
     );
     _messages = PeerMessages(_session, limits);
@@ -333,6 +338,16 @@ extension ClientExtensions on Client {
   /// Makes video calls: `client.video.call('bob')`.
   Dialing get video => Dialing._(_board, video: true);
 
+  /// Rings up to 15 users for an open call, which is answered when the first accepts. The others keep ringing, and all
+  /// may join, leave and return while it lasts. It needs the option `groups`.
+  Call callOpen(
+    Iterable<String> callees, {
+    String content = '',
+    String channelId = '',
+    Duration? expire,
+    Duration? noResponse,
+  }) => _dialing.callOpen(callees, content: content, channelId: channelId, expire: expire, noResponse: noResponse);
+
   /// Returns the same calls as [Client.missedCalls], with the callers' names and with [PastCall.seen].
   Future<List<PastCall>> missedCallDetails() async => [
     for (final call in (await _queries.ask(QueryKind.missed, () => {'byUser': true})).objects('calls'))
@@ -362,11 +377,13 @@ extension ClientExtensions on Client {
     await _queries.ask(QueryKind.markSeen, () => {'byUser': true, 'markSeenMs': '$newest'});
   }
 
-  /// Returns the user's calls that this device can [join]: those on other devices, and those from before a restart.
+  /// Returns the user's calls that this device can [join]: open calls, and calls on other devices or from before
+  /// a restart.
   Future<List<OngoingCall>> ongoingCalls() => _joins.list();
 
   /// Takes over one of the [ongoingCalls]. On the device that had it, it ends with [CallEnd.moved].
   ///
-  /// Fails with the cause `NOT_JOINABLE`, `NO_SUCH_CALL`, `CALL_MOVED` or `SEND_RATE`.
+  /// [id] may also be a [OngoingCall.groupId]. Fails with the cause `NOT_JOINABLE`, `NO_SUCH_CALL`, `CALL_MOVED`,
+  /// `SEND_RATE`, `CALL_FULL` or `MEMBER_REMOVED`.
   Future<Call> join(String id) => _joins.join(id);
 }

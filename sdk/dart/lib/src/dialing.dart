@@ -1,8 +1,10 @@
 part of 'client.dart';
 
-/// The four ways to call, with or without video. The methods are the same as those of [Client].
+/// The ways to call, with or without video. The methods are the same as those of [Client].
 final class Dialing {
   Dialing._(this._board, {required bool video}) : _video = video;
+
+  static const _maxMembers = 16;
 
   final Switchboard _board;
   final bool _video;
@@ -21,6 +23,24 @@ final class Dialing {
   }) {
     final (users, terms) = (_board.members(callees), Terms(content, channelId, expire, noResponse, video: _video));
     return _board.phone.call(users, () => _board.inviteGroup(users, terms, isOpen: false).invitations, video: _video);
+  }
+
+  Call callOpen(
+    Iterable<String> callees, {
+    String content = '',
+    String channelId = '',
+    Duration? expire,
+    Duration? noResponse,
+  }) {
+    final users = _board.members(callees);
+    if (users.length >= _maxMembers) throw callError('CALL_FULL');
+    final terms = Terms(content, channelId, expire, noResponse, video: _video, opensCall: true);
+    return _board.phone.call(
+      users,
+      () => _board.inviteGroup(users, terms, isOpen: true).invitations,
+      video: _video,
+      open: true,
+    );
   }
 
   OutgoingInvitation invite(

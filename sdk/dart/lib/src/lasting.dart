@@ -1,5 +1,6 @@
 import 'call.dart';
 import 'calls/live_call.dart';
+import 'members.dart';
 
 /// The state of the media from the other side, according to [LastingCall.reportMedia].
 enum CallMedia {
@@ -26,6 +27,9 @@ final class OngoingCall {
     this.talkTime = Duration.zero,
     this.device = '',
     this.connected = false,
+    this.groupId = '',
+    this.isOpen = false,
+    this.members = const [],
   });
 
   final String id;
@@ -42,6 +46,11 @@ final class OngoingCall {
 
   /// False if the app that has the call is disconnected, was closed or was restarted.
   final bool connected;
+
+  /// The id and the members are empty for a call of two.
+  final String groupId;
+  final List<Member> members;
+  final bool isOpen;
 }
 
 /// Media, hold, time limits and joins. [Call.changes] reports each change of these properties.
@@ -56,9 +65,9 @@ extension LastingCall on Call {
   /// Says whether the media from the other side is connected, which it also is during mute and hold.
   ///
   /// Report false when you begin to connect, and then each change. While the apps of both sides report true, the call
-  /// outlasts the loss of all nodes for 30 minutes.
-  void reportMedia({required bool connected}) =>
-      _live?.changeMedia((media, now) => media.report(now, connected: connected));
+  /// outlasts the loss of all nodes for 30 minutes. In a group, report each member as [user]. The default is [peer].
+  void reportMedia({required bool connected, String? user}) =>
+      _live?.changeMedia((_, now) => _live?.leg.reportMedia(user ?? peer, now, connected: connected));
 
   /// Null until the first [reportMedia].
   CallMedia? get media => _live?.leg.media.state;

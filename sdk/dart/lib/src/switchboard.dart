@@ -21,6 +21,7 @@ final class Switchboard implements InvitationObserver {
     MessageLimits limits, {
     required bool callWaiting,
     required bool joinable,
+    required bool groups,
     required this.changes,
   }) {
     _invitations.observer = this;
@@ -29,7 +30,8 @@ final class Switchboard implements InvitationObserver {
       queries,
       limits,
       callWaiting: callWaiting,
-      joinable: joinable,
+      joinable: joinable || groups,
+      groups: groups,
       onChange: () => changes.add(null),
       onTurnedAway: turnedAway,
     );

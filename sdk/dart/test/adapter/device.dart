@@ -22,6 +22,7 @@ final class Device {
       picture: create.text('picture'),
       callWaiting: create.flag('callWaiting'),
       joinable: create.flag('joinable'),
+      groups: create.flag('groups'),
       network: network,
       clock: clock,
     );
@@ -85,9 +86,12 @@ final class Device {
       case 'hangUp':
         unawaited((_refs[ref] as Call).hangUp(text));
       case 'send':
-        return {'delivered': await (_refs[ref] as Call).send(text)};
+        final (call, user) = (_refs[ref] as Call, command.optionalText('user'));
+        return {'delivered': await (user == null ? call.send(text) : call.sendTo(user, text))};
+      case 'add':
+        return outcomeFields(await (_refs[ref] as Call).add(command.text('callee'), content: command.text('content')));
       case 'reportMedia':
-        (_refs[ref] as Call).reportMedia(connected: command.flag('on'));
+        (_refs[ref] as Call).reportMedia(connected: command.flag('on'), user: command.optionalText('user'));
       case 'hold':
         (_refs[ref] as Call).hold(on: command.flag('on'));
       case 'join':
@@ -137,6 +141,8 @@ final class Device {
   }
 
   static Fields _ongoing(OngoingCall call) => {
+    'groupId': call.groupId,
+    'open': call.isOpen,
     'id': call.id,
     'peerName': call.peerName,
     'peerPicture': call.peerPicture,
@@ -156,9 +162,9 @@ final class Device {
     final (expire, noResponse) = (command.duration('expireMs'), command.duration('noResponseMs'));
     final callees = command.texts('callees');
     final video = _client.video;
-    final (invite, inviteGroup, callOne, callTeam) = command.flag('video')
-        ? (video.invite, video.inviteGroup, video.call, video.callTeam)
-        : (_client.invite, _client.inviteGroup, _client.call, _client.callTeam);
+    final (invite, inviteGroup, callOne, callTeam, callOpen) = command.flag('video')
+        ? (video.invite, video.inviteGroup, video.call, video.callTeam, video.callOpen)
+        : (_client.invite, _client.inviteGroup, _client.call, _client.callTeam, _client.callOpen);
     switch (command.name) {
       case 'invite':
         final callee = command.text('callee');
@@ -177,9 +183,10 @@ final class Device {
         );
         _refs.addGroup(ref, group);
       default:
-        final call = callees.length == 1
+        final callAll = command.flag('open') ? callOpen : callTeam;
+        final call = callees.length == 1 && !command.flag('open')
             ? callOne(callees[0], content: content, channelId: channelId, expire: expire, noResponse: noResponse)
-            : callTeam(callees, content: content, channelId: channelId, expire: expire, noResponse: noResponse);
+            : callAll(callees, content: content, channelId: channelId, expire: expire, noResponse: noResponse);
         final same = _refs.refOf(call);
         _refs.addCall(ref, call);
         return {'same': same};

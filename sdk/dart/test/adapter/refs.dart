@@ -1,3 +1,5 @@
+import 'dart:async';
+
 import 'package:ringfleet/platform.dart';
 import 'package:ringfleet/ringfleet.dart';
 
@@ -37,17 +39,20 @@ final class Refs {
     // The listener for invitations and expect() may both get the same invitation, which has one outcome.
     if (refOf(call.invitation) != ref) _watch(ref, call.state, call.changes, call.answered, () => call.invitation);
     _refs[call.invitation] = ref;
+    // A joined call begins with its outcome, which the microtask before this one reports.
+    scheduleMicrotask(() {
+      _emitMembers(ref, call);
+      if (call.state == CallState.active) _emitChanged(ref, call);
+    });
     call
-      ..changes.listen(
-        (_) => _emit('changed', {
-          'ref': ref,
-          'media': call.media?.name,
-          'held': call.held,
-          'peerHeld': call.peerHeld,
-          'joinable': call.joinable,
-          'remainingMs': call.endsAt?.difference(_clock.now).inMilliseconds,
-        }),
-      )
+      ..changes.listen((_) {
+        _emitMembers(ref, call);
+        _emitChanged(ref, call);
+      })
+      ..memberJoins.listen((user) {
+        _emitMembers(ref, call);
+        _emit('memberJoined', {'ref': ref, 'user': user});
+      })
       ..peerJoins.listen((_) => _emit('peerJoined', {'ref': ref}))
       ..peerChanges.listen((state) => _emit('peer', {'ref': ref, 'state': state.name}))
       ..messages.listen((message) => _emit('message', {'ref': ref, 'from': message.from, 'text': message.text}));
@@ -62,6 +67,30 @@ final class Refs {
         'moved': end.moved,
         'timeLimit': end.timeLimit,
       });
+    });
+  }
+
+  void _emitChanged(String ref, Call call) => _emit('changed', {
+    'ref': ref,
+    'media': call.media?.name,
+    'held': call.held,
+    'peerHeld': call.peerHeld,
+    'joinable': call.joinable,
+    'canAdd': call.canAdd,
+    'roomUrl': call.room?.url,
+    'roomToken': call.room?.token,
+    'remainingMs': call.endsAt?.difference(_clock.now).inMilliseconds,
+  });
+
+  void _emitMembers(String ref, Call call) {
+    if (call.groupId.isEmpty || call.end != null) return;
+    _emit('members', {
+      'ref': ref,
+      'groupId': call.groupId,
+      'open': call.isOpen,
+      'members': [
+        for (final m in call.members) {'user': m.user, 'name': m.name, 'state': m.state.name, 'held': m.held},
+      ],
     });
   }
 
@@ -94,12 +123,16 @@ final class Refs {
       _ => invitation.video,
     },
     'direction': invitation is OutgoingInvitation ? 'outgoing' : 'incoming',
-    'reason': outcome.reason?.name,
-    ...switch (outcome) {
-      Accepted(:final response) => {'outcome': 'accepted', 'response': response},
-      Refused(:final response) => {'outcome': 'refused', 'response': response},
-      Canceled() => {'outcome': 'canceled'},
-      Failed(:final code) => {'outcome': 'failed', 'code': code.name},
-    },
+    ...outcomeFields(outcome),
   });
 }
+
+Fields outcomeFields(Outcome outcome) => {
+  'reason': outcome.reason?.name,
+  ...switch (outcome) {
+    Accepted(:final response) => {'outcome': 'accepted', 'response': response},
+    Refused(:final response) => {'outcome': 'refused', 'response': response},
+    Canceled() => {'outcome': 'canceled'},
+    Failed(:final code) => {'outcome': 'failed', 'code': code.name},
+  },
+};

@@ -5,7 +5,7 @@ import '../call.dart';
 import '../events.dart';
 import 'limits.dart';
 
-/// The messages that the app has sent in one call. A message has the same sequence number in all exchanges of the call.
+/// The messages that the app has sent over one link. A message has the same sequence number in all its exchanges.
 /// The numbers start at 1.
 final class Outbox {
   Outbox({required bool isCaller}) : keepThrough = isCaller ? null : 0;
@@ -37,13 +37,6 @@ final class Outbox {
   void giveUp() => _settle(lastSeq, delivered: false);
 
   void clear() => _dropThrough(lastSeq);
-
-  /// Gives up all messages, and numbers the next one 1.
-  void restart() {
-    giveUp();
-    _messages.clear();
-    keepThrough = _dropped = 0;
-  }
 
   void _acknowledged(int seq) {
     _settle(seq, delivered: true);

@@ -11,7 +11,9 @@ import '../wire/ids.dart';
 import '../wire/json.dart';
 import '../wire/view.dart';
 import '../wire/welcome.dart';
+import 'causes.dart';
 import 'phone.dart';
+import 'roster.dart';
 
 /// The legs that ask to take over a call (docs/protocol-calls.md, "Joining a call").
 final class Joins extends SessionPart {
@@ -20,24 +22,28 @@ final class Joins extends SessionPart {
   final Phone _phone;
   final Invitations _invitations;
   final Queries _queries;
-  final _pending = <String, ({Frame leg, Completer<Call> result})>{};
+  final _pending = <String, ({Frame leg, Json? roster, Completer<Call> result})>{};
 
   /// When the pending joins fail, because there is no connection.
   int? _giveUpAt;
 
   Future<List<OngoingCall>> list() async => [
-    for (final call in await _query())
-      if (_active(call.string('invitationId')) == null) _describe(call),
+    for (final call in (await _query()).map(_describe))
+      if (_active(call.id) == null && _active(call.groupId) == null) call,
   ];
 
-  Future<Call> join(String id) async {
-    if (!_phone.joinable) throw _error('NOT_JOINABLE');
-    if (_active(id) case final call?) return call;
-    final listed = (await _query()).where((call) => call.string('invitationId') == id).firstOrNull;
-    if (_active(id) case final call?) return call;
+  Future<Call> join(String anyId) async {
+    if (!_phone.joinable) throw callError('NOT_JOINABLE');
+    if (_active(anyId) case final call?) return call;
+    String? groupOf(Json? call) => call?.object('roster')?.string('callId');
+    final listed = (await _query())
+        .where((call) => call.string('invitationId') == anyId || groupOf(call) == anyId)
+        .firstOrNull;
+    final id = listed?.string('invitationId') ?? anyId;
+    if (_active(id) ?? _active(groupOf(listed) ?? id) case final call?) return call;
     if (_pending[id] case final join?) return join.result.future;
     if (listed == null || !_phone.session.isOpen || _phone.calls.any((call) => call.id == id)) {
-      throw _error('NO_SUCH_CALL');
+      throw callError('NO_SUCH_CALL');
     }
     final join = _pending[id] = (
       leg: {
@@ -49,7 +55,9 @@ final class Joins extends SessionPart {
         'keepsTicket': true,
         'joinable': true,
         'replaces': listed.integer('legId'),
+        'group': _rosterOf(listed)?.fields,
       },
+      roster: listed.object('roster'),
       result: Completer(),
     );
     _phone.session
@@ -59,38 +67,42 @@ final class Joins extends SessionPart {
     return join.result.future;
   }
 
-  Call? _active(String id) => _phone.calls.where((call) => call.id == id && call.state == CallState.active).firstOrNull;
+  Call? _active(String id) => _phone.calls
+      .where((call) => id.isNotEmpty && (call.id == id || call.leg.roster?.id == id) && call.state == CallState.active)
+      .firstOrNull;
 
   Future<Iterable<Json>> _query() async {
     try {
-      return (await _queries.ask(QueryKind.calls, () => {})).objects('calls');
+      final answer = await _queries.ask(QueryKind.calls, () => {});
+      return answer.objects('calls').where((call) => _phone.groups || !call.has('roster'));
     } on RingfleetException {
       if (_phone.session.welcome case Welcome(maxAbsence: null)) return const [];
       rethrow;
     }
   }
 
-  static OngoingCall _describe(Json call) => OngoingCall(
-    id: call.string('invitationId'),
-    peer: call.string('peer'),
-    direction: call.string('side') == Side.caller.wireName ? CallDirection.outgoing : CallDirection.incoming,
-    peerName: call.string('peerName'),
-    peerPicture: call.string('peerPicture'),
-    video: call.flag('video'),
-    channelId: call.string('channelId'),
-    talkTime: call.duration('talkMs') ?? Duration.zero,
-    device: call.string('device'),
-    connected: call.flag('connected'),
-  );
+  static Roster? _rosterOf(Json call) => switch (call.object('roster')) {
+    final json? => Roster()..apply(json),
+    null => null,
+  };
 
-  static RingfleetException _error(String cause) {
-    final (code, message) = switch (cause) {
-      'NOT_JOINABLE' => (ErrorCode.forbidden, 'both apps need the option joinable, and nodes that know it'),
-      'SEND_RATE' => (ErrorCode.limitExceeded, 'this user calls and joins too fast'),
-      'CALL_MOVED' => (ErrorCode.notFound, 'another device has just taken over the call'),
-      _ => (ErrorCode.notFound, 'the user has no such call in which both apps are joinable'),
-    };
-    return RingfleetException(code, message, cause: cause);
+  static OngoingCall _describe(Json call) {
+    final roster = _rosterOf(call);
+    return OngoingCall(
+      id: call.string('invitationId'),
+      peer: call.string('peer'),
+      direction: call.string('side') == Side.caller.wireName ? CallDirection.outgoing : CallDirection.incoming,
+      peerName: call.string('peerName'),
+      peerPicture: call.string('peerPicture'),
+      video: call.flag('video'),
+      channelId: call.string('channelId'),
+      talkTime: call.duration('talkMs') ?? Duration.zero,
+      device: call.string('device'),
+      connected: call.flag('connected'),
+      groupId: roster?.id ?? '',
+      isOpen: roster?.isOpen ?? false,
+      members: roster?.members ?? const [],
+    );
   }
 
   /// Returns an accepted invitation that stands for the one which another leg has answered.
@@ -124,16 +136,17 @@ final class Joins extends SessionPart {
     final id = view?.string('invitationId');
     if (view == null || _pending[id]?.leg['legId'] != view.integer('legId')) return;
     if (view.optionalString('joinError') case final cause?) {
-      _pending.remove(id)?.result.completeError(_error(cause));
+      _pending.remove(id)?.result.completeError(callError(cause));
     } else if (view.object('joined') case final call?) {
-      _pending.remove(id)?.result.complete(_phone.addJoined(_recordOf(_describe(call)), view));
+      final roster = _pending[id]?.roster ?? call.object('roster') ?? view.object('roster');
+      _pending.remove(id)?.result.complete(_phone.addJoined(_recordOf(_describe(call))..roster = roster, view));
     }
   }
 
   @override
   void welcomed(Welcome welcome, {required bool first}) {
     _giveUpAt = null;
-    if (welcome.maxAbsence == null) _failAll(_error('NOT_JOINABLE'));
+    if (welcome.maxAbsence == null) _failAll(callError('NOT_JOINABLE'));
     for (final join in _pending.values) {
       _phone.session.send({'leg': join.leg});
     }
@@ -147,7 +160,7 @@ final class Joins extends SessionPart {
 
   @override
   void tick() {
-    if (isActive && _phone.session.scheduler.isDue(_giveUpAt)) _failAll(_error('NO_SUCH_CALL'));
+    if (isActive && _phone.session.scheduler.isDue(_giveUpAt)) _failAll(callError('NO_SUCH_CALL'));
   }
 
   @override

@@ -4,6 +4,7 @@ import '../call.dart';
 import '../invitation.dart';
 import '../invitations/record.dart';
 import '../lasting.dart';
+import '../members.dart';
 import '../outcome.dart';
 import '../wire/ids.dart';
 import '../wire/json.dart';
@@ -11,6 +12,7 @@ import '../wire/view.dart';
 import '../wire/welcome.dart';
 import 'exchange.dart';
 import 'media.dart';
+import 'roster.dart';
 
 /// How long the device waits for the node's view after it has hung up. That view has the talk time of both sides.
 const hangUpWaitMs = 1000;
@@ -20,7 +22,9 @@ typedef LegEnd = ({CallEndReason reason, String by, String text, int talkMs, boo
 
 /// This device's part in a call for one invitation (docs/protocol-calls.md, "Legs"). It has no clock and no socket.
 final class Leg {
-  Leg(this.record, this.media, {required this.callWaiting, required this.onPeerJoined});
+  Leg(this.record, this.media, {required this.callWaiting, required this.onPeerJoined, required this.pair}) {
+    if (record case Outgoing(opensCall: true, :final group?)) roster = Roster(group.id);
+  }
 
   /// The maximum time for which an ended leg is reported.
   static const _lingerMs = 300000;
@@ -32,7 +36,15 @@ final class Leg {
   final bool callWaiting;
   final Media media;
   final void Function() onPeerJoined;
+
+  /// Returns the link of the call of two.
+  final Link Function() pair;
   int legId = randomId();
+
+  /// Null in a call of two.
+  Roster? roster;
+  CallRoom? room;
+  bool canAdd = false;
 
   /// Whether the leg has taken over the call from another one.
   bool hasJoined = false;
@@ -88,22 +100,27 @@ final class Leg {
 
   Exchange? get peerExchange => exchanges[_peerDevice];
 
+  Iterable<Exchange?> get _talking => roster?.links.map((link) => link.exchange) ?? [peerExchange];
+
   /// The end, once it may be shown to the app.
   LegEnd? get finalEnd => _waitUntil == null ? end : null;
 
   int talkMs(int now) => end?.talkMs ?? max(now - (answeredAt ?? now), 0);
 
   /// Whether the node has to acknowledge a message or the end of an answered call.
-  bool awaitsNode(int now) =>
-      end == null ? peerExchange?.repeatAt != null : answeredAt != null && !settled && now < endedAt + (_graceMs ?? 0);
+  bool awaitsNode(int now) => end == null
+      ? _talking.any((exchange) => exchange?.repeatAt != null)
+      : answeredAt != null && !settled && now < endedAt + (_graceMs ?? 0);
 
   PeerState? peerState({required bool nodeKnowsCalls}) => switch (peerExchange) {
+    _ when roster != null => roster?.peerState,
     Exchange(:final connected) => connected && nodeKnowsCalls ? PeerState.connected : PeerState.reconnecting,
     null => _peerUnsupported || !nodeKnowsCalls ? PeerState.unsupported : null,
   };
 
   /// Starts the leg with the view in which the node has given it the call.
   void takeSeat(Json view, Welcome? node, int now) {
+    if (record.roster case final json?) _applyRoster(json, now);
     hasJoined = true;
     id = record.id;
     legId = view.integer('legId');
@@ -116,6 +133,7 @@ final class Leg {
   /// Applies the state of the invitation.
   void followInvitation(int now) {
     if (answeredAt != null || end != null) return;
+    if (record.roster case final json? when roster == null) _applyRoster(json, now);
     if (!record.isExpected && id != record.id) {
       id = record.id;
       changed = true;
@@ -128,11 +146,48 @@ final class Leg {
       changed = true;
       if (record case Outgoing(:final machine)) _peerDevice = machine.confirmed;
       exchanges.removeWhere((device, _) => device != _peerDevice);
+      if (roster case final group? when group.id.isEmpty) _seatPeer(group, Link());
       if (_waitUntil != null) _waitUntil = now + hangUpWaitMs;
       if (_earlyEnd case final end?) _setEnd(end, now);
     } else if (outcome != null) {
-      _waitUntil = null;
-      _setEnd(_ownEnd(CallEndReason.notAccepted, now), now);
+      endUnanswered(now);
+    }
+  }
+
+  void endUnanswered(int now) {
+    _waitUntil = null;
+    _setEnd(_ownEnd(CallEndReason.notAccepted, now), now);
+  }
+
+  /// Makes the other user of the invitation the first member.
+  void _seatPeer(Roster group, Link link) {
+    link.exchange = peerExchange;
+    group.seats[record.peer] = link.seat = Seat(record.asMember(MemberState.connected, held: peerHeld))
+      ..link = link
+      ..leads = side == Side.callee
+      ..heard = media.state == CallMedia.connected
+      ..known = true;
+  }
+
+  void _applyRoster(Json json, int now) {
+    final group = roster ?? Roster();
+    if (roster == null) answeredAt == null ? pair().outbox.giveUp() : _seatPeer(group, pair());
+    roster = group..apply(json);
+    peerHeld = group.allHold;
+    if (media.state == CallMedia.connected && !group.hearsAnybody) {
+      media.report(now, connected: false);
+      changed |= answeredAt != null;
+    }
+  }
+
+  void reportMedia(String user, int now, {required bool connected}) {
+    final group = roster;
+    if (group == null || group.seats.isEmpty) {
+      if (user == record.peer) media.report(now, connected: connected);
+    } else if (group.seats[user] case final seat? when seat.member.isInCall) {
+      changed |= seat.heard != connected && answeredAt != null;
+      seat.heard = connected;
+      media.report(now, connected: group.hearsAnybody);
     }
   }
 
@@ -146,12 +201,17 @@ final class Leg {
   void applyView(Json view, int now) {
     if (view.integer('legId') != legId || settled) return;
     _peerUnsupported = view.flag('unsupported');
-    for (final exchange in exchanges.values) {
-      exchange.connected = false;
-    }
-    view.objects('peers').forEach(_notePeer);
     final json = view.object('end');
+    if (view.object('roster') case final next? when json == null && end == null) _applyRoster(next, now);
+    if (roster == null) {
+      for (final exchange in exchanges.values) {
+        exchange.connected = false;
+      }
+      view.objects('peers').forEach(_notePeer);
+    }
     if (json == null) {
+      canAdd = view.flag('canAdd');
+      if (view.object('room') case final next?) room = CallRoom(next.string('url'), next.string('token'));
       _ticket = view.optionalString('ticket') ?? _ticket;
       isOpen = view.flag('joinable');
       if (_node?.maxAbsence != null) _maxTalkMs = view.optionalInteger('maxTalkMs');
@@ -259,6 +319,7 @@ final class Leg {
       'peerSeen': peerExchange != null,
       'answered': answeredAt != null,
       'busy': _busy,
+      'group': roster?.fields,
       'talkMs': talkMs(now),
       if (answeredAt case final start? when node.maxAbsence != null) ...{
         'keepsTicket': true,

@@ -39,7 +39,7 @@ final class MessageLimits {
   }
 
   /// Counts a message of the app, or throws. [waiting] has the earlier messages for the same receiver.
-  void admit(SizedText text, Iterable<SizedText> waiting) {
+  void admit(SizedText text, Iterable<SizedText> waiting, {int copies = 1}) {
     if (!waiting.hasRoomFor(text)) {
       throw const RingfleetException(
         ErrorCode.limitExceeded,
@@ -47,7 +47,7 @@ final class MessageLimits {
         cause: 'MESSAGE_BACKLOG',
       );
     }
-    final wait = _admitted.take(text, _session.scheduler.now);
+    final wait = _admitted.take(text, _session.scheduler.now, copies);
     if (wait == 0) return;
     throw RingfleetException(
       ErrorCode.limitExceeded,
@@ -71,8 +71,8 @@ final class _Bucket {
   final int burst;
   double _fullAt = 0;
 
-  int take(SizedText text, int now) {
-    final next = max(_fullAt, now.toDouble()) + (1 + text.bytes ~/ 2048) * _frameMs;
+  int take(SizedText text, int now, [int copies = 1]) {
+    final next = max(_fullAt, now.toDouble()) + (1 + text.bytes ~/ 2048) * copies * _frameMs;
     final wait = (next - now - burst * _frameMs).ceil();
     if (wait > 0) return wait;
     _fullAt = next;

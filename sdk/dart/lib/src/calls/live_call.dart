@@ -13,8 +13,11 @@ import '../wire/view.dart';
 import 'exchange.dart';
 import 'ice_cache.dart';
 import 'leg.dart';
+import 'limits.dart';
 import 'media.dart';
+import 'membership.dart';
 import 'phone.dart';
+import 'roster.dart';
 
 /// One call on this device. It connects the call's invitations, legs and messages to the session and to the app.
 final class LiveCall implements Call {
@@ -22,7 +25,7 @@ final class LiveCall implements Call {
   LiveCall(this._phone, List<InvitationRecord> records)
     : _session = _phone.session,
       key = records.first.invitation.key,
-      _outbox = Outbox(isCaller: records.first is Outgoing) {
+      pair = Link(isCaller: records.first is Outgoing) {
     _use(records);
   }
 
@@ -30,7 +33,7 @@ final class LiveCall implements Call {
 
   final Phone _phone;
   final Session _session;
-  final Outbox _outbox;
+  late final membership = Membership(this, _phone);
   final peerJoined = Events<void>();
   late final ice = IceCache(_phone.queries, clock);
   final _media = Media();
@@ -39,6 +42,9 @@ final class LiveCall implements Call {
   final _peerChanges = Events<PeerState>();
   final _answered = Completer<Outcome>();
   final _ended = Completer<CallEnd>();
+
+  /// The link of the call of two. When the call becomes a group, it continues as the link to that member.
+  Link pair;
 
   /// The legs that decide the outcome.
   late List<Leg> _legs;
@@ -74,6 +80,11 @@ final class LiveCall implements Call {
   CallEnd? end;
 
   Leg get leg => _main;
+
+  /// The links over which media can be negotiated.
+  Iterable<Link> get links => _allLinks.where((link) => link == pair || link.exchange != null);
+
+  Iterable<Link> get _allLinks => _main.roster?.links ?? [pair];
 
   Clock get clock => _session.scheduler.clock;
 
@@ -152,13 +163,27 @@ final class LiveCall implements Call {
   }
 
   @override
-  Future<bool> send(String text) {
+  Future<bool> send(String text, {String? to}) {
+    // While a team rings, its link leads to all its members.
+    final onlyPeer = outcome != null || _legs.length == 1;
+    bool receives(Link link) => switch (link.seat) {
+      final seat? => to == null ? seat.known : to == seat.member.user,
+      null => to == null || (to == peer && onlyPeer),
+    };
+    return sendOver([..._allLinks.where(receives)], text);
+  }
+
+  /// A receiver whose outbox is full misses the text. That is an error only if no outbox has room.
+  Future<bool> sendOver(List<Link> receivers, String text) {
     final message = _phone.limits.check(text);
-    if (_hungUp || end != null) return Future.value(false);
-    _phone.limits.admit(message, _outbox.backlog(_main.peerExchange));
-    final delivered = _outbox.add(message);
+    if (_hungUp || end != null || receivers.isEmpty) return Future.value(false);
+    Iterable<SizedText> backlog(Link link) =>
+        link.outbox.backlog(link.seat == null ? _main.peerExchange : link.exchange);
+    final free = [...receivers.where((link) => backlog(link).hasRoomFor(message))];
+    _phone.limits.admit(message, backlog(free.firstOrNull ?? receivers.first), copies: free.length);
+    final receipts = Future.wait([for (final link in free) link.outbox.add(message)]);
     update();
-    return delivered;
+    return receipts.then((delivered) => free.length == receivers.length && !delivered.contains(false));
   }
 
   @override
@@ -175,6 +200,7 @@ final class LiveCall implements Call {
         final Incoming incoming => incoming.refuse(repaired),
       });
     }
+    membership.cancelAdds();
     update();
     return ended;
   }
@@ -192,14 +218,20 @@ final class LiveCall implements Call {
     if (_hungUp || outcome != null || record is Incoming || !offer.isRinging) return;
     isAudioOnly = !video;
     _use([offer]);
-    _outbox.keepThrough = 0;
+    pair.outbox.keepThrough = 0;
     unawaited(offer.accept());
   }
 
   void _use(List<InvitationRecord> records) {
     _legs = [
       for (final record in records)
-        Leg(record..onStep = update, _media, callWaiting: _phone.callWaiting, onPeerJoined: _followPeer),
+        Leg(
+          record..onStep = update,
+          _media,
+          callWaiting: _phone.callWaiting,
+          onPeerJoined: _followPeer,
+          pair: () => pair,
+        ),
     ];
     _main = _legs.first;
     _open.addAll(_legs);
@@ -207,7 +239,8 @@ final class LiveCall implements Call {
   }
 
   void _followPeer() {
-    _outbox.restart();
+    pair.outbox.giveUp();
+    pair = Link();
     peerJoined.add(null);
   }
 
@@ -229,16 +262,21 @@ final class LiveCall implements Call {
 
   void receiveMessage(Leg leg, Json message) {
     final peerLegId = message.integer('peerLegId');
-    final exchange = leg.exchanges.values.where((exchange) => exchange.legId == peerLegId).firstOrNull;
+    final from = message.optionalString('peer') ?? leg.record.peer;
+    final link = leg.roster == null && from == leg.record.peer ? pair : leg.roster?.seats[from]?.link;
+    if (link == null) return;
+    final exchange = _exchanges(leg, link).where((exchange) => exchange.legId == peerLegId).firstOrNull;
     // After the answer, other members of a team may still ring for a moment.
     if (exchange == null || (outcome == null ? leg.end != null : leg != _main)) return;
-    exchange.acknowledge(_outbox, message.integer('ack'), _now);
+    exchange.acknowledge(link.outbox, message.integer('ack'), _now);
     if (message.optionalInteger('seq') case final seq?) {
-      if (leg.end == null) _inbox.offer(exchange, seq, message.string('text'), leg.record.peer);
-      _sendMessage(leg, exchange, {'ack': exchange.received});
+      if (leg.end == null) _inbox.offer(exchange, seq, message.string('text'), from);
+      _sendMessage(leg, link, exchange, {'ack': exchange.received});
     }
     update();
   }
+
+  Iterable<Exchange> _exchanges(Leg leg, Link link) => link.seat == null ? leg.exchanges.values : [?link.exchange];
 
   /// Does what is due.
   void update() {
@@ -246,11 +284,14 @@ final class LiveCall implements Call {
     if (outcome == null) _decideOutcome();
     for (final leg in outcome == null ? _legs : [_main]) {
       if (_graceMs == null || leg.end != null) continue;
-      for (final exchange in leg.exchanges.values) {
-        _sendMessages(leg, exchange);
+      for (final link in leg.roster?.links ?? [pair]) {
+        for (final exchange in _exchanges(leg, link)) {
+          _sendMessages(leg, link, exchange);
+        }
       }
     }
     if (end == null) _publish();
+    membership.announceJoins();
     _phone.updated(this);
   }
 
@@ -271,26 +312,31 @@ final class LiveCall implements Call {
     _main = taken ?? _legs.where((leg) => leg.record.state == InvitationState.accepting).firstOrNull ?? _legs.first;
     if (taken == null && (_holds > 0 || _legs.any((leg) => leg.end == null))) return;
     final deciding = taken ?? _legs.reduce((a, b) => b.endedAt > a.endedAt ? b : a);
-    if (taken != null) {
-      if (taken.side == Side.caller) _outbox.keepThrough = _outbox.lastSeq;
+    if (taken?.roster != null) {
+      // The other invitations of an open call continue as adds.
+      for (final leg in _legs.where((leg) => leg != taken && leg.end == null)) {
+        _updateLeg(leg..endUnanswered(_now));
+      }
+    } else if (taken != null) {
+      if (taken.side == Side.caller) pair.outbox.keepThrough = pair.outbox.lastSeq;
       _inbox.retain(taken.peerExchange);
     }
     _answered.complete(outcome = deciding.record.outcome);
   }
 
-  void _sendMessages(Leg leg, Exchange exchange) {
-    for (var message = exchange.next(_outbox, _now); message != null; message = exchange.next(_outbox, _now)) {
+  void _sendMessages(Leg leg, Link link, Exchange exchange) {
+    for (var message = exchange.next(link.outbox, _now); message != null; message = exchange.next(link.outbox, _now)) {
       if (_phone.limits.pace(message) case final pause when pause > 0) {
         _session.scheduler.wakeIn(pause);
         break;
       }
-      _sendMessage(leg, exchange, {'seq': exchange.markSent(_now), 'text': message.text});
+      _sendMessage(leg, link, exchange, {'seq': exchange.markSent(_now), 'text': message.text});
     }
     if (exchange.repeatAt case final time?) _session.scheduler.wakeAt(time);
   }
 
-  void _sendMessage(Leg leg, Exchange exchange, Frame fields) => _session.send({
-    'callMessage': {'invitationId': leg.id, 'peerLegId': exchange.legId, ...fields},
+  void _sendMessage(Leg leg, Link link, Exchange exchange, Frame fields) => _session.send({
+    'callMessage': {'invitationId': leg.id, 'peerLegId': exchange.legId, 'peer': link.seat?.member.user, ...fields},
   });
 
   /// Tells the app what has changed.
@@ -300,17 +346,26 @@ final class LiveCall implements Call {
       if (next != null && next != peerState) _peerChanges.add(peerState = next);
     }
     if ((outcome, _main.finalEnd) case (final outcome?, final legEnd?)) end = _describe(legEnd, outcome);
-    if (end != null || peerState == PeerState.unsupported) _outbox.giveUp();
+    if (end != null || peerState == PeerState.unsupported) {
+      for (final link in _allLinks) {
+        link.outbox.giveUp();
+      }
+    }
     final before = state;
     state = _currentState;
     final lasting = (_media.state, _media.held, _main.peerHeld, _main.isOpen, _main.endsAt);
-    final audio = (_media.muted, _media.speaker);
-    final properties = (state, peerState, _main, id, content, outcome, peerName, peerPicture, video, lasting, audio);
+    membership.publish();
+    final group = (membership.list, _main.roster?.id, _main.canAdd, _main.room);
+    final details = (lasting, group, _media.muted, _media.speaker);
+    final properties = (state, peerState, _main, id, content, outcome, peerName, peerPicture, video, details);
     if (properties == _published) return;
     _published = properties;
     _changes.add(state);
     if (end case final end?) {
-      _outbox.clear();
+      for (final link in _allLinks) {
+        link.outbox.clear();
+      }
+      membership.close();
       _inbox.close();
       _changes.close();
       _peerChanges.close();

@@ -24,6 +24,7 @@ final class Phone extends SessionPart {
     this.limits, {
     required this.callWaiting,
     required this.joinable,
+    required this.groups,
     required this.onChange,
     required this.onTurnedAway,
   }) : session = _invitations.session;
@@ -39,6 +40,7 @@ final class Phone extends SessionPart {
   final MessageLimits limits;
   final bool callWaiting;
   final bool joinable;
+  final bool groups;
   final void Function() onChange;
   final void Function(TurnedAway call) onTurnedAway;
 
@@ -98,12 +100,14 @@ final class Phone extends SessionPart {
   LiveCall callOf(Incoming offer) => _owners[offer] ?? _add([offer]);
 
   /// Returns the call with these users. [invite] sends its invitations, unless such a call already exists.
-  Call call(Set<String> users, List<Outgoing> Function() invite, {required bool video}) {
-    bool isFromUsers(Incoming offer) => users.contains(offer.peer) && !offer.isSeparate;
+  Call call(Set<String> users, List<Outgoing> Function() invite, {required bool video, bool open = false}) {
+    bool isFromUsers(Incoming offer) => users.contains(offer.peer) && !offer.isSeparate && !open;
     bool isSame(LiveCall call) => switch (call.record) {
       final Incoming offer => isFromUsers(offer) && !offer.isRinging,
-      Outgoing() =>
-        call.invitations.length == users.length && users.containsAll(call.invitations.map((member) => member.peer)),
+      Outgoing(:final opensCall) =>
+        opensCall == open &&
+            call.invitations.length == users.length &&
+            users.containsAll(call.invitations.map((member) => member.peer)),
     };
     final unanswered = calls.where((call) => call.outcome == null && call.state != CallState.ending);
     if (unanswered.where(isSame).firstOrNull case final call?) return call;
@@ -182,6 +186,9 @@ final class Phone extends SessionPart {
 
   @override
   bool get hasMedia => _engaged.any((call) => call.leg.media.hasConnected);
+
+  @override
+  Frame loginFields({required bool resume, required int room}) => {'groups': groups};
 
   @override
   void loggingOut() {

@@ -43,7 +43,7 @@ final class Crossing {
 
   Outgoing? _crossedBy(Incoming offer) => _invitations.live.whereType<Outgoing>().where((own) {
     final unanswered = own.state == InvitationState.sending || own.state == InvitationState.ringing;
-    return own.peer == offer.peer && unanswered && !offer.isSeparate && !own.isConference && mayJoin(own);
+    return own.peer == offer.peer && unanswered && !offer.isSeparate && !own.isSeparate && mayJoin(own);
   }).firstOrNull;
 
   Future<void>? _begin(Incoming offer, Outgoing own) {

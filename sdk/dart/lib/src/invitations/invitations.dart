@@ -1,6 +1,7 @@
 import 'dart:async';
 import 'dart:math';
 
+import '../calls/causes.dart';
 import '../exception.dart';
 import '../invitation.dart';
 import '../outcome.dart';
@@ -76,10 +77,16 @@ final class Invitations extends SessionPart {
     (after ?? Future<void>.value()).then((_) {
       if (request != null) _requests.start(request);
       if (error != null && record.outcome == null) _apply(record, record.machine.fail(error));
+      _failIfUnsupported(record);
     });
     session.wake();
     _apply(record, Step.none);
     return record;
+  }
+
+  void _failIfUnsupported(Outgoing record) {
+    if (record.outcome != null || !record.isUnsupported) return;
+    _apply(record, record.machine.fail(ErrorCode.forbidden), callError('GROUPS_UNSUPPORTED'));
   }
 
   void cancel(Outgoing record) {
@@ -328,7 +335,8 @@ final class Invitations extends SessionPart {
   void tick() {
     if (live.isNotEmpty) session.scheduler.wakeIn(1000); // Each tick looks for sleep.
     for (final record in _requests.firstSends.map((request) => request.record).whereType<Outgoing>()) {
-      if (record.machine.ending || !session.scheduler.isDue(record.sendUntil)) continue;
+      _failIfUnsupported(record);
+      if (record.machine.ended || record.machine.ending || !session.scheduler.isDue(record.sendUntil)) continue;
       _isUnsent(record) ? _apply(record, record.machine.fail(ErrorCode.unavailable)) : cancel(record);
     }
     if (session.welcome == null) return;

@@ -4,6 +4,7 @@ import 'dart:math';
 import '../events.dart';
 import '../exception.dart';
 import '../invitation.dart';
+import '../members.dart';
 import '../outcome.dart';
 import '../wire/checks.dart';
 import '../wire/ids.dart';
@@ -31,6 +32,9 @@ sealed class InvitationRecord {
   bool video = false;
   Outcome? outcome;
   int? endedAt;
+
+  /// The members of the group call into which the invitation leads.
+  Json? roster;
 
   /// When the current stage ends by itself.
   int? deadline;
@@ -89,7 +93,11 @@ sealed class InvitationRecord {
     if (view.peerName.isNotEmpty) peerName = view.peerName;
     if (view.peerPicture.isNotEmpty) peerPicture = view.peerPicture;
     video |= view.video;
+    roster ??= view.roster;
   }
+
+  Member asMember(MemberState state, {bool held = false}) =>
+      Member(peer, state, name: peerName, picture: peerPicture, held: held);
 
   /// Moves the deadlines earlier by the length of the sleep, because the monotonic clock was stopped meanwhile.
   void countSleep() {
@@ -126,7 +134,15 @@ sealed class InvitationRecord {
 
 /// The options of an invitation. The constructor throws if a node would reject them.
 final class Terms {
-  Terms(this.content, this.channelId, this.expire, this.noResponse, {required this.video}) {
+  Terms(
+    this.content,
+    this.channelId,
+    this.expire,
+    this.noResponse, {
+    required this.video,
+    this.addTo,
+    this.opensCall = false,
+  }) {
     checkText('content', content, maxTextBytes);
     checkText('channelId', channelId, maxChannelBytes);
     checkTimer('expire', expire);
@@ -138,6 +154,10 @@ final class Terms {
   final Duration? expire;
   final Duration? noResponse;
   final bool video;
+
+  /// The id of this device's leg in the call to which the invitation adds its callee.
+  final String? addTo;
+  final bool opensCall;
 }
 
 final class Outgoing extends InvitationRecord implements OutgoingInvitation {
@@ -176,7 +196,15 @@ final class Outgoing extends InvitationRecord implements OutgoingInvitation {
   @override
   bool get calleeOffline => sawOffline && state == InvitationState.sending;
 
-  bool get isConference => group?.isOpen ?? false;
+  bool get opensCall => _terms.opensCall;
+
+  bool get _leadsIntoGroup => opensCall || _terms.addTo != null;
+
+  /// Whether the invitation never merges with one that crosses it.
+  bool get isSeparate => _leadsIntoGroup || (group?.isOpen ?? false);
+
+  /// Whether the connected node must not get the Send, because it would ring the callee for a call of two.
+  bool get isUnsupported => _leadsIntoGroup && owner.session.welcome?.hasGroups == false;
 
   Frame get sendFields => {
     'key': key,
@@ -185,7 +213,9 @@ final class Outgoing extends InvitationRecord implements OutgoingInvitation {
     'channelId': channelId,
     'video': video,
     'group': group?.id,
-    'conference': isConference,
+    'conference': isSeparate && !_leadsIntoGroup,
+    'addTo': _terms.addTo,
+    'open': opensCall,
     if (_terms.expire != null || _terms.noResponse != null)
       'timers': {'expireMs': _terms.expire?.inMilliseconds, 'noResponseMs': _terms.noResponse?.inMilliseconds},
   };
@@ -248,7 +278,7 @@ final class Incoming extends InvitationRecord implements IncomingInvitation {
   @override
   void describe(View view) {
     super.describe(view);
-    isSeparate |= view.separate;
+    isSeparate |= view.separate || roster != null;
     if (view.interrupts) markInterrupting();
   }
 

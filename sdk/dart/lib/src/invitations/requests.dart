@@ -76,6 +76,7 @@ final class Requests {
     final now = _session.scheduler.now;
     if (resetWait) request._wait = _minWaitMs;
     if (request.record case final Outgoing outgoing when request.kind == RequestKind.send) {
+      if (outgoing.isUnsupported) return;
       if (request.maybeReceived || request.isRecovery) request._fields['resumed'] = outgoing.resumed;
     }
     request

@@ -2,12 +2,14 @@ import 'dart:async';
 
 import '../call.dart';
 import '../calls/live_call.dart';
+import '../calls/roster.dart';
+import '../exception.dart';
 import '../ice.dart';
 import '../lasting.dart';
+import '../members.dart';
 import '../platform/clock.dart';
 import 'negotiation.dart';
 import 'peer_connection.dart';
-import 'signal.dart';
 
 /// Negotiates a WebRTC connection over [call], restarts ICE when the path is lost, and closes the connection when the
 /// call ends. It applies the node's ICE servers, reports the media to the call, and sends no media during a hold.
@@ -16,41 +18,112 @@ import 'signal.dart';
 /// the accept, and again whenever the other side has reloaded or moved.
 ///
 /// [onError] is called if [open] or the negotiation has failed. That connection then negotiates no more. The default
-/// hangs up, and passes the error to the zone.
+/// passes the error to the zone, and hangs up a call of two.
+///
+/// An app with the option `groups` uses [connectMembers] instead. In a group this function connects no further member,
+/// and reports an error with the cause `GROUPS_UNSUPPORTED`.
 void connect(
   Call call,
   FutureOr<PeerConnection> Function(PeerObserver observer) open, {
   void Function(Object error, StackTrace stack)? onError,
-}) {
-  bool isOver() => call.state == CallState.ending || call.state == CallState.ended;
-  if (isOver()) return;
+}) => _Connector(
+  call,
+  (_, observer) => open(observer),
+  onError == null ? null : (_, error, stack) => onError(error, stack),
+  pairOnly: true,
+).start();
 
-  void hangUp(Object error, StackTrace stack) {
-    call.hangUp().ignore();
-    Zone.current.handleUncaughtError(error, stack);
+/// Does the same as [connect] with one connection for each member, in a call of two and in a group.
+///
+/// [open] is called after [GroupCall.members] has listed the user, and again whenever that user has reloaded, moved or
+/// come back. The connection is closed when the user leaves. A failure in a group affects only that connection.
+void connectMembers(
+  Call call,
+  FutureOr<PeerConnection> Function(String user, PeerObserver observer) open, {
+  void Function(String user, Object error, StackTrace stack)? onError,
+}) => _Connector(call, open, onError, pairOnly: false).start();
+
+/// Keeps one negotiation for each link of a call.
+final class _Connector {
+  _Connector(this._call, this._open, this._onError, {required this.pairOnly});
+
+  static const _groupError = RingfleetException(
+    ErrorCode.forbidden,
+    'connect makes one connection, but this call is a group: use connectMembers',
+    cause: 'GROUPS_UNSUPPORTED',
+  );
+
+  final Call _call;
+  final FutureOr<PeerConnection> Function(String user, PeerObserver observer) _open;
+  final void Function(String user, Object error, StackTrace stack)? _onError;
+  final bool pairOnly;
+  final _negotiations = <Link, Negotiation>{};
+  final _subscriptions = <StreamSubscription<void>>[];
+
+  /// Stands for the other side if the call is the app's own implementation of [Call].
+  late final _onlyLink = Link();
+  var _hasRejectedGroup = false;
+
+  /// After a hang-up the end may wait for a connection to the node, but the media must stop at once.
+  bool get _isOver => _call.state == CallState.ending || _call.state == CallState.ended;
+
+  bool get _isGroup => _call is LiveCall && _call.leg.roster != null;
+
+  Iterable<Link> get _links =>
+      _call is LiveCall ? _call.links.where((link) => !pairOnly || link == _call.pair) : [_onlyLink];
+
+  void start() {
+    if (_isOver) return;
+    _call.iceConfiguration().ignore(); // The call keeps the result for the first offer.
+    _subscriptions.addAll([
+      _call.messages.listen(_receive),
+      for (final events in <Stream<void>>[_call.peerJoins, _call.memberJoins, _call.changes])
+        events.listen((_) => _update()),
+    ]);
+    _update();
   }
 
-  final clock = call is LiveCall ? call.clock : Clock.system();
-  Negotiation begin() => Negotiation(call, clock, onError ?? hangUp)..start(open);
+  void _receive(TextMessage message) {
+    _followLinks();
+    for (final negotiation in _negotiations.values) {
+      negotiation.receive(message);
+    }
+  }
 
-  call.iceConfiguration().ignore(); // The call keeps the result for the first offer.
-  var negotiation = begin();
-  final subscriptions = <StreamSubscription<void>>[];
-  subscriptions.addAll([
-    call.messages.listen((message) {
-      if (Signal.parse(message.text) case final signal?) negotiation.receive(signal, from: message.from);
-    }),
-    call.peerJoins.listen((_) {
-      negotiation.close();
-      negotiation = begin();
-    }),
-    call.changes.listen((_) {
-      if (!isOver()) return negotiation.followHold();
-      // After a hang-up the end may wait for a connection to the node, but the media must stop at once.
-      negotiation.close();
-      for (final subscription in subscriptions) {
+  void _update() {
+    _followLinks();
+    for (final negotiation in _negotiations.values) {
+      negotiation.followHold();
+    }
+    if (_isOver) {
+      for (final subscription in _subscriptions) {
         subscription.cancel();
       }
-    }),
-  ]);
+    } else if (pairOnly && _isGroup && !_hasRejectedGroup) {
+      _hasRejectedGroup = true;
+      _fail(_call.peer, _groupError, StackTrace.current);
+    }
+  }
+
+  void _followLinks() {
+    final links = {if (!_isOver) ..._links};
+    for (final link in _negotiations.keys.toSet().difference(links)) {
+      _negotiations.remove(link)?.close();
+    }
+    for (final link in links) {
+      _negotiations[link] ??= _begin(link);
+    }
+  }
+
+  Negotiation _begin(Link link) {
+    final clock = _call is LiveCall ? _call.clock : Clock.system();
+    final negotiation = Negotiation(_call, link, clock, _fail);
+    return negotiation..start((observer) => _open(negotiation.user, observer));
+  }
+
+  void _fail(String user, Object error, StackTrace stack) {
+    if (_onError != null) return _onError(user, error, stack);
+    if (!_isGroup) _call.hangUp().ignore();
+    Zone.current.handleUncaughtError(error, stack);
+  }
 }

@@ -2,6 +2,9 @@ import 'dart:async';
 import 'dart:convert';
 
 import '../call.dart';
+import '../calls/limits.dart';
+import '../calls/live_call.dart';
+import '../calls/roster.dart';
 import '../exception.dart';
 import '../ice.dart';
 import '../lasting.dart';
@@ -16,7 +19,7 @@ import 'signal.dart';
 /// Only the side that has the turn makes an offer, so offers never collide. This is safe because a call delivers its
 /// messages in order and exactly once.
 final class Negotiation implements PeerObserver {
-  Negotiation(this._call, this._clock, this._onError);
+  Negotiation(this._call, this._link, this._clock, this._onError);
 
   /// A path that is only disconnected often recovers by itself within this time.
   static const _firstRestart = Duration(seconds: 3);
@@ -25,9 +28,13 @@ final class Negotiation implements PeerObserver {
   static const _askAgain = Duration(seconds: 1);
 
   final Call _call;
+  final Link _link;
   final Clock _clock;
-  final void Function(Object error, StackTrace stack) _onError;
+  final void Function(String user, Object error, StackTrace stack) _onError;
   Future<void> _queue = Future.value();
+
+  /// The signals in the queue, by their senders.
+  final _waiting = <String, List<SizedText>>{};
 
   /// Null until the first task of the queue has opened the connection.
   PeerConnection? _opened;
@@ -47,8 +54,12 @@ final class Negotiation implements PeerObserver {
 
   PeerConnection get _connection => _opened!;
 
+  String get user => _link.seat?.member.user ?? _call.peer;
+
+  void _report({required bool connected}) => _call.reportMedia(connected: connected, user: user);
+
   void start(FutureOr<PeerConnection> Function(PeerObserver observer) open) {
-    _call.reportMedia(connected: false);
+    _report(connected: false);
     _enqueue(() async {
       if (await _call.answered is! Accepted) _stopped = true;
       if (_stopped) return;
@@ -58,24 +69,39 @@ final class Negotiation implements PeerObserver {
       followHold();
       // The caller asks for the turn, and the callee gives it unasked. Either message starts the negotiation, in case
       // an app's own listener has consumed the other message.
-      _needsOffer = _call.direction == CallDirection.outgoing;
-      _owesTurn = !_needsOffer;
+      _owesTurn = _link.seat?.leads ?? _call.direction == CallDirection.incoming;
+      _needsOffer = !_owesTurn;
     });
   }
 
-  void followHold() => _hold?.set(paused: _call.held || _call.peerHeld);
+  void followHold() => _hold?.set(paused: _call.held || (_link.seat?.member.held ?? _call.peerHeld));
 
   void close() {
     _stopped = _closed = true;
     _restartTimer?.cancel();
     _hold?.close();
     _opened?.close().ignore();
-    _call.reportMedia(connected: false);
+    _report(connected: false);
   }
 
-  void receive(Signal signal, {required String from}) => _enqueue(() async {
-    // Any member of a team can send messages while the call rings, but only the member who has accepted gets media.
-    if (from != _call.peer) return;
+  /// Drops a signal if its sender has more signals waiting than any negotiation needs.
+  void receive(TextMessage message) {
+    if (_stopped || (_link.seat != null && message.from != user)) return;
+    final (signal, text, waiting) = (
+      Signal.parse(message.text),
+      SizedText(message.text),
+      _waiting[message.from] ??= [],
+    );
+    if (signal == null || !waiting.hasRoomFor(text)) return;
+    waiting.add(text);
+    _enqueue(() async {
+      waiting.remove(text);
+      // Any member of a team can send messages while the call rings, but only the member who has accepted gets media.
+      if (message.from == user) await _handle(signal);
+    });
+  }
+
+  Future<void> _handle(Signal signal) async {
     switch (signal.kind) {
       case 'ask':
         _owesTurn = true;
@@ -95,7 +121,7 @@ final class Negotiation implements PeerObserver {
           // A candidate may be out of date after an ICE restart, and the other candidates may still work.
         }
     }
-  });
+  }
 
   @override
   void onCandidate(IceCandidate candidate) => _enqueue(
@@ -119,7 +145,7 @@ final class Negotiation implements PeerObserver {
   @override
   void onPathState(PathState state) {
     if (_closed) return;
-    _call.reportMedia(connected: state == PathState.connected);
+    _report(connected: state == PathState.connected);
     if (state == PathState.connected) {
       _restartTimer?.cancel();
       _restartTimer = null;
@@ -147,7 +173,7 @@ final class Negotiation implements PeerObserver {
     } on Object catch (error, stack) {
       if (_stopped) return;
       _stopped = true;
-      _onError(error, stack);
+      _onError(user, error, stack);
     }
   });
 
@@ -192,7 +218,8 @@ final class Negotiation implements PeerObserver {
   Future<void> _send(String kind, [Map<String, Object?> fields = const {}]) async {
     while (!_stopped) {
       try {
-        return _call.send(jsonEncode({'webrtc': kind, ...fields})).ignore();
+        final text = jsonEncode({'webrtc': kind, ...fields});
+        return (_call is LiveCall ? _call.sendOver([_link], text) : _call.send(text)).ignore();
       } on RingfleetException catch (error) {
         if (error.cause != 'MESSAGE_RATE' && error.cause != 'MESSAGE_BACKLOG') rethrow;
         await _sleep(_sendAgain);

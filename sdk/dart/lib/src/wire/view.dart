@@ -94,6 +94,7 @@ final class View {
   String get peerName => _json.string(side == Side.caller ? 'calleeName' : 'callerName');
   String get peerPicture => _json.string(side == Side.caller ? 'calleePicture' : 'callerPicture');
   bool get video => _json.flag('video');
+  Json? get roster => _json.object('roster');
   bool get separate => _json.flag('separate');
   bool get interrupts => _json.flag('interrupts');
   String get content => _json.string('content');

@@ -16,24 +16,33 @@ final class Talk {
   /// [configuration] is passed to [FlutterConnection.open].
   ///
   /// [onError] is called if the microphone is denied or the negotiation fails. The default logs the error and hangs up.
+  /// In a group, a failure of one member's connection goes to [onMemberError] instead.
   Talk(this.call, {Map<String, Object?> configuration = const {}, void Function(Object error)? onError}) {
     _onError = onError ?? _hangUp;
-    connect(call, (observer) => _enqueue(() => _open(observer, configuration)), onError: (error, _) => _onError(error));
+    connectMembers(
+      call,
+      (user, observer) => _enqueue(() => _open(user, observer, configuration)),
+      onError: (user, error, _) => _fail(user, error),
+    );
     call.changes.listen((_) => _follow());
     _follow();
   }
 
   final Call call;
+
+  /// Called if the connection to one member of a group has failed. The default logs the error.
+  void Function(String user, Object error) onMemberError = (user, error) =>
+      debugPrint('ringfleet: the media of $user has failed: $error');
   late final void Function(Object error) _onError;
   final _changes = StreamController<void>.broadcast();
 
   /// Devices are opened and released one after the other, so that a hang-up also frees a device that is still opening.
   Future<void> _queue = Future.value();
-  FlutterConnection? _connection;
+  final _connections = <String, FlutterConnection>{};
+  final _renderers = <String, RTCVideoRenderer>{};
   MediaStream? _microphone;
   MediaStream? _camera;
   RTCVideoRenderer? _localVideo;
-  RTCVideoRenderer? _remoteVideo;
   Object? _cameraError;
 
   /// Null until the user chooses.
@@ -47,7 +56,14 @@ final class Talk {
   Stream<void> get changes => _changes.stream;
 
   /// The other side's picture for an [RTCVideoView], or null if the other side has sent no video.
-  RTCVideoRenderer? get remoteVideo => _isOver || _remoteVideo?.srcObject == null ? null : _remoteVideo;
+  /// In a group it is the first of [memberVideos].
+  RTCVideoRenderer? get remoteVideo => memberVideos.values.firstOrNull;
+
+  /// The pictures of the members who have sent video, by user.
+  Map<String, RTCVideoRenderer> get memberVideos => {
+    for (final MapEntry(key: user, value: renderer) in _renderers.entries)
+      if (!_isOver && renderer.srcObject != null && _connections[user]?.isClosed == false) user: renderer,
+  };
 
   /// This side's picture, or null while the camera is off.
   RTCVideoRenderer? get localVideo => _isOver || !cameraOn || _camera == null ? null : _localVideo;
@@ -63,7 +79,10 @@ final class Talk {
     _wantsCamera = on;
     _follow();
     _run(() async {
-      if (_connection != null && await _startCamera()) await _send(_camera);
+      if (_connections.isEmpty || !await _startCamera()) return;
+      for (final MapEntry(key: user, value: connection) in _connections.entries) {
+        await _send(connection, _camera).catchError((Object error) => _fail(user, error));
+      }
     });
   }
 
@@ -75,17 +94,18 @@ final class Talk {
   static bool get _isPhone =>
       !kIsWeb && const {TargetPlatform.android, TargetPlatform.iOS}.contains(defaultTargetPlatform);
 
-  Future<PeerConnection> _open(PeerObserver observer, Map<String, Object?> configuration) async {
-    _remoteVideo?.srcObject = null;
+  Future<PeerConnection> _open(String user, PeerObserver observer, Map<String, Object?> configuration) async {
+    _renderers[user]?.srcObject = null;
     _microphone ??= await openMicrophone();
     await _startCamera();
     _speaker = null; // Opening the microphone may have changed the route.
     _follow();
-    final connection = _connection = await FlutterConnection.open(observer, configuration: configuration);
-    connection.rtc.onTrack = (event) => _run(() => _show(event, connection));
+    final connection = _connections[user] = await FlutterConnection.open(observer, configuration: configuration);
+    connection.rtc.onTrack = (event) =>
+        _run(() => _show(user, event, connection).catchError((Object error) => _fail(user, error)));
     try {
-      await _send(_microphone);
-      await _send(_camera);
+      await _send(connection, _microphone);
+      await _send(connection, _camera);
     } on Object {
       await connection.close();
       rethrow;
@@ -110,16 +130,16 @@ final class Talk {
   }
 
   /// Both tracks are sent in the microphone's stream, so that the other side synchronizes them.
-  Future<void> _send(MediaStream? source) async {
-    if (source != null && !_connection!.isClosed) {
-      await _connection!.rtc.addTrack(source.getTracks().first, _microphone!);
+  Future<void> _send(FlutterConnection connection, MediaStream? source) async {
+    if (source != null && !connection.isClosed) {
+      await connection.rtc.addTrack(source.getTracks().first, _microphone!);
     }
   }
 
-  Future<void> _show(RTCTrackEvent event, FlutterConnection connection) async {
+  Future<void> _show(String user, RTCTrackEvent event, FlutterConnection connection) async {
     // A phone plays audio by itself, but a browser plays it only through a renderer.
     if (event.track.kind != 'video' && !kIsWeb) return;
-    final renderer = _remoteVideo ??= await newRenderer();
+    final renderer = _renderers[user] ??= await newRenderer();
     if (!connection.isClosed) renderer.srcObject = event.streams.firstOrNull;
     _changes.add(null);
   }
@@ -148,8 +168,13 @@ final class Talk {
     release(_microphone),
     release(_camera),
     ?_localVideo?.dispose(),
-    ?_remoteVideo?.dispose(),
+    for (final renderer in _renderers.values) renderer.dispose(),
   ]).whenComplete(_changes.close);
+
+  /// A missing microphone concerns the whole call.
+  void _fail(String user, Object error) {
+    if (!_isOver) call.groupId.isEmpty || _microphone == null ? _onError(error) : onMemberError(user, error);
+  }
 
   void _hangUp(Object error) {
     debugPrint('ringfleet: the media of a call has failed: $error');

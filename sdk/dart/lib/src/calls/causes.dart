@@ -1,0 +1,15 @@
+import '../exception.dart';
+
+/// Returns the error of a join or an add that has failed with [cause].
+RingfleetException callError(String cause) {
+  final (code, message) = switch (cause) {
+    'NOT_JOINABLE' => (ErrorCode.forbidden, 'both apps need the option joinable, and nodes that know it'),
+    'GROUPS_UNSUPPORTED' => (ErrorCode.forbidden, 'all apps need the option groups, and nodes that know it'),
+    'MEMBER_REMOVED' => (ErrorCode.forbidden, 'the back end has removed the user from this call'),
+    'CALL_FULL' => (ErrorCode.limitExceeded, 'a call has at most 16 users'),
+    'SEND_RATE' => (ErrorCode.limitExceeded, 'this user calls and joins too fast'),
+    'CALL_MOVED' => (ErrorCode.notFound, 'another device has just taken over the call'),
+    _ => (ErrorCode.notFound, 'the user has no such active call in which all apps are joinable'),
+  };
+  return RingfleetException(code, message, cause: cause);
+}

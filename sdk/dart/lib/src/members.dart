@@ -1,0 +1,104 @@
+import 'call.dart';
+import 'calls/causes.dart';
+import 'calls/live_call.dart';
+import 'exception.dart';
+import 'invitations/record.dart';
+import 'lasting.dart';
+import 'outcome.dart';
+
+/// Whether a member is in the call.
+enum MemberState { ringing, connected, reconnecting, left }
+
+/// Another user of a call.
+final class Member {
+  const Member(this.user, this.state, {this.name = '', this.picture = '', this.held = false});
+
+  final String user;
+  final MemberState state;
+
+  /// The user's name as plain text, and the URL of the user's picture. They are empty if they are unknown.
+  final String name;
+  final String picture;
+
+  /// Whether the member has put the call on hold.
+  final bool held;
+
+  /// Whether the member is connected or reconnecting.
+  bool get isInCall => state == MemberState.connected || state == MemberState.reconnecting;
+
+  Object get _fields => (user, state, name, picture, held);
+
+  @override
+  bool operator ==(Object other) => other is Member && _fields == other._fields;
+
+  @override
+  int get hashCode => _fields.hashCode;
+
+  @override
+  String toString() => 'Member($user, ${state.name})';
+}
+
+/// What a LiveKit client needs to join the room of a call.
+final class CallRoom {
+  const CallRoom(this.url, this.token);
+
+  final String url;
+  final String token;
+
+  @override
+  bool operator ==(Object other) => other is CallRoom && url == other.url && token == other.token;
+
+  @override
+  int get hashCode => Object.hash(url, token);
+}
+
+/// Calls with more than two users (docs/groups.md). [Call.changes] reports each change of these properties.
+///
+/// They are an extension, so that an app's own implementation of [Call] need not have them.
+extension GroupCall on Call {
+  LiveCall? get _live => switch (this) {
+    final LiveCall live => live,
+    _ => null,
+  };
+
+  /// The other users. A call of two has one.
+  List<Member> get members => _live?.membership.list ?? const [];
+
+  /// Each new list of [members]. The stream closes at the end of the call.
+  Stream<List<Member>> get memberChanges => _live?.membership.changes.stream ?? const Stream.empty();
+
+  /// Each member whose media has to be connected: a newcomer, or a member who has restarted, moved or come back.
+  ///
+  /// A new subscription first gets the members who have joined before it. In a group this stream replaces
+  /// [LastingCall.peerJoins].
+  Stream<String> get memberJoins => _live?.membership.joins.stream ?? const Stream.empty();
+
+  /// Whether the call is active, and all its apps have the option `groups`.
+  bool get canAdd => state == CallState.active && (_live?.leg.canAdd ?? false);
+
+  /// The id that all members and the back end have for a group. It is empty in a call of two.
+  String get groupId => _live?.leg.roster?.id ?? '';
+
+  /// Whether everybody who was invited may join, leave and return while the call lasts.
+  bool get isOpen => _live?.leg.roster?.isOpen ?? false;
+
+  /// The call's room, if the nodes use LiveKit. The token is renewed during the call.
+  CallRoom? get room => _live?.leg.room;
+
+  /// Rings another user for this call, and returns the outcome of that invitation. After an accept it also waits until
+  /// [members] no longer lists the user as ringing, or until the call has ended.
+  ///
+  /// Fails with a [RingfleetException] for an invalid argument, or with the cause `NO_SUCH_CALL`, `GROUPS_UNSUPPORTED`,
+  /// `ALREADY_MEMBER`, `CALL_FULL` or `MEMBER_REMOVED`.
+  Future<Outcome> add(String user, {String content = '', Duration? expire, Duration? noResponse}) async =>
+      (_live ?? (throw callError('GROUPS_UNSUPPORTED'))).membership.add(
+        user,
+        Terms(content, channelId, expire, noResponse, video: video, addTo: id),
+      );
+
+  /// Stops ringing a user whom this device has added, or has invited to an open call.
+  void cancelAdd(String user) => _live?.membership.cancelAdds(user);
+
+  /// Does the same as [Call.send] for one member. The result is false if that user is not in the call.
+  Future<bool> sendTo(String user, String text) => _live?.send(text, to: user) ?? Future.value(false);
+}
