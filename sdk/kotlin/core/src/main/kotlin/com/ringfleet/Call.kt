@@ -44,6 +44,7 @@ public enum class MediaState {
 }
 
 /** An invitation and what follows it: messages, the state of the other side, and the hang-up (docs/calls.md). */
+@Suppress("TooManyFunctions") // Java needs its own methods
 public class Call internal constructor(internal val live: LiveCall) {
     private val loop = live.session.loop
 
@@ -118,6 +119,28 @@ public class Call internal constructor(internal val live: LiveCall) {
      */
     public val peerJoined: Events<Unit> get() = live.peerJoined.events
 
+    /** The other users. A call of two has one. [changes] also reports each change. */
+    public val members: StateFlow<List<Member>> get() = live.membership.members.flow
+
+    /**
+     * Each member whose media must be connected: a newcomer, or a member who has restarted, moved or come back. A new
+     * subscriber first gets the members who have joined before it. In a group it replaces [peerJoined].
+     */
+    public val memberJoined: Events<String> get() = live.membership.joined.events
+
+    /** Whether the call is active, and all its apps have set [Client.allowsGroups]. */
+    @get:JvmName("canAdd")
+    public val canAdd: Boolean get() = loop.read { live.state == CallState.ACTIVE && live.main.canAdd }
+
+    /** The id that all members and the back end have for a group. It is empty in a call of two. */
+    public val groupId: String get() = loop.read { live.main.roster?.id.orEmpty() }
+
+    /** Whether everybody who was invited may join, leave and return while the call lasts. */
+    public val isOpen: Boolean get() = loop.read { live.main.roster?.isOpen == true }
+
+    /** The call's room, if the nodes use LiveKit. The token is renewed during the call. */
+    public val room: CallRoom? get() = loop.read { live.main.room }
+
     /** Whether the call comes from [Client.join]. */
     internal val isJoined: Boolean get() = loop.read { live.main.joined }
 
@@ -125,8 +148,11 @@ public class Call internal constructor(internal val live: LiveCall) {
      * Says whether the media from the other side is connected, which it also is during mute and hold. Report false when
      * you begin to connect, and then each change. Connected media keeps the call during an outage (docs/long-calls.md).
      */
-    public fun reportMedia(connected: Boolean): Unit =
-        loop.call { live.changeMedia { it.report(connected, live.session.timers.now) } }
+    public fun reportMedia(connected: Boolean): Unit = loop.call { reportMedia(connected, peer) }
+
+    /** Reports the media from one member of a group. */
+    public fun reportMedia(connected: Boolean, user: String): Unit =
+        loop.call { live.changeMedia { live.main.reportMedia(user, connected) } }
 
     /** Tells the other side whether the user has put the call on hold. [connect] then pauses the media. */
     public fun hold(held: Boolean): Unit = loop.call { live.changeMedia { it.held = held } }
@@ -176,7 +202,8 @@ public class Call internal constructor(internal val live: LiveCall) {
 
     /**
      * Sends a text of at most 32,768 bytes, also while it rings. Returns true when a device of the other side has it,
-     * and false if the end or [peerJoined] comes first or the other side is [PeerState.UNSUPPORTED].
+     * and false if the end or [peerJoined] comes first or the other side is [PeerState.UNSUPPORTED]. In a group it goes
+     * to all [members] who are in the call, and returns true when all of them have it.
      *
      * @throws RingfleetException with the rule `MESSAGE_TEXT`, `MESSAGE_RATE` or `MESSAGE_BACKLOG`. Then the text was
      * not sent.
@@ -186,6 +213,36 @@ public class Call internal constructor(internal val live: LiveCall) {
 
     /** [send] for Java. Texts are sent in the order of the calls. */
     public fun sendAsync(text: String): CompletableFuture<Boolean> = loop.future { send(text) }
+
+    /** Sends a text to one member. Returns false if that user is not in the call. */
+    @JvmSynthetic
+    public suspend fun send(text: String, to: String): Boolean = loop.call { live.send(text, to) }.await()
+
+    public fun sendAsync(text: String, to: String): CompletableFuture<Boolean> = loop.future { send(text, to) }
+
+    /**
+     * Rings another user for this call, and returns the outcome of that invitation. After an accept it also waits until
+     * [members] no longer lists the user as ringing, or until the call has ended. The arguments are the same as for
+     * [Client.call]. Canceling the coroutine ends only the wait.
+     *
+     * @throws RingfleetException for an invalid argument, or with the rule `NO_SUCH_CALL`, `GROUPS_UNSUPPORTED`,
+     * `ALREADY_MEMBER`, `CALL_FULL` or `MEMBER_REMOVED`.
+     */
+    @JvmSynthetic
+    public suspend fun add(user: String, content: String = "", expireMs: Long = 0, noResponseMs: Long = 0): Outcome =
+        loop.call { live.membership.add(user, content, expireMs, noResponseMs) }.await()
+
+    /** [add] for Java. */
+    @JvmOverloads
+    public fun addAsync(
+        user: String,
+        content: String = "",
+        expireMs: Long = 0,
+        noResponseMs: Long = 0,
+    ): CompletableFuture<Outcome> = loop.future { add(user, content, expireMs, noResponseMs) }
+
+    /** Stops ringing a user whom this device has added, or has invited to an open call. */
+    public fun cancelAdd(user: String): Unit = loop.call { live.membership.cancelAdds(user) }
 
     override fun toString(): String = "Call($direction, $peer, ${state.value})"
 }

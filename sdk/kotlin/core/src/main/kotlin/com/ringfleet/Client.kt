@@ -6,6 +6,7 @@ import com.ringfleet.internal.Group
 import com.ringfleet.internal.Joins
 import com.ringfleet.internal.Json
 import com.ringfleet.internal.Loop
+import com.ringfleet.internal.MAX_MEMBERS
 import com.ringfleet.internal.MessageLimits
 import com.ringfleet.internal.PeerMessages
 import com.ringfleet.internal.Phone
@@ -14,6 +15,7 @@ import com.ringfleet.internal.Reception
 import com.ringfleet.internal.Record
 import com.ringfleet.internal.Session
 import com.ringfleet.internal.Terms
+import com.ringfleet.internal.callError
 import com.ringfleet.internal.checkArgument
 import com.ringfleet.internal.checkDevice
 import com.ringfleet.internal.checkUser
@@ -113,6 +115,11 @@ public class Client(
     public var isJoinable: Boolean
         get() = loop.read { phone.joinable }
         set(value) = loop.call { phone.joinable = value }
+
+    /** Lets calls have more than two users (docs/groups.md). It includes [isJoinable]. Set it before [login]. */
+    public var allowsGroups: Boolean
+        get() = loop.read { session.allowsGroups }
+        set(value) = loop.call { session.allowsGroups = value }
 
     /**
      * Sets the name and the URL of the picture that the other side of a call sees. Call it before [login]. Only a node
@@ -215,7 +222,26 @@ public class Client(
         phone.call(callees.toSet() - session.user, video) { sendAll(callees, terms, open = false).members }.call
     }
 
-    /** Returns the calls that [join] can take over, from other devices or an earlier run. An older node has none. */
+    /**
+     * Rings up to 15 users for an open call, which is answered when the first accepts. The others keep ringing, and all
+     * may join, leave and return while it lasts. It needs [allowsGroups].
+     */
+    @JvmOverloads
+    public fun callOpen(
+        callees: Collection<String>,
+        video: Boolean = false,
+        content: String = "",
+        channelId: String = "",
+        expireMs: Long = 0,
+        noResponseMs: Long = 0,
+    ): Call = loop.call {
+        val terms = Terms(video, content, channelId, expireMs, noResponseMs, opensCall = true)
+        val users = callees.toSet() - session.user
+        if (users.size >= MAX_MEMBERS) throw callError("CALL_FULL")
+        phone.call(users, video, open = true) { sendAll(callees, terms, open = true).members }.call
+    }
+
+    /** Returns the calls for [join]: open calls, and calls of other devices or an earlier run. */
     @JvmSynthetic
     public suspend fun ongoingCalls(): List<OngoingCall> = joins.list()
 
@@ -223,9 +249,10 @@ public class Client(
 
     /**
      * Takes over one of the [ongoingCalls], and returns it as an active call without content. If this client has the
-     * call, it returns that call.
+     * call, it returns that call. [id] may also be the id of a group.
      *
-     * @throws RingfleetException with the rule `NOT_JOINABLE`, `NO_SUCH_CALL`, `CALL_MOVED` or `SEND_RATE`.
+     * @throws RingfleetException with the rule `NOT_JOINABLE`, `NO_SUCH_CALL`, `CALL_MOVED`, `SEND_RATE`, `CALL_FULL`
+     * or `MEMBER_REMOVED`.
      */
     @JvmSynthetic
     public suspend fun join(id: String): Call = joins.join(id)

@@ -4,19 +4,40 @@ package com.ringfleet
 
 import com.ringfleet.internal.Connector
 import com.ringfleet.internal.signalOf
+import java.util.function.BiConsumer
 import java.util.function.Consumer
 
 /**
  * Negotiates WebRTC over the call, restarts ICE when the path is lost, reports the media to the call, pauses it during
  * a hold, and closes the connection at the hang-up (docs/video.md). Both sides call it once, at any stage of the call.
  *
- * @param onError is called if the negotiation has failed. Without it the error is logged and the call is hung up.
+ * An app that allows groups uses [connectMembers] instead. In a group this function connects no further member, and
+ * reports an error with the rule `GROUPS_UNSUPPORTED`.
+ *
+ * @param onError is called if the negotiation has failed. Without it the error is logged and a call of two is hung up.
  * @param factory is called when the call is answered, so a device that only rings learns no address of the other side.
  * It is called again whenever the other side has restarted or moved.
  */
 @JvmOverloads
-public fun connect(call: Call, onError: Consumer<Exception>? = null, factory: MediaConnection.Factory): Unit =
-    Connector(call.live, factory, onError).start()
+public fun connect(call: Call, onError: Consumer<Exception>? = null, factory: MediaConnection.Factory) {
+    val onPeerError = onError?.let { BiConsumer<String, Exception> { _, error -> it.accept(error) } }
+    Connector(call.live, { _, listener -> factory.create(listener) }, onPeerError, pairOnly = true).start()
+}
+
+/**
+ * Does the same as [connect] with one connection for each member, in a call of two and in a group. A connection is
+ * closed when its member leaves.
+ *
+ * @param onError gets the member and the error. A failure in a group affects only that member's connection.
+ * @param factory is called after [Call.members] has listed the user, and again whenever that user has restarted, moved
+ * or come back.
+ */
+@JvmOverloads
+public fun connectMembers(
+    call: Call,
+    onError: BiConsumer<String, Exception>? = null,
+    factory: MediaConnection.MemberFactory,
+): Unit = Connector(call.live, factory, onError, pairOnly = false).start()
 
 /** Returns whether a message of a call belongs to [connect]. The app's own listener of [Call.messages] skips these. */
 public fun isSignal(text: String): Boolean = text.startsWith("""{"webrtc":""") || signalOf(text) != null

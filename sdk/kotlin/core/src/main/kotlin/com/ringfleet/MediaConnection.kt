@@ -39,6 +39,11 @@ public interface MediaConnection {
         public fun create(listener: Listener): MediaConnection
     }
 
+    /** Creates the connection to one member, with the tracks of this side. */
+    public fun interface MemberFactory {
+        public fun create(user: String, listener: Listener): MediaConnection
+    }
+
     /** The events of a connection. Any thread may report them. */
     public interface Listener {
         public fun onCandidate(candidate: Candidate)

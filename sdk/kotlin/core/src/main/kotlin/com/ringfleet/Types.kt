@@ -65,8 +65,9 @@ public data class TurnedAway @JvmOverloads constructor(
  *
  * @property device the device that has the call.
  * @property isConnected is false if the app on that device is disconnected, was closed or was restarted.
+ * @property members is empty for a call of two.
  */
-public data class OngoingCall(
+public data class OngoingCall @JvmOverloads constructor(
     val id: String,
     val direction: Direction,
     val peer: String,
@@ -77,7 +78,25 @@ public data class OngoingCall(
     val talkMs: Long,
     val device: String,
     val isConnected: Boolean,
-)
+    val groupId: String = "",
+    val isOpen: Boolean = false,
+    val members: List<Member> = emptyList(),
+) {
+    /** Programs that were compiled before this class had [groupId] call this method. */
+    public fun copy(
+        id: String = this.id,
+        direction: Direction = this.direction,
+        peer: String = this.peer,
+        peerName: String = this.peerName,
+        peerPicture: String = this.peerPicture,
+        isVideo: Boolean = this.isVideo,
+        channelId: String = this.channelId,
+        talkMs: Long = this.talkMs,
+        device: String = this.device,
+        isConnected: Boolean = this.isConnected,
+    ): OngoingCall =
+        copy(id, direction, peer, peerName, peerPicture, isVideo, channelId, talkMs, device, isConnected, groupId)
+}
 
 /** Two invitations have crossed. The client has canceled [own], and [incoming] is accepted. */
 public data class Joined(val incoming: IncomingInvitation, val own: OutgoingInvitation)

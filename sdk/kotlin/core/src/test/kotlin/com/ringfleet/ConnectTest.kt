@@ -15,12 +15,14 @@ private const val TURN = """{"webrtc":"turn"}"""
 /** The client is the callee. The media test runs both sides with real libraries. */
 class ConnectTest {
     private val world = FakeWorld()
-    private val client = Client("ws://node", user = "bob", platform = world.platform).apply { isJoinable = true }
+    private val client = Client("ws://node", user = "bob", platform = world.platform).apply { allowsGroups = true }
     private val log = mutableListOf<String>()
     private lateinit var call: Call
     private lateinit var connection: FakeConnection
     private var peerLeg = 7
     private var seq = 0
+    private var usesMesh = false
+    private val byUser = mutableMapOf<String, FakeConnection>()
 
     private inner class FakeConnection(val listener: MediaConnection.Listener) : MediaConnection {
         var sends = true
@@ -89,7 +91,11 @@ class ConnectTest {
         world.welcome(""","ice":$ice,"maxAbsenceMs":1800000""")
         world.remote()
         world.receive(view(""))
-        connect(call) { listener -> FakeConnection(listener).also { connection = it } }
+        if (usesMesh) {
+            connectMembers(call) { user, listener -> FakeConnection(listener).also { byUser[user] = it } }
+        } else {
+            connect(call) { listener -> FakeConnection(listener).also { connection = it } }
+        }
         world.advance()
     }
 
@@ -111,6 +117,65 @@ class ConnectTest {
     private fun report(state: State) {
         connection.listener.onState(state)
         world.advance()
+    }
+
+    private fun roster(carol: String = """"legId":9""", state: String = "CONNECTED") = world.receive(
+        """{"leg":{"invitationId":"$ID","legId":${world.last("leg")?.long("legId")},"roster":{"callId":"$ID",
+            "members":[{"user":"alice","state":"MEMBER_STATE_CONNECTED","legId":7,"leads":true},
+            {"user":"carol","state":"MEMBER_STATE_$state",$carol}]}}}""",
+    )
+
+    private fun carolSays(number: Int, text: String) = world.receive(
+        """{"callMessage":{"invitationId":"$ID","peer":"carol","peerLegId":9,"seq":$number,
+            "text":"${text.replace("\"", "\\\"")}"}}""",
+    )
+
+    @Test
+    fun `each member has its own connection, part, hold, report and failure`() {
+        usesMesh = true
+        ring()
+        accept()
+        roster(""""legId":0""")
+        assertLog("open")
+        roster()
+        carolSays(1, TURN)
+        assertLog("open", "offer")
+        byUser.getValue("carol").listener.onState(State.CONNECTED)
+        roster(""""legId":9,"hold":true""")
+        assertEquals(listOf("carol"), world.last("leg")?.child("group")?.strings("hears"))
+        assertEquals(mapOf("alice" to true, "carol" to false), byUser.mapValues { it.value.sends })
+        carolSays(2, """{"webrtc":"answer","sdp":"nonsense"}""")
+        roster(""""legId":10""")
+        roster(state = "LEFT")
+        assertLog("remote", "close", "open", "close")
+        say(OFFER)
+        assertSent("turn", "answer", "candidate")
+    }
+
+    @Test
+    fun `the signals of a member that wait for the accept are limited`() {
+        usesMesh = true
+        ring()
+        roster()
+        repeat(600) { carolSays(it + 1, OFFER) }
+        assertLog()
+        accept()
+        for (ack in 32..1_280 step 32) {
+            world.receive("""{"callMessage":{"invitationId":"$ID","peer":"carol","peerLegId":9,"ack":$ack}}""")
+            world.advance(1_000)
+        }
+        assertEquals(512, log.count { it == "remote" })
+    }
+
+    @Test
+    fun `one connection takes no signal of another member, and a group is an error`() {
+        talk()
+        roster()
+        carolSays(1, OFFER)
+        assertLog()
+        connect(call, { note("${(it as RingfleetException).rule}") }, ::FakeConnection)
+        world.advance()
+        assertLog("GROUPS_UNSUPPORTED", "open")
     }
 
     @Test

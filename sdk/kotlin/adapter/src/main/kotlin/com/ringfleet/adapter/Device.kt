@@ -34,6 +34,7 @@ class Device(options: Json, private val output: Output, platform: Platform, scop
 
     init {
         client.isJoinable = options.boolean("joinable")
+        client.allowsGroups = options.boolean("groups")
         client.setProfile(options.string("name"), options.string("picture"))
         client.connectionChanges.subscribe {
             output.emit("connection", "state" to it.state.word, "code" to it.error?.code)
@@ -71,7 +72,9 @@ class Device(options: Json, private val output: Output, platform: Platform, scop
                 if (it is GroupInvitation) it.cancel() else (it as OutgoingInvitation).cancel()
             }
             "hangUp" -> (refs[ref] as Call).hangUp(command.string("text"))
-            "reportMedia" -> (refs[ref] as Call).reportMedia(command.boolean("on"))
+            "reportMedia" -> with(refs[ref] as Call) {
+                reportMedia(command.boolean("on"), command.string("user").ifEmpty { peer })
+            }
             "hold" -> (refs[ref] as Call).hold(command.boolean("on"))
             "join" -> refs.add(ref, client.join(command.string("id")))
             "markMissedCallsSeen" -> client.markMissedCallsSeen(missed)
@@ -79,11 +82,16 @@ class Device(options: Json, private val output: Output, platform: Platform, scop
             "setDoNotDisturb" -> client.setDoNotDisturb(command.long("ms"), response)
             "registerPush" -> client.registerPush(registration(command))
             "unregisterPush" -> client.unregisterPush(registration(command).takeIf { it.app.isNotEmpty() })
+            "add" -> return fieldsOf((refs[ref] as Call).add(command.string("callee"), command.string("content")))
+            "send" -> return send(refs[ref] as Call, command.string("text"), command.string("user"))
             "invite", "inviteGroup", "call" -> return start(command)
             else -> return ask(command)
         }
         return Json.EMPTY
     }
+
+    private suspend fun send(call: Call, text: String, user: String) =
+        Json.of("delivered" to if (user.isEmpty()) call.send(text) else call.send(text, user))
 
     private suspend fun ask(command: Json): Json = when (val name = command.string("do")) {
         "login" -> client.login().let { Json.of("user" to client.user) }
@@ -93,7 +101,6 @@ class Device(options: Json, private val output: Output, platform: Platform, scop
             refs.add("in:${call.id}", call)
             Json.of("ref" to "in:${call.id}")
         }
-        "send" -> Json.of("delivered" to (refs[command.string("ref")] as Call).send(command.string("text")))
         "sendMessage" -> Json.of("delivered" to client.sendMessage(command.string("user"), command.string("text")))
         "online" -> Json.of("online" to Json(client.online(command.strings("users"))))
         "doNotDisturb" -> client.doNotDisturb().let {
@@ -112,7 +119,8 @@ class Device(options: Json, private val output: Output, platform: Platform, scop
         }
         "ongoingCalls" -> {
             val calls = client.ongoingCalls().map {
-                Json.of("id" to it.id, "talkMs" to it.talkMs) + looks(it.peerName, it.peerPicture, it.isVideo)
+                Json.of("id" to it.id, "talkMs" to it.talkMs, "groupId" to it.groupId, "open" to it.isOpen) +
+                    looks(it.peerName, it.peerPicture, it.isVideo)
             }
             Json.of("calls" to calls)
         }
@@ -147,9 +155,10 @@ class Device(options: Json, private val output: Output, platform: Platform, scop
                     client.inviteGroup(callees, open, video, content, channelId, expireMs, noResponseMs),
                 )
             else -> {
-                val call = when (val callee = callees.singleOrNull()) {
-                    null -> client.call(callees, video, content, channelId, expireMs, noResponseMs)
-                    else -> client.call(callee, video, content, channelId, expireMs, noResponseMs)
+                val call = when {
+                    open -> client.callOpen(callees, video, content, channelId, expireMs, noResponseMs)
+                    callees.size != 1 -> client.call(callees, video, content, channelId, expireMs, noResponseMs)
+                    else -> client.call(callees[0], video, content, channelId, expireMs, noResponseMs)
                 }
                 return Json.of("same" to refs.refOf(call)).also { refs.add(ref, call) }
             }

@@ -52,9 +52,12 @@ class Refs(private val output: Output, private val scope: CoroutineScope, privat
         call.peerJoined.subscribe { output.emit("peerJoined", "ref" to ref) }
         call.changes.subscribe { state ->
             emitState(ref, call.invitation, state)
-            if (state < CallState.ACTIVE) return@subscribe
+            if (state < CallState.ACTIVE) return@subscribe emitMembers(ref, call)
             emitOutcome(ref, call.invitation, call.outcome)
-            if (state == CallState.ACTIVE) emitChanged(ref, call)
+            if (state == CallState.ACTIVE) {
+                emitMembers(ref, call)
+                emitChanged(ref, call)
+            }
             if (peerState != call.peerState.value && ref in decided) {
                 peerState = call.peerState.value
                 output.emit("peer", "ref" to ref, "state" to peerState?.word)
@@ -72,6 +75,18 @@ class Refs(private val output: Output, private val scope: CoroutineScope, privat
                 )
             }
         }
+        call.memberJoined.subscribe {
+            emitMembers(ref, call)
+            output.emit("memberJoined", "ref" to ref, "user" to it)
+        }
+    }
+
+    private fun emitMembers(ref: String, call: Call) {
+        if (call.groupId.isEmpty()) return
+        val members = call.members.value.map {
+            Json.of("user" to it.user, "name" to it.name, "state" to it.state.word, "held" to it.isHeld)
+        }
+        output.emit("members", "ref" to ref, "groupId" to call.groupId, "open" to call.isOpen, "members" to members)
     }
 
     private fun emitChanged(ref: String, call: Call) = output.emit(
@@ -81,6 +96,9 @@ class Refs(private val output: Output, private val scope: CoroutineScope, privat
         "held" to call.isHeld,
         "peerHeld" to call.isPeerHeld,
         "joinable" to call.isJoinable,
+        "canAdd" to call.canAdd,
+        "roomUrl" to call.room?.url,
+        "roomToken" to call.room?.token,
         "remainingMs" to call.endsAtMs?.minus(clock.wallTimeMs()),
     )
 
@@ -94,24 +112,26 @@ class Refs(private val output: Output, private val scope: CoroutineScope, privat
 
     private fun emitOutcome(ref: String, invitation: Invitation, outcome: Outcome?) {
         if (outcome == null || !decided.add(ref)) return
-        val fields = when (outcome) {
-            is Outcome.Accepted -> Json.of("outcome" to "accepted", "response" to outcome.response)
-            is Outcome.Refused -> Json.of(
-                "outcome" to "refused",
-                "response" to outcome.response,
-                "reason" to outcome.reason?.name,
-            )
-            is Outcome.Canceled -> Json.of("outcome" to "canceled", "reason" to outcome.reason.name)
-            is Outcome.Failed -> Json.of(
-                "outcome" to "failed",
-                "code" to outcome.code.name,
-                "reason" to outcome.reason?.name,
-            )
-        }
+        val fields = fieldsOf(outcome)
         val about =
             with(invitation) { Json.of("ref" to ref, "id" to id, "peer" to peer, "direction" to direction.word) }
         output.emit("outcome", about + fields + with(invitation) { looks(peerName, peerPicture, isVideo) })
     }
+}
+
+fun fieldsOf(outcome: Outcome) = when (outcome) {
+    is Outcome.Accepted -> Json.of("outcome" to "accepted", "response" to outcome.response)
+    is Outcome.Refused -> Json.of(
+        "outcome" to "refused",
+        "response" to outcome.response,
+        "reason" to outcome.reason?.name,
+    )
+    is Outcome.Canceled -> Json.of("outcome" to "canceled", "reason" to outcome.reason.name)
+    is Outcome.Failed -> Json.of(
+        "outcome" to "failed",
+        "code" to outcome.code.name,
+        "reason" to outcome.reason?.name,
+    )
 }
 
 fun looks(name: String, picture: String, video: Boolean) =

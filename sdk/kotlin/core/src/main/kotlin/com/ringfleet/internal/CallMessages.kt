@@ -12,11 +12,11 @@ internal class CallMessages(private val session: Session, private val limits: Me
     }
 
     private val timers = session.timers
-    private var outbox = Outbox(isCaller)
-
-    /** The results of [send], by the numbers of the messages, in their order. */
-    private val receipts = LinkedHashMap<Long, Promise<Boolean>>()
     private val inbox = mutableListOf<Received>()
+
+    /** The link of the call of two. When the call becomes a group, it continues as the link to that member. */
+    var pair = Link(isPair = true, isCaller)
+        private set
 
     val emitter = Emitter<Message>(
         session.loop,
@@ -24,73 +24,87 @@ internal class CallMessages(private val session: Session, private val limits: Me
         onUndelivered = { messages -> messages.mapTo(inbox) { Received(it, null) } },
     )
 
-    /** Queues a text for the next [transmit]. [leg] is null if the call is over. */
-    fun send(text: String, leg: Leg?): Promise<Boolean> {
+    fun links(leg: Leg): List<Link> = leg.roster?.links ?: listOf(pair)
+
+    /**
+     * Queues a text for the next [transmit]. A receiver whose outbox is full misses it. That is an error only if no
+     * outbox has room.
+     */
+    fun send(text: String, leg: Leg, receivers: List<Link>): Promise<Boolean> {
+        fun Link.backlog() = outbox.after((if (seat == null) leg.peerStream else stream)?.acked ?: 0)
         val payload = limits.check(text)
         val receipt = Promise<Boolean>(session.loop)
-        if (leg == null) return receipt.apply { resolve(false) }
-        limits.admit(payload, outbox.after(leg.peerStream?.acked ?: 0))
-        outbox.add(payload)
-        receipts[outbox.lastSeq] = receipt
+        if (receivers.isEmpty()) return receipt.apply { resolve(false) }
+        val free = receivers.filter { payload.fitsBehind(it.backlog()) }
+        limits.admit(payload, free.ifEmpty { receivers }.first().backlog(), copies = free.size)
+        var pending = free.size
+        var missed = free.size < receivers.size
+        for (link in free) {
+            link.add(payload) { delivered ->
+                if (!delivered) missed = true
+                if (--pending == 0) receipt.resolve(!missed)
+            }
+        }
         return receipt
     }
 
-    fun transmit(leg: Leg) = leg.streams.values.forEach { stream ->
-        for (payload in generateSequence { stream.next(outbox, timers.now) }) {
+    fun transmit(leg: Leg) = links(leg).forEach { transmitOver(leg, it) }
+
+    private fun transmitOver(leg: Leg, link: Link) = streams(leg, link).forEach { stream ->
+        for (payload in generateSequence { stream.next(link.outbox, timers.now) }) {
             val pauseMs = limits.pace(payload)
             if (pauseMs > 0) {
                 timers.wakeAfter(pauseMs)
                 break
             }
-            sendFrame(leg, stream, "seq" to stream.markSent(timers.now), "text" to payload.text)
+            sendFrame(leg, link, stream, "seq" to stream.markSent(timers.now), "text" to payload.text)
         }
         timers.wakeAt(stream.repeatAt)
     }
 
     fun receive(leg: Leg, frame: Json) {
-        val stream = leg.streams.values.find { it.legId == frame.uint32("peerLegId") } ?: return
-        stream.acknowledge(frame.uint32("ack"), outbox, timers.now)
-        resolveReceipts(stream.acked, delivered = true)
+        val from = frame.string("peer").ifEmpty { leg.record.peer }
+        val link = links(leg).find { from == (it.seat?.member?.user ?: leg.record.peer) } ?: return
+        val stream = streams(leg, link).find { it.legId == frame.uint32("peerLegId") } ?: return
+        stream.acknowledge(frame.uint32("ack"), link.outbox, timers.now)
+        link.resolveReceipts(stream.acked, delivered = true)
         val seq = frame.uint32("seq")
         if (seq == 0L) return
-        val received = Received(Message(frame.string("text"), leg.record.peer), stream)
+        val received = Received(Message(frame.string("text"), from), stream)
         val hasRoom = emitter.hasRoom && received.payload.fitsBehind(inbox.map { it.payload })
         if (leg.end == null && hasRoom && seq == stream.received + 1) {
             stream.received = seq
             if (emitter.hasSubscribers) emitter.emit(received.message) else inbox += received
         }
-        sendFrame(leg, stream, "ack" to stream.received)
+        sendFrame(leg, link, stream, "ack" to stream.received)
     }
 
     /** Called when the call is answered. From then on only the stream of the device in the call matters. */
     fun answered(leg: Leg) {
-        if (leg.record.isCaller) outbox.keepThrough = outbox.lastSeq
+        if (leg.record.isCaller) pair.outbox.keepThrough = pair.outbox.lastSeq
         inbox.retainAll { it.stream == null || it.stream === leg.peerStream }
     }
 
     /** Called when the call has joined a crossing call, and continues as the callee of that invitation. */
     fun joined() {
-        outbox.keepThrough = 0
+        pair.outbox.keepThrough = 0
     }
 
     /** A new leg has replaced the other side. It would not understand the middle of a negotiation. */
     fun restart() {
-        failReceipts()
-        outbox = Outbox(isCaller = false)
+        pair.close()
+        pair = Link(isPair = true)
     }
 
-    fun failReceipts() = resolveReceipts(Long.MAX_VALUE, delivered = false)
-
-    fun finish() {
-        failReceipts()
-        outbox.dropThrough(outbox.lastSeq)
+    fun finish(leg: Leg) {
+        links(leg).forEach(Link::close)
         emitter.finish()
     }
 
-    private fun resolveReceipts(throughSeq: Long, delivered: Boolean) =
-        receipts.keys.takeWhile { it <= throughSeq }.forEach { receipts.remove(it)?.resolve(delivered) }
+    private fun streams(leg: Leg, link: Link) = if (link.seat == null) leg.streams.values else setOfNotNull(link.stream)
 
-    private fun sendFrame(leg: Leg, stream: Stream, vararg fields: Pair<String, Any>) {
-        session.send("callMessage", Json.of("invitationId" to leg.id, "peerLegId" to stream.legId) + Json.of(*fields))
+    private fun sendFrame(leg: Leg, link: Link, stream: Stream, vararg fields: Pair<String, Any>) {
+        val address = Json.of("invitationId" to leg.id, "peerLegId" to stream.legId, "peer" to link.seat?.member?.user)
+        session.send("callMessage", address + Json.of(*fields))
     }
 }

@@ -2,47 +2,58 @@ package com.ringfleet.internal
 
 import com.ringfleet.CallState
 import com.ringfleet.MediaConnection
-import java.util.function.Consumer
+import com.ringfleet.RingfleetException
+import java.util.function.BiConsumer
 
 /**
- * Implements `connect`: it keeps one [Negotiation] for each device of the other side in turn. It runs on the queue of
- * the listeners, which keeps a join in order with the messages.
+ * Implements `connect` and `connectMembers`: it keeps one [Negotiation] for each [Link]. It runs on the queue of the
+ * listeners, which keeps a join in order with the messages.
  */
 internal class Connector(
     private val live: LiveCall,
-    private val factory: MediaConnection.Factory,
-    private val onError: Consumer<Exception>?,
+    private val factory: MediaConnection.MemberFactory,
+    private val onError: BiConsumer<String, Exception>?,
+    private val pairOnly: Boolean,
 ) {
     private val call = live.call
     private val loop = live.session.loop
-    private var peerJoins = 0
-    private lateinit var negotiation: Negotiation
+    private val negotiations = LinkedHashMap<Link, Negotiation>()
+    private var hasRejectedGroup = false
+
+    private val isGroup: Boolean get() = loop.read { live.main.roster != null }
 
     /** It is one step, so that no event falls between the subscriptions. */
     fun start(): Unit = loop.call {
         if (live.state >= CallState.ENDING) return@call
-        peerJoins = live.peerJoins
-        negotiation = Negotiation(live, peerJoins, ::fail)
         call.reportMedia(false)
-        call.changes.subscribe { update() }
-        call.messages.subscribe { negotiation.receive(it) }
-        call.peerJoined.subscribe {
-            negotiation.close()
-            negotiation = Negotiation(live, ++peerJoins, ::fail)
+        live.membership.links.changes.subscribe { links ->
+            keep(links.filter { it.isPair || !pairOnly })
             update()
         }
+        call.changes.subscribe { update() }
+        call.messages.subscribe { message -> negotiations.values.forEach { it.receive(message) } }
         logFailure("the request for ICE servers") { live.ice.fetch() }
     }
 
-    private fun update() = when (loop.read { live.state }) {
-        CallState.ACTIVE -> negotiation.update(factory)
-        // After a hang-up the end may wait for the node, but the microphone must go off at once.
-        CallState.ENDING, CallState.ENDED -> negotiation.close()
-        else -> Unit
+    private fun keep(links: List<Link>) {
+        (negotiations.keys - links.toSet()).forEach { negotiations.remove(it)?.close() }
+        links.forEach { negotiations.getOrPut(it) { Negotiation(live, it, ::fail) } }
     }
 
-    private fun fail(error: Exception) {
-        val handled = logFailure("the WebRTC negotiation") { onError?.accept(error) ?: throw error }
-        if (!handled) call.hangUp()
+    private fun update() {
+        val state = loop.read { live.state }
+        // After a hang-up the end may wait for the node, but the microphone must go off at once.
+        if (state >= CallState.ENDING) return keep(emptyList())
+        if (state == CallState.ACTIVE) negotiations.values.forEach { it.update(factory) }
+        if (pairOnly && isGroup && !hasRejectedGroup) {
+            hasRejectedGroup = true
+            val message = "connect makes one connection, but this call is a group: use connectMembers"
+            fail(call.peer, RingfleetException("FORBIDDEN", message, rule = "GROUPS_UNSUPPORTED"))
+        }
+    }
+
+    private fun fail(user: String, error: Exception) {
+        val handled = logFailure("the WebRTC negotiation") { onError?.accept(user, error) ?: throw error }
+        if (!handled && !isGroup) call.hangUp()
     }
 }

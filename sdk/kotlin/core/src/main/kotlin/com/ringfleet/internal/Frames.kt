@@ -59,6 +59,7 @@ internal data class View(
     val appearance: Appearance = Appearance(),
     val separate: Boolean = false,
     val interrupts: Boolean = false,
+    val roster: Json? = null,
 ) {
     val isOffer: Boolean get() = !forCaller && phase <= Phase.RINGING
 
@@ -90,6 +91,7 @@ internal data class View(
                 ),
                 separate = json.boolean("separate"),
                 interrupts = json.boolean("interrupts"),
+                roster = json.child("roster"),
             )
         }
     }
@@ -123,6 +125,7 @@ internal class Welcome(json: Json = Json.EMPTY) {
     val hasBusy = json.boolean("busy")
     val hasDoNotDisturb = json.boolean("doNotDisturb")
     val hasHistory = json.boolean("history")
+    val hasGroups = json.uint32("maxMembers") > 0
     val hasIce = json.boolean("ice")
     val pushApps = json.children("pushApps").map { PushApp(it.string("name"), it.string("provider")) }
 }

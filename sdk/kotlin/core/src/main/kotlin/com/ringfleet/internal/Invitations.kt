@@ -40,13 +40,14 @@ internal class Invitations(private val session: Session) {
             else -> null
         }
         record.group = group
-        record.describe(Appearance(isVideo = terms.video), separate = group?.isOpen == true)
+        record.describe(Appearance(isVideo = terms.video), separate = group?.isOpen == true || record.leadsIntoGroup)
         record.machine.send()
         record.sendUntil = timers.wakeAfter(terms.noResponseMs.ifZero(session.lastWelcome.noResponseMs))
         records.add(record)
         val request = requests.add(RequestKind.SEND, record, body)
         after.then {
             if (record.machine.hasEnded) return@then
+            if (record.isUnsupported) return@then failUnsupported(record)
             if (error == null) request.transmit() else apply(record, record.machine.endHere(Phase.FAILED, error))
         }
         apply(record)
@@ -128,6 +129,7 @@ internal class Invitations(private val session: Session) {
         for (send in requests.firstSends) {
             val record = send.record
             when {
+                record.isUnsupported -> failUnsupported(record)
                 record.machine.ending || !timers.isDue(record.sendUntil) -> Unit
                 send.maybeReceived -> cancel(record)
                 else -> apply(record, record.machine.endHere(Phase.FAILED, "UNAVAILABLE"))
@@ -210,6 +212,10 @@ internal class Invitations(private val session: Session) {
         }
         if (record.show(answer)) listener.changed(record)
         record.call?.update()
+    }
+
+    private fun failUnsupported(record: Record) = with(callError("GROUPS_UNSUPPORTED")) {
+        apply(record, record.machine.endHere(Phase.FAILED, code), Json.of("cause" to rule, "message" to message))
     }
 
     private fun applyView(record: Record, view: View) {

@@ -25,6 +25,7 @@ internal class Joins(private val phone: Phone, private val queries: Queries) : S
             "keepsTicket" to true,
             "joinable" to true,
             "replaces" to listed.uint32("legId"),
+            "group" to rosterOf(listed)?.toJson(),
         )
     }
 
@@ -36,27 +37,33 @@ internal class Joins(private val phone: Phone, private val queries: Queries) : S
     override val graceMs: Long? get() = session.lastWelcome.callGraceMs.takeIf { isActive }
 
     suspend fun list(): List<OngoingCall> {
-        val calls = queries.ongoingCalls().map(::ongoingCallOf)
-        return loop.read { calls.filter { phone.activeCall(it.id) == null } }
+        val calls = query().map(::ongoingCallOf)
+        return loop.read { calls.filter { phone.activeCall(it.id) == null && phone.activeCall(it.groupId) == null } }
     }
 
     suspend fun join(id: String): Call {
         loop.call { existing(id) }?.let { return it.await() }
-        val listed = queries.ongoingCalls().find { it.string("invitationId") == id }
-        return loop.call { existing(id) ?: begin(id, listed) }.await()
+        val listed = query().find { it.string("invitationId") == id || rosterOf(it)?.id == id }
+        val ownId = listed?.string("invitationId") ?: id
+        val groupId = listed?.let(::rosterOf)?.id ?: id
+        return loop.call { existing(ownId) ?: existing(groupId) ?: begin(ownId, listed) }.await()
     }
+
+    private suspend fun query() =
+        queries.ongoingCalls().filter { it.child("roster") == null || loop.read { session.allowsGroups } }
 
     override fun receive(frame: Json) {
         val view = frame.child("leg") ?: return
         val id = view.string("invitationId")
         val join = pending[id]?.takeIf { it.legId == view.uint32("legId") } ?: return
-        if (view.string("joinError").isNotEmpty()) return fail(id, joinError(view.string("joinError")))
+        if (view.string("joinError").isNotEmpty()) return fail(id, callError(view.string("joinError")))
         val joined = ongoingCallOf(view.child("joined") ?: return)
         pending -= id
         val machine = Machine(isCaller = joined.direction == Direction.OUTGOING, id = id, phase = Phase.ACCEPTED)
         // The call may have rung here under its id, so it needs a key of its own.
         val record = Record(session, machine, joined.peer, "", joined.channelId, Json.of("key" to randomKey()))
         record.describe(Appearance(joined.peerName, joined.peerPicture, joined.isVideo), separate = false)
+        record.roster = listOf(join.listed, view.child("joined"), view).firstNotNullOfOrNull { it?.child("roster") }
         record.show()
         join.result.resolve(phone.addJoined(record, join.legId, joined.talkMs).call)
     }
@@ -72,8 +79,8 @@ internal class Joins(private val phone: Phone, private val queries: Queries) : S
 
     override fun tick() = pending.toList().forEach { (id, join) ->
         when {
-            !session.lastWelcome.hasLongCalls -> fail(id, joinError("NOT_JOINABLE"))
-            session.timers.isDue(join.giveUpAt) -> fail(id, joinError("NO_SUCH_CALL"))
+            !session.lastWelcome.hasLongCalls -> fail(id, callError("NOT_JOINABLE"))
+            session.timers.isDue(join.giveUpAt) -> fail(id, callError("NO_SUCH_CALL"))
             !join.sent -> join.sent = session.send("leg", join.frame())
         }
     }
@@ -81,13 +88,13 @@ internal class Joins(private val phone: Phone, private val queries: Queries) : S
     override fun ended(error: RingfleetException) = pending.keys.toList().forEach { fail(it, error) }
 
     private fun existing(id: String): Promise<Call>? {
-        if (!phone.joinable) throw joinError("NOT_JOINABLE")
+        if (!phone.joinable) throw callError("NOT_JOINABLE")
         return pending[id]?.result ?: phone.activeCall(id)?.let { Promise<Call>(loop).apply { resolve(it.call) } }
     }
 
     private fun begin(id: String, listed: Json?): Promise<Call> {
         session.checkOpen("a join")
-        if (listed == null || !phone.releaseLeg(id)) throw joinError("NO_SUCH_CALL")
+        if (listed == null || !phone.releaseLeg(id)) throw callError("NO_SUCH_CALL")
         val join = Join(listed)
         pending[id] = join
         if (session.welcome == null) disconnected(session.timers.now, 0)
@@ -100,15 +107,7 @@ internal class Joins(private val phone: Phone, private val queries: Queries) : S
     }
 }
 
-private fun joinError(rule: String): RingfleetException {
-    val (code, message) = when (rule) {
-        "NOT_JOINABLE" -> "FORBIDDEN" to "a join needs joinable apps on both sides, and nodes that know joins"
-        "SEND_RATE" -> RingfleetException.LIMIT_EXCEEDED to "the user calls or joins too often"
-        "CALL_MOVED" -> "NOT_FOUND" to "another device has taken over the call"
-        else -> "NOT_FOUND" to "the call has ended, or cannot be reached"
-    }
-    return RingfleetException(code, message, rule = rule)
-}
+private fun rosterOf(call: Json) = call.child("roster")?.let(Roster()::update)
 
 private fun ongoingCallOf(json: Json) = OngoingCall(
     id = json.string("invitationId"),
@@ -121,4 +120,4 @@ private fun ongoingCallOf(json: Json) = OngoingCall(
     talkMs = json.uint32("talkMs"),
     device = json.string("device"),
     isConnected = json.boolean("connected"),
-)
+).run { rosterOf(json)?.let { copy(groupId = it.id, isOpen = it.isOpen, members = it.members) } ?: this }

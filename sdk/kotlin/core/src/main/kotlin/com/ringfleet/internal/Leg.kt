@@ -1,7 +1,9 @@
 package com.ringfleet.internal
 
+import com.ringfleet.CallRoom
 import com.ringfleet.InvitationState
 import com.ringfleet.MediaState
+import com.ringfleet.MemberState
 import com.ringfleet.PeerState
 
 /** How long the device waits for the node's view after it has hung up. */
@@ -44,6 +46,8 @@ internal class Leg(
     private val media: Media,
     private val callWaiting: Boolean,
     private val joinable: Boolean,
+    /** Returns the link of the call of two. */
+    private val pair: () -> Link,
 ) {
     private var legId = randomId()
     private val now: Long get() = record.session.timers.now
@@ -82,6 +86,14 @@ internal class Leg(
         private set
     var peerHeld = false
         private set
+    var canAdd = false
+        private set
+    var room: CallRoom? = null
+        private set
+
+    /** Null in a call of two. */
+    var roster: Roster? = if (record.opensCall) Roster(record.group?.id) else null
+        private set
 
     /** The leg must be sent again, because the node lacks its current state. */
     var changed = false
@@ -119,22 +131,22 @@ internal class Leg(
 
     /** Whether the node has yet to acknowledge a message or a hang-up. */
     val awaitsNode: Boolean
-        get() = if (end ==
-            null
-        ) {
-            (peerStream?.repeatAt ?: NEVER) != NEVER
+        get() = if (end == null) {
+            (roster?.links?.mapNotNull { it.stream } ?: listOfNotNull(peerStream)).any { it.repeatAt != NEVER }
         } else {
             isAnswered && !settled && now - endedAt < graceMs
         }
 
     /** Returns null while the state is not known. */
     fun peerState(nodeKnowsCalls: Boolean): PeerState? {
+        if (roster != null) return roster?.peerState
         val stream = peerStream ?: return PeerState.UNSUPPORTED.takeIf { peerUnsupported || !nodeKnowsCalls }
         return if (stream.connected && nodeKnowsCalls) PeerState.CONNECTED else PeerState.RECONNECTING
     }
 
     /** Continues the leg with which [Joins] has asked for the call. The node needs no new frame. */
     fun takeSeat(admittedId: Long, talkMs: Long) {
+        takeFirstRoster()
         legId = admittedId
         id = record.id
         joined = true
@@ -145,6 +157,7 @@ internal class Leg(
 
     fun followInvitation() {
         if (isAnswered || end != null) return
+        takeFirstRoster()
         if (id != record.id && record.expected == null) {
             id = record.id
             changed = true
@@ -159,9 +172,25 @@ internal class Leg(
         if (accepted) {
             answer()
         } else if (record.machine.hasEnded) {
-            waitUntil = null
-            setEnd(ownEnd("NOT_ACCEPTED"))
+            endUnanswered()
         }
+    }
+
+    fun endUnanswered() {
+        waitUntil = null
+        setEnd(ownEnd("NOT_ACCEPTED"))
+    }
+
+    fun reportMedia(user: String, connected: Boolean) {
+        val group = roster
+        if (group == null || group.seats.isEmpty()) {
+            if (user == record.peer) media.report(connected, now)
+            return
+        }
+        val seat = group.seats[user]?.takeIf { it.member.isInCall } ?: return
+        if (seat.heard != connected && isAnswered) changed = true
+        seat.heard = connected
+        media.report(group.hearsAnybody, now)
     }
 
     /** If the invitation has not ended, the caller of this method also cancels or refuses it. */
@@ -174,11 +203,8 @@ internal class Leg(
     fun applyView(view: Json, onPeerReplaced: () -> Unit) {
         if (view.uint32("legId") != legId || settled) return
         peerUnsupported = view.boolean("unsupported")
-        streams.values.forEach { it.connected = false }
-        view.children("peers").forEach {
-            if (it.boolean("joined") && view.child("end") == null) followPeer(it, onPeerReplaced)
-            applyPeer(it)
-        }
+        if (end == null && view.child("end") == null) view.child("roster")?.let(::applyRoster)
+        if (roster == null) applyPeers(view, onPeerReplaced)
         val viewEnd = LegEnd(view.child("end") ?: return applyTerms(view))
         if (waitUntil != null) end = end?.copy(talkMs = viewEnd.talkMs) // both sides get the same time
         waitUntil = null
@@ -267,6 +293,7 @@ internal class Leg(
             "peerSeen" to (peerStream != null),
             "answered" to isAnswered,
             "busy" to busy,
+            "group" to roster?.toJson(),
             "talkMs" to talkMs,
             "end" to end?.toJson(),
         )
@@ -289,6 +316,7 @@ internal class Leg(
         changed = true
         if (record.isCaller) peerDevice = record.machine.confirmed
         streams.keys.retainAll(setOf(peerDevice))
+        roster?.takeIf { it.id.isEmpty() }?.let { seatPeer(it, Link()) }
         if (waitUntil != null) waitUntil = now + HANG_UP_WAIT_MS
         earlyEnd?.let(::setEnd)
     }
@@ -298,6 +326,41 @@ internal class Leg(
         ticket = view.string("ticket").ifEmpty { ticket }
         if (maxAbsenceMs > 0) maxTalkMs = view.uint32("maxTalkMs")
         bothJoinable = view.boolean("joinable")
+        canAdd = view.boolean("canAdd")
+        view.child("room")?.let { room = CallRoom(it.string("url"), it.string("token")) }
+    }
+
+    private fun takeFirstRoster() {
+        if (roster == null) record.roster?.let(::applyRoster)
+    }
+
+    private fun applyRoster(json: Json) {
+        val group = roster ?: Roster().also { if (isAnswered) seatPeer(it, pair()) else pair().close() }
+        roster = group.update(json)
+        peerHeld = group.allHold
+        if (media.state == MediaState.CONNECTED && !group.hearsAnybody) {
+            media.report(connected = false, now)
+            if (isAnswered) changed = true
+        }
+    }
+
+    /** Makes the other user of the invitation the first member. */
+    private fun seatPeer(group: Roster, link: Link) {
+        link.stream = peerStream
+        group.seats[record.peer] = Seat(record.asMember(MemberState.CONNECTED, peerHeld)).also {
+            it.link = link
+            it.leads = !record.isCaller
+            it.heard = media.state == MediaState.CONNECTED
+            it.known = true
+        }
+    }
+
+    private fun applyPeers(view: Json, onPeerReplaced: () -> Unit) {
+        streams.values.forEach { it.connected = false }
+        view.children("peers").forEach {
+            if (it.boolean("joined") && view.child("end") == null) followPeer(it, onPeerReplaced)
+            applyPeer(it)
+        }
     }
 
     /** Notes a leg that has taken over the other side. */

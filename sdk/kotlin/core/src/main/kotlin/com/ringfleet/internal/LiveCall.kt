@@ -14,10 +14,7 @@ internal class LiveCall(private val phone: Phone, records: List<Record>) {
     val media = Media()
     val ice = IceCache(session.loop, phone.queries)
     val peerJoined = Emitter<Unit>(session.loop)
-
-    /** The number of events of [peerJoined] so far. */
-    var peerJoins = 0
-        private set
+    val membership = Membership(this)
 
     /** The legs that decide the outcome: one for each member of a team. */
     var legs = records.map(::newLeg)
@@ -42,7 +39,7 @@ internal class LiveCall(private val phone: Phone, records: List<Record>) {
         private set
     private var shownProperties: List<Any?>? = null
 
-    val messages = CallMessages(session, phone.limits, main.record.isCaller)
+    val messages: CallMessages = CallMessages(session, phone.limits, main.record.isCaller)
     val answered = Promise<Outcome>(session.loop)
     val ended = Promise<CallEnd>(session.loop)
     val shown = Observed(session.loop, if (main.record.isCaller) CallState.SENDING else CallState.RINGING)
@@ -74,13 +71,13 @@ internal class LiveCall(private val phone: Phone, records: List<Record>) {
         if (!isDecided) decideOutcome()
         if (graceMs > 0) legs.filter(::carriesMessages).filter { it.end == null }.forEach(messages::transmit)
         if (!hasEnded) show()
+        membership.showLinks()
         if (hasEnded && openLegs.isEmpty()) phone.forget(this)
     }
 
     fun receiveView(leg: Leg, view: Json) {
         leg.applyView(view) {
             messages.restart()
-            peerJoins++
             peerJoined.emit(Unit)
         }
         update()
@@ -90,8 +87,9 @@ internal class LiveCall(private val phone: Phone, records: List<Record>) {
         if (hungUp || hasEnded) return
         val before = media.state to media.held
         change(media)
-        if (before == (media.state to media.held)) return
-        if (main.isAnswered && session.lastWelcome.hasLongCalls) main.changed = true
+        if (before != (media.state to media.held) && main.isAnswered && session.lastWelcome.hasLongCalls) {
+            main.changed = true
+        }
         update()
     }
 
@@ -100,8 +98,20 @@ internal class LiveCall(private val phone: Phone, records: List<Record>) {
         update()
     }
 
-    fun send(text: String): Promise<Boolean> =
-        messages.send(text, main.takeUnless { hungUp || hasEnded }).also { update() }
+    fun send(text: String, to: String? = null): Promise<Boolean> = sendOver(text) { link ->
+        val seat = link.seat
+        when {
+            to == null -> seat == null || seat.known
+            seat != null -> to == seat.member.user
+            // While a team rings, its link leads to all its members.
+            else -> to == main.record.peer && (isDecided || legs.size == 1)
+        }
+    }
+
+    fun sendOver(text: String, receives: (Link) -> Boolean): Promise<Boolean> {
+        val receivers = if (hungUp || hasEnded) emptyList() else messages.links(main).filter(receives)
+        return messages.send(text, main, receivers).also { update() }
+    }
 
     fun accept(response: String = ""): Boolean =
         !main.record.isCaller && session.invitations.reply(main.record, accept = true, response)
@@ -114,6 +124,7 @@ internal class LiveCall(private val phone: Phone, records: List<Record>) {
         legs.map { it.record }.forEach {
             if (it.isCaller) session.invitations.cancel(it) else session.invitations.reply(it, accept = false, text)
         }
+        membership.cancelAdds()
         update()
     }
 
@@ -136,8 +147,8 @@ internal class LiveCall(private val phone: Phone, records: List<Record>) {
         accept()
     }
 
-    private fun newLeg(record: Record) =
-        Leg(record, media, phone.callWaiting, phone.joinable).also { record.call = this }
+    private fun newLeg(record: Record): Leg =
+        Leg(record, media, phone.callWaiting, phone.joinable) { messages.pair }.also { record.call = this }
 
     /** After the answer, other members of a team may still ring for a moment. */
     private fun carriesMessages(leg: Leg) = if (isDecided) leg === main else leg.end == null
@@ -153,25 +164,34 @@ internal class LiveCall(private val phone: Phone, records: List<Record>) {
         main = taken ?: legs.find { it.record.state == InvitationState.ACCEPTING } ?: legs.first()
         if (taken == null && (holds > 0 || legs.any { it.end == null })) return
         val outcome = (taken ?: legs.maxBy { it.endedAt }).record.outcome ?: return
-        taken?.let(messages::answered)
+        if (taken?.roster == null) taken?.let(messages::answered) else endOtherLegs()
         answered.resolve(outcome)
+    }
+
+    /** The other invitations of an open call continue as adds. */
+    private fun endOtherLegs() = legs.filter { it !== main && it.end == null }.forEach {
+        it.endUnanswered()
+        updateLeg(it)
     }
 
     private fun show() {
         updatePeerState()
+        membership.showMembers()
         val outcome = answered.value
         val end = main.finalEnd?.let { legEnd -> outcome?.let { callEnd(legEnd, it) } }
         val next = if (end != null) CallState.ENDED else liveState()
         val properties =
             listOf(next, peerState, main, main.record.id, main.record.content, main.record.appearance, outcome) +
-                listOf(media.state, media.held, main.peerHeld, main.bothJoinable, main.endsAt)
+                listOf(media.state, media.held, main.peerHeld, main.bothJoinable, main.endsAt) +
+                listOf(membership.members.value, main.roster?.id, main.canAdd, main.room)
         if (properties == shownProperties) return
         shownProperties = properties
         val wasEngaged = isEngaged
         if (next in engagedStates && !wasEngaged) phone.aboutToEngage(this)
         shown.set(next, last = end != null)
         if (end != null) {
-            messages.finish()
+            messages.finish(main)
+            membership.finish()
             peerJoined.finish()
             ended.resolve(end)
         }
@@ -184,7 +204,7 @@ internal class LiveCall(private val phone: Phone, records: List<Record>) {
             if (next != peerState) session.loop.publish { peerStateFlow.value = next }
             peerState = next
         }
-        if (peerState == PeerState.UNSUPPORTED) messages.failReceipts()
+        if (peerState == PeerState.UNSUPPORTED) messages.pair.failReceipts()
     }
 
     private fun liveState(): CallState {

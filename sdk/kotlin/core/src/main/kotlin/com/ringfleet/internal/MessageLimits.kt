@@ -27,9 +27,9 @@ internal class MessageLimits(private val session: Session) {
         private var fullAt = Long.MIN_VALUE
 
         /** Counts a message and returns 0, or returns the milliseconds to wait. */
-        fun take(payload: Payload): Long {
+        fun take(payload: Payload, copies: Int = 1): Long {
             val now = session.timers.now * 1_000
-            val next = maxOf(fullAt, now) + (1 + payload.bytes / BYTES_PER_FRAME) * frameMicros
+            val next = maxOf(fullAt, now) + (1 + payload.bytes / BYTES_PER_FRAME) * copies * frameMicros
             val waitMicros = next - now - burst * frameMicros
             if (waitMicros > 0) return (waitMicros + 999) / 1_000
             fullAt = next
@@ -51,12 +51,12 @@ internal class MessageLimits(private val session: Session) {
     }
 
     /** Counts a message of the app, or throws. [waiting] has the earlier messages for the same receiver. */
-    fun admit(payload: Payload, waiting: List<Payload>) {
+    fun admit(payload: Payload, waiting: List<Payload>, copies: Int = 1) {
         if (!payload.fitsBehind(waiting)) {
             val message = "512 messages or 256 KB wait for the other side: wait for them before you send more"
             throw RingfleetException(RingfleetException.LIMIT_EXCEEDED, message, rule = "MESSAGE_BACKLOG")
         }
-        val waitMs = admitted.take(payload)
+        val waitMs = admitted.take(payload, copies)
         if (waitMs == 0L) return
         val message = "this client sends more than 50 messages or 100 KB a second: send again after retryAfterMs"
         throw RingfleetException(RingfleetException.LIMIT_EXCEEDED, message, waitMs, "MESSAGE_RATE")

@@ -21,13 +21,11 @@ import kotlinx.coroutines.yield
 /**
  * Negotiates one connection with one device of the other side. Only the side that has the turn makes an offer, so
  * offers never collide (docs/video.md, "Native apps"). All its state belongs to the queue of the listeners.
- *
- * @param peerJoins the value of [LiveCall.peerJoins] while that device is in the call.
  */
 internal class Negotiation(
     private val live: LiveCall,
-    private val peerJoins: Int,
-    private val onError: (Exception) -> Unit,
+    private val link: Link,
+    private val onError: (String, Exception) -> Unit,
 ) : MediaConnection.Listener {
     private val call = live.call
     private val loop = live.session.loop
@@ -46,17 +44,34 @@ internal class Negotiation(
     private var needsOffer = false
     private var awaitsAnswer = false
 
+    /** The signals in [tasks], by their senders. */
+    private val waiting = mutableMapOf<String, MutableList<Payload>>()
+
+    private val user: String get() = loop.read { link.seat?.member?.user ?: call.peer }
+    private val isOnHold: Boolean get() = loop.read { call.isHeld || (link.seat?.member?.isHeld ?: call.isPeerHeld) }
+
     /** Follows an active call. The first update creates the connection. */
-    fun update(factory: MediaConnection.Factory) {
-        if (worker == null) worker = launch { work(factory.create(this)) }
+    fun update(factory: MediaConnection.MemberFactory) {
+        if (worker == null) {
+            call.reportMedia(false, user)
+            worker = launch { work(factory.create(user, this)) }
+        }
         // A hold is no task, because a task may wait for the node.
-        launch { if (paused != (call.isHeld || call.isPeerHeld)) applyHold() }
+        launch { if (paused != isOnHold) applyHold() }
     }
 
+    /** Drops a signal if its sender has more signals waiting than any negotiation needs. */
     fun receive(message: Message) {
+        if (loop.read { link.seat != null } && message.from != user) return
         val signal = signalOf(message.text) ?: return
-        // Before the answer, each member of a team can send messages.
-        tasks.trySend { if (message.from == call.peer) handle(signal) }
+        val queue = waiting.getOrPut(message.from, ::mutableListOf)
+        val payload = Payload(message.text).takeIf { it.fitsBehind(queue) } ?: return
+        queue += payload
+        tasks.trySend {
+            queue -= payload
+            // Before the answer, each member of a team can send messages.
+            if (message.from == user) handle(signal)
+        }
     }
 
     fun close() {
@@ -64,7 +79,7 @@ internal class Negotiation(
         tasks.cancel()
         logFailure("MediaConnection.close") { connection?.close() }
         connection = null
-        call.reportMedia(false)
+        call.reportMedia(false, user)
     }
 
     override fun onCandidate(candidate: MediaConnection.Candidate) {
@@ -81,7 +96,7 @@ internal class Negotiation(
 
     override fun onState(state: State) {
         launch {
-            call.reportMedia(state == State.CONNECTED)
+            call.reportMedia(state == State.CONNECTED, user)
             if (state == State.CONNECTED) {
                 restarts?.cancel()
             } else if (state != State.CONNECTING && restarts?.isActive != true) {
@@ -103,8 +118,8 @@ internal class Negotiation(
         connection = created
         applyHold()
         // Both sides send a first message, because the app's own listener may consume one before `connect` is called.
-        needsOffer = call.direction == Direction.OUTGOING
-        owesTurn = !needsOffer
+        owesTurn = loop.read { link.seat?.leads ?: (call.direction == Direction.INCOMING) }
+        needsOffer = !owesTurn
         yield() // handles the events of the factory's tracks before the first description
         while (true) {
             created.proceed()
@@ -165,7 +180,7 @@ internal class Negotiation(
     }
 
     private fun applyHold() {
-        paused = call.isHeld || call.isPeerHeld
+        paused = isOnHold
         connection?.setPaused(paused)
     }
 
@@ -173,7 +188,7 @@ internal class Negotiation(
         val text = (Json.of("webrtc" to kind) + Json.of(*fields)).toString()
         retry(SEND_AGAIN_MS, RingfleetException::isTemporary) {
             // The event of a join may still be in the queue, and the new device must not get this message.
-            loop.call { if (live.peerJoins == peerJoins) live.send(text) }
+            loop.call { live.sendOver(text) { it === link } }
         }
     }
 
@@ -203,7 +218,7 @@ internal class Negotiation(
             failed = true
             worker?.cancel()
             tasks.cancel()
-            onError(e)
+            onError(user, e)
         }
     }
 

@@ -21,13 +21,16 @@ internal class Phone(val session: Session, val limits: MessageLimits, val querie
     val turnedAway = Emitter<TurnedAway>(loop)
     val joinedCalls = Emitter<Call>(loop)
     var joinable = false
+        get() = field || session.allowsGroups
 
     override val isActive: Boolean get() = all.any { it.main.awaitsNode }
     override val needsConnection: Boolean get() = all.any { it.state != CallState.ENDED } || isActive
     override val graceMs: Long? get() = all.filter { it.isEngaged }.minOfOrNull { it.main.allowedAbsenceMs }
     override val hasMedia: Boolean get() = all.any { it.state == CallState.ACTIVE && it.media.hasConnected }
 
-    fun activeCall(id: String): LiveCall? = all.find { it.state == CallState.ACTIVE && it.main.id == id }
+    /** Finds a call by the id of its invitation or of its group. */
+    fun activeCall(id: String): LiveCall? =
+        all.find { it.state == CallState.ACTIVE && id.isNotEmpty() && (it.main.id == id || it.main.roster?.id == id) }
 
     /** Forgets the ended leg of an invitation, so that a new leg can follow. Returns false if it has not ended. */
     fun releaseLeg(id: String): Boolean {
@@ -51,12 +54,13 @@ internal class Phone(val session: Session, val limits: MessageLimits, val querie
     fun callOf(incoming: Record): LiveCall = incoming.call ?: add(listOf(incoming))
 
     /** Returns the call with these users. [invite] sends its invitations, unless there is such a call already. */
-    fun call(users: Set<String>, video: Boolean, invite: () -> List<Record>): LiveCall {
-        fun isFromUsers(offer: Record) = offer.peer in users && !offer.separate
+    fun call(users: Set<String>, video: Boolean, open: Boolean = false, invite: () -> List<Record>): LiveCall {
+        fun isFromUsers(offer: Record) = offer.peer in users && !offer.separate && !open
         val unanswered = all.find { call ->
             val peers = call.legs.map { it.record.peer }.toSet()
             val same = if (call.main.record.isCaller) peers == users else isFromUsers(call.main.record)
-            same && call.answered.value == null && call.state != CallState.ENDING
+            val isUnanswered = call.answered.value == null && call.state != CallState.ENDING
+            same && isUnanswered && call.main.record.opensCall == open
         }
         val call = unanswered
             ?: invitations.records.live.find { it.isRinging && isFromUsers(it) }?.let(::callOf)

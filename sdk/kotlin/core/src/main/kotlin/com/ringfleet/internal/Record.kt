@@ -4,6 +4,8 @@ import com.ringfleet.FailureCode
 import com.ringfleet.IncomingInvitation
 import com.ringfleet.Invitation
 import com.ringfleet.InvitationState
+import com.ringfleet.Member
+import com.ringfleet.MemberState
 import com.ringfleet.Outcome
 import com.ringfleet.OutgoingInvitation
 import com.ringfleet.Reason
@@ -15,6 +17,9 @@ internal class Terms(
     val channelId: String,
     val expireMs: Long,
     val noResponseMs: Long,
+    /** The id of this device's leg in the call to which the invitation adds its callee. */
+    private val addTo: String = "",
+    private val opensCall: Boolean = false,
 ) {
     init {
         checkText("content", content, MAX_TEXT_BYTES)
@@ -31,7 +36,9 @@ internal class Terms(
         "timers" to Json.of("expireMs" to expireMs, "noResponseMs" to noResponseMs),
         "video" to video,
         "group" to group?.id,
-        "conference" to group?.isOpen,
+        "conference" to (group?.isOpen == true && !opensCall),
+        "addTo" to addTo,
+        "open" to opensCall,
     )
 }
 
@@ -73,7 +80,7 @@ internal class Record(
         private set
     private var allowsVideo = true
 
-    /** The invitation never merges with a crossing call, because it is for a conference or from the back end. */
+    /** The invitation never merges with a crossing call, because it is for several users or from the back end. */
     var separate = false
         private set
 
@@ -91,6 +98,14 @@ internal class Record(
     var expected: ExpectedInvitation? = null
     var group: Group? = null
     var call: LiveCall? = null
+
+    /** The members of the group call into which the invitation leads. */
+    var roster: Json? = null
+    val opensCall = sendBody.boolean("open")
+    val leadsIntoGroup = opensCall || "addTo" in sendBody.fields
+
+    /** The connected node must not get the Send, because it would ring the callee for a call of two. */
+    val isUnsupported: Boolean get() = leadsIntoGroup && session.welcome?.hasGroups == false
 
     val ended = Promise<Outcome>(session.loop)
     val outcome: Outcome? get() = ended.value
@@ -127,7 +142,13 @@ internal class Record(
         else -> machine.resumed(remainingMs)
     }
 
-    fun describe(view: View) = describe(view.appearance, view.separate, view.interrupts)
+    fun asMember(state: MemberState, held: Boolean = false) =
+        Member(peer, state, appearance.name, appearance.picture, held)
+
+    fun describe(view: View) {
+        roster = roster ?: view.roster
+        describe(view.appearance, view.separate || roster != null, view.interrupts)
+    }
 
     /** Adds to the description of the call. An empty or false argument clears nothing. */
     fun describe(newer: Appearance, separate: Boolean, interrupts: Boolean = false) {

@@ -62,6 +62,7 @@ internal class Requests(private val session: Session) {
         val maybeReceived: Boolean get() = "resumed" in fields.fields || (sent && !postponed)
 
         fun transmit() {
+            if (kind == RequestKind.SEND && record.isUnsupported) return
             val now = timers.now
             postponed = false
             sentAt = now

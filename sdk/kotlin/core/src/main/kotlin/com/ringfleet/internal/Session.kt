@@ -85,6 +85,7 @@ internal class Session(
 
     /** The fields of each Login that describe the user. */
     var profile = Json.EMPTY
+    var allowsGroups = false
 
     /** The app has called `suspend`. */
     private var inBackground = false
@@ -223,7 +224,8 @@ internal class Session(
         liveness.opened(afterMs)
         checkSleep()
         var login = Json.of("minVersion" to 1, "maxVersion" to 1, "user" to user, "device" to device) +
-            Json.of("token" to token, "heartbeat" to true, "busy" to busy.remaining()) + profile
+            Json.of("token" to token, "heartbeat" to true, "busy" to busy.remaining(), "groups" to allowsGroups) +
+            profile
         if (primary != null) login += Json.of("resume" to true)
         resumable?.let { last ->
             login += Json.of("resume" to true, "stamp" to last.stamp, "missedWelcomes" to missedWelcomes++)

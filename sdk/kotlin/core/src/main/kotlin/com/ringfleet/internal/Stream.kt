@@ -1,7 +1,7 @@
 package com.ringfleet.internal
 
 /**
- * The messages that the app has sent in one call. A message has the same sequence number in all streams of the call.
+ * The messages that the app has sent over one [Link]. A message has the same sequence number in all its streams.
  * The numbers start at 1.
  */
 internal class Outbox(isCaller: Boolean) {

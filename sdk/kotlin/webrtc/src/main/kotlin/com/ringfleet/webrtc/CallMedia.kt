@@ -7,7 +7,9 @@ import com.ringfleet.Call
 import com.ringfleet.CallState
 import com.ringfleet.IceServer
 import com.ringfleet.MediaConnection
-import com.ringfleet.connect
+import com.ringfleet.connectMembers
+import java.util.concurrent.ConcurrentHashMap
+import java.util.function.BiConsumer
 import java.util.function.Consumer
 import kotlin.properties.Delegates
 import org.webrtc.EglBase
@@ -21,20 +23,26 @@ import org.webrtc.VideoTrack
  * @param iceServers the app's own servers. If there are any, the node's servers are not used.
  * @param cameraOn the first value of [isCameraOn].
  * @param onError is called if the media cannot start or the negotiation fails. The default logs and hangs up.
+ * In a group, [onMemberError] is called instead.
  */
 public class CallMedia @JvmOverloads constructor(
     context: Context,
     private val call: Call,
     private val iceServers: List<IceServer> = emptyList(),
     cameraOn: Boolean = true,
-    onError: Consumer<Exception>? = null,
+    private val onError: Consumer<Exception>? = null,
 ) {
     private val context = context.applicationContext
 
     /** The threads of libwebrtc must never take this lock, because its holder waits for them. */
     private val lock = Any()
     private var devices: Devices? = null
-    private var connection: WebRtcConnection? = null
+    private val connections = mutableMapOf<String, WebRtcConnection>()
+    private val memberVideos = ConcurrentHashMap<String, VideoSink>()
+
+    /** The member whom [remoteVideo] shows. */
+    @Volatile
+    private var firstUser: String? = null
 
     public var isMuted: Boolean by Delegates.observable(false) { _, _, _ -> update() }
 
@@ -45,13 +53,25 @@ public class CallMedia @JvmOverloads constructor(
     @Volatile
     public var localVideo: VideoSink? = null
 
-    /** Gets the frames of the other side, also after that side has restarted or moved. */
+    /** Gets the frames of the other side, also after a restart or a move. In a group it shows one member. */
     @Volatile
     public var remoteVideo: VideoSink? = null
 
+    /** Is called if the connection to one member of a group has failed. Without it the error is logged. */
+    @Volatile
+    public var onMemberError: BiConsumer<String, Exception>? = null
+
     init {
-        connect(call, onError, ::open)
-        call.changes.subscribe { if (it == CallState.ENDING || it == CallState.ENDED) release() }
+        connectMembers(call, ::fail, ::open)
+        call.changes.subscribe {
+            if (it == CallState.ENDING || it == CallState.ENDED) release()
+            if (call.groupId.isNotEmpty()) update() // perhaps only members who hold the call are left
+        }
+    }
+
+    /** Passes the frames of one member to a sink, also after that member has come back. Null removes the sink. */
+    public fun setMemberVideo(user: String, sink: VideoSink?) {
+        if (sink == null) memberVideos.remove(user) else memberVideos[user] = sink
     }
 
     /** Changes between the front and the back camera, while the camera is on. */
@@ -65,24 +85,37 @@ public class CallMedia @JvmOverloads constructor(
      */
     public fun permissionsChanged(): Unit = update()
 
-    private fun open(listener: MediaConnection.Listener): MediaConnection = synchronized(lock) {
+    /** An error that is thrown here gets the default handling of [connectMembers]. */
+    private fun fail(user: String, error: Exception) {
+        (if (call.groupId.isEmpty()) onError?.accept(error) else onMemberError?.accept(user, error)) ?: throw error
+    }
+
+    private fun open(user: String, listener: MediaConnection.Listener): MediaConnection = synchronized(lock) {
         val own = devices ?: Devices(context, call.isVideo).also { created ->
             devices = created
             created.camera?.track?.addSink { localVideo?.onFrame(it) }
         }
         val tracks = listOfNotNull(own.microphone, own.camera?.track)
         val opened = WebRtcConnection(own.factory, tracks, listener, iceServers) { track ->
-            (track as? VideoTrack)?.addSink { remoteVideo?.onFrame(it) }
+            (track as? VideoTrack)?.addSink {
+                memberVideos[user]?.onFrame(it)
+                if (user == firstUser) remoteVideo?.onFrame(it)
+            }
         }
-        connection = opened
+        setConnection(user, opened)
         object : MediaConnection by opened {
             override fun setPaused(paused: Boolean) = update()
 
             override fun close() {
-                synchronized(lock) { connection = null }
+                setConnection(user, null)
                 opened.close()
             }
         }
+    }
+
+    private fun setConnection(user: String, connection: WebRtcConnection?) = synchronized(lock) {
+        if (connection == null) connections.remove(user) else connections[user] = connection
+        firstUser = connections.keys.firstOrNull()
     }
 
     private fun update(): Unit = synchronized(lock) {
@@ -90,8 +123,11 @@ public class CallMedia @JvmOverloads constructor(
         val talks = !call.isHeld && !call.isPeerHeld
         own.microphone.setEnabled(!isMuted)
         own.camera?.setRunning(talks && isCameraOn && isAllowed(Manifest.permission.CAMERA))
-        // libwebrtc opens the microphone when its sender becomes active, and does not try again if that fails.
-        connection?.sendOnly { talks && (it !== own.microphone || isAllowed(Manifest.permission.RECORD_AUDIO)) }
+        for ((user, connection) in connections) {
+            val sends = talks && call.members.value.none { it.user == user && it.isHeld }
+            // libwebrtc opens the microphone when its sender becomes active, and does not try again if that fails.
+            connection.sendOnly { sends && (it !== own.microphone || isAllowed(Manifest.permission.RECORD_AUDIO)) }
+        }
     }
 
     private fun release() = synchronized(lock) {
