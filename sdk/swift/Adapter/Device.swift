@@ -12,6 +12,7 @@ final class Device {
     private var groups: [String: GroupInvitation] = [:]
     private var calls: [String: Call] = [:]
     private var peerJoins: [Call: Int] = [:]
+    private var memberJoins: [Call: [String: Int]] = [:]
     private var missed: [MissedCall] = []
     private var listeners: Set<String> = []
     private var tasks: [Task<Void, Never>] = []
@@ -30,6 +31,7 @@ final class Device {
         configuration.picture = URL(string: command["picture"])
         configuration.callWaiting = command.flag("callWaiting")
         configuration.joinable = command.flag("joinable")
+        configuration.groups = command.flag("groups")
         if let script {
             configuration.clock = script
             configuration.transport = Script.Network(script: script, client: name)
@@ -77,6 +79,13 @@ final class Device {
         case "refuse": try find(ref, in: invitations).refuse(response: command["response"])
         case "cancel": try groups[ref]?.cancel() ?? find(ref, in: invitations).cancel()
         case "hangUp": try find(ref, in: calls).hangUp(text: command["text"])
+        case "add":
+            let call = try find(ref, in: calls)
+            return try await call.beginAdd(command["callee"], content: command["content"]).get().fields
+        case "send" where !command["user"].isEmpty:
+            return ["delivered": try await find(ref, in: calls).send(command["text"], to: command["user"]).isDelivered]
+        case "reportMedia" where !command["user"].isEmpty:
+            try find(ref, in: calls).reportMedia(isConnected: command.flag("on"), from: command["user"])
         case "reportMedia": try find(ref, in: calls).reportMedia(isConnected: command.flag("on"))
         case "hold": try find(ref, in: calls).hold(command.flag("on"))
         case "join": follow(try await client.join(command["id"]), as: ref)
@@ -133,12 +142,19 @@ final class Device {
             follow(group, as: ref)
         default:
             let call =
-                try callees.count == 1
-                ? client.call(
-                    callees[0], video: video, content: content, channelID: channel, expire: expire,
-                    noResponse: noResponse)
-                : client.call(
-                    callees, video: video, content: content, channelID: channel, expire: expire, noResponse: noResponse)
+                if command.flag("open") {
+                    try client.callOpen(
+                        callees, video: video, content: content, channelID: channel, expire: expire,
+                        noResponse: noResponse)
+                } else if callees.count == 1 {
+                    try client.call(
+                        callees[0], video: video, content: content, channelID: channel, expire: expire,
+                        noResponse: noResponse)
+                } else {
+                    try client.call(
+                        callees, video: video, content: content, channelID: channel, expire: expire,
+                        noResponse: noResponse)
+                }
             if let same = calls.first(where: { $0.value == call }) { return ["same": same.key] }
             follow(call, as: ref)
         }
@@ -223,6 +239,7 @@ final class Device {
                 device.tell("peer", ["ref": ref, "state": status.peerState?.rawValue])
             }
             device.tellPeerJoins(of: call, ref: ref)
+            device.tellMembers(status, of: call, ref: ref)
             if status.state == .active { device.tellChanged(status, ref: ref) }
             guard let end = status.end else { return }
             await messages.value
@@ -239,10 +256,20 @@ final class Device {
         }
     }
 
+    private func tellMembers(_ status: Call.Status, of call: Call, ref: String) {
+        guard let id = status.groupID, status.end == nil else { return }
+        tell("members", ["ref": ref, "groupId": id, "open": status.isOpen, "members": status.members.map(\.fields)])
+        for member in status.members where member.joins > memberJoins[call]?[member.user] ?? 0 {
+            memberJoins[call, default: [:]][member.user] = member.joins
+            tell("memberJoined", ["ref": ref, "user": member.user])
+        }
+    }
+
     private func tellChanged(_ status: Call.Status, ref: String) {
         let remainingMs = status.endsAt.map { Int($0.timeIntervalSince(clock.date) * 1000) }
         let flags: Fields = ["held": status.isHeld, "peerHeld": status.isPeerHeld, "joinable": status.isJoinable]
-        tell("changed", flags + ["ref": ref, "media": status.media?.rawValue, "remainingMs": remainingMs])
+        let group: Fields = ["canAdd": status.canAdd, "roomUrl": status.room?.url, "roomToken": status.room?.token]
+        tell("changed", flags + group + ["ref": ref, "media": status.media?.rawValue, "remainingMs": remainingMs])
     }
 
     @discardableResult

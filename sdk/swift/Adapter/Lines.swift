@@ -86,7 +86,13 @@ extension MissedCall: Named {
 }
 
 extension OngoingCall: Named {
-    var fields: Fields { looks + ["id": id, "talkMs": talkTime.milliseconds] }
+    var fields: Fields {
+        looks + ["id": id, "groupId": groupID ?? "", "open": isOpen, "talkMs": talkTime.milliseconds]
+    }
+}
+
+extension Call.Member {
+    var fields: Fields { ["user": user, "name": name ?? "", "state": state.rawValue, "held": isHeld] }
 }
 
 extension PastCall: Named {

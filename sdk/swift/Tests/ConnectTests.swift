@@ -224,6 +224,69 @@ final class ConnectTests {
         try await expect("turn")
     }
 
+    private func showRoster(carol fields: String = #""legId":9"#, state: String = "CONNECTED") {
+        let alice = #"{"user":"alice","state":"MEMBER_STATE_CONNECTED","legId":7,"leads":true}"#
+        let carol = #"{"user":"carol","state":"MEMBER_STATE_\#(state)",\#(fields)}"#
+        let roster = #"{"callId":"\#(FakeNode.id)","members":[\#(alice),\#(carol)]}"#
+        node.write(#"{"leg":{"invitationId":"\#(FakeNode.id)","legId":\#(legID),"roster":\#(roster)}}"#)
+    }
+
+    private func signalOfCarol(_ number: Int, _ kind: String, _ sdp: String = "") {
+        let text = #"{"webrtc":"\#(kind)","sdp":"\#(sdp)"}"#.debugDescription
+        let fields = #""peer":"carol","peerLegId":9,"seq":\#(number),"text":\#(text)"#
+        node.write(#"{"callMessage":{"invitationId":"\#(FakeNode.id)",\#(fields)}}"#)
+    }
+
+    @Test func eachMemberHasItsOwnConnectionPartHoldAndReport() async throws {
+        call.connectMembers(nodeServers: false) { _ in
+            let connection = RecordingConnection()
+            self.connections.append(connection)
+            return connection
+        }
+        accept()
+        signal("offer", "first")
+        try await expect("turn", "answer")
+        showRoster(carol: #""legId":9,"hold":true"#)
+        signalOfCarol(1, "turn")
+        try await until("the offer for carol") { connections.last?.log == ["own offer"] }
+        #expect(connections.map(\.isPaused) == [false, true])
+        connections[1].channel.continuation.yield(.connected)
+        try await until("the report") { node.sent.contains { $0.contains(#""hears":["carol"]"#) } }
+        showRoster(carol: #""legId":10"#)
+        try await until("a new connection") { connections.count == 3 }
+        showRoster(state: "LEFT")
+        signal("offer", "second")
+        try await until("both closes") {
+            connections.map(\.log) == [["first", "second"], ["own offer", "close"], ["close"]]
+        }
+    }
+
+    @Test func theFailureOfOneMemberDoesNotHangUp() async throws {
+        accept()
+        showRoster()
+        call.connectMembers(nodeServers: false) { user in
+            if user == "carol" { throw TestFailure(description: "this failure is part of the test") }
+            return RecordingConnection()
+        }
+        try #require(call.state == .active)
+        signal("offer", "first")
+        try await expect("turn", "answer")
+    }
+
+    @Test func oneConnectionTakesNoSignalOfAnotherMember() async throws {
+        accept()
+        showRoster()
+        signalOfCarol(1, "offer", "early")
+        let connection = RecordingConnection()
+        var cause: String?
+        call.connect(
+            nodeServers: false, onError: { cause = ($0 as? RingfleetError)?.cause }, makeConnection: { connection })
+        signalOfCarol(2, "offer", "late")
+        signal("offer", "of alice")
+        try await expect("turn", "answer")
+        #expect(connection.log == ["of alice"] && cause == "GROUPS_UNSUPPORTED")
+    }
+
     @Test func aFailureHangsUpAndClosesBeforeTheNodeAnswers() async throws {
         try await negotiate()
         signal("offer", "")

@@ -25,36 +25,60 @@ public final class CallMedia: ObservableObject {
     }
     /// Nil while the camera does not run.
     @Published public private(set) var localVideo: RTCVideoTrack?
-    /// It is replaced when the other side restarts or moves.
+    /// It is replaced when the other side restarts or moves. In a group it is the first of ``memberVideos``.
     @Published public private(set) var remoteVideo: RTCVideoTrack?
+    /// The videos of the members who send one, by user.
+    @Published public private(set) var memberVideos: [String: RTCVideoTrack] = [:]
+    /// Is called if the connection to one member of a group has failed. The default prints the error.
+    public var onMemberError: (@MainActor (String, any Error) -> Void)?
 
     /// Nil until the app chooses. A ringing video call becomes an audio call if the user takes it with an audio call.
     @Published private var cameraChoice: Bool?
     private let call: Call
     private let microphone: RTCAudioTrack
     private var camera: Camera?
-    private weak var connection: Connection?
+    private var connections: [String: Connection] = [:]
+    private let onError: (@MainActor (any Error) -> Void)?
 
     /// - Parameters:
     ///   - call: A call in any state, which has no media yet.
     ///   - ice: The app's own servers, which replace the node's.
-    ///   - onError: Is called if the negotiation has failed. The default prints the error and hangs up.
+    ///   - onError: Is called if the negotiation has failed. The default prints the error and hangs up. In a group,
+    ///     ``onMemberError`` is called instead.
     @discardableResult
     public init(_ call: Call, ice: IceConfiguration? = nil, onError: (@MainActor (any Error) -> Void)? = nil) {
         self.call = call
+        self.onError = onError
         microphone = Connection.factory.audioTrack(withTrackId: "microphone")
-        call.connect(nodeServers: ice == nil, onError: onError) { try self.makeConnection(ice: ice) }
+        call.connectMembers(
+            nodeServers: ice == nil, onError: { self.fail($0, $1) },
+            makeConnection: { try self.makeConnection(to: $0, ice: ice) })
         Task {
             for await _ in call.updates { updateCamera() }
         }
     }
 
-    private func makeConnection(ice: IceConfiguration?) throws -> Connection {
-        let connection = try Connection { [weak self] in self?.remoteVideo = $0 }
+    private func fail(_ user: String, _ error: any Error) {
+        let isGroup = call.groupID != nil
+        if isGroup, let onMemberError { return onMemberError(user, error) }
+        if !isGroup, let onError { return onError(error) }
+        print("ringfleet: the WebRTC negotiation has failed: \(error)")
+        if !isGroup { call.hangUp() }
+    }
+
+    /// A connection also calls this when it is closed.
+    private func show(_ video: RTCVideoTrack?, of user: String) {
+        if connections[user]?.isClosed == true { connections[user] = nil }
+        memberVideos[user] = video
+        remoteVideo = call.members.compactMap { memberVideos[$0.user] }.first
+    }
+
+    private func makeConnection(to user: String, ice: IceConfiguration?) throws -> Connection {
+        let connection = try Connection { [weak self] in self?.show($0, of: user) }
         if let ice { try connection.setIceConfiguration(ice) }
         connection.send(microphone)
         if let camera { connection.send(camera.track) }
-        self.connection = connection
+        connections[user] = connection
         return connection
     }
 
@@ -75,7 +99,9 @@ public final class CallMedia: ObservableObject {
             return
         }
         let camera = camera ?? Camera()
-        if self.camera == nil { connection?.send(camera.track) }
+        if self.camera == nil {
+            for connection in connections.values where !connection.isClosed { connection.send(camera.track) }
+        }
         self.camera = camera
         camera.start(usesFrontCamera ? .front : .back)
         localVideo = camera.track

@@ -26,6 +26,7 @@ final class Connection: PeerConnection {
     /// The framework holds its delegate weakly.
     private let delegate: ConnectionDelegate
     private var isPaused = false
+    private(set) var isClosed = false
 
     init(onVideo: @escaping @MainActor @Sendable (RTCVideoTrack?) -> Void) throws {
         configuration.sdpSemantics = .unifiedPlan
@@ -88,6 +89,7 @@ final class Connection: PeerConnection {
     }
 
     func close() {
+        isClosed = true
         connection.close()
         delegate.show(nil)
     }

@@ -65,6 +65,16 @@ public struct Call: Identifiable, Hashable, @unchecked Sendable {
         /// How often the other side has restarted or has moved to another device. Each time the media must be connected
         /// again. `call.peerJoins` grows before ``Call/messages`` has a text of the new device.
         public internal(set) var peerJoins = 0
+        /// The other users. A call of two has one.
+        public internal(set) var members: [Member] = []
+        /// Whether the call is active, and all its apps have set ``Client/Configuration/groups``.
+        public internal(set) var canAdd = false
+        /// The id that all members and the back end have for a group. Nil in a call of two.
+        public internal(set) var groupID: String?
+        /// Whether everybody who was invited may join, leave and return while the call lasts.
+        public internal(set) var isOpen = false
+        /// The call's room, if the nodes use LiveKit. The token is renewed during the call.
+        public internal(set) var room: Room?
         /// The call comes from ``Client/join(_:)``.
         var isJoined = false
         var isRefusedAsBusy = false
@@ -143,7 +153,7 @@ public struct Call: Identifiable, Hashable, @unchecked Sendable {
         let promise: Promise<Bool>
 
         /// Waits until a device of the other side has the text. It is false if the call ends first, or if the other
-        /// side is ``PeerState/unsupported``, restarts or moves.
+        /// side is ``PeerState/unsupported``, restarts or moves. In a group it is true when all receivers have it.
         public var isDelivered: Bool {
             get async { await promise.value }
         }
@@ -210,19 +220,20 @@ public struct Call: Identifiable, Hashable, @unchecked Sendable {
     }
 
     /// Sends a text of at most 32,768 bytes to the other side, also while it rings. Texts arrive in order and once.
+    /// In a group it goes to all ``Status/members`` who are in the call.
     ///
     /// - Throws: ``RingfleetError`` with the cause `MESSAGE_TEXT`, `MESSAGE_RATE` or `MESSAGE_BACKLOG`. Then the text
     ///   was not sent.
     @discardableResult
     public func send(_ text: String) throws -> Receipt {
-        try core.run { Receipt(promise: try record.send(text)) }
+        try core.run { Receipt(promise: try record.send(text, over: record.links)) }
     }
 
     /// Says whether the media from the other side is connected, which it also is during mute and hold. Report false
     /// when you begin to connect, and then each change. Connected media keeps the call during an outage
     /// (docs/long-calls.md).
     public func reportMedia(isConnected: Bool) {
-        core.run { record.changeMedia { $0.report(isConnected: isConnected, at: core.scheduler.now) } }
+        core.run { record.reportMedia(isConnected: isConnected, from: nil) }
     }
 
     /// Tells the other side whether the user has put the call on hold. Without `connect`, the app pauses its

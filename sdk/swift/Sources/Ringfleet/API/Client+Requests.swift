@@ -39,21 +39,28 @@ extension Client {
     // MARK: Ongoing calls
 
     /// Returns the calls that ``join(_:)`` can take over, from the user's other devices or from an earlier run of the
-    /// app. An older node has none.
+    /// app, and the open calls. An older node has none.
     public func ongoingCalls() async throws -> [OngoingCall] {
+        let calls = try await queryCalls()
+        return core.read { calls.filter { $0.ids.allSatisfy { core.phone.activeCall($0) == nil } } }
+    }
+
+    private func queryCalls() async throws -> [OngoingCall] {
         let calls = (try await ask(Query(kind: .queryCalls)).calls ?? []).map(OngoingCall.init)
-        return core.read { calls.filter { core.phone.activeCall($0.id) == nil } }
+        return core.read { calls.filter { $0.groupID == nil || core.phone.allowsGroups } }
     }
 
     /// Takes over one of the ``ongoingCalls()``, and returns it as an active call without content. If this client has
-    /// the call, it returns that call.
+    /// the call, it returns that call. `id` may also be the id of a group.
     ///
-    /// - Throws: ``RingfleetError`` with the cause `NOT_JOINABLE`, `NO_SUCH_CALL`, `CALL_MOVED` or `SEND_RATE`.
+    /// - Throws: ``RingfleetError`` with the cause `NOT_JOINABLE`, `NO_SUCH_CALL`, `CALL_MOVED`, `SEND_RATE`,
+    ///   `CALL_FULL` or `MEMBER_REMOVED`.
     @discardableResult
     public func join(_ id: String) async throws -> Call {
         if let attempt = core.run({ core.joins.existing(id) }) { return try await attempt.get() }
-        let listed = try await ongoingCalls().first { $0.id == id }
-        return try await core.run { try core.joins.existing(id) ?? core.joins.begin(listed) }.get()
+        let listed = try await queryCalls().first { $0.ids.contains(id) }
+        let ids = listed?.ids ?? [id]
+        return try await core.run { try ids.compactMap(core.joins.existing).first ?? core.joins.begin(listed) }.get()
     }
 
     // MARK: Past calls

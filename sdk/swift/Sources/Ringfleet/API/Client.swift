@@ -41,6 +41,8 @@ public final class Client: Sendable {
         /// Lets calls outlive a restart of the app and move between devices (docs/long-calls.md). Set it only if the
         /// app handles ``Call/Status/peerJoins``.
         public var joinable = false
+        /// Lets calls have more than two users (docs/groups.md). It includes ``joinable``.
+        public var groups = false
         public var transport: any Transport = SystemTransport()
         public var clock: any SessionClock = SystemClock()
 

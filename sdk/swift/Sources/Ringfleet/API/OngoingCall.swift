@@ -14,11 +14,20 @@ public struct OngoingCall: Identifiable, Sendable, Hashable {
     public let isConnected: Bool
     let legID: UInt32?
     let appearance: Appearance
+    let roster: RosterView?
 
     /// The other user's name, as plain text.
     public var peerName: String? { appearance.name }
     public var peerPicture: URL? { appearance.picture }
     public var isVideo: Bool { appearance.isVideo }
+    /// Nil for a call of two.
+    public var groupID: String? { roster?.callId }
+    public var isOpen: Bool { roster?.open ?? false }
+    /// The other users of a group. It is empty for a call of two.
+    public var members: [Call.Member] { roster?.members?.map(\.member) ?? [] }
+
+    /// The ids that ``Client/join(_:)`` accepts.
+    var ids: [String] { [id, groupID].compactMap { $0 } }
 
     init(_ call: QueryAnswer.Entry) {
         id = call.invitationId ?? ""
@@ -28,6 +37,7 @@ public struct OngoingCall: Identifiable, Sendable, Hashable {
         talkTime = .milliseconds(call.talkMs ?? 0)
         device = call.device ?? ""
         isConnected = call.connected ?? false
+        roster = call.roster
         legID = call.legId
         appearance = Appearance(name: call.peerName, link: call.peerPicture, video: call.video)
     }

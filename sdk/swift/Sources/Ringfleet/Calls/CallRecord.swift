@@ -9,9 +9,9 @@ final class CallRecord {
     let ended = Promise<Call.End>()
     let updates = Broadcast<Call.Status>()
     let inbox = Mailbox()
-    /// The messages for `connect`; nil until the app calls it. Each leg that replaces the other side gets a new
-    /// mailbox, so that a message never reaches the connection of another leg.
-    private(set) var signals: Mailbox?
+    /// The link of the call of two. When the call becomes a group, it continues as the link to that member.
+    private(set) var pair: Link
+    private(set) lazy var membership = Membership(of: self, core: core)
     var ice: (configuration: IceConfiguration, renewAt: Duration)?
     let media: Media
     /// The number of crossing calls that this call may still join. While it is positive, the call does not end with its
@@ -31,9 +31,7 @@ final class CallRecord {
     private(set) var hangUpDeadline: Duration?
 
     private unowned let core: Core
-    private var outbox: Outbox
-    /// The pending results of `send`, the oldest first.
-    private var deliveries: [(number: Int, promise: Promise<Bool>)] = []
+    private var divertsSignals = false
     private(set) var hasHungUp = false
     private var outcome: Outcome?
     /// The time limit that `status` has as a date.
@@ -44,10 +42,10 @@ final class CallRecord {
         key = first.key
         let media = Media()
         self.media = media
-        legs = ([first] + others).map { Leg($0, media: media, of: core.phone) }
+        legs = ([first] + others).map { Leg($0, media: media, of: core) }
         openLegs = legs
         main = legs[0]
-        outbox = Outbox(first.direction)
+        pair = Link(first.direction, on: core.scheduler)
         status = Call.Status(id: key, first.status, state: first.direction == .outgoing ? .sending : .ringing)
         for leg in legs { leg.invitation.call = self }
     }
@@ -62,24 +60,44 @@ final class CallRecord {
         return legs.contains { $0.invitation.state == .accepting || $0.invitation.state == .accepted }
     }
 
-    /// Whether it has ended, and none of its legs must be reported any more.
-    var isOver: Bool { status.end != nil && openLegs.isEmpty }
+    /// Whether it has ended, and neither a leg nor an add needs it any more.
+    var isOver: Bool { status.end != nil && openLegs.isEmpty && !membership.isAdding }
 
     /// Whether the call waits for the node to acknowledge a message or a hang-up.
     var isWaiting: Bool {
-        main.end == nil ? main.peerStream?.repeatAt != nil : main.settleDeadline.map { now < $0 } ?? false
+        guard main.end == nil else { return main.settleDeadline.map { now < $0 } ?? false }
+        return links.contains { stream(of: $0)?.repeatAt != nil }
+    }
+
+    var links: [Link] { main.roster?.links ?? [pair] }
+
+    /// While a team rings, its link leads to all its members, and so to no single user.
+    func links(to user: String) -> [Link] {
+        let peer = outcome != nil || legs.count == 1 ? main.invitation.peer : nil
+        return links.filter { ($0.user ?? peer) == user }
+    }
+
+    private func stream(of link: Link) -> MessageStream? {
+        link.user == nil ? main.peerStream : link.stream
     }
 
     // MARK: What the app does
 
-    func send(_ value: String) throws -> Promise<Bool> {
+    /// A receiver whose outbox is full misses the text. That is an error only if no outbox has room.
+    func send(_ value: String, over receivers: [Link]) throws -> Promise<Bool> {
         let text = try core.limits.check(value)
-        if hasHungUp || status.end != nil { return Promise(false) }
-        try core.limits.admit(text, behind: outbox.backlog(of: main.peerStream))
-        outbox.append(text)
-        let promise = Promise<Bool>()
-        deliveries.append((outbox.lastNumber, promise))
-        return promise
+        guard !hasHungUp, status.end == nil, let first = receivers.first else { return Promise(false) }
+        let backlog = { (link: Link) in link.outbox.backlog(of: self.stream(of: link)) }
+        let free = receivers.filter { text.fits(behind: backlog($0)) }
+        try core.limits.admit(text, behind: backlog(free.first ?? first), copies: free.count)
+        let delivery = Link.Delivery()
+        delivery.isMissed = free.count < receivers.count
+        for link in free { link.append(text, for: delivery) }
+        return delivery.promise
+    }
+
+    func reportMedia(isConnected: Bool, from user: String?) {
+        changeMedia { _ in main.reportMedia(isConnected: isConnected, from: user ?? main.invitation.peer, at: now) }
     }
 
     func hangUp(text: String) {
@@ -94,6 +112,7 @@ final class CallRecord {
             case .incoming: core.invitations.reply(to: leg.invitation, accept: false, response: text)
             }
         }
+        membership.cancelAdds()
     }
 
     /// Continues the call with an invitation of the other user instead of its own, and accepts that invitation.
@@ -101,11 +120,11 @@ final class CallRecord {
         guard !hasHungUp, outcome == nil, main.invitation.direction == .outgoing, invitation.isRingingHere else {
             return
         }
-        main = Leg(invitation, media: media, of: core.phone)
+        main = Leg(invitation, media: media, of: core)
         legs = [main]
         openLegs.append(main)
         invitation.call = self
-        outbox.keepThrough = 0
+        pair.outbox.keepThrough = 0
         core.invitations.reply(to: invitation, accept: true)
     }
 
@@ -121,9 +140,13 @@ final class CallRecord {
 
     /// Keeps the messages for `connect` out of the app's inbox. Returns false if that is already so.
     func divertSignals() -> Bool {
-        guard signals == nil else { return false }
-        signals = inbox.split(where: Call.isSignal)
-        if outcome != nil { signals?.keepOnly(legID: main.peerStream?.legID) }
+        guard !divertsSignals else { return false }
+        divertsSignals = true
+        let signals = inbox.split { Call.isSignal($0.text) }
+        for link in links {
+            link.signals = signals.split { link.user == nil || link.user == $0.sender }
+            if outcome != nil { link.signals.keepOnly(legID: stream(of: link)?.legID) }
+        }
         return true
     }
 
@@ -133,47 +156,52 @@ final class CallRecord {
         let before = leg.peerJoins
         leg.apply(view, at: now)
         guard leg.peerJoins != before else { return }
-        resolveDeliveries(through: .max, as: false)
-        outbox = Outbox(.incoming)
-        if signals != nil { signals = Mailbox() }
+        pair.close()
+        pair = Link(on: core.scheduler)
     }
 
     func receive(_ message: CallMessage, on leg: Leg) {
         // After the answer, other members of a team may still ring for a moment.
-        guard outcome == nil ? leg.end == nil : leg === main,
-            let entry = leg.streams.first(where: { $0.value.legID == message.peerLegId })
-        else { return }
-        var stream = entry.value
-        defer { leg.streams[entry.key] = stream }
-        stream.acknowledge(Int(clamping: message.ack ?? 0), in: &outbox, at: now)
-        resolveDeliveries(through: stream.acknowledged, as: true)
-        guard let number = message.seq, number > 0 else { return }
-        let text = Text(message.text ?? "")
-        let mailbox = signals.flatMap { Call.isSignal(text.value) ? $0 : nil } ?? inbox
-        if leg.end == nil && number - 1 == stream.received && mailbox.hasRoom(for: text) {
-            stream.received = number
-            mailbox.add(text, from: leg.invitation.peer, legID: stream.legID, on: core.scheduler)
+        guard outcome == nil ? leg.end == nil : leg === main else { return }
+        let sender = message.peer?.nonEmpty ?? leg.invitation.peer
+        changeStreams(of: leg) { link, stream in
+            guard stream.legID == message.peerLegId, sender == link.user ?? leg.invitation.peer else { return }
+            stream.acknowledge(Int(clamping: message.ack ?? 0), in: &link.outbox, at: now)
+            link.resolveDeliveries(through: stream.acknowledged, as: true)
+            guard let number = message.seq, number > 0 else { return }
+            let text = Text(message.text ?? "")
+            let mailbox = divertsSignals && Call.isSignal(text.value) ? link.signals : inbox
+            if leg.end == nil && number - 1 == stream.received && mailbox.hasRoom(for: text) {
+                stream.received = number
+                mailbox.add(text, from: sender, legID: stream.legID, on: core.scheduler)
+            }
+            let receipt = CallMessage(
+                invitationId: leg.invitation.id, peerLegId: stream.legID, ack: stream.received, peer: link.user)
+            core.session.send(.callMessage, receipt)
         }
-        let receipt = CallMessage(invitationId: leg.invitation.id, peerLegId: stream.legID, ack: stream.received)
-        core.session.send(.callMessage, receipt)
     }
 
     private func sendMessages(on leg: Leg) {
-        for (device, var stream) in leg.streams {
-            for (number, text) in stream.takeDue(from: outbox, at: now, mayTransmit: core.limits.mayTransmit) {
+        changeStreams(of: leg) { link, stream in
+            for (number, text) in stream.takeDue(from: link.outbox, at: now, mayTransmit: core.limits.mayTransmit) {
                 let message = CallMessage(
                     invitationId: leg.invitation.id, peerLegId: stream.legID, seq: UInt32(clamping: number),
-                    text: text.value)
+                    text: text.value, peer: link.user)
                 core.session.send(.callMessage, message)
             }
             if let time = stream.repeatAt { core.scheduler.wake(at: time) }
-            leg.streams[device] = stream
         }
     }
 
-    private func resolveDeliveries(through last: Int, as isDelivered: Bool) {
-        while let first = deliveries.first, first.number <= last {
-            deliveries.removeFirst().promise.resolve(isDelivered, on: core.scheduler)
+    private func changeStreams(of leg: Leg, _ change: (Link, inout MessageStream) -> Void) {
+        for (device, var stream) in leg.streams where leg.roster == nil {
+            change(pair, &stream)
+            leg.streams[device] = stream
+        }
+        for link in leg.roster?.links ?? [] {
+            guard var stream = link.stream else { continue }
+            change(link, &stream)
+            link.stream = stream
         }
     }
 
@@ -191,16 +219,21 @@ final class CallRecord {
         for leg in outcome == nil ? legs : [main] where grace != nil && leg.end == nil { sendMessages(on: leg) }
         if core.scheduler.isDue(hangUpDeadline) { hangUpDeadline = nil }
         if let deadline = main.settleDeadline, now < deadline { core.scheduler.wake(at: deadline) }
+        defer { membership.resolveAdds() }
         return status.end == nil && publish()
     }
 
     private func decideOutcome() {
         let taken = legs.first { $0.answeredAt != nil }
         main = taken ?? legs.first { $0.invitation.state == .accepting } ?? legs[0]
-        if let taken {
+        if let taken, taken.roster != nil {
             outcome = taken.invitation.outcome
-            if taken.invitation.direction == .outgoing { outbox.keepThrough = outbox.lastNumber }
-            for mailbox in [inbox, signals] { mailbox?.keepOnly(legID: taken.peerStream?.legID) }
+            // The other invitations of an open call continue as adds.
+            for leg in legs where leg !== taken && leg.end == nil { leg.endUnanswered(at: now) }
+        } else if let taken {
+            outcome = taken.invitation.outcome
+            if taken.invitation.direction == .outgoing { pair.outbox.keepThrough = pair.outbox.lastNumber }
+            for mailbox in [inbox, pair.signals] { mailbox.keepOnly(legID: taken.peerStream?.legID) }
         } else if pendingJoins == 0 && legs.allSatisfy({ $0.end != nil }) {
             outcome = legs.max { $0.endedAt < $1.endedAt }?.invitation.outcome
         }
@@ -225,6 +258,10 @@ final class CallRecord {
         new.isJoinable = main.areBothJoinable
         new.isJoined = main.isJoined
         new.peerJoins = main.peerJoins
+        new.canAdd = main.canAdd && new.state == .active
+        new.groupID = main.roster?.id
+        new.isOpen = main.roster?.isOpen ?? false
+        new.room = main.room
         new.endsAt = status.endsAt
         guard main.endsAt != publishedLimit else { return }  // The date must not change with each tick.
         publishedLimit = main.endsAt
@@ -243,14 +280,16 @@ final class CallRecord {
         if main.answeredAt != nil, main.end == nil, let welcome = core.session.welcome {
             new.peerState = main.peerState(nodeKnowsCalls: welcome.callGrace != nil) ?? new.peerState
         }
-        if end != nil || new.peerState == .unsupported { resolveDeliveries(through: .max, as: false) }
+        new.members = membership.members(for: new)
+        if end != nil { for link in links { link.close() } }
+        if new.peerState == .unsupported { pair.resolveDeliveries(through: .max, as: false) }
         guard new != status else { return false }
         status = new
         updates.send(new, isLast: end != nil, on: scheduler)
         if let outcome { answered.resolve(outcome, on: scheduler) }
         if let end {
             hangUpDeadline = nil
-            outbox.discard()
+            membership.cancelAdds()
             inbox.close(on: scheduler)
             ended.resolve(end, on: scheduler)
         }

@@ -3,11 +3,13 @@
 final class Joins: SessionPart {
     private final class Join {
         let frame: LegFrame
+        let roster: RosterView?
         let attempt = Attempt<Call>()
         var isSent = false
         var deadline: Duration?
 
-        init(_ frame: LegFrame) {
+        init(_ frame: LegFrame, roster: RosterView?) {
+            self.roster = roster
             self.frame = frame
         }
     }
@@ -24,17 +26,20 @@ final class Joins: SessionPart {
 
     /// Returns the result of a join that needs no new request.
     func existing(_ id: String) -> Attempt<Call>? {
-        guard core.phone.isJoinable else { return Attempt(.failure(Self.error("NOT_JOINABLE"))) }
+        guard core.phone.isJoinable else { return Attempt(.failure(RingfleetError(callCause: "NOT_JOINABLE"))) }
         return pending[id]?.attempt ?? core.phone.activeCall(id).map { Attempt(.success(Call(core, $0))) }
     }
 
     func begin(_ listed: OngoingCall?) throws -> Attempt<Call> {
         guard core.session.isOpen else { throw RingfleetError(.notLoggedIn, "a join needs a login") }
-        guard let listed, core.phone.releaseLeg(of: listed.id) else { throw Self.error("NO_SUCH_CALL") }
+        guard let listed, core.phone.releaseLeg(of: listed.id) else { throw RingfleetError(callCause: "NO_SUCH_CALL") }
+        let users = listed.members.filter(\.isInCall).map(\.user)
         let join = Join(
             LegFrame(
                 invitationId: listed.id, legId: .random(in: 1 ... .max), side: listed.direction.side, peer: listed.peer,
-                busy: (!core.phone.allowsCallWaiting).ifSet, keepsTicket: true, joinable: true, replaces: listed.legID))
+                busy: (!core.phone.allowsCallWaiting).ifSet, keepsTicket: true, joinable: true, replaces: listed.legID,
+                group: listed.groupID.map { .init(callId: $0, users: users) }),
+            roster: listed.roster)
         pending[listed.id] = join
         if core.session.welcome == nil { disconnected(since: core.scheduler.now) }
         return join.attempt
@@ -44,12 +49,13 @@ final class Joins: SessionPart {
         guard let view = frame.leg, let id = view.invitationId, let legID = view.legId,
             pending[id]?.frame.legId == legID
         else { return }
-        if let cause = view.joinError?.nonEmpty { return finish(id, .failure(Self.error(cause))) }
+        if let cause = view.joinError?.nonEmpty { return finish(id, .failure(RingfleetError(callCause: cause))) }
         guard let joined = view.joined.map(OngoingCall.init) else { return }
         // The call may have rung here, so its key must not derive from its id.
         let invitation = InvitationRecord(
             joined.direction, peer: joined.peer, content: "", channelID: joined.channelID, now: core.scheduler.now)
         invitation.appearance = joined.appearance
+        invitation.roster = pending[id]?.roster ?? joined.roster ?? view.roster
         invitation.machine.id = id
         invitation.machine.phase = .accepted
         invitation.conclude(at: core.scheduler.now)
@@ -68,9 +74,9 @@ final class Joins: SessionPart {
     func tick() {
         for (id, join) in pending {
             if core.session.lastWelcome?.maxAbsence == nil {
-                finish(id, .failure(Self.error("NOT_JOINABLE")))
+                finish(id, .failure(RingfleetError(callCause: "NOT_JOINABLE")))
             } else if core.scheduler.isDue(join.deadline) {
-                finish(id, .failure(Self.error("NO_SUCH_CALL")))
+                finish(id, .failure(RingfleetError(callCause: "NO_SUCH_CALL")))
             } else if !join.isSent {
                 join.isSent = true
                 core.session.send(.leg, join.frame)
@@ -84,16 +90,5 @@ final class Joins: SessionPart {
 
     private func finish(_ id: String, _ result: Result<Call, RingfleetError>) {
         pending.removeValue(forKey: id)?.attempt.resolve(result, on: core.scheduler)
-    }
-
-    private static func error(_ cause: String) -> RingfleetError {
-        let (code, message): (RingfleetError.Code, String) =
-            switch cause {
-            case "NOT_JOINABLE": (.forbidden, "a join needs joinable apps on both sides, and nodes that know joins")
-            case "SEND_RATE": (.limitExceeded, "the user calls or joins too often")
-            case "CALL_MOVED": (.notFound, "another device has taken over the call")
-            default: (.notFound, "the call has ended, or cannot be reached")
-            }
-        return RingfleetError(code, message, cause: cause)
     }
 }

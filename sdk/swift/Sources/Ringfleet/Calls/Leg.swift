@@ -24,7 +24,12 @@ final class Leg {
     private(set) var areBothJoinable = false
     private(set) var isPeerHeld = false
     private(set) var peerJoins = 0
+    private(set) var canAdd = false
+    private(set) var room: Call.Room?
+    /// Nil in a call of two.
+    private(set) var roster: Roster?
 
+    private let scheduler: Scheduler
     private let allowsCallWaiting: Bool
     private let isJoinable: Bool
     private let media: Media
@@ -46,11 +51,13 @@ final class Leg {
     /// The time since which the leg cannot be sent to a node.
     private var awayAt: Duration?
 
-    init(_ invitation: InvitationRecord, media: Media, of phone: Phone) {
+    init(_ invitation: InvitationRecord, media: Media, of core: Core) {
         self.invitation = invitation
         self.media = media
-        allowsCallWaiting = phone.allowsCallWaiting
-        isJoinable = phone.isJoinable
+        allowsCallWaiting = core.phone.allowsCallWaiting
+        isJoinable = core.phone.isJoinable
+        scheduler = core.scheduler
+        if invitation.opensCall { roster = Roster(name: invitation.terms.group) }
     }
 
     var peerStream: MessageStream? { peerDevice.flatMap { streams[$0] } }
@@ -74,6 +81,7 @@ final class Leg {
 
     /// Continues the leg with which `Joins` has asked for the call. The node needs no new frame.
     func takeSeat(as id: UInt32, answeredAt: Duration, on node: Welcome?) {
+        if let view = invitation.roster { apply(view, at: answeredAt) }
         self.id = id
         self.answeredAt = answeredAt
         invitationID = invitation.id
@@ -88,6 +96,7 @@ final class Leg {
     }
 
     func peerState(nodeKnowsCalls: Bool) -> Call.PeerState? {
+        if let roster { return roster.peerState }
         if let peerStream { return peerStream.isConnected && nodeKnowsCalls ? .connected : .reconnecting }
         return isPeerUnsupported || !nodeKnowsCalls ? .unsupported : nil
     }
@@ -145,6 +154,16 @@ final class Leg {
     func apply(_ view: LegView, at now: Duration) {
         guard view.legId == id, !isSettled else { return }
         isPeerUnsupported = view.unsupported ?? false
+        if let next = view.roster, view.end == nil, end == nil { apply(next, at: now) }
+        if roster == nil { applyPeers(of: view) }
+        guard let viewEnd = view.end else { return applyTerms(of: view) }
+        if waitUntil != nil { end?.talkMs = viewEnd.talkMs }  // Both sides get the same time.
+        waitUntil = nil
+        isSettled = view.settled ?? false
+        endAfterInvitation(viewEnd, at: now)
+    }
+
+    private func applyPeers(of view: LegView) {
         for device in streams.keys { streams[device]?.setConnected(false) }
         for peer in view.peers ?? [] {
             let (device, legID) = (peer.device ?? "", peer.legId ?? 0)
@@ -162,11 +181,45 @@ final class Leg {
             streams[device]?.setConnected(peer.connected ?? false)
             if device == peerDevice { isPeerHeld = peer.hold ?? false }
         }
-        guard let viewEnd = view.end else { return applyTerms(of: view) }
-        if waitUntil != nil { end?.talkMs = viewEnd.talkMs }  // Both sides get the same time.
+    }
+
+    private func apply(_ view: RosterView, at now: Duration) {
+        let group = roster ?? Roster()
+        if roster == nil, let pair = invitation.call?.pair {
+            if answeredAt == nil { pair.close() } else { seatPeer(in: group, with: pair) }
+        }
+        roster = group
+        group.apply(view, on: scheduler)
+        isPeerHeld = group.isHeldByAll
+        guard media.state == .connected, !group.hearsAnybody else { return }
+        media.report(isConnected: false, at: now)
+        if answeredAt != nil { needsReport = true }
+    }
+
+    /// Makes the other user of the invitation the first member.
+    private func seatPeer(in group: Roster, with link: Link) {
+        let seat = Roster.Seat(invitation.member(.connected, isHeld: isPeerHeld))
+        link.stream = peerStream
+        seat.link = link
+        seat.leads = invitation.direction == .incoming
+        seat.isHeard = media.state == .connected
+        group.seats = [seat]
+    }
+
+    func reportMedia(isConnected: Bool, from user: String, at now: Duration) {
+        guard let roster, !roster.seats.isEmpty else {
+            if user == invitation.peer { media.report(isConnected: isConnected, at: now) }
+            return
+        }
+        guard let seat = roster[user], seat.member.isInCall else { return }
+        if seat.isHeard != isConnected && answeredAt != nil { needsReport = true }
+        seat.isHeard = isConnected
+        media.report(isConnected: roster.hearsAnybody, at: now)
+    }
+
+    func endUnanswered(at now: Duration) {
         waitUntil = nil
-        isSettled = view.settled ?? false
-        endAfterInvitation(viewEnd, at: now)
+        setEnd(ownEnd(.notAccepted, at: now), at: now)
     }
 
     /// The leg cannot be sent, because the connection is lost or its node does not know calls.
@@ -187,7 +240,7 @@ final class Leg {
         var frame = LegFrame(
             invitationId: invitationID, legId: id, side: invitation.direction.side, peer: invitation.peer,
             peerDevice: peerDevice, peerSeen: (peerStream != nil).ifSet, answered: (answeredAt != nil).ifSet,
-            busy: isBusy.ifSet, talkMs: talkMs(at: now), end: end)
+            busy: isBusy.ifSet, talkMs: talkMs(at: now), end: end, group: roster?.frame)
         guard let answeredAt, maxAbsence != nil else { return frame }
         frame.keepsTicket = true
         frame.ticket = ticket
@@ -206,10 +259,13 @@ final class Leg {
         ticket = view.ticket?.nonEmpty ?? ticket
         if maxAbsence != nil { maxTalk = Duration(wire: view.maxTalkMs) }
         areBothJoinable = view.joinable ?? false
+        canAdd = view.canAdd ?? false
+        if let next = view.room { room = Call.Room(url: next.url ?? "", token: next.token ?? "") }
     }
 
     private func followInvitation(at now: Duration) {
         guard answeredAt == nil, end == nil else { return }
+        if roster == nil, let view = invitation.roster { apply(view, at: now) }
         if !invitation.isExpected && invitationID != invitation.id {
             invitationID = invitation.id
             needsReport = true
@@ -220,14 +276,12 @@ final class Leg {
             needsReport = true
         }
         guard let outcome = invitation.outcome else { return }
-        guard outcome.isAccepted else {
-            waitUntil = nil
-            return setEnd(ownEnd(.notAccepted, at: now), at: now)
-        }
+        guard outcome.isAccepted else { return endUnanswered(at: now) }
         answeredAt = now
         needsReport = true
         if invitation.direction == .outgoing { peerDevice = invitation.machine.confirmedDevice }
         streams = streams.filter { $0.key == peerDevice }
+        if let roster, roster.id == nil { seatPeer(in: roster, with: Link(on: scheduler)) }
         if waitUntil != nil { waitUntil = now + Self.hangUpWait }
         if let earlyEnd { setEnd(earlyEnd, at: now) }
     }

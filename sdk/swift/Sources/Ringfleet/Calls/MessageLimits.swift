@@ -24,8 +24,8 @@ final class MessageLimits {
         var fullAt = Duration.zero
 
         /// Counts the text, or returns how long it must wait.
-        mutating func take(_ text: Text, at now: Duration) -> Duration? {
-            let next = max(fullAt, now) + frameTime * (1 + text.size / 2048)
+        mutating func take(_ text: Text, copies: Int = 1, at now: Duration) -> Duration? {
+            let next = max(fullAt, now) + frameTime * (1 + text.size / 2048) * copies
             let wait = next - now - frameTime * burst
             if wait > .zero { return .milliseconds(wait.wire) }
             fullAt = next
@@ -50,12 +50,12 @@ final class MessageLimits {
     }
 
     /// Counts a message of the app. `queue` has the earlier messages for the same receiver.
-    func admit(_ text: Text, behind queue: some Collection<Text>) throws {
+    func admit(_ text: Text, behind queue: some Collection<Text>, copies: Int = 1) throws {
         guard text.fits(behind: queue) else {
             let message = "512 messages or 256 KB wait for the other side: wait for their delivery before you send more"
             throw RingfleetError(.limitExceeded, message, cause: "MESSAGE_BACKLOG")
         }
-        if let wait = admitted.take(text, at: session.scheduler.now) {
+        if let wait = admitted.take(text, copies: copies, at: session.scheduler.now) {
             let message = "this client sends more than 50 messages or 100 KB a second: send again after retryAfter"
             throw RingfleetError(.limitExceeded, message, cause: "MESSAGE_RATE", retryAfter: wait)
         }

@@ -1,4 +1,4 @@
-/// The messages that the app has sent in one call. A message has the same sequence number in all streams of the call.
+/// The messages that the app has sent over one link. A message has the same sequence number in all its streams.
 /// The numbers start at 1.
 struct Outbox {
     private var texts: [Text] = []

@@ -3,6 +3,7 @@
 final class Phone: SessionPart {
     var allowsCallWaiting = false
     var isJoinable = false
+    var allowsGroups = false
     /// The statuses of the calls that have not ended, after each change.
     let changes = Broadcast<[Call.Status]>()
 
@@ -63,10 +64,11 @@ final class Phone: SessionPart {
     }
 
     /// Returns the call with these users. `invite` sends its invitations, unless there is such a call already.
-    func call(_ users: Set<String>, video: Bool, invite: () -> [InvitationRecord]) -> CallRecord {
-        let isFromUsers = { (offer: InvitationRecord) in users.contains(offer.peer) && !offer.isSeparate }
+    func call(_ users: Set<String>, video: Bool, isOpen: Bool = false, invite: () -> [InvitationRecord]) -> CallRecord {
+        let isFromUsers = { (offer: InvitationRecord) in users.contains(offer.peer) && !offer.isSeparate && !isOpen }
         let existing = calls.first { call in
             guard call.status.outcome == nil, call.status.state != .ending else { return false }
+            guard call.main.invitation.opensCall == isOpen else { return false }
             return call.status.direction == .incoming
                 ? isFromUsers(call.main.invitation) : Set(call.legs.map(\.invitation.peer)) == users
         }
@@ -104,8 +106,9 @@ final class Phone: SessionPart {
 
     // MARK: Joins
 
+    /// Finds a call by the id of its invitation or of its group.
     func activeCall(_ id: String) -> CallRecord? {
-        all.first { $0.status.state == .active && $0.status.invitationID == id }
+        all.first { $0.status.state == .active && [$0.status.invitationID, $0.status.groupID].contains(id) }
     }
 
     /// Forgets the ended leg of an invitation, so that a new leg can follow. Returns false if it has not ended.
@@ -139,6 +142,10 @@ final class Phone: SessionPart {
             // the leg.
             if RingfleetError.Code(wire: frame.messageError?.error) == .notFound { leg.needsReport = true }
         }
+    }
+
+    func prepare(_ login: inout Login) {
+        login.groups = allowsGroups.ifSet
     }
 
     func welcomed(_ welcome: Welcome) {

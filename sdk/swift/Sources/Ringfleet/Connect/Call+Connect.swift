@@ -4,9 +4,13 @@ extension Call {
     ///
     /// Both sides call it once, at any stage of the call. Nothing is sent before the call is accepted.
     ///
+    /// An app with the option `groups` uses ``connectMembers(nodeServers:onError:makeConnection:)`` instead. In a group
+    /// this method connects no further member, and reports an error with the cause `GROUPS_UNSUPPORTED`.
+    ///
     /// - Parameters:
     ///   - nodeServers: Whether the connection gets ``iceConfiguration()``. Pass false if it has servers of its own.
-    ///   - onError: Is called if the negotiation has failed and stops. The default prints the error and hangs up.
+    ///   - onError: Is called if the negotiation has failed and stops. The default prints the error and hangs up a
+    ///     call of two.
     ///   - makeConnection: Makes a connection with its tracks. It is called at once, and again whenever the other side
     ///     has restarted or moved.
     @MainActor
@@ -14,39 +18,26 @@ extension Call {
         nodeServers: Bool = true, onError: (@MainActor (any Error) -> Void)? = nil,
         makeConnection: @escaping @MainActor () throws -> any PeerConnection
     ) {
-        let fail: @MainActor (any Error) -> Void = { error in
-            if let onError { return onError(error) }
-            print("ringfleet: the WebRTC negotiation has failed: \(error)")
-            hangUp()
-        }
-        guard !isEndingOrEnded else { return }
-        guard core.run({ record.divertSignals() }) else {
-            return fail(RingfleetError(.invalidArgument, "connect was already called for this call"))
-        }
-        var signals: Mailbox?
-        var negotiation: Negotiation?
-        let followPeer: @MainActor () -> Void = {
-            guard let current = core.read({ record.signals }), current !== signals else { return }
-            signals = current
-            negotiation.takeValue()?.close()
-            do {
-                negotiation = Negotiation(
-                    self, try makeConnection(), signals: current, nodeServers: nodeServers, onError: fail)
-            } catch {
-                fail(error)
-            }
-        }
-        followPeer()
-        if nodeServers { Task { _ = try? await iceConfiguration() } }  // This saves a round trip after the accept.
-        Task {
-            for await _ in updates {
-                if isEndingOrEnded { break }
-                followPeer()
-                negotiation?.followHold()
-            }
-            negotiation?.close()
-        }
+        let connector = Connector(self, nodeServers: nodeServers, isPairOnly: true) { _ in try makeConnection() }
+        if let onError { connector.onError = { onError($1) } }
+        connector.start()
     }
 
-    private var isEndingOrEnded: Bool { [.ending, .ended].contains(status.state) }
+    /// Does the same as ``connect(nodeServers:onError:makeConnection:)`` with one connection for each member, in a call
+    /// of two and in a group. A connection is closed when its member leaves.
+    ///
+    /// - Parameters:
+    ///   - nodeServers: Whether the connections get ``iceConfiguration()``.
+    ///   - onError: Gets the member and the error. A failure in a group affects only that member's connection.
+    ///   - makeConnection: Makes the connection to a user. It is called when the call is active and
+    ///     ``Status/members`` lists that user, and again whenever the user has restarted, moved or come back.
+    @MainActor
+    public func connectMembers(
+        nodeServers: Bool = true, onError: (@MainActor (String, any Error) -> Void)? = nil,
+        makeConnection: @escaping @MainActor (String) throws -> any PeerConnection
+    ) {
+        let connector = Connector(self, nodeServers: nodeServers, isPairOnly: false, makeConnection: makeConnection)
+        connector.onError = onError
+        connector.start()
+    }
 }

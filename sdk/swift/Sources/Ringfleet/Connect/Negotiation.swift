@@ -14,7 +14,8 @@ final class Negotiation {
 
     private let call: Call
     private let connection: any PeerConnection
-    private let signals: Mailbox
+    /// It is used only under the client's lock.
+    private let link: Link
     private let usesNodeServers: Bool
     /// The steps run one after the other, from the accept on.
     private let steps = AsyncStream.makeStream(of: Step.self)
@@ -31,14 +32,14 @@ final class Negotiation {
     private var hasBegun = false
 
     init(
-        _ call: Call, _ connection: any PeerConnection, signals: Mailbox, nodeServers: Bool,
+        _ call: Call, _ connection: any PeerConnection, link: Link, nodeServers: Bool,
         onError: @escaping @MainActor (any Error) -> Void
     ) {
         self.call = call
         self.connection = connection
-        self.signals = signals
+        self.link = link
         usesNodeServers = nodeServers
-        call.reportMedia(isConnected: false)
+        report(isConnected: false)
         let watching = Task {
             for await event in connection.events where !Task.isCancelled { handle(event) }
         }
@@ -54,27 +55,35 @@ final class Negotiation {
     }
 
     func followHold() {
-        connection.setPaused(call.isHeld || call.isPeerHeld)
+        let isMemberHeld = call.core.read { seat?.member.isHeld }
+        connection.setPaused(call.isHeld || isMemberHeld ?? call.isPeerHeld)
     }
 
     func close() {
         for task in tasks { task.cancel() }
         restarts?.cancel()
         connection.close()
-        call.reportMedia(isConnected: false)
+        report(isConnected: false)
     }
 
     /// False once another leg has replaced the other side, which is a moment before `close`. It needs the client's
     /// lock.
-    private var isCurrent: Bool { call.record.signals === signals }
+    private var isCurrent: Bool { call.record.links.contains { $0 === link } }
+
+    /// Nil in a call of two. It needs the client's lock.
+    private var seat: Roster.Seat? { call.record.main.roster?[link.user] }
 
     private var clock: any SessionClock { call.core.scheduler.clock }
+
+    private func report(isConnected: Bool) {
+        call.core.run { call.record.reportMedia(isConnected: isConnected, from: link.user) }
+    }
 
     private func run() async throws {
         guard await call.answered.isAccepted, !Task.isCancelled else { return }
         // Both sides send a first message, because an app that has not called `connect` yet may consume one of them.
-        needsOffer = call.direction == .outgoing
-        owesTurn = !needsOffer
+        owesTurn = call.core.read { seat?.leads ?? (call.record.status.direction == .incoming) }
+        needsOffer = !owesTurn
         let reading = Task { await readSignals() }
         defer { reading.cancel() }
         try await proceed()
@@ -88,7 +97,7 @@ final class Negotiation {
 
     /// Takes one message at a time, so that the mailbox limits how much the other side can queue here.
     private func readSignals() async {
-        for await message in signals.stream {
+        for await message in call.core.read({ link.signals }).stream {
             guard let signal = Signal.decode(message.text) else { continue }
             let done = Attempt<Void>()
             steps.continuation.yield { [weak self] in
@@ -163,7 +172,7 @@ final class Negotiation {
             try Task.checkCancellation()
             do {
                 return try call.core.run {
-                    if isCurrent { _ = try call.record.send(text) }
+                    if isCurrent { _ = try call.record.send(text, over: [link]) }
                 }
             } catch let error as RingfleetError where error.isTemporary {
                 try await clock.sleep(for: Self.sendAgain)
@@ -183,9 +192,9 @@ final class Negotiation {
             }
         case .connected:
             restarts.takeValue()?.cancel()
-            call.reportMedia(isConnected: true)
+            report(isConnected: true)
         case .connecting:
-            call.reportMedia(isConnected: false)
+            report(isConnected: false)
         case .disconnected:
             losePath(restartingAfter: Self.firstRestart)
         case .failed:
@@ -195,7 +204,7 @@ final class Negotiation {
 
     /// Restarts continue until there is a path, because a restart that finds no network causes no further event.
     private func losePath(restartingAfter delay: Duration) {
-        call.reportMedia(isConnected: false)
+        report(isConnected: false)
         guard restarts == nil else { return }
         restarts = Task {
             if delay > .zero { try await clock.sleep(for: delay) }

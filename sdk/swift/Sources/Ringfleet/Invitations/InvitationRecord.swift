@@ -12,7 +12,7 @@ final class InvitationRecord {
     var terms = Request()
     var isCalleeOffline = false
     var appearance = Appearance()
-    /// The invitation never merges with a crossing call, because it is for a conference or from the back end.
+    /// The invitation never merges with a crossing call, because it is for several users or from the back end.
     var isSeparate = false
     /// The invitation rings even during a call.
     var interrupts = false
@@ -28,6 +28,8 @@ final class InvitationRecord {
     var hasSlept = false
     /// The device has slept past `sendDeadline`.
     var isOverdue = false
+    /// The members of the group call into which the invitation leads.
+    var roster: RosterView?
     var outcome: Outcome?
     weak var group: GroupRecord?
     weak var call: CallRecord?
@@ -59,6 +61,7 @@ final class InvitationRecord {
 
     var id: String { machine.id }
     var direction: Direction { machine.direction }
+    var opensCall: Bool { terms.open == true }
     var isRingingHere: Bool { direction == .incoming && state == .ringing }
 
     var state: Invitation.State {
@@ -82,12 +85,23 @@ final class InvitationRecord {
             appearance: appearance)
     }
 
+    /// Whether a node must not get the Send, because it would ring the callee for a call of two.
+    func isUnsupported(by node: Welcome?) -> Bool {
+        guard let node, opensCall || terms.addTo != nil else { return false }
+        return node.maxMembers ?? 0 == 0
+    }
+
+    func member(_ state: Call.Member.State, isHeld: Bool = false) -> Call.Member {
+        Call.Member(user: peer, state: state, isHeld: isHeld, appearance: appearance)
+    }
+
     /// Takes what a view says about the call and the other user. A view that lacks a field does not clear it.
     func describe(by view: View) {
         guard outcome == nil else { return }
         appearance.merge(view.appearance)
         if !allowsVideo { appearance.isVideo = false }
-        if view.separate == true { isSeparate = true }
+        roster = roster ?? view.roster
+        if view.separate == true || roster != nil { isSeparate = true }
         if view.interrupts == true { interrupts = true }
     }
 

@@ -45,10 +45,11 @@ final class Invitations: SessionPart {
             .outgoing, peer: callee, content: terms.content, channelID: terms.channelID, now: now)
         record.group = group
         record.appearance.isVideo = terms.isVideo
-        record.isSeparate = group?.isOpen ?? false
+        record.isSeparate = group?.isOpen == true || terms.addTo != nil
         record.terms = Request(
             key: record.key.hex, callee: callee, content: terms.content.nonEmpty, channelId: terms.channelID.nonEmpty,
-            timers: terms.timers, group: group?.key.hex, video: terms.isVideo.ifSet, conference: group?.isOpen.ifSet)
+            timers: terms.timers, group: group?.key.hex, video: terms.isVideo.ifSet,
+            conference: terms.opensCall ? nil : group?.isOpen.ifSet, addTo: terms.addTo, open: terms.opensCall.ifSet)
         let nodeDefault = Duration(wire: session.lastWelcome?.timers?.noResponseMs)
         record.sendDeadline = now + (terms.noResponse ?? nodeDefault ?? .seconds(30))
         live.append(record)
@@ -251,6 +252,9 @@ final class Invitations: SessionPart {
         if scheduler.isDue(forgetAt) {
             forgetAt = nil
             for record in live where !record.isExpected { step(record) { $0.forget() } }
+        }
+        for send in requests.firstSends where send.record.isUnsupported(by: session.welcome) {
+            step(send.record, refusal: RingfleetError(callCause: "GROUPS_UNSUPPORTED")) { $0.fail(.forbidden) }
         }
         for send in requests.firstSends where !send.record.machine.isEnding {
             guard scheduler.isDue(send.record.sendDeadline) else { continue }

@@ -67,6 +67,7 @@ final class Requests {
 
     func transmit(_ request: Pending, resetInterval: Bool = false) {
         guard session.welcome != nil else { return }
+        if request.kind == .send && request.record.isUnsupported(by: session.welcome) { return }
         if resetInterval { request.interval = Self.firstInterval }
         if request.kind == .send && (request.mayHaveArrived || request.isRecovery) {
             request.body.resumed = request.record.resumed(at: now)
@@ -95,6 +96,7 @@ final class Requests {
 
     func tick(holdingSends: Bool) {
         guard session.welcome != nil else { return }
+        all.removeAll { $0.isRecovery && $0.record.isUnsupported(by: session.welcome) }
         for request in all where request.next == nil ? !holdingSends : session.scheduler.isDue(request.next) {
             transmit(request)
         }

@@ -26,7 +26,8 @@ final class Core: @unchecked Sendable {
 
         scheduler.owner = self
         phone.allowsCallWaiting = configuration.callWaiting
-        phone.isJoinable = configuration.joinable
+        phone.isJoinable = configuration.joinable || configuration.groups
+        phone.allowsGroups = configuration.groups
         invitations.hasListener = { [unowned self] in arrivals.hasListener }
         invitations.holdsSends = { [unowned self] in phone.isHangingUp }
         // Invitations come before calls, because a leg ends only after its invitation.

@@ -27,11 +27,11 @@ final class Mailbox: Sendable {
     }
 
     /// Moves the unread messages that match into a new mailbox.
-    func split(where matches: (String) -> Bool) -> Mailbox {
+    func split(where matches: (Message) -> Bool) -> Mailbox {
         let other = Mailbox()
         let moved = state.withLock { state in
-            defer { state.letters.removeAll { matches($0.text.value) } }
-            return state.letters.filter { matches($0.text.value) }
+            defer { state.letters.removeAll { matches($0.message) } }
+            return state.letters.filter { matches($0.message) }
         }
         other.state.withLock { $0.letters = moved }
         return other

@@ -38,6 +38,7 @@ struct Login: Encodable {
     var missedWelcomes: Int?
     var words: [Report]?
     var moreWords: Bool?
+    var groups: Bool?
     var busy: BusyFrame?
 }
 
@@ -93,6 +94,8 @@ struct Request: Encodable {
     var group: String?
     var video: Bool?
     var conference: Bool?
+    var addTo: String?
+    var open: Bool?
     var resumed: Resumed?
 }
 
@@ -122,6 +125,13 @@ struct BusyFrame: Encodable {
 }
 
 struct LegFrame: Encodable {
+    struct Group: Encodable {
+        var callId: String?
+        var name: String?
+        var users: [String]?
+        var hears: [String]?
+    }
+
     var invitationId: String
     var legId: UInt32
     var side: String
@@ -141,6 +151,7 @@ struct LegFrame: Encodable {
     var video: Bool?
     var channelId: String?
     var replaces: UInt32?
+    var group: Group?
 }
 
 extension String {

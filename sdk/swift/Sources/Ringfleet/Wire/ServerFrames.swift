@@ -34,7 +34,7 @@ struct ServerFrame: Decodable {
 }
 
 /// A value of an enumeration or a 64-bit number. The JSON mapping allows both as a string and as a number.
-struct Scalar: Codable, Equatable {
+struct Scalar: Codable, Hashable {
     let text: String
 
     init(_ text: String) {
@@ -77,6 +77,7 @@ struct Welcome: Decodable {
     var callGraceMs: UInt32?
     var maxAbsenceMs: UInt32?
     var maxMessageBytes: UInt32?
+    var maxMembers: UInt32?
     var pushApps: [App]?
 
     struct App: Decodable {
@@ -129,6 +130,7 @@ struct View: Decodable {
     var video: Bool?
     var separate: Bool?
     var interrupts: Bool?
+    var roster: RosterView?
 
     /// A view has only the other user's name and picture.
     var appearance: Appearance {
@@ -175,6 +177,7 @@ struct QueryAnswer: Decodable {
         var legId: UInt32?
         var device: String?
         var connected: Bool?
+        var roster: RosterView?
 
         var endMs: UInt64 { endedTimeMs.flatMap { UInt64($0.text) } ?? 0 }
         var endDate: Date { Date(timeIntervalSince1970: Double(endMs) / 1000) }
@@ -212,7 +215,35 @@ struct LegEnd: Codable {
     var timeLimit: Bool?
 }
 
+struct RosterView: Decodable, Hashable {
+    struct Entry: Decodable, Hashable {
+        var user: String?
+        var name: String?
+        var picture: String?
+        var state: Scalar?
+        var legId: UInt32?
+        var hold: Bool?
+        var leads: Bool?
+
+        /// A state of a newer version means that the user is not in the call.
+        var member: Call.Member {
+            Call.Member(
+                user: user ?? "", state: Call.Member.State(rawValue: state?.name?.lowercased() ?? "") ?? .left,
+                isHeld: hold ?? false, appearance: Appearance(name: name, link: picture, video: nil))
+        }
+    }
+
+    var callId: String?
+    var open: Bool?
+    var members: [Entry]?
+}
+
 struct LegView: Decodable {
+    struct Room: Decodable {
+        var url: String?
+        var token: String?
+    }
+
     struct Peer: Decodable {
         var legId: UInt32?
         var device: String?
@@ -232,6 +263,9 @@ struct LegView: Decodable {
     var joinable: Bool?
     var joined: QueryAnswer.Entry?
     var joinError: String?
+    var roster: RosterView?
+    var canAdd: Bool?
+    var room: Room?
 }
 
 struct CallMessage: Codable {
@@ -240,6 +274,7 @@ struct CallMessage: Codable {
     var seq: UInt32?
     var ack: UInt32?
     var text: String?
+    var peer: String?
 }
 
 /// A PeerMessage or its PeerReceipt.

@@ -1,0 +1,100 @@
+import Foundation
+
+// Calls with more than two users (docs/groups.md).
+
+extension Call {
+    /// Another user of a call.
+    public struct Member: Identifiable, Sendable, Hashable {
+        public enum State: String, Sendable {
+            case ringing, connected, reconnecting, left
+        }
+
+        public let user: String
+        public internal(set) var state: State
+        /// The member has put the call on hold.
+        public internal(set) var isHeld = false
+        /// Grows whenever the member's media must be connected in a group: for a newcomer, and for a member who has
+        /// restarted, moved or come back. In a group it replaces ``Call/Status/peerJoins``.
+        public internal(set) var joins = 0
+        var appearance = Appearance()
+
+        public var id: String { user }
+        /// The user's name, as plain text.
+        public var name: String? { appearance.name }
+        public var picture: URL? { appearance.picture }
+        /// Whether the member is connected or reconnecting.
+        public var isInCall: Bool { state == .connected || state == .reconnecting }
+    }
+
+    /// What a LiveKit client needs to join the room of a call. Printing it omits the token.
+    public struct Room: Sendable, Hashable, CustomStringConvertible, CustomDebugStringConvertible, CustomReflectable {
+        public let url: String
+        public let token: String
+
+        public var description: String { "Room(\(url))" }
+        public var debugDescription: String { description }
+        public var customMirror: Mirror { Mirror(self, children: ["url": url]) }
+    }
+
+    /// Rings another user for this call, and returns the outcome of that invitation. After an accept it also waits
+    /// until ``Status/members`` no longer lists the user as ringing, or until the call has ended. The arguments are the
+    /// same as for a call. Canceling the task ends only the wait.
+    ///
+    /// - Throws: ``RingfleetError`` for an invalid argument, or with the cause `NO_SUCH_CALL`, `GROUPS_UNSUPPORTED`,
+    ///   `ALREADY_MEMBER`, `CALL_FULL` or `MEMBER_REMOVED`.
+    @discardableResult
+    public func add(
+        _ user: String, content: String = "", expire: Duration? = nil, noResponse: Duration? = nil
+    ) async throws -> Outcome {
+        try await beginAdd(user, content: content, expire: expire, noResponse: noResponse).get()
+    }
+
+    /// Sends the invitation before it returns, so it keeps its order with the other methods.
+    package func beginAdd(
+        _ user: String, content: String, expire: Duration? = nil, noResponse: Duration? = nil
+    ) throws -> Attempt<Outcome> {
+        try core.run {
+            let terms = try InvitationTerms(
+                isVideo: record.status.isVideo, content: content, channelID: record.status.channelID, expire: expire,
+                noResponse: noResponse)
+            return try record.membership.add(user, terms)
+        }
+    }
+
+    /// Stops ringing a user whom this device has added, or has invited to an open call.
+    public func cancelAdd(_ user: String) {
+        core.run { record.membership.cancelAdds(of: user) }
+    }
+
+    /// Does the same as ``send(_:)`` for one member. The text is not delivered if that user is not in the call.
+    @discardableResult
+    public func send(_ text: String, to user: String) throws -> Receipt {
+        try core.run { Receipt(promise: try record.send(text, over: record.links(to: user))) }
+    }
+
+    /// Does the same as ``reportMedia(isConnected:)`` for one member.
+    public func reportMedia(isConnected: Bool, from user: String) {
+        core.run { record.reportMedia(isConnected: isConnected, from: user) }
+    }
+}
+
+extension Client {
+    /// Rings up to 15 users for an open call, which is answered when the first accepts. The others keep ringing, and
+    /// all may join, leave and return while it lasts. It needs ``Configuration/groups``.
+    public func callOpen(
+        _ users: [String], video: Bool = false, content: String = "", channelID: String = "", expire: Duration? = nil,
+        noResponse: Duration? = nil
+    ) throws -> Call {
+        var terms = try InvitationTerms(
+            isVideo: video, content: content, channelID: channelID, expire: expire, noResponse: noResponse)
+        terms.opensCall = true
+        return try core.run {
+            let callees = try core.phone.callees(of: users)
+            guard callees.count < Membership.maxMembers else { throw RingfleetError(callCause: "CALL_FULL") }
+            let call = core.phone.call(Set(callees), video: video, isOpen: true) {
+                core.phone.inviteGroup(callees, terms, isOpen: true).members
+            }
+            return Call(core, call)
+        }
+    }
+}
