@@ -1,4 +1,4 @@
-// The scenarios of examples/flutter/test cover Talk.
+// The scenarios of examples/flutter/test cover Talk in a call of two.
 
 import 'package:flutter/fake.dart';
 import 'package:flutter/foundation.dart';
@@ -20,6 +20,39 @@ Future<Map<String, Object?>> _configured(Map<String, Object?> own) => FakeApp(Ta
 });
 
 void connectionTests() {
+  test(
+    'three members see each other, and two go on',
+    () => FakeApp(TargetPlatform.iOS).run(() async {
+      final phones = [
+        for (final user in ['host', 'first-guest', 'second-guest'])
+          Talks(Client(const String.fromEnvironment('URL'), user: user, groups: true)),
+      ];
+      for (final Talks(:client) in phones) {
+        client.incomingCalls.listen((call) => call.accept());
+        await client.login();
+      }
+      Future<void> sees(Talks phone, Set<String> users) async {
+        bool isSo() {
+          final shown = [for (final call in phone.client.calls) ...phone.of(call).memberVideos.keys];
+          return shown.length == users.length && users.containsAll(shown);
+        }
+
+        if (!isSo()) await phone.changes.firstWhere((_) => isSo());
+      }
+
+      final call = phones[0].client.video.call('first-guest');
+      await sees(phones[0], {'first-guest'});
+      expect(await call.add('second-guest') is Accepted, true);
+      await sees(phones[0], {'first-guest', 'second-guest'});
+      await sees(phones[2], {'host', 'first-guest'});
+      expect(phones[0].client.calls.length, 1);
+      await call.hangUp();
+      await sees(phones[1], {'second-guest'});
+      await sees(phones[2], {'first-guest'});
+      await Future.wait(phones.map((phone) => phone.client.close()));
+    }),
+  );
+
   test("the node's servers are added to the app's settings", () async {
     expect(await _configured({'bundlePolicy': 'max-bundle'}), {
       'sdpSemantics': 'unified-plan',

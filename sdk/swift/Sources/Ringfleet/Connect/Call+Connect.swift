@@ -29,8 +29,8 @@ extension Call {
     /// - Parameters:
     ///   - nodeServers: Whether the connections get ``iceConfiguration()``.
     ///   - onError: Gets the member and the error. A failure in a group affects only that member's connection.
-    ///   - makeConnection: Makes the connection to a user. It is called when the call is active and
-    ///     ``Status/members`` lists that user, and again whenever the user has restarted, moved or come back.
+    ///   - makeConnection: Makes the connection to a user. It is called after ``Status/members`` has listed that user,
+    ///     and again whenever the user has restarted, moved or come back. In a team or a group it waits for the answer.
     @MainActor
     public func connectMembers(
         nodeServers: Bool = true, onError: (@MainActor (String, any Error) -> Void)? = nil,

@@ -46,7 +46,9 @@ final class Connector {
         let record = call.record
         let links = call.core.read {
             if isPairOnly { return record.links.filter { $0 === record.pair } }
-            return record.status.state == .active ? record.links.filter { $0 === record.pair || $0.stream != nil } : []
+            // While a team rings, the user of its link is not known.
+            let mayBegin = record.status.state == .active || (record.main.roster == nil && record.legs.count == 1)
+            return mayBegin ? record.links.filter { $0 === record.pair || $0.stream != nil } : []
         }
         keep(links)
         for entry in entries { entry.negotiation?.followHold() }
