@@ -124,6 +124,8 @@ svg {
 .gallery .about { gap: 0; font-size: clamp(.7em, 10cqmin, .875em); }
 .gallery .has-video { justify-content: end; padding: .4em; }
 .gallery .has-video .about { max-width: 100%; padding: .25em .7em; }
+.tiled:has(.has-screen) { --_columns: var(--_wide); }
+.panel .stage.tiled:has(.has-screen) :is(.local-video, .remote-video) { object-fit: contain; }
 .gallery .has-screen { order: -1; grid-area: span 3 / 1 / auto / -1; }
 .gallery .tile.has-screen .remote-video { position: absolute; inset: .4em .4em auto auto; }
 .adder {
