@@ -257,6 +257,9 @@ func (l *leg) sync(now Time, p *peer) *Sync {
 	}
 	m.LegID, m.Answered, m.Talk = m.Own.LegID, m.Own.answered(), m.Own.Talk
 	m.Measured, m.Emitted = m.Own.Source == Measured, m.Event.Grade != NotEmitted
+	if l.group != nil && !l.group.admitted { // the device may have made up the leg, and has chosen the receiver
+		m.Permitted = false
+	}
 	switch {
 	case l.stage == joining:
 		m.Replaces = l.link.replaces
