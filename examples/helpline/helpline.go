@@ -34,8 +34,10 @@ func (h *helpline) answer(ctx context.Context, call *client.Call) {
 		return
 	}
 	call.OnMembers(func(members []invitation.Member) { // the call goes on without the caller while an agent rings
-		if members[0].State == invitation.MemberLeft {
-			stop()
+		for _, m := range members {
+			if m.User == call.Peer() && m.State == invitation.MemberLeft {
+				stop()
+			}
 		}
 	})
 	for {
