@@ -72,7 +72,7 @@ func (s *eventSettings) register(f *flag.FlagSet) {
 		"Content-Type of requests to webhook-url: cloudevents, or application/json for the same body", cloudEvents, plainJSON)
 	f.StringVar(&s.kinds, "webhook-events", "",
 		"comma-separated `kinds` of events for webhook-url: sent, callee_offline, ringing, close, caller_offline, ended, "+
-			"group_ended; default: all")
+			"group_ended, call_ended, member_joined, member_left; default: all")
 	f.StringVar(&s.file, "webhooks-file", "", "JSON `file` with more webhooks, each with its own name, secret and kinds")
 	f.StringVar(&s.natsURL, "nats-url", "", "`URL` of a NATS server to whose JetStream events are published")
 	f.StringVar(&s.natsSubject, "nats-subject", jetstream.DefaultSubject,

@@ -76,7 +76,11 @@ func TestWrongEventSettings(t *testing.T) {
 // TestEventsDocument compares docs/events.md with the kinds and fields of events.
 func TestEventsDocument(t *testing.T) {
 	text := page(t, "events.md")
+	help := regexp.MustCompile("`--webhook-events KINDS`.*").FindString(page(t, "reference.md"))
 	for _, kind := range allKinds {
+		if !strings.Contains(help, " "+kind.String()) {
+			t.Errorf("the help of webhook-events lacks %s", kind)
+		}
 		if !strings.Contains(text, "\n| `"+kind.String()+"` | ") {
 			t.Errorf("docs/events.md has no row for %s", kind)
 		}

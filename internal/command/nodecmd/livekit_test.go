@@ -20,6 +20,8 @@ func TestLiveKitSettings(t *testing.T) {
 		"--livekit-api-url=livekit:7880": "livekit-api-url: want ws://",
 		"--livekit-key=":                 "livekit-key: want",
 		"--livekit-secret-file=":         "livekit-secret-file: want",
+		"--livekit-key=ring: " + long:    "without its secret",
+		"--livekit-url=ws://[::1]:78800": "livekit-url: want ws://",
 		secret("secret"):                 "at least 32 bytes",
 		secret("ring: " + long):          "only the secret",
 	} {

@@ -7,6 +7,8 @@ import (
 	"net/http"
 	"net/url"
 	"slices"
+	"strconv"
+	"strings"
 )
 
 // minSecret is a number of bytes. Every user gets a signature, and could guess a short secret from it.
@@ -30,11 +32,13 @@ func (s *Settings) Check() error {
 			errs = append(errs, fmt.Errorf("ringfleet: LiveKit.%s: want %s", field, what))
 		}
 	}
-	const address = "ws://, wss://, http:// or https:// and a host, without a password, a query or a fragment"
+	const address = "ws://, wss://, http:// or https:// and a valid host, without a password, a query or a fragment"
 	host := hostOf(s.URL)
 	want(host != "", "URL", address)
 	want(s.APIURL == "" || hostOf(s.APIURL) != "", "APIURL", address)
 	want(s.Key != "", "Key", "the name of one of the server's keys")
+	want(len(s.Secret) < minSecret || !strings.Contains(s.Key, s.Secret), "Key",
+		"only the key's name, without its secret, because every user can read the name")
 	local := host == "localhost" || net.ParseIP(host).IsLoopback() // livekit-server --dev has a short secret
 	want(len(s.Secret) >= minSecret || local && s.Secret != "", "Secret",
 		fmt.Sprintf("the secret of that key, with at least %d bytes", minSecret))
@@ -46,6 +50,9 @@ func hostOf(text string) string {
 	u, err := url.Parse(text)
 	if err != nil || u.User != nil || u.RawQuery+u.Fragment != "" ||
 		!slices.Contains([]string{"ws", "wss", "http", "https"}, u.Scheme) {
+		return ""
+	}
+	if _, err := strconv.ParseUint(u.Port(), 10, 16); err != nil && u.Port() != "" {
 		return ""
 	}
 	return u.Hostname()
