@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"slices"
 
 	"github.com/ringfleet/ringfleet/internal/call/side"
@@ -242,7 +241,7 @@ func (call *Call) SendTo(user invitation.User, text string) error {
 	return call.send(user, text)
 }
 
-var errNoReceiver = fmt.Errorf("client: the receiver of the text is not in the call: %w", invitation.NotFound)
+var errNoReceiver = callError(invitation.NotFound, 0, &invitation.Refusal{Message: "the receiver is not in the call"})
 
 func (call *Call) sendInGroup(to invitation.User, text string) error {
 	p, leg := call.phone(), call.main.leg

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-	"sync"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -24,11 +23,18 @@ func (x *exchange) member(name invitation.User) *handset {
 
 // add begins to add a user, and returns a function that waits for the result.
 func (x *exchange) add(to *client.Call, user invitation.User) func() (client.Answer, error) {
-	ctx := x.soon()
-	result := sync.OnceValues(func() (client.Answer, error) { return to.Add(ctx, user, client.CallOptions{}) })
-	go func() { _, _ = result() }()
+	var answer client.Answer
+	ctx, done := x.soon(), make(chan error, 1)
+	go func() {
+		var err error
+		answer, err = to.Add(ctx, user, client.CallOptions{})
+		done <- err
+	}()
 	synctest.Wait()
-	return result
+	return func() (client.Answer, error) {
+		err := <-done
+		return answer, err
+	}
 }
 
 // admit adds a user who accepts, and returns that user's call.
@@ -195,7 +201,12 @@ func TestAnAppWithoutGroupsStaysOut(t *testing.T) {
 }
 
 func TestAnOpenCall(t *testing.T) {
-	callTest(t, func(x *exchange) {
+	var config ringfleet.Config
+	config.Gateway.MayInvite = func(context.Context, invitation.User, invitation.User) (bool, error) {
+		time.Sleep(100 * time.Millisecond) // so that dave has refused before the next user rings
+		return true, nil
+	}
+	withExchange(t, config, func(x *exchange) {
 		dial := func(user invitation.User) *client.Client { // unlike a handset, it can list its calls
 			return testnode.Dial(x, x.node, client.Options{User: user, Groups: true, OnCall: func(c *client.Call) { c.HangUp("") }})
 		}

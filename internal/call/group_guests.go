@@ -39,8 +39,10 @@ type guest struct {
 	charter    ticket.Charter
 	invitation invitation.ID
 	briefAt    Time
-	rings      bool // the device's invitation has not ended
-	confirmed  bool
+	// keepUntil keeps a callee of an open call who has refused at once, because the other sends may not have arrived yet.
+	keepUntil Time
+	rings     bool // the device's invitation has not ended
+	confirmed bool
 }
 
 func (g *guest) live(now Time) bool { return g.rings || now < g.until }
@@ -186,6 +188,9 @@ func (h *Home) expect(s *Step, g guest, a *invitation.Addition) {
 		return
 	}
 	g.charter, g.briefAt = known.Charter, s.Now.Add(retryFirst)
+	if known.Started == 0 {
+		g.keepUntil = s.Now.Add(arrivalTime)
+	}
 	if m := known.Find(g.user); m != nil && m.Status != ticket.Seated {
 		g.after = m.Stay
 	}
@@ -220,15 +225,20 @@ func (h *Home) updateGroups(s *Step) {
 		}
 	}
 	all.due = 0
-	var unanswered []invitation.ID // the open calls whose list of invited users is kept only here
+	unanswered := map[invitation.ID]bool{} // the open calls whose list of invited users is kept only here
 	for i := range all.guests {
 		g := &all.guests[i]
-		if h.updateGuest(s, g); g.live(s.Now) && h.inCall(g.charter.ID) == nil {
-			unanswered = append(unanswered, g.charter.ID)
+		h.updateGuest(s, g)
+		kept := s.Now < g.keepUntil
+		if kept {
+			all.due = invitation.Earliest(all.due, g.keepUntil)
+		}
+		if (kept || g.live(s.Now)) && h.inCall(g.charter.ID) == nil {
+			unanswered[g.charter.ID] = true
 		}
 	}
 	all.guests = slices.DeleteFunc(all.guests, func(g guest) bool {
-		return !g.live(s.Now) && !slices.Contains(unanswered, g.charter.ID)
+		return !g.live(s.Now) && !unanswered[g.charter.ID]
 	})
 	if len(all.guests) == 0 && len(all.legs) == 0 && !all.awaiting {
 		h.groups = nil

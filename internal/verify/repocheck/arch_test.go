@@ -59,7 +59,7 @@ var rules = []rule{
 	},
 	{
 		in:     []string{"./internal/call/side"},
-		only:   []string{"./invitation", "slices", "time"},
+		only:   []string{"./invitation", "cmp", "maps", "slices", "time"},
 		reason: "a device's rules for calls are pure, too, and know the node by the messages of package invitation only",
 		bites:  sample{"internal/call/side/leg.go", "github.com/ringfleet/ringfleet/internal/call"},
 	},
@@ -140,7 +140,7 @@ var rules = []rule{
 		in: []string{"./push", "./internal/push/..."},
 		only: []string{
 			"std", "./push", "./internal/push/...", "./invitation", "./internal/files/textfile", "./internal/files/redact",
-			"./internal/files/keys",
+			"./internal/files/keys", "./internal/sys/ipaddr",
 			"github.com/golang-jwt/jwt/v5", "go.yaml.in/yaml/v3", "golang.org/x/oauth2/...",
 		},
 		reason: "a provider sends one push and returns a verdict; queues, actors and the database belong to the node",

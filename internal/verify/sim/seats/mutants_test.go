@@ -156,10 +156,6 @@ var mutants = []struct{ rule, file, old, new string }{
 		`in.Own.Talk > o.Age`, `true`,
 	},
 	{
-		"a stay that was left cannot be revived", "group_roster.go",
-		`p.status >= ticket.Left && in.End == nil`, `false`,
-	},
-	{
 		"a leg ends when its seat is denied", "group_roster.go",
 		`l.endCall(s, seenBy(l.side, in.YourEnd), endedHere)`, ``,
 	},

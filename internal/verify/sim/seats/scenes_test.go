@@ -138,6 +138,19 @@ var scenes = []scene{
 			p.reload(m)
 		}
 	}},
+	{"all reload with the same device names, and join a moment later", func(p *party, _ *member) {
+		if p.lossy || !p.calm {
+			clear(p.in)
+		}
+		for _, m := range p.talkers() {
+			saved := m.saved()
+			m.stop(true)
+			p.after(time.Second, func() {
+				next := p.start(m.User, m.Name).member
+				p.after(time.Second, func() { next.joinCall(saved) })
+			})
+		}
+	}},
 	{"moves", func(p *party, m *member) {
 		p.risks(m.User)
 		p.start(m.User, p.newName()).member.joinCall(m.saved())
@@ -170,7 +183,13 @@ var scenes = []scene{
 			delete(p.in, m.User)
 		}
 		m.block()
-		p.after(p.between(0, 3*grace), func() { m.blocked = false })
+		p.after(p.between(0, 3*grace), func() {
+			m.blocked = false
+			for _, o := range p.talkers() {
+				lost := o.leg.MemberState(m.User) == invitation.MemberLeft
+				p.require(!lost || !p.in[m.User], "%v has given up a member whom others hear", o.Device)
+			}
+		})
 	}},
 	{"somebody returns", func(p *party, m *member) {
 		o := p.outsider()
