@@ -102,6 +102,7 @@ describe("group calls", { concurrency: true }, () => {
 
     await c.accept();
     assert.equal((await added).outcome, "accepted");
+    for (const to of [carol.user, [carol.user]]) assert.throws(() => a.send("secret", to as never), /\{ to: user \}/);
     assert.deepEqual([await a.send("private", { to: carol.user }), await a.send("all")], [true, true]);
     assert.deepEqual([atBob.join(), atCarol.join()], ["before,all", "private,all"]);
     assert.deepEqual([b.groupId, c.groupId], [a.id, a.id]);

@@ -10,7 +10,7 @@ import type { InviteGuest } from "./adds.js";
 import type { Call, CallEnd, CallEndReason, CallEvents, CallOutcome, CallState, Member, PeerState } from "./call.js";
 import { randomId } from "../invitations/table.js";
 import type { InvitationRecord } from "../invitations/table.js";
-import { checkId, repairText } from "../wire/check.js";
+import { checkId, invalid, repairText } from "../wire/check.js";
 import { emitter } from "../platform/emitter.js";
 import type { CallMessage, LegEnd, LegFrame, LegView, RosterFrame } from "../wire/frames.js";
 import type { IncomingInvitation, Invitation } from "../invitations/invitation.js";
@@ -450,6 +450,9 @@ export function newLiveCall(host: CallHost, first: readonly Invitation[]): LiveC
     },
     send(text: string, options?: { to?: string }) {
       const message = session.limits.check(text);
+      // Without types, this mistake would send a private text to all members.
+      if (main.leg.roster && (typeof options === "string" || Array.isArray(options)))
+        throw invalid("name the receiver of a message as an option: send(text, { to: user })");
       if (options?.to !== undefined) checkId("to", options.to);
       const receivers = receiversOf(options?.to);
       if (hungUp || end || !receivers.length) return Promise.resolve(false);
