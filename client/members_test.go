@@ -18,7 +18,8 @@ import (
 
 func (x *exchange) member(name invitation.User) *handset {
 	x.Helper()
-	return x.login(client.Options{User: name, Groups: true, Profile: invitation.Profile{Name: strings.ToUpper(string(name))}})
+	profile := invitation.Profile{Name: strings.ToUpper(string(name))}
+	return x.login(client.Options{User: name, Groups: true, Profile: profile})
 }
 
 // add begins to add a user, and returns a function that waits for the result.
@@ -104,7 +105,10 @@ func TestAThirdUser(t *testing.T) {
 		a.HangUp("")
 		time.Sleep(time.Second)
 		b.HangUp("bye")
-		x.ended(c, client.CallEnd{Reason: invitation.CallHungUp, By: client.ByPeer, Text: "bye", Talk: time.Hour + time.Second})
+		x.ended(
+			c,
+			client.CallEnd{Reason: invitation.CallHungUp, By: client.ByPeer, Text: "bye", Talk: time.Hour + time.Second},
+		)
 	})
 }
 
@@ -208,7 +212,11 @@ func TestAnOpenCall(t *testing.T) {
 	}
 	withExchange(t, config, func(x *exchange) {
 		dial := func(user invitation.User) *client.Client { // unlike a handset, it can list its calls
-			return testnode.Dial(x, x.node, client.Options{User: user, Groups: true, OnCall: func(c *client.Call) { c.HangUp("") }})
+			return testnode.Dial(
+				x,
+				x.node,
+				client.Options{User: user, Groups: true, OnCall: func(c *client.Call) { c.HangUp("") }},
+			)
 		}
 		alice, bob, carol, dave := dial("alice"), x.member("bob"), x.member("carol"), dial("dave")
 		a, err := alice.CallOpen(x.soon(), []invitation.User{"dave", "bob", "carol", "erin"}, client.CallOptions{})

@@ -301,7 +301,8 @@ func (l *leg) handOverGroup(s *Step) {
 	if l.stage == vacant && l.link.doubtedSince == 0 && l.group.admitted {
 		own := l.own.describe(s.Now)
 		s.send(lookup(s.View, Envelope{From: l.home.address(s), To: l.home.address(s), Sync: &Sync{
-			ID: l.group.ID, Side: l.side, Limit: l.limit, Own: own, Yours: own, Group: &GroupSync{Group: *l.describeGroup(s.Now)},
+			ID: l.group.ID, Side: l.side, Limit: l.limit, Own: own, Yours: own,
+			Group: &GroupSync{Group: *l.describeGroup(s.Now)},
 		}}))
 	}
 }

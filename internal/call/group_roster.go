@@ -105,7 +105,8 @@ func (l *leg) receiveAsPair(s *Step, e *Envelope) bool {
 		l.enterByAnswer(s, e)
 	case l.own.answered():
 		if l.own.Details == nil || !l.own.Details.Groups { // the user has just moved to an app that does not know groups
-			l.endCall(s, invitation.CallEnd{Reason: invitation.CallHungUp, Text: string(invitation.GroupsUnsupported)}, endedHere)
+			end := invitation.CallEnd{Reason: invitation.CallHungUp, Text: string(invitation.GroupsUnsupported)}
+			l.endCall(s, end, endedHere)
 		}
 		l.becomeGroup(s, c)
 		l.receiveMember(s, e)

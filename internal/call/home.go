@@ -86,7 +86,8 @@ func (h *Home) Receive(s *Step, e *Envelope) {
 // Checked handles the result of the effect Check.
 func (h *Home) Checked(s *Step, c *Check, v Verdict) {
 	h.follow(s)
-	if l := h.find(c.ID); l != nil && l.group == nil && l.check() == (Check{ID: c.ID, Caller: c.Caller, Callee: c.Callee}) {
+	l := h.find(c.ID)
+	if l != nil && l.group == nil && l.check() == (Check{ID: c.ID, Caller: c.Caller, Callee: c.Callee}) {
 		if v.Permitted && l.trust.permission != permitted {
 			l.permit(s.Now, permitted)
 			l.setLimit(firstLimit(v.MaxTalk))

@@ -12,7 +12,14 @@ import (
 
 func init() {
 	group := ticket.Group{
-		Charter: ticket.Charter{ID: sampleID, Caller: "alice", Callee: "bob", Started: 1 << 40, Video: true, ChannelID: "room"},
+		Charter: ticket.Charter{
+			ID:        sampleID,
+			Caller:    "alice",
+			Callee:    "bob",
+			Started:   1 << 40,
+			Video:     true,
+			ChannelID: "room",
+		},
 		Members: []ticket.Member{{
 			User: "zoe", Name: "Zoë", Device: "car", Stay: 1 << 41, Rank: 2, LegID: 9, Comebacks: 1, Held: time.Minute,
 			Status: ticket.Seated, Away: true, Heard: true, Rings: true, Reported: true,
@@ -33,8 +40,17 @@ func init() {
 		samples["call_"+name] = sample{peerwire.KindCall, e}
 	}
 	samples["home_add"] = sample{peerwire.KindHome, &facts.Message{
-		From: aliceHome, To: bobHome, SentAt: now, Sync: &facts.Sync{ID: sampleID, Side: invitation.Callee, Facts: facts.Facts{
-			Invite: &invitation.Terms{ID: sampleID, Caller: "alice", Device: "phone", Callee: "bob", Adds: group.Addition("bob")},
+		From:   aliceHome,
+		To:     bobHome,
+		SentAt: now,
+		Sync: &facts.Sync{ID: sampleID, Side: invitation.Callee, Facts: facts.Facts{
+			Invite: &invitation.Terms{
+				ID:     sampleID,
+				Caller: "alice",
+				Device: "phone",
+				Callee: "bob",
+				Adds:   group.Addition("bob"),
+			},
 		}},
 	}}
 }

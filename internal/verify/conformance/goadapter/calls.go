@@ -119,7 +119,10 @@ func (a *app) send(ctx context.Context, c command) (delivered bool, err error) {
 		err = call.Flush(ctx)
 	}
 	if errors.Is(err, client.ErrCallEnded) || errors.Is(err, errors.ErrUnsupported) ||
-		errors.Is(err, client.ErrPeerJoined) || errors.Is(err, client.ErrMemberMissed) || errors.Is(err, invitation.NotFound) {
+		errors.Is(
+			err,
+			client.ErrPeerJoined,
+		) || errors.Is(err, client.ErrMemberMissed) || errors.Is(err, invitation.NotFound) {
 		return false, nil
 	}
 	return err == nil, err

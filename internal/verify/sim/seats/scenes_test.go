@@ -268,7 +268,8 @@ var faults = []scene{
 		all := p.talkers()
 		p.partitioned = true
 		for _, m := range all {
-			if m.tunnel = true; !p.calm || !slices.ContainsFunc(all, func(o *member) bool { return o != m && o.node == m.node }) {
+			if m.tunnel = true; !p.calm ||
+				!slices.ContainsFunc(all, func(o *member) bool { return o != m && o.node == m.node }) {
 				delete(p.in, m.User)
 			}
 			p.after(3*grace, func() { p.partitioned, m.tunnel = false, false })
