@@ -168,6 +168,9 @@ func (l *leg) advanceGroup(s *Step) {
 	if l.decideGroup(s); l.stage == dropped {
 		return
 	}
+	if !l.stage.over() { // the call goes on, even if another home has reported its end
+		l.finale.event = Event{}
+	}
 	l.emitGroup(s, s.reached(l.forgetAt(s)))
 	settled := l.stage.over() && l.groupSettled(s)
 	l.inform(s, settled)

@@ -163,9 +163,6 @@ func (l *leg) mergeMember(s *Step, p *peer, e *Envelope) {
 	if newcomer && l.stage.seated() { // no node was lost, so one question for orders is enough
 		p.inquiries, p.inquireAt = 1, s.Now
 	}
-	if !l.stage.over() { // the call goes on, whatever the sender has reported
-		l.finale.event = Event{}
-	}
 	if p.replyDue = p.replyDue || in.WantReply; in.End != nil {
 		p.depart(s.Now, ticket.Left, in.End)
 		p.done = true

@@ -170,7 +170,8 @@ func memberMoves(s *scene) {
 
 // allSDKsTalk has each member add the next one. A node is killed, and then they leave in the order in which they came.
 func allSDKsTalk(s *scene) {
-	first := s.login(s.reference, "host", groups)
+	// These nodes share no key for tickets, so one member must be on a node that is not killed.
+	first := s.login(s.reference, "host", setup{listen: "call", groups: true, nodes: s.site.Nodes()[1:]})
 	var members []lineEnd
 	for i, k := range s.runner.tested {
 		if p := s.login(k, k.name, groups); i == 0 {

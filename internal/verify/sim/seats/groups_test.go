@@ -53,6 +53,19 @@ func TestGroups(t *testing.T) {
 	}
 }
 
+func TestAClosedPageEndsAGroupOnce(t *testing.T) {
+	p := newParty(t, 0)
+	p.begin()
+	all := p.talkers()
+	for _, m := range all[2:] {
+		m.leave()
+	}
+	p.wait(time.Minute)
+	all[0].stop(true)
+	p.wait(longest)
+	p.require(len(p.events) == 1, "the call has %d ends", len(p.events))
+}
+
 func newParty(t testing.TB, seed uint64) *party {
 	w := newWorld(t, seed)
 	users := func() map[invitation.User]bool { return map[invitation.User]bool{} }
