@@ -89,6 +89,7 @@ declare function toast(text: string): void;
       "ringfleet/rtm": ["../../src/rtm.ts"],
       "ringfleet/react": ["../../src/react.ts"],
       "ringfleet/livekit": ["../../src/livekit.ts"],
+      "ringfleet/server": ["../../src/server.ts"],
       "ringfleet/webrtc": ["../../src/webrtc.ts"],
       "ringfleet/ui": ["../../src/ui.ts"],
       "ringfleet/crossing": ["../../src/crossing.ts"],
