@@ -105,6 +105,11 @@ func (n *Node) Reload() error { return n.node.Reload() }
 // page at /.
 func (n *Node) Handler() http.Handler { return n.node.Handler() }
 
+// Listener wraps the TCP listener of a server of your own for [Node.Handler]. With it a flood of new connections does
+// not delay the existing ones, and on Linux an idle TLS connection needs much less memory. Add TLS on top of the
+// result, as [http.Server.ServeTLS] does. All TLS handshakes of that server then give way to the node's calls.
+func (n *Node) Listener(l net.Listener) net.Listener { return n.node.Listener(l) }
+
 // AdminHandler returns the handler of health, metrics, status and profiles. It is for operators only; see
 // [Config.AdminTokenFile].
 func (n *Node) AdminHandler() http.Handler { return n.node.AdminHandler() }

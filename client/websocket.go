@@ -42,7 +42,8 @@ type WebSocket struct {
 	JSON bool
 	// TLS is the configuration for wss. If it is nil, the system's certificate authorities are used.
 	TLS *tls.Config
-	// NetDial opens the network connections, before TLS. The default is the DialContext of a net.Dialer.
+	// NetDial opens the network connections, before TLS. The default is the DialContext of a net.Dialer without
+	// TCP's keep-alive, because the pings already do its work.
 	NetDial func(ctx context.Context, network, address string) (net.Conn, error)
 	// PingAfter is the time without a frame after which an idle client pings the node. The default is 30 s. While a
 	// request is unanswered or a call is live, a client pings after 2 s.
@@ -168,6 +169,9 @@ func (s *WebSocket) connect(ctx context.Context, address string, receiver Receiv
 		TLSConfig:     s.TLS,
 		NetDial:       s.NetDial,
 		OnStatusError: refused.read,
+	}
+	if dialer.NetDial == nil {
+		dialer.NetDial = (&net.Dialer{KeepAlive: -1}).DialContext
 	}
 	began := time.Now()
 	conn, early, shake, err := dialer.Dial(ctx, address)

@@ -134,7 +134,7 @@ func TestDeliverToUnknownConnection(t *testing.T) {
 func TestFramesOfAllSizes(t *testing.T) {
 	for name, w := range map[string]func(f func(*world)){
 		"pipe":     func(f func(*world)) { bubble(t, nil, f) },
-		"loopback": func(f func(*world)) { f(loopback(t, nil)) },
+		"loopback": func(f func(*world)) { overSockets(t, nil, f) },
 	} {
 		w(func(w *world) {
 			c := w.connect(wire.JSON)

@@ -32,6 +32,7 @@ type conn struct {
 	// The socket. It is either nc, which a goroutine reads, or the descriptor fd, which the poller in poll reads.
 	nc   net.Conn
 	poll *poller
+	tls  *polledTLS // nil: fd carries no TLS
 	fd   int32
 
 	// Only the reader uses these fields.
@@ -42,8 +43,9 @@ type conn struct {
 	discarded   int32 // bytes received after the connection began to close
 	inBuffered  int32 // bytes of partial that are counted in Gateway.buffered
 	frames      bucket
-	partial     *partialMessage // nil while no frame has begun
-	authRequest *auth.Request   // from the HTTP request; nil once logged in
+	partial     *partialMessage  // nil while no frame has begun
+	heldAck     *invitation.Talk // nil between two reads
+	authRequest *auth.Request    // from the HTTP request; nil once logged in
 
 	user   invitation.User // set before the backend knows of the connection, then constant
 	device invitation.Device
@@ -309,6 +311,7 @@ func (c *conn) tearDown() {
 	if c.nc != nil {
 		go c.nc.Close() // with TLS it sends close_notify, which may block
 	} else {
+		c.closeTLSLocked()
 		c.poll.hangUp(c.fd)
 	}
 	c.out.release()

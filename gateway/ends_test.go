@@ -142,7 +142,7 @@ func TestRandomBytes(t *testing.T) {
 		w.online("bob").checkAlive()
 	}
 	bubble(t, nil, noise)
-	noise(loopback(t, nil))
+	overSockets(t, nil, noise)
 }
 
 // TestDeclaredLengthIsNotAllocated sends the header of a frame of 1 GiB, as a message and as its second fragment: the
@@ -234,5 +234,5 @@ func TestBytesOneByOne(t *testing.T) {
 		}
 	}
 	bubble(t, nil, chunks)
-	chunks(loopback(t, nil))
+	overSockets(t, nil, chunks)
 }

@@ -118,12 +118,17 @@ func (c *conn) nextLocked() bool {
 func (c *conn) writeSome() (gone bool) {
 	defer func() { c.writing = false; c.releaseLocked() }()
 	for c.nextLocked() {
+		if c.tls != nil && !c.sending.sealed && c.encryptLocked() != nil {
+			return true
+		}
 		rest := c.sending.b[c.sending.sent:]
 		c.writableAgain = false
 		c.mu.Unlock()
 		n, full, err := c.poll.write(c.fd, rest)
 		c.mu.Lock()
-		c.g.stats.bytesOut.Add(uint64(n))
+		if c.tls == nil {
+			c.g.stats.bytesOut.Add(uint64(n))
+		}
 		switch {
 		case c.dead:
 			return false

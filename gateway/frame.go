@@ -112,8 +112,9 @@ func mayClose(code ws.StatusCode) bool {
 // A buffer holds frames to write, or the beginning of a frame.
 type buffer struct {
 	b      []byte
-	frames int // in b, while it waits to be written
-	sent   int // bytes of b that are written
+	frames int  // in b, while it waits to be written
+	sent   int  // bytes of b that are written
+	sealed bool // b has TLS records
 }
 
 // frameCount returns the number of frames that wait. b may be nil.
@@ -125,8 +126,8 @@ func (b *buffer) frameCount() int {
 }
 
 // maxPooled is the capacity above which a buffer does not return to the pool, so that small frames do not hold large
-// buffers.
-const maxPooled = 8 << 10
+// buffers. It is enough for a session description with its candidates.
+const maxPooled = 16 << 10
 
 var buffers = sync.Pool{New: func() any { return &buffer{b: make([]byte, 0, 1<<10)} }}
 

@@ -87,8 +87,8 @@ func TestBucket(t *testing.T) {
 
 // TestIdleConnectionIsSmall checks the size of the structs that exist once per connection.
 func TestIdleConnectionIsSmall(t *testing.T) {
-	if size := unsafe.Sizeof(conn{}); size > 288 {
-		t.Errorf("a conn has %d bytes, more than the size class of 288", size)
+	if size := unsafe.Sizeof(conn{}); size > 320 {
+		t.Errorf("a conn has %d bytes, more than the size class of 320", size)
 	}
 	if size := unsafe.Sizeof(Local{}); size > 96 {
 		t.Errorf("a Local has %d bytes, more than the size class of 96", size)

@@ -52,11 +52,12 @@ type Gateway struct {
 	admission admission
 	draining  atomic.Bool
 	shed      shedder
-	probed    func() // called when a probe has passed a poller
+	logins    *loginQueue
 
 	pollMu  sync.Mutex
 	pollers []*poller // started with the first connection that can use them
 	noPoll  bool
+	probes  uint // the number of probes, which take turns among the pollers
 
 	emptyMu sync.Mutex
 	empty   chan struct{} // closed by the last connection that ends while Shutdown waits
@@ -102,6 +103,7 @@ func New(config Config, backend Backend) (*Gateway, error) {
 		Now: g.now, Tick: timeoutTick, Expire: func(c *conn) { g.due = append(g.due, c) }, Between: g.checkDue,
 	})
 	g.startShedding()
+	g.logins = newLoginQueue(g.awaitQueues)
 	return g, nil
 }
 
@@ -206,15 +208,7 @@ func (g *Gateway) startConn(nc net.Conn, opened invitation.Time, first []byte, c
 		opened: opened, pending: true, reading: true,
 	}
 	c.lastFrameAt.Store(int64(c.opened))
-	if tcp, ok := nc.(*net.TCPConn); ok {
-		c.poll = g.poller(c.id)
-		if c.poll != nil {
-			c.poll.adopt(c, tcp)
-		}
-	}
-	if c.fd < 0 {
-		c.poll, c.nc = nil, nc
-	}
+	c.adopt(nc)
 	g.stats.opened.Add(1)
 	c.timer.Owner = c
 	g.wheel.Arm(&c.timer, c.opened.Add(g.config.LoginTimeout))
@@ -224,7 +218,7 @@ func (g *Gateway) startConn(nc net.Conn, opened invitation.Time, first []byte, c
 		go c.readLoop(first)
 	case !c.poll.watch(c):
 		c.endReading()
-	case len(first) > 0 || !c.stopReading():
+	case len(first) > 0 || c.tls != nil || !c.stopReading(): // a tls.Conn may have input that epoll does not report
 		go c.readOnGoroutine(func() { c.feedAll(first) })
 	}
 	if g.draining.Load() { // Shutdown may have begun before it could see c

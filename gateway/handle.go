@@ -17,6 +17,7 @@ import (
 func (c *conn) handle(h ws.Header, payload []byte, now invitation.Time) func() {
 	switch {
 	case h.OpCode == ws.OpClose:
+		c.releaseAck()
 		c.discarding = true
 		c.closedByClient(payload)
 		return nil
@@ -96,6 +97,9 @@ func (c *conn) assemble(h ws.Header, payload []byte) (message []byte, whole bool
 // handleMessage handles a message of the protocol.
 func (c *conn) handleMessage(data []byte, now invitation.Time) func() {
 	f, err := wire.DecodeUp(c.codec, data)
+	if !isAck(f.Up.Talk) {
+		c.releaseAck()
+	}
 	over, ok := c.countMessage(&f.Up, len(data), now)
 	if !ok {
 		return nil

@@ -60,6 +60,9 @@ var (
 	refusedPending = upgradeRefusal{
 		"pending", http.StatusServiceUnavailable, "too many connections are logging in; try again later",
 	}
+	refusedBusy = upgradeRefusal{
+		"busy", http.StatusServiceUnavailable, "this node is busy with other logins; try again later",
+	}
 	refusedAddress = upgradeRefusal{
 		"address", http.StatusTooManyRequests, "this address has reached its limit of connections",
 	}
@@ -81,16 +84,16 @@ func (g *Gateway) connect(w http.ResponseWriter, r *http.Request) {
 		g.serveBeacon(w, r)
 		return
 	}
-	opened := g.now() // before the upgrade response, after which the client may open its next connection
 	from := g.config.ClientAddress(r)
 	refused := g.refuseUpgrade(r)
 	if refused == nil {
-		refused = g.admission.enter(from)
+		refused = g.admit(r, from)
 	}
 	if refused != nil {
 		g.refuse(w, r, refused)
 		return
 	}
+	opened := g.now() // before the upgrade response, after which the client may open its next connection
 	codec := wire.JSON
 	up := ws.HTTPUpgrader{
 		Timeout: g.config.WriteTimeout,
@@ -113,6 +116,20 @@ func (g *Gateway) connect(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	g.startConn(nc, opened, buffered(rw), codec, authRequestOf(r, from))
+}
+
+// admit counts a connection toward the limits, and waits for its turn to log in. A TLS connection does not wait here,
+// because its handshake was most of the work. It has waited before that, if it comes from [Gateway.Listener].
+func (g *Gateway) admit(r *http.Request, from netip.Addr) *upgradeRefusal {
+	if refused := g.admission.enter(from); refused != nil {
+		return refused
+	}
+	if r.TLS == nil && !g.logins.await(r.Context().Done()) {
+		g.admission.leave(from, true)
+		g.checkEmpty()
+		return &refusedBusy
+	}
+	return nil
 }
 
 func authRequestOf(r *http.Request, from netip.Addr) auth.Request {

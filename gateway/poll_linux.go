@@ -4,6 +4,7 @@ import (
 	"errors"
 	"net"
 	"os"
+	"sync"
 	"syscall"
 	"time"
 
@@ -29,6 +30,9 @@ type poller struct {
 	unfinished []*conn // connections with more input than one turn reads
 
 	probeIn, probeOut int // a pipe: its events queue behind the connections' events
+
+	probeMu sync.Mutex
+	probes  []func() // one for each byte in the pipe, the oldest first
 }
 
 // probeID marks the events of the pipe. No connection has this id.
@@ -73,18 +77,27 @@ func (p *poller) openProbes() error {
 	return nil
 }
 
-// probe sends a probe, and reports whether it could. The poller calls Gateway.probed after it has handled all earlier
-// events. The caller holds Gateway.pollMu.
-func (p *poller) probe() bool {
-	n, err := rawio.Write(p.probeIn, []byte{0})
-	return n == 1 && err == nil
+// probe sends a probe, and reports whether it could. The poller calls done after it has handled all earlier events. The
+// caller holds Gateway.pollMu.
+func (p *poller) probe(done func()) bool {
+	p.probeMu.Lock()
+	defer p.probeMu.Unlock()
+	if n, err := rawio.Write(p.probeIn, []byte{0}); n != 1 || err != nil {
+		return false
+	}
+	p.probes = append(p.probes, done)
+	return true
 }
 
-// receiveProbe reads a probe from the pipe.
-func (p *poller) receiveProbe() {
-	var one [1]byte
-	if n, err := rawio.Read(p.probeOut, one[:]); n == 1 && err == nil {
-		p.g.probed()
+// receiveProbes reads all probes from the pipe, because epoll reports them with a single event.
+func (p *poller) receiveProbes() {
+	p.probeMu.Lock()
+	probes := p.probes
+	p.probes = nil
+	_, _ = rawio.Read(p.probeOut, make([]byte, len(probes))) // the pipe has that many bytes
+	p.probeMu.Unlock()
+	for _, done := range probes {
+		done()
 	}
 }
 
@@ -168,7 +181,7 @@ func (p *poller) handle() {
 	for _, e := range p.events[:p.count] {
 		id := uint64(uint32(e.Fd)) | uint64(uint32(e.Pad))<<32
 		if id == probeID {
-			p.receiveProbe()
+			p.receiveProbes()
 			continue
 		}
 		c, ok := p.g.conns.get(id).(*conn)

@@ -35,7 +35,7 @@ func (c *conn) takeAck(up *invitation.Up) bool {
 	switch t := up.Talk; {
 	case up.Word != nil && up.Word.Side == invitation.Callee:
 		count = &c.owed.rings
-	case t != nil && (t.Receipt != nil || t.Message != nil && t.Message.Seq == 0):
+	case isAck(t) || t != nil && t.Receipt != nil:
 		count = &c.owed.texts
 	default:
 		return false

@@ -92,6 +92,7 @@ func (c *conn) feed(data []byte) (work func()) {
 		}
 		data = data[n:]
 	}
+	c.releaseAck()
 	c.keepRest(raw, data)
 	return work
 }

@@ -1,5 +1,7 @@
 package gateway
 
+import "io"
+
 // The reader of a polled connection is the poller or, while it handles work that may block, a goroutine of its own.
 
 // startReading makes the caller the reader, unless there already is a reader, which will then read again before it
@@ -30,9 +32,7 @@ func (c *conn) stopReading() bool {
 	return true
 }
 
-// readSome reads once, and reports whether the input is exhausted, so that the caller should wait for the next event. A
-// short read is enough to know that, unless the client has closed its side: then only a further read returns the end of
-// the stream.
+// readSome reads once, and reports whether the input is exhausted, so that the caller should wait for the next event.
 func (c *conn) readSome(buf []byte) (n int, wait bool) {
 	c.mu.Lock()
 	over, dead := c.peerClosed, c.dead
@@ -40,12 +40,27 @@ func (c *conn) readSome(buf []byte) (n int, wait bool) {
 	if dead {
 		return 0, true
 	}
-	n, empty, err := c.poll.read(c.fd, buf)
-	if n == 0 && !empty || err != nil {
-		c.tearDown() // the end of the stream, or an error
+	var err error
+	if c.tls != nil {
+		n, wait, err = c.tls.receive(buf, over)
+	} else {
+		n, wait, err = c.readSocket(buf, over)
+	}
+	if err != nil {
+		c.tearDown()
 		return 0, true
 	}
-	return n, empty || n < len(buf) && !over
+	return n, wait
+}
+
+// readSocket reads from the socket once. A short read shows that the input is exhausted, unless the client has closed
+// its side (over): then only a further read returns the end of the stream.
+func (c *conn) readSocket(buf []byte, over bool) (n int, exhausted bool, err error) {
+	n, empty, err := c.poll.read(c.fd, buf)
+	if n == 0 && !empty && err == nil {
+		err = io.EOF
+	}
+	return n, empty || n < len(buf) && !over, err
 }
 
 // readOnGoroutine does work that may block, and is the connection's reader until the input is exhausted. It runs in its

@@ -11,8 +11,7 @@ import (
 // much as its rejection, so without this a node that gets twice as much work as it can handle would finish hardly any
 // call in time. Messages of calls that have begun are never rejected.
 //
-// To measure the delay, a probe passes through the same queues as a client's message: a poller's queue in the kernel,
-// and the actors' queue. There is one probe at a time, and only while clients send invitations.
+// It measures the delay with [Gateway.probe]. It has one probe at a time, and only while clients send invitations.
 type shedder struct {
 	limit time.Duration // the highest acceptable delay; 0 or less: no limit
 	send  func()        // sends a probe, after which probeReturned is called
@@ -113,26 +112,9 @@ func (g *Gateway) Busy(call *invitation.Call) bool {
 // that nobody else knows, because [Gateway.Busy] lets all repeated sends pass.
 func (g *Gateway) Overloaded() bool { return g.shed.overloaded(g.now()) }
 
-// startShedding sets how probes are sent, and what happens when they return.
+// startShedding sets how the shedder sends its probes.
 func (g *Gateway) startShedding() {
-	back := func() { g.shed.probeReturned(g.now()) }
-	act := back
-	if s := g.config.Scheduler; s != nil {
-		act = func() { s.Enqueue(back) }
-	}
-	g.probed = act
-	var turn atomic.Int64
+	returned := func() { g.shed.probeReturned(g.now()) }
 	g.shed.limit = g.config.MaxDelay
-	g.shed.send = func() {
-		if !g.probe(int(turn.Add(1))) {
-			act()
-		}
-	}
-}
-
-// probe sends a probe through one of the pollers, and reports whether there is one.
-func (g *Gateway) probe(turn int) bool {
-	g.pollMu.Lock()
-	defer g.pollMu.Unlock()
-	return len(g.pollers) > 0 && g.pollers[turn%len(g.pollers)].probe()
+	g.shed.send = func() { g.probe(returned) }
 }

@@ -79,8 +79,10 @@ func TestReaderThatStopsForGood(t *testing.T) {
 
 // TestSlowReaderOverLoopback stops reading a real socket until both buffers are full. A client that then resumes
 // reading receives the frames sent so far, and the reason.
-func TestSlowReaderOverLoopback(t *testing.T) {
-	w := loopback(t, nil)
+func TestSlowReaderOverLoopback(t *testing.T) { overSockets(t, nil, slowReader) }
+
+func slowReader(w *world) {
+	t := w.t
 	c := w.online("alice")
 	content := strings.Repeat("x", 8000)
 	for i := 0; len(w.backend.calls()) == 1; i++ {
@@ -115,7 +117,11 @@ func TestStalledSocketOverLoopback(t *testing.T) {
 
 // TestReaderThatPauses loses nothing: the queue waits for the socket.
 func TestReaderThatPauses(t *testing.T) {
-	w := loopback(t, func(c *gateway.Config) { c.QueueFrames, c.QueueBytes = 100_000, 1<<30 })
+	overSockets(t, func(c *gateway.Config) { c.QueueFrames, c.QueueBytes = 100_000, 1<<30 }, readerThatPauses)
+}
+
+func readerThatPauses(w *world) {
+	t := w.t
 	c := w.online("alice")
 	const frames = 3_000
 	for range frames { // 24 MB: more than the kernel takes

@@ -39,8 +39,7 @@ var ends = [...]invitation.End{
 
 var upgradeRefusals = [...]string{
 	"method", "not_websocket", "subprotocol", "origin", "path", "draining", "connections", "pending", "address",
-	"handshake",
-	"not_ready",
+	"handshake", "not_ready", "busy",
 }
 
 func endIndex(end invitation.End) int {
@@ -123,6 +122,8 @@ var metrics = []metricRow{
 		func(g *Gateway) uint64 { return gauge(g.admission.sockets.Load()) }),
 	newMetric(prometheus.GaugeValue, "connections_pending", "WebSocket connections that have not logged in yet.",
 		func(g *Gateway) uint64 { return gauge(g.admission.pending.Load()) }),
+	newMetric(prometheus.GaugeValue, "logins_waiting", "New connections that wait until the node has time for their login.",
+		func(g *Gateway) uint64 { return uint64(g.logins.len()) }),
 	newMetric(prometheus.GaugeValue, "local_connections", "In-process connections.",
 		func(g *Gateway) uint64 { return gauge(g.admission.local.Load()) }),
 	newMetric(prometheus.GaugeValue, "buffered_bytes",

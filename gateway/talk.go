@@ -55,7 +55,7 @@ func droppable(t *invitation.Talk) bool { return t != nil && t.View == nil && t.
 // talk checks a Talk of a device and passes it to the backend. hooks is the number of the connection's messages that
 // wait for MayInvite, and maxHooks is the limit of that number.
 func (g *Gateway) talk(c talker, user invitation.User, t *invitation.Talk, hooks *atomic.Int32, maxHooks int32) {
-	if t.Message != nil && t.Message.Seq == 0 {
+	if isAck(t) {
 		t.Message.Text = ""
 	}
 	if why := g.checkMessage(user, t); why.Error != invitation.OK {
@@ -164,6 +164,10 @@ func (c *conn) talk(t *invitation.Talk, over time.Duration) {
 				Error: invitation.LimitExceeded, RetryAfter: over, Refusal: invitation.FrameRate.Refusal(),
 			})
 		}
+		return
+	}
+	if isAck(t) {
+		c.holdAck(t)
 		return
 	}
 	for range min(invitation.MessageFrames(text)-1, c.g.config.FrameBurst/2) {

@@ -4,15 +4,9 @@ import (
 	"bufio"
 	"bytes"
 	"context"
-	"crypto/ed25519"
-	"crypto/rand"
-	"crypto/tls"
-	"crypto/x509"
 	"fmt"
 	"io"
 	"log/slog"
-	"math/big"
-	"net"
 	"net/http"
 	"net/http/httptest"
 	"strings"
@@ -66,7 +60,7 @@ func TestFramesBehindTheRequest(t *testing.T) {
 		}
 	}
 	bubble(t, nil, hasty)
-	hasty(loopback(t, nil))
+	overSockets(t, nil, hasty)
 }
 
 // TestSlowRequests: a server from NewServer gets headers that never end, and too many headers.
@@ -107,47 +101,18 @@ func TestCompressionIsNotNegotiated(t *testing.T) {
 	})
 }
 
-// TestTLS uses a socket that cannot be polled.
-func TestTLS(t *testing.T) {
-	public, private, err := ed25519.GenerateKey(rand.Reader)
-	if err != nil {
-		t.Fatal(err)
-	}
-	template := &x509.Certificate{
-		SerialNumber: big.NewInt(1), NotAfter: time.Now().Add(time.Hour), DNSNames: []string{"node"},
-	}
-	der, err := x509.CreateCertificate(rand.Reader, template, template, public, private)
-	if err != nil {
-		t.Fatal(err)
-	}
-	l, err := tls.Listen("tcp", "127.0.0.1:0", &tls.Config{
-		MinVersion: tls.VersionTLS13, Certificates: []tls.Certificate{{Certificate: [][]byte{der}, PrivateKey: private}},
-	})
-	if err != nil {
-		t.Fatal(err)
-	}
-	certificate, err := x509.ParseCertificate(der)
-	if err != nil {
-		t.Fatal(err)
-	}
-	roots := x509.NewCertPool()
-	roots.AddCert(certificate)
-	w := newWorld(t, nil, l, func() (net.Conn, error) {
-		return tls.Dial("tcp", l.Addr().String(), &tls.Config{
-			MinVersion: tls.VersionTLS13, RootCAs: roots, ServerName: "node",
-		})
-	})
-	exchange(w, wire.Binary)
-}
-
 // TestManyAtOnce has clients connect, send, disappear and be disconnected, all at the same time, and checks that
 // nothing leaks.
 func TestManyAtOnce(t *testing.T) {
-	w := loopback(t, func(c *gateway.Config) {
+	overSockets(t, func(c *gateway.Config) {
 		c.FrameRate, c.FrameBurst = 10_000, 10_000
 		c.MaxDelay = -1 // on a busy machine sends would be shed, and not come to the backend
 		c.MayInvite = func(context.Context, invitation.User, invitation.User) (bool, error) { return true, nil }
-	})
+	}, manyAtOnce)
+}
+
+func manyAtOnce(w *world) {
+	t := w.t
 	var wg sync.WaitGroup
 	for i := range 20 {
 		wg.Go(func() {

@@ -2,6 +2,7 @@ package gateway_test
 
 import (
 	"context"
+	"crypto/tls"
 	"errors"
 	"fmt"
 	"net"
@@ -26,6 +27,7 @@ type backend struct {
 	mu        sync.Mutex
 	log       []string // "attach 1 alice/phone", "say 1 send", "say 1 word SEEN", "detach 1"
 	ups       []invitation.Up
+	talks     []*invitation.Talk
 	attachErr error
 	sayErr    error
 }
@@ -61,9 +63,10 @@ func (b *backend) Say(conn uint64, _ invitation.User, _ invitation.Device, up in
 	return b.sayErr
 }
 
-func (b *backend) Talk(conn uint64, _ invitation.User, _ invitation.Device, _ *invitation.Talk) error {
+func (b *backend) Talk(conn uint64, _ invitation.User, _ invitation.Device, t *invitation.Talk) error {
 	b.mu.Lock()
 	defer b.mu.Unlock()
+	b.talks = append(b.talks, t)
 	b.log = append(b.log, fmt.Sprintf("talk %d", conn))
 	return nil
 }
@@ -108,7 +111,7 @@ type world struct {
 func bubble(t *testing.T, configure func(*gateway.Config), f func(w *world)) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
-		l := &pipeListener{conns: make(chan net.Conn), closed: make(chan struct{})}
+		l := newPipeListener()
 		f(newWorld(t, configure, l, l.dial))
 	})
 }
@@ -137,6 +140,11 @@ func newWorld(t *testing.T, configure func(*gateway.Config), l net.Listener, dia
 	b.g = g
 	server := gateway.NewServer("", g.Handler())
 	served := make(chan error, 1)
+	if secure, ok := l.(tlsOnTop); ok {
+		l = tls.NewListener(g.Listener(secure.Listener), secure.config)
+	} else {
+		l = g.Listener(l)
+	}
 	go func() { served <- server.Serve(l) }()
 	t.Cleanup(func() {
 		ctx, cancel := context.WithTimeout(context.Background(), time.Second)
@@ -155,6 +163,10 @@ type pipeListener struct {
 	conns  chan net.Conn
 	closed chan struct{}
 	once   sync.Once
+}
+
+func newPipeListener() *pipeListener {
+	return &pipeListener{conns: make(chan net.Conn), closed: make(chan struct{})}
 }
 
 func (l *pipeListener) dial() (net.Conn, error) {

@@ -170,13 +170,13 @@ func (a *homeActor) step(now invitation.Time, input func(*home.Step), msg any) {
 		a.host.step(now, input)
 		return
 	}
-	var effects []call.Effect
+	s := a.host.callSteps.Get().(*call.Step)
 	a.host.step(now, func(step *home.Step) {
-		s := &call.Step{
+		*s = call.Step{
 			Step: step, Config: cmp.Or(a.host.rekeyed.Load(), &options.Config), Home: &a.machine,
 			PausedAt:  a.host.system.PausedAt(now),
 			WallClock: uint64(max(a.host.options.WallClock().UnixMilli(), 1)), Silence: options.Silence,
-			Room: options.Room,
+			Room: options.Room, Effects: s.Effects,
 		}
 		if m, ok := msg.(disconnect); ok && m.conn == a.machine.Conn() {
 			s.Silence = func(uint64) time.Duration { return m.silence }
@@ -188,16 +188,18 @@ func (a *homeActor) step(now invitation.Time, input func(*home.Step), msg any) {
 			input(step)
 		}
 		a.receiveCall(s, msg)
-		effects = s.Effects
 	})
 	counts := a.calls.Counts()
 	a.host.talking.change(a.calls.counted, counts)
 	if a.calls.counted = counts; a.calls.Done() {
 		a.calls = nil
 	}
-	for _, e := range effects {
+	for _, e := range s.Effects {
 		a.host.carryOutCall(a.machine.Session().Device, e)
 	}
+	clear(s.Effects)
+	*s = call.Step{Effects: s.Effects[:0]}
+	a.host.callSteps.Put(s)
 }
 
 // aboutCalls reports whether an input of a home is for its calls only.

@@ -83,6 +83,7 @@ type Host struct {
 	rekeyed     atomic.Pointer[call.Config] // replaces CallOptions.Config after SetTicketKeys
 	listings    listings
 	steps       sync.Pool // of *home.Step
+	callSteps   sync.Pool // of *call.Step
 	connects    sync.Pool // of *connect
 	halted      chan struct{}
 	halt        sync.Once
@@ -102,6 +103,7 @@ func New(options Options) *Host {
 		h.options.MoveDone = func(bool) {}
 	}
 	h.steps.New = func() any { return &home.Step{Pool: options.Pool} }
+	h.callSteps.New = func() any { return new(call.Step) }
 	h.connects.New = func() any { return new(connect) }
 	self := options.Self
 	h.members = home.View{Self: self, Members: facts.Members{self}, Owner: func(invitation.User) facts.Member {

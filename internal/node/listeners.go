@@ -90,7 +90,8 @@ func (l *listeners) reload() error {
 // listen opens the addresses for clients and for operators.
 func (n *Node) listen() error {
 	if address := n.config.ClientAddress; address != "" {
-		listener, err := net.Listen("tcp", address)
+		// The gateway pings its clients, so TCP's keep-alive would only double the packets of an idle connection.
+		listener, err := (&net.ListenConfig{KeepAlive: -1}).Listen(context.Background(), "tcp", address)
 		if err != nil {
 			return fmt.Errorf("ringfleet: client address: %w", err)
 		}
@@ -101,7 +102,7 @@ func (n *Node) listen() error {
 			// HTTP/2 is disabled, because its connections cannot be upgraded to a WebSocket.
 			srv.TLSNextProto = map[string]func(*http.Server, *tls.Conn, http.Handler){}
 		}
-		n.listeners.serve("client", listener, srv, config)
+		n.listeners.serve("client", n.Listener(listener), srv, config)
 	}
 	if address := n.config.Admin.Address; address != "" {
 		listener, err := net.Listen("tcp", address)
@@ -121,6 +122,9 @@ func (n *Node) AdminAddress() net.Addr { return n.listeners.address("admin") }
 
 // APIAddress returns the address of the API, nil if there is none.
 func (n *Node) APIAddress() net.Addr { return n.listeners.address("api") }
+
+// Listener wraps a listener for [Node.Handler].
+func (n *Node) Listener(l net.Listener) net.Listener { return n.gateway.Listener(l) }
 
 // Handler returns the handler for devices.
 func (n *Node) Handler() http.Handler {

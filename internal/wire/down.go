@@ -28,6 +28,8 @@ func EncodeDown(buf []byte, codec Codec, f ServerFrame) ([]byte, error) {
 		}}
 	case f.Down.Ending != nil:
 		s.frame.Frame = &clientpb.ServerFrame_Ending{Ending: endingMessage(f.Down.Ending)}
+	case f.Down.Talk != nil && f.Down.Talk.Message != nil:
+		s.setCallMessage(f.Down.Talk.Message)
 	case f.Down.Talk != nil:
 		if err := setTalkDown(&s.frame, f.Down.Talk); err != nil {
 			return buf, err

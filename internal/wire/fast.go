@@ -8,22 +8,25 @@ import (
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/reflect/protoreflect"
 
+	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/messages/clientpb"
 )
 
-// The binary frames of an accepted invitation take the fast path: the code that vtprotobuf generates for the messages
-// listed in messages/buf.gen.yaml. That code does not check that strings are UTF-8, so this file does. The protobuf
-// library handles all other frames, and every frame that the fast path rejects. A new kind of frame therefore needs no
-// change here.
+// The binary frames of an accepted invitation and the messages of a call take the fast path: the code that vtprotobuf
+// generates for the messages listed in messages/buf.gen.yaml. That code does not check that strings are UTF-8, so this
+// file does. The protobuf library handles all other frames, and every frame that the fast path rejects. A new kind of
+// frame therefore needs no change here.
 
 // A frame has one field, and the number of that field is the kind of the frame.
 var (
-	sendField   = fieldNumber(new(clientpb.ClientFrame), "send")
-	acceptField = fieldNumber(new(clientpb.ClientFrame), "accept")
-	wordField   = fieldNumber(new(clientpb.ClientFrame), "word")
-	answerField = fieldNumber(new(clientpb.ServerFrame), "answer")
-	localField  = fieldNumber(new(clientpb.ServerFrame), "local")
-	remoteField = fieldNumber(new(clientpb.ServerFrame), "remote")
+	sendField     = fieldNumber(new(clientpb.ClientFrame), "send")
+	acceptField   = fieldNumber(new(clientpb.ClientFrame), "accept")
+	wordField     = fieldNumber(new(clientpb.ClientFrame), "word")
+	textUpField   = fieldNumber(new(clientpb.ClientFrame), "call_message")
+	textDownField = fieldNumber(new(clientpb.ServerFrame), "call_message")
+	answerField   = fieldNumber(new(clientpb.ServerFrame), "answer")
+	localField    = fieldNumber(new(clientpb.ServerFrame), "local")
+	remoteField   = fieldNumber(new(clientpb.ServerFrame), "remote")
 )
 
 func fieldNumber(m proto.Message, name protoreflect.Name) protowire.Number {
@@ -48,6 +51,12 @@ func decodeFast(data []byte) (frame ClientFrame, ok bool) {
 		var m clientpb.Word
 		if ok = m.UnmarshalVT(body) == nil && wordIsUTF8(&m); ok {
 			frame, err = wordFrame(&m)
+		}
+	case textUpField:
+		var m clientpb.CallMessage
+		if ok = m.UnmarshalVT(body) == nil && callMessageIsUTF8(&m); ok {
+			frame.Up.Talk = new(invitation.Talk)
+			frame.Up.Talk.Message, err = parseCallMessage(&m)
 		}
 	}
 	return frame, ok && err == nil
@@ -82,6 +91,10 @@ func appendFast(buf []byte, f *clientpb.ServerFrame) (out []byte, ok bool) {
 		if remoteIsUTF8(m.Remote) {
 			return appendField(buf, remoteField, m.Remote)
 		}
+	case *clientpb.ServerFrame_CallMessage:
+		if callMessageIsUTF8(m.CallMessage) {
+			return appendField(buf, textDownField, m.CallMessage)
+		}
 	}
 	return nil, false
 }
@@ -109,6 +122,10 @@ func sendIsUTF8(m *clientpb.Send) bool {
 
 func wordIsUTF8(m *clientpb.Word) bool {
 	return allUTF8(m.GetInvitationId(), m.GetSeen().GetAccepting().GetResponse(), m.GetConfirmed().GetCalleeDevice())
+}
+
+func callMessageIsUTF8(m *clientpb.CallMessage) bool {
+	return allUTF8(m.GetInvitationId(), m.GetText(), m.GetPeer())
 }
 
 func answerIsUTF8(m *clientpb.Answer) bool {

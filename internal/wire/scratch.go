@@ -16,10 +16,12 @@ type scratch struct {
 	answerFrame clientpb.ServerFrame_Answer
 	localFrame  clientpb.ServerFrame_Local
 	remoteFrame clientpb.ServerFrame_Remote
+	textFrame   clientpb.ServerFrame_CallMessage
 
 	answer clientpb.Answer
 	local  clientpb.LocalView
 	remote clientpb.RemoteView
+	text   clientpb.CallMessage
 
 	ids []byte // the texts that idText has returned
 }
@@ -27,6 +29,7 @@ type scratch struct {
 var scratches = sync.Pool{New: func() any {
 	s := new(scratch)
 	s.answerFrame.Answer, s.localFrame.Local, s.remoteFrame.Remote = &s.answer, &s.local, &s.remote
+	s.textFrame.CallMessage = &s.text
 	return s
 }}
 
@@ -36,6 +39,7 @@ func (s *scratch) release() {
 	s.answer.Reset()
 	s.local.Reset()
 	s.remote.Reset()
+	s.text.Reset()
 	scratches.Put(s)
 }
 
@@ -75,6 +79,11 @@ func (s *scratch) setAnswer(a *invitation.Answer, now time.Time) {
 		m.Remote = &s.remote
 	}
 	s.frame.Frame = &s.answerFrame
+}
+
+func (s *scratch) setCallMessage(m *invitation.CallMessage) {
+	fillCallMessage(&s.text, m, s.idText(m.ID))
+	s.frame.Frame = &s.textFrame
 }
 
 func (s *scratch) setLocal(n *invitation.Notice, now time.Time) {

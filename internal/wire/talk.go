@@ -59,7 +59,9 @@ func setTalkUp(f *clientpb.ClientFrame, t *invitation.Talk) error {
 	case t.Leg != nil:
 		f.Frame = &clientpb.ClientFrame_Leg{Leg: legMessage(t.Leg)}
 	case t.Message != nil:
-		f.Frame = &clientpb.ClientFrame_CallMessage{CallMessage: callMessage(t.Message)}
+		m := new(clientpb.CallMessage)
+		fillCallMessage(m, t.Message, t.Message.ID.String())
+		f.Frame = &clientpb.ClientFrame_CallMessage{CallMessage: m}
 	case t.Peer != nil:
 		f.Frame = &clientpb.ClientFrame_PeerMessage{PeerMessage: peerMessage(t.Peer)}
 	case t.Receipt != nil:
@@ -70,12 +72,11 @@ func setTalkUp(f *clientpb.ClientFrame, t *invitation.Talk) error {
 	return nil
 }
 
+// setTalkDown sets any Talk but a message in a call, for which [scratch] has room.
 func setTalkDown(f *clientpb.ServerFrame, t *invitation.Talk) error {
 	switch {
 	case t.View != nil:
 		f.Frame = &clientpb.ServerFrame_Leg{Leg: legViewMessage(t.View)}
-	case t.Message != nil:
-		f.Frame = &clientpb.ServerFrame_CallMessage{CallMessage: callMessage(t.Message)}
 	case t.Peer != nil:
 		f.Frame = &clientpb.ServerFrame_PeerMessage{PeerMessage: peerMessage(t.Peer)}
 	case t.Receipt != nil:
@@ -204,10 +205,10 @@ func parseLegView(m *clientpb.LegView) (*invitation.LegView, error) {
 	return v, err
 }
 
-func callMessage(m *invitation.CallMessage) *clientpb.CallMessage {
-	return &clientpb.CallMessage{
-		InvitationId: m.ID.String(), PeerLegId: m.PeerLegID, Seq: m.Seq, Ack: m.Ack, Text: m.Text, Peer: string(m.Peer),
-	}
+// fillCallMessage sets all fields of to. id is the text form of m.ID.
+func fillCallMessage(to *clientpb.CallMessage, m *invitation.CallMessage, id string) {
+	to.InvitationId, to.PeerLegId, to.Peer = id, m.PeerLegID, string(m.Peer)
+	to.Seq, to.Ack, to.Text = m.Seq, m.Ack, m.Text
 }
 
 func parseCallMessage(m *clientpb.CallMessage) (*invitation.CallMessage, error) {

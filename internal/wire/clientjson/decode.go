@@ -143,12 +143,12 @@ func (d *decoder) string() string {
 		d.fail()
 		return ""
 	}
-	token, err := d.tokens.ReadToken()
+	quoted, err := d.tokens.ReadValue()
 	if err != nil {
 		d.fail()
 		return ""
 	}
-	return token.String()
+	return unquote(quoted)
 }
 
 func (d *decoder) bytes() []byte {

@@ -4,7 +4,6 @@ import (
 	"encoding/base64"
 	"strconv"
 
-	"github.com/go-json-experiment/json/jsontext"
 	"google.golang.org/protobuf/proto"
 
 	"github.com/ringfleet/ringfleet/messages/clientpb"
@@ -57,7 +56,7 @@ func (e *encoder) uint64(v uint64) {
 }
 
 func (e *encoder) string(v string) {
-	buf, err := jsontext.AppendQuote(e.buf, v)
+	buf, err := appendQuoted(e.buf, v)
 	e.buf, e.failed = append(buf, ','), e.failed || err != nil
 }
 

@@ -1,0 +1,31 @@
+package clientjson
+
+import (
+	"bytes"
+	"strings"
+	"testing"
+
+	"github.com/go-json-experiment/json/jsontext"
+)
+
+// TestTextsAlike compares the fast functions with jsontext, for each pair of bytes at each position of a word.
+func TestTextsAlike(t *testing.T) {
+	for at := range 10 {
+		for pair := range 1 << 16 {
+			text := strings.Repeat("a", at) + string([]byte{byte(pair >> 8), byte(pair)}) + "\"z\\\r\n\t12"
+			want, wantErr := jsontext.AppendQuote([]byte("before"), text)
+			got, err := appendQuoted([]byte("before"), text)
+			if !bytes.Equal(got, want) || (err == nil) != (wantErr == nil) {
+				t.Fatalf("%q is quoted as %s, %v; want %s, %v", text, got, err, want, wantErr)
+			}
+			if back := unquote(got[len("before"):]); err == nil && back != text {
+				t.Fatalf("%s is unquoted as %q", got, back)
+			}
+		}
+	}
+	for quoted, want := range map[string]string{`""`: "", `"\\"`: `\`, `"a\n\/\u00e9\ud83d\ude00\b"`: "a\n/é😀\b"} {
+		if got := unquote([]byte(quoted)); got != want {
+			t.Errorf("%s is unquoted as %q, want %q", quoted, got, want)
+		}
+	}
+}
