@@ -13,6 +13,7 @@ package balance
 
 import (
 	"math"
+	"slices"
 	"time"
 )
 
@@ -28,6 +29,8 @@ const (
 	firstPause  = time.Minute
 	maxPause    = time.Hour
 	leastExcess = 0.1 // relative to the mean
+	// countAge is how old the counts of other nodes can be, in seconds.
+	countAge = 35
 )
 
 // Balancer decides how many devices one node sends away. The zero value is ready.
@@ -38,13 +41,22 @@ type Balancer struct {
 	returned int
 	pause    time.Duration // length of the last pause; 0: most devices of the last sample stayed away
 	resumeAt time.Time
+
+	recent [countAge]int // the node's connections in each of the last seconds, as a ring
+	next   int           // the index in recent for the next second
+	filled int           // how many elements of recent are set
 }
 
 // Next returns how many devices to send away in this second. mean is the mean number of connections of all nodes. A
 // node starts when it exceeds the mean by 10 % and by more than random variation explains. It stops when the surplus
 // has fallen to a quarter of that threshold.
+//
+// The mean is made of counts that are up to 35 s old. So it is compared with the node's lowest count in that time.
+// Otherwise every node would seem to have a surplus while users log in at all nodes.
 func (b *Balancer) Next(now time.Time, connections int, mean float64) int {
-	surplus := float64(connections) - mean
+	b.recent[b.next] = connections
+	b.next, b.filled = (b.next+1)%countAge, min(b.filled+1, countAge)
+	surplus := float64(slices.Min(b.recent[:b.filled])) - mean
 	begin := max(leastExcess*mean, 2*math.Sqrt(mean))
 	switch {
 	case now.Before(b.resumeAt) || surplus <= begin/4:

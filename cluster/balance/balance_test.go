@@ -172,3 +172,17 @@ func TestLoadBalancerIsLate(t *testing.T) {
 		t.Errorf("it paused %d times, and the nodes have %v", w.pinned, w.nodes)
 	}
 }
+
+// TestEvenLogins: while users log in evenly, each node is ahead of the old counts of the other nodes. That is no surplus.
+func TestEvenLogins(t *testing.T) {
+	w := newWorld(make([]int, 10), anyNode)
+	for range 200 {
+		for range 1_000 {
+			w.nodes[w.rand.IntN(10)]++
+		}
+		w.second()
+	}
+	if w.moved > 0 {
+		t.Errorf("%d devices were sent away", w.moved)
+	}
+}
