@@ -81,12 +81,12 @@ func (o *Options) run(ctx context.Context, out io.Writer) (*Result, error) {
 		return nil, err
 	}
 	if o.workers.count() > 0 {
-		out = onScreen(out) // several goroutines write to it
-		res, err := o.lead(ctx, out)
+		shared := onScreen(out) // several goroutines write to it
+		res, err := o.lead(ctx, shared)
 		if err != nil {
 			return nil, err
 		}
-		return res, o.deliver(res, out)
+		return res, o.deliver(res, shared)
 	}
 	r := newRun(o, out)
 	res, err := r.run(ctx)
@@ -108,6 +108,11 @@ func (o *Options) Deliver(res *Result, out io.Writer) error { return o.deliver(r
 // run connects the users, makes the calls, and returns the result.
 func (r *Run) run(ctx context.Context) (*Result, error) {
 	defer r.disconnect()
+	return r.measure(ctx)
+}
+
+// measure is like run, but leaves the users logged in, so that the nodes' CPU time does not include their logouts.
+func (r *Run) measure(ctx context.Context) (*Result, error) {
 	took, err := r.perform(ctx)
 	if err != nil {
 		return nil, err
@@ -136,13 +141,17 @@ func (r *Run) perform(ctx context.Context) (took time.Duration, err error) {
 	defer stopWatching()
 	watchers.Go(func() { r.lag.watch(watching) })
 	if !o.storm {
-		fmt.Fprintf(r.out, "logging in %d users at %v\n", o.Users, o.Targets)
-		if err := r.connect(ctx); err != nil {
+		if o.leader == nil {
+			fmt.Fprintf(r.out, "logging in %d users at %v\n", o.Users, o.Targets)
+		}
+		stop := r.followProgress(loginStatus(o.Users))
+		err := r.connect(ctx)
+		if stop(); err != nil {
 			return 0, err
 		}
 	}
-	if o.awaitStart != nil {
-		if err := o.awaitStart(); err != nil {
+	if o.leader != nil {
+		if err := o.leader.awaitStart(); err != nil {
 			return 0, err
 		}
 	}
@@ -151,7 +160,7 @@ func (r *Run) perform(ctx context.Context) (took time.Duration, err error) {
 	}
 	r.begin = time.Now()
 	r.series.start(r.begin)
-	watchers.Go(func() { r.progress(watching) })
+	defer r.followProgress(callStatus())()
 	watchers.Go(func() { r.all.follow(watching, r.begin, o.scrapeEvery) })
 	if o.mark != "" {
 		watchers.Go(func() { r.series.followMarkFile(watching, o.mark) })
@@ -184,26 +193,24 @@ func (o *Options) deliver(res *Result, out io.Writer) error {
 	return res.render(o.html)
 }
 
-// progress prints the status at intervals, until ctx is done.
-func (r *Run) progress(ctx context.Context) {
-	last, lastAt := int64(0), r.begin
-	for pause(ctx, r.out.interval()) {
-		now, p := time.Now(), r.currentProgress()
-		r.out.show(statusOf(p, now.Sub(r.begin), now.Sub(lastAt), last))
-		last, lastAt = p.completed, now
+// followProgress shows the status at intervals, until stop is called. A worker sends its numbers to the leader instead.
+func (r *Run) followProgress(status func(*progress) string) (stop func()) {
+	if l := r.options.leader; l != nil {
+		return every(l.interval, func() { l.sendProgress(r.currentProgress()) })
 	}
+	return every(r.out.interval(), func() { r.out.show(status(r.currentProgress())) })
 }
 
 // currentProgress returns the numbers of the status line.
 func (r *Run) currentProgress() *progress {
 	p := &progress{
-		completed: r.completed.Load(), inFlight: r.inFlight.Load(), online: r.online.Load(), lost: r.reconnects.Load(),
-		errors: r.errorCount(),
+		Completed: r.completed.Load(), InFlight: r.inFlight.Load(), Online: r.online.Load(), Lost: r.reconnects.Load(),
+		Errors: r.errorCount(),
 	}
-	p.ringing.Merge(&r.recent)
+	p.Ringing.Merge(&r.recent)
 	r.recent.Reset() // a set-up recorded just now is lost, but only to the status line
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	p.violations, p.failed = r.violations, sum(r.failed)
+	p.Violations, p.Failed = r.violations, sum(r.failed)
 	return p
 }

@@ -2,10 +2,14 @@ package generator
 
 import (
 	"context"
+	"errors"
 	"fmt"
+	"math/rand/v2"
+	"runtime"
 	"sync"
 	"time"
 
+	"github.com/ringfleet/ringfleet/client"
 	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/loadtest/arrivals"
 )
@@ -19,6 +23,7 @@ func (r *Run) connect(ctx context.Context) error {
 	for i := range r.users {
 		r.users[i] = r.newUser(invitation.User(fmt.Sprintf("%s-%d", r.prefix, i)), uint64(i))
 	}
+	r.setAsideTalkers()
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
 	login := func(i int, due time.Time) {
@@ -44,13 +49,51 @@ func (r *Run) connect(ctx context.Context) error {
 	return context.Cause(ctx)
 }
 
-// loginWhenReady logs a user in. It retries until --ready-timeout, because the nodes may still be starting.
+// loginWhenReady logs a user in. It retries until --ready-timeout, because the nodes may still be starting. It also
+// retries while other users get in, because the nodes are then only busy.
 func (r *Run) loginWhenReady(ctx context.Context, u *user) error {
-	for began := time.Now(); ; {
+	for began, round := time.Now(), 0; ; round++ {
 		err := u.login(ctx)
-		if err == nil || time.Since(began) >= r.options.readyTimeout || !pause(ctx, reloginAfter) {
+		_, rejected := errors.AsType[*client.EndError](err)
+		last, wait := r.lastLogin.Load(), reloginAfter
+		switch {
+		case err == nil:
+			return nil
+		case !rejected && last != nil && time.Since(*last) < r.options.reconnectTimeout:
+			wait = loginBackoff(round)
+		case time.Since(began) >= r.options.readyTimeout:
 			return err
 		}
+		if !pause(ctx, wait) {
+			return err
+		}
+	}
+}
+
+// maxLoginBackoff is the longest random wait between two rounds of logins, as in the SDKs.
+const maxLoginBackoff = 10 * time.Second
+
+// loginBackoff returns how long a user waits after a round of logins that have timed out or lost their connection. The
+// client itself waits in this way when a node has answered that it is busy.
+func loginBackoff(round int) time.Duration {
+	return rand.N(min(reloginAfter<<min(round, 8), maxLoginBackoff))
+}
+
+// A loginPacer lets the other goroutines of the process run between two batches of logins. Real phones have a processor
+// each. Without the pacer a generator that is short of CPU would start thousands of logins, and its connected users
+// would answer the nodes' pings too late.
+type loginPacer struct {
+	mu    sync.Mutex
+	begun int
+}
+
+const loginBatch = 4
+
+func (p *loginPacer) await() {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if p.begun++; p.begun%loginBatch == 0 {
+		runtime.Gosched()
 	}
 }
 

@@ -124,20 +124,23 @@ type attempt struct {
 }
 
 // draw chooses the scenario and the users of the nth call. They depend on the seed and n alone, so that the same seed
-// gives the same calls, whichever worker makes them.
+// gives the same calls, whichever worker makes them. A call with messages gets its users later.
 func (r *Run) draw(n int64, intended time.Time) attempt {
 	random := mathrand.New(mathrand.NewPCG(r.options.Seed, uint64(n)))
 	a := attempt{draw: n, scenario: r.options.mix.pick(random), intended: intended}
-	i := random.IntN(len(r.users))
-	j := random.IntN(len(r.users) - 1)
+	if a.scenario.talks() {
+		return a // see takeTalkers
+	}
+	i := random.IntN(len(r.inviters))
+	j := random.IntN(len(r.inviters) - 1)
 	if j >= i {
 		j++
 	}
-	if a.caller = r.users[i]; a.scenario.callee == connected {
-		a.callee = r.users[j]
+	if a.caller = r.inviters[i]; a.scenario.callee == connected {
+		a.callee = r.inviters[j]
 	}
-	if k := (j + 1) % len(r.users); a.scenario.group && k != i {
-		a.another = r.users[k]
+	if k := (j + 1) % len(r.inviters); a.scenario.group && k != i {
+		a.another = r.inviters[k]
 	}
 	return a
 }

@@ -29,11 +29,11 @@ type leaderOptions struct {
 
 // The limits of a run with workers.
 const (
-	maxWorkers   = 256
-	helloTimeout = 10 * time.Second // for a connection to present the token
-	joinTimeout  = 5 * time.Minute  // for all workers to join
-	readyTimeout = 10 * time.Minute // for all workers to log their users in
-	exitTimeout  = 2 * time.Minute  // for a local worker to exit after the run
+	maxWorkers    = 256
+	helloTimeout  = 10 * time.Second // for a connection to present the token
+	joinTimeout   = 5 * time.Minute  // for all workers to join
+	silentTimeout = 10 * time.Minute // for the next message of a worker, which sends its progress at intervals
+	exitTimeout   = 2 * time.Minute  // for a local worker to exit after the run
 )
 
 func (l *leaderOptions) register(f *flag.FlagSet) {
@@ -62,7 +62,7 @@ func (l *leaderOptions) check(o *Options) error {
 }
 
 // lead lets workers make the calls, and returns the merged result. The leader itself only reads the nodes' metrics.
-func (o *Options) lead(ctx context.Context, out io.Writer) (*Result, error) {
+func (o *Options) lead(ctx context.Context, out *screen) (*Result, error) {
 	listener, err := new(net.ListenConfig).Listen(ctx, "tcp", cmp.Or(o.workers.listen, "127.0.0.1:0"))
 	if err != nil {
 		return nil, fmt.Errorf("--listen: %w", err)
@@ -137,7 +137,7 @@ func acceptWorkers(
 			w.Close()
 			continue
 		}
-		conn.SetDeadline(time.Now().Add(readyTimeout))
+		conn.SetDeadline(time.Now().Add(silentTimeout))
 		workers = append(workers, w)
 	}
 	return workers, nil
@@ -145,14 +145,17 @@ func acceptWorkers(
 
 // runParts gives a part to each worker, starts the workers together once all have logged their users in, and merges
 // their results.
-func (o *Options) runParts(ctx context.Context, workers []*workerConn, out io.Writer) (*Result, error) {
+func (o *Options) runParts(ctx context.Context, workers []*workerConn, out *screen) (*Result, error) {
 	stop := func() {
 		for _, w := range workers {
 			_ = w.send(workerMessage{Stop: true}) // a worker that has exited needs no message
 		}
 	}
-	// tell sends a message to each worker, and returns their answers. It prints what they write meanwhile.
-	tell := func(message func(i int) workerMessage) ([]*figures.Run, error) {
+	// tell sends a message to each worker, and returns their answers. Meanwhile it prints their texts, and the status.
+	var progresses workersProgress
+	tell := func(status func(*progress) string, message func(i int) workerMessage) ([]*figures.Run, error) {
+		defer out.end()
+		defer every(out.interval(), func() { out.show(status(progresses.sum())) })()
 		results, errs := make([]*figures.Run, len(workers)), make([]error, len(workers))
 		for i, w := range workers {
 			_ = w.send(message(i)) // if this fails, so does the receive
@@ -162,7 +165,11 @@ func (o *Options) runParts(ctx context.Context, workers []*workerConn, out io.Wr
 		for i, w := range workers {
 			answers.Go(func() {
 				name := fmt.Sprintf("worker %d", i+1)
-				if results[i], errs[i] = w.awaitAnswer(name, out); errs[i] != nil {
+				progressed := func(p *progress) {
+					progresses.set(i, p)
+					w.SetDeadline(time.Now().Add(silentTimeout))
+				}
+				if results[i], errs[i] = w.awaitAnswer(name, out, progressed); errs[i] != nil {
 					errs[i] = fmt.Errorf("%s (%v): %w", name, w.RemoteAddr(), errs[i])
 					stop()
 				}
@@ -171,8 +178,13 @@ func (o *Options) runParts(ctx context.Context, workers []*workerConn, out io.Wr
 		answers.Wait()
 		return results, errors.Join(errs...)
 	}
-	if _, err := tell(func(i int) workerMessage {
-		return workerMessage{Job: &job{Args: o.args, Targets: o.Targets, Seed: o.Seed, Part: i, Parts: len(workers)}}
+	if !o.storm {
+		fmt.Fprintf(out, "logging in %d users at %v\n", o.Users, o.Targets)
+	}
+	if _, err := tell(loginStatus(o.Users), func(i int) workerMessage {
+		return workerMessage{Job: &job{
+			Args: o.args, Targets: o.Targets, Seed: o.Seed, Part: i, Parts: len(workers), Interval: out.interval(),
+		}}
 	}); err != nil {
 		return nil, err
 	}
@@ -184,9 +196,9 @@ func (o *Options) runParts(ctx context.Context, workers []*workerConn, out io.Wr
 	var follower sync.WaitGroup
 	follower.Go(func() { nodes.follow(following, time.Now(), o.scrapeEvery) })
 	for _, w := range workers {
-		w.SetDeadline(time.Time{}) // the run takes as long as its flags say, and TCP keep-alives find a lost machine
+		w.SetDeadline(time.Now().Add(silentTimeout)) // the worker may have been ready for a long time
 	}
-	parts, err := tell(func(int) workerMessage { return workerMessage{Start: true} })
+	parts, err := tell(callStatus(), func(int) workerMessage { return workerMessage{Start: true} })
 	stopFollowing()
 	follower.Wait()
 	if err != nil {

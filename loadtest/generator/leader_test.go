@@ -122,7 +122,7 @@ func TestLeaderInterrupted(t *testing.T) {
 	ctx, interrupt := context.WithCancel(t.Context())
 	l := startLeader(ctx, t, "--users", "8", "--rate", "20", "--duration", "1h")
 	one, two := l.join(t.Context(), io.Discard), l.join(t.Context(), io.Discard)
-	l.await(t, `(?s)worker \d: [^\n]* in flight.*worker \d: [^\n]* in flight`)
+	l.await(t, `[1-9]\d* calls [^\n]* in flight +8 online`)
 	interrupt()
 	if got := [...]int{<-one, <-two, <-l.status}; got != [3]int{} {
 		t.Fatalf("the workers and the leader ended with %v\n%s", got, &l.out)

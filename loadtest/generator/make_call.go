@@ -33,10 +33,7 @@ func (r *Run) makeCallWithHook(ctx context.Context, a attempt, begun func(*call)
 		defer r.dismiss(a.callee)
 		a.intended = time.Now()
 	case s.talks():
-		a.caller, a.callee = r.talkingGuest(ctx, s, a.draw, 0), r.talkingGuest(ctx, s, a.draw, 1)
-		defer r.dismiss(a.caller)
-		defer r.dismiss(a.callee)
-		a.intended = time.Now()
+		defer r.takeTalkers(ctx, &a)()
 	}
 	c := r.newCall(a)
 	switch s.callee {

@@ -57,6 +57,7 @@ type Options struct {
 	Chaos *Chaos
 
 	selfHost     bool
+	sources      sources
 	concurrency  int
 	mixText      string
 	callGrace    time.Duration // of the nodes
@@ -77,9 +78,9 @@ type Options struct {
 	hold    holdOptions
 	workers leaderOptions
 
-	// Only a worker has the next two fields. awaitStart returns when all workers have logged their users in.
-	job        *job
-	awaitStart func() error
+	// Only a worker has the next two fields.
+	job    *job
+	leader *leaderLink
 
 	dialer func(target string) client.Carrier // nil: a WebSocket
 	// start calls as precisely as the system can, not with the runtime's timers alone
@@ -92,6 +93,7 @@ func (o *Options) carrier(target string) client.Carrier {
 		return o.dialer(target)
 	}
 	w := &client.WebSocket{URLs: []string{target}, JSON: o.json, TokenFor: o.tokens.source()}
+	w.NetDial = o.sourcesFor(target).dialer()
 	if o.Chaos != nil {
 		w.PingAfter, w.PongTimeout = o.Chaos.Ping, o.Chaos.Ping
 		w.TokenFor = o.Chaos.Token
@@ -117,6 +119,9 @@ func NewOptions(f *flag.FlagSet) *Options {
 	f.Var((*list)(&o.Targets), "target",
 		"`URL` of a node, as ws://127.0.0.1:8080; may be repeated: users are spread over the nodes at random, and "+
 			"connect to another one when they lose their connection")
+	f.Var(&o.sources, "source",
+		"IP `address` of this machine from which users connect; may be repeated: give one for every 8,000 connections "+
+			"to a target; default: the system's choice, and on Linux enough addresses for a target on loopback")
 	f.BoolVar(&o.selfHost, "self-host", false, "start a node in this process, on a free loopback port")
 	f.IntVar(&o.Users, "users", 100, "number of users")
 	f.Int64Var(&o.Calls, "calls", 0, "number of calls; default 1,000 if there is no --duration")
@@ -195,8 +200,7 @@ var seldom = []string{
 	"accept-window", "await", "call-grace", "content-bytes", "expire", "grace", "hold-lasts", "hold-rate", "listen",
 	"json-protocol", "jwt-audience", "jwt-issuer", "jwt-key-id", "jwt-lifetime", "linger",
 	"mark", "metrics-token-file", "no-response", "progress", "reconnect-timeout", "scrape-every", "slow-log",
-	"storm-every", "storm-share",
-	"takeover", "windows",
+	"source", "storm-every", "storm-share", "takeover", "windows",
 }
 
 // printFlags lists the flags, the seldom needed ones last.

@@ -23,21 +23,26 @@ type Run struct {
 	nodes   []*node // the nodes that users connect to
 	all     meters  // all nodes, including nodes whose metrics are only read
 	users   []*user
-	calls   sync.Map // tag → *call, for calls that have not been judged
+	// inviters are the users of the scenarios without messages, and freePairs the other users while they have no call.
+	inviters  []*user
+	freePairs chan [2]*user
+	calls     sync.Map // tag → *call, for calls that have not been judged
 
 	started, completed, abandoned, limited, repeats, reconnects atomic.Int64
 
-	inFlight atomic.Int64
-	judging  sync.WaitGroup
-	lag      lag
-	online   atomic.Int64 // users with a session
-	steps    timings
-	recent   stats.Histogram // set-ups since the last status line
-	begin    time.Time       // when the first call was due
-	storm    *figures.Storm  // nil without --storm
-	held     *figures.Held   // nil without --hold
-	series   series
-	slowest  slowest
+	inFlight            atomic.Int64
+	judging             sync.WaitGroup
+	lag                 lag
+	online              atomic.Int64              // users with a session
+	lastLogin, lastLoss atomic.Pointer[time.Time] // nil: there was none
+	logins              loginPacer
+	steps               timings
+	recent              stats.Histogram // set-ups since the last status line
+	begin               time.Time       // when the first call was due
+	storm               *figures.Storm  // nil without --storm
+	held                *figures.Held   // nil without --hold
+	series              series
+	slowest             slowest
 
 	mu         sync.Mutex
 	outcomes   map[string]int64            // by outcome

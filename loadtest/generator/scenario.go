@@ -27,6 +27,7 @@ type scenario struct {
 	wait     delay                // time until the callee answers and the caller cancels
 	outcomes []invitation.Outcome // the outcomes that are not errors
 	talk     delay                // how long both sides send messages after the accept; zero: only an invitation
+	quiet    bool                 // each side sends a message only at the start and at the end
 	seats    int                  // how many users the call gets; 0: it is not a group
 }
 
@@ -57,6 +58,9 @@ const shortTimer = time.Second
 
 // longTimer is the timer of calls that should expire during a run with faults.
 const longTimer = 12 * time.Second
+
+// quietTalk is how long a call of the scenario quiet-talk lasts.
+const quietTalk = 5 * time.Minute
 
 // delay is a range from which a time is drawn. The zero value means no delay.
 type delay struct{ least, most time.Duration }
@@ -118,6 +122,10 @@ var scenarios = []*scenario{
 	{
 		name: "long-talk", about: "the callee accepts, both send messages for up to 20 s, and one hangs up",
 		answer: invitation.Accept, talk: longDelay, outcomes: []invitation.Outcome{invitation.Accepted},
+	},
+	{
+		name: "quiet-talk", about: "a call of 5 minutes, with messages only at its start and its end", quiet: true,
+		answer: invitation.Accept, talk: delay{quietTalk, quietTalk}, outcomes: []invitation.Outcome{invitation.Accepted},
 	},
 	{
 		name: "meet-4", about: "a call grows to 4 users, who send messages for a second and leave", seats: 4,

@@ -30,10 +30,11 @@ const (
 	// talkStream is the random stream of the lengths of calls, and of who hangs up.
 	talkStream = 1 << 34
 	hangUpText = "bye"
+	// quietProbes says that one of this many quiet calls checks who is busy, because the checks cost more than the call.
+	quietProbes = 8
 )
 
-// talk is what follows the invitation in a scenario whose users exchange messages after the accept. These users are
-// guests (see [Run.guest]), because they are busy meanwhile and cannot take other calls.
+// talk is what follows the invitation in a scenario whose users exchange messages after the accept.
 type talk struct{ *call }
 
 // talker is one side of a talk.
@@ -43,20 +44,6 @@ type talker struct {
 	call *client.Call // nil: it has not rung
 
 	sent, received int // numbers of messages
-}
-
-// talkingGuest logs in the user for one seat of a call with messages. The caller has the seat 0.
-func (r *Run) talkingGuest(ctx context.Context, s *scenario, draw int64, seat int) *user {
-	receiveCalls := func(c *client.Client) error {
-		c.OnCall(func(in *client.Call) {
-			if seat > 1 { // for the callee, call.answer accepts the invitation, and the call follows that
-				_ = in.Accept(ctx, "") // the member who adds this user judges the outcome
-			}
-		})
-		return nil
-	}
-	return r.guest(ctx, fmt.Sprint("talk-", seat), uint64(4+seat)*lateStream+uint64(draw), receiveCalls,
-		func(o *client.Options) { o.Groups = s.seats > 0 })
 }
 
 // sendCall sends the invitation of a call with messages.
@@ -96,7 +83,8 @@ func (c *call) talk() {
 func (t talk) converse(caller, callee *talker) {
 	random := rand.New(rand.NewPCG(t.run.options.Seed, talkStream+uint64(t.draw)))
 	lasts := t.history.scenario.talk
-	messages := 1 + int((lasts.least+time.Duration(random.Int64N(int64(lasts.most-lasts.least)+1)))/talkInterval)
+	messages := 1 + int((lasts.least+time.Duration(random.Int64N(int64(lasts.most-lasts.least)+1)))/t.interval())
+	probes := !t.history.scenario.quiet || t.draw%quietProbes == 0
 	first, second := caller, callee
 	if random.IntN(2) == 0 {
 		first, second = callee, caller
@@ -113,7 +101,9 @@ func (t talk) converse(caller, callee *talker) {
 		senders.Go(func() { t.send(s, messages) })
 	}
 	senders.Wait()
-	t.judgeBusy(second, first)
+	if probes {
+		t.judgeBusy(second, first)
+	}
 	t.note(first.side, "hangs up")
 	talked := min(first.call.Talk(), second.call.Talk())
 	first.call.HangUp(hangUpText)
@@ -133,8 +123,18 @@ func (t talk) converse(caller, callee *talker) {
 		if to.received != from.sent {
 			t.violate(promiseMessages, "the %v has received %d of %d messages", to.side, to.received, from.sent)
 		}
-		t.judgeFree(from, to)
+		if probes {
+			t.judgeFree(from, to)
+		}
 	}
+}
+
+// interval returns the time between two messages of one side.
+func (t talk) interval() time.Duration {
+	if s := t.history.scenario; s.quiet {
+		return s.talk.most
+	}
+	return talkInterval
 }
 
 // send sends numbered messages, and waits until they are acknowledged. If the call ends meanwhile, judgeEnd judges
@@ -142,7 +142,7 @@ func (t talk) converse(caller, callee *talker) {
 func (t talk) send(s *talker, messages int) {
 	for ; s.sent < messages; s.sent++ {
 		if s.sent > 0 {
-			time.Sleep(talkInterval)
+			time.Sleep(t.interval())
 		}
 		if err := s.call.Send(strconv.Itoa(s.sent + 1)); err != nil {
 			if !errors.Is(err, client.ErrCallEnded) {
@@ -200,7 +200,8 @@ func (t talk) judgeEnd(s *talker, by client.Party) bool {
 func (t talk) judgeBusy(from, to *talker) {
 	busy, known := t.probe(from, to)
 	cond := t.conditions(time.Now())
-	if known && !busy && len(cond.faults) == 0 && !cond.disturbed() && to.call.State() == client.CallActive {
+	calm := len(cond.faults) == 0 && !cond.disturbed() && !t.run.inTakeover()
+	if known && !busy && calm && to.call.State() == client.CallActive {
 		t.violate(promiseBusy, "the %v is not busy during the call", to.side)
 	}
 }

@@ -62,6 +62,7 @@ func TestTalksAreJudged(t *testing.T) {
 		want  string // in the output; "": no violation
 	}{
 		"no fault": {},
+		"quiet":    {mix: "quiet-talk=1,accept=1"},
 		"groups":   {mix: "meet-4=1,meet-16=1"},
 		"a ghost stays": {mix: "meet-4=1", want: "in a call of 3", fault: faultyTalk{
 			down: func(t invitation.Talk) *invitation.Talk {

@@ -7,8 +7,6 @@ import (
 	"strings"
 	"sync"
 	"time"
-
-	"github.com/ringfleet/ringfleet/loadtest/stats"
 )
 
 // screen prints human-readable output. It prints whole lines from several goroutines, and on a terminal it keeps a
@@ -89,22 +87,3 @@ func (s *screen) interval() time.Duration {
 
 // progressInterval is how often the status is printed when each status is a new line.
 const progressInterval = 2 * time.Second
-
-// progress has the numbers of the status.
-type progress struct {
-	completed, inFlight, online, lost, violations, failed, errors int64
-
-	ringing stats.Histogram // set-ups since the last status
-}
-
-// statusOf returns the status as a line: the time since the run began, and the rate since the last status.
-func statusOf(p *progress, since, lasted time.Duration, completedBefore int64) string {
-	rang := "ringing -"
-	if q := p.ringing.Quick(); q.Count > 0 {
-		rang = fmt.Sprintf("ringing p50 %.2f ms p99 %.2f ms", q.P50, q.P99)
-	}
-	return fmt.Sprintf("%6.0f s  %9d calls  %7.0f/s  %6d in flight  %6d online  %s  "+
-		"%d lost connections  %d violations  %d failed  %d errors", since.Seconds(), p.completed,
-		float64(p.completed-completedBefore)/max(lasted.Seconds(), 1e-3), p.inFlight, p.online, rang, p.lost, p.violations,
-		p.failed, p.errors)
-}

@@ -36,7 +36,7 @@ func TestStatusLines(t *testing.T) {
 }
 
 func TestStatusTellsTheRateSinceTheLast(t *testing.T) {
-	got := statusOf(&progress{completed: 150, online: 7, violations: 1}, 10*time.Second, 2*time.Second, 50)
+	got := statusOf(&progress{Completed: 150, Online: 7, Violations: 1}, 10*time.Second, 2*time.Second, 50)
 	for _, want := range []string{"10 s", "150 calls", "50/s", "7 online", "1 violations", "ringing -"} {
 		if !strings.Contains(got, want) {
 			t.Errorf("%q has no %q", got, want)

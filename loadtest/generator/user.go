@@ -57,6 +57,7 @@ func (r *Run) newUser(name invitation.User, number uint64, options ...func(*clie
 func (u *user) login(ctx context.Context) error {
 	var err error
 	for range u.carrier.order {
+		u.run.logins.await()
 		if err = u.client.Login(ctx); err == nil {
 			u.client.Connected() // returns once the observer has been called
 			return nil
@@ -71,16 +72,20 @@ func (u *user) login(ctx context.Context) error {
 // loginUntil logs the user in, and retries until ctx is done. After a failed first attempt the user counts as
 // disconnected.
 func (u *user) loginUntil(ctx context.Context) error {
-	for first := true; ; first = false {
+	for round := 0; ; round++ {
 		begin := time.Now()
 		err := u.login(ctx)
 		if err == nil || errors.Is(err, client.ErrClosed) {
 			return err
 		}
-		if first {
+		if round == 0 {
 			u.absences.begin(begin)
 		}
-		if !pause(ctx, reloginAfter) {
+		wait := reloginAfter
+		if u.run.options.storm {
+			wait = loginBackoff(round)
+		}
+		if !pause(ctx, wait) {
 			return err
 		}
 	}
@@ -160,6 +165,7 @@ func (u *user) judgeAbsence(away time.Duration) {
 
 // connected records a successful login.
 func (r *Run) connected(took time.Duration) {
+	r.lastLogin.Store(new(time.Now()))
 	r.took(figures.Connect, took)
 	r.series.add(func(t *tally) { t.counted.Connects.Record(took) })
 }
@@ -174,6 +180,7 @@ func (r *Run) reconnected(away time.Duration) {
 func (r *Run) lost(u *user, cause error) {
 	u.carrier.node().lost.Add(1)
 	r.reconnects.Add(1)
+	r.lastLoss.Store(new(time.Now()))
 	r.series.add(func(t *tally) { t.reconnects++ })
 	name := "broken"
 	var end invitation.End
@@ -189,6 +196,12 @@ func (r *Run) lost(u *user, cause error) {
 	if !r.options.AllowReconnects && !isMove(cause) {
 		u.fail(fmt.Errorf("a connection was lost (%s), and there is no --allow-reconnects", name))
 	}
+}
+
+// inTakeover reports whether a connection was lost within --takeover, so that a node may just have been killed.
+func (r *Run) inTakeover() bool {
+	at := r.lastLoss.Load()
+	return at != nil && time.Since(*at) < r.options.takeover
 }
 
 // isMove reports whether a node has closed a connection only to balance the load. In that case the node asks for a

@@ -23,22 +23,23 @@ const tokenVariable = "LOADTEST_JOIN_TOKEN"
 
 // The version of workerMessage, and the limits of its size in bytes.
 const (
-	workerVersion = 2
+	workerVersion = 3
 	maxHello      = 4 << 10
 	maxMessage    = 256 << 20
 )
 
 // workerMessage is one line of JSON between a leader and a worker. The fields are in the order in which they are sent.
 type workerMessage struct {
-	Token   string       `json:"token,omitempty"` // from the worker, with Version
-	Version int          `json:"version,omitempty"`
-	Job     *job         `json:"job,omitempty"`
-	Ready   bool         `json:"ready,omitempty"` // the worker's users are logged in
-	Start   bool         `json:"start,omitempty"`
-	Stop    bool         `json:"stop,omitempty"` // the worker must start no more calls
-	Text    string       `json:"text,omitempty"` // what the worker prints for people, at any time
-	Result  *figures.Run `json:"result,omitempty"`
-	Error   string       `json:"error,omitempty"` // the last message of either side
+	Token    string       `json:"token,omitempty"` // from the worker, with Version
+	Version  int          `json:"version,omitempty"`
+	Job      *job         `json:"job,omitempty"`
+	Ready    bool         `json:"ready,omitempty"` // the worker's users are logged in
+	Start    bool         `json:"start,omitempty"`
+	Stop     bool         `json:"stop,omitempty"`     // the worker must start no more calls
+	Text     string       `json:"text,omitempty"`     // what the worker prints for people, at any time
+	Progress *progress    `json:"progress,omitempty"` // from the worker, at any time
+	Result   *figures.Run `json:"result,omitempty"`
+	Error    string       `json:"error,omitempty"` // the last message of either side
 }
 
 // job is a worker's part of a run.
@@ -48,6 +49,8 @@ type job struct {
 	Seed    uint64   `json:"seed"`
 	Part    int      `json:"part"`
 	Parts   int      `json:"parts"`
+	// Interval is how often the worker sends its progress.
+	Interval time.Duration `json:"interval"`
 }
 
 // apply turns the leader's options into the worker's.
@@ -92,15 +95,30 @@ func (c *workerConn) receive(limit int) (m workerMessage, err error) {
 	return m, err
 }
 
-// awaitAnswer prints the worker's text under its name, until the worker is ready or sends its result.
-func (c *workerConn) awaitAnswer(name string, out io.Writer) (*figures.Run, error) {
+// awaitAnswer prints the worker's text under its name and passes its progress on, until the worker is ready or sends
+// its result.
+func (c *workerConn) awaitAnswer(name string, out io.Writer, progressed func(*progress)) (*figures.Run, error) {
 	for {
-		m, err := c.receive(maxMessage)
-		if err != nil || m.Ready || m.Result != nil {
+		switch m, err := c.receive(maxMessage); {
+		case err != nil || m.Ready || m.Result != nil:
 			return m.Result, err
+		case m.Progress != nil:
+			progressed(m.Progress)
+		default:
+			fmt.Fprintf(out, "%s: %s\n", name, strings.Trim(m.Text, "\n"))
 		}
-		fmt.Fprintf(out, "%s: %s\n", name, strings.Trim(m.Text, "\n"))
 	}
+}
+
+// leaderLink is what a worker's run needs of its leader.
+type leaderLink struct {
+	conn       *workerConn
+	interval   time.Duration
+	awaitStart func() error // returns when all workers have logged their users in
+}
+
+func (l *leaderLink) sendProgress(p *progress) {
+	_ = l.conn.send(workerMessage{Progress: p}) // the worker notices a lost leader when it receives
 }
 
 // textWriter sends what a worker prints to its leader.
@@ -189,7 +207,9 @@ func work(ctx context.Context, conn *workerConn) error {
 	defer cancel(nil)
 	started, start := context.WithCancel(ctx)
 	defer start()
+	leaderGone := make(chan struct{})
 	go func() { // ends when the caller closes the connection
+		defer close(leaderGone)
 		for {
 			switch m, err := conn.receive(maxHello); {
 			case err != nil:
@@ -203,16 +223,23 @@ func work(ctx context.Context, conn *workerConn) error {
 		}
 	}()
 	o.exact = true
-	o.awaitStart = func() error {
+	r := newRun(o, &screen{w: textWriter{conn}})
+	o.leader = &leaderLink{conn: conn, interval: max(m.Job.Interval, minScrape)}
+	o.leader.awaitStart = func() error {
+		o.leader.sendProgress(r.currentProgress())
 		if err := conn.send(workerMessage{Ready: true}); err != nil {
 			return err
 		}
 		<-started.Done()
 		return context.Cause(ctx)
 	}
-	res, err := newRun(o, &screen{w: textWriter{conn}, quiet: o.progress == "none"}).run(ctx)
-	if err != nil {
-		return err
+	defer r.disconnect()
+	res, err := r.measure(ctx)
+	if err == nil {
+		err = conn.send(workerMessage{Result: &res.Run})
 	}
-	return conn.send(workerMessage{Result: &res.Run})
+	if err == nil {
+		<-leaderGone // logouts must wait until the leader has read the nodes' CPU time
+	}
+	return err
 }

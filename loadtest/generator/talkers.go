@@ -1,0 +1,80 @@
+package generator
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/ringfleet/ringfleet/client"
+)
+
+// The users of a call with messages are busy, and cannot take other calls meanwhile. So some users of the run are set
+// aside for these calls. If none of them is free, guests log in for the call.
+
+// setAsideTalkers divides the users between the calls of two that have messages, and the other scenarios. A run with
+// faults always uses guests, because it looks up a call's trace at the back end by the call's users.
+func (r *Run) setAsideTalkers() {
+	parts := slices.DeleteFunc(slices.Clone(r.options.mix.parts), func(w weighted) bool { return w.weight == 0 })
+	first := len(r.users)
+	switch {
+	case r.options.Chaos != nil || r.options.hold.count > 0:
+	case !slices.ContainsFunc(parts, func(w weighted) bool { return w.scenario.talks() && w.scenario.seats == 0 }):
+	case !slices.ContainsFunc(parts, func(w weighted) bool { return !w.scenario.talks() }):
+		first = 0
+	default:
+		first = min(max(len(r.users)/2, 3), len(r.users)) // the scenario "group" needs three users
+	}
+	talkers := r.users[first:]
+	r.inviters, r.freePairs = r.users[:first], make(chan [2]*user, len(talkers)/2)
+	for ; len(talkers) >= 2; talkers = talkers[2:] {
+		r.freePairs <- [2]*user(talkers)
+	}
+}
+
+// takeTalkers sets the caller and the callee of a call with messages. Call the result after the call.
+func (r *Run) takeTalkers(ctx context.Context, a *attempt) (release func()) {
+	if a.scenario.seats == 0 {
+		select {
+		case pair := <-r.freePairs:
+			a.caller, a.callee = pair[0], pair[1]
+			a.callee.client.OnCall(func(*client.Call) {}) // call.answer accepts the invitation, and the call follows that
+			return func() { r.releaseTalkers(pair) }
+		default:
+		}
+	}
+	caller, callee := r.talkingGuest(ctx, a.scenario, a.draw, 0), r.talkingGuest(ctx, a.scenario, a.draw, 1)
+	a.caller, a.callee, a.intended = caller, callee, time.Now()
+	return func() {
+		r.dismiss(callee)
+		r.dismiss(caller)
+	}
+}
+
+// releaseTalkers frees a pair when its call is judged, and when its phones have stopped ringing for the checks of
+// [talk.probe]. A pair whose phones keep a call is not used again.
+func (r *Run) releaseTalkers(pair [2]*user) {
+	pair[1].unjudged.Wait()
+	ctx, cancel := context.WithTimeout(context.Background(), r.requestTimeout())
+	defer cancel()
+	for _, call := range append(pair[0].client.Calls(), pair[1].client.Calls()...) {
+		if _, err := call.Ended(ctx); err != nil {
+			return
+		}
+	}
+	r.freePairs <- pair
+}
+
+// talkingGuest logs in the user for one seat of a call with messages. The caller has the seat 0.
+func (r *Run) talkingGuest(ctx context.Context, s *scenario, draw int64, seat int) *user {
+	receiveCalls := func(c *client.Client) error {
+		c.OnCall(func(in *client.Call) {
+			if seat > 1 { // for the callee, call.answer accepts the invitation, and the call follows that
+				_ = in.Accept(ctx, "") // the member who adds this user judges the outcome
+			}
+		})
+		return nil
+	}
+	return r.guest(ctx, fmt.Sprint("talk-", seat), uint64(4+seat)*lateStream+uint64(draw), receiveCalls,
+		func(o *client.Options) { o.Groups = s.seats > 0 })
+}
