@@ -14,13 +14,13 @@ import (
 // centrifugeRoute speaks Centrifuge's JSON protocol over a WebSocket. Each user subscribes to the channel of its name.
 type centrifugeRoute struct{ net.Conn }
 
-func dialCentrifuge(address, user string, received func(message string)) (route, error) {
-	conn, _, _, err := ws.Dial(context.Background(), "ws://"+address)
+func dialCentrifuge(u user, received func(message string)) (route, error) {
+	conn, _, _, err := ws.Dial(context.Background(), u.url(u.at.client))
 	if err != nil {
 		return nil, err
 	}
 	r := centrifugeRoute{conn}
-	for _, command := range []string{`{"id":1,"connect":{}}`, `{"id":2,"subscribe":{"channel":"` + user + `"}}`} {
+	for _, command := range []string{`{"id":1,"connect":{}}`, `{"id":2,"subscribe":{"channel":"` + u.name + `"}}`} {
 		if err := r.write(command); err != nil {
 			return nil, err
 		}
@@ -40,8 +40,13 @@ func (r centrifugeRoute) write(command string) error {
 	return wsutil.WriteClientText(r, []byte(command))
 }
 
-func (r centrifugeRoute) publish(to, message string) error {
-	return r.write(`{"id":3,"publish":{"channel":"` + to + `","data":"` + message + `"}}`)
+// publish sends messages that need no escapes in JSON.
+func (r centrifugeRoute) publish(to string, messages ...string) error {
+	commands := make([]string, len(messages))
+	for i, message := range messages {
+		commands[i] = `{"id":3,"publish":{"channel":"` + to + `","data":"` + message + `"}}`
+	}
+	return r.write(strings.Join(commands, "\n"))
 }
 
 // read returns when the connection ends.

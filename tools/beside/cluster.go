@@ -25,7 +25,7 @@ type cluster struct {
 }
 
 // start starts the nodes on free ports, and returns when all are ready.
-func start(ctx context.Context, dir string, s server, nodes int) (*cluster, error) {
+func start(ctx context.Context, dir string, s server, nodes int, k kind) (*cluster, error) {
 	path, err := s.program.path(ctx, dir)
 	if err != nil {
 		return nil, err
@@ -36,7 +36,12 @@ func start(ctx context.Context, dir string, s server, nodes int) (*cluster, erro
 	}
 	c.ctx, c.cancel = context.WithCancelCause(ctx)
 	for i := range nodes {
-		c.launch(dir, path, s.args(i, c.places))
+		args, err := s.args(dir, i, c.places, k)
+		if err != nil {
+			c.cancel(err)
+			break
+		}
+		c.launch(dir, path, args)
 	}
 	deadline := time.Now().Add(2 * patience)
 	for _, at := range c.places {
@@ -75,7 +80,7 @@ func freePlaces(nodes int) ([]place, error) {
 	places := make([]place, nodes)
 	for i := range places {
 		p := &places[i]
-		for _, address := range []*string{&p.client, &p.admin, &p.gossip, &p.peer} {
+		for _, address := range []*string{&p.client, &p.admin, &p.gossip, &p.peer, &p.webSocket} {
 			l, err := net.Listen("tcp", "127.0.0.1:0")
 			if err != nil {
 				return nil, err

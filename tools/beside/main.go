@@ -1,16 +1,19 @@
 // Command beside compares ringfleet with servers that only pass messages on: nats-server, and a server on the library
-// centrifuge. It lets pairs of connected users make the same handshake (invite, received, accept, confirm) through each
-// of them, and prints the servers' CPU time, the calls a second and the time that a handshake takes. Servers run one at
-// a time, in turn, on loopback.
+// centrifuge. It lets pairs of connected users make the same calls through each of them, and prints the servers' CPU
+// time, the calls a second and the time that a call takes. Servers run one at a time, in turn, on loopback.
 //
-// The other servers keep no state, so for them a handshake is over when its last message has arrived. Ringfleet keeps
-// the state of each call, so for it a handshake is over when both sides have the outcome.
+// A call is either only a handshake (invite, received, accept, confirm), or a whole call. In a whole call each side then
+// sends a session description of 6 KB and eight ICE candidates, and the caller hangs up.
+//
+// The other servers keep no state, so for them a call is over when its last message has arrived. Ringfleet keeps the
+// state of each call, so for it a call is over when both sides have the outcome.
 //
 // The command runs only on Linux. Run nothing else on the machine meanwhile.
 package main
 
 import (
 	"context"
+	"crypto/tls"
 	"errors"
 	"flag"
 	"fmt"
@@ -27,6 +30,7 @@ type options struct {
 	concurrent int
 	nodes      int
 	rate       float64
+	wholeRate  float64
 	warm       time.Duration
 	duration   time.Duration
 	only       *regexp.Regexp
@@ -37,12 +41,13 @@ func main() {
 	o := options{only: regexp.MustCompile("")}
 	flag.IntVar(&o.runs, "runs", 3, "runs of each server and load, of which the median counts")
 	flag.IntVar(&o.pairs, "pairs", 500, "pairs of users")
-	flag.IntVar(&o.concurrent, "concurrent", 64, "handshakes in flight under the first load; fewer than pairs")
+	flag.IntVar(&o.concurrent, "concurrent", 64, "calls in flight under the first load; fewer than pairs")
 	flag.Float64Var(&o.rate, "rate", 500, "handshakes per second under the second load")
+	flag.Float64Var(&o.wholeRate, "whole-rate", 200, "whole calls per second under the second load")
 	flag.IntVar(&o.nodes, "nodes", 5, "nodes of the clusters; at least 2")
 	flag.DurationVar(&o.warm, "warm", time.Second, "load before each measurement")
 	flag.DurationVar(&o.duration, "duration", 5*time.Second, "of each measurement")
-	flag.Func("only", "measure only the rows that match this `regexp`, for example '^1 node.*flight'",
+	flag.Func("only", "measure only the rows that match this `regexp`, for example '^whole call, 1 node.*flight'",
 		func(text string) (err error) {
 			o.only, err = regexp.Compile(text)
 			return err
@@ -54,7 +59,7 @@ func main() {
 		})
 	flag.Parse()
 	if flag.NArg() > 0 || o.runs < 1 || o.concurrent < 1 || o.pairs < o.concurrent || o.nodes < 2 || o.rate <= 0 ||
-		o.warm < 0 || o.duration <= 0 {
+		o.wholeRate <= 0 || o.warm < 0 || o.duration <= 0 {
 		fmt.Fprintln(os.Stderr, "beside: wrong arguments; see --help")
 		os.Exit(2)
 	}
@@ -68,30 +73,42 @@ func main() {
 
 // A row is one server under one load, with the results of its runs.
 type row struct {
-	setup   string // the number of nodes and the load
+	setup   string // the kind of call, the number of nodes and the load
+	kind    kind
 	server  server
 	nodes   int
-	rate    float64 // handshakes a second; 0: each begins when another one has ended
+	rate    float64 // calls a second; 0: each begins when another one has ended
 	results []result
 }
 
 func (r *row) String() string { return r.setup + ", " + r.server.name }
 
 // rowsOf returns the rows that the options select, grouped by their setup.
-func rowsOf(o options) (rows []*row) {
-	loads := []struct {
-		name string
-		rate float64
-	}{{fmt.Sprint(o.concurrent, " in flight"), 0}, {fmt.Sprintf("%g calls/s", o.rate), o.rate}}
-	for _, nodes := range []int{1, o.nodes} {
+func rowsOf(o options, trust *tls.Config) (rows []*row) {
+	for _, c := range []struct {
+		name  string
+		kind  kind
+		nodes int
+		rate  float64
+	}{
+		{"handshake", kind{}, 1, o.rate},
+		{"handshake", kind{}, o.nodes, o.rate},
+		{"whole call", kind{whole: true}, 1, o.wholeRate},
+		{"whole call, TLS", kind{whole: true, tls: trust}, 1, o.wholeRate},
+		{"whole call", kind{whole: true}, o.nodes, o.wholeRate},
+	} {
 		size := "1 node"
-		if nodes > 1 {
-			size = fmt.Sprint(nodes, " nodes")
+		if c.nodes > 1 {
+			size = fmt.Sprint(c.nodes, " nodes")
 		}
-		for _, load := range loads {
+		for _, rate := range []float64{0, c.rate} {
+			load := fmt.Sprintf("%g calls/s", rate)
+			if rate == 0 {
+				load = fmt.Sprint(o.concurrent, " in flight")
+			}
 			for _, s := range servers(o.also) {
-				r := &row{setup: size + ", " + load.name, server: s, nodes: nodes, rate: load.rate}
-				if (nodes == 1 || s.clusters) && o.only.MatchString(r.String()) {
+				r := &row{setup: c.name + ", " + size + ", " + load, kind: c.kind, server: s, nodes: c.nodes, rate: rate}
+				if (c.nodes == 1 || s.clusters) && (!c.kind.whole || s.whole) && o.only.MatchString(r.String()) {
 					rows = append(rows, r)
 				}
 			}
@@ -102,22 +119,26 @@ func rowsOf(o options) (rows []*row) {
 
 // compare measures each row in turn, several times, and prints a table.
 func compare(ctx context.Context, o options) error {
-	rows := rowsOf(o)
-	if len(rows) == 0 {
-		return errors.New("--only matches no row")
-	}
 	dir, err := os.MkdirTemp("", "beside")
 	if err != nil {
 		return err
 	}
 	defer func() { _ = os.RemoveAll(dir) }()
+	trust, err := writeCertificate(dir)
+	if err != nil {
+		return err
+	}
+	rows := rowsOf(o, trust)
+	if len(rows) == 0 {
+		return errors.New("--only matches no row")
+	}
 	for run := range o.runs {
 		for _, r := range rows {
 			res, err := measure(ctx, dir, r, o)
 			if err != nil {
 				return fmt.Errorf("%v: %w", r, err)
 			}
-			fmt.Printf("run %d: %-44v %v\n", run+1, r, res)
+			fmt.Printf("run %d: %-56v %v\n", run+1, r, res)
 			r.results = append(r.results, res)
 		}
 	}
@@ -125,9 +146,9 @@ func compare(ctx context.Context, o options) error {
 	return nil
 }
 
-// measure starts the nodes of a row, connects the users, and lets them make handshakes.
+// measure starts the nodes of a row, connects the users, and lets them make calls.
 func measure(ctx context.Context, dir string, r *row, o options) (result, error) {
-	nodes, err := start(ctx, dir, r.server, r.nodes)
+	nodes, err := start(ctx, dir, r.server, r.nodes, r.kind)
 	if err != nil {
 		return result{}, err
 	}
@@ -141,8 +162,8 @@ func measure(ctx context.Context, dir string, r *row, o options) (result, error)
 	}()
 	for i := range o.pairs {
 		// Every combination of two nodes occurs equally often, as it does behind a load balancer.
-		caller := user{fmt.Sprint("a", i), nodes.places[i%r.nodes].client}
-		callee := user{fmt.Sprint("b", i), nodes.places[i/r.nodes%r.nodes].client}
+		caller := user{fmt.Sprint("a", i), nodes.places[i%r.nodes], r.kind}
+		callee := user{fmt.Sprint("b", i), nodes.places[i/r.nodes%r.nodes], r.kind}
 		p, err := r.server.connect(ctx, caller, callee)
 		if err != nil {
 			return result{}, fmt.Errorf("connect: %w", err)
@@ -170,7 +191,7 @@ func measure(ctx context.Context, dir string, r *row, o options) (result, error)
 		return result{}, err
 	}
 	if len(times) == 0 {
-		return result{}, errors.New("no handshake was finished")
+		return result{}, errors.New("no call was finished")
 	}
 	return resultOf(times, took, after-before), nil
 }

@@ -3,39 +3,56 @@ package main
 import (
 	"bufio"
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"net"
+	"os"
+	"path/filepath"
 	"strconv"
 	"strings"
+
+	"github.com/gobwas/ws"
+	"github.com/gobwas/ws/wsutil"
 )
 
-func natsArgs(self int, all []place) []string {
+// natsArgs returns the flags of a node. Whole calls use WebSockets, which need a file of settings in dir.
+func natsArgs(dir string, self int, all []place, k kind) ([]string, error) {
 	at := all[self]
 	host, port, _ := net.SplitHostPort(at.client)
 	_, monitor, _ := net.SplitHostPort(at.admin)
-	args := []string{"--addr", host, "--port", port, "--http_port", monitor}
-	if len(all) == 1 {
-		return args
+	args := []string{"--addr", host, "--port", port, "--http_port", monitor, "--name", fmt.Sprint("node-", self)}
+	if len(all) > 1 {
+		args = append(args, "--cluster_name", "beside", "--cluster", "nats://"+at.peer, "--routes", "nats://"+all[0].peer)
 	}
-	return append(args, "--cluster_name", "beside", "--cluster", "nats://"+at.peer, "--routes", "nats://"+all[0].peer)
+	if !k.whole {
+		return args, nil
+	}
+	security := "no_tls: true"
+	if k.tls != nil {
+		security = fmt.Sprintf("tls { cert_file: %q, key_file: %q }", certFile, keyFile)
+	}
+	file := filepath.Join(dir, fmt.Sprintf("nats-%d.conf", self))
+	settings := fmt.Appendf(nil, "websocket { listen: %q, %s }\n", at.webSocket, security)
+	return append(args, "--config", file), os.WriteFile(file, settings, 0o600)
 }
 
 func natsReady(ctx context.Context, at place, nodes int) bool {
 	var status struct{ Remotes int }
-	return listens(ctx, at, nodes) && get(ctx, "http://"+at.admin+"/varz", &status) && status.Remotes == nodes-1
+	return get(ctx, "http://"+at.admin+"/healthz", nil) && listens(ctx, at, nodes) &&
+		get(ctx, "http://"+at.admin+"/varz", &status) && status.Remotes == nodes-1
 }
 
 // natsRoute speaks the text protocol of NATS. Each user subscribes to the subject of its name.
 type natsRoute struct{ net.Conn }
 
-func dialNATS(address, user string, received func(message string)) (route, error) {
-	conn, err := net.Dial("tcp", address)
+func dialNATS(u user, received func(message string)) (route, error) {
+	conn, err := openNATS(u)
 	if err != nil {
 		return nil, err
 	}
 	in := bufio.NewReader(conn)
-	if _, err := fmt.Fprintf(conn, "CONNECT {\"verbose\":false}\r\nSUB %s 1\r\nPING\r\n", user); err != nil {
+	if _, err := fmt.Fprintf(conn, "CONNECT {\"verbose\":false}\r\nSUB %s 1\r\nPING\r\n", u.name); err != nil {
 		return nil, err
 	}
 	for line := ""; line != "PONG\r\n"; { // after the server's INFO
@@ -51,8 +68,57 @@ func dialNATS(address, user string, received func(message string)) (route, error
 	return r, nil
 }
 
-func (r natsRoute) publish(to, message string) error {
-	_, err := r.Write([]byte("PUB " + to + " " + strconv.Itoa(len(message)) + "\r\n" + message + "\r\n"))
+func openNATS(u user) (net.Conn, error) {
+	if !u.whole {
+		return net.Dial("tcp", u.at.client)
+	}
+	conn, early, _, err := ws.Dialer{TLSConfig: u.tls}.Dial(context.Background(), u.url(u.at.webSocket))
+	if err != nil {
+		return nil, err
+	}
+	if early == nil {
+		early = bufio.NewReader(conn)
+	}
+	return &messageStream{Conn: conn, frames: wsutil.NewClientSideReader(early)}, nil
+}
+
+// A messageStream carries a stream of bytes in the binary messages of a WebSocket.
+type messageStream struct {
+	net.Conn
+	frames *wsutil.Reader
+}
+
+func (s *messageStream) Read(b []byte) (int, error) {
+	for {
+		n, err := s.frames.Read(b)
+		switch {
+		case n > 0:
+			return n, nil
+		case errors.Is(err, wsutil.ErrNoFrameAdvance):
+			_, err = s.frames.NextFrame()
+		case errors.Is(err, io.EOF): // only the end of a message
+			err = nil
+		}
+		if err != nil {
+			return 0, err
+		}
+	}
+}
+
+func (s *messageStream) Write(b []byte) (int, error) {
+	frame, err := ws.CompileFrame(ws.MaskFrame(ws.NewBinaryFrame(b)))
+	if err == nil {
+		_, err = s.Conn.Write(frame)
+	}
+	return len(b), err
+}
+
+func (r natsRoute) publish(to string, messages ...string) error {
+	var commands []byte
+	for _, message := range messages {
+		commands = fmt.Appendf(commands, "PUB %s %d\r\n%s\r\n", to, len(message), message)
+	}
+	_, err := r.Write(commands)
 	return err
 }
 

@@ -10,7 +10,7 @@ import (
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
-// ringfleetPair makes calls with the public client.
+// ringfleetPair makes handshakes with the public client.
 type ringfleetPair struct {
 	caller, callee *client.Client
 	ended          chan client.Event // of the callee
@@ -21,26 +21,32 @@ var content = strings.Repeat(".", 64)
 // ringfleet returns a server for a build of the node, whose users speak the binary encoding or JSON.
 func ringfleet(name string, node program, json bool) server {
 	return server{
-		name: name, program: node, clusters: true, args: ringfleetArgs, ready: ringfleetReady,
+		name: name, program: node, clusters: true, whole: true, args: ringfleetArgs, ready: ringfleetReady,
 		connect: func(ctx context.Context, caller, callee user) (pair, error) {
+			if caller.whole {
+				return connectWhole(ctx, caller, callee, json)
+			}
 			return connectRingfleet(ctx, caller, callee, json)
 		},
 	}
 }
 
 // ringfleetArgs returns a node's flags. They keep the default settings, except for the limits per user.
-func ringfleetArgs(self int, all []place) []string {
+func ringfleetArgs(_ string, self int, all []place, k kind) ([]string, error) {
 	at := all[self]
 	args := []string{
 		"--client-address", at.client, "--admin-address", at.admin, "--api-address", "off", "--log-level", "error",
 		"--send-rate", "100000", "--send-burst", "100000", "--frame-rate", "1000000", "--frame-burst", "1000000",
 	}
+	if k.tls != nil {
+		args = append(args, "--client-tls-cert-file", certFile, "--client-tls-key-file", keyFile)
+	}
 	if len(all) == 1 {
-		return append(args, "--gossip-address", "off")
+		return append(args, "--gossip-address", "off"), nil
 	}
 	return append(args,
 		"--name", fmt.Sprint("node-", self), "--gossip-address", at.gossip, "--peer-address", at.peer,
-		"--join", all[0].gossip)
+		"--join", all[0].gossip), nil
 }
 
 func ringfleetReady(ctx context.Context, at place, nodes int) bool {
@@ -49,17 +55,18 @@ func ringfleetReady(ctx context.Context, at place, nodes int) bool {
 		(nodes == 1 || get(ctx, "http://"+at.admin+"/status", &status) && len(status.Cluster.Members) == nodes)
 }
 
+func dialRingfleet(ctx context.Context, u user, json bool, onEvent func(client.Event)) (*client.Client, error) {
+	return client.Dial(ctx, &client.WebSocket{URLs: []string{u.url(u.at.client)}, JSON: json, TLS: u.tls},
+		client.Options{User: invitation.User(u.name), OnEvent: onEvent})
+}
+
 func connectRingfleet(ctx context.Context, caller, callee user, json bool) (pair, error) {
-	dial := func(u user, onEvent func(client.Event)) (*client.Client, error) {
-		return client.Dial(ctx, &client.WebSocket{URLs: []string{"ws://" + u.address}, JSON: json},
-			client.Options{User: invitation.User(u.name), OnEvent: onEvent})
-	}
 	p := &ringfleetPair{ended: make(chan client.Event, 1)}
 	var err error
-	if p.callee, err = dial(callee, p.atCallee); err != nil {
+	if p.callee, err = dialRingfleet(ctx, callee, json, p.atCallee); err != nil {
 		return nil, err
 	}
-	if p.caller, err = dial(caller, nil); err != nil {
+	if p.caller, err = dialRingfleet(ctx, caller, json, nil); err != nil {
 		return nil, errors.Join(err, p.callee.Close())
 	}
 	return p, nil
@@ -74,7 +81,7 @@ func (p *ringfleetPair) atCallee(e client.Event) {
 	}
 }
 
-func (p *ringfleetPair) handshake(ctx context.Context) error {
+func (p *ringfleetPair) call(ctx context.Context) error {
 	call := p.caller.NewLocalInvitation(p.callee.User())
 	if err := call.SetContent(content); err != nil {
 		return err

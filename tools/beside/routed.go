@@ -3,48 +3,80 @@ package main
 import (
 	"context"
 	"fmt"
+	"slices"
 	"strings"
 )
 
 // A route is a user's connection to a server that passes messages on.
 type route interface {
-	publish(to, message string) error
+	// publish sends the messages together, as ringfleet's client does with messages that follow each other at once.
+	publish(to string, messages ...string) error
 	close()
 }
 
 // A dialer connects a user. It calls received with each message for the user, one at a time.
-type dialer func(address, user string, received func(message string)) (route, error)
+type dialer func(u user, received func(message string)) (route, error)
 
-// The messages of a handshake, in this order. Each has 64 bytes.
+// The messages of a call other than the signals. Each has 64 bytes.
 var (
-	invite   = padded("invite")   // to the callee
-	received = padded("received") // to the caller
-	accept   = padded("accept")   // to the caller
-	confirm  = padded("confirm")  // to the callee
+	invite   = padded("invite")
+	received = padded("received")
+	accept   = padded("accept")
+	confirm  = padded("confirm")
+	hangUp   = padded("hang up")
 )
 
 func padded(name string) string { return name + strings.Repeat(".", 64-len(name)) }
 
-// routedPair makes handshakes of messages between the two users.
+// A step is a message that a side expects, and the groups of messages that it sends then.
+type step struct {
+	expect string
+	send   [][]string
+}
+
+// scripts returns the steps of both sides after the caller has sent its invite. The call is over after the callee's last
+// step.
+func scripts(whole bool) (caller, callee []step) {
+	caller = []step{{expect: received}, {accept, [][]string{{confirm}}}}
+	callee = []step{{invite, [][]string{{received}, {accept}}}, {expect: confirm}}
+	if !whole {
+		return caller, callee
+	}
+	var signalSteps []step
+	for _, text := range signals {
+		signalSteps = append(signalSteps, step{expect: text})
+	}
+	caller, callee = slices.Concat(caller, signalSteps), slices.Concat(callee, signalSteps, []step{{expect: hangUp}})
+	caller[1].send = append(caller[1].send, signals)
+	callee[2].send = [][]string{signals}
+	caller[len(caller)-1].send = [][]string{{hangUp}}
+	return caller, callee
+}
+
+// A routedSide follows its script in each call.
+type routedSide struct {
+	route
+	peer   string
+	script []step
+	next   int
+}
+
+// routedPair makes calls of messages between the two users.
 type routedPair struct {
-	caller, callee     route
-	callerID, calleeID string
-	ringing            bool // the caller has got received
-	confirmed          chan struct{}
-	unexpected         chan string
+	caller, callee routedSide
+	done           chan error
 }
 
 func routed(dial dialer) func(ctx context.Context, caller, callee user) (pair, error) {
 	return func(_ context.Context, caller, callee user) (pair, error) {
-		p := &routedPair{
-			callerID: caller.name, calleeID: callee.name,
-			confirmed: make(chan struct{}, 1), unexpected: make(chan string, 1),
-		}
+		p := &routedPair{done: make(chan error, 1)}
+		p.caller.peer, p.callee.peer = callee.name, caller.name
+		p.caller.script, p.callee.script = scripts(caller.whole)
 		var err error
-		if p.callee, err = dial(callee.address, callee.name, p.toCallee); err != nil {
+		if p.callee.route, err = dial(callee, func(m string) { p.receive(&p.callee, m) }); err != nil {
 			return nil, err
 		}
-		if p.caller, err = dial(caller.address, caller.name, p.toCaller); err != nil {
+		if p.caller.route, err = dial(caller, func(m string) { p.receive(&p.caller, m) }); err != nil {
 			p.callee.close()
 			return nil, err
 		}
@@ -52,51 +84,39 @@ func routed(dial dialer) func(ctx context.Context, caller, callee user) (pair, e
 	}
 }
 
-func (p *routedPair) handshake(ctx context.Context) error {
-	if err := p.caller.publish(p.calleeID, invite); err != nil {
+func (p *routedPair) call(ctx context.Context) error {
+	if err := p.caller.publish(p.caller.peer, invite); err != nil {
 		return err
 	}
 	select {
-	case <-p.confirmed:
-		return nil
-	case m := <-p.unexpected:
-		return fmt.Errorf("out of order: %q", m)
+	case err := <-p.done:
+		return err
 	case <-ctx.Done():
 		return context.Cause(ctx)
 	}
 }
 
-// toCallee handles a message for the callee. It ignores the errors of publish, because after such an error the
-// handshake is never confirmed, and so fails.
-
-func (p *routedPair) toCallee(message string) {
-	switch message {
-	case invite:
-		_ = p.callee.publish(p.callerID, received)
-		_ = p.callee.publish(p.callerID, accept)
-	case confirm:
-		p.confirmed <- struct{}{}
-	default:
-		p.refuse(message)
+func (p *routedPair) receive(s *routedSide, message string) {
+	step := s.script[s.next]
+	if message != step.expect {
+		p.finish(fmt.Errorf("out of order: %.40q", message))
+		return
+	}
+	s.next = (s.next + 1) % len(s.script)
+	for _, messages := range step.send {
+		if err := s.publish(s.peer, messages...); err != nil {
+			p.finish(err)
+		}
+	}
+	if s == &p.callee && s.next == 0 {
+		p.finish(nil)
 	}
 }
 
-func (p *routedPair) toCaller(message string) {
-	switch {
-	case message == received && !p.ringing:
-		p.ringing = true
-	case message == accept && p.ringing:
-		p.ringing = false
-		_ = p.caller.publish(p.calleeID, confirm)
-	default:
-		p.refuse(message)
-	}
-}
-
-func (p *routedPair) refuse(message string) {
+func (p *routedPair) finish(err error) {
 	select {
-	case p.unexpected <- message:
-	default: // one is enough
+	case p.done <- err:
+	default: // one error is enough
 	}
 }
 

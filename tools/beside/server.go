@@ -14,7 +14,8 @@ type server struct {
 	name     string
 	program  program
 	clusters bool // several of its nodes can work together without another program
-	args     func(self int, all []place) []string
+	whole    bool // it is measured with whole calls, too
+	args     func(dir string, self int, all []place, k kind) ([]string, error)
 	ready    func(ctx context.Context, at place, nodes int) bool // whether a node serves, and knows all others
 	connect  func(ctx context.Context, caller, callee user) (pair, error)
 }
@@ -27,7 +28,7 @@ type program struct {
 }
 
 // A place has the addresses of one node.
-type place struct{ client, admin, gossip, peer string }
+type place struct{ client, admin, gossip, peer, webSocket string }
 
 // servers returns the servers in the order of the table. The argument `also` names further binaries of ringfleet's
 // node.
@@ -36,11 +37,13 @@ func servers(also []string) []server {
 	list := []server{
 		{
 			name: "nats-server", program: program{"nats-server", "github.com/nats-io/nats-server/v2", "."},
-			clusters: true, args: natsArgs, ready: natsReady, connect: routed(dialNATS),
+			clusters: true, whole: true, args: natsArgs, ready: natsReady, connect: routed(dialNATS),
 		},
 		{
 			name: "centrifuge", program: program{"centrifuge", "./centrifuge", "."},
-			args:  func(self int, all []place) []string { return []string{all[self].client} },
+			args: func(_ string, self int, all []place, _ kind) ([]string, error) {
+				return []string{all[self].client}, nil
+			},
 			ready: listens, connect: routed(dialCentrifuge),
 		},
 		ringfleet("ringfleet, binary", node, false),

@@ -8,12 +8,12 @@ import (
 
 // A result has the figures of one run.
 type result struct {
-	cpu         float64 // microseconds for a handshake, of all nodes together
+	cpu         float64 // microseconds for a call, of all nodes together
 	perSecond   float64
 	median, p99 float64 // milliseconds
 }
 
-// resultOf computes the figures from the duration of each handshake, the duration of the whole run, and the servers'
+// resultOf computes the figures from the duration of each call, the duration of the whole run, and the servers'
 // CPU time.
 func resultOf(times []time.Duration, took, cpu time.Duration) result {
 	slices.Sort(times)
