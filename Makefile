@@ -22,6 +22,7 @@ QUICK ?=
 SEED ?= 1
 IDLE ?= 3m
 HOLD ?= 20000
+SOCKETS ?= 300000
 TAGS ?=
 SCENARIO ?=
 VIA ?=
@@ -237,8 +238,12 @@ cluster-cost: ## Measure CPU, bytes and messages per call on 1, 3 and 5 nodes
 	go test ./internal/verify/fleet -count=1 -v -timeout 15m -run TestCost -fleet.size cost
 
 .PHONY: overload
-overload: ## Send a node twice the calls that it can handle (two processors, three minutes)
-	go test ./internal/verify/fleet -count=1 -v -timeout 15m -run TestOverload -fleet.size overload
+overload: ## Send a node twice the calls, and then twice the logins, that it can handle (two processors, five minutes)
+	go test ./internal/verify/fleet -count=1 -v -timeout 20m -run 'TestOverload|TestLoginOverload' -fleet.size overload
+
+.PHONY: largest
+largest: ## Connect SOCKETS users to real nodes, let a third of them talk, and kill a node (15 minutes, 40 KB for each user)
+	go test ./internal/verify/fleet -count=1 -v -timeout 1h -run TestLargest -fleet.size largest -fleet.sockets $(SOCKETS)
 
 .PHONY: overload-smoke
 overload-smoke: ## Send a node more calls at once than it takes, and check that none is lost
@@ -346,7 +351,7 @@ hold: ## Kill, restart and pause a node while HOLD invitations ring: each must g
 	if [ -n "$$failed" ]; then echo "failed:$$failed"; exit 1; fi
 
 .PHONY: bench
-bench: ## Compare CPU time, throughput and delay with nats-server and centrifuge (two minutes a run, on an idle machine)
+bench: ## Compare CPU time, throughput and delay with nats-server and centrifuge (four minutes a run, on an idle machine)
 	cd tools/beside && go run . --runs $(RUNS)
 
 .PHONY: bench-smoke
@@ -384,8 +389,8 @@ ci: ## Run everything that CI runs
 	bash .ci/run
 
 NIGHTLY := platforms install-check deploy-test js-node22 js-load bench-smoke race explore-smoke sim fuzz cluster-test compat \
-	network-test rolling-test k8s-test overload-smoke overload hold chaos-broken chaos swift-sanitize js-install dist-test \
-	js-firefox js-random js-long-call livekit-test media-test server-test swift kotlin conformance-mixed
+	network-test rolling-test k8s-test overload-smoke overload largest hold chaos-broken chaos swift-sanitize js-install \
+	dist-test js-firefox js-random js-long-call livekit-test media-test server-test swift kotlin conformance-mixed
 
 .PHONY: nightly
 nightly: ## Run what takes too long for CI: explorer, simulator, fuzz targets, real clusters, Kubernetes, faults (hours)

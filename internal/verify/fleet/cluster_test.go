@@ -151,15 +151,20 @@ func (b *testCluster) cpu() time.Duration {
 // cpuOf returns the CPU time that the live nodes of a fleet have used.
 func cpuOf(t testing.TB, f *fleet.Fleet) time.Duration {
 	t.Helper()
-	var sum float64
+	return time.Duration(total(t, f, "process_cpu_seconds_total") * float64(time.Second))
+}
+
+// total returns the sum of a metric over the running nodes.
+func total(t testing.TB, f *fleet.Fleet, metric string) (sum float64) {
+	t.Helper()
 	for _, n := range f.Live() {
 		m, err := n.Metrics(t.Context())
 		if err != nil {
 			t.Fatal(err)
 		}
-		sum += m["process_cpu_seconds_total"]
+		sum += m[metric]
 	}
-	return time.Duration(sum * float64(time.Second))
+	return sum
 }
 
 // quiet fails the test if a node has logged a panic or a data race.

@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"io"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -27,12 +28,23 @@ type report struct{ figures.Run }
 type output struct {
 	mu   sync.Mutex
 	text bytes.Buffer
+	also io.Writer // nil: none
 }
 
 func (o *output) Write(b []byte) (int, error) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
+	if o.also != nil {
+		_, _ = o.also.Write(b) // it is only for people
+	}
 	return o.text.Write(b)
+}
+
+// echo copies all further output to w.
+func (o *output) echo(w io.Writer) {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	o.also = w
 }
 
 func (o *output) String() string {
@@ -43,7 +55,7 @@ func (o *output) String() string {
 
 // load is a running load generator.
 type load struct {
-	t       *testing.T
+	t       testing.TB
 	command *exec.Cmd
 	said    output
 	dir     string
@@ -52,7 +64,7 @@ type load struct {
 }
 
 // startLoad starts the load generator, with the nodes as targets.
-func startLoad(t *testing.T, nodes []*fleet.Node, args ...string) *load {
+func startLoad(t testing.TB, nodes []*fleet.Node, args ...string) *load {
 	t.Helper()
 	l := &load{t: t, dir: t.TempDir(), ended: make(chan struct{})}
 	all := []string{"--json", l.file("result.json"), "--mark", l.file("phase"), "--seed", strconv.FormatUint(*seed, 10)}
@@ -91,6 +103,16 @@ func (l *load) phase(name string) {
 func (l *load) running() {
 	l.t.Helper()
 	l.until("making calls", func() bool { return strings.Contains(l.said.String(), " calls ") })
+}
+
+// loggedIn is like running, for a run whose users may take minutes to log in.
+func (l *load) loggedIn() {
+	l.t.Helper()
+	for begin := time.Now(); !strings.Contains(l.said.String(), " calls "); l.lasts(100 * time.Millisecond) {
+		if time.Since(begin) > longest {
+			l.t.Fatalf("the users are not logged in\n%s", l.said.String())
+		}
+	}
 }
 
 func (l *load) until(what string, holds func() bool) {

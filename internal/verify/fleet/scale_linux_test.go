@@ -1,0 +1,181 @@
+package fleet_test
+
+import (
+	"cmp"
+	"crypto/ecdsa"
+	"crypto/elliptic"
+	"crypto/rand"
+	"crypto/rsa"
+	"flag"
+	"fmt"
+	"os"
+	"runtime"
+	"strconv"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/ringfleet/ringfleet/internal/sys/osproc"
+	"github.com/ringfleet/ringfleet/internal/verify/fleet"
+)
+
+var (
+	sockets = flag.Int("fleet.sockets", 0,
+		"connections of TestLargest and BenchmarkIdleSockets; default: 300,000 and 100,000")
+	nodeBinary = flag.String("fleet.node", "", "another build of the node, to compare its figures in these measurements")
+)
+
+// perProcess returns how many connections one node or worker can have.
+func perProcess() int { return min(osproc.OpenFiles()-1_000, 50_000) }
+
+// TestLargest logs in -fleet.sockets users, lets a third of them talk, and kills a node. Every call must keep its
+// promises. The test takes a quarter of an hour, and needs about 40 KB of memory for each user.
+func TestLargest(t *testing.T) {
+	if *size != "largest" {
+		t.Skip("make largest runs this")
+	}
+	const talk, beyond = 5 * time.Minute, 45 * time.Second // the scenario's length, and the time with all calls
+	users := cmp.Or(*sockets, 300_000)
+	calls, workers := users/6, max((users+perProcess()-1)/perProcess(), 2)
+	// All processes share the processors, so further threads would only spin.
+	t.Setenv("GOMAXPROCS", strconv.Itoa(max(runtime.NumCPU()/workers, 1)))
+	b := startCluster(t, fleet.Config{}, numbered("node-", workers+2)...) // with room for a lost node's users
+	l := startLoad(t, b.Nodes(), "--workers", strconv.Itoa(workers), "--users", strconv.Itoa(users),
+		"--mix", "quiet-talk=1", "--rate", fmt.Sprint(1.01*float64(calls)/talk.Seconds()),
+		"--duration", (talk + beyond).String(), "--allow-reconnects", "--reconnect-timeout", "30s", "--takeover", "15s",
+		"--scrape-every", "10s")
+	l.said.echo(os.Stdout)
+	measure := func(phase string) (talking float64) {
+		const period = 10 * time.Second
+		begin, before := time.Now(), cpuOf(t, b.Fleet)
+		l.lasts(period)
+		cores := (cpuOf(t, b.Fleet) - before).Seconds() / time.Since(begin).Seconds()
+		talking = total(t, b.Fleet, `ringfleet_calls{side="caller"}`)
+		t.Logf("%s: %d nodes have %.0f connections and %.0f calls, with %.2f cores and %.0f MB", phase, len(b.Live()),
+			total(t, b.Fleet, "ringfleet_gateway_connections"), talking, cores, total(t, b.Fleet, "process_resident_memory_bytes")/1e6)
+		return talking
+	}
+	l.loggedIn()
+	began := time.Now()
+	measure("logged in")
+	l.lasts(time.Until(began.Add(talk - 10*time.Second)))
+	if talking := measure("before the kill"); talking < 0.98*float64(calls) {
+		t.Errorf("%.0f calls are in progress, want %d", talking, calls)
+	}
+	l.phase("kill")
+	if err := b.Nodes()[0].Kill(); err != nil {
+		t.Fatal(err)
+	}
+	l.lasts(beyond - 10*time.Second)
+	measure("after the kill")
+	l.phase("hang-ups")
+	r := l.wait()
+	l.flawless(r)
+	if lost := r.Nodes[0].Reconnects; lost == 0 || r.Reconnects > lost+lost/100 {
+		t.Errorf("%d connections were lost, and %d of them at the killed node", r.Reconnects, lost)
+	}
+	b.quiet()
+}
+
+// TestLoginOverload lets users log in at twice the rate that a node can handle, while other users make calls. No
+// connection may be lost, and no call may fail.
+//
+// The node has one processor and the generators another. The node ends TLS with an RSA key, because otherwise a login
+// costs the generator as much as the node. This is a measurement, which needs a quiet machine.
+func TestLoginOverload(t *testing.T) {
+	if *size != "overload" {
+		t.Skip("make overload runs this")
+	}
+	if runtime.NumCPU() < 2 {
+		t.Skip("the node and its clients need a processor each")
+	}
+	const callers = 1_000
+	key, err := rsa.GenerateKey(rand.Reader, 2048)
+	if err != nil {
+		t.Fatal(err)
+	}
+	built(t)
+	keepTo(t, 2)
+	b := startCluster(t, fleet.Config{Args: serveTLS(t, key)})
+	n, err := b.Add(within(t, limit), fleet.NodeOptions{Name: "node", CPU: 1, Binary: *nodeBinary})
+	if err != nil {
+		t.Fatal(err)
+	}
+	start := func(args ...string) *load {
+		return startLoad(t, nil, append(args, "--target", secureURL(t, n))...)
+	}
+	before := cpuOf(t, b.Fleet)
+	start("--users", "3000", "--calls", "1", "--mix", "accept=1").wait()
+	capacity := 3000 / (cpuOf(t, b.Fleet) - before).Seconds()
+
+	calling := start("--users", strconv.Itoa(callers), "--rate", "50", "--duration", "1h", "--mix", "accept=9,long-talk=1")
+	calling.running()
+	calling.phase("calm")
+	calling.lasts(10 * time.Second)
+	calling.phase("logins")
+	users := perProcess() - 2*callers
+	flood := start("--storm", "--users", strconv.Itoa(users), "--connect-rate", fmt.Sprint(2*capacity),
+		"--reconnect-timeout", "5m", "--duration", "1h")
+	began, waiting := time.Now(), 0.0
+	for !strings.Contains(flood.said.String(), fmt.Sprintf(" %d online", users)) {
+		if flood.lasts(250 * time.Millisecond); time.Since(began) > 5*time.Minute {
+			t.Fatalf("the users do not get in:\n%s", flood.said.String())
+		}
+		waiting = max(waiting, total(t, b.Fleet, "ringfleet_gateway_logins_waiting"))
+	}
+	took := time.Since(began)
+	calling.phase("after")
+	rejected := total(t, b.Fleet, `ringfleet_gateway_upgrades_refused_total{reason="busy"}`)
+	t.Logf("the node can do %.0f logins a second; offered twice that, it took %d users in %.1f s (%.0f a second); "+
+		"%.0f waited at once, and %.0f attempts were rejected", capacity, users, took.Seconds(),
+		float64(users)/took.Seconds(), waiting, rejected)
+	if rejected == 0 {
+		t.Error("no login was rejected: the node was not offered too much")
+	}
+	calling.flawless(calling.stop())
+	if r := flood.stop(); r.Reconnects+r.Errors > 0 {
+		t.Errorf("%d users of the flood lost their connections; errors: %v", r.Reconnects, r.ErrorTexts)
+	}
+	b.quiet()
+}
+
+// BenchmarkIdleSockets measures what idle connections cost in a cluster with 10,000 of them on each node: the CPU time of
+// their logins and of their pings, and their resident memory. Run it with -benchtime 1x.
+func BenchmarkIdleSockets(b *testing.B) {
+	users := cmp.Or(*sockets, 100_000)
+	nodes := (users + 9_999) / 10_000
+	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
+	if err != nil {
+		b.Fatal(err)
+	}
+	for _, transport := range []string{"plain", "TLS"} {
+		b.Run(transport, func(b *testing.B) {
+			config, url := fleet.Config{Binary: cmp.Or(*nodeBinary, built(b).Path("node"))}, (*fleet.Node).ClientURL
+			if transport == "TLS" {
+				config.Args, url = serveTLS(b, key), func(n *fleet.Node) string { return secureURL(b, n) }
+			}
+			f := newFleet(b, config)
+			args := []string{
+				"--workers", strconv.Itoa(nodes), "--users", strconv.Itoa(users), "--connect-rate", "1000", "--rate", "0.01",
+				"--duration", "1h", "--allow-reconnects",
+			}
+			for _, name := range numbered("node-", nodes) {
+				args = append(args, "--target", url(add(b, f, name)))
+			}
+			if err := f.Settled(within(b, time.Minute)); err != nil {
+				b.Fatal(err)
+			}
+			const memory, period = "process_resident_memory_bytes", 25 * time.Second // one ping for each connection
+			empty, started := total(b, f, memory), cpuOf(b, f)
+			l := startLoad(b, nil, args...)
+			l.loggedIn()
+			loggedIn := cpuOf(b, f)
+			l.lasts(period)
+			b.ReportMetric((cpuOf(b, f)-loggedIn).Seconds()/period.Seconds(), "cores")
+			b.ReportMetric(float64((loggedIn-started).Microseconds())/float64(users), "cpu-µs/login")
+			b.ReportMetric((total(b, f, memory)-empty)/float64(users), "rss-B/connection")
+			b.ReportMetric(total(b, f, "ringfleet_devices_moved_total"), "moves")
+			l.stop()
+		})
+	}
+}
