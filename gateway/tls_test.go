@@ -52,7 +52,12 @@ type tlsOnTop struct {
 }
 
 // secureLoopback is loopback with TLS. The clients' records pass through the connection that wrap returns, if it is set.
-func secureLoopback(t *testing.T, version uint16, configure func(*gateway.Config), wrap func(net.Conn) net.Conn) *world {
+func secureLoopback(
+	t *testing.T,
+	version uint16,
+	configure func(*gateway.Config),
+	wrap func(net.Conn) net.Conn,
+) *world {
 	t.Helper()
 	server, client := certificate(t, version)
 	l, err := net.Listen("tcp", "127.0.0.1:0")

@@ -1,20 +1,15 @@
 package node_test
 
 import (
-	"bufio"
 	"context"
 	"fmt"
-	"io"
 	"math/rand/v2"
 	"os"
-	"os/exec"
 	"runtime"
-	"slices"
 	"strconv"
 	"strings"
 	"sync"
 	"sync/atomic"
-	"syscall"
 	"testing"
 	"time"
 
@@ -189,108 +184,4 @@ func residentMemory(pid int) int64 {
 		return 0
 	}
 	return resident * int64(os.Getpagesize())
-}
-
-// BenchmarkIdleWebSocket measures the resident memory of an idle WebSocket connection with its
-// session, in a node that is a process of its own with cmd/node's defaults. Run it with -benchtime 1x;
-// CONNECTIONS sets how many, by default 5,000.
-func BenchmarkIdleWebSocket(b *testing.B) {
-	count := 5_000
-	if n, err := strconv.Atoi(os.Getenv("CONNECTIONS")); err == nil {
-		count = n
-	}
-	for range b.N {
-		pid, url := nodeProcess(b)
-		carrier := &client.WebSocket{URLs: []string{url}}
-		warm := dialMany(b, carrier, "warm", 100)
-		before := residentMemory(pid)
-		clients := dialMany(b, carrier, "idle", count)
-		b.ReportMetric(float64(residentMemory(pid)-before)/float64(count), "rss-B/connection")
-		for _, c := range append(warm, clients...) {
-			c.Close()
-		}
-	}
-}
-
-// BenchmarkLogin measures the CPU time that a node in a process of its own needs for a connection, its upgrade and its
-// login, while 50 clients log in at a time. Run it with -benchtime 1x, on Linux.
-func BenchmarkLogin(b *testing.B) {
-	const atOnce, each = 50, 180
-	for range b.N {
-		pid, url := nodeProcess(b)
-		carrier := &client.WebSocket{URLs: []string{url}}
-		var clients [atOnce][]*client.Client
-		var dialing sync.WaitGroup
-		before := cpuTime(b, pid)
-		for i := range clients {
-			dialing.Go(func() { clients[i] = dialMany(b, carrier, fmt.Sprint(i, "-"), each) })
-		}
-		dialing.Wait()
-		b.ReportMetric(float64((cpuTime(b, pid)-before).Microseconds())/(atOnce*each), "cpu-µs/login")
-		closeAll(slices.Concat(clients[:]...))
-	}
-}
-
-// cpuTime returns the CPU time of another process, in steps of 10 ms.
-func cpuTime(b *testing.B, pid int) time.Duration {
-	b.Helper()
-	text, err := os.ReadFile(fmt.Sprintf("/proc/%d/stat", pid))
-	if err != nil {
-		b.Skip(err)
-	}
-	var user, system int64
-	if _, err := fmt.Sscan(strings.Join(strings.Fields(string(text))[13:15], " "), &user, &system); err != nil {
-		b.Fatal(err)
-	}
-	return time.Duration(user+system) * 10 * time.Millisecond
-}
-
-func dialMany(b *testing.B, carrier client.Carrier, prefix string, count int) []*client.Client {
-	b.Helper()
-	clients := make([]*client.Client, count)
-	for i := range clients {
-		c, err := client.Dial(b.Context(), carrier, client.Options{User: invitation.User(prefix + strconv.Itoa(i))})
-		if err != nil {
-			b.Error(err)
-			return clients[:i]
-		}
-		clients[i] = c
-	}
-	return clients
-}
-
-// nodeProcess builds and starts cmd/node, and returns its process id and URL.
-func nodeProcess(b *testing.B) (pid int, url string) {
-	b.Helper()
-	binary := b.TempDir() + "/node"
-	if out, err := exec.Command("go", "build", "-o", binary,
-		"github.com/ringfleet/ringfleet/cmd/node").CombinedOutput(); err != nil {
-		b.Fatalf("%v\n%s", err, out)
-	}
-	cmd := exec.Command(binary, "--client-address", "127.0.0.1:0", "--admin-address", "127.0.0.1:0", "--gossip-address",
-		"off",
-		"--api-address", "127.0.0.1:0")
-	stdout, err := cmd.StdoutPipe()
-	if err != nil {
-		b.Fatal(err)
-	}
-	if err := cmd.Start(); err != nil {
-		b.Fatal(err)
-	}
-	b.Cleanup(func() {
-		_ = cmd.Process.Signal(syscall.SIGTERM)
-		_ = cmd.Wait()
-	})
-	line, err := bufio.NewReader(stdout).ReadString('\n')
-	if err != nil {
-		b.Fatal(err)
-	}
-	go func() { _, _ = io.Copy(io.Discard, stdout) }()
-	for _, word := range strings.Fields(line) {
-		if strings.HasPrefix(word, "ws://") {
-			return cmd.Process.Pid, word
-		}
-	}
-	b.Fatalf("the node said %q", line)
-	return 0, ""
 }

@@ -137,7 +137,10 @@ func (r *Run) pace(ctx context.Context, rate float64, n int, do func(i int, due 
 // connectOnSchedule logs users in at a rate, or all at once.
 func (r *Run) connectOnSchedule(ctx context.Context, login func(int, time.Time)) {
 	var logins sync.WaitGroup
-	r.pace(ctx, r.options.connectRate, len(r.users), func(i int, due time.Time) { logins.Go(func() { login(i, due) }) })
+	r.pace(ctx, r.options.connectRate, len(r.users), func(i int, due time.Time) {
+		r.logins.await() // the time at the pacer in Dial counts toward the client's timeout, so most waiting happens here
+		logins.Go(func() { login(i, due) })
+	})
 	logins.Wait()
 }
 

@@ -54,6 +54,7 @@ func (o *Options) newNodes() (loaded []*node, all meters) {
 // lost, or could not be made, it connects to the next node.
 type rotatingCarrier struct {
 	order []*node // the nodes, in the order in which they are tried in rotation
+	pacer *loginPacer
 
 	mu       sync.Mutex
 	dials    int
@@ -65,7 +66,7 @@ type rotatingCarrier struct {
 // newCarrier draws the order of a user's nodes. The same seed and number give the same order.
 func (r *Run) newCarrier(number uint64) *rotatingCarrier {
 	random := rand.New(rand.NewPCG(r.options.Seed, carrierStream+number))
-	p := &rotatingCarrier{order: make([]*node, len(r.nodes))}
+	p := &rotatingCarrier{order: make([]*node, len(r.nodes)), pacer: &r.logins}
 	for i, j := range random.Perm(len(r.nodes)) {
 		p.order[i] = r.nodes[j]
 	}
@@ -79,6 +80,9 @@ const carrierStream = 1 << 32
 func (p *rotatingCarrier) Dial(
 	ctx context.Context, login invitation.Login, receiver client.Receiver,
 ) (client.Link, error) {
+	if p.pacer.await(); ctx.Err() != nil {
+		return nil, context.Cause(ctx)
+	}
 	p.mu.Lock()
 	n := p.order[p.dials%len(p.order)]
 	p.dials++

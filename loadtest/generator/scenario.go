@@ -60,7 +60,7 @@ const shortTimer = time.Second
 const longTimer = 12 * time.Second
 
 // quietTalk is how long a call of the scenario quiet-talk lasts.
-const quietTalk = 5 * time.Minute
+const quietTalk = 6 * time.Minute
 
 // delay is a range from which a time is drawn. The zero value means no delay.
 type delay struct{ least, most time.Duration }
@@ -124,7 +124,7 @@ var scenarios = []*scenario{
 		answer: invitation.Accept, talk: longDelay, outcomes: []invitation.Outcome{invitation.Accepted},
 	},
 	{
-		name: "quiet-talk", about: "a call of 5 minutes, with messages only at its start and its end", quiet: true,
+		name: "quiet-talk", about: "a call of 6 minutes, with messages only at its start and its end", quiet: true,
 		answer: invitation.Accept, talk: delay{quietTalk, quietTalk}, outcomes: []invitation.Outcome{invitation.Accepted},
 	},
 	{

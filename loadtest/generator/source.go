@@ -7,6 +7,8 @@ import (
 	"net/netip"
 	"net/url"
 	"sync/atomic"
+
+	"github.com/ringfleet/ringfleet/internal/sys/rawio"
 )
 
 // A system has about 28,000 source ports for each source address and target. Linux takes the even ones first, and
@@ -62,6 +64,10 @@ func (s sources) dialer() func(ctx context.Context, network, address string) (ne
 	return func(ctx context.Context, network, address string) (net.Conn, error) {
 		from := s[dials.Add(1)%uint64(len(s))]
 		d := net.Dialer{LocalAddr: net.TCPAddrFromAddrPort(netip.AddrPortFrom(from, 0)), KeepAlive: -1, Control: bindLate}
-		return d.DialContext(ctx, network, address)
+		conn, err := d.DialContext(ctx, network, address)
+		if err != nil {
+			return nil, err
+		}
+		return rawio.Conn(conn), nil // it saves CPU time for each ping, which is most of the work of a large run
 	}
 }

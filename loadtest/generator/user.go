@@ -57,7 +57,6 @@ func (r *Run) newUser(name invitation.User, number uint64, options ...func(*clie
 func (u *user) login(ctx context.Context) error {
 	var err error
 	for range u.carrier.order {
-		u.run.logins.await()
 		if err = u.client.Login(ctx); err == nil {
 			u.client.Connected() // returns once the observer has been called
 			return nil

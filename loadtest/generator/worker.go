@@ -10,6 +10,7 @@ import (
 	"io"
 	"net"
 	"os"
+	"runtime"
 	"strings"
 	"sync"
 	"time"
@@ -234,6 +235,7 @@ func work(ctx context.Context, conn *workerConn) error {
 		return context.Cause(ctx)
 	}
 	defer r.disconnect()
+	defer o.collectInTurn()()
 	res, err := r.measure(ctx)
 	if err == nil {
 		err = conn.send(workerMessage{Result: &res.Run})
@@ -242,4 +244,21 @@ func work(ctx context.Context, conn *workerConn) error {
 		<-leaderGone // logouts must wait until the leader has read the nodes' CPU time
 	}
 	return err
+}
+
+// collectEvery is less than the two minutes after which the runtime collects garbage in any case.
+const collectEvery = 110 * time.Second
+
+// collectInTurn makes the workers of a large run collect their garbage one after the other, until stop is called.
+// Otherwise all would do that at the same moment, and leave no CPU time for the users of their machine.
+func (o *Options) collectInTurn() (stop func()) {
+	if o.Users < perSource {
+		return func() {}
+	}
+	turn := 0
+	return every(collectEvery/time.Duration(o.part.of), func() {
+		if turn++; turn%o.part.of == o.part.index() {
+			runtime.GC()
+		}
+	})
 }

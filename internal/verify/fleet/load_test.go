@@ -66,12 +66,19 @@ type load struct {
 // startLoad starts the load generator, with the nodes as targets.
 func startLoad(t testing.TB, nodes []*fleet.Node, args ...string) *load {
 	t.Helper()
+	return startLoadThrough(t, nil, nodes, args...)
+}
+
+// startLoadThrough is startLoad with a prefix for the command line, such as nice.
+func startLoadThrough(t testing.TB, prefix []string, nodes []*fleet.Node, args ...string) *load {
+	t.Helper()
 	l := &load{t: t, dir: t.TempDir(), ended: make(chan struct{})}
 	all := []string{"--json", l.file("result.json"), "--mark", l.file("phase"), "--seed", strconv.FormatUint(*seed, 10)}
 	for _, n := range nodes {
 		all = append(all, "--target", n.ClientURL(), "--metrics", n.AdminURL()+"/metrics")
 	}
-	l.command = exec.Command(built(t).Path("loadtest"), slices.Concat(all, args)...)
+	words := slices.Concat(prefix, []string{built(t).Path("loadtest")}, all, args)
+	l.command = exec.Command(words[0], words[1:]...)
 	l.command.Stdout, l.command.Stderr = &l.said, &l.said
 	l.phase("begin")
 	if err := l.command.Start(); err != nil {

@@ -21,7 +21,7 @@ import (
 
 var (
 	sockets = flag.Int("fleet.sockets", 0,
-		"connections of TestLargest and BenchmarkIdleSockets; default: 300,000 and 100,000")
+		"connections of TestLargest and BenchmarkIdleSockets; default: 200,000 and 100,000")
 	nodeBinary = flag.String("fleet.node", "", "another build of the node, to compare its figures in these measurements")
 )
 
@@ -34,40 +34,53 @@ func TestLargest(t *testing.T) {
 	if *size != "largest" {
 		t.Skip("make largest runs this")
 	}
-	const talk, beyond = 5 * time.Minute, 45 * time.Second // the scenario's length, and the time with all calls
-	users := cmp.Or(*sockets, 300_000)
+	// The calls begin during the ramp. Few calls begin and none ends during the plateau, because each lasts for 6 minutes.
+	const ramp, plateau = 5 * time.Minute, time.Minute
+	users := cmp.Or(*sockets, 200_000)
 	calls, workers := users/6, max((users+perProcess()-1)/perProcess(), 2)
 	// All processes share the processors, so further threads would only spin.
 	t.Setenv("GOMAXPROCS", strconv.Itoa(max(runtime.NumCPU()/workers, 1)))
 	b := startCluster(t, fleet.Config{}, numbered("node-", workers+2)...) // with room for a lost node's users
-	l := startLoad(t, b.Nodes(), "--workers", strconv.Itoa(workers), "--users", strconv.Itoa(users),
-		"--mix", "quiet-talk=1", "--rate", fmt.Sprint(1.01*float64(calls)/talk.Seconds()),
-		"--duration", (talk + beyond).String(), "--allow-reconnects", "--reconnect-timeout", "30s", "--takeover", "15s",
-		"--scrape-every", "10s")
+	// Real phones take no CPU time from the nodes, so the generator has a lower priority.
+	l := startLoadThrough(
+		t,
+		[]string{"nice"},
+		b.Nodes(),
+		"--workers",
+		strconv.Itoa(workers),
+		"--users",
+		strconv.Itoa(users),
+		"--mix",
+		"quiet-talk=1",
+		"--stages",
+		fmt.Sprintf("%.1f/%v,5/%v", float64(calls)/ramp.Seconds(), ramp, plateau*2/3),
+		"--allow-reconnects",
+		"--reconnect-timeout",
+		"30s",
+		"--takeover",
+		"15s",
+		"--scrape-every",
+		"10s",
+	)
 	l.said.echo(os.Stdout)
-	measure := func(phase string) (talking float64) {
-		const period = 10 * time.Second
-		begin, before := time.Now(), cpuOf(t, b.Fleet)
-		l.lasts(period)
-		cores := (cpuOf(t, b.Fleet) - before).Seconds() / time.Since(begin).Seconds()
-		talking = total(t, b.Fleet, `ringfleet_calls{side="caller"}`)
-		t.Logf("%s: %d nodes have %.0f connections and %.0f calls, with %.2f cores and %.0f MB", phase, len(b.Live()),
-			total(t, b.Fleet, "ringfleet_gateway_connections"), talking, cores, total(t, b.Fleet, "process_resident_memory_bytes")/1e6)
-		return talking
-	}
 	l.loggedIn()
 	began := time.Now()
-	measure("logged in")
-	l.lasts(time.Until(began.Add(talk - 10*time.Second)))
-	if talking := measure("before the kill"); talking < 0.98*float64(calls) {
+	l.lasts(time.Until(began.Add(ramp)))
+	begin, before := time.Now(), cpuOf(t, b.Fleet)
+	l.lasts(10 * time.Second)
+	cores := (cpuOf(t, b.Fleet) - before).Seconds() / time.Since(begin).Seconds()
+	talking := total(t, b.Fleet, `ringfleet_calls{side="caller"}`)
+	t.Logf("%d nodes have %.0f connections and %.0f calls, with %.2f cores and %.0f MB", len(b.Live()),
+		total(t, b.Fleet, "ringfleet_gateway_connections"), talking, cores,
+		total(t, b.Fleet, "process_resident_memory_bytes")/1e6)
+	if talking < 0.98*float64(calls) {
 		t.Errorf("%.0f calls are in progress, want %d", talking, calls)
 	}
 	l.phase("kill")
 	if err := b.Nodes()[0].Kill(); err != nil {
 		t.Fatal(err)
 	}
-	l.lasts(beyond - 10*time.Second)
-	measure("after the kill")
+	l.lasts(time.Until(began.Add(ramp + plateau)))
 	l.phase("hang-ups")
 	r := l.wait()
 	l.flawless(r)

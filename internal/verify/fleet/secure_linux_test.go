@@ -34,7 +34,14 @@ func serveTLS(t testing.TB, key crypto.Signer) []string {
 	}
 	t.Setenv("SSL_CERT_FILE", certFile)
 	// The certificate cannot name the random addresses that nodes usually get.
-	return []string{"--client-tls-cert-file", certFile, "--client-tls-key-file", keyFile, "--client-address", "127.0.0.1:0"}
+	return []string{
+		"--client-tls-cert-file",
+		certFile,
+		"--client-tls-key-file",
+		keyFile,
+		"--client-address",
+		"127.0.0.1:0",
+	}
 }
 
 // secureURL returns the URL of a node with the flags of serveTLS.
