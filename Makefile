@@ -242,7 +242,7 @@ overload: ## Send a node twice the calls, and then twice the logins, that it can
 	go test ./internal/verify/fleet -count=1 -v -timeout 20m -run 'TestOverload|TestLoginOverload' -fleet.size overload
 
 .PHONY: largest
-largest: ## Connect SOCKETS users to real nodes, let a third of them talk, and kill a node (15 minutes, 40 KB for each user)
+largest: ## Connect SOCKETS users to real nodes, let a third of them talk, and kill a node (15 minutes, 60 KB for each user)
 	go test ./internal/verify/fleet -count=1 -v -timeout 1h -run TestLargest -fleet.size largest -fleet.sockets $(SOCKETS)
 
 .PHONY: overload-smoke

@@ -103,7 +103,7 @@ func New(config Config, backend Backend) (*Gateway, error) {
 		Now: g.now, Tick: timeoutTick, Expire: func(c *conn) { g.due = append(g.due, c) }, Between: g.checkDue,
 	})
 	g.startShedding()
-	g.logins = newLoginQueue(g.awaitQueues)
+	g.logins = newLoginQueue(len(g.flushers), func() { g.awaitQueues(maxBatchPause) })
 	return g, nil
 }
 

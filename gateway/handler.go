@@ -119,17 +119,22 @@ func (g *Gateway) connect(w http.ResponseWriter, r *http.Request) {
 }
 
 // admit counts a connection toward the limits, and waits for its turn to log in. A TLS connection does not wait here,
-// because its handshake was most of the work. It has waited before that, if it comes from [Gateway.Listener].
-func (g *Gateway) admit(r *http.Request, from netip.Addr) *upgradeRefusal {
-	if refused := g.admission.enter(from); refused != nil {
+// because [Gateway.Listener] makes it wait before the handshake, which is most of the work.
+func (g *Gateway) admit(r *http.Request, from netip.Addr) (refused *upgradeRefusal) {
+	if refused = g.admission.enter(from); refused != nil {
 		return refused
 	}
-	if r.TLS == nil && !g.logins.await(r.Context().Done()) {
-		g.admission.leave(from, true)
-		g.checkEmpty()
-		return &refusedBusy
+	switch {
+	case r.TLS == nil && !g.logins.await(r.Context().Done()):
+		refused = &refusedBusy
+	case g.draining.Load(): // the drain has begun during the wait
+		refused = &refusedDraining
+	default:
+		return nil
 	}
-	return nil
+	g.admission.leave(from, true)
+	g.checkEmpty()
+	return refused
 }
 
 func authRequestOf(r *http.Request, from netip.Addr) auth.Request {

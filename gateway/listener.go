@@ -13,21 +13,25 @@ import (
 // be added on top of the result, as [net/http.Server.ServeTLS] does.
 func (g *Gateway) Listener(l net.Listener) net.Listener { return &pacedListener{Listener: l, g: g} }
 
-// A pacedListener lets the input of existing connections pass between two batches of new connections. The batches are
-// much larger than the batches of logins, because a health check must not wait in the kernel behind logins.
+// A pacedListener pauses after each batch of accepts, so that the input of existing connections is handled meanwhile.
+// The batches are large and the pauses short, because a health check must not wait long in the kernel's queue.
 type pacedListener struct {
 	net.Listener
 	g        *Gateway
 	accepted atomic.Uint64
 }
 
-// acceptsPerLogin is how many connections are accepted in the time in which one may begin to log in.
-const acceptsPerLogin = 16
+const (
+	// acceptsPerLogin is the size of a batch of accepts, as a multiple of the batch of logins.
+	acceptsPerLogin = 16
+	// maxAcceptPause limits a pause. On one processor, the pauses for a full queue of 4,096 connections take 0.3 s.
+	maxAcceptPause = 10 * time.Millisecond
+)
 
 // Accept implements net.Listener.
 func (l *pacedListener) Accept() (net.Conn, error) {
 	if l.accepted.Add(1)%uint64(acceptsPerLogin*l.g.logins.batch) == 0 {
-		l.g.awaitQueues()
+		l.g.awaitQueues(maxAcceptPause)
 	}
 	nc, err := l.Listener.Accept()
 	if tcp, ok := nc.(*net.TCPConn); ok {
@@ -36,19 +40,21 @@ func (l *pacedListener) Accept() (net.Conn, error) {
 	return nc, err
 }
 
-// An acceptedConn is a connection from a pacedListener. If a poller has taken its socket, it is only the transport of a
-// tls.Conn, which then calls no methods but the three that are defined here.
+// An acceptedConn is a connection from a pacedListener. If a poller takes the socket of a TLS connection, it closes the
+// TCPConn, and Read and Write then use polled.
 type acceptedConn struct {
-	*net.TCPConn // nil if polled is set
-	g            *Gateway
-	begun        bool // the first byte has been read
-	polled       *polledTLS
+	*net.TCPConn
+	g      *Gateway
+	begun  bool // the first byte has been read
+	polled *polledTLS
 }
 
 // tlsHandshake is the first byte of a TLS connection (RFC 8446 §5.1). No HTTP request begins with it.
 const tlsHandshake = 22
 
-var errNoTurn = errors.New("the node is busy with other logins")
+// ErrBusy is the error of a TLS handshake that [Gateway.Listener] has not begun, because other logins took all the
+// time.
+var ErrBusy = errors.New("gateway: busy with other logins")
 
 // Read implements net.Conn. A TLS connection waits here for its turn to log in, because the handshake is most of the
 // work.
@@ -61,7 +67,7 @@ func (a *acceptedConn) Read(b []byte) (int, error) {
 		a.begun = true
 		if b[0] == tlsHandshake && !a.g.logins.await(nil) {
 			a.g.stats.countUpgradeRefusal(refusedBusy.name)
-			return 0, errNoTurn
+			return 0, ErrBusy
 		}
 	}
 	return n, err
@@ -73,14 +79,6 @@ func (a *acceptedConn) Write(b []byte) (int, error) {
 		return a.polled.Write(b)
 	}
 	return a.TCPConn.Write(b)
-}
-
-// SetWriteDeadline implements net.Conn.
-func (a *acceptedConn) SetWriteDeadline(t time.Time) error {
-	if a.polled != nil {
-		return nil // no write blocks
-	}
-	return a.TCPConn.SetWriteDeadline(t)
 }
 
 // adopt gives the socket of nc to a poller if that is possible. Otherwise a goroutine must read c.nc.
@@ -105,6 +103,6 @@ func (c *conn) adopt(nc net.Conn) {
 		c.poll, c.nc = nil, nc
 	case isTLS:
 		c.tls = &polledTLS{c: c, conn: secure}
-		accepted.TCPConn, accepted.polled = nil, c.tls
+		accepted.polled = c.tls
 	}
 }

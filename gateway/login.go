@@ -66,7 +66,7 @@ func (c *conn) authenticate(l *wire.Login) *rejection {
 	return nil
 }
 
-// identify counts a login towards the rate limits, and returns its user. opened is when its HTTP request arrived.
+// identify counts a login towards the rate limits, and returns its user. opened is when its connection was admitted.
 func (g *Gateway) identify(l *wire.Login, r auth.Request, opened invitation.Time) (auth.Identity, *rejection) {
 	if _, err := wire.Negotiate(l.MinVersion, l.MaxVersion); err != nil {
 		return auth.Identity{}, reject(invitation.EndBadVersion, "")

@@ -7,11 +7,11 @@ import (
 	"time"
 )
 
-// A loginQueue makes logins give way to the work of existing connections. Go runs all goroutines with the same priority,
-// so without it a pong would wait behind thousands of handshakes. Its client would then reconnect, which adds more
-// handshakes.
+// A loginQueue makes logins give way to the work of existing connections. Go runs all goroutines with the same
+// priority, so without it a pong would wait behind thousands of handshakes. Its client would then reconnect, which adds
+// more handshakes.
 //
-// Logins begin in batches. The next batch begins when all input that has arrived until then has been handled. So the
+// Logins begin in batches. The next batch begins when a probe has passed the queues of the existing connections. So the
 // logins get the CPU time that calls leave, and delay a frame by about one batch. On an idle node no login waits.
 //
 // The newest connection gets the next turn, because its client is the least likely to have given up.
@@ -27,14 +27,16 @@ type loginQueue struct {
 const (
 	// loginsPerProcessor is the size of a batch. With TLS that is about 5 ms of work.
 	loginsPerProcessor = 8
+	// maxBatchPause limits the time between two batches, so that devices can still log in while an actor blocks.
+	maxBatchPause = time.Second
 	// maxLoginWait leaves time for a TLS handshake within HeaderTimeout.
 	maxLoginWait = 3 * time.Second
 	// maxWaitingLogins limits the memory of the queue. Each waiting request has a goroutine and buffers, about 20 KB.
 	maxWaitingLogins = 4096
 )
 
-func newLoginQueue(awaitQueues func()) *loginQueue {
-	batch := loginsPerProcessor * runtime.GOMAXPROCS(0)
+func newLoginQueue(processors int, awaitQueues func()) *loginQueue {
+	batch := loginsPerProcessor * processors
 	return &loginQueue{batch: batch, left: batch, awaitQueues: awaitQueues}
 }
 

@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/ringfleet/ringfleet/gateway"
+	"github.com/ringfleet/ringfleet/internal/wire"
 )
 
 // lateActors is a scheduler that runs no function of Enqueue until it catches up.
@@ -30,14 +31,15 @@ func (a lateActors) Enqueue(f func()) {
 	}()
 }
 
-// TestLoginsGiveWay: while the actors are late, logins wait or get 503. Connected devices and health checks do not wait.
+// TestLoginsGiveWay: while the actors are late, logins wait or get 503. Connected devices and health checks do not
+// wait.
 func TestLoginsGiveWay(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		actors := lateActors{make(chan struct{})}
 		defer close(actors.caughtUp)
 		l := newPipeListener()
 		w := newWorld(t, func(c *gateway.Config) { c.Scheduler = actors }, l, l.dial)
-		alice, begin, batch := w.online("alice"), time.Now(), 8*runtime.GOMAXPROCS(0)
+		alice, begin, batch := w.online("alice"), time.Now(), loginBatch()
 		ask := func(request string) *http.Response {
 			nc, _ := w.dial() // fails only after the test
 			defer nc.Close()
@@ -55,14 +57,14 @@ func TestLoginsGiveWay(t *testing.T) {
 		answers := make(chan string, 10*batch)
 		for range cap(answers) {
 			logins.Go(func() {
-				r := ask(request) //nolint:bodyclose // ask has closed it
+				r := ask(request)
 				answers <- strconv.Itoa(r.StatusCode) + " " + r.Header.Get("Retry-After")
 			})
 		}
 		synctest.Wait()
 		w.wantMetrics("logins_waiting " + strconv.Itoa(9*batch+1))
 		alice.checkAlive()
-		health := ask("GET /readyz HTTP/1.1\r\nHost: node\r\n") //nolint:bodyclose // ask has closed it
+		health := ask("GET /readyz HTTP/1.1\r\nHost: node\r\n")
 		if took := time.Since(begin); health.StatusCode != http.StatusOK || took > 0 {
 			t.Errorf("the health check got %d after %v", health.StatusCode, took)
 		}
@@ -93,5 +95,41 @@ func TestHandshakesGiveWay(t *testing.T) {
 		t.Cleanup(func() { nc.Close() })
 		go func() { _ = nc.(*tls.Conn).Handshake() }()
 		return !strings.HasPrefix(w.metric("logins_waiting"), "0")
+	})
+}
+
+func loginBatch() int { return 8 * min(runtime.GOMAXPROCS(0), 16) }
+
+// TestAcceptsPauseBriefly: while the actors are late, a health check behind many connections waits only a moment.
+func TestAcceptsPauseBriefly(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		actors, l := lateActors{make(chan struct{})}, newPipeListener()
+		defer close(actors.caughtUp)
+		w := newWorld(t, func(c *gateway.Config) { c.Scheduler = actors }, l, l.dial)
+		begin := time.Now()
+		for range 2 * 16 * loginBatch() {
+			nc, _ := w.dial() // fails only after the test
+			nc.Close()
+		}
+		if took := time.Since(begin); took != 20*time.Millisecond {
+			t.Errorf("two batches of accepts took %v", took)
+		}
+	})
+}
+
+// TestDrainDuringTheWait: a login that has waited gets 503, so that a proxy can try another node.
+func TestDrainDuringTheWait(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		actors, l := lateActors{make(chan struct{})}, newPipeListener()
+		w := newWorld(t, func(c *gateway.Config) { c.Scheduler = actors }, l, l.dial)
+		for range loginBatch() {
+			w.connect(wire.Binary)
+		}
+		time.AfterFunc(time.Millisecond, func() {
+			w.g.StopAccepting()
+			close(actors.caughtUp)
+		})
+		w.refused(http.StatusServiceUnavailable)
+		w.wantMetrics(`upgrades_refused_total{reason="draining"} 1`)
 	})
 }

@@ -18,12 +18,9 @@ func (g *Gateway) probe(done func()) {
 	}
 }
 
-// maxQueueWait limits awaitQueues, so that devices can still log in while an actor blocks.
-const maxQueueWait = time.Second
-
-// awaitQueues returns when the input that has arrived so far has been handled.
-func (g *Gateway) awaitQueues() {
-	passed, timeout := make(chan struct{}), time.NewTimer(maxQueueWait)
+// awaitQueues waits for a probe, for at most maxWait. The actors and one poller have then handled their earlier input.
+func (g *Gateway) awaitQueues(maxWait time.Duration) {
+	passed, timeout := make(chan struct{}), time.NewTimer(maxWait)
 	defer timeout.Stop()
 	g.probe(func() { close(passed) })
 	select {

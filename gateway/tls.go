@@ -85,8 +85,8 @@ func (t *polledTLS) Write(b []byte) (int, error) {
 	return len(b), nil
 }
 
-// seal returns the records that write makes the tls.Conn write. The caller holds conn.mu, and must send them before the
-// records of any later call.
+// seal calls write, and returns the TLS records that it has produced. The caller holds conn.mu, and must send them
+// before the records of any later call.
 func (t *polledTLS) seal(write func() error) (*buffer, error) {
 	records := getBuffer()
 	t.mu.Lock()
@@ -117,7 +117,7 @@ func (c *conn) closeTLSLocked() {
 	if c.tls == nil || c.writing || c.sending != nil { // an alert cannot follow a partly written record
 		return
 	}
-	records, _ := c.tls.seal(c.tls.conn.CloseWrite) // after an error the records end with another alert
+	records, _ := c.tls.seal(c.tls.conn.CloseWrite) // fails only if the connection is broken already
 	_, _, _ = c.poll.write(c.fd, records.b)         // the connection is closed in any case
 	records.release()
 }

@@ -42,7 +42,7 @@ func certificate(t *testing.T, version uint16) (server, client *tls.Config) {
 	roots := x509.NewCertPool()
 	roots.AddCert(parsed)
 	return &tls.Config{Certificates: []tls.Certificate{{Certificate: [][]byte{der}, PrivateKey: private}}},
-		&tls.Config{MaxVersion: version, RootCAs: roots, ServerName: "node"}
+		&tls.Config{MaxVersion: version, RootCAs: roots, ServerName: "node", DynamicRecordSizingDisabled: true}
 }
 
 // tlsOnTop is a listener to which newWorld adds TLS.
@@ -51,7 +51,8 @@ type tlsOnTop struct {
 	config *tls.Config
 }
 
-// secureLoopback is loopback with TLS. The clients' records pass through the connection that wrap returns, if it is set.
+// secureLoopback is loopback with TLS. The clients' records pass through the connection that wrap returns, if it is
+// set.
 func secureLoopback(
 	t *testing.T,
 	version uint16,
@@ -182,4 +183,22 @@ func TestTLSEndsWithAlert(t *testing.T) {
 	if _, err := c.frame(); !errors.Is(err, io.EOF) || tap.received == before {
 		t.Errorf("got %v after %d bytes", err, tap.received-before)
 	}
+}
+
+// TestFramesInTheRecordOfTheRequest: the HTTP server reads only a part of the record, and epoll does not report the
+// rest.
+func TestFramesInTheRecordOfTheRequest(t *testing.T) {
+	w := secureLoopback(t, tls.VersionTLS13, nil, nil)
+	nc, err := w.dial()
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer nc.Close()
+	// The request fills the server's buffer exactly, so the server has read none of the login.
+	const buffer = 4096
+	header := request + "X: " + strings.Repeat("x", buffer-len(request)-len("X: \r\n\r\n")) + "\r\n\r\n"
+	login := `{"login": {"minVersion": 1, "maxVersion": 1, "user": "alice", "device": "phone"}}`
+	c := &client{t: t, nc: nc, codec: wire.JSON}
+	c.bytes(append([]byte(header), bytesOf(ws.MaskFrame(ws.NewTextFrame([]byte(login))))...))
+	w.wantLog("attach 1 alice/phone")
 }

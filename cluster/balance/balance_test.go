@@ -173,7 +173,8 @@ func TestLoadBalancerIsLate(t *testing.T) {
 	}
 }
 
-// TestEvenLogins: while users log in evenly, each node is ahead of the old counts of the other nodes. That is no surplus.
+// TestEvenLogins: while users log in evenly, each node is ahead of the old counts of the other nodes. That is no
+// surplus.
 func TestEvenLogins(t *testing.T) {
 	w := newWorld(make([]int, 10), anyNode)
 	for range 200 {

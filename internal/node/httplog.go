@@ -5,6 +5,7 @@ import (
 	"log/slog"
 	"strings"
 
+	"github.com/ringfleet/ringfleet/gateway"
 	"github.com/ringfleet/ringfleet/internal/telemetry/logsample"
 )
 
@@ -18,9 +19,12 @@ type httpLog struct{ logger *slog.Logger }
 // Write implements io.Writer. It receives one line at a time.
 func (l httpLog) Write(line []byte) (int, error) {
 	text := strings.TrimSpace(string(line))
-	if cause, ok := strings.CutPrefix(text, "http: TLS handshake error from "); ok {
+	switch cause, ok := strings.CutPrefix(text, "http: TLS handshake error from "); {
+	case ok && strings.HasSuffix(cause, gateway.ErrBusy.Error()):
+		l.logger.Warn("connection refused: the node is busy with other logins")
+	case ok:
 		l.logger.Warn("TLS handshake error", "error", cause)
-	} else {
+	default:
 		l.logger.Warn("HTTP server error", "error", text)
 	}
 	return len(line), nil

@@ -72,7 +72,7 @@ func setTalkUp(f *clientpb.ClientFrame, t *invitation.Talk) error {
 	return nil
 }
 
-// setTalkDown sets any Talk but a message in a call, for which [scratch] has room.
+// setTalkDown sets the frame for a Talk. [scratch.setCallMessage] handles the messages of calls instead.
 func setTalkDown(f *clientpb.ServerFrame, t *invitation.Talk) error {
 	switch {
 	case t.View != nil:

@@ -131,6 +131,7 @@ func (r *Run) measure(ctx context.Context) (*Result, error) {
 // perform connects the users and makes the calls, and returns how long the calls took.
 func (r *Run) perform(ctx context.Context) (took time.Duration, err error) {
 	o := r.options
+	r.interrupted = ctx.Done()
 	watching, cancel := context.WithCancel(context.Background())
 	var watchers sync.WaitGroup
 	stopWatching := func() {

@@ -10,6 +10,7 @@ import (
 	"sync"
 	"testing"
 	"testing/synctest"
+	"time"
 
 	"github.com/ringfleet/ringfleet/client"
 	"github.com/ringfleet/ringfleet/invitation"
@@ -41,6 +42,11 @@ func (c *countedLogins) Dial(ctx context.Context, login invitation.Login, r clie
 
 func (c *countedLogins) run(t *testing.T, args string) (*Result, string, error) {
 	t.Helper()
+	return c.runUntil(t.Context(), t, args)
+}
+
+func (c *countedLogins) runUntil(ctx context.Context, t *testing.T, args string) (*Result, string, error) {
+	t.Helper()
 	c.Carrier, c.attempts = startNodes(t, []string{"a"}, "")[0], map[invitation.User]int{}
 	o, err := parseOptions(strings.Fields("--target a --seed 1 "+args), io.Discard)
 	if err != nil {
@@ -48,7 +54,7 @@ func (c *countedLogins) run(t *testing.T, args string) (*Result, string, error) 
 	}
 	o.dialer = func(string) client.Carrier { return c }
 	var out strings.Builder
-	res, err := o.run(t.Context(), &out)
+	res, err := o.run(ctx, &out)
 	return res, out.String(), err
 }
 
@@ -126,4 +132,16 @@ func TestSources(t *testing.T) {
 	if got := append(small.sourcesFor(target), large.sourcesFor("wss://ring.example")...); len(got) > 0 {
 		t.Errorf("got %v", got)
 	}
+}
+
+// TestQuietTalksAreInterrupted: after a signal the calls hang up at once, and are judged.
+func TestQuietTalksAreInterrupted(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		ctx, cancel := context.WithTimeout(t.Context(), 10*time.Second)
+		defer cancel()
+		res, out, err := new(countedLogins).runUntil(ctx, t, "--users 8 --calls 4 --mix quiet-talk=1")
+		if err != nil || res.Verdict != figures.Pass || res.Completed != 4 || res.Seconds > 15 {
+			t.Errorf("%v\n%s", err, out)
+		}
+	})
 }

@@ -53,6 +53,8 @@ func (l *leaderOptions) check(o *Options) error {
 		return fmt.Errorf("--workers and --await: want 0 to %d together", maxWorkers)
 	case (l.awaited > 0) != (l.listen != ""):
 		return errors.New("--await and --listen need each other: they say how many workers join, and where")
+	case l.awaited > 0 && len(o.sources) > 0:
+		return errors.New("--source names addresses of one machine: use --part instead of --await to give each its own")
 	case l.count() == 0:
 		return nil
 	case o.part.of > 0:

@@ -34,6 +34,7 @@ type Run struct {
 	judging             sync.WaitGroup
 	lag                 lag
 	online              atomic.Int64              // users with a session
+	interrupted         <-chan struct{}           // closed by a signal, or by the leader
 	lastLogin, lastLoss atomic.Pointer[time.Time] // nil: there was none
 	logins              loginPacer
 	steps               timings

@@ -11,9 +11,9 @@ import (
 	"github.com/ringfleet/ringfleet/internal/sys/rawio"
 )
 
-// A system has about 28,000 source ports for each source address and target. Linux takes the even ones first, and
-// searches all of those for each further connection, which takes more CPU time than the login. So a large run needs
-// several source addresses.
+// A system has about 28,000 source ports for each source address and target. Linux takes the even ports first. When
+// they are used up, it searches all even ports for each further connection, which takes more CPU time than the login.
+// So a large run needs several source addresses.
 
 // perSource is how many connections an address should have to one target.
 const perSource = 8_000

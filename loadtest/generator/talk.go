@@ -30,7 +30,7 @@ const (
 	// talkStream is the random stream of the lengths of calls, and of who hangs up.
 	talkStream = 1 << 34
 	hangUpText = "bye"
-	// quietProbes says that one of this many quiet calls checks who is busy, because the checks cost more than the call.
+	// Only every eighth quiet call checks who is busy, because the checks cost more than the call.
 	quietProbes = 8
 )
 
@@ -137,12 +137,24 @@ func (t talk) interval() time.Duration {
 	return talkInterval
 }
 
+// pause waits between two messages. A quiet call does not wait once the run is interrupted.
+func (t talk) pause() {
+	var interrupted <-chan struct{}
+	if t.history.scenario.quiet {
+		interrupted = t.run.interrupted
+	}
+	select {
+	case <-time.After(t.interval()):
+	case <-interrupted:
+	}
+}
+
 // send sends numbered messages, and waits until they are acknowledged. If the call ends meanwhile, judgeEnd judges
 // that.
 func (t talk) send(s *talker, messages int) {
 	for ; s.sent < messages; s.sent++ {
 		if s.sent > 0 {
-			time.Sleep(t.interval())
+			t.pause()
 		}
 		if err := s.call.Send(strconv.Itoa(s.sent + 1)); err != nil {
 			if !errors.Is(err, client.ErrCallEnded) {

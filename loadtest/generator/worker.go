@@ -204,6 +204,7 @@ func work(ctx context.Context, conn *workerConn) error {
 	if err != nil {
 		return err
 	}
+	signaled := ctx.Done()
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
 	started, start := context.WithCancel(ctx)
@@ -241,7 +242,10 @@ func work(ctx context.Context, conn *workerConn) error {
 		err = conn.send(workerMessage{Result: &res.Run})
 	}
 	if err == nil {
-		<-leaderGone // logouts must wait until the leader has read the nodes' CPU time
+		select {
+		case <-leaderGone: // logouts must wait until the leader has read the nodes' CPU time
+		case <-signaled:
+		}
 	}
 	return err
 }

@@ -2,8 +2,8 @@
 // centrifuge. It lets pairs of connected users make the same calls through each of them, and prints the servers' CPU
 // time, the calls a second and the time that a call takes. Servers run one at a time, in turn, on loopback.
 //
-// A call is either only a handshake (invite, received, accept, confirm), or a whole call. In a whole call each side then
-// sends a session description of 6 KB and eight ICE candidates, and the caller hangs up.
+// A call is either only a handshake (invite, received, accept, confirm), or a whole call. In a whole call each side
+// then sends a session description of 6 KB and eight ICE candidates, and the caller hangs up.
 //
 // The other servers keep no state, so for them a call is over when its last message has arrived. Ringfleet keeps the
 // state of each call, so for it a call is over when both sides have the outcome.

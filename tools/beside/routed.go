@@ -34,8 +34,8 @@ type step struct {
 	send   [][]string
 }
 
-// scripts returns the steps of both sides after the caller has sent its invite. The call is over after the callee's last
-// step.
+// scripts returns the steps of both sides after the caller has sent its invite. The call is over after the callee's
+// last step.
 func scripts(whole bool) (caller, callee []step) {
 	caller = []step{{expect: received}, {accept, [][]string{{confirm}}}}
 	callee = []step{{invite, [][]string{{received}, {accept}}}, {expect: confirm}}

@@ -1,7 +1,7 @@
 // Package tlsbuffer takes the input buffers away from a TLS connection while it is idle.
 //
-// A [tls.Conn] keeps its input buffers at the largest size that they ever had: 4 KB after the handshake, and up to 20 KB
-// after one large record. Package tls has no way to free them, so this package reaches three unexported fields. It
+// A [tls.Conn] keeps its input buffers at the largest size that they ever had: 4 KB after the handshake, and up to 20
+// KB after one large record. Package tls has no way to free them, so this package reaches three unexported fields. It
 // touches no key and no state of the protocol. If a version of Go lacks one of these fields, the package does nothing,
 // and its tests fail.
 package tlsbuffer

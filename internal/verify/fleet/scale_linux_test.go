@@ -15,6 +15,8 @@ import (
 	"testing"
 	"time"
 
+	"golang.org/x/sys/unix"
+
 	"github.com/ringfleet/ringfleet/internal/sys/osproc"
 	"github.com/ringfleet/ringfleet/internal/verify/fleet"
 )
@@ -26,10 +28,17 @@ var (
 )
 
 // perProcess returns how many connections one node or worker can have.
-func perProcess() int { return min(osproc.OpenFiles()-1_000, 50_000) }
+func perProcess(t *testing.T) int {
+	t.Helper()
+	files := osproc.OpenFiles()
+	if files < 16_000 {
+		t.Skipf("a process may open only %d files: raise that limit to 16,000 or more", files)
+	}
+	return min(files-1_000, 50_000)
+}
 
 // TestLargest logs in -fleet.sockets users, lets a third of them talk, and kills a node. Every call must keep its
-// promises. The test takes a quarter of an hour, and needs about 40 KB of memory for each user.
+// promises. The test takes a quarter of an hour, and needs up to 60 KB of memory for each user.
 func TestLargest(t *testing.T) {
 	if *size != "largest" {
 		t.Skip("make largest runs this")
@@ -37,7 +46,11 @@ func TestLargest(t *testing.T) {
 	// The calls begin during the ramp. Few calls begin and none ends during the plateau, because each lasts for 6 minutes.
 	const ramp, plateau = 5 * time.Minute, time.Minute
 	users := cmp.Or(*sockets, 200_000)
-	calls, workers := users/6, max((users+perProcess()-1)/perProcess(), 2)
+	calls, workers := users/6, max((users-1)/perProcess(t)+1, 2)
+	var machine unix.Sysinfo_t
+	if err := unix.Sysinfo(&machine); err != nil || int64(machine.Totalram)*int64(machine.Unit) < 60_000*int64(users) {
+		t.Fatalf("the machine has too little memory for %d users: set SOCKETS to a smaller number (%v)", users, err)
+	}
 	// All processes share the processors, so further threads would only spin.
 	t.Setenv("GOMAXPROCS", strconv.Itoa(max(runtime.NumCPU()/workers, 1)))
 	b := startCluster(t, fleet.Config{}, numbered("node-", workers+2)...) // with room for a lost node's users
@@ -118,15 +131,17 @@ func TestLoginOverload(t *testing.T) {
 		return startLoad(t, nil, append(args, "--target", secureURL(t, n))...)
 	}
 	before := cpuOf(t, b.Fleet)
-	start("--users", "3000", "--calls", "1", "--mix", "accept=1").wait()
+	sample := start("--users", "3000", "--rate", "0.01", "--duration", "1h")
+	sample.running()
 	capacity := 3000 / (cpuOf(t, b.Fleet) - before).Seconds()
+	sample.stop()
 
 	calling := start("--users", strconv.Itoa(callers), "--rate", "50", "--duration", "1h", "--mix", "accept=9,long-talk=1")
 	calling.running()
 	calling.phase("calm")
 	calling.lasts(10 * time.Second)
 	calling.phase("logins")
-	users := perProcess() - 2*callers
+	users := perProcess(t) - 2*callers
 	flood := start("--storm", "--users", strconv.Itoa(users), "--connect-rate", fmt.Sprint(2*capacity),
 		"--reconnect-timeout", "5m", "--duration", "1h")
 	began, waiting := time.Now(), 0.0
@@ -152,8 +167,8 @@ func TestLoginOverload(t *testing.T) {
 	b.quiet()
 }
 
-// BenchmarkIdleSockets measures what idle connections cost in a cluster with 10,000 of them on each node: the CPU time of
-// their logins and of their pings, and their resident memory. Run it with -benchtime 1x.
+// BenchmarkIdleSockets measures what idle connections cost in a cluster with 10,000 of them on each node: the CPU time
+// of their logins and of their pings, and their resident memory. Run it with -benchtime 1x.
 func BenchmarkIdleSockets(b *testing.B) {
 	users := cmp.Or(*sockets, 100_000)
 	nodes := (users + 9_999) / 10_000
