@@ -99,7 +99,7 @@ groups:
       - alert: RingfleetConnectionsRefused
         expr: |
           sum by (job, namespace, instance)
-            (rate(ringfleet_gateway_upgrades_refused_total{reason=~"connections|pending|address"}[5m])) > 0.2
+            (rate(ringfleet_gateway_upgrades_refused_total{reason=~"connections|pending|address|busy"}[5m])) > 0.2
         for: 5m
         labels: {severity: page}
         annotations:
