@@ -13,6 +13,9 @@ export const backbone = "203.0.113.1";
 
 export const sh = (script: string) => execFileSync("sh", ["-ec", script], { encoding: "utf8", stdio: "pipe" });
 
+// A new link gets an IPv6 address a second or two later. Chromium then aborts its requests with ERR_NETWORK_CHANGED.
+const noIPv6 = `sh -c 'f=/proc/sys/net/ipv6/conf/default/disable_ipv6; [ ! -e $f ] || echo 1 >$f'`;
+
 assert.ok(process.env.ISOLATED && !sh("ip -o address"), "run this test with make server-test");
 for (const name of Object.keys(process.env)) if (/_proxy$/i.test(name)) Reflect.deleteProperty(process.env, name);
 sh(`mount -t tmpfs none /run
@@ -21,6 +24,7 @@ sh(`mount -t tmpfs none /run
     target=$(readlink -m /etc/resolv.conf)
     [ -e $target ] || install -D /dev/null $target
     mount --bind /run/resolv.conf $target
+    ${noIPv6}
     ip link set lo up
     ip link add internet up type bridge
     ip address add ${backbone}/24 dev internet`);
@@ -28,6 +32,7 @@ sh(`mount -t tmpfs none /run
 /** Adds a machine with a public address. */
 export function addHost(name: string, address: string) {
   sh(`ip netns add ${name}
+      ip netns exec ${name} ${noIPv6}
       ip link add ${name} up master internet type veth peer name eth0 netns ${name}`);
   configure(name, address, backbone);
 }
@@ -50,6 +55,7 @@ export function addHome(name: string, number: number, { udp = true } = {}) {
   const router = `${name}-nat`;
   addHost(router, `203.0.113.${number}`);
   sh(`ip netns add ${name}
+      ip netns exec ${name} ${noIPv6}
       ip -n ${router} link add lan up type veth peer name eth0 netns ${name}
       ip -n ${router} address add 192.168.${number}.1/24 dev lan
       ip netns exec ${router} sh -c 'echo 1 >/proc/sys/net/ipv4/ip_forward'`);
