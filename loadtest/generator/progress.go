@@ -28,7 +28,7 @@ func (p *progress) add(o *progress) {
 	p.Ringing.Merge(&o.Ringing)
 }
 
-// loginStatus returns a function that makes each next status line while users log in.
+// loginStatus returns a function that formats the status line while users log in.
 func loginStatus(users int) func(*progress) string {
 	begin := time.Now()
 	last, lastAt := int64(0), begin

@@ -3,7 +3,6 @@ package generator
 import (
 	"context"
 	"fmt"
-	"slices"
 	"time"
 
 	"github.com/ringfleet/ringfleet/client"
@@ -15,14 +14,18 @@ import (
 // setAsideTalkers divides the users between the calls of two that have messages, and the other scenarios. A run with
 // faults always uses guests, because it looks up a call's trace at the back end by the call's users.
 func (r *Run) setAsideTalkers() {
-	parts := slices.DeleteFunc(slices.Clone(r.options.mix.parts), func(w weighted) bool { return w.weight == 0 })
-	first := len(r.users)
+	var needsPairs, needsInviters bool
+	for _, w := range r.options.mix.parts {
+		if s := w.scenario; w.weight > 0 {
+			needsPairs = needsPairs || s.talks() && s.seats == 0
+			needsInviters = needsInviters || !s.talks()
+		}
+	}
+	var first int // the index of the first user who is set aside
 	switch {
-	case r.options.Chaos != nil || r.options.hold.count > 0:
-	case !slices.ContainsFunc(parts, func(w weighted) bool { return w.scenario.talks() && w.scenario.seats == 0 }):
-	case !slices.ContainsFunc(parts, func(w weighted) bool { return !w.scenario.talks() }):
-		first = 0
-	default:
+	case !needsPairs || r.options.Chaos != nil || r.options.hold.count > 0:
+		first = len(r.users)
+	case needsInviters:
 		first = min(max(len(r.users)/2, 3), len(r.users)) // the scenario "group" needs three users
 	}
 	talkers := r.users[first:]
@@ -32,7 +35,7 @@ func (r *Run) setAsideTalkers() {
 	}
 }
 
-// takeTalkers sets the caller and the callee of a call with messages. Call the result after the call.
+// takeTalkers sets the caller and the callee of a call with messages. Call release when that call has ended.
 func (r *Run) takeTalkers(ctx context.Context, a *attempt) (release func()) {
 	if a.scenario.seats == 0 {
 		select {
