@@ -22,7 +22,7 @@ type pacedListener struct {
 }
 
 const (
-	// acceptsPerLogin is the size of a batch of accepts, as a multiple of the batch of logins.
+	// A batch of accepts is acceptsPerLogin times larger than a batch of logins.
 	acceptsPerLogin = 16
 	// maxAcceptPause limits a pause. On one processor, the pauses for a full queue of 4,096 connections take 0.3 s.
 	maxAcceptPause = 10 * time.Millisecond
@@ -40,8 +40,8 @@ func (l *pacedListener) Accept() (net.Conn, error) {
 	return nc, err
 }
 
-// An acceptedConn is a connection from a pacedListener. If a poller takes the socket of a TLS connection, it closes the
-// TCPConn, and Read and Write then use polled.
+// An acceptedConn is a connection from a pacedListener. When a poller takes over a TLS connection, the TCPConn is
+// closed and the field polled is set. Read and Write then use that field.
 type acceptedConn struct {
 	*net.TCPConn
 	g      *Gateway
@@ -83,13 +83,13 @@ func (a *acceptedConn) Write(b []byte) (int, error) {
 
 // adopt gives the socket of nc to a poller if that is possible. Otherwise a goroutine must read c.nc.
 func (c *conn) adopt(nc net.Conn) {
-	tcp, _ := nc.(*net.TCPConn)
-	below := nc
+	transport := nc
 	secure, isTLS := nc.(*tls.Conn)
 	if isTLS {
-		below = secure.NetConn()
+		transport = secure.NetConn()
 	}
-	accepted, isAccepted := below.(*acceptedConn)
+	tcp, _ := nc.(*net.TCPConn) // a TCPConn directly below TLS cannot be polled, because the tls.Conn keeps using it
+	accepted, isAccepted := transport.(*acceptedConn)
 	if isAccepted {
 		tcp = accepted.TCPConn
 	}

@@ -25,7 +25,7 @@ type loginQueue struct {
 }
 
 const (
-	// loginsPerProcessor is the size of a batch. With TLS that is about 5 ms of work.
+	// A batch has loginsPerProcessor logins for each processor. With TLS they are about 5 ms of work.
 	loginsPerProcessor = 8
 	// maxBatchPause limits the time between two batches, so that devices can still log in while an actor blocks.
 	maxBatchPause = time.Second

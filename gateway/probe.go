@@ -18,7 +18,7 @@ func (g *Gateway) probe(done func()) {
 	}
 }
 
-// awaitQueues waits for a probe, for at most maxWait. The actors and one poller have then handled their earlier input.
+// awaitQueues waits until one poller and the actors have handled their earlier input, but for at most maxWait.
 func (g *Gateway) awaitQueues(maxWait time.Duration) {
 	passed, timeout := make(chan struct{}), time.NewTimer(maxWait)
 	defer timeout.Stop()

@@ -29,7 +29,7 @@ const (
 	firstPause  = time.Minute
 	maxPause    = time.Hour
 	leastExcess = 0.1 // relative to the mean
-	// countAge is how old the counts of other nodes can be, in seconds.
+	// countAge is how old the counts of other nodes can be, in seconds. It is countValid of package membership.
 	countAge = 35
 )
 
@@ -42,7 +42,7 @@ type Balancer struct {
 	pause    time.Duration // length of the last pause; 0: most devices of the last sample stayed away
 	resumeAt time.Time
 
-	recent [countAge]int // the node's connections in each of the last seconds, as a ring
+	recent [countAge]int // a ring buffer with the node's connection count for each of the last seconds
 	next   int           // the index in recent for the next second
 	filled int           // how many elements of recent are set
 }

@@ -24,7 +24,7 @@ import (
 var (
 	sockets = flag.Int("fleet.sockets", 0,
 		"connections of TestLargest and BenchmarkIdleSockets; default: 200,000 and 100,000")
-	nodeBinary = flag.String("fleet.node", "", "another build of the node, to compare its figures in these measurements")
+	nodeBinary = flag.String("fleet.node", "", "another build of the node, for TestLoginOverload and BenchmarkIdleSockets")
 )
 
 // perProcess returns how many connections one node or worker can have.
@@ -54,27 +54,13 @@ func TestLargest(t *testing.T) {
 	// All processes share the processors, so further threads would only spin.
 	t.Setenv("GOMAXPROCS", strconv.Itoa(max(runtime.NumCPU()/workers, 1)))
 	b := startCluster(t, fleet.Config{}, numbered("node-", workers+2)...) // with room for a lost node's users
+	args := []string{
+		"--workers", strconv.Itoa(workers), "--users", strconv.Itoa(users), "--mix", "quiet-talk=1",
+		"--stages", fmt.Sprintf("%.1f/%v,5/%v", float64(calls)/ramp.Seconds(), ramp, plateau*2/3),
+		"--allow-reconnects", "--reconnect-timeout", "30s", "--takeover", "15s", "--scrape-every", "10s",
+	}
 	// Real phones take no CPU time from the nodes, so the generator has a lower priority.
-	l := startLoadThrough(
-		t,
-		[]string{"nice"},
-		b.Nodes(),
-		"--workers",
-		strconv.Itoa(workers),
-		"--users",
-		strconv.Itoa(users),
-		"--mix",
-		"quiet-talk=1",
-		"--stages",
-		fmt.Sprintf("%.1f/%v,5/%v", float64(calls)/ramp.Seconds(), ramp, plateau*2/3),
-		"--allow-reconnects",
-		"--reconnect-timeout",
-		"30s",
-		"--takeover",
-		"15s",
-		"--scrape-every",
-		"10s",
-	)
+	l := startLoadThrough(t, []string{"nice"}, b.Nodes(), args...)
 	l.said.echo(os.Stdout)
 	l.loggedIn()
 	began := time.Now()

@@ -11,7 +11,7 @@ import (
 // Most bytes of a call are in its session descriptions, which are ASCII with few escapes. The functions of this file
 // copy such texts in runs, and leave all other texts to jsontext, which handles one byte at a time.
 
-// appendQuoted is jsontext.AppendQuote.
+// appendQuoted appends text as a JSON string. Its result is the same as the result of jsontext.AppendQuote.
 func appendQuoted(buf []byte, text string) ([]byte, error) {
 	out := append(buf, '"') //nolint:gocritic // buf keeps its length for jsontext
 	for rest := text; ; {
