@@ -23,7 +23,7 @@ linters:
     - errorlint # errors compared with == or asserted, where they may be wrapped
     - exhaustive # a switch over an enumeration that forgets a member
     - gochecksumtype # the same for the sealed interfaces marked sumtype:decl
-    # The rules of docs/adr/0001-pure-core.md.
+    # The rules of docs/contributors/adr/0001-pure-core.md.
     - depguard
     - forbidigo
     # Readable code.
@@ -178,20 +178,20 @@ linters:
             - pkg: github.com/gogo/protobuf
               desc: use google.golang.org/protobuf
             - pkg: github.com/asynkron/protoactor-go/cluster
-              desc: its identity lookup scans all activations on each termination; see docs/dependencies.md
+              desc: its identity lookup scans all activations on each termination; see docs/contributors/dependencies.md
 
     forbidigo:
       analyze-types: true
       forbid:
         - pattern: ^time\.(Now|Since|Until|Sleep|After|AfterFunc|Tick|NewTimer|NewTicker)$
           pkg: ^time$
-          msg: the core has no clock, time is an argument (docs/adr/0001-pure-core.md)
+          msg: the core has no clock, time is an argument (docs/contributors/adr/0001-pure-core.md)
         - pattern: ^fmt\.(Print|Printf|Println)$
           pkg: ^fmt$
-          msg: the core has no output, what it wants done it returns (docs/adr/0001-pure-core.md)
+          msg: the core has no output, what it wants done it returns (docs/contributors/adr/0001-pure-core.md)
         - pattern: ^rand\.
           pkg: ^(math/rand|math/rand/v2|crypto/rand)$
-          msg: the core has no randomness, it is an argument (docs/adr/0001-pure-core.md)
+          msg: the core has no randomness, it is an argument (docs/contributors/adr/0001-pure-core.md)
 
   exclusions:
     generated: strict # generated code carries the standard header; its generator is tested, not its style

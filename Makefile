@@ -289,7 +289,7 @@ dist-test: dist ## Check the files of make dist, and make calls with them outsid
 	cd sdk/js && npm run test:install -- ../../dist/ringfleet-*.tgz
 
 .PHONY: first-hour
-first-hour: ## Run the commands of docs/start.md and README.md in a fresh clone
+first-hour: ## Run the commands of docs/operators/start.md and README.md in a fresh clone
 	scripts/first-hour
 
 .PHONY: install-check
@@ -367,7 +367,7 @@ benchmarks: ## Run the packages' benchmarks, BENCHTIME each
 	go test -run '^$$' -bench '$(BENCH)' -benchmem -benchtime $(BENCHTIME) $(PKG)
 
 .PHONY: measure
-measure: ## Measure the figures of docs/performance.md (half an hour, on an idle machine; QUICK=1: five minutes)
+measure: ## Measure the figures of docs/operators/performance.md (half an hour, on an idle machine; QUICK=1: five minutes)
 	scripts/measure $(if $(QUICK),--quick) $(RUNS)
 
 .PHONY: cluster

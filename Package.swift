@@ -1,7 +1,7 @@
 // swift-tools-version: 6.0
 
-// The Swift SDK is in sdk/swift (docs/swift.md). This file is here because a package that is installed by its git URL
-// needs it in the root of the repository.
+// The Swift SDK is in sdk/swift (docs/apps/swift.md). This file is here because a package that is installed by its git
+// URL needs it in the root of the repository.
 
 import PackageDescription
 

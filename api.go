@@ -9,7 +9,7 @@ import (
 	"github.com/ringfleet/ringfleet/gateway/auth"
 )
 
-// APIConfig configures the API for back ends and operators (docs/api.md).
+// APIConfig configures the API for back ends and operators (docs/backends/api.md).
 type APIConfig struct {
 	// Address is the host:port that the API listens on. The default, "", means that the node does not listen. In that
 	// case, mount [Node.APIHandler].

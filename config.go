@@ -107,8 +107,8 @@ type Config struct {
 	// the node does not listen. In that case, mount [Node.AdminHandler].
 	AdminAddress string
 	// AdminTokenFile is a file with the tokens for the admin address. All paths except /healthz and /readyz need a token;
-	// docs/security.md has the file's format. The node reads it again after a change. The default, "", is no tokens:
-	// anybody who reaches the address can use it, but profiles are not served.
+	// docs/operators/security.md has the file's format. The node reads it again after a change. The default, "", is no
+	// tokens: anybody who reaches the address can use it, but profiles are not served.
 	AdminTokenFile string
 	// AdminOpenMetrics serves /metrics without a token.
 	AdminOpenMetrics bool

@@ -6,8 +6,8 @@ import (
 	"github.com/ringfleet/ringfleet/internal/node/livekit"
 )
 
-// LiveKitConfig names a LiveKit server; see docs/livekit.md. That server must send its webhooks to /v1/livekit of
-// [Node.Handler], or else a user who has left a call can enter its room again.
+// LiveKitConfig names a LiveKit server; see docs/operators/livekit.md. That server must send its webhooks to
+// /v1/livekit of [Node.Handler], or else a user who has left a call can enter its room again.
 type LiveKitConfig struct {
 	// URL is where devices reach the server, like "wss://livekit.example.com". Required.
 	URL string

@@ -13,7 +13,7 @@ import (
 )
 
 // Call is an invitation and what follows it: messages between the two devices, until one of them hangs up or is lost.
-// [Client.Call] makes one, and [Client.OnCall] receives one. docs/calls.md has the promises.
+// [Client.Call] makes one, and [Client.OnCall] receives one. docs/apps/calls.md has the promises.
 //
 // A call that was answered lasts, and keeps its user busy, until it is hung up. All methods are safe for concurrent
 // use, and may be called from callbacks. A method that waits returns the error of ctx or [ErrClosed], unless its

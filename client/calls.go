@@ -10,7 +10,7 @@ import (
 )
 
 // This file has the rules for several calls of one client: a repeated call rings once, two calls that cross become one,
-// and a user is in one call at a time. docs/calls.md has them as a table.
+// and a user is in one call at a time. docs/apps/calls.md has them as a table.
 
 // refuseAfter is how long an invitation that arrives during a call waits before it is refused. The node refuses
 // invitations to a busy user without offering them, so the arrival of an offer suggests that the call is over. The

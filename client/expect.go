@@ -17,8 +17,8 @@ import (
 )
 
 // An invitation is "expected" from the arrival of its push until the node sends the first notice of it
-// (docs/protocol.md). The node may not know it yet, so the client sends nothing about it on the connection. The links
-// of the push are used instead.
+// (docs/clients/protocol.md). The node may not know it yet, so the client sends nothing about it on the connection. The
+// links of the push are used instead.
 
 const (
 	pollInterval = 2 * time.Second

@@ -13,7 +13,8 @@ import (
 )
 
 // When a node's machine vanishes, its connections do not break. An active client (see Client.active) has to find that
-// out and reconnect within the accept window, so it pings much sooner than an idle one. docs/protocol.md has the rule.
+// out and reconnect within the accept window, so it pings much sooner than an idle one. docs/clients/protocol.md has
+// the rule.
 const (
 	activePingAfter = 2 * time.Second
 	minPongTimeout  = 3 * time.Second  // for an active client, which adds pongRoundTrips round trips

@@ -10,7 +10,7 @@ import (
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
-// This file has the calls with more than two users: docs/groups.md.
+// This file has the calls with more than two users: docs/apps/groups.md.
 
 // ErrMemberMissed means that a member of a group may have missed a text. The member has left, has a new leg, or had too
 // many texts waiting.

@@ -1,6 +1,6 @@
 // Package events sends an event to a back end for each step of an invitation. An event is a CloudEvent, and is
-// delivered by a webhook that is signed as Standard Webhooks specifies, or by any other [Sink]. docs/events.md
-// describes the events for receivers, and docs/adr/0013-events.md the design.
+// delivered by a webhook that is signed as Standard Webhooks specifies, or by any other [Sink]. docs/backends/events.md
+// describes the events for receivers, and docs/contributors/adr/0013-events.md the design.
 //
 // # Usage
 //

@@ -15,7 +15,7 @@ import (
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
-var write = flag.Bool("write", false, "write the samples of docs/events.md anew")
+var write = flag.Bool("write", false, "write the samples of docs/backends/events.md anew")
 
 // samples are the events of one invitation.
 func samples() []*invitation.Event {
@@ -72,9 +72,9 @@ func (p recordingSink) Deliver(_ context.Context, batch []events.Encoded) error 
 	return nil
 }
 
-// TestDocument compares the examples in docs/events.md with delivered events.
+// TestDocument compares the examples in docs/backends/events.md with delivered events.
 func TestDocument(t *testing.T) {
-	const name = "../docs/events.md"
+	const name = "../docs/backends/events.md"
 	data, err := os.ReadFile(name)
 	if err != nil {
 		t.Fatal(err)

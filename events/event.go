@@ -141,6 +141,6 @@ type Encoded struct {
 	Body    []byte // a CloudEvent 1.0 in the JSON format
 	// Revision is a hash of the outcome in ended, group_ended, call_ended and the events about a member, "" in others.
 	// Such an event may be sent again with the same ID and a corrected outcome, and then has another Revision.
-	// docs/events.md says which of them to keep.
+	// docs/backends/events.md says which of them to keep.
 	Revision string
 }

@@ -12,8 +12,8 @@ import (
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
-// A beacon is the logout of a page that has no connection any more (docs/protocol.md, "Pages"). Firefox closes a page's
-// WebSockets before it is known whether the page will be left.
+// A beacon is the logout of a page that has no connection any more (docs/clients/protocol.md, "Pages"). Firefox closes
+// a page's WebSockets before it is known whether the page will be left.
 const (
 	maxBeacon        = 64 << 10 // bytes; browsers send no more from a page that is left
 	maxBeaconReports = 64

@@ -14,7 +14,7 @@
 // For each connection the gateway first calls the backend's Attach. If that returns nil, it calls Say for each message,
 // in the order in which the device sent them, and finally Detach exactly once. These calls never overlap. Messages to a
 // device are written in the order of the Deliver calls. Messages that are still queued when a connection ends are lost;
-// the device receives the current state when it reconnects (docs/adr/0004-views-and-words.md).
+// the device receives the current state when it reconnects (docs/contributors/adr/0004-views-and-words.md).
 //
 // # Connections
 //

@@ -13,7 +13,7 @@ import (
 
 // A poller polls the sockets of its share of the connections with epoll, and reads those that have input. An idle
 // connection costs only its conn and a map entry, while a goroutine that waits in a read costs 3 KiB
-// (docs/adr/0006-websocket-library.md). The poller owns the file descriptors.
+// (docs/contributors/adr/0006-websocket-library.md). The poller owns the file descriptors.
 //
 // Each socket is registered once, edge-triggered, for input, output and hang-up. If a connection already has a reader
 // or a writer, its event is only noted in conn.readable and conn.writableAgain.

@@ -2,7 +2,7 @@ package invitation
 
 import "time"
 
-// EventKind is the kind of an event for the deployment's back end (docs/events.md).
+// EventKind is the kind of an event for the deployment's back end (docs/backends/events.md).
 type EventKind uint8
 
 // The kinds of event. An invitation has at most one event of each kind, apart from repetitions; EventEnded is the last

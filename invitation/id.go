@@ -107,7 +107,7 @@ func ShardOf(u User) Shard {
 // ID identifies one invitation forever. It is issued by the server and opaque to clients. It consists of two bytes of
 // the caller's shard, which lead a node to the caller's home, and fourteen bytes of a hash of the sending device and
 // the send key. So a repeated send names the same invitation even after the server has lost all state
-// (docs/adr/0003-derived-ids.md).
+// (docs/contributors/adr/0003-derived-ids.md).
 type ID [16]byte
 
 // NewID returns the id of the invitation that a device of caller sends with key.

@@ -1,6 +1,6 @@
 package invitation
 
-// This file has the vocabulary of calls with more than two users. See docs/groups.md.
+// This file has the vocabulary of calls with more than two users. See docs/apps/groups.md.
 
 const (
 	// MaxMembers is how many users can be in a call at once, including those who ring.

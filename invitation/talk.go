@@ -3,7 +3,7 @@ package invitation
 import "time"
 
 // This file has the messages between a device and its node about calls. A call begins with an invitation, and continues
-// after the invitation was accepted. See docs/calls.md.
+// after the invitation was accepted. See docs/apps/calls.md.
 
 const (
 	// MaxMessage is the largest [MessageSize] of a text that devices send each other.

@@ -62,7 +62,7 @@ func TestParseUUIDRefuses(t *testing.T) {
 
 // TestDocumentedUUIDs: the example of the protocol's page is right.
 func TestDocumentedUUIDs(t *testing.T) {
-	page, err := os.ReadFile("../docs/protocol.md")
+	page, err := os.ReadFile("../docs/clients/protocol.md")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -73,7 +73,7 @@ func TestDocumentedUUIDs(t *testing.T) {
 	}
 	for _, want := range []string{id, parsed.CallUUID(), parsed.UUID()} {
 		if !strings.Contains(string(page), want) {
-			t.Errorf("docs/protocol.md lacks %s", want)
+			t.Errorf("docs/clients/protocol.md lacks %s", want)
 		}
 	}
 }

@@ -1,6 +1,6 @@
 // Command loadtest is the load generator: it makes calls over WebSockets with the public client, and checks the
-// promises P1 to P5 of docs/spec.md for every call, on both sides. It can start a node of its own. docs/loadtest.md is
-// its manual.
+// promises P1 to P5 of docs/spec.md for every call, on both sides. It can start a node of its own.
+// docs/operators/loadtest.md is its manual.
 package main
 
 import (

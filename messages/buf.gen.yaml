@@ -10,7 +10,7 @@ plugins:
   - local: ["go", "run", "connectrpc.com/connect/cmd/protoc-gen-connect-go"]
     out: .
     opt: module=github.com/ringfleet/ringfleet
-  # Encoders and decoders without reflection, for the most frequent messages (docs/adr/0012-peer-codec.md).
+  # Encoders and decoders without reflection, for the most frequent messages (docs/contributors/adr/0012-peer-codec.md).
   - local: ["go", "run", "github.com/planetscale/vtprotobuf/cmd/protoc-gen-go-vtproto"]
     out: .
     opt:

@@ -1,5 +1,5 @@
-// Package permission asks a back end over HTTP which users may call which. docs/security.md describes the request and
-// the response.
+// Package permission asks a back end over HTTP which users may call which. docs/operators/security.md describes the
+// request and the response.
 //
 //	backend, err := permission.New(permission.Config{URL: "https://api.example.com/may-ring", Secrets: secrets})
 //	config.Decide = backend.Decide

@@ -1,5 +1,5 @@
 // Package store keeps what must outlast the nodes in an SQL database: push registrations, do-not-disturb and the
-// history of calls. docs/store.md is its manual.
+// history of calls. docs/operators/store.md is its manual.
 //
 // This package links no driver. Open a store with package [sqlite] for one machine, or with package [postgres] for a
 // cluster, and pass it to the node:

@@ -27,7 +27,7 @@ type Record struct {
 	Local        invitation.LocalState // the caller's final state
 	LocalCode    invitation.LocalError // the caller's error code
 	Reason       invitation.Reason
-	// Unanswered means that the callee missed the call (docs/call-log.md).
+	// Unanswered means that the callee missed the call (docs/backends/call-log.md).
 	Unanswered bool
 	Sent       time.Time     // zero if the node that received the send was lost
 	Ring       time.Duration // 0 if it did not ring, and if Sent is zero

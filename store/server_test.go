@@ -128,7 +128,7 @@ func testFailover(t *testing.T, d database) {
 // runManual runs the line of the manual that has a text.
 func runManual(t *testing.T, d database, dir, text string) {
 	t.Helper()
-	manual, err := os.ReadFile("../docs/store.md")
+	manual, err := os.ReadFile("../docs/operators/store.md")
 	must(t, err)
 	line := regexp.MustCompile(`(?m)^.*` + text + `.*$`).Find(manual)
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)

@@ -1,8 +1,9 @@
 // Package engine runs actors on protoactor, independent of invitations. protoactor spawns each actor from Props,
 // delivers its messages, supervises it and stops it. The engine adds what is needed for millions of short-lived actors
 // that are addressed by a key: a directory of the live actors, one timing wheel for their deadlines, a small mailbox
-// and a worker pool. The Props plug the mailbox and the pool into protoactor. docs/adr/0005-protoactor-engine.md gives
-// the reasons, and explains why protoactor's cluster package is not used.
+// and a worker pool. The Props plug the mailbox and the pool into protoactor.
+// docs/contributors/adr/0005-protoactor-engine.md gives the reasons, and explains why protoactor's cluster package is
+// not used.
 //
 // # Usage
 //

@@ -24,8 +24,8 @@ type task interface{ run() }
 // and callers of help. Each of these looks for tasks before it goes idle. If an actor blocks one of them, a watchdog
 // wakes another worker.
 //
-// protoactor's own dispatcher starts a goroutine for each run of a mailbox; docs/adr/0005-protoactor-engine.md shows
-// what that costs.
+// protoactor's own dispatcher starts a goroutine for each run of a mailbox;
+// docs/contributors/adr/0005-protoactor-engine.md shows what that costs.
 type pool struct {
 	queue         taskQueue
 	backlog       int           // see Options.Backlog

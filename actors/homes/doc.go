@@ -1,7 +1,7 @@
 // Package homes runs the machines of packages home and directory on a node. Each home and each invitation is a
 // protoactor actor (see package engine) with one timer, and the node's part of the directory is a set of tables with
 // locks. It contains no part of the protocol: it passes inputs to the machines and carries out their effects. Design:
-// docs/adr/0015-homes.md.
+// docs/contributors/adr/0015-homes.md.
 //
 //	host := homes.New(homes.Options{Self: self, Network: network, System: system})
 //	host.SetView(view)                              // whenever the members change

@@ -1,6 +1,6 @@
 // Package directory records where the devices of a user are connected, and who is calling the user. Each member holds
 // the part for the shards that it owns. When a shard gets another owner, nothing is transferred. Instead homes register
-// again, and invitations repeat their offers. Design: docs/adr/0015-homes.md.
+// again, and invitations repeat their offers. Design: docs/contributors/adr/0015-homes.md.
 //
 // A [Table] is pure: time is an argument, and the messages to send are the result. It is not safe for concurrent use; a
 // host may split its part into several tables with a lock each.

@@ -42,5 +42,5 @@
 // Connections that are not from a peer are rejected, and each cause is logged once. Before the Hello a connection costs
 // one goroutine for at most [StreamConfig.Timeout]; the number of such connections is limited.
 //
-// docs/adr/0009-link.md explains why ringfleet does not use protoactor's remote package.
+// docs/contributors/adr/0009-link.md explains why ringfleet does not use protoactor's remote package.
 package link

@@ -17,5 +17,5 @@
 // for 3 members and ±70 % for 100. Evening it out further would move shards between members that stay.
 //
 // Names, not addresses: a restarted pod keeps its name, and so its shards, but gets a new address.
-// docs/adr/0008-placement.md compares protoactor's rendezvous and consistent hash rings.
+// docs/contributors/adr/0008-placement.md compares protoactor's rendezvous and consistent hash rings.
 package placement

@@ -98,7 +98,7 @@ func (c *checker) checkRelays(ctx context.Context) {
 	}
 	if !relays {
 		c.print("warn", "relay", "the node names no TURN server, so WebRTC fails between some networks: see "+
-			guide.Page("relay.md"))
+			guide.Page("operators/relay.md"))
 	}
 }
 

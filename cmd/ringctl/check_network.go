@@ -174,7 +174,7 @@ func (c *checker) checkWebSocket(ctx context.Context) (string, error) {
 	case http.StatusSwitchingProtocols:
 		return text, nil
 	case http.StatusUpgradeRequired:
-		advice = "a proxy drops the headers Upgrade and Connection: see " + guide.Page("load-balancers.md")
+		advice = "a proxy drops the headers Upgrade and Connection: see " + guide.Page("operators/load-balancers.md")
 	case http.StatusForbidden:
 		advice = "check the node's setting origins, and the rules of your proxy"
 	case http.StatusServiceUnavailable, http.StatusBadGateway:

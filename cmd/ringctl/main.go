@@ -1,7 +1,7 @@
 // Command ringctl is a phone for a terminal: it logs in as a user, calls, accepts, refuses and cancels, and prints the
 // state changes of both sides. `ringctl demo` rings from one user to another against a running node and prints the
-// handshake of both sides. Its other commands call the API for back ends and operators (docs/api.md): they look up,
-// send and cancel on behalf of users, end sessions, and drain nodes.
+// handshake of both sides. Its other commands call the API for back ends and operators (docs/backends/api.md): they
+// look up, send and cancel on behalf of users, end sessions, and drain nodes.
 package main
 
 import (

@@ -3,7 +3,7 @@
 //
 //	go run ./examples/push
 //
-// With --listen it runs only the back end, for a node of your own (docs/events.md), and prints the pushes:
+// With --listen it runs only the back end, for a node of your own (docs/backends/events.md), and prints the pushes:
 //
 //	go run ./examples/push --listen 127.0.0.1:8000 --secret-file webhook-secret
 //

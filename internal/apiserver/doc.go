@@ -1,5 +1,5 @@
 // Package apiserver serves the API for back ends and operators (messages/proto/ringfleet/api/v1/api.proto,
-// docs/api.md): as gRPC, as gRPC-Web and as HTTP with JSON, all from one handler.
+// docs/backends/api.md): as gRPC, as gRPC-Web and as HTTP with JSON, all from one handler.
 //
 //	server, err := apiserver.New(apiserver.Config{Backend: backend, Tokens: tokens})
 //	http.ListenAndServe("127.0.0.1:9091", server.Handler())

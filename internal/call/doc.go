@@ -1,6 +1,6 @@
 // Package call has the rules of a node for what follows an invitation: messages between the two devices, hang-up, a
 // device that is gone, and being busy meanwhile. It also relays messages between users without a call. The package is
-// pure, like package home. Design: docs/adr/0018-calls.md and docs/adr/0020-seats.md.
+// pure, like package home. Design: docs/contributors/adr/0018-calls.md and docs/contributors/adr/0020-seats.md.
 //
 //	device ⇄ Home ⇄ the other side's Home ⇄ its device
 //

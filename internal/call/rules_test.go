@@ -11,7 +11,7 @@ import (
 	"github.com/ringfleet/ringfleet/invitation/home"
 )
 
-// The tests are named after the rules of docs/adr/0018-calls.md.
+// The tests are named after the rules of docs/contributors/adr/0018-calls.md.
 
 const (
 	caller = invitation.Caller

@@ -13,7 +13,7 @@ import (
 	"github.com/ringfleet/ringfleet/invitation/facts"
 )
 
-// newHomes returns the host of the homes of this node's devices; see docs/adr/0015-homes.md.
+// newHomes returns the host of the homes of this node's devices; see docs/contributors/adr/0015-homes.md.
 func (n *Node) newHomes() *homes.Host {
 	options := homes.Options{
 		Self: n.self(), Network: network{n}, Session: n.config.Session, System: n.system, WallClock: n.config.WallClock,

@@ -15,7 +15,7 @@ import (
 // one because calls outlast their invitations.
 const legsPerInvitation = 4
 
-// callOptions connects the calls of this node's devices to its other parts; see docs/adr/0018-calls.md.
+// callOptions connects the calls of this node's devices to its other parts; see docs/contributors/adr/0018-calls.md.
 func (n *Node) callOptions() *homes.CallOptions {
 	limits := n.config.Session.WithDefaults()
 	options := &homes.CallOptions{

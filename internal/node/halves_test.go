@@ -16,8 +16,8 @@ import (
 
 // TestHalves cuts four nodes into two halves for 20 s, while users on all nodes call each other and accept at once.
 // Both halves go on serving, no call is accepted on one side only, and after the cut all calls are accepted again. With
-// -v the test prints the figures of docs/performance.md. The times are measured in a synctest bubble, so they do not
-// depend on the machine's speed.
+// -v the test prints the figures of docs/operators/performance.md. The times are measured in a synctest bubble, so they
+// do not depend on the machine's speed.
 func TestHalves(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {

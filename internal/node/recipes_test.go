@@ -11,8 +11,8 @@ import (
 	"github.com/ringfleet/ringfleet/messages/apipb"
 )
 
-// TestVoicemail follows docs/recipes.md: 20 s after the event "sent" the back end accepts for the callee. The cases are
-// that the callee's phone is ringing, is not connected, or has already answered.
+// TestVoicemail follows docs/apps/recipes.md: 20 s after the event "sent" the back end accepts for the callee. The
+// cases are that the callee's phone is ringing, is not connected, or has already answered.
 func TestVoicemail(t *testing.T) {
 	for name, c := range map[string]struct {
 		online bool

@@ -1,5 +1,5 @@
 // Package replica copies entries to other nodes, so that they survive the loss of a node. It is the one replication
-// mechanism of ringfleet (docs/adr/0017-replication.md).
+// mechanism of ringfleet (docs/contributors/adr/0017-replication.md).
 //
 // A [Table] is a map from keys to values, and each node has its own instance of it. [Config.Holders] names the nodes
 // that must have an entry. The table sends each change to these nodes in batches, and retries until they acknowledge

@@ -1,6 +1,6 @@
 // Package wire encodes the messages of package invitation as frames of the public client protocol
 // and decodes them: protobuf in binary or in its JSON mapping, one frame per WebSocket message
-// (docs/protocol.md). The gateway and the Go client share it.
+// (docs/clients/protocol.md). The gateway and the Go client share it.
 //
 //	frame, err := wire.DecodeUp(wire.Binary, data)           // node: what a device says
 //	buf, err = wire.EncodeDown(buf[:0], wire.Binary, frame)  // a node's frame
@@ -21,7 +21,7 @@
 //
 // The most frequent binary frames are encoded and decoded by code that vtprotobuf generates, all others by the protobuf
 // library (fast.go). JSON frames are encoded and decoded by the generated code of package clientjson, which leaves
-// unusual and malformed frames to protojson (docs/adr/0012-peer-codec.md).
+// unusual and malformed frames to protojson (docs/contributors/adr/0012-peer-codec.md).
 //
 // # Units
 //

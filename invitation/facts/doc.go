@@ -13,7 +13,7 @@
 //	first to see the stage  Deadlines
 //
 // [Message] carries facts between nodes. The machines that exchange them are in invitation/home and cluster/directory;
-// design: docs/adr/0015-homes.md.
+// design: docs/contributors/adr/0015-homes.md.
 //
 // [Facts] are values: copies share their slices, and no function changes a slice in place.
 package facts

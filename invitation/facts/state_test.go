@@ -6,8 +6,8 @@ import (
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
-// TestState checks the table of docs/adr/0015-homes.md, line by line. Each case also has the facts of all later lines,
-// to show that the first line that applies wins.
+// TestState checks the table of docs/contributors/adr/0015-homes.md, line by line. Each case also has the facts of all
+// later lines, to show that the first line that applies wins.
 func TestState(t *testing.T) {
 	accepts := Recipient{Name: phone, Seen: true, Reply: invitation.Accept}
 	ends := func(s invitation.RemoteState) Recipient {

@@ -1,6 +1,6 @@
 // Package home has the state machines of a node with connected devices: [Home], one for each device, and [Invitation],
 // one for each invitation that such a device has sent. They are pure; see package invitation. Design:
-// docs/adr/0015-homes.md.
+// docs/contributors/adr/0015-homes.md.
 //
 //	device ⇄ Home ⇄ Invitation ⇄ the recipients' homes ⇄ their devices
 //

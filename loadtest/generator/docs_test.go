@@ -8,9 +8,9 @@ import (
 	"testing"
 )
 
-// TestDocumentedCommands: the generator accepts the flags of each run in docs/loadtest.md.
+// TestDocumentedCommands: the generator accepts the flags of each run in docs/operators/loadtest.md.
 func TestDocumentedCommands(t *testing.T) {
-	page, err := os.ReadFile("../../docs/loadtest.md")
+	page, err := os.ReadFile("../../docs/operators/loadtest.md")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -12,7 +12,7 @@ import (
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
-// promiseRoster is the promise of docs/groups.md.
+// promiseRoster is the promise of docs/apps/groups.md.
 const promiseRoster judge.Promise = "one roster"
 
 // meet makes a call of two a group, in which each member adds the next one. All send numbered messages to all, and then

@@ -180,7 +180,7 @@ func parseJob(args []string, help io.Writer, j *job) (*Options, error) {
 	switch {
 	case errors.Is(err, flag.ErrHelp):
 		fmt.Fprint(help, strings.NewReplacer("LOADTEST", guide.Command("loadtest"), "SPEC", guide.Page("spec.md"), "PAGE",
-			guide.Page("loadtest.md")).Replace(usage))
+			guide.Page("operators/loadtest.md")).Replace(usage))
 		printFlags(f, help)
 		fmt.Fprintln(help, "\nScenarios, with their weights in the default mix:")
 		for _, s := range scenarios {

@@ -14,7 +14,7 @@ import (
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
-// The promises of docs/calls.md.
+// The promises of docs/apps/calls.md.
 const (
 	promiseEnd      judge.Promise = "one end"
 	promiseMessages judge.Promise = "messages in order"

@@ -5,8 +5,8 @@
 // source: ringfleet/api/v1/api.proto
 
 // The API for the servers of a platform and for operators: it reads invitations, users and the cluster, calls and
-// cancels for users, ends sessions and drains nodes. docs/api.md explains how to use it. It is served as gRPC, as
-// gRPC-Web, and as HTTP with JSON: POST a request's JSON to /ringfleet.api.v1.InvitationService/GetInvitation and so
+// cancels for users, ends sessions and drains nodes. docs/backends/api.md explains how to use it. It is served as gRPC,
+// as gRPC-Web, and as HTTP with JSON: POST a request's JSON to /ringfleet.api.v1.InvitationService/GetInvitation and so
 // on.
 //
 // Any node answers for the whole cluster. Every error has a gRPC code and an ErrorDetail.
@@ -403,7 +403,7 @@ type Invitation struct {
 	CalleeOffline bool `protobuf:"varint,18,opt,name=callee_offline,json=calleeOffline,proto3" json:"callee_offline,omitempty"`
 	// The name of the group call, which all its invitations share.
 	Group string `protobuf:"bytes,19,opt,name=group,proto3" json:"group,omitempty"`
-	// A UUID of version 4 for CallKit and others (docs/protocol.md). It cannot be passed in place of the id.
+	// A UUID of version 4 for CallKit and others (docs/clients/protocol.md). It cannot be passed in place of the id.
 	CallUuid string `protobuf:"bytes,20,opt,name=call_uuid,json=callUuid,proto3" json:"call_uuid,omitempty"`
 	// When a device of the callee first rang, in milliseconds since 1970. 0: none did, or that is not known there.
 	RangTimeMs uint64 `protobuf:"varint,21,opt,name=rang_time_ms,json=rangTimeMs,proto3" json:"rang_time_ms,omitempty"`
@@ -415,7 +415,7 @@ type Invitation struct {
 	CalleePicture string `protobuf:"bytes,25,opt,name=callee_picture,json=calleePicture,proto3" json:"callee_picture,omitempty"`
 	// The caller wants a video call.
 	Video bool `protobuf:"varint,26,opt,name=video,proto3" json:"video,omitempty"`
-	// With stage ENDED: the callee has missed the call (docs/call-log.md).
+	// With stage ENDED: the callee has missed the call (docs/backends/call-log.md).
 	Missed        bool `protobuf:"varint,27,opt,name=missed,proto3" json:"missed,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -4502,7 +4502,7 @@ type ListUserOutcomesRequest struct {
 	PageToken string `protobuf:"bytes,3,opt,name=page_token,json=pageToken,proto3" json:"page_token,omitempty"`
 	// A device of the user: return only the calls that this device has missed. Empty: all.
 	MissedBy string `protobuf:"bytes,4,opt,name=missed_by,json=missedBy,proto3" json:"missed_by,omitempty"`
-	// Only the calls that the user has missed (docs/call-log.md).
+	// Only the calls that the user has missed (docs/backends/call-log.md).
 	Unanswered    bool `protobuf:"varint,5,opt,name=unanswered,proto3" json:"unanswered,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

@@ -5,7 +5,7 @@
 // source: ringfleet/client/v1/client.proto
 
 // The public client protocol: the frames that a device and a node exchange over one WebSocket connection.
-// docs/protocol.md describes it; docs/spec.md is the contract behind it.
+// docs/clients/protocol.md describes it; docs/spec.md is the contract behind it.
 //
 // Every frame of a device is one ClientFrame, every frame of a node one ServerFrame, each in one
 // WebSocket message: binary protobuf with the subprotocol "ringfleet.v1.proto", protobuf's JSON

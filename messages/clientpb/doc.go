@@ -1,5 +1,5 @@
 // Package clientpb is the public client protocol in Go, generated from
-// messages/proto/ringfleet/client/v1/client.proto. docs/protocol.md says how the frames are used.
+// messages/proto/ringfleet/client/v1/client.proto. docs/clients/protocol.md says how the frames are used.
 //
 // Programs that are not clients of the protocol themselves do better with package client, and code
 // of this module with internal/wire, which turns frames into the types of package invitation: no

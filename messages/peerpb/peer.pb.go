@@ -4,7 +4,8 @@
 // 	protoc        (unknown)
 // source: ringfleet/peer/v1/peer.proto
 
-// The internal peer protocol: the messages that the nodes of a cluster exchange. docs/cluster.md describes it.
+// The internal peer protocol: the messages that the nodes of a cluster exchange. docs/operators/cluster.md describes
+// it.
 //
 // Every message may be lost, duplicated, reordered or late without harm. A node ignores fields that it does not know,
 // and counts and drops envelopes whose kind, or whose message, it does not know. This lets two versions work together.

@@ -1,4 +1,4 @@
-// The config plugin for Expo (docs/react-native.md). Its options are those of expo-callkit-telecom.
+// The config plugin for Expo (docs/apps/react-native.md). Its options are those of expo-callkit-telecom.
 const { mkdirSync, writeFileSync } = require("node:fs");
 const { createRequire } = require("node:module");
 const { basename, dirname, join, resolve } = require("node:path");

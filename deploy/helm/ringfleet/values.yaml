@@ -24,8 +24,8 @@ secrets:
 # More secrets to mount. For example, "turn: ringfleet-turn" mounts that secret as the folder /etc/ringfleet/turn.
 extraSecrets: {}
 
-# Any setting of docs/reference.md. A change restarts the pods one at a time. The pods' ports follow the addresses, and
-# their grace period follows shutdown-timeout. The settings *-advertise may contain $(POD_IP).
+# Any setting of docs/operators/reference.md. A change restarts the pods one at a time. The pods' ports follow the
+# addresses, and their grace period follows shutdown-timeout. The settings *-advertise may contain $(POD_IP).
 settings:
   client-address: ":8080"
   admin-address: ":9090"

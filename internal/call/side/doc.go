@@ -1,5 +1,5 @@
-// Package side has the rules of a device for calls and messages: docs/protocol-calls.md. Like package device it has no
-// clock and no goroutine. The Go SDK runs it, and so does the simulator.
+// Package side has the rules of a device for calls and messages: docs/clients/protocol-calls.md. Like package device it
+// has no clock and no goroutine. The Go SDK runs it, and so does the simulator.
 //
 // A [Device] has one [Leg] for each invitation that the app treats as a call. Each input takes a [Step], which has the
 // time and collects what the host must do.

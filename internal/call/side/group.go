@@ -8,7 +8,7 @@ import (
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
-// This file has the rules of docs/protocol-groups.md.
+// This file has the rules of docs/clients/protocol-groups.md.
 
 // group is what a leg keeps in addition if its call has more than two users.
 type group struct {

@@ -16,7 +16,7 @@ func TestInCheckout(t *testing.T) {
 			t.Errorf("%s is %q, %v", name, guide.Command(name), err)
 		}
 	}
-	if _, err := os.Stat(guide.Page("cluster.md")); err != nil {
+	if _, err := os.Stat(guide.Page("operators/cluster.md")); err != nil {
 		t.Error(err)
 	}
 }
@@ -26,8 +26,8 @@ func TestElsewhere(t *testing.T) {
 	if got := guide.Command("ringctl"); got != "ringctl" {
 		t.Errorf("%q", got)
 	}
-	if got := guide.Page("cluster.md"); !strings.HasPrefix(got, "https://") ||
-		!strings.HasSuffix(got, "/docs/cluster.md") {
+	if got := guide.Page("operators/cluster.md"); !strings.HasPrefix(got, "https://") ||
+		!strings.HasSuffix(got, "/docs/operators/cluster.md") {
 		t.Errorf("%q", got)
 	}
 }

@@ -153,7 +153,7 @@ func (c *clusterSettings) addresses() error {
 				"forge messages: "+
 				"give each node --peer-tls-cert-file, --peer-tls-key-file and --peer-tls-ca-file (%s), or, on a network of "+
 				"their own, "+
-				"--insecure-cluster", c.peer, guide.Page("cluster.md")))
+				"--insecure-cluster", c.peer, guide.Page("operators/cluster.md")))
 	}
 	return errors.Join(errs...)
 }

@@ -99,7 +99,7 @@ Settings:
 
 func help(program string) string {
 	return strings.NewReplacer("NODE", guide.Command(program), "RINGCTL", guide.Command("ringctl"), "CLUSTER",
-		guide.Page("cluster.md")).Replace(usage)
+		guide.Page("operators/cluster.md")).Replace(usage)
 }
 
 // register declares every setting.

@@ -24,15 +24,15 @@ func page(t *testing.T, name string) string {
 const foreign = " --api --content --data-urlencode --defaults --domain --from --host --insecure --key --listen " +
 	"--now --output --output-json --response --secret-file --storage --subjects --target --to --token --user "
 
-// TestDocumentedNames: each setting and metric in a page is in docs/reference.md, which is generated.
+// TestDocumentedNames: each setting and metric in a page is in docs/operators/reference.md, which is generated.
 func TestDocumentedNames(t *testing.T) {
-	reference := page(t, "reference.md")
+	reference := page(t, "operators/reference.md")
 	settingsOf := flag.NewFlagSet("node", flag.ContinueOnError)
 	new(settings).register(settingsOf)
 	for _, name := range []string{
-		"../README.md", "agora.md", "api.md", "cluster.md", "codes.md", "events.md", "go.md", "guarantees.md",
-		"javascript.md", "phones.md",
-		"protocol.md", "recipes.md", "relay.md", "spec.md", "start.md",
+		"../README.md", "apps/agora.md", "apps/go.md", "apps/javascript.md", "apps/phones.md", "apps/recipes.md",
+		"backends/api.md", "backends/events.md", "clients/protocol.md", "codes.md", "guarantees.md",
+		"operators/cluster.md", "operators/relay.md", "operators/start.md", "spec.md",
 	} {
 		text := page(t, name)
 		for _, m := range regexp.MustCompile("[ `(](--[a-z][a-z-]+)").FindAllStringSubmatch(text, -1) {
@@ -48,12 +48,12 @@ func TestDocumentedNames(t *testing.T) {
 	}
 }
 
-// TestDocumentedStatus compares docs/cluster.md with the fields of the status.
+// TestDocumentedStatus compares docs/operators/cluster.md with the fields of the status.
 func TestDocumentedStatus(t *testing.T) {
-	text := page(t, "cluster.md")
+	text := page(t, "operators/cluster.md")
 	for _, name := range fields(reflect.TypeFor[ringfleet.Status]()) {
 		if !regexp.MustCompile("[`.]" + name + "[`.]").MatchString(text) {
-			t.Errorf("docs/cluster.md has no field %s of the status", name)
+			t.Errorf("docs/operators/cluster.md has no field %s of the status", name)
 		}
 	}
 }

@@ -19,7 +19,7 @@ import (
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
-// eventSettings are the settings for events to back ends (docs/events.md).
+// eventSettings are the settings for events to back ends (docs/backends/events.md).
 type eventSettings struct {
 	urls        list
 	secretFile  string

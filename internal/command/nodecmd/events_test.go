@@ -73,16 +73,16 @@ func TestWrongEventSettings(t *testing.T) {
 	}
 }
 
-// TestEventsDocument compares docs/events.md with the kinds and fields of events.
+// TestEventsDocument compares docs/backends/events.md with the kinds and fields of events.
 func TestEventsDocument(t *testing.T) {
-	text := page(t, "events.md")
-	help := regexp.MustCompile("`--webhook-events KINDS`.*").FindString(page(t, "reference.md"))
+	text := page(t, "backends/events.md")
+	help := regexp.MustCompile("`--webhook-events KINDS`.*").FindString(page(t, "operators/reference.md"))
 	for _, kind := range allKinds {
 		if !strings.Contains(help, " "+kind.String()) {
 			t.Errorf("the help of webhook-events lacks %s", kind)
 		}
 		if !strings.Contains(text, "\n| `"+kind.String()+"` | ") {
-			t.Errorf("docs/events.md has no row for %s", kind)
+			t.Errorf("docs/backends/events.md has no row for %s", kind)
 		}
 	}
 	whole, err := json.Marshal(events.Message{Data: events.Data{
@@ -95,7 +95,7 @@ func TestEventsDocument(t *testing.T) {
 	}
 	for _, field := range regexp.MustCompile(`"(\w+)":`).FindAllStringSubmatch(string(whole), -1) {
 		if !regexp.MustCompile("[`\"]" + field[1] + "[`\"]").MatchString(text) {
-			t.Errorf("docs/events.md has no field %s", field[1])
+			t.Errorf("docs/backends/events.md has no field %s", field[1])
 		}
 	}
 	if len(allKinds) != invitation.EventKinds-1 {

@@ -278,7 +278,7 @@ func location(scheme string, address net.Addr) string {
 }
 
 // gcPercent is the default of GOGC. A node has many small actors, so collecting half as often costs little memory and
-// saves much CPU (docs/performance.md).
+// saves much CPU (docs/operators/performance.md).
 const gcPercent = 200
 
 // tuneMemory sets GOGC unless the environment does. It returns the values in use: GOGC in percent, -1 for off, and

@@ -15,7 +15,7 @@ import (
 	"github.com/ringfleet/ringfleet/internal/push/apps"
 )
 
-// pushSettings are the settings for push notifications (docs/push.md).
+// pushSettings are the settings for push notifications (docs/operators/push.md).
 type pushSettings struct {
 	file string
 }

@@ -27,7 +27,7 @@ import (
 	"github.com/ringfleet/ringfleet/relay"
 )
 
-var update = flag.Bool("update", false, "write docs/reference.md")
+var update = flag.Bool("update", false, "write docs/operators/reference.md")
 
 // settingsText precedes the table of settings.
 const settingsText = `# Reference: settings and metrics of a node
@@ -59,9 +59,10 @@ key or secret are ignored. For an HS256 secret, the node also accepts tokens tha
 |---|---|---|
 `
 
-// TestReference compares docs/reference.md with the settings and metrics in the code. With -update it writes the page.
+// TestReference compares docs/operators/reference.md with the settings and metrics in the code. With -update it writes
+// the page.
 func TestReference(t *testing.T) {
-	const page = "../../../docs/reference.md"
+	const page = "../../../docs/operators/reference.md"
 	var want bytes.Buffer
 	want.WriteString("<!-- Written by `go test ./internal/command/nodecmd -run Reference -update`. -->\n\n" +
 		strings.ReplaceAll(settingsText, "~", "`"))
@@ -78,7 +79,7 @@ func TestReference(t *testing.T) {
 	}
 	got, err := os.ReadFile(page)
 	if err != nil || !bytes.Equal(got, want.Bytes()) {
-		t.Errorf("docs/reference.md is outdated (%v): go test ./internal/command/nodecmd -run Reference -update", err)
+		t.Errorf("docs/operators/reference.md is outdated (%v): go test ./internal/command/nodecmd -run Reference -update", err)
 	}
 }
 

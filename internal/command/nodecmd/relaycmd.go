@@ -42,7 +42,7 @@ Settings:
 `
 
 func relayHelp(program string) string {
-	return fmt.Sprintf(relayUsage, guide.Command(program), guide.Page("relay.md"))
+	return fmt.Sprintf(relayUsage, guide.Command(program), guide.Page("operators/relay.md"))
 }
 
 // sharedWithRelay has the node's settings that ringfleet relay has too, besides the settings that begin with "relay-".

@@ -21,7 +21,7 @@ import (
 // defaultStore is the file of the store auto, in the working directory.
 const defaultStore = "ringfleet.db"
 
-// storeSettings are the settings for the database (docs/store.md).
+// storeSettings are the settings for the database (docs/operators/store.md).
 type storeSettings struct {
 	location string
 	warnings []string // about settings that are valid, but probably mistakes

@@ -148,7 +148,7 @@ SHA-256 fingerprint begins with % X.
 %sIf a phone does not connect, see %s
 
 Whoever has the link can call as any user. Ctrl-C stops the server.
-`, code, link, fingerprint(cert), others, guide.Page("phones.md#in-the-phones-browser"))
+`, code, link, fingerprint(cert), others, guide.Page("apps/phones.md#in-the-phones-browser"))
 	return err
 }
 

@@ -1,5 +1,5 @@
-// Package calllog answers a device's queries for missed and recent calls (docs/call-log.md). It joins the outcomes in
-// the nodes' memory, the stored history, and the marks of the calls that users have seen.
+// Package calllog answers a device's queries for missed and recent calls (docs/backends/call-log.md). It joins the
+// outcomes in the nodes' memory, the stored history, and the marks of the calls that users have seen.
 package calllog
 
 import (

@@ -89,7 +89,8 @@ func (s *scene) acceptByAPI(id string, missed bool) {
 	s.api("AnswerService/AcceptInvitation", `{"invitation_id":%q,"missed":%t}`, id, missed)
 }
 
-// TestWhatIsMissed has the rows of the table in docs/call-log.md. The row of crossing calls is in TestRecentCalls.
+// TestWhatIsMissed has the rows of the table in docs/backends/call-log.md. The row of crossing calls is in
+// TestRecentCalls.
 func TestWhatIsMissed(t *testing.T) {
 	underBothPolicies(t, map[string]func(*scene){
 		"canceled": func(s *scene) {

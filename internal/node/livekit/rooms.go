@@ -1,5 +1,5 @@
-// Package livekit gives each answered call a room on a LiveKit server (docs/livekit.md). It signs the members' tokens,
-// creates and deletes the rooms, and disconnects users who have no seat. No call waits for the server.
+// Package livekit gives each answered call a room on a LiveKit server (docs/operators/livekit.md). It signs the
+// members' tokens, creates and deletes the rooms, and disconnects users who have no seat. No call waits for the server.
 package livekit
 
 import (

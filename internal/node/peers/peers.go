@@ -1,7 +1,7 @@
 // Package peers is a node's part in its cluster. It finds the other nodes, joins them as soon as this node can serve,
 // carries messages to them, notices when this node is cut off from most of them, and leaves gracefully.
 //
-// docs/cluster.md describes the behavior for operators.
+// docs/operators/cluster.md describes the behavior for operators.
 package peers
 
 import (

@@ -1,5 +1,5 @@
 // Package pushes wakes the callee's devices with push notifications, and keeps their registrations. The node that has
-// an invitation sends its pushes (docs/adr/0019-push.md).
+// an invitation sends its pushes (docs/contributors/adr/0019-push.md).
 //
 // There are two kinds of actors. A [call] decides which devices get pushes for one invitation, and when. A [lane] is a
 // bounded queue in front of something slow: the store, or one server of one app's provider. Requests run in goroutines

@@ -51,8 +51,8 @@ var (
 	}
 )
 
-// ReadFile returns the checked apps of a YAML file, whose format is in docs/push.md. It also reads the key files.
-// Their names are relative to the folder of the file.
+// ReadFile returns the checked apps of a YAML file, whose format is in docs/operators/push.md. It also reads the key
+// files. Their names are relative to the folder of the file.
 func ReadFile(name string) ([]push.App, error) {
 	text, err := textfile.Read(name)
 	if err != nil {

@@ -128,7 +128,7 @@ func TestSandboxHasItsOwnQueue(t *testing.T) {
 }
 
 func TestManualsAppsFile(t *testing.T) {
-	page, err := os.ReadFile("../../../docs/push.md")
+	page, err := os.ReadFile("../../../docs/operators/push.md")
 	block := regexp.MustCompile("(?s)```yaml\n(apps:.*?)```").FindSubmatch(page)
 	if block == nil {
 		t.Fatalf("the manual has no apps file: %v", err)

@@ -7,7 +7,7 @@ import (
 )
 
 // Missed reports whether nobody has answered or declined the call for its callee. This is the only definition of a
-// missed call: lists, pushes, events and the history all use it. docs/call-log.md has the cases.
+// missed call: lists, pushes, events and the history all use it. docs/backends/call-log.md has the cases.
 func (o *Outcome) Missed() bool {
 	answered := o.CalleeDevice != "" || o.Replied ||
 		o.Reason == invitation.AnsweredElsewhere || o.Reason == invitation.RejectedElsewhere

@@ -1,6 +1,6 @@
 // Command chaostest makes calls as loadtest does, injects faults into real nodes meanwhile, and checks the promises P1
 // to P7 of docs/spec.md. It is the same as loadtest --chaos: see make chaos, make chaos-smoke, make hold, and
-// docs/loadtest.md.
+// docs/operators/loadtest.md.
 package main
 
 import (

@@ -7,8 +7,8 @@ import (
 	"github.com/ringfleet/ringfleet/push"
 )
 
-// This file plays each cell of the table "One call at a time" in docs/calls.md under both device policies. bob has the
-// tested SDK. carol is the other side of the call that he already has, and alice is the other side of the new call.
+// This file plays each cell of the table "One call at a time" in docs/apps/calls.md under both device policies. bob has
+// the tested SDK. carol is the other side of the call that he already has, and alice is the other side of the new call.
 
 // A deviceState is a row of the table.
 type deviceState string

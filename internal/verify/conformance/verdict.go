@@ -47,9 +47,9 @@ type message struct {
 	rejected, delivered bool
 }
 
-// verdict checks what clients have seen against the promises of docs/spec.md and docs/calls.md. It returns the first
-// few violations. If complete is true, every call must have ended on both sides. hadOutage reports whether a node was
-// missing, in which case the two sides may have different kinds of outcome.
+// verdict checks what clients have seen against the promises of docs/spec.md and docs/apps/calls.md. It returns the
+// first few violations. If complete is true, every call must have ended on both sides. hadOutage reports whether a node
+// was missing, in which case the two sides may have different kinds of outcome.
 func verdict(histories []history, complete bool, hadOutage func(period) bool) error {
 	var (
 		faults []error

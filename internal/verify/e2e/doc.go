@@ -8,8 +8,8 @@
 // tested exactly and at their real length. Tests that depend on the kernel (readers that stop, abandoned connections)
 // run over loopback.
 //
-// The files security_*_test.go check the guards of docs/security.md, and run phones that act at random. Package
-// testnode starts the nodes.
+// The files security_*_test.go check the guards of docs/operators/security.md, and run phones that act at random.
+// Package testnode starts the nodes.
 //
 // Some tests need a device that misbehaves, which the SDK never does. They use a test device that speaks the protocol
 // itself, and that the test can silence.

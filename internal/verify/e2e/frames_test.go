@@ -86,7 +86,7 @@ func strip(object map[string]any) {
 	}
 }
 
-// documented returns the text block of docs/protocol.md that follows the marker <!-- name -->.
+// documented returns the text block of docs/clients/protocol.md that follows the marker <!-- name -->.
 func documented(t *testing.T, name string) []string {
 	t.Helper()
 	text, err := os.ReadFile(protocolPage)
@@ -97,7 +97,7 @@ func documented(t *testing.T, name string) []string {
 	_, after, open := strings.Cut(after, "```text\n")
 	block, _, closed := strings.Cut(after, "\n```")
 	if !found || !open || !closed {
-		t.Fatalf("docs/protocol.md has no block after <!-- %s -->", name)
+		t.Fatalf("docs/clients/protocol.md has no block after <!-- %s -->", name)
 	}
 	return strings.Split(block, "\n")
 }
@@ -105,8 +105,8 @@ func documented(t *testing.T, name string) []string {
 // spoken matches a line of a conversation: who, the direction, the frame.
 var spoken = regexp.MustCompile(`^(\w*) ?([<>]) (\{.*)$`)
 
-// TestDocumentedCall replays the call that docs/protocol.md shows frame by frame against a real node. It sends the
-// client's frames verbatim, and compares the node's frames.
+// TestDocumentedCall replays the call that docs/clients/protocol.md shows frame by frame against a real node. It sends
+// the client's frames verbatim, and compares the node's frames.
 func TestDocumentedCall(t *testing.T) {
 	lines := documented(t, "played: call")
 	bubble(t, ringfleet.Config{Authenticator: auth.Development{}}, func(w *world) {

@@ -16,13 +16,13 @@ import (
 	"github.com/ringfleet/ringfleet/invitation/session"
 )
 
-var update = flag.Bool("update", false, "write the table of limits in docs/protocol.md")
+var update = flag.Bool("update", false, "write the table of limits in docs/clients/protocol.md")
 
-var protocolPage = filepath.Join("..", "..", "..", "docs", "protocol.md")
+var protocolPage = filepath.Join("..", "..", "..", "docs", "clients", "protocol.md")
 
 const updateLimits = "go test ./internal/verify/e2e -run DocumentedLimits -update"
 
-// TestDocumentedLimits compares the table of limits in docs/protocol.md with the table that the code generates.
+// TestDocumentedLimits compares the table of limits in docs/clients/protocol.md with the table that the code generates.
 func TestDocumentedLimits(t *testing.T) {
 	page, err := os.ReadFile(protocolPage)
 	if err != nil {
@@ -33,13 +33,13 @@ func TestDocumentedLimits(t *testing.T) {
 	want := []byte(marker + limitsTable())
 	switch got := table.Find(page); {
 	case got == nil:
-		t.Fatalf("docs/protocol.md lacks the line %s", marker)
+		t.Fatalf("docs/clients/protocol.md lacks the line %s", marker)
 	case *update:
 		if err := os.WriteFile(protocolPage, table.ReplaceAllLiteral(page, want), 0o644); err != nil {
 			t.Fatal(err)
 		}
 	case string(got) != string(want):
-		t.Errorf("the limits in docs/protocol.md differ from the code: run %s", updateLimits)
+		t.Errorf("the limits in docs/clients/protocol.md differ from the code: run %s", updateLimits)
 	}
 }
 
@@ -76,7 +76,7 @@ func limitsTable() string {
 	return table.String()
 }
 
-// TestDocumentedProtocolNames: docs/protocol.md has each name that the author of a client needs.
+// TestDocumentedProtocolNames: docs/clients/protocol.md has each name that the author of a client needs.
 func TestDocumentedProtocolNames(t *testing.T) {
 	page, err := os.ReadFile(protocolPage)
 	if err != nil {
@@ -93,7 +93,7 @@ func TestDocumentedProtocolNames(t *testing.T) {
 	}
 	for _, name := range names {
 		if !strings.Contains(string(page), name) {
-			t.Errorf("docs/protocol.md does not name %s", name)
+			t.Errorf("docs/clients/protocol.md does not name %s", name)
 		}
 	}
 }

@@ -13,7 +13,7 @@ import (
 	"github.com/ringfleet/ringfleet/events"
 )
 
-// The code of docs/events.md. TestGoBlocks in internal/verify/repocheck compares the two.
+// The code of docs/backends/events.md. TestGoBlocks in internal/verify/repocheck compares the two.
 
 var secrets = []events.Secret{events.Secret("the secret of this example")}
 

@@ -10,7 +10,7 @@ import (
 	"github.com/ringfleet/ringfleet/gateway/auth"
 )
 
-// The code of docs/recipes.md. TestGoBlocks in internal/verify/repocheck compares the two.
+// The code of docs/apps/recipes.md. TestGoBlocks in internal/verify/repocheck compares the two.
 func Example_recipesPage() {
 	ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
 	defer cancel()

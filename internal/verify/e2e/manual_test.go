@@ -13,7 +13,7 @@ import (
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
-// The code of docs/go.md. TestGoBlocks in internal/verify/repocheck compares the two.
+// The code of docs/apps/go.md. TestGoBlocks in internal/verify/repocheck compares the two.
 //
 //nolint:gocritic // as short as the page has it
 func Example_goPage() {

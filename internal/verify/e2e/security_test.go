@@ -23,8 +23,8 @@ import (
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
-// These tests check the list in docs/security.md over sockets, with a node that authenticates. Each misuse gets the
-// documented code, and the node works as before.
+// These tests check the list in docs/operators/security.md over sockets, with a node that authenticates. Each misuse
+// gets the documented code, and the node works as before.
 
 // TestForgedLogins logs in with every kind of invalid token, and gets UNAUTHORIZED.
 func TestForgedLogins(t *testing.T) {

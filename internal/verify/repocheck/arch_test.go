@@ -8,9 +8,9 @@ import (
 	"testing"
 )
 
-// The import rules of this repository say which packages may import which, and why (docs/adr/0001-pure-core.md). The
-// tests read the imports from the source files instead of running the go command, so that Go's test cache sees every
-// file that a result depends on.
+// The import rules of this repository say which packages may import which, and why
+// (docs/contributors/adr/0001-pure-core.md). The tests read the imports from the source files instead of running the go
+// command, so that Go's test cache sees every file that a result depends on.
 
 // A rule applies to the files of some packages, except their tests. A package is written as a path from the root of the
 // repository, "./gateway"; the root is "."; "/..." adds the packages below. "std" is the standard library, "others" all

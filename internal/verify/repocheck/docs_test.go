@@ -37,10 +37,10 @@ func moduleOf(required []string, imported string) string {
 	return best
 }
 
-// dependencyLine matches the module in the first cell of a row in docs/dependencies.md.
+// dependencyLine matches the module in the first cell of a row in docs/contributors/dependencies.md.
 var dependencyLine = regexp.MustCompile("(?m)^\\| `([^`]+)` \\|")
 
-// TestDependencies compares docs/dependencies.md with what the code imports and the tools that are
+// TestDependencies compares docs/contributors/dependencies.md with what the code imports and the tools that are
 // pinned: each direct dependency has a line, and each line is a direct dependency.
 func TestDependencies(t *testing.T) {
 	used := map[string]bool{}
@@ -62,17 +62,17 @@ func TestDependencies(t *testing.T) {
 		used[m] = true
 	}
 	documented := map[string]bool{}
-	for _, row := range dependencyLine.FindAllStringSubmatch(read(t, filepath.Join("docs", "dependencies.md")), -1) {
+	for _, row := range dependencyLine.FindAllStringSubmatch(read(t, filepath.Join("docs", "contributors", "dependencies.md")), -1) {
 		documented[row[1]] = true
 	}
 	for m := range used {
 		if !documented[m] {
-			t.Errorf("docs/dependencies.md has no line for `%s`: say why it and not the next best", m)
+			t.Errorf("docs/contributors/dependencies.md has no line for `%s`: say why it and not the next best", m)
 		}
 	}
 	for m := range documented {
 		if !used[m] {
-			t.Errorf("docs/dependencies.md has a line for %s, which nothing uses", m)
+			t.Errorf("docs/contributors/dependencies.md has a line for %s, which nothing uses", m)
 		}
 	}
 }
@@ -99,18 +99,18 @@ func tools(t *testing.T) []string {
 	return list
 }
 
-// TestDecisionsAreListed compares docs/adr with its index.
+// TestDecisionsAreListed compares docs/contributors/adr with its index.
 func TestDecisionsAreListed(t *testing.T) {
 	atRoot(t)
-	index := read(t, filepath.Join("docs", "adr", "README.md"))
-	files, err := filepath.Glob(filepath.Join("docs", "adr", "[0-9]*.md"))
+	index := read(t, filepath.Join("docs", "contributors", "adr", "README.md"))
+	files, err := filepath.Glob(filepath.Join("docs", "contributors", "adr", "[0-9]*.md"))
 	if err != nil || len(files) == 0 {
 		t.Fatalf("no decisions found: %v", err)
 	}
 	for _, name := range files {
 		base := filepath.Base(name)
 		if !strings.Contains(index, "]("+base+")") {
-			t.Errorf("docs/adr/README.md does not list %s", base)
+			t.Errorf("docs/contributors/adr/README.md does not list %s", base)
 		}
 	}
 }

@@ -5,6 +5,7 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 )
@@ -15,9 +16,9 @@ var goBlock = regexp.MustCompile("(?s)```go\n(.*?)```")
 func TestGoBlocks(t *testing.T) {
 	for page, example := range map[string]string{
 		"README.md":       "internal/verify/e2e/manual_readme_test.go",
-		"docs/go.md":      "internal/verify/e2e/manual_test.go",
-		"docs/recipes.md": "internal/verify/e2e/manual_recipes_test.go",
-		"docs/events.md":  "internal/verify/e2e/manual_events_test.go",
+		"docs/apps/go.md":      "internal/verify/e2e/manual_test.go",
+		"docs/apps/recipes.md": "internal/verify/e2e/manual_recipes_test.go",
+		"docs/backends/events.md":  "internal/verify/e2e/manual_events_test.go",
 	} {
 		blocks := goBlock.FindAllStringSubmatch(read(t, page), -1)
 		if len(blocks) == 0 {
@@ -45,9 +46,9 @@ var (
 // check, which runs the program on that SDK's page. A snippet for such an SDK must be a part of that program.
 func TestReadmeSnippets(t *testing.T) {
 	programs := map[string]struct{ page, heading string }{
-		"swift":  {"docs/swift.md", "## Ring in 15 lines"},
-		"kotlin": {"docs/kotlin.md", "## Ring"},
-		"dart":   {"docs/dart.md", "## Ring"},
+		"swift":  {"docs/apps/swift.md", "## Ring in 15 lines"},
+		"kotlin": {"docs/apps/kotlin.md", "## Ring"},
+		"dart":   {"docs/apps/dart.md", "## Ring"},
 	}
 	for _, block := range codeBlock.FindAllStringSubmatch(read(t, "README.md"), -1) {
 		language, snippet := block[1], indentation.ReplaceAllString(block[2], "")
@@ -69,13 +70,27 @@ func TestReadmeSnippets(t *testing.T) {
 	}
 }
 
-// TestManualIndex checks that the index of the manual links to every page.
+// printedPages are addresses that older versions print in messages. Each holds only a link to the page.
+var printedPages = []string{
+	"cluster.md", "load-balancers.md", "loadtest.md", "phones.md", "push.md", "reference.md", "relay.md", "security.md",
+	"server.md",
+}
+
+// TestManualIndex checks that the index of the manual links to every page, and that printed addresses stay valid.
 func TestManualIndex(t *testing.T) {
 	index := read(t, "docs/README.md")
 	for _, name := range documents(t) {
-		folder, page := filepath.Split(name)
-		if filepath.Clean(folder) == "docs" && page != "README.md" && !strings.Contains(index, "]("+page) {
+		page, inManual := strings.CutPrefix(filepath.ToSlash(name), "docs/")
+		if !inManual || page == "README.md" || strings.Contains(page, "/adr/") || slices.Contains(printedPages, page) {
+			continue
+		}
+		if !strings.Contains(index, "]("+page) {
 			t.Errorf("docs/README.md does not link to %s", page)
+		}
+	}
+	for _, page := range printedPages {
+		if !strings.Contains(read(t, "docs/"+page), "/"+page+")") {
+			t.Errorf("docs/%s does not link to the page", page)
 		}
 	}
 }
@@ -83,8 +98,8 @@ func TestManualIndex(t *testing.T) {
 // TestBalancerConfigurations: the manual shows the files that the tests of real nodes use.
 func TestBalancerConfigurations(t *testing.T) {
 	for _, file := range []string{"deploy/nginx/nginx.conf", "deploy/haproxy/haproxy.cfg"} {
-		if !strings.Contains(read(t, "docs/load-balancers.md"), "\n"+read(t, file)+"```") {
-			t.Errorf("docs/load-balancers.md does not show %s as it is", file)
+		if !strings.Contains(read(t, "docs/operators/load-balancers.md"), "\n"+read(t, file)+"```") {
+			t.Errorf("docs/operators/load-balancers.md does not show %s as it is", file)
 		}
 	}
 }
@@ -92,13 +107,13 @@ func TestBalancerConfigurations(t *testing.T) {
 // TestReceivers: the manual shows the programs that `make receivers-test` runs.
 func TestReceivers(t *testing.T) {
 	for _, file := range []string{"express.mjs", "fastify.mjs", "receiver.py"} {
-		if !strings.Contains(read(t, "docs/receivers.md"), "\n"+read(t, "examples/receivers/"+file)+"```") {
-			t.Errorf("docs/receivers.md does not show examples/receivers/%s as it is", file)
+		if !strings.Contains(read(t, "docs/backends/receivers.md"), "\n"+read(t, "examples/receivers/"+file)+"```") {
+			t.Errorf("docs/backends/receivers.md does not show examples/receivers/%s as it is", file)
 		}
 	}
 	for _, file := range []string{"backend.mts", "backend.py", "ring.py"} {
-		if !strings.Contains(read(t, "docs/backends.md"), "\n"+read(t, "examples/backends/"+file)+"```") {
-			t.Errorf("docs/backends.md does not show examples/backends/%s as it is", file)
+		if !strings.Contains(read(t, "docs/backends/backends.md"), "\n"+read(t, "examples/backends/"+file)+"```") {
+			t.Errorf("docs/backends/backends.md does not show examples/backends/%s as it is", file)
 		}
 	}
 }
@@ -140,7 +155,7 @@ func TestQuotedMessages(t *testing.T) {
 			}
 		}
 	}
-	for _, name := range []string{"docs/cluster.md", "docs/operations.md"} {
+	for _, name := range []string{"docs/operators/cluster.md", "docs/operations.md"} {
 		for _, m := range quotedMessage.FindAllStringSubmatch(read(t, name), -1) {
 			if !notOurMessage.MatchString(m[1]) && !strings.Contains(literals.String(), m[1]) {
 				t.Errorf("%s quotes %q, which no message contains", name, m[1])

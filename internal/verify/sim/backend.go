@@ -112,7 +112,8 @@ func (l *ledger) last() ending {
 	return l.endings[len(l.endings)-1]
 }
 
-// kept returns the event that a back end keeps by the rule of docs/events.md: the last of the strongest events.
+// kept returns the event that a back end keeps by the rule of docs/backends/events.md: the last of the strongest
+// events.
 func (l *ledger) kept() (kept ending) {
 	for _, e := range l.endings {
 		if e.strength() >= kept.strength() {

@@ -1,4 +1,4 @@
-// Package sim simulates clusters of homes (docs/adr/0015-homes.md): nodes with the state machines of
+// Package sim simulates clusters of homes (docs/contributors/adr/0015-homes.md): nodes with the state machines of
 // invitation/home and cluster/directory, phones that connect to them, and the messages and faults between them.
 // Everything is drawn from one seed, so that a run can be repeated.
 //

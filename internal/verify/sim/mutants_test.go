@@ -10,8 +10,8 @@ import (
 	"github.com/ringfleet/ringfleet/invitation/home"
 )
 
-// mutants are worlds without one of the rules of docs/adr/0015-homes.md. Each mutant must fail for one of a limited
-// number of seeds, and the same world must pass when the rule is intact.
+// mutants are worlds without one of the rules of docs/contributors/adr/0015-homes.md. Each mutant must fail for one of
+// a limited number of seeds, and the same world must pass when the rule is intact.
 var mutants = []struct {
 	without string
 	scene   func(*World) // what happens; nil: anything, as in TestWorlds

@@ -595,7 +595,8 @@ func saysWhatPhoneSaid(sync *facts.Sync) bool {
 	return sync.Facts.State().Stage == invitation.Confirmed
 }
 
-// TestCost checks that an accepted call takes as many messages between nodes as docs/adr/0015-homes.md says.
+// TestCost checks that an accepted call takes as many messages between nodes as docs/contributors/adr/0015-homes.md
+// says.
 func TestCost(t *testing.T) {
 	for _, c := range []struct {
 		nodes, devices int

@@ -11,8 +11,8 @@ import (
 	"github.com/ringfleet/ringfleet/invitation/facts"
 )
 
-// This file checks what apps and the back end receive against the promises of docs/calls.md. talk_audit.go checks the
-// deadlines.
+// This file checks what apps and the back end receive against the promises of docs/apps/calls.md. talk_audit.go checks
+// the deadlines.
 
 // The kinds of failure of calls.
 const (

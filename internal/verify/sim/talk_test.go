@@ -48,8 +48,9 @@ func changedBusy(by time.Duration) Mutant {
 	}}
 }
 
-// talkMutants are worlds without one of the rules of docs/adr/0018-calls.md and docs/protocol-calls.md, with the
-// failure that must follow. The search begins at a seed that is known to produce that failure.
+// talkMutants are worlds without one of the rules of docs/contributors/adr/0018-calls.md and
+// docs/clients/protocol-calls.md, with the failure that must follow. The search begins at a seed that is known to
+// produce that failure.
 var talkMutants = []struct {
 	without string
 	want    Kind

@@ -11,8 +11,9 @@ import (
 	"github.com/ringfleet/ringfleet/invitation/facts"
 )
 
-// The files talk_*.go add what follows the accept: legs, messages, hang-ups and busy (docs/adr/0018-calls.md). In this
-// package the type call stands for an invitation, so what follows the accept is named a talk. A leg is named a part.
+// The files talk_*.go add what follows the accept: legs, messages, hang-ups and busy
+// (docs/contributors/adr/0018-calls.md). In this package the type call stands for an invitation, so what follows the
+// accept is named a talk. A leg is named a part.
 
 // talks is the additional state of a world with calls. A nil *talks records nothing.
 type talks struct {

@@ -24,7 +24,7 @@
 // wraps cluster.ErrUnknown for messages that only a newer version can have sent.
 //
 // Messages of KindHome and KindReplicas are encoded and decoded by code that vtprotobuf generates, all others by the protobuf
-// library (fast.go, docs/adr/0012-peer-codec.md).
+// library (fast.go, docs/contributors/adr/0012-peer-codec.md).
 //
 // All functions are safe for concurrent use, and keep no reference to their arguments.
 package peerwire

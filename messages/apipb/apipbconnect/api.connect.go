@@ -3,8 +3,8 @@
 // Source: ringfleet/api/v1/api.proto
 
 // The API for the servers of a platform and for operators: it reads invitations, users and the cluster, calls and
-// cancels for users, ends sessions and drains nodes. docs/api.md explains how to use it. It is served as gRPC, as
-// gRPC-Web, and as HTTP with JSON: POST a request's JSON to /ringfleet.api.v1.InvitationService/GetInvitation and so
+// cancels for users, ends sessions and drains nodes. docs/backends/api.md explains how to use it. It is served as gRPC,
+// as gRPC-Web, and as HTTP with JSON: POST a request's JSON to /ringfleet.api.v1.InvitationService/GetInvitation and so
 // on.
 //
 // Any node answers for the whole cluster. Every error has a gRPC code and an ErrorDetail.

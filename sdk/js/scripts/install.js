@@ -1,7 +1,7 @@
 /**
  * Installs the package in an empty folder, checks its types there, and makes a call with it on a real node.
  *
- *   node scripts/install.js         with the command of docs/javascript.md, from the last commit
+ *   node scripts/install.js         with the command of docs/apps/javascript.md, from the last commit
  *   node scripts/install.js FILE    from a packed file
  */
 
@@ -32,12 +32,12 @@ function gitUrl() {
   return `git+${pathToFileURL(join(folder, "ringfleet.git"))}`;
 }
 
-/** Returns the words of the install command in docs/javascript.md, with another source in place of GitHub. */
+/** Returns the words of the install command in docs/apps/javascript.md, with another source in place of GitHub. */
 function installCommand(source) {
-  const page = readFileSync(join(repository, "docs/javascript.md"), "utf8");
+  const page = readFileSync(join(repository, "docs/apps/javascript.md"), "utf8");
   const words = /^## Install$.*?^```sh\n(.*?)\n```/ms.exec(page)[1].split(" ");
   const { url } = JSON.parse(readFileSync(join(root, "package.json"), "utf8")).repository;
-  if (!words.includes(url)) throw new Error(`docs/javascript.md does not install ${url}`);
+  if (!words.includes(url)) throw new Error(`docs/apps/javascript.md does not install ${url}`);
   return words.map((word) => (word === url ? source : word));
 }
 

@@ -27,7 +27,7 @@ try {
 
   cpSync(join(root, "test/consumer"), folder, { recursive: true });
   run(folder, "npm", "install", "--silent", "--no-audit", "--no-fund");
-  for (const page of ["javascript.md", "agora.md", "video.md", "web-element.md"]) {
+  for (const page of ["apps/javascript.md", "apps/agora.md", "apps/video.md", "apps/web-element.md"]) {
     for (const [file] of readFileSync(join(root, "../../docs", page), "utf8").matchAll(/\bdist\/[\w./]+\w/g))
       if (!existsSync(join(folder, "node_modules/ringfleet", file)))
         throw new Error(`docs/${page} names ${file}, which is not in the package`);

@@ -1,5 +1,5 @@
 /**
- * Connects a call to its room on a LiveKit server (docs/livekit.md).
+ * Connects a call to its room on a LiveKit server (docs/operators/livekit.md).
  *
  * @module
  */

@@ -1,5 +1,5 @@
 /**
- * Makes a React Native app a phone: the system's call screen, pushes, audio and video (docs/react-native.md).
+ * Makes a React Native app a phone: the system's call screen, pushes, audio and video (docs/apps/react-native.md).
  *
  * @module
  */

@@ -1,5 +1,5 @@
 /**
- * The service worker's part of Web Push: it rings while no page is open (docs/push-apps.md).
+ * The service worker's part of Web Push: it rings while no page is open (docs/apps/push-apps.md).
  *
  * @module
  */

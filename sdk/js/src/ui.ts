@@ -1,5 +1,5 @@
 /**
- * Defines the element `<ringfleet-call>`, a complete call screen (docs/web-element.md).
+ * Defines the element `<ringfleet-call>`, a complete call screen (docs/apps/web-element.md).
  *
  * @module
  */

@@ -1,5 +1,5 @@
 /**
- * The page's part of Web Push (docs/push-apps.md). The service worker's part is in service-worker.ts.
+ * The page's part of Web Push (docs/apps/push-apps.md). The service worker's part is in service-worker.ts.
  *
  * @module
  */

@@ -1,4 +1,7 @@
-/** The commands and programs of docs/backends.md, with a real node. `make receivers-test` provides Python's packages. */
+/**
+ * The commands and programs of docs/backends/backends.md, with a real node. `make receivers-test` provides Python's
+ * packages.
+ */
 
 import assert from "node:assert/strict";
 import { execFile } from "node:child_process";
@@ -13,7 +16,7 @@ import { logout, phone, until } from "./phone.js";
 import { appFolder, root, startProgram } from "./programs.js";
 
 const folder = appFolder();
-const page = readFileSync(join(root, "docs/backends.md"), "utf8");
+const page = readFileSync(join(root, "docs/backends/backends.md"), "utf8");
 
 /** Returns the block of commands that has the word. */
 const commands = (word: string) =>

@@ -1,4 +1,7 @@
-/** The commands of "By hand" in docs/protocol.md. A test in internal/verify/e2e compares every field of its frames. */
+/**
+ * The commands of "By hand" in docs/clients/protocol.md. A test in internal/verify/e2e compares every field of its
+ * frames.
+ */
 
 import assert from "node:assert/strict";
 import { spawn } from "node:child_process";
@@ -10,7 +13,7 @@ import { TestNode } from "./node.js";
 import { until } from "./phone.js";
 import { root } from "./programs.js";
 
-const page = readFileSync(join(root, "docs/protocol.md"), "utf8");
+const page = readFileSync(join(root, "docs/clients/protocol.md"), "utf8");
 const argumentsOf = (command: string) => new RegExp(`^${command} (.*)`, "m").exec(page)![1]!.split(" ");
 
 // wscat drops what is typed before it has connected, and it reports the connection only to a terminal.

@@ -202,7 +202,7 @@ test("a decline is sent whatever its text is", async () => {
   );
 });
 
-test("an invitation has the UUID of docs/protocol.md", async () => {
+test("an invitation has the UUID of docs/clients/protocol.md", async () => {
   const { client, login } = world();
   const socket = await login();
   client.on("change", () => undefined);

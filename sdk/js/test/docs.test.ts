@@ -25,15 +25,15 @@ import { talker } from "./talker.js";
 
 const root = fileURLToPath(new URL("../../../..", import.meta.url));
 const pages = [
-  "docs/javascript.md",
-  "docs/calls.md",
-  "docs/long-calls.md",
-  "docs/groups.md",
-  "docs/livekit.md",
-  "docs/agora.md",
-  "docs/recipes.md",
-  "docs/video.md",
-  "docs/web-element.md",
+  "docs/apps/javascript.md",
+  "docs/apps/calls.md",
+  "docs/apps/long-calls.md",
+  "docs/apps/groups.md",
+  "docs/operators/livekit.md",
+  "docs/apps/agora.md",
+  "docs/apps/recipes.md",
+  "docs/apps/video.md",
+  "docs/apps/web-element.md",
   "sdk/js/README.md",
   "README.md",
 ];
@@ -134,11 +134,11 @@ test("the call of README.md is accepted", async () => {
   await Promise.all(clients.map((client) => client.logout()));
 });
 
-test("the call of docs/calls.md is answered, has messages, and ends", async () => {
+test("the call of docs/apps/calls.md is answered, has messages, and ends", async () => {
   const bob = await talker(node, "bob");
   const toasts: string[] = [];
   let alice!: Client;
-  await run(blocks("docs/calls.md", "ts")[0]!, {
+  await run(blocks("docs/apps/calls.md", "ts")[0]!, {
     Client: function (_url: string, options: ClientOptions) {
       return (alice = new Client(node.url, { ...options, WebSocket }));
     },
@@ -153,13 +153,13 @@ test("the call of docs/calls.md is answered, has messages, and ends", async () =
   await Promise.all([alice.logout(), logout(bob)]);
 });
 
-test("the call of docs/agora.md rings, and answers", async () => {
+test("the call of docs/apps/agora.md rings, and answers", async () => {
   const bob = phone(node, "bob");
   bob.client.on("invitation", (call) => void call.accept());
   await bob.client.login();
   const rooms: string[] = [];
   let alice!: RtmClient;
-  await run(blocks("docs/agora.md", "ts")[0]!, {
+  await run(blocks("docs/apps/agora.md", "ts")[0]!, {
     AgoraRTM: { createInstance: () => (alice = createInstance(node.url, { WebSocket })) },
     showRinging: (invitation: { accept(): void }) => {
       invitation.accept();
@@ -173,11 +173,11 @@ test("the call of docs/agora.md rings, and answers", async () => {
   await Promise.all([alice.logout(), logout(bob)]);
 });
 
-test("the file of docs/agora.md stands in for agora-rtm-sdk, and an app keeps its app id", async () => {
+test("the file of docs/apps/agora.md stands in for agora-rtm-sdk, and an app keeps its app id", async () => {
   const file = join(folder, "ringfleet.js");
   writeFileSync(
     file,
-    blocks("docs/agora.md", "js").find((code) => code.startsWith("// src/ringfleet.js"))!,
+    blocks("docs/apps/agora.md", "js").find((code) => code.startsWith("// src/ringfleet.js"))!,
   );
   const app = `
     import AgoraRTM from "agora-rtm-sdk";
@@ -196,10 +196,10 @@ test("the file of docs/agora.md stands in for agora-rtm-sdk, and an app keeps it
   assert.ok(bundle.default);
 });
 
-/** The blocks of docs/javascript.md that no test has taken. */
-const untaken = blocksOf("docs/javascript.md");
+/** The blocks of docs/apps/javascript.md that no test has taken. */
+const untaken = blocksOf("docs/apps/javascript.md");
 
-/** Declares a test that takes the next blocks below a heading of docs/javascript.md, one for each language. */
+/** Declares a test that takes the next blocks below a heading of docs/apps/javascript.md, one for each language. */
 function testBlocks<const Languages extends string[]>(
   heading: string,
   languages: Languages,
@@ -209,7 +209,7 @@ function testBlocks<const Languages extends string[]>(
     const i = untaken.findIndex((block) => block.heading === heading && block.language === language);
     return i < 0 ? undefined : untaken.splice(i, 1)[0]!.code;
   });
-  test(`docs/javascript.md: ${heading}`, async (t) => {
+  test(`docs/apps/javascript.md: ${heading}`, async (t) => {
     assert.ok(!code.includes(undefined), `the section must have blocks in ${languages.join(", ")}`);
     await body(t, ...(code as { [I in keyof Languages]: string }));
   });
@@ -374,7 +374,7 @@ testBlocks("Tokens from your server", ["sh", "js", "ts"], async (t, commands, se
   await logout(listed);
 });
 
-test("each block of docs/javascript.md has a test", () => {
+test("each block of docs/apps/javascript.md has a test", () => {
   assert.deepEqual(untaken, []);
 });
 
@@ -397,15 +397,15 @@ test("the names in the documents exist", () => {
     .filter((name) => name.endsWith(".ts"))
     .map((name) => `sdk/js/src/${name}`);
   const known = new Set(
-    [...sources, "client/crossing.go", "docs/codes.md", "docs/reference.md", "sdk/js/package.json"].flatMap((file) =>
-      text(file).match(/[\w-]+/g)!,
+    [...sources, "client/crossing.go", "docs/codes.md", "docs/operators/reference.md", "sdk/js/package.json"].flatMap(
+      (file) => text(file).match(/[\w-]+/g)!,
     ),
   );
   // Names of other packages, of platforms, and of the examples.
   const others =
     "npm alice bob carol joinRoom tokenFor localhost shallowRef JSON stringify script src _content _channelId appId areas ws http agora-rtm-sdk";
   for (const word of others.split(" ")) known.add(word);
-  for (const page of ["docs/javascript.md", "docs/agora.md"]) {
+  for (const page of ["docs/apps/javascript.md", "docs/apps/agora.md"]) {
     const prose = text(page).replace(/^```.*?^```/gms, "");
     const words = Array.from(prose.matchAll(/`([^`]+)`/g)).flatMap(
       ([, code]) => code!.match(/[A-Za-z_-][\w-]*/g) ?? [],

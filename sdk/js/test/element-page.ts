@@ -25,7 +25,7 @@ export interface Probe {
   allow?: () => void;
 }
 
-export const manualPage = codeBelow("docs/web-element.md", "A page that makes and takes calls")[0]!;
+export const manualPage = codeBelow("docs/apps/web-element.md", "A page that makes and takes calls")[0]!;
 
 /** Serves the manual's page and the files, under a policy that allows only the page's own script inline. */
 export async function startSite(files: Map<string, string>) {

@@ -1,4 +1,7 @@
-/** A group call between three pages of Chromium through a real LiveKit server, with the code of docs/livekit.md. */
+/**
+ * A group call between three pages of Chromium through a real LiveKit server, with the code of
+ * docs/operators/livekit.md.
+ */
 
 import assert from "node:assert/strict";
 import { execFileSync, spawn } from "node:child_process";
@@ -71,7 +74,7 @@ async function startNodes(t: TestContext, liveKit: number, api: string) {
 async function startSite(t: TestContext) {
   const small = "new Room({ videoCaptureDefaults: { resolution: { width: 160, height: 120 } } })";
   const code = await bundleSnippet(`
-    ${replaced(codeBelow("docs/livekit.md", "In a browser")[0]!, "new Room()", small)}
+    ${replaced(codeBelow("docs/operators/livekit.md", "In a browser")[0]!, "new Room()", small)}
     import { Client } from "ringfleet";
     const client = new Client(location.hash.slice(1), { user: location.pathname.slice(1), groups: true });
     const take = (call) => Object.assign(window, { call, room: talk(call) });

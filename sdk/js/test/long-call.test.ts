@@ -1,6 +1,6 @@
 /**
- * Chromium calls Firefox through HAProxy, with the code of docs/video.md. With FULL=1 the balancer is away for three
- * minutes. Otherwise the nodes have a short grace, and the outage is only longer than all of its timers.
+ * Chromium calls Firefox through HAProxy, with the code of docs/apps/video.md. With FULL=1 the balancer is away for
+ * three minutes. Otherwise the nodes have a short grace, and the outage is only longer than all of its timers.
  */
 
 import assert from "node:assert/strict";
@@ -91,7 +91,7 @@ async function startBalancer(t: TestContext, folder: string, port: number, nodes
 
 /** Serves a page that logs in as the user in its path, and answers each call. */
 async function startSite(t: TestContext, port: number) {
-  const [snippet] = codeBelow("docs/video.md", "Reloads and other devices");
+  const [snippet] = codeBelow("docs/apps/video.md", "Reloads and other devices");
   const { code } = await transform(snippet!, { loader: "ts", format: "iife", globalName: "app" });
   const bundles = ["ringfleet", "webrtc"].map((name) =>
     readFileSync(new URL(`../../dist/${name}.js`, import.meta.url)),

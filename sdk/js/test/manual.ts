@@ -54,9 +54,9 @@ export async function bundleSnippet(contents: string, loader: "ts" | "tsx" = "ts
   return outputFiles[0]!.text;
 }
 
-/** Returns the HTML and the script of the first call in docs/video.md, for a node and a user. */
+/** Returns the HTML and the script of the first call in docs/apps/video.md, for a node and a user. */
 export function videoPage(url: string, user: string): { html: string; script: string } {
-  const [html = "", script = ""] = codeBelow("docs/video.md", "A video call");
+  const [html = "", script = ""] = codeBelow("docs/apps/video.md", "A video call");
   return {
     html,
     script: replaced(script, '"ws://localhost:8080", { user: "alice" }', `"${url}", { user: "${user}" }`),

@@ -1,4 +1,4 @@
-/** A group call between three pages of docs/web-element.md, in Chromium. */
+/** A group call between three pages of docs/apps/web-element.md, in Chromium. */
 
 import assert from "node:assert/strict";
 import { test } from "node:test";

@@ -27,7 +27,7 @@ import { freePort, TestNode } from "./node.js";
 // The global of the service worker.
 declare const registration: ServiceWorkerRegistration;
 
-const [workerCode = "", , pageCode = ""] = codeBelow("docs/push-apps.md", "In a browser");
+const [workerCode = "", , pageCode = ""] = codeBelow("docs/apps/push-apps.md", "In a browser");
 const folder = mkdtempSync(join(tmpdir(), "ringfleet-push-"));
 const files = new Map([["/blank", ""]]);
 /** The data of the events callee_offline, by callee. */

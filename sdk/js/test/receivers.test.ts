@@ -1,5 +1,6 @@
 /**
- * The receivers of docs/receivers.md get the events of a real node. `make receivers-test` provides Python's packages.
+ * The receivers of docs/backends/receivers.md get the events of a real node. `make receivers-test` provides Python's
+ * packages.
  */
 
 import assert from "node:assert/strict";

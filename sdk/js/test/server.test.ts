@@ -145,7 +145,9 @@ test("the types of events have the fields and kinds that the node has", () => {
   const all = (text: string, pattern: RegExp) => Array.from(text.matchAll(pattern), ([, found]) => found!);
   const fields = all(go, /`json:"(.*?)"`/g).map((tag) => tag.replace(",omitempty", "?").replace(",string", ""));
   assert.deepEqual(all(ts, /^ {2}(\w+\??):/gm), fields);
-  const table = /^## The events$.*?(^\|[^\n]*\n)+/ms.exec(readFileSync(join(root, "docs/events.md"), "utf8"))![0];
+  const table = /^## The events$.*?(^\|[^\n]*\n)+/ms.exec(
+    readFileSync(join(root, "docs/backends/events.md"), "utf8"),
+  )![0];
   assert.deepEqual(all(/EventKind =(.*?);/s.exec(ts)![1]!, /"(\w+)"/g), all(table, /^\| `(\w+)` \|/gm));
 });
 

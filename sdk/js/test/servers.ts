@@ -35,11 +35,11 @@ export async function serve(t: TestContext, port: number, program: string, args:
   return child;
 }
 
-/** Starts coturn with the settings of docs/video.md, on an address of this machine. `flags` are for the node. */
+/** Starts coturn with the settings of docs/apps/video.md, on an address of this machine. `flags` are for the node. */
 export async function startTurn(t: TestContext, folder: string, address = "127.0.0.1") {
   const [port, secret] = [await freePort(), "a-secret-for-tests"];
   const settings = [
-    codeBelow("docs/video.md", "Running coturn")[0]!.replace("THE-SECRET", secret),
+    codeBelow("docs/apps/video.md", "Running coturn")[0]!.replace("THE-SECRET", secret),
     ...Array.from(new Set([address, "127.0.0.1"]), (ip) => `listening-ip=${ip}`),
     ...[`listening-port=${port}`, `relay-ip=${address}`, `allowed-peer-ip=${address}`, "allow-loopback-peers"],
     ...["no-tls", "no-dtls", "no-rfc5780", `pidfile=${folder}/pid`, `userdb=${folder}/db`, "log-file=stdout"],

@@ -1,4 +1,4 @@
-/** <ringfleet-call> in Chromium, on the page of docs/web-element.md. */
+/** <ringfleet-call> in Chromium, on the page of docs/apps/web-element.md. */
 
 import assert from "node:assert/strict";
 import { after, before, describe, test } from "node:test";
@@ -371,7 +371,7 @@ describe("the element", { concurrency: 2, timeout: 600_000 }, () => {
     await holds(page, () => probe.tracks.length === 2);
     await uses(page, "");
 
-    const [script, css] = codeBelow("docs/web-element.md", "Texts and colours");
+    const [script, css] = codeBelow("docs/apps/web-element.md", "Texts and colours");
     files.set("/theme.css", css!).set("/theme.js", await bundleSnippet(script!));
     await page.addStyleTag({ url: "theme.css" });
     await page.evaluate('document.dir = "rtl"; import("/theme.js")');
@@ -420,7 +420,7 @@ describe("the element", { concurrency: 2, timeout: 600_000 }, () => {
     const html = ["button", "ringfleet-call"].map((tag, i) =>
       renderToString(createElement(tag, null, i ? null : "Call")),
     );
-    const app = `${codeBelow("docs/web-element.md", "In React")[0]!}
+    const app = `${codeBelow("docs/apps/web-element.md", "In React")[0]!}
       import { StrictMode } from "react";
       import { hydrateRoot } from "react-dom/client";
       import * as ringfleet from "ringfleet";

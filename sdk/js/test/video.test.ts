@@ -1,4 +1,4 @@
-/** Video calls between tabs of a browser with fake devices: ringfleet/webrtc, docs/video.md and examples/video. */
+/** Video calls between tabs of a browser with fake devices: ringfleet/webrtc, docs/apps/video.md and examples/video. */
 
 import assert from "node:assert/strict";
 import { once } from "node:events";
@@ -39,7 +39,7 @@ declare const tab: {
 const root = fileURLToPath(new URL("../../../..", import.meta.url));
 const read = (file: string) => readFileSync(join(root, file), "utf8");
 
-/** The first code block after a heading of docs/video.md. */
+/** The first code block after a heading of docs/apps/video.md. */
 
 const blank = createServer((_, response) => response.setHeader("Content-Type", "text/html").end("<video autoplay>"));
 let browser: Browser;
@@ -342,7 +342,7 @@ describe("video", { timeout: 600_000 }, () => {
     assert.equal(await endOf(alice), "HUNG_UP peer closed ended");
   });
 
-  test("the first call of docs/video.md plays video on both sides", async (t) => {
+  test("the first call of docs/apps/video.md plays video on both sides", async (t) => {
     const pageOf = async (user: string) => {
       const { html, script } = videoPage(node.url, user);
       const page = await open(t, `http://127.0.0.1:${(blank.address() as AddressInfo).port}/`);

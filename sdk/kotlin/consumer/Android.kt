@@ -1,5 +1,5 @@
-// ../install-check puts the block about SystemCalls from docs/kotlin.md in place of the marker. The other declarations
-// stand for Android and the app. The arguments are the address of a node, and the tokens of alice and bob.
+// ../install-check puts the block about SystemCalls from docs/apps/kotlin.md in place of the marker. The other
+// declarations stand for Android and the app. The arguments are the address of a node, and the tokens of alice and bob.
 
 import com.ringfleet.Call
 import com.ringfleet.CallCoordinator

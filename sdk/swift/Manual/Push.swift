@@ -1,4 +1,5 @@
-// ../check appends this to the program of docs/swift.md, with the page's block about pushes in place of the marker.
+// ../check appends this to the program of docs/apps/swift.md, with the page's block about pushes in place of the
+// marker.
 
 @MainActor
 final class Screen: SystemCalls {

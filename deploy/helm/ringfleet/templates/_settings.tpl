@@ -20,7 +20,7 @@
     {{- fail "settings.acme-domain is for a single server: terminate TLS in an Ingress, or enable components.tls" -}}
   {{- end -}}
   {{- if or (get .Values.settings "relay-address") (get .Values.settings "relay-tls-address") -}}
-    {{- fail "devices cannot reach a relay in these pods: run ringfleet relay (docs/relay.md), and set ice-servers" -}}
+    {{- fail "devices cannot reach a relay in these pods: run ringfleet relay (docs/operators/relay.md), and set ice-servers" -}}
   {{- end -}}
   {{- range $name, $value := .Values.settings -}}
     {{- if kindIs "slice" $value -}}

@@ -1,5 +1,5 @@
-# The API for back ends (docs/api.md) at http://ringfleet-api.ringfleet:9190, for pods of this Kubernetes cluster. First
-# create its tokens, one per line:
+# The API for back ends (docs/backends/api.md) at http://ringfleet-api.ringfleet:9190, for pods of this Kubernetes
+# cluster. First create its tokens, one per line:
 #
 #   printf 'backend read,call %s\n' "$(openssl rand -hex 32)" >api-tokens
 #   kubectl -n ringfleet create secret generic ringfleet-api --from-file=tokens=api-tokens

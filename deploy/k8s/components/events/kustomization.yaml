@@ -1,6 +1,6 @@
-# Events for your back ends (docs/events.md): a network policy that allows the nodes' outgoing connections, and the
-# folder /etc/ringfleet/events with the secret ringfleet-events, if there is one. Without the policy events wait for 15
-# minutes and are dropped. For webhooks make a key that signs them:
+# Events for your back ends (docs/backends/events.md): a network policy that allows the nodes' outgoing connections, and
+# the folder /etc/ringfleet/events with the secret ringfleet-events, if there is one. Without the policy events wait for
+# 15 minutes and are dropped. For webhooks make a key that signs them:
 #
 #   kubectl -n ringfleet create secret generic ringfleet-events --from-literal=webhook-secret="whsec_$(openssl rand -base64 32)"
 #

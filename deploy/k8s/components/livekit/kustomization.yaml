@@ -1,4 +1,4 @@
-# A LiveKit server (docs/livekit.md): a network policy that lets the nodes reach it, and the folder
+# A LiveKit server (docs/operators/livekit.md): a network policy that lets the nodes reach it, and the folder
 # /etc/ringfleet/livekit with the secret of its API key:
 #
 #   kubectl -n ringfleet create secret generic ringfleet-livekit --from-file=secret=livekit-secret

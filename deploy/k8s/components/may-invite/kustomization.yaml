@@ -1,6 +1,6 @@
-# A back end that decides who may call whom (docs/security.md): a network policy that lets the nodes reach it, and the
-# folder /etc/ringfleet/may-invite with the secret ringfleet-may-invite, if there is one. Without the policy the back end
-# never answers, and calls are refused. Make a key that signs the requests:
+# A back end that decides who may call whom (docs/operators/security.md): a network policy that lets the nodes reach it,
+# and the folder /etc/ringfleet/may-invite with the secret ringfleet-may-invite, if there is one. Without the policy the
+# back end never answers, and calls are refused. Make a key that signs the requests:
 #
 #   kubectl -n ringfleet create secret generic ringfleet-may-invite --from-literal=secret="whsec_$(openssl rand -base64 32)"
 #

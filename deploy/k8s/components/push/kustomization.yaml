@@ -1,4 +1,4 @@
-# Push notifications (docs/push.md): a network policy that lets the nodes reach the providers, and the folder
+# Push notifications (docs/operators/push.md): a network policy that lets the nodes reach the providers, and the folder
 # /etc/ringfleet/push with the secret ringfleet-push. Add the component store, too. The secret has the apps file, the key
 # that signs links, and each key file that the apps file names:
 #

@@ -1,6 +1,6 @@
-# A PostgreSQL database for push registrations, do-not-disturb and history (docs/store.md): a network policy that lets
-# the nodes reach it, and its URL from the secret ringfleet-store. Run the database with an operator or as a managed
-# service; this component does not start one.
+# A PostgreSQL database for push registrations, do-not-disturb and history (docs/operators/store.md): a network policy
+# that lets the nodes reach it, and its URL from the secret ringfleet-store. Run the database with an operator or as a
+# managed service; this component does not start one.
 #
 #   kubectl -n ringfleet create secret generic ringfleet-store \
 #     --from-literal=url='postgres://ringfleet:PASSWORD@db.example/ringfleet?sslmode=verify-full'

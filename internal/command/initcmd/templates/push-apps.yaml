@@ -1,4 +1,4 @@
-# Add your apps for iOS and Android here: {{manual "push.md"}}
+# Add your apps for iOS and Android here: {{manual "operators/push.md"}}
 # Put their keys beside this file, with the permissions 644. The outer folder keeps other users out.
 apps:
   - name: web

@@ -18,12 +18,12 @@ const (
 	staysAway      limit = "guarantees.md: A device that stays disconnected"
 	otherOutcome   limit = "guarantees.md: The same outcome on both sides of a call that was not accepted"
 	lateAnswer     limit = "guarantees.md: An immediate answer after the loss of a node"
-	secondEnded    limit = "events.md: One `ended` for each invitation"
-	lostQueue      limit = "events.md: A lost or stopped node"
-	lostGroup      limit = "events.md: When `group_ended` is missing"
-	pushInProgress limit = "push.md: A push in progress"
-	unknownClose   limit = "push.md: A close that no node knows of"
-	lostState      limit = "push.md: The loss of all replicas"
+	secondEnded    limit = "backends/events.md: One `ended` for each invitation"
+	lostQueue      limit = "backends/events.md: A lost or stopped node"
+	lostGroup      limit = "backends/events.md: When `group_ended` is missing"
+	pushInProgress limit = "operators/push.md: A push in progress"
+	unknownClose   limit = "operators/push.md: A close that no node knows of"
+	lostState      limit = "operators/push.md: The loss of all replicas"
 )
 
 // limitOf returns the limit for an excuse of the load generator, or "" if the manual publishes none.
@@ -83,7 +83,7 @@ func (t *topology) expose(call *generator.Seen, last time.Time, all []faults.Rec
 	return e
 }
 
-// storeRetry is how long a node may wait before it writes to a database that was unavailable (docs/store.md).
+// storeRetry is how long a node may wait before it writes to a database that was unavailable (docs/operators/store.md).
 const storeRetry = 15 * time.Second
 
 // untilStored returns the exposure of the call's record. The nodes share the lock of one SQLite file, so a write may

@@ -60,7 +60,7 @@ type report struct {
 	oneSided        bool
 }
 
-// strength ranks events of one kind as a back end does that follows "Which event to keep" in docs/events.md.
+// strength ranks events of one kind as a back end does that follows "Which event to keep" in docs/backends/events.md.
 func (r report) strength() int {
 	switch {
 	case r.oneSided:

@@ -52,7 +52,7 @@ final class CallRoom {
   int get hashCode => Object.hash(url, token);
 }
 
-/// Calls with more than two users (docs/groups.md). [Call.changes] reports each change of these properties.
+/// Calls with more than two users (docs/apps/groups.md). [Call.changes] reports each change of these properties.
 ///
 /// They are an extension, so that an app's own implementation of [Call] need not have them.
 extension GroupCall on Call {

@@ -25,7 +25,7 @@ enum PushKind {
 /// The node's answer to a link of a push. `remaining` is set while the call waits, and `reason` after that.
 typedef PushStatus = ({bool valid, Duration? remaining, Reason? reason});
 
-/// The data of a push (docs/push.md).
+/// The data of a push (docs/operators/push.md).
 ///
 /// Its methods need no client and no connection, so they are safe in a background isolate. They take 4 seconds at
 /// most, and never throw. They request the links in the data, so parse only data from the system's push service.

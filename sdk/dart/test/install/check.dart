@@ -1,4 +1,4 @@
-// Runs each code block of docs/dart.md. It installs the packages outside the checkout from a git URL, compiles the
+// Runs each code block of docs/apps/dart.md. It installs the packages outside the checkout from a git URL, compiles the
 // Flutter app, runs one program on the Dart VM and in Chromium, and lets the other program talk to the demo page.
 
 import 'dart:convert';
@@ -40,7 +40,7 @@ Future<void> main(List<String> filters) async {
   final folder = await Directory.systemTemp.createTemp('ringfleet-dart-');
   final app = await Directory('${folder.path}/app').create();
   final blocks = [for (var i = 0; i < 6; i++) '${folder.path}/block-$i'];
-  await _run('../../scripts/page-blocks', ['../../docs/dart.md', ...blocks], '.');
+  await _run('../../scripts/page-blocks', ['../../docs/apps/dart.md', ...blocks], '.');
   final [flutter, phone, ringfleet, ring, ringBrowser, agoraRtm] = [
     for (final block in blocks) File(block).readAsStringSync(),
   ];

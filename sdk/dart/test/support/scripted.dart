@@ -7,7 +7,7 @@ import 'fakes.dart';
 
 typedef Fields = Map<String, Object?>;
 
-/// An id, and its `call_uuid` from docs/protocol.md.
+/// An id, and its `call_uuid` from docs/clients/protocol.md.
 const invitationId = '13qbliacib1dfh7kl2vt8av5p0';
 const callUuid = '08f4bac9-4c92-42d7-84f4-a8bfd42be5c8';
 

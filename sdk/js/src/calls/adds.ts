@@ -1,5 +1,5 @@
 /**
- * The invitations with which one call adds users (docs/protocol-groups.md, "Adding a user").
+ * The invitations with which one call adds users (docs/clients/protocol-groups.md, "Adding a user").
  *
  * @module
  */

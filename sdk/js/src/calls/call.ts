@@ -1,5 +1,5 @@
 /**
- * A call as the application sees it: an invitation and what follows it (docs/calls.md).
+ * A call as the application sees it: an invitation and what follows it (docs/apps/calls.md).
  *
  * @module
  */

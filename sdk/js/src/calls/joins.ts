@@ -1,6 +1,6 @@
 /**
- * The legs that ask to take over a call, from another device or from the page before a reload (docs/protocol-calls.md,
- * "Joining a call").
+ * The legs that ask to take over a call, from another device or from the page before a reload
+ * (docs/clients/protocol-calls.md, "Joining a call").
  *
  * @module
  */

@@ -1,6 +1,6 @@
 /**
- * One device's part in a call: what it reports to its node, and when the call has ended (docs/protocol-calls.md,
- * "Legs").
+ * One device's part in a call: what it reports to its node, and when the call has ended
+ * (docs/clients/protocol-calls.md, "Legs").
  *
  * Nothing here reads a clock or a socket. Times are milliseconds, and 0 means never.
  *

@@ -1,5 +1,5 @@
 /**
- * Messages between users without a call (docs/protocol-calls.md, "Messages without a call").
+ * Messages between users without a call (docs/clients/protocol-calls.md, "Messages without a call").
  *
  * @module
  */

@@ -1,5 +1,5 @@
 /**
- * What a leg knows of its group call: the last roster, and a stream for each member (docs/protocol-groups.md).
+ * What a leg knows of its group call: the last roster, and a stream for each member (docs/clients/protocol-groups.md).
  *
  * Nothing here reads a clock or a socket.
  *

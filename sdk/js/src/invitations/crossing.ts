@@ -1,6 +1,6 @@
 /**
- * Merges crossing calls into one call. Calls cross when two users call each other at the same time (docs/protocol.md,
- * "Calls that cross").
+ * Merges crossing calls into one call. Calls cross when two users call each other at the same time
+ * (docs/clients/protocol.md, "Calls that cross").
  *
  * @module
  */

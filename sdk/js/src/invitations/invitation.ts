@@ -99,7 +99,7 @@ export interface Handle {
   readonly changed: (state: InvitationState) => void;
 }
 
-/** Returns the first 128 bits of an id, with the version and the variant of a UUID (docs/protocol.md). */
+/** Returns the first 128 bits of an id, with the version and the variant of a UUID (docs/clients/protocol.md). */
 const callUuidOf = (id: string) => {
   if (!/^[\da-v]{26}$/.test(id)) return "";
   const bits = id.replace(/./g, (digit) => parseInt(digit, 32).toString(2).padStart(5, "0"));

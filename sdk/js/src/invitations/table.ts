@@ -1,6 +1,7 @@
 /**
- * All invitations of one device. The table sends, retries, reports and keeps what docs/protocol.md requires. It behaves
- * like the Go package client, and leaves every decision about a single invitation to that invitation's state machine.
+ * All invitations of one device. The table sends, retries, reports and keeps what docs/clients/protocol.md requires. It
+ * behaves like the Go package client, and leaves every decision about a single invitation to that invitation's state
+ * machine.
  *
  * Nothing here reads a clock or a socket: both are in {@link Host}, so that a conversation can be replayed.
  *

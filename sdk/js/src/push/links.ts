@@ -1,5 +1,6 @@
 /**
- * The content of a push, and the requests to its signed links (docs/events.md). Pages and service workers share it.
+ * The content of a push, and the requests to its signed links (docs/backends/events.md). Pages and service workers
+ * share it.
  *
  * @module
  */

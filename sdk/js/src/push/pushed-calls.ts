@@ -1,6 +1,6 @@
 /**
- * An invitation that a push has announced, from the push until the node's first view of it (docs/protocol.md). During
- * that time the signed links of the push replace the connection.
+ * An invitation that a push has announced, from the push until the node's first view of it (docs/clients/protocol.md).
+ * During that time the signed links of the push replace the connection.
  *
  * @module
  */

@@ -1,4 +1,4 @@
-/** The client of the API for back ends (docs/api.md). Its methods and types are generated from api.proto. */
+/** The client of the API for back ends (docs/backends/api.md). Its methods and types are generated from api.proto. */
 
 import { invalid } from "../wire/check.js";
 import { procedures } from "./procedures.js";

@@ -1,4 +1,6 @@
-/** The events that nodes post to webhooks (docs/events.md). A test compares these types with the node's source. */
+/**
+ * The events that nodes post to webhooks (docs/backends/events.md). A test compares these types with the node's source.
+ */
 
 /** Later versions may add kinds, so ignore those that you do not know. */
 export type EventKind =
@@ -19,7 +21,7 @@ export interface WebhookEvent {
   data: EventData;
 }
 
-/** The invitation that an event is about. docs/events.md lists the fields that each kind of event has. */
+/** The invitation that an event is about. docs/backends/events.md lists the fields that each kind of event has. */
 export interface EventData {
   invitation: string;
   uuid: string;
@@ -46,7 +48,7 @@ export interface EventData {
   separate?: "true";
   /** The call rings even during another call. */
   interrupts?: "true";
-  /** Nobody has answered or declined the call for the callee (docs/call-log.md). */
+  /** Nobody has answered or declined the call for the callee (docs/backends/call-log.md). */
   missed?: "true";
   /** The time left until the timeout. */
   remaining_ms?: number;

@@ -192,7 +192,7 @@ export interface Invitation {
   calleeOffline?: boolean;
   /** The name of the group call, which all its invitations share. */
   group?: string;
-  /** A UUID of version 4 for CallKit and others (docs/protocol.md). It cannot be passed in place of the id. */
+  /** A UUID of version 4 for CallKit and others (docs/clients/protocol.md). It cannot be passed in place of the id. */
   callUuid?: string;
   /** When a device of the callee first rang, in milliseconds since 1970. 0: none did, or that is not known there. */
   rangTimeMs?: string;
@@ -204,7 +204,7 @@ export interface Invitation {
   calleePicture?: string;
   /** The caller wants a video call. */
   video?: boolean;
-  /** With stage ENDED: the callee has missed the call (docs/call-log.md). */
+  /** With stage ENDED: the callee has missed the call (docs/backends/call-log.md). */
   missed?: boolean;
 }
 
@@ -834,7 +834,7 @@ export interface ListUserOutcomesRequest {
   pageToken?: string;
   /** A device of the user: return only the calls that this device has missed. Empty: all. */
   missedBy?: string;
-  /** Only the calls that the user has missed (docs/call-log.md). */
+  /** Only the calls that the user has missed (docs/backends/call-log.md). */
   unanswered?: boolean;
 }
 

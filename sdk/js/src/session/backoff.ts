@@ -1,5 +1,5 @@
 /**
- * The wait between two attempts to connect (docs/protocol.md, "Reconnecting").
+ * The wait between two attempts to connect (docs/clients/protocol.md, "Reconnecting").
  *
  * @module
  */

@@ -1,5 +1,5 @@
 /**
- * Finds out whether a connection still works: it pings a node that is silent (docs/protocol.md, "Keep-alive").
+ * Finds out whether a connection still works: it pings a node that is silent (docs/clients/protocol.md, "Keep-alive").
  *
  * @module
  */

@@ -574,7 +574,7 @@ export function newSession(host: SessionHost) {
 
   /**
    * Looks for a jump of the wall clock. If the connection still works, any sleep was too short to matter
-   * (docs/protocol.md).
+   * (docs/clients/protocol.md).
    */
   const checkSleep = () => {
     const gap = clock.gap();
@@ -620,7 +620,10 @@ export function newSession(host: SessionHost) {
     checkSuspension();
   };
 
-  /** In the background, keeps a connection only while something needs it (docs/protocol.md, "In the background"). */
+  /**
+   * In the background, keeps a connection only while something needs it (docs/clients/protocol.md, "In the
+   * background").
+   */
   const checkSuspension = () => {
     if (!inBackground || state === "disconnected" || pageLeft) return;
     if (needsConnection()) {

@@ -1,5 +1,6 @@
 /**
- * Negotiates one RTCPeerConnection over a call. docs/video.md has the messages, for peers that do not use this module.
+ * Negotiates one RTCPeerConnection over a call. docs/apps/video.md has the messages, for peers that do not use this
+ * module.
  *
  * The two sides take turns: only the side that has the turn makes an offer, and the other side asks for the turn first.
  * Offers therefore never collide, and no description is ever rolled back. This is safe because a call delivers its

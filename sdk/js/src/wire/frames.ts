@@ -1,6 +1,6 @@
 /**
- * The frames of the client protocol (docs/protocol.md) in protobuf's JSON mapping, with the fields that this client
- * uses. An absent field has its default value.
+ * The frames of the client protocol (docs/clients/protocol.md) in protobuf's JSON mapping, with the fields that this
+ * client uses. An absent field has its default value.
  *
  * @module
  */
@@ -214,7 +214,7 @@ export interface LegEnd {
   timeLimit?: boolean;
 }
 
-/** The message Leg: this device's part in a call (docs/protocol-calls.md). */
+/** The message Leg: this device's part in a call (docs/clients/protocol-calls.md). */
 export interface LegFrame {
   invitationId: string;
   legId: number;
@@ -245,7 +245,7 @@ export interface LegGroup {
   hears?: string[];
 }
 
-/** The message Roster: the other users of a group call (docs/protocol-groups.md). */
+/** The message Roster: the other users of a group call (docs/clients/protocol-groups.md). */
 export interface RosterFrame {
   callId?: string;
   open?: boolean;

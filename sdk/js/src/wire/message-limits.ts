@@ -1,5 +1,5 @@
 /**
- * The limits of the messages that a client sends, in calls and without one (docs/protocol-calls.md, "Limits").
+ * The limits of the messages that a client sends, in calls and without one (docs/clients/protocol-calls.md, "Limits").
  *
  * @module
  */

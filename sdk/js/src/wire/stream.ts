@@ -1,5 +1,6 @@
 /**
- * The messages of a call: numbers, acknowledgements and retransmissions (docs/protocol-calls.md, "Messages in a call").
+ * The messages of a call: numbers, acknowledgements and retransmissions (docs/clients/protocol-calls.md, "Messages in a
+ * call").
  *
  * Nothing here reads a clock or a socket. Times are milliseconds, and 0 means never.
  *

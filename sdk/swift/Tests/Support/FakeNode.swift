@@ -11,7 +11,7 @@ final class FakeNode: Transport, Socket, SessionClock {
         var timers: [UUID: (time: Duration, action: @Sendable () -> Void)] = [:]
     }
 
-    /// The example of docs/protocol.md, and its `call_uuid`.
+    /// The example of docs/clients/protocol.md, and its `call_uuid`.
     static let id = "13qbliacib1dfh7kl2vt8av5p0"
     static let uuid = "08F4BAC9-4C92-42D7-84F4-A8BFD42BE5C8"
 

@@ -56,7 +56,7 @@ final class Outbox {
   }
 }
 
-/// The messages to and from one leg of the other side (docs/protocol-calls.md, "Messages in a call").
+/// The messages to and from one leg of the other side (docs/clients/protocol-calls.md, "Messages in a call").
 final class Exchange {
   Exchange(this.legId);
 

@@ -15,7 +15,7 @@ import 'causes.dart';
 import 'phone.dart';
 import 'roster.dart';
 
-/// The legs that ask to take over a call (docs/protocol-calls.md, "Joining a call").
+/// The legs that ask to take over a call (docs/clients/protocol-calls.md, "Joining a call").
 final class Joins extends SessionPart {
   Joins(this._phone, this._invitations, this._queries);
 

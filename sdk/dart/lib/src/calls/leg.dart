@@ -20,7 +20,8 @@ const hangUpWaitMs = 1000;
 /// The end of a leg. `by` is the wire name of a side, and is empty if the back end has hung up.
 typedef LegEnd = ({CallEndReason reason, String by, String text, int talkMs, bool moved, bool timeLimit});
 
-/// This device's part in a call for one invitation (docs/protocol-calls.md, "Legs"). It has no clock and no socket.
+/// This device's part in a call for one invitation (docs/clients/protocol-calls.md, "Legs"). It has no clock and no
+/// socket.
 final class Leg {
   Leg(this.record, this.media, {required this.callWaiting, required this.onPeerJoined, required this.pair}) {
     if (record case Outgoing(opensCall: true, :final group?)) roster = Roster(group.id);

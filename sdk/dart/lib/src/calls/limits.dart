@@ -21,7 +21,7 @@ extension Backlog on Iterable<SizedText> {
   bool hasRoomFor(SizedText text) => length < 512 && bytes + text.bytes <= 262144;
 }
 
-/// The limits of the messages that a client sends, in calls and without one (docs/protocol-calls.md, "Limits").
+/// The limits of the messages that a client sends, in calls and without one (docs/clients/protocol-calls.md, "Limits").
 final class MessageLimits {
   MessageLimits(this._session);
 

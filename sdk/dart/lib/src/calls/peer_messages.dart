@@ -13,7 +13,7 @@ import 'limits.dart';
 
 const _firstWaitMs = 1000;
 
-/// Messages between users without a call (docs/protocol-calls.md, "Messages without a call").
+/// Messages between users without a call (docs/clients/protocol-calls.md, "Messages without a call").
 final class PeerMessages extends SessionPart {
   PeerMessages(this._session, this._limits);
 

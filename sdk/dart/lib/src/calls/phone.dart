@@ -16,7 +16,7 @@ import 'leg.dart';
 import 'limits.dart';
 import 'live_call.dart';
 
-/// All calls of one client, and the rules between them (docs/protocol-calls.md, "Several calls on one device").
+/// All calls of one client, and the rules between them (docs/clients/protocol-calls.md, "Several calls on one device").
 final class Phone extends SessionPart {
   Phone(
     this._invitations,

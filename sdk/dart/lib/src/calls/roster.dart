@@ -67,7 +67,7 @@ final class Seat {
   }
 }
 
-/// The other users of a group call (docs/protocol-groups.md).
+/// The other users of a group call (docs/clients/protocol-groups.md).
 final class Roster {
   /// A roster with a name belongs to an open call that this device begins. The name is the `group` of its Sends.
   Roster([this._name]) : isOpen = _name != null;

@@ -3,7 +3,7 @@ import '../outcome.dart';
 import 'invitations.dart';
 import 'record.dart';
 
-/// Merges two calls into one when two users call each other (docs/protocol.md, "Calls that cross").
+/// Merges two calls into one when two users call each other (docs/clients/protocol.md, "Calls that cross").
 final class Crossing {
   Crossing(this._invitations, {required this.mayJoin, required this.join, this.onJoining});
 

@@ -5,7 +5,7 @@ import '../outcome.dart';
 import '../wire/ids.dart';
 import 'record.dart';
 
-/// Invitations to several users (docs/protocol.md, "A call to several users").
+/// Invitations to several users (docs/clients/protocol.md, "A call to several users").
 final class Group implements GroupInvitation {
   Group(this._invite, {required this.isOpen});
 

@@ -3,7 +3,7 @@ import '../wire/json.dart';
 import '../wire/view.dart';
 import 'record.dart';
 
-/// Remembers invitations by their ids, and reports them to a new node (docs/protocol.md, "Reconnecting").
+/// Remembers invitations by their ids, and reports them to a new node (docs/clients/protocol.md, "Reconnecting").
 final class Ledger {
   Ledger(this._session);
 

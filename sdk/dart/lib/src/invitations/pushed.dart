@@ -24,7 +24,7 @@ Incoming expectPush(Invitations invitations, Push push) {
   }
 }
 
-/// An invitation from its push until the node's first view of it (docs/protocol.md, "A call from a push").
+/// An invitation from its push until the node's first view of it (docs/clients/protocol.md, "A call from a push").
 ///
 /// Meanwhile the links of the push take the place of the connection.
 final class _Pushed {

@@ -38,7 +38,7 @@ final class Request {
   bool get maybeReceived => _fields.containsKey('resumed') || (_sent && !_postponed);
 }
 
-/// Repeats requests until they are answered (docs/protocol.md, "Requests").
+/// Repeats requests until they are answered (docs/clients/protocol.md, "Requests").
 final class Requests {
   Requests(this._session);
 

@@ -4,7 +4,7 @@ import '../exception.dart';
 import '../wire/endings.dart';
 import '../wire/ids.dart';
 
-/// Decides whether and when a session reconnects (docs/protocol.md, "The end of a connection").
+/// Decides whether and when a session reconnects (docs/clients/protocol.md, "The end of a connection").
 final class Backoff {
   /// A connection that has lasted this long resets the backoff.
   static const _stableMs = 10000;

@@ -4,7 +4,7 @@ import '../wire/json.dart';
 import '../wire/welcome.dart';
 import 'scheduler.dart';
 
-/// Finds out whether a connection still works (docs/protocol.md, "Keep-alive").
+/// Finds out whether a connection still works (docs/clients/protocol.md, "Keep-alive").
 final class Liveness {
   Liveness(this._scheduler, {required this.isActive, required this.send, required this.onSilent})
     : heardAt = _scheduler.now;

@@ -5,7 +5,7 @@ import '../wire/json.dart';
 import 'part.dart';
 import 'session.dart';
 
-/// Replaces the token of a connection before it expires (docs/protocol.md, "New tokens").
+/// Replaces the token of a connection before it expires (docs/clients/protocol.md, "New tokens").
 final class Renewal extends SessionPart {
   Renewal(this._session, this._onExpiring);
 

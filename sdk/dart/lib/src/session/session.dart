@@ -175,7 +175,7 @@ final class Session {
     scheduler.wakeIn(0);
   }
 
-  /// Looks for a jump of the wall clock (docs/protocol.md, "Sleep").
+  /// Looks for a jump of the wall clock (docs/clients/protocol.md, "Sleep").
   void checkSleep() {
     final gap = scheduler.takeGap();
     if (gap == 0) return;

@@ -25,7 +25,7 @@ final class RequestIds {
   String next() => '${++_last}';
 }
 
-/// Returns the `call_uuid` of an invitation (docs/protocol.md), or an empty string for a malformed id.
+/// Returns the `call_uuid` of an invitation (docs/clients/protocol.md), or an empty string for a malformed id.
 String callUuidOf(String id) => invitationIdPattern.hasMatch(id)
     ? uuidOf((BigInt.parse(id, radix: 32) >> 2).toRadixString(16).padLeft(32, '0'))
     : '';

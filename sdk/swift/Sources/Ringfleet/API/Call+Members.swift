@@ -1,6 +1,6 @@
 import Foundation
 
-// Calls with more than two users (docs/groups.md).
+// Calls with more than two users (docs/apps/groups.md).
 
 extension Call {
     /// Another user of a call.

@@ -1,6 +1,6 @@
 import Foundation
 
-/// A call: an invitation, and the messages and the hang-up that follow it (docs/calls.md).
+/// A call: an invitation, and the messages and the hang-up that follow it (docs/apps/calls.md).
 ///
 /// The properties of ``Status`` are also properties of the call, such as `call.state`. The methods return at once, and
 /// have no effect in a state in which they make no sense.
@@ -231,7 +231,7 @@ public struct Call: Identifiable, Hashable, @unchecked Sendable {
 
     /// Says whether the media from the other side is connected, which it also is during mute and hold. Report false
     /// when you begin to connect, and then each change. Connected media keeps the call during an outage
-    /// (docs/long-calls.md).
+    /// (docs/apps/long-calls.md).
     public func reportMedia(isConnected: Bool) {
         core.run { record.reportMedia(isConnected: isConnected, from: nil) }
     }

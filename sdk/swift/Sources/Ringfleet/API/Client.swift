@@ -38,10 +38,10 @@ public final class Client: Sendable {
         /// Lets calls ring while the user is in a call. Without it the user is busy from the accept to the end, and
         /// the answer of one call ends the other calls.
         public var callWaiting = false
-        /// Lets calls outlive a restart of the app and move between devices (docs/long-calls.md). Set it only if the
-        /// app handles ``Call/Status/peerJoins``.
+        /// Lets calls outlive a restart of the app and move between devices (docs/apps/long-calls.md). Set it only if
+        /// the app handles ``Call/Status/peerJoins``.
         public var joinable = false
-        /// Lets calls have more than two users (docs/groups.md). It includes ``joinable``.
+        /// Lets calls have more than two users (docs/apps/groups.md). It includes ``joinable``.
         public var groups = false
         public var transport: any Transport = SystemTransport()
         public var clock: any SessionClock = SystemClock()

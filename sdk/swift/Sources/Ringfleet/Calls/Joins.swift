@@ -1,5 +1,5 @@
-/// The requests to take over a call (docs/protocol-calls.md, "Joining a call"). A request becomes a call only when the
-/// node admits it. This part gets each frame before the `Phone`, which handles the rest of the admitting view.
+/// The requests to take over a call (docs/clients/protocol-calls.md, "Joining a call"). A request becomes a call only
+/// when the node admits it. This part gets each frame before the `Phone`, which handles the rest of the admitting view.
 final class Joins: SessionPart {
     private final class Join {
         let frame: LegFrame

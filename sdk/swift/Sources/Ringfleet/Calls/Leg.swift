@@ -1,5 +1,5 @@
-/// This device's part in a call: what it reports to its node, and when the call has ended (docs/protocol-calls.md,
-/// "Legs"). It reads no clock and sends nothing.
+/// This device's part in a call: what it reports to its node, and when the call has ended
+/// (docs/clients/protocol-calls.md, "Legs"). It reads no clock and sends nothing.
 final class Leg {
     /// How long the device waits for the node's view after it has hung up.
     static let hangUpWait = Duration.seconds(1)

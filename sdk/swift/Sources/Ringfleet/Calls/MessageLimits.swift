@@ -15,7 +15,7 @@ struct Text: Sendable {
     }
 }
 
-/// The limits of the messages that a client sends (docs/protocol-calls.md, "Limits").
+/// The limits of the messages that a client sends (docs/clients/protocol-calls.md, "Limits").
 final class MessageLimits {
     /// A token bucket. A text counts as one frame, plus one more for each 2,048 bytes.
     private struct Bucket {

@@ -38,7 +38,7 @@ struct Outbox {
     }
 }
 
-/// The exchange of messages with one leg of the other side (docs/protocol-calls.md, "Messages in a call").
+/// The exchange of messages with one leg of the other side (docs/clients/protocol-calls.md, "Messages in a call").
 struct MessageStream {
     private static let firstInterval = Duration.seconds(1)
     private static let maxInterval = Duration.seconds(8)

@@ -1,4 +1,4 @@
-/// Messages between users without a call (docs/protocol-calls.md, "Messages without a call").
+/// Messages between users without a call (docs/clients/protocol-calls.md, "Messages without a call").
 final class PeerMessages: SessionPart {
     private final class Outgoing {
         let number: UInt32

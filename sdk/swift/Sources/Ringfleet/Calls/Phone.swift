@@ -1,5 +1,5 @@
-/// All calls and groups of one client, and the rules between calls (docs/protocol-calls.md, "Several calls on one
-/// device"): a double tap rings once, and the answer of one call ends the other calls.
+/// All calls and groups of one client, and the rules between calls (docs/clients/protocol-calls.md, "Several calls on
+/// one device"): a double tap rings once, and the answer of one call ends the other calls.
 final class Phone: SessionPart {
     var allowsCallWaiting = false
     var isJoinable = false

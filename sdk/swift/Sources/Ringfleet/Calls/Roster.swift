@@ -1,4 +1,4 @@
-/// The other users of a group call (docs/protocol-groups.md).
+/// The other users of a group call (docs/clients/protocol-groups.md).
 final class Roster {
     /// What the device keeps about one user.
     final class Seat {

@@ -1,6 +1,6 @@
 extension Call {
     /// Negotiates a WebRTC connection over the call, restarts ICE when the path is lost, reports the media, pauses it
-    /// while a side holds the call, and closes the connection when the call is ending (docs/video.md).
+    /// while a side holds the call, and closes the connection when the call is ending (docs/apps/video.md).
     ///
     /// Both sides call it once, at any stage of the call. Nothing is sent before the call is accepted.
     ///

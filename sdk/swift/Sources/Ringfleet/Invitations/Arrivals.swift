@@ -1,5 +1,5 @@
 /// Decides when an incoming invitation is shown to the app. It is held back while it crosses an outgoing invitation
-/// (docs/protocol.md, "Calls that cross"), and while the user is in a call.
+/// (docs/clients/protocol.md, "Calls that cross"), and while the user is in a call.
 final class Arrivals: SessionPart {
     private enum Hold {
         /// The invitation crosses an outgoing one. The other side is about to cancel it, and to accept ours.

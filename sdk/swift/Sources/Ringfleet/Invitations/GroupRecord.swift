@@ -28,7 +28,7 @@ struct InvitationTerms {
     }
 }
 
-/// One call to several users (docs/protocol.md). ``GroupInvitation`` is its public handle.
+/// One call to several users (docs/clients/protocol.md). ``GroupInvitation`` is its public handle.
 final class GroupRecord {
     let key = UUID()
     let isOpen: Bool

@@ -1,4 +1,4 @@
-/// The views, answers and Retells of the node (docs/protocol.md, "Views and reports").
+/// The views, answers and Retells of the node (docs/clients/protocol.md, "Views and reports").
 extension Invitations {
     /// The least time between two transmissions of a Send.
     private static let minResend = Duration.milliseconds(250)

@@ -1,4 +1,5 @@
-/// The requests about invitations that have no answer yet, and their repetitions (docs/protocol.md, "Requests").
+/// The requests about invitations that have no answer yet, and their repetitions (docs/clients/protocol.md,
+/// "Requests").
 final class Requests {
     final class Pending {
         let kind: FrameKind

@@ -1,6 +1,6 @@
 import Foundation
 
-/// The payload of a push of the nodes (docs/push.md). The event `callee_offline` has the same fields.
+/// The payload of a push of the nodes (docs/operators/push.md). The event `callee_offline` has the same fields.
 ///
 /// Make it only from what the system's push service delivers, because the client requests the links in it.
 public struct Push: Sendable, Hashable {

@@ -1,7 +1,7 @@
 import Foundation
 
-/// The invitations that a push has announced, from the push until the node's first view (docs/protocol.md, "A call from
-/// a push"). Meanwhile the links of the push take the place of the connection.
+/// The invitations that a push has announced, from the push until the node's first view (docs/clients/protocol.md, "A
+/// call from a push"). Meanwhile the links of the push take the place of the connection.
 final class PushedInvitations: SessionPart {
     private final class Pushed {
         let push: Push

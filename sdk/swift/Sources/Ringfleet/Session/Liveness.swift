@@ -1,4 +1,5 @@
-/// Finds out whether a connection still works, by pinging a node that is silent (docs/protocol.md, "Keep-alive").
+/// Finds out whether a connection still works, by pinging a node that is silent (docs/clients/protocol.md,
+/// "Keep-alive").
 struct Liveness {
     enum Action {
         case ping(Int)

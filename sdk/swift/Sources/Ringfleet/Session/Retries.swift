@@ -1,4 +1,4 @@
-/// Decides whether and when a client connects again (docs/protocol.md, "The end of a connection").
+/// Decides whether and when a client connects again (docs/clients/protocol.md, "The end of a connection").
 struct Retries {
     private static let firstBackoff = Duration.milliseconds(250)
     private static let maxBackoff = Duration.seconds(10)

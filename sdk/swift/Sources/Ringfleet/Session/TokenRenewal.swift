@@ -32,7 +32,7 @@ extension Session {
     }
 }
 
-/// Gives a connection a new token before the old one expires (docs/protocol.md, "New tokens").
+/// Gives a connection a new token before the old one expires (docs/clients/protocol.md, "New tokens").
 final class TokenRenewal: SessionPart {
     private unowned let session: Session
     /// The Renews without an answer, the oldest first. A Renew that the app has requested has an attempt, and any other

@@ -63,7 +63,8 @@ package enum Check {
 }
 
 extension UUID {
-    /// The `call_uuid` of an invitation (docs/protocol.md, "The UUID of an invitation"); nil if the id is malformed.
+    /// The `call_uuid` of an invitation (docs/clients/protocol.md, "The UUID of an invitation"); nil if the id is
+    /// malformed.
     init?(invitationID id: String) {
         let alphabet = Array("0123456789abcdefghijklmnopqrstuv".utf8)
         let digits = id.utf8.compactMap { alphabet.firstIndex(of: $0) }

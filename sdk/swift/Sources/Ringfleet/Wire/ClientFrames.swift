@@ -1,6 +1,7 @@
 import Foundation
 
-// The frames of a device in protobuf's JSON mapping (docs/protocol.md). Properties have the names of the JSON fields.
+// The frames of a device in protobuf's JSON mapping (docs/clients/protocol.md). Properties have the names of the JSON
+// fields.
 
 enum FrameKind: String {
     case login, logout, renew, ping, word, busy

@@ -43,7 +43,7 @@ public enum class MediaState {
     STOPPED,
 }
 
-/** An invitation and what follows it: messages, the state of the other side, and the hang-up (docs/calls.md). */
+/** An invitation and what follows it: messages, the state of the other side, and the hang-up (docs/apps/calls.md). */
 @Suppress("TooManyFunctions") // Java needs its own methods
 public class Call internal constructor(internal val live: LiveCall) {
     private val loop = live.session.loop
@@ -146,7 +146,8 @@ public class Call internal constructor(internal val live: LiveCall) {
 
     /**
      * Says whether the media from the other side is connected, which it also is during mute and hold. Report false when
-     * you begin to connect, and then each change. Connected media keeps the call during an outage (docs/long-calls.md).
+     * you begin to connect, and then each change. Connected media keeps the call during an outage
+     * (docs/apps/long-calls.md).
      */
     public fun reportMedia(connected: Boolean): Unit = loop.call { reportMedia(connected, peer) }
 

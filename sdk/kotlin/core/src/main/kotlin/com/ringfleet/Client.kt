@@ -109,14 +109,14 @@ public class Client(
     public val pushApps: List<PushApp> get() = loop.read { session.lastWelcome.pushApps }
 
     /**
-     * Lets calls outlive a restart of the app and move between devices (docs/long-calls.md). Set it before [login], and
-     * only if the app handles [Call.peerJoined].
+     * Lets calls outlive a restart of the app and move between devices (docs/apps/long-calls.md). Set it before
+     * [login], and only if the app handles [Call.peerJoined].
      */
     public var isJoinable: Boolean
         get() = loop.read { phone.joinable }
         set(value) = loop.call { phone.joinable = value }
 
-    /** Lets calls have more than two users (docs/groups.md). It includes [isJoinable]. Set it before [login]. */
+    /** Lets calls have more than two users (docs/apps/groups.md). It includes [isJoinable]. Set it before [login]. */
     public var allowsGroups: Boolean
         get() = loop.read { session.allowsGroups }
         set(value) = loop.call { session.allowsGroups = value }

@@ -15,8 +15,8 @@ import java.util.concurrent.CompletableFuture
 import kotlinx.coroutines.future.await
 
 /**
- * The data of a push (docs/push.md, "What a phone receives"). Parse only data from the system's push service, because
- * the links in it are requested.
+ * The data of a push (docs/operators/push.md, "What a phone receives"). Parse only data from the system's push service,
+ * because the links in it are requested.
  */
 public class Push private constructor(data: Map<String, String>) {
     /** What a push is for. */

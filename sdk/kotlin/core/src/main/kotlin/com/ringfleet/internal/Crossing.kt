@@ -6,8 +6,8 @@ import com.ringfleet.Joined
 import com.ringfleet.OutgoingInvitation
 
 /**
- * Merges two calls into one when two users call each other (docs/protocol.md, "Calls that cross"). Calls are always
- * joined, and plain invitations only while the app subscribes to [joined].
+ * Merges two calls into one when two users call each other (docs/clients/protocol.md, "Calls that cross"). Calls are
+ * always joined, and plain invitations only while the app subscribes to [joined].
  */
 internal class Crossing(private val session: Session) {
     private val loop = session.loop

@@ -6,8 +6,8 @@ import com.ringfleet.Push
 import com.ringfleet.Reason
 
 /**
- * An invitation from its push until the node's first view of it (docs/protocol.md, "A call from a push"). Meanwhile the
- * links of the push take the place of the connection.
+ * An invitation from its push until the node's first view of it (docs/clients/protocol.md, "A call from a push").
+ * Meanwhile the links of the push take the place of the connection.
  */
 internal class ExpectedInvitation(private val record: Record, private val push: Push) {
     private val session = record.session

@@ -3,7 +3,7 @@ package com.ringfleet.internal
 import com.ringfleet.InvitationState
 import com.ringfleet.Outcome
 
-/** Invitations to several users, which count as one (docs/protocol.md, "A call to several users"). */
+/** Invitations to several users, which count as one (docs/clients/protocol.md, "A call to several users"). */
 internal class Group(val session: Session, val isOpen: Boolean, private val invite: (String, Group) -> Record) {
     val id = randomKey()
 

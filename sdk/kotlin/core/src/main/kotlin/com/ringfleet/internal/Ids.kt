@@ -7,7 +7,7 @@ import java.util.UUID
 private val invitationIdPattern = Regex("[0-9a-v]{26}")
 private val random = SecureRandom()
 
-/** Returns the `call_uuid` of docs/protocol.md, or null if the id is malformed. */
+/** Returns the `call_uuid` of docs/clients/protocol.md, or null if the id is malformed. */
 internal fun callUuidOf(id: String): UUID? {
     if (!invitationIdPattern.matches(id)) return null
     val bits = BigInteger(id, 32).shiftRight(2)

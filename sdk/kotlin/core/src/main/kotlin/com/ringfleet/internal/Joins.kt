@@ -6,8 +6,8 @@ import com.ringfleet.OngoingCall
 import com.ringfleet.RingfleetException
 
 /**
- * The requests to take over a call (docs/protocol-calls.md, "Joining a call"). A request becomes a call only when the
- * node admits it. This part gets each frame before the [Phone], which handles the rest of the admitting view.
+ * The requests to take over a call (docs/clients/protocol-calls.md, "Joining a call"). A request becomes a call only
+ * when the node admits it. This part gets each frame before the [Phone], which handles the rest of the admitting view.
  */
 internal class Joins(private val phone: Phone, private val queries: Queries) : SessionPart {
     private inner class Join(val listed: Json) {

@@ -39,7 +39,7 @@ internal data class LegEnd(
 
 /**
  * This device's part in the call of one invitation: what it reports to its node, and when the call has ended
- * (docs/protocol-calls.md, "Legs").
+ * (docs/clients/protocol-calls.md, "Legs").
  */
 internal class Leg(
     val record: Record,

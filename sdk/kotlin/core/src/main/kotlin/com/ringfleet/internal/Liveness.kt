@@ -1,6 +1,9 @@
 package com.ringfleet.internal
 
-/** Finds out whether one connection still works, by pinging a node that is silent (docs/protocol.md, "Keep-alive"). */
+/**
+ * Finds out whether one connection still works, by pinging a node that is silent (docs/clients/protocol.md,
+ * "Keep-alive").
+ */
 internal class Liveness(private val timers: Timers, private val sendPing: (number: Long) -> Unit) {
     private class Ping(val number: Long, val sentAt: Long, var until: Long) {
         val isProbe: Boolean get() = number != ORDINARY_PING

@@ -20,7 +20,9 @@ internal class Payload(val text: String) {
     }
 }
 
-/** The limits of the messages that a client sends, in calls and without one (docs/protocol-calls.md, "Limits"). */
+/**
+ * The limits of the messages that a client sends, in calls and without one (docs/clients/protocol-calls.md, "Limits").
+ */
 internal class MessageLimits(private val session: Session) {
     private inner class Bucket(framesPerSecond: Int, private val burst: Int) {
         private val frameMicros = 1_000_000L / framesPerSecond

@@ -3,7 +3,7 @@ package com.ringfleet.internal
 import com.ringfleet.Message
 import com.ringfleet.RingfleetException
 
-/** Messages between users without a call (docs/protocol-calls.md, "Messages without a call"). */
+/** Messages between users without a call (docs/clients/protocol-calls.md, "Messages without a call"). */
 internal class PeerMessages(private val session: Session, private val limits: MessageLimits) : SessionPart {
     private inner class Outgoing(val peer: String, val payload: Payload) {
         val seq = ++lastSeq

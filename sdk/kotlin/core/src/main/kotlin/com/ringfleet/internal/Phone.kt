@@ -5,7 +5,9 @@ import com.ringfleet.CallState
 import com.ringfleet.RingfleetException
 import com.ringfleet.TurnedAway
 
-/** All calls of one client, and the rules between them (docs/protocol-calls.md, "Several calls on one device"). */
+/**
+ * All calls of one client, and the rules between them (docs/clients/protocol-calls.md, "Several calls on one device").
+ */
 internal class Phone(val session: Session, val limits: MessageLimits, val queries: Queries, val callWaiting: Boolean) :
     SessionPart {
     private val loop = session.loop

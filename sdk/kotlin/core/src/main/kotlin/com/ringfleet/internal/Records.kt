@@ -1,6 +1,9 @@
 package com.ringfleet.internal
 
-/** The invitations that a device remembers, and their reports after a reconnect (docs/protocol.md, "Reconnecting"). */
+/**
+ * The invitations that a device remembers, and their reports after a reconnect (docs/clients/protocol.md,
+ * "Reconnecting").
+ */
 internal class Records(private val session: Session) {
     private val timers = session.timers
     private val mutableLive = LinkedHashSet<Record>()

@@ -52,7 +52,7 @@ internal class Seat(var member: Member) {
 }
 
 /**
- * The other users of a group call (docs/protocol-groups.md).
+ * The other users of a group call (docs/clients/protocol-groups.md).
  *
  * @param name the `group` of the Sends, if this device begins an open call.
  */

@@ -203,8 +203,8 @@ internal class Session(
     }
 
     /**
-     * Checks whether the device has slept. A sleep does not matter if the connection has survived it (docs/protocol.md,
-     * "Sleep").
+     * Checks whether the device has slept. A sleep does not matter if the connection has survived it
+     * (docs/clients/protocol.md, "Sleep").
      */
     fun checkSleep() {
         if (!markSleep()) return

@@ -31,7 +31,7 @@ internal class Outbox(isCaller: Boolean) {
     }
 }
 
-/** The exchange of messages with one leg of the other side (docs/protocol-calls.md, "Messages in a call"). */
+/** The exchange of messages with one leg of the other side (docs/clients/protocol-calls.md, "Messages in a call"). */
 internal class Stream(val legId: Long) {
     /** The sequence number of the last message that was sent. It goes back to [acked] for a repetition. */
     private var sent = 0L

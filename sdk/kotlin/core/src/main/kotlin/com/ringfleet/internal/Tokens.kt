@@ -6,7 +6,7 @@ import com.ringfleet.TokenRequest
 import kotlinx.coroutines.Job
 import kotlinx.coroutines.launch
 
-/** Asks the app for tokens, and renews the token of a connection (docs/protocol.md, "Login"). */
+/** Asks the app for tokens, and renews the token of a connection (docs/clients/protocol.md, "Login"). */
 internal class Tokens(private val session: Session, private val provider: TokenProvider?) {
     private val loop = session.loop
     private var fetch: Job? = null
