@@ -278,20 +278,22 @@ func TestMetricsExist(t *testing.T) {
 	}
 }
 
-// TestDocumentedMetrics checks that a node has each metric that docs/operations.md names.
+// TestDocumentedMetrics checks that a node has each metric that the runbooks and the page on deployment name.
 func TestDocumentedMetrics(t *testing.T) {
-	text, err := os.ReadFile("../../docs/operations.md")
-	if err != nil {
-		t.Fatal(err)
-	}
 	metrics, _ := registered(t)
-	names := regexp.MustCompile(`\bringfleet_\w+`).FindAllString(string(text), -1)
-	for _, name := range names {
-		if metrics[name] == nil {
-			t.Errorf("docs/operations.md names %s, which there is not", name)
+	for _, page := range []string{"docs/operations.md", "docs/operators/deployment.md"} {
+		text, err := os.ReadFile("../../" + page)
+		if err != nil {
+			t.Fatal(err)
 		}
-	}
-	if len(names) == 0 {
-		t.Error("docs/operations.md names no metric")
+		names := regexp.MustCompile(`\bringfleet_\w+`).FindAllString(string(text), -1)
+		for _, name := range names {
+			if metrics[name] == nil {
+				t.Errorf("%s names %s, which there is not", page, name)
+			}
+		}
+		if len(names) == 0 {
+			t.Errorf("%s names no metric", page)
+		}
 	}
 }

@@ -17,7 +17,7 @@ func TestDocuments(t *testing.T) {
 		"replicas", "from-cluster", "version", "admin", "platform", "from-file", "from-literal", "wait",
 		"api", "from", "to", "key", "jwt-key-file", "jwt-audience", "allow-reconnects", "rate", "duration",
 	}
-	for _, name := range []string{"operations.md", "operators/security.md"} {
+	for _, name := range []string{"operations.md", "operators/deployment.md", "operators/security.md"} {
 		for _, m := range regexp.MustCompile("[ `(]--([a-z][a-z-]+)").FindAllSubmatch(document(t, name), -1) {
 			flag := string(m[1])
 			if _, ok := known[flag]; !ok && !slices.Contains(foreign, flag) {

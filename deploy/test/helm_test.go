@@ -202,12 +202,13 @@ func TestChartLint(t *testing.T) {
 	}
 }
 
-// documentedValues returns the values file that docs/operations.md shows.
+// documentedValues returns the values file that docs/operators/deployment.md shows.
 func documentedValues(t *testing.T) string {
 	t.Helper()
-	m := regexp.MustCompile("(?s)```yaml\n(# values.yaml\n.*?)```").FindSubmatch(document(t, "operations.md"))
+	page := document(t, "operators/deployment.md")
+	m := regexp.MustCompile("(?s)```yaml\n(# values.yaml\n.*?)```").FindSubmatch(page)
 	if m == nil {
-		t.Fatal("docs/operations.md has no values.yaml")
+		t.Fatal("docs/operators/deployment.md has no values.yaml")
 	}
 	return string(m[1])
 }

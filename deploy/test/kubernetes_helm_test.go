@@ -26,9 +26,10 @@ func runHelm(t *testing.T, verb string, flags ...string) {
 func installChart(t *testing.T) (service string) {
 	t.Helper()
 	uninstall(t)
-	commands := regexp.MustCompile(`(?ms)^(kubectl create namespace .*?)^helm`).FindSubmatch(document(t, "operations.md"))
+	page := document(t, "operators/deployment.md")
+	commands := regexp.MustCompile(`(?ms)^(kubectl create namespace .*?)^helm`).FindSubmatch(page)
 	if commands == nil {
-		t.Fatal("docs/operations.md has no commands that prepare helm install")
+		t.Fatal("docs/operators/deployment.md has no commands that prepare helm install")
 	}
 	prepare := exec.Command("bash", "-euc", string(commands[1]))
 	prepare.Env = append(os.Environ(), "secrets="+overlayPath(t, "secrets"))

@@ -17,13 +17,13 @@ import (
 	"sigs.k8s.io/kustomize/kyaml/filesys"
 )
 
-// documented returns the example overlay in docs/operations.md.
+// documented returns the example overlay in docs/operators/deployment.md.
 func documented(t *testing.T, file string) string {
 	t.Helper()
 	m := regexp.MustCompile("(?s)```yaml\n(# deploy/k8s/overlays/mine/" + file + "\\b.*?)```").FindSubmatch(document(t,
-		"operations.md"))
+		"operators/deployment.md"))
 	if m == nil {
-		t.Fatalf("docs/operations.md has no %s of an overlay of one's own", file)
+		t.Fatalf("docs/operators/deployment.md has no %s of an overlay of one's own", file)
 	}
 	return string(m[1])
 }
@@ -137,7 +137,7 @@ func TestAutoscalerTakesOver(t *testing.T) {
 	const command = "annotate statefulset/ringfleet " + corev1.LastAppliedConfigAnnotation + "-"
 	comment, err := os.ReadFile(filepath.Join(root, "deploy", "k8s", "components", "hpa", "kustomization.yaml"))
 	if err != nil || !strings.Contains(string(comment), command) ||
-		!strings.Contains(string(document(t, "operations.md")), command) {
+		!strings.Contains(string(document(t, "operators/deployment.md")), command) {
 		t.Errorf("%q is not in the component and the documents: %v", command, err)
 	}
 	encode := func(set *appsv1.StatefulSet) []byte {

@@ -1,5 +1,5 @@
 # The chart renders the objects of deploy/k8s, whose comments give the reasons for them. See "With Helm" in
-# docs/operations.md.
+# docs/operators/deployment.md.
 
 image:
   repository: ringfleet
@@ -43,7 +43,7 @@ settings:
 #   - {name: RINGFLEET_NATS_URL, valueFrom: {secretKeyRef: {name: nats, key: url}}}
 extraEnv: []
 
-# The heap may grow to the memory request. For production see "Sizing" in docs/operations.md.
+# The heap may grow to the memory request. For production see "Sizing" in docs/operators/deployment.md.
 resources:
   requests: {cpu: 300m, memory: 1536Mi}
   limits: {cpu: "2", memory: 2Gi}

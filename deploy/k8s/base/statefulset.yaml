@@ -95,7 +95,8 @@ spec:
           # Go takes GOMAXPROCS from the CPU limit, and updates it when the limit changes.
           resources:
             requests:
-              cpu: 300m # three pods fit on a machine of two processors; for production see "Sizing" in docs/operations.md
+              # Three pods fit on two processors. For production see "Sizing" in docs/operators/deployment.md.
+              cpu: 300m
               memory: 1536Mi
             limits:
               cpu: "2"

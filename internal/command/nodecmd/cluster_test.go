@@ -335,8 +335,8 @@ func TestKeysFileChanges(t *testing.T) {
 	awaitStable(ctx, t, 2, a.admin, b.admin)
 }
 
-// TestRotateKeys changes the key of two running nodes, as docs/operations.md describes. Then a node with only the new
-// key joins, and one with the old key does not become ready.
+// TestRotateKeys changes the key of two running nodes, as docs/operators/deployment.md describes. Then a node with
+// only the new key joins, and one with the old key does not become ready.
 func TestRotateKeys(t *testing.T) {
 	t.Parallel()
 	ctx, cancel := context.WithTimeout(t.Context(), 50*time.Second)

@@ -155,7 +155,7 @@ func TestQuotedMessages(t *testing.T) {
 			}
 		}
 	}
-	for _, name := range []string{"docs/operators/cluster.md", "docs/operations.md"} {
+	for _, name := range []string{"docs/operators/cluster.md", "docs/operators/deployment.md", "docs/operations.md"} {
 		for _, m := range quotedMessage.FindAllStringSubmatch(read(t, name), -1) {
 			if !notOurMessage.MatchString(m[1]) && !strings.Contains(literals.String(), m[1]) {
 				t.Errorf("%s quotes %q, which no message contains", name, m[1])

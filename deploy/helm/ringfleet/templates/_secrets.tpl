@@ -24,7 +24,7 @@
     {{- end -}}
   {{- end -}}
   {{- if $missing -}}
-    {{- fail (printf "name an existing secret in %s: see \"With Helm\" in docs/operations.md" (join ", " $missing)) -}}
+    {{- fail (printf "name an existing secret in %s: see \"With Helm\" in docs/operators/deployment.md" (join ", " $missing)) -}}
   {{- end -}}
 
   {{- range $folder, $secret := .Values.extraSecrets -}}

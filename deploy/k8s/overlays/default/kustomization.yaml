@@ -1,6 +1,6 @@
 # Three nodes. First run `deploy/k8s/make-secrets deploy/k8s/overlays/default/secrets`. The overlay does not render
 # without these files, so that nobody uses default secrets by mistake. Put settings and components into an overlay of
-# your own, as "Install on Kubernetes" in docs/operations.md shows.
+# your own, as "Install on Kubernetes" in docs/operators/deployment.md shows.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 namespace: ringfleet
