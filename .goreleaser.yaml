@@ -1,10 +1,15 @@
-# The files of a release. `make dist` builds them into dist/ without publishing them (docs/install.md).
+# The files of a release. `make dist` builds them into dist/ (docs/install.md). GoReleaser publishes nothing, because
+# .github/workflows/release.yml first tests the files, and then uploads them.
 version: 2
 project_name: ringfleet
 
 before:
   hooks:
     - scripts/pack-sdks .cache/sdks
+    - scripts/pack-chart .cache/sdks
+
+snapshot:
+  version_template: "{{ .Env.NEXT_VERSION }}-SNAPSHOT-{{ .ShortCommit }}" # the Makefile sets it from the file VERSION
 
 builds:
   # The Dockerfile uses the same flags. The commands read their version from Go's build information.
@@ -27,13 +32,11 @@ archives:
 
 checksum:
   name_template: checksums.txt
-  extra_files: &sdks
+  extra_files:
     - glob: .cache/sdks/*
 
 release:
-  github: {owner: ringfleet, name: ringfleet}
-  draft: true
-  extra_files: *sdks
+  disable: true
 
 changelog:
   disable: true # the archives have CHANGELOG.md

@@ -30,6 +30,7 @@ COMMIT ?=
 NETWORKFLAGS ?=
 VERBOSE ?= -v
 SDK ?=
+TAGGED ?=
 
 # Build tags for everything that a run builds, the nodes included: make chaos-smoke TAGS=brokenrecovery.
 export GOFLAGS := $(strip $(GOFLAGS) $(if $(TAGS),-tags=$(TAGS)))
@@ -72,6 +73,14 @@ lint: ## go vet, golangci-lint and buf's rules for the messages
 	cd tools/beside && $$(../../scripts/tool -path golangci-lint) run
 	cd push/check && $$(../../scripts/tool -path golangci-lint) run
 	scripts/tool buf lint messages
+
+.PHONY: workflows-check
+workflows-check: ## Check the workflows for GitHub, and the shell commands in them
+	scripts/with-program shellcheck=0.11.0 scripts/with-program actionlint=1.7.12 actionlint
+
+.PHONY: vulncheck
+vulncheck: ## Look for known vulnerabilities that the Go code can reach (needs access to vuln.go.dev)
+	go run golang.org/x/vuln/cmd/govulncheck@v1.11.0 ./...
 
 .PHONY: platforms
 platforms: ## Vet for 32-bit Windows; on x86 Linux also test the actors with 32 bits
@@ -275,8 +284,8 @@ compose-test: ## Start the services of deploy/compose as processes, and call thr
 GORELEASER = scripts/with-program goreleaser=2 goreleaser
 
 .PHONY: dist
-dist: ## Build the files of a release into dist/: archives for Linux, macOS and Windows, and the SDKs' packages
-	$(GORELEASER) release --snapshot --clean --timeout 2h
+dist: ## Build the files of a release into dist/: archives, the SDKs' packages and the chart (TAGGED=1: of a tag)
+	NEXT_VERSION=$$(<VERSION) $(GORELEASER) release $(if $(TAGGED),--skip=publish,--snapshot) --clean --timeout 2h
 	cp .cache/sdks/* dist/
 
 .PHONY: dist-config
@@ -399,6 +408,10 @@ nightly: ## Run what takes too long for CI: explorer, simulator, fuzz targets, r
 		$(MAKE) --no-print-directory FULL=1 $$target || failed="$$failed $$target"; \
 	done; \
 	if [ -n "$$failed" ]; then echo "failed:$$failed"; exit 1; fi
+
+.PHONY: nightly-list
+nightly-list: ## Print the targets of make nightly; `make nightly NIGHTLY=sim` runs one of them
+	@printf '%s\n' $(NIGHTLY)
 
 .PHONY: clean
 clean: ## Remove the files that make build and make dist write
