@@ -18,7 +18,7 @@ import (
 var secrets = []events.Secret{events.Secret("the secret of this example")}
 
 func receive(w http.ResponseWriter, r *http.Request) {
-	body, err := io.ReadAll(http.MaxBytesReader(w, r.Body, 1<<20))
+	body, err := io.ReadAll(http.MaxBytesReader(w, r.Body, 4<<20))
 	if err != nil || events.Verify(secrets, r.Header, body, time.Now()) != nil {
 		w.WriteHeader(http.StatusUnauthorized)
 		return

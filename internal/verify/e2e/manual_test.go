@@ -10,7 +10,6 @@ import (
 	"github.com/ringfleet/ringfleet"
 	"github.com/ringfleet/ringfleet/client"
 	"github.com/ringfleet/ringfleet/gateway/auth"
-	"github.com/ringfleet/ringfleet/invitation"
 )
 
 // The code of docs/apps/go.md. TestGoBlocks in internal/verify/repocheck compares the two.
@@ -38,10 +37,15 @@ func Example_goPage() {
 		log.Fatal(err)
 	}
 	defer bob.Close()
-	bob.OnRemoteInvitation(func(call *client.RemoteInvitation) {
-		if err := call.Accept(ctx, "coming"); err != nil {
-			log.Println(err) // for example, the caller has canceled
-		}
+	bob.OnCall(func(call *client.Call) {
+		go func() { // callbacks run one at a time, so do not wait for the end in one
+			if err := call.Accept(ctx, ""); err != nil {
+				return // for example, the caller has canceled
+			}
+			for m := range call.Messages(ctx) { // until the call has ended
+				_ = call.Send("you said " + m.Text)
+			}
+		}()
 	})
 
 	server := httptest.NewServer(mux)
@@ -53,12 +57,20 @@ func Example_goPage() {
 	}
 	defer alice.Close()
 
-	call := alice.NewLocalInvitation("bob")
-	if err := call.Send(ctx); err != nil {
+	call, err := alice.Call(ctx, "bob", client.CallOptions{Content: "lunch?"})
+	if err != nil {
 		log.Fatal(err)
 	}
-	if call.Wait(ctx) == nil && call.State() == invitation.LocalAcceptedByRemote {
-		fmt.Println("bob:", call.Response()) // join the media channel
+	defer call.HangUp("bye")
+
+	if answer, err := call.Answered(ctx); err != nil || !answer.Accepted() {
+		log.Fatal("bob does not answer: ", answer.Reason, err)
 	}
-	// Output: bob: coming
+	if err := call.Send("hello"); err != nil {
+		log.Fatal(err)
+	}
+	if reply, err := call.Receive(ctx); err == nil {
+		fmt.Println("bob:", reply.Text)
+	}
+	// Output: bob: you said hello
 }

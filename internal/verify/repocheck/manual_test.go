@@ -15,9 +15,8 @@ var goBlock = regexp.MustCompile("(?s)```go\n(.*?)```")
 // TestGoBlocks: the lines of each block of Go code in these pages appear in an example that runs, in the same order.
 func TestGoBlocks(t *testing.T) {
 	for page, example := range map[string]string{
-		"README.md":       "internal/verify/e2e/manual_readme_test.go",
-		"docs/apps/go.md":      "internal/verify/e2e/manual_test.go",
-		"docs/apps/recipes.md": "internal/verify/e2e/manual_recipes_test.go",
+		"docs/apps/go.md":          "internal/verify/e2e/manual_test.go",
+		"docs/apps/invitations.md": "internal/verify/e2e/manual_invitations_test.go",
 		"docs/backends/events.md":  "internal/verify/e2e/manual_events_test.go",
 	} {
 		blocks := goBlock.FindAllStringSubmatch(read(t, page), -1)
@@ -37,35 +36,14 @@ func TestGoBlocks(t *testing.T) {
 	}
 }
 
-var (
-	codeBlock   = regexp.MustCompile("(?ms)^```(\\w+)\n(.*?)^```")
-	indentation = regexp.MustCompile(`(?m)^[ \t]+`)
-)
+var blockLanguage = regexp.MustCompile("(?m)^```(\\w+)$")
 
-// TestReadmeSnippets checks that some test runs each snippet of the README. Each SDK for phones has an installation
-// check, which runs the program on that SDK's page. A snippet for such an SDK must be a part of that program.
+// TestReadmeSnippets checks that some test runs each snippet of the README: scripts/first-hour runs the commands, and
+// sdk/js/test/docs.test.ts runs the TypeScript.
 func TestReadmeSnippets(t *testing.T) {
-	programs := map[string]struct{ page, heading string }{
-		"swift":  {"docs/apps/swift.md", "## Ring in 15 lines"},
-		"kotlin": {"docs/apps/kotlin.md", "## Ring"},
-		"dart":   {"docs/apps/dart.md", "## Ring"},
-	}
-	for _, block := range codeBlock.FindAllStringSubmatch(read(t, "README.md"), -1) {
-		language, snippet := block[1], indentation.ReplaceAllString(block[2], "")
-		switch language {
-		case "sh", "ts", "go": // scripts/first-hour, sdk/js/test/docs.test.ts and TestGoBlocks cover these.
-			continue
-		}
-		source, ok := programs[language]
-		if !ok {
+	for _, block := range blockLanguage.FindAllStringSubmatch(read(t, "README.md"), -1) {
+		if language := block[1]; language != "sh" && language != "ts" {
 			t.Errorf("README.md has a snippet in %s, which no test runs", language)
-			continue
-		}
-		_, section, _ := strings.Cut(read(t, source.page), "\n"+source.heading+"\n")
-		program := codeBlock.FindStringSubmatch(section)
-		if program == nil || !strings.Contains(indentation.ReplaceAllString(program[2], ""), snippet) {
-			t.Errorf("the %s snippet of README.md is not in the program below %q in %s",
-				language, source.heading, source.page)
 		}
 	}
 }
@@ -76,7 +54,8 @@ var printedPages = []string{
 	"server.md",
 }
 
-// TestManualIndex checks that the index of the manual links to every page, and that printed addresses stay valid.
+// TestManualIndex checks that the index of the manual links to every page for users, that CONTRIBUTING.md links to
+// every page for contributors, and that printed addresses stay valid.
 func TestManualIndex(t *testing.T) {
 	index := read(t, "docs/README.md")
 	for _, name := range documents(t) {
@@ -84,7 +63,11 @@ func TestManualIndex(t *testing.T) {
 		if !inManual || page == "README.md" || strings.Contains(page, "/adr/") || slices.Contains(printedPages, page) {
 			continue
 		}
-		if !strings.Contains(index, "]("+page) {
+		if strings.HasPrefix(page, "contributors/") {
+			if !strings.Contains(read(t, "CONTRIBUTING.md"), "](docs/"+page) {
+				t.Errorf("CONTRIBUTING.md does not link to docs/%s", page)
+			}
+		} else if !strings.Contains(index, "]("+page) {
 			t.Errorf("docs/README.md does not link to %s", page)
 		}
 	}
@@ -104,13 +87,8 @@ func TestBalancerConfigurations(t *testing.T) {
 	}
 }
 
-// TestReceivers: the manual shows the programs that `make receivers-test` runs.
-func TestReceivers(t *testing.T) {
-	for _, file := range []string{"express.mjs", "fastify.mjs", "receiver.py"} {
-		if !strings.Contains(read(t, "docs/backends/receivers.md"), "\n"+read(t, "examples/receivers/"+file)+"```") {
-			t.Errorf("docs/backends/receivers.md does not show examples/receivers/%s as it is", file)
-		}
-	}
+// TestBackends: the manual shows the programs that `make receivers-test` runs.
+func TestBackends(t *testing.T) {
 	for _, file := range []string{"backend.mts", "backend.py", "ring.py"} {
 		if !strings.Contains(read(t, "docs/backends/backends.md"), "\n"+read(t, "examples/backends/"+file)+"```") {
 			t.Errorf("docs/backends/backends.md does not show examples/backends/%s as it is", file)

@@ -30,6 +30,7 @@ const pages = [
   "docs/apps/long-calls.md",
   "docs/apps/groups.md",
   "docs/operators/livekit.md",
+  "docs/apps/invitations.md",
   "docs/apps/agora.md",
   "docs/apps/recipes.md",
   "docs/apps/video.md",
@@ -134,25 +135,6 @@ test("the call of README.md is accepted", async () => {
   await Promise.all(clients.map((client) => client.logout()));
 });
 
-test("the call of docs/apps/calls.md is answered, has messages, and ends", async () => {
-  const bob = await talker(node, "bob");
-  const toasts: string[] = [];
-  let alice!: Client;
-  await run(blocks("docs/apps/calls.md", "ts")[0]!, {
-    Client: function (_url: string, options: ClientOptions) {
-      return (alice = new Client(node.url, { ...options, WebSocket }));
-    },
-    toast: (toast: string) => toasts.push(toast),
-  });
-  const call = await bob.next();
-  await call.accept();
-  await call.send(`${await new Promise<string>((resolve) => call.on("message", resolve))} back`);
-  await call.hangUp();
-  await until(() => toasts.length === 3);
-  assert.match(toasts.join(), /^bob is connected,bob: hello back,HUNG_UP by peer after \d+ ms$/);
-  await Promise.all([alice.logout(), logout(bob)]);
-});
-
 test("the call of docs/apps/agora.md rings, and answers", async () => {
   const bob = phone(node, "bob");
   bob.client.on("invitation", (call) => void call.accept());
@@ -196,20 +178,25 @@ test("the file of docs/apps/agora.md stands in for agora-rtm-sdk, and an app kee
   assert.ok(bundle.default);
 });
 
-/** The blocks of docs/apps/javascript.md that no test has taken. */
-const untaken = blocksOf("docs/apps/javascript.md");
+/** The blocks that no test has taken. Tests in Go cover the Go code and the requests to the API. */
+const untaken = {
+  "javascript.md": blocksOf("docs/apps/javascript.md"),
+  "invitations.md": blocksOf("docs/apps/invitations.md").filter((block) => block.language !== "go"),
+  "recipes.md": blocksOf("docs/apps/recipes.md").filter((block) => block.language !== "sh"),
+};
 
-/** Declares a test that takes the next blocks below a heading of docs/apps/javascript.md, one for each language. */
+/** Declares a test that takes the next blocks below a heading of a page, one for each language. */
 function testBlocks<const Languages extends string[]>(
+  page: keyof typeof untaken,
   heading: string,
   languages: Languages,
   body: (t: TestContext, ...code: { [I in keyof Languages]: string }) => unknown,
 ) {
   const code = languages.map((language) => {
-    const i = untaken.findIndex((block) => block.heading === heading && block.language === language);
-    return i < 0 ? undefined : untaken.splice(i, 1)[0]!.code;
+    const i = untaken[page].findIndex((block) => block.heading === heading && block.language === language);
+    return i < 0 ? undefined : untaken[page].splice(i, 1)[0]!.code;
   });
-  test(`docs/apps/javascript.md: ${heading}`, async (t) => {
+  test(`docs/apps/${page}: ${heading}`, async (t) => {
     assert.ok(!code.includes(undefined), `the section must have blocks in ${languages.join(", ")}`);
     await body(t, ...(code as { [I in keyof Languages]: string }));
   });
@@ -253,11 +240,11 @@ async function loggedIn(t: TestContext, user: string, at: { url: string } = node
 }
 
 // The install takes long, so `npm run test:install` runs it. That script reads the block from the page.
-testBlocks("Install", ["sh"], (_, command) => {
+testBlocks("javascript.md", "Install", ["sh"], (_, command) => {
   assert.match(command, /^npm install \S+\n$/, "scripts/install.js runs one command, without a shell");
 });
 
-testBlocks("First call", ["sh", "ts"], async (t, command, code) => {
+testBlocks("javascript.md", "First call", ["sh", "ts"], async (t, command, code) => {
   const addresses = { CLIENT: "127.0.0.1:0", ADMIN: "127.0.0.1:0", GOSSIP: "off", API: "off" };
   const env = { ...process.env };
   for (const [name, address] of Object.entries(addresses)) env[`RINGFLEET_${name}_ADDRESS`] = address;
@@ -272,9 +259,25 @@ testBlocks("First call", ["sh", "ts"], async (t, command, code) => {
     });
   });
 
-  const bob = await loggedIn(t, "bob", { url });
+  const bob = await talker({ url }, "bob");
+  t.after(() => logout(bob));
+  const { names, toasts } = webApp(t, { url });
+  await run(code, { ...names, confirm: (question: string) => question === "bob calls" });
+  const call = await bob.next();
+  await call.accept();
+  await call.send(`${await new Promise<string>((resolve) => call.on("message", resolve))} back`);
+  await call.hangUp();
+  await until(() => toasts.length === 3);
+  assert.match(toasts.join(), /^bob is connected,bob: hello back,HUNG_UP by peer after \d+ ms$/);
+
+  const back = bob.client.call("alice");
+  assert.equal(await new Promise((resolve) => back.on("message", resolve)), "hello");
+});
+
+testBlocks("invitations.md", "Invite and answer", ["ts"], async (t, code) => {
+  const bob = await loggedIn(t, "bob");
   bob.on("invitation", (call) => void call.accept());
-  const { names, rooms } = webApp(t, { url });
+  const { names, rooms } = webApp(t);
   const asked: string[] = [];
   await run(code, { ...names, confirm: (question: string) => asked.push(question) });
   assert.deepEqual(rooms, ["room-7"]);
@@ -283,25 +286,30 @@ testBlocks("First call", ["sh", "ts"], async (t, command, code) => {
   assert.deepEqual([rooms[1], asked], ["room-8", ["bob calls"]]);
 });
 
-testBlocks("Events", ["tsx"], async (t, code) => {
+testBlocks("javascript.md", "React and Vue", ["tsx"], async (t, code) => {
   t.mock.method(console, "error", () => undefined); // the renderer says that it is deprecated
   const app = webApp(t);
-  const { memo, useEffect } = react;
-  const Ringing = (await run(code, { ...app.names, ...hooks, React: react, memo, useEffect }, "Ringing")) as react.FC;
-  // eslint-disable-next-line @typescript-eslint/no-deprecated -- the small renderer is enough for one list
-  const tree = renderer.create(react.createElement(Ringing));
+  const { useEffect } = react;
+  const Phone = (await run(code, { ...app.names, ...hooks, React: react, useEffect }, "Phone")) as react.FC;
+  // eslint-disable-next-line @typescript-eslint/no-deprecated -- the small renderer is enough for one button
+  const tree = renderer.create(react.createElement(Phone));
   const shows = (part: string) => until(() => JSON.stringify(tree.toJSON()).includes(part), `the page shows ${part}`);
-  await shows('"ul"');
-  const call = (await loggedIn(t, "bob")).invite("alice");
-  await shows('"bob",": ","ringing"');
-  (tree.root.findByType("button").props as { onClick(): void }).onClick();
-  assert.equal((await call.ended).outcome, "accepted");
-  await shows('"children":null');
+  const click = () => {
+    (tree.root.findByType("button").props as { onClick(): void }).onClick();
+  };
+  await until(() => app.client.connection === "connected");
+  const call = (await loggedIn(t, "bob")).call("alice");
+  await shows('"Answer ","bob"');
+  click();
+  await shows('"Hang up (","connected"');
+  click();
+  assert.equal((await call.ended).reason, "HUNG_UP");
+  await shows("null");
   tree.unmount();
   await until(() => app.client.connection === "disconnected");
 });
 
-testBlocks("A team", ["ts"], async (t, code) => {
+testBlocks("invitations.md", "A team", ["ts"], async (t, code) => {
   const [bob, carol] = await Promise.all([loggedIn(t, "bob"), loggedIn(t, "carol")]);
   const { names, rooms } = webApp(t);
   const done = run(code, names);
@@ -313,7 +321,7 @@ testBlocks("A team", ["ts"], async (t, code) => {
   assert.deepEqual(await his.ended, { outcome: "canceled", reason: "ANSWERED_ELSEWHERE" });
 });
 
-testBlocks("Two users who call each other", ["ts"], async (t, code) => {
+testBlocks("invitations.md", "Two users who call each other", ["ts"], async (t, code) => {
   const app = webApp(t);
   await run(code, { ...app.names, showRinging: () => undefined });
   const [alice] = await Promise.all([loggedIn(t, "alice"), app.client.login()]);
@@ -325,7 +333,7 @@ testBlocks("Two users who call each other", ["ts"], async (t, code) => {
 });
 
 // The next two snippets use other users than bob, because the node keeps a user's setting and missed calls.
-testBlocks("Do not disturb", ["ts"], async (t, code) => {
+testBlocks("recipes.md", "Do not disturb", ["ts"], async (t, code) => {
   const { names, toasts } = webApp(t);
   await run(replaced(code, '"bob"', '"erin"'), names);
   const end = await (await loggedIn(t, "alice")).invite("erin").ended;
@@ -334,7 +342,7 @@ testBlocks("Do not disturb", ["ts"], async (t, code) => {
   assert.match(toasts.join(), /^no calls for (59|60) minutes,alice has called$/);
 });
 
-testBlocks("Missed calls", ["ts"], async (t, code) => {
+testBlocks("recipes.md", "Missed calls", ["ts"], async (t, code) => {
   const [alice, frank] = await Promise.all([loggedIn(t, "alice"), loggedIn(t, "frank")]);
   const call = alice.invite("frank");
   await until(() => frank.invitations.length > 0);
@@ -346,7 +354,7 @@ testBlocks("Missed calls", ["ts"], async (t, code) => {
   assert.match(toasts.join(), /^alice has called at [^,]*\d:\d\d[^,]*$/);
 });
 
-testBlocks("Tokens from your server", ["sh", "js", "ts"], async (t, commands, server, page) => {
+testBlocks("javascript.md", "Tokens from your server", ["sh", "js", "ts"], async (t, commands, server, page) => {
   const keys = mkdtempSync(join(tmpdir(), "ringfleet-js-"));
   t.after(() => rmSync(keys, { recursive: true }));
   const inKeys = (program: string, ...args: string[]) =>
@@ -374,8 +382,8 @@ testBlocks("Tokens from your server", ["sh", "js", "ts"], async (t, commands, se
   await logout(listed);
 });
 
-test("each block of docs/apps/javascript.md has a test", () => {
-  assert.deepEqual(untaken, []);
+test("each block of these pages has a test", () => {
+  assert.deepEqual(Object.values(untaken).flat(), []);
 });
 
 test("the error for a page of another origin names the setting", async () => {
@@ -403,7 +411,7 @@ test("the names in the documents exist", () => {
   );
   // Names of other packages, of platforms, and of the examples.
   const others =
-    "npm alice bob carol joinRoom tokenFor localhost shallowRef JSON stringify script src _content _channelId appId areas ws http agora-rtm-sdk";
+    "npm alice bob carol toast init tokenFor localhost shallowRef JSON stringify script src _content _channelId appId areas ws http agora-rtm-sdk";
   for (const word of others.split(" ")) known.add(word);
   for (const page of ["docs/apps/javascript.md", "docs/apps/agora.md"]) {
     const prose = text(page).replace(/^```.*?^```/gms, "");

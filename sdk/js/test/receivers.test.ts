@@ -1,5 +1,5 @@
 /**
- * The receivers of docs/backends/receivers.md get the events of a real node. `make receivers-test` provides Python's
+ * The receivers of examples/receivers get the events of a real node. `make receivers-test` provides Python's
  * packages.
  */
 
