@@ -30,7 +30,7 @@ func (c *conn) forwardBusy(busy *invitation.Busy) {
 	held.mu.Lock()
 	defer held.mu.Unlock()
 	if _, waits := held.byConn[c.id]; !waits {
-		wait := c.g.admission.countFor(&c.g.admission.busy, now, c.user)
+		wait := c.g.admission.busy.Take(time.Duration(now), c.user)
 		if wait <= 0 {
 			c.forward(invitation.Up{Busy: busy})
 			return
@@ -50,7 +50,7 @@ func (c *conn) releaseBusy() {
 	defer held.mu.Unlock()
 	frame := held.byConn[c.id]
 	delete(held.byConn, c.id)
-	c.g.admission.countFor(&c.g.admission.busy, now, c.user)
+	c.g.admission.busy.Take(time.Duration(now), c.user)
 	c.forward(invitation.Up{
 		Busy: &invitation.Busy{For: max(frame.busy.For-now.Sub(frame.received), 0), Response: frame.busy.Response},
 	})

@@ -15,6 +15,7 @@ import (
 	"github.com/gobwas/ws"
 
 	"github.com/ringfleet/ringfleet/gateway/auth"
+	"github.com/ringfleet/ringfleet/internal/ratelimit"
 	"github.com/ringfleet/ringfleet/internal/sys/timingwheel"
 	"github.com/ringfleet/ringfleet/internal/wire"
 	"github.com/ringfleet/ringfleet/invitation"
@@ -42,7 +43,7 @@ type conn struct {
 	firstByte   [1]byte
 	discarded   int32 // bytes received after the connection began to close
 	inBuffered  int32 // bytes of partial that are counted in Gateway.buffered
-	frames      bucket
+	frames      ratelimit.Bucket
 	partial     *partialMessage  // nil while no frame has begun
 	heldAck     *invitation.Talk // nil between two reads
 	authRequest *auth.Request    // from the HTTP request; nil once logged in

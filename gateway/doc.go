@@ -19,10 +19,10 @@
 // # Connections
 //
 // An idle connection has no goroutine and no buffer of its own. On Linux a plain TCP connection leaves net/http after
-// the upgrade; a few goroutines poll all of them with epoll (poll_linux.go). Any other connection, such as TLS, has a
-// goroutine that waits in a read of one byte (read.go). One goroutine at a time reads a connection: the reader
-// (reader.go). Frames to a device are encoded into a pooled buffer, and several go out in one write (flush.go). One
-// timing wheel has all timeouts (timeouts.go).
+// the upgrade; a few goroutines poll all of them with epoll (poll_linux.go). So does a TLS connection that
+// [Gateway.Listener] has accepted (tls.go). Any other connection has a goroutine that waits in a read of one byte
+// (read.go). One goroutine at a time reads a connection: the reader (reader.go). Frames to a device are encoded into a
+// pooled buffer, and several go out in one write (flush.go). One timing wheel has all timeouts (timeouts.go).
 //
 // # Disconnects
 //

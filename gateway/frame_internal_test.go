@@ -2,10 +2,8 @@ package gateway
 
 import (
 	"bytes"
-	"net/netip"
 	"slices"
 	"testing"
-	"time"
 	"unsafe"
 
 	"github.com/gobwas/ws"
@@ -57,34 +55,6 @@ func TestCloseFrameFits(t *testing.T) {
 	}
 }
 
-// TestBucket checks a bucket with a burst of 3 and a rate of 10 per second.
-func TestBucket(t *testing.T) {
-	var b bucket
-	now := invitation.Time(time.Hour)
-	take := func() time.Duration { return b.add(now, 10, 3) }
-	for range 3 {
-		if over := take(); over > 0 {
-			t.Errorf("over by %v in the burst", over)
-		}
-	}
-	if over := take(); over != 100*time.Millisecond {
-		t.Errorf("over by %v", over)
-	}
-	now = now.Add(200 * time.Millisecond)
-	if over := take(); over > 0 {
-		t.Errorf("over by %v after waiting", over)
-	}
-	now = now.Add(time.Hour)
-	for range 3 {
-		if over := take(); over > 0 {
-			t.Errorf("over by %v after an hour", over)
-		}
-	}
-	if over := take(); over <= 0 {
-		t.Error("an hour's silence gives more than a burst")
-	}
-}
-
 // TestIdleConnectionIsSmall checks the size of the structs that exist once per connection.
 func TestIdleConnectionIsSmall(t *testing.T) {
 	if size := unsafe.Sizeof(conn{}); size > 320 {
@@ -100,35 +70,5 @@ func TestEndsAreCounted(t *testing.T) {
 		if !slices.Contains(ends[:], row.End) {
 			t.Errorf("%s has no counter", row.End)
 		}
-	}
-}
-
-// TestAttemptsAreBounded logs in from more than maxKeys addresses: the addresses over that limit share one bucket, and
-// full buckets are removed.
-func TestAttemptsAreBounded(t *testing.T) {
-	a := admission{loginRate: 1 << 30, addresses: keyedRates[netip.Prefix]{rate: 1}}
-	at := func(i int) netip.Addr { return netip.AddrFrom4([4]byte{10, byte(i >> 16), byte(i >> 8), byte(i)}) }
-	login := func(now invitation.Time, from netip.Addr) time.Duration {
-		over, _ := a.countLogin(now, from)
-		return over
-	}
-	now := invitation.Time(time.Hour)
-	for i := range maxKeys {
-		if over := login(now, at(i)); over > 0 {
-			t.Fatalf("address %d has to wait %v", i, over)
-		}
-	}
-	refused := 0
-	for i := range 2 * sourceBurst {
-		if login(now, at(maxKeys+i)) > 0 {
-			refused++
-		}
-	}
-	if refused != sourceBurst || len(a.addresses.buckets) != maxKeys {
-		t.Errorf("%d of the addresses that did not fit were refused, and %d are counted", refused, len(a.addresses.buckets))
-	}
-	now = now.Add(time.Minute)
-	if over := login(now, at(maxKeys)); over > 0 || len(a.addresses.buckets) != 1 {
-		t.Errorf("after a minute: wait %v, %d addresses are counted", over, len(a.addresses.buckets))
 	}
 }

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/ringfleet/ringfleet/gateway/auth"
+	"github.com/ringfleet/ringfleet/internal/ratelimit"
 	"github.com/ringfleet/ringfleet/internal/sys/timingwheel"
 	"github.com/ringfleet/ringfleet/internal/telemetry/logsample"
 	"github.com/ringfleet/ringfleet/internal/wire"
@@ -84,11 +85,12 @@ func New(config Config, backend Backend) (*Gateway, error) {
 		admission: admission{
 			maxSockets: config.MaxConnections, maxPending: config.MaxPending, maxPerAddress: config.MaxPerAddress,
 			perAddress: map[netip.Prefix]int{},
-			loginRate:  config.LoginRate, addresses: keyedRates[netip.Prefix]{rate: config.LoginRatePerAddress},
-			users:   keyedRates[invitation.User]{rate: config.LoginRatePerUser},
-			queries: keyedRates[invitation.User]{rate: queryRate(config.PresenceRate)},
-			lookups: keyedRates[invitation.User]{rate: queryRate(config.PresenceRate)},
-			busy:    keyedRates[invitation.User]{rate: busyRate},
+			loginLimit: perSecond(config.LoginRate, config.LoginRate),
+			addresses:  ratelimit.Keyed[netip.Prefix]{Limit: perSource(config.LoginRatePerAddress)},
+			users:      ratelimit.Keyed[invitation.User]{Limit: perSource(config.LoginRatePerUser)},
+			queries:    ratelimit.Keyed[invitation.User]{Limit: perSource(queryRate(config.PresenceRate))},
+			lookups:    ratelimit.Keyed[invitation.User]{Limit: perSource(queryRate(config.PresenceRate))},
+			busy:       ratelimit.Keyed[invitation.User]{Limit: perSource(busyRate)},
 		},
 	}
 	g.talks, _ = backend.(talkBackend)

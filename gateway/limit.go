@@ -7,21 +7,9 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/ringfleet/ringfleet/internal/ratelimit"
 	"github.com/ringfleet/ringfleet/invitation"
 )
-
-// A bucket is a token bucket that is stored as one number, the time at which the bucket is full again. This is the
-// generic cell rate algorithm (ITU-T I.371).
-type bucket invitation.Time
-
-// add counts an event, and returns by how much it exceeds rate events per second with the given burst; 0 or less is
-// within the limit. Events over the limit count as well.
-func (b *bucket) add(now invitation.Time, rate, burst int) time.Duration {
-	cell := time.Second / time.Duration(rate)
-	at := max(invitation.Time(*b), now).Add(cell)
-	*b = bucket(at)
-	return at.Sub(now) - time.Duration(burst)*cell
-}
 
 // admission enforces the limits of connections, logins and queries.
 type admission struct {
@@ -34,72 +22,23 @@ type admission struct {
 	mu         sync.Mutex
 	perAddress map[netip.Prefix]int // connections; only with maxPerAddress
 
-	loginRate int // per second
-
-	loginMu   sync.Mutex
-	logins    bucket
-	addresses keyedRates[netip.Prefix]
-	users     keyedRates[invitation.User]
-	queries   keyedRates[invitation.User] // for presence and missed calls
-	lookups   keyedRates[invitation.User] // for invitations that the device's home does not know
-	busy      keyedRates[invitation.User] // Busy frames
+	logins     ratelimit.Shared
+	loginLimit ratelimit.Limit
+	addresses  ratelimit.Keyed[netip.Prefix]    // logins
+	users      ratelimit.Keyed[invitation.User] // logins
+	queries    ratelimit.Keyed[invitation.User] // for presence and missed calls
+	lookups    ratelimit.Keyed[invitation.User] // for invitations that the device's home does not know
+	busy       ratelimit.Keyed[invitation.User] // Busy frames
 }
 
-// keyedRates is a rate limit for each of many keys, such as addresses or users.
-type keyedRates[K comparable] struct {
-	rate    int             // per second; 0: no limit
-	buckets map[K]bucket    // at most maxKeys
-	shared  bucket          // shared by the keys without a bucket of their own
-	swept   invitation.Time // when full buckets were last removed
+// perSource returns the limit of one address or user. Its burst is ten seconds of the rate.
+func perSource(rate int) ratelimit.Limit { return perSecond(rate, 10*rate) }
+
+func perSecond(rate, burst int) ratelimit.Limit {
+	return ratelimit.Limit{PerSecond: float64(rate), Burst: burst}
 }
 
-// maxKeys bounds the keys that have a bucket of their own. Above the limit, keys whose bucket is full are removed,
-// because they behave like new keys. If that does not make room, new keys share one bucket.
-const maxKeys = 1 << 16
-
-// sourceBurst is the burst of a key, in seconds of its rate.
-const sourceBurst = 10
-
-// add counts an event, and returns by how much it exceeds the limit. Events over the limit do not count.
-func (r *keyedRates[K]) add(now invitation.Time, from K) time.Duration {
-	if r.rate == 0 {
-		return 0
-	}
-	b, known := r.buckets[from]
-	apart := known || r.makeRoom(now)
-	if !apart {
-		b = r.shared
-	}
-	if over := b.add(now, r.rate, r.rate*sourceBurst); over > 0 {
-		return over
-	}
-	if !apart {
-		r.shared = b
-		return 0
-	}
-	if r.buckets == nil {
-		r.buckets = map[K]bucket{}
-	}
-	r.buckets[from] = b
-	return 0
-}
-
-// makeRoom reports whether a new key can have a bucket of its own.
-func (r *keyedRates[K]) makeRoom(now invitation.Time) bool {
-	if len(r.buckets) < maxKeys {
-		return true
-	}
-	if now < r.swept.Add(time.Second) {
-		return false
-	}
-	r.swept = now
-	for key, b := range r.buckets {
-		if invitation.Time(b) <= now {
-			delete(r.buckets, key)
-		}
-	}
-	return len(r.buckets) < maxKeys
-}
+func (c *Config) frameLimit() ratelimit.Limit { return perSecond(c.FrameRate, c.FrameBurst) }
 
 // enter admits a connection, or returns the rejection.
 func (a *admission) enter(from netip.Addr) *upgradeRefusal {
@@ -150,37 +89,22 @@ func (a *admission) leave(from netip.Addr, pending bool) {
 // countLogin counts a login. If there are too many, it returns how long to wait, and which limit was exceeded. Rejected
 // logins do not count, so that a client that waits and retries succeeds.
 func (a *admission) countLogin(now invitation.Time, from netip.Addr) (time.Duration, invitation.Cause) {
-	a.loginMu.Lock()
-	defer a.loginMu.Unlock()
 	if from.IsValid() {
-		if over := a.addresses.add(now, addressKey(from)); over > 0 {
-			return over, invitation.AddressLoginRate
+		if wait := a.addresses.Take(time.Duration(now), addressKey(from)); wait > 0 {
+			return wait, invitation.AddressLoginRate
 		}
 	}
-	over := a.logins.add(now, a.loginRate, a.loginRate)
-	if over > 0 {
-		a.logins -= bucket(time.Second / time.Duration(a.loginRate))
-	}
-	return over, invitation.NodeLoginRate
+	return a.logins.Take(time.Duration(now), 1, a.loginLimit), invitation.NodeLoginRate
 }
 
 // countUserLogin counts a login of an authenticated user, and returns how long to wait if there are too many.
 func (a *admission) countUserLogin(now invitation.Time, user invitation.User) time.Duration {
-	return a.countFor(&a.users, now, user)
+	return a.users.Take(time.Duration(now), user)
 }
 
 // countQuery counts a query for presence or missed calls, and returns how long to wait if there are too many.
 func (a *admission) countQuery(now invitation.Time, user invitation.User) time.Duration {
-	return a.countFor(&a.queries, now, user)
-}
-
-// countFor counts an event of a user against one of the rates of a, and returns how long to wait if there are too many.
-func (a *admission) countFor(
-	rates *keyedRates[invitation.User], now invitation.Time, user invitation.User,
-) time.Duration {
-	a.loginMu.Lock()
-	defer a.loginMu.Unlock()
-	return rates.add(now, user)
+	return a.queries.Take(time.Duration(now), user)
 }
 
 // addressKey returns the range of addresses that one host may control: an IPv4 address, or an IPv6 /64.

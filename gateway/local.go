@@ -7,6 +7,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/ringfleet/ringfleet/internal/ratelimit"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -22,9 +23,9 @@ type Local struct {
 	mu       sync.Mutex // serializes the calls of receiver
 	receiver Receiver
 
-	welcomed bool         // it has received a Welcome; guarded by mu
-	hooks    atomic.Int32 // Sends that wait for Config.MayInvite
-	frames   atomic.Int64 // a bucket, used with Config.LocalRate
+	welcomed bool             // it has received a Welcome; guarded by mu
+	hooks    atomic.Int32     // Sends that wait for Config.MayInvite
+	frames   ratelimit.Shared // used with Config.LocalRate
 }
 
 // maxLocalHooks is how many Sends of an in-process connection may wait for MayInvite. Further ones are answered with
@@ -187,14 +188,7 @@ func (l *Local) check(up *invitation.Up) invitation.Answer {
 
 // countCall counts a request, and returns by how much it exceeds the rate limit.
 func (l *Local) countCall(rate int) time.Duration {
-	for {
-		was := l.frames.Load()
-		b := bucket(was)
-		over := b.add(l.g.now(), rate, 2*rate)
-		if l.frames.CompareAndSwap(was, int64(b)) {
-			return over
-		}
-	}
+	return l.frames.Overdraw(time.Duration(l.g.now()), 1, perSecond(rate, 2*rate))
 }
 
 func (l *Local) answer(call *invitation.Call, a invitation.Answer) {

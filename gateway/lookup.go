@@ -35,7 +35,7 @@ func (g *Gateway) LookUp(
 // rate is exceeded.
 func (g *Gateway) beginLookup(conn uint64, user invitation.User) (wait time.Duration, ok bool) {
 	if g.IsRemote(conn) {
-		wait = g.admission.countFor(&g.admission.lookups, g.now(), user)
+		wait = g.admission.lookups.Take(time.Duration(g.now()), user)
 	}
 	if wait > 0 || g.shed.rejects(g.now()) {
 		return wait, false

@@ -170,8 +170,8 @@ func (c *conn) talk(t *invitation.Talk, over time.Duration) {
 		c.holdAck(t)
 		return
 	}
-	for range min(invitation.MessageFrames(text)-1, c.g.config.FrameBurst/2) {
-		c.frames.add(c.g.now(), c.g.config.FrameRate, c.g.config.FrameBurst)
+	if more := min(invitation.MessageFrames(text)-1, c.g.config.FrameBurst/2); more > 0 {
+		c.frames.Overdraw(time.Duration(c.g.now()), more, c.g.config.frameLimit())
 	}
 	c.g.talk(c, c.user, t, &c.pendingHooks, maxPendingHooks)
 }

@@ -1,8 +1,6 @@
 package gateway
 
 import (
-	"time"
-
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -45,9 +43,4 @@ func (g *Gateway) unavailable(err error) invitation.Answer {
 		a.RetryAfter = g.config.RetryAfter
 	}
 	return a
-}
-
-// burstTime returns how long a burst takes at the rate.
-func burstTime(rate, burst int) time.Duration {
-	return time.Second / time.Duration(rate) * time.Duration(burst)
 }

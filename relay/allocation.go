@@ -11,7 +11,7 @@ import (
 	"sync"
 	"time"
 
-	"golang.org/x/time/rate"
+	"github.com/ringfleet/ringfleet/internal/ratelimit"
 )
 
 const (
@@ -50,7 +50,7 @@ type packet struct {
 
 // WriteTo implements net.PacketConn. It sends a client's packet to a peer. A dropped packet is no error.
 func (a *allocation) WriteTo(p []byte, to net.Addr) (int, error) {
-	if !a.charge(a.user.send, len(p)) {
+	if !a.charge(&a.user.send, len(p)) {
 		return len(p), nil
 	}
 	s, peer := a.server, addrPort(to)
@@ -108,7 +108,7 @@ func (a *allocation) ReadFrom(p []byte) (int, net.Addr, error) {
 			runtime.Goexit()
 		case err != nil:
 			return 0, nil, err
-		case a.permits(from.Addr()) && a.charge(a.user.receive, n):
+		case a.permits(from.Addr()) && a.charge(&a.user.receive, n):
 			a.server.metrics.toClient.add(n)
 			return n, net.UDPAddrFromAddrPort(from), nil
 		}
@@ -126,8 +126,8 @@ func (a *allocation) permits(peer netip.Addr) bool {
 }
 
 // charge reports whether a packet is within the user's bandwidth.
-func (a *allocation) charge(limit *rate.Limiter, size int) bool {
-	ok := limit.AllowN(a.server.now(), max(size, minCharge))
+func (a *allocation) charge(bytes *ratelimit.Shared, size int) bool {
+	ok := a.server.allows(bytes, max(size, minCharge), a.server.bandwidth)
 	if !ok {
 		a.server.metrics.droppedBandwidth.Inc()
 		a.server.log.Log(slog.LevelWarn, "bandwidth", "relay drops packets: a user exceeds the bandwidth limit",

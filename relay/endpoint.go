@@ -13,7 +13,8 @@ import (
 	"github.com/pion/logging"
 	"github.com/pion/stun/v4"
 	"github.com/pion/turn/v5"
-	"golang.org/x/time/rate"
+
+	"github.com/ringfleet/ringfleet/internal/ratelimit"
 )
 
 var errUnsupported = errors.New("the relay has no TCP allocations and no port reservations")
@@ -36,8 +37,8 @@ type endpoint struct {
 	clientConn
 	server    *Server
 	transport string
-	finished  func()        // called after the last packet
-	strangers *rate.Limiter // for the requests of a TCP connection that has no allocation
+	finished  func()           // called after the last packet
+	strangers ratelimit.Shared // for the requests of a TCP connection that has no allocation
 
 	// These fields describe the packet that is being handled. Only the goroutine that reads uses them.
 	packet     []byte
@@ -52,7 +53,7 @@ type endpoint struct {
 func (s *Server) serve(conn clientConn, transport string) error {
 	e := &endpoint{
 		clientConn: conn, server: s, transport: transport, finished: sync.OnceFunc(s.goroutines.Done),
-		allocations: map[netip.AddrPort]*allocation{}, strangers: rate.NewLimiter(strangerRate, 2*strangerRate),
+		allocations: map[netip.AddrPort]*allocation{},
 	}
 	s.goroutines.Add(1)
 	_, err := turn.NewServer(turn.ServerConfig{
@@ -92,9 +93,9 @@ func (e *endpoint) ReadFrom(p []byte) (int, net.Addr, error) {
 // counts for its TCP connection, or the UDP listener has counted it for its source.
 func (e *endpoint) chargeRequest() bool {
 	if a := e.allocationOf(e.client); a != nil {
-		return a.user.requests.AllowN(e.server.now(), 1)
+		return e.server.allows(&a.user.requests, 1, userRequests)
 	}
-	return e.transport == transportUDP || e.strangers.AllowN(e.server.now(), 1)
+	return e.transport == transportUDP || e.server.allows(&e.strangers, 1, strangerRequests)
 }
 
 // finish closes all sockets. pion closes the allocations too, but Server.Close cannot wait for that.

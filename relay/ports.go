@@ -9,7 +9,7 @@ import (
 	"net/netip"
 	"slices"
 
-	"golang.org/x/time/rate"
+	"github.com/ringfleet/ringfleet/internal/ratelimit"
 )
 
 // maxBindFailures bounds the system calls of one search for a port. Other programs may use ports of the range.
@@ -22,11 +22,13 @@ const (
 	userRequestBurst = 2 * DefaultUserAllocations * maxPermissions
 )
 
+var userRequests = ratelimit.Limit{PerSecond: userRequestRate, Burst: userRequestBurst}
+
 // user has the limits that all allocations of a user share.
 type user struct {
-	allocations   int           // guarded by Server.mu
-	send, receive *rate.Limiter // in bytes
-	requests      *rate.Limiter
+	allocations   int              // guarded by Server.mu
+	send, receive ratelimit.Shared // in bytes
+	requests      ratelimit.Shared
 }
 
 // open gives an allocation its port and its user. network is udp4 or udp6.
@@ -47,9 +49,7 @@ func (s *Server) open(a *allocation, network string) (refusal, error) {
 		return noPort, err
 	}
 	if a.user = s.users[pseudonym]; a.user == nil {
-		bytes := s.config.UserMbps * (1_000_000 / 8)
-		a.user = &user{send: rate.NewLimiter(rate.Limit(bytes), bytes), receive: rate.NewLimiter(rate.Limit(bytes), bytes)}
-		a.user.requests = rate.NewLimiter(userRequestRate, userRequestBurst)
+		a.user = new(user)
 		s.users[pseudonym] = a.user
 	}
 	a.user.allocations++

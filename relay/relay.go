@@ -18,6 +18,7 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
+	"github.com/ringfleet/ringfleet/internal/ratelimit"
 	"github.com/ringfleet/ringfleet/internal/telemetry/logsample"
 )
 
@@ -30,13 +31,15 @@ const (
 
 // Server is a running relay. It is safe for concurrent use.
 type Server struct {
-	config  Config
-	now     func() time.Time // the clock for credentials and rates
-	log     *logsample.Logger
-	metrics *metrics
-	secrets secrets
-	filter  atomic.Pointer[filter]
-	pending pending
+	config    Config
+	now       func() time.Time // the clock for credentials and rates
+	started   time.Time
+	bandwidth ratelimit.Limit // of each user and direction, in bytes
+	log       *logsample.Logger
+	metrics   *metrics
+	secrets   secrets
+	filter    atomic.Pointer[filter]
+	pending   pending
 
 	udp      *net.UDPConn
 	tcp, tls net.Listener
@@ -59,8 +62,10 @@ func start(config Config, now func() time.Time) (*Server, error) {
 		return nil, err
 	}
 	config = config.withDefaults()
+	bytesPerSecond := config.UserMbps * (1_000_000 / 8)
 	s := &Server{
-		config: config, now: now, log: logsample.New(config.Logger),
+		config: config, now: now, started: now(), log: logsample.New(config.Logger),
+		bandwidth:   ratelimit.Limit{PerSecond: float64(bytesPerSecond), Burst: bytesPerSecond},
 		secrets:     secrets{read: config.Secret, overlap: config.SecretOverlap, current: config.Secret()},
 		allocations: map[netip.AddrPort]*allocation{}, users: map[string]*user{},
 	}
@@ -189,4 +194,9 @@ func (s *Server) Close() {
 		_ = s.tls.Close()
 	}
 	s.goroutines.Wait()
+}
+
+// allows takes n tokens from a bucket, and reports whether it had them.
+func (s *Server) allows(bucket *ratelimit.Shared, n int, limit ratelimit.Limit) bool {
+	return bucket.Take(s.now().Sub(s.started), n, limit) == 0
 }

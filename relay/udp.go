@@ -11,7 +11,8 @@ import (
 	"github.com/pion/stun/v4"
 	"golang.org/x/net/ipv4"
 	"golang.org/x/net/ipv6"
-	"golang.org/x/time/rate"
+
+	"github.com/ringfleet/ringfleet/internal/ratelimit"
 )
 
 const (
@@ -24,6 +25,8 @@ const (
 	udpBuffer = 4 << 20
 )
 
+var strangerRequests = ratelimit.Limit{PerSecond: strangerRate, Burst: 2 * strangerRate}
+
 // udpListener is the socket of all UDP clients.
 //
 // A reply must come from the address to which the client has sent. If the socket listens on every interface, the system
@@ -35,7 +38,7 @@ type udpListener struct {
 	// Only the goroutine that reads uses these fields.
 	control   [128]byte
 	seed      maphash.Seed
-	strangers [strangerBuckets]*rate.Limiter
+	strangers [strangerBuckets]ratelimit.Shared
 
 	mu         sync.RWMutex
 	sources    map[netip.AddrPort][]byte // the control message for each client that has an allocation
@@ -85,10 +88,7 @@ func (l *udpListener) admit(client netip.AddrPort, data, control []byte) bool {
 		return false
 	}
 	bucket := maphash.Comparable(l.seed, sourceOf(client.Addr())) % strangerBuckets
-	if l.strangers[bucket] == nil {
-		l.strangers[bucket] = rate.NewLimiter(strangerRate, 2*strangerRate)
-	}
-	if !l.strangers[bucket].AllowN(l.server.now(), 1) {
+	if !l.server.allows(&l.strangers[bucket], 1, strangerRequests) {
 		l.server.metrics.droppedRequestRate.Inc()
 		return false
 	}

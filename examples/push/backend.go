@@ -13,7 +13,7 @@ import (
 )
 
 // maxBody is the largest request that the back-end reads, in bytes.
-const maxBody = 1 << 20
+const maxBody = 4 << 20
 
 // backEnd receives events and sends pushes. It implements http.Handler.
 type backEnd struct {

@@ -12,8 +12,8 @@ import (
 	"time"
 
 	"connectrpc.com/connect"
-	"golang.org/x/time/rate"
 
+	"github.com/ringfleet/ringfleet/internal/ratelimit"
 	"github.com/ringfleet/ringfleet/internal/rpc/apierror"
 	"github.com/ringfleet/ringfleet/internal/telemetry/renamed"
 	"github.com/ringfleet/ringfleet/internal/tokenfile"
@@ -299,39 +299,22 @@ func truncated(id string) string {
 
 // limits are the rate limits and the open streams of the tokens, by name.
 type limits struct {
-	rate float64
+	started  time.Time
+	requests ratelimit.Keyed[string]
 
 	mu      sync.Mutex
-	buckets map[string]*rate.Limiter
 	streams map[string]int
 }
 
 func newLimits(perSecond float64) *limits {
-	return &limits{rate: perSecond, buckets: map[string]*rate.Limiter{}, streams: map[string]int{}}
+	l := &limits{started: time.Now(), streams: map[string]int{}}
+	l.requests.Limit = ratelimit.Limit{PerSecond: perSecond, Burst: max(int(2*perSecond), 1)}
+	return l
 }
-
-// maxBuckets bounds the number of names, because the buckets of removed tokens are not deleted.
-const maxBuckets = 1_024
 
 // reserve counts a request, and returns how long the caller must wait, or 0 if it need not wait.
 func (l *limits) reserve(name string) time.Duration {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	bucket := l.buckets[name]
-	if bucket == nil {
-		if len(l.buckets) >= maxBuckets {
-			clear(l.buckets)
-		}
-		bucket = rate.NewLimiter(rate.Limit(l.rate), max(int(2*l.rate), 1))
-		l.buckets[name] = bucket
-	}
-	now := time.Now()
-	r := bucket.ReserveN(now, 1)
-	wait := r.DelayFrom(now)
-	if wait > 0 {
-		r.CancelAt(now)
-	}
-	return wait
+	return l.requests.Take(time.Since(l.started), name)
 }
 
 func (l *limits) enter(name string) bool {

@@ -27,7 +27,7 @@ func (n *Node) newHomes() *homes.Host {
 			})
 		},
 		Overloaded: func() bool { return n.gateway.Overloaded() },
-		Busy:       func(u invitation.User) facts.Busy { return n.busy.Busy(u) },
+		Busy:       func(u invitation.User) facts.Busy { return n.doNotDisturb.Busy(u) },
 		Pool:       facts.NewPool(func() facts.Store { return new(sync.Pool) }),
 		Calls:      n.callOptions(),
 		MaxHomes:   n.config.MaxHomes, MaxInvitations: n.config.MaxInvitations,

@@ -85,7 +85,7 @@ func (n *Node) membersChanged(lost []string) {
 	n.replicas.Rebalance(lost)
 	n.pushes.Lost(lost)
 	if len(lost) > 0 {
-		n.busy.Saver.Lost()
+		n.doNotDisturb.Saver.Lost()
 		n.orders.Saver.Lost()
 	}
 	n.handlers.MembersChanged()

@@ -101,7 +101,7 @@ func (n *Node) setCutOff(off bool) {
 	defer n.handlers.MembersChanged() // an operator can lift the cut-off without a change of members
 	switch {
 	case off:
-		n.busy.CutOff()
+		n.doNotDisturb.CutOff()
 		n.gateway.StopAccepting()
 		go n.isolate()
 	case n.stopping.get() == nil && !n.drained.Load():

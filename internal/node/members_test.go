@@ -3,6 +3,7 @@ package node_test
 import (
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/ringfleet/ringfleet"
@@ -116,6 +117,7 @@ func TestEventsAndRecordsOfMembers(t *testing.T) {
 		m.id = c.GroupID().String()
 		m.legs["cat"], err = m.restart("cat").Join(m.t.Context(), c.GroupID())
 		m.must(err)
+		synctest.Wait() // if dan learns that ben has left before he learns that cat has joined, he ends the call
 		m.hangUp("ben")
 		m.hangUp("cat")
 		m.expectRecords("dan", "[20s]")

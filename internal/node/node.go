@@ -34,10 +34,9 @@ import (
 	"github.com/ringfleet/ringfleet/gateway"
 	"github.com/ringfleet/ringfleet/internal/apiserver"
 	"github.com/ringfleet/ringfleet/internal/node/apihandlers"
-	"github.com/ringfleet/ringfleet/internal/node/busy"
 	"github.com/ringfleet/ringfleet/internal/node/calllog"
+	"github.com/ringfleet/ringfleet/internal/node/donotdisturb"
 	"github.com/ringfleet/ringfleet/internal/node/eventsource"
-	"github.com/ringfleet/ringfleet/internal/node/history"
 	"github.com/ringfleet/ringfleet/internal/node/livekit"
 	"github.com/ringfleet/ringfleet/internal/node/orders"
 	"github.com/ringfleet/ringfleet/internal/node/peers"
@@ -62,27 +61,27 @@ type Node struct {
 	metrics   metrics
 	tokens    *tokenfile.Tokens // for the operator address; nil if no tokens are needed
 
-	system   *engine.System // runs the actors
-	homes    *homes.Host
-	gateway  *gateway.Gateway
-	peers    *peers.Peers
-	linked   atomic.Pointer[peers.Peers] // the same as peers; nil until the link is open
-	remote   *rpc.Nodes
-	users    *users.Users
-	events   *eventsource.Source // nil: there are no sinks
-	pushes   *pushes.Pushes      // nil: there are no push apps
-	outcomes *outcomes.Store     // nil: the node stores none
-	rooms    *livekit.Rooms      // nil: there is no LiveKit
-	busy     *busy.Users
-	orders   *orders.Orders
-	replicas *replication.Group
-	storage  *storage.Storage
-	callLog  *calllog.Log
-	handlers *apihandlers.Handlers
-	api      *apiserver.Server // nil: there is no API
-	links    *apiserver.Links
-	balancer balancer
-	tracer   *tracing.Tracer // nil: there are no traces
+	system       *engine.System // runs the actors
+	homes        *homes.Host
+	gateway      *gateway.Gateway
+	peers        *peers.Peers
+	linked       atomic.Pointer[peers.Peers] // the same as peers; nil until the link is open
+	remote       *rpc.Nodes
+	users        *users.Users
+	events       *eventsource.Source // nil: there are no sinks
+	pushes       *pushes.Pushes      // nil: there are no push apps
+	outcomes     *outcomes.Store     // nil: the node stores none
+	rooms        *livekit.Rooms      // nil: there is no LiveKit
+	doNotDisturb *donotdisturb.Users
+	orders       *orders.Orders
+	replicas     *replication.Group
+	storage      *storage.Storage
+	callLog      *calllog.Log
+	handlers     *apihandlers.Handlers
+	api          *apiserver.Server // nil: there is no API
+	links        *apiserver.Links
+	balancer     balancer
+	tracer       *tracing.Tracer // nil: there are no traces
 
 	failed    signal
 	stopping  signal
@@ -127,7 +126,7 @@ func Start(config Config) (*Node, error) {
 		}
 	}
 	n.storage.Start()
-	n.busy.Saver.Start()
+	n.doNotDisturb.Saver.Start()
 	n.orders.Saver.Start()
 	if n.peers.Changeable() {
 		go n.balancer.run(running)
@@ -170,7 +169,7 @@ func (n *Node) open() (err error) {
 	}
 	if c.Gateway.DoNotDisturb == nil {
 		c.Gateway.DoNotDisturb = func(ctx context.Context, user invitation.User, set *invitation.Busy) (invitation.Busy, error) {
-			return n.busy.DoNotDisturb(ctx, user, set)
+			return n.doNotDisturb.DoNotDisturb(ctx, user, set)
 		}
 	}
 	if err := n.openPushes(); err != nil {
@@ -236,21 +235,21 @@ func (n *Node) connect() {
 		Self: c.Name, Boot: c.Boot, Peers: n.peers, Grace: c.Session.Timers.Grace, Logger: c.Logger,
 	})
 	n.replicas = replication.New(c.Name, n.peers, c.Logger)
-	n.busy = busy.New(n.replicas, n.remote, n.homes)
+	n.doNotDisturb = donotdisturb.New(n.replicas, n.remote, n.homes)
 	n.orders = orders.New(n.replicas)
 	if c.Store != nil {
-		n.busy.SaveIn(c.Store, c.Name)
+		n.doNotDisturb.SaveIn(c.Store, c.Name)
 		n.orders.SaveIn(c.Store)
 	}
 	n.storage.Register(n.remote, n.peers.Names)
 	n.callLog.Connect(n.replicas, n.remote)
 	var store *outcomes.Store
 	if c.MaxOutcomes < 0 {
-		store = history.Discard(n.remote)
+		store = replication.DiscardOutcomes(n.remote)
 	} else {
-		store = history.New(n.replicas, n.remote, outcomes.Config{
+		store = replication.NewOutcomes(n.replicas, n.remote, outcomes.Config{
 			Linger: c.Session.Timers.Linger, Max: c.MaxOutcomes, WallClock: c.WallClock, TeamFailed: n.teamFailed,
-		}).Store
+		})
 		n.outcomes = store
 	}
 	n.events.Connect(n.peers, n.remote, n.replicas)
@@ -264,7 +263,7 @@ func (n *Node) connect() {
 		Settings: c.LiveKit, Calls: n.users, ChangedWithin: n.peers.ChangedWithin, WallClock: c.WallClock, Logger: c.Logger,
 	})
 	n.handlers = apihandlers.New(apihandlers.Config{
-		Self: n.self(), Cluster: agentCluster{n}, Nodes: n.remote, Users: n.users, Busy: n.busy, Outcomes: store,
+		Self: n.self(), Cluster: agentCluster{n}, Nodes: n.remote, Users: n.users, Busy: n.doNotDisturb, Outcomes: store,
 		Linger: c.Session.Timers.Linger, WallClock: c.WallClock, Carrier: n,
 	})
 	if c.Cluster != nil {
@@ -380,7 +379,7 @@ func (n *Node) Shutdown(ctx context.Context) error {
 }
 
 func (n *Node) closeSavers(ctx context.Context) {
-	if err := n.busy.Saver.Close(ctx); err != nil {
+	if err := n.doNotDisturb.Saver.Close(ctx); err != nil {
 		n.config.Logger.Warn("do-not-disturb not saved at shutdown", "error", err)
 	}
 	if err := n.orders.Saver.Close(ctx); err != nil {

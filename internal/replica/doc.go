@@ -22,5 +22,5 @@
 // # Use
 //
 // This package does no I/O. Package internal/node/replication connects a table to the other nodes, encodes its
-// entries, and chooses holders. Package internal/node/busy is a short example.
+// entries, and chooses holders. Package internal/node/donotdisturb is a short example.
 package replica

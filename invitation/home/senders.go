@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/ringfleet/ringfleet/internal/ratelimit"
 	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/invitation/session"
 )
@@ -22,9 +23,9 @@ type Senders struct {
 
 type sender struct {
 	live       int // outgoing invitations that have not ended
-	sends      rateLimit
-	recoveries rateLimit // see [Home.AllowRecovery]
-	groups     []group   // the last groups that have counted as a send; at most maxGroups
+	sends      ratelimit.Bucket
+	recoveries ratelimit.Bucket // see [Home.AllowRecovery]
+	groups     []group          // the last groups that have counted as a send; at most maxGroups
 }
 
 // group is a call to several users.
@@ -85,7 +86,8 @@ func (s *Senders) allowResumed(
 	return s.allow(u, groupName, now, config)
 }
 
-// allow counts a send, as [rateLimit.allow] does. The sends of a group count as one.
+// allow counts a send. If the limit does not allow it, ok is false, and wait is the time until it does. The sends of a
+// group count as one.
 func (s *Senders) allow(
 	u invitation.User, groupName string, now Time, config *session.Config,
 ) (wait time.Duration, ok bool) {
@@ -94,18 +96,18 @@ func (s *Senders) allow(
 	}
 	s.lock.Lock()
 	defer s.lock.Unlock()
-	s.sweep(now, config.SendRate)
+	s.sweep(now)
 	e := s.users[u]
 	if i := slices.IndexFunc(e.groups, func(g group) bool { return g.name == groupName && g.left > 0 }); i >= 0 {
 		e.groups[i].left--
 		return 0, true
 	}
-	wait, ok = e.sends.allow(now, config.SendRate, config.SendBurst)
-	if ok && groupName != "" {
+	wait = e.sends.Take(time.Duration(now), 1, ratelimit.Limit{PerSecond: config.SendRate, Burst: config.SendBurst})
+	if wait == 0 && groupName != "" {
 		e.groups = append(e.groups[max(0, len(e.groups)+1-maxGroups):], group{groupName, config.MaxOutgoing - 1})
 	}
 	s.users[u] = e
-	return wait, ok
+	return wait, wait == 0
 }
 
 // allowRecovery counts a call that has come from another node, and reports whether the limit allows it.
@@ -115,44 +117,22 @@ func (s *Senders) allowRecovery(u invitation.User, now Time, perSecond float64, 
 	}
 	s.lock.Lock()
 	defer s.lock.Unlock()
-	s.sweep(now, perSecond)
+	s.sweep(now)
 	e := s.users[u]
-	_, ok := e.recoveries.allow(now, perSecond, burst)
+	wait := e.recoveries.Take(time.Duration(now), 1, ratelimit.Limit{PerSecond: perSecond, Burst: burst})
 	s.users[u] = e
-	return ok
+	return wait == 0
 }
 
 // sweep removes the unused entries whenever the number of users has doubled. The caller holds the lock.
-func (s *Senders) sweep(now Time, perSecond float64) {
+func (s *Senders) sweep(now Time) {
 	if len(s.users) < max(s.sweepAt, leastSweep) {
 		return
 	}
 	for u, e := range s.users {
-		if e.live == 0 && e.sends.full(now, perSecond) && e.recoveries.full(now, perSecond) {
+		if e.live == 0 && e.sends.Full(time.Duration(now)) && e.recoveries.Full(time.Duration(now)) {
 			delete(s.users, u)
 		}
 	}
 	s.sweepAt = 2 * len(s.users)
-}
-
-// rateLimit is a token bucket. The zero value is full.
-type rateLimit struct {
-	used float64 // tokens of the burst
-	at   Time
-}
-
-// allow takes a token. If there is none, ok is false and wait is the time until the next one.
-func (r *rateLimit) allow(now Time, perSecond float64, burst int) (wait time.Duration, ok bool) {
-	r.used = max(0, r.used-now.Sub(r.at).Seconds()*perSecond)
-	r.at = now
-	if over := r.used + 1 - float64(burst); over > 0 {
-		return time.Duration(over / perSecond * float64(time.Second)), false
-	}
-	r.used++
-	return 0, true
-}
-
-// full reports whether no token is missing.
-func (r *rateLimit) full(now Time, perSecond float64) bool {
-	return r.used <= now.Sub(r.at).Seconds()*perSecond
 }

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/ringfleet/ringfleet/internal/ratelimit"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -21,7 +22,7 @@ type Device struct {
 	maxMessage  int
 	offlineAt   Time // when online became false; 0 while online, and before the first connection
 
-	rate   rate
+	frames ratelimit.Bucket
 	stream uint32 // see [invitation.PeerMessage]
 	mail   *mail  // nil until there is a text without a call
 }
@@ -119,7 +120,7 @@ func (d *Device) Send(s *Step, text string, legs ...*Leg) Rejection {
 		}
 		frames += invitation.MessageFrames(text) * max(len(l.texts.streams), 1)
 	}
-	if wait := d.rate.take(s.Now, frames); wait > 0 {
+	if wait := d.pace(s.Now, frames); wait > 0 {
 		return Rejection{invitation.MessageRate, wait}
 	}
 	for _, l := range legs {

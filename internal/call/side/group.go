@@ -217,7 +217,7 @@ func (l *Leg) SendInGroup(s *Step, text string, to invitation.User) (int, Reject
 	if full && len(outboxes) == 0 {
 		return 0, Rejection{Cause: invitation.MessageBacklog}
 	}
-	if wait := l.device.rate.take(s.Now, invitation.MessageFrames(text)*len(outboxes)); wait > 0 {
+	if wait := l.device.pace(s.Now, invitation.MessageFrames(text)*len(outboxes)); wait > 0 {
 		return 0, Rejection{invitation.MessageRate, wait}
 	}
 	for _, t := range outboxes {

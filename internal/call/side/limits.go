@@ -1,16 +1,16 @@
 package side
 
-import "time"
+import (
+	"time"
+
+	"github.com/ringfleet/ringfleet/internal/ratelimit"
+)
 
 const (
 	// MaxBacklog bounds the texts of a leg that wait for the other side, and the texts that wait for the app.
 	MaxBacklog = 512
 	// MaxBacklogBytes bounds the size of these texts.
 	MaxBacklogBytes = 256 << 10
-
-	// A device sends texts at half the default frame rate of a node, which leaves room for repeats and other frames.
-	frameInterval = time.Second / 50
-	frameBurst    = 1000
 
 	firstRepeat     = time.Second // doubles with each repeat
 	repeatDoublings = 3
@@ -30,17 +30,12 @@ func (b *Backlog) Add(text string) { b.texts, b.bytes = b.texts+1, b.bytes+int32
 // Remove undoes Add.
 func (b *Backlog) Remove(text string) { b.texts, b.bytes = b.texts-1, b.bytes-int32(len(text)) }
 
-// rate is a token bucket, kept as the time when it is full again.
-type rate struct{ fullAt Time }
+// textFrames is half the default frame rate of a node, which leaves room for repeats and other frames.
+var textFrames = ratelimit.Limit{PerSecond: 50, Burst: 1000}
 
-// take takes tokens for frames and returns 0, or returns how long it takes until there are enough.
-func (r *rate) take(now Time, frames int) time.Duration {
-	fullAt := max(r.fullAt, now).Add(time.Duration(min(frames, frameBurst)) * frameInterval)
-	if wait := fullAt.Sub(now) - frameBurst*frameInterval; wait > 0 {
-		return wait
-	}
-	r.fullAt = fullAt
-	return 0
+// pace counts frames of texts and returns 0, or returns how long the device must wait before it sends them.
+func (d *Device) pace(now Time, frames int) time.Duration {
+	return d.frames.Take(time.Duration(now), min(frames, textFrames.Burst), textFrames)
 }
 
 // repeater has the time when frames that are not acknowledged are sent again.

@@ -70,7 +70,7 @@ func (d *Device) SendToUser(s *Step, to invitation.User, text string) (uint32, R
 	case !m.backlog.Fits(text):
 		return 0, Rejection{Cause: invitation.MessageBacklog}
 	}
-	if wait := d.rate.take(s.Now, invitation.MessageFrames(text)); wait > 0 {
+	if wait := d.pace(s.Now, invitation.MessageFrames(text)); wait > 0 {
 		return 0, Rejection{invitation.MessageRate, wait}
 	}
 	m.seq++

@@ -8,8 +8,8 @@ import (
 	"github.com/ringfleet/ringfleet/push"
 )
 
-// A correction tells a [call] that its invitation was missed after all, although its close has said that somebody
-// answered.
+// A correction tells an [invitationActor] that its invitation was missed after all, although its close has said that
+// somebody answered.
 type correction struct{ *event }
 
 // Missed sends a close that announces a missed call, for a call whose accept has not connected. The push is lost if
@@ -26,12 +26,12 @@ func (p *Pushes) Missed(o *outcomes.Outcome) {
 	p.tell(push.Close, terms, correction{e})
 }
 
-// onCorrection replaces the call's pushes by a close to each device that a ring would reach now.
-func (c *call) onCorrection(e *event, now time.Time) {
-	if !c.pushes.rates.allow(c.terms.Caller, c.terms.Callee, now) {
-		c.pushes.notSent(subject{kind: push.Close, terms: c.terms}, rateLimited)
+// onCorrection replaces the actor's pushes by a close to each device that a ring would reach now.
+func (inv *invitationActor) onCorrection(e *event, now time.Time) {
+	if !inv.pushes.rates.allow(inv.terms.Caller, inv.terms.Callee, now) {
+		inv.pushes.notSent(subject{kind: push.Close, terms: inv.terms}, rateLimited)
 		return
 	}
-	c.abandon(ended)
-	c.end, c.seen, c.chosen, c.ownership = e, nil, false, ownership{moved: true, unshared: true}
+	inv.abandon(ended)
+	inv.end, inv.seen, inv.chosen, inv.ownership = e, nil, false, ownership{moved: true, unshared: true}
 }

@@ -9,7 +9,7 @@ import (
 	"github.com/ringfleet/ringfleet/push"
 )
 
-// An event is what a [call] needs to know about a step of its invitation.
+// An event is what an [invitationActor] needs to know about a step of its invitation.
 type event struct {
 	kind    invitation.EventKind // EventCalleeOffline, EventRinging or EventClose; 0 for an arrival
 	terms   *invitation.Terms
@@ -30,9 +30,9 @@ func (p *Pushes) Happened(kind invitation.EventKind, s homes.Stage, _ bool) {
 	case kind == invitation.EventCalleeOffline, kind == invitation.EventRinging && waiting && p.config.AllDevices:
 		p.tell(push.Ring, terms, newEvent(kind, &s))
 	case kind == invitation.EventRinging && s.OfflineKnown:
-		p.calls.TellLive(terms.ID, newEvent(kind, &s))
+		p.invitations.TellLive(terms.ID, newEvent(kind, &s))
 	case kind != invitation.EventClose:
-	case (s.OfflineKnown || p.config.AllDevices) && p.calls.TellLive(terms.ID, newEvent(kind, &s)):
+	case (s.OfflineKnown || p.config.AllDevices) && p.invitations.TellLive(terms.ID, newEvent(kind, &s)):
 	case s.View.Reason == invitation.CalleeBusy:
 		p.notSent(subject{kind: push.Ring, terms: terms}, busy)
 	case s.OfflineKnown && !s.Guessed: // the invitation has come from another node, which may have sent rings
@@ -50,13 +50,13 @@ func (p *Pushes) Arrived(s *homes.Stage) {
 // Departed stops the rings of an invitation that has moved to another node.
 func (p *Pushes) Departed(id invitation.ID) {
 	if p != nil {
-		p.calls.TellLive(id, departed{})
+		p.invitations.TellLive(id, departed{})
 	}
 }
 
-// tell passes a message to a call, which it creates if necessary. If that fails, a push of the given kind is lost.
+// tell passes a message to an actor, which it creates if necessary. If that fails, a push of the given kind is lost.
 func (p *Pushes) tell(kind push.Kind, terms *invitation.Terms, msg any) {
-	if p.calls.Tell(terms.ID, msg) != nil {
+	if p.invitations.Tell(terms.ID, msg) != nil {
 		p.notSent(subject{kind: kind, terms: terms}, queueFull)
 	}
 }

@@ -49,7 +49,8 @@ func (m *expiring[K, V]) put(key K, e entry[V], now time.Time) {
 	}
 }
 
-// rates has the times of the latest rings for each caller and callee, the oldest first.
+// rates has the times of the latest rings for each caller and callee, the oldest first. It is no token bucket, because
+// a bucket with the same burst and rate would allow almost twice ringsPerMinute in the first minute.
 type rates struct {
 	expiring[[2]invitation.User, []time.Time]
 }

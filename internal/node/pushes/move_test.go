@@ -38,8 +38,8 @@ func twoNodes(t *testing.T, test func(a, b *world)) {
 		defer b.Close()
 		defer func() { _ = system.Stop(context.Background()) }()
 		test(a, &world{Pushes: b, t: a.t})
-		if time.Sleep(time.Hour); b.calls.Len() != 0 || states.Len() != 0 {
-			a.t.Errorf("%d calls and %d states are left", b.calls.Len(), states.Len())
+		if time.Sleep(time.Hour); b.invitations.Len() != 0 || states.Len() != 0 {
+			a.t.Errorf("%d actors and %d states are left", b.invitations.Len(), states.Len())
 		}
 	})
 }

@@ -115,7 +115,7 @@ func TestCloseIsTakenOverIfItsNodeDiesDuringItsCheck(t *testing.T) {
 	unsentClose(t, partition{"b", 9 * time.Second, 12 * time.Second, false, time.Millisecond}, func(a, b, _ *Pushes) {
 		time.Sleep(11 * time.Second)
 		a.states.Close()
-		a.calls.TellLive(invitation.NewID("alice", "phone", "1"), arrived{}) // the actor panics and leaves
+		a.invitations.TellLive(invitation.NewID("alice", "phone", "1"), arrived{}) // the actor panics and leaves
 		b.Lost([]string{"a"})
 	})
 }

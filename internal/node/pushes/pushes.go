@@ -1,11 +1,12 @@
 // Package pushes wakes the callee's devices with push notifications, and keeps their registrations. The node that has
 // an invitation sends its pushes (docs/contributors/adr/0019-push.md).
 //
-// There are two kinds of actors. A [call] decides which devices get pushes for one invitation, and when. A [lane] is a
-// bounded queue in front of something slow: the store, or one server of one app's provider. Requests run in goroutines
-// that their lane owns, so no actor waits. When an invitation moves, its replicated [state] lets the next node continue.
+// There are two kinds of actors. An [invitationActor] decides which devices get pushes for one invitation, and when. A
+// [lane] is a bounded queue in front of something slow: the store, or one server of one app's provider. Requests run in
+// goroutines that their lane owns, so no actor waits. When an invitation moves, its replicated [state] lets the next
+// node continue.
 //
-//	event -> call -> lane of lookups -> call -> lane of the app and host -> provider -> call
+//	event -> invitation -> lane of lookups -> invitation -> lane of the app and host -> provider -> invitation
 package pushes
 
 import (
@@ -29,12 +30,12 @@ import (
 
 // The limits of a node.
 const (
-	maxCalls    = 100_000 // invitations with pushes
-	maxHosts    = 16_384  // servers of one app that have waiting pushes
-	maxQueue    = 10_000  // tasks that wait in one lane
-	maxRequests = 100     // concurrent requests of one app to one server
-	maxLookups  = 16      // concurrent lookups of registrations for invitations
-	maxWrites   = 2       // concurrent writes of the providers' answers
+	maxInvitations = 100_000 // invitations with pushes
+	maxHosts       = 16_384  // servers of one app that have waiting pushes
+	maxQueue       = 10_000  // tasks that wait in one lane
+	maxRequests    = 100     // concurrent requests of one app to one server
+	maxLookups     = 16      // concurrent lookups of registrations for invitations
+	maxWrites      = 2       // concurrent writes of the providers' answers
 	// maxChanges bounds the concurrent requests of devices and links. It is below the gateway's limit of queries, so a
 	// database that hangs leaves room for queries of presence.
 	maxChanges = 128
@@ -72,7 +73,7 @@ type Pushes struct {
 	apps    map[string]*app
 	welcome []gateway.PushApp
 
-	calls           *engine.Directory[invitation.ID]
+	invitations     *engine.Directory[invitation.ID]
 	lookups, writes *lanes
 	changes         changes
 	rates           rates
@@ -142,7 +143,10 @@ func (p *Pushes) Start(system *engine.System) {
 		return
 	}
 	p.ctx, p.cancel = context.WithCancel(context.Background())
-	p.calls = engine.NewDirectory(system, engine.DirectoryOptions[invitation.ID]{Activate: p.newCall, Limit: maxCalls})
+	p.invitations = engine.NewDirectory(
+		system,
+		engine.DirectoryOptions[invitation.ID]{Activate: p.newInvitationActor, Limit: maxInvitations},
+	)
 	p.lookups, p.writes = newLanes(p, system, maxLookups), newLanes(p, system, maxWrites)
 	for _, a := range p.apps {
 		a.lanes = newLanes(p, system, maxRequests)
@@ -160,7 +164,7 @@ func (p *Pushes) Gateway() *gateway.Push {
 // Drain waits for the pushes that are in progress, for 2 s at most. It does not wait for retries, which
 // other nodes take over.
 func (p *Pushes) Drain(ctx context.Context) {
-	if p == nil || p.calls.Len() == 0 && p.tasks.Load() == 0 {
+	if p == nil || p.invitations.Len() == 0 && p.tasks.Load() == 0 {
 		return
 	}
 	ctx, cancel := context.WithTimeout(ctx, drainTimeout)

@@ -16,11 +16,11 @@ import (
 // state is what another node needs to continue the pushes of an invitation. Its JSON is part of the peer protocol. The
 // zero value loses against every other state, so a node writes it to ask the holders for the state that they have.
 type state struct {
-	// Epoch identifies the [call] that sends the pushes. A call that takes over chooses a higher epoch. Step counts the
-	// changes and the checks within an epoch.
+	// Epoch identifies the [invitationActor] that sends the pushes. An actor that takes over chooses a higher epoch. Step
+	// counts the changes and the checks within an epoch.
 	Epoch int64 `json:"epoch"`
 	Step  int   `json:"step"`
-	// Node is the node of that call. It is empty after the invitation has left the node.
+	// Node is the node of that actor. It is empty after the invitation has left the node.
 	Node string `json:"node,omitempty"`
 	// Targets has only the targets with an unsent close once Ended is set.
 	Targets []savedTarget `json:"targets,omitempty"`
@@ -53,7 +53,7 @@ func idOf(key string) (id invitation.ID) {
 
 func stateConfig() replica.Config[state] {
 	return replica.Config[state]{
-		Max: 3 * maxCalls,
+		Max: 3 * maxInvitations,
 		Order: func(a, b state) int { // the node decides between two holders that have claimed the same epoch
 			return cmp.Or(cmp.Compare(a.Epoch, b.Epoch), cmp.Compare(a.Step, b.Step), cmp.Compare(a.Node, b.Node))
 		},

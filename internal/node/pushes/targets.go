@@ -9,7 +9,7 @@ import (
 	"github.com/ringfleet/ringfleet/push"
 )
 
-// A target is a registration to which a [call] may send pushes.
+// A target is a registration to which an [invitationActor] may send pushes.
 type target struct {
 	row push.Registration // from the latest lookup
 	app *app
@@ -72,23 +72,23 @@ func (p *Pushes) choose(
 
 // fallBack is called when a target's push is given up. After a ring, it tries the alert of the same iPhone, or else the
 // next device on standby. It wakes no second device while one may ring, because one login would end the other.
-func (c *call) fallBack(from *target, now time.Time) {
-	if c.end != nil {
+func (inv *invitationActor) fallBack(from *target, now time.Time) {
+	if inv.end != nil {
 		return
 	}
 	if t := from.alert; t != nil && t.canceled == nil && t.attempts == 0 {
 		t.due = now
 	}
-	first := slices.IndexFunc(c.targets, func(t *target) bool { return t.standby })
-	if first < 0 || len(c.seen) > 0 || slices.ContainsFunc(c.targets, (*target).mayRing) {
+	first := slices.IndexFunc(inv.targets, func(t *target) bool { return t.standby })
+	if first < 0 || len(inv.seen) > 0 || slices.ContainsFunc(inv.targets, (*target).mayRing) {
 		return
 	}
-	for _, t := range c.targets {
-		if t.standby && t.row.Device == c.targets[first].row.Device {
+	for _, t := range inv.targets {
+		if t.standby && t.row.Device == inv.targets[first].row.Device {
 			t.standby, t.due, t.retry = false, now, true // a retry first checks whether the invitation has moved
 		}
 	}
-	pairAlerts(c.targets)
+	pairAlerts(inv.targets)
 }
 
 // pairAlerts sets the alert of each VoIP target, and keeps that alert from ringing.

@@ -62,8 +62,9 @@ func inBubble(t *testing.T, allDevices bool, test func(w *world)) {
 		defer func() { _ = system.Stop(context.Background()) }()
 		test(w)
 		time.Sleep(time.Hour)
-		if calls, tasks := w.calls.Len(), w.tasks.Load(); calls != 0 || tasks != 0 || w.apps["fcm"].lanes.actors.Len() != 0 {
-			t.Errorf("%d calls and %d tasks are left, or a lane", calls, tasks)
+		if calls, tasks := w.invitations.Len(), w.tasks.Load(); calls != 0 || tasks != 0 ||
+			w.apps["fcm"].lanes.actors.Len() != 0 {
+			t.Errorf("%d actors and %d tasks are left, or a lane", calls, tasks)
 		}
 	})
 }

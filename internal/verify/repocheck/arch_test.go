@@ -43,7 +43,7 @@ var rules = []rule{
 		in: []string{"./invitation/...", "./cluster/placement", "./cluster/directory"},
 		only: []string{
 			"./invitation/...", "cmp", "crypto/sha256", "encoding/...", "errors", "fmt", "iter", "maps", "math/bits",
-			"slices", "sort", "strconv", "strings", "time", "unicode", "unicode/utf8", "unique",
+			"slices", "sort", "strconv", "strings", "time", "unicode", "unicode/utf8", "unique", "./internal/ratelimit",
 		},
 		reason: "the core is pure: the explorer and the simulator can drive the very code that runs in production only " +
 			"while it has no clock, goroutine, lock, socket, actor or generated type",
@@ -59,7 +59,7 @@ var rules = []rule{
 	},
 	{
 		in:     []string{"./internal/call/side"},
-		only:   []string{"./invitation", "cmp", "maps", "slices", "time"},
+		only:   []string{"./invitation", "./internal/ratelimit", "cmp", "maps", "slices", "time"},
 		reason: "a device's rules for calls are pure, too, and know the node by the messages of package invitation only",
 		bites:  sample{"internal/call/side/leg.go", "github.com/ringfleet/ringfleet/internal/call"},
 	},
@@ -208,7 +208,7 @@ var rules = []rule{
 		never:  []string{"./internal/apiserver/...", "./internal/node"},
 		reason: "the parts of a node register their handlers with package rpc, and know neither who serves the API nor " +
 			"who connects them",
-		bites: sample{"internal/node/busy/busy.go", "github.com/ringfleet/ringfleet/internal/apiserver"},
+		bites: sample{"internal/node/donotdisturb/users.go", "github.com/ringfleet/ringfleet/internal/apiserver"},
 	},
 	{
 		in:     []string{"./internal/rpc/..."},

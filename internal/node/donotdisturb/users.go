@@ -1,6 +1,8 @@
-// Package busy manages the do-not-disturb of users, which a back end or a device sets. The owner of a user's shard
-// writes the user's entry, and the two nodes that would take the shard over hold replicas.
-package busy
+// Package donotdisturb manages the do-not-disturb of users, which a back end or a device sets. The API calls such a user
+// busy. A user who is busy because of a call is not in this table.
+//
+// The owner of a user's shard writes the user's entry, and the two nodes that would take the shard over hold replicas.
+package donotdisturb
 
 import (
 	"context"

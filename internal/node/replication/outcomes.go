@@ -1,5 +1,4 @@
-// Package history replicates the outcomes of invitations to the nodes where queries look for them.
-package history
+package replication
 
 import (
 	"context"
@@ -8,7 +7,6 @@ import (
 
 	"connectrpc.com/connect"
 
-	"github.com/ringfleet/ringfleet/internal/node/replication"
 	"github.com/ringfleet/ringfleet/internal/replica"
 	"github.com/ringfleet/ringfleet/internal/replica/outcomes"
 	"github.com/ringfleet/ringfleet/internal/rpc"
@@ -22,36 +20,35 @@ import (
 // take about 220 KiB.
 const olderBatch = 96
 
-type entry = replica.Entry[*outcomes.Outcome]
+type outcomeEntry = replica.Entry[*outcomes.Outcome]
 
-// History has the outcomes on one node. Make it with [New].
-type History struct {
-	Store *outcomes.Store
-
+// outcomeCopies replicates the outcomes of invitations to the nodes where queries look for them.
+type outcomeCopies struct {
+	store *outcomes.Store
 	table *replica.Table[*outcomes.Outcome]
-	group *replication.Group
+	group *Group
 	nodes *rpc.Nodes
 }
 
-// New returns an empty history. It sets config.NewTable, and registers its handler with nodes.
-func New(g *replication.Group, nodes *rpc.Nodes, config outcomes.Config) *History {
-	h := &History{group: g, nodes: nodes}
-	config.NewTable = func(c replica.Config[*outcomes.Outcome]) *replica.Table[*outcomes.Outcome] {
-		c.Holders = h.holders
-		h.table = replication.NewTable(g, replication.Spec[*outcomes.Outcome]{
-			Name: "outcomes", Encode: peerwire.EncodeOutcome, Older: h.sendToOlder,
+// NewOutcomes returns an empty, replicated store. It sets config.NewTable, and registers its handler with nodes.
+func NewOutcomes(g *Group, nodes *rpc.Nodes, config outcomes.Config) *outcomes.Store {
+	c := &outcomeCopies{group: g, nodes: nodes}
+	config.NewTable = func(table replica.Config[*outcomes.Outcome]) *replica.Table[*outcomes.Outcome] {
+		table.Holders = c.holders
+		c.table = NewTable(g, Spec[*outcomes.Outcome]{
+			Name: "outcomes", Encode: peerwire.EncodeOutcome, Older: c.sendToOlder,
 			Decode: func(data []byte, _ time.Duration) (*outcomes.Outcome, error) { return peerwire.DecodeOutcome(data) },
-		}, c)
-		return h.table
+		}, table)
+		return c.table
 	}
-	h.Store = outcomes.New(config)
-	rpc.Handle(nodes, rpc.Remember, h.importOutcomes)
-	return h
+	c.store = outcomes.New(config)
+	rpc.Handle(nodes, rpc.Remember, c.importOutcomes)
+	return c.store
 }
 
-// Discard is [New] for a node that stores no outcomes. The node acknowledges the outcomes of older members and drops
+// DiscardOutcomes is [NewOutcomes] for a node that stores no outcomes. The node acknowledges the outcomes of older members and drops
 // them, so the store stays empty.
-func Discard(nodes *rpc.Nodes) *outcomes.Store {
+func DiscardOutcomes(nodes *rpc.Nodes) *outcomes.Store {
 	rpc.Handle(nodes, rpc.Remember, func(context.Context, *peerpb.Outcomes) (*peerpb.OutcomesHeard, error) {
 		return &peerpb.OutcomesHeard{}, nil
 	})
@@ -61,31 +58,31 @@ func Discard(nodes *rpc.Nodes) *outcomes.Store {
 // holders implements replica.Config.Holders. The holders are the owners of the caller and of the callee. If one node
 // owns both, its successor holds the second replica, unless the successor is an older member, which rejects outcomes of
 // users that it does not own.
-func (h *History) holders(e *entry) []string {
+func (c *outcomeCopies) holders(e *outcomeEntry) []string {
 	if e.Value == nil { // another node has sent a tombstone
 		return nil
 	}
-	ofCaller := h.group.Ranked(invitation.ShardOf(e.Value.Caller))
-	switch ofCallee := h.owner(e.Value.Callee); {
+	ofCaller := c.group.Ranked(invitation.ShardOf(e.Value.Caller))
+	switch ofCallee := c.owner(e.Value.Callee); {
 	case len(ofCaller) == 0:
 		return nil
 	case ofCallee != ofCaller[0]:
 		return []string{ofCaller[0], ofCallee}
-	case len(ofCaller) > 1 && !h.group.Older(ofCaller[1]):
+	case len(ofCaller) > 1 && !c.group.Older(ofCaller[1]):
 		return ofCaller[:2]
 	}
 	return ofCaller[:1]
 }
 
-func (h *History) owner(user invitation.User) string {
-	if ranked := h.group.Ranked(invitation.ShardOf(user)); len(ranked) > 0 {
+func (c *outcomeCopies) owner(user invitation.User) string {
+	if ranked := c.group.Ranked(invitation.ShardOf(user)); len(ranked) > 0 {
 		return ranked[0]
 	}
 	return ""
 }
 
-// sendToOlder implements replication.Spec.Older. An older member stores an outcome once for each side that it owns.
-func (h *History) sendToOlder(node string, entries []entry) {
+// sendToOlder implements Spec.Older. An older member stores an outcome once for each side that it owns.
+func (c *outcomeCopies) sendToOlder(node string, entries []outcomeEntry) {
 	for part := range slices.Chunk(entries, olderBatch) {
 		var sides []outcomes.Outcome
 		for i := range part {
@@ -93,38 +90,38 @@ func (h *History) sendToOlder(node string, entries []entry) {
 				continue
 			}
 			o := part[i].Value
-			if h.owner(o.Caller) == node {
+			if c.owner(o.Caller) == node {
 				sides = append(sides, o.For(invitation.Caller))
 			}
-			if h.owner(o.Callee) == node {
+			if c.owner(o.Callee) == node {
 				sides = append(sides, o.For(invitation.Callee))
 			}
 		}
 		go func() {
-			if len(sides) == 0 || h.remember(node, sides) {
-				h.table.Acknowledge(node, replica.Acks(part))
+			if len(sides) == 0 || c.remember(node, sides) {
+				c.table.Acknowledge(node, replica.Acks(part))
 			}
 		}()
 	}
 }
 
 // remember sends outcomes to an older member, and reports whether it has stored them.
-func (h *History) remember(node string, sides []outcomes.Outcome) bool {
+func (c *outcomeCopies) remember(node string, sides []outcomes.Outcome) bool {
 	for i := range sides { // an older member ignores the profiles, and with them the request might be too large
 		sides[i].CallerProfile, sides[i].CalleeProfile = invitation.Profile{}, invitation.Profile{}
 	}
 	// DoAt has its own timeout.
-	response, _ := h.nodes.DoAt(context.Background(), node, rpc.Remember, peerwire.OutcomesMessage(sides))
+	response, _ := c.nodes.DoAt(context.Background(), node, rpc.Remember, peerwire.OutcomesMessage(sides))
 	return response != nil
 }
 
 // importOutcomes handles [rpc.Remember]: it stores the outcomes that an older member has sent, and passes them on
 // to the other holders.
-func (h *History) importOutcomes(_ context.Context, m *peerpb.Outcomes) (*peerpb.OutcomesHeard, error) {
+func (c *outcomeCopies) importOutcomes(_ context.Context, m *peerpb.Outcomes) (*peerpb.OutcomesHeard, error) {
 	list, err := peerwire.Outcomes(m)
 	for i := range list {
 		if list[i].Outcome != invitation.NoOutcome { // older members also send the callers of live invitations
-			h.table.Import(h.Store.Entry(&list[i]), func(string) bool { return false })
+			c.table.Import(c.store.Entry(&list[i]), func(string) bool { return false })
 		}
 	}
 	if err != nil {

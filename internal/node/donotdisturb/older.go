@@ -1,4 +1,4 @@
-package busy
+package donotdisturb
 
 import (
 	"context"
