@@ -56,7 +56,7 @@ test: ## Run every test (what CI and the README run)
 RACELESS = /(invitation(/.*)?|internal/verify/sim|deploy/test$(if $(FULL),,|$(TOOLS)|$(WITH_SQLITE)))$$
 # These packages are slow under the detector, and FULL=1 adds them. The tools serve no calls. The tests
 # of the others compile and run SQLite, and internal/verify/e2e runs whole nodes without it.
-TOOLS = (loadtest|cmd|deploy|examples|internal/command|internal/verify/(chaostest|conformance|fleet|repocheck))(/.*)?
+TOOLS = (loadtest|cmd|deploy|examples|internal/command|internal/verify/(conformance|fleet|repocheck))(/.*)?
 WITH_SQLITE = store(/.*)?|internal/node(/calllog|/storage)?|internal/verify/testdb
 
 # -cpu 1: in Go 1.26 the timers of a synctest bubble share one state of the race detector, which crashes when two threads
@@ -306,7 +306,7 @@ install-check: ## Install the last commit with go install from a git URL, and ru
 	scripts/install-check
 
 .PHONY: events-test
-events-test: ## Test events with other libraries, a broker and a database
+events-test: ## Test events with other libraries and a broker
 	cd events/check && go vet . && go test .
 
 .PHONY: push-test
@@ -323,17 +323,17 @@ server-test: ## Test try, init, ACME and the relay with browsers behind NATs (ne
 
 .PHONY: chaos-smoke
 chaos-smoke: ## Make calls while faults of every kind are injected into real nodes (two minutes)
-	go run ./internal/verify/chaostest --users 120 --rate 40 --chaos-count 12 --chaos-longest 4s --chaos-every 3s --linger 10s \
+	go run ./loadtest --chaos --users 120 --rate 40 --chaos-count 12 --chaos-longest 4s --chaos-every 3s --linger 10s \
 		--chaos-backend --seed $(SEED)
 
 .PHONY: chaos-broken
 chaos-broken: ## The same on nodes whose recovery is broken: fails unless that is found within a minute
-	go run ./internal/verify/chaostest --node-tags brokenrecovery --must-break --users 120 --rate 60 --duration 1m \
+	go run ./loadtest --chaos --node-tags brokenrecovery --must-break --users 120 --rate 60 --duration 1m \
 		--chaos-faults kill,crash --chaos-longest 2s --chaos-every 4s --linger 10s --seed $(SEED)
 
 .PHONY: chaos
 chaos: ## As chaos-smoke for ten minutes, with longer faults; also checks that the nodes free their memory
-	go run ./internal/verify/chaostest --users 300 --rate 125 --duration 10m --chaos-every 8s --linger 30s --chaos-idle $(IDLE) \
+	go run ./loadtest --chaos --users 300 --rate 125 --duration 10m --chaos-every 8s --linger 30s --chaos-idle $(IDLE) \
 		--chaos-backend --seed $(SEED)
 
 .PHONY: chaos-three
@@ -351,10 +351,10 @@ HOLDS := crash,30s,5s kill,0s,5s pause,20s,15s
 
 .PHONY: hold
 hold: ## Kill, restart and pause a node while HOLD invitations ring: each must go on, and callers be answered within 5 s (15 s)
-	@go build -o bin/ ./cmd/node ./internal/verify/chaostest; failed=; \
+	@go build -o bin/ ./cmd/node ./loadtest; failed=; \
 	for hold in $(HOLDS); do \
 		IFS=, read -r fault lasts within <<< $$hold; \
-		bin/chaostest --node-binary bin/node --hold $(HOLD) --users $$(($(HOLD) * 62 / 100)) --chaos-faults $$fault \
+		bin/loadtest --chaos --node-binary bin/node --hold $(HOLD) --users $$(($(HOLD) * 62 / 100)) --chaos-faults $$fault \
 			--hold-lasts $$lasts --hold-within $$within --seed $(SEED) || failed="$$failed $$fault"; \
 	done; \
 	if [ -n "$$failed" ]; then echo "failed:$$failed"; exit 1; fi

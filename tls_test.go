@@ -1,11 +1,8 @@
 package ringfleet_test
 
 import (
-	"crypto/ed25519"
-	"crypto/rand"
 	"crypto/tls"
 	"crypto/x509"
-	"encoding/pem"
 	"maps"
 	"os"
 	"path/filepath"
@@ -14,6 +11,7 @@ import (
 
 	"github.com/ringfleet/ringfleet"
 	"github.com/ringfleet/ringfleet/gateway/auth"
+	"github.com/ringfleet/ringfleet/internal/verify/testcert"
 )
 
 // selfSigned is a CertificateSource, and also has its certificate and key in one file.
@@ -29,18 +27,9 @@ func (s *selfSigned) NotAfter() time.Time { return s.cert.Leaf.NotAfter }
 
 func newSelfSigned(t *testing.T, days int) *selfSigned {
 	t.Helper()
-	public, key, _ := ed25519.GenerateKey(nil)
-	template := &x509.Certificate{DNSNames: []string{"ringfleet-node"}, NotAfter: time.Now().AddDate(0, 0, days)}
-	der, _ := x509.CreateCertificate(rand.Reader, template, template, public, key)
-	private, _ := x509.MarshalPKCS8PrivateKey(key)
-	text := append(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: der}),
-		pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: private})...)
-	s := &selfSigned{file: filepath.Join(t.TempDir(), "pair.pem")}
-	err := os.WriteFile(s.file, text, 0o600)
-	if err == nil {
-		s.cert, err = tls.X509KeyPair(text, text)
-	}
-	if err != nil {
+	c := testcert.New(testcert.Options{Names: []string{"ringfleet-node"}, Expires: time.Now().AddDate(0, 0, days)})
+	s := &selfSigned{cert: c.TLS, file: filepath.Join(t.TempDir(), "pair.pem")}
+	if err := os.WriteFile(s.file, append(c.PEM, c.KeyPEM...), 0o600); err != nil {
 		t.Fatal(err)
 	}
 	return s

@@ -1,22 +1,18 @@
 package gateway_test
 
 import (
-	"crypto/ed25519"
-	"crypto/rand"
 	"crypto/tls"
-	"crypto/x509"
 	"errors"
 	"io"
-	"math/big"
 	"net"
 	"runtime"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/gobwas/ws"
 
 	"github.com/ringfleet/ringfleet/gateway"
+	"github.com/ringfleet/ringfleet/internal/verify/testcert"
 	"github.com/ringfleet/ringfleet/internal/wire"
 	"github.com/ringfleet/ringfleet/invitation"
 )
@@ -24,25 +20,9 @@ import (
 // certificate returns the configurations of a server and of its clients.
 func certificate(t *testing.T, version uint16) (server, client *tls.Config) {
 	t.Helper()
-	public, private, err := ed25519.GenerateKey(rand.Reader)
-	if err != nil {
-		t.Fatal(err)
-	}
-	template := &x509.Certificate{
-		SerialNumber: big.NewInt(1), NotAfter: time.Now().Add(time.Hour), DNSNames: []string{"node"},
-	}
-	der, err := x509.CreateCertificate(rand.Reader, template, template, public, private)
-	if err != nil {
-		t.Fatal(err)
-	}
-	parsed, err := x509.ParseCertificate(der)
-	if err != nil {
-		t.Fatal(err)
-	}
-	roots := x509.NewCertPool()
-	roots.AddCert(parsed)
-	return &tls.Config{Certificates: []tls.Certificate{{Certificate: [][]byte{der}, PrivateKey: private}}},
-		&tls.Config{MaxVersion: version, RootCAs: roots, ServerName: "node", DynamicRecordSizingDisabled: true}
+	c := testcert.New(testcert.Options{Names: []string{"node"}})
+	return &tls.Config{Certificates: []tls.Certificate{c.TLS}},
+		&tls.Config{MaxVersion: version, RootCAs: c.Pool(), ServerName: "node", DynamicRecordSizingDisabled: true}
 }
 
 // tlsOnTop is a listener to which newWorld adds TLS.

@@ -9,7 +9,7 @@ import (
 	"os/signal"
 	"syscall"
 
-	"github.com/ringfleet/ringfleet/internal/verify/chaostest/chaos"
+	"github.com/ringfleet/ringfleet/internal/verify/fleet/chaos"
 )
 
 func main() {

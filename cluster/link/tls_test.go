@@ -1,14 +1,9 @@
 package link_test
 
 import (
-	"crypto/ecdsa"
-	"crypto/elliptic"
-	"crypto/rand"
 	"crypto/tls"
 	"crypto/x509"
-	"crypto/x509/pkix"
-	"encoding/pem"
-	"math/big"
+	"errors"
 	"os"
 	"path/filepath"
 	"slices"
@@ -18,72 +13,30 @@ import (
 
 	"github.com/ringfleet/ringfleet/cluster"
 	"github.com/ringfleet/ringfleet/cluster/link"
+	"github.com/ringfleet/ringfleet/internal/verify/testcert"
 )
 
 // authority makes certificates.
 type authority struct {
 	t    testing.TB
 	dir  string
-	key  *ecdsa.PrivateKey
-	cert *x509.Certificate
-	next int64
+	root *testcert.Certificate
 }
 
 func newAuthority(t testing.TB) *authority {
-	t.Helper()
-	a := &authority{t: t, dir: t.TempDir()}
-	var err error
-	if a.key, err = ecdsa.GenerateKey(elliptic.P256(), rand.Reader); err != nil {
-		t.Fatal(err)
-	}
-	template := &x509.Certificate{
-		SerialNumber: big.NewInt(1), Subject: pkix.Name{CommonName: "test authority"}, NotAfter: time.Now().Add(time.Hour),
-		IsCA: true, BasicConstraintsValid: true, KeyUsage: x509.KeyUsageCertSign,
-	}
-	der, err := x509.CreateCertificate(rand.Reader, template, template, &a.key.PublicKey, a.key)
-	if err != nil {
-		t.Fatal(err)
-	}
-	if a.cert, err = x509.ParseCertificate(der); err != nil {
-		t.Fatal(err)
-	}
-	a.write("ca.pem", "CERTIFICATE", der)
-	return a
-}
-
-func (a *authority) write(name, kind string, der []byte) string {
-	a.t.Helper()
-	path := filepath.Join(a.dir, name)
-	if err := os.WriteFile(path, pem.EncodeToMemory(&pem.Block{Type: kind, Bytes: der}), 0o600); err != nil {
-		a.t.Fatal(err)
-	}
-	return path
+	return &authority{t: t, dir: t.TempDir(), root: testcert.New(testcert.Options{})}
 }
 
 // issue returns the files of a certificate for a name, valid until the given time.
 func (a *authority) issue(file, name string, until time.Time, usages ...x509.ExtKeyUsage) *link.TLS {
 	a.t.Helper()
-	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
-	if err != nil {
+	path := filepath.Join(a.dir, file)
+	files := &link.TLS{Cert: path + ".pem", Key: path + "-key.pem", CA: filepath.Join(a.dir, "ca.pem")}
+	c := testcert.New(testcert.Options{Names: []string{name}, Expires: until, Usages: usages, Issuer: a.root})
+	if err := errors.Join(c.Write(files.Cert, files.Key), os.WriteFile(files.CA, a.root.PEM, 0o600)); err != nil {
 		a.t.Fatal(err)
 	}
-	a.next++
-	template := &x509.Certificate{
-		SerialNumber: big.NewInt(1 + a.next), DNSNames: []string{name}, NotAfter: until, ExtKeyUsage: usages,
-		NotBefore: until.Add(-2 * time.Hour),
-	}
-	der, err := x509.CreateCertificate(rand.Reader, template, a.cert, &key.PublicKey, a.key)
-	if err != nil {
-		a.t.Fatal(err)
-	}
-	private, err := x509.MarshalPKCS8PrivateKey(key)
-	if err != nil {
-		a.t.Fatal(err)
-	}
-	return &link.TLS{
-		Cert: a.write(file+".pem", "CERTIFICATE", der), Key: a.write(file+"-key.pem", "PRIVATE KEY", private),
-		CA: filepath.Join(a.dir, "ca.pem"),
-	}
+	return files
 }
 
 var both = []x509.ExtKeyUsage{x509.ExtKeyUsageClientAuth, x509.ExtKeyUsageServerAuth}
@@ -200,10 +153,10 @@ func TestTLSRenewal(t *testing.T) {
 
 func TestTLSNotAfter(t *testing.T) {
 	a := newAuthority(t)
-	soon := a.cert.NotAfter.Add(-10 * time.Minute)
+	soon := a.root.TLS.Leaf.NotAfter.Add(-10 * time.Minute)
 	for name, c := range map[string]struct{ until, want time.Time }{
 		"before its authority": {soon, soon},
-		"after its authority":  {a.cert.NotAfter.Add(10 * time.Minute), a.cert.NotAfter},
+		"after its authority":  {a.root.TLS.Leaf.NotAfter.Add(10 * time.Minute), a.root.TLS.Leaf.NotAfter},
 		"expired":              {time.Now().Add(-time.Minute), time.Unix(0, 0)},
 	} {
 		if got := a.issue(name, "ringfleet-node", c.until, both...).NotAfter(); !got.Equal(c.want) {

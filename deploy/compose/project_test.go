@@ -16,6 +16,7 @@ import (
 
 	"golang.org/x/net/dns/dnsmessage"
 
+	"github.com/ringfleet/ringfleet/internal/verify/fleet"
 	"github.com/ringfleet/ringfleet/internal/verify/testdb"
 )
 
@@ -70,15 +71,16 @@ func (p *project) published(name, port string) string {
 }
 
 func (p *project) start() {
-	binary := filepath.Join(p.t.TempDir(), "ringfleet")
-	if out, err := exec.Command("go", "build", "-o", binary, "../../cmd/ringfleet").CombinedOutput(); err != nil {
-		p.t.Fatalf("go build: %v\n%s", err, out)
-	}
+	built, err := fleet.Build(p.t.Context(), fleet.BuildOptions{Packages: []string{"./cmd/ringfleet"}})
+	p.check(err)
+	p.t.Cleanup(built.Remove)
 	database := p.startPostgres()
 	p.startBalancer() // before the nodes, because it must not need them to start
 	for name, s := range p.Services {
 		if s.Image == "ringfleet" {
-			p.run(name, p.nodeEnvironment(name, database), binary)
+			node := exec.Command(built.Path("ringfleet"))
+			node.Env = p.nodeEnvironment(name, database)
+			fleet.Run(p.t, node)
 		}
 	}
 }
@@ -117,7 +119,7 @@ func (p *project) startBalancer() {
 		"maxconn 10000", "maxconn 100", // the test may have a low limit of open files
 	).Replace(string(text))
 	p.check(os.WriteFile(file, []byte(config), 0o600))
-	p.run("balancer", nil, "haproxy", "-db", "-f", file)
+	fleet.Run(p.t, exec.Command("haproxy", "-db", "-f", file))
 }
 
 // serveNames resolves the names of services, as Docker's DNS server does. It returns the server's address.
@@ -188,16 +190,6 @@ func (p *project) mounted(name, path string) string {
 	}
 	p.t.Fatalf("%s has no secret at %s", name, path)
 	return ""
-}
-
-// run starts a service, and kills it when the test ends.
-func (p *project) run(name string, environment []string, program string, args ...string) {
-	cmd := exec.CommandContext(p.t.Context(), program, args...)
-	cmd.Env, cmd.Stdout, cmd.Stderr = environment, p.t.Output(), p.t.Output()
-	if err := cmd.Start(); err != nil {
-		p.t.Fatalf("%s: %v", name, err)
-	}
-	p.t.Cleanup(func() { _ = cmd.Wait() })
 }
 
 // output runs a program in the project's folder, and returns what it has printed.

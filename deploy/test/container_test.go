@@ -1,24 +1,21 @@
 package deploy
 
 import (
-	"bufio"
+	"context"
 	"crypto/ed25519"
 	"encoding/base64"
-	"errors"
 	"fmt"
 	"net/http"
 	"net/http/httptest"
 	"os/exec"
-	"regexp"
-	"syscall"
 	"testing"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
-)
 
-// startLine matches the log line that a node writes when it listens.
-var startLine = regexp.MustCompile(`serves clients on (\S+) and its operator on (http://[^\s"]+)`)
+	"github.com/ringfleet/ringfleet/internal/sys/osproc"
+	"github.com/ringfleet/ringfleet/internal/verify/fleet"
+)
 
 // TestContainer starts the node as the container does, except for its addresses, sends the requests of the probes, and
 // ends it as the kubelet would, within the pod's grace period.
@@ -37,41 +34,19 @@ func TestContainer(t *testing.T) {
 		}
 		cmd := exec.Command(command(t, "ringfleet"), args...)
 		cmd.Env = p.mounted(t)
-		cmd.Stderr = t.Output()
-		out, err := cmd.StdoutPipe()
-		if err != nil {
-			t.Fatal(err)
-		}
-		if err := cmd.Start(); err != nil {
-			t.Fatal(err)
-		}
-		grace := time.Duration(*p.spec.TerminationGracePeriodSeconds) * time.Second
-		killer := time.AfterFunc(grace+time.Minute, func() { _ = cmd.Process.Kill() })
-		admin := ""
-		lines := bufio.NewScanner(out)
-		for admin == "" && lines.Scan() {
-			if m := startLine.FindStringSubmatch(lines.Text()); m != nil {
-				admin = m[2]
-			}
-		}
-		if admin == "" {
-			t.Fatalf("%s: the node did not start: %v", p.overlay, errors.Join(lines.Err(), cmd.Wait()))
-		}
+		node := fleet.Run(t, cmd)
+		admin := awaitOutput(t, node, `its operator on (http://[^\s"]+)[\s"]`)[1]
 		for what, probe := range map[string]*corev1.Probe{
 			"startup": p.container.StartupProbe, "readiness": p.container.ReadinessProbe, "liveness": p.container.LivenessProbe,
 		} {
-			if err := ask(admin+probe.HTTPGet.Path, time.Minute); err != nil {
+			if err := node.Until(within(t, time.Minute), fleet.Answers(admin+probe.HTTPGet.Path)); err != nil {
 				t.Errorf("%s: %s probe: %v", p.overlay, what, err)
 			}
 		}
-		started := time.Now()
-		_ = cmd.Process.Signal(syscall.SIGTERM)
-		for lines.Scan() { // to its end
+		grace := time.Duration(*p.spec.TerminationGracePeriodSeconds) * time.Second
+		if exit, err := node.Stop(within(t, grace), osproc.Stop); err != nil || exit.Code != 0 {
+			t.Errorf("%s: ended with %+v, %v", p.overlay, exit, err)
 		}
-		if err := cmd.Wait(); err != nil || time.Since(started) > grace {
-			t.Errorf("%s: ended after %v: %v", p.overlay, time.Since(started), err)
-		}
-		killer.Stop()
 	}
 }
 
@@ -91,23 +66,18 @@ func issuer(t *testing.T) string {
 	return s.URL
 }
 
-// ask repeats a request until the status is 200, as a probe does.
-func ask(url string, within time.Duration) error {
-	deadline, again := time.After(within), time.NewTicker(20*time.Millisecond)
-	defer again.Stop()
-	for {
-		response, err := http.Get(url) //nolint:gosec // a node of this test
-		if err == nil {
-			_ = response.Body.Close()
-			if response.StatusCode == http.StatusOK {
-				return nil
-			}
-			err = fmt.Errorf("%s: %s", url, response.Status)
-		}
-		select {
-		case <-deadline:
-			return err
-		case <-again.C:
-		}
+func within(t *testing.T, d time.Duration) context.Context {
+	ctx, cancel := context.WithTimeout(t.Context(), d)
+	t.Cleanup(cancel)
+	return ctx
+}
+
+// awaitOutput waits until a process's output matches a regular expression, and returns the submatches.
+func awaitOutput(t *testing.T, p *fleet.Process, expression string) []string {
+	t.Helper()
+	match, err := p.AwaitOutput(within(t, time.Minute), expression)
+	if err != nil {
+		t.Fatal(err)
 	}
+	return match
 }

@@ -4,21 +4,16 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
-	"net"
 	"net/http"
-	"os"
-	"os/exec"
-	"path/filepath"
 	"regexp"
 	"slices"
-	"strings"
 	"sync"
 	"testing"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
 
-	"github.com/ringfleet/ringfleet/loadtest/figures"
+	"github.com/ringfleet/ringfleet/internal/verify/fleet"
 )
 
 // This file has the checks of TestKubernetes. They use each pod's /status and the results of the load generator.
@@ -155,63 +150,19 @@ func watchPods(t *testing.T) (stop func()) {
 	}
 }
 
-// serviceLoad is the load generator, connected to the clients' service.
-type serviceLoad struct {
-	cmd  *exec.Cmd
-	said strings.Builder
-	file string
-}
-
-func startLoad(t *testing.T, name string) *serviceLoad {
+// startLoad starts the load generator, with a service as its target.
+func startLoad(t *testing.T, name string) *fleet.Load {
 	t.Helper()
 	service := runKubectl(t, "get", "service", name, "-o", "jsonpath={.spec.clusterIP}")
-	awaitService(t, service+":8080")
+	// kube-proxy routes to a pod some time after it is an endpoint.
+	if err := fleet.Until(within(t, time.Minute), fleet.Listens(service+":8080")); err != nil {
+		t.Fatalf("the service accepts no connection: %v", err)
+	}
 	useNewAddress(t, service)
-	l := &serviceLoad{file: filepath.Join(t.TempDir(), "result.json")}
-	l.cmd = exec.CommandContext(t.Context(), command(t, "loadtest"), "--target", "ws://"+service+":8080",
-		"--users", "200", "--rate", fmt.Sprint(callsPerSecond), "--duration", "1h", "--seed", "1", "--json", l.file,
+	return fleet.StartLoad(t, command(t, "loadtest"), "--target", "ws://"+service+":8080",
+		"--users", "200", "--rate", fmt.Sprint(callsPerSecond), "--duration", "1h", "--seed", "1",
 		"--allow-reconnects", "--reconnect-timeout", "90s", "--takeover", takeoverTime.String(),
 		"--jwt-audience", "ringfleet", "--jwt-key-file", overlayPath(t, "secrets", "tokens-key.pem"))
-	l.cmd.Stdout, l.cmd.Stderr = &l.said, &l.said
-	if err := l.cmd.Start(); err != nil {
-		t.Fatal(err)
-	}
-	return l
-}
-
-// awaitService waits until a service accepts connections. kube-proxy routes to a pod some time after it is an endpoint.
-func awaitService(t *testing.T, address string) {
-	t.Helper()
-	dialer := net.Dialer{Timeout: 5 * time.Second}
-	for limit := time.Now().Add(time.Minute); ; time.Sleep(pollPods) {
-		conn, err := dialer.DialContext(t.Context(), "tcp", address)
-		if err == nil {
-			_ = conn.Close() // nothing was written
-			return
-		}
-		if time.Now().After(limit) {
-			t.Fatalf("the service accepts no connection: %v", err)
-		}
-	}
-}
-
-// loadResult is the generator's result and output.
-type loadResult struct {
-	*figures.Run
-	said string
-}
-
-// stop ends the load after its last call.
-func (l *serviceLoad) stop(t *testing.T) loadResult {
-	t.Helper()
-	_ = l.cmd.Process.Signal(os.Interrupt) // if it has ended, its output says why
-	defer time.AfterFunc(4*time.Minute, func() { _ = l.cmd.Process.Kill() }).Stop()
-	_ = l.cmd.Wait() // the result says more than the exit status
-	run, err := figures.Read(l.file)
-	if err != nil {
-		t.Fatalf("%v\n%s", err, l.said.String())
-	}
-	return loadResult{run, l.said.String()}
 }
 
 var (
@@ -226,16 +177,11 @@ var (
 
 // fitsOutage reports whether the loss of all nodes explains the calls that were lost. Only calls that were in progress
 // may be lost, and their number is less than the number of calls that start within three seconds.
-func (r loadResult) fitsOutage() bool {
-	for _, line := range violation.FindAllString(r.said, -1) { // the generator prints some violations of each kind
+func fitsOutage(r *fleet.Report) bool {
+	for _, line := range violation.FindAllString(r.Output, -1) { // the generator prints some violations of each kind
 		if !notRung.MatchString(line) && !twoKinds.MatchString(line) {
 			return false
 		}
 	}
 	return r.Violations == r.Failed && r.Failed+r.Excused <= 3*callsPerSecond
-}
-
-func (r loadResult) String() string {
-	return fmt.Sprintf("%d calls, %d lost; %d connections ended %v, and were back after %.1f s at most",
-		r.Calls, r.Failed+r.Excused, r.Reconnects, r.Losses, r.Latency[figures.Reconnect].Max/1000)
 }

@@ -14,6 +14,8 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	"github.com/ringfleet/ringfleet/internal/verify/fleet"
 )
 
 // This file adds images, DNS and the manifests to the bare Kubernetes of kubernetes/run, for TestKubernetes.
@@ -38,20 +40,9 @@ func runKubectl(t *testing.T, args ...string) string {
 // startServer runs a command until the test ends, and waits until it answers at a URL.
 func startServer(t *testing.T, url string, cmd *exec.Cmd) {
 	t.Helper()
-	var output bytes.Buffer
-	cmd.Stdout, cmd.Stderr = &output, &output
-	if err := cmd.Start(); err != nil {
+	if err := fleet.Run(t, cmd).Until(within(t, time.Minute), fleet.Answers(url)); err != nil {
 		t.Fatal(err)
 	}
-	stop := func() {
-		_ = cmd.Process.Kill() // it has ended if that fails
-		_ = cmd.Wait()
-	}
-	if err := ask(url, time.Minute); err != nil {
-		stop()
-		t.Fatalf("%v: %v\n%s", cmd.Args, err, &output)
-	}
-	t.Cleanup(stop)
 }
 
 // apiProxy is the API server without TLS. Polling it costs much less than starting kubectl each time.

@@ -103,16 +103,16 @@ func (s scenario) run(t *testing.T) {
 		took = time.Since(began)
 	}
 	time.Sleep(settleTime)
-	result := load.stop(t)
+	result := load.Finish()
 	awaitCluster(t, 3)
 
 	t.Logf("whole after %v: %s", took.Round(time.Second), result)
 	switch {
 	case result.Errors > 0 || result.Completed == 0:
-		t.Errorf("the load did not run:\n%s", result.said)
-	case s.outage && !result.fitsOutage():
-		t.Errorf("calls have failed in a way that the loss of all nodes does not explain:\n%s", result.said)
+		t.Errorf("the load did not run:\n%s", result.Output)
+	case s.outage && !fitsOutage(result):
+		t.Errorf("calls have failed in a way that the loss of all nodes does not explain:\n%s", result.Output)
 	case !s.outage && result.Violations+result.Failed+result.Excused > 0:
-		t.Errorf("calls were lost although pods served all the time:\n%s", result.said)
+		t.Errorf("calls were lost although pods served all the time:\n%s", result.Output)
 	}
 }

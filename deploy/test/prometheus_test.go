@@ -1,12 +1,10 @@
 package deploy
 
 import (
-	"bufio"
+	"context"
 	"encoding/base64"
 	"encoding/json"
-	"errors"
 	"fmt"
-	"io"
 	"net/http"
 	"net/http/httptest"
 	"net/url"
@@ -16,50 +14,25 @@ import (
 	"regexp"
 	"slices"
 	"strings"
-	"syscall"
 	"testing"
 	"time"
+
+	"github.com/ringfleet/ringfleet/internal/sys/osproc"
+	"github.com/ringfleet/ringfleet/internal/verify/fleet"
 )
 
-// start starts a program that is stopped when the test ends, and waits for output lines that match the patterns in
-// order. It returns the submatches.
-func start(t *testing.T, lines []*regexp.Regexp, name string, args ...string) []string {
+// start starts a program that is stopped when the test ends, and returns the submatches of awaitOutput.
+func start(t *testing.T, expression, name string, args ...string) []string {
 	t.Helper()
 	cmd := exec.Command(name, args...)
 	cmd.Env = []string{"PATH=" + os.Getenv("PATH"), "HOME=" + t.TempDir()}
-	reader, writer := io.Pipe()
-	cmd.Stdout, cmd.Stderr = writer, writer
-	if err := cmd.Start(); err != nil {
-		t.Fatal(err)
-	}
-	ended := make(chan struct{})
-	go func() {
-		defer close(ended)
-		_ = writer.CloseWithError(errors.Join(cmd.Wait(), io.EOF))
-	}()
-	t.Cleanup(func() {
-		_ = cmd.Process.Signal(syscall.SIGTERM)
-		killer := time.AfterFunc(time.Minute, func() { _ = cmd.Process.Kill() })
-		<-ended
-		killer.Stop()
+	p := fleet.Run(t, cmd)
+	t.Cleanup(func() { // ringfleet --nodes stops its children only if it is not killed
+		ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
+		defer cancel()
+		_, _ = p.Stop(ctx, osproc.Stop)
 	})
-	killer := time.AfterFunc(time.Minute, func() { _ = cmd.Process.Kill() })
-	defer killer.Stop()
-	var found []string
-	var output strings.Builder
-	scanner := bufio.NewScanner(reader)
-	for i := 0; i < len(lines); {
-		if !scanner.Scan() {
-			t.Fatalf("%s printed no line like %s, and ended with %v. Its output:\n%s", name, lines[i], scanner.Err(), &output)
-		}
-		fmt.Fprintln(&output, scanner.Text())
-		if m := lines[i].FindStringSubmatch(scanner.Text()); m != nil {
-			found = append(found, m[1:]...)
-			i++
-		}
-	}
-	go func() { _, _ = io.Copy(io.Discard, reader) }()
-	return found
+	return awaitOutput(t, p, expression)[1:]
 }
 
 // TestPrometheus has a real Prometheus scrape three nodes under load, with the alerts loaded. Each alert and each query
@@ -80,8 +53,8 @@ func TestPrometheus(t *testing.T) {
 		0o600); err != nil {
 		t.Fatal(err)
 	}
-	row := regexp.MustCompile(`^node-\d +(ws://\S+)/v1/connect +http://(\S+)`)
-	fleet := start(t, []*regexp.Regexp{row, row, row}, command(t, "ringfleet"), "--nodes", "3",
+	row := `^node-\d +(ws://\S+)/v1/connect +http://(\S+)\s(?s:.*?)`
+	at := start(t, "(?m)"+row+row+row, command(t, "ringfleet"), "--nodes", "3",
 		"--client-address=127.0.0.1:0", "--admin-address=127.0.0.1:0", "--gossip-address=127.0.0.1:0",
 		"--peer-address=127.0.0.1:0",
 		"--webhook-url="+receiver.URL, "--webhook-secret-file="+secret)
@@ -92,17 +65,17 @@ func TestPrometheus(t *testing.T) {
 	config := fmt.Sprintf(`global: {scrape_interval: 1s, evaluation_interval: 1s}
 rule_files: [%q]
 scrape_configs: [{job_name: ringfleet, static_configs: [{targets: [%q, %q, %q]}]}]
-`, rules, fleet[1], fleet[3], fleet[5])
+`, rules, at[1], at[3], at[5])
 	if err := os.WriteFile(filepath.Join(dir, "prometheus.yml"), []byte(config), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	address := start(t, []*regexp.Regexp{regexp.MustCompile(`msg="?Listening on"? .*address=(127\.\S+)`)}, prometheus,
+	address := start(t, `msg="?Listening on"? .*address=(127\.\S+)\s`, prometheus,
 		"--config.file="+filepath.Join(dir, "prometheus.yml"), "--storage.tsdb.path="+filepath.Join(dir, "data"),
 		"--web.listen-address=127.0.0.1:0")[0]
-	load := exec.Command(command(t, "loadtest"), "--target="+fleet[0], "--target="+fleet[2], "--target="+fleet[4],
+	load := fleet.StartLoad(t, command(t, "loadtest"), "--target="+at[0], "--target="+at[2], "--target="+at[4],
 		"--users=60", "--rate=30", "--duration=15s")
-	if out, err := load.CombinedOutput(); err != nil {
-		t.Fatalf("loadtest: %v: %s", err, out)
+	if r := load.Result(); !r.Flawless() {
+		t.Fatal(r)
 	}
 	p := api("http://" + address + "/api/v1/")
 	p.testQueries(t)

@@ -1,7 +1,6 @@
 package deploy
 
 import (
-	"context"
 	"encoding/json"
 	"flag"
 	"fmt"
@@ -18,7 +17,7 @@ import (
 
 	appsv1 "k8s.io/api/apps/v1"
 
-	"github.com/ringfleet/ringfleet/loadtest/figures"
+	"github.com/ringfleet/ringfleet/internal/verify/fleet"
 )
 
 var rolling = flag.String("rolling", "", "restart real nodes under load: short or full (make rolling-test)")
@@ -37,16 +36,15 @@ func TestRolling(t *testing.T) {
 		t.Skip("make rolling-test runs this")
 	}
 	drained := roll(t, command(t, entrypoint(t)), true)
-	if drained.Violations+drained.Failed+drained.Errors+drained.Excused > 0 || drained.Completed == 0 ||
-		drained.Completed != drained.Calls {
-		t.Errorf("a rolling restart is not without loss:\n%s", drained.said)
+	if !drained.Flawless() {
+		t.Errorf("a rolling restart is not without loss:\n%s", drained.Output)
 	}
 	if drained.Losses["broken"] > 0 || drained.Reconnects == 0 {
 		t.Errorf("connections were lost as %v: want each to be told", drained.Losses)
 	}
 	killed := roll(t, command(t, entrypoint(t)), false)
 	if killed.Violations+killed.Failed > 0 {
-		t.Errorf("killed nodes lose calls:\n%s", killed.said)
+		t.Errorf("killed nodes lose calls:\n%s", killed.Output)
 	}
 	if killed.Losses["broken"] == 0 {
 		t.Error("killed nodes lose no connection without a word: this test shows nothing")
@@ -62,39 +60,19 @@ func TestRolling(t *testing.T) {
 // brokenNode builds a node whose recovery is broken.
 func brokenNode(t *testing.T) string {
 	t.Helper()
-	path := filepath.Join(t.TempDir(), "node")
-	cmd := exec.Command("go", "build", "-buildvcs=false", "-tags", "brokenrecovery", "-o", path, "./cmd/node")
-	cmd.Dir = root
-	if out, err := cmd.CombinedOutput(); err != nil {
-		t.Fatalf("%v: %s", err, out)
+	built, err := fleet.Build(t.Context(), fleet.BuildOptions{Module: root, Flags: []string{"-tags", "brokenrecovery"}})
+	if err != nil {
+		t.Fatal(err)
 	}
-	return path
-}
-
-// rollReport is the result of the load generator.
-type rollReport struct {
-	*figures.Run
-	said string
-	took time.Duration // all three restarts
-}
-
-// String returns a summary.
-func (r *rollReport) String() string {
-	ringing := r.Latency[figures.Ringing]
-	return fmt.Sprintf("  %d calls, %d completed, %d violations, %d failed %v, %d errors %v, %d excused %v; three "+
-		"restarts in %v\n"+
-		"  %d connections lost %v, %d calls with a side away, %d requests repeated; ringing after p50 %.1f p99 %.0f "+
-		"max %.0f ms",
-		r.Calls, r.Completed, r.Violations, r.Failed, r.FailedBy, r.Errors, r.ErrorTexts, r.Excused, r.ExcusedBy,
-		r.took.Round(time.Second),
-		r.Reconnects, r.Losses, r.Delayed, r.Repeats, ringing.P50, ringing.P99, ringing.Max)
+	t.Cleanup(built.Remove)
+	return built.Path("node")
 }
 
 // takeoverTime is how late events may be after a process died (docs/spec.md §7, P2).
 const takeoverTime = 5 * time.Second
 
 // roll restarts all pods of the default overlay under load. program is the node's binary.
-func roll(t *testing.T, program string, drain bool) *rollReport {
+func roll(t *testing.T, program string, drain bool) *fleet.Report {
 	t.Helper()
 	set := one[*appsv1.StatefulSet](t, production)
 	k := &kubelet{T: t, set: set, stopSignal: stopSignal(t), program: program, running: map[string]*running{}}
@@ -115,22 +93,22 @@ func roll(t *testing.T, program string, drain bool) *rollReport {
 	if !drain {
 		takeover = takeoverTime
 	}
-	load, stop := k.load(takeover)
-	k.wait(3 * time.Second)
-	begin := time.Now()
+	load := k.load(takeover)
+	load.Lasts(3 * time.Second)
+	load.Phase("three restarts")
 	for i := replicas - 1; i >= 0; i-- { // the order of a StatefulSet
 		k.end(i, drain)
 		k.start(i)
 		k.awaitReady(i)
-		k.wait(k.minReady())
+		load.Lasts(k.minReady())
 	}
-	load.took = time.Since(begin)
-	k.wait(3 * time.Second)
-	stop()
+	load.Phase("afterwards")
+	load.Lasts(3 * time.Second)
+	report := load.Finish()
 	for i := range replicas {
 		k.kill(i)
 	}
-	return load
+	return report
 }
 
 // kubelet manages the pods of a StatefulSet as Kubernetes does.
@@ -147,10 +125,8 @@ type kubelet struct {
 
 // running is a pod that runs.
 type running struct {
-	ip      string
-	command *exec.Cmd
-	ended   chan struct{}
-	leaving bool // removed from the endpoints of the services
+	*fleet.Process
+	ip string
 }
 
 func stopSignal(t *testing.T) syscall.Signal {
@@ -195,9 +171,7 @@ func (k *kubelet) name(i int) string { return k.set.Name + "-" + strconv.Itoa(i)
 func (k *kubelet) start(i int) {
 	k.Helper()
 	k.addresses++
-	r := &running{
-		ip: fmt.Sprintf("127.%d.%d.%d", 1+os.Getpid()%250, k.service.number, k.addresses), ended: make(chan struct{}),
-	}
+	r := &running{ip: fmt.Sprintf("127.%d.%d.%d", 1+os.Getpid()%250, k.service.number, k.addresses)}
 	p := k.pod
 	p.env = map[string]string{}
 	for name, value := range k.pod.env {
@@ -213,25 +187,11 @@ func (k *kubelet) start(i int) {
 	}
 	p.env["RINGFLEET_JOIN"] = "file:" + k.service.names
 	p.env["POD_IP"] = r.ip
-	r.command = exec.Command(k.program)
-	r.command.Env = p.mounted(k.T)
-	r.command.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
-	log, err := os.Create(filepath.Join(k.TempDir(), k.name(i)+".log"))
-	if err != nil {
-		k.Fatal(err)
-	}
-	r.command.Stdout, r.command.Stderr = log, log
+	cmd := exec.Command(k.program)
+	cmd.Env = p.mounted(k.T)
 	k.running[k.name(i)] = r
 	k.service.resolve(k.running)
-	if err := r.command.Start(); err != nil {
-		k.Fatal(err)
-	}
-	go func() {
-		_ = r.command.Wait() // its state has the exit status
-		_ = log.Close()
-		close(r.ended)
-	}()
-	k.Cleanup(func() { k.killed(r) })
+	r.Process = fleet.Run(k, cmd)
 }
 
 // awaitReady sends the requests of the readiness probe until it succeeds.
@@ -240,11 +200,10 @@ func (k *kubelet) awaitReady(i int) {
 	r, probe := k.running[k.name(i)], k.pod.container.ReadinessProbe
 	_, port, err := net.SplitHostPort(k.pod.env["RINGFLEET_ADMIN_ADDRESS"])
 	if err == nil {
-		err = ask("http://"+net.JoinHostPort(r.ip, port)+probe.HTTPGet.Path, time.Minute)
+		err = r.Until(within(k.T, time.Minute), fleet.Answers("http://"+net.JoinHostPort(r.ip, port)+probe.HTTPGet.Path))
 	}
 	if err != nil {
-		text, _ := os.ReadFile(r.command.Stdout.(*os.File).Name())
-		k.Fatalf("%s is not ready: %v\n%s", k.name(i), err, text)
+		k.Fatalf("%s is not ready: %v", k.name(i), err)
 	}
 	k.service.include(r)
 }
@@ -259,23 +218,18 @@ func (k *kubelet) end(i int, drain bool) {
 		k.kill(i)
 		return
 	}
-	grace := time.After(time.Duration(*k.pod.spec.TerminationGracePeriodSeconds) * time.Second)
+	grace := within(k.T, time.Duration(*k.pod.spec.TerminationGracePeriodSeconds)*time.Second)
 	sleep := time.Duration(k.pod.container.Lifecycle.PreStop.Sleep.Seconds) * time.Second
 	// The services remove the pod while preStop runs.
 	forget := time.AfterFunc(sleep/2, func() { k.service.exclude(r) })
 	defer forget.Stop()
-	k.wait(sleep)
-	if err := r.command.Process.Signal(k.stopSignal); err != nil {
-		k.Fatal(err)
-	}
-	select {
-	case <-r.ended:
-		if code := r.command.ProcessState.ExitCode(); code != 0 {
-			k.Errorf("%s ended with status %d", k.name(i), code)
-		}
-	case <-grace:
-		k.Errorf("%s was killed after its grace period", k.name(i))
-		k.kill(i)
+	<-time.After(sleep)
+	if exit, err := r.Stop(
+		grace,
+		func(p *os.Process) error { return p.Signal(k.stopSignal) },
+	); err != nil ||
+		exit.Code != 0 {
+		k.Errorf("%s ended with %+v, %v", k.name(i), exit, err)
 	}
 	delete(k.running, k.name(i))
 	k.service.resolve(k.running)
@@ -283,15 +237,10 @@ func (k *kubelet) end(i int, drain bool) {
 
 func (k *kubelet) kill(i int) {
 	r := k.running[k.name(i)]
-	k.killed(r)
+	_ = r.Kill() // it has ended if that fails
 	k.service.exclude(r)
 	delete(k.running, k.name(i))
 	k.service.resolve(k.running)
-}
-
-func (k *kubelet) killed(r *running) {
-	_ = r.command.Process.Kill() // it has ended if that fails
-	<-r.ended
 }
 
 // minReady is how long a pod must be ready before the next one is ended. The short form of the test waits a fifth of
@@ -304,13 +253,6 @@ func (k *kubelet) minReady() time.Duration {
 	return d
 }
 
-func (k *kubelet) wait(d time.Duration) {
-	select {
-	case <-time.After(d):
-	case <-k.Context().Done():
-	}
-}
-
 // ready returns the client addresses of the pods that are endpoints of the services.
 func (k *kubelet) ready(r *running) string {
 	_, port, err := net.SplitHostPort(k.pod.env["RINGFLEET_CLIENT_ADDRESS"])
@@ -320,52 +262,19 @@ func (k *kubelet) ready(r *running) string {
 	return net.JoinHostPort(r.ip, port)
 }
 
-// load starts the load generator with the service as target. The argument `takeover` is how late events may be. The
-// returned function stops the generator after its last call.
-func (k *kubelet) load(takeover time.Duration) (*rollReport, func()) {
+// load starts the load generator with the service as target. The argument `takeover` is how late events may be.
+func (k *kubelet) load(takeover time.Duration) *fleet.Load {
 	k.Helper()
 	dir, err := tree()
 	if err != nil {
 		k.Fatal(err)
 	}
-	file := filepath.Join(k.TempDir(), "result.json")
 	users, rate := "150", "60"
 	if *rolling == "full" {
 		users, rate = "600", "200"
 	}
-	var said strings.Builder
-	cmd := exec.Command(command(k.T, "loadtest"), "--target", "ws://"+k.service.address(), "--users", users, "--rate",
-		rate, "--duration", "1h",
-		"--allow-reconnects", "--takeover", takeover.String(), "--seed", "1", "--json", file, "--jwt-audience",
-		k.pod.env["RINGFLEET_TOKEN_AUDIENCE"],
+	return fleet.StartLoad(k, command(k.T, "loadtest"), "--target", "ws://"+k.service.address(), "--users", users,
+		"--rate", rate, "--duration", "1h", "--allow-reconnects", "--takeover", takeover.String(), "--seed", "1",
+		"--jwt-audience", k.pod.env["RINGFLEET_TOKEN_AUDIENCE"],
 		"--jwt-key-file", filepath.Join(dir, "overlays", production, "secrets", "tokens-key.pem"))
-	cmd.Stdout, cmd.Stderr = &said, &said
-	if err := cmd.Start(); err != nil {
-		k.Fatal(err)
-	}
-	ended := make(chan struct{})
-	go func() {
-		_ = cmd.Wait() // the report says more
-		close(ended)
-	}()
-	k.Cleanup(func() {
-		_ = cmd.Process.Kill() // it has ended if that fails
-		<-ended
-	})
-	report := new(rollReport)
-	return report, func() {
-		_ = cmd.Process.Signal(os.Interrupt) // the report tells if it had ended
-		ctx, cancel := context.WithTimeout(k.Context(), 3*time.Minute)
-		defer cancel()
-		select {
-		case <-ended:
-		case <-ctx.Done():
-			k.Fatal("the load does not end")
-		}
-		report.said = said.String()
-		var err error
-		if report.Run, err = figures.Read(file); err != nil {
-			k.Fatalf("%v\n%s", err, report.said)
-		}
-	}
 }

@@ -1,4 +1,3 @@
 // Package check tests events against other software: the reference library of Standard Webhooks verifies the
-// signatures, the SDK of CloudEvents parses the events, a NATS server stores the events of package jetstream, and
-// PostgreSQL runs examples/history.
+// signatures, the SDK of CloudEvents parses the events, and a NATS server stores the events of package jetstream.
 package check

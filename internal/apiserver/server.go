@@ -80,6 +80,7 @@ type Server struct {
 	requests *slog.Logger // config.Logger without sampling
 	metrics  *metrics
 	limits   *limits
+	handler  http.Handler
 }
 
 // New returns a server.
@@ -99,16 +100,20 @@ func New(config Config) (*Server, error) {
 	if config.Logger == nil {
 		config.Logger = slog.New(slog.DiscardHandler)
 	}
-	return &Server{
+	s := &Server{
 		config: config, requests: logsample.Unsampled(config.Logger), metrics: newMetrics(), limits: newLimits(config.Rate),
-	}, nil
+	}
+	s.handler = s.newHandler()
+	return s, nil
 }
 
 // Collector returns the metrics.
 func (s *Server) Collector() prometheus.Collector { return s.metrics }
 
 // Handler returns the handler of all services, for HTTP/1.1 and HTTP/2.
-func (s *Server) Handler() http.Handler {
+func (s *Server) Handler() http.Handler { return s.handler }
+
+func (s *Server) newHandler() http.Handler {
 	mux := http.NewServeMux()
 	g := guard{s}
 	options := []connect.HandlerOption{

@@ -224,7 +224,7 @@ type Check struct {
 	Fails bool     `json:"fails"`
 }
 
-// Chaos is the part of the result of internal/verify/chaostest that the report shows.
+// Chaos is the part of the result of internal/verify/fleet/chaos that the report shows.
 type Chaos struct {
 	Seed   uint64  `json:"seed"`
 	Repeat string  `json:"repeat"`

@@ -11,7 +11,7 @@ import (
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
-// Chaos has the hooks for a program that injects faults during the run (internal/verify/chaostest). Each call is judged
+// Chaos has the hooks for a program that injects faults during the run (internal/verify/fleet/chaos). Each call is judged
 // in light of the faults that happened during it.
 type Chaos struct {
 	Ping  time.Duration // a client pings after this idle time, and waits as long for the pong

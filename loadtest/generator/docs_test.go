@@ -21,7 +21,7 @@ func TestDocumentedCommands(t *testing.T) {
 	}
 	for _, m := range commands {
 		if strings.HasPrefix(m[1], "--chaos ") {
-			continue // internal/verify/chaostest/chaos has these flags
+			continue // internal/verify/fleet/chaos has these flags
 		}
 		if _, err := parseOptions(strings.Fields(m[1]), io.Discard); err != nil {
 			t.Errorf("%s: %v", m[0], err)

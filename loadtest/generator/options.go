@@ -53,7 +53,7 @@ type Options struct {
 	Seed            uint64
 	Timers          invitation.Timers
 	AllowReconnects bool
-	// Chaos is set by internal/verify/chaostest, which injects faults during the run; nil for a normal run.
+	// Chaos is set by internal/verify/fleet/chaos, which injects faults during the run; nil for a normal run.
 	Chaos *Chaos
 
 	selfHost     bool

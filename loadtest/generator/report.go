@@ -17,7 +17,7 @@ import (
 // Result is the result of a run.
 type Result struct {
 	figures.Run
-	Chaos any `json:"chaos,omitempty"` // set by internal/verify/chaostest
+	Chaos any `json:"chaos,omitempty"` // set by internal/verify/fleet/chaos
 }
 
 // figures returns the result of a run that took the given time. Nothing may be counted afterwards.

@@ -3,16 +3,9 @@ package nodecmd
 import (
 	"bytes"
 	"context"
-	"crypto/ecdsa"
-	"crypto/elliptic"
-	"crypto/rand"
-	"crypto/x509"
-	"crypto/x509/pkix"
 	"encoding/base64"
 	"encoding/json"
-	"encoding/pem"
 	"fmt"
-	"math/big"
 	"os"
 	"path/filepath"
 	"slices"
@@ -24,45 +17,13 @@ import (
 
 	"github.com/ringfleet/ringfleet"
 	"github.com/ringfleet/ringfleet/internal/verify/fleet"
+	"github.com/ringfleet/ringfleet/internal/verify/testcert"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
 // gossipKey returns a key of so many bytes, as a line of a file.
 func gossipKey(with byte, size int) string {
 	return base64.StdEncoding.EncodeToString(bytes.Repeat([]byte{with}, size)) + "\n"
-}
-
-// certificates writes a certificate for a name and its authority, and returns their settings.
-func certificates(t *testing.T, name string) []string {
-	t.Helper()
-	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
-	if err != nil {
-		t.Fatal(err)
-	}
-	authority := &x509.Certificate{
-		SerialNumber: big.NewInt(1), Subject: pkix.Name{CommonName: "authority"}, NotAfter: time.Now().Add(time.Hour),
-		IsCA: true, BasicConstraintsValid: true, KeyUsage: x509.KeyUsageCertSign,
-	}
-	node := &x509.Certificate{
-		SerialNumber: big.NewInt(2), DNSNames: []string{name}, NotAfter: time.Now().Add(time.Hour),
-		ExtKeyUsage: []x509.ExtKeyUsage{x509.ExtKeyUsageClientAuth, x509.ExtKeyUsageServerAuth},
-	}
-	write := func(name, kind string, der []byte, err error) string {
-		t.Helper()
-		if err != nil {
-			t.Fatal(err)
-		}
-		return writeFile(t, name, string(pem.EncodeToMemory(&pem.Block{Type: kind, Bytes: der})))
-	}
-	der, err := x509.CreateCertificate(rand.Reader, authority, authority, &key.PublicKey, key)
-	ca := write("ca.pem", "CERTIFICATE", der, err)
-	der, err = x509.CreateCertificate(rand.Reader, node, authority, &key.PublicKey, key)
-	cert := write("cert.pem", "CERTIFICATE", der, err)
-	der, err = x509.MarshalPKCS8PrivateKey(key)
-	return []string{
-		"--peer-tls-cert-file", cert, "--peer-tls-key-file", write("key.pem", "PRIVATE KEY", der, err), "--peer-tls-ca-file",
-		ca,
-	}
 }
 
 // TestWrongClusterSettings: each mistake ends the command before anything starts, with the reason.
@@ -80,7 +41,7 @@ func TestWrongClusterSettings(t *testing.T) {
 		{"--gossip-address :7946", "want IP:port"},
 		{"--gossip-address 0.0.0.0:7946", "--gossip-keys-file"},
 		{"--gossip-address 0.0.0.0:7946", "--insecure-cluster"},
-		{"--gossip-address 192.0.2.1:7946 " + strings.Join(certificates(t, "ringfleet-node"), " "), "without keys"},
+		{"--gossip-address 192.0.2.1:7946 " + strings.Join(testcert.PeerFlags(t, "ringfleet-node"), " "), "without keys"},
 		{"--gossip-advertise nowhere", "nowhere"},
 		{"--peer-advertise 192.0.2.1", "missing port"},
 		{"--peer-address nonsense", "nonsense"},
@@ -90,7 +51,7 @@ func TestWrongClusterSettings(t *testing.T) {
 		{"--peer-tls-cert-file cert.pem --peer-tls-key-file key.pem", "peer-tls-ca-file is missing"},
 		{"--peer-tls-ca-file ca.pem", "peer-tls-cert-file is missing"},
 		{"--peer-tls-cert-file no-such-file --peer-tls-key-file key.pem --peer-tls-ca-file ca.pem", "no-such-file"},
-		{strings.Join(certificates(t, "another-name"), " "), "ringfleet-node"},
+		{strings.Join(testcert.PeerFlags(t, "another-name"), " "), "ringfleet-node"},
 		{"--join a:b:c", "a:b:c"},
 		{"--join 127.0.0.1:7946,file:", "file:"},
 		{"--join-timeout 0s", "join-timeout"},
@@ -114,7 +75,7 @@ func TestWrongClusterSettings(t *testing.T) {
 }
 
 func TestRightClusterSettings(t *testing.T) {
-	tls := certificates(t, "ringfleet-node")
+	tls := testcert.PeerFlags(t, "ringfleet-node")
 	key := writeFile(t, "keys", "# new, old\n\n"+gossipKey('n', 32)+gossipKey('o', 16))
 	for _, args := range [][]string{
 		{"--gossip-address", "off"},
@@ -181,7 +142,11 @@ func TestTwoNodes(t *testing.T) {
 	t.Parallel()
 	ctx, cancel := context.WithTimeout(t.Context(), 50*time.Second)
 	defer cancel()
-	secure := append(certificates(t, "ringfleet-node"), "--gossip-keys-file", writeFile(t, "keys", gossipKey('k', 32)))
+	secure := append(
+		testcert.PeerFlags(t, "ringfleet-node"),
+		"--gossip-keys-file",
+		writeFile(t, "keys", gossipKey('k', 32)),
+	)
 	a := start(t, slices.Concat(secure, []string{"--name", "a", "--cluster-name", "two"})...)
 	awaitStable(ctx, t, 1, a.admin)
 	const users = 20

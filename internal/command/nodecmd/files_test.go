@@ -18,6 +18,7 @@ import (
 
 	"github.com/ringfleet/ringfleet/gateway/auth"
 	"github.com/ringfleet/ringfleet/internal/verify/forms"
+	"github.com/ringfleet/ringfleet/internal/verify/testcert"
 )
 
 // savedFile is a kind of file that a setting names.
@@ -63,7 +64,7 @@ func savedFiles(t *testing.T) map[string]savedFile {
 	}
 	secret, key := strings.Repeat("s", 32), strings.Repeat("k", 32)
 	hook := writeFile(t, "secret", firstSecret)
-	tls := certificates(t, "ringfleet-node")
+	tls := testcert.PeerFlags(t, "ringfleet-node")
 	pem, err := os.ReadFile(tls[1])
 	if err != nil {
 		t.Fatal(err)

@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/ringfleet/ringfleet/internal/verify/fleet"
+	"github.com/ringfleet/ringfleet/internal/verify/testcert"
 )
 
 // records parses output that must consist of JSON log records only.
@@ -62,7 +63,7 @@ func awaitOutput(t *testing.T, output *outputBuffer, pattern string) (match []st
 // are escaped.
 func TestJSONLog(t *testing.T) {
 	t.Parallel()
-	tls := certificates(t, "localhost")
+	tls := testcert.PeerFlags(t, "localhost")
 	p, stdout := startJSON(t, "--client-tls-cert-file", tls[1], "--client-tls-key-file", tls[3])
 	api := awaitOutput(t, stdout, `serves its API on (http://[\d.:]+)`)[1]
 	const user = "a\u202eb\u009bc"

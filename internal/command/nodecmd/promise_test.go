@@ -17,6 +17,7 @@ import (
 
 	"github.com/ringfleet/ringfleet/internal/command/flagset"
 	"github.com/ringfleet/ringfleet/internal/telemetry/renamed"
+	"github.com/ringfleet/ringfleet/internal/verify/testcert"
 	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/invitation/session"
 )
@@ -45,7 +46,7 @@ func promisedFiles(t *testing.T) {
 		"seeds":          "10.0.0.9\n",
 		"links-key":      base64.StdEncoding.EncodeToString(bytes.Repeat([]byte("l"), 32)) + "\n",
 	}
-	tls := certificates(t, "ringfleet-node")
+	tls := testcert.PeerFlags(t, "ringfleet-node")
 	for i, name := range []string{"node.pem", "node-key.pem", "ca.pem"} {
 		text, err := os.ReadFile(tls[2*i+1])
 		if err != nil {

@@ -97,7 +97,7 @@ func keepsBusyUsers(t *testing.T, way string) {
 	}
 	l := s.calls(150, 20, "--allow-reconnects")
 	longestStop := s.restartAll()
-	l.lasts(6 * time.Second)
+	l.Lasts(6 * time.Second)
 	busy := s.countBusy(users)
 	if busy != len(users) {
 		t.Errorf("%d of %d users are still busy", busy, len(users))
@@ -117,17 +117,17 @@ func keepsUsersFree(t *testing.T, way string) {
 	l := s.calls(150, 20, "--allow-reconnects")
 	s.must(s.Node("node-2").Pause())
 	resume := time.Now().Add(10 * time.Second)
-	l.lasts(7 * time.Second) // until the others declare the node dead; it would still read earlier messages
+	l.Lasts(7 * time.Second) // until the others declare the node dead; it would still read earlier messages
 	if failed := s.setBusy("node-1", users, 0); failed > 0 {
 		t.Errorf("%d users were not set free", failed)
 	}
-	l.lasts(time.Until(resume))
+	l.Lasts(time.Until(resume))
 	s.must(s.Node("node-2").Continue())
 	s.settled()
-	l.lasts(10 * time.Second)
+	l.Lasts(10 * time.Second)
 	afterPause := s.countBusy(users)
 	s.restartAll()
-	l.lasts(6 * time.Second)
+	l.Lasts(6 * time.Second)
 	afterRestart := s.countBusy(users)
 	if afterPause+afterRestart > 0 {
 		t.Error("users are still busy")

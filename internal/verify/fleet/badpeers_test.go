@@ -22,6 +22,7 @@ import (
 
 	"github.com/ringfleet/ringfleet/cluster"
 	"github.com/ringfleet/ringfleet/internal/verify/fleet"
+	"github.com/ringfleet/ringfleet/internal/verify/testcert"
 	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/messages/peerpb"
 )
@@ -46,8 +47,8 @@ func newSecret(t *testing.T) secret {
 // cluster works on.
 func TestBadPeers(t *testing.T) {
 	full := requireSize(t)
-	key, ca := newSecret(t), newAuthority(t)
-	badPeers(t, full, append([]string{"--gossip-keys-file", key.file}, ca.args()...), key, [][]string{
+	key, certificates := newSecret(t), testcert.PeerFlags(t, "ringfleet-node")
+	badPeers(t, full, append([]string{"--gossip-keys-file", key.file}, certificates...), key, [][]string{
 		{"first record does not look like a TLS handshake"},
 		{"signed by unknown authority"},
 		{"payload is too small to decrypt"},
@@ -70,16 +71,16 @@ func badPeers(t *testing.T, full bool, args []string, key secret, causes [][]str
 	b := startCluster(t, fleet.Config{Args: args}, numbered("node-", 3)...)
 	before := b.epochs()
 	l := b.steady(full, time.Second)
-	l.phase("garbage")
+	l.Phase("garbage")
 	source := mathrand.New(mathrand.NewPCG(*seed, 0))
 	for range pick(full, 20, 3) {
 		b.garbage(source)
 	}
-	l.phase("a stranger's certificate")
+	l.Phase("a stranger's certificate")
 	for range 5 {
-		b.knockWith(newAuthority(t))
+		b.knockAsStranger()
 	}
-	l.phase("wrong key, name, version")
+	l.Phase("wrong key, name, version")
 	strangers := newFleet(t, fleet.Config{Binary: built(t).Path("node")})
 	for _, o := range []fleet.NodeOptions{
 		{Name: "wrong-key", Args: []string{"--gossip-keys-file", newSecret(t).file}},
@@ -92,7 +93,7 @@ func badPeers(t *testing.T, full bool, args []string, key secret, causes [][]str
 		}
 	}
 	b.visitWithVersion(key, cluster.ProtocolVersion+1, cluster.ProtocolVersion+2)
-	l.lasts(pick(full, 30*time.Second, 7*time.Second)) // they retry meanwhile
+	l.Lasts(pick(full, 30*time.Second, 7*time.Second)) // they retry meanwhile
 	b.namesakeEnds(strangers.Node("namesake"))
 	for _, name := range []string{"wrong-key", "wrong-cluster"} {
 		if s, err := strangers.Node(name).Status(t.Context()); err != nil || len(s.Cluster.Members) != 1 {
@@ -103,7 +104,7 @@ func badPeers(t *testing.T, full bool, args []string, key secret, causes [][]str
 	if now := b.epochs(); now != before {
 		t.Errorf("the epochs were %s, and are %s", before, now)
 	}
-	l.flawless(l.stop())
+	flawless(t, l.Finish())
 	b.quiet()
 	for _, cause := range append(causes, []string{"it belongs to cluster", "another"}, []string{
 		fmt.Sprintf("it speaks versions %d to %d", cluster.ProtocolVersion+1, cluster.ProtocolVersion+2),
@@ -179,13 +180,10 @@ func (b *testCluster) pour(address string, data []byte) {
 	_, _ = io.Copy(io.Discard, conn) // until it is closed, or the deadline
 }
 
-// knockWith connects to all peer ports with a certificate of another authority.
-func (b *testCluster) knockWith(a authority) {
+// knockAsStranger connects to all peer ports with a certificate of another authority.
+func (b *testCluster) knockAsStranger() {
 	b.Helper()
-	cert, err := tls.LoadX509KeyPair(a.cert, a.key)
-	if err != nil {
-		b.Fatal(err)
-	}
+	cert := testcert.New(testcert.Options{Names: []string{"ringfleet-node"}, Issuer: testcert.New(testcert.Options{})}).TLS
 	for _, n := range b.Nodes() {
 		_, peer := n.Advertised()
 		conn, err := tls.Dial("tcp", peer, &tls.Config{

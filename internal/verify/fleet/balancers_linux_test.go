@@ -18,7 +18,6 @@ import (
 
 	"github.com/ringfleet/ringfleet/client"
 	"github.com/ringfleet/ringfleet/internal/verify/fleet"
-	"github.com/ringfleet/ringfleet/internal/verify/testnet"
 	"github.com/ringfleet/ringfleet/internal/wire"
 	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/messages/apipb"
@@ -27,7 +26,7 @@ import (
 
 // openPage logs a user in as a web page on a host does, in one attempt. The error is an invitation.End if a node has
 // refused the login. The caller must close the connection.
-func (s *site) openPage(on *testnet.Host, user string, header http.Header) (net.Conn, error) {
+func (s *site) openPage(on *fleet.Namespace, user string, header http.Header) (net.Conn, error) {
 	ctx, cancel := context.WithTimeout(s.Context(), limit)
 	defer cancel()
 	if header.Get("Origin") == "" {
@@ -86,7 +85,7 @@ func logInPage(ctx context.Context, stream io.ReadWriter, user string) error {
 func passesHeaders(t *testing.T, way string) {
 	s := newSite(t, way, "--max-connections-per-address", "2")
 	s.startNodes(1)
-	open := func(on *testnet.Host, header http.Header, want error) {
+	open := func(on *fleet.Namespace, header http.Header, want error) {
 		t.Helper()
 		conn, err := s.openPage(on, "page-"+header.Get("X-Forwarded-For"), header)
 		if !errors.Is(err, want) {
@@ -158,7 +157,7 @@ func drainsBehindBalancer(t *testing.T, way string) {
 	api := apiOf(s, "node-2", apipbconnect.NewClusterServiceClient)
 	_, err := api.DrainNode(within(t, limit), connect.NewRequest(&apipb.DrainNodeRequest{Node: "node-1"}))
 	s.must(err)
-	l.lasts(10 * time.Second)
+	l.Lasts(10 * time.Second)
 	s.restartAll()
 	pages, errs := stop()
 	if len(errs) > 0 {

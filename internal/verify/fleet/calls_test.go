@@ -20,7 +20,7 @@ func TestRandomUsers(t *testing.T) {
 	full := requireSize(t)
 	b := startCluster(t, fleet.Config{}, numbered("node-", 3)...)
 	l := startLoad(t, b.Nodes(), "--users", pick(full, "1000", "200"), "--calls", pick(full, "50000", "3000"))
-	l.flawless(l.wait())
+	flawless(t, l.Result())
 	b.quiet()
 }
 

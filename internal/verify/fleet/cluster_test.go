@@ -58,7 +58,7 @@ func built(t testing.TB) *fleet.Binaries {
 	programs.once.Do(func() {
 		ctx, cancel := context.WithTimeout(context.Background(), 10*time.Minute)
 		defer cancel()
-		o := fleet.BuildOptions{Packages: []string{"./cmd/node", "./cmd/ringctl", "./loadtest", "./examples/push"}}
+		o := fleet.BuildOptions{Packages: []string{"./cmd/node", "./cmd/ringctl", "./loadtest", "./examples/receivers"}}
 		if *race {
 			o.Flags = []string{"-race"}
 		}

@@ -53,11 +53,11 @@ func costOf(t *testing.T, nodes int, alone float64) float64 {
 	quiet := b.cpu() - before
 	l := startLoad(t, b.Nodes(), "--users", "1000", "--rate", strconv.Itoa(*rate), "--duration", "20s", "--mix",
 		"accept=1")
-	l.running()
-	l.phase("calls")
-	r := l.wait()
+	l.AwaitCalls()
+	l.Phase("calls")
+	r := l.Result()
 	if r.Violations+r.Errors+r.Failed > 0 || r.CPUPerCall == nil || len(r.Phases) == 0 {
-		t.Fatalf("%v\n%s", r, l.said.String())
+		t.Fatalf("%v\n%s", r, l.Log().String())
 	}
 	cost, all := *r.CPUPerCall, r.Phases[len(r.Phases)-1]
 	if alone == 0 {

@@ -1,5 +1,9 @@
-// Package fleet runs nodes as separate processes, and kills, pauses and partitions them. Tests and
-// internal/verify/chaostest use it to run the command cmd/node as operators do.
+// Package fleet is the rig for real processes. It runs nodes as operators do, and kills, pauses and partitions them.
+//
+// A [Process] is any program with its [Log]. A [Fleet] has nodes that find each other, and a [Load] makes calls through
+// them. Network faults come from package faultproxy, which needs no privileges, or from a [Network] of namespaces, in
+// which the kernel's TCP sees real delay and loss. Package faults injects faults by a random schedule, and package
+// chaos judges the calls meanwhile.
 //
 // # Usage
 //

@@ -13,7 +13,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/ringfleet/ringfleet/internal/verify/faultproxy"
+	"github.com/ringfleet/ringfleet/internal/verify/fleet/faultproxy"
 )
 
 // Config configures a [Fleet].
@@ -105,10 +105,7 @@ func (f *Fleet) Add(ctx context.Context, o NodeOptions) (*Node, error) {
 	if o.Name == "" || f.Node(o.Name) != nil {
 		return nil, fmt.Errorf("fleet: the name %q is taken or none", o.Name)
 	}
-	log, err := newLog(filepath.Join(f.config.Dir, o.Name+".log"))
-	if err != nil {
-		return nil, err
-	}
+	log := NewLog(filepath.Join(f.config.Dir, o.Name+".log"))
 	n := &Node{fleet: f, name: o.Name, log: log, options: o}
 	f.mu.Lock()
 	f.nodes = append(f.nodes, n)
@@ -286,7 +283,6 @@ func (f *Fleet) Close() {
 		n.starts.Lock() // wait for a start in progress, so that the process can be killed
 		_ = n.Kill()    // if this fails, the process has ended
 		n.starts.Unlock()
-		n.log.close()
 	}
 	if f.proxy != nil {
 		f.proxy.Close()

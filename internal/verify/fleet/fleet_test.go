@@ -16,8 +16,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/ringfleet/ringfleet/internal/verify/faultproxy"
 	"github.com/ringfleet/ringfleet/internal/verify/fleet"
+	"github.com/ringfleet/ringfleet/internal/verify/fleet/faultproxy"
 )
 
 // limit is the time limit for each step of these tests.
@@ -285,7 +285,7 @@ func TestLog(t *testing.T) {
 	if lines, err := log.Lines("half", "line"); err != nil || len(lines) != 999 {
 		t.Errorf("%d lines, %v", len(lines), err)
 	}
-	if tail := log.Tail(2); tail != "and halfline 998\nand halfline 999" {
+	if tail := log.Tail(2); tail != "and halfline 999\nand half" {
 		t.Errorf("the tail is %q", tail)
 	}
 }

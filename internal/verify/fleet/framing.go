@@ -3,7 +3,7 @@ package fleet
 import (
 	"encoding/binary"
 
-	"github.com/ringfleet/ringfleet/internal/verify/faultproxy"
+	"github.com/ringfleet/ringfleet/internal/verify/fleet/faultproxy"
 )
 
 // The frames between nodes, as far as the proxy must know them. Frames with messages may be lost, duplicated and

@@ -10,24 +10,24 @@ import (
 	"time"
 
 	"github.com/ringfleet/ringfleet/cluster"
-	"github.com/ringfleet/ringfleet/internal/verify/faultproxy"
 	"github.com/ringfleet/ringfleet/internal/verify/fleet"
+	"github.com/ringfleet/ringfleet/internal/verify/fleet/faultproxy"
 )
 
 // steady starts a constant load, which continues until it is stopped, and waits a while.
-func (b *testCluster) steady(full bool, calm time.Duration) *load {
+func (b *testCluster) steady(full bool, calm time.Duration) *fleet.Load {
 	b.Helper()
 	return b.steadyWithin(full, calm, time.Second) // docs/spec.md P2: events may be 1 s later while shards move
 }
 
 // steadyWithin is steady with another limit for how late events may be.
-func (b *testCluster) steadyWithin(full bool, calm, late time.Duration) *load {
+func (b *testCluster) steadyWithin(full bool, calm, late time.Duration) *fleet.Load {
 	b.Helper()
 	l := startLoad(b.T, b.Nodes(), "--users", pick(full, "600", "150"), "--rate", pick(full, "200", "60"),
 		"--duration", longest.String(), "--allow-reconnects", "--takeover", late.String())
-	l.running()
-	l.phase("calm")
-	l.lasts(calm)
+	l.AwaitCalls()
+	l.Phase("calm")
+	l.Lasts(calm)
 	return l
 }
 
@@ -39,25 +39,25 @@ func TestMoves(t *testing.T) {
 	between := pick(full, 5*time.Second, time.Second)
 	b := startCluster(t, fleet.Config{}, numbered("node-", 3)...)
 	l := b.steady(full, calm)
-	l.phase("join of a 4th")
+	l.Phase("join of a 4th")
 	b.add("node-4")
 	b.settled()
-	l.lasts(between)
-	l.phase("drain of one")
+	l.Lasts(between)
+	l.Phase("drain of one")
 	b.drain(b.Node("node-2"))
-	l.lasts(between)
-	l.phase("back at a new address")
+	l.Lasts(between)
+	l.Phase("back at a new address")
 	b.start(b.Node("node-2"), fleet.StartOptions{NewAddress: true})
-	l.lasts(between)
+	l.Lasts(between)
 	for _, name := range []string{"node-1", "node-3", "node-4"} {
-		l.phase("roll: " + name)
+		l.Phase("roll: " + name)
 		b.drain(b.Node(name))
 		b.start(b.Node(name), fleet.StartOptions{})
-		l.lasts(between)
+		l.Lasts(between)
 	}
-	l.phase("calm after")
-	l.lasts(calm)
-	l.flawless(l.stop())
+	l.Phase("calm after")
+	l.Lasts(calm)
+	flawless(t, l.Finish())
 	b.quiet()
 }
 
@@ -70,32 +70,32 @@ func TestViewsDisagree(t *testing.T) {
 	late := b.Node("node-3")
 	for round := range pick(full, 5, 1) {
 		name := fmt.Sprintf("joiner-%d", round+1)
-		l.phase(fmt.Sprintf("late news %d: join", round+1))
+		l.Phase(fmt.Sprintf("late news %d: join", round+1))
 		watch := b.watch()
 		b.delayNews(late)
 		if round%2 == 1 {
-			l.lasts(time.Second) // the others suspect it by now, and do not tell it who joins
+			l.Lasts(time.Second) // the others suspect it by now, and do not tell it who joins
 		}
 		b.add(name)
-		l.lasts(4 * time.Second)
+		l.Lasts(4 * time.Second)
 		b.Heal()
 		b.settled()
 		b.Logf("while %s joined, views disagreed for %v", name, watch())
-		l.phase(fmt.Sprintf("late news %d: leave", round+1))
+		l.Phase(fmt.Sprintf("late news %d: leave", round+1))
 		watch = b.watch()
 		b.delayNews(late)
 		exit, err := b.Node(name).Term(within(t, time.Minute))
 		if err != nil || exit.Code != 0 {
 			t.Fatalf("drain: %+v, %v\n%s", exit, err, b.Node(name).Log().Tail(20))
 		}
-		l.lasts(time.Second)
+		l.Lasts(time.Second)
 		b.Heal()
 		b.settled()
 		b.Logf("while %s left, in %v, views disagreed for %v", name, exit.Took.Round(10*time.Millisecond), watch())
 	}
-	l.phase("calm after")
-	l.lasts(2 * time.Second)
-	l.flawless(l.stop())
+	l.Phase("calm after")
+	l.Lasts(2 * time.Second)
+	flawless(t, l.Finish())
 	b.quiet()
 }
 
@@ -187,11 +187,11 @@ func TestUpgrade(t *testing.T) {
 	// The first nodes of this protocol let a repeated Send wait 5 s for the callee's side, even past its deadline.
 	l := b.steadyWithin(full, 3*time.Second, 5*time.Second)
 	for i, n := range b.Nodes() {
-		l.phase(fmt.Sprintf("%d of 3 is new", i+1))
+		l.Phase(fmt.Sprintf("%d of 3 is new", i+1))
 		b.drain(n)
 		b.start(n, fleet.StartOptions{Binary: built(t).Path("node")})
-		l.lasts(pick(full, 10*time.Second, 2*time.Second))
+		l.Lasts(pick(full, 10*time.Second, 2*time.Second))
 	}
-	l.flawless(l.stop())
+	flawless(t, l.Finish())
 	b.quiet()
 }

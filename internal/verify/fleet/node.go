@@ -10,7 +10,6 @@ import (
 	"slices"
 	"strings"
 	"sync"
-	"time"
 
 	"github.com/ringfleet/ringfleet/internal/sys/osproc"
 )
@@ -31,7 +30,7 @@ type NodeOptions struct {
 	Host Host
 }
 
-// Host is another machine or network namespace, such as a host of package testnet.
+// Host is another machine or network namespace, such as a host of a Network.
 type Host interface {
 	// Addr returns its address.
 	Addr() netip.Addr
@@ -52,23 +51,8 @@ type Node struct {
 	at       addresses
 	gossip   string // the advertised gossip address
 	peer     string // the advertised peer address
-	process  *process
+	process  *Process
 	launched int // number of starts
-}
-
-// process is a process of a node, from its start to its end.
-type process struct {
-	command *exec.Cmd
-	done    chan struct{} // closed when it has ended
-	exit    Exit          // valid after done is closed
-}
-
-// Exit describes the end of a process.
-type Exit struct {
-	// Code is the exit status, -1 after a signal.
-	Code int
-	// Took is the time from the stop request until the process exited.
-	Took time.Duration
 }
 
 // Name returns the node's name.
@@ -106,7 +90,7 @@ func (n *Node) where() addresses {
 // PID returns the id of the running process, 0 if there is none.
 func (n *Node) PID() int {
 	if p := n.running(); p != nil {
-		return p.command.Process.Pid
+		return p.PID()
 	}
 	return 0
 }
@@ -114,18 +98,13 @@ func (n *Node) PID() int {
 // Running reports whether the process exists. A paused process counts as running.
 func (n *Node) Running() bool { return n.running() != nil }
 
-func (n *Node) running() *process {
+func (n *Node) running() *Process {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	if n.process == nil {
+	if n.process == nil || !n.process.Running() {
 		return nil
 	}
-	select {
-	case <-n.process.done:
-		return nil
-	default:
-		return n.process
-	}
+	return n.process
 }
 
 // StartOptions determines how a node is started again.
@@ -184,23 +163,14 @@ func (n *Node) Launch(o StartOptions) error {
 	command := exec.Command(words[0], words[1:]...)
 	command.Env = slices.Concat(n.fleet.environ(), n.options.Env)
 	n.mu.Unlock()
-	command.Stdout, command.Stderr = n.log, n.log
-	if err == nil {
-		err = spawn(command, n.options.CPU)
-	}
 	if err != nil {
 		return fmt.Errorf("fleet: start %s: %w", n.name, err)
 	}
-	p := &process{command: command, done: make(chan struct{})}
+	p, err := Spawn(command, n.log, n.options.CPU)
 	n.mu.Lock()
 	n.process = p
 	n.mu.Unlock()
-	go func() { // returns when the process exits, at the latest after Close
-		_ = command.Wait() // the process state has the exit status
-		p.exit.Code = command.ProcessState.ExitCode()
-		close(p.done)
-	}()
-	return nil
+	return err
 }
 
 // args returns the flags of the node. n.mu must be held.
@@ -250,7 +220,7 @@ func (n *Node) AwaitReady(ctx context.Context) error {
 		return nil
 	}
 	_ = n.Kill() // the first error is more useful
-	return fmt.Errorf("fleet: start %s: %w; its last lines:\n%s", n.name, err, n.log.Tail(40))
+	return fmt.Errorf("fleet: start %s: %w; its last lines:\n%s", n.name, err, n.log.Tail(tailLines))
 }
 
 // signal sends a signal to the process, with a function of package osproc.
@@ -259,10 +229,7 @@ func (n *Node) signal(send func(*os.Process) error) error {
 	if p == nil {
 		return fmt.Errorf("fleet: %s does not run", n.name)
 	}
-	if err := send(p.command.Process); err != nil && !errors.Is(err, os.ErrProcessDone) {
-		return fmt.Errorf("fleet: signal %s: %w", n.name, err)
-	}
-	return nil
+	return p.Signal(send)
 }
 
 // Pause suspends the process. On Linux it waits until the process has stopped; on Windows it fails.
@@ -273,14 +240,9 @@ func (n *Node) Continue() error { return n.signal(osproc.Resume) }
 
 // Kill kills the process, paused or not, and waits for its end. It does nothing if the node does not run.
 func (n *Node) Kill() error {
-	p := n.running()
-	if p == nil {
-		return nil
+	if p := n.running(); p != nil {
+		return p.Kill()
 	}
-	if err := p.command.Process.Kill(); err != nil && !errors.Is(err, os.ErrProcessDone) {
-		return fmt.Errorf("fleet: kill %s: %w", n.name, err)
-	}
-	<-p.done
 	return nil
 }
 
@@ -291,27 +253,17 @@ func (n *Node) Term(ctx context.Context) (Exit, error) {
 	if p == nil {
 		return Exit{}, fmt.Errorf("fleet: %s does not run", n.name)
 	}
-	begin := time.Now()
-	if err := n.signal(osproc.Stop); err != nil {
-		return Exit{}, err
+	exit, err := p.Stop(ctx, osproc.Stop)
+	if err != nil {
+		err = fmt.Errorf("%s: %w", n.name, err)
 	}
-	select {
-	case <-p.done:
-		exit := p.exit
-		exit.Took = time.Since(begin)
-		return exit, nil
-	case <-ctx.Done():
-		_ = p.command.Process.Kill() // if this fails, the process has ended
-		<-p.done
-		return Exit{Code: -1, Took: time.Since(begin)}, fmt.Errorf("fleet: %s did not end in %v: %w; its last lines:\n%s",
-			n.name, time.Since(begin).Round(time.Millisecond), ctx.Err(), n.log.Tail(40))
-	}
+	return exit, err
 }
 
 // Exited returns a channel that is closed when the current process ends; nil if there is none.
 func (n *Node) Exited() <-chan struct{} {
 	if p := n.running(); p != nil {
-		return p.done
+		return p.Exited()
 	}
 	return nil
 }

@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/ringfleet/ringfleet/internal/verify/testnet"
+	"github.com/ringfleet/ringfleet/internal/verify/fleet"
 )
 
 // mendsDistantNode: one node is 220 ms away from the others, and then 400 ms. Each time its TCP connections to them are
@@ -18,11 +18,11 @@ func mendsDistantNode(t *testing.T, way string) {
 	var states []string
 	for _, roundTrip := range []time.Duration{220 * time.Millisecond, 400 * time.Millisecond} {
 		s.separate("node-3", roundTrip)
-		l.lasts(15 * time.Second)
+		l.Lasts(15 * time.Second)
 		s.must(s.hosts["node-3"].RejectTCP("7946", "7947"))
-		l.lasts(1500 * time.Millisecond)
+		l.Lasts(1500 * time.Millisecond)
 		s.must(s.hosts["node-3"].RejectTCP())
-		l.lasts(8 * time.Second) // a split takes some seconds to show
+		l.Lasts(8 * time.Second) // a split takes some seconds to show
 		state := "whole"
 		if err := s.Settled(within(t, 2*time.Second)); err != nil {
 			t.Errorf("at %v: %v", roundTrip, err)
@@ -40,9 +40,9 @@ func keepsOutcomesOverPause(t *testing.T, way string) {
 	s.startNodes(3)
 	l := s.calls(600, 60, "--allow-reconnects")
 	s.must(s.Node("node-2").Pause())
-	l.lasts(45 * time.Second)
+	l.Lasts(45 * time.Second)
 	s.must(s.Node("node-2").Continue())
-	l.lasts(40 * time.Second) // longer than the grace, after which the node gives up its old calls
+	l.Lasts(40 * time.Second) // longer than the grace, after which the node gives up its old calls
 	s.settled()
 	replaced := s.ends.replaced()
 	if len(replaced) > 0 {
@@ -57,8 +57,8 @@ func survivesVanishedMachine(t *testing.T, way string) {
 	s.idlePhonesLate = way != viaHAProxy // HAProxy disconnects them
 	s.startNodes(3)
 	l := s.calls(150, 15, "--allow-reconnects")
-	l.lasts(5 * time.Second)
-	s.network.Set(testnet.Link{Drop: true}, s.hosts["node-2"])
-	l.lasts(45 * time.Second)
+	l.Lasts(5 * time.Second)
+	s.network.Set(fleet.Link{Drop: true}, s.hosts["node-2"])
+	l.Lasts(45 * time.Second)
 	s.finish(l, "%d outcomes were replaced", len(s.ends.replaced()))
 }

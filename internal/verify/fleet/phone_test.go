@@ -1,7 +1,6 @@
 package fleet_test
 
 import (
-	"bufio"
 	"context"
 	"crypto/rand"
 	"encoding/base64"
@@ -23,29 +22,19 @@ import (
 // program is a process that reads commands and writes lines.
 type program struct {
 	*testing.T
-	command *exec.Cmd
+	process *fleet.Process
 	input   io.Writer
-	lines   chan string // closed when it has ended
+	read    int // the bytes of its output that until has consumed
 }
 
 func runProgram(t *testing.T, name string, args ...string) *program {
 	t.Helper()
-	p := &program{T: t, command: exec.CommandContext(t.Context(), name, args...), lines: make(chan string, 1000)}
-	input, err := p.command.StdinPipe()
-	output, outErr := p.command.StdoutPipe()
-	p.command.Stderr = os.Stderr
-	if err := errors.Join(err, outErr, p.command.Start()); err != nil {
+	command := exec.Command(name, args...)
+	input, err := command.StdinPipe()
+	if err != nil {
 		t.Fatal(err)
 	}
-	p.input = input
-	go func() {
-		defer close(p.lines)
-		for s := bufio.NewScanner(output); s.Scan(); {
-			p.lines <- s.Text()
-		}
-		_ = p.command.Wait() // it is killed at the end of the test
-	}()
-	return p
+	return &program{T: t, process: fleet.Run(t, command), input: input}
 }
 
 func (p *program) types(line string) {
@@ -55,26 +44,26 @@ func (p *program) types(line string) {
 	}
 }
 
-// until waits for a line that contains text, and returns the rest of the line.
-func (p *program) until(ctx context.Context, text string) string {
+// until waits for the next line that contains text, and returns the rest of the line.
+func (p *program) until(ctx context.Context, text string) (rest string) {
 	p.Helper()
-	for {
-		select {
-		case line, ok := <-p.lines:
-			if !ok {
-				p.Fatalf("%s has ended without %q", filepath.Base(p.command.Path), text)
-			}
-			p.Logf("%s: %s", filepath.Base(p.command.Path), line)
-			if _, rest, found := strings.Cut(line, text); found {
-				return rest
-			}
-		case <-ctx.Done():
-			p.Fatalf("%s has not written %q", filepath.Base(p.command.Path), text)
+	if err := p.process.Until(ctx, func(context.Context) error {
+		output := p.process.Log().String()
+		_, after, _ := strings.Cut(output[p.read:], text)
+		line, later, complete := strings.Cut(after, "\n")
+		if !complete {
+			return fmt.Errorf("it has not written %q", text)
 		}
+		rest, p.read = line, len(output)-len(later)
+		return nil
+	}); err != nil {
+		p.Fatal(err)
 	}
+	return rest
 }
 
-// pushes are the programs of a platform with push notifications: examples/push is the back end, ringctl is the phone.
+// pushes are the programs of a platform with push notifications: examples/receivers is the back end, and ringctl is
+// the phone.
 type pushes struct {
 	back *program
 	node *fleet.Node
@@ -94,7 +83,7 @@ func newPushes(ctx context.Context, t *testing.T, args ...string) *pushes {
 		os.WriteFile(key, []byte(text), 0o600)); err != nil {
 		t.Fatal(err)
 	}
-	p := &pushes{back: runProgram(t, built(t).Path("push"), "--listen", "127.0.0.1:0", "--secret-file", secret)}
+	p := &pushes{back: runProgram(t, built(t).Path("receivers"), "--listen", "127.0.0.1:0", "--secret-file", secret)}
 	p.node = startCluster(t, fleet.Config{Args: append(args,
 		"--webhook-url", p.back.until(ctx, "waiting for events at "), "--webhook-secret-file", secret,
 		"--links-url", phonesURL, "--links-key-file", key,
@@ -108,10 +97,10 @@ func (p *pushes) phone(user string) *program {
 	return runProgram(p.back.T, built(p.back.T).Path("ringctl"), "phone", "--target", p.node.ClientURL(), "--user", user)
 }
 
-// rings waits for the push notification that wakes bob, and returns a function that queries its status link.
+// rings waits for the event with which a back end wakes bob, and returns a function that queries its status link.
 func (p *pushes) rings(ctx context.Context) func() bool {
 	p.back.Helper()
-	_, link, _ := strings.Cut(p.back.until(ctx, "push to bob: alice calls"), phonesURL)
+	link := p.back.until(ctx, phonesURL)
 	return func() bool {
 		return strings.Contains(get(ctx, p.back.T, "http"+strings.TrimPrefix(p.node.ClientURL(), "ws")+link), `"valid":true`)
 	}
@@ -120,7 +109,7 @@ func (p *pushes) rings(ctx context.Context) func() bool {
 // signal suspends or continues a program, as a phone's system does with an app. Its connection stays open.
 func (p *program) signal(send func(*os.Process) error) {
 	p.Helper()
-	if err := send(p.command.Process); err != nil {
+	if err := p.process.Signal(send); err != nil {
 		p.Fatal(err)
 	}
 }
@@ -148,7 +137,7 @@ func TestPhoneThatReadsNothing(t *testing.T) {
 	bob.until(ctx, "alice calls:")
 	bob.types("accept 1 just woke up")
 	alice.until(ctx, "[ACCEPTED_BY_REMOTE]")
-	p.back.until(ctx, "push to bob: close the notification")
+	p.back.until(ctx, "close: alice calls bob")
 	p.back.until(ctx, "accepted")
 	if waits() {
 		t.Error("after the call the link says that it waits")
@@ -158,7 +147,7 @@ func TestPhoneThatReadsNothing(t *testing.T) {
 	bob.until(ctx, "alice calls:")
 	alice.signal(osproc.Pause)
 	bob.types("accept 2")
-	p.back.until(ctx, "push to alice: connect, your call is answered")
+	p.back.until(ctx, "caller_offline: alice calls bob")
 	alice.signal(osproc.Resume)
 	p.back.until(ctx, "accepted")
 }
@@ -182,7 +171,7 @@ func TestPhoneBesideAPage(t *testing.T) {
 	phone.types("accept 1")
 	alice.until(ctx, "[ACCEPTED_BY_REMOTE]")
 	page.until(ctx, "ANSWERED_ELSEWHERE")
-	p.back.until(ctx, "push to bob: close the notification")
+	p.back.until(ctx, "close: alice calls bob")
 }
 
 // get returns the body of a response.

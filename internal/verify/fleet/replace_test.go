@@ -104,10 +104,10 @@ func TestReplaceCluster(t *testing.T) {
 		"--duration", longest.String(), "--allow-reconnects", "--takeover", "5s",
 		// When all older nodes stop, they report the outcome twice for some calls that expire just then.
 		"--mix", "accept=50,refuse=15,cancel=10,cancel-before=5,race=10,late=2,offline=3")
-	l.running()
-	l.phase("older cluster")
-	l.lasts(5 * time.Second)
-	l.phase("the older one ends")
+	l.AwaitCalls()
+	l.Phase("older cluster")
+	l.Lasts(5 * time.Second)
+	l.Phase("the older one ends")
 	next := after.Nodes()
 	b.nodes.Store(&next)
 	before.each(func(n *fleet.Node) error {
@@ -117,8 +117,8 @@ func TestReplaceCluster(t *testing.T) {
 		_, err := n.Term(within(t, time.Minute))
 		return err
 	})
-	l.phase("newer cluster")
-	l.lasts(5 * time.Second)
-	l.flawless(l.stop())
+	l.Phase("newer cluster")
+	l.Lasts(5 * time.Second)
+	flawless(t, l.Finish())
 	after.quiet()
 }

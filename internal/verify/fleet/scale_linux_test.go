@@ -9,6 +9,7 @@ import (
 	"flag"
 	"fmt"
 	"os"
+	"os/exec"
 	"runtime"
 	"strconv"
 	"strings"
@@ -61,12 +62,14 @@ func TestLargest(t *testing.T) {
 	}
 	// Real phones take no CPU time from the nodes, so the generator has a lower priority.
 	l := startLoadThrough(t, []string{"nice"}, b.Nodes(), args...)
-	l.said.echo(os.Stdout)
-	l.loggedIn()
+	progress := exec.CommandContext(t.Context(), "tail", "-n", "+1", "-f", l.Log().Path())
+	progress.Stdout = os.Stdout
+	go func() { _ = progress.Run() }() // its output is only for people
+	l.AwaitCalls()
 	began := time.Now()
-	l.lasts(time.Until(began.Add(ramp)))
+	l.Lasts(time.Until(began.Add(ramp)))
 	begin, before := time.Now(), cpuOf(t, b.Fleet)
-	l.lasts(10 * time.Second)
+	l.Lasts(10 * time.Second)
 	cores := (cpuOf(t, b.Fleet) - before).Seconds() / time.Since(begin).Seconds()
 	talking := total(t, b.Fleet, `ringfleet_calls{side="caller"}`)
 	t.Logf("%d nodes have %.0f connections and %.0f calls, with %.2f cores and %.0f MB", len(b.Live()),
@@ -75,14 +78,14 @@ func TestLargest(t *testing.T) {
 	if talking < 0.98*float64(calls) {
 		t.Errorf("%.0f calls are in progress, want %d", talking, calls)
 	}
-	l.phase("kill")
+	l.Phase("kill")
 	if err := b.Nodes()[0].Kill(); err != nil {
 		t.Fatal(err)
 	}
-	l.lasts(time.Until(began.Add(ramp + plateau)))
-	l.phase("hang-ups")
-	r := l.wait()
-	l.flawless(r)
+	l.Lasts(time.Until(began.Add(ramp + plateau)))
+	l.Phase("hang-ups")
+	r := l.Result()
+	flawless(t, r)
 	if lost := r.Nodes[0].Reconnects; lost == 0 || r.Reconnects > lost+lost/100 {
 		t.Errorf("%d connections were lost, and %d of them at the killed node", r.Reconnects, lost)
 	}
@@ -113,32 +116,32 @@ func TestLoginOverload(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	start := func(args ...string) *load {
+	start := func(args ...string) *fleet.Load {
 		return startLoad(t, nil, append(args, "--target", secureURL(t, n))...)
 	}
 	before := cpuOf(t, b.Fleet)
 	sample := start("--users", "3000", "--rate", "0.01", "--duration", "1h")
-	sample.running()
+	sample.AwaitCalls()
 	capacity := 3000 / (cpuOf(t, b.Fleet) - before).Seconds()
-	sample.stop()
+	sample.Finish()
 
 	calling := start("--users", strconv.Itoa(callers), "--rate", "50", "--duration", "1h", "--mix", "accept=9,long-talk=1")
-	calling.running()
-	calling.phase("calm")
-	calling.lasts(10 * time.Second)
-	calling.phase("logins")
+	calling.AwaitCalls()
+	calling.Phase("calm")
+	calling.Lasts(10 * time.Second)
+	calling.Phase("logins")
 	users := perProcess(t) - 2*callers
 	flood := start("--storm", "--users", strconv.Itoa(users), "--connect-rate", fmt.Sprint(2*capacity),
 		"--reconnect-timeout", "5m", "--duration", "1h")
 	began, waiting := time.Now(), 0.0
-	for !strings.Contains(flood.said.String(), fmt.Sprintf(" %d online", users)) {
-		if flood.lasts(250 * time.Millisecond); time.Since(began) > 5*time.Minute {
-			t.Fatalf("the users do not get in:\n%s", flood.said.String())
+	for !strings.Contains(flood.Log().String(), fmt.Sprintf(" %d online", users)) {
+		if flood.Lasts(250 * time.Millisecond); time.Since(began) > 5*time.Minute {
+			t.Fatalf("the users do not get in:\n%s", flood.Log().String())
 		}
 		waiting = max(waiting, total(t, b.Fleet, "ringfleet_gateway_logins_waiting"))
 	}
 	took := time.Since(began)
-	calling.phase("after")
+	calling.Phase("after")
 	rejected := total(t, b.Fleet, `ringfleet_gateway_upgrades_refused_total{reason="busy"}`)
 	t.Logf("the node can do %.0f logins a second; offered twice that, it took %d users in %.1f s (%.0f a second); "+
 		"%.0f waited at once, and %.0f attempts were rejected", capacity, users, took.Seconds(),
@@ -146,8 +149,8 @@ func TestLoginOverload(t *testing.T) {
 	if rejected == 0 {
 		t.Error("no login was rejected: the node was not offered too much")
 	}
-	calling.flawless(calling.stop())
-	if r := flood.stop(); r.Reconnects+r.Errors > 0 {
+	flawless(t, calling.Finish())
+	if r := flood.Finish(); r.Reconnects+r.Errors > 0 {
 		t.Errorf("%d users of the flood lost their connections; errors: %v", r.Reconnects, r.ErrorTexts)
 	}
 	b.quiet()
@@ -182,14 +185,14 @@ func BenchmarkIdleSockets(b *testing.B) {
 			const memory, period = "process_resident_memory_bytes", 25 * time.Second // one ping for each connection
 			empty, started := total(b, f, memory), cpuOf(b, f)
 			l := startLoad(b, nil, args...)
-			l.loggedIn()
+			l.AwaitCalls()
 			loggedIn := cpuOf(b, f)
-			l.lasts(period)
+			l.Lasts(period)
 			b.ReportMetric((cpuOf(b, f)-loggedIn).Seconds()/period.Seconds(), "cores")
 			b.ReportMetric(float64((loggedIn-started).Microseconds())/float64(users), "cpu-µs/login")
 			b.ReportMetric((total(b, f, memory)-empty)/float64(users), "rss-B/connection")
 			b.ReportMetric(total(b, f, "ringfleet_devices_moved_total"), "moves")
-			l.stop()
+			l.Finish()
 		})
 	}
 }

@@ -3,33 +3,20 @@ package fleet_test
 import (
 	"context"
 	"crypto"
-	"crypto/rand"
-	"crypto/x509"
-	"encoding/pem"
 	"errors"
-	"math/big"
-	"net"
-	"os"
 	"path/filepath"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/ringfleet/ringfleet/internal/verify/fleet"
+	"github.com/ringfleet/ringfleet/internal/verify/testcert"
 )
 
 // serveTLS returns the flags with which nodes end TLS, and makes the load generators of the test trust them.
 func serveTLS(t testing.TB, key crypto.Signer) []string {
 	t.Helper()
-	template := &x509.Certificate{
-		SerialNumber: big.NewInt(1), NotAfter: time.Now().Add(time.Hour), IPAddresses: []net.IP{net.IPv4(127, 0, 0, 1)},
-	}
-	der, certErr := x509.CreateCertificate(rand.Reader, template, template, key.Public(), key)
-	private, keyErr := x509.MarshalPKCS8PrivateKey(key)
 	certFile, keyFile := filepath.Join(t.TempDir(), "cert.pem"), filepath.Join(t.TempDir(), "key.pem")
-	if err := errors.Join(certErr, keyErr,
-		os.WriteFile(certFile, pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: der}), 0o600),
-		os.WriteFile(keyFile, pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: private}), 0o600)); err != nil {
+	if err := testcert.New(testcert.Options{Names: []string{"127.0.0.1"}, Key: key}).Write(certFile, keyFile); err != nil {
 		t.Fatal(err)
 	}
 	t.Setenv("SSL_CERT_FILE", certFile)

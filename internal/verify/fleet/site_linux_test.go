@@ -2,13 +2,8 @@ package fleet_test
 
 import (
 	"context"
-	"crypto/ecdsa"
-	"crypto/elliptic"
-	"crypto/rand"
-	"crypto/x509"
 	"encoding/base64"
 	"encoding/json"
-	"encoding/pem"
 	"fmt"
 	"net"
 	"net/http"
@@ -30,7 +25,7 @@ import (
 	"github.com/ringfleet/ringfleet/client"
 	"github.com/ringfleet/ringfleet/events"
 	"github.com/ringfleet/ringfleet/internal/verify/fleet"
-	"github.com/ringfleet/ringfleet/internal/verify/testnet"
+	"github.com/ringfleet/ringfleet/internal/verify/testcert"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -53,9 +48,9 @@ const siteSecret = "0123456789abcdef0123456789abcdef"
 // site is three nodes, a load balancer and their clients, each in a network namespace of its own.
 type site struct {
 	*testCluster
-	network *testnet.Network
-	hosts   map[string]*testnet.Host // of the nodes
-	urls    []string                 // for clients
+	network *fleet.Network
+	hosts   map[string]*fleet.Namespace // of the nodes
+	urls    []string                    // for clients
 	dir     string
 	ends    endedEvents
 	// idlePhonesLate is set while idle phones may take 40 s to notice that their node is silent. A new call to such a
@@ -66,12 +61,12 @@ type site struct {
 // newSite starts the load balancer. The nodes get the flags args when startNodes starts them.
 func newSite(t *testing.T, way string, args ...string) *site {
 	t.Helper()
-	network, err := testnet.New(netip.MustParseAddr(clientsIP))
+	network, err := fleet.NewNetwork(netip.MustParseAddr(clientsIP))
 	if err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(network.Close)
-	s := &site{network: network, hosts: map[string]*testnet.Host{}, dir: t.TempDir()}
+	s := &site{network: network, hosts: map[string]*fleet.Namespace{}, dir: t.TempDir()}
 	config := fleet.Config{Binary: built(t).Path("node"), Args: append([]string{
 		"--insecure-cluster", "--insecure-admin", "--trusted-proxies", balancerIP,
 		"--auth", "jwt", "--token-secret-file", s.file(t, "token-secret", siteSecret),
@@ -99,7 +94,7 @@ func newSite(t *testing.T, way string, args ...string) *site {
 	return s
 }
 
-func (s *site) addHost(ip string) *testnet.Host {
+func (s *site) addHost(ip string) *fleet.Namespace {
 	s.Helper()
 	h, err := s.network.Add(netip.MustParseAddr(ip))
 	s.must(err)
@@ -148,40 +143,18 @@ func (s *site) startBalancer(way string) {
 		words = []string{"nginx", "-c", config, "-g", "daemon off; pid /var/lib/nginx/pid;"}
 	}
 	words = append(s.addHost(balancerIP).Enter(), words...)
-	log, err := os.Create(filepath.Join(s.Dir(), way+".log"))
+	// The balancer and its workers end with the PID namespace of this process.
+	balancer, err := fleet.Spawn(exec.Command(words[0], words[1:]...), fleet.NewLog(filepath.Join(s.Dir(), way+".log")), 0)
 	s.must(err)
-	defer log.Close()
-	command := exec.Command(words[0], words[1:]...) // it ends with the PID namespace of this process
-	command.Stdout, command.Stderr = log, log
-	s.must(command.Start())
-	if err := fleet.Until(within(s.T, limit), func(ctx context.Context) error {
-		conn, err := new(net.Dialer).DialContext(ctx, "tcp", balancerIP+":443")
-		if err == nil {
-			err = conn.Close()
-		}
-		return err
-	}); err != nil {
-		s.Fatalf("%s does not listen: %v\n%s", way, err, readOr(log.Name(), ""))
-	}
+	s.must(balancer.Until(within(s.T, limit), fleet.Listens(balancerIP+":443")))
 }
 
 // certificate writes a certificate for the load balancer with its key, and returns the path. This process and the
 // load generator trust it.
 func (s *site) certificate() string {
 	s.Helper()
-	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
-	s.must(err)
-	template := &x509.Certificate{IPAddresses: []net.IP{net.ParseIP(balancerIP)}, NotAfter: time.Now().Add(24 * time.Hour)}
-	template.Subject.CommonName = "load balancer"
-	cert, err := x509.CreateCertificate(rand.Reader, template, template, key.Public(), key)
-	s.must(err)
-	private, err := x509.MarshalPKCS8PrivateKey(key)
-	s.must(err)
-	path := s.file(s.T, "clients.pem", string(slices.Concat(
-		pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: cert}), pem.EncodeToMemory(&pem.Block{
-			Type: "PRIVATE KEY", Bytes: private,
-		}),
-	)))
+	c := testcert.New(testcert.Options{Names: []string{balancerIP}})
+	path := s.file(s.T, "clients.pem", string(c.PEM)+string(c.KeyPEM))
 	s.Setenv("SSL_CERT_FILE", path)
 	return path
 }
@@ -189,7 +162,7 @@ func (s *site) certificate() string {
 // separate sets the round trip between a node and the other nodes.
 func (s *site) separate(name string, roundTrip time.Duration) {
 	for _, other := range s.hosts {
-		s.network.Set(testnet.Link{RoundTrip: roundTrip}, s.hosts[name], other)
+		s.network.Set(fleet.Link{RoundTrip: roundTrip}, s.hosts[name], other)
 	}
 }
 
@@ -209,7 +182,7 @@ func (s *site) restartAll() (longestStop time.Duration) {
 
 // calls starts the load generator, and waits until calls are ringing. A third of its calls ring for up to 20 s, so that
 // every fault meets live calls.
-func (s *site) calls(users, perSecond int, args ...string) *load {
+func (s *site) calls(users, perSecond int, args ...string) *fleet.Load {
 	s.Helper()
 	all := []string{
 		"--users", strconv.Itoa(users), "--rate", strconv.Itoa(perSecond), "--duration", longest.String(),
@@ -221,8 +194,8 @@ func (s *site) calls(users, perSecond int, args ...string) *load {
 		all = append(all, "--target", url)
 	}
 	l := startLoad(s.T, nil, append(all, args...)...)
-	l.running()
-	l.lasts(5 * time.Second)
+	l.AwaitCalls()
+	l.Lasts(5 * time.Second)
 	return l
 }
 
@@ -231,10 +204,10 @@ const resultMark = "result: "
 
 // finish stops the load, logs the result of the scenario, and fails if a call was lost. A call that the contract
 // excuses counts as lost.
-func (s *site) finish(l *load, format string, args ...any) {
+func (s *site) finish(l *fleet.Load, format string, args ...any) {
 	s.Helper()
-	r := l.stop()
-	write(s.T, filepath.Join(s.Dir(), "load.log"), l.said.String())
+	r := l.Finish()
+	write(s.T, filepath.Join(s.Dir(), "load.log"), l.Log().String())
 	details := fmt.Sprintf(format, args...)
 	if s.idlePhonesLate {
 		var undelivered int64
@@ -249,7 +222,7 @@ func (s *site) finish(l *load, format string, args ...any) {
 	}
 	s.Logf("%s%d calls, %d lost, %d violations, %d errors; %s", resultMark, r.Calls, r.Failed+r.Excused, r.Violations,
 		r.Errors, details)
-	l.flawless(r)
+	flawless(s, r)
 }
 
 func userToken(_ context.Context, user invitation.User) (string, error) {

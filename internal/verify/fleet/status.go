@@ -4,7 +4,6 @@ import (
 	"bufio"
 	"context"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"io"
 	"net/http"
@@ -58,22 +57,28 @@ var operator = &http.Client{
 	Transport: &http.Transport{DisableKeepAlives: true}, // a kept connection may lead to an earlier process
 }
 
-// get returns the response of the operator address, and its status code.
-func (n *Node) get(ctx context.Context, path string) ([]byte, int, error) {
-	request, err := http.NewRequestWithContext(ctx, http.MethodGet, n.AdminURL()+path, http.NoBody)
+// get returns the body and the status code of a response.
+func get(ctx context.Context, url string) ([]byte, int, error) {
+	request, err := http.NewRequestWithContext(ctx, http.MethodGet, url, http.NoBody)
 	if err != nil {
-		return nil, 0, fmt.Errorf("fleet: %s: %w", n.name, err)
+		return nil, 0, err
 	}
 	answer, err := operator.Do(request)
 	if err != nil {
-		return nil, 0, fmt.Errorf("fleet: %s: %w", n.name, err)
+		return nil, 0, err
 	}
 	defer answer.Body.Close()
 	text, err := io.ReadAll(answer.Body)
+	return text, answer.StatusCode, err
+}
+
+// get is the function get for a path of the operator address.
+func (n *Node) get(ctx context.Context, path string) ([]byte, int, error) {
+	text, code, err := get(ctx, n.AdminURL()+path)
 	if err != nil {
-		return nil, 0, fmt.Errorf("fleet: %s: read %s: %w", n.name, path, err)
+		err = fmt.Errorf("fleet: %s: %w", n.name, err)
 	}
-	return text, answer.StatusCode, nil
+	return text, code, err
 }
 
 // Ready returns nil if the node is ready, else the reason.
@@ -117,33 +122,3 @@ func (n *Node) Metrics(ctx context.Context) (map[string]float64, error) {
 	}
 	return metrics, nil
 }
-
-// pollInterval is how often [Until] checks its condition.
-const pollInterval = 20 * time.Millisecond
-
-// Until calls a condition until it returns nil. When ctx is done before, it returns the condition's last error.
-func Until(ctx context.Context, holds func(context.Context) error) error {
-	ticker := time.NewTicker(pollInterval)
-	defer ticker.Stop()
-	var last error
-	for {
-		err := holds(ctx)
-		var final *finalError
-		if err == nil || errors.As(err, &final) {
-			return err
-		}
-		if last == nil || ctx.Err() == nil {
-			last = err // otherwise the error may only say that ctx is done
-		}
-		select {
-		case <-ticker.C:
-		case <-ctx.Done():
-			return fmt.Errorf("%w: %w", ctx.Err(), last)
-		}
-	}
-}
-
-// finalError is an error after which the condition can never hold.
-type finalError struct{ error }
-
-func (e *finalError) Unwrap() error { return e.error }

@@ -61,22 +61,22 @@ func testUpgradeAndBack(t *testing.T, commit string) {
 	// The long calls ring through a restart. No call has a short timer, which a busy machine would make late.
 	l := startLoad(t, u.Nodes(), "--users", pick(full, "600", "100"), "--rate", pick(full, "200", "30"),
 		"--duration", longest.String(), "--allow-reconnects", "--takeover", "5s", "--mix", mix)
-	l.running()
+	l.AwaitCalls()
 	for _, to := range []struct{ name, binary string }{{"new", newer}, {"old", older}} {
 		for _, n := range u.Nodes() {
 			u.addState()
 			step := n.Name() + " is " + to.name
-			l.phase(step)
+			l.Phase(step)
 			u.drain(n)
 			u.start(n, fleet.StartOptions{Binary: to.binary})
-			l.lasts(pick(full, 10*time.Second, time.Second))
+			l.Lasts(pick(full, 10*time.Second, time.Second))
 			u.checkState(step)
 			u.checkLongCall(step)
 		}
 	}
 	u.webhook.start()
-	result := l.stop()
-	l.flawless(result)
+	result := l.Finish()
+	flawless(t, result)
 	u.checkEvents(result.Calls)
 	u.quiet()
 }

@@ -172,7 +172,7 @@ var rules = []rule{
 	},
 	{
 		in:     []string{"./loadtest/..."},
-		except: []string{"loadtest/generator/selfhost.go", "internal/verify/chaostest/chaos/owners.go"},
+		except: []string{"loadtest/generator/selfhost.go", "internal/verify/fleet/chaos/owners.go"},
 		never:  serverSide,
 		reason: "the load generator sees what a client sees, so it cannot cheat; only the file behind --self-host " +
 			"starts a node, and the chaos run computes the users' owners only to deny excuses",

@@ -17,7 +17,6 @@ func TestGoBlocks(t *testing.T) {
 	for page, example := range map[string]string{
 		"docs/apps/go.md":          "internal/verify/e2e/manual_test.go",
 		"docs/apps/invitations.md": "internal/verify/e2e/manual_invitations_test.go",
-		"docs/backends/events.md":  "internal/verify/e2e/manual_events_test.go",
 	} {
 		blocks := goBlock.FindAllStringSubmatch(read(t, page), -1)
 		if len(blocks) == 0 {

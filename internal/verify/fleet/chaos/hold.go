@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"github.com/ringfleet/ringfleet/internal/judge"
-	"github.com/ringfleet/ringfleet/internal/verify/chaostest/faults"
+	"github.com/ringfleet/ringfleet/internal/verify/fleet/faults"
 	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/loadtest/generator"
 	"github.com/ringfleet/ringfleet/loadtest/stats"

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/ringfleet/ringfleet/internal/verify/chaostest/faults"
+	"github.com/ringfleet/ringfleet/internal/verify/fleet/faults"
 	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/loadtest/generator"
 )

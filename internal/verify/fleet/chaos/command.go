@@ -1,5 +1,5 @@
 // Package chaos makes calls as loadtest does, injects faults into real nodes meanwhile, and checks the promises P1 to
-// P7 of docs/spec.md. It starts the nodes itself. It implements the commands chaostest and loadtest --chaos.
+// P7 of docs/spec.md. It starts the nodes itself. It implements the command loadtest --chaos.
 //
 // Package faults injects the faults, and package loadtest/generator makes the calls. This package connects the two. The
 // files chaos.go and hold.go have the two kinds of run. setups.go finds when set-up times are normal again after a
@@ -18,12 +18,12 @@ import (
 	"strings"
 
 	"github.com/ringfleet/ringfleet/internal/command/flagset"
-	"github.com/ringfleet/ringfleet/internal/verify/chaostest/faults"
+	"github.com/ringfleet/ringfleet/internal/verify/fleet/faults"
 	"github.com/ringfleet/ringfleet/loadtest/figures"
 	"github.com/ringfleet/ringfleet/loadtest/generator"
 )
 
-const usage = `loadtest --chaos, or chaostest: makes calls while faults are injected into real nodes, and checks every one of them.
+const usage = `loadtest --chaos makes calls while faults are injected into real nodes, and checks every one of them.
 
   loadtest --chaos --users 300 --duration 2m --rate 100
   loadtest --chaos --hold 20000 --users 12400 --chaos-faults crash --hold-lasts 30s
@@ -38,14 +38,14 @@ const (
 	exitUsage  = 2
 )
 
-// Command is the command chaostest. It returns the exit status.
+// Command is the command loadtest --chaos. It returns the exit status.
 func Command(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 	c, err := parse(args, stdout)
 	switch {
 	case errors.Is(err, flag.ErrHelp):
 		return exitOK
 	case err != nil:
-		fmt.Fprintf(stderr, "chaostest: %v (see --help)\n", err)
+		fmt.Fprintf(stderr, "loadtest: %v (see --chaos --help)\n", err)
 		return exitUsage
 	}
 	defer c.close()
@@ -54,10 +54,10 @@ func Command(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 		res, err := c.run(ctx, stdout)
 		switch {
 		case err != nil:
-			fmt.Fprintf(stderr, "chaostest: %v\n", err)
+			fmt.Fprintf(stderr, "loadtest: %v\n", err)
 			done <- exitBroken
 		case c.options.mustBreak && res.Violations == 0:
-			fmt.Fprintln(stderr, "chaostest: --must-break: no promise was broken")
+			fmt.Fprintln(stderr, "loadtest: --must-break: no promise was broken")
 			done <- exitBroken
 		case res.Verdict != figures.Pass && !c.options.mustBreak:
 			done <- exitBroken
@@ -81,11 +81,11 @@ const mix = "accept=30,refuse=10,cancel=8,cancel-before=4,race=10,expire=4,offli
 // parse parses the flags.
 func parse(args []string, help io.Writer) (*chaosRun, error) {
 	c := &chaosRun{options: &options{args: args}, targets: map[string]int{}, broken: make(chan struct{})}
-	f := flag.NewFlagSet("chaostest", flag.ContinueOnError)
+	f := flag.NewFlagSet("loadtest", flag.ContinueOnError)
 	f.SetOutput(io.Discard)
 	c.options.register(f)
 	c.options.registerHold(f)
-	own := flag.NewFlagSet("chaostest", flag.ContinueOnError)
+	own := flag.NewFlagSet("loadtest", flag.ContinueOnError)
 	f.VisitAll(func(one *flag.Flag) { own.Var(one.Value, one.Name, one.Usage) })
 	c.load = generator.NewOptions(f)
 	if err := f.Set("mix", mix); err != nil {
@@ -150,5 +150,5 @@ func (c *chaosRun) repeatCommand() string {
 			args = append(args, seed.flag, strconv.FormatUint(seed.value, 10))
 		}
 	}
-	return "go run ./internal/verify/chaostest " + strings.Join(args, " ")
+	return "go run ./loadtest " + strings.Join(args, " ")
 }

@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/ringfleet/ringfleet/internal/verify/chaostest/faults"
+	"github.com/ringfleet/ringfleet/internal/verify/fleet/faults"
 	"github.com/ringfleet/ringfleet/loadtest/generator"
 )
 
@@ -64,9 +64,9 @@ func TestRepeat(t *testing.T) {
 		args []string
 		want string
 	}{
-		{[]string{"--rate", "9"}, "chaostest --rate 9 --chaos-seed 5 --seed 6"},
-		{[]string{"-seed=6", "--rate", "9"}, "chaostest -seed=6 --rate 9 --chaos-seed 5"},
-		{[]string{"--chaos-seed", "5"}, "chaostest --chaos-seed 5 --seed 6"},
+		{[]string{"--rate", "9"}, "loadtest --rate 9 --chaos-seed 5 --seed 6"},
+		{[]string{"-seed=6", "--rate", "9"}, "loadtest -seed=6 --rate 9 --chaos-seed 5"},
+		{[]string{"--chaos-seed", "5"}, "loadtest --chaos-seed 5 --seed 6"},
 	} {
 		c := chaosRun{options: &options{seed: 5, args: test.args}, load: &generator.Options{Seed: 6}}
 		if got := c.repeatCommand(); !strings.HasSuffix(got, test.want) {

@@ -1,4 +1,4 @@
-package testnet
+package fleet
 
 import (
 	"errors"
@@ -13,18 +13,18 @@ import (
 )
 
 // device is the name of the TUN device of each host.
-const device = "testnet"
+const device = "fleet"
 
-// Host is a network namespace with one address.
-type Host struct {
+// A Namespace is a [Host] of a [Network]: a network namespace with one address.
+type Namespace struct {
 	addr      netip.Addr
 	namespace *os.File
 	tun       *os.File
 }
 
-// newHost creates a host in a new namespace or, if ownNamespace is true, in the namespace of this process.
-func newHost(addr netip.Addr, ownNamespace bool) (*Host, error) {
-	h := &Host{addr: addr}
+// newNamespace creates a host in a new namespace or, if ownNamespace is true, in the namespace of this process.
+func newNamespace(addr netip.Addr, ownNamespace bool) (*Namespace, error) {
+	h := &Namespace{addr: addr}
 	err := onOwnThread(func() (err error) {
 		if !ownNamespace {
 			if err := unix.Unshare(unix.CLONE_NEWNET); err != nil {
@@ -43,7 +43,7 @@ func newHost(addr netip.Addr, ownNamespace bool) (*Host, error) {
 	}
 	if err != nil {
 		h.close()
-		return nil, fmt.Errorf("testnet: host %s: %w", addr, err)
+		return nil, fmt.Errorf("fleet: host %s: %w", addr, err)
 	}
 	return h, nil
 }
@@ -77,15 +77,15 @@ func onOwnThread(do func() error) error {
 }
 
 // Addr returns the host's address.
-func (h *Host) Addr() netip.Addr { return h.addr }
+func (h *Namespace) Addr() netip.Addr { return h.addr }
 
 // Enter returns the command prefix that makes a command run on the host. The command keeps the process id.
-func (h *Host) Enter() []string {
+func (h *Namespace) Enter() []string {
 	return []string{"nsenter", fmt.Sprintf("--net=/proc/%d/fd/%d", os.Getpid(), h.namespace.Fd())}
 }
 
 // Do calls a function on the host. Sockets that the function opens on its own goroutine belong to the host.
-func (h *Host) Do(do func() error) error {
+func (h *Namespace) Do(do func() error) error {
 	return onOwnThread(func() error {
 		if err := unix.Setns(int(h.namespace.Fd()), unix.CLONE_NEWNET); err != nil {
 			return os.NewSyscallError("setns", err)
@@ -96,12 +96,12 @@ func (h *Host) Do(do func() error) error {
 
 // RejectTCP makes the host answer with a reset to each TCP packet from or to one of the ports. Calling it without ports
 // ends that.
-func (h *Host) RejectTCP(ports ...string) error {
-	rules := "add table ip testnet\nflush table ip testnet\n"
+func (h *Namespace) RejectTCP(ports ...string) error {
+	rules := "add table ip fleet\nflush table ip fleet\n"
 	if len(ports) > 0 {
-		rules += "add chain ip testnet input { type filter hook input priority 0; }\n"
+		rules += "add chain ip fleet input { type filter hook input priority 0; }\n"
 		for _, end := range []string{"sport", "dport"} {
-			rules += fmt.Sprintf("add rule ip testnet input tcp %s { %s } reject with tcp reset\n", end,
+			rules += fmt.Sprintf("add rule ip fleet input tcp %s { %s } reject with tcp reset\n", end,
 				strings.Join(ports, ", "))
 		}
 	}
@@ -109,7 +109,7 @@ func (h *Host) RejectTCP(ports ...string) error {
 }
 
 // run runs a command on the host.
-func (h *Host) run(input string, words ...string) error {
+func (h *Namespace) run(input string, words ...string) error {
 	words = append(h.Enter(), words...)
 	command := exec.Command(words[0], words[1:]...)
 	command.Stdin = strings.NewReader(input)
@@ -120,4 +120,4 @@ func (h *Host) run(input string, words ...string) error {
 }
 
 // close closes the files of the host, which may be nil. Nothing is buffered, so errors do not matter.
-func (h *Host) close() { _, _ = h.tun.Close(), h.namespace.Close() }
+func (h *Namespace) close() { _, _ = h.tun.Close(), h.namespace.Close() }

@@ -13,9 +13,9 @@ import (
 	"sync"
 	"time"
 
-	"github.com/ringfleet/ringfleet/internal/verify/chaostest/faults"
-	"github.com/ringfleet/ringfleet/internal/verify/faultproxy"
 	"github.com/ringfleet/ringfleet/internal/verify/fleet"
+	"github.com/ringfleet/ringfleet/internal/verify/fleet/faultproxy"
+	"github.com/ringfleet/ringfleet/internal/verify/fleet/faults"
 	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/loadtest/generator"
 )

@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/ringfleet/ringfleet/internal/verify/faultproxy"
+	"github.com/ringfleet/ringfleet/internal/verify/fleet/faultproxy"
 )
 
 // TestDatagramsPass: datagrams arrive once, in order, from the door of their sender, so that an answer passes the

@@ -8,8 +8,8 @@ import (
 	"sync"
 	"time"
 
-	"github.com/ringfleet/ringfleet/internal/verify/faultproxy"
 	"github.com/ringfleet/ringfleet/internal/verify/fleet"
+	"github.com/ringfleet/ringfleet/internal/verify/fleet/faultproxy"
 )
 
 // Injector applies faults to a fleet. Its fields must not be changed once it is used.

@@ -12,7 +12,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/ringfleet/ringfleet/internal/verify/faultproxy"
+	"github.com/ringfleet/ringfleet/internal/verify/fleet/faultproxy"
 )
 
 func asTimeout(err error, timeout *net.Error) bool {

@@ -1,4 +1,4 @@
-package testnet
+package fleet
 
 import (
 	"fmt"
@@ -22,14 +22,20 @@ type Link struct {
 	Drop bool
 }
 
-// Network is a set of hosts in one IPv4 subnet of 256 addresses. Its methods are safe for concurrent use.
+// A Network connects hosts in one IPv4 subnet of 256 addresses, and delays and drops their packets. Each host is a
+// network namespace with one TUN device, and this process routes the IP packets between the devices. So the kernel's
+// TCP sees real delay and loss, and the kernel needs no netem.
+//
+// The process must be root, and must run in a new network namespace, which becomes the first host. No packet can leave
+// the network, and nothing of it outlasts the process. It needs the programs ip and nsenter, and nft for
+// [Namespace.RejectTCP].
 type Network struct {
-	own     *Host
+	own     *Namespace
 	closed  chan struct{}
 	running sync.WaitGroup
 
 	mu    sync.Mutex
-	hosts []*Host
+	hosts []*Namespace
 	lines map[[2]netip.Addr]*line // by sender and receiver
 }
 
@@ -44,20 +50,20 @@ type packet struct {
 	due  time.Time
 }
 
-// New returns a network whose only host is this process, at addr. The caller must call Close. New fails if the
+// NewNetwork returns a network whose only host is this process, at addr. The caller must call Close. NewNetwork fails if the
 // namespace of the process has an interface that is up, because then it is not a new namespace.
-func New(addr netip.Addr) (*Network, error) {
+func NewNetwork(addr netip.Addr) (*Network, error) {
 	interfaces, err := net.Interfaces()
 	if err != nil {
-		return nil, fmt.Errorf("testnet: %w", err)
+		return nil, fmt.Errorf("fleet: %w", err)
 	}
 	for _, i := range interfaces {
 		if i.Flags&net.FlagUp != 0 {
-			return nil, fmt.Errorf("testnet: the interface %s is up: run this process in a new network namespace", i.Name)
+			return nil, fmt.Errorf("fleet: the interface %s is up: run this process in a new network namespace", i.Name)
 		}
 	}
 	n := &Network{closed: make(chan struct{}), lines: map[[2]netip.Addr]*line{}}
-	if n.own, err = newHost(addr, true); err != nil {
+	if n.own, err = newNamespace(addr, true); err != nil {
 		return nil, err
 	}
 	n.connect(n.own)
@@ -65,11 +71,11 @@ func New(addr netip.Addr) (*Network, error) {
 }
 
 // Own returns the host of this process.
-func (n *Network) Own() *Host { return n.own }
+func (n *Network) Own() *Namespace { return n.own }
 
 // Add adds a host.
-func (n *Network) Add(addr netip.Addr) (*Host, error) {
-	h, err := newHost(addr, false)
+func (n *Network) Add(addr netip.Addr) (*Namespace, error) {
+	h, err := newNamespace(addr, false)
 	if err == nil {
 		n.connect(h)
 	}
@@ -77,11 +83,11 @@ func (n *Network) Add(addr netip.Addr) (*Host, error) {
 }
 
 // connect starts the lines between a new host and all others.
-func (n *Network) connect(h *Host) {
+func (n *Network) connect(h *Namespace) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	for _, other := range n.hosts {
-		for _, ends := range [][2]*Host{{h, other}, {other, h}} {
+		for _, ends := range [][2]*Namespace{{h, other}, {other, h}} {
 			l := &line{queue: make(chan packet, maxQueued)}
 			n.lines[[2]netip.Addr{ends[0].addr, ends[1].addr}] = l
 			n.running.Go(func() { n.deliver(l, ends[1]) })
@@ -93,7 +99,7 @@ func (n *Network) connect(h *Host) {
 
 // Set changes the links between a host and each of the others, in both directions. If no others are given, it changes
 // all links of the host.
-func (n *Network) Set(link Link, h *Host, others ...*Host) {
+func (n *Network) Set(link Link, h *Namespace, others ...*Namespace) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	if len(others) == 0 {
@@ -108,7 +114,7 @@ func (n *Network) Set(link Link, h *Host, others ...*Host) {
 }
 
 // route puts the packets that a host sends on their lines, until its device is closed.
-func (n *Network) route(from *Host) {
+func (n *Network) route(from *Namespace) {
 	buffer := make([]byte, maxPacket)
 	for {
 		size, err := from.tun.Read(buffer)
@@ -132,7 +138,7 @@ func (n *Network) route(from *Host) {
 }
 
 // deliver passes the packets of a line to the receiver, in order and each when it is due.
-func (n *Network) deliver(l *line, to *Host) {
+func (n *Network) deliver(l *line, to *Namespace) {
 	for {
 		select {
 		case p := <-l.queue:

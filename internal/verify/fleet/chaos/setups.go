@@ -5,7 +5,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/ringfleet/ringfleet/internal/verify/chaostest/faults"
+	"github.com/ringfleet/ringfleet/internal/verify/fleet/faults"
 )
 
 // setups has the set-up time of each call to a connected user, together with the time at which the call was due.

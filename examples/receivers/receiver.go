@@ -1,0 +1,58 @@
+// Command receivers receives the events of a node, checks their signatures, and prints them (docs/backends/events.md).
+//
+//	go run ./examples/receivers --secret-file webhook-secret
+package main
+
+import (
+	"cmp"
+	"encoding/json"
+	"flag"
+	"fmt"
+	"io"
+	"log"
+	"net"
+	"net/http"
+	"os"
+	"strings"
+	"time"
+
+	"github.com/ringfleet/ringfleet/events"
+)
+
+func main() {
+	address := flag.String("listen", "127.0.0.1:8000", "the address to listen on")
+	secretFile := flag.String("secret-file", "webhook-secret", "the node's --webhook-secret-file")
+	flag.Parse()
+	secrets, err := events.ReadSecrets(*secretFile)
+	if err != nil {
+		log.Fatal(err)
+	}
+	listener, err := net.Listen("tcp", *address)
+	if err != nil {
+		log.Fatal(err)
+	}
+	fmt.Printf("waiting for events at http://%s\n", listener.Addr())
+	server := &http.Server{Handler: receive(secrets, os.Stdout), ReadHeaderTimeout: 5 * time.Second}
+	log.Fatal(server.Serve(listener))
+}
+
+func receive(secrets []events.Secret, out io.Writer) http.HandlerFunc {
+	return func(w http.ResponseWriter, r *http.Request) {
+		body, err := io.ReadAll(http.MaxBytesReader(w, r.Body, 4<<20))
+		if err != nil || events.Verify(secrets, r.Header, body, time.Now()) != nil {
+			w.WriteHeader(http.StatusUnauthorized)
+			return
+		}
+		var batch []events.Message // with --webhook-batch 1: one events.Message, and no list
+		if err := json.Unmarshal(body, &batch); err != nil {
+			w.WriteHeader(http.StatusBadRequest)
+			return
+		}
+		for i := range batch { // a real back end stores the events here, before it answers
+			kind, d := strings.TrimPrefix(batch[i].Type, "com.ringfleet.invitation."), &batch[i].Data
+			line := fmt.Sprintf("%s: %s calls %s %s %s", kind, d.Caller, d.Callee, cmp.Or(d.Outcome, d.Reason), d.ValidURL)
+			fmt.Fprintln(out, strings.TrimSpace(line))
+		}
+		w.WriteHeader(http.StatusNoContent)
+	}
+}
