@@ -1,19 +1,18 @@
 package tokenfile
 
 import (
-	"context"
 	"errors"
 	"net/http"
 	"strings"
 )
 
 // Require calls next for requests whose header "Authorization: Bearer …" has a token with the scope. Other requests get
-// 401 or 403 with the reason. next can read the token's [Grant] with [From].
+// 401 or 403 with the reason.
 func (t *Tokens) Require(scope string, next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		grant, err := t.Authorize(Token(r.Header.Get("Authorization")), scope)
+		_, err := t.Authorize(Token(r.Header.Get("Authorization")), scope)
 		if err == nil {
-			next.ServeHTTP(w, r.WithContext(context.WithValue(r.Context(), grantKey{}, grant)))
+			next.ServeHTTP(w, r)
 			return
 		}
 		status := http.StatusUnauthorized
@@ -25,14 +24,6 @@ func (t *Tokens) Require(scope string, next http.Handler) http.Handler {
 		}
 		http.Error(w, err.Error(), status)
 	})
-}
-
-type grantKey struct{}
-
-// From returns the grant of a request that [Tokens.Require] has authorized.
-func From(ctx context.Context) (Grant, bool) {
-	grant, ok := ctx.Value(grantKey{}).(Grant)
-	return grant, ok
 }
 
 // Token returns the token of an Authorization header, or of a gRPC call's metadata of that name; "" if there is none.

@@ -155,18 +155,15 @@ func TestRequire(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	whoami := http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		grant, _ := tokenfile.From(r.Context())
-		_, _ = w.Write([]byte(grant.Name))
-	})
+	route := http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { _, _ = w.Write([]byte("served")) })
 	for _, tt := range []struct {
 		tokens        *tokenfile.Tokens
 		header, scope string
 		status        int
 		says          string
 	}{
-		{tokens, "Bearer " + secret, "read", http.StatusOK, "reader"},
-		{tokens, "bearer  " + secret, "read", http.StatusOK, "reader"},
+		{tokens, "Bearer " + secret, "read", http.StatusOK, "served"},
+		{tokens, "bearer  " + secret, "read", http.StatusOK, "served"},
 		{tokens, "Bearer " + secret, "write", http.StatusForbidden, "lacks the required scope"},
 		{tokens, "Bearer " + other, "read", http.StatusUnauthorized, "not known"},
 		{tokens, "Basic " + secret, "read", http.StatusUnauthorized, "needed"},
@@ -176,7 +173,7 @@ func TestRequire(t *testing.T) {
 		r := httptest.NewRequest(http.MethodGet, "/", nil)
 		r.Header.Set("Authorization", tt.header)
 		w := httptest.NewRecorder()
-		tt.tokens.Require(tt.scope, whoami).ServeHTTP(w, r)
+		tt.tokens.Require(tt.scope, route).ServeHTTP(w, r)
 		challenge := w.Header().Get("WWW-Authenticate")
 		if w.Code != tt.status || !strings.Contains(w.Body.String(), tt.says) ||
 			(challenge != "") != (tt.status == http.StatusUnauthorized) {

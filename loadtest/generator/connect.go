@@ -144,7 +144,14 @@ func (r *Run) connectOnSchedule(ctx context.Context, login func(int, time.Time))
 	logins.Wait()
 }
 
-// disconnect logs the users out.
+// disconnect logs the users out. It only closes a user who is not connected, because the logout would wait for a node
+// that may be gone.
 func (r *Run) disconnect() {
-	r.forEachUser(context.Background(), func(i int) { r.logout(r.users[i]) })
+	r.forEachUser(context.Background(), func(i int) {
+		if u := r.users[i]; u.client.Connected() {
+			r.logout(u)
+		} else {
+			u.close()
+		}
+	})
 }

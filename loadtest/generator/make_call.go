@@ -204,6 +204,11 @@ func (r *Run) logout(u *user) {
 	defer cancel()
 	u.left.Store(true)
 	_ = u.client.Logout(ctx) // fails if the user never logged in
+	u.close()
+}
+
+func (u *user) close() {
+	u.left.Store(true)
 	_ = u.client.Close()
 }
 

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"context"
 	"errors"
+	"io"
 	"os"
 	"path/filepath"
 	"strings"
@@ -148,6 +149,29 @@ func TestUsersMove(t *testing.T) {
 		res.Phases[1].Setup.P99 <= res.Phases[0].Setup.P99 || res.Phases[1].Connected.Max >= res.Phases[1].Setup.Max {
 		t.Errorf("phases %+v", res.Phases)
 	}
+}
+
+// TestLogoutsDoNotWaitForLostNodes: the run ends at once although all users are waiting to reconnect.
+func TestLogoutsDoNotWaitForLostNodes(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		o, err := parseOptions([]string{"--users", "2", "--calls", "1", "--target", "a"}, io.Discard)
+		if err != nil {
+			t.Fatal(err)
+		}
+		d := &door{node: startNodes(t, []string{"a"}, "")[0]}
+		o.dialer = func(string) client.Carrier { return d }
+		r := newRun(o, io.Discard)
+		if _, err := r.measure(t.Context()); err != nil {
+			t.Fatal(err)
+		}
+		d.close(false)
+		synctest.Wait()
+		begin := time.Now()
+		if r.disconnect(); time.Since(begin) > 0 {
+			t.Errorf("the logouts took %v", time.Since(begin))
+		}
+	})
 }
 
 // TestLostConnectionsAreErrors runs without --allow-reconnects.
