@@ -48,8 +48,8 @@ build: ## Build everything; the commands go to bin/
 	go build -o bin/ ./cmd/... ./loadtest
 
 .PHONY: test
-test: ## Run every test (what CI and the README run)
-	go test $(PKG)
+test: ## Run every test (what CI and the README run; FULL=1: with four times the random calls)
+	TEST_FULL=$(FULL) go test $(PKG)
 
 .PHONY: race
 # These packages have no goroutines, or their tests only start other processes.
@@ -397,7 +397,7 @@ actor-coverage: ## Count with Go's coverage that protoactor spawns, delivers and
 ci: ## Run everything that CI runs
 	bash .ci/run
 
-NIGHTLY := platforms install-check deploy-test js-node22 js-load bench-smoke race explore-smoke sim fuzz cluster-test compat \
+NIGHTLY := test platforms install-check deploy-test js-node22 js-load bench-smoke race explore-smoke sim fuzz cluster-test compat \
 	network-test rolling-test k8s-test overload-smoke overload largest hold chaos-broken chaos swift-sanitize js-install \
 	dist-test js-firefox js-random js-long-call livekit-test media-test server-test swift kotlin conformance-mixed
 

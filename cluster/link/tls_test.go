@@ -100,7 +100,7 @@ func TestTLSFiles(t *testing.T) {
 	ours, theirs := newAuthority(t), newAuthority(t)
 	hour := time.Now().Add(time.Hour)
 	foreign := ours.node("foreign")
-	foreign.CA = filepath.Join(theirs.dir, "ca.pem")
+	foreign.CA = theirs.node("any").CA
 	wrongKey := ours.node("wrong")
 	wrongKey.Key = ours.node("other").Key
 	noCA := ours.node("noca")

@@ -62,6 +62,7 @@ func lose(t *testing.T, n int, timing Timing) loss {
 
 // TestTheDeadDoNotMakeTheLivingIll: a node that does not answer does not worsen the health score of the other nodes.
 func TestTheDeadDoNotMakeTheLivingIll(t *testing.T) {
+	t.Parallel()
 	for _, tt := range []struct {
 		n      int
 		timing Timing

@@ -10,6 +10,7 @@ import (
 // TestFifty: fifty nodes converge after their start, after ten are lost at once, and after a split into halves heals.
 // It prints how long that takes and what it costs, in total and per node per second.
 func TestFifty(t *testing.T) {
+	t.Parallel()
 	if testing.Short() {
 		t.Skip("half a minute under the race detector")
 	}
@@ -70,6 +71,7 @@ func TestFifty(t *testing.T) {
 // TestTraffic: an idle node sends no more in a large cluster than in a small one. The exception is the member list,
 // which it compares with one other node every 15 s.
 func TestTraffic(t *testing.T) {
+	t.Parallel()
 	if testing.Short() {
 		t.Skip("some seconds under the race detector")
 	}

@@ -276,6 +276,7 @@ func TestAPISendsDuringARollingRestart(t *testing.T) {
 // TestAPIGroupIsAcceptedOnce: the node that makes a call to a group is killed or cut off. The test tries many moments
 // before and after the first accept. A second callee accepts afterwards. Exactly one of them gets the call.
 func TestAPIGroupIsAcceptedOnce(t *testing.T) {
+	t.Parallel()
 	for _, fault := range []string{"kill", "cut"} {
 		for after := time.Duration(0); after <= 40*time.Millisecond; after += 4 * time.Millisecond {
 			t.Run(fmt.Sprint(fault, " after ", after), func(t *testing.T) {

@@ -85,7 +85,6 @@ func (b *loadBalancer) phones(
 // TestBalance: one of three nodes has all devices. It moves devices to the others until each node has its share.
 // Meanwhile they stay online, and all of them ring.
 func TestBalance(t *testing.T) {
-	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		const users = 90
 		f := newFleet(t, peers.NetworkOptions{})
@@ -141,7 +140,6 @@ func TestBalance(t *testing.T) {
 // TestBalanceAtAPeak: one of three nodes has all 600 phones, and each phone is in a call for nine tenths of the time.
 // The connections are evenly spread within five minutes, and both sides of every call see it accepted.
 func TestBalanceAtAPeak(t *testing.T) {
-	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		const users, rings, rests = 600, 18 * time.Second, 2 * time.Second
 		f := newFleet(t, peers.NetworkOptions{})
@@ -195,7 +193,6 @@ func TestBalanceAtAPeak(t *testing.T) {
 // TestBalanceGivesUp: the load balancer pins clients, so that moved devices return. The node tries again ever more
 // rarely, and succeeds when the load balancer no longer pins them.
 func TestBalanceGivesUp(t *testing.T) {
-	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		f := newFleet(t, peers.NetworkOptions{})
 		b := &loadBalancer{pinned: true}

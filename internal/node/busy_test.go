@@ -38,6 +38,7 @@ func (b *breakable) lose() { b.receiver.Load().(client.Receiver).Lost(nil) }
 // devices rings, and his client reports the call. He stays busy after a reconnect, until he takes calls again or logs
 // out.
 func TestBusy(t *testing.T) {
+	t.Parallel()
 	node := start(t, ringfleet.Config{
 		ClientAddress: "127.0.0.1:0", Gateway: gateway.Config{Authenticator: auth.Development{}},
 	})

@@ -16,7 +16,6 @@ import (
 // TestManyCallers: a user logs in while 10,000 others are calling. The node offers the calls over some seconds, the
 // oldest first, because all at once would fill the queue of the connection.
 func TestManyCallers(t *testing.T) {
-	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		const callers, perSecond = 10_000, 1_000
 		node := start(t, ringfleet.Config{

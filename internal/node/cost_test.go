@@ -91,7 +91,6 @@ func requestCosts(t *testing.T, size int) (costs []cost) {
 // TestRequestsCostTheSameOnLargerClusters counts the messages of requests on 3, 10 and 20 nodes, after a change of
 // members.
 func TestRequestsCostTheSameOnLargerClusters(t *testing.T) {
-	t.Parallel()
 	var bySize [][]cost
 	for _, size := range []int{3, 10, 20} {
 		synctest.Test(t, func(t *testing.T) { bySize = append(bySize, requestCosts(t, size)) })

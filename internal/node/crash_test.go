@@ -10,7 +10,6 @@ import (
 
 // TestCrashUnderLoad kills nodes, one after the other, while users call each other. Every call is still accepted.
 func TestCrashUnderLoad(t *testing.T) {
-	t.Parallel()
 	inBubble(t, func() peers.NetworkOptions { return peers.NetworkOptions{} }, func(t *testing.T, f *fleet) {
 		for _, name := range []string{"a", "b", "c"} {
 			f.start(name)
@@ -39,7 +38,6 @@ func TestCrashUnderLoad(t *testing.T) {
 
 // TestShortCutsUnderLoad reconnects a node that was cut off and is still disconnecting its clients.
 func TestShortCutsUnderLoad(t *testing.T) {
-	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		f := newFleet(t, peers.NetworkOptions{})
 		for _, name := range []string{"a", "b", "c"} {
@@ -66,13 +64,11 @@ func TestShortCutsUnderLoad(t *testing.T) {
 // TestPartitionUnderLoad cuts a node off, and reconnects it: its clients go on at other nodes, and its return does not
 // disturb calls.
 func TestPartitionUnderLoad(t *testing.T) {
-	t.Parallel()
 	for _, way := range []struct {
 		name     string
 		from, to bool
 	}{{"both ways", true, true}, {"from it", true, false}, {"to it", false, true}} {
 		t.Run(way.name, func(t *testing.T) {
-			t.Parallel()
 			if testing.Short() && way.name != "from it" {
 				t.Skip("takes long under the race detector")
 			}

@@ -253,7 +253,6 @@ func (b *backEnd) judge(t *testing.T, c *calls) {
 // TestEventsOutliveTheirNode: while the back end is down, nodes die one after the other with their queues. When the
 // back end is up again, it receives every outcome.
 func TestEventsOutliveTheirNode(t *testing.T) {
-	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		f := newFleet(t, peers.NetworkOptions{})
 		b := &backEnd{}
@@ -428,7 +427,6 @@ func TestEndsOfLostCallers(t *testing.T) {
 // TestEventsOfNodesThatDrain: queued events move to other nodes, in order, and the remaining nodes deliver the
 // outcomes.
 func TestEventsOfNodesThatDrain(t *testing.T) {
-	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		f := newFleet(t, peers.NetworkOptions{})
 		b := &backEnd{}
@@ -490,7 +488,6 @@ func callOffline(t *testing.T) (*fleet, *backEnd, *client.Client, *client.LocalI
 
 // TestValid gets the status of an invitation from each node of a cluster, by id and by link.
 func TestValid(t *testing.T) {
-	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		f, b, alice, call := callOffline(t)
 		link := b.last(t, invitation.EventCalleeOffline).Data.ValidURL

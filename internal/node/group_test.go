@@ -100,6 +100,7 @@ func TestGroup(t *testing.T) {
 // TestGroupOverWebSockets: a team is called, and two answer at the same moment, again and again. Each time one has the
 // call, and the others stop ringing at once. For a team of 1,000, only MaxOutgoing has to be raised.
 func TestGroupOverWebSockets(t *testing.T) {
+	t.Parallel()
 	often, large := ringfleet.Config{}, ringfleet.Config{}
 	often.Gateway.FrameBurst, often.Session.SendBurst = 1e6, 1e6 // enough for all calls, however fast the machine is
 	large.Session.MaxOutgoing = 1_000

@@ -19,7 +19,6 @@ import (
 // -v the test prints the figures of docs/operators/performance.md. The times are measured in a synctest bubble, so they
 // do not depend on the machine's speed.
 func TestHalves(t *testing.T) {
-	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		f := newFleet(t, peers.NetworkOptions{})
 		for _, name := range []string{"a", "b", "c", "d"} {

@@ -135,6 +135,7 @@ func TestEstimateIsCorrected(t *testing.T) {
 }
 
 func TestBackEndEndsCalls(t *testing.T) {
+	t.Parallel()
 	type order func(*lasting) invitation.CallEndReason
 	hangUp := func(w *lasting, id string) invitation.CallEndReason {
 		must(w.t, w.nodes[0], "CallService/HangUp", &apipb.HangUpRequest{User: string(w.alice.User()), InvitationId: id},

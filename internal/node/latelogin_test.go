@@ -45,7 +45,6 @@ func (c *laggingConn) Close() error {
 // TestLateLogin: a client gives up a login, and logs in on a new connection. Then the first login arrives. That late
 // login ends neither the new connection nor the call that was made on the new connection.
 func TestLateLogin(t *testing.T) {
-	t.Parallel()
 	for _, nodes := range []int{1, 3} {
 		for _, resume := range []bool{false, true} {
 			for _, halfOpen := range []bool{false, true} {
@@ -127,7 +126,6 @@ func lateLogin(t *testing.T, nodes int, resume, halfOpen bool) {
 // TestSlowLoginOfAnotherDevice: under the policy single, the later of two devices' logins wins, even if its connection
 // was opened first.
 func TestSlowLoginOfAnotherDevice(t *testing.T) {
-	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		_, carrier, lag := laggingCarrier(t, 3, false)
 		lag.Store(true)

@@ -170,6 +170,7 @@ func fixedNodes(
 // TestUnansweredCalls: after a reload bob's new device lists only the calls that bob did not answer. The device's own
 // query still lists all calls.
 func TestUnansweredCalls(t *testing.T) {
+	t.Parallel()
 	node := start(t, ringfleet.Config{ClientAddress: "127.0.0.1:0", API: &ringfleet.APIConfig{}, MultiDevice: true})
 	for name, carrier := range allCarriers(node) {
 		t.Run(name, func(t *testing.T) {

@@ -18,6 +18,7 @@ import (
 	"github.com/ringfleet/ringfleet/cluster/membership"
 	"github.com/ringfleet/ringfleet/events"
 	"github.com/ringfleet/ringfleet/gateway"
+	"github.com/ringfleet/ringfleet/internal/verify/testmain"
 	"github.com/ringfleet/ringfleet/internal/verify/testnode"
 	"github.com/ringfleet/ringfleet/invitation"
 )
@@ -254,9 +255,7 @@ type calls struct {
 
 func (f *fleet) calls(users int) *calls {
 	f.t.Helper()
-	if testing.Short() {
-		users /= 4 // under the race detector
-	}
+	users = testmain.Size(users)
 	c := &calls{t: f.t, stop: make(chan struct{}), cuts: f.cuts}
 	for i := range users {
 		options := client.Options{
@@ -321,7 +320,6 @@ func (c *calls) end() {
 // TestMovesUnderLoad has a node join, drains one, and restarts all of them in turn, while users call each other. Every
 // call is accepted.
 func TestMovesUnderLoad(t *testing.T) {
-	t.Parallel()
 	for name, options := range map[string]func() peers.NetworkOptions{
 		"a good link": func() peers.NetworkOptions { return peers.NetworkOptions{} },
 		"a bad link": func() peers.NetworkOptions {
@@ -335,7 +333,6 @@ func TestMovesUnderLoad(t *testing.T) {
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			t.Parallel()
 			inBubble(t, options, func(t *testing.T, f *fleet) {
 				for _, name := range []string{"a", "b", "c"} {
 					f.start(name)

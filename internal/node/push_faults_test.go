@@ -86,6 +86,7 @@ func (c *pushCluster) cancel(local *client.LocalInvitation) {
 }
 
 func TestThrottledDeviceDelaysNoOther(t *testing.T) {
+	t.Parallel()
 	for _, app := range []string{pushmock.FCM, pushmock.Web} {
 		c := newPushCluster(t, session.Single)
 		alice := testnode.Dial(t, c.nodes[0], client.Options{User: "alice"})

@@ -143,6 +143,7 @@ func TestEachProviderRingsAndReportsTheMissedCall(t *testing.T) {
 }
 
 func TestBusyUserIsPushedOnlyForImportantCalls(t *testing.T) {
+	t.Parallel()
 	for _, policy := range []session.Policy{session.Single, session.Multi} {
 		c := newPushCluster(t, policy)
 		c.put("android", pushmock.FCM)

@@ -97,7 +97,6 @@ func (f *fleet) restartAll(names ...string) (longest time.Duration) {
 
 // TestBusyUsersSurviveARollingRestart: 3,000 users are busy, and a message between nodes takes 40 ms.
 func TestBusyUsersSurviveARollingRestart(t *testing.T) {
-	t.Parallel()
 	distant := func() peers.NetworkOptions {
 		return peers.NetworkOptions{Fault: func(string, string, []byte) peers.Fate {
 			return peers.Fate{Delay: 40 * time.Millisecond}
@@ -122,7 +121,6 @@ func TestBusyUsersSurviveARollingRestart(t *testing.T) {
 // TestFreedUsersStayFree: users are set free while a node that has them as busy is away for 10 s. In a cluster of two,
 // that node does not lose its quorum, so it comes back with its old state, like a process that was paused.
 func TestFreedUsersStayFree(t *testing.T) {
-	t.Parallel()
 	for _, names := range [][]string{{"a", "b"}, {"a", "b", "c"}, {"a", "b", "c", "d", "e"}} {
 		synctest.Test(t, func(t *testing.T) {
 			const users = 60
@@ -151,7 +149,6 @@ func TestFreedUsersStayFree(t *testing.T) {
 
 // TestBusyUsersSurviveScalingAndCrashes has a link that loses, doubles and reorders messages.
 func TestBusyUsersSurviveScalingAndCrashes(t *testing.T) {
-	t.Parallel()
 	bad := func() peers.NetworkOptions {
 		random := rand.New(rand.NewPCG(5, 5))
 		return peers.NetworkOptions{Fault: func(string, string, []byte) peers.Fate {
@@ -190,7 +187,6 @@ func TestBusyUsersSurviveScalingAndCrashes(t *testing.T) {
 // TestEventsSurviveARollingRestartOfTwo: while the back end is down, each node in turn is the only node, and holds all
 // outcomes.
 func TestEventsSurviveARollingRestartOfTwo(t *testing.T) {
-	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		f, b := newFleet(t, peers.NetworkOptions{}), &backEnd{}
 		f.events = b.config()
@@ -210,7 +206,6 @@ func TestEventsSurviveARollingRestartOfTwo(t *testing.T) {
 
 // TestQueuedEventsMoveInTime: a node stops with a backlog of events, and the other node is 200 ms away.
 func TestQueuedEventsMoveInTime(t *testing.T) {
-	t.Parallel()
 	distant := func() peers.NetworkOptions {
 		return peers.NetworkOptions{Fault: func(string, string, []byte) peers.Fate {
 			return peers.Fate{Delay: 200 * time.Millisecond}

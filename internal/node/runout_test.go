@@ -42,7 +42,6 @@ func (f *slowFleet) Dial(ctx context.Context, login invitation.Login, receiver c
 // TestRunOutWhileAway: invitations that expire while the devices of a lost node are disconnected end as expired on both
 // sides, even if messages between the remaining nodes are slow and reordered.
 func TestRunOutWhileAway(t *testing.T) {
-	t.Parallel()
 	for name, longest := range map[string]time.Duration{"quick": 2 * time.Millisecond, "slow": 1200 * time.Millisecond} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) { runOut(t, longest) })

@@ -25,7 +25,7 @@ import (
 type certFiles struct {
 	t         *testing.T
 	cert, key string
-	serial    int64
+	current   *x509.Certificate
 }
 
 func newCertFiles(t *testing.T) *certFiles {
@@ -43,6 +43,7 @@ func (f *certFiles) write(ends time.Duration) *x509.CertPool {
 	if err := c.Write(f.cert, f.key); err != nil {
 		f.t.Fatal(err)
 	}
+	f.current = c.TLS.Leaf
 	return c.Pool()
 }
 
@@ -140,7 +141,7 @@ func TestAPICertificate(t *testing.T) {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { _ = node.Shutdown(context.Background()) })
-	for want := int64(1); want <= 2; want++ {
+	for round := range 2 {
 		d := tls.Dialer{
 			Config: &tls.Config{InsecureSkipVerify: true, NextProtos: []string{"h2"}},
 		} //nolint:gosec // looks at the certificate only
@@ -150,8 +151,8 @@ func TestAPICertificate(t *testing.T) {
 		}
 		state := c.(*tls.Conn).ConnectionState()
 		c.Close()
-		if got := state.PeerCertificates[0].SerialNumber.Int64(); got != want || state.NegotiatedProtocol != "h2" {
-			t.Errorf("certificate %d is shown and %q spoken, want %d and h2", got, state.NegotiatedProtocol, want)
+		if current := state.PeerCertificates[0].Equal(files.current); !current || state.NegotiatedProtocol != "h2" {
+			t.Errorf("round %d: the certificate is current: %v; the protocol is %q", round, current, state.NegotiatedProtocol)
 		}
 		files.write(time.Hour)
 		if err := node.Reload(); err != nil {

@@ -3,7 +3,6 @@ package generator
 import (
 	"bytes"
 	"encoding/json"
-	"flag"
 	"maps"
 	"net/http"
 	"net/http/httptest"
@@ -12,15 +11,11 @@ import (
 	"runtime"
 	"strings"
 	"testing"
+
+	"github.com/ringfleet/ringfleet/internal/verify/testmain"
 )
 
-func TestMain(m *testing.M) {
-	flag.Parse()
-	if parallel := flag.Lookup("test.parallel"); parallel.Value.String() == parallel.DefValue {
-		_ = parallel.Value.Set("8") // the tests mostly wait for ringing calls
-	}
-	os.Exit(m.Run())
-}
+func TestMain(m *testing.M) { testmain.Run(m) }
 
 // TestSelfHosted makes calls of every scenario against a node of its own.
 func TestSelfHosted(t *testing.T) {

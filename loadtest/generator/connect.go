@@ -144,12 +144,16 @@ func (r *Run) connectOnSchedule(ctx context.Context, login func(int, time.Time))
 	logins.Wait()
 }
 
+// lastLogoutTimeout bounds a logout at the end of a run. A node may delay its answer for the grace if the user has
+// reconnected during an accept.
+const lastLogoutTimeout = 3 * time.Second
+
 // disconnect logs the users out. It only closes a user who is not connected, because the logout would wait for a node
 // that may be gone.
 func (r *Run) disconnect() {
 	r.forEachUser(context.Background(), func(i int) {
 		if u := r.users[i]; u.client.Connected() {
-			r.logout(u)
+			u.logout(lastLogoutTimeout)
 		} else {
 			u.close()
 		}

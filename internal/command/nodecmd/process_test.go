@@ -7,7 +7,6 @@ import (
 	"crypto/ed25519"
 	"crypto/rand"
 	"errors"
-	"flag"
 	"io"
 	"net"
 	"net/http"
@@ -24,6 +23,7 @@ import (
 	"github.com/golang-jwt/jwt/v5"
 
 	"github.com/ringfleet/ringfleet/client"
+	"github.com/ringfleet/ringfleet/internal/verify/testmain"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -34,11 +34,7 @@ func TestMain(m *testing.M) {
 	if os.Getenv(asNode) != "" {
 		Main("node")
 	}
-	flag.Parse()
-	if parallel := flag.Lookup("test.parallel"); parallel.Value.String() == parallel.DefValue {
-		_ = parallel.Value.Set("8") // the tests wait for processes and files most of the time
-	}
-	os.Exit(m.Run())
+	testmain.Run(m)
 }
 
 // process is the command in its own process.

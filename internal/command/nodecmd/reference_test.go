@@ -47,7 +47,7 @@ events-content          # a boolean without a value is true
 
 Times have a unit (~30s~, ~1m30s~). ~ringfleet config check~ lists each mistake and where it is.
 ~ringfleet config print~ shows each value in use and its source. Some settings also have
-[an old name](upgrading.md#new-names).
+[an old name](../upgrading.md#new-names).
 
 Write a list on one line, with commas. If a setting has two lines, the last line wins, and both the check and the log
 warn about it. Only ~webhook-url~ may be repeated.
@@ -79,7 +79,10 @@ func TestReference(t *testing.T) {
 	}
 	got, err := os.ReadFile(page)
 	if err != nil || !bytes.Equal(got, want.Bytes()) {
-		t.Errorf("docs/operators/reference.md is outdated (%v): go test ./internal/command/nodecmd -run Reference -update", err)
+		t.Errorf(
+			"docs/operators/reference.md is outdated (%v): go test ./internal/command/nodecmd -run Reference -update",
+			err,
+		)
 	}
 }
 

@@ -13,6 +13,7 @@ import (
 
 	"github.com/ringfleet/ringfleet"
 	"github.com/ringfleet/ringfleet/client"
+	"github.com/ringfleet/ringfleet/internal/verify/testmain"
 	"github.com/ringfleet/ringfleet/internal/verify/testnode"
 	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/invitation/session"
@@ -139,7 +140,7 @@ func liars(t *testing.T, seed uint64, policy session.Policy) {
 		Logger:  slog.New(slog.NewTextHandler(&errorLog, &slog.HandlerOptions{Level: slog.LevelError})),
 	})
 	known := &sharedIDs{}
-	lasts := 5 * time.Minute
+	lasts := testmain.Size(5 * time.Minute)
 	if testing.Short() { // it runs with the race detector
 		lasts = 30 * time.Second
 	}

@@ -138,6 +138,7 @@ var smallWorlds = []struct {
 
 // TestExplore visits every state of small worlds (make explore-smoke explores the larger ones, too).
 func TestExplore(t *testing.T) {
+	t.Parallel()
 	for _, w := range smallWorlds {
 		for _, f := range []fault{nothing, loss, double, three, callerLost, calleeLost, thirdLost, callerMoves, calleeMoves} {
 			is := func(o fault) bool { return o.name == f.name }

@@ -54,6 +54,7 @@ func everyLateLogin() (all []lateLogin) {
 // TestLateLoginAtAnyMoment: at each message of a call, the caller or the callee gives up a login, which arrives after
 // the next one.
 func TestLateLoginAtAnyMoment(t *testing.T) {
+	t.Parallel()
 	for _, way := range everyWay {
 		messages, _ := callWith(&way, nil, nil)
 		for at := 1; at <= messages; at++ {

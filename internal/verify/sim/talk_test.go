@@ -160,6 +160,7 @@ func takesAnyNumber(a *talker, t *invitation.Talk) bool {
 
 // TestCallMutants shows that worlds with calls detect the absence of each rule.
 func TestCallMutants(t *testing.T) {
+	t.Parallel()
 	const most = 3000 // seeds
 	for _, m := range talkMutants {
 		t.Run(m.without, func(t *testing.T) {

@@ -1,0 +1,9 @@
+package calllog_test
+
+import (
+	"testing"
+
+	"github.com/ringfleet/ringfleet/internal/verify/testmain"
+)
+
+func TestMain(m *testing.M) { testmain.Run(m) }

@@ -1,0 +1,9 @@
+package sim
+
+import (
+	"testing"
+
+	"github.com/ringfleet/ringfleet/internal/verify/testmain"
+)
+
+func TestMain(m *testing.M) { testmain.Run(m) }
