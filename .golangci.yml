@@ -162,6 +162,7 @@ linters:
             - unicode
             - unique
             - github.com/ringfleet/ringfleet/invitation
+            - github.com/ringfleet/ringfleet/internal/ratelimit
         everywhere:
           list-mode: lax
           files:

@@ -9,7 +9,6 @@ import (
 	"flag"
 	"fmt"
 	"io"
-	"log"
 	"net"
 	"net/http"
 	"os"
@@ -23,17 +22,23 @@ func main() {
 	address := flag.String("listen", "127.0.0.1:8000", "the address to listen on")
 	secretFile := flag.String("secret-file", "webhook-secret", "the node's --webhook-secret-file")
 	flag.Parse()
-	secrets, err := events.ReadSecrets(*secretFile)
+	fmt.Fprintln(os.Stderr, serve(*address, *secretFile))
+	os.Exit(1)
+}
+
+// serve returns only after an error.
+func serve(address, secretFile string) error {
+	secrets, err := events.ReadSecrets(secretFile)
 	if err != nil {
-		log.Fatal(err)
+		return err
 	}
-	listener, err := net.Listen("tcp", *address)
+	listener, err := net.Listen("tcp", address)
 	if err != nil {
-		log.Fatal(err)
+		return err
 	}
 	fmt.Printf("waiting for events at http://%s\n", listener.Addr())
 	server := &http.Server{Handler: receive(secrets, os.Stdout), ReadHeaderTimeout: 5 * time.Second}
-	log.Fatal(server.Serve(listener))
+	return server.Serve(listener)
 }
 
 func receive(secrets []events.Secret, out io.Writer) http.HandlerFunc {

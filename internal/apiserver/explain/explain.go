@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/messages/apipb"
 	"github.com/ringfleet/ringfleet/messages/clientpb"
 )
@@ -123,8 +124,11 @@ func ending(i *apipb.Invitation) string {
 		return text
 	}
 	outcome := strings.ToLower(strings.TrimPrefix(i.GetOutcome().String(), "OUTCOME_"))
-	if i.GetCalleeDevice() == "" {
+	switch invitation.Device(i.GetCalleeDevice()) {
+	case "":
 		return "It was " + outcome + "."
+	case invitation.Agent:
+		return "It was " + outcome + " by a back end, or through the link in a notification."
 	}
 	return "It was " + outcome + " on the device " + i.GetCalleeDevice() + "."
 }

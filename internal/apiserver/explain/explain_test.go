@@ -69,3 +69,16 @@ func TestFindingsSayWhetherAPushWouldBeSent(t *testing.T) {
 		}
 	}
 }
+
+func TestEndingNamesWhoAnswered(t *testing.T) {
+	for device, want := range map[string]string{
+		"":      "It was refused.",
+		"phone": "It was refused on the device phone.",
+		"api":   "It was refused by a back end, or through the link in a notification.",
+	} {
+		i := &apipb.Invitation{Stage: apipb.Stage_STAGE_ENDED, Outcome: apipb.Outcome_OUTCOME_REFUSED, CalleeDevice: device}
+		if got := explain.Report(i, nil).GetSteps()[1].GetText(); got != want {
+			t.Errorf("device %q: %s", device, got)
+		}
+	}
+}
