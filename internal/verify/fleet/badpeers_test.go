@@ -187,9 +187,10 @@ func (b *testCluster) knockAsStranger() {
 	for _, n := range b.Nodes() {
 		_, peer := n.Advertised()
 		conn, err := tls.Dial("tcp", peer, &tls.Config{
-			MinVersion:         tls.VersionTLS13,
-			Certificates:       []tls.Certificate{cert},
-			InsecureSkipVerify: true, //nolint:gosec // the stranger trusts anybody
+			MinVersion: tls.VersionTLS13,
+			// A client would not offer the certificate by itself, because the node does not ask for its authority.
+			GetClientCertificate: func(*tls.CertificateRequestInfo) (*tls.Certificate, error) { return &cert, nil },
+			InsecureSkipVerify:   true, //nolint:gosec // the stranger trusts anybody
 		})
 		if err != nil {
 			continue // refused, as it should be
