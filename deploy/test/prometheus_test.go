@@ -27,7 +27,8 @@ func start(t *testing.T, expression, name string, args ...string) []string {
 	cmd := exec.Command(name, args...)
 	cmd.Env = []string{"PATH=" + os.Getenv("PATH"), "HOME=" + t.TempDir()}
 	p := fleet.Run(t, cmd)
-	t.Cleanup(func() { // ringfleet --nodes stops its children only if it is not killed
+	// After a kill, the children of ringfleet --nodes would still be shutting down when the next test begins.
+	t.Cleanup(func() {
 		ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
 		defer cancel()
 		_, _ = p.Stop(ctx, osproc.Stop)

@@ -199,8 +199,6 @@ func (r *Run) comeLate(u *user) {
 	}
 }
 
-func (r *Run) logout(u *user) { u.logout(r.requestTimeout()) }
-
 // logout logs the user out, and closes its client when the node has answered or the timeout has passed.
 func (u *user) logout(timeout time.Duration) {
 	ctx, cancel := context.WithTimeout(context.Background(), timeout)

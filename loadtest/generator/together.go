@@ -160,6 +160,6 @@ func (r *Run) guest(
 func (r *Run) dismiss(u *user) {
 	r.judging.Go(func() {
 		u.unjudged.Wait()
-		r.logout(u)
+		u.logout(r.requestTimeout())
 	})
 }

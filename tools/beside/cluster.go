@@ -1,7 +1,6 @@
 package main
 
 import (
-	"bytes"
 	"context"
 	"encoding/json"
 	"fmt"
@@ -9,17 +8,18 @@ import (
 	"net/http"
 	"os"
 	"os/exec"
-	"sync"
+	"path/filepath"
 	"time"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/ringfleet/ringfleet/internal/verify/fleet"
 )
 
 // A cluster is the running nodes of one server. It may consist of a single node.
 type cluster struct {
 	places    []place
-	processes []*os.Process
-	running   sync.WaitGroup
+	processes []*fleet.Process
 	ctx       context.Context // ends when a process ends, at the latest
 	cancel    context.CancelCauseFunc
 }
@@ -43,13 +43,9 @@ func start(ctx context.Context, dir string, s server, nodes int, k kind) (*clust
 		}
 		c.launch(dir, path, args)
 	}
-	deadline := time.Now().Add(2 * patience)
-	for _, at := range c.places {
-		for c.ctx.Err() == nil && !s.ready(c.ctx, at, nodes) {
-			if time.Now().After(deadline) {
-				c.cancel(fmt.Errorf("the node at %s does not become ready", at.client))
-			}
-			time.Sleep(20 * time.Millisecond)
+	for i, p := range c.processes {
+		if err := c.await(p, s, c.places[i]); err != nil {
+			c.cancel(err)
 		}
 	}
 	if err := context.Cause(c.ctx); err != nil {
@@ -61,17 +57,31 @@ func start(ctx context.Context, dir string, s server, nodes int, k kind) (*clust
 
 // launch starts a process. It cancels c.ctx if the start fails, or when the process exits.
 func (c *cluster) launch(dir, path string, args []string) {
-	var output bytes.Buffer
 	cmd := exec.Command(path, args...)
-	cmd.Dir, cmd.Stdout, cmd.Stderr = dir, &output, &output
-	if err := cmd.Start(); err != nil {
+	cmd.Dir = dir
+	log := fleet.NewLog(filepath.Join(dir, fmt.Sprintf("node-%d.log", len(c.processes))))
+	_ = os.Remove(log.Path()) // an earlier cluster may have left it
+	p, err := fleet.Spawn(cmd, log, 0)
+	if err != nil {
 		c.cancel(err)
 		return
 	}
-	c.processes = append(c.processes, cmd.Process)
-	c.running.Go(func() {
-		_ = cmd.Wait() // ProcessState has the result
-		c.cancel(fmt.Errorf("a node has ended: %v\n%s", cmd.ProcessState, output.Bytes()))
+	c.processes = append(c.processes, p)
+	go func() {
+		<-p.Exited()
+		c.cancel(fmt.Errorf("a node has ended: %v\n%s", cmd.ProcessState, log))
+	}()
+}
+
+// await waits until the node at a place is ready.
+func (c *cluster) await(p *fleet.Process, s server, at place) error {
+	ctx, cancel := context.WithTimeout(c.ctx, 2*patience)
+	defer cancel()
+	return p.Until(ctx, func(ctx context.Context) error {
+		if !s.ready(ctx, at, len(c.places)) {
+			return fmt.Errorf("the node at %s is not ready", at.client)
+		}
+		return nil
 	})
 }
 
@@ -97,14 +107,13 @@ func (c *cluster) stop() {
 	for _, p := range c.processes {
 		_ = p.Kill() // fails if it has ended
 	}
-	c.running.Wait()
 }
 
 // cpu returns the CPU time that the nodes have used, from Linux's clock for each process (clock_getcpuclockid).
 func (c *cluster) cpu() (sum time.Duration, err error) {
 	for _, p := range c.processes {
 		var t unix.Timespec
-		if err := unix.ClockGettime(^int32(p.Pid)<<3|2, &t); err != nil {
+		if err := unix.ClockGettime(^int32(p.PID())<<3|2, &t); err != nil {
 			return 0, os.NewSyscallError("clock_gettime", err)
 		}
 		sum += time.Duration(t.Nano())

@@ -2,24 +2,19 @@ package textfile_test
 
 import (
 	"bytes"
-	"crypto/ecdsa"
-	"crypto/elliptic"
 	"crypto/rand"
-	"crypto/x509"
-	"crypto/x509/pkix"
 	"encoding/binary"
 	"encoding/pem"
 	"errors"
-	"math/big"
 	"os"
 	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
-	"time"
 	"unicode/utf16"
 
 	"github.com/ringfleet/ringfleet/internal/files/textfile"
+	"github.com/ringfleet/ringfleet/internal/verify/testcert"
 )
 
 // utf16Of returns text in UTF-16.
@@ -55,7 +50,7 @@ func TestDecode(t *testing.T) {
 }
 
 func TestWhatIsNoTextIsNamed(t *testing.T) {
-	cert, key := certificate(t)
+	cert, key := certificate()
 	for want, data := range map[string][]byte{
 		"UTF-32":          []byte("\xff\xfe\x00\x00a\x00\x00\x00"),
 		"damaged UTF-16":  []byte("\xff\xfea\x00b"),
@@ -169,7 +164,7 @@ func TestSecret(t *testing.T) {
 			t.Errorf("%q became %q and %q, %v", random, meant, exact, err)
 		}
 	}
-	cert, key := certificate(t)
+	cert, key := certificate()
 	for _, public := range [][]byte{
 		cert, key, pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: cert}),
 		pem.EncodeToMemory(&pem.Block{Type: "PUBLIC KEY", Bytes: cert}),
@@ -188,28 +183,15 @@ func TestSecret(t *testing.T) {
 }
 
 // certificate returns a certificate and its key, as DER.
-func certificate(t *testing.T) (cert, key []byte) {
-	t.Helper()
-	private, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
-	if err != nil {
-		t.Fatal(err)
-	}
-	template := &x509.Certificate{
-		SerialNumber: big.NewInt(1), Subject: pkix.Name{CommonName: "a"}, NotAfter: time.Now().Add(time.Hour),
-	}
-	if cert, err = x509.CreateCertificate(rand.Reader, template, template, &private.PublicKey, private); err != nil {
-		t.Fatal(err)
-	}
-	if key, err = x509.MarshalPKCS8PrivateKey(private); err != nil {
-		t.Fatal(err)
-	}
-	return cert, key
+func certificate() (cert, key []byte) {
+	c := testcert.New(testcert.Options{})
+	block, _ := pem.Decode(c.KeyPEM)
+	return c.TLS.Leaf.Raw, block.Bytes
 }
 
 func TestKeyPair(t *testing.T) {
-	der, keyDER := certificate(t)
-	cert := string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: der}))
-	key := string(pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: keyDER}))
+	c := testcert.New(testcert.Options{})
+	der, cert, key := c.TLS.Leaf.Raw, string(c.PEM), string(c.KeyPEM)
 	file := func(data []byte) string {
 		path := filepath.Join(t.TempDir(), "pem")
 		if err := os.WriteFile(path, data, 0o600); err != nil {
@@ -247,8 +229,7 @@ func TestKeyPair(t *testing.T) {
 
 // TestDamagedPEM: a block that package pem skips is an error that names its line, so that no key is missing unnoticed.
 func TestDamagedPEM(t *testing.T) {
-	der, _ := certificate(t)
-	block := string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: der}))
+	block := string(testcert.New(testcert.Options{}).PEM)
 	lines := strings.SplitAfter(block, "\n")
 	for name, damaged := range map[string]string{
 		"cut off":         strings.Join(lines[:3], ""),

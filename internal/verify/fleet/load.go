@@ -15,8 +15,9 @@ import (
 	"github.com/ringfleet/ringfleet/loadtest/figures"
 )
 
-// longestLoad is the longest time for which a [Load] waits for the generator.
-const longestLoad = 20 * time.Minute
+// LongestLoad is the longest time for which a [Load] waits for the generator. It is also the --duration of a run that
+// its test will stop.
+const LongestLoad = 20 * time.Minute
 
 // A Load is the load generator in a test. Its methods fail the test instead of returning an error.
 type Load struct {
@@ -54,7 +55,7 @@ func (l *Load) Phase(name string) {
 // AwaitCalls waits until the users have logged in and make calls.
 func (l *Load) AwaitCalls() {
 	l.t.Helper()
-	ctx, cancel := context.WithTimeout(context.Background(), longestLoad)
+	ctx, cancel := context.WithTimeout(context.Background(), LongestLoad)
 	defer cancel()
 	_, err := l.AwaitOutput(ctx, " calls ")
 	l.must(err)
@@ -83,7 +84,7 @@ func (l *Load) Finish() *Report {
 // Result waits until all calls have ended, and returns their figures.
 func (l *Load) Result() *Report {
 	l.t.Helper()
-	ctx, cancel := context.WithTimeout(context.Background(), longestLoad)
+	ctx, cancel := context.WithTimeout(context.Background(), LongestLoad)
 	defer cancel()
 	_, err := l.Wait(ctx) // the figures say more than the exit status
 	l.must(err)

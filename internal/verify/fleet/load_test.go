@@ -4,13 +4,9 @@ import (
 	"slices"
 	"strconv"
 	"testing"
-	"time"
 
 	"github.com/ringfleet/ringfleet/internal/verify/fleet"
 )
-
-// longest is the maximum duration of a run of the load generator.
-const longest = 20 * time.Minute
 
 // startLoad starts the load generator, with the nodes as targets.
 func startLoad(t testing.TB, nodes []*fleet.Node, args ...string) *fleet.Load {

@@ -24,7 +24,7 @@ func (b *testCluster) steady(full bool, calm time.Duration) *fleet.Load {
 func (b *testCluster) steadyWithin(full bool, calm, late time.Duration) *fleet.Load {
 	b.Helper()
 	l := startLoad(b.T, b.Nodes(), "--users", pick(full, "600", "150"), "--rate", pick(full, "200", "60"),
-		"--duration", longest.String(), "--allow-reconnects", "--takeover", late.String())
+		"--duration", fleet.LongestLoad.String(), "--allow-reconnects", "--takeover", late.String())
 	l.AwaitCalls()
 	l.Phase("calm")
 	l.Lasts(calm)

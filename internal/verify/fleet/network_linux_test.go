@@ -119,7 +119,7 @@ func buildForNetwork(t *testing.T) string {
 // runIsolated runs the test t in a new process with new namespaces, and returns its result in one line.
 func runIsolated(t *testing.T, programsDir string) string {
 	t.Helper()
-	ctx, cancel := context.WithTimeout(t.Context(), longest)
+	ctx, cancel := context.WithTimeout(t.Context(), fleet.LongestLoad)
 	defer cancel()
 	only := "^" + strings.ReplaceAll(t.Name(), "/", "$/^") + "$"
 	command := exec.CommandContext(ctx, isolate[0], slices.Concat(isolate[1:], []string{

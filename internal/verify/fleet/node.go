@@ -99,11 +99,16 @@ func (n *Node) PID() int {
 func (n *Node) Running() bool { return n.running() != nil }
 
 func (n *Node) running() *Process {
+	if p := n.Process(); p != nil && p.Running() {
+		return p
+	}
+	return nil
+}
+
+// Process returns the process of the node's last start, even if it has exited. It is nil if no process was started.
+func (n *Node) Process() *Process {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	if n.process == nil || !n.process.Running() {
-		return nil
-	}
 	return n.process
 }
 
@@ -208,19 +213,17 @@ func (n *Node) move() error {
 // AwaitReady waits until the node is ready. If it is not ready within Config.ReadyIn, or its process ends, the node is
 // killed, and the error has its last lines.
 func (n *Node) AwaitReady(ctx context.Context) error {
+	p := n.Process()
+	if p == nil {
+		return fmt.Errorf("fleet: %s does not run", n.name)
+	}
 	ctx, cancel := context.WithTimeout(ctx, n.fleet.config.ReadyIn)
 	defer cancel()
-	err := Until(ctx, func(ctx context.Context) error {
-		if !n.Running() {
-			return &finalError{errors.New("its process has ended")}
-		}
-		return n.Ready(ctx)
-	})
-	if err == nil {
-		return nil
+	if err := p.Until(ctx, n.Ready); err != nil {
+		_ = p.Kill() // the first error is more useful
+		return fmt.Errorf("start %s: %w", n.name, err)
 	}
-	_ = n.Kill() // the first error is more useful
-	return fmt.Errorf("fleet: start %s: %w; its last lines:\n%s", n.name, err, n.log.Tail(tailLines))
+	return nil
 }
 
 // signal sends a signal to the process, with a function of package osproc.

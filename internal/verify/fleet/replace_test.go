@@ -101,7 +101,7 @@ func TestReplaceCluster(t *testing.T) {
 	l := startLoad(t, nil, "--target", "ws://"+b.Addr().String(), "--users", pick(full, "600", "150"), "--rate",
 		pick(full, "200", "60"),
 		// The new cluster does not know the callees who are still connected to the old cluster.
-		"--duration", longest.String(), "--allow-reconnects", "--takeover", "5s",
+		"--duration", fleet.LongestLoad.String(), "--allow-reconnects", "--takeover", "5s",
 		// When all older nodes stop, they report the outcome twice for some calls that expire just then.
 		"--mix", "accept=50,refuse=15,cancel=10,cancel-before=5,race=10,late=2,offline=3")
 	l.AwaitCalls()

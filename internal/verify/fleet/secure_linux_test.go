@@ -1,11 +1,8 @@
 package fleet_test
 
 import (
-	"context"
 	"crypto"
-	"errors"
 	"path/filepath"
-	"strings"
 	"testing"
 
 	"github.com/ringfleet/ringfleet/internal/verify/fleet"
@@ -34,17 +31,9 @@ func serveTLS(t testing.TB, key crypto.Signer) []string {
 // secureURL returns the URL of a node with the flags of serveTLS.
 func secureURL(t testing.TB, n *fleet.Node) string {
 	t.Helper()
-	const before = "serves clients on "
-	var lines []string
-	err := fleet.Until(within(t, limit), func(context.Context) (err error) {
-		if lines, err = n.Log().Lines(before); err == nil && len(lines) == 0 {
-			err = errors.New("the node has not printed its URL")
-		}
-		return err
-	})
+	match, err := n.Process().AwaitOutput(within(t, limit), `serves clients on (\S+)\s`)
 	if err != nil {
 		t.Fatal(err)
 	}
-	_, rest, _ := strings.Cut(lines[0], before)
-	return strings.Fields(rest)[0]
+	return match[1]
 }

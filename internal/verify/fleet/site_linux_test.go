@@ -185,7 +185,7 @@ func (s *site) restartAll() (longestStop time.Duration) {
 func (s *site) calls(users, perSecond int, args ...string) *fleet.Load {
 	s.Helper()
 	all := []string{
-		"--users", strconv.Itoa(users), "--rate", strconv.Itoa(perSecond), "--duration", longest.String(),
+		"--users", strconv.Itoa(users), "--rate", strconv.Itoa(perSecond), "--duration", fleet.LongestLoad.String(),
 		"--mix", "accept=45,refuse=10,cancel=10,long-accept=25,long-refuse=5,long-cancel=5",
 		"--jwt-key-file", filepath.Join(s.dir, "token-secret"), "--takeover", "15s",
 		"--connect-rate", "50", "--ready-timeout", "30s", // TLS handshakes are slow on a busy machine

@@ -72,7 +72,7 @@ func get(ctx context.Context, url string) ([]byte, int, error) {
 	return text, answer.StatusCode, err
 }
 
-// get is the function get for a path of the operator address.
+// get requests a path at the node's operator address, and returns the body and the status code.
 func (n *Node) get(ctx context.Context, path string) ([]byte, int, error) {
 	text, code, err := get(ctx, n.AdminURL()+path)
 	if err != nil {

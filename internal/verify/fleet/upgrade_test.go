@@ -60,7 +60,7 @@ func testUpgradeAndBack(t *testing.T, commit string) {
 	}
 	// The long calls ring through a restart. No call has a short timer, which a busy machine would make late.
 	l := startLoad(t, u.Nodes(), "--users", pick(full, "600", "100"), "--rate", pick(full, "200", "30"),
-		"--duration", longest.String(), "--allow-reconnects", "--takeover", "5s", "--mix", mix)
+		"--duration", fleet.LongestLoad.String(), "--allow-reconnects", "--takeover", "5s", "--mix", mix)
 	l.AwaitCalls()
 	for _, to := range []struct{ name, binary string }{{"new", newer}, {"old", older}} {
 		for _, n := range u.Nodes() {

@@ -1,10 +1,6 @@
 package acme
 
 import (
-	"crypto/ed25519"
-	"crypto/rand"
-	"crypto/x509"
-	"encoding/pem"
 	"log/slog"
 	"net"
 	"os"
@@ -12,24 +8,15 @@ import (
 	"time"
 
 	"github.com/caddyserver/certmagic"
-)
 
-func newPair(t *testing.T, domain string) (cert, key []byte) {
-	t.Helper()
-	public, private, _ := ed25519.GenerateKey(nil)
-	leaf := &x509.Certificate{DNSNames: []string{domain}, NotBefore: time.Now(), NotAfter: time.Now().AddDate(0, 3, 0)}
-	der, err := x509.CreateCertificate(rand.Reader, leaf, leaf, public, private)
-	if err != nil {
-		t.Fatal(err)
-	}
-	key, _ = certmagic.PEMEncodePrivateKey(private)
-	return pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: der}), key
-}
+	"github.com/ringfleet/ringfleet/internal/verify/testcert"
+)
 
 func TestOnlyDamagedCertificatesAreSetAside(t *testing.T) {
 	const domain, directory = "calls.example", "https://127.0.0.1:1/dir"
-	cert, key := newPair(t, domain)
-	_, otherKey := newPair(t, domain)
+	options := testcert.Options{Names: []string{domain}, Expires: time.Now().AddDate(0, 3, 0)}
+	pair, otherKey := testcert.New(options), testcert.New(options).KeyPEM
+	cert, key := pair.PEM, pair.KeyPEM
 	issuer, names := (&certmagic.ACMEIssuer{CA: directory}).IssuerKey(), certmagic.StorageKeys
 	files := []string{names.SiteCert(issuer, domain), names.SitePrivateKey(issuer, domain), names.SiteMeta(issuer, domain)}
 	for name, contents := range map[string][][]byte{
