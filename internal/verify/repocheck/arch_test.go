@@ -406,7 +406,11 @@ var timeWords = []string{
 	"Duration", "Time", "Nanosecond", "Microsecond", "Millisecond", "Second", "Minute", "Hour", "ParseDuration",
 }
 
-// TestPure finds what an import list cannot show: reading the clock, starting a goroutine or using a channel.
+// limitWords are the names of package ratelimit that a pure package may use. Its other types have locks or atomics.
+var limitWords = []string{"Bucket", "Limit"}
+
+// TestPure finds what an import list cannot show: reading the clock, starting a goroutine, or using a channel or a
+// lock.
 func TestPure(t *testing.T) {
 	for _, f := range repository(t) {
 		if f.test || !matchesAny(pure, f.pkg()) {
@@ -421,6 +425,7 @@ func TestPure(t *testing.T) {
 func TestPureBites(t *testing.T) {
 	for _, body := range []string{
 		"_ = time.Now()", "go f()", "var c chan int", "select {}", "println()", "c <- 1", "<-c", "t := time.NewTimer",
+		"var k ratelimit.Keyed[string]", "var s ratelimit.Shared",
 	} {
 		f := parse(t, "invitation/x.go", "package p\nfunc f() {\n"+body+"\n}\n")
 		if len(impurities(f.ast)) == 0 {
@@ -451,6 +456,9 @@ func impurities(file *ast.File) []string {
 			}
 			if id, ok := n.X.(*ast.Ident); ok && id.Name == "fmt" && strings.HasPrefix(n.Sel.Name, "Print") {
 				found = append(found, "fmt."+n.Sel.Name)
+			}
+			if id, ok := n.X.(*ast.Ident); ok && id.Name == "ratelimit" && !slices.Contains(limitWords, n.Sel.Name) {
+				found = append(found, "ratelimit."+n.Sel.Name)
 			}
 		}
 		return true
