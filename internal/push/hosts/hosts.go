@@ -90,6 +90,8 @@ type Endpoint struct {
 func (l List) Check(endpoint string) (Endpoint, error) {
 	u, err := url.Parse(endpoint)
 	switch {
+	case endpoint == "":
+		return Endpoint{}, errors.New("the endpoint is missing")
 	case err != nil || !isHTTP(u):
 		return Endpoint{}, errors.New("the endpoint is not an https URL")
 	case u.User != nil || strings.Contains(endpoint, "#"):

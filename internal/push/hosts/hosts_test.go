@@ -17,6 +17,12 @@ func TestCheckNamesTheSetting(t *testing.T) {
 	}
 }
 
+func TestCheckNamesAMissingEndpoint(t *testing.T) {
+	if _, err := (List{}).Check(""); err == nil || err.Error() != "the endpoint is missing" {
+		t.Errorf("the error is %v", err)
+	}
+}
+
 func TestCheck(t *testing.T) {
 	const rejected, listed, unlisted, trusted = "rejected", "listed", "unlisted", "trusted"
 	for _, c := range []struct{ hosts, endpoint, want string }{
