@@ -15,7 +15,7 @@ import (
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
-var write = flag.Bool("write", false, "write the samples of docs/backends/events.md anew")
+var write = flag.Bool("write", false, "rewrite the samples in docs/backends/events.md")
 
 // samples are the events of one invitation.
 func samples() []*invitation.Event {
@@ -102,7 +102,7 @@ func TestDocument(t *testing.T) {
 			continue
 		}
 		if !*write {
-			t.Errorf("%s has another sample of %v: write it anew with -write", name, e.Kind)
+			t.Errorf("%s has another sample of %v: rewrite it with -write", name, e.Kind)
 			continue
 		}
 		block := regexp.MustCompile("(?s)" + regexp.QuoteMeta(marker) + "(\n```json\n.*?\n```\n)?")

@@ -13,7 +13,7 @@ import (
 )
 
 // A beacon is the logout of a page that has no connection any more (docs/clients/protocol.md, "Pages"). Firefox closes
-// a page's WebSockets before it is known whether the page will be left.
+// a page's WebSockets before the page knows whether the user is leaving it.
 const (
 	maxBeacon        = 64 << 10 // bytes; browsers send no more from a page that is left
 	maxBeaconReports = 64

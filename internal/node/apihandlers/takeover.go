@@ -13,7 +13,7 @@ import (
 )
 
 // The calls of an agent follow their user to the node that has the user in its part of the directory. That node logs in
-// the same device and resumes the session, as a phone does. See docs/contributors/adr/0014-backend-api.md.
+// the same device and resumes the session, like a phone that reconnects. See docs/contributors/adr/0014-backend-api.md.
 
 // Cluster is what agents need to know of the other nodes.
 type Cluster interface {

@@ -1,5 +1,5 @@
 /// All invitations of the device. It sends, reports and keeps what docs/clients/protocol.md demands, and leaves every
-/// decision about one invitation to its machine. What the node says is handled in Invitations+Frames.swift.
+/// decision about one invitation to its machine. Invitations+Frames.swift handles the node's frames.
 final class Invitations: SessionPart {
     /// Protects against a faulty node. The node enforces the limits of a user.
     static let maxLive = 10_000

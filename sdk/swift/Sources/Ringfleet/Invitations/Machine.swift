@@ -174,7 +174,7 @@ struct Machine: Equatable {
         apply(Update(id: id, phase: .canceled, reason: reason, isSettled: true))
     }
 
-    // MARK: What the node says
+    // MARK: Messages from the node
 
     /// The node has answered a request about the invitation with an error.
     mutating func rejected(_ error: RingfleetError.Code) -> Output {
