@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -29,7 +30,9 @@ type pocket struct {
 
 // Dial implements client.Carrier.
 func (p *pocket) Dial(ctx context.Context, login invitation.Login, receiver client.Receiver) (client.Link, error) {
+	p.mu.Lock()
 	p.receive = receiver.Receive
+	p.mu.Unlock()
 	return p.Carrier.Dial(ctx, login, pocketReceiver{receiver, p})
 }
 
@@ -63,10 +66,10 @@ func (p *pocket) wake() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	for len(p.unread) > 0 {
-		down := p.unread[0]
+		down, receive := p.unread[0], p.receive
 		p.unread = p.unread[1:]
 		p.mu.Unlock()
-		p.receive(down)
+		receive(down)
 		p.mu.Lock()
 	}
 	p.suspended = false
@@ -122,6 +125,80 @@ func TestSuspendedCalleeIsWoken(t *testing.T) {
 		time.Sleep(time.Minute)
 		if got := b.kinds(); got != "sent callee_offline ringing close ended" {
 			t.Errorf("told is %q", got)
+		}
+	})
+}
+
+// TestNotificationIsClosed: a back end that sends its own pushes takes only callee_offline and close. The callee has no
+// connection, so the back end receives both, whether the phone wakes and accepts or the caller cancels.
+func TestNotificationIsClosed(t *testing.T) {
+	for reason, device := range map[string]string{"ANSWERED_ELSEWHERE": "phone", "CALLER_CANCELED": ""} {
+		t.Run(reason, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				push, kinds := &backEnd{}, []invitation.EventKind{invitation.EventCalleeOffline, invitation.EventClose}
+				sinks := []events.SinkConfig{{Name: "push", Sink: push, Kinds: kinds}}
+				node := start(t, ringfleet.Config{Events: events.Config{Sinks: sinks}})
+				call := dial(t, node, client.Options{User: "alice"}).NewLocalInvitation("bob")
+				if err := call.Send(t.Context()); err != nil {
+					t.Fatal(err)
+				}
+				time.Sleep(5 * time.Second)
+				if device != "" {
+					dial(t, node, client.Options{User: "bob", Device: "phone", OnRemoteInvitation: func(r *client.RemoteInvitation) {
+						_ = r.Accept(context.Background(), "")
+					}})
+				} else if err := call.Cancel(t.Context()); err != nil {
+					t.Fatal(err)
+				}
+				time.Sleep(time.Second)
+				if got := push.kinds(); got != "callee_offline close" {
+					t.Fatalf("the back end has received %q", got)
+				}
+				d := push.last(t, invitation.EventClose).Data
+				if d.Invitation != call.ID().String() || d.Reason != reason || d.CalleeDevice != device {
+					t.Errorf("the close event is %+v", d)
+				}
+			})
+		})
+	}
+}
+
+// TestBothPhonesAreWoken: both phones are suspended during one call. After its push, each app reads the buffered
+// messages and reconnects. The callee's phone rings only once, and the call is accepted.
+func TestBothPhonesAreWoken(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		b := &backEnd{}
+		node := start(t, ringfleet.Config{Events: b.config()})
+		callerPhone, calleePhone := &pocket{Carrier: node}, &pocket{Carrier: node}
+		var rings atomic.Int32
+		alice := dial(t, callerPhone, client.Options{User: "alice"})
+		bob := dial(t, calleePhone, client.Options{User: "bob", OnRemoteInvitation: func(r *client.RemoteInvitation) {
+			rings.Add(1)
+			_ = r.Accept(context.Background(), "woke up")
+		}})
+		calleePhone.suspend()
+		call := alice.NewLocalInvitation("bob")
+		if err := call.Send(t.Context()); err != nil {
+			t.Fatal(err)
+		}
+		callerPhone.suspend()
+
+		time.Sleep(2 * time.Second)
+		b.last(t, invitation.EventCalleeOffline)
+		calleePhone.wake()
+		bob.Reconnect()
+
+		time.Sleep(2 * time.Second)
+		b.last(t, invitation.EventCallerOffline)
+		callerPhone.wake()
+		alice.Reconnect()
+
+		if err := call.Wait(t.Context()); err != nil || call.State() != invitation.LocalAcceptedByRemote {
+			t.Errorf("the call is %v, %v", call.State(), err)
+		}
+		time.Sleep(time.Minute)
+		if n := rings.Load(); n != 1 {
+			t.Errorf("the callee's phone rang %d times", n)
 		}
 	})
 }
