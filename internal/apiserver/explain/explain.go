@@ -72,15 +72,20 @@ func Report(i *apipb.Invitation, pushes []*apipb.PushRecord) *apipb.CallReport {
 		between = append(between, &apipb.CallStep{TimeMs: i.GetEndedTimeMs(), Text: ending(i)})
 	}
 	slices.SortStableFunc(between, func(a, b *apipb.CallStep) int { return cmp.Compare(a.GetTimeMs(), b.GetTimeMs()) })
-	sent := &apipb.CallStep{
-		TimeMs: i.GetSentTimeMs(),
-		Text:   fmt.Sprintf("%s called %s from the device %s.", i.GetCaller(), i.GetCallee(), i.GetCallerDevice()),
-	}
+	sent := &apipb.CallStep{TimeMs: i.GetSentTimeMs(), Text: beginning(i)}
 	return &apipb.CallReport{
 		Invitation: i,
 		Summary:    summary(i, pushes),
 		Steps:      append([]*apipb.CallStep{sent}, between...),
 	}
+}
+
+// beginning says who has sent an invitation.
+func beginning(i *apipb.Invitation) string {
+	if invitation.Device(i.GetCallerDevice()) == invitation.Agent {
+		return fmt.Sprintf("%s called %s through a back end.", i.GetCaller(), i.GetCallee())
+	}
+	return fmt.Sprintf("%s called %s from the device %s.", i.GetCaller(), i.GetCallee(), i.GetCallerDevice())
 }
 
 // Push describes one attempt to send a push, or the reason why there was none.

@@ -70,6 +70,18 @@ func TestFindingsSayWhetherAPushWouldBeSent(t *testing.T) {
 	}
 }
 
+func TestBeginningNamesWhoCalled(t *testing.T) {
+	for device, want := range map[string]string{
+		"phone": "alice called bob from the device phone.",
+		"api":   "alice called bob through a back end.",
+	} {
+		i := &apipb.Invitation{Caller: "alice", Callee: "bob", CallerDevice: device}
+		if got := explain.Report(i, nil).GetSteps()[0].GetText(); got != want {
+			t.Errorf("device %q: %s", device, got)
+		}
+	}
+}
+
 func TestEndingNamesWhoAnswered(t *testing.T) {
 	for device, want := range map[string]string{
 		"":      "It was refused.",
