@@ -144,8 +144,8 @@ func (r *Run) connectOnSchedule(ctx context.Context, login func(int, time.Time))
 	logins.Wait()
 }
 
-// lastLogoutTimeout bounds a logout at the end of a run. A node delays its answer for the grace if the user has
-// reconnected after an accept and the caller has logged out; see "Logging out" in docs/clients/protocol.md.
+// lastLogoutTimeout bounds a logout at the end of a run. After an accept, a node can delay its answer for the
+// grace; see "Logging out" in docs/clients/protocol.md.
 const lastLogoutTimeout = 3 * time.Second
 
 // disconnect logs the users out. It only closes a user who is not connected, because the logout would wait for a node
