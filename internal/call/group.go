@@ -27,6 +27,9 @@ type group struct {
 
 	shown *invitation.Roster // in the device's last view
 	hears []invitation.User  // as in the device's last report
+	// expired is the roster in the device's ticket if the signature is valid but the time is not. It proves no seat, and is
+	// kept until a member does; see recoverSeat.
+	expired *ticket.Group
 
 	notifiedAt Time // when the other homes were last told of the hold or the media
 	notifyAt   Time // when they are told of a further change; 0: there is none

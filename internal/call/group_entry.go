@@ -146,7 +146,11 @@ func (l *leg) enterByInvitation(s *Step) {
 // enterByTicket gives a new leg the seat that its ticket proves.
 func (l *leg) enterByTicket(s *Step, text string) {
 	t, age := l.openTicket(s, text)
-	if t == nil || t.Group == nil || age > s.Config.MaxAbsence+ticketMargin || !t.Arrived && age > ticketMargin {
+	if t == nil || t.Group == nil {
+		return
+	}
+	if age < -ticketMargin || age > s.Config.MaxAbsence+ticketMargin || !t.Arrived && age > ticketMargin {
+		l.group.expired = t.Group
 		return
 	}
 	own := t.Group.Members[0]
@@ -220,7 +224,24 @@ func (l *leg) recoverSeat(s *Step, mine *ticket.Member, e *Envelope) {
 	l.own.Stay, l.own.Rank, l.own.Comebacks = mine.Stay, mine.Rank, mine.Comebacks
 	l.trust.proof, l.group.arrived = matched, true
 	l.enter(s, &e.Sync.Group.Group)
+	l.learnFromExpired(s)
 	l.receiveMember(s, e)
+}
+
+// learnFromExpired applies the later legs that an expired ticket knows. The member who has vouched for this seat may
+// have a leg that was replaced while its device was offline. This device has given up the messages of that leg, so the
+// two could never talk again.
+func (l *leg) learnFromExpired(s *Step) {
+	known := l.group.expired
+	if l.group.expired = nil; known == nil || !l.group.Same(&known.Charter) {
+		return
+	}
+	for i := range known.Members {
+		m := &known.Members[i]
+		if p := l.member(m.User); p != nil && p.seated() && p.supersededBy(m) {
+			l.learnMember(s, m)
+		}
+	}
 }
 
 // advanceRinging handles a leg whose device has not answered. No other home knows of it.

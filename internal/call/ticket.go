@@ -63,13 +63,14 @@ func (l *leg) ticket(s *Step) string {
 	return s.Config.Keys.Seal(l.holder(), &t)
 }
 
-// openTicket returns the content and the age of a ticket; nil if it is not this leg's, or is from the future.
+// openTicket returns the content and the age of a ticket; nil if it is not this leg's. The age is negative if the clock
+// of the issuing node was ahead.
 func (l *leg) openTicket(s *Step, text string) (*ticket.Ticket, time.Duration) {
 	if s.Config.Keys == nil {
 		return nil, 0
 	}
 	t := s.Config.Keys.Open(l.holder(), text)
-	if t == nil || t.IssuedAt > s.WallClock+uint64(ticketMargin.Milliseconds()) {
+	if t == nil {
 		return nil, 0
 	}
 	return t, time.Duration(int64(s.WallClock)-int64(t.IssuedAt)) * time.Millisecond
@@ -79,7 +80,7 @@ func (l *leg) openTicket(s *Step, text string) (*ticket.Ticket, time.Duration) {
 // cannot keep a call alive alone by having its ticket renewed.
 func (l *leg) redeem(s *Step, text string) {
 	t, age := l.openTicket(s, text)
-	if t == nil || t.Group != nil || t.Others[0].User != l.partner().user ||
+	if t == nil || age < -ticketMargin || t.Group != nil || t.Others[0].User != l.partner().user ||
 		age+t.Others[0].Talk-t.Others[0].Held > s.Config.MaxAbsence+ticketMargin {
 		return
 	}

@@ -47,6 +47,40 @@ type stay struct {
 	stay uint64
 }
 
+// TestGroupsOfRareSeeds runs worlds that only the nightly run would reach.
+func TestGroupsOfRareSeeds(t *testing.T) {
+	for name, seed := range map[string]uint64{
+		"a replaced leg vouches for a member whose ticket has expired": 4012,
+		"a user joins and accepts an invitation at the same time":      4164,
+	} {
+		t.Run(name, func(t *testing.T) { newParty(t, seed).run() })
+	}
+}
+
+// TestGroupsWithSkewedClocks: a user who has left can be added again, although the new node's clock is behind.
+func TestGroupsWithSkewedClocks(t *testing.T) {
+	for seed := range uint64(10) {
+		p := newParty(t, seed)
+		p.skew, p.liar = 5*time.Hour, ""
+		p.begin()
+		for i, n := range p.nodes {
+			n.skew = time.Duration(i) * time.Hour
+		}
+		for range 4 {
+			all := p.talkers()
+			last := all[len(all)-1]
+			p.leaves(last.User)
+			last.leave()
+			p.judgeRound()
+			last.disconnect(0) // the app connects to a random node
+			p.wait(5 * time.Second)
+			p.in[last.User] = true
+			all[0].add(last.User)
+			p.judgeRound()
+		}
+	}
+}
+
 func TestGroups(t *testing.T) {
 	for seed := *from; seed < *from+*groupWorlds; seed++ {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) { newParty(t, seed).run() })

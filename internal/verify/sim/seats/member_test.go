@@ -211,6 +211,9 @@ func (m *member) handle(e *side.Event) {
 		e.Leg.Read(e.Text)
 	}
 	if e.Leg != m.leg {
+		if e.Kind == side.Joined { // the app has accepted an invitation while it waited for the join
+			m.w.after(0, func() { m.step(func(s *side.Step) { e.Leg.HangUp(s, "") }) })
+		}
 		return
 	}
 	switch e.Kind {

@@ -77,7 +77,7 @@ var mutants = []struct{ rule, file, old, new string }{
 	},
 	{
 		"a ticket allows for skew", "ticket.go",
-		`+uint64(ticketMargin.Milliseconds())`, ``,
+		`age < -ticketMargin`, `age < 0`,
 	},
 	{
 		"a ticket is renewed", "ticket.go",
@@ -198,6 +198,10 @@ var mutants = []struct{ rule, file, old, new string }{
 	{
 		"a later stay has a higher number", "group_entry.go",
 		`max(stay, known.Members[i].Stay+1)`, `max(stay, uint64(i))`,
+	},
+	{
+		"an expired ticket still shows that a leg was replaced", "group_entry.go",
+		`l.learnFromExpired(s)`, ``,
 	},
 	{
 		"members vouch for a leg without a ticket", "group_entry.go",
