@@ -27,8 +27,8 @@ type group struct {
 
 	shown *invitation.Roster // in the device's last view
 	hears []invitation.User  // as in the device's last report
-	// expired is the roster in the device's ticket if the signature is valid but the time is not. It proves no seat, and is
-	// kept until a member does; see recoverSeat.
+	// expired is the roster in the device's ticket if that ticket has expired. It proves no seat, and is kept until a
+	// member confirms the seat; see learnFromExpired.
 	expired *ticket.Group
 
 	notifiedAt Time // when the other homes were last told of the hold or the media

@@ -149,7 +149,7 @@ func (l *leg) enterByTicket(s *Step, text string) {
 	if t == nil || t.Group == nil {
 		return
 	}
-	if age < -ticketMargin || age > s.Config.MaxAbsence+ticketMargin || !t.Arrived && age > ticketMargin {
+	if age > s.Config.MaxAbsence+ticketMargin || !t.Arrived && age > ticketMargin {
 		l.group.expired = t.Group
 		return
 	}
@@ -228,20 +228,15 @@ func (l *leg) recoverSeat(s *Step, mine *ticket.Member, e *Envelope) {
 	l.receiveMember(s, e)
 }
 
-// learnFromExpired applies the later legs that an expired ticket knows. The member who has vouched for this seat may
-// have a leg that was replaced while its device was offline. This device has given up the messages of that leg, so the
-// two could never talk again.
+// learnFromExpired merges the roster of an expired ticket, after a member has confirmed this leg's seat. That member
+// may have been replaced or removed while it was offline, and only the ticket still knows that. This leg's device has
+// then given up that member's messages, so the two could never talk again. An old roster does no harm, because newer
+// entries win.
 func (l *leg) learnFromExpired(s *Step) {
-	known := l.group.expired
-	if l.group.expired = nil; known == nil || !l.group.Same(&known.Charter) {
-		return
+	if known := l.group.expired; known != nil && l.group.Same(&known.Charter) {
+		l.learn(s, known)
 	}
-	for i := range known.Members {
-		m := &known.Members[i]
-		if p := l.member(m.User); p != nil && p.seated() && p.supersededBy(m) {
-			l.learnMember(s, m)
-		}
-	}
+	l.group.expired = nil
 }
 
 // advanceRinging handles a leg whose device has not answered. No other home knows of it.

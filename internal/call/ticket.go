@@ -1,6 +1,7 @@
 package call
 
 import (
+	"math"
 	"time"
 
 	"github.com/ringfleet/ringfleet/internal/call/ticket"
@@ -63,8 +64,8 @@ func (l *leg) ticket(s *Step) string {
 	return s.Config.Keys.Seal(l.holder(), &t)
 }
 
-// openTicket returns the content and the age of a ticket; nil if it is not this leg's. The age is negative if the clock
-// of the issuing node was ahead.
+// openTicket returns the content and the age of a ticket; nil if it is not this leg's. A ticket from the future gets an
+// age at which it has expired.
 func (l *leg) openTicket(s *Step, text string) (*ticket.Ticket, time.Duration) {
 	if s.Config.Keys == nil {
 		return nil, 0
@@ -73,14 +74,18 @@ func (l *leg) openTicket(s *Step, text string) (*ticket.Ticket, time.Duration) {
 	if t == nil {
 		return nil, 0
 	}
-	return t, time.Duration(int64(s.WallClock)-int64(t.IssuedAt)) * time.Millisecond
+	age := time.Duration(int64(s.WallClock)-int64(t.IssuedAt)) * time.Millisecond
+	if age < -ticketMargin {
+		age = math.MaxInt64 / 2 // half, so that callers can add to it
+	}
+	return t, age
 }
 
 // redeem applies a valid ticket to a new leg. A ticket's life counts from the last sign of the other side, so a device
 // cannot keep a call alive alone by having its ticket renewed.
 func (l *leg) redeem(s *Step, text string) {
 	t, age := l.openTicket(s, text)
-	if t == nil || age < -ticketMargin || t.Group != nil || t.Others[0].User != l.partner().user ||
+	if t == nil || t.Group != nil || t.Others[0].User != l.partner().user ||
 		age+t.Others[0].Talk-t.Others[0].Held > s.Config.MaxAbsence+ticketMargin {
 		return
 	}

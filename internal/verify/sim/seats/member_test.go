@@ -23,6 +23,9 @@ type member struct {
 	// it has that user's offer.
 	links, offers map[invitation.User]uint32
 	got           map[invitation.User]string // the last text of each user
+
+	joinLeg   *side.Leg // of its last join
+	joinLegID uint32
 }
 
 // line is an invitation, with its leg until it has ended. An add has no leg.
@@ -197,6 +200,7 @@ func (m *member) joinCall(c *invitation.OngoingCall) {
 		m.w.log("%v joins", m.Device)
 		id := m.newLegID()
 		m.use(m.machine.NewLeg(id, c.Side, c.Peer), id)
+		m.joinLeg, m.joinLegID = m.leg, id
 		m.step(func(s *side.Step) {
 			m.leg.SetRoster(s, c.Roster)
 			m.leg.Join(s, c.ID, c.LegID, true)
@@ -210,10 +214,13 @@ func (m *member) handle(e *side.Event) {
 		m.w.require(strings.HasPrefix(e.Text, string(e.User)), "%v gets %q from %s", m.Device, e.Text, e.User)
 		e.Leg.Read(e.Text)
 	}
+	if e.Kind == side.Joined && e.Leg != m.leg && e.Leg == m.joinLeg {
+		// The app has accepted an invitation while it waited for the join. Like the Go SDK, it keeps the joined call.
+		m.w.log("%v leaves the accepted call for the joined call", m.Device)
+		m.leave()
+		m.use(m.joinLeg, m.joinLegID)
+	}
 	if e.Leg != m.leg {
-		if e.Kind == side.Joined { // the app has accepted an invitation while it waited for the join
-			m.w.after(0, func() { m.step(func(s *side.Step) { e.Leg.HangUp(s, "") }) })
-		}
 		return
 	}
 	switch e.Kind {
