@@ -200,7 +200,7 @@ fuzz-smoke: ## Run every fuzz target for FUZZTIME, a number of inputs (20000x) o
 	scripts/fuzz-smoke $(FUZZTIME)
 
 .PHONY: fuzz
-fuzz: ## Run every fuzz target for 75 s, or FUZZTIME (20 minutes)
+fuzz: ## Run every fuzz target for 75 s, or FUZZTIME (half an hour)
 	scripts/fuzz-smoke $(if $(filter file,$(origin FUZZTIME)),75s,$(FUZZTIME))
 
 .PHONY: explore-smoke
