@@ -1,7 +1,6 @@
 package call
 
 import (
-	"math"
 	"time"
 
 	"github.com/ringfleet/ringfleet/internal/call/ticket"
@@ -76,7 +75,7 @@ func (l *leg) openTicket(s *Step, text string) (*ticket.Ticket, time.Duration) {
 	}
 	age := time.Duration(int64(s.WallClock)-int64(t.IssuedAt)) * time.Millisecond
 	if age < -ticketMargin {
-		age = math.MaxInt64 / 2 // half, so that callers can add to it
+		age = 1 << 62 // half of the largest duration, so that callers can add to it
 	}
 	return t, age
 }
