@@ -211,8 +211,8 @@ func (u *upgrade) checkBusy(n *fleet.Node) error {
 		call := from.NewLocalInvitation(user)
 		err := errors.Join(call.SetTimers(invitation.Timers{NoResponse: time.Second}), call.Send(ctx), call.Wait(ctx))
 		if call.Reason() != invitation.CalleeBusy || call.Response() != "away: "+string(user) {
-			errs = append(errs, fmt.Errorf("%s is not busy: a call ends as %v with %q (error: %w)",
-				user, call.State(), call.Response(), err))
+			errs = append(errs, fmt.Errorf("%s is not busy: a call ends as %v with %q",
+				user, call.State(), call.Response()), err)
 		}
 	}
 	return errors.Join(errs...)
