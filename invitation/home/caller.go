@@ -222,12 +222,12 @@ func (v *Invitation) awaitInvite(s *Step) {
 
 // rejectSend rejects the send because the callee has too many incoming invitations.
 func (v *Invitation) rejectSend(s *Step) {
-	for i, request := range v.exchange.requests {
-		if request == invitation.NoRequest {
+	for _, r := range v.exchange.requests {
+		if !r.pending {
 			continue
 		}
 		s.toDevice(v.connection(), &invitation.Down{Answer: &invitation.Answer{
-			Request: request, RequestID: v.exchange.requestIDs[i], ID: v.id,
+			Request: r.kind, RequestID: r.id, ID: v.id,
 			Error: invitation.LimitExceeded, Refusal: &invitation.Refusal{Cause: invitation.IncomingLimit},
 		}})
 	}

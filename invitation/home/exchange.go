@@ -14,14 +14,20 @@ type exchange struct {
 
 	askedConfirm bool // the caller's device was asked for a confirm that it had not reported
 
-	// requests are answered later, with the ids in requestIDs. A free slot is NoRequest. Three slots are enough, because
-	// each side has only three kinds of request.
-	requests   [3]invitation.Request
-	requestIDs [3]uint64
+	// requests has the last request of each kind. Three slots are enough, because each side has only three kinds.
+	requests [3]requestSlot
 
 	// firstID is the id of the accept, refuse or cancel that took effect. A repetition of that request gets the same
 	// answer, and any other request gets an error. It is 0 if there was none, or if another home received it.
 	firstID uint64
+}
+
+// requestSlot is a request that is not answered at once. The zero value is a free slot.
+type requestSlot struct {
+	id       uint64 // 0 marks a request of the API
+	kind     invitation.Request
+	pending  bool // it waits for an answer
+	answered bool // it was answered before, so if it is pending, the device has repeated it
 }
 
 // digest has the fields of a notice whose changes must be sent to the device. It omits the remaining time.
@@ -60,12 +66,11 @@ func (e *exchange) notified() bool { return e.last.valid }
 
 // addPending adds a request that is answered later.
 func (e *exchange) addPending(c *invitation.Call) {
-	i := slices.Index(e.requests[:], c.Request)
-	if i < 0 {
-		i = slices.Index(e.requests[:], invitation.NoRequest)
-	}
-	e.requests[i] = c.Request
-	e.requestIDs[i] = c.RequestID
+	i := slices.IndexFunc(e.requests[:], func(r requestSlot) bool {
+		return r.kind == c.Request || r.kind == invitation.NoRequest
+	})
+	r := &e.requests[i]
+	*r = requestSlot{id: c.RequestID, kind: c.Request, pending: true, answered: r.answered && r.id == c.RequestID}
 }
 
 // isRepeat reports whether a request repeats the one that took effect.
@@ -78,19 +83,21 @@ func (e *exchange) isRepeat(c *invitation.Call) bool {
 func (e *exchange) answer(
 	s *Step, conn uint64, n *invitation.Notice, judge func(invitation.Request) (invitation.CallError, bool),
 ) {
-	for i, request := range e.requests {
-		if request == invitation.NoRequest {
+	for i := range e.requests {
+		r := &e.requests[i]
+		if !r.pending {
 			continue
 		}
-		err, judged := judge(request)
+		err, judged := judge(r.kind)
 		if !judged {
 			continue
 		}
-		s.answer(conn, &invitation.Answer{Request: request, RequestID: e.requestIDs[i], Error: err, ID: n.ID}, n)
-		if e.requestIDs[i] != 0 { // id 0 marks a request of the API; the device still gets a notice
+		s.answer(conn, &invitation.Answer{Request: r.kind, RequestID: r.id, Error: err, ID: n.ID}, n)
+		// A device ignores a second answer, and the answer to a request of the API. It then still needs the notice.
+		if r.id != 0 && !r.answered {
 			e.last = digestOf(n)
 		}
-		e.requests[i] = invitation.NoRequest
+		r.pending, r.answered = false, true
 	}
 }
 

@@ -78,9 +78,18 @@ func (c *incoming) remoteState() invitation.RemoteState {
 }
 
 // notice returns the current state for the device. c.facts.Invite must be set.
+//
+// A device keeps the first failure, cancel or refusal that it receives. So once this connection has carried one, the
+// notice repeats it, even if the facts change before the device's report arrives. They do that, for example, if the
+// caller's confirm was on its way when the accept window closed.
 func (c *incoming) notice(now Time) invitation.Notice {
 	n := c.facts.Notice(c.state, invitation.Callee, c.home.device.Name, now)
 	n.Interrupts = n.Interrupts || c.callsBack
+	sent := &c.exchange.last
+	accepted := sent.remote == invitation.RemoteAccepted || c.recipient().End == invitation.RemoteAccepted
+	if sent.remote.Terminal() && !accepted {
+		n.Remote, n.Code, n.Reason, n.Remaining = sent.remote, sent.code, sent.reason, 0
+	}
 	return n
 }
 

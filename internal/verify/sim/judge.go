@@ -23,6 +23,7 @@ const (
 	Late       Kind = "P2: told too late, or never"
 	Order      Kind = "P3: events out of order"
 	Again      Kind = "a phone is sent an invitation that has ended there, which it ignores"
+	TwoEndings Kind = "a phone is sent a second outcome on one connection, which it ignores"
 	Ghost      Kind = "P4: rang after the end"
 	Overslept  Kind = "P4: rang after the end because a device had slept"
 	NotRung    Kind = "online and not rung"
@@ -247,6 +248,23 @@ func (w *World) judgeNotice(p *handset, n *invitation.Notice) {
 	for _, c := range w.calls {
 		if c.id == n.ID && c.endedAt[p] != 0 {
 			w.failFor(c, p, Again, "%s/%s: %s", p.User, p.Device, shortID(c.id))
+		}
+	}
+}
+
+// judgeEnding finds an outcome that contradicts an earlier one on the same connection. n may be nil. A phone that has
+// slept may have ended the invitation by itself, and a node may give up on a phone that it has told "accepted".
+func (w *World) judgeEnding(p *handset, n *invitation.Notice) {
+	if n == nil || !n.Remote.Terminal() || n.Reason == invitation.OutcomeForgotten || p.slept != 0 {
+		return
+	}
+	l := p.Line(n.ID, invitation.Callee)
+	if l == nil || l.Remote.State() == n.Remote || l.Remote.State() == invitation.RemoteAccepted {
+		return
+	}
+	for _, c := range w.calls {
+		if c.id == n.ID && c.endedAt[p] > p.since {
+			w.failFor(c, p, TwoEndings, "%s/%s: %s: %v after %v", p.User, p.Device, shortID(c.id), n.Remote, l.Remote.State())
 		}
 	}
 }

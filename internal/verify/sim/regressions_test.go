@@ -9,6 +9,7 @@ import (
 	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/invitation/device"
 	"github.com/ringfleet/ringfleet/invitation/facts"
+	"github.com/ringfleet/ringfleet/invitation/home"
 )
 
 // TestCausesArePublished: a cause excuses a failure only if users can read of it.
@@ -107,4 +108,62 @@ func TestWorldsThatShowedBugs(t *testing.T) {
 			t.Errorf("%s: %+v", symptom, r.Failure)
 		}
 	}
+}
+
+// Alice's confirm reaches her node just after the accept window has closed, so bob's home gets the failure and then the
+// confirm. Bob's phone keeps the failure, and must not be sent "accepted" while its report is on the way.
+func TestLateConfirmDoesNotRevokeAFailure(t *testing.T) {
+	crossed := false
+	watch := Mutant{Message: func(_ *node, m *facts.Message) bool {
+		if s := m.Sync; s != nil && s.Facts.Confirmed != "" && s.Facts.Decision.Outcome == invitation.Unconfirmed {
+			crossed = true
+		}
+		return true
+	}}
+	for seed := range uint64(200) {
+		w := newWorld(seed, 3, watch, nil)
+		confirmAtTheLast(w)
+		if w.run(time.Second); w.failure.Kind != "" {
+			t.Errorf("seed %d: %+v", seed, w.failure)
+		}
+	}
+	if !crossed {
+		t.Error("in no world did the confirm cross the failure")
+	}
+}
+
+// A busy node handles a repeated request after the deadline, but before the timer. The phone already has the answer and
+// ignores a second one, so it needs a notice with the outcome.
+func TestRepeatedRequestDoesNotSwallowTheOutcome(t *testing.T) {
+	check := func(t *testing.T, w *World, p *handset, c *call, repeat func()) {
+		t.Helper()
+		if len(p.Repeat()) != 0 || c.endedAt[p] != 0 {
+			t.Fatal("the request is unanswered, or the invitation has ended too early")
+		}
+		w.now = w.now.Add(2 * time.Minute) // no timer fires
+		repeat()
+		if w.run(time.Second); c.endedAt[p] == 0 {
+			t.Error("the phone is not told the outcome")
+		}
+	}
+	t.Run("send", func(t *testing.T) {
+		var send home.ToInvitation
+		w := newWorld(1, 3, Mutant{ToInvitation: func(_ *node, m *home.ToInvitation) {
+			if up := m.FromDevice; up != nil && up.Call != nil {
+				send = *m
+			}
+		}}, nil)
+		alice, _, c := w.ringing(invitation.Timers{})
+		check(t, w, alice, c, func() { alice.node.ToInvitation(&send) })
+	})
+	t.Run("accept", func(t *testing.T) {
+		w := newWorld(1, 3, Mutant{}, nil)
+		alice, bob, c := w.ringing(invitation.Timers{})
+		alice.disconnect(0, time.Hour)
+		bob.answer(c, false)
+		accept := bob.Repeat()[0]
+		w.run(time.Second)
+		w.kill(0, time.Hour) // so that bob's home ends the invitation by itself
+		check(t, w, bob, c, func() { bob.node.FromDevice(bob.device(), bob.Conn, &accept) })
+	})
 }

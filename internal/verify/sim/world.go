@@ -128,7 +128,7 @@ func (w *World) run(d time.Duration) {
 	end := w.now.Add(d)
 	for len(w.queue) > 0 && w.queue[0].at <= end && (w.failure.Kind == "" || w.history != nil) {
 		e := w.queue.pop()
-		w.now = e.at
+		w.now = max(w.now, e.at) // a test may have moved the clock to make events late
 		e.arrive(w)
 	}
 	w.now = end
