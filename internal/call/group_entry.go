@@ -149,7 +149,7 @@ func (l *leg) enterByTicket(s *Step, text string) {
 	if t == nil || t.Group == nil {
 		return
 	}
-	if age > s.Config.MaxAbsence+ticketMargin || !t.Arrived && age > ticketMargin {
+	if fromFuture(age) || age > s.Config.MaxAbsence+ticketMargin || !t.Arrived && age > ticketMargin {
 		l.group.expired = t.Group
 		return
 	}

@@ -63,8 +63,7 @@ func (l *leg) ticket(s *Step) string {
 	return s.Config.Keys.Seal(l.holder(), &t)
 }
 
-// openTicket returns the content and the age of a ticket; nil if it is not this leg's. A ticket from the future gets an
-// age at which it has expired.
+// openTicket returns the content and the age of a ticket; nil if it is not this leg's.
 func (l *leg) openTicket(s *Step, text string) (*ticket.Ticket, time.Duration) {
 	if s.Config.Keys == nil {
 		return nil, 0
@@ -73,18 +72,18 @@ func (l *leg) openTicket(s *Step, text string) (*ticket.Ticket, time.Duration) {
 	if t == nil {
 		return nil, 0
 	}
-	age := time.Duration(int64(s.WallClock)-int64(t.IssuedAt)) * time.Millisecond
-	if age < -ticketMargin {
-		age = 1 << 62 // half of the largest duration, so that callers can add to it
-	}
-	return t, age
+	return t, time.Duration(int64(s.WallClock)-int64(t.IssuedAt)) * time.Millisecond
 }
+
+// fromFuture reports whether a ticket of this age was issued by a node whose clock is too far ahead to tell if the
+// ticket is still valid. Such a ticket counts as expired.
+func fromFuture(age time.Duration) bool { return age < -ticketMargin }
 
 // redeem applies a valid ticket to a new leg. A ticket's life counts from the last sign of the other side, so a device
 // cannot keep a call alive alone by having its ticket renewed.
 func (l *leg) redeem(s *Step, text string) {
 	t, age := l.openTicket(s, text)
-	if t == nil || t.Group != nil || t.Others[0].User != l.partner().user ||
+	if t == nil || t.Group != nil || t.Others[0].User != l.partner().user || fromFuture(age) ||
 		age+t.Others[0].Talk-t.Others[0].Held > s.Config.MaxAbsence+ticketMargin {
 		return
 	}

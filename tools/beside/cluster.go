@@ -4,11 +4,11 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
-	"net"
 	"net/http"
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"time"
 
 	"golang.org/x/sys/unix"
@@ -87,17 +87,15 @@ func (c *cluster) await(p *fleet.Process, s server, at place) error {
 
 // freePlaces returns addresses that nobody listens on, and that differ from each other.
 func freePlaces(nodes int) ([]place, error) {
-	places := make([]place, nodes)
-	for i := range places {
-		p := &places[i]
-		for _, address := range []*string{&p.client, &p.admin, &p.gossip, &p.peer, &p.webSocket} {
-			l, err := net.Listen("tcp", "127.0.0.1:0")
-			if err != nil {
-				return nil, err
-			}
-			defer l.Close() //nolint:gocritic // it stays open until all addresses are chosen
-			*address = l.Addr().String()
-		}
+	const perNode = 5
+	free, release, err := fleet.FreePorts("127.0.0.1", perNode*nodes)
+	if err != nil {
+		return nil, err
+	}
+	release()
+	var places []place
+	for a := range slices.Chunk(free, perNode) {
+		places = append(places, place{client: a[0], admin: a[1], gossip: a[2], peer: a[3], webSocket: a[4]})
 	}
 	return places, nil
 }
@@ -124,14 +122,6 @@ func (c *cluster) cpu() (sum time.Duration, err error) {
 // get reports whether a node's status page has answered with 200. If the argument `into` is not nil, the page's JSON is
 // decoded into it.
 func get(ctx context.Context, url string, into any) bool {
-	request, err := http.NewRequestWithContext(ctx, http.MethodGet, url, http.NoBody)
-	if err != nil {
-		return false
-	}
-	response, err := http.DefaultClient.Do(request)
-	if err != nil {
-		return false
-	}
-	defer func() { _ = response.Body.Close() }()
-	return response.StatusCode == http.StatusOK && (into == nil || json.NewDecoder(response.Body).Decode(into) == nil)
+	text, status, err := fleet.Get(ctx, url)
+	return err == nil && status == http.StatusOK && (into == nil || json.Unmarshal(text, into) == nil)
 }

@@ -21,7 +21,7 @@ func loopback() string {
 	return netip.AddrFrom4([4]byte{127, byte(1 + rand.N(254)), byte(rand.N(256)), byte(1 + rand.N(254))}).String()
 }
 
-// attempts is how many times the fleet tries to find free ports.
+// attempts is how many ports may turn out to be taken for UDP before the search gives up.
 const attempts = 20
 
 // newAddresses returns the default ports on the node's host or, without a host, free ports on this machine.
@@ -36,38 +36,39 @@ func (n *Node) newAddresses() (a addresses, release func(), err error) {
 // newAddresses returns free ports on an IP address for one node. They stay taken until release is called, so that the
 // proxy's listeners on that address get other ports.
 func newAddresses() (a addresses, release func(), err error) {
-	for range attempts {
-		if a, release, err = portsOn(loopback()); err == nil {
-			return a, release, nil
-		}
+	found, release, err := FreePorts(loopback(), 4)
+	if err != nil {
+		return addresses{}, nil, err
 	}
-	return a, nil, fmt.Errorf("fleet: no free ports: %w", err)
+	return addresses{client: found[0], admin: found[1], gossip: found[2], peer: found[3]}, release, nil
 }
 
-// portsOn takes ports that are free for both TCP and UDP.
-func portsOn(ip string) (addresses, func(), error) {
+// FreePorts returns n addresses on an IP address, with ports that are free for both TCP and UDP. They stay taken until
+// release is called.
+func FreePorts(ip string, n int) (found []string, release func(), err error) {
 	var held []io.Closer
-	release := func() {
+	release = func() {
 		for _, c := range held {
 			_ = c.Close()
 		}
 	}
-	var found [4]string
-	for i := range found {
-		tcp, err := net.Listen("tcp", net.JoinHostPort(ip, "0"))
-		if err != nil {
-			release()
-			return addresses{}, nil, err
+	for range n + attempts {
+		var tcp net.Listener
+		if tcp, err = net.Listen("tcp", net.JoinHostPort(ip, "0")); err != nil {
+			break
 		}
-		held, found[i] = append(held, tcp), tcp.Addr().String()
-		udp, err := net.ListenPacket("udp", found[i])
-		if err != nil {
-			release()
-			return addresses{}, nil, err
+		held = append(held, tcp)
+		var udp net.PacketConn
+		if udp, err = net.ListenPacket("udp", tcp.Addr().String()); err != nil {
+			continue
 		}
 		held = append(held, udp)
+		if found = append(found, tcp.Addr().String()); len(found) == n {
+			return found, release, nil
+		}
 	}
-	return addresses{client: found[0], admin: found[1], gossip: found[2], peer: found[3]}, release, nil
+	release()
+	return nil, nil, fmt.Errorf("fleet: no free ports: %w", err)
 }
 
 // sameHost returns a free port on the host of an address.

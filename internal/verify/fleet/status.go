@@ -57,8 +57,8 @@ var operator = &http.Client{
 	Transport: &http.Transport{DisableKeepAlives: true}, // a kept connection may lead to an earlier process
 }
 
-// get returns the body and the status code of a response.
-func get(ctx context.Context, url string) ([]byte, int, error) {
+// Get returns the body and the status code of a response.
+func Get(ctx context.Context, url string) ([]byte, int, error) {
 	request, err := http.NewRequestWithContext(ctx, http.MethodGet, url, http.NoBody)
 	if err != nil {
 		return nil, 0, err
@@ -74,7 +74,7 @@ func get(ctx context.Context, url string) ([]byte, int, error) {
 
 // get requests a path at the node's operator address, and returns the body and the status code.
 func (n *Node) get(ctx context.Context, path string) ([]byte, int, error) {
-	text, code, err := get(ctx, n.AdminURL()+path)
+	text, code, err := Get(ctx, n.AdminURL()+path)
 	if err != nil {
 		err = fmt.Errorf("fleet: %s: %w", n.name, err)
 	}

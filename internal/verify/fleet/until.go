@@ -53,7 +53,7 @@ func Listens(address string) func(context.Context) error {
 // Answers returns a condition for [Until]: a GET request has the status 200.
 func Answers(url string) func(context.Context) error {
 	return func(ctx context.Context) error {
-		text, code, err := get(ctx, url)
+		text, code, err := Get(ctx, url)
 		if err == nil && code != http.StatusOK {
 			err = fmt.Errorf("%s answers %d: %s", url, code, text)
 		}

@@ -47,16 +47,6 @@ type stay struct {
 	stay uint64
 }
 
-// TestGroupsOfRareSeeds runs worlds that only the nightly run would reach.
-func TestGroupsOfRareSeeds(t *testing.T) {
-	for name, seed := range map[string]uint64{
-		"a replaced leg vouches for a member whose ticket has expired": 4012,
-		"a user joins and accepts an invitation at the same time":      4164,
-	} {
-		t.Run(name, func(t *testing.T) { newParty(t, seed).run() })
-	}
-}
-
 // TestGroupsWithSkewedClocks: a user who has left can be added again, although the new node's clock is behind.
 func TestGroupsWithSkewedClocks(t *testing.T) {
 	for seed := range uint64(10) {
