@@ -30,7 +30,8 @@ func TestGroupsWithExpiredTickets(t *testing.T) {
 				absent.block()
 				p.setClocks(0)
 				loseSeat(p, absent)
-				p.wait(2 * time.Minute) // the others get new tickets
+				p.wait(10 * time.Second) // the others get new tickets
+				p.require(absent.talks(), "seed %d: %v has given up too early", seed, absent.Device)
 
 				p.lossless = false
 				delete(p.in, absent.User)
