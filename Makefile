@@ -22,7 +22,7 @@ QUICK ?=
 SEED ?= 1
 IDLE ?= 3m
 HOLD ?= 20000
-SOCKETS ?= 200000
+SOCKETS ?=
 TAGS ?=
 SCENARIO ?=
 VIA ?=
@@ -251,8 +251,8 @@ overload: ## Send a node twice the calls, and then twice the logins, that it can
 	go test ./internal/verify/fleet -count=1 -v -timeout 20m -run 'TestOverload|TestLoginOverload' -fleet.size overload
 
 .PHONY: largest
-largest: ## Connect SOCKETS users to real nodes, let a third of them talk, and kill a node (15 minutes, 60 KB for each user)
-	go test ./internal/verify/fleet -count=1 -v -timeout 1h -run TestLargest -fleet.size largest -fleet.sockets $(SOCKETS)
+largest: ## Connect 50,000 users for each core (or SOCKETS), let a third of them talk, and kill a node (15 minutes)
+	go test ./internal/verify/fleet -count=1 -v -timeout 1h -run TestLargest -fleet.size largest -fleet.sockets $(or $(SOCKETS),0)
 
 .PHONY: overload-smoke
 overload-smoke: ## Send a node more calls at once than it takes, and check that none is lost

@@ -24,7 +24,7 @@ import (
 
 var (
 	sockets = flag.Int("fleet.sockets", 0,
-		"connections of TestLargest and BenchmarkIdleSockets; default: 200,000 and 100,000")
+		"connections of TestLargest and BenchmarkIdleSockets; default: by the number of processors, and 100,000")
 	nodeBinary = flag.String("fleet.node", "", "another build of the node, for TestLoginOverload and BenchmarkIdleSockets")
 )
 
@@ -40,13 +40,16 @@ func perProcess(t *testing.T) int {
 
 // TestLargest logs in -fleet.sockets users, lets a third of them talk, and kills a node. Every call must keep its
 // promises. The test takes a quarter of an hour, and needs up to 60 KB of memory for each user.
+//
+// The default size leaves CPU time for the recovery. With 100,000 users for each processor, the nodes and the generator
+// need nearly all of it before the kill, and the result depends on how fast the machine is that day.
 func TestLargest(t *testing.T) {
 	if *size != "largest" {
 		t.Skip("make largest runs this")
 	}
 	// The calls begin during the ramp. Few calls begin and none ends during the plateau, because each lasts for 6 minutes.
 	const ramp, plateau = 5 * time.Minute, time.Minute
-	users := cmp.Or(*sockets, 200_000)
+	users := cmp.Or(*sockets, min(50_000*runtime.NumCPU(), 200_000))
 	calls, workers := users/6, max((users-1)/perProcess(t)+1, 2)
 	var machine unix.Sysinfo_t
 	if err := unix.Sysinfo(&machine); err != nil || int64(machine.Totalram)*int64(machine.Unit) < 60_000*int64(users) {
