@@ -251,7 +251,7 @@ overload: ## Send a node twice the calls, and then twice the logins, that it can
 	go test ./internal/verify/fleet -count=1 -v -timeout 20m -run 'TestOverload|TestLoginOverload' -fleet.size overload
 
 .PHONY: largest
-largest: ## Connect 50,000 users for each core (or SOCKETS), let a third of them talk, and kill a node (15 minutes)
+largest: ## Connect SOCKETS users (50,000 for each core, 200,000 at most), let a third talk, and kill a node (15 minutes)
 	go test ./internal/verify/fleet -count=1 -v -timeout 1h -run TestLargest -fleet.size largest -fleet.sockets $(or $(SOCKETS),0)
 
 .PHONY: overload-smoke

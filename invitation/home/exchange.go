@@ -73,6 +73,15 @@ func (e *exchange) addPending(c *invitation.Call) {
 	*r = requestSlot{id: c.RequestID, kind: c.Request, pending: true, answered: r.answered && r.id == c.RequestID}
 }
 
+// noteAnswered records that a repetition of a pending request was answered at once.
+func (e *exchange) noteAnswered(c *invitation.Call) {
+	for i := range e.requests {
+		if r := &e.requests[i]; r.kind == c.Request && r.id == c.RequestID {
+			r.pending, r.answered = false, true
+		}
+	}
+}
+
 // isRepeat reports whether a request repeats the one that took effect.
 func (e *exchange) isRepeat(c *invitation.Call) bool {
 	return e.firstID == 0 || e.firstID == c.RequestID
@@ -93,8 +102,9 @@ func (e *exchange) answer(
 			continue
 		}
 		s.answer(conn, &invitation.Answer{Request: r.kind, RequestID: r.id, Error: err, ID: n.ID}, n)
-		// A device ignores a second answer, and the answer to a request of the API. It then still needs the notice.
-		if r.id != 0 && !r.answered {
+		// A device ignores a second answer, and the answer to a request of the API. It may pass the answer to a query only
+		// to its app. In these cases it still needs the notice.
+		if r.id != 0 && !r.answered && r.kind != invitation.Query {
 			e.last = digestOf(n)
 		}
 		r.pending, r.answered = false, true

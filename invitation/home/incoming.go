@@ -78,19 +78,22 @@ func (c *incoming) remoteState() invitation.RemoteState {
 }
 
 // notice returns the current state for the device. c.facts.Invite must be set.
-//
-// A device keeps the first failure, cancel or refusal that it receives. So once this connection has carried one, the
-// notice repeats it, even if the facts change before the device's report arrives. They do that, for example, if the
-// caller's confirm was on its way when the accept window closed.
 func (c *incoming) notice(now Time) invitation.Notice {
 	n := c.facts.Notice(c.state, invitation.Callee, c.home.device.Name, now)
 	n.Interrupts = n.Interrupts || c.callsBack
-	sent := &c.exchange.last
-	accepted := sent.remote == invitation.RemoteAccepted || c.recipient().End == invitation.RemoteAccepted
-	if sent.remote.Terminal() && !accepted {
+	if sent := &c.exchange.last; c.sentNoCall() {
 		n.Remote, n.Code, n.Reason, n.Remaining = sent.remote, sent.code, sent.reason, 0
 	}
 	return n
+}
+
+// sentNoCall reports whether this connection has carried a failure, a cancel or a refusal. The device keeps that
+// outcome, even if the facts change before its report arrives. They do that, for example, if the caller's confirm was
+// on its way when the accept window closed. The exception is a device that reports "accepted", which it has received on
+// an earlier connection.
+func (c *incoming) sentNoCall() bool {
+	sent := c.exchange.last.remote
+	return sent.Terminal() && sent != invitation.RemoteAccepted && c.recipient().End != invitation.RemoteAccepted
 }
 
 // reconnect resets the copy for a new connection. The device reports its state, because the home may have missed the
@@ -435,11 +438,13 @@ func (c *incoming) pollDue(s *Step) bool {
 	return due
 }
 
-// awaitsEnd reports whether the device must stay connected after a logout. That is the case if "accepted" was sent to
-// the device and the caller's side has not received the device's report yet.
+// awaitsEnd reports whether the device must stay connected after a logout. That is the case if the caller's side waits
+// for the device's report about a confirmed accept, or has not received the report "accepted" yet.
 func (c *incoming) awaitsEnd() bool {
 	end := c.recipient().End
-	notReported := end == invitation.RemoteIdle && c.exchange.last.remote == invitation.RemoteAccepted
+	confirmedTooLate := c.sentNoCall() && c.remoteState() == invitation.RemoteAccepted
+	notReported := end == invitation.RemoteIdle &&
+		(c.exchange.last.remote == invitation.RemoteAccepted || confirmedTooLate)
 	notSettled := end == invitation.RemoteAccepted && !c.settled
 	return notReported || notSettled
 }

@@ -83,6 +83,7 @@ func (c *incoming) answerWithNotice(s *Step, call *invitation.Call, err invitati
 	if c.facts.Invite != nil {
 		a.Notice = new(c.notice(s.Now))
 	}
+	c.exchange.noteAnswered(call)
 	answerNow(s, c.home.conn, call, a)
 }
 

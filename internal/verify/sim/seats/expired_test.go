@@ -45,6 +45,41 @@ func TestGroupsWithExpiredTickets(t *testing.T) {
 	}
 }
 
+// killAllAndShiftClocks restarts all nodes with clocks that differ from the earlier ones, and waits for the apps.
+func (w *world) killAllAndShiftClocks(shift time.Duration) {
+	w.killAll(time.Second)
+	w.setClocks(shift)
+	w.wait(4 * grace)
+}
+
+// shifts has changes of the clocks, and whether tickets are valid after them.
+var shifts = map[time.Duration]bool{-5 * time.Hour: false, -time.Minute: true, time.Minute: true, 5 * time.Hour: false}
+
+// TestWorldsWithShiftedClocks: only a valid ticket keeps a call that the back end no longer permits.
+func TestWorldsWithShiftedClocks(t *testing.T) {
+	for shift, valid := range shifts {
+		w := newWorld(t, 0)
+		w.kinds["alice"], w.kinds["bob"], w.aliceLies = modern, modern, false
+		w.setClocks(0)
+		w.answer()
+		w.hook = forbids
+		w.killAllAndShiftClocks(shift)
+		w.require(w.apps[0].talks() == valid, "clocks shifted by %v: alice talks: %v", shift, !valid)
+	}
+}
+
+// TestGroupsWithShiftedClocks: a group call needs a valid ticket when no node knows it.
+func TestGroupsWithShiftedClocks(t *testing.T) {
+	for shift, valid := range shifts {
+		p := newParty(t, 0)
+		p.liar = ""
+		p.setClocks(0)
+		p.begin()
+		p.killAllAndShiftClocks(shift)
+		p.require(len(p.talkers()) > 0 == valid, "clocks shifted by %v: %d apps talk", shift, len(p.talkers()))
+	}
+}
+
 // setClocks sets how far the wall clocks of all nodes are ahead.
 func (w *world) setClocks(ahead time.Duration) {
 	for _, n := range w.nodes {

@@ -80,6 +80,14 @@ var mutants = []struct{ rule, file, old, new string }{
 		`age < -ticketMargin`, `age < 0`,
 	},
 	{
+		"a ticket from the future is not valid", "ticket.go",
+		`|| fromFuture(age) ||`, `||`,
+	},
+	{
+		"nor is one for a group", "group_entry.go",
+		`fromFuture(age) ||`, ``,
+	},
+	{
 		"a ticket is renewed", "ticket.go",
 		`= 55 * time.Second`, `= 55 * time.Hour`,
 	},
