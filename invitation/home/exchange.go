@@ -73,7 +73,8 @@ func (e *exchange) addPending(c *invitation.Call) {
 	*r = requestSlot{id: c.RequestID, kind: c.Request, pending: true, answered: r.answered && r.id == c.RequestID}
 }
 
-// noteAnswered records that a repetition of a pending request was answered at once.
+// noteAnswered is for a request that is answered at once. If the same request is pending, it gets no second answer,
+// which the device would ignore.
 func (e *exchange) noteAnswered(c *invitation.Call) {
 	for i := range e.requests {
 		if r := &e.requests[i]; r.kind == c.Request && r.id == c.RequestID {
@@ -102,8 +103,8 @@ func (e *exchange) answer(
 			continue
 		}
 		s.answer(conn, &invitation.Answer{Request: r.kind, RequestID: r.id, Error: err, ID: n.ID}, n)
-		// A device ignores a second answer, and the answer to a request of the API. It may pass the answer to a query only
-		// to its app. In these cases it still needs the notice.
+		// A device ignores a second answer, and the answer to a request of the API. A client may give the answer to a query
+		// to the app without applying it. In these cases the device still needs the notice.
 		if r.id != 0 && !r.answered && r.kind != invitation.Query {
 			e.last = digestOf(n)
 		}

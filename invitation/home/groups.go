@@ -19,13 +19,14 @@ func (h *Home) welcome() *invitation.Welcome {
 }
 
 // Addition returns the terms of an invitation to the device that leads into a group call, or nil if this home has no
-// such invitation. confirmed is set if the caller has confirmed the accept of this device in time.
+// such invitation. confirmed is set if the caller has confirmed the accept of this device, and no other
+// outcome was sent on this connection.
 func (h *Home) Addition(id invitation.ID) (terms *invitation.Terms, confirmed bool) {
 	c := h.find(id)
 	if c == nil || c.facts.Invite == nil || c.facts.Invite.Adds == nil {
 		return nil, false
 	}
-	return c.facts.Invite, c.remoteState() == invitation.RemoteAccepted && !c.sentNoCall()
+	return c.facts.Invite, c.remoteState() == invitation.RemoteAccepted && !c.sentOtherOutcome()
 }
 
 // Rings reports whether an invitation that the device has sent has not ended.

@@ -81,17 +81,16 @@ func (c *incoming) remoteState() invitation.RemoteState {
 func (c *incoming) notice(now Time) invitation.Notice {
 	n := c.facts.Notice(c.state, invitation.Callee, c.home.device.Name, now)
 	n.Interrupts = n.Interrupts || c.callsBack
-	if sent := &c.exchange.last; c.sentNoCall() {
+	if sent := &c.exchange.last; c.sentOtherOutcome() {
 		n.Remote, n.Code, n.Reason, n.Remaining = sent.remote, sent.code, sent.reason, 0
 	}
 	return n
 }
 
-// sentNoCall reports whether this connection has carried a failure, a cancel or a refusal. The device keeps that
-// outcome, even if the facts change before its report arrives. They do that, for example, if the caller's confirm was
-// on its way when the accept window closed. The exception is a device that reports "accepted", which it has received on
-// an earlier connection.
-func (c *incoming) sentNoCall() bool {
+// sentOtherOutcome reports whether a failure, a cancel or a refusal was sent on this connection, and the device has not
+// reported "accepted" from an earlier connection. The device keeps that outcome, even if the facts change before its
+// report arrives. They do that, for example, if the caller's confirm was on its way when the accept window closed.
+func (c *incoming) sentOtherOutcome() bool {
 	sent := c.exchange.last.remote
 	return sent.Terminal() && sent != invitation.RemoteAccepted && c.recipient().End != invitation.RemoteAccepted
 }
@@ -438,13 +437,13 @@ func (c *incoming) pollDue(s *Step) bool {
 	return due
 }
 
-// awaitsEnd reports whether the device must stay connected after a logout. That is the case if the caller's side waits
-// for the device's report about a confirmed accept, or has not received the report "accepted" yet.
+// awaitsEnd reports whether the device must stay connected after a logout. That is the case if its accept is confirmed
+// and its report is missing, or if it has reported "accepted" and the invitation is not settled. After a late confirm
+// the caller waits for the report, even though the device was sent a failure.
 func (c *incoming) awaitsEnd() bool {
-	end := c.recipient().End
-	confirmedTooLate := c.sentNoCall() && c.remoteState() == invitation.RemoteAccepted
-	notReported := end == invitation.RemoteIdle &&
-		(c.exchange.last.remote == invitation.RemoteAccepted || confirmedTooLate)
+	end, sent := c.recipient().End, c.exchange.last.remote
+	confirmedTooLate := c.sentOtherOutcome() && c.remoteState() == invitation.RemoteAccepted
+	notReported := end == invitation.RemoteIdle && (sent == invitation.RemoteAccepted || confirmedTooLate)
 	notSettled := end == invitation.RemoteAccepted && !c.settled
 	return notReported || notSettled
 }

@@ -118,6 +118,18 @@ func TestLateConfirm(t *testing.T) {
 			t.Error("the connection stays after the report")
 		}
 	})
+	t.Run("counts for a device that has missed the failure", func(t *testing.T) {
+		c := confirmTooLate(t)
+		login := invitation.Login{
+			User: bob.User, Device: bob.Name, Groups: true, Resume: true, Stamp: c.home.place.Number,
+			Words: []invitation.Word{{ID: c.id, Side: invitation.Callee, Kind: invitation.WordAccepting}},
+		}
+		c.step(func(s *Step) { c.home.Connect(s, 1000, 2, 0, &login) })
+		c.wantNotices(invitation.RemoteAccepted)
+		if _, confirmed := c.home.Addition(c.id); !confirmed {
+			t.Error("the addition is not confirmed")
+		}
+	})
 	t.Run("counts for a device that has received it before", func(t *testing.T) {
 		c := confirmTooLate(t)
 		c.done(invitation.RemoteAccepted)
