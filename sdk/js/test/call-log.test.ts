@@ -34,10 +34,14 @@ test("a confirm that arrives after the caller's logout does not make an answered
   await until(() => call.state === "accepting");
   const newer = await talker(node, "alice");
   assert.equal((await answered).reason, "CALLER_LOGGED_OUT");
+  const lastState = () => alice.received.filter(({ local }) => local).at(-1)?.local?.state;
+  await until(() => lastState() === "LOCAL_INVITATION_STATE_CANCELED");
   release("confirmed");
-  await until(() => bob.received.some(({ remote }) => remote?.state?.endsWith("_ACCEPTED")));
+  // The confirm revives the invitation until bob's report arrives. Bob has his outcome, and is sent no other.
+  await until(() => lastState() === "LOCAL_INVITATION_STATE_RECEIVED_BY_REMOTE");
   release("remoteDone");
   await call.ended;
+  assert.ok(!bob.received.some(({ remote }) => remote?.state?.endsWith("_ACCEPTED")));
   assert.deepEqual(await bob.client.missedCalls(), []);
   await logout(bob, newer);
 });
