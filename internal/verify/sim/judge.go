@@ -236,7 +236,7 @@ func (w *World) judge(p *handset, e *phone.Event) {
 	w.joinCrossings()
 }
 
-// judgeNotice finds invitations that are sent to a phone again after their end. n may be nil.
+// judgeNotice finds invitations that are sent to a phone again after their end. The notice may be nil.
 func (w *World) judgeNotice(p *handset, n *invitation.Notice) {
 	if n != nil && n.Side == invitation.Callee && n.Reason == invitation.CalleeBusy {
 		p.missed = append(p.missed, n.ID)
@@ -252,8 +252,9 @@ func (w *World) judgeNotice(p *handset, n *invitation.Notice) {
 	}
 }
 
-// judgeEnding finds an outcome that contradicts an earlier one on the same connection. n may be nil. A phone that has
-// slept may have ended the invitation by itself, and a node may give up on a phone that it has told "accepted".
+// judgeEnding finds an outcome that contradicts an earlier one on the same connection. The notice may be nil.
+// Two cases are allowed: a phone that has slept may have ended the invitation by itself, and a node may give up on a
+// phone that it has told "accepted".
 func (w *World) judgeEnding(p *handset, n *invitation.Notice) {
 	if n == nil || !n.Remote.Terminal() || n.Reason == invitation.OutcomeForgotten || p.slept != 0 {
 		return
