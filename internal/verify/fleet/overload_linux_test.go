@@ -6,9 +6,10 @@ import (
 	"fmt"
 	"maps"
 	"os"
-	"path/filepath"
 	"runtime"
 	"strconv"
+	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -69,8 +70,8 @@ func (s *strain) burst(calls int) {
 // soon and with a time to retry, and recover soon after. Without the node's overload limit, calls wait for seconds, or
 // few of them complete.
 //
-// The node has one processor and the clients another, but other programs run, too. So the node's work is compared with
-// the time for which it could have run. This is a measurement, which needs a quiet machine.
+// The speed of a shared machine can change by a factor of two within seconds, so the capacity is measured at the same
+// time, on a rival node that shares the processor. The clients have another processor.
 func TestOverload(t *testing.T) {
 	if *size != "overload" {
 		t.Skip("make overload runs this")
@@ -79,35 +80,27 @@ func TestOverload(t *testing.T) {
 		t.Skip("the node and its clients need a processor each")
 	}
 	keepTo(t, 2)
-	unbounded := newStrain(t, "--max-queue-delay", "-1s")
-	most := unbounded.most(10 * time.Second)
-	t.Logf("at most: %v", most)
-	bounded := newStrain(t)
-	bounded.closed(t.Context(), 100, time.Second) // warm up
-	bounded.drained(t)
-	for range 3 { // a full queue makes larger batches, so the capacity may be higher than in a closed loop
-		more := bounded.overload(most, 5*time.Second)
-		bounded.drained(t)
-		if more.capacity() <= 1.05*most.capacity() {
-			break
-		}
-		most = more
-		t.Logf("and even more: %v", most)
+	bounded, unbounded := newStrain(t), newStrain(t, "--max-queue-delay", "-1s")
+	r := startRival(t)
+	got := bounded.overload(r)
+	t.Logf("offered twice the capacity: %v", got)
+	if got.share() < leastShare {
+		t.Errorf("it completed %.0f %% as many calls as its rival, want %.0f", 100*got.share(), 100*leastShare)
 	}
-	got := bounded.overload(most, 20*time.Second)
-	t.Logf("offered twice of that: %v", got)
-	bounded.want(got, most)
-	took := bounded.recovered(got, most)
+	if got.refused == 0 {
+		t.Error("nothing was refused: it was not offered too much")
+	}
+	took := bounded.recovered(r)
 	if got.refusals[1] > soon || took > recoverTime {
 		t.Errorf("99 of 100 refusals came within %v, want %v; refused until %v after the end of the load, want %v",
 			got.refusals[1], soon, took, recoverTime)
 	}
 	bounded.wantNothingLost()
 	bounded.Close()
-	without := unbounded.overload(most, 20*time.Second)
-	t.Logf("with --max-queue-delay -1s: %v; %.0f %% of the most", without, 100*without.share(most))
-	if without.share(most) >= leastShare && without.setUps[0] < 5*got.setUps[0] {
-		t.Errorf("without a bound it completes %.0f %%, half of them within %v: this shows nothing", 100*without.share(most),
+	without := unbounded.overload(r)
+	t.Logf("with --max-queue-delay -1s: %v", without)
+	if without.share() >= leastShare && without.setUps[0] < 5*got.setUps[0] {
+		t.Errorf("without a bound it completes %.0f %%, half of them within %v: this shows nothing", 100*without.share(),
 			without.setUps[0])
 	}
 }
@@ -116,6 +109,7 @@ const (
 	leastShare  = .8              // of the node's capacity
 	soon        = time.Second     // within which nearly all calls are refused
 	recoverTime = 5 * time.Second // after the overload has ended
+	fullBatches = 900             // calls in progress with which a node works at its capacity
 )
 
 // strain is a node under load.
@@ -141,33 +135,49 @@ func newStrain(t *testing.T, args ...string) *strain {
 	return &strain{b, newOffer(t, n.ClientURL(), 500), n}
 }
 
+// rival is a node that works at its capacity until the test ends.
+type rival struct {
+	*strain
+	lastSecond atomic.Int64 // calls that it has completed
+}
+
+func startRival(t *testing.T) *rival {
+	t.Helper()
+	r := &rival{strain: newStrain(t, "--max-queue-delay", "-1s")}
+	var running sync.WaitGroup
+	running.Go(func() { r.closed(t.Context(), fullBatches, time.Hour) })
+	running.Go(func() {
+		for t.Context().Err() == nil {
+			before := r.completed.Load()
+			time.Sleep(time.Second)
+			r.lastSecond.Store(r.completed.Load() - before)
+		}
+	})
+	t.Cleanup(running.Wait)
+	return r
+}
+
+// rate returns the recent calls per second. It is never 0.
+func (r *rival) rate() float64 { return float64(max(r.lastSecond.Load(), 1)) }
+
 // work is the work of a node in a period.
 type work struct {
 	begin, end               time.Time
-	ran, waited              time.Duration // time that its threads ran, and waited for the processor
 	sent, completed, refused int64
+	ofRival                  int64         // calls that the rival completed meanwhile
 	late                     time.Duration // delay of the clients
 	refusals, setUps         [2]time.Duration
 	codes                    map[invitation.CallError]int
 }
 
-// could returns how long the node could have run, which excludes the time that it waited for the processor.
-func (w *work) could() time.Duration { return max(w.end.Sub(w.begin)-w.waited, w.ran) }
-
-// capacity returns the calls per second that the node would complete with the whole processor.
-func (w *work) capacity() float64 { return float64(w.completed) / w.ran.Seconds() }
-
 // share returns the completed calls as a fraction of the capacity.
-func (w *work) share(most *work) float64 {
-	return float64(w.completed) / w.could().Seconds() / most.capacity()
-}
+func (w *work) share() float64 { return float64(w.completed) / float64(w.ofRival) }
 
 // String returns a summary in one line.
 func (w *work) String() string {
 	took := w.end.Sub(w.begin).Seconds()
-	s := fmt.Sprintf("%.0f calls/s completed of %.0f, in %.1f s of which the node could run for %.1f s and did for "+
-		"%.1f s: %.0f for each second that it ran",
-		float64(w.completed)/took, float64(w.sent)/took, took, w.could().Seconds(), w.ran.Seconds(), w.capacity())
+	s := fmt.Sprintf("%.0f calls/s completed of %.0f, which is %.0f %% of what its rival completed",
+		float64(w.completed)/took, float64(w.sent)/took, 100*w.share())
 	if w.refused > 0 {
 		s += fmt.Sprintf("; %.0f/s refused, within p50 %v p99 %v, as %v", float64(w.refused)/took, round(w.refusals[0]),
 			round(w.refusals[1]),
@@ -186,17 +196,14 @@ func codeNames(codes map[invitation.CallError]int) (names []string) {
 
 func round(d time.Duration) time.Duration { return d.Round(time.Millisecond) }
 
-// during measures the node's work while do runs.
-func (s *strain) during(do func() (late time.Duration)) *work {
-	s.Helper()
+// measure offers calls at a rate, and returns the node's work.
+func (s *strain) measure(r *rival, d time.Duration, rate func() float64) *work {
 	w := &work{begin: time.Now()}
-	ran, waited := s.times()
-	sent, completed, refused := s.sent.Load(), s.completed.Load(), s.refused.Load()
-	w.late = do()
+	sent, completed, refused, ofRival := s.sent.Load(), s.completed.Load(), s.refused.Load(), r.completed.Load()
+	w.late = s.pace(s.Context(), d, rate)
 	w.end = time.Now()
 	w.sent, w.completed, w.refused = s.sent.Load()-sent, s.completed.Load()-completed, s.refused.Load()-refused
-	after, waitedAfter := s.times()
-	w.ran, w.waited = after-ran, waitedAfter-waited
+	w.ofRival = r.completed.Load() - ofRival
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	w.codes = maps.Clone(s.codes)
@@ -206,74 +213,10 @@ func (s *strain) during(do func() (late time.Duration)) *work {
 	return w
 }
 
-// times returns how long the node's threads have run, and waited for the processor.
-func (s *strain) times() (ran, waited time.Duration) {
-	s.Helper()
-	threads, err := filepath.Glob(fmt.Sprintf("/proc/%d/task/*/schedstat", s.node.PID()))
-	if err != nil || len(threads) == 0 {
-		s.Fatalf("the node's threads: %v, %v", threads, err)
-	}
-	for _, thread := range threads {
-		text, err := os.ReadFile(thread)
-		var run, wait int64
-		if err == nil {
-			_, err = fmt.Sscan(string(text), &run, &wait)
-		}
-		if err != nil {
-			s.Fatal(err)
-		}
-		ran, waited = ran+time.Duration(run), waited+time.Duration(wait)
-	}
-	return ran, waited
-}
-
-// most measures the node's capacity with a closed loop.
-func (s *strain) most(each time.Duration) *work {
-	s.Helper()
-	s.closed(s.Context(), 100, each/2) // warm up
-	s.drained(s.T)
-	var best *work
-	for _, calls := range []int{100, 300, 900} {
-		w := s.during(func() time.Duration {
-			s.closed(s.Context(), calls, each)
-			return 0
-		})
-		s.drained(s.T)
-		if best == nil || w.capacity() > best.capacity() {
-			best = w
-		}
-	}
-	return best
-}
-
-// fold returns a rate that is a multiple of the node's recent capacity.
-func (s *strain) fold(times float64, most *work) func() float64 {
-	last := time.Now()
-	_, waited := s.times()
-	return func() float64 {
-		now := time.Now()
-		_, w := s.times()
-		free := 1 - (w-waited).Seconds()/max(now.Sub(last), time.Millisecond).Seconds()
-		last, waited = now, w
-		return times * most.capacity() * min(max(free, .05), 1)
-	}
-}
-
-// overload offers twice the node's capacity.
-func (s *strain) overload(most *work, d time.Duration) *work {
-	s.Helper()
-	return s.during(func() time.Duration { return s.pace(s.Context(), d, s.fold(2, most)) })
-}
-
-func (s *strain) want(got, most *work) {
-	s.Helper()
-	s.Logf("it completed %.0f %% of the most", 100*got.share(most))
-	if got.share(most) < leastShare {
-		s.Errorf("it completed %.0f %% of the most, want %.0f", 100*got.share(most), 100*leastShare)
-	}
-	if got.refused == 0 {
-		s.Error("nothing was refused: it was not offered too much")
-	}
+// overload warms the node up, and then offers twice its capacity.
+func (s *strain) overload(r *rival) *work {
+	s.closed(s.Context(), 100, 5*time.Second)
+	return s.measure(r, 20*time.Second, func() float64 { return 2 * r.rate() })
 }
 
 // wantNothingLost checks that each call was completed for both sides, or was rejected with a retryable error.
@@ -302,24 +245,19 @@ func (s *strain) wantNothingLost() {
 }
 
 // recovered offers a quarter of the node's capacity, and returns for how long more than 5 % of the calls were refused.
-func (s *strain) recovered(got, most *work) time.Duration {
+func (s *strain) recovered(r *rival) time.Duration {
 	s.Helper()
-	var sent, refused int64
-	last := got.end
-	after := s.during(func() time.Duration {
-		return s.pace(s.Context(), 2*recoverTime, func() func() float64 {
-			rate := s.fold(.25, most)
-			return func() float64 {
-				if n := s.refused.Load() - refused; n*20 > s.sent.Load()-sent {
-					last = time.Now()
-				}
-				sent, refused = s.sent.Load(), s.refused.Load()
-				return rate()
-			}
-		}())
+	sent, refused := s.sent.Load(), s.refused.Load()
+	last := time.Now()
+	after := s.measure(r, 2*recoverTime, func() float64 {
+		if n := s.refused.Load() - refused; n*20 > s.sent.Load()-sent {
+			last = time.Now()
+		}
+		sent, refused = s.sent.Load(), s.refused.Load()
+		return r.rate() / 4
 	})
 	s.drained(s.T)
-	took := last.Sub(got.end)
+	took := last.Sub(after.begin)
 	s.Logf("then a quarter: %v; up to %v after the end, more than one of 20 was refused", after, round(took))
 	return took
 }
