@@ -247,7 +247,7 @@ cluster-cost: ## Measure CPU, bytes and messages per call on 1, 3 and 5 nodes
 	go test ./internal/verify/fleet -count=1 -v -timeout 15m -run TestCost -fleet.size cost
 
 .PHONY: overload
-overload: ## Send a node twice the calls, and then twice the logins, that it can handle (two processors, five minutes)
+overload: ## Send a node twice the calls, and then twice the logins, that it can handle (two processors, three minutes)
 	go test ./internal/verify/fleet -count=1 -v -timeout 20m -run 'TestOverload|TestLoginOverload' -fleet.size overload
 
 .PHONY: largest
