@@ -32,16 +32,17 @@ func TestAQuestionForASeatPermitsNoCall(t *testing.T) {
 
 // Any two devices can make up a call with any id. Its ticket must not bring its members into the real call.
 func TestExpiredTicketAddsMembersOnlyToItsOwnCall(t *testing.T) {
+	const expired = invitation.MaxAbsence + 10*time.Minute // a ticket is valid for five minutes more than the absence
 	for caller, wantCarol := range map[invitation.User]bool{"alice": true, "carol": false} {
 		c := newCluster(t)
 		alice, bob := c.online("alice", "phone", 0), c.online("bob", "phone", 1)
 		carol := c.online("carol", "phone", 2)
 		alice.resumeGroup("alice", 0, bob)
-		bob.resumeGroup(caller, invitation.MaxAbsence+10*time.Minute, alice, carol)
+		bob.resumeGroup(caller, expired, alice, carol)
 		c.wait(time.Second)
 
 		if !bob.lists("alice") {
-			t.Fatalf("with a ticket of %s's call, bob has not got his seat from alice", caller)
+			t.Fatalf("with a ticket of %s's call, bob did not get his seat from alice", caller)
 		}
 		if got := bob.lists("carol"); got != wantCarol {
 			t.Errorf("with a ticket of %s's call, bob lists carol: %v, want %v", caller, got, wantCarol)

@@ -109,7 +109,7 @@ const (
 	leastShare  = .8              // of the node's capacity
 	soon        = time.Second     // within which nearly all calls are refused
 	recoverTime = 5 * time.Second // after the overload has ended
-	fullBatches = 900             // calls in progress with which a node works at its capacity
+	fullBatches = 900             // calls in progress; with 300 a node completes fewer, and with 2,700 hardly more
 )
 
 // strain is a node under load.
@@ -147,10 +147,12 @@ func startRival(t *testing.T) *rival {
 	var running sync.WaitGroup
 	running.Go(func() { r.closed(t.Context(), fullBatches, time.Hour) })
 	running.Go(func() {
-		for t.Context().Err() == nil {
-			before := r.completed.Load()
-			time.Sleep(time.Second)
-			r.lastSecond.Store(r.completed.Load() - before)
+		ticker := time.NewTicker(time.Second)
+		defer ticker.Stop()
+		for before := int64(0); t.Context().Err() == nil; <-ticker.C {
+			completed := r.completed.Load()
+			r.lastSecond.Store(completed - before)
+			before = completed
 		}
 	})
 	t.Cleanup(running.Wait)
@@ -198,12 +200,16 @@ func round(d time.Duration) time.Duration { return d.Round(time.Millisecond) }
 
 // measure offers calls at a rate, and returns the node's work.
 func (s *strain) measure(r *rival, d time.Duration, rate func() float64) *work {
+	s.Helper()
 	w := &work{begin: time.Now()}
 	sent, completed, refused, ofRival := s.sent.Load(), s.completed.Load(), s.refused.Load(), r.completed.Load()
 	w.late = s.pace(s.Context(), d, rate)
 	w.end = time.Now()
 	w.sent, w.completed, w.refused = s.sent.Load()-sent, s.completed.Load()-completed, s.refused.Load()-refused
 	w.ofRival = r.completed.Load() - ofRival
+	if faults := r.failed.Load() + r.lost.Load() + r.refused.Load(); faults > 0 || w.ofRival == 0 {
+		s.Fatalf("the rival shows no capacity: it completed %d calls, and had %d faults", w.ofRival, faults)
+	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	w.codes = maps.Clone(s.codes)
@@ -215,6 +221,7 @@ func (s *strain) measure(r *rival, d time.Duration, rate func() float64) *work {
 
 // overload warms the node up, and then offers twice its capacity.
 func (s *strain) overload(r *rival) *work {
+	s.Helper()
 	s.closed(s.Context(), 100, 5*time.Second)
 	return s.measure(r, 20*time.Second, func() float64 { return 2 * r.rate() })
 }
@@ -244,7 +251,7 @@ func (s *strain) wantNothingLost() {
 	}
 }
 
-// recovered offers a quarter of the node's capacity, and returns for how long more than 5 % of the calls were refused.
+// recovered offers a quarter of the rival's rate, and returns for how long more than 5 % of the calls were refused.
 func (s *strain) recovered(r *rival) time.Duration {
 	s.Helper()
 	sent, refused := s.sent.Load(), s.refused.Load()
