@@ -175,7 +175,7 @@ func (l *leg) advanceGroup(s *Step) {
 		l.finale.event = Event{}
 	}
 	l.emitGroup(s, s.reached(l.forgetAt(s)))
-	settled := l.stage.over() && l.groupSettled(s)
+	settled := l.stage.over() && !l.delayed() && l.groupSettled(s)
 	l.inform(s, settled)
 	l.show(s, settled)
 	if l.list(s); settled {

@@ -278,7 +278,7 @@ func (l *leg) register(s *Step) bool {
 		return false
 	default:
 		other.dismiss(s)
-		h.remove(other)
+		h.remove(s, other)
 	}
 	h.useGroups().legs[id] = l
 	return true
@@ -302,7 +302,7 @@ func (h *Home) joinGroup(s *Step, known *leg, r *invitation.Leg) (*leg, invitati
 		return nil, invitation.NoSuchCall
 	}
 	known.emit(s)
-	if h.remove(known); !known.open(s) || known.link.doubtedSince != 0 {
+	if h.remove(s, known); !known.open(s) || known.link.doubtedSince != 0 {
 		return h.open(s, r), ""
 	}
 	known.id, known.side, known.link.peer, known.link.busy = r.ID, r.Side, r.Peer, false

@@ -10,14 +10,9 @@ import (
 	"github.com/ringfleet/ringfleet/invitation/home"
 )
 
-const (
-	// settleTime is how long a home refrains from ending calls after its device has connected, or after the node was cut
-	// off or suspended. What the home knows about the other side may be outdated until then.
-	settleTime = 5 * time.Second
-	// busyTime is how long the directory keeps a user busy for a call. So it is also how long the user stays busy after
-	// the home is lost. The home renews the state after half of that time.
-	busyTime = time.Minute
-)
+// settleTime is how long a home refrains from ending calls after its device has connected, or after the node was cut
+// off or suspended. What the home knows about the other side may be outdated until then.
+const settleTime = 5 * time.Second
 
 // Home is what the home of a device keeps for calls and messages. Create it with [New].
 type Home struct {
@@ -30,6 +25,7 @@ type Home struct {
 	doubtUntil Time         // see doubtTime
 	payAt      Time         // see payAgain
 	busyUntil  Time         // 0: no leg makes the user busy
+	delayed    *leg         // its end waits for the directory, see delayEnd; nil: none
 	counts     Counts
 	inbox      inbox
 	groups     *groups // nil: the device has nothing to do with a group call
@@ -158,14 +154,14 @@ func (h *Home) admit(s *Step, known *leg, r *invitation.Leg) *leg {
 	case known == nil:
 		return h.open(s, r)
 	case known.stage == moved, !known.own.answered() && (joins || known.link.awayAt != 0):
-		h.remove(known) // the device has only rung, or has given up the seat
+		h.remove(s, known) // the device has only rung, or has given up the seat
 		return h.open(s, r)
 	case joins && known.group != nil:
 		if known, why = h.joinGroup(s, known, r); why == "" {
 			return known
 		}
 	case joins && known.stage.seated() && known.link.awayAt != 0 && known.link.doubtedSince != 0:
-		h.remove(known) // the call may have ended during a pause, so the other side's home has to admit the leg
+		h.remove(s, known) // the call may have ended during a pause, so the other side's home has to admit the leg
 		return h.open(s, r)
 	case !joins:
 		return nil
@@ -216,7 +212,7 @@ func (h *Home) removeOldestEnded(s *Step) bool {
 	}
 	if oldest != nil {
 		oldest.emit(s)
-		h.remove(oldest)
+		h.remove(s, oldest)
 	}
 	return oldest != nil
 }
@@ -247,7 +243,7 @@ func (h *Home) receiveSync(s *Step, e *Envelope) {
 // update advances a leg after an input, and removes it if it is over.
 func (h *Home) update(s *Step, l *leg) {
 	if l.advance(s); l.stage == dropped {
-		h.remove(l)
+		h.remove(s, l)
 		return
 	}
 	h.count(l, l.counts(s))
@@ -255,7 +251,11 @@ func (h *Home) update(s *Step, l *leg) {
 	h.due = invitation.Earliest(h.due, l.due)
 }
 
-func (h *Home) remove(l *leg) {
+func (h *Home) remove(s *Step, l *leg) {
+	if l.delayed() {
+		l.inform(s, true)
+		h.delayed = nil
+	}
 	h.count(l, Counts{})
 	l.unregister()
 	if i, found := h.search(l.id); found && h.legs[i] == l { // the update of another leg may have removed it
@@ -274,46 +274,21 @@ func (h *Home) count(l *leg, now Counts) {
 
 // finish completes the handling of each input.
 func (h *Home) finish(s *Step) {
+	h.releaseEnd(s)
 	if h.groups != nil {
 		h.updateGroups(s)
-	}
-	switch {
-	case h.counts.Busy == 0:
-		h.busyUntil = 0
-	case h.busyUntil == 0 || h.renewBusyAt() <= s.Now:
-		h.busyUntil = s.Now.Add(busyTime)
 	}
 	if len(h.legs) == 0 {
 		h.due = 0
 	}
 	h.inbox.expire(s.Now)
-	s.Home.SetCalls(s.Step, len(h.legs) > 0, h.counts.Accepting > 0, h.busyUntil)
-	s.Home.AllowCallBack(s.Step, h.separatedPeer())
-}
-
-// separatedPeer returns the other user of the only call that makes the user busy, if a device of that call is
-// disconnected. Otherwise it returns "".
-func (h *Home) separatedPeer() invitation.User {
-	if h.counts.Busy != 1 || h.counts.Accepting > 0 {
-		return ""
-	}
-	l := h.legs[slices.IndexFunc(h.legs, func(l *leg) bool { return l.counted.Busy > 0 })]
-	if l.group == nil && (l.link.awayAt != 0 || l.partner().shown == shownAway) {
-		return l.link.peer
-	}
-	return ""
-}
-
-func (h *Home) renewBusyAt() Time {
-	if h.busyUntil == 0 {
-		return 0
-	}
-	return h.busyUntil.Add(-busyTime / 2)
+	h.updateBusy(s)
 }
 
 // Deadline returns when to call Update; 0: never.
 func (h *Home) Deadline() Time {
 	at := invitation.Earliest(invitation.Earliest(h.due, h.renewBusyAt()), h.inbox.until)
+	at = invitation.Earliest(at, h.releaseEndAt())
 	if h.groups != nil {
 		at = invitation.Earliest(at, h.groups.due)
 	}

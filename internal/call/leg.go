@@ -107,6 +107,7 @@ func (l *leg) endCall(s *Step, end invitation.CallEnd, from origin) {
 		}
 		l.finale.end, l.finale.at, l.finale.origin = &end, s.Now, from
 		l.fire(onCallEnded)
+		l.home.delayEnd(l)
 	}
 }
 
@@ -145,7 +146,7 @@ func (l *leg) advanceCall(s *Step) {
 			l.emit(s)
 		}
 	}
-	settled := l.stage.over() && l.settled(s)
+	settled := l.stage.over() && !l.delayed() && l.settled(s)
 	l.inform(s, settled)
 	l.show(s, settled)
 	if settled {

@@ -186,6 +186,9 @@ func (l *leg) receiveGone(now Time, from facts.Device, number uint64) {
 
 // inform sends the leg to the homes of the other side where that is due. last is set if the leg is being removed.
 func (l *leg) inform(s *Step, last bool) {
+	if l.delayed() && !last {
+		return
+	}
 	for i := range l.peers {
 		p := &l.peers[i]
 		if ask := s.reached(l.askAt(s, p)); p.sendNow && l.concerns(s, p) || p.replyDue || ask {

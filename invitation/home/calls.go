@@ -121,6 +121,9 @@ func (h *Home) SetCalls(s *Step, hasCalls, accepting bool, busyUntil Time) {
 	h.finish(s)
 }
 
+// Registered reports whether the directory has confirmed the home's current state, including whether its user is busy.
+func (h *Home) Registered() bool { return h.registration.done() }
+
 // AllowCallBack lets invitations from peer ring although a call makes the user busy. peer is the other side of that
 // call while one of its devices is disconnected, because the app may have crashed and forgotten the call. Otherwise it
 // is "".

@@ -34,7 +34,7 @@ func (p *wholePair) call(ctx context.Context) error {
 		return err
 	}
 	if a, err := call.Answered(ctx); err != nil || !a.Accepted() {
-		return errors.Join(fmt.Errorf("the answer is %v", a.Outcome), err)
+		return errors.Join(fmt.Errorf("the answer is %v, with the reason %v", a.Outcome, a.Reason), err)
 	}
 	if err := errors.Join(sendSignals(call), receiveSignals(ctx, call, signals)); err != nil {
 		return err

@@ -100,7 +100,7 @@ var talkMutants = []struct {
 	{"a device reports its legs after each Welcome", FalselyLost, 13, Mutant{Talk: TalkMutant{
 		Up: func(a *talker, t *invitation.Talk) bool { return t.Leg == nil || !a.welcomes },
 	}}},
-	{"a device reports that it has seen the other side", LateEnd, 170, changedLeg(func(l *invitation.Leg) {
+	{"a device reports that it has seen the other side", LateEnd, 4796, changedLeg(func(l *invitation.Leg) {
 		l.PeerSeen = false
 	})},
 	{"a caller names the device that it has confirmed", FalselyLost, 16, changedLeg(func(l *invitation.Leg) {

@@ -1,0 +1,85 @@
+package call
+
+import (
+	"slices"
+	"time"
+
+	"github.com/ringfleet/ringfleet/invitation"
+)
+
+// This file says how calls make a user busy, and how that ends.
+
+const (
+	// busyTime is how long the directory keeps a user busy for a call. So it is also how long the user stays busy after
+	// the home is lost. The home renews the state after half of that time.
+	busyTime = time.Minute
+	// maxEndDelay is how long the end of a call waits for the directory. It has room for one repeated registration, and
+	// the waits of both homes together are shorter than the second for which a device waits after its hang-up.
+	maxEndDelay = 400 * time.Millisecond
+)
+
+// updateBusy tells the device's home whether the calls make the user busy.
+func (h *Home) updateBusy(s *Step) {
+	switch {
+	case h.counts.Busy == 0:
+		h.busyUntil = 0
+	case h.busyUntil == 0 || h.renewBusyAt() <= s.Now:
+		h.busyUntil = s.Now.Add(busyTime)
+	}
+	s.Home.SetCalls(s.Step, len(h.legs) > 0, h.counts.Accepting > 0, h.busyUntil)
+	s.Home.AllowCallBack(s.Step, h.separatedPeer())
+}
+
+// separatedPeer returns the other user of the only call that makes the user busy, if a device of that call is
+// disconnected. Otherwise it returns "".
+func (h *Home) separatedPeer() invitation.User {
+	if h.counts.Busy != 1 || h.counts.Accepting > 0 {
+		return ""
+	}
+	l := h.legs[slices.IndexFunc(h.legs, func(l *leg) bool { return l.counted.Busy > 0 })]
+	if l.group == nil && (l.link.awayAt != 0 || l.partner().shown == shownAway) {
+		return l.link.peer
+	}
+	return ""
+}
+
+func (h *Home) renewBusyAt() Time {
+	if h.busyUntil == 0 {
+		return 0
+	}
+	return h.busyUntil.Add(-busyTime / 2)
+}
+
+// delayEnd keeps the end of a leg from the other homes until the directory knows that the user is no longer busy.
+// Otherwise their devices could call again, and the offer could reach the directory first.
+func (h *Home) delayEnd(l *leg) {
+	if l.counted.Busy > 0 && h.counts.Busy == 1 && h.delayed == nil && h.online() {
+		h.delayed = l
+	}
+}
+
+// releaseEnd lets the delayed leg go on, if there is nothing left to wait for.
+func (h *Home) releaseEnd(s *Step) {
+	l := h.delayed
+	if l == nil {
+		return
+	}
+	free := h.busyUntil == 0 && s.Home.Registered()
+	if free || h.counts.Busy > 0 || !h.online() || s.reached(h.releaseEndAt()) {
+		h.delayed = nil
+		h.update(s, l)
+	}
+}
+
+// releaseEndAt returns when the delayed leg stops waiting; 0: there is none.
+func (h *Home) releaseEndAt() Time {
+	if h.delayed == nil {
+		return 0
+	}
+	return h.delayed.finale.at.Add(maxEndDelay)
+}
+
+func (l *leg) delayed() bool { return l.home.delayed == l }
+
+// online reports whether the device is logged in and connected here. Otherwise the host may drop the home at any time.
+func (h *Home) online() bool { return h.session.Conn != 0 && !h.session.LoggedOut }
