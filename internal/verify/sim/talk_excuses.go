@@ -96,6 +96,12 @@ func (t *talks) mayBeUnrecorded(p *part) bool {
 	if p.endedAt == p.answeredAt && p.End().By != p.side && p.disconnectedInCall() {
 		return true
 	}
+	if other := t.otherSide(
+		p,
+	); t.homeLostAtEnd(p) &&
+		(other == nil || t.homeLostAtEnd(other) || t.loginIsOver(other.app.phone)) {
+		return true
+	}
 	h := p.app.phone
 	homeLost := slices.ContainsFunc(t.world.history.troubles, func(tr trouble) bool {
 		return tr.until > p.createdAt && len(t.world.history.atHome(h, tr)) > 0
@@ -106,6 +112,15 @@ func (t *talks) mayBeUnrecorded(p *part) bool {
 	// Without a leg on the other side, the home has to ask MayInvite, and that answer may be lost.
 	unchecked := t.config.Restricted && t.world.loss > 0 && t.otherSide(p) == nil
 	return t.loginIsOver(h) && (homeLost || unreported || unchecked)
+}
+
+// homeLostAtEnd reports whether the home of a leg failed right after it had told the app of an end that the app has not
+// caused. The event still waited for the app's confirmation, and the next home does not trust the app's word for it.
+func (t *talks) homeLostAtEnd(p *part) bool {
+	h := t.world.history
+	return p.endedAt != 0 && p.End().By != p.side && slices.ContainsFunc(h.troubles, func(tr trouble) bool {
+		return p.endedAt <= tr.from && tr.from < p.endedAt.Add(atOnce) && len(h.atHome(p.app.phone, tr)) > 0
+	})
 }
 
 // disconnectedInCall reports whether the app lost a connection between the start of the invitation and a moment shortly
