@@ -13,8 +13,8 @@ const (
 	// busyTime is how long the directory keeps a user busy for a call. So it is also how long the user stays busy after
 	// the home is lost. The home renews the state after half of that time.
 	busyTime = time.Minute
-	// maxEndDelay is how long the end of a call waits for the directory. It has room for one repeated registration, and
-	// the waits of both homes together are shorter than the second for which a device waits after its hang-up.
+	// maxEndDelay is how long the end of a call waits for the directory. It has room for one repeated registration. A
+	// device waits for a second after its hang-up, and the waits of both homes leave 200 ms of that for the messages.
 	maxEndDelay = 400 * time.Millisecond
 )
 
@@ -51,9 +51,11 @@ func (h *Home) renewBusyAt() Time {
 }
 
 // delayEnd keeps the end of a leg from the other homes until the directory knows that the user is no longer busy.
-// Otherwise their devices could call again, and the offer could reach the directory first.
+// Otherwise their devices could call again, and the offer could reach the directory first. An end that the back end has
+// ordered is not delayed: the back end has its answer already, and the other user would only stay busy for longer.
 func (h *Home) delayEnd(l *leg) {
-	if l.counted.Busy > 0 && h.counts.Busy == 1 && h.delayed == nil && h.online() {
+	freesUser := l.counted.Busy > 0 && h.counts.Busy == 1
+	if freesUser && l.finale.end.By != 0 && h.delayed == nil && h.online() {
 		h.delayed = l
 	}
 }
@@ -81,5 +83,6 @@ func (h *Home) releaseEndAt() Time {
 
 func (l *leg) delayed() bool { return l.home.delayed == l }
 
-// online reports whether the device is logged in and connected here. Otherwise the host may drop the home at any time.
+// online reports whether the device is logged in and connected here. A home whose device is not online may be dropped
+// at any time, so it must not delay an end.
 func (h *Home) online() bool { return h.session.Conn != 0 && !h.session.LoggedOut }

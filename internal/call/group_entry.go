@@ -255,7 +255,7 @@ func (l *leg) advanceSeeking(s *Step) {
 	}
 }
 
-// dismiss drops a leg without telling the other homes, and makes its device forget it.
+// dismiss drops a leg without ending its call, and makes its device forget it.
 func (l *leg) dismiss(s *Step) {
 	l.emit(s)
 	if l.link.awayAt == 0 {

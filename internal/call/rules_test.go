@@ -286,6 +286,30 @@ func TestHangUpGivesOneEvent(t *testing.T) {
 	c.wantNoState()
 }
 
+func TestEndThatWaitsForTheDirectoryIsSentBeforeItsLegIsRemoved(t *testing.T) {
+	c := newCluster(t)
+	alice, bob := c.talking()
+	c.loseHome = func(*facts.Message) bool { return true }
+	bob.hangUp()
+	bob.leg.Answered, bob.leg.Busy, bob.leg.End = false, false, nil
+	for i := range c.config.MaxLegs {
+		alice.wantNoEnd()
+		bob.leg.ID = invitation.NewID("alice", "phone", fmt.Sprint(i))
+		bob.report()
+	}
+	alice.wantEnd(hungUp, callee)
+}
+
+func TestHangUpOfTheBackEndDoesNotWaitForTheDirectory(t *testing.T) {
+	c := newCluster(t)
+	alice, bob := c.talking()
+	c.loseHome = func(*facts.Message) bool { return true }
+	bob.node.do(func() {
+		bob.node.AtCalls(bob.Device, func(h *call.Home, s *call.Step) { h.End(s, &call.Order{ID: callID}) })
+	})
+	alice.wantEnd(hungUp, 0)
+}
+
 func TestHangUpOfBothSidesGivesOneEvent(t *testing.T) {
 	c := newCluster(t)
 	alice, bob := c.talking()

@@ -67,7 +67,7 @@ func (l *leg) show(s *Step, settled bool) {
 		l.updateShown(s)
 	}
 	// If this device has ended the call, it gets the view of that end only after the other home has acknowledged the end.
-	// From then on neither user is busy.
+	// From then on neither user is busy, unless a directory is slow; see delayEnd.
 	unaware := func(p *peer) bool { return !p.acked && !p.done && !l.former(p) }
 	showEnd := l.stage == ending || l.stage == ended && (k.endShown || settled || !l.anyPeer(unaware))
 	if k.awayAt != 0 || !k.viewDue && !settled && showEnd == k.endShown && !l.needsTicket(s) {
