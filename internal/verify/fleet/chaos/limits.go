@@ -22,6 +22,7 @@ const (
 	lostQueue      limit = "backends/events.md: A lost or stopped node"
 	lostGroup      limit = "backends/events.md: When `group_ended` is missing"
 	pushInProgress limit = "operators/push.md: A push in progress"
+	retryAtRejoin  limit = "operators/push.md: A retry while a node returns"
 	unknownClose   limit = "operators/push.md: A close that no node knows of"
 	lostState      limit = "operators/push.md: The loss of all replicas"
 )
@@ -131,5 +132,12 @@ func (e exposure) hitsCallerAt(at time.Time) func(*faults.Record) bool {
 	return func(f *faults.Record) bool {
 		during := at.After(f.Began.Add(-e.margin)) && at.Before(f.Ended.Add(e.margin))
 		return during && f.Kind != faults.Link && e.hits(f, e.call.CallerNodes)
+	}
+}
+
+// healsAt returns the condition that a node was returning from a partition at the given time.
+func (e exposure) healsAt(at time.Time) func(*faults.Record) bool {
+	return func(f *faults.Record) bool {
+		return f.Kind == faults.Partition && !at.Before(f.Ended) && at.Before(f.Ended.Add(e.margin))
 	}
 }

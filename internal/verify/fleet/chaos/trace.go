@@ -169,6 +169,12 @@ func (t *trace) judgePushes(e exposure) (found []finding) {
 	inProgress := func(p *pushed) limit {
 		return cmp.Or(e.excuse(pushInProgress, e.hitsCallerAt(p.at)), e.excuse(lostState, e.killsAll))
 	}
+	retried := func(p *pushed) limit {
+		if !slices.ContainsFunc(t.pushes, func(p pushed) bool { return p.kind == push.Close && !p.accepted }) {
+			return ""
+		}
+		return e.excuse(retryAtRejoin, e.healsAt(p.at))
+	}
 	var ring, end *pushed
 	for i := range t.pushes {
 		p := &t.pushes[i]
@@ -184,7 +190,7 @@ func (t *trace) judgePushes(e exposure) (found []finding) {
 			what := fmt.Sprintf("a close says missed=%v of a call that is %v", p.missed, call.Outcome)
 			found = append(found, finding{what: what})
 		case end != nil:
-			found = append(found, finding{"a close came twice", inProgress(end)})
+			found = append(found, finding{"a close came twice", cmp.Or(inProgress(end), retried(p))})
 		}
 		if p.kind == push.Ring {
 			ring = p

@@ -43,6 +43,11 @@ func TestAuditBites(t *testing.T) {
 	}
 	lateRing := func(c *call) { c.pushes = append(c.pushes, pushed{at(125), push.Ring, false, true}) }
 	twoRings := func(c *call) { c.pushes = slices.Insert(c.pushes, 1, pushed{at(102), push.Ring, false, true}) }
+	twoCloses := func(c *call) { c.pushes = append(c.pushes, pushed{at(121), push.Close, true, true}) }
+	twoRetries := func(c *call) {
+		twoCloses(c)
+		c.pushes = slices.Insert(c.pushes, 1, pushed{at(120), push.Close, true, false})
+	}
 	noClose := func(c *call) { c.pushes = c.pushes[:1] }
 	noRecord := func(c *call) { c.record = nil }
 	excused := func(c *call) { c.Excuses = []string{"its time was over before a fault was taken over"} }
@@ -68,6 +73,10 @@ func TestAuditBites(t *testing.T) {
 		{lateRing, faults.Drain, "caller", 110, "after the close"},
 		{twoRings, faults.Kill, "caller", 100, ""},
 		{twoRings, faults.Kill, "owner", 100, "twice"},
+		{twoRetries, faults.Partition, "owner", 119, ""},
+		{twoRetries, faults.Partition, "owner", 110, "twice"},
+		{twoRetries, faults.Kill, "owner", 119, "twice"},
+		{twoCloses, faults.Partition, "owner", 119, "twice"},
 		{noClose, faults.Kill, "caller", 120, ""},
 		{noClose, faults.Kill, "caller", 110, "no close"},
 		{noClose, faults.Drain, "caller", 120, "no close"},
