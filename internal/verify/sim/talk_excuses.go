@@ -96,10 +96,8 @@ func (t *talks) mayBeUnrecorded(p *part) bool {
 	if p.endedAt == p.answeredAt && p.End().By != p.side && p.disconnectedInCall() {
 		return true
 	}
-	if other := t.otherSide(
-		p,
-	); t.homeLostAtEnd(p) &&
-		(other == nil || t.homeLostAtEnd(other) || t.loginIsOver(other.app.phone)) {
+	other := t.otherSide(p)
+	if t.homeLostAtEnd(p) && (other == nil || t.homeLostAtEnd(other) || t.loginIsOver(other.app.phone)) {
 		return true
 	}
 	h := p.app.phone
@@ -114,12 +112,13 @@ func (t *talks) mayBeUnrecorded(p *part) bool {
 	return t.loginIsOver(h) && (homeLost || unreported || unchecked)
 }
 
-// homeLostAtEnd reports whether the home of a leg failed right after it had told the app of an end that the app has not
-// caused. The event still waited for the app's confirmation, and the next home does not trust the app's word for it.
+// homeLostAtEnd reports whether the home of a leg was lost right after it had told the app of another party's
+// end. The event still waited for the app's confirmation, and the next home does not trust the app's word for it.
 func (t *talks) homeLostAtEnd(p *part) bool {
 	h := t.world.history
 	return p.endedAt != 0 && p.End().By != p.side && slices.ContainsFunc(h.troubles, func(tr trouble) bool {
-		return p.endedAt <= tr.from && tr.from < p.endedAt.Add(atOnce) && len(h.atHome(p.app.phone, tr)) > 0
+		lost := tr.until == tr.from.Add(viewsAgree) // not a pause or a cut
+		return lost && p.endedAt <= tr.from && tr.from < p.endedAt.Add(atOnce) && len(h.atHome(p.app.phone, tr)) > 0
 	})
 }
 

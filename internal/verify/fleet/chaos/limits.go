@@ -135,9 +135,7 @@ func (e exposure) hitsCallerAt(at time.Time) func(*faults.Record) bool {
 	}
 }
 
-// healsAt returns the condition that a node was returning from a partition at the given time.
-func (e exposure) healsAt(at time.Time) func(*faults.Record) bool {
-	return func(f *faults.Record) bool {
-		return f.Kind == faults.Partition && !at.Before(f.Ended) && at.Before(f.Ended.Add(e.margin))
-	}
+// healsAt reports whether a node was returning from a partition at the given time.
+func (e exposure) healsAt(f *faults.Record, at time.Time) bool {
+	return f.Kind == faults.Partition && !at.Before(f.Ended) && at.Before(f.Ended.Add(e.margin))
 }

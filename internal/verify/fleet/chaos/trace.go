@@ -169,11 +169,11 @@ func (t *trace) judgePushes(e exposure) (found []finding) {
 	inProgress := func(p *pushed) limit {
 		return cmp.Or(e.excuse(pushInProgress, e.hitsCallerAt(p.at)), e.excuse(lostState, e.killsAll))
 	}
-	retried := func(p *pushed) limit {
-		if !slices.ContainsFunc(t.pushes, func(p pushed) bool { return p.kind == push.Close && !p.accepted }) {
-			return ""
-		}
-		return e.excuse(retryAtRejoin, e.healsAt(p.at))
+	retried := func(first, second *pushed) limit {
+		failedBefore := func(p pushed) bool { return p.kind == push.Close && !p.accepted && p.at.Before(first.at) }
+		return e.excuse(retryAtRejoin, func(f *faults.Record) bool {
+			return slices.ContainsFunc(t.pushes, failedBefore) && e.healsAt(f, first.at) && e.healsAt(f, second.at)
+		})
 	}
 	var ring, end *pushed
 	for i := range t.pushes {
@@ -190,7 +190,7 @@ func (t *trace) judgePushes(e exposure) (found []finding) {
 			what := fmt.Sprintf("a close says missed=%v of a call that is %v", p.missed, call.Outcome)
 			found = append(found, finding{what: what})
 		case end != nil:
-			found = append(found, finding{"a close came twice", cmp.Or(inProgress(end), retried(p))})
+			found = append(found, finding{"a close came twice", cmp.Or(inProgress(end), retried(end, p))})
 		}
 		if p.kind == push.Ring {
 			ring = p

@@ -46,7 +46,7 @@ func TestAuditBites(t *testing.T) {
 	twoCloses := func(c *call) { c.pushes = append(c.pushes, pushed{at(121), push.Close, true, true}) }
 	twoRetries := func(c *call) {
 		twoCloses(c)
-		c.pushes = slices.Insert(c.pushes, 1, pushed{at(120), push.Close, true, false})
+		c.pushes = slices.Insert(c.pushes, 1, pushed{at(110), push.Close, true, false})
 	}
 	noClose := func(c *call) { c.pushes = c.pushes[:1] }
 	noRecord := func(c *call) { c.record = nil }
@@ -75,6 +75,7 @@ func TestAuditBites(t *testing.T) {
 		{twoRings, faults.Kill, "owner", 100, "twice"},
 		{twoRetries, faults.Partition, "owner", 119, ""},
 		{twoRetries, faults.Partition, "owner", 110, "twice"},
+		{twoRetries, faults.Partition, "owner", 120, "twice"}, // the first retry came before the partition healed
 		{twoRetries, faults.Kill, "owner", 119, "twice"},
 		{twoCloses, faults.Partition, "owner", 119, "twice"},
 		{noClose, faults.Kill, "caller", 120, ""},
