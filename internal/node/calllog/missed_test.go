@@ -195,19 +195,26 @@ func TestRecentCalls(t *testing.T) {
 	underBothPolicies(t, map[string]func(*scene){
 		"right after the hang-up": func(s *scene) {
 			bob := s.online("bob")
+			awaitBusy := func(want bool) {
+				for _, name := range []string{"zoe", "bob"} {
+					s.await(name+" is busy", want, func() any {
+						return strings.Contains(s.api("UserService/GetUser", `{"user":%q}`, s.user(name)), "remaining")
+					})
+				}
+			}
 			for round := range 4 {
 				s.dial(usual)
 				calls := []*client.Call{s.call, s.rings(bob)}
 				must(s.t, calls[1].Accept(s.ctx, ""))
-				s.await("talking", true, func() any { return min(calls[0].Talk(), calls[1].Talk()) > 5*time.Millisecond })
+				awaitBusy(true) // the talk time begins when the nodes know of both answers
+				begun := calls[0].Talk()
+				s.await("talking", true, func() any { return calls[0].Talk() > begun+5*time.Millisecond })
 				calls[round%2].HangUp("")
 				<-calls[round/2].Done()
 				if got := s.recent([]*device{s.zoe, bob}[round/2]); len(got) != round+1 || got[0].Talk == 0 {
 					s.t.Fatalf("after call %d: %+v", round+1, got)
 				}
-				s.await("bob is busy", false, func() any {
-					return strings.Contains(s.api("UserService/GetUser", `{"user":%q}`, s.user("bob")), "remaining")
-				})
+				awaitBusy(false)
 			}
 		},
 		"right after a cancel": func(s *scene) {
