@@ -17,9 +17,10 @@ import (
 //
 // A node that seems lost may be alive and about to send a close. Therefore an owner's check writes a new step, and a
 // holder claims only a state whose step has not changed. If the step reaches the holder first, the holder waits. If the
-// claim is first, the holder answers the owner's check with the claim, and the owner sends nothing. Both send
-// only if the step reaches another holder between the claimant's check and its claim, while the owner does not count
-// the claimant as a member.
+// claim is first, the holder answers the owner's check with the claim, and the owner sends nothing.
+//
+// One race remains. If the owner counts the claiming holder as lost, it writes its step only to other holders. If the
+// step arrives there between that holder's check and its claim, both nodes send the close.
 
 const (
 	// checkTimeout is how long a check waits for the holders. After that it uses the state that this node has.

@@ -112,8 +112,8 @@ func (t *talks) mayBeUnrecorded(p *part) bool {
 	return t.loginIsOver(h) && (homeLost || unreported || unchecked)
 }
 
-// homeLostAtEnd reports whether the home of a leg was lost right after it had told the app of another party's
-// end. The event still waited for the app's confirmation, and the next home does not trust the app's word for it.
+// homeLostAtEnd reports whether a leg's home was lost just after telling the app that somebody else had ended the call.
+// The event is then lost with the home; see "When `call_ended` is missing" in docs/backends/events.md.
 func (t *talks) homeLostAtEnd(p *part) bool {
 	h := t.world.history
 	return p.endedAt != 0 && p.End().By != p.side && slices.ContainsFunc(h.troubles, func(tr trouble) bool {
