@@ -65,6 +65,9 @@ func (c *call) talk() {
 	}
 	c.mu.Lock()
 	accepted := c.history.accepted()
+	if c.history.sentAt.IsZero() {
+		c.history.failed = "was not sent, because the caller's client already had a call with the callee"
+	}
 	c.mu.Unlock()
 	switch {
 	case !accepted:

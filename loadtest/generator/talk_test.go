@@ -140,3 +140,51 @@ func TestTalksAreJudged(t *testing.T) {
 		})
 	}
 }
+
+// lateCancels is a carrier that tells one user late that an invitation to that user was canceled.
+type lateCancels struct {
+	client.Carrier
+	client.Receiver
+
+	suffix string // of the user's name
+}
+
+func (l lateCancels) Dial(ctx context.Context, login invitation.Login, r client.Receiver) (client.Link, error) {
+	if strings.HasSuffix(string(login.User), l.suffix) {
+		r = lateCancels{Receiver: r}
+	}
+	return l.Carrier.Dial(ctx, login, r)
+}
+
+func (l lateCancels) Receive(down invitation.Down) {
+	if down.Notice != nil && down.Notice.Remote == invitation.RemoteCanceled {
+		time.AfterFunc(500*time.Millisecond, func() { l.Receiver.Receive(down) })
+		return
+	}
+	l.Receiver.Receive(down)
+}
+
+// TestPairWaitsForItsProbes lets the probe after a call ring on at one of the two users. If the pair made its next call
+// meanwhile, the caller's client would accept the probe instead of sending an invitation.
+func TestPairWaitsForItsProbes(t *testing.T) {
+	for side, suffix := range map[string]string{"caller": "-0", "callee": "-1"} {
+		t.Run(side, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				node := lateCancels{Carrier: startNodes(t, []string{"a"}, "")[0], suffix: suffix}
+				o, err := parseOptions(strings.Fields("--target a --users 2 --concurrency 1 --calls 8 --mix talk=1"), io.Discard)
+				if err != nil {
+					t.Fatal(err)
+				}
+				o.dialer = func(string) client.Carrier { return node }
+				var out strings.Builder
+				res, err := o.run(t.Context(), &out)
+				if err != nil {
+					t.Fatal(err)
+				}
+				if res.Completed != 8 || res.Violations+res.Failed+res.Errors > 0 {
+					t.Errorf("want 8 completed calls, got\n%s", &out)
+				}
+			})
+		})
+	}
+}

@@ -41,7 +41,11 @@ func (r *Run) takeTalkers(ctx context.Context, a *attempt) (release func()) {
 		select {
 		case pair := <-r.freePairs:
 			a.caller, a.callee = pair[0], pair[1]
-			a.callee.client.OnCall(func(*client.Call) {}) // call.answer accepts the invitation, and the call follows that
+			// call.answer accepts the invitation, and the callee's call follows that. The caller receives calls, too, so
+			// that releaseTalkers sees a probe that still rings there.
+			for _, u := range pair {
+				u.client.OnCall(func(*client.Call) {})
+			}
 			return func() { r.releaseTalkers(pair) }
 		default:
 		}
