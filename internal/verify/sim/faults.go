@@ -30,7 +30,7 @@ func (n *node) crash() {
 	w := n.world
 	w.log("%s is killed", n.name())
 	w.faults++
-	w.history.noteTrouble(n, 0, false)
+	w.history.noteKill(n)
 	n.up = false
 	w.backEnd.lose(n)
 	for _, c := range w.calls {

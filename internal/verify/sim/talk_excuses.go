@@ -117,8 +117,7 @@ func (t *talks) mayBeUnrecorded(p *part) bool {
 func (t *talks) homeLostAtEnd(p *part) bool {
 	h := t.world.history
 	return p.endedAt != 0 && p.End().By != p.side && slices.ContainsFunc(h.troubles, func(tr trouble) bool {
-		lost := tr.until == tr.from.Add(viewsAgree) // not a pause or a cut
-		return lost && p.endedAt <= tr.from && tr.from < p.endedAt.Add(atOnce) && len(h.atHome(p.app.phone, tr)) > 0
+		return tr.killed && p.endedAt <= tr.from && tr.from < p.endedAt.Add(atOnce) && len(h.atHome(p.app.phone, tr)) > 0
 	})
 }
 

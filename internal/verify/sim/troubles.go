@@ -21,8 +21,9 @@ const never = Time(math.MaxInt64 / 2)
 type trouble struct {
 	period
 
-	node string
-	cut  bool
+	node   string
+	cut    bool
+	killed bool
 }
 
 // viewsAgree is how long nodes take to agree on the members after a fault has begun or ended.
@@ -32,7 +33,15 @@ const viewsAgree = 5 * time.Second
 func (h *history) noteTrouble(n *node, lasts time.Duration, cut bool) {
 	if h != nil {
 		now := h.world.now
-		h.troubles = append(h.troubles, trouble{period{now, now.Add(lasts + viewsAgree)}, n.name(), cut})
+		h.troubles = append(h.troubles, trouble{period: period{now, now.Add(lasts + viewsAgree)}, node: n.name(), cut: cut})
+	}
+}
+
+// noteKill records that a node's process has ended.
+func (h *history) noteKill(n *node) {
+	if h != nil {
+		h.noteTrouble(n, 0, false)
+		h.troubles[len(h.troubles)-1].killed = true
 	}
 }
 

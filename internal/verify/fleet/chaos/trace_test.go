@@ -48,6 +48,14 @@ func TestAuditBites(t *testing.T) {
 		twoCloses(c)
 		c.pushes = slices.Insert(c.pushes, 1, pushed{at(110), push.Close, true, false})
 	}
+	lateRetry := func(c *call) {
+		twoRetries(c)
+		c.pushes[3].at = at(130)
+	}
+	failsAfterwards := func(c *call) {
+		twoCloses(c)
+		c.pushes = append(c.pushes, pushed{at(122), push.Close, true, false})
+	}
 	noClose := func(c *call) { c.pushes = c.pushes[:1] }
 	noRecord := func(c *call) { c.record = nil }
 	excused := func(c *call) { c.Excuses = []string{"its time was over before a fault was taken over"} }
@@ -76,6 +84,8 @@ func TestAuditBites(t *testing.T) {
 		{twoRetries, faults.Partition, "owner", 119, ""},
 		{twoRetries, faults.Partition, "owner", 110, "twice"},
 		{twoRetries, faults.Partition, "owner", 120, "twice"}, // the first retry came before the partition healed
+		{lateRetry, faults.Partition, "owner", 119, "twice"},
+		{failsAfterwards, faults.Partition, "owner", 119, "twice"},
 		{twoRetries, faults.Kill, "owner", 119, "twice"},
 		{twoCloses, faults.Partition, "owner", 119, "twice"},
 		{noClose, faults.Kill, "caller", 120, ""},
