@@ -53,8 +53,8 @@ func (h *Home) renewBusyAt() Time {
 // delayEnd keeps the end of a leg from the other homes until the directory knows that the user is no longer busy.
 // Otherwise their devices could call again, and the offer could reach the directory first.
 //
-// An end that neither side has caused, such as the back end's hang-up, is not delayed. The back end has its answer
-// already, so a delay would only keep the other user busy for longer.
+// An end that neither side has caused is not delayed. After the back end's hang-up, for example, the back end has its
+// answer already, so a delay would only keep the other user busy for longer.
 func (h *Home) delayEnd(l *leg) {
 	freesUser := l.counted.Busy > 0 && h.counts.Busy == 1
 	if freesUser && l.finale.end.By != 0 && h.delayed == nil && h.online() {

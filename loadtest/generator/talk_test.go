@@ -188,3 +188,30 @@ func TestPairWaitsForItsProbes(t *testing.T) {
 		})
 	}
 }
+
+// TestUnsentCallFails lets the callee ring the caller first, so that the caller's client accepts instead of sending.
+func TestUnsentCallFails(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		node := startNodes(t, []string{"a"}, "")[0]
+		o, err := parseOptions(strings.Fields("--target a --users 2 --rate 1 --mix talk=1"), io.Discard)
+		if err != nil {
+			t.Fatal(err)
+		}
+		o.dialer = func(string) client.Carrier { return node }
+		r := newRun(o, io.Discard)
+		if err := r.connect(t.Context()); err != nil {
+			t.Fatal(err)
+		}
+		if err := r.users[1].client.NewLocalInvitation(r.users[0].name).Send(t.Context()); err != nil {
+			t.Fatal(err)
+		}
+		synctest.Wait()
+		r.begin = time.Now()
+		r.makeCall(t.Context(), attempt{draw: 1, scenario: scenarioNamed("talk"), intended: r.begin})
+		r.judging.Wait()
+		r.disconnect()
+		if r.failed["talk: was not sent, because the caller's client already had a call with the callee"] != 1 {
+			t.Errorf("the failed calls are %v", r.failed)
+		}
+	})
+}

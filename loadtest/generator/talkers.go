@@ -41,8 +41,8 @@ func (r *Run) takeTalkers(ctx context.Context, a *attempt) (release func()) {
 		select {
 		case pair := <-r.freePairs:
 			a.caller, a.callee = pair[0], pair[1]
-			// call.answer accepts the invitation, and the callee's call follows that. The caller receives calls, too, so
-			// that releaseTalkers sees a probe that still rings there.
+			// call.answer accepts the invitation, and the callee's call follows that. The caller needs OnCall, too,
+			// because Calls lists a probe that still rings only with it (see releaseTalkers).
 			for _, u := range pair {
 				u.client.OnCall(func(*client.Call) {})
 			}
