@@ -134,16 +134,21 @@ func ParseGroup(seats string) *Group {
 	return nil
 }
 
-// appendTo leaves out Heard, which is soon outdated. Only seated members have their name and device, so that a ticket
-// stays below [invitation.MaxTicket].
+// trim removes a member's name and device unless it is one of the first [invitation.MaxMembers] seated members, so that
+// a ticket stays below [invitation.MaxTicket]. It counts the seated members in `seated`.
+func (m *Member) trim(seated *int) {
+	if *seated += int(bit(m.Status == Seated)); m.Status != Seated || *seated > invitation.MaxMembers {
+		m.Name, m.Device = "", ""
+	}
+}
+
+// appendTo leaves out Heard, which is soon outdated.
 func (g *Group) appendTo(b []byte) []byte {
 	b = appendTexts(b, string(g.ID[:]), string(g.Caller), string(g.Callee), g.ChannelID)
 	b = appendNumbers(b, g.Started, bit(g.Video), uint64(len(g.Members)))
-	named := 0
+	seated := 0
 	for _, m := range g.Members {
-		if named += int(bit(m.Status == Seated)); m.Status != Seated || named > invitation.MaxMembers {
-			m.Name, m.Device = "", ""
-		}
+		m.trim(&seated)
 		b = appendTexts(b, string(m.User), m.Name, string(m.Device))
 		b = appendNumbers(b, m.Stay, m.Rank, uint64(m.LegID), uint64(m.Comebacks), milliseconds(m.Held), uint64(m.Status),
 			bit(m.Away)|bit(m.Rings)<<1|bit(m.Reported)<<2)
@@ -156,6 +161,7 @@ func (r *reader) group() *Group {
 	copy(g.ID[:], r.text())
 	g.Caller, g.Callee, g.ChannelID = invitation.User(r.text()), invitation.User(r.text()), r.text()
 	g.Started, g.Video = r.number(), r.number() != 0
+	seated := 0
 	for n := r.number(); n > 0 && !r.failed; n-- {
 		m := Member{
 			User: invitation.User(r.text()), Name: r.text(), Device: invitation.Device(r.text()), Stay: r.number(),
@@ -164,6 +170,7 @@ func (r *reader) group() *Group {
 		}
 		flags := r.number()
 		m.Away, m.Rings, m.Reported = flags&1 != 0, flags&2 != 0, flags&4 != 0
+		m.trim(&seated) // a group that is passed on must arrive as it was read here
 		g.Members = append(g.Members, m)
 	}
 	return g
