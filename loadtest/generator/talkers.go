@@ -42,7 +42,7 @@ func (r *Run) takeTalkers(ctx context.Context, a *attempt) (release func()) {
 		case pair := <-r.freePairs:
 			a.caller, a.callee = pair[0], pair[1]
 			// call.answer accepts the invitation, and the callee's call follows that. The caller needs OnCall, too,
-			// because Calls lists a probe that still rings only with it (see releaseTalkers).
+			// because otherwise Calls omits a probe that still rings (see releaseTalkers).
 			for _, u := range pair {
 				u.client.OnCall(func(*client.Call) {})
 			}

@@ -134,10 +134,13 @@ func ParseGroup(seats string) *Group {
 	return nil
 }
 
-// trim removes a member's name and device unless it is one of the first [invitation.MaxMembers] seated members, so that
-// a ticket stays below [invitation.MaxTicket]. It counts the seated members in `seated`.
+// trim removes the name and the device, unless the member is one of the first [invitation.MaxMembers] seated members.
+// That keeps a ticket below [invitation.MaxTicket]. It counts the seated members in `seated`.
 func (m *Member) trim(seated *int) {
-	if *seated += int(bit(m.Status == Seated)); m.Status != Seated || *seated > invitation.MaxMembers {
+	if m.Status == Seated {
+		*seated++
+	}
+	if m.Status != Seated || *seated > invitation.MaxMembers {
 		m.Name, m.Device = "", ""
 	}
 }
@@ -166,9 +169,9 @@ func (r *reader) group() *Group {
 		m := Member{
 			User: invitation.User(r.text()), Name: r.text(), Device: invitation.Device(r.text()), Stay: r.number(),
 			Rank: r.number(), LegID: uint32(r.number()), Comebacks: uint32(r.number()), Held: r.duration(),
-			Status: Status(r.number()),
 		}
-		flags := r.number()
+		status, flags := r.number(), r.number()
+		m.Status, r.failed = Status(status), r.failed || status > uint64(Removed)
 		m.Away, m.Rings, m.Reported = flags&1 != 0, flags&2 != 0, flags&4 != 0
 		m.trim(&seated) // a group that is passed on must arrive as it was read here
 		g.Members = append(g.Members, m)

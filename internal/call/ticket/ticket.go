@@ -10,6 +10,7 @@ import (
 	"crypto/sha256"
 	"encoding/base64"
 	"encoding/binary"
+	"math"
 	"slices"
 	"time"
 
@@ -140,7 +141,9 @@ func (r *reader) number() uint64 {
 	return n
 }
 
-func (r *reader) duration() time.Duration { return time.Duration(r.number()) * time.Millisecond }
+func (r *reader) duration() time.Duration {
+	return time.Duration(min(r.number(), uint64(math.MaxInt64/time.Millisecond))) * time.Millisecond
+}
 
 func (r *reader) text() string {
 	size := r.number()

@@ -19,8 +19,8 @@ import (
 // holder claims only a state whose step has not changed. If the step reaches the holder first, the holder waits. If the
 // claim is first, the holder answers the owner's check with the claim, and the owner sends nothing.
 //
-// This can still go wrong. If the owner counts the claiming holder as lost, it writes its step only to other holders.
-// If the step arrives there between that holder's check and its claim, both nodes send the close.
+// A close can still be sent twice. If the owner counts the claiming holder as lost, it writes its step only to other
+// holders. If the step arrives there between that holder's check and its claim, both nodes send the close.
 
 const (
 	// checkTimeout is how long a check waits for the holders. After that it uses the state that this node has.
