@@ -1,16 +1,13 @@
 package node_test
 
 import (
-	"bytes"
 	"encoding/json"
 	"fmt"
 	"net/http"
-	"net/http/httptest"
 	"testing"
 	"testing/synctest"
 	"time"
 
-	"google.golang.org/protobuf/encoding/protojson"
 	"google.golang.org/protobuf/proto"
 
 	"github.com/ringfleet/ringfleet"
@@ -40,20 +37,9 @@ type failure struct {
 // the request succeeds, the failure's code is "".
 func call(t *testing.T, node *ringfleet.Node, procedure string, request, response proto.Message) failure {
 	t.Helper()
-	body, err := protojson.Marshal(request)
-	if err != nil {
-		t.Fatal(err)
-	}
-	r := httptest.NewRequestWithContext(t.Context(), http.MethodPost, "/ringfleet.api.v1."+procedure,
-		bytes.NewReader(body))
-	r.Header.Set("Content-Type", "application/json")
-	w := httptest.NewRecorder()
-	node.APIHandler().ServeHTTP(w, r)
+	w := testnode.CallAPI(t, node, procedure, request, response)
 	var f failure
 	if w.Code == http.StatusOK {
-		if err := protojson.Unmarshal(w.Body.Bytes(), response); err != nil {
-			t.Fatalf("%s: %v in %s", procedure, err, w.Body)
-		}
 		return f
 	}
 	if err := json.Unmarshal(w.Body.Bytes(), &f); err != nil || f.Code == "" || len(f.Details) != 1 {

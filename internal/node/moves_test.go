@@ -26,9 +26,10 @@ import (
 // fleet has nodes of one process that find each other by gossip in memory. As a client.Carrier it is a load balancer in
 // front of them.
 type fleet struct {
-	t      testing.TB
-	links  *peers.Network
-	gossip *membership.Network
+	t       testing.TB
+	network *testnode.Network
+	links   *peers.Network
+	gossip  *membership.Network
 
 	mu      sync.Mutex
 	rand    *rand.Rand
@@ -90,9 +91,13 @@ func (l *line) die() {
 }
 
 func newFleet(t testing.TB, options peers.NetworkOptions) *fleet {
+	return fleetOn(t, testnode.NewNetwork(options, newGossip(t)))
+}
+
+func fleetOn(t testing.TB, network *testnode.Network) *fleet {
 	return &fleet{
-		t: t, links: peers.NewNetwork(options), gossip: newGossip(t), rand: rand.New(rand.NewPCG(1, 2)),
-		gossips: map[string]string{}, lines: map[string][]*line{},
+		t: t, network: network, links: network.Links, gossip: network.Gossip, gossips: network.Addresses,
+		rand: rand.New(rand.NewPCG(1, 2)), lines: map[string][]*line{},
 	}
 }
 
@@ -122,17 +127,10 @@ func inBubble(t *testing.T, options func() peers.NetworkOptions, test func(*test
 // start starts a node, at an address of its own, and waits until it serves.
 func (f *fleet) start(name string) *ringfleet.Node {
 	f.t.Helper()
-	memory, err := f.links.Join(name)
-	if err != nil {
-		f.t.Fatal(err)
-	}
 	f.starts++
 	config := ringfleet.Config{
 		Name: name, API: &ringfleet.APIConfig{},
-		Cluster: &ringfleet.ClusterConfig{
-			Link: memory, Gossip: ringfleet.GossipConfig{Network: f.gossip},
-			GossipAddress: fmt.Sprintf("10.0.0.%d:7946", f.starts), Join: f.seeds(),
-		},
+		Cluster: f.network.Join(f.t, name),
 		Gateway: gateway.Config{DrainTime: f.drain, LoginRate: f.logins, MayInvite: f.mayInvite},
 		Events:  f.events,
 	}
@@ -145,18 +143,8 @@ func (f *fleet) start(name string) *ringfleet.Node {
 	}
 	f.mu.Lock()
 	f.nodes = append(f.nodes, n)
-	f.gossips[name] = n.GossipAddress()
 	f.mu.Unlock()
 	return n
-}
-
-// seeds are the addresses of all nodes that were started.
-func (f *fleet) seeds() []string {
-	var seeds []string
-	for i := 1; i < f.starts; i++ {
-		seeds = append(seeds, fmt.Sprintf("10.0.0.%d:7946", i))
-	}
-	return seeds
 }
 
 // stop shuts a node down.
@@ -202,44 +190,18 @@ func (f *fleet) take(name string) (node *ringfleet.Node, lines []*line) {
 // kill drops all messages of a node, and breaks the connections of its clients.
 func (f *fleet) kill(name string) {
 	node, lines := f.take(name)
-	f.cut(name, true, true)
-	for _, l := range lines {
-		l.die()
-	}
-	ctx, cancel := context.WithCancel(context.Background())
-	cancel()
-	_ = node.Shutdown(ctx) // nobody receives its leave message
-	for other := range f.gossips {
-		f.links.Mend(name, other)
-		f.links.Mend(other, name)
-	}
+	f.network.Kill(node, func() {
+		for _, l := range lines {
+			l.die()
+		}
+	})
 }
 
 // cut drops the messages from a node to the others, or from the others to that node, or both.
-func (f *fleet) cut(name string, from, to bool) {
-	at := f.gossips[name]
-	for other, address := range f.gossips {
-		if other != name && from {
-			f.links.Cut(name, other)
-			f.gossip.Cut(at, address)
-		}
-		if other != name && to {
-			f.links.Cut(other, name)
-			f.gossip.Cut(address, at)
-		}
-	}
-}
+func (f *fleet) cut(name string, from, to bool) { f.network.Cut(name, from, to) }
 
 // mend ends the cuts of a node.
-func (f *fleet) mend(name string) {
-	at := f.gossips[name]
-	for other, address := range f.gossips {
-		f.links.Mend(name, other)
-		f.links.Mend(other, name)
-		f.gossip.Mend(at, address)
-		f.gossip.Mend(address, at)
-	}
-}
+func (f *fleet) mend(name string) { f.network.Mend(name) }
 
 // calls are clients that call each other until they are stopped. Each call must be accepted.
 type calls struct {

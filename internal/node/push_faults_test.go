@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"math/rand/v2"
 	"strings"
 	"sync"
 	"testing"
@@ -51,12 +50,9 @@ func (r *roaming) moveTo(node *ringfleet.Node) {
 // newPushFleet is [newPushCluster] with gossip, so that nodes can stop and die.
 func newPushFleet(t *testing.T) (*pushCluster, *fleet) {
 	c := &pushCluster{t: t, mock: pushmock.Start(t), store: new(pushmock.Store)}
-	f := &fleet{
-		t: t, links: peers.NewNetwork(peers.NetworkOptions{}), gossip: membership.NewNetwork(),
-		rand: rand.New(rand.NewPCG(1, 2)), gossips: map[string]string{}, lines: map[string][]*line{},
-		events: events.Config{Links: &events.Links{Base: "https://ring.example", Key: make([]byte, 32)}},
-		adjust: func(config *ringfleet.Config) { config.Push = push.Config{Apps: c.mock.Apps(), Store: c.store} },
-	}
+	f := fleetOn(t, testnode.NewNetwork(peers.NetworkOptions{}, membership.NewNetwork()))
+	f.events = events.Config{Links: &events.Links{Base: "https://ring.example", Key: make([]byte, 32)}}
+	f.adjust = func(config *ringfleet.Config) { config.Push = push.Config{Apps: c.mock.Apps(), Store: c.store} }
 	c.nodes = []*ringfleet.Node{f.start("a"), f.start("b"), f.start("c")}
 	t.Cleanup(func() {
 		for len(f.nodes) > 0 {
