@@ -212,6 +212,12 @@ sim: ## Simulate 100,000 random clusters (minutes); SIMFLAGS='-homes.from N -hom
 	go test ./internal/verify/sim -run 'TestWorlds|TestEverywhere|TestSleep$$|TestCalls$$' -v -timeout 24h -homes.worlds 100000 -homes.sleeps 20000 -homes.calls 5000 -homes.mishaps 2 $(SIMFLAGS)
 	go test ./internal/verify/sim/seats -timeout 1h -seats.worlds 20000 -seats.groups 10000 -seats.mutants
 
+# The test binary runs without `go test`, so that its tally is the last output.
+.PHONY: stories
+stories: ## Judge the whole product in 2,000 random stories (minutes); STORYFLAGS='-stories.from N -stories.count 1 -stories.trace'
+	go test -c -o bin/stories.test ./internal/verify/stories
+	@bin/stories.test -test.run '^TestStories$$' -stories.count 2000 $(STORYFLAGS)
+
 # The tests in internal/verify/fleet that belong to `make compat`.
 COMPAT = TestOlder|TestReplaceCluster$$
 # The tests among them that concern only commits before 5032a43.
@@ -397,7 +403,7 @@ actor-coverage: ## Count with Go's coverage that protoactor spawns, delivers and
 ci: ## Run everything that CI runs
 	bash .ci/run
 
-NIGHTLY := test platforms install-check deploy-test js-node22 js-load bench-smoke race explore-smoke sim fuzz cluster-test compat \
+NIGHTLY := test platforms install-check deploy-test js-node22 js-load bench-smoke race explore-smoke sim stories fuzz cluster-test compat \
 	network-test rolling-test k8s-test overload-smoke overload largest hold chaos-broken chaos swift-sanitize js-install \
 	dist-test js-firefox js-random js-long-call livekit-test media-test server-test swift kotlin conformance-mixed
 

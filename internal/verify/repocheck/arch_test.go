@@ -188,6 +188,12 @@ var rules = []rule{
 		bites: sample{"internal/verify/sim/world.go", "github.com/ringfleet/ringfleet/actors/homes"},
 	},
 	{
+		in:     []string{"./internal/verify/stories/judge"},
+		only:   []string{"std"},
+		reason: "a judge that shared code with the product would share its faults",
+		bites:  sample{"internal/verify/stories/judge/presence.go", "github.com/ringfleet/ringfleet/invitation"},
+	},
+	{
 		in:     []string{"./messages/..."},
 		except: []string{"./messages/apipb/apipbconnect"}, // clients and handlers: generated to be served
 		only: []string{

@@ -1,0 +1,116 @@
+package stories
+
+import (
+	"encoding/json"
+	"errors"
+	"io"
+	"net/http"
+	"net/http/httptest"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/ringfleet/ringfleet"
+	"github.com/ringfleet/ringfleet/events"
+	"github.com/ringfleet/ringfleet/internal/verify/stories/judge"
+	"github.com/ringfleet/ringfleet/permission"
+)
+
+// This file has the two endpoints of the back end: the webhook, and may-invite. They read JSON by the names in the
+// manual.
+
+const (
+	eventsPath    = "/events"
+	mayInvitePath = "/may-invite"
+)
+
+func (w *world) connectBackEnd(config *ringfleet.Config, p *process) {
+	secrets := []events.Secret{events.Secret(strings.Repeat("s", 32))}
+	inMemory := &http.Client{Transport: p}
+	webhook, err := events.NewWebhook(events.WebhookConfig{
+		URL: "http://localhost" + eventsPath, Secrets: secrets, Client: inMemory,
+	})
+	if err != nil {
+		w.t.Fatal(err)
+	}
+	mayInvite, err := permission.New(permission.Config{
+		URL: "http://localhost" + mayInvitePath, Secrets: secrets, Client: inMemory,
+	})
+	if err != nil {
+		w.t.Fatal(err)
+	}
+	config.Events.Sinks = []events.SinkConfig{{Name: "back-end", Sink: webhook}}
+	config.Decide = mayInvite.Decide
+}
+
+// RoundTrip carries a request of the process to the back end, in memory.
+func (p *process) RoundTrip(r *http.Request) (*http.Response, error) {
+	w := p.machine.world
+	body, err := io.ReadAll(r.Body)
+	if err = errors.Join(err, r.Body.Close()); err != nil {
+		return nil, err
+	}
+	if !w.await(r.Context().Done(), func() bool { return !p.machine.isPaused() }) || p.dead.Load() {
+		return nil, errNoNetwork
+	}
+	response := httptest.NewRecorder()
+	if r.URL.Path == eventsPath {
+		err = w.receiveEvents(p, body)
+	} else {
+		err = w.answerQuestion(body, response)
+	}
+	if err != nil {
+		w.t.Errorf("the back end cannot read %s: %v", body, err)
+	}
+	return response.Result(), nil
+}
+
+func (w *world) receiveEvents(from *process, body []byte) error {
+	var batch []struct {
+		ID   string      `json:"id"`
+		Type string      `json:"type"`
+		Data judge.Event `json:"data"`
+	}
+	if err := json.Unmarshal(body, &batch); err != nil {
+		return err
+	}
+	w.post(func() {
+		for _, message := range batch {
+			e := message.Data
+			e.ID, e.At = message.ID, w.now()
+			e.Type = strings.TrimPrefix(message.Type, "com.ringfleet.invitation.")
+			w.chronicle.Events = append(w.chronicle.Events, e)
+			if slices.Contains([]string{"call_ended", "member_joined", "member_left"}, e.Type) {
+				w.trace("node %s sends %v", from.Name(), e)
+			}
+		}
+	})
+	return nil
+}
+
+// answerQuestion keeps two users apart, and gives the story's time limit to each call that begins with two users.
+func (w *world) answerQuestion(body []byte, response io.Writer) error {
+	var q judge.Question
+	if err := json.Unmarshal(body, &q); err != nil {
+		return err
+	}
+	company := []string{q.Caller}
+	if q.Call != nil {
+		company = append(company, q.Call.Members...)
+	}
+	allow := true
+	for i, user := range w.chronicle.Apart {
+		if q.Callee == user && slices.Contains(company, w.chronicle.Apart[1-i]) {
+			allow = false
+		}
+	}
+	answer := map[string]any{"allow": allow}
+	if q.Call == nil && w.story.Limit > 0 {
+		answer["max_talk_ms"] = w.story.Limit / time.Millisecond
+	}
+	w.post(func() {
+		w.trace("may-invite answers %s with %v", body, answer)
+		w.chronicle.Questions = append(w.chronicle.Questions, q)
+	})
+	return json.NewEncoder(response).Encode(answer)
+}

@@ -1,0 +1,114 @@
+package stories
+
+import (
+	"math/rand/v2"
+	"slices"
+	"time"
+)
+
+// author writes a random story. It guesses who is in the call, so that most steps are possible. A wrong guess does no
+// harm, because the judge goes by what has happened.
+type author struct {
+	*rand.Rand
+	story Story
+	now   time.Duration
+	cast  []string
+
+	members     []string // of the call
+	invited     []string // to the call, if it is open
+	answered    time.Duration
+	nodesWorkAt time.Duration // nodes fail one at a time
+}
+
+// scene is a few steps that belong together, and how often it is chosen.
+type scene struct {
+	weight int
+	write  func(*author)
+}
+
+var (
+	scenesOfTwo = []scene{
+		{6, (*author).hangUp}, {3, (*author).hold}, {4, (*author).move}, {8, (*author).crash}, {1, (*author).logOut},
+		{10, (*author).loseSignalling}, {3, (*author).loseMedia}, {6, (*author).probe},
+		{2, (*author).orderHangUp}, {3, (*author).orderLimit}, {1, (*author).orderLogOut},
+	}
+	scenesOfGroups = []scene{
+		{20, (*author).add}, {4, (*author).transfer}, {2, (*author).orderRemove}, {6, (*author).join},
+	}
+	scenesOfNodes = []scene{{16, (*author).failNode}}
+)
+
+// Draw returns the story of a seed. Every third story is a story of two.
+func Draw(seed uint64) Story {
+	a := &author{Rand: rand.New(rand.NewPCG(seed, 0x5707))}
+	a.story = Story{
+		Nodes:    pick(a, 1, 3, 3, 3),
+		Latency:  pick(a, time.Millisecond, 2*time.Millisecond, 20*time.Millisecond),
+		Devices:  pick(a, "single", "multi"),
+		Media:    pick(a, "reported", "reported", "reported", "reported", "unreported", "unreported", "blocked"),
+		WithTwin: seed%3 == 0,
+	}
+	if a.chance(10) {
+		a.story.Limit = a.seconds(20, 120)
+	}
+	scenes := slices.Clone(scenesOfTwo)
+	a.cast = []string{ann, ben}
+	if !a.story.WithTwin {
+		a.cast = append(a.cast, cat, pick(a, dan, eve))
+		scenes = append(scenes, scenesOfGroups...)
+	}
+	if a.chance(30) {
+		scenes = append(scenes, scenesOfNodes...)
+	}
+	if a.chance(20) {
+		a.setClock()
+	}
+	a.begin()
+	for range 2 + a.IntN(2*len(a.cast)) {
+		a.pass(a.seconds(2, 12))
+		if len(a.members) < 2 {
+			a.begin()
+		} else {
+			a.choose(scenes).write(a)
+		}
+	}
+	a.story.sortSteps()
+	return a.story
+}
+
+func pick[T any](a *author, options ...T) T { return options[a.IntN(len(options))] }
+
+func (a *author) chance(percent int) bool { return a.IntN(100) < percent }
+
+func (a *author) seconds(least, most int) time.Duration {
+	return time.Duration(least+a.IntN(most-least+1)) * time.Second
+}
+
+func (a *author) choose(scenes []scene) scene {
+	var lots []scene
+	for _, s := range scenes {
+		lots = append(lots, slices.Repeat([]scene{s}, s.weight)...)
+	}
+	return pick(a, lots...)
+}
+
+func (a *author) pass(d time.Duration) { a.now += d }
+
+func (a *author) say(actor, verb string, args ...string) { a.sayAfter(0, actor, verb, args...) }
+
+// sayAfter writes a later step, so that the next scenes may come before it.
+func (a *author) sayAfter(d time.Duration, actor, verb string, args ...string) {
+	a.story.Steps = append(a.story.Steps, Step{At: a.now + d, Actor: actor, Verb: verb, Args: args})
+}
+
+func without(all []string, some ...string) []string {
+	return slices.DeleteFunc(slices.Clone(all), func(user string) bool { return slices.Contains(some, user) })
+}
+
+func (a *author) member() string { return pick(a, a.members...) }
+
+func (a *author) memberBut(user string) string { return pick(a, without(a.members, user)...) }
+
+func (a *author) leave(user string) { a.members = without(a.members, user) }
+
+func (a *author) enter(user string) { a.members = append(without(a.members, user), user) }

@@ -1,0 +1,212 @@
+package stories
+
+import (
+	"cmp"
+	"context"
+	"slices"
+	"time"
+
+	"github.com/ringfleet/ringfleet/client"
+	"github.com/ringfleet/ringfleet/internal/verify/stories/judge"
+	"github.com/ringfleet/ringfleet/invitation"
+	"github.com/ringfleet/ringfleet/messages/apipb"
+)
+
+// This file has what follows the last step of every story.
+
+const (
+	// longestWait is enough for a node to notice a silent device, for the call grace, and for a ring.
+	longestWait = 4 * time.Minute
+	// longestSilence is enough for the nodes to give up a call whose apps have all died while they had media.
+	longestSilence = 33 * time.Minute
+	// recoveryTime is how long after a node's fault the judge expects the cluster to work as before.
+	recoveryTime = 71 * time.Second
+)
+
+func (w *world) finish() {
+	w.runFor(3 * time.Second)
+	w.repair()
+	w.endCalls()
+	w.awaitRecords()
+	w.probeEverybody()
+	w.readRecords()
+	w.endRingsOfBackEnd()
+	for _, r := range w.rings {
+		if r.adds && r.from != nil {
+			r.Call = r.from.id
+		}
+	}
+	w.chronicle.End = w.now()
+}
+
+// repair brings all nodes and networks back.
+func (w *world) repair() {
+	for _, n := range w.nodes {
+		n.recover(Step{})
+	}
+	for _, user := range users {
+		w.people[user].setNetwork(working)
+	}
+	w.runWhile(longestWait, func() bool {
+		return slices.ContainsFunc(w.nodes, func(n *node) bool { return n.fault != nil })
+	})
+	w.runWhile(longestWait, w.somebodyIsAway)
+	for _, n := range w.nodes {
+		if n.fault != nil {
+			w.t.Fatalf("node %s is not ready %v after its start", n.name, longestWait)
+		}
+	}
+	if w.somebodyIsAway() {
+		w.t.Fatalf("an app is not connected %v after the last fault", longestWait)
+	}
+}
+
+func (w *world) somebodyIsAway() bool {
+	for _, p := range w.people {
+		if p.app != nil && !p.app.client.Connected() {
+			return true
+		}
+	}
+	return false
+}
+
+// endCalls lets the members of each call hang up one by one. The last member's call must end by itself.
+func (w *world) endCalls() {
+	for _, user := range users {
+		a := w.people[user].app
+		if a == nil {
+			continue
+		}
+		c := a.activeCall()
+		if c == nil || w.hasCompany(c) {
+			if c != nil {
+				w.runFor(3 * time.Second)
+			}
+			w.do(Step{Actor: user, Verb: "hangs-up"})
+		}
+	}
+	w.runWhile(longestWait, func() bool { return len(w.activeCalls()) > 0 })
+	for _, c := range w.activeCalls() {
+		c.app.hangUp(Step{})
+	}
+}
+
+func (w *world) hasCompany(c *call) bool {
+	return slices.ContainsFunc(w.activeCalls(), func(o *call) bool { return o != c && o.id == c.id })
+}
+
+// awaitRecords waits for the call_ended of each call, and then for events that correct or contradict it.
+func (w *world) awaitRecords() {
+	c := w.chronicle
+	for _, id := range c.Calls() {
+		limit := longestSilence
+		if slices.ContainsFunc(c.Legs, func(l *judge.Leg) bool { return l.Call == id && l.App.Crashed == judge.Never }) {
+			limit = longestWait
+		}
+		w.runWhile(limit, func() bool { return len(c.Kept("call_ended", id)) == 0 })
+	}
+	quiet := w.now() + 8*time.Second
+	for _, f := range c.Faults {
+		if f.Kind != judge.WrongClock {
+			quiet = max(quiet, f.To+recoveryTime)
+		}
+	}
+	for _, l := range c.Legs {
+		if l.App.Crashed < min(l.Ended, l.HungUp+time.Second) {
+			quiet = max(quiet, l.App.Crashed+140*time.Second) // until the nodes have given that app up
+		}
+	}
+	w.runUntil(quiet)
+}
+
+// probeEverybody starts the apps that do not run, and lets zoe ring each user.
+func (w *world) probeEverybody() {
+	for _, a := range slices.Clone(w.apps) {
+		a.person.start()
+	}
+	w.runFor(2 * time.Second)
+	for _, user := range users {
+		if user != zoe && w.people[user].app != nil {
+			w.do(Step{Actor: zoe, Verb: "dials", Args: []string{user}})
+		}
+	}
+	w.runFor(time.Second)
+	w.do(Step{Actor: zoe, Verb: "hangs-up"})
+	w.runFor(2 * time.Second)
+}
+
+// readRecords reads each user's history and calls from the API, and the call log from the user's app.
+func (w *world) readRecords() {
+	c := w.chronicle
+	c.History = map[string][]judge.Record{}
+	c.Logs = map[string][]judge.Record{}
+	c.Listed = map[string]int{}
+	open := 0
+	done := func(failure string) {
+		open--
+		if failure != "" {
+			w.t.Errorf("the records cannot be read: %s", failure)
+		}
+	}
+	for _, user := range users {
+		a := w.people[user].app
+		if a == nil || user == zoe {
+			continue
+		}
+		open += 3
+		history, listed := &apipb.ListHistoryResponse{}, &apipb.ListUserCallsResponse{}
+		request := &apipb.ListHistoryRequest{User: user, PageSize: 100}
+		w.request("HistoryService/ListHistory", request, history, func(failure string) {
+			c.History[user] = recordsOfHistory(history)
+			w.trace("%s has the history %v", user, c.History[user])
+			done(failure)
+		})
+		w.request("CallService/ListUserCalls", &apipb.ListUserCallsRequest{User: user}, listed, func(failure string) {
+			c.Listed[user] = len(listed.GetCalls())
+			done(failure)
+		})
+		w.background.Go(func() {
+			log, failure := readCallLog(w.ctx, a.client)
+			w.post(func() {
+				c.Logs[user] = log
+				done(failure)
+			})
+		})
+	}
+	w.runWhile(time.Minute, func() bool { return open > 0 })
+	if open > 0 {
+		w.t.Fatalf("%d requests for records have no answer", open)
+	}
+}
+
+func recordsOfHistory(history *apipb.ListHistoryResponse) (records []judge.Record) {
+	for _, r := range history.GetRecords() {
+		id, ended := r.GetInvitation().GetId(), r.GetCall()
+		records = append(records, judge.Record{
+			Invitation:  id,
+			Call:        cmp.Or(r.GetCallId(), id),
+			Missed:      r.GetUnanswered(),
+			Ended:       ended != nil,
+			Talk:        time.Duration(ended.GetTalkMs()) * time.Millisecond,
+			Unconfirmed: time.Duration(ended.GetUnconfirmedMs()) * time.Millisecond,
+			Estimated:   ended.GetEstimated(),
+			Media:       ended.GetMedia(),
+		})
+	}
+	return records
+}
+
+func readCallLog(ctx context.Context, c *client.Client) (records []judge.Record, failure string) {
+	for page := (invitation.HistoryPage{}); ; {
+		var err error
+		if page, err = c.RecentCalls(ctx, page.Next); err != nil {
+			return nil, err.Error()
+		}
+		for _, past := range page.Calls {
+			records = append(records, judge.Record{Invitation: past.ID.String(), Missed: past.Missed, Talk: past.Talk})
+		}
+		if page.Next == "" {
+			return records, ""
+		}
+	}
+}

@@ -1,0 +1,224 @@
+// Package judge decides whether the apps, the nodes and the back end were right about one story. It is a model of the
+// promises in docs/apps, and imports nothing of the product.
+//
+// A [Chronicle] has what happened to people and machines, and what the product said about it. From the first part the
+// judge works out who was in which call, and for how long (presence.go). Each check compares that with one thing that
+// the product said.
+package judge
+
+import "time"
+
+// Time is the time since the beginning of the story.
+type Time = time.Duration
+
+// Never is the time of something that has not happened. It is later than any other time.
+const Never Time = 1 << 60
+
+// The promises of docs/apps/calls.md and docs/apps/long-calls.md, for the default settings.
+const (
+	atOnce         = 2 * time.Second  // also the error of an exact talk time
+	estimateError  = 27 * time.Second // of an estimate
+	lostNodeError  = 70 * time.Second // of an estimate if a node was lost, too
+	callGrace      = 60 * time.Second
+	idleTimeout    = 60 * time.Second // until a node notices that a device is silent
+	joinWait       = 15 * time.Second // from a new login until the old app's call ends
+	busyWhenAbsent = 75 * time.Second
+	maxAbsence     = 30 * time.Minute // of a device whose media is connected
+	correctionTime = 5 * time.Minute
+	longestRing    = 95 * time.Second
+)
+
+// The reasons for which a call ends, and the parties that end it.
+const (
+	HungUp    = "HUNG_UP"
+	LoggedOut = "LOGGED_OUT"
+	Lost      = "LOST"
+
+	Self   = "self"
+	Peer   = "peer"
+	Server = "server"
+)
+
+// Chronicle is all that is known about one run of a story.
+type Chronicle struct {
+	Nodes        int
+	ReportsMedia bool          // the apps report their media
+	Limit        time.Duration // the time limit that may-invite gives to each call that begins with two users
+	Apart        [2]string     // the users whom may-invite keeps apart
+	LastStep     Time          // of the story; what follows only ends the calls
+	End          Time
+
+	Apps      []*App
+	Legs      []*Leg
+	Flows     []*Flow
+	Rings     []*Ring
+	Orders    []*Order
+	Faults    []*Fault
+	Looks     []Look
+	Questions []Question
+
+	Explanation string // the last one that the back end has asked for
+	Events      []Event
+	History     map[string][]Record // by user
+	Logs        map[string][]Record // by user; without Call and the fields of the estimate
+	Listed      map[string]int      // by user, the calls that the API still lists at the end
+}
+
+// App is one run of a user's app.
+type App struct {
+	User      string
+	Started   Time
+	Crashed   Time
+	LoggedOut Time // by its user
+	Dismissed Time // when it learned that its session is over
+	Absences  []Absence
+}
+
+// Absence is a time in which an app could not exchange frames with a working node.
+type Absence struct {
+	Span
+	Silent bool // the node has not seen the connection break
+}
+
+// Leg is the part of one app in a call that was answered.
+type Leg struct {
+	App        *App
+	Call       string // the id that the back end has for the call
+	Invitation string
+	Group      bool
+	Joined     bool // it began with a join
+	From       Time
+	HungUp     Time // when the user hung up
+	Ended      Time // when the app showed End
+	End        End
+}
+
+// End is what an app shows at the end of a call.
+type End struct {
+	Reason    string
+	By        string
+	Talk      time.Duration
+	Moved     bool
+	TimeLimit bool
+}
+
+// Flow is a time in which two people could hear each other.
+type Flow struct {
+	Span
+	Legs [2]*Leg
+}
+
+// Ring is an attempt to ring somebody.
+type Ring struct {
+	Caller, Callee string
+	Call           string // the call to which it adds the callee; "": it begins a call
+	Open           bool
+	ByBackEnd      bool
+	Invitation     string // "" if the callee's app has not shown it
+	At             Time
+	Rang           Time // on the callee's app
+	Accepted       Time // by the callee
+	Declined       Time
+	Canceled       Time // by the caller
+	Over           Time // for the caller
+	// Result is what the caller was told: "accepted", a reason such as CALLEE_BUSY, or a cause such as ALREADY_MEMBER.
+	Result string
+}
+
+// OrderKind is a procedure of the API.
+type OrderKind string
+
+// The orders that end a stay or a call.
+const (
+	HangUp       OrderKind = "HangUp"
+	RemoveMember OrderKind = "RemoveMember"
+	SetCallLimit OrderKind = "SetCallLimit"
+	EndSession   OrderKind = "EndSession"
+)
+
+// Order is a request of the back end.
+type Order struct {
+	Kind         OrderKind
+	User         string
+	Call         string // "" for EndSession
+	Limit        time.Duration
+	At           Time
+	Acknowledged bool // an order that has failed may still have an effect
+}
+
+// FaultKind says what has happened to a node.
+type FaultKind string
+
+// The faults of nodes.
+const (
+	Restart    FaultKind = "restart"
+	Kill       FaultKind = "kill"
+	Pause      FaultKind = "pause"
+	Cut        FaultKind = "cut"
+	WrongClock FaultKind = "wrong clock"
+)
+
+// Fault is a time in which a node did not work.
+type Fault struct {
+	Span
+	Kind   FaultKind
+	Node   string
+	Offset time.Duration // of a wrong clock
+}
+
+// Look is what an app showed about its call at one moment.
+type Look struct {
+	Leg     *Leg
+	At      Time
+	Holds   bool
+	Members map[string]Member
+}
+
+// Member is another user as an app shows it.
+type Member struct {
+	State string
+	Holds bool
+}
+
+// Question is a request to may-invite.
+type Question struct {
+	Caller     string `json:"caller"`
+	Callee     string `json:"callee"`
+	InProgress bool   `json:"in_progress"`
+	Entering   bool   `json:"entering"`
+	Call       *struct {
+		Members []string `json:"members"`
+	} `json:"call"`
+}
+
+// Event is the data of an event, with the last part of its type.
+type Event struct {
+	ID   string `json:"-"`
+	Type string `json:"-"`
+	At   Time   `json:"-"`
+
+	Invitation        string `json:"invitation"`
+	Outcome           string `json:"outcome"`
+	Member            string `json:"member"`
+	Reason            string `json:"reason"`
+	TalkMs            int64  `json:"talk_ms"`
+	TogetherMs        int64  `json:"together_ms"`
+	UnconfirmedMs     int64  `json:"unconfirmed_ms"`
+	Media             string `json:"media"`
+	Estimated         bool   `json:"estimated"`
+	TogetherEstimated bool   `json:"together_estimated"`
+	Correction        bool   `json:"correction"`
+	OneSided          bool   `json:"one_sided"`
+}
+
+// Record is an entry of a user's history or call log.
+type Record struct {
+	Invitation  string
+	Call        string
+	Missed      bool
+	Ended       bool // it has the fields below
+	Talk        time.Duration
+	Unconfirmed time.Duration
+	Estimated   bool
+	Media       string
+}

@@ -1,0 +1,74 @@
+package judge
+
+import (
+	"fmt"
+	"slices"
+	"time"
+)
+
+// Compare checks that a story of two gives the same ends, times and busy states after a declined add as without it.
+func Compare(pair, added *Chronicle) Verdict {
+	t := &trial{Chronicle: added}
+	for _, r := range pair.Rings {
+		t.compareRing(pair, r)
+	}
+	for _, l := range pair.Legs {
+		t.compareLeg(pair, l)
+	}
+	return t.Verdict
+}
+
+func (t *trial) compareRing(pair *Chronicle, r *Ring) {
+	i := slices.IndexFunc(t.Rings, func(o *Ring) bool {
+		return o.Caller == r.Caller && o.Callee == r.Callee && o.At == r.At
+	})
+	if i < 0 || r.At > min(pair.LastStep, t.LastStep) {
+		return
+	}
+	s := aboutRing(SameAsPair, t.Rings[i])
+	if t.troubles().touches(around(r.At, atOnce)) {
+		t.leaveOpen(s)
+		return
+	}
+	isBusy := func(r *Ring) bool { return r.Rang == Never && r.Result == "CALLEE_BUSY" }
+	t.expect(s, isBusy(r) == isBusy(t.Rings[i]),
+		"%s: the result is %q without the add, and %q after it", s.call, r.Result, t.Rings[i].Result)
+}
+
+func (t *trial) compareLeg(pair *Chronicle, l *Leg) {
+	i := slices.IndexFunc(t.Legs, func(o *Leg) bool { return o.user() == l.user() && around(l.From, atOnce).has(o.From) })
+	if i < 0 {
+		s := subject{check: SameAsPair, call: l.Call}
+		if t.troubles().touches(around(l.From, atOnce)) {
+			t.leaveOpen(s)
+		} else {
+			t.expect(s, false, "%s enters a call at %v only without the add", l.user(), round(l.From))
+		}
+		return
+	}
+	twin := t.Legs[i]
+	s := aboutLeg(SameAsPair, twin)
+	bound := max(pair.bound(l.Call, !pair.calm(l.Call)), t.bound(twin.Call, !t.calm(twin.Call)))
+	near := func(a, b time.Duration) bool { return (a - b).Abs() <= bound }
+
+	sameEnd := l.End.Reason == twin.End.Reason && l.End.By == twin.End.By && l.End.TimeLimit == twin.End.TimeLimit
+	sameTimes := near(l.Ended, twin.Ended) && near(l.End.Talk, twin.End.Talk)
+	t.expect(s, sameEnd && sameTimes, "%s's call %s without the add, and %s after it", l.user(), l.ending(), twin.ending())
+
+	records, twins := pair.RecordsOf(l.user(), l.Call), t.RecordsOf(l.user(), twin.Call)
+	if len(records) != 1 || len(twins) != 1 {
+		return // checkHistory judges that
+	}
+	a, b := records[0], twins[0]
+	if !a.Estimated && !b.Estimated {
+		bound = atOnce
+	}
+	t.expect(s, near(a.Talk, b.Talk), "%s's history has %v without the add, and %v after it", l.user(), a.Talk, b.Talk)
+}
+
+func (l *Leg) ending() string {
+	if l.Ended == Never {
+		return "does not end"
+	}
+	return fmt.Sprintf("ends at %v as %s by %s with %v", round(l.Ended), l.End.Reason, l.End.By, round(l.End.Talk))
+}

@@ -1,0 +1,257 @@
+package judge
+
+import (
+	"slices"
+	"time"
+)
+
+// This file checks that calls end for a reason, and that they do end when there is one.
+
+// cause is a reason for which a leg may end. Only a hang-up has a party, because the two sides of a failure may blame
+// each other.
+type cause struct{ reason, by string }
+
+// causesOf returns the reasons for which the leg's own user may have left the call by a given time.
+func (c *Chronicle) causesOf(l *Leg, at Time) (causes []cause) {
+	at += atOnce
+	if l.HungUp <= at || c.tookAnotherCall(l) <= at {
+		causes = append(causes, cause{HungUp, Self})
+	}
+	if l.App.LoggedOut <= at {
+		causes = append(causes, cause{reason: LoggedOut})
+	}
+	for _, o := range c.ordersFor(l) {
+		switch {
+		case o.At > at:
+		case o.Kind == EndSession:
+			causes = append(causes, cause{reason: LoggedOut})
+		default:
+			causes = append(causes, cause{HungUp, Server})
+		}
+	}
+	if c.nextLogin(l.App)+joinWait <= at {
+		causes = append(causes, cause{reason: LoggedOut}, cause{reason: Lost})
+	}
+	if c.mayBeLost(l) <= at {
+		causes = append(causes, cause{reason: Lost})
+	}
+	return causes
+}
+
+// tookAnotherCall returns when the leg's user first answered another call, which hangs this call up.
+func (c *Chronicle) tookAnotherCall(l *Leg) Time {
+	first := Never
+	for _, other := range c.Legs {
+		if other.user() == l.user() && other.Call != l.Call && other.From >= l.From {
+			first = min(first, other.From)
+		}
+	}
+	for _, r := range c.Rings {
+		if r.Accepted > l.From && slices.Contains([]string{r.Caller, r.Callee}, l.user()) {
+			isOwnAdd := r.Call == l.Call && r.Caller == l.user()
+			if !isOwnAdd {
+				first = min(first, r.Accepted)
+			}
+		}
+	}
+	return first
+}
+
+// mayBeLost returns when the leg had first been without signalling and media for the call grace.
+func (c *Chronicle) mayBeLost(l *Leg) Time {
+	first := Never
+	for _, gap := range l.App.gaps() {
+		gap.From = max(gap.From, l.From)
+		if gap.length() >= maxAbsence {
+			first = min(first, gap.From+maxAbsence)
+		}
+		for _, s := range (spans{gap.Span}).without(c.reportedMedia(l, gap.From)) {
+			if s.length() >= callGrace-atOnce {
+				first = min(first, s.From+callGrace)
+			}
+		}
+	}
+	return first
+}
+
+// reportedMedia returns the leg's media, if the nodes knew at a given time that it had media.
+func (c *Chronicle) reportedMedia(l *Leg, at Time) spans {
+	if c.heardUntil(l, at-atOnce) < at {
+		return nil
+	}
+	return c.heard(l)
+}
+
+// causesFromOthers returns the reasons for which the others have left, or nil if one of them is still there.
+func (c *Chronicle) causesFromOthers(l *Leg) (causes []cause) {
+	anyCause := []cause{{HungUp, Peer}, {HungUp, Server}, {reason: LoggedOut}, {reason: Lost}}
+	others := slices.DeleteFunc(c.othersOf(l), func(o *Leg) bool { return o.From > l.Ended+atOnce })
+	if len(others) == 0 {
+		return anyCause // checkAnswer judges an accept on one side only
+	}
+	for _, other := range others {
+		if next := c.nextLeg(other); next != nil && next.From < l.Ended-atOnce {
+			continue
+		}
+		own := c.causesOf(other, l.Ended)
+		if other.Ended < l.Ended-atOnce || other.Ended < l.From || c.mayBeRefused(other) {
+			own = append(own, anyCause...) // that end has a check of its own
+		}
+		if len(own) == 0 && other.From < l.Ended-atOnce {
+			return nil
+		}
+		for _, o := range own {
+			if o.by == Self {
+				o.by = Peer
+			}
+			causes = append(causes, o)
+		}
+	}
+	return causes
+}
+
+// mayBeRefused reports whether may-invite may have kept the leg's user out of the call.
+func (c *Chronicle) mayBeRefused(l *Leg) bool {
+	endsAtOnce := len(c.heard(l)) == 0 && l.span().length() < patience
+	return endsAtOnce && c.wouldMeet(l.user(), l.Call, l.From+atOnce)
+}
+
+// wouldMeet reports whether somebody from whom the user is kept apart was in a call, or was rung for it, until a time.
+func (c *Chronicle) wouldMeet(user, call string, until Time) bool {
+	for _, l := range c.legsIn(call) {
+		if l.From <= until && c.keptApart(user, l.user()) {
+			return true
+		}
+	}
+	return slices.ContainsFunc(c.Rings, func(r *Ring) bool {
+		return r.Call == call && r.At <= until && c.keptApart(user, r.Callee)
+	})
+}
+
+func (t *trial) checkEndCause(l *Leg) {
+	if l.Ended == Never {
+		return
+	}
+	s := aboutLeg(EndCause, l)
+	if t.mayBeRefused(l) {
+		t.leaveOpen(s)
+		return
+	}
+	t.expect(s, t.endHasCause(l), "%s's call ends at %v as %+v, without such a cause", l.user(), round(l.Ended), l.End)
+}
+
+func (c *Chronicle) endHasCause(l *Leg) bool {
+	switch {
+	case l.End.TimeLimit:
+		return c.earliestLimit(l) <= l.Ended+atOnce
+	case l.End.Moved:
+		return c.nextLeg(l) != nil
+	case l.End.Reason == LoggedOut && c.nextLogin(l.App) <= l.Ended:
+		return true
+	}
+	shown := cause{reason: l.End.Reason}
+	if shown.reason == HungUp {
+		shown.by = l.End.By
+	}
+	return slices.Contains(c.causesOf(l, l.Ended), shown) || slices.Contains(c.causesFromOthers(l), shown)
+}
+
+// seated returns the times in which the nodes may take the leg to be in the call.
+func (c *Chronicle) seated(l *Leg) spans {
+	until := l.until()
+	var given spans // up by the nodes
+	for _, gap := range l.App.gaps() {
+		if gap.From > l.until() {
+			break
+		}
+		if gap.To >= l.until() {
+			until = gap.To // the nodes learn of the end when the app is back
+		}
+		given = append(given, Span{c.mustBeLost(l, gap), gap.To})
+	}
+	return spans{{l.From - atOnce, until}}.without(given)
+}
+
+// mustBeLost returns when the nodes must give up a leg whose app does not return from a gap.
+func (c *Chronicle) mustBeLost(l *Leg, gap Absence) Time {
+	noticed := gap.From
+	if gap.Silent {
+		noticed += idleTimeout
+	}
+	since := max(noticed, c.lastHeard(l, gap.Span))
+	// The nodes go by the last media report of a member who is away, and a node that takes over begins anew.
+	delays := c.troubles()
+	for _, other := range c.othersOf(l) {
+		if c.ReportsMedia {
+			for _, g := range other.App.gaps() {
+				if g.From <= other.until() {
+					delays = append(delays, Span{g.From, min(g.To, g.From+maxAbsence)})
+				}
+			}
+		}
+	}
+	for _, s := range delays.merged() {
+		if s.touches(Span{since, since + callGrace}) {
+			since = max(since, s.To)
+		}
+	}
+	return since + callGrace
+}
+
+// uninformed returns the times in which an app need not know what the nodes know.
+func (c *Chronicle) uninformed(app *App) spans {
+	return append(c.troubles(), app.away()...)
+}
+
+// patience is how long a call may outlast the cause of its end: a round trip, and the wait for the confirmation.
+const patience = atOnce + time.Second
+
+func (t *trial) checkNotAlone(l *Leg) {
+	excused := append(t.uninformed(l.App), t.ringing(l.Call)...)
+	for _, other := range t.othersOf(l) {
+		excused = append(excused, t.seated(other)...)
+	}
+	for _, r := range t.Rings {
+		// A guest who has accepted may be lost before the guest's app shows the call.
+		if r.Accepted != Never && t.enteredBy(r, r.Callee) == nil {
+			excused = append(excused, Span{r.At, r.Accepted + idleTimeout + 2*callGrace})
+		}
+	}
+	alone := spans{l.span()}.within(Span{0, t.End}).without(excused).longest()
+	t.expect(aboutLeg(NotAlone, l), alone.length() <= patience,
+		"%s is alone in the call from %v to %v", l.user(), round(alone.From), round(alone.To))
+}
+
+func (t *trial) checkObeyed(l *Leg) {
+	forbidden := t.overLimit(l.Call)
+	for _, o := range t.ordersFor(l) {
+		if o.Acknowledged {
+			forbidden = append(forbidden, Span{o.At, Never})
+		}
+	}
+	if forbidden.length() == 0 {
+		return
+	}
+	late := forbidden.within(l.span()).within(Span{0, t.End}).without(t.uninformed(l.App)).longest()
+	t.expect(aboutLeg(Obeyed, l), late.length() <= patience,
+		"%s is in the call from %v to %v, against an order or the time limit", l.user(), round(late.From), round(late.To))
+}
+
+// checkJoin checks that a join does not succeed just when the others' call ends for lack of members.
+func (t *trial) checkJoin(l *Leg) {
+	if !l.Joined {
+		return
+	}
+	endsAtOnce := l.Ended < l.From+patience && len(t.causesOf(l, l.Ended)) == 0 && !l.End.TimeLimit
+	wantedToStay := slices.ContainsFunc(t.othersOf(l), func(other *Leg) bool {
+		return around(l.From, atOnce).has(other.Ended) && len(t.causesOf(other, other.Ended)) == 0
+	})
+	t.expect(aboutLeg(Join, l), !endsAtOnce || !wantedToStay,
+		"%s's join succeeds at %v, and the call ends at once", l.user(), round(l.From))
+}
+
+func (t *trial) checkReleased(call string) {
+	for _, user := range t.usersIn(call) {
+		t.expect(subject{check: Released, call: call}, t.Listed[user] == 0, "the API still lists a call of %s", user)
+	}
+}

@@ -1,0 +1,65 @@
+package judge
+
+import (
+	"fmt"
+	"slices"
+	"time"
+)
+
+// This file reads events as docs/backends/events.md tells a back end to.
+
+// Kept returns the events of a type about a call. Of the events with one id it returns the strongest.
+func (c *Chronicle) Kept(kind, call string) (kept []Event) {
+	for _, e := range c.Events {
+		if e.Type != kind || e.Invitation != call {
+			continue
+		}
+		switch i := slices.IndexFunc(kept, func(o Event) bool { return o.ID == e.ID }); {
+		case i < 0:
+			kept = append(kept, e)
+		case e.replaces(kept[i]):
+			kept[i] = e
+		}
+	}
+	return kept
+}
+
+func (e Event) replaces(old Event) bool { return slices.Compare(e.strength(), old.strength()) > 0 }
+
+// strength returns the criteria by which a back end orders two events, the most important first.
+func (e Event) strength() []int64 {
+	if e.Type == "member_left" {
+		return []int64{rank(!e.Estimated), rank(!e.TogetherEstimated), rank(e.Correction), e.TalkMs, e.TogetherMs}
+	}
+	reason := int64(slices.Index([]string{Lost, LoggedOut, HungUp}, e.Reason))
+	length := -e.TalkMs
+	if e.Estimated && !e.OneSided {
+		length = e.TalkMs
+	}
+	return []int64{rank(!e.OneSided), reason, rank(!e.Estimated), rank(e.Correction), length}
+}
+
+func rank(stronger bool) int64 {
+	if stronger {
+		return 1
+	}
+	return 0
+}
+
+func ms(n int64) time.Duration { return time.Duration(n) * time.Millisecond }
+
+// String returns the event's type, and the fields that are set.
+func (e Event) String() string {
+	text := fmt.Sprintf("%s %s %s", e.Type, e.Member, e.Reason)
+	if e.Type != "member_joined" {
+		text += fmt.Sprintf(" talk=%v together=%v unconfirmed=%v media=%q",
+			ms(e.TalkMs), ms(e.TogetherMs), ms(e.UnconfirmedMs), e.Media)
+	}
+	names := []string{"estimated", "together_estimated", "correction", "one_sided"}
+	for i, set := range []bool{e.Estimated, e.TogetherEstimated, e.Correction, e.OneSided} {
+		if set {
+			text += " " + names[i]
+		}
+	}
+	return text + " id=" + e.ID
+}

@@ -1,0 +1,281 @@
+package judge
+
+import (
+	"slices"
+	"time"
+)
+
+// This file checks the talk times, and what else the apps, the history and the events say about a call that is over.
+
+// bound returns the error that docs/apps/long-calls.md allows for one stay in a call.
+func (c *Chronicle) bound(call string, estimated bool) time.Duration {
+	if !estimated {
+		return atOnce
+	}
+	s := c.spanOf(call)
+	if !c.troubles().touches(Span{s.From, s.To + callGrace}) {
+		return estimateError
+	}
+	if slices.ContainsFunc(c.legsIn(call), func(l *Leg) bool { return l.Joined }) {
+		return lostNodeError + c.skew()
+	}
+	return lostNodeError
+}
+
+func (t *trial) checkAppTalk(l *Leg) {
+	if l.Ended == Never {
+		return
+	}
+	together := t.together(t.legsOf(l.user(), l.Call))
+	stay := t.stayOf(l)
+	// The app shows its time at its end, and learns of no correction.
+	least := together.certain.within(Span{stay.latest, l.Ended})
+	for _, other := range t.othersOf(l) {
+		for _, gap := range other.App.gaps() {
+			if gap.To+atOnce >= min(l.until(), other.until()) {
+				least = least.without(spans{gap.Span})
+			}
+		}
+	}
+	right := Range{least.within(Span{0, l.lastSign()}).length(), together.apparent.within(Span{stay.earliest, l.Ended}).length()}
+	if !l.leftInTouch() {
+		// An app without a connection cannot know that the others have gone.
+		right.Most += spans{{l.lastSign(), l.Ended}}.without(together.apparent).length()
+	}
+	t.expect(aboutLeg(AppTalk, l), right.errorOf(l.End.Talk) <= t.bound(l.Call, !t.calm(l.Call)),
+		"%s's app shows a talk time of %v, not %v", l.user(), round(l.End.Talk), right)
+}
+
+func (t *trial) checkRecords(call string) {
+	if len(t.usersIn(call)) < 2 || t.mayLackRecords(call) {
+		for _, check := range []Check{History, CallLog, CallEnded} {
+			t.leaveOpen(subject{check: check, call: call})
+		}
+		return
+	}
+	t.checkCallEnded(call)
+	for _, user := range t.usersIn(call) {
+		legs := t.legsOf(user, call)
+		if !slices.ContainsFunc(legs, t.mayBeRefused) {
+			t.checkHistory(legs)
+			t.checkMemberEvents(legs)
+		}
+	}
+}
+
+// mayLackRecords reports whether the manual allows that a call has no call_ended. That is so if a node was killed, and
+// no device could tell its next node that it has ended the call.
+func (c *Chronicle) mayLackRecords(call string) bool {
+	legs := c.legsIn(call)
+	if len(c.Kept("call_ended", call)) > 0 || !c.had(Span{c.spanOf(call).From, c.End}, Kill) {
+		return false
+	}
+	return !slices.ContainsFunc(legs, func(l *Leg) bool { return l.HungUp != Never && l.App.Crashed == Never })
+}
+
+func (t *trial) checkCallEnded(call string) {
+	s := subject{check: CallEnded, call: call}
+	kept := t.Kept("call_ended", call)
+	t.expect(s, len(kept) == 1, "the back end has %d call_ended with different ids, not 1", len(kept))
+	if len(kept) != 1 {
+		return
+	}
+	e := kept[0]
+	legs := t.legsIn(call)
+	together := t.together(legs)
+	right := together.recorded()
+	if e.OneSided {
+		right.Most = t.spanOf(call).length() // it has only the word of one device
+	}
+	t.expect(s, right.errorOf(ms(e.TalkMs)) <= t.bound(call, e.Estimated),
+		"call_ended has a talk time of %v (estimated: %t), not %v", round(ms(e.TalkMs)), e.Estimated, right)
+	if t.calm(call) {
+		last := slices.MaxFunc(legs, func(a, b *Leg) int { return int(a.until() - b.until()) })
+		sameReason := slices.ContainsFunc(legs, func(l *Leg) bool {
+			return l.End.Reason == e.Reason && l.until() > last.until()-atOnce
+		})
+		t.expect(s, sameReason || last.Ended == Never, "call_ended has the reason %s, not %s", e.Reason, last.End.Reason)
+	}
+	record := Record{Talk: ms(e.TalkMs), Unconfirmed: ms(e.UnconfirmedMs), Estimated: e.Estimated, Media: e.Media}
+	t.checkDetails("call_ended", legs, record)
+}
+
+// RecordsOf returns the records in a user's history that have a time for a call.
+func (c *Chronicle) RecordsOf(user, call string) (records []Record) {
+	for _, r := range c.History[user] {
+		if r.Ended && r.Call == call {
+			records = append(records, r)
+		}
+	}
+	return records
+}
+
+// checkHistory checks the record of the user who has the given legs.
+func (t *trial) checkHistory(legs []*Leg) {
+	user, call := legs[0].user(), legs[0].Call
+	s := aboutLeg(History, legs[0])
+	records := t.RecordsOf(user, call)
+	together := t.together(legs)
+	right := together.recorded()
+	if len(records) == 0 && right.Least <= t.bound(call, !t.calm(call)) && right.Least < atOnce {
+		return // the user has hardly been in the call
+	}
+	t.expect(s, len(records) == 1, "%s's history has %d records with a time for the call, not 1", user, len(records))
+	if len(records) != 1 {
+		return
+	}
+	r := records[0]
+	if slices.ContainsFunc(t.Kept("call_ended", call), func(e Event) bool { return e.OneSided }) {
+		right.Most = t.spanOf(call).length()
+	}
+	off := right.errorOf(r.Talk)
+	t.Measures = append(t.Measures, Measure{Error: off, Estimated: r.Estimated, Width: right.Most - right.Least})
+	t.expect(s, off <= t.bound(call, r.Estimated)*time.Duration(t.countStays(legs)),
+		"%s's history has a talk time of %v (estimated: %t), not %v", user, round(r.Talk), r.Estimated, right)
+	t.checkDetails(user+"'s history", legs, r)
+
+	logged := slices.ContainsFunc(t.Logs[user], func(o Record) bool {
+		return o.Invitation == r.Invitation && o.Talk == r.Talk
+	})
+	t.expect(aboutLeg(CallLog, legs[0]), logged, "%s's call log lacks the call with its %v", user, round(r.Talk))
+}
+
+// checkMemberEvents checks the events about the user who has the given legs.
+func (t *trial) checkMemberEvents(legs []*Leg) {
+	user, call := legs[0].user(), legs[0].Call
+	isOther := func(e Event) bool { return e.Member != user }
+	left := slices.DeleteFunc(t.Kept("member_left", call), isOther)
+	joined := slices.DeleteFunc(t.Kept("member_joined", call), isOther)
+	if !t.isGroup(call) && len(left) == 0 {
+		return
+	}
+	s := aboutLeg(MemberLeft, legs[0])
+	stays := t.countStays(legs)
+	if t.calm(call) {
+		t.expect(s, len(joined) == stays && len(left) == stays,
+			"%s has %d member_joined and %d member_left for %d stays", user, len(joined), len(left), stays)
+	}
+	var sum Record
+	var stayed, stayBound, talkBound time.Duration
+	for _, e := range left {
+		stayed += ms(e.TalkMs)
+		stayBound += t.bound(call, e.Estimated)
+		talkBound += t.bound(call, e.TogetherEstimated)
+		sum.Talk += ms(e.TogetherMs)
+		sum.Unconfirmed += ms(e.UnconfirmedMs)
+		sum.Estimated = sum.Estimated || e.TogetherEstimated
+		if sum.Media != "connected" {
+			sum.Media = e.Media
+		}
+	}
+	present, together := t.present(legs), t.together(legs)
+	stay := Range{together.certain.length(), present.possible.length()}
+	if t.calm(call) {
+		stay = present.recorded()
+	}
+	t.expect(s, stay.errorOf(stayed) <= max(stayBound, atOnce),
+		"%s's %d member_left have a talk_ms of %v, not %v", user, len(left), round(stayed), stay)
+	t.expect(s, together.recorded().errorOf(sum.Talk) <= max(talkBound, atOnce),
+		"%s's %d member_left have a together_ms of %v (estimated: %t), not %v",
+		user, len(left), round(sum.Talk), sum.Estimated, together.recorded())
+	if len(left) > 0 {
+		t.checkDetails(user+"'s member_left", legs, sum)
+	}
+	if !t.troubles().touches(Span{legs[0].From, t.End}) && !slices.ContainsFunc(legs, t.mayHaveVanished) {
+		for _, e := range t.Events {
+			if e.Type == "member_left" && e.Invitation == call && e.Member == user {
+				shown := slices.ContainsFunc(legs, func(l *Leg) bool { return l.End.Reason == e.Reason })
+				t.expect(s, shown, "a member_left at %v has the reason %s, which %s's app has not shown", e.At, e.Reason, user)
+			}
+		}
+	}
+}
+
+// mayHaveVanished reports whether the nodes may have seen another end of the leg than its app.
+func (c *Chronicle) mayHaveVanished(l *Leg) bool {
+	return l.Ended == Never || !l.leftInTouch() || c.mayBeLost(l) < l.Ended || l.End.Reason == LoggedOut
+}
+
+// checkDetails checks the other fields of a record about the given legs.
+func (t *trial) checkDetails(name string, legs []*Leg, r Record) {
+	t.checkEstimate(name, legs, r)
+	t.checkUnconfirmed(name, legs, r)
+	t.checkMedia(name, legs, r)
+}
+
+func (t *trial) checkEstimate(name string, legs []*Leg, r Record) {
+	call := legs[0].Call
+	s := aboutLeg(Estimate, legs[0])
+	all := t.legsIn(call)
+	loggedOut := slices.ContainsFunc(all, func(l *Leg) bool { return l.Ended == Never || l.End.Reason == LoggedOut })
+	switch {
+	case t.calm(call) && !loggedOut && !slices.ContainsFunc(all, t.mayBeRefused):
+		t.expect(s, !r.Estimated, "%s is an estimate, although all devices have seen the end", name)
+	case len(all) == 2 && t.endsByCrash(all[0], all[1]), len(all) == 2 && t.endsByCrash(all[1], all[0]):
+		t.expect(s, r.Estimated, "%s is no estimate, although a device has crashed", name)
+	default:
+		t.leaveOpen(s)
+	}
+}
+
+// endsByCrash reports whether an app has crashed while the other one was still in the call.
+func (c *Chronicle) endsByCrash(l, other *Leg) bool {
+	return l.App.Crashed == l.until() && l.until() < other.until()-atOnce
+}
+
+// checkUnconfirmed checks that the time in which a connected device had media is in one of the record's two times.
+func (t *trial) checkUnconfirmed(name string, legs []*Leg, r Record) {
+	call := legs[0].Call
+	s := aboutLeg(Unconfirmed, legs[0])
+	var reported spans
+	for _, l := range legs {
+		allowed := Span{l.From, min(l.lastSign(), t.earliestLimit(l))}
+		for _, other := range t.legsIn(call) {
+			if orders := t.ordersFor(other); len(orders) > 0 {
+				allowed.To = min(allowed.To, orders[0].At)
+			}
+		}
+		reported = append(reported, t.heard(l).within(allowed).without(l.App.away())...)
+	}
+	right := Range{reported.length(), t.spanOf(call).length()}
+	bound := t.bound(call, !t.calm(call)) * time.Duration(t.countStays(t.legsOf(legs[0].user(), call)))
+	t.expect(s, right.errorOf(r.Talk+r.Unconfirmed) <= bound,
+		"%s has %v of talk and %v unconfirmed, which is not %v", name, round(r.Talk), round(r.Unconfirmed), right)
+}
+
+func (t *trial) checkMedia(name string, legs []*Leg, r Record) {
+	call := legs[0].Call
+	s := aboutLeg(Media, legs[0])
+	want := ""
+	if t.ReportsMedia {
+		want = "never"
+	}
+	// The nodes know the reports if all apps have worked for a while after the first media, or after their answers.
+	reportedAt := legs[0].From
+	for _, l := range slices.Backward(legs) {
+		if heard := t.heard(l); len(heard) > 0 {
+			want = "connected"
+			reportedAt = heard[0].From
+		}
+	}
+	soon := Span{reportedAt, reportedAt + atOnce/2}
+	working := slices.DeleteFunc(t.legsIn(call), func(l *Leg) bool { return !l.covers(Span{soon.To, soon.To}) })
+	disturbed := slices.ContainsFunc(working, func(l *Leg) bool { return !l.App.works(soon) })
+	// One side's record may say one_sided if only others had media.
+	othersHadMedia := want == "never" && slices.ContainsFunc(t.Flows, func(f *Flow) bool { return f.Legs[0].Call == call })
+	if len(working) < 2 || disturbed || othersHadMedia || t.troubles().touches(Span{soon.From, t.End}) {
+		t.leaveOpen(s)
+		return
+	}
+	t.expect(s, r.Media == want, "%s has the media %q, not %q", name, r.Media, want)
+}
+
+// checkInventedCalls checks that no talk is reported for a call that no app has had.
+func (t *trial) checkInventedCalls() {
+	for _, e := range t.Events {
+		if e.Type == "call_ended" && len(t.legsIn(e.Invitation)) == 0 {
+			t.expect(subject{check: CallEnded, call: e.Invitation}, ms(e.TalkMs) <= estimateError,
+				"call_ended has %v for a call that no app has shown", ms(e.TalkMs))
+		}
+	}
+}

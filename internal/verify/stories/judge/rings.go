@@ -1,0 +1,319 @@
+package judge
+
+import "slices"
+
+// This file checks who rings, who is busy, and who gets into a call.
+
+// expectation is what must become of a ring.
+type expectation int
+
+const (
+	either expectation = iota
+	mustRing
+	mustBeBusy
+	mustNotRing
+)
+
+func (t *trial) checkBusy(r *Ring) {
+	s := aboutRing(Busy, r)
+	rang := r.Rang <= r.At+atOnce
+	switch t.expectationOf(r) {
+	case either:
+		t.leaveOpen(s)
+	case mustRing:
+		t.expect(s, rang, "%s: it does not ring, and the result is %q", s.call, r.Result)
+	case mustBeBusy:
+		t.expect(s, !rang && r.Result == "CALLEE_BUSY", "%s: it is not busy, and the result is %q", s.call, r.Result)
+	case mustNotRing:
+		t.expect(s, r.Rang == Never, "%s: it rings against the back end's will", s.call)
+	}
+}
+
+func (c *Chronicle) expectationOf(r *Ring) expectation {
+	if c.keptApart(r.Caller, r.Callee) {
+		return mustNotRing
+	}
+	moment := Span{r.At, r.At + atOnce/4}
+	if !c.undisturbed(r, moment) || c.crossesAnother(r) {
+		return either
+	}
+	if r.Call != "" {
+		if e, decided := c.expectationOfAdd(r); decided {
+			return e
+		}
+	}
+	result := mustRing
+	for _, l := range c.Legs {
+		if l.user() != r.Callee || l.From > moment.To || c.freeOf(l, r.At) {
+			continue
+		}
+		switch c.expectationDuring(l, r) {
+		case mustBeBusy:
+			return mustBeBusy
+		case mustRing:
+		default:
+			result = either
+		}
+	}
+	return result
+}
+
+// undisturbed reports whether the nodes, and the apps of a ring's two users, have worked throughout a span.
+func (c *Chronicle) undisturbed(r *Ring, s Span) bool {
+	s.From -= atOnce / 4
+	bothWork := c.workingApp(r.Caller, s) != nil && c.workingApp(r.Callee, s) != nil
+	return bothWork && !c.troubles().touches(s) && r.Canceled > s.To
+}
+
+// crossesAnother reports whether another ring may have decided this one: a ring between the same users, or a ring that
+// one of them was just accepting.
+func (c *Chronicle) crossesAnother(r *Ring) bool {
+	for _, o := range c.Rings {
+		if o == r || !o.span().touches(around(r.At, atOnce/4)) {
+			continue
+		}
+		users := []string{o.Caller, o.Callee}
+		sameUsers := slices.Contains(users, r.Caller) && slices.Contains(users, r.Callee)
+		sameGuest := r.Call != "" && o.Call == r.Call && o.Callee == r.Callee
+		accepting := o.Accepted <= r.At+atOnce/4 && slices.Contains(users, r.Callee)
+		if sameUsers || sameGuest || accepting {
+			return true
+		}
+	}
+	return false
+}
+
+// expectationOfAdd applies the rules that hold for an add, whether or not the guest is busy.
+func (c *Chronicle) expectationOfAdd(r *Ring) (e expectation, decided bool) {
+	for _, o := range c.Orders {
+		if o.Kind == SetCallLimit || o.User != r.Callee || o.Call != r.Call || o.At > r.At {
+			continue
+		}
+		if o.Acknowledged && o.At < r.At-atOnce {
+			return mustNotRing, true
+		}
+		return either, true
+	}
+	if c.wouldMeet(r.Callee, r.Call, r.At) {
+		return either, true // checkConsent judges whether they meet
+	}
+	if r.Open {
+		return either, false
+	}
+	isIn := func(l *Leg) bool { return l.covers(around(r.At, atOnce/4)) }
+	return either, !slices.ContainsFunc(c.legsOf(r.Caller, r.Call), isIn)
+}
+
+// freeOf reports whether a leg can no longer keep its user busy at a given time.
+func (c *Chronicle) freeOf(l *Leg, at Time) bool {
+	if l.leftInTouch() {
+		displaced := l.End.Reason == LoggedOut && c.nextLogin(l.App) <= l.Ended && c.nextLeg(l) == nil
+		if displaced {
+			return l.until()+joinWait+atOnce < at
+		}
+		return l.until()+atOnce/2 < at
+	}
+	if l.until() > at {
+		return false
+	}
+	if l.App.works(Span{at - atOnce, at}) {
+		return l.until()+atOnce < at
+	}
+	return l.lastSign()+idleTimeout+busyWhenAbsent < at
+}
+
+// expectationDuring returns what must become of a ring for a user who has, or may still have, the given leg.
+func (c *Chronicle) expectationDuring(l *Leg, r *Ring) expectation {
+	moment := around(r.At, atOnce/2)
+	active := l.covers(moment) && l.App.works(moment)
+	if r.Call == l.Call {
+		switch {
+		case active:
+			return mustNotRing
+		case l.crashedVisibly(r.At):
+			return mustRing // a member whose device is missing can be added again
+		}
+		return either
+	}
+	callers := c.legsOf(r.Caller, l.Call)
+	if len(callers) == 0 || c.freeOf(callers[len(callers)-1], r.At) {
+		if active {
+			return mustBeBusy
+		}
+		return either
+	}
+	return c.expectationOfCallBack(l, callers[len(callers)-1], r, active)
+}
+
+// expectationOfCallBack is for a ring between two users who may both still have a seat in the same call.
+func (c *Chronicle) expectationOfCallBack(callee, caller *Leg, r *Ring, calleeIsActive bool) expectation {
+	moment := around(r.At, atOnce/2)
+	thirds := c.ringing(callee.Call)
+	for _, other := range c.othersOf(callee) {
+		if other.user() == r.Caller {
+			continue
+		}
+		if calleeIsActive && other.covers(moment) && other.App.works(moment) {
+			return mustBeBusy // an answer would cut the third member off
+		}
+		thirds = append(thirds, c.seated(other)...)
+	}
+	if r.Call != "" || thirds.touches(moment) {
+		return either
+	}
+	if callee.crashedVisibly(r.At) || caller.crashedVisibly(r.At) {
+		rejoined := c.nextLeg(callee) != nil && c.nextLeg(callee).From <= moment.To
+		if !rejoined {
+			return mustRing
+		}
+	}
+	return either
+}
+
+// crashedVisibly reports whether the app had crashed in the call before a given time, while its node could see that.
+func (l *Leg) crashedVisibly(before Time) bool {
+	crashed := l.App.Crashed
+	return crashed == l.until() && crashed < before && !l.App.away().touches(around(crashed, atOnce))
+}
+
+// enteredBy returns the leg that a ring has given to one of its users, or nil.
+func (c *Chronicle) enteredBy(r *Ring, user string) *Leg {
+	for _, l := range c.Legs {
+		if l.user() == user && l.Invitation == r.Invitation && !l.Joined {
+			return l
+		}
+	}
+	return nil
+}
+
+// checkAnswer checks that an accept puts both users into the call.
+func (t *trial) checkAnswer(r *Ring) {
+	if r.Accepted == Never {
+		return
+	}
+	s := aboutRing(Answer, r)
+	soon := Span{r.Accepted, r.Accepted + atOnce/2}
+	if !t.mustBeAnswered(r, soon) {
+		t.leaveOpen(s)
+		return
+	}
+	guest := t.enteredBy(r, r.Callee)
+	ok := guest != nil && soon.has(guest.From)
+	if r.Call == "" {
+		ok = ok && t.enteredBy(r, r.Caller) != nil
+	}
+	t.expect(s, ok, "%s: the accept at %v begins no call, and the result is %q", s.call, round(r.Accepted), r.Result)
+}
+
+func (c *Chronicle) mustBeAnswered(r *Ring, soon Span) bool {
+	if c.workingApp(r.Callee, soon) == nil || c.troubles().touches(Span{r.At, soon.To}) {
+		return false
+	}
+	if r.Call == "" || r.Open && c.spanOf(r.Call).From >= soon.From {
+		return c.undisturbed(r, Span{r.At, soon.To})
+	}
+	if c.wouldMeet(r.Callee, r.Call, soon.To) {
+		return false
+	}
+	for _, o := range c.Orders {
+		if o.User == r.Callee && o.Call == r.Call {
+			return false
+		}
+	}
+	// The guest must get in if the call still has somebody, unless the adder has canceled the add by leaving.
+	if !r.Open && !slices.ContainsFunc(c.legsOf(r.Caller, r.Call), func(l *Leg) bool { return c.parting(l) > soon.To }) {
+		return false
+	}
+	return slices.ContainsFunc(c.legsIn(r.Call), func(l *Leg) bool { return l.covers(soon) && l.App.works(soon) })
+}
+
+// checkMissed checks the callee's history and call log for a ring that was declined, canceled or answered.
+func (t *trial) checkMissed(r *Ring) {
+	if r.Rang == Never {
+		return
+	}
+	s := aboutRing(Missed, r)
+	decided := min(r.Accepted, r.Declined, r.Canceled)
+	quiet := Span{r.At, decided + atOnce/2}
+	bothWork := t.workingApp(r.Caller, quiet) != nil && t.workingApp(r.Callee, quiet) != nil
+	if !bothWork || t.troubles().touches(quiet) || r.Over < decided {
+		t.leaveOpen(s)
+		return
+	}
+	if r.Accepted != Never && r.Call != "" {
+		return // a user has one record of a group, which checkHistory finds
+	}
+	isRing := func(record Record) bool { return record.Invitation == r.Invitation }
+	want := decided == r.Canceled
+	for _, records := range [][]Record{t.History[r.Callee], t.Logs[r.Callee]} {
+		i := slices.IndexFunc(records, isRing)
+		if i < 0 && len(t.legsOf(r.Callee, r.Call)) > 0 {
+			continue // the same
+		}
+		if i >= 0 && r.Open && len(t.legsOf(r.Callee, r.Call)) > 0 {
+			continue // the log shows an open call as accepted if the user has joined it later
+		}
+		t.expect(s, i >= 0 && records[i].Missed == want, "%s: the callee has no record with missed = %t", s.call, want)
+	}
+}
+
+// checkConsent checks that no app shows a member whom may-invite keeps apart from its user.
+func (t *trial) checkConsent(call string) {
+	met := Never
+	for _, f := range t.Flows {
+		if f.Legs[0].Call == call && t.keptApart(f.Legs[0].user(), f.Legs[1].user()) {
+			met = min(met, f.From)
+		}
+	}
+	for _, look := range t.Looks {
+		for user, member := range look.Members {
+			if look.Leg.Call == call && member.State == "connected" && t.keptApart(look.Leg.user(), user) {
+				met = min(met, look.At)
+			}
+		}
+	}
+	t.expect(subject{check: Consent, call: call}, met == Never, "%s and %s meet at %v", t.Apart[0], t.Apart[1], round(met))
+}
+
+// checkRosters checks whom each app shows, at the moments at which nothing has just changed.
+func (t *trial) checkRosters(call string) {
+	s := subject{check: Roster, call: call}
+	judged := false
+	for _, look := range t.Looks {
+		lately := Span{look.At - atOnce/2, look.At}
+		if look.Leg.Call != call || !look.Leg.covers(lately) || t.uninformed(look.Leg.App).touches(lately) {
+			continue
+		}
+		judged = true
+		for _, user := range t.usersIn(call) {
+			if user != look.Leg.user() {
+				t.checkMember(s, look, user, lately)
+			}
+		}
+	}
+	if !judged {
+		t.leaveOpen(s)
+	}
+}
+
+func (t *trial) checkMember(s subject, look Look, user string, lately Span) {
+	shown := look.Members[user]
+	var seated spans
+	for _, l := range t.legsOf(user, s.call) {
+		seated = append(seated, t.seated(l)...)
+		if next := t.nextLeg(l); next != nil && takesOver(l, next) {
+			seated = append(seated, Span{l.until(), next.From})
+		}
+		if !l.covers(lately) || !l.App.works(lately) || t.mayBeRefused(l) || t.mayBeRefused(look.Leg) {
+			continue
+		}
+		i := slices.IndexFunc(t.Looks, func(o Look) bool { return o.Leg == l && o.At == look.At })
+		if i >= 0 {
+			want := Member{State: "connected", Holds: t.Looks[i].Holds}
+			t.expect(s, shown == want, "at %v %s shows %s as %+v, not %+v", look.At, look.Leg.user(), user, shown, want)
+		}
+	}
+	if !seated.touches(lately) && !t.ringing(s.call).touches(lately) {
+		t.expect(s, shown.State != "connected", "at %v %s shows %s, who is gone", look.At, look.Leg.user(), user)
+	}
+}

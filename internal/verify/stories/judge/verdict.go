@@ -1,0 +1,149 @@
+package judge
+
+import (
+	"fmt"
+	"slices"
+	"time"
+)
+
+// Check names one comparison of the product with the model.
+type Check string
+
+// The checks. docs/contributors/verification.md describes them.
+const (
+	Busy        Check = "busy"
+	Answer      Check = "answer"
+	Consent     Check = "consent"
+	Join        Check = "join"
+	Roster      Check = "roster"
+	EndCause    Check = "cause of the end"
+	NotAlone    Check = "nobody stays alone"
+	Obeyed      Check = "orders and limits"
+	Released    Check = "nothing stays"
+	AppTalk     Check = "time in the app"
+	History     Check = "history"
+	CallLog     Check = "call log"
+	Missed      Check = "missed calls"
+	CallEnded   Check = "call_ended"
+	MemberLeft  Check = "member events"
+	Estimate    Check = "estimated"
+	Unconfirmed Check = "unconfirmed_ms"
+	Media       Check = "media"
+	SameAsPair  Check = "declined add"
+)
+
+// Checks lists all checks.
+var Checks = []Check{
+	Busy, Answer, Consent, Join, Roster, EndCause, NotAlone, Obeyed, Released, AppTalk, History, CallLog, Missed,
+	CallEnded, MemberLeft, Estimate, Unconfirmed, Media, SameAsPair,
+}
+
+// Ruling is the result of one check for one call. For the checks of rings, each ring is a call.
+type Ruling struct {
+	Check Check
+	Call  string
+	Group bool
+	// Fault says what is wrong. It is "" if nothing is.
+	Fault string
+	// Skipped names why the check has no result: the row of a known fault, or Open.
+	Skipped string
+}
+
+// Open means that the manual allows more than one result.
+const Open = "left open"
+
+// Measure is the error of a talk time in the history.
+type Measure struct {
+	Error     time.Duration // the distance from the right range
+	Estimated bool
+	Width     time.Duration // of the right range
+}
+
+// Verdict is the judge's result for a story.
+type Verdict struct {
+	Rulings  []Ruling
+	Measures []Measure
+}
+
+// Add adds the verdict of another run. The prefix names that run in its faults.
+func (v *Verdict) Add(prefix string, other Verdict) {
+	for _, r := range other.Rulings {
+		r.Call = prefix + r.Call
+		if r.Fault != "" {
+			r.Fault = prefix + r.Fault
+		}
+		v.Rulings = append(v.Rulings, r)
+	}
+	v.Measures = append(v.Measures, other.Measures...)
+}
+
+// Faults returns the rulings by which the story fails.
+func (v Verdict) Faults() (faults []Ruling) {
+	for _, r := range v.Rulings {
+		if r.Fault != "" && r.Skipped == "" {
+			faults = append(faults, r)
+		}
+	}
+	return faults
+}
+
+// trial is the work on one chronicle.
+type trial struct {
+	*Chronicle
+	Verdict
+}
+
+// Judge runs all checks but SameAsPair, which [Compare] runs.
+func Judge(c *Chronicle) Verdict {
+	t := &trial{Chronicle: c}
+	for _, r := range c.Rings {
+		t.checkBusy(r)
+		t.checkAnswer(r)
+		t.checkMissed(r)
+	}
+	for _, l := range c.Legs {
+		t.checkJoin(l)
+		t.checkEndCause(l)
+		t.checkNotAlone(l)
+		t.checkObeyed(l)
+		t.checkAppTalk(l)
+	}
+	for _, call := range c.Calls() {
+		t.checkConsent(call)
+		t.checkRosters(call)
+		t.checkReleased(call)
+		t.checkRecords(call)
+	}
+	t.checkInventedCalls()
+	return t.Verdict
+}
+
+// subject is what a check is about.
+type subject struct {
+	check Check
+	call  string
+	leg   *Leg  // may be nil
+	ring  *Ring // may be nil
+}
+
+func aboutLeg(check Check, l *Leg) subject { return subject{check: check, call: l.Call, leg: l} }
+
+func aboutRing(check Check, r *Ring) subject {
+	return subject{check: check, call: fmt.Sprint(r.Caller, " rings ", r.Callee, " at ", r.At), ring: r}
+}
+
+// expect records the result of a check. The text describes the fault.
+func (t *trial) expect(s subject, ok bool, format string, args ...any) {
+	ruling := Ruling{Check: s.check, Call: s.call}
+	if !ok {
+		ruling.Group = slices.ContainsFunc(t.Rings, func(r *Ring) bool { return r.Call != "" })
+		ruling.Fault = fmt.Sprintf(format, args...)
+		ruling.Skipped = t.knownFault(s)
+	}
+	t.Rulings = append(t.Rulings, ruling)
+}
+
+// leaveOpen records that a check has no result.
+func (t *trial) leaveOpen(s subject) {
+	t.Rulings = append(t.Rulings, Ruling{Check: s.check, Call: s.call, Skipped: Open})
+}

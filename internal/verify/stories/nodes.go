@@ -1,0 +1,260 @@
+package stories
+
+import (
+	"bytes"
+	"context"
+	"slices"
+	"sync/atomic"
+	"time"
+
+	"github.com/ringfleet/ringfleet"
+	"github.com/ringfleet/ringfleet/cluster/link"
+	"github.com/ringfleet/ringfleet/cluster/membership"
+	"github.com/ringfleet/ringfleet/internal/verify/stories/judge"
+	"github.com/ringfleet/ringfleet/internal/verify/testnode"
+)
+
+// node is a machine of the cluster.
+type node struct {
+	world  *world
+	name   string
+	clock  atomic.Int64 // how far its wall clock is off
+	fault  *judge.Fault // nil: it works
+	isDead bool         // it was killed, and has not been started again
+
+	// The world's mutex guards changes of these fields.
+	process     *process // nil: none runs
+	pausedUntil time.Time
+	isCut       bool
+}
+
+// process is one run of a node.
+type process struct {
+	*ringfleet.Node
+	machine  *node
+	server   *testnode.Server
+	dead     atomic.Bool // it was killed, so its requests to the back end go nowhere
+	draining bool        // the world's mutex guards it
+}
+
+const (
+	restartTime = 5 * time.Second // for which a node that restarts is down
+	drainTime   = 3 * time.Second // the default of the command
+)
+
+func (w *world) startNodes() {
+	w.network = testnode.NewNetwork(link.NetworkOptions{Fault: w.delay}, membership.NewNetwork())
+	for _, name := range nodeNames[:w.story.Nodes] {
+		n := &node{world: w, name: name}
+		w.nodes = append(w.nodes, n)
+		n.start()
+		w.runWhile(time.Minute, func() bool { return n.process == nil })
+	}
+	if len(w.nodes) > 1 {
+		w.runFor(10 * time.Second) // until the directory is complete
+	}
+}
+
+func (w *world) stopNodes() {
+	w.observe() // a node may just have started
+	for _, n := range w.nodes {
+		n.killProcess()
+	}
+	time.Sleep(time.Minute) // in the bubble, which cannot end before the last probe has timed out
+}
+
+// delay keeps the messages between two nodes in order, and holds them while one of the two is paused.
+func (w *world) delay(from, to string, _ []byte) link.Fate {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	way := [2]string{from, to}
+	arrival := later(time.Now().Add(w.story.Latency), w.arrivals[way].Add(time.Nanosecond))
+	for _, n := range w.nodes {
+		if n.name == from || n.name == to {
+			arrival = later(arrival, n.pausedUntil)
+		}
+	}
+	w.arrivals[way] = arrival
+	return link.Fate{Delay: time.Until(arrival)}
+}
+
+func later(a, b time.Time) time.Time {
+	if a.After(b) {
+		return a
+	}
+	return b
+}
+
+func (n *node) config(p *process) ringfleet.Config {
+	w := n.world
+	config := ringfleet.Config{
+		Name:             n.name,
+		API:              &ringfleet.APIConfig{},
+		MultiDevice:      w.story.Devices == "multi",
+		Store:            w.store,
+		HistoryRetention: 24 * time.Hour,
+		TicketKeys:       [][]byte{bytes.Repeat([]byte{w.ticketKey}, 32)},
+		WallClock:        func() time.Time { return time.Now().Add(time.Duration(n.clock.Load())) },
+	}
+	config.Gateway.DrainTime = drainTime
+	w.connectBackEnd(&config, p)
+	if w.story.Nodes > 1 {
+		config.Cluster = w.network.Join(w.t, n.name)
+		config.Cluster.Gossip.Timing = w.gossipTiming()
+	}
+	return config
+}
+
+// gossipTiming returns the default timing if a node of the story fails. Otherwise the gossip is slow, because it has
+// nothing to find out, and would be most of the cost of idle time.
+func (w *world) gossipTiming() membership.Timing {
+	for _, s := range w.story.Steps {
+		if slices.Contains([]string{"restarts", "dies", "pauses", "is-cut", "replaces-key"}, s.Verb) {
+			return membership.Timing{}
+		}
+	}
+	return membership.Timing{Probe: 10 * time.Second, Gossip: time.Second, Sync: 5 * time.Minute}
+}
+
+// start starts a process. The node's fault ends when that process is ready.
+func (n *node) start() {
+	w := n.world
+	p := &process{machine: n}
+	p.Node = testnode.StartWithoutCleanup(w.t, n.config(p))
+	p.server = testnode.Serve(w.t, p.Node)
+	w.background.Go(func() {
+		_ = p.WaitReady(w.ctx) // it fails only when the world is closed
+		w.post(func() {
+			w.change(func() { n.process = p })
+			n.endFault()
+		})
+	})
+}
+
+// beginFault reports whether the node has worked until now. Only then can it get a new fault.
+func (n *node) beginFault(kind judge.FaultKind) bool {
+	if n.fault != nil {
+		return false
+	}
+	n.fault = &judge.Fault{Span: judge.Span{From: n.world.now(), To: judge.Never}, Kind: kind, Node: n.name}
+	n.world.chronicle.Faults = append(n.world.chronicle.Faults, n.fault)
+	return true
+}
+
+func (n *node) endFault() {
+	if n.fault != nil {
+		n.world.trace("node %s works again", n.name)
+		n.fault.To = n.world.now()
+		n.fault = nil
+	}
+}
+
+func (n *node) restart(Step) {
+	if !n.beginFault(judge.Restart) {
+		return
+	}
+	w, p := n.world, n.process
+	w.change(func() { p.draining = true })
+	w.background.Go(func() {
+		ctx, cancel := context.WithTimeout(w.ctx, 30*time.Second)
+		defer cancel()
+		if err := p.Shutdown(ctx); err != nil {
+			w.t.Errorf("shutdown of node %s: %v", n.name, err)
+		}
+		w.post(n.killProcess)
+		time.Sleep(restartTime) // in the bubble
+		w.post(n.start)
+	})
+}
+
+func (n *node) kill(Step) {
+	if n.beginFault(judge.Kill) {
+		n.killProcess()
+		n.isDead = true
+	}
+}
+
+func (n *node) killProcess() {
+	w, p := n.world, n.process
+	if p == nil {
+		return
+	}
+	p.dead.Store(true)
+	w.change(func() { n.process = nil })
+	w.network.Kill(p.Node, func() {
+		p.server.Close()
+		for _, a := range w.apps {
+			a.breakWires(func(c *wire) bool { return c.process == p })
+		}
+	})
+}
+
+// pause holds all that the node sends and receives. Unlike in a real pause its timers go on, because a bubble has one
+// clock for all goroutines.
+func (n *node) pause(s Step) {
+	if !n.beginFault(judge.Pause) {
+		return
+	}
+	w := n.world
+	w.change(func() { n.pausedUntil = time.Now().Add(s.duration(0)) })
+	w.network.Cut(n.name, true, true)
+	w.network.MendLinks(n.name) // their messages are delayed instead
+	time.AfterFunc(s.duration(0), func() { w.post(n.reconnect) })
+}
+
+func (n *node) isPaused() bool { return time.Now().Before(n.pausedUntil) }
+
+// cut separates the node from the other nodes. Devices, the store and the back end still reach it.
+func (n *node) cut(Step) {
+	if n.beginFault(judge.Cut) {
+		n.world.change(func() { n.isCut = true })
+		n.world.network.Cut(n.name, true, true)
+	}
+}
+
+func (n *node) reconnect() {
+	n.world.change(func() { n.isCut = false })
+	n.world.network.Mend(n.name)
+	n.endFault()
+}
+
+// recover ends a cut, or starts a node that has died. A pause and a restart end by themselves.
+func (n *node) recover(Step) {
+	switch {
+	case n.isCut:
+		n.reconnect()
+	case n.isDead:
+		n.isDead = false
+		n.start()
+	}
+}
+
+func (n *node) setClock(s Step) {
+	n.clock.Store(int64(s.duration(0)))
+	span := judge.Span{From: n.world.now(), To: judge.Never}
+	fault := &judge.Fault{Span: span, Kind: judge.WrongClock, Node: n.name, Offset: s.duration(0)}
+	n.world.chronicle.Faults = append(n.world.chronicle.Faults, fault)
+}
+
+// replaceTicketKey kills all nodes, and starts them with a key that verifies none of the tickets.
+func (w *world) replaceTicketKey(s Step) {
+	w.ticketKey++
+	for _, n := range w.nodes {
+		n.kill(s)
+	}
+	for _, n := range w.nodes {
+		n.recover(s)
+	}
+}
+
+// route is the load balancer. It returns the first process from a given node on that passes its health check, or nil.
+// The caller holds the world's mutex.
+func (w *world) route(first int) *process {
+	for i := range w.nodes {
+		n := w.nodes[(first+i)%len(w.nodes)]
+		if n.process != nil && !n.process.draining && !n.isPaused() && n.process.Ready() == nil {
+			return n.process
+		}
+	}
+	return nil
+}

@@ -1,0 +1,185 @@
+package stories
+
+import (
+	"errors"
+	"slices"
+
+	"github.com/ringfleet/ringfleet/client"
+	"github.com/ringfleet/ringfleet/internal/verify/stories/judge"
+	"github.com/ringfleet/ringfleet/invitation"
+)
+
+// ring is an attempt to ring somebody.
+type ring struct {
+	*judge.Ring
+	from *call // the caller's call; nil until a node has taken the dial
+	adds bool
+}
+
+func (w *world) newRing(caller, callee string) *ring {
+	r := &ring{Ring: &judge.Ring{
+		Caller: caller, Callee: callee, At: w.now(),
+		Rang: judge.Never, Accepted: judge.Never, Declined: judge.Never, Canceled: judge.Never, Over: judge.Never,
+	}}
+	w.rings = append(w.rings, r)
+	w.chronicle.Rings = append(w.chronicle.Rings, r.Ring)
+	return r
+}
+
+// endRing writes down what the caller was told. Any goroutine may call it.
+func (w *world) endRing(r *ring, result string) {
+	w.post(func() {
+		w.trace("the ring from %s to %s ends: %s", r.Caller, r.Callee, result)
+		r.Over, r.Result = w.now(), result
+	})
+}
+
+func resultOf(answer client.Answer, err error) string {
+	if refusal, ok := errors.AsType[*invitation.Refusal](err); ok {
+		return string(refusal.Cause)
+	}
+	switch {
+	case err != nil:
+		return err.Error()
+	case answer.Reason == invitation.CalleeBusy:
+		return answer.Reason.String()
+	}
+	return answer.Outcome.String()
+}
+
+// canDial reports whether the app is connected and has no unanswered call with one of the users. The SDK would return
+// that call instead of a new one.
+func (a *app) canDial(callees []string) bool {
+	for _, c := range a.calls {
+		if !c.ended && c.leg == nil && slices.Contains(callees, string(c.Peer())) {
+			return false
+		}
+	}
+	reaches, _ := a.reach()
+	return reaches
+}
+
+func (a *app) dial(s Step) {
+	if !a.canDial(s.Args) {
+		return
+	}
+	w := a.world
+	r := w.newRing(a.person.user, s.Args[0])
+	w.background.Go(func() {
+		var answer client.Answer
+		sdk, err := a.client.Call(w.ctx, invitation.User(r.Callee), client.CallOptions{})
+		if err == nil {
+			w.post(func() { r.from = a.watch(sdk) })
+			answer, err = sdk.Answered(w.ctx)
+		}
+		w.endRing(r, resultOf(answer, err))
+	})
+}
+
+func (a *app) open(s Step) {
+	if !a.canDial(s.Args) {
+		return
+	}
+	w := a.world
+	var rings []*ring
+	var callees []invitation.User
+	for _, callee := range s.Args {
+		r := w.newRing(a.person.user, callee)
+		r.Open, r.adds = true, true
+		rings = append(rings, r)
+		callees = append(callees, invitation.User(callee))
+	}
+	w.background.Go(func() {
+		sdk, err := a.client.CallOpen(w.ctx, callees, client.CallOptions{})
+		if err != nil {
+			for _, r := range rings {
+				w.endRing(r, resultOf(client.Answer{}, err))
+			}
+			return
+		}
+		for _, l := range sdk.Invitations() {
+			r := rings[slices.Index(callees, l.Callee())]
+			w.post(func() { r.from = a.watch(sdk) })
+			w.background.Go(func() {
+				err := l.Wait(w.ctx)
+				w.endRing(r, resultOf(client.Answer{Reason: l.Reason()}, err))
+			})
+		}
+	})
+}
+
+func (a *app) add(s Step) {
+	c := a.activeCall()
+	if reaches, _ := a.reach(); !reaches || c == nil {
+		return
+	}
+	w := a.world
+	r := w.newRing(a.person.user, s.Args[0])
+	r.from, r.adds = c, true
+	w.background.Go(func() {
+		w.endRing(r, resultOf(c.Add(w.ctx, invitation.User(r.Callee), client.CallOptions{})))
+	})
+}
+
+// rings handles a call that the app shows as ringing.
+func (a *app) rings(sdk *client.Call) {
+	if a.stopped {
+		return
+	}
+	c := a.watch(sdk)
+	id := sdk.ID().String()
+	a.trace("rings with %s from %s", id, sdk.Peer())
+	c.ring = a.world.ringOf(id, string(sdk.Peer()), a.person.user, !sdk.GroupID().IsZero())
+	if c.ring == nil {
+		a.world.t.Errorf("%s rings at %v with a call that %s has not made", a.person.user, a.world.now(), sdk.Peer())
+		return
+	}
+	c.ring.Invitation = id
+	c.ring.Rang = min(c.ring.Rang, a.world.now())
+	if c.ring.Open && c.ring.from != nil {
+		c.ring.from.id = sdk.GroupID().String() // the caller's app learns it only with the answer
+	}
+}
+
+// ringOf returns the ring to which an invitation belongs. The SDK does not tell the id of an add to its sender, so the
+// result is the latest ring of that kind which may still be live.
+func (w *world) ringOf(id, caller, callee string, adds bool) (found *ring) {
+	for _, r := range w.rings {
+		if r.Invitation == id {
+			return r
+		}
+		if r.Invitation != "" || r.Caller != caller || r.Callee != callee || r.adds != adds {
+			continue
+		}
+		if found == nil || r.Over >= min(found.Over, w.now()) {
+			found = r
+		}
+	}
+	return found
+}
+
+// ringingFrom returns the call of a user that rings here, or nil.
+func (a *app) ringingFrom(user string) *call {
+	for _, c := range a.calls {
+		if c.ring != nil && c.ring.Caller == user && c.State() == client.CallRinging {
+			return c
+		}
+	}
+	return nil
+}
+
+func (a *app) answer(s Step) {
+	if c := a.ringingFrom(s.Args[0]); c != nil {
+		c.ring.Accepted = a.world.now()
+		a.world.background.Go(func() {
+			_ = c.Accept(a.world.ctx, "") // the judge notices an accept that begins no call
+		})
+	}
+}
+
+func (a *app) decline(s Step) {
+	if c := a.ringingFrom(s.Args[0]); c != nil {
+		c.ring.Declined = a.world.now()
+		c.HangUp("")
+	}
+}

@@ -1,0 +1,295 @@
+package stories
+
+import "time"
+
+// This file has the scenes of random stories.
+
+// begin begins a call.
+func (a *author) begin() {
+	a.members, a.invited = nil, nil
+	if !a.story.WithTwin && a.chance(35) {
+		a.beginOpen()
+		return
+	}
+	caller := pick(a, without(a.cast, eve)...)
+	callee := pick(a, without(a.cast, caller, eve)...)
+	if a.chance(15) {
+		a.say(caller, "dials", callee)
+		a.pass(a.seconds(1, 4))
+		if a.chance(50) {
+			a.say(callee, "declines", caller)
+		} else {
+			a.say(caller, "hangs-up")
+		}
+		a.pass(a.seconds(2, 4))
+	}
+	a.call(caller, callee)
+}
+
+func (a *author) call(caller, callee string) {
+	a.say(caller, "dials", callee)
+	a.pass(a.seconds(1, 4))
+	a.say(callee, "answers", caller)
+	a.members, a.invited = []string{caller, callee}, nil
+	a.answered = a.now
+}
+
+func (a *author) beginOpen() {
+	host := pick(a, ann, cat)
+	a.invited = without(a.cast, host)
+	a.Shuffle(len(a.invited), func(i, j int) { a.invited[i], a.invited[j] = a.invited[j], a.invited[i] })
+	a.invited = a.invited[:2+a.IntN(2)]
+	a.say(host, "opens", a.invited...)
+	a.pass(a.seconds(1, 3))
+	a.say(a.invited[0], "answers", host)
+	a.members, a.answered = []string{host, a.invited[0]}, a.now
+	for _, guest := range a.invited[1:] {
+		if a.chance(50) {
+			a.sayAfter(a.seconds(1, 10), guest, "answers", host)
+			a.enter(guest)
+		} else {
+			a.sayAfter(a.seconds(1, 4), guest, "declines", host)
+		}
+	}
+	a.invited = append(without(a.invited), host)
+}
+
+func (a *author) hangUp() {
+	user := a.member()
+	a.say(user, "hangs-up")
+	a.leave(user)
+}
+
+func (a *author) hold() {
+	user := a.member()
+	a.say(user, "holds")
+	a.sayAfter(a.seconds(2, 30), user, "resumes")
+}
+
+func (a *author) move() { a.say(a.member(), "moves") }
+
+func (a *author) logOut() {
+	user := a.member()
+	a.say(user, "logs-out")
+	a.restartApp(user)
+}
+
+func (a *author) restartApp(user string) {
+	a.leave(user)
+	a.pass(a.seconds(2, 5))
+	a.say(user, "starts")
+}
+
+func (a *author) probe() { a.probeUser(pick(a, a.cast...)) }
+
+func (a *author) probeUser(user string) {
+	a.say(zoe, "dials", user)
+	a.pass(time.Second)
+	a.say(zoe, "hangs-up")
+}
+
+// add rings a guest, who is seldom a member already.
+func (a *author) add() {
+	host := a.member()
+	guests := without(a.cast, a.members...)
+	if len(guests) == 0 || a.chance(5) {
+		guests = without(a.cast, host)
+	}
+	a.addGuest(host, pick(a, guests...))
+}
+
+func (a *author) addGuest(host, guest string) {
+	if a.chance(25) {
+		a.say(backEndActor, "adds", host, guest)
+	} else {
+		a.say(host, "adds", guest)
+	}
+	switch lot := a.IntN(100); {
+	case lot < 65:
+		a.pass(a.seconds(1, 5))
+		a.say(guest, "answers", host)
+		a.enter(guest)
+	case lot < 80:
+		a.sayAfter(a.seconds(3, 20), guest, "answers", host)
+		a.enter(guest)
+	case lot < 97:
+		a.sayAfter(a.seconds(1, 8), guest, "declines", host)
+	}
+}
+
+// transfer lets a member leave while the next one rings, so that somebody may wait alone.
+func (a *author) transfer() {
+	guests := without(a.cast, a.members...)
+	if len(guests) == 0 {
+		return
+	}
+	host, guest := a.member(), pick(a, guests...)
+	leaver := a.memberBut(host)
+	a.say(host, "adds", guest)
+	a.pass(time.Second)
+	a.say(leaver, "hangs-up")
+	a.leave(leaver)
+	a.pass(a.seconds(3, 20))
+	a.say(guest, "answers", host)
+	a.enter(guest)
+}
+
+// join lets somebody join an open call, at times just when a member leaves.
+func (a *author) join() {
+	outside := without(a.invited, a.members...)
+	if len(outside) == 0 {
+		a.add()
+		return
+	}
+	user := pick(a, outside...)
+	a.say(user, "joins")
+	if a.chance(35) {
+		leaver := a.member()
+		a.sayAfter(time.Duration(a.IntN(8))*a.story.Latency, leaver, "hangs-up")
+		a.leave(leaver)
+	}
+	a.enter(user)
+}
+
+func (a *author) crash() {
+	user := a.member()
+	other := a.memberBut(user)
+	if a.chance(25) {
+		a.say(user, "falls-silent") // the battery is empty
+		a.sayAfter(time.Second, user, "reconnects")
+	}
+	a.say(user, "crashes")
+	a.leave(user)
+	if a.chance(35) {
+		a.stayAway(user, other)
+		return
+	}
+	a.pass(pick(a, a.seconds(2, 10), a.seconds(2, 45)))
+	a.say(user, "starts")
+	a.pass(a.seconds(2, 6))
+	switch lot := a.IntN(100); {
+	case lot < 45:
+		a.say(user, "joins")
+		a.enter(user)
+	case lot < 70:
+		a.callBack(user, other)
+	case lot < 80 || a.story.WithTwin:
+		a.callBack(other, user)
+	default:
+		a.addGuest(other, user)
+	}
+}
+
+// stayAway is what follows a crash if the app does not start soon.
+func (a *author) stayAway(user, other string) {
+	if a.chance(60) {
+		a.pass(a.seconds(5, 55))
+		a.say(other, "hangs-up")
+		a.leave(other)
+	} else {
+		a.pass(a.seconds(65, 130))
+	}
+	a.restartApp(user)
+}
+
+func (a *author) callBack(caller, callee string) {
+	others := a.members
+	a.call(caller, callee)
+	if len(others) > 1 {
+		a.members = others // the call back finds a busy user
+	}
+}
+
+// outage returns the length of an outage. Long ones are rare, because they are expensive.
+func (a *author) outage() time.Duration {
+	switch lot := a.IntN(100); {
+	case lot < 65:
+		return a.seconds(2, 45)
+	case lot < 97:
+		return a.seconds(70, 200)
+	}
+	return a.seconds(400, 1200)
+}
+
+func (a *author) loseSignalling() {
+	user := a.member()
+	length := a.outage()
+	a.say(user, pick(a, "falls-silent", "disconnects"))
+	a.sayAfter(length, user, "reconnects")
+	if a.chance(30) {
+		a.say(user, "loses-media")
+		a.sayAfter(length, user, "regains-media")
+	}
+	if a.chance(40) {
+		return // the next scenes happen during the outage
+	}
+	if a.chance(60) {
+		leaver := pick(a, user, a.member())
+		before := min(a.seconds(1, 30), length-time.Second)
+		a.sayAfter(pick(a, before, length-before), leaver, "hangs-up")
+		a.leave(leaver)
+	}
+	a.pass(length)
+}
+
+func (a *author) loseMedia() {
+	user := a.member()
+	a.say(user, "loses-media")
+	a.sayAfter(a.seconds(2, 80), user, "regains-media")
+}
+
+func (a *author) orderHangUp() {
+	user := a.member()
+	a.say(backEndActor, "hangs-up", user)
+	a.leave(user)
+}
+
+func (a *author) orderRemove() {
+	user := a.member()
+	removed := pick(a, pick(a, without(a.cast, user)...), a.memberBut(user))
+	a.say(backEndActor, "removes", user, removed)
+	a.leave(removed)
+}
+
+func (a *author) orderLimit() {
+	// Half a second keeps the limit from racing with a step.
+	limit := (a.now - a.answered).Truncate(time.Second) + a.seconds(-2, 40) + time.Second/2
+	if limit < 0 || a.chance(15) {
+		limit = 0
+	}
+	a.say(backEndActor, "limits", a.member(), limit.String())
+}
+
+func (a *author) orderLogOut() {
+	user := a.member()
+	a.say(backEndActor, "logs-out", user)
+	a.restartApp(user)
+}
+
+// setClock keeps the clocks less than three minutes apart, which tickets need.
+func (a *author) setClock() {
+	a.say(pick(a, nodeNames[:a.story.Nodes]...), "is-off", a.seconds(-85, 85).String())
+}
+
+func (a *author) failNode() {
+	a.now = max(a.now, a.nodesWorkAt)
+	name := pick(a, nodeNames[:a.story.Nodes]...)
+	length := pick(a, a.seconds(2, 15), a.seconds(15, 90))
+	switch lot := a.IntN(100); {
+	case lot < 25:
+		length = 15 * time.Second
+		a.say(name, "restarts")
+	case lot < 55:
+		a.say(name, "dies")
+		a.sayAfter(length, name, "recovers")
+	case lot < 75:
+		a.say(name, "pauses", length.String())
+	case lot < 93 && a.story.Nodes > 1:
+		a.say(name, "is-cut")
+		a.sayAfter(length, name, "recovers")
+	default:
+		length = 0
+		a.setClock()
+	}
+	a.nodesWorkAt = a.now + length + 20*time.Second
+}

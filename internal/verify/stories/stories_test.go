@@ -1,0 +1,128 @@
+package stories_test
+
+import (
+	"flag"
+	"fmt"
+	"os"
+	"runtime"
+	"runtime/debug"
+	"slices"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"testing"
+
+	"github.com/ringfleet/ringfleet/internal/verify/stories"
+	"github.com/ringfleet/ringfleet/internal/verify/stories/judge"
+)
+
+// groupsFollowTheRulesOfPairs is false while a call has other rules after an add. Until then no fault in a group fails
+// a random story, and the scripted stories of groups are skipped.
+const groupsFollowTheRulesOfPairs = false
+
+var (
+	from    = flag.Uint64("stories.from", 1, "the first seed")
+	count   = flag.Uint64("stories.count", 100, "the number of random stories")
+	file    = flag.String("stories.file", "", "play the story in this file instead of random stories")
+	trace   = flag.Bool("stories.trace", false, "print each step, and all that the apps and the back end see")
+	shorten = flag.Int64("stories.shorten", 3, "remove the needless steps of this many stories that fail")
+	strict  = flag.Bool("stories.strict", groupsFollowTheRulesOfPairs, "judge groups, too")
+)
+
+var tally *stories.Tally // nil unless TestStories has run
+
+// TestMain prints the tally last, after the output of the tests.
+func TestMain(m *testing.M) {
+	flag.Parse()
+	if *trace {
+		_ = flag.Set("test.v", "true") // otherwise only stories that fail would show their trace
+	}
+	debug.SetGCPercent(400)
+	code := m.Run()
+	if tally != nil {
+		tally.Print(os.Stdout)
+	}
+	os.Exit(code)
+}
+
+func TestStories(t *testing.T) {
+	tally = &stories.Tally{}
+	if *file != "" {
+		text, err := os.ReadFile(*file)
+		if err != nil {
+			t.Fatal(err)
+		}
+		run(t, "file", parse(t, string(text)), "-stories.file "+*file)
+		return
+	}
+	var next atomic.Uint64
+	var workers sync.WaitGroup
+	for range runtime.GOMAXPROCS(0) {
+		workers.Go(func() {
+			for i := next.Add(1); i <= *count; i = next.Add(1) {
+				seed := *from + i - 1
+				run(t, fmt.Sprint(seed), stories.Draw(seed), fmt.Sprintf("-stories.from %d -stories.count 1", seed))
+			}
+		})
+	}
+	workers.Wait()
+}
+
+func parse(t *testing.T, text string) stories.Story {
+	t.Helper()
+	story, err := stories.Parse(text)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return story
+}
+
+func try(t *testing.T, story stories.Story, trace bool) judge.Verdict {
+	verdict := stories.Try(t, story, trace)
+	for i, r := range verdict.Rulings {
+		if !*strict && r.Group && r.Fault != "" {
+			verdict.Rulings[i].Skipped = "A or B"
+		}
+	}
+	return verdict
+}
+
+// run plays one story as a subtest. flags select that story.
+func run(t *testing.T, name string, story stories.Story, flags string) {
+	var verdict judge.Verdict
+	passed := t.Run(name, func(t *testing.T) {
+		defer func() {
+			if t.Failed() {
+				t.Logf("to replay it: make stories STORYFLAGS='%s -stories.trace'", flags)
+			}
+		}()
+		verdict = try(t, story, *trace)
+		faults := verdict.Faults()
+		if len(faults) == 0 {
+			return
+		}
+		if !*trace && atomic.AddInt64(shorten, -1) >= 0 {
+			story, faults = shortest(t, story, faults)
+		}
+		var text strings.Builder
+		for _, f := range slices.Compact(faults) {
+			fmt.Fprintf(&text, "# %s: %s\n", f.Check, f.Fault)
+		}
+		t.Errorf("\n%s%s", &text, story)
+	})
+	tally.Add(verdict, passed)
+}
+
+// shortest returns a shorter story that fails the same check, and its faults.
+func shortest(t *testing.T, story stories.Story, faults []judge.Ruling) (stories.Story, []judge.Ruling) {
+	check := faults[0].Check
+	story = stories.Shorten(story, func(shorter stories.Story) bool {
+		found := try(t, shorter, false).Faults()
+		fails := slices.ContainsFunc(found, func(r judge.Ruling) bool { return r.Check == check })
+		if fails {
+			faults = found
+		}
+		return fails
+	})
+	return story, faults
+}

@@ -1,0 +1,85 @@
+package stories
+
+import "slices"
+
+// verb is something that an actor can do in a step.
+type verb struct {
+	args string // the kinds of its arguments: "user", "duration", or "users" for one or more
+	do   func(*world, Step)
+}
+
+// verbsOf returns what an actor can do, or nil if there is no such actor.
+func verbsOf(actor string) map[string]verb {
+	switch {
+	case slices.Contains(users, actor):
+		return userVerbs
+	case slices.Contains(nodeNames, actor):
+		return nodeVerbs
+	case actor == backEndActor:
+		return backEndVerbs
+	case actor == clusterActor:
+		return clusterVerbs
+	}
+	return nil
+}
+
+var userVerbs = map[string]verb{
+	"dials":    {"user", withApp((*app).dial)},
+	"opens":    {"users", withApp((*app).open)},
+	"answers":  {"user", withApp((*app).answer)},
+	"declines": {"user", withApp((*app).decline)},
+	"adds":     {"user", withApp((*app).add)},
+	"joins":    {"", withApp((*app).join)},
+	"holds":    {"", withApp((*app).hold)},
+	"resumes":  {"", withApp((*app).hold)},
+	"hangs-up": {"", withApp((*app).hangUp)},
+	"moves":    {"", withApp((*app).move)},
+	"logs-out": {"", withApp((*app).logOut)},
+	"crashes":  {"", withApp((*app).crash)},
+	"starts":   {"", withPerson((*person).start)},
+
+	"falls-silent":  {"", withPerson(func(p *person) { p.setNetwork(silent) })},
+	"disconnects":   {"", withPerson(func(p *person) { p.setNetwork(broken) })},
+	"reconnects":    {"", withPerson(func(p *person) { p.setNetwork(working) })},
+	"loses-media":   {"", withPerson(func(p *person) { p.mediaLost = true })},
+	"regains-media": {"", withPerson(func(p *person) { p.mediaLost = false })},
+}
+
+var backEndVerbs = map[string]verb{
+	"hangs-up": {"user", (*world).orderHangUp},
+	"adds":     {"user user", (*world).orderAdd},
+	"removes":  {"user user", (*world).orderRemove},
+	"limits":   {"user duration", (*world).orderLimit},
+	"logs-out": {"user", (*world).orderLogOut},
+	"explains": {"user", (*world).explain},
+}
+
+var nodeVerbs = map[string]verb{
+	"restarts": {"", withNode((*node).restart)},
+	"dies":     {"", withNode((*node).kill)},
+	"pauses":   {"duration", withNode((*node).pause)},
+	"is-cut":   {"", withNode((*node).cut)},
+	"recovers": {"", withNode((*node).recover)},
+	"is-off":   {"duration", withNode((*node).setClock)},
+}
+
+var clusterVerbs = map[string]verb{
+	"replaces-key": {"", (*world).replaceTicketKey},
+}
+
+func withPerson(do func(*person)) func(*world, Step) {
+	return func(w *world, s Step) { do(w.people[s.Actor]) }
+}
+
+// withApp makes a verb that needs a running app.
+func withApp(do func(*app, Step)) func(*world, Step) {
+	return func(w *world, s Step) {
+		if a := w.people[s.Actor].app; a != nil {
+			do(a, s)
+		}
+	}
+}
+
+func withNode(do func(*node, Step)) func(*world, Step) {
+	return func(w *world, s Step) { do(w.nodes[slices.Index(nodeNames, s.Actor)], s) }
+}

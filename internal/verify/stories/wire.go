@@ -1,0 +1,128 @@
+package stories
+
+import (
+	"context"
+	"errors"
+	"net"
+	"slices"
+	"sync"
+)
+
+// networkState is the state of a person's connection to the nodes. Media takes another path.
+type networkState int
+
+const (
+	working networkState = iota
+	broken               // connections break, and both ends see that
+	silent               // packets are lost, so connections only time out
+)
+
+var errNoNetwork = errors.New("no network")
+
+// wire is a TCP connection between an app and a node. While the network is silent or the node is paused, it holds the
+// bytes, and also the news that one end has closed it.
+type wire struct {
+	app             *app
+	process         *process
+	appEnd, nodeEnd net.Conn
+	closed          chan struct{}
+	closeOnce       sync.Once
+}
+
+// connect implements client.WebSocket.NetDial.
+func (a *app) connect(ctx context.Context, _, _ string) (net.Conn, error) {
+	w := a.world
+	var p *process
+	w.await(ctx.Done(), func() bool {
+		if a.person.network == working && !a.stopped {
+			p = w.route(a.person.firstNode)
+		}
+		return a.person.network != silent
+	})
+	if p == nil {
+		return nil, errNoNetwork
+	}
+	nodeEnd, err := p.server.Dial()
+	if err != nil {
+		return nil, err
+	}
+	appEnd, conn := net.Pipe()
+	c := &wire{app: a, process: p, appEnd: appEnd, nodeEnd: nodeEnd, closed: make(chan struct{})}
+	w.mu.Lock()
+	a.wires = append(a.wires, c)
+	w.mu.Unlock()
+	go c.carry(appEnd, nodeEnd)
+	go c.carry(nodeEnd, appEnd)
+	return conn, nil
+}
+
+// isOpen reports whether bytes pass. The caller holds the world's mutex.
+func (c *wire) isOpen() bool {
+	return c.app.person.network != silent && !c.app.vanished && !c.process.machine.isPaused()
+}
+
+// carry copies one direction until the wire is closed.
+func (c *wire) carry(from, to net.Conn) {
+	defer c.close()
+	inFlight := make(chan []byte, 256)
+	go func() {
+		defer close(inFlight)
+		buffer := make([]byte, 4096)
+		for {
+			n, err := from.Read(buffer)
+			if err != nil {
+				return
+			}
+			select {
+			case inFlight <- slices.Clone(buffer[:n]):
+			case <-c.closed:
+				return
+			}
+		}
+	}()
+	for {
+		bytes, more := <-inFlight
+		if !c.app.world.await(c.closed, c.isOpen) || !more {
+			return
+		}
+		if _, err := to.Write(bytes); err != nil {
+			return
+		}
+	}
+}
+
+func (c *wire) close() {
+	c.closeOnce.Do(func() {
+		close(c.closed)
+		c.appEnd.Close()
+		c.nodeEnd.Close()
+	})
+}
+
+// breakWires closes both ends of the chosen connections at once.
+func (a *app) breakWires(chosen func(*wire) bool) {
+	a.world.mu.Lock()
+	wires := slices.Clone(a.wires)
+	a.world.mu.Unlock()
+	for _, c := range wires {
+		if chosen(c) {
+			c.close()
+		}
+	}
+}
+
+func anyWire(*wire) bool { return true }
+
+// reach reports whether the app can exchange frames with a working node. If it cannot, unseen says whether the nodes
+// may still take it for connected.
+func (a *app) reach() (reaches, unseen bool) {
+	connected := a.client.Connected()
+	a.world.mu.Lock()
+	defer a.world.mu.Unlock()
+	if len(a.wires) == 0 {
+		return false, false
+	}
+	c := a.wires[len(a.wires)-1]
+	unseen = !c.isOpen() || c.process.machine.isCut
+	return connected && !unseen, unseen
+}
