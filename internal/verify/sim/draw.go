@@ -52,16 +52,21 @@ func Run(seed uint64, m Mutant, trace io.Writer) Result {
 func (w *World) finish(d time.Duration) Result {
 	w.run(d)
 	w.judgeAll()
-	w.talks.judgeAll()
-	r := Result{
-		Failure: w.failure, Findings: w.history.findings, Calls: len(w.calls), Ends: map[string]int{}, Loss: w.loss,
-		Faults: w.faults,
+	return w.result()
+}
+
+// result returns what has happened in the world so far.
+func (w *World) result() Result {
+	r := Result{Failure: w.failure, Calls: len(w.calls), Ends: map[string]int{}, Loss: w.loss, Faults: w.faults}
+	if w.history != nil {
+		r.Findings = w.history.findings
+	} else if w.failure.Kind != "" {
+		r.Findings = []Finding{{Failure: w.failure}}
 	}
 	for _, c := range w.calls {
 		part := c.parts[c.from]
 		r.Ends[fmt.Sprint(part.End, " ", part.Reason)]++
 	}
-	w.talks.count(r.Ends)
 	return r
 }
 

@@ -148,6 +148,9 @@ func (w *World) noteEnded(n *node, id invitation.ID) {
 // yet. The nodes may not know the invitation if the caller's app was restarted, or if it has ended for this phone.
 func (w *World) answered(p *handset, r phone.Result) {
 	p.answered = r.Error
+	if w.mayReject {
+		return
+	}
 	if r.Error == invitation.OK || r.Error == invitation.AlreadyEnd || r.Error == invitation.Unavailable {
 		return
 	}

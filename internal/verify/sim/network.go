@@ -55,6 +55,36 @@ func (n *node) carry(from, to facts.Address, arrives func(*node) arrival) {
 	}
 }
 
+// envelopeFaults are faults that hit only the envelopes of calls between two nodes. The nodes remain members, and their
+// invitations and directories work. The zero value has no fault.
+type envelopeFaults struct {
+	separated bool // no envelope passes
+	lossy     bool // some envelopes are lost, but at most one a second, so that a loss alone is no excuse
+	// If rough is set too, a tenth of the other envelopes is lost, and a tenth is repeated.
+	rough  bool
+	lostAt Time
+}
+
+// pass calls send for each copy of an envelope that the faults let through.
+func (f *envelopeFaults) pass(w *World, send func()) {
+	lost := f.separated
+	if f.lossy && !lost {
+		lost = w.now.Sub(f.lostAt) > time.Second && w.chance(4)
+	}
+	if f.lossy && f.rough && !lost {
+		lost = w.chance(10)
+		if w.chance(10) {
+			w.after(w.between(0, time.Second), send)
+		}
+	}
+	if lost {
+		w.log("          is lost")
+		f.lostAt = w.now
+		return
+	}
+	send()
+}
+
 // delay returns how long a message takes between nodes.
 func (w *World) delay() time.Duration {
 	if w.loss > 0 && w.IntN(50) == 0 {

@@ -28,6 +28,7 @@ type node struct {
 	resumedAt  Time
 	clock      time.Duration // offset of its monotonic clock
 	wallClock  time.Duration // offset of its wall clock
+	callSkew   time.Duration // a further offset of the wall clock, which calls see and logins do not
 	cutFrom    map[string]bool
 }
 

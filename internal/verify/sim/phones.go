@@ -26,7 +26,11 @@ type handset struct {
 	smallLogin     bool // its Login holds at most one report
 	reportedAt     Time // when it last sent the reports that its Login could not hold
 
-	talker       *talker       // nil: the app uses invitations only
+	talker *talker // nil: the app uses invitations only
+	// latency is how much longer than usual its messages take. The end of a connection takes twice as long, so that it
+	// arrives after the last message.
+	latency      time.Duration
+	blocked      bool          // it reaches no node
 	awayUntil    Time          // it does not connect before this time
 	stayedAway   time.Duration // the sum of these absences
 	longAbsences []period      // when it could not connect; see noteAbsence
@@ -73,7 +77,7 @@ func (p *handset) connect() {
 			to = append(to, n)
 		}
 	}
-	if len(to) == 0 {
+	if len(to) == 0 || p.blocked || w.balancerDown {
 		p.noteAbsence(time.Second)
 		w.later(time.Second, phoneArrives{p})
 		return
@@ -96,8 +100,9 @@ func (p *handset) connectTo(n *node) {
 		w.mutant.Login(login)
 	}
 	login.Busy = p.busyNow()
+	login.Groups = p.talker.knowsGroups()
 	w.log("%s/%s connects to %s, connection %d", p.User, p.Device, n.name(), conn)
-	w.inOrder(p, conn, w.ms(1, 10), loginArrives{n, p, conn, login, 0})
+	w.inOrder(p, conn, p.delay(), loginArrives{n, p, conn, login, 0})
 	for _, up := range p.Repeat() {
 		for _, c := range w.calls {
 			if up.Call.Request == invitation.Send && c.id == invitation.NewID(p.User, p.Device, up.Call.Key) {
@@ -113,8 +118,11 @@ func (p *handset) connectTo(n *node) {
 
 // connect passes a login to the device's home. age is the time since the login's connection was opened.
 func (n *node) connect(d facts.Device, conn uint64, age time.Duration, login *invitation.Login) {
-	n.Connect(d, n.WallClock(), conn, age, login)
+	n.Connect(d, n.wallClockAt(0), conn, age, login)
 }
+
+// delay returns how long a message takes between the phone and its node.
+func (p *handset) delay() time.Duration { return p.latency + p.world.ms(1, 10) }
 
 // send sends a message from the phone to its node.
 func (p *handset) send(up *invitation.Up) {
@@ -122,7 +130,7 @@ func (p *handset) send(up *invitation.Up) {
 	if conn == 0 {
 		return
 	}
-	p.world.inOrder(p, conn, p.world.ms(1, 10), upArrives{n, p, conn, up})
+	p.world.inOrder(p, conn, p.delay(), upArrives{n, p, conn, up})
 }
 
 // toDevice sends a message from a node to the phone with this connection.
@@ -132,7 +140,7 @@ func (w *World) toDevice(conn uint64, d *invitation.Down) {
 	}
 	for _, p := range w.phones {
 		if p.Conn == conn {
-			w.inOrder(conn, p, w.ms(1, 10), downArrives{p, conn, d})
+			w.inOrder(conn, p, p.delay(), downArrives{p, conn, d})
 		}
 	}
 }
@@ -204,7 +212,7 @@ func (p *handset) disconnect(learns, again time.Duration) {
 	if again >= longAbsence {
 		p.noteAbsence(again)
 	}
-	n.lose(p.device(), conn, learns)
+	n.lose(p.device(), conn, learns+2*p.latency)
 	w.later(again, phoneArrives{p})
 }
 
@@ -233,7 +241,7 @@ func (p *handset) kill(learns time.Duration) {
 	p.node, p.Over = nil, true
 	p.talker.killed()
 	if n != nil {
-		n.lose(p.device(), conn, learns)
+		n.lose(p.device(), conn, learns+2*p.latency)
 	}
 	for _, c := range w.calls {
 		c.forget(p)

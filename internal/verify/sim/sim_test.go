@@ -3,12 +3,14 @@ package sim
 import (
 	"cmp"
 	"flag"
+	"fmt"
 	"io"
 	"maps"
 	"os"
 	"runtime"
 	"runtime/debug"
 	"slices"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -16,10 +18,13 @@ import (
 )
 
 var (
-	worlds = flag.Uint64("homes.worlds", 300, "how many worlds")
-	sleeps = flag.Uint64("homes.sleeps", 300, "how many worlds with a device that sleeps")
-	from   = flag.Uint64("homes.from", 0, "the first seed")
-	trace  = flag.Bool("homes.trace", false, "print what happens in the first one, and run no other")
+	worlds      = flag.Uint64("homes.worlds", 300, "how many worlds")
+	sleeps      = flag.Uint64("homes.sleeps", 300, "how many worlds with a device that sleeps")
+	callWorlds  = flag.Uint64("homes.calls", 200, "how many worlds with short calls that go on after the accept")
+	longWorlds  = flag.Uint64("homes.long", 400, "how many worlds with one long call")
+	groupWorlds = flag.Uint64("homes.groups", 150, "how many worlds with a group call")
+	from        = flag.Uint64("homes.from", 0, "the first seed")
+	trace       = flag.Bool("homes.trace", false, "print what happens in the first one, and run no other")
 )
 
 // TestWorlds runs many worlds and lists their failures by kind and cause (make sim). It fails for each failure without
@@ -28,6 +33,9 @@ func TestWorlds(t *testing.T) { testWorlds(t, Run, *worlds) }
 
 // TestSleep is TestWorlds for worlds in which a device sleeps.
 func TestSleep(t *testing.T) { testWorlds(t, RunWithSleep, *sleeps) }
+
+// TestCalls is TestWorlds for worlds in which apps go on after the accept.
+func TestCalls(t *testing.T) { testWorlds(t, RunWithCalls, *callWorlds) }
 
 // TestSleepNeedsTheWallClock shows that TestSleep fails if phones trust their monotonic clock, for callers and callees.
 func TestSleepNeedsTheWallClock(t *testing.T) {
@@ -45,7 +53,10 @@ func TestSleepNeedsTheWallClock(t *testing.T) {
 	}
 }
 
-func testWorlds(t *testing.T, run func(uint64, Mutant, io.Writer) Result, worlds uint64) {
+// worldFunc runs the world of a seed, as [Run] does.
+type worldFunc func(seed uint64, m Mutant, trace io.Writer) Result
+
+func testWorlds(t *testing.T, run worldFunc, worlds uint64) {
 	if *trace {
 		r := run(*from, Mutant{}, os.Stdout)
 		t.Logf("%+v", r)
@@ -72,6 +83,9 @@ func testWorlds(t *testing.T, run func(uint64, Mutant, io.Writer) Result, worlds
 		report("%s; %s: %d worlds, %d of them without lost messages, %d of these with at most one fault (-homes.trace "+
 			"-homes.from %v)",
 			e.kind, cmp.Or(e.cause, "NO KNOWN CAUSE"), len(r.seeds), r.lossless, r.mild, r.seeds[:min(len(r.seeds), 10)])
+		if e.cause == "" {
+			t.Log(strings.Join(r.examples, "\n"))
+		}
 	}
 	t.Logf("%d worlds, %d of them at a limit, %d calls, %.0f worlds/s; callers were told: %v",
 		worlds, all.failed, all.calls, float64(worlds)/time.Since(start).Seconds(), all.ends)
@@ -98,6 +112,7 @@ func (e explained) compare(o explained) int {
 // row has the worlds with one kind of failure and one cause.
 type row struct {
 	seeds    []uint64
+	examples []string // what has failed in the first few of them
 	lossless int
 	mild     int // without lost messages, and with at most one fault
 }
@@ -117,15 +132,18 @@ func (t *tally) add(seed uint64, r Result) {
 		if t.rows[e] == nil {
 			t.rows[e] = &row{}
 		}
-		t.rows[e].add(seed, r)
+		t.rows[e].add(seed, r, f.What)
 	}
 }
 
-func (w *row) add(seed uint64, r Result) {
+func (w *row) add(seed uint64, r Result, what string) {
 	if len(w.seeds) > 0 && w.seeds[len(w.seeds)-1] == seed {
 		return
 	}
 	w.seeds = append(w.seeds, seed)
+	if len(w.examples) < 10 {
+		w.examples = append(w.examples, fmt.Sprintf("seed %d: %s", seed, what))
+	}
 	if r.Loss == 0 {
 		w.lossless++
 		if r.Faults <= 1 {

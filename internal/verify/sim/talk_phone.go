@@ -10,16 +10,29 @@ import (
 	"github.com/ringfleet/ringfleet/invitation/device"
 )
 
+// appKind is what an app can do. Each kind can do more than the kind before it.
+type appKind uint8
+
+const (
+	olderApp  appKind = iota // its SDK knows no tickets
+	plainApp                 // it reports no media, and its calls cannot be joined
+	modernApp                // it reports media, and it joins calls and groups
+)
+
 // talker is an app that uses calls, and its user. It does the work that package side requires of its host, as package
 // client does. A nil *talker does nothing.
 type talker struct {
 	*side.Device
 
-	talks *talks
-	phone *handset
-	waits bool // the app wants call waiting, so it is never busy
-	parts []*part
-	timer Time
+	talks  *talks
+	phone  *handset
+	kind   appKind
+	waits  bool // the app wants call waiting, so it is never busy
+	*media      // nil: the app exchanges only texts, and may be in several calls at once
+
+	notice *invitation.Notice // the notice that the phone is handling; may be nil
+	parts  []*part
+	timer  Time
 
 	absences  []period // periods without a welcomed connection; the last may be open
 	overAt    Time     // when the app was killed or its session ended; 0: it runs
@@ -31,6 +44,7 @@ type talker struct {
 // part is one app's leg in a call, with a record of the user's actions and the events that the user saw.
 type part struct {
 	*side.Leg
+	links
 
 	app   *talker
 	index int // in talks.parts
@@ -40,6 +54,8 @@ type part struct {
 	peer  invitation.User
 	line  *phone.Line // of a caller
 
+	reported invitation.Leg // its last report before its end
+
 	createdAt, busyAt, answeredAt, hungUpAt, endedAt Time // each is 0 until then
 	sawPeer                                          bool // the other side was shown as connected after the answer
 
@@ -48,12 +64,11 @@ type part struct {
 	received map[*part]int // how many texts, by their sender
 }
 
-func newTalker(t *talks, p *handset) *talker {
+func newTalker(t *talks, p *handset, kind appKind) *talker {
 	w := t.world
-	return &talker{
-		Device: side.New(w.Uint32() | 1), talks: t, phone: p, waits: w.IntN(4) == 0,
-		absences: []period{{w.now, never}},
-	}
+	a := &talker{Device: side.New(w.Uint32() | 1), talks: t, phone: p, kind: kind, absences: []period{{w.now, never}}}
+	t.apps = append(t.apps, a)
+	return a
 }
 
 // step gives the machine an input, and carries out what follows.
@@ -65,16 +80,31 @@ func (a *talker) step(input func(*side.Step)) {
 	s := side.Step{Now: w.now}
 	input(&s)
 	for _, frame := range s.Frames {
+		if frame.Leg != nil {
+			a.noteReport(frame.Leg)
+			a.talks.plot.distort(a, frame.Leg)
+		}
 		if mutate := w.mutant.Talk.Up; mutate == nil || mutate(a, frame) {
 			a.say(frame)
 		}
 	}
 	for i := range s.Events {
-		a.talks.observe(a, &s.Events[i])
+		if a.media != nil {
+			a.followCall(&s.Events[i])
+		}
+		a.talks.plot.observe(a, &s.Events[i])
 	}
 	if at := a.Deadline(); at != 0 && (a.timer == 0 || at < a.timer) {
 		a.timer = at
 		w.after(at.Sub(w.now), func() { a.tick(at) })
+	}
+}
+
+func (a *talker) noteReport(r *invitation.Leg) {
+	for _, p := range a.parts {
+		if p.legID == r.LegID && r.End == nil {
+			p.reported = *r
+		}
 	}
 }
 
@@ -97,6 +127,16 @@ func (a *talker) tick(at Time) {
 	}
 }
 
+// expect shows a frame from the node to the app, before the phone handles it for its invitations.
+func (a *talker) expect(d *invitation.Down) {
+	if a != nil {
+		a.notice = d.Notice
+	}
+}
+
+// knowsGroups reports whether the app says in its Login that it makes group calls.
+func (a *talker) knowsGroups() bool { return a != nil && a.kind == modernApp }
+
 // receive handles a frame from the node, after the phone has handled it for its invitations.
 func (a *talker) receive(d *invitation.Down) {
 	switch {
@@ -104,14 +144,19 @@ func (a *talker) receive(d *invitation.Down) {
 	case d.Welcome != nil:
 		last := &a.absences[len(a.absences)-1]
 		last.until = min(last.until, a.talks.world.now)
+		maxAbsence := d.Welcome.MaxAbsence
+		if a.kind == olderApp {
+			maxAbsence = 0
+		}
 		a.welcomes = true
-		a.step(func(s *side.Step) { a.Welcome(s, d.Welcome.CallGrace, d.Welcome.MaxAbsence, 0) })
+		a.step(func(s *side.Step) { a.Welcome(s, d.Welcome.CallGrace, maxAbsence, 0) })
 		a.welcomes = false
 	case d.Talk != nil:
 		w, p, frame := a.talks.world, a.phone, new(*d.Talk)
 		if v := frame.View; v != nil && w.trace != nil {
 			w.log("%s/%s gets a view of %s %+v %v", p.User, p.Device, shortID(v.ID), *v, v.End)
 		}
+		a.talks.plot.receives(a, frame)
 		if mutate := w.mutant.Talk.Down; mutate == nil || mutate(a, frame) {
 			a.step(func(s *side.Step) { a.Receive(s, frame) })
 		}
@@ -149,8 +194,13 @@ func (a *talker) beforeRequest(c *invitation.Call) {
 		return
 	}
 	switch id := c.About(a.phone.User, a.phone.Device); {
+	case c.Adds != nil && !c.Adds.Open: // an add has no leg of its own
 	case c.Request == invitation.Send && a.part(id) == nil:
-		a.newPart(id, invitation.Caller, c.Callee).line = a.phone.Keyed(c.Key)
+		p := a.newPart(id, invitation.Caller, c.Callee)
+		p.line = a.phone.Keyed(c.Key)
+		if c.Adds != nil {
+			p.BeginOpen(c.Group)
+		}
 	case c.Request == invitation.Accept && !a.waits && a.part(id) != nil:
 		a.part(id).busyAt = a.talks.world.now
 		a.step(a.part(id).Accepting)
@@ -174,7 +224,8 @@ func (a *talker) follow(events []phone.Event) {
 		}
 		switch p := a.part(id); {
 		case e.Event.Event == device.Received:
-			p = a.newPart(id, invitation.Callee, a.talks.callerOf(id))
+			p = a.newPart(id, invitation.Callee, a.notice.Peer)
+			a.step(func(s *side.Step) { p.SetRoster(s, a.notice.Roster) })
 			a.step(func(s *side.Step) { p.Open(s, id) })
 		case p == nil:
 		case e.Event.Event == device.Accepted:
@@ -191,14 +242,6 @@ func (a *talker) follow(events []phone.Event) {
 	}
 }
 
-// callerOf returns the user who has sent an invitation.
-func (t *talks) callerOf(id invitation.ID) invitation.User {
-	if i := slices.IndexFunc(t.world.calls, func(c *call) bool { return c.id == id }); i >= 0 {
-		return t.world.calls[i].from.User
-	}
-	return liarUser
-}
-
 // part returns the app's latest leg in a call, or nil.
 func (a *talker) part(id invitation.ID) *part {
 	for _, p := range slices.Backward(a.parts) {
@@ -209,43 +252,38 @@ func (a *talker) part(id invitation.ID) *part {
 	return nil
 }
 
-// newPart creates a leg, and schedules what its user does.
+// newPart creates a leg.
 func (a *talker) newPart(id invitation.ID, s invitation.Side, peer invitation.User) *part {
-	t, w := a.talks, a.talks.world
+	t := a.talks
 	p := &part{
-		app: a, index: len(t.parts), id: id, legID: uint32(len(t.parts) + 1), side: s, peer: peer, createdAt: w.now,
-		received: map[*part]int{},
-	}
-	for _, o := range t.parts {
-		if w.mutant.Talk.SameLeg && o.id == id && o.app.phone.device() == a.phone.device() {
-			p.legID = o.legID
-		}
+		app: a, index: len(t.parts), id: id, legID: t.plot.legID(a, id), side: s, peer: peer, createdAt: t.world.now,
+		received: map[*part]int{}, links: newLinks(),
 	}
 	p.Leg = a.NewLeg(p.legID, s, peer)
 	p.Owner = p
+	if a.kind == modernApp {
+		p.AllowJoin(false, "")
+	}
 	t.parts, a.parts = append(t.parts, p), append(a.parts, p)
-
-	w.after(w.ms(0, 200), p.sendTexts)
-	for range w.IntN(4) {
-		w.after(t.moment(), p.sendTexts)
-	}
-	switch w.IntN(12) {
-	case 0:
-		w.after(w.ms(0, 4000), p.hangUp)
-	case 1, 2, 3, 4:
-		w.after(t.moment(), p.hangUp)
-	}
-	w.after(begin.Add(lastHangUp).Sub(w.now)+w.ms(0, 30_000), p.hangUp)
+	t.plot.created(p)
 	return p
 }
 
+// accepted tells a leg that its invitation was accepted.
 func (p *part) accepted() {
 	a := p.app
+	if a.media != nil && !a.switchTo(p) {
+		return
+	}
 	p.answeredAt = a.talks.world.now
 	if !a.waits {
 		p.busyAt = invitation.Earliest(p.busyAt, p.answeredAt)
 	}
+	a.talks.plot.entered(p)
 	a.step(func(s *side.Step) { p.Accepted(s, p.confirmed(), !a.waits) })
+	if a.media != nil {
+		a.offerMedia()
+	}
 }
 
 // confirmed returns the device that a caller has confirmed. For a callee it returns "".
@@ -256,54 +294,8 @@ func (p *part) confirmed() invitation.Device {
 	return p.line.Local.Confirmed()
 }
 
-// textFormat is the format of a text. It has the index of the sender's leg and the number of the text.
-const textFormat = "part %d, text %d"
-
-// sendTexts sends a few texts. Sometimes it sends more than the limit of unacknowledged texts.
-func (p *part) sendTexts() {
-	a, w := p.app, p.app.talks.world
-	n := 1 + w.IntN(3)
-	if w.IntN(32) == 0 {
-		n = 40
-	}
-	for ; n > 0 && a.phone.active() && !p.Over(); n-- {
-		if other := a.talks.otherSide(p); other == nil || other.received[p] == p.sent {
-			p.waitsAt = w.now
-		}
-		p.sent++
-		a.step(func(s *side.Step) {
-			if why := a.Send(s, fmt.Sprintf(textFormat, p.index, p.sent), p.Leg); why.Cause != "" {
-				w.fail(Rejected, "%v cannot send: %v", p, why.Cause)
-			}
-		})
-	}
-}
-
-// hangUp hangs up at any stage. It cancels or refuses an invitation that has not ended.
-func (p *part) hangUp() {
-	a, h, w := p.app, p.app.phone, p.app.talks.world
-	if h.asleep {
-		w.after(h.slept, p.hangUp)
-	}
-	if !h.active() || p.Over() || p.peer == liarUser && !p.Answered() { // dealings.go decides about these invitations
-		return
-	}
-	w.log("%v hangs up", p)
-	p.hungUpAt = w.now
-	a.step(func(s *side.Step) { p.HangUp(s, p.farewell()) })
-	h.Now = h.clock()
-	if l := h.Line(p.id, invitation.Callee); h.Rings(l) {
-		out, _ := h.Refuse(l, "no")
-		h.handle(out)
-	} else if l := h.outgoing(p.id); l != nil && !p.Answered() {
-		out, _ := h.Cancel(l)
-		h.handle(out)
-	}
-}
-
-// farewell returns the text that this leg sends with its hang-up.
-func (p *part) farewell() string { return fmt.Sprint("bye from ", p.index) }
+func (a *talker) String() string { return fmt.Sprintf("%s/%s", a.phone.User, a.phone.Device) }
 
 func (p *part) String() string {
-	return fmt.Sprintf("%s/%s in %s", p.app.phone.User, p.app.phone.Device, shortID(p.id))
+	return fmt.Sprintf("%v in %s", p.app, shortID(p.id))
 }

@@ -1,178 +1,208 @@
 package sim
 
 import (
+	"encoding/json"
 	"flag"
+	"fmt"
+	"go/ast"
+	"go/parser"
+	"go/token"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
 	"slices"
+	"strings"
 	"testing"
-	"time"
-
-	legs "github.com/ringfleet/ringfleet/internal/call"
-	"github.com/ringfleet/ringfleet/internal/call/side"
-	"github.com/ringfleet/ringfleet/invitation"
-	"github.com/ringfleet/ringfleet/invitation/facts"
 )
 
-var callWorlds = flag.Uint64("homes.calls", 200, "how many worlds in which apps go on after the accept")
+var withEdits = flag.Bool("homes.edits", false, "have TestCallMutants also compile and run the mutants that are edits")
 
-// TestCalls is TestWorlds for worlds in which apps go on after the accept.
-func TestCalls(t *testing.T) { testWorlds(t, RunWithCalls, *callWorlds) }
-
-// changedSync returns a mutant whose homes change each Sync.
-func changedSync(change func(*legs.Envelope, *legs.Sync)) Mutant {
-	return Mutant{Talk: TalkMutant{Envelope: func(_ *node, e *legs.Envelope) bool {
-		if e.Sync != nil {
-			e.Sync = new(*e.Sync)
-			change(e, e.Sync)
-		}
-		return true
-	}}}
-}
-
-// changedLeg returns a mutant whose apps change each leg that they report.
-func changedLeg(change func(*invitation.Leg)) Mutant {
-	return Mutant{Talk: TalkMutant{Up: func(_ *talker, t *invitation.Talk) bool {
-		if t.Leg != nil {
-			change(t.Leg)
-		}
-		return true
-	}}}
-}
-
-// changedBusy returns a mutant whose homes change how long their users are busy.
-func changedBusy(by time.Duration) Mutant {
-	return Mutant{Message: func(_ *node, m *facts.Message) bool {
-		if r := m.Register; r != nil && r.Busy.Until != 0 && r.Busy.Response == "" {
-			r.Busy.Until = r.Busy.Until.Add(by)
-		}
-		return true
-	}}
-}
-
-// talkMutants are worlds without one of the rules of docs/contributors/adr/0018-calls.md and
-// docs/clients/protocol-calls.md, with the failure that must follow. The search begins at a seed that is known to
-// produce that failure.
-var talkMutants = []struct {
+// callMutant is a world without one rule of calls, with the failure that must follow.
+type callMutant struct {
 	without string
+	world   worldFunc
+	seed    uint64 // the search begins at this seed, which is known to produce the failure
 	want    Kind
-	seed    uint64
-	mutant  Mutant
-}{
-	// The rules of nodes.
-	{"the call grace is 60 s", FalselyLost, 35, Mutant{Talk: TalkMutant{Config: func(c *legs.Config) {
-		c.Grace = 45 * time.Second
-	}}}},
-	{"a call ends after the grace", LateEnd, 119, Mutant{Talk: TalkMutant{Config: func(c *legs.Config) {
-		c.Grace = 5 * time.Minute
-	}}}},
-	{"a home forgets an end after the linger", LegLeft, 4, Mutant{Talk: TalkMutant{Config: func(c *legs.Config) {
-		c.Linger = time.Hour
-	}}}},
-	{"only the two sides can send into a call", Intruded, 2, Mutant{Talk: TalkMutant{Envelope: posesAsOtherSide}}},
-	{"a device cannot forge who has hung up", FalseEnd, 16, changedSync(func(e *legs.Envelope, s *legs.Sync) {
-		if s.End != nil && s.End.Reason == invitation.CallLost && e.From.Device.User == talkLiar {
-			s.End = &invitation.CallEnd{Reason: invitation.CallHungUp, By: opposite(s.Side)}
-		}
-	})},
-	{"the latest connection counts", FalselyLost, 13, changedSync(func(e *legs.Envelope, s *legs.Sync) {
-		if s.Away && e.Route == facts.Direct {
-			s.Version.Number += 10
-		}
-	})},
-	{"homes answer each other", FalselyLost, 5, changedSync(func(_ *legs.Envelope, s *legs.Sync) {
-		s.WantReply = s.WantReply && s.Seen == legs.Version{}
-	})},
-	{"a home tells the other one of an end", LateEnd, 1, changedSync(func(_ *legs.Envelope, s *legs.Sync) {
-		s.End = nil
-	})},
-	{"a home finds the other one through the directory", FalselyLost, 42, Mutant{Talk: TalkMutant{
-		Envelope: func(_ *node, e *legs.Envelope) bool { return e.Route != facts.Lookup },
-	}}},
-	{"one home emits the event", NoEvent, 1, changedSync(func(_ *legs.Envelope, s *legs.Sync) {
-		s.Event.Grade = legs.Final
-	})},
-	{"only one home emits it", TwoEvents, 128, changedSync(func(_ *legs.Envelope, s *legs.Sync) {
-		s.Event = legs.Event{}
-	})},
-	{"a home renews busy in time", NotBusy, 21, changedBusy(-45 * time.Second)},
-	{"busy expires without its home", StaysBusy, 205, changedBusy(time.Hour)},
-
-	// The rules of devices.
-	{"a device reports its legs after each Welcome", FalselyLost, 13, Mutant{Talk: TalkMutant{
-		Up: func(a *talker, t *invitation.Talk) bool { return t.Leg == nil || !a.welcomes },
-	}}},
-	{"a device reports that it has seen the other side", LateEnd, 4796, changedLeg(func(l *invitation.Leg) {
-		l.PeerSeen = false
-	})},
-	{"a caller names the device that it has confirmed", FalselyLost, 16, changedLeg(func(l *invitation.Leg) {
-		l.PeerDevice = ""
-	})},
-	{"a device in a call is busy", NotBusy, 16, changedLeg(func(l *invitation.Leg) { l.Busy = false })},
-	{"an app with call waiting is not busy", StaysBusy, 9, changedLeg(func(l *invitation.Leg) { l.Busy = l.Answered })},
-	{"each leg has its own id", FalselyLost, 81, Mutant{Talk: TalkMutant{SameLeg: true}}},
-	{"a device repeats its messages", Stalled, 28, Mutant{Talk: TalkMutant{
-		Up: func(a *talker, t *invitation.Talk) bool { return t.Message == nil || !a.ticks },
-	}}},
-	{"a device takes only the next number", Garbled, 0, Mutant{Talk: TalkMutant{Down: takesAnyNumber}}},
-	{"a device acknowledges only what has arrived", Garbled, 0, Mutant{Talk: TalkMutant{
-		Up: func(_ *talker, t *invitation.Talk) bool {
-			if t.Message != nil && t.Message.Seq == 0 {
-				t.Message.Ack++
-			}
-			return true
-		},
-	}}},
-	{"a device drops a repeated message without a call", Garbled, 0, Mutant{Talk: TalkMutant{
-		Down: func(a *talker, t *invitation.Talk) bool {
-			if t.Peer != nil {
-				a.step(func(s *side.Step) {
-					again := *t.Peer
-					again.Stream++
-					a.Receive(s, &invitation.Talk{Peer: &again})
-				})
-			}
-			return true
-		},
-	}}},
+	change  change
 }
 
-// posesAsOtherSide turns the liar's query about a call into a text from that call's other side, as if homes did not
-// compare the sender with the paired leg.
-func posesAsOtherSide(n *node, e *legs.Envelope) bool {
-	t := n.world.talks
-	if e.Sync == nil || e.From.Device.User != talkLiar {
-		return true
-	}
-	if p := t.answered(e.Sync.ID, opposite(e.Sync.Side)); p != nil && t.otherSide(p) != nil {
-		other := t.otherSide(p)
-		e.From.Device, e.Sync = other.app.phone.device(), nil
-		e.Text = &legs.Text{ID: p.id, From: other.legID, To: p.legID, Seq: uint32(p.received[other] + 1), Text: lie}
-	}
-	return true
+// A change removes a rule. It is a [Mutant], a [TalkMutant] or an edit.
+type change interface {
+	// run runs a world without the rule.
+	run(m *callMutant, seed uint64) Result
 }
 
-func takesAnyNumber(a *talker, t *invitation.Talk) bool {
-	if m := t.Message; m != nil && m.Seq != 0 && a.part(m.ID) != nil {
-		t.Message = new(*m)
-		t.Message.Seq = uint32(a.part(m.ID).received[a.talks.parts[(m.PeerLegID-1)%uint32(len(a.talks.parts))]] + 1)
-	}
-	return true
+func (c Mutant) run(m *callMutant, seed uint64) Result { return m.world(seed, c, nil) }
+
+func (c TalkMutant) run(m *callMutant, seed uint64) Result { return Mutant{Talk: c}.run(m, seed) }
+
+// An edit replaces text in the body of a function. The file is in internal/call, and has the old text exactly once.
+//
+// All edits are compiled into one second test program, because compiling takes much longer than running a world. In
+// that program an edited function has a further body for each edit, and the variable editSwitch chooses among them.
+type edit struct{ file, old, new string }
+
+const (
+	editSwitch    = "SIM_EDIT"           // the environment variable with the rule that is switched off
+	editsCompiled = "SIM_EDITS_COMPILED" // the environment variable that is set in the second test program
+)
+
+//nolint:errcheck,gosec // the name of the variable is valid
+func (edit) run(m *callMutant, seed uint64) Result {
+	os.Setenv(editSwitch, m.without)
+	defer os.Unsetenv(editSwitch)
+	return m.world(seed, Mutant{}, nil)
 }
 
-// TestCallMutants shows that worlds with calls detect the absence of each rule.
+// TestCallMutants shows that worlds with calls detect the absence of each rule. It runs the edits only with
+// -homes.edits. To run one mutant, use
+//
+//	go test ./internal/verify/sim -v -homes.edits -run 'TestCallMutants/a_ticket_is_signed'
 func TestCallMutants(t *testing.T) {
+	compiled := os.Getenv(editsCompiled) != ""
+	if *withEdits && !compiled {
+		runWithEdits(t)
+		return
+	}
 	t.Parallel()
+	for i := range callMutants {
+		m := &callMutants[i]
+		if _, isEdit := m.change.(edit); compiled || !isEdit {
+			t.Run(m.without, m.search)
+		}
+	}
+}
+
+// search looks for a world that fails without the rule, and passes with it.
+func (m *callMutant) search(t *testing.T) {
+	if e, isEdit := m.change.(edit); isEdit {
+		if _, err := e.locate(); err != nil {
+			t.Fatal(err)
+		}
+	}
 	const most = 3000 // seeds
-	for _, m := range talkMutants {
-		t.Run(m.without, func(t *testing.T) {
-			for seed := m.seed; seed < m.seed+most; seed++ {
-				found := RunWithCalls(seed, m.mutant, nil).Findings
-				i := slices.IndexFunc(found, func(f Finding) bool { return f.Kind == m.want })
-				if i >= 0 && len(RunWithCalls(seed, Mutant{}, nil).Findings) == 0 {
-					t.Logf("found with seed %d: %s", seed, found[i].What)
-					return
-				}
+	for seed := m.seed; seed < m.seed+most; seed++ {
+		found := m.change.run(m, seed).Findings
+		i := slices.IndexFunc(found, func(f Finding) bool { return f.Kind == m.want })
+		if i >= 0 && len(m.world(seed, Mutant{}, nil).Findings) == 0 {
+			t.Logf("found with seed %d: %s", seed, found[i].What)
+			return
+		}
+	}
+	t.Errorf("%d worlds have no failure %q", most, m.want)
+}
+
+// TestEditsFit checks that each edit still fits the source.
+func TestEditsFit(t *testing.T) {
+	for _, m := range callMutants {
+		if e, isEdit := m.change.(edit); isEdit {
+			if _, err := e.locate(); err != nil {
+				t.Errorf("%s: %v", m.without, err)
 			}
-			t.Errorf("%d worlds have no failure %q", most, m.want)
-		})
+		}
+	}
+}
+
+// body is the body of a function in a source file, with its braces.
+type body struct {
+	path, source string
+	from, until  int // offsets in source
+}
+
+func (b body) text() string { return b.source[b.from:b.until] }
+
+// locate returns the body that the edit changes.
+func (e edit) locate() (body, error) {
+	path, err := filepath.Abs(filepath.Join("../../call", e.file))
+	if err != nil {
+		return body{}, err
+	}
+	source, err := os.ReadFile(path)
+	if err != nil {
+		return body{}, err
+	}
+	if n := strings.Count(string(source), e.old); n != 1 {
+		return body{}, fmt.Errorf("%s has %q %d times, want once", e.file, e.old, n)
+	}
+	files := token.NewFileSet()
+	file, err := parser.ParseFile(files, path, source, parser.SkipObjectResolution)
+	if err != nil {
+		return body{}, err
+	}
+	for _, d := range file.Decls {
+		if f, ok := d.(*ast.FuncDecl); ok {
+			b := body{path, string(source), files.Position(f.Body.Pos()).Offset, files.Position(f.Body.End()).Offset}
+			if strings.Contains(b.text(), e.old) {
+				return b, nil
+			}
+		}
+	}
+	return body{}, fmt.Errorf("%s has %q outside the body of a function", e.file, e.old)
+}
+
+// editedSources returns the source with all edits that fit, for the path of each file that they change.
+func editedSources() map[string]string {
+	branches := map[body]string{}
+	var bodies []body
+	for _, m := range callMutants {
+		e, isEdit := m.change.(edit)
+		if !isEdit {
+			continue
+		}
+		b, err := e.locate()
+		if err != nil {
+			continue // the search for this mutant reports the error
+		}
+		if branches[b] == "" {
+			bodies = append(bodies, b)
+		}
+		edited := strings.Replace(b.text(), e.old, e.new, 1)
+		branches[b] += fmt.Sprintf("if simOS.Getenv(%q) == %q %s else ", editSwitch, m.without, edited)
+	}
+	// The last body is replaced first, so that the offsets of the others stay valid.
+	slices.SortFunc(bodies, func(a, b body) int { return b.from - a.from })
+	sources := map[string]string{}
+	for _, b := range bodies {
+		source, begun := sources[b.path]
+		if !begun {
+			source = b.source
+		}
+		sources[b.path] = source[:b.from] + "{ " + branches[b] + b.text() + " }" + source[b.until:]
+	}
+	for path, source := range sources {
+		sources[path] = packageClause.ReplaceAllString(source, `$0; import simOS "os"`)
+	}
+	return sources
+}
+
+var packageClause = regexp.MustCompile(`(?m)^package \w+`)
+
+// runWithEdits compiles the tests with the edited sources, and runs the mutants that -run chooses in that program.
+func runWithEdits(t *testing.T) {
+	dir := t.TempDir()
+	write := func(name string, content []byte) string {
+		path := filepath.Join(dir, name)
+		if err := os.WriteFile(path, content, 0o600); err != nil {
+			t.Fatal(err)
+		}
+		return path
+	}
+	replace := map[string]string{}
+	for path, source := range editedSources() {
+		replace[path] = write(fmt.Sprint(len(replace), ".go"), []byte(source))
+	}
+	overlay, err := json.Marshal(map[string]any{"Replace": replace})
+	if err != nil {
+		t.Fatal(err)
+	}
+	_, chosen, _ := strings.Cut(flag.Lookup("test.run").Value.String(), "/")
+	cmd := exec.CommandContext(t.Context(), "go", "test", "-vet=off", "-count=1", "-timeout=0",
+		fmt.Sprint("-v=", testing.Verbose()), "-overlay", write("overlay.json", overlay),
+		"-run", "^TestCallMutants$/"+chosen, ".")
+	cmd.Env = append(os.Environ(), editsCompiled+"=1")
+	cmd.Stdout, cmd.Stderr = t.Output(), t.Output()
+	if err := cmd.Run(); err != nil {
+		t.Error(err)
 	}
 }

@@ -1,30 +1,78 @@
 package sim
 
 import (
-	"io"
-	"slices"
 	"time"
 
 	legs "github.com/ringfleet/ringfleet/internal/call"
+	"github.com/ringfleet/ringfleet/internal/call/side"
 	"github.com/ringfleet/ringfleet/internal/call/ticket"
 	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/invitation/facts"
+	"github.com/ringfleet/ringfleet/invitation/session"
 )
 
-// The files talk_*.go add what follows the accept: legs, messages, hang-ups and busy
+// The files talk_*.go add what follows the accept: legs, messages, media, joins, groups, hang-ups and busy
 // (docs/contributors/adr/0018-calls.md). In this package the type call stands for an invitation, so what follows the
 // accept is named a talk. A leg is named a part.
 
 // talks is the additional state of a world with calls. A nil *talks records nothing.
 type talks struct {
 	world   *World
+	plot    plot
 	config  legs.Config
-	moments []time.Duration // most things happen at one of these, so that they race
+	session session.Config
 
-	parts   []*part
-	events  []callEvent            // for the back end, in the order of their arrival
-	hungUp  map[invitation.ID]Time // when the back end has ended a call
-	letters []*letter
+	apps     []*talker
+	parts    []*part
+	callEnds []callEvent // for the back end, in the order of their arrival
+
+	// The back end.
+	hook     hookMood
+	stranger invitation.User // the hook never permits this user's calls
+	orders   map[invitation.User]timedOrder
+
+	// maxSkew bounds the callSkew of a node that starts.
+	maxSkew time.Duration
+	// lastPongs has the connections whose packets have stopped, with the time of the last pong of each.
+	lastPongs map[uint64]Time
+}
+
+// A plot decides what the users of a world with calls do, and judges what their apps and the back end get. The plots
+// are shortCalls, longCall and party.
+type plot interface {
+	// equip gives a new phone its talker, unless its app uses invitations only.
+	equip(*handset)
+	// legID returns the id for an app's new leg in a call.
+	legID(*talker, invitation.ID) uint32
+	// created is called for each new leg.
+	created(*part)
+	// entered is called when the app of a leg learns that its invitation was accepted.
+	entered(*part)
+	// distort may change a report before the app sends it.
+	distort(*talker, *invitation.Leg)
+	// receives is called before an app handles a frame.
+	receives(*talker, *invitation.Talk)
+	// observe is called for each event of an app.
+	observe(*talker, *side.Event)
+	// callEnded and memberEvent are called for each event for the back end.
+	callEnded(*node, *legs.Ended)
+	memberEvent(*legs.MemberEvent)
+}
+
+// hookMood is how the back end answers the question whether a call is permitted.
+type hookMood uint8
+
+const (
+	hookAllows hookMood = iota
+	hookForbids
+	hookIsDown
+)
+
+// timedOrder is an order of the back end, with the time at which it was given.
+type timedOrder struct {
+	legs.Order
+
+	at Time
 }
 
 // callEvent is an event call_ended.
@@ -45,216 +93,46 @@ type TalkMutant struct {
 
 const (
 	callGrace = invitation.DefaultCallGrace
-	// firstMoment is later than any time from [World.soon], so that two restarts of one app never coincide.
-	firstMoment = 4200 * time.Millisecond
-	// lastHangUp is when users hang up at the latest. The remaining time of a world lets the homes forget their legs.
-	lastHangUp = 8 * time.Minute
+	keepAlive = 27 * time.Second // the ping interval, and the time for the pong
+	idleLimit = time.Minute      // after which a node closes a silent connection
 )
 
-// RunWithCalls is [Run] for a world in which most apps continue after the accept: they send messages, are busy, and
-// hang up. It has more calls, faults and absences of phones during the first minutes.
-func RunWithCalls(seed uint64, m Mutant, trace io.Writer) Result {
-	w := draw(seed, m, trace)
-	t := newTalks(w)
-	if w.IntN(4) == 0 {
-		t.drawLiar()
+// newTalks makes the nodes of a world use calls. If restricted is set, the nodes ask the hook about each call.
+func newTalks(w *World, p plot, restricted bool) *talks {
+	t := &talks{
+		world: w, plot: p, session: config, orders: map[invitation.User]timedOrder{}, lastPongs: map[uint64]Time{},
 	}
-	for range 1 + w.IntN(3) {
-		w.after(t.moment(), t.call)
-	}
-	for range w.IntN(5) {
-		w.after(t.moment(), t.disturbPhone)
-	}
-	for range w.IntN(3) {
-		w.after(t.moment(), t.disturbNode)
-	}
-	for range w.IntN(4) {
-		w.after(t.moment(), t.sendLetters)
-	}
-	if w.IntN(4) == 0 {
-		w.after(t.moment(), t.hangUpForBackEnd)
-	}
-	if w.IntN(8) == 0 {
-		w.drawSleep()
-	}
-	return w.finish(24 * time.Minute)
-}
-
-// newTalks makes the nodes and phones of a world use calls. The world must not have run yet.
-func newTalks(w *World) *talks {
-	t := &talks{world: w, hungUp: map[invitation.ID]Time{}, config: legs.Config{
+	t.config = legs.Config{
 		Grace: callGrace, Linger: config.Timers.Linger, MaxLegs: 64, MaxPeers: config.MaxDevices,
-		Restricted: w.IntN(2) == 0, MaxAbsence: invitation.MaxAbsence, Keys: &ticket.Keys{[]byte("key")},
-	}}
+		Restricted: restricted, MaxAbsence: invitation.MaxAbsence, Keys: &ticket.Keys{[]byte("key")},
+	}
 	if w.mutant.Talk.Config != nil {
 		w.mutant.Talk.Config(&t.config)
-	}
-	for at := firstMoment; len(t.moments) < 5; {
-		at += [...]time.Duration{w.ms(500, 3000), w.ms(3000, 30_000), w.ms(30_000, 65_000)}[w.IntN(3)]
-		t.moments = append(t.moments, at)
 	}
 	w.talks = t
 	for _, n := range w.nodes {
 		t.equipNode(n)
 	}
-	for _, p := range w.phones {
-		t.equipPhone(p)
-	}
-	w.after(auditEvery, t.audit)
 	return t
 }
 
 func (t *talks) equipNode(n *node) {
-	if t != nil {
-		n.CallEnv, n.CallConfig = n, &t.config
-	}
-}
-
-// equipPhone makes the app on a phone use calls. Some apps use invitations only.
-func (t *talks) equipPhone(p *handset) {
-	if t != nil && (p.User == talkLiar || t.world.IntN(12) > 0) {
-		p.talker = newTalker(t, p)
-	}
-}
-
-// moment returns the time until one of the world's moments, or a short time if the chosen moment has passed.
-func (t *talks) moment() time.Duration {
-	w := t.world
-	if d := begin.Add(t.moments[w.IntN(len(t.moments))]).Sub(w.now); d > 0 {
-		return d + w.ms(0, 80)
-	}
-	return w.ms(0, 5000)
-}
-
-// activePhone returns a phone whose user can act, or nil. Phones in a call are preferred.
-func (t *talks) activePhone() *handset {
-	w := t.world
-	for try := range 8 {
-		p := w.anyPhone()
-		if p.active() && (try >= 4 || p.talker != nil && len(p.talker.Legs()) > 0) {
-			return p
-		}
-	}
-	return nil
-}
-
-func (p *handset) active() bool { return !p.ending() && !p.asleep && p.Stamp != 0 }
-
-// ending reports whether the app was killed, or has begun to log out.
-func (p *handset) ending() bool { return p.Over || p.logsOut }
-
-// call makes a connected phone call another user.
-func (t *talks) call() {
-	w := t.world
-	if from, to := w.anyPhone(), w.anyPhone(); from.active() && from.Conn != 0 && from.User != to.User {
-		t.callAndAccept(from, to.User)
-	}
-}
-
-// callAndAccept makes a call that most of the callee's phones accept, including phones whose app is started while the
-// call rings.
-func (t *talks) callAndAccept(from *handset, to invitation.User) {
-	w := t.world
-	c := w.send(from, to, invitation.Timers{})
-	if p := w.anyPhone(); p.User == to && w.now > begin.Add(firstMoment) && w.IntN(2) == 0 {
-		w.after(w.ms(50, 300), func() {
-			if p.active() {
-				p.restart()
-			}
-		})
-	}
-	for _, after := range []time.Duration{w.ms(50, 300), w.ms(300, 5000), t.moment()} {
-		w.after(after, func() {
-			for _, p := range w.phones {
-				if p.User == to && !p.Over && w.IntN(2) == 0 {
-					p.answer(c, false)
-				}
-			}
-		})
-	}
-}
-
-// disturbPhone makes a phone stay away for a time, log out or crash.
-func (t *talks) disturbPhone() {
-	w, p := t.world, t.activePhone()
-	if p == nil {
-		return
-	}
-	grace := int(callGrace.Milliseconds())
-	switch kind := w.IntN(12); {
-	case kind == 0:
-		p.restart()
-	case kind == 1:
-		p.kill(w.ms(0, int(noticed.Milliseconds())))
-	case kind == 2 && p.Conn != 0:
-		w.log("%s/%s logs out", p.User, p.Device)
-		p.handle(p.Logout())
-	default:
-		away := [...]time.Duration{w.ms(20, 500), w.ms(500, grace), w.ms(grace-15_000, grace), w.ms(grace, 3*grace)}
-		p.stayAway(away[w.IntN(len(away))])
-		p.disconnect(time.Duration(w.IntN(2))*w.ms(0, int(noticed.Milliseconds())), 0)
-	}
-}
-
-func (p *handset) stayAway(d time.Duration) {
-	p.awayUntil, p.stayedAway = max(p.awayUntil, p.world.now.Add(d)), p.stayedAway+d
-	p.noteAbsence(d)
-}
-
-// keptAway returns the maximum time for which the absences and faults of a world with calls have kept a phone out of
-// reach during an invitation.
-func (t *talks) keptAway(p *handset, c *call) (d time.Duration) {
 	if t == nil {
-		return 0
-	}
-	for _, trouble := range t.world.history.troublesOf(c.lifetime(), c.from.User, c.to) {
-		d += trouble.until.Sub(trouble.from)
-	}
-	return d + p.stayedAway
-}
-
-// disturbNode makes a node fail, mostly one that has a call. Some faults last longer than the grace.
-func (t *talks) disturbNode() {
-	w := t.world
-	i := w.IntN(len(w.nodes))
-	if p := t.activePhone(); p != nil && p.node != nil && w.IntN(4) > 0 {
-		i = slices.Index(w.nodes, p.node)
-	}
-	lasts := [...]time.Duration{w.ms(500, 12_000), w.ms(12_000, 50_000), w.ms(50_000, 150_000)}[w.IntN(3)]
-	switch w.IntN(5) {
-	case 0:
-		w.kill(i, lasts)
-	case 1: // its machine dies, which phones notice late
-		for _, p := range w.phones {
-			if p.node == w.nodes[i] {
-				p.stayAway(w.ms(0, 40_000))
-			}
-		}
-		w.kill(i, lasts)
-	case 2:
-		w.drain(i)
-	case 3:
-		w.suspend(i, lasts)
-	case 4:
-		w.cut(i, lasts)
-	}
-}
-
-// hangUpForBackEnd ends a call at the home of one of its devices, as the API does.
-func (t *talks) hangUpForBackEnd() {
-	p := t.activePhone()
-	if p == nil || p.node == nil || p.node.suspended {
 		return
 	}
-	p.node.AtCalls(p.device(), func(h *legs.Home, s *legs.Step) {
-		if calls := h.Calls(s); len(calls) > 0 && h.End(s, &legs.Order{ID: calls[0].ID, Text: backEndText}) {
-			t.world.log("the back end hangs up %s", shortID(calls[0].ID))
-			t.hungUp[calls[0].ID] = t.world.now
-		}
-	})
+	n.Config = &t.session
+	n.CallEnv, n.CallConfig = n, &t.config
+	n.MemberEvent = func(e *legs.MemberEvent) { t.plot.memberEvent(e) }
+	if t.maxSkew > 0 {
+		n.callSkew = t.world.between(0, t.maxSkew)
+	}
 }
 
-const backEndText = "no credit"
+func (t *talks) equipPhone(p *handset) {
+	if t != nil {
+		t.plot.equip(p)
+	}
+}
 
 // SendCall sends an envelope to another node, or to another machine of this one.
 func (n *node) SendCall(e *legs.Envelope) {
@@ -267,30 +145,79 @@ func (n *node) SendCall(e *legs.Envelope) {
 	if w.trace != nil {
 		w.log("%s", describeEnvelope(e))
 	}
-	n.carry(e.From, e.To, func(to *node) arrival { return onNode{to, func() { to.ReceiveCall(e) }} })
+	send := func() {
+		n.carry(e.From, e.To, func(to *node) arrival { return onNode{to, func() { to.ReceiveCall(e) }} })
+	}
+	if e.To.Node == n.View.Self {
+		send()
+	} else {
+		w.envelopes.pass(w, send)
+	}
 }
 
-// CheckCall permits each call, but sometimes gives no result.
+// CheckCall asks the hook about a call. In a world that loses messages, it sometimes gives no result.
 func (n *node) CheckCall(d facts.Device, c *legs.Check) {
-	if w := n.world; w.Float64() >= w.loss {
-		w.later(w.ms(1, 50), onNode{n, func() { n.Checked(d, c, legs.Verdict{Permitted: true}) }})
+	w, t := n.world, n.world.talks
+	if t.hook == hookIsDown || w.Float64() < w.loss {
+		return
 	}
+	verdict := legs.Verdict{Permitted: t.hook == hookAllows && d.User != t.stranger}
+	w.later(w.ms(1, 50), onNode{n, func() { n.Checked(d, c, verdict) }})
 }
 
 // CallEnded passes an event to the back end.
 func (n *node) CallEnded(e *legs.Ended) {
 	t := n.world.talks
 	t.world.log("### %s emits call_ended for %s: %+v", n.name(), shortID(e.ID), e.End)
-	t.judgeGuess(n, e)
-	t.events = append(t.events, callEvent{*e, t.world.now})
-	t.judgeEvent(e)
+	t.plot.callEnded(n, e)
+	t.callEnds = append(t.callEnds, callEvent{*e, t.world.now})
 }
 
-// WallClock returns the node's wall clock, in ms since 1970.
-func (n *node) WallClock() uint64 {
-	return uint64(n.world.now.Add(n.wallClock) / Time(time.Millisecond))
+// epoch is added to the wall clock that calls see. It leaves room for clocks that are hours behind.
+const epoch = 100 * time.Hour
+
+// WallClock returns the wall clock that the node's calls see, in ms since 1970.
+func (n *node) WallClock() uint64 { return n.wallClockAt(epoch + n.callSkew) }
+
+// wallClockAt returns the node's wall clock with a further offset, in ms since 1970.
+func (n *node) wallClockAt(skew time.Duration) uint64 {
+	return uint64(n.world.now.Add(n.wallClock+skew) / Time(time.Millisecond))
 }
 
-func (n *node) Silence(uint64) time.Duration { return 0 }
+// Silence returns the time since the last pong of a connection, or 0 if no pong is overdue.
+func (n *node) Silence(conn uint64) time.Duration {
+	lastPong, silent := n.world.talks.lastPongs[conn]
+	if d := n.world.now.Sub(lastPong); silent && d > keepAlive {
+		return d
+	}
+	return 0
+}
 
-func (n *node) Orders(invitation.User) []legs.Order { return nil }
+// Orders returns what the back end has ordered for the calls of a user.
+func (n *node) Orders(user invitation.User) []legs.Order {
+	o, given := n.world.talks.orders[user]
+	o.Age = n.world.now.Sub(o.at)
+	if !given || o.Age > legs.OrderTime {
+		return nil
+	}
+	return []legs.Order{o.Order}
+}
+
+// fromDevice passes a message of a device to its home, and reports whether the home has got it. It prepares an add as
+// package gateway does. It drops an add that has to wait, and the app repeats that add.
+func (n *node) fromDevice(d facts.Device, conn uint64, up *invitation.Up) bool {
+	if up.Call == nil || up.Call.Adds == nil {
+		return n.FromDevice(d, conn, up)
+	}
+	send, why := *up.Call, invitation.NoSuchCall
+	n.AtCalls(d, func(h *legs.Home, s *legs.Step) { send.Adds, why = h.PrepareAdd(s, up.Call) })
+	if why == "" {
+		return n.FromDevice(d, conn, &invitation.Up{Call: &send})
+	}
+	n.world.log("%v cannot add %s: %s", d, send.Callee, why)
+	if why != invitation.NodeRecovering {
+		answer := &invitation.Answer{Request: invitation.Send, RequestID: send.RequestID, Error: why.CallError()}
+		n.SendToDevice(conn, &invitation.Down{Answer: answer})
+	}
+	return false
+}

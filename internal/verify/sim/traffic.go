@@ -105,7 +105,7 @@ type upArrives struct {
 
 func (a upArrives) arrive(w *World) {
 	n, d := a.at, a.from.device()
-	if n.ready(a) && n.FromDevice(d, a.conn, a.up) && a.up.Logout && w.mutant.HangUp {
+	if n.ready(a) && n.fromDevice(d, a.conn, a.up) && a.up.Logout && w.mutant.HangUp {
 		w.toDevice(a.conn, &invitation.Down{Ending: &invitation.Ending{End: invitation.EndLoggedOut}})
 		n.lose(d, a.conn, 0)
 	}
@@ -126,6 +126,7 @@ func (a downArrives) arrive(w *World) {
 			p.handle(w.mutant.Phone(p, a.down))
 			return
 		}
+		p.talker.expect(a.down)
 		p.handle(p.Take(a.down))
 		p.talker.receive(a.down)
 	}
@@ -163,8 +164,8 @@ func (w *World) later(d time.Duration, a arrival) {
 		w.explorer.post(false, a)
 		return
 	}
-	if w.events++; w.events > maxEvents {
-		w.fail(Endless, "more than %d events", maxEvents)
+	if w.events++; w.events > w.eventLimit {
+		w.fail(Endless, "more than %d events", w.eventLimit)
 		return
 	}
 	w.queue.push(event{w.now.Add(max(d, 0)), w.events, a})

@@ -19,16 +19,18 @@ const begin = Time(time.Hour)
 // World is a simulated cluster. Create it with newWorld.
 type World struct {
 	*rand.Rand
-	now      Time
-	queue    events
-	events   int
-	explorer *explorer // chooses what arrives next; nil: time decides
+	now        Time
+	queue      events
+	events     int
+	eventLimit int       // see maxEvents
+	explorer   *explorer // chooses what arrives next; nil: time decides
 
 	nodes       []*node
 	phones      []*handset
 	calls       []*call
 	crossings   []*crossing
 	connections uint64
+	names       int                             // how many newName has returned
 	arrivals    map[pair]Time                   // last arrival between two parties whose messages stay in order
 	registered  map[facts.Device]facts.Register // the latest registration of each device
 
@@ -37,10 +39,13 @@ type World struct {
 
 	single       bool    // a user may be logged in on one device only
 	loss         float64 // rate at which messages between nodes are lost
-	faults       int     // number of faults of nodes
-	apart        bool    // a connection was lost, possibly while a call was decided
-	cuts         int     // nodes that are cut off from others, or were until recently
-	peerMessages int     // messages between nodes
+	envelopes    envelopeFaults
+	balancerDown bool // no phone can connect
+	mayReject    bool // nodes may reject any request, because users add and cancel at any time
+	faults       int  // number of faults of nodes
+	apart        bool // a connection was lost, possibly while a call was decided
+	cuts         int  // nodes that are cut off from others, or were until recently
+	peerMessages int  // messages between nodes
 	mutant       Mutant
 	failure      Failure   // the first one
 	history      *history  // nil: the world ends at its first failure
@@ -109,7 +114,7 @@ func newWorld(seed uint64, nodes int, m Mutant, trace io.Writer) *World {
 
 func emptyWorld(seed uint64, m Mutant, trace io.Writer) *World {
 	return &World{
-		Rand: rand.New(rand.NewPCG(seed, 11)), now: begin, arrivals: map[pair]Time{},
+		Rand: rand.New(rand.NewPCG(seed, 11)), now: begin, eventLimit: maxEvents, arrivals: map[pair]Time{},
 		registered: map[facts.Device]facts.Register{}, scripted: map[uint64]func(*invitation.Down){}, mutant: m, trace: trace,
 	}
 }
@@ -139,6 +144,14 @@ func (w *World) ms(from, to int) time.Duration {
 	return time.Duration(from+w.IntN(to-from+1)) * time.Millisecond
 }
 
+// between returns a random duration that is at least `least` and less than `most`.
+func (w *World) between(least, most time.Duration) time.Duration {
+	return least + time.Duration(w.Int64N(int64(most-least)))
+}
+
+// chance returns true in one of so many cases.
+func (w *World) chance(in int) bool { return w.IntN(in) == 0 }
+
 func (w *World) log(format string, a ...any) {
 	if w.trace != nil {
 		//nolint:errcheck // a trace is for people
@@ -147,4 +160,10 @@ func (w *World) log(format string, a ...any) {
 			"%9.4f "+format+"\n",
 			append([]any{float64(w.now-begin) / 1e9}, a...)...)
 	}
+}
+
+// newName returns a name that the world has not returned before.
+func (w *World) newName(prefix string) string {
+	w.names++
+	return fmt.Sprint(prefix, "-", w.names)
 }

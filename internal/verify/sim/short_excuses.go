@@ -9,26 +9,26 @@ import (
 // This file decides which failures of calls the faults of a world excuse.
 
 // calm reports whether, since the given time, the apps have stayed connected and none of their nodes has had a fault.
-func (t *talks) calm(since Time, apps ...*talker) bool {
+func (t *shortCalls) calm(since Time, apps ...*talker) bool {
 	return !slices.ContainsFunc(apps, func(a *talker) bool {
 		return a.onlineSince() > since || a.phone.ending() || t.world.troubled(period{since, never}, a.phone.User)
 	})
 }
 
 // undisturbed reports whether nothing has gone wrong since the earlier of two legs was created.
-func (t *talks) undisturbed(p, other *part) bool {
+func (t *shortCalls) undisturbed(p, other *part) bool {
 	return t.world.loss == 0 && t.calm(min(p.createdAt, other.createdAt), p.app, other.app)
 }
 
 // loginIsOver reports whether a phone has logged out, or may have been logged out by a later login of the same user.
-func (t *talks) loginIsOver(p *handset) bool {
+func (t *shortCalls) loginIsOver(p *handset) bool {
 	return p.ending() || t.world.single && slices.ContainsFunc(t.world.phones, func(o *handset) bool {
 		return o.User == p.User && o != p && o.loggedInAt != 0
 	})
 }
 
 // mayBeLost reports whether something has happened that allows the call of the answered leg p to end as lost.
-func (t *talks) mayBeLost(p *part) bool {
+func (t *shortCalls) mayBeLost(p *part) bool {
 	other := t.otherSide(p)
 	switch {
 	case lies(p.peer) || t.wasLost(p):
@@ -42,7 +42,7 @@ func (t *talks) mayBeLost(p *part) bool {
 
 // wasLost reports whether the app of the leg p has ended, or was unreachable from the other side for about as long as
 // the grace.
-func (t *talks) wasLost(p *part) bool {
+func (t *shortCalls) wasLost(p *part) bool {
 	if t.loginIsOver(p.app.phone) {
 		return true
 	}
@@ -67,7 +67,7 @@ func (t *talks) wasLost(p *part) bool {
 }
 
 // separations returns when faults of nodes may have separated the two homes of a call.
-func (t *talks) separations(p *part) (periods []period) {
+func (t *shortCalls) separations(p *part) (periods []period) {
 	sides := []*part{p}
 	if other := t.otherSide(p); other != nil {
 		sides = append(sides, other)
@@ -90,7 +90,7 @@ func (t *talks) separations(p *part) (periods []period) {
 // mayBeUnrecorded reports whether it is possible that no home is left to report the end of the answered leg p. That is
 // the case if the leg's app has ended, and its last home was lost or never learned of the answer. If the other side has
 // a leg, that leg is checked separately.
-func (t *talks) mayBeUnrecorded(p *part) bool {
+func (t *shortCalls) mayBeUnrecorded(p *part) bool {
 	// One home told the device before the answer that the call had ended, and the next home does not trust the device's
 	// claim about that.
 	if p.endedAt == p.answeredAt && p.End().By != p.side && p.disconnectedInCall() {
@@ -114,7 +114,7 @@ func (t *talks) mayBeUnrecorded(p *part) bool {
 
 // homeLostAtEnd reports whether a leg's home was lost just after telling the app that somebody else had ended the call.
 // The event is then lost with the home; see "When `call_ended` is missing" in docs/backends/events.md.
-func (t *talks) homeLostAtEnd(p *part) bool {
+func (t *shortCalls) homeLostAtEnd(p *part) bool {
 	h := t.world.history
 	return p.endedAt != 0 && p.End().By != p.side && slices.ContainsFunc(h.troubles, func(tr trouble) bool {
 		return tr.killed && p.endedAt <= tr.from && tr.from < p.endedAt.Add(atOnce) && len(h.atHome(p.app.phone, tr)) > 0

@@ -11,7 +11,7 @@ import (
 	"github.com/ringfleet/ringfleet/invitation/facts"
 )
 
-// This file checks what apps and the back end receive against the promises of docs/apps/calls.md. talk_audit.go checks
+// This file checks what apps and the back end receive against the promises of docs/apps/calls.md. short_audit.go checks
 // the deadlines.
 
 // The kinds of failure of calls.
@@ -44,7 +44,7 @@ func (t *talks) answered(id invitation.ID, s invitation.Side) *part {
 func (t *talks) otherSide(p *part) *part { return t.answered(p.id, opposite(p.side)) }
 
 // observe checks an event of an app.
-func (t *talks) observe(a *talker, e *side.Event) {
+func (t *shortCalls) observe(a *talker, e *side.Event) {
 	w := t.world
 	switch {
 	case a.phone.User == talkLiar:
@@ -77,7 +77,7 @@ func (t *talks) observe(a *talker, e *side.Event) {
 }
 
 // judgeText checks a text that has arrived in a call.
-func (t *talks) judgeText(p *part, e *side.Event) {
+func (t *shortCalls) judgeText(p *part, e *side.Event) {
 	w := t.world
 	if lies(p.peer) {
 		return
@@ -100,7 +100,7 @@ func (t *talks) judgeText(p *part, e *side.Event) {
 }
 
 // judgeAcknowledged checks that each acknowledged text has arrived.
-func (t *talks) judgeAcknowledged(p *part) {
+func (t *shortCalls) judgeAcknowledged(p *part) {
 	n := int(p.Acknowledged())
 	if !lies(p.peer) && !slices.ContainsFunc(t.parts, func(o *part) bool {
 		return o.received[p] >= n && (p.answeredAt == 0 || p.side == invitation.Callee || o.app.phone.Device == p.confirmed())
@@ -113,7 +113,7 @@ func (t *talks) judgeAcknowledged(p *part) {
 const atOnce = 300 * time.Millisecond
 
 // judgeEnded checks the event that tells an app that its call has ended.
-func (t *talks) judgeEnded(p *part) {
+func (t *shortCalls) judgeEnded(p *part) {
 	w, end := t.world, p.End()
 	if p.answeredAt == 0 {
 		if end.Reason != invitation.CallNotAccepted && end.Reason != invitation.CallLoggedOut {
@@ -138,7 +138,7 @@ func (t *talks) judgeEnded(p *part) {
 
 // judgeEnd checks how a call has ended after the app of the honest leg received Accepted. The argument `told` names who
 // received the end.
-func (t *talks) judgeEnd(told string, honest *part, end *invitation.CallEnd) {
+func (t *shortCalls) judgeEnd(told string, honest *part, end *invitation.CallEnd) {
 	w := t.world
 	by := t.answered(honest.id, end.By)
 	var happened bool
@@ -168,15 +168,21 @@ func (t *talks) judgeEnd(told string, honest *part, end *invitation.CallEnd) {
 }
 
 // sentAt returns when the invitation of the leg p was sent.
-func (t *talks) sentAt(p *part) Time {
+func (t *shortCalls) sentAt(p *part) Time {
 	if i := slices.IndexFunc(t.world.calls, func(c *call) bool { return c.id == p.id }); i >= 0 {
 		return t.world.calls[i].sentAt
 	}
 	return begin
 }
 
-// judgeEvent checks an event for the back end.
-func (t *talks) judgeEvent(e *legs.Ended) {
+// callEnded checks an event for the back end, before the world records it.
+func (t *shortCalls) callEnded(n *node, e *legs.Ended) {
+	t.judgeGuess(n, e)
+	t.judgeEvent(e)
+}
+
+// judgeEvent checks that an event for the back end is true.
+func (t *shortCalls) judgeEvent(e *legs.Ended) {
 	w, told := t.world, "the event of "+shortID(e.ID)
 	var honest []*part
 	for s, d := range map[invitation.Side]facts.Device{invitation.Caller: e.Caller, invitation.Callee: e.Callee} {
@@ -199,14 +205,14 @@ func (t *talks) judgeEvent(e *legs.Ended) {
 
 // judgeGuess checks an event against the events that other nodes have sent while the node n was paused. A phone that
 // has itself seen the call end in another way may contradict them.
-func (t *talks) judgeGuess(n *node, e *legs.Ended) {
+func (t *shortCalls) judgeGuess(n *node, e *legs.Ended) {
 	seen := slices.ContainsFunc(t.parts, func(p *part) bool {
 		return p.id == e.ID && p.endedAt != 0 && p.End().Reason == e.End.Reason
 	})
 	if n.PausedAt == 0 || e.End.Reason == invitation.CallHungUp || seen || lies(e.Caller.User) || lies(e.Callee.User) {
 		return
 	}
-	for _, before := range t.events {
+	for _, before := range t.callEnds {
 		at := before.at.Add(n.clock)
 		if before.ID == e.ID && before.End.Reason == invitation.CallHungUp && !before.OneSided && at > n.PausedAt &&
 			at < n.resumedAt {
@@ -223,10 +229,7 @@ func otherUser(e *legs.Ended, s invitation.Side) invitation.User {
 }
 
 // judgeAll checks what must hold at the end of a world.
-func (t *talks) judgeAll() {
-	if t == nil {
-		return
-	}
+func (t *shortCalls) judgeAll() {
 	w := t.world
 	for _, p := range t.parts {
 		if a := p.app; !a.wasKilled && a.phone.User != talkLiar {
@@ -255,11 +258,11 @@ func (t *talks) judgeAll() {
 }
 
 // judgeEvents checks how many call_ended events an answered call has caused.
-func (t *talks) judgeEvents(p *part) {
+func (t *shortCalls) judgeEvents(p *part) {
 	w, other := t.world, t.otherSide(p)
 	n := 0
-	for i := range t.events {
-		if e := &t.events[i].Ended; e.ID == p.id && otherUser(e, p.side) == p.peer &&
+	for i := range t.callEnds {
+		if e := &t.callEnds[i].Ended; e.ID == p.id && otherUser(e, p.side) == p.peer &&
 			otherUser(e, opposite(p.side)) == p.app.phone.User {
 			n++
 		}
@@ -274,10 +277,7 @@ func (t *talks) judgeEvents(p *part) {
 }
 
 // count adds the reasons for which answered calls have ended, and the texts that have arrived.
-func (t *talks) count(ends map[string]int) {
-	if t == nil {
-		return
-	}
+func (t *shortCalls) count(ends map[string]int) {
 	for _, p := range t.parts {
 		if p.answeredAt != 0 && p.endedAt != 0 {
 			ends["leg "+p.End().Reason.String()]++

@@ -19,7 +19,7 @@ type letter struct {
 }
 
 // sendLetters makes a phone send a few messages to another user.
-func (t *talks) sendLetters() {
+func (t *shortCalls) sendLetters() {
 	w := t.world
 	p, to := w.anyPhone(), w.anyPhone().User
 	if !p.active() || p.talker == nil || p.User == to || p.User == talkLiar || to == talkLiar {
@@ -33,7 +33,7 @@ func (t *talks) sendLetters() {
 }
 
 // judgeLetter checks a message without a call that an app has received.
-func (t *talks) judgeLetter(a *talker, e *side.Event) {
+func (t *shortCalls) judgeLetter(a *talker, e *side.Event) {
 	i, _ := strconv.Atoi(e.Text)
 	l := t.letters[i]
 	if l.to != a.phone.User || l.from.phone.User != e.User {
@@ -48,7 +48,7 @@ func (t *talks) judgeLetter(a *talker, e *side.Event) {
 }
 
 // judgeReceipt checks the receipt for a message without a call.
-func (t *talks) judgeReceipt(a *talker, e *side.Event) {
+func (t *shortCalls) judgeReceipt(a *talker, e *side.Event) {
 	w := t.world
 	i := slices.IndexFunc(t.letters, func(l *letter) bool { return l.from == a && l.seq == e.Seq })
 	l := t.letters[i]

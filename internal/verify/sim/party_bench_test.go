@@ -1,4 +1,4 @@
-package seats_test
+package sim
 
 import (
 	"fmt"
@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/ringfleet/ringfleet/internal/call"
+	legs "github.com/ringfleet/ringfleet/internal/call"
 	"github.com/ringfleet/ringfleet/internal/wire/peerwire"
 	"github.com/ringfleet/ringfleet/invitation"
 )
@@ -52,35 +52,46 @@ func (m *meter) report(b *testing.B, unit string, n int, run func()) {
 	b.ReportMetric(m.bytes/1000/float64(n), "KB/"+unit)
 }
 
+// carry counts an envelope, and replaces it with what another node would decode.
+func (m *meter) carry(b *testing.B, e *legs.Envelope) {
+	data, err := peerwire.Codec{}.Append(nil, peerwire.KindCall, e)
+	if err != nil {
+		b.Fatal(err)
+	}
+	decoded, err := peerwire.Codec{}.Decode(peerwire.KindCall, data)
+	if err != nil {
+		b.Fatal(err)
+	}
+	if e.Text == nil {
+		m.envelopes++
+		m.bytes += float64(len(data))
+	}
+	*e = *decoded.(*legs.Envelope)
+}
+
 func (m *meter) meeting(b *testing.B, seed uint64, seats int) *party {
-	p := newParty(b, seed)
-	for _, a := range p.apps {
-		a.stop(true)
-	}
-	p.liar, p.nodes = "", append(p.nodes, make([]*node, 100-len(p.nodes))...)
-	p.startNodes()
-	p.carry = func(e *call.Envelope) *call.Envelope {
-		data, err := peerwire.Codec{}.Append(nil, peerwire.KindCall, e)
-		decoded, decodeErr := peerwire.Codec{}.Decode(peerwire.KindCall, data)
-		if p.require(err == nil && decodeErr == nil, "%v, %v", err, decodeErr); e.Text == nil {
-			m.envelopes, m.bytes = m.envelopes+1, m.bytes+float64(len(data))
+	p := newParty(seed, Mutant{Talk: TalkMutant{Envelope: func(n *node, e *legs.Envelope) bool {
+		if e.To.Node != n.View.Self {
+			m.carry(b, e)
 		}
-		return decoded.(*call.Envelope)
-	}
-	var members []*member
+		return true
+	}}}, nil)
+	p.liar, p.nodes = "", nil
+	p.startNodes(100)
+	var members []*talker
 	for i := range seats {
 		user := invitation.User(fmt.Sprintf("%c-user", 'a'+i))
 		if i < len(everybody) {
 			user = everybody[i]
 		}
-		p.kinds[user], p.replies[user], p.accepted[user] = modern, invitation.Accept, true
-		members = append(members, p.start(user, "tablet").member)
+		p.replies[user], p.accepted[user] = invitation.Accept, true
+		members = append(members, p.start(user, "tablet"))
 	}
 	p.wait(time.Minute)
 	members[0].invite("bob", nil)
 	for i := 1; i < seats; i++ {
 		if p.wait(5 * time.Second); i+1 < seats {
-			members[i].add(members[i+1].User)
+			members[i].add(members[i+1].phone.User)
 		}
 	}
 	p.require(len(p.talkers()) == seats, "the call is incomplete")

@@ -22,7 +22,7 @@ const (
 )
 
 // audit checks what must have happened by now.
-func (t *talks) audit() {
+func (t *shortCalls) audit() {
 	for _, p := range t.parts {
 		if p.answeredAt != 0 && p.endedAt == 0 && !p.app.phone.ending() && p.app.phone.User != talkLiar {
 			p.sawPeer = p.sawPeer || p.Peer() == side.PeerConnected
@@ -36,7 +36,7 @@ func (t *talks) audit() {
 }
 
 // repairTime returns how long homes and devices may take to resend what a fault or an absence has blocked.
-func (t *talks) repairTime() time.Duration {
+func (t *shortCalls) repairTime() time.Duration {
 	if t.world.loss > 0 {
 		return 3 * time.Minute
 	}
@@ -44,7 +44,7 @@ func (t *talks) repairTime() time.Duration {
 }
 
 // auditPart checks a leg that is still in a call.
-func (t *talks) auditPart(p *part) {
+func (t *shortCalls) auditPart(p *part) {
 	w, other := t.world, t.otherSide(p)
 	if other == nil || lies(p.peer) {
 		return
@@ -77,7 +77,7 @@ func (p *part) goneAt() Time {
 }
 
 // auditBusy compares the directory with the calls of the phones.
-func (t *talks) auditBusy() {
+func (t *shortCalls) auditBusy() {
 	w := t.world
 	i := slices.IndexFunc(w.nodes, func(n *node) bool { return n.up })
 	if i < 0 {
@@ -111,7 +111,7 @@ func (t *talks) auditBusy() {
 }
 
 // mustBeBusy reports whether the directory must by now list the user as busy because of the leg p.
-func (t *talks) mustBeBusy(p *part) bool {
+func (t *shortCalls) mustBeBusy(p *part) bool {
 	w, other := t.world, t.otherSide(p)
 	since := w.now.Add(-atOnce)
 	ending := other == nil || other.Over() || other.app.phone.ending() || t.hungUp[p.id] != 0 || t.mayBeLost(p)
@@ -119,7 +119,7 @@ func (t *talks) mustBeBusy(p *part) bool {
 }
 
 // mayBeBusy reports whether the directory may still list the user as busy because of the leg p.
-func (t *talks) mayBeBusy(p *part) bool {
+func (t *shortCalls) mayBeBusy(p *part) bool {
 	w := t.world
 	if since := w.now.Add(-atOnce); w.loss == 0 && p.endedAt != 0 && p.endedAt < since && t.calm(since, p.app) {
 		return false

@@ -14,7 +14,7 @@ const talkLiar invitation.User = "mallory"
 const lie = "lie"
 
 // drawLiar adds that device.
-func (t *talks) drawLiar() {
+func (t *shortCalls) drawLiar() {
 	w := t.world
 	other := w.anyPhone()
 	p := w.phone(talkLiar, "d0")
@@ -25,7 +25,7 @@ func (t *talks) drawLiar() {
 	}
 	from.callAfter(w.ms(500, 1500), func() { t.callAndAccept(from, to.User) })
 	for range 3 + w.IntN(20) {
-		w.after([...]time.Duration{w.soon(), t.moment(), t.moment()}[w.IntN(3)], p.talker.lie)
+		w.after([...]time.Duration{w.soon(), t.moment(), t.moment()}[w.IntN(3)], func() { t.lie(p.talker) })
 	}
 	// A device that stays connected keeps the legs that it has made up.
 	w.after(lastHangUp+time.Minute, func() {
@@ -38,8 +38,8 @@ func (t *talks) drawLiar() {
 }
 
 // lie claims to be one side of a random call, usually with that side's real ids, and sends a text into the call.
-func (a *talker) lie() {
-	t, w := a.talks, a.talks.world
+func (t *shortCalls) lie(a *talker) {
+	w := t.world
 	if len(t.parts) == 0 || a.phone.Conn == 0 {
 		return
 	}

@@ -1,9 +1,0 @@
-package seats_test
-
-import (
-	"testing"
-
-	"github.com/ringfleet/ringfleet/internal/verify/testmain"
-)
-
-func TestMain(m *testing.M) { testmain.Run(m) }
