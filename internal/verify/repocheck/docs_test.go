@@ -257,7 +257,8 @@ func TestNamedTests(t *testing.T) {
 				t.Errorf("%s: go test %s: ./%s has no tests", name, command[1], in[1])
 			}
 			for _, m := range testSelected.FindAllStringSubmatch(command[1], -1) {
-				pattern, err := regexp.Compile(m[2])
+				test, _, _ := strings.Cut(m[2], "/") // the rest selects subtests
+				pattern, err := regexp.Compile(test)
 				if err != nil || m[2] != "^$" && !slices.ContainsFunc(tests[in[1]], pattern.MatchString) {
 					t.Errorf("%s: go test %s: nothing is called %s (%v)", name, command[1], m[2], err)
 				}

@@ -11,8 +11,20 @@
 // lies.
 //
 // TestWorlds runs random worlds, and looks for the [Cause] of each failure in the world's messages. TestSleep adds a
-// device that sleeps with a stopped clock. TestCalls adds what follows the accept (talk_world.go). TestEverywhere
-// injects each fault at each message of a call, or each pair of faults.
+// device that sleeps with a stopped clock. TestEverywhere injects each fault at each message of a call, or each pair of
+// faults.
+//
+// The files talk_*.go add what follows the accept to the nodes and the phones. A plot decides what the users of such a
+// world do, and judges it:
+//
+//   - TestCalls (short_*.go) has several short calls under overlapping faults.
+//   - TestLongCalls (long_*_test.go) has one call with a model of the media, which must survive a series of episodes.
+//     Its record is compared with the true talk time.
+//   - TestGroupCalls (party_*_test.go) has one group call, which is judged after each round of changes and faults.
+//
+// The mutants of all three are in talk_mutants_test.go. The same flags trace a world of any test:
+//
+//	go test ./internal/verify/sim -run TestLongCalls -v -homes.from 17 -homes.trace
 //
 // [Explore] visits every state of a [Small] world, with the same nodes, phones and checks, and chooses itself what
 // arrives next. It must copy and compare the messages in flight between nodes, so each message is a data value (see the

@@ -39,7 +39,8 @@ var endings = []act{
 		talk := w.talk()
 		lastPong := a.enterTunnel()
 		w.wait(callGrace + 2*mediaDelay)
-		w.require(!b.inCall() || w.leastKind() < modernApp || w.aliceLies || w.envelopes.lossy, "the other side still waits")
+		mayWait := w.leastKind() < modernApp || w.aliceLies || w.envelopes.lossy
+		w.require(!b.inCall() || mayWait, "the other side still waits")
 		w.wait(lastPong.Add(idleLimit + callGrace + 10*time.Second).Sub(w.now))
 		believed := a.kind == modernApp && w.aliceLies
 		w.require(!b.inCall() || believed, "the other side's word keeps the call")

@@ -10,16 +10,23 @@ import (
 
 // distort changes the reports of a lying alice, who earns money by the minute.
 func (w *longCall) distort(a *talker, r *invitation.Leg) {
-	if a.phone.User == "alice" && w.aliceLies {
-		r.Talk += [...]time.Duration{time.Minute, 20 * time.Hour}[w.phones[0].latency%2]
-		r.Media = invitation.MediaConnected
+	if a.phone.User != "alice" || !w.aliceLies {
+		return
+	}
+	r.Media = invitation.MediaConnected
+	// A leg that has joined already has the lie of the earlier leg in its time. Alice does not tell the large lie twice,
+	// because a new home cuts a claim to 24 hours. That would set her clock back, like a claim of less time.
+	const large = 20 * time.Hour
+	if r.Talk < large {
+		r.Talk += [...]time.Duration{time.Minute, large}[w.phones[0].latency%2]
 	}
 }
 
 // forgeTexts sends the first texts of a stream to a leg. The argument `peer` is empty in a call of two.
 func (a *talker) forgeTexts(id invitation.ID, peer invitation.User, to uint32) {
 	for seq := range uint32(10) {
-		a.say(&invitation.Talk{Message: &invitation.CallMessage{ID: id, Peer: peer, PeerLegID: to, Seq: seq + 1, Text: lie}})
+		text := &invitation.CallMessage{ID: id, Peer: peer, PeerLegID: to, Seq: seq + 1, Text: lie}
+		a.say(&invitation.Talk{Message: text})
 	}
 }
 

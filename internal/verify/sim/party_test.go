@@ -319,6 +319,7 @@ func (p *party) judgeEvents(hungUp bool) {
 	}
 	for _, user := range everybody {
 		off := (total[user] - p.talked[user]).Abs()
-		p.require(off <= bound[user] || user == p.liar || !p.lossless, "%s has %v, not %v", user, total[user], p.talked[user])
+		judged := p.lossless && user != p.liar
+		p.require(!judged || off <= bound[user], "%s has %v, not %v", user, total[user], p.talked[user])
 	}
 }

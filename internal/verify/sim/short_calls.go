@@ -134,7 +134,9 @@ func (t *shortCalls) activePhone() *handset {
 	w := t.world
 	for try := range 8 {
 		p := w.anyPhone()
-		if p.active() && (try >= 4 || p.talker != nil && len(p.talker.Legs()) > 0) {
+		inCall := p.talker != nil && len(p.talker.Legs()) > 0
+		good := inCall || try >= 4
+		if p.active() && good {
 			return p
 		}
 	}
@@ -288,7 +290,8 @@ func (t *shortCalls) hangUp(p *part) {
 	if h.asleep {
 		w.after(h.slept, func() { t.hangUp(p) })
 	}
-	if !h.active() || p.Over() || p.peer == liarUser && !p.Answered() { // dealings.go decides about these invitations
+	dealing := p.peer == liarUser && !p.Answered() // dealings.go decides about these invitations
+	if !h.active() || p.Over() || dealing {
 		return
 	}
 	w.log("%v hangs up", p)

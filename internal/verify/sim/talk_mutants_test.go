@@ -13,21 +13,24 @@ import (
 // and docs/clients/protocol-calls.md). talk_test.go runs them.
 var callMutants = []callMutant{
 	// The rules of nodes.
-	{"the call grace is 60 s", RunWithCalls, 35, FalselyLost, TalkMutant{Config: func(c *legs.Config) {
+	{"the call grace is 60 s", RunWithCalls, 206, FalselyLost, TalkMutant{Config: func(c *legs.Config) {
 		c.Grace = 45 * time.Second
 	}}},
-	{"a call ends after the grace", RunWithCalls, 119, LateEnd, TalkMutant{Config: func(c *legs.Config) {
+	{"a call ends after the grace", RunWithCalls, 162, LateEnd, TalkMutant{Config: func(c *legs.Config) {
 		c.Grace = 5 * time.Minute
 	}}},
-	{"a home forgets an end after the linger", RunWithCalls, 4, LegLeft, TalkMutant{Config: func(c *legs.Config) {
+	{"a home forgets an end after the linger", RunWithCalls, 9, LegLeft, TalkMutant{Config: func(c *legs.Config) {
 		c.Linger = time.Hour
 	}}},
-	{"only the two sides can send into a call", RunWithCalls, 2, Intruded, TalkMutant{Envelope: posesAsOtherSide}},
-	{"a device cannot forge who has hung up", RunWithCalls, 16, FalseEnd, changedSync(func(e *legs.Envelope, s *legs.Sync) {
-		if s.End != nil && s.End.Reason == invitation.CallLost && e.From.Device.User == talkLiar {
-			s.End = &invitation.CallEnd{Reason: invitation.CallHungUp, By: opposite(s.Side)}
-		}
-	})},
+	{"only the two sides can send into a call", RunWithCalls, 101, Intruded, TalkMutant{Envelope: posesAsOtherSide}},
+	{
+		"a device cannot forge who has hung up", RunWithCalls, 16, FalseEnd,
+		changedSync(func(e *legs.Envelope, s *legs.Sync) {
+			if s.End != nil && s.End.Reason == invitation.CallLost && e.From.Device.User == talkLiar {
+				s.End = &invitation.CallEnd{Reason: invitation.CallHungUp, By: opposite(s.Side)}
+			}
+		}),
+	},
 	{"the latest connection counts", RunWithCalls, 13, FalselyLost, changedSync(func(e *legs.Envelope, s *legs.Sync) {
 		if s.Away && e.Route == facts.Direct {
 			s.Version.Number += 10
@@ -39,17 +42,17 @@ var callMutants = []callMutant{
 	{"a home tells the other one of an end", RunWithCalls, 1, LateEnd, changedSync(func(_ *legs.Envelope, s *legs.Sync) {
 		s.End = nil
 	})},
-	{"a home finds the other one through the directory", RunWithCalls, 42, FalselyLost, TalkMutant{
+	{"a home finds the other one through the directory", RunWithCalls, 49, FalselyLost, TalkMutant{
 		Envelope: func(_ *node, e *legs.Envelope) bool { return e.Route != facts.Lookup },
 	}},
 	{"one home emits the event", RunWithCalls, 1, NoEvent, changedSync(func(_ *legs.Envelope, s *legs.Sync) {
 		s.Event.Grade = legs.Final
 	})},
-	{"only one home emits it", RunWithCalls, 128, TwoEvents, changedSync(func(_ *legs.Envelope, s *legs.Sync) {
+	{"only one home emits it", RunWithCalls, 134, TwoEvents, changedSync(func(_ *legs.Envelope, s *legs.Sync) {
 		s.Event = legs.Event{}
 	})},
 	{"a home renews busy in time", RunWithCalls, 21, NotBusy, changedBusy(-45 * time.Second)},
-	{"busy expires without its home", RunWithCalls, 205, StaysBusy, changedBusy(time.Hour)},
+	{"busy expires without its home", RunWithCalls, 553, StaysBusy, changedBusy(time.Hour)},
 
 	// The rules of devices.
 	{"a device reports its legs after each Welcome", RunWithCalls, 13, FalselyLost, TalkMutant{
@@ -58,13 +61,20 @@ var callMutants = []callMutant{
 	{"a device reports that it has seen the other side", RunWithCalls, 4796, LateEnd, changedLeg(func(l *invitation.Leg) {
 		l.PeerSeen = false
 	})},
-	{"a caller names the device that it has confirmed", RunWithCalls, 16, FalselyLost, changedLeg(func(l *invitation.Leg) {
-		l.PeerDevice = ""
-	})},
+	{
+		"a caller names the device that it has confirmed", RunWithCalls, 43, FalselyLost,
+		changedLeg(func(l *invitation.Leg) { l.PeerDevice = "" }),
+	},
 	{"a device in a call is busy", RunWithCalls, 16, NotBusy, changedLeg(func(l *invitation.Leg) { l.Busy = false })},
-	{"an app with call waiting is not busy", RunWithCalls, 9, StaysBusy, changedLeg(func(l *invitation.Leg) { l.Busy = l.Answered })},
-	{"each leg has its own id", RunWithCalls, 81, FalselyLost, TalkMutant{SameLeg: true}},
-	{"a device repeats its messages", RunWithCalls, 28, Stalled, TalkMutant{
+	{
+		"an app with call waiting is not busy",
+		RunWithCalls,
+		9,
+		StaysBusy,
+		changedLeg(func(l *invitation.Leg) { l.Busy = l.Answered }),
+	},
+	{"each leg has its own id", RunWithCalls, 175, FalselyLost, TalkMutant{SameLeg: true}},
+	{"a device repeats its messages", RunWithCalls, 42, Stalled, TalkMutant{
 		Up: func(a *talker, t *invitation.Talk) bool { return t.Message == nil || !a.ticks },
 	}},
 	{"a device takes only the next number", RunWithCalls, 0, Garbled, TalkMutant{Down: takesAnyNumber}},
@@ -91,35 +101,35 @@ var callMutants = []callMutant{
 
 	// The rules of long calls and of groups. The files are in internal/call.
 	{
-		"a seat that is heard is not lost", longCalls, 0, Broken,
+		"a seat that is heard is not lost", longCalls, 11, Broken,
 		edit{"decide.go", `case l.own.Media == invitation.MediaConnected:`, `case false:`},
 	},
 	{
-		"a home waits for its own device that had media", longCalls, 0, Broken,
+		"a home waits for its own device that had media", longCalls, 9, Broken,
 		edit{"decide.go", `&& l.own.Media != invitation.MediaUnreported;`, `&& false;`},
 	},
 	{
-		"an app without reports gets only the grace", longCalls, 0, Broken,
+		"an app without reports gets only the grace", longCalls, 166, Broken,
 		edit{"decide.go", `p.heard() && p.Media == invitation.MediaUnreported`, `false`},
 	},
 	{
-		"the grace begins when the media stops", longCalls, 0, Broken,
+		"the grace begins when the media stops", longCalls, 40, Broken,
 		edit{"decide.go", `stoppedAt > lastTrace(s.Now, p)`, `false`},
 	},
 	{
-		"a vacant seat waits only briefly", longCalls, 0, Broken,
+		"a vacant seat waits only briefly", longCalls, 32, Broken,
 		edit{"decide.go", `case p.Vacated != 0:`, `case false:`},
 	},
 	{
-		"a device with media does not give up", longCalls, 0, Broken,
+		"a device with media does not give up", longCalls, 5, Broken,
 		edit{"side/media.go", `return min(l.lastContact().Add(d.grace),`, `return min(d.offlineAt.Add(2*d.grace),`},
 	},
 	{
-		"a device keeps an end through an outage", longCalls, 0, Broken,
+		"a device keeps an end through an outage", longCalls, 5, Broken,
 		edit{"side/leg.go", `max(d.maxAbsence, keepEnded)`, `keepEnded`},
 	},
 	{
-		"a device keeps the time limit itself", longCalls, 0, Broken,
+		"a device keeps the time limit itself", longCalls, 100, Broken,
 		edit{"side/leg.go", `l.stage != talking || l.maxTalk == 0`, `true`},
 	},
 	{
@@ -127,7 +137,7 @@ var callMutants = []callMutant{
 		edit{"side/join.go", `len(t.streams) > 0`, `false`},
 	},
 	{
-		"busy lapses after the user's own absence", longCalls, 0, Broken,
+		"busy lapses after the user's own absence", longCalls, 19, Broken,
 		edit{"leg.go", `s.reached(l.busyEndsAt(s))`, `false`},
 	},
 	{
@@ -143,7 +153,7 @@ var callMutants = []callMutant{
 		edit{"ticket/ticket.go", `string(h.User), `, ``},
 	},
 	{
-		"an earlier key is accepted", longCalls, 0, Broken,
+		"an earlier key is accepted", longCalls, 14, Broken,
 		edit{"ticket/ticket.go", `ContainsFunc(k,`, `ContainsFunc(k[:1],`},
 	},
 	{
@@ -151,19 +161,19 @@ var callMutants = []callMutant{
 		edit{"ticket.go", `> s.Config.MaxAbsence+ticketMargin`, `> 100*time.Hour`},
 	},
 	{
-		"a ticket allows for skew", longCalls, 0, Broken,
+		"a ticket allows for skew", longCalls, 33, Broken,
 		edit{"ticket.go", `age < -ticketMargin`, `age < 0`},
 	},
 	{
-		"a ticket from the future is not valid", longCalls, 0, Broken,
+		"a ticket from the future is not valid", shiftedPair(-5 * time.Hour), 0, Broken,
 		edit{"ticket.go", `|| fromFuture(age) ||`, `||`},
 	},
 	{
-		"nor is one for a group", groupCalls, 0, Broken,
+		"nor is one for a group", shiftedGroup(-5 * time.Hour), 0, Broken,
 		edit{"group_entry.go", `fromFuture(age) ||`, ``},
 	},
 	{
-		"a ticket is renewed", longCalls, 0, Broken,
+		"a ticket is renewed", longCalls, 1, Broken,
 		edit{"ticket.go", `ticketAt, renewTicket)`, `ticketAt, 55*time.Hour)`},
 	},
 	{
@@ -171,7 +181,7 @@ var callMutants = []callMutant{
 		edit{"ticket.go", `l.setLimit(Limit{t.MaxTalk, t.LimitVersion})`, ``},
 	},
 	{
-		"legs pair while the hook is down", longCalls, 0, Broken,
+		"legs pair while the hook is down", longCalls, 15, Broken,
 		edit{"sync.go", `l.trust.permission == undecided && l.own.answered()`, `false`},
 	},
 	{
@@ -183,31 +193,31 @@ var callMutants = []callMutant{
 		edit{"sync.go", `l.setLimit(in.Limit)`, ``},
 	},
 	{
-		"the talk time is where the seats overlap", longCalls, 0, Broken,
+		"the talk time is where the seats overlap", longCalls, 2, Broken,
 		edit{"record.go", `min(ownTalk, otherTalk)`, `max(ownTalk, otherTalk)`},
 	},
 	{
-		"silence is no sign of life", longCalls, 0, Broken,
+		"silence is no sign of life", longCalls, 15, Broken,
 		edit{"device.go", `-s.silence(conn)`, `0`},
 	},
 	{
-		"an estimate is corrected", longCalls, 0, Broken,
+		"an estimate is corrected", longCalls, 4, Broken,
 		edit{"event.go", `change > 2*tolerance ||`, ``},
 	},
 	{
-		"a correction needs the media of both", longCalls, 0, Broken,
+		"a correction needs the media of both", longCalls, 20, Broken,
 		edit{"record.go", `min(talk, own.lastHeard(), other.lastHeard())`, `talk`},
 	},
 	{
-		"an event waits for the other device", longCalls, 0, Broken,
+		"an event waits for the other device", longCalls, 13, Broken,
 		edit{"event.go", `(own || other) && !unreachable`, `false && !unreachable`},
 	},
 	{
-		"a logout leaves the seat vacant", longCalls, 0, Broken,
+		"a logout leaves the seat vacant", longCalls, 5, Broken,
 		edit{"device.go", `l.stage == talking && (l.open(s) || l.group != nil)`, `false`},
 	},
 	{
-		"a vacant seat is handed over", longCalls, 0, Broken,
+		"a vacant seat is handed over", longCalls, 747, Broken,
 		edit{"leg.go", `l.handOver(s)`, ``},
 	},
 	{
@@ -215,7 +225,7 @@ var callMutants = []callMutant{
 		edit{"sync.go", `in.Yours.outranks(&l.own.Occupant)`, `false`},
 	},
 	{
-		"a reload raises only the lower half of the rank", longCalls, 0, Broken,
+		"a reload raises only the lower half of the rank", longCalls, 29, Broken,
 		edit{"seat.go", `if device == o.Device {`, `if false {`},
 	},
 	{
@@ -223,15 +233,15 @@ var callMutants = []callMutant{
 		edit{"join.go", `in.Yours.LegID != l.link.replaces`, `false`},
 	},
 	{
-		"a seat that is long gone cannot be joined", longCalls, 0, Broken,
+		"a seat that is long gone cannot be joined", longCalls, 2, Broken,
 		edit{"join.go", `t.Talk-t.Held <=`, `0 <=`},
 	},
 	{
-		"a home looks on all devices of the user", longCalls, 0, Broken,
+		"a home looks on all devices of the user", longCalls, 153, Broken,
 		edit{"sync.go", `if p.Details != nil {`, `if false {`},
 	},
 	{
-		"a home asks for orders after a move", longCalls, 0, Broken,
+		"a home asks for orders after a move", longCalls, 1140, Broken,
 		edit{"order.go", `= orderInquiries, now`, `= 1, now`},
 	},
 	{
@@ -239,7 +249,7 @@ var callMutants = []callMutant{
 		edit{"order.go", `in.Own.Talk > o.Age`, `true`},
 	},
 	{
-		"a leg ends when its seat is denied", groupCalls, 0, Broken,
+		"a leg ends when its seat is denied", groupCalls, 7, Broken,
 		edit{"group_roster.go", `l.endCall(s, seenBy(l.side, in.YourEnd), endedHere)`, ``},
 	},
 	{
@@ -247,65 +257,68 @@ var callMutants = []callMutant{
 		edit{"group_roster.go", `l.learn(s, &in.Group.Group)`, ``},
 	},
 	{
-		"a lost member can refute that", groupCalls, 0, Broken,
+		"a lost member can refute that", groupCalls, 17, Broken,
 		edit{"group_roster.go", `l.refute(s, m)`, ``},
 	},
 	{
-		"lost members are asked again", groupCalls, 0, Broken,
+		"lost members are asked again", groupCalls, 24, Broken,
 		edit{"group_roster.go", `p.sentAt < p.goneAt.Add(OrderTime)`, `false`},
 	},
 	{
-		"a third member's media keeps a seat", groupCalls, 0, Broken,
+		"a third member's media keeps a seat", groupCalls, 207, Broken,
 		edit{"group_roster.go", `p.heardUntil = s.Now.Add(wordTime)`, ``},
 	},
 	{
-		"a comeback restarts the streams of both sides", groupCalls, 0, Broken,
+		"a comeback restarts the streams of both sides", groupCalls, 384, Broken,
 		edit{"group.go", `legID+l.own.Comebacks+p.Comebacks`, `legID`},
 	},
 	{
-		"a leg waits for guests", groupCalls, 0, Broken,
+		"a leg waits for guests", groupCalls, 6, Broken,
 		edit{"group_decide.go", `!l.awaitsGuests(now)`, `true`},
 	},
 	{
-		"the last member leaves", groupCalls, 0, Broken,
+		"the last member leaves", groupCalls, 5, Broken,
 		edit{"group_decide.go", `case l.alone(s.Now):`, `case false:`},
 	},
 	{
-		"media keeps a member", groupCalls, 0, Broken,
+		"media keeps a member", groupCalls, 24, Broken,
 		edit{"group_decide.go", `l.hears(p) && l.stage.seated()`, `false`},
 	},
 	{
-		"only an open call lets users return", groupCalls, 0, Broken,
+		"only an open call lets users return", groupCalls, 191, Broken,
 		edit{"group_entry.go", `!seated && !in.Group.Open()`, `false`},
 	},
 	{
-		"a later stay has a higher number", groupCalls, 0, Broken,
+		"a later stay has a higher number", addedAgainWithSkewedClocks, 0, Broken,
 		edit{"group_entry.go", `max(stay, known.Members[i].Stay+1)`, `max(stay, uint64(i))`},
 	},
 	{
-		"an expired ticket still shows that a leg was replaced", groupCalls, 0, Broken,
+		"an expired ticket still shows that a leg was replaced", movedWithExpiredTickets, 0, Broken,
 		edit{"group_entry.go", `l.learnFromExpired(s)`, ``},
 	},
 	{
-		"members vouch for a leg without a ticket", groupCalls, 0, Broken,
+		"members vouch for a leg without a ticket", groupCalls, 56, Broken,
 		edit{"group_entry.go", `l.recoverSeat(s, mine, e)`, ``},
 	},
 	{
-		"a vacant seat of a group is handed over", groupCalls, 0, Broken,
+		"a vacant seat of a group is handed over", groupCalls, 118, Broken,
 		edit{"group_entry.go", `l.stage == vacant &&`, `false &&`},
 	},
 	{
-		"a new leg adds nobody before it has heard the others", groupCalls, 0, Broken,
+		"a new leg adds nobody before it has heard the others", groupCalls, 34, Broken,
 		edit{"group_guests.go", `!l.group.admitted, !l.group.accepted && l.anyPeer((*peer).seated),
 		l.any`, `!l.group.admitted, false && l.any`},
 	},
 	{
-		"others report a lost member", groupCalls, 0, Broken,
+		"others report a lost member", groupCalls, 69, Broken,
 		edit{"group_events.go", `p.status < ticket.Lost ||`, `p.status < ticket.Left ||`},
 	},
 	{
 		"members who leave together report the end", groupCalls, 0, Broken,
-		edit{"group_events.go", `f.event.Grade != NotEmitted ||`, `f.event.Grade != NotEmitted || f.origin != endedAlone ||`},
+		edit{
+			"group_events.go", `f.event.Grade != NotEmitted ||`,
+			`f.event.Grade != NotEmitted || f.origin != endedAlone ||`,
+		},
 	},
 }
 

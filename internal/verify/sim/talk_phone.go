@@ -94,7 +94,7 @@ func (a *talker) step(input func(*side.Step)) {
 		}
 		a.talks.plot.observe(a, &s.Events[i])
 	}
-	if at := a.Deadline(); at != 0 && (a.timer == 0 || at < a.timer) {
+	if at := a.Deadline(); invitation.Earliest(at, a.timer) != a.timer {
 		a.timer = at
 		w.after(at.Sub(w.now), func() { a.tick(at) })
 	}
@@ -152,9 +152,9 @@ func (a *talker) receive(d *invitation.Down) {
 		a.step(func(s *side.Step) { a.Welcome(s, d.Welcome.CallGrace, maxAbsence, 0) })
 		a.welcomes = false
 	case d.Talk != nil:
-		w, p, frame := a.talks.world, a.phone, new(*d.Talk)
+		w, frame := a.talks.world, new(*d.Talk)
 		if v := frame.View; v != nil && w.trace != nil {
-			w.log("%s/%s gets a view of %s %+v %v", p.User, p.Device, shortID(v.ID), *v, v.End)
+			w.log("%v gets a view of %s %+v %v", a, shortID(v.ID), *v, v.End)
 		}
 		a.talks.plot.receives(a, frame)
 		if mutate := w.mutant.Talk.Down; mutate == nil || mutate(a, frame) {

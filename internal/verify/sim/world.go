@@ -115,7 +115,8 @@ func newWorld(seed uint64, nodes int, m Mutant, trace io.Writer) *World {
 func emptyWorld(seed uint64, m Mutant, trace io.Writer) *World {
 	return &World{
 		Rand: rand.New(rand.NewPCG(seed, 11)), now: begin, eventLimit: maxEvents, arrivals: map[pair]Time{},
-		registered: map[facts.Device]facts.Register{}, scripted: map[uint64]func(*invitation.Down){}, mutant: m, trace: trace,
+		registered: map[facts.Device]facts.Register{}, scripted: map[uint64]func(*invitation.Down){},
+		mutant: m, trace: trace,
 	}
 }
 
