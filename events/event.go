@@ -100,7 +100,8 @@ type Data struct {
 	// group call EndedBy is "member" or "backend".
 	CallID string `json:"call_id,omitempty"`
 	// These fields are set in member_joined and member_left events; see [invitation.MemberChange]. A member_left event
-	// also has Reason, TalkMs, EndedBy, Text, Estimated and TimeLimit, for this stay of the member.
+	// also has Reason, TalkMs, EndedBy, Text, Estimated and TimeLimit, for this stay of the member. Its TalkMs is the
+	// length of the stay.
 	Member           string  `json:"member,omitempty"`
 	MemberDevice     string  `json:"member_device,omitempty"`
 	MemberName       string  `json:"member_name,omitempty"`
@@ -108,6 +109,10 @@ type Data struct {
 	Stay             *uint64 `json:"stay,omitempty"`
 	Removed          bool    `json:"removed,omitempty"`
 	Last             bool    `json:"last,omitempty"`
+	// TogetherMs is the talk time in a member_left event: the part of the stay in which at least one other user was in the
+	// call. TogetherEstimated, Correction, UnconfirmedMs and Media describe it, as for TalkMs in a call_ended event.
+	TogetherMs        *int64 `json:"together_ms,omitempty"`
+	TogetherEstimated bool   `json:"together_estimated,omitempty"`
 
 	// Callees has the outcome for each callee of a group_ended event, and is nil for other events. The fields above
 	// describe the invitation that was accepted or, if none was, the last one to end. It is a pointer, so that Data stays

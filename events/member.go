@@ -28,6 +28,9 @@ func (m *Message) setMember(e *invitation.Event) {
 	if !member.Invitation.IsZero() {
 		d.MemberInvitation = member.Invitation.String()
 	}
+	if t := member.Together; t != nil {
+		d.TogetherMs, d.TogetherEstimated = new(t.Talk.Milliseconds()), t.Estimated
+	}
 	d.setCallEnd(e)
 }
 
@@ -37,5 +40,9 @@ func memberRevision(e *invitation.Event) string {
 	if e.CallEnd == nil {
 		return hash(fmt.Append(nil, e.At))
 	}
-	return hash(fmt.Append(nil, e.CallEnd.Reason, e.Estimated, e.CallEnd.Talk.Milliseconds()))
+	b := fmt.Append(nil, e.CallEnd.Reason, e.Estimated, e.CallEnd.Talk.Milliseconds())
+	if t := e.Member.Together; t != nil {
+		b = fmt.Appendf(b, " %d %t %t", t.Talk.Milliseconds(), t.Estimated, e.Correction)
+	}
+	return hash(b)
 }

@@ -6,6 +6,7 @@ import (
 	"log/slog"
 	"time"
 
+	"github.com/ringfleet/ringfleet/internal/call/ticket"
 	"github.com/ringfleet/ringfleet/internal/sys/fair"
 	"github.com/ringfleet/ringfleet/invitation"
 )
@@ -28,29 +29,44 @@ func (g *Gateway) maySend(caller invitation.User, device invitation.Device, up *
 	if adds := up.Call.Adds; adds != nil {
 		q.Call = adds.Roster
 	}
-	a, maxTalk := g.mayCall(q)
-	if maxTalk > 0 {
-		up.Call = new(*up.Call) // an in-process client still uses the original
-		up.Call.MaxTalkSeconds = uint32(maxTalk / time.Second)
+	a, limits := g.mayCall(q)
+	if limits.MaxTalk == 0 && limits.MaxStay == 0 {
+		return a
+	}
+	up.Call = new(*up.Call) // an in-process client still uses the original
+	up.Call.MaxTalkSeconds = uint32(limits.MaxTalk / time.Second)
+	if up.Call.Adds != nil && limits.MaxStay != 0 {
+		up.Call.Adds = ticket.LimitStay(up.Call.Adds, q.Callee, limits.MaxStay)
 	}
 	return a
 }
 
-// mayCall is like mayInvite, but returns a valid limit in whole seconds. An invalid limit refuses the call even with
+// mayCall is like mayInvite, but returns valid limits in whole seconds. An invalid limit refuses the call even with
 // Config.AllowUndecided, because the call would otherwise have no limit.
-func (g *Gateway) mayCall(q invitation.Question) (_ invitation.Answer, maxTalk time.Duration) {
-	a, maxTalk := g.mayInvite(q)
-	if maxTalk < 0 {
-		const message = "the time limit from may-invite is invalid: want a number above 0 in max_talk_ms, or no such field"
-		g.stats.hookErrors.Add(1)
-		g.sampledLog.Log(slog.LevelWarn, "max_talk", "call refused: "+message)
-		return invitation.Answer{Error: invitation.Forbidden, Refusal: &invitation.Refusal{Message: message}}, 0
+func (g *Gateway) mayCall(q invitation.Question) (invitation.Answer, invitation.Decision) {
+	a, d := g.mayInvite(q)
+	if d.MaxTalk >= 0 && d.MaxStay >= 0 {
+		d.MaxTalk, d.MaxStay = wholeSeconds(d.MaxTalk), wholeSeconds(d.MaxStay)
+		return a, d
 	}
-	return a, (min(maxTalk, invitation.MaxTimeLimit) + time.Second - 1).Truncate(time.Second)
+	field := "max_talk_ms"
+	if d.MaxTalk >= 0 {
+		field = "max_stay_ms"
+	}
+	message := "the time limit from may-invite is invalid: want a number above 0 in " + field + ", or no such field"
+	g.stats.hookErrors.Add(1)
+	g.sampledLog.Log(slog.LevelWarn, "max_talk", "call refused: "+message)
+	refusal := &invitation.Refusal{Message: message}
+	return invitation.Answer{Error: invitation.Forbidden, Refusal: refusal}, invitation.Decision{}
+}
+
+// wholeSeconds rounds a limit up, and cuts it to the longest one.
+func wholeSeconds(limit time.Duration) time.Duration {
+	return (min(limit, invitation.MaxTimeLimit) + time.Second - 1).Truncate(time.Second)
 }
 
 // mayInvite asks the hook, and returns the answer for the device; its Error is OK if the request may go on.
-func (g *Gateway) mayInvite(q invitation.Question) (_ invitation.Answer, maxTalk time.Duration) {
+func (g *Gateway) mayInvite(q invitation.Question) (invitation.Answer, invitation.Decision) {
 	ctx, cancel := context.WithTimeout(context.Background(), g.config.HookTimeout)
 	defer cancel()
 	d, why, err := g.askHook(ctx, q)
@@ -59,16 +75,16 @@ func (g *Gateway) mayInvite(q invitation.Question) (_ invitation.Answer, maxTalk
 		g.stats.hookErrors.Add(1)
 		g.sampledLog.Log(slog.LevelWarn, "may_invite", "MayInvite failed", slog.Any("error", err))
 		if g.config.AllowUndecided && !errors.Is(err, fair.ErrCrowded) { // a caller can crowd the queue on purpose
-			return invitation.Answer{}, 0
+			return invitation.Answer{}, invitation.Decision{Allow: true}
 		}
 		a := g.unavailable(nil)
 		a.Refusal = invitation.HookUndecided.Refusal()
-		return a, 0
+		return a, invitation.Decision{}
 	case !d.Allow:
 		g.stats.forbidden.Add(1)
-		return invitation.Answer{Error: invitation.Forbidden, Refusal: why}, 0
+		return invitation.Answer{Error: invitation.Forbidden, Refusal: why}, invitation.Decision{}
 	}
-	return invitation.Answer{}, d.MaxTalk
+	return invitation.Answer{}, d
 }
 
 // askHook calls Config.Decide or MayInvite. If the error is a rejection, askHook returns it as why.

@@ -130,7 +130,7 @@ func (g *Gateway) DecideCall(q invitation.Question, done func(invitation.Decisio
 		var a invitation.Answer
 		var d invitation.Decision
 		if g.Restricted() {
-			a, d.MaxTalk = g.mayCall(q)
+			a, d = g.mayCall(q)
 		}
 		if a.Error != invitation.Unavailable {
 			d.Allow = a.Error == invitation.OK

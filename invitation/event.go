@@ -104,7 +104,8 @@ type Event struct {
 	// GroupCall is set for the events of a group call, and for the events of an invitation that leads into one.
 	GroupCall *GroupCall
 	// Member is set for member_joined and member_left, whose ID, Caller and Callee are the same as in GroupCall. A
-	// member_left also has Estimated, and a CallEnd with the member's own time.
+	// member_left also has a CallEnd whose Talk is the length of the stay, and Estimated if that length is not exact. Its
+	// Correction, Media and Unconfirmed belong to [MemberChange.Together].
 	Member *MemberChange
 }
 
@@ -124,6 +125,14 @@ type MemberChange struct {
 	Invitation ID     // the id by which the user's app knows the call; zero if another member's node reports
 	Removed    bool   // the back end keeps the user out
 	Last       bool   // the user's call has ended because all others had left
+	// Together is set in a member_left, unless a node of an earlier release has made the event.
+	Together *Together
+}
+
+// Together is a member's talk time: the part of a stay in which at least one other user was in the call.
+type Together struct {
+	Talk      time.Duration
+	Estimated bool // as [Event.Estimated] for a call_ended
 }
 
 // GroupResult is the result of a call to several users.

@@ -68,6 +68,7 @@ type question struct {
 	Caller     invitation.User `json:"caller"`
 	Callee     invitation.User `json:"callee"`
 	InProgress bool            `json:"in_progress,omitempty"`
+	Entering   bool            `json:"entering,omitempty"`
 	Call       *group          `json:"call,omitempty"`
 }
 
@@ -79,7 +80,7 @@ type group struct {
 }
 
 func questionOf(about invitation.Question) question {
-	q := question{Caller: about.Caller, Callee: about.Callee, InProgress: about.InProgress}
+	q := question{Caller: about.Caller, Callee: about.Callee, InProgress: about.InProgress, Entering: about.Entering}
 	if r := about.Call; r != nil {
 		q.Call = &group{ID: r.ID.String(), Open: r.Open}
 		for _, m := range r.Members {

@@ -21,6 +21,7 @@ type answer struct {
 	cause   invitation.Cause
 	message string
 	maxTalk time.Duration
+	maxStay time.Duration
 }
 
 // verdict converts an answer to the results of Decide.
@@ -28,7 +29,7 @@ func (a answer) verdict() (invitation.Decision, error) {
 	if !a.allow && (a.cause != "" || a.message != "") {
 		return invitation.Decision{}, &invitation.Refusal{Cause: a.cause, Message: a.message}
 	}
-	return invitation.Decision{Allow: a.allow, MaxTalk: a.maxTalk}, nil
+	return invitation.Decision{Allow: a.allow, MaxTalk: a.maxTalk, MaxStay: a.maxStay}, nil
 }
 
 // read reads and parses a response. A response that allows the call must be well-formed and have a 2xx status. A
@@ -56,7 +57,7 @@ func read(response *http.Response) (answer, error) {
 	case !b.yes || !json.Valid(text):
 		return answer{}, errors.New(`the answer: want {"allow": true} or {"allow": false}`)
 	}
-	return answer{allow: true, maxTalk: b.maxTalk}, nil
+	return answer{allow: true, maxTalk: b.maxTalk, maxStay: b.maxStay}, nil
 }
 
 // body has what [scan] has found in a response.
@@ -64,6 +65,7 @@ type body struct {
 	yes, no        bool
 	cause, message string
 	maxTalk        time.Duration
+	maxStay        time.Duration
 }
 
 // scan reads the fields of a JSON object up to the first error. It skips a cause or a message that is not a string.
@@ -88,9 +90,14 @@ func scan(text []byte) (b body) {
 			b.message, _ = value.(string)
 		case "max_talk_ms", "maxtalkms":
 			b.maxTalk = limitOf(value)
+		case "max_stay_ms", "maxstayms":
+			b.maxStay = limitOf(value)
 		default:
-			if limitName.MatchString(name) {
+			if talkName.MatchString(name) {
 				b.maxTalk = invalidLimit
+			}
+			if stayName.MatchString(name) {
+				b.maxStay = invalidLimit
 			}
 		}
 	}
@@ -99,10 +106,13 @@ func scan(text []byte) (b body) {
 
 const invalidLimit time.Duration = -1
 
-// limitName matches the names of fields that were probably meant to be max_talk_ms.
-var limitName = regexp.MustCompile(`(?i)^max[_-]?talk[_-]?(ms|s|secs?|seconds|time)?$`)
+// These patterns match the names of fields that were probably meant to be max_talk_ms or max_stay_ms.
+var (
+	talkName = regexp.MustCompile(`(?i)^max[_-]?talk[_-]?(ms|s|secs?|seconds|time)?$`)
+	stayName = regexp.MustCompile(`(?i)^max[_-]?stay[_-](ms|s|secs?|seconds|time)$`)
+)
 
-// limitOf converts the value of max_talk_ms. 0 is invalid, because it could mean either no limit or no credit.
+// limitOf converts the value of a limit. 0 is invalid, because it could mean either no limit or no credit.
 func limitOf(value any) time.Duration {
 	ms, _ := value.(float64)
 	switch {

@@ -17,7 +17,8 @@ import (
 
 const (
 	stayKey     = "call_id, call_hash, user_hash, stay"
-	stayColumns = stayKey + ", ended_at, talk_ms, reason, by_backend, was_last, time_limit, estimated"
+	stayColumns = stayKey + `, ended_at, talk_ms, reason, by_backend, was_last, time_limit, estimated, corrected,
+		unconfirmed_ms, media`
 )
 
 // callHash identifies a group call, which its id alone does not.
@@ -65,12 +66,13 @@ type historyRow struct {
 	hasStays               bool
 }
 
-// An exact time wins against an estimate, and then the longer time wins.
+// An exact time wins against an estimate, then a correction, and then the longer time.
 const upsertStay = `INSERT INTO ringfleet_stays AS s (` + stayColumns + `) VALUES {rows}
 	ON CONFLICT (` + stayKey + `) DO UPDATE SET ended_at = excluded.ended_at, talk_ms = excluded.talk_ms,
 		reason = excluded.reason, by_backend = excluded.by_backend, was_last = excluded.was_last,
-		time_limit = excluded.time_limit, estimated = excluded.estimated
-	WHERE (NOT excluded.estimated, excluded.talk_ms) > (NOT s.estimated, s.talk_ms)`
+		time_limit = excluded.time_limit, estimated = excluded.estimated, corrected = excluded.corrected,
+		unconfirmed_ms = excluded.unconfirmed_ms, media = excluded.media
+	WHERE (NOT excluded.estimated, excluded.corrected, excluded.talk_ms) > (NOT s.estimated, s.corrected, s.talk_ms)`
 
 // stayRows returns the rows for upsertStay.
 func stayRows(events []*invitation.Event, erased erasures) *batch[callUser] {
@@ -81,8 +83,11 @@ func stayRows(events []*invitation.Event, erased erasures) *batch[callUser] {
 			continue
 		}
 		key := callUser{callHash(e.GroupCall), hashOf(m.User)}
-		rows.add(key, e.GroupCall.ID.String(), key.call, key.user, int64(m.Stay), millisOf(e), end.Talk.Milliseconds(),
-			int(end.Reason), end.By == 0, m.Last, end.TimeLimit, e.Estimated)
+		// A node of an earlier release reports only the length of the stay.
+		t := cmp.Or(m.Together, &invitation.Together{Talk: end.Talk, Estimated: e.Estimated})
+		rows.add(key, e.GroupCall.ID.String(), key.call, key.user, int64(m.Stay), millisOf(e), t.Talk.Milliseconds(),
+			int(end.Reason), end.By == 0, m.Last, end.TimeLimit, t.Estimated, e.Correction, e.Unconfirmed.Milliseconds(),
+			int(e.Media))
 	}
 	return rows
 }
@@ -94,15 +99,20 @@ type callUser struct{ call, user string }
 type attendance struct {
 	end                        invitation.CallEnd // without By
 	endedAt                    int64
+	unconfirmed                time.Duration
+	media                      invitation.MediaResult
 	byBackend, last, estimated bool
 }
 
-const selectAttendances = `SELECT call_hash, user_hash, ended_at, total_ms, reason, by_backend, was_last, time_limit,
-		estimates > 0
+// selectAttendances has a placeholder for the ids. The media has connected if it did in any stay.
+var selectAttendances = fmt.Sprintf(`SELECT call_hash, user_hash, ended_at, total_ms, reason, by_backend, was_last,
+		time_limit, estimates > 0, total_unconfirmed_ms, CASE WHEN connected > 0 THEN %[1]d ELSE media END
 	FROM (SELECT *, CAST(sum(talk_ms) OVER w AS BIGINT) AS total_ms, max(stay) OVER w AS latest,
-			count(*) FILTER (WHERE estimated) OVER w AS estimates
-		FROM ringfleet_stays WHERE call_id IN (%s) WINDOW w AS (PARTITION BY call_hash, user_hash)) AS s
-	WHERE stay = latest`
+			count(*) FILTER (WHERE estimated) OVER w AS estimates,
+			CAST(sum(unconfirmed_ms) OVER w AS BIGINT) AS total_unconfirmed_ms,
+			count(*) FILTER (WHERE media = %[1]d) OVER w AS connected
+		FROM ringfleet_stays WHERE call_id IN (%%s) WINDOW w AS (PARTITION BY call_hash, user_hash)) AS s
+	WHERE stay = latest`, invitation.MediaResultConnected)
 
 // withStays completes the records of a query for viewer, who may be "". It reads nothing if they have no group call.
 func (s *Store) withStays(ctx context.Context, page []historyRow, viewer invitation.User) (all []Record, err error) {
@@ -115,9 +125,10 @@ func (s *Store) withStays(ctx context.Context, page []historyRow, viewer invitat
 	found := map[callUser]attendance{}
 	scan := func(rows *sql.Rows) (key callUser, err error) {
 		var a attendance
-		var talk int64
+		var talk, unconfirmed int64
 		err = rows.Scan(&key.call, &key.user, &a.endedAt, &talk, &a.end.Reason, &a.byBackend, &a.last, &a.end.TimeLimit,
-			&a.estimated)
+			&a.estimated, &unconfirmed, &a.media)
+		a.unconfirmed = time.Duration(unconfirmed) * time.Millisecond
 		a.end.Talk = time.Duration(talk) * time.Millisecond
 		found[key] = a
 		return key, err
@@ -153,7 +164,9 @@ func (r *historyRow) addStays(found map[callUser]attendance, viewer invitation.U
 			a.end.By = own
 		}
 		if r.CallID = cmp.Or(r.CallID, r.ID); user == viewer {
-			r.Call, r.CallEnded, r.Estimated = &a.end, fromMillis(a.endedAt), a.estimated
+			r.Call, r.CallEnded = &a.end, fromMillis(a.endedAt)
+			r.Estimated, r.Unconfirmed = a.estimated, a.unconfirmed
+			r.Media = a.media
 		}
 		return a.end.Talk
 	}

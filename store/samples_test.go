@@ -101,6 +101,14 @@ func fillSample(t *testing.T, s *store.Store) {
 		e.At = sampleTime(350).UnixMicro()
 		add(t, s, e)
 	}
+	corrected := memberLeft(group, "jon", 2, 50, false) // from format 5 on
+	corrected.Member.Together = &invitation.Together{Talk: 30 * time.Second, Estimated: true}
+	corrected.Correction, corrected.Unconfirmed = true, 5*time.Second
+	corrected.Media = invitation.MediaResultNever
+	for _, e := range []*invitation.Event{into(group, ended("late", "gina", "jon", invitation.Accepted, 0)), corrected} {
+		e.At = sampleTime(351).UnixMicro()
+		add(t, s, e)
+	}
 	_, err := s.EraseUser(ctx, "erased", sampleTime(400))
 	must(t, err)
 	request(t, s, sampleTime(0), "sample", 30*day)
@@ -199,6 +207,14 @@ func testSamples(t *testing.T, fresh database) {
 		if format >= 4 {
 			same(t, "a stay", talks(t, d.open(t), "ivy"), "added=40~")
 			same(t, "an add", talks(t, d.open(t), "gina"), "")
+		}
+		if format >= 5 {
+			records, err := d.open(t).History(t.Context(), store.Query{User: "jon"})
+			if err != nil || len(records) != 1 {
+				t.Fatalf("a corrected stay: %+v, %v", records, err)
+			}
+			r := records[0]
+			same(t, "a corrected stay", fmt.Sprint(r.Call.Talk, r.Estimated, r.Unconfirmed, r.Media), "30s true 5s never")
 		}
 		if format >= 3 {
 			records, err := d.open(t).History(t.Context(), store.Query{User: "erin"})

@@ -176,6 +176,14 @@ var migrations = []migration{{
 		`CREATE INDEX IF NOT EXISTS ringfleet_stays_user ON ringfleet_stays (user_hash)`,
 		`CREATE INDEX IF NOT EXISTS ringfleet_stays_time ON ringfleet_stays (ended_at)`,
 	},
+}, {
+	minReader: 1,
+	statements: []string{
+		// These columns describe talk_ms of a stay, as those of ringfleet_history do for a call of two.
+		`ALTER TABLE ringfleet_stays ADD COLUMN corrected BOOLEAN NOT NULL DEFAULT FALSE`,
+		`ALTER TABLE ringfleet_stays ADD COLUMN unconfirmed_ms BIGINT NOT NULL DEFAULT 0`,
+		`ALTER TABLE ringfleet_stays ADD COLUMN media INTEGER NOT NULL DEFAULT 0`,
+	},
 }}
 
 // probes name the columns that this version uses. They fail if one is missing.

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/ringfleet/ringfleet/invitation"
+	"github.com/ringfleet/ringfleet/invitation/facts"
 )
 
 // This file says how calls make a user busy, and how that ends.
@@ -27,18 +28,25 @@ func (h *Home) updateBusy(s *Step) {
 		h.busyUntil = s.Now.Add(busyTime)
 	}
 	s.Home.SetCalls(s.Step, len(h.legs) > 0, h.counts.Accepting > 0, h.busyUntil)
-	s.Home.AllowCallBack(s.Step, h.separatedPeer())
+	s.Home.AllowCallBack(s.Step, h.mayCallBack(s))
 }
 
-// separatedPeer returns the other user of the only call that makes the user busy, if a device of that call is
-// disconnected. Otherwise it returns "".
-func (h *Home) separatedPeer() invitation.User {
+// mayCallBack returns whose invitations ring although a call makes the user busy, or "". An app that has crashed has
+// forgotten its call. So while a device is disconnected, the two users of a call can call each other. With further users
+// an accept would take the callee away from them, so they can only add the disconnected user again.
+func (h *Home) mayCallBack(s *Step) invitation.User {
 	if h.counts.Busy != 1 || h.counts.Accepting > 0 {
 		return ""
 	}
 	l := h.legs[slices.IndexFunc(h.legs, func(l *leg) bool { return l.counted.Busy > 0 })]
-	if l.group == nil && (l.link.awayAt != 0 || l.partner().shown == shownAway) {
-		return l.link.peer
+	p, away := l.last(), l.link.awayAt != 0
+	onlyTwo := p.seated() && l.countPeers((*peer).holdsSeat) <= 1
+	l.eachAwaited(s.Now, func(a awaited) { onlyTwo = onlyTwo && a.user == p.user })
+	switch {
+	case onlyTwo && away, onlyTwo && l.toShow(s, p) == shownAway:
+		return p.user
+	case away:
+		return facts.MembersOf(l.callID())
 	}
 	return ""
 }

@@ -4,78 +4,83 @@ import (
 	"cmp"
 	"time"
 
+	"github.com/ringfleet/ringfleet/internal/call/ticket"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
-// This file says when a call ends. Each function whose name ends in At returns 0 if its rule does not apply.
+// This file says when a leg ends, and when its home forgets it. absence.go says when a missing device loses its seat.
+// Each function whose name ends in At returns 0 if its rule does not apply.
 
 const (
 	// unsupportedAfter is how long after the answer the other side may take to open its leg.
 	unsupportedAfter = 15 * time.Second
-	// ownExtraGrace is how much longer than the other side's home a home waits for its own device. The device may have
-	// connected to another node. The other side's home would know that, so that home must decide first.
-	ownExtraGrace = 15 * time.Second
+	// newcomerTime is how long a new member gives way if it turns out that the call was full.
+	newcomerTime = 10 * time.Second
 )
 
-// timeIsUp is the end of a call that has reached its time limit.
-var timeIsUp = invitation.CallEnd{Reason: invitation.CallHungUp, TimeLimit: true}
+var (
+	// timeIsUp is the end of a call that has reached its time limit.
+	timeIsUp = invitation.CallEnd{Reason: invitation.CallHungUp, TimeLimit: true}
+	// noRoom is the end for the later of two users who have taken the last seat at the same time.
+	noRoom = invitation.CallEnd{Reason: invitation.CallLimitExceeded, Text: string(invitation.CallFull)}
+)
 
-// decide ends a call in which no other seat is held, whose own device is gone, or whose time is up.
+// decide frees the seats that were left or lost. It ends the leg if no other seat is held, if its time is up, or if its
+// own device is gone.
 func (l *leg) decide(s *Step) {
-	switch p := l.partner(); {
-	case s.reached(l.aloneAt(s)) && p.end != nil:
-		end := *p.end
-		if l.trust.permission != permitted {
-			end.Text = ""
-		}
-		l.endCall(s, end, endedByPeer)
+	l.freeSeats(s)
+	if !l.stage.allows(onCallEnded) {
+		return
+	}
+	alone := l.alone(s.Now)
+	switch {
+	case alone && l.last().status >= ticket.Left:
+		l.endAfter(s, l.last())
 	case s.reached(l.limitAt()):
 		l.endCall(s, timeIsUp, endedHere)
+	case l.surplus(s.Now):
+		l.endCall(s, noRoom, endedHere)
+	case alone:
+		l.endWithout(s, l.last())
 	case s.reached(l.ownSeatLostAt(s)):
-		l.endCall(s, invitation.CallEnd{Reason: cmp.Or(l.own.Vacated, invitation.CallLost), By: l.side}, endedHere)
-	case s.reached(l.aloneAt(s)):
-		l.endCall(s, invitation.CallEnd{Reason: cmp.Or(p.Vacated, invitation.CallLost), By: opposite(l.side)}, endedHere)
-		// The wait for the other side is not part of the call, except while this device had media.
-		held := l.own.clock(lastTrace(s.Now, p))
-		if p.Vacated == 0 {
-			held = max(held, l.own.lastHeard())
-		}
-		l.own.Held = min(l.own.Held, held)
+		l.giveUp(s)
 	}
 }
 
-// lastTrace returns since when this home has had no sign of a missing device.
-func lastTrace(now Time, p *peer) Time {
-	if !p.heard() {
-		return p.missingSince(now)
+func (l *leg) freeSeats(s *Step) {
+	for i := range l.peers {
+		switch p := &l.peers[i]; {
+		case s.reached(l.seatLeftAt(p)):
+			l.depart(s.Now, p, ticket.Left, nil)
+		case s.reached(l.seatLostAt(s, p)):
+			l.depart(s.Now, p, ticket.Lost, nil)
+			p.sendNow = true
+		}
 	}
-	return p.aliveAt(now)
 }
 
-// aloneAt returns when the last of the other seats is left or lost.
-func (l *leg) aloneAt(s *Step) (last Time) {
-	for i := 0; i < len(l.peers) && l.stage.allows(onCallEnded); i++ {
-		p := &l.peers[i]
-		at := l.seatLeftAt(p)
-		if p.end == nil && l.link.awayAt == 0 && s.informed() {
-			at = l.seatLostAt(s, p)
-		}
-		if at == 0 {
-			return 0
-		}
-		last = max(last, at)
+// depart notes that a user no longer has a seat. end is nil if the home has it already, or does not know it.
+func (l *leg) depart(now Time, p *peer, status ticket.Status, end *invitation.CallEnd) {
+	if p.seated() {
+		p.Held = p.clock(p.aliveAt(now))
+		p.goneAt, p.inquireAt = now, 0
+		p.sharesEnd = l.stage.over() && p.mayAnswer(status)
 	}
-	return last
+	p.status = max(p.status, status)
+	p.end = cmp.Or(p.end, end)
 }
 
-// seatLeftAt returns when the end of another leg counts. If the callee's app was started again while the invitation
-// rang, the leg that has ended is not the one that has accepted. So the caller's home waits a moment for a later leg of
-// that device.
+// mayAnswer reports whether the home of a user who departs with a status can be expected to have the leg.
+func (p *peer) mayAnswer(status ticket.Status) bool { return p.hasEnded || status == ticket.Lost }
+
+// seatLeftAt returns when the end of another leg frees its seat. If the callee's app was started again while the
+// invitation rang, the leg that has ended is not the one that has accepted. So the caller's home waits a moment for a
+// later leg of that device.
 func (l *leg) seatLeftAt(p *peer) Time {
 	switch {
-	case p.end == nil || p.standing == candidate:
+	case p.end == nil, p.standing == candidate, p.status >= ticket.Left:
 		return 0
-	case l.side == invitation.Callee || p.answered():
+	case l.side == invitation.Callee, p.answered():
 		return p.heardAt
 	case l.own.answered():
 		return max(l.own.answeredAt.Add(settleTime), 1)
@@ -83,78 +88,135 @@ func (l *leg) seatLeftAt(p *peer) Time {
 	return 0
 }
 
-// seatLostAt returns when another seat counts as lost. Before the answer the invitation's timers apply instead.
-func (l *leg) seatLostAt(s *Step, p *peer) Time {
-	if l.group != nil {
-		return l.memberLostAt(s, p)
-	}
-	since := p.missingSince(s.Now)
-	if since == 0 || p.standing != seen || !l.stage.seated() {
-		return 0
-	}
-	at, longest := since.Add(s.Config.Grace), since.Add(s.Config.MaxAbsence)
-	switch stoppedAt := l.own.answeredAt.Add(l.own.Heard); {
-	case p.Vacated != 0:
-		at = p.vacatedAt.Add(vacancy)
-	case p.heard() && p.Media == invitation.MediaUnreported, l.trust.permission == denied:
-	case l.own.Media == invitation.MediaConnected:
-		at = longest
-	case l.own.Media == invitation.MediaStopped && stoppedAt > lastTrace(s.Now, p):
-		at = min(stoppedAt.Add(s.Config.Grace), longest)
-	}
-	return max(at, l.link.reportedAt.Add(settleTime), l.home.holdUntil, p.keptUntil)
+// alone reports whether nobody else is in the call or about to enter it.
+func (l *leg) alone(now Time) bool {
+	return !l.anyPeer((*peer).seated) && !l.awaitsGuests(now) && now >= l.looksForOthersUntil()
 }
 
-// ownSeatLostAt returns when this home gives up its own device.
-func (l *leg) ownSeatLostAt(s *Step) Time {
-	if l.link.awayAt == 0 || !l.stage.seated() || !s.informed() {
-		return 0
-	}
-	if l.stage == vacant {
-		return max(l.own.vacatedAt.Add(vacancy+ownExtraGrace), l.home.holdUntil)
-	}
-	at, longest := l.link.awayAt.Add(s.Config.Grace), l.link.awayAt.Add(s.Config.MaxAbsence)
-	for i := 0; i < len(l.peers) && l.own.Media != invitation.MediaUnreported; i++ {
-		hadMedia := l.own.Media == invitation.MediaConnected
-		switch p := &l.peers[i]; {
-		case p.Media == invitation.MediaConnected && (hadMedia || p.missingSince(s.Now) == 0), !p.heard() && hadMedia:
-			at = longest
-		case p.Media == invitation.MediaStopped:
-			at = min(max(at, p.answeredAt.Add(p.Heard+s.Config.Grace)), longest)
+// othersGoOn reports whether the call can continue without this leg's user.
+func (l *leg) othersGoOn(now Time) bool {
+	return l.countPeers((*peer).holdsSeat) > 1 || l.awaitsGuests(now)
+}
+
+// callOver reports whether this leg has ended, and the whole call has ended with it or since.
+func (l *leg) callOver(now Time) bool { return l.stage.over() && !l.othersGoOn(now) }
+
+// last returns another seat that is still held, or else the one that was freed last. In a call of two that is the other
+// side. The result must not be changed if the call has never had another user, because then it is `nobody`.
+func (l *leg) last() *peer {
+	last := &nobody
+	for i := range l.peers {
+		p := &l.peers[i]
+		if p.seated() {
+			return p
+		}
+		if p.goneAt > last.goneAt {
+			last = p
 		}
 	}
-	return max(at.Add(ownExtraGrace), l.home.holdUntil)
+	return last
 }
 
-// limitAt returns when the call reaches its time limit.
+// nobody stands for the other side of a call whose guests have never arrived.
+var nobody = peer{status: ticket.Lost, standing: seen, done: true}
+
+// endAfter ends the leg in the way in which the last other user has left.
+func (l *leg) endAfter(s *Step, p *peer) {
+	end := l.departure(p)
+	if l.trust.permission != permitted {
+		end.Text = ""
+	}
+	from := endedHere // the back end's order has come here, or a third home has passed on the end
+	if p.hasEnded {
+		from = endedByPeer
+	}
+	l.finale.alone = true
+	l.endCall(s, end, from)
+}
+
+// endWithout ends the leg because the last other user is lost. The wait for that user is not part of the call, except
+// while this device had media.
+func (l *leg) endWithout(s *Step, p *peer) {
+	l.finale.alone = true
+	l.endCall(s, l.departure(p), endedHere)
+	held := l.own.clock(p.lastTrace(s.Now))
+	if p.Vacated == 0 {
+		held = max(held, l.own.lastHeard())
+	}
+	l.own.Held = min(l.own.Held, held)
+}
+
+// departure returns how another user has left.
+func (l *leg) departure(p *peer) invitation.CallEnd {
+	switch {
+	case p.end != nil:
+		return *p.end
+	case p.status == ticket.Lost:
+		return invitation.CallEnd{Reason: cmp.Or(p.Vacated, invitation.CallLost), By: opposite(l.side)}
+	case p.status == ticket.Removed:
+		return invitation.CallEnd{Reason: invitation.CallHungUp}
+	}
+	return invitation.CallEnd{Reason: invitation.CallHungUp, By: opposite(l.side)}
+}
+
+// surplus reports whether the leg has just entered a call that was full without it.
+func (l *leg) surplus(now Time) bool {
+	if len(l.peers) < invitation.MaxMembers || !l.stage.seated() || l.own.clock(now) >= newcomerTime {
+		return false
+	}
+	return l.countPeers(func(p *peer) bool { return p.seated() && !l.before(p) }) >= invitation.MaxMembers
+}
+
+// giveUp ends a leg whose device is gone. If the others can go on, their homes are not told, because an end is final
+// and the device may have a newer home. If they have no devices either, this home reports the end of the call.
+func (l *leg) giveUp(s *Step) {
+	end := invitation.CallEnd{Reason: cmp.Or(l.own.Vacated, invitation.CallLost), By: l.side}
+	if !l.othersGoOn(s.Now) || !l.anyPeer((*peer).seated) {
+		l.endCall(s, end, endedHere)
+		return
+	}
+	if !l.anyConnected(s.Now) {
+		for i := range l.peers {
+			if p := &l.peers[i]; p.seated() {
+				l.depart(s.Now, p, ticket.Lost, nil)
+			}
+		}
+		l.endCall(s, end, endedHere)
+	}
+	l.emit(s)
+	l.fire(onDropped)
+}
+
+// limitAt returns when the seat reaches its time limit.
 func (l *leg) limitAt() Time {
-	if l.limit.MaxTalk == 0 || !l.stage.seated() {
+	if l.maxTalk() == 0 || !l.stage.seated() {
 		return 0
 	}
 	return max(l.own.answeredAt.Add(l.maxTalk()), 1)
 }
 
-// maxTalk returns the call's time limit on the clock of this seat; 0: it has none.
+// maxTalk returns the time limit on the clock of this seat; 0: it has none. That is the limit of the call or of the
+// stay, whichever comes first.
 func (l *leg) maxTalk() time.Duration {
-	if l.limit.MaxTalk == 0 {
-		return 0
+	var ofCall time.Duration
+	if l.limit.MaxTalk != 0 {
+		ofCall = max(l.limit.MaxTalk-l.group.offset(l.own.Stay), time.Millisecond)
 	}
-	return max(l.limit.MaxTalk-l.group.offset(l.own.Stay), time.Millisecond)
+	return shorterLimit(ofCall, l.ownLedger().maxStay)
 }
 
-// abandonedAt returns when the leg is dropped without ending the call, because its device has stayed disconnected. A
-// device that returns while the invitation rings opens the leg again. The devices of a node that is cut off were sent
-// to other nodes.
-func (l *leg) abandonedAt(s *Step) Time {
-	if l.stage == ringing || l.stage.seated() && s.View.CutOff {
-		return after(l.link.awayAt, s.Config.Grace+ownExtraGrace)
+// shorterLimit returns the shorter of two limits. 0 is no limit.
+func shorterLimit(a, b time.Duration) time.Duration {
+	if a == 0 || b == 0 {
+		return a + b
 	}
-	return 0
+	return min(a, b)
 }
 
 // searchEndsAt returns when the other side of an answered call has had enough time to open its leg.
 func (l *leg) searchEndsAt() Time {
-	if p := l.partner(); !l.own.answered() || p.standing == seen || p.heard() {
+	unfound := func(p *peer) bool { return p.standing != seen && !p.heard() }
+	if !l.own.answered() || !l.anyPeer(unfound) {
 		return 0
 	}
 	return max(l.own.answeredAt.Add(unsupportedAfter), l.link.reportedAt.Add(settleTime))
@@ -168,16 +230,23 @@ func (l *leg) forgetAt(s *Step) Time {
 	return after(l.finale.at, s.Config.Linger)
 }
 
-// settled reports whether a leg whose call has ended can be forgotten.
+// settled reports whether a leg that has ended can be forgotten.
 func (l *leg) settled(s *Step) bool {
 	switch {
 	case s.reached(l.forgetAt(s)):
 		return true
-	case l.stage != ended || l.owesEvent(s.Now):
+	case l.stage != ended, l.owesEvents(s.Now), len(l.ownGuests(s.Now)) > 0:
 		return false
 	case !l.own.answered() && l.finale.end.Reason == invitation.CallNotAccepted:
 		return true // the other side learns the end from the invitation
+	case l.othersGoOn(s.Now) && l.anyConnected(s.Now): // the connected members tell the missing ones
+		return !l.anyPeer(func(p *peer) bool { return p.connected(s.Now) && !p.acked })
+	case l.awaitsGuests(s.Now):
+		return false
 	}
 	searches := l.own.answered() && !s.reached(l.searchEndsAt())
-	return !l.anyPeer(func(p *peer) bool { return !p.done && (p.heard() || p.standing == seen || searches) })
+	return !l.anyPeer(func(p *peer) bool {
+		hasLeg := p.heard() || p.standing == seen || searches
+		return hasLeg && !p.done && !l.former(p)
+	})
 }

@@ -1,7 +1,6 @@
 package call
 
 import (
-	"slices"
 	"time"
 
 	"github.com/ringfleet/ringfleet/invitation"
@@ -40,35 +39,53 @@ type link struct {
 func reportedLeg(s *Step, h *Home, r *invitation.Leg) *leg {
 	l := newLeg(s, h, r.ID, r.Side, facts.Device{User: r.Peer, Name: r.PeerDevice})
 	l.own.LegID = r.LegID
-	if l.openInGroup(s, r) {
-		return l
+	joins := r.Replaces != 0
+	switch terms, _ := s.Home.Addition(r.ID); {
+	case r.Group != nil || terms != nil:
+		l.group, l.peers = newGroup(s), nil
+		l.trust.permission, l.trust.paid = permitted, joins
+	case joins:
+		l.peers[0] = newPeer(s.Now, facts.Device{User: r.Peer})
+	default:
+		l.takeInvitation(s, r)
 	}
-	if r.Replaces != 0 {
-		l.stage, l.peers[0] = joining, newPeer(s.Now, facts.Device{User: r.Peer})
-		return l
+	switch {
+	case joins:
+		l.stage = joining
+	case r.Answered:
+		l.resumeTalk(s, r)
 	}
+	return l
+}
+
+// takeInvitation applies what the home knows of the invitation to a call of two.
+func (l *leg) takeInvitation(s *Step, r *invitation.Leg) {
 	if caller, ok := s.Home.CallerOf(r.ID); ok && r.Side == invitation.Callee && caller.Device.User == r.Peer {
 		l.trust.permission, l.peers[0] = permitted, newPeer(s.Now, caller.Device)
 		l.peers[0].node = caller.Node
 	}
 	l.setLimit(firstLimit(s.Home.MaxTalk(r.ID)))
-	if r.Answered {
-		l.stage, l.own.Source, l.own.Held = talking, Reported, min(r.Talk, maxReportedTalk)
-		if r.End != nil { // the device does not say how long ago
-			l.own.Source = Guessed
-		}
-		l.redeem(s, r.Ticket)
-		l.own.answeredAt = s.Now.Add(-l.own.Held)
-	}
 	if r.Talk <= settleTime && s.Home.OpenCall(r.ID, r.Side, r.Peer) {
 		l.trust.proof, l.trust.paid = invited, true
 	}
-	return l
+}
+
+// resumeTalk seats a new leg whose device has answered before it came to this home.
+func (l *leg) resumeTalk(s *Step, r *invitation.Leg) {
+	o := &l.own
+	l.stage = talking
+	o.Source, o.Held = Reported, min(r.Talk, maxReportedTalk)
+	if r.End != nil { // the device does not say how long ago
+		o.Source = Guessed
+	}
+	o.answeredAt = s.Now.Add(-o.Held)
+	l.redeem(s, r.Ticket)
 }
 
 // report merges a report of the device.
 func (l *leg) report(s *Step, r *invitation.Leg) {
-	l.link.busy, l.link.keepsTicket, l.link.replaces = l.link.busy || r.Busy, r.KeepsTicket, r.Replaces
+	l.link.busy = l.link.busy || r.Busy
+	l.link.keepsTicket, l.link.replaces = r.KeepsTicket, r.Replaces
 	if l.group != nil {
 		l.reportGroup(s, r)
 	}
@@ -96,40 +113,14 @@ func (l *leg) report(s *Step, r *invitation.Leg) {
 // returned handles the first report on a new connection.
 func (l *leg) returned(now Time, r *invitation.Leg) {
 	k := &l.link
-	k.awayAt, k.reportedAt, k.ticketAt, k.endShown, l.version.Number = 0, now, 0, false, l.home.session.Number
+	k.awayAt, k.reportedAt = 0, now
+	k.ticketAt, k.endShown = 0, false
+	l.version.Number = l.home.session.Number
 	if r.End == nil { // the call has not ended elsewhere
 		k.doubtedSince = 0
 	}
 	k.viewDue = l.group != nil || l.limit.Version != 0 || l.anyPeer(func(p *peer) bool { return p.shown != notShown })
 	l.changed()
-}
-
-// reportPartner applies what the device knows of the other side.
-func (l *leg) reportPartner(now Time, r *invitation.Leg) {
-	switch p := l.partner(); {
-	case p.standing != candidate:
-	case r.PeerDevice != "":
-		l.choose(now, r.PeerDevice)
-	case r.Answered && p.Device != "": // a faulty device: an answered call must name the other device
-		l.choose(now, p.Device)
-	}
-	if p := l.partner(); r.PeerSeen && p.standing == chosen {
-		p.standing = seen
-	}
-}
-
-// choose makes the leg pair with one device of the other side only.
-func (l *leg) choose(now Time, device invitation.Device) {
-	user := l.partner().user
-	l.link.viewDue = l.link.viewDue || len(l.peers) > 1
-	l.peers = slices.DeleteFunc(l.peers, func(p peer) bool { return p.Device != device })
-	if len(l.peers) == 0 {
-		l.peers = append(l.peers, newPeer(now, facts.Device{User: user, Name: device}))
-	}
-	p := l.partner()
-	if p.standing = chosen; p.heard() {
-		p.standing = seen
-	}
 }
 
 // reportAnswer starts the seat's clock. A later report can still move the start back, because the first one may have
@@ -157,28 +148,6 @@ func (l *leg) reportAnswer(s *Step, r *invitation.Leg) {
 	if l.stage.allows(onSeated) {
 		o.Vacated, o.Witness = 0, Presumed
 		l.fire(onSeated)
-	}
-}
-
-// reportMedia applies the state of the device's media. A seat whose media was connected once is never again "never
-// connected", even under a new leg.
-func (l *leg) reportMedia(now Time, r *invitation.Leg) {
-	o, before := &l.own, l.own.Occupant
-	switch o.Hold = r.Hold; {
-	case r.Media == invitation.MediaConnected:
-		o.Media = r.Media
-	case r.Media == invitation.MediaStopped:
-		o.Media, o.Heard = r.Media, min(r.MediaUntil, o.clock(now))
-	default:
-		o.stopMedia()
-		o.Media = max(o.Media, r.Media)
-	}
-	switch {
-	case o.Occupant == before:
-	case l.group != nil: // each change costs a Sync and a view for each member
-		l.group.notifyAt = max(now, l.group.notifiedAt.Add(holdViews))
-	default:
-		l.changed()
 	}
 }
 
@@ -217,8 +186,7 @@ func (l *leg) reportEnd(s *Step, r *invitation.Leg) {
 func (l *leg) endOf(now Time, r *invitation.Leg) (invitation.CallEnd, origin) {
 	end := invitation.CallEnd{Reason: r.End.Reason, By: l.side}
 	switch {
-	case r.End.TimeLimit && l.limit.MaxTalk != 0 && r.Talk >= l.maxTalk()-tolerance &&
-		l.own.clock(now) >= l.maxTalk()-tolerance:
+	case r.End.TimeLimit && l.maxTalk() != 0 && min(r.Talk, l.own.clock(now)) >= l.maxTalk()-tolerance:
 		return timeIsUp, endedHere
 	case r.End.By != l.side || end.Reason > invitation.CallNotAccepted:
 		// The device repeats what an earlier home has told it. If the other side does not know that end, the call ends as
@@ -257,7 +225,7 @@ func (l *leg) wasPresentAtEnd() {
 	if claim.Held = l.own.clock(l.finale.at); l.finale.end.Reason != invitation.CallHungUp {
 		claim.Held = claim.lastHeard()
 	}
-	if l.group == nil && l.partner().Vacated == 0 {
+	if l.last().Vacated == 0 {
 		l.own.Held = max(l.own.Held, claim.Held)
 	}
 }
@@ -308,7 +276,7 @@ func (l *leg) loginEnded(s *Step, why invitation.CallEndReason) {
 	case l.stage == vacant:
 	case l.stage == moved:
 		l.fire(onDropped)
-	case l.stage == talking && (l.open(s) || l.group != nil):
+	case l.waitsForJoin(s):
 		l.vacate(s.Now, why)
 	default:
 		l.endCall(s, invitation.CallEnd{Reason: why, By: l.side}, endedHere)

@@ -6,19 +6,23 @@ import (
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
-// When one side ends a call, the other side's home emits the event, because only that home knows whether its own side
-// has ended the call, too. No home forgets a leg before it has emitted the event, or has been told that the other home
-// has emitted it. If a device was missing at the end, the event is an estimate. It is corrected once if that device
+// When the last but one user leaves, the last user's home emits the event of the call's end, because only that home knows
+// whether its own user has left, too. No home forgets a leg before it has emitted the event, or has been told that another
+// home has emitted it. If a device was missing at the end, the event is an estimate. It is corrected once if that device
 // returns and proves another talk time.
+//
+// A group has the same kind of event for each stay; see member_event.go.
 
 const (
 	// confirmTime is how long an event waits for a connected device to confirm that it was still in the call.
 	confirmTime = time.Second
-	// eventDelay is how long a home waits for the other side's home to emit the event.
+	// eventDelay is how long a home waits for another home to emit an event.
 	eventDelay = 2 * time.Second
+	// turnTime is how much longer it waits for each further home that comes before it.
+	turnTime = 500 * time.Millisecond
 )
 
-// Event is what homes tell each other about the event of a call's end.
+// Event is what homes tell each other about the event of an end.
 type Event struct {
 	Grade Grade
 	Talk  time.Duration
@@ -35,96 +39,181 @@ const (
 	Final
 )
 
-// owesEvent reports whether the back end may not know the end yet, or needs a correction. If the device only repeats an
-// end that an earlier home told it, this home cannot verify the end, and leaves the event to the other side's home.
-func (l *leg) owesEvent(now Time) bool {
-	f, p := &l.finale, l.partner()
-	switch {
-	case !l.stage.over() || !l.own.answered() || l.trust.permission == denied || f.event.Grade == Final || l.guessed():
-		return false
-	case f.event.Grade == NotEmitted:
-		return f.origin != endedBefore
-	case l.stage != ended || !p.done || p.end == nil || !p.answered() || p.older || f.origin == endedBefore:
-		return false
+// emit emits all events that the home owes, because the leg is being removed.
+func (l *leg) emit(s *Step) { l.emitDue(s, true) }
+
+// emitDue emits the events whose time has come, or with `all` each event that the home owes.
+func (l *leg) emitDue(s *Step, all bool) {
+	due := func(at Time) bool {
+		early := at > s.Now && !all
+		if at == 0 || early || l.trust.permission != permitted {
+			return false
+		}
+		l.pay(s)
+		return l.trust.paid
 	}
-	change := l.provenTalk(l.measure(now)) - f.event.Talk
-	return change > 2*tolerance || f.event.Grade == OneSided && change < -2*tolerance
+	if l.group != nil {
+		l.emitStays(s, due)
+	}
+	if due(l.eventAt(s.Now)) {
+		l.emitEnd(s)
+	}
 }
 
-// eventAt returns when this home emits the event; 0: it owes none.
+// owesEvents reports whether the home has to emit an event before it forgets the leg.
+func (l *leg) owesEvents(now Time) bool { return l.nextEventAt(now) != 0 }
+
+// nextEventAt returns when the home emits its next event; 0: it owes none.
+func (l *leg) nextEventAt(now Time) Time {
+	at := l.eventAt(now)
+	if l.group != nil {
+		l.eachStayEventAt(now, func(next Time) { at = invitation.Earliest(at, next) })
+	}
+	return at
+}
+
+// mayReport reports whether the home knows enough for any event. A doubted leg may have gone on elsewhere.
+func (l *leg) mayReport() bool {
+	if !l.own.answered() || l.trust.permission == denied || !l.arrived() {
+		return false
+	}
+	if l.stage.over() {
+		return !l.guessed()
+	}
+	return l.link.doubtedSince == 0
+}
+
+// eventAt returns when this home emits the event of the call's end; 0: it owes none. If the device only repeats an end
+// that an earlier home told it, this home cannot verify the end, and leaves the event to the other homes.
 func (l *leg) eventAt(now Time) Time {
-	f, p := &l.finale, l.partner()
-	switch {
-	case !l.owesEvent(now):
+	f := &l.finale
+	if !l.callOver(now) || !l.mayReport() || f.origin == endedBefore {
 		return 0
-	case f.event.Grade != NotEmitted && l.side == invitation.Caller:
-		return now
-	case f.event.Grade != NotEmitted:
+	}
+	p := l.last()
+	if f.event.Grade != NotEmitted {
+		switch {
+		case !l.owesCorrection(now, everybody, f.event):
+			return 0
+		case l.before(p):
+			return now
+		}
 		return max(p.heardAt, l.link.reportedAt).Add(eventDelay)
 	}
+	overAt, responsible := l.overAt(), l.responsible()
 	missing := p.missingSince(now) != 0
-	// If both sides have ended the call, the callee's home waits for the caller's.
-	responsible := f.origin == endedByPeer || p.end != nil && !p.follows && l.side == invitation.Caller
 	switch waits := l.awaitsConfirmation(now); {
-	case (responsible || missing) && !waits:
+	case responsible && waits:
+		return overAt.Add(confirmTime)
+	case responsible, missing && !waits:
 		return now
-	case responsible:
-		return f.at.Add(confirmTime)
 	}
-	return f.at.Add(eventDelay)
+	return overAt.Add(eventDelay + l.turn(func(o *peer) bool { return o != p && o.sharesEnd }))
 }
 
-// awaitsConfirmation reports whether a short wait can make the record exact. An older member does not wait.
+// overAt returns when the home has learned that the call is over. That is later than the leg's end if the others had gone
+// on at first.
+func (l *leg) overAt() Time {
+	at := l.finale.at
+	for i := range l.peers {
+		if p := &l.peers[i]; p != l.last() {
+			at = max(at, p.goneAt)
+		}
+	}
+	return at
+}
+
+// responsible reports whether the others expect the event of the call's end from this home. If several users have left
+// at the same time, they expect it from the first one.
+func (l *leg) responsible() bool {
+	if l.finale.origin == endedByPeer {
+		return true
+	}
+	leftToo := func(p *peer) bool { return p.sharesEnd && p.hasEnded && !p.follows }
+	takesOver := func(p *peer) bool { return p.holdsSeat() || p.follows }
+	comesFirst := func(p *peer) bool { return leftToo(p) && !l.before(p) }
+	return l.anyPeer(leftToo) && !l.anyPeer(comesFirst) && !l.anyPeer(takesOver)
+}
+
+// turn returns how long this home waits for the homes before it that may emit the same event.
+func (l *leg) turn(mayEmit func(*peer) bool) time.Duration {
+	earlier := l.countPeers(func(p *peer) bool { return mayEmit(p) && !l.before(p) })
+	return time.Duration(min(earlier, invitation.MaxMembers)) * turnTime
+}
+
+// awaitsConfirmation reports whether a short wait can make the record of this leg's end exact.
 func (l *leg) awaitsConfirmation(now Time) bool {
-	p := l.partner()
-	own, other := l.stage != ended, !p.done && p.Vacated == 0
-	unreachable := own && l.link.awayAt != 0 || other && p.missingSince(now) != 0
-	return (own || other) && !unreachable && !p.older && l.finale.end.Reason != invitation.CallLost
+	if l.finale.end.Reason == invitation.CallLost {
+		return false
+	}
+	ownPending := l.stage != ended
+	if ownPending && l.link.awayAt != 0 {
+		return false
+	}
+	if l.othersGoOn(now) {
+		answered := l.anyPeer(func(p *peer) bool { return p.connected(now) && p.heardAt >= l.finale.at })
+		othersPending := l.anyConnected(now) && !answered
+		return ownPending || othersPending
+	}
+	p := l.last()
+	if p.older { // such a home does not wait
+		return false
+	}
+	if otherPending := !p.done && p.Vacated == 0; otherPending {
+		return p.missingSince(now) == 0
+	}
+	return ownPending
 }
 
-// emit emits the event of the end, if the home owes it and the call is known to be permitted.
-func (l *leg) emit(s *Step) {
-	if l.group != nil {
-		l.emitGroup(s, true)
-		return
+// owesCorrection reports whether the devices have proven another talk time than an event has for a subject.
+func (l *leg) owesCorrection(now Time, subject invitation.User, emitted Event) bool {
+	if emitted.Grade == Final || l.stage != ended {
+		return false
 	}
-	if !l.owesEvent(s.Now) || l.trust.permission != permitted {
-		return
+	r := l.measure(now, subject)
+	pending := func(p *peer) bool { return !l.former(p) && !p.confirmedEnd() }
+	if !r.settled && l.anyPeer(pending) {
+		return false
 	}
-	if l.pay(s); !l.trust.paid {
-		return
+	change := r.provenTalk(emitted) - emitted.Talk
+	if emitted.Grade == OneSided {
+		change = change.Abs()
 	}
-	l.agreeOnTalk(s.Now)
-	e, grade := l.event(s.Now), Final
-	switch {
-	case l.finale.event.Grade != NotEmitted:
-	case e.OneSided:
-		grade = OneSided
-	case e.Estimated:
-		grade = Estimate
+	return change > 2*tolerance
+}
+
+// nextEvent returns the talk time and the quality for the next event about a subject, and notes that event in emitted.
+func (l *leg) nextEvent(now Time, subject invitation.User, emitted *Event) (time.Duration, Quality) {
+	r := l.measure(now, subject)
+	talk := r.provenTalk(*emitted)
+	if l.stage.over() && (talk-l.finale.end.Talk).Abs() <= tolerance {
+		talk = l.finale.end.Talk // see agreeOnTalk
 	}
-	l.finale.event = Event{grade, e.End.Talk}
+	q := r.quality(talk)
+	q.Correction = emitted.Grade != NotEmitted
+	*emitted = Event{Final, talk}
+	if q.Estimated && !q.Correction {
+		emitted.Grade = Estimate
+	}
 	l.changed()
-	s.Effects = append(s.Effects, Effect{Ended: e})
+	return talk, q
 }
 
-func (l *leg) event(now Time) *Ended {
-	f, p, r := &l.finale, l.partner(), l.measure(now)
+// emitEnd emits the event of the call's end.
+func (l *leg) emitEnd(s *Step) {
+	f, p := &l.finale, l.last()
+	l.agreeOnTalk(s.Now)
 	e := &Ended{
-		ID: l.id, Caller: l.home.session.Device, Callee: p.address().Device, End: *f.end,
-		OneSided: !p.heard() || !p.answered(), Recovered: l.trust.proof != invited, Measured: l.own.Source == Measured,
-		Estimated: !r.exact || f.end.Talk < r.talk-tolerance, Correction: f.event.Grade != NotEmitted,
-		Media: l.mediaResult(),
+		End: *f.end, Recovered: l.trust.proof != invited, Measured: l.own.Source == Measured,
+		OneSided: !l.anyPeer(func(p *peer) bool { return p.heard() && p.answered() }),
 	}
 	if p.end != nil && p.answered() && p.end.Reason < f.end.Reason { // what a user did beats what a home has concluded
 		e.End = *p.end
-		e.End.Talk = f.end.Talk
 	}
-	if rest := r.claimed - e.End.Talk; rest > 2*tolerance {
-		e.Unconfirmed = rest
+	e.End.Talk, e.Quality = l.nextEvent(s.Now, everybody, &f.event)
+	if e.OneSided && !e.Correction {
+		f.event.Grade = OneSided
 	}
-	if l.side == invitation.Callee {
-		e.Caller, e.Callee = e.Callee, e.Caller
-	}
-	return e
+	l.nameCall(e)
+	s.Effects = append(s.Effects, Effect{Ended: e})
 }

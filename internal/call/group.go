@@ -2,44 +2,38 @@ package call
 
 import (
 	"cmp"
-	"slices"
 	"time"
 
 	"github.com/ringfleet/ringfleet/internal/call/ticket"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
-// A group call is a leg with more seats. It has the same stages, clocks, Syncs and messages as a call of two, which
-// becomes a group with its first guest. The files group*.go have what a third seat adds:
-//
-//	group_entry.go    how a leg gets its seat
-//	group_guests.go   the invitations that add users
-//	group_roster.go   how homes agree on who has a seat
-//	group_decide.go   when a seat is lost, and when the call is over
-//	group_events.go   what the back end learns
-//	group_listing.go  what users outside the call learn
+// A call has the same rules for any number of seats. A call of two becomes a group with its first guest, which changes
+// the form of its Syncs, tickets, views and events. This file has the state that these forms and a third user need, and
+// the methods that hide its absence from the rules.
 //
 // Only homes write the roster. A device says nothing about another member, except that it has media from that member.
 
 // group is what a leg keeps in addition if its call is a group. Its id differs from the leg's if the user was added.
 type group struct {
 	ticket.Charter
+	ledger // of this leg's stay
+	consent
 
-	shown *invitation.Roster // in the device's last view
-	hears []invitation.User  // as in the device's last report
-	// expired is the roster in the device's ticket if that ticket has expired. It proves no seat, and is kept until a
-	// member confirms the seat; see learnFromExpired.
-	expired *ticket.Group
+	earlierCall ticket.Tally       // see [ticket.Group.Earlier]; Until is on this seat's clock
+	shown       *invitation.Roster // in the device's last view
+	hears       []invitation.User  // as in the device's last report
+	unproven    *unproven          // nil: the device has shown no ticket, or a valid one
 
 	notifiedAt Time // when the other homes were last told of the hold or the media
 	notifyAt   Time // when they are told of a further change; 0: there is none
 	listAt     Time // when to renew the listings
 
-	admitted bool // an invitation, a ticket or a member has shown that the leg has a seat
-	arrived  bool // another member has known this stay, perhaps before the leg came to this home
-	accepted bool // another member has answered this home, and has not denied the seat
-	reported bool // see ticket.Member.Reported
-	removed  bool
+	admitted   bool // an invitation, a ticket or a member has shown that the leg has a seat
+	arrived    bool // another member has known this stay, perhaps before the leg came to this home
+	accepted   bool // another member has answered this home, and has not denied the seat
+	namesHeard bool // the device knows of the group, so that hears is valid
+	removed    bool
 }
 
 // groups is what a home keeps in addition if its device has to do with a group call.
@@ -52,15 +46,54 @@ type groups struct {
 
 // membership is what a home knows about another seat of a group, beyond [peer].
 type membership struct {
-	guests []awaited // whom the member has invited
+	ledger
 
-	goneAt     Time // when the status last changed from Seated
-	mutedAt    Time // when this device stopped having media from the member
-	heardUntil Time // until when the word of a third member, who has media from this one, keeps the seat
+	guests []awaited     // whom the member has invited
+	lead   time.Duration // by which this leg's seat has answered earlier, according to a roster
 
-	status   ticket.Status
-	reported bool
-	listed   bool // this home has listed the call for the user
+	mutedAt      Time // when this device stopped having media from the member, and went on with others
+	vouchedUntil Time // until when the word of a third member, who has media from this one, keeps the seat
+	joinsUntil   Time // until when the members wait for this user, who has asked for a seat
+
+	listed bool // this home has listed the call for the user
+}
+
+// ledger is what each home of a group keeps about each stay, so that any of them can report it.
+type ledger struct {
+	earlier    ticket.Tally
+	event      Event         // about the end of the stay
+	vouchedFor time.Duration // the seat's clock when another device last had media from it
+	maxStay    time.Duration // see [ticket.Detail]
+	inviter    invitation.User
+}
+
+// learn merges a roster's entry for the same stay, except for its event.
+func (d *ledger) learn(m *ticket.Member) {
+	if m.Earlier.Talk > d.earlier.Talk {
+		d.earlier = m.Earlier
+	}
+	if m.Heard {
+		d.vouchedFor = max(d.vouchedFor, m.Talk)
+	}
+	d.maxStay = shorterLimit(d.maxStay, m.MaxStay)
+	d.inviter = cmp.Or(d.inviter, m.Inviter)
+}
+
+func (d *ledger) learnEvent(m *ticket.Member) {
+	in := Event{Final, m.ReportedTalk}
+	if m.Estimate {
+		in.Grade = Estimate
+	}
+	if m.Reported && in.Grade > d.event.Grade {
+		d.event = in
+	}
+}
+
+func (d *ledger) describe(m *ticket.Member) {
+	m.Earlier, m.MaxStay = d.earlier, d.maxStay
+	m.Inviter = d.inviter
+	m.Reported, m.Estimate = d.event.Grade != NotEmitted, d.event.Grade == Estimate
+	m.ReportedTalk = d.event.Talk
 }
 
 // GroupSync is the part of a [Sync] for a group call.
@@ -69,6 +102,69 @@ type GroupSync struct {
 
 	Guests  []Guest
 	YourEnd *invitation.CallEnd // how the receiver's seat has ended; nil: it has not, or that is not known
+}
+
+func newGroup(s *Step) *group { return &group{consent: consent{required: s.Config.Restricted}} }
+
+// noMembership is the membership of each seat in a call of two. It is never changed.
+var noMembership membership
+
+// known returns the seat's membership for reading.
+func (p *peer) known() *membership { return cmp.Or(p.membership, &noMembership) }
+
+// ownLedger returns the ledger of this leg's stay for reading.
+func (l *leg) ownLedger() *ledger {
+	if l.group == nil {
+		return &noMembership.ledger
+	}
+	return &l.group.ledger
+}
+
+// admitted reports whether the leg knows its call. A leg of a call of two does so from its id and its other side.
+func (l *leg) admitted() bool { return l.group == nil || l.group.admitted }
+
+// arrived reports whether the user has been in the call for the others, too. In a call of two the handshake says so.
+func (l *leg) arrived() bool { return l.group == nil || l.group.arrived }
+
+// isCaller reports whether this leg's user has sent the call's first invitation.
+func (l *leg) isCaller() bool {
+	if l.group == nil {
+		return l.side == invitation.Caller
+	}
+	return l.user() == l.group.Caller
+}
+
+// callID returns the id by which other homes know the call.
+func (l *leg) callID() invitation.ID {
+	if l.group != nil {
+		return l.group.ID
+	}
+	return l.id
+}
+
+// charter returns the call's charter. For a call of two it has only the fields that identify the call.
+func (l *leg) charter() *ticket.Charter {
+	if l.group != nil {
+		return &l.group.Charter
+	}
+	c := l.check()
+	return &ticket.Charter{ID: l.id, Caller: c.Caller, Callee: c.Callee}
+}
+
+// offset returns how long the call had lasted when a stay began.
+func (g *group) offset(stay uint64) time.Duration {
+	if g == nil {
+		return 0
+	}
+	return sinceStart(&g.Charter, stay)
+}
+
+// sinceStart returns how long a call had lasted when a stay began, according to the wall clocks of two nodes.
+func sinceStart(c *ticket.Charter, stay uint64) time.Duration {
+	if c.Started == 0 || stay <= c.Started {
+		return 0
+	}
+	return time.Duration(min(stay-c.Started, uint64(dusk/time.Millisecond))) * time.Millisecond
 }
 
 func (h *Home) useGroups() *groups {
@@ -89,78 +185,62 @@ func (h *Home) inCall(id invitation.ID) *leg {
 	return nil
 }
 
-// callID returns the id by which other homes know the call.
-func (l *leg) callID() invitation.ID {
+// knowsGroups reports whether all apps in the call can continue with a further member.
+func (l *leg) knowsGroups() bool {
 	if l.group != nil {
-		return l.group.ID
+		return true
 	}
-	return l.id
+	return l.joinable() && l.own.Details.Groups && l.partner().Details.Groups
 }
 
-// charter returns the call's charter. For a call of two it has only the fields that identify the call.
-func (l *leg) charter() *ticket.Charter {
-	if l.group != nil {
-		return &l.group.Charter
-	}
-	c := l.check()
-	return &ticket.Charter{ID: l.id, Caller: c.Caller, Callee: c.Callee}
+// pairCharter returns the charter that a call of two gets as a group.
+func (l *leg) pairCharter(s *Step) ticket.Charter {
+	c, p := *l.charter(), l.partner()
+	c.Started = startedAt(s, min(l.own.clock(s.Now), p.clock(s.Now)))
+	c.Video, c.ChannelID = l.own.Details.Video && p.Details.Video, l.own.Details.ChannelID
+	return c
 }
 
-func (l *leg) user() invitation.User { return l.home.session.Device.User }
-
-// member returns the entry of a user, or nil. The pointer is valid until an entry is added.
-func (l *leg) member(user invitation.User) *peer {
-	return l.findPeer(func(p *peer) bool { return p.user == user })
+// startedAt returns the wall clock of some time ago. It is never 0.
+func startedAt(s *Step, ago time.Duration) uint64 {
+	return s.WallClock - min(uint64(ago.Milliseconds()), s.WallClock-1)
 }
 
-func (l *leg) countPeers(has func(*peer) bool) (n int) {
-	for i := range l.peers {
-		if has(&l.peers[i]) {
-			n++
+// adoptForm makes a call of two a group if a Sync shows that it is one. It returns false if the leg must ignore the Sync.
+func (l *leg) adoptForm(s *Step, in *Sync) bool {
+	switch {
+	case in.Group == nil, l.group != nil:
+	case l.stage == joining:
+		l.group, l.partner().membership = newGroup(s), new(membership)
+		l.group.Charter, l.trust.permission = in.Group.Charter, permitted
+	case !l.own.answered():
+		return false
+	default:
+		if l.own.Details == nil || !l.own.Details.Groups { // the user has just moved to an app that does not know groups
+			end := invitation.CallEnd{Reason: invitation.CallHungUp, Text: string(invitation.GroupsUnsupported)}
+			l.endCall(s, end, endedHere)
 		}
+		l.becomeGroup(s, in.Group.Charter)
 	}
-	return n
+	return true
 }
 
-func (p *peer) seated() bool { return p.status == ticket.Seated }
-
-// precedes reports whether a member has entered the call before this leg's user. All homes agree on that order.
-func (l *leg) precedes(p *peer) bool {
-	if p.Stay == 0 && l.own.Stay == 0 {
-		return p.user == l.group.Caller
+// becomeGroup turns an answered call of two into a group.
+func (l *leg) becomeGroup(s *Step, c ticket.Charter) {
+	l.group, l.peers = newGroup(s), l.peers[:1]
+	l.group.Charter, l.group.admitted = c, true
+	l.trust.permission = permitted
+	p := l.partner()
+	p.membership, p.standing = new(membership), seen
+	if p.heard() {
+		l.accept(s)
 	}
-	return cmp.Or(cmp.Compare(p.Stay, l.own.Stay), cmp.Compare(p.user, l.user())) < 0
+	l.changed()
 }
 
-// linkID returns how messages between this leg and another seat name one of their two legs. It changes with a comeback
-// of either, because one of the devices has given up the messages and the media by then.
-func (l *leg) linkID(p *peer, legID uint32) uint32 { return max(legID+l.own.Comebacks+p.Comebacks, 1) }
-
-// offset returns how long the call had lasted when a stay began.
-func (g *group) offset(stay uint64) time.Duration {
-	if g == nil || g.Started == 0 || stay <= g.Started {
-		return 0
-	}
-	return time.Duration(stay-g.Started) * time.Millisecond
-}
-
-// advanceGroup is advanceCall for a group.
+// advanceGroup does what the forms of a group need before the leg decides.
 func (l *leg) advanceGroup(s *Step) {
 	g := l.group
-	l.updateDoubt(s)
-	if !g.admitted && !l.stage.over() {
-		l.enterByInvitation(s)
-	}
-	switch {
-	case !l.own.answered():
-		l.advanceRinging(s)
-		return
-	case !l.register(s):
-		return
-	case !g.admitted:
-		l.advanceSeeking(s)
-		return
-	}
 	if p := l.firstGuest(s.Now); p != nil && p.sentAt == 0 { // its first Sync has probably come before this leg's answer
 		l.sendSync(s, p, true)
 	}
@@ -168,88 +248,35 @@ func (l *leg) advanceGroup(s *Step) {
 		g.notifyAt, g.notifiedAt = 0, s.Now
 		l.changed()
 	}
-	if l.decideGroup(s); l.stage == dropped {
-		return
+	for i := range l.peers {
+		if p := &l.peers[i]; p.seated() {
+			l.vouchFor(s.Now, p)
+		}
 	}
-	if !l.stage.over() { // the call goes on, even if another home has reported its end
-		l.finale.event = Event{}
+	l.askConsent(s)
+}
+
+// vouchFor notes until when this device has had media from another seat.
+func (l *leg) vouchFor(now Time, p *peer) {
+	until := l.mutedAt(p)
+	if l.hears(p) {
+		until = l.own.answeredAt.Add(l.own.Held)
 	}
-	l.emitGroup(s, s.reached(l.forgetAt(s)))
-	settled := l.stage.over() && !l.delayed() && l.groupSettled(s)
-	l.inform(s, settled)
-	l.show(s, settled)
-	if l.list(s); settled {
-		l.fire(onDropped)
+	if until != 0 {
+		p.vouchedFor = max(p.vouchedFor, p.clock(min(until, now)))
 	}
 }
 
-// firstGuest returns the callee who has answered this device's open call, as long as the leg waits for that callee's
-// home. The device already counts the callee as a member, so it gets no roster until then.
-func (l *leg) firstGuest(now Time) *peer {
-	g, p := l.group, l.member(l.link.peer)
-	if g.shown != nil || l.own.Stay != 0 || p == nil || p.status != ticket.Invited || l.own.clock(now) >= arrivalTime {
-		return nil
-	}
-	return p
-}
-
-// groupDeadlines passes the times at which advanceGroup has something to do.
+// groupDeadlines passes the times at which a leg has something to do only because its call is a group.
 func (l *leg) groupDeadlines(s *Step, consider func(...Time)) {
-	consider(l.group.notifyAt, l.group.listAt, l.giveUpAt(s), l.deservesWaitUntil(), l.ownEventAt(), l.lastEventAt(s.Now))
+	g := l.group
+	consider(g.notifyAt, g.listAt, l.entryFailsAt(s), l.looksForOthersUntil(), l.consentAt())
+	l.eachStayEventAt(s.Now, func(at Time) { consider(at) })
 	for i := range l.peers {
 		p := &l.peers[i]
-		consider(l.memberLostAt(s, p), l.memberEventAt(p))
+		consider(p.joinsUntil)
 		for _, guest := range p.guests {
 			consider(guest.until)
 		}
 	}
-}
-
-// reportHearing applies from whom the device has media. Until it knows of the group, it reports only its first peer.
-func (l *leg) reportHearing(now Time, r *invitation.Leg) {
-	var hears []invitation.User
-	if r.Group != nil {
-		hears = r.Group.Hears
-	} else if r.Media == invitation.MediaConnected {
-		hears = []invitation.User{r.Peer}
-	}
-	for i := range l.peers {
-		if p := &l.peers[i]; l.hears(p) && !slices.Contains(hears, p.user) {
-			p.mutedAt = now
-		}
-	}
-	l.group.hears = hears
-}
-
-func (l *leg) hears(p *peer) bool { return slices.Contains(l.group.hears, p.user) }
-
-// roster returns the other members as the device sees them.
-func (l *leg) roster(now Time) *invitation.Roster {
-	r := &invitation.Roster{ID: l.group.ID, Open: l.group.Open()}
-	for i, m := range l.describeGroup(now).Members[1:] {
-		shown := invitation.Member{User: m.User, State: m.State()}
-		if i < len(l.peers) {
-			p := &l.peers[i]
-			if shown.Profile.Name = m.Name; p.seated() && p.heard() {
-				shown.Profile, shown.LegID, shown.Hold, shown.Leads = p.profile(), l.linkID(p, p.LegID), p.Hold, l.precedes(p)
-			}
-		}
-		if shown.State != 0 {
-			r.Members = append(r.Members, shown)
-		}
-	}
-	return r
-}
-
-// updateRoster makes a view and the listings due if the roster has changed.
-func (l *leg) updateRoster(now Time) {
-	g, r := l.group, l.roster(now)
-	if l.firstGuest(now) != nil || g.shown != nil && slices.Equal(g.shown.Members, r.Members) {
-		return
-	}
-	sameState := func(a, b invitation.Member) bool { return a.State == b.State }
-	if g.shown == nil || !slices.EqualFunc(g.shown.Members, r.Members, sameState) {
-		g.listAt = now
-	}
-	g.shown, l.link.viewDue = r, true
 }

@@ -23,6 +23,7 @@ type Guest struct {
 	User  invitation.User
 	After uint64 // the user has arrived once a later stay is known
 	For   time.Duration
+	Joins bool // the user does not ring, but has asked to join an open call
 }
 
 // awaited is a [Guest] on the clock of this node.
@@ -30,6 +31,7 @@ type awaited struct {
 	user  invitation.User
 	after uint64
 	until Time
+	joins bool
 }
 
 // guest is the record of an invitation that this device, or the back end on its behalf, has sent.
@@ -38,6 +40,8 @@ type guest struct {
 
 	charter    ticket.Charter
 	invitation invitation.ID
+	asked      *invitation.Roster // the members in the question to may-invite
+	maxStay    time.Duration      // from its answer
 	briefAt    Time
 	// keepUntil keeps a callee of an open call who has refused at once, because the other sends may not have arrived yet.
 	keepUntil Time
@@ -60,12 +64,24 @@ func (h *Home) openCall(name string, video bool, channelID string) *ticket.Group
 func (h *Home) unansweredCall(c ticket.Charter) *ticket.Group {
 	d := h.session.Device
 	out := &ticket.Group{Charter: c, Members: []ticket.Member{{User: d.User, Device: d.Name, Status: ticket.Seated}}}
+	out.Detailed = true
 	for _, g := range h.guests() {
 		if g.charter.ID == c.ID {
 			markRinging(out, g.user, g.rings || g.confirmed)
+			g.describe(out, d.User)
 		}
 	}
 	return out
+}
+
+// describe adds what may-invite has said about the guest to a roster.
+func (g *guest) describe(out *ticket.Group, inviter invitation.User) {
+	if m := out.Find(g.user); m != nil {
+		m.Inviter, m.MaxStay = inviter, g.maxStay
+	}
+	for _, other := range g.asked.Members {
+		out.Cover(g.user, other.User)
+	}
 }
 
 func (h *Home) guests() []guest {
@@ -85,19 +101,25 @@ func (h *Home) PrepareAdd(s *Step, send *invitation.Call) (*invitation.Addition,
 	}
 	known.Members[0].Name = s.Home.Profile().Name
 	id := send.About(h.session.Device.User, h.session.Device.Name)
-	repeats := send.Resumed != nil && send.Resumed.Local != invitation.LocalIdle ||
-		slices.ContainsFunc(h.guests(), func(g guest) bool { return g.invitation == id })
+	wasTaken := send.Resumed != nil && send.Resumed.Local != invitation.LocalIdle
+	repeats := wasTaken || h.guestOf(id) != nil
 	m, a := known.Find(send.Callee), known.Addition(send.Callee)
 	switch {
 	case m != nil && m.Status == ticket.Removed:
 		return nil, invitation.MemberRemoved
-	case m != nil && !repeats && (m.Status == ticket.Seated || m.Rings && send.Resumed == nil):
+	case m != nil && !repeats && present(m):
+		return nil, invitation.AlreadyMember
+	case m != nil && !repeats && m.Rings && send.Resumed == nil:
 		return nil, invitation.AlreadyMember
 	case m == nil && len(known.Members) >= invitation.MaxRoster, len(a.Roster.Members) >= invitation.MaxMembers:
 		return nil, invitation.CallFull
 	}
 	return a, ""
 }
+
+// present reports whether a member is in the call with a device that is not missing. Any other member can be added again,
+// because its app may have crashed.
+func present(m *ticket.Member) bool { return m.Status == ticket.Seated && !m.Away }
 
 // groupOf returns the call to which a send adds a user. A leg that is new to this home must first hear from the other
 // members, who may know that its user has left.
@@ -123,7 +145,7 @@ func (h *Home) groupOf(s *Step, send *invitation.Call) (*ticket.Group, invitatio
 		l.anyPeer(func(p *peer) bool { return p.seated() && !p.heard() && p.missingSince(s.Now) == 0 }):
 		return nil, invitation.NodeRecovering
 	}
-	return l.describeGroup(s.Now), ""
+	return l.shareRoster(s.Now), ""
 }
 
 // pairAsGroup returns the group that a call of two would become.
@@ -139,7 +161,9 @@ func (l *leg) pairAsGroup(s *Step) (*ticket.Group, invitation.Cause) {
 	}
 	members := []ticket.Member{l.own.entry(l.user()), p.entry(p.user)}
 	members[0].Status, members[1].Status = ticket.Seated, ticket.Seated
-	return &ticket.Group{Charter: l.pairCharter(s), Members: members}, ""
+	members[0].Talk, members[1].Talk = l.own.clock(s.Now), p.clock(s.Now)
+	members[1].Away = p.missingSince(s.Now) != 0
+	return &ticket.Group{Charter: l.pairCharter(s), Members: members, Detailed: true}, ""
 }
 
 // Overhear replaces Update after the device's home has got a message from the device, other than a Talk.
@@ -188,10 +212,11 @@ func (h *Home) expect(s *Step, g guest, a *invitation.Addition) {
 		return
 	}
 	g.charter, g.briefAt = known.Charter, s.Now.Add(retryFirst)
+	g.asked, g.maxStay = a.Roster, known.GuestStay
 	if known.Started == 0 {
 		g.keepUntil = s.Now.Add(arrivalTime)
 	}
-	if m := known.Find(g.user); m != nil && m.Status != ticket.Seated {
+	if m := known.Find(g.user); m != nil && !present(m) {
 		g.after = m.Stay
 	}
 	replaced := func(o guest) bool { return o.user == g.user && o.charter.ID == known.ID }
@@ -200,7 +225,8 @@ func (h *Home) expect(s *Step, g guest, a *invitation.Addition) {
 		if l.group == nil {
 			l.becomeGroup(s, known.Charter)
 		}
-		l.learnMember(s, &ticket.Member{User: g.user})
+		l.learnMember(s, &ticket.Member{User: g.user, Detail: ticket.Detail{Inviter: l.user(), MaxStay: g.maxStay}}, 0)
+		l.group.coverAll(g.user, a.Roster)
 		l.changed()
 		h.update(s, l)
 	}
@@ -233,7 +259,7 @@ func (h *Home) updateGroups(s *Step) {
 		if kept {
 			all.due = invitation.Earliest(all.due, g.keepUntil)
 		}
-		if (kept || g.live(s.Now)) && h.inCall(g.charter.ID) == nil {
+		if needed := kept || g.live(s.Now); needed && h.inCall(g.charter.ID) == nil {
 			unanswered[g.charter.ID] = true
 		}
 	}
@@ -253,9 +279,10 @@ func (h *Home) updateGuest(s *Step, g *guest) {
 		}
 	}
 	switch {
-	case l != nil && l.hasArrived(g.awaited):
+	case l == nil:
+	case l.hasArrived(g.awaited):
 		g.rings, g.until = false, 0
-	case l != nil && (stops || !g.live(s.Now)):
+	case stops, !g.live(s.Now):
 		l.changed()
 		h.update(s, l)
 	}
@@ -272,19 +299,30 @@ func (h *Home) updateGuest(s *Step, g *guest) {
 }
 
 func (l *leg) hasArrived(a awaited) bool {
-	p := l.member(a.user)
-	return a.user == l.user() || p != nil && (p.Stay > a.after || p.status == ticket.Removed)
+	if p := l.member(a.user); p != nil {
+		return p.Stay > a.after || p.status == ticket.Removed
+	}
+	return a.user == l.user()
 }
 
-// ownGuests returns the guests of this leg that have not arrived. A device cancels its invitations when it leaves, so
-// only those that it has confirmed count after that.
+// ownGuests returns the users who have not arrived although this leg has invited them, or has answered their question for
+// a seat. A device cancels its invitations when it leaves, so only those that it has confirmed count after that.
 func (l *leg) ownGuests(now Time) (out []Guest) {
+	if l.group == nil {
+		return nil
+	}
 	for _, g := range l.home.guests() {
-		if g.rings && (g.confirmed || !l.stage.over()) {
+		canceled := l.stage.over() && !g.confirmed
+		if g.rings && !canceled {
 			g.until = now.Add(wordTime)
 		}
 		if g.charter.ID == l.group.ID && now < g.until && !l.hasArrived(g.awaited) {
-			out = append(out, Guest{g.user, g.after, g.until.Sub(now)})
+			out = append(out, Guest{User: g.user, After: g.after, For: g.until.Sub(now)})
+		}
+	}
+	for i := range l.peers {
+		if p := &l.peers[i]; now < p.joinsUntil && p.status != ticket.Removed {
+			out = append(out, Guest{User: p.user, After: p.Stay, For: p.joinsUntil.Sub(now), Joins: true})
 		}
 	}
 	return out
@@ -293,10 +331,10 @@ func (l *leg) ownGuests(now Time) (out []Guest) {
 // eachAwaited passes the guests of all members that have not arrived.
 func (l *leg) eachAwaited(now Time, f func(awaited)) {
 	for _, g := range l.ownGuests(now) {
-		f(awaited{g.User, g.After, now.Add(g.For)})
+		f(awaited{g.User, g.After, now.Add(g.For), g.Joins})
 	}
 	for i := range l.peers {
-		for _, a := range l.peers[i].guests {
+		for _, a := range l.peers[i].known().guests {
 			if now < a.until && !l.hasArrived(a) {
 				f(a)
 			}

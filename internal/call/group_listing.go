@@ -62,11 +62,11 @@ func (h *Home) receiveListing(s *Step, m *Listing) {
 // list renews or withdraws the listings of the call. That is the job of the first connected member, and of the last one.
 // An open call is listed for its members, too, so that they can return right after a hang-up.
 func (l *leg) list(s *Step) {
-	g, over := l.group, l.stage.over() && l.alone(s.Now)
+	g, over := l.group, l.callOver(s.Now)
 	if !g.accepted || g.listAt == 0 || !s.reached(g.listAt) && !over {
 		return
 	}
-	first := !l.anyPeer(func(p *peer) bool { return p.seated() && p.missingSince(s.Now) == 0 && l.precedes(p) })
+	first := !l.anyPeer(func(p *peer) bool { return p.connected(s.Now) && !l.before(p) })
 	lists, known := first && l.stage == talking && l.link.awayAt == 0, l.describeGroup(s.Now)
 	if g.listAt = s.Now.Add(renewListing); over {
 		g.listAt = 0
@@ -151,15 +151,4 @@ func joinableCall(g *ticket.Group, user invitation.User) (c invitation.OngoingCa
 		c.Peer, c.PeerProfile = c.Roster.Members[0].User, c.Roster.Members[0].Profile
 	}
 	return c, ok
-}
-
-// ongoingGroup is ongoing for a group.
-func (l *leg) ongoingGroup(now Time) *invitation.OngoingCall {
-	c, _ := joinableCall(l.describeGroup(now), l.user())
-	c.ID, c.Side, c.Video, c.ChannelID = l.id, l.side, l.own.Details.Video, l.own.Details.ChannelID
-	if p := l.member(l.link.peer); p != nil {
-		c.Peer, c.PeerProfile = p.user, p.profile()
-	}
-	c.Peer, c.Talk = cmp.Or(c.Peer, l.link.peer), l.own.clock(now)
-	return &c
 }

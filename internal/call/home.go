@@ -82,13 +82,15 @@ func (h *Home) Receive(s *Step, e *Envelope) {
 // Checked handles the result of the effect Check.
 func (h *Home) Checked(s *Step, c *Check, v Verdict) {
 	h.follow(s)
-	l := h.find(c.ID)
-	if l != nil && l.group == nil && l.check() == (Check{ID: c.ID, Caller: c.Caller, Callee: c.Callee}) {
-		if v.Permitted && l.trust.permission != permitted {
-			l.permit(s.Now, permitted)
-			l.setLimit(firstLimit(v.MaxTalk))
+	if l := h.find(c.ID); l != nil && l.asked(c) {
+		switch {
+		case c.Entering:
+			l.consented(s, c, v)
+		case c.Call != nil:
+			l.checkedInProgress(s, c, v)
+		default:
+			l.checked(s.Now, v)
 		}
-		l.permit(s.Now, denied)
 		h.update(s, l)
 	}
 	h.finish(s)
@@ -108,7 +110,7 @@ func (h *Home) follow(s *Step) {
 		h.holdUntil = s.Now.Add(settleTime)
 	}
 	h.session, h.view = now, s.View
-	if !changed && (h.due == 0 || h.due > s.Now) {
+	if !changed && !s.reached(h.due) {
 		return
 	}
 	if now.Conn != before.Conn {
@@ -119,7 +121,7 @@ func (h *Home) follow(s *Step) {
 		if changed {
 			l.sessionChanged(s, before)
 		}
-		if changed || l.due != 0 && l.due <= s.Now {
+		if changed || s.reached(l.due) {
 			h.update(s, l)
 		} else {
 			h.due = invitation.Earliest(h.due, l.due)
@@ -153,20 +155,13 @@ func (h *Home) admit(s *Step, known *leg, r *invitation.Leg) *leg {
 		why = invitation.SendRate
 	case known == nil:
 		return h.open(s, r)
-	case known.stage == moved, !known.own.answered() && (joins || known.link.awayAt != 0):
-		h.remove(s, known) // the device has only rung, or has given up the seat
-		return h.open(s, r)
-	case joins && known.group != nil:
-		if known, why = h.joinGroup(s, known, r); why == "" {
-			return known
-		}
-	case joins && known.stage.seated() && known.link.awayAt != 0 && known.link.doubtedSince != 0:
-		h.remove(s, known) // the call may have ended during a pause, so the other side's home has to admit the leg
+	case known.yieldsTo(r):
+		h.remove(s, known)
 		return h.open(s, r)
 	case !joins:
 		return nil
 	default:
-		if why = known.joinHere(s, r); why == "" {
+		if known, why = h.joinHere(s, known, r); why == "" {
 			return known
 		}
 	}
@@ -174,11 +169,20 @@ func (h *Home) admit(s *Step, known *leg, r *invitation.Leg) *leg {
 	return nil
 }
 
+// yieldsTo reports whether a new leg in the same call simply replaces this one, because the device has only rung or has
+// given up the seat.
+func (l *leg) yieldsTo(r *invitation.Leg) bool {
+	if l.own.answered() {
+		return l.stage == moved
+	}
+	return r.Replaces != 0 || l.link.awayAt != 0
+}
+
 // open adds a leg. It returns nil if it has ended the leg instead.
 func (h *Home) open(s *Step, r *invitation.Leg) *leg {
 	l, why := reportedLeg(s, h, r), invitation.CallLimitExceeded
-	if c := l.check(); l.group == nil && (c.Caller == c.Callee || r.ID.Shard() != invitation.ShardOf(c.Caller)) {
-		why = invitation.CallNotAccepted // there can be no such invitation
+	if l.group == nil && !l.check().possible() {
+		why = invitation.CallNotAccepted
 	} else if h.add(s, l) {
 		return l
 	}
@@ -206,7 +210,10 @@ func (h *Home) add(s *Step, l *leg) bool {
 func (h *Home) removeOldestEnded(s *Step) bool {
 	var oldest *leg
 	for _, l := range h.legs {
-		if l.finale.at != 0 && (oldest == nil || l.finale.at < oldest.finale.at) {
+		if l.finale.at == 0 {
+			continue
+		}
+		if oldest == nil || l.finale.at < oldest.finale.at {
 			oldest = l
 		}
 	}

@@ -4,27 +4,24 @@ import (
 	"cmp"
 	"time"
 
+	"github.com/ringfleet/ringfleet/internal/call/ticket"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
 // A reload, a restart of the app and a move to another device are one operation: a new leg takes its user's seat with a
-// higher rank. If the device's home has the seat, the leg gets it at once. Otherwise the leg first asks the other side's
-// home, and publishes its rank only after the answer. So a leg can enter only a call in which its user has a seat.
+// higher rank. If the device's home has the seat, the leg gets it at once. Otherwise the leg first asks the other homes,
+// and publishes its rank only after an answer. So a leg can enter only a call in which its user has a seat, or an open
+// call to which its user was invited.
 
-const (
-	// vacancy is how long a seat waits for a new leg after its login has ended. A closed page looks like a reload.
-	vacancy = 15 * time.Second
-	// joinTime is how long a leg waits for an answer from the other side's home.
-	joinTime = 15 * time.Second
-)
+// joinTime is how long a leg waits for an answer from the other homes.
+const joinTime = 15 * time.Second
 
-// joinable reports whether all apps in the call can continue with a new leg.
+// joinable reports whether all apps in the call can continue with a new leg. Each app in a group can.
 func (l *leg) joinable() bool {
-	if l.group != nil {
-		return l.group.arrived && l.own.Details != nil
+	if l.own.Details == nil || l.trust.permission != permitted || !l.arrived() {
+		return false
 	}
-	return l.own.Details != nil && l.trust.permission == permitted &&
-		!l.anyPeer(func(p *peer) bool { return p.Details == nil })
+	return l.group != nil || !l.anyPeer(func(p *peer) bool { return p.Details == nil })
 }
 
 // open reports whether a new leg can take this leg's seat.
@@ -34,81 +31,257 @@ func (l *leg) open(s *Step) bool {
 }
 
 // recent reports whether the seat's device has not been gone for long. The time until a new leg comes counts as talk,
-// so the other side must not be able to stretch it by saying that it has media.
+// so another device must not be able to stretch it by saying that it has media.
 func (t *Seat) recent(s *Step) bool { return t.Talk-t.Held <= 2*s.Config.Grace+vacancy }
 
-// vacate makes the seat wait for a new leg.
-func (l *leg) vacate(now Time, why invitation.CallEndReason) {
-	l.own.stopMedia()
-	l.own.Vacated, l.own.vacatedAt, l.own.Hold, l.link.awayAt = why, now, false, cmp.Or(l.link.awayAt, now)
-	l.fire(onVacated)
-}
+// seeksSeat reports whether the leg asks the other homes for a seat.
+func (l *leg) seeksSeat() bool { return l.stage == joining || !l.admitted() }
 
 // takeSeat gives the seat to a new leg on this device.
 func (l *leg) takeSeat(now Time, legID uint32) {
 	o, device := &l.own, l.home.session.Device.Name
 	if o.LegID != legID || o.Device != device {
-		o.Rank, o.LegID, o.Device = o.nextRank(device), legID, device
+		o.Rank = o.nextRank(o.Device == device)
+		o.LegID, o.Device = legID, device
 	}
 	o.stopMedia()
-	o.Vacated, o.Witness, o.Hold, o.Held, l.link.viewDue = 0, Presumed, false, o.clock(now), true
+	o.Vacated, o.Hold = 0, false
+	o.Witness, o.Held = Presumed, o.clock(now)
+	l.link.viewDue = true
 	l.fire(onSeated)
 	l.changed()
 }
 
-// joinHere handles a request for the seat that this home has. It returns why the new leg cannot have it, or "".
-func (l *leg) joinHere(s *Step, r *invitation.Leg) invitation.Cause {
-	switch {
-	case l.stage.seated() && !l.joinable():
-		return invitation.NotJoinable
-	case !l.open(s) || l.link.awayAt == 0 || r.Side != l.side || r.Peer != l.partner().user:
-		return invitation.NoSuchCall
+// joinHere handles a request to join a call for which the home has a leg. It returns the new leg, or why there is none.
+func (h *Home) joinHere(s *Step, known *leg, r *invitation.Leg) (*leg, invitation.Cause) {
+	if why := known.barsJoin(s); why != "" {
+		return nil, why
 	}
-	l.link.busy = false
-	l.adoptDetails(s)
-	l.takeSeat(s.Now, r.LegID)
+	if known.leavesJoinToOthers() {
+		known.emit(s)
+		h.remove(s, known)
+		return h.open(s, r), ""
+	}
+	switch {
+	case known.stage.seated() && !known.joinable():
+		return nil, invitation.NotJoinable
+	case !known.open(s), known.link.awayAt == 0, !known.namedBy(r):
+		return nil, invitation.NoSuchCall
+	}
+	h.remove(s, known) // the new leg of a group can have another id
+	known.id, known.side = r.ID, r.Side
+	known.link.peer, known.link.busy = r.Peer, false
+	h.add(s, known)
+	known.adoptDetails(s)
+	known.takeSeat(s.Now, r.LegID)
+	return known, ""
+}
+
+// barsJoin returns why this device cannot have any seat in the leg's group, or "".
+func (l *leg) barsJoin(s *Step) invitation.Cause {
+	switch {
+	case l.group == nil:
+	case !s.Home.KnowsGroups():
+		return invitation.NotJoinable
+	case l.group.removed:
+		return invitation.MemberRemoved
+	}
 	return ""
 }
 
-// answerJoin tells a leg that asks for a seat what this home knows of that seat.
-func (l *leg) answerJoin(s *Step, e *Envelope) {
-	p := l.findPeer(func(p *peer) bool { return p.user == e.From.Device.User && p.answered() })
+// leavesJoinToOthers reports whether only the other homes know if a new leg can have a seat.
+func (l *leg) leavesJoinToOthers() bool {
+	if l.stage.over() {
+		return l.charter().Open()
+	}
+	unsure := l.link.doubtedSince != 0 || !l.arrived() // a call may have ended elsewhere during a pause
+	return unsure && l.stage.seated() && l.link.awayAt != 0
+}
+
+// namedBy reports whether a new leg is for the same side of the same call. In a group the id of the call says so.
+func (l *leg) namedBy(r *invitation.Leg) bool {
+	if l.group != nil {
+		return true
+	}
+	return r.ID == l.id && r.Side == l.side && r.Peer == l.link.peer
+}
+
+// answerQuestion tells a leg that asks for a seat what this home knows of its user.
+func (l *leg) answerQuestion(s *Step, e *Envelope) {
+	user := e.From.Device.User
+	p := l.findPeer(func(p *peer) bool {
+		onlyRings := p.seated() && !p.answered()
+		return p.user == user && !onlyRings
+	})
+	if p == nil && l.group != nil {
+		l.meet(s, e)
+	}
 	if p == nil || !l.own.answered() || l.trust.permission != permitted {
 		return
 	}
-	if lost := l.seatLostAt(s, p); lost != 0 && p.keptUntil < lost { // once, so that questions cannot keep a call open
+	if lost := l.seatLostAt(s, p); p.keptUntil < lost { // once, so that questions cannot keep a seat
 		p.keptUntil = s.Now.Add(settleTime)
 	}
-	s.send(&Envelope{From: l.home.address(s), To: e.From, Sync: l.sync(s.Now, p)})
+	if !e.Sync.Own.answered() {
+		l.awaitJoin(s.Now, p)
+	}
+	l.reply(s, p, e)
+}
+
+// awaitJoin makes the members of an open call wait for a user who is about to enter it. Otherwise the last but one could
+// leave, and the last one would end the call that the user has just joined. Joins alone do not keep a call going.
+func (l *leg) awaitJoin(now Time, p *peer) {
+	mayEnter := l.charter().Open() && !p.seated() && p.status != ticket.Removed
+	if !mayEnter || !l.stage.seated() {
+		return
+	}
+	goesOn := l.anyPeer((*peer).seated)
+	l.eachAwaited(now, func(a awaited) { goesOn = goesOn || !a.joins })
+	if goesOn {
+		p.joinsUntil = now.Add(settleTime)
+	}
 }
 
 // receiveAnswer handles a Sync for a leg that asks for a seat.
 func (l *leg) receiveAnswer(s *Step, e *Envelope) {
-	in, legID := e.Sync, l.own.LegID
+	in := e.Sync
+	if l.group != nil && in.Group == nil {
+		if in.Replaces != 0 && l.stage != joining {
+			l.meet(s, e)
+		}
+		return
+	}
+	mine := in.entryOf(l.user())
 	switch {
-	case !in.Own.answered() || !in.Yours.answered() || !in.Permitted:
-	case in.End != nil:
-		l.refuse(s, invitation.NoSuchCall)
-	case in.Own.Details == nil || in.Yours.Details == nil:
-		l.refuse(s, invitation.NotJoinable)
-	case !in.Yours.recent(s), in.Yours.LegID == legID && in.Yours.Device != l.own.Device: // a move needs a new leg id
-		l.refuse(s, invitation.NoSuchCall)
-	case in.Yours.LegID != l.link.replaces && in.Yours.Device != l.own.Device && in.Yours.Vacated == 0:
-		l.refuse(s, invitation.CallMoved)
+	case mine == nil:
+	case l.stage != joining:
+		if mine.Status != ticket.Invited {
+			l.recoverSeat(s, mine, e)
+		}
+	case in.knowsWhomToAsk(mine):
+		for _, m := range in.Group.Members {
+			if m.Status == ticket.Seated {
+				l.ask(s.Now, m.User)
+			}
+		}
 	default:
-		l.inherit(s, e)
-		l.takeSeat(s.Now, legID)
+		if why := l.joinError(s, mine, in); why != "" {
+			l.refuse(s, why)
+		} else {
+			l.join(s, mine, e)
+		}
 	}
 }
 
-// inherit takes both seats from a Sync of the other side.
+// entryOf returns what a Sync says about the user of its receiver, or nil if the sender cannot vouch for that user.
+func (m *Sync) entryOf(user invitation.User) *ticket.Member {
+	if m.Group != nil {
+		return m.Group.Find(user)
+	}
+	if !m.Own.answered() || !m.Yours.answered() || !m.Permitted {
+		return nil
+	}
+	entry := m.Yours.entry(user)
+	entry.Status = ticket.Seated
+	return &entry
+}
+
+// knowsWhomToAsk reports whether the sender has left a call that can go on with the receiver's user, whose entry is mine.
+func (m *Sync) knowsWhomToAsk(mine *ticket.Member) bool {
+	if m.End == nil || m.Group == nil {
+		return false
+	}
+	seats := m.Group.Count(ticket.Seated)
+	if m.Group.Open() && mine.Status != ticket.Seated && mine.Status != ticket.Removed {
+		seats++
+	}
+	return seats > 1
+}
+
+// joinError returns why a joining leg cannot have a seat, or "". mine is what the sender of in knows of its user.
+func (l *leg) joinError(s *Step, mine *ticket.Member, in *Sync) invitation.Cause {
+	sameLeg, otherDevice := mine.LegID == l.own.LegID, mine.Device != l.own.Device
+	switch {
+	case mine.Status == ticket.Removed:
+		return invitation.MemberRemoved
+	case in.Group != nil && !s.Home.KnowsGroups():
+		return invitation.NotJoinable
+	case in.End != nil:
+		return invitation.NoSuchCall
+	case mine.Status != ticket.Seated:
+		return entryError(&in.Group.Group, mine, sameLeg)
+	case in.Own.Details == nil, in.Yours.Details == nil:
+		return invitation.NotJoinable
+	case !in.Yours.answered(), !in.Yours.recent(s):
+		return invitation.NoSuchCall
+	case sameLeg && otherDevice: // a move needs a new leg id
+		return invitation.NoSuchCall
+	case mine.LegID != l.link.replaces && otherDevice && in.Yours.Vacated == 0:
+		return invitation.CallMoved
+	}
+	return ""
+}
+
+// entryError is joinError for a user who has no seat, and wants a new stay.
+func entryError(known *ticket.Group, mine *ticket.Member, sameLeg bool) invitation.Cause {
+	switch {
+	case !known.Open(), sameLeg:
+		return invitation.NoSuchCall
+	case mine.MaxStay != 0 && mine.MaxStay-mine.Held < tolerance: // the back end's limit is used up
+		return invitation.MemberRemoved
+	case known.Count(ticket.Seated) >= invitation.MaxMembers:
+		return invitation.CallFull
+	}
+	return ""
+}
+
+// join gives a joining leg its user's seat, or a new stay.
+func (l *leg) join(s *Step, mine *ticket.Member, e *Envelope) {
+	legID := l.own.LegID
+	if mine.Status == ticket.Seated {
+		l.inherit(s, e)
+	} else if !l.beginStay(s, mine, e.Sync) {
+		return
+	}
+	l.takeSeat(s.Now, legID)
+	if l.group != nil {
+		l.receiveState(s, e)
+	}
+}
+
+// beginStay lets a user enter an open call, unless may-invite has to be asked first. A user who returns has what is left
+// of the limit of the earlier stay.
+func (l *leg) beginStay(s *Step, mine *ticket.Member, in *Sync) bool {
+	g, known := l.group, withDetails(&in.Group.Group, in.Own.Talk)
+	if !l.consentsToJoin(s, known) {
+		return false
+	}
+	l.own.Stay = nextStay(s, known)
+	l.own.Source, l.own.answeredAt = Measured, s.Now
+	l.trust.proof = matched
+	l.enter(s, known)
+	if g.inviter = mine.Inviter; mine.MaxStay != 0 {
+		g.maxStay = mine.MaxStay - mine.Held
+	}
+	l.grant(g.granted)
+	return true
+}
+
+// inherit takes the seat of this leg's user, and the other seats, from a Sync.
 func (l *leg) inherit(s *Step, e *Envelope) {
 	in := e.Sync
-	l.own, l.limit, l.trust.permission, l.trust.proof = in.Yours.local(s.Now), in.Limit, permitted, matched
+	l.own, l.limit = in.Yours.local(s.Now), in.Limit
+	l.trust.permission, l.trust.proof = permitted, matched
+	if in.Group != nil {
+		l.group.arrived = true
+		l.enter(s, withDetails(&in.Group.Group, in.Own.Talk))
+		return
+	}
 	l.adoptDetails(s)
-	l.peers[0] = newPeer(s.Now, e.From.Device)
-	l.peers[0].merge(s, e)
-	l.peers[0].startInquiries(s.Now)
+	p := l.partner()
+	*p = newPeer(s.Now, e.From.Device)
+	p.merge(s, e, in.End)
+	p.startInquiries(s.Now)
 }
 
 // adoptDetails puts what the device's login says into the details of a seat that it takes over.
@@ -138,18 +311,6 @@ func (h *Home) refuseJoin(s *Step, id invitation.ID, legID uint32, why invitatio
 	s.show(h.session.Conn, &invitation.LegView{ID: id, LegID: legID, JoinError: why, Settled: true})
 }
 
-// reseat gives another user's seat to the leg that has sent a Sync, and tells the home of the earlier leg.
-func (l *leg) reseat(s *Step, p *peer, e *Envelope) {
-	earlier, next := p.address(), newPeer(s.Now, e.From.Device)
-	next.seat, next.standing = p.seat, seen
-	*p = next
-	p.merge(s, e)
-	p.startInquiries(s.Now)
-	if earlier != e.From && s.View.Members.Has(earlier.Node) {
-		s.send(&Envelope{From: l.home.address(s), To: earlier, Sync: l.sync(s.Now, p)})
-	}
-}
-
 // outranked ends the leg, but not its seat.
 func (l *leg) outranked(now Time) {
 	l.finale.at = now
@@ -168,48 +329,20 @@ func (l *leg) advanceMoved(s *Step) {
 	}
 }
 
-// handOver passes a vacant seat to the device's next home, in the form of the Sync that the other side's home would
-// send. That home may itself be leaving, because a new version of a site reloads both pages at once.
-func (l *leg) handOver(s *Step) {
-	if l.group != nil {
-		l.handOverGroup(s)
-	} else if p := l.partner(); l.stage == vacant && l.link.doubtedSince == 0 && p.heard() {
-		since := p.missingSince(s.Now)
-		s.send(lookup(s.View, Envelope{From: p.address(), To: l.home.address(s), Sync: &Sync{
-			ID: l.id, Side: opposite(l.side), Version: p.version, Seen: l.version, Permitted: true, Limit: l.limit,
-			Own: p.describe(s.Now), Yours: l.own.describe(s.Now), Away: since != 0, AwayFor: s.Now.Sub(cmp.Or(since, s.Now)),
-		}}))
-	}
-}
-
-// vacatedLeg returns a leg for the seat that an earlier login of the device has left. It returns nil if the Sync does
-// not describe such a seat.
-func vacatedLeg(s *Step, h *Home, e *Envelope) *leg {
-	in := e.Sync
-	if in.Group != nil {
-		return handedOverLeg(s, h, e)
-	}
-	earlierLogin := in.Yours.Device == h.session.Device.Name && in.Seen.Number != 0 &&
-		in.Seen.Number < h.session.Number && !sameLogin(in.Seen.Number, h.session.Number)
-	open := in.End == nil && in.Permitted && in.Own.Details != nil && in.Yours.Details != nil && in.Yours.recent(s)
-	if !earlierLogin || !open {
-		return nil
-	}
-	l := newLeg(s, h, in.ID, opposite(in.Side), e.From.Device)
-	l.inherit(s, e)
-	l.fire(onSeated)
-	l.vacate(s.Now, cmp.Or(in.Yours.Vacated, invitation.CallLost))
-	return l
-}
-
 // ongoing describes the call for a device that joins it.
 func (l *leg) ongoing(now Time) *invitation.OngoingCall {
+	o := &l.own
+	c := &invitation.OngoingCall{}
 	if l.group != nil {
-		return l.ongoingGroup(now)
+		*c, _ = joinableCall(l.describeGroup(now), l.user())
 	}
-	o, p := &l.own, l.partner()
-	return &invitation.OngoingCall{
-		ID: l.id, Side: l.side, LegID: o.LegID, Device: o.Device, Connected: l.link.awayAt == 0, Peer: p.user,
-		Video: o.Details.Video, ChannelID: o.Details.ChannelID, Talk: o.clock(now), PeerProfile: p.profile(),
+	c.ID, c.Side = l.id, l.side
+	c.LegID, c.Device = o.LegID, o.Device
+	c.Connected, c.Talk = l.link.awayAt == 0, o.clock(now)
+	c.Video, c.ChannelID = o.Details.Video, o.Details.ChannelID
+	if p := l.member(l.link.peer); p != nil {
+		c.Peer, c.PeerProfile = p.user, p.profile()
 	}
+	c.Peer = cmp.Or(c.Peer, l.link.peer)
+	return c
 }

@@ -35,6 +35,7 @@ type finale struct {
 	end    *invitation.CallEnd // nil: the call goes on. Messages refer to it, so a change needs a copy
 	at     Time
 	origin origin
+	alone  bool  // the leg has ended because all others had left
 	event  Event // the best event that a home of the call has emitted
 }
 
@@ -43,9 +44,8 @@ type origin uint8
 
 const (
 	endedHere   origin = iota + 1 // by this device, this home, or the back end through this home
-	endedByPeer                   // the other side's home has sent it
+	endedByPeer                   // the home of the last other user has sent it
 	endedBefore                   // the device repeats an end that it got from an earlier home
-	endedAlone                    // all other members of the group have left
 )
 
 // newLeg returns a leg that knows nothing but the two users.
@@ -61,8 +61,26 @@ func newLeg(s *Step, h *Home, id invitation.ID, side invitation.Side, other fact
 	return l
 }
 
-// partner returns the other side of a call of two.
-func (l *leg) partner() *peer { return &l.peers[0] }
+func (l *leg) user() invitation.User { return l.home.session.Device.User }
+
+// member returns the entry of a user, or nil. The pointer is valid until an entry is added.
+func (l *leg) member(user invitation.User) *peer {
+	return l.findPeer(func(p *peer) bool { return p.user == user })
+}
+
+func (l *leg) countPeers(has func(*peer) bool) (n int) {
+	for i := range l.peers {
+		if has(&l.peers[i]) {
+			n++
+		}
+	}
+	return n
+}
+
+// anyConnected reports whether another user is in the call with a device that is not missing.
+func (l *leg) anyConnected(now Time) bool {
+	return l.anyPeer(func(p *peer) bool { return p.connected(now) })
+}
 
 // anyPeer reports whether one of the other seats has a property.
 func (l *leg) anyPeer(has func(*peer) bool) bool { return l.findPeer(has) != nil }
@@ -93,22 +111,22 @@ func (l *leg) setLimit(m Limit) {
 	}
 }
 
-// endCall ends the call for this leg, unless it has ended. [leg.agreeOnTalk] fills in the talk time.
+// endCall ends the call for this leg, unless it has ended. [leg.agreeOnTalk] keeps the talk time up to date.
 func (l *leg) endCall(s *Step, end invitation.CallEnd, from origin) {
-	if l.stage.allows(onCallEnded) {
-		l.noteSignOfLife(s, l.home.session.Conn)
-		switch {
-		case l.group != nil:
-			end.Talk = l.own.Held
-		case from == endedByPeer:
-			end.Talk = l.partner().end.Talk
-		default:
-			end.Talk = l.measure(s.Now).talk
-		}
-		l.finale.end, l.finale.at, l.finale.origin = &end, s.Now, from
-		l.fire(onCallEnded)
-		l.home.delayEnd(l)
+	if !l.stage.allows(onCallEnded) {
+		return
 	}
+	l.noteSignOfLife(s, l.home.session.Conn)
+	if from != endedByPeer {
+		end.Talk = l.measure(s.Now, l.user()).talk
+	}
+	if last := l.last(); last.goneAt != 0 {
+		last.sharesEnd = true
+	}
+	l.finale.end, l.finale.origin = &end, from
+	l.finale.at = s.Now
+	l.fire(onCallEnded)
+	l.home.delayEnd(l)
 }
 
 // advance acts on the leg's state, and sends what is due.
@@ -122,33 +140,45 @@ func (l *leg) advance(s *Step) {
 		l.advanceJoining(s)
 	case l.home.session.Left:
 		l.emit(s)
-		if l.group == nil || l.own.answered() {
+		if l.knownToOthers() {
 			l.inform(s, true) // the device may never report the leg to its next home
 		}
 		l.handOver(s)
 		l.fire(onDropped)
 	case s.reached(l.abandonedAt(s)):
 		l.fire(onDropped)
-	case l.group != nil:
-		l.advanceGroup(s)
 	default:
 		l.advanceCall(s)
 	}
 }
 
+// knownToOthers reports whether other homes may have this leg. In a group they learn of it only after its answer.
+func (l *leg) knownToOthers() bool { return l.group == nil || l.own.answered() }
+
 func (l *leg) advanceCall(s *Step) {
 	l.updateDoubt(s)
 	l.askPermission(s)
-	l.decide(s)
+	if l.group != nil {
+		if !l.advanceEntry(s) {
+			return
+		}
+		l.advanceGroup(s)
+	}
+	if l.decide(s); l.stage == dropped {
+		return
+	}
 	if l.stage.over() {
 		l.agreeOnTalk(s.Now)
-		if s.reached(l.eventAt(s.Now)) || s.reached(l.forgetAt(s)) {
-			l.emit(s)
-		}
+	} else if l.stage.seated() {
+		l.forgetEvents()
 	}
+	l.emitDue(s, s.reached(l.forgetAt(s)))
 	settled := l.stage.over() && !l.delayed() && l.settled(s)
 	l.inform(s, settled)
 	l.show(s, settled)
+	if l.group != nil {
+		l.list(s)
+	}
 	if settled {
 		l.fire(onDropped)
 	}
@@ -168,28 +198,20 @@ func (l *leg) deadline(s *Step) (next Time) {
 		return next
 	}
 	consider(l.abandonedAt(s), l.doubtEndsAt(), l.payAt(), l.limitAt(), l.busyEndsAt(s))
-	if l.group != nil {
-		l.groupDeadlines(s, consider)
-	} else {
-		consider(l.checkAt(), l.searchEndsAt(), l.eventAt(s.Now), l.ownSeatLostAt(s), l.aloneAt(s), l.holdViewAt())
-	}
+	consider(l.checkAt(), l.searchEndsAt(), l.eventAt(s.Now), l.ownSeatLostAt(s), l.holdViewAt())
 	for i := range l.peers {
 		p := &l.peers[i]
-		consider(l.askAt(s, p), p.silentAt(), p.inquireAt)
+		consider(l.askAt(s, p), p.silentAt(), p.inquireAt, l.seatLeftAt(p), l.seatLostAt(s, p))
+	}
+	if l.group != nil {
+		l.groupDeadlines(s, consider)
 	}
 	return next
 }
 
-// busyEndsAt returns when the absence of the device stops making its user busy; 0: it is not absent. So nobody stays
-// busy only because the other side says that it has media.
-func (l *leg) busyEndsAt(s *Step) Time { return after(l.link.awayAt, s.Config.Grace+ownExtraGrace) }
-
-// countsAsCaller is true for one leg of each call.
+// countsAsCaller is true for one leg of each call: that of the user who has been in it longest.
 func (l *leg) countsAsCaller() bool {
-	if l.group == nil {
-		return l.side == invitation.Caller
-	}
-	return l.group.accepted && !l.anyPeer(func(p *peer) bool { return p.seated() && l.precedes(p) })
+	return l.arrived() && !l.anyPeer(func(p *peer) bool { return p.seated() && !l.before(p) })
 }
 
 func (l *leg) counts(s *Step) (c Counts) {

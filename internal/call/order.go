@@ -53,17 +53,28 @@ func Enforce(orders []Order, e *Envelope) *Envelope {
 	}
 	for i := range orders {
 		o := &orders[i]
-		earlier := in.Own.Talk > o.Age
-		if in.Group != nil {
-			earlier = in.Yours.Talk > o.Age
-		}
-		if (o.ID == in.ID || o.ID.IsZero() && earlier) && (o.Device == "" || o.Device == in.Yours.Device) {
+		if o.ends(in) {
 			return &Envelope{From: e.To, To: e.From, Order: &Ordered{
 				ID: in.ID, End: o.end(opposite(in.Side)), Stay: in.Yours.Stay, Removed: in.Group != nil && o.ID == in.ID,
 			}}
 		}
 	}
 	return nil
+}
+
+// ends reports whether the order is for the seat of the user to whom a Sync is sent. The first two users have entered
+// at the same time, and the sender knows its own clock best.
+func (o *Order) ends(in *Sync) bool {
+	if o.Device != "" && o.Device != in.Yours.Device {
+		return false
+	}
+	if !o.ID.IsZero() {
+		return o.ID == in.ID
+	}
+	if in.Own.Stay == in.Yours.Stay {
+		return in.Own.Talk > o.Age
+	}
+	return in.Yours.Talk > o.Age
 }
 
 // startInquiries makes the home ask the directory for the orders of the seat's user.
@@ -83,17 +94,20 @@ func (l *leg) inquire(s *Step, p *peer) {
 // receiveOrder ends a call for which the directory has an order. A leg that was made up does not learn of it.
 func (h *Home) receiveOrder(s *Step, e *Envelope) {
 	o, l := e.Order, h.inCall(e.Order.ID)
-	if l == nil || !l.stage.seated() || l.trust.proof == unproven {
+	if l == nil || !l.stage.seated() || l.trust.proof == unmatched {
 		return
 	}
 	switch p := l.member(e.From.Device.User); {
 	case p == nil:
-	case l.group == nil:
-		l.endCall(s, o.End, endedHere)
 	case o.Removed:
 		l.remove(s.Now, p, &o.End)
-	case p.Stay == o.Stay && (p.seated() || p.status == ticket.Lost):
-		p.depart(s.Now, ticket.Left, &o.End)
+	case p.Stay != o.Stay:
+	case p.seated(), p.status == ticket.Lost:
+		end := o.End
+		if end.By != 0 { // the directory does not know this leg's side
+			end.By = opposite(l.side)
+		}
+		l.depart(s.Now, p, ticket.Left, &end)
 		l.changed()
 	}
 	h.update(s, l)
@@ -103,20 +117,37 @@ func (h *Home) receiveOrder(s *Step, e *Envelope) {
 // user, or one who rings or has left. A call of two ends. Remove reports whether the call knows the user.
 func (h *Home) Remove(s *Step, id invitation.ID, user invitation.User, text string) (known bool) {
 	h.atCall(s, id, func(l *leg) {
-		end, group := invitation.CallEnd{Reason: invitation.CallHungUp, Text: text}, l.group != nil && l.group.admitted
-		known = user == l.user() || l.group == nil && user == l.link.peer || group && l.describeGroup(s.Now).Find(user) != nil
+		end := invitation.CallEnd{Reason: invitation.CallHungUp, Text: text}
 		switch {
-		case !known:
-		case l.group == nil:
-			l.endCall(s, end, endedHere)
 		case user == l.user():
-			l.group.removed = true
+			if l.group != nil {
+				l.group.removed = true
+			}
 			l.endCall(s, end, endedHere)
-		default:
+		case l.knows(s.Now, user):
 			l.remove(s.Now, l.entryFor(s.Now, user), &end)
+		default:
+			return
 		}
+		known = true
 	})
 	return known
+}
+
+// knows reports whether another user is in the call, has been in it, or rings for it.
+func (l *leg) knows(now Time, user invitation.User) bool {
+	if l.group == nil {
+		return user == l.link.peer
+	}
+	return l.admitted() && l.describeGroup(now).Find(user) != nil
+}
+
+// remove keeps a user out of the call, and tells the other homes.
+func (l *leg) remove(now Time, p *peer, end *invitation.CallEnd) {
+	if p.status != ticket.Removed {
+		l.depart(now, p, ticket.Removed, end)
+		l.changed()
+	}
 }
 
 // End ends the call o.ID on behalf of the back end, and reports whether the device was in that call. In a group

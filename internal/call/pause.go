@@ -48,5 +48,6 @@ func (l *leg) doubtEndsAt() Time {
 
 // guessed reports whether the leg's end is a conclusion that another node may know to be wrong.
 func (l *leg) guessed() bool {
-	return l.link.doubtedSince != 0 && (l.finale.end.Reason != invitation.CallHungUp || l.finale.end.TimeLimit)
+	onPurpose := l.finale.end.Reason == invitation.CallHungUp && !l.finale.end.TimeLimit
+	return l.link.doubtedSince != 0 && !onPurpose
 }

@@ -3,6 +3,7 @@ package call
 import (
 	"time"
 
+	"github.com/ringfleet/ringfleet/internal/call/ticket"
 	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/invitation/facts"
 )
@@ -29,17 +30,21 @@ type peer struct {
 	sentAt    Time // when the last question was sent
 	keptUntil Time // the seat is not lost before this time, because a new leg has asked for it
 	inquireAt Time // when to ask the directory for orders; 0: never
+	goneAt    Time // when the seat was freed; 0: it is held, or never was
 	tries     int32
 
 	inquiries uint8 // see orderInquiries
+	status    ticket.Status
 	standing  standing
 	shown     shown // what the device knows
+	hasEnded  bool  // its own home has said that its leg is over
+	sharesEnd bool  // its seat was freed with this leg's end or after it, so the two homes settle the record
 	done      bool  // its device no longer has to learn of this side's end
 	follows   bool  // see Sync.Follows
 	older     bool  // see Sync.Older
 	acked     bool  // its home has the current version of this leg
 	sendNow   bool
-	replyDue  bool // in a group: its home has asked, and gets an answer even if it has no seat
+	replyDue  bool // its home gets a Sync even if it has no seat
 }
 
 // standing is how certain it is that a device has the other seat.
@@ -53,7 +58,7 @@ const (
 
 // newPeer returns the entry for a leg that has not been found yet.
 func newPeer(now Time, d facts.Device) peer {
-	p := peer{user: d.User, askedAt: now, sendNow: true}
+	p := peer{user: d.User, status: ticket.Seated, askedAt: now, sendNow: true}
 	if p.Device = d.Name; d.Name != "" {
 		p.standing = chosen
 	}
@@ -61,6 +66,17 @@ func newPeer(now Time, d facts.Device) peer {
 }
 
 func (p *peer) heard() bool { return p.heardAt != 0 }
+
+func (p *peer) seated() bool { return p.status == ticket.Seated }
+
+// holdsSeat reports whether the user is in the call, as far as this home knows. A device that may only ring is not.
+func (p *peer) holdsSeat() bool { return p.seated() && p.end == nil && p.standing != candidate }
+
+// connected reports whether the user is in the call, and its device is not missing.
+func (p *peer) connected(now Time) bool { return p.holdsSeat() && p.missingSince(now) == 0 }
+
+// confirmedEnd reports whether the user's home has sent its last word on the seat's time.
+func (p *peer) confirmedEnd() bool { return p.done && p.end != nil && p.answered() && !p.older }
 
 func (p *peer) address() facts.Address {
 	return facts.Address{Node: p.node, Device: facts.Device{User: p.user, Name: p.Device}}
@@ -81,10 +97,20 @@ func (p *peer) missingSince(now Time) Time {
 // aliveAt returns the last time at which the device was in the call, as far as this home can tell.
 func (p *peer) aliveAt(now Time) Time {
 	stated := p.answeredAt.Add(p.Held)
-	if p.answered() && (!p.heard() || p.end != nil || p.awayAt != 0 || stated < p.heardAt.Add(-tolerance)) {
+	wasSilent := stated < p.heardAt.Add(-tolerance) // its home had no sign of life when it was last heard
+	wasThere := p.heard() && p.seated() && p.end == nil && p.awayAt == 0 && !wasSilent
+	if p.answered() && !wasThere {
 		return stated
 	}
 	return invitation.Earliest(now, p.missingSince(now))
+}
+
+// lastTrace returns since when this home has had no sign of a missing device.
+func (p *peer) lastTrace(now Time) Time {
+	if !p.heard() {
+		return p.missingSince(now)
+	}
+	return p.aliveAt(now)
 }
 
 // describe returns the seat, with the time that has passed since its home was last heard.
@@ -105,12 +131,16 @@ func (p *peer) membersChanged(s *Step) {
 	}
 }
 
-// merge copies the state from a Sync into p. The Sync must not be older than p's state.
-func (p *peer) merge(s *Step, e *Envelope) {
+// merge copies the state from a Sync into p. The Sync must not be older than p's state. end is the Sync's end with the
+// sides of the receiver.
+func (p *peer) merge(s *Step, e *Envelope, end *invitation.CallEnd) {
 	in := e.Sync
 	p.mergeSeat(s, in)
-	p.Device, p.node, p.version, p.older = e.From.Device.Name, e.From.Node, in.Version, in.Older
-	p.awayAt, p.nodeLostAt, p.askedAt, p.heardAt, p.tries = 0, 0, 0, s.Now, 0
+	p.Device, p.node = e.From.Device.Name, e.From.Node
+	p.version, p.older = in.Version, in.Older
+	p.heardAt = s.Now
+	p.askedAt, p.tries = 0, 0
+	p.awayAt, p.nodeLostAt = 0, 0
 	if in.Away {
 		p.awayAt = max(s.Now.Add(-in.AwayFor), 1)
 	}
@@ -118,8 +148,12 @@ func (p *peer) merge(s *Step, e *Envelope) {
 		p.standing = seen
 	}
 	p.done, p.follows = p.done || in.Done, in.Follows
-	if p.end == nil || in.End != nil && in.End.Reason <= p.end.Reason {
-		p.end = in.End
+	if end == nil {
+		return
+	}
+	p.hasEnded = true
+	if p.end == nil || end.Reason <= p.end.Reason { // what a user did beats what a home has concluded
+		p.end = end
 	}
 }
 
@@ -128,7 +162,8 @@ func (p *peer) mergeSeat(s *Step, in *Sync) {
 	p.mergeClock(s.Now, &in.Own)
 	before, clock := p.Occupant, p.clock(s.Now)
 	p.Occupant = in.Own.Occupant
-	p.Source, p.Rank, p.Comebacks = before.Source, max(p.Rank, before.Rank), max(p.Comebacks, before.Comebacks)
+	p.Source = before.Source
+	p.Rank, p.Comebacks = max(p.Rank, before.Rank), max(p.Comebacks, before.Comebacks)
 	switch {
 	case in.End == nil:
 		p.Held = max(clock-(in.Own.Talk-in.Own.Held), 0)
@@ -138,7 +173,7 @@ func (p *peer) mergeSeat(s *Step, in *Sync) {
 		p.Held = min(p.Held, clock)
 		p.atLeast(min(before.Held, clock), s.Config.Grace)
 	}
-	if before.stopMedia(); p.Media < invitation.MediaConnected && before.Media == invitation.MediaStopped && !in.Older {
+	if before.stopMedia(); before.hadMedia() && !p.hadMedia() && !in.Older {
 		p.Media, p.Heard = before.Media, before.Heard
 	}
 	if before.Vacated == 0 || before.LegID != p.LegID {

@@ -1,13 +1,14 @@
 package call
 
 import (
-	"cmp"
 	"time"
 
+	"github.com/ringfleet/ringfleet/internal/call/ticket"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
-// This file computes the record of a call from its seats.
+// This file computes records from the seats. The subject of a record is one user's stay, or the whole call. Its talk time
+// is the time in which the subject lasted and at least two seats were held. In a call of two all records are the same.
 
 // tolerance is the largest difference between two times that still counts as agreement. A record that is not an
 // estimate can contain two such differences.
@@ -16,83 +17,190 @@ const tolerance = time.Second
 // mediaLag is how long an app may take to notice that the other side's media has stopped.
 const mediaLag = 10 * time.Second
 
-// record is what the seats say about a call.
+// everybody stands for the whole call where a user is the subject of a record.
+const everybody invitation.User = ""
+
+// record is what the seats say about a subject.
 type record struct {
-	talk    time.Duration // in which this seat and another one were held
-	heard   time.Duration // the part of talk up to which both had media
-	claimed time.Duration // the longest time that one seat alone reports
-	exact   bool          // somebody has ended the call at talk, and both devices have confirmed their times
+	talk    time.Duration
+	heard   time.Duration // the part of talk up to which two devices had media
+	claimed time.Duration // the longest talk time that one device alone reports
+	media   invitation.MediaResult
+	exact   bool // somebody has ended the talk on purpose, and two devices were there until then
+	settled bool // the devices that were there last will say nothing more
 }
 
-// measure returns the record of a call that ends now, or has ended.
-func (l *leg) measure(now Time) record {
-	own := &l.own
-	r := record{claimed: own.claim()}
-	for i := range l.peers {
-		p := &l.peers[i]
-		if !p.answered() {
-			if r.talk = own.Held; p.standing == seen {
-				r.talk = min(r.talk, own.clock(p.aliveAt(now)))
-			}
-			continue
+// measure returns the record of a subject that ends now, or has ended.
+func (l *leg) measure(now Time, subject invitation.User) record {
+	var room [2]span // a call of two needs no allocation
+	t := l.timeline(now, room[:0])
+	of := l.wholeCall()
+	if subject != everybody {
+		if of = t.find(subject); of == nil {
+			return record{}
 		}
-		other := p.Occupant
-		if other.Held = p.clock(p.aliveAt(now)); p.end == nil {
-			other.Held = min(other.Held, p.clock(cmp.Or(l.finale.at, now)))
-		}
-		var lead time.Duration // by which this seat has answered first
-		if min(own.Source, p.Source) > Guessed {
-			lead = p.answeredAt.Sub(own.answeredAt)
-		}
-		ownTalk, otherTalk := own.Held-max(lead, 0), other.Held+min(lead, 0)
-		talk := max(min(ownTalk, otherTalk), 0)
-		r.heard, r.claimed = max(r.heard, min(talk, own.lastHeard(), other.lastHeard())), max(r.claimed, other.claim())
-		if talk >= r.talk {
-			left := own.Witness == Left && ownTalk <= talk+tolerance || p.Witness == Left && otherTalk <= talk+tolerance
-			clocksAgree := min(own.Source, p.Source) > Guessed && lead.Abs() <= tolerance
-			disputed := own.hearsAfter(talk) || other.hearsAfter(talk)
-			r.talk, r.exact = talk, left && clocksAgree && !disputed && min(own.Witness, p.Witness) > Presumed
-		}
+	}
+	r, finish := record{media: t.mediaResult(of)}, t.finish(of)
+	sum := t.talkUntil(of, of.until)
+	r.talk = sum.Talk
+	if finish.until < of.earlier.Until-tolerance { // the last talk was with a stay that has been replaced since
+		r.claimed = r.talk
+		r.exact = r.talk > 0 && !sum.Rough
+		return r
+	}
+	r.claimed = r.talk + finish.claimsUntil - finish.until
+	r.exact = finish.exact && !sum.Rough
+	r.settled = finish.settled && finish.until >= of.until-tolerance
+	if finish.heardUntil > of.start().Until {
+		r.heard = t.talkUntil(of, finish.heardUntil).Talk
 	}
 	return r
 }
 
-// hearsAfter reports whether the seat's device still had media long after a time at which the other side claims to have
-// left.
-func (o *Occupant) hearsAfter(talk time.Duration) bool { return o.lastHeard() > talk+mediaLag }
-
-// claim returns for how long the seat's device says that it has talked.
-func (o *Occupant) claim() time.Duration {
-	if o.Media >= invitation.MediaConnected {
-		return o.lastHeard()
+// talkUntil returns the talk time of a subject up to a moment.
+func (t timeline) talkUntil(of *span, until time.Duration) ticket.Tally {
+	sum := of.start()
+	if until < sum.Until { // the device has said later that it had left earlier
+		sum.Talk = max(sum.Talk-(sum.Until-until), 0)
+		return sum
 	}
-	return o.Held
+	sum, _ = t.addUp(sum, until)
+	return sum
 }
 
-// provenTalk returns the talk time after the event that was emitted. A device that was missing at that time makes the
-// call longer only as far as both sides had media.
-func (l *leg) provenTalk(r record) time.Duration {
-	switch event := l.finale.event; {
-	case event.Grade <= OneSided:
+// finish is the end of a subject's talk time.
+type finish struct {
+	until, heardUntil, claimsUntil time.Duration
+
+	exact, settled bool
+}
+
+// finish looks at each two seats that were held together, and returns the end of the two that have lasted longest.
+func (t timeline) finish(of *span) finish {
+	best := finish{until: dawn, heardUntil: dawn, claimsUntil: dawn}
+	t.eachPair(of, func(a, b *span) {
+		best.until = max(best.until, min(a.until, b.until))
+		best.heardUntil = max(best.heardUntil, min(a.heardUntil, b.heardUntil))
+	})
+	t.eachPair(of, func(a, b *span) {
+		if min(a.until, b.until) < best.until-tolerance {
+			return
+		}
+		heard, claimed := t.latestWord(a, b, best.until)
+		disputed := heard > best.until+mediaLag
+		onPurpose := a.leftBy(best.until) || b.leftBy(best.until)
+		confirmed := a.certain() && b.certain()
+
+		best.claimsUntil = max(best.claimsUntil, claimed)
+		if onPurpose && confirmed && !disputed {
+			best.exact = true
+		}
+		if a.settled && b.settled {
+			best.settled = true
+		}
+	})
+	return best
+}
+
+// eachPair passes each two seats that were held at the same time. If the subject is a stay, that is always a.
+func (t timeline) eachPair(of *span, f func(a, b *span)) {
+	for i := range t {
+		for j := range i {
+			a, b := &t[i], &t[j]
+			if b == of {
+				a, b = b, a
+			}
+			overlap := min(a.until, b.until) - max(a.from, b.from)
+			if concerned := a == of || of.user == everybody; concerned && overlap >= -tolerance {
+				f(a, b)
+			}
+		}
+	}
+}
+
+// latestWord returns until when one of two devices says that the two had media, and that they have talked. If b went on
+// with a third user, its own times say nothing about a.
+func (t timeline) latestWord(a, b *span, until time.Duration) (heard, claimed time.Duration) {
+	if t.heldAfter(until) > 1 {
+		return max(a.heardUntil, a.vouchedUntil), max(a.claimsUntil, a.vouchedUntil)
+	}
+	return max(a.heardUntil, b.heardUntil), max(a.claimsUntil, b.claimsUntil)
+}
+
+func (t *span) leftBy(at time.Duration) bool { return t.left && t.until <= at+tolerance }
+
+func (t *span) certain() bool { return t.witnessed && t.timed }
+
+// mediaResult returns whether the media of a subject has ever connected, according to the apps that report their media.
+// Two apps with media may have had it with each other, so they contradict no third app.
+func (t timeline) mediaResult(of *span) invitation.MediaResult {
+	var connected, never int
+	for i := range t {
+		switch {
+		case t[i].media >= invitation.MediaConnected:
+			connected++
+		case t[i].media == invitation.MediaConnecting:
+			never++
+		}
+	}
+	switch {
+	case connected > 1 && of.media == invitation.MediaConnecting:
+		return invitation.MediaResultNever
+	case connected == 1 && never > 0:
+		return invitation.MediaResultOneSided
+	case connected > 0:
+		return invitation.MediaResultConnected
+	case never > 0:
+		return invitation.MediaResultNever
+	}
+	return invitation.MediaResultUnknown
+}
+
+// talkWithMedia returns this user's talk time if a missing device was there for as long as this one had media.
+func (l *leg) talkWithMedia(now Time, missing *peer) time.Duration {
+	t := l.timeline(now, nil)
+	own, other := t.find(l.user()), t.find(missing.user)
+	if other != nil {
+		other.until = max(other.until, own.heardUntil)
+	}
+	return t.talkUntil(own, own.heardUntil).Talk
+}
+
+// provenTalk returns the talk time after the event that was emitted. A device that was missing at that time makes it
+// longer only as far as two devices had media.
+func (r *record) provenTalk(emitted Event) time.Duration {
+	switch {
+	case emitted.Grade <= OneSided:
 		return r.talk
-	case r.heard > event.Talk+2*tolerance:
+	case r.heard > emitted.Talk+2*tolerance:
 		return r.heard
-	case event.Talk <= r.talk+tolerance:
-		return event.Talk
+	case emitted.Talk <= r.talk+tolerance:
+		return emitted.Talk
 	}
 	return r.talk
 }
 
-// agreeOnTalk brings the talk time of the end up to date. The two homes measure slightly different times, so one of
-// them takes the other's if it is close enough. Then both devices and the back end get the same time.
+// quality returns how far a talk time can be trusted that is reported for this record.
+func (r *record) quality(talk time.Duration) Quality {
+	q := Quality{Estimated: !r.exact || talk < r.talk-tolerance, Media: r.media}
+	if rest := r.claimed - talk; rest > 2*tolerance {
+		q.Unconfirmed = rest
+	}
+	return q
+}
+
+// agreeOnTalk brings the talk time of the leg's end up to date. The homes of the last two users measure slightly different
+// times, so one of them takes the other's if it is close enough. Then both devices and the back end get the same time.
 func (l *leg) agreeOnTalk(now Time) {
-	f, p := &l.finale, l.partner()
-	talk := l.provenTalk(l.measure(now))
+	f, p, r := &l.finale, l.last(), l.measure(now, l.user())
+	emitted := l.ownEvent()
+	talk := r.provenTalk(emitted)
 	near := func(e *invitation.CallEnd) bool { return e != nil && (e.Talk-talk).Abs() <= tolerance }
-	yields := f.origin == endedByPeer || !p.follows && l.side == invitation.Callee
+	comesSecond := !p.follows && !l.before(p)
+	yields := f.origin == endedByPeer || comesSecond || !near(f.end)
 	switch {
-	case f.event.Grade > OneSided:
-	case near(p.end) && (yields || !near(f.end)):
+	case emitted.Grade > OneSided:
+	case near(p.end) && yields:
 		talk = p.end.Talk
 	case near(f.end):
 		return
@@ -101,21 +209,4 @@ func (l *leg) agreeOnTalk(now Time) {
 		f.end = new(*f.end)
 		f.end.Talk = talk
 	}
-}
-
-// mediaResult returns whether the media has ever connected.
-func (l *leg) mediaResult() invitation.MediaResult {
-	never := l.own.Media == invitation.MediaConnecting ||
-		l.anyPeer(func(p *peer) bool { return p.Media == invitation.MediaConnecting })
-	connected := l.own.Media >= invitation.MediaConnected ||
-		l.anyPeer(func(p *peer) bool { return p.Media >= invitation.MediaConnected })
-	switch {
-	case never && connected:
-		return invitation.MediaResultOneSided
-	case connected:
-		return invitation.MediaResultConnected
-	case never:
-		return invitation.MediaResultNever
-	}
-	return invitation.MediaResultUnknown
 }

@@ -22,7 +22,8 @@ func (h *Home) sendText(s *Step, m *invitation.CallMessage) {
 		return
 	}
 	p := l.paired(cmp.Or(m.Peer, l.link.peer), m.PeerLegID)
-	if p == nil || l.stage.over() && m.Seq != 0 {
+	tooLate := l.stage.over() && m.Seq != 0 // an acknowledgement still passes
+	if p == nil || tooLate {
 		return
 	}
 	e := &Envelope{From: h.address(s), To: p.address(), Text: &Text{
@@ -45,13 +46,16 @@ func (h *Home) receiveText(s *Step, e *Envelope) {
 	if p == nil || p.address().Device != e.From.Device || l.linkID(p, l.own.LegID) != t.To {
 		return
 	}
-	if t.Seq == 0 || !l.stage.over() && h.inbox.admit(&h.inbox.calls, s.Now, t.Text) {
-		m := &invitation.CallMessage{ID: l.id, PeerLegID: t.From, Seq: t.Seq, Ack: t.Ack, Text: t.Text}
-		if l.group != nil {
-			m.Peer = p.user
+	if hasText := t.Seq != 0; hasText {
+		if l.stage.over() || !h.inbox.admit(&h.inbox.calls, s.Now, t.Text) {
+			return
 		}
-		s.toDevice(h.session.Conn, &invitation.Talk{Message: m})
 	}
+	m := &invitation.CallMessage{ID: l.id, PeerLegID: t.From, Seq: t.Seq, Ack: t.Ack, Text: t.Text}
+	if l.group != nil {
+		m.Peer = p.user
+	}
+	s.toDevice(h.session.Conn, &invitation.Talk{Message: m})
 }
 
 // paired returns the leg of another user that messages name with an id, or nil.
@@ -60,9 +64,13 @@ func (l *leg) paired(user invitation.User, legID uint32) *peer {
 		return nil
 	}
 	return l.findPeer(func(p *peer) bool {
-		return p.heard() && p.user == user && l.linkID(p, p.LegID) == legID && !l.former(p)
+		return p.heard() && p.user == user && l.linkID(p, p.LegID) == legID && !l.former(p) && l.cleared(p)
 	})
 }
+
+// linkID returns how messages between this leg and another seat name one of their two legs. It changes with a comeback
+// of either, because one of the devices has given up the messages and the media by then.
+func (l *leg) linkID(p *peer, legID uint32) uint32 { return max(legID+l.own.Comebacks+p.Comebacks, 1) }
 
 // sendPeerText passes a message from the device to the directory, which forwards it to the user's devices.
 func (h *Home) sendPeerText(s *Step, m *invitation.PeerMessage) {

@@ -1,7 +1,6 @@
 package call
 
 import (
-	"cmp"
 	"time"
 
 	"github.com/ringfleet/ringfleet/invitation"
@@ -85,40 +84,11 @@ func (o *Occupant) profile() invitation.Profile {
 	return o.Details.Profile
 }
 
-// outranks reports whether o is another leg that takes the seat from other.
-func (o *Occupant) outranks(other *Occupant) bool {
-	return o.Rank > 0 && o.LegID != other.LegID &&
-		cmp.Or(cmp.Compare(o.Rank, other.Rank), cmp.Compare(o.LegID, other.LegID)) > 0
-}
-
 // lacks reports whether o is a copy of a seat that has passed through a directory that does not know seats.
 func (o *Occupant) lacks(original *Occupant) bool {
-	return o.Details == nil && original.Details != nil ||
-		o.Media == invitation.MediaUnreported && original.Media != invitation.MediaUnreported
-}
-
-// nextRank returns the rank of a new leg on a device. A reload raises only the lower half of the rank, so that it loses
-// against a move to another device that happens at the same time.
-func (o *Occupant) nextRank(device invitation.Device) uint64 {
-	if device == o.Device {
-		return o.Rank + 1
-	}
-	return (o.Rank>>32 + 1) << 32
-}
-
-// lastHeard returns the seat's clock when its device last had media; 0: never.
-func (o *Occupant) lastHeard() time.Duration {
-	if o.Media == invitation.MediaConnected {
-		return o.Held
-	}
-	return min(o.Heard, o.Held)
-}
-
-// stopMedia notes that the seat's media is no longer connected.
-func (o *Occupant) stopMedia() {
-	if o.Media == invitation.MediaConnected {
-		o.Media, o.Heard = invitation.MediaStopped, o.Held
-	}
+	lacksDetails := o.Details == nil && original.Details != nil
+	lacksMedia := o.Media == invitation.MediaUnreported && original.Media != invitation.MediaUnreported
+	return lacksDetails || lacksMedia
 }
 
 // clock returns the seat's clock at a time of this node.
@@ -136,7 +106,9 @@ func (t *Seat) local(now Time) seat { return seat{Occupant: t.Occupant, answered
 // mergeClock corrects when the seat's clock has started. Of two equal sources the earlier start wins, because each
 // delay of a message makes a start seem later.
 func (t *seat) mergeClock(now Time, in *Seat) {
-	if at := now.Add(-in.Talk); in.Source > t.Source || in.answered() && in.Source == t.Source && at < t.answeredAt {
+	at := now.Add(-in.Talk)
+	startsEarlier := in.answered() && in.Source == t.Source && at < t.answeredAt
+	if in.Source > t.Source || startsEarlier {
 		t.answeredAt, t.Source = at, in.Source
 	}
 }
@@ -157,7 +129,10 @@ type Limit struct {
 
 // replaces reports whether m is the newer limit, or the shorter of two with the same version.
 func (m Limit) replaces(other Limit) bool {
-	return m.Version > other.Version || m.Version == other.Version && m.MaxTalk < other.MaxTalk
+	if m.Version != other.Version {
+		return m.Version > other.Version
+	}
+	return m.MaxTalk < other.MaxTalk
 }
 
 // firstLimit returns the limit that may-invite has set.

@@ -50,17 +50,21 @@ type Effect struct {
 	Member   *MemberEvent // tell the back end
 }
 
-// Check asks whether the users of a leg may be in a call. It is needed if no home has seen the leg's invitation.
+// Check asks whether users may be in a call together. It is needed if no home has seen the leg's invitation, or if the
+// question for that invitation did not cover the present members.
 type Check struct {
 	ID             invitation.ID
 	Caller, Callee invitation.User
-	InProgress     bool // the device says that the call was answered
+	InProgress     bool               // the device says that the call was answered
+	Entering       bool               // Callee enters a group call without a new invitation
+	Call           *invitation.Roster // the members of a group call, without Callee; nil: the call has two users
 }
 
 // Verdict is the result of a [Check].
 type Verdict struct {
 	Permitted bool
 	MaxTalk   time.Duration // the call's time limit, from its answer; 0: none
+	MaxStay   time.Duration // with [Check.Entering]: the limit of Callee's stay; 0: none
 }
 
 // Ended is the end of a call that was answered. Usually one home of the call reports it, once. After a failure both
@@ -76,16 +80,22 @@ type Ended struct {
 	Recovered bool
 	// Measured is set if a home has measured End.Talk. Otherwise devices have reported it.
 	Measured bool
-	// Estimated is set unless somebody has ended the call on purpose, and both devices have confirmed End.Talk.
+	// Group is set for a group call. Then Caller and Callee are as in [ticket.Charter], and End.By says only whether the
+	// back end has ended the call.
+	Group bool
+
+	Quality // of End.Talk
+}
+
+// Quality says how far a talk time can be trusted.
+type Quality struct {
+	// Estimated is set unless somebody has ended the talk on purpose, and two devices were there until then.
 	Estimated bool
-	// Correction is set if the event replaces an estimate for the same call.
+	// Correction is set if the event replaces an estimate with the same subject.
 	Correction bool
-	// Unconfirmed is the time beyond End.Talk that only one side has reported.
+	// Unconfirmed is the time beyond the talk time that only one device has reported.
 	Unconfirmed time.Duration
 	Media       invitation.MediaResult
-	// Group is set for a group call. Then Caller and Callee are as in [ticket.Charter], End.By says only whether the back
-	// end has ended the call, and Estimated means that a member was lost, and so may still be talking to others.
-	Group bool
 }
 
 // reached reports whether a time has come. The time 0 never comes.

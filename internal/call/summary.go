@@ -44,7 +44,8 @@ func (h *Home) Calls(s *Step) []Summary {
 			c.Peer.User, c.Roster = l.link.peer, l.roster(s.Now)
 		} else {
 			p := l.partner()
-			c.Peer, c.PeerConnected, c.Unsupported = p.address().Device, p.shown >= shownConnected, p.shown == shownUnsupported
+			c.Peer = p.address().Device
+			c.PeerConnected, c.Unsupported = p.shown >= shownConnected, p.shown == shownUnsupported
 			c.PeerHold, c.PeerMedia = p.Hold, p.Media
 		}
 		if l.agreed() {

@@ -1,6 +1,7 @@
 package call
 
 import (
+	"slices"
 	"time"
 
 	"github.com/ringfleet/ringfleet/internal/call/ticket"
@@ -22,7 +23,7 @@ const (
 // agreed reports whether another home agrees that the call was answered and is permitted.
 func (l *leg) agreed() bool {
 	if l.group != nil {
-		return l.group.accepted
+		return l.group.accepted && !l.anyPeer(l.mustAskAbout)
 	}
 	return l.trust.permission == permitted && !l.anyPeer(func(p *peer) bool { return !p.heard() || !p.answered() })
 }
@@ -48,7 +49,7 @@ func (l *leg) ticket(s *Step) string {
 		LimitVersion: l.limit.Version,
 	}
 	if l.group != nil {
-		t.Group, t.Arrived = l.describeGroup(s.Now), l.group.arrived
+		t.Group, t.Arrived = l.shareRoster(s.Now), l.group.arrived
 		return s.Config.Keys.Seal(l.holder(), &t)
 	}
 	t.Others = make([]ticket.Seat, len(l.peers))
@@ -57,7 +58,8 @@ func (l *leg) ticket(s *Step) string {
 		now := p.describe(s.Now)
 		*o = ticket.Seat{User: p.user, Device: p.Device, LegID: p.LegID, Rank: p.Rank, Talk: now.Talk, Held: now.Held}
 		if d := p.Details; d != nil {
-			o.Joinable, o.Video, o.ChannelID = true, d.Video, d.ChannelID
+			o.Joinable = true
+			o.Video, o.ChannelID = d.Video, d.ChannelID
 		}
 	}
 	return s.Config.Keys.Seal(l.holder(), &t)
@@ -79,26 +81,84 @@ func (l *leg) openTicket(s *Step, text string) (*ticket.Ticket, time.Duration) {
 // ticket is still valid. Such a ticket counts as expired.
 func fromFuture(age time.Duration) bool { return age < -ticketMargin }
 
-// redeem applies a valid ticket to a new leg. A ticket's life counts from the last sign of the other side, so a device
-// cannot keep a call alive alone by having its ticket renewed.
+// redeem gives a new leg the seats that its ticket proves.
 func (l *leg) redeem(s *Step, text string) {
 	t, age := l.openTicket(s, text)
-	if t == nil || t.Group != nil || t.Others[0].User != l.partner().user || fromFuture(age) ||
-		age+t.Others[0].Talk-t.Others[0].Held > s.Config.MaxAbsence+ticketMargin {
+	switch {
+	case t != nil && l.fits(t) && valid(s, t, age):
+	case l.group == nil:
+		return
+	case t != nil:
+		l.keepUnproven(t, true)
+		return
+	default:
+		l.keepUnproven(ticket.Unverified(text), false)
 		return
 	}
-	l.trust.permission, l.trust.proof = permitted, matched
-	l.own.Rank, l.own.Held = t.Rank, max(l.own.Held, t.Talk)
+	o := &l.own
+	l.trust.permission, l.trust.proof = permitted, max(l.trust.proof, matched)
+	o.Rank = t.Rank
+	o.Held = max(min(o.Held, t.Talk+age+ticketMargin), t.Talk)
+	o.answeredAt = s.Now.Add(-o.Held)
 	l.setLimit(Limit{t.MaxTalk, t.LimitVersion})
-	elapsed := max(min(age, l.own.Held-t.Talk), 0) // neither a clock nor the device alone can make it longer
-	l.peers = l.peers[:0]
-	for _, o := range t.Others {
-		p := newPeer(s.Now, facts.Device{User: o.User, Name: o.Device})
-		p.standing, p.LegID, p.Rank, p.Held = seen, o.LegID, o.Rank, o.Held
-		p.Source, p.answeredAt = Guessed, s.Now.Add(-o.Talk-elapsed)
-		if o.Joinable {
-			p.Details = &Details{Video: o.Video, ChannelID: o.ChannelID}
-		}
-		l.peers = append(l.peers, p)
+	if t.Group != nil {
+		l.resume(&t.Group.Members[0])
+		l.group.arrived = t.Arrived
+		l.enter(s, withDetails(t.Group, t.Talk))
+		return
 	}
+	elapsed := max(min(age, o.Held-t.Talk), 0) // neither a clock nor the device alone can make it longer
+	l.peers = l.peers[:0]
+	for _, other := range t.Others {
+		l.peers = append(l.peers, peerFromTicket(s.Now, &other, elapsed))
+	}
+}
+
+// fits reports whether a ticket has the form and the other side that the device reports.
+func (l *leg) fits(t *ticket.Ticket) bool {
+	if l.group != nil {
+		return t.Group != nil
+	}
+	return t.Group == nil && t.Others[0].User == l.link.peer
+}
+
+// valid reports whether a ticket has not expired. Its life counts from the last sign of another user, so a device cannot
+// keep a call alive alone by having its ticket renewed.
+func valid(s *Step, t *ticket.Ticket, age time.Duration) bool {
+	switch {
+	case fromFuture(age):
+		return false
+	case t.Group != nil && !t.Arrived:
+		return age <= ticketMargin
+	}
+	return age+othersMissingFor(t) <= s.Config.MaxAbsence+ticketMargin
+}
+
+// othersMissingFor returns for how long all other seats in a ticket had been without a sign of life.
+func othersMissingFor(t *ticket.Ticket) time.Duration {
+	if t.Group == nil {
+		return t.Others[0].Talk - t.Others[0].Held
+	}
+	var all []time.Duration
+	for _, m := range t.Group.Members[1:] {
+		if m.Status == ticket.Seated {
+			all = append(all, max(m.Talk-m.Held, 0))
+		}
+	}
+	if len(all) == 0 { // the user waits for a guest
+		return 0
+	}
+	return slices.Min(all)
+}
+
+func peerFromTicket(now Time, o *ticket.Seat, elapsed time.Duration) peer {
+	p := newPeer(now, facts.Device{User: o.User, Name: o.Device})
+	p.standing = seen
+	p.LegID, p.Rank = o.LegID, o.Rank
+	p.Source, p.Held = Guessed, o.Held
+	p.answeredAt = now.Add(-o.Talk - elapsed)
+	if o.Joinable {
+		p.Details = &Details{Video: o.Video, ChannelID: o.ChannelID}
+	}
+	return p
 }

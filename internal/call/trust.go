@@ -51,9 +51,9 @@ const (
 type proof uint8
 
 const (
-	unproven proof = iota
-	matched        // a ticket or a leg of the other side names this leg
-	invited        // the home had the invitation when the device opened the leg
+	unmatched proof = iota
+	matched         // a ticket or a leg of the other side names this leg
+	invited         // the home had the invitation when the device opened the leg
 )
 
 func (l *leg) check() Check {
@@ -62,6 +62,30 @@ func (l *leg) check() Check {
 		c.Caller, c.Callee = c.Callee, c.Caller
 	}
 	return c
+}
+
+// possible reports whether there can be an invitation with this id between the two users.
+func (c Check) possible() bool {
+	return c.Caller != c.Callee && c.ID.Shard() == invitation.ShardOf(c.Caller)
+}
+
+// asked reports whether a question is about this leg's call. The device may have reused the id since.
+func (l *leg) asked(c *Check) bool {
+	if l.group != nil {
+		return c.Call != nil && c.Call.ID == l.group.ID
+	}
+	own := l.check()
+	return c.Call == nil && c.Caller == own.Caller && c.Callee == own.Callee
+}
+
+// checked handles the answer to askPermission.
+func (l *leg) checked(now Time, v Verdict) {
+	if !v.Permitted {
+		l.permit(now, denied)
+	} else if l.trust.permission != permitted {
+		l.permit(now, permitted)
+		l.setLimit(firstLimit(v.MaxTalk))
+	}
 }
 
 // permit notes whether the caller may invite the callee. A leg that is denied no longer hears the other side, so its
@@ -82,11 +106,12 @@ func (l *leg) permit(now Time, p permission) {
 // ask, because the callee's home is about to send it the answer.
 func (l *leg) checkAt() Time {
 	t := &l.trust
-	if t.permission != undecided || l.side == invitation.Caller && !l.own.answered() {
+	ringsOut := l.side == invitation.Caller && !l.own.answered()
+	if t.permission != undecided || ringsOut {
 		return 0
 	}
 	at := max(after(t.checkedAt, checkAgain), l.link.openedAt)
-	if t.proof == unproven {
+	if t.proof == unmatched {
 		at = max(at, l.link.reportedAt.Add(matchTime))
 	}
 	return at
@@ -98,7 +123,7 @@ func (l *leg) askPermission(s *Step) {
 	if !s.reached(l.checkAt()) {
 		return
 	}
-	t.paid = t.paid && t.proof != unproven
+	t.paid = t.paid && t.proof != unmatched
 	if l.pay(s); t.paid {
 		t.checkedAt = s.Now
 		c := l.check()
@@ -112,7 +137,10 @@ func (l *leg) askPermission(s *Step) {
 // pay tries to pay for the leg, unless it has paid.
 func (l *leg) pay(s *Step) {
 	t, h := &l.trust, l.home
-	t.paid = t.paid || t.proof == matched && s.Home.AllowRecovery(s.Now, s.Config.MaxLegs) || s.Home.AllowSend(s.Now)
+	if !t.paid && t.proof == matched {
+		t.paid = s.Home.AllowRecovery(s.Now, s.Config.MaxLegs)
+	}
+	t.paid = t.paid || s.Home.AllowSend(s.Now)
 	if !t.paid && h.payAt <= s.Now {
 		h.payAt = s.Now.Add(payAgain)
 	}

@@ -24,10 +24,11 @@ const (
 // toShow returns how another seat appears in a view now.
 func (l *leg) toShow(s *Step, p *peer) shown {
 	missing := p.missingSince(s.Now) != 0
+	wasSeen := p.standing == seen
 	switch {
 	case s.reached(l.searchEndsAt()):
 		return shownUnsupported
-	case p.end != nil && p.standing != seen, !p.heard() && !(p.standing == seen && missing):
+	case !wasSeen && p.end != nil, !wasSeen && !p.heard(), !p.heard() && !missing:
 		return notShown
 	case missing || p.end != nil || l.trust.permission != permitted:
 		return shownAway
@@ -54,7 +55,9 @@ func (l *leg) updateShown(s *Step) {
 	for i := range l.peers {
 		p := &l.peers[i]
 		now := l.toShow(s, p)
-		if onlyHold := min(now, p.shown) >= shownConnected; now != p.shown && (!onlyHold || s.reached(l.holdViewAt())) {
+		onlyHold := min(now, p.shown) >= shownConnected
+		tooSoon := onlyHold && !s.reached(l.holdViewAt())
+		if now != p.shown && !tooSoon {
 			p.shown, l.link.viewDue = now, true
 		}
 	}
@@ -66,11 +69,9 @@ func (l *leg) show(s *Step, settled bool) {
 	if !l.stage.over() {
 		l.updateShown(s)
 	}
-	// If this device has ended the call, it gets the view of that end only after the other home has acknowledged the end.
-	// From then on neither user is busy, unless a directory is slow; see delayEnd.
-	unaware := func(p *peer) bool { return !p.acked && !p.done && !l.former(p) }
-	showEnd := l.stage == ending || l.stage == ended && (k.endShown || settled || !l.anyPeer(unaware))
-	if k.awayAt != 0 || !k.viewDue && !settled && showEnd == k.endShown && !l.needsTicket(s) {
+	showEnd := l.showsEnd(settled)
+	due := k.viewDue || settled || showEnd != k.endShown || l.needsTicket(s)
+	if !due || k.awayAt != 0 {
 		return
 	}
 	v := l.view(s.Now)
@@ -83,8 +84,19 @@ func (l *leg) show(s *Step, settled bool) {
 			v.Room = s.Room(l.charter().Room(), l.user(), s.Home.Profile())
 		}
 	}
-	k.viewDue, k.viewAt, k.endShown = false, s.Now, showEnd
+	k.viewDue, k.viewAt = false, s.Now
+	k.endShown = showEnd
 	s.show(l.home.session.Conn, v)
+}
+
+// showsEnd reports whether the device's view has the end. If this device has ended the call, that is only after the other
+// homes have acknowledged the end. From then on no user is busy, unless a directory is slow; see delayEnd.
+func (l *leg) showsEnd(settled bool) bool {
+	if l.stage != ended {
+		return l.stage == ending
+	}
+	unaware := func(p *peer) bool { return !p.acked && !p.done && !l.former(p) }
+	return l.link.endShown || settled || !l.anyPeer(unaware)
 }
 
 func (l *leg) view(now Time) *invitation.LegView {
@@ -110,14 +122,14 @@ func (l *leg) view(now Time) *invitation.LegView {
 	return v
 }
 
-// endToShow returns the end for the device. While the other side is missing, the record has only the time that both
-// have confirmed. The user has talked for as long as the media was connected.
+// endToShow returns the end for the device. While the last other device is missing, the record has only the time that
+// both have confirmed. The user has talked for as long as the media was connected.
 func (l *leg) endToShow(now Time) *invitation.CallEnd {
-	if l.group != nil {
-		return l.finale.end
+	end, p := l.finale.end, l.last()
+	if !l.own.hadMedia() || p.done || p.missingSince(now) == 0 {
+		return end
 	}
-	end, p := l.finale.end, l.partner()
-	if heard := l.own.lastHeard(); heard > end.Talk+tolerance && !p.done && p.missingSince(now) != 0 {
+	if heard := l.talkWithMedia(now, p); heard > end.Talk+tolerance {
 		end = new(*end)
 		end.Talk = heard
 	}

@@ -36,8 +36,12 @@ func (n *Node) callOptions() *homes.CallOptions {
 }
 
 func (n *Node) decideCall(c *call.Check, done func(call.Verdict)) {
-	q := invitation.Question{Caller: c.Caller, Callee: c.Callee, InProgress: c.InProgress}
-	n.gateway.DecideCall(q, func(d invitation.Decision) { done(call.Verdict{Permitted: d.Allow, MaxTalk: d.MaxTalk}) })
+	q := invitation.Question{
+		Caller: c.Caller, Callee: c.Callee, InProgress: c.InProgress, Entering: c.Entering, Call: c.Call,
+	}
+	n.gateway.DecideCall(q, func(d invitation.Decision) {
+		done(call.Verdict{Permitted: d.Allow, MaxTalk: d.MaxTalk, MaxStay: d.MaxStay})
+	})
 }
 
 // sendCall sends an envelope to another node, if that node supports calls. The homes and devices resend lost messages.
@@ -67,7 +71,9 @@ func (n *Node) callEnded(e *call.Ended) {
 
 // memberChanged is called when a user has joined or left a group call.
 func (n *Node) memberChanged(e *call.MemberEvent) {
-	n.metrics.calls.MemberChanged(e.End, e.Removed)
+	if !e.Quality.Correction {
+		n.metrics.calls.MemberChanged(e.End, e.Removed)
+	}
 	n.events.MemberChanged(e)
 	n.rooms.MemberChanged(e)
 }

@@ -54,9 +54,13 @@ type Register struct {
 type Busy struct {
 	Until    Time
 	Response string // sent to the callers
-	// Except is the user whose calls still ring: the other side of a call in which a device is disconnected.
+	// Except is the user whose calls still ring: the other side of a call in which a device is disconnected. It can also be
+	// a result of [MembersOf].
 	Except invitation.User
 }
+
+// MembersOf returns the [Busy.Except] that lets the invitations to a group call ring. It is not a valid user id.
+func MembersOf(call invitation.ID) invitation.User { return invitation.User("\n" + call.String()) }
 
 // OrNil returns nil for the zero value, else a copy. Few users are busy, so the directory keeps a pointer.
 func (b Busy) OrNil() *Busy {
@@ -73,6 +77,9 @@ func (b *Busy) Refuses(now Time, f *Facts) bool {
 		return false
 	}
 	callsBack := b.Except != "" && b.Except == f.Invite.Caller
+	if adds := f.Invite.Adds; adds != nil && adds.Roster != nil && b.Except == MembersOf(adds.Roster.ID) {
+		callsBack = true
+	}
 	return !f.Invite.Important && !callsBack && f.State().Stage == invitation.Offering
 }
 

@@ -3368,11 +3368,14 @@ type EventMember struct {
 	Name   string                 `protobuf:"bytes,3,opt,name=name,proto3" json:"name,omitempty"`
 	Stay   uint64                 `protobuf:"varint,4,opt,name=stay,proto3" json:"stay,omitempty"`
 	// 16 bytes, or none.
-	InvitationId  []byte `protobuf:"bytes,5,opt,name=invitation_id,json=invitationId,proto3" json:"invitation_id,omitempty"`
-	Removed       bool   `protobuf:"varint,6,opt,name=removed,proto3" json:"removed,omitempty"`
-	Last          bool   `protobuf:"varint,7,opt,name=last,proto3" json:"last,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	InvitationId []byte `protobuf:"bytes,5,opt,name=invitation_id,json=invitationId,proto3" json:"invitation_id,omitempty"`
+	Removed      bool   `protobuf:"varint,6,opt,name=removed,proto3" json:"removed,omitempty"`
+	Last         bool   `protobuf:"varint,7,opt,name=last,proto3" json:"last,omitempty"`
+	// In a member_left event: the member's talk time in this stay. Absent if an older node has made the event.
+	TogetherUs        *int64 `protobuf:"varint,8,opt,name=together_us,json=togetherUs,proto3,oneof" json:"together_us,omitempty"`
+	TogetherEstimated bool   `protobuf:"varint,9,opt,name=together_estimated,json=togetherEstimated,proto3" json:"together_estimated,omitempty"`
+	unknownFields     protoimpl.UnknownFields
+	sizeCache         protoimpl.SizeCache
 }
 
 func (x *EventMember) Reset() {
@@ -3450,6 +3453,20 @@ func (x *EventMember) GetRemoved() bool {
 func (x *EventMember) GetLast() bool {
 	if x != nil {
 		return x.Last
+	}
+	return false
+}
+
+func (x *EventMember) GetTogetherUs() int64 {
+	if x != nil && x.TogetherUs != nil {
+		return *x.TogetherUs
+	}
+	return 0
+}
+
+func (x *EventMember) GetTogetherEstimated() bool {
+	if x != nil {
+		return x.TogetherEstimated
 	}
 	return false
 }
@@ -6777,10 +6794,13 @@ type CallGroup struct {
 	Caller string `protobuf:"bytes,2,opt,name=caller,proto3" json:"caller,omitempty"`
 	Callee string `protobuf:"bytes,3,opt,name=callee,proto3" json:"callee,omitempty"`
 	// The wall clock at the first answer, in ms since 1970.
-	StartedMs     uint64        `protobuf:"varint,4,opt,name=started_ms,json=startedMs,proto3" json:"started_ms,omitempty"`
-	Video         bool          `protobuf:"varint,5,opt,name=video,proto3" json:"video,omitempty"`
-	ChannelId     string        `protobuf:"bytes,6,opt,name=channel_id,json=channelId,proto3" json:"channel_id,omitempty"`
-	Members       []*CallMember `protobuf:"bytes,7,rep,name=members,proto3" json:"members,omitempty"`
+	StartedMs uint64        `protobuf:"varint,4,opt,name=started_ms,json=startedMs,proto3" json:"started_ms,omitempty"`
+	Video     bool          `protobuf:"varint,5,opt,name=video,proto3" json:"video,omitempty"`
+	ChannelId string        `protobuf:"bytes,6,opt,name=channel_id,json=channelId,proto3" json:"channel_id,omitempty"`
+	Members   []*CallMember `protobuf:"bytes,7,rep,name=members,proto3" json:"members,omitempty"`
+	// The sender has written earlier, and the members' fields from talk_us on.
+	Detailed      bool       `protobuf:"varint,8,opt,name=detailed,proto3" json:"detailed,omitempty"`
+	Earlier       *CallTally `protobuf:"bytes,9,opt,name=earlier,proto3" json:"earlier,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -6864,24 +6884,48 @@ func (x *CallGroup) GetMembers() []*CallMember {
 	return nil
 }
 
+func (x *CallGroup) GetDetailed() bool {
+	if x != nil {
+		return x.Detailed
+	}
+	return false
+}
+
+func (x *CallGroup) GetEarlier() *CallTally {
+	if x != nil {
+		return x.Earlier
+	}
+	return nil
+}
+
 // CallMember is one user of a group call. The type ticket.Member explains the fields.
 type CallMember struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	User          string                 `protobuf:"bytes,1,opt,name=user,proto3" json:"user,omitempty"`
-	Name          string                 `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`
-	Device        string                 `protobuf:"bytes,3,opt,name=device,proto3" json:"device,omitempty"`
-	LegId         uint32                 `protobuf:"varint,4,opt,name=leg_id,json=legId,proto3" json:"leg_id,omitempty"`
-	Stay          uint64                 `protobuf:"varint,5,opt,name=stay,proto3" json:"stay,omitempty"`
-	Rank          uint64                 `protobuf:"varint,6,opt,name=rank,proto3" json:"rank,omitempty"`
-	Comebacks     uint32                 `protobuf:"varint,7,opt,name=comebacks,proto3" json:"comebacks,omitempty"`
-	Status        uint32                 `protobuf:"varint,8,opt,name=status,proto3" json:"status,omitempty"`
-	HeldUs        int64                  `protobuf:"varint,9,opt,name=held_us,json=heldUs,proto3" json:"held_us,omitempty"`
-	Away          bool                   `protobuf:"varint,10,opt,name=away,proto3" json:"away,omitempty"`
-	Heard         bool                   `protobuf:"varint,11,opt,name=heard,proto3" json:"heard,omitempty"`
-	Rings         bool                   `protobuf:"varint,12,opt,name=rings,proto3" json:"rings,omitempty"`
-	Reported      bool                   `protobuf:"varint,13,opt,name=reported,proto3" json:"reported,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	state     protoimpl.MessageState `protogen:"open.v1"`
+	User      string                 `protobuf:"bytes,1,opt,name=user,proto3" json:"user,omitempty"`
+	Name      string                 `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`
+	Device    string                 `protobuf:"bytes,3,opt,name=device,proto3" json:"device,omitempty"`
+	LegId     uint32                 `protobuf:"varint,4,opt,name=leg_id,json=legId,proto3" json:"leg_id,omitempty"`
+	Stay      uint64                 `protobuf:"varint,5,opt,name=stay,proto3" json:"stay,omitempty"`
+	Rank      uint64                 `protobuf:"varint,6,opt,name=rank,proto3" json:"rank,omitempty"`
+	Comebacks uint32                 `protobuf:"varint,7,opt,name=comebacks,proto3" json:"comebacks,omitempty"`
+	Status    uint32                 `protobuf:"varint,8,opt,name=status,proto3" json:"status,omitempty"`
+	HeldUs    int64                  `protobuf:"varint,9,opt,name=held_us,json=heldUs,proto3" json:"held_us,omitempty"`
+	Away      bool                   `protobuf:"varint,10,opt,name=away,proto3" json:"away,omitempty"`
+	Heard     bool                   `protobuf:"varint,11,opt,name=heard,proto3" json:"heard,omitempty"`
+	Rings     bool                   `protobuf:"varint,12,opt,name=rings,proto3" json:"rings,omitempty"`
+	Reported  bool                   `protobuf:"varint,13,opt,name=reported,proto3" json:"reported,omitempty"`
+	// The remaining fields are the Go type ticket.Detail.
+	TalkUs         int64      `protobuf:"varint,14,opt,name=talk_us,json=talkUs,proto3" json:"talk_us,omitempty"`
+	Earlier        *CallTally `protobuf:"bytes,15,opt,name=earlier,proto3" json:"earlier,omitempty"`
+	MaxStayUs      int64      `protobuf:"varint,16,opt,name=max_stay_us,json=maxStayUs,proto3" json:"max_stay_us,omitempty"`
+	Inviter        string     `protobuf:"bytes,17,opt,name=inviter,proto3" json:"inviter,omitempty"`
+	Covered        uint64     `protobuf:"varint,18,opt,name=covered,proto3" json:"covered,omitempty"`
+	Media          uint32     `protobuf:"varint,19,opt,name=media,proto3" json:"media,omitempty"`
+	Confirmed      bool       `protobuf:"varint,20,opt,name=confirmed,proto3" json:"confirmed,omitempty"`
+	Estimate       bool       `protobuf:"varint,21,opt,name=estimate,proto3" json:"estimate,omitempty"`
+	ReportedTalkUs int64      `protobuf:"varint,22,opt,name=reported_talk_us,json=reportedTalkUs,proto3" json:"reported_talk_us,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
 }
 
 func (x *CallMember) Reset() {
@@ -7005,6 +7049,130 @@ func (x *CallMember) GetReported() bool {
 	return false
 }
 
+func (x *CallMember) GetTalkUs() int64 {
+	if x != nil {
+		return x.TalkUs
+	}
+	return 0
+}
+
+func (x *CallMember) GetEarlier() *CallTally {
+	if x != nil {
+		return x.Earlier
+	}
+	return nil
+}
+
+func (x *CallMember) GetMaxStayUs() int64 {
+	if x != nil {
+		return x.MaxStayUs
+	}
+	return 0
+}
+
+func (x *CallMember) GetInviter() string {
+	if x != nil {
+		return x.Inviter
+	}
+	return ""
+}
+
+func (x *CallMember) GetCovered() uint64 {
+	if x != nil {
+		return x.Covered
+	}
+	return 0
+}
+
+func (x *CallMember) GetMedia() uint32 {
+	if x != nil {
+		return x.Media
+	}
+	return 0
+}
+
+func (x *CallMember) GetConfirmed() bool {
+	if x != nil {
+		return x.Confirmed
+	}
+	return false
+}
+
+func (x *CallMember) GetEstimate() bool {
+	if x != nil {
+		return x.Estimate
+	}
+	return false
+}
+
+func (x *CallMember) GetReportedTalkUs() int64 {
+	if x != nil {
+		return x.ReportedTalkUs
+	}
+	return 0
+}
+
+// CallTally is the Go type ticket.Tally.
+type CallTally struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	UntilUs       int64                  `protobuf:"varint,1,opt,name=until_us,json=untilUs,proto3" json:"until_us,omitempty"`
+	TalkUs        int64                  `protobuf:"varint,2,opt,name=talk_us,json=talkUs,proto3" json:"talk_us,omitempty"`
+	Rough         bool                   `protobuf:"varint,3,opt,name=rough,proto3" json:"rough,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *CallTally) Reset() {
+	*x = CallTally{}
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[66]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *CallTally) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*CallTally) ProtoMessage() {}
+
+func (x *CallTally) ProtoReflect() protoreflect.Message {
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[66]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use CallTally.ProtoReflect.Descriptor instead.
+func (*CallTally) Descriptor() ([]byte, []int) {
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{66}
+}
+
+func (x *CallTally) GetUntilUs() int64 {
+	if x != nil {
+		return x.UntilUs
+	}
+	return 0
+}
+
+func (x *CallTally) GetTalkUs() int64 {
+	if x != nil {
+		return x.TalkUs
+	}
+	return 0
+}
+
+func (x *CallTally) GetRough() bool {
+	if x != nil {
+		return x.Rough
+	}
+	return false
+}
+
 // CallGuest is a user whom the sender has invited to a group call.
 type CallGuest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -7012,14 +7180,16 @@ type CallGuest struct {
 	// The user has arrived once a later stay is known.
 	AfterStay uint64 `protobuf:"varint,2,opt,name=after_stay,json=afterStay,proto3" json:"after_stay,omitempty"`
 	// How long the receiver waits for the user.
-	RemainingUs   int64 `protobuf:"varint,3,opt,name=remaining_us,json=remainingUs,proto3" json:"remaining_us,omitempty"`
+	RemainingUs int64 `protobuf:"varint,3,opt,name=remaining_us,json=remainingUs,proto3" json:"remaining_us,omitempty"`
+	// The user does not ring, but has asked to join an open call.
+	Joins         bool `protobuf:"varint,4,opt,name=joins,proto3" json:"joins,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *CallGuest) Reset() {
 	*x = CallGuest{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[66]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[67]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7031,7 +7201,7 @@ func (x *CallGuest) String() string {
 func (*CallGuest) ProtoMessage() {}
 
 func (x *CallGuest) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[66]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[67]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7044,7 +7214,7 @@ func (x *CallGuest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallGuest.ProtoReflect.Descriptor instead.
 func (*CallGuest) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{66}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{67}
 }
 
 func (x *CallGuest) GetUser() string {
@@ -7068,6 +7238,13 @@ func (x *CallGuest) GetRemainingUs() int64 {
 	return 0
 }
 
+func (x *CallGuest) GetJoins() bool {
+	if x != nil {
+		return x.Joins
+	}
+	return false
+}
+
 // CallListing tells a user who is not in a group call about it.
 type CallListing struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -7082,7 +7259,7 @@ type CallListing struct {
 
 func (x *CallListing) Reset() {
 	*x = CallListing{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[67]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[68]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7094,7 +7271,7 @@ func (x *CallListing) String() string {
 func (*CallListing) ProtoMessage() {}
 
 func (x *CallListing) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[67]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[68]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7107,7 +7284,7 @@ func (x *CallListing) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallListing.ProtoReflect.Descriptor instead.
 func (*CallListing) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{67}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{68}
 }
 
 func (x *CallListing) GetGroup() *CallGroup {
@@ -7391,7 +7568,7 @@ const file_ringfleet_peer_v1_peer_proto_rawDesc = "" +
 	"\tEventCall\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\fR\x02id\x12\x16\n" +
 	"\x06caller\x18\x02 \x01(\tR\x06caller\x12\x16\n" +
-	"\x06callee\x18\x03 \x01(\tR\x06callee\"\xb4\x01\n" +
+	"\x06callee\x18\x03 \x01(\tR\x06callee\"\x99\x02\n" +
 	"\vEventMember\x12\x12\n" +
 	"\x04user\x18\x01 \x01(\tR\x04user\x12\x16\n" +
 	"\x06device\x18\x02 \x01(\tR\x06device\x12\x12\n" +
@@ -7399,7 +7576,11 @@ const file_ringfleet_peer_v1_peer_proto_rawDesc = "" +
 	"\x04stay\x18\x04 \x01(\x04R\x04stay\x12#\n" +
 	"\rinvitation_id\x18\x05 \x01(\fR\finvitationId\x12\x18\n" +
 	"\aremoved\x18\x06 \x01(\bR\aremoved\x12\x12\n" +
-	"\x04last\x18\a \x01(\bR\x04last\"\xa2\x01\n" +
+	"\x04last\x18\a \x01(\bR\x04last\x12$\n" +
+	"\vtogether_us\x18\b \x01(\x03H\x00R\n" +
+	"togetherUs\x88\x01\x01\x12-\n" +
+	"\x12together_estimated\x18\t \x01(\bR\x11togetherEstimatedB\x0e\n" +
+	"\f_together_us\"\xa2\x01\n" +
 	"\bReplicas\x12\x12\n" +
 	"\x04from\x18\x01 \x01(\tR\x04from\x12\x14\n" +
 	"\x05table\x18\x02 \x01(\tR\x05table\x129\n" +
@@ -7708,7 +7889,7 @@ const file_ringfleet_peer_v1_peer_proto_rawDesc = "" +
 	"\rinvitation_id\x18\x01 \x01(\fR\finvitationId\x12+\n" +
 	"\x03end\x18\x02 \x01(\v2\x19.ringfleet.peer.v1.LegEndR\x03end\x12\x12\n" +
 	"\x04stay\x18\x03 \x01(\x04R\x04stay\x12\x18\n" +
-	"\aremoved\x18\x04 \x01(\bR\aremoved\"\xe1\x01\n" +
+	"\aremoved\x18\x04 \x01(\bR\aremoved\"\xb5\x02\n" +
 	"\tCallGroup\x12\x17\n" +
 	"\acall_id\x18\x01 \x01(\fR\x06callId\x12\x16\n" +
 	"\x06caller\x18\x02 \x01(\tR\x06caller\x12\x16\n" +
@@ -7718,7 +7899,9 @@ const file_ringfleet_peer_v1_peer_proto_rawDesc = "" +
 	"\x05video\x18\x05 \x01(\bR\x05video\x12\x1d\n" +
 	"\n" +
 	"channel_id\x18\x06 \x01(\tR\tchannelId\x127\n" +
-	"\amembers\x18\a \x03(\v2\x1d.ringfleet.peer.v1.CallMemberR\amembers\"\xb6\x02\n" +
+	"\amembers\x18\a \x03(\v2\x1d.ringfleet.peer.v1.CallMemberR\amembers\x12\x1a\n" +
+	"\bdetailed\x18\b \x01(\bR\bdetailed\x126\n" +
+	"\aearlier\x18\t \x01(\v2\x1c.ringfleet.peer.v1.CallTallyR\aearlier\"\xd5\x04\n" +
 	"\n" +
 	"CallMember\x12\x12\n" +
 	"\x04user\x18\x01 \x01(\tR\x04user\x12\x12\n" +
@@ -7734,12 +7917,26 @@ const file_ringfleet_peer_v1_peer_proto_rawDesc = "" +
 	" \x01(\bR\x04away\x12\x14\n" +
 	"\x05heard\x18\v \x01(\bR\x05heard\x12\x14\n" +
 	"\x05rings\x18\f \x01(\bR\x05rings\x12\x1a\n" +
-	"\breported\x18\r \x01(\bR\breported\"a\n" +
+	"\breported\x18\r \x01(\bR\breported\x12\x17\n" +
+	"\atalk_us\x18\x0e \x01(\x03R\x06talkUs\x126\n" +
+	"\aearlier\x18\x0f \x01(\v2\x1c.ringfleet.peer.v1.CallTallyR\aearlier\x12\x1e\n" +
+	"\vmax_stay_us\x18\x10 \x01(\x03R\tmaxStayUs\x12\x18\n" +
+	"\ainviter\x18\x11 \x01(\tR\ainviter\x12\x18\n" +
+	"\acovered\x18\x12 \x01(\x04R\acovered\x12\x14\n" +
+	"\x05media\x18\x13 \x01(\rR\x05media\x12\x1c\n" +
+	"\tconfirmed\x18\x14 \x01(\bR\tconfirmed\x12\x1a\n" +
+	"\bestimate\x18\x15 \x01(\bR\bestimate\x12(\n" +
+	"\x10reported_talk_us\x18\x16 \x01(\x03R\x0ereportedTalkUs\"U\n" +
+	"\tCallTally\x12\x19\n" +
+	"\buntil_us\x18\x01 \x01(\x03R\auntilUs\x12\x17\n" +
+	"\atalk_us\x18\x02 \x01(\x03R\x06talkUs\x12\x14\n" +
+	"\x05rough\x18\x03 \x01(\bR\x05rough\"w\n" +
 	"\tCallGuest\x12\x12\n" +
 	"\x04user\x18\x01 \x01(\tR\x04user\x12\x1d\n" +
 	"\n" +
 	"after_stay\x18\x02 \x01(\x04R\tafterStay\x12!\n" +
-	"\fremaining_us\x18\x03 \x01(\x03R\vremainingUs\"\x84\x01\n" +
+	"\fremaining_us\x18\x03 \x01(\x03R\vremainingUs\x12\x14\n" +
+	"\x05joins\x18\x04 \x01(\bR\x05joins\"\x84\x01\n" +
 	"\vCallListing\x122\n" +
 	"\x05group\x18\x01 \x01(\v2\x1c.ringfleet.peer.v1.CallGroupR\x05group\x12#\n" +
 	"\rinvitation_id\x18\x02 \x01(\fR\finvitationId\x12\x1c\n" +
@@ -7840,7 +8037,7 @@ func file_ringfleet_peer_v1_peer_proto_rawDescGZIP() []byte {
 }
 
 var file_ringfleet_peer_v1_peer_proto_enumTypes = make([]protoimpl.EnumInfo, 11)
-var file_ringfleet_peer_v1_peer_proto_msgTypes = make([]protoimpl.MessageInfo, 68)
+var file_ringfleet_peer_v1_peer_proto_msgTypes = make([]protoimpl.MessageInfo, 69)
 var file_ringfleet_peer_v1_peer_proto_goTypes = []any{
 	(Kind)(0),                  // 0: ringfleet.peer.v1.Kind
 	(LocalState)(0),            // 1: ringfleet.peer.v1.LocalState
@@ -7919,8 +8116,9 @@ var file_ringfleet_peer_v1_peer_proto_goTypes = []any{
 	(*CallOrder)(nil),          // 74: ringfleet.peer.v1.CallOrder
 	(*CallGroup)(nil),          // 75: ringfleet.peer.v1.CallGroup
 	(*CallMember)(nil),         // 76: ringfleet.peer.v1.CallMember
-	(*CallGuest)(nil),          // 77: ringfleet.peer.v1.CallGuest
-	(*CallListing)(nil),        // 78: ringfleet.peer.v1.CallListing
+	(*CallTally)(nil),          // 77: ringfleet.peer.v1.CallTally
+	(*CallGuest)(nil),          // 78: ringfleet.peer.v1.CallGuest
+	(*CallListing)(nil),        // 79: ringfleet.peer.v1.CallListing
 }
 var file_ringfleet_peer_v1_peer_proto_depIdxs = []int32{
 	0,  // 0: ringfleet.peer.v1.Envelope.kind:type_name -> ringfleet.peer.v1.Kind
@@ -7987,24 +8185,26 @@ var file_ringfleet_peer_v1_peer_proto_depIdxs = []int32{
 	68, // 61: ringfleet.peer.v1.CallEnvelope.peer_text:type_name -> ringfleet.peer.v1.PeerText
 	69, // 62: ringfleet.peer.v1.CallEnvelope.peer_receipt:type_name -> ringfleet.peer.v1.PeerTextReceipt
 	74, // 63: ringfleet.peer.v1.CallEnvelope.order:type_name -> ringfleet.peer.v1.CallOrder
-	78, // 64: ringfleet.peer.v1.CallEnvelope.listing:type_name -> ringfleet.peer.v1.CallListing
+	79, // 64: ringfleet.peer.v1.CallEnvelope.listing:type_name -> ringfleet.peer.v1.CallListing
 	6,  // 65: ringfleet.peer.v1.LegSync.side:type_name -> ringfleet.peer.v1.Side
 	66, // 66: ringfleet.peer.v1.LegSync.end:type_name -> ringfleet.peer.v1.LegEnd
 	73, // 67: ringfleet.peer.v1.LegSync.own:type_name -> ringfleet.peer.v1.CallSeat
 	73, // 68: ringfleet.peer.v1.LegSync.yours:type_name -> ringfleet.peer.v1.CallSeat
 	75, // 69: ringfleet.peer.v1.LegSync.group:type_name -> ringfleet.peer.v1.CallGroup
-	77, // 70: ringfleet.peer.v1.LegSync.guests:type_name -> ringfleet.peer.v1.CallGuest
+	78, // 70: ringfleet.peer.v1.LegSync.guests:type_name -> ringfleet.peer.v1.CallGuest
 	66, // 71: ringfleet.peer.v1.LegSync.your_end:type_name -> ringfleet.peer.v1.LegEnd
 	6,  // 72: ringfleet.peer.v1.LegEnd.by:type_name -> ringfleet.peer.v1.Side
 	56, // 73: ringfleet.peer.v1.DeviceCallsRequest.device:type_name -> ringfleet.peer.v1.DeviceName
 	66, // 74: ringfleet.peer.v1.CallOrder.end:type_name -> ringfleet.peer.v1.LegEnd
 	76, // 75: ringfleet.peer.v1.CallGroup.members:type_name -> ringfleet.peer.v1.CallMember
-	75, // 76: ringfleet.peer.v1.CallListing.group:type_name -> ringfleet.peer.v1.CallGroup
-	77, // [77:77] is the sub-list for method output_type
-	77, // [77:77] is the sub-list for method input_type
-	77, // [77:77] is the sub-list for extension type_name
-	77, // [77:77] is the sub-list for extension extendee
-	0,  // [0:77] is the sub-list for field type_name
+	77, // 76: ringfleet.peer.v1.CallGroup.earlier:type_name -> ringfleet.peer.v1.CallTally
+	77, // 77: ringfleet.peer.v1.CallMember.earlier:type_name -> ringfleet.peer.v1.CallTally
+	75, // 78: ringfleet.peer.v1.CallListing.group:type_name -> ringfleet.peer.v1.CallGroup
+	79, // [79:79] is the sub-list for method output_type
+	79, // [79:79] is the sub-list for method input_type
+	79, // [79:79] is the sub-list for extension type_name
+	79, // [79:79] is the sub-list for extension extendee
+	0,  // [0:79] is the sub-list for field type_name
 }
 
 func init() { file_ringfleet_peer_v1_peer_proto_init() }
@@ -8019,6 +8219,7 @@ func file_ringfleet_peer_v1_peer_proto_init() {
 		(*Events_Held)(nil),
 		(*Events_Delivered)(nil),
 	}
+	file_ringfleet_peer_v1_peer_proto_msgTypes[29].OneofWrappers = []any{}
 	file_ringfleet_peer_v1_peer_proto_msgTypes[34].OneofWrappers = []any{
 		(*GossipMessage_Probe)(nil),
 		(*GossipMessage_ProbeAnswer)(nil),
@@ -8049,7 +8250,7 @@ func file_ringfleet_peer_v1_peer_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_ringfleet_peer_v1_peer_proto_rawDesc), len(file_ringfleet_peer_v1_peer_proto_rawDesc)),
 			NumEnums:      11,
-			NumMessages:   68,
+			NumMessages:   69,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

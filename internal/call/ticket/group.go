@@ -3,6 +3,7 @@ package ticket
 import (
 	"crypto/sha256"
 	"encoding/hex"
+	"math/bits"
 	"time"
 
 	"github.com/ringfleet/ringfleet/invitation"
@@ -12,7 +13,21 @@ import (
 type Group struct {
 	Charter
 
-	Members []Member // including the home's own user
+	Members []Member // the first one is the home's own user
+	// Detailed is set if the home has written Earlier and the members' [Detail]. Nodes of earlier releases do not.
+	Detailed bool
+	// Earlier is the call's talk time up to the end of the last stay that Members no longer has. Its Until says how long
+	// ago that was.
+	Earlier Tally
+	// GuestStay is the back end's limit for the stay of the user whose invitation carries this roster; 0: none.
+	GuestStay time.Duration
+}
+
+// Tally is the talk time up to some moment. It stands in for the stays that later stays of their users have replaced.
+type Tally struct {
+	Until time.Duration
+	Talk  time.Duration
+	Rough bool // Talk depends on the end of a stay that no device has confirmed
 }
 
 // Charter is what all members of a call have in common.
@@ -44,6 +59,24 @@ type Member struct {
 	Heard    bool // the home's own device has media from the member
 	Rings    bool // an invitation to the call rings
 	Reported bool // the back end knows that the stay has ended
+
+	Detail
+}
+
+// Detail is what the records and may-invite need to know about a member.
+type Detail struct {
+	Talk    time.Duration // the member's clock, which has started with the stay
+	Earlier Tally         // of this stay. Its Until is on the member's clock
+	MaxStay time.Duration // the back end's limit for this stay, or for the first stay of an invited user; 0: none
+	Inviter invitation.User
+	// Covered has bit i set if may-invite has allowed this user together with Members[i]; see [Group.Cover].
+	Covered   uint64
+	Media     invitation.Media
+	Confirmed bool // the device or the back end has ended the stay at Held
+
+	// With Reported: whether the back end has only an estimate that can still be corrected, and its talk time.
+	Estimate     bool
+	ReportedTalk time.Duration
 }
 
 // Status says whether a member has a seat.
@@ -61,6 +94,9 @@ const (
 // Open reports whether everybody who was invited may join, leave and return.
 func (c *Charter) Open() bool { return c.Callee == "" }
 
+// Began reports whether a user is one of those whom the charter names.
+func (c *Charter) Began(user invitation.User) bool { return user == c.Caller || user == c.Callee }
+
 // Same reports whether two charters are of one call.
 func (c *Charter) Same(o *Charter) bool {
 	return c.ID == o.ID && c.Caller == o.Caller && c.Callee == o.Callee
@@ -74,12 +110,38 @@ func (c *Charter) Room() string {
 
 // Find returns the entry of a user, or nil.
 func (g *Group) Find(user invitation.User) *Member {
-	for i := range g.Members {
-		if g.Members[i].User == user {
-			return &g.Members[i]
-		}
+	if i := g.index(user); i >= 0 {
+		return &g.Members[i]
 	}
 	return nil
+}
+
+func (g *Group) index(user invitation.User) int {
+	for i := range g.Members {
+		if g.Members[i].User == user {
+			return i
+		}
+	}
+	return -1
+}
+
+// Cover notes that may-invite has allowed two users to be in the call together. It does nothing unless both are members.
+func (g *Group) Cover(a, b invitation.User) {
+	if m, i := g.Find(a), g.index(b); m != nil && i >= 0 {
+		m.Covered |= 1 << i
+	}
+}
+
+// EachCovered passes the pairs of users that [Group.Cover] has noted.
+func (g *Group) EachCovered(f func(a, b invitation.User)) {
+	for i := range g.Members {
+		m := &g.Members[i]
+		for j := range min(bits.Len64(m.Covered), len(g.Members)) {
+			if m.Covered>>j&1 != 0 {
+				f(m.User, g.Members[j].User)
+			}
+		}
+	}
 }
 
 // Count returns how many members have a status.
@@ -122,59 +184,25 @@ func (g *Group) Roster(viewer invitation.User) *invitation.Roster {
 
 // Addition returns what an invitation to the call carries.
 func (g *Group) Addition(callee invitation.User) *invitation.Addition {
-	return &invitation.Addition{Roster: g.Roster(callee), Seats: string(g.appendTo(nil))}
+	return &invitation.Addition{Roster: g.Roster(callee), Seats: string(g.appendDetails(g.appendTo(nil)))}
+}
+
+// LimitStay returns a copy of what an invitation to a group carries, with a limit for the stay of its callee.
+func LimitStay(a *invitation.Addition, callee invitation.User, limit time.Duration) *invitation.Addition {
+	g := ParseGroup(a.Seats)
+	if g == nil {
+		return a
+	}
+	g.GuestStay = limit
+	return g.Addition(callee)
 }
 
 // ParseGroup decodes [invitation.Addition.Seats]. It returns nil if that is malformed.
 func ParseGroup(seats string) *Group {
 	r := reader{rest: []byte(seats)}
-	if g := r.group(); !r.failed {
-		return g
-	}
-	return nil
-}
-
-// trim removes the name and the device, unless the member is one of the first [invitation.MaxMembers] seated members.
-// That keeps a ticket below [invitation.MaxTicket]. It counts the seated members in `seated`.
-func (m *Member) trim(seated *int) {
-	if m.Status == Seated {
-		*seated++
-	}
-	if m.Status != Seated || *seated > invitation.MaxMembers {
-		m.Name, m.Device = "", ""
-	}
-}
-
-// appendTo leaves out Heard, which is soon outdated.
-func (g *Group) appendTo(b []byte) []byte {
-	b = appendTexts(b, string(g.ID[:]), string(g.Caller), string(g.Callee), g.ChannelID)
-	b = appendNumbers(b, g.Started, bit(g.Video), uint64(len(g.Members)))
-	seated := 0
-	for _, m := range g.Members {
-		m.trim(&seated)
-		b = appendTexts(b, string(m.User), m.Name, string(m.Device))
-		b = appendNumbers(b, m.Stay, m.Rank, uint64(m.LegID), uint64(m.Comebacks), milliseconds(m.Held), uint64(m.Status),
-			bit(m.Away)|bit(m.Rings)<<1|bit(m.Reported)<<2)
-	}
-	return b
-}
-
-func (r *reader) group() *Group {
-	g := new(Group)
-	copy(g.ID[:], r.text())
-	g.Caller, g.Callee, g.ChannelID = invitation.User(r.text()), invitation.User(r.text()), r.text()
-	g.Started, g.Video = r.number(), r.number() != 0
-	seated := 0
-	for n := r.number(); n > 0 && !r.failed; n-- {
-		m := Member{
-			User: invitation.User(r.text()), Name: r.text(), Device: invitation.Device(r.text()), Stay: r.number(),
-			Rank: r.number(), LegID: uint32(r.number()), Comebacks: uint32(r.number()), Held: r.duration(),
-		}
-		status, flags := r.number(), r.number()
-		m.Status, r.failed = Status(status), r.failed || status > uint64(Removed)
-		m.Away, m.Rings, m.Reported = flags&1 != 0, flags&2 != 0, flags&4 != 0
-		m.trim(&seated) // a group that is passed on must arrive as it was read here
-		g.Members = append(g.Members, m)
+	g := r.group()
+	if r.details(g); r.failed {
+		return nil
 	}
 	return g
 }

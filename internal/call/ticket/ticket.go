@@ -65,20 +65,39 @@ func (k Keys) Seal(h Holder, t *Ticket) string {
 	}
 	if t.Group != nil {
 		b = appendNumbers(t.Group.appendTo(b), bit(t.Arrived))
+		b = t.Group.appendDetails(b)
 	}
 	return base64.RawURLEncoding.EncodeToString(append(b, sign(k[0], h, b)...))
 }
 
 // Open returns the content of a ticket. It returns nil unless one of the keys has signed the ticket for this holder.
 func (k Keys) Open(h Holder, text string) *Ticket {
-	b, err := base64.RawURLEncoding.DecodeString(text)
-	if err != nil || len(b) <= macSize {
+	content, mac := split(text)
+	if mac == nil {
 		return nil
 	}
-	content, mac := b[:len(b)-macSize], b[len(b)-macSize:]
 	if !slices.ContainsFunc(k, func(key []byte) bool { return hmac.Equal(mac, sign(key, h, content)) }) {
 		return nil
 	}
+	return parse(content)
+}
+
+// Unverified returns the content of a ticket without checking its signature, or nil. It is only the word of a device.
+func Unverified(text string) *Ticket {
+	content, _ := split(text)
+	return parse(content)
+}
+
+// split decodes the text of a ticket. Both results are nil if it is malformed.
+func split(text string) (content, mac []byte) {
+	b, err := base64.RawURLEncoding.DecodeString(text)
+	if err != nil || len(b) <= macSize {
+		return nil, nil
+	}
+	return b[:len(b)-macSize], b[len(b)-macSize:]
+}
+
+func parse(content []byte) *Ticket {
 	r := reader{rest: content}
 	t := &Ticket{
 		IssuedAt: r.number(), Rank: r.number(), Talk: r.duration(), MaxTalk: r.duration(), LimitVersion: r.number(),
@@ -92,6 +111,7 @@ func (k Keys) Open(h Holder, text string) *Ticket {
 	}
 	if len(t.Others) == 0 {
 		t.Group, t.Arrived = r.group(), r.number() != 0
+		r.details(t.Group)
 	}
 	if r.failed {
 		return nil

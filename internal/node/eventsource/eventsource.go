@@ -174,7 +174,10 @@ func (s *Source) MemberChanged(m *call.MemberEvent) {
 		},
 	}
 	if m.End != nil {
-		e.Kind, e.CallEnd, e.Estimated = invitation.EventMemberLeft, s.shownEnd(*m.End), m.Estimated
+		e.Kind, e.Media = invitation.EventMemberLeft, m.Quality.Media
+		e.CallEnd, e.Estimated = s.shownEnd(*m.End), m.Estimated
+		e.Correction, e.Unconfirmed = m.Quality.Correction, m.Quality.Unconfirmed
+		e.Member.Together = &invitation.Together{Talk: m.Together, Estimated: m.Quality.Estimated}
 	}
 	s.stream.Emit(e)
 }

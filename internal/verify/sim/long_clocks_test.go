@@ -50,8 +50,7 @@ func withExpiredTickets(loseSeat func(*party, *talker)) worldFunc {
 	})
 }
 
-// TestShiftedClocks: when no node knows a call, only a valid ticket keeps a group, or a call of two that the back end
-// no longer permits.
+// TestShiftedClocks: when no node knows a call, only a valid ticket keeps it if the back end no longer permits it.
 func TestShiftedClocks(t *testing.T) {
 	for _, shift := range []time.Duration{-5 * time.Hour, -time.Minute, time.Minute, 5 * time.Hour} {
 		t.Run("pair "+shift.String(), func(t *testing.T) { testWorlds(t, shiftedPair(shift), 1) })
@@ -75,6 +74,7 @@ func shiftedGroup(shift time.Duration) worldFunc {
 		p.liar = ""
 		p.setClocks(0)
 		p.begin()
+		p.hook = hookForbids
 		p.shiftClocks(shift)
 	})
 }

@@ -102,23 +102,23 @@ var callMutants = []callMutant{
 	// The rules of long calls and of groups. The files are in internal/call.
 	{
 		"a seat that is heard is not lost", longCalls, 11, Broken,
-		edit{"decide.go", `case l.own.Media == invitation.MediaConnected:`, `case false:`},
+		edit{"absence.go", `case l.mayStillTalk(p):`, `case false:`},
 	},
 	{
 		"a home waits for its own device that had media", longCalls, 9, Broken,
-		edit{"decide.go", `&& l.own.Media != invitation.MediaUnreported;`, `&& false;`},
+		edit{"absence.go", `l.own.Media == invitation.MediaUnreported:`, `true:`},
 	},
 	{
 		"an app without reports gets only the grace", longCalls, 166, Broken,
-		edit{"decide.go", `p.heard() && p.Media == invitation.MediaUnreported`, `false`},
+		edit{"absence.go", `p.heard() && p.Media == invitation.MediaUnreported`, `false`},
 	},
 	{
 		"the grace begins when the media stops", longCalls, 40, Broken,
-		edit{"decide.go", `stoppedAt > lastTrace(s.Now, p)`, `false`},
+		edit{"absence.go", `muted > p.lastTrace(s.Now)`, `false`},
 	},
 	{
 		"a vacant seat waits only briefly", longCalls, 32, Broken,
-		edit{"decide.go", `case p.Vacated != 0:`, `case false:`},
+		edit{"absence.go", `case p.Vacated != 0:`, `case false:`},
 	},
 	{
 		"a device with media does not give up", longCalls, 5, Broken,
@@ -142,7 +142,7 @@ var callMutants = []callMutant{
 	},
 	{
 		"a ticket replaces the hook", longCalls, 0, Broken,
-		edit{"ticket.go", `= permitted, matched`, `= undecided, matched`},
+		edit{"ticket.go", `= permitted, max(`, `= l.trust.permission, max(`},
 	},
 	{
 		"a ticket is signed", longCalls, 0, Broken,
@@ -158,7 +158,7 @@ var callMutants = []callMutant{
 	},
 	{
 		"a ticket expires", longCalls, 0, Broken,
-		edit{"ticket.go", `> s.Config.MaxAbsence+ticketMargin`, `> 100*time.Hour`},
+		edit{"ticket.go", `<= s.Config.MaxAbsence+ticketMargin`, `<= 100*time.Hour`},
 	},
 	{
 		"a ticket allows for skew", longCalls, 33, Broken,
@@ -166,11 +166,11 @@ var callMutants = []callMutant{
 	},
 	{
 		"a ticket from the future is not valid", shiftedPair(-5 * time.Hour), 0, Broken,
-		edit{"ticket.go", `|| fromFuture(age) ||`, `||`},
+		edit{"ticket.go", `case fromFuture(age):`, `case false:`},
 	},
 	{
 		"nor is one for a group", shiftedGroup(-5 * time.Hour), 0, Broken,
-		edit{"group_entry.go", `fromFuture(age) ||`, ``},
+		edit{"ticket.go", `case fromFuture(age):`, `case fromFuture(age) && t.Group == nil:`},
 	},
 	{
 		"a ticket is renewed", longCalls, 1, Broken,
@@ -182,7 +182,7 @@ var callMutants = []callMutant{
 	},
 	{
 		"legs pair while the hook is down", longCalls, 15, Broken,
-		edit{"sync.go", `l.trust.permission == undecided && l.own.answered()`, `false`},
+		edit{"pairing.go", `return l.own.answered() && in.Own.answered()`, `return false`},
 	},
 	{
 		"such legs carry no messages", longCalls, 0, Broken,
@@ -194,7 +194,7 @@ var callMutants = []callMutant{
 	},
 	{
 		"the talk time is where the seats overlap", longCalls, 2, Broken,
-		edit{"record.go", `min(ownTalk, otherTalk)`, `max(ownTalk, otherTalk)`},
+		edit{"timeline.go", `min(first.until, until)`, `min(second.until, until)`},
 	},
 	{
 		"silence is no sign of life", longCalls, 15, Broken,
@@ -202,19 +202,19 @@ var callMutants = []callMutant{
 	},
 	{
 		"an estimate is corrected", longCalls, 4, Broken,
-		edit{"event.go", `change > 2*tolerance ||`, ``},
+		edit{"event.go", `return change > 2*tolerance`, `return change > 2*tolerance && emitted.Grade == OneSided`},
 	},
 	{
 		"a correction needs the media of both", longCalls, 20, Broken,
-		edit{"record.go", `min(talk, own.lastHeard(), other.lastHeard())`, `talk`},
+		edit{"record.go", `min(a.heardUntil, b.heardUntil))`, `min(a.until, b.until))`},
 	},
 	{
 		"an event waits for the other device", longCalls, 13, Broken,
-		edit{"event.go", `(own || other) && !unreachable`, `false && !unreachable`},
+		edit{"event.go", `waits := l.awaitsConfirmation(now)`, `waits := false`},
 	},
 	{
 		"a logout leaves the seat vacant", longCalls, 5, Broken,
-		edit{"device.go", `l.stage == talking && (l.open(s) || l.group != nil)`, `false`},
+		edit{"device.go", `l.waitsForJoin(s)`, `false`},
 	},
 	{
 		"a vacant seat is handed over", longCalls, 747, Broken,
@@ -222,15 +222,15 @@ var callMutants = []callMutant{
 	},
 	{
 		"the earlier leg learns of a move", longCalls, 0, Broken,
-		edit{"sync.go", `in.Yours.outranks(&l.own.Occupant)`, `false`},
+		edit{"pairing.go", `case l.own.answered() && in.Yours.outranks(&l.own.Occupant):`, `case false:`},
 	},
 	{
 		"a reload raises only the lower half of the rank", longCalls, 29, Broken,
-		edit{"seat.go", `if device == o.Device {`, `if false {`},
+		edit{"precedence.go", `if sameDevice {`, `if false {`},
 	},
 	{
 		"a join names the leg that it replaces", longCalls, 0, Broken,
-		edit{"join.go", `in.Yours.LegID != l.link.replaces`, `false`},
+		edit{"join.go", `mine.LegID != l.link.replaces`, `false`},
 	},
 	{
 		"a seat that is long gone cannot be joined", longCalls, 2, Broken,
@@ -238,7 +238,7 @@ var callMutants = []callMutant{
 	},
 	{
 		"a home looks on all devices of the user", longCalls, 153, Broken,
-		edit{"sync.go", `if p.Details != nil {`, `if false {`},
+		edit{"inform.go", `if p.Details != nil {`, `if false {`},
 	},
 	{
 		"a home asks for orders after a move", longCalls, 1140, Broken,
@@ -250,59 +250,59 @@ var callMutants = []callMutant{
 	},
 	{
 		"a leg ends when its seat is denied", groupCalls, 7, Broken,
-		edit{"group_roster.go", `l.endCall(s, seenBy(l.side, in.YourEnd), endedHere)`, ``},
+		edit{"roster.go", `l.endCall(s, end, endedHere)`, ``},
 	},
 	{
 		"homes pass on whom they know", groupCalls, 0, Broken,
-		edit{"group_roster.go", `l.learn(s, &in.Group.Group)`, ``},
+		edit{"roster.go", `l.learn(s, withDetails(&in.Group.Group, in.Own.Talk))`, ``},
 	},
 	{
 		"a lost member can refute that", groupCalls, 17, Broken,
-		edit{"group_roster.go", `l.refute(s, m)`, ``},
+		edit{"roster.go", `l.refute(s, m)`, ``},
 	},
 	{
 		"lost members are asked again", groupCalls, 24, Broken,
-		edit{"group_roster.go", `p.sentAt < p.goneAt.Add(OrderTime)`, `false`},
+		edit{"inform.go", `p.sentAt < p.goneAt.Add(OrderTime)`, `false`},
 	},
 	{
 		"a third member's media keeps a seat", groupCalls, 207, Broken,
-		edit{"group_roster.go", `p.heardUntil = s.Now.Add(wordTime)`, ``},
+		edit{"roster.go", `p.vouchedUntil = now.Add(wordTime)`, ``},
 	},
 	{
 		"a comeback restarts the streams of both sides", groupCalls, 384, Broken,
-		edit{"group.go", `legID+l.own.Comebacks+p.Comebacks`, `legID`},
+		edit{"relay.go", `legID+l.own.Comebacks+p.Comebacks`, `legID`},
 	},
 	{
 		"a leg waits for guests", groupCalls, 6, Broken,
-		edit{"group_decide.go", `!l.awaitsGuests(now)`, `true`},
+		edit{"decide.go", `!l.awaitsGuests(now)`, `true`},
 	},
 	{
 		"the last member leaves", groupCalls, 5, Broken,
-		edit{"group_decide.go", `case l.alone(s.Now):`, `case false:`},
+		edit{"decide.go", `alone := l.alone(s.Now)`, `alone := l.alone(s.Now) && l.group == nil`},
 	},
 	{
 		"media keeps a member", groupCalls, 24, Broken,
-		edit{"group_decide.go", `l.hears(p) && l.stage.seated()`, `false`},
+		edit{"absence.go", `return l.hears(p)`, `return l.hears(p) && l.group == nil`},
 	},
 	{
 		"only an open call lets users return", groupCalls, 191, Broken,
-		edit{"group_entry.go", `!seated && !in.Group.Open()`, `false`},
+		edit{"join.go", `case !known.Open(), sameLeg:`, `case sameLeg:`},
 	},
 	{
 		"a later stay has a higher number", addedAgainWithSkewedClocks, 0, Broken,
-		edit{"group_entry.go", `max(stay, known.Members[i].Stay+1)`, `max(stay, uint64(i))`},
+		edit{"precedence.go", `max(stay, known.Members[i].Stay+1)`, `max(stay, uint64(i))`},
 	},
 	{
 		"an expired ticket still shows that a leg was replaced", movedWithExpiredTickets, 0, Broken,
-		edit{"group_entry.go", `l.learnFromExpired(s)`, ``},
+		edit{"unproven.go", `l.learnFromExpired(s)`, ``},
 	},
 	{
 		"members vouch for a leg without a ticket", groupCalls, 56, Broken,
-		edit{"group_entry.go", `l.recoverSeat(s, mine, e)`, ``},
+		edit{"join.go", `l.recoverSeat(s, mine, e)`, ``},
 	},
 	{
 		"a vacant seat of a group is handed over", groupCalls, 118, Broken,
-		edit{"group_entry.go", `l.stage == vacant &&`, `false &&`},
+		edit{"vacancy.go", `|| !l.admitted() {`, `|| l.group != nil {`},
 	},
 	{
 		"a new leg adds nobody before it has heard the others", groupCalls, 34, Broken,
@@ -311,13 +311,13 @@ var callMutants = []callMutant{
 	},
 	{
 		"others report a lost member", groupCalls, 69, Broken,
-		edit{"group_events.go", `p.status < ticket.Lost ||`, `p.status < ticket.Left ||`},
+		edit{"member_event.go", `if p.status == ticket.Invited ||`, `if p.status < ticket.Left ||`},
 	},
 	{
 		"members who leave together report the end", groupCalls, 0, Broken,
 		edit{
-			"group_events.go", `f.event.Grade != NotEmitted ||`,
-			`f.event.Grade != NotEmitted || f.origin != endedAlone ||`,
+			"event.go", `|| f.origin == endedBefore {`,
+			`|| f.origin == endedBefore || !f.alone {`,
 		},
 	},
 }

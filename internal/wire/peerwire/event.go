@@ -153,6 +153,9 @@ func eventMessage(e *events.Undelivered) *peerpb.Event {
 			User: string(m.User), Device: string(m.Device), Name: m.Name, Stay: m.Stay, InvitationId: idBytes(m.Invitation),
 			Removed: m.Removed, Last: m.Last,
 		}
+		if t := m.Together; t != nil {
+			p.Member.TogetherUs, p.Member.TogetherEstimated = new(microseconds(t.Talk)), t.Estimated
+		}
 	}
 	return p
 }
@@ -191,6 +194,9 @@ func event(p *peerpb.Event) (*events.Undelivered, error) {
 			Removed: m.GetRemoved(), Last: m.GetLast(),
 		}
 		copy(e.Member.Invitation[:], m.GetInvitationId())
+		if m.TogetherUs != nil {
+			e.Member.Together = &invitation.Together{Talk: duration(m.GetTogetherUs()), Estimated: m.GetTogetherEstimated()}
+		}
 	}
 	if err := errors.Join(errs[:]...); err != nil {
 		return nil, err

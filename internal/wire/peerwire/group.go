@@ -14,7 +14,7 @@ import (
 func groupMessage(g *ticket.Group) *peerpb.CallGroup {
 	p := &peerpb.CallGroup{
 		CallId: idBytes(g.ID), Caller: string(g.Caller), Callee: string(g.Callee), StartedMs: g.Started, Video: g.Video,
-		ChannelId: g.ChannelID,
+		ChannelId: g.ChannelID, Detailed: g.Detailed, Earlier: tallyMessage(g.Earlier),
 	}
 	for i := range g.Members {
 		m := &g.Members[i]
@@ -22,9 +22,32 @@ func groupMessage(g *ticket.Group) *peerpb.CallGroup {
 			User: string(m.User), Name: m.Name, Device: string(m.Device), LegId: m.LegID, Stay: m.Stay, Rank: m.Rank,
 			Comebacks: m.Comebacks, Status: uint32(m.Status), HeldUs: microseconds(m.Held), Away: m.Away, Heard: m.Heard,
 			Rings: m.Rings, Reported: m.Reported,
+
+			TalkUs: microseconds(m.Talk), Earlier: tallyMessage(m.Earlier), MaxStayUs: microseconds(m.MaxStay),
+			Inviter: string(m.Inviter), Covered: m.Covered, Media: uint32(m.Media), Confirmed: m.Confirmed,
+			Estimate: m.Estimate, ReportedTalkUs: microseconds(m.ReportedTalk),
 		})
 	}
 	return p
+}
+
+func tallyMessage(t ticket.Tally) *peerpb.CallTally {
+	if t == (ticket.Tally{}) {
+		return nil
+	}
+	return &peerpb.CallTally{UntilUs: microseconds(t.Until), TalkUs: microseconds(t.Talk), Rough: t.Rough}
+}
+
+func tallyOf(p *peerpb.CallTally) ticket.Tally {
+	return ticket.Tally{Until: duration(p.GetUntilUs()), Talk: duration(p.GetTalkUs()), Rough: p.GetRough()}
+}
+
+func detailOf(m *peerpb.CallMember) ticket.Detail {
+	return ticket.Detail{
+		Talk: duration(m.GetTalkUs()), Earlier: tallyOf(m.GetEarlier()), MaxStay: duration(m.GetMaxStayUs()),
+		Inviter: invitation.User(m.GetInviter()), Covered: m.GetCovered(), Media: invitation.Media(m.GetMedia()),
+		Confirmed: m.GetConfirmed(), Estimate: m.GetEstimate(), ReportedTalk: duration(m.GetReportedTalkUs()),
+	}
 }
 
 func groupOf(p *peerpb.CallGroup) (ticket.Group, error) {
@@ -33,7 +56,11 @@ func groupOf(p *peerpb.CallGroup) (ticket.Group, error) {
 		ID: id, Caller: invitation.User(p.GetCaller()), Callee: invitation.User(p.GetCallee()), Started: p.GetStartedMs(),
 		Video: p.GetVideo(), ChannelID: p.GetChannelId(),
 	}}
+	g.Detailed, g.Earlier = p.GetDetailed(), tallyOf(p.GetEarlier())
 	for _, m := range p.GetMembers() {
+		if m.GetMedia() > uint32(invitation.MediaStopped) {
+			return g, unknown("media of a member")
+		}
 		if m.GetStatus() > uint32(ticket.Removed) {
 			return g, unknown("status of a member")
 		}
@@ -41,7 +68,7 @@ func groupOf(p *peerpb.CallGroup) (ticket.Group, error) {
 			User: invitation.User(m.GetUser()), Name: m.GetName(), Device: invitation.Device(m.GetDevice()),
 			LegID: m.GetLegId(), Stay: m.GetStay(), Rank: m.GetRank(), Comebacks: m.GetComebacks(),
 			Status: ticket.Status(m.GetStatus()), Held: duration(m.GetHeldUs()), Away: m.GetAway(), Heard: m.GetHeard(),
-			Rings: m.GetRings(), Reported: m.GetReported(),
+			Rings: m.GetRings(), Reported: m.GetReported(), Detail: detailOf(m),
 		})
 	}
 	return g, err
@@ -51,7 +78,7 @@ func setGroupSync(p *peerpb.LegSync, g *call.GroupSync) {
 	p.Group, p.YourEnd = groupMessage(&g.Group), legEndMessage(g.YourEnd)
 	for _, guest := range g.Guests {
 		p.Guests = append(p.Guests, &peerpb.CallGuest{
-			User: string(guest.User), AfterStay: guest.After, RemainingUs: microseconds(guest.For),
+			User: string(guest.User), AfterStay: guest.After, RemainingUs: microseconds(guest.For), Joins: guest.Joins,
 		})
 	}
 }
@@ -63,6 +90,7 @@ func groupSyncOf(p *peerpb.LegSync) (*call.GroupSync, error) {
 	for _, guest := range p.GetGuests() {
 		g.Guests = append(g.Guests, call.Guest{
 			User: invitation.User(guest.GetUser()), After: guest.GetAfterStay(), For: duration(guest.GetRemainingUs()),
+			Joins: guest.GetJoins(),
 		})
 	}
 	return g, errors.Join(groupErr, endErr)

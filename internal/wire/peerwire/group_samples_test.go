@@ -3,6 +3,7 @@ package peerwire_test
 import (
 	"time"
 
+	"github.com/ringfleet/ringfleet/events"
 	"github.com/ringfleet/ringfleet/internal/call"
 	"github.com/ringfleet/ringfleet/internal/call/ticket"
 	"github.com/ringfleet/ringfleet/internal/wire/peerwire"
@@ -39,6 +40,22 @@ func init() {
 		e.From, e.To = aliceHome, bobHome
 		samples["call_"+name] = sample{peerwire.KindCall, e}
 	}
+	detailed := ticket.Group{Charter: group.Charter, Detailed: true, Earlier: ticket.Tally{Talk: time.Hour}}
+	detailed.Members = []ticket.Member{{User: "zoe", Status: ticket.Left, Reported: true, Detail: ticket.Detail{
+		Talk: time.Hour, Earlier: ticket.Tally{Until: time.Minute, Talk: time.Second, Rough: true}, MaxStay: 2 * time.Hour,
+		Inviter: "bob", Covered: 1 << 47, Media: invitation.MediaStopped, Confirmed: true, Estimate: true,
+		ReportedTalk: time.Minute,
+	}}}
+	samples["call_sync_details"] = sample{peerwire.KindCall, &call.Envelope{From: aliceHome, To: bobHome, Sync: &call.Sync{
+		ID: sampleID, Side: invitation.Callee, Own: call.Seat{Occupant: call.Occupant{LegID: 8}},
+		Group: &call.GroupSync{Group: detailed, Guests: []call.Guest{{User: "carol", Joins: true}}},
+	}}}
+	samples["events_member_together"] = sample{peerwire.KindEvents, &peerwire.Events{From: "node-1", Copy: &events.Undelivered{
+		Event: invitation.Event{
+			Kind: invitation.EventMemberLeft, ID: sampleID, Caller: "alice", Callee: "bob", CallEnd: &end,
+			Member: &invitation.MemberChange{User: "zoe", Together: &invitation.Together{Talk: time.Minute, Estimated: true}},
+		},
+	}}}
 	samples["home_add"] = sample{peerwire.KindHome, &facts.Message{
 		From:   aliceHome,
 		To:     bobHome,

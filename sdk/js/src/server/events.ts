@@ -101,6 +101,13 @@ export interface EventData {
   removed?: boolean;
   /** The user's call has ended because all others had left. */
   last?: boolean;
+  /**
+   * The talk time in a `member_left`: the part of the stay in which at least one other user was in the call. There
+   * `talk_ms` is the length of the stay, and `correction`, `unconfirmed_ms` and `media` describe this field.
+   */
+  together_ms?: number;
+  /** Like `estimated`, for `together_ms`. */
+  together_estimated?: boolean;
   /** The outcome for each callee of a call to several users. */
   callees?: CalleeData[];
 }

@@ -34,6 +34,8 @@ export interface MayInviteQuestion {
   caller: string;
   callee: string;
   in_progress?: boolean;
+  /** The callee enters `call` without a new invitation, and meets a member whom no earlier question has covered. */
+  entering?: boolean;
   /** The group call that the callee would enter. `members` are in the call or ring, and include the caller. */
   call?: { id: string; open?: boolean; members: string[] };
 }

@@ -1,0 +1,114 @@
+package call
+
+import (
+	"time"
+
+	"github.com/ringfleet/ringfleet/invitation"
+)
+
+// This file says when a missing device loses its seat. Each function whose name ends in At returns 0 if its rule does
+// not apply.
+
+// ownExtraGrace is how much longer than the other homes a home waits for its own device. The device may have connected
+// to another node. The other homes would know that, so they must decide first.
+const ownExtraGrace = 15 * time.Second
+
+// seatLostAt returns when another seat counts as lost. Before the answer the invitation's timers apply instead.
+func (l *leg) seatLostAt(s *Step, p *peer) Time {
+	since := p.missingSince(s.Now)
+	if since == 0 || p.standing != seen || !p.holdsSeat() || !l.judgesOthers(s) {
+		return 0
+	}
+	at, longest := since.Add(s.Config.Grace), since.Add(s.Config.MaxAbsence)
+	switch {
+	case p.Vacated != 0:
+		at = p.vacatedAt.Add(vacancy)
+	case p.heard() && p.Media == invitation.MediaUnreported: // its app gives up after the grace
+	case l.trust.permission == denied:
+	case l.mayStillTalk(p):
+		at = longest
+	default:
+		if muted := l.mutedAt(p); muted > p.lastTrace(s.Now) {
+			at = muted.Add(s.Config.Grace)
+		}
+		at = min(max(at, p.known().vouchedUntil), longest)
+	}
+	return max(at, l.link.reportedAt.Add(settleTime), l.home.holdUntil, p.keptUntil)
+}
+
+// judgesOthers reports whether this home may decide that another seat is lost.
+//
+// A home whose own device is missing does not, because the device may have a newer home. The home of a user who has left
+// does, in case no device is left in the call. But a leg that had ended before it came here knows only its ticket, and
+// the others may have finished their call long ago.
+func (l *leg) judgesOthers(s *Step) bool {
+	switch {
+	case !s.informed():
+		return false
+	case l.stage.seated():
+		return l.link.awayAt == 0
+	case !l.stage.over(), l.link.doubtedSince != 0:
+		return false
+	}
+	sawTheCall := l.finale.at > l.link.openedAt || l.anyPeer((*peer).heard)
+	return sawTheCall && l.othersGoOn(s.Now)
+}
+
+// mayStillTalk reports whether the media of a missing device may be connected. After this leg has left, that can only be
+// with a third user, and it matters only while the device has a home that will report its end.
+func (l *leg) mayStillTalk(p *peer) bool {
+	if l.stage.seated() {
+		return l.hears(p)
+	}
+	return p.Media == invitation.MediaConnected && p.nodeLostAt == 0 && l.countPeers((*peer).holdsSeat) > 1
+}
+
+// ownSeatLostAt returns when this home gives up its own device.
+func (l *leg) ownSeatLostAt(s *Step) Time {
+	if l.link.awayAt == 0 || !l.stage.seated() || !s.informed() {
+		return 0
+	}
+	if l.stage == vacant {
+		return max(l.own.vacatedAt.Add(vacancy+ownExtraGrace), l.home.holdUntil)
+	}
+	at, longest := l.link.awayAt.Add(s.Config.Grace), l.link.awayAt.Add(s.Config.MaxAbsence)
+	for i := range l.peers {
+		switch p := &l.peers[i]; {
+		case !p.seated(), l.own.Media == invitation.MediaUnreported:
+		case l.mayBeHeardBy(s.Now, p):
+			at = longest
+		case p.Media == invitation.MediaStopped:
+			stoppedAt := p.answeredAt.Add(p.Heard)
+			at = min(max(at, stoppedAt.Add(s.Config.Grace)), longest)
+		}
+	}
+	return max(at.Add(ownExtraGrace), l.home.holdUntil)
+}
+
+// mayBeHeardBy reports whether another device may have media from this leg's missing device. The last report of another
+// missing device counts only if this device had media, too.
+func (l *leg) mayBeHeardBy(now Time, p *peer) bool {
+	hadMedia := l.own.Media == invitation.MediaConnected
+	switch {
+	case !p.heard():
+		return hadMedia
+	case p.Media != invitation.MediaConnected:
+		return false
+	}
+	return hadMedia || p.missingSince(now) == 0
+}
+
+// abandonedAt returns when the leg is dropped without ending the call, because its device has stayed disconnected. A
+// device that returns while the invitation rings opens the leg again. The devices of a node that is cut off were sent
+// to other nodes.
+func (l *leg) abandonedAt(s *Step) Time {
+	sentAway := l.stage.seated() && s.View.CutOff
+	if l.stage == ringing || sentAway {
+		return after(l.link.awayAt, s.Config.Grace+ownExtraGrace)
+	}
+	return 0
+}
+
+// busyEndsAt returns when the absence of the device stops making its user busy. So nobody stays busy only because
+// another device says that it has media.
+func (l *leg) busyEndsAt(s *Step) Time { return after(l.link.awayAt, s.Config.Grace+ownExtraGrace) }

@@ -1,0 +1,121 @@
+package call
+
+import (
+	"slices"
+
+	"github.com/ringfleet/ringfleet/internal/call/ticket"
+	"github.com/ringfleet/ringfleet/invitation"
+)
+
+// This file writes the roster of a group: for other homes, for tickets and invitations, and for the device.
+
+// describeGroup returns this leg's seat, followed by its peers in their order, and then the other users who ring.
+func (l *leg) describeGroup(now Time) *ticket.Group {
+	out := &ticket.Group{Charter: l.group.Charter, Members: make([]ticket.Member, 0, 1+len(l.peers))}
+	out.Members = append(out.Members, l.describeOwn(now))
+	for i := range l.peers {
+		out.Members = append(out.Members, l.describeMember(now, &l.peers[i]))
+	}
+	l.eachAwaited(now, func(a awaited) {
+		if !a.joins {
+			markRinging(out, a.user, true)
+		}
+	})
+	return out
+}
+
+// shareRoster is describeGroup with all that another home needs to continue the call.
+func (l *leg) shareRoster(now Time) *ticket.Group {
+	g, out := l.group, l.describeGroup(now)
+	out.Detailed = true
+	if g.earlierCall.Talk > 0 {
+		out.Earlier = g.earlierCall
+		out.Earlier.Until = max(l.own.clock(now)-g.earlierCall.Until, 0)
+	}
+	for pair := range g.covered {
+		out.Cover(pair[0], pair[1])
+	}
+	return out
+}
+
+func (l *leg) describeOwn(now Time) ticket.Member {
+	m := l.own.entry(l.user())
+	m.Talk, m.Away = l.own.clock(now), l.link.awayAt != 0
+	switch {
+	case l.group.removed:
+		m.Status = ticket.Removed
+	case l.stage.over():
+		m.Status = ticket.Left
+	default:
+		m.Status = ticket.Seated
+	}
+	l.group.ledger.describe(&m)
+	return m
+}
+
+func (l *leg) describeMember(now Time, p *peer) ticket.Member {
+	m := p.entry(p.user)
+	m.Status = p.status
+	p.ledger.describe(&m)
+	if p.answered() {
+		m.Talk = max(l.own.clock(now)-l.lead(p), 0)
+	}
+	switch {
+	case p.seated():
+		m.Held, m.Away = p.clock(p.aliveAt(now)), p.missingSince(now) != 0
+		m.Heard = l.hears(p) && l.link.awayAt == 0 && l.stage == talking
+	case p.status == ticket.Lost && l.stage.over(): // a leg that has left cannot tell whom the others still hear
+		m.Status, m.Away = ticket.Seated, true
+	}
+	return m
+}
+
+func (o *Occupant) entry(user invitation.User) ticket.Member {
+	return ticket.Member{
+		User: user, Name: o.profile().Name, Device: o.Device, Stay: o.Stay, Rank: o.Rank, LegID: o.LegID,
+		Comebacks: o.Comebacks, Held: o.Held, Detail: ticket.Detail{Media: o.Media, Confirmed: o.Witness == Left},
+	}
+}
+
+// markRinging makes sure that a guest has an entry.
+func markRinging(g *ticket.Group, user invitation.User, rings bool) {
+	if m := g.Find(user); m != nil {
+		m.Rings = m.Rings || rings
+	} else if len(g.Members) < invitation.MaxRoster {
+		g.Members = append(g.Members, ticket.Member{User: user, Rings: rings})
+	}
+}
+
+// roster returns the other members as the device sees them. A member has a leg id once messages can reach it.
+func (l *leg) roster(now Time) *invitation.Roster {
+	r := &invitation.Roster{ID: l.group.ID, Open: l.group.Open()}
+	for i, m := range l.describeGroup(now).Members[1:] {
+		shown := invitation.Member{User: m.User, State: m.State(), Profile: invitation.Profile{Name: m.Name}}
+		if i < len(l.peers) {
+			if p := &l.peers[i]; p.seated() && p.heard() && l.cleared(p) {
+				shown.Profile, shown.Hold = p.profile(), p.Hold
+				shown.LegID, shown.Leads = l.linkID(p, p.LegID), !l.before(p)
+			}
+		}
+		if shown.State != 0 {
+			r.Members = append(r.Members, shown)
+		}
+	}
+	return r
+}
+
+// updateRoster makes a view and the listings due if the roster has changed.
+func (l *leg) updateRoster(now Time) {
+	if l.firstGuest(now) != nil {
+		return
+	}
+	g, r := l.group, l.roster(now)
+	if g.shown != nil && slices.Equal(g.shown.Members, r.Members) {
+		return
+	}
+	sameState := func(a, b invitation.Member) bool { return a.State == b.State }
+	if g.shown == nil || !slices.EqualFunc(g.shown.Members, r.Members, sameState) {
+		g.listAt = now
+	}
+	g.shown, l.link.viewDue = r, true
+}

@@ -1,0 +1,189 @@
+package call
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"github.com/ringfleet/ringfleet/internal/call/ticket"
+	"github.com/ringfleet/ringfleet/invitation"
+)
+
+// A leg of a call of two knows its call from its id and its other side. A leg of a group has to be admitted, in one of
+// these ways:
+//
+//   - Its call of two becomes a group (group.go), or its device begins an open call.
+//   - Its home has an invitation to the call whose accept was confirmed.
+//   - Its ticket proves the seat (ticket.go).
+//   - It asks the members that its device names. That is how a leg joins (join.go), or recovers without a valid ticket
+//     (unproven.go).
+//
+// In each case the other homes can still deny the seat, because they know that it was left (roster.go).
+
+// reportGroup applies what the device knows of its group, if the home knows nothing better.
+func (l *leg) reportGroup(s *Step, r *invitation.Leg) {
+	g := l.group
+	l.reportHearing(s.Now, r)
+	l.reportUnproven(r)
+	wantsSeat := r.Answered || l.stage == joining
+	if g.admitted || r.Group == nil || !g.ID.IsZero() || !wantsSeat {
+		return
+	}
+	if r.Group.ID.IsZero() {
+		if l.stage != joining && l.own.Held <= 2*s.Config.Grace {
+			l.enter(s, l.home.openCall(r.Group.Name, r.Video, r.ChannelID))
+			l.trust.proof = matched
+		}
+		return
+	}
+	g.ID = r.Group.ID
+	for _, user := range r.Group.Users {
+		l.ask(s.Now, user)
+	}
+}
+
+// ask makes a leg without a seat ask a user's home for it.
+func (l *leg) ask(now Time, user invitation.User) {
+	if user.Valid() && user != l.user() && len(l.peers) < 2*invitation.MaxMembers {
+		l.entryFor(now, user)
+	}
+}
+
+// enter gives the leg a seat in a group. The caller has set the seat's stay and its clock.
+func (l *leg) enter(s *Step, known *ticket.Group) {
+	g := l.group
+	g.Charter, g.admitted = known.Charter, true
+	l.peers, l.link.viewDue = nil, true
+	l.own.Details = cmp.Or(l.own.Details, &Details{Video: g.Video, ChannelID: g.ChannelID})
+	l.adoptDetails(s)
+	l.learn(s, known)
+	l.changed()
+}
+
+// advanceEntry does what is due for a leg of a group before it has a seat. It reports whether the leg has one.
+func (l *leg) advanceEntry(s *Step) bool {
+	g := l.group
+	if !g.admitted && !l.stage.over() {
+		l.enterByInvitation(s)
+	}
+	switch {
+	case !l.own.answered(): // no other home knows of the leg
+		if l.stage.over() || s.reached(l.entryFailsAt(s)) {
+			l.dismiss(s)
+		}
+		return false
+	case !l.register(s):
+		return false
+	case g.admitted:
+		return true
+	case s.reached(l.entryFailsAt(s)):
+		l.dismiss(s)
+		return false
+	}
+	if l.pay(s); l.trust.paid {
+		l.inform(s, false)
+	}
+	return false
+}
+
+// entryFailsAt returns when the home gives up a leg whose device does not take its seat, or claims a seat that nobody
+// knows; 0: neither is the case.
+func (l *leg) entryFailsAt(s *Step) Time {
+	g := l.group
+	if g.admitted == l.own.answered() {
+		return 0
+	}
+	since := max(l.link.openedAt, l.own.answeredAt)
+	if g.unproven != nil {
+		since = max(since, min(g.unproven.metAt, since.Add(s.Config.MaxAbsence)))
+	}
+	return since.Add(s.Config.Grace)
+}
+
+// enterByInvitation gives the leg a seat if the caller has confirmed its accept.
+func (l *leg) enterByInvitation(s *Step) {
+	terms, confirmed := s.Home.Addition(l.id)
+	if !confirmed {
+		l.home.useGroups().awaiting = true
+		return
+	}
+	known := ticket.ParseGroup(terms.Adds.Seats)
+	if known == nil || len(known.Members) == 0 || !s.Home.OpenCall(l.id, l.side, terms.Caller) {
+		return
+	}
+	l.unregister()
+	g, o := l.group, &l.own
+	o.Stay, o.Details = nextStay(s, known), &Details{Video: terms.Video, ChannelID: terms.ChannelID}
+	o.answeredAt, o.Held = s.Now, 0
+	l.link.openedAt = s.Now
+	l.trust.proof, l.trust.paid = invited, true
+	known.Started = cmp.Or(known.Started, o.Stay)
+	known.Earlier = ticket.Tally{} // the roster is as old as the ring, so the members' Syncs must bring its times
+	l.enter(s, withDetails(known, known.Members[0].Held))
+
+	g.inviter = terms.Caller
+	g.coverAll(l.user(), terms.Adds.Roster)
+	l.grant(Verdict{MaxTalk: time.Duration(terms.MaxTalkSeconds) * time.Second, MaxStay: known.GuestStay})
+	if l.link.awayAt == 0 && s.Config.Keys != nil {
+		// The ticket overtakes the outcome, so that a device which knows that it is in the call can always prove it.
+		s.show(l.home.session.Conn, &invitation.LegView{ID: l.id, LegID: o.LegID, Ticket: l.ticket(s)})
+		last := len(s.Out) - 1
+		s.Out = slices.Insert(s.Out[:last], 0, s.Out[last])
+	}
+}
+
+// firstGuest returns the callee who has answered this device's open call, as long as the leg waits for that callee's
+// home. The device already counts the callee as a member, so it gets no roster until then.
+func (l *leg) firstGuest(now Time) *peer {
+	justBegun := l.group.shown == nil && l.own.Stay == 0 && l.own.clock(now) < arrivalTime
+	if p := l.member(l.link.peer); justBegun && p != nil && p.status == ticket.Invited {
+		return p
+	}
+	return nil
+}
+
+// looksForOthersUntil returns until when a leg of a group that has heard nobody waits. Its guests may be looking for it,
+// and its device may still repeat its invitations.
+func (l *leg) looksForOthersUntil() Time {
+	if l.group == nil || l.group.accepted || l.anyPeer((*peer).heard) {
+		return 0
+	}
+	return l.link.reportedAt.Add(arrivalTime)
+}
+
+// dismiss drops a leg without ending its call, and makes its device forget it.
+func (l *leg) dismiss(s *Step) {
+	l.emit(s)
+	if l.link.awayAt == 0 {
+		end := cmp.Or(l.finale.end, &invitation.CallEnd{Reason: invitation.CallLost, By: l.side, Talk: l.own.Held})
+		s.show(l.home.session.Conn, &invitation.LegView{ID: l.id, LegID: l.own.LegID, End: end, Settled: true})
+	}
+	l.fire(onDropped)
+}
+
+// register makes the leg of a group get the envelopes of its call. A user who enters a call again has a new leg, and the
+// leg of the earlier stay is dismissed. register returns false if that is this leg.
+func (l *leg) register(s *Step) bool {
+	h, id := l.home, l.group.ID
+	other := h.inCall(id)
+	if other == l || id.IsZero() {
+		return true
+	}
+	if other != nil {
+		otherIsLater := other.stage.seated() && l.stage != joining && other.own.Stay > l.own.Stay
+		if otherIsLater || l.stage.over() {
+			l.dismiss(s)
+			return false
+		}
+		other.dismiss(s)
+		h.remove(s, other)
+	}
+	h.useGroups().legs[id] = l
+	return true
+}
+
+func (l *leg) unregister() {
+	if g := l.home.groups; g != nil && g.legs[l.callID()] == l {
+		delete(g.legs, l.callID())
+	}
+}

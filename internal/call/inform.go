@@ -1,0 +1,169 @@
+package call
+
+import (
+	"time"
+
+	"github.com/ringfleet/ringfleet/internal/call/ticket"
+	"github.com/ringfleet/ringfleet/invitation"
+)
+
+// This file says when a leg sends a Sync, and to whom.
+
+// The intervals at which a home asks another home.
+const (
+	retryFirst = 300 * time.Millisecond // for a change that is not acknowledged; doubles with each try
+	retryLast  = 4 * time.Second        // the longest such interval, while the call depends on an answer
+	askMissing = 10 * time.Second       // while the other device is missing; its new home may lack the leg
+	// askIdle is for all other cases, because the other home may be gone although its node is not. The home of the user
+	// who has entered later waits silentAfter longer, so that usually only one of the two asks.
+	askIdle = 30 * time.Second
+)
+
+// inform sends the leg to the other homes where that is due. last is set if the leg is being removed.
+func (l *leg) inform(s *Step, last bool) {
+	if l.delayed() && !last {
+		return
+	}
+	for i := range l.peers {
+		p := &l.peers[i]
+		asks := s.reached(l.askAt(s, p))
+		hasNews := p.sendNow && l.concerns(s, p)
+		if asks || hasNews || p.replyDue {
+			needsAck := !p.acked && !l.former(p)
+			wantsReply := asks || needsAck
+			l.sendSync(s, p, wantsReply && !last)
+		}
+		l.inquire(s, p)
+	}
+}
+
+// former reports whether an entry is a user who has no seat, and has no part in the end of this leg either.
+func (l *leg) former(p *peer) bool { return !p.seated() && !p.sharesEnd && l.admitted() }
+
+// concerns reports whether the home of another user needs this leg's changes.
+func (l *leg) concerns(s *Step, p *peer) bool {
+	switch {
+	case !l.former(p):
+		return true
+	case !p.heard():
+		return false
+	case p.hasEnded && p.known().event.Grade == Estimate: // its home waits for a chance to correct that
+		return s.Now < p.goneAt.Add(s.Config.Linger)
+	case s.Now >= p.goneAt.Add(vacancy):
+		return false
+	}
+	// The user may not know of a removal yet, or its home may be about to report the end of the call, too.
+	return !p.hasEnded || l.finale.event.Grade != NotEmitted
+}
+
+// askAt returns when to ask the home of another seat; 0: never.
+func (l *leg) askAt(s *Step, p *peer) Time {
+	switch {
+	case l.former(p):
+		return l.askFormerAt(p)
+	case p.done, l.mayBeForged(p): // such a leg is sent only when it changes
+		return 0
+	case p.askedAt != 0, !p.acked:
+		return l.retryAt(s, p)
+	}
+	last := max(p.sentAt, p.heardAt)
+	if p.missingSince(s.Now) != 0 {
+		at := last.Add(askMissing)
+		if lost := l.seatLostAt(s, p); lost > s.Now { // a last try before the seat is lost
+			at = min(at, max(lost.Add(-retryLast), last.Add(time.Second)))
+		}
+		return at
+	}
+	if l.before(p) {
+		return last.Add(askIdle)
+	}
+	return last.Add(askIdle + silentAfter)
+}
+
+// mayBeForged reports whether nothing shows that this leg has a call with another one.
+func (l *leg) mayBeForged(p *peer) bool {
+	if l.trust.permission == undecided {
+		return !p.heard() && l.stage != joining
+	}
+	return l.trust.permission == denied
+}
+
+// retryAt returns when to repeat a Sync that has no answer.
+func (l *leg) retryAt(s *Step, p *peer) Time {
+	endedLongAgo := s.reached(after(l.finale.at, s.Config.Grace))
+	urgent := p.standing == seen && !endedLongAgo
+	limit := askIdle
+	if urgent || l.stage == joining {
+		limit = retryLast
+	}
+	return p.sentAt.Add(min(retryFirst<<min(max(p.tries-1, 0), 10), limit))
+}
+
+// askFormerAt is askAt for a user without a seat. A lost user is asked for as long as its ticket may be valid, so that
+// two parts of a call find each other after a partition. A user whom the back end has taken out is told a few times.
+func (l *leg) askFormerAt(p *peer) Time {
+	last := max(p.sentAt, p.goneAt)
+	unaware := p.status >= ticket.Left && p.heard() && !p.hasEnded
+	switch {
+	case p.status == ticket.Lost && l.stage.seated() && p.sentAt < p.goneAt.Add(OrderTime):
+		return last.Add(askIdle)
+	case unaware && p.sentAt < p.goneAt.Add(settleTime):
+		return last.Add(time.Second)
+	}
+	return 0
+}
+
+// sendSync sends the leg to the last known home of another device. It also sends it through the directory if the device
+// may have another home.
+func (l *leg) sendSync(s *Step, p *peer, wantReply bool) {
+	e := &Envelope{From: l.home.address(s), To: p.address(), Sync: l.sync(s.Now, p)}
+	e.Sync.WantReply = wantReply
+	direct := s.View.Members.Has(p.node)
+	if direct {
+		s.send(e)
+	}
+	if !direct || p.tries > 1 || p.awayAt != 0 {
+		search := lookup(s.View, *e)
+		if p.Details != nil { // the seat may have moved to another device
+			search.To.Device.Name = ""
+		}
+		s.send(search)
+	}
+	p.sendNow, p.replyDue = false, false
+	if wantReply {
+		p.askedAt, p.sentAt = invitation.Earliest(p.askedAt, s.Now), s.Now
+		p.tries++
+	}
+}
+
+// reply sends the leg to the sender of an envelope, which need not be the home that has p's seat.
+func (l *leg) reply(s *Step, p *peer, e *Envelope) {
+	s.send(&Envelope{From: l.home.address(s), To: e.From, Sync: l.sync(s.Now, p)})
+}
+
+// sync returns the state of the leg for the home of another seat.
+func (l *leg) sync(now Time, p *peer) *Sync {
+	m := &Sync{
+		ID: l.callID(), Side: l.side, Version: l.version, Seen: p.version, Permitted: l.trust.permission == permitted,
+		Own: l.own.describe(now), Yours: p.describe(now), Limit: l.limit,
+		End: l.finale.end, Done: l.stage == ended, Follows: l.finale.origin == endedByPeer, Event: l.finale.event,
+	}
+	m.LegID, m.Talk = m.Own.LegID, m.Own.Talk
+	m.Answered, m.Measured = m.Own.answered(), m.Own.Source == Measured
+	m.Emitted = m.Event.Grade != NotEmitted
+	if !l.admitted() { // the device may have made up the leg, and has chosen the receiver
+		m.Permitted = false
+	}
+	switch {
+	case l.stage == joining:
+		m.Replaces = l.link.replaces
+	case !l.admitted():
+		m.Replaces = l.own.LegID
+	case l.group != nil:
+		m.Group = &GroupSync{Group: *l.shareRoster(now), Guests: l.ownGuests(now), YourEnd: p.end}
+	}
+	if l.link.awayAt != 0 {
+		m.Away, m.AwayFor = true, now.Sub(l.link.awayAt)
+	}
+	return m
+}

@@ -1,0 +1,86 @@
+package call
+
+import (
+	"slices"
+	"time"
+
+	"github.com/ringfleet/ringfleet/invitation"
+)
+
+// This file keeps track of the users from whom the device has media.
+
+// reportMedia applies the state of the device's media. A seat whose media was connected once is never again "never
+// connected", even under a new leg.
+func (l *leg) reportMedia(now Time, r *invitation.Leg) {
+	o, before := &l.own, l.own.Occupant
+	switch o.Hold = r.Hold; r.Media {
+	case invitation.MediaConnected:
+		o.Media = r.Media
+	case invitation.MediaStopped:
+		o.Media, o.Heard = r.Media, min(r.MediaUntil, o.clock(now))
+	default:
+		o.stopMedia()
+		o.Media = max(o.Media, r.Media)
+	}
+	switch {
+	case o.Occupant == before:
+	case l.group != nil: // each change costs a Sync and a view for each member
+		l.group.notifyAt = max(now, l.group.notifiedAt.Add(holdViews))
+	default:
+		l.changed()
+	}
+}
+
+// reportHearing applies the list of members from whom the device has media.
+func (l *leg) reportHearing(now Time, r *invitation.Leg) {
+	if r.Group == nil {
+		return
+	}
+	for i := range l.peers {
+		p := &l.peers[i]
+		switch {
+		case slices.Contains(r.Group.Hears, p.user):
+			p.mutedAt = 0
+		case l.hears(p) && len(r.Group.Hears) > 0: // otherwise the report says when all media has stopped
+			p.mutedAt = now
+		}
+	}
+	l.group.hears, l.group.namesHeard = r.Group.Hears, true
+}
+
+// hears reports whether the device has media from another seat. A device that knows of no group has only one other side.
+func (l *leg) hears(p *peer) bool {
+	switch {
+	case l.own.Media != invitation.MediaConnected:
+		return false
+	case l.group != nil && l.group.namesHeard:
+		return slices.Contains(l.group.hears, p.user)
+	}
+	return p.user == l.link.peer
+}
+
+// mutedAt returns when the device stopped having media from another seat; 0: it has not, or that is not known.
+func (l *leg) mutedAt(p *peer) Time {
+	if at := p.known().mutedAt; at != 0 || l.own.Media != invitation.MediaStopped {
+		return at
+	}
+	return l.own.answeredAt.Add(l.own.Heard)
+}
+
+// lastHeard returns the seat's clock when its device last had media; 0: never.
+func (o *Occupant) lastHeard() time.Duration {
+	if o.Media == invitation.MediaConnected {
+		return o.Held
+	}
+	return min(o.Heard, o.Held)
+}
+
+// hadMedia reports whether the seat's media is connected, or was.
+func (o *Occupant) hadMedia() bool { return o.Media >= invitation.MediaConnected }
+
+// stopMedia notes that the seat's media is no longer connected.
+func (o *Occupant) stopMedia() {
+	if o.Media == invitation.MediaConnected {
+		o.Media, o.Heard = invitation.MediaStopped, o.Held
+	}
+}

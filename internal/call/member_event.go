@@ -1,0 +1,174 @@
+package call
+
+import (
+	"time"
+
+	"github.com/ringfleet/ringfleet/internal/call/ticket"
+	"github.com/ringfleet/ringfleet/invitation"
+	"github.com/ringfleet/ringfleet/invitation/facts"
+)
+
+// Back ends know two shapes of events. A call of two has one event, which is also the record of both users. A group has
+// a further event for the start and the end of each stay. This file has what the second shape adds.
+//
+// A member's own home emits the events of a stay. If that home is lost or has no device, the other homes emit the end, one
+// after another, until one has said so in its Sync.
+
+// MemberEvent says that a user has joined or left a group call. The first two users join when their call becomes a
+// group. After a failure an event may come more than once, and a member who was lost may join again in the same stay.
+type MemberEvent struct {
+	Call   ticket.Charter
+	Member facts.Device
+	Name   string
+	// Stay tells apart the times that the user has entered the call; see [ticket.Member].
+	Stay uint64
+	// Invitation is the id by which the member's app knows the call. It is zero if another member's home reports.
+	Invitation invitation.ID
+
+	// End is nil if the member has joined. Its Talk is the length of the stay. By is 0 for the back end.
+	End       *invitation.CallEnd
+	Last      bool // the member's call has ended because all others had left
+	Removed   bool
+	Estimated bool // no home has seen both the member's answer and its end
+
+	// Together is the talk time: the part of the stay in which at least one other user was in the call.
+	Together time.Duration
+	Quality  Quality // of Together
+}
+
+// nameCall says in the event of an end which call it is about.
+func (l *leg) nameCall(e *Ended) {
+	if g := l.group; g != nil {
+		e.ID, e.Group = g.ID, true
+		e.Caller.User, e.Callee.User = g.Caller, g.Callee
+		return
+	}
+	e.ID = l.id
+	e.Caller, e.Callee = l.home.session.Device, l.partner().address().Device
+	if l.side == invitation.Callee {
+		e.Caller, e.Callee = e.Callee, e.Caller
+	}
+}
+
+// ownEvent returns the last event that has the record of this leg's user.
+func (l *leg) ownEvent() Event {
+	if l.group != nil {
+		return l.group.event
+	}
+	return l.finale.event
+}
+
+// forgetEvents forgets that another home has reported an end, because the call goes on for this leg.
+func (l *leg) forgetEvents() {
+	l.finale.event = Event{}
+	if l.group != nil {
+		l.group.event = Event{}
+	}
+}
+
+// accept notes that another member knows this leg's seat.
+func (l *leg) accept(s *Step) {
+	g := l.group
+	if !g.arrived {
+		s.Effects = append(s.Effects, Effect{Member: l.aboutOwnStay()})
+	}
+	l.link.viewDue = l.link.viewDue || !g.accepted
+	g.arrived, g.accepted = true, true
+}
+
+func (l *leg) aboutOwnStay() *MemberEvent {
+	return &MemberEvent{
+		Call: l.group.Charter, Member: l.home.session.Device, Name: l.own.profile().Name, Stay: l.own.Stay, Invitation: l.id,
+	}
+}
+
+// mayReportStays is mayReport for the events about stays. A leg whose end comes from an earlier home knows only its
+// ticket, until another home has answered.
+func (l *leg) mayReportStays() bool {
+	onlyTicket := l.finale.origin == endedBefore && !l.group.accepted
+	return l.mayReport() && !onlyTicket
+}
+
+// ownLeftAt returns when the home reports that its own user has left; 0: it owes no such event.
+func (l *leg) ownLeftAt(now Time) Time {
+	g, endedAt := l.group, l.finale.at
+	switch {
+	case !l.stage.over(), !l.mayReportStays():
+		return 0
+	case g.event.Grade != NotEmitted:
+		if l.owesCorrection(now, l.user(), g.event) {
+			return now
+		}
+		return 0
+	case !g.accepted: // the other homes know the seat's clock
+		return endedAt.Add(eventDelay)
+	case !l.awaitsConfirmation(now):
+		return now
+	case l.stage != ended:
+		return endedAt.Add(confirmTime)
+	}
+	return endedAt.Add(eventDelay)
+}
+
+// otherLeftAt returns when the home reports that another user has left; 0: it owes no such event. The stay of a user who
+// is left alone ends with the call.
+func (l *leg) otherLeftAt(now Time, p *peer) Time {
+	if p.status == ticket.Invited || p.LegID == 0 || p.event.Grade != NotEmitted || !l.mayReportStays() {
+		return 0
+	}
+	since := p.goneAt
+	if p.seated() {
+		if !l.callOver(now) || l.finale.origin == endedBefore {
+			return 0
+		}
+		since = l.overAt()
+	}
+	return since.Add(eventDelay + turnTime + l.turn((*peer).seated))
+}
+
+func (l *leg) eachStayEventAt(now Time, f func(Time)) {
+	f(l.ownLeftAt(now))
+	for i := range l.peers {
+		f(l.otherLeftAt(now, &l.peers[i]))
+	}
+}
+
+// emitStays emits the events about stays that are due.
+func (l *leg) emitStays(s *Step, due func(Time) bool) {
+	for i := range l.peers {
+		if p := &l.peers[i]; due(l.otherLeftAt(s.Now, p)) {
+			l.emitOtherLeft(s, p)
+		}
+	}
+	if due(l.ownLeftAt(s.Now)) {
+		l.emitOwnLeft(s)
+	}
+}
+
+func (l *leg) emitOwnLeft(s *Step) {
+	g, o, e := l.group, &l.own, l.aboutOwnStay()
+	l.agreeOnTalk(s.Now)
+	e.End = new(*l.finale.end)
+	e.End.Talk = o.Held
+	e.Removed, e.Last = g.removed, l.finale.alone
+
+	sawAnswer := o.Source == Measured && g.accepted
+	sawEnd := o.Witness == Left || o.clock(l.finale.at)-o.Held <= tolerance
+	e.Estimated = !sawAnswer || !sawEnd || e.End.Reason == invitation.CallLost
+	e.Together, e.Quality = l.nextEvent(s.Now, l.user(), &g.event)
+	s.Effects = append(s.Effects, Effect{Member: e})
+}
+
+func (l *leg) emitOtherLeft(s *Step, p *peer) {
+	e := &MemberEvent{
+		Call: l.group.Charter, Member: p.address().Device, Name: p.profile().Name, Stay: p.Stay,
+		End: new(l.departure(p)), Removed: p.status == ticket.Removed, Estimated: true,
+	}
+	if p.seated() { // its call has ended with this leg's
+		e.End, e.Last = new(*l.finale.end), true
+	}
+	e.End.Talk = p.clock(p.aliveAt(s.Now))
+	e.Together, e.Quality = l.nextEvent(s.Now, p.user, &p.event)
+	e.Quality.Estimated, p.event.Grade = true, Estimate // the user's own home knows more
+	s.Effects = append(s.Effects, Effect{Member: e})
+}

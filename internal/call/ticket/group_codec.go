@@ -1,0 +1,93 @@
+package ticket
+
+import "github.com/ringfleet/ringfleet/invitation"
+
+// This file encodes a [Group] for tickets and invitations.
+
+// trim removes the name and the device, unless the member is one of the first [invitation.MaxMembers] seated members.
+// That keeps a ticket below [invitation.MaxTicket]. It counts the seated members in `seated`.
+func (m *Member) trim(seated *int) {
+	if m.Status == Seated {
+		*seated++
+	}
+	if m.Status != Seated || *seated > invitation.MaxMembers {
+		m.Name, m.Device = "", ""
+	}
+}
+
+// appendTo leaves out Heard, which is soon outdated.
+func (g *Group) appendTo(b []byte) []byte {
+	b = appendTexts(b, string(g.ID[:]), string(g.Caller), string(g.Callee), g.ChannelID)
+	b = appendNumbers(b, g.Started, bit(g.Video), uint64(len(g.Members)))
+	seated := 0
+	for _, m := range g.Members {
+		m.trim(&seated)
+		b = appendTexts(b, string(m.User), m.Name, string(m.Device))
+		b = appendNumbers(b, m.Stay, m.Rank, uint64(m.LegID), uint64(m.Comebacks), milliseconds(m.Held), uint64(m.Status),
+			bit(m.Away)|bit(m.Rings)<<1|bit(m.Reported)<<2)
+	}
+	return b
+}
+
+func (r *reader) group() *Group {
+	g := new(Group)
+	copy(g.ID[:], r.text())
+	g.Caller, g.Callee, g.ChannelID = invitation.User(r.text()), invitation.User(r.text()), r.text()
+	g.Started, g.Video = r.number(), r.number() != 0
+	seated := 0
+	for n := r.number(); n > 0 && !r.failed; n-- {
+		m := Member{
+			User: invitation.User(r.text()), Name: r.text(), Device: invitation.Device(r.text()), Stay: r.number(),
+			Rank: r.number(), LegID: uint32(r.number()), Comebacks: uint32(r.number()), Held: r.duration(),
+		}
+		status, flags := r.number(), r.number()
+		m.Status, r.failed = Status(status), r.failed || status > uint64(Removed)
+		m.Away, m.Rings, m.Reported = flags&1 != 0, flags&2 != 0, flags&4 != 0
+		m.trim(&seated) // a group that is passed on must arrive as it was read here
+		g.Members = append(g.Members, m)
+	}
+	return g
+}
+
+// appendDetails appends what nodes of earlier releases do not know. It must come last, because they ignore the rest.
+func (g *Group) appendDetails(b []byte) []byte {
+	if !g.Detailed && g.GuestStay == 0 {
+		return b
+	}
+	b = appendNumbers(g.Earlier.appendTo(b), bit(g.Detailed), milliseconds(g.GuestStay))
+	for i := range g.Members {
+		d := &g.Members[i].Detail
+		b = d.Earlier.appendTo(b)
+		b = appendNumbers(b, milliseconds(d.Talk), milliseconds(d.MaxStay), uint64(g.index(d.Inviter)+1), d.Covered,
+			uint64(d.Media), bit(d.Confirmed)|bit(d.Estimate)<<1, milliseconds(d.ReportedTalk))
+	}
+	return b
+}
+
+func (r *reader) details(g *Group) {
+	if len(r.rest) == 0 {
+		return
+	}
+	g.Earlier = r.tally()
+	g.Detailed, g.GuestStay = r.number() != 0, r.duration()
+	for i := range g.Members {
+		d := Detail{Earlier: r.tally(), Talk: r.duration(), MaxStay: r.duration()}
+		if inviter := r.number(); inviter > 0 && inviter <= uint64(len(g.Members)) {
+			d.Inviter = g.Members[inviter-1].User
+		}
+		d.Covered = r.number()
+		d.Media = invitation.Media(min(r.number(), uint64(invitation.MediaStopped)))
+		flags := r.number()
+		d.Confirmed, d.Estimate = flags&1 != 0, flags&2 != 0
+		d.ReportedTalk = r.duration()
+		g.Members[i].Detail = d
+	}
+}
+
+func (t *Tally) appendTo(b []byte) []byte {
+	return appendNumbers(b, milliseconds(t.Until), milliseconds(t.Talk), bit(t.Rough))
+}
+
+func (r *reader) tally() Tally {
+	return Tally{Until: r.duration(), Talk: r.duration(), Rough: r.number() != 0}
+}

@@ -1,0 +1,263 @@
+package call
+
+import (
+	"cmp"
+	"math"
+	"slices"
+	"time"
+
+	"github.com/ringfleet/ringfleet/internal/call/ticket"
+	"github.com/ringfleet/ringfleet/invitation"
+)
+
+// This file lays the seats side by side on the clock of this leg's seat, and adds up where they overlap.
+
+// The bounds of a timeline.
+const (
+	dawn time.Duration = math.MinInt64 / 4
+	dusk time.Duration = math.MaxInt64 / 4
+)
+
+// span is the time in which a seat was held.
+type span struct {
+	user        invitation.User
+	from, until time.Duration
+	heardUntil  time.Duration // until when its device had media
+	claimsUntil time.Duration // until when its device alone says that it has talked
+	// vouchedUntil is until when another device says that it has had media from this one. It is only kept in a group.
+	vouchedUntil time.Duration
+	earlier      ticket.Tally // with Until on the timeline
+
+	media     invitation.Media
+	left      bool // its device or the back end has ended the stay at until
+	witnessed bool // it was certainly held at until
+	timed     bool // its clock is no guess, and agrees with what was known before
+	settled   bool // its device will say nothing more about until
+}
+
+// timeline has the spans of all users who have been in the call, by their start. A user has only the latest stay.
+type timeline []span
+
+// timeline appends the spans to into.
+func (l *leg) timeline(now Time, into timeline) timeline {
+	excess := l.ownExcess()
+	t := append(into, l.ownSpan(excess))
+	for i := range l.peers {
+		switch p := &l.peers[i]; {
+		case p.status == ticket.Invited:
+		case p.answered():
+			t = append(t, l.spanOf(now, p, excess))
+		case p.goneAt != 0 || p.seated():
+			t = append(t, l.unansweredSpan(now, p))
+		}
+	}
+	slices.SortFunc(t, func(a, b span) int { return cmp.Compare(a.from, b.from) })
+	return t
+}
+
+// newSpan returns the span of a seat whose clock has started at start.
+func newSpan(user invitation.User, o *Occupant, start time.Duration, known *ledger) span {
+	t := span{
+		user: user, from: start, until: start + o.Held, heardUntil: start + o.lastHeard(), claimsUntil: start + o.Held,
+		vouchedUntil: start + known.vouchedFor, earlier: known.earlier,
+		media: o.Media, left: o.Witness == Left, witnessed: o.Witness > Presumed,
+	}
+	t.earlier.Until += start
+	if o.hadMedia() {
+		t.claimsUntil = t.heardUntil
+	}
+	return t
+}
+
+func (l *leg) ownSpan(excess time.Duration) span {
+	t := newSpan(l.user(), &l.own.Occupant, 0, l.ownLedger())
+	t.timed, t.settled = l.own.Source > Guessed, l.stage == ended
+	if goneAt := l.last().goneAt; goneAt != 0 { // the device has known since then that it was alone
+		t.claimsUntil = min(t.claimsUntil, l.own.clock(goneAt))
+	}
+	t.beginAt(excess)
+	return t
+}
+
+// beginAt cuts off the time that a device reports before the known start of its stay. That time is only a claim.
+func (t *span) beginAt(known time.Duration) {
+	if early := known - t.from; early > 0 {
+		t.from = known
+		t.claimsUntil += early
+	}
+}
+
+func (l *leg) spanOf(now Time, p *peer, ownExcess time.Duration) span {
+	o := p.Occupant
+	if o.Held = p.clock(p.aliveAt(now)); p.end == nil {
+		o.Held = min(o.Held, p.clock(l.watchedUntil(now)))
+	}
+	expected := l.lead(p)
+	start, timed := expected+ownExcess, l.bothTimed(p)
+	if timed {
+		start = p.answeredAt.Sub(l.own.answeredAt)
+	}
+	t := newSpan(p.user, &o, start, &p.known().ledger)
+	t.beginAt(expected)
+	t.timed = timed && (start-expected).Abs() <= tolerance
+	t.settled = p.confirmedEnd()
+	if l.staysOn(now, p) {
+		t.witnessed, t.settled = true, true
+	}
+	return t
+}
+
+// unansweredSpan returns the span of another side whose home has not said that it has answered. Either it uses
+// invitations only, or it has been lost with its node.
+func (l *leg) unansweredSpan(now Time, p *peer) span {
+	t := span{user: p.user, until: l.own.Held}
+	if p.standing == seen {
+		t.until = min(t.until, l.own.clock(p.aliveAt(now)))
+	}
+	return t
+}
+
+// watchedUntil returns the last moment at which the seats matter for a record.
+func (l *leg) watchedUntil(now Time) Time {
+	if !l.stage.over() {
+		return now
+	}
+	until := l.finale.at
+	for i := range l.peers {
+		until = max(until, l.peers[i].goneAt)
+	}
+	return until
+}
+
+// staysOn reports whether another user is known to have been there when this leg left a call that goes on. Its device
+// does not confirm that, so its home vouches for its connection. That is not enough if the media had stopped before.
+func (l *leg) staysOn(now Time, p *peer) bool {
+	if !l.stage.over() || !p.connected(now) || p.heardAt < l.finale.at {
+		return false
+	}
+	mediaFailed := l.own.Media == invitation.MediaStopped && l.own.Heard < l.own.Held-tolerance
+	return !mediaFailed && l.othersGoOn(now)
+}
+
+// bothTimed reports whether the clocks of this seat and another one can be compared.
+func (l *leg) bothTimed(p *peer) bool { return min(l.own.Source, p.Source) > Guessed }
+
+// lead returns by how much this seat has answered before another one, as far as that does not depend on what a device has
+// told a new home.
+func (l *leg) lead(p *peer) time.Duration {
+	switch {
+	case l.begunWith(p):
+		return 0
+	case min(l.own.Source, p.Source) == Measured:
+		return p.answeredAt.Sub(l.own.answeredAt)
+	}
+	return p.known().lead
+}
+
+// ownExcess returns by how much this seat's clock is ahead of all others, compared with what was known before.
+func (l *leg) ownExcess() time.Duration {
+	excess := dusk
+	for i := range l.peers {
+		if p := &l.peers[i]; l.bothTimed(p) {
+			excess = min(excess, p.answeredAt.Sub(l.own.answeredAt)-l.lead(p))
+		}
+	}
+	if excess == dusk {
+		return 0
+	}
+	return max(excess, 0)
+}
+
+// find returns the span of a user, or nil.
+func (t timeline) find(user invitation.User) *span {
+	for i := range t {
+		if t[i].user == user {
+			return &t[i]
+		}
+	}
+	return nil
+}
+
+// addUp continues a tally up to a later moment, with the time in which at least two seats were held. lastRough is set if
+// that time stops at an end that nobody has confirmed.
+func (t timeline) addUp(sum ticket.Tally, until time.Duration) (_ ticket.Tally, lastRough bool) {
+	longest := &span{until: dawn} // of the spans that have begun
+	for i := range t {
+		first, second := longest, &t[i] // first ends first
+		if second.until < first.until {
+			first, second = second, first
+		}
+		longest = second
+		from, to := max(t[i].from, sum.Until), min(first.until, until)
+		if to <= from {
+			continue
+		}
+		if afterGap := from > sum.Until+tolerance; afterGap && lastRough {
+			sum.Rough = true
+		}
+		sum.Talk += to - from
+		sum.Until = to
+		lastRough = first.until <= until && !first.left
+	}
+	sum.Until = until
+	return sum, lastRough
+}
+
+// heldAfter returns how many seats were held well after a moment.
+func (t timeline) heldAfter(at time.Duration) (n int) {
+	for i := range t {
+		if t[i].until > at+tolerance {
+			n++
+		}
+	}
+	return n
+}
+
+// closeStay is called before a later stay replaces the entry of a user. It adds up all talk times as far as they depend
+// on the earlier stay.
+func (l *leg) closeStay(now Time, p *peer) {
+	t := l.timeline(now, nil)
+	closed := t.find(p.user)
+	if closed == nil {
+		return
+	}
+	l.group.earlierCall = t.advance(l.wholeCall(), closed.until)
+	closeFor := func(user invitation.User, known *ledger) {
+		if of := t.find(user); of != nil && of.from < closed.until {
+			start := of.earlier.Until - known.earlier.Until
+			known.earlier = t.advance(of, closed.until)
+			known.earlier.Until -= start
+		}
+	}
+	closeFor(l.user(), &l.group.ledger)
+	for i := range l.peers {
+		closeFor(l.peers[i].user, &l.peers[i].ledger)
+	}
+}
+
+// advance returns the tally of a subject after it has been continued up to a moment.
+func (t timeline) advance(of *span, until time.Duration) ticket.Tally {
+	until = min(until, of.until)
+	if until <= of.earlier.Until {
+		return of.earlier
+	}
+	sum, lastRough := t.addUp(of.start(), until)
+	sum.Rough = sum.Rough || lastRough
+	return sum
+}
+
+// start returns the tally from which a subject's talk time is added up.
+func (t *span) start() ticket.Tally {
+	sum := t.earlier
+	sum.Until = max(sum.Until, t.from)
+	return sum
+}
+
+// wholeCall returns the span that stands for the call, as the subject of a record.
+func (l *leg) wholeCall() *span {
+	t := &span{from: dawn, until: dusk, earlier: ticket.Tally{Until: dawn}}
+	if l.group != nil && l.group.earlierCall.Talk > 0 {
+		t.earlier = l.group.earlierCall
+	}
+	return t
+}
