@@ -9,13 +9,25 @@
 // other's users. Their homes then tell each other each change with a [Sync], until it is acknowledged. Homes pass
 // messages between paired legs and do not store them. The devices number, acknowledge and repeat the messages.
 //
-// Each user has one [Seat] in a call, which one leg holds at a time. stage.go has the life of a leg as a table.
-// group.go explains calls with more than two seats.
+// Each user has one [Seat] in a call, which one leg holds at a time. The rules are the same for any number of seats:
+//
+//	stage.go       the life of a leg, as a table
+//	join.go        how a new leg takes a seat; vacancy.go keeps the seat for it
+//	absence.go     when a missing device loses its seat
+//	decide.go      when a leg ends, and when its home forgets it
+//	timeline.go    where the seats overlap
+//	record.go      the talk time, and how far it can be trusted
+//	event.go       which home tells the back end, and when
+//	precedence.go  the orders of stays, legs and Syncs
+//
+// A call of two finds its other seat by the invitation (pairing.go). With its first guest it becomes a group (group.go),
+// which has a roster instead (roster.go, describe.go). Only a group has guests (group_guests.go), further ways to get a
+// seat (entry.go, unproven.go, consent.go), listings (group_listing.go) and events about members (member_event.go).
 //
 // # One call
 //
 //  1. Alice's device reports a leg when its Send is answered, and Bob's when it rings (device.go). Each home looks for
-//     the other leg through the directory (sync.go, [Forward]).
+//     the other leg through the directory (inform.go, [Forward]).
 //  2. Bob's home has the invitation, so it knows that Alice may call Bob (trust.go). Its Sync says so, and the legs are
 //     paired. Each device gets a view that lists the other leg (view.go), and can send messages (relay.go).
 //  3. Both devices report that the call was answered. The homes keep their users busy, and give the devices tickets for
@@ -24,7 +36,7 @@
 //  5. Alice hangs up. Her home sends the end to Bob's home, which shows it to his device. When that device has
 //     confirmed it, the home measures the call (record.go) and emits the event (event.go). Both homes forget their legs.
 //
-// If Bob's device stays disconnected and Alice does not hear him, her home ends the call as lost (decide.go).
+// If Bob's device stays disconnected and Alice does not hear him, her home ends the call as lost (absence.go).
 //
 // # The host's duties
 //

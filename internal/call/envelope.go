@@ -102,7 +102,8 @@ func Forward(view *home.View, places []facts.Recipient, presence invitation.Pres
 	for _, d := range places {
 		named := e.To.Device.Name == "" || e.To.Device.Name == d.Name
 		keepsLegs := e.Sync != nil && !d.Place.Empty && view.Members.Has(d.Place.Node)
-		if named && (view.Members.Reach(d.Place) || keepsLegs) {
+		reachable := view.Members.Reach(d.Place) || keepsLegs
+		if named && reachable {
 			next := *e
 			next.Route, next.To.Node, next.To.Device.Name = facts.Forwarded, d.Place.Node, d.Name
 			out = append(out, &next)

@@ -259,7 +259,8 @@ func (h *Home) updateGroups(s *Step) {
 		if kept {
 			all.due = invitation.Earliest(all.due, g.keepUntil)
 		}
-		if needed := kept || g.live(s.Now); needed && h.inCall(g.charter.ID) == nil {
+		needed := kept || g.live(s.Now)
+		if needed && h.inCall(g.charter.ID) == nil {
 			unanswered[g.charter.ID] = true
 		}
 	}

@@ -38,9 +38,9 @@ type MemberEvent struct {
 
 // nameCall says in the event of an end which call it is about.
 func (l *leg) nameCall(e *Ended) {
-	if g := l.group; g != nil {
-		e.ID, e.Group = g.ID, true
-		e.Caller.User, e.Callee.User = g.Caller, g.Callee
+	if l.group != nil {
+		e.ID, e.Group = l.group.ID, true
+		e.Caller.User, e.Callee.User = l.group.Caller, l.group.Callee
 		return
 	}
 	e.ID = l.id

@@ -111,7 +111,8 @@ func (t timeline) eachPair(of *span, f func(a, b *span)) {
 				a, b = b, a
 			}
 			overlap := min(a.until, b.until) - max(a.from, b.from)
-			if concerned := a == of || of.user == everybody; concerned && overlap >= -tolerance {
+			concerned := a == of || of.user == everybody
+			if concerned && overlap >= -tolerance {
 				f(a, b)
 			}
 		}

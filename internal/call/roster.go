@@ -86,7 +86,8 @@ func withDetails(in *ticket.Group, clock time.Duration) *ticket.Group {
 // learn merges a roster that was written a moment ago, or that has this leg's own stay.
 func (l *leg) learn(s *Step, in *ticket.Group) {
 	g := l.group
-	if startsEarlier := g.Started == 0 || in.Started < g.Started; startsEarlier && in.Started != 0 {
+	startsEarlier := g.Started == 0 || in.Started < g.Started
+	if startsEarlier && in.Started != 0 {
 		g.Started = in.Started
 		l.link.viewDue = l.link.viewDue || l.limit.MaxTalk != 0
 	}
@@ -157,7 +158,8 @@ func (l *leg) learnStay(now Time, p *peer, m *ticket.Member, ownClock time.Durat
 		p.vouchedUntil = now.Add(wordTime)
 	}
 	isOver := !p.seated() || l.stage.over()
-	if aboutThisEnd := m.Status >= ticket.Left || sameLeg; aboutThisEnd && isOver {
+	aboutThisEnd := m.Status >= ticket.Left || sameLeg
+	if aboutThisEnd && isOver {
 		p.ledger.learnEvent(m)
 	}
 }

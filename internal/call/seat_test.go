@@ -9,7 +9,7 @@ import (
 	"github.com/ringfleet/ringfleet/invitation/facts"
 )
 
-// Package sim/seats tests most rules of docs/contributors/adr/0020-seats.md. These tests need exact times or faulty
+// Package sim tests most rules of docs/contributors/adr/0020-seats.md. These tests need exact times or faulty
 // devices.
 
 func TestEarlyAnswerIsUnconfirmed(t *testing.T) {

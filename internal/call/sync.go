@@ -128,7 +128,8 @@ func (l *leg) followRelocation(s *Step, p *peer, in *Sync) {
 	if p.heard() { // messages to the earlier home were lost, and a view makes the device repeat them at once
 		l.link.viewDue = true
 	}
-	if recovered := p.heard() || l.trust.proof != invited; recovered && l.stage.seated() {
+	recovered := p.heard() || l.trust.proof != invited
+	if recovered && l.stage.seated() {
 		p.startInquiries(s.Now)
 	}
 	if !p.heard() && l.meetsNewcomer(s.Now, in) { // no node was lost, so one question is enough

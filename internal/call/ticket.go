@@ -25,7 +25,8 @@ func (l *leg) agreed() bool {
 	if l.group != nil {
 		return l.group.accepted && !l.anyPeer(l.mustAskAbout)
 	}
-	return l.trust.permission == permitted && !l.anyPeer(func(p *peer) bool { return !p.heard() || !p.answered() })
+	silent := func(p *peer) bool { return !p.heard() || !p.answered() }
+	return l.trust.permission == permitted && !l.anyPeer(silent)
 }
 
 func (l *leg) earnsTicket(s *Step) bool {
