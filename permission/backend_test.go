@@ -72,6 +72,23 @@ func TestAnswers(t *testing.T) {
 	}
 }
 
+func TestLimitOfAStay(t *testing.T) {
+	const invalid = -1
+	for field, want := range map[string]time.Duration{
+		`"max_stay_ms": 90000`: 90 * time.Second, `"max_stay_ms": null`: 0, `"max_stay_ms": 0`: invalid,
+		`"max_stay_seconds": 90`: invalid,
+	} {
+		b, _ := backend(t, func(w http.ResponseWriter, r *http.Request) {
+			body, _ := io.ReadAll(r.Body)
+			_, _ = fmt.Fprintf(w, `{"allow": %t, %s}`, strings.Contains(string(body), `"entering":true`), field)
+		}, permission.Config{})
+		q := invitation.Question{Caller: "alice", Callee: "bob", Call: new(invitation.Roster), Entering: true}
+		if d, err := b.Decide(t.Context(), q); err != nil || d != (invitation.Decision{Allow: true, MaxStay: want}) {
+			t.Errorf("%s: got %+v, %v", field, d, err)
+		}
+	}
+}
+
 func TestTimeLimits(t *testing.T) {
 	const invalid = -1
 	for field, want := range map[string]time.Duration{

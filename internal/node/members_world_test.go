@@ -24,6 +24,10 @@ type meeting struct {
 	apps    map[invitation.User]*roamer
 	legs    map[invitation.User]*client.Call
 	id      string
+
+	// The mutex `hook` guards these fields.
+	questions []invitation.Question
+	limits    map[invitation.User]invitation.Decision // the limits in the answers about a callee
 }
 
 func runMeeting(t *testing.T, name string, test func(*meeting)) {
@@ -38,7 +42,12 @@ func runMeeting(t *testing.T, name string, test func(*meeting)) {
 		c.Decide = func(_ context.Context, q invitation.Question) (invitation.Decision, error) {
 			isBen := func(o invitation.Member) bool { return o.User == "ben" }
 			withBen := q.Call != nil && slices.ContainsFunc(q.Call.Members, isBen)
-			return invitation.Decision{Allow: q.Callee != "eve" || !withBen}, nil
+			m.hook.Lock()
+			defer m.hook.Unlock()
+			m.questions = append(m.questions, q)
+			d := m.limits[q.Callee]
+			d.Allow = q.Callee != "eve" || !withBen
+			return d, nil
 		}
 	}
 	runLasting(t, name, adjust, func(w *lasting) {
