@@ -220,8 +220,8 @@ stories: ## Judge the whole product in 2,000 random stories (minutes); STORYFLAG
 
 # The tests in internal/verify/fleet that belong to `make compat`.
 COMPAT = TestOlder|TestReplaceCluster$$
-# The tests among them that concern only commits before 5032a43.
-COMPAT_FULL = TestOlderLoadtestModes|TestReplaceCluster
+# The tests among them that concern only commits before e6f81b6a.
+COMPAT_FULL = TestOlderLoadtestModes|TestOlderPartsStayOutOfGroups|TestReplaceCluster
 
 .PHONY: cluster-test
 cluster-test: ## Test clusters of real processes: restarts, partitions, bad peers, upgrades (FULL=1: for longer)
@@ -233,16 +233,17 @@ network-test: ## Test real nodes behind nginx and HAProxy in network namespaces 
 		-fleet.network -fleet.commit '$(COMMIT)' $(NETWORKFLAGS)
 
 .PHONY: compat
-compat: sdk/js/node_modules/.package-lock.json ## Check that programs, settings, clients and stores of commit 5032a43 work with this one (FULL=1: also of 8a54bfb and 1337613)
-	cd compat && go vet ./... && go test -count=1 .
-	TEST_POSTGRES=1 go test ./internal/verify/fleet -count=1 $(VERBOSE) -timeout 40m -run '$(COMPAT)' \
+compat: sdk/js/node_modules/.package-lock.json ## Check that programs, settings, clients, tickets and stores of commit e6f81b6a work with this one (FULL=1: also of 5032a43, 8a54bfb and 1337613)
+	cd compat && go vet ./... && go test -count=1 . $(if $(FULL),-full)
+	go test ./internal/call -run TestPromisedTickets
+	TEST_POSTGRES=1 go test ./internal/verify/fleet -count=1 $(VERBOSE) -timeout 1h -run '$(COMPAT)' \
 		$(if $(FULL),-fleet.size full,-fleet.size short -skip '$(COMPAT_FULL)')
 	$(MAKE) --no-print-directory upgrade-test
-	cd compat/sdks && go test -count=1 -timeout 30m . $(if $(FULL),-breaks)
+	cd compat/sdks && go test -count=1 -timeout 30m . $(if $(FULL),-full -breaks)
 
 .PHONY: upgrade-test
-upgrade-test: ## Upgrade a cluster of commit 5032a43 and roll it back, under load (needs PostgreSQL; FULL=1: for longer, and also of 8a54bfb)
-	TEST_POSTGRES=1 go test ./internal/verify/fleet -count=1 $(VERBOSE) -timeout 20m -run 'TestUpgradeAndBack$$' -fleet.size $(if $(FULL),full,short)
+upgrade-test: ## Upgrade a cluster of commit e6f81b6a and roll it back, under load and with group calls (needs PostgreSQL; FULL=1: for longer, and also of 5032a43 and 8a54bfb)
+	TEST_POSTGRES=1 go test ./internal/verify/fleet -count=1 $(VERBOSE) -timeout 30m -run 'TestUpgradeAndBack$$' -fleet.size $(if $(FULL),full,short)
 
 .PHONY: trace-demo
 trace-demo: ## Trace a call between two nodes, and print the trace

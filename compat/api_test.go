@@ -1,6 +1,7 @@
 package compat
 
 import (
+	"flag"
 	"go/constant"
 	"go/token"
 	"go/types"
@@ -37,10 +38,17 @@ func TestAPI(t *testing.T) {
 	})
 }
 
-// forPromised runs a test for each promised commit. source is the directory with the commit's files.
+var full = flag.Bool("full", false, "also compare with the commits before the latest promised one")
+
+// forPromised runs a test for the latest promised commit, and with -full for the earlier commits, too. source is the
+// directory with the commit's files.
 func forPromised(t *testing.T, test func(t *testing.T, source string)) {
 	t.Helper()
-	for _, commit := range []string{fleet.Promised, fleet.PromisedBefore} {
+	commits := []string{fleet.Promised}
+	if *full {
+		commits = append(commits, fleet.BeforeGroups, fleet.BeforeCalls)
+	}
+	for _, commit := range commits {
 		t.Run(commit, func(t *testing.T) {
 			source, err := fleet.Source(t.Context(), commit)
 			if err != nil {

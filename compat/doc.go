@@ -2,7 +2,7 @@
 // release works with this one.
 //
 //   - api_test.go compares the exported API of every importable package with the APIs of the promised commits
-//     (fleet.Promised and fleet.PromisedBefore), which it reads from the repository's history.
+//     (fleet.Promised, and with -full the earlier ones), which it reads from the repository's history.
 //   - schema_test.go does the same for the .proto files.
 //   - Package sdks compares the APIs of the Swift, Kotlin and Dart SDKs.
 //   - config_test.go is a program that sets every field of every configuration type, and makes a call.

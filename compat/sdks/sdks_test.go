@@ -13,7 +13,10 @@ import (
 	"github.com/ringfleet/ringfleet/internal/verify/fleet"
 )
 
-var withBreaks = flag.Bool("breaks", false, "also check that deliberate breaks of each SDK are found")
+var (
+	withBreaks = flag.Bool("breaks", false, "also check that deliberate breaks of each SDK are found")
+	full       = flag.Bool("full", false, "also compare with the first commit that has these SDKs")
+)
 
 const repository = "../.."
 
@@ -34,24 +37,32 @@ type sdk struct {
 	edits []edit
 }
 
-// An edit replaces a text in a file of the promised commit. want is a part of the report that it must cause. If want is
-// empty, the edit is compatible.
+// An edit replaces a text in a file of [fleet.BeforeGroups]. want is a part of the report that it must cause. If want
+// is empty, the edit is compatible.
 type edit struct{ file, text, replacement, want string }
 
 var all = []sdk{kotlin, dart, swift}
 
 func TestAPI(t *testing.T) {
+	commits := []string{fleet.Promised}
+	if *full {
+		commits = append(commits, fleet.BeforeGroups)
+	}
 	for _, k := range all {
-		t.Run(k.name, func(t *testing.T) {
-			changed := run(t, repository, "git", "diff", "--name-only", fleet.Promised, "--", k.folder)
-			if changed+run(t, repository, "git", "status", "--porcelain", "--", k.folder) == "" {
-				t.Logf("%s is the same as in commit %s", k.folder, fleet.Promised)
-				return
-			}
-			for _, change := range breakingChanges(k.api(t, promisedSource(t), nil), k.api(t, repository, nil)) {
-				t.Errorf("programs of commit %s break: %s", fleet.Promised, change)
-			}
-		})
+		for _, commit := range commits {
+			t.Run(k.name+"/"+commit, func(t *testing.T) { k.compareWith(t, commit) })
+		}
+	}
+}
+
+func (k sdk) compareWith(t *testing.T, commit string) {
+	changed := run(t, repository, "git", "diff", "--name-only", commit, "--", k.folder)
+	if changed+run(t, repository, "git", "status", "--porcelain", "--", k.folder) == "" {
+		t.Logf("%s is the same as in commit %s", k.folder, commit)
+		return
+	}
+	for _, change := range breakingChanges(k.api(t, sourceOf(t, commit), nil), k.api(t, repository, nil)) {
+		t.Errorf("programs of commit %s break: %s", commit, change)
 	}
 }
 
@@ -62,7 +73,8 @@ func TestBreaksAreFound(t *testing.T) {
 	}
 	for _, k := range all {
 		t.Run(k.name, func(t *testing.T) {
-			changes := breakingChanges(k.api(t, promisedSource(t), nil), k.api(t, promisedSource(t), k.edits))
+			source := sourceOf(t, fleet.BeforeGroups)
+			changes := breakingChanges(k.api(t, source, nil), k.api(t, source, k.edits))
 			t.Log(strings.Join(changes, "\n"))
 			for _, e := range k.edits {
 				isReport := func(change string) bool { return e.want != "" && strings.Contains(change, e.want) }
@@ -116,9 +128,9 @@ func (k sdk) api(t *testing.T, source string, edits []edit) []declaration {
 	return api
 }
 
-func promisedSource(t *testing.T) string {
+func sourceOf(t *testing.T, commit string) string {
 	t.Helper()
-	dir, err := fleet.Source(t.Context(), fleet.Promised)
+	dir, err := fleet.Source(t.Context(), commit)
 	check(t, err)
 	return dir
 }

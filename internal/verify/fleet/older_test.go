@@ -28,6 +28,12 @@ func forPromised(t *testing.T, test func(t *testing.T, commit string), earlier .
 	}
 }
 
+// hasCalls reports whether a promised commit has calls and a store, and not only invitations.
+func hasCalls(commit string) bool { return commit != fleet.BeforeCalls && commit != promised }
+
+// hasGroups reports whether a promised commit has tickets and group calls.
+func hasGroups(commit string) bool { return hasCalls(commit) && commit != fleet.BeforeGroups }
+
 // addAll starts nodes of a program, and waits until they form a cluster.
 func (b *testCluster) addAll(binary string, names []string) {
 	b.Helper()
@@ -73,7 +79,7 @@ func removeOlderPrograms() {
 // TestOlderPrograms runs the programs of each promised commit against a node of this commit, and the clients of this
 // commit against a node of the promised commit. The load generators check every call.
 func TestOlderPrograms(t *testing.T) {
-	forPromised(t, testOlderPrograms, fleet.PromisedBefore, promised)
+	forPromised(t, testOlderPrograms, fleet.BeforeGroups, fleet.BeforeCalls, promised)
 }
 
 func testOlderPrograms(t *testing.T, commit string) {
@@ -114,7 +120,7 @@ func testOlderPrograms(t *testing.T, commit string) {
 		runs(t, now.Path("node"), "config", "check", "--config", file)
 	})
 	talks := func(t *testing.T, clients *fleet.Binaries, target string) {
-		if commit == fleet.Promised { // the earlier commits have only invitations
+		if hasCalls(commit) {
 			runs(t, clients.Path("loadtest"), "--target", target, "--users", "100", "--calls", "100", "--mix", "talk=1")
 		}
 	}
@@ -178,7 +184,9 @@ func TestOlderLoadtestModes(t *testing.T) {
 
 // TestOlderNpmPackage compares the npm package with the package of the promised commit, and runs each of the two
 // against the node of the other commit. It needs the tools that `make compat` installs in sdk/js/.
-func TestOlderNpmPackage(t *testing.T) { forPromised(t, testOlderNpmPackage, fleet.PromisedBefore) }
+func TestOlderNpmPackage(t *testing.T) {
+	forPromised(t, testOlderNpmPackage, fleet.BeforeGroups, fleet.BeforeCalls)
+}
 
 func testOlderNpmPackage(t *testing.T, commit string) {
 	source, err := fleet.Source(t.Context(), commit)

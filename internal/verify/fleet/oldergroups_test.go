@@ -13,11 +13,11 @@ import (
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
-// TestOlderPartsStayOutOfGroups adds a phone of the promised commit to a call, and then tries an add while the cluster
-// has a node of that commit.
+// TestOlderPartsStayOutOfGroups adds a phone of a commit without groups to a call, and then tries an add while the
+// cluster has a node of that commit.
 func TestOlderPartsStayOutOfGroups(t *testing.T) {
 	requireSize(t)
-	before, b := builtAt(t, fleet.Promised), startCluster(t, fleet.Config{}, "node")
+	before, b := builtAt(t, fleet.BeforeGroups), startCluster(t, fleet.Config{}, "node")
 	ctx, target := within(t, limit), b.Nodes()[0].ClientURL()
 	must := func(err error) {
 		if t.Helper(); err != nil {

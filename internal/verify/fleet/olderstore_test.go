@@ -23,15 +23,18 @@ import (
 // TestOlderStore lets a node of the promised commit create a store, uses it with a node of this commit, and then with
 // the older node again. With PostgreSQL a second older node runs all the time. At each step every node writes a
 // registration, a do-not-disturb and a call, and must read what all nodes have written so far.
+//
+// If the commit has group calls, each node also records one, and every member's record must keep its talk time.
 func TestOlderStore(t *testing.T) {
-	requireSize(t)
-	t.Run("SQLite", func(t *testing.T) { testOlderStore(t, filepath.Join(t.TempDir(), "store.db"), 1) })
-	t.Run("PostgreSQL", func(t *testing.T) { testOlderStore(t, testdb.StartPostgres(t).URL(), 2) })
+	forPromised(t, func(t *testing.T, commit string) {
+		t.Run("SQLite", func(t *testing.T) { testOlderStore(t, commit, filepath.Join(t.TempDir(), "store.db"), 1) })
+		t.Run("PostgreSQL", func(t *testing.T) { testOlderStore(t, commit, testdb.StartPostgres(t).URL(), 2) })
+	}, fleet.BeforeGroups)
 }
 
-func testOlderStore(t *testing.T, location string, nodes int) {
-	older, newer := builtAt(t, fleet.Promised).Path("node"), built(t).Path("node")
-	s := &sharedStore{mock: pushmock.Start(t)}
+func testOlderStore(t *testing.T, commit, location string, nodes int) {
+	older, newer := builtAt(t, commit).Path("node"), built(t).Path("node")
+	s := &sharedStore{mock: pushmock.Start(t), withGroups: hasGroups(commit)}
 	s.testCluster = startCluster(t, fleet.Config{Args: append(storeArgs(s.mock, location),
 		"--api-address", "127.0.0.1:0", "--presence-rate", "1000", "--login-rate-per-user", "0",
 	)})
@@ -43,8 +46,12 @@ func testOlderStore(t *testing.T, location string, nodes int) {
 		s.start(n, fleet.StartOptions{Binary: step.binary})
 		s.use(step.name)
 	}
-	if s.marked != 2*nodes {
-		t.Errorf("the upgraded node has marked %d calls as seen, want %d", s.marked, 2*nodes)
+	want := s.reads
+	if commit == fleet.BeforeGroups { // only the upgraded node can mark calls
+		want = 2 * nodes
+	}
+	if s.marked != want {
+		t.Errorf("the nodes have marked %d calls as seen, want %d", s.marked, want)
 	}
 }
 
@@ -58,18 +65,31 @@ type sharedStore struct {
 	*testCluster
 	mock   *pushmock.Mock
 	users  []invitation.User
+	reads  int // how often a node has read a user
 	marked int // how often a missed call was marked as seen
+
+	withGroups bool
+	members    []invitation.User // each was in one group call
 }
 
 func (s *sharedStore) use(step string) {
 	s.Helper()
 	for _, n := range s.Nodes() {
 		s.write(n, invitation.User(step+"-"+n.Name()))
+		if s.withGroups {
+			s.writeGroup(n, step+"-"+n.Name())
+		}
 	}
 	for _, n := range s.Nodes() {
 		for _, user := range s.users {
 			s.eventually(fmt.Sprintf("%s: read %s at %s", step, user, n.Name()), func(ctx context.Context) error {
 				return s.read(ctx, n, user)
+			})
+			s.reads++
+		}
+		for _, user := range s.members {
+			s.eventually(fmt.Sprintf("%s: read %s at %s", step, user, n.Name()), func(ctx context.Context) error {
+				return readGroup(ctx, n, user)
 			})
 		}
 	}
@@ -125,6 +145,39 @@ func (s *sharedStore) read(ctx context.Context, n *fleet.Node, user invitation.U
 		return fmt.Errorf("the registrations are %v", registrations)
 	}
 	return s.markSeen(ctx, device)
+}
+
+// writeGroup lets three users talk at a node.
+func (s *sharedStore) writeGroup(n *fleet.Node, name string) {
+	s.Helper()
+	m := s.newMeeting(name, n)
+	m.beginByAdd()
+	m.check("before the end")
+	s.eventually("talk", func(context.Context) error { // a record has whole milliseconds
+		if talk := m.calls[m.third].Talk(); talk < 100*time.Millisecond {
+			return fmt.Errorf("the third member has talked for %v", talk)
+		}
+		return nil
+	})
+	m.end()
+	s.members = append(s.members, m.first, m.second, m.third)
+}
+
+// readGroup checks that a member of a group call has one record, which has a talk time.
+func readGroup(ctx context.Context, n *fleet.Node, user invitation.User) error {
+	device, err := phone(ctx, n, user)
+	if err != nil {
+		return err
+	}
+	defer device.Close()
+	page, err := device.RecentCalls(ctx, "")
+	if err != nil {
+		return err
+	}
+	if len(page.Calls) != 1 || page.Calls[0].Talk == 0 {
+		return fmt.Errorf("the history is %+v", page.Calls)
+	}
+	return nil
 }
 
 // markSeen marks a user's missed call as seen, if the device's node can do that. The user's owner may be older.

@@ -31,7 +31,7 @@ var promisedRoutes = []string{
 	"api POST /grpc.health.v1.Health/Check",
 }
 
-// laterRoutes are the routes that [fleet.PromisedBefore] lacks.
+// laterRoutes are the routes that [fleet.BeforeCalls] lacks.
 var laterRoutes = []string{
 	"client POST /v1/ringing/x", "client POST /v1/unregister/x", "admin GET /explain?user=carol", "api GET /openapi.json",
 }
@@ -46,7 +46,9 @@ type httpAnswer struct {
 // TestOlderRoutes sends the same requests to a node of the promised commit and to a node of this one, after the same
 // calls. Each answer of the new node must have the same status and content type as the old node's answer, and all of
 // its JSON fields and metrics.
-func TestOlderRoutes(t *testing.T) { forPromised(t, testOlderRoutes, fleet.PromisedBefore) }
+func TestOlderRoutes(t *testing.T) {
+	forPromised(t, testOlderRoutes, fleet.BeforeGroups, fleet.BeforeCalls)
+}
 
 func testOlderRoutes(t *testing.T, commit string) {
 	before, now := answersOf(t, builtAt(t, commit).Path("node"), commit), answersOf(t, built(t).Path("node"), commit)
@@ -78,7 +80,7 @@ func answersOf(t *testing.T, binary, commit string) map[string]httpAnswer {
 	args := append(webhookArgs(t, &lateWebhook{}), "--api-address", "127.0.0.1:0",
 		"--links-url", "https://ring.example", "--links-key-file", key)
 	var routes []string
-	if commit == fleet.Promised {
+	if hasCalls(commit) {
 		routes = slices.Clone(laterRoutes)
 		args = append(args, storeArgs(pushmock.Start(t), testdb.StartPostgres(t).URL())...)
 	}
@@ -99,7 +101,7 @@ func answersOf(t *testing.T, binary, commit string) map[string]httpAnswer {
 	urls := map[string]string{
 		"client": "http" + strings.TrimPrefix(n.ClientURL(), "ws"), "admin": n.AdminURL(), "api": apiAddress(t, n),
 	}
-	if commit == fleet.Promised {
+	if hasCalls(commit) {
 		awaitHistory(t, urls["api"])
 	}
 	answers := map[string]httpAnswer{}

@@ -10,10 +10,15 @@ import (
 
 // Promised is the latest commit whose programs, clients and settings work with every later commit. Its nodes form one
 // cluster with the nodes of every later commit. `make compat` checks both.
-const Promised = "5032a43"
+const Promised = "e6f81b6a"
 
-// PromisedBefore is an earlier commit with the same promise. Its nodes have neither calls nor a store.
-const PromisedBefore = "8a54bfb"
+// These earlier commits have the same promise. `make compat FULL=1` checks it.
+const (
+	// BeforeGroups has calls of two users and a store, but neither tickets nor group calls.
+	BeforeGroups = "5032a43"
+	// BeforeCalls has only invitations, and no store.
+	BeforeCalls = "8a54bfb"
+)
 
 // Source returns a directory with the files of a commit of the repository around the working directory. The caller must
 // not change them.

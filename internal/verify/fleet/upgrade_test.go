@@ -32,31 +32,43 @@ import (
 // at a time and under load. In each mix of versions it makes calls, and sets users busy and free. After each step every
 // node must know all of that. The webhook is down until the end, and must then get the outcome of every call.
 //
-// From [fleet.Promised] on, the nodes share a store, the load has calls in progress, and one call lasts throughout.
-// The nodes of [fleet.PromisedBefore] copy busy users one by one, and lose the calls of the API in a restart. So this
+// From [fleet.BeforeGroups] on, the nodes share a store, the load has calls in progress, and one call lasts throughout.
+// From [fleet.Promised] on, two group calls last throughout, too, and their members change in each mix of versions.
+// The nodes of [fleet.BeforeCalls] copy busy users one by one, and lose the calls of the API in a restart. So this
 // test has few busy users, and only phones make calls.
-func TestUpgradeAndBack(t *testing.T) { forPromised(t, testUpgradeAndBack, fleet.PromisedBefore) }
+func TestUpgradeAndBack(t *testing.T) {
+	forPromised(t, testUpgradeAndBack, fleet.BeforeGroups, fleet.BeforeCalls)
+}
 
 func testUpgradeAndBack(t *testing.T, commit string) {
-	full, hasCalls := *size == "full", commit == fleet.Promised
+	full := *size == "full"
 	older, newer := builtAt(t, commit).Path("node"), built(t).Path("node")
 	mix := "accept=30,refuse=10,cancel=10,cancel-before=5,race=10,late=2,long-accept=15,long-refuse=5,long-cancel=5"
 	var store []string
-	if hasCalls {
+	if hasCalls(commit) {
 		mix += ",talk=5,long-talk=5"
 		store = storeArgs(pushmock.Start(t), testdb.StartPostgres(t).URL())
+	}
+	kinds := "ended"
+	var keys []string
+	if hasGroups(commit) {
+		kinds += ",call_ended"
+		keys = ticketArgs(t)
 	}
 	u := &upgrade{
 		outcomes: map[invitation.User]invitation.Outcome{}, busy: map[invitation.User]bool{},
 		webhook: &lateWebhook{outcomes: map[string]events.Message{}},
 	}
-	u.testCluster = startCluster(t, fleet.Config{Args: slices.Concat(webhookArgs(t, u.webhook), store, []string{
+	u.testCluster = startCluster(t, fleet.Config{Args: slices.Concat(webhookArgs(t, u.webhook), store, keys, []string{
 		"--api-address", "127.0.0.1:0", "--api-rate", "10000", "--send-rate", "1000", "--send-burst", "1000",
-		"--frame-rate", "5000", "--linger", "10m", "--webhook-events", "ended", "--events-content",
+		"--frame-rate", "5000", "--linger", "10m", "--webhook-events", kinds, "--events-content",
 	})})
 	u.addAll(older, numbered("node-", 3))
-	if hasCalls {
+	if hasCalls(commit) {
 		u.startLongCall()
+	}
+	if hasGroups(commit) {
+		u.startGroups()
 	}
 	// The long calls ring through a restart. No call has a short timer, which a busy machine would make late.
 	l := startLoad(t, u.Nodes(), "--users", pick(full, "600", "100"), "--rate", pick(full, "200", "30"),
@@ -72,12 +84,16 @@ func testUpgradeAndBack(t *testing.T, commit string) {
 			l.Lasts(pick(full, 10*time.Second, time.Second))
 			u.checkState(step)
 			u.checkLongCall(step)
+			if hasGroups(commit) {
+				u.checkGroups(step)
+			}
 		}
 	}
 	u.webhook.start()
 	result := l.Finish()
 	flawless(t, result)
 	u.checkEvents(result.Calls)
+	u.endGroups()
 	u.quiet()
 }
 
@@ -90,6 +106,7 @@ type upgrade struct {
 	freeNext []invitation.User                      // busy users whom the next addState sets free
 	users    int
 	longCall []*client.Call // both sides; nil: there is none
+	groups   []*meeting     // the group calls that last throughout
 }
 
 func (u *upgrade) newUser(prefix string) invitation.User {
@@ -227,6 +244,9 @@ func (u *upgrade) checkEvents(loadCalls int64) {
 		defer w.mu.Unlock()
 		missing, ofLoad := maps.Clone(u.outcomes), int64(0)
 		for id := range w.outcomes {
+			if w.outcomes[id].Type != events.Type(invitation.EventEnded) {
+				continue
+			}
 			data := w.outcomes[id].Data
 			caller := invitation.User(data.Caller)
 			// An invitation of the load without content only checks whether a user is busy, and is not one of its calls.

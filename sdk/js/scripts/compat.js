@@ -20,6 +20,7 @@ const root = fileURLToPath(new URL("..", import.meta.url));
 const [check, oldSource, node] = process.argv.slice(2);
 const oldRoot = ["sdk/js", "js"].map((path) => join(oldSource, path)).find(existsSync);
 const hasCalls = existsSync(join(oldRoot, "test/call-node.test.ts")); // commit 8a54bfb has only invitations
+const hasGroups = existsSync(join(oldRoot, "test/members.test.ts"));
 const folder = mkdtempSync(join(tmpdir(), "ringfleet-compat-"));
 
 const fail = (text) => {
@@ -210,6 +211,7 @@ const runTests = async (sdk) => {
   }
   const names = ["node", "crossing", "group", "busy", "missed", "losses"];
   if (hasCalls) names.push("call-node", "rtm-node", "sessions", "deprecated");
+  if (hasGroups) names.push("members", "call-log");
   await build({
     absWorkingDir: dir,
     entryPoints: names.map((name) => `test/${name}.test.ts`),
