@@ -45,7 +45,7 @@ export interface LiveKitRoom {
     string,
     { readonly connectionQuality: string; readonly trackPublications: ReadonlyMap<string, RemotePublication> }
   >;
-  connect(url: string, token: string): Promise<unknown>;
+  connect(url: string, token: string, options?: { autoSubscribe?: boolean }): Promise<unknown>;
   disconnect(): Promise<unknown>;
   on(event: (typeof roomEvents)[number], listener: () => void): unknown;
   off(event: (typeof roomEvents)[number], listener: () => void): unknown;
@@ -78,9 +78,9 @@ const reportedFailure = 4;
 /** LiveKit's CLIENT_INITIATED and DUPLICATE_IDENTITY: the app has left, or another device has taken over the media. */
 const finalReasons: unknown[] = [1, 2];
 
-/** Returns a function that pauses or resumes the media in both directions. It does not change a muted track. */
+/** Returns a function that pauses or resumes this side's tracks. It does not change a muted track. */
 function holdOf(room: LiveKitRoom, onError: (error: unknown) => void) {
-  const paused = new WeakSet<LocalPublication | RemotePublication>();
+  const paused = new WeakSet<LocalPublication>();
   return (held: boolean) => {
     for (const own of room.localParticipant.trackPublications.values()) {
       if (held) {
@@ -88,12 +88,24 @@ function holdOf(room: LiveKitRoom, onError: (error: unknown) => void) {
         own.pauseUpstream().catch(onError);
       } else if (paused.delete(own)) own.resumeUpstream().catch(onError);
     }
-    for (const { trackPublications } of room.remoteParticipants.values())
-      for (const other of trackPublications.values()) {
-        if (held && other.isDesired) {
-          paused.add(other);
-          other.setSubscribed(false);
-        } else if (!held && paused.delete(other)) other.setSubscribed(true);
+  };
+}
+
+/**
+ * Returns a function that subscribes to the tracks of some users, and to no others. A track from which the app has
+ * unsubscribed stays that way.
+ */
+function subscriptionsOf(room: LiveKitRoom) {
+  /** Whether a track waits for its user to be wanted. A new track does. */
+  const waits = new WeakMap<RemotePublication, boolean>();
+  return (wanted: readonly string[]) => {
+    for (const [user, { trackPublications }] of room.remoteParticipants)
+      for (const track of trackPublications.values()) {
+        const subscribes = wanted.includes(user);
+        const changes = subscribes ? (waits.get(track) ?? true) : track.isDesired;
+        if (!changes) continue;
+        waits.set(track, !subscribes);
+        track.setSubscribed(subscribes);
       }
   };
 }
@@ -101,13 +113,14 @@ function holdOf(room: LiveKitRoom, onError: (error: unknown) => void) {
 /**
  * Keeps a new `Room` of livekit-client in `call.room` from the answer to the end, and returns it. It retries while
  * LiveKit cannot be reached, reports each member's media, and pauses during a hold. Only the users in `call.members`
- * can subscribe to this side's tracks. Call it once, at any stage of the call.
+ * can subscribe to this side's tracks, and it subscribes only to theirs. Call it once, at any stage of the call.
  */
 export function connectRoom<R extends LiveKitRoom>(call: Call, room: R, options: RoomOptions = {}): R {
   const { publish = publishDevices, onError = (error) => console.error("ringfleet: LiveKit:", error) } = options;
   const after = afterWith(options.timers);
   const { localParticipant: self } = room;
   const hold = holdOf(room, onError);
+  const subscribe = subscriptionsOf(room);
   /** Which sources are on. It is empty until a track is published. */
   const on = new Map<string, boolean>();
   /** The sources that were published since the room was last connected. */
@@ -135,7 +148,7 @@ export function connectRoom<R extends LiveKitRoom>(call: Call, room: R, options:
 
   /** Joins the room, and resolves to LiveKit's reason once the room is lost. */
   const visit = async () => {
-    await room.connect(call.room!.url, call.room!.token);
+    await room.connect(call.room!.url, call.room!.token, { autoSubscribe: false });
     if (isOver(call)) return room.disconnect();
     const lost = new Promise((resolve) => room.once("disconnected", resolve));
     [joined, permitted] = [true, ""];
@@ -165,7 +178,9 @@ export function connectRoom<R extends LiveKitRoom>(call: Call, room: R, options:
     if (call.room && !started) void stay();
     if (joined) {
       permit();
-      hold(call.held || call.peerHeld);
+      const held = call.held || call.peerHeld;
+      hold(held);
+      subscribe(held ? [] : call.members.filter(isSeated).map(({ user }) => user));
     }
     // A track that is missing while the room is connected was removed by the app.
     if (room.state === "connected") published.forEach((source) => on.set(source, false));

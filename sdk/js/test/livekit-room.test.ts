@@ -5,7 +5,7 @@
 
 import assert from "node:assert/strict";
 import { execFileSync, spawn } from "node:child_process";
-import { randomBytes } from "node:crypto";
+import { createHmac, randomBytes } from "node:crypto";
 import { once } from "node:events";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { createServer } from "node:http";
@@ -102,7 +102,8 @@ const intrude = (page: Page, grant: CallRoom) =>
     return { reason: await evicted, tracks, ms: Math.round(performance.now() - began) };
   }, grant);
 
-test("a group talks through LiveKit despite faults, and a removed user stays out", { timeout: 300_000 }, async (t) => {
+/** Starts the nodes, the site and the browser. `open` logs a user in at a node. */
+async function startAll(t: TestContext) {
   const [port, api] = [await freePort(), `127.0.0.1:${await freePort()}`];
   const [nodes, site, browser] = await Promise.all([
     startNodes(t, port, api),
@@ -116,10 +117,17 @@ test("a group talks through LiveKit despite faults, and a removed user stays out
     await until(() => page.evaluate(() => client.connection === "connected"));
     return page;
   };
+  return { port, api, nodes, open };
+}
+
+/** Waits until each page plays the videos of all the others. */
+async function see(...pages: Page[]) {
+  for (const page of pages) await plays(page.locator("video"), pages.length - 1);
+}
+
+test("a group talks through LiveKit despite faults, and a removed user stays out", { timeout: 300_000 }, async (t) => {
+  const { port, api, nodes, open } = await startAll(t);
   const [alice, bob, carol] = await Promise.all([open("alice", 0), open("bob", 1), open("carol", 2)]);
-  const see = async (...pages: Page[]) => {
-    for (const page of pages) await plays(page.locator("video"), pages.length - 1);
-  };
 
   // LiveKit is down until after the answer.
   await alice.evaluate(() => take(client.call("bob", { video: true })));
@@ -162,4 +170,64 @@ test("a group talks through LiveKit despite faults, and a removed user stays out
   }
   t.diagnostic(`the removed user was evicted after ${windows.sort((a, b) => a - b).join(", ")} ms`);
   await see(bob, carol);
+});
+
+/** Makes a page send the same `group` in each open call, as a modified app can. */
+const fixGroup = (page: Page) =>
+  page.evaluate(() => {
+    const send = WebSocket.prototype.send;
+    WebSocket.prototype.send = function (this: WebSocket, data) {
+      send.call(this, typeof data === "string" ? data.replace(/"(group|name)":"[^"]+"/g, '"$1":"stand-up"') : data);
+    };
+  });
+
+/** Returns a token for the room of another token. The nodes never disconnect its holder, who counts as an agent. */
+function agentToken(other: string) {
+  const encode = (value: object) => Buffer.from(JSON.stringify(value)).toString("base64url");
+  const claims = JSON.parse(Buffer.from(other.split(".")[1]!, "base64url").toString()) as object;
+  const signed = `${encode({ alg: "HS256", typ: "JWT" })}.${encode({ ...claims, sub: "outsider", kind: "agent" })}`;
+  return `${signed}.${createHmac("sha256", secret).update(signed).digest("base64url")}`;
+}
+
+test("a founder who has left brings no stranger into the room", { timeout: 300_000 }, async (t) => {
+  const { port, nodes, open } = await startAll(t);
+  await startLiveKit(t, port, nodes[0]!);
+  const [alice, bob, carol, eve] = await Promise.all([
+    open("alice", 0),
+    open("bob", 1),
+    open("carol", 2),
+    open("eve", 0),
+  ]);
+  await fixGroup(alice);
+  await alice.evaluate(() => take(client.call(["bob", "carol"], { open: true, video: true })));
+  await see(alice, bob, carol);
+  await alice.evaluate(() => call.hangUp());
+  await see(bob, carol);
+
+  // The founder's node rejects the send by itself for as long as it remembers her leg.
+  const grant = await bob.evaluate(() => call.room!);
+  for (let tries = 0; tries < 3; tries++) {
+    const outcome = await alice.evaluate(async () => {
+      await new Promise((resolve) => setTimeout(resolve, 2_000));
+      take(client.call(["eve"], { open: true, video: true }));
+      return (await call.answered.catch(() => undefined))?.outcome;
+    });
+    assert.notEqual(outcome, "accepted");
+  }
+  assert.equal(await eve.evaluate(() => "call" in window), false);
+
+  // Somebody who is in the room without a seat is not played, even if that user lets everybody subscribe.
+  await eve.evaluate(
+    async ({ url, token }) => {
+      const own = newRoom();
+      await own.connect(url, token);
+      await own.localParticipant.setCameraEnabled(true);
+    },
+    { url: grant.url, token: agentToken(grant.token) },
+  );
+  const outsider = () =>
+    [...(room.remoteParticipants.get("outsider")?.trackPublications.values() ?? [])].map((p) => p.isDesired);
+  await until(async () => (await bob.evaluate(outsider)).length > 0);
+  await see(bob, carol);
+  assert.deepEqual(await bob.evaluate(outsider), [false]);
 });

@@ -17,11 +17,19 @@ afterEach(() => {
   mock.reset();
 });
 
+class Track {
+  constructor(public isDesired: boolean) {}
+  setSubscribed(subscribed: boolean) {
+    this.isDesired = subscribed;
+  }
+}
+
 class FakeRoom extends EventEmitter {
   state = "disconnected";
   down = false;
   readonly log: string[] = [];
-  readonly remoteParticipants = new Map<string, never>();
+  readonly remoteParticipants = new Map<string, { connectionQuality: string; trackPublications: Map<string, Track> }>();
+  autoSubscribe = true;
   readonly microphone = { source: "microphone", isMuted: false, pauseUpstream: settled, resumeUpstream: settled };
   readonly localParticipant = {
     trackPublications: new Map<string, FakeRoom["microphone"]>(),
@@ -34,10 +42,19 @@ class FakeRoom extends EventEmitter {
       void this.record(`allow ${all ? "all" : allowed.map((each) => each.participantIdentity).join()}`),
   };
 
-  connect(_: string, token: string) {
+  connect(_: string, token: string, { autoSubscribe = true } = {}) {
     if (this.down) return Promise.reject(new Error("down"));
+    this.autoSubscribe = autoSubscribe;
     this.state = "connected";
     return this.record(`connect ${token}`);
+  }
+
+  /** Lets another user enter the room with a track. */
+  enter(user: string) {
+    const track = new Track(this.autoSubscribe);
+    this.remoteParticipants.set(user, { connectionQuality: "good", trackPublications: new Map([["t", track]]) });
+    this.emit("trackPublished");
+    return track;
   }
 
   disconnect() {
@@ -98,6 +115,27 @@ test("members who ring, hold or have left cannot subscribe", async () => {
   }));
   await show({ roster: { callId: "i", members } });
   assert.equal(room.log.at(-1), "allow dave,erin");
+});
+
+test("it subscribes only to members, and keeps the app's own choice across a hold", async () => {
+  const { call, room, show, grant } = await talking();
+  await grant("t");
+  const tracks = ["bob", "carol", "dave", "stranger"].map((user) => room.enter(user));
+  const subscribed = async (states?: Record<string, string>) => {
+    const members = Object.entries(states ?? {}).map(([user, s]) => ({ user, state: `MEMBER_STATE_${s}`, legId: 7 }));
+    if (states) await show({ roster: { callId: "i", members } });
+    await pass(1_000);
+    return tracks.map((track) => Number(track.isDesired)).join("");
+  };
+  assert.equal(tracks[3]!.isDesired, false);
+  assert.equal(await subscribed(), "1000");
+  assert.equal(await subscribed({ bob: "CONNECTED", carol: "RINGING", dave: "CONNECTED" }), "1010");
+  assert.equal(await subscribed({ bob: "LEFT", carol: "CONNECTED", dave: "RECONNECTING" }), "0110");
+  tracks[2]!.setSubscribed(false);
+  call.hold(true);
+  assert.equal(await subscribed(), "0000");
+  call.hold(false);
+  assert.equal(await subscribed(), "0100");
 });
 
 for (const muted of [false, true])
