@@ -26,6 +26,8 @@ const (
 	FeatureSeats
 	// FeatureGroups says that the member knows calls with more than two seats.
 	FeatureGroups
+	// FeatureClaims says that the member's group calls claim their ids, and that its directory keeps such claims.
+	FeatureClaims
 
 	endOfFeatures
 )

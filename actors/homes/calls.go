@@ -128,6 +128,7 @@ func (h *Host) ReceiveCall(e *call.Envelope) {
 	case e.To.Node != h.options.Self: // the envelope is for an earlier process of this node
 	case e.Listing != nil && h.listings.receive(h.system.Now(), e):
 	case e.Route == facts.Lookup:
+		h.checkClaims(e)
 		for _, next := range call.Forward(h.view.Load(), h.Places(user), h.Presence(user), e) {
 			h.sendCall(next)
 		}
@@ -136,7 +137,7 @@ func (h *Host) ReceiveCall(e *call.Envelope) {
 				h.sendCall(answer)
 			}
 		}
-	case e.Sync == nil && e.Order == nil:
+	case e.Sync == nil && e.Order == nil && e.Claim == nil:
 		_ = h.homes.TellUpTo(e.To.Device, e, textMailbox)
 	default:
 		_ = h.homes.Tell(e.To.Device, e)

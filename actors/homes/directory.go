@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/ringfleet/ringfleet/cluster/directory"
+	"github.com/ringfleet/ringfleet/internal/call"
 	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/invitation/facts"
 )
@@ -99,9 +100,13 @@ func (d *directoryParts) each(do func(*directory.Table)) {
 func (d *directoryParts) membersChanged() {
 	now := d.host.Now()
 	d.each(func(t *directory.Table) { t.MembersChanged(now) })
+	d.host.claims.with(func(t *call.Claims) { t.MembersChanged(now) })
 }
 
-func (d *directoryParts) started() { d.each((*directory.Table).ClusterStarted) }
+func (d *directoryParts) started() {
+	d.each((*directory.Table).ClusterStarted)
+	d.host.claims.with((*call.Claims).ClusterStarted)
+}
 
 // expirePause is the time between two batches of expire. Without it, calls on a node with millions of users would wait
 // for the locks for tens of milliseconds.

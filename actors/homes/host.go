@@ -82,6 +82,7 @@ type Host struct {
 	talking     talking
 	rekeyed     atomic.Pointer[call.Config] // replaces CallOptions.Config after SetTicketKeys
 	listings    listings
+	claims      claims
 	steps       sync.Pool // of *home.Step
 	callSteps   sync.Pool // of *call.Step
 	connects    sync.Pool // of *connect

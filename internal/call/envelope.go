@@ -10,7 +10,7 @@ import (
 
 // Envelope is a message between the homes of two devices. It may be lost, duplicated, delayed and reordered, and it
 // does not change after it was sent. It has durations instead of times, so the clocks of nodes need not agree. One of
-// the last six fields is set.
+// the last seven fields is set.
 type Envelope struct {
 	From  facts.Address
 	To    facts.Address // with the route Lookup and without a device name: all devices of the user
@@ -22,6 +22,7 @@ type Envelope struct {
 	Receipt *Receipt
 	Order   *Ordered
 	Listing *Listing
+	Claim   *Claim
 }
 
 // Version orders the states of a leg: by the device's connection, then by the changes that the home has made.
@@ -95,6 +96,9 @@ func lookup(view *home.View, e Envelope) *Envelope {
 // Forward is the directory's part: it returns the envelopes to send for an envelope with the route Lookup. places and
 // presence are what the directory has about the user e.To.
 func Forward(view *home.View, places []facts.Recipient, presence invitation.Presence, e *Envelope) []*Envelope {
+	if e.Claim != nil && e.Route == facts.Lookup { // it is for [Claims]
+		return nil
+	}
 	if e.Peer != nil && presence == invitation.PresenceOffline && view.Owner(e.To.Device.User) == view.Self {
 		return []*Envelope{{From: e.To, To: e.From, Receipt: &Receipt{e.Peer.Stream, e.Peer.Seq, true}}}
 	}

@@ -20,6 +20,8 @@ type group struct {
 	ledger // of this leg's stay
 	consent
 
+	claiming claiming
+
 	earlierCall ticket.Tally       // see [ticket.Group.Earlier]; Until is on this seat's clock
 	shown       *invitation.Roster // in the device's last view
 	hears       []invitation.User  // as in the device's last report
@@ -270,7 +272,7 @@ func (l *leg) vouchFor(now Time, p *peer) {
 // groupDeadlines passes the times at which a leg has something to do only because its call is a group.
 func (l *leg) groupDeadlines(s *Step, consider func(...Time)) {
 	g := l.group
-	consider(g.notifyAt, g.listAt, l.entryFailsAt(s), l.looksForOthersUntil(), l.consentAt())
+	consider(g.notifyAt, g.listAt, l.entryFailsAt(s), l.looksForOthersUntil(), l.consentAt(), g.claiming.renewAt)
 	l.eachStayEventAt(s.Now, func(at Time) { consider(at) })
 	for i := range l.peers {
 		p := &l.peers[i]

@@ -103,14 +103,20 @@ func (h *Home) PrepareAdd(s *Step, send *invitation.Call) (*invitation.Addition,
 	id := send.About(h.session.Device.User, h.session.Device.Name)
 	wasTaken := send.Resumed != nil && send.Resumed.Local != invitation.LocalIdle
 	repeats := wasTaken || h.guestOf(id) != nil
-	m, a := known.Find(send.Callee), known.Addition(send.Callee)
+	switch m := known.Find(send.Callee); {
+	case m == nil, m.Status == ticket.Removed, repeats:
+	case present(m), m.Rings && send.Resumed == nil:
+		return nil, invitation.AlreadyMember
+	}
+	return additionFor(known, send.Callee)
+}
+
+// additionFor returns what an invitation to a call has to carry, or why the callee cannot enter the call.
+func additionFor(known *ticket.Group, callee invitation.User) (*invitation.Addition, invitation.Cause) {
+	m, a := known.Find(callee), known.Addition(callee)
 	switch {
 	case m != nil && m.Status == ticket.Removed:
 		return nil, invitation.MemberRemoved
-	case m != nil && !repeats && present(m):
-		return nil, invitation.AlreadyMember
-	case m != nil && !repeats && m.Rings && send.Resumed == nil:
-		return nil, invitation.AlreadyMember
 	case m == nil && len(known.Members) >= invitation.MaxRoster, len(a.Roster.Members) >= invitation.MaxMembers:
 		return nil, invitation.CallFull
 	}

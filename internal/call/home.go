@@ -75,6 +75,8 @@ func (h *Home) Receive(s *Step, e *Envelope) {
 		h.receiveOrder(s, e)
 	case e.Listing != nil:
 		h.receiveListing(s, e.Listing)
+	case e.Claim != nil:
+		h.receiveClaim(s, e.Claim)
 	}
 	h.finish(s)
 }

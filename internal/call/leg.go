@@ -177,6 +177,7 @@ func (l *leg) advanceCall(s *Step) {
 	l.inform(s, settled)
 	l.show(s, settled)
 	if l.group != nil {
+		l.claim(s)
 		l.list(s)
 	}
 	if settled {

@@ -53,6 +53,9 @@ func (n *Node) sendCall(e *call.Envelope) {
 	if e.Listing != nil || e.Sync != nil && e.Sync.Group != nil {
 		needs = cluster.FeatureGroups
 	}
+	if e.Claim != nil {
+		needs = cluster.FeatureClaims
+	}
 	if node := e.To.Node.Name(); n.peers.Supports(node, needs) {
 		_ = n.peers.Send(node, peerwire.KindCall, e)
 	} else if e.Route == facts.Lookup && e.To.Device.Name != "" {
@@ -91,7 +94,7 @@ func (b backend) PrepareAdd(
 	if !b.node.peers.AllSupport(cluster.FeatureGroups) {
 		return nil, invitation.GroupsUnsupported
 	}
-	a, why, err := b.node.homes.PrepareAdd(ctx, facts.Device{User: user, Name: device}, send)
+	a, why, err := b.node.users.PrepareDeviceAdd(ctx, facts.Device{User: user, Name: device}, send)
 	if err != nil {
 		return nil, invitation.NodeBusy
 	}

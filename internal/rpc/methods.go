@@ -63,6 +63,10 @@ const (
 	ExpectGuest      = "ExpectGuest"
 	ExpectGuestHere  = "ExpectGuestHere"
 
+	// FindClaim asks the owner of a caller whether an open call of that caller is in progress. Its request is a
+	// peerpb.ClaimQuery, and its response a peerpb.PreparedAdd, which is empty if there is no such call.
+	FindClaim = "FindClaim"
+
 	// ListPushesHere does the same as ListPushes for the records of one node.
 	ListPushesHere = "ListPushesHere"
 

@@ -5546,6 +5546,7 @@ type CallEnvelope struct {
 	//	*CallEnvelope_PeerReceipt
 	//	*CallEnvelope_Order
 	//	*CallEnvelope_Listing
+	//	*CallEnvelope_Claim
 	Message       isCallEnvelope_Message `protobuf_oneof:"message"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -5663,6 +5664,15 @@ func (x *CallEnvelope) GetListing() *CallListing {
 	return nil
 }
 
+func (x *CallEnvelope) GetClaim() *CallClaim {
+	if x != nil {
+		if x, ok := x.Message.(*CallEnvelope_Claim); ok {
+			return x.Claim
+		}
+	}
+	return nil
+}
+
 type isCallEnvelope_Message interface {
 	isCallEnvelope_Message()
 }
@@ -5692,6 +5702,11 @@ type CallEnvelope_Listing struct {
 	Listing *CallListing `protobuf:"bytes,9,opt,name=listing,proto3,oneof"`
 }
 
+type CallEnvelope_Claim struct {
+	// Only for members with the feature "claims".
+	Claim *CallClaim `protobuf:"bytes,10,opt,name=claim,proto3,oneof"`
+}
+
 func (*CallEnvelope_Sync) isCallEnvelope_Message() {}
 
 func (*CallEnvelope_Text) isCallEnvelope_Message() {}
@@ -5703,6 +5718,8 @@ func (*CallEnvelope_PeerReceipt) isCallEnvelope_Message() {}
 func (*CallEnvelope_Order) isCallEnvelope_Message() {}
 
 func (*CallEnvelope_Listing) isCallEnvelope_Message() {}
+
+func (*CallEnvelope_Claim) isCallEnvelope_Message() {}
 
 // LegSync is the state of a leg, for the home of the other side.
 type LegSync struct {
@@ -6380,7 +6397,7 @@ func (x *DeviceCallsRequest) GetWaitMs() uint32 {
 	return 0
 }
 
-// PreparedAdd is the response of the method PrepareAddHere. One field is set.
+// PreparedAdd is the response of the methods PrepareAddHere and FindClaim. At most one field is set.
 type PreparedAdd struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// As in Terms.
@@ -7245,6 +7262,122 @@ func (x *CallGuest) GetJoins() bool {
 	return false
 }
 
+// CallClaim says that a group call is in progress, so that no other call may have its id and its first users.
+type CallClaim struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Group *CallGroup             `protobuf:"bytes,1,opt,name=group,proto3" json:"group,omitempty"`
+	// The directory has rejected the receiver's own claim, because it has this one.
+	Rejects       bool `protobuf:"varint,2,opt,name=rejects,proto3" json:"rejects,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *CallClaim) Reset() {
+	*x = CallClaim{}
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[68]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *CallClaim) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*CallClaim) ProtoMessage() {}
+
+func (x *CallClaim) ProtoReflect() protoreflect.Message {
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[68]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use CallClaim.ProtoReflect.Descriptor instead.
+func (*CallClaim) Descriptor() ([]byte, []int) {
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{68}
+}
+
+func (x *CallClaim) GetGroup() *CallGroup {
+	if x != nil {
+		return x.Group
+	}
+	return nil
+}
+
+func (x *CallClaim) GetRejects() bool {
+	if x != nil {
+		return x.Rejects
+	}
+	return false
+}
+
+// ClaimQuery is the request of the method FindClaim: a device is about to begin an open call.
+type ClaimQuery struct {
+	state  protoimpl.MessageState `protogen:"open.v1"`
+	CallId []byte                 `protobuf:"bytes,1,opt,name=call_id,json=callId,proto3" json:"call_id,omitempty"`
+	Caller string                 `protobuf:"bytes,2,opt,name=caller,proto3" json:"caller,omitempty"`
+	// The user whom the device invites.
+	Guest         string `protobuf:"bytes,3,opt,name=guest,proto3" json:"guest,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ClaimQuery) Reset() {
+	*x = ClaimQuery{}
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[69]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ClaimQuery) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ClaimQuery) ProtoMessage() {}
+
+func (x *ClaimQuery) ProtoReflect() protoreflect.Message {
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[69]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ClaimQuery.ProtoReflect.Descriptor instead.
+func (*ClaimQuery) Descriptor() ([]byte, []int) {
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{69}
+}
+
+func (x *ClaimQuery) GetCallId() []byte {
+	if x != nil {
+		return x.CallId
+	}
+	return nil
+}
+
+func (x *ClaimQuery) GetCaller() string {
+	if x != nil {
+		return x.Caller
+	}
+	return ""
+}
+
+func (x *ClaimQuery) GetGuest() string {
+	if x != nil {
+		return x.Guest
+	}
+	return ""
+}
+
 // CallListing tells a user who is not in a group call about it.
 type CallListing struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -7259,7 +7392,7 @@ type CallListing struct {
 
 func (x *CallListing) Reset() {
 	*x = CallListing{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[68]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[70]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7271,7 +7404,7 @@ func (x *CallListing) String() string {
 func (*CallListing) ProtoMessage() {}
 
 func (x *CallListing) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[68]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[70]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7284,7 +7417,7 @@ func (x *CallListing) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallListing.ProtoReflect.Descriptor instead.
 func (*CallListing) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{68}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{70}
 }
 
 func (x *CallListing) GetGroup() *CallGroup {
@@ -7768,7 +7901,7 @@ const file_ringfleet_peer_v1_peer_proto_rawDesc = "" +
 	"\banswerer\x18\x02 \x01(\tR\banswerer\x124\n" +
 	"\aoutcome\x18\x03 \x01(\x0e2\x1a.ringfleet.peer.v1.OutcomeR\aoutcome\x12\x16\n" +
 	"\x06reason\x18\x04 \x01(\rR\x06reason\x12\x17\n" +
-	"\agave_up\x18\x05 \x01(\bR\x06gaveUp\"\x8d\x04\n" +
+	"\agave_up\x18\x05 \x01(\bR\x06gaveUp\"\xc3\x04\n" +
 	"\fCallEnvelope\x122\n" +
 	"\x04from\x18\x01 \x01(\v2\x1e.ringfleet.peer.v1.HomeAddressR\x04from\x12.\n" +
 	"\x02to\x18\x02 \x01(\v2\x1e.ringfleet.peer.v1.HomeAddressR\x02to\x122\n" +
@@ -7778,7 +7911,9 @@ const file_ringfleet_peer_v1_peer_proto_rawDesc = "" +
 	"\tpeer_text\x18\x06 \x01(\v2\x1b.ringfleet.peer.v1.PeerTextH\x00R\bpeerText\x12G\n" +
 	"\fpeer_receipt\x18\a \x01(\v2\".ringfleet.peer.v1.PeerTextReceiptH\x00R\vpeerReceipt\x124\n" +
 	"\x05order\x18\b \x01(\v2\x1c.ringfleet.peer.v1.CallOrderH\x00R\x05order\x12:\n" +
-	"\alisting\x18\t \x01(\v2\x1e.ringfleet.peer.v1.CallListingH\x00R\alistingB\t\n" +
+	"\alisting\x18\t \x01(\v2\x1e.ringfleet.peer.v1.CallListingH\x00R\alisting\x124\n" +
+	"\x05claim\x18\n" +
+	" \x01(\v2\x1c.ringfleet.peer.v1.CallClaimH\x00R\x05claimB\t\n" +
 	"\amessage\"\xc4\a\n" +
 	"\aLegSync\x12#\n" +
 	"\rinvitation_id\x18\x01 \x01(\fR\finvitationId\x12+\n" +
@@ -7936,7 +8071,15 @@ const file_ringfleet_peer_v1_peer_proto_rawDesc = "" +
 	"\n" +
 	"after_stay\x18\x02 \x01(\x04R\tafterStay\x12!\n" +
 	"\fremaining_us\x18\x03 \x01(\x03R\vremainingUs\x12\x14\n" +
-	"\x05joins\x18\x04 \x01(\bR\x05joins\"\x84\x01\n" +
+	"\x05joins\x18\x04 \x01(\bR\x05joins\"Y\n" +
+	"\tCallClaim\x122\n" +
+	"\x05group\x18\x01 \x01(\v2\x1c.ringfleet.peer.v1.CallGroupR\x05group\x12\x18\n" +
+	"\arejects\x18\x02 \x01(\bR\arejects\"S\n" +
+	"\n" +
+	"ClaimQuery\x12\x17\n" +
+	"\acall_id\x18\x01 \x01(\fR\x06callId\x12\x16\n" +
+	"\x06caller\x18\x02 \x01(\tR\x06caller\x12\x14\n" +
+	"\x05guest\x18\x03 \x01(\tR\x05guest\"\x84\x01\n" +
 	"\vCallListing\x122\n" +
 	"\x05group\x18\x01 \x01(\v2\x1c.ringfleet.peer.v1.CallGroupR\x05group\x12#\n" +
 	"\rinvitation_id\x18\x02 \x01(\fR\finvitationId\x12\x1c\n" +
@@ -8037,7 +8180,7 @@ func file_ringfleet_peer_v1_peer_proto_rawDescGZIP() []byte {
 }
 
 var file_ringfleet_peer_v1_peer_proto_enumTypes = make([]protoimpl.EnumInfo, 11)
-var file_ringfleet_peer_v1_peer_proto_msgTypes = make([]protoimpl.MessageInfo, 69)
+var file_ringfleet_peer_v1_peer_proto_msgTypes = make([]protoimpl.MessageInfo, 71)
 var file_ringfleet_peer_v1_peer_proto_goTypes = []any{
 	(Kind)(0),                  // 0: ringfleet.peer.v1.Kind
 	(LocalState)(0),            // 1: ringfleet.peer.v1.LocalState
@@ -8118,7 +8261,9 @@ var file_ringfleet_peer_v1_peer_proto_goTypes = []any{
 	(*CallMember)(nil),         // 76: ringfleet.peer.v1.CallMember
 	(*CallTally)(nil),          // 77: ringfleet.peer.v1.CallTally
 	(*CallGuest)(nil),          // 78: ringfleet.peer.v1.CallGuest
-	(*CallListing)(nil),        // 79: ringfleet.peer.v1.CallListing
+	(*CallClaim)(nil),          // 79: ringfleet.peer.v1.CallClaim
+	(*ClaimQuery)(nil),         // 80: ringfleet.peer.v1.ClaimQuery
+	(*CallListing)(nil),        // 81: ringfleet.peer.v1.CallListing
 }
 var file_ringfleet_peer_v1_peer_proto_depIdxs = []int32{
 	0,  // 0: ringfleet.peer.v1.Envelope.kind:type_name -> ringfleet.peer.v1.Kind
@@ -8185,26 +8330,28 @@ var file_ringfleet_peer_v1_peer_proto_depIdxs = []int32{
 	68, // 61: ringfleet.peer.v1.CallEnvelope.peer_text:type_name -> ringfleet.peer.v1.PeerText
 	69, // 62: ringfleet.peer.v1.CallEnvelope.peer_receipt:type_name -> ringfleet.peer.v1.PeerTextReceipt
 	74, // 63: ringfleet.peer.v1.CallEnvelope.order:type_name -> ringfleet.peer.v1.CallOrder
-	79, // 64: ringfleet.peer.v1.CallEnvelope.listing:type_name -> ringfleet.peer.v1.CallListing
-	6,  // 65: ringfleet.peer.v1.LegSync.side:type_name -> ringfleet.peer.v1.Side
-	66, // 66: ringfleet.peer.v1.LegSync.end:type_name -> ringfleet.peer.v1.LegEnd
-	73, // 67: ringfleet.peer.v1.LegSync.own:type_name -> ringfleet.peer.v1.CallSeat
-	73, // 68: ringfleet.peer.v1.LegSync.yours:type_name -> ringfleet.peer.v1.CallSeat
-	75, // 69: ringfleet.peer.v1.LegSync.group:type_name -> ringfleet.peer.v1.CallGroup
-	78, // 70: ringfleet.peer.v1.LegSync.guests:type_name -> ringfleet.peer.v1.CallGuest
-	66, // 71: ringfleet.peer.v1.LegSync.your_end:type_name -> ringfleet.peer.v1.LegEnd
-	6,  // 72: ringfleet.peer.v1.LegEnd.by:type_name -> ringfleet.peer.v1.Side
-	56, // 73: ringfleet.peer.v1.DeviceCallsRequest.device:type_name -> ringfleet.peer.v1.DeviceName
-	66, // 74: ringfleet.peer.v1.CallOrder.end:type_name -> ringfleet.peer.v1.LegEnd
-	76, // 75: ringfleet.peer.v1.CallGroup.members:type_name -> ringfleet.peer.v1.CallMember
-	77, // 76: ringfleet.peer.v1.CallGroup.earlier:type_name -> ringfleet.peer.v1.CallTally
-	77, // 77: ringfleet.peer.v1.CallMember.earlier:type_name -> ringfleet.peer.v1.CallTally
-	75, // 78: ringfleet.peer.v1.CallListing.group:type_name -> ringfleet.peer.v1.CallGroup
-	79, // [79:79] is the sub-list for method output_type
-	79, // [79:79] is the sub-list for method input_type
-	79, // [79:79] is the sub-list for extension type_name
-	79, // [79:79] is the sub-list for extension extendee
-	0,  // [0:79] is the sub-list for field type_name
+	81, // 64: ringfleet.peer.v1.CallEnvelope.listing:type_name -> ringfleet.peer.v1.CallListing
+	79, // 65: ringfleet.peer.v1.CallEnvelope.claim:type_name -> ringfleet.peer.v1.CallClaim
+	6,  // 66: ringfleet.peer.v1.LegSync.side:type_name -> ringfleet.peer.v1.Side
+	66, // 67: ringfleet.peer.v1.LegSync.end:type_name -> ringfleet.peer.v1.LegEnd
+	73, // 68: ringfleet.peer.v1.LegSync.own:type_name -> ringfleet.peer.v1.CallSeat
+	73, // 69: ringfleet.peer.v1.LegSync.yours:type_name -> ringfleet.peer.v1.CallSeat
+	75, // 70: ringfleet.peer.v1.LegSync.group:type_name -> ringfleet.peer.v1.CallGroup
+	78, // 71: ringfleet.peer.v1.LegSync.guests:type_name -> ringfleet.peer.v1.CallGuest
+	66, // 72: ringfleet.peer.v1.LegSync.your_end:type_name -> ringfleet.peer.v1.LegEnd
+	6,  // 73: ringfleet.peer.v1.LegEnd.by:type_name -> ringfleet.peer.v1.Side
+	56, // 74: ringfleet.peer.v1.DeviceCallsRequest.device:type_name -> ringfleet.peer.v1.DeviceName
+	66, // 75: ringfleet.peer.v1.CallOrder.end:type_name -> ringfleet.peer.v1.LegEnd
+	76, // 76: ringfleet.peer.v1.CallGroup.members:type_name -> ringfleet.peer.v1.CallMember
+	77, // 77: ringfleet.peer.v1.CallGroup.earlier:type_name -> ringfleet.peer.v1.CallTally
+	77, // 78: ringfleet.peer.v1.CallMember.earlier:type_name -> ringfleet.peer.v1.CallTally
+	75, // 79: ringfleet.peer.v1.CallClaim.group:type_name -> ringfleet.peer.v1.CallGroup
+	75, // 80: ringfleet.peer.v1.CallListing.group:type_name -> ringfleet.peer.v1.CallGroup
+	81, // [81:81] is the sub-list for method output_type
+	81, // [81:81] is the sub-list for method input_type
+	81, // [81:81] is the sub-list for extension type_name
+	81, // [81:81] is the sub-list for extension extendee
+	0,  // [0:81] is the sub-list for field type_name
 }
 
 func init() { file_ringfleet_peer_v1_peer_proto_init() }
@@ -8242,6 +8389,7 @@ func file_ringfleet_peer_v1_peer_proto_init() {
 		(*CallEnvelope_PeerReceipt)(nil),
 		(*CallEnvelope_Order)(nil),
 		(*CallEnvelope_Listing)(nil),
+		(*CallEnvelope_Claim)(nil),
 	}
 	file_ringfleet_peer_v1_peer_proto_msgTypes[54].OneofWrappers = []any{}
 	type x struct{}
@@ -8250,7 +8398,7 @@ func file_ringfleet_peer_v1_peer_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_ringfleet_peer_v1_peer_proto_rawDesc), len(file_ringfleet_peer_v1_peer_proto_rawDesc)),
 			NumEnums:      11,
-			NumMessages:   69,
+			NumMessages:   71,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

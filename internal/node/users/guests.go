@@ -64,7 +64,7 @@ func (u *Users) prepareAddHere(ctx context.Context, r *peerpb.DeviceCallsRequest
 		Request: invitation.Send, Callee: invitation.User(r.GetMember()), Adds: new(invitation.Addition),
 	}
 	copy(send.Adds.To[:], r.GetInvitationId())
-	a, why, err := u.Homes.PrepareAdd(ctx, deviceOf(r.GetDevice()), send)
+	a, why, err := u.PrepareDeviceAdd(ctx, deviceOf(r.GetDevice()), send)
 	if a == nil {
 		return &peerpb.PreparedAdd{Cause: string(why)}, err
 	}

@@ -58,6 +58,7 @@ func (u *Users) Register() {
 	rpc.Handle(u.Remote, rpc.RemoveMember, u.removeMember)
 	rpc.Handle(u.Remote, rpc.RemoveMemberHere, u.removeMemberHere)
 	rpc.Handle(u.Remote, rpc.PrepareAddHere, u.prepareAddHere, rpc.ReadOnly)
+	rpc.Handle(u.Remote, rpc.FindClaim, u.findClaim, rpc.ReadOnly)
 	rpc.Handle(u.Remote, rpc.ExpectGuest, u.expectGuest)
 	rpc.Handle(u.Remote, rpc.ExpectGuestHere, u.expectGuestHere)
 }

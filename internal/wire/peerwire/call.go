@@ -35,6 +35,10 @@ func callEnvelopeMessage(e *call.Envelope) (*peerpb.CallEnvelope, error) {
 		p.Message = &peerpb.CallEnvelope_Listing{Listing: &peerpb.CallListing{
 			Group: groupMessage(e.Listing.Group), InvitationId: idBytes(e.Listing.Invitation), Withdrawn: e.Listing.Withdrawn,
 		}}
+	case e.Claim != nil:
+		p.Message = &peerpb.CallEnvelope_Claim{Claim: &peerpb.CallClaim{
+			Group: groupMessage(e.Claim.Group), Rejects: e.Claim.Rejects,
+		}}
 	default:
 		return nil, errors.New("an empty envelope about a call")
 	}
@@ -87,6 +91,8 @@ func callEnvelope(data []byte) (*call.Envelope, error) {
 		e.Order, errs[1] = callOrderOf(m.Order)
 	case *peerpb.CallEnvelope_Listing:
 		e.Listing, errs[1] = listingOf(m.Listing)
+	case *peerpb.CallEnvelope_Claim:
+		e.Claim, errs[1] = claimOf(m.Claim)
 	default:
 		errs[1] = unknown("envelope about a call")
 	}

@@ -105,6 +105,11 @@ func listingOf(p *peerpb.CallListing) (*call.Listing, error) {
 	return l, err
 }
 
+func claimOf(p *peerpb.CallClaim) (*call.Claim, error) {
+	group, err := groupOf(p.GetGroup())
+	return &call.Claim{Group: &group, Rejects: p.GetRejects()}, err
+}
+
 // additionOf returns nil for an invitation that does not lead into a group call.
 func additionOf(p *peerpb.Terms) (*invitation.Addition, error) {
 	if len(p.GetCallGroup()) == 0 {

@@ -32,6 +32,10 @@ func (n *Node) ReceiveCall(e *call.Envelope) {
 		return
 	}
 	if user := e.To.Device.User; e.Route == facts.Lookup {
+		forSender, forReceiver := n.Claims.Receive(n.Env.Now(), e)
+		for _, next := range call.ClaimEnvelopes(n.View, n.Directory.Places(user), e, forSender, forReceiver) {
+			n.CallEnv.SendCall(next)
+		}
 		presence := n.Directory.Presence(n.Env.Now(), n.View.Members, user)
 		for _, next := range call.Forward(n.View, n.Directory.Places(user), presence, e) {
 			n.CallEnv.SendCall(next)

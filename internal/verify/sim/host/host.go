@@ -91,6 +91,7 @@ type Node struct {
 	CallConfig  *call.Config
 	MemberEvent func(*call.MemberEvent) // needed only for group calls
 	Listings    call.Listings
+	Claims      call.Claims
 	PausedAt    call.Time // see [call.Step]
 
 	Homes       []*Home       // in the order of their creation

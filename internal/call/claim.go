@@ -1,0 +1,209 @@
+package call
+
+import (
+	"time"
+
+	"github.com/ringfleet/ringfleet/internal/call/ticket"
+	"github.com/ringfleet/ringfleet/invitation"
+	"github.com/ringfleet/ringfleet/invitation/facts"
+	"github.com/ringfleet/ringfleet/invitation/home"
+)
+
+// The charter of a call decides its id, its room and its events. The charter follows from what the first caller has
+// sent, so that a repeated send gives the same call at any node. But a group goes on after its first users have left,
+// and they must not begin a second call with its charter. Their homes cannot know that the call goes on. So the members
+// keep a claim in those users' parts of the directory, where the claim stops each way to a second call:
+//
+//   - A send that would begin an open call looks the claim up first; see [Claims.Find] and [Claim.PrepareAdd].
+//   - The first Sync of a call of two passes the directory, which ends the legs that have no seat in the claim.
+//   - Each leg of a group sends a claim once. The directory rejects that claim if the leg comes from the ticket of a
+//     stay that is over, or if its call has begun while the directory lacked the first claim.
+//
+// This file has the part of the homes, and claim_table.go has the part of the directory.
+
+// renewClaim is the interval at which a call repeats its claim.
+const renewClaim = 15 * time.Second
+
+// Claim says that a group call is in progress. Nobody changes a claim after it was sent.
+type Claim struct {
+	Group *ticket.Group // its first member is the one whose home has made the claim
+	// Rejects is set if the directory has rejected the receiver's own claim, because it has this one.
+	Rejects bool
+}
+
+// claiming is what a leg of a group remembers of its claims.
+type claiming struct {
+	// These three are as of the last claim. view is nil before the first one.
+	view    *home.View
+	roster  *invitation.Roster
+	started uint64
+
+	renewAt Time
+	// retryAt is when the leg repeats a claim that was rejected for another call's; 0: there was none.
+	retryAt Time
+}
+
+// claim sends the claim of the leg's call if that is due.
+func (l *leg) claim(s *Step) {
+	g, c := l.group, &l.group.claiming
+	if !g.arrived || !l.stage.seated() || !l.claimDue(s) {
+		return
+	}
+	c.view, c.roster = s.View, g.shown
+	c.started, c.renewAt = g.Started, s.Now.Add(renewClaim)
+	if c.retryAt > s.Now {
+		c.renewAt = c.retryAt
+	}
+	claim := &Claim{Group: l.describeGroup(s.Now)}
+	for _, user := range []invitation.User{g.Caller, g.Callee} {
+		if user != "" {
+			to := facts.Address{Device: facts.Device{User: user}}
+			s.send(lookup(s.View, Envelope{From: l.home.address(s), To: to, Claim: claim}))
+		}
+	}
+}
+
+// claimDue reports whether the leg must send a claim now. Each leg does so at first, and after a change of the members,
+// because the directory may have moved. Renewals are the job of the first connected member. The members before that
+// one renew the claim, too, so that it lasts while all devices are away.
+func (l *leg) claimDue(s *Step) bool {
+	g, c := l.group, &l.group.claiming
+	if c.view != s.View {
+		return true
+	}
+	if c.renewAt == c.retryAt && s.reached(c.retryAt) {
+		return true
+	}
+	if l.anyPeer(func(p *peer) bool { return p.connected(s.Now) && !l.before(p) }) {
+		return false
+	}
+	return s.reached(c.renewAt) || c.roster != g.shown || c.started != g.Started
+}
+
+// receiveClaim ends a leg that has the charter of another call.
+func (h *Home) receiveClaim(s *Step, c *Claim) {
+	l := h.inCall(c.Group.ID)
+	if l == nil || !l.charter().Same(&c.Group.Charter) {
+		return
+	}
+	if l.stage == joining || l.stage == moved { // such a leg gets a seat only from another home
+		return
+	}
+	user, own := l.user(), &l.own.Occupant
+	switch {
+	case l.group == nil:
+		if c.excludesPair(user, own) {
+			l.disown(s, c)
+		}
+	case !c.Rejects || !l.stage.seated():
+	case c.outlasts(user, own):
+		l.disown(s, c)
+	case !c.seats(user, own):
+		l.contest(s, c)
+	}
+	h.update(s, l)
+}
+
+// contest handles the claim of a call that has this leg's charter and another start. That may be this leg's own call,
+// whose members have not agreed on the start yet. So the leg gives way only if a later claim is rejected, too.
+func (l *leg) contest(s *Step, rival *Claim) {
+	c := &l.group.claiming
+	switch {
+	case c.retryAt == 0 || s.Now > c.retryAt.Add(settleTime):
+		c.retryAt = s.Now.Add(settleTime)
+		c.renewAt = c.retryAt
+	case s.reached(c.retryAt):
+		l.disown(s, rival)
+	}
+}
+
+// disown drops a leg that is not part of the claimed call. It emits no event, because the back end would take that for
+// an event of the claimed call.
+func (l *leg) disown(s *Step, c *Claim) {
+	end := l.finale.end
+	if end == nil {
+		end = &invitation.CallEnd{Reason: invitation.CallHungUp, Talk: l.own.Held}
+		if m := c.Group.Find(l.user()); m != nil && m.Status == ticket.Seated {
+			end.By, end.Moved = l.side, true
+		}
+	}
+	if l.link.awayAt == 0 {
+		s.show(l.home.session.Conn, &invitation.LegView{ID: l.id, LegID: l.own.LegID, End: end, Settled: true})
+	}
+	l.fire(onDropped)
+}
+
+// outlasts reports whether the call knows that the stay of a leg is over.
+func (c *Claim) outlasts(user invitation.User, leg *Occupant) bool {
+	m := c.Group.Find(user)
+	switch {
+	case m == nil:
+		return false
+	case m.Status == ticket.Removed:
+		return true
+	case m.Status == ticket.Left:
+		return m.Stay >= leg.Stay
+	}
+	return m.Stay > leg.Stay && m.LegID != leg.LegID
+}
+
+// seats reports whether a leg has a seat in the call. A lost member has one, because that member can come back.
+func (c *Claim) seats(user invitation.User, leg *Occupant) bool {
+	m := c.Group.Find(user)
+	return m != nil && hasSeat(m) && m.LegID == leg.LegID && m.Device == leg.Device
+}
+
+func hasSeat(m *ticket.Member) bool { return m.Status == ticket.Seated || m.Status == ticket.Lost }
+
+// excludesPair reports whether the leg of a call of two cannot be part of the call. Such a leg can be part of it if its
+// home has not learned of the group yet.
+func (c *Claim) excludesPair(user invitation.User, leg *Occupant) bool {
+	m := c.Group.Find(user)
+	switch {
+	case m == nil || c.seats(user, leg):
+		return false
+	case !hasSeat(m) || m.Stay != 0:
+		return true
+	case !leg.answered(): // another device of the callee may not know yet that the invitation has ended
+		return false
+	case m.LegID == 0 || m.Device == "": // the claim does not say which leg has the seat
+		return false
+	}
+	return leg.Rank <= m.Rank // a leg with a higher rank has taken the seat since the claim
+}
+
+// BeginsCall returns the charter of the open call that an invitation would begin. It returns nil if the invitation leads
+// into a call that somebody has answered.
+func BeginsCall(a *invitation.Addition) *ticket.Charter {
+	if g := ticket.ParseGroup(a.Seats); g != nil && g.Open() && g.Started == 0 {
+		return &g.Charter
+	}
+	return nil
+}
+
+// PrepareAdd replaces the result of [Home.PrepareAdd] for a send that would begin the claimed call. If the founder
+// still has a seat, the send is a repetition at a home that does not know the call yet. Its invitation then leads into
+// the call like any other add.
+func (c *Claim) PrepareAdd(callee invitation.User) (*invitation.Addition, invitation.Cause) {
+	founder := c.Group.Find(c.Group.Caller)
+	if founder == nil || !hasSeat(founder) {
+		return nil, invitation.NoSuchCall
+	}
+	return additionFor(withFirst(c.Group, founder), callee)
+}
+
+// withFirst returns a copy of a group that begins with one of its members, as if that member's home had written it.
+func withFirst(g *ticket.Group, first *ticket.Member) *ticket.Group {
+	out := *g
+	out.Members = []ticket.Member{*first}
+	for _, m := range g.Members {
+		if m.User != first.User {
+			out.Members = append(out.Members, m)
+		}
+	}
+	for i := range out.Members {
+		out.Members[i].Covered = 0 // it names members by their positions
+	}
+	g.EachCovered(out.Cover)
+	return &out
+}

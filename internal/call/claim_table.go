@@ -1,0 +1,185 @@
+package call
+
+import (
+	"slices"
+	"time"
+
+	"github.com/ringfleet/ringfleet/internal/call/ticket"
+	"github.com/ringfleet/ringfleet/invitation"
+	"github.com/ringfleet/ringfleet/invitation/facts"
+	"github.com/ringfleet/ringfleet/invitation/home"
+)
+
+// This file has the directory's part of the claims, which claim.go explains.
+
+const (
+	// claimTime is how long the directory keeps a claim that is not renewed. It covers the time that the members need to
+	// notice that the home which renews the claim is gone. Nobody withdraws a claim, because a member who is cut off may
+	// wrongly believe that the call is over.
+	claimTime = renewClaim + askIdle + 3*settleTime
+	// reclaimTime is how long the claims take to reach a node that has got more users.
+	reclaimTime = 2 * time.Second
+	// maxClaims bounds the claims on one node. Further claims are dropped, and no open call can begin meanwhile. A user
+	// has no bound, because the user could fill it to keep a claim out.
+	maxClaims = 400_000
+)
+
+// Claims are the group calls in progress that the users in one part of the directory have begun. The zero value is
+// empty.
+type Claims struct {
+	all        map[claimKey]claimed
+	sweepAt    Time
+	completeAt Time // before this time, claims may be missing
+}
+
+// claimKey is a user of this part of the directory, and the fields that identify a call.
+type claimKey struct {
+	user           invitation.User
+	id             invitation.ID
+	caller, callee invitation.User
+}
+
+func keyOf(user invitation.User, c *ticket.Charter) claimKey {
+	return claimKey{user, c.ID, c.Caller, c.Callee}
+}
+
+type claimed struct {
+	Claim
+
+	since Time // when the first claim with this key has arrived
+	until Time
+}
+
+// MembersChanged must be called when this part of the directory may have got more users.
+func (t *Claims) MembersChanged(now Time) { t.completeAt = now.Add(reclaimTime) }
+
+// ClusterStarted notes that no other node can have had claims.
+func (t *Claims) ClusterStarted() { t.completeAt = 0 }
+
+// Find returns the claim on a charter of a caller in this part of the directory, or nil. sure is false if there may be
+// a claim that the table lacks.
+func (t *Claims) Find(now Time, c *ticket.Charter) (claim *Claim, sure bool) {
+	t.sweep(now)
+	if known := t.all[keyOf(c.Caller, c)]; now < known.until {
+		return &Claim{Group: known.Group}, true
+	}
+	return nil, now >= t.completeAt && len(t.all) < maxClaims
+}
+
+// Receive handles an envelope with the route Lookup. It returns a claim for the sender's home, and a claim for the
+// homes of the user e.To. Either may be nil. [ClaimEnvelopes] addresses them.
+func (t *Claims) Receive(now Time, e *Envelope) (forSender, forReceiver *Claim) {
+	t.sweep(now)
+	switch {
+	case e.Claim != nil:
+		return t.receiveClaim(now, e)
+	case e.Sync != nil && len(t.all) > 0:
+		claim := t.excluding(now, e)
+		return claim, claim
+	}
+	return nil, nil
+}
+
+func (t *Claims) receiveClaim(now Time, e *Envelope) (forSender, forReceiver *Claim) {
+	user, g := e.To.Device.User, e.Claim.Group
+	key := keyOf(user, &g.Charter)
+	known, exists := t.all[key]
+	switch {
+	case len(g.Members) == 0, !exists && len(t.all) >= maxClaims:
+		return nil, nil
+	case now >= known.until:
+		known = claimed{since: now}
+	case known.rejects(now, g):
+		return &Claim{Group: known.Group, Rejects: true}, nil
+	case known.Group.Started == g.Started:
+		g = withDepartures(g, known.Group)
+	}
+	known.Group, known.until = g, now.Add(claimTime)
+	t.all[key] = known
+
+	// The first two users may have made up their call a second time before it became a group.
+	if m := g.Find(user); m != nil && !g.Open() && !hasSeat(m) {
+		return nil, &Claim{Group: g}
+	}
+	return nil, nil
+}
+
+// rejects reports whether a group may not replace the claim. Of two calls the earlier one wins. But the start of a call
+// of two can come from its devices, so an earlier start replaces only a claim that has just arrived.
+func (c *claimed) rejects(now Time, g *ticket.Group) bool {
+	switch sender := &g.Members[0]; {
+	case g.Started == c.Group.Started:
+		return c.outlasts(sender.User, &Occupant{Stay: sender.Stay, LegID: sender.LegID})
+	case g.Started > c.Group.Started:
+		return true
+	}
+	return !g.Open() && now >= c.since.Add(settleTime)
+}
+
+// withDepartures returns a copy of g that has the ends of stays from an earlier claim. The sender of g may not know them
+// yet.
+func withDepartures(g, earlier *ticket.Group) *ticket.Group {
+	out := new(*g)
+	out.Members = slices.Clone(g.Members)
+	for _, gone := range earlier.Members {
+		if gone.Status < ticket.Left {
+			continue
+		}
+		gone.Covered = 0 // it names members by their positions in the earlier claim
+		switch m := out.Find(gone.User); {
+		case m == nil:
+			if len(out.Members) < invitation.MaxRoster {
+				out.Members = append(out.Members, gone)
+			}
+		case gone.Status == ticket.Removed, m.Status != ticket.Removed && m.Stay <= gone.Stay:
+			*m = gone
+		}
+	}
+	return out
+}
+
+// excluding returns the claim that excludes the sender of a Sync of a call of two, or nil.
+func (t *Claims) excluding(now Time, e *Envelope) *Claim {
+	in, from, to := e.Sync, e.From.Device.User, e.To.Device.User
+	if in.Group != nil || in.Replaces != 0 || in.Gone {
+		return nil
+	}
+	key := claimKey{user: to, id: in.ID, caller: from, callee: to}
+	if in.Side == invitation.Callee {
+		key.caller, key.callee = to, from
+	}
+	if known := t.all[key]; now < known.until && known.excludesPair(from, &in.Own.Occupant) {
+		return &Claim{Group: known.Group}
+	}
+	return nil
+}
+
+func (t *Claims) sweep(now Time) {
+	if t.all == nil {
+		t.all = map[claimKey]claimed{}
+	}
+	if now < t.sweepAt {
+		return
+	}
+	for key, c := range t.all {
+		if c.until <= now {
+			delete(t.all, key)
+		}
+	}
+	t.sweepAt = now.Add(claimTime)
+}
+
+// ClaimEnvelopes returns the envelopes for the results of [Claims.Receive]. places are those of the user e.To.
+func ClaimEnvelopes(view *home.View, places []facts.Recipient, e *Envelope, forSender, forReceiver *Claim) []*Envelope {
+	var out []*Envelope
+	user := facts.Address{Node: view.Self, Device: facts.Device{User: e.To.Device.User}}
+	if forSender != nil {
+		// With the route Direct, an envelope without a home would go to the directory, and count as a member's claim.
+		out = append(out, &Envelope{From: user, To: e.From, Route: facts.Forwarded, Claim: forSender})
+	}
+	if forReceiver != nil {
+		toAll := &Envelope{From: user, To: user, Claim: forReceiver}
+		out = append(out, Forward(view, places, invitation.PresenceUnknown, toAll)...)
+	}
+	return out
+}
