@@ -66,6 +66,8 @@ func describeEnvelope(e *legs.Envelope) string {
 	switch {
 	case e.Text != nil:
 		return fmt.Sprintf("%s text of %s, seq %d, ack %d", line, shortID(e.Text.ID), e.Text.Seq, e.Text.Ack)
+	case e.Claim != nil:
+		return fmt.Sprintf("%s claim of %s, rejects %t", line, shortID(e.Claim.Group.ID), e.Claim.Rejects)
 	case s == nil:
 		return fmt.Sprintf("%s %+v %+v %+v", line, e.Peer, e.Receipt, e.Order)
 	}
