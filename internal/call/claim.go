@@ -16,6 +16,7 @@ import (
 //
 //   - A send that would begin an open call looks the claim up first; see [Claims.Find] and [Claim.PrepareAdd].
 //   - The first Sync of a call of two passes the directory, which ends the legs that have no seat in the claim.
+//   - A leg that would build its call again from a ticket that cannot be verified asks for the claim first.
 //   - Each leg of a group sends a claim once. The directory rejects that claim if the leg comes from the ticket of a
 //     stay that is over, or if its call has begun while the directory lacked the first claim.
 //
@@ -26,7 +27,9 @@ const renewClaim = 15 * time.Second
 
 // Claim says that a group call is in progress. Nobody changes a claim after it was sent.
 type Claim struct {
-	Group *ticket.Group // its first member is the one whose home has made the claim
+	// The first member of Group is the one whose home has made the claim. Without members, the message only asks the
+	// directory for the claim on that charter.
+	Group *ticket.Group
 	// Rejects is set if the directory has rejected the receiver's own claim, because it has this one.
 	Rejects bool
 }
@@ -41,6 +44,9 @@ type claiming struct {
 	renewAt Time
 	// retryAt is when the leg repeats a claim that was rejected for another call's; 0: there was none.
 	retryAt Time
+
+	askedAt Time   // when the leg has asked for the claim, to build its call again
+	answer  *Claim // nil: the directory has none
 }
 
 // claim sends the claim of the leg's call if that is due.
@@ -57,10 +63,14 @@ func (l *leg) claim(s *Step) {
 	claim := &Claim{Group: l.describeGroup(s.Now)}
 	for _, user := range []invitation.User{g.Caller, g.Callee} {
 		if user != "" {
-			to := facts.Address{Device: facts.Device{User: user}}
-			s.send(lookup(s.View, Envelope{From: l.home.address(s), To: to, Claim: claim}))
+			l.sendClaim(s, user, claim)
 		}
 	}
+}
+
+// sendClaim sends a claim to a user's part of the directory.
+func (l *leg) sendClaim(s *Step, user invitation.User, c *Claim) {
+	s.send(lookup(s.View, Envelope{From: l.home.address(s), To: facts.Address{Device: facts.Device{User: user}}, Claim: c}))
 }
 
 // claimDue reports whether the leg must send a claim now. Each leg does so at first, and after a change of the members,
@@ -80,10 +90,43 @@ func (l *leg) claimDue(s *Step) bool {
 	return s.reached(c.renewAt) || c.roster != g.shown || c.started != g.Started
 }
 
-// receiveClaim ends a leg that has the charter of another call.
+// claimAllowsRebuild reports whether the leg may build a call with a charter again. If that call has a claim, its user
+// must have a seat in it. The first result is false, because the directory needs a moment to answer.
+func (l *leg) claimAllowsRebuild(s *Step, charter *ticket.Charter) bool {
+	c := &l.group.claiming
+	if c.askedAt == 0 || s.Now > c.askedAt.Add(2*settleTime) {
+		c.askedAt, c.answer = s.Now, nil
+		l.sendClaim(s, l.user(), &Claim{Group: &ticket.Group{Charter: *charter}})
+	}
+	if c.answer == nil {
+		return s.Now >= c.askedAt.Add(matchTime)
+	}
+	m := c.answer.Group.Find(l.user())
+	return m != nil && hasSeat(m)
+}
+
+// claimedOr returns the roster with which the leg builds its call again. That is the claim's roster if there is one, so
+// that the users whom the leg admits meet the members who are still in the call.
+func (l *leg) claimedOr(empty *ticket.Group) *ticket.Group {
+	if c := l.group.claiming.answer; c != nil {
+		return withFirst(c.Group, c.Group.Find(l.user()))
+	}
+	return empty
+}
+
+// receiveClaim ends a leg that has the charter of another call, or notes the answer to a leg's question.
 func (h *Home) receiveClaim(s *Step, c *Claim) {
 	l := h.inCall(c.Group.ID)
-	if l == nil || !l.charter().Same(&c.Group.Charter) {
+	if l == nil {
+		return
+	}
+	if !l.admitted() {
+		if u := l.group.unproven; u != nil && u.claim.Same(&c.Group.Charter) {
+			l.group.claiming.answer = c
+		}
+		return
+	}
+	if !l.charter().Same(&c.Group.Charter) {
 		return
 	}
 	if l.stage == joining || l.stage == moved { // such a leg gets a seat only from another home

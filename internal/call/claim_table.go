@@ -85,6 +85,8 @@ func (t *Claims) receiveClaim(now Time, e *Envelope) (forSender, forReceiver *Cl
 	key := keyOf(user, &g.Charter)
 	known, exists := t.all[key]
 	switch {
+	case len(g.Members) == 0 && now < known.until:
+		return &Claim{Group: known.Group}, nil
 	case len(g.Members) == 0, !exists && len(t.all) >= maxClaims:
 		return nil, nil
 	case now >= known.until:

@@ -117,7 +117,10 @@ func (l *leg) mayRebuild(s *Step) bool {
 	}
 	c := &g.unproven.claim.Charter
 	possible := c.ID == g.ID && c.ID.Shard() == invitation.ShardOf(c.Caller)
-	return c.Began(l.user()) && possible && s.Now >= l.link.reportedAt.Add(matchTime)
+	if !c.Began(l.user()) || !possible {
+		return false
+	}
+	return l.claimAllowsRebuild(s, c) && s.Now >= l.link.reportedAt.Add(matchTime)
 }
 
 // askInProgress asks whether a user may be in the call with the others whom the device names.
@@ -175,7 +178,7 @@ func (l *leg) readmit(s *Step, e *Envelope, v Verdict) {
 			c.Video, c.ChannelID = d.Video, d.ChannelID
 		}
 		u.rebuilds, g.arrived = true, true
-		l.enter(s, &ticket.Group{Charter: c})
+		l.enter(s, l.claimedOr(&ticket.Group{Charter: c}))
 	}
 	l.setLimit(firstLimit(v.MaxTalk))
 	m := e.Sync.Own.entry(e.From.Device.User)

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/ringfleet/ringfleet/client"
+	"github.com/ringfleet/ringfleet/internal/call/ticket"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -206,6 +207,41 @@ func TestOpenCallCannotBeginTwice(t *testing.T) {
 		m.wait(time.Second)
 		ann.expectEnd()
 		m.expectUndisturbed("cat", "dan")
+	})
+}
+
+// A ticket that cannot be verified lets a first user build a call again, together with the users whom the app names.
+func TestForgedTicketDoesNotBuildACallInProgressAgain(t *testing.T) {
+	forge := func(m *meeting, a *modifiedApp, peer invitation.User) {
+		id := invitation.NewID("ann", "phone", "stand-up")
+		leg := invitation.Leg{
+			ID: invitation.NewID("ann", "phone", "forged"), LegID: 7, Side: invitation.Caller, Peer: peer, Answered: true,
+			Group: &invitation.LegGroup{ID: id, Users: []invitation.User{peer}},
+		}
+		own := ticket.Member{User: a.user, LegID: leg.LegID, Stay: uint64(time.Now().UnixMilli()), Status: ticket.Seated}
+		group := &ticket.Group{Charter: ticket.Charter{ID: id, Caller: "ann", Started: 1}, Members: []ticket.Member{own}}
+		leg.Ticket = ticket.Keys{[]byte("forged")}.Seal(ticket.Holder{}, &ticket.Ticket{Group: group})
+		a.report(leg)
+		m.wait(100 * time.Millisecond)
+	}
+	runMeeting(t, "after the founder has left", func(m *meeting) {
+		m.leave(m.beginStandUp())
+		room := m.enter("ben", "cat")
+		m.wait(10 * time.Minute)
+		forge(m, m.modify("ann", "phone", 2), "fay")
+		forge(m, m.modify("fay", "phone", 1), "ann")
+		m.wait(20 * time.Second)
+		m.joined(room, "fay", "")
+		m.same("the room", m.inRoom(room), "ben cat")
+		m.expectUndisturbed("ben", "cat")
+	})
+	runMeeting(t, "while the founder has a seat", func(m *meeting) {
+		m.beginStandUp()
+		forge(m, m.modify("ann", "tablet", 2), "fay")
+		forge(m, m.modify("fay", "phone", 1), "ann")
+		m.wait(20 * time.Second)
+		m.expectMembers("ben", "ann ben cat fay")
+		m.expectUndisturbed("ben", "cat")
 	})
 }
 
