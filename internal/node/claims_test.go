@@ -1,6 +1,7 @@
 package node_test
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 	"testing"
@@ -193,20 +194,22 @@ func TestOpenCallCannotBeginTwice(t *testing.T) {
 	runMeeting(t, "with an old ticket", func(m *meeting) {
 		ann, leg := m.beginStandUp()
 		for _, v := range ann.views() {
-			if leg.Ticket == "" { // it lists only ann and ben
-				leg.Ticket = v.Ticket
-			}
+			leg.Ticket = cmp.Or(v.Ticket, leg.Ticket)
 		}
 		m.leave(ann, leg)
-		m.add("ben", "dan", "1", "")
-		m.accept("dan")
-		m.hangUp("ben")
+		m.open("fay", "b")
+		for _, user := range []invitation.User{"dan", "fay"} {
+			m.add("ben", user, string(user), "")
+			m.accept(user)
+		}
+		m.hangUp("ben") // now nobody whom the ticket lists knows the call
+		m.hangUp("cat")
 		m.wait(10 * time.Minute)
 		ann = m.modify("ann", "phone", 2)
 		ann.report(leg)
 		m.wait(time.Second)
 		ann.expectEnd()
-		m.expectUndisturbed("cat", "dan")
+		m.expectUndisturbed("dan", "fay")
 	})
 }
 
@@ -235,11 +238,13 @@ func TestForgedTicketDoesNotBuildACallInProgressAgain(t *testing.T) {
 		m.same("the room", m.inRoom(room), "ben cat")
 		m.expectUndisturbed("ben", "cat")
 	})
-	runMeeting(t, "while the founder has a seat", func(m *meeting) {
-		m.beginStandUp()
+	runMeeting(t, "while the founder can come back", func(m *meeting) {
+		ann, _ := m.beginStandUp()
+		m.must(ann.link.Close())
+		m.wait(65 * time.Second) // the others have given her up, and look for her again after 90 s
 		forge(m, m.modify("ann", "tablet", 2), "fay")
 		forge(m, m.modify("fay", "phone", 1), "ann")
-		m.wait(20 * time.Second)
+		m.wait(10 * time.Second)
 		m.expectMembers("ben", "ann ben cat fay")
 		m.expectUndisturbed("ben", "cat")
 	})
