@@ -114,6 +114,9 @@ func (l *leg) enterByInvitation(s *Step) {
 	l.unregister()
 	g, o := l.group, &l.own
 	o.Stay, o.Details = nextStay(s, known), &Details{Video: terms.Video, ChannelID: terms.ChannelID}
+	if earlier := l.home.inCall(known.ID); earlier != nil { // two members have added the user at the same time
+		o.Stay = max(o.Stay, earlier.own.Stay+1)
+	}
 	o.answeredAt, o.Held = s.Now, 0
 	l.link.openedAt = s.Now
 	l.trust.proof, l.trust.paid = invited, true
