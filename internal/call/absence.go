@@ -28,10 +28,9 @@ func (l *leg) seatLostAt(s *Step, p *peer) Time {
 	case l.mayStillTalk(p):
 		at = longest
 	default:
-		if muted := l.mutedAt(p); muted > p.lastTrace(s.Now) {
-			at = muted.Add(s.Config.Grace)
+		if heard := l.lastHeardAt(p); heard > p.lastTrace(s.Now) {
+			at = min(heard.Add(s.Config.Grace), longest)
 		}
-		at = min(max(at, p.known().vouchedUntil), longest)
 	}
 	return max(at, l.link.reportedAt.Add(settleTime), l.home.holdUntil, p.keptUntil)
 }

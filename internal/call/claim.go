@@ -45,8 +45,8 @@ type claiming struct {
 	// retryAt is when the leg repeats a claim that was rejected for another call's; 0: there was none.
 	retryAt Time
 
-	askedAt Time   // when the leg has asked for the claim, to build its call again
-	answer  *Claim // nil: the directory has none
+	askedAt Time // when the leg has asked for the claim, to build its call again
+	taken   bool // the directory has answered with a claim
 }
 
 // claim sends the claim of the leg's call if that is due.
@@ -90,28 +90,15 @@ func (l *leg) claimDue(s *Step) bool {
 	return s.reached(c.renewAt) || c.roster != g.shown || c.started != g.Started
 }
 
-// claimAllowsRebuild reports whether the leg may build a call with a charter again. If that call has a claim, its user
-// must have a seat in it. The first result is false, because the directory needs a moment to answer.
-func (l *leg) claimAllowsRebuild(s *Step, charter *ticket.Charter) bool {
+// unclaimed reports whether the directory has no claim on a charter, so that the leg may build that call again. The first
+// result is false, because the directory needs a moment to answer. A claim whose homes are all lost soon expires.
+func (l *leg) unclaimed(s *Step, charter *ticket.Charter) bool {
 	c := &l.group.claiming
 	if c.askedAt == 0 || s.Now > c.askedAt.Add(2*settleTime) {
-		c.askedAt, c.answer = s.Now, nil
+		c.askedAt, c.taken = s.Now, false
 		l.sendClaim(s, l.user(), &Claim{Group: &ticket.Group{Charter: *charter}})
 	}
-	if c.answer == nil {
-		return s.Now >= c.askedAt.Add(matchTime)
-	}
-	m := c.answer.Group.Find(l.user())
-	return m != nil && hasSeat(m)
-}
-
-// claimedOr returns the roster with which the leg builds its call again. That is the claim's roster if there is one, so
-// that the users whom the leg admits meet the members who are still in the call.
-func (l *leg) claimedOr(empty *ticket.Group) *ticket.Group {
-	if c := l.group.claiming.answer; c != nil {
-		return withFirst(c.Group, c.Group.Find(l.user()))
-	}
-	return empty
+	return !c.taken && s.Now >= c.askedAt.Add(matchTime)
 }
 
 // receiveClaim ends a leg that has the charter of another call, or notes the answer to a leg's question.
@@ -122,7 +109,7 @@ func (h *Home) receiveClaim(s *Step, c *Claim) {
 	}
 	if !l.admitted() {
 		if u := l.group.unproven; u != nil && u.claim.Same(&c.Group.Charter) {
-			l.group.claiming.answer = c
+			l.group.claiming.taken = true
 		}
 		return
 	}

@@ -93,7 +93,7 @@ func (t *Claims) receiveClaim(now Time, e *Envelope) (forSender, forReceiver *Cl
 		known = claimed{since: now}
 	case known.rejects(now, g):
 		return &Claim{Group: known.Group, Rejects: true}, nil
-	case known.Group.Started == g.Started:
+	case known.Group.Started == g.Started && known.Group.Rebuilt == g.Rebuilt:
 		g = withDepartures(g, known.Group)
 	}
 	known.Group, known.until = g, now.Add(claimTime)
@@ -110,6 +110,8 @@ func (t *Claims) receiveClaim(now Time, e *Envelope) (forSender, forReceiver *Cl
 // of two can come from its devices, so an earlier start replaces only a claim that has just arrived.
 func (c *claimed) rejects(now Time, g *ticket.Group) bool {
 	switch sender := &g.Members[0]; {
+	case g.Rebuilt != c.Group.Rebuilt: // a proven call wins
+		return g.Rebuilt
 	case g.Started == c.Group.Started:
 		return c.outlasts(sender.User, &Occupant{Stay: sender.Stay, LegID: sender.LegID})
 	case g.Started > c.Group.Started:

@@ -35,6 +35,8 @@ type cluster struct {
 	mayInvite bool
 	hookDown  bool
 	maxTalk   time.Duration // in the answers of the hook
+	maxStay   time.Duration
+	apart     [2]invitation.User // the hook keeps them apart
 	orders    func(invitation.User) []call.Order
 	checks    int
 	envelopes []*call.Envelope // that homes have sent
@@ -172,7 +174,12 @@ func (n *node) SendCall(e *call.Envelope) {
 func (n *node) CheckCall(d facts.Device, check *call.Check) {
 	n.checks++
 	if !n.hookDown {
-		n.post(n.View.Self, func(*node) { n.Checked(d, check, call.Verdict{Permitted: n.mayInvite, MaxTalk: n.maxTalk}) })
+		v := call.Verdict{Permitted: n.mayInvite, MaxTalk: n.maxTalk, MaxStay: n.maxStay}
+		if i := slices.Index(n.apart[:], check.Callee); i >= 0 && check.Call != nil {
+			isOther := func(m invitation.Member) bool { return m.User == n.apart[1-i] }
+			v.Permitted = v.Permitted && !slices.ContainsFunc(check.Call.Members, isOther)
+		}
+		n.post(n.View.Self, func(*node) { n.Checked(d, check, v) })
 	}
 }
 

@@ -2,6 +2,7 @@ package call
 
 import (
 	"cmp"
+	"maps"
 	"slices"
 
 	"github.com/ringfleet/ringfleet/internal/call/ticket"
@@ -13,8 +14,8 @@ import (
 // lost or has left. So homes pass on which pairs are covered, and the home of a user who meets somebody new asks again.
 // Until the answer the two exchange no messages, and that user gets no room.
 
-// maxCovered bounds the pairs that a leg remembers. Further pairs are asked about again.
-const maxCovered = invitation.MaxRoster * invitation.MaxRoster
+// maxCovered is more than the pairs of a full roster. At that size a leg forgets the guests who have never come.
+const maxCovered = invitation.MaxRoster * invitation.MaxRoster / 2
 
 // keptOut is the end of a stay that may-invite has not allowed.
 var keptOut = invitation.CallEnd{Reason: invitation.CallHungUp, Text: string(invitation.MemberRemoved)}
@@ -30,7 +31,7 @@ type consent struct {
 func pairOf(a, b invitation.User) [2]invitation.User { return [2]invitation.User{min(a, b), max(a, b)} }
 
 func (c *consent) cover(a, b invitation.User) {
-	if !c.required || a == b || len(c.covered) >= maxCovered {
+	if !c.required || a == b {
 		return
 	}
 	if c.covered == nil {
@@ -76,6 +77,12 @@ func (l *leg) consentAt() Time {
 }
 
 func (l *leg) askConsent(s *Step) {
+	if len(l.group.covered) > maxCovered {
+		known := l.describeGroup(s.Now)
+		maps.DeleteFunc(l.group.covered, func(pair [2]invitation.User, _ struct{}) bool {
+			return known.Find(pair[0]) == nil || known.Find(pair[1]) == nil
+		})
+	}
 	if s.reached(l.consentAt()) {
 		l.askToEnter(s, l.describeGroup(s.Now))
 	}

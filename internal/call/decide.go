@@ -52,6 +52,9 @@ func (l *leg) freeSeats(s *Step) {
 		switch p := &l.peers[i]; {
 		case s.reached(l.seatLeftAt(p)):
 			l.depart(s.Now, p, ticket.Left, nil)
+		case s.reached(l.stayEndsAt(p)):
+			l.depart(s.Now, p, ticket.Left, new(timeIsUp))
+			l.changed()
 		case s.reached(l.seatLostAt(s, p)):
 			l.depart(s.Now, p, ticket.Lost, nil)
 			p.sendNow = true
@@ -86,6 +89,16 @@ func (l *leg) seatLeftAt(p *peer) Time {
 		return max(l.own.answeredAt.Add(settleTime), 1)
 	}
 	return 0
+}
+
+// stayEndsAt returns when the limit of another user's stay frees its seat. Usually that user's own home is first, but a
+// device can stay away from its home.
+func (l *leg) stayEndsAt(p *peer) Time {
+	limit := p.known().maxStay
+	if limit == 0 || !p.holdsSeat() || !l.stage.seated() {
+		return 0
+	}
+	return max(p.answeredAt.Add(limit+eventDelay), 1)
 }
 
 // alone reports whether nobody else is in the call or about to enter it.
@@ -140,6 +153,11 @@ func (l *leg) endWithout(s *Step, p *peer) {
 	l.finale.alone = true
 	l.endCall(s, l.departure(p), endedHere)
 	held := l.own.clock(p.lastTrace(s.Now))
+	for i := range l.peers { // another user may have left while the lost one was missing
+		if o := &l.peers[i]; o != p && o.answered() {
+			held = max(held, l.own.clock(o.aliveAt(s.Now)))
+		}
+	}
 	if p.Vacated == 0 {
 		held = max(held, l.own.lastHeard())
 	}
@@ -230,6 +248,11 @@ func (l *leg) forgetAt(s *Step) Time {
 	return after(l.finale.at, s.Config.Linger)
 }
 
+// mayCorrectLater reports whether the return of a missing device would lengthen the estimate for this leg's user.
+func (l *leg) mayCorrectLater(now Time) bool {
+	return l.ownEvent().Grade == Estimate && l.measure(now, l.user()).awaitsReturn
+}
+
 // settled reports whether a leg that has ended can be forgotten.
 func (l *leg) settled(s *Step) bool {
 	switch {
@@ -240,7 +263,8 @@ func (l *leg) settled(s *Step) bool {
 	case !l.own.answered() && l.finale.end.Reason == invitation.CallNotAccepted:
 		return true // the other side learns the end from the invitation
 	case l.othersGoOn(s.Now) && l.anyConnected(s.Now): // the connected members tell the missing ones
-		return !l.anyPeer(func(p *peer) bool { return p.connected(s.Now) && !p.acked })
+		unaware := func(p *peer) bool { return p.connected(s.Now) && !p.acked }
+		return !l.anyPeer(unaware) && !l.mayCorrectLater(s.Now)
 	case l.awaitsGuests(s.Now):
 		return false
 	}

@@ -11,7 +11,8 @@ import (
 
 // describeGroup returns this leg's seat, followed by its peers in their order, and then the other users who ring.
 func (l *leg) describeGroup(now Time) *ticket.Group {
-	out := &ticket.Group{Charter: l.group.Charter, Members: make([]ticket.Member, 0, 1+len(l.peers))}
+	out := &ticket.Group{Charter: l.group.Charter, Rebuilt: l.group.rebuilt}
+	out.Members = make([]ticket.Member, 0, 1+len(l.peers))
 	out.Members = append(out.Members, l.describeOwn(now))
 	for i := range l.peers {
 		out.Members = append(out.Members, l.describeMember(now, &l.peers[i]))

@@ -53,6 +53,7 @@ func (l *leg) ask(now Time, user invitation.User) {
 func (l *leg) enter(s *Step, known *ticket.Group) {
 	g := l.group
 	g.Charter, g.admitted = known.Charter, true
+	g.rebuilt = known.Rebuilt
 	l.peers, l.link.viewDue = nil, true
 	l.own.Details = cmp.Or(l.own.Details, &Details{Video: g.Video, ChannelID: g.ChannelID})
 	l.adoptDetails(s)
@@ -114,8 +115,10 @@ func (l *leg) enterByInvitation(s *Step) {
 	l.unregister()
 	g, o := l.group, &l.own
 	o.Stay, o.Details = nextStay(s, known), &Details{Video: terms.Video, ChannelID: terms.ChannelID}
-	if earlier := l.home.inCall(known.ID); earlier != nil { // two members have added the user at the same time
-		o.Stay = max(o.Stay, earlier.own.Stay+1)
+	for _, other := range l.home.legs { // two members may have added the user at the same time
+		if other != l && other.callID() == known.ID {
+			o.Stay = max(o.Stay, other.own.Stay+1)
+		}
 	}
 	o.answeredAt, o.Held = s.Now, 0
 	l.link.openedAt = s.Now

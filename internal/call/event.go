@@ -108,7 +108,10 @@ func (l *leg) eventAt(now Time) Time {
 	case responsible, missing && !waits:
 		return now
 	}
-	return overAt.Add(eventDelay + l.turn(func(o *peer) bool { return o != p && o.sharesEnd }))
+	if l.countPeers(l.thereAtEnd) > 1 {
+		return overAt.Add(eventDelay + l.turn(l.thereAtEnd))
+	}
+	return overAt.Add(eventDelay)
 }
 
 // overAt returns when the home has learned that the call is over. That is later than the leg's end if the others had gone
@@ -123,16 +126,26 @@ func (l *leg) overAt() Time {
 	return at
 }
 
-// responsible reports whether the others expect the event of the call's end from this home. If several users have left
-// at the same time, they expect it from the first one.
+// responsible reports whether the others expect the event of the call's end from this home. That is the home of the user
+// who was left alone. If the last users have all left by themselves at the same time, it is the home of the first one.
 func (l *leg) responsible() bool {
 	if l.finale.origin == endedByPeer {
 		return true
 	}
-	leftToo := func(p *peer) bool { return p.sharesEnd && p.hasEnded && !p.follows }
-	takesOver := func(p *peer) bool { return p.holdsSeat() || p.follows }
-	comesFirst := func(p *peer) bool { return leftToo(p) && !l.before(p) }
-	return l.anyPeer(leftToo) && !l.anyPeer(comesFirst) && !l.anyPeer(takesOver)
+	mayReportInstead := func(p *peer) bool {
+		if !l.thereAtEnd(p) {
+			return false
+		}
+		leftItself := p.hasEnded && !p.follows
+		return !leftItself || !l.before(p)
+	}
+	return l.anyPeer(l.thereAtEnd) && !l.anyPeer(mayReportInstead)
+}
+
+// thereAtEnd reports whether another user was in the call until about the end of this leg, or longer.
+func (l *leg) thereAtEnd(p *peer) bool {
+	leftShortlyBefore := p.goneAt != 0 && p.goneAt.Add(eventDelay) > l.finale.at
+	return p.seated() || p.sharesEnd || leftShortlyBefore
 }
 
 // turn returns how long this home waits for the homes before it that may emit the same event.
@@ -186,7 +199,8 @@ func (l *leg) owesCorrection(now Time, subject invitation.User, emitted Event) b
 func (l *leg) nextEvent(now Time, subject invitation.User, emitted *Event) (time.Duration, Quality) {
 	r := l.measure(now, subject)
 	talk := r.provenTalk(*emitted)
-	if l.stage.over() && (talk-l.finale.end.Talk).Abs() <= tolerance {
+	sameTime := subject == l.user() || l.begunWith(l.last())
+	if l.stage.over() && sameTime && (talk-l.finale.end.Talk).Abs() <= tolerance {
 		talk = l.finale.end.Talk // see agreeOnTalk
 	}
 	q := r.quality(talk)
@@ -205,7 +219,7 @@ func (l *leg) emitEnd(s *Step) {
 	l.agreeOnTalk(s.Now)
 	e := &Ended{
 		End: *f.end, Recovered: l.trust.proof != invited, Measured: l.own.Source == Measured,
-		OneSided: !l.anyPeer(func(p *peer) bool { return p.heard() && p.answered() }),
+		OneSided: !l.anyPeer(func(p *peer) bool { return p.heard() && p.answered() }) || l.lacksFirstUser(),
 	}
 	if p.end != nil && p.answered() && p.end.Reason < f.end.Reason { // what a user did beats what a home has concluded
 		e.End = *p.end

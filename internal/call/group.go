@@ -19,13 +19,13 @@ type group struct {
 	ticket.Charter
 	ledger // of this leg's stay
 	consent
+	past
 
 	claiming claiming
 
-	earlierCall ticket.Tally       // see [ticket.Group.Earlier]; Until is on this seat's clock
-	shown       *invitation.Roster // in the device's last view
-	hears       []invitation.User  // as in the device's last report
-	unproven    *unproven          // nil: the device has shown no ticket, or a valid one
+	shown    *invitation.Roster // in the device's last view
+	hears    []invitation.User  // as in the device's last report
+	unproven *unproven          // nil: the device has shown no ticket, or a valid one
 
 	notifiedAt Time // when the other homes were last told of the hold or the media
 	notifyAt   Time // when they are told of a further change; 0: there is none
@@ -36,6 +36,7 @@ type group struct {
 	accepted   bool // another member has answered this home, and has not denied the seat
 	namesHeard bool // the device knows of the group, so that hears is valid
 	removed    bool
+	rebuilt    bool // see [ticket.Group]
 }
 
 // groups is what a home keeps in addition if its device has to do with a group call.
@@ -53,15 +54,15 @@ type membership struct {
 	guests []awaited     // whom the member has invited
 	lead   time.Duration // by which this leg's seat has answered earlier, according to a roster
 
-	mutedAt      Time // when this device stopped having media from the member, and went on with others
-	vouchedUntil Time // until when the word of a third member, who has media from this one, keeps the seat
-	joinsUntil   Time // until when the members wait for this user, who has asked for a seat
+	mutedAt    Time // when this device stopped having media from the member, and went on with others
+	joinsUntil Time // until when the members wait for this user, who has asked for a seat
 
 	listed bool // this home has listed the call for the user
 }
 
 // ledger is what each home of a group keeps about each stay, so that any of them can report it.
 type ledger struct {
+	since      time.Duration // see [ticket.Detail]
 	earlier    ticket.Tally
 	event      Event         // about the end of the stay
 	vouchedFor time.Duration // the seat's clock when another device last had media from it
@@ -74,9 +75,8 @@ func (d *ledger) learn(m *ticket.Member) {
 	if m.Earlier.Talk > d.earlier.Talk {
 		d.earlier = m.Earlier
 	}
-	if m.Heard {
-		d.vouchedFor = max(d.vouchedFor, m.Talk)
-	}
+	d.vouchedFor = max(d.vouchedFor, m.Vouched)
+	d.since = max(d.since, m.Since)
 	d.maxStay = shorterLimit(d.maxStay, m.MaxStay)
 	d.inviter = cmp.Or(d.inviter, m.Inviter)
 }
@@ -93,7 +93,8 @@ func (d *ledger) learnEvent(m *ticket.Member) {
 
 func (d *ledger) describe(m *ticket.Member) {
 	m.Earlier, m.MaxStay = d.earlier, d.maxStay
-	m.Inviter = d.inviter
+	m.Inviter, m.Since = d.inviter, d.since
+	m.Vouched = d.vouchedFor
 	m.Reported, m.Estimate = d.event.Grade != NotEmitted, d.event.Grade == Estimate
 	m.ReportedTalk = d.event.Talk
 }
@@ -255,6 +256,7 @@ func (l *leg) advanceGroup(s *Step) {
 			l.vouchFor(s.Now, p)
 		}
 	}
+	l.reviseTallies(s.Now)
 	l.askConsent(s)
 }
 
@@ -276,7 +278,7 @@ func (l *leg) groupDeadlines(s *Step, consider func(...Time)) {
 	l.eachStayEventAt(s.Now, func(at Time) { consider(at) })
 	for i := range l.peers {
 		p := &l.peers[i]
-		consider(p.joinsUntil)
+		consider(p.joinsUntil, l.stayEndsAt(p))
 		for _, guest := range p.guests {
 			consider(guest.until)
 		}

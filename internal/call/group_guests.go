@@ -18,6 +18,9 @@ const (
 	briefGuests = 3 * time.Second
 )
 
+// wordTime is how long a home relies on what another home has said about its guests. It outlasts askIdle.
+const wordTime = askIdle + 15*time.Second
+
 // Guest is a user for whom the sender of a Sync waits.
 type Guest struct {
 	User  invitation.User

@@ -321,7 +321,7 @@ func (l *leg) outranked(now Time) {
 func (l *leg) advanceMoved(s *Step) {
 	if l.link.awayAt == 0 {
 		s.show(l.home.session.Conn, &invitation.LegView{ID: l.id, LegID: l.own.LegID, Settled: true, End: &invitation.CallEnd{
-			Reason: invitation.CallHungUp, By: l.side, Talk: l.own.clock(l.finale.at), Moved: true,
+			Reason: invitation.CallHungUp, By: l.side, Talk: l.talkIfPresent(s.Now, l.own.clock(l.finale.at)), Moved: true,
 		}})
 	}
 	if l.link.awayAt == 0 || l.home.session.Left || s.reached(l.forgetAt(s)) {

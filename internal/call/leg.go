@@ -117,7 +117,7 @@ func (l *leg) endCall(s *Step, end invitation.CallEnd, from origin) {
 		return
 	}
 	l.noteSignOfLife(s, l.home.session.Conn)
-	if from != endedByPeer {
+	if from != endedByPeer || !l.begunWith(l.last()) {
 		end.Talk = l.measure(s.Now, l.user()).talk
 	}
 	if last := l.last(); last.goneAt != 0 {

@@ -67,6 +67,14 @@ func (l *leg) mutedAt(p *peer) Time {
 	return l.own.answeredAt.Add(l.own.Heard)
 }
 
+// lastHeardAt returns when any device last had media from another seat, as far as this home knows; 0: never.
+func (l *leg) lastHeardAt(p *peer) Time {
+	if vouched := p.known().vouchedFor; vouched > 0 {
+		return max(l.mutedAt(p), p.answeredAt.Add(vouched))
+	}
+	return l.mutedAt(p)
+}
+
 // lastHeard returns the seat's clock when its device last had media; 0: never.
 func (o *Occupant) lastHeard() time.Duration {
 	if o.Media == invitation.MediaConnected {

@@ -153,7 +153,9 @@ func (l *leg) emitOwnLeft(s *Step) {
 	e.Removed, e.Last = g.removed, l.finale.alone
 
 	sawAnswer := o.Source == Measured && g.accepted
-	sawEnd := o.Witness == Left || o.clock(l.finale.at)-o.Held <= tolerance
+	hungUpLate := e.End.By == l.side && e.End.Reason == invitation.CallHungUp // unless the home has believed its time
+	wasThere := o.clock(l.finale.at)-o.Held <= tolerance && !hungUpLate
+	sawEnd := o.Witness == Left || wasThere
 	e.Estimated = !sawAnswer || !sawEnd || e.End.Reason == invitation.CallLost
 	e.Together, e.Quality = l.nextEvent(s.Now, l.user(), &g.event)
 	s.Effects = append(s.Effects, Effect{Member: e})

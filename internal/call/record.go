@@ -22,12 +22,13 @@ const everybody invitation.User = ""
 
 // record is what the seats say about a subject.
 type record struct {
-	talk    time.Duration
-	heard   time.Duration // the part of talk up to which two devices had media
-	claimed time.Duration // the longest talk time that one device alone reports
-	media   invitation.MediaResult
-	exact   bool // somebody has ended the talk on purpose, and two devices were there until then
-	settled bool // the devices that were there last will say nothing more
+	talk         time.Duration
+	heard        time.Duration // the part of talk up to which two devices had media
+	claimed      time.Duration // the longest talk time that one device alone reports
+	media        invitation.MediaResult
+	exact        bool // somebody has ended the talk on purpose, and two devices were there until then
+	settled      bool // the devices that were there last will say nothing more
+	awaitsReturn bool // see allowForMissing
 }
 
 // measure returns the record of a subject that ends now, or has ended.
@@ -40,26 +41,51 @@ func (l *leg) measure(now Time, subject invitation.User) record {
 			return record{}
 		}
 	}
-	r, finish := record{media: t.mediaResult(of)}, t.finish(of)
-	sum := t.talkUntil(of, of.until)
-	r.talk = sum.Talk
-	if finish.until < of.earlier.Until-tolerance { // the last talk was with a stay that has been replaced since
-		r.claimed = r.talk
+	sum, finish := t.talkUntil(of, of.until), t.finish(of)
+	r := record{talk: sum.Talk, claimed: sum.Talk, media: t.mediaResult(of)}
+	if finish.until < of.earlier.Until-tolerance { // the last talk was with a stay that only the tally knows
 		r.exact = r.talk > 0 && !sum.Rough
-		return r
+	} else {
+		r.claimed += finish.claimsUntil - finish.until
+		r.exact = finish.exact && !sum.Rough
+		r.settled = finish.settled && finish.until >= of.until-tolerance
 	}
-	r.claimed = r.talk + finish.claimsUntil - finish.until
-	r.exact = finish.exact && !sum.Rough
-	r.settled = finish.settled && finish.until >= of.until-tolerance
-	if finish.heardUntil > of.start().Until {
+	if finish.heardUntil > of.earlier.Until {
 		r.heard = t.talkUntil(of, finish.heardUntil).Talk
+	}
+	if len(t) > 2 {
+		r.allowForMissing(t, of)
+	}
+	if l.lacksEarlierStays() {
+		r.exact = false
+		r.claimed = max(r.claimed, t.longestStay(of))
 	}
 	return r
 }
 
+// allowForMissing adds the time in the middle of a subject that counts only if a missing device returns. Another device
+// has had media from it meanwhile.
+func (r *record) allowForMissing(t timeline, of *span) {
+	vouched := t.extended(func(o *span) time.Duration { return o.vouchedUntil })
+	if talk := vouched.talkUntil(of, of.until).Talk; talk > r.talk+2*tolerance {
+		r.claimed, r.awaitsReturn = max(r.claimed, talk), true
+		r.exact, r.settled = false, false
+	}
+}
+
+// longestStay returns the length of a subject's stay, or for the call that of the longest stay.
+func (t timeline) longestStay(of *span) (longest time.Duration) {
+	for i := range t {
+		if of.user == everybody || of == &t[i] {
+			longest = max(longest, t[i].until-t[i].start)
+		}
+	}
+	return longest
+}
+
 // talkUntil returns the talk time of a subject up to a moment.
 func (t timeline) talkUntil(of *span, until time.Duration) ticket.Tally {
-	sum := of.start()
+	sum := of.firstTally()
 	if until < sum.Until { // the device has said later that it had left earlier
 		sum.Talk = max(sum.Talk-(sum.Until-until), 0)
 		return sum
@@ -68,7 +94,8 @@ func (t timeline) talkUntil(of *span, until time.Duration) ticket.Tally {
 	return sum
 }
 
-// finish is the end of a subject's talk time.
+// finish is the end of a subject's talk time. If Ben's phone dies at 10 s, Ann's media stops at 15 s, and she hangs up at
+// 60 s, then until and heardUntil are 10 s, claimsUntil is 15 s, and the finish is not exact.
 type finish struct {
 	until, heardUntil, claimsUntil time.Duration
 
@@ -86,7 +113,7 @@ func (t timeline) finish(of *span) finish {
 		if min(a.until, b.until) < best.until-tolerance {
 			return
 		}
-		heard, claimed := t.latestWord(a, b, best.until)
+		heard, claimed := t.latestWord(of, a, b, best.until)
 		disputed := heard > best.until+mediaLag
 		onPurpose := a.leftBy(best.until) || b.leftBy(best.until)
 		confirmed := a.certain() && b.certain()
@@ -119,10 +146,10 @@ func (t timeline) eachPair(of *span, f func(a, b *span)) {
 	}
 }
 
-// latestWord returns until when one of two devices says that the two had media, and that they have talked. If b went on
-// with a third user, its own times say nothing about a.
-func (t timeline) latestWord(a, b *span, until time.Duration) (heard, claimed time.Duration) {
-	if t.heldAfter(until) > 1 {
+// latestWord returns until when one of two devices says that the two had media, and that they have talked. If b may have
+// gone on with a third user, its own times say nothing about the stay of a.
+func (t timeline) latestWord(of, a, b *span, until time.Duration) (heard, claimed time.Duration) {
+	if of == a && t.othersAfter(a, until) > 1 {
 		return max(a.heardUntil, a.vouchedUntil), max(a.claimsUntil, a.vouchedUntil)
 	}
 	return max(a.heardUntil, b.heardUntil), max(a.claimsUntil, b.claimsUntil)
@@ -157,14 +184,16 @@ func (t timeline) mediaResult(of *span) invitation.MediaResult {
 	return invitation.MediaResultUnknown
 }
 
-// talkWithMedia returns this user's talk time if a missing device was there for as long as this one had media.
-func (l *leg) talkWithMedia(now Time, missing *peer) time.Duration {
+// talkIfPresent returns this user's talk time up to a moment on its clock, if the missing devices were there all along.
+func (l *leg) talkIfPresent(now Time, until time.Duration) time.Duration {
 	t := l.timeline(now, nil)
-	own, other := t.find(l.user()), t.find(missing.user)
-	if other != nil {
-		other.until = max(other.until, own.heardUntil)
+	if last := t.find(l.last().user); last != nil && l.last().end == nil {
+		last.open = true // even if it is lost
 	}
-	return t.talkUntil(own, own.heardUntil).Talk
+	t = t.extended(func(*span) time.Duration { return until })
+	own := t.find(l.user())
+	own.until = max(own.until, until)
+	return t.talkUntil(own, until).Talk
 }
 
 // provenTalk returns the talk time after the event that was emitted. A device that was missing at that time makes it
@@ -190,7 +219,7 @@ func (r *record) quality(talk time.Duration) Quality {
 	return q
 }
 
-// agreeOnTalk brings the talk time of the leg's end up to date. The homes of the last two users measure slightly different
+// agreeOnTalk brings the talk time of the leg's end up to date. The homes of the first two users measure slightly different
 // times, so one of them takes the other's if it is close enough. Then both devices and the back end get the same time.
 func (l *leg) agreeOnTalk(now Time) {
 	f, p, r := &l.finale, l.last(), l.measure(now, l.user())
@@ -201,7 +230,7 @@ func (l *leg) agreeOnTalk(now Time) {
 	yields := f.origin == endedByPeer || comesSecond || !near(f.end)
 	switch {
 	case emitted.Grade > OneSided:
-	case near(p.end) && yields:
+	case l.begunWith(p) && near(p.end) && yields:
 		talk = p.end.Talk
 	case near(f.end):
 		return

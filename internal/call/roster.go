@@ -13,9 +13,6 @@ import (
 // file merges such a roster; precedence.go says which entry wins. A home that learns of a seat asks that seat's home, so
 // two users who enter at the same time find each other.
 
-// wordTime is how long a home relies on what another home has said about a third user. It outlasts askIdle.
-const wordTime = askIdle + 15*time.Second
-
 // entryFor returns the entry of a user, which it adds if needed; nil if there is no room.
 func (l *leg) entryFor(now Time, user invitation.User) *peer {
 	if p := l.member(user); p != nil || 1+len(l.peers) >= invitation.MaxRoster {
@@ -34,7 +31,9 @@ func (l *leg) senderInRoster(s *Step, e *Envelope) *peer {
 	if in.Group != nil {
 		sender := in.Own.entry(from.User)
 		sender.Status, sender.Talk = ticket.Seated, in.Own.Talk // the merge applies its end
-		l.learnMember(s, &sender, l.own.clock(s.Now))
+		if p := l.member(from.User); p == nil || p.supersededBy(&sender) {
+			l.learnMember(s, &sender, l.own.clock(s.Now))
+		}
 	}
 	p := l.member(from.User)
 	if p == nil || !in.Own.answered() {
@@ -60,8 +59,9 @@ func (l *leg) mergeRoster(s *Step, p *peer, in *Sync) {
 	for _, guest := range in.Group.Guests {
 		p.guests = append(p.guests, awaited{guest.User, guest.After, s.Now.Add(guest.For), guest.Joins})
 	}
-	l.learn(s, withDetails(&in.Group.Group, in.Own.Talk))
-	l.learnOwn(s, in)
+	known := withDetails(&in.Group.Group, in.Own.Talk)
+	l.learn(s, known)
+	l.learnOwn(s, known.Find(l.user()), in)
 }
 
 // withDetails completes the roster of a node that writes no details. clock is the clock of its first member. The other
@@ -70,12 +70,16 @@ func withDetails(in *ticket.Group, clock time.Duration) *ticket.Group {
 	if in.Detailed || len(in.Members) == 0 {
 		return in
 	}
-	out := &ticket.Group{Charter: in.Charter, Members: slices.Clone(in.Members), Detailed: true}
+	out := &ticket.Group{Charter: in.Charter, Members: slices.Clone(in.Members), Detailed: true, GuestStay: in.GuestStay}
 	first := out.Members[0]
 	callClock := clock + sinceStart(&in.Charter, first.Stay)
 	for i := range out.Members {
 		m := &out.Members[i]
 		m.Talk = max(callClock-sinceStart(&in.Charter, m.Stay), m.Held)
+		if m.Heard {
+			m.Vouched = m.Talk
+		}
+		m.Estimate, m.ReportedTalk = m.Status <= ticket.Lost, m.Held
 		if m.Status == ticket.Seated {
 			out.Cover(first.User, m.User)
 		}
@@ -138,7 +142,7 @@ func (l *leg) learnMember(s *Step, m *ticket.Member, ownClock time.Duration) {
 // learnStay merges a roster's entry for the stay that this home knows. The member's own home has the last word.
 func (l *leg) learnStay(now Time, p *peer, m *ticket.Member, ownClock time.Duration) {
 	p.ledger.learn(m)
-	if !l.bothTimed(p) {
+	if min(l.own.Source, p.Source) < Measured {
 		p.lead = ownClock - m.Talk
 	}
 	if !p.heard() && p.Source == Guessed {
@@ -154,8 +158,6 @@ func (l *leg) learnStay(now Time, p *peer, m *ticket.Member, ownClock time.Durat
 		}
 	case m.Status == ticket.Lost && sameLeg && !p.heard():
 		l.depart(now, p, ticket.Lost, nil)
-	case m.Heard && sameLeg:
-		p.vouchedUntil = now.Add(wordTime)
 	}
 	isOver := !p.seated() || l.stage.over()
 	aboutThisEnd := m.Status >= ticket.Left || sameLeg
@@ -189,10 +191,11 @@ func (l *leg) endStay(s *Step, p *peer) {
 	if seated { // the user was added again while the device was missing
 		l.depart(s.Now, p, ticket.Lost, nil)
 	}
-	if l.otherLeftAt(s.Now, p) != 0 {
+	outdated := seated && !p.heard() // this home knows the stay only from a ticket, and another home has seen its end
+	if !outdated && l.otherLeftAt(s.Now, p) != 0 {
 		l.emitOtherLeft(s, p)
 	}
-	if l.closeStay(s.Now, p); seated {
+	if l.closeSpan(s.Now, p.user); seated {
 		p.status = ticket.Seated // so that reseat tells the home of that leg
 	}
 }
@@ -207,71 +210,4 @@ func (l *leg) newStay(now Time, m *ticket.Member) peer {
 		Profile: invitation.Profile{Name: m.Name}, Video: l.group.Video, ChannelID: l.group.ChannelID, Groups: true,
 	}
 	return p
-}
-
-// learnOwn applies what another home says about this leg's seat.
-func (l *leg) learnOwn(s *Step, in *Sync) {
-	o, m := &l.own, in.Group.Find(l.user())
-	switch {
-	case m == nil:
-		return
-	case m.Status == ticket.Removed:
-		l.learnOwnEnd(s, m, in.Group.YourEnd)
-		return
-	case m.LegID == 0, m.Stay < o.Stay: // the sender does not know this stay yet
-		return
-	}
-	if in.End != nil && m.Stay == o.Stay { // the sender may have reported this stay together with the call's end
-		l.group.ledger.learnEvent(m)
-	}
-	onOtherDevice := m.Status == ticket.Seated && m.Device != o.Device
-	otherLeg := m.LegID != o.LegID || onOtherDevice
-	otherLegWins := m.Stay > o.Stay || !o.outranks(occupantOf(m))
-	switch {
-	case otherLeg && otherLegWins:
-		l.outranked(s.Now)
-	case m.Status == ticket.Left:
-		l.learnOwnEnd(s, m, in.Group.YourEnd)
-	case otherLeg: // the sender does not know this leg yet
-	case m.Status == ticket.Lost && m.Comebacks >= o.Comebacks:
-		l.refute(s, m)
-	default:
-		o.Stay, o.Comebacks = m.Stay, max(o.Comebacks, m.Comebacks)
-		l.accept(s)
-	}
-}
-
-// learnOwnEnd ends the leg because another home knows that its stay is over. known is nil if it does not know how.
-func (l *leg) learnOwnEnd(s *Step, m *ticket.Member, known *invitation.CallEnd) {
-	g, end := l.group, invitation.CallEnd{Reason: invitation.CallHungUp}
-	g.removed = g.removed || m.Status == ticket.Removed
-	if !g.accepted { // an earlier home of the device may have reported the end
-		g.ledger.learnEvent(m)
-	}
-	if known != nil {
-		end = *known
-	}
-	if end.By != 0 {
-		end.By = l.side
-		if !g.arrived { // the device has hung up right after its answer
-			l.accept(s)
-		}
-	}
-	l.endCall(s, end, endedHere)
-}
-
-// refute answers a home that has given this seat up. If the device is still missing, the home forgets the leg, and the
-// device can bring it back later.
-func (l *leg) refute(s *Step, m *ticket.Member) {
-	switch {
-	case l.stage.over():
-	case l.link.awayAt != 0:
-		l.fire(onDropped)
-	case l.countPeers((*peer).seated) >= invitation.MaxMembers:
-		l.endCall(s, invitation.CallEnd{Reason: invitation.CallLost, By: l.side}, endedHere)
-	default:
-		l.own.Comebacks, l.group.arrived = m.Comebacks+1, false
-		l.accept(s)
-		l.changed()
-	}
 }

@@ -1,6 +1,7 @@
 package call
 
 import (
+	"github.com/ringfleet/ringfleet/internal/call/ticket"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -20,6 +21,8 @@ func (l *leg) receive(s *Step, e *Envelope) bool {
 	switch {
 	case l.seeksSeat():
 		l.receiveAnswer(s, e)
+	case l.meetsOtherVersion(in):
+		l.preferProven(s, e)
 	case in.Replaces != 0:
 		l.answerQuestion(s, e)
 	case in.Gone:
@@ -93,7 +96,10 @@ func (l *leg) merge(s *Step, p *peer, e *Envelope) {
 	}
 	newlyVacant := in.Own.Vacated != 0 && p.Vacated == 0 // the device's next home must learn of the seat
 
-	p.merge(s, e, l.endIn(in))
+	wasLost, provenHeld := p.status == ticket.Lost && l.former(p), max(p.Held, p.known().vouchedFor)
+	if p.merge(s, e, l.endIn(in)); wasLost && p.Held > provenHeld { // the device's own word does not fill its absence
+		p.Held, p.Witness = provenHeld, Presumed
+	}
 	l.mergeOwn(s, &in.Yours)
 	if seen.Number == l.version.Number && seen.Round > l.version.Round { // the device had this leg here before
 		l.version.Round = seen.Round

@@ -98,8 +98,10 @@ func (l *leg) redeem(s *Step, text string) {
 	}
 	o := &l.own
 	l.trust.permission, l.trust.proof = permitted, max(l.trust.proof, matched)
-	o.Rank = t.Rank
-	o.Held = max(min(o.Held, t.Talk+age+ticketMargin), t.Talk)
+	if t.Group != nil { // the length of a stay is reported, too, and no other seat bounds it
+		o.Held = min(o.Held, t.Talk+age+ticketMargin)
+	}
+	o.Rank, o.Held = t.Rank, max(o.Held, t.Talk)
 	o.answeredAt = s.Now.Add(-o.Held)
 	l.setLimit(Limit{t.MaxTalk, t.LimitVersion})
 	if t.Group != nil {

@@ -10,7 +10,17 @@ import (
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
-// This file lays the seats side by side on the clock of this leg's seat, and adds up where they overlap.
+// This file lays the seats side by side on the clock of this leg's seat, and adds up where they overlap. Here Ann talks
+// to Ben, waits alone for Cat, and talks to her:
+//
+//	        0    10   20   30   40
+//	Ann     |-------------------|   talk time 30, of a stay of 40
+//	Ben     |---------|             20
+//	Cat                    |----|   10
+//	call    |---------|    |----|   30
+//
+// A seat's clock starts with its answer. After a node was lost, only its device can say how long ago that was. So a ticket
+// also has the *lead* between each two clocks, and any time that a device reports beyond it counts only as its claim.
 
 // The bounds of a timeline.
 const (
@@ -21,6 +31,7 @@ const (
 // span is the time in which a seat was held.
 type span struct {
 	user        invitation.User
+	start       time.Duration // of the seat's clock
 	from, until time.Duration
 	heardUntil  time.Duration // until when its device had media
 	claimsUntil time.Duration // until when its device alone says that it has talked
@@ -33,9 +44,10 @@ type span struct {
 	witnessed bool // it was certainly held at until
 	timed     bool // its clock is no guess, and agrees with what was known before
 	settled   bool // its device will say nothing more about until
+	open      bool // the user still has the seat
 }
 
-// timeline has the spans of all users who have been in the call, by their start. A user has only the latest stay.
+// timeline has the spans of all users who have been in the call, by their start.
 type timeline []span
 
 // timeline appends the spans to into.
@@ -51,6 +63,7 @@ func (l *leg) timeline(now Time, into timeline) timeline {
 			t = append(t, l.unansweredSpan(now, p))
 		}
 	}
+	t = append(t, l.pastSpans()...)
 	slices.SortFunc(t, func(a, b span) int { return cmp.Compare(a.from, b.from) })
 	return t
 }
@@ -58,8 +71,8 @@ func (l *leg) timeline(now Time, into timeline) timeline {
 // newSpan returns the span of a seat whose clock has started at start.
 func newSpan(user invitation.User, o *Occupant, start time.Duration, known *ledger) span {
 	t := span{
-		user: user, from: start, until: start + o.Held, heardUntil: start + o.lastHeard(), claimsUntil: start + o.Held,
-		vouchedUntil: start + known.vouchedFor, earlier: known.earlier,
+		user: user, from: start + known.since, until: start + o.Held, heardUntil: start + o.lastHeard(), claimsUntil: start + o.Held,
+		start: start, vouchedUntil: start + known.vouchedFor, earlier: known.earlier,
 		media: o.Media, left: o.Witness == Left, witnessed: o.Witness > Presumed,
 	}
 	t.earlier.Until += start
@@ -72,6 +85,7 @@ func newSpan(user invitation.User, o *Occupant, start time.Duration, known *ledg
 func (l *leg) ownSpan(excess time.Duration) span {
 	t := newSpan(l.user(), &l.own.Occupant, 0, l.ownLedger())
 	t.timed, t.settled = l.own.Source > Guessed, l.stage == ended
+	t.open = !l.stage.over()
 	if goneAt := l.last().goneAt; goneAt != 0 { // the device has known since then that it was alone
 		t.claimsUntil = min(t.claimsUntil, l.own.clock(goneAt))
 	}
@@ -100,7 +114,7 @@ func (l *leg) spanOf(now Time, p *peer, ownExcess time.Duration) span {
 	t := newSpan(p.user, &o, start, &p.known().ledger)
 	t.beginAt(expected)
 	t.timed = timed && (start-expected).Abs() <= tolerance
-	t.settled = p.confirmedEnd()
+	t.settled, t.open = p.confirmedEnd(), p.holdsSeat()
 	if l.staysOn(now, p) {
 		t.witnessed, t.settled = true, true
 	}
@@ -203,61 +217,31 @@ func (t timeline) addUp(sum ticket.Tally, until time.Duration) (_ ticket.Tally, 
 	return sum, lastRough
 }
 
-// heldAfter returns how many seats were held well after a moment.
-func (t timeline) heldAfter(at time.Duration) (n int) {
+// othersAfter returns how many seats other than one are still held, or were held well after a moment.
+func (t timeline) othersAfter(except *span, at time.Duration) (n int) {
 	for i := range t {
-		if t[i].until > at+tolerance {
+		later := t[i].open || t[i].until > at+tolerance
+		if later && &t[i] != except {
 			n++
 		}
 	}
 	return n
 }
 
-// closeStay is called before a later stay replaces the entry of a user. It adds up all talk times as far as they depend
-// on the earlier stay.
-func (l *leg) closeStay(now Time, p *peer) {
-	t := l.timeline(now, nil)
-	closed := t.find(p.user)
-	if closed == nil {
-		return
-	}
-	l.group.earlierCall = t.advance(l.wholeCall(), closed.until)
-	closeFor := func(user invitation.User, known *ledger) {
-		if of := t.find(user); of != nil && of.from < closed.until {
-			start := of.earlier.Until - known.earlier.Until
-			known.earlier = t.advance(of, closed.until)
-			known.earlier.Until -= start
+// extended returns a copy of the timeline in which each seat that is still held lasts at least until a time of its own.
+func (t timeline) extended(until func(*span) time.Duration) timeline {
+	t = slices.Clone(t)
+	for i := range t {
+		if t[i].open {
+			t[i].until = max(t[i].until, until(&t[i]))
 		}
 	}
-	closeFor(l.user(), &l.group.ledger)
-	for i := range l.peers {
-		closeFor(l.peers[i].user, &l.peers[i].ledger)
-	}
+	return t
 }
 
-// advance returns the tally of a subject after it has been continued up to a moment.
-func (t timeline) advance(of *span, until time.Duration) ticket.Tally {
-	until = min(until, of.until)
-	if until <= of.earlier.Until {
-		return of.earlier
-	}
-	sum, lastRough := t.addUp(of.start(), until)
-	sum.Rough = sum.Rough || lastRough
-	return sum
-}
-
-// start returns the tally from which a subject's talk time is added up.
-func (t *span) start() ticket.Tally {
+// firstTally returns the tally from which a subject's talk time is added up.
+func (t *span) firstTally() ticket.Tally {
 	sum := t.earlier
 	sum.Until = max(sum.Until, t.from)
 	return sum
-}
-
-// wholeCall returns the span that stands for the call, as the subject of a record.
-func (l *leg) wholeCall() *span {
-	t := &span{from: dawn, until: dusk, earlier: ticket.Tally{Until: dawn}}
-	if l.group != nil && l.group.earlierCall.Talk > 0 {
-		t.earlier = l.group.earlierCall
-	}
-	return t
 }

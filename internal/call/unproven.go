@@ -11,8 +11,10 @@ import (
 // members that its device names, and usually one of their homes knows its seat.
 //
 // If none does, the call is built again as a call of two would be: two devices name each other, and may-invite is asked
-// with InProgress. Only one of the call's first users can do that for the others, because the charter names that user. So
-// no device gets the id or the room of other people's call.
+// with InProgress. Only one of the call's first users can do that for the others, because the charter names that user.
+//
+// Modified apps can make up such a call at any time, so no call is built again while it has a claim (claim.go). A rebuilt
+// call is also marked, and gives way if the proven call comes back later.
 
 // unproven is what a leg of a group keeps if its ticket was not valid.
 type unproven struct {
@@ -23,9 +25,8 @@ type unproven struct {
 	asked   map[invitation.User]Time
 	answers map[invitation.User]Verdict
 
-	metAt    Time // when a leg without a seat has last asked this one, if one of the two can build the call again
-	signed   bool // the ticket is genuine, and has only expired
-	rebuilds bool // this leg has built the call again
+	metAt  Time // when a leg without a seat has last asked this one, if one of the two can build the call again
+	signed bool // the ticket is genuine, and has only expired
 }
 
 // keepUnproven notes a ticket that gives the leg no seat. t may be nil.
@@ -113,14 +114,16 @@ func (l *leg) meet(s *Step, e *Envelope) {
 func (l *leg) mayRebuild(s *Step) bool {
 	g := l.group
 	if g.admitted {
-		return g.unproven.rebuilds
+		return g.rebuilt
 	}
 	c := &g.unproven.claim.Charter
-	possible := c.ID == g.ID && c.ID.Shard() == invitation.ShardOf(c.Caller)
+	validCallee := c.Open() || c.Callee.Valid()
+	first := Check{ID: c.ID, Caller: c.Caller, Callee: c.Callee}
+	possible := c.ID == g.ID && c.Caller.Valid() && validCallee && first.possible()
 	if !c.Began(l.user()) || !possible {
 		return false
 	}
-	return l.claimAllowsRebuild(s, c) && s.Now >= l.link.reportedAt.Add(matchTime)
+	return l.unclaimed(s, c) && s.Now >= l.link.reportedAt.Add(matchTime)
 }
 
 // askInProgress asks whether a user may be in the call with the others whom the device names.
@@ -177,13 +180,60 @@ func (l *leg) readmit(s *Step, e *Envelope, v Verdict) {
 		if d := l.own.Details; d != nil {
 			c.Video, c.ChannelID = d.Video, d.ChannelID
 		}
-		u.rebuilds, g.arrived = true, true
-		l.enter(s, l.claimedOr(&ticket.Group{Charter: c}))
+		g.arrived, g.maxStay = true, u.claim.Members[0].MaxStay
+		l.enter(s, &ticket.Group{Charter: c, Rebuilt: true})
 	}
 	l.setLimit(firstLimit(v.MaxTalk))
 	m := e.Sync.Own.entry(e.From.Device.User)
 	m.Device, m.Status = e.From.Device.Name, ticket.Seated
-	m.Talk = e.Sync.Own.Talk
+	m.Talk, m.MaxStay = 0, v.MaxStay
+	if known := u.claim.Find(m.User); known != nil { // a stay counts from when both devices say that it began
+		m.Talk = l.own.clock(s.Now) - (u.claim.Members[0].Talk - known.Talk)
+		m.MaxStay = shorterLimit(m.MaxStay, known.MaxStay)
+	}
+	m.Talk = max(min(m.Talk, e.Sync.Own.Talk), 0)
+	m.Held = min(m.Held, m.Talk)
 	l.learnMember(s, &m, l.own.clock(s.Now))
 	l.changed()
+}
+
+// meetsOtherVersion reports whether only one of this leg and the sender of a Sync is in a rebuilt call. An older node
+// drops the mark together with the details.
+func (l *leg) meetsOtherVersion(in *Sync) bool {
+	return in.Group != nil && in.Group.Detailed && in.Group.Rebuilt != l.rebuilt()
+}
+
+// preferProven makes a rebuilt call give way to the proven one. A leg of the proven call only answers. A leg of the rebuilt
+// call takes the seat that the proven call has for it, if there is one.
+func (l *leg) preferProven(s *Step, e *Envelope) {
+	if !l.rebuilt() {
+		if p := l.member(e.From.Device.User); p != nil {
+			l.correct(s, p, e)
+		}
+		return
+	}
+	mine := e.Sync.Group.Find(l.user())
+	if mine == nil || mine.Status == ticket.Invited {
+		return
+	}
+	comebacks := max(l.own.Comebacks, mine.Comebacks) + 1 // the device has given up the members that the roster lacked
+	if l.recoverSeat(s, mine, e); !l.rebuilt() {
+		l.own.Comebacks = comebacks
+		l.changed()
+	}
+}
+
+func (l *leg) rebuilt() bool { return l.group != nil && l.group.rebuilt }
+
+// lacksFirstUser reports whether the call was built again without one of the users whom its events name.
+func (l *leg) lacksFirstUser() bool {
+	absent := func(user invitation.User) bool { return user != "" && user != l.user() && l.member(user) == nil }
+	return l.rebuilt() && slices.ContainsFunc([]invitation.User{l.group.Caller, l.group.Callee}, absent)
+}
+
+// lacksEarlierStays reports whether the call was built again with other users than its first two. It then knows nothing of
+// those who had left.
+func (l *leg) lacksEarlierStays() bool {
+	hasGuest := l.rebuilt() && l.anyPeer(func(p *peer) bool { return !l.begunWith(p) })
+	return hasGuest || l.lacksFirstUser()
 }

@@ -122,16 +122,21 @@ func (l *leg) view(now Time) *invitation.LegView {
 	return v
 }
 
-// endToShow returns the end for the device. While the last other device is missing, the record has only the time that
-// both have confirmed. The user has talked for as long as the media was connected.
+// endToShow returns the end for the device. While another device is missing, the record has only the time that two
+// devices have confirmed. The user has talked for as long as the media was connected.
 func (l *leg) endToShow(now Time) *invitation.CallEnd {
-	end, p := l.finale.end, l.last()
-	if !l.own.hadMedia() || p.done || p.missingSince(now) == 0 {
-		return end
+	end := l.finale.end
+	missing := func(p *peer) bool { return !l.former(p) && !p.done && p.missingSince(now) != 0 }
+	var talk time.Duration
+	switch {
+	case l.lacksEarlierStays():
+		talk = l.own.Held
+	case l.own.hadMedia() && l.anyPeer(missing):
+		talk = l.talkIfPresent(now, l.own.lastHeard())
 	}
-	if heard := l.talkWithMedia(now, p); heard > end.Talk+tolerance {
+	if talk > end.Talk+tolerance {
 		end = new(*end)
-		end.Talk = heard
+		end.Talk = talk
 	}
 	return end
 }

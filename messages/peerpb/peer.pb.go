@@ -6816,8 +6816,10 @@ type CallGroup struct {
 	ChannelId string        `protobuf:"bytes,6,opt,name=channel_id,json=channelId,proto3" json:"channel_id,omitempty"`
 	Members   []*CallMember `protobuf:"bytes,7,rep,name=members,proto3" json:"members,omitempty"`
 	// The sender has written earlier, and the members' fields from talk_us on.
-	Detailed      bool       `protobuf:"varint,8,opt,name=detailed,proto3" json:"detailed,omitempty"`
-	Earlier       *CallTally `protobuf:"bytes,9,opt,name=earlier,proto3" json:"earlier,omitempty"`
+	Detailed bool       `protobuf:"varint,8,opt,name=detailed,proto3" json:"detailed,omitempty"`
+	Earlier  *CallTally `protobuf:"bytes,9,opt,name=earlier,proto3" json:"earlier,omitempty"`
+	// The call was built again from the word of its devices, because no ticket was valid.
+	Rebuilt       bool `protobuf:"varint,10,opt,name=rebuilt,proto3" json:"rebuilt,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -6915,6 +6917,13 @@ func (x *CallGroup) GetEarlier() *CallTally {
 	return nil
 }
 
+func (x *CallGroup) GetRebuilt() bool {
+	if x != nil {
+		return x.Rebuilt
+	}
+	return false
+}
+
 // CallMember is one user of a group call. The type ticket.Member explains the fields.
 type CallMember struct {
 	state     protoimpl.MessageState `protogen:"open.v1"`
@@ -6941,6 +6950,8 @@ type CallMember struct {
 	Confirmed      bool       `protobuf:"varint,20,opt,name=confirmed,proto3" json:"confirmed,omitempty"`
 	Estimate       bool       `protobuf:"varint,21,opt,name=estimate,proto3" json:"estimate,omitempty"`
 	ReportedTalkUs int64      `protobuf:"varint,22,opt,name=reported_talk_us,json=reportedTalkUs,proto3" json:"reported_talk_us,omitempty"`
+	SinceUs        int64      `protobuf:"varint,23,opt,name=since_us,json=sinceUs,proto3" json:"since_us,omitempty"`
+	VouchedUs      int64      `protobuf:"varint,24,opt,name=vouched_us,json=vouchedUs,proto3" json:"vouched_us,omitempty"`
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -7125,6 +7136,20 @@ func (x *CallMember) GetEstimate() bool {
 func (x *CallMember) GetReportedTalkUs() int64 {
 	if x != nil {
 		return x.ReportedTalkUs
+	}
+	return 0
+}
+
+func (x *CallMember) GetSinceUs() int64 {
+	if x != nil {
+		return x.SinceUs
+	}
+	return 0
+}
+
+func (x *CallMember) GetVouchedUs() int64 {
+	if x != nil {
+		return x.VouchedUs
 	}
 	return 0
 }
@@ -8024,7 +8049,7 @@ const file_ringfleet_peer_v1_peer_proto_rawDesc = "" +
 	"\rinvitation_id\x18\x01 \x01(\fR\finvitationId\x12+\n" +
 	"\x03end\x18\x02 \x01(\v2\x19.ringfleet.peer.v1.LegEndR\x03end\x12\x12\n" +
 	"\x04stay\x18\x03 \x01(\x04R\x04stay\x12\x18\n" +
-	"\aremoved\x18\x04 \x01(\bR\aremoved\"\xb5\x02\n" +
+	"\aremoved\x18\x04 \x01(\bR\aremoved\"\xcf\x02\n" +
 	"\tCallGroup\x12\x17\n" +
 	"\acall_id\x18\x01 \x01(\fR\x06callId\x12\x16\n" +
 	"\x06caller\x18\x02 \x01(\tR\x06caller\x12\x16\n" +
@@ -8036,7 +8061,9 @@ const file_ringfleet_peer_v1_peer_proto_rawDesc = "" +
 	"channel_id\x18\x06 \x01(\tR\tchannelId\x127\n" +
 	"\amembers\x18\a \x03(\v2\x1d.ringfleet.peer.v1.CallMemberR\amembers\x12\x1a\n" +
 	"\bdetailed\x18\b \x01(\bR\bdetailed\x126\n" +
-	"\aearlier\x18\t \x01(\v2\x1c.ringfleet.peer.v1.CallTallyR\aearlier\"\xd5\x04\n" +
+	"\aearlier\x18\t \x01(\v2\x1c.ringfleet.peer.v1.CallTallyR\aearlier\x12\x18\n" +
+	"\arebuilt\x18\n" +
+	" \x01(\bR\arebuilt\"\x8f\x05\n" +
 	"\n" +
 	"CallMember\x12\x12\n" +
 	"\x04user\x18\x01 \x01(\tR\x04user\x12\x12\n" +
@@ -8061,7 +8088,10 @@ const file_ringfleet_peer_v1_peer_proto_rawDesc = "" +
 	"\x05media\x18\x13 \x01(\rR\x05media\x12\x1c\n" +
 	"\tconfirmed\x18\x14 \x01(\bR\tconfirmed\x12\x1a\n" +
 	"\bestimate\x18\x15 \x01(\bR\bestimate\x12(\n" +
-	"\x10reported_talk_us\x18\x16 \x01(\x03R\x0ereportedTalkUs\"U\n" +
+	"\x10reported_talk_us\x18\x16 \x01(\x03R\x0ereportedTalkUs\x12\x19\n" +
+	"\bsince_us\x18\x17 \x01(\x03R\asinceUs\x12\x1d\n" +
+	"\n" +
+	"vouched_us\x18\x18 \x01(\x03R\tvouchedUs\"U\n" +
 	"\tCallTally\x12\x19\n" +
 	"\buntil_us\x18\x01 \x01(\x03R\auntilUs\x12\x17\n" +
 	"\atalk_us\x18\x02 \x01(\x03R\x06talkUs\x12\x14\n" +

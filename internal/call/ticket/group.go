@@ -19,6 +19,8 @@ type Group struct {
 	// Earlier is the call's talk time up to the end of the last stay that Members no longer has. Its Until says how long
 	// ago that was.
 	Earlier Tally
+	// Rebuilt is set if the call was built again from the word of its devices, because no ticket was valid.
+	Rebuilt bool
 	// GuestStay is the back end's limit for the stay of the user whose invitation carries this roster; 0: none.
 	GuestStay time.Duration
 }
@@ -66,7 +68,9 @@ type Member struct {
 // Detail is what the records and may-invite need to know about a member.
 type Detail struct {
 	Talk    time.Duration // the member's clock, which has started with the stay
+	Since   time.Duration // the member's clock when it came back after it was lost; the time before is in Earlier
 	Earlier Tally         // of this stay. Its Until is on the member's clock
+	Vouched time.Duration // the member's clock when another device last had media from it
 	MaxStay time.Duration // the back end's limit for this stay, or for the first stay of an invited user; 0: none
 	Inviter invitation.User
 	// Covered has bit i set if may-invite has allowed this user together with Members[i]; see [Group.Cover].

@@ -35,7 +35,9 @@ func (r *reader) group() *Group {
 	g.Caller, g.Callee, g.ChannelID = invitation.User(r.text()), invitation.User(r.text()), r.text()
 	g.Started, g.Video = r.number(), r.number() != 0
 	seated := 0
-	for n := r.number(); n > 0 && !r.failed; n-- {
+	n := r.number()
+	r.failed = r.failed || n > invitation.MaxRoster // a device can write a ticket that is read without its signature
+	for ; n > 0 && !r.failed; n-- {
 		m := Member{
 			User: invitation.User(r.text()), Name: r.text(), Device: invitation.Device(r.text()), Stay: r.number(),
 			Rank: r.number(), LegID: uint32(r.number()), Comebacks: uint32(r.number()), Held: r.duration(),
@@ -54,12 +56,13 @@ func (g *Group) appendDetails(b []byte) []byte {
 	if !g.Detailed && g.GuestStay == 0 {
 		return b
 	}
-	b = appendNumbers(g.Earlier.appendTo(b), bit(g.Detailed), milliseconds(g.GuestStay))
+	b = appendNumbers(g.Earlier.appendTo(b), bit(g.Detailed)|bit(g.Rebuilt)<<1, milliseconds(g.GuestStay))
 	for i := range g.Members {
 		d := &g.Members[i].Detail
 		b = d.Earlier.appendTo(b)
 		b = appendNumbers(b, milliseconds(d.Talk), milliseconds(d.MaxStay), uint64(g.index(d.Inviter)+1), d.Covered,
-			uint64(d.Media), bit(d.Confirmed)|bit(d.Estimate)<<1, milliseconds(d.ReportedTalk))
+			uint64(d.Media), bit(d.Confirmed)|bit(d.Estimate)<<1, milliseconds(d.ReportedTalk), milliseconds(d.Since),
+			milliseconds(d.Vouched))
 	}
 	return b
 }
@@ -69,7 +72,9 @@ func (r *reader) details(g *Group) {
 		return
 	}
 	g.Earlier = r.tally()
-	g.Detailed, g.GuestStay = r.number() != 0, r.duration()
+	marks := r.number()
+	g.Detailed, g.Rebuilt = marks&1 != 0, marks&2 != 0
+	g.GuestStay = r.duration()
 	for i := range g.Members {
 		d := Detail{Earlier: r.tally(), Talk: r.duration(), MaxStay: r.duration()}
 		if inviter := r.number(); inviter > 0 && inviter <= uint64(len(g.Members)) {
@@ -79,7 +84,8 @@ func (r *reader) details(g *Group) {
 		d.Media = invitation.Media(min(r.number(), uint64(invitation.MediaStopped)))
 		flags := r.number()
 		d.Confirmed, d.Estimate = flags&1 != 0, flags&2 != 0
-		d.ReportedTalk = r.duration()
+		d.ReportedTalk, d.Since = r.duration(), r.duration()
+		d.Vouched = r.duration()
 		g.Members[i].Detail = d
 	}
 }

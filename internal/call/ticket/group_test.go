@@ -1,6 +1,7 @@
 package ticket_test
 
 import (
+	"reflect"
 	"strings"
 	"testing"
 	"time"
@@ -14,19 +15,33 @@ func TestTheLargestGroupFitsIntoATicket(t *testing.T) {
 	g := &ticket.Group{Charter: ticket.Charter{
 		Caller: user, Callee: user, Started: 1 << 42, ChannelID: strings.Repeat("c", invitation.MaxChannel),
 	}}
+	const long = 1000 * time.Hour
+	g.Detailed = true
 	for range invitation.MaxRoster {
 		g.Members = append(g.Members, ticket.Member{
 			User: user, Name: strings.Repeat("n", 128), Device: invitation.Device(user[:invitation.MaxDevice]), Stay: 1 << 42,
 			Rank: 1 << 63, LegID: 1 << 31, Comebacks: 1 << 31, Held: 1000 * time.Hour, Status: ticket.Seated, Away: true,
+			Detail: ticket.Detail{
+				Talk: long, Since: long, Earlier: ticket.Tally{Until: long, Talk: long, Rough: true}, Vouched: long,
+				MaxStay: long, Inviter: user, Covered: 1<<invitation.MaxRoster - 1, Media: invitation.MediaStopped,
+				Confirmed: true, Estimate: true, ReportedTalk: long,
+			},
 		})
 	}
 	keys := ticket.Keys{[]byte("key")}
+	full := &ticket.Group{Charter: g.Charter, Members: g.Members[:invitation.MaxMembers], Detailed: true}
+	fullText := keys.Seal(ticket.Holder{}, &ticket.Ticket{Group: full})
+	if got := keys.Open(ticket.Holder{}, fullText); !reflect.DeepEqual(got.Group, full) {
+		t.Errorf("a full call is read as %+v", got.Group)
+	}
 	text := keys.Seal(ticket.Holder{}, &ticket.Ticket{Group: g, Arrived: true})
 	if len(text) > invitation.MaxTicket {
 		t.Fatalf("the ticket has %d bytes", len(text))
 	}
 	got := keys.Open(ticket.Holder{}, text)
-	if !got.Arrived || got.Group.Charter != g.Charter || got.Group.Members[0] != g.Members[0] {
+	want := g.Members[0]
+	want.Detail = ticket.Detail{}
+	if !got.Arrived || got.Group.Charter != g.Charter || got.Group.Members[0] != want {
 		t.Errorf("got %+v", got)
 	}
 }

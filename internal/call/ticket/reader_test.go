@@ -3,6 +3,8 @@ package ticket
 import (
 	"math"
 	"testing"
+
+	"github.com/ringfleet/ringfleet/invitation"
 )
 
 // seatsWith returns a group of one ringing member, as a faulty node could write it.
@@ -19,6 +21,13 @@ func TestGroupIsReadAsItIsWritten(t *testing.T) {
 				t.Errorf("%+v is passed on as %+v", first.Members[0], again.Members[0])
 			}
 		}
+	}
+}
+
+func TestAGroupWithTooManyMembersIsMalformed(t *testing.T) {
+	g := &Group{Members: make([]Member, invitation.MaxRoster+1)}
+	if Unverified(Keys{{1}}.Seal(Holder{}, &Ticket{Group: g})) != nil {
+		t.Error("the ticket is read")
 	}
 }
 

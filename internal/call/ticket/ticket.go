@@ -65,7 +65,10 @@ func (k Keys) Seal(h Holder, t *Ticket) string {
 	}
 	if t.Group != nil {
 		b = appendNumbers(t.Group.appendTo(b), bit(t.Arrived))
-		b = t.Group.appendDetails(b)
+		detailed := t.Group.appendDetails(b)
+		if base64.RawURLEncoding.EncodedLen(len(detailed)+macSize) <= invitation.MaxTicket {
+			b = detailed // only a full roster of very long user ids has no room for them
+		}
 	}
 	return base64.RawURLEncoding.EncodeToString(append(b, sign(k[0], h, b)...))
 }

@@ -114,7 +114,7 @@ var callMutants = []callMutant{
 	},
 	{
 		"the grace begins when the media stops", longCalls, 40, Broken,
-		edit{"absence.go", `muted > p.lastTrace(s.Now)`, `false`},
+		edit{"absence.go", `heard > p.lastTrace(s.Now)`, `false`},
 	},
 	{
 		"a vacant seat waits only briefly", longCalls, 32, Broken,
@@ -250,15 +250,15 @@ var callMutants = []callMutant{
 	},
 	{
 		"a leg ends when its seat is denied", groupCalls, 7, Broken,
-		edit{"roster.go", `l.endCall(s, end, endedHere)`, ``},
+		edit{"own_seat.go", `l.endCall(s, end, endedHere)`, ``},
 	},
 	{
 		"homes pass on whom they know", groupCalls, 0, Broken,
-		edit{"roster.go", `l.learn(s, withDetails(&in.Group.Group, in.Own.Talk))`, ``},
+		edit{"roster.go", `l.learn(s, known)`, ``},
 	},
 	{
 		"a lost member can refute that", groupCalls, 17, Broken,
-		edit{"roster.go", `l.refute(s, m)`, ``},
+		edit{"own_seat.go", `l.refute(s, m)`, ``},
 	},
 	{
 		"lost members are asked again", groupCalls, 24, Broken,
@@ -266,7 +266,7 @@ var callMutants = []callMutant{
 	},
 	{
 		"a third member's media keeps a seat", groupCalls, 207, Broken,
-		edit{"roster.go", `p.vouchedUntil = now.Add(wordTime)`, ``},
+		edit{"group.go", `d.vouchedFor = max(d.vouchedFor, m.Vouched)`, ``},
 	},
 	{
 		"a comeback restarts the streams of both sides", groupCalls, 384, Broken,

@@ -14,7 +14,7 @@ import (
 func groupMessage(g *ticket.Group) *peerpb.CallGroup {
 	p := &peerpb.CallGroup{
 		CallId: idBytes(g.ID), Caller: string(g.Caller), Callee: string(g.Callee), StartedMs: g.Started, Video: g.Video,
-		ChannelId: g.ChannelID, Detailed: g.Detailed, Earlier: tallyMessage(g.Earlier),
+		ChannelId: g.ChannelID, Detailed: g.Detailed, Earlier: tallyMessage(g.Earlier), Rebuilt: g.Rebuilt,
 	}
 	for i := range g.Members {
 		m := &g.Members[i]
@@ -25,7 +25,8 @@ func groupMessage(g *ticket.Group) *peerpb.CallGroup {
 
 			TalkUs: microseconds(m.Talk), Earlier: tallyMessage(m.Earlier), MaxStayUs: microseconds(m.MaxStay),
 			Inviter: string(m.Inviter), Covered: m.Covered, Media: uint32(m.Media), Confirmed: m.Confirmed,
-			Estimate: m.Estimate, ReportedTalkUs: microseconds(m.ReportedTalk),
+			Estimate: m.Estimate, ReportedTalkUs: microseconds(m.ReportedTalk), SinceUs: microseconds(m.Since),
+			VouchedUs: microseconds(m.Vouched),
 		})
 	}
 	return p
@@ -47,6 +48,7 @@ func detailOf(m *peerpb.CallMember) ticket.Detail {
 		Talk: duration(m.GetTalkUs()), Earlier: tallyOf(m.GetEarlier()), MaxStay: duration(m.GetMaxStayUs()),
 		Inviter: invitation.User(m.GetInviter()), Covered: m.GetCovered(), Media: invitation.Media(m.GetMedia()),
 		Confirmed: m.GetConfirmed(), Estimate: m.GetEstimate(), ReportedTalk: duration(m.GetReportedTalkUs()),
+		Since: duration(m.GetSinceUs()), Vouched: duration(m.GetVouchedUs()),
 	}
 }
 
@@ -57,6 +59,7 @@ func groupOf(p *peerpb.CallGroup) (ticket.Group, error) {
 		Video: p.GetVideo(), ChannelID: p.GetChannelId(),
 	}}
 	g.Detailed, g.Earlier = p.GetDetailed(), tallyOf(p.GetEarlier())
+	g.Rebuilt = p.GetRebuilt()
 	for _, m := range p.GetMembers() {
 		if m.GetMedia() > uint32(invitation.MediaStopped) {
 			return g, unknown("media of a member")

@@ -51,6 +51,11 @@ func init() {
 		ID: sampleID, Side: invitation.Callee, Own: call.Seat{Occupant: call.Occupant{LegID: 8}},
 		Group: &call.GroupSync{Group: detailed, Guests: []call.Guest{{User: "carol", Joins: true}}},
 	}}}
+	rebuilt := ticket.Group{Charter: group.Charter, Detailed: true, Rebuilt: true}
+	rebuilt.Members = []ticket.Member{{User: "zoe", Detail: ticket.Detail{Since: time.Minute, Vouched: time.Hour}}}
+	samples["call_listing_rebuilt"] = sample{peerwire.KindCall, &call.Envelope{
+		From: aliceHome, To: bobHome, Listing: &call.Listing{Group: &rebuilt},
+	}}
 	samples["events_member_together"] = sample{peerwire.KindEvents, &peerwire.Events{From: "node-1", Copy: &events.Undelivered{
 		Event: invitation.Event{
 			Kind: invitation.EventMemberLeft, ID: sampleID, Caller: "alice", Callee: "bob", CallEnd: &end,

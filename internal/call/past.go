@@ -1,0 +1,106 @@
+package call
+
+import (
+	"time"
+
+	"github.com/ringfleet/ringfleet/internal/call/ticket"
+	"github.com/ringfleet/ringfleet/invitation"
+)
+
+// A roster has one entry for each user, so it forgets a stay when its user enters again. Before that, each home adds up
+// all talk times as far as they depend on that stay, and the roster carries these tallies instead. The part of a stay
+// before its user was lost and came back is treated in the same way.
+
+// maxPastSpans bounds the replaced spans that a leg keeps for itself.
+const maxPastSpans = 16
+
+// past is what a leg of a group keeps of the spans that its roster no longer has.
+type past struct {
+	earlierCall ticket.Tally // see [ticket.Group.Earlier]; here Until is on this seat's clock
+	spans       []span
+	// unsure is set if a device was missing when a span was replaced. Its return can raise the tallies.
+	unsure bool
+}
+
+// replaced is the user of each past span. It is not a valid id.
+const replaced = "\n"
+
+func (l *leg) pastSpans() []span {
+	if l.group == nil {
+		return nil
+	}
+	return l.group.spans
+}
+
+// wholeCall returns the span that stands for the call, as the subject of a record.
+func (l *leg) wholeCall() *span {
+	t := &span{from: dawn, until: dusk, earlier: ticket.Tally{Until: dawn}}
+	if l.group != nil && l.group.earlierCall.Talk > 0 {
+		t.earlier = l.group.earlierCall
+	}
+	return t
+}
+
+// closeSpan is called before the span of a user is replaced.
+func (l *leg) closeSpan(now Time, user invitation.User) {
+	g, t := l.group, l.timeline(now, nil)
+	closed := t.find(user)
+	if closed == nil {
+		return
+	}
+	l.raiseTallies(t, closed.until)
+	kept := *closed
+	kept.user, kept.open = replaced, false
+	g.spans = append(g.spans[max(len(g.spans)+1-maxPastSpans, 0):], kept)
+	g.unsure = true
+}
+
+// reviseTallies adds up the past spans again, until no device is missing.
+func (l *leg) reviseTallies(now Time) {
+	g := l.group
+	if !g.unsure {
+		return
+	}
+	until := dawn
+	for i := range g.spans {
+		until = max(until, g.spans[i].until)
+	}
+	if l.raiseTallies(l.timeline(now, nil), until) {
+		l.changed()
+	}
+	missing := func(p *peer) bool { return p.holdsSeat() && !p.connected(now) }
+	g.unsure = l.link.awayAt != 0 || l.anyPeer(missing)
+}
+
+// raiseTallies continues the tallies of the call and of all stays up to a moment. It reports whether one has grown much.
+func (l *leg) raiseTallies(t timeline, until time.Duration) (grown bool) {
+	raise := func(of *span, tally *ticket.Tally) {
+		if of == nil || of.from >= until {
+			return
+		}
+		if next := t.tally(of, min(until, of.until)); next.Talk > tally.Talk {
+			grown = grown || next.Talk > tally.Talk+tolerance
+			next.Until -= of.start
+			*tally = next
+		}
+	}
+	raise(l.wholeCall(), &l.group.earlierCall)
+	raise(t.find(l.user()), &l.group.earlier)
+	for i := range l.peers {
+		raise(t.find(l.peers[i].user), &l.peers[i].earlier)
+	}
+	return grown
+}
+
+// tally returns the talk time of a subject up to a moment. It either continues the subject's tally, or adds up the spans
+// alone. Each way can miss some time, so the longer result is the better one.
+func (t timeline) tally(of *span, until time.Duration) ticket.Tally {
+	best, lastRough := t.addUp(ticket.Tally{Until: of.from}, until)
+	if first := of.firstTally(); first.Until <= until {
+		if sum, rough := t.addUp(first, until); sum.Talk > best.Talk {
+			best, lastRough = sum, rough
+		}
+	}
+	best.Rough = best.Rough || lastRough
+	return best
+}

@@ -1,0 +1,99 @@
+package stories_test
+
+import "testing"
+
+// These stories have several stays of one user, or members who leave while another has no signalling.
+
+func TestReturnsAddUp(t *testing.T) {
+	p := script(t, `
+		 0s ann dials ben
+		 1s ben answers ann
+		 2s ann adds cat
+		 3s cat answers ann
+		10s ben hangs-up
+		20s ann adds ben
+		21s cat hangs-up
+		30s ben answers ann
+		40s ben adds cat
+		41s ann hangs-up
+		50s cat answers ben
+		55s a restarts
+		70s cat adds ann
+		71s ben hangs-up
+		80s ann answers cat
+		90s cat hangs-up
+	`)
+	p.wantMemberLeft("ann", "31 s of 40 s", "10 s of 10 s")
+	p.wantMemberLeft("ben", "9 s of 9 s", "32 s of 41 s")
+	p.wantMemberLeft("cat", "18 s of 18 s", "31 s of 40 s")
+	p.wantCallEnded("HUNG_UP 62 s")
+}
+
+func TestAMemberWhoHasLeftGetsACorrectionWhileTheCallGoesOn(t *testing.T) {
+	p := script(t, `
+		  0s ann opens ben cat
+		  1s ben answers ann
+		  2s cat declines ann
+		 10s ben disconnects
+		300s cat joins
+		310s ann hangs-up
+		330s ben reconnects
+		340s cat hangs-up
+	`)
+	p.wantHistory("ann", "309 s media connected")
+	p.wantCallEnded("HUNG_UP 339 s")
+}
+
+func TestAReturnDuringAnotherMembersOutageLosesNoTime(t *testing.T) {
+	p := script(t, `
+		  0s ann opens ben cat
+		  1s ben answers ann
+		  2s cat answers ann
+		 10s ben disconnects
+		 20s cat hangs-up
+		300s cat joins
+		310s ben reconnects
+		340s cat hangs-up
+		350s ann hangs-up
+	`)
+	p.wantHistory("ann", "349 s media connected")
+	p.wantCallEnded("HUNG_UP 349 s")
+}
+
+func TestTwoMembersWithoutSignallingAreCorrected(t *testing.T) {
+	p := script(t, `
+		  0s ann dials ben
+		  1s ben answers ann
+		  2s ann adds cat
+		  3s cat answers ann
+		 10s ben disconnects
+		 10s cat disconnects
+		100s ann hangs-up
+		300s ben hangs-up
+		310s ben reconnects
+		320s cat reconnects
+	`)
+	p.wantHistory("ann", "99 s media connected")
+	p.wantHistory("ben", "299 s media connected")
+	p.wantHistory("cat", "297 s media connected")
+	p.wantCallEnded("HUNG_UP 299 s")
+}
+
+func TestMembersWhoLeaveAtOnceEndTheCallOnce(t *testing.T) {
+	p := script(t, `
+		latency=20ms
+		 0s ann opens ben cat dan
+		 1s ben answers ann
+		 2s cat answers ann
+		 2s dan answers ann
+		20s ann hangs-up
+		20s ben hangs-up
+		20s cat hangs-up
+		20s dan hangs-up
+	`)
+	p.wantMemberLeft("cat", "18 s of 18 s")
+	p.wantMemberLeft("dan", "18 s of 18 s")
+	if ends := p.sent("call_ended"); len(ends) != 1 {
+		t.Errorf("the ends are %v", ends)
+	}
+}
