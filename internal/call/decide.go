@@ -248,6 +248,17 @@ func (l *leg) forgetAt(s *Step) Time {
 	return after(l.finale.at, s.Config.Linger)
 }
 
+// awaitsLostUntil returns until when a leg that has ended waits for the users who were lost before. Their devices may
+// still come back, and must then learn that the call is over.
+func (l *leg) awaitsLostUntil(s *Step) (until Time) {
+	for i := range l.peers {
+		if p := &l.peers[i]; p.status == ticket.Lost && l.former(p) {
+			until = max(until, p.goneAt.Add(s.Config.Linger))
+		}
+	}
+	return until
+}
+
 // mayCorrectLater reports whether the return of a missing device would lengthen the estimate for this leg's user.
 func (l *leg) mayCorrectLater(now Time) bool {
 	return l.ownEvent().Grade == Estimate && l.measure(now, l.user()).awaitsReturn
@@ -265,7 +276,7 @@ func (l *leg) settled(s *Step) bool {
 	case l.othersGoOn(s.Now) && l.anyConnected(s.Now): // the connected members tell the missing ones
 		unaware := func(p *peer) bool { return p.connected(s.Now) && !p.acked }
 		return !l.anyPeer(unaware) && !l.mayCorrectLater(s.Now)
-	case l.awaitsGuests(s.Now):
+	case l.awaitsGuests(s.Now), s.Now < l.awaitsLostUntil(s):
 		return false
 	}
 	searches := l.own.answered() && !s.reached(l.searchEndsAt())

@@ -65,11 +65,14 @@ func (l *leg) describeMember(now Time, p *peer) ticket.Member {
 	case p.seated():
 		m.Held, m.Away = p.clock(p.aliveAt(now)), p.missingSince(now) != 0
 		m.Heard = l.hears(p) && l.link.awayAt == 0 && l.stage == talking
-	case p.status == ticket.Lost && l.stage.over(): // a leg that has left cannot tell whom the others still hear
+	case p.status == ticket.Lost && l.stage.over() && !l.outlasted(now, p): // the others may still hear that member
 		m.Status, m.Away = ticket.Seated, true
 	}
 	return m
 }
+
+// outlasted reports whether the call has gone on after a user's seat was freed, and is over now.
+func (l *leg) outlasted(now Time, p *peer) bool { return l.former(p) && l.callOver(now) }
 
 func (o *Occupant) entry(user invitation.User) ticket.Member {
 	return ticket.Member{

@@ -33,6 +33,9 @@ func (l *leg) learnOwn(s *Step, m *ticket.Member, in *Sync) {
 	case m.Status == ticket.Left:
 		l.learnOwnEnd(s, m, in)
 	case otherLeg: // the sender does not know this leg yet
+	case m.Status == ticket.Lost && m.Comebacks >= o.Comebacks && in.End != nil && !l.group.accepted:
+		l.endCall(s, invitation.CallEnd{Reason: invitation.CallLost, By: l.side}, endedHere) // the call is over
+		l.limitHeld(m)
 	case m.Status == ticket.Lost && m.Comebacks >= o.Comebacks:
 		l.refute(s, m)
 	default:

@@ -245,7 +245,7 @@ func TestForgedTicketDoesNotBuildACallInProgressAgain(t *testing.T) {
 		forge(m, m.modify("ann", "tablet", 2), "fay")
 		forge(m, m.modify("fay", "phone", 1), "ann")
 		m.wait(10 * time.Second)
-		m.expectMembers("ben", "ann ben cat fay")
+		m.expectMembers("ben", "ann:left ben cat")
 		m.expectUndisturbed("ben", "cat")
 	})
 }
