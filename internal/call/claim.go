@@ -70,7 +70,9 @@ func (l *leg) claim(s *Step) {
 
 // sendClaim sends a claim to a user's part of the directory.
 func (l *leg) sendClaim(s *Step, user invitation.User, c *Claim) {
-	s.send(lookup(s.View, Envelope{From: l.home.address(s), To: facts.Address{Device: facts.Device{User: user}}, Claim: c}))
+	s.send(
+		lookup(s.View, Envelope{From: l.home.address(s), To: facts.Address{Device: facts.Device{User: user}}, Claim: c}),
+	)
 }
 
 // claimDue reports whether the leg must send a claim now. Each leg does so at first, and after a change of the members,

@@ -78,7 +78,10 @@ func TestLateClaimDoesNotBringTheFounderBack(t *testing.T) {
 			{User: "bob", LegID: 2, Stay: 1000, Status: ticket.Seated},
 			{User: "alice", LegID: 1, Status: founder},
 		}}
-		table.Receive(1, &call.Envelope{To: facts.Address{Device: facts.Device{User: "alice"}}, Claim: &call.Claim{Group: group}})
+		table.Receive(
+			1,
+			&call.Envelope{To: facts.Address{Device: facts.Device{User: "alice"}}, Claim: &call.Claim{Group: group}},
+		)
 	}
 	claim, _ := table.Find(2, &charter)
 	if _, why := claim.PrepareAdd("eve"); why != invitation.NoSuchCall {
