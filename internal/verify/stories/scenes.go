@@ -1,6 +1,9 @@
 package stories
 
-import "time"
+import (
+	"slices"
+	"time"
+)
 
 // This file has the scenes of random stories.
 
@@ -37,8 +40,11 @@ func (a *author) call(caller, callee string) {
 func (a *author) beginOpen() {
 	host := pick(a, ann, cat)
 	a.invited = without(a.cast, host)
+	if slices.Contains(a.cast, eve) && a.chance(80) {
+		a.invited = without(a.invited, pick(a, ben, eve)) // may-invite would refuse one of the two
+	}
 	a.Shuffle(len(a.invited), func(i, j int) { a.invited[i], a.invited[j] = a.invited[j], a.invited[i] })
-	a.invited = a.invited[:2+a.IntN(2)]
+	a.invited = a.invited[:2+a.IntN(len(a.invited)-1)]
 	a.say(host, "opens", a.invited...)
 	a.pass(a.seconds(1, 3))
 	a.say(a.invited[0], "answers", host)
@@ -142,10 +148,14 @@ func (a *author) join() {
 		return
 	}
 	user := pick(a, outside...)
+	if strangers := without(a.cast, a.invited...); len(strangers) > 0 && a.chance(40) {
+		a.addGuest(a.member(), strangers[0]) // no question has covered these two
+		a.pass(a.seconds(2, 5))
+	}
 	a.say(user, "joins")
-	if a.chance(35) {
+	if a.chance(50) {
 		leaver := a.member()
-		a.sayAfter(time.Duration(a.IntN(8))*a.story.Latency, leaver, "hangs-up")
+		a.sayAfter(time.Duration(4+a.IntN(10))*a.story.Latency/2, leaver, "hangs-up")
 		a.leave(leaver)
 	}
 	a.enter(user)
@@ -232,6 +242,22 @@ func (a *author) loseSignalling() {
 	a.pass(length)
 }
 
+// returnLate lets a member hang up without a network, and come back when the nodes have forgotten the call.
+func (a *author) returnLate() {
+	user := a.member()
+	a.say(user, "disconnects")
+	a.pass(a.seconds(1, 5))
+	a.say(user, "hangs-up")
+	a.pass(a.seconds(10, 100))
+	for _, other := range without(a.members, user) {
+		a.say(other, "hangs-up")
+		a.pass(time.Second)
+	}
+	a.pass(a.seconds(10, 400))
+	a.say(user, "reconnects")
+	a.members = nil
+}
+
 func (a *author) loseMedia() {
 	user := a.member()
 	a.say(user, "loses-media")
@@ -284,6 +310,8 @@ func (a *author) failNode() {
 		a.sayAfter(length, name, "recovers")
 	case lot < 75:
 		a.say(name, "pauses", length.String())
+	case lot < 80 && a.story.WithTwin:
+		a.say(clusterActor, "replaces-key")
 	case lot < 93 && a.story.Nodes > 1:
 		a.say(name, "is-cut")
 		a.sayAfter(length, name, "recovers")

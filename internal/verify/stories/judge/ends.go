@@ -1,6 +1,7 @@
 package judge
 
 import (
+	"fmt"
 	"slices"
 	"time"
 )
@@ -235,6 +236,21 @@ func (t *trial) checkObeyed(l *Leg) {
 	late := forbidden.within(l.span()).within(Span{0, t.End}).without(t.uninformed(l.App)).longest()
 	t.expect(aboutLeg(Obeyed, l), late.length() <= patience,
 		"%s is in the call from %v to %v, against an order or the time limit", l.user(), round(late.From), round(late.To))
+}
+
+// checkLoggedOut checks that an app learns of an EndSession as soon as it can.
+func (t *trial) checkLoggedOut(o *Order) {
+	if o.Kind != EndSession || !o.Acknowledged {
+		return
+	}
+	for _, app := range t.Apps {
+		loggedIn := Span{o.At, min(app.Crashed, app.LoggedOut, app.Dismissed, t.End)}
+		if app.User != o.User || !app.loggedInBefore(o.At) || loggedIn.length() == 0 {
+			continue
+		}
+		s := subject{check: Obeyed, call: fmt.Sprint("the logout of ", o.User, " at ", o.At), app: app}
+		t.expect(s, spans{loggedIn}.without(t.uninformed(app)).longest().length() <= patience, "%s has no effect", s.call)
+	}
 }
 
 // checkJoin checks that a join does not succeed just when the others' call ends for lack of members.

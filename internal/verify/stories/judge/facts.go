@@ -31,6 +31,11 @@ func (a *App) works(s Span) bool {
 	return running && !a.away().touches(s)
 }
 
+// loggedInBefore reports whether the app has had a connection before a given time.
+func (a *App) loggedInBefore(t Time) bool {
+	return spans{{a.Started, t}}.without(a.away()).length() > 0
+}
+
 // gaps returns the times in which the nodes could not hear from the app. A crash begins a gap that never ends.
 func (a *App) gaps() []Absence {
 	gaps := slices.Clone(a.Absences)

@@ -236,7 +236,7 @@ func (t *trial) checkMissed(r *Ring) {
 	decided := min(r.Accepted, r.Declined, r.Canceled)
 	quiet := Span{r.At, decided + atOnce/2}
 	bothWork := t.workingApp(r.Caller, quiet) != nil && t.workingApp(r.Callee, quiet) != nil
-	if !bothWork || t.troubles().touches(quiet) || r.Over < decided {
+	if !bothWork || t.troubles().touches(quiet) || r.Over < decided || t.racesWithCancel(r) {
 		t.leaveOpen(s)
 		return
 	}
@@ -255,6 +255,14 @@ func (t *trial) checkMissed(r *Ring) {
 		}
 		t.expect(s, i >= 0 && records[i].Missed == want, "%s: the callee has no record with missed = %t", s.call, want)
 	}
+}
+
+// racesWithCancel reports whether the callee answered just when the caller canceled, or left the call.
+func (c *Chronicle) racesWithCancel(r *Ring) bool {
+	answered := min(r.Accepted, r.Declined)
+	moment := around(answered, atOnce/4)
+	leaves := func(l *Leg) bool { return moment.has(l.until()) }
+	return answered != Never && (moment.has(r.Canceled) || slices.ContainsFunc(c.legsIn(r.Call), leaves))
 }
 
 // checkConsent checks that no app shows a member whom may-invite keeps apart from its user.
@@ -287,7 +295,7 @@ func (t *trial) checkRosters(call string) {
 		judged = true
 		for _, user := range t.usersIn(call) {
 			if user != look.Leg.user() {
-				t.checkMember(s, look, user, lately)
+				t.checkMember(aboutLeg(Roster, look.Leg), look, user, lately)
 			}
 		}
 	}

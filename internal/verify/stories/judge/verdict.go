@@ -108,6 +108,9 @@ func Judge(c *Chronicle) Verdict {
 		t.checkObeyed(l)
 		t.checkAppTalk(l)
 	}
+	for _, o := range c.Orders {
+		t.checkLoggedOut(o)
+	}
 	for _, call := range c.Calls() {
 		t.checkConsent(call)
 		t.checkRosters(call)
@@ -124,9 +127,12 @@ type subject struct {
 	call  string
 	leg   *Leg  // may be nil
 	ring  *Ring // may be nil
+	app   *App  // may be nil
 }
 
-func aboutLeg(check Check, l *Leg) subject { return subject{check: check, call: l.Call, leg: l} }
+func aboutLeg(check Check, l *Leg) subject {
+	return subject{check: check, call: l.Call, leg: l, app: l.App}
+}
 
 func aboutRing(check Check, r *Ring) subject {
 	return subject{check: check, call: fmt.Sprint(r.Caller, " rings ", r.Callee, " at ", r.At), ring: r}
