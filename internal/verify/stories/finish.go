@@ -41,7 +41,20 @@ func (w *world) finish() {
 
 // repair brings all nodes and networks back.
 func (w *world) repair() {
+	const reconnectTime = 40 * time.Second
+	var settled judge.Time
+	for _, s := range w.story.Steps {
+		switch s.Verb {
+		case "restarts", "recovers", "replaces-key":
+			settled = max(settled, s.At+reconnectTime)
+		case "pauses":
+			settled = max(settled, s.At+s.duration(0)+reconnectTime)
+		}
+	}
 	for _, n := range w.nodes {
+		if n.isCut || n.isDead {
+			settled = w.now() + reconnectTime
+		}
 		n.recover(Step{})
 	}
 	for _, user := range users {
@@ -50,6 +63,8 @@ func (w *world) repair() {
 	w.runWhile(longestWait, func() bool {
 		return slices.ContainsFunc(w.nodes, func(n *node) bool { return n.fault != nil })
 	})
+	// Apps reconnect after random waits. The calls end at a fixed time after that, so that two runs can be compared.
+	w.runUntil(settled)
 	w.runWhile(longestWait, w.somebodyIsAway)
 	for _, n := range w.nodes {
 		if n.fault != nil {

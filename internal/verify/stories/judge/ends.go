@@ -94,6 +94,9 @@ func (c *Chronicle) causesFromOthers(l *Leg) (causes []cause) {
 		if next := c.nextLeg(other); next != nil && next.From < l.Ended-atOnce {
 			continue
 		}
+		if c.leftBeforeAnother(other, others) {
+			continue
+		}
 		own := c.causesOf(other, l.Ended)
 		if other.Ended < l.Ended-atOnce || other.Ended < l.From || c.mayBeRefused(other) {
 			own = append(own, anyCause...) // that end has a check of its own
@@ -109,6 +112,16 @@ func (c *Chronicle) causesFromOthers(l *Leg) (causes []cause) {
 		}
 	}
 	return causes
+}
+
+// leftBeforeAnother reports whether the nodes knew of the leg's end while one of the others was still in the call. A
+// call ends with the reason of the member who has left last.
+func (c *Chronicle) leftBeforeAnother(l *Leg, others []*Leg) bool {
+	after := Span{l.until() + atOnce, l.until() + patience}
+	if l.Ended == Never || !l.leftInTouch() || c.troubles().touches(after) || c.nextLogin(l.App) <= l.Ended {
+		return false
+	}
+	return slices.ContainsFunc(others, func(other *Leg) bool { return other.covers(after) && other.App.works(after) })
 }
 
 // mayBeRefused reports whether may-invite may have kept the leg's user out of the call.
@@ -195,6 +208,9 @@ func (c *Chronicle) mustBeLost(l *Leg, gap Absence) Time {
 		if s.touches(Span{since, since + callGrace}) {
 			since = max(since, s.To)
 		}
+	}
+	if login := c.nextLogin(l.App); login < since+callGrace {
+		return max(since+callGrace, login+joinWait)
 	}
 	return since + callGrace
 }

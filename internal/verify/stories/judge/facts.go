@@ -1,6 +1,7 @@
 package judge
 
 import (
+	"cmp"
 	"slices"
 	"time"
 )
@@ -13,6 +14,14 @@ func (l *Leg) user() string { return l.App.User }
 func (l *Leg) until() Time { return min(l.HungUp, l.Ended, l.App.Crashed, l.App.LoggedOut) }
 
 func (l *Leg) span() Span { return Span{l.From, l.until()} }
+
+// reason returns why the leg has ended for its user. An app that logs out need not show an end.
+func (l *Leg) reason() string {
+	if l.App.LoggedOut <= l.Ended {
+		return cmp.Or(l.End.Reason, LoggedOut)
+	}
+	return l.End.Reason
+}
 
 // covers reports whether the app was in the call throughout a span.
 func (l *Leg) covers(s Span) bool { return l.From <= s.From && s.To <= l.until() }

@@ -13,6 +13,8 @@ type knownFault struct {
 var knownFaults = []knownFault{
 	// EndSession does not reach a phone that is offline, so the phone resumes its session and its call.
 	{"C5", []Check{Obeyed, NotAlone, Roster}, (*Chronicle).missedEndSession},
+	// A guest who is removed while ringing rings on, and the accept then ends as the guest's own hang-up.
+	{"E8", []Check{EndCause}, (*Chronicle).removedWhileRinging},
 }
 
 // knownFault returns the name of the known fault by which a check has failed, or "".
@@ -28,5 +30,13 @@ func (c *Chronicle) knownFault(s subject) string {
 func (c *Chronicle) missedEndSession(s subject) bool {
 	return s.app != nil && slices.ContainsFunc(c.Orders, func(o *Order) bool {
 		return o.Kind == EndSession && o.User == s.app.User && s.app.away().touches(Span{o.At, o.At})
+	})
+}
+
+func (c *Chronicle) removedWhileRinging(s subject) bool {
+	l := s.leg
+	endsAtOnce := l.Ended < l.From+atOnce
+	return endsAtOnce && !l.Joined && slices.ContainsFunc(c.ordersFor(l), func(o *Order) bool {
+		return o.Kind != EndSession && o.At <= l.From
 	})
 }

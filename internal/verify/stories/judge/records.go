@@ -90,11 +90,11 @@ func (t *trial) checkCallEnded(call string) {
 	t.expect(s, right.errorOf(ms(e.TalkMs)) <= t.bound(call, e.Estimated),
 		"call_ended has a talk time of %v (estimated: %t), not %v", round(ms(e.TalkMs)), e.Estimated, right)
 	if t.calm(call) {
-		last := slices.MaxFunc(legs, func(a, b *Leg) int { return int(a.until() - b.until()) })
-		sameReason := slices.ContainsFunc(legs, func(l *Leg) bool {
-			return l.End.Reason == e.Reason && l.until() > last.until()-atOnce
+		shown := slices.ContainsFunc(legs, func(l *Leg) bool {
+			isAmongLast := !together.certain.touches(Span{l.until() + atOnce, Never})
+			return isAmongLast && l.reason() == e.Reason
 		})
-		t.expect(s, sameReason || last.Ended == Never, "call_ended has the reason %s, not %s", e.Reason, last.End.Reason)
+		t.expect(s, shown, "call_ended has the reason %s, which none of the last members has had", e.Reason)
 	}
 	record := Record{Talk: ms(e.TalkMs), Unconfirmed: ms(e.UnconfirmedMs), Estimated: e.Estimated, Media: e.Media}
 	t.checkDetails("call_ended", legs, record)
@@ -207,20 +207,47 @@ func (t *trial) checkEstimate(name string, legs []*Leg, r Record) {
 	call := legs[0].Call
 	s := aboutLeg(Estimate, legs[0])
 	all := t.legsIn(call)
-	loggedOut := slices.ContainsFunc(all, func(l *Leg) bool { return l.Ended == Never || l.End.Reason == LoggedOut })
+	deciding := legs // the legs whose ends are certain to be ends of the record's time
+	if users := t.usersIn(call); len(users) == 2 {
+		deciding = all
+	} else if len(legs) == len(all) {
+		deciding = nil
+	}
 	switch {
-	case t.calm(call) && !loggedOut && !slices.ContainsFunc(all, t.mayBeRefused):
+	case !slices.ContainsFunc(all, t.endsUnseen):
 		t.expect(s, !r.Estimated, "%s is an estimate, although all devices have seen the end", name)
-	case len(all) == 2 && t.endsByCrash(all[0], all[1]), len(all) == 2 && t.endsByCrash(all[1], all[0]):
+	case slices.ContainsFunc(deciding, t.endsByCrash):
 		t.expect(s, r.Estimated, "%s is no estimate, although a device has crashed", name)
 	default:
 		t.leaveOpen(s)
 	}
 }
 
-// endsByCrash reports whether an app has crashed while the other one was still in the call.
-func (c *Chronicle) endsByCrash(l, other *Leg) bool {
-	return l.App.Crashed == l.until() && l.until() < other.until()-atOnce
+// endsUnseen reports whether a node or a device of the call may have missed the end of a leg's stay.
+func (c *Chronicle) endsUnseen(l *Leg) bool {
+	if c.mayBeLost(l) < l.until() || c.mayBeRefused(l) {
+		return true
+	}
+	if next := c.nextLeg(l); next != nil && takesOver(l, next) {
+		return !c.keepsSeat(l, next) || c.troubles().touches(Span{l.lastSign(), next.From})
+	}
+	moment := around(l.until(), atOnce)
+	if l.End.Reason != HungUp || !l.leftInTouch() || c.troubles().touches(moment) {
+		return true
+	}
+	return slices.ContainsFunc(c.othersOf(l), func(other *Leg) bool {
+		there := Span{other.From, max(other.until(), c.parting(other))}.touches(moment)
+		return there && !other.App.works(moment.within(Span{other.From, Never}))
+	})
+}
+
+// endsByCrash reports whether an app has crashed for good while another user was still in the call.
+func (c *Chronicle) endsByCrash(l *Leg) bool {
+	if l.App.Crashed != l.until() || c.nextLeg(l) != nil {
+		return false
+	}
+	after := Span{l.until(), l.until() + atOnce}
+	return slices.ContainsFunc(c.othersOf(l), func(other *Leg) bool { return other.covers(after) })
 }
 
 // checkUnconfirmed checks that the time in which a connected device had media is in one of the record's two times.
