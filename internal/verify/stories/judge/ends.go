@@ -126,8 +126,7 @@ func (c *Chronicle) leftBeforeAnother(l *Leg, others []*Leg) bool {
 
 // mayBeRefused reports whether may-invite may have kept the leg's user out of the call.
 func (c *Chronicle) mayBeRefused(l *Leg) bool {
-	endsAtOnce := len(c.heard(l)) == 0 && l.span().length() < patience
-	return endsAtOnce && c.wouldMeet(l.user(), l.Call, l.From+atOnce)
+	return l.span().length() < patience && c.wouldMeet(l.user(), l.Call, l.From+atOnce)
 }
 
 // wouldMeet reports whether somebody from whom the user is kept apart was in a call, or was rung for it, until a time.

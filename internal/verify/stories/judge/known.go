@@ -13,8 +13,10 @@ type knownFault struct {
 var knownFaults = []knownFault{
 	// EndSession does not reach a phone that is offline, so the phone resumes its session and its call.
 	{"C5", []Check{Obeyed, NotAlone, Roster}, (*Chronicle).missedEndSession},
-	// A guest who is removed while ringing rings on, and the accept then ends as the guest's own hang-up.
-	{"E8", []Check{EndCause}, (*Chronicle).removedWhileRinging},
+	// A guest's accept needs the device that has added the guest.
+	{"E1", []Check{Answer}, (*Chronicle).lostItsAdder},
+	// A guest who is removed while ringing rings on. The accept is a stay that has no end but in the guest's app.
+	{"E8", []Check{EndCause, MemberLeft}, (*Chronicle).removedWhileRinging},
 }
 
 // knownFault returns the name of the known fault by which a check has failed, or "".
@@ -33,10 +35,19 @@ func (c *Chronicle) missedEndSession(s subject) bool {
 	})
 }
 
+func (c *Chronicle) lostItsAdder(s subject) bool {
+	r := s.ring
+	if r.Call == "" || r.ByBackEnd {
+		return false
+	}
+	rings := Span{r.At, r.Accepted + atOnce/2}
+	hostHasLeft := slices.ContainsFunc(c.legsOf(r.Caller, r.Call), func(l *Leg) bool { return rings.has(l.until()) })
+	return hostHasLeft || c.workingApp(r.Caller, rings) == nil
+}
+
 func (c *Chronicle) removedWhileRinging(s subject) bool {
-	l := s.leg
-	endsAtOnce := l.Ended < l.From+atOnce
-	return endsAtOnce && !l.Joined && slices.ContainsFunc(c.ordersFor(l), func(o *Order) bool {
-		return o.Kind != EndSession && o.At <= l.From
+	return slices.ContainsFunc(c.legsOf(s.leg.user(), s.call), func(l *Leg) bool {
+		removed := slices.ContainsFunc(c.ordersFor(l), func(o *Order) bool { return o.Kind != EndSession && o.At <= l.From })
+		return removed && !l.Joined && l.Ended < l.From+atOnce
 	})
 }

@@ -71,8 +71,15 @@ func (c *Chronicle) stayOf(leg *Leg) (s stay) {
 
 // takesOver reports whether a leg may continue the stay of the user's leg before it.
 func takesOver(before, next *Leg) bool {
-	leftOnPurpose := min(before.HungUp, before.App.LoggedOut) <= next.From && before.leftInTouch()
-	return next.Joined && !leftOnPurpose
+	if !next.Joined {
+		return false
+	}
+	// The old app's call may end before the join only because the new app has displaced it.
+	leftAt := min(before.HungUp, before.App.LoggedOut)
+	if before.Ended < next.App.Started || before.App == next.App {
+		leftAt = min(leftAt, before.Ended)
+	}
+	return leftAt > next.From || !before.leftInTouch()
 }
 
 // keepsSeat reports whether a join came so soon that it must continue the stay.

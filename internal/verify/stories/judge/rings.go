@@ -240,6 +240,10 @@ func (t *trial) checkMissed(r *Ring) {
 		t.leaveOpen(s)
 		return
 	}
+	if slices.ContainsFunc(t.Legs, func(l *Leg) bool { return l.user() == r.Callee && l.span().has(r.Declined) }) {
+		t.leaveOpen(s) // a call back that is declined during the old call counts as busy
+		return
+	}
 	if r.Accepted != Never && r.Call != "" {
 		return // a user has one record of a group, which checkHistory finds
 	}
