@@ -54,8 +54,9 @@ func (c *call) observe() {
 		c.id = c.ID().String()
 	}
 	done, cancel := context.WithCancel(w.ctx)
-	cancel() // so that Answered and Ended do not wait
-	if answer, err := c.Answered(done); err == nil && c.leg == nil && (answer.Accepted() || c.joined) {
+	cancel()                      // so that Answered and Ended do not wait
+	answer, _ := c.Answered(done) // without an answer it returns one that is not accepted
+	if isIn := answer.Accepted() || c.joined; isIn && c.leg == nil {
 		c.enter()
 	}
 	end, err := c.Ended(done)
@@ -72,7 +73,8 @@ func (c *call) observe() {
 	if c.ended {
 		c.leg.Ended = w.now()
 		c.leg.End = judge.End{
-			Reason: end.Reason.String(), By: end.By.String(), Talk: end.Talk, Moved: end.Moved, TimeLimit: end.TimeLimit,
+			Reason: end.Reason.String(), By: end.By.String(), Talk: end.Talk,
+			Moved: end.Moved, TimeLimit: end.TimeLimit,
 		}
 		c.app.trace("has the end %+v", c.leg.End)
 	}
@@ -131,7 +133,8 @@ func (w *world) lookAtRosters() {
 	}
 	for _, c := range w.activeCalls() {
 		holds, _ := c.Held()
-		w.chronicle.Looks = append(w.chronicle.Looks, judge.Look{Leg: c.leg, At: w.now(), Holds: holds, Members: c.roster()})
+		look := judge.Look{Leg: c.leg, At: w.now(), Holds: holds, Members: c.roster()}
+		w.chronicle.Looks = append(w.chronicle.Looks, look)
 	}
 }
 

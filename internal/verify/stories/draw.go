@@ -28,13 +28,24 @@ type scene struct {
 
 var (
 	scenesOfTwo = []scene{
-		{6, (*author).hangUp}, {3, (*author).hold}, {4, (*author).move}, {8, (*author).crash}, {1, (*author).logOut},
-		{10, (*author).loseSignalling}, {3, (*author).loseMedia}, {6, (*author).probe},
+		{6, (*author).hangUp},
+		{3, (*author).hold},
+		{4, (*author).move},
+		{8, (*author).crash},
+		{1, (*author).logOut},
+		{10, (*author).loseSignalling},
+		{3, (*author).loseMedia},
+		{6, (*author).probe},
 		{1, (*author).returnLate},
-		{2, (*author).orderHangUp}, {3, (*author).orderLimit}, {1, (*author).orderLogOut},
+		{2, (*author).orderHangUp},
+		{3, (*author).orderLimit},
+		{1, (*author).orderLogOut},
 	}
 	scenesOfGroups = []scene{
-		{20, (*author).add}, {4, (*author).transfer}, {2, (*author).orderRemove}, {10, (*author).join},
+		{20, (*author).add},
+		{4, (*author).transfer},
+		{2, (*author).orderRemove},
+		{10, (*author).join},
 	}
 	scenesOfNodes = []scene{{16, (*author).failNode}}
 )

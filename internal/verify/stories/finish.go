@@ -115,7 +115,8 @@ func (w *world) awaitRecords() {
 	c := w.chronicle
 	for _, id := range c.Calls() {
 		limit := longestSilence
-		if slices.ContainsFunc(c.Legs, func(l *judge.Leg) bool { return l.Call == id && l.App.Crashed == judge.Never }) {
+		survives := func(l *judge.Leg) bool { return l.Call == id && l.App.Crashed == judge.Never }
+		if slices.ContainsFunc(c.Legs, survives) {
 			limit = longestWait
 		}
 		w.runWhile(limit, func() bool { return len(c.Kept("call_ended", id)) == 0 })

@@ -35,7 +35,8 @@ func legOf(c *judge.Chronicle, user string) *judge.Leg {
 }
 
 func ringOf(c *judge.Chronicle, caller, callee string) *judge.Ring {
-	return c.Rings[slices.IndexFunc(c.Rings, func(r *judge.Ring) bool { return r.Caller == caller && r.Callee == callee })]
+	isIt := func(r *judge.Ring) bool { return r.Caller == caller && r.Callee == callee }
+	return c.Rings[slices.IndexFunc(c.Rings, isIt)]
 }
 
 func inRecords(change func(*judge.Record)) func(*judge.Chronicle) {
@@ -57,7 +58,7 @@ func inEvents(kind string, change func(*judge.Event)) func(*judge.Chronicle) {
 }
 
 var forgeries = []forgery{
-	{judge.Busy, "a user in a call rings", func(c *judge.Chronicle) { ringOf(c, "zoe", "ann").Rang = 15 * time.Second }},
+	{judge.Busy, "a busy user rings", func(c *judge.Chronicle) { ringOf(c, "zoe", "ann").Rang = 15 * time.Second }},
 	{judge.Busy, "a free user does not ring", func(c *judge.Chronicle) { ringOf(c, "zoe", "ben").Rang = judge.Never }},
 	{judge.Answer, "an accept is late", func(c *judge.Chronicle) { legOf(c, "ben").From += 3 * time.Second }},
 	{judge.Consent, "two users meet", func(c *judge.Chronicle) { c.Apart = [2]string{"cat", "ben"} }},
@@ -66,7 +67,7 @@ var forgeries = []forgery{
 		legOf(c, "ben").Ended = 12 * time.Second
 	}},
 	{judge.Roster, "a member is missing", func(c *judge.Chronicle) { clear(c.Looks[len(c.Looks)-1].Members) }},
-	{judge.EndCause, "a hang-up is shown as lost", func(c *judge.Chronicle) { legOf(c, "ben").End.Reason = judge.Lost }},
+	{judge.EndCause, "a wrong reason", func(c *judge.Chronicle) { legOf(c, "ben").End.Reason = judge.Lost }},
 	{judge.EndCause, "a call ends early", func(c *judge.Chronicle) { legOf(c, "ben").Ended -= 5 * time.Second }},
 	{judge.NotAlone, "the last call goes on", func(c *judge.Chronicle) { legOf(c, "ben").Ended += 5 * time.Second }},
 	{judge.Obeyed, "a hang-up comes late", func(c *judge.Chronicle) { legOf(c, "cat").Ended += 5 * time.Second }},

@@ -7,7 +7,7 @@ import (
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
-// This file is the model of the media. It takes no time to connect or to stop. Two apps need signalling to connect it,
+// This file is the model of the media. It takes no time to connect or to stop. Two apps need signaling to connect it,
 // and none to keep it. An app closes its media when it leaves, and closes the media of a member who has left.
 
 // connectMedia starts and stops the media between all apps, and lets them report it.
@@ -25,7 +25,8 @@ func (w *world) connectMedia() {
 			pair := [2]*call{a, b}
 			if w.flows[pair] == nil && w.canFlow(a, b) && a.canSignal() && b.canSignal() {
 				w.trace("the media between %s and %s connects", a.user(), b.user())
-				w.flows[pair] = &judge.Flow{Span: judge.Span{From: w.now(), To: judge.Never}, Legs: [2]*judge.Leg{a.leg, b.leg}}
+				span := judge.Span{From: w.now(), To: judge.Never}
+				w.flows[pair] = &judge.Flow{Span: span, Legs: [2]*judge.Leg{a.leg, b.leg}}
 				w.chronicle.Flows = append(w.chronicle.Flows, w.flows[pair])
 			}
 		}
@@ -53,7 +54,9 @@ func (w *world) canFlow(a, b *call) bool {
 
 // seats reports whether the app shows a user as connected or reconnecting.
 func (c *call) seats(user string) bool {
-	return slices.ContainsFunc(c.members, func(m invitation.Member) bool { return string(m.User) == user && m.State.Seated() })
+	return slices.ContainsFunc(c.members, func(m invitation.Member) bool {
+		return string(m.User) == user && m.State.Seated()
+	})
 }
 
 // reportMedia reports each member who is new, or whose media has changed.

@@ -23,6 +23,7 @@ func (w *world) request(procedure string, request, response proto.Message, done 
 	p := w.route(w.requests)
 	w.mu.Unlock()
 	if p == nil {
+		w.noteUnable()
 		return false
 	}
 	w.background.Go(func() {
@@ -52,7 +53,8 @@ func (w *world) order(o judge.Order, service string, request, response proto.Mes
 func (w *world) orderHangUp(s Step) {
 	if c := w.people[s.Args[0]].lastCall; c != nil {
 		request := &apipb.HangUpRequest{User: c.user(), InvitationId: c.id}
-		w.order(judge.Order{Kind: judge.HangUp, User: c.user(), Call: c.id}, "CallService", request, &apipb.HangUpResponse{})
+		order := judge.Order{Kind: judge.HangUp, User: c.user(), Call: c.id}
+		w.order(order, "CallService", request, &apipb.HangUpResponse{})
 	}
 }
 

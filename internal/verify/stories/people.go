@@ -130,9 +130,18 @@ func (a *app) stop() {
 	_ = a.client.Close() // it never fails
 }
 
+// canAct reports whether the app has the connection that a step needs, and notes it if not.
+func (a *app) canAct() bool {
+	reaches, _ := a.reach()
+	if !reaches {
+		a.world.noteUnable()
+	}
+	return reaches
+}
+
 // logOut does nothing without a connection, because the judge takes a logout for a message that has arrived.
 func (a *app) logOut(Step) {
-	if reaches, _ := a.reach(); !reaches {
+	if !a.canAct() {
 		return
 	}
 	w := a.world
@@ -150,7 +159,7 @@ func (a *app) logOut(Step) {
 // move starts the app on another device, on the next node, and joins the call there. One of the two apps remains.
 func (a *app) move(s Step) {
 	w, p := a.world, a.person
-	if reaches, _ := a.reach(); !reaches || a.activeCall() == nil {
+	if a.activeCall() == nil || !a.canAct() {
 		return
 	}
 	w.change(func() { p.firstNode++ })

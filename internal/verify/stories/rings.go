@@ -55,8 +55,7 @@ func (a *app) canDial(callees []string) bool {
 			return false
 		}
 	}
-	reaches, _ := a.reach()
-	return reaches
+	return a.canAct()
 }
 
 func (a *app) dial(s Step) {

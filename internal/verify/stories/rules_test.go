@@ -36,7 +36,8 @@ func TestTalkWithoutSignallingCountsWhenTheDeviceReturns(t *testing.T) {
 		p.wantCallEnded("HUNG_UP 1211 s")
 		var got []string
 		for _, e := range p.sent("call_ended") {
-			got = append(got, secondsOfMs(e.TalkMs)+" and "+secondsOfMs(e.UnconfirmedMs)+flagged(e.Correction, "correction"))
+			times := secondsOfMs(e.TalkMs) + " and " + secondsOfMs(e.UnconfirmedMs)
+			got = append(got, times+flagged(e.Correction, "correction"))
 		}
 		p.want("the talk and the unconfirmed time", slices.Compact(got), "11 s and 1200 s", "1211 s and 0 s correction")
 	})

@@ -122,6 +122,8 @@ func (w *world) do(s Step) {
 	verbsOf(s.Actor)[s.Verb].do(w, s)
 }
 
+func (w *world) noteUnable() { w.chronicle.Unable = append(w.chronicle.Unable, w.now()) }
+
 // poke makes the world look at the apps. Any goroutine may call it.
 func (w *world) poke() {
 	select {

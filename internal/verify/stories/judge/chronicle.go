@@ -48,6 +48,7 @@ type Chronicle struct {
 	LastStep     Time          // of the story; what follows only ends the calls
 	End          Time
 
+	Unable    []Time // the steps that were left out for lack of a connection
 	Apps      []*App
 	Legs      []*Leg
 	Flows     []*Flow

@@ -9,6 +9,13 @@ import (
 // Compare checks that a story of two gives the same ends, times and busy states after a declined add as without it.
 func Compare(pair, added *Chronicle) Verdict {
 	t := &trial{Chronicle: added}
+	if !slices.Equal(pair.Unable, added.Unable) && len(pair.troubles()) > 0 {
+		// An app reconnects to a node after a random wait, so a step may have been possible in one run only.
+		for _, call := range added.Calls() {
+			t.leaveOpen(subject{check: SameAsPair, call: call})
+		}
+		return t.Verdict
+	}
 	for _, r := range pair.Rings {
 		t.compareRing(pair, r)
 	}
@@ -36,7 +43,9 @@ func (t *trial) compareRing(pair *Chronicle, r *Ring) {
 }
 
 func (t *trial) compareLeg(pair *Chronicle, l *Leg) {
-	i := slices.IndexFunc(t.Legs, func(o *Leg) bool { return o.user() == l.user() && around(l.From, atOnce).has(o.From) })
+	i := slices.IndexFunc(t.Legs, func(o *Leg) bool {
+		return o.user() == l.user() && around(l.From, atOnce).has(o.From)
+	})
 	if i < 0 {
 		s := subject{check: SameAsPair, call: l.Call}
 		if t.troubles().touches(around(l.From, atOnce)) {
@@ -53,7 +62,8 @@ func (t *trial) compareLeg(pair *Chronicle, l *Leg) {
 
 	sameEnd := l.End.Reason == twin.End.Reason && l.End.By == twin.End.By && l.End.TimeLimit == twin.End.TimeLimit
 	sameTimes := near(l.Ended, twin.Ended) && near(l.End.Talk, twin.End.Talk)
-	t.expect(s, sameEnd && sameTimes, "%s's call %s without the add, and %s after it", l.user(), l.ending(), twin.ending())
+	t.expect(s, sameEnd && sameTimes,
+		"%s's call %s without the add, and %s after it", l.user(), l.ending(), twin.ending())
 
 	records, twins := pair.RecordsOf(l.user(), l.Call), t.RecordsOf(l.user(), twin.Call)
 	if len(records) != 1 || len(twins) != 1 {

@@ -58,7 +58,7 @@ func (c *Chronicle) tookAnotherCall(l *Leg) Time {
 	return first
 }
 
-// mayBeLost returns when the leg had first been without signalling and media for the call grace.
+// mayBeLost returns when the leg had first been without signaling and media for the call grace.
 func (c *Chronicle) mayBeLost(l *Leg) Time {
 	first := Never
 	for _, gap := range l.App.gaps() {
@@ -250,7 +250,8 @@ func (t *trial) checkObeyed(l *Leg) {
 	}
 	late := forbidden.within(l.span()).within(Span{0, t.End}).without(t.uninformed(l.App)).longest()
 	t.expect(aboutLeg(Obeyed, l), late.length() <= patience,
-		"%s is in the call from %v to %v, against an order or the time limit", l.user(), round(late.From), round(late.To))
+		"%s is in the call from %v to %v, against an order or the time limit",
+		l.user(), round(late.From), round(late.To))
 }
 
 // checkLoggedOut checks that an app learns of an EndSession as soon as it can.
@@ -264,7 +265,8 @@ func (t *trial) checkLoggedOut(o *Order) {
 			continue
 		}
 		s := subject{check: Obeyed, call: fmt.Sprint("the logout of ", o.User, " at ", o.At), app: app}
-		t.expect(s, spans{loggedIn}.without(t.uninformed(app)).longest().length() <= patience, "%s has no effect", s.call)
+		late := spans{loggedIn}.without(t.uninformed(app)).longest()
+		t.expect(s, late.length() <= patience, "%s has no effect", s.call)
 	}
 }
 

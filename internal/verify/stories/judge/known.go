@@ -47,7 +47,9 @@ func (c *Chronicle) lostItsAdder(s subject) bool {
 
 func (c *Chronicle) removedWhileRinging(s subject) bool {
 	return slices.ContainsFunc(c.legsOf(s.leg.user(), s.call), func(l *Leg) bool {
-		removed := slices.ContainsFunc(c.ordersFor(l), func(o *Order) bool { return o.Kind != EndSession && o.At <= l.From })
+		removed := slices.ContainsFunc(c.ordersFor(l), func(o *Order) bool {
+			return o.Kind != EndSession && o.At <= l.From
+		})
 		return removed && !l.Joined && l.Ended < l.From+atOnce
 	})
 }

@@ -8,7 +8,7 @@ import (
 // This file is the model: who was in a call with whom, and for how long.
 //
 // While all devices are connected, the model has one value. The manual leaves some absences open, such as a hang-up
-// while the other device has neither signalling nor media. Then the model has a least and a greatest value.
+// while the other device has neither signaling nor media. Then the model has a least and a greatest value.
 
 // Range is the right value of a duration.
 type Range struct{ Least, Most time.Duration }
@@ -187,7 +187,8 @@ func (c *Chronicle) together(legs []*Leg) (t company) {
 			parting := min(c.parting(l), c.parting(other))
 			for _, q := range c.pieces(other) {
 				for _, p := range own {
-					t.add(p.within(q.Span), p.mustCount(parting) && q.mustCount(parting), p.unproven || q.unproven)
+					certain := p.mustCount(parting) && q.mustCount(parting)
+					t.add(p.within(q.Span), certain, p.unproven || q.unproven)
 				}
 			}
 		}

@@ -37,11 +37,18 @@ func (t *trial) checkAppTalk(l *Leg) {
 			}
 		}
 	}
-	right := Range{least.within(Span{0, l.lastSign()}).length(), together.apparent.within(Span{stay.earliest, l.Ended}).length()}
+	most := together.apparent
 	if !l.leftInTouch() {
 		// An app without a connection cannot know that the others have gone.
-		right.Most += spans{{l.lastSign(), l.Ended}}.without(together.apparent).length()
+		most = append(most, Span{l.lastSign(), l.Ended})
 	}
+	if l.End.Reason == LoggedOut && l.End.By == Self {
+		// An app whose session is over gets no time from its node, so it counts a member who is missing.
+		for _, other := range t.othersOf(l) {
+			most = append(most, t.seated(other)...)
+		}
+	}
+	right := Range{least.within(Span{0, l.lastSign()}).length(), most.within(Span{stay.earliest, l.Ended}).length()}
 	t.expect(aboutLeg(AppTalk, l), right.errorOf(l.End.Talk) <= t.bound(l.Call, !t.calm(l.Call)),
 		"%s's app shows a talk time of %v, not %v", l.user(), round(l.End.Talk), right)
 }
@@ -185,7 +192,8 @@ func (t *trial) checkMemberEvents(legs []*Leg) {
 		for _, e := range t.Events {
 			if e.Type == "member_left" && e.Invitation == call && e.Member == user {
 				shown := slices.ContainsFunc(legs, func(l *Leg) bool { return l.End.Reason == e.Reason })
-				t.expect(s, shown, "a member_left at %v has the reason %s, which %s's app has not shown", e.At, e.Reason, user)
+				t.expect(s, shown,
+					"a member_left at %v has the reason %s, which %s's app has not shown", e.At, e.Reason, user)
 			}
 		}
 	}
@@ -289,7 +297,9 @@ func (t *trial) checkMedia(name string, legs []*Leg, r Record) {
 	working := slices.DeleteFunc(t.legsIn(call), func(l *Leg) bool { return !l.covers(Span{soon.To, soon.To}) })
 	disturbed := slices.ContainsFunc(working, func(l *Leg) bool { return !l.App.works(soon) })
 	// One side's record may say one_sided if only others had media.
-	othersHadMedia := want == "never" && slices.ContainsFunc(t.Flows, func(f *Flow) bool { return f.Legs[0].Call == call })
+	othersHadMedia := want == "never" && slices.ContainsFunc(t.Flows, func(f *Flow) bool {
+		return f.Legs[0].Call == call
+	})
 	if len(working) < 2 || disturbed || othersHadMedia || t.troubles().touches(Span{soon.From, t.End}) {
 		t.leaveOpen(s)
 		return

@@ -209,7 +209,8 @@ func (c *Chronicle) mustBeAnswered(r *Ring, soon Span) bool {
 	if c.workingApp(r.Callee, soon) == nil || c.troubles().touches(Span{r.At, soon.To}) {
 		return false
 	}
-	if r.Call == "" || r.Open && c.spanOf(r.Call).From >= soon.From {
+	beginsOpenCall := r.Open && c.spanOf(r.Call).From >= soon.From
+	if r.Call == "" || beginsOpenCall {
 		return c.undisturbed(r, Span{r.At, soon.To})
 	}
 	if c.wouldMeet(r.Callee, r.Call, soon.To) {
@@ -221,7 +222,8 @@ func (c *Chronicle) mustBeAnswered(r *Ring, soon Span) bool {
 		}
 	}
 	// The guest must get in if the call still has somebody, unless the adder has canceled the add by leaving.
-	if !r.Open && !slices.ContainsFunc(c.legsOf(r.Caller, r.Call), func(l *Leg) bool { return c.parting(l) > soon.To }) {
+	stays := func(l *Leg) bool { return c.parting(l) > soon.To }
+	if !r.Open && !slices.ContainsFunc(c.legsOf(r.Caller, r.Call), stays) {
 		return false
 	}
 	return slices.ContainsFunc(c.legsIn(r.Call), func(l *Leg) bool { return l.covers(soon) && l.App.works(soon) })
@@ -264,9 +266,12 @@ func (t *trial) checkMissed(r *Ring) {
 // racesWithCancel reports whether the callee answered just when the caller canceled, or left the call.
 func (c *Chronicle) racesWithCancel(r *Ring) bool {
 	answered := min(r.Accepted, r.Declined)
+	if answered == Never {
+		return false
+	}
 	moment := around(answered, atOnce/4)
 	leaves := func(l *Leg) bool { return moment.has(l.until()) }
-	return answered != Never && (moment.has(r.Canceled) || slices.ContainsFunc(c.legsIn(r.Call), leaves))
+	return moment.has(r.Canceled) || slices.ContainsFunc(c.legsIn(r.Call), leaves)
 }
 
 // checkConsent checks that no app shows a member whom may-invite keeps apart from its user.
@@ -284,7 +289,8 @@ func (t *trial) checkConsent(call string) {
 			}
 		}
 	}
-	t.expect(subject{check: Consent, call: call}, met == Never, "%s and %s meet at %v", t.Apart[0], t.Apart[1], round(met))
+	t.expect(subject{check: Consent, call: call}, met == Never,
+		"%s and %s meet at %v", t.Apart[0], t.Apart[1], round(met))
 }
 
 // checkRosters checks whom each app shows, at the moments at which nothing has just changed.
