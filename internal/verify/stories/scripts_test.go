@@ -22,7 +22,6 @@ type played struct {
 // script plays a story, which the judge must find right.
 func script(t *testing.T, text string) played {
 	t.Helper()
-	skipGroups(t)
 	return play(t, parse(t, text))
 }
 
@@ -31,16 +30,7 @@ func scriptOfTwo(t *testing.T, text string, check func(played)) {
 	t.Helper()
 	story := parse(t, text)
 	t.Run("without an add", func(t *testing.T) { check(play(t, story)) })
-	t.Run("after a declined add", func(t *testing.T) {
-		skipGroups(t)
-		check(play(t, story.AfterDeclinedAdd()))
-	})
-}
-
-func skipGroups(t *testing.T) {
-	if !*strict {
-		t.Skip("a call has other rules after an add")
-	}
+	t.Run("after a declined add", func(t *testing.T) { check(play(t, story.AfterDeclinedAdd())) })
 }
 
 func play(t *testing.T, story stories.Story) played {

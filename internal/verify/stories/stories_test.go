@@ -16,17 +16,12 @@ import (
 	"github.com/ringfleet/ringfleet/internal/verify/stories/judge"
 )
 
-// groupsFollowTheRulesOfPairs is false while a call has other rules after an add. Until then no fault in a group fails
-// a random story, and the scripted stories of groups are skipped.
-const groupsFollowTheRulesOfPairs = false
-
 var (
 	from    = flag.Uint64("stories.from", 1, "the first seed")
 	count   = flag.Uint64("stories.count", 100, "the number of random stories")
 	file    = flag.String("stories.file", "", "play the story in this file instead of random stories")
 	trace   = flag.Bool("stories.trace", false, "print each step, and all that the apps and the back end see")
 	shorten = flag.Int64("stories.shorten", 3, "remove the needless steps of this many stories that fail")
-	strict  = flag.Bool("stories.strict", groupsFollowTheRulesOfPairs, "judge groups, too")
 )
 
 var tally *stories.Tally // nil unless TestStories has run
@@ -77,16 +72,6 @@ func parse(t *testing.T, text string) stories.Story {
 	return story
 }
 
-func try(t *testing.T, story stories.Story, trace bool) judge.Verdict {
-	verdict := stories.Try(t, story, trace)
-	for i, r := range verdict.Rulings {
-		if !*strict && r.Group && r.Fault != "" {
-			verdict.Rulings[i].Skipped = "A or B"
-		}
-	}
-	return verdict
-}
-
 // run plays one story as a subtest. flags select that story.
 func run(t *testing.T, name string, story stories.Story, flags string) {
 	var verdict judge.Verdict
@@ -96,7 +81,7 @@ func run(t *testing.T, name string, story stories.Story, flags string) {
 				t.Logf("to replay it: make stories STORYFLAGS='%s -stories.trace'", flags)
 			}
 		}()
-		verdict = try(t, story, *trace)
+		verdict = stories.Try(t, story, *trace)
 		faults := verdict.Faults()
 		if len(faults) == 0 {
 			return
@@ -117,7 +102,7 @@ func run(t *testing.T, name string, story stories.Story, flags string) {
 func shortest(t *testing.T, story stories.Story, faults []judge.Ruling) (stories.Story, []judge.Ruling) {
 	check := faults[0].Check
 	story = stories.Shorten(story, func(shorter stories.Story) bool {
-		found := try(t, shorter, false).Faults()
+		found := stories.Try(t, shorter, false).Faults()
 		fails := slices.ContainsFunc(found, func(r judge.Ruling) bool { return r.Check == check })
 		if fails {
 			faults = found

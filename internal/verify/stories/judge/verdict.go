@@ -2,7 +2,6 @@ package judge
 
 import (
 	"fmt"
-	"slices"
 	"time"
 )
 
@@ -42,7 +41,6 @@ var Checks = []Check{
 type Ruling struct {
 	Check Check
 	Call  string
-	Group bool
 	// Fault says what is wrong. It is "" if nothing is.
 	Fault string
 	// Skipped names why the check has no result: the row of a known fault, or Open.
@@ -142,7 +140,6 @@ func aboutRing(check Check, r *Ring) subject {
 func (t *trial) expect(s subject, ok bool, format string, args ...any) {
 	ruling := Ruling{Check: s.check, Call: s.call}
 	if !ok {
-		ruling.Group = slices.ContainsFunc(t.Rings, func(r *Ring) bool { return r.Call != "" })
 		ruling.Fault = fmt.Sprintf(format, args...)
 		ruling.Skipped = t.knownFault(s)
 	}
