@@ -106,9 +106,19 @@ func (l *leg) alone(now Time) bool {
 	return !l.anyPeer((*peer).seated) && !l.awaitsGuests(now) && now >= l.looksForOthersUntil()
 }
 
-// othersGoOn reports whether the call can continue without this leg's user.
+// othersGoOn reports whether the call can continue without this leg's user, because two others are in it or on their way.
 func (l *leg) othersGoOn(now Time) bool {
-	return l.countPeers((*peer).holdsSeat) > 1 || l.awaitsGuests(now)
+	users := l.countPeers((*peer).holdsSeat)
+	var guest invitation.User
+	l.eachAwaited(now, func(a awaited) {
+		p := l.member(a.user)
+		hasSeat := p != nil && p.holdsSeat()
+		if !hasSeat && a.user != guest { // two members may wait for the same guest
+			guest = a.user
+			users++
+		}
+	})
+	return users > 1
 }
 
 // callOver reports whether this leg has ended, and the whole call has ended with it or since.
@@ -276,7 +286,7 @@ func (l *leg) settled(s *Step) bool {
 	case l.othersGoOn(s.Now) && l.anyConnected(s.Now): // the connected members tell the missing ones
 		unaware := func(p *peer) bool { return p.connected(s.Now) && !p.acked }
 		return !l.anyPeer(unaware) && !l.mayCorrectLater(s.Now)
-	case l.awaitsGuests(s.Now), s.Now < l.awaitsLostUntil(s):
+	case l.othersGoOn(s.Now) && l.awaitsGuests(s.Now), s.Now < l.awaitsLostUntil(s):
 		return false
 	}
 	searches := l.own.answered() && !s.reached(l.searchEndsAt())

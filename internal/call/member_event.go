@@ -116,6 +116,9 @@ func (l *leg) otherLeftAt(now Time, p *peer) Time {
 	if p.status == ticket.Invited || p.LegID == 0 || p.event.Grade != NotEmitted || !l.mayReportStays() {
 		return 0
 	}
+	if p.done && !p.heard() { // its device is connected and has no leg, so its own home has finished long ago
+		return 0
+	}
 	since := p.goneAt
 	if p.seated() {
 		if !l.callOver(now) || l.finale.origin == endedBefore {

@@ -95,12 +95,11 @@ func (l *leg) raiseTallies(t timeline, until time.Duration) (grown bool) {
 // tally returns the talk time of a subject up to a moment. It either continues the subject's tally, or adds up the spans
 // alone. Each way can miss some time, so the longer result is the better one.
 func (t timeline) tally(of *span, until time.Duration) ticket.Tally {
-	best, lastRough := t.addUp(ticket.Tally{Until: of.from}, until)
+	best := t.addUp(ticket.Tally{Until: of.from}, until)
 	if first := of.firstTally(); first.Until <= until {
-		if sum, rough := t.addUp(first, until); sum.Talk > best.Talk {
-			best, lastRough = sum, rough
+		if continued := t.addUp(first, until); continued.Talk > best.Talk {
+			return continued
 		}
 	}
-	best.Rough = best.Rough || lastRough
 	return best
 }

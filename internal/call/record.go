@@ -90,8 +90,7 @@ func (t timeline) talkUntil(of *span, until time.Duration) ticket.Tally {
 		sum.Talk = max(sum.Talk-(sum.Until-until), 0)
 		return sum
 	}
-	sum, _ = t.addUp(sum, until)
-	return sum
+	return t.addUp(sum, until)
 }
 
 // finish is the end of a subject's talk time. If Ben's phone dies at 10 s, Ann's media stops at 15 s, and she hangs up at

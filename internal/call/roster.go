@@ -129,7 +129,7 @@ func (l *leg) learnMember(s *Step, m *ticket.Member, ownClock time.Duration) {
 		return
 	}
 	if p.supersededBy(m) {
-		l.replace(s, p, m)
+		l.replace(s, p, m, ownClock)
 	}
 	if m.Stay == p.Stay {
 		l.learnStay(s.Now, p, m, ownClock)
@@ -167,7 +167,7 @@ func (l *leg) learnStay(now Time, p *peer, m *ticket.Member, ownClock time.Durat
 }
 
 // replace gives a user's entry to a later stay, a later leg or a comeback.
-func (l *leg) replace(s *Step, p *peer, m *ticket.Member) {
+func (l *leg) replace(s *Step, p *peer, m *ticket.Member, ownClock time.Duration) {
 	var next peer
 	kept := membership{listed: p.listed, guests: p.guests}
 	if m.Stay == p.Stay && p.answered() {
@@ -176,7 +176,7 @@ func (l *leg) replace(s *Step, p *peer, m *ticket.Member) {
 		kept.event = Event{} // if its end was reported, it has come back since
 	} else {
 		l.endStay(s, p)
-		next = l.newStay(s.Now, m)
+		next, kept.lead = l.newStay(s.Now, m), ownClock-m.Talk
 	}
 	next.membership = &kept
 	l.reseat(s, p, next, nil)

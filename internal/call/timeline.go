@@ -22,6 +22,9 @@ import (
 // A seat's clock starts with its answer. After a node was lost, only its device can say how long ago that was. So a ticket
 // also has the *lead* between each two clocks, and any time that a device reports beyond it counts only as its claim.
 
+// unnoticedDeath is how long a connection usually looks alive after its device has died.
+const unnoticedDeath = 30 * time.Second
+
 // The bounds of a timeline.
 const (
 	dawn time.Duration = math.MinInt64 / 4
@@ -192,29 +195,35 @@ func (t timeline) find(user invitation.User) *span {
 	return nil
 }
 
-// addUp continues a tally up to a later moment, with the time in which at least two seats were held. lastRough is set if
-// that time stops at an end that nobody has confirmed.
-func (t timeline) addUp(sum ticket.Tally, until time.Duration) (_ ticket.Tally, lastRough bool) {
-	longest := &span{until: dawn} // of the spans that have begun
+// addUp continues a tally up to a later moment, with the time in which at least two seats were held. The result is rough
+// if it would be shorter had a lost device died a while before anybody noticed.
+func (t timeline) addUp(sum ticket.Tally, until time.Duration) ticket.Tally {
+	talk := t.overlap(sum.Until, until, func(o *span) time.Duration { return o.until })
+	atLeast := t.overlap(sum.Until, until, (*span).surelyUntil)
+	return ticket.Tally{Until: until, Talk: sum.Talk + talk, Rough: sum.Rough || atLeast < talk-tolerance}
+}
+
+// overlap returns for how long at least two seats were held between two moments. end returns the end of a span.
+func (t timeline) overlap(from, until time.Duration, end func(*span) time.Duration) (sum time.Duration) {
+	latestEnd := dawn // of the spans that have begun earlier
 	for i := range t {
-		first, second := longest, &t[i] // first ends first
-		if second.until < first.until {
-			first, second = second, first
+		ownEnd := end(&t[i])
+		first, last := max(t[i].from, from), min(ownEnd, latestEnd, until)
+		if first < last {
+			sum += last - first
+			from = last
 		}
-		longest = second
-		from, to := max(t[i].from, sum.Until), min(first.until, until)
-		if to <= from {
-			continue
-		}
-		if afterGap := from > sum.Until+tolerance; afterGap && lastRough {
-			sum.Rough = true
-		}
-		sum.Talk += to - from
-		sum.Until = to
-		lastRough = first.until <= until && !first.left
+		latestEnd = max(latestEnd, ownEnd)
 	}
-	sum.Until = until
-	return sum, lastRough
+	return sum
+}
+
+// surelyUntil returns until when the seat was held even if its device has died without closing its connection.
+func (t *span) surelyUntil() time.Duration {
+	if t.open || t.witnessed {
+		return t.until
+	}
+	return t.until - unnoticedDeath
 }
 
 // othersAfter returns how many seats other than one are still held, or were held well after a moment.

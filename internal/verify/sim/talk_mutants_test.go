@@ -194,7 +194,7 @@ var callMutants = []callMutant{
 	},
 	{
 		"the talk time is where the seats overlap", longCalls, 2, Broken,
-		edit{"timeline.go", `min(first.until, until)`, `min(second.until, until)`},
+		edit{"timeline.go", `min(ownEnd, latestEnd, until)`, `min(max(ownEnd, latestEnd), until)`},
 	},
 	{
 		"silence is no sign of life", longCalls, 15, Broken,

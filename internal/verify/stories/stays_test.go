@@ -97,3 +97,19 @@ func TestMembersWhoLeaveAtOnceEndTheCallOnce(t *testing.T) {
 		t.Errorf("the ends are %v", ends)
 	}
 }
+
+func TestAMemberWhoWasAddedAgainReportsTheWholeCall(t *testing.T) {
+	p := script(t, `
+		 0s ann dials ben
+		 4s ben answers ann
+		 8s ann adds dan
+		11s dan answers ann
+		26s dan crashes
+		30s dan starts
+		35s ann adds dan
+		36s dan answers ann
+		42s ann hangs-up
+		45s ben hangs-up
+	`)
+	p.wantCallEnded("HUNG_UP 41 s")
+}
