@@ -20,7 +20,7 @@ func TestTheADRListsWhoAsksForGroups(t *testing.T) {
 	asking, listed := functionsMatching(t, asksForGroup), functionsInADR(t)
 	for _, name := range asking {
 		if !slices.Contains(listed, name) {
-			t.Errorf("%s asks whether a call is a group: use a rule for any number of seats, or give the reason in the ADR", name)
+			t.Errorf("%s asks whether a call is a group: avoid that, or give the reason in the ADR", name)
 		}
 	}
 	for _, name := range listed {

@@ -240,7 +240,6 @@ func TestALostMemberCannotClaimItsAbsence(t *testing.T) {
 	}
 }
 
-
 // An older node writes Reported, but neither Estimate nor ReportedTalk.
 func TestAStayThatAnOlderNodeHasReportedKeepsItsTime(t *testing.T) {
 	for _, older := range []bool{false, true} {

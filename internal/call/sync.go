@@ -91,7 +91,8 @@ func (l *leg) merge(s *Step, p *peer, e *Envelope) {
 		return
 	}
 	l.followRelocation(s, p, in)
-	if l.own.Details != nil && (in.Own.Details == nil) != (p.Details == nil) { // the view says whether the call is joinable
+	joinableChanges := (in.Own.Details == nil) != (p.Details == nil)
+	if joinableChanges && l.own.Details != nil {
 		l.link.viewDue = true
 	}
 	newlyVacant := in.Own.Vacated != 0 && p.Vacated == 0 // the device's next home must learn of the seat

@@ -74,9 +74,9 @@ func (l *leg) timeline(now Time, into timeline) timeline {
 // newSpan returns the span of a seat whose clock has started at start.
 func newSpan(user invitation.User, o *Occupant, start time.Duration, known *ledger) span {
 	t := span{
-		user: user, from: start + known.since, until: start + o.Held, heardUntil: start + o.lastHeard(), claimsUntil: start + o.Held,
-		start: start, vouchedUntil: start + known.vouchedFor, earlier: known.earlier,
-		media: o.Media, left: o.Witness == Left, witnessed: o.Witness > Presumed,
+		user: user, start: start, from: start + known.since, until: start + o.Held,
+		heardUntil: start + o.lastHeard(), claimsUntil: start + o.Held, vouchedUntil: start + known.vouchedFor,
+		earlier: known.earlier, media: o.Media, left: o.Witness == Left, witnessed: o.Witness > Presumed,
 	}
 	t.earlier.Until += start
 	if o.hadMedia() {

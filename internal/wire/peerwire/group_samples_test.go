@@ -56,12 +56,11 @@ func init() {
 	samples["call_listing_rebuilt"] = sample{peerwire.KindCall, &call.Envelope{
 		From: aliceHome, To: bobHome, Listing: &call.Listing{Group: &rebuilt},
 	}}
-	samples["events_member_together"] = sample{peerwire.KindEvents, &peerwire.Events{From: "node-1", Copy: &events.Undelivered{
-		Event: invitation.Event{
-			Kind: invitation.EventMemberLeft, ID: sampleID, Caller: "alice", Callee: "bob", CallEnd: &end,
-			Member: &invitation.MemberChange{User: "zoe", Together: &invitation.Together{Talk: time.Minute, Estimated: true}},
-		},
-	}}}
+	left := &events.Undelivered{Event: invitation.Event{
+		Kind: invitation.EventMemberLeft, ID: sampleID, Caller: "alice", Callee: "bob", CallEnd: &end,
+		Member: &invitation.MemberChange{User: "zoe", Together: &invitation.Together{Talk: time.Minute, Estimated: true}},
+	}}
+	samples["events_member_together"] = sample{peerwire.KindEvents, &peerwire.Events{From: "node-1", Copy: left}}
 	samples["home_add"] = sample{peerwire.KindHome, &facts.Message{
 		From:   aliceHome,
 		To:     bobHome,
