@@ -305,9 +305,7 @@ func (p *party) end() {
 
 func (p *party) judgeEvents(hungUp bool) {
 	p.require(len(p.callEnds) > 0, "the call has no end")
-	// An earlier scene may have ended the call as lost. The lost member's next home can report that end again.
-	wasLost := len(p.callEnds) > 0 && p.callEnds[0].End.Reason == invitation.CallLost
-	if p.lossless && hungUp && !wasLost {
+	if p.lossless && hungUp {
 		p.require(len(p.callEnds) == 1, "the call has %d ends", len(p.callEnds))
 	}
 	total, bound := map[invitation.User]time.Duration{}, map[invitation.User]time.Duration{}
