@@ -224,7 +224,10 @@ func (l *leg) emitEnd(s *Step) {
 	if p.end != nil && p.answered() && p.end.Reason < f.end.Reason { // what a user did beats what a home has concluded
 		e.End = *p.end
 	}
-	e.End.Talk, e.Quality = l.nextEvent(s.Now, everybody, &f.event)
+	talk, q := l.nextEvent(s.Now, everybody, &f.event)
+	e.End.Talk, e.Unconfirmed = talk, q.Unconfirmed
+	e.Estimated, e.Correction = q.Estimated, q.Correction
+	e.Media = q.Media
 	if e.OneSided && !e.Correction {
 		f.event.Grade = OneSided
 	}

@@ -1,6 +1,7 @@
 package call
 
 import (
+	"slices"
 	"time"
 
 	"github.com/ringfleet/ringfleet/internal/call/ticket"
@@ -56,6 +57,7 @@ func (l *leg) measure(now Time, subject invitation.User) record {
 	if len(t) > 2 {
 		r.allowForMissing(t, of)
 	}
+	r.exact = r.exact && !t.restsOnComeback(of)
 	if l.lacksEarlierStays() {
 		r.exact = false
 		r.claimed = max(r.claimed, t.longestStay(of))
@@ -71,6 +73,20 @@ func (r *record) allowForMissing(t timeline, of *span) {
 		r.claimed, r.awaitsReturn = max(r.claimed, talk), true
 		r.exact, r.settled = false, false
 	}
+}
+
+// restsOnComeback reports whether a subject's talk time would be longer if the users who have come back had never been
+// lost. Nobody knows exactly when their absence began.
+func (t timeline) restsOnComeback(of *span) bool {
+	if of.cameBack || !slices.ContainsFunc(t, func(o span) bool { return o.cameBack }) {
+		return of.cameBack
+	}
+	present := slices.Clone(t)
+	for i := range present {
+		present[i].from = present[i].start
+	}
+	present.sort()
+	return present.overlap(of.from, of.until, 0) > t.overlap(of.from, of.until, 0)+tolerance
 }
 
 // longestStay returns the length of a subject's stay, or for the call that of the longest stay.

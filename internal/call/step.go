@@ -80,11 +80,14 @@ type Ended struct {
 	Recovered bool
 	// Measured is set if a home has measured End.Talk. Otherwise devices have reported it.
 	Measured bool
+	// These four describe End.Talk; see [Quality].
+	Estimated   bool
+	Correction  bool
+	Unconfirmed time.Duration
+	Media       invitation.MediaResult
 	// Group is set for a group call. Then Caller and Callee are as in [ticket.Charter], and End.By says only whether the
 	// back end has ended the call.
 	Group bool
-
-	Quality // of End.Talk
 }
 
 // Quality says how far a talk time can be trusted.

@@ -22,8 +22,8 @@ import (
 // A seat's clock starts with its answer. After a node was lost, only its device can say how long ago that was. So a ticket
 // also has the *lead* between each two clocks, and any time that a device reports beyond it counts only as its claim.
 
-// unnoticedDeath is how long a connection usually looks alive after its device has died.
-const unnoticedDeath = 30 * time.Second
+// pingTime is by how much a lost device's last sign of life usually differs from its death, in either direction.
+const pingTime = 30 * time.Second
 
 // The bounds of a timeline.
 const (
@@ -48,6 +48,7 @@ type span struct {
 	timed     bool // its clock is no guess, and agrees with what was known before
 	settled   bool // its device will say nothing more about until
 	open      bool // the user still has the seat
+	cameBack  bool // the user was lost, and from is the moment of the return
 }
 
 // timeline has the spans of all users who have been in the call, by their start.
@@ -67,8 +68,12 @@ func (l *leg) timeline(now Time, into timeline) timeline {
 		}
 	}
 	t = append(t, l.pastSpans()...)
-	slices.SortFunc(t, func(a, b span) int { return cmp.Compare(a.from, b.from) })
+	t.sort()
 	return t
+}
+
+func (t timeline) sort() {
+	slices.SortFunc(t, func(a, b span) int { return cmp.Compare(a.from, b.from) })
 }
 
 // newSpan returns the span of a seat whose clock has started at start.
@@ -79,6 +84,7 @@ func newSpan(user invitation.User, o *Occupant, start time.Duration, known *ledg
 		earlier: known.earlier, media: o.Media, left: o.Witness == Left, witnessed: o.Witness > Presumed,
 	}
 	t.earlier.Until += start
+	t.cameBack = known.since > 0
 	if o.hadMedia() {
 		t.claimsUntil = t.heardUntil
 	}
@@ -196,18 +202,22 @@ func (t timeline) find(user invitation.User) *span {
 }
 
 // addUp continues a tally up to a later moment, with the time in which at least two seats were held. The result is rough
-// if it would be shorter had a lost device died a while before anybody noticed.
+// if it depends on when exactly a lost device has died.
 func (t timeline) addUp(sum ticket.Tally, until time.Duration) ticket.Tally {
-	talk := t.overlap(sum.Until, until, func(o *span) time.Duration { return o.until })
-	atLeast := t.overlap(sum.Until, until, (*span).surelyUntil)
-	return ticket.Tally{Until: until, Talk: sum.Talk + talk, Rough: sum.Rough || atLeast < talk-tolerance}
+	talk := t.overlap(sum.Until, until, 0)
+	rough := sum.Rough || t.overlap(sum.Until, until, pingTime)-t.overlap(sum.Until, until, -pingTime) > tolerance
+	return ticket.Tally{Until: until, Talk: sum.Talk + talk, Rough: rough}
 }
 
-// overlap returns for how long at least two seats were held between two moments. end returns the end of a span.
-func (t timeline) overlap(from, until time.Duration, end func(*span) time.Duration) (sum time.Duration) {
+// overlap returns for how long at least two seats were held between two moments. It moves each end that no device has
+// confirmed by shift.
+func (t timeline) overlap(from, until, shift time.Duration) (sum time.Duration) {
 	latestEnd := dawn // of the spans that have begun earlier
 	for i := range t {
-		ownEnd := end(&t[i])
+		ownEnd := t[i].until
+		if !t[i].open && !t[i].witnessed {
+			ownEnd += shift
+		}
 		first, last := max(t[i].from, from), min(ownEnd, latestEnd, until)
 		if first < last {
 			sum += last - first
@@ -216,14 +226,6 @@ func (t timeline) overlap(from, until time.Duration, end func(*span) time.Durati
 		latestEnd = max(latestEnd, ownEnd)
 	}
 	return sum
-}
-
-// surelyUntil returns until when the seat was held even if its device has died without closing its connection.
-func (t *span) surelyUntil() time.Duration {
-	if t.open || t.witnessed {
-		return t.until
-	}
-	return t.until - unnoticedDeath
 }
 
 // othersAfter returns how many seats other than one are still held, or were held well after a moment.
