@@ -21,6 +21,9 @@ const (
 
 // updateBusy tells the device's home whether the calls make the user busy.
 func (h *Home) updateBusy(s *Step) {
+	if !s.legChanged && !s.reached(h.renewBusyAt()) { // most inputs are texts
+		return
+	}
 	switch {
 	case h.counts.Busy == 0:
 		h.busyUntil = 0
@@ -40,6 +43,9 @@ func (h *Home) mayCallBack(s *Step) invitation.User {
 	}
 	l := h.legs[slices.IndexFunc(h.legs, func(l *leg) bool { return l.counted.Busy > 0 })]
 	p, away := l.last(), l.link.awayAt != 0
+	if !away && p.connected(s.Now) && l.trust.permission == permitted {
+		return ""
+	}
 	onlyTwo := p.seated() && l.countPeers((*peer).holdsSeat) <= 1
 	l.eachAwaited(s.Now, func(a awaited) { onlyTwo = onlyTwo && a.user == p.user })
 	switch {

@@ -119,7 +119,8 @@ func (h *Home) follow(s *Step) {
 		h.inbox.answered()
 	}
 	h.due = 0
-	for _, l := range slices.Clone(h.legs) { // update removes legs
+	var room [4]*leg
+	for _, l := range append(room[:0], h.legs...) { // a copy, because update removes legs
 		if changed {
 			l.sessionChanged(s, before)
 		}
@@ -255,7 +256,7 @@ func (h *Home) update(s *Step, l *leg) {
 		h.remove(s, l)
 		return
 	}
-	h.count(l, l.counts(s))
+	h.count(s, l, l.counts(s))
 	l.due = l.deadline(s)
 	h.due = invitation.Earliest(h.due, l.due)
 }
@@ -265,7 +266,7 @@ func (h *Home) remove(s *Step, l *leg) {
 		l.inform(s, true)
 		h.delayed = nil
 	}
-	h.count(l, Counts{})
+	h.count(s, l, Counts{})
 	l.unregister()
 	if i, found := h.search(l.id); found && h.legs[i] == l { // the update of another leg may have removed it
 		h.legs = slices.Delete(h.legs, i, i+1)
@@ -273,7 +274,8 @@ func (h *Home) remove(s *Step, l *leg) {
 }
 
 // count updates the home's counts after a leg's contribution to them has changed. `now` is the new contribution.
-func (h *Home) count(l *leg, now Counts) {
+func (h *Home) count(s *Step, l *leg, now Counts) {
+	s.legChanged = true
 	h.counts.Callers += now.Callers - l.counted.Callers
 	h.counts.Callees += now.Callees - l.counted.Callees
 	h.counts.Busy += now.Busy - l.counted.Busy
@@ -311,6 +313,9 @@ func (h *Home) Done() bool { return len(h.legs) == 0 && h.inbox.until == 0 && h.
 func (h *Home) Counts() Counts { return h.counts }
 
 func (h *Home) search(id invitation.ID) (int, bool) {
+	if len(h.legs) == 1 && h.legs[0].id == id { // the usual case
+		return 0, true
+	}
 	return slices.BinarySearchFunc(h.legs, id, func(l *leg, id invitation.ID) int { return l.id.Compare(id) })
 }
 

@@ -33,8 +33,8 @@ func (l *leg) pastSpans() []span {
 }
 
 // wholeCall returns the span that stands for the call, as the subject of a record.
-func (l *leg) wholeCall() *span {
-	t := &span{from: dawn, until: dusk, earlier: ticket.Tally{Until: dawn}}
+func (l *leg) wholeCall() span {
+	t := span{from: dawn, until: dusk, earlier: ticket.Tally{Until: dawn}}
 	if l.group != nil && l.group.earlierCall.Talk > 0 {
 		t.earlier = l.group.earlierCall
 	}
@@ -84,7 +84,7 @@ func (l *leg) raiseTallies(t timeline, until time.Duration) (grown bool) {
 			*tally = next
 		}
 	}
-	raise(l.wholeCall(), &l.group.earlierCall)
+	raise(new(l.wholeCall()), &l.group.earlierCall)
 	raise(t.find(l.user()), &l.group.earlier)
 	for i := range l.peers {
 		raise(t.find(l.peers[i].user), &l.peers[i].earlier)

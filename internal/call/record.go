@@ -1,6 +1,7 @@
 package call
 
 import (
+	"iter"
 	"slices"
 	"time"
 
@@ -36,7 +37,8 @@ type record struct {
 func (l *leg) measure(now Time, subject invitation.User) record {
 	var room [2]span // a call of two needs no allocation
 	t := l.timeline(now, room[:0])
-	of := l.wholeCall()
+	whole := l.wholeCall()
+	of := &whole
 	if subject != everybody {
 		if of = t.find(subject); of == nil {
 			return record{}
@@ -52,7 +54,8 @@ func (l *leg) measure(now Time, subject invitation.User) record {
 		r.settled = finish.settled && finish.until >= of.until-tolerance
 	}
 	if finish.heardUntil > of.earlier.Until {
-		r.heard = t.talkUntil(of, finish.heardUntil).Talk
+		first := of.firstTally()
+		r.heard = first.Talk + t.overlap(first.Until, finish.heardUntil, 0)
 	}
 	if len(t) > 2 {
 		r.allowForMissing(t, of)
@@ -120,13 +123,15 @@ type finish struct {
 // finish looks at each two seats that were held together, and returns the end of the two that have lasted longest.
 func (t timeline) finish(of *span) finish {
 	best := finish{until: dawn, heardUntil: dawn, claimsUntil: dawn}
-	t.eachPair(of, func(a, b *span) {
+	for i, j := range t.pairs(of) {
+		a, b := &t[i], &t[j]
 		best.until = max(best.until, min(a.until, b.until))
 		best.heardUntil = max(best.heardUntil, min(a.heardUntil, b.heardUntil))
-	})
-	t.eachPair(of, func(a, b *span) {
+	}
+	for i, j := range t.pairs(of) {
+		a, b := &t[i], &t[j]
 		if min(a.until, b.until) < best.until-tolerance {
-			return
+			continue
 		}
 		heard, claimed := t.latestWord(of, a, b, best.until)
 		disputed := heard > best.until+mediaLag
@@ -140,22 +145,25 @@ func (t timeline) finish(of *span) finish {
 		if a.settled && b.settled {
 			best.settled = true
 		}
-	})
+	}
 	return best
 }
 
-// eachPair passes each two seats that were held at the same time. If the subject is a stay, that is always a.
-func (t timeline) eachPair(of *span, f func(a, b *span)) {
-	for i := range t {
-		for j := range i {
-			a, b := &t[i], &t[j]
-			if b == of {
-				a, b = b, a
-			}
-			overlap := min(a.until, b.until) - max(a.from, b.from)
-			concerned := a == of || of.user == everybody
-			if concerned && overlap >= -tolerance {
-				f(a, b)
+// pairs returns the indices of each two seats that were held at the same time. If the subject is a stay, it is the first
+// of each pair.
+func (t timeline) pairs(of *span) iter.Seq2[int, int] {
+	return func(yield func(int, int) bool) {
+		for i := range t {
+			for j := range i {
+				a, b := i, j
+				if &t[b] == of {
+					a, b = b, a
+				}
+				concerned := &t[a] == of || of.user == everybody
+				overlap := min(t[a].until, t[b].until) - max(t[a].from, t[b].from)
+				if concerned && overlap >= -tolerance && !yield(a, b) {
+					return
+				}
 			}
 		}
 	}
@@ -237,8 +245,11 @@ func (r *record) quality(talk time.Duration) Quality {
 // agreeOnTalk brings the talk time of the leg's end up to date. The homes of the first two users measure slightly different
 // times, so one of them takes the other's if it is close enough. Then both devices and the back end get the same time.
 func (l *leg) agreeOnTalk(now Time) {
-	f, p, r := &l.finale, l.last(), l.measure(now, l.user())
-	emitted := l.ownEvent()
+	f, emitted := &l.finale, l.ownEvent()
+	if emitted.Grade == Final && emitted.Talk == f.end.Talk {
+		return
+	}
+	p, r := l.last(), l.measure(now, l.user())
 	talk := r.provenTalk(emitted)
 	near := func(e *invitation.CallEnd) bool { return e != nil && (e.Talk-talk).Abs() <= tolerance }
 	comesSecond := !p.follows && !l.before(p)

@@ -40,6 +40,8 @@ type Step struct {
 	// Room returns what a member needs to join the call's room on the media server. nil: the deployment has none.
 	Room    func(name string, user invitation.User, profile invitation.Profile) *invitation.Room
 	Effects []Effect
+
+	legChanged bool // the input has updated or removed a leg
 }
 
 // Effect is one action of the host. One field is set.
