@@ -88,7 +88,8 @@ func (g *GroupInvitation) SetProfile(p invitation.Profile) error {
 }
 
 // SetKey names the group, for a program that may have to send the same call again after a restart, as
-// [LocalInvitation.SetKey] does.
+// [LocalInvitation.SetKey] does. Each open call needs a new key. A send with the key of an earlier one can fail with
+// NO_SUCH_CALL while that call goes on, and for up to 60 s after its end.
 func (g *GroupInvitation) SetKey(key string) error {
 	return g.set(func() { g.name, g.keySet = key, true })
 }

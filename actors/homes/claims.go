@@ -32,7 +32,7 @@ func (h *Host) checkClaims(e *call.Envelope) {
 }
 
 // FindClaim is [call.Claims.Find] for a caller in this node's part of the directory.
-func (h *Host) FindClaim(c *ticket.Charter) (claim *call.Claim, sure bool) {
-	h.claims.with(func(t *call.Claims) { claim, sure = t.Find(h.Now(), c) })
-	return claim, sure
+func (h *Host) FindClaim(c *ticket.Charter) (claim *call.Claim) {
+	h.claims.with(func(t *call.Claims) { claim = t.Find(h.Now(), c) })
+	return claim
 }

@@ -18,9 +18,10 @@ import (
 //   - The first Sync of a call of two passes the directory, which ends the legs that have no seat in the claim.
 //   - A leg that would build its call again from a ticket that cannot be verified asks for the claim first.
 //   - Each leg of a group sends a claim once. The directory rejects that claim if the leg comes from the ticket of a
-//     stay that is over, or if its call has begun while the directory lacked the first claim.
+//     stay that is over, or if its call is another one than the claimed call.
 //
-// This file has the part of the homes, and claim_table.go has the part of the directory.
+// This file has the part of the homes, and claim_table.go has the part of the directory. claim_wait.go says what a leg
+// may not do while its claim is in doubt.
 
 // renewClaim is the interval at which a call repeats its claim.
 const renewClaim = 15 * time.Second
@@ -44,6 +45,9 @@ type claiming struct {
 	renewAt Time
 	// retryAt is when the leg repeats a claim that was rejected for another call's; 0: there was none.
 	retryAt Time
+	// waitUntil is when the leg stops waiting for the directory to grant its claim; 0: it does not wait.
+	waitUntil Time
+	owesJoin  bool // the event about the start of the stay waits, too
 
 	askedAt Time // when the leg has asked for the claim, to build its call again
 	taken   bool // the directory has answered with a claim
@@ -52,8 +56,12 @@ type claiming struct {
 // claim sends the claim of the leg's call if that is due.
 func (l *leg) claim(s *Step) {
 	g, c := l.group, &l.group.claiming
-	if !g.arrived || !l.stage.seated() || !l.claimDue(s) {
+	needsClaim := l.stage.seated() || l.awaitsGrant()
+	if !g.arrived || !needsClaim || !l.claimDue(s) {
 		return
+	}
+	if c.view == nil && g.Open() {
+		c.waitUntil = s.Now.Add(grantTime)
 	}
 	c.view, c.roster = s.View, g.shown
 	c.started, c.renewAt = g.Started, s.Now.Add(renewClaim)
@@ -86,7 +94,8 @@ func (l *leg) claimDue(s *Step) bool {
 	if c.renewAt == c.retryAt && s.reached(c.retryAt) {
 		return true
 	}
-	if l.anyPeer(func(p *peer) bool { return p.connected(s.Now) && !l.before(p) }) {
+	anotherRenews := l.anyPeer(func(p *peer) bool { return p.connected(s.Now) && !l.before(p) })
+	if anotherRenews && !l.awaitsGrant() {
 		return false
 	}
 	return s.reached(c.renewAt) || c.roster != g.shown || c.started != g.Started
@@ -103,7 +112,7 @@ func (l *leg) unclaimed(s *Step, charter *ticket.Charter) bool {
 	return !c.taken && s.Now >= c.askedAt.Add(matchTime)
 }
 
-// receiveClaim ends a leg that has the charter of another call, or notes the answer to a leg's question.
+// receiveClaim ends a leg that has the charter of another call, or notes the answer to a leg's claim or question.
 func (h *Home) receiveClaim(s *Step, c *Claim) {
 	l := h.inCall(c.Group.ID)
 	if l == nil {
@@ -127,23 +136,35 @@ func (h *Home) receiveClaim(s *Step, c *Claim) {
 		if c.excludesPair(user, own) {
 			l.disown(s, c)
 		}
-	case !c.Rejects || !l.stage.seated():
-	case c.outlasts(user, own):
+	case !c.Rejects:
+		if c.grants(user, own) {
+			l.stopWaiting(s)
+		}
+	case l.stage.seated() && c.outlasts(user, own):
 		l.disown(s, c)
-	case !c.seats(user, own):
+	case l.stage.seated():
+		l.contest(s, c)
+	case !l.awaitsGrant(): // the leg has ended, and has had its rights until then
+	case oneCall(c.Group, l.describeGroup(s.Now)): // the directory has only heard of the leg's end first
+		l.stopWaiting(s)
+	default:
 		l.contest(s, c)
 	}
 	h.update(s, l)
 }
 
 // contest handles the claim of a call that has this leg's charter and another start. That may be this leg's own call,
-// whose members have not agreed on the start yet. So the leg gives way only if a later claim is rejected, too.
+// whose members have not agreed on the start yet. So the leg gives way only if a later claim is rejected, too. It never
+// gives up a seat that the rival lists.
 func (l *leg) contest(s *Step, rival *Claim) {
 	c := &l.group.claiming
+	isFirst := c.retryAt == 0 || s.Now > c.retryAt.Add(settleTime)
+	keepsSeat := l.stage.seated() && rival.seats(l.user(), &l.own.Occupant)
 	switch {
-	case c.retryAt == 0 || s.Now > c.retryAt.Add(settleTime):
+	case isFirst, keepsSeat:
 		c.retryAt = s.Now.Add(settleTime)
 		c.renewAt = c.retryAt
+		c.waitUntil = c.retryAt.Add(settleTime)
 	case s.reached(c.retryAt):
 		l.disown(s, rival)
 	}

@@ -19,8 +19,8 @@ const (
 	claimTime = renewClaim + askIdle + 3*settleTime
 	// reclaimTime is how long the claims take to reach a node that has got more users.
 	reclaimTime = 2 * time.Second
-	// maxClaims bounds the claims on one node. Further claims are dropped, and no open call can begin meanwhile. A user
-	// has no bound, because the user could fill it to keep a claim out.
+	// maxClaims bounds the claims on one node. Further calls go on without a claim. A user has no bound, because the
+	// user could fill it to keep a claim out.
 	maxClaims = 400_000
 )
 
@@ -56,14 +56,13 @@ func (t *Claims) MembersChanged(now Time) { t.completeAt = now.Add(reclaimTime) 
 // ClusterStarted notes that no other node can have had claims.
 func (t *Claims) ClusterStarted() { t.completeAt = 0 }
 
-// Find returns the claim on a charter of a caller in this part of the directory, or nil. sure is false if there may be
-// a claim that the table lacks.
-func (t *Claims) Find(now Time, c *ticket.Charter) (claim *Claim, sure bool) {
+// Find returns the claim on a charter of a caller in this part of the directory, or nil.
+func (t *Claims) Find(now Time, c *ticket.Charter) *Claim {
 	t.sweep(now)
 	if known := t.all[keyOf(c.Caller, c)]; now < known.until {
-		return &Claim{Group: known.Group}, true
+		return &Claim{Group: known.Group}
 	}
-	return nil, now >= t.completeAt && len(t.all) < maxClaims
+	return nil
 }
 
 // Receive handles an envelope with the route Lookup. It returns a claim for the sender's home, and a claim for the
@@ -84,16 +83,26 @@ func (t *Claims) receiveClaim(now Time, e *Envelope) (forSender, forReceiver *Cl
 	user, g := e.To.Device.User, e.Claim.Group
 	key := keyOf(user, &g.Charter)
 	known, exists := t.all[key]
-	switch {
-	case len(g.Members) == 0 && now < known.until:
-		return &Claim{Group: known.Group}, nil
-	case len(g.Members) == 0, !exists && len(t.all) >= maxClaims:
+	live := now < known.until
+	if len(g.Members) == 0 {
+		if live {
+			return &Claim{Group: known.Group}, nil
+		}
 		return nil, nil
-	case now >= known.until:
-		known = claimed{since: now}
-	case known.rejects(now, g):
+	}
+	if live && known.rejects(now, g) {
 		return &Claim{Group: known.Group, Rejects: true}, nil
-	case known.Group.Started == g.Started && known.Group.Rebuilt == g.Rebuilt:
+	}
+	if now >= t.completeAt { // before that, the claim of an earlier call may be on its way
+		forSender = grantOf(g)
+	}
+	noRoom := !exists && len(t.all) >= maxClaims
+	switch {
+	case noRoom, !hasSeat(&g.Members[0]): // a leg that has ended claims nothing
+		return forSender, nil
+	case !live:
+		known = claimed{since: now}
+	case known.Group.Rebuilt == g.Rebuilt && oneCall(known.Group, g):
 		g = withDepartures(g, known.Group)
 	}
 	known.Group, known.until = g, now.Add(claimTime)
@@ -101,23 +110,55 @@ func (t *Claims) receiveClaim(now Time, e *Envelope) (forSender, forReceiver *Cl
 
 	// The first two users may have made up their call a second time before it became a group.
 	if m := g.Find(user); m != nil && !g.Open() && !hasSeat(m) {
-		return nil, &Claim{Group: g}
+		forReceiver = &Claim{Group: g}
 	}
-	return nil, nil
+	return forSender, forReceiver
 }
 
-// rejects reports whether a group may not replace the claim. Of two calls the earlier one wins. But the start of a call
-// of two can come from its devices, so an earlier start replaces only a claim that has just arrived.
+// rejects reports whether a group may not replace the claim. Of two calls the one that has the claim wins, because an
+// earlier start can come from an old ticket or from a device's word. The start decides only if the claim has just
+// arrived, as all claims do when the directory moves.
 func (c *claimed) rejects(now Time, g *ticket.Group) bool {
 	switch sender := &g.Members[0]; {
+	case !hasSeat(sender):
+		return !oneCall(c.Group, g)
 	case g.Rebuilt != c.Group.Rebuilt: // a proven call wins
 		return g.Rebuilt
-	case g.Started == c.Group.Started:
-		return c.outlasts(sender.User, &Occupant{Stay: sender.Stay, LegID: sender.LegID})
-	case g.Started > c.Group.Started:
+	case oneCall(c.Group, g):
+		return c.outlasts(sender.User, occupantOf(sender))
+	}
+	return g.Started > c.Group.Started || now >= c.since.Add(settleTime)
+}
+
+// oneCall reports whether two rosters with one charter describe the same call. Their starts can differ, because two
+// members can add guests at once, and two callees can answer at once. Then the stays decide, even those that are over.
+// A guest's stay is a time that a node has chosen, so one is enough. A first user can bring the same leg id to any call,
+// so it takes both of them.
+func oneCall(a, b *ticket.Group) bool {
+	if a.Started == b.Started {
 		return true
 	}
-	return !g.Open() && now >= c.since.Add(settleTime)
+	firstUsers := 0
+	for i := range a.Members {
+		m := &a.Members[i]
+		other := b.Find(m.User)
+		switch {
+		case other == nil, other.Stay != m.Stay:
+		case m.Stay != 0:
+			return true
+		case sameFirstSeat(m, other):
+			firstUsers++
+		}
+	}
+	return firstUsers >= 2
+}
+
+// sameFirstSeat reports whether two entries of a first user have the same leg, or a seat that has moved to another leg.
+func sameFirstSeat(a, b *ticket.Member) bool {
+	if a.LegID == 0 || b.LegID == 0 {
+		return false
+	}
+	return a.LegID == b.LegID || a.Rank != b.Rank
 }
 
 // withDepartures returns a copy of g that has the ends of stays from an earlier claim. The sender of g may not know them

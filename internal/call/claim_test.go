@@ -38,12 +38,11 @@ func TestOneOfTwoCallsWithOneCharterEnds(t *testing.T) {
 		name        string
 		callee      invitation.User
 		secondStart uint64 // the first call has the start 2000
-		firstStays  bool
 	}{
-		{"a later open call", "", 3000, true},
-		{"an earlier open call that comes back", "", 1000, false},
-		{"a later group", "bob", 3000, true},
-		{"a group whose devices have backdated it", "bob", 1000, true},
+		{"a later open call", "", 3000},
+		{"an earlier open call that comes back", "", 1000},
+		{"a later group", "bob", 3000},
+		{"a group whose devices have backdated it", "bob", 1000},
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			c := newCluster(t)
@@ -52,9 +51,6 @@ func TestOneOfTwoCallsWithOneCharterEnds(t *testing.T) {
 			c.wait(5 * time.Minute)
 			charter.Started = test.secondStart
 			ends := c.resumeClaimed(charter, "eve", "frank")
-			if !test.firstStays {
-				stays, ends = ends, stays
-			}
 			c.wait(time.Minute)
 			for _, d := range ends {
 				d.wantEnd(invitation.CallHungUp, 0)
@@ -83,19 +79,74 @@ func TestLateClaimDoesNotBringTheFounderBack(t *testing.T) {
 			&call.Envelope{To: facts.Address{Device: facts.Device{User: "alice"}}, Claim: &call.Claim{Group: group}},
 		)
 	}
-	claim, _ := table.Find(2, &charter)
+	claim := table.Find(2, &charter)
 	if _, why := claim.PrepareAdd("eve"); why != invitation.NoSuchCall {
 		t.Errorf("the founder's send has the cause %q", why)
 	}
 }
 
-func TestNewOwnerWaitsForClaims(t *testing.T) {
+// claimAt gives the claim of a call of alice to her part of the directory, and returns the answer.
+func claimAt(table *call.Claims, now time.Duration, c ticket.Charter, members ...ticket.Member) *call.Claim {
+	claim := &call.Claim{Group: &ticket.Group{Charter: c, Members: members}}
+	e := &call.Envelope{To: facts.Address{Device: facts.Device{User: "alice"}}, Claim: claim}
+	answer, _ := table.Receive(call.Time(now), e)
+	return answer
+}
+
+func TestNewOwnerGrantsNothingUntilItHasTheClaims(t *testing.T) {
 	var table call.Claims
-	charter, now := &ticket.Charter{ID: callID, Caller: "alice"}, call.Time(time.Hour)
-	table.MembersChanged(now)
-	for after, want := range map[time.Duration]bool{time.Second: false, 2 * time.Second: true} {
-		if _, sure := table.Find(now.Add(after), charter); sure != want {
-			t.Errorf("after %v the table is sure: %t, want %t", after, sure, want)
+	charter := ticket.Charter{ID: callID, Caller: "alice", Started: 1000}
+	bob := ticket.Member{User: "bob", LegID: 2, Stay: 1000, Status: ticket.Seated}
+	table.MembersChanged(call.Time(time.Hour))
+	if answer := claimAt(&table, time.Hour+time.Second, charter, bob); answer != nil {
+		t.Errorf("after 1 s the answer is %+v", answer)
+	}
+	if answer := claimAt(&table, time.Hour+2*time.Second, charter, bob); answer == nil || answer.Rejects {
+		t.Errorf("after 2 s the answer is %+v", answer)
+	}
+}
+
+func TestClaimWithAnotherStart(t *testing.T) {
+	seated := func(user invitation.User, leg uint32, stay uint64) ticket.Member {
+		return ticket.Member{User: user, LegID: leg, Stay: stay, Status: ticket.Seated}
+	}
+	left := func(m ticket.Member) ticket.Member {
+		m.Status = ticket.Left
+		return m
+	}
+	moved := func(m ticket.Member) ticket.Member {
+		m.LegID, m.Rank = m.LegID+10, 1<<32
+		return m
+	}
+	type roster = []ticket.Member
+	alice, bob := seated("alice", 1, 0), seated("bob", 2, 0)
+	carol, dave := seated("carol", 3, 5000), seated("dave", 4, 6000)
+	for _, test := range []struct {
+		name         string
+		callee       invitation.User
+		stored, next roster
+		rejected     bool
+	}{
+		{"two adds at once", "bob", roster{alice, bob}, roster{carol, alice, bob}, false},
+		{"a transfer", "bob", roster{alice, bob}, roster{carol, left(alice), bob}, false},
+		{"both first users have left", "bob", roster{alice, bob}, roster{carol, dave, left(alice), left(bob)}, false},
+		{"both first users have moved", "bob", roster{alice, bob}, roster{carol, moved(alice), moved(bob)}, false},
+		{"only a guest who has moved is shared", "", roster{carol, left(alice)}, roster{dave, moved(carol)}, false},
+		{"only the founder is shared", "", roster{carol, alice}, roster{alice, dave}, true},
+		{"another call of the first users", "bob", roster{alice, bob}, roster{alice, seated("bob", 9, 0)}, true},
+		{"a guest of both calls", "", roster{carol, alice}, roster{alice, seated("carol", 3, 900)}, true},
+		{"a leg of the call that has ended", "", roster{alice, left(carol)}, roster{left(carol), alice}, false},
+		{"a leg of another call that has ended", "", roster{carol, alice}, roster{left(dave), alice}, true},
+	} {
+		for _, start := range []uint64{1000, 3000} {
+			var table call.Claims
+			charter := ticket.Charter{ID: callID, Caller: "alice", Callee: test.callee, Started: 2000}
+			claimAt(&table, time.Second, charter, test.stored...)
+			charter.Started = start
+			answer := claimAt(&table, 10*time.Second, charter, test.next...)
+			if rejected := answer != nil && answer.Rejects; rejected != test.rejected {
+				t.Errorf("%s, with the start %d: rejected is %t", test.name, start, rejected)
+			}
 		}
 	}
 }

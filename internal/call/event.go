@@ -74,7 +74,7 @@ func (l *leg) nextEventAt(now Time) Time {
 
 // mayReport reports whether the home knows enough for any event. A doubted leg may have gone on elsewhere.
 func (l *leg) mayReport() bool {
-	if !l.own.answered() || l.trust.permission == denied || !l.arrived() {
+	if !l.own.answered() || l.trust.permission == denied || !l.arrived() || l.awaitsGrant() {
 		return false
 	}
 	if l.stage.over() {

@@ -244,6 +244,9 @@ func (l *leg) becomeGroup(s *Step, c ticket.Charter) {
 // advanceGroup does what the forms of a group need before the leg decides.
 func (l *leg) advanceGroup(s *Step) {
 	g := l.group
+	if s.reached(g.claiming.waitUntil) {
+		l.stopWaiting(s)
+	}
 	if p := l.firstGuest(s.Now); p != nil && p.sentAt == 0 { // its first Sync has probably come before this leg's answer
 		l.sendSync(s, p, true)
 	}
@@ -275,7 +278,7 @@ func (l *leg) vouchFor(now Time, p *peer) {
 func (l *leg) groupDeadlines(s *Step, consider func(...Time)) {
 	g := l.group
 	consider(g.notifyAt, g.listAt, l.entryFailsAt(s), l.looksForOthersUntil(), l.consentAt(), g.claiming.renewAt)
-	consider(l.awaitsLostUntil(s))
+	consider(l.awaitsLostUntil(s), g.claiming.waitUntil)
 	l.eachStayEventAt(s.Now, func(at Time) { consider(at) })
 	for i := range l.peers {
 		p := &l.peers[i]

@@ -63,7 +63,8 @@ func (h *Home) receiveListing(s *Step, m *Listing) {
 // An open call is listed for its members, too, so that they can return right after a hang-up.
 func (l *leg) list(s *Step) {
 	g, over := l.group, l.callOver(s.Now)
-	if !g.accepted || g.listAt == 0 || !s.reached(g.listAt) && !over {
+	due := over || s.reached(g.listAt)
+	if !g.accepted || l.awaitsGrant() || g.listAt == 0 || !due {
 		return
 	}
 	first := !l.anyPeer(func(p *peer) bool { return p.connected(s.Now) && !l.before(p) })

@@ -173,7 +173,7 @@ func (l *leg) advanceCall(s *Step) {
 		l.forgetEvents()
 	}
 	l.emitDue(s, s.reached(l.forgetAt(s)))
-	settled := l.stage.over() && !l.delayed() && l.settled(s)
+	settled := l.stage.over() && !l.delayed() && !l.awaitsGrant() && l.settled(s)
 	l.inform(s, settled)
 	l.show(s, settled)
 	if l.group != nil {

@@ -70,7 +70,7 @@ func (l *leg) forgetEvents() {
 func (l *leg) accept(s *Step) {
 	g := l.group
 	if !g.arrived {
-		s.Effects = append(s.Effects, Effect{Member: l.aboutOwnStay()})
+		l.emitJoin(s)
 	}
 	l.link.viewDue = l.link.viewDue || !g.accepted
 	g.arrived, g.accepted = true, true

@@ -23,7 +23,7 @@ const (
 // agreed reports whether another home agrees that the call was answered and is permitted.
 func (l *leg) agreed() bool {
 	if l.group != nil {
-		return l.group.accepted && !l.anyPeer(l.mustAskAbout)
+		return l.group.accepted && !l.awaitsGrant() && !l.anyPeer(l.mustAskAbout)
 	}
 	silent := func(p *peer) bool { return !p.heard() || !p.answered() }
 	return l.trust.permission == permitted && !l.anyPeer(silent)

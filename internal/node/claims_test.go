@@ -187,6 +187,7 @@ func TestOpenCallCannotBeginTwice(t *testing.T) {
 			ann, leg := m.beginStandUp()
 			m.leave(ann, leg)
 			m.moveAllFrom(lost)
+			m.wait(15 * time.Second) // until another node has taken over
 			m.expectRejected(m.modify("ann", "phone", 0), openSend("dan"))
 			m.expectUndisturbed("ben", "cat")
 		})

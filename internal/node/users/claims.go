@@ -2,6 +2,7 @@ package users
 
 import (
 	"context"
+	"sync"
 	"time"
 
 	"github.com/ringfleet/ringfleet/cluster"
@@ -16,8 +17,25 @@ import (
 
 // This file keeps a device from beginning an open call that is in progress; see call.Claim.
 
-// claimTimeout is how long a send waits for the directory. After that it is tried again, perhaps at a new owner.
-const claimTimeout = 2 * time.Second
+const (
+	// claimTimeout is how long a send waits for the directory. After that it goes on, because each leg of the call asks
+	// the directory again before it gets the room.
+	claimTimeout = 500 * time.Millisecond
+	// skipTime is how long sends do not ask a part of the directory that has not answered. An open call has a send for
+	// each callee, and their waits would add up.
+	skipTime = 2 * time.Second
+)
+
+// silentShards has the time until which sends do not ask the owner of a shard. The zero value is empty.
+type silentShards struct{ until sync.Map }
+
+func (s *silentShards) add(shard invitation.Shard) { s.until.Store(shard, time.Now().Add(skipTime)) }
+
+func (s *silentShards) has(shard invitation.Shard) bool {
+	stored, _ := s.until.Load(shard)
+	until, _ := stored.(time.Time)
+	return time.Now().Before(until)
+}
 
 // PrepareDeviceAdd returns what the invitation of a send with Adds has to carry, or why it cannot be sent. The device
 // must be on this node. It fails only when ctx is done.
@@ -36,18 +54,27 @@ func (u *Users) PrepareDeviceAdd(
 	return a, why, nil
 }
 
-// checkClaim returns first if no call with the charter is in progress, and otherwise what that call's claim prepares.
+// checkClaim returns what the claim on a charter prepares. It returns first if it finds no claim.
 func (u *Users) checkClaim(
 	ctx context.Context, c *ticket.Charter, callee invitation.User, first *invitation.Addition,
 ) (*invitation.Addition, invitation.Cause) {
-	ctx, cancel := context.WithTimeout(ctx, claimTimeout)
+	shard := invitation.ShardOf(c.Caller)
+	if u.silent.has(shard) {
+		return first, ""
+	}
+	limited, cancel := context.WithTimeout(ctx, claimTimeout)
 	defer cancel()
 	query := &peerpb.ClaimQuery{CallId: c.ID[:], Caller: string(c.Caller), Guest: string(callee)}
-	response, err := u.Remote.DoAtOwner(ctx, invitation.ShardOf(c.Caller), rpc.FindClaim, query)
+	response, err := u.Remote.DoAtOwner(limited, shard, rpc.FindClaim, query)
 	prepared, ok := response.(*peerpb.PreparedAdd)
 	switch {
-	case err != nil || !ok:
+	case ctx.Err() != nil:
 		return nil, invitation.NodeRecovering
+	case limited.Err() != nil:
+		u.silent.add(shard)
+		return first, ""
+	case err != nil || !ok:
+		return first, ""
 	case prepared.GetCause() != "":
 		return nil, invitation.Cause(prepared.GetCause())
 	case len(prepared.GetCallGroup()) == 0:
@@ -66,11 +93,8 @@ func (u *Users) findClaim(_ context.Context, q *peerpb.ClaimQuery) (*peerpb.Prep
 		return nil, apierror.Call(invitation.InvalidArgument, "the id of a call is malformed")
 	}
 	charter := &ticket.Charter{ID: invitation.ID(q.GetCallId()), Caller: invitation.User(q.GetCaller())}
-	claim, sure := u.Homes.FindClaim(charter)
-	switch {
-	case !sure:
-		return &peerpb.PreparedAdd{Cause: string(invitation.NodeRecovering)}, nil
-	case claim == nil:
+	claim := u.Homes.FindClaim(charter)
+	if claim == nil {
 		return &peerpb.PreparedAdd{}, nil
 	}
 	a, why := claim.PrepareAdd(invitation.User(q.GetGuest()))

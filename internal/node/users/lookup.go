@@ -39,6 +39,8 @@ type Users struct {
 	HasRooms  bool          // calls have rooms on a LiveKit server
 
 	WallClock func() time.Time
+
+	silent silentShards // see checkClaim
 }
 
 // Register registers the handlers for the queries of other nodes with u.Remote.

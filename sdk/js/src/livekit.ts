@@ -92,8 +92,9 @@ function holdOf(room: LiveKitRoom, onError: (error: unknown) => void) {
 }
 
 /**
- * Returns a function that subscribes to the tracks of some users, and to no others. A track from which the app has
- * unsubscribed stays that way.
+ * Returns a function that subscribes to the tracks of some users, and to no others. It subscribes to each new track
+ * once, even if the app has unsubscribed in `trackPublished`. If the app unsubscribes after that, for example in
+ * `trackSubscribed`, the track stays that way.
  */
 function subscriptionsOf(room: LiveKitRoom) {
   /** Whether a track waits for its user to be wanted. A new track does. */
