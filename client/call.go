@@ -122,7 +122,7 @@ type CallEnd struct {
 	Reason invitation.CallEndReason // with CallNotAccepted, [Call.Answered] has the details
 	By     Party                    // who has hung up, has logged out or was lost
 	Text   string                   // of the hang-up or the refusal
-	Talk   time.Duration            // from the answer to the end, not counting a final disconnection of a device
+	Talk   time.Duration            // in which this user and at least one other were in the call
 
 	Moved     bool // with CallHungUp and BySelf: the call continues on another device of this user
 	TimeLimit bool // with CallHungUp and ByServer: the call has reached [Call.EndsAt]

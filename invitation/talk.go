@@ -130,7 +130,7 @@ type CallEnd struct {
 	Reason CallEndReason
 	By     Side          // who has hung up, has logged out or was lost; 0: the back end has hung up
 	Text   string        // for the app on the other side
-	Talk   time.Duration // from the accept to the end, not counting a final disconnection of a device
+	Talk   time.Duration // in which this user and at least one other were in the call
 
 	Moved     bool // with CallHungUp by the own side: the call continues with another leg of this user
 	TimeLimit bool // with CallHungUp by the back end: the call has reached its time limit

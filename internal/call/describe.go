@@ -2,6 +2,7 @@ package call
 
 import (
 	"slices"
+	"time"
 
 	"github.com/ringfleet/ringfleet/internal/call/ticket"
 	"github.com/ringfleet/ringfleet/invitation"
@@ -13,9 +14,10 @@ import (
 func (l *leg) describeGroup(now Time) *ticket.Group {
 	out := &ticket.Group{Charter: l.group.Charter, Rebuilt: l.group.rebuilt}
 	out.Members = make([]ticket.Member, 0, 1+len(l.peers))
-	out.Members = append(out.Members, l.describeOwn(now))
+	clock := l.provenClock(now)
+	out.Members = append(out.Members, l.describeOwn(clock))
 	for i := range l.peers {
-		out.Members = append(out.Members, l.describeMember(now, &l.peers[i]))
+		out.Members = append(out.Members, l.describeMember(now, &l.peers[i], clock))
 	}
 	l.eachAwaited(now, func(a awaited) {
 		if !a.joins {
@@ -39,9 +41,9 @@ func (l *leg) shareRoster(now Time) *ticket.Group {
 	return out
 }
 
-func (l *leg) describeOwn(now Time) ticket.Member {
+func (l *leg) describeOwn(clock time.Duration) ticket.Member {
 	m := l.own.entry(l.user())
-	m.Talk, m.Away = l.own.clock(now), l.link.awayAt != 0
+	m.Talk, m.Away = clock, l.link.awayAt != 0
 	switch {
 	case l.group.removed:
 		m.Status = ticket.Removed
@@ -54,12 +56,12 @@ func (l *leg) describeOwn(now Time) ticket.Member {
 	return m
 }
 
-func (l *leg) describeMember(now Time, p *peer) ticket.Member {
+func (l *leg) describeMember(now Time, p *peer, ownClock time.Duration) ticket.Member {
 	m := p.entry(p.user)
 	m.Status = p.status
 	p.ledger.describe(&m)
 	if p.answered() {
-		m.Talk = max(l.own.clock(now)-l.lead(p), 0)
+		m.Talk = max(ownClock-l.lead(p), 0)
 	}
 	switch {
 	case p.seated():

@@ -205,8 +205,8 @@ func (l *leg) endOf(now Time, r *invitation.Leg) (invitation.CallEnd, origin) {
 	return end, endedHere
 }
 
-// leftAt notes when the device says that it has ended the call. The home believes that only if it has not seen the
-// moment itself.
+// leftAt notes when the device says that it has ended the call. An earlier time is plausible even on an open connection,
+// because the frame may have waited there while the device had no network. But then it makes the record an estimate.
 func (l *leg) leftAt(s *Step, claim time.Duration) {
 	o := &l.own
 	switch seen := o.Held; {
@@ -215,6 +215,9 @@ func (l *leg) leftAt(s *Step, claim time.Duration) {
 		o.atLeast(seen, s.Config.Grace)
 	case (claim - seen).Abs() <= tolerance:
 		o.Witness = Left
+	case claim < seen && claim != 0: // a client may leave the time out
+		o.Held = claim
+		o.atLeast(seen, s.Config.Grace)
 	}
 }
 

@@ -126,6 +126,9 @@ func (l *leg) enterByInvitation(s *Step) {
 	known.Started = cmp.Or(known.Started, o.Stay)
 	known.Earlier = ticket.Tally{} // the roster is as old as the ring, so the members' Syncs must bring its times
 	l.enter(s, withDetails(known, known.Members[0].Held))
+	for i := range l.peers {
+		l.peers[i].leadIsOld = true
+	}
 
 	g.inviter = terms.Caller
 	g.coverAll(l.user(), terms.Adds.Roster)

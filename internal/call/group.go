@@ -57,7 +57,8 @@ type membership struct {
 	mutedAt    Time // when this device stopped having media from the member, and went on with others
 	joinsUntil Time // until when the members wait for this user, who has asked for a seat
 
-	listed bool // this home has listed the call for the user
+	leadIsOld bool // lead is from an invitation, whose roster is as old as the ring
+	listed    bool // this home has listed the call for the user
 }
 
 // ledger is what each home of a group keeps about each stay, so that any of them can report it.

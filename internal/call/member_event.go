@@ -156,8 +156,7 @@ func (l *leg) emitOwnLeft(s *Step) {
 	e.Removed, e.Last = g.removed, l.finale.alone
 
 	sawAnswer := o.Source == Measured && g.accepted
-	hungUpLate := e.End.By == l.side && e.End.Reason == invitation.CallHungUp // unless the home has believed its time
-	wasThere := o.clock(l.finale.at)-o.Held <= tolerance && !hungUpLate
+	wasThere := o.Witness == Present && o.clock(l.finale.at)-o.Held <= tolerance
 	sawEnd := o.Witness == Left || wasThere
 	e.Estimated = !sawAnswer || !sawEnd || e.End.Reason == invitation.CallLost
 	e.Together, e.Quality = l.nextEvent(s.Now, l.user(), &g.event)

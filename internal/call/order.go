@@ -14,9 +14,12 @@ import (
 // OrderTime is how long the directory must remember an order. It is longer than a ticket is valid.
 const OrderTime = invitation.MaxAbsence + 2*ticketMargin
 
-// orderInquiries is how often a home asks the directory after one of the devices has got a new home. One question is not
-// enough, because the directory may have been on the node that was lost.
-const orderInquiries = 3
+// inquiryGaps are the intervals at which a home asks the directory after one of the devices has got a new home. One
+// question is not enough, because the directory may have been on the node that was lost, or may be unreachable.
+var inquiryGaps = [...]time.Duration{askMissing, askMissing, time.Minute, 2 * time.Minute}
+
+// orderInquiries is the number of these questions.
+const orderInquiries = uint8(len(inquiryGaps) + 1)
 
 // Order is the back end's wish to end calls of one user.
 type Order struct {
@@ -87,7 +90,7 @@ func (l *leg) inquire(s *Step, p *peer) {
 	}
 	s.send(lookup(s.View, Envelope{From: l.home.address(s), To: p.address(), Sync: l.sync(s.Now, p)}))
 	if p.inquiries, p.inquireAt = p.inquiries-1, 0; p.inquiries > 0 {
-		p.inquireAt = s.Now.Add(askMissing)
+		p.inquireAt = s.Now.Add(inquiryGaps[orderInquiries-1-p.inquiries])
 	}
 }
 

@@ -34,6 +34,7 @@ func (c *cluster) hangUpElsewhere(alice, bob *device) invitation.CallEnd {
 		d.report()
 	}
 	c.wait(16 * time.Second)
+	alice.leg.Talk = 26 * time.Second
 	alice.hangUp()
 	bob.acknowledge()
 	c.wait(44 * time.Second)

@@ -31,8 +31,11 @@ func (l *leg) senderInRoster(s *Step, e *Envelope) *peer {
 	if in.Group != nil {
 		sender := in.Own.entry(from.User)
 		sender.Status, sender.Talk = ticket.Seated, in.Own.Talk // the merge applies its end
-		if p := l.member(from.User); p == nil || p.supersededBy(&sender) {
-			l.learnMember(s, &sender, l.own.clock(s.Now))
+		if own := in.Group.Find(from.User); own != nil && own.Status == ticket.Removed {
+			sender.Status = ticket.Removed // that holds even if the user has a later leg
+		}
+		if p := l.member(from.User); p == nil || p.supersededBy(&sender) || sender.Status == ticket.Removed {
+			l.learnMember(s, &sender, l.provenClock(s.Now))
 		}
 	}
 	p := l.member(from.User)
@@ -95,7 +98,7 @@ func (l *leg) learn(s *Step, in *ticket.Group) {
 		g.Started = in.Started
 		l.link.viewDue = l.link.viewDue || l.limit.MaxTalk != 0
 	}
-	ownClock := l.own.clock(s.Now) // when the roster was written
+	ownClock := l.provenClock(s.Now) // when the roster was written
 	if mine := in.Find(l.user()); mine != nil && l.isOwnStay(mine) {
 		ownClock = mine.Talk
 		g.ledger.learn(mine)
@@ -142,12 +145,12 @@ func (l *leg) learnMember(s *Step, m *ticket.Member, ownClock time.Duration) {
 // learnStay merges a roster's entry for the stay that this home knows. The member's own home has the last word.
 func (l *leg) learnStay(now Time, p *peer, m *ticket.Member, ownClock time.Duration) {
 	p.ledger.learn(m)
-	if min(l.own.Source, p.Source) < Measured {
-		p.lead = ownClock - m.Talk
+	if p.leadIsOld {
+		p.lead, p.leadIsOld = ownClock-m.Talk, false
 	}
 	if !p.heard() && p.Source == Guessed {
 		p.Held, p.Media = max(p.Held, m.Held), max(p.Media, m.Media)
-		p.answeredAt = now.Add(-max(m.Talk, p.Held))
+		p.answeredAt = now.Add(-p.Held - m.MissingFor())
 	}
 	sameLeg := m.LegID == p.LegID && m.Comebacks == p.Comebacks
 	switch {
@@ -172,7 +175,8 @@ func (l *leg) replace(s *Step, p *peer, m *ticket.Member, ownClock time.Duration
 	kept := membership{listed: p.listed, guests: p.guests}
 	if m.Stay == p.Stay && p.answered() {
 		next = p.successor(s.Now, occupantOf(m))
-		kept.ledger, kept.lead = p.ledger, p.lead
+		kept.ledger = p.ledger
+		kept.lead, kept.leadIsOld = p.lead, p.leadIsOld
 		kept.event = Event{} // if its end was reported, it has come back since
 	} else {
 		l.endStay(s, p)
@@ -205,7 +209,7 @@ func (l *leg) newStay(now Time, m *ticket.Member) peer {
 	p := newPeer(now, facts.Device{User: m.User, Name: m.Device})
 	p.Occupant = *occupantOf(m)
 	p.Source, p.Held = Guessed, m.Held
-	p.answeredAt = now.Add(-max(m.Talk, m.Held))
+	p.answeredAt = now.Add(-m.Held - m.MissingFor())
 	p.Details = &Details{
 		Profile: invitation.Profile{Name: m.Name}, Video: l.group.Video, ChannelID: l.group.ChannelID, Groups: true,
 	}

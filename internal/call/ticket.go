@@ -145,7 +145,7 @@ func othersMissingFor(t *ticket.Ticket) time.Duration {
 	var all []time.Duration
 	for _, m := range t.Group.Members[1:] {
 		if m.Status == ticket.Seated {
-			all = append(all, max(m.Talk-m.Held, 0))
+			all = append(all, m.MissingFor())
 		}
 	}
 	if len(all) == 0 { // the user waits for a guest

@@ -177,6 +177,9 @@ func (l *leg) lead(p *peer) time.Duration {
 	return p.known().lead
 }
 
+// provenClock returns this seat's clock without the time that only its device has added.
+func (l *leg) provenClock(now Time) time.Duration { return max(l.own.clock(now)-l.ownExcess(), 0) }
+
 // ownExcess returns by how much this seat's clock is ahead of all others, compared with what was known before.
 func (l *leg) ownExcess() time.Duration {
 	excess := dusk

@@ -5082,7 +5082,7 @@ func (x *HistoryRecord) GetCalleeTalkMs() uint32 {
 // EndedCall is the call that followed an accept.
 type EndedCall struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// The time from the accept to the end.
+	// The time in which the user and at least one other were in the call.
 	TalkMs uint32                 `protobuf:"varint,1,opt,name=talk_ms,json=talkMs,proto3" json:"talk_ms,omitempty"`
 	Reason clientpb.CallEndReason `protobuf:"varint,2,opt,name=reason,proto3,enum=ringfleet.client.v1.CallEndReason" json:"reason,omitempty"`
 	// The side that hung up, logged out or was lost. Unspecified: the back end has hung up.

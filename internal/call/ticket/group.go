@@ -158,6 +158,14 @@ func (g *Group) Count(status Status) (n int) {
 	return n
 }
 
+// MissingFor returns how long ago the member's last sign of life was.
+func (m *Member) MissingFor() time.Duration {
+	if m.Status == Seated && !m.Away {
+		return 0
+	}
+	return max(m.Talk-m.Held, 0)
+}
+
 // State returns how apps see the member; 0: not at all.
 func (m *Member) State() invitation.MemberState {
 	switch {

@@ -1,6 +1,10 @@
 package stories_test
 
-import "testing"
+import (
+	"testing"
+
+	"github.com/ringfleet/ringfleet/internal/verify/stories"
+)
 
 // These stories have several stays of one user, or members who leave while another has no signalling.
 
@@ -112,4 +116,38 @@ func TestAMemberWhoWasAddedAgainReportsTheWholeCall(t *testing.T) {
 		45s ben hangs-up
 	`)
 	p.wantCallEnded("HUNG_UP 41 s")
+}
+
+func TestAHangUpThatWaitsInAConnectionCountsFromWhenItWasSent(t *testing.T) {
+	scriptOfTwo(t, `
+		nodes=1
+		 0s ann dials ben
+		 1s ben answers ann
+		 7s ben falls-silent
+		12s ben hangs-up
+		17s ben reconnects
+	`, func(p played) { p.wantCallEnded("HUNG_UP 11 s estimated") })
+}
+
+// The judge does not know that the records of a rebuilt group are estimates, so this story is played without it.
+func TestTheRingOfAGuestIsNoTimeAfterAllNodesWereLost(t *testing.T) {
+	p := played{t: t, Chronicle: stories.Play(t, parse(t, `
+		  0s ann dials ben
+		  1s ben answers ann
+		  2s ann adds cat
+		  3s cat answers ann
+		 20s cluster replaces-key
+		100s ben adds dan
+		125s dan answers ben
+		200s ann hangs-up
+		220s ben hangs-up
+		240s cat hangs-up
+	`), *trace)}
+	p.wantMemberLeft("dan", "115 s of 115 s")
+	p.wantCallEnded("HUNG_UP 239 s estimated")
+	for _, e := range p.Events {
+		if e.UnconfirmedMs != 0 {
+			t.Errorf("time is unconfirmed in %v", e)
+		}
+	}
 }

@@ -29,7 +29,7 @@ func (e Event) replaces(old Event) bool { return slices.Compare(e.strength(), ol
 // strength returns the criteria by which a back end orders two events, the most important first.
 func (e Event) strength() []int64 {
 	if e.Type == "member_left" {
-		return []int64{rank(!e.Estimated), rank(!e.TogetherEstimated), rank(e.Correction), e.TalkMs, e.TogetherMs}
+		return []int64{rank(!e.TogetherEstimated), rank(e.Correction), e.TogetherMs}
 	}
 	reason := int64(slices.Index([]string{Lost, LoggedOut, HungUp}, e.Reason))
 	length := -e.TalkMs

@@ -43,10 +43,8 @@ func (t *trial) checkAppTalk(l *Leg) {
 		most = append(most, Span{l.lastSign(), l.Ended})
 	}
 	if l.End.Reason == LoggedOut && l.End.By == Self {
-		// An app whose session is over gets no time from its node, so it counts a member who is missing.
-		for _, other := range t.othersOf(l) {
-			most = append(most, t.seated(other)...)
-		}
+		// An app whose session is over gets no time from its node, so it shows the time since its answer.
+		most = append(most, Span{stay.earliest, l.Ended})
 	}
 	right := Range{least.within(Span{0, l.lastSign()}).length(), most.within(Span{stay.earliest, l.Ended}).length()}
 	t.expect(aboutLeg(AppTalk, l), right.errorOf(l.End.Talk) <= t.bound(l.Call, !t.calm(l.Call)),

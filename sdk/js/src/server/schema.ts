@@ -913,7 +913,7 @@ export interface HistoryRecord {
 
 /** EndedCall is the call that followed an accept. */
 export interface EndedCall {
-  /** The time from the accept to the end. */
+  /** The time in which the user and at least one other were in the call. */
   talkMs?: number;
   reason?: CallEndReason;
   /** The side that hung up, logged out or was lost. Unspecified: the back end has hung up. */
