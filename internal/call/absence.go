@@ -49,9 +49,12 @@ func (l *leg) judgesOthers(s *Step) bool {
 	case !l.stage.over(), l.link.doubtedSince != 0:
 		return false
 	}
-	sawTheCall := l.finale.at > l.link.openedAt || l.anyPeer((*peer).heard)
+	sawTheCall := !l.cameEnded() || l.anyPeer((*peer).heard)
 	return sawTheCall && l.othersGoOn(s.Now)
 }
+
+// cameEnded reports whether the leg had ended before its device brought it to this home.
+func (l *leg) cameEnded() bool { return l.finale.at == l.link.openedAt }
 
 // mayStillTalk reports whether the media of a missing device may be connected. After this leg has left, that can only be
 // with a third user, and it matters only while the device has a home that will report its end.

@@ -31,7 +31,7 @@ func (l *leg) describeGroup(now Time) *ticket.Group {
 func (l *leg) shareRoster(now Time) *ticket.Group {
 	g, out := l.group, l.describeGroup(now)
 	out.Detailed = true
-	if g.earlierCall.Talk > 0 {
+	if !g.earlierCall.Empty() {
 		out.Earlier = g.earlierCall
 		out.Earlier.Until = max(l.own.clock(now)-g.earlierCall.Until, 0)
 	}

@@ -173,6 +173,8 @@ func (l *leg) reportEnd(s *Step, r *invitation.Leg) {
 		claim := o.Occupant
 		claim.Held = min(r.Talk, o.clock(s.Now))
 		o.Held, o.Witness = max(o.Held, claim.lastHeard()), Present
+	case agrees && (r.Talk-known.Talk).Abs() <= tolerance && l.link.awayAt == 0: // it repeats the talk time, which lacks any waits
+		l.leftAt(s, o.Held)
 	default:
 		l.leftAt(s, min(r.Talk, o.clock(s.Now)))
 	}

@@ -73,7 +73,7 @@ type ledger struct {
 
 // learn merges a roster's entry for the same stay, except for its event.
 func (d *ledger) learn(m *ticket.Member) {
-	if m.Earlier.Talk > d.earlier.Talk {
+	if m.Earlier.Beats(d.earlier) {
 		d.earlier = m.Earlier
 	}
 	d.vouchedFor = max(d.vouchedFor, m.Vouched)

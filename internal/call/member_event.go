@@ -116,7 +116,7 @@ func (l *leg) otherLeftAt(now Time, p *peer) Time {
 	if p.status == ticket.Invited || p.LegID == 0 || p.event.Grade != NotEmitted || !l.mayReportStays() {
 		return 0
 	}
-	if p.done && !p.heard() { // its device is connected and has no leg, so its own home has finished long ago
+	if p.done && !p.heard() && l.cameEnded() { // its device has no leg, so its own home has finished long ago
 		return 0
 	}
 	since := p.goneAt
@@ -153,6 +153,9 @@ func (l *leg) emitOwnLeft(s *Step) {
 	l.agreeOnTalk(s.Now)
 	e.End = new(*l.finale.end)
 	e.End.Talk = o.Held
+	if l.cameEnded() && e.End.Reason == invitation.CallLost { // the device counts its wait for a node, too
+		e.End.Talk = min(o.Held, max(o.lastHeard(), l.lastCompany(s.Now)))
+	}
 	e.Removed, e.Last = g.removed, l.finale.alone
 
 	sawAnswer := o.Source == Measured && g.accepted

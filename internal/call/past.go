@@ -35,7 +35,7 @@ func (l *leg) pastSpans() []span {
 // wholeCall returns the span that stands for the call, as the subject of a record.
 func (l *leg) wholeCall() span {
 	t := span{from: dawn, until: dusk, earlier: ticket.Tally{Until: dawn}}
-	if l.group != nil && l.group.earlierCall.Talk > 0 {
+	if l.group != nil && !l.group.earlierCall.Empty() {
 		t.earlier = l.group.earlierCall
 	}
 	return t
@@ -75,10 +75,10 @@ func (l *leg) reviseTallies(now Time) {
 // raiseTallies continues the tallies of the call and of all stays up to a moment. It reports whether one has grown much.
 func (l *leg) raiseTallies(t timeline, until time.Duration) (grown bool) {
 	raise := func(of *span, tally *ticket.Tally) {
-		if of == nil || of.from >= until {
+		if of == nil || of.from > until {
 			return
 		}
-		if next := t.tally(of, min(until, of.until)); next.Talk > tally.Talk {
+		if next := t.tally(of, min(until, of.until)); next.Beats(*tally) {
 			grown = grown || next.Talk > tally.Talk+tolerance
 			next.Until -= of.start
 			*tally = next
@@ -97,9 +97,11 @@ func (l *leg) raiseTallies(t timeline, until time.Duration) (grown bool) {
 func (t timeline) tally(of *span, until time.Duration) ticket.Tally {
 	best := t.addUp(ticket.Tally{Until: of.from}, until)
 	if first := of.firstTally(); first.Until <= until {
-		if continued := t.addUp(first, until); continued.Talk > best.Talk {
-			return continued
+		if continued := t.addUp(first, until); continued.Beats(best) {
+			best = continued
 		}
 	}
+	// A lost device may also have lived beyond its last sign of life.
+	best.Rough = best.Rough || t.addUp(ticket.Tally{Until: until}, min(until+pingTime, of.until)).Rough
 	return best
 }

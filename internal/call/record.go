@@ -207,6 +207,16 @@ func (t timeline) mediaResult(of *span) invitation.MediaResult {
 	return invitation.MediaResultUnknown
 }
 
+// lastCompany returns this seat's clock when another user was last known to be in the call.
+func (l *leg) lastCompany(now Time) (until time.Duration) {
+	for _, o := range l.timeline(now, nil) {
+		if o.user != l.user() {
+			until = max(until, o.until)
+		}
+	}
+	return until
+}
+
 // talkIfPresent returns this user's talk time up to a moment on its clock, if the missing devices were there all along.
 func (l *leg) talkIfPresent(now Time, until time.Duration) time.Duration {
 	t := l.timeline(now, nil)

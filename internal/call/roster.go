@@ -106,7 +106,7 @@ func (l *leg) learn(s *Step, in *ticket.Group) {
 	for i := range in.Members {
 		l.learnMember(s, &in.Members[i], ownClock)
 	}
-	if in.Earlier.Talk > g.earlierCall.Talk {
+	if in.Earlier.Beats(g.earlierCall) {
 		g.earlierCall = in.Earlier
 		g.earlierCall.Until = ownClock - in.Earlier.Until
 	}

@@ -32,6 +32,17 @@ type Tally struct {
 	Rough bool // Talk depends on the end of a stay that no device has confirmed
 }
 
+// Beats reports whether a tally knows more than another one of the same subject.
+func (t Tally) Beats(other Tally) bool {
+	if t.Talk != other.Talk {
+		return t.Talk > other.Talk
+	}
+	return t.Rough && !other.Rough
+}
+
+// Empty reports whether the tally says nothing.
+func (t Tally) Empty() bool { return t.Talk == 0 && !t.Rough }
+
 // Charter is what all members of a call have in common.
 type Charter struct {
 	ID invitation.ID

@@ -90,7 +90,7 @@ func (r *reader) details(g *Group) {
 	}
 }
 
-func (t *Tally) appendTo(b []byte) []byte {
+func (t Tally) appendTo(b []byte) []byte {
 	return appendNumbers(b, milliseconds(t.Until), milliseconds(t.Talk), bit(t.Rough))
 }
 
