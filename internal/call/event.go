@@ -156,24 +156,19 @@ func (l *leg) turn(mayEmit func(*peer) bool) time.Duration {
 
 // awaitsConfirmation reports whether a short wait can make the record of this leg's end exact.
 func (l *leg) awaitsConfirmation(now Time) bool {
-	if l.finale.end.Reason == invitation.CallLost {
-		return false
-	}
 	ownPending := l.stage != ended
-	if ownPending && l.link.awayAt != 0 {
+	ownMissing := ownPending && l.link.awayAt != 0
+	if ownMissing || l.finale.end.Reason == invitation.CallLost {
 		return false
 	}
-	if l.othersGoOn(now) {
-		answered := l.anyPeer(func(p *peer) bool { return p.connected(now) && p.heardAt >= l.finale.at })
-		othersPending := l.anyConnected(now) && !answered
-		return ownPending || othersPending
+	pending := func(p *peer) bool { return !l.former(p) && !p.done && p.Vacated == 0 && !l.staysOn(now, p) }
+	answersSoon := func(p *peer) bool { return pending(p) && p.missingSince(now) == 0 && !p.older }
+	if l.anyPeer(answersSoon) {
+		return ownPending || len(l.peers) == 1 || !l.measure(now, l.user()).exact
 	}
-	p := l.last()
-	if p.older { // such a home does not wait
-		return false
-	}
-	if otherPending := !p.done && p.Vacated == 0; otherPending {
-		return p.missingSince(now) == 0
+	last := l.last()
+	if inVain := last.older || pending(last); inVain { // an older home does not wait
+		return ownPending && l.othersGoOn(now)
 	}
 	return ownPending
 }

@@ -116,7 +116,7 @@ func (l *leg) otherLeftAt(now Time, p *peer) Time {
 	if p.status == ticket.Invited || p.LegID == 0 || p.event.Grade != NotEmitted || !l.mayReportStays() {
 		return 0
 	}
-	if p.done && !p.heard() && l.cameEnded() { // its device has no leg, so its own home has finished long ago
+	if hasNoLeg := p.done && !p.heard(); hasNoLeg && l.group.cameLate { // its own home has reported it
 		return 0
 	}
 	since := p.goneAt

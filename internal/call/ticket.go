@@ -13,8 +13,9 @@ import (
 // never enters a record that is not an estimate.
 
 const (
-	// renewTicket is the age at which a ticket is renewed, together with the next Sync. That is about once a minute.
-	renewTicket = 55 * time.Second
+	// renewTicket is the age at which a ticket is renewed, together with the next Sync. Idle homes
+	// exchange Syncs every askIdle, so that is once a minute, and not much later after a further Sync.
+	renewTicket = askIdle + silentAfter + time.Second
 	// ticketMargin is how much longer than the longest absence a ticket is valid. It covers the time to the next renewal,
 	// the time that a device needs to notice a lost connection, and three minutes between the wall clocks of two nodes.
 	ticketMargin = 5 * time.Minute
@@ -106,7 +107,7 @@ func (l *leg) redeem(s *Step, text string) {
 	l.setLimit(Limit{t.MaxTalk, t.LimitVersion})
 	if t.Group != nil {
 		l.resume(&t.Group.Members[0])
-		l.group.arrived = t.Arrived
+		l.group.arrived, l.group.cameLate = t.Arrived, age > s.Config.Linger
 		l.enter(s, withDetails(t.Group, t.Talk))
 		return
 	}
