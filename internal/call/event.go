@@ -102,7 +102,7 @@ func (l *leg) eventAt(now Time) Time {
 	}
 	overAt, responsible := l.overAt(), l.responsible()
 	missing := p.missingSince(now) != 0
-	switch waits := l.awaitsConfirmation(now); {
+	switch waits := l.awaitsConfirmation(now, everybody); {
 	case responsible && waits:
 		return overAt.Add(confirmTime)
 	case responsible, missing && !waits:
@@ -154,8 +154,8 @@ func (l *leg) turn(mayEmit func(*peer) bool) time.Duration {
 	return time.Duration(min(earlier, invitation.MaxMembers)) * turnTime
 }
 
-// awaitsConfirmation reports whether a short wait can make the record of this leg's end exact.
-func (l *leg) awaitsConfirmation(now Time) bool {
+// awaitsConfirmation reports whether a short wait can make the record of a subject exact, after this leg's end.
+func (l *leg) awaitsConfirmation(now Time, subject invitation.User) bool {
 	ownPending := l.stage != ended
 	ownMissing := ownPending && l.link.awayAt != 0
 	if ownMissing || l.finale.end.Reason == invitation.CallLost {
@@ -164,7 +164,7 @@ func (l *leg) awaitsConfirmation(now Time) bool {
 	pending := func(p *peer) bool { return !l.former(p) && !p.done && p.Vacated == 0 && !l.staysOn(now, p) }
 	answersSoon := func(p *peer) bool { return pending(p) && p.missingSince(now) == 0 && !p.older }
 	if l.anyPeer(answersSoon) {
-		return ownPending || len(l.peers) == 1 || !l.measure(now, l.user()).exact
+		return ownPending || len(l.peers) == 1 || !l.measure(now, subject).exact
 	}
 	last := l.last()
 	if inVain := last.older || pending(last); inVain { // an older home does not wait

@@ -102,7 +102,7 @@ func (l *leg) ownLeftAt(now Time) Time {
 		return 0
 	case !g.accepted: // the other homes know the seat's clock
 		return endedAt.Add(eventDelay)
-	case !l.awaitsConfirmation(now):
+	case !l.awaitsConfirmation(now, l.user()):
 		return now
 	case l.stage != ended:
 		return endedAt.Add(confirmTime)

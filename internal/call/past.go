@@ -74,6 +74,9 @@ func (l *leg) reviseTallies(now Time) {
 
 // raiseTallies continues the tallies of the call and of all stays up to a moment. It reports whether one has grown much.
 func (l *leg) raiseTallies(t timeline, until time.Duration) (grown bool) {
+	for i := range t { // a missing device makes no tally rough for good, because reviseTallies waits for it
+		t[i].alive = t[i].open
+	}
 	raise := func(of *span, tally *ticket.Tally) {
 		if of == nil || of.from > until {
 			return

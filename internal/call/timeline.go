@@ -48,6 +48,7 @@ type span struct {
 	timed     bool // its clock is no guess, and agrees with what was known before
 	settled   bool // its device will say nothing more about until
 	open      bool // the user still has the seat
+	alive     bool // it has the seat, and its device is neither missing nor silent
 	cameBack  bool // the user was lost, and from is the moment of the return
 }
 
@@ -95,6 +96,7 @@ func (l *leg) ownSpan(excess time.Duration) span {
 	t := newSpan(l.user(), &l.own.Occupant, 0, l.ownLedger())
 	t.timed, t.settled = l.own.Source > Guessed, l.stage == ended
 	t.open = !l.stage.over()
+	t.alive = t.open && l.link.awayAt == 0
 	if goneAt := l.last().goneAt; goneAt != 0 { // the device has known since then that it was alone
 		t.claimsUntil = min(t.claimsUntil, l.own.clock(goneAt))
 	}
@@ -124,6 +126,7 @@ func (l *leg) spanOf(now Time, p *peer, ownExcess time.Duration) span {
 	t.beginAt(expected)
 	t.timed = timed && (start-expected).Abs() <= tolerance
 	t.settled, t.open = p.confirmedEnd(), p.holdsSeat()
+	t.alive = t.open && p.aliveAt(now) == now
 	if l.staysOn(now, p) {
 		t.witnessed, t.settled = true, true
 	}
@@ -155,7 +158,7 @@ func (l *leg) watchedUntil(now Time) Time {
 // staysOn reports whether another user is known to have been there when this leg left a call that goes on. Its device
 // does not confirm that, so its home vouches for its connection. That is not enough if the media had stopped before.
 func (l *leg) staysOn(now Time, p *peer) bool {
-	if !l.stage.over() || !p.connected(now) || p.heardAt < l.finale.at {
+	if !l.stage.over() || !p.holdsSeat() || p.aliveAt(now) < now || p.heardAt < l.finale.at {
 		return false
 	}
 	mediaFailed := l.own.Media == invitation.MediaStopped && l.own.Heard < l.own.Held-tolerance
@@ -217,10 +220,7 @@ func (t timeline) addUp(sum ticket.Tally, until time.Duration) ticket.Tally {
 func (t timeline) overlap(from, until, shift time.Duration) (sum time.Duration) {
 	latestEnd := dawn // of the spans that have begun earlier
 	for i := range t {
-		ownEnd := t[i].until
-		if !t[i].open && !t[i].witnessed {
-			ownEnd += shift
-		}
+		ownEnd := t[i].shiftedEnd(shift)
 		first, last := max(t[i].from, from), min(ownEnd, latestEnd, until)
 		if first < last {
 			sum += last - first
@@ -258,4 +258,16 @@ func (t *span) firstTally() ticket.Tally {
 	sum := t.earlier
 	sum.Until = max(sum.Until, t.from)
 	return sum
+}
+
+// shiftedEnd returns the end of a span, moved by shift unless it is certain. A missing device that still has its seat
+// may return and prove any later time.
+func (t *span) shiftedEnd(shift time.Duration) time.Duration {
+	switch {
+	case t.alive, t.witnessed:
+		return t.until
+	case t.open && shift > 0:
+		return dusk
+	}
+	return t.until + shift
 }

@@ -210,7 +210,7 @@ var callMutants = []callMutant{
 	},
 	{
 		"an event waits for the other device", longCalls, 13, Broken,
-		edit{"event.go", `waits := l.awaitsConfirmation(now)`, `waits := false`},
+		edit{"event.go", `waits := l.awaitsConfirmation(now, everybody)`, `waits := false`},
 	},
 	{
 		"a logout leaves the seat vacant", longCalls, 5, Broken,
