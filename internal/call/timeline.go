@@ -2,7 +2,6 @@ package call
 
 import (
 	"cmp"
-	"math"
 	"slices"
 	"time"
 
@@ -27,8 +26,8 @@ const pingTime = 30 * time.Second
 
 // The bounds of a timeline.
 const (
-	dawn time.Duration = math.MinInt64 / 4
-	dusk time.Duration = math.MaxInt64 / 4
+	dawn time.Duration = -dusk
+	dusk time.Duration = 1 << 61 // 73 years, so that sums do not overflow
 )
 
 // span is the time in which a seat was held.

@@ -16,6 +16,7 @@ import (
 
 // runSlowMeeting lets ann and ben talk. The clock of ben's node is behind, and may-invite needs some time for dan.
 func runSlowMeeting(t *testing.T, name string, behind, forDan time.Duration, test func(*meeting)) {
+	m := &meeting{apps: map[invitation.User]*roamer{}, legs: map[invitation.User]*client.Call{}}
 	adjust := func(c *ringfleet.Config) {
 		c.WallClock = nil
 		if c.Name == "b" {
@@ -23,13 +24,13 @@ func runSlowMeeting(t *testing.T, name string, behind, forDan time.Duration, tes
 		}
 		c.Decide = func(_ context.Context, q invitation.Question) (invitation.Decision, error) {
 			if q.Callee == "dan" {
-				time.Sleep(forDan)
+				m.wait(forDan)
 			}
 			return invitation.Decision{Allow: true}, nil
 		}
 	}
 	runLasting(t, name, adjust, func(w *lasting) {
-		m := &meeting{lasting: w, apps: map[invitation.User]*roamer{}, legs: map[invitation.User]*client.Call{}}
+		m.lasting = w
 		for user, node := range map[invitation.User]string{"ann": "a", "ben": "b", "cat": "c", "dan": "a"} {
 			m.open(user, node)
 		}
