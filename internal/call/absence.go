@@ -37,9 +37,9 @@ func (l *leg) seatLostAt(s *Step, p *peer) Time {
 
 // judgesOthers reports whether this home may decide that another seat is lost.
 //
-// A home whose own device is missing does not, because the device may have a newer home. The home of a user who has left
-// does, in case no device is left in the call. But a leg that had ended before it came here knows only its ticket, and
-// the others may have finished their call long ago.
+// A home whose own device is missing does not, because the device may have a newer home. The home of a user who has
+// left does, in case no device is left in the call. But a leg that had ended before it came here knows only its ticket,
+// and the others may have finished their call long ago.
 func (l *leg) judgesOthers(s *Step) bool {
 	switch {
 	case !s.informed():
@@ -56,8 +56,8 @@ func (l *leg) judgesOthers(s *Step) bool {
 // cameEnded reports whether the leg had ended before its device brought it to this home.
 func (l *leg) cameEnded() bool { return l.finale.at == l.link.openedAt }
 
-// mayStillTalk reports whether the media of a missing device may be connected. After this leg has left, that can only be
-// with a third user, and it matters only while the device has a home that will report its end.
+// mayStillTalk reports whether the media of a missing device may be connected. After this leg has left, that can only
+// be with a third user, and it matters only while the device has a home that will report its end.
 func (l *leg) mayStillTalk(p *peer) bool {
 	if l.stage.seated() {
 		return l.hears(p)

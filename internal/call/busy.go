@@ -35,8 +35,8 @@ func (h *Home) updateBusy(s *Step) {
 }
 
 // mayCallBack returns whose invitations ring although a call makes the user busy, or "". An app that has crashed has
-// forgotten its call. So while a device is disconnected, the two users of a call can call each other. With further users
-// an accept would take the callee away from them, so they can only add the disconnected user again.
+// forgotten its call. So while a device is disconnected, the two users of a call can call each other. With further
+// users an accept would take the callee away from them, so they can only add the disconnected user again.
 func (h *Home) mayCallBack(s *Step) invitation.User {
 	if h.counts.Busy != 1 || h.counts.Accepting > 0 {
 		return ""

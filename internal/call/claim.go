@@ -101,8 +101,8 @@ func (l *leg) claimDue(s *Step) bool {
 	return s.reached(c.renewAt) || c.roster != g.shown || c.started != g.Started
 }
 
-// unclaimed reports whether the directory has no claim on a charter, so that the leg may build that call again. The first
-// result is false, because the directory needs a moment to answer. A claim whose homes are all lost soon expires.
+// unclaimed reports whether the directory has no claim on a charter, so that the leg may build that call again. The
+// first result is false, because the directory needs a moment to answer. A claim whose homes are all lost soon expires.
 func (l *leg) unclaimed(s *Step, charter *ticket.Charter) bool {
 	c := &l.group.claiming
 	if c.askedAt == 0 || s.Now > c.askedAt.Add(2*settleTime) {
@@ -225,8 +225,8 @@ func (c *Claim) excludesPair(user invitation.User, leg *Occupant) bool {
 	return leg.Rank <= m.Rank // a leg with a higher rank has taken the seat since the claim
 }
 
-// BeginsCall returns the charter of the open call that an invitation would begin. It returns nil if the invitation leads
-// into a call that somebody has answered.
+// BeginsCall returns the charter of the open call that an invitation would begin. It returns nil if the invitation
+// leads into a call that somebody has answered.
 func BeginsCall(a *invitation.Addition) *ticket.Charter {
 	if g := ticket.ParseGroup(a.Seats); g != nil && g.Open() && g.Started == 0 {
 		return &g.Charter

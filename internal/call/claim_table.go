@@ -132,8 +132,8 @@ func (c *claimed) rejects(now Time, g *ticket.Group) bool {
 
 // oneCall reports whether two rosters with one charter describe the same call. Their starts can differ, because two
 // members can add guests at once, and two callees can answer at once. Then the stays decide, even those that are over.
-// A guest's stay is a time that a node has chosen, so one is enough. A first user can bring the same leg id to any call,
-// so it takes both of them.
+// A guest's stay is a time that a node has chosen, so one is enough. A first user can bring the same leg id to any
+// call, so it takes both of them.
 func oneCall(a, b *ticket.Group) bool {
 	if a.Started == b.Started {
 		return true
@@ -161,8 +161,8 @@ func sameFirstSeat(a, b *ticket.Member) bool {
 	return a.LegID == b.LegID || a.Rank != b.Rank
 }
 
-// withDepartures returns a copy of g that has the ends of stays from an earlier claim. The sender of g may not know them
-// yet.
+// withDepartures returns a copy of g that has the ends of stays from an earlier claim. The sender of g may not know
+// them yet.
 func withDepartures(g, earlier *ticket.Group) *ticket.Group {
 	out := new(*g)
 	out.Members = slices.Clone(g.Members)

@@ -7,8 +7,8 @@ import (
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
-// A leg that may belong to a second call with a claimed charter must not act in the name of the claimed call. So it gets
-// no token for the room, emits no event and lists nothing while it waits for the directory to grant its claim:
+// A leg that may belong to a second call with a claimed charter must not act in the name of the claimed call. So it
+// gets no token for the room, emits no event and lists nothing while it waits for the directory to grant its claim:
 //
 //   - Each leg of an open call waits after its first claim, usually for one round trip. The founder may have kept an
 //     invitation from before the first answer, which no check of a send can stop.
@@ -50,8 +50,8 @@ func (l *leg) stopWaiting(s *Step) {
 	}
 }
 
-// grantOf returns the directory's answer to a claim that it does not reject, or nil. The answer names only the sender. A
-// group that has begun as a call of two gets none, because one of its two directories cannot speak for the other.
+// grantOf returns the directory's answer to a claim that it does not reject, or nil. The answer names only the sender.
+// A group that has begun as a call of two gets none, because one of its two directories cannot speak for the other.
 func grantOf(g *ticket.Group) *Claim {
 	if !g.Open() {
 		return nil

@@ -106,7 +106,8 @@ func (l *leg) alone(now Time) bool {
 	return !l.anyPeer((*peer).seated) && !l.awaitsGuests(now) && now >= l.looksForOthersUntil()
 }
 
-// othersGoOn reports whether the call can continue without this leg's user, because two others are in it or on their way.
+// othersGoOn reports whether the call can continue without this leg's user, because two others are in it or on their
+// way.
 func (l *leg) othersGoOn(now Time) bool {
 	users := l.countPeers((*peer).holdsSeat)
 	var guest invitation.User

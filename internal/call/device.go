@@ -173,7 +173,8 @@ func (l *leg) reportEnd(s *Step, r *invitation.Leg) {
 		claim := o.Occupant
 		claim.Held = min(r.Talk, o.clock(s.Now))
 		o.Held, o.Witness = max(o.Held, claim.lastHeard()), Present
-	case agrees && (r.Talk-known.Talk).Abs() <= tolerance && l.link.awayAt == 0: // it repeats the talk time, which lacks any waits
+	case agrees && (r.Talk-known.Talk).Abs() <= tolerance && l.link.awayAt == 0:
+		// The device repeats the talk time of its view, which is not on the seat's clock if the user has waited alone.
 		l.leftAt(s, o.Held)
 	default:
 		l.leftAt(s, min(r.Talk, o.clock(s.Now)))
@@ -207,8 +208,9 @@ func (l *leg) endOf(now Time, r *invitation.Leg) (invitation.CallEnd, origin) {
 	return end, endedHere
 }
 
-// leftAt notes when the device says that it has ended the call. An earlier time is plausible even on an open connection,
-// because the frame may have waited there while the device had no network. But then it makes the record an estimate.
+// leftAt notes when the device says that it has ended the call. An earlier time is plausible even on an open
+// connection, because the frame may have waited there while the device had no network. But then it makes the record an
+// estimate.
 func (l *leg) leftAt(s *Step, claim time.Duration) {
 	o := &l.own
 	switch seen := o.Held; {

@@ -151,8 +151,8 @@ func (l *leg) firstGuest(now Time) *peer {
 	return nil
 }
 
-// looksForOthersUntil returns until when a leg of a group that has heard nobody waits. Its guests may be looking for it,
-// and its device may still repeat its invitations.
+// looksForOthersUntil returns until when a leg of a group that has heard nobody waits. Its guests may be looking for
+// it, and its device may still repeat its invitations.
 func (l *leg) looksForOthersUntil() Time {
 	if l.group == nil || l.group.accepted || l.anyPeer((*peer).heard) {
 		return 0
@@ -170,8 +170,8 @@ func (l *leg) dismiss(s *Step) {
 	l.fire(onDropped)
 }
 
-// register makes the leg of a group get the envelopes of its call. A user who enters a call again has a new leg, and the
-// leg of the earlier stay is dismissed. register returns false if that is this leg.
+// register makes the leg of a group get the envelopes of its call. A user who enters a call again has a new leg, and
+// the leg of the earlier stay is dismissed. register returns false if that is this leg.
 func (l *leg) register(s *Step) bool {
 	h, id := l.home, l.group.ID
 	other := h.inCall(id)

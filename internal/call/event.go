@@ -6,10 +6,10 @@ import (
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
-// When the last but one user leaves, the last user's home emits the event of the call's end, because only that home knows
-// whether its own user has left, too. No home forgets a leg before it has emitted the event, or has been told that another
-// home has emitted it. If a device was missing at the end, the event is an estimate. It is corrected once if that device
-// returns and proves another talk time.
+// When the last but one user leaves, the last user's home emits the event of the call's end, because only that home
+// knows whether its own user has left, too. No home forgets a leg before it has emitted the event, or has been told
+// that another home has emitted it. If a device was missing at the end, the event is an estimate. It is corrected once
+// if that device returns and proves another talk time.
 //
 // A group has the same kind of event for each stay; see member_event.go.
 
@@ -114,8 +114,8 @@ func (l *leg) eventAt(now Time) Time {
 	return overAt.Add(eventDelay)
 }
 
-// overAt returns when the home has learned that the call is over. That is later than the leg's end if the others had gone
-// on at first.
+// overAt returns when the home has learned that the call is over. That is later than the leg's end if the others had
+// gone on at first.
 func (l *leg) overAt() Time {
 	at := l.finale.at
 	for i := range l.peers {
@@ -126,8 +126,9 @@ func (l *leg) overAt() Time {
 	return at
 }
 
-// responsible reports whether the others expect the event of the call's end from this home. That is the home of the user
-// who was left alone. If the last users have all left by themselves at the same time, it is the home of the first one.
+// responsible reports whether the others expect the event of the call's end from this home. That is the home of the
+// user who was left alone. If the last users have all left by themselves at the same time, it is the home of the first
+// one.
 func (l *leg) responsible() bool {
 	if l.finale.origin == endedByPeer {
 		return true
@@ -212,9 +213,10 @@ func (l *leg) nextEvent(now Time, subject invitation.User, emitted *Event) (time
 func (l *leg) emitEnd(s *Step) {
 	f, p := &l.finale, l.last()
 	l.agreeOnTalk(s.Now)
+	twoSided := l.anyPeer(func(p *peer) bool { return p.heard() && p.answered() })
 	e := &Ended{
 		End: *f.end, Recovered: l.trust.proof != invited, Measured: l.own.Source == Measured,
-		OneSided: !l.anyPeer(func(p *peer) bool { return p.heard() && p.answered() }) || l.lacksFirstUser(),
+		OneSided: !twoSided || l.lacksFirstUser(),
 	}
 	if p.end != nil && p.answered() && p.end.Reason < f.end.Reason { // what a user did beats what a home has concluded
 		e.End = *p.end

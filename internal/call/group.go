@@ -211,7 +211,8 @@ func startedAt(s *Step, ago time.Duration) uint64 {
 	return s.WallClock - min(uint64(ago.Milliseconds()), s.WallClock-1)
 }
 
-// adoptForm makes a call of two a group if a Sync shows that it is one. It returns false if the leg must ignore the Sync.
+// adoptForm makes a call of two a group if a Sync shows that it is one. It returns false if the leg must ignore the
+// Sync.
 func (l *leg) adoptForm(s *Step, in *Sync) bool {
 	switch {
 	case in.Group == nil, l.group != nil:

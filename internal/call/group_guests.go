@@ -126,8 +126,8 @@ func additionFor(known *ticket.Group, callee invitation.User) (*invitation.Addit
 	return a, ""
 }
 
-// present reports whether a member is in the call with a device that is not missing. Any other member can be added again,
-// because its app may have crashed.
+// present reports whether a member is in the call with a device that is not missing. Any other member can be added
+// again, because its app may have crashed.
 func present(m *ticket.Member) bool { return m.Status == ticket.Seated && !m.Away }
 
 // groupOf returns the call to which a send adds a user. A leg that is new to this home must first hear from the other
@@ -315,8 +315,8 @@ func (l *leg) hasArrived(a awaited) bool {
 	return a.user == l.user()
 }
 
-// ownGuests returns the users who have not arrived although this leg has invited them, or has answered their question for
-// a seat. A device cancels its invitations when it leaves, so only those that it has confirmed count after that.
+// ownGuests returns the users who have not arrived although this leg has invited them, or has answered their question
+// for a seat. A device cancels its invitations when it leaves, so only those that it has confirmed count after that.
 func (l *leg) ownGuests(now Time) (out []Guest) {
 	if l.group == nil {
 		return nil

@@ -72,17 +72,32 @@ func (l *leg) list(s *Step) {
 	if g.listAt = s.Now.Add(renewListing); over {
 		g.listAt = 0
 	}
+	closesOpenCall := over && g.Open() // another member may have made the listings
 	for i := range l.peers {
 		p := &l.peers[i]
-		canJoin := !over && (g.Open() && p.status != ticket.Removed || p.seated() && p.missingSince(s.Now) != 0)
-		if canJoin && lists || !canJoin && (p.listed || over && g.Open()) {
+		canJoin := !over && l.canJoin(s.Now, p)
+		sends := lists
+		if !canJoin {
+			sends = p.listed || closesOpenCall
+		}
+		if sends {
 			p.listed = canJoin
 			l.home.sendListing(s, p.user, &Listing{Group: known, Withdrawn: !canJoin})
 		}
 	}
-	if g.Open() && (lists || over) {
-		l.home.sendListing(s, l.user(), &Listing{Group: known, Withdrawn: over})
+	if lists && g.Open() {
+		l.home.sendListing(s, l.user(), &Listing{Group: known})
+	} else if closesOpenCall {
+		l.home.sendListing(s, l.user(), &Listing{Group: known, Withdrawn: true})
 	}
+}
+
+// canJoin reports whether another user may want to join the call without a home that knows of it.
+func (l *leg) canJoin(now Time, p *peer) bool {
+	if l.group.Open() {
+		return p.status != ticket.Removed
+	}
+	return p.seated() && p.missingSince(now) != 0
 }
 
 // Listings are the group calls that the users in one part of the directory can join. The zero value is empty.

@@ -9,9 +9,9 @@ import (
 )
 
 // A reload, a restart of the app and a move to another device are one operation: a new leg takes its user's seat with a
-// higher rank. If the device's home has the seat, the leg gets it at once. Otherwise the leg first asks the other homes,
-// and publishes its rank only after an answer. So a leg can enter only a call in which its user has a seat, or an open
-// call to which its user was invited.
+// higher rank. If the device's home has the seat, the leg gets it at once. Otherwise the leg first asks the other
+// homes, and publishes its rank only after an answer. So a leg can enter only a call in which its user has a seat, or
+// an open call to which its user was invited.
 
 // joinTime is how long a leg waits for an answer from the other homes.
 const joinTime = 15 * time.Second
@@ -128,8 +128,8 @@ func (l *leg) answerQuestion(s *Step, e *Envelope) {
 	l.reply(s, p, e)
 }
 
-// awaitJoin makes the members of an open call wait for a user who is about to enter it. Otherwise the last but one could
-// leave, and the last one would end the call that the user has just joined. Joins alone do not keep a call going.
+// awaitJoin makes the members of an open call wait for a user who is about to enter it. Otherwise the last but one
+// could leave, and the last one would end the call that the user has just joined. Joins alone do not keep a call going.
 func (l *leg) awaitJoin(now Time, p *peer) {
 	mayEnter := l.charter().Open() && !p.seated() && p.status != ticket.Removed
 	if !mayEnter || !l.stage.seated() {
@@ -186,7 +186,8 @@ func (m *Sync) entryOf(user invitation.User) *ticket.Member {
 	return &entry
 }
 
-// knowsWhomToAsk reports whether the sender has left a call that can go on with the receiver's user, whose entry is mine.
+// knowsWhomToAsk reports whether the sender has left a call that can go on with the receiver's user, whose entry is
+// mine.
 func (m *Sync) knowsWhomToAsk(mine *ticket.Member) bool {
 	if m.End == nil || m.Group == nil {
 		return false
@@ -249,8 +250,8 @@ func (l *leg) join(s *Step, mine *ticket.Member, e *Envelope) {
 	}
 }
 
-// beginStay lets a user enter an open call, unless may-invite has to be asked first. A user who returns has what is left
-// of the limit of the earlier stay.
+// beginStay lets a user enter an open call, unless may-invite has to be asked first. A user who returns has what is
+// left of the limit of the earlier stay.
 func (l *leg) beginStay(s *Step, mine *ticket.Member, in *Sync) bool {
 	g, known := l.group, withDetails(&in.Group.Group, in.Own.Talk)
 	if !l.consentsToJoin(s, known) {

@@ -48,7 +48,8 @@ func (l *leg) reportHearing(now Time, r *invitation.Leg) {
 	l.group.hears, l.group.namesHeard = r.Group.Hears, true
 }
 
-// hears reports whether the device has media from another seat. A device that knows of no group has only one other side.
+// hears reports whether the device has media from another seat. A device that knows of no group has only one other
+// side.
 func (l *leg) hears(p *peer) bool {
 	switch {
 	case l.own.Media != invitation.MediaConnected:

@@ -11,8 +11,8 @@ import (
 // Back ends know two shapes of events. A call of two has one event, which is also the record of both users. A group has
 // a further event for the start and the end of each stay. This file has what the second shape adds.
 //
-// A member's own home emits the events of a stay. If that home is lost or has no device, the other homes emit the end, one
-// after another, until one has said so in its Sync.
+// A member's own home emits the events of a stay. If that home is lost or has no device, the other homes emit the end,
+// one after another, until one has said so in its Sync.
 
 // MemberEvent says that a user has joined or left a group call. The first two users join when their call becomes a
 // group. After a failure an event may come more than once, and a member who was lost may join again in the same stay.
@@ -110,8 +110,8 @@ func (l *leg) ownLeftAt(now Time) Time {
 	return endedAt.Add(eventDelay)
 }
 
-// otherLeftAt returns when the home reports that another user has left; 0: it owes no such event. The stay of a user who
-// is left alone ends with the call.
+// otherLeftAt returns when the home reports that another user has left; 0: it owes no such event. The stay of a user
+// who is left alone ends with the call.
 func (l *leg) otherLeftAt(now Time, p *peer) Time {
 	if p.status == ticket.Invited || p.LegID == 0 || p.event.Grade != NotEmitted || !l.mayReportStays() {
 		return 0

@@ -7,8 +7,8 @@ import (
 	"github.com/ringfleet/ringfleet/invitation/facts"
 )
 
-// A call of two has no roster. Its legs find each other by the id of the invitation, while several devices of the callee
-// may still ring. This file says which leg has the other seat.
+// A call of two has no roster. Its legs find each other by the id of the invitation, while several devices of the
+// callee may still ring. This file says which leg has the other seat.
 
 // partner returns the other side of a call of two.
 func (l *leg) partner() *peer { return &l.peers[0] }

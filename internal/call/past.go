@@ -72,7 +72,8 @@ func (l *leg) reviseTallies(now Time) {
 	g.unsure = l.link.awayAt != 0 || l.anyPeer(missing)
 }
 
-// raiseTallies continues the tallies of the call and of all stays up to a moment. It reports whether one has grown much.
+// raiseTallies continues the tallies of the call and of all stays up to a moment. It reports whether one has grown
+// much.
 func (l *leg) raiseTallies(t timeline, until time.Duration) (grown bool) {
 	for i := range t { // a missing device makes no tally rough for good, because reviseTallies waits for it
 		t[i].alive = t[i].open
@@ -95,8 +96,8 @@ func (l *leg) raiseTallies(t timeline, until time.Duration) (grown bool) {
 	return grown
 }
 
-// tally returns the talk time of a subject up to a moment. It either continues the subject's tally, or adds up the spans
-// alone. Each way can miss some time, so the longer result is the better one.
+// tally returns the talk time of a subject up to a moment. It either continues the subject's tally, or adds up the
+// spans alone. Each way can miss some time, so the longer result is the better one.
 func (t timeline) tally(of *span, until time.Duration) ticket.Tally {
 	best := t.addUp(ticket.Tally{Until: of.from}, until)
 	if first := of.firstTally(); first.Until <= until {

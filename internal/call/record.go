@@ -9,8 +9,9 @@ import (
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
-// This file computes records from the seats. The subject of a record is one user's stay, or the whole call. Its talk time
-// is the time in which the subject lasted and at least two seats were held. In a call of two all records are the same.
+// This file computes records from the seats. The subject of a record is one user's stay, or the whole call. Its talk
+// time is the time in which the subject lasted and at least two seats were held. In a call of two all records are the
+// same.
 
 // tolerance is the largest difference between two times that still counts as agreement. A record that is not an
 // estimate can contain two such differences.
@@ -112,8 +113,8 @@ func (t timeline) talkUntil(of *span, until time.Duration) ticket.Tally {
 	return t.addUp(sum, until)
 }
 
-// finish is the end of a subject's talk time. If Ben's phone dies at 10 s, Ann's media stops at 15 s, and she hangs up at
-// 60 s, then until and heardUntil are 10 s, claimsUntil is 15 s, and the finish is not exact.
+// finish is the end of a subject's talk time. If Ben's phone dies at 10 s, Ann's media stops at 15 s, and she hangs up
+// at 60 s, then until and heardUntil are 10 s, claimsUntil is 15 s, and the finish is not exact.
 type finish struct {
 	until, heardUntil, claimsUntil time.Duration
 
@@ -149,8 +150,8 @@ func (t timeline) finish(of *span) finish {
 	return best
 }
 
-// pairs returns the indices of each two seats that were held at the same time. If the subject is a stay, it is the first
-// of each pair.
+// pairs returns the indices of each two seats that were held at the same time. If the subject is a stay, it is the
+// first of each pair.
 func (t timeline) pairs(of *span) iter.Seq2[int, int] {
 	return func(yield func(int, int) bool) {
 		for i := range t {
@@ -169,8 +170,8 @@ func (t timeline) pairs(of *span) iter.Seq2[int, int] {
 	}
 }
 
-// latestWord returns until when one of two devices says that the two had media, and that they have talked. If b may have
-// gone on with a third user, its own times say nothing about the stay of a.
+// latestWord returns until when one of two devices says that the two had media, and that they have talked. If b may
+// have gone on with a third user, its own times say nothing about the stay of a.
 func (t timeline) latestWord(of, a, b *span, until time.Duration) (heard, claimed time.Duration) {
 	if of == a && t.othersAfter(a, until) > 1 {
 		return max(a.heardUntil, a.vouchedUntil), max(a.claimsUntil, a.vouchedUntil)
@@ -252,8 +253,9 @@ func (r *record) quality(talk time.Duration) Quality {
 	return q
 }
 
-// agreeOnTalk brings the talk time of the leg's end up to date. The homes of the first two users measure slightly different
-// times, so one of them takes the other's if it is close enough. Then both devices and the back end get the same time.
+// agreeOnTalk brings the talk time of the leg's end up to date. The homes of the first two users measure slightly
+// different times, so one of them takes the other's if it is close enough. Then both devices and the back end get the
+// same time.
 func (l *leg) agreeOnTalk(now Time) {
 	f, emitted := &l.finale, l.ownEvent()
 	if emitted.Grade == Final && emitted.Talk == f.end.Talk {

@@ -9,9 +9,9 @@ import (
 	"github.com/ringfleet/ringfleet/invitation/facts"
 )
 
-// In a group each home exchanges Syncs with the home of each other seat, and each Sync has the sender's whole roster. This
-// file merges such a roster; precedence.go says which entry wins. A home that learns of a seat asks that seat's home, so
-// two users who enter at the same time find each other.
+// In a group each home exchanges Syncs with the home of each other seat, and each Sync has the sender's whole roster.
+// This file merges such a roster; precedence.go says which entry wins. A home that learns of a seat asks that seat's
+// home, so two users who enter at the same time find each other.
 
 // entryFor returns the entry of a user, which it adds if needed; nil if there is no room.
 func (l *leg) entryFor(now Time, user invitation.User) *peer {

@@ -5,9 +5,9 @@ import (
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
-// This file handles the Syncs that a leg receives, and inform.go has those that it sends. A Sync has one of two forms. In
-// a call of two it describes both seats (pairing.go), and in a group it also has the roster (roster.go). The form only
-// decides how the home finds the sender's seat.
+// This file handles the Syncs that a leg receives, and inform.go has those that it sends. A Sync has one of two forms.
+// In a call of two it describes both seats (pairing.go), and in a group it also has the roster (roster.go). The form
+// only decides how the home finds the sender's seat.
 
 // receive handles a Sync, and reports whether it belongs to this leg's call.
 func (l *leg) receive(s *Step, e *Envelope) bool {
@@ -33,7 +33,8 @@ func (l *leg) receive(s *Step, e *Envelope) bool {
 	return true
 }
 
-// sameCall reports whether a Sync with this leg's id can be from its call. Any two devices can make up a call with any id.
+// sameCall reports whether a Sync with this leg's id can be from its call. Any two devices can make up a call with any
+// id.
 func (l *leg) sameCall(e *Envelope) bool {
 	in := e.Sync
 	switch {

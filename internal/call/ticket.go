@@ -126,8 +126,8 @@ func (l *leg) fits(t *ticket.Ticket) bool {
 	return t.Group == nil && t.Others[0].User == l.link.peer
 }
 
-// valid reports whether a ticket has not expired. Its life counts from the last sign of another user, so a device cannot
-// keep a call alive alone by having its ticket renewed.
+// valid reports whether a ticket has not expired. Its life counts from the last sign of another user, so a device
+// cannot keep a call alive alone by having its ticket renewed.
 func valid(s *Step, t *ticket.Ticket, age time.Duration) bool {
 	switch {
 	case fromFuture(age):

@@ -18,8 +18,9 @@ import (
 //	Cat                    |----|   10
 //	call    |---------|    |----|   30
 //
-// A seat's clock starts with its answer. After a node was lost, only its device can say how long ago that was. So a ticket
-// also has the *lead* between each two clocks, and any time that a device reports beyond it counts only as its claim.
+// A seat's clock starts with its answer. After a node was lost, only its device can say how long ago that was. So a
+// ticket also has the *lead* between each two clocks, and any time that a device reports beyond it counts only as its
+// claim.
 
 // pingTime is by how much a lost device's last sign of life usually differs from its death, in either direction.
 const pingTime = 30 * time.Second
@@ -167,8 +168,8 @@ func (l *leg) staysOn(now Time, p *peer) bool {
 // bothTimed reports whether the clocks of this seat and another one can be compared.
 func (l *leg) bothTimed(p *peer) bool { return min(l.own.Source, p.Source) > Guessed }
 
-// lead returns by how much this seat has answered before another one, as far as that does not depend on what a device has
-// told a new home.
+// lead returns by how much this seat has answered before another one, as far as that does not depend on what a device
+// has told a new home.
 func (l *leg) lead(p *peer) time.Duration {
 	switch {
 	case l.begunWith(p):
@@ -206,8 +207,8 @@ func (t timeline) find(user invitation.User) *span {
 	return nil
 }
 
-// addUp continues a tally up to a later moment, with the time in which at least two seats were held. The result is rough
-// if it depends on when exactly a lost device has died.
+// addUp continues a tally up to a later moment, with the time in which at least two seats were held. The result is
+// rough if it depends on when exactly a lost device has died.
 func (t timeline) addUp(sum ticket.Tally, until time.Duration) ticket.Tally {
 	talk := t.overlap(sum.Until, until, 0)
 	rough := sum.Rough || t.overlap(sum.Until, until, pingTime)-t.overlap(sum.Until, until, -pingTime) > tolerance

@@ -7,14 +7,14 @@ import (
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
-// A ticket that has expired, or whose key is gone, proves no seat, no member and no time. Such a leg of a group asks the
-// members that its device names, and usually one of their homes knows its seat.
+// A ticket that has expired, or whose key is gone, proves no seat, no member and no time. Such a leg of a group asks
+// the members that its device names, and usually one of their homes knows its seat.
 //
 // If none does, the call is built again as a call of two would be: two devices name each other, and may-invite is asked
 // with InProgress. Only one of the call's first users can do that for the others, because the charter names that user.
 //
-// Modified apps can make up such a call at any time, so no call is built again while it has a claim (claim.go). A rebuilt
-// call is also marked, and gives way if the proven call comes back later.
+// Modified apps can make up such a call at any time, so no call is built again while it has a claim (claim.go). A
+// rebuilt call is also marked, and gives way if the proven call comes back later.
 
 // unproven is what a leg of a group keeps if its ticket was not valid.
 type unproven struct {
@@ -38,9 +38,9 @@ func (l *leg) keepUnproven(t *ticket.Ticket, signed bool) {
 	l.resume(&t.Group.Members[0]) // this only names the stay and the leg, so that events and messages continue
 }
 
-// reportUnproven notes whom the device believes to be in the call, until the leg has a seat. If the call is built again,
-// its members arrive one by one, and a device gives up the messages of those whom its roster lacks for a moment. So with
-// more than two users that counts as a comeback, after which both devices begin again.
+// reportUnproven notes whom the device believes to be in the call, until the leg has a seat. If the call is built
+// again, its members arrive one by one, and a device gives up the messages of those whom its roster lacks for a moment.
+// So with more than two users that counts as a comeback, after which both devices begin again.
 func (l *leg) reportUnproven(r *invitation.Leg) {
 	u := l.group.unproven
 	if u == nil || r.Group == nil || l.group.admitted {
@@ -203,8 +203,8 @@ func (l *leg) meetsOtherVersion(in *Sync) bool {
 	return in.Group != nil && in.Group.Detailed && in.Group.Rebuilt != l.rebuilt()
 }
 
-// preferProven makes a rebuilt call give way to the proven one. A leg of the proven call only answers. A leg of the rebuilt
-// call takes the seat that the proven call has for it, if there is one.
+// preferProven makes a rebuilt call give way to the proven one. A leg of the proven call only answers. A leg of the
+// rebuilt call takes the seat that the proven call has for it, if there is one.
 func (l *leg) preferProven(s *Step, e *Envelope) {
 	if !l.rebuilt() {
 		if p := l.member(e.From.Device.User); p != nil {
@@ -231,8 +231,8 @@ func (l *leg) lacksFirstUser() bool {
 	return l.rebuilt() && slices.ContainsFunc([]invitation.User{l.group.Caller, l.group.Callee}, absent)
 }
 
-// lacksEarlierStays reports whether the call was built again with other users than its first two. It then knows nothing of
-// those who had left.
+// lacksEarlierStays reports whether the call was built again with other users than its first two. It then knows nothing
+// of those who had left.
 func (l *leg) lacksEarlierStays() bool {
 	hasGuest := l.rebuilt() && l.anyPeer(func(p *peer) bool { return !l.begunWith(p) })
 	return hasGuest || l.lacksFirstUser()

@@ -13,8 +13,8 @@ import (
 // vacancy is how long a seat waits for a new leg after its login has ended. A closed page looks like a reload.
 const vacancy = 15 * time.Second
 
-// waitsForJoin reports whether the seat stays when its login ends. A leg that has not heard of its group yet cannot tell
-// whether it is joinable, and must not end a stay that goes on elsewhere.
+// waitsForJoin reports whether the seat stays when its login ends. A leg that has not heard of its group yet cannot
+// tell whether it is joinable, and must not end a stay that goes on elsewhere.
 func (l *leg) waitsForJoin(s *Step) bool {
 	if l.stage != talking {
 		return false
@@ -31,9 +31,9 @@ func (l *leg) vacate(now Time, why invitation.CallEndReason) {
 	l.fire(onVacated)
 }
 
-// handOver passes a vacant seat to the device's next home. The other homes could do that, too, but they may be leaving as
-// well, because a new version of a site reloads all pages at once. In a call of two the Sync looks as if the other side's
-// home had sent it. In a group it comes from this device.
+// handOver passes a vacant seat to the device's next home. The other homes could do that, too, but they may be leaving
+// as well, because a new version of a site reloads all pages at once. In a call of two the Sync looks as if the other
+// side's home had sent it. In a group it comes from this device.
 func (l *leg) handOver(s *Step) {
 	if l.stage != vacant || l.link.doubtedSince != 0 || !l.admitted() {
 		return

@@ -89,8 +89,8 @@ func (l *leg) show(s *Step, settled bool) {
 	s.show(l.home.session.Conn, v)
 }
 
-// showsEnd reports whether the device's view has the end. If this device has ended the call, that is only after the other
-// homes have acknowledged the end. From then on no user is busy, unless a directory is slow; see delayEnd.
+// showsEnd reports whether the device's view has the end. If this device has ended the call, that is only after the
+// other homes have acknowledged the end. From then on no user is busy, unless a directory is slow; see delayEnd.
 func (l *leg) showsEnd(settled bool) bool {
 	if l.stage != ended {
 		return l.stage == ending

@@ -54,8 +54,8 @@ type Register struct {
 type Busy struct {
 	Until    Time
 	Response string // sent to the callers
-	// Except is the user whose calls still ring: the other side of a call in which a device is disconnected. It can also be
-	// a result of [MembersOf].
+	// Except is the user whose calls still ring: the other side of a call in which a device is disconnected. It can also
+	// be a result of [MembersOf].
 	Except invitation.User
 }
 

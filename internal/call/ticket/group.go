@@ -140,7 +140,8 @@ func (g *Group) index(user invitation.User) int {
 	return -1
 }
 
-// Cover notes that may-invite has allowed two users to be in the call together. It does nothing unless both are members.
+// Cover notes that may-invite has allowed two users to be in the call together. It does nothing unless both are
+// members.
 func (g *Group) Cover(a, b invitation.User) {
 	if m, i := g.Find(a), g.index(b); m != nil && i >= 0 {
 		m.Covered |= 1 << i
