@@ -226,8 +226,9 @@ var Causes = []CauseRow{
 		"start it with `--peer-messages`",
 	},
 	{
-		NoSuchCall, "NOT_FOUND", "the user has no such call in which both apps are joinable, or its node does not answer",
-		"make a new call",
+		NoSuchCall, "NOT_FOUND", "the user has no such call in which both apps are joinable, or its node does not answer. " +
+			"For an open call: its name belongs to a call that goes on without the caller, or that has ended in the last 60 s",
+		"make a new call, with a new name if it is an open call",
 	},
 	{
 		NotJoinable, "FORBIDDEN", "an app in the call is not joinable, or a node is too old for that",
@@ -242,8 +243,14 @@ var Causes = []CauseRow{
 		CallFull, "LIMIT_EXCEEDED", "the call has 16 users, including those who ring, or has had 48 different users",
 		"wait until somebody has left, or make a new call",
 	},
-	{AlreadyMember, "INVALID_ARGUMENT", "the user is in the call, or already rings for it", "add another user"},
-	{MemberRemoved, "FORBIDDEN", "the back end has removed the user from this call", "make a new call"},
+	{
+		AlreadyMember, "INVALID_ARGUMENT", "the user is in the call with a connected device, or already rings for it",
+		"add another user",
+	},
+	{
+		MemberRemoved, "FORBIDDEN", "the back end has removed the user from this call, does not allow the user with its " +
+			"present members, or has set a limit that is used up", "make a new call",
+	},
 	{NodeBusy, "OVERLOADED or UNAVAILABLE", "the node is overloaded", "retry after the given time"},
 	{HookUndecided, "UNAVAILABLE", "the deployment's check of who may invite whom failed", "retry after the given time"},
 	{NodeRecovering, "UNAVAILABLE", "the node is recovering after the loss of another one", "retry after the given time"},

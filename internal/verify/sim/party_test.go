@@ -306,7 +306,8 @@ func (p *party) end() {
 func (p *party) judgeEvents(hungUp bool) {
 	p.require(len(p.callEnds) > 0, "the call has no end")
 	if p.lossless && hungUp {
-		p.require(len(p.callEnds) == 1, "the call has %d ends", len(p.callEnds))
+		corrected := len(p.callEnds) == 2 && p.callEnds[0].Estimated && p.callEnds[1].Correction
+		p.require(len(p.callEnds) == 1 || corrected, "the call has %d ends", len(p.callEnds))
 	}
 	total, bound := map[invitation.User]time.Duration{}, map[invitation.User]time.Duration{}
 	for key, e := range p.stays {
