@@ -41,6 +41,19 @@ func (l *leg) wholeCall() span {
 	return t
 }
 
+// learnCallTally merges the call's tally from a Sync. The tally's age counts back from now, because the sender can be
+// wrong about this seat's clock. If a tally ended too early here, two homes would add the same time to it for ever.
+func (l *leg) learnCallTally(now Time, in ticket.Tally) {
+	known := &l.group.earlierCall
+	in.Until = l.own.clock(now) - in.Until
+	switch {
+	case in.Beats(*known):
+		*known = in
+	case in.Talk == known.Talk: // this Sync may have been faster than the one before
+		known.Until = min(known.Until, in.Until)
+	}
+}
+
 // closeSpan is called before the span of a user is replaced.
 func (l *leg) closeSpan(now Time, user invitation.User) {
 	g, t := l.group, l.timeline(now, nil)

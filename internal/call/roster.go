@@ -63,6 +63,7 @@ func (l *leg) mergeRoster(s *Step, p *peer, in *Sync) {
 		p.guests = append(p.guests, awaited{guest.User, guest.After, s.Now.Add(guest.For), guest.Joins})
 	}
 	known := withDetails(&in.Group.Group, in.Own.Talk)
+	l.learnCallTally(s.Now, known.Earlier)
 	l.learn(s, known)
 	l.learnOwn(s, known.Find(l.user()), in)
 }

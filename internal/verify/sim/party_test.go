@@ -19,6 +19,13 @@ func TestGroupCalls(t *testing.T) { testWorlds(t, groupCalls, *groupWorlds) }
 
 var groupCalls = inParty((*party).run)
 
+// In this world a member is wrong about another member's clock by ten minutes, after a stay was replaced.
+func TestTwoHomesDoNotRaiseEachOthersTally(t *testing.T) {
+	if r := groupCalls(7462, Mutant{}, nil); len(r.Findings) != 0 {
+		t.Error(r.Failure)
+	}
+}
+
 func TestAClosedPageEndsAGroupOnce(t *testing.T) { testWorlds(t, closedPage, 1) }
 
 var closedPage = inParty(func(p *party) {
