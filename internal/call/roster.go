@@ -151,7 +151,8 @@ func (l *leg) learnStay(now Time, p *peer, m *ticket.Member, ownClock time.Durat
 	}
 	if !p.heard() && p.Source == Guessed {
 		p.Held, p.Media = max(p.Held, m.Held), max(p.Media, m.Media)
-		p.answeredAt = now.Add(-p.Held - m.MissingFor())
+		// The earliest start wins, so a roster that only repeats a sign of life does not renew it.
+		p.answeredAt = min(p.answeredAt, now.Add(-m.Held-m.MissingFor()))
 	}
 	sameLeg := m.LegID == p.LegID && m.Comebacks == p.Comebacks
 	switch {

@@ -19,10 +19,16 @@ func TestGroupCalls(t *testing.T) { testWorlds(t, groupCalls, *groupWorlds) }
 
 var groupCalls = inParty((*party).run)
 
-// In this world a member is wrong about another member's clock by ten minutes, after a stay was replaced.
-func TestTwoHomesDoNotRaiseEachOthersTally(t *testing.T) {
-	if r := groupCalls(7462, Mutant{}, nil); len(r.Findings) != 0 {
-		t.Error(r.Failure)
+// In these rare worlds the homes disagree about the clock of a member who lies.
+func TestGroupsWithAWrongClock(t *testing.T) {
+	for name, seed := range map[string]uint64{
+		"two homes do not raise each other's tally for ever": 7462,
+		"a killed liar loses its seat after a restart":       1113,
+		"a silent liar loses its seat after a restart":       8617,
+	} {
+		if r := groupCalls(seed, Mutant{}, nil); len(r.Findings) != 0 {
+			t.Errorf("%s: %v", name, r.Failure)
+		}
 	}
 }
 
