@@ -167,8 +167,11 @@ func (l *leg) mergeOwn(s *Step, in *Seat) {
 	if !o.answered() || !in.answered() || in.Stay != o.Stay {
 		return
 	}
-	learns := in.Source > o.Source
+	learns, startedAt := in.Source > o.Source, o.answeredAt
 	o.mergeClock(s.Now, in)
+	if o.Source == Guessed && o.Vacated != 0 { // a better guess must not make the seat seem vacant for longer
+		o.Held += startedAt.Sub(o.answeredAt)
+	}
 	o.Held = min(o.Held, o.clock(s.Now))
 	if learns {
 		o.atLeast(in.Held, s.Config.Grace)

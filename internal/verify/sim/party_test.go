@@ -19,12 +19,13 @@ func TestGroupCalls(t *testing.T) { testWorlds(t, groupCalls, *groupWorlds) }
 
 var groupCalls = inParty((*party).run)
 
-// In these rare worlds the homes disagree about the clock of a member who lies.
+// In these rare worlds the homes disagree about the clock of a member.
 func TestGroupsWithAWrongClock(t *testing.T) {
 	for name, seed := range map[string]uint64{
 		"two homes do not raise each other's tally for ever": 7462,
 		"a killed liar loses its seat after a restart":       1113,
 		"a silent liar loses its seat after a restart":       8617,
+		"a corrected clock does not prevent a reload":        1192,
 	} {
 		if r := groupCalls(seed, Mutant{}, nil); len(r.Findings) != 0 {
 			t.Errorf("%s: %v", name, r.Failure)
