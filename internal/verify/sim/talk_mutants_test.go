@@ -281,8 +281,8 @@ var callMutants = []callMutant{
 		edit{"decide.go", `alone := l.alone(s.Now)`, `alone := l.alone(s.Now) && l.group == nil`},
 	},
 	{
-		"media keeps a member", groupCalls, 24, Broken,
-		edit{"absence.go", `return l.hears(p)`, `return l.hears(p) && l.group == nil`},
+		"media keeps a member", groupCalls, 35, Broken,
+		edit{"absence.go", `case l.mayStillTalk(p):`, `case l.group != nil: case l.mayStillTalk(p):`},
 	},
 	{
 		"only an open call lets users return", groupCalls, 191, Broken,

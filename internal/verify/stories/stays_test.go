@@ -6,7 +6,7 @@ import (
 	"github.com/ringfleet/ringfleet/internal/verify/stories"
 )
 
-// These stories have several stays of one user, or members who leave while another has no signalling.
+// These stories have several stays of one user, or members who leave while another has no connection.
 
 func TestReturnsAddUp(t *testing.T) {
 	p := script(t, `
