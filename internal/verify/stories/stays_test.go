@@ -118,6 +118,8 @@ func TestAMemberWhoWasAddedAgainReportsTheWholeCall(t *testing.T) {
 	p.wantCallEnded("HUNG_UP 41 s")
 }
 
+// The network returns before the app gives up the connection, which it does 5 s after its hang-up. A new connection
+// would race with the old one, and its report needs no estimate.
 func TestAHangUpThatWaitsInAConnectionCountsFromWhenItWasSent(t *testing.T) {
 	scriptOfTwo(t, `
 		nodes=1
@@ -125,7 +127,7 @@ func TestAHangUpThatWaitsInAConnectionCountsFromWhenItWasSent(t *testing.T) {
 		 1s ben answers ann
 		 7s ben falls-silent
 		12s ben hangs-up
-		17s ben reconnects
+		15s ben reconnects
 	`, func(p played) { p.wantCallEnded("HUNG_UP 11 s estimated") })
 }
 
