@@ -24,10 +24,15 @@ const (
 
 // expand replaces the types in a migration. A {key} is text that is compared by its bytes, so that an index does not
 // depend on the locale of the server. {bytewise} compares other text in that way.
+//
+// {unless present} is for a column of a table that the restore of an earlier format leaves in place. Only PostgreSQL
+// needs it, because a restore of SQLite replaces the whole file.
 func (d Dialect) expand(statement string) string {
 	if d == SQLite {
-		return strings.NewReplacer("{key}", "TEXT", "{bytes}", "BLOB", "{bytewise}", "").Replace(statement)
+		return strings.NewReplacer("{key}", "TEXT", "{bytes}", "BLOB", "{bytewise}", "", "{unless present} ", "").
+			Replace(statement)
 	}
+	statement = strings.ReplaceAll(statement, "{unless present}", "IF NOT EXISTS")
 	return strings.NewReplacer("{key}", `TEXT COLLATE "C"`, "{bytes}", "BYTEA", "{bytewise}", `COLLATE "C"`).
 		Replace(statement)
 }
