@@ -29,8 +29,8 @@ const (
 // needs it, because a restore of SQLite replaces the whole file.
 func (d Dialect) expand(statement string) string {
 	if d == SQLite {
-		return strings.NewReplacer("{key}", "TEXT", "{bytes}", "BLOB", "{bytewise}", "", "{unless present} ", "").
-			Replace(statement)
+		statement = strings.ReplaceAll(statement, "{unless present}", "")
+		return strings.NewReplacer("{key}", "TEXT", "{bytes}", "BLOB", "{bytewise}", "").Replace(statement)
 	}
 	statement = strings.ReplaceAll(statement, "{unless present}", "IF NOT EXISTS")
 	return strings.NewReplacer("{key}", `TEXT COLLATE "C"`, "{bytes}", "BYTEA", "{bytewise}", `COLLATE "C"`).

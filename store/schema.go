@@ -179,7 +179,7 @@ var migrations = []migration{{
 }, {
 	minReader: 1,
 	statements: []string{
-		// These columns describe talk_ms of a stay, as those of ringfleet_history do for a call of two.
+		// These columns describe talk_ms of a stay. ringfleet_history has the same details for a call of two.
 		`ALTER TABLE ringfleet_stays ADD COLUMN {unless present} corrected BOOLEAN NOT NULL DEFAULT FALSE`,
 		`ALTER TABLE ringfleet_stays ADD COLUMN {unless present} unconfirmed_ms BIGINT NOT NULL DEFAULT 0`,
 		`ALTER TABLE ringfleet_stays ADD COLUMN {unless present} media INTEGER NOT NULL DEFAULT 0`,

@@ -214,7 +214,8 @@ func (t *Claims) sweep(now Time) {
 	t.sweepAt = now.Add(claimTime)
 }
 
-// ClaimEnvelopes returns the envelopes for the results of [Claims.Receive]. places are those of the user e.To.
+// ClaimEnvelopes returns the envelopes for the results of [Claims.Receive]. places lists the homes of the user
+// in e.To.
 func ClaimEnvelopes(view *home.View, places []facts.Recipient, e *Envelope, forSender, forReceiver *Claim) []*Envelope {
 	var out []*Envelope
 	user := facts.Address{Node: view.Self, Device: facts.Device{User: e.To.Device.User}}

@@ -100,7 +100,7 @@ func (l *leg) retryAt(s *Step, p *peer) Time {
 }
 
 // askFormerAt is askAt for a user without a seat. A lost user is asked for as long as its ticket may be valid, so that
-// two parts of a call find each other after a partition. A user whom the back end has taken out is told a few times.
+// two parts of a call find each other after a partition. The home of a removed user gets a few Syncs.
 func (l *leg) askFormerAt(p *peer) Time {
 	last := max(p.sentAt, p.goneAt)
 	unaware := p.status >= ticket.Left && p.heard() && !p.hasEnded

@@ -210,7 +210,7 @@ func (l *leg) deadline(s *Step) (next Time) {
 	return next
 }
 
-// countsAsCaller is true for one leg of each call: that of the user who has been in it longest.
+// countsAsCaller reports whether this leg's user has been in the call longest. Each call has one such leg.
 func (l *leg) countsAsCaller() bool {
 	return l.arrived() && !l.anyPeer(func(p *peer) bool { return p.seated() && !l.before(p) })
 }

@@ -93,7 +93,7 @@ func (t timeline) restsOnComeback(of *span) bool {
 	return present.overlap(of.from, of.until, 0) > t.overlap(of.from, of.until, 0)+tolerance
 }
 
-// longestStay returns the length of a subject's stay, or for the call that of the longest stay.
+// longestStay returns the length of a user's stay. For the whole call it returns the longest stay of any user.
 func (t timeline) longestStay(of *span) (longest time.Duration) {
 	for i := range t {
 		if of.user == everybody || of == &t[i] {

@@ -44,7 +44,9 @@ func (r *reader) group() *Group {
 		}
 		status, flags := r.number(), r.number()
 		m.Status, r.failed = Status(status), r.failed || status > uint64(Removed)
-		m.Away, m.Rings, m.Reported = flags&1 != 0, flags&2 != 0, flags&4 != 0
+		m.Away = flags&1 != 0
+		m.Rings = flags&2 != 0
+		m.Reported = flags&4 != 0
 		m.trim(&seated) // a group that is passed on must arrive as it was read here
 		g.Members = append(g.Members, m)
 	}

@@ -56,7 +56,8 @@ func (c *call) observe() {
 	done, cancel := context.WithCancel(w.ctx)
 	cancel()                      // so that Answered and Ended do not wait
 	answer, _ := c.Answered(done) // without an answer it returns one that is not accepted
-	if isIn := answer.Accepted() || c.joined; isIn && c.leg == nil {
+	isIn := answer.Accepted() || c.joined
+	if isIn && c.leg == nil {
 		c.enter()
 	}
 	end, err := c.Ended(done)

@@ -26,7 +26,7 @@ func (w *world) newRing(caller, callee string) *ring {
 	return r
 }
 
-// endRing writes down what the caller was told. Any goroutine may call it.
+// endRing records the result that the caller has received. Any goroutine may call it.
 func (w *world) endRing(r *ring, result string) {
 	w.post(func() {
 		w.trace("the ring from %s to %s ends: %s", r.Caller, r.Callee, result)

@@ -192,7 +192,7 @@ func (c *Chronicle) mustBeLost(l *Leg, gap Absence) Time {
 		noticed += idleTimeout
 	}
 	since := max(noticed, c.lastHeard(l, gap.Span))
-	// The nodes go by the last media report of a member who is away, and a node that takes over begins anew.
+	// The nodes trust the last media report of a missing member. A node that takes over starts its wait again.
 	delays := c.troubles()
 	for _, other := range c.othersOf(l) {
 		if c.ReportsMedia {

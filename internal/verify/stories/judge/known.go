@@ -3,7 +3,7 @@ package judge
 import "slices"
 
 // knownFault is a fault of the product that is not mended yet. A check that fails by it is counted under its name, and
-// does not fail the story. Whoever mends the fault deletes its entry.
+// does not fail the story. Delete the entry when the fault is mended.
 type knownFault struct {
 	name    string
 	checks  []Check
