@@ -9,7 +9,7 @@ import type { Page } from "./push/clicks.js";
 import { reportRinging, requestLink } from "./push/links.js";
 import type { Push } from "./push/links.js";
 import { pushOf } from "./push/worker-messages.js";
-import type { WorkerMessage } from "./push/worker-messages.js";
+import type { Dismiss, WorkerMessage } from "./push/worker-messages.js";
 
 export type { Push };
 
@@ -93,6 +93,12 @@ function parse(data: WorkerEvents["push"]["data"]): Push | undefined {
   }
 }
 
+/** Returns a function that starts each task when the previous task has settled. */
+function newQueue() {
+  let last: Promise<unknown> = Promise.resolve();
+  return <T>(task: () => Promise<T>): Promise<T> => (last = last.then(task, task));
+}
+
 /**
  * Shows a notification for each push of ringfleet, and handles the clicks. Call it when the worker's script starts.
  * Other pushes and notifications are left to the worker's other listeners.
@@ -108,6 +114,29 @@ export function handlePushes({ url, look, resubscribed }: WorkerOptions = {}): v
     () => clients.openWindow(address),
   );
 
+  /**
+   * Runs the tasks that read or show notifications one after the other. A close may arrive while its ring is being
+   * shown. Also, `getNotifications` makes Chromium forget a notification that is being shown, whatever its tag.
+   */
+  const enqueue = newQueue();
+
+  /** The tags that a page or a click has closed since they were last shown. */
+  const closedTags = new Set<string>();
+  const close = (notification: Notification) => {
+    closedTags.add(notification.tag);
+    notification.close();
+  };
+
+  /**
+   * Closes the notifications that `shown` has not replaced, because Safari ignores tags. A replaced notification must
+   * not be closed: Chromium closes by tag, and even a `close()` just before the replacement can remove the replacement.
+   */
+  const closeUnreplaced = async (tag: string, earlier: Notification[], shown: Push) => {
+    const all = await registration.getNotifications({ tag });
+    if (all.length > 1 || all.some((notification) => pushOf(notification)?.kind !== shown.kind))
+      earlier.forEach((notification) => notification.close());
+  };
+
   const show = async (push: Push) => {
     const tag = push.invitation ?? "ringfleet-test";
     const earlier = await registration.getNotifications({ tag });
@@ -115,26 +144,39 @@ export function handlePushes({ url, look, resubscribed }: WorkerOptions = {}): v
     // A call that seemed answered may still turn out to be missed.
     const closes = [...earlier.map(pushOf), push].filter((p) => p?.kind === "close");
     const shown = closes.find((p) => p?.missed) ?? closes[0] ?? push;
-    earlier.forEach((notification) => notification.close()); // Safari ignores the tag
     const { title = "", ...options } = { ...defaultLook(shown), ...look?.(shown) };
-    await registration.showNotification(title, { ...options, tag, data: { ringfleet: shown } });
+    const display = () => registration.showNotification(title, { ...options, tag, data: { ringfleet: shown } });
+    await display();
+    // Nothing reports when a `close()` has taken effect, so in Chromium it may have removed the new notification.
+    if (closedTags.delete(tag) && !(await registration.getNotifications({ tag })).length) await display();
+    if (earlier.length) await closeUnreplaced(tag, earlier, shown);
     if (shown.kind === "close" && !shown.missed)
       for (const page of await openPages()) page.postMessage({ ringfleet: "over", invitation: tag });
     return shown;
   };
 
-  /** The notifications change one after the other, because a close may arrive while its ring is being shown. */
-  let showing: Promise<Push> = Promise.resolve({});
-  const showNext = (push: Push) => (showing = showing.catch(() => undefined).then(() => show(push)));
+  const showNext = (push: Push) => enqueue(() => show(push));
 
   /** Closes the rings that are still shown beside the close of their call. */
   const closeOldRings = async (tag: string | undefined) => {
     for (let retry = 0; tag && retry <= closeRetries; retry++) {
-      const all = await registration.getNotifications({ tag });
-      const rings = all.filter((notification) => pushOf(notification)?.kind !== "close");
-      if (!rings.length || (!retry && rings.length === all.length)) return;
-      rings.forEach((notification) => notification.close());
+      const done = await enqueue(async () => {
+        const all = await registration.getNotifications({ tag });
+        const rings = all.filter((notification) => pushOf(notification)?.kind !== "close");
+        if (!rings.length || (!retry && rings.length === all.length)) return true;
+        rings.forEach((notification) => notification.close());
+        return false;
+      });
+      if (done) return;
       await new Promise((resolve) => setTimeout(resolve, closeRetryMs));
+    }
+  };
+
+  /** Closes the notifications of a call for a page. A missed call stays. */
+  const dismiss = async ({ invitation: tag, ringsOnly }: Dismiss) => {
+    for (const notification of await registration.getNotifications({ tag })) {
+      const push = pushOf(notification);
+      if (ringsOnly ? push?.kind !== "close" : !push?.missed) close(notification);
     }
   };
 
@@ -170,10 +212,12 @@ export function handlePushes({ url, look, resubscribed }: WorkerOptions = {}): v
   scope.addEventListener("notificationclick", (event) => {
     const push = pushOf(event.notification);
     if (!push) return;
-    event.notification.close();
+    close(event.notification);
     event.waitUntil(click(push, event.action));
   });
-  scope.addEventListener("message", ({ data, source }) => {
+  scope.addEventListener("message", (event) => {
+    const { data, source } = event;
+    if (data?.ringfleet === "dismiss") event.waitUntil(enqueue(() => dismiss(data)));
     if (data?.ringfleet === "ready") clicks.ready(source, data.signedOut);
   });
 }

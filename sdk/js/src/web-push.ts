@@ -9,8 +9,6 @@ import { afterWith, atMost } from "./platform/clock.js";
 import { invalid } from "./wire/check.js";
 import type { Client } from "./api/client.js";
 import { RingfleetError } from "./wire/outcome.js";
-import type { Push } from "./push/links.js";
-import { pushOf } from "./push/worker-messages.js";
 import type { WorkerMessage } from "./push/worker-messages.js";
 
 /** How long `enableWebPush` waits for the page to register its service worker. */
@@ -124,13 +122,16 @@ export function receiveWebPushes(
   const workers = navigator.serviceWorker;
   /** The ids of the last incoming calls of this page. */
   let known: string[] = [];
+  let ringing: string[] = [];
 
-  const closeNotification = async (tag: string, which: (push?: Push) => boolean, again = true) => {
-    for (const notification of await (await workers.ready).getNotifications({ tag }))
-      if (which(pushOf(notification))) {
-        notification.close();
-        if (again) setTimeout(() => void closeNotification(tag, which, false), closeAgainMs);
-      }
+  const dismiss = async (invitation: string, { ringsOnly }: { ringsOnly: boolean }) => {
+    const registration = await workers.ready;
+    const send = () =>
+      registration.active?.postMessage({ ringfleet: "dismiss", invitation, ringsOnly } satisfies WorkerMessage);
+    send();
+    setTimeout(() => {
+      if (!ringing.includes(invitation)) send();
+    }, closeAgainMs);
   };
 
   let answer: (byPush: boolean) => void;
@@ -147,19 +148,17 @@ export function receiveWebPushes(
     // A page that a click has opened is a new device, so the node sends a close even if this page has answered.
     // Browsers need no notification for that push while the page is visible.
     if (data?.ringfleet === "over" && known.includes(data.invitation) && document.visibilityState === "visible")
-      void closeNotification(data.invitation, (push) => !push?.missed);
+      void dismiss(data.invitation, { ringsOnly: false });
     if (data?.ringfleet !== "push") return;
     const call = client.expect(data.push);
     if (data.accept && call.state === "ringing") accept(call);
   };
 
-  let ringing: string[] = [];
   const stopWatching = client.on("change", () => {
     const before = ringing;
     const incoming = client.invitations.filter((i) => i.direction === "incoming");
     ringing = incoming.filter((i) => i.state === "ringing").map((i) => i.id);
-    for (const id of before.filter((id) => !ringing.includes(id)))
-      void closeNotification(id, (push) => push?.kind !== "close"); // a missed call stays
+    for (const id of before.filter((id) => !ringing.includes(id))) void dismiss(id, { ringsOnly: true });
     known = [...known, ...incoming.map((i) => i.id).filter((id) => !known.includes(id))].slice(-rememberedCalls);
   });
 

@@ -244,7 +244,7 @@ test("a pushed call and its missed-call notice show the caller's name", async (t
 });
 
 test("in the page of the manual, Accept starts the media and leaves no notification", async (t) => {
-  const { call, page, push, shows, showsNothing, click } = await callClosedTab(t, "ivan");
+  const { call, page, worker, push, shows, showsNothing, click } = await callClosedTab(t, "ivan");
   const { html, script } = videoPage(node.url, "ivan");
   files.set("/manual", `${html}<button id="notify"></button><script type="module" src="manual.js"></script>`);
   files.set("/manual.js", await bundleSnippet(replaced(script, "await client.login();", pageCode)));
@@ -260,15 +260,15 @@ test("in the page of the manual, Accept starts the media and leaves no notificat
   call.on("message", (message) => messages.push(message));
   await eventually(() => messages, ['{"webrtc":"turn"}']); // the page has its camera, and has called connect
 
-  await page.evaluate(`{
+  await worker.evaluate(`{
     const { close } = Notification.prototype;
     Notification.prototype.close = function () {
-      window.closedBody = this.body;
+      self.closedBody = this.body;
       close.call(this);
     };
   }`);
   await push({ kind: "close", reason: "ANSWERED_ELSEWHERE" });
-  await eventually(() => page.evaluate("window.closedBody"), "The call was answered");
+  await eventually(() => worker.evaluate("self.closedBody"), "The call was answered");
   await showsNothing();
 
   // Without a click the page logs in by itself, and subscribes.

@@ -2,31 +2,78 @@
 
 import assert from "node:assert/strict";
 import { afterEach, beforeEach, mock, test } from "node:test";
-import type { Client } from "../src/index.js";
+import type { Client, Push } from "../src/index.js";
 import { handlePushes } from "../src/service-worker.js";
-import { enableWebPush } from "../src/web-push.js";
+import { enableWebPush, receiveWebPushes } from "../src/web-push.js";
 import { stopClock } from "./fake.js";
 
 let pass: (ms: number) => Promise<void>;
 beforeEach(() => void (pass = stopClock()));
 afterEach(() => mock.reset());
 
-/** Installs the globals of a worker and of one page. Like WebKit, it ignores tags, and `close()` for 30 s. */
-function browser() {
-  const listeners = new Map<string, (event: object) => void>();
-  const shown = new Set<{ body: string }>();
-  const workers = new EventTarget();
-  const state = { endpoint: "first" };
-  const registration = {
-    scope: "https://app.example/",
-    getNotifications: () => Promise.resolve([...shown]),
-    showNotification(_: string, options: { body: string }) {
-      const notification = { ...options, close: (): unknown => undefined };
+interface Shown {
+  tag: string;
+  body: string;
+}
+
+/** WebKit does not replace a notification that has the same tag, and ignores `close()` for 30 s. */
+function webKit() {
+  const shown = new Set<Shown>();
+  return {
+    list: () => [...shown],
+    getNotifications: ({ tag }: { tag: string }) => Promise.resolve([...shown].filter((n) => n.tag === tag)),
+    showNotification(_: string, options: Shown) {
       let old = false;
       setTimeout(() => (old = true), 30_000);
-      notification.close = () => old && shown.delete(notification);
+      const notification = { ...options, close: (): unknown => old && shown.delete(notification) };
       shown.add(notification);
+      return Promise.resolve();
     },
+  };
+}
+
+/**
+ * Chromium identifies a notification by its tag. It stores a notification first and displays it later, and a read
+ * deletes all stored notifications that are not displayed. A `close()` can take effect after a show that directly
+ * follows it.
+ */
+function chromium(): ReturnType<typeof webKit> {
+  const stored = new Map<string, Shown>();
+  const displayed = new Set<string>();
+  const closing = new Set<string>();
+  const finishClose = (tag: string) => closing.delete(tag) && displayed.delete(tag);
+  const close = (tag: string) => {
+    stored.delete(tag);
+    closing.add(tag);
+    setTimeout(() => finishClose(tag), 500);
+  };
+  const sleep = (ms: number) => new Promise((resolve) => setTimeout(resolve, ms));
+  return {
+    list: () => [...stored.values()].filter((n) => displayed.has(n.tag)),
+    async getNotifications({ tag }) {
+      for (const id of stored.keys()) if (!displayed.has(id)) stored.delete(id);
+      const found = [...stored.values()].filter((n) => n.tag === tag);
+      await sleep(100);
+      return found.map((n) => ({ ...n, close: () => close(tag) }));
+    },
+    async showNotification(_, options) {
+      stored.set(options.tag, options);
+      await sleep(100);
+      displayed.add(options.tag);
+      finishClose(options.tag);
+    },
+  };
+}
+
+/** Installs the globals of a worker and of one page. */
+function browser({ list, ...notifications } = webKit()) {
+  const listeners = new Map<string, (event: object) => void>();
+  const workers = Object.assign(new EventTarget(), { startMessages: () => undefined });
+  const state = { endpoint: "first" };
+  const registration = {
+    ...notifications,
+    scope: "https://app.example/",
+    active: { postMessage: (data: object) => emit("message", { data, source: page }) },
     pushManager: {
       getSubscription: () => Promise.resolve(null),
       subscribe: () => Promise.resolve({ ...state, toJSON: () => ({}) }),
@@ -45,8 +92,87 @@ function browser() {
   for (const [name, value] of Object.entries(globals))
     Object.defineProperty(globalThis, name, { value, configurable: true });
   const emit = (type: string, event: object) => listeners.get(type)?.({ ...event, waitUntil: () => undefined });
-  return { state, pages, emit, bodies: () => [...shown].map((n) => n.body) };
+  const push = (data: Push) => emit("push", { data: { json: () => data } });
+  return { state, pages, emit, push, bodies: () => list().map((n) => n.body) };
 }
+
+/** Makes a call ring in the page. Returns a function that stops the ringing. */
+function ringInPage(id: string) {
+  let changed = () => undefined;
+  const invitations = [{ id, direction: "incoming", state: "ringing" }];
+  const on = (_: string, listener: typeof changed) => (changed = listener);
+  receiveWebPushes({ invitations, on } as unknown as Client);
+  changed();
+  return () => {
+    invitations.pop();
+    changed();
+  };
+}
+
+const ring: Push = { kind: "ring", invitation: "id" };
+const missedCall: Push = { kind: "close", missed: "true", invitation: "id" };
+
+test("Chromium keeps the missed call that replaces a ring", async () => {
+  const { push, bodies } = browser(chromium());
+  handlePushes();
+  push(ring);
+  await pass(1_000);
+  push(missedCall);
+  await pass(1_000);
+  assert.deepEqual(bodies(), ["Missed call"]);
+});
+
+test("Chromium keeps a ring that is being shown when the node answers about another ring", async () => {
+  const { push, bodies } = browser(chromium());
+  let answer: (response: object) => void = () => undefined;
+  mock.method(globalThis, "fetch", () => new Promise((resolve) => (answer = resolve)));
+  handlePushes();
+  push({ ...ring, ringing_url: "https://node.example/" });
+  await pass(1_000);
+  push({ ...ring, invitation: "other" });
+  await pass(150);
+  answer({ ok: true, json: () => ({ valid: true }) });
+  await pass(1_000);
+  assert.deepEqual(bodies(), ["Incoming call", "Incoming call"]);
+});
+
+for (const delay of [0, 50, 150])
+  test(`Chromium keeps a missed call if the page stops ringing ${delay} ms after the push`, async () => {
+    const { push, bodies } = browser(chromium());
+    handlePushes();
+    const stopRinging = ringInPage("id");
+    push(ring);
+    await pass(1_000);
+    push(missedCall);
+    await pass(delay);
+    stopRinging();
+    await pass(35_000);
+    assert.deepEqual(bodies(), ["Missed call"]);
+  });
+
+test("Chromium keeps a missed call if the page stops ringing just before the push", async () => {
+  const { push, bodies } = browser(chromium());
+  handlePushes();
+  const stopRinging = ringInPage("id");
+  push(ring);
+  await pass(1_000);
+  stopRinging();
+  await pass(50);
+  push(missedCall);
+  await pass(35_000);
+  assert.deepEqual(bodies(), ["Missed call"]);
+});
+
+test("WebKit closes the ring of a call that has stopped ringing in the page", async () => {
+  const { push, bodies } = browser();
+  handlePushes();
+  const stopRinging = ringInPage("id");
+  push(ring);
+  await pass(1_000);
+  stopRinging();
+  await pass(35_000);
+  assert.deepEqual(bodies(), []);
+});
 
 test("a ring that the browser has refused to close is closed later", async () => {
   const { emit, bodies } = browser();

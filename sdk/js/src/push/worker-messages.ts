@@ -7,12 +7,23 @@
  * The worker sends `over` to all pages when it has shown that a call was accepted or declined. It sends `resubscribe`
  * when the browser has replaced or dropped the subscription.
  *
+ * A page sends `dismiss` to close the notifications of a call. It must not read or close them itself, because Chromium
+ * could lose a notification that the worker is showing at that moment.
+ *
  * @module
  */
 
 import type { Push } from "./links.js";
 
+export interface Dismiss {
+  readonly ringfleet: "dismiss";
+  readonly invitation: string;
+  /** If true, the notification of an answered or declined call stays. */
+  readonly ringsOnly: boolean;
+}
+
 export type WorkerMessage =
+  | Dismiss
   | { readonly ringfleet: "clicked" | "opened" | "none" | "resubscribe" }
   | { readonly ringfleet: "ready"; readonly signedOut?: boolean }
   | { readonly ringfleet: "over"; readonly invitation: string }
