@@ -28,6 +28,8 @@ const (
 	FeatureGroups
 	// FeatureClaims says that the member's group calls claim their ids, and that its directory keeps such claims.
 	FeatureClaims
+	// FeatureDrafts says that the member saves its calls in progress and its overdue events. It needs a history.
+	FeatureDrafts
 
 	endOfFeatures
 )

@@ -21,7 +21,8 @@
 //
 // The queue is in memory. In a cluster another node keeps a copy of the last event of each invitation until it was
 // delivered, and if this node is lost, delivers it to the sinks that have not received it (see [Peers]).
-// Earlier events are lost with their node.
+// Earlier events are lost with their node. A node with a history also saves the final events that are overdue, and
+// delivers them from its store when they have left the queue. Those events may come in any order.
 //
 // # Concurrency and failure
 //

@@ -30,6 +30,7 @@ func (c *Config) encode(e *invitation.Event) Encoded {
 		},
 	}
 	d := &m.Data
+	d.Rank = Rank(e)
 	if e.GroupCall != nil {
 		d.CallID = e.GroupCall.ID.String()
 	}

@@ -23,6 +23,10 @@ type Message struct {
 
 // Data describes the invitation of an event. Fields that end in Ms are in milliseconds.
 type Data struct {
+	// Rank is set in ended, group_ended, call_ended and the events about a member. Of two events with one id, keep the
+	// event with the higher rank. It is below 2^53, and 0 in the events of nodes up to commit e6f81b6a.
+	Rank int64 `json:"rank,omitempty"`
+
 	Invitation   string `json:"invitation"`
 	UUID         string `json:"uuid"`      // invitation.ID.UUID; UUID validators reject most of its values
 	CallUUID     string `json:"call_uuid"` // invitation.ID.CallUUID, for CallKit; "" from nodes of commit 8a54bfb
@@ -148,4 +152,13 @@ type Encoded struct {
 	// Such an event may be sent again with the same ID and a corrected outcome, and then has another Revision.
 	// docs/backends/events.md says which of them to keep.
 	Revision string
+}
+
+// DeliveryID returns an id by which a broker or a receiver may drop duplicates. It is the same for a repeated event, but
+// differs for an event with a corrected outcome.
+func (e Encoded) DeliveryID() string {
+	if e.Revision == "" {
+		return e.ID
+	}
+	return e.ID + "." + e.Revision
 }

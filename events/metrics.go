@@ -1,6 +1,8 @@
 package events
 
 import (
+	"time"
+
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/ringfleet/ringfleet/internal/telemetry/renamed"
@@ -16,8 +18,12 @@ var (
 		"Failed deliveries of events. They are retried.", []string{"sink"}, nil)
 	droppedDesc = prometheus.NewDesc("ringfleet_events_dropped_total",
 		"Events that were not delivered, by cause: the queue is full (full), too old (age), too many at once (burst), "+
-			"another node delivers them (stale).",
+			"another node delivers them (stale), the node has stopped (shutdown).",
 		[]string{"sink", "cause"}, nil)
+	backlogDesc = prometheus.NewDesc("ringfleet_events_backlog",
+		"Final events that wait for a sink in the store. One node reports them for the cluster.", []string{"sink"}, nil)
+	backlogAgeDesc = prometheus.NewDesc("ringfleet_events_backlog_age_seconds",
+		"Age of the oldest event in a sink's backlog.", []string{"sink"}, nil)
 	sinkDisabled = renamed.NewMetric("ringfleet_event_sink_disabled",
 		"1 while a sink is disabled because its receiver is gone. Enable it with POST /events/enable?sink=NAME.", "sink")
 	copiesDesc = prometheus.NewDesc("ringfleet_event_copies", "Copies of other nodes' outcomes on this node.", nil,
@@ -29,7 +35,7 @@ var (
 // Describe implements [prometheus.Collector].
 func (*Stream) Describe(ch chan<- *prometheus.Desc) {
 	for _, d := range []*prometheus.Desc{
-		queuedDesc, deliveredDesc, retriedDesc, droppedDesc, copiesDesc, copiesDroppedDesc,
+		queuedDesc, deliveredDesc, retriedDesc, droppedDesc, backlogDesc, backlogAgeDesc, copiesDesc, copiesDroppedDesc,
 	} {
 		ch <- d
 	}
@@ -46,6 +52,8 @@ func (s *Stream) Collect(ch chan<- prometheus.Metric) {
 	}
 	for _, status := range s.Status() {
 		gauge(queuedDesc, float64(status.Queued), status.Sink)
+		gauge(backlogDesc, float64(status.Backlog), status.Sink)
+		gauge(backlogAgeDesc, status.BacklogAge.Seconds(), status.Sink)
 		counter(deliveredDesc, status.Delivered, status.Sink)
 		counter(retriedDesc, status.Retried, status.Sink)
 		for cause, dropped := range status.Dropped {
@@ -70,8 +78,12 @@ type SinkStatus struct {
 	Queued    int
 	Delivered uint64
 	Retried   uint64
-	Dropped   map[string]uint64 // by cause: full, age, burst, stale
+	Dropped   map[string]uint64 // by cause: full, age, burst, stale, shutdown
 	Disabled  bool
+	// Backlog is the number of events that wait in the store, and BacklogAge is the age of the oldest. One node of a
+	// cluster reports them, and the other nodes report 0. An event can be both queued and in the backlog.
+	Backlog    int
+	BacklogAge time.Duration
 }
 
 // Status returns the state of each sink, in the order of the configuration.
@@ -82,6 +94,7 @@ func (s *Stream) Status() []SinkStatus {
 		status := SinkStatus{
 			Sink: n.config.Name, Queued: n.queue.count, Delivered: n.counts.delivered, Retried: n.counts.retried,
 			Dropped: map[string]uint64{}, Disabled: n.disabled,
+			Backlog: n.backlogSize.Events, BacklogAge: n.backlogSize.Oldest,
 		}
 		for cause := range dropCause(causes) {
 			status.Dropped[cause.String()] = n.counts.dropped[cause]

@@ -8,13 +8,10 @@ import (
 )
 
 // Rest is for a node that shuts down. It removes the undelivered events, and returns them grouped by the node that
-// should deliver them instead. It omits the events of which other nodes have copies. It also omits
-// group_ended, because the API has that result.
+// should deliver them instead. It omits the final events, which are left to their copies and to the backlog.
 func (s *Stream) Rest() map[string][]*Undelivered {
 	rest := map[string][]*Undelivered{}
-	s.removeEvents(func(e *invitation.Event) bool {
-		return !isCopied(e) && e.Kind != invitation.EventGroupEnded
-	}, func(e *Undelivered) {
+	s.removeEvents(func(e *invitation.Event) bool { return !isFinal(e) }, func(e *Undelivered) {
 		node := s.copies.backupOf(&e.Event) // that node has the copy of the last event, which must come after this one
 		rest[node] = append(rest[node], e)
 	})

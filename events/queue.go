@@ -24,6 +24,7 @@ type entry struct {
 	*queued
 	chain      *chain
 	prev, next *entry // in the order in which they were queued
+	row        *row   // nil: the event was not passed to the backlog
 	inFlight   bool   // a delivery is under way
 	moved      bool   // another node took the event over while it was in flight, so it is not retried here
 }
@@ -47,6 +48,7 @@ type queue struct {
 
 	chains         map[invitation.ID]*chain
 	oldest, newest *entry // both ends of a list of all entries
+	unsaved        *entry // the first entry that was not considered for the backlog; nil: none
 	count          int
 	ready          []*chain // may have empty chains
 	emptyChains    int      // how many chains of ready are empty
@@ -66,6 +68,9 @@ func (q *queue) add(e *queued, now time.Time) {
 		q.newest.next = n
 	}
 	q.newest = n
+	if q.unsaved == nil {
+		q.unsaved = n
+	}
 	q.count++
 	c := q.chains[e.event.ID]
 	if c == nil {
@@ -122,6 +127,9 @@ func (q *queue) expire(now time.Time) {
 
 // remove removes an entry.
 func (q *queue) remove(e *entry) {
+	if q.unsaved == e {
+		q.unsaved = e.next
+	}
 	if e.prev == nil {
 		q.oldest = e.next
 	} else {
@@ -197,15 +205,21 @@ func (q *queue) nextBatch(now time.Time, limit int) (batch []*entry) {
 		e := c.entries[0]
 		e.inFlight = true
 		batch = append(batch, e)
-		size += len(e.event.Content) + len(e.event.Response) + eventBytes
-		for _, p := range [...]invitation.Profile{e.event.CallerProfile, e.event.CalleeProfile} {
-			size += len(p.Name) + len(p.Picture)
-		}
+		size += sizeOf(e.event)
 		if c.single {
 			break
 		}
 	}
 	return batch
+}
+
+// sizeOf estimates the size of an encoded event.
+func sizeOf(e *invitation.Event) int {
+	size := len(e.Content) + len(e.Response) + eventBytes
+	for _, p := range [...]invitation.Profile{e.CallerProfile, e.CalleeProfile} {
+		size += len(p.Name) + len(p.Picture)
+	}
+	return size
 }
 
 // delivered removes acknowledged events, and makes the next one of each invitation ready.

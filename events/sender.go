@@ -10,6 +10,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/ringfleet/ringfleet/internal/saved"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -17,15 +18,18 @@ import (
 type dropCause uint8
 
 const (
-	causeFull  dropCause = 0 // the queue was full
-	causeAge   dropCause = 1 // it was too old
-	causeBurst dropCause = 2 // events were emitted faster than they could be queued
-	causeStale dropCause = 3 // another node has taken over the invitation
-	causes               = 4
+	causeFull     dropCause = 0 // the queue was full
+	causeAge      dropCause = 1 // it was too old
+	causeBurst    dropCause = 2 // events were emitted faster than they could be queued
+	causeStale    dropCause = 3 // another node has taken over the invitation
+	causeShutdown dropCause = 4 // the node has stopped
+	causes                  = 5
 )
 
 // String returns the name, as used in metrics.
-func (c dropCause) String() string { return [causes]string{"full", "age", "burst", "stale"}[c] }
+func (c dropCause) String() string {
+	return [causes]string{"full", "age", "burst", "stale", "shutdown"}[c]
+}
 
 // sender delivers events to one sink.
 type sender struct {
@@ -35,6 +39,7 @@ type sender struct {
 	kinds  uint16 // a bit for each kind of event that the sink receives
 	log    *slog.Logger
 	wake   chan struct{} // has room for one
+	slots  chan struct{} // has an element for each delivery in progress, from the queue or the backlog
 
 	mu               sync.Mutex
 	queue            *queue
@@ -46,6 +51,10 @@ type sender struct {
 	disabled         bool
 	counts           counts
 	burst            burst
+
+	backlog     saved.Backlog // nil: there is none. It is set once, before the goroutines start that use it
+	changed     []*row        // the rows whose state the backlog lacks
+	backlogSize saved.Size    // zero unless this node delivers the backlog
 }
 
 // counts has the statistics of a sink's events.
@@ -65,6 +74,7 @@ const burstEnds = 10 * time.Second
 
 func newSender(s *Stream, config SinkConfig) *sender {
 	n := &sender{config: config, stream: s, log: s.config.Logger.With("sink", config.Name), wake: make(chan struct{}, 1)}
+	n.slots = make(chan struct{}, config.Parallel)
 	for _, k := range config.Kinds {
 		n.kinds |= 1 << k
 	}
@@ -114,15 +124,18 @@ func (n *sender) wakeUp() {
 	}
 }
 
-// drop counts a dropped event. The caller holds mu.
+// drop handles an event that leaves the queue undelivered. The caller holds mu.
 func (n *sender) drop(e *entry, cause dropCause) {
+	n.finished = append(n.finished, e.queued)
+	if n.release(e) {
+		return
+	}
 	n.counts.dropped[cause]++
 	if n.burst.dropped == 0 {
 		n.log.Warn("dropping events, the oldest first", "cause", cause.String(), "queued", n.queue.count)
 	}
 	n.burst.dropped++
 	n.burst.last = time.Now()
-	n.finished = append(n.finished, e.queued)
 }
 
 // batchInterval is the least time between two batches that are not full. A request costs more than its events, so later
@@ -202,7 +215,11 @@ func (n *sender) endBurst(now time.Time) {
 
 // deliver delivers a batch.
 func (n *sender) deliver(ctx context.Context, batch []*entry) {
-	err := n.callSink(ctx, batch)
+	events := make([]*invitation.Event, len(batch))
+	for i, e := range batch {
+		events[i] = e.event
+	}
+	err := n.callSink(ctx, events)
 	defer n.wakeUp()
 	n.mu.Lock()
 	defer n.unlock()
@@ -212,6 +229,9 @@ func (n *sender) deliver(ctx context.Context, batch []*entry) {
 		n.counts.delivered += uint64(len(batch))
 		n.queue.delivered(batch)
 		for _, e := range batch {
+			if e.row != nil {
+				n.setRow(e, rowDelivered)
+			}
 			if !e.moved {
 				n.finished = append(n.finished, e.queued)
 			}
@@ -224,7 +244,9 @@ func (n *sender) deliver(ctx context.Context, batch []*entry) {
 }
 
 // callSink makes one delivery. A panic of the sink counts as a failed delivery.
-func (n *sender) callSink(ctx context.Context, batch []*entry) (err error) {
+func (n *sender) callSink(ctx context.Context, batch []*invitation.Event) (err error) {
+	n.slots <- struct{}{}
+	defer func() { <-n.slots }()
 	defer func() {
 		if fault := recover(); fault != nil {
 			n.log.Error("panic in a sink of events", "panic", fault, "stack", string(debug.Stack()))
@@ -234,15 +256,11 @@ func (n *sender) callSink(ctx context.Context, batch []*entry) (err error) {
 	ctx, cancel := context.WithTimeout(ctx, n.config.Timeout)
 	defer cancel()
 	if sink, ok := n.config.Sink.(eventSink); ok {
-		plain := make([]*invitation.Event, len(batch))
-		for i, e := range batch {
-			plain[i] = e.event
-		}
-		return sink.DeliverEvents(ctx, plain)
+		return sink.DeliverEvents(ctx, batch)
 	}
 	encoded := make([]Encoded, len(batch))
 	for i, e := range batch {
-		encoded[i] = n.stream.config.encode(e.event)
+		encoded[i] = n.stream.config.encode(e)
 	}
 	return n.config.Sink.Deliver(ctx, encoded) //nolint:wrapcheck // it is logged with the name of the sink
 }
@@ -261,12 +279,17 @@ func (n *sender) fail(batch []*entry, err error) {
 	} else if n.failures >= pauseAfter && !rejected {
 		n.pausedUntil = now.Add(n.wait(n.failures - pauseAfter + 1))
 	}
+	n.disableIfGone(err)
+	n.queue.failed(batch, now, rejected && len(batch) > 1, n.wait)
+}
+
+// disableIfGone disables the sink if an error says that its receiver wants no more events. The caller holds mu.
+func (n *sender) disableIfGone(err error) {
 	if errors.Is(err, ErrGone) {
 		n.disabled = true
 		n.log.Error("sink disabled: its receiver is gone. Events stay queued until they are too old. "+
 			"To resume, POST /events/enable?sink=NAME to the admin address of each node", "error", err)
 	}
-	n.queue.failed(batch, now, rejected && len(batch) > 1, n.wait)
 }
 
 // pauseAfter is the number of consecutive failures after which the sink pauses.
@@ -311,7 +334,7 @@ func (n *sender) forgetInvitation(id invitation.ID) {
 
 func (n *sender) dropStale(entries []*entry) {
 	for _, e := range slices.Backward(entries) {
-		if !e.inFlight && !isCopied(e.event) {
+		if !e.inFlight && !isFinal(e.event) {
 			n.queue.remove(e)
 			n.drop(e, causeStale)
 		}

@@ -22,7 +22,8 @@ type Config struct {
 	Content bool
 	// Queue is the greatest number of undelivered events for a sink. The default is 100,000.
 	Queue int
-	// MaxAge is the age at which an undelivered event is dropped. The default is 15 min.
+	// MaxAge is the age at which an undelivered event is dropped. The default is 15 min, and three days for the final
+	// events of a node with a history.
 	MaxAge time.Duration
 	// Links makes the links in callee_offline events. The default is no links.
 	Links *Links
@@ -33,6 +34,11 @@ type Config struct {
 	Peers Peers
 	// Logger gets dropped events and failed deliveries. By default nothing is logged.
 	Logger *slog.Logger
+	// Backlog is the greatest number of final events that wait for a sink in the store, for all nodes together. Only
+	// nodes with a history have a backlog. The default is 1,000,000.
+	Backlog int
+	// SaveContent lets the backlog keep the texts that Content adds. By default they are never stored.
+	SaveContent bool
 }
 
 const (
@@ -77,6 +83,9 @@ func (c Config) Check() error {
 	if c.Queue < 0 || c.MaxAge < 0 {
 		errs = append(errs, fmt.Errorf("events: Queue is %d and MaxAge %v: want more than 0", c.Queue, c.MaxAge))
 	}
+	if c.Backlog < 0 {
+		errs = append(errs, fmt.Errorf("events: Backlog is %d: want more than 0", c.Backlog))
+	}
 	if len(c.Sinks) > maxSinks {
 		errs = append(errs, fmt.Errorf("events: %d sinks: want at most %d", len(c.Sinks), maxSinks))
 	}
@@ -93,14 +102,16 @@ func (c Config) Check() error {
 
 // Stream delivers events to sinks. Make it with [New].
 type Stream struct {
-	config    Config
-	senders   []*sender
-	cancel    context.CancelFunc
-	running   sync.WaitGroup
-	flush     *time.Timer
-	drained   chan struct{} // wakes Drain; has room for one
-	unbatched bool          // a sink has a Batch of 1
-	copies    *copies
+	config     Config
+	senders    []*sender
+	backlogAge time.Duration
+	ctx        context.Context // done when the stream stops
+	cancel     context.CancelFunc
+	running    sync.WaitGroup
+	flush      *time.Timer
+	drained    chan struct{} // wakes Drain; has room for one
+	unbatched  bool          // a sink has a Batch of 1
+	copies     *copies
 
 	mu          sync.Mutex
 	closed      bool
@@ -115,7 +126,10 @@ func New(config Config) (*Stream, error) {
 		return nil, err
 	}
 	ctx, cancel := context.WithCancel(context.Background())
-	s := &Stream{config: config.withDefaults(), cancel: cancel, drained: make(chan struct{}, 1)}
+	s := &Stream{
+		config: config.withDefaults(), backlogAge: config.BacklogBounds().Age, ctx: ctx, cancel: cancel,
+		drained: make(chan struct{}, 1),
+	}
 	s.copies = newCopies(&s.config)
 	s.flush = time.AfterFunc(time.Hour, s.distribute)
 	s.flush.Stop()
@@ -245,13 +259,17 @@ func (s *Stream) Drain(ctx context.Context) error {
 // Close stops the stream and cancels its deliveries. Undelivered events are lost, except those that other nodes have
 // copies of.
 func (s *Stream) Close() {
+	s.stop()
+	s.copies.Close()
+}
+
+func (s *Stream) stop() {
 	s.mu.Lock()
 	s.closed = true
 	s.mu.Unlock()
 	s.flush.Stop()
 	s.cancel()
 	s.running.Wait()
-	s.copies.Close()
 }
 
 // ForgetInvitation drops the undelivered events of an invitation, except its outcome, after another node has taken it

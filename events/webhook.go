@@ -139,15 +139,15 @@ func (w *Webhook) body(batch []Encoded) ([]byte, string) {
 	return append(data, ']'), ContentBatch
 }
 
-// batchID returns the id of a request. It is the id of its only event, or a hash of the ids of its events, so that a
-// retry has the same id.
+// batchID returns the id of a request. It is the delivery id of its only event, or a hash of the delivery ids of its
+// events, so that a retry has the same id.
 func batchID(batch []Encoded) string {
 	if len(batch) == 1 {
-		return batch[0].ID
+		return batch[0].DeliveryID()
 	}
 	hash := sha256.New()
 	for _, e := range batch {
-		_, _ = io.WriteString(hash, e.ID)
+		_, _ = io.WriteString(hash, e.DeliveryID())
 		hash.Write([]byte{0})
 	}
 	return "batch_" + base64.RawURLEncoding.EncodeToString(hash.Sum(nil)[:16])

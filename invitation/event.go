@@ -81,6 +81,7 @@ type Event struct {
 	// Missed is set for close and group_ended if the callee has missed the call. For ended it follows from other fields.
 	Missed bool
 	// Decided is set for ended, and is the time of the outcome in the call log, in the same unit as At. 0 stands for At.
+	// It is also set for an end that a node reports from its store, and is then the end of the talk.
 	Decided int64
 
 	// GroupResult is set for group_ended. ID, Callee, Outcome and so on describe the invitation of the callee who answered

@@ -57,6 +57,24 @@ func (b *batch[Key]) write(ctx context.Context, tx *sql.Tx, d Dialect, statement
 // arguments are the parameters of a statement.
 type arguments []any
 
+// addTexts is add for a list of strings.
+func (a *arguments) addTexts(texts []string) string {
+	values := make([]any, len(texts))
+	for i, text := range texts {
+		values[i] = text
+	}
+	return a.add(values...)
+}
+
+// numbers returns a list of literals with commas between them.
+func numbers(values []int64) string {
+	texts := make([]string, len(values))
+	for i, value := range values {
+		texts[i] = strconv.FormatInt(value, 10)
+	}
+	return strings.Join(texts, ", ")
+}
+
 // add appends values, and returns their placeholders with commas between them.
 func (a *arguments) add(values ...any) string {
 	names := make([]string, len(values))

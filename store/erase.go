@@ -31,9 +31,9 @@ type Erased struct {
 	Registrations int
 }
 
-// EraseUser removes a user's registrations, do-not-disturb and records. The records are then missing from the other
-// users' history, too. Events and changes that are older than the time `now`, but arrive later, are ignored. After an
-// error other than [ErrUnfinished], call EraseUser again.
+// EraseUser removes a user's registrations, do-not-disturb, records and saved events. The records are then missing from
+// the other users' history, too. Events and changes that are older than the time `now`, but arrive later, are ignored.
+// After an error other than [ErrUnfinished], call EraseUser again.
 //
 // Running nodes keep the do-not-disturb in memory; the API's EraseUser also turns that off.
 func (s *Store) EraseUser(ctx context.Context, user invitation.User, now time.Time) (erased Erased, err error) {
@@ -94,6 +94,9 @@ func (s *Store) finishErasure(ctx context.Context, e unfinishedErasure) (total i
 		if total += n; err != nil {
 			return total, err
 		}
+	}
+	if err := s.eraseUnsent(ctx, invitation.User(e.user)); err != nil {
+		return total, err
 	}
 	_, err = s.execute(ctx, opErase, "",
 		`DELETE FROM ringfleet_unfinished_erasures WHERE user_id = $1 AND until_at <= $2`, e.user, e.until)

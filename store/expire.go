@@ -15,6 +15,14 @@ const (
 	// deleteTimeout bounds one batch, so that a hung connection does not hold up other deletions for long.
 	deleteTimeout = 30 * time.Second
 	historyKey    = "invitation, caller, callee"
+
+	// trimLead is the time that a node gets to drop an expired event from its backlog, and to count it.
+	trimLead = time.Minute
+	// minDraftKeep keeps a very short retention from deleting the drafts of calls in progress.
+	minDraftKeep = 10 * time.Minute
+	// expiredDraft is the condition that no node has had a draft's call since the time $1.
+	expiredDraft = `taken_at < $1 AND closed_at < $1
+		AND (closed_at <> 0 OR run NOT IN (SELECT run FROM ringfleet_runs WHERE seen_at >= $1))`
 )
 
 // Expire removes what is no longer needed at the time now: registrations after [push.Lifetime], records after
@@ -34,12 +42,18 @@ func (s *Store) Expire(ctx context.Context, now time.Time, retention time.Durati
 		{"ringfleet_do_not_disturb", "user_id", "until_at < $1 AND changed_ns < $2", []any{nowMs, settled.UnixNano()}},
 		{"ringfleet_orders", "user_id, device, invitation", "ordered_at < $1", []any{now.Add(-orderKeep).UnixMilli()}},
 		{"ringfleet_erasures", "user_hash", "erased_at < $1", []any{settled.UnixMilli()}},
+		// Nodes trim and count their own backlogs long before. This rule is for a receiver that no node has any longer.
+		{"ringfleet_backlog", backlogKey, "expires_at < $1", []any{settled.UnixMilli()}},
 	}
 	if retention > 0 {
 		oldest := []any{now.Add(-retention).UnixMilli()}
+		oldestDraft := []any{now.Add(-max(retention, minDraftKeep)).UnixMilli()}
 		rules = append(rules, rule{"ringfleet_history", historyKey, "ended_at < $1", oldest},
 			rule{"ringfleet_stays", stayKey, "ended_at < $1", oldest},
-			rule{"ringfleet_seen", "user_hash", "until_at < $1", oldest})
+			rule{"ringfleet_seen", "user_hash", "until_at < $1", oldest},
+			rule{"ringfleet_backlog", backlogKey, "event_at < $1", []any{now.Add(-retention - trimLead).UnixMilli()}},
+			rule{"ringfleet_drafts", draftKey, expiredDraft, oldestDraft},
+			rule{"ringfleet_runs", "cluster_name, run", "seen_at < $1", oldestDraft})
 	}
 	for _, r := range rules {
 		if _, err := s.deleteAll(ctx, opExpire, r.table, r.key, r.where, r.args...); err != nil {

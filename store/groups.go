@@ -13,7 +13,8 @@ import (
 
 // A group call has a row for each of its invitations, and a row in ringfleet_stays for each time that a user was in it.
 // Queries choose one invitation as each user's main record, and give it the sum of that user's stays. So an event
-// writes only its own row, and events may come in any order.
+// writes only its own row, and events may come in any order. A stay without a user records the call_ended, which keeps
+// a draft of the call from becoming a second event.
 
 const (
 	stayKey     = "call_id, call_hash, user_hash, stay"
@@ -66,23 +67,27 @@ type historyRow struct {
 	hasStays               bool
 }
 
-// An exact time wins against an estimate, then a correction, and then the longer time.
+// An exact time wins against an estimate, then a corrected estimate, and then the longer time.
 const upsertStay = `INSERT INTO ringfleet_stays AS s (` + stayColumns + `) VALUES {rows}
 	ON CONFLICT (` + stayKey + `) DO UPDATE SET ended_at = excluded.ended_at, talk_ms = excluded.talk_ms,
 		reason = excluded.reason, by_backend = excluded.by_backend, was_last = excluded.was_last,
 		time_limit = excluded.time_limit, estimated = excluded.estimated, corrected = excluded.corrected,
 		unconfirmed_ms = excluded.unconfirmed_ms, media = excluded.media
-	WHERE (NOT excluded.estimated, excluded.corrected, excluded.talk_ms) > (NOT s.estimated, s.corrected, s.talk_ms)`
+	WHERE (NOT excluded.estimated, excluded.estimated AND excluded.corrected, excluded.talk_ms) >
+		(NOT s.estimated, s.estimated AND s.corrected, s.talk_ms)`
 
 // stayRows returns the rows for upsertStay.
 func stayRows(events []*invitation.Event, erased erasures) *batch[callUser] {
 	rows := new(batch[callUser])
 	for _, e := range events {
-		m, end := e.Member, e.CallEnd
-		if m == nil || end == nil || e.GroupCall == nil || erased.covers(m.User, millisOf(e)) {
+		m, end := cmp.Or(e.Member, new(invitation.MemberChange)), e.CallEnd
+		if end == nil || e.GroupCall == nil || erased.covers(m.User, millisOf(e)) {
 			continue
 		}
-		key := callUser{callHash(e.GroupCall), hashOf(m.User)}
+		key := callUser{call: callHash(e.GroupCall)}
+		if e.Member != nil {
+			key.user = hashOf(m.User)
+		}
 		// A node of an earlier release reports only the length of the stay.
 		t := cmp.Or(m.Together, &invitation.Together{Talk: end.Talk, Estimated: e.Estimated})
 		rows.add(key, e.GroupCall.ID.String(), key.call, key.user, int64(m.Stay), millisOf(e), t.Talk.Milliseconds(),

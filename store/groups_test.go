@@ -80,7 +80,7 @@ func testGroupCall(t *testing.T, d database) {
 	_, err = s.EraseUser(t.Context(), "carol", after(600))
 	must(t, err)
 	add(t, s, events...)
-	same(t, "stays after an erasure", d.count(t, "ringfleet_stays"), 4)
+	same(t, "stays after an erasure", d.count(t, "ringfleet_stays WHERE user_hash <> ''"), 4)
 	must(t, s.Expire(t.Context(), after(160), time.Minute))
 	same(t, "stays after the retention", d.count(t, "ringfleet_stays"), 1)
 }

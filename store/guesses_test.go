@@ -2,9 +2,11 @@ package store_test
 
 import (
 	"fmt"
+	"math/rand/v2"
 	"testing"
 	"time"
 
+	"github.com/ringfleet/ringfleet/events"
 	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/invitation/facts"
 	"github.com/ringfleet/ringfleet/store"
@@ -95,4 +97,41 @@ func testClaimedCalls(t *testing.T, d database) {
 	accepted.Recovered = true
 	add(t, s, accepted, claim(9, time.Hour), claim(9, 9*time.Second))
 	same(t, "talk time without the time of the send", onlyRecord(t, s, "carol").Call.Talk, 9*time.Second)
+}
+
+// testHigherRankWins gives the history random pairs of events with one id.
+func testHigherRankWins(t *testing.T, d database) {
+	s, random := d.open(t), rand.New(rand.NewPCG(1, 2))
+	coin := func() bool { return random.IntN(2) == 0 }
+	reasons := []invitation.Reason{
+		invitation.CallerCanceled, invitation.AnsweredElsewhere, invitation.CallerLoggedOut, invitation.Expired,
+	}
+	for i := range 120 {
+		user := invitation.User(fmt.Sprint("user", i))
+		accepted := ended("x", user, "bob", invitation.Accepted, 0)
+		var best *invitation.Event
+		for _, n := range random.Perm(len(reasons))[:2] {
+			e := callEnded(accepted, n+1, coin())
+			switch i % 3 {
+			case 0:
+				e = ended("x", user, "bob", facts.OutcomeOf(reasons[n]), n)
+				e.Reason, e.Recovered = reasons[n], coin()
+			case 1:
+				e = memberLeft(&invitation.GroupCall{ID: e.ID, Caller: user, Callee: "bob"}, user, 1, n+1, coin())
+			default:
+				e.CallEnd.Reason = invitation.CallEndReason(1 + random.IntN(3))
+				e.Estimated = e.CallEnd.Reason == invitation.CallLost || coin()
+			}
+			e.Correction = coin()
+			if add(t, s, e); best == nil || events.Rank(e) > events.Rank(best) {
+				best = e
+			}
+		}
+		if best.CallEnd == nil {
+			same(t, string(user), onlyRecord(t, s, user).Reason, best.Reason)
+			continue
+		}
+		add(t, s, accepted)
+		same(t, string(user), onlyRecord(t, s, user).Call.Talk, best.CallEnd.Talk)
+	}
 }

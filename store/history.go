@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/ringfleet/ringfleet/events"
 	"github.com/ringfleet/ringfleet/internal/replica/outcomes"
 	"github.com/ringfleet/ringfleet/invitation"
 )
@@ -222,15 +223,20 @@ func (s *Store) AddEvents(ctx context.Context, events []*invitation.Event) error
 		if err := stayRows(events, erased).write(ctx, tx, s.config.Dialect, upsertStay); err != nil {
 			return err
 		}
+		if err := deleteEndedDrafts(ctx, tx, events); err != nil {
+			return err
+		}
 		return claims.write(ctx, tx, s.config.Dialect, updateClaim)
 	})
 }
 
 func millisOf(e *invitation.Event) int64 { return cmp.Or(e.Decided, e.At) / 1_000 }
 
-// rank is an expression that orders the outcomes of one invitation as package outcomes does: by strength, and then by
-// whether the node that received the send has reported it.
-func rank(row string) string {
+// The history keeps the event with the higher [events.Rank]. Its statements derive that order from the columns where
+// they can, because nodes of earlier versions write rows without a rank.
+
+// strength is an expression for outcomes.StrengthOf.
+func strength(row string) string {
 	outcome := func(o invitation.Outcome) string { return fmt.Sprintf("%s.outcome = %d", row, o) }
 	reason := func(r invitation.Reason) string { return fmt.Sprintf("%s.reason = %d", row, r) }
 	when := func(is string, s outcomes.Strength) string { return fmt.Sprintf(" WHEN %s THEN %d", is, s) }
@@ -240,24 +246,28 @@ func rank(row string) string {
 		when(outcome(invitation.Refused)+" AND NOT "+reason(invitation.CalleeBusy), outcomes.Chosen) +
 		when(reason(invitation.CallerCanceled)+" OR "+reason(invitation.AnsweredElsewhere), outcomes.Chosen) +
 		when(reason(invitation.CallerLoggedOut), outcomes.LoggedOut)
-	return fmt.Sprintf("(2 * CASE%s ELSE %d END + CASE %s.sent_at WHEN 0 THEN 0 ELSE 1 END)",
-		cases, outcomes.Inferred, row)
+	return fmt.Sprintf("CASE%s ELSE %d END", cases, outcomes.Inferred)
 }
 
-// A repeated outcome changes nothing, so that the record keeps its position.
+// A repeated outcome changes nothing unless it adds the time of the send, so that the record keeps its position.
 var upsertOutcome = `INSERT INTO ringfleet_history AS h (invitation, caller, callee, ended_at, caller_device,
 		callee_device, channel_id, group_key, outcome, local_state, local_error, reason, unanswered, sent_at, ring_ms,
-		caller_name, caller_picture, callee_name, callee_picture, video, call_id, call_hash, caller_began, callee_began)
+		caller_name, caller_picture, callee_name, callee_picture, video, outcome_rank,
+		call_id, call_hash, caller_began, callee_began)
 	VALUES {rows}
 	ON CONFLICT (invitation, caller, callee) DO UPDATE SET ended_at = excluded.ended_at,
 		caller_device = excluded.caller_device, callee_device = excluded.callee_device, channel_id = excluded.channel_id,
 		group_key = excluded.group_key, outcome = excluded.outcome, local_state = excluded.local_state,
 		local_error = excluded.local_error, reason = excluded.reason, unanswered = excluded.unanswered,
 		sent_at = excluded.sent_at, ring_ms = excluded.ring_ms, video = h.video OR excluded.video,
+		outcome_rank = excluded.outcome_rank,
 		caller_began = h.caller_began OR excluded.caller_began, callee_began = h.callee_began OR excluded.callee_began,
 		` + unlessEmpty("caller_name", "caller_picture", "callee_name", "callee_picture", "call_id", "call_hash") + `
-	WHERE ` + rank("excluded") + ` > ` + rank("h") + ` OR ` + rank("excluded") + ` = ` + rank("h") + `
-		AND (h.outcome <> excluded.outcome OR h.reason <> excluded.reason OR h.callee_device <> excluded.callee_device)`
+	WHERE CASE
+		WHEN ` + strength("excluded") + ` <> ` + strength("h") + ` THEN ` + strength("excluded") + ` > ` + strength("h") + `
+		WHEN (h.outcome, h.reason, h.callee_device) <> (excluded.outcome, excluded.reason, excluded.callee_device)
+			THEN excluded.outcome_rank >= h.outcome_rank
+		ELSE h.sent_at = 0 AND excluded.sent_at <> 0 END`
 
 // unlessEmpty returns the assignments of an upsert for texts that the node of a later outcome may not know.
 func unlessEmpty(columns ...string) string {
@@ -278,7 +288,7 @@ func outcomeRow(e *invitation.Event) []any {
 		string(e.CallerDevice), string(e.CalleeDevice), storable(e.ChannelID), storable(e.Group), int(e.Outcome),
 		int(e.Local), int(e.Code), int(e.Reason), outcomes.MissedEvent(e), sent, e.Ring.Milliseconds(),
 		storable(e.CallerProfile.Name), storable(e.CallerProfile.Picture),
-		storable(e.CalleeProfile.Name), storable(e.CalleeProfile.Picture), e.Video,
+		storable(e.CalleeProfile.Name), storable(e.CalleeProfile.Picture), e.Video, events.Rank(e),
 	}, groupValues(e)...)
 }
 

@@ -23,6 +23,8 @@ func newLimits() limits {
 		opDoNotDisturb:      {bulk, limited},
 		opOrders:            {bulk, limited},
 		opMarkSeen:          {fair.New(2), bulk, limited},
+		opBacklog:           {fair.New(3), bulk, limited},
+		opDrafts:            {bulk, limited},
 		opErase:             {deletes, bulk, limited},
 		opExpire:            {deletes, bulk, limited},
 	}

@@ -20,6 +20,8 @@ const (
 	opOrders            operation = "orders"
 	opDoNotDisturb      operation = "do_not_disturb"
 	opMarkSeen          operation = "mark_seen"
+	opBacklog           operation = "backlog"
+	opDrafts            operation = "drafts"
 	opErase             operation = "erase"
 	opExpire            operation = "expire"
 )
@@ -43,8 +45,7 @@ func newMetrics() *metrics {
 	}
 	for _, op := range []operation{
 		opCheck, opReadRegistrations, opWriteRegistration, opReadHistory, opWriteHistory, opDoNotDisturb, opErase, opExpire,
-		opOrders,
-		opMarkSeen,
+		opOrders, opMarkSeen, opBacklog, opDrafts,
 	} {
 		m.duration.WithLabelValues(string(op))
 		m.errors.WithLabelValues(string(op))

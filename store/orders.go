@@ -32,7 +32,7 @@ const (
 // PutOrders stores orders in one transaction. It skips an order if the store has a later order for the same calls, or
 // if the user was erased after the order.
 func (s *Store) PutOrders(ctx context.Context, orders []Order) error {
-	clock, err := s.clock(ctx)
+	clock, err := s.clock(ctx, opOrders)
 	if err != nil {
 		return err
 	}
@@ -64,7 +64,7 @@ func (s *Store) PutOrders(ctx context.Context, orders []Order) error {
 // order counts as given now, because an order from the future would end calls that have not begun yet.
 func (s *Store) Orders(ctx context.Context, limit int) (all []Order, err error) {
 	now := time.Now()
-	clock, err := s.clock(ctx)
+	clock, err := s.clock(ctx, opOrders)
 	if err != nil {
 		return nil, err
 	}
@@ -86,12 +86,12 @@ func (s *Store) Orders(ctx context.Context, limit int) (all []Order, err error) 
 }
 
 // clock returns the time on the machine of the database.
-func (s *Store) clock(ctx context.Context) (time.Time, error) {
+func (s *Store) clock(ctx context.Context, op operation) (time.Time, error) {
 	if s.config.Dialect == SQLite {
 		return time.Now(), nil
 	}
 	var us int64
-	err := s.do(ctx, opOrders, "", func() error {
+	err := s.do(ctx, op, "", func() error {
 		return s.config.DB.QueryRowContext(ctx, `SELECT (extract(epoch FROM now()) * 1000000)::bigint`).Scan(&us)
 	})
 	return time.UnixMicro(us), err

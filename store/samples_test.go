@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/ringfleet/ringfleet/internal/saved"
 	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/push"
 	"github.com/ringfleet/ringfleet/store"
@@ -109,6 +110,7 @@ func fillSample(t *testing.T, s *store.Store) {
 		e.At = sampleTime(351).UnixMicro()
 		add(t, s, e)
 	}
+	fillUnsent(t, s)
 	_, err := s.EraseUser(ctx, "erased", sampleTime(400))
 	must(t, err)
 	request(t, s, sampleTime(0), "sample", 30*day)
@@ -231,10 +233,35 @@ func testSamples(t *testing.T, fresh database) {
 			orders[0].At = sampleOrder.At
 			same(t, "the order", orders[0], sampleOrder)
 		}
+		if format >= 6 {
+			checkUnsent(t, d.open(t))
+		}
 		if format >= 2 {
 			same(t, "retention", request(t, d.open(t), sampleTime(9), "other", day),
 				store.Retention{Cluster: "sample", Keep: 30 * day, Shorter: 7 * day, ShorterAt: sampleTime(0).Add(day)})
 		}
 		same(t, fmt.Sprint("a migration was edited: the schema of sample ", format), d.schema(t), fresh.schema(t))
 	}
+}
+
+// These values are in the samples from format 6 on.
+var (
+	sampleLine    = saved.Line{Cluster: "sample", Sink: "webhook"}
+	sampleWaiting = saved.Event{Key: saved.Key{At: sampleTime(330).UnixMilli(), Hash: -7}, Event: sampleEarlyCall}
+)
+
+func fillUnsent(t *testing.T, s *store.Store) {
+	t.Helper()
+	must(t, s.Backlog(sampleLine).Add(t.Context(), []saved.Event{sampleWaiting}, "", day))
+	must(t, process(s, "a.1").Put(t.Context(), []saved.Draft{draft("kim"), draft("lee")}))
+	must(t, process(s, "a.1").Heartbeat(t.Context(), hoursAgo(7)))
+}
+
+func checkUnsent(t *testing.T, s *store.Store) {
+	t.Helper()
+	page, err := s.Backlog(sampleLine).Due(t.Context(), sampleTime(400), time.Time{}, []string{"a.1"}, 10)
+	must(t, err)
+	same(t, "the backlog", page, []saved.Event{sampleWaiting})
+	add(t, s, callEnd("lee", invitation.CallHungUp, 1))
+	same(t, "the drafts", settled(t, s, -100*365*day), "kim=5") // whatever the date is today
 }

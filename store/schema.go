@@ -184,15 +184,63 @@ var migrations = []migration{{
 		`ALTER TABLE ringfleet_stays ADD COLUMN {unless present} unconfirmed_ms BIGINT NOT NULL DEFAULT 0`,
 		`ALTER TABLE ringfleet_stays ADD COLUMN {unless present} media INTEGER NOT NULL DEFAULT 0`,
 	},
+}, {
+	minReader: 1,
+	statements: []string{
+		// The rank of the ended event; 0 in the rows of earlier versions.
+		`ALTER TABLE ringfleet_history ADD COLUMN outcome_rank BIGINT NOT NULL DEFAULT 0`,
+
+		// A row is a final event that waits for a receiver; see backlog.go and unsent.go. holder is the process that has the
+		// event in memory, or ''.
+		`CREATE TABLE IF NOT EXISTS ringfleet_backlog (
+			cluster_name {key} NOT NULL,
+			sink         {key} NOT NULL,
+			event_at     BIGINT NOT NULL,
+			hash         BIGINT NOT NULL,
+			holder       {key} NOT NULL,
+			due_at       BIGINT NOT NULL,
+			expires_at   BIGINT NOT NULL,
+			users        {key} NOT NULL,
+			event        {bytes} NOT NULL,
+			PRIMARY KEY (cluster_name, sink, event_at, hash)
+		)`,
+		`CREATE INDEX IF NOT EXISTS ringfleet_backlog_due ON ringfleet_backlog (cluster_name, sink, due_at, event_at)`,
+
+		// A row is the event that a call or a stay in progress gets if its end is never reported; see drafts.go. The times
+		// in these two tables are by the clock of the database.
+		`CREATE TABLE IF NOT EXISTS ringfleet_drafts (
+			subject      {key} NOT NULL,
+			writer       BIGINT NOT NULL,
+			cluster_name {key} NOT NULL,
+			run          {key} NOT NULL,
+			taken_at     BIGINT NOT NULL,
+			closed_at    BIGINT NOT NULL,
+			talking      BOOLEAN NOT NULL,
+			staying      BOOLEAN NOT NULL,
+			users        {key} NOT NULL,
+			event        {bytes} NOT NULL,
+			PRIMARY KEY (subject, writer)
+		)`,
+		`CREATE INDEX IF NOT EXISTS ringfleet_drafts_closed ON ringfleet_drafts (closed_at) WHERE closed_at <> 0`,
+		`CREATE TABLE IF NOT EXISTS ringfleet_runs (
+			cluster_name {key} NOT NULL,
+			run          {key} NOT NULL,
+			seen_at      BIGINT NOT NULL,
+			PRIMARY KEY (cluster_name, run)
+		)`,
+	},
 }}
 
 // probes name the columns that this version uses. They fail if one is missing.
 var probes = []string{
 	`SELECT id, ` + registrationColumns + ` FROM ringfleet_registrations LIMIT 0`,
 	`SELECT ` + doNotDisturbColumns + ` FROM ringfleet_do_not_disturb LIMIT 0`,
-	`SELECT ` + historyColumns + `, call_corrected FROM ringfleet_history LIMIT 0`,
+	`SELECT ` + historyColumns + `, call_corrected, outcome_rank FROM ringfleet_history LIMIT 0`,
 	`SELECT ` + orderColumns + ` FROM ringfleet_orders LIMIT 0`,
 	`SELECT ` + stayColumns + ` FROM ringfleet_stays LIMIT 0`,
+	`SELECT ` + backlogColumns + ` FROM ringfleet_backlog LIMIT 0`,
+	`SELECT ` + draftColumns + ` FROM ringfleet_drafts LIMIT 0`,
+	`SELECT cluster_name, run, seen_at FROM ringfleet_runs LIMIT 0`,
 	`SELECT user_hash, until_at FROM ringfleet_seen LIMIT 0`,
 	`SELECT user_hash, erased_at FROM ringfleet_erasures LIMIT 0`,
 	`SELECT id, ` + retentionColumns + ` FROM ringfleet_retention LIMIT 0`,

@@ -36,6 +36,8 @@ type CallOptions struct {
 	Member func(*call.MemberEvent)
 	// Room is as in [call.Step].
 	Room func(name string, user invitation.User, profile invitation.Profile) *invitation.Room
+	// Seated is called when a device has got a seat in a call.
+	Seated func(facts.Device)
 }
 
 // The inputs of a home that concern calls, in addition to *call.Envelope and a *deviceInput with Talk.
@@ -192,6 +194,9 @@ func (a *homeActor) step(now invitation.Time, input func(*home.Step), msg any) {
 	})
 	counts := a.calls.Counts()
 	a.host.talking.change(a.calls.counted, counts)
+	if options.Seated != nil && counts.Seats() > a.calls.counted.Seats() {
+		options.Seated(a.machine.Session().Device)
+	}
 	if a.calls.counted = counts; a.calls.Done() {
 		a.calls = nil
 	}

@@ -95,7 +95,7 @@ func (s *Sink) Deliver(ctx context.Context, batch []events.Encoded) error {
 			Subject: s.subject + e.Type[strings.LastIndexByte(e.Type, '.'):],
 			Header:  nats.Header{"Content-Type": {events.ContentEvent}},
 			Data:    e.Body,
-		}, jetstream.WithMsgID(messageID(e)), jetstream.WithRetryAttempts(0))
+		}, jetstream.WithMsgID(e.DeliveryID()), jetstream.WithRetryAttempts(0))
 		if err != nil {
 			return fmt.Errorf("jetstream: publish: %w", err)
 		}
@@ -110,15 +110,6 @@ func (s *Sink) Deliver(ctx context.Context, batch []events.Encoded) error {
 		}
 	}
 	return nil
-}
-
-// messageID returns the Nats-Msg-Id. It is the same for a repeated event, but differs for an event with a corrected
-// outcome.
-func messageID(e events.Encoded) string {
-	if e.Revision == "" {
-		return e.ID
-	}
-	return e.ID + "." + e.Revision
 }
 
 // Close ends the connection. Call it when the node has shut down.

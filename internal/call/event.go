@@ -213,21 +213,26 @@ func (l *leg) nextEvent(now Time, subject invitation.User, emitted *Event) (time
 func (l *leg) emitEnd(s *Step) {
 	f, p := &l.finale, l.last()
 	l.agreeOnTalk(s.Now)
-	twoSided := l.anyPeer(func(p *peer) bool { return p.heard() && p.answered() })
-	e := &Ended{
-		End: *f.end, Recovered: l.trust.proof != invited, Measured: l.own.Source == Measured,
-		OneSided: !twoSided || l.lacksFirstUser(),
-	}
-	if p.end != nil && p.answered() && p.end.Reason < f.end.Reason { // what a user did beats what a home has concluded
-		e.End = *p.end
+	end := *f.end
+	if p.end != nil && p.answered() && p.end.Reason < end.Reason { // what a user did beats what a home has concluded
+		end = *p.end
 	}
 	talk, q := l.nextEvent(s.Now, everybody, &f.event)
-	e.End.Talk, e.Unconfirmed = talk, q.Unconfirmed
-	e.Estimated, e.Correction = q.Estimated, q.Correction
-	e.Media = q.Media
+	e := l.aboutEnd(end, talk, q)
 	if e.OneSided && !e.Correction {
 		f.event.Grade = OneSided
 	}
-	l.nameCall(e)
 	s.Effects = append(s.Effects, Effect{Ended: e})
+}
+
+func (l *leg) aboutEnd(end invitation.CallEnd, talk time.Duration, q Quality) *Ended {
+	twoSided := l.anyPeer(func(p *peer) bool { return p.heard() && p.answered() })
+	end.Talk = talk
+	e := &Ended{
+		End: end, Recovered: l.trust.proof != invited, Measured: l.own.Source == Measured,
+		OneSided:  !twoSided || l.lacksFirstUser(),
+		Estimated: q.Estimated, Correction: q.Correction, Unconfirmed: q.Unconfirmed, Media: q.Media,
+	}
+	l.nameCall(e)
+	return e
 }

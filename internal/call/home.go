@@ -38,6 +38,9 @@ type Counts struct {
 	Accepting        int32 // not answered yet, and the user is busy
 }
 
+// Seats returns the number of answered legs.
+func (c Counts) Seats() int32 { return c.Callers + c.Callees }
+
 // New returns the calls of a device that has none.
 func New(s *Step) *Home { return &Home{session: s.Home.Session(), view: s.View, pausedAt: s.PausedAt} }
 

@@ -26,6 +26,7 @@ const everybody invitation.User = ""
 // record is what the seats say about a subject.
 type record struct {
 	talk         time.Duration
+	until        time.Duration // the end of the talk, on the clock of this seat
 	heard        time.Duration // the part of talk up to which two devices had media
 	claimed      time.Duration // the longest talk time that one device alone reports
 	media        invitation.MediaResult
@@ -46,7 +47,7 @@ func (l *leg) measure(now Time, subject invitation.User) record {
 		}
 	}
 	sum, finish := t.talkUntil(of, of.until), t.finish(of)
-	r := record{talk: sum.Talk, claimed: sum.Talk, media: t.mediaResult(of)}
+	r := record{talk: sum.Talk, until: finish.until, claimed: sum.Talk, media: t.mediaResult(of)}
 	if finish.until < of.earlier.Until-tolerance { // the last talk was with a stay that only the tally knows
 		r.exact = r.talk > 0 && !sum.Rough
 	} else {

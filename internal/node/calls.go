@@ -26,6 +26,7 @@ func (n *Node) callOptions() *homes.CallOptions {
 		},
 		Send: n.sendCall, Decide: n.decideCall, Ended: n.callEnded, Silence: n.gateway.Silence,
 		Orders: func(user invitation.User) []call.Order { return n.orders.Of(user) }, Member: n.memberChanged,
+		Seated: func(d facts.Device) { n.drafts.Changed(d) },
 	}
 	if n.config.LiveKit != nil {
 		options.Room = func(name string, user invitation.User, profile invitation.Profile) *invitation.Room {
@@ -76,6 +77,9 @@ func (n *Node) callEnded(e *call.Ended) {
 func (n *Node) memberChanged(e *call.MemberEvent) {
 	if !e.Quality.Correction {
 		n.metrics.calls.MemberChanged(e.End, e.Removed)
+	}
+	if e.End == nil {
+		n.drafts.Changed(e.Member)
 	}
 	n.events.MemberChanged(e)
 	n.rooms.MemberChanged(e)

@@ -14,6 +14,7 @@
 //	pushes         push notifications, and the registrations of devices
 //	livekit        the rooms of calls on a LiveKit server
 //	storage        the database, with the history of calls that outlasts the nodes
+//	drafts         saves the calls in progress there
 //
 // Programs use this package through package ringfleet.
 package node
@@ -36,6 +37,7 @@ import (
 	"github.com/ringfleet/ringfleet/internal/node/apihandlers"
 	"github.com/ringfleet/ringfleet/internal/node/calllog"
 	"github.com/ringfleet/ringfleet/internal/node/donotdisturb"
+	"github.com/ringfleet/ringfleet/internal/node/drafts"
 	"github.com/ringfleet/ringfleet/internal/node/eventsource"
 	"github.com/ringfleet/ringfleet/internal/node/livekit"
 	"github.com/ringfleet/ringfleet/internal/node/orders"
@@ -76,6 +78,7 @@ type Node struct {
 	orders       *orders.Orders
 	replicas     *replication.Group
 	storage      *storage.Storage
+	drafts       *drafts.Saver // nil: there is no history
 	callLog      *calllog.Log
 	handlers     *apihandlers.Handlers
 	api          *apiserver.Server // nil: there is no API
@@ -126,6 +129,7 @@ func Start(config Config) (*Node, error) {
 		}
 	}
 	n.storage.Start()
+	n.startSaving()
 	n.doNotDisturb.Saver.Start()
 	n.orders.Saver.Start()
 	if n.peers.Changeable() {
@@ -253,6 +257,7 @@ func (n *Node) connect() {
 		n.outcomes = store
 	}
 	n.events.Connect(n.peers, n.remote, n.replicas)
+	n.drafts = n.newDrafts()
 	n.users = &users.Users{
 		Self: c.Name, Homes: n.homes, Peers: n.peers, Remote: n.remote, Outcomes: store, WallClock: c.WallClock,
 		Grace: c.Session.Timers.Grace, Linger: c.Session.Timers.Linger, Replicas: n.replicas,
@@ -357,6 +362,7 @@ func (n *Node) Shutdown(ctx context.Context) error {
 		errs := []error{n.leaveShards(ctx)}
 		n.closeHandlers(ctx)
 		errs = append(errs, n.gateway.Shutdown(ctx), n.listeners.shutdown(ctx))
+		n.closeDrafts(ctx)
 		n.events.Drain(ctx)
 		n.pushes.Drain(ctx)
 		n.awaitReconnects(ctx)
@@ -369,7 +375,7 @@ func (n *Node) Shutdown(ctx context.Context) error {
 		n.replicas.Close()
 		n.homes.Close()
 		errs = append(errs, n.system.Stop(ctx), n.tracer.Shutdown(ctx))
-		n.events.Close()
+		n.events.Close(ctx)
 		n.storage.Close()
 		n.pushes.Close()
 		n.metrics.unregister()

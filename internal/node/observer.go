@@ -28,11 +28,14 @@ func (n *Node) announcesLocations() bool {
 }
 
 // unusedFeatures returns peers.Config.Unused.
-func (n *Node) unusedFeatures() cluster.Features {
-	if n.announcesLocations() {
-		return 0
+func (n *Node) unusedFeatures() (unused cluster.Features) {
+	if !n.announcesLocations() {
+		unused |= cluster.FeatureLocations
 	}
-	return cluster.FeatureLocations
+	if !n.storage.KeepsHistory() {
+		unused |= cluster.FeatureDrafts
+	}
+	return unused
 }
 
 // setLocation announces whether this node has an invitation.

@@ -16,6 +16,7 @@ import (
 	"github.com/ringfleet/ringfleet/events/jetstream"
 	"github.com/ringfleet/ringfleet/internal/command/flagset"
 	"github.com/ringfleet/ringfleet/internal/files/textfile"
+	"github.com/ringfleet/ringfleet/internal/sys/days"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -33,7 +34,9 @@ type eventSettings struct {
 	linksURL    string
 	linksFile   string
 	queue       int
-	age         time.Duration
+	age         eventsAge
+	backlog     int
+	saveContent bool
 	content     bool
 	source      string
 }
@@ -43,6 +46,31 @@ const (
 	cloudEvents = "cloudevents"
 	plainJSON   = "application/json"
 )
+
+// eventsAge is the value of events-age. 0 stands for auto.
+type eventsAge time.Duration
+
+// String implements flag.Value.
+func (a *eventsAge) String() string {
+	if *a == 0 {
+		return auto
+	}
+	return time.Duration(*a).String()
+}
+
+// Set implements flag.Value.
+func (a *eventsAge) Set(text string) error {
+	if strings.EqualFold(text, auto) {
+		*a = 0
+		return nil
+	}
+	d, err := days.Parse(text)
+	if err != nil || d <= 0 {
+		return errors.New("want auto, or a duration of more than 0, such as 15m or 3d")
+	}
+	*a = eventsAge(d)
+	return nil
+}
 
 // list is the value of a flag with URLs, which may be given more than once, or separated by commas.
 type list []string
@@ -84,18 +112,30 @@ func (s *eventSettings) register(f *flag.FlagSet) {
 	f.StringVar(&s.linksFile, "links-key-file", "",
 		"`file` with the key that signs links, 32 bytes or more in base64; the same on all nodes")
 	f.IntVar(&s.queue, "events-queue", 100_000,
-		"events that may wait for a receiver; above that the oldest is dropped; more than 0")
-	f.DurationVar(&s.age, "events-age", 15*time.Minute, "time an event may wait for a receiver; more than 0")
+		"events that may wait for a receiver in memory; above that the oldest is dropped or left to the store; more than 0")
+	f.Var(&s.age, "events-age",
+		"`duration` for which an event may wait for a receiver; auto: 15m, and 3d for final events if there is a history")
+	f.IntVar(&s.backlog, "events-backlog", events.Config{}.BacklogBounds().Events,
+		"final events that may wait for a receiver in the store, if there is a history; above that the oldest are dropped; "+
+			"more than 0")
+	f.BoolVar(&s.saveContent, "events-save-content", false,
+		"let the store keep the texts of events-content while an event waits for its receiver")
 	f.BoolVar(&s.content, "events-content", false, "include the content of invitations and the responses in events")
 	f.StringVar(&s.source, "events-source", "/ringfleet", "the `source` of events, the same on all nodes")
 }
 
 // resolve returns the configuration of events. If idle is set, it does not connect.
 func (s *eventSettings) resolve(idle bool) (events.Config, error) {
-	config := events.Config{Queue: s.queue, MaxAge: s.age, Content: s.content, Source: s.source}
+	config := events.Config{
+		Queue: s.queue, MaxAge: time.Duration(s.age), Content: s.content, Source: s.source, Backlog: s.backlog,
+		SaveContent: s.saveContent,
+	}
 	var errs []error
-	if s.queue < 1 || s.age <= 0 {
-		errs = append(errs, fmt.Errorf("events-queue is %d and events-age %v: want more than 0", s.queue, s.age))
+	if s.queue < 1 || s.backlog < 1 {
+		errs = append(errs, fmt.Errorf("events-queue is %d and events-backlog %d: want more than 0", s.queue, s.backlog))
+	}
+	if s.saveContent && !s.content {
+		errs = append(errs, errors.New("events-save-content is for events-content, which is off"))
 	}
 	for i, u := range s.urls {
 		hook := webhook{Name: "webhook", URL: u, SecretFile: s.secretFile, Batch: s.batch, ContentType: s.contentType}

@@ -25,6 +25,7 @@ func TestEventSettings(t *testing.T) {
 	s, err := parse([]string{
 		"--webhook-url", "https://a.example/in", "--webhook-url", "http://127.0.0.1:1/in", "--webhook-secret-file", secrets,
 		"--webhooks-file", hooks, "--links-url", "https://ring.example/", "--links-key-file", key, "--events-queue", "7",
+		"--events-backlog", "9", "--events-save-content",
 		"--events-age", "1m", "--events-content", "--events-source", "/here", "--nats-url", "nats://127.0.0.1:4222",
 		"--check",
 	}, nil)
@@ -38,6 +39,9 @@ func TestEventSettings(t *testing.T) {
 	}
 	if got := strings.Join(names, " "); got != "webhook[] 100 webhook-2[] 100 push[callee_offline close] 1" {
 		t.Errorf("the sinks are %s", got)
+	}
+	if c.Backlog != 9 || !c.SaveContent {
+		t.Errorf("the backlog has %d events, and SaveContent is %t", c.Backlog, c.SaveContent)
 	}
 	if c.Queue != 7 || c.MaxAge != time.Minute || !c.Content || c.Source != "/here" ||
 		c.Links.Base != "https://ring.example" {

@@ -38,7 +38,7 @@ func limited(ctx context.Context, d time.Duration) (context.Context, context.Can
 }
 
 // Drain waits until the queued events are delivered. Events that are still queued when its time is up are moved to
-// other nodes.
+// other nodes, if there are any.
 func (s *Source) Drain(ctx context.Context) {
 	if s == nil {
 		return
@@ -48,14 +48,13 @@ func (s *Source) Drain(ctx context.Context) {
 	delivering, cancel := limited(ctx, drainTime)
 	defer cancel()
 	if err := s.stream.Drain(delivering); err != nil && !errors.Is(err, context.Canceled) {
-		s.config.Logger.Warn("events left at shutdown: moving them to other nodes", "error", err)
 		s.moveRest(ctx)
 	}
 }
 
 // moveRest sends the undelivered events to other nodes.
 func (s *Source) moveRest(ctx context.Context) {
-	if !s.config.Copies {
+	if !s.config.Copies || !s.peers.AnotherServes() {
 		return
 	}
 	ctx, cancel := limited(ctx, moveTime)
@@ -76,12 +75,14 @@ func (s *Source) moveTo(ctx context.Context, node string, rest []*events.Undeliv
 	}
 	var running sync.WaitGroup
 	var failure atomic.Pointer[error]
+	var lost atomic.Int64
 	for _, lane := range lanes {
 		running.Go(func() {
 			for len(lane) > 0 {
 				n := fitting(lane)
 				if _, err := s.remote.DoAt(ctx, node, rpc.TakeEvents, peerwire.TakeEventsRequest(lane[:n])); err != nil {
 					failure.Store(&err)
+					lost.Add(int64(len(lane)))
 					return
 				}
 				lane = lane[n:]
@@ -90,8 +91,10 @@ func (s *Source) moveTo(ctx context.Context, node string, rest []*events.Undeliv
 	}
 	running.Wait()
 	if err := failure.Load(); err != nil {
-		s.config.Logger.Warn("failed to move events to another node", "to", node, "error", *err)
+		s.config.Logger.Warn("failed to move events to another node", "to", node, "dropped", lost.Load(), "error", *err)
+		return
 	}
+	s.config.Logger.Info("undelivered events moved to another node", "to", node, "events", len(rest))
 }
 
 // fitting returns how many events from the start of the list fit into one request.

@@ -3,6 +3,7 @@
 package eventsource
 
 import (
+	"context"
 	"log/slog"
 	"time"
 
@@ -74,10 +75,10 @@ func (s *Source) Connect(p *peers.Peers, r *rpc.Nodes, g *replication.Group) {
 	}
 }
 
-// Close stops the delivery.
-func (s *Source) Close() {
+// Close stops the delivery, and saves or counts the events that are left.
+func (s *Source) Close(ctx context.Context) {
 	if s != nil {
-		s.stream.Close()
+		s.stream.Shutdown(ctx)
 	}
 }
 
@@ -143,9 +144,12 @@ func (s *Source) Happened(kind invitation.EventKind, stage homes.Stage, final bo
 
 // CallEnded emits the event for the end of a call that was answered.
 func (s *Source) CallEnded(c *call.Ended) {
-	if s == nil {
-		return
+	if s != nil {
+		s.stream.Emit(s.callEvent(c))
 	}
+}
+
+func (s *Source) callEvent(c *call.Ended) *invitation.Event {
 	e := &invitation.Event{
 		Kind: invitation.EventCallEnded, ID: c.ID, At: s.config.WallClock().UnixMicro(),
 		Caller: c.Caller.User, CallerDevice: c.Caller.Name, Callee: c.Callee.User, CalleeDevice: c.Callee.Name,
@@ -155,14 +159,17 @@ func (s *Source) CallEnded(c *call.Ended) {
 	if c.Group {
 		e.GroupCall = &invitation.GroupCall{ID: e.ID, Caller: e.Caller, Callee: e.Callee}
 	}
-	s.stream.Emit(e)
+	return e
 }
 
 // MemberChanged emits the event for a user who has joined or left a group call.
 func (s *Source) MemberChanged(m *call.MemberEvent) {
-	if s == nil {
-		return
+	if s != nil {
+		s.stream.Emit(s.memberEvent(m))
 	}
+}
+
+func (s *Source) memberEvent(m *call.MemberEvent) *invitation.Event {
 	c := &m.Call
 	e := &invitation.Event{
 		Kind: invitation.EventMemberJoined, ID: c.ID, At: s.config.WallClock().UnixMicro(), Caller: c.Caller,
@@ -179,7 +186,18 @@ func (s *Source) MemberChanged(m *call.MemberEvent) {
 		e.Correction, e.Unconfirmed = m.Quality.Correction, m.Quality.Unconfirmed
 		e.Member.Together = &invitation.Together{Talk: m.Together, Estimated: m.Quality.Estimated}
 	}
-	s.stream.Emit(e)
+	return e
+}
+
+// DraftEvent returns the event of a draft, without emitting it.
+func (s *Source) DraftEvent(d *call.Draft) (e *invitation.Event) {
+	if d.Member != nil {
+		e = s.memberEvent(d.Member)
+	} else {
+		e = s.callEvent(d.Ended)
+	}
+	e.Decided = e.At - d.Idle.Microseconds()
+	return e
 }
 
 // shownEnd removes the text of a hang-up, unless events may have the texts of users.

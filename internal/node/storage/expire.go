@@ -72,6 +72,7 @@ func (s *Storage) settleRetention(ctx context.Context) (now time.Time, keep time
 		return now, 0, err
 	}
 	keep = max(stored.Keep, c.Retention)
+	s.keep.Store(int64(keep))
 	foreign, shortened := stored.Cluster != c.Cluster, stored.Shorter != 0
 	s.unconfirmed.Store(foreign || shortened)
 	if foreign {

@@ -6,6 +6,7 @@ import (
 	"context"
 	"errors"
 	"log/slog"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -43,13 +44,15 @@ type Storage struct {
 	config  Config
 	nodes   *rpc.Nodes
 	members func() []string
-	up      atomic.Bool           // the last check has passed
-	failure atomic.Pointer[error] // the error of the last check; nil if the database can be read
+	up      atomic.Bool            // the last check has passed
+	failure atomic.Pointer[error]  // the error of the last check; nil if the database can be read
+	status  atomic.Pointer[Status] // nil: there is no store
 	stop    context.CancelFunc
 	running sync.WaitGroup
 
 	wake        chan struct{} // starts a removal of expired rows; has room for one
 	visible     atomic.Int64  // the age, as a time.Duration, from which queries omit a record
+	keep        atomic.Int64  // the age from which a record may be deleted; 0: not known yet
 	unconfirmed atomic.Bool   // the store remembers a longer retention or another cluster
 }
 
@@ -57,6 +60,9 @@ type Storage struct {
 func New(config Config) *Storage {
 	s := &Storage{config: config, stop: func() {}, wake: make(chan struct{}, 1)}
 	s.visible.Store(int64(config.Retention))
+	if config.Store != nil {
+		s.status.Store(&Status{})
+	}
 	return s
 }
 
@@ -77,6 +83,23 @@ func (s *Storage) Close() {
 	s.running.Wait()
 }
 
+// Status is the result of the last check of the store. It is zero until the first check has ended.
+type Status struct {
+	Up    bool
+	Error string // in one line; only for operators, because it may name hosts, roles and files
+}
+
+// Status returns the state of the store, or nil if there is no store. The caller must not change it.
+func (s *Storage) Status() *Status { return s.status.Load() }
+
+func statusAfter(err error) *Status {
+	if err == nil {
+		return &Status{Up: true}
+	}
+	text := strings.TrimPrefix(err.Error(), "store: ")
+	return &Status{Error: strings.Join(strings.Fields(text), " ")}
+}
+
 // watch checks the database, and logs each change of its state.
 func (s *Storage) watch(ctx context.Context) {
 	log := s.config.Logger.With("store", s.config.Store.Name())
@@ -85,6 +108,9 @@ func (s *Storage) watch(ctx context.Context) {
 		checking, cancel := context.WithTimeout(ctx, checkTimeout)
 		err := s.config.Store.Check(checking)
 		cancel()
+		if ctx.Err() == nil {
+			s.status.Store(statusAfter(err))
+		}
 		if err != nil && !errors.Is(err, store.ErrNotWritable) {
 			s.failure.Store(&err)
 		} else {

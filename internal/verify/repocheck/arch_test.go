@@ -130,7 +130,7 @@ var rules = []rule{
 		only: []string{
 			"std", "./events/...", "./internal/web/hook", "./internal/telemetry/renamed", "./internal/files/textfile",
 			"./invitation",
-			"./internal/replica/outcomes", "./internal/replica",
+			"./internal/replica/outcomes", "./internal/replica", "./internal/saved",
 			"github.com/prometheus/client_golang/prometheus", "github.com/nats-io/nats.go/...",
 		},
 		reason: "a receiver in Go links this package to verify what it gets; the node gives it what happens, and the " +

@@ -157,7 +157,36 @@ func eventMessage(e *events.Undelivered) *peerpb.Event {
 			p.Member.TogetherUs, p.Member.TogetherEstimated = new(microseconds(t.Talk)), t.Estimated
 		}
 	}
+	if e.GroupResult != nil {
+		for _, c := range e.GroupResult.Callees {
+			p.Callees = append(p.Callees, &peerpb.EventCallee{
+				InvitationId: c.ID[:], Callee: string(c.Callee), CalleeDevice: string(c.CalleeDevice),
+				Outcome: peerpb.Outcome(c.Outcome), Local: peerpb.LocalState(c.Local), Code: uint32(c.Code),
+				Reason: uint32(c.Reason), Missed: c.Missed,
+			})
+		}
+	}
 	return p
+}
+
+func groupResultOf(callees []*peerpb.EventCallee) (*invitation.GroupResult, error) {
+	result := new(invitation.GroupResult)
+	for _, p := range callees {
+		c := invitation.CalleeResult{
+			Callee: invitation.User(p.GetCallee()), CalleeDevice: invitation.Device(p.GetCalleeDevice()), Missed: p.GetMissed(),
+		}
+		var errs [5]error
+		c.ID, errs[0] = parseID(p.GetInvitationId())
+		c.Outcome, errs[1] = enum[invitation.Outcome](p.GetOutcome(), invitation.Outcomes, "outcome")
+		c.Local, errs[2] = enum[invitation.LocalState](p.GetLocal(), invitation.LocalStates, "local state")
+		c.Code, errs[3] = code[invitation.LocalError](p.GetCode(), "code")
+		c.Reason, errs[4] = code[invitation.Reason](p.GetReason(), "reason")
+		if err := errors.Join(errs[:]...); err != nil {
+			return nil, err
+		}
+		result.Callees = append(result.Callees, c)
+	}
+	return result, nil
 }
 
 func event(p *peerpb.Event) (*events.Undelivered, error) {
@@ -174,7 +203,7 @@ func event(p *peerpb.Event) (*events.Undelivered, error) {
 	e.Video, e.Separate, e.Interrupts = p.GetVideo(), p.GetSeparate(), p.GetInterrupts()
 	e.Unattended, e.Missed, e.Decided = p.GetUnattended(), p.GetMissed(), p.GetDecidedUs()
 	e.Estimated, e.Correction, e.Unconfirmed = p.GetEstimated(), p.GetCorrection(), duration(p.GetUnconfirmedUs())
-	var errs [10]error
+	var errs [11]error
 	e.Kind, errs[0] = enum[invitation.EventKind](p.GetKind(), invitation.EventKinds, "event")
 	e.ID, errs[1] = parseID(p.GetInvitationId())
 	e.Remote, errs[2] = enum[invitation.RemoteState](p.GetRemote(), invitation.RemoteStates, "remote state")
@@ -187,6 +216,9 @@ func event(p *peerpb.Event) (*events.Undelivered, error) {
 	if c := p.GetGroupCall(); c != nil {
 		e.GroupCall = &invitation.GroupCall{Caller: invitation.User(c.GetCaller()), Callee: invitation.User(c.GetCallee())}
 		e.GroupCall.ID, errs[9] = parseID(c.GetId())
+	}
+	if callees := p.GetCallees(); len(callees) > 0 {
+		e.GroupResult, errs[10] = groupResultOf(callees)
 	}
 	if m := p.GetMember(); m != nil {
 		e.Member = &invitation.MemberChange{

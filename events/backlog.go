@@ -1,0 +1,229 @@
+package events
+
+import (
+	"cmp"
+	"context"
+	"crypto/sha256"
+	"encoding/binary"
+	"slices"
+	"time"
+
+	"github.com/ringfleet/ringfleet/internal/saved"
+	"github.com/ringfleet/ringfleet/invitation"
+)
+
+// This file writes a sink's backlog, and catchup.go delivers it. A final event that is overdue is saved, but stays in
+// the queue, so that it keeps its texts and its order in a short outage. It is released to the backlog when the queue
+// has no room or time for it.
+
+const (
+	defaultBacklog    = 1_000_000
+	defaultBacklogAge = 72 * time.Hour
+
+	// saveInterval is how often a sender looks for overdue events. While deliveries fail, it is also the age at which an
+	// event is overdue.
+	saveInterval = time.Second
+	// storeBatch is the number of events in one request to the store, and storeTimeout bounds that request.
+	storeBatch   = 1_000
+	storeTimeout = 30 * time.Second
+	// maxUnsaved bounds the events that have left the queue and wait for the store.
+	maxUnsaved = 100_000
+)
+
+// isFinal reports whether an event is a record, which is still of use after a long time.
+func isFinal(e *invitation.Event) bool { return isCopied(e) || e.Kind == invitation.EventGroupEnded }
+
+// BacklogBounds is for package ringfleet. It returns the bounds of each backlog.
+func (c Config) BacklogBounds() saved.Bounds {
+	return saved.Bounds{Events: cmp.Or(c.Backlog, defaultBacklog), Age: cmp.Or(c.MaxAge, defaultBacklogAge)}
+}
+
+// UseBacklogs is for package ringfleet. It gives each sink a backlog in the node's store.
+func (s *Stream) UseBacklogs(open func(sink string) saved.Backlog) {
+	for _, n := range s.senders {
+		n.mu.Lock()
+		n.backlog = open(n.config.Name)
+		n.mu.Unlock()
+		s.running.Go(func() { n.keepSaving(s.ctx) })
+		s.running.Go(func() { n.catchUp(s.ctx) })
+	}
+}
+
+// SinksOf returns the names of the sinks that receive an event.
+func (s *Stream) SinksOf(e *invitation.Event) (names []string) {
+	for _, n := range s.senders {
+		if n.wants(e) {
+			names = append(names, n.config.Name)
+		}
+	}
+	return names
+}
+
+// rowState is what the backlog must know about an event.
+type rowState uint8
+
+const (
+	rowHeld      rowState = iota // the event is in the queue
+	rowReleased                  // the queue has given it up
+	rowDelivered                 // the sink has acknowledged it
+)
+
+// row is an event that is in the backlog, or on its way there. sender.mu guards it.
+type row struct {
+	event   *invitation.Event
+	state   rowState
+	written bool // the store has the event
+	listed  bool // it is in sender.changed
+}
+
+// setRow notes a change for the backlog. The caller holds mu.
+func (n *sender) setRow(e *entry, state rowState) {
+	if e.row == nil {
+		e.row = &row{event: e.event}
+	}
+	e.row.state = state
+	n.list(e.row)
+}
+
+func (n *sender) list(r *row) {
+	if !r.listed {
+		r.listed = true
+		n.changed = append(n.changed, r)
+	}
+}
+
+// release passes an event that leaves the queue to the backlog, and reports whether it could. The caller holds mu.
+func (n *sender) release(e *entry) bool {
+	if n.backlog == nil || !isFinal(e.event) {
+		return false
+	}
+	tooOld := time.Since(e.since) >= n.stream.backlogAge
+	rejected := tooOld || len(n.changed) >= maxUnsaved
+	if rejected && e.row == nil {
+		return false
+	}
+	n.setRow(e, rowReleased)
+	return true
+}
+
+// keepSaving writes the changes to the backlog until ctx is done.
+func (n *sender) keepSaving(ctx context.Context) {
+	failing := false
+	for sleep(ctx, saveInterval) {
+		err := n.save(ctx)
+		if err != nil && !failing && ctx.Err() == nil {
+			n.log.Warn("failed to save undelivered events, retrying", "error", err)
+		}
+		failing = err != nil
+	}
+}
+
+// save writes batches until no change is left.
+func (n *sender) save(ctx context.Context) error {
+	for {
+		rows, states := n.takeChanges()
+		if len(rows) == 0 {
+			return nil
+		}
+		err := n.write(ctx, states)
+		n.mu.Lock()
+		for _, r := range rows {
+			if err == nil {
+				r.written = true
+			} else {
+				n.list(r)
+			}
+		}
+		n.mu.Unlock()
+		if err != nil {
+			return err
+		}
+	}
+}
+
+// takeChanges returns the next batch of changed rows, and copies of them that can be read without mu.
+func (n *sender) takeChanges() (rows []*row, states []row) {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	n.holdOverdue()
+	count := min(len(n.changed), storeBatch)
+	rows = slices.Clone(n.changed[:count])
+	clear(n.changed[:count])
+	n.changed = n.changed[count:]
+	for _, r := range rows {
+		r.listed = false
+		states = append(states, *r)
+	}
+	return rows, states
+}
+
+// holdOverdue fills a batch with the final events that have waited for too long. The caller holds mu.
+func (n *sender) holdOverdue() {
+	if _, isHistory := n.config.Sink.(eventSink); isHistory {
+		return // its events are overdue because the store is down or overloaded
+	}
+	patience := n.config.Timeout
+	if n.failures > 0 {
+		patience = saveInterval
+	}
+	for q := n.queue; q.unsaved != nil && len(n.changed) < storeBatch; q.unsaved = q.unsaved.next {
+		if time.Since(q.unsaved.since) < patience {
+			return
+		}
+		if isFinal(q.unsaved.event) {
+			n.setRow(q.unsaved, rowHeld)
+		}
+	}
+}
+
+func (n *sender) write(ctx context.Context, rows []row) error {
+	var added []saved.Event
+	var released, delivered []saved.Key
+	for _, r := range rows {
+		e := n.stream.config.savedForm(r.event)
+		switch {
+		case r.state == rowDelivered: // even a write that has failed may have reached the store
+			delivered = append(delivered, e.Key)
+		case !r.written:
+			e.Held = r.state == rowHeld
+			added = append(added, e)
+		case r.state == rowReleased:
+			released = append(released, e.Key)
+		}
+	}
+	ctx, cancel := context.WithTimeout(ctx, storeTimeout)
+	defer cancel()
+	if err := n.backlog.Add(ctx, added); err != nil {
+		return err
+	}
+	if err := n.backlog.Release(ctx, released, 0); err != nil {
+		return err
+	}
+	return n.backlog.Remove(ctx, delivered)
+}
+
+// savedForm returns an event as the store may keep it.
+func (c *Config) savedForm(e *invitation.Event) saved.Event {
+	bare := *e
+	bare.Content, bare.Response = "", ""
+	if e.CallEnd != nil {
+		bare.CallEnd = new(*e.CallEnd)
+		bare.CallEnd.Text = ""
+	}
+	sum := sha256.Sum256(c.encode(&bare).Body)
+	key := saved.Key{At: e.At / 1_000, Hash: int64(binary.BigEndian.Uint64(sum[:]))}
+	if c.SaveContent && c.Content {
+		return saved.Event{Key: key, Event: e}
+	}
+	return saved.Event{Key: key, Event: &bare}
+}
+
+// sleep waits for d, and reports whether ctx is still active.
+func sleep(ctx context.Context, d time.Duration) bool {
+	select {
+	case <-time.After(d):
+		return ctx.Err() == nil
+	case <-ctx.Done():
+		return false
+	}
+}

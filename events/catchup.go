@@ -1,0 +1,216 @@
+package events
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/ringfleet/ringfleet/internal/saved"
+	"github.com/ringfleet/ringfleet/invitation"
+)
+
+// One node delivers a sink's backlog, page by page. It uses at most half of the sink's parallel deliveries, and its
+// failures do not pause the queue, so fresh events do not wait for it. A page has one event after a failure, and doubles
+// with each success. So a receiver that is down gets few requests, and an event that it never accepts ends up alone.
+
+const (
+	// backlogPoll is how often the node looks at a backlog that has no events due, and applies its bounds.
+	backlogPoll = 5 * time.Second
+	// rejectedDelay is the time until an event is tried again that the receiver has rejected by itself, or that this
+	// version cannot read.
+	rejectedDelay = 5 * time.Minute
+)
+
+// catchUp delivers the backlog until ctx is done.
+func (n *sender) catchUp(ctx context.Context) {
+	c := catcher{sender: n, pageSize: 1}
+	failing := false
+	for wait := saveInterval; sleep(ctx, wait); {
+		var err error
+		if wait, err = c.step(ctx); err != nil && !failing && ctx.Err() == nil {
+			n.log.Warn("failed to use the backlog of events, retrying", "error", err)
+		}
+		failing = err != nil
+	}
+}
+
+// catcher is the state of catchUp.
+type catcher struct {
+	*sender
+	pageSize    int
+	failedPages int       // since the last success
+	retryAt     time.Time // no page is delivered before this time
+	trimAt      time.Time
+}
+
+// step delivers a page if it can, and returns the time until the next step. The error comes from the store.
+func (c *catcher) step(ctx context.Context) (time.Duration, error) {
+	if !c.backlog.Leads() {
+		c.setSize(saved.Size{})
+		return backlogPoll, nil
+	}
+	page, err := c.nextPage(ctx)
+	if err != nil || len(page) == 0 {
+		return backlogPoll, err
+	}
+	result := c.deliverPage(ctx, page)
+	c.adapt(result)
+	if err := c.record(ctx, result); err != nil {
+		return backlogPoll, err
+	}
+	return min(time.Until(c.retryAt), backlogPoll), nil
+}
+
+func (c *catcher) nextPage(ctx context.Context) ([]saved.Event, error) {
+	ctx, cancel := context.WithTimeout(ctx, storeTimeout)
+	defer cancel()
+	if !time.Now().Before(c.trimAt) {
+		size, err := c.backlog.Trim(ctx)
+		c.countTrimmed(size)
+		if err != nil {
+			return nil, err
+		}
+		c.setSize(size)
+		if size.Events == 0 {
+			return nil, nil
+		}
+		c.trimAt = time.Now().Add(backlogPoll)
+	}
+	if c.paused() || time.Now().Before(c.retryAt) {
+		return nil, nil
+	}
+	return c.backlog.Due(ctx, c.pageSize)
+}
+
+func (c *catcher) paused() bool {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.disabled || time.Now().Before(c.pausedUntil)
+}
+
+func (c *catcher) setSize(size saved.Size) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.backlogSize = size
+}
+
+func (c *catcher) countTrimmed(size saved.Size) {
+	if size.TooOld+size.TooMany == 0 {
+		return
+	}
+	c.log.Warn("events were dropped from the backlog", "too_old", size.TooOld, "too_many", size.TooMany)
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.counts.dropped[causeAge] += uint64(size.TooOld)
+	c.counts.dropped[causeFull] += uint64(size.TooMany)
+}
+
+// pageResult says what has become of a page. The events that were not tried are in none of the lists.
+type pageResult struct {
+	mu                          sync.Mutex
+	delivered, failed, rejected []saved.Key
+	err                         error
+}
+
+// deliverPage delivers the events in several lanes. The events of an invitation share a lane.
+func (c *catcher) deliverPage(ctx context.Context, page []saved.Event) *pageResult {
+	result := new(pageResult)
+	lanes := make([][]saved.Event, max(c.config.Parallel/2, 1))
+	for _, e := range page {
+		if e.Event == nil {
+			result.rejected = append(result.rejected, e.Key)
+			continue
+		}
+		lane := &lanes[int(e.Event.ID[idBytes-1])%len(lanes)]
+		*lane = append(*lane, e)
+	}
+	until := time.Now().Add(backlogPoll) // the rest is read again, because a user may have been erased meanwhile
+	var running sync.WaitGroup
+	for _, lane := range lanes {
+		running.Go(func() {
+			for len(lane) > 0 && time.Now().Before(until) && !c.paused() {
+				var batch []saved.Event
+				batch, lane = cutBatch(lane, c.config.Batch)
+				if !c.deliverBatch(ctx, batch, result) {
+					return
+				}
+			}
+		})
+	}
+	running.Wait()
+	return result
+}
+
+// cutBatch takes up to limit events of different invitations out of a lane.
+func cutBatch(lane []saved.Event, limit int) (batch, rest []saved.Event) {
+	taken, size := map[invitation.ID]bool{}, 0
+	rest = slices.DeleteFunc(lane, func(e saved.Event) bool {
+		if len(batch) == limit || size >= maxBatchBytes || taken[e.Event.ID] {
+			return false
+		}
+		taken[e.Event.ID] = true
+		size += sizeOf(e.Event)
+		batch = append(batch, e)
+		return true
+	})
+	return batch, rest
+}
+
+// deliverBatch makes one delivery, and reports whether the page has had no failure so far.
+func (c *catcher) deliverBatch(ctx context.Context, batch []saved.Event, result *pageResult) bool {
+	events, keys := make([]*invitation.Event, len(batch)), make([]saved.Key, len(batch))
+	for i, e := range batch {
+		events[i], keys[i] = e.Event, e.Key
+	}
+	err := c.callSink(ctx, events)
+	result.mu.Lock()
+	defer result.mu.Unlock()
+	switch {
+	case err == nil:
+		result.delivered = append(result.delivered, keys...)
+	case errors.Is(err, ErrRejected) && len(batch) == 1:
+		result.rejected = append(result.rejected, keys...)
+	default:
+		result.failed = append(result.failed, keys...)
+	}
+	result.err = errors.Join(result.err, err)
+	return result.err == nil
+}
+
+// adapt counts the result of a page, and sets the size and the time of the next page.
+func (c *catcher) adapt(result *pageResult) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.counts.delivered += uint64(len(result.delivered))
+	c.counts.retried += uint64(len(result.failed) + len(result.rejected))
+	if result.err == nil {
+		c.pageSize, c.failedPages = min(2*c.pageSize, storeBatch), 0
+		return
+	}
+	c.pageSize = 1
+	c.failedPages++
+	if c.failedPages == 1 && !errors.Is(result.err, context.Canceled) {
+		c.log.Warn("delivery of saved events failed, retrying", "error", result.err)
+	}
+	wait := c.wait(c.failedPages)
+	if retry, ok := errors.AsType[*RetryError](result.err); ok {
+		wait = max(min(retry.After, c.queue.maxAge), c.config.First)
+	} else if errors.Is(result.err, ErrRejected) { // the receiver is up
+		wait = c.wait(1)
+	}
+	c.retryAt = time.Now().Add(wait)
+	c.disableIfGone(result.err)
+}
+
+// record writes the result of a page to the backlog.
+func (c *catcher) record(ctx context.Context, result *pageResult) error {
+	ctx, cancel := context.WithTimeout(ctx, storeTimeout)
+	defer cancel()
+	return errors.Join(
+		c.backlog.Remove(ctx, result.delivered),
+		c.backlog.Release(ctx, result.failed, 0),
+		c.backlog.Release(ctx, result.rejected, rejectedDelay),
+	)
+}

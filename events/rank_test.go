@@ -1,0 +1,91 @@
+package events
+
+import (
+	"math"
+	"testing"
+	"time"
+
+	"github.com/ringfleet/ringfleet/invitation"
+)
+
+func descend(t *testing.T, all ...*invitation.Event) {
+	t.Helper()
+	limit := int64(1 << 53)
+	for i, e := range all {
+		if Rank(e) >= limit || Rank(e) <= 0 {
+			t.Errorf("%v %d has the rank %d, want 1 to %d", e.Kind, i, Rank(e), limit-1)
+		}
+		limit = Rank(e)
+	}
+}
+
+// TestRanksFollowTheTable lists the events of each kind as the manual does, from the strongest to the weakest.
+func TestRanksFollowTheTable(t *testing.T) {
+	const early, late = math.MinInt64, math.MaxInt64
+	ended := func(o invitation.Outcome, why invitation.Reason, at int64) *invitation.Event {
+		return &invitation.Event{Kind: invitation.EventEnded, Outcome: o, Reason: why, At: at}
+	}
+	descend(t,
+		ended(invitation.Accepted, 0, late),
+		ended(invitation.Accepted, 0, early),
+		ended(invitation.Canceled, invitation.CallerCanceled, late),
+		ended(invitation.Refused, 0, 2_000),
+		ended(invitation.Canceled, invitation.AnsweredElsewhere, 1_000),
+		ended(invitation.Canceled, invitation.CallerLoggedOut, late),
+		ended(invitation.Refused, invitation.CalleeBusy, late),
+		ended(invitation.Unanswered, invitation.Expired, early),
+		ended(invitation.Forgotten, 0, late),
+	)
+
+	var calls []*invitation.Event
+	for _, oneSided := range []bool{false, true} {
+		for _, why := range []invitation.CallEndReason{invitation.CallHungUp, invitation.CallLoggedOut, invitation.CallLost} {
+			for _, c := range [][2]bool{{false, true}, {false, false}, {true, true}, {true, false}} {
+				end := func(talk time.Duration, at int64) *invitation.Event {
+					return &invitation.Event{
+						Kind: invitation.EventCallEnded, CallEnd: &invitation.CallEnd{Reason: why, Talk: talk}, At: at,
+						OneSided: oneSided, Estimated: c[0], Correction: c[1],
+					}
+				}
+				switch {
+				case why == invitation.CallLost && !c[0]: // a loss is always an estimate
+				case c[0] && !oneSided:
+					calls = append(calls, end(math.MaxInt64, late), end(0, early))
+				default:
+					calls = append(calls, end(0, early), end(math.MaxInt64, late))
+				}
+			}
+		}
+	}
+	descend(t, calls...)
+
+	left := func(estimated, correction bool, ms int) *invitation.Event {
+		together := &invitation.Together{Talk: time.Duration(ms) * time.Millisecond, Estimated: estimated}
+		return &invitation.Event{
+			Kind: invitation.EventMemberLeft, CallEnd: new(invitation.CallEnd), Correction: correction,
+			Member: &invitation.MemberChange{Together: together},
+		}
+	}
+	descend(t, left(false, false, 2), left(false, true, 1), left(true, true, 3), left(true, false, 5), left(true, false, 4))
+	descend(t,
+		&invitation.Event{Kind: invitation.EventMemberJoined, Member: new(invitation.MemberChange), At: 2_000},
+		&invitation.Event{Kind: invitation.EventGroupEnded, At: 1_000},
+	)
+	if call, stay := Rank(calls[5]), Rank(left(true, true, 3)); call != 26<<46 || stay != 2<<46+3 {
+		t.Errorf("ranks that back ends have stored have changed to %d and %d", call, stay)
+	}
+}
+
+// TestCorrectionHasAnotherWebhookID: a receiver that follows Standard Webhooks drops a request whose id it has seen.
+func TestCorrectionHasAnotherWebhookID(t *testing.T) {
+	for _, others := range [][]Encoded{nil, {{ID: "other"}}} {
+		id := func(correction bool) string {
+			return batchID(append(others, new(Config).encode(&invitation.Event{
+				Kind: invitation.EventCallEnded, CallEnd: new(invitation.CallEnd), Estimated: true, Correction: correction,
+			})))
+		}
+		if estimate, retry, correction := id(false), id(false), id(true); estimate != retry || estimate == correction {
+			t.Errorf("the estimate has %s, its retry %s, and the correction %s", estimate, retry, correction)
+		}
+	}
+}

@@ -1,0 +1,154 @@
+package drafts
+
+import (
+	"context"
+	"maps"
+	"math/rand/v2"
+	"slices"
+	"time"
+
+	"github.com/ringfleet/ringfleet/actors/homes"
+	"github.com/ringfleet/ringfleet/internal/saved"
+	"github.com/ringfleet/ringfleet/invitation"
+	"github.com/ringfleet/ringfleet/invitation/facts"
+)
+
+const (
+	// batchSize is the number of devices whose drafts are written together.
+	batchSize = 1_000
+	// tolerance is how far the times of a draft in the store may be off before it is written again.
+	tolerance = time.Second
+)
+
+// written is what a node remembers of a draft in the store.
+type written struct {
+	key   saved.DraftKey
+	shape shape // zero: the store may have any version of the draft, or none
+	// A time that is growing is kept as the value that it would have had at the epoch, so that it does not change.
+	talk, stay, unconfirmed time.Duration
+}
+
+// shape has the values of a draft that can change, apart from its times.
+type shape struct {
+	reason                            invitation.CallEndReason
+	media                             invitation.MediaResult
+	oneSided, group, talking, staying bool
+}
+
+func (s *Saver) summarize(d *saved.Draft) written {
+	e := d.After(s.epoch.Sub(d.Taken))
+	return written{
+		key: d.Key, talk: saved.TalkOf(e), stay: e.CallEnd.Talk, unconfirmed: e.Unconfirmed,
+		shape: shape{e.CallEnd.Reason, e.Media, e.OneSided, e.GroupCall != nil, d.Talking, d.Staying},
+	}
+}
+
+func (w *written) matches(o *written) bool {
+	off := max((w.talk - o.talk).Abs(), (w.stay - o.stay).Abs(), (w.unconfirmed - o.unconfirmed).Abs())
+	return w.shape == o.shape && off <= tolerance
+}
+
+// round checks the drafts of all devices. Its heartbeat then advances the times of the drafts that have not changed.
+func (s *Saver) round(ctx context.Context) error {
+	began := time.Now()
+	if began.Sub(s.heartbeatAt) > lateHeartbeat { // another node may have closed the drafts
+		s.steadySince = time.Time{}
+		for _, list := range s.watched {
+			for i := range list {
+				list[i].shape = shape{}
+			}
+		}
+	}
+	if err := s.save(ctx, slices.Collect(maps.Keys(s.watched))); err != nil {
+		return err
+	}
+	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
+	defer cancel()
+	if err := s.config.Store.Heartbeat(ctx, began); err != nil {
+		return err
+	}
+	s.heartbeatAt, s.settleDue = time.Now(), true
+	if s.steadySince.IsZero() || !s.config.AllSave() {
+		s.steadySince = began
+	}
+	return nil
+}
+
+// save brings the drafts of some devices up to date.
+func (s *Saver) save(ctx context.Context, devices []facts.Device) error {
+	for batch := range slices.Chunk(devices, batchSize) {
+		if err := s.saveBatch(ctx, batch); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// changes are the writes for a batch of devices.
+type changes struct {
+	put    []saved.Draft
+	closed []saved.DraftKey
+}
+
+func (s *Saver) saveBatch(ctx context.Context, devices []facts.Device) error {
+	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
+	defer cancel()
+	found, err := s.config.Homes.Drafts(ctx, devices)
+	if err != nil {
+		return err
+	}
+	var c changes
+	after, allSave := make([][]written, len(devices)), s.config.AllSave()
+	for i, d := range devices {
+		if !allSave {
+			found[i].Drafts = nil
+		}
+		after[i] = s.compare(d, &found[i], &c)
+	}
+	if err := s.config.Store.Put(ctx, c.put); err != nil {
+		return err
+	}
+	if err := s.config.Store.Close(ctx, c.closed); err != nil {
+		return err
+	}
+	for i, d := range devices {
+		if s.watched[d] = after[i]; !found[i].Open {
+			delete(s.watched, d)
+		}
+	}
+	return nil
+}
+
+// compare adds the writes for one device to c, and returns what the store has after them. Until then the changed drafts
+// count as unknown, because a write that fails may still have reached the store.
+func (s *Saver) compare(device facts.Device, found *homes.Drafts, c *changes) (after []written) {
+	known := s.watched[device]
+	for _, from := range found.Drafts {
+		d := saved.Draft{Event: s.config.Event(&from), Taken: found.Taken, Talking: from.Talking, Staying: from.Staying}
+		subject := saved.SubjectOf(d.Event)
+		i := indexOf(known, subject)
+		if i < 0 {
+			i = len(known)
+			known = append(known, written{key: saved.DraftKey{Subject: subject, Writer: rand.Int64()}})
+		}
+		d.Key = known[i].key
+		if now := s.summarize(&d); now.matches(&known[i]) {
+			after = append(after, known[i])
+		} else {
+			after, c.put = append(after, now), append(c.put, d)
+			known[i].shape = shape{}
+		}
+	}
+	for i, w := range known {
+		if indexOf(after, w.key.Subject) < 0 {
+			c.closed = append(c.closed, w.key)
+			known[i].shape = shape{}
+		}
+	}
+	s.watched[device] = known
+	return after
+}
+
+func indexOf(list []written, subject string) int {
+	return slices.IndexFunc(list, func(w written) bool { return w.key.Subject == subject })
+}

@@ -1,0 +1,86 @@
+package node
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	"github.com/ringfleet/ringfleet/cluster"
+	"github.com/ringfleet/ringfleet/internal/node/drafts"
+	"github.com/ringfleet/ringfleet/internal/saved"
+	"github.com/ringfleet/ringfleet/invitation"
+	"github.com/ringfleet/ringfleet/invitation/facts"
+)
+
+// This file connects the two things that a node with a history saves: its calls in progress, and its overdue events.
+
+// newDrafts returns the saver of the node's calls, or nil if the node keeps no history.
+func (n *Node) newDrafts() *drafts.Saver {
+	if !n.storage.KeepsHistory() {
+		return nil
+	}
+	c, members := &n.config, savingMembers{n}
+	return drafts.New(drafts.Config{
+		Store: c.Store.Drafts(saved.Run{Cluster: c.HistoryOwner, Node: members.Self()}), Homes: n.homes, Members: members,
+		AllSave:    func() bool { return n.peers.AllSupport(cluster.FeatureDrafts) },
+		ReturnTime: n.callOptions().Config.ReturnTime(),
+		Event:      n.events.DraftEvent, Sinks: n.Events().SinksOf, BacklogAge: c.Events.BacklogBounds().Age,
+		Settled: n.countSettled, WallClock: c.WallClock, Logger: c.Logger,
+	})
+}
+
+func (n *Node) startSaving() {
+	if !n.storage.KeepsHistory() {
+		return
+	}
+	n.drafts.Start()
+	n.Events().UseBacklogs(func(sink string) saved.Backlog {
+		return n.storage.Backlog(sink, n.config.Events.BacklogBounds(), savingMembers{n})
+	})
+}
+
+// closeDrafts takes at most half of the time until the deadline of ctx.
+func (n *Node) closeDrafts(ctx context.Context) {
+	ctx, cancel := half(ctx)
+	defer cancel()
+	n.drafts.Close(ctx)
+}
+
+func (n *Node) countSettled(e *invitation.Event) {
+	if e.Member != nil {
+		n.metrics.calls.MemberChanged(e.CallEnd, e.Member.Removed)
+	} else {
+		n.metrics.calls.Ended(*e.CallEnd, !e.Recovered)
+	}
+}
+
+// adoptTime is how long no node leads after the members have changed. Meanwhile the nodes with the copies of a lost
+// node's events take over their rows, so that the events are not delivered twice.
+const adoptTime = 5 * time.Second
+
+// savingMembers implements saved.Members.
+type savingMembers struct{ node *Node }
+
+// Self implements saved.Members.
+func (m savingMembers) Self() string { return m.node.self().String() }
+
+// Running implements saved.Members.
+func (m savingMembers) Running() []string {
+	all := []string{m.Self()}
+	for _, member := range m.node.peers.View().Members {
+		if member.Name != m.node.config.Name {
+			all = append(all, facts.NewMember(member.Name, member.Boot).String())
+		}
+	}
+	return all
+}
+
+// Leads implements saved.Members. Of the serving members that save, the member with the lowest name leads.
+func (m savingMembers) Leads() bool {
+	p := m.node.peers
+	if m.node.Ready() != nil || p.ChangedWithin(adoptTime) {
+		return false
+	}
+	comesFirst := func(name string) bool { return name < m.node.config.Name && p.Supports(name, cluster.FeatureDrafts) }
+	return !slices.ContainsFunc(p.View().Owners(), comesFirst)
+}

@@ -1,0 +1,69 @@
+// Package saved has the types in which a node passes unsent events to its store: the backlog of a receiver, and the
+// drafts of calls in progress. Design: docs/contributors/adr/0022-saved-events.md.
+package saved
+
+import (
+	"context"
+	"time"
+
+	"github.com/ringfleet/ringfleet/invitation"
+)
+
+// Key identifies an event in a backlog. All nodes compute the same key for an event.
+type Key struct {
+	At   int64 // the event's time, in ms since 1970
+	Hash int64
+}
+
+// Event is an event in a backlog.
+type Event struct {
+	Key   Key
+	Event *invitation.Event // nil if this version cannot read the event
+	// Held means that the node which saves the event still has it in memory, and delivers it from there.
+	Held bool
+}
+
+// Size describes a backlog after its bounds were applied.
+type Size struct {
+	Events          int
+	Oldest          time.Duration // the age of the oldest event
+	TooOld, TooMany int           // the events that were just dropped
+}
+
+// Backlog has the events that wait for one receiver in the store. All nodes of a cluster share it.
+type Backlog interface {
+	// Add saves events. Saving an event again changes only who holds it.
+	Add(ctx context.Context, events []Event) error
+	// Release moves events to the end of the line, where no node holds them. They are due after the delay.
+	Release(ctx context.Context, keys []Key, delay time.Duration) error
+	// Remove deletes events.
+	Remove(ctx context.Context, keys []Key) error
+
+	// Leads reports whether this node delivers the backlog. Only that node calls the remaining methods.
+	Leads() bool
+	// Due returns the first events of the line that no running node holds.
+	Due(ctx context.Context, limit int) ([]Event, error)
+	// Trim drops the events that are beyond the backlog's bounds.
+	Trim(ctx context.Context) (Size, error)
+}
+
+// Bounds limit a backlog.
+type Bounds struct {
+	Events int
+	Age    time.Duration
+}
+
+// Line names a backlog in the store.
+type Line struct {
+	Cluster, Sink string
+}
+
+// Members are the processes of a cluster. Each start of a node gives it a new name here.
+type Members interface {
+	// Self returns this process.
+	Self() string
+	// Running returns all processes, including this one.
+	Running() []string
+	// Leads reports whether this process works on the store for the whole cluster. Two processes may lead for a while.
+	Leads() bool
+}

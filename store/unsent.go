@@ -1,0 +1,71 @@
+package store
+
+import (
+	"context"
+	"slices"
+	"strings"
+
+	"github.com/ringfleet/ringfleet/events"
+	"github.com/ringfleet/ringfleet/internal/wire/peerwire"
+	"github.com/ringfleet/ringfleet/invitation"
+)
+
+// The backlog and the drafts both store whole events, as the protobuf message ringfleet.peer.v1.Event. Their column
+// "users" has a short hash of each user whom the event names. It has no index, because rows are written far more often
+// than users are erased.
+
+func encodeEvent(e *invitation.Event) ([]byte, error) {
+	return peerwire.EncodeEvent(&events.Undelivered{Event: *e})
+}
+
+// decodeEvent returns nil for an event that this version cannot read.
+func decodeEvent(data []byte) *invitation.Event {
+	e, err := peerwire.DecodeEvent(data)
+	if err != nil {
+		return nil
+	}
+	return &e.Event
+}
+
+// usersOf returns the users whom an event names.
+func usersOf(e *invitation.Event) []invitation.User {
+	users := []invitation.User{e.Caller, e.Callee}
+	if c := e.GroupCall; c != nil {
+		users = append(users, c.Caller, c.Callee)
+	}
+	if e.Member != nil {
+		users = append(users, e.Member.User)
+	}
+	if e.GroupResult != nil {
+		for _, c := range e.GroupResult.Callees {
+			users = append(users, c.Callee)
+		}
+	}
+	slices.Sort(users)
+	return slices.Compact(users)
+}
+
+func shortHashOf(user invitation.User) string { return hashOf(user)[:20] }
+
+func usersColumn(e *invitation.Event) string {
+	var hashes []string
+	for _, user := range usersOf(e) {
+		hashes = append(hashes, shortHashOf(user))
+	}
+	return strings.Join(hashes, " ")
+}
+
+// coversEvent reports whether one of an event's users was erased after the event.
+func (e erasures) coversEvent(event *invitation.Event) bool {
+	return slices.ContainsFunc(usersOf(event), func(user invitation.User) bool { return e.covers(user, millisOf(event)) })
+}
+
+// eraseUnsent deletes the drafts and the events in all backlogs that name a user.
+func (s *Store) eraseUnsent(ctx context.Context, user invitation.User) error {
+	pattern := "%" + shortHashOf(user) + "%"
+	if _, err := s.deleteAll(ctx, opErase, "ringfleet_drafts", draftKey, "users LIKE $1", pattern); err != nil {
+		return err
+	}
+	_, err := s.deleteAll(ctx, opErase, "ringfleet_backlog", backlogKey, "users LIKE $1", pattern)
+	return err
+}
