@@ -13,7 +13,13 @@ app.post("/events", express.raw({ type: () => true, limit: "4mb" }), async (requ
 });
 app.use(express.json());
 
+const ranks = new Map(); // stands for a table in your database
+
+// Of two events with one id, keep the higher rank.
 async function store(event) {
+  const rank = event.data.rank ?? 0;
+  if (rank <= (ranks.get(event.id) ?? -1)) return;
+  ranks.set(event.id, rank);
   console.log(event.id, event.data.call_uuid, JSON.stringify(event.data.content));
 }
 

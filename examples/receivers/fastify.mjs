@@ -16,7 +16,13 @@ app.register(async (plugin) => {
   });
 });
 
+const ranks = new Map(); // stands for a table in your database
+
+// Of two events with one id, keep the higher rank.
 async function store(event) {
+  const rank = event.data.rank ?? 0;
+  if (rank <= (ranks.get(event.id) ?? -1)) return;
+  ranks.set(event.id, rank);
   console.log(event.id, event.data.call_uuid, JSON.stringify(event.data.content));
 }
 

@@ -13,6 +13,7 @@ import (
 	"net/http"
 	"os"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/ringfleet/ringfleet/events"
@@ -42,6 +43,7 @@ func serve(address, secretFile string) error {
 }
 
 func receive(secrets []events.Secret, out io.Writer) http.HandlerFunc {
+	stored := &table{ranks: map[string]int64{}}
 	return func(w http.ResponseWriter, r *http.Request) {
 		body, err := io.ReadAll(http.MaxBytesReader(w, r.Body, 4<<20))
 		if err != nil || events.Verify(secrets, r.Header, body, time.Now()) != nil {
@@ -54,10 +56,30 @@ func receive(secrets []events.Secret, out io.Writer) http.HandlerFunc {
 			return
 		}
 		for i := range batch { // a real back end stores the events here, before it answers
+			if !stored.keep(&batch[i]) {
+				continue
+			}
 			kind, d := strings.TrimPrefix(batch[i].Type, "com.ringfleet.invitation."), &batch[i].Data
 			line := fmt.Sprintf("%s: %s calls %s %s %s", kind, d.Caller, d.Callee, cmp.Or(d.Outcome, d.Reason), d.ValidURL)
 			fmt.Fprintln(out, strings.TrimSpace(line))
 		}
 		w.WriteHeader(http.StatusNoContent)
 	}
+}
+
+// table stands for a table in your database.
+type table struct {
+	mu    sync.Mutex
+	ranks map[string]int64 // by the event's id
+}
+
+// keep reports whether an event is new, or has a higher rank than the stored event with its id.
+func (t *table) keep(e *events.Message) bool {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if rank, known := t.ranks[e.ID]; known && e.Data.Rank <= rank {
+		return false
+	}
+	t.ranks[e.ID] = e.Data.Rank
+	return true
 }

@@ -1,6 +1,7 @@
 # pip install flask standardwebhooks
 import json
 import os
+import threading
 from typing import Any
 
 from flask import Flask, request
@@ -9,6 +10,8 @@ from standardwebhooks import Webhook, WebhookVerificationError
 webhook = Webhook(os.environ["WEBHOOK_SECRET"])
 app = Flask(__name__)
 app.config["MAX_CONTENT_LENGTH"] = 4 << 20
+ranks: dict[str, int] = {}  # stands for a table in your database
+lock = threading.Lock()
 
 
 @app.post("/events")
@@ -23,7 +26,13 @@ def receive() -> tuple[str, int]:
 
 
 def store(event: dict[str, Any]) -> None:
+    """Of two events with one id, keep the higher rank."""
     data = event["data"]
+    rank = data.get("rank", 0)
+    with lock:
+        if rank <= ranks.get(event["id"], -1):
+            return
+        ranks[event["id"]] = rank
     content = json.dumps(data.get("content"))
     print(f"{event['id']} {data.get('call_uuid')} {content}\n", end="", flush=True)
 

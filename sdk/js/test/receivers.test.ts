@@ -4,7 +4,7 @@
  */
 
 import assert from "node:assert/strict";
-import { randomBytes } from "node:crypto";
+import { createHmac, randomBytes } from "node:crypto";
 import { once } from "node:events";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
@@ -55,6 +55,19 @@ for (const file of ["express.mjs", "fastify.mjs", "receiver.py"]) {
       }
     });
   }
+
+  test(`${file} keeps the higher rank`, async (t) => {
+    const { port, lines } = await startReceiver(t, file);
+    const body = JSON.stringify([2, 1, 2, 3].map((rank) => ({ id: "a", data: { call_uuid: "u", content: rank, rank } })));
+    const time = String(Math.floor(Date.now() / 1000));
+    const key = Buffer.from(secret.slice("whsec_".length), "base64");
+    const signature = createHmac("sha256", key).update(`a.${time}.${body}`).digest("base64");
+    const headers = { "webhook-id": "a", "webhook-timestamp": time, "webhook-signature": `v1,${signature}` };
+    await fetch(`http://127.0.0.1:${port}/events`, { method: "POST", headers, body });
+    await until(() => lines().includes("a u 3"));
+    const kept = lines().filter((line) => line.startsWith("a "));
+    assert.deepEqual(kept, ["a u 2", "a u 3"]);
+  });
 
   test(`${file} rejects requests without a valid signature`, async (t) => {
     const { port } = await startReceiver(t, file);

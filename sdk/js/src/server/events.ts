@@ -23,6 +23,8 @@ export interface WebhookEvent {
 
 /** The invitation that an event is about. docs/backends/events.md lists the fields that each kind of event has. */
 export interface EventData {
+  /** In final events. Of two events with one id, keep the event with the higher rank. */
+  rank?: number;
   invitation: string;
   uuid: string;
   /** The UUID for CallKit and other call screens. */
