@@ -5,7 +5,9 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"net"
 	"slices"
+	"sync/atomic"
 
 	"github.com/ringfleet/ringfleet/client"
 	"github.com/ringfleet/ringfleet/internal/verify/fleet"
@@ -19,6 +21,7 @@ type meeting struct {
 	nodes                []*fleet.Node // the phones may use any of them
 	first, second, third invitation.User
 
+	gone   atomic.Bool // the phones do not connect again
 	id     invitation.ID
 	phones map[invitation.User]*client.Client
 	calls  map[invitation.User]*client.Call // of the users who must be in the call now
@@ -51,9 +54,16 @@ func (m *meeting) must(what string, err error) {
 	}
 }
 
+func (m *meeting) dial(ctx context.Context, network, address string) (net.Conn, error) {
+	if m.gone.Load() {
+		return nil, errors.New("the phone is off")
+	}
+	return new(net.Dialer).DialContext(ctx, network, address)
+}
+
 func (m *meeting) login(user invitation.User) {
 	m.Helper()
-	carrier := new(client.WebSocket)
+	carrier := &client.WebSocket{NetDial: m.dial}
 	for _, n := range m.nodes {
 		carrier.URLs = append(carrier.URLs, n.ClientURL())
 	}
@@ -84,14 +94,20 @@ func (m *meeting) awaitAnswer(user invitation.User) {
 	}
 }
 
-// beginByAdd makes a call of two, and adds the third user.
-func (m *meeting) beginByAdd() {
+// beginPair makes a call of two.
+func (m *meeting) beginPair() {
 	m.Helper()
 	out, err := m.phones[m.first].Call(within(m.T, limit), m.second, client.CallOptions{})
 	m.must("call", err)
 	m.calls[m.first] = out
 	m.accept(m.second)
 	m.awaitAnswer(m.first)
+}
+
+// beginByAdd makes a call of two, and adds the third user.
+func (m *meeting) beginByAdd() {
+	m.Helper()
+	m.beginPair()
 	m.add(m.first, m.third)
 	m.id = m.calls[m.third].GroupID()
 }

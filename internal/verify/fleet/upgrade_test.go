@@ -273,7 +273,7 @@ func (u *upgrade) checkEvents(loadCalls int64) {
 type lateWebhook struct {
 	mu       sync.Mutex
 	up       bool
-	outcomes map[string]events.Message // the last event with each id
+	outcomes map[string]events.Message // for each id the highest rank, or the last event of an older node
 }
 
 func (h *lateWebhook) start() {
@@ -293,7 +293,9 @@ func (h *lateWebhook) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	for i := range batch {
-		h.outcomes[batch[i].ID] = batch[i]
+		if e := &batch[i]; e.Data.Rank == 0 || e.Data.Rank > h.outcomes[e.ID].Data.Rank {
+			h.outcomes[e.ID] = *e
+		}
 	}
 }
 

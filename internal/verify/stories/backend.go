@@ -54,15 +54,25 @@ func (p *process) RoundTrip(r *http.Request) (*http.Response, error) {
 		return nil, errNoNetwork
 	}
 	response := httptest.NewRecorder()
-	if r.URL.Path == eventsPath {
-		err = w.receiveEvents(p, body)
-	} else {
+	switch {
+	case r.URL.Path == mayInvitePath:
 		err = w.answerQuestion(body, response)
+	case w.webhookDown.Load():
+		response.WriteHeader(http.StatusBadGateway)
+	default:
+		err = w.receiveEvents(p, body)
 	}
 	if err != nil {
 		w.t.Errorf("the back end cannot read %s: %v", body, err)
 	}
 	return response.Result(), nil
+}
+
+func (w *world) restoreWebhook() {
+	const retryTime = 40 * time.Second // the longest pause of a node's retries, and a look at the backlog
+	if w.webhookDown.Swap(false) {
+		w.caughtUpAt = w.now() + retryTime
+	}
 }
 
 func (w *world) receiveEvents(from *process, body []byte) error {

@@ -84,6 +84,9 @@ func Draw(seed uint64) Story {
 			a.choose(scenes).write(a)
 		}
 	}
+	if a.chance(8) {
+		a.abandon()
+	}
 	a.story.sortSteps()
 	return a.story
 }

@@ -19,6 +19,8 @@ const (
 	longestWait = 4 * time.Minute
 	// longestSilence is enough for the nodes to give up a call whose apps have all died while they had media.
 	longestSilence = 33 * time.Minute
+	// longestReturn is enough for the nodes to record a call that only their store knows.
+	longestReturn = 39 * time.Minute
 	// recoveryTime is how long after a node's fault the judge expects the cluster to work as before.
 	recoveryTime = 71 * time.Second
 )
@@ -57,6 +59,7 @@ func (w *world) repair() {
 		}
 		n.recover(Step{})
 	}
+	w.restoreWebhook()
 	for _, user := range users {
 		w.people[user].setNetwork(working)
 	}
@@ -116,12 +119,15 @@ func (w *world) awaitRecords() {
 	for _, id := range c.Calls() {
 		limit := longestSilence
 		survives := func(l *judge.Leg) bool { return l.Call == id && l.App.Crashed == judge.Never }
-		if slices.ContainsFunc(c.Legs, survives) {
+		if slices.ContainsFunc(c.Legs, survives) || c.AllNodesStopped() {
 			limit = longestWait
 		}
 		w.runWhile(limit, func() bool { return len(c.Kept("call_ended", id)) == 0 })
 	}
-	quiet := w.now() + 8*time.Second
+	quiet := max(w.now()+8*time.Second, w.caughtUpAt)
+	if c.AwaitsStore() {
+		quiet = w.now() + longestReturn
+	}
 	for _, f := range c.Faults {
 		if f.Kind != judge.WrongClock {
 			quiet = max(quiet, f.To+recoveryTime)

@@ -321,3 +321,19 @@ func (a *author) failNode() {
 	}
 	a.nodesWorkAt = a.now + length + 20*time.Second
 }
+
+// abandon is a last scene, in which all nodes stop and no app returns to its call. The webhook may be down, too.
+func (a *author) abandon() {
+	if !slices.ContainsFunc(a.story.Steps, func(s Step) bool { return slices.Contains(nodeNames, s.Actor) }) {
+		a.sayAfter(-a.now, backEndActor, pick(a, "goes-down", "comes-up"))
+	}
+	for _, s := range a.story.Steps {
+		a.now = max(a.now, s.At, a.nodesWorkAt)
+	}
+	a.pass(a.seconds(10, 150))
+	for _, user := range a.cast {
+		a.say(user, "crashes")
+	}
+	a.pass(a.seconds(0, 3))
+	a.say(clusterActor, pick(a, "restarts", "dies"))
+}

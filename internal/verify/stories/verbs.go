@@ -52,6 +52,9 @@ var backEndVerbs = map[string]verb{
 	"limits":   {"user duration", (*world).orderLimit},
 	"logs-out": {"user", (*world).orderLogOut},
 	"explains": {"user", (*world).explain},
+
+	"goes-down": {"", func(w *world, _ Step) { w.webhookDown.Store(true) }},
+	"comes-up":  {"", func(w *world, _ Step) { w.restoreWebhook() }},
 }
 
 var nodeVerbs = map[string]verb{
@@ -65,6 +68,9 @@ var nodeVerbs = map[string]verb{
 
 var clusterVerbs = map[string]verb{
 	"replaces-key": {"", (*world).replaceTicketKey},
+	"restarts":     {"", withAllNodes((*node).restart)},
+	"dies":         {"", withAllNodes((*node).kill)},
+	"recovers":     {"", withAllNodes((*node).recover)},
 }
 
 func withPerson(do func(*person)) func(*world, Step) {
@@ -82,4 +88,12 @@ func withApp(do func(*app, Step)) func(*world, Step) {
 
 func withNode(do func(*node, Step)) func(*world, Step) {
 	return func(w *world, s Step) { do(w.nodes[slices.Index(nodeNames, s.Actor)], s) }
+}
+
+func withAllNodes(do func(*node, Step)) func(*world, Step) {
+	return func(w *world, s Step) {
+		for _, n := range w.nodes {
+			do(n, s)
+		}
+	}
 }

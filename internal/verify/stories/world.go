@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -36,6 +37,9 @@ type world struct {
 	requests  int // to the API
 	lastStep  judge.Time
 	flows     map[[2]*call]*judge.Flow // the media that is connected now
+
+	webhookDown atomic.Bool // the receiver of events answers 502
+	caughtUpAt  judge.Time  // by then the events of its last outage must have arrived
 
 	ctx        context.Context // of the work in the background
 	background sync.WaitGroup

@@ -25,6 +25,7 @@ const (
 	busyWhenAbsent = 75 * time.Second
 	maxAbsence     = 30 * time.Minute // of a device whose media is connected
 	correctionTime = 5 * time.Minute
+	saveTime       = 3 * time.Second // until the store has a new call
 	longestRing    = 95 * time.Second
 )
 
@@ -210,6 +211,7 @@ type Event struct {
 	TogetherEstimated bool   `json:"together_estimated"`
 	Correction        bool   `json:"correction"`
 	OneSided          bool   `json:"one_sided"`
+	Rank              int64  `json:"rank"`
 }
 
 // Record is an entry of a user's history or call log.

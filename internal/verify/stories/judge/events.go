@@ -8,7 +8,7 @@ import (
 
 // This file reads events as docs/backends/events.md tells a back end to.
 
-// Kept returns the events of a type about a call. Of the events with one id it returns the strongest.
+// Kept returns the events of a type about a call. Of the events with one id it returns the highest rank.
 func (c *Chronicle) Kept(kind, call string) (kept []Event) {
 	for _, e := range c.Events {
 		if e.Type != kind || e.Invitation != call {
@@ -17,33 +17,11 @@ func (c *Chronicle) Kept(kind, call string) (kept []Event) {
 		switch i := slices.IndexFunc(kept, func(o Event) bool { return o.ID == e.ID }); {
 		case i < 0:
 			kept = append(kept, e)
-		case e.replaces(kept[i]):
+		case e.Rank > kept[i].Rank:
 			kept[i] = e
 		}
 	}
 	return kept
-}
-
-func (e Event) replaces(old Event) bool { return slices.Compare(e.strength(), old.strength()) > 0 }
-
-// strength returns the criteria by which a back end orders two events, the most important first.
-func (e Event) strength() []int64 {
-	if e.Type == "member_left" {
-		return []int64{rank(!e.TogetherEstimated), rank(e.Correction), e.TogetherMs}
-	}
-	reason := int64(slices.Index([]string{Lost, LoggedOut, HungUp}, e.Reason))
-	length := -e.TalkMs
-	if e.Estimated && !e.OneSided {
-		length = e.TalkMs
-	}
-	return []int64{rank(!e.OneSided), reason, rank(!e.Estimated), rank(e.Correction), length}
-}
-
-func rank(stronger bool) int64 {
-	if stronger {
-		return 1
-	}
-	return 0
 }
 
 func ms(n int64) time.Duration { return time.Duration(n) * time.Millisecond }

@@ -68,14 +68,34 @@ func (t *trial) checkRecords(call string) {
 	}
 }
 
-// mayLackRecords reports whether the manual allows that a call has no call_ended. That is so if a node was killed, and
-// no device could tell its next node that it has ended the call.
+// mayLackRecords reports whether the manual allows that a call has no call_ended. That is so if a node was killed before
+// it had saved the call, and no device could tell its next node that it has ended the call.
 func (c *Chronicle) mayLackRecords(call string) bool {
-	legs := c.legsIn(call)
-	if len(c.Kept("call_ended", call)) > 0 || !c.had(Span{c.spanOf(call).From, c.End}, Kill) {
+	answered := c.spanOf(call).From
+	killedEarly := slices.ContainsFunc(c.Faults, func(f *Fault) bool {
+		return f.Kind == Kill && Span{answered, answered + saveTime}.has(f.From)
+	})
+	if len(c.Kept("call_ended", call)) > 0 || !killedEarly {
 		return false
 	}
-	return !slices.ContainsFunc(legs, func(l *Leg) bool { return l.HungUp != Never && l.App.Crashed == Never })
+	return !slices.ContainsFunc(c.legsIn(call), func(l *Leg) bool { return l.HungUp != Never && l.App.Crashed == Never })
+}
+
+// AwaitsStore reports whether an end may still be known only to the store, or may wrongly come from there.
+func (c *Chronicle) AwaitsStore() bool {
+	lacksEnd := func(call string) bool { return len(c.Kept("call_ended", call)) == 0 }
+	return slices.ContainsFunc(c.Calls(), lacksEnd) || c.AllNodesStopped()
+}
+
+// AllNodesStopped reports whether each node was restarted or killed.
+func (c *Chronicle) AllNodesStopped() bool {
+	stopped := map[string]bool{}
+	for _, f := range c.Faults {
+		if f.Kind == Restart || f.Kind == Kill {
+			stopped[f.Node] = true
+		}
+	}
+	return len(stopped) == c.Nodes
 }
 
 func (t *trial) checkCallEnded(call string) {

@@ -1,0 +1,94 @@
+package stories_test
+
+import (
+	"testing"
+	"time"
+)
+
+func TestACallThatEndsDuringARestartHasARecord(t *testing.T) {
+	scriptOfTwo(t, `
+		nodes=1
+		  0s ann dials ben
+		  1s ben answers ann
+		104s ann disconnects
+		104s ben disconnects
+		104s a restarts
+		105s ann hangs-up
+		106s ann crashes
+		106s ben crashes
+	`, func(p played) {
+		p.wantHistory("ann", "103 s estimated media connected")
+		p.wantHistory("ben", "103 s estimated media connected")
+		p.wantCallEnded("LOST 103 s estimated")
+		if sent := p.sent("call_ended"); len(sent) != 1 || sent[0].At < 104*time.Second+35*time.Minute {
+			p.t.Errorf("want one event after the tickets have expired, got %v", sent)
+		}
+	})
+}
+
+func TestAGroupThatDiesBeforeARollingRestartHasRecords(t *testing.T) {
+	p := script(t, `
+		nodes=3
+		  0s ann dials ben
+		  1s ben answers ann
+		 20s ann adds cat
+		 21s cat answers ann
+		101s ann crashes
+		101s ben crashes
+		101s cat crashes
+		105s a restarts
+		130s b restarts
+		155s c restarts
+	`)
+	p.wantMemberLeft("ann", "100 s of 100 s")
+	p.wantMemberLeft("cat", "80 s of 80 s")
+	p.wantHistory("ben", "100 s estimated media connected")
+	p.wantCallEnded("LOST 100 s estimated")
+}
+
+func TestAKillLosesAtMostAMinuteOfTalk(t *testing.T) {
+	scriptOfTwo(t, `
+		nodes=1
+		  0s ann dials ben
+		  1s ben answers ann
+		630s a dies
+		630s ann crashes
+		630s ben crashes
+	`, func(p played) { p.wantCallEnded("LOST 598 s estimated") })
+}
+
+func TestACallThatOutlastsARestartHasOneEnd(t *testing.T) {
+	scriptOfTwo(t, `
+		nodes=1
+		   0s ann dials ben
+		   1s ben answers ann
+		  90s a dies
+		1700s a recovers
+		4001s ann hangs-up
+	`, func(p played) {
+		p.wantCallEnded("HUNG_UP 4000 s")
+		for _, e := range append(p.sent("call_ended"), p.sent("member_left")...) {
+			if e.Reason != "HUNG_UP" {
+				p.t.Errorf("at %v: %v", e.At, e)
+			}
+		}
+	})
+}
+
+func TestEventsOutlastAllNodes(t *testing.T) {
+	for _, nodes := range []string{"1", "3"} {
+		for _, stop := range []string{"restarts", "dies"} {
+			t.Run(nodes+" "+stop, func(t *testing.T) {
+				script(t, `
+					nodes=`+nodes+`
+					 0s backend goes-down
+					 0s ann dials ben
+					 1s ben answers ann
+					11s ann hangs-up
+					14s cluster `+stop+`
+					40s backend comes-up
+				`).wantCallEnded("HUNG_UP 10 s")
+			})
+		}
+	}
+}
