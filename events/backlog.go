@@ -59,6 +59,24 @@ func (s *Stream) SinksOf(e *invitation.Event) (names []string) {
 	return names
 }
 
+// EraseOverdue is for package ringfleet. It removes the overdue events that name a user from the queues, because the
+// backlogs no longer have them. Other events stay, so that an erasure takes no record from a receiver that is up.
+func (s *Stream) EraseOverdue(user invitation.User) {
+	for _, n := range s.senders {
+		n.mu.Lock()
+		overdue := map[*invitation.Event]bool{}
+		for e := n.queue.oldest; e != n.queue.unsaved; e = e.next {
+			if slices.Contains(saved.UsersOf(e.event), user) {
+				overdue[e.event] = true
+			}
+		}
+		n.queue.export(func(e *invitation.Event) bool { return overdue[e] }, func(q *queued) {
+			n.finished = append(n.finished, q)
+		})
+		n.unlock()
+	}
+}
+
 // rowState is what the backlog must know about an event.
 type rowState uint8
 

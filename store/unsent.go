@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/ringfleet/ringfleet/events"
+	"github.com/ringfleet/ringfleet/internal/saved"
 	"github.com/ringfleet/ringfleet/internal/wire/peerwire"
 	"github.com/ringfleet/ringfleet/invitation"
 )
@@ -27,29 +28,11 @@ func decodeEvent(data []byte) *invitation.Event {
 	return &e.Event
 }
 
-// usersOf returns the users whom an event names.
-func usersOf(e *invitation.Event) []invitation.User {
-	users := []invitation.User{e.Caller, e.Callee}
-	if c := e.GroupCall; c != nil {
-		users = append(users, c.Caller, c.Callee)
-	}
-	if e.Member != nil {
-		users = append(users, e.Member.User)
-	}
-	if e.GroupResult != nil {
-		for _, c := range e.GroupResult.Callees {
-			users = append(users, c.Callee)
-		}
-	}
-	slices.Sort(users)
-	return slices.Compact(users)
-}
-
 func shortHashOf(user invitation.User) string { return hashOf(user)[:20] }
 
 func usersColumn(e *invitation.Event) string {
 	var hashes []string
-	for _, user := range usersOf(e) {
+	for _, user := range saved.UsersOf(e) {
 		hashes = append(hashes, shortHashOf(user))
 	}
 	return strings.Join(hashes, " ")
@@ -57,7 +40,8 @@ func usersColumn(e *invitation.Event) string {
 
 // coversEvent reports whether one of an event's users was erased after the event.
 func (e erasures) coversEvent(event *invitation.Event) bool {
-	return slices.ContainsFunc(usersOf(event), func(user invitation.User) bool { return e.covers(user, millisOf(event)) })
+	covered := func(user invitation.User) bool { return e.covers(user, millisOf(event)) }
+	return slices.ContainsFunc(saved.UsersOf(event), covered)
 }
 
 // eraseUnsent deletes the drafts and the events in all backlogs that name a user.

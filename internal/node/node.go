@@ -206,6 +206,9 @@ func (n *Node) open() (err error) {
 func (n *Node) forgetErased(user invitation.User) {
 	n.pushes.Erase(user)
 	n.callLog.Erase(user)
+	if n.storage.KeepsHistory() {
+		n.Events().EraseOverdue(user)
+	}
 	if n.outcomes != nil {
 		n.outcomes.Erase(user)
 	}

@@ -78,9 +78,13 @@ func (m savingMembers) Running() []string {
 // Leads implements saved.Members. Of the serving members that save, the member with the lowest name leads.
 func (m savingMembers) Leads() bool {
 	p := m.node.peers
-	if m.node.Ready() != nil || p.ChangedWithin(adoptTime) {
+	if p.Alone() {
+		return true
+	}
+	if p.Ready() != nil || p.ChangedWithin(adoptTime) {
 		return false
 	}
-	comesFirst := func(name string) bool { return name < m.node.config.Name && p.Supports(name, cluster.FeatureDrafts) }
-	return !slices.ContainsFunc(p.View().Owners(), comesFirst)
+	cannotSave := func(name string) bool { return !p.Supports(name, cluster.FeatureDrafts) }
+	candidates := slices.DeleteFunc(slices.Clone(p.Owners()), cannotSave)
+	return len(candidates) > 0 && slices.Min(candidates) == m.node.config.Name
 }

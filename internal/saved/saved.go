@@ -4,6 +4,7 @@ package saved
 
 import (
 	"context"
+	"slices"
 	"time"
 
 	"github.com/ringfleet/ringfleet/invitation"
@@ -66,4 +67,22 @@ type Members interface {
 	Running() []string
 	// Leads reports whether this process works on the store for the whole cluster. Two processes may lead for a while.
 	Leads() bool
+}
+
+// UsersOf returns the users whom an event names.
+func UsersOf(e *invitation.Event) []invitation.User {
+	users := []invitation.User{e.Caller, e.Callee}
+	if c := e.GroupCall; c != nil {
+		users = append(users, c.Caller, c.Callee)
+	}
+	if e.Member != nil {
+		users = append(users, e.Member.User)
+	}
+	if e.GroupResult != nil {
+		for _, c := range e.GroupResult.Callees {
+			users = append(users, c.Callee)
+		}
+	}
+	slices.Sort(users)
+	return slices.Compact(users)
 }

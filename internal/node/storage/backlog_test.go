@@ -297,3 +297,17 @@ func TestTheHistoryOutlastsALongOutageOfTheStore(t *testing.T) {
 		}
 	})
 }
+
+func TestAnErasureAlsoRemovesOverdueEventsFromMemory(t *testing.T) {
+	inOutage(t, nil, func(o *outage) {
+		o.emit(2, invitation.EventEnded, "ann")
+		o.emit(2, invitation.EventEnded, "eve")
+		pass(time.Minute)
+		_, err := o.config.Store.EraseUser(o.t.Context(), "eve", time.Now())
+		must(o.t, err)
+		o.stream.EraseOverdue("eve")
+		o.end()
+		o.want("received [ann:2], backlog 0, dropped []")
+		must(o.t, o.stream.Drain(o.t.Context()))
+	})
+}

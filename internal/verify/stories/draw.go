@@ -84,7 +84,11 @@ func Draw(seed uint64) Story {
 			a.choose(scenes).write(a)
 		}
 	}
-	if a.chance(8) {
+	abandoned := 20
+	if a.story.Nodes > 1 {
+		abandoned = 1 // the gossip makes the long wait for the records expensive
+	}
+	if a.chance(abandoned) {
 		a.abandon()
 	}
 	a.story.sortSteps()
