@@ -21,7 +21,7 @@ import (
 //     stay that is over, or if its call is another one than the claimed call.
 //
 // This file has the part of the homes, and claim_table.go has the part of the directory. claim_wait.go says what a leg
-// may not do while its claim is in doubt.
+// may not do while its claim is in doubt, and claim_news.go says what a leg with an old ticket learns from the claim.
 
 // renewClaim is the interval at which a call repeats its claim.
 const renewClaim = 15 * time.Second
@@ -49,7 +49,7 @@ type claiming struct {
 	waitUntil Time
 	owesJoin  bool // the event about the start of the stay waits, too
 
-	askedAt Time // when the leg has asked for the claim, to build its call again
+	askedAt Time // when the leg has asked for the claim; see unclaimed and askForNews
 	taken   bool // the directory has answered with a claim
 }
 
@@ -68,8 +68,12 @@ func (l *leg) claim(s *Step) {
 	if c.retryAt > s.Now {
 		c.renewAt = c.retryAt
 	}
-	claim := &Claim{Group: l.describeGroup(s.Now)}
-	for _, user := range []invitation.User{g.Caller, g.Callee} {
+	l.sendToFirstUsers(s, &Claim{Group: l.describeGroup(s.Now)})
+}
+
+// sendToFirstUsers sends a claim to each part of the directory that keeps the claim of the leg's call.
+func (l *leg) sendToFirstUsers(s *Step, claim *Claim) {
+	for _, user := range []invitation.User{l.group.Caller, l.group.Callee} {
 		if user != "" {
 			l.sendClaim(s, user, claim)
 		}
@@ -130,6 +134,7 @@ func (h *Home) receiveClaim(s *Step, c *Claim) {
 	if l.stage == joining || l.stage == moved { // such a leg gets a seat only from another home
 		return
 	}
+	l.noteNews(c)
 	user, own := l.user(), &l.own.Occupant
 	switch {
 	case l.group == nil:

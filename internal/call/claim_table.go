@@ -73,8 +73,7 @@ func (t *Claims) Receive(now Time, e *Envelope) (forSender, forReceiver *Claim) 
 	case e.Claim != nil:
 		return t.receiveClaim(now, e)
 	case e.Sync != nil && len(t.all) > 0:
-		claim := t.excluding(now, e)
-		return claim, claim
+		return t.receiveSync(now, e)
 	}
 	return nil, nil
 }
@@ -183,20 +182,26 @@ func withDepartures(g, earlier *ticket.Group) *ticket.Group {
 	return out
 }
 
-// excluding returns the claim that excludes the sender of a Sync of a call of two, or nil.
-func (t *Claims) excluding(now Time, e *Envelope) *Claim {
+// receiveSync checks a Sync of a call of two. Both sides get a claim that excludes the sender. A sender that has ended
+// gets any claim, because the call may go on as a group.
+func (t *Claims) receiveSync(now Time, e *Envelope) (forSender, forReceiver *Claim) {
 	in, from, to := e.Sync, e.From.Device.User, e.To.Device.User
 	if in.Group != nil || in.Replaces != 0 || in.Gone {
-		return nil
+		return nil, nil
 	}
 	key := claimKey{user: to, id: in.ID, caller: from, callee: to}
 	if in.Side == invitation.Callee {
 		key.caller, key.callee = to, from
 	}
-	if known := t.all[key]; now < known.until && known.excludesPair(from, &in.Own.Occupant) {
-		return &Claim{Group: known.Group}
+	switch known := t.all[key]; {
+	case now >= known.until:
+	case known.excludesPair(from, &in.Own.Occupant):
+		claim := &Claim{Group: known.Group}
+		return claim, claim
+	case in.End != nil:
+		return &Claim{Group: known.Group}, nil
 	}
-	return nil
+	return nil, nil
 }
 
 func (t *Claims) sweep(now Time) {

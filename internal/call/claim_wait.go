@@ -61,8 +61,9 @@ func grantOf(g *ticket.Group) *Claim {
 	return &Claim{Group: &ticket.Group{Charter: g.Charter, Members: []ticket.Member{sender}}}
 }
 
-// grants reports whether a message that rejects nothing is the answer to a leg's claim.
+// grants reports whether a message that rejects nothing is the answer to a leg's claim. The answer to a question
+// has the whole roster, and grants nothing.
 func (c *Claim) grants(user invitation.User, leg *Occupant) bool {
 	m := c.Group.Find(user)
-	return c.Group.Open() && m != nil && m.LegID == leg.LegID
+	return c.Group.Open() && len(c.Group.Members) == 1 && m != nil && m.LegID == leg.LegID
 }

@@ -123,7 +123,9 @@ func (l *leg) othersGoOn(now Time) bool {
 }
 
 // callOver reports whether this leg has ended, and the whole call has ended with it or since.
-func (l *leg) callOver(now Time) bool { return l.stage.over() && !l.othersGoOn(now) }
+func (l *leg) callOver(now Time) bool {
+	return l.stage.over() && !l.lacksMembers && !l.othersGoOn(now)
+}
 
 // last returns another seat that is still held, or else the one that was freed last. In a call of two that is the other
 // side. The result must not be changed if the call has never had another user, because then it is `nobody`.

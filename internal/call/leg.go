@@ -13,6 +13,8 @@ type leg struct {
 	id    invitation.ID
 	side  invitation.Side
 	stage stage
+	// lacksMembers is set while only the directory has said that the call has further members; see claim_news.go.
+	lacksMembers bool
 
 	own seat
 	// peers are the other seats, and a call of two has at least one. While the invitation rings, a caller has an entry
@@ -177,6 +179,7 @@ func (l *leg) advanceCall(s *Step) {
 	l.inform(s, settled)
 	l.show(s, settled)
 	if l.group != nil {
+		l.askForNews(s)
 		l.claim(s)
 		l.list(s)
 	}

@@ -114,6 +114,7 @@ func (l *leg) merge(s *Step, p *peer, e *Envelope) {
 	p.sendNow = p.sendNow && !p.acked
 	p.replyDue = p.replyDue || in.WantReply || newlyVacant
 	if l.group != nil {
+		l.lacksMembers = false
 		l.mergeRoster(s, p, in)
 	}
 }
