@@ -27,6 +27,8 @@ type link struct {
 	viewAt       Time // when the device got its last view
 	ticketAt     Time // when it got its last ticket; 0: never
 
+	statedTalk time.Duration // the longest time that the device has reported here without an end
+
 	replaces    uint32 // as in the device's last report
 	busy        bool
 	keepsTicket bool
@@ -138,6 +140,9 @@ func (l *leg) reportAnswer(s *Step, r *invitation.Leg) {
 		l.changed()
 	}
 	o.answeredAt = min(o.answeredAt, max(s.Now.Add(-r.Talk), l.link.openedAt))
+	if r.End == nil {
+		l.link.statedTalk = max(l.link.statedTalk, min(r.Talk, o.clock(s.Now)))
+	}
 	if r.Joinable && o.Details == nil {
 		o.Details = &Details{Profile: s.Home.Profile(), Video: r.Video, Groups: s.Home.KnowsGroups()}
 		if invitation.ValidText(r.ChannelID, invitation.MaxChannel) {
@@ -210,16 +215,20 @@ func (l *leg) endOf(now Time, r *invitation.Leg) (invitation.CallEnd, origin) {
 
 // leftAt notes when the device says that it has ended the call. An earlier time is plausible even on an open
 // connection, because the frame may have waited there while the device had no network. But then it makes the record an
-// estimate.
+// estimate. The device cannot take back the time in its earlier reports. Their arrival proves nothing, because they
+// may have waited, too.
 func (l *leg) leftAt(s *Step, claim time.Duration) {
 	o := &l.own
+	hasTime := claim != 0 // a client may leave the time out
+	stated := min(l.link.statedTalk, o.Held)
+	claim = max(claim, stated)
 	switch seen := o.Held; {
 	case l.link.awayAt != 0 || l.link.doubtedSince != 0:
 		o.Held, o.Witness = claim, Left
 		o.atLeast(seen, s.Config.Grace)
 	case (claim - seen).Abs() <= tolerance:
 		o.Witness = Left
-	case claim < seen && claim != 0: // a client may leave the time out
+	case claim < seen && hasTime:
 		o.Held = claim
 		o.atLeast(seen, s.Config.Grace)
 	}
