@@ -1,6 +1,7 @@
 package call
 
 import (
+	"slices"
 	"time"
 
 	"github.com/ringfleet/ringfleet/internal/call/ticket"
@@ -29,7 +30,7 @@ const renewClaim = 15 * time.Second
 // Claim says that a group call is in progress. Nobody changes a claim after it was sent.
 type Claim struct {
 	// The first member of Group is the one whose home has made the claim. Without members, the message only asks the
-	// directory for the claim on that charter.
+	// directory for the claim on that charter. If no member has a seat, it says that the call is over.
 	Group *ticket.Group
 	// Rejects is set if the directory has rejected the receiver's own claim, because it has this one.
 	Rejects bool
@@ -69,6 +70,25 @@ func (l *leg) claim(s *Step) {
 		c.renewAt = c.retryAt
 	}
 	l.sendToFirstUsers(s, &Claim{Group: l.describeGroup(s.Now)})
+}
+
+// closeClaim tells the directory that an open call is over, so that no send of its founder leads into it any more.
+func (l *leg) closeClaim(s *Step) {
+	if l.group != nil && l.group.Open() {
+		l.sendToFirstUsers(s, &Claim{Group: withoutSeats(l.describeGroup(s.Now))})
+	}
+}
+
+// withoutSeats returns a copy of a group that all members have left.
+func withoutSeats(g *ticket.Group) *ticket.Group {
+	out := new(*g)
+	out.Members = slices.Clone(g.Members)
+	for i := range out.Members {
+		if m := &out.Members[i]; hasSeat(m) {
+			m.Status = ticket.Left
+		}
+	}
+	return out
 }
 
 // sendToFirstUsers sends a claim to each part of the directory that keeps the claim of the leg's call.

@@ -48,6 +48,9 @@ type claimed struct {
 
 	since Time // when the first claim with this key has arrived
 	until Time
+	// closed is set if a home has said that the call is over. That home may be wrong, so this only stops the founder's
+	// sends, and only until a member renews the claim.
+	closed bool
 }
 
 // MembersChanged must be called when this part of the directory may have got more users.
@@ -56,13 +59,18 @@ func (t *Claims) MembersChanged(now Time) { t.completeAt = now.Add(reclaimTime) 
 // ClusterStarted notes that no other node can have had claims.
 func (t *Claims) ClusterStarted() { t.completeAt = 0 }
 
-// Find returns the claim on a charter of a caller in this part of the directory, or nil.
+// Find returns the claim on a charter of a caller in this part of the directory, or nil. If the call is over, nobody
+// has a seat in the result.
 func (t *Claims) Find(now Time, c *ticket.Charter) *Claim {
 	t.sweep(now)
-	if known := t.all[keyOf(c.Caller, c)]; now < known.until {
-		return &Claim{Group: known.Group}
+	known := t.all[keyOf(c.Caller, c)]
+	switch {
+	case now >= known.until:
+		return nil
+	case known.closed:
+		return &Claim{Group: withoutSeats(known.Group)}
 	}
-	return nil
+	return &Claim{Group: known.Group}
 }
 
 // Receive handles an envelope with the route Lookup. It returns a claim for the sender's home, and a claim for the
@@ -96,7 +104,11 @@ func (t *Claims) receiveClaim(now Time, e *Envelope) (forSender, forReceiver *Cl
 		forSender = grantOf(g)
 	}
 	noRoom := !exists && len(t.all) >= maxClaims
+	known.closed = g.Count(ticket.Seated)+g.Count(ticket.Lost) == 0
 	switch {
+	case live && known.closed:
+		t.all[key] = known
+		return forSender, nil
 	case noRoom, !hasSeat(&g.Members[0]): // a leg that has ended claims nothing
 		return forSender, nil
 	case !live:

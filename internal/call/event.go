@@ -57,6 +57,7 @@ func (l *leg) emitDue(s *Step, all bool) {
 	}
 	if due(l.eventAt(s.Now)) {
 		l.emitEnd(s)
+		l.closeClaim(s)
 	}
 }
 
