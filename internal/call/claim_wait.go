@@ -17,6 +17,9 @@ import (
 // A leg that ends meanwhile goes on waiting. Its claims then only ask whether the directory has another call.
 
 // grantTime is how long a leg waits for the answer to its first claim. A call must not depend on a node that is lost.
+//
+// The wait can end before reclaimTime does. A longer wait alone would stop no second call, because the directory does
+// not answer later. If a rival's claim arrives after the leg's claim, only the leg's renewal is rejected.
 const grantTime = time.Second
 
 // awaitsGrant reports whether the leg may not act in the name of its call yet.
