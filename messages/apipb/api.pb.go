@@ -5739,8 +5739,11 @@ type Node struct {
 	ShardsHeld    uint32 `protobuf:"varint,6,opt,name=shards_held,json=shardsHeld,proto3" json:"shards_held,omitempty"`
 	ShardsAwaited uint32 `protobuf:"varint,7,opt,name=shards_awaited,json=shardsAwaited,proto3" json:"shards_awaited,omitempty"`
 	// Calls in progress whose caller is on this node, and calls whose callee is on this node.
-	Callers       uint32 `protobuf:"varint,8,opt,name=callers,proto3" json:"callers,omitempty"`
-	Callees       uint32 `protobuf:"varint,9,opt,name=callees,proto3" json:"callees,omitempty"`
+	Callers uint32 `protobuf:"varint,8,opt,name=callers,proto3" json:"callers,omitempty"`
+	Callees uint32 `protobuf:"varint,9,opt,name=callees,proto3" json:"callees,omitempty"`
+	// Sentences for people about a store that fails and about events that wait. Their wording may change. The list is
+	// empty for a token without the scope admin, and for a node of an older version.
+	Warnings      []string `protobuf:"bytes,10,rep,name=warnings,proto3" json:"warnings,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -5836,6 +5839,13 @@ func (x *Node) GetCallees() uint32 {
 		return x.Callees
 	}
 	return 0
+}
+
+func (x *Node) GetWarnings() []string {
+	if x != nil {
+		return x.Warnings
+	}
+	return nil
 }
 
 // DrainNodeRequest names a node.
@@ -6341,7 +6351,7 @@ const file_ringfleet_api_v1_api_proto_rawDesc = "" +
 	"\x0eGetNodeRequest\x12\x12\n" +
 	"\x04node\x18\x01 \x01(\tR\x04node\"=\n" +
 	"\x0fGetNodeResponse\x12*\n" +
-	"\x04node\x18\x01 \x01(\v2\x16.ringfleet.api.v1.NodeR\x04node\"\xeb\x02\n" +
+	"\x04node\x18\x01 \x01(\v2\x16.ringfleet.api.v1.NodeR\x04node\"\x87\x03\n" +
 	"\x04Node\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x14\n" +
 	"\x05ready\x18\x02 \x01(\bR\x05ready\x12\x16\n" +
@@ -6352,7 +6362,9 @@ const file_ringfleet_api_v1_api_proto_rawDesc = "" +
 	"shardsHeld\x12%\n" +
 	"\x0eshards_awaited\x18\a \x01(\rR\rshardsAwaited\x12\x18\n" +
 	"\acallers\x18\b \x01(\rR\acallers\x12\x18\n" +
-	"\acallees\x18\t \x01(\rR\acallees\x1a>\n" +
+	"\acallees\x18\t \x01(\rR\acallees\x12\x1a\n" +
+	"\bwarnings\x18\n" +
+	" \x03(\tR\bwarnings\x1a>\n" +
 	"\x10InvitationsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\rR\x05value:\x028\x01\"&\n" +

@@ -1007,6 +1007,11 @@ export interface Node {
   /** Calls in progress whose caller is on this node, and calls whose callee is on this node. */
   callers?: number;
   callees?: number;
+  /**
+   * Sentences for people about a store that fails and about events that wait. Their wording may change. The list is
+   * empty for a token without the scope admin, and for a node of an older version.
+   */
+  warnings?: string[];
 }
 
 /** DrainNodeRequest names a node. */
