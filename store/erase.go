@@ -50,8 +50,10 @@ func (s *Store) EraseUser(ctx context.Context, user invitation.User, now time.Ti
 		if _, err = tx.ExecContext(ctx, `DELETE FROM ringfleet_do_not_disturb WHERE user_id = $1`, string(user)); err != nil {
 			return err
 		}
-		if _, err = tx.ExecContext(ctx, `DELETE FROM ringfleet_orders WHERE user_id = $1`, string(user)); err != nil {
-			return err
+		for _, table := range []string{"ringfleet_orders", "ringfleet_call_limits", "ringfleet_logouts"} {
+			if _, err = tx.ExecContext(ctx, `DELETE FROM `+table+` WHERE user_id = $1`, string(user)); err != nil {
+				return err
+			}
 		}
 		if _, err = tx.ExecContext(ctx, `DELETE FROM ringfleet_seen WHERE user_hash = $1`, hashOf(user)); err != nil {
 			return err

@@ -41,6 +41,10 @@ func (s *Store) Expire(ctx context.Context, now time.Time, retention time.Durati
 		{"ringfleet_registrations", "id", "registered_at < $1", []any{now.Add(-push.Lifetime).UnixMilli()}},
 		{"ringfleet_do_not_disturb", "user_id", "until_at < $1 AND changed_ns < $2", []any{nowMs, settled.UnixNano()}},
 		{"ringfleet_orders", "user_id, device, invitation", "ordered_at < $1", []any{now.Add(-orderKeep).UnixMilli()}},
+		{"ringfleet_call_limits", "user_id, call_id", "ordered_at < $1", []any{now.Add(-orderKeep).UnixMilli()}},
+		{"ringfleet_call_limits", "user_id, call_id", orderedBeforeErasure("ringfleet_call_limits"), nil},
+		{"ringfleet_logouts", "user_id, device", "ordered_at < $1", []any{now.Add(-LogoutLifetime).UnixMilli()}},
+		{"ringfleet_logouts", "user_id, device", orderedBeforeErasure("ringfleet_logouts"), nil},
 		{"ringfleet_erasures", "user_hash", "erased_at < $1", []any{settled.UnixMilli()}},
 		// Nodes trim and count their own backlogs long before. This rule is for a receiver that no node has any longer.
 		{"ringfleet_backlog", backlogKey, "expires_at < $1", []any{settled.UnixMilli()}},

@@ -4,6 +4,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/store"
 )
 
@@ -26,4 +27,45 @@ func testOrders(t *testing.T, d database) {
 	}
 	must(t, s.Expire(ctx, now, 0))
 	same(t, "rows", d.count(t, "ringfleet_orders"), 1)
+}
+
+func testLimitsAndLogouts(t *testing.T, d database) {
+	s, ctx, now := d.open(t), t.Context(), time.Now()
+	put := func(user invitation.User, version uint64, age time.Duration) {
+		at := now.Add(-age)
+		must(t, s.PutCallLimits(ctx, []store.CallLimit{{User: user, ID: sampleLimit.ID, Version: version, At: at}}))
+		must(t, s.PutLogouts(ctx, []store.Logout{{User: user, Through: version, At: at}}))
+	}
+	wantRows := func(when string, limits, logouts int) {
+		t.Helper()
+		same(t, "limits "+when, d.count(t, "ringfleet_call_limits"), limits)
+		same(t, "logouts "+when, d.count(t, "ringfleet_logouts"), logouts)
+	}
+	for _, version := range []uint64{5, 7, 6} {
+		put("alice", version, time.Minute)
+	}
+	put("erased", 1, time.Minute)
+	_, err := s.EraseUser(ctx, "erased", now)
+	must(t, err)
+	put("erased", 1, time.Minute)
+	put("perhaps-erased", 1, 2*day)
+	wantRows("after an erasure", 1, 1)
+	same(t, "rows that older nodes read as hang-ups", d.count(t, "ringfleet_orders"), 0)
+
+	limits, err := s.CallLimits(ctx, 10)
+	must(t, err)
+	same(t, "the limit's version", limits[0].Version, uint64(7))
+	logouts, err := s.Logouts(ctx, 10)
+	must(t, err)
+	same(t, "the last ended login", logouts[0].Through, uint64(7))
+
+	put("bob", 1, time.Minute)
+	d.exec(t, `INSERT INTO ringfleet_erasures (user_hash, erased_at)
+		SELECT user_hash, ordered_at + 60000 FROM ringfleet_logouts WHERE user_id = 'bob'`)
+	must(t, s.Expire(ctx, now, 0))
+	wantRows("after an erasure by an older node", 1, 1)
+	must(t, s.Expire(ctx, now.Add(29*day), 0))
+	wantRows("after 29 days", 0, 1)
+	must(t, s.Expire(ctx, now.Add(31*day), 0))
+	wantRows("after 31 days", 0, 0)
 }

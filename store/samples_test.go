@@ -67,6 +67,11 @@ var (
 	sampleOrder = store.Order{
 		User: "fred", Device: "phone", ID: invitation.ID{0, 5, 5}, LoggedOut: true, Text: "余额", At: sampleTime(290),
 	}
+	// sampleLimit and sampleLogout are in the samples from format 6 on.
+	sampleLimit = store.CallLimit{
+		User: "fred", ID: invitation.ID{0, 5, 5}, MaxTalk: 20 * time.Second, Version: 1 << 42, At: sampleTime(270),
+	}
+	sampleLogout = store.Logout{User: "fred", Device: "phone", Through: 1 << 42, At: sampleTime(290)}
 	// sampleEarlyCall has arrived before the event of its invitation.
 	sampleEarlyCall = &invitation.Event{
 		Kind: invitation.EventCallEnded, ID: invitation.ID{0, 3, 3}, At: sampleTime(330).UnixMicro(), Caller: "alice",
@@ -83,6 +88,8 @@ func fillSample(t *testing.T, s *store.Store) {
 	must(t, s.PutDoNotDisturb(ctx, []store.DoNotDisturb{sampleOn, sampleOff}))
 	must(t, s.MarkSeen(ctx, "erin", sampleNamed.Ended))
 	must(t, s.PutOrders(ctx, []store.Order{sampleOrder}))
+	must(t, s.PutCallLimits(ctx, []store.CallLimit{sampleLimit}))
+	must(t, s.PutLogouts(ctx, []store.Logout{sampleLogout}))
 	for _, r := range append([]store.Record{sampleNamed, sampleLimited}, sampleRecords...) {
 		add(t, s, &invitation.Event{
 			Kind: invitation.EventEnded, ID: r.ID, At: r.Ended.UnixMicro(), Caller: r.Caller, CallerDevice: r.CallerDevice,
@@ -152,6 +159,20 @@ func checkSample(t *testing.T, s *store.Store) {
 	same(t, "after a registration has moved", tokens(t, s, "bob"), "sample-installation 00ff00ff")
 }
 
+func checkSampleLimitAndLogout(t *testing.T, s *store.Store) {
+	t.Helper()
+	limits, err := s.CallLimits(t.Context(), 10)
+	must(t, err)
+	logouts, err := s.Logouts(t.Context(), 10)
+	must(t, err)
+	if len(limits) != 1 || len(logouts) != 1 {
+		t.Fatalf("got %+v and %+v, want one limit and one logout", limits, logouts)
+	}
+	limits[0].At, logouts[0].At = sampleLimit.At, sampleLogout.At // the store returns no time from the future
+	same(t, "the limit", limits[0], sampleLimit)
+	same(t, "the logout", logouts[0], sampleLogout)
+}
+
 func (d database) sampleFile(format int) string {
 	if d.server != nil {
 		return fmt.Sprintf("testdata/%d.postgres.sql", format)
@@ -206,6 +227,9 @@ func testSamples(t *testing.T, fresh database) {
 			must(t, os.WriteFile(d.location, data, 0o600))
 		}
 		checkSample(t, d.open(t))
+		if format >= 6 {
+			checkSampleLimitAndLogout(t, d.open(t))
+		}
 		if format >= 4 {
 			same(t, "a stay", talks(t, d.open(t), "ivy"), "added=40~")
 			same(t, "an add", talks(t, d.open(t), "gina"), "")

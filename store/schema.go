@@ -228,6 +228,27 @@ var migrations = []migration{{
 			seen_at      BIGINT NOT NULL,
 			PRIMARY KEY (cluster_name, run)
 		)`,
+
+		// Time limits and logouts are not in ringfleet_orders, because earlier versions take each row there for a
+		// hang-up. An erasure by such a version leaves these rows behind, and Expire then finds them by user_hash.
+		`CREATE TABLE IF NOT EXISTS ringfleet_call_limits (
+			user_id     {key} NOT NULL,
+			call_id     {key} NOT NULL,
+			max_talk_ms BIGINT NOT NULL,
+			version     BIGINT NOT NULL,
+			ordered_at  BIGINT NOT NULL,
+			user_hash   {key} NOT NULL,
+			PRIMARY KEY (user_id, call_id)
+		)`,
+		`CREATE TABLE IF NOT EXISTS ringfleet_logouts (
+			user_id    {key} NOT NULL,
+			device     {key} NOT NULL,
+			last_login BIGINT NOT NULL,
+			ordered_at BIGINT NOT NULL,
+			user_hash  {key} NOT NULL,
+			PRIMARY KEY (user_id, device)
+		)`,
+		`CREATE INDEX IF NOT EXISTS ringfleet_logouts_time ON ringfleet_logouts (ordered_at)`,
 	},
 }}
 
@@ -237,6 +258,8 @@ var probes = []string{
 	`SELECT ` + doNotDisturbColumns + ` FROM ringfleet_do_not_disturb LIMIT 0`,
 	`SELECT ` + historyColumns + `, call_corrected, outcome_rank FROM ringfleet_history LIMIT 0`,
 	`SELECT ` + orderColumns + ` FROM ringfleet_orders LIMIT 0`,
+	`SELECT ` + callLimitColumns + `, user_hash FROM ringfleet_call_limits LIMIT 0`,
+	`SELECT ` + logoutColumns + `, user_hash FROM ringfleet_logouts LIMIT 0`,
 	`SELECT ` + stayColumns + ` FROM ringfleet_stays LIMIT 0`,
 	`SELECT ` + backlogColumns + ` FROM ringfleet_backlog LIMIT 0`,
 	`SELECT ` + draftColumns + ` FROM ringfleet_drafts LIMIT 0`,

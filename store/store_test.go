@@ -82,6 +82,7 @@ var tests = []struct {
 	{"EstimatedCallEnds", testEstimatedCallEnds},
 	{"HigherRankWins", testHigherRankWins},
 	{"Orders", testOrders},
+	{"LimitsAndLogouts", testLimitsAndLogouts},
 	{"GuessedCallEnds", testGuessedCallEnds},
 	{"ClaimedCalls", testClaimedCalls},
 	{"Seen", testSeen},
