@@ -141,7 +141,9 @@ func (c *Chronicle) piecesAfterLastSign(l *Leg) []piece {
 		}
 		return []piece{gap}
 	}
-	neverBack := l.App.away().touches(Span{Never, Never})
+	neverBack := slices.ContainsFunc(l.App.away(), func(s Span) bool {
+		return s.To == Never && s.From-atOnce <= l.until()
+	})
 	switch {
 	case neverBack:
 		return []piece{{Span: rest, provenAt: Never, unproven: true}}
