@@ -30,6 +30,8 @@ const (
 	FeatureClaims
 	// FeatureDrafts says that the member saves its calls in progress and its overdue events. It needs a history.
 	FeatureDrafts
+	// FeatureLimitOrders says that the member's calls accept a time limit from the directory.
+	FeatureLimitOrders
 
 	endOfFeatures
 )

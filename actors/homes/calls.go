@@ -32,6 +32,8 @@ type CallOptions struct {
 	Silence func(conn uint64) time.Duration
 	// Orders returns what the back end has recently ordered for the calls of a user in this node's part of the directory.
 	Orders func(invitation.User) []call.Order
+	// Limits is like Orders, for time limits.
+	Limits func(invitation.User) []call.StandingLimit
 	// Member is called when a user has joined or left a group call.
 	Member func(*call.MemberEvent)
 	// Room is as in [call.Step].
@@ -114,6 +116,22 @@ func (h *Host) LimitCall(ctx context.Context, d facts.Device, id invitation.ID, 
 	return h.changeCall(ctx, d, func(c *call.Home, s *call.Step) bool { return c.SetLimit(s, id, maxTalk) })
 }
 
+// OrderLimit is like LimitCall, but gives the limit a version above afterVersion, and returns the limit for
+// [CallOptions.Limits]. It returns nil if the device was not in that call.
+func (h *Host) OrderLimit(
+	ctx context.Context, d facts.Device, id invitation.ID, maxTalk time.Duration, afterVersion uint64,
+) (*call.OrderedLimit, error) {
+	var ordered *call.OrderedLimit
+	found, err := h.changeCall(ctx, d, func(c *call.Home, s *call.Step) bool {
+		ordered = c.OrderLimit(s, id, maxTalk, afterVersion)
+		return ordered != nil
+	})
+	if !found { // after an error the actor may still write to ordered
+		return nil, err
+	}
+	return ordered, nil
+}
+
 func (h *Host) changeCall(ctx context.Context, d facts.Device, change func(*call.Home, *call.Step) bool) (bool, error) {
 	m := changeCall{inspect[bool]{make(chan *bool, 1)}, change}
 	if h.options.Calls == nil || !h.homes.TellLive(d, m) {
@@ -129,20 +147,37 @@ func (h *Host) ReceiveCall(e *call.Envelope) {
 	switch user := e.To.Device.User; {
 	case e.To.Node != h.options.Self: // the envelope is for an earlier process of this node
 	case e.Listing != nil && h.listings.receive(h.system.Now(), e):
+		h.enforceOrders(e)
 	case e.Route == facts.Lookup:
 		h.checkClaims(e)
 		for _, next := range call.Forward(h.view.Load(), h.Places(user), h.Presence(user), e) {
 			h.sendCall(next)
 		}
-		if o := h.options.Calls; o != nil && o.Orders != nil && e.Sync != nil {
-			if answer := call.Enforce(o.Orders(user), e); answer != nil {
-				h.sendCall(answer)
-			}
+		if e.Sync != nil {
+			h.enforceOrders(e)
 		}
-	case e.Sync == nil && e.Order == nil && e.Claim == nil:
+	case e.Sync == nil && e.Order == nil && e.Claim == nil && e.Limit == nil:
 		_ = h.homes.TellUpTo(e.To.Device, e, textMailbox)
 	default:
 		_ = h.homes.Tell(e.To.Device, e)
+	}
+}
+
+// enforceOrders answers an envelope for the directory with the back end's orders that its sender lacks.
+func (h *Host) enforceOrders(e *call.Envelope) {
+	o, user := h.options.Calls, e.To.Device.User
+	if o == nil {
+		return
+	}
+	if o.Orders != nil {
+		if answer := call.Enforce(o.Orders(user), e); answer != nil {
+			h.sendCall(answer)
+		}
+	}
+	if o.Limits != nil {
+		if answer := call.EnforceLimit(o.Limits(user), e); answer != nil {
+			h.sendCall(answer)
+		}
 	}
 }
 

@@ -64,6 +64,19 @@ func (d *directoryParts) receive(m *facts.Message) {
 	p.sending = false
 }
 
+// EnforceLogouts applies [Options.Logout] to the devices of a user that are already in this node's directory.
+func (h *Host) EnforceLogouts(u invitation.User) {
+	var out []*facts.Message
+	d := &h.directory
+	p := d.part(u)
+	p.mu.Lock()
+	d.contain(func() { out = p.table.EnforceLogouts(h.Now(), h.options.Self, u) })
+	p.mu.Unlock()
+	for _, m := range out {
+		d.contain(func() { h.send(m) })
+	}
+}
+
 // contain calls f, and logs and counts its panic.
 func (d *directoryParts) contain(f func()) { d.host.system.Contain("directory of users", f) }
 

@@ -53,6 +53,8 @@ type Options struct {
 	// Busy returns a user's do-not-disturb, which applies in addition to what the user's devices report. It must not
 	// block. If Busy is nil, no user has one.
 	Busy func(invitation.User) facts.Busy
+	// Logout returns the back end's latest logout that covers a device. It must not block. It may be nil.
+	Logout func(facts.Device) directory.Logout
 	// Overloaded reports whether the node rejects new sends; see [home.Senders]. It must not block. If it is nil, the node
 	// is never overloaded.
 	Overloaded func() bool
@@ -121,6 +123,7 @@ func New(options Options) *Host {
 	h.directory.init(h, directory.Config{
 		Single: h.config.Policy == session.Single, MaxDevices: h.config.MaxDevices,
 		MaxCallers: h.config.MaxIncoming, MaxPerCaller: h.config.MaxPerCaller, Busy: options.Busy, Pool: options.Pool,
+		Logout: options.Logout,
 	})
 	go h.expire()
 	return h

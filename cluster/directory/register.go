@@ -24,7 +24,10 @@ func (r *request) register() {
 	}
 	d := &r.entry.devices[i]
 	before, newer := d.place, in.Place.Compare(d.place) > 0
+	logout := r.table.logoutOf(facts.Device{User: r.in.To.Device.User, Name: name})
+	ended := !in.Place.Lost && logout.ends(r.now, in.Place, d.loginTime(in))
 	switch {
+	case ended: // a higher number would make it look like a later login
 	case !newer && before != in.Place && !in.Place.Lost && in.ConnectedAt > d.connectedAt:
 		// The later connection has the lower number.
 		r.sendRegistered(r.in.From, &facts.Registered{
@@ -43,7 +46,7 @@ func (r *request) register() {
 		d.place, d.connectedAt, d.raisedFrom = in.Place, in.ConnectedAt, cmp.Or(in.RaisedFrom, d.raisedFrom)
 	}
 	r.registerBusy(d, newer)
-	if login := in.Place.Login(); d.loginAt == 0 && (login == d.place.Login() || login == d.raisedFrom) {
+	if d.loginAt == 0 && d.hasLogin(in.Place) {
 		d.loginAt = in.LoginAt
 	}
 	d.registeredAt = r.now
@@ -56,7 +59,12 @@ func (r *request) register() {
 	if in.Round == 0 {
 		return
 	}
-	over, displaces := r.displace(d)
+	over, displaces := true, false
+	if m := logout.enforce(r.now, in.Place, d.loginTime(in)); m != nil {
+		r.sendRegistered(r.in.From, m)
+	} else {
+		over, displaces = r.displace(d)
+	}
 	if over {
 		if in.FindCallers && !d.place.Lost { // the device stays connected until the callers have its last reports
 			r.sendCallers(r.entry.nextCallers(), r.entry.places())
@@ -81,11 +89,24 @@ func (r *request) register() {
 	}
 	r.sendRegistered(r.in.From, &facts.Registered{
 		Number: in.Place.Number, Place: d.place, RaisedFrom: d.raisedFrom, Round: round, LoginAt: d.loginAt,
-		Callers: r.callers(), NoCallers: r.noCallers(),
+		Callers: r.callers(), NoCallers: r.noCallers(), EndedThrough: logout.Through,
 	})
 	if len(next) > 0 {
 		r.sendCallers(next, r.entry.places())
 	}
+}
+
+// hasLogin reports whether a location belongs to the device's current login.
+func (d *device) hasLogin(p facts.Place) bool {
+	return p.Login() == d.place.Login() || p.Login() == d.raisedFrom
+}
+
+// loginTime returns when the login in a Register began; 0: unknown.
+func (d *device) loginTime(in *facts.Register) Time {
+	if d.hasLogin(in.Place) {
+		return cmp.Or(d.loginAt, in.LoginAt)
+	}
+	return in.LoginAt
 }
 
 // evictDisconnected makes room for a device. At most limit disconnected devices are kept, because all locations are

@@ -21,6 +21,8 @@ type Config struct {
 	// no user has one.
 	Busy func(invitation.User) facts.Busy
 	Pool *facts.Pool // makes the messages; may be nil
+	// Logout returns the back end's latest logout that covers a device. If it is nil, there are no logouts.
+	Logout func(facts.Device) Logout
 }
 
 const (

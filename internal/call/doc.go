@@ -47,8 +47,9 @@
 //  2. Call Update after each input of the home.Home, within the same step, and when Deadline is due. After a
 //     message from the device call Overhear instead. A send with Adds needs the result of PrepareAdd, and a Home.
 //  3. Carry out the effects in the home.Step first, and then the effects in the [Step].
-//  4. Pass a received [Envelope] with the route Lookup to [Listings], [Claims], [Forward] and [Enforce], and any other
-//     to the home of To.Device. If there is no such home, send what [WithoutHome] returns.
+//  4. Pass a received [Envelope] with the route Lookup to [Listings], [Claims], [Forward], [Enforce] and
+//     [EnforceLimit], and any other to the home of To.Device. If there is no such home, send what [WithoutHome]
+//     returns.
 //  5. If the result of PrepareAdd [BeginsCall], ask [Claims.Find] in the caller's part of the directory. If there is a
 //     claim, use the result of [Claim.PrepareAdd] instead.
 package call

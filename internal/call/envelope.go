@@ -10,7 +10,7 @@ import (
 
 // Envelope is a message between the homes of two devices. It may be lost, duplicated, delayed and reordered, and it
 // does not change after it was sent. It has durations instead of times, so the clocks of nodes need not agree. One of
-// the last seven fields is set.
+// the last eight fields is set.
 type Envelope struct {
 	From  facts.Address
 	To    facts.Address // with the route Lookup and without a device name: all devices of the user
@@ -23,6 +23,7 @@ type Envelope struct {
 	Order   *Ordered
 	Listing *Listing
 	Claim   *Claim
+	Limit   *OrderedLimit
 }
 
 // Version orders the states of a leg: by the device's connection, then by the changes that the home has made.

@@ -76,6 +76,8 @@ func (h *Home) Receive(s *Step, e *Envelope) {
 		h.receiveReceipt(s, e)
 	case e.Order != nil:
 		h.receiveOrder(s, e)
+	case e.Limit != nil:
+		h.receiveLimit(s, e.Limit)
 	case e.Listing != nil:
 		h.receiveListing(s, e.Listing)
 	case e.Claim != nil:

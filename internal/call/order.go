@@ -5,6 +5,7 @@ import (
 
 	"github.com/ringfleet/ringfleet/internal/call/ticket"
 	"github.com/ringfleet/ringfleet/invitation"
+	"github.com/ringfleet/ringfleet/invitation/facts"
 )
 
 // The back end ends a call at the home of a device. If that home was lost, the call may go on with its media, and the
@@ -28,6 +29,9 @@ type Order struct {
 	Age    time.Duration            // the time since the order
 	Reason invitation.CallEndReason // CallHungUp, or CallLoggedOut if the back end has ended the session
 	Text   string
+	// LastLogin is the highest login number of Device that the order is for; 0: it is for all logins. A later login may
+	// take over a call that another device has answered before the order.
+	LastLogin uint64
 }
 
 // Ordered is an [Order] for one call, on its way to the home of the other side.
@@ -50,6 +54,9 @@ func (o *Order) end(side invitation.Side) invitation.CallEnd {
 // Enforce is the directory's part. It returns the answer to an envelope with the route Lookup if one of the orders for
 // the user e.To ends its call, and otherwise nil.
 func Enforce(orders []Order, e *Envelope) *Envelope {
+	if e.Listing != nil {
+		return keepOut(orders, e)
+	}
 	in := e.Sync
 	if in == nil || in.Older || in.End != nil || !in.Own.answered() {
 		return nil
@@ -65,10 +72,27 @@ func Enforce(orders []Order, e *Envelope) *Envelope {
 	return nil
 }
 
+// keepOut answers the listing of a call that an order names. The user may have left before the order, and then no home
+// asks for it. The members must learn of the order anyway, because their call may last longer than [OrderTime].
+func keepOut(orders []Order, e *Envelope) *Envelope {
+	if e.Listing.Withdrawn || !e.Listing.Invitation.IsZero() {
+		return nil
+	}
+	for i := range orders {
+		if o := &orders[i]; o.ID == e.Listing.Group.ID {
+			return &Envelope{From: e.To, To: e.From, Order: &Ordered{ID: o.ID, End: o.end(0), Removed: true}}
+		}
+	}
+	return nil
+}
+
 // ends reports whether the order is for the seat of the user to whom a Sync is sent. The first two users have entered
 // at the same time, and the sender knows its own clock best.
 func (o *Order) ends(in *Sync) bool {
 	if o.Device != "" && o.Device != in.Yours.Device {
+		return false
+	}
+	if o.LastLogin != 0 && in.Seen.Number >= facts.LoginNumber(o.LastLogin+1) {
 		return false
 	}
 	if !o.ID.IsZero() {
@@ -162,12 +186,6 @@ func (h *Home) End(s *Step, o *Order) bool {
 			l.emit(s)
 		}
 	})
-}
-
-// SetLimit sets the time limit of a call on behalf of the back end, and reports whether the device was in that call.
-// maxTalk counts from the answer; 0 removes the limit.
-func (h *Home) SetLimit(s *Step, id invitation.ID, maxTalk time.Duration) bool {
-	return h.atCall(s, id, func(l *leg) { l.setLimit(Limit{maxTalk, max(s.WallClock, l.limit.Version+1, 2)}) })
 }
 
 func (h *Home) atCall(s *Step, id invitation.ID, change func(*leg)) bool {

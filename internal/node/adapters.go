@@ -5,6 +5,7 @@ import (
 
 	"github.com/ringfleet/ringfleet/actors/homes"
 	"github.com/ringfleet/ringfleet/cluster"
+	"github.com/ringfleet/ringfleet/cluster/directory"
 	"github.com/ringfleet/ringfleet/gateway"
 	"github.com/ringfleet/ringfleet/internal/call"
 	"github.com/ringfleet/ringfleet/internal/rpc/ask"
@@ -28,6 +29,7 @@ func (n *Node) newHomes() *homes.Host {
 		},
 		Overloaded: func() bool { return n.gateway.Overloaded() },
 		Busy:       func(u invitation.User) facts.Busy { return n.doNotDisturb.Busy(u) },
+		Logout:     func(d facts.Device) directory.Logout { return n.orders.LogoutOf(d) },
 		Pool:       facts.NewPool(func() facts.Store { return new(sync.Pool) }),
 		Calls:      n.callOptions(),
 		MaxHomes:   n.config.MaxHomes, MaxInvitations: n.config.MaxInvitations,

@@ -86,7 +86,7 @@ func (n *Node) membersChanged(lost []string) {
 	n.pushes.Lost(lost)
 	if len(lost) > 0 {
 		n.doNotDisturb.Saver.Lost()
-		n.orders.Saver.Lost()
+		n.orders.Lost()
 	}
 	n.handlers.MembersChanged()
 }

@@ -27,6 +27,7 @@ func (n *Node) callOptions() *homes.CallOptions {
 		Send: n.sendCall, Decide: n.decideCall, Ended: n.callEnded, Silence: n.gateway.Silence,
 		Orders: func(user invitation.User) []call.Order { return n.orders.Of(user) }, Member: n.memberChanged,
 		Seated: func(d facts.Device) { n.drafts.Changed(d) },
+		Limits: func(user invitation.User) []call.StandingLimit { return n.orders.LimitsOf(user) },
 	}
 	if n.config.LiveKit != nil {
 		options.Room = func(name string, user invitation.User, profile invitation.Profile) *invitation.Room {
@@ -53,6 +54,9 @@ func (n *Node) sendCall(e *call.Envelope) {
 	}
 	if e.Listing != nil || e.Sync != nil && e.Sync.Group != nil {
 		needs = cluster.FeatureGroups
+	}
+	if e.Limit != nil {
+		needs = cluster.FeatureLimitOrders
 	}
 	if e.Claim != nil {
 		needs = cluster.FeatureClaims

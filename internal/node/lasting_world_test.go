@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -41,6 +42,8 @@ type roamer struct {
 	fleet *fleet
 	rings chan *client.Call
 	node  string // "": no network; fleet.mu guards it
+
+	loggedOut atomic.Bool // its session has ended as LOGGED_OUT
 }
 
 // Dial implements client.Carrier.
@@ -137,6 +140,11 @@ func (w *lasting) login(user invitation.User, node string) *roamer {
 	r := &roamer{fleet: w.fleet, node: node, rings: make(chan *client.Call, 1)}
 	r.Client = testnode.Dial(w.t, r, client.Options{
 		User: user, Device: "phone", Joinable: true, OnCall: func(c *client.Call) { r.rings <- c },
+		OnEvent: func(e client.Event) {
+			if e.Kind == client.SessionEnded {
+				r.loggedOut.Store(errors.Is(e.Err, invitation.EndLoggedOut))
+			}
+		},
 	})
 	return r
 }

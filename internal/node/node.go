@@ -9,7 +9,7 @@
 //	eventsource    events for back ends
 //	history        how invitations ended, for missed calls and the API
 //	busy           the users' do-not-disturb
-//	orders         the calls that the back end has ended
+//	orders         the back end's hang-ups, time limits and logouts
 //	replication    copies the state of the last four to other nodes
 //	pushes         push notifications, and the registrations of devices
 //	livekit        the rooms of calls on a LiveKit server
@@ -131,7 +131,7 @@ func Start(config Config) (*Node, error) {
 	n.storage.Start()
 	n.startSaving()
 	n.doNotDisturb.Saver.Start()
-	n.orders.Saver.Start()
+	n.orders.Start()
 	if n.peers.Changeable() {
 		go n.balancer.run(running)
 	}
@@ -243,7 +243,7 @@ func (n *Node) connect() {
 	})
 	n.replicas = replication.New(c.Name, n.peers, c.Logger)
 	n.doNotDisturb = donotdisturb.New(n.replicas, n.remote, n.homes)
-	n.orders = orders.New(n.replicas)
+	n.orders = orders.New(n.replicas, c.WallClock, n.homes.EnforceLogouts)
 	if c.Store != nil {
 		n.doNotDisturb.SaveIn(c.Store, c.Name)
 		n.orders.SaveIn(c.Store)
@@ -391,8 +391,8 @@ func (n *Node) closeSavers(ctx context.Context) {
 	if err := n.doNotDisturb.Saver.Close(ctx); err != nil {
 		n.config.Logger.Warn("do-not-disturb not saved at shutdown", "error", err)
 	}
-	if err := n.orders.Saver.Close(ctx); err != nil {
-		n.config.Logger.Warn("hang-ups of the back end not saved at shutdown", "error", err)
+	if err := n.orders.Close(ctx); err != nil {
+		n.config.Logger.Warn("orders of the back end not saved at shutdown", "error", err)
 	}
 }
 

@@ -92,7 +92,7 @@ type Registered struct {
 	// Raise asks the home to take an epoch above Place.Number, because the home's connection is the later one. If End is
 	// set too, the reason is that the home's login is the later one.
 	Raise bool
-	End   invitation.End // the login has ended: EndRemoteLogin or EndTooMany
+	End   invitation.End // the login has ended: EndRemoteLogin, EndTooMany or EndLoggedOut
 	// RaisedFrom is the login number that Place had before it was raised. It is 0 if the login was not raised, or if Place
 	// belongs to another device. It is needed because a device may miss the Welcome with the raised number. That device
 	// resumes with the old number, but is still the same program.
@@ -100,6 +100,8 @@ type Registered struct {
 	Callers    []invitation.ID // invitations that wait for the user. The home asks again for those that do not arrive
 	// NoCallers is set if the directory is sure that no invitation to the user is in progress. Older nodes never set it.
 	NoCallers bool
+	// EndedThrough is the highest login number of the device that the back end has ended; 0: it has ended none.
+	EndedThrough uint64
 }
 
 // Sync carries the sender's facts about an invitation. The invitation actor exchanges it with the callee's homes and

@@ -99,6 +99,11 @@ func (h *Home) Connect(s *Step, wallClock, conn uint64, age time.Duration, login
 		s.toDevice(conn, &invitation.Down{Ending: &invitation.Ending{End: invitation.EndInternal}})
 		return
 	}
+	if h.resumesEndedLogin(login) { // SDKs expect the end of a session after a Welcome
+		s.toDevice(conn, &invitation.Down{Welcome: &invitation.Welcome{Stamp: login.Stamp}})
+		s.toDevice(conn, &invitation.Down{Ending: &invitation.Ending{End: invitation.EndLoggedOut}})
+		return
+	}
 	wallClock -= min(uint64(age.Milliseconds()), wallClock-1) // the wall clock when the connection was opened, at least 1
 	before := h.place.Login()
 	if h.connection() != 0 {
@@ -144,6 +149,16 @@ func (h *Home) Connect(s *Step, wallClock, conn uint64, age time.Duration, login
 		h.report(s, &invitation.Up{Word: &login.Words[i]})
 	}
 	h.placeChanged(s)
+}
+
+// resumesEndedLogin reports whether a program resumes a login that the back end has ended, while this home has a later
+// login of the device. The directory could not reject that program, because it would get a new number here.
+func (h *Home) resumesEndedLogin(login *invitation.Login) bool {
+	through := h.readLazy().endedThrough
+	if !login.Resume || through == 0 {
+		return false
+	}
+	return h.lastLogin(login) <= through && through < h.place.Login()
 }
 
 // lastLogin returns the login that a connecting device had before. If the directory has raised that login's number and

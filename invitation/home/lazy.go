@@ -16,6 +16,7 @@ type lazyState struct {
 	awaitedCalls []invitation.ID // invitations to the user that the directory has listed and that have not arrived
 	held         []heldRequest   // the oldest first
 	calls        calls
+	endedThrough uint64 // see facts.Registered
 }
 
 // emptyLazyState is what readLazy returns for a home without a lazyState. It is never written.
@@ -47,6 +48,7 @@ func (h *Home) freeLazy(now Time) {
 // unused reports whether every field is zero or has expired.
 func (l *lazyState) unused(now Time) bool {
 	return l.raised == 0 &&
+		l.endedThrough == 0 &&
 		l.logoutAt == 0 &&
 		l.movesUntil == 0 &&
 		l.busy == (facts.Busy{}) &&

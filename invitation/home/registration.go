@@ -129,6 +129,9 @@ func (h *Home) confirmRound(now Time, m *facts.Registered) {
 	if h.loginAt == 0 {
 		h.loginAt = m.LoginAt
 	}
+	if m.EndedThrough != 0 {
+		h.writeLazy().endedThrough = m.EndedThrough
+	}
 	h.awaitCalls(now, m)
 	switch {
 	case r.findCallers: // the running backoff continues

@@ -5107,7 +5107,9 @@ type Registered struct {
 	// As in Register, of the place in this message.
 	RaisedFrom uint64 `protobuf:"varint,8,opt,name=raised_from,json=raisedFrom,proto3" json:"raised_from,omitempty"`
 	// The directory is sure that no invitation to the user is under way. Older nodes never set it.
-	NoCallers     bool `protobuf:"varint,9,opt,name=no_callers,json=noCallers,proto3" json:"no_callers,omitempty"`
+	NoCallers bool `protobuf:"varint,9,opt,name=no_callers,json=noCallers,proto3" json:"no_callers,omitempty"`
+	// The back end has ended the device's logins up to this login number. 0: it has ended none.
+	EndedThrough  uint64 `protobuf:"varint,10,opt,name=ended_through,json=endedThrough,proto3" json:"ended_through,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -5203,6 +5205,13 @@ func (x *Registered) GetNoCallers() bool {
 		return x.NoCallers
 	}
 	return false
+}
+
+func (x *Registered) GetEndedThrough() uint64 {
+	if x != nil {
+		return x.EndedThrough
+	}
+	return 0
 }
 
 // Sync is what the sender knows of an invitation.
@@ -5659,6 +5668,7 @@ type CallEnvelope struct {
 	//	*CallEnvelope_Order
 	//	*CallEnvelope_Listing
 	//	*CallEnvelope_Claim
+	//	*CallEnvelope_Limit
 	Message       isCallEnvelope_Message `protobuf_oneof:"message"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -5785,6 +5795,15 @@ func (x *CallEnvelope) GetClaim() *CallClaim {
 	return nil
 }
 
+func (x *CallEnvelope) GetLimit() *CallLimit {
+	if x != nil {
+		if x, ok := x.Message.(*CallEnvelope_Limit); ok {
+			return x.Limit
+		}
+	}
+	return nil
+}
+
 type isCallEnvelope_Message interface {
 	isCallEnvelope_Message()
 }
@@ -5819,6 +5838,11 @@ type CallEnvelope_Claim struct {
 	Claim *CallClaim `protobuf:"bytes,10,opt,name=claim,proto3,oneof"`
 }
 
+type CallEnvelope_Limit struct {
+	// Only for members with the feature "limit orders".
+	Limit *CallLimit `protobuf:"bytes,11,opt,name=limit,proto3,oneof"`
+}
+
 func (*CallEnvelope_Sync) isCallEnvelope_Message() {}
 
 func (*CallEnvelope_Text) isCallEnvelope_Message() {}
@@ -5832,6 +5856,8 @@ func (*CallEnvelope_Order) isCallEnvelope_Message() {}
 func (*CallEnvelope_Listing) isCallEnvelope_Message() {}
 
 func (*CallEnvelope_Claim) isCallEnvelope_Message() {}
+
+func (*CallEnvelope_Limit) isCallEnvelope_Message() {}
 
 // LegSync is the state of a leg, for the home of the other side.
 type LegSync struct {
@@ -6412,8 +6438,10 @@ type DeviceCallsRequest struct {
 	GuestInvitationId []byte `protobuf:"bytes,7,opt,name=guest_invitation_id,json=guestInvitationId,proto3" json:"guest_invitation_id,omitempty"`
 	CallGroup         []byte `protobuf:"bytes,8,opt,name=call_group,json=callGroup,proto3" json:"call_group,omitempty"`
 	WaitMs            uint32 `protobuf:"varint,9,opt,name=wait_ms,json=waitMs,proto3" json:"wait_ms,omitempty"`
-	unknownFields     protoimpl.UnknownFields
-	sizeCache         protoimpl.SizeCache
+	// For LimitCallHere: the version of the new limit must be above this version.
+	AfterVersion  uint64 `protobuf:"varint,10,opt,name=after_version,json=afterVersion,proto3" json:"after_version,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *DeviceCallsRequest) Reset() {
@@ -6505,6 +6533,13 @@ func (x *DeviceCallsRequest) GetCallGroup() []byte {
 func (x *DeviceCallsRequest) GetWaitMs() uint32 {
 	if x != nil {
 		return x.WaitMs
+	}
+	return 0
+}
+
+func (x *DeviceCallsRequest) GetAfterVersion() uint64 {
+	if x != nil {
+		return x.AfterVersion
 	}
 	return 0
 }
@@ -6845,6 +6880,205 @@ func (x *CallSeat) GetComebacks() uint32 {
 	return 0
 }
 
+// StandingLimit is an entry of the replicated table "limits": a time limit that the back end has set.
+type StandingLimit struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// A user who was in the call at that time.
+	User  string     `protobuf:"bytes,1,opt,name=user,proto3" json:"user,omitempty"`
+	Limit *CallLimit `protobuf:"bytes,2,opt,name=limit,proto3" json:"limit,omitempty"`
+	// The time since the order.
+	AgeUs         int64 `protobuf:"varint,3,opt,name=age_us,json=ageUs,proto3" json:"age_us,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *StandingLimit) Reset() {
+	*x = StandingLimit{}
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[64]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *StandingLimit) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*StandingLimit) ProtoMessage() {}
+
+func (x *StandingLimit) ProtoReflect() protoreflect.Message {
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[64]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use StandingLimit.ProtoReflect.Descriptor instead.
+func (*StandingLimit) Descriptor() ([]byte, []int) {
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{64}
+}
+
+func (x *StandingLimit) GetUser() string {
+	if x != nil {
+		return x.User
+	}
+	return ""
+}
+
+func (x *StandingLimit) GetLimit() *CallLimit {
+	if x != nil {
+		return x.Limit
+	}
+	return nil
+}
+
+func (x *StandingLimit) GetAgeUs() int64 {
+	if x != nil {
+		return x.AgeUs
+	}
+	return 0
+}
+
+// StandingLogout is an entry of the replicated table "logouts": the back end has ended logins of a user.
+type StandingLogout struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	User  string                 `protobuf:"bytes,1,opt,name=user,proto3" json:"user,omitempty"`
+	// Empty: all devices.
+	Device string `protobuf:"bytes,2,opt,name=device,proto3" json:"device,omitempty"`
+	// The highest login number that has ended.
+	Through uint64 `protobuf:"varint,3,opt,name=through,proto3" json:"through,omitempty"`
+	// The time since the order.
+	AgeUs         int64 `protobuf:"varint,4,opt,name=age_us,json=ageUs,proto3" json:"age_us,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *StandingLogout) Reset() {
+	*x = StandingLogout{}
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[65]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *StandingLogout) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*StandingLogout) ProtoMessage() {}
+
+func (x *StandingLogout) ProtoReflect() protoreflect.Message {
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[65]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use StandingLogout.ProtoReflect.Descriptor instead.
+func (*StandingLogout) Descriptor() ([]byte, []int) {
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{65}
+}
+
+func (x *StandingLogout) GetUser() string {
+	if x != nil {
+		return x.User
+	}
+	return ""
+}
+
+func (x *StandingLogout) GetDevice() string {
+	if x != nil {
+		return x.Device
+	}
+	return ""
+}
+
+func (x *StandingLogout) GetThrough() uint64 {
+	if x != nil {
+		return x.Through
+	}
+	return 0
+}
+
+func (x *StandingLogout) GetAgeUs() int64 {
+	if x != nil {
+		return x.AgeUs
+	}
+	return 0
+}
+
+// CallLimit is the time limit that the back end has set for a call.
+type CallLimit struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// 16 bytes.
+	CallId []byte `protobuf:"bytes,1,opt,name=call_id,json=callId,proto3" json:"call_id,omitempty"`
+	// 0: the back end has removed the limit.
+	LimitUs int64 `protobuf:"varint,2,opt,name=limit_us,json=limitUs,proto3" json:"limit_us,omitempty"`
+	// Of two limits for one call, the higher version wins.
+	Version       uint64 `protobuf:"varint,3,opt,name=version,proto3" json:"version,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *CallLimit) Reset() {
+	*x = CallLimit{}
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[66]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *CallLimit) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*CallLimit) ProtoMessage() {}
+
+func (x *CallLimit) ProtoReflect() protoreflect.Message {
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[66]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use CallLimit.ProtoReflect.Descriptor instead.
+func (*CallLimit) Descriptor() ([]byte, []int) {
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{66}
+}
+
+func (x *CallLimit) GetCallId() []byte {
+	if x != nil {
+		return x.CallId
+	}
+	return nil
+}
+
+func (x *CallLimit) GetLimitUs() int64 {
+	if x != nil {
+		return x.LimitUs
+	}
+	return 0
+}
+
+func (x *CallLimit) GetVersion() uint64 {
+	if x != nil {
+		return x.Version
+	}
+	return 0
+}
+
 // CallOrder tells a home that the back end has ended a call for the user on the other side.
 type CallOrder struct {
 	state        protoimpl.MessageState `protogen:"open.v1"`
@@ -6859,7 +7093,7 @@ type CallOrder struct {
 
 func (x *CallOrder) Reset() {
 	*x = CallOrder{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[64]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[67]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6871,7 +7105,7 @@ func (x *CallOrder) String() string {
 func (*CallOrder) ProtoMessage() {}
 
 func (x *CallOrder) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[64]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[67]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6884,7 +7118,7 @@ func (x *CallOrder) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallOrder.ProtoReflect.Descriptor instead.
 func (*CallOrder) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{64}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{67}
 }
 
 func (x *CallOrder) GetInvitationId() []byte {
@@ -6938,7 +7172,7 @@ type CallGroup struct {
 
 func (x *CallGroup) Reset() {
 	*x = CallGroup{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[65]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[68]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6950,7 +7184,7 @@ func (x *CallGroup) String() string {
 func (*CallGroup) ProtoMessage() {}
 
 func (x *CallGroup) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[65]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[68]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6963,7 +7197,7 @@ func (x *CallGroup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallGroup.ProtoReflect.Descriptor instead.
 func (*CallGroup) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{65}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{68}
 }
 
 func (x *CallGroup) GetCallId() []byte {
@@ -7070,7 +7304,7 @@ type CallMember struct {
 
 func (x *CallMember) Reset() {
 	*x = CallMember{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[66]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[69]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7082,7 +7316,7 @@ func (x *CallMember) String() string {
 func (*CallMember) ProtoMessage() {}
 
 func (x *CallMember) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[66]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[69]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7095,7 +7329,7 @@ func (x *CallMember) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallMember.ProtoReflect.Descriptor instead.
 func (*CallMember) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{66}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{69}
 }
 
 func (x *CallMember) GetUser() string {
@@ -7278,7 +7512,7 @@ type CallTally struct {
 
 func (x *CallTally) Reset() {
 	*x = CallTally{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[67]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[70]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7290,7 +7524,7 @@ func (x *CallTally) String() string {
 func (*CallTally) ProtoMessage() {}
 
 func (x *CallTally) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[67]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[70]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7303,7 +7537,7 @@ func (x *CallTally) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallTally.ProtoReflect.Descriptor instead.
 func (*CallTally) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{67}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{70}
 }
 
 func (x *CallTally) GetUntilUs() int64 {
@@ -7343,7 +7577,7 @@ type CallGuest struct {
 
 func (x *CallGuest) Reset() {
 	*x = CallGuest{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[68]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[71]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7355,7 +7589,7 @@ func (x *CallGuest) String() string {
 func (*CallGuest) ProtoMessage() {}
 
 func (x *CallGuest) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[68]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[71]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7368,7 +7602,7 @@ func (x *CallGuest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallGuest.ProtoReflect.Descriptor instead.
 func (*CallGuest) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{68}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{71}
 }
 
 func (x *CallGuest) GetUser() string {
@@ -7411,7 +7645,7 @@ type CallClaim struct {
 
 func (x *CallClaim) Reset() {
 	*x = CallClaim{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[69]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[72]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7423,7 +7657,7 @@ func (x *CallClaim) String() string {
 func (*CallClaim) ProtoMessage() {}
 
 func (x *CallClaim) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[69]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[72]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7436,7 +7670,7 @@ func (x *CallClaim) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallClaim.ProtoReflect.Descriptor instead.
 func (*CallClaim) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{69}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{72}
 }
 
 func (x *CallClaim) GetGroup() *CallGroup {
@@ -7466,7 +7700,7 @@ type ClaimQuery struct {
 
 func (x *ClaimQuery) Reset() {
 	*x = ClaimQuery{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[70]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[73]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7478,7 +7712,7 @@ func (x *ClaimQuery) String() string {
 func (*ClaimQuery) ProtoMessage() {}
 
 func (x *ClaimQuery) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[70]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[73]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7491,7 +7725,7 @@ func (x *ClaimQuery) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClaimQuery.ProtoReflect.Descriptor instead.
 func (*ClaimQuery) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{70}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{73}
 }
 
 func (x *ClaimQuery) GetCallId() []byte {
@@ -7529,7 +7763,7 @@ type CallListing struct {
 
 func (x *CallListing) Reset() {
 	*x = CallListing{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[71]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[74]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7541,7 +7775,7 @@ func (x *CallListing) String() string {
 func (*CallListing) ProtoMessage() {}
 
 func (x *CallListing) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[71]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[74]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7554,7 +7788,7 @@ func (x *CallListing) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallListing.ProtoReflect.Descriptor instead.
 func (*CallListing) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{71}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{74}
 }
 
 func (x *CallListing) GetGroup() *CallGroup {
@@ -7985,7 +8219,7 @@ const file_ringfleet_peer_v1_peer_proto_rawDesc = "" +
 	"\r_connected_usB\v\n" +
 	"\t_login_usB\n" +
 	"\n" +
-	"\b_busy_us\"\x99\x02\n" +
+	"\b_busy_us\"\xbe\x02\n" +
 	"\n" +
 	"Registered\x12\x16\n" +
 	"\x06number\x18\x01 \x01(\x04R\x06number\x12.\n" +
@@ -7998,7 +8232,9 @@ const file_ringfleet_peer_v1_peer_proto_rawDesc = "" +
 	"\vraised_from\x18\b \x01(\x04R\n" +
 	"raisedFrom\x12\x1d\n" +
 	"\n" +
-	"no_callers\x18\t \x01(\bR\tnoCallersB\v\n" +
+	"no_callers\x18\t \x01(\bR\tnoCallers\x12#\n" +
+	"\rended_through\x18\n" +
+	" \x01(\x04R\fendedThroughB\v\n" +
 	"\t_login_us\"\xf6\x01\n" +
 	"\x04Sync\x12#\n" +
 	"\rinvitation_id\x18\x01 \x01(\fR\finvitationId\x12+\n" +
@@ -8048,7 +8284,7 @@ const file_ringfleet_peer_v1_peer_proto_rawDesc = "" +
 	"\banswerer\x18\x02 \x01(\tR\banswerer\x124\n" +
 	"\aoutcome\x18\x03 \x01(\x0e2\x1a.ringfleet.peer.v1.OutcomeR\aoutcome\x12\x16\n" +
 	"\x06reason\x18\x04 \x01(\rR\x06reason\x12\x17\n" +
-	"\agave_up\x18\x05 \x01(\bR\x06gaveUp\"\xc3\x04\n" +
+	"\agave_up\x18\x05 \x01(\bR\x06gaveUp\"\xf9\x04\n" +
 	"\fCallEnvelope\x122\n" +
 	"\x04from\x18\x01 \x01(\v2\x1e.ringfleet.peer.v1.HomeAddressR\x04from\x12.\n" +
 	"\x02to\x18\x02 \x01(\v2\x1e.ringfleet.peer.v1.HomeAddressR\x02to\x122\n" +
@@ -8060,7 +8296,8 @@ const file_ringfleet_peer_v1_peer_proto_rawDesc = "" +
 	"\x05order\x18\b \x01(\v2\x1c.ringfleet.peer.v1.CallOrderH\x00R\x05order\x12:\n" +
 	"\alisting\x18\t \x01(\v2\x1e.ringfleet.peer.v1.CallListingH\x00R\alisting\x124\n" +
 	"\x05claim\x18\n" +
-	" \x01(\v2\x1c.ringfleet.peer.v1.CallClaimH\x00R\x05claimB\t\n" +
+	" \x01(\v2\x1c.ringfleet.peer.v1.CallClaimH\x00R\x05claim\x124\n" +
+	"\x05limit\x18\v \x01(\v2\x1c.ringfleet.peer.v1.CallLimitH\x00R\x05limitB\t\n" +
 	"\amessage\"\xc4\a\n" +
 	"\aLegSync\x12#\n" +
 	"\rinvitation_id\x18\x01 \x01(\fR\finvitationId\x12+\n" +
@@ -8120,7 +8357,7 @@ const file_ringfleet_peer_v1_peer_proto_rawDesc = "" +
 	"\x0fPeerTextReceipt\x12\x16\n" +
 	"\x06stream\x18\x01 \x01(\rR\x06stream\x12\x10\n" +
 	"\x03seq\x18\x02 \x01(\rR\x03seq\x12\x18\n" +
-	"\aoffline\x18\x03 \x01(\bR\aoffline\"\xc3\x02\n" +
+	"\aoffline\x18\x03 \x01(\bR\aoffline\"\xe8\x02\n" +
 	"\x12DeviceCallsRequest\x125\n" +
 	"\x06device\x18\x01 \x01(\v2\x1d.ringfleet.peer.v1.DeviceNameR\x06device\x12#\n" +
 	"\rinvitation_id\x18\x02 \x01(\fR\finvitationId\x12\x12\n" +
@@ -8132,7 +8369,9 @@ const file_ringfleet_peer_v1_peer_proto_rawDesc = "" +
 	"\x13guest_invitation_id\x18\a \x01(\fR\x11guestInvitationId\x12\x1d\n" +
 	"\n" +
 	"call_group\x18\b \x01(\fR\tcallGroup\x12\x17\n" +
-	"\await_ms\x18\t \x01(\rR\x06waitMs\"B\n" +
+	"\await_ms\x18\t \x01(\rR\x06waitMs\x12#\n" +
+	"\rafter_version\x18\n" +
+	" \x01(\x04R\fafterVersion\"B\n" +
 	"\vPreparedAdd\x12\x1d\n" +
 	"\n" +
 	"call_group\x18\x01 \x01(\fR\tcallGroup\x12\x14\n" +
@@ -8166,7 +8405,20 @@ const file_ringfleet_peer_v1_peer_proto_rawDesc = "" +
 	"channel_id\x18\x10 \x01(\tR\tchannelId\x12\x16\n" +
 	"\x06groups\x18\x11 \x01(\bR\x06groups\x12\x12\n" +
 	"\x04stay\x18\x12 \x01(\x04R\x04stay\x12\x1c\n" +
-	"\tcomebacks\x18\x13 \x01(\rR\tcomebacks\"\x8b\x01\n" +
+	"\tcomebacks\x18\x13 \x01(\rR\tcomebacks\"n\n" +
+	"\rStandingLimit\x12\x12\n" +
+	"\x04user\x18\x01 \x01(\tR\x04user\x122\n" +
+	"\x05limit\x18\x02 \x01(\v2\x1c.ringfleet.peer.v1.CallLimitR\x05limit\x12\x15\n" +
+	"\x06age_us\x18\x03 \x01(\x03R\x05ageUs\"m\n" +
+	"\x0eStandingLogout\x12\x12\n" +
+	"\x04user\x18\x01 \x01(\tR\x04user\x12\x16\n" +
+	"\x06device\x18\x02 \x01(\tR\x06device\x12\x18\n" +
+	"\athrough\x18\x03 \x01(\x04R\athrough\x12\x15\n" +
+	"\x06age_us\x18\x04 \x01(\x03R\x05ageUs\"Y\n" +
+	"\tCallLimit\x12\x17\n" +
+	"\acall_id\x18\x01 \x01(\fR\x06callId\x12\x19\n" +
+	"\blimit_us\x18\x02 \x01(\x03R\alimitUs\x12\x18\n" +
+	"\aversion\x18\x03 \x01(\x04R\aversion\"\x8b\x01\n" +
 	"\tCallOrder\x12#\n" +
 	"\rinvitation_id\x18\x01 \x01(\fR\finvitationId\x12+\n" +
 	"\x03end\x18\x02 \x01(\v2\x19.ringfleet.peer.v1.LegEndR\x03end\x12\x12\n" +
@@ -8332,7 +8584,7 @@ func file_ringfleet_peer_v1_peer_proto_rawDescGZIP() []byte {
 }
 
 var file_ringfleet_peer_v1_peer_proto_enumTypes = make([]protoimpl.EnumInfo, 11)
-var file_ringfleet_peer_v1_peer_proto_msgTypes = make([]protoimpl.MessageInfo, 72)
+var file_ringfleet_peer_v1_peer_proto_msgTypes = make([]protoimpl.MessageInfo, 75)
 var file_ringfleet_peer_v1_peer_proto_goTypes = []any{
 	(Kind)(0),                  // 0: ringfleet.peer.v1.Kind
 	(LocalState)(0),            // 1: ringfleet.peer.v1.LocalState
@@ -8409,14 +8661,17 @@ var file_ringfleet_peer_v1_peer_proto_goTypes = []any{
 	(*PreparedAdd)(nil),        // 72: ringfleet.peer.v1.PreparedAdd
 	(*StandingOrder)(nil),      // 73: ringfleet.peer.v1.StandingOrder
 	(*CallSeat)(nil),           // 74: ringfleet.peer.v1.CallSeat
-	(*CallOrder)(nil),          // 75: ringfleet.peer.v1.CallOrder
-	(*CallGroup)(nil),          // 76: ringfleet.peer.v1.CallGroup
-	(*CallMember)(nil),         // 77: ringfleet.peer.v1.CallMember
-	(*CallTally)(nil),          // 78: ringfleet.peer.v1.CallTally
-	(*CallGuest)(nil),          // 79: ringfleet.peer.v1.CallGuest
-	(*CallClaim)(nil),          // 80: ringfleet.peer.v1.CallClaim
-	(*ClaimQuery)(nil),         // 81: ringfleet.peer.v1.ClaimQuery
-	(*CallListing)(nil),        // 82: ringfleet.peer.v1.CallListing
+	(*StandingLimit)(nil),      // 75: ringfleet.peer.v1.StandingLimit
+	(*StandingLogout)(nil),     // 76: ringfleet.peer.v1.StandingLogout
+	(*CallLimit)(nil),          // 77: ringfleet.peer.v1.CallLimit
+	(*CallOrder)(nil),          // 78: ringfleet.peer.v1.CallOrder
+	(*CallGroup)(nil),          // 79: ringfleet.peer.v1.CallGroup
+	(*CallMember)(nil),         // 80: ringfleet.peer.v1.CallMember
+	(*CallTally)(nil),          // 81: ringfleet.peer.v1.CallTally
+	(*CallGuest)(nil),          // 82: ringfleet.peer.v1.CallGuest
+	(*CallClaim)(nil),          // 83: ringfleet.peer.v1.CallClaim
+	(*ClaimQuery)(nil),         // 84: ringfleet.peer.v1.ClaimQuery
+	(*CallListing)(nil),        // 85: ringfleet.peer.v1.CallListing
 }
 var file_ringfleet_peer_v1_peer_proto_depIdxs = []int32{
 	0,  // 0: ringfleet.peer.v1.Envelope.kind:type_name -> ringfleet.peer.v1.Kind
@@ -8485,29 +8740,31 @@ var file_ringfleet_peer_v1_peer_proto_depIdxs = []int32{
 	68, // 63: ringfleet.peer.v1.CallEnvelope.text:type_name -> ringfleet.peer.v1.CallText
 	69, // 64: ringfleet.peer.v1.CallEnvelope.peer_text:type_name -> ringfleet.peer.v1.PeerText
 	70, // 65: ringfleet.peer.v1.CallEnvelope.peer_receipt:type_name -> ringfleet.peer.v1.PeerTextReceipt
-	75, // 66: ringfleet.peer.v1.CallEnvelope.order:type_name -> ringfleet.peer.v1.CallOrder
-	82, // 67: ringfleet.peer.v1.CallEnvelope.listing:type_name -> ringfleet.peer.v1.CallListing
-	80, // 68: ringfleet.peer.v1.CallEnvelope.claim:type_name -> ringfleet.peer.v1.CallClaim
-	6,  // 69: ringfleet.peer.v1.LegSync.side:type_name -> ringfleet.peer.v1.Side
-	67, // 70: ringfleet.peer.v1.LegSync.end:type_name -> ringfleet.peer.v1.LegEnd
-	74, // 71: ringfleet.peer.v1.LegSync.own:type_name -> ringfleet.peer.v1.CallSeat
-	74, // 72: ringfleet.peer.v1.LegSync.yours:type_name -> ringfleet.peer.v1.CallSeat
-	76, // 73: ringfleet.peer.v1.LegSync.group:type_name -> ringfleet.peer.v1.CallGroup
-	79, // 74: ringfleet.peer.v1.LegSync.guests:type_name -> ringfleet.peer.v1.CallGuest
-	67, // 75: ringfleet.peer.v1.LegSync.your_end:type_name -> ringfleet.peer.v1.LegEnd
-	6,  // 76: ringfleet.peer.v1.LegEnd.by:type_name -> ringfleet.peer.v1.Side
-	57, // 77: ringfleet.peer.v1.DeviceCallsRequest.device:type_name -> ringfleet.peer.v1.DeviceName
-	67, // 78: ringfleet.peer.v1.CallOrder.end:type_name -> ringfleet.peer.v1.LegEnd
-	77, // 79: ringfleet.peer.v1.CallGroup.members:type_name -> ringfleet.peer.v1.CallMember
-	78, // 80: ringfleet.peer.v1.CallGroup.earlier:type_name -> ringfleet.peer.v1.CallTally
-	78, // 81: ringfleet.peer.v1.CallMember.earlier:type_name -> ringfleet.peer.v1.CallTally
-	76, // 82: ringfleet.peer.v1.CallClaim.group:type_name -> ringfleet.peer.v1.CallGroup
-	76, // 83: ringfleet.peer.v1.CallListing.group:type_name -> ringfleet.peer.v1.CallGroup
-	84, // [84:84] is the sub-list for method output_type
-	84, // [84:84] is the sub-list for method input_type
-	84, // [84:84] is the sub-list for extension type_name
-	84, // [84:84] is the sub-list for extension extendee
-	0,  // [0:84] is the sub-list for field type_name
+	78, // 66: ringfleet.peer.v1.CallEnvelope.order:type_name -> ringfleet.peer.v1.CallOrder
+	85, // 67: ringfleet.peer.v1.CallEnvelope.listing:type_name -> ringfleet.peer.v1.CallListing
+	83, // 68: ringfleet.peer.v1.CallEnvelope.claim:type_name -> ringfleet.peer.v1.CallClaim
+	77, // 69: ringfleet.peer.v1.CallEnvelope.limit:type_name -> ringfleet.peer.v1.CallLimit
+	6,  // 70: ringfleet.peer.v1.LegSync.side:type_name -> ringfleet.peer.v1.Side
+	67, // 71: ringfleet.peer.v1.LegSync.end:type_name -> ringfleet.peer.v1.LegEnd
+	74, // 72: ringfleet.peer.v1.LegSync.own:type_name -> ringfleet.peer.v1.CallSeat
+	74, // 73: ringfleet.peer.v1.LegSync.yours:type_name -> ringfleet.peer.v1.CallSeat
+	79, // 74: ringfleet.peer.v1.LegSync.group:type_name -> ringfleet.peer.v1.CallGroup
+	82, // 75: ringfleet.peer.v1.LegSync.guests:type_name -> ringfleet.peer.v1.CallGuest
+	67, // 76: ringfleet.peer.v1.LegSync.your_end:type_name -> ringfleet.peer.v1.LegEnd
+	6,  // 77: ringfleet.peer.v1.LegEnd.by:type_name -> ringfleet.peer.v1.Side
+	57, // 78: ringfleet.peer.v1.DeviceCallsRequest.device:type_name -> ringfleet.peer.v1.DeviceName
+	77, // 79: ringfleet.peer.v1.StandingLimit.limit:type_name -> ringfleet.peer.v1.CallLimit
+	67, // 80: ringfleet.peer.v1.CallOrder.end:type_name -> ringfleet.peer.v1.LegEnd
+	80, // 81: ringfleet.peer.v1.CallGroup.members:type_name -> ringfleet.peer.v1.CallMember
+	81, // 82: ringfleet.peer.v1.CallGroup.earlier:type_name -> ringfleet.peer.v1.CallTally
+	81, // 83: ringfleet.peer.v1.CallMember.earlier:type_name -> ringfleet.peer.v1.CallTally
+	79, // 84: ringfleet.peer.v1.CallClaim.group:type_name -> ringfleet.peer.v1.CallGroup
+	79, // 85: ringfleet.peer.v1.CallListing.group:type_name -> ringfleet.peer.v1.CallGroup
+	86, // [86:86] is the sub-list for method output_type
+	86, // [86:86] is the sub-list for method input_type
+	86, // [86:86] is the sub-list for extension type_name
+	86, // [86:86] is the sub-list for extension extendee
+	0,  // [0:86] is the sub-list for field type_name
 }
 
 func init() { file_ringfleet_peer_v1_peer_proto_init() }
@@ -8546,6 +8803,7 @@ func file_ringfleet_peer_v1_peer_proto_init() {
 		(*CallEnvelope_Order)(nil),
 		(*CallEnvelope_Listing)(nil),
 		(*CallEnvelope_Claim)(nil),
+		(*CallEnvelope_Limit)(nil),
 	}
 	file_ringfleet_peer_v1_peer_proto_msgTypes[55].OneofWrappers = []any{}
 	type x struct{}
@@ -8554,7 +8812,7 @@ func file_ringfleet_peer_v1_peer_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_ringfleet_peer_v1_peer_proto_rawDesc), len(file_ringfleet_peer_v1_peer_proto_rawDesc)),
 			NumEnums:      11,
-			NumMessages:   72,
+			NumMessages:   75,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

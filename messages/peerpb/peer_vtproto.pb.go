@@ -902,6 +902,11 @@ func (m *Registered) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
 	}
+	if m.EndedThrough != 0 {
+		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.EndedThrough))
+		i--
+		dAtA[i] = 0x50
+	}
 	if m.NoCallers {
 		i--
 		if m.NoCallers {
@@ -1789,6 +1794,9 @@ func (m *Registered) SizeVT() (n int) {
 	}
 	if m.NoCallers {
 		n += 2
+	}
+	if m.EndedThrough != 0 {
+		n += 1 + protohelpers.SizeOfVarint(uint64(m.EndedThrough))
 	}
 	n += len(m.unknownFields)
 	return n
@@ -4349,6 +4357,25 @@ func (m *Registered) UnmarshalVT(dAtA []byte) error {
 				}
 			}
 			m.NoCallers = bool(v != 0)
+		case 10:
+			if wireType != 0 {
+				return fmt.Errorf("proto: wrong wireType = %d for field EndedThrough", wireType)
+			}
+			m.EndedThrough = 0
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				m.EndedThrough |= uint64(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
 		default:
 			iNdEx = preIndex
 			skippy, err := protohelpers.Skip(dAtA[iNdEx:])

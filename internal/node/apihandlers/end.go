@@ -17,7 +17,8 @@ func (h *Handlers) endSession(ctx context.Context, r *apipb.EndSessionRequest) (
 func (h *Handlers) endDevice(ctx context.Context, r *apipb.EndDeviceRequest) (*apipb.EndDeviceResponse, error) {
 	ended, err := h.end(ctx, invitation.User(r.GetUser()), invitation.Device(r.GetDevice()))
 	if err == nil && len(ended) == 0 {
-		err = apierror.Call(invitation.NotFound, "the user has no such device, or it is not logged in")
+		err = apierror.Call(invitation.NotFound,
+			"the user has no such device, or it is not logged in; if it is only offline, it is logged out on its return")
 	}
 	return &apipb.EndDeviceResponse{}, err
 }
@@ -33,6 +34,7 @@ func (h *Handlers) end(ctx context.Context, user invitation.User, only invitatio
 	if err != nil {
 		return nil, err
 	}
+	awaitCopy := h.config.Users.EndLogins(user, only) // after the query, which must still find the devices logged in
 	var ended []string
 	for i := range known.Devices {
 		device := &known.Devices[i]
@@ -52,6 +54,7 @@ func (h *Handlers) end(ctx context.Context, user invitation.User, only invitatio
 			ended = append(ended, name)
 		}
 	}
+	awaitCopy(ctx)
 	slices.Sort(ended)
 	return ended, err
 }

@@ -46,6 +46,9 @@ type Users interface {
 	Forgotten(id invitation.ID) bool
 	// EndCalls ends the calls of a device as LOGGED_OUT, even if it has no home now. "" stands for all devices.
 	EndCalls(ctx context.Context, user invitation.User, device invitation.Device) error
+	// EndLogins makes the directory reject the current logins of a device when they resume. "" stands for all devices.
+	// awaitCopy waits briefly until a second node knows that, too.
+	EndLogins(user invitation.User, device invitation.Device) (awaitCopy func(context.Context))
 	// LogOut and Cancel have the same effect as a request from the device itself.
 	LogOut(ctx context.Context, user invitation.User, d *peerwire.KnownDevice) error
 	Cancel(ctx context.Context, user invitation.User, d *peerwire.KnownDevice, id invitation.ID) error

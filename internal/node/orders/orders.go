@@ -1,140 +1,69 @@
-// Package orders remembers which calls the back end has ended, so that a device without a home cannot bring such a call
-// back with its ticket. The owner of a user's shard writes the user's orders, and the two nodes that would take the
-// shard over hold replicas. Orders travel with their age, so the wall clocks of nodes need not agree.
+// Package orders remembers the back end's hang-ups, time limits and logouts, so that a device which has missed an order
+// cannot undo it with its ticket or by resuming its login. The owner of a user's shard has the user's orders, and the
+// two nodes that would take the shard over hold replicas. Orders travel with their age, so the wall clocks of nodes
+// need not agree.
+//
+// Each kind of order has its own table. So an order never replaces or evicts an order of another kind, and an older
+// node, which knows only the table of hang-ups, ignores the other kinds.
 package orders
 
 import (
 	"context"
 	"errors"
-	"slices"
-	"strings"
-	"sync"
 	"time"
 
-	"google.golang.org/protobuf/proto"
-
-	"github.com/ringfleet/ringfleet/internal/call"
 	"github.com/ringfleet/ringfleet/internal/node/replication"
-	"github.com/ringfleet/ringfleet/internal/replica"
 	"github.com/ringfleet/ringfleet/invitation"
-	"github.com/ringfleet/ringfleet/messages/peerpb"
 	"github.com/ringfleet/ringfleet/store"
 )
 
-const (
-	// maxOrders bounds the orders on a node, including replicas, and maxPerUser the orders of one user. Above either limit
-	// the oldest order is dropped.
-	maxOrders  = 200_000
-	maxPerUser = 100
-	// margin is added to the age of an order. It protects a call that was answered just after the order from the errors of
-	// clocks and of the talk time.
-	margin = time.Second
-	// batchInterval is short, because requests wait for a copy, for copyTimeout at most.
-	batchInterval = 10 * time.Millisecond
-	copyTimeout   = 500 * time.Millisecond
-)
-
-type entry = replica.Entry[*store.Order]
-
 // Orders are the orders on one node. Create them with [New].
 type Orders struct {
-	Saver *replication.Saver[*store.Order] // nil: there is no store
-	table *replica.Table[*store.Order]
-
-	mu     sync.Mutex                         // may be locked while the table is locked
-	byUser map[invitation.User][]*store.Order // the oldest first
+	hangUps   *table[store.Order]
+	limits    *table[store.CallLimit]
+	logouts   *table[store.Logout]
+	wallClock func() time.Time
 }
 
-// New returns the orders of a node.
-func New(g *replication.Group) *Orders {
-	s := &Orders{byUser: map[invitation.User][]*store.Order{}}
-	spec := replication.Spec[*store.Order]{Name: "orders", Encode: encode, Decode: decode}
-	s.table = replication.NewTable(g, spec, replica.Config[*store.Order]{
-		Max: maxOrders, Interval: batchInterval, Order: byTime, Added: s.added, Removed: s.removed,
-		Size: func(o *store.Order) int { return len(o.Text) },
-		Holders: func(e *entry) []string {
-			user, _, _ := strings.Cut(e.Key, "\n")
-			return g.Ranked(invitation.ShardOf(invitation.User(user)))
-		},
-	})
-	return s
-}
-
-func byTime(a, b *store.Order) int { return a.At.Compare(b.At) }
-
-// entryOf returns the entry of an order. It replaces an earlier order for the same calls.
-func entryOf(o *store.Order) entry {
-	return entry{
-		Key: string(o.User) + "\n" + string(o.Device) + "\n" + o.ID.String(), Value: o, Expires: o.At.Add(call.OrderTime),
+// New returns the orders of a node. wallClock is the clock that numbers logins. enforceLogouts is called on another
+// goroutine when this node has learned of a user's logout.
+func New(g *replication.Group, wallClock func() time.Time, enforceLogouts func(invitation.User)) *Orders {
+	arrivals := &notifier{notify: enforceLogouts}
+	return &Orders{
+		hangUps:   newTable(g, hangUpKind()),
+		limits:    newTable(g, limitKind()),
+		logouts:   newTable(g, logoutKind(arrivals.add)),
+		wallClock: wallClock,
 	}
 }
 
-// Put remembers a new order. awaitCopy waits briefly until a second node has it. A missing copy is no error, because
-// the table keeps trying, and ending a call must not depend on a further node.
-func (s *Orders) Put(user invitation.User, o call.Order) (awaitCopy func(context.Context)) {
-	e := entryOf(&store.Order{
-		User: user, Device: o.Device, ID: o.ID, LoggedOut: o.Reason == invitation.CallLoggedOut, Text: o.Text,
-		At: time.Now(),
-	})
-	s.table.Put(e)
-	if stored, ok := s.table.Get(e.Key); ok {
-		s.Saver.Save(&stored)
-	}
-	return func(ctx context.Context) {
-		ctx, cancel := context.WithTimeout(ctx, copyTimeout)
-		defer cancel()
-		_ = s.table.Await(ctx, e.Key)
-	}
+// SaveIn sets the store. Call it before the node receives requests. Without it, Start, Lost and Close do nothing.
+func (s *Orders) SaveIn(in *store.Store) {
+	s.hangUps.saveWith(in.PutOrders, in.Orders)
+	s.limits.saveWith(in.PutCallLimits, in.CallLimits)
+	s.logouts.saveWith(in.PutLogouts, in.Logouts)
 }
 
-// Of implements homes.CallOptions.Orders.
-func (s *Orders) Of(user invitation.User) (all []call.Order) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	for _, o := range s.byUser[user] {
-		reason := invitation.CallHungUp
-		if o.LoggedOut {
-			reason = invitation.CallLoggedOut
-		}
-		age := time.Since(o.At) + margin
-		all = append(all, call.Order{ID: o.ID, Device: o.Device, Age: age, Reason: reason, Text: o.Text})
-	}
-	return all
+// Start is [replication.Saver.Start] for all orders.
+func (s *Orders) Start() {
+	s.hangUps.saver.Start()
+	s.limits.saver.Start()
+	s.logouts.saver.Start()
 }
 
-func (s *Orders) added(o *store.Order) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	list := s.byUser[o.User]
-	i, _ := slices.BinarySearchFunc(list, o, byTime)
-	list = slices.Insert(list, i, o)
-	s.byUser[o.User] = slices.Delete(list, 0, max(len(list)-maxPerUser, 0))
+// Lost is [replication.Saver.Lost] for all orders.
+func (s *Orders) Lost() {
+	s.hangUps.saver.Lost()
+	s.limits.saver.Lost()
+	s.logouts.saver.Lost()
 }
 
-func (s *Orders) removed(o *store.Order, _ replica.Cause) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	s.byUser[o.User] = slices.DeleteFunc(s.byUser[o.User], func(other *store.Order) bool { return other == o })
-	if len(s.byUser[o.User]) == 0 {
-		delete(s.byUser, o.User)
-	}
-}
+// closeTimeout bounds the last attempt to save the orders of all kinds.
+const closeTimeout = 2 * time.Second
 
-func encode(o *store.Order) ([]byte, error) {
-	return proto.Marshal(&peerpb.StandingOrder{
-		User: string(o.User), Device: string(o.Device), InvitationId: o.ID[:], LoggedOut: o.LoggedOut, Text: o.Text,
-		AgeUs: time.Since(o.At).Microseconds(),
-	})
-}
-
-func decode(data []byte, inTransit time.Duration) (*store.Order, error) {
-	var m peerpb.StandingOrder
-	if proto.Unmarshal(data, &m) != nil || len(m.GetInvitationId()) != len(invitation.ID{}) || m.GetAgeUs() < 0 {
-		return nil, errors.New("orders: malformed entry")
-	}
-	return &store.Order{
-		User: invitation.User(m.GetUser()), Device: invitation.Device(m.GetDevice()), ID: invitation.ID(m.GetInvitationId()),
-		LoggedOut: m.GetLoggedOut(), Text: m.GetText(),
-		At: time.Now().Add(-inTransit - time.Duration(m.GetAgeUs())*time.Microsecond),
-	}, nil
+// Close is [replication.Saver.Close] for all orders.
+func (s *Orders) Close(ctx context.Context) error {
+	ctx, cancel := context.WithTimeout(ctx, closeTimeout)
+	defer cancel()
+	return errors.Join(s.hangUps.saver.Close(ctx), s.limits.saver.Close(ctx), s.logouts.saver.Close(ctx))
 }

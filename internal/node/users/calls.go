@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"slices"
-	"time"
 
 	"google.golang.org/protobuf/proto"
 
@@ -112,24 +111,6 @@ func (u *Users) order(ctx context.Context, user invitation.User, o call.Order) (
 	return calls, err
 }
 
-// setCallLimit handles [rpc.SetCallLimit].
-func (u *Users) setCallLimit(ctx context.Context, r *apipb.SetCallLimitRequest) (*apipb.SetCallLimitResponse, error) {
-	id, err := parseID(r.GetInvitationId())
-	if err != nil {
-		return nil, err
-	}
-	calls, err := u.atDevices(ctx, rpc.LimitCallHere, invitation.User(r.GetUser()), "",
-		&peerpb.DeviceCallsRequest{InvitationId: id[:], MaxTalkMs: r.GetMaxTalkMs()})
-	if err != nil {
-		return nil, err
-	}
-	if len(calls) == 0 {
-		return nil, noSuchCall()
-	}
-	calls[0].MaxTalkMs = r.GetMaxTalkMs()
-	return &apipb.SetCallLimitResponse{Call: calls[0]}, nil
-}
-
 func noSuchCall() error {
 	return apierror.Call(invitation.NotFound, "the user has no such call: it was not answered yet, it has ended, "+
 		"or the user's device has not reconnected after the loss of its node; in that case name another user")
@@ -207,13 +188,6 @@ func (u *Users) hangUpHere(ctx context.Context, r *peerpb.DeviceCallsRequest) (*
 			return u.Homes.RemoveMember(ctx, d, c.ID, d.User, r.GetText())
 		}
 		return u.Homes.EndCall(ctx, d, &call.Order{ID: c.ID, Reason: reason, Text: r.GetText()})
-	})
-}
-
-// limitCallHere handles [rpc.LimitCallHere].
-func (u *Users) limitCallHere(ctx context.Context, r *peerpb.DeviceCallsRequest) (*apipb.HangUpResponse, error) {
-	return u.changeCalls(ctx, r, func(d facts.Device, c *call.Summary) (bool, error) {
-		return u.Homes.LimitCall(ctx, d, c.ID, time.Duration(r.GetMaxTalkMs())*time.Millisecond)
 	})
 }
 

@@ -21,6 +21,15 @@ func (u *Users) LogOut(ctx context.Context, user invitation.User, d *peerwire.Kn
 	})
 }
 
+// EndLogins implements apihandlers.Users.
+func (u *Users) EndLogins(user invitation.User, device invitation.Device) (awaitCopy func(context.Context)) {
+	var lastLogin uint64
+	for _, d := range u.Homes.Places(user) {
+		lastLogin = max(lastLogin, d.Place.Login())
+	}
+	return u.Orders.PutLogout(user, device, lastLogin)
+}
+
 // Cancel implements apihandlers.Users.
 func (u *Users) Cancel(ctx context.Context, user invitation.User, d *peerwire.KnownDevice, id invitation.ID) error {
 	return u.sayFor(ctx, d, &peerpb.SayForRequest{

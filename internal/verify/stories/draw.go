@@ -47,7 +47,7 @@ var (
 		{2, (*author).orderRemove},
 		{10, (*author).join},
 	}
-	scenesOfNodes = []scene{{16, (*author).failNode}}
+	scenesOfNodes = []scene{{16, (*author).failNode}, {4, (*author).orderUnheard}}
 )
 
 // Draw returns the story of a seed. Every third story is a story of two.

@@ -292,6 +292,25 @@ func (a *author) orderLogOut() {
 	a.restartApp(user)
 }
 
+// orderUnheard gives an order while all members are away, and restarts each node before they return.
+func (a *author) orderUnheard() {
+	a.now = max(a.now, a.nodesWorkAt)
+	away := a.members
+	for _, user := range away {
+		a.say(user, "disconnects")
+	}
+	a.pass(a.seconds(2, 5))
+	pick(a, a.orderLimit, a.orderLimit, a.orderLogOut, a.orderHangUp)()
+	for _, name := range nodeNames[:a.story.Nodes] {
+		a.sayAfter(time.Second, name, "restarts")
+		a.pass(35 * time.Second)
+	}
+	for _, user := range away {
+		a.say(user, "reconnects")
+	}
+	a.pass(a.seconds(10, 30))
+}
+
 // setClock keeps the clocks less than three minutes apart, which tickets need.
 func (a *author) setClock() {
 	a.say(pick(a, nodeNames[:a.story.Nodes]...), "is-off", a.seconds(-85, 85).String())

@@ -31,6 +31,8 @@ func callEnvelopeMessage(e *call.Envelope) (*peerpb.CallEnvelope, error) {
 		p.Message = &peerpb.CallEnvelope_Order{Order: &peerpb.CallOrder{
 			InvitationId: idBytes(e.Order.ID), End: legEndMessage(&e.Order.End), Stay: e.Order.Stay, Removed: e.Order.Removed,
 		}}
+	case e.Limit != nil:
+		p.Message = &peerpb.CallEnvelope_Limit{Limit: CallLimitMessage(e.Limit)}
 	case e.Listing != nil:
 		p.Message = &peerpb.CallEnvelope_Listing{Listing: &peerpb.CallListing{
 			Group: groupMessage(e.Listing.Group), InvitationId: idBytes(e.Listing.Invitation), Withdrawn: e.Listing.Withdrawn,
@@ -89,6 +91,8 @@ func callEnvelope(data []byte) (*call.Envelope, error) {
 		e.Receipt = &call.Receipt{Stream: r.GetStream(), Seq: r.GetSeq(), Offline: r.GetOffline()}
 	case *peerpb.CallEnvelope_Order:
 		e.Order, errs[1] = callOrderOf(m.Order)
+	case *peerpb.CallEnvelope_Limit:
+		e.Limit, errs[1] = CallLimitOf(m.Limit)
 	case *peerpb.CallEnvelope_Listing:
 		e.Listing, errs[1] = listingOf(m.Listing)
 	case *peerpb.CallEnvelope_Claim:
@@ -112,4 +116,16 @@ func callOrderOf(p *peerpb.CallOrder) (*call.Ordered, error) {
 		return nil, malformed("an order without an end")
 	}
 	return &call.Ordered{ID: id, End: *end, Stay: p.GetStay(), Removed: p.GetRemoved()}, errors.Join(idErr, endErr)
+}
+
+// CallLimitMessage converts a limit for an envelope or for a replicated table.
+func CallLimitMessage(o *call.OrderedLimit) *peerpb.CallLimit {
+	return &peerpb.CallLimit{CallId: idBytes(o.ID), LimitUs: microseconds(o.Limit.MaxTalk), Version: o.Limit.Version}
+}
+
+// CallLimitOf is the inverse of [CallLimitMessage].
+func CallLimitOf(p *peerpb.CallLimit) (*call.OrderedLimit, error) {
+	id, err := parseID(p.GetCallId())
+	limit := call.Limit{MaxTalk: duration(p.GetLimitUs()), Version: p.GetVersion()}
+	return &call.OrderedLimit{ID: id, Limit: limit}, err
 }

@@ -42,6 +42,9 @@ var callSamples = map[string]*call.Envelope{
 	"order": {From: bobEntry, To: aliceHome, Order: &call.Ordered{
 		ID: sampleID, End: invitation.CallEnd{Reason: invitation.CallHungUp, Text: "no credit"},
 	}},
+	"limit": {From: bobEntry, To: aliceHome, Limit: &call.OrderedLimit{
+		ID: sampleID, Limit: call.Limit{MaxTalk: time.Hour, Version: 1 << 40},
+	}},
 	"sync_gone": {From: bobHome, To: aliceHome, Sync: &call.Sync{
 		ID: sampleID, Side: invitation.Callee, Version: call.Version{Number: 6}, Gone: true,
 	}},

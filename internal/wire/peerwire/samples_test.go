@@ -72,6 +72,9 @@ var homes = map[string]*facts.Message{
 	"registered_raised": {From: bobEntry, To: bobHome, SentAt: now, Registered: &facts.Registered{
 		Number: 1 << 60, Place: bobPlace, Raise: true, RaisedFrom: 1 << 40,
 	}},
+	"registered_after_logout": {
+		From: bobEntry, To: bobHome, SentAt: now, Registered: &facts.Registered{Place: bobPlace, EndedThrough: 1 << 40},
+	},
 	"release_busy": {
 		From: bobHome, To: bobEntry, SentAt: now, Register: &facts.Register{Place: bobPlace, ReleaseBusy: true},
 	},

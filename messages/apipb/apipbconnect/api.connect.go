@@ -1254,7 +1254,8 @@ type UserServiceClient interface {
 	// EndSession logs all devices of a user out, and cancels their outgoing invitations that are not confirmed.
 	// Scope admin.
 	EndSession(context.Context, *connect.Request[apipb.EndSessionRequest]) (*connect.Response[apipb.EndSessionResponse], error)
-	// EndDevice logs one device of a user out. NOT_FOUND: it is not logged in. Scope admin.
+	// EndDevice logs one device of a user out. NOT_FOUND: no node has the device now. A device that is offline is
+	// logged out when it returns, even after NOT_FOUND. Scope admin.
 	EndDevice(context.Context, *connect.Request[apipb.EndDeviceRequest]) (*connect.Response[apipb.EndDeviceResponse], error)
 }
 
@@ -1354,7 +1355,8 @@ type UserServiceHandler interface {
 	// EndSession logs all devices of a user out, and cancels their outgoing invitations that are not confirmed.
 	// Scope admin.
 	EndSession(context.Context, *connect.Request[apipb.EndSessionRequest]) (*connect.Response[apipb.EndSessionResponse], error)
-	// EndDevice logs one device of a user out. NOT_FOUND: it is not logged in. Scope admin.
+	// EndDevice logs one device of a user out. NOT_FOUND: no node has the device now. A device that is offline is
+	// logged out when it returns, even after NOT_FOUND. Scope admin.
 	EndDevice(context.Context, *connect.Request[apipb.EndDeviceRequest]) (*connect.Response[apipb.EndDeviceResponse], error)
 }
 

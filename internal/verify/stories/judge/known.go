@@ -11,8 +11,6 @@ type knownFault struct {
 }
 
 var knownFaults = []knownFault{
-	// EndSession does not reach a phone that is offline, so the phone resumes its session and its call.
-	{"C5", []Check{Obeyed, NotAlone, Roster}, (*Chronicle).missedEndSession},
 	// A guest's accept needs the device that has added the guest.
 	{"E1", []Check{Answer}, (*Chronicle).lostItsAdder},
 	// A guest who is removed while ringing rings on. The accept is a stay that has no end but in the guest's app.
@@ -27,12 +25,6 @@ func (c *Chronicle) knownFault(s subject) string {
 		}
 	}
 	return ""
-}
-
-func (c *Chronicle) missedEndSession(s subject) bool {
-	return s.app != nil && slices.ContainsFunc(c.Orders, func(o *Order) bool {
-		return o.Kind == EndSession && o.User == s.app.User && s.app.away().touches(Span{o.At, o.At})
-	})
 }
 
 func (c *Chronicle) lostItsAdder(s subject) bool {

@@ -101,7 +101,10 @@ export interface Api {
    * admin.
    */
   endSession(request: EndSessionRequest, options?: RequestOptions): Promise<EndSessionResponse>;
-  /** EndDevice logs one device of a user out. NOT_FOUND: it is not logged in. Scope admin. */
+  /**
+   * EndDevice logs one device of a user out. NOT_FOUND: no node has the device now. A device that is offline is logged
+   * out when it returns, even after NOT_FOUND. Scope admin.
+   */
   endDevice(request: EndDeviceRequest, options?: RequestOptions): Promise<EndDeviceResponse>;
   /**
    * ListHistory returns invitations that have ended within the retention time, the newest first, each with the call

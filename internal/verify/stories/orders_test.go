@@ -1,0 +1,84 @@
+package stories_test
+
+import "testing"
+
+func TestALimitForAbsentPhonesOutlastsARollingRestart(t *testing.T) {
+	scriptOfTwo(t, `
+		  0s ann dials ben
+		  1s ben answers ann
+		 10s ann disconnects
+		 10s ben disconnects
+		 12s backend limits ann 150s
+		 15s a restarts
+		 40s b restarts
+		 65s c restarts
+		100s ann reconnects
+		100s ben reconnects
+		200s ann hangs-up
+	`, func(p played) { p.wantCallEnded("HUNG_UP 150 s") })
+}
+
+func TestALimitOutlastsTheGuestWhomItNames(t *testing.T) {
+	script(t, `
+		nodes=1
+		  0s ann dials ben
+		  1s ben answers ann
+		  3s ann adds cat
+		  4s cat answers ann
+		 10s ann disconnects
+		 10s ben disconnects
+		 12s backend limits cat 150s
+		 13s cat hangs-up
+		 15s cat crashes
+		 20s a restarts
+		 50s ann reconnects
+		 50s ben reconnects
+		200s ann hangs-up
+	`).wantCallEnded("HUNG_UP 150 s")
+}
+
+func TestAPhoneThatMissedEndSessionIsLoggedOut(t *testing.T) {
+	script(t, `
+		 0s ann dials ben
+		 1s ben answers ann
+		10s ben disconnects
+		12s backend logs-out ben
+		40s ben reconnects
+		50s ben starts
+		55s ann dials ben
+		56s ben answers ann
+	`).wantResult(55, "accepted")
+}
+
+func TestARemovalOfAnAbsentMemberOutlastsARestart(t *testing.T) {
+	script(t, `
+		nodes=1
+		  0s ann dials ben
+		  1s ben answers ann
+		  3s ann adds cat
+		  4s cat answers ann
+		 10s ann disconnects
+		 10s ben disconnects
+		 10s cat disconnects
+		 12s backend removes ann cat
+		 13s backend limits ann 0s
+		 20s a restarts
+		 50s ann reconnects
+		 50s ben reconnects
+		 50s cat reconnects
+		101s ann hangs-up
+	`).wantCallEnded("HUNG_UP 100 s")
+}
+
+func TestAHangUpKeepsAFormerMemberOutOfALongCall(t *testing.T) {
+	script(t, `
+		nodes=1
+		   0s ann opens ben cat
+		   1s ben answers ann
+		   1s cat answers ann
+		  11s cat hangs-up
+		  20s backend hangs-up cat
+		2600s cat joins
+		2650s ann hangs-up
+	`).wantEnds("cat", "HUNG_UP by self after 10 s")
+}
