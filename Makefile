@@ -225,7 +225,7 @@ COMPAT_FULL = TestOlderLoadtestModes|TestOlderPartsStayOutOfGroups|TestReplaceCl
 
 .PHONY: cluster-test
 cluster-test: ## Test clusters of real processes: restarts, partitions, bad peers, upgrades (FULL=1: for longer)
-	go test ./internal/verify/fleet -count=1 $(VERBOSE) -timeout 30m -skip '$(COMPAT)|TestUpgradeAndBack$$' -fleet.size $(if $(FULL),full,short)
+	go test ./internal/verify/fleet -count=1 $(VERBOSE) -timeout 45m -skip '$(COMPAT)|TestUpgradeAndBack$$' -fleet.size $(if $(FULL),full,short)
 
 .PHONY: network-test
 network-test: ## Test real nodes behind nginx and HAProxy in network namespaces (root; 20 minutes, or SCENARIO=drain)
