@@ -19,6 +19,30 @@ type Status struct {
 	Recent      RecentStatus     `json:"recent"`
 	Queues      QueueStatus      `json:"queues"`
 	Cluster     *ClusterStatus   `json:"cluster,omitempty"` // nil for a node that is alone
+	Store       *StoreStatus     `json:"store,omitempty"`   // nil for a node without a store
+	Sinks       []SinkStatus     `json:"sinks"`
+	// Warnings are sentences about a store that fails and about events that wait. Their wording may change.
+	Warnings []string `json:"warnings"`
+}
+
+// StoreStatus is the result of the node's last check of its store. It is zero until the first check has ended. A full
+// disk shows only after a write has failed.
+type StoreStatus struct {
+	Up    bool   `json:"up"`
+	Error string `json:"error,omitempty"` // only for operators, because it may name hosts, roles and files
+}
+
+// SinkStatus is the state of a receiver of events. The sink "store" is the history.
+type SinkStatus struct {
+	Name      string            `json:"name"`
+	Queued    int               `json:"queued"`    // in this node's memory
+	Delivered uint64            `json:"delivered"` // since the node's start
+	Dropped   map[string]uint64 `json:"dropped"`   // since the node's start, by cause
+	Disabled  bool              `json:"disabled"`  // the receiver has answered that it is gone
+	// Backlog is the number of events that wait in the store, and BacklogSeconds is the age of the oldest. One node of
+	// a cluster reports them, and the other nodes report 0. An event can be both queued and in the backlog.
+	Backlog        int     `json:"backlog"`
+	BacklogSeconds float64 `json:"backlog_seconds"`
 }
 
 // CallStatus counts the calls in progress on a node. A call has a caller's side and a callee's side, each on one node.
@@ -113,6 +137,7 @@ func statusOf(name string, state node.State) Status {
 		Invitations: state.Invitations, Calls: CallStatus{Callers: state.Callers, Callees: state.Callees},
 		Recent: RecentStatus{Periods: []PeriodStatus{}, Failures: []FailureStatus{}, Faults: []FailureStatus{}},
 		Queues: QueueStatus{Actors: state.QueuedActors, ClientBytes: state.ClientBytes},
+		Sinks:  []SinkStatus{}, Warnings: state.Warnings(),
 	}
 	if state.Ready != nil {
 		s.Reason = state.Ready.Error()
@@ -125,6 +150,15 @@ func statusOf(name string, state node.State) Status {
 	}
 	for _, f := range state.Faults {
 		s.Recent.Faults = append(s.Recent.Faults, FailureStatus(f))
+	}
+	if state.Store != nil {
+		s.Store = &StoreStatus{Up: state.Store.Up, Error: state.Store.Error}
+	}
+	for _, sink := range state.Sinks {
+		s.Sinks = append(s.Sinks, SinkStatus{
+			Name: sink.Sink, Queued: sink.Queued, Delivered: sink.Delivered, Dropped: sink.Dropped,
+			Disabled: sink.Disabled, Backlog: sink.Backlog, BacklogSeconds: sink.BacklogAge.Seconds(),
+		})
 	}
 	if state.Cluster != nil {
 		if state.Cluster.Link != nil {

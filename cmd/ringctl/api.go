@@ -160,7 +160,7 @@ func runAPI(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 	case words[0] == "accept-members":
 		err = acceptMembers(ctx, o, token, stdout)
 	default:
-		err = newAPIClient(o, token, stdout).runCommand(ctx, words)
+		err = newAPIClient(o, token, stdout, stderr).runCommand(ctx, words)
 	}
 	if err == nil || errors.Is(err, context.Canceled) || ctx.Err() != nil && connect.CodeOf(err) == connect.CodeCanceled {
 		return exitOK
@@ -287,6 +287,7 @@ func describeError(err error) (string, bool) {
 type apiClient struct {
 	options     *apiOptions
 	out         io.Writer
+	stderr      io.Writer
 	invitations apipbconnect.InvitationServiceClient
 	answers     apipbconnect.AnswerServiceClient
 	groups      apipbconnect.GroupServiceClient
@@ -299,7 +300,7 @@ type apiClient struct {
 	nodes       apipbconnect.ClusterServiceClient
 }
 
-func newAPIClient(o *apiOptions, token string, out io.Writer) *apiClient {
+func newAPIClient(o *apiOptions, token string, out, stderr io.Writer) *apiClient {
 	transport := http.DefaultTransport
 	if token != "" {
 		transport = tokenTransport{"Bearer " + token, transport}
@@ -307,7 +308,7 @@ func newAPIClient(o *apiOptions, token string, out io.Writer) *apiClient {
 	h := &http.Client{Transport: transport}
 	url := strings.TrimRight(o.url, "/")
 	return &apiClient{
-		options: o, out: out, invitations: apipbconnect.NewInvitationServiceClient(h, url),
+		options: o, out: out, stderr: stderr, invitations: apipbconnect.NewInvitationServiceClient(h, url),
 		answers: apipbconnect.NewAnswerServiceClient(h, url), groups: apipbconnect.NewGroupServiceClient(h, url),
 		users: apipbconnect.NewUserServiceClient(h, url), nodes: apipbconnect.NewClusterServiceClient(h, url),
 		calls: apipbconnect.NewCallServiceClient(h, url), pushes: apipbconnect.NewPushServiceClient(h, url),
@@ -385,8 +386,7 @@ func (c *apiClient) runCommand(ctx context.Context, words []string) error {
 	case "end":
 		return c.end(ctx, words[1:])
 	case "cluster":
-		r, err := c.nodes.GetCluster(ctx, connect.NewRequest(&apipb.GetClusterRequest{}))
-		return show(c, r, err, func(m *apipb.GetClusterResponse) { c.cluster(m.GetCluster()) })
+		return c.getCluster(ctx)
 	default:
 		r, err := c.nodes.DrainNode(ctx, connect.NewRequest(&apipb.DrainNodeRequest{Node: words[1]}))
 		return show(c, r, err, func(*apipb.DrainNodeResponse) {

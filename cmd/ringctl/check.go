@@ -72,11 +72,15 @@ func (c *checker) run(ctx context.Context) {
 		}
 	}()
 	if !c.step(ctx, "address", c.checkAddresses) || !c.step(ctx, "certificate", c.checkCertificate) ||
-		!c.step(ctx, "WebSocket", c.checkWebSocket) || !c.step(ctx, "login", c.checkLogin) ||
-		!c.step(ctx, "call", c.checkCall) {
+		!c.step(ctx, "WebSocket", c.checkWebSocket) || !c.step(ctx, "login", c.checkLogin) {
+		return
+	}
+	checkStore := c.prepareStoreCheck(ctx)
+	if !c.step(ctx, "call", c.checkCall) {
 		return
 	}
 	c.checkRelays(ctx)
+	checkStore()
 }
 
 // checkRelays probes all URLs at once, because their credential may expire while a probe waits for an answer.

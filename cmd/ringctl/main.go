@@ -51,6 +51,8 @@ Flags of both:
 Flags of check:
   --origin URL    also check that pages of this origin may connect
   --wait TIME     how long to wait for a server that is starting, default 15s
+  --token FILE    also check the store, with the operator's token in this file
+  --admin URL     the operator address for that, default http://127.0.0.1:9090
 
 Over the API of a node, for the whole cluster:
 
@@ -73,7 +75,8 @@ Over the API of a node, for the whole cluster:
   ringctl hang-up USER [ID]    end a user's calls, or one, with --response TEXT
   ringctl limit USER ID TIME   end a call TIME after its answer, such as 30m; 0: never
   ringctl end USER [DEVICE]    log a user out, on all devices or on one
-  ringctl cluster              the nodes
+  ringctl cluster              the nodes; for an operator also a store that fails,
+                               and events that wait
   ringctl watch                the nodes, printed again after each change
   ringctl drain NODE           move a node's devices and shards to other nodes
   ringctl accept-members       tell one node, at its --admin URL, that the members it
@@ -120,6 +123,7 @@ type options struct {
 	token   string
 	signer  signer
 	origin  string
+	admin   string
 	wait    time.Duration
 }
 
@@ -195,6 +199,10 @@ func parse(args []string) (string, *options, error) {
 		f.StringVar(&o.device, "device", "", "")
 		f.StringVar(&o.token, "token", "", "")
 	}
+	if commandName(args) == "check" {
+		f.StringVar(&o.token, "token", "", "")
+		f.StringVar(&o.admin, "admin", "", "")
+	}
 	if err := flagset.Arguments(f, args, nil); err != nil {
 		return "", nil, err
 	}
@@ -225,6 +233,8 @@ func parse(args []string) (string, *options, error) {
 		return "", nil, errors.New("token needs a user id of printable ASCII: ringctl token alice --key key.pem")
 	case command == "token" && !o.signer.hasKey():
 		return "", nil, errors.New("token needs --key or --secret")
+	case o.admin != "" && !isURL(o.admin):
+		return "", nil, errors.New("--admin: want http:// or https://, and a host")
 	case o.wait < 0:
 		return "", nil, fmt.Errorf("--wait is %v: want 0 or more", o.wait)
 	case command == "token" || command == "check":

@@ -36,7 +36,26 @@ func (s diagnosis) Explain(
 	if err != nil {
 		return nil, err
 	}
+	if s.fromOperator(r.Header()) {
+		addWarnings(ctx, s.config.Backend, out)
+	}
 	return connect.NewResponse(out), nil
+}
+
+// addWarnings adds the warnings of all nodes to the findings.
+func addWarnings(ctx context.Context, backend Backend, out *apipb.ExplainResponse) {
+	ctx, cancel := context.WithTimeout(ctx, partTimeout)
+	defer cancel()
+	cluster, _ := backend.Cluster()
+	warnings := explain.Warnings(cluster.GetMembers(), func(name string) *apipb.Node {
+		answer, err := backend.Do(ctx, Target{Node: name}, rpc.GetNode, &apipb.GetNodeRequest{Node: name})
+		if err != nil {
+			return nil
+		}
+		found, _ := answer.(*apipb.GetNodeResponse)
+		return found.GetNode()
+	})
+	out.Findings = append(out.Findings, warnings...)
 }
 
 // ExplainHandler serves DiagnosisService/Explain to the operators' page. The query parameter "about" is the text of
@@ -56,6 +75,7 @@ func ExplainHandler(backend Backend) http.Handler {
 			http.Error(w, messageOf(err), status)
 			return
 		}
+		addWarnings(ctx, backend, out)
 		body, err := protojson.MarshalOptions{EmitUnpopulated: true}.Marshal(out)
 		if err != nil {
 			http.Error(w, err.Error(), http.StatusInternalServerError)

@@ -114,6 +114,15 @@ func (g guard) authenticate(procedure string, header http.Header) (string, error
 	return name, nil
 }
 
+// fromOperator reports whether a request may see the warnings of nodes, which may name hosts, roles and files.
+func (s *Server) fromOperator(header http.Header) bool {
+	if s.config.Tokens == nil {
+		return true
+	}
+	grant, err := s.config.Tokens.Check(tokenfile.Token(header.Get("Authorization")))
+	return err == nil && grant.Has(ScopeAdmin)
+}
+
 // WrapUnary implements connect.Interceptor.
 func (g guard) WrapUnary(next connect.UnaryFunc) connect.UnaryFunc {
 	return func(ctx context.Context, r connect.AnyRequest) (connect.AnyResponse, error) {

@@ -23,7 +23,7 @@ import (
 const (
 	ScopeRead  = "read"  // read-only procedures
 	ScopeCall  = "call"  // send and cancel on behalf of users
-	ScopeAdmin = "admin" // end sessions and devices, drain nodes
+	ScopeAdmin = "admin" // end sessions and devices, drain nodes, see the warnings of nodes
 )
 
 // Scopes lists all scopes, for reading a token file.

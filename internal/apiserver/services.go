@@ -255,7 +255,14 @@ func (s nodes) GetNode(
 	if err != nil {
 		return nil, err
 	}
-	return do[apipb.GetNodeResponse](ctx, s.Server, to, rpc.GetNode, r)
+	response, err := do[apipb.GetNodeResponse](ctx, s.Server, to, rpc.GetNode, r)
+	if err != nil {
+		return nil, err
+	}
+	if node := response.Msg.GetNode(); node != nil && !s.fromOperator(r.Header()) {
+		node.Warnings = nil
+	}
+	return response, nil
 }
 
 // DrainNode implements apipbconnect.ClusterServiceHandler.

@@ -4,11 +4,14 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
+	"fmt"
 	"sync"
 	"time"
 
 	"connectrpc.com/connect"
 
+	"github.com/ringfleet/ringfleet/events"
+	"github.com/ringfleet/ringfleet/internal/node/storage"
 	"github.com/ringfleet/ringfleet/internal/rpc"
 	"github.com/ringfleet/ringfleet/internal/rpc/apierror"
 	"github.com/ringfleet/ringfleet/internal/telemetry/observe"
@@ -32,6 +35,8 @@ type State struct {
 	ClientBytes  int64                 // queued for clients
 	Cluster      *observe.ClusterState // nil for a node that is alone
 	GossipKeys   []string              // short names of the keys
+	Store        *storage.Status       // nil for a node without a store
+	Sinks        []events.SinkStatus
 }
 
 // State returns the node's state.
@@ -52,7 +57,37 @@ func (n *Node) State() State {
 	if g := n.peers.Gossip(); g != nil {
 		s.GossipKeys = g.KeyIDs()
 	}
+	s.Store = n.storage.Status()
+	if stream := n.Events(); stream != nil {
+		s.Sinks = stream.Status()
+	}
 	return s
+}
+
+// longQueue is the number of queued events above which a node warns. The alert RingfleetEventsWait has the same limit.
+const longQueue = 10_000
+
+// Warnings returns sentences for an operator about a store that fails and about events that wait. It never returns
+// nil, because ringctl takes a status without the list for the status of an older node.
+func (s State) Warnings() []string {
+	warnings := []string{}
+	warn := func(format string, args ...any) { warnings = append(warnings, fmt.Sprintf(format, args...)) }
+	if s.Store != nil && s.Store.Error != "" {
+		warn("The store fails, so calls and push registrations are not saved: %s.", s.Store.Error)
+	}
+	for _, sink := range s.Sinks {
+		if sink.Disabled {
+			warn("The sink %q gets no events, because its receiver has answered that it is gone (410).", sink.Sink)
+		}
+		if sink.Backlog > 0 {
+			age := sink.BacklogAge.Round(time.Second)
+			warn("Events wait in the store for the sink %q: %d, the oldest for %v.", sink.Sink, sink.Backlog, age)
+		}
+		if sink.Queued > longQueue {
+			warn("Events wait in memory for the sink %q: %d.", sink.Sink, sink.Queued)
+		}
+	}
+	return warnings
 }
 
 // getNode handles [rpc.GetNode].
@@ -61,6 +96,7 @@ func (n *Node) getNode(context.Context, *apipb.GetNodeRequest) (*apipb.GetNodeRe
 	out := &apipb.Node{
 		Name: n.config.Name, Ready: s.Ready == nil, Sessions: uint32(s.Homes), Invitations: map[string]uint32{},
 		ShardsHeld: invitation.Shards, Callers: uint32(max(s.Callers, 0)), Callees: uint32(max(s.Callees, 0)),
+		Warnings: s.Warnings(),
 	}
 	if s.Ready != nil {
 		out.Reason = s.Ready.Error()

@@ -17,6 +17,7 @@ import { allocate } from "./turn.js";
 
 const [domain, address, folder] = ["calls.example.com", "203.0.113.10", "/run/server"];
 const check = `ringctl check ${domain} --key ${folder}/backend/key.pem`;
+const checkOnServer = `${check} --token ${folder}/operator-token`;
 // Browsers refresh their permissions after four minutes, when their credentials have long expired.
 const talkMs = process.env.FULL ? 360_000 : 0;
 
@@ -119,7 +120,7 @@ test("init needs no other program", async () => {
   const ringfleet = sh("command -v ringfleet").trim();
   const flags = `--domain ${domain} --folder ${folder} --acme-url https://${backbone}:14000/dir`;
   printed = await run("server", `env -i ${ringfleet} init ${flags}`);
-  assert.ok(printed.includes(`sudo ${check}\n`), printed);
+  assert.ok(printed.includes(`sudo ${checkOnServer}\n`), printed);
 });
 
 test("the log and the check explain an authority that is away", async () => {
@@ -134,7 +135,8 @@ test("the server gets a certificate, and passes the check from behind a NAT", as
   openPorts();
   startServer();
   const output = await run("alice", `${check} --wait 2m --origin https://app.example.com`);
-  assert.doesNotMatch(output, /^(warn|FAIL)/m);
+  assert.doesNotMatch(output, /^(warn|FAIL)(?! +store)/m);
+  assert.match(output, /^warn +store +not checked/m);
   for (const url of ["stun:", "turn:.*tcp", "turns:"]) assert.match(output, new RegExp(`ok +relay +${url}`));
   firstCertificate = await certificate(443);
 });
@@ -200,7 +202,7 @@ test("a restart needs no authority, and keeps the call and the history", async (
   await authority.stop();
   assert.equal(await server.stop(), 0, server.output);
   startServer();
-  await run("server", `${check} --wait 2m`);
+  assert.match(await run("server", `${checkOnServer} --wait 2m`), /^ok +store/m);
   await seeEachOther(...pages);
   await pages[0]!.getByRole("button", { name: "Hang up" }).click();
   await until(async () =>

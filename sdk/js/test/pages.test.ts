@@ -221,6 +221,18 @@ describe("pages", { concurrency: inFirefox ? 1 : 2, timeout: 600_000 }, () => {
     assert.deepEqual(problems, []);
   });
 
+  test("operators see a store that fails", async (t) => {
+    const node = await TestNode.start("--store", `postgres://user:sesame@127.0.0.1:${await freePort()}/db`);
+    t.after(() => node.kill());
+    const problems: string[] = [];
+    const page = await open(`http://127.0.0.1:${node.admin}/`, problems, { width: 360 });
+    await page.locator("#warnings").getByText("The store fails").waitFor();
+    await shows(page.locator("#state"), "the node is ready, with warnings");
+    assert.doesNotMatch(await page.content(), /sesame/);
+    assert.ok(await fits(page), "the page is wider than 360");
+    assert.deepEqual(problems, []);
+  });
+
   test("operators see the nodes, with a token where one is needed", async (t) => {
     const folder = mkdtempSync(join(tmpdir(), "ringfleet-pages-"));
     const [right, other] = ["s".repeat(32), "m".repeat(32)];

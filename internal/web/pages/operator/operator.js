@@ -147,6 +147,39 @@ function showNodes(nodes, members) {
   id("nodes").className = members.some((m) => m.build) ? "" : "no-build";
 }
 
+// showWarnings lists each warning once, and returns their number. Nodes of an older version have no warnings.
+function showWarnings(answered) {
+  const texts = new Set(answered.flatMap((status) => status.warnings ?? []));
+  const items = [...texts].map((text) => {
+    const names = answered.filter((status) => status.warnings?.includes(text)).map((status) => status.node);
+    return element("li", {}, `On ${names.join(", ")}: ${text}`);
+  });
+  id("warnings").querySelector("ul").replaceChildren(...items);
+  id("warnings").hidden = !items.length;
+  return items.length;
+}
+
+// lost counts the dropped events of a sink. Stale events are not lost, because another node delivers them.
+const lost = (sink) => sum(Object.entries(sink.dropped), ([cause, n]) => (cause === "stale" ? 0 : n));
+
+function showSinks(answered) {
+  const all = answered.flatMap((status) => status.sinks ?? []);
+  const rows = [...new Set(all.map((sink) => sink.name))].map((name) => {
+    const sinks = all.filter((sink) => sink.name === name);
+    const backlog = Math.max(...sinks.map((sink) => sink.backlog)); // one node reports it for the cluster
+    const dropped = sum(sinks, lost);
+    return element("tr", {},
+      cell("Sink", name === "store" ? "store (the history)" : name),
+      cell("Delivered", count(sum(sinks, (sink) => sink.delivered)), "number"),
+      cell("Waiting in memory", count(sum(sinks, (sink) => sink.queued)), "number"),
+      cell("Waiting in the store", count(backlog), backlog ? "number bad" : "number"),
+      cell("Dropped", count(dropped), dropped ? "number bad" : "number"),
+    );
+  });
+  id("sinks").tBodies[0].replaceChildren(...rows);
+  id("events").hidden = !rows.length;
+}
+
 // link returns a button that explains an invitation.
 function link(invitation) {
   const onclick = () => {
@@ -191,14 +224,16 @@ function show(all) {
   const name = own?.cluster?.name ?? all.node;
   id("cluster").textContent = name === "ringfleet" ? "" : name;
   document.title = `ringfleet ${id("cluster").textContent}`;
-  setState(
-    nodes.length === 1 ? (ready ? "the node is ready" : "the node is not ready") : `${ready} of ${nodes.length} nodes are ready`,
-    ready === nodes.length,
-  );
+  const warnings = showWarnings(answered);
+  let state = `${ready} of ${nodes.length} nodes are ready`;
+  if (nodes.length === 1) state = ready ? "the node is ready" : "the node is not ready";
+  if (warnings) state += ", with warnings";
+  setState(state, ready === nodes.length && !warnings);
   const ended = endedBy(answered, now);
   showTotals(answered, ended);
   showChart(ended);
   showNodes(nodes, own?.cluster?.members ?? []);
+  showSinks(answered);
   showFailures(nodes, now);
   id("cluster-state").hidden = false;
   id("login").hidden = true;
