@@ -233,6 +233,25 @@ groups:
           summary: "{{ $labels.instance }} has {{ $value | humanize }} undelivered events for {{ $labels.sink }}"
           runbook: docs/operations.md#ringfleeteventswait
 
+      # One node reports the backlog. max_over_time covers the seconds in which that task moves to another node.
+      - alert: RingfleetEventsBacklog
+        expr: max by (job, namespace, sink) (max_over_time(ringfleet_events_backlog_age_seconds[2m])) > 300
+        for: 5m
+        labels: {severity: ticket}
+        annotations:
+          summary: "events have waited in the store for {{ $labels.sink }} for {{ $value | humanizeDuration }}"
+          runbook: docs/operations.md#ringfleeteventsbacklog
+
+      - alert: RingfleetEventsBacklogHigh
+        expr: |
+          max by (job, namespace, sink) (max_over_time(ringfleet_events_backlog_age_seconds[2m])) > 86400
+            or max by (job, namespace, sink) (max_over_time(ringfleet_events_backlog[2m])) > 500000
+        for: 5m
+        labels: {severity: page}
+        annotations:
+          summary: "the backlog for {{ $labels.sink }} is older than a day, or has more than 500,000 events"
+          runbook: docs/operations.md#ringfleeteventsbackloghigh
+
       - alert: RingfleetStoreDown
         expr: ringfleet_store_up == 0
         for: 1m

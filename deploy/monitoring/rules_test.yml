@@ -627,6 +627,55 @@ tests:
               summary: "b has 20k undelivered events for webhook"
               runbook: docs/operations.md#ringfleeteventswait
 
+  - name: a backlog that moves to another node, and is then delivered
+    interval: 15s
+    input_series:
+      - series: 'ringfleet_events_backlog_age_seconds{job="ringfleet",namespace="n",instance="a",sink="webhook"}'
+        values: '0+15x47 0x60'
+      - series: 'ringfleet_events_backlog_age_seconds{job="ringfleet",namespace="n",instance="b",sink="webhook"}'
+        values: '0x49 750+15x20 0x40'
+    alert_rule_test:
+      - eval_time: 9m
+        alertname: RingfleetEventsBacklog
+        exp_alerts: []
+      - eval_time: 15m
+        alertname: RingfleetEventsBacklog
+        exp_alerts:
+          - exp_labels: {job: ringfleet, namespace: n, severity: ticket, sink: webhook}
+            exp_annotations:
+              summary: "events have waited in the store for webhook for 15m 0s"
+              runbook: docs/operations.md#ringfleeteventsbacklog
+      - eval_time: 21m
+        alertname: RingfleetEventsBacklog
+        exp_alerts: []
+
+  - name: an old backlog, a large backlog, and a small backlog
+    interval: 15s
+    input_series:
+      - series: 'ringfleet_events_backlog_age_seconds{job="ringfleet",namespace="n",instance="a",sink="old"}'
+        values: '90000x40'
+      - series: 'ringfleet_events_backlog{job="ringfleet",namespace="n",instance="a",sink="large"}'
+        values: '600000x40'
+      - series: 'ringfleet_events_backlog_age_seconds{job="ringfleet",namespace="n",instance="a",sink="small"}'
+        values: '3600x40'
+      - series: 'ringfleet_events_backlog{job="ringfleet",namespace="n",instance="a",sink="small"}'
+        values: '1000x40'
+    alert_rule_test:
+      - eval_time: 1m
+        alertname: RingfleetEventsBacklogHigh
+        exp_alerts: []
+      - eval_time: 6m
+        alertname: RingfleetEventsBacklogHigh
+        exp_alerts:
+          - exp_labels: {job: ringfleet, namespace: n, severity: page, sink: old}
+            exp_annotations:
+              summary: "the backlog for old is older than a day, or has more than 500,000 events"
+              runbook: docs/operations.md#ringfleeteventsbackloghigh
+          - exp_labels: {job: ringfleet, namespace: n, severity: page, sink: large}
+            exp_annotations:
+              summary: "the backlog for large is older than a day, or has more than 500,000 events"
+              runbook: docs/operations.md#ringfleeteventsbackloghigh
+
   - name: the store
     interval: 15s
     input_series:
