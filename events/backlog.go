@@ -62,10 +62,15 @@ func (s *Stream) SinksOf(e *invitation.Event) (names []string) {
 // EraseOverdue is for package ringfleet. It removes the overdue events that name a user from the queues, because the
 // backlogs no longer have them. Other events stay, so that an erasure takes no record from a receiver that is up.
 func (s *Stream) EraseOverdue(user invitation.User) {
+	s.distribute()
 	for _, n := range s.senders {
 		n.mu.Lock()
 		overdue := map[*invitation.Event]bool{}
-		for e := n.queue.oldest; e != n.queue.unsaved; e = e.next {
+		firstFresh := n.queue.unsaved
+		if n.failures > 0 { // the rest is about to be overdue
+			firstFresh = nil
+		}
+		for e := n.queue.oldest; e != firstFresh; e = e.next {
 			if slices.Contains(saved.UsersOf(e.event), user) {
 				overdue[e.event] = true
 			}

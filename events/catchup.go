@@ -3,6 +3,7 @@ package events
 import (
 	"context"
 	"errors"
+	"math/rand/v2"
 	"slices"
 	"sync"
 	"time"
@@ -21,6 +22,8 @@ const (
 	// rejectedDelay is the time until an event is tried again that the receiver has rejected by itself, or that this
 	// version cannot read.
 	rejectedDelay = 5 * time.Minute
+	// skipAfter is the number of failed pages after which the node tries events from further back in the line.
+	skipAfter = 6
 )
 
 // catchUp delivers the backlog until ctx is done.
@@ -81,7 +84,26 @@ func (c *catcher) nextPage(ctx context.Context) ([]saved.Event, error) {
 	if c.paused() || time.Now().Before(c.retryAt) {
 		return nil, nil
 	}
+	if c.failedPages >= skipAfter {
+		if err := c.skipSome(ctx); err != nil {
+			return nil, err
+		}
+	}
 	return c.backlog.Due(ctx, c.pageSize)
+}
+
+// skipSome moves a random number of events to the end of the line. Otherwise a long run of events on which the receiver
+// fails would delay the others by one retry each.
+func (c *catcher) skipSome(ctx context.Context) error {
+	first, err := c.backlog.Due(ctx, storeBatch)
+	if err != nil {
+		return err
+	}
+	var keys []saved.Key
+	for _, e := range first[:rand.N(len(first)/4+1)] {
+		keys = append(keys, e.Key)
+	}
+	return c.backlog.Release(ctx, keys, 0)
 }
 
 func (c *catcher) paused() bool {

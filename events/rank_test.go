@@ -66,7 +66,9 @@ func TestRanksFollowTheTable(t *testing.T) {
 			Member: &invitation.MemberChange{Together: together},
 		}
 	}
-	descend(t, left(false, false, 2), left(false, true, 1), left(true, true, 3), left(true, false, 5), left(true, false, 4))
+	descend(t,
+		left(false, false, 2), left(false, true, 1), left(true, true, 3), left(true, false, 5), left(true, false, 4),
+	)
 	descend(t,
 		&invitation.Event{Kind: invitation.EventMemberJoined, Member: new(invitation.MemberChange), At: 2_000},
 		&invitation.Event{Kind: invitation.EventGroupEnded, At: 1_000},

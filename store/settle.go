@@ -18,6 +18,8 @@ const (
 	settleBatch = 500
 	// draftError is by how much a draft can be too long, because a dead phone's connection looks open for a while.
 	draftError = 30 * time.Second
+	// exactError is the error of an exact talk time.
+	exactError = 2 * time.Second
 
 	// takeAbandoned deletes all drafts of subjects that no node has had since the time $2.
 	takeAbandoned = `DELETE FROM ringfleet_drafts WHERE cluster_name = $1 AND subject %s
@@ -155,8 +157,8 @@ func endKeyOf(e *invitation.Event) (key endKey) {
 type ends map[endKey]recordedEnd
 
 type recordedEnd struct {
-	certain bool
-	talk    time.Duration
+	certain, twoSided bool
+	talk              time.Duration
 }
 
 func (all ends) has(e *invitation.Event) bool {
@@ -170,7 +172,11 @@ func (all ends) suffices(draft *invitation.Event) bool {
 	if !ok {
 		return false
 	}
-	return end.certain || draft.OneSided || saved.TalkOf(draft) <= end.talk+draftError
+	slack := draftError
+	if !end.twoSided { // such an end may rest on an old ticket, so the draft knows more
+		slack = exactError
+	}
+	return end.certain || draft.OneSided || saved.TalkOf(draft) <= end.talk+slack
 }
 
 // recordedEnds reads the ends of the calls that some events belong to.
@@ -201,8 +207,9 @@ func recordedEnds(ctx context.Context, tx *sql.Tx, events []*invitation.Event) (
 			key.call = callHash(&call)
 		}
 		all[key] = recordedEnd{
-			certain: all[key].certain || isCertain(reason, oneSided),
-			talk:    max(all[key].talk, time.Duration(talk)*time.Millisecond),
+			certain:  all[key].certain || isCertain(reason, oneSided),
+			twoSided: all[key].twoSided || !oneSided,
+			talk:     max(all[key].talk, time.Duration(talk)*time.Millisecond),
 		}
 		return key, err
 	}, query, args...)

@@ -263,6 +263,10 @@ func (s *settings) resolve(failed bool) error {
 	errs = append(errs, s.push.resolve(&s.node), s.store.resolve(&s.node, s.push.file != ""))
 	failed = failed || errors.Join(errs...) != nil
 	s.node.Events, err = s.events.resolve(failed || s.check || s.nodes > 0)
+	if s.events.setsBacklog() && s.node.HistoryRetention == 0 {
+		s.store.warnings = append(s.store.warnings,
+			"events-backlog and events-save-content have no effect: events wait in the store only with history-retention")
+	}
 	errs = append(errs, err)
 	errs = append(errs, s.resolvePushLinks())
 	if s.node.Gateway.Authenticator == nil {

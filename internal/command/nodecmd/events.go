@@ -124,6 +124,11 @@ func (s *eventSettings) register(f *flag.FlagSet) {
 	f.StringVar(&s.source, "events-source", "/ringfleet", "the `source` of events, the same on all nodes")
 }
 
+// setsBacklog reports whether a setting of the backlog differs from its default.
+func (s *eventSettings) setsBacklog() bool {
+	return s.saveContent || s.backlog != events.Config{}.BacklogBounds().Events
+}
+
 // resolve returns the configuration of events. If idle is set, it does not connect.
 func (s *eventSettings) resolve(idle bool) (events.Config, error) {
 	config := events.Config{

@@ -25,6 +25,9 @@ const (
 	tick = time.Second
 	// roundInterval is how often the drafts of all calls are checked.
 	roundInterval = time.Minute
+	// recheckInterval is how often a call is checked whose talk time has stopped. If a missing device returns, its whole
+	// absence becomes talk at once.
+	recheckInterval = 3 * time.Second
 	// retryInterval is the time after a failure until the next round.
 	retryInterval = 10 * time.Second
 	// requestTimeout bounds the work on one batch.
@@ -66,6 +69,7 @@ type Saver struct {
 
 	// One goroutine at a time uses the remaining fields.
 	watched     map[facts.Device][]written // the devices that may have calls
+	paused      map[facts.Device]struct{}  // the devices with a draft whose talk time has stopped
 	heartbeatAt time.Time
 	steadySince time.Time // no round has failed or been late since then; zero: the last round has
 	settleDue   bool      // abandoned drafts may be waiting
@@ -73,7 +77,9 @@ type Saver struct {
 
 // New returns a saver. It does not use the store before [Saver.Start].
 func New(config Config) *Saver {
-	return &Saver{config: config, epoch: time.Now(), watched: map[facts.Device][]written{}}
+	return &Saver{
+		config: config, epoch: time.Now(), watched: map[facts.Device][]written{}, paused: map[facts.Device]struct{}{},
+	}
 }
 
 // Start starts the background work, which runs until [Saver.Close].
@@ -115,7 +121,7 @@ func (s *Saver) takeChanged() []facts.Device {
 
 func (s *Saver) run(ctx context.Context) {
 	var waiting []facts.Device
-	var roundAt time.Time
+	var roundAt, recheckAt time.Time
 	var failure error
 	for {
 		select {
@@ -132,6 +138,11 @@ func (s *Saver) run(ctx context.Context) {
 			err = s.round(ctx)
 		case failure != nil: // the next round has these devices, too
 			continue
+		case !time.Now().Before(recheckAt):
+			recheckAt = time.Now().Add(recheckInterval)
+			if err = s.save(ctx, due); err == nil {
+				err = s.save(ctx, slices.Collect(maps.Keys(s.paused)))
+			}
 		default:
 			err = s.save(ctx, due)
 		}

@@ -18,6 +18,8 @@ const (
 	batchSize = 1_000
 	// tolerance is how far the times of a draft in the store may be off before it is written again.
 	tolerance = time.Second
+	// unconfirmedTolerance is the same for the unconfirmed time, which no heartbeat advances.
+	unconfirmedTolerance = 30 * time.Second
 )
 
 // written is what a node remembers of a draft in the store.
@@ -44,8 +46,8 @@ func (s *Saver) summarize(d *saved.Draft) written {
 }
 
 func (w *written) matches(o *written) bool {
-	off := max((w.talk - o.talk).Abs(), (w.stay - o.stay).Abs(), (w.unconfirmed - o.unconfirmed).Abs())
-	return w.shape == o.shape && off <= tolerance
+	off := max((w.talk - o.talk).Abs(), (w.stay - o.stay).Abs())
+	return w.shape == o.shape && off <= tolerance && (w.unconfirmed-o.unconfirmed).Abs() <= unconfirmedTolerance
 }
 
 // round checks the drafts of all devices. Its heartbeat then advances the times of the drafts that have not changed.
@@ -114,6 +116,10 @@ func (s *Saver) saveBatch(ctx context.Context, devices []facts.Device) error {
 	for i, d := range devices {
 		if s.watched[d] = after[i]; !found[i].Open {
 			delete(s.watched, d)
+		}
+		delete(s.paused, d)
+		if slices.ContainsFunc(after[i], func(w written) bool { return !w.shape.talking }) {
+			s.paused[d] = struct{}{}
 		}
 	}
 	return nil

@@ -303,11 +303,30 @@ func TestAnErasureAlsoRemovesOverdueEventsFromMemory(t *testing.T) {
 		o.emit(2, invitation.EventEnded, "ann")
 		o.emit(2, invitation.EventEnded, "eve")
 		pass(time.Minute)
+		o.emit(1, invitation.EventCallEnded, "eve") // as after EndSession
 		_, err := o.config.Store.EraseUser(o.t.Context(), "eve", time.Now())
 		must(o.t, err)
 		o.stream.EraseOverdue("eve")
 		o.end()
 		o.want("received [ann:2], backlog 0, dropped []")
 		must(o.t, o.stream.Drain(o.t.Context()))
+	})
+}
+
+func TestARunOfBadEventsDoesNotBlockTheBacklog(t *testing.T) {
+	inOutage(t, nil, func(o *outage) {
+		o.emit(300, invitation.EventEnded, "bad")
+		o.emit(900, invitation.EventEnded, "good")
+		o.restart()
+		o.answerWith(func(batch []events.Data) error {
+			if slices.ContainsFunc(batch, func(d events.Data) bool { return d.Caller == "bad" }) {
+				return errors.New("the handler has crashed")
+			}
+			return nil
+		})
+		pass(15 * time.Minute)
+		if len(o.received) < 450 { // the events that were skipped are now among the bad events
+			t.Errorf("%d of 900 events have arrived", len(o.received))
+		}
 	})
 }

@@ -173,10 +173,11 @@ var rules = []rule{
 	},
 	{
 		in:     []string{"./loadtest/..."},
-		except: []string{"loadtest/generator/selfhost.go", "internal/verify/fleet/chaos/owners.go"},
+		except: []string{"loadtest/generator/selfhost.go", "internal/verify/fleet/chaos/owners.go", "store/unsent.go"},
 		never:  serverSide,
 		reason: "the load generator sees what a client sees, so it cannot cheat; only the file behind --self-host " +
-			"starts a node, and the chaos run computes the users' owners only to deny excuses",
+			"starts a node, and the chaos run computes the users' owners only to deny excuses; it also opens the " +
+			"store, which keeps unsent events in the nodes' format",
 		bites: sample{"loadtest/generator/run.go", "github.com/ringfleet/ringfleet"},
 	},
 	{

@@ -92,3 +92,17 @@ func TestEventsOutlastAllNodes(t *testing.T) {
 		}
 	}
 }
+
+func TestASavedCallCorrectsTheEndFromAnOldTicket(t *testing.T) {
+	script(t, `
+		nodes=1
+		  0s ann dials ben
+		  1s ben answers ann
+		 84s ann disconnects
+		 84s ben disconnects
+		 84s a restarts
+		 85s ben crashes
+		 86s ann hangs-up
+		120s ann reconnects
+	`).wantCallEnded("LOST 83 s estimated")
+}

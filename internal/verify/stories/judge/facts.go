@@ -172,11 +172,6 @@ func (c *Chronicle) troubles() (all spans) {
 	return all
 }
 
-// had reports whether a node had a fault of one of the kinds during a span.
-func (c *Chronicle) had(s Span, kinds ...FaultKind) bool {
-	return slices.ContainsFunc(c.Faults, func(f *Fault) bool { return slices.Contains(kinds, f.Kind) && f.touches(s) })
-}
-
 // skew returns the greatest difference between two wall clocks.
 func (c *Chronicle) skew() time.Duration {
 	var ahead, behind time.Duration
