@@ -61,6 +61,14 @@ func init() {
 		Member: &invitation.MemberChange{User: "zoe", Together: &invitation.Together{Talk: time.Minute, Estimated: true}},
 	}}
 	samples["events_member_together"] = sample{peerwire.KindEvents, &peerwire.Events{From: "node-1", Copy: left}}
+	team := &events.Undelivered{Event: invitation.Event{
+		Kind: invitation.EventGroupEnded, ID: sampleID, Caller: "alice", Callee: "bob",
+		GroupResult: &invitation.GroupResult{Callees: []invitation.CalleeResult{{
+			ID: sampleID, Callee: "bob", CalleeDevice: "phone", Outcome: invitation.Canceled, Local: invitation.LocalCanceled,
+			Code: 1, Reason: invitation.CallerCanceled, Missed: true,
+		}}},
+	}}
+	samples["events_group_ended"] = sample{peerwire.KindEvents, &peerwire.Events{From: "node-1", Copy: team}}
 	samples["home_add"] = sample{peerwire.KindHome, &facts.Message{
 		From:   aliceHome,
 		To:     bobHome,

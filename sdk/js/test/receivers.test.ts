@@ -58,7 +58,9 @@ for (const file of ["express.mjs", "fastify.mjs", "receiver.py"]) {
 
   test(`${file} keeps the higher rank`, async (t) => {
     const { port, lines } = await startReceiver(t, file);
-    const body = JSON.stringify([2, 1, 2, 3].map((rank) => ({ id: "a", data: { call_uuid: "u", content: rank, rank } })));
+    const body = JSON.stringify(
+      [2, 1, 2, 3].map((rank) => ({ id: "a", data: { call_uuid: "u", content: rank, rank } })),
+    );
     const time = String(Math.floor(Date.now() / 1000));
     const key = Buffer.from(secret.slice("whsec_".length), "base64");
     const signature = createHmac("sha256", key).update(`a.${time}.${body}`).digest("base64");
