@@ -57,7 +57,7 @@ RACELESS = /(invitation(/.*)?|internal/verify/sim|deploy/test$(if $(FULL),,|$(TO
 # These packages are slow under the detector, and FULL=1 adds them. The tools serve no calls. The tests
 # of the others compile and run SQLite, and internal/verify/e2e runs whole nodes without it.
 TOOLS = (loadtest|cmd|deploy|examples|internal/command|internal/verify/(conformance|fleet|repocheck))(/.*)?
-WITH_SQLITE = store(/.*)?|internal/node(/calllog|/storage)?|internal/verify/testdb
+WITH_SQLITE = store(/.*)?|internal/node(/calllog|/storage)?|internal/verify/(stories|testdb)
 
 # -cpu 1: in Go 1.26 the timers of a synctest bubble share one state of the race detector, which crashes when two threads
 # fire them at once (compare go.dev/issue/78156). The detector finds races between goroutines of one thread, too.
