@@ -20,9 +20,10 @@ const (
 	defaultBacklog    = 1_000_000
 	defaultBacklogAge = 72 * time.Hour
 
-	// saveInterval is how often a sender looks for overdue events. While deliveries fail, it is also the age at which an
-	// event is overdue.
+	// saveInterval is how often a sender looks for events that a slow receiver has made overdue. While deliveries fail,
+	// each final event is overdue at once, and saveGap is the least time between two writes.
 	saveInterval = time.Second
+	saveGap      = 50 * time.Millisecond
 	// storeBatch is the number of events in one request to the store, and storeTimeout bounds that request.
 	storeBatch   = 1_000
 	storeTimeout = 30 * time.Second
@@ -60,14 +61,15 @@ func (s *Stream) SinksOf(e *invitation.Event) (names []string) {
 }
 
 // EraseOverdue is for package ringfleet. It removes the overdue events that name a user from the queues, because the
-// backlogs no longer have them. Other events stay, so that an erasure takes no record from a receiver that is up.
+// backlogs no longer have them. Other events stay, so that an erasure takes no record from a receiver whose last
+// delivery has succeeded.
 func (s *Stream) EraseOverdue(user invitation.User) {
 	s.distribute()
 	for _, n := range s.senders {
 		n.mu.Lock()
 		overdue := map[*invitation.Event]bool{}
 		firstFresh := n.queue.unsaved
-		if n.failures > 0 { // the rest is about to be overdue
+		if n.failures > 0 { // all events are overdue
 			firstFresh = nil
 		}
 		for e := n.queue.oldest; e != firstFresh; e = e.next {
@@ -132,12 +134,35 @@ func (n *sender) release(e *entry) bool {
 // keepSaving writes the changes to the backlog until ctx is done.
 func (n *sender) keepSaving(ctx context.Context) {
 	failing := false
-	for sleep(ctx, saveInterval) {
+	for n.awaitSave(ctx, failing) {
 		err := n.save(ctx)
 		if err != nil && !failing && ctx.Err() == nil {
 			n.log.Warn("failed to save undelivered events, retrying", "error", err)
 		}
 		failing = err != nil
+	}
+}
+
+// awaitSave waits until the next write is due, and reports whether ctx is still active.
+func (n *sender) awaitSave(ctx context.Context, storeFails bool) bool {
+	if storeFails {
+		return sleep(ctx, saveInterval)
+	}
+	select {
+	case <-n.overdue:
+		return sleep(ctx, saveGap)
+	case <-time.After(saveInterval):
+	case <-ctx.Done():
+	}
+	return ctx.Err() == nil
+}
+
+// saveSoon makes keepSaving look for overdue events. Haste matters, because the history deletes a call's draft as soon
+// as it has the end. From then on only the queue has that end for the other receivers.
+func (n *sender) saveSoon() {
+	select {
+	case n.overdue <- struct{}{}:
+	default:
 	}
 }
 
@@ -187,7 +212,7 @@ func (n *sender) holdOverdue() {
 	}
 	patience := n.config.Timeout
 	if n.failures > 0 {
-		patience = saveInterval
+		patience = 0
 	}
 	for q := n.queue; q.unsaved != nil && len(n.changed) < storeBatch; q.unsaved = q.unsaved.next {
 		if time.Since(q.unsaved.since) < patience {
@@ -227,18 +252,24 @@ func (n *sender) write(ctx context.Context, rows []row) error {
 
 // savedForm returns an event as the store may keep it.
 func (c *Config) savedForm(e *invitation.Event) saved.Event {
+	bare := withoutTexts(e)
+	sum := sha256.Sum256(c.encode(bare).Body)
+	key := saved.Key{At: e.At / 1_000, Hash: int64(binary.BigEndian.Uint64(sum[:]))}
+	if c.SaveContent && c.Content {
+		return saved.Event{Key: key, Event: e}
+	}
+	return saved.Event{Key: key, Event: bare}
+}
+
+// withoutTexts returns a copy of an event without the texts that users have written.
+func withoutTexts(e *invitation.Event) *invitation.Event {
 	bare := *e
 	bare.Content, bare.Response = "", ""
 	if e.CallEnd != nil {
 		bare.CallEnd = new(*e.CallEnd)
 		bare.CallEnd.Text = ""
 	}
-	sum := sha256.Sum256(c.encode(&bare).Body)
-	key := saved.Key{At: e.At / 1_000, Hash: int64(binary.BigEndian.Uint64(sum[:]))}
-	if c.SaveContent && c.Content {
-		return saved.Event{Key: key, Event: e}
-	}
-	return saved.Event{Key: key, Event: &bare}
+	return &bare
 }
 
 // sleep waits for d, and reports whether ctx is still active.

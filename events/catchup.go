@@ -12,9 +12,10 @@ import (
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
-// One node delivers a sink's backlog, page by page. It uses at most half of the sink's parallel deliveries, and its
-// failures do not pause the queue, so fresh events do not wait for it. A page has one event after a failure, and doubles
-// with each success. So a receiver that is down gets few requests, and an event that it never accepts ends up alone.
+// One node delivers a sink's backlog, page by page. It uses at most half of the sink's parallel deliveries. Its failures
+// do not pause the queue, and the queue's failures do not pause the backlog, but both obey a Retry-After. A page has one
+// event after a failure, and doubles with each success. So a receiver that is down gets few requests, and an event that
+// it never accepts ends up alone.
 
 const (
 	// backlogPoll is how often the node looks at a backlog that has no events due, and applies its bounds.
@@ -109,7 +110,7 @@ func (c *catcher) skipSome(ctx context.Context) error {
 func (c *catcher) paused() bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	return c.disabled || time.Now().Before(c.pausedUntil)
+	return c.refuses(time.Now())
 }
 
 func (c *catcher) setSize(size saved.Size) {
@@ -139,7 +140,8 @@ type pageResult struct {
 // deliverPage delivers the events in several lanes. The events of an invitation share a lane.
 func (c *catcher) deliverPage(ctx context.Context, page []saved.Event) *pageResult {
 	result := new(pageResult)
-	lanes := make([][]saved.Event, max(c.config.Parallel/2, 1))
+	fullBatches := len(page) / c.config.Batch
+	lanes := make([][]saved.Event, max(min(c.config.Parallel/2, fullBatches), 1))
 	for _, e := range page {
 		if e.Event == nil {
 			result.rejected = append(result.rejected, e.Key)
@@ -185,6 +187,9 @@ func (c *catcher) deliverBatch(ctx context.Context, batch []saved.Event, result 
 	events, keys := make([]*invitation.Event, len(batch)), make([]saved.Key, len(batch))
 	for i, e := range batch {
 		events[i], keys[i] = e.Event, e.Key
+		if !c.stream.config.Content { // the event may have been saved with other settings
+			events[i] = withoutTexts(e.Event)
+		}
 	}
 	err := c.callSink(ctx, events)
 	result.mu.Lock()
@@ -211,16 +216,21 @@ func (c *catcher) adapt(result *pageResult) {
 		c.pageSize, c.failedPages = min(2*c.pageSize, storeBatch), 0
 		return
 	}
-	c.pageSize = 1
 	c.failedPages++
 	if c.failedPages == 1 && !errors.Is(result.err, context.Canceled) {
 		c.log.Warn("delivery of saved events failed, retrying", "error", result.err)
 	}
-	wait := c.wait(c.failedPages)
-	if retry, ok := errors.AsType[*RetryError](result.err); ok {
-		wait = max(min(retry.After, c.queue.maxAge), c.config.First)
-	} else if errors.Is(result.err, ErrRejected) { // the receiver is up
+	var wait time.Duration
+	switch {
+	case c.obeyRetryAfter(result.err): // a receiver that limits the rate of requests needs full batches
+		c.pageSize = max(c.pageSize/2, 1)
+		wait = max(time.Until(c.retryAfter), c.config.First)
+	case errors.Is(result.err, ErrRejected): // the receiver is up
+		c.pageSize = 1
 		wait = c.wait(1)
+	default:
+		c.pageSize = 1
+		wait = c.wait(c.failedPages)
 	}
 	c.retryAt = time.Now().Add(wait)
 	c.disableIfGone(result.err)

@@ -41,12 +41,15 @@ type sender struct {
 	wake   chan struct{} // has room for one
 	slots  chan struct{} // has an element for each delivery in progress, from the queue or the backlog
 
+	overdue chan struct{} // wakes keepSaving; has room for one
+
 	mu               sync.Mutex
 	queue            *queue
 	finished         []*queued // delivered or dropped; unlock passes them to Stream.finish
 	inFlight         int
 	failures         int       // failed deliveries since the last success
-	pausedUntil      time.Time // no delivery starts before this time
+	pausedUntil      time.Time // after failures, no delivery from the queue starts before this time
+	retryAfter       time.Time // the receiver has asked for no delivery before this time, not even from the backlog
 	fullBatchesUntil time.Time // before this time only full batches are delivered
 	disabled         bool
 	counts           counts
@@ -75,6 +78,7 @@ const burstEnds = 10 * time.Second
 func newSender(s *Stream, config SinkConfig) *sender {
 	n := &sender{config: config, stream: s, log: s.config.Logger.With("sink", config.Name), wake: make(chan struct{}, 1)}
 	n.slots = make(chan struct{}, config.Parallel)
+	n.overdue = make(chan struct{}, 1)
 	for _, k := range config.Kinds {
 		n.kinds |= 1 << k
 	}
@@ -104,6 +108,9 @@ func (n *sender) add(events []*queued) {
 		if n.needs(e) {
 			n.queue.add(e, now)
 		}
+	}
+	if n.failures > 0 {
+		n.saveSoon()
 	}
 	n.unlock()
 	n.wakeUp()
@@ -151,8 +158,7 @@ func (n *sender) run(ctx context.Context) {
 	for ctx.Err() == nil {
 		now := time.Now()
 		n.mu.Lock()
-		for n.inFlight < n.maxInFlight() && !n.disabled && !now.Before(n.pausedUntil) &&
-			(!now.Before(n.fullBatchesUntil) || len(n.queue.ready) >= n.config.Batch) {
+		for n.mayDeliver(now) {
 			batch := n.queue.nextBatch(now, n.config.Batch)
 			if len(batch) == 0 {
 				break
@@ -180,6 +186,17 @@ func (n *sender) run(ctx context.Context) {
 	}
 }
 
+// mayDeliver reports whether another delivery from the queue may start. The caller holds mu.
+func (n *sender) mayDeliver(now time.Time) bool {
+	if n.inFlight >= n.maxInFlight() || n.refuses(now) || now.Before(n.pausedUntil) {
+		return false
+	}
+	return !now.Before(n.fullBatchesUntil) || len(n.queue.ready) >= n.config.Batch
+}
+
+// refuses reports whether the receiver has said that it wants no request now. The caller holds mu.
+func (n *sender) refuses(now time.Time) bool { return n.disabled || now.Before(n.retryAfter) }
+
 // maxInFlight returns how many deliveries may be in progress. Each failure halves the number.
 func (n *sender) maxInFlight() int { return max(n.config.Parallel>>min(n.failures, 16), 1) }
 
@@ -188,7 +205,7 @@ func (n *sender) next(now time.Time) time.Time {
 	var at time.Time
 	if !n.disabled && n.inFlight < n.maxInFlight() { // otherwise enable or the end of a delivery wakes run
 		at = n.queue.nextTime(now)
-		for _, not := range []time.Time{n.pausedUntil, n.fullBatchesUntil} {
+		for _, not := range []time.Time{n.pausedUntil, n.retryAfter, n.fullBatchesUntil} {
 			if !at.IsZero() && at.Before(not) {
 				at = not
 			}
@@ -274,13 +291,22 @@ func (n *sender) fail(batch []*entry, err error) {
 		n.log.Warn("delivery of events failed, retrying", "events", len(batch), "error", err)
 	}
 	rejected := errors.Is(err, ErrRejected)
-	if retry, ok := errors.AsType[*RetryError](err); ok {
-		n.pausedUntil = now.Add(min(retry.After, n.queue.maxAge))
-	} else if n.failures >= pauseAfter && !rejected {
+	askedToWait := n.obeyRetryAfter(err)
+	if n.failures >= pauseAfter && !rejected && !askedToWait {
 		n.pausedUntil = now.Add(n.wait(n.failures - pauseAfter + 1))
 	}
 	n.disableIfGone(err)
 	n.queue.failed(batch, now, rejected && len(batch) > 1, n.wait)
+	n.saveSoon()
+}
+
+// obeyRetryAfter holds all deliveries back if an error asks for that, and reports whether it does. The caller holds mu.
+func (n *sender) obeyRetryAfter(err error) bool {
+	retry, ok := errors.AsType[*RetryError](err)
+	if ok {
+		n.retryAfter = time.Now().Add(min(retry.After, n.queue.maxAge))
+	}
+	return ok
 }
 
 // disableIfGone disables the sink if an error says that its receiver wants no more events. The caller holds mu.
@@ -305,7 +331,8 @@ func (n *sender) wait(attempts int) time.Duration {
 func (n *sender) enable() bool {
 	n.mu.Lock()
 	was := n.disabled
-	n.disabled, n.pausedUntil, n.failures = false, time.Time{}, 0
+	n.disabled, n.failures = false, 0
+	n.pausedUntil, n.retryAfter = time.Time{}, time.Time{}
 	n.mu.Unlock()
 	n.wakeUp()
 	return was

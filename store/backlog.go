@@ -48,16 +48,12 @@ func (b Backlog) Add(ctx context.Context, events []saved.Event, holder string, a
 func (b Backlog) insert(ctx context.Context, tx *sql.Tx, events []saved.Event, holder string, age time.Duration) error {
 	var rows batch[saved.Key]
 	for _, e := range events {
-		data, err := encodeEvent(e.Event)
-		if err != nil {
-			return err
-		}
 		heldBy := ""
 		if e.Held {
 			heldBy = holder
 		}
 		rows.add(e.Key, b.line.Cluster, b.line.Sink, e.Key.At, e.Key.Hash, heldBy, 0, e.Key.At+age.Milliseconds(),
-			usersColumn(e.Event), data)
+			usersColumn(e.Event), encodeEvent(e.Event))
 	}
 	return rows.write(ctx, tx, b.store.config.Dialect, upsertBacklog)
 }

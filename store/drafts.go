@@ -65,13 +65,9 @@ func (d Drafts) Put(ctx context.Context, drafts []saved.Draft) error {
 		}
 		var rows batch[saved.DraftKey]
 		for _, draft := range drafts {
-			data, err := encodeEvent(draft.Event)
-			if err != nil {
-				return err
-			}
 			if !erased.coversEvent(draft.Event) {
 				rows.add(draft.Key, draft.Key.Subject, draft.Key.Writer, d.run.Cluster, d.run.Node, toColumn(draft.Taken), 0,
-					draft.Talking, draft.Staying, usersColumn(draft.Event), data)
+					draft.Talking, draft.Staying, usersColumn(draft.Event), encodeEvent(draft.Event))
 			}
 		}
 		_, err = tx.ExecContext(ctx, insertRun+"NOTHING", d.run.Cluster, d.run.Node, toColumn(drafts[0].Taken))
@@ -97,6 +93,32 @@ func (d Drafts) Close(ctx context.Context, keys []saved.DraftKey) error {
 		}
 	}
 	return nil
+}
+
+// Disown closes the drafts and releases the events that an earlier process with the same name has left.
+func (d Drafts) Disown(ctx context.Context) error {
+	return d.store.write(ctx, opDrafts, "", func(tx *sql.Tx) error {
+		_, err := tx.ExecContext(ctx, closeDrafts+`cluster_name = $1 AND run = $2`, d.run.Cluster, d.run.Node)
+		if err != nil {
+			return err
+		}
+		_, err = tx.ExecContext(ctx, `UPDATE ringfleet_backlog SET holder = '' WHERE cluster_name = $1 AND holder = $2`,
+			d.run.Cluster, d.run.Node)
+		return err
+	})
+}
+
+// ErasedSince returns a function that reports whether an event names a user who was erased at or after a time. Such an
+// erasure has deleted the event's draft.
+func (d Drafts) ErasedSince(ctx context.Context, since time.Time) (func(*invitation.Event) bool, error) {
+	var erased erasures
+	err := d.store.do(ctx, opDrafts, "", func() error {
+		return d.store.transact(ctx, func(tx *sql.Tx) (err error) {
+			erased, err = d.store.erasedSince(ctx, tx, since.UnixMilli())
+			return err
+		})
+	})
+	return erased.namedIn, err
 }
 
 // Heartbeat notes that the process has saved all its calls, and that its open drafts were still right at a time.

@@ -51,7 +51,11 @@ func (d Drafts) Settle(ctx context.Context, how saved.Settlement) (first []*invi
 			return err
 		}
 		first = slices.DeleteFunc(slices.Clone(events), recorded.has)
-		return d.send(ctx, tx, slices.DeleteFunc(events, recorded.suffices), how)
+		events = slices.DeleteFunc(events, recorded.suffices)
+		for _, e := range events {
+			recorded.complete(e)
+		}
+		return d.send(ctx, tx, events, how)
 	})
 	if err != nil {
 		return nil, false, err
@@ -159,6 +163,8 @@ type ends map[endKey]recordedEnd
 type recordedEnd struct {
 	certain, twoSided bool
 	talk              time.Duration
+	reported          time.Duration      // the talk time and the unconfirmed time
+	end               invitation.CallEnd // without Talk
 }
 
 func (all ends) has(e *invitation.Event) bool {
@@ -179,6 +185,21 @@ func (all ends) suffices(draft *invitation.Event) bool {
 	return end.certain || draft.OneSided || saved.TalkOf(draft) <= end.talk+slack
 }
 
+// complete copies to a draft what a weaker end in the history knows. A device may have returned after the draft was
+// saved, and reported how the call went on and ended. The draft replaces that record, and must not hide the report.
+func (all ends) complete(draft *invitation.Event) {
+	recorded, ok := all[endKeyOf(draft)]
+	if !ok {
+		return
+	}
+	draft.Unconfirmed = max(draft.Unconfirmed, recorded.reported-saved.TalkOf(draft))
+	if end := draft.CallEnd; end.Reason == invitation.CallLost && recorded.end.Reason != invitation.CallLost {
+		end.Reason = recorded.end.Reason
+		end.By = recorded.end.By
+		end.TimeLimit = recorded.end.TimeLimit
+	}
+}
+
 // recordedEnds reads the ends of the calls that some events belong to.
 func recordedEnds(ctx context.Context, tx *sql.Tx, events []*invitation.Event) (ends, error) {
 	all := ends{}
@@ -191,25 +212,34 @@ func recordedEnds(ctx context.Context, tx *sql.Tx, events []*invitation.Event) (
 	}
 	var args arguments
 	query := fmt.Sprintf(`
-		SELECT invitation, caller, callee, '', '', 0, call_reason, call_one_sided, talk_ms FROM ringfleet_history
-			WHERE invitation IN (%[1]s) AND call_ended_at <> 0
-		UNION ALL SELECT call_id, '', '', call_hash, user_hash, stay, reason, FALSE, talk_ms FROM ringfleet_stays
-			WHERE call_id IN (%[1]s)`, args.addTexts(ids))
+		SELECT invitation, caller, callee, '', '', 0,
+				call_reason, call_ended_by, call_time_limit, call_one_sided, talk_ms, unconfirmed_ms
+			FROM ringfleet_history WHERE invitation IN (%[1]s) AND call_ended_at <> 0
+		UNION ALL SELECT call_id, '', '', call_hash, user_hash, stay, reason, 0, time_limit, FALSE, talk_ms, unconfirmed_ms
+			FROM ringfleet_stays WHERE call_id IN (%[1]s)`, args.addTexts(ids))
 	_, err := collect(ctx, tx, func(rows *sql.Rows) (key endKey, err error) {
 		var id string
 		var call invitation.GroupCall
-		var reason invitation.CallEndReason
+		var end invitation.CallEnd
 		var oneSided bool
-		var talk int64
-		err = rows.Scan(&id, &call.Caller, &call.Callee, &key.call, &key.user, &key.stay, &reason, &oneSided, &talk)
+		var talk, unconfirmed int64
+		err = rows.Scan(&id, &call.Caller, &call.Callee, &key.call, &key.user, &key.stay,
+			&end.Reason, &end.By, &end.TimeLimit, &oneSided, &talk, &unconfirmed)
 		if err == nil && key.call == "" {
 			call.ID, err = invitation.ParseID(id)
 			key.call = callHash(&call)
 		}
+		other, second := all[key] // a call of two that became a group can have a row in each table
+		certain := other.certain || isCertain(end.Reason, oneSided)
+		if second && end.Reason == invitation.CallLost {
+			end = other.end
+		}
 		all[key] = recordedEnd{
-			certain:  all[key].certain || isCertain(reason, oneSided),
-			twoSided: all[key].twoSided || !oneSided,
-			talk:     max(all[key].talk, time.Duration(talk)*time.Millisecond),
+			certain:  certain,
+			twoSided: other.twoSided || !oneSided,
+			talk:     max(other.talk, time.Duration(talk)*time.Millisecond),
+			reported: max(other.reported, time.Duration(talk+unconfirmed)*time.Millisecond),
+			end:      end,
 		}
 		return key, err
 	}, query, args...)

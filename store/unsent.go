@@ -15,8 +15,14 @@ import (
 // "users" has a short hash of each user whom the event names. It has no index, because rows are written far more often
 // than users are erased.
 
-func encodeEvent(e *invitation.Event) ([]byte, error) {
-	return peerwire.EncodeEvent(&events.Undelivered{Event: *e})
+// encodeEvent returns an empty value for an event that cannot be encoded, so that the other rows of its batch are
+// saved. The row then has the fate of any event that this version cannot read.
+func encodeEvent(e *invitation.Event) []byte {
+	data, err := peerwire.EncodeEvent(&events.Undelivered{Event: *e})
+	if err != nil {
+		return []byte{}
+	}
+	return data
 }
 
 // decodeEvent returns nil for an event that this version cannot read.
@@ -42,6 +48,12 @@ func usersColumn(e *invitation.Event) string {
 func (e erasures) coversEvent(event *invitation.Event) bool {
 	covered := func(user invitation.User) bool { return e.covers(user, millisOf(event)) }
 	return slices.ContainsFunc(saved.UsersOf(event), covered)
+}
+
+// namedIn reports whether one of an event's users was erased at any time.
+func (e erasures) namedIn(event *invitation.Event) bool {
+	erased := func(user invitation.User) bool { return e.covers(user, 0) }
+	return len(e) > 0 && slices.ContainsFunc(saved.UsersOf(event), erased)
 }
 
 // eraseUnsent deletes the drafts and the events in all backlogs that name a user.

@@ -22,7 +22,8 @@ func (n *Node) newDrafts() *drafts.Saver {
 	c, members := &n.config, savingMembers{n}
 	return drafts.New(drafts.Config{
 		Store: c.Store.Drafts(saved.Run{Cluster: c.HistoryOwner, Node: members.Self()}), Homes: n.homes, Members: members,
-		AllSave:    func() bool { return n.peers.AllSupport(cluster.FeatureDrafts) },
+		SameName:   c.Cluster != nil && c.Cluster.Fixed(),
+		NotSaving:  func() []string { return n.peers.Lacking(cluster.FeatureDrafts) },
 		ReturnTime: n.callOptions().Config.ReturnTime(),
 		Event:      n.events.DraftEvent, Sinks: n.Events().SinksOf, BacklogAge: c.Events.BacklogBounds().Age,
 		Settled: n.countSettled, WallClock: c.WallClock, Logger: c.Logger,

@@ -43,8 +43,10 @@ type Config struct {
 	Store   store.Drafts
 	Homes   *homes.Host
 	Members saved.Members
-	// AllSave reports whether all members save their calls. Otherwise a call could go on or end unnoticed.
-	AllSave    func() bool
+	// SameName means that an earlier process may have had this process's name in Members.
+	SameName bool
+	// NotSaving returns the members that do not save their calls. On those a call could go on or end unnoticed.
+	NotSaving  func() []string
 	ReturnTime time.Duration // see [call.Config.ReturnTime]
 
 	Event      func(*call.Draft) *invitation.Event
@@ -73,6 +75,8 @@ type Saver struct {
 	heartbeatAt time.Time
 	steadySince time.Time // no round has failed or been late since then; zero: the last round has
 	settleDue   bool      // abandoned drafts may be waiting
+	disowned    bool      // the rows of an earlier process no longer look like this process's rows
+	suspended   bool      // at the last round, some member did not save its calls
 }
 
 // New returns a saver. It does not use the store before [Saver.Start].
@@ -140,11 +144,11 @@ func (s *Saver) run(ctx context.Context) {
 			continue
 		case !time.Now().Before(recheckAt):
 			recheckAt = time.Now().Add(recheckInterval)
-			if err = s.save(ctx, due); err == nil {
-				err = s.save(ctx, slices.Collect(maps.Keys(s.paused)))
+			if err = s.save(ctx, due, nil); err == nil {
+				err = s.save(ctx, slices.Collect(maps.Keys(s.paused)), nil)
 			}
 		default:
-			err = s.save(ctx, due)
+			err = s.save(ctx, due, nil)
 		}
 		if err != nil {
 			roundAt, s.steadySince = time.Now().Add(retryInterval), time.Time{}

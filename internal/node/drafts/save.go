@@ -20,6 +20,9 @@ const (
 	tolerance = time.Second
 	// unconfirmedTolerance is the same for the unconfirmed time, which no heartbeat advances.
 	unconfirmedTolerance = 30 * time.Second
+	// erasureTime is how long an erasure may go on deleting drafts. For that long, each round writes the drafts again
+	// that name the erased user.
+	erasureTime = 15 * time.Minute
 )
 
 // written is what a node remembers of a draft in the store.
@@ -61,7 +64,11 @@ func (s *Saver) round(ctx context.Context) error {
 			}
 		}
 	}
-	if err := s.save(ctx, slices.Collect(maps.Keys(s.watched))); err != nil {
+	namesErased, err := s.prepareRound(ctx)
+	if err != nil {
+		return err
+	}
+	if err := s.save(ctx, slices.Collect(maps.Keys(s.watched)), namesErased); err != nil {
 		return err
 	}
 	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
@@ -70,16 +77,45 @@ func (s *Saver) round(ctx context.Context) error {
 		return err
 	}
 	s.heartbeatAt, s.settleDue = time.Now(), true
-	if s.steadySince.IsZero() || !s.config.AllSave() {
+	s.noteSuspension()
+	if s.steadySince.IsZero() || s.suspended {
 		s.steadySince = began
 	}
 	return nil
 }
 
-// save brings the drafts of some devices up to date.
-func (s *Saver) save(ctx context.Context, devices []facts.Device) error {
+// prepareRound returns a function that recognizes the drafts that an erasure may have deleted. Their calls go on, and
+// the other members still need their records.
+func (s *Saver) prepareRound(ctx context.Context) (namesErased func(*invitation.Event) bool, err error) {
+	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
+	defer cancel()
+	if s.config.SameName && !s.disowned {
+		if err := s.config.Store.Disown(ctx); err != nil {
+			return nil, err
+		}
+		s.disowned = true
+	}
+	return s.config.Store.ErasedSince(ctx, s.config.WallClock().Add(-erasureTime))
+}
+
+func (s *Saver) noteSuspension() {
+	others := s.config.NotSaving()
+	suspended := len(others) > 0
+	switch {
+	case suspended && !s.suspended:
+		s.config.Logger.Warn("calls in progress are not saved, because some members are older or keep no history",
+			"members", others)
+	case !suspended && s.suspended:
+		s.config.Logger.Info("calls in progress are saved again")
+	}
+	s.suspended = suspended
+}
+
+// save brings the drafts of some devices up to date. It also writes an unchanged draft if missing, which may be nil,
+// says so.
+func (s *Saver) save(ctx context.Context, devices []facts.Device, missing func(*invitation.Event) bool) error {
 	for batch := range slices.Chunk(devices, batchSize) {
-		if err := s.saveBatch(ctx, batch); err != nil {
+		if err := s.saveBatch(ctx, batch, missing); err != nil {
 			return err
 		}
 	}
@@ -92,7 +128,7 @@ type changes struct {
 	closed []saved.DraftKey
 }
 
-func (s *Saver) saveBatch(ctx context.Context, devices []facts.Device) error {
+func (s *Saver) saveBatch(ctx context.Context, devices []facts.Device, missing func(*invitation.Event) bool) error {
 	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
 	found, err := s.config.Homes.Drafts(ctx, devices)
@@ -100,12 +136,13 @@ func (s *Saver) saveBatch(ctx context.Context, devices []facts.Device) error {
 		return err
 	}
 	var c changes
-	after, allSave := make([][]written, len(devices)), s.config.AllSave()
+	after := make([][]written, len(devices))
+	allSave := len(s.config.NotSaving()) == 0
 	for i, d := range devices {
 		if !allSave {
 			found[i].Drafts = nil
 		}
-		after[i] = s.compare(d, &found[i], &c)
+		after[i] = s.compare(d, &found[i], missing, &c)
 	}
 	if err := s.config.Store.Put(ctx, c.put); err != nil {
 		return err
@@ -127,7 +164,9 @@ func (s *Saver) saveBatch(ctx context.Context, devices []facts.Device) error {
 
 // compare adds the writes for one device to c, and returns what the store has after them. Until then the changed drafts
 // count as unknown, because a write that fails may still have reached the store.
-func (s *Saver) compare(device facts.Device, found *homes.Drafts, c *changes) (after []written) {
+func (s *Saver) compare(
+	device facts.Device, found *homes.Drafts, missing func(*invitation.Event) bool, c *changes,
+) (after []written) {
 	known := s.watched[device]
 	for _, from := range found.Drafts {
 		d := saved.Draft{Event: s.config.Event(&from), Taken: found.Taken, Talking: from.Talking, Staying: from.Staying}
@@ -138,6 +177,9 @@ func (s *Saver) compare(device facts.Device, found *homes.Drafts, c *changes) (a
 			known = append(known, written{key: saved.DraftKey{Subject: subject, Writer: rand.Int64()}})
 		}
 		d.Key = known[i].key
+		if missing != nil && missing(d.Event) {
+			known[i].shape = shape{}
+		}
 		if now := s.summarize(&d); now.matches(&known[i]) {
 			after = append(after, known[i])
 		} else {

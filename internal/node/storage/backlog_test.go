@@ -330,3 +330,91 @@ func TestARunOfBadEventsDoesNotBlockTheBacklog(t *testing.T) {
 		}
 	})
 }
+
+func TestABadFreshEventDoesNotStallTheBacklog(t *testing.T) {
+	inOutage(t, func(o *outage) { o.config.Events.Sinks[0].Batch = 10 }, func(o *outage) {
+		o.emit(600, invitation.EventEnded, "old")
+		o.restart()
+		o.emit(5, invitation.EventEnded, "bad")
+		pass(2 * time.Minute)
+		o.answerWith(func(batch []events.Data) error {
+			if slices.ContainsFunc(batch, func(d events.Data) bool { return d.Caller == "bad" }) {
+				return errors.New("the handler has crashed")
+			}
+			<-time.After(50 * time.Millisecond)
+			return nil
+		})
+		pass(45 * time.Second)
+		o.want("received [old:600], backlog 5, dropped []")
+	})
+}
+
+func TestAReceiverWithARateLimitGetsFullBatches(t *testing.T) {
+	inOutage(t, nil, func(o *outage) {
+		o.emit(2_000, invitation.EventEnded, "old")
+		o.restart()
+		var mu sync.Mutex
+		requests := map[int64]int{} // in each second
+		o.answerWith(func([]events.Data) error {
+			mu.Lock()
+			defer mu.Unlock()
+			second := time.Now().Unix()
+			if requests[second]++; requests[second] > 5 {
+				return &events.RetryError{After: time.Second}
+			}
+			return nil
+		})
+		pass(20 * time.Second)
+		o.want("received [old:2000], backlog 0, dropped []")
+	})
+}
+
+func TestTheQueueObeysARetryAfterThatTheBacklogGot(t *testing.T) {
+	inOutage(t, nil, func(o *outage) {
+		o.emit(1, invitation.EventEnded, "old")
+		o.restart()
+		o.answerWith(func([]events.Data) error { return &events.RetryError{After: 10 * time.Minute} })
+		pass(10 * time.Second)
+		o.end()
+		o.emit(1, invitation.EventEnded, "new")
+		pass(8 * time.Minute)
+		o.want("received [], backlog 2, dropped []")
+		pass(2 * time.Minute)
+		o.want("received [new:1 old:1], backlog 0, dropped []")
+	})
+}
+
+func TestTheRetentionBoundsALongerAgeOfTheQueue(t *testing.T) {
+	inOutage(t, func(o *outage) {
+		o.config.Events.MaxAge = 72 * time.Hour
+		o.config.HistoryRetention = 20 * time.Minute
+	}, func(o *outage) {
+		o.emit(3, invitation.EventEnded, "ann")
+		pass(21 * time.Minute)
+		o.end()
+		o.want("received [], backlog 0, dropped [age:3]")
+	})
+}
+
+func TestSavedTextsAreNotSentAfterContentWasTurnedOff(t *testing.T) {
+	inOutage(t, func(o *outage) { o.config.Events.SaveContent = true }, func(o *outage) {
+		o.emit(1, invitation.EventCallEnded, "ann")
+		o.config.Events.Content = false
+		o.restart()
+		o.end()
+		o.want("received [ann:1], backlog 0, dropped []")
+		if d := o.received[0]; d.Content+d.Response+d.Text != "" {
+			t.Errorf("got %+v", d)
+		}
+	})
+}
+
+func TestAnEventThatCannotBeEncodedDoesNotKeepOthersFromTheStore(t *testing.T) {
+	inOutage(t, nil, func(o *outage) {
+		o.emit(1, invitation.EventGroupEnded, "caf\xe9")
+		o.emit(5, invitation.EventEnded, "ann")
+		o.restart()
+		o.end()
+		o.want("received [ann:5], backlog 1, dropped []")
+	})
+}

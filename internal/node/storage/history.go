@@ -30,9 +30,10 @@ func (sink) Deliver(context.Context, []events.Encoded) error {
 // KeepsHistory reports whether the node has a history.
 func (s *Storage) KeepsHistory() bool { return s.config.Retention > 0 }
 
-// WithSink returns config with the sink of the history, if the node keeps one.
+// WithSink returns config with the sink of the history, if the node keeps one. The retention then bounds config.MaxAge.
 func (s *Storage) WithSink(config events.Config) events.Config {
 	if s.KeepsHistory() {
+		config.MaxAge = min(config.MaxAge, s.config.Retention)
 		config.Sinks = append(slices.Clip(config.Sinks), events.SinkConfig{
 			Name: "store", Sink: sink{s.config.Store},
 			Kinds:    []invitation.EventKind{invitation.EventEnded, invitation.EventCallEnded, invitation.EventMemberLeft},

@@ -104,5 +104,39 @@ func TestASavedCallCorrectsTheEndFromAnOldTicket(t *testing.T) {
 		 85s ben crashes
 		 86s ann hangs-up
 		120s ann reconnects
-	`).wantCallEnded("LOST 83 s estimated")
+	`).wantCallEnded("HUNG_UP 83 s estimated")
+}
+
+func TestASavedCallKeepsWhatOneDeviceHasReportedLater(t *testing.T) {
+	for limit, want := range map[string]string{"3600s": "890 s by caller", "600s": "591 s by backend"} {
+		p := script(t, `
+			nodes=1
+			  0s ann dials ben
+			  1s ben answers ann
+			 10s ann disconnects
+			 10s ben disconnects
+			 12s backend limits ann `+limit+`
+			 15s a restarts
+			 40s ann reconnects
+			900s ann hangs-up
+			901s ben crashes
+		`)
+		p.wantCallEnded("HUNG_UP 9 s estimated")
+		kept := p.Kept("call_ended", p.Calls()[0])[0]
+		p.want("unconfirmed", []string{secondsOfMs(kept.UnconfirmedMs) + " by " + kept.EndedBy}, want)
+	}
+}
+
+func TestAKillJustAfterAHangUpLosesNoEndWhileTheReceiverIsDown(t *testing.T) {
+	for _, down := range []string{"1.5s", "600s"} {
+		script(t, `
+			nodes=1
+			    0s ann dials ben
+			    1s ben answers ann
+			`+down+` backend goes-down
+			  601s ann hangs-up
+			601.2s a dies
+			  640s backend comes-up
+		`).wantCallEnded("HUNG_UP 600 s")
+	}
 }

@@ -203,6 +203,7 @@ type Event struct {
 	Outcome           string `json:"outcome"`
 	Member            string `json:"member"`
 	Reason            string `json:"reason"`
+	EndedBy           string `json:"ended_by"`
 	TalkMs            int64  `json:"talk_ms"`
 	TogetherMs        int64  `json:"together_ms"`
 	UnconfirmedMs     int64  `json:"unconfirmed_ms"`
