@@ -76,7 +76,7 @@ func TestLimitOfAStay(t *testing.T) {
 	const invalid = -1
 	for field, want := range map[string]time.Duration{
 		`"max_stay_ms": 90000`: 90 * time.Second, `"max_stay_ms": null`: 0, `"max_stay_ms": 0`: invalid,
-		`"max_stay_seconds": 90`: invalid,
+		`"max_stay_seconds": 90`: invalid, `"maxStaySeconds": 90`: invalid, `"maxStays": 3`: 0,
 	} {
 		b, _ := backend(t, func(w http.ResponseWriter, r *http.Request) {
 			body, _ := io.ReadAll(r.Body)

@@ -106,10 +106,11 @@ func scan(text []byte) (b body) {
 
 const invalidLimit time.Duration = -1
 
-// These patterns match the names of fields that were probably meant to be max_talk_ms or max_stay_ms.
+// These patterns match the names of fields that were probably meant to be max_talk_ms or max_stay_ms. The second needs
+// a unit, because back ends that were written before that field may use max_stay or maxStays for something else.
 var (
 	talkName = regexp.MustCompile(`(?i)^max[_-]?talk[_-]?(ms|s|secs?|seconds|time)?$`)
-	stayName = regexp.MustCompile(`(?i)^max[_-]?stay[_-](ms|s|secs?|seconds|time)$`)
+	stayName = regexp.MustCompile(`(?i)^max[_-]?stay([_-]s|[_-]?(ms|secs?|seconds|time))$`)
 )
 
 // limitOf converts the value of a limit. 0 is invalid, because it could mean either no limit or no credit.
