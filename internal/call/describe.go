@@ -92,13 +92,17 @@ func markRinging(g *ticket.Group, user invitation.User, rings bool) {
 	}
 }
 
-// roster returns the other members as the device sees them. A member has a leg id once messages can reach it.
+// roster returns the other members as the device sees them. A member has a leg id once messages can reach it. Until
+// may-invite has allowed the two users together, the member looks as if it rang, so that apps send it no media.
 func (l *leg) roster(now Time) *invitation.Roster {
 	r := &invitation.Roster{ID: l.group.ID, Open: l.group.Open()}
 	for i, m := range l.describeGroup(now).Members[1:] {
 		shown := invitation.Member{User: m.User, State: m.State(), Profile: invitation.Profile{Name: m.Name}}
 		if i < len(l.peers) {
-			if p := &l.peers[i]; p.seated() && p.heard() && l.cleared(p) {
+			switch p := &l.peers[i]; {
+			case p.seated() && !l.cleared(p):
+				shown.State = invitation.MemberRinging
+			case p.seated() && p.heard():
 				shown.Profile, shown.Hold = p.profile(), p.Hold
 				shown.LegID, shown.Leads = l.linkID(p, p.LegID), !l.before(p)
 			}

@@ -146,6 +146,43 @@ func TestMayInviteIsAskedAboutUsersWhoMeet(t *testing.T) {
 		m.wait(20 * time.Second)
 		m.expectEntering("ann invites ben to [ann cat eve]")
 	})
+	runMeeting(t, "without an answer that member stays out of the room", func(m *meeting) {
+		setFailing := func(failing bool) {
+			m.hook.Lock()
+			defer m.hook.Unlock()
+			m.failing = failing
+		}
+		seenBy := func(user, member invitation.User) string {
+			members := m.legs[user].Members()
+			return members[slices.IndexFunc(members, func(o invitation.Member) bool { return o.User == member })].State.String()
+		}
+		m.open("eve", "c")
+		m.add("ann", "cat", "1", "")
+		m.accept("cat")
+		room := m.enter("ann", "ben", "cat")
+		m.legs["ben"].ReportMedia(false)
+		m.apps["ben"].reconnectTo("")
+		m.kill("b")
+		m.wait(80 * time.Second)
+		m.add("ann", "eve", "2", "")
+		m.accept("eve")
+		m.enter("eve")
+
+		setFailing(true)
+		m.apps["ben"].reconnectTo("a")
+		m.wait(20 * time.Second)
+		m.joined(room, "ben", "") // his app still has its token
+		m.wait(10 * time.Second)
+		m.same("the room", m.inRoom(room), "ann cat eve")
+		m.same("what they see", seenBy("ben", "eve")+" "+seenBy("eve", "ben"), "ringing ringing")
+
+		setFailing(false)
+		m.wait(time.Minute)
+		m.joined(room, "ben", "")
+		m.wait(10 * time.Second)
+		m.same("the room", m.inRoom(room), "ann ben cat eve")
+		m.same("what they see", seenBy("ben", "eve")+" "+seenBy("eve", "ben"), "connected connected")
+	})
 }
 
 func TestTheBackEndLimitsOneStay(t *testing.T) {
@@ -182,6 +219,17 @@ func TestTheBackEndLimitsOneStay(t *testing.T) {
 		m.wait(time.Minute)
 		m.expectKeptOut(m.join("fay"))
 		m.expectTimeLeft("ann", 0)
+	})
+}
+
+func TestAGuestsMaxTalkStillLimitsTheWholeCall(t *testing.T) {
+	runMeeting(t, "even after the guest has left", func(m *meeting) {
+		m.limit("cat", invitation.Decision{MaxTalk: 5 * time.Minute})
+		m.add("ann", "cat", "1", "")
+		m.accept("cat")
+		m.hangUp("cat")
+		m.expectTimeLeft("ann", 280*time.Second)
+		m.expectTimeLeft("ben", 280*time.Second)
 	})
 }
 

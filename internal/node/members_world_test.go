@@ -2,6 +2,7 @@ package node_test
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"net/http"
 	"slices"
@@ -28,6 +29,7 @@ type meeting struct {
 	// The mutex `hook` guards these fields.
 	questions []invitation.Question
 	limits    map[invitation.User]invitation.Decision // the limits in the answers about a callee
+	failing   bool                                    // questions with Entering get no answer
 }
 
 func runMeeting(t *testing.T, name string, test func(*meeting)) {
@@ -45,6 +47,9 @@ func runMeeting(t *testing.T, name string, test func(*meeting)) {
 			m.hook.Lock()
 			defer m.hook.Unlock()
 			m.questions = append(m.questions, q)
+			if q.Entering && m.failing {
+				return invitation.Decision{}, errors.New("the back end is down")
+			}
 			d := m.limits[q.Callee]
 			d.Allow = q.Callee != "eve" || !withBen
 			return d, nil

@@ -17,6 +17,8 @@ const (
 	recoveryTime = 2 * time.Minute
 	// lagTime is how long a home that contradicts an event may take to learn of it.
 	lagTime = 10 * time.Second
+	// consentTime is how long a user may be in a room before may-invite has allowed that user with all its members.
+	consentTime = 2 * time.Second
 )
 
 // cause is why a user or a room is reviewed.
@@ -51,7 +53,7 @@ func (r *Rooms) review(ctx context.Context, t task, age time.Duration) (done boo
 	if t.user == "" {
 		judge = r.judgeRoom
 	}
-	switch v, err := judge(ctx, t); {
+	switch v, err := judge(ctx, t, age); {
 	case !r.succeeded(t, err), v == undecided:
 		return false
 	case v == inUse:
@@ -62,7 +64,7 @@ func (r *Rooms) review(ctx context.Context, t task, age time.Duration) (done boo
 	return r.succeeded(t, r.server.remove(ctx, t.room, t.user))
 }
 
-func (r *Rooms) judgeUser(ctx context.Context, t task) (verdict, error) {
+func (r *Rooms) judgeUser(ctx context.Context, t task, age time.Duration) (verdict, error) {
 	if t.cause == removed {
 		return obsolete, nil
 	}
@@ -75,14 +77,28 @@ func (r *Rooms) judgeUser(ctx context.Context, t task) (verdict, error) {
 		return obsolete, nil
 	}
 	// The user's node may be lost. In that case the other members keep the seat.
-	seats, err := r.seats(ctx, t.room)
-	if err != nil || slices.Contains(seats, t.user) || len(seats) == 0 && r.recovering() {
+	switch seats, err := r.seats(ctx, t.room); {
+	case err != nil, len(seats) == 0 && r.recovering():
+		return undecided, err
+	case slices.Contains(seats, t.user):
+		return r.judgeKeptSeat(ctx, t, age)
+	}
+	return obsolete, nil
+}
+
+// judgeKeptSeat judges a user whose seat only the other members confirm. A user who comes back with an old token has
+// such a seat until may-invite has answered.
+func (r *Rooms) judgeKeptSeat(ctx context.Context, t task, age time.Duration) (verdict, error) {
+	if t.cause != joined || age < consentTime {
+		return undecided, nil
+	}
+	if waits, err := r.config.Calls.AwaitsRoom(ctx, t.user); !waits {
 		return undecided, err
 	}
 	return obsolete, nil
 }
 
-func (r *Rooms) judgeRoom(ctx context.Context, t task) (verdict, error) {
+func (r *Rooms) judgeRoom(ctx context.Context, t task, _ time.Duration) (verdict, error) {
 	switch seats, err := r.seats(ctx, t.room); {
 	case len(seats) > 0:
 		return inUse, nil

@@ -24,6 +24,8 @@ type Calls interface {
 	// Seats returns who has a seat in the call of a room, according to the homes of one user. The result is empty if
 	// that user has no seat.
 	Seats(ctx context.Context, user invitation.User, room string) ([]invitation.User, error)
+	// AwaitsRoom reports whether a user is in a group call whose room that user may not enter yet.
+	AwaitsRoom(ctx context.Context, user invitation.User) (bool, error)
 }
 
 // Config is what [Start] needs. All of it is required.

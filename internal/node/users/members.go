@@ -59,6 +59,13 @@ func (u *Users) Seats(ctx context.Context, user invitation.User, room string) (a
 	return all, err
 }
 
+// AwaitsRoom implements livekit.Calls.
+func (u *Users) AwaitsRoom(ctx context.Context, user invitation.User) (bool, error) {
+	list, err := u.Calls(ctx, user)
+	lacksRoom := func(c *apipb.Call) bool { return c.GetRoster() != nil && c.GetRoom() == "" }
+	return slices.ContainsFunc(list.GetCalls(), lacksRoom), err
+}
+
 // findCall returns a call of a user in this node's part of the directory. While the call moves, two devices have it,
 // and the connected one wins.
 func (u *Users) findCall(ctx context.Context, user, id string) (found *apipb.Call, err error) {
