@@ -2,6 +2,8 @@ package cluster_test
 
 import (
 	"errors"
+	"slices"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -98,7 +100,7 @@ func TestHopLimit(t *testing.T) {
 	})
 }
 
-// TestRelay: a node that cannot reach the owner sends through another one, once.
+// TestRelay: a node that cannot reach the owner sends through the other members, each once.
 func TestRelay(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		network := link.NewNetwork(link.NetworkOptions{})
@@ -108,7 +110,7 @@ func TestRelay(t *testing.T) {
 		shard := shardOf(t, "node-3", w.names, "node-3", w.names)
 		zero := w.nodes["node-0"].router
 		if err := zero.Send(shard, kind, "hello"); err != nil {
-			t.Fatal(err) // another member relays it, and cannot reach the owner either
+			t.Fatal(err) // two members relay it, and cannot reach the owner either
 		}
 		synctest.Wait()
 		relayed, unreachable := uint64(0), uint64(0)
@@ -116,7 +118,7 @@ func TestRelay(t *testing.T) {
 			relayed += n.router.Stats().Relayed
 			unreachable += n.router.Stats().Unreachable
 		}
-		if relayed != 1 || unreachable != 1 {
+		if relayed != 2 || unreachable != 1 {
 			t.Errorf("relayed %d times, given up %d times", relayed, unreachable)
 		}
 		// The others are gone, too.
@@ -126,19 +128,6 @@ func TestRelay(t *testing.T) {
 			t.Errorf("nobody is there: %v", err)
 		}
 	})
-}
-
-// oneWay is a link that cannot reach one peer, although other nodes can.
-type oneWay struct {
-	cluster.Link
-	blocked string
-}
-
-func (l oneWay) Send(to cluster.Member, envelope []byte) error {
-	if to.Name == l.blocked {
-		return cluster.ErrUnreachable
-	}
-	return l.Link.Send(to, envelope)
 }
 
 // TestRelayArrives: only the connection between two nodes is missing. Messages to shards and to nodes are relayed
@@ -153,7 +142,8 @@ func TestRelayArrives(t *testing.T) {
 		}
 		defer own.Close()
 		r, err := cluster.NewRouter(cluster.Config{
-			Self: "node-9", Codec: texts{}, Deliver: func(cluster.Envelope) error { return nil }, Link: oneWay{own, "node-1"},
+			Self: "node-9", Codec: texts{}, Deliver: func(cluster.Envelope) error { return nil },
+			Link: blocking{own, []string{"node-1"}},
 		})
 		if err != nil {
 			t.Fatal(err)
@@ -170,4 +160,59 @@ func TestRelayArrives(t *testing.T) {
 			t.Errorf("node-1 has got %+v", got)
 		}
 	})
+}
+
+// blocking is a link that cannot reach some peers.
+type blocking struct {
+	cluster.Link
+	blocked []string
+}
+
+func (l blocking) Send(to cluster.Member, envelope []byte) error {
+	if slices.Contains(l.blocked, to.Name) {
+		return cluster.ErrUnreachable
+	}
+	return l.Link.Send(to, envelope)
+}
+
+// TestAnyWorkingRelayIsUsed: e sends to a. Whichever member has both connections, the message finds it.
+func TestAnyWorkingRelayIsUsed(t *testing.T) {
+	for name, blocked := range map[string]map[string][]string{
+		"the sender reaches only d": {"e": {"a", "b", "c"}},
+		"the sender reaches only c": {"e": {"a", "b", "d"}},
+		"only d reaches a":          {"e": {"a"}, "b": {"a"}, "c": {"a"}},
+		"only c reaches a":          {"e": {"a"}, "b": {"a"}, "d": {"a"}},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			network := link.NewNetwork(link.NetworkOptions{})
+			var members []cluster.Member
+			for _, node := range []string{"a", "b", "c", "d", "e"} {
+				members = append(members, cluster.Member{Name: node, Lifecycle: cluster.Serving})
+			}
+			routers := map[string]*cluster.Router{}
+			var arrived atomic.Int32
+			for _, m := range members {
+				l, err := network.Join(m.Name)
+				if err != nil {
+					t.Fatal(err)
+				}
+				defer l.Close()
+				r, err := cluster.NewRouter(cluster.Config{
+					Self: m.Name, Codec: texts{}, Link: blocking{l, blocked[m.Name]},
+					Deliver: func(cluster.Envelope) error { arrived.Add(1); return nil },
+				})
+				if err != nil {
+					t.Fatal(err)
+				}
+				if err := errors.Join(l.Start(r.Receive), r.SetView(cluster.NewView(1, members...))); err != nil {
+					t.Fatal(err)
+				}
+				routers[m.Name] = r
+			}
+			err := routers["e"].SendNode("a", kind, "hello")
+			if synctest.Wait(); err != nil || arrived.Load() != 1 {
+				t.Errorf("%s: %d messages have arrived, and the error is %v", name, arrived.Load(), err)
+			}
+		})
+	}
 }

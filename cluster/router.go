@@ -221,8 +221,7 @@ func (r *Router) encodeAndSend(s *state, to *Member, h *header, payload any) err
 	return err
 }
 
-// transmit passes an envelope to the link. If the destination is unreachable and no node has forwarded the envelope
-// yet, transmit sends the envelope to another member, which may have a connection to the destination.
+// transmit passes an envelope to the link. If the destination is unreachable, it sends the envelope to another member.
 func (r *Router) transmit(s *state, to *Member, h *header, envelope []byte) error {
 	if len(envelope) > r.config.MaxEnvelope {
 		r.counts.tooLarge.Add(1)
@@ -238,12 +237,8 @@ func (r *Router) transmit(s *state, to *Member, h *header, envelope []byte) erro
 	} else {
 		err = r.config.Link.Send(*to, envelope)
 	}
-	if errors.Is(err, ErrUnreachable) && h.hops == 0 {
-		if relay := s.relay(r.config.Self, to.Name, h.shard); relay != nil {
-			if err = r.config.Link.Send(*relay, envelope); err == nil {
-				r.counts.relayed.Add(1)
-			}
-		}
+	if errors.Is(err, ErrUnreachable) {
+		err = r.relay(s, to, h, envelope)
 	}
 	switch {
 	case err == nil:
@@ -257,15 +252,27 @@ func (r *Router) transmit(s *state, to *Member, h *header, envelope []byte) erro
 	return err
 }
 
-// relay returns a member that serves, other than self and target, or nil. The choice depends on the shard.
-func (s *state) relay(self, target string, shard invitation.Shard) *Member {
+// relay sends an envelope to the next member after this node that it can reach. If that member cannot reach the
+// destination either, it does the same. So the envelope visits the members in turn, up to Config.MaxHops of them.
+func (r *Router) relay(s *state, to *Member, h *header, envelope []byte) error {
+	relays := len(s.members) - 2 // all but the first sender and the destination
+	if h.hops > 0 && int(h.hops) >= relays {
+		return ErrUnreachable
+	}
 	for i := range s.members {
-		m := &s.members[(i+int(shard))%len(s.members)]
-		if m.Name != self && m.Name != target {
-			return m
+		m := &s.members[(s.self+1+i)%len(s.members)]
+		if m.Name == r.config.Self || m.Name == to.Name {
+			continue
+		}
+		err := r.config.Link.Send(*m, envelope)
+		if err == nil {
+			r.counts.relayed.Add(1)
+		}
+		if !errors.Is(err, ErrUnreachable) {
+			return err
 		}
 	}
-	return nil
+	return ErrUnreachable
 }
 
 // Receive handles an envelope from a peer, without keeping it. It forwards envelopes to other nodes. age is how long
