@@ -254,8 +254,8 @@ cluster-cost: ## Measure CPU, bytes and messages per call on 1, 3 and 5 nodes
 	go test ./internal/verify/fleet -count=1 -v -timeout 15m -run TestCost -fleet.size cost
 
 .PHONY: overload
-overload: ## Send a node twice the calls, and then twice the logins, that it can handle (two processors, three minutes)
-	go test ./internal/verify/fleet -count=1 -v -timeout 20m -run 'TestOverload|TestLoginOverload' -fleet.size overload
+overload: ## Send a node twice the calls, and then twice the logins, that it can handle, and starve a cluster of CPU time (two processors, six minutes)
+	go test ./internal/verify/fleet -count=1 -v -timeout 20m -run 'TestOverload|TestLoginOverload|TestStarvation' -fleet.size overload
 
 .PHONY: largest
 largest: ## Connect SOCKETS users (50,000 for each core, 200,000 at most), let a third talk, and kill a node (15 minutes)

@@ -151,7 +151,7 @@ func (s *Stream) readHandshake(raw net.Conn) (conn net.Conn, reader *frameReader
 	}
 	in.ages.offset = s.offset(in.node, in.boot)
 	in.ages.offset.observe(now, ticks(hello.GetClockUs()))
-	limited.timeout = s.config.Timeout
+	limited.timeout = s.readTimeout
 	s.config.Logger.Debug("a peer has connected", slog.String("peer", in.node))
 	return conn, reader, in, nil
 }
@@ -263,7 +263,7 @@ func (a *inboundBatch) deliver() {
 			a.stream.counts.received.Add(1)
 			a.stream.receive(a.from, body, a.ages.age(now))
 			// A ping waits behind all undelivered envelopes, so a pong is sent without waiting for the ping.
-			if now-a.ponged > ticks(a.stream.config.Timeout/2/time.Microsecond) {
+			if c := &a.stream.config; now.sub(a.ponged) > min(c.Ping+c.Ping/4, c.Timeout/2) {
 				a.err = a.pong(now)
 			}
 		}
@@ -274,17 +274,17 @@ func (a *inboundBatch) deliver() {
 	}
 }
 
-// timeoutReader sets a new read deadline for each read if timeout is not 0.
+// timeoutReader sets a new read deadline for each read if timeout is not nil.
 type timeoutReader struct {
 	conn    net.Conn
-	timeout time.Duration
+	timeout func() time.Duration
 }
 
 var _ io.Reader = (*timeoutReader)(nil)
 
 func (p *timeoutReader) Read(b []byte) (int, error) {
-	if p.timeout > 0 {
-		if err := p.conn.SetReadDeadline(time.Now().Add(p.timeout)); err != nil {
+	if p.timeout != nil {
+		if err := p.conn.SetReadDeadline(time.Now().Add(p.timeout())); err != nil {
 			return 0, fmt.Errorf("set a deadline: %w", err)
 		}
 	}

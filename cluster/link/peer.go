@@ -38,6 +38,7 @@ type peer struct {
 	writeErr    error        // the error of the last flush
 
 	roundTrip time.Duration // how long the answer to the last hello took
+	heardAt   ticks         // when the last pong or the answer to a hello arrived; 0: never, or it has refused since
 
 	stamped ticks // the last stamp in waiting; 0: none since waiting was emptied
 
@@ -114,7 +115,9 @@ func (p *peer) run() {
 	backoff := firstBackoff
 	for p.ctx.Err() == nil {
 		conn, reader, err := p.connect()
-		if err == nil {
+		if err != nil {
+			p.noteFailedConnect(err)
+		} else {
 			backoff = firstBackoff
 			p.stream.config.Logger.Debug("connected to a peer", slog.String("peer", p.member.Name))
 			err = p.serve(conn, reader)
@@ -211,6 +214,7 @@ func (p *peer) handshake(conn net.Conn) (net.Conn, *frameReader, error) {
 	p.mu.Lock()
 	p.down, p.up, p.maxEnvelope = false, true, int(min(answer.GetMaxEnvelope(), maxFrame))
 	p.roundTrip, p.since = min(s.now().sub(sent), maxRoundTrip), s.now()
+	p.heardAt = s.now()
 	p.mu.Unlock()
 	return conn, reader, nil
 }
@@ -223,7 +227,7 @@ var errNoPong = errors.New("no pong within the timeout")
 func (p *peer) serve(conn net.Conn, reader *frameReader) error {
 	ended := make(chan error, 1)
 	p.stream.running.Go(func() {
-		err := readPongs(conn, reader, p.stream.config.Timeout)
+		err := p.readPongs(conn, reader)
 		_ = conn.Close() // interrupts a write, too
 		ended <- err
 	})
@@ -266,9 +270,9 @@ func (p *peer) queuePing() {
 }
 
 // readPongs reads the pongs of a peer until the connection ends, or nothing has arrived within the timeout.
-func readPongs(conn net.Conn, reader *frameReader, timeout time.Duration) error {
+func (p *peer) readPongs(conn net.Conn, reader *frameReader) error {
 	for {
-		if err := conn.SetReadDeadline(time.Now().Add(timeout)); err != nil {
+		if err := conn.SetReadDeadline(time.Now().Add(p.stream.readTimeout())); err != nil {
 			return fmt.Errorf("set a deadline: %w", err)
 		}
 		if _, _, err := reader.next(maxHello); errors.Is(err, os.ErrDeadlineExceeded) {
@@ -276,5 +280,8 @@ func readPongs(conn net.Conn, reader *frameReader, timeout time.Duration) error 
 		} else if err != nil {
 			return fmt.Errorf("broken: %w", err)
 		}
+		p.mu.Lock()
+		p.heardAt = p.stream.now()
+		p.mu.Unlock()
 	}
 }

@@ -370,3 +370,52 @@ func FuzzFrames(f *testing.F) {
 		}
 	})
 }
+
+// TestContact: pongs show that a member is alive, a timeout does not show that it is dead, and a refusal does.
+func TestContact(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		p := newPipes()
+		var refusing atomic.Bool
+		dial := func(ctx context.Context, address string) (net.Conn, error) {
+			if refusing.Load() {
+				return nil, errors.New("connection refused")
+			}
+			return p.dial(ctx, address)
+		}
+		listen := func(node string, c StreamConfig) *Stream {
+			c.Node, c.Boot = node, 1
+			c.Patience = func() time.Duration { return 10 * time.Second }
+			s, err := Listen(c)
+			if err != nil {
+				t.Fatal(err)
+			}
+			t.Cleanup(s.Close)
+			return s
+		}
+		b := listen("b", StreamConfig{listener: p})
+		if err := b.Start(func(string, []byte, time.Duration) {}); err != nil {
+			t.Fatal(err)
+		}
+		a := listen("a", StreamConfig{listener: newPipes(), dial: dial})
+		member := cluster.Member{Name: "b", Boot: 1, Peer: "10.0.0.1:7947"}
+		a.SetPeers([]cluster.Member{member})
+		after := func(wait time.Duration, want string) {
+			t.Helper()
+			time.Sleep(wait)
+			c, ok := a.Contact(member)
+			got := "gone"
+			if ok {
+				got = fmt.Sprintf("connected: %t, silent for %v, inbound: %d", c.Connected, c.Silence, b.Stats().Inbound)
+			}
+			if got != want {
+				t.Errorf("got %q, want %q", got, want)
+			}
+		}
+		after(time.Minute+time.Second/2, "connected: true, silent for 500ms, inbound: 1")
+		p.pulled.Store(true)
+		after(14*time.Second, "connected: true, silent for 14.5s, inbound: 1")
+		after(10*time.Second, "connected: false, silent for 24.5s, inbound: 0")
+		refusing.Store(true)
+		after(5*time.Second, "gone")
+	})
+}

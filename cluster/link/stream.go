@@ -43,6 +43,9 @@ type StreamConfig struct {
 	// default values are 1 s and 5 s. The gossip detects suspended processes sooner, and a busy process should not count
 	// as dead.
 	Ping, Timeout time.Duration
+	// Patience returns how much longer than Timeout a peer may send nothing, because this node is late itself. It is
+	// called for each read. By default there is none.
+	Patience func() time.Duration
 	// Scheduler runs the actors. By default there is none, and the link's own goroutines deliver each envelope and do the
 	// writing.
 	Scheduler Scheduler
@@ -102,6 +105,9 @@ func (c StreamConfig) withDefaults() (StreamConfig, error) {
 	}
 	if c.Evidence == nil {
 		c.Evidence = func(string, uint64, error) {}
+	}
+	if c.Patience == nil {
+		c.Patience = func() time.Duration { return 0 }
 	}
 	if c.Logger == nil {
 		c.Logger = slog.New(slog.DiscardHandler)
@@ -182,6 +188,9 @@ func Listen(config StreamConfig) (*Stream, error) {
 	s.batchTimer.Stop() // until scheduleBatch resets it
 	return s, nil
 }
+
+// readTimeout returns how long a peer may send nothing from now on.
+func (s *Stream) readTimeout() time.Duration { return s.config.Timeout + s.config.Patience() }
 
 // Addr returns the address that the port is open on.
 func (s *Stream) Addr() net.Addr { return s.listener.Addr() }

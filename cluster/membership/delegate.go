@@ -3,7 +3,6 @@ package membership
 import (
 	"errors"
 	"log/slog"
-	"time"
 
 	"github.com/hashicorp/memberlist"
 
@@ -42,20 +41,7 @@ var _ memberlist.EventDelegate = (*events)(nil)
 
 func (e *events) NotifyJoin(n *memberlist.Node)   { (*Membership)(e).nodeChanged(n) }
 func (e *events) NotifyUpdate(n *memberlist.Node) { (*Membership)(e).nodeChanged(n) }
-
-func (e *events) NotifyLeave(n *memberlist.Node) {
-	m := (*Membership)(e)
-	m.mu.Lock()
-	known := m.roster.remove(n.Name, time.Now())
-	_, lost := m.roster.lost[n.Address()]
-	m.mu.Unlock()
-	if known {
-		signal(m.changed)
-	}
-	if lost {
-		signal(m.joinNow)
-	}
-}
+func (e *events) NotifyLeave(n *memberlist.Node)  { (*Membership)(e).nodeLeft(n.Name) }
 
 // nodeChanged handles a new or changed node.
 func (m *Membership) nodeChanged(n *memberlist.Node) {

@@ -142,7 +142,7 @@ func (m *Membership) hasMember(address string) bool {
 		return true
 	}
 	for _, e := range m.roster.others {
-		if e.member.Gossip == address {
+		if e.member.Gossip == address && e.inGossip() {
 			return true
 		}
 	}

@@ -49,6 +49,7 @@ type Membership struct {
 	conflict    bool                 // OnConflict was called
 	nameTakenAt time.Time            // when an older node with this node's name first answered a probe
 	seeds       Seeds
+	gone        map[string]uint64 // by name: the boot of each member that has dropped out of the view
 	left        bool
 	stats       Stats
 }
@@ -60,6 +61,8 @@ type Stats struct {
 	Verdicts uint64 // members found dead by probes
 	Revivals uint64 // members that answered after that
 	Refusals uint64 // messages about rejected nodes
+	Spared   uint64 // members that were found dead, and that Config.Spare has kept in the view
+	Returns  uint64 // members that came back into the view without a restart
 }
 
 // Start starts the gossip, and keeps joining other nodes until [Membership.Stop]. It returns when the sockets are open,
@@ -78,6 +81,7 @@ func Start(config Config) (*Membership, error) {
 		config: config, once: logsample.New(config.Logger), gossip: gossipName(config.Name, config.Boot),
 		started: time.Now(),
 		changed: make(chan struct{}, 1), alone: make(chan struct{}, 1), joinNow: make(chan struct{}, 1),
+		gone:    map[string]uint64{},
 		differs: make(chan string), probing: map[string]bool{}, waiting: map[uint64]chan bool{},
 		roster: newRoster(cluster.Member{
 			Name: config.Name, Boot: config.Boot, Peer: config.Peer, Gateway: config.Gateway, Build: config.Build,
@@ -238,6 +242,7 @@ func (m *Membership) publish() {
 	if !same {
 		m.stats.Views++
 		m.view = cluster.View{Epoch: m.view.Epoch + 1, Members: members}
+		m.countReturns(before, m.view)
 	}
 	view := m.view
 	m.mu.Unlock()
@@ -251,6 +256,24 @@ func (m *Membership) publish() {
 	m.config.OnView(view)
 	if len(view.Members) <= 1 {
 		signal(m.alone)
+	}
+}
+
+// countReturns counts the members that come back. The caller holds mu.
+func (m *Membership) countReturns(before, after cluster.View) {
+	for _, now := range after.Members {
+		if boot, ok := m.gone[now.Name]; ok && boot == now.Boot {
+			m.stats.Returns++
+		}
+		delete(m.gone, now.Name)
+	}
+	if len(m.gone) >= maxLost {
+		clear(m.gone) // most of these members have left for good
+	}
+	for _, was := range before.Members {
+		if _, ok := after.Member(was.Name); !ok {
+			m.gone[was.Name] = was.Boot
+		}
 	}
 }
 

@@ -139,6 +139,11 @@ func (m *Membership) ping(gossip, address string, pong <-chan struct{}) bool {
 func (m *Membership) finishProbe(gossip string, alive bool, cause error) {
 	m.mu.Lock()
 	delete(m.probing, gossip)
+	if e := m.roster.others[gossip]; e != nil && !alive && m.spares(e) {
+		m.stats.Spared++
+		m.mu.Unlock()
+		return
+	}
 	changed := m.roster.setDead(gossip, !alive)
 	switch {
 	case changed && alive:

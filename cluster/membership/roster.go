@@ -21,6 +21,9 @@ const (
 type entry struct {
 	member cluster.Member
 	dead   bool // found dead by a probe of this node; not in views
+	// sparedSince is when memberlist removed the node, which has stayed in the view (spare.go). It is zero for a node that
+	// is in the gossip.
+	sparedSince time.Time
 
 	roundTrip roundTrip
 	pingedAt  time.Time
@@ -29,6 +32,8 @@ type entry struct {
 	connections int       // the number of connections that the node has reported
 	countedAt   time.Time // when it was received
 }
+
+func (e *entry) inGossip() bool { return e.sparedSince.IsZero() }
 
 // roster has all known nodes. Not safe for concurrent use.
 type roster struct {
@@ -53,7 +58,7 @@ func (r *roster) set(gossip string, m cluster.Member) bool {
 		return true
 	}
 	changed := e.member != m
-	e.member = m
+	e.member, e.sparedSince = m, time.Time{}
 	return changed
 }
 
@@ -201,7 +206,9 @@ func (r *roster) checksum() []byte {
 	}
 	sum := of(r.self)
 	for _, e := range r.others {
-		sum += of(e.member)
+		if e.inGossip() {
+			sum += of(e.member)
+		}
 	}
 	return binary.BigEndian.AppendUint32(nil, sum)
 }

@@ -99,6 +99,7 @@ type Peers struct {
 	joinDone    chan struct{}          // closed when join has returned
 	seenOthers  atomic.Bool            // another member has served
 	cutOff      atomic.Bool
+	lateness    lateness
 	// The times when the members last changed, when a member was last lost, and when this node joined other nodes. 0 means
 	// never.
 	changedAt, goneAt, joinedAt atomic.Int64
@@ -169,6 +170,7 @@ func (p *Peers) listen() error {
 			g.Evidence(node, boot, cause)
 		}
 	}
+	config.Patience = p.lateness.patience
 	config.Scheduler, config.Logger = p.config.Scheduler, p.config.Logger
 	stream, err := link.Listen(config)
 	if err != nil {
@@ -192,6 +194,7 @@ func (p *Peers) Announce(client net.Addr) error {
 		config.Gateway = client.String()
 	}
 	config.OnView, config.OnConflict, config.Logger = p.setView, p.config.Conflict, p.config.Logger
+	config.Spare = p.spare
 	config.Features = cluster.SupportedFeatures() &^ p.config.Unused
 	config.NameTimeout = min(p.cluster.JoinTimeout, maxWaitForName)
 	gossip, err := membership.Start(config)

@@ -27,17 +27,22 @@ type start struct {
 	boot uint64
 }
 
-// unlinked counts, for each member, how many checks in a row have found a connection to or from that member missing.
-type unlinked map[start]int
+// unlinked has the members for which the last check has found a connection to or from that member missing.
+type unlinked map[start]checks
+
+type checks struct {
+	failed  int  // in a row
+	missing bool // too many have failed
+}
 
 // has reports whether a member has failed too many checks.
-func (u unlinked) has(m cluster.Member) bool { return u[start{m.Name, m.Boot}] > maxFailedChecks }
+func (u unlinked) has(m cluster.Member) bool { return u[start{m.Name, m.Boot}].missing }
 
 // names returns the members that have failed too many checks, in ascending order.
 func (u unlinked) names() []string {
 	var names []string
-	for s, failed := range u {
-		if failed > maxFailedChecks {
+	for s, c := range u {
+		if c.missing {
 			names = append(names, s.name)
 		}
 	}
@@ -45,28 +50,34 @@ func (u unlinked) names() []string {
 	return names
 }
 
-// check returns the counts after one more check of the members of a view.
-func (u unlinked) check(self string, view cluster.View, connected func(string) bool) unlinked {
+// check returns the counts after one more check of the members of a view. While this node has patience, a member gets
+// one more check for each interval in that time.
+func (u unlinked) check(self string, view cluster.View, connected func(string) bool, patience time.Duration) unlinked {
+	allowed := maxFailedChecks + int(patience/linkCheckInterval)
 	next := unlinked{}
 	for _, m := range view.Members {
-		if s := (start{m.Name, m.Boot}); m.Name != self && !connected(m.Name) {
-			next[s] = u[s] + 1
+		if m.Name == self || connected(m.Name) {
+			continue
 		}
+		s := start{m.Name, m.Boot}
+		failed := u[s].failed + 1
+		next[s] = checks{failed: failed, missing: u[s].missing || failed > allowed}
 	}
 	return next
 }
 
-// watchLinks updates the quorum when members become unlinked, or are linked again.
+// watchLinks updates the quorum when members become unlinked, or are linked again. Its timer also shows how late this
+// node is.
 func (p *Peers) watchLinks(ctx context.Context) {
-	timer := time.NewTimer(alignedtick.Next(linkCheckInterval))
-	defer timer.Stop()
 	for {
+		wait := alignedtick.Next(linkCheckInterval)
+		due := time.Now().Add(wait)
 		select {
 		case <-ctx.Done():
 			return
-		case <-timer.C:
+		case <-time.After(wait):
+			p.lateness.add(time.Since(due))
 			p.checkLinks()
-			timer.Reset(alignedtick.Next(linkCheckInterval))
 		}
 	}
 }
@@ -78,7 +89,7 @@ func (p *Peers) checkLinks() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	before := p.unlinked.names()
-	p.unlinked = p.unlinked.check(p.config.Self.Name(), p.last, p.stream.Connected)
+	p.unlinked = p.unlinked.check(p.config.Self.Name(), p.last, p.stream.Connected, p.lateness.patience())
 	if !slices.Equal(before, p.unlinked.names()) {
 		p.setCutOff(p.quorum.update(p.last, p.last, p.unlinked))
 		p.updateHomes()

@@ -187,6 +187,11 @@ var gossipMetrics = []metric[membership.Stats]{
 		func(s *membership.Stats) uint64 { return s.Verdicts }),
 	counterOf("membership_revivals_total", "Members that answered after they were declared dead.",
 		func(s *membership.Stats) uint64 { return s.Revivals }),
+	counterOf("membership_spared_total",
+		"Members that the gossip has found dead, and that stayed because they answer on the link or this node is late.",
+		func(s *membership.Stats) uint64 { return s.Spared }),
+	counterOf("membership_returns_total", "Members that were lost, and came back without a restart.",
+		func(s *membership.Stats) uint64 { return s.Returns }),
 	counterOf("membership_refusals_total", "Gossip messages about nodes that were not admitted.",
 		func(s *membership.Stats) uint64 { return s.Refusals }),
 }
