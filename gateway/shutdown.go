@@ -19,6 +19,18 @@ func (g *Gateway) StartAccepting() { g.draining.Store(false) }
 // EndAll closes the existing connections as Shutdown does, but does not wait until the last one has closed.
 func (g *Gateway) EndAll(ctx context.Context) error { return g.drain(ctx) }
 
+// End closes one connection as Shutdown does. It does not block.
+func (g *Gateway) End(conn uint64) {
+	g.Deliver(conn, invitation.Down{Ending: new(g.shutdownEnding())})
+}
+
+// EndSlowly closes the existing connections at an even rate, within the given time. It closes at least leastRate
+// connections a second. When ctx is done it leaves the remaining connections open, and returns the cause.
+func (g *Gateway) EndSlowly(ctx context.Context, within time.Duration, leastRate int) error {
+	list := g.conns.all()
+	return g.endAtRate(ctx, list, max(float64(len(list))/within.Seconds(), float64(leastRate)))
+}
+
 // Shutdown rejects new connections, closes the existing ones with invitation.EndShutdown, and returns when the last one
 // has closed. It spreads the disconnects over time (Config.DrainTime and DrainRate), because all clients reconnect to
 // the other nodes. For this it uses at most two thirds of the time until the deadline of ctx. When ctx is done it drops
@@ -52,6 +64,11 @@ func (g *Gateway) drain(ctx context.Context) error {
 		left := max(time.Until(deadline)*2/3, drainStep)
 		rate = max(rate, float64(len(list))/left.Seconds())
 	}
+	return g.endAtRate(ctx, list, rate)
+}
+
+// endAtRate closes some connections, rate of them in each second.
+func (g *Gateway) endAtRate(ctx context.Context, list []receiver, rate float64) error {
 	batch := max(rate*drainStep.Seconds(), 1)
 	ending := g.shutdownEnding()
 	ticker := time.NewTicker(drainStep)

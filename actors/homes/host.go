@@ -43,6 +43,9 @@ type Options struct {
 	// time allowed for that has passed. returned reports whether it is connected to this node. It must not block. It may
 	// be nil.
 	MoveDone func(returned bool)
+	// SendAway must end a connection, so that its device connects to another node. While the view is CutOff, it is called
+	// for each device that has a call or makes a request, maybe several times. It must not block. It may be nil.
+	SendAway func(conn uint64)
 	// Expired is called with the outcome of an invitation if the callee's home may be the only one that knows it. It is
 	// called at most once for each device; see [home.Effect]. It must not block. It may be nil.
 	Expired func(*invitation.View)

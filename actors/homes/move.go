@@ -14,6 +14,24 @@ type move struct {
 	reply chan bool // buffered
 }
 
+// leaveIfCutOff sends the device to another node if this node is cut off, and the device needs the cluster now.
+func (a *homeActor) leaveIfCutOff(msg any) {
+	m, sendAway := &a.machine, a.host.options.SendAway
+	if sendAway == nil || !a.host.view.Load().CutOff || !m.Connected() {
+		return
+	}
+	var needsCluster bool
+	switch msg.(type) {
+	case *deviceInput, *connect:
+		needsCluster = true
+	default:
+		needsCluster = !m.Idle()
+	}
+	if needsCluster {
+		sendAway(m.Conn())
+	}
+}
+
 // Devices returns the devices that have a home on this node, each once. O(homes).
 func (h *Host) Devices() iter.Seq[facts.Device] { return h.homes.Keys() }
 

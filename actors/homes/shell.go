@@ -218,6 +218,7 @@ func (a *homeActor) handle(c *engine.Context, msg any) {
 		input = func(s *home.Step) { m.Undelivered(s, msg) }
 	}
 	a.step(now, input, msg)
+	a.leaveIfCutOff(msg)
 	if moved && !m.Moving() {
 		a.host.options.MoveDone(m.Connected())
 	}

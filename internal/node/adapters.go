@@ -20,6 +20,7 @@ func (n *Node) newHomes() *homes.Host {
 		Self: n.self(), Network: network{n}, Session: n.config.Session, System: n.system, WallClock: n.config.WallClock,
 		Observer: observer{n.metrics.invitations, n}, Expired: n.expired,
 		MoveDone: func(returned bool) { n.balancer.onMoved(returned) },
+		SendAway: func(conn uint64) { n.gateway.End(conn) },
 		Query: func(d facts.Device, conn uint64, a *invitation.Answer) {
 			n.gateway.LookUp(conn, d.User, a, func() *invitation.Answer {
 				answer := n.users.Answer(d, a)

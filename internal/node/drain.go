@@ -95,33 +95,3 @@ func (n *Node) awaitReconnects(ctx context.Context) {
 		}
 	}
 }
-
-// setCutOff implements peers.Config.CutOff.
-func (n *Node) setCutOff(off bool) {
-	defer n.handlers.MembersChanged() // an operator can lift the cut-off without a change of members
-	switch {
-	case off:
-		n.doNotDisturb.CutOff()
-		n.gateway.StopAccepting()
-		go n.isolate()
-	case n.stopping.get() == nil && !n.drained.Load():
-		n.gateway.StartAccepting()
-	}
-}
-
-// isolateTimeout bounds the time in which a node that is cut off disconnects its devices.
-const isolateTimeout = 30 * time.Second
-
-// isolate disconnects all devices of a node that is cut off, so that they connect to other nodes.
-func (n *Node) isolate() {
-	n.isolating.Lock()
-	defer n.isolating.Unlock()
-	if !n.peers.IsCutOff() {
-		return
-	}
-	ctx, cancel := context.WithTimeout(context.Background(), isolateTimeout)
-	defer cancel()
-	if err := n.gateway.EndAll(ctx); err != nil {
-		n.config.Logger.Warn("some clients could not be disconnected", "error", err)
-	}
-}

@@ -86,14 +86,16 @@ type Node struct {
 	balancer     balancer
 	tracer       *tracing.Tracer // nil: there are no traces
 
-	failed    signal
-	stopping  signal
-	done      signal             // set when the node has failed or is stopping
-	halt      context.CancelFunc // stops the balancer
-	drained   atomic.Bool
-	isolating sync.Mutex // held by isolate
-	stop      sync.Once
-	stopped   error
+	failed   signal
+	stopping signal
+	done     signal             // set when the node has failed or is stopping
+	running  context.Context    // done when the node has stopped
+	halt     context.CancelFunc // ends running
+	drained  atomic.Bool
+	stop     sync.Once
+	stopped  error
+
+	stopIsolating context.CancelFunc // only setCutOff uses it
 }
 
 // Reasons why a node is not ready. Package peers defines the other reasons.
@@ -111,8 +113,7 @@ func Start(config Config) (*Node, error) {
 	if err := n.open(); err != nil {
 		return nil, err
 	}
-	running, halt := context.WithCancel(context.Background())
-	n.halt = halt
+	n.running, n.halt = context.WithCancel(context.Background())
 	n.system = engine.New(engine.Options{
 		Logger: slog.New(warnings{config.Logger.Handler()}), Flush: n.flush, Stall: n.suspended, StallAfter: home.MaxPause,
 	})
@@ -133,7 +134,7 @@ func Start(config Config) (*Node, error) {
 	n.doNotDisturb.Saver.Start()
 	n.orders.Start()
 	if n.peers.Changeable() {
-		go n.balancer.run(running)
+		go n.balancer.run(n.running)
 	}
 	return n, nil
 }

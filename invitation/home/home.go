@@ -233,7 +233,7 @@ const (
 func (h *Home) Move(s *Step) bool {
 	staying := h.Connected() && !h.Moving() && h.logout == 0
 	justConnected := s.Now < h.connectedAt.Add(moveAfter)
-	if !staying || !h.idle() || justConnected || h.agent() {
+	if !staying || !h.Idle() || justConnected || h.agent() {
 		return false
 	}
 	s.toDevice(h.conn, &invitation.Down{Ending: &invitation.Ending{End: invitation.EndShutdown, RetryAfter: moveWait}})
@@ -382,7 +382,7 @@ func (h *Home) finish(s *Step) {
 	if s.View.CutOff && h.place.Lost { // the device was sent to another node
 		h.leaveOutgoing(s)
 	}
-	if empty := h.place.Lost && h.idle(); empty && !h.place.Empty {
+	if empty := h.place.Lost && h.Idle(); empty && !h.place.Empty {
 		h.place.Empty = true
 		h.registration.start(s.Now)
 	}
@@ -474,8 +474,8 @@ func (h *Home) Done(now Time) bool {
 	return unregistered || lingerOver
 }
 
-// idle reports whether the device has neither invitations nor calls.
-func (h *Home) idle() bool { return h.Invitations() == 0 && !h.hasCalls() }
+// Idle reports whether the device has neither invitations nor calls.
+func (h *Home) Idle() bool { return h.Invitations() == 0 && !h.hasCalls() }
 
 // lingers reports whether the device is disconnected, and no outgoing invitation or call needs its home any longer.
 func (h *Home) lingers() bool { return h.place.Lost && len(h.outgoing) == 0 && !h.hasCalls() }

@@ -1,0 +1,178 @@
+package node_test
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"sync/atomic"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/ringfleet/ringfleet"
+	"github.com/ringfleet/ringfleet/client"
+	"github.com/ringfleet/ringfleet/cluster"
+	peers "github.com/ringfleet/ringfleet/cluster/link"
+	"github.com/ringfleet/ringfleet/internal/verify/testnode"
+	"github.com/ringfleet/ringfleet/invitation"
+)
+
+// answering is a link in memory that reports pongs, as the link over TCP does.
+type answering struct {
+	*peers.Memory
+	silentSince *atomic.Pointer[time.Time] // nil: all members answer
+}
+
+func (l answering) Contact(cluster.Member) (peers.Contact, bool) {
+	c := peers.Contact{Connected: true, Silence: time.Second}
+	if since := l.silentSince.Load(); since != nil {
+		c.Silence = time.Since(*since)
+	}
+	return c, true
+}
+
+// answeringFleet starts the nodes a, b and c.
+func answeringFleet(t *testing.T) (f *fleet, silentSince *atomic.Pointer[time.Time]) {
+	f, silentSince = newFleet(t, peers.NetworkOptions{}), new(atomic.Pointer[time.Time])
+	f.adjust = func(c *ringfleet.Config) { c.Cluster.Link = answering{c.Cluster.Link.(*peers.Memory), silentSince} }
+	for _, name := range []string{"a", "b", "c"} {
+		f.start(name)
+	}
+	time.Sleep(10 * time.Second)
+	return f, silentSince
+}
+
+func (f *fleet) epochs() string {
+	var all []uint64
+	for _, n := range f.nodes {
+		all = append(all, n.Status().Cluster.Epoch)
+	}
+	return fmt.Sprint(all)
+}
+
+func TestLateNodesStayMembers(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		f, _ := answeringFleet(t)
+		defer f.end()
+		before := f.epochs()
+		f.gossip.Delay(func(_, _ string) time.Duration { return 3 * time.Second }) // each packet waits for the CPU
+		time.Sleep(50 * time.Second)
+		f.gossip.Delay(nil)
+		time.Sleep(3 * time.Minute) // longer than a member can stay without the gossip
+		if after := f.epochs(); after != before {
+			t.Errorf("the epochs have changed from %s to %s", before, after)
+		}
+	})
+}
+
+func TestASilentNodeIsNoticedAsFastAsWithoutPongs(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		f, silentSince := answeringFleet(t)
+		defer f.end()
+		silentSince.Store(new(time.Now()))
+		f.cut("c", true, true)
+		time.Sleep(6 * time.Second)
+		if members := f.nodes[0].Status().Cluster.Members; len(members) != 2 {
+			t.Errorf("the members are %+v", members)
+		}
+	})
+}
+
+func TestAMemberWithoutGossipGoesAfterTwoMinutes(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		f, _ := answeringFleet(t)
+		defer f.end()
+		f.gossip.Lose(func(from, to string) bool { return from == f.gossips["c"] || to == f.gossips["c"] })
+		for _, other := range []string{"a", "b"} {
+			f.gossip.Cut(f.gossips["c"], f.gossips[other])
+		}
+		for _, want := range []int{3, 2} {
+			time.Sleep(70 * time.Second)
+			if members := f.nodes[0].Status().Cluster.Members; len(members) != want {
+				t.Errorf("want %d members, got %+v", want, members)
+			}
+		}
+	})
+}
+
+// cutOffCrowd connects idle users and a call to node c. It returns 20 ms after that node has found itself cut off.
+func cutOffCrowd(t *testing.T, idle int) (f *fleet, c *ringfleet.Node, users []*client.Client) {
+	f, _ = fleetOfThree(t)
+	c = f.nodes[2]
+	rings := make(chan *client.Call, 1)
+	for i := range 2 + idle {
+		users = append(users, testnode.Dial(t, c, client.Options{
+			User: invitation.User(fmt.Sprint("user-", i)), OnCall: func(c *client.Call) { rings <- c },
+		}))
+	}
+	if _, err := users[0].Call(t.Context(), users[1].User(), client.CallOptions{}); err != nil {
+		t.Fatal(err)
+	}
+	if err := (<-rings).Accept(t.Context(), ""); err != nil {
+		t.Fatal(err)
+	}
+	time.Sleep(time.Second)
+	f.cut("c", true, true)
+	for !errors.Is(c.Ready(), ringfleet.ErrCutOff) {
+		time.Sleep(10 * time.Millisecond)
+	}
+	time.Sleep(20 * time.Millisecond)
+	return f, c, users
+}
+
+func TestANodeThatIsCutOffSendsItsDevicesAwayInTurn(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		const idle = 500
+		f, c, users := cutOffCrowd(t, idle)
+		defer f.end()
+		if users[0].Connected() || users[1].Connected() {
+			t.Error("a device with a call is still connected")
+		}
+		caller := users[slices.IndexFunc(users, (*client.Client).Connected)]
+		go caller.Call(t.Context(), "somebody", client.CallOptions{}) //nolint:errcheck // no node is left for it
+		if synctest.Wait(); caller.Connected() {
+			t.Error("a device that has begun a call is still connected")
+		}
+		time.Sleep(5 * time.Second)
+		if left := c.Status().Devices; left < idle*4/10 || left > idle*6/10 {
+			t.Errorf("%d devices are left after 5 s", left)
+		}
+		time.Sleep(6 * time.Second)
+		if left := c.Status().Devices; left != 0 {
+			t.Errorf("%d devices are left after 11 s", left)
+		}
+	})
+}
+
+func TestIdleDevicesStayIfTheQuorumIsBackSoon(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		const idle = 500
+		f, c, users := cutOffCrowd(t, idle)
+		defer f.end()
+		f.mend("c")
+		for c.Ready() != nil {
+			time.Sleep(10 * time.Millisecond)
+		}
+		stayed := slices.DeleteFunc(users, func(u *client.Client) bool { return !u.Connected() })
+		if len(stayed) < idle/3 {
+			t.Fatalf("only %d devices have stayed", len(stayed))
+		}
+		for range 100 {
+			time.Sleep(100 * time.Millisecond)
+			if slices.ContainsFunc(stayed, func(u *client.Client) bool { return !u.Connected() }) {
+				t.Fatal("a device was sent away after the quorum was back")
+			}
+		}
+		asker := testnode.Dial(t, f.nodes[0], client.Options{User: "asker"})
+		var names []invitation.User
+		for _, u := range stayed[:20] {
+			names = append(names, u.User())
+		}
+		presence, err := asker.Presence(t.Context(), names...)
+		for _, name := range names {
+			if presence[name] != invitation.PresenceOnline {
+				t.Fatalf("the other nodes see %v, %v", presence, err)
+			}
+		}
+	})
+}
