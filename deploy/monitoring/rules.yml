@@ -43,6 +43,14 @@ groups:
           summary: "nodes disagree on which members are serving; the highest count is {{ $value }}"
           runbook: docs/operations.md#ringfleetviewsdiffer
 
+      - alert: RingfleetMembersFlapping
+        expr: |
+          max by (job, namespace) (changes(ringfleet_membership_returns_total[15m])) >= 3
+        labels: {severity: page}
+        annotations:
+          summary: "members keep dropping out of the cluster and coming back"
+          runbook: docs/operations.md#ringfleetmembersflapping
+
       - alert: RingfleetShardsMismatch
         expr: |
           sum by (job, namespace) (ringfleet_shards{place="held"}) != 4096

@@ -109,6 +109,26 @@ tests:
         alertname: RingfleetViewsDiffer
         exp_alerts: []
 
+  - name: members that come and go
+    interval: 1m
+    input_series:
+      - series: 'ringfleet_membership_returns_total{job="ringfleet",namespace="n",instance="a"}'
+        values: '0x20 9x20 10 11 12 13x30'
+    alert_rule_test:
+      - eval_time: 25m # one node was cut off once, and has found nine other nodes again
+        alertname: RingfleetMembersFlapping
+        exp_alerts: []
+      - eval_time: 46m
+        alertname: RingfleetMembersFlapping
+        exp_alerts:
+          - exp_labels: {job: ringfleet, namespace: n, severity: page}
+            exp_annotations:
+              summary: "members keep dropping out of the cluster and coming back"
+              runbook: docs/operations.md#ringfleetmembersflapping
+      - eval_time: 70m
+        alertname: RingfleetMembersFlapping
+        exp_alerts: []
+
   - name: two clusters in two namespaces
     interval: 15s
     input_series:
