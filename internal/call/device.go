@@ -10,13 +10,8 @@ import (
 
 // This file applies what a device reports, and what happens to its connection and its login.
 
-const (
-	// maxReportedTalk bounds the duration that a device may report for a call that no home has measured.
-	maxReportedTalk = 24 * time.Hour
-	// maxFrameWait is how long a hang-up can wait in an open connection. After that an SDK has given the connection up,
-	// even on the slowest line.
-	maxFrameWait = 12 * time.Second
-)
+// maxReportedTalk bounds the duration that a device may report for a call that no home has measured.
+const maxReportedTalk = 24 * time.Hour
 
 // link is what a leg knows about its device.
 type link struct {
@@ -235,7 +230,7 @@ func (l *leg) leftAt(s *Step, claim time.Duration) {
 		o.Witness = Left
 	case claim < seen && hasTime:
 		o.Held = claim
-		o.atLeast(seen, min(s.Config.Grace, maxFrameWait))
+		o.atLeast(seen, s.Config.Grace)
 	}
 }
 

@@ -8,7 +8,7 @@ import (
 func TestHangUpIsNotEarlierThanTheLastReport(t *testing.T) {
 	c := newCluster(t)
 	alice, bob := c.talking()
-	c.wait(30 * time.Second)
+	c.wait(40 * time.Second)
 	alice.leg.Talk = 40 * time.Second
 	alice.report()
 	c.wait(5 * time.Second)
@@ -22,21 +22,5 @@ func TestHangUpIsNotEarlierThanTheLastReport(t *testing.T) {
 	}
 	if e := c.events[0]; e.End.Talk != 40*time.Second || !e.Estimated || e.Unconfirmed < 5*time.Second {
 		t.Errorf("the back end got %+v, want an estimate of 40 s with the rest unconfirmed", e)
-	}
-}
-
-func TestAConnectedDeviceCannotDateItsHangUpFarBack(t *testing.T) {
-	c := newCluster(t)
-	alice, bob := c.talking()
-	c.wait(45 * time.Second)
-	alice.leg.Talk, bob.leg.Talk = time.Millisecond, 55*time.Second
-	alice.hangUp()
-	bob.acknowledge()
-	c.wait(10 * time.Second)
-	if len(c.events) != 1 {
-		t.Fatalf("the back end got %+v", c.events)
-	}
-	if e := c.events[0]; e.End.Talk != 55*time.Second || !e.Estimated {
-		t.Errorf("the back end got %+v, want an estimate of 55 s", e)
 	}
 }
