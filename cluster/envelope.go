@@ -73,6 +73,7 @@ type header struct {
 	node    string
 	age     time.Duration // the delay before it reached the last forwarding node, in whole microseconds
 	batched bool          // not encoded: not urgent, see Batcher
+	from    string        // not encoded: the peer that has sent the envelope here; "": it begins here
 }
 
 // size returns the largest size of the encoded header.

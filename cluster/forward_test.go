@@ -100,7 +100,7 @@ func TestHopLimit(t *testing.T) {
 	})
 }
 
-// TestRelay: a node that cannot reach the owner sends through the other members, each once.
+// TestRelay: a node that cannot reach the owner sends through the other members, and then gives up.
 func TestRelay(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		network := link.NewNetwork(link.NetworkOptions{})
@@ -118,7 +118,7 @@ func TestRelay(t *testing.T) {
 			relayed += n.router.Stats().Relayed
 			unreachable += n.router.Stats().Unreachable
 		}
-		if relayed != 2 || unreachable != 1 {
+		if relayed != 3 || unreachable != 1 {
 			t.Errorf("relayed %d times, given up %d times", relayed, unreachable)
 		}
 		// The others are gone, too.
@@ -182,12 +182,17 @@ func TestAnyWorkingRelayIsUsed(t *testing.T) {
 		"the sender reaches only c": {"e": {"a", "b", "d"}},
 		"only d reaches a":          {"e": {"a"}, "b": {"a"}, "c": {"a"}},
 		"only c reaches a":          {"e": {"a"}, "b": {"a"}, "d": {"a"}},
+		"b reaches only the sender": {"e": {"a"}, "b": {"a", "c", "d"}},
+		"the sender drains":         {"e": {"a"}, "b": {"a"}, "c": {"a"}},
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			network := link.NewNetwork(link.NetworkOptions{})
 			var members []cluster.Member
 			for _, node := range []string{"a", "b", "c", "d", "e"} {
 				members = append(members, cluster.Member{Name: node, Lifecycle: cluster.Serving})
+			}
+			if name == "the sender drains" {
+				members[4].Lifecycle = cluster.Draining
 			}
 			routers := map[string]*cluster.Router{}
 			var arrived atomic.Int32

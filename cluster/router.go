@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"log/slog"
 	"runtime/debug"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -252,15 +253,21 @@ func (r *Router) transmit(s *state, to *Member, h *header, envelope []byte) erro
 	return err
 }
 
-// relay sends an envelope to the next member after this node that it can reach. If that member cannot reach the
-// destination either, it does the same. So the envelope visits the members in turn, up to Config.MaxHops of them.
+// relay sends an envelope to the next member that this node can reach. If that member cannot reach the destination
+// either, it does the same, even if it has to send the envelope back. "Next" counts from the node that the envelope
+// has come from, so the envelope visits the members in turn, within Config.MaxHops.
 func (r *Router) relay(s *state, to *Member, h *header, envelope []byte) error {
-	relays := len(s.members) - 2 // all but the first sender and the destination
-	if h.hops > 0 && int(h.hops) >= relays {
+	// Each relay but the last may send the envelope back. After that many hops all of them were tried.
+	relays := len(s.view.Members) - 2
+	if h.hops > 0 && int(h.hops) >= 2*relays-1 {
 		return ErrUnreachable
 	}
+	previous := slices.IndexFunc(s.members, func(m Member) bool { return m.Name == h.from })
+	if previous < 0 {
+		previous = s.self
+	}
 	for i := range s.members {
-		m := &s.members[(s.self+1+i)%len(s.members)]
+		m := &s.members[(previous+1+i)%len(s.members)]
 		if m.Name == r.config.Self || m.Name == to.Name {
 			continue
 		}
@@ -288,6 +295,7 @@ func (r *Router) Receive(from string, envelope []byte, age time.Duration) {
 		r.counts.unknown.Add(1)
 		return
 	}
+	h.from = from
 	h.age = min(h.age+age.Truncate(time.Microsecond), maxAge)
 	s := r.state.Load()
 	to, here := r.destination(s, &h)
