@@ -181,6 +181,7 @@ func (s *Stream) addInbound(in *inbound) peerpb.Refusal {
 		_ = old.conn.Close() // to end its reader
 	}
 	s.inbound[in.node] = in
+	s.noteInbound(in)
 	return peerpb.Refusal_REFUSAL_UNSPECIFIED
 }
 

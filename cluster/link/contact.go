@@ -13,10 +13,13 @@ import (
 type Contact struct {
 	Connected bool          // the connection to the member is open
 	Silence   time.Duration // the time since its last pong
+	// Reconnects counts how often the member has replaced its connection to this node, while it was one of the peers. A
+	// member does that when it has lost this node from its view, and has found it again.
+	Reconnects uint32
 }
 
-// Contact returns the contact with a member. ok is false if the member has never answered, or if an attempt to connect
-// has since found its process gone.
+// Contact returns the contact with a member. If ok is false, only Reconnects is valid: the member has never answered, or
+// an attempt to connect has since found its process gone.
 func (s *Stream) Contact(member cluster.Member) (c Contact, ok bool) {
 	p := (*s.peers.Load())[member.Name]
 	if p == nil || p.member.Boot != member.Boot {
@@ -24,7 +27,21 @@ func (s *Stream) Contact(member cluster.Member) (c Contact, ok bool) {
 	}
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	return Contact{Connected: p.up, Silence: s.now().sub(p.heardAt)}, p.heardAt != 0
+	return Contact{Connected: p.up, Silence: s.now().sub(p.heardAt), Reconnects: p.reconnects}, p.heardAt != 0
+}
+
+// noteInbound counts a connection from a member. The caller holds s.mu.
+func (s *Stream) noteInbound(in *inbound) {
+	p := (*s.peers.Load())[in.node]
+	if p == nil || p.member.Boot != in.boot {
+		return
+	}
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if p.hadInbound {
+		p.reconnects++
+	}
+	p.hadInbound = true
 }
 
 // noteFailedConnect forgets the last pong if the error shows that the process is gone. A timeout does not show that,

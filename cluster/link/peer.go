@@ -40,6 +40,9 @@ type peer struct {
 	roundTrip time.Duration // how long the answer to the last hello took
 	heardAt   ticks         // when the last pong or the answer to a hello arrived; 0: never, or it has refused since
 
+	hadInbound bool   // the member has connected to this node
+	reconnects uint32 // see Contact
+
 	stamped ticks // the last stamp in waiting; 0: none since waiting was emptied
 
 	batch   blocks // the frames that are being written, owned by the goroutine that has set writing

@@ -419,3 +419,38 @@ func TestContact(t *testing.T) {
 		after(5*time.Second, "gone")
 	})
 }
+
+func TestReconnectsOfAPeerAreCounted(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		toA, toB := newPipes(), newPipes()
+		listen := func(node string, own, other *pipes) *Stream {
+			s, err := Listen(StreamConfig{Node: node, Boot: 1, listener: own, dial: other.dial})
+			if err == nil {
+				t.Cleanup(s.Close)
+				err = s.Start(func(string, []byte, time.Duration) {})
+			}
+			if err != nil {
+				t.Fatal(err)
+			}
+			return s
+		}
+		a, b := listen("a", toA, toB), listen("b", toB, toA)
+		memberA := cluster.Member{Name: "a", Boot: 1, Peer: "10.0.0.1:7947"}
+		memberB := cluster.Member{Name: "b", Boot: 1, Peer: "10.0.0.2:7947"}
+		set := func(s *Stream, members ...cluster.Member) {
+			s.SetPeers(members)
+			time.Sleep(time.Second)
+		}
+		set(b, memberA)
+		set(a, memberB)
+		for want := range uint32(3) {
+			atA, _ := a.Contact(memberB)
+			atB, _ := b.Contact(memberA)
+			if atA.Reconnects != want || atB.Reconnects != 0 {
+				t.Errorf("a counts %d and b counts %d, want %d and 0", atA.Reconnects, atB.Reconnects, want)
+			}
+			set(b)
+			set(b, memberA)
+		}
+	})
+}

@@ -225,6 +225,9 @@ func (s *Stream) SetPeers(members []cluster.Member) {
 			continue
 		}
 		p := newPeer(s, m)
+		if in := s.inbound[m.Name]; in != nil && in.boot == m.Boot {
+			p.hadInbound = true
+		}
 		after[m.Name] = p
 		s.running.Go(p.run)
 	}

@@ -94,9 +94,9 @@ type Config struct {
 	// OnConflict is called when another node of this name, which started earlier, is alive. This node is in no view then,
 	// and should stop. The default is to log only.
 	OnConflict func(error)
-	// Spare is asked about a serving member that the gossip or a probe has found dead, and again while it returns true.
-	// The member then stays in the view, because the caller has other signs of its life. Spare is called under a lock,
-	// and must not block or call the Membership. By default no member is spared.
+	// Spare is asked about a serving member that the gossip or a probe has found dead. If it returns true, the member
+	// stays in the view, because the caller has other signs of its life. It is asked again for as long as the gossip lacks
+	// the member. Spare is called under a lock, and must not block or call the Membership. By default no member is spared.
 	Spare func(cluster.Member) bool
 	// NameTimeout is how long this node waits for that other node to drain or stop, before OnConflict is called.
 	// Its view is empty meanwhile. The default is not to wait.

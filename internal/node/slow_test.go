@@ -15,31 +15,43 @@ import (
 	peers "github.com/ringfleet/ringfleet/cluster/link"
 	"github.com/ringfleet/ringfleet/internal/verify/testnode"
 	"github.com/ringfleet/ringfleet/invitation"
+	"github.com/ringfleet/ringfleet/messages/apipb"
 )
 
 // answering is a link in memory that reports pongs, as the link over TCP does.
 type answering struct {
 	*peers.Memory
-	silentSince *atomic.Pointer[time.Time] // nil: all members answer
+	*answers
 }
 
+type answers struct {
+	silentSince atomic.Pointer[time.Time] // nil: all members answer
+	reconnects  atomic.Uint32
+}
+
+func (answering) Connected(string) bool { return true }
+
 func (l answering) Contact(cluster.Member) (peers.Contact, bool) {
-	c := peers.Contact{Connected: true, Silence: time.Second}
+	c := peers.Contact{Connected: true, Silence: time.Second, Reconnects: l.reconnects.Load()}
 	if since := l.silentSince.Load(); since != nil {
 		c.Silence = time.Since(*since)
 	}
 	return c, true
 }
 
-// answeringFleet starts the nodes a, b and c.
-func answeringFleet(t *testing.T) (f *fleet, silentSince *atomic.Pointer[time.Time]) {
-	f, silentSince = newFleet(t, peers.NetworkOptions{}), new(atomic.Pointer[time.Time])
-	f.adjust = func(c *ringfleet.Config) { c.Cluster.Link = answering{c.Cluster.Link.(*peers.Memory), silentSince} }
+// answeringFleet starts the nodes a, b and c. The links of the named nodes report pongs.
+func answeringFleet(t *testing.T, names ...string) (f *fleet, links *answers) {
+	f, links = newFleet(t, peers.NetworkOptions{}), new(answers)
+	f.adjust = func(c *ringfleet.Config) {
+		if slices.Contains(names, c.Name) {
+			c.Cluster.Link = answering{c.Cluster.Link.(*peers.Memory), links}
+		}
+	}
 	for _, name := range []string{"a", "b", "c"} {
 		f.start(name)
 	}
 	time.Sleep(10 * time.Second)
-	return f, silentSince
+	return f, links
 }
 
 func (f *fleet) epochs() string {
@@ -52,7 +64,7 @@ func (f *fleet) epochs() string {
 
 func TestLateNodesStayMembers(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		f, _ := answeringFleet(t)
+		f, _ := answeringFleet(t, "a", "b", "c")
 		defer f.end()
 		before := f.epochs()
 		f.gossip.Delay(func(_, _ string) time.Duration { return 3 * time.Second }) // each packet waits for the CPU
@@ -67,9 +79,9 @@ func TestLateNodesStayMembers(t *testing.T) {
 
 func TestASilentNodeIsNoticedAsFastAsWithoutPongs(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		f, silentSince := answeringFleet(t)
+		f, links := answeringFleet(t, "a", "b", "c")
 		defer f.end()
-		silentSince.Store(new(time.Now()))
+		links.silentSince.Store(new(time.Now()))
 		f.cut("c", true, true)
 		time.Sleep(6 * time.Second)
 		if members := f.nodes[0].Status().Cluster.Members; len(members) != 2 {
@@ -80,7 +92,7 @@ func TestASilentNodeIsNoticedAsFastAsWithoutPongs(t *testing.T) {
 
 func TestAMemberWithoutGossipGoesAfterTwoMinutes(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		f, _ := answeringFleet(t)
+		f, _ := answeringFleet(t, "a", "b", "c")
 		defer f.end()
 		f.gossip.Lose(func(from, to string) bool { return from == f.gossips["c"] || to == f.gossips["c"] })
 		for _, other := range []string{"a", "b"} {
@@ -90,6 +102,41 @@ func TestAMemberWithoutGossipGoesAfterTwoMinutes(t *testing.T) {
 			time.Sleep(70 * time.Second)
 			if members := f.nodes[0].Status().Cluster.Members; len(members) != want {
 				t.Errorf("want %d members, got %+v", want, members)
+			}
+		}
+	})
+}
+
+// Node c is late, so it keeps the other nodes during a cut in which they remove it.
+func TestLogoutsApplyOnANodeThatOnlyTheOthersHadRemoved(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		f, links := answeringFleet(t, "c")
+		defer f.end()
+		var users []*client.Client
+		for i := range 20 {
+			options := client.Options{User: invitation.User(fmt.Sprint("user-", i)), Device: "old"}
+			users = append(users, testnode.Dial(t, f.nodes[2], options))
+		}
+		time.Sleep(time.Second)
+		f.cut("c", true, true)
+		time.Sleep(12 * time.Second)
+		for _, u := range users[:10] {
+			testnode.Dial(t, f.nodes[0], client.Options{User: u.User(), Device: "new"})
+		}
+		for _, u := range users[10:] {
+			r := &apipb.EndSessionRequest{User: string(u.User())}
+			must(t, f.nodes[0], "UserService/EndSession", r, new(apipb.EndSessionResponse))
+		}
+		time.Sleep(2 * time.Second)
+		f.mend("c")
+		for len(f.nodes[0].Status().Cluster.Members)+len(f.nodes[1].Status().Cluster.Members) < 6 {
+			time.Sleep(10 * time.Millisecond)
+		}
+		links.reconnects.Add(1)
+		time.Sleep(10 * time.Second)
+		for _, u := range users {
+			if u.Connected() {
+				t.Errorf("%s is still logged in on the old device", u.User())
 			}
 		}
 	})

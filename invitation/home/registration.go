@@ -24,6 +24,7 @@ type registration struct {
 	round     uint32
 	confirmed uint32       // the latest round that the directory has answered
 	owner     facts.Member // the member that owns the user's part of the directory
+	reunions  uint16       // see View.Reunions; only a change matters
 	// findCallers is set while the home has heard of invitations, but has not received them from their callers. Each
 	// Register then asks the directory to make these callers send their invitations here.
 	findCallers bool
@@ -51,6 +52,10 @@ func (h *Home) register(s *Step) {
 			r.recheck = true
 		}
 		r.owner = owner
+		r.start(s.Now)
+	}
+	if reunions := uint16(s.View.Reunions[r.owner]); reunions != r.reunions {
+		r.reunions = reunions
 		r.start(s.Now)
 	}
 	verifying := s.View.Quiet && len(h.outgoing) > 0 // the caller's device may have connected to another node meanwhile

@@ -29,6 +29,9 @@ type View struct {
 	CutOff bool
 	// ResumedAt is when the process was last resumed after a suspension of more than [MaxPause]; 0: never.
 	ResumedAt Time
+	// Reunions counts for each member how often it may have lost this node and found it again, while this node has kept
+	// it as a member. In between, its part of the directory could not tell the homes here of other logins and of logouts.
+	Reunions map[facts.Member]uint32
 }
 
 // Redirect readdresses a message to the directory if the message is for a home on an unreachable node. The host calls

@@ -51,6 +51,7 @@ func (l *lateness) patience() time.Duration { return time.Duration(l.extra.Load(
 // contacts is a link that knows when it has last heard a member, such as [link.Stream].
 type contacts interface {
 	Contact(cluster.Member) (link.Contact, bool)
+	Connected(member string) bool
 }
 
 // spare implements membership.Config.Spare.

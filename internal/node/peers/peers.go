@@ -109,6 +109,9 @@ type Peers struct {
 	quorum   quorum
 	unlinked unlinked
 	moves    taskQueue // calls of Config.Changed
+
+	reunions   map[facts.Member]uint32 // see home.View
+	reunitedAt time.Time
 }
 
 // New returns the peers of a node. The other nodes do not see it before [Peers.Announce].
@@ -205,8 +208,8 @@ func (p *Peers) Announce(client net.Addr) error {
 	ctx, cancel := context.WithCancel(context.Background())
 	p.cancelJoin = cancel
 	go p.join(ctx)
-	if p.stream != nil {
-		p.watching.Go(func() { p.watchLinks(ctx) })
+	if l, ok := p.link.(contacts); ok {
+		p.watching.Go(func() { p.watchLinks(ctx, l) })
 	}
 	return nil
 }

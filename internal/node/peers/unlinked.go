@@ -68,7 +68,7 @@ func (u unlinked) check(self string, view cluster.View, connected func(string) b
 
 // watchLinks updates the quorum when members become unlinked, or are linked again. Its timer also shows how late this
 // node is.
-func (p *Peers) watchLinks(ctx context.Context) {
+func (p *Peers) watchLinks(ctx context.Context, l contacts) {
 	for {
 		wait := alignedtick.Next(linkCheckInterval)
 		due := time.Now().Add(wait)
@@ -77,19 +77,20 @@ func (p *Peers) watchLinks(ctx context.Context) {
 			return
 		case <-time.After(wait):
 			p.lateness.add(time.Since(due))
-			p.checkLinks()
+			p.checkLinks(l)
 		}
 	}
 }
 
-func (p *Peers) checkLinks() {
+func (p *Peers) checkLinks(l contacts) {
 	if !p.Joined() {
 		return // join waits for the connections
 	}
 	p.mu.Lock()
 	defer p.mu.Unlock()
+	p.checkReunions(l)
 	before := p.unlinked.names()
-	p.unlinked = p.unlinked.check(p.config.Self.Name(), p.last, p.stream.Connected, p.lateness.patience())
+	p.unlinked = p.unlinked.check(p.config.Self.Name(), p.last, l.Connected, p.lateness.patience())
 	if !slices.Equal(before, p.unlinked.names()) {
 		p.setCutOff(p.quorum.update(p.last, p.last, p.unlinked))
 		p.updateHomes()
