@@ -63,7 +63,7 @@ func Enforce(orders []Order, e *Envelope) *Envelope {
 	}
 	for i := range orders {
 		o := &orders[i]
-		if o.ends(in) {
+		if o.ends(in, e.To.Device.User) {
 			return &Envelope{From: e.To, To: e.From, Order: &Ordered{
 				ID: in.ID, End: o.end(opposite(in.Side)), Stay: in.Yours.Stay, Removed: in.Group != nil && o.ID == in.ID,
 			}}
@@ -88,7 +88,7 @@ func keepOut(orders []Order, e *Envelope) *Envelope {
 
 // ends reports whether the order is for the seat of the user to whom a Sync is sent. The first two users have entered
 // at the same time, and the sender knows its own clock best.
-func (o *Order) ends(in *Sync) bool {
+func (o *Order) ends(in *Sync, user invitation.User) bool {
 	if o.Device != "" && o.Device != in.Yours.Device {
 		return false
 	}
@@ -101,7 +101,19 @@ func (o *Order) ends(in *Sync) bool {
 	if in.Own.Stay == in.Yours.Stay {
 		return in.Own.Talk > o.Age
 	}
-	return in.Yours.Talk > o.Age
+	return max(in.Yours.Talk, clockInRoster(in, user)) > o.Age
+}
+
+// clockInRoster returns how long ago a user's stay began according to the roster of a Sync, or 0. If the sender knows
+// the seat only from a ticket, the seat's own clock lacks the age of that ticket, but the roster's clock does not.
+func clockInRoster(in *Sync, user invitation.User) time.Duration {
+	if in.Group == nil || !in.Group.Detailed {
+		return 0
+	}
+	if m := in.Group.Find(user); m != nil && m.Stay == in.Yours.Stay {
+		return m.Talk
+	}
+	return 0
 }
 
 // startInquiries makes the home ask the directory for the orders of the seat's user.

@@ -222,7 +222,8 @@ func (l *leg) lastCompany(now Time) (until time.Duration) {
 // talkIfPresent returns this user's talk time up to a moment on its clock, if the missing devices were there all along.
 func (l *leg) talkIfPresent(now Time, until time.Duration) time.Duration {
 	t := l.timeline(now, nil)
-	if last := t.find(l.last().user); last != nil && l.last().end == nil {
+	leftAtKnownTime := l.last().end != nil && !l.endedUnheard()
+	if last := t.find(l.last().user); last != nil && !leftAtKnownTime {
 		last.open = true // even if it is lost
 	}
 	t = t.extended(func(*span) time.Duration { return until })

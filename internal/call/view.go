@@ -131,12 +131,21 @@ func (l *leg) endToShow(now Time) *invitation.CallEnd {
 	switch {
 	case l.lacksEarlierStays():
 		talk = l.own.Held
-	case l.own.hadMedia() && l.anyPeer(missing):
+	case l.own.hadMedia() && (l.anyPeer(missing) || l.endedUnheard()):
 		talk = l.talkIfPresent(now, l.own.lastHeard())
+	case l.endedUnheard():
+		talk = l.talkIfPresent(now, l.own.Held)
 	}
 	if talk > end.Talk+tolerance {
 		end = new(*end)
 		end.Talk = talk
 	}
 	return end
+}
+
+// endedUnheard reports whether an order of the back end has ended the leg before any other home has answered. The home
+// then knows the other seats only from the ticket.
+func (l *leg) endedUnheard() bool {
+	byOrder := l.finale.origin == endedHere && l.finale.end.By == 0 && !l.finale.end.TimeLimit
+	return byOrder && l.own.answered() && !l.anyPeer((*peer).heard)
 }

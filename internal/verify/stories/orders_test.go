@@ -1,6 +1,9 @@
 package stories_test
 
-import "testing"
+import (
+	"testing"
+	"time"
+)
 
 func TestALimitForAbsentPhonesOutlastsARollingRestart(t *testing.T) {
 	scriptOfTwo(t, `
@@ -81,4 +84,41 @@ func TestAHangUpKeepsAFormerMemberOutOfALongCall(t *testing.T) {
 		2600s cat joins
 		2650s ann hangs-up
 	`).wantEnds("cat", "HUNG_UP by self after 10 s")
+}
+
+func TestALogoutHoldsForAMemberWhoseTicketIsOld(t *testing.T) {
+	p := script(t, `
+		nodes=1
+		 0s cat opens ann ben
+		 3s ann answers cat
+		 4s ben declines cat
+		40s cat disconnects
+		45s backend logs-out ann
+		50s a restarts
+		70s cat reconnects
+	`)
+	for _, l := range p.Legs {
+		if l.End.Reason != "LOGGED_OUT" {
+			t.Errorf("%s has the end %+v", l.App.User, l.End)
+		}
+	}
+}
+
+func TestAnAppShowsItsTalkTimeIfAnOrderEndsTheCallOnItsReturn(t *testing.T) {
+	scriptOfTwo(t, `
+		nodes=1
+		  0s ann dials ben
+		  1s ben answers ann
+		 30s ann disconnects
+		 30s ben disconnects
+		 32s backend hangs-up ann
+		 33s a restarts
+		121s ben reconnects
+	`, func(p played) {
+		for _, l := range p.Legs {
+			if talked := l.Ended - l.From; l.App.User == "ben" && (l.End.Talk-talked).Abs() > time.Second {
+				p.t.Errorf("ben's app shows %v of %v", l.End.Talk, talked)
+			}
+		}
+	})
 }
