@@ -34,5 +34,6 @@ func (n *Node) setCutOff(off bool) {
 
 // isolate disconnects the devices, until ctx is done.
 func (n *Node) isolate(ctx context.Context) {
-	_ = n.gateway.EndSlowly(ctx, isolateTime, isolateRate) // an error means that the quorum is back, or the node has stopped
+	// An error means that the quorum is back, or that the node has stopped.
+	_ = n.gateway.EndSlowly(ctx, isolateTime, isolateRate)
 }

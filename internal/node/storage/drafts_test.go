@@ -82,7 +82,7 @@ func TestErasingAFounderLeavesTheOtherMembersTheirRecords(t *testing.T) {
 		ben := <-rings
 		must(t, ben.Accept(t.Context(), ""))
 		pass(3 * time.Second)
-		go ben.Add(t.Context(), "cat", client.CallOptions{})
+		go ben.Add(t.Context(), "cat", client.CallOptions{}) //nolint:errcheck // cat's accept shows the result
 		must(t, (<-rings).Accept(t.Context(), ""))
 		pass(10 * time.Second)
 		founder.HangUp("")

@@ -92,7 +92,9 @@ func (l *ledger) interrupt(calls int, unsaved time.Duration, stop func(*fleet.No
 	for _, m := range early {
 		l.hangUp(m)
 	}
-	l.awaitSaved()
+	if unsaved > 0 { // a node that stops gracefully saves by itself
+		l.awaitSaved()
+	}
 	for _, m := range abandoned {
 		m.gone.Store(true)
 		for user, call := range m.calls {

@@ -1,9 +1,6 @@
 package stories_test
 
-import (
-	"testing"
-	"time"
-)
+import "testing"
 
 func TestALimitForAbsentPhonesOutlastsARollingRestart(t *testing.T) {
 	scriptOfTwo(t, `
@@ -105,7 +102,7 @@ func TestALogoutHoldsForAMemberWhoseTicketIsOld(t *testing.T) {
 }
 
 func TestAnAppShowsItsTalkTimeIfAnOrderEndsTheCallOnItsReturn(t *testing.T) {
-	scriptOfTwo(t, `
+	script(t, `
 		nodes=1
 		  0s ann dials ben
 		  1s ben answers ann
@@ -114,11 +111,5 @@ func TestAnAppShowsItsTalkTimeIfAnOrderEndsTheCallOnItsReturn(t *testing.T) {
 		 32s backend hangs-up ann
 		 33s a restarts
 		121s ben reconnects
-	`, func(p played) {
-		for _, l := range p.Legs {
-			if talked := l.Ended - l.From; l.App.User == "ben" && (l.End.Talk-talked).Abs() > time.Second {
-				p.t.Errorf("ben's app shows %v of %v", l.End.Talk, talked)
-			}
-		}
-	})
+	`).wantEnds("ben", "HUNG_UP by server after 120 s")
 }
