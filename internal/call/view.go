@@ -133,8 +133,6 @@ func (l *leg) endToShow(now Time) *invitation.CallEnd {
 		talk = l.own.Held
 	case l.own.hadMedia() && (l.anyPeer(missing) || l.endedUnheard()):
 		talk = l.talkIfPresent(now, l.own.lastHeard())
-	case l.endedUnheard():
-		talk = l.talkIfPresent(now, l.own.Held)
 	}
 	if talk > end.Talk+tolerance {
 		end = new(*end)

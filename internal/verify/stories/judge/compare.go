@@ -9,8 +9,10 @@ import (
 // Compare checks that a story of two gives the same ends, times and busy states after a declined add as without it.
 func Compare(pair, added *Chronicle) Verdict {
 	t := &trial{Chronicle: added}
-	if !slices.Equal(pair.Unable, added.Unable) && len(pair.troubles()) > 0 {
-		// An app reconnects to a node after a random wait, so a step may have been possible in one run only.
+	sameAnswer := func(a, b *Order) bool { return a.Acknowledged == b.Acknowledged }
+	sameSteps := slices.Equal(pair.Unable, added.Unable) && slices.EqualFunc(pair.Orders, added.Orders, sameAnswer)
+	if !sameSteps && len(pair.troubles()) > 0 {
+		// An app reconnects to a node after a random wait, so a step or an order may have been possible in one run only.
 		for _, call := range added.Calls() {
 			t.leaveOpen(subject{check: SameAsPair, call: call})
 		}
@@ -61,7 +63,8 @@ func (t *trial) compareLeg(pair *Chronicle, l *Leg) {
 	near := func(a, b time.Duration) bool { return (a - b).Abs() <= bound }
 
 	sameEnd := l.End.Reason == twin.End.Reason && l.End.By == twin.End.By && l.End.TimeLimit == twin.End.TimeLimit
-	sameTimes := near(l.Ended, twin.Ended) && near(l.End.Talk, twin.End.Talk)
+	sameTalk := near(l.End.Talk, twin.End.Talk) || pair.endedUnproven(l)
+	sameTimes := near(l.Ended, twin.Ended) && sameTalk
 	t.expect(s, sameEnd && sameTimes,
 		"%s's call %s without the add, and %s after it", l.user(), l.ending(), twin.ending())
 
@@ -74,6 +77,14 @@ func (t *trial) compareLeg(pair *Chronicle, l *Leg) {
 		bound = atOnce
 	}
 	t.expect(s, near(a.Talk, b.Talk), "%s's history has %v without the add, and %v after it", l.user(), a.Talk, b.Talk)
+}
+
+// endedUnproven reports whether the back end has ended a call while the leg's app was away, and no media proves how long
+// its user has talked. The time in that app then depends on who returns first (long-calls.md).
+func (c *Chronicle) endedUnproven(l *Leg) bool {
+	wasAway := !l.App.works(Span{l.Ended - patience, l.Ended})
+	hasProof := c.ReportsMedia && len(c.heard(l)) > 0
+	return l.End.By == Server && !l.End.TimeLimit && wasAway && !hasProof
 }
 
 func (l *Leg) ending() string {
