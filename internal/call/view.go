@@ -127,11 +127,12 @@ func (l *leg) view(now Time) *invitation.LegView {
 func (l *leg) endToShow(now Time) *invitation.CallEnd {
 	end := l.finale.end
 	missing := func(p *peer) bool { return !l.former(p) && !p.done && p.missingSince(now) != 0 }
+	lacksOtherSide := l.anyPeer(missing) || l.endedUnheard()
 	var talk time.Duration
 	switch {
 	case l.lacksEarlierStays():
 		talk = l.own.Held
-	case l.own.hadMedia() && (l.anyPeer(missing) || l.endedUnheard()):
+	case l.own.hadMedia() && lacksOtherSide:
 		talk = l.talkIfPresent(now, l.own.lastHeard())
 	}
 	if talk > end.Talk+tolerance {
