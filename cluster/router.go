@@ -257,7 +257,7 @@ func (r *Router) transmit(s *state, to *Member, h *header, envelope []byte) erro
 // either, it does the same, even if it has to send the envelope back. "Next" counts from the node that the envelope
 // has come from, so the envelope visits the members in turn, within Config.MaxHops.
 func (r *Router) relay(s *state, to *Member, h *header, envelope []byte) error {
-	// Each relay but the last may send the envelope back. After that many hops all of them were tried.
+	// Each relay takes one hop, and each but the last takes another hop if it sends the envelope back.
 	relays := len(s.view.Members) - 2
 	if h.hops > 0 && int(h.hops) >= 2*relays-1 {
 		return ErrUnreachable

@@ -93,7 +93,7 @@ func markRinging(g *ticket.Group, user invitation.User, rings bool) {
 }
 
 // roster returns the other members as the device sees them. A member has a leg id once messages can reach it. Until
-// may-invite has allowed the two users together, the member looks as if it rang, so that apps send it no media.
+// may-invite has allowed the two users together, the member is shown as ringing, so that apps send it no media.
 func (l *leg) roster(now Time) *invitation.Roster {
 	r := &invitation.Roster{ID: l.group.ID, Open: l.group.Open()}
 	for i, m := range l.describeGroup(now).Members[1:] {

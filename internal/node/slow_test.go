@@ -18,7 +18,7 @@ import (
 	"github.com/ringfleet/ringfleet/messages/apipb"
 )
 
-// answering is a link in memory that reports pongs, as the link over TCP does.
+// answering is a link in memory that reports pongs like the link over TCP.
 type answering struct {
 	*peers.Memory
 	*answers

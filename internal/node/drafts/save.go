@@ -111,8 +111,8 @@ func (s *Saver) noteSuspension() {
 	s.suspended = suspended
 }
 
-// save brings the drafts of some devices up to date. It also writes an unchanged draft if missing, which may be nil,
-// says so.
+// save brings the drafts of some devices up to date. The function `missing` reports whether the store may have lost a
+// draft, which is then written even if it is unchanged. That function may be nil.
 func (s *Saver) save(ctx context.Context, devices []facts.Device, missing func(*invitation.Event) bool) error {
 	for batch := range slices.Chunk(devices, batchSize) {
 		if err := s.saveBatch(ctx, batch, missing); err != nil {

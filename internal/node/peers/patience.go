@@ -9,8 +9,9 @@ import (
 	"github.com/ringfleet/ringfleet/cluster/link"
 )
 
-// Slow is not dead. A member stays while its link answers, whatever the gossip says. And a node that is late itself
-// cannot tell who is to blame for a missing answer, so it waits longer before it gives up a member or its own quorum.
+// A slow member must not be taken for dead. So a member stays while its link answers, even if the gossip finds it dead.
+// A node that is late itself cannot tell which side has delayed an answer, so it waits longer before it gives up a
+// member or its own quorum.
 
 const (
 	// answerTime is how long a pong on the link shows that a member is alive. The gossip needs at least that long to find

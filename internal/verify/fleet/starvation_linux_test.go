@@ -15,8 +15,8 @@ import (
 
 var starvedShare = flag.Float64("fleet.starved", 0.2, "the share of the CPU time that they need, for starved nodes")
 
-// TestStarvation gives nodes a fifth of the CPU time that they need, as a CPU limit does. Calls may fail meanwhile. But
-// no member may go, and calls must work again soon afterwards.
+// TestStarvation limits nodes to a fifth of the CPU time that they need. Calls may fail meanwhile. But no member may be
+// removed, and calls must work again soon afterwards.
 func TestStarvation(t *testing.T) {
 	if *size != "overload" {
 		t.Skip("make overload runs this")
