@@ -74,7 +74,7 @@ func (r *request) register() {
 	round := in.Round
 	if d.earlier != nil && r.members.Has(d.earlier.Node) {
 		moved := device{name: d.name, place: *d.earlier}
-		r.sendHome(&moved, facts.Registered{Place: d.place, RaisedFrom: d.raisedFrom})
+		r.sendHome(&moved, facts.Registered{Place: d.place, RaisedFrom: d.raisedFrom, LoginAt: d.loginAt})
 		displaces = true
 	}
 	if displaces { // without a round, the home registers again until the earlier logins have ended

@@ -278,7 +278,7 @@ func (d *device) connect(node int) {
 	c.conns++
 	d.node, d.conn = c.nodes[node], c.conns
 	login := &invitation.Login{User: d.User, Device: d.Name, Resume: d.stamp != 0, Stamp: d.stamp}
-	d.node.do(func() { d.node.Connect(d.Device, uint64(c.now)/1e6, d.conn, 0, login) })
+	d.node.do(func() { d.node.Connect(d.Device, d.node.WallClock(), d.conn, 0, login) })
 }
 
 func (d *device) disconnect() { d.node.do(func() { d.node.Disconnect(d.Device, d.conn) }) }

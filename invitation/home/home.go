@@ -75,11 +75,6 @@ const (
 	// replacedWait is how long a program must wait before it reconnects, after another program has connected with the same
 	// device name. Without the delay the two would replace each other many times a second.
 	replacedWait = 20 * time.Second
-	// maxStampAhead is how far ahead of this node's clock the login number of a device may be. Without this limit, a
-	// forged number would replace all later logins.
-	maxStampAhead = 24 * time.Hour
-	// maxMissedWelcomes bounds how many connection numbers a login may skip.
-	maxMissedWelcomes = 1000
 )
 
 // New returns the home of a device that is about to connect. config must come from [session.Config.WithDefaults].
@@ -94,7 +89,7 @@ func New(d facts.Device, config *session.Config, senders *Senders) *Home {
 // last.
 func (h *Home) Connect(s *Step, wallClock, conn uint64, age time.Duration, login *invitation.Login) {
 	opened := max(s.Now.Add(-age), 1)
-	outdated := login.Leaving && h.lastLogin(login) < h.place.Login()
+	outdated := login.Leaving && h.lastLogin(login) < h.epoch().login
 	if opened < h.connectedAt || outdated { // the device has a newer connection; if it still needs this one, it reconnects
 		s.toDevice(conn, &invitation.Down{Ending: &invitation.Ending{End: invitation.EndInternal}})
 		return
@@ -104,13 +99,13 @@ func (h *Home) Connect(s *Step, wallClock, conn uint64, age time.Duration, login
 		s.toDevice(conn, &invitation.Down{Ending: &invitation.Ending{End: invitation.EndLoggedOut}})
 		return
 	}
-	wallClock -= min(uint64(age.Milliseconds()), wallClock-1) // the wall clock when the connection was opened, at least 1
-	before := h.place.Login()
+	before := h.epoch().login
 	if h.connection() != 0 {
 		endReplaced(s, h.conn, login.Resume && h.lastLogin(login) == before)
 	}
-	h.place = facts.Place{Number: h.nextNumber(wallClock, login), Node: s.View.Self}
-	newLogin := h.place.Login() != before
+	next := h.nextEpoch(wallTime(wallClock).minus(age), login)
+	h.place = facts.Place{Number: next.pack(), Node: s.View.Self}
+	newLogin := h.epoch().login != before
 
 	h.conn = conn
 	h.profile = login.Profile.Clean().OrNil()
@@ -126,7 +121,7 @@ func (h *Home) Connect(s *Step, wallClock, conn uint64, age time.Duration, login
 		h.lazy.held = nil
 	}
 	if h.lazy != nil && newLogin {
-		h.lazy.raised = 0
+		h.lazy.formerNumbers = nil
 	}
 	if !login.Resume {
 		h.loginAt = s.Now
@@ -149,44 +144,6 @@ func (h *Home) Connect(s *Step, wallClock, conn uint64, age time.Duration, login
 		h.report(s, &invitation.Up{Word: &login.Words[i]})
 	}
 	h.placeChanged(s)
-}
-
-// resumesEndedLogin reports whether a program resumes a login that the back end has ended, while this home has a later
-// login of the device. The directory could not reject that program, because it would get a new number here.
-func (h *Home) resumesEndedLogin(login *invitation.Login) bool {
-	through := h.readLazy().endedThrough
-	if !login.Resume || through == 0 {
-		return false
-	}
-	return h.lastLogin(login) <= through && through < h.place.Login()
-}
-
-// lastLogin returns the login that a connecting device had before. If the directory has raised that login's number and
-// the device has missed the Welcome with the new number, lastLogin returns the new number.
-func (h *Home) lastLogin(login *invitation.Login) uint64 {
-	last := facts.Place{Number: login.Stamp}.Login()
-	if raisedThrough(last, h.readLazy().raised, h.place.Login()) {
-		return h.place.Login()
-	}
-	return last
-}
-
-// nextNumber returns the epoch for a new connection, which is above the current epoch. A resumed login continues
-// counting from its last connection, and a new login takes its number from the wall clock.
-func (h *Home) nextNumber(wallClock uint64, login *invitation.Login) uint64 {
-	current := h.place.Login()
-	// Nodes may have given numbers to the connections whose Welcome the device has missed.
-	number := login.Stamp + 1 + uint64(min(login.MissedWelcomes, maxMissedWelcomes))
-	if h.connection() != 0 && h.lastLogin(login) < current {
-		// Either this is another program, or the clock of the device's last node was behind. In both cases the new connection
-		// must replace the open one.
-		number = facts.LoginNumber(current + 1)
-	}
-	forged := number > facts.LoginNumber(wallClock+uint64(maxStampAhead/time.Millisecond))
-	if !login.Resume || forged {
-		number = facts.LoginNumber(max(wallClock, current+1))
-	}
-	return max(number, h.place.Number+1)
 }
 
 // endReplaced closes a connection after the same device, or another program with its name, has connected.

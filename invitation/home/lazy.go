@@ -7,7 +7,6 @@ import (
 
 // lazyState is the state that most homes do not have. A node has millions of homes, so it is allocated on demand.
 type lazyState struct {
-	raised     uint64     // the login number before the directory first raised it; 0: not raised
 	logoutAt   Time       // of the last logout
 	movesUntil Time       // the device was sent to another node, and counts as connected until then; 0: not moving
 	busy       facts.Busy // the zero value: the user takes calls
@@ -16,7 +15,9 @@ type lazyState struct {
 	awaitedCalls []invitation.ID // invitations to the user that the directory has listed and that have not arrived
 	held         []heldRequest   // the oldest first
 	calls        calls
-	endedThrough uint64 // see facts.Registered
+
+	formerNumbers formerNumbers
+	endedThrough  loginNumber // see facts.Registered
 }
 
 // emptyLazyState is what readLazy returns for a home without a lazyState. It is never written.
@@ -47,7 +48,7 @@ func (h *Home) freeLazy(now Time) {
 
 // unused reports whether every field is zero or has expired.
 func (l *lazyState) unused(now Time) bool {
-	return l.raised == 0 &&
+	return len(l.formerNumbers) == 0 &&
 		l.endedThrough == 0 &&
 		l.logoutAt == 0 &&
 		l.movesUntil == 0 &&

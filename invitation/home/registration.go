@@ -1,7 +1,6 @@
 package home
 
 import (
-	"cmp"
 	"slices"
 	"time"
 
@@ -43,12 +42,10 @@ func (r *registration) start(now Time) {
 
 func (r *registration) done() bool { return r.confirmed == r.round }
 
-// register sends the home's location to the directory when that is due.
-func (h *Home) register(s *Step) {
-	r := &h.registration
-	callers := h.awaitsCallers()
-	if owner := s.View.Owner(h.device.User); owner != r.owner {
-		if moved := r.owner != (facts.Member{}); moved && len(h.outgoing) > 0 {
+// followView starts a round if the directory may have lost the location, or may have a later location.
+func (r *registration) followView(s *Step, user invitation.User, hasOutgoing bool) {
+	if owner := s.View.Owner(user); owner != r.owner {
+		if moved := r.owner != (facts.Member{}); moved && hasOutgoing {
 			r.recheck = true
 		}
 		r.owner = owner
@@ -58,20 +55,32 @@ func (h *Home) register(s *Step) {
 		r.reunions = reunions
 		r.start(s.Now)
 	}
-	verifying := s.View.Quiet && len(h.outgoing) > 0 // the caller's device may have connected to another node meanwhile
+	verifying := s.View.Quiet && hasOutgoing // the caller's device may have connected to another node meanwhile
 	if verifying && !r.verifying {
 		r.recheck = true
 		r.start(s.Now)
 	}
 	r.verifying = verifying
-	if callers != r.findCallers {
-		r.findCallers = callers
-		r.retry = retry{at: s.Now}
-		if !callers && r.done() {
-			r.retry.at = s.Now.Add(registrationInterval)
-		}
+}
+
+// setFindCallers starts or stops asking the directory for callers.
+func (r *registration) setFindCallers(now Time, find bool) {
+	if find == r.findCallers {
+		return
 	}
-	if h.agent() && !callers { // the API is not in the directory
+	r.findCallers = find
+	r.retry = retry{at: now}
+	if !find && r.done() {
+		r.retry.at = now.Add(registrationInterval)
+	}
+}
+
+// register sends the home's location to the directory when that is due.
+func (h *Home) register(s *Step) {
+	r := &h.registration
+	r.followView(s, h.device.User, len(h.outgoing) > 0)
+	r.setFindCallers(s.Now, h.awaitsCallers())
+	if h.agent() && !r.findCallers { // the API is not in the directory
 		r.confirmed = r.round
 		r.retry = retry{}
 		return
@@ -79,7 +88,7 @@ func (h *Home) register(s *Step) {
 	if r.retry.at > s.Now {
 		return
 	}
-	if r.done() && !callers {
+	if r.done() && !r.findCallers {
 		r.recheck = false
 		r.start(s.Now)
 	}
@@ -93,28 +102,30 @@ func (h *Home) register(s *Step) {
 		Round:       uint64(r.round),
 		ConnectedAt: h.connectedAt,
 		LoginAt:     h.loginAt,
-		FindCallers: callers,
+		FindCallers: r.findCallers,
 		Busy:        h.currentBusy(s.Now),
-		RaisedFrom:  h.readLazy().raised,
+		RaisedFrom:  uint64(h.readLazy().formerNumbers.first()),
 		ReleaseBusy: r.releaseBusy,
 	}))
 }
 
 // receiveRegistered handles the directory's answer, or its message that the device is connected to another node.
 func (h *Home) receiveRegistered(s *Step, m *facts.Registered) {
+	ownLogin, otherLogin := loginOf(h.place), loginOf(m.Place)
+	connectedElsewhere := m.Place.Node != h.place.Node && m.Place.Compare(h.place) > 0
 	switch {
 	case m.Number != h.place.Number: // about an earlier connection
-	case m.Raise && h.leaving && m.Place.Login() > h.place.Login():
+	case m.Raise && h.leaving && otherLogin > ownLogin: // a program that only says goodbye must not replace its successor
 		h.leave(s, false)
 		return
 	case m.Raise:
 		h.raise(s, m)
 	case m.End != 0:
-		if m.End == invitation.EndTooMany || m.Place.Login() >= h.place.Login() {
+		if m.End == invitation.EndTooMany || otherLogin >= ownLogin {
 			h.logOut(s, m.End)
 		}
-	case m.Place.Node != h.place.Node && m.Place.Compare(h.place) > 0:
-		h.leave(s, h.sameProgram(m))
+	case connectedElsewhere:
+		h.leave(s, h.sameLogin(m))
 		return
 	case m.Round == 0 && m.Place == h.place: // an earlier login is not over, but callers have the location
 		h.expectOffers(s.Now, m)
@@ -135,7 +146,7 @@ func (h *Home) confirmRound(now Time, m *facts.Registered) {
 		h.loginAt = m.LoginAt
 	}
 	if m.EndedThrough != 0 {
-		h.writeLazy().endedThrough = m.EndedThrough
+		h.writeLazy().endedThrough = loginNumber(m.EndedThrough)
 	}
 	h.awaitCalls(now, m)
 	switch {
@@ -171,51 +182,6 @@ func unregister(s *Step, d facts.Device, number uint64) {
 	s.send(facts.Address{Node: s.View.Self, Device: d}, s.directory(d.User), s.Pool.NewRegister(&facts.Register{
 		Place: facts.Place{Number: number, Node: s.View.Self, Lost: true, Empty: true},
 	}))
-}
-
-// raise increases the epoch of this connection or login, so that it exceeds the epoch of an earlier connection or
-// login. The epoch was too low because this node's wall clock is behind, or because the device has not received its
-// last epoch.
-func (h *Home) raise(s *Step, m *facts.Registered) {
-	sameLogin := h.place.Login() == m.Place.Login()
-	loginsTie := m.End != 0 && sameLogin // another device's login has the same number, so the login must be raised
-	highEnough := h.place.Compare(m.Place) > 0 && !loginsTie
-	switch {
-	case h.place.Lost, highEnough:
-		return
-	case sameLogin && m.End == 0:
-		h.place.Number = m.Place.Number + 1
-	case m.End == 0 && h.sameProgram(m):
-		h.noteRaised()
-		h.place.Number = m.Place.Number + 1
-	default:
-		h.noteRaised()
-		h.place.Number = facts.LoginNumber(m.Place.Login() + 1)
-	}
-	s.toDevice(h.conn, &invitation.Down{Welcome: h.welcome()})
-	h.placeChanged(s)
-}
-
-// noteRaised remembers the login's first number, because the device may miss the Welcomes of several raises in a row.
-func (h *Home) noteRaised() {
-	l := h.writeLazy()
-	l.raised = cmp.Or(l.raised, h.place.Login())
-}
-
-// raisedThrough reports whether a login may have had a number while it was raised from first to last. first is 0 if the
-// login was not raised.
-func raisedThrough(number, first, last uint64) bool {
-	return first != 0 && first <= number && number <= last
-}
-
-// sameProgram reports whether another location of the device belongs to the same login as this location. Either login
-// number, or both, may have been raised.
-func (h *Home) sameProgram(m *facts.Registered) bool {
-	if resumed := h.loginAt == 0; resumed && raisedThrough(h.place.Login(), m.RaisedFrom, m.Place.Login()) {
-		return true
-	}
-	own := []uint64{h.place.Login(), h.readLazy().raised}
-	return slices.Contains(own, m.Place.Login()) || m.RaisedFrom != 0 && slices.Contains(own, m.RaisedFrom)
 }
 
 // awaitsCallers reports whether the device or the directory has reported an invitation that the caller has not sent
