@@ -35,12 +35,14 @@ func (w *World) drawBusy() {
 // judgeBusy finds phones that ring although their user is busy. It requires that another connected phone of the user
 // reported busy at least a second before the call.
 func (w *World) judgeBusy(c *call, p *handset) {
-	if w.loss > 0 || w.touched(c) {
-		return // the directory may not know it yet
-	}
 	for _, o := range w.phones {
-		if o.User == p.User && !o.Over && o.busyAt != 0 && w.now < o.busy.Until && o.node != nil &&
-			max(o.busyAt, o.since).Add(time.Second) < c.sentAt {
+		busy := o.User == p.User && o.busyAt != 0 && w.now < o.busy.Until
+		reported := !o.Over && o.node != nil && max(o.busyAt, o.since).Add(time.Second) < c.sentAt
+		switch {
+		case !busy || !reported:
+		case w.loss > 0 || w.touched(c): // the directory may not know it yet
+			w.allow(BusyNotKnown)
+		default:
 			w.failFor(c, p, Disturbed, "%s/%s, for %s/%s", p.User, p.Device, o.User, o.Device)
 		}
 	}

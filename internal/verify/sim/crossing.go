@@ -52,13 +52,16 @@ func (w *World) joinCrossings() {
 // judgeCrossings finds calls that crossed and were not joined, although nothing prevented it.
 func (w *World) judgeCrossings() {
 	for _, x := range w.crossings {
-		if x.goes == nil || x.ends == nil || w.loss > 0 || w.touched(x.goes) || w.everBusy(x.goes.to) ||
-			w.everBusy(x.ends.to) {
+		if x.goes == nil || x.ends == nil || w.everBusy(x.goes.to) || w.everBusy(x.ends.to) {
 			continue
 		}
 		p, o := x.ends.from, x.goes.from
 		undisturbed := p.Conn != 0 && o.Conn != 0 && !p.Over && !o.Over && p.since < x.ends.sentAt && o.since < x.goes.sentAt
-		if undisturbed && !(accepted(x.goes.parts[o]) && accepted(x.goes.parts[p])) {
+		switch {
+		case accepted(x.goes.parts[o]) && accepted(x.goes.parts[p]):
+		case !undisturbed || w.loss > 0 || w.touched(x.goes):
+			w.allow(NotJoined)
+		default:
 			w.fail(Crossed, "%s/%s was told %+v, %s/%s %+v", o.User, o.Device, x.goes.parts[o], p.User, p.Device,
 				x.goes.parts[p])
 		}

@@ -34,6 +34,7 @@ type Mutant struct {
 type Result struct {
 	Failure  Failure   // the first one
 	Findings []Finding // all failures, with their causes
+	Allowed  map[Allowance]bool
 	Calls    int
 	Ends     map[string]int // how often callers received each outcome
 	Loss     float64        // rate at which messages between nodes are lost
@@ -58,6 +59,7 @@ func (w *World) finish(d time.Duration) Result {
 // result returns what has happened in the world so far.
 func (w *World) result() Result {
 	r := Result{Failure: w.failure, Calls: len(w.calls), Ends: map[string]int{}, Loss: w.loss, Faults: w.faults}
+	r.Allowed = w.allowed
 	if w.history != nil {
 		r.Findings = w.history.findings
 	} else if w.failure.Kind != "" {

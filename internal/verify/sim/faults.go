@@ -84,7 +84,11 @@ func (w *World) suspend(i int, d time.Duration) {
 	n.suspended = true
 	w.checkMembersSoon(3*time.Second, 3*time.Second)
 	for _, p := range w.phones {
-		if p.node == n && w.IntN(2) == 0 {
+		if p.node != n {
+			continue
+		}
+		p.watchSilence()
+		if w.IntN(2) == 0 { // it may also change networks
 			w.after(w.ms(0, int(d/time.Millisecond)), func() {
 				if p.node == n {
 					p.disconnect(0, w.ms(20, 1000))

@@ -76,14 +76,18 @@ const quiet = 200 * time.Millisecond
 // judgeQuiet finds phones that keep ringing after another user of the group has accepted, although nothing prevents
 // them from learning of the accept.
 func (w *World) judgeQuiet(c *call) {
-	if w.loss > 0 || w.explorer != nil && w.explorer.Faults > 0 || !accepted(c.parts[c.from]) ||
-		c.from.since > c.sentAt {
+	if !accepted(c.parts[c.from]) {
 		return
 	}
+	exploresFaults := w.explorer != nil && w.explorer.Faults > 0
 	for _, o := range w.others(c) {
 		for p := range o.parts {
-			if p != c.from && p.since < c.sentAt && p.Conn != 0 && o.endedAt[p] > c.endedAt[c.from].Add(quiet) &&
-				!w.touched(o) {
+			stayed := c.from.since <= c.sentAt && p.since < c.sentAt && p.Conn != 0
+			switch {
+			case p == c.from || o.endedAt[p] <= c.endedAt[c.from].Add(quiet):
+			case w.loss > 0 || exploresFaults || !stayed || w.touched(o):
+				w.allow(TeamRingsOn)
+			default:
 				w.fail(RingsOn, "%s/%s rang for %v more", p.User, p.Device, o.endedAt[p].Sub(c.endedAt[c.from]))
 			}
 		}

@@ -154,9 +154,11 @@ func (w *World) answered(p *handset, r phone.Result) {
 	if r.Error == invitation.OK || r.Error == invitation.AlreadyEnd || r.Error == invitation.Unavailable {
 		return
 	}
-	if !slices.ContainsFunc(w.calls, func(c *call) bool { return c.id == r.ID && (c.unknown || c.endedAt[p] != 0) }) {
-		w.fail(Rejected, "%s/%s: %v was answered with %v", p.User, p.Device, r.Request, r.Error)
+	if slices.ContainsFunc(w.calls, func(c *call) bool { return c.id == r.ID && (c.unknown || c.endedAt[p] != 0) }) {
+		w.allow(UnknownRequest)
+		return
 	}
+	w.fail(Rejected, "%s/%s: %v was answered with %v", p.User, p.Device, r.Request, r.Error)
 }
 
 // judgeWon checks a request that was answered with OK, after the events that came with the answer.
@@ -222,21 +224,40 @@ func (w *World) judge(p *handset, e *phone.Event) {
 			w.failFor(c, p, Ghost, "%s/%s rang for %v after the end", p.User, p.Device, w.now.Sub(shown))
 		}
 		w.judgeRang(c, p, e)
-		if e.Reason == invitation.OutcomeForgotten && !p.Over && p.slept < config.Timers.Linger {
-			w.failFor(c, p, Forgotten, "%s/%s", p.User, p.Device)
-		}
-		if c.won[p] && (e.Reason == invitation.AnsweredElsewhere || e.Reason == invitation.RejectedElsewhere) &&
-			!c.chosenAgain() {
-			w.fail(Unfair, "%s/%s had accepted first, and gets %v", p.User, p.Device, e.Reason)
-		}
-		if e.Reason == invitation.CallerGone && (p == c.from || c.overAt == 0) && c.from.Conn != 0 && !c.from.Over &&
-			w.now.Sub(c.from.since) >= steady {
-			w.failFor(c, p, Abandoned, "%s/%s was told so", p.User, p.Device)
-		}
+		w.judgeReason(c, p, e.Reason)
 	}
 	w.agree(c, p)
 	w.judgeGroup(c)
 	w.joinCrossings()
+}
+
+// judgeReason checks the reason with which an invitation has ended for a phone.
+func (w *World) judgeReason(c *call, p *handset, why invitation.Reason) {
+	switch why {
+	case invitation.OutcomeForgotten:
+		switch {
+		case p.Over:
+			w.allow(ForgottenAtEnd)
+		case p.slept >= config.Timers.Linger:
+			w.allow(ForgottenAsleep)
+		default:
+			w.failFor(c, p, Forgotten, "%s/%s", p.User, p.Device)
+		}
+	case invitation.AnsweredElsewhere, invitation.RejectedElsewhere:
+		switch {
+		case !c.won[p]:
+		case c.chosenAgain():
+			w.allow(ChosenAgain)
+		default:
+			w.fail(Unfair, "%s/%s had accepted first, and gets %v", p.User, p.Device, why)
+		}
+	case invitation.CallerGone:
+		wasLive := p == c.from || c.overAt == 0
+		if wasLive && w.steadilyOnline(c.from) {
+			w.failFor(c, p, Abandoned, "%s/%s was told so", p.User, p.Device)
+		}
+	default:
+	}
 }
 
 // judgeNotice finds invitations that are sent to a phone again after their end. The notice may be nil.
@@ -244,30 +265,35 @@ func (w *World) judgeNotice(p *handset, n *invitation.Notice) {
 	if n != nil && n.Side == invitation.Callee && n.Reason == invitation.CalleeBusy {
 		p.missed = append(p.missed, n.ID)
 	}
-	// A home cannot know that the invitation has ended until the phone has reported that.
-	if n == nil || n.Side != invitation.Callee || n.Remote.Terminal() || p.smallLogin {
+	if n == nil || n.Side != invitation.Callee || n.Remote.Terminal() {
 		return
 	}
 	for _, c := range w.calls {
-		if c.id == n.ID && c.endedAt[p] != 0 {
+		switch {
+		case c.id != n.ID || c.endedAt[p] == 0:
+		case p.smallLogin: // a home cannot know that the invitation has ended until the phone has reported that
+			w.allow(SentUnreported)
+		default:
 			w.failFor(c, p, Again, "%s/%s: %s", p.User, p.Device, shortID(c.id))
 		}
 	}
 }
 
 // judgeEnding finds an outcome that contradicts an earlier one on the same connection. The notice may be nil.
-// Two cases are allowed: a phone that has slept may have ended the invitation by itself, and a node may give up on a
-// phone that it has told "accepted".
 func (w *World) judgeEnding(p *handset, n *invitation.Notice) {
-	if n == nil || !n.Remote.Terminal() || n.Reason == invitation.OutcomeForgotten || p.slept != 0 {
+	if n == nil || !n.Remote.Terminal() || n.Reason == invitation.OutcomeForgotten {
 		return
 	}
 	l := p.Line(n.ID, invitation.Callee)
-	if l == nil || l.Remote.State() == n.Remote || l.Remote.State() == invitation.RemoteAccepted {
+	if l == nil || l.Remote.State() == n.Remote {
 		return
 	}
 	for _, c := range w.calls {
-		if c.id == n.ID && c.endedAt[p] > p.since {
+		switch {
+		case c.id != n.ID || c.endedAt[p] <= p.since:
+		case l.Remote.State() == invitation.RemoteAccepted:
+			w.allow(GivenUp)
+		default:
 			w.failFor(c, p, TwoEndings, "%s/%s: %s: %v after %v", p.User, p.Device, shortID(c.id), n.Remote, l.Remote.State())
 		}
 	}
@@ -294,22 +320,34 @@ func (w *World) agree(c *call, last *handset) {
 	}
 }
 
-func accepted(p *judge.Record) bool { return p.End == device.Accepted }
+func accepted(p *judge.Record) bool { return p != nil && p.End == device.Accepted }
 
 // steady is how long a phone must have been connected before a call is required to ring on it.
 const steady = 12 * time.Second
 
+// steadilyOnline reports whether a phone has been connected for long enough that a failed check counts.
+func (w *World) steadilyOnline(p *handset) bool {
+	if p.Conn == 0 || p.Over {
+		return false
+	}
+	if w.now.Sub(p.since) < steady {
+		w.allow(JustConnected)
+		return false
+	}
+	return true
+}
+
 // judgeRang finds calls that ended as undelivered although a phone of the callee was connected.
 func (w *World) judgeRang(c *call, p *handset, e *phone.Event) {
-	if p != c.from || e.Reason != invitation.CalleeOffline && e.Reason != invitation.NoResponse || p.Conn == 0 ||
-		w.now.Sub(p.since) < steady {
+	undelivered := e.Reason == invitation.CalleeOffline || e.Reason == invitation.NoResponse
+	if p != c.from || !undelivered {
 		return
 	}
 	if slices.ContainsFunc(w.phones, func(o *handset) bool { return o != p && c.parts[o] != nil }) {
 		return
 	}
 	for _, o := range w.phones {
-		if o.User == c.to && o.Conn != 0 && !o.Over && w.now.Sub(o.since) >= steady {
+		if o.User == c.to && w.steadilyOnline(o) && w.steadilyOnline(p) {
 			w.failFor(c, o, NotRung, "%s/%s", o.User, o.Device)
 		}
 	}
@@ -318,15 +356,23 @@ func (w *World) judgeRang(c *call, p *handset, e *phone.Event) {
 // judgeNobody finds users whom the directory reports as offline although a device is connected. A push notification
 // would be sent for them.
 func (w *World) judgeNobody(n *node, u invitation.User) {
-	cut := func(tr trouble) bool { return tr.cut }
-	if w.cuts > 0 && (w.history == nil || slices.ContainsFunc(w.history.troublesOf(period{w.now, w.now}, u), cut)) {
-		return // the device may be registered elsewhere, because its node has another view of the members
-	}
 	for _, p := range w.phones {
-		if p.User == u && p.Conn != 0 && !p.Over && w.now.Sub(p.since) >= steady && n.View.Members.Has(p.node.View.Self) {
+		switch {
+		case p.User != u || !w.steadilyOnline(p):
+		case !n.View.Members.Has(p.node.View.Self) || w.inCut(u):
+			w.allow(OfflineInCut) // the device may be registered elsewhere, because its node has another view of the members
+		default:
 			w.failFor(nil, p, Needless, "%s/%s", p.User, p.Device)
 		}
 	}
+}
+
+// inCut reports whether a node of the user is cut off from another node now.
+func (w *World) inCut(u invitation.User) bool {
+	if w.cuts == 0 || w.history == nil {
+		return w.cuts > 0
+	}
+	return slices.ContainsFunc(w.history.troublesOf(period{w.now, w.now}, u), func(tr trouble) bool { return tr.cut })
 }
 
 // judgeEnd finds phones whose connection was ended although there was no later login.
@@ -334,13 +380,16 @@ func (w *World) judgeEnd(p *handset, end invitation.End) {
 	if end == invitation.EndReplaced {
 		w.fail(OldLogin, "%s/%s: replaced on its only connection", p.User, p.Device)
 	}
-	const atOnce = 100 * time.Millisecond
-	if end != invitation.EndRemoteLogin || slices.ContainsFunc(w.phones, func(o *handset) bool {
-		return o != p && o.User == p.User && o.loggedInAt > p.loggedInAt.Add(-atOnce)
-	}) {
-		return
+	loginAfter := func(at Time) bool {
+		return slices.ContainsFunc(w.phones, func(o *handset) bool { return o != p && o.User == p.User && o.loggedInAt > at })
 	}
-	w.failFor(nil, p, OldLogin, "%s/%s", p.User, p.Device)
+	switch {
+	case end != invitation.EndRemoteLogin || loginAfter(p.loggedInAt-1):
+	case loginAfter(p.loggedInAt.Add(-100 * time.Millisecond)):
+		w.allow(LoginsAtOnce)
+	default:
+		w.failFor(nil, p, OldLogin, "%s/%s", p.User, p.Device)
+	}
 }
 
 const (
@@ -350,9 +399,12 @@ const (
 	noticed = 25 * time.Second
 )
 
-// latest returns the time by which a phone must have been told how a call ended.
+// deadline returns the time by which a call ends if nothing goes wrong.
+func (c *call) deadline() Time { return max(c.sentAt, c.againAt).Add(c.limit) }
+
+// latest returns the time by which a connected phone must have been told how a call ended.
 func (w *World) latest(c *call, p *judge.Record) Time {
-	at := max(c.sentAt, c.againAt).Add(c.limit)
+	at := c.deadline()
 	if w.touched(c) {
 		at = at.Add(lateness)
 	}
@@ -360,6 +412,21 @@ func (w *World) latest(c *call, p *judge.Record) Time {
 		return at.Add(noticed + invitation.DefaultTimers.Grace)
 	}
 	return at
+}
+
+// judgeDeadline checks that a phone was told in time how a call ended.
+func (w *World) judgeDeadline(c *call, p *handset) {
+	switch at, part := c.endedAt[p], c.parts[p]; {
+	case at <= c.deadline():
+	case at <= p.backAt(c.lifetime()).Add(lateness):
+		w.allow(LateAfterAbsence)
+	case at <= w.latest(c, part) && part.Reason == invitation.CalleeLost:
+		w.allow(LateCalleeLost)
+	case at <= w.latest(c, part):
+		w.allow(LateAfterFault)
+	default:
+		w.failFor(c, p, Late, "%s/%s was told after %v", p.User, p.Device, c.endedAt[p].Sub(c.sentAt).Round(time.Second))
+	}
 }
 
 // judgeAll checks what must hold at the end of a world.
@@ -375,8 +442,8 @@ func (w *World) judgeAll() {
 			case part == nil:
 			case part.Open():
 				w.fail(Late, "%s/%s was never told how %v ended", p.User, p.Device, c.id)
-			case part.Ended() && c.endedAt[p] > max(w.latest(c, part), p.backAt(c.lifetime()).Add(lateness)):
-				w.failFor(c, p, Late, "%s/%s was told after %v", p.User, p.Device, c.endedAt[p].Sub(c.sentAt).Round(time.Second))
+			case part.Ended():
+				w.judgeDeadline(c, p)
 			}
 		}
 	}

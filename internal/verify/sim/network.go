@@ -4,9 +4,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/invitation/facts"
-	"github.com/ringfleet/ringfleet/invitation/home"
 )
 
 // SendToNode sends a message to another node, or to another machine of this one.
@@ -91,98 +89,4 @@ func (w *World) delay() time.Duration {
 		return w.ms(1, 3000)
 	}
 	return w.ms(1, 30)
-}
-
-// relayed reports whether another node can relay messages between these two nodes.
-func (w *World) relayed(from, to *node) bool {
-	return slices.ContainsFunc(w.nodes, func(n *node) bool {
-		return n != from && n != to && n.up && !n.suspended && !from.cutFrom[n.name()] && !n.cutFrom[to.name()]
-	})
-}
-
-// owner returns the node that has a user's part of the directory, by rendezvous hashing as in cluster/placement.
-func owner(members facts.Members, u invitation.User) facts.Member {
-	var best facts.Member
-	var highest uint64
-	for _, m := range members {
-		score := uint64(14695981039346656037)
-		for _, s := range []string{m.Name(), "/", string(u)} {
-			for i := range len(s) {
-				score = (score ^ uint64(s[i])) * 1099511628211
-			}
-		}
-		score = score * 0xff51afd7ed558ccd >> 1
-		if best.Name() == "" || score > highest {
-			best, highest = m, score
-		}
-	}
-	return best
-}
-
-// checkMembers updates the node's view of the members that it reaches.
-func (n *node) checkMembers() {
-	w := n.world
-	if !n.up {
-		return
-	}
-	members, serving := w.members[:0], w.serving[:0]
-	for _, o := range w.nodes {
-		if o == n || o.up && !o.suspended && !n.cutFrom[o.name()] && !o.cutFrom[n.name()] {
-			members = append(members, o.View.Self)
-			if !o.draining {
-				serving = append(serving, o.View.Self)
-			}
-		}
-	}
-	slices.SortFunc(members, facts.Member.Compare)
-	w.members, w.serving = members, serving
-	if len(serving) == 0 { // as in cluster.View.Owners
-		serving = members
-	}
-	if slices.Equal(members, n.View.Members) && len(serving) == n.owners {
-		return
-	}
-	members, serving = slices.Clone(members), slices.Clone(serving)
-	w.log("%s reaches %v, and %v own the directory", n.name(), members, serving)
-	n.do(func() {
-		n.seen, n.owners = max(n.seen, len(members)), len(serving)
-		v := *n.View
-		v.Members = members
-		owners := map[invitation.User]facts.Member{}
-		v.Owner = func(u invitation.User) facts.Member {
-			if _, known := owners[u]; !known {
-				owners[u] = owner(serving, u)
-			}
-			return owners[u]
-		}
-		n.cutOff = 2*len(members) < n.seen
-		n.setView(v)
-		n.membersChanged()
-		n.Update()
-	})
-	if n.cutOff {
-		w.history.noteTrouble(n, 0, false)
-		for _, p := range w.phones {
-			if p.node == n {
-				p.disconnect(0, w.ms(20, 1000))
-			}
-		}
-	}
-}
-
-func (n *node) setView(v home.View) {
-	v.CutOff, v.ResumedAt = n.cutOff, n.resumedAt
-	v.Quiet = n.cutOff || n.Now() < n.quietUntil
-	if n.world.mutant.View != nil {
-		n.world.mutant.View(&v)
-	}
-	n.View = &v
-}
-
-// checkMembersSoon makes all nodes update their views, each after a random delay.
-func (w *World) checkMembersSoon(gone, back time.Duration) {
-	for _, n := range w.nodes {
-		w.later(back+w.ms(0, 500), memberCheck{n})
-		w.later(gone+w.ms(0, 2000), memberCheck{n})
-	}
 }

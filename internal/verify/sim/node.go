@@ -30,6 +30,7 @@ type node struct {
 	wallClock  time.Duration // offset of its wall clock
 	callSkew   time.Duration // a further offset of the wall clock, which calls see and logins do not
 	cutFrom    map[string]bool
+	unlinkedAt map[facts.Member]Time // when it found the link with a member silent
 }
 
 var config = session.Config{}.WithDefaults()

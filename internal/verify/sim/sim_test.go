@@ -63,7 +63,8 @@ func testWorlds(t *testing.T, run worldFunc, worlds uint64) {
 		return
 	}
 	defer debug.SetGCPercent(debug.SetGCPercent(800)) // worlds allocate much and keep little
-	start, all := time.Now(), tally{ends: map[string]int{}, rows: map[explained]*row{}}
+	start := time.Now()
+	all := tally{ends: map[string]int{}, rows: map[explained]*row{}, allowed: map[Allowance]*row{}}
 	var next atomic.Uint64
 	var workers sync.WaitGroup
 	for range runtime.GOMAXPROCS(0) {
@@ -79,13 +80,13 @@ func testWorlds(t *testing.T, run worldFunc, worlds uint64) {
 		if e.cause == "" {
 			report = t.Errorf
 		}
-		slices.Sort(r.seeds)
-		report("%s; %s: %d worlds, %d of them without lost messages, %d of these with at most one fault (-homes.trace "+
-			"-homes.from %v)",
-			e.kind, cmp.Or(e.cause, "NO KNOWN CAUSE"), len(r.seeds), r.lossless, r.mild, r.seeds[:min(len(r.seeds), 10)])
+		report("%s; %s: %v", e.kind, cmp.Or(e.cause, "NO KNOWN CAUSE"), r)
 		if e.cause == "" {
 			t.Log(strings.Join(r.examples, "\n"))
 		}
+	}
+	for _, a := range slices.Sorted(maps.Keys(all.allowed)) {
+		t.Logf("allowed: %s: %v", a, all.allowed[a])
 	}
 	t.Logf("%d worlds, %d of them at a limit, %d calls, %.0f worlds/s; callers were told: %v",
 		worlds, all.failed, all.calls, float64(worlds)/time.Since(start).Seconds(), all.ends)
@@ -93,11 +94,12 @@ func testWorlds(t *testing.T, run worldFunc, worlds uint64) {
 
 // tally adds up the results of worlds.
 type tally struct {
-	mu     sync.Mutex
-	calls  int
-	failed uint64 // worlds
-	ends   map[string]int
-	rows   map[explained]*row
+	mu      sync.Mutex
+	calls   int
+	failed  uint64 // worlds
+	ends    map[string]int
+	rows    map[explained]*row
+	allowed map[Allowance]*row
 }
 
 type explained struct {
@@ -109,7 +111,7 @@ func (e explained) compare(o explained) int {
 	return cmp.Or(cmp.Compare(e.kind, o.kind), cmp.Compare(e.cause, o.cause))
 }
 
-// row has the worlds with one kind of failure and one cause.
+// row has the worlds with one kind of failure and one cause, or with one allowance.
 type row struct {
 	seeds    []uint64
 	examples []string // what has failed in the first few of them
@@ -127,6 +129,12 @@ func (t *tally) add(seed uint64, r Result) {
 	if len(r.Findings) > 0 {
 		t.failed++
 	}
+	for a := range r.Allowed {
+		if t.allowed[a] == nil {
+			t.allowed[a] = &row{}
+		}
+		t.allowed[a].add(seed, r, "")
+	}
 	for _, f := range r.Findings {
 		e := explained{f.Kind, f.Cause}
 		if t.rows[e] == nil {
@@ -134,6 +142,12 @@ func (t *tally) add(seed uint64, r Result) {
 		}
 		t.rows[e].add(seed, r, f.What)
 	}
+}
+
+func (w *row) String() string {
+	first := slices.Sorted(slices.Values(w.seeds))[:min(len(w.seeds), 10)]
+	return fmt.Sprintf("%d worlds, %d of them without lost messages, %d of these with at most one fault "+
+		"(-homes.trace -homes.from %v)", len(w.seeds), w.lossless, w.mild, first)
 }
 
 func (w *row) add(seed uint64, r Result, what string) {

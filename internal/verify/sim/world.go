@@ -40,12 +40,14 @@ type World struct {
 	single       bool    // a user may be logged in on one device only
 	loss         float64 // rate at which messages between nodes are lost
 	envelopes    envelopeFaults
-	balancerDown bool // no phone can connect
-	mayReject    bool // nodes may reject any request, because users add and cancel at any time
-	faults       int  // number of faults of nodes
-	apart        bool // a connection was lost, possibly while a call was decided
-	cuts         int  // nodes that are cut off from others, or were until recently
-	peerMessages int  // messages between nodes
+	relays       relays
+	allowed      map[Allowance]bool // the allowances that the judge has used
+	balancerDown bool               // no phone can connect
+	mayReject    bool               // nodes may reject any request, because users add and cancel at any time
+	faults       int                // number of faults of nodes
+	apart        bool               // a connection was lost, possibly while a call was decided
+	cuts         int                // nodes that are cut off from others, or were until recently
+	peerMessages int                // messages between nodes
 	mutant       Mutant
 	failure      Failure   // the first one
 	history      *history  // nil: the world ends at its first failure
