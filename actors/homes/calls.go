@@ -203,6 +203,7 @@ func (h *Host) sendCall(e *call.Envelope) {
 // step passes an input to the home. It then passes the input to the device's calls, if the device has calls or if msg
 // is about a call.
 func (a *homeActor) step(now invitation.Time, input func(*home.Step), msg any) {
+	defer a.trackActive(a.active(), a.host.view.Load())
 	options := a.host.options.Calls
 	if a.calls == nil && (options == nil || !aboutCalls(msg) && !addsMember(msg)) {
 		a.host.step(now, input)
@@ -304,6 +305,7 @@ func (a *homeActor) deadline() invitation.Time {
 
 // dropCalls forgets the calls of a home that is removed. The device reports them to its next home.
 func (a *homeActor) dropCalls() {
+	a.host.updates.activeHomes.remove(a.machine.Session().Device)
 	if a.calls != nil {
 		a.host.talking.change(a.calls.counted, call.Counts{})
 		a.calls = nil

@@ -88,6 +88,7 @@ type Host struct {
 	rekeyed     atomic.Pointer[call.Config] // replaces CallOptions.Config after SetTicketKeys
 	listings    listings
 	claims      claims
+	updates     updates
 	steps       sync.Pool // of *home.Step
 	callSteps   sync.Pool // of *call.Step
 	connects    sync.Pool // of *connect
@@ -138,18 +139,18 @@ func (h *Host) Suspended() {
 	h.resumedAt.Store(int64(h.system.Now()))
 	h.updateView()
 	h.directory.membersChanged()
-	h.updateAll()
+	h.updateActive() // a pause changes nothing for an idle home
 	time.AfterFunc(home.QuietAfterPause, func() {
 		select {
 		case <-h.halted:
 		default:
 			h.updateView()
-			h.updateAll()
+			h.updateActive()
 		}
 	})
 }
 
-// SetView sets the members of the cluster, and updates all machines.
+// SetView sets the members of the cluster, and updates all machines. Idle homes are updated in the background.
 func (h *Host) SetView(v home.View) {
 	h.viewMu.Lock()
 	before := h.members
@@ -179,17 +180,6 @@ func (h *Host) ClusterStarted() { h.directory.started() }
 // BeforeTakeover must be called before this node's part of the directory gets more users. That happens when this node
 // joins a cluster, or when another node gives up its part. The devices of those users have not registered here yet.
 func (h *Host) BeforeTakeover() { h.directory.membersChanged() }
-
-// updateAll makes every machine look at the new view. If a mailbox is full, that machine sees the view with its next
-// input.
-func (h *Host) updateAll() {
-	for d := range h.homes.Keys() {
-		_ = h.homes.Tell(d, update{})
-	}
-	for id := range h.invitations.Keys() {
-		_ = h.invitations.Tell(id, update{})
-	}
-}
 
 // Connect handles a device's authenticated connection. Messages to the device are sent through [Network].Device. age is
 // how long ago the connection was opened. A device's newest connection wins, whichever login arrives last.

@@ -34,6 +34,8 @@ type world struct {
 	calls *CallOptions                              // may be nil
 	seen  *seen                                     // observes all nodes; may be nil
 	lost  atomic.Pointer[func(*facts.Message) bool] // whether a message between nodes is lost; may be nil
+
+	workers int // of each node; 0: the default
 }
 
 // loses makes the world drop the messages between nodes for which the function returns true.
@@ -87,7 +89,7 @@ func (w *world) begin(nodes int) {
 // start starts a node, which the others do not see yet.
 func (w *world) start() *node {
 	n := &node{world: w, self: facts.NewMember(fmt.Sprint("n", len(w.nodes)), 1), conns: map[uint64]*conn{}}
-	n.system = engine.New(engine.Options{})
+	n.system = engine.New(engine.Options{Workers: w.workers})
 	options := Options{Self: n.self, Network: n, Session: w.config, System: n.system}
 	options.Pool = facts.NewPool(func() facts.Store { return new(sync.Pool) })
 	if w.seen != nil {
