@@ -47,7 +47,7 @@ type Config struct {
 	// Receive is called for each message from another node.
 	Receive func(cluster.Envelope) error
 	// Changed is called after each change of members, with the members that have left, were lost or have restarted. Calls
-	// do not overlap, and [Peers.Drain] waits for them.
+	// do not overlap, and [Peers.Drain] waits for them. All changes during one call share the next call.
 	Changed func(lost []string)
 	// Lost is called when a node has left, was lost, or has restarted.
 	Lost func(node string)
@@ -109,9 +109,8 @@ type Peers struct {
 	quorum   quorum
 	unlinked unlinked
 	moves    taskQueue // calls of Config.Changed
-
-	reunions   map[facts.Member]uint32 // see home.View
-	reunitedAt time.Time
+	pending  pendingChange
+	reunions reunions
 }
 
 // New returns the peers of a node. The other nodes do not see it before [Peers.Announce].

@@ -27,6 +27,7 @@ func (p *Peers) setView(v cluster.View) {
 	p.changed.notify()
 	before := p.last
 	p.last = v
+	p.reunions.setMembers(v)
 	p.membersChanged(before, v)
 	p.setCutOff(p.quorum.update(before, v, p.unlinked))
 	p.updateHomes()
@@ -69,7 +70,40 @@ func (p *Peers) membersChanged(before, after cluster.View) {
 	for _, name := range lost {
 		go p.config.Lost(name)
 	}
-	p.moves.add(func() { p.config.Changed(lost) })
+	p.queueChanged(lost)
+}
+
+// pendingChange has the argument of the call of Config.Changed that has not begun yet.
+type pendingChange struct {
+	mu     sync.Mutex
+	queued bool
+	lost   []string
+}
+
+// queueChanged makes sure that a call of Config.Changed follows. Changes share a call that has not begun, because each
+// call looks at all replicas.
+func (p *Peers) queueChanged(lost []string) {
+	c := &p.pending
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	for _, name := range lost {
+		if !slices.Contains(c.lost, name) {
+			c.lost = append(c.lost, name)
+		}
+	}
+	if !c.queued {
+		c.queued = true
+		p.moves.add(func() { p.config.Changed(c.take()) })
+	}
+}
+
+func (c *pendingChange) take() (lost []string) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	lost = c.lost
+	c.lost = nil
+	c.queued = false
+	return lost
 }
 
 // updateHomes passes the view to the homes.
@@ -77,7 +111,7 @@ func (p *Peers) updateHomes() { p.config.Homes.SetView(p.homesView(p.last)) }
 
 func (p *Peers) homesView(v cluster.View) home.View {
 	cutOff := p.cutOff.Load()
-	view := home.View{Self: p.config.Self, Quiet: cutOff, CutOff: cutOff, Reunions: p.reunions}
+	view := home.View{Self: p.config.Self, Quiet: cutOff, CutOff: cutOff, Reunions: p.reunions.numbers}
 	byName := make(map[string]facts.Member, len(v.Members))
 	for _, o := range v.Members {
 		byName[o.Name] = facts.NewMember(o.Name, o.Boot)
