@@ -2,10 +2,12 @@ package peers
 
 import (
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/ringfleet/ringfleet/cluster"
 	"github.com/ringfleet/ringfleet/cluster/link"
+	"github.com/ringfleet/ringfleet/cluster/membership"
 )
 
 func TestPatience(t *testing.T) {
@@ -65,5 +67,60 @@ func TestALateNodeWaitsLongerForItsLinks(t *testing.T) {
 		if !u.check("a", view, func(string) bool { return false }, maxPatience).has(other) {
 			t.Error("more patience has brought a missing member back")
 		}
+	}
+}
+
+// fallingSilent is a link whose connections stay open, and whose last pong arrives at a given time.
+type fallingSilent struct {
+	*link.Memory
+
+	lastPong time.Time
+}
+
+func (fallingSilent) Connected(string) bool { return true }
+
+func (l fallingSilent) Contact(cluster.Member) (link.Contact, bool) {
+	return link.Contact{Connected: true, Silence: max(time.Since(l.lastPong), 0)}, true
+}
+
+// Timers are never late on a fake clock, so the test reports their delays itself.
+func TestALateNodeKeepsASilentMemberUpToTheMaximum(t *testing.T) {
+	for _, c := range []struct{ timerDelay, stays, gone time.Duration }{
+		{0, time.Second, 6 * time.Second},
+		{300 * time.Millisecond, 12 * time.Second, 13 * time.Second},
+		{time.Minute, 22 * time.Second, 23 * time.Second},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			const addressA, addressB = "10.0.0.1:7946", "10.0.0.2:7946"
+			unplugAt := time.Now().Add(10 * time.Second)
+			p := &Peers{link: fallingSilent{lastPong: unplugAt}}
+			p.lateness.add(c.timerDelay)
+			p.lateness.add(c.timerDelay)
+			network := membership.NewNetwork()
+			start := func(config membership.Config) *membership.Membership {
+				config.Network, config.Lifecycle = network, cluster.Serving
+				m, err := membership.Start(config)
+				if err != nil {
+					t.Fatal(err)
+				}
+				return m
+			}
+			defer time.Sleep(time.Minute) // until the last probes have timed out
+			a := start(membership.Config{Name: "a", Bind: addressA, Spare: p.spare})
+			defer a.Stop()
+			b := start(membership.Config{Name: "b", Bind: addressB, Seeds: []string{addressA}})
+			defer b.Stop()
+			time.Sleep(time.Until(unplugAt))
+			network.Cut(addressA, addressB)
+			network.Cut(addressB, addressA)
+			expect := func(after time.Duration, want bool) {
+				time.Sleep(time.Until(unplugAt.Add(after)))
+				if _, got := a.View().Member("b"); got != want {
+					t.Errorf("timers %v late, after %v: b is a member: %v, want %v", c.timerDelay, after, got, want)
+				}
+			}
+			expect(c.stays, true)
+			expect(c.gone, false)
+		})
 	}
 }
