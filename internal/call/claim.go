@@ -57,7 +57,8 @@ type claiming struct {
 // claim sends the claim of the leg's call if that is due.
 func (l *leg) claim(s *Step) {
 	g, c := l.group, &l.group.claiming
-	needsClaim := l.stage.seated() || l.awaitsGrant()
+	keepsClaim := l.stage.seated() && l.mayPublish(s.Now)
+	needsClaim := keepsClaim || l.awaitsGrant()
 	if !g.arrived || !needsClaim || !l.claimDue(s) {
 		return
 	}

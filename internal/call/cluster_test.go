@@ -67,6 +67,7 @@ func newCluster(t *testing.T) *cluster {
 			Env: n, Config: &config, View: &home.View{Self: facts.NewMember(fmt.Sprint("n", i), 1)},
 			Directory: host.NewDirectory(c.now.Add(-time.Minute), &config, false), CallEnv: n, CallConfig: &c.config,
 		}
+		n.MemberEvent = func(*call.MemberEvent) {}
 		c.nodes = append(c.nodes, n)
 	}
 	c.updateViews()
@@ -350,4 +351,10 @@ func (d *device) wantEnd(reason invitation.CallEndReason, by invitation.Side) {
 func (d *device) wantNoEnd() {
 	d.cluster.t.Helper()
 	d.wantEnd(0, 0)
+}
+
+// loseDirectory makes the directory forget all locations.
+func (c *cluster) loseDirectory() {
+	n := c.nodes[3]
+	n.Directory = host.NewDirectory(c.now.Add(-time.Minute), n.Config, false)
 }

@@ -78,11 +78,13 @@ func (p *peer) mayAnswer(status ticket.Status) bool { return p.hasEnded || statu
 
 // seatLeftAt returns when the end of another leg frees its seat. If the callee's app was started again while the
 // invitation rang, the leg that has ended is not the one that has accepted. So the caller's home waits a moment for a
-// later leg of that device.
+// later leg of that device. An end with a text waits for the permission, because a device gets the end only once.
 func (l *leg) seatLeftAt(p *peer) Time {
 	switch {
 	case p.end == nil, p.standing == candidate, p.status >= ticket.Left:
 		return 0
+	case l.trust.permission == undecided && hasUsersText(p.end):
+		return l.link.openedAt.Add(permissionTime)
 	case l.side == invitation.Callee, p.answered():
 		return p.heardAt
 	case l.own.answered():
@@ -149,7 +151,7 @@ var nobody = peer{status: ticket.Lost, standing: seen, done: true}
 // endAfter ends the leg in the way in which the last other user has left.
 func (l *leg) endAfter(s *Step, p *peer) {
 	end := l.departure(p)
-	if l.trust.permission != permitted {
+	if l.trust.permission != permitted && hasUsersText(&end) {
 		end.Text = ""
 	}
 	from := endedHere // the back end's order has come here, or a third home has passed on the end
@@ -286,6 +288,8 @@ func (l *leg) settled(s *Step) bool {
 		return false
 	case !l.own.answered() && l.finale.end.Reason == invitation.CallNotAccepted:
 		return true // the other side learns the end from the invitation
+	case l.awaitsOutcome():
+		return false
 	case l.othersGoOn(s.Now) && l.anyConnected(s.Now): // the connected members tell the missing ones
 		unaware := func(p *peer) bool { return p.connected(s.Now) && !p.acked }
 		return !l.anyPeer(unaware) && !l.mayCorrectLater(s.Now)

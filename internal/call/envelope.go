@@ -57,6 +57,7 @@ type Sync struct {
 	End     *invitation.CallEnd // nil: the leg goes on
 	Done    bool                // the sender's device knows the end, or its login is over
 	Follows bool                // the sender has its end from the receiver
+	Doubted bool                // the call may have ended elsewhere while the sender was paused or cut off
 	Event   Event
 
 	Group *GroupSync // nil: the call has two users, or the sender has no seat in it

@@ -281,7 +281,7 @@ func (l *leg) vouchFor(now Time, p *peer) {
 func (l *leg) groupDeadlines(s *Step, consider func(...Time)) {
 	g := l.group
 	consider(g.notifyAt, g.listAt, l.entryFailsAt(s), l.looksForOthersUntil(), l.consentAt(), g.claiming.renewAt)
-	consider(l.awaitsLostUntil(s), g.claiming.waitUntil)
+	consider(l.awaitsLostUntil(s), g.claiming.waitUntil, l.awakeAt())
 	l.eachStayEventAt(s.Now, func(at Time) { consider(at) })
 	for i := range l.peers {
 		p := &l.peers[i]

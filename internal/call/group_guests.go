@@ -181,6 +181,9 @@ func (h *Home) Overhear(s *Step, up *invitation.Up) {
 	if w := up.Word; w != nil && w.Kind == invitation.WordConfirmed {
 		h.confirmGuest(s, w.ID)
 	}
+	if w := up.Word; w != nil && w.Kind == invitation.WordDone {
+		h.acceptAfterLogout(s, w) // before follow, because this report may have closed the connection
+	}
 	h.follow(s)
 	if send := up.Call; send != nil && send.Adds != nil && d.Name != invitation.Agent {
 		if id := send.About(d.User, d.Name); s.Home.Rings(id) {

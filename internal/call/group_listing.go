@@ -62,6 +62,9 @@ func (h *Home) receiveListing(s *Step, m *Listing) {
 // list renews or withdraws the listings of the call. That is the job of the first connected member, and of the last one.
 // An open call is listed for its members, too, so that they can return right after a hang-up.
 func (l *leg) list(s *Step) {
+	if !l.mayPublish(s.Now) {
+		return
+	}
 	g, over := l.group, l.callOver(s.Now)
 	due := over || s.reached(g.listAt)
 	if !g.accepted || l.awaitsGrant() || g.listAt == 0 || !due {

@@ -16,19 +16,19 @@ const settleTime = 5 * time.Second
 
 // Home is what the home of a device keeps for calls and messages. Create it with [New].
 type Home struct {
-	session    home.Session // as of the last input
-	view       *home.View   // as of the last input
-	legs       []*leg       // by invitation id
-	due        Time         // no leg needs an update before this time; 0: never
-	holdUntil  Time         // see settleTime
-	pausedAt   Time         // Step.PausedAt of the last input
-	doubtUntil Time         // see doubtTime
-	payAt      Time         // see payAgain
-	busyUntil  Time         // 0: no leg makes the user busy
-	delayed    *leg         // its end waits for the directory, see delayEnd; nil: none
-	counts     Counts
-	inbox      inbox
-	groups     *groups // nil: the device has nothing to do with a group call
+	session   home.Session // as of the last input
+	view      *home.View   // as of the last input
+	legs      []*leg       // by invitation id
+	due       Time         // no leg needs an update before this time; 0: never
+	holdUntil Time         // see settleTime
+	pausedAt  Time         // Step.PausedAt of the last input
+	wokeAt    Time         // the first input after the last pause; 0: there was no pause
+	payAt     Time         // see payAgain
+	busyUntil Time         // 0: no leg makes the user busy
+	delayed   *leg         // its end waits for the directory, see delayEnd; nil: none
+	counts    Counts
+	inbox     inbox
+	groups    *groups // nil: the device has nothing to do with a group call
 }
 
 // Counts are numbers of legs that have not ended.
@@ -49,7 +49,11 @@ func New(s *Step) *Home { return &Home{session: s.Home.Session(), view: s.View, 
 func (h *Home) FromDevice(s *Step, conn uint64, t *invitation.Talk) {
 	h.follow(s)
 	switch {
-	case conn != h.session.Conn || h.session.LoggedOut:
+	case conn != h.session.Conn:
+	case h.session.LoggedOut:
+		if t.Leg != nil {
+			h.reportAfterLogout(s, t.Leg)
+		}
 	case t.Leg != nil:
 		h.report(s, t.Leg)
 	case t.Message != nil:

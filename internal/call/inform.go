@@ -150,6 +150,7 @@ func (l *leg) sync(now Time, p *peer) *Sync {
 	}
 	m.LegID, m.Talk = m.Own.LegID, m.Own.Talk
 	m.Answered, m.Measured = m.Own.answered(), m.Own.Source == Measured
+	m.Doubted = l.link.doubtedSince != 0
 	m.Emitted = m.Event.Grade != NotEmitted
 	if !l.admitted() { // the device may have made up the leg, and has chosen the receiver
 		m.Permitted = false

@@ -108,6 +108,9 @@ func (l *leg) namedBy(r *invitation.Leg) bool {
 
 // answerQuestion tells a leg that asks for a seat what this home knows of its user.
 func (l *leg) answerQuestion(s *Step, e *Envelope) {
+	if l.dormant(s.Now) {
+		return
+	}
 	user := e.From.Device.User
 	p := l.findPeer(func(p *peer) bool {
 		onlyRings := p.seated() && !p.answered()
@@ -158,6 +161,7 @@ func (l *leg) receiveAnswer(s *Step, e *Envelope) {
 		if mine.Status != ticket.Invited {
 			l.recoverSeat(s, mine, e)
 		}
+	case in.Doubted && in.Away: // a dormant leg gives no answer, but it still searches for this user
 	case in.knowsWhomToAsk(mine):
 		for _, m := range in.Group.Members {
 			if m.Status == ticket.Seated {

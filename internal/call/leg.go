@@ -219,6 +219,9 @@ func (l *leg) countsAsCaller() bool {
 }
 
 func (l *leg) counts(s *Step) (c Counts) {
+	if l.dormant(s.Now) {
+		return c
+	}
 	switch {
 	case l.stage.seated() && l.countsAsCaller():
 		c.Callers = 1

@@ -10,21 +10,64 @@ import (
 // closed connections and later logins, and would conclude that the calls were lost. So it doubts each leg until the
 // device shows that it is still here. The home of a doubted leg behaves like a home that was lost with its node: it
 // leaves the event to the other side, unless somebody has hung up or logged out here.
+//
+// Most calls outlast a short pause, so a doubted leg keeps working while its device is connected, or while another home
+// confirms the call. Otherwise the leg is dormant. It makes nobody busy, is in no list, cannot be joined, takes no
+// orders and tells the directory nothing. It only waits for its device.
 
 // doubtTime is how long a device must stay connected after a pause to count as still being here.
 const doubtTime = 15 * time.Second
+
+// wakeTime is how long a node may take after a pause to notice which connections were closed meanwhile.
+const wakeTime = time.Second
 
 // followPause doubts all legs if the process was paused since the last input. It reports whether it did.
 func (h *Home) followPause(s *Step) bool {
 	paused := s.PausedAt > h.pausedAt && len(h.view.Members) > 1 // the devices of a single node cannot move
 	h.pausedAt = max(h.pausedAt, s.PausedAt)
 	if paused {
-		h.doubtUntil = s.Now.Add(doubtTime)
+		h.wokeAt = s.Now
 		for _, l := range h.legs {
-			l.link.doubtedSince = invitation.Earliest(l.link.doubtedSince, s.PausedAt)
+			l.doubt(s.PausedAt)
 		}
 	}
 	return paused
+}
+
+// doubt notes that the call may have ended elsewhere since the given time.
+func (l *leg) doubt(since Time) {
+	l.link.doubtedSince = invitation.Earliest(l.link.doubtedSince, since)
+	for i := range l.peers {
+		l.peers[i].confirmsCall = false
+	}
+	if l.link.awayAt != 0 { // a Sync that has waited during the pause cannot acknowledge a new version
+		l.changed()
+	}
+}
+
+// dormant reports whether nothing shows that the call of a doubted leg still exists.
+func (l *leg) dormant(now Time) bool {
+	if l.link.doubtedSince == 0 || l.link.awayAt == 0 {
+		return false
+	}
+	if l.stage.over() {
+		return l.guessed()
+	}
+	return !l.anyPeer(func(p *peer) bool { return p.confirmsCall && p.connected(now) })
+}
+
+// inProgress reports whether the back end and the user's devices may see and change the leg's call.
+func (l *leg) inProgress(now Time) bool { return l.stage.seated() && !l.dormant(now) }
+
+// mayPublish reports whether the leg may send listings and claims. They outlive the leg, so they wait for wakeTime.
+func (l *leg) mayPublish(now Time) bool { return now >= l.awakeAt() && !l.dormant(now) }
+
+// awakeAt returns when wakeTime is over for a doubted leg that has a seat; 0: this is no such leg.
+func (l *leg) awakeAt() Time {
+	if l.link.doubtedSince == 0 || !l.stage.seated() {
+		return 0
+	}
+	return after(l.home.wokeAt, wakeTime)
 }
 
 // updateDoubt doubts the leg while the node is cut off, because such a node sends its devices to other nodes. It trusts
@@ -32,7 +75,9 @@ func (h *Home) followPause(s *Step) bool {
 func (l *leg) updateDoubt(s *Step) {
 	switch {
 	case s.View.CutOff:
-		l.link.doubtedSince = invitation.Earliest(l.link.doubtedSince, s.Now)
+		if l.link.doubtedSince == 0 {
+			l.doubt(s.Now)
+		}
 	case s.reached(l.doubtEndsAt()):
 		l.link.doubtedSince = 0
 	}
@@ -43,7 +88,7 @@ func (l *leg) doubtEndsAt() Time {
 	if l.link.doubtedSince == 0 || l.link.awayAt != 0 || l.home.session.LoggedOut {
 		return 0
 	}
-	return max(l.home.doubtUntil, l.link.doubtedSince)
+	return max(after(l.home.wokeAt, doubtTime), l.link.doubtedSince)
 }
 
 // guessed reports whether the leg's end is a conclusion that another node may know to be wrong.

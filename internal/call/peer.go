@@ -45,6 +45,8 @@ type peer struct {
 	acked     bool  // its home has the current version of this leg
 	sendNow   bool
 	replyDue  bool // its home gets a Sync even if it has no seat
+	// confirmsCall is set when its home has acknowledged that this leg's device is away; see [leg.dormant].
+	confirmsCall bool
 }
 
 // standing is how certain it is that a device has the other seat.

@@ -30,9 +30,10 @@ type Summary struct {
 
 // Calls returns the calls that were answered and have not ended, by id.
 func (h *Home) Calls(s *Step) []Summary {
+	h.Update(s)
 	var calls []Summary
 	for _, l := range h.legs {
-		if !l.stage.seated() {
+		if !l.inProgress(s.Now) {
 			continue
 		}
 		l.noteSignOfLife(s, h.session.Conn)

@@ -111,6 +111,9 @@ func (l *leg) merge(s *Step, p *peer, e *Envelope) {
 
 	complete := in.Older || !in.Yours.lacks(&l.own.Occupant)
 	p.acked = seen == l.version && complete
+	if seen == l.version && l.link.awayAt != 0 {
+		p.confirmsCall = true
+	}
 	p.sendNow = p.sendNow && !p.acked
 	p.replyDue = p.replyDue || in.WantReply || newlyVacant
 	if l.group != nil {

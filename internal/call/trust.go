@@ -28,6 +28,9 @@ const (
 	payAgain = time.Second
 	// checkAgain is the time after which a home repeats a Check effect that had no result.
 	checkAgain = 6 * time.Second
+	// permissionTime is how long a new home keeps a hang-up back, because its text needs the permission. It has room for
+	// one repeated Check. After that the device gets the hang-up without the text.
+	permissionTime = matchTime + checkAgain + time.Second
 )
 
 // trust is what a home knows about the right of a call to exist.
@@ -98,7 +101,20 @@ func (l *leg) permit(now Time, p permission) {
 	if other := l.partner(); p == denied {
 		other.askedAt = cmp.Or(other.askedAt, now)
 	} else {
+		l.restoreText()
 		l.changed()
+	}
+}
+
+// hasUsersText reports whether an end has a text that a device has written. Like a message, it needs the permission.
+func hasUsersText(end *invitation.CallEnd) bool { return end.Text != "" && end.By != 0 }
+
+// restoreText puts the other side's text back into an end that came before the permission, so that the event has it.
+func (l *leg) restoreText() {
+	f, sent := &l.finale, l.partner().end
+	if f.origin == endedByPeer && sent != nil && sent.Reason == f.end.Reason {
+		f.end = new(*f.end)
+		f.end.Text = sent.Text
 	}
 }
 

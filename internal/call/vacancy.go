@@ -77,6 +77,9 @@ func vacatedLeg(s *Step, h *Home, e *Envelope) *leg {
 	l.inherit(s, e)
 	l.fire(onSeated)
 	l.vacate(s.Now, cmp.Or(in.Yours.Vacated, invitation.CallLost))
+	if in.Doubted {
+		l.doubt(s.Now)
+	}
 	return l
 }
 

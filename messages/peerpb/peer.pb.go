@@ -5905,6 +5905,8 @@ type LegSync struct {
 	// With event_emitted: how far that event can still be corrected (call.Grade), and its talk time.
 	EventGrade  uint32 `protobuf:"varint,24,opt,name=event_grade,json=eventGrade,proto3" json:"event_grade,omitempty"`
 	EventTalkUs int64  `protobuf:"varint,25,opt,name=event_talk_us,json=eventTalkUs,proto3" json:"event_talk_us,omitempty"`
+	// The call may have ended elsewhere while the sender's node was paused or cut off.
+	Doubted bool `protobuf:"varint,29,opt,name=doubted,proto3" json:"doubted,omitempty"`
 	// The remaining fields are for group calls.
 	Group  *CallGroup   `protobuf:"bytes,26,opt,name=group,proto3" json:"group,omitempty"`
 	Guests []*CallGuest `protobuf:"bytes,27,rep,name=guests,proto3" json:"guests,omitempty"`
@@ -6110,6 +6112,13 @@ func (x *LegSync) GetEventTalkUs() int64 {
 		return x.EventTalkUs
 	}
 	return 0
+}
+
+func (x *LegSync) GetDoubted() bool {
+	if x != nil {
+		return x.Doubted
+	}
+	return false
 }
 
 func (x *LegSync) GetGroup() *CallGroup {
@@ -8298,7 +8307,7 @@ const file_ringfleet_peer_v1_peer_proto_rawDesc = "" +
 	"\x05claim\x18\n" +
 	" \x01(\v2\x1c.ringfleet.peer.v1.CallClaimH\x00R\x05claim\x124\n" +
 	"\x05limit\x18\v \x01(\v2\x1c.ringfleet.peer.v1.CallLimitH\x00R\x05limitB\t\n" +
-	"\amessage\"\xc4\a\n" +
+	"\amessage\"\xde\a\n" +
 	"\aLegSync\x12#\n" +
 	"\rinvitation_id\x18\x01 \x01(\fR\finvitationId\x12+\n" +
 	"\x04side\x18\x02 \x01(\x0e2\x17.ringfleet.peer.v1.SideR\x04side\x12\x15\n" +
@@ -8328,7 +8337,8 @@ const file_ringfleet_peer_v1_peer_proto_rawDesc = "" +
 	"\afollows\x18\x17 \x01(\bR\afollows\x12\x1f\n" +
 	"\vevent_grade\x18\x18 \x01(\rR\n" +
 	"eventGrade\x12\"\n" +
-	"\revent_talk_us\x18\x19 \x01(\x03R\veventTalkUs\x122\n" +
+	"\revent_talk_us\x18\x19 \x01(\x03R\veventTalkUs\x12\x18\n" +
+	"\adoubted\x18\x1d \x01(\bR\adoubted\x122\n" +
 	"\x05group\x18\x1a \x01(\v2\x1c.ringfleet.peer.v1.CallGroupR\x05group\x124\n" +
 	"\x06guests\x18\x1b \x03(\v2\x1c.ringfleet.peer.v1.CallGuestR\x06guests\x124\n" +
 	"\byour_end\x18\x1c \x01(\v2\x19.ringfleet.peer.v1.LegEndR\ayourEndB\n" +
