@@ -163,6 +163,7 @@ linters:
             - unique
             - github.com/ringfleet/ringfleet/invitation
             - github.com/ringfleet/ringfleet/internal/ratelimit
+            - github.com/ringfleet/ringfleet/internal/strength
         everywhere:
           list-mode: lax
           files:

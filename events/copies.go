@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/ringfleet/ringfleet/internal/replica"
-	"github.com/ringfleet/ringfleet/internal/replica/outcomes"
+	"github.com/ringfleet/ringfleet/internal/strength"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -174,7 +174,7 @@ func (s *Stream) Withdraw(e *invitation.Event) bool {
 	return withdrawn
 }
 
-func strength(e *invitation.Event) outcomes.Strength { return outcomes.StrengthOf(e.Outcome, e.Reason) }
+func strengthOf(e *invitation.Event) strength.Level { return strength.Of(e.Outcome, e.Reason) }
 
 // replicate sends a copy of an outcome to another node. An outcome never replaces one that has precedence over it. If
 // the outcome with precedence is already queued, replicate returns false. If it is an early outcome, it replaces the
@@ -190,7 +190,7 @@ func (c *copies) replicate(q *queued, early bool) bool {
 	defer mu.Unlock()
 	if known, ok := c.own.Get(keyOf(id, "")); ok {
 		before := known.Value
-		if strength(q.event) < strength(before.event) {
+		if strengthOf(q.event) < strengthOf(before.event) {
 			if early || !before.early {
 				return false
 			}

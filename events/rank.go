@@ -20,7 +20,7 @@ func Rank(e *invitation.Event) int64 {
 	case !isFinal(e):
 		return 0
 	case e.Kind == invitation.EventEnded:
-		return rank(int64(strength(e)), e.At/1_000)
+		return rank(int64(strengthOf(e)), e.At/1_000)
 	case e.CallEnd == nil: // group_ended or member_joined
 		return rank(0, e.At/1_000)
 	case e.Member != nil:

@@ -12,6 +12,7 @@ import (
 
 	"github.com/ringfleet/ringfleet/events"
 	"github.com/ringfleet/ringfleet/internal/replica/outcomes"
+	"github.com/ringfleet/ringfleet/internal/strength"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -235,18 +236,18 @@ func millisOf(e *invitation.Event) int64 { return cmp.Or(e.Decided, e.At) / 1_00
 // The history keeps the event with the higher [events.Rank]. Its statements derive that order from the columns where
 // they can, because nodes of earlier versions write rows without a rank.
 
-// strength is an expression for outcomes.StrengthOf.
-func strength(row string) string {
+// strengthOf is an expression for strength.Of.
+func strengthOf(row string) string {
 	outcome := func(o invitation.Outcome) string { return fmt.Sprintf("%s.outcome = %d", row, o) }
 	reason := func(r invitation.Reason) string { return fmt.Sprintf("%s.reason = %d", row, r) }
-	when := func(is string, s outcomes.Strength) string { return fmt.Sprintf(" WHEN %s THEN %d", is, s) }
-	cases := when(outcome(invitation.NoOutcome), outcomes.None) +
-		when(outcome(invitation.Forgotten), outcomes.Forgotten) +
-		when(outcome(invitation.Accepted), outcomes.Accepted) +
-		when(outcome(invitation.Refused)+" AND NOT "+reason(invitation.CalleeBusy), outcomes.Chosen) +
-		when(reason(invitation.CallerCanceled)+" OR "+reason(invitation.AnsweredElsewhere), outcomes.Chosen) +
-		when(reason(invitation.CallerLoggedOut), outcomes.LoggedOut)
-	return fmt.Sprintf("CASE%s ELSE %d END", cases, outcomes.Inferred)
+	when := func(is string, s strength.Level) string { return fmt.Sprintf(" WHEN %s THEN %d", is, s) }
+	cases := when(outcome(invitation.NoOutcome), strength.None) +
+		when(outcome(invitation.Forgotten), strength.Forgotten) +
+		when(outcome(invitation.Accepted), strength.Accepted) +
+		when(outcome(invitation.Refused)+" AND NOT "+reason(invitation.CalleeBusy), strength.Chosen) +
+		when(reason(invitation.CallerCanceled)+" OR "+reason(invitation.AnsweredElsewhere), strength.Chosen) +
+		when(reason(invitation.CallerLoggedOut), strength.LoggedOut)
+	return fmt.Sprintf("CASE%s ELSE %d END", cases, strength.Inferred)
 }
 
 // A repeated outcome changes nothing unless it adds the time of the send, so that the record keeps its position.
@@ -264,7 +265,7 @@ var upsertOutcome = `INSERT INTO ringfleet_history AS h (invitation, caller, cal
 		caller_began = h.caller_began OR excluded.caller_began, callee_began = h.callee_began OR excluded.callee_began,
 		` + unlessEmpty("caller_name", "caller_picture", "callee_name", "callee_picture", "call_id", "call_hash") + `
 	WHERE CASE
-		WHEN ` + strength("excluded") + ` <> ` + strength("h") + ` THEN ` + strength("excluded") + ` > ` + strength("h") + `
+		WHEN ` + strengthOf("excluded") + ` <> ` + strengthOf("h") + ` THEN ` + strengthOf("excluded") + ` > ` + strengthOf("h") + `
 		WHEN (h.outcome, h.reason, h.callee_device) <> (excluded.outcome, excluded.reason, excluded.callee_device)
 			THEN excluded.outcome_rank >= h.outcome_rank
 		ELSE h.sent_at = 0 AND excluded.sent_at <> 0 END`

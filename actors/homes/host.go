@@ -49,6 +49,9 @@ type Options struct {
 	// Expired is called with the outcome of an invitation if the callee's home may be the only one that knows it. It is
 	// called at most once for each device; see [home.Effect]. It must not block. It may be nil.
 	Expired func(*invitation.View)
+	// AskStored looks for the outcome that another node may have decided, and passes the answer to [Host.ReceiveStored].
+	// It must not block, and may leave a question unanswered. If it is nil, the machines decide without asking.
+	AskStored func(home.Question)
 	// Query is called when a device asks for an invitation that its home does not know, and gets the answer NOT_FOUND as
 	// an argument. It must send that answer or a better one, and must not block. If Query is nil, the host sends
 	// NOT_FOUND.
@@ -168,6 +171,7 @@ func (h *Host) updateView() {
 	h.viewMu.Lock()
 	defer h.viewMu.Unlock()
 	v := h.members
+	v.StoresOutcomes = h.options.AskStored != nil
 	v.ResumedAt = invitation.Time(h.resumedAt.Load())
 	v.Quiet = v.Quiet || v.ResumedAt != 0 && h.Now() < v.ResumedAt.Add(home.QuietAfterPause)
 	h.view.Store(&v)

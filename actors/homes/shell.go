@@ -10,8 +10,8 @@ import (
 	"github.com/ringfleet/ringfleet/invitation/home"
 )
 
-// The inputs of a home, in addition to *facts.Message, *home.ToHome, and a *home.ToInvitation that could not be
-// delivered.
+// The inputs of a home, in addition to *facts.Message, *home.ToHome, *home.Stored, and a *home.ToInvitation that could
+// not be delivered.
 type (
 	connect struct {
 		conn   uint64
@@ -37,6 +37,15 @@ type acknowledge struct{}
 // Acknowledge reports that a device without a connection shows an invitation; see [home.Invitation.Acknowledge]. It
 // does nothing if the invitation is not on this node. A later call of [Host.Invitation] sees the result.
 func (h *Host) Acknowledge(id invitation.ID) { h.invitations.TellLive(id, acknowledge{}) }
+
+// ReceiveStored passes the answer of Options.AskStored to the machine that has asked, if that machine still exists.
+func (h *Host) ReceiveStored(a *home.Stored) {
+	if a.Home == (facts.Device{}) {
+		h.invitations.TellLive(a.ID, a)
+	} else {
+		h.homes.TellLive(a.Home, a)
+	}
+}
 
 // step passes an input to a machine and carries out the effects.
 func (h *Host) step(now invitation.Time, input func(*home.Step)) {
@@ -93,6 +102,8 @@ func (h *Host) carryOut(e *home.Effect) {
 		h.toInvitation(e.ToInvitation)
 	case e.ToHome != nil:
 		_ = h.homes.TellAlways(e.ToHome.Device, e.ToHome)
+	case e.Ask != nil:
+		h.options.AskStored(*e.Ask)
 	case e.Expired != nil && h.options.Expired != nil:
 		h.options.Expired(e.Expired)
 	}
@@ -212,6 +223,8 @@ func (a *homeActor) handle(c *engine.Context, msg any) {
 		input = func(s *home.Step) { m.Disconnect(s, msg.conn) }
 	case *facts.Message:
 		input = func(s *home.Step) { m.Receive(s, msg) }
+	case *home.Stored:
+		input = func(s *home.Step) { m.ReceiveStored(s, msg) }
 	case *home.ToHome:
 		input = func(s *home.Step) { m.FromInvitation(s, msg) }
 	case *home.ToInvitation:
@@ -294,6 +307,8 @@ func (a *invitationActor) Receive(c *engine.Context, msg any) {
 		input = func(s *home.Step) { m.FromHome(s, msg) }
 	case *facts.Message:
 		input = func(s *home.Step) { m.Receive(s, msg) }
+	case *home.Stored:
+		input = func(s *home.Step) { m.ReceiveStored(s, msg) }
 	case acknowledge:
 		input = m.Acknowledge
 	case engine.Tick:

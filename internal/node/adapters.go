@@ -36,6 +36,9 @@ func (n *Node) newHomes() *homes.Host {
 		MaxHomes:   n.config.MaxHomes, MaxInvitations: n.config.MaxInvitations,
 	}
 	options.Events, options.DelaySent = n.eventConsumers(), n.events != nil && n.events.WakesOnSent()
+	if n.config.MaxOutcomes >= 0 && n.config.Cluster != nil {
+		options.AskStored = newStoredOutcomes(n).ask
+	}
 	host := homes.New(options)
 	if n.config.Cluster == nil || n.config.Cluster.Fixed() { // else the directory starts when the node joins
 		host.ClusterStarted()

@@ -13,6 +13,51 @@ import (
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
+// TestReturningCallerGetsTheStoredOutcome: bob refuses while alice is away, and restarts his app. When she returns on
+// another node, only the stored outcome says how the call has ended.
+func TestReturningCallerGetsTheStoredOutcome(t *testing.T) {
+	callCluster(t, func(t *testing.T, _ *fleet, b *backEnd, nodes []*ringfleet.Node) {
+		alice, bob := openRaw(t, nodes[0], "alice", "d"), openRaw(t, nodes[1], "bob", "d")
+		login := invitation.Login{User: "alice", Device: "d", Resume: true, Stamp: alice.next().Welcome.Stamp}
+		send := invitation.Call{Request: invitation.Send, Key: "k", Callee: "bob"}
+		alice.request(send)
+		id := bob.notice().ID
+		_ = alice.link.Close()
+		bob.request(invitation.Call{Request: invitation.Refuse, ID: id})
+		bob.answer()
+		bob.say(invitation.Up{Word: &invitation.Word{
+			ID: id, Side: invitation.Callee, Kind: invitation.WordDone, Remote: invitation.RemoteRefused,
+		}})
+		time.Sleep(time.Second)
+		_ = bob.link.Close()
+		openRaw(t, nodes[2], "bob", "d")
+		time.Sleep(150 * time.Second)
+
+		alice = loginRaw(t, nodes[1], login)
+		send.Resumed = &invitation.Resumed{Local: invitation.LocalReceivedByRemote, Remaining: time.Millisecond}
+		alice.request(send)
+		n := alice.notice()
+		for !n.Local.Terminal() {
+			n = alice.notice()
+		}
+		if n.Local != invitation.LocalRefusedByRemote {
+			t.Errorf("alice got %v %v, want the refusal", n.Local, n.Reason)
+		}
+		time.Sleep(10 * time.Minute)
+		b.mu.Lock()
+		defer b.mu.Unlock()
+		var got []string
+		for _, m := range b.taken {
+			if m.Data.Outcome != "" {
+				got = append(got, m.Data.Outcome)
+			}
+		}
+		if len(got) != 1 || got[0] != "refused" {
+			t.Errorf("the back end got the outcomes %v, want one refusal", got)
+		}
+	})
+}
+
 // TestGuessIsSentOnlyWithoutABetterOutcome: two callers' node is lost, and one of them has just canceled. The callee's
 // node has missed that, and ends both calls by itself.
 func TestGuessIsSentOnlyWithoutABetterOutcome(t *testing.T) {

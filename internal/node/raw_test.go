@@ -20,9 +20,15 @@ type rawDevice struct {
 // openRaw logs a device in, and does not wait for the Welcome.
 func openRaw(t *testing.T, node *ringfleet.Node, user invitation.User, device invitation.Device) *rawDevice {
 	t.Helper()
+	return loginRaw(t, node, invitation.Login{User: user, Device: device})
+}
+
+// loginRaw is openRaw with any login.
+func loginRaw(t *testing.T, node *ringfleet.Node, login invitation.Login) *rawDevice {
+	t.Helper()
 	d := &rawDevice{t: t, received: make(chan invitation.Down, 1024)}
 	var err error
-	if d.link, err = node.Dial(t.Context(), invitation.Login{User: user, Device: device}, d); err != nil {
+	if d.link, err = node.Dial(t.Context(), login, d); err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { _ = d.link.Close() })

@@ -46,6 +46,9 @@ func (c *incoming) noteCallBack() {
 
 // refuseIfBusy refuses an invitation that was in flight when the user became busy.
 func (c *incoming) refuseIfBusy(now Time) {
+	if c.unreported && c.offeredAt == 0 { // the invitation only asks, and the device may be ringing already
+		return
+	}
 	r, b := c.recipient(), c.home.currentBusy(now)
 	if c.home.readLazy().calls.accepting && b.Until <= now {
 		b = facts.Busy{Until: now + 1}

@@ -169,7 +169,7 @@ func (v *Invitation) supportedFacts() facts.Facts {
 
 // supportedState returns the state that follows from supportedFacts.
 func (v *Invitation) supportedState() facts.State {
-	if !v.readClaims().rang {
+	if !v.readClaims().rang || v.state.Stage > invitation.Ringing {
 		return v.state
 	}
 	f := v.supportedFacts()

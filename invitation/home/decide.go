@@ -17,7 +17,8 @@ import (
 //  3. a recipient accepts or refuses;
 //  4. the stage expires, or the caller's device has been disconnected for the grace.
 //
-// After a confirm only the confirmed device can end the invitation, unless it reports nothing for the grace.
+// After a confirm only the confirmed device can end the invitation, unless it reports nothing for the grace. An outcome
+// that another node has stored can replace the decision; see prefersStored.
 func (v *Invitation) decide(s *Step) bool {
 	f := &v.facts
 	v.updateWait(s)
@@ -37,10 +38,22 @@ func (v *Invitation) decide(s *Step) bool {
 		}
 	}
 	if !due {
+		d = facts.Decision{}
+	}
+	adopts := v.prefersStored(d)
+	if adopts {
+		d = v.inquiry.stored()
+	} else if !due {
 		return false
 	}
 	if until := v.holdUntil(s); s.Now < until && v.mayContradict(d) {
 		v.heldUntil = until
+		return false
+	}
+	if adopts {
+		v.inquiry.adopted = true
+	} else if v.awaitsStored(s, d) {
+		v.heldUntil = v.inquiry.deadline()
 		return false
 	}
 	d.Number = f.Caller.Number
@@ -75,6 +88,26 @@ func (v *Invitation) holdUntil(s *Step) (until Time) {
 	return until
 }
 
+// holdFailure keeps the invitation in the stage Confirmed although the confirmed device has reported a failure, and
+// reports whether it did. That end needs no decision, but must wait like one: another node may have ended the
+// invitation, and the report may come from a restarted app whose earlier program had reported "accepted".
+func (v *Invitation) holdFailure(s *Step) bool {
+	fails := v.state.Stage == invitation.Ended && v.state.Outcome != invitation.Accepted
+	if !fails || v.facts.Confirmed == "" || v.endedAt != 0 {
+		return false
+	}
+	switch until := v.holdUntil(s); {
+	case s.Now < until:
+		v.heldUntil = until
+	case v.awaitsStored(s, facts.Decision{Outcome: v.state.Outcome, Reason: v.state.Reason}):
+		v.heldUntil = v.inquiry.deadline()
+	default:
+		return false
+	}
+	v.state = facts.State{Stage: invitation.Confirmed, Answerer: v.facts.Confirmed}
+	return true
+}
+
 // mayContradict reports whether a decision ends the invitation although the caller's device may have confirmed an
 // accept at another node. A device that has canceled confirms none.
 func (v *Invitation) mayContradict(d facts.Decision) bool {
@@ -96,6 +129,8 @@ func (v *Invitation) cause() (facts.Decision, bool) {
 	switch {
 	case f.Cancel != invitation.NoReason:
 		return canceled(f.Cancel), true
+	case f.CallerEnd == invitation.LocalRefusedByRemote && slices.ContainsFunc(f.Recipients, refuses):
+		return v.refused(refuses)
 	case f.CallerEnd != invitation.LocalIdle: // the device has ended the invitation by itself
 		return canceled(invitation.CallerGone), true
 	case v.readClaims().confirmed != "":

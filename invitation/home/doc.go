@@ -65,7 +65,8 @@
 //     the device to repeat its send.
 //  3. Invitation.resume restores the deadline from that send. The device's report about Bob is only a claim until
 //     one of Bob's homes supports it (claims.go). The invitation asks the directory and Bob's homes for their facts,
-//     and decides nothing meanwhile, because Bob may have replied already.
+//     and decides nothing meanwhile, because Bob may have replied already. It also asks for the stored outcome
+//     (stored.go), because the call may have ended on the lost node.
 //  4. incoming.receive merges the caller's newer location, and incoming.inform answers. Invitation.finishAsking ends
 //     the wait for these answers, and the call continues like any other.
 //
@@ -88,4 +89,5 @@
 //  6. After the process was suspended, close connections whose login was waiting, set Quiet for [QuietAfterPause], and
 //     call the directory's MembersChanged.
 //  7. While the node sees less than half of the members, disconnect devices so that they connect to other nodes.
+//  8. If the nodes store outcomes, set StoresOutcomes, and try to answer each [Question] within [StoredTimeout].
 package home

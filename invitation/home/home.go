@@ -104,6 +104,10 @@ func (h *Home) Connect(s *Step, wallClock, conn uint64, age time.Duration, login
 		endReplaced(s, h.conn, login.Resume && h.lastLogin(login) == before)
 	}
 	next := h.nextEpoch(wallTime(wallClock).minus(age), login)
+	var away time.Duration
+	if h.place.Lost {
+		away = s.Now.Sub(h.since)
+	}
 	h.place = facts.Place{Number: next.pack(), Node: s.View.Self}
 	newLogin := h.epoch().login != before
 
@@ -134,7 +138,7 @@ func (h *Home) Connect(s *Step, wallClock, conn uint64, age time.Duration, login
 
 	s.toDevice(conn, &invitation.Down{Welcome: h.welcome()})
 	for _, c := range h.incoming {
-		c.reconnect()
+		c.reconnect(away)
 	}
 	if newLogin {
 		h.cancelAll(s, invitation.LocalFailure)
@@ -312,6 +316,7 @@ func (h *Home) Update(s *Step) {
 	h.view = s.View
 	h.incomingDue = 0
 	for _, c := range h.incoming {
+		c.viewChanged = c.viewChanged || all
 		if all || c.due != 0 && c.due <= s.Now {
 			c.update(s, nil)
 		} else {

@@ -19,6 +19,7 @@ type incoming struct {
 	state    facts.State
 	exchange exchange // with the home's device
 	retry    retry    // of the messages to the invitation
+	inquiry  *inquiry // for the stored outcome
 
 	begun        Time // when the copy was created
 	callerGoneAt Time // when the caller's node became unreachable; 0: reachable
@@ -33,9 +34,13 @@ type incoming struct {
 	// acceptKnown is set once a message shows that the invitation actor has received this device's report "accepted". If
 	// the copy closes before that, it reports the outcome to the back end itself; see reportAccepted.
 	acceptKnown bool
+	disowned    bool // the caller's side has removed the invitation, and does not know its outcome
 	callOpened  bool // see [Home.OpenCall]
 	callsBack   bool // the caller is the other side of the device's call; see [Home.AllowCallBack]
 	unreported  bool // the device may have the invitation, and was asked for its report; see checkReported
+	// viewChanged is set after a pause or a change of the members. The caller may have gone to another node meanwhile,
+	// whose invitation has not found this home.
+	viewChanged bool
 
 	// offeredAt is the send time of the newest offer that may ring the device. Facts alone never start a device ringing,
 	// because they may be old: the call may have ended while the device was disconnected. See mayStartRinging.
@@ -81,10 +86,16 @@ func (c *incoming) remoteState() invitation.RemoteState {
 func (c *incoming) notice(now Time) invitation.Notice {
 	n := c.facts.Notice(c.state, invitation.Callee, c.home.device.Name, now)
 	n.Interrupts = n.Interrupts || c.callsBack
-	if sent := &c.exchange.last; c.sentOtherOutcome() {
-		n.Remote, n.Code, n.Reason, n.Remaining = sent.remote, sent.code, sent.reason, 0
-	}
+	c.keepSentOutcome(&n)
 	return n
+}
+
+// keepSentOutcome gives a notice the outcome that the device already has; see sentOtherOutcome.
+func (c *incoming) keepSentOutcome(n *invitation.Notice) {
+	if sent := &c.exchange.last; c.sentOtherOutcome() {
+		n.Remote, n.Code = sent.remote, sent.code
+		n.Reason, n.Remaining = sent.reason, 0
+	}
 }
 
 // sentOtherOutcome reports whether a failure, a cancel or a refusal was sent on this connection, and the device has not
@@ -96,13 +107,22 @@ func (c *incoming) sentOtherOutcome() bool {
 }
 
 // reconnect resets the copy for a new connection. The device reports its state, because the home may have missed the
-// outcome while the device was connected to another node.
-func (c *incoming) reconnect() {
+// outcome while the device was connected to another node. away is how long the device was disconnected.
+func (c *incoming) reconnect(away time.Duration) {
 	c.exchange = exchange{}
 	c.retry = retry{}
 	c.unanswered = 0
 	c.unreported = false
-	c.facts.Set(facts.Recipient{Name: c.home.device.Name, Place: c.home.place})
+	r := facts.Recipient{Name: c.home.device.Name, Place: c.home.place}
+	if c.recipient().End == invitation.RemoteAccepted { // the caller may still wait for it, and a restarted app has lost it
+		r.End = invitation.RemoteAccepted
+	}
+	c.facts.Set(r)
+	awaited := c.state.Stage == invitation.Confirmed && c.state.Answerer == r.Name
+	if awaited && c.facts.Invite != nil && away >= c.facts.Invite.Timers.Grace {
+		// The invitation has given up, but does not tell the home of a disconnected device. So the commit is out of date.
+		c.facts.Decision = facts.Decision{Number: c.facts.Caller.Number, Answerer: r.Name, GaveUp: true}
+	}
 }
 
 // skip records that the device's login has ended, so the device sends no more reports.
@@ -161,14 +181,13 @@ func (c *incoming) receive(s *Step, m *facts.Message) {
 // update completes the handling of each input. It takes every action that the facts call for. `in` is the message that
 // has changed the facts, or nil.
 func (c *incoming) update(s *Step, in *facts.Message) {
+	c.inquiry.expire(s.Now)
 	switch {
 	case c.closed:
 		c.deriveState()
-	case c.facts.Invite == nil:
+	case c.facts.Invite == nil || c.disowned:
 		c.deriveState()
-		if c.callerSearchEnd() <= s.Now {
-			c.endWithoutCaller(s)
-		}
+		c.updateWithoutCaller(s)
 	default:
 		c.completeFacts(s.Now)
 		c.refuseGroup()
@@ -181,7 +200,7 @@ func (c *incoming) update(s *Step, in *facts.Message) {
 		c.inform(s, in)
 		c.closeIfOver(s)
 	}
-	c.due = c.deadline()
+	c.due = c.deadline(s)
 
 	h := c.home
 	h.incomingDue = invitation.Earliest(h.incomingDue, c.due)
@@ -267,17 +286,27 @@ func (c *incoming) expire(s *Step) {
 	} else if resumed != 0 { // the outcome may be among the messages that have waited
 		c.heldUntil = max(c.heldUntil, resumed.Add(expiryMargin))
 	}
-	if at, why := c.expiry(); at != 0 && at <= s.Now {
-		r := c.recipient()
-		r.HomeReason = why
-		c.facts.Set(r)
-		if c.callerGoneAt != 0 { // otherwise the invitation reports the outcome
-			v := c.view()
-			v.Stage = invitation.Ended
-			v.Outcome = facts.OutcomeOf(why)
-			v.Reason = why
-			s.Out = append(s.Out, Effect{Expired: &v})
-		}
+	at, why := c.expiry()
+	if at == 0 {
+		return
+	}
+	due := at <= s.Now
+	stored, known := c.inquire(s, due, c.callerGoneAt)
+	if known && c.adopt(stored) {
+		return
+	}
+	if !due || c.inquiry.open() {
+		return
+	}
+	r := c.recipient()
+	r.HomeReason = why
+	c.facts.Set(r)
+	if c.callerGoneAt != 0 && !known { // otherwise the invitation reports the outcome
+		v := c.view()
+		v.Stage = invitation.Ended
+		v.Outcome = facts.OutcomeOf(why)
+		v.Reason = why
+		s.Out = append(s.Out, Effect{Expired: &v})
 	}
 }
 
@@ -319,11 +348,14 @@ func (c *incoming) stageExpiry(r *facts.Recipient) (Time, invitation.Reason) {
 }
 
 // deadline returns when to call update; 0: never.
-func (c *incoming) deadline() Time {
-	if c.facts.Invite == nil {
-		return c.callerSearchEnd()
+func (c *incoming) deadline(s *Step) Time {
+	if c.facts.Invite == nil || c.disowned {
+		return c.searchDeadline(s)
 	}
 	at, _ := c.expiry()
+	if at != 0 && c.inquiry.open() {
+		at = c.inquiry.deadline()
+	}
 	if c.endedAt != 0 {
 		at = c.lingerEnd()
 	}
@@ -418,7 +450,7 @@ func (c *incoming) connectedAfterAccept() bool {
 
 // pollDue reports whether it is time to ask the invitation actor for its state while the device shows the call. The
 // home normally asks rarely. It asks often in the last seconds before it would end the invitation itself. An invitation
-// on this node is asked only in those seconds, because its messages are never lost.
+// on this node is asked only in those seconds, because its messages are never lost; but see viewChanged.
 func (c *incoming) pollDue(s *Step) bool {
 	now := s.Now
 	end, _ := c.expiry()
@@ -426,7 +458,7 @@ func (c *incoming) pollDue(s *Step) bool {
 	if end != 0 && from <= now {
 		return c.retry.due(now, backoff)
 	}
-	if end != 0 && c.facts.Caller.Node == s.View.Self {
+	if end != 0 && c.facts.Caller.Node == s.View.Self && !c.viewChanged {
 		c.retry = retry{at: from}
 		return false
 	}

@@ -74,14 +74,15 @@ func (v *Invitation) silent(s *Step, r *facts.Recipient) bool {
 }
 
 // finishAsking stops asking for facts when the directory has returned the homes and each of them has answered, or at
-// askUntil.
+// askUntil. It also waits for the stored outcome.
 func (v *Invitation) finishAsking(s *Step) {
 	if v.awaitsAccept() {
 		return
 	}
 	silent := slices.ContainsFunc(v.facts.Recipients, func(r facts.Recipient) bool { return v.silent(s, &r) })
-	awaitsDirectory := v.callee.unconfirmed && !v.withdrawn()
-	allAnswered := !silent && !awaitsDirectory
+	ownerSilent := v.callee.unconfirmed || v.inquiry.open()
+	awaitsOwner := ownerSilent && !v.withdrawn()
+	allAnswered := !silent && !awaitsOwner
 	if allAnswered || s.Now >= v.askUntil {
 		v.askUntil = 0
 	}
@@ -96,9 +97,10 @@ func (v *Invitation) withdrawn() bool {
 }
 
 // mayRing reports whether phones may ring: the caller's device is connected to this node, the send rate allows the
-// call, and its time is not over.
+// call, its time is not over, and no decision to end it is waiting.
 func (v *Invitation) mayRing(s *Step) bool {
-	return !v.facts.Caller.Lost && !s.View.Quiet && !v.uncounted() && !v.resumedTooLate(s.Now)
+	over := v.heldUntil != 0 || v.resumedTooLate(s.Now)
+	return !v.facts.Caller.Lost && !s.View.Quiet && !v.uncounted() && !over
 }
 
 // resumedTooLate reports whether the invitation was resumed with no time left. A device reports "no time left" as one

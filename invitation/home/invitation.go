@@ -51,9 +51,10 @@ type Invitation struct {
 	rejected bool     // the send was rejected for that limit
 	exchange exchange // with the caller's device
 
-	claims *claims // nil: none
+	claims  *claims  // nil: none
+	inquiry *inquiry // for the stored outcome
 
-	// heldUntil is set while a decision is due but must wait, because the process was paused; see holdUntil.
+	// heldUntil is set while a decision is due but must wait, after a pause (holdUntil) or for the stored outcome.
 	heldUntil Time
 	// askUntil is set while the invitation asks the recipients' homes for their facts, and is the deadline for their
 	// answers. It asks after it was recreated, and after a claimed confirm. Meanwhile it makes no decision and makes no
@@ -233,10 +234,13 @@ func (v *Invitation) update(s *Step, in *facts.Message) {
 		v.rejectSend(s)
 	default:
 		v.checkClaims(s)
+		v.inquire(s)
 		v.finishAsking(s)
 		v.deriveState()
-		for v.decide(s) {
-			v.deriveState()
+		if !v.holdFailure(s) {
+			for v.decide(s) {
+				v.deriveState()
+			}
 		}
 		v.noteProgress(s)
 		v.show(s)
@@ -334,6 +338,7 @@ func (v *Invitation) Deadline() Time {
 	if !v.admitted {
 		at = invitation.Earliest(at, v.begun.Add(maxAnswerDelay))
 	}
+	at = invitation.Earliest(at, v.inquiry.deadline())
 	return invitation.Earliest(v.retry.at, at)
 }
 

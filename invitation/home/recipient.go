@@ -164,10 +164,35 @@ func (c *incoming) clearUnanswered() {
 	c.unanswered = 0
 }
 
+// updateWithoutCaller does what is due while the caller's side has not been found, or has removed the invitation.
+func (c *incoming) updateWithoutCaller(s *Step) {
+	due := c.disowned || c.callerSearchEnd() <= s.Now
+	if c.recipient().End == invitation.RemoteIdle {
+		if stored, known := c.inquire(s, due, c.begun); known && c.closeWithStored(s, stored) {
+			return
+		}
+	}
+	if due && !c.inquiry.open() {
+		c.endWithoutCaller(s)
+	}
+}
+
+// searchDeadline returns when to call updateWithoutCaller.
+func (c *incoming) searchDeadline(s *Step) Time {
+	firstQuestion := c.begun.Add(storedInterval)
+	switch {
+	case c.inquiry.open():
+		return c.inquiry.deadline()
+	case s.View.StoresOutcomes && s.Now < firstQuestion:
+		return min(firstQuestion, c.callerSearchEnd())
+	}
+	return c.callerSearchEnd()
+}
+
 // endWithoutCaller ends an invitation that the device has reported, and whose caller was not found.
 func (c *incoming) endWithoutCaller(s *Step) {
 	r := c.recipient()
-	if r.End != invitation.RemoteIdle {
+	if r.End != invitation.RemoteIdle || c.disowned {
 		c.forget(s)
 		return
 	}
@@ -224,11 +249,15 @@ func (c *incoming) callerSearchEnd() Time {
 func (c *incoming) endUnawaited(s *Step, theirs *facts.Facts) {
 	r := c.recipient()
 	why := cmp.Or(endReason(theirs.State(), r.Name), endReason(c.state, r.Name))
-	if why == invitation.NoReason || r.End != invitation.RemoteIdle {
+	switch {
+	case r.End != invitation.RemoteIdle:
 		c.forget(s)
-		return
+	case why == invitation.NoReason:
+		c.disowned = true
+		c.update(s, nil)
+	default:
+		c.close(s, endedNotice(c.id, why))
 	}
-	c.close(s, endedNotice(c.id, why))
 }
 
 // forget ends an invitation that the caller's side has forgotten.
@@ -239,6 +268,7 @@ func (c *incoming) forget(s *Step) {
 // close ends the invitation for the device, and rejects its pending requests.
 func (c *incoming) close(s *Step, n invitation.Notice) {
 	conn := c.home.connection()
+	c.keepSentOutcome(&n)
 	c.exchange.answer(s, conn, &n, func(invitation.Request) (invitation.CallError, bool) {
 		return invitation.AlreadyEnd, true
 	})

@@ -27,6 +27,8 @@ type View struct {
 	Quiet bool
 	// CutOff is set while the node sees less than half of the members, and sends its devices to other nodes.
 	CutOff bool
+	// StoresOutcomes is set if the host answers each [Question]. Otherwise the machines ask none.
+	StoresOutcomes bool
 	// ResumedAt is when the process was last resumed after a suspension of more than [MaxPause]; 0: never.
 	ResumedAt Time
 	// Reunions counts for each member how often it may have lost this node and found it again, while this node has kept
@@ -93,6 +95,9 @@ type Effect struct {
 	// ended the invitation because the caller's node is lost, or the invitation was accepted and the caller's side has not
 	// acknowledged that.
 	Expired *invitation.View
+
+	// Ask is a question for the stored outcome. The host passes the answer to ReceiveStored of the machine that has asked.
+	Ask *Question
 }
 
 // Caller describes the connection of the caller's device.

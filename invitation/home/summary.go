@@ -14,8 +14,8 @@ type Summary struct {
 	First  bool            // the device sent it to this home first
 	Asking bool            // it was recreated, and waits for the facts of the callee's side
 	Final  bool            // the outcome can no longer change
-	// Guessed is set if the outcome is only inferred from reports of an outcome that another node has decided. That node
-	// has sent the true outcome to the back end, and this node must not replace it.
+	// Guessed is set if another node has decided the outcome, as the devices' reports or the stored outcome show. That
+	// node sends the true outcome to the back end, and this node must not replace it.
 	Guessed       bool
 	CalleeOffline bool // no device of the callee is connected
 	CalleeSilent  bool // neither the directory nor a home of the callee has answered
@@ -104,12 +104,13 @@ func (v *Invitation) Facts() *facts.Facts { return &v.facts }
 func (v *Invitation) Summary() Summary {
 	s := v.supportedState()
 	endedWithoutAccept := s.Stage == invitation.Ended && s.Outcome != invitation.Accepted
+	reportedElsewhere := endedWithoutAccept && (v.endedFirst || v.acceptedElsewhere())
 	sum := Summary{
 		View:          s.View(),
 		First:         v.sentHere,
 		Asking:        v.asking(),
 		Final:         v.final(&s),
-		Guessed:       endedWithoutAccept && (v.endedFirst || v.acceptedElsewhere()),
+		Guessed:       reportedElsewhere || v.endedElsewhere(&s),
 		CalleeOffline: v.calleeOffline(),
 		CalleeSilent:  v.calleeSilent(),
 		CallerOffline: v.facts.Caller.Lost,

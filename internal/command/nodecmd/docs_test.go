@@ -31,7 +31,7 @@ func TestDocumentedNames(t *testing.T) {
 	new(settings).register(settingsOf)
 	for _, name := range []string{
 		"../README.md", "apps/agora.md", "apps/go.md", "apps/javascript.md", "apps/phones.md", "apps/recipes.md",
-		"backends/api.md", "backends/events.md", "clients/protocol.md", "codes.md", "guarantees.md",
+		"backends/api.md", "backends/events.md", "clients/protocol.md", "codes.md", "guarantees.md", "races.md",
 		"operators/cluster.md", "operators/relay.md", "operators/start.md", "spec.md",
 	} {
 		text := page(t, name)

@@ -43,7 +43,6 @@ func (s *Source) Drain(ctx context.Context) {
 	if s == nil {
 		return
 	}
-	s.releaseGuesses()
 	s.awaitGroups(ctx)
 	delivering, cancel := limited(ctx, drainTime)
 	defer cancel()

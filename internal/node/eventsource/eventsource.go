@@ -37,13 +37,12 @@ type Config struct {
 // Source creates events from the stages of invitations. It implements homes.Events. Make it with [New]. A nil Source
 // drops all events.
 type Source struct {
-	config  Config
-	stream  *events.Stream
-	peers   *peers.Peers
-	remote  *rpc.Nodes
-	copies  copies
-	groups  groups
-	guesses guesses
+	config Config
+	stream *events.Stream
+	peers  *peers.Peers
+	remote *rpc.Nodes
+	copies copies
+	groups groups
 }
 
 // New returns a source, nil if there are no sinks. Call [Source.Connect] before the first event.
@@ -137,7 +136,7 @@ func (s *Source) Happened(kind invitation.EventKind, stage homes.Stage, final bo
 	case !final:
 		s.stream.Early(e)
 	default:
-		s.emitOutcome(e, stage.CallerAway)
+		s.stream.Emit(e)
 		s.invitationEnded(groupKey{terms.Caller, terms.Group})
 	}
 }

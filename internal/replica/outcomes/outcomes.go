@@ -6,6 +6,7 @@ import (
 	"cmp"
 	"time"
 
+	"github.com/ringfleet/ringfleet/internal/strength"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -66,38 +67,6 @@ func Of(user invitation.User, v *invitation.View, sent, now time.Time) Outcome {
 	return o
 }
 
-// Strength orders the outcomes that different nodes report for one invitation. A stronger outcome replaces a weaker
-// one, and never the other way round.
-type Strength uint8
-
-// The strengths, from the weakest to the strongest.
-const (
-	None      Strength = iota
-	Forgotten          // the node does not know the outcome
-	Inferred           // the node has concluded it from a timer, a lost connection or a busy user
-	LoggedOut          // the caller has logged out, or the node has learned of a later login
-	Chosen             // a user has refused or canceled
-	Accepted
-)
-
-// StrengthOf returns the strength of an outcome with the caller's reason.
-func StrengthOf(o invitation.Outcome, why invitation.Reason) Strength {
-	switch {
-	case o == invitation.NoOutcome:
-		return None
-	case o == invitation.Forgotten:
-		return Forgotten
-	case o == invitation.Accepted:
-		return Accepted
-	case o == invitation.Refused && why != invitation.CalleeBusy,
-		why == invitation.CallerCanceled, why == invitation.AnsweredElsewhere:
-		return Chosen
-	case why == invitation.CallerLoggedOut:
-		return LoggedOut
-	}
-	return Inferred
-}
-
 // order implements replica.Config.Order. Of two equally strong outcomes, the invitation's own outcome wins over the
 // outcome from a callee's home, which does not know when the invitation was sent. After that the earlier outcome wins.
 // The correction of [Store.MissTeam] wins over its original.
@@ -108,7 +77,7 @@ func order(a, b *Outcome) int {
 		}
 		return 0
 	}
-	return cmp.Or(cmp.Compare(StrengthOf(a.Outcome, a.Reason), StrengthOf(b.Outcome, b.Reason)),
+	return cmp.Or(cmp.Compare(strength.Of(a.Outcome, a.Reason), strength.Of(b.Outcome, b.Reason)),
 		cmp.Compare(min(a.Sent, 1), min(b.Sent, 1)), cmp.Compare(b.Ended, a.Ended), unattended(a)-unattended(b))
 }
 

@@ -80,7 +80,7 @@ func (s *Store) Entry(o *Outcome) replica.Entry[*Outcome] {
 	}
 }
 
-// Add stores the outcome of an invitation for both sides, unless a better one is known: see [Strength].
+// Add stores the outcome of an invitation for both sides, unless a better one is known: see package strength.
 func (s *Store) Add(o Outcome) { s.table.Put(s.Entry(&o)) }
 
 // added implements replica.Config.Added.

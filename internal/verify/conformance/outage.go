@@ -47,7 +47,7 @@ func (p *phone) used(n *fleet.Node, since time.Time) bool {
 // incomingEnded waits for the end of an incoming call that its caller started at the time began.
 //
 // If a killed node had both phones, it may have told only the caller the outcome. Then the callee's call may last for
-// the grace after the callee has reconnected; see docs/guarantees.md. Any other call gets the usual time.
+// the grace after the callee has reconnected; see docs/races.md. Any other call gets the usual time.
 func (p *phone) incomingEnded(ref string, began time.Time) event {
 	pattern := event{Event: "ended", Ref: ref}
 	wait := func(limit time.Duration) (event, error) {

@@ -40,10 +40,11 @@ var serverSide = []string{
 
 var rules = []rule{
 	{
-		in: []string{"./invitation/...", "./cluster/placement", "./cluster/directory"},
+		in: []string{"./invitation/...", "./cluster/placement", "./cluster/directory", "./internal/strength"},
 		only: []string{
 			"./invitation/...", "cmp", "crypto/sha256", "encoding/...", "errors", "fmt", "iter", "maps", "math/bits",
 			"slices", "sort", "strconv", "strings", "time", "unicode", "unicode/utf8", "unique", "./internal/ratelimit",
+			"./internal/strength",
 		},
 		reason: "the core is pure: the explorer and the simulator can drive the very code that runs in production only " +
 			"while it has no clock, goroutine, lock, socket, actor or generated type",

@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"github.com/ringfleet/ringfleet/internal/judge"
-	"github.com/ringfleet/ringfleet/internal/replica/outcomes"
+	"github.com/ringfleet/ringfleet/internal/strength"
 	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/invitation/device"
 	"github.com/ringfleet/ringfleet/invitation/home"
@@ -37,6 +37,7 @@ type ending struct {
 }
 
 type reported struct {
+	stage                 invitation.Stage
 	sent, ended, accepted bool
 	decidedAt             Time // 0: it has not ended
 }
@@ -70,7 +71,10 @@ func (b *backEnd) observe(n *node, v *home.Invitation) {
 	if was.decidedAt == 0 && s.View.Stage == invitation.Ended {
 		was.decidedAt, l.deciders = b.world.now, append(l.deciders, n)
 	}
-	b.reported[v] = reported{sent: true, ended: s.Final, accepted: accepted, decidedAt: was.decidedAt}
+	if s.View.Stage == invitation.Ended && was.stage != invitation.Ended && !s.Guessed && n.View.StoresOutcomes {
+		n.store(&s.View)
+	}
+	b.reported[v] = reported{stage: s.View.Stage, sent: true, ended: s.Final, accepted: accepted, decidedAt: was.decidedAt}
 	if s.First && s.Rang != 0 && (s.Rang < s.Sent || s.Rang > n.Now()) {
 		b.world.fail(Fooled, "%s was sent at %d and rang at %d", shortID(s.View.Terms.ID), s.Sent, s.Rang)
 	}
@@ -123,7 +127,7 @@ func (l *ledger) kept() (kept ending) {
 	return kept
 }
 
-func (e *ending) strength() outcomes.Strength { return outcomes.StrengthOf(e.Outcome, e.Reason) }
+func (e *ending) strength() strength.Level { return strength.Of(e.Outcome, e.Reason) }
 
 // hasAccepted reports whether an event had the outcome "accepted".
 func (l *ledger) hasAccepted() bool {
@@ -141,7 +145,7 @@ func (b *backEnd) judge(c *call) {
 		return
 	}
 	w, l, caller := b.world, b.ledger(c.id), c.parts[c.from]
-	acceptedBy := c.acceptedBy() || c.acceptedBefore
+	acceptedBy := c.acceptedBy()
 	last, kept := l.last(), l.kept()
 	switch {
 	case l.hasAccepted() && !acceptedBy:
@@ -153,7 +157,7 @@ func (b *backEnd) judge(c *call) {
 	case !caller.Ended() || caller.Reason == invitation.OutcomeForgotten:
 	case len(l.endings) == 0:
 		w.failFor(c, c.from, Unrecorded, "%s ended as %v", shortID(c.id), caller.End)
-	case chosen(caller) && kept.strength() < outcomes.Chosen:
+	case chosen(caller) && kept.strength() < strength.Chosen:
 		w.failFor(c, c.from, Outguessed, "%s is %v, but the caller saw %v", shortID(c.id), kept.Outcome, caller.End)
 	case !sameKind(kept.Outcome, caller.End):
 		w.failFor(c, c.from, Misrecorded, "%s is %v, but the caller saw %v", shortID(c.id), kept.Outcome, caller.End)

@@ -1,11 +1,13 @@
 package sim
 
-// Cause is a known way in which faults and lost messages break a promise. docs/guarantees.md publishes each cause as a
-// limit, in the same words (TestCausesArePublished).
+// Cause is a known way in which faults and lost messages break a promise. docs/contributors/causes.md lists each
+// cause in the same words (TestCausesArePublished).
 type Cause string
 
 // The known causes.
 const (
+	VerdictLost Cause = "the confirmed phone restarted, or was out of reach for the grace, before its report reached " +
+		"the caller's home"
 	Separated Cause = "a fault of one of the call's nodes, or a phone's absence, separated the sides " +
 		"until a timer expired"
 	Silence      Cause = "a phone reconnected, and no message with the other side's outcome arrived in time"
@@ -36,6 +38,9 @@ var causes = []struct {
 	cause Cause
 	check func(h *history, c *call, p *handset) bool
 }{
+	{OneSided, VerdictLost, (*history).acceptedAlone},
+	{Misrecorded, VerdictLost, (*history).acceptedAlone},
+	{Forgotten, VerdictLost, (*history).outOfReach},
 	{Ghost, EndNotTold, (*history).endNotTold},
 	{Ghost, EarlierHome, (*history).offeredByEarlierHome},
 	{Ghost, OfferUnderWay, (*history).offerUnderWay},
@@ -58,8 +63,8 @@ var causes = []struct {
 	{Needless, NeverArrived, (*history).registrationsLost},
 	{Needless, LoginTimeLost, (*history).earlierLoginOutranks},
 	{NotRung, LoginTimeLost, (*history).earlierCallerOutranks},
-	{NotRung, NeverArrived, (*history).offersLost},
 	{NotRung, OwnNodeAway, (*history).ownNodeAway},
+	{NotRung, NeverArrived, (*history).offersLost},
 	{Abandoned, OwnNodeAway, (*history).ownNodeAway},
 	{Abandoned, NeverArrived, (*history).callerNotHeard},
 	{Disturbed, RefusalOvertaken, (*history).refusalOvertaken},

@@ -16,7 +16,8 @@ type dealing struct {
 
 	// What the callee's phones did.
 	shown, accepts, refuses []invitation.Device
-	accepted                bool // a phone received the outcome "accepted"
+	ended                   []*handset // the phones of both sides that have an outcome
+	accepted                bool       // a phone received the outcome "accepted"
 
 	caller *handset // the honest caller; nil: the liar calls
 	sentAt Time
@@ -43,6 +44,9 @@ func (l *liar) observe(p *handset, e *phone.Event) {
 		return
 	}
 	w, d := l.world, l.dealings[e.ID]
+	if e.Event.Event.Terminal() {
+		d.ended = append(d.ended, p)
+	}
 	elsewhere := e.Reason == invitation.AnsweredElsewhere || e.Reason == invitation.RejectedElsewhere
 	switch {
 	case d.caller != nil:
@@ -68,6 +72,11 @@ func (d *dealing) answer(p *handset, id invitation.ID, refuse bool) {
 		d.accepts = append(d.accepts, p.Device)
 	}
 	p.answer(&call{id: id}, refuse)
+}
+
+// hasEnded reports whether a call with the liar has ended on a phone.
+func (l *liar) hasEnded(id invitation.ID, p *handset) bool {
+	return l != nil && l.dealings[id] != nil && slices.Contains(l.dealings[id].ended, p)
 }
 
 // undisturbed reports whether the honest caller has kept its connection, and no fault has touched its call.

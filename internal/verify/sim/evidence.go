@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/ringfleet/ringfleet/internal/replica/outcomes"
+	"github.com/ringfleet/ringfleet/internal/strength"
 	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/invitation/device"
 	"github.com/ringfleet/ringfleet/invitation/facts"
@@ -13,6 +13,49 @@ import (
 
 // The checks of causes.go. Each check is called at the moment of a failure, with the failure's call and phone. It
 // reports whether the history shows the situation that the check's comment describes.
+
+// acceptedAlone: a phone of the callee was told "accepted" before the caller got a failure. Its report did not reach
+// the caller's last home, and the phone could not repeat it. A restart after the caller's outcome is no evidence.
+func (h *history) acceptedAlone(c *call, _ *handset) bool {
+	var winners []*handset
+	for p, part := range c.parts {
+		if accepted(part) {
+			winners = append(winners, p)
+		}
+	}
+	if len(winners) != 1 || winners[0] == c.from {
+		return false
+	}
+	p, end := winners[0], c.endedAt[c.from]
+	home := h.connectionAt(c.from.device(), end)
+	reported := slices.ContainsFunc(h.received, func(r record) bool {
+		inTime := r.node == home.node && home.at < r.at && r.at.Add(reaction) < end
+		return inTime && r.about(c) && r.reaches(c.from) && r.Sync.Facts.Recipient(p.Device).End == invitation.RemoteAccepted
+	})
+	// Without faults, the caller's home finds an accept that an earlier home has stored.
+	stored := slices.ContainsFunc(h.world.backEnd.ledger(c.id).endings, func(e ending) bool {
+		return e.Outcome == invitation.Accepted && e.at.Add(replicaBatch+reaction) < end
+	})
+	findable := stored && h.world.loss == 0 && !h.world.touched(c)
+	if reported || findable || c.endedAt[p] > end {
+		return false
+	}
+	restarted := p.killedAt != 0 && p.killedAt < end
+	return restarted || h.outOfReach(c, p)
+}
+
+// outOfReach: the caller's side has given up on the confirmed phone, which was away or separated from it until then.
+func (h *history) outOfReach(c *call, p *handset) bool {
+	if p == c.from || c.parts[c.from].Reason != invitation.CalleeLost {
+		return false
+	}
+	decided := c.endedAt[c.from]
+	if events := h.world.backEnd.ledger(c.id).endings; len(events) > 0 {
+		decided = min(decided, events[0].at) // the caller may have been away, too
+	}
+	during := period{decided.Add(-viewsAgree), c.endedAt[c.from]}
+	return p.backAt(during) != 0 || h.world.troubled(during, c.from.User, c.to)
+}
 
 // endNotTold: the call ended, but the caller's phone had not learned that when it resent the call to another node. The
 // invitation on that node asked for the call's state before it made an offer, as it must.
@@ -56,7 +99,11 @@ func (h *history) endLost(c *call, p *handset) bool {
 // logoutAtConfirm: the invitation decided "canceled" because of a logout, and then the confirm changed the outcome to
 // "accepted".
 func (h *history) logoutAtConfirm(c *call, _ *handset) bool {
-	return accepted(c.parts[c.from]) && !c.unknown && slices.ContainsFunc(h.sent, func(r record) bool {
+	toldSo := false
+	for _, part := range c.parts {
+		toldSo = toldSo || part.Reason == invitation.CallerLoggedOut
+	}
+	return toldSo && accepted(c.parts[c.from]) && slices.ContainsFunc(h.sent, func(r record) bool {
 		return r.about(c) && r.Sync.Facts.Decision.Reason == invitation.CallerLoggedOut &&
 			r.Sync.Facts.Decision.Answerer == "" &&
 			r.Sync.Facts.CallerEnd == invitation.LocalIdle
@@ -117,10 +164,8 @@ func (h *history) outcomeLost(c *call, p *handset) bool {
 // secondGrace: the caller's phone reconnected after its confirm, and learned the outcome within one grace after that
 // reconnect. If the Login had no room for the call, the grace runs from the phone's report.
 func (h *history) secondGrace(c *call, p *handset) bool {
-	return p == c.from && c.endedAt[p] <= max(p.since, p.reportedAt).Add(config.Timers.Grace+time.Second) &&
-		slices.ContainsFunc(h.sent, func(r record) bool {
-			return r.about(c) && r.Sync.Facts.Confirmed != "" && r.at < p.since
-		})
+	moved := p == c.from && c.confirmedAt != 0 && c.confirmedAt < p.since
+	return moved && c.endedAt[p] <= max(p.since, p.reportedAt).Add(config.Timers.Grace+time.Second)
 }
 
 // loginTimeLost: a device of the user has resumed a login whose time the directory had not received.
@@ -246,11 +291,14 @@ func (h *history) returnedToEarlierHome(c *call, p *handset) bool {
 	})
 }
 
-// gaveUpApart: the sides were separated, and a timer has ended the call for one of its phones.
+// gaveUpApart: a timer has ended the call for one of its phones, and the sides were separated during the grace before
+// that. After an earlier fault they would have had the time to agree.
 func (h *history) gaveUpApart(c *call, _ *handset) bool {
-	for _, part := range c.parts {
-		if part.End == device.Failed || part.Reason == invitation.CallerGone {
-			return h.world.separated(c)
+	for p, part := range c.parts {
+		byTimer := part.End == device.Failed || part.Reason == invitation.CallerGone
+		lately := period{max(c.sentAt, c.endedAt[p].Add(-config.Timers.Grace)), c.endedAt[p]}
+		if byTimer && h.world.separatedDuring(c, lately) {
+			return true
 		}
 	}
 	return false
@@ -265,7 +313,7 @@ func (h *history) decidedApart(c *call, _ *handset) bool {
 func (h *history) endedTwice(c *call, _ *handset) bool {
 	l := h.world.backEnd.ledger(c.id)
 	last := l.last()
-	return len(l.deciders) > 1 && (!last.afterPause || last.strength() >= outcomes.Chosen)
+	return len(l.deciders) > 1 && (!last.afterPause || last.strength() >= strength.Chosen)
 }
 
 // keptFromCalleeHome is endedByCalleeHome for the event that the back end keeps.

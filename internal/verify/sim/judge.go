@@ -15,7 +15,7 @@ import (
 // Kind is a kind of failure.
 type Kind string
 
-// The kinds of failure. The first one must never occur.
+// The kinds of failure.
 const (
 	OneSided   Kind = "P1: accepted on one side only"
 	OtherKind  Kind = "P1: endings of another kind"
@@ -85,9 +85,9 @@ type call struct {
 	endedAt map[*handset]Time
 	won     map[*handset]bool // phones whose accept was answered with OK
 	overAt  Time              // when the caller's node decided the outcome
-	unknown bool              // an app was restarted and does not know the call
+	unknown bool              // the caller's app was restarted, and does not know the call
 
-	acceptedBefore bool // an app was told "accepted" before it was restarted
+	confirmedAt Time // when the caller's phone first confirmed an accept; set only in worlds with a history
 }
 
 func (w *World) send(p *handset, to invitation.User, timers invitation.Timers) *call {
@@ -116,11 +116,15 @@ func (w *World) sendIn(group string, p *handset, to invitation.User, timers invi
 	return c
 }
 
-// forget records that an app was restarted, and has forgotten the call.
+// forget records that an app was killed. An outcome that it has seen still counts, but it awaits none any longer.
 func (c *call) forget(p *handset) {
-	if c.parts[p] != nil {
-		c.acceptedBefore = c.acceptedBefore || accepted(c.parts[p])
-		c.parts[p], c.unknown = &judge.Record{}, true
+	part := c.parts[p]
+	if part == nil {
+		return
+	}
+	c.unknown = c.unknown || p == c.from
+	if !part.Ended() {
+		c.parts[p] = &judge.Record{}
 	}
 }
 
@@ -132,6 +136,18 @@ func (c *call) known() bool {
 		}
 	}
 	return false
+}
+
+// noteReport records when the caller's phone confirms. The report may be nil.
+func (w *World) noteReport(report *invitation.Word) {
+	if w.history == nil || report == nil || report.Kind != invitation.WordConfirmed {
+		return
+	}
+	for _, c := range w.calls {
+		if c.id == report.ID {
+			c.confirmedAt = cmp.Or(c.confirmedAt, w.now)
+		}
+	}
 }
 
 // noteEnded records when an invitation has ended.
@@ -154,7 +170,8 @@ func (w *World) answered(p *handset, r phone.Result) {
 	if r.Error == invitation.OK || r.Error == invitation.AlreadyEnd || r.Error == invitation.Unavailable {
 		return
 	}
-	if slices.ContainsFunc(w.calls, func(c *call) bool { return c.id == r.ID && (c.unknown || c.endedAt[p] != 0) }) {
+	mayBeUnknown := func(c *call) bool { return c.id == r.ID && (c.unknown || c.endedAt[p] != 0) }
+	if slices.ContainsFunc(w.calls, mayBeUnknown) || w.liar.hasEnded(r.ID, p) {
 		w.allow(UnknownRequest)
 		return
 	}
@@ -312,9 +329,9 @@ func (w *World) agree(c *call, last *handset) {
 		v = judge.CheckAgreement(c.parts[c.from], callees, judge.Excuse{Partitioned: w.separated(c)})
 	}
 	switch {
-	case v == nil || c.unknown || w.overslept(c):
+	case v == nil:
 	case slices.ContainsFunc(callees, accepted) != accepted(c.parts[c.from]):
-		w.fail(OneSided, "%v", v)
+		w.failFor(c, last, OneSided, "%v", v)
 	default:
 		w.failFor(c, last, OtherKind, "%v", v)
 	}

@@ -81,6 +81,7 @@ func (n *node) reunite(member facts.Member) {
 	maps.Copy(v.Reunions, n.View.Reunions)
 	v.Reunions[member]++
 	n.setView(v)
+	n.repairOutcomes()
 	n.Update()
 }
 
@@ -133,6 +134,7 @@ func (n *node) checkMembers() {
 	n.cutOff = cutOff
 	n.setView(v)
 	n.membersChanged()
+	n.repairOutcomes()
 	n.Update()
 	if n.cutOff {
 		w.history.noteTrouble(n, 0, false)
@@ -146,6 +148,7 @@ func (n *node) checkMembers() {
 
 func (n *node) setView(v home.View) {
 	v.CutOff, v.ResumedAt = n.cutOff, n.resumedAt
+	v.StoresOutcomes = n.world.explorer == nil
 	v.Quiet = n.cutOff || n.Now() < n.quietUntil
 	if n.world.mutant.View != nil {
 		n.world.mutant.View(&v)

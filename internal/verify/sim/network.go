@@ -41,7 +41,9 @@ func (n *node) carry(from, to facts.Address, arrives func(*node) arrival) {
 		w.inOrder(from.Device, to.Device, n.delay(), arrives(n))
 		return
 	}
-	w.peerMessages++
+	if to.Device.User != "" { // the real table of outcomes sends batches, so its messages are not counted
+		w.peerMessages++
+	}
 	if n.cutFrom[other.name()] && !w.relayed(n, other) || w.Float64() < w.loss {
 		w.log("          is lost")
 		return

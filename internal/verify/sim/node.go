@@ -31,6 +31,7 @@ type node struct {
 	callSkew   time.Duration // a further offset of the wall clock, which calls see and logins do not
 	cutFrom    map[string]bool
 	unlinkedAt map[facts.Member]Time // when it found the link with a member silent
+	outcomes   []*storedOutcome
 }
 
 var config = session.Config{}.WithDefaults()
@@ -135,7 +136,12 @@ func (n *node) DirectoryAnswers(in, out *facts.Message) {
 	}
 }
 
-func (n *node) Expired(v *invitation.View) { n.world.backEnd.ended(n, v, 0) }
+func (n *node) Expired(v *invitation.View) {
+	n.world.backEnd.ended(n, v, 0)
+	if n.View.StoresOutcomes {
+		n.store(v)
+	}
+}
 
 // setTimer calls the machine's Update when its deadline is due.
 func setTimer[M host.Machine, K comparable](

@@ -1,6 +1,7 @@
 package sim
 
 import (
+	"cmp"
 	"slices"
 	"time"
 
@@ -16,6 +17,7 @@ type handset struct {
 	node       *node // the node that it is connected to; nil: none
 	since      Time
 	loggedInAt Time                 // when the app was started
+	killedAt   Time                 // 0: it runs
 	logsOut    bool                 // it logs out as soon as it is connected
 	answered   invitation.CallError // the error of the last answer
 	busy       facts.Busy           // as its user has set it
@@ -158,6 +160,7 @@ func (p *handset) handle(out phone.Output) {
 		w.judgeWon(p, r)
 	}
 	for i := range out.Ups {
+		w.noteReport(out.Ups[i].Word)
 		p.talker.beforeRequest(out.Ups[i].Call)
 		p.send(&out.Ups[i])
 	}
@@ -239,6 +242,7 @@ func (p *handset) kill(learns time.Duration) {
 	w.log("%s/%s: the app is killed", p.User, p.Device)
 	p.Lose()
 	p.node, p.Over = nil, true
+	p.killedAt = cmp.Or(p.killedAt, w.now)
 	p.talker.killed()
 	if n != nil {
 		n.lose(p.device(), conn, learns+2*p.latency)

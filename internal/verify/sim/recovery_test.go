@@ -121,7 +121,7 @@ func TestExpiresWithoutCaller(t *testing.T) {
 	if len(bob.notices) != 0 {
 		t.Errorf("before the end bob was sent %+v", bob.last())
 	}
-	w.run(time.Millisecond)
+	w.run(61 * time.Millisecond) // one round trip, in which the home asks for the stored outcome
 	if got := bob.last().Reason; got != invitation.Expired {
 		t.Errorf("at the end bob was sent the reason %v", got)
 	}

@@ -2,7 +2,6 @@ package sim
 
 import (
 	"io"
-	"slices"
 	"time"
 
 	"github.com/ringfleet/ringfleet/invitation"
@@ -70,19 +69,6 @@ func (p *handset) sleep(d time.Duration) {
 		}
 		w.judgeWaking(p)
 		w.later(w.ms(20, int(maxWakeTime.Milliseconds())), phoneArrives{p})
-	})
-}
-
-// overslept reports whether the sides of a call may disagree on an accept, because a device was away for longer than
-// the contract allows. While the verdict of the callee's device is awaited, that device may be away for the grace.
-// Otherwise any device may be away for the linger.
-func (w *World) overslept(c *call) bool {
-	limit := config.Timers.Linger
-	if c.parts[c.from].Reason == invitation.CalleeLost {
-		limit = config.Timers.Grace - maxWakeTime
-	}
-	return slices.ContainsFunc(w.phones, func(p *handset) bool {
-		return max(p.slept, w.talks.keptAway(p, c)) >= limit && c.parts[p] != nil
 	})
 }
 

@@ -108,12 +108,17 @@ func (w *World) separated(c *call) bool {
 	if w.history == nil {
 		return w.faults > 0 || w.apart
 	}
+	return w.separatedDuring(c, c.lifetime())
+}
+
+// separatedDuring is separated for a part of the call's lifetime.
+func (w *World) separatedDuring(c *call, during period) bool {
 	for p := range c.parts {
-		if p.backAt(c.lifetime()) != 0 {
+		if p.backAt(during) != 0 {
 			return true
 		}
 	}
-	return w.touched(c)
+	return w.troubled(during, c.from.User, c.to)
 }
 
 // longAbsence is how long a callee's home waits beyond a deadline for a caller that reconnects.

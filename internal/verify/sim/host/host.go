@@ -44,6 +44,8 @@ type Observer interface {
 	DirectoryAnswers(in, out *facts.Message)
 	// Expired is called for each [home.Effect] with Expired.
 	Expired(*invitation.View)
+	// AskStored is called for each [home.Question]. The answer goes to [Node.ReceiveStored].
+	AskStored(home.Question)
 }
 
 // Machine is what homes and invitations have in common.
@@ -219,6 +221,17 @@ func (n *Node) Receive(m *facts.Message) {
 	n.step(func(s *home.Step) { home.ReceiveWithoutHome(s, m) })
 }
 
+// ReceiveStored passes an answer to the machine that has asked, if that machine still exists.
+func (n *Node) ReceiveStored(a *home.Stored) {
+	if a.Home == (facts.Device{}) {
+		if v := n.Invitation(a.ID); v != nil {
+			n.AtInvitation(v, func(s *home.Step) { v.Machine.ReceiveStored(s, a) })
+		}
+	} else if h := n.Home(a.Home); h != nil {
+		n.AtHome(h, func(s *home.Step) { h.Machine.ReceiveStored(s, a) })
+	}
+}
+
 // DropInvitation removes an unfinished invitation, as if its state were lost.
 func (n *Node) DropInvitation(id invitation.ID) {
 	if v := n.Invitation(id); v != nil {
@@ -309,6 +322,8 @@ func (n *Node) step(input func(*home.Step)) {
 			n.Env.SendToInvitation(e.ToInvitation)
 		case e.ToHome != nil:
 			n.Env.SendToHome(e.ToHome)
+		case e.Ask != nil:
+			n.Observer.AskStored(*e.Ask)
 		case e.Expired != nil && n.Observer != nil:
 			n.Observer.Expired(e.Expired)
 		}
