@@ -19,6 +19,8 @@ const (
 	idleAsk = 35 * time.Second
 	// busyTime is how long the directory keeps a user busy after it has last heard from the user's home.
 	busyTime = time.Minute
+	// givenUpAfter is how long a home may keep the leg of a device that is gone. It waits 15 s longer than the grace.
+	givenUpAfter = noticed + callGrace + 15*time.Second
 )
 
 // audit checks what must have happened by now.
@@ -50,21 +52,48 @@ func (t *shortCalls) auditPart(p *part) {
 		return
 	}
 	since := w.now.Add(-t.repairTime())
-	together := t.calm(since, p.app, other.app) && max(p.answeredAt, other.answeredAt) < since
-	switch {
-	case together && other.endedAt != 0 && other.endedAt < since && p.sawPeer && !t.wasLost(p):
-		w.fail(LateEnd, "%v goes on %v after the other side's end", p, w.now.Sub(other.endedAt))
-	case together && other.endedAt == 0 && p.waitsAt < since && other.received[p] < p.sent && !other.Over():
-		w.fail(Stalled, "%v has sent %d texts, and %d have arrived", p, p.sent, other.received[p])
-	case together && !other.Over() && p.Peer() != side.PeerConnected && (w.loss == 0 || p.Peer() != side.PeerReconnecting):
-		w.fail(Stalled, "%v sees the other side as %v", p, p.Peer())
+	if max(p.answeredAt, other.answeredAt) < since {
+		t.auditContact(p, other, since)
 	}
-	// If this side has never seen the other device in the call, it assumes that the device uses invitations only.
 	since = since.Add(-noticed - callGrace)
-	if goneAt := other.goneAt(); p.sawPeer && max(goneAt, p.answeredAt) < since && t.calm(since, p.app) {
+	switch goneAt := other.goneAt(); {
+	case max(goneAt, p.answeredAt) >= since:
+	case !p.sawPeer: // this side assumes that the other device uses invitations only
+		w.allow(EndMissed)
+	case !t.calm(since, p.app):
+		w.allow(NotRepaired)
+	default:
 		w.fail(LateEnd, "%v goes on %v after the other side has gone", p, w.now.Sub(goneAt))
 	}
 }
+
+// auditContact checks that two connected sides know what has happened before the time `since`.
+func (t *shortCalls) auditContact(p, other *part, since Time) {
+	w := t.world
+	if max(p.app.onlineSince(), other.app.onlineSince()) == never {
+		return
+	}
+	excused := func() bool { return t.allowedIf(!t.calm(since, p.app, other.app), NotRepaired) }
+	if other.endedAt != 0 && other.endedAt < since && !excused() {
+		if !t.allowedIf(!p.sawPeer || t.whyGone(p) != "", EndMissed) {
+			w.fail(LateEnd, "%v goes on %v after the other side's end", p, w.now.Sub(other.endedAt))
+		}
+	}
+	if other.Over() {
+		return
+	}
+	if p.waitsAt < since && other.received[p] < p.sent && !excused() {
+		w.fail(Stalled, "%v has sent %d texts, and %d have arrived", p, p.sent, other.received[p])
+	}
+	if p.Peer() != side.PeerConnected && !excused() {
+		if !t.allowedIf(w.loss > 0 && p.Peer() == side.PeerReconnecting, NotRepaired) {
+			w.fail(Stalled, "%v sees the other side as %v", p, p.Peer())
+		}
+	}
+}
+
+// inCall reports whether the leg's app is connected and in the call, or was so a moment ago.
+func (p *part) inCall() bool { return p.goneAt() >= p.app.talks.world.now.Add(-atOnce) }
 
 // goneAt returns the time at which the leg ended or its app was disconnected. It returns the constant `never` if the
 // leg is still in the call.
@@ -102,7 +131,7 @@ func (t *shortCalls) auditBusy() {
 				return p.busyAt != 0 && p.app.phone.device() == d && is(p)
 			})
 		}
-		if busy[d] && !has(t.mayBeBusy) {
+		if busy[d] && !has((*part).inCall) && !t.allowedIf(has(t.mayBeBusy), FreeLate) {
 			w.fail(StaysBusy, "%v", d)
 		} else if !busy[d] && has(t.mustBeBusy) {
 			w.fail(NotBusy, "%v", d)
@@ -110,12 +139,22 @@ func (t *shortCalls) auditBusy() {
 	}
 }
 
-// mustBeBusy reports whether the directory must by now list the user as busy because of the leg p.
+// mustBeBusy reports whether the directory must by now list the user as busy because of the leg p. It counts
+// allowances, so call it only for a user who is not listed.
 func (t *shortCalls) mustBeBusy(p *part) bool {
 	w, other := t.world, t.otherSide(p)
 	since := w.now.Add(-atOnce)
-	ending := other == nil || other.Over() || other.app.phone.ending() || t.hungUp[p.id] != 0 || t.mayBeLost(p)
-	return w.loss == 0 && p.answeredAt != 0 && p.answeredAt < since && !p.Over() && !ending && t.calm(since, p.app)
+	if p.answeredAt == 0 || p.answeredAt >= since || p.Over() || !p.inCall() {
+		return false
+	}
+	otherHasEnded := other != nil && other.Over()
+	if otherHasEnded || t.hungUp[p.id] != 0 {
+		return false
+	}
+	if t.allowedIf(t.disturbed(since, p.app), BusyLate) {
+		return false
+	}
+	return !t.allowedIf(other == nil || lies(p.peer) || t.whyLost(p) != "", BusyUnpaired)
 }
 
 // mayBeBusy reports whether the directory may still list the user as busy because of the leg p.
@@ -124,7 +163,7 @@ func (t *shortCalls) mayBeBusy(p *part) bool {
 	if since := w.now.Add(-atOnce); w.loss == 0 && p.endedAt != 0 && p.endedAt < since && t.calm(since, p.app) {
 		return false
 	}
-	// The device's own home waits 15 s longer than the grace, and then its last registration may be lost.
-	since := w.now.Add(-noticed - callGrace - 15*time.Second - busyTime)
+	// The home's last registration may be lost.
+	since := w.now.Add(-givenUpAfter - busyTime)
 	return p.goneAt() > since || w.troubled(period{since, never}, p.app.phone.User, p.peer)
 }

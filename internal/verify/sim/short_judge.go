@@ -123,15 +123,24 @@ func (t *shortCalls) judgeEnded(p *part) {
 	}
 	t.judgeEnd(p.String(), p, end)
 	other := t.otherSide(p)
-	if other == nil || lies(p.peer) || !t.undisturbed(p, other) || end.Reason != invitation.CallHungUp {
+	if other == nil || lies(p.peer) || end.Reason != invitation.CallHungUp {
 		return
 	}
 	answeredAt := max(p.answeredAt, other.answeredAt)
 	hungUpAt := max(invitation.Earliest(invitation.Earliest(p.hungUpAt, other.hungUpAt), t.hungUp[p.id]), answeredAt)
-	if late := w.now.Sub(hungUpAt); late > atOnce {
+	createdAt := min(p.createdAt, other.createdAt)
+	mayBeLate := t.disturbed(max(createdAt, hungUpAt.Add(-t.repairTime())), p.app, other.app)
+	switch late := w.now.Sub(hungUpAt); {
+	case late <= atOnce:
+	case mayBeLate:
+		w.allow(EndDelayed)
+	case late <= atOnce+t.directoryWait(p, hungUpAt)+t.directoryWait(other, hungUpAt):
+		w.allow(EndAwaitsDirectory)
+	default:
 		w.fail(LateEnd, "%v got the end %v after the hang-up", p, late)
 	}
-	if talk := hungUpAt.Sub(answeredAt); (end.Talk - talk).Abs() > atOnce {
+	talk := hungUpAt.Sub(answeredAt)
+	if (end.Talk-talk).Abs() > atOnce && !t.allowedIf(t.disturbed(createdAt, p.app, other.app), TalkInexact) {
 		w.fail(FalseEnd, "%v got the talk time %v, want %v", p, end.Talk, talk)
 	}
 }
@@ -147,7 +156,7 @@ func (t *shortCalls) judgeEnd(told string, honest *part, end *invitation.CallEnd
 		happened = t.hungUp[honest.id] != 0 && end.Reason == invitation.CallHungUp && end.Text == backEndText
 	case end.Reason == invitation.CallLost:
 		happened = true
-		if !t.mayBeLost(honest) {
+		if !lies(honest.peer) && !t.allowed(t.whyLost(honest)) {
 			w.fail(FalselyLost, "%s: %+v", told, *end)
 		}
 	case end.By != honest.side && lies(honest.peer):
@@ -204,20 +213,33 @@ func (t *shortCalls) judgeEvent(e *legs.Ended) {
 }
 
 // judgeGuess checks an event against the events that other nodes have sent while the node n was paused. A phone that
-// has itself seen the call end in another way may contradict them.
+// has itself seen the call end in another way, or has logged out on that node, may contradict them.
 func (t *shortCalls) judgeGuess(n *node, e *legs.Ended) {
-	seen := slices.ContainsFunc(t.parts, func(p *part) bool {
-		return p.id == e.ID && p.endedAt != 0 && p.End().Reason == e.End.Reason
-	})
-	if n.PausedAt == 0 || e.End.Reason == invitation.CallHungUp || seen || lies(e.Caller.User) || lies(e.Callee.User) {
+	if n.PausedAt == 0 || e.End.Reason == invitation.CallHungUp || lies(e.Caller.User) || lies(e.Callee.User) {
 		return
 	}
-	for _, before := range t.callEnds {
+	hungUpInPause := func(before callEvent) bool {
 		at := before.at.Add(n.clock)
-		if before.ID == e.ID && before.End.Reason == invitation.CallHungUp && !before.OneSided && at > n.PausedAt &&
-			at < n.resumedAt {
-			t.world.fail(LateGuess, "%s on %s", shortID(e.ID), n.name())
+		hungUp := before.ID == e.ID && before.End.Reason == invitation.CallHungUp && !before.OneSided
+		return hungUp && n.PausedAt < at && at < n.resumedAt
+	}
+	seesThisEnd := func(p *part) bool {
+		if p.id != e.ID {
+			return false
 		}
+		if p.endedAt == 0 { // the event is sent before the view
+			return p.answeredAt != 0 && p.app.phone.node == n
+		}
+		return p.End().Reason == e.End.Reason
+	}
+	switch {
+	case !slices.ContainsFunc(t.callEnds, hungUpInPause):
+	case slices.ContainsFunc(t.parts, seesThisEnd):
+		t.world.allow(EndSeenOtherwise)
+	case t.loggedOutAt(n, e.ID, &e.End):
+		t.world.allow(LogoutInPause)
+	default:
+		t.world.fail(LateGuess, "%s on %s", shortID(e.ID), n.name())
 	}
 }
 
@@ -261,17 +283,19 @@ func (t *shortCalls) judgeAll() {
 func (t *shortCalls) judgeEvents(p *part) {
 	w, other := t.world, t.otherSide(p)
 	n := 0
+	var lastAt Time
 	for i := range t.callEnds {
 		if e := &t.callEnds[i].Ended; e.ID == p.id && otherUser(e, p.side) == p.peer &&
 			otherUser(e, opposite(p.side)) == p.app.phone.User {
 			n++
+			lastAt = t.callEnds[i].at
 		}
 	}
 	switch {
-	case n == 0 && !t.mayBeUnrecorded(p):
+	case n == 0 && !t.allowed(t.whyUnrecorded(p)):
 		w.fail(NoEvent, "%v", p)
-	case n > 1 && other != nil && !lies(p.peer) && w.loss == 0 && !p.disconnectedInCall() &&
-		!other.disconnectedInCall() && !w.troubled(period{p.createdAt, w.now}, p.peer, p.app.phone.User):
+	case n <= 1, other == nil, lies(p.peer):
+	case !t.allowedIf(t.mayRepeatEvent(p, other, lastAt), EventRepeated):
 		w.fail(TwoEvents, "%v", p)
 	}
 }

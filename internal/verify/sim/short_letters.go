@@ -55,10 +55,15 @@ func (t *shortCalls) judgeReceipt(a *talker, e *side.Event) {
 	reachable := slices.ContainsFunc(w.phones, func(p *handset) bool {
 		return p.User == l.to && p.talker != nil && w.loss == 0 && t.calm(l.sentAt.Add(-steady), a, p.talker)
 	})
+	connected := slices.ContainsFunc(t.apps, func(o *talker) bool {
+		return o.phone.User == l.to && o.onlineSince() <= l.sentAt
+	})
 	switch l.results++; {
 	case l.results > 1, e.Result == side.Delivered && len(l.readers) == 0:
 		w.fail(Garbled, "letter %d has result %d, and %d readers", i, e.Result, len(l.readers))
 	case e.Result != side.Delivered && reachable:
 		w.fail(Stalled, "letter %d has result %d", i, e.Result)
+	case e.Result != side.Delivered && connected:
+		w.allow(LetterLost)
 	}
 }

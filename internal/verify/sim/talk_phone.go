@@ -57,6 +57,7 @@ type part struct {
 	reported invitation.Leg // its last report before its end
 
 	createdAt, busyAt, answeredAt, hungUpAt, endedAt Time // each is 0 until then
+	settledAt                                        Time // when the app got the view that lets it forget the leg
 	sawPeer                                          bool // the other side was shown as connected after the answer
 
 	sent     int
@@ -156,10 +157,21 @@ func (a *talker) receive(d *invitation.Down) {
 		if v := frame.View; v != nil && w.trace != nil {
 			w.log("%v gets a view of %s %+v %v", a, shortID(v.ID), *v, v.End)
 		}
+		a.noteSettled(frame.View)
 		a.talks.plot.receives(a, frame)
 		if mutate := w.mutant.Talk.Down; mutate == nil || mutate(a, frame) {
 			a.step(func(s *side.Step) { a.Receive(s, frame) })
 		}
+	}
+}
+
+// noteSettled records a view that settles a leg. v may be nil.
+func (a *talker) noteSettled(v *invitation.LegView) {
+	if v == nil || !v.Settled {
+		return
+	}
+	if p := a.part(v.ID); p != nil && p.answeredAt != 0 {
+		p.settledAt = a.talks.world.now
 	}
 }
 
