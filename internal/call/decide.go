@@ -84,7 +84,7 @@ func (l *leg) seatLeftAt(p *peer) Time {
 	case p.end == nil, p.standing == candidate, p.status >= ticket.Left:
 		return 0
 	case l.trust.permission == undecided && hasUsersText(p.end):
-		return l.link.openedAt.Add(permissionTime)
+		return l.trust.metAt.Add(permissionTime)
 	case l.side == invitation.Callee, p.answered():
 		return p.heardAt
 	case l.own.answered():

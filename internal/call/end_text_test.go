@@ -58,3 +58,20 @@ func TestTextOfTheBackEndNeedsNoPermission(t *testing.T) {
 		t.Errorf("bob got the text %q", got)
 	}
 }
+
+func TestHangUpKeepsItsTextIfOnlyItsSendersHomeIsNew(t *testing.T) {
+	c := newCluster(t)
+	alice, bob := c.awaitingPermission()
+	c.wait(20 * time.Second)
+	c.hookDown, c.mayInvite = false, true
+	alice.connect(2)
+	alice.leg.End = &invitation.CallEnd{Reason: hungUp, By: caller, Text: "bye"}
+	bob.got = nil
+	alice.report()
+	bob.wantEnd(hungUp, caller)
+	for _, frame := range bob.got {
+		if end := frame.View.End; end != nil && end.Text != "bye" {
+			t.Errorf("bob got the end %+v", *end)
+		}
+	}
+}

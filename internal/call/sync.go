@@ -137,6 +137,7 @@ func (l *leg) followRelocation(s *Step, p *peer, in *Sync) {
 	if in.Version.Number == p.version.Number || l.stage.over() {
 		return
 	}
+	l.trust.metAt = s.Now
 	if p.heard() { // messages to the earlier home were lost, and a view makes the device repeat them at once
 		l.link.viewDue = true
 	}

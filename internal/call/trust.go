@@ -28,14 +28,15 @@ const (
 	payAgain = time.Second
 	// checkAgain is the time after which a home repeats a Check effect that had no result.
 	checkAgain = 6 * time.Second
-	// permissionTime is how long a new home keeps a hang-up back, because its text needs the permission. It has room for
-	// one repeated Check. After that the device gets the hang-up without the text.
+	// permissionTime is how long after two homes have met a hang-up may wait, because its text needs the permission. It
+	// has room for one repeated Check of the newer home. After that the device gets the hang-up without the text.
 	permissionTime = matchTime + checkAgain + time.Second
 )
 
 // trust is what a home knows about the right of a call to exist.
 type trust struct {
 	checkedAt  Time // when the host was last asked; 0: never
+	metAt      Time // when this home first heard from the other side's latest home
 	permission permission
 	proof      proof
 	paid       bool
