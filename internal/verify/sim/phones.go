@@ -32,10 +32,9 @@ type handset struct {
 	// latency is how much longer than usual its messages take. The end of a connection takes twice as long, so that it
 	// arrives after the last message.
 	latency      time.Duration
-	blocked      bool          // it reaches no node
-	awayUntil    Time          // it does not connect before this time
-	stayedAway   time.Duration // the sum of these absences
-	longAbsences []period      // when it could not connect; see noteAbsence
+	blocked      bool     // it reaches no node
+	awayUntil    Time     // it does not connect before this time
+	longAbsences []period // when it could not connect; see noteAbsence
 
 	// A phone sleeps once at most (sleep.go).
 	asleep  bool

@@ -202,20 +202,8 @@ func (t *shortCalls) disturbPhone() {
 }
 
 func (p *handset) stayAway(d time.Duration) {
-	p.awayUntil, p.stayedAway = max(p.awayUntil, p.world.now.Add(d)), p.stayedAway+d
+	p.awayUntil = max(p.awayUntil, p.world.now.Add(d))
 	p.noteAbsence(d)
-}
-
-// keptAway returns the maximum time for which the absences and faults of a world with calls have kept a phone out of
-// reach during an invitation.
-func (t *talks) keptAway(p *handset, c *call) (d time.Duration) {
-	if t == nil {
-		return 0
-	}
-	for _, trouble := range t.world.history.troublesOf(c.lifetime(), c.from.User, c.to) {
-		d += trouble.until.Sub(trouble.from)
-	}
-	return d + p.stayedAway
 }
 
 // disturbNode makes a node fail, mostly one that has a call. Some faults last longer than the grace.
