@@ -184,7 +184,7 @@ func TestAPauseDoesNotWakeIdleHomes(t *testing.T) {
 func BenchmarkChangeOfMembers(b *testing.B) {
 	const devices = 100_000
 	system := engine.New(engine.Options{})
-	defer system.Stop(context.Background()) //nolint:errcheck // it has no deadline
+	defer system.Stop(context.Background())
 	self := facts.NewMember("n", 1)
 	h := New(Options{Self: self, Network: new(node), System: system})
 	defer h.Close()
