@@ -31,8 +31,8 @@ type View struct {
 	StoresOutcomes bool
 	// ResumedAt is when the process was last resumed after a suspension of more than [MaxPause]; 0: never.
 	ResumedAt Time
-	// Reunions counts for each member how often it may have lost this node and found it again, while this node has kept
-	// it as a member. In between, its part of the directory could not tell the homes here of other logins and of logouts.
+	// Reunions has a number for each member. It changes whenever that member may have lost this node and found it again,
+	// while this node has kept it. In between, the member could not tell the homes here of other logins and of logouts.
 	Reunions map[facts.Member]uint32
 }
 

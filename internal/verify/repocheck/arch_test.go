@@ -131,7 +131,7 @@ var rules = []rule{
 		only: []string{
 			"std", "./events/...", "./internal/web/hook", "./internal/telemetry/renamed", "./internal/files/textfile",
 			"./invitation",
-			"./internal/replica/outcomes", "./internal/replica", "./internal/saved",
+			"./internal/replica/outcomes", "./internal/replica", "./internal/saved", "./internal/strength",
 			"github.com/prometheus/client_golang/prometheus", "github.com/nats-io/nats.go/...",
 		},
 		reason: "a receiver in Go links this package to verify what it gets; the node gives it what happens, and the " +
