@@ -58,6 +58,45 @@ func TestReturningCallerGetsTheStoredOutcome(t *testing.T) {
 	})
 }
 
+// TestStoredAcceptIsNotReplayed: alice uses the key of an accepted call again, and claims a confirm while bob only rings.
+func TestStoredAcceptIsNotReplayed(t *testing.T) {
+	callCluster(t, func(t *testing.T, _ *fleet, _ *backEnd, nodes []*ringfleet.Node) {
+		alice, bob := openRaw(t, nodes[0], "alice", "d"), openRaw(t, nodes[1], "bob", "d")
+		send := invitation.Call{Request: invitation.Send, Key: "k", Callee: "bob"}
+		alice.request(send)
+		id := bob.notice().ID
+		report := func(d *rawDevice, w invitation.Word) {
+			time.Sleep(time.Second)
+			w.ID = id
+			d.say(invitation.Up{Word: &w})
+			synctest.Wait()
+		}
+		bob.request(invitation.Call{Request: invitation.Accept, ID: id})
+		confirm := invitation.Word{Side: invitation.Caller, Kind: invitation.WordConfirmed, Named: "d"}
+		report(alice, confirm)
+		report(bob, invitation.Word{Side: invitation.Callee, Kind: invitation.WordDone, Remote: invitation.RemoteAccepted})
+		report(alice, invitation.Word{
+			Side: invitation.Caller, Kind: invitation.WordDone, Local: invitation.LocalAcceptedByRemote,
+		})
+		_, _ = alice.link.Close(), bob.link.Close()
+		time.Sleep(100 * time.Second)
+
+		alice, bob = openRaw(t, nodes[1], "alice", "d"), openRaw(t, nodes[2], "bob", "d")
+		time.Sleep(time.Second)
+		alice.request(send)
+		bob.notice()
+		report(bob, invitation.Word{Side: invitation.Callee, Kind: invitation.WordSeen})
+		report(alice, confirm)
+		n := alice.notice()
+		for !n.Local.Terminal() {
+			n = alice.notice()
+		}
+		if n.Local != invitation.LocalFailure {
+			t.Errorf("alice got %v, although bob has not answered", n.Local)
+		}
+	})
+}
+
 // TestGuessIsSentOnlyWithoutABetterOutcome: two callers' node is lost, and one of them has just canceled. The callee's
 // node has missed that, and ends both calls by itself.
 func TestGuessIsSentOnlyWithoutABetterOutcome(t *testing.T) {

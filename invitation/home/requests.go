@@ -107,7 +107,8 @@ func (h *Home) request(s *Step, up *invitation.Up) {
 		if call.Request == invitation.Send || call.Request == invitation.Cancel {
 			side = invitation.Caller
 		}
-		n := invitation.ForgottenNotice(id, side)
+		e, _ := h.tombstones.find(id)
+		n := e.notice(side)
 		answerNow(s, h.conn, call, invitation.Answer{Error: invitation.AlreadyEnd, ID: id, Notice: &n})
 		return
 	}

@@ -133,8 +133,12 @@ func (v *Invitation) adoptAccept(s *Step, name invitation.Device) {
 	if name == "" || !confirmed || r.End == invitation.RemoteAccepted {
 		return
 	}
-	reports := r.End != invitation.RemoteIdle || s.View.Members.Reach(r.Place)
-	if r.Reply == invitation.Accept && reports {
+	// A device that knows the invitation speaks for itself. The stored accept may belong to an earlier use of the key.
+	hasEnd := r.End != invitation.RemoteIdle
+	switch {
+	case r.Reply == invitation.Refuse, r.Reply == invitation.Accept && hasEnd:
+		return
+	case r.Seen && !hasEnd && s.View.Members.Reach(r.Place):
 		return
 	}
 	r.End = invitation.RemoteAccepted
@@ -171,9 +175,10 @@ func (v *Invitation) prefersStored(own facts.Decision) bool {
 	if !slices.ContainsFunc(v.facts.Recipients, knows) {
 		return true
 	}
-	// A device still rings, or has reported what it saw. A call that rings goes on, because the stored outcome may be the
-	// guess of a node that the caller had left.
-	return own.Outcome != invitation.NoOutcome && strengthOf(stored) > strengthOf(own)
+	if own.Outcome == invitation.NoOutcome { // the call rings, and the guess of a node that the caller had left is wrong
+		return strengthOf(stored) >= strength.Chosen
+	}
+	return strengthOf(stored) > strengthOf(own)
 }
 
 // endedElsewhere reports whether another node has stored the outcome s or a stronger outcome, and so reports it.

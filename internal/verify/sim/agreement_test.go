@@ -52,6 +52,15 @@ func (s *pairScript) restartCallee(node int) {
 	s.phone(s.bob.User, s.bob.Device).connectTo(s.nodes[node])
 }
 
+// removeAsCanceled tells the callee's home on n1 that the caller's side has removed the call.
+func (s *pairScript) removeAsCanceled() {
+	canceled := facts.Facts{Decision: facts.Decision{Outcome: invitation.Canceled, Reason: invitation.CallerGone}}
+	s.nodes[1].Receive(&facts.Message{
+		To:   facts.Address{Node: s.nodes[1].View.Self, Device: s.bob.device()},
+		Sync: &facts.Sync{ID: s.call.id, Side: invitation.Callee, Facts: canceled, Settled: true},
+	})
+}
+
 func (s *pairScript) want(p *handset, end device.Event, why invitation.Reason) {
 	s.t.Helper()
 	if got := s.call.parts[p]; got.End != end || got.Reason != why {
@@ -133,6 +142,50 @@ func TestRefusalThatOnlyTheCallerHasSeenStaysARefusal(t *testing.T) {
 	s.kill(0, time.Hour)
 	s.run(10 * time.Second)
 	s.want(s.bob, device.Refused, invitation.NoReason)
+}
+
+// The tablet has missed the refusal, and reports that it rings before the stored outcome arrives.
+func TestStoredRefusalEndsACallThatStillRings(t *testing.T) {
+	s := newPairScript(t, 0)
+	tablet, laptop := s.phone(s.bob.User, "tablet"), s.phone(s.bob.User, "laptop")
+	tablet.connectTo(s.nodes[0])
+	s.run(time.Second)
+	tablet.disconnect(0, time.Hour)
+	s.alice.disconnect(0, time.Hour)
+	s.run(time.Second)
+	s.drop(toCallee)
+	s.bob.answer(s.call, true)
+	s.run(time.Second)
+	s.bob.kill(0)
+	s.kill(0, 5*time.Minute)
+	s.mutant.Message = nil
+	s.run(5 * time.Second)
+	tablet.connectTo(s.nodes[1])
+	s.run(time.Second)
+	s.suspend(3, 200*time.Millisecond)
+	s.alice.connectTo(s.nodes[1])
+	laptop.connectTo(s.nodes[2])
+	s.run(2 * time.Second)
+	if s.call.shownAt[laptop] != 0 {
+		t.Error("the laptop rang for a refused call")
+	}
+	s.want(tablet, device.Canceled, invitation.RejectedElsewhere)
+	s.wantOnly(invitation.Refused)
+}
+
+// The home has closed the call while the callee was away. Her accept arrives before her report.
+func TestLateAcceptGetsTheOutcomeThatTheHomeRemembers(t *testing.T) {
+	s := newPairScript(t, 1)
+	s.send(s.bob, "carol", invitation.Timers{}) // keeps the home
+	s.run(time.Second)
+	s.bob.disconnect(0, time.Hour)
+	s.bob.answer(s.call, false)
+	s.run(time.Second)
+	s.removeAsCanceled()
+	s.mutant.Login = func(l *invitation.Login) { l.Words, l.MoreWords = nil, true }
+	s.bob.connectTo(s.nodes[1])
+	s.run(time.Second)
+	s.want(s.bob, device.Canceled, invitation.CallerGone)
 }
 
 // The owner falls silent just before the call expires. A second device logs in while the decision waits for the owner.
@@ -229,11 +282,7 @@ func TestRemovedInvitationDoesNotChangeASentOutcome(t *testing.T) {
 		}
 	}
 	s.want(s.bob, device.Failed, invitation.Expired)
-	canceled := facts.Facts{Decision: facts.Decision{Outcome: invitation.Canceled, Reason: invitation.CallerGone}}
-	s.bob.node.Receive(&facts.Message{
-		To:   facts.Address{Node: s.bob.node.View.Self, Device: s.bob.device()},
-		Sync: &facts.Sync{ID: s.call.id, Side: invitation.Callee, Facts: canceled, Settled: true},
-	})
+	s.removeAsCanceled()
 	if s.run(2 * time.Second); s.failure.Kind != "" {
 		t.Errorf("%+v", s.failure)
 	}
