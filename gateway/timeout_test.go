@@ -117,6 +117,22 @@ func TestIdle(t *testing.T) {
 	})
 }
 
+func TestPingOnRequest(t *testing.T) {
+	bubble(t, nil, func(w *world) {
+		c := w.online("alice")
+		time.Sleep(3 * time.Second)
+		start := time.Now()
+		if silence := w.g.Ping(1); silence != 3*time.Second {
+			t.Errorf("the connection has been silent for %v, want 3s", silence)
+		}
+		f, err := ws.ReadFrame(c.r) //nolint:staticcheck // the gateway is trusted with lengths
+		if err != nil || f.Header.OpCode != ws.OpPing {
+			t.Fatalf("got %x, %v", f.Header.OpCode, err)
+		}
+		checkElapsed(t, start, 0)
+	})
+}
+
 // TestUnfinishedFrameIsIdle: only complete frames reset the idle timeout.
 func TestUnfinishedFrameIsIdle(t *testing.T) {
 	bubble(t, nil, func(w *world) {

@@ -96,6 +96,23 @@ func (c *conn) pingLocked(now invitation.Time) invitation.Time {
 	return now.Add(interval)
 }
 
+// Ping sends a ping to a WebSocket, and returns how long ago the last frame came from it. It returns 0 for any
+// other connection.
+func (g *Gateway) Ping(connection uint64) time.Duration {
+	c, ok := g.conns.get(connection).(*conn)
+	if !ok {
+		return 0
+	}
+	now := g.now()
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if !c.closing && !c.dead {
+		c.lastPing = now.Add(-g.config.PingInterval)
+		c.pingLocked(now)
+	}
+	return now.Sub(invitation.Time(c.lastFrameAt.Load()))
+}
+
 // pongTime is how long the answer to a ping may take before its connection counts as silent.
 const pongTime = 2 * time.Second
 

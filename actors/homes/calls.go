@@ -30,6 +30,8 @@ type CallOptions struct {
 	Decide func(c *call.Check, done func(call.Verdict))
 	// Silence returns for how long nothing has come from a connection that has missed a keep-alive, and otherwise 0.
 	Silence func(conn uint64) time.Duration
+	// Ping pings a connection, and returns how long ago its last frame came. nil: every connection answers.
+	Ping func(conn uint64) time.Duration
 	// Orders returns what the back end has recently ordered for the calls of a user in this node's part of the directory.
 	Orders func(invitation.User) []call.Order
 	// Limits is like Orders, for time limits.
@@ -215,7 +217,7 @@ func (a *homeActor) step(now invitation.Time, input func(*home.Step), msg any) {
 			Step: step, Config: cmp.Or(a.host.rekeyed.Load(), &options.Config), Home: &a.machine,
 			PausedAt:  a.host.system.PausedAt(now),
 			WallClock: uint64(max(a.host.options.WallClock().UnixMilli(), 1)), Silence: options.Silence,
-			Room: options.Room, Effects: s.Effects,
+			Ping: options.Ping, Room: options.Room, Effects: s.Effects,
 		}
 		if m, ok := msg.(disconnect); ok && m.conn == a.machine.Conn() {
 			s.Silence = func(uint64) time.Duration { return m.silence }

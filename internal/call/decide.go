@@ -290,6 +290,8 @@ func (l *leg) settled(s *Step) bool {
 		return true // the other side learns the end from the invitation
 	case l.awaitsOutcome():
 		return false
+	case l.guessed() && l.home.probe.running(): // the home owes the event if the device is still here
+		return false
 	case l.othersGoOn(s.Now) && l.anyConnected(s.Now): // the connected members tell the missing ones
 		unaware := func(p *peer) bool { return p.connected(s.Now) && !p.acked }
 		return !l.anyPeer(unaware) && !l.mayCorrectLater(s.Now)

@@ -138,3 +138,49 @@ func TestCallThatOutlastsAPauseKeepsItsEffects(t *testing.T) {
 	alice.disconnect()
 	alice.wantInCall(true) // bob's home has confirmed the call
 }
+
+// Bob has changed networks, so the paused node never sees that his connection is closed.
+func TestOpenConnectionDoesNotKeepACallThatEndedDuringAPause(t *testing.T) {
+	c := newCluster(t)
+	movedAlice, movedBob := c.joinableCall(0)
+	alice, bob := new(*movedAlice), new(*movedBob)
+	wake := c.pause()
+	c.updateViews()
+	want := c.hangUpElsewhere(movedAlice, movedBob)
+	movedAlice.disconnect()
+	movedBob.disconnect()
+	c.loseDirectory()
+	wake()
+	wokeAt := c.now
+	c.nodes[0].Ping = func(uint64) time.Duration { return c.now.Sub(wokeAt) } // an old frame has waited
+	c.updateViews()
+	alice.disconnect()
+	alice.wantInCall(false)
+	c.wait(3 * time.Second)
+	bob.wantInCall(false)
+	c.wait(time.Minute)
+	bob.disconnect()
+	c.wait(time.Hour)
+	c.wantEvent(want)
+}
+
+func TestCallCanBeJoinedOnceItsDevicesHaveAnsweredAfterAPause(t *testing.T) {
+	c := newCluster(t)
+	alice, bob := c.joinableCall(0)
+	wake := c.pause()
+	c.wait(4 * time.Second)
+	wake()
+	c.nodes[0].do(c.nodes[0].Update)
+	c.wait(6 * time.Second)
+	alice.disconnect()
+	bob.disconnect()
+	c.wait(time.Second)
+	reloaded := c.online("bob", "phone", 0)
+	reloaded.leg.Joinable, reloaded.leg.Replaces = true, bob.leg.LegID
+	reloaded.leg.LegID = bob.leg.LegID + 77
+	reloaded.report()
+	c.wait(15 * time.Second)
+	if v := reloaded.view(); v.JoinError != "" {
+		t.Errorf("the join fails with %v", v.JoinError)
+	}
+}

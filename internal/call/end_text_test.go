@@ -75,3 +75,15 @@ func TestHangUpKeepsItsTextIfOnlyItsSendersHomeIsNew(t *testing.T) {
 		}
 	}
 }
+
+func TestReconnectsDoNotProlongTheWaitOfAHangUp(t *testing.T) {
+	c := newCluster(t)
+	alice, bob := c.awaitingPermission()
+	alice.leg.End = &invitation.CallEnd{Reason: hungUp, By: caller, Text: "bye"}
+	alice.report()
+	c.wait(6 * time.Second)
+	alice.connect(0)
+	alice.report()
+	c.wait(3 * time.Second)
+	bob.wantEnd(hungUp, caller)
+}

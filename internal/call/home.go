@@ -23,9 +23,10 @@ type Home struct {
 	holdUntil Time         // see settleTime
 	pausedAt  Time         // Step.PausedAt of the last input
 	wokeAt    Time         // the first input after the last pause; 0: there was no pause
-	payAt     Time         // see payAgain
-	busyUntil Time         // 0: no leg makes the user busy
-	delayed   *leg         // its end waits for the directory, see delayEnd; nil: none
+	probe     probe
+	payAt     Time // see payAgain
+	busyUntil Time // 0: no leg makes the user busy
+	delayed   *leg // its end waits for the directory, see delayEnd; nil: none
 	counts    Counts
 	inbox     inbox
 	groups    *groups // nil: the device has nothing to do with a group call
@@ -116,7 +117,8 @@ func (h *Home) Update(s *Step) {
 // follow applies the changes of the device's session and of the members, and updates the legs that are due.
 func (h *Home) follow(s *Step) {
 	before, now := h.session, s.Home.Session()
-	changed := h.followPause(s) || now != before || s.View != h.view
+	paused := h.followPause(s)
+	changed := h.followProbe(s) || paused || now != before || s.View != h.view
 	if h.view.CutOff || h.view.Quiet || s.View.ResumedAt != h.view.ResumedAt {
 		h.holdUntil = s.Now.Add(settleTime)
 	}
@@ -309,6 +311,7 @@ func (h *Home) finish(s *Step) {
 func (h *Home) Deadline() Time {
 	at := invitation.Earliest(invitation.Earliest(h.due, h.renewBusyAt()), h.inbox.until)
 	at = invitation.Earliest(at, h.releaseEndAt())
+	at = invitation.Earliest(at, h.probe.nextAt)
 	if h.groups != nil {
 		at = invitation.Earliest(at, h.groups.due)
 	}

@@ -201,7 +201,7 @@ func (l *leg) deadline(s *Step) (next Time) {
 	if l.stage == moved {
 		return next
 	}
-	consider(l.abandonedAt(s), l.doubtEndsAt(), l.payAt(), l.limitAt(), l.busyEndsAt(s))
+	consider(l.abandonedAt(s), l.payAt(), l.limitAt(), l.busyEndsAt(s))
 	consider(l.checkAt(), l.searchEndsAt(), l.eventAt(s.Now), l.ownSeatLostAt(s), l.holdViewAt())
 	for i := range l.peers {
 		p := &l.peers[i]

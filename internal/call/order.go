@@ -133,7 +133,7 @@ func (l *leg) inquire(s *Step, p *peer) {
 // receiveOrder ends a call for which the directory has an order. A leg that was made up does not learn of it.
 func (h *Home) receiveOrder(s *Step, e *Envelope) {
 	o, l := e.Order, h.inCall(e.Order.ID)
-	if l == nil || !l.inProgress(s.Now) || l.trust.proof == unmatched {
+	if l == nil || !l.takesOrders(s) || l.trust.proof == unmatched {
 		return
 	}
 	switch p := l.member(e.From.Device.User); {
@@ -203,7 +203,7 @@ func (h *Home) End(s *Step, o *Order) bool {
 func (h *Home) atCall(s *Step, id invitation.ID, change func(*leg)) bool {
 	h.follow(s)
 	l := h.named(id)
-	found := l != nil && l.inProgress(s.Now)
+	found := l != nil && l.takesOrders(s)
 	if found {
 		change(l)
 		h.update(s, l)

@@ -11,12 +11,9 @@ import (
 // device shows that it is still here. The home of a doubted leg behaves like a home that was lost with its node: it
 // leaves the event to the other side, unless somebody has hung up or logged out here.
 //
-// Most calls outlast a short pause, so a doubted leg keeps working while its device is connected, or while another home
-// confirms the call. Otherwise the leg is dormant. It makes nobody busy, is in no list, cannot be joined, takes no
-// orders and tells the directory nothing. It only waits for its device.
-
-// doubtTime is how long a device must stay connected after a pause to count as still being here.
-const doubtTime = 15 * time.Second
+// Most calls outlast a short pause, so a doubted leg keeps working until its device is found absent (probe.go), and
+// after that while a home without doubts confirms the call. Otherwise the leg is dormant. It makes nobody busy, is in no
+// list, cannot be joined and tells the directory nothing.
 
 // wakeTime is how long a node may take after a pause to notice which connections were closed meanwhile.
 const wakeTime = time.Second
@@ -27,6 +24,7 @@ func (h *Home) followPause(s *Step) bool {
 	h.pausedAt = max(h.pausedAt, s.PausedAt)
 	if paused {
 		h.wokeAt = s.Now
+		h.probe = probe{nextAt: s.Now.Add(wakeTime), silent: h.probe.silent}
 		for _, l := range h.legs {
 			l.doubt(s.PausedAt)
 		}
@@ -37,17 +35,25 @@ func (h *Home) followPause(s *Step) bool {
 // doubt notes that the call may have ended elsewhere since the given time.
 func (l *leg) doubt(since Time) {
 	l.link.doubtedSince = invitation.Earliest(l.link.doubtedSince, since)
+	l.askForConfirmation()
+}
+
+// deviceAbsent reports whether the device is disconnected, or does not answer after a pause.
+func (l *leg) deviceAbsent() bool { return l.link.awayAt != 0 || l.home.probe.silent }
+
+// askForConfirmation forgets which homes have confirmed the call.
+func (l *leg) askForConfirmation() {
 	for i := range l.peers {
 		l.peers[i].confirmsCall = false
 	}
-	if l.link.awayAt != 0 { // a Sync that has waited during the pause cannot acknowledge a new version
+	if l.deviceAbsent() { // a Sync that has waited during the pause cannot acknowledge a new version
 		l.changed()
 	}
 }
 
 // dormant reports whether nothing shows that the call of a doubted leg still exists.
 func (l *leg) dormant(now Time) bool {
-	if l.link.doubtedSince == 0 || l.link.awayAt == 0 {
+	if l.link.doubtedSince == 0 || !l.deviceAbsent() {
 		return false
 	}
 	if l.stage.over() {
@@ -56,8 +62,15 @@ func (l *leg) dormant(now Time) bool {
 	return !l.anyPeer(func(p *peer) bool { return p.confirmsCall && p.connected(now) })
 }
 
-// inProgress reports whether the back end and the user's devices may see and change the leg's call.
-func (l *leg) inProgress(now Time) bool { return l.stage.seated() && !l.dormant(now) }
+// takesOrders reports whether the back end may change the leg's call. A dormant call may still have media without any
+// signalling, and then the back end must be able to limit or stop it.
+func (l *leg) takesOrders(s *Step) bool {
+	if !l.stage.seated() {
+		return false
+	}
+	mayHaveMedia := l.own.Media == invitation.MediaConnected || s.Room != nil
+	return mayHaveMedia || !l.dormant(s.Now)
+}
 
 // mayPublish reports whether the leg may send listings and claims. They outlive the leg, so they wait for wakeTime.
 func (l *leg) mayPublish(now Time) bool { return now >= l.awakeAt() && !l.dormant(now) }
@@ -78,17 +91,17 @@ func (l *leg) updateDoubt(s *Step) {
 		if l.link.doubtedSince == 0 {
 			l.doubt(s.Now)
 		}
-	case s.reached(l.doubtEndsAt()):
+	case l.link.doubtedSince != 0 && l.deviceStayed():
 		l.link.doubtedSince = 0
+		if l.anyPeer(func(p *peer) bool { return p.seated() && !p.connected(s.Now) }) {
+			l.changed() // that leg may be dormant until this home confirms the call
+		}
 	}
 }
 
-// doubtEndsAt returns when the device has stayed connected for long enough; 0: never.
-func (l *leg) doubtEndsAt() Time {
-	if l.link.doubtedSince == 0 || l.link.awayAt != 0 || l.home.session.LoggedOut {
-		return 0
-	}
-	return max(after(l.home.wokeAt, doubtTime), l.link.doubtedSince)
+// deviceStayed reports whether the device is logged in here, and has answered the pings after the last pause.
+func (l *leg) deviceStayed() bool {
+	return l.link.awayAt == 0 && !l.home.session.LoggedOut && !l.home.probe.running()
 }
 
 // guessed reports whether the leg's end is a conclusion that another node may know to be wrong.

@@ -17,6 +17,7 @@ type Summary struct {
 	Connected     bool          // the device is connected
 	PeerConnected bool
 	Unsupported   bool // the other side uses invitations only
+	Dormant       bool // the call may have ended elsewhere, so lists leave it out; see pause.go
 
 	Hold, PeerHold   bool
 	Media, PeerMedia invitation.Media
@@ -33,13 +34,13 @@ func (h *Home) Calls(s *Step) []Summary {
 	h.Update(s)
 	var calls []Summary
 	for _, l := range h.legs {
-		if !l.inProgress(s.Now) {
+		if !l.takesOrders(s) {
 			continue
 		}
 		l.noteSignOfLife(s, h.session.Conn)
 		c := Summary{
 			ID: l.id, Side: l.side, Talk: l.own.clock(s.Now), MaxTalk: l.limit.MaxTalk, Connected: l.link.awayAt == 0,
-			Hold: l.own.Hold, Media: l.own.Media,
+			Hold: l.own.Hold, Media: l.own.Media, Dormant: l.dormant(s.Now),
 		}
 		if l.group != nil {
 			c.Peer.User, c.Roster = l.link.peer, l.roster(s.Now)

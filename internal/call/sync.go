@@ -111,8 +111,8 @@ func (l *leg) merge(s *Step, p *peer, e *Envelope) {
 
 	complete := in.Older || !in.Yours.lacks(&l.own.Occupant)
 	p.acked = seen == l.version && complete
-	if seen == l.version && l.link.awayAt != 0 {
-		p.confirmsCall = true
+	if seen == l.version && l.deviceAbsent() {
+		p.confirmsCall = !in.Doubted
 	}
 	p.sendNow = p.sendNow && !p.acked
 	p.replyDue = p.replyDue || in.WantReply || newlyVacant
@@ -137,7 +137,9 @@ func (l *leg) followRelocation(s *Step, p *peer, in *Sync) {
 	if in.Version.Number == p.version.Number || l.stage.over() {
 		return
 	}
-	l.trust.metAt = s.Now
+	if p.end == nil { // a hang-up that already waits must not wait longer
+		l.trust.metAt = s.Now
+	}
 	if p.heard() { // messages to the earlier home were lost, and a view makes the device repeat them at once
 		l.link.viewDue = true
 	}

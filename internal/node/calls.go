@@ -24,7 +24,7 @@ func (n *Node) callOptions() *homes.CallOptions {
 			MaxLegs: legsPerInvitation * (limits.MaxIncoming + limits.MaxOutgoing), MaxPeers: limits.MaxDevices,
 			Restricted: n.gateway.Restricted(), Keys: new(n.config.ticketKeys()),
 		},
-		Send: n.sendCall, Decide: n.decideCall, Ended: n.callEnded, Silence: n.gateway.Silence,
+		Send: n.sendCall, Decide: n.decideCall, Ended: n.callEnded, Silence: n.gateway.Silence, Ping: n.gateway.Ping,
 		Orders: func(user invitation.User) []call.Order { return n.orders.Of(user) }, Member: n.memberChanged,
 		Seated: func(d facts.Device) { n.drafts.Changed(d) },
 		Limits: func(user invitation.User) []call.StandingLimit { return n.orders.LimitsOf(user) },

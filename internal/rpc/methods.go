@@ -50,6 +50,8 @@ const (
 	LookHome = "LookHome"
 	SayFor   = "SayFor"
 
+	// ListSeats is ListUserCalls with the dormant calls, whose members may still be in a room.
+	ListSeats = "ListSeats"
 	// ListCallsHere and HangUpHere do the same as ListUserCalls and HangUp for one device, on the node that has its home.
 	// Their requests are a peerpb.DeviceCallsRequest.
 	ListCallsHere = "ListCallsHere"

@@ -6448,7 +6448,9 @@ type DeviceCallsRequest struct {
 	CallGroup         []byte `protobuf:"bytes,8,opt,name=call_group,json=callGroup,proto3" json:"call_group,omitempty"`
 	WaitMs            uint32 `protobuf:"varint,9,opt,name=wait_ms,json=waitMs,proto3" json:"wait_ms,omitempty"`
 	// For LimitCallHere: the version of the new limit must be above this version.
-	AfterVersion  uint64 `protobuf:"varint,10,opt,name=after_version,json=afterVersion,proto3" json:"after_version,omitempty"`
+	AfterVersion uint64 `protobuf:"varint,10,opt,name=after_version,json=afterVersion,proto3" json:"after_version,omitempty"`
+	// For ListCallsHere: also list the calls that may have ended elsewhere while the node was paused or cut off.
+	WithDormant   bool `protobuf:"varint,11,opt,name=with_dormant,json=withDormant,proto3" json:"with_dormant,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -6551,6 +6553,13 @@ func (x *DeviceCallsRequest) GetAfterVersion() uint64 {
 		return x.AfterVersion
 	}
 	return 0
+}
+
+func (x *DeviceCallsRequest) GetWithDormant() bool {
+	if x != nil {
+		return x.WithDormant
+	}
+	return false
 }
 
 // PreparedAdd is the response of the methods PrepareAddHere and FindClaim. At most one field is set.
@@ -8367,7 +8376,7 @@ const file_ringfleet_peer_v1_peer_proto_rawDesc = "" +
 	"\x0fPeerTextReceipt\x12\x16\n" +
 	"\x06stream\x18\x01 \x01(\rR\x06stream\x12\x10\n" +
 	"\x03seq\x18\x02 \x01(\rR\x03seq\x12\x18\n" +
-	"\aoffline\x18\x03 \x01(\bR\aoffline\"\xe8\x02\n" +
+	"\aoffline\x18\x03 \x01(\bR\aoffline\"\x8b\x03\n" +
 	"\x12DeviceCallsRequest\x125\n" +
 	"\x06device\x18\x01 \x01(\v2\x1d.ringfleet.peer.v1.DeviceNameR\x06device\x12#\n" +
 	"\rinvitation_id\x18\x02 \x01(\fR\finvitationId\x12\x12\n" +
@@ -8381,7 +8390,8 @@ const file_ringfleet_peer_v1_peer_proto_rawDesc = "" +
 	"call_group\x18\b \x01(\fR\tcallGroup\x12\x17\n" +
 	"\await_ms\x18\t \x01(\rR\x06waitMs\x12#\n" +
 	"\rafter_version\x18\n" +
-	" \x01(\x04R\fafterVersion\"B\n" +
+	" \x01(\x04R\fafterVersion\x12!\n" +
+	"\fwith_dormant\x18\v \x01(\bR\vwithDormant\"B\n" +
 	"\vPreparedAdd\x12\x1d\n" +
 	"\n" +
 	"call_group\x18\x01 \x01(\fR\tcallGroup\x12\x14\n" +

@@ -172,7 +172,9 @@ func (u *Users) listCallsHere(ctx context.Context, r *peerpb.DeviceCallsRequest)
 	calls, err := u.Homes.Calls(ctx, device)
 	out := new(apipb.ListUserCallsResponse)
 	for _, c := range calls {
-		out.Calls = append(out.Calls, u.callMessage(device.Name, c))
+		if !c.Dormant || r.GetWithDormant() {
+			out.Calls = append(out.Calls, u.callMessage(device.Name, c))
+		}
 	}
 	return out, err
 }

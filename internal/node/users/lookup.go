@@ -51,6 +51,7 @@ func (u *Users) Register() {
 	rpc.Handle(u.Remote, rpc.Acknowledge, u.acknowledge, rpc.Idempotent)
 	rpc.Handle(u.Remote, rpc.AcknowledgeHere, u.acknowledgeHere, rpc.Idempotent)
 	rpc.Handle(u.Remote, rpc.ListUserCalls, u.listCalls, rpc.ReadOnly)
+	rpc.Handle(u.Remote, rpc.ListSeats, u.listSeats, rpc.ReadOnly)
 	rpc.Handle(u.Remote, rpc.ListCallsHere, u.listCallsHere, rpc.ReadOnly)
 	rpc.Handle(u.Remote, rpc.HangUp, u.hangUp)
 	rpc.Handle(u.Remote, rpc.HangUpHere, u.hangUpHere)

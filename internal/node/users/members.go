@@ -5,6 +5,8 @@ import (
 	"context"
 	"slices"
 
+	"connectrpc.com/connect"
+
 	"github.com/ringfleet/ringfleet/internal/call"
 	"github.com/ringfleet/ringfleet/internal/rpc"
 	"github.com/ringfleet/ringfleet/internal/rpc/apierror"
@@ -50,13 +52,25 @@ func seated(user invitation.User, c *apipb.Call) []invitation.User {
 
 // Seats implements livekit.Calls.
 func (u *Users) Seats(ctx context.Context, user invitation.User, room string) (all []invitation.User, err error) {
-	list, err := u.Calls(ctx, user)
+	request := &apipb.ListUserCallsRequest{User: string(user)}
+	response, err := u.Remote.DoAtOwner(ctx, invitation.ShardOf(user), rpc.ListSeats, request)
+	list, _ := response.(*apipb.ListUserCallsResponse)
+	if connect.CodeOf(err) == connect.CodeUnimplemented { // the owner is an older node
+		list, err = u.Calls(ctx, user)
+	}
 	for _, c := range list.GetCalls() {
 		if c.GetRoom() == room {
 			all = append(all, seated(user, c)...)
 		}
 	}
 	return all, err
+}
+
+// listSeats handles [rpc.ListSeats].
+func (u *Users) listSeats(ctx context.Context, r *apipb.ListUserCallsRequest) (*apipb.ListUserCallsResponse, error) {
+	request := &peerpb.DeviceCallsRequest{WithDormant: true}
+	calls, err := u.atDevices(ctx, rpc.ListCallsHere, invitation.User(r.GetUser()), "", request)
+	return &apipb.ListUserCallsResponse{Calls: calls}, err
 }
 
 // AwaitsRoom implements livekit.Calls.
@@ -69,8 +83,8 @@ func (u *Users) AwaitsRoom(ctx context.Context, user invitation.User) (bool, err
 // findCall returns a call of a user in this node's part of the directory. While the call moves, two devices have it,
 // and the connected one wins.
 func (u *Users) findCall(ctx context.Context, user, id string) (found *apipb.Call, err error) {
-	calls, err := u.atDevices(ctx, rpc.ListCallsHere, invitation.User(user), "", &peerpb.DeviceCallsRequest{})
-	for _, c := range calls {
+	list, err := u.listSeats(ctx, &apipb.ListUserCallsRequest{User: user})
+	for _, c := range list.GetCalls() {
 		if (id == callID(c) || id == c.GetInvitationId()) && !found.GetConnected() {
 			found = c
 		}

@@ -47,3 +47,13 @@ func (p *handset) watchSilence() {
 	}
 	check()
 }
+
+// silenceOf returns the result of a node's ping. A phone that still has the connection answers at once.
+func (w *World) silenceOf(conn uint64) time.Duration {
+	for _, p := range w.phones {
+		if p.Conn == conn {
+			return 0
+		}
+	}
+	return nodePings
+}

@@ -123,6 +123,7 @@ func (t *talks) equipNode(n *node) {
 	n.Config = &t.session
 	n.CallEnv, n.CallConfig = n, &t.config
 	n.MemberEvent = func(e *legs.MemberEvent) { t.plot.memberEvent(e) }
+	n.Ping = t.world.silenceOf
 	if t.maxSkew > 0 {
 		n.callSkew = t.world.between(0, t.maxSkew)
 	}

@@ -76,7 +76,7 @@ func (n *Node) AtCalls(d facts.Device, input func(*call.Home, *call.Step)) bool 
 // stepWithCalls runs one input of a home, and carries out its effects. The home must have calls after that input.
 func (n *Node) stepWithCalls(h *Home, input func(*call.Step)) {
 	s := call.Step{
-		Config: n.CallConfig, Home: h.Machine, PausedAt: n.PausedAt, WallClock: n.CallEnv.WallClock(),
+		Config: n.CallConfig, Home: h.Machine, PausedAt: n.PausedAt, Ping: n.Ping, WallClock: n.CallEnv.WallClock(),
 		Silence: n.CallEnv.Silence,
 	}
 	n.step(func(step *home.Step) {
