@@ -122,14 +122,19 @@ func TestPingOnRequest(t *testing.T) {
 		c := w.online("alice")
 		time.Sleep(3 * time.Second)
 		start := time.Now()
-		if silence := w.g.Ping(1); silence != 3*time.Second {
-			t.Errorf("the connection has been silent for %v, want 3s", silence)
-		}
+		before := w.g.Ping(1)
 		f, err := ws.ReadFrame(c.r) //nolint:staticcheck // the gateway is trusted with lengths
 		if err != nil || f.Header.OpCode != ws.OpPing {
 			t.Fatalf("got %x, %v", f.Header.OpCode, err)
 		}
 		checkElapsed(t, start, 0)
+		c.checkAlive()
+		if gap := w.g.Ping(1).Sub(before); gap != 3*time.Second {
+			t.Errorf("the last two frames are %v apart, want 3s", gap)
+		}
+		if at := w.g.Ping(2); at != 0 {
+			t.Errorf("an unknown connection has answered at %v", at)
+		}
 	})
 }
 

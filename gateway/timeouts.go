@@ -96,21 +96,23 @@ func (c *conn) pingLocked(now invitation.Time) invitation.Time {
 	return now.Add(interval)
 }
 
-// Ping sends a ping to a WebSocket, and returns how long ago the last frame came from it. It returns 0 for any
-// other connection.
-func (g *Gateway) Ping(connection uint64) time.Duration {
-	c, ok := g.conns.get(connection).(*conn)
-	if !ok {
-		return 0
-	}
+// Ping sends a ping to a WebSocket, and returns when its last frame came, on the gateway's clock. It returns the current
+// time for an in-process device, and 0 for a connection that has ended.
+func (g *Gateway) Ping(connection uint64) invitation.Time {
 	now := g.now()
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	if !c.closing && !c.dead {
-		c.lastPing = now.Add(-g.config.PingInterval)
-		c.pingLocked(now)
+	switch c := g.conns.get(connection).(type) {
+	case *Local:
+		return now
+	case *conn:
+		c.mu.Lock()
+		defer c.mu.Unlock()
+		if !c.closing && !c.dead {
+			c.lastPing = now.Add(-g.config.PingInterval)
+			c.pingLocked(now)
+			return invitation.Time(c.lastFrameAt.Load())
+		}
 	}
-	return now.Sub(invitation.Time(c.lastFrameAt.Load()))
+	return 0
 }
 
 // pongTime is how long the answer to a ping may take before its connection counts as silent.

@@ -30,8 +30,9 @@ type CallOptions struct {
 	Decide func(c *call.Check, done func(call.Verdict))
 	// Silence returns for how long nothing has come from a connection that has missed a keep-alive, and otherwise 0.
 	Silence func(conn uint64) time.Duration
-	// Ping pings a connection, and returns how long ago its last frame came. nil: every connection answers.
-	Ping func(conn uint64) time.Duration
+	// Ping pings a connection, and returns when its last frame came, on any monotonic clock. It returns 0 if the
+	// connection has ended. nil: every connection answers.
+	Ping func(conn uint64) invitation.Time
 	// Orders returns what the back end has recently ordered for the calls of a user in this node's part of the directory.
 	Orders func(invitation.User) []call.Order
 	// Limits is like Orders, for time limits.

@@ -152,13 +152,21 @@ func TestOpenConnectionDoesNotKeepACallThatEndedDuringAPause(t *testing.T) {
 	c.loseDirectory()
 	wake()
 	wokeAt := c.now
-	c.nodes[0].Ping = func(uint64) time.Duration { return c.now.Sub(wokeAt) } // an old frame has waited
+	c.nodes[0].Ping = func(uint64) call.Time { return wokeAt } // an old frame has waited
 	c.updateViews()
 	alice.disconnect()
 	alice.wantInCall(false)
 	c.wait(3 * time.Second)
 	bob.wantInCall(false)
-	c.wait(time.Minute)
+	for _, d := range []*device{alice, bob} {
+		tablet := c.online(d.User, "tablet", 2)
+		tablet.leg.Joinable, tablet.leg.Replaces = true, d.leg.LegID
+		tablet.report()
+		c.wait(15 * time.Second)
+		if v := tablet.view(); v.JoinError != invitation.NoSuchCall {
+			t.Errorf("the tablet of %s has the view %+v", d.User, v)
+		}
+	}
 	bob.disconnect()
 	c.wait(time.Hour)
 	c.wantEvent(want)

@@ -151,6 +151,7 @@ func (l *leg) sync(now Time, p *peer) *Sync {
 	m.LegID, m.Talk = m.Own.LegID, m.Own.Talk
 	m.Answered, m.Measured = m.Own.answered(), m.Own.Source == Measured
 	m.Doubted = l.link.doubtedSince != 0
+	m.Away = l.deviceAbsent()
 	m.Emitted = m.Event.Grade != NotEmitted
 	if !l.admitted() { // the device may have made up the leg, and has chosen the receiver
 		m.Permitted = false
@@ -164,7 +165,7 @@ func (l *leg) sync(now Time, p *peer) *Sync {
 		m.Group = &GroupSync{Group: *l.shareRoster(now), Guests: l.ownGuests(now), YourEnd: p.end}
 	}
 	if l.link.awayAt != 0 {
-		m.Away, m.AwayFor = true, now.Sub(l.link.awayAt)
+		m.AwayFor = now.Sub(l.link.awayAt)
 	}
 	return m
 }

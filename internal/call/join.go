@@ -95,7 +95,7 @@ func (l *leg) leavesJoinToOthers() bool {
 		return l.charter().Open()
 	}
 	unsure := l.link.doubtedSince != 0 || !l.arrived() // a call may have ended elsewhere during a pause
-	return unsure && l.stage.seated() && l.link.awayAt != 0
+	return unsure && l.stage.seated() && l.deviceAbsent()
 }
 
 // namedBy reports whether a new leg is for the same side of the same call. In a group the id of the call says so.

@@ -35,19 +35,18 @@ func (h *Home) followPause(s *Step) bool {
 // doubt notes that the call may have ended elsewhere since the given time.
 func (l *leg) doubt(since Time) {
 	l.link.doubtedSince = invitation.Earliest(l.link.doubtedSince, since)
-	l.askForConfirmation()
+	l.forgetConfirmations()
+	if l.deviceAbsent() { // a Sync that has waited during the pause cannot acknowledge a new version
+		l.changed()
+	}
 }
 
 // deviceAbsent reports whether the device is disconnected, or does not answer after a pause.
 func (l *leg) deviceAbsent() bool { return l.link.awayAt != 0 || l.home.probe.silent }
 
-// askForConfirmation forgets which homes have confirmed the call.
-func (l *leg) askForConfirmation() {
+func (l *leg) forgetConfirmations() {
 	for i := range l.peers {
 		l.peers[i].confirmsCall = false
-	}
-	if l.deviceAbsent() { // a Sync that has waited during the pause cannot acknowledge a new version
-		l.changed()
 	}
 }
 

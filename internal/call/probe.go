@@ -15,7 +15,8 @@ const (
 // probe is the state of these pings. The zero value is none.
 type probe struct {
 	nextAt  Time
-	sentAt  Time // of the last ping; 0: none was sent yet
+	heardAt Time // the result of the last ping; see [Step.Ping]
+	sent    bool
 	answers int8
 	silent  bool // the last ping has no answer
 }
@@ -39,20 +40,22 @@ func (h *Home) followProbe(s *Step) bool {
 	}
 	heardAt, wasSilent := s.Now, p.silent
 	if s.Ping != nil {
-		heardAt = s.Now.Add(-s.Ping(conn))
+		heardAt = s.Ping(conn)
 	}
-	if p.sentAt != 0 {
-		if p.silent = heardAt < p.sentAt; !p.silent {
+	if p.sent {
+		if p.silent = heardAt <= p.heardAt; !p.silent {
 			p.answers++
 		}
 	}
-	p.sentAt, p.nextAt = s.Now, s.Now.Add(probeInterval)
+	p.sent, p.heardAt = true, heardAt
+	p.nextAt = s.Now.Add(probeInterval)
 	if p.answers == probeAnswers {
 		*p = probe{}
 	}
-	if p.silent && !wasSilent {
+	if p.silent != wasSilent {
 		for _, l := range h.legs {
-			l.askForConfirmation()
+			l.forgetConfirmations()
+			l.changed() // the other homes learn that the device is absent, or back
 		}
 	}
 	return true

@@ -37,8 +37,9 @@ type Step struct {
 	// Silence returns for how long nothing has come from a connection that has missed a keep-alive, and 0 for any other
 	// connection. It must also know a connection whose end is the current input. nil: always 0.
 	Silence func(conn uint64) time.Duration
-	// Ping pings a connection, and returns how long ago its last frame came. nil: every connection answers.
-	Ping func(conn uint64) time.Duration
+	// Ping pings a connection, and returns when its last frame came, on any monotonic clock. It returns 0 if the
+	// connection has ended. nil: every connection answers.
+	Ping func(conn uint64) Time
 	// Room returns what a member needs to join the call's room on the media server. nil: the deployment has none.
 	Room    func(name string, user invitation.User, profile invitation.Profile) *invitation.Room
 	Effects []Effect

@@ -39,7 +39,7 @@ func (h *Home) Calls(s *Step) []Summary {
 		}
 		l.noteSignOfLife(s, h.session.Conn)
 		c := Summary{
-			ID: l.id, Side: l.side, Talk: l.own.clock(s.Now), MaxTalk: l.limit.MaxTalk, Connected: l.link.awayAt == 0,
+			ID: l.id, Side: l.side, Talk: l.own.clock(s.Now), MaxTalk: l.limit.MaxTalk, Connected: !l.deviceAbsent(),
 			Hold: l.own.Hold, Media: l.own.Media, Dormant: l.dormant(s.Now),
 		}
 		if l.group != nil {

@@ -25,7 +25,7 @@ func (u *Users) PrepareAdd(ctx context.Context, r *apipb.AddMemberRequest) (*tic
 	if !u.Peers.AllSupport(cluster.FeatureGroups) {
 		return nil, refusedAdd(invitation.GroupsUnsupported)
 	}
-	c, err := u.findCall(ctx, r.GetUser(), r.GetCallId())
+	c, err := u.findCall(ctx, r.GetUser(), r.GetCallId(), false)
 	if err != nil {
 		return nil, err
 	}

@@ -82,9 +82,10 @@ func (u *Users) AwaitsRoom(ctx context.Context, user invitation.User) (bool, err
 
 // findCall returns a call of a user in this node's part of the directory. While the call moves, two devices have it,
 // and the connected one wins.
-func (u *Users) findCall(ctx context.Context, user, id string) (found *apipb.Call, err error) {
-	list, err := u.listSeats(ctx, &apipb.ListUserCallsRequest{User: user})
-	for _, c := range list.GetCalls() {
+func (u *Users) findCall(ctx context.Context, user, id string, withDormant bool) (found *apipb.Call, err error) {
+	request := &peerpb.DeviceCallsRequest{WithDormant: withDormant}
+	calls, err := u.atDevices(ctx, rpc.ListCallsHere, invitation.User(user), "", request)
+	for _, c := range calls {
 		if (id == callID(c) || id == c.GetInvitationId()) && !found.GetConnected() {
 			found = c
 		}
@@ -97,7 +98,7 @@ func (u *Users) findCall(ctx context.Context, user, id string) (found *apipb.Cal
 
 // listMembers handles [rpc.ListMembers].
 func (u *Users) listMembers(ctx context.Context, r *apipb.ListMembersRequest) (*apipb.ListMembersResponse, error) {
-	c, err := u.findCall(ctx, r.GetUser(), r.GetCallId())
+	c, err := u.findCall(ctx, r.GetUser(), r.GetCallId(), false)
 	if err != nil {
 		return nil, err
 	}
@@ -112,7 +113,7 @@ func (u *Users) listMembers(ctx context.Context, r *apipb.ListMembersRequest) (*
 // removeMember handles [rpc.RemoveMember]. The members' homes keep the user out while one of them lasts. The order of a
 // hang-up also does so after the loss of all of them.
 func (u *Users) removeMember(ctx context.Context, r *apipb.RemoveMemberRequest) (*apipb.RemoveMemberResponse, error) {
-	c, err := u.findCall(ctx, r.GetUser(), r.GetCallId())
+	c, err := u.findCall(ctx, r.GetUser(), r.GetCallId(), true)
 	if err != nil {
 		return nil, err
 	}

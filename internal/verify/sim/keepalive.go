@@ -48,12 +48,12 @@ func (p *handset) watchSilence() {
 	check()
 }
 
-// silenceOf returns the result of a node's ping. A phone that still has the connection answers at once.
-func (w *World) silenceOf(conn uint64) time.Duration {
+// lastFrameAt returns the result of a node's ping. A phone that still has the connection answers at once.
+func (w *World) lastFrameAt(conn uint64) Time {
 	for _, p := range w.phones {
 		if p.Conn == conn {
-			return 0
+			return w.now
 		}
 	}
-	return nodePings
+	return 0
 }

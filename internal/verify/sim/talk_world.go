@@ -123,7 +123,7 @@ func (t *talks) equipNode(n *node) {
 	n.Config = &t.session
 	n.CallEnv, n.CallConfig = n, &t.config
 	n.MemberEvent = func(e *legs.MemberEvent) { t.plot.memberEvent(e) }
-	n.Ping = t.world.silenceOf
+	n.Ping = t.world.lastFrameAt
 	if t.maxSkew > 0 {
 		n.callSkew = t.world.between(0, t.maxSkew)
 	}

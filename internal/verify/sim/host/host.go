@@ -94,8 +94,8 @@ type Node struct {
 	MemberEvent func(*call.MemberEvent) // needed only for group calls
 	Listings    call.Listings
 	Claims      call.Claims
-	PausedAt    call.Time                       // see [call.Step]
-	Ping        func(conn uint64) time.Duration // see [call.Step]
+	PausedAt    call.Time                   // see [call.Step]
+	Ping        func(conn uint64) call.Time // see [call.Step]
 
 	Homes       []*Home       // in the order of their creation
 	Invitations []*Invitation // in the order of their creation
