@@ -62,7 +62,7 @@ func (l *leg) dormant(now Time) bool {
 }
 
 // takesOrders reports whether the back end may change the leg's call. A dormant call may still have media without any
-// signalling, and then the back end must be able to limit or stop it.
+// signaling, and then the back end must be able to limit or stop it.
 func (l *leg) takesOrders(s *Step) bool {
 	if !l.stage.seated() {
 		return false

@@ -9,7 +9,7 @@ import (
 	"github.com/ringfleet/ringfleet/messages/apipb"
 )
 
-// In these tests both phones have media but no signalling, and their nodes have been cut off. The nodes cannot know
+// In these tests both phones have media but no signaling, and their nodes have been cut off. The nodes cannot know
 // whether the call goes on, so they must still control it.
 
 func (w *lasting) cutOffBriefly() {
