@@ -21,7 +21,8 @@ type Invitation struct {
 	// node, whatever messages say.
 	facts facts.Facts
 	// state is derived from facts. update computes it once for each input, and again after a decision, so that the rest of
-	// the step and the host can read it. Code that changes the facts after that must call deriveState.
+	// the step and the host can read it. Code that changes the facts after that must call deriveState. Only
+	// holdFailure keeps it behind the facts.
 	state facts.State
 
 	begun   Time // when the send arrived here; before that, when the invitation was created

@@ -31,8 +31,21 @@ func oneIn(t *rapid.T, name string, in int) bool { return rapid.IntRange(1, in).
 func drawView(t *rapid.T) *View {
 	return &View{
 		Self: here, Members: rapid.SampledFrom(someNodes).Draw(t, "members"), Quiet: oneIn(t, "quiet", 8),
-		Owner: func(invitation.User) facts.Member { return here },
+		Owner: func(invitation.User) facts.Member { return here }, StoresOutcomes: oneIn(t, "stores", 2),
 	}
+}
+
+func drawStored(t *rapid.T, id invitation.ID) *Stored {
+	a := rapid.SampledFrom([]Stored{
+		{},
+		{Outcome: invitation.Accepted, Answerer: bob.Name},
+		{Outcome: invitation.Accepted, Answerer: "tablet"},
+		{Outcome: invitation.Refused, Answerer: bob.Name},
+		{Outcome: invitation.Canceled, Reason: invitation.CallerGone},
+		{Outcome: invitation.Lost, Reason: invitation.CalleeLost, Answerer: bob.Name},
+	}).Draw(t, "stored")
+	a.ID, a.Callee = id, bob.User
+	return &a
 }
 
 func drawPlace(t *rapid.T) facts.Place {
@@ -146,7 +159,7 @@ func TestHomeProperties(t *testing.T) {
 		for i := range rapid.IntRange(1, 60).Draw(t, "inputs") {
 			key := rapid.SampledFrom(someKeys).Draw(t, "key")
 			to, from := invitation.NewID(alice.User, alice.Name, key), invitation.NewID(bob.User, bob.Name, key)
-			input := rapid.IntRange(0, 9).Draw(t, "input")
+			input := rapid.IntRange(0, 10).Draw(t, "input")
 			if i == 0 {
 				input = 0
 			}
@@ -200,6 +213,8 @@ func TestHomeProperties(t *testing.T) {
 					view = drawView(t)
 				}
 				pass(t, &now, h.Deadline, func() { step(h.Update) })
+			case 10:
+				step(func(s *Step) { h.ReceiveStored(s, drawStored(t, to)) })
 			}
 		}
 		step(func(s *Step) { h.Disconnect(s, h.conn) })
@@ -252,7 +267,11 @@ func TestInvitationProperties(t *testing.T) {
 		step := func(input func(*Step)) {
 			input(&Step{Now: now, View: view})
 			s := v.State()
-			if want := v.facts.State(); s != want {
+			want := v.facts.State()
+			if now < v.heldUntil && want.Final && want.Outcome != invitation.Accepted { // see holdFailure
+				want = facts.State{Stage: invitation.Confirmed, Answerer: v.facts.Confirmed}
+			}
+			if s != want {
 				t.Fatalf("the invitation keeps the state %+v, but its facts give %+v", s, want)
 			}
 			if err := follows(before, s, &v.facts); err != nil {
@@ -266,7 +285,7 @@ func TestInvitationProperties(t *testing.T) {
 			v.FromHome(s, &ToInvitation{ID: id, Create: true, Caller: caller, FromDevice: &invitation.Up{Call: send}})
 		})
 		for i := rapid.IntRange(0, 60).Draw(t, "inputs"); i > 0 && !v.Done(); i-- {
-			switch rapid.IntRange(0, 5).Draw(t, "input") {
+			switch rapid.IntRange(0, 6).Draw(t, "input") {
 			case 0:
 				caller.Place.Lost = oneIn(t, "away", 3)
 				if !caller.Place.Lost {
@@ -317,9 +336,11 @@ func TestInvitationProperties(t *testing.T) {
 					}
 					return v.Deadline()
 				}, func() { step(v.Update) })
+			case 6:
+				step(func(s *Step) { v.ReceiveStored(s, drawStored(t, id)) })
 			}
 		}
-		view = &View{Self: here, Members: facts.Members{here}, Owner: view.Owner}
+		view = &View{Self: here, Members: facts.Members{here}, Owner: view.Owner, StoresOutcomes: view.StoresOutcomes}
 		step(v.Update)
 		for limit := now.Add(10 * time.Minute); !v.Done(); {
 			if now = max(now, v.Deadline()); v.Deadline() == 0 || now > limit {
