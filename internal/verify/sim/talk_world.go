@@ -162,7 +162,9 @@ func (n *node) CheckCall(d facts.Device, c *legs.Check) {
 	if t.hook == hookIsDown || w.Float64() < w.loss {
 		return
 	}
-	verdict := legs.Verdict{Permitted: t.hook == hookAllows && d.User != t.stranger}
+	named := d.User == t.stranger || c.Caller == t.stranger || c.Callee == t.stranger
+	withStranger := named && t.stranger != ""
+	verdict := legs.Verdict{Permitted: t.hook == hookAllows && !withStranger}
 	w.later(w.ms(1, 50), onNode{n, func() { n.Checked(d, c, verdict) }})
 }
 
