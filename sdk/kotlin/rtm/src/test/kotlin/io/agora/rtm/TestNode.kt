@@ -15,12 +15,16 @@ import org.junit.rules.ExternalResource
 /** A real node on loopback that asks for tokens. Its binary is TEST_NODE, or is built here. */
 class TestNode(private vararg val flags: String) : ExternalResource() {
     private val folder = Files.createTempDirectory("ringfleet-kotlin").toFile()
-    private val ports = List(3) { ServerSocket(0, 1, InetAddress.getLoopbackAddress()) }.onEach { it.close() }
-        .map { "127.0.0.1:${it.localPort}" }
+
+    // Chosen only after the node is built, because another program could take them during the build.
+    private val ports by lazy {
+        List(3) { ServerSocket(0, 1, InetAddress.getLoopbackAddress()) }.onEach { it.close() }
+            .map { "127.0.0.1:${it.localPort}" }
+    }
     private lateinit var process: Process
     private var key = "0123456789abcdef0123456789abcdef"
 
-    val url = "ws://${ports[0]}"
+    val url get() = "ws://${ports[0]}"
 
     fun token(user: String, seconds: Int = 3_600): String {
         fun encode(bytes: ByteArray) = Base64.getUrlEncoder().withoutPadding().encodeToString(bytes)
