@@ -14,7 +14,7 @@ type Summary struct {
 	First  bool            // the device sent it to this home first
 	Asking bool            // it was recreated, and waits for the facts of the callee's side
 	Final  bool            // the outcome can no longer change
-	// Guessed is set if another node has decided the outcome, as the devices' reports or the stored outcome show. That
+	// Guessed is set if the devices' reports or the stored outcome show that another node has decided the outcome. That
 	// node sends the true outcome to the back end, and this node must not replace it.
 	Guessed       bool
 	CalleeOffline bool // no device of the callee is connected
@@ -104,7 +104,10 @@ func (v *Invitation) Facts() *facts.Facts { return &v.facts }
 func (v *Invitation) Summary() Summary {
 	s := v.supportedState()
 	endedWithoutAccept := s.Stage == invitation.Ended && s.Outcome != invitation.Accepted
-	reportedElsewhere := endedWithoutAccept && (v.endedFirst || v.acceptedElsewhere())
+	reportedElsewhere := false
+	if endedWithoutAccept {
+		reportedElsewhere = v.endedFirst || v.acceptedElsewhere()
+	}
 	sum := Summary{
 		View:          s.View(),
 		First:         v.sentHere,

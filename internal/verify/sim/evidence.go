@@ -313,7 +313,8 @@ func (h *history) decidedApart(c *call, _ *handset) bool {
 func (h *history) endedTwice(c *call, _ *handset) bool {
 	l := h.world.backEnd.ledger(c.id)
 	last := l.last()
-	return len(l.deciders) > 1 && (!last.afterPause || last.strength() >= strength.Chosen)
+	guessedAfterPause := last.afterPause && last.strength() < strength.Chosen
+	return len(l.deciders) > 1 && !guessedAfterPause
 }
 
 // keptFromCalleeHome is endedByCalleeHome for the event that the back end keeps.

@@ -115,7 +115,8 @@ func (h *history) lost(matches func(record) bool) bool {
 // phone instead.
 func (h *history) has(k Kind, c *call, p *handset) bool {
 	return slices.ContainsFunc(h.findings, func(f Finding) bool {
-		return f.Kind == k && f.call == c && (f.phone == p || k == OtherKind || k == OneSided)
+		samePhones := f.phone == p || k == OtherKind || k == OneSided
+		return f.Kind == k && f.call == c && samePhones
 	})
 }
 

@@ -170,7 +170,10 @@ func (w *World) answered(p *handset, r phone.Result) {
 	if r.Error == invitation.OK || r.Error == invitation.AlreadyEnd || r.Error == invitation.Unavailable {
 		return
 	}
-	mayBeUnknown := func(c *call) bool { return c.id == r.ID && (c.unknown || c.endedAt[p] != 0) }
+	mayBeUnknown := func(c *call) bool {
+		mayBeForgotten := c.unknown || c.endedAt[p] != 0
+		return c.id == r.ID && mayBeForgotten
+	}
 	if slices.ContainsFunc(w.calls, mayBeUnknown) || w.liar.hasEnded(r.ID, p) {
 		w.allow(UnknownRequest)
 		return
