@@ -55,6 +55,9 @@ type Options struct {
 	Joinable bool
 	// Groups lets a call have more than two users, if all its apps set it; see [Call.Add]. It includes Joinable.
 	Groups bool
+	// RetryLogin makes [Client.Login] try again while no node can be reached or the token function fails, until its
+	// context is done. A login that a node rejects for good still fails.
+	RetryLogin bool
 
 	// HTTPClient requests the links of a push; see [Client.Expect]. The default is [http.DefaultClient].
 	HTTPClient *http.Client

@@ -375,10 +375,14 @@ var errReconnect = errors.New("client: the application asked to reconnect")
 // on a [WebSocket] pings the node, and connects again unless the answer comes within 500 ms and two round trips. The
 // connection of another carrier cannot be checked, so it is replaced.
 //
-// Live invitations are kept. Reconnect does not wait; without a session it does nothing.
+// Live invitations are kept. Reconnect does not wait. Without a session it only hurries [Options.RetryLogin].
 func (c *Client) Reconnect() {
 	c.mu.Lock()
 	defer c.unlockAndFlush()
+	if endWait := c.readLazy().cancelConnect; endWait != nil && c.phase == connecting && c.options.RetryLogin {
+		c.lazy.failures = 0
+		endWait()
+	}
 	if c.phase != online && c.phase != away {
 		return
 	}

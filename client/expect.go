@@ -106,7 +106,7 @@ func (c *Client) loginFor(ctx context.Context, call *Call) error {
 	case over:
 		return ErrCallEnded
 	}
-	return c.Login(ctx)
+	return c.login(ctx, call)
 }
 
 func (c *Client) expect(id invitation.ID, p *push.Payload) (*Call, error) {

@@ -61,9 +61,9 @@ func (call *Call) EndsAt() time.Time {
 	})
 }
 
-// OnChange sets the function that is called after [Call.Media], [Call.Held], [Call.EndsAt], [Call.Joinable],
-// [Call.PeerJoins], [Call.CanAdd] or [Call.Room] has changed. It is called like the other callbacks, and once for several
-// changes if it is slow.
+// OnChange sets the function that is called after [Call.Media], [Call.Held], [Call.Inputs], [Call.Quality],
+// [Call.EndsAt], [Call.Joinable], [Call.PeerJoins], [Call.CanAdd] or [Call.Room] has changed. It is called like the
+// other callbacks, and once for several changes if it is slow.
 func (call *Call) OnChange(f func()) {
 	call.c.mu.Lock()
 	defer call.c.unlockAndFlush()

@@ -182,9 +182,10 @@ func (call *Call) members() (all []invitation.Member) {
 	}
 	add := func(inv *common, state invitation.MemberState) {
 		_, hold := leg.Hold()
+		_, inputs := leg.Inputs()
 		all = append(all, invitation.Member{
 			User: inv.peer, Profile: inv.peerProfile.OrZero(), State: state, Hold: hold, Leads: inv.side == invitation.Callee,
-			LegID: leg.PeerLegID(),
+			LegID: leg.PeerLegID(), Inputs: inputs,
 		})
 	}
 	for _, b := range call.branches {

@@ -12,8 +12,12 @@ import (
 // Login logs in and returns when the node has accepted the login. While the node answers that it is too busy or
 // stopping, Login tries again. Any other failure of the first connection is returned: an error of the network, or one
 // that wraps an [invitation.End], such as EndUnauthorized. If ctx is done first, the error also wraps the node's last
-// rejection. After a Login that succeeded the client reconnects by itself, until the session ends.
-func (c *Client) Login(ctx context.Context) error {
+// rejection. After a Login that succeeded the client reconnects by itself, until the session ends. See also
+// [Options.RetryLogin].
+func (c *Client) Login(ctx context.Context) error { return c.login(ctx, nil) }
+
+// login is Login. If a pushed call is its reason, it tries again only while that call is live.
+func (c *Client) login(ctx context.Context, pushed *Call) error {
 	if err := c.user.Check(); err != nil {
 		return fmt.Errorf("client: log in: %w", &EndError{
 			End:     invitation.EndBadLogin,
@@ -39,16 +43,23 @@ func (c *Client) Login(ctx context.Context) error {
 		c.lazy.failures = 0
 	}
 	c.unlockAndFlush()
-	var refused error // the last rejection that said "try again"
+	var refused error // the last failure after which Login has tried again
 	for {
 		err := c.connect(ctx, new(attempt))
 		if err == nil {
 			return nil
 		}
 		end, hasEnd := endOf(err)
-		if hasEnd && end.End.Reconnect() {
+		again := c.options.RetryLogin && ctx.Err() == nil && !errors.Is(err, ErrClosed)
+		if hasEnd {
+			again = end.End.Reconnect()
+		}
+		if again {
 			refused = err
-			if c.waitToLogIn(ctx, c.backoff(end)) == nil {
+			c.waitToLogIn(ctx, c.backoff(end))
+			if pushed != nil && read(pushed, func() bool { return pushed.ended || pushed.hungUp }) {
+				err = ErrCallEnded
+			} else if ctx.Err() == nil {
 				continue
 			}
 		}
@@ -68,8 +79,8 @@ func (c *Client) Login(ctx context.Context) error {
 	}
 }
 
-// waitToLogIn waits between two attempts of Login. Close interrupts it.
-func (c *Client) waitToLogIn(ctx context.Context, d time.Duration) error {
+// waitToLogIn waits between two attempts of Login. Close interrupts it, and with [Options.RetryLogin] so does Reconnect.
+func (c *Client) waitToLogIn(ctx context.Context, d time.Duration) {
 	ctx, stop := context.WithCancel(ctx)
 	defer stop()
 	c.mu.Lock()
@@ -78,7 +89,7 @@ func (c *Client) waitToLogIn(ctx context.Context, d time.Duration) error {
 	}
 	c.writeLazy().cancelConnect = stop
 	c.mu.Unlock()
-	return wait(ctx, d)
+	_ = wait(ctx, d) // Login looks at its context and the phase
 }
 
 func (c *Client) sessionError() error {

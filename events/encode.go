@@ -93,6 +93,7 @@ func (d *Data) setCallEnd(e *invitation.Event) {
 	d.Text, d.OneSided = e.CallEnd.Text, e.OneSided
 	d.Estimated, d.Correction, d.TimeLimit = e.Estimated, e.Correction, e.CallEnd.TimeLimit
 	d.UnconfirmedMs = e.Unconfirmed.Milliseconds()
+	d.CallerQuality, d.CalleeQuality = qualityData(e.CallerQuality), qualityData(e.CalleeQuality)
 	if e.Media != invitation.MediaResultUnknown {
 		d.Media = e.Media.String()
 	}

@@ -99,6 +99,9 @@ type Data struct {
 	Media string `json:"media,omitempty"`
 	// TimeLimit is set if the call has reached its time limit.
 	TimeLimit bool `json:"time_limit,omitempty"`
+	// CallerQuality and CalleeQuality are set in a call_ended event if these users' apps have reported about their media.
+	CallerQuality *QualityData `json:"caller_quality,omitempty"`
+	CalleeQuality *QualityData `json:"callee_quality,omitempty"`
 
 	// CallID is the id of a group call, in its own events and in the events of an invitation that leads into it. In a
 	// group call EndedBy is "member" or "backend".
@@ -117,6 +120,8 @@ type Data struct {
 	// call. TogetherEstimated, Correction, UnconfirmedMs and Media describe it, as for TalkMs in a call_ended event.
 	TogetherMs        *int64 `json:"together_ms,omitempty"`
 	TogetherEstimated bool   `json:"together_estimated,omitempty"`
+	// MemberQuality is like CallerQuality, in a member_left event.
+	MemberQuality *QualityData `json:"member_quality,omitempty"`
 
 	// Callees has the outcome for each callee of a group_ended event, and is nil for other events. The fields above
 	// describe the invitation that was accepted or, if none was, the last one to end. It is a pointer, so that Data stays

@@ -101,6 +101,8 @@ type Event struct {
 	Media MediaResult
 	// Unconfirmed is the time beyond CallEnd.Talk that only one side has reported.
 	Unconfirmed time.Duration
+	// CallerQuality and CalleeQuality are set for a call_ended if these users' apps have reported about their media.
+	CallerQuality, CalleeQuality *Quality
 
 	// GroupCall is set for the events of a group call, and for the events of an invitation that leads into one.
 	GroupCall *GroupCall
@@ -128,6 +130,8 @@ type MemberChange struct {
 	Last       bool   // the user's call has ended because all others had left
 	// Together is set in a member_left, unless a node of an earlier release has made the event.
 	Together *Together
+	// Quality is set in a member_left if the user's app has reported about its media.
+	Quality *Quality
 }
 
 // Together is a member's talk time: the part of a stay in which at least one other user was in the call.

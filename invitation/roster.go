@@ -24,7 +24,8 @@ type Member struct {
 	Hold    bool // the member has put the call on hold
 	Leads   bool // toward this device the member has the caller's part, for example in the negotiation of media
 	// LegID is the [CallMessage.PeerLegID] of the member; 0: unknown. When it changes, messages and media begin again.
-	LegID uint32
+	LegID  uint32
+	Inputs Inputs // the member's microphone and camera
 }
 
 // MemberState says whether a member is in the call.

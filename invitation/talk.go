@@ -64,6 +64,11 @@ type Leg struct {
 	// LegView with Joined.
 	Replaces uint32
 	Group    *LegGroup // nil: as far as the device knows, the call has two users
+
+	Inputs  Inputs
+	Quality *Quality // nil: the app has reported nothing
+	// Inherits is set with Replaces if the leg will take the hold and the inputs from [LegView.Joined].
+	Inherits bool
 }
 
 // Media is what an app has reported about the media from the other side. Muted and held media counts as connected.
@@ -106,6 +111,8 @@ type OngoingCall struct {
 	ChannelID   string
 	Talk        time.Duration // the time since the answer
 	Roster      *Roster       // of a group call, without the members who have left
+
+	Hold, Muted, CameraOff bool // as in the last Leg of this user
 }
 
 // CallEndReason is why a call has ended.
@@ -166,6 +173,7 @@ type PeerLeg struct {
 	Connected bool
 	Hold      bool // the other user has put the call on hold
 	Joined    bool // this leg has taken over the call from another leg of its user
+	Inputs    Inputs
 }
 
 // CallMessage carries a text between two legs, or acknowledges texts. Nodes may drop it.

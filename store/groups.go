@@ -19,7 +19,7 @@ import (
 const (
 	stayKey     = "call_id, call_hash, user_hash, stay"
 	stayColumns = stayKey + `, ended_at, talk_ms, reason, by_backend, was_last, time_limit, estimated, corrected,
-		unconfirmed_ms, media`
+		unconfirmed_ms, media, quality`
 )
 
 // callHash identifies a group call, which its id alone does not.
@@ -72,7 +72,8 @@ const upsertStay = `INSERT INTO ringfleet_stays AS s (` + stayColumns + `) VALUE
 	ON CONFLICT (` + stayKey + `) DO UPDATE SET ended_at = excluded.ended_at, talk_ms = excluded.talk_ms,
 		reason = excluded.reason, by_backend = excluded.by_backend, was_last = excluded.was_last,
 		time_limit = excluded.time_limit, estimated = excluded.estimated, corrected = excluded.corrected,
-		unconfirmed_ms = excluded.unconfirmed_ms, media = excluded.media
+		unconfirmed_ms = excluded.unconfirmed_ms, media = excluded.media,
+		quality = coalesce(nullif(excluded.quality, ''), s.quality)
 	WHERE (NOT excluded.estimated, excluded.estimated AND excluded.corrected, excluded.talk_ms) >
 		(NOT s.estimated, s.estimated AND s.corrected, s.talk_ms)`
 
@@ -92,7 +93,7 @@ func stayRows(events []*invitation.Event, erased erasures) *batch[callUser] {
 		t := cmp.Or(m.Together, &invitation.Together{Talk: end.Talk, Estimated: e.Estimated})
 		rows.add(key, e.GroupCall.ID.String(), key.call, key.user, int64(m.Stay), millisOf(e), t.Talk.Milliseconds(),
 			int(end.Reason), end.By == 0, m.Last, end.TimeLimit, t.Estimated, e.Correction, e.Unconfirmed.Milliseconds(),
-			int(e.Media))
+			int(e.Media), qualityText(m.Quality))
 	}
 	return rows
 }
@@ -106,16 +107,17 @@ type attendance struct {
 	endedAt                    int64
 	unconfirmed                time.Duration
 	media                      invitation.MediaResult
+	qualities                  string // for parseQuality
 	byBackend, last, estimated bool
 }
 
 // selectAttendances has a placeholder for the ids. The media has connected if it did in any stay.
 var selectAttendances = fmt.Sprintf(`SELECT call_hash, user_hash, ended_at, total_ms, reason, by_backend, was_last,
-		time_limit, estimates > 0, total_unconfirmed_ms, CASE WHEN connected > 0 THEN %[1]d ELSE media END
+		time_limit, estimates > 0, total_unconfirmed_ms, CASE WHEN connected > 0 THEN %[1]d ELSE media END, qualities
 	FROM (SELECT *, CAST(sum(talk_ms) OVER w AS BIGINT) AS total_ms, max(stay) OVER w AS latest,
 			count(*) FILTER (WHERE estimated) OVER w AS estimates,
 			CAST(sum(unconfirmed_ms) OVER w AS BIGINT) AS total_unconfirmed_ms,
-			count(*) FILTER (WHERE media = %[1]d) OVER w AS connected
+			count(*) FILTER (WHERE media = %[1]d) OVER w AS connected, string_agg(quality, ' ') OVER w AS qualities
 		FROM ringfleet_stays WHERE call_id IN (%%s) WINDOW w AS (PARTITION BY call_hash, user_hash)) AS s
 	WHERE stay = latest`, invitation.MediaResultConnected)
 
@@ -132,7 +134,7 @@ func (s *Store) withStays(ctx context.Context, page []historyRow, viewer invitat
 		var a attendance
 		var talk, unconfirmed int64
 		err = rows.Scan(&key.call, &key.user, &a.endedAt, &talk, &a.end.Reason, &a.byBackend, &a.last, &a.end.TimeLimit,
-			&a.estimated, &unconfirmed, &a.media)
+			&a.estimated, &unconfirmed, &a.media, &a.qualities)
 		a.unconfirmed = time.Duration(unconfirmed) * time.Millisecond
 		a.end.Talk = time.Duration(talk) * time.Millisecond
 		found[key] = a
@@ -177,4 +179,8 @@ func (r *historyRow) addStays(found map[callUser]attendance, viewer invitation.U
 	}
 	r.CallerTalk = add(r.Caller, r.callerMain, invitation.Caller, invitation.Callee)
 	r.CalleeTalk = add(r.Callee, r.calleeMain, invitation.Callee, invitation.Caller)
+	if r.Outcome == invitation.Accepted || r.Call != nil {
+		r.CallerQuality = r.CallerQuality.Merge(parseQuality(found[callUser{call, hashOf(r.Caller)}].qualities))
+		r.CalleeQuality = r.CalleeQuality.Merge(parseQuality(found[callUser{call, hashOf(r.Callee)}].qualities))
+	}
 }

@@ -57,6 +57,9 @@ type Record struct {
 	CallID invitation.ID
 	// CallerTalk and CalleeTalk are the two users' own times in a group call. Each user's time is in only one record.
 	CallerTalk, CalleeTalk time.Duration
+
+	// CallerQuality and CalleeQuality are what the two apps have reported about their media, or nil.
+	CallerQuality, CalleeQuality *invitation.Quality
 }
 
 // Position is the place of a record in the history.
@@ -92,7 +95,7 @@ const defaultLimit = 100
 var historyColumns = `invitation, caller, callee, ended_at, caller_device, callee_device, channel_id, group_key,
 	outcome, local_state, local_error, reason, unanswered, sent_at, ring_ms,
 	call_ended_at, call_reason, call_ended_by, call_one_sided, talk_ms,
-	call_estimated, call_time_limit, unconfirmed_ms, call_media,
+	call_estimated, call_time_limit, unconfirmed_ms, call_media, caller_quality, callee_quality,
 	caller_name, caller_picture, callee_name, callee_picture, video, ` + isMerged + ` AS merged, ` + groupColumns
 
 // History returns the records that q selects, the newest first.
@@ -155,7 +158,7 @@ func (q Query) sql(d Dialect) (query string, args arguments) {
 }
 
 func scanRecord(rows *sql.Rows) (r historyRow, err error) {
-	var id, callID string
+	var id, callID, callerQuality, calleeQuality string
 	var ended, sent, ring, callEnded, talk, unconfirmed int64
 	var call invitation.CallEnd
 	var oneSided, estimated bool
@@ -163,6 +166,7 @@ func scanRecord(rows *sql.Rows) (r historyRow, err error) {
 	err = rows.Scan(&id, &r.Caller, &r.Callee, &ended, &r.CallerDevice, &r.CalleeDevice, &r.ChannelID, &r.Group,
 		&r.Outcome, &r.Local, &r.LocalCode, &r.Reason, &r.Unanswered, &sent, &ring,
 		&callEnded, &call.Reason, &call.By, &oneSided, &talk, &estimated, &call.TimeLimit, &unconfirmed, &media,
+		&callerQuality, &calleeQuality,
 		&r.CallerProfile.Name, &r.CallerProfile.Picture, &r.CalleeProfile.Name, &r.CalleeProfile.Picture,
 		&r.Video, &r.Merged, &callID, &r.callHash, &r.callerMain, &r.calleeMain, &r.hasStays)
 	if err == nil && callID != "" {
@@ -176,6 +180,7 @@ func scanRecord(rows *sql.Rows) (r historyRow, err error) {
 		call.Talk = time.Duration(talk) * time.Millisecond
 		r.Call, r.CallEnded = &call, fromMillis(callEnded)
 		r.Estimated, r.Unconfirmed, r.Media = estimated, time.Duration(unconfirmed)*time.Millisecond, media
+		r.CallerQuality, r.CalleeQuality = parseQuality(callerQuality), parseQuality(calleeQuality)
 	}
 	r.ID, err = invitation.ParseID(id)
 	return r, err
@@ -312,13 +317,15 @@ func callOrder(row string) string {
 
 var upsertCall = `INSERT INTO ringfleet_history AS h (invitation, caller, callee, ended_at,
 		call_ended_at, call_reason, call_ended_by, call_one_sided, talk_ms,
-		call_estimated, call_corrected, call_time_limit, unconfirmed_ms, call_media)
+		call_estimated, call_corrected, call_time_limit, unconfirmed_ms, call_media, caller_quality, callee_quality)
 	VALUES {rows}
 	ON CONFLICT (invitation, caller, callee) DO UPDATE SET call_ended_at = excluded.call_ended_at,
 		call_reason = excluded.call_reason, call_ended_by = excluded.call_ended_by,
 		call_one_sided = excluded.call_one_sided, talk_ms = excluded.talk_ms, call_estimated = excluded.call_estimated,
 		call_corrected = excluded.call_corrected, call_time_limit = excluded.call_time_limit,
-		unconfirmed_ms = excluded.unconfirmed_ms, call_media = excluded.call_media
+		unconfirmed_ms = excluded.unconfirmed_ms, call_media = excluded.call_media,
+		caller_quality = coalesce(nullif(excluded.caller_quality, ''), h.caller_quality),
+		callee_quality = coalesce(nullif(excluded.callee_quality, ''), h.callee_quality)
 	WHERE h.call_ended_at = 0 OR ` + callOrder("excluded") + ` > ` + callOrder("h")
 
 func callRow(e *invitation.Event) []any {
@@ -326,6 +333,7 @@ func callRow(e *invitation.Event) []any {
 		e.ID.String(), string(e.Caller), string(e.Callee), millisOf(e), millisOf(e), int(e.CallEnd.Reason),
 		int(e.CallEnd.By), e.OneSided, e.CallEnd.Talk.Milliseconds(),
 		e.Estimated, e.Correction, e.CallEnd.TimeLimit, e.Unconfirmed.Milliseconds(), int(e.Media),
+		qualityText(e.CallerQuality), qualityText(e.CalleeQuality),
 	}
 }
 
@@ -337,11 +345,14 @@ const claimSlackMs = 5_000
 // the bound is one linger before the outcome. The values are texts, because PostgreSQL cannot infer their types here.
 var updateClaim = fmt.Sprintf(`UPDATE ringfleet_history AS h SET call_ended_at = c.call_ended_at,
 		call_reason = c.call_reason, call_ended_by = c.call_ended_by, call_one_sided = TRUE, talk_ms = c.talk_ms,
-		call_estimated = TRUE, call_time_limit = c.time_limit, unconfirmed_ms = c.unconfirmed_ms, call_media = c.media
+		call_estimated = TRUE, call_time_limit = c.time_limit, unconfirmed_ms = c.unconfirmed_ms, call_media = c.media,
+		caller_quality = coalesce(nullif(c.caller_quality, ''), h.caller_quality),
+		callee_quality = coalesce(nullif(c.callee_quality, ''), h.callee_quality)
 	FROM (SELECT column1 AS invitation, column2 AS caller, column3 AS callee, CAST(column4 AS BIGINT) AS call_ended_at,
 		CAST(column5 AS INTEGER) AS call_reason, CAST(column6 AS INTEGER) AS call_ended_by,
 		CAST(column7 AS BIGINT) AS talk_ms, CAST(column8 AS BIGINT) AS unconfirmed_ms, CAST(column9 AS INTEGER) AS media,
-		column10 = 'true' AS time_limit, TRUE AS call_one_sided FROM (VALUES {rows}) AS v) AS c
+		column10 = 'true' AS time_limit, column11 AS caller_quality, column12 AS callee_quality,
+		TRUE AS call_one_sided FROM (VALUES {rows}) AS v) AS c
 	WHERE h.invitation = c.invitation AND h.caller = c.caller AND h.callee = c.callee
 		AND c.talk_ms <= c.call_ended_at - CASE h.sent_at WHEN 0 THEN h.ended_at - %d ELSE h.sent_at END + %d
 		AND (h.call_ended_at = 0 OR %s > %s)`,
@@ -355,5 +366,5 @@ func claimRow(e *invitation.Event) []any {
 	} {
 		row = append(row, strconv.FormatInt(n, 10))
 	}
-	return append(row, strconv.FormatBool(e.CallEnd.TimeLimit))
+	return append(row, strconv.FormatBool(e.CallEnd.TimeLimit), qualityText(e.CallerQuality), qualityText(e.CalleeQuality))
 }

@@ -72,6 +72,16 @@ var (
 		User: "fred", ID: invitation.ID{0, 5, 5}, MaxTalk: 20 * time.Second, Version: 1 << 42, At: sampleTime(270),
 	}
 	sampleLogout = store.Logout{User: "fred", Device: "phone", Through: 1 << 42, At: sampleTime(290)}
+	// sampleMeasured is in the samples from format 7 on.
+	sampleMeasured = store.Record{
+		ID: invitation.ID{0, 7, 7}, Caller: "kim", Callee: "lee", CalleeDevice: "phone", Outcome: 1, Ended: sampleTime(261),
+		Call: &invitation.CallEnd{Reason: 1, By: 1, Talk: 20 * time.Second}, CallEnded: sampleTime(281),
+		CallerQuality: &invitation.Quality{Microphone: 3, Poor: 20 * time.Second},
+		CalleeQuality: &invitation.Quality{
+			Connect: time.Second, RoundTrip: 80 * time.Millisecond, PacketsReceived: 900, PacketsLost: 100, Relayed: true,
+			PeakIncomingLoss: 30, PeakOutgoingLoss: 9, PeakRoundTrip: 700 * time.Millisecond,
+		},
+	}
 	// sampleEarlyCall has arrived before the event of its invitation.
 	sampleEarlyCall = &invitation.Event{
 		Kind: invitation.EventCallEnded, ID: invitation.ID{0, 3, 3}, At: sampleTime(330).UnixMicro(), Caller: "alice",
@@ -90,7 +100,7 @@ func fillSample(t *testing.T, s *store.Store) {
 	must(t, s.PutOrders(ctx, []store.Order{sampleOrder}))
 	must(t, s.PutCallLimits(ctx, []store.CallLimit{sampleLimit}))
 	must(t, s.PutLogouts(ctx, []store.Logout{sampleLogout}))
-	for _, r := range append([]store.Record{sampleNamed, sampleLimited}, sampleRecords...) {
+	for _, r := range append([]store.Record{sampleNamed, sampleLimited, sampleMeasured}, sampleRecords...) {
 		add(t, s, &invitation.Event{
 			Kind: invitation.EventEnded, ID: r.ID, At: r.Ended.UnixMicro(), Caller: r.Caller, CallerDevice: r.CallerDevice,
 			Callee: r.Callee, CalleeDevice: r.CalleeDevice, ChannelID: r.ChannelID, Group: r.Group, Outcome: r.Outcome,
@@ -99,6 +109,7 @@ func fillSample(t *testing.T, s *store.Store) {
 		}, &invitation.Event{
 			Kind: invitation.EventCallEnded, ID: r.ID, At: r.CallEnded.UnixMicro(), Caller: r.Caller, Callee: r.Callee,
 			CallEnd: r.Call, Estimated: r.Estimated, Unconfirmed: r.Unconfirmed, Media: r.Media,
+			CallerQuality: r.CallerQuality, CalleeQuality: r.CalleeQuality,
 		})
 	}
 	add(t, s, sampleEarlyCall)
@@ -113,6 +124,7 @@ func fillSample(t *testing.T, s *store.Store) {
 	corrected.Member.Together = &invitation.Together{Talk: 30 * time.Second, Estimated: true}
 	corrected.Correction, corrected.Unconfirmed = true, 5*time.Second
 	corrected.Media = invitation.MediaResultNever
+	corrected.Member.Quality = sampleMeasured.CalleeQuality // from format 7 on
 	for _, e := range []*invitation.Event{into(group, ended("late", "gina", "jon", invitation.Accepted, 0)), corrected} {
 		e.At = sampleTime(351).UnixMicro()
 		add(t, s, e)
@@ -173,6 +185,16 @@ func checkSampleLimitAndLogout(t *testing.T, s *store.Store) {
 	same(t, "the logout", logouts[0], sampleLogout)
 }
 
+func checkSampleQuality(t *testing.T, s *store.Store) {
+	t.Helper()
+	records, err := s.History(t.Context(), store.Query{User: "lee"})
+	must(t, err)
+	same(t, "a call with its quality", records, []store.Record{sampleMeasured})
+	records, err = s.History(t.Context(), store.Query{User: "jon"})
+	must(t, err)
+	same(t, "the quality of a stay", records[0].CalleeQuality, sampleMeasured.CalleeQuality)
+}
+
 func (d database) sampleFile(format int) string {
 	if d.server != nil {
 		return fmt.Sprintf("testdata/%d.postgres.sql", format)
@@ -227,6 +249,9 @@ func testSamples(t *testing.T, fresh database) {
 			must(t, os.WriteFile(d.location, data, 0o600))
 		}
 		checkSample(t, d.open(t))
+		if format >= 7 {
+			checkSampleQuality(t, d.open(t))
+		}
 		if format >= 6 {
 			checkSampleLimitAndLogout(t, d.open(t))
 		}

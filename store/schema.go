@@ -250,6 +250,14 @@ var migrations = []migration{{
 		)`,
 		`CREATE INDEX IF NOT EXISTS ringfleet_logouts_time ON ringfleet_logouts (ordered_at)`,
 	},
+}, {
+	minReader: 1,
+	statements: []string{
+		// quality.go has the encoding.
+		`ALTER TABLE ringfleet_history ADD COLUMN caller_quality TEXT NOT NULL DEFAULT ''`,
+		`ALTER TABLE ringfleet_history ADD COLUMN callee_quality TEXT NOT NULL DEFAULT ''`,
+		`ALTER TABLE ringfleet_stays ADD COLUMN {unless present} quality TEXT NOT NULL DEFAULT ''`,
+	},
 }}
 
 // probes name the columns that this version uses. They fail if one is missing.

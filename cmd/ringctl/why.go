@@ -45,7 +45,15 @@ func (c *apiClient) explanation(e *apipb.ExplainResponse) {
 	if len(e.GetCalls()) == 0 {
 		fmt.Fprintln(c.out, "\nThere is no record of a call to this user.")
 	}
-	for _, call := range e.GetCalls() {
+	c.printCalls(e.GetCalls())
+	if len(e.GetOutgoingCalls()) > 0 {
+		fmt.Fprintln(c.out, "\nAnswered calls from this user:")
+	}
+	c.printCalls(e.GetOutgoingCalls())
+}
+
+func (c *apiClient) printCalls(calls []*apipb.CallReport) {
+	for _, call := range calls {
 		lines := []string{"", call.GetInvitation().GetId() + ": " + printable.Text(call.GetSummary())}
 		for _, step := range call.GetSteps() {
 			lines = append(lines, "  "+clock(step.GetTimeMs())+"\t"+printable.Text(step.GetText()))

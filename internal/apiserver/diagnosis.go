@@ -97,9 +97,10 @@ const (
 // inquiry collects the parts of an explanation. People ask when something is broken, so a part that fails becomes a
 // finding, and the other parts are still returned.
 type inquiry struct {
-	backend Backend
-	missing []string
-	stored  []*apipb.HistoryRecord // set by callsTo
+	backend    Backend
+	missing    []string
+	stored     []*apipb.HistoryRecord // all that readHistory has read
+	hasHistory bool                   // the store has answered
 }
 
 // ask returns one part of the explanation. It returns nil if the request fails, if the part does not exist, or if the
@@ -171,7 +172,10 @@ func explainRequest(ctx context.Context, backend Backend, r *apipb.ExplainReques
 		})
 		out.Calls = append(out.Calls, explain.Report(i, own))
 	}
-	q.addTalk(ctx, owner, user, out.GetCalls())
+	if named == nil && q.hasHistory {
+		out.OutgoingCalls = q.answeredCallsFrom(ctx, user)
+	}
+	q.addTalk(ctx, owner, user, slices.Concat(out.GetCalls(), out.GetOutgoingCalls()))
 	out.Findings = slices.Concat(out.Findings, explain.WrongSettings(pushes.GetPushes()), q.missing)
 	return out, nil
 }
@@ -198,7 +202,7 @@ func (q *inquiry) callsTo(
 	if named != nil {
 		add(named)
 		if named.GetOutcome() == apipb.Outcome_OUTCOME_ACCEPTED {
-			q.readHistory(ctx, user, rpc.MaxPage)
+			q.readHistory(ctx, user, clientpb.Side_SIDE_CALLEE, rpc.MaxPage)
 		}
 		return calls
 	}
@@ -218,12 +222,7 @@ func (q *inquiry) callsTo(
 			&apipb.GetInvitationRequest{InvitationId: id}).GetInvitation())
 		break
 	}
-	q.readHistory(ctx, user, maxReports)
-	for _, r := range q.stored {
-		i := r.GetInvitation()
-		if ring := uint64(r.GetRingMs()); ring != 0 && i.GetRangTimeMs() == 0 && i.GetEndedTimeMs() > ring {
-			i.RangTimeMs = i.GetEndedTimeMs() - ring // exact, unless the handshake after an accept took long
-		}
+	for _, i := range q.readHistory(ctx, user, clientpb.Side_SIDE_CALLEE, maxReports) {
 		add(i)
 	}
 	end := func(i *apipb.Invitation) uint64 { return cmp.Or(i.GetEndedTimeMs(), math.MaxUint64) } // live calls come first
@@ -231,9 +230,32 @@ func (q *inquiry) callsTo(
 	return calls[:min(len(calls), maxReports)]
 }
 
-func (q *inquiry) readHistory(ctx context.Context, callee string, limit uint32) {
-	q.stored = ask[apipb.ListHistoryResponse](ctx, q, "the stored calls", Target{Here: true}, rpc.ListHistory,
-		&apipb.ListHistoryRequest{User: callee, PageSize: limit, Side: clientpb.Side_SIDE_CALLEE}).GetRecords()
+// answeredCallsFrom explains the user's own latest calls, because a complaint about the sound may come from either side.
+func (q *inquiry) answeredCallsFrom(ctx context.Context, user string) (reports []*apipb.CallReport) {
+	for _, i := range q.readHistory(ctx, user, clientpb.Side_SIDE_CALLER, maxReports) {
+		if i.GetOutcome() == apipb.Outcome_OUTCOME_ACCEPTED {
+			reports = append(reports, explain.Report(i, nil))
+		}
+	}
+	return reports
+}
+
+// readHistory returns the latest stored invitations in which a user has this side.
+func (q *inquiry) readHistory(
+	ctx context.Context, user string, side clientpb.Side, limit uint32,
+) (calls []*apipb.Invitation) {
+	page := ask[apipb.ListHistoryResponse](ctx, q, "the stored calls", Target{Here: true}, rpc.ListHistory,
+		&apipb.ListHistoryRequest{User: user, PageSize: limit, Side: side})
+	q.hasHistory = page != nil
+	q.stored = append(q.stored, page.GetRecords()...)
+	for _, r := range page.GetRecords() {
+		i := r.GetInvitation()
+		if ring := uint64(r.GetRingMs()); ring != 0 && i.GetRangTimeMs() == 0 && i.GetEndedTimeMs() > ring {
+			i.RangTimeMs = i.GetEndedTimeMs() - ring // exact, unless the handshake after an accept took long
+		}
+		calls = append(calls, i)
+	}
+	return calls
 }
 
 // addTalk adds what followed the accept to the reports.
@@ -246,7 +268,7 @@ func (q *inquiry) addTalk(ctx context.Context, owner Target, user string, report
 	}
 	for _, record := range q.stored {
 		if id := record.GetInvitation().GetId(); open[id] != nil && record.GetCall() != nil {
-			explain.AddEnded(open[id], record.GetCall())
+			explain.AddEnded(open[id], record)
 			delete(open, id)
 		}
 	}
@@ -256,7 +278,7 @@ func (q *inquiry) addTalk(ctx context.Context, owner Target, user string, report
 	for _, c := range ask[apipb.ListUserCallsResponse](ctx, q, "the calls in progress", owner, rpc.ListUserCalls,
 		&apipb.ListUserCallsRequest{User: user}).GetCalls() {
 		if id := c.GetInvitationId(); open[id] != nil {
-			explain.AddOngoing(open[id], c)
+			explain.AddOngoing(open[id], user, c)
 			delete(open, id)
 		}
 	}

@@ -103,7 +103,8 @@ func (l *leg) roster(now Time) *invitation.Roster {
 			case p.seated() && !l.cleared(p):
 				shown.State = invitation.MemberRinging
 			case p.seated() && p.heard():
-				shown.Profile, shown.Hold = p.profile(), p.Hold
+				shown.Profile = p.profile()
+				shown.Hold, shown.Inputs = p.switches().hold, p.Inputs
 				shown.LegID, shown.Leads = l.linkID(p, p.LegID), !l.before(p)
 			}
 		}

@@ -30,6 +30,7 @@ type link struct {
 	statedTalk time.Duration // the longest time that the device has reported here without an end
 
 	replaces    uint32 // as in the device's last report
+	inherits    bool   // the device is joining, and will take the seat's hold and inputs from its view
 	busy        bool
 	keepsTicket bool
 
@@ -88,6 +89,7 @@ func (l *leg) resumeTalk(s *Step, r *invitation.Leg) {
 func (l *leg) report(s *Step, r *invitation.Leg) {
 	l.link.busy = l.link.busy || r.Busy
 	l.link.keepsTicket, l.link.replaces = r.KeepsTicket, r.Replaces
+	l.link.inherits = r.Inherits && r.Replaces != 0
 	if l.group != nil {
 		l.reportGroup(s, r)
 	}

@@ -235,5 +235,6 @@ func (l *leg) aboutEnd(end invitation.CallEnd, talk time.Duration, q Quality) *E
 		Estimated: q.Estimated, Correction: q.Correction, Unconfirmed: q.Unconfirmed, Media: q.Media,
 	}
 	l.nameCall(e)
+	e.CallerQuality, e.CalleeQuality = l.qualityOf(e.Caller.User), l.qualityOf(e.Callee.User)
 	return e
 }

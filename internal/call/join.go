@@ -45,7 +45,10 @@ func (l *leg) takeSeat(now Time, legID uint32) {
 		o.LegID, o.Device = legID, device
 	}
 	o.stopMedia()
-	o.Vacated, o.Hold = 0, false
+	o.Vacated, o.Inputs.Microphone = 0, invitation.MicrophoneOK
+	if !l.link.inherits {
+		o.Hold, o.Inputs = false, invitation.Inputs{}
+	}
 	o.Witness, o.Held = Presumed, o.clock(now)
 	l.link.viewDue = true
 	l.fire(onSeated)
@@ -71,6 +74,7 @@ func (h *Home) joinHere(s *Step, known *leg, r *invitation.Leg) (*leg, invitatio
 	h.remove(s, known) // the new leg of a group can have another id
 	known.id, known.side = r.ID, r.Side
 	known.link.peer, known.link.busy = r.Peer, false
+	known.link.inherits = r.Inherits
 	h.add(s, known)
 	known.adoptDetails(s)
 	known.takeSeat(s.Now, r.LegID)
@@ -345,6 +349,8 @@ func (l *leg) ongoing(now Time) *invitation.OngoingCall {
 	c.LegID, c.Device = o.LegID, o.Device
 	c.Connected, c.Talk = l.link.awayAt == 0, o.clock(now)
 	c.Video, c.ChannelID = o.Details.Video, o.Details.ChannelID
+	c.Hold = o.Hold
+	c.Muted, c.CameraOff = o.Inputs.Muted, o.Inputs.CameraOff
 	if p := l.member(l.link.peer); p != nil {
 		c.Peer, c.PeerProfile = p.user, p.profile()
 	}

@@ -202,7 +202,7 @@ func (l *leg) deadline(s *Step) (next Time) {
 		return next
 	}
 	consider(l.abandonedAt(s), l.payAt(), l.limitAt(), l.busyEndsAt(s))
-	consider(l.checkAt(), l.searchEndsAt(), l.eventAt(s.Now), l.ownSeatLostAt(s), l.holdViewAt())
+	consider(l.checkAt(), l.searchEndsAt(), l.eventAt(s.Now), l.ownSeatLostAt(s), l.switchViewAt())
 	for i := range l.peers {
 		p := &l.peers[i]
 		consider(l.askAt(s, p), p.silentAt(), p.inquireAt, l.seatLeftAt(p), l.seatLostAt(s, p))

@@ -7,13 +7,16 @@ import (
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
-// This file keeps track of the users from whom the device has media.
+// This file keeps track of what the device reports about its media, and of the users from whom it has media.
 
 // reportMedia applies the state of the device's media. A seat whose media was connected once is never again "never
 // connected", even under a new leg.
 func (l *leg) reportMedia(now Time, r *invitation.Leg) {
 	o, before := &l.own, l.own.Occupant
-	switch o.Hold = r.Hold; r.Media {
+	if !l.link.inherits {
+		o.Hold, o.Inputs = r.Hold, r.Inputs
+	}
+	switch r.Media {
 	case invitation.MediaConnected:
 		o.Media = r.Media
 	case invitation.MediaStopped:
@@ -22,13 +25,28 @@ func (l *leg) reportMedia(now Time, r *invitation.Leg) {
 		o.stopMedia()
 		o.Media = max(o.Media, r.Media)
 	}
+	same := o.Occupant == before
+	if o.answered() {
+		o.Quality = o.Quality.Merge(r.Quality)
+	}
 	switch {
-	case o.Occupant == before:
+	case same && slices.Equal(o.Quality.Troubles(), before.Quality.Troubles()): // new figures wait for the next Sync
 	case l.group != nil: // each change costs a Sync and a view for each member
-		l.group.notifyAt = max(now, l.group.notifiedAt.Add(holdViews))
+		l.group.notifyAt = max(now, l.group.notifiedAt.Add(switchViews))
 	default:
 		l.changed()
 	}
+}
+
+// qualityOf returns the summary of a user's latest stay, or nil.
+func (l *leg) qualityOf(user invitation.User) *invitation.Quality {
+	if user == l.user() {
+		return l.own.Quality
+	}
+	if p := l.findPeer(func(p *peer) bool { return p.user == user && p.standing != candidate }); p != nil {
+		return p.Quality
+	}
+	return nil
 }
 
 // reportHearing applies the list of members from whom the device has media.

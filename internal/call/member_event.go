@@ -34,6 +34,8 @@ type MemberEvent struct {
 	// Together is the talk time: the part of the stay in which at least one other user was in the call.
 	Together time.Duration
 	Quality  Quality // of Together
+
+	MediaQuality *invitation.Quality
 }
 
 // nameCall says in the event of an end which call it is about.
@@ -79,6 +81,7 @@ func (l *leg) accept(s *Step) {
 func (l *leg) aboutOwnStay() *MemberEvent {
 	return &MemberEvent{
 		Call: l.group.Charter, Member: l.home.session.Device, Name: l.own.profile().Name, Stay: l.own.Stay, Invitation: l.id,
+		MediaQuality: l.own.Quality,
 	}
 }
 
@@ -169,7 +172,7 @@ func (l *leg) emitOwnLeft(s *Step) {
 func (l *leg) emitOtherLeft(s *Step, p *peer) {
 	e := &MemberEvent{
 		Call: l.group.Charter, Member: p.address().Device, Name: p.profile().Name, Stay: p.Stay,
-		End: new(l.departure(p)), Removed: p.status == ticket.Removed, Estimated: true,
+		End: new(l.departure(p)), Removed: p.status == ticket.Removed, Estimated: true, MediaQuality: p.Quality,
 	}
 	if p.seated() { // its call has ended with this leg's
 		e.End, e.Last = new(*l.finale.end), true

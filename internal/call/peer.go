@@ -36,13 +36,14 @@ type peer struct {
 	inquiries uint8 // see orderInquiries
 	status    ticket.Status
 	standing  standing
-	shown     shown // what the device knows
-	hasEnded  bool  // its own home has said that its leg is over
-	sharesEnd bool  // its seat was freed with this leg's end or after it, so the two homes settle the record
-	done      bool  // its device no longer has to learn of this side's end
-	follows   bool  // see Sync.Follows
-	older     bool  // see Sync.Older
-	acked     bool  // its home has the current version of this leg
+	shown     shown    // what the device knows
+	shownAs   switches // the same for a connected seat
+	hasEnded  bool     // its own home has said that its leg is over
+	sharesEnd bool     // its seat was freed with this leg's end or after it, so the two homes settle the record
+	done      bool     // its device no longer has to learn of this side's end
+	follows   bool     // see Sync.Follows
+	older     bool     // see Sync.Older
+	acked     bool     // its home has the current version of this leg
 	sendNow   bool
 	replyDue  bool // its home gets a Sync even if it has no seat
 	// confirmsCall is set when its home has acknowledged that this leg's device is away; see [leg.dormant].
@@ -165,6 +166,7 @@ func (p *peer) mergeSeat(s *Step, in *Sync) {
 	before, clock := p.Occupant, p.clock(s.Now)
 	p.Occupant = in.Own.Occupant
 	p.Source = before.Source
+	p.Quality = before.Quality.Merge(p.Quality)
 	p.Rank, p.Comebacks = max(p.Rank, before.Rank), max(p.Comebacks, before.Comebacks)
 	switch {
 	case in.End == nil:

@@ -31,11 +31,13 @@ type Occupant struct {
 	Media   invitation.Media
 	Vacated invitation.CallEndReason // how the call ends unless a new leg takes the seat; 0: it is not vacant
 	Hold    bool
+	Inputs  invitation.Inputs
 
 	Held  time.Duration // the seat's clock at its device's last sign of life, or at its end
 	Heard time.Duration // with MediaStopped: the seat's clock when the media stopped
 
-	Details *Details // nil: the app is not joinable
+	Details *Details            // nil: the app is not joinable
+	Quality *invitation.Quality // of all legs that have held the seat; nil: none has reported it
 }
 
 // Details are what a device that joins a call learns about it. They are never changed.

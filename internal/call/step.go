@@ -93,6 +93,8 @@ type Ended struct {
 	// Group is set for a group call. Then Caller and Callee are as in [ticket.Charter], and End.By says only whether the
 	// back end has ended the call.
 	Group bool
+
+	CallerQuality, CalleeQuality *invitation.Quality // of their media
 }
 
 // Quality says how far a talk time can be trusted.

@@ -19,9 +19,11 @@ type Summary struct {
 	Unsupported   bool // the other side uses invitations only
 	Dormant       bool // the call may have ended elsewhere, so lists leave it out; see pause.go
 
-	Hold, PeerHold   bool
-	Media, PeerMedia invitation.Media
-	Ongoing          *invitation.OngoingCall // nil: no new leg can take over the call
+	Hold, PeerHold       bool
+	Media, PeerMedia     invitation.Media
+	Inputs, PeerInputs   invitation.Inputs
+	Quality, PeerQuality *invitation.Quality
+	Ongoing              *invitation.OngoingCall // nil: no new leg can take over the call
 
 	Room string // the name of the call's room on a media server; "": no other home has confirmed the seat
 	// Roster is set for a group call. Then Peer has only the other user of the device's invitation, and the other fields
@@ -40,15 +42,16 @@ func (h *Home) Calls(s *Step) []Summary {
 		l.noteSignOfLife(s, h.session.Conn)
 		c := Summary{
 			ID: l.id, Side: l.side, Talk: l.own.clock(s.Now), MaxTalk: l.limit.MaxTalk, Connected: !l.deviceAbsent(),
-			Hold: l.own.Hold, Media: l.own.Media, Dormant: l.dormant(s.Now),
+			Hold: l.own.Hold, Media: l.own.Media, Inputs: l.own.Inputs, Quality: l.own.Quality, Dormant: l.dormant(s.Now),
 		}
 		if l.group != nil {
 			c.Peer.User, c.Roster = l.link.peer, l.roster(s.Now)
 		} else {
 			p := l.partner()
 			c.Peer = p.address().Device
-			c.PeerConnected, c.Unsupported = p.shown >= shownConnected, p.shown == shownUnsupported
+			c.PeerConnected, c.Unsupported = p.shown == shownConnected, p.shown == shownUnsupported
 			c.PeerHold, c.PeerMedia = p.Hold, p.Media
+			c.PeerInputs, c.PeerQuality = p.Inputs, p.Quality
 		}
 		if l.agreed() {
 			c.Room = l.charter().Room()

@@ -174,6 +174,9 @@ func (l *leg) mergeOwn(s *Step, in *Seat) {
 	if !o.answered() || !in.answered() || in.Stay != o.Stay {
 		return
 	}
+	if in.Rank > 0 { // the device knows nothing of the seat's earlier legs
+		o.Quality = in.Quality.Merge(o.Quality)
+	}
 	learns, startedAt := in.Source > o.Source, o.answeredAt
 	o.mergeClock(s.Now, in)
 	if o.Source == Guessed && o.Vacated != 0 { // a better guess must not make the seat seem vacant for longer

@@ -26,7 +26,6 @@ func (l *leg) waitsForJoin(s *Step) bool {
 func (l *leg) vacate(now Time, why invitation.CallEndReason) {
 	l.own.stopMedia()
 	l.own.Vacated, l.own.vacatedAt = why, now
-	l.own.Hold = false
 	l.link.awayAt = cmp.Or(l.link.awayAt, now)
 	l.fire(onVacated)
 }

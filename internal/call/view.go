@@ -6,9 +6,18 @@ import (
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
-// holdViews is the shortest interval between views that only change the other side's hold. Views are never dropped, so
-// a flood of them would close the connection of a device that reads slowly.
-const holdViews = 250 * time.Millisecond
+// switchViews is the shortest interval between views that only change the other side's switches. Views are never
+// dropped, so a flood of them would close the connection of a device that reads slowly.
+const switchViews = 250 * time.Millisecond
+
+// switches is the part of a view that another user can change at will.
+type switches struct {
+	hold   bool
+	inputs invitation.Inputs
+}
+
+// switches returns what the other devices see. A vacant seat only keeps its hold for the next leg.
+func (o *Occupant) switches() switches { return switches{o.Hold && o.Vacated == 0, o.Inputs} }
 
 // shown is how another seat appears in the device's view.
 type shown uint8
@@ -18,7 +27,6 @@ const (
 	shownUnsupported
 	shownAway
 	shownConnected
-	shownHold // it is connected, too
 )
 
 // toShow returns how another seat appears in a view now.
@@ -32,16 +40,14 @@ func (l *leg) toShow(s *Step, p *peer) shown {
 		return notShown
 	case missing || p.end != nil || l.trust.permission != permitted:
 		return shownAway
-	case p.Hold:
-		return shownHold
 	}
 	return shownConnected
 }
 
-// holdViewAt returns when the device may get a view with a changed hold; 0: no hold has changed.
-func (l *leg) holdViewAt() Time {
-	if l.anyPeer(func(p *peer) bool { return p.shown >= shownConnected && p.Hold != (p.shown == shownHold) }) {
-		return l.link.viewAt.Add(holdViews)
+// switchViewAt returns when the device may get a view with changed switches; 0: none have changed.
+func (l *leg) switchViewAt() Time {
+	if l.anyPeer(func(p *peer) bool { return p.shown == shownConnected && p.shownAs != p.switches() }) {
+		return l.link.viewAt.Add(switchViews)
 	}
 	return 0
 }
@@ -54,12 +60,12 @@ func (l *leg) updateShown(s *Step) {
 	}
 	for i := range l.peers {
 		p := &l.peers[i]
-		now := l.toShow(s, p)
-		onlyHold := min(now, p.shown) >= shownConnected
-		tooSoon := onlyHold && !s.reached(l.holdViewAt())
-		if now != p.shown && !tooSoon {
+		if now := l.toShow(s, p); now != p.shown {
 			p.shown, l.link.viewDue = now, true
 		}
+	}
+	if s.reached(l.switchViewAt()) {
+		l.link.viewDue = true
 	}
 }
 
@@ -73,6 +79,9 @@ func (l *leg) show(s *Step, settled bool) {
 	due := k.viewDue || settled || showEnd != k.endShown || l.needsTicket(s)
 	if !due || k.awayAt != 0 {
 		return
+	}
+	for i := range l.peers {
+		l.peers[i].shownAs = l.peers[i].switches()
 	}
 	v := l.view(s.Now)
 	if v.Settled = settled; showEnd {
@@ -115,7 +124,8 @@ func (l *leg) view(now Time) *invitation.LegView {
 		v.Unsupported = v.Unsupported || p.shown == shownUnsupported
 		if p.heard() && p.shown >= shownAway {
 			v.Peers = append(v.Peers, invitation.PeerLeg{
-				LegID: p.LegID, Device: p.Device, Connected: p.shown >= shownConnected, Hold: p.Hold, Joined: p.Rank > 0,
+				LegID: p.LegID, Device: p.Device, Connected: p.shown == shownConnected, Joined: p.Rank > 0,
+				Hold: p.shownAs.hold, Inputs: p.shownAs.inputs,
 			})
 		}
 	}

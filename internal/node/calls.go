@@ -71,7 +71,11 @@ func (n *Node) sendCall(e *call.Envelope) {
 // callEnded is called when an answered call has ended.
 func (n *Node) callEnded(e *call.Ended) {
 	if !e.Correction {
-		n.metrics.calls.Ended(e.End, e.Measured && !(e.OneSided && e.Recovered))
+		mayBeMadeUp := e.OneSided && e.Recovered
+		n.metrics.calls.Ended(e.End, e.Measured && !mayBeMadeUp)
+		if !e.Group && !mayBeMadeUp { // in a group each member's stay counts
+			n.metrics.calls.Quality(e.CallerQuality, e.CalleeQuality)
+		}
 	}
 	n.events.CallEnded(e)
 	n.rooms.CallEnded(e)
@@ -81,6 +85,9 @@ func (n *Node) callEnded(e *call.Ended) {
 func (n *Node) memberChanged(e *call.MemberEvent) {
 	if !e.Quality.Correction {
 		n.metrics.calls.MemberChanged(e.End, e.Removed)
+		if e.End != nil {
+			n.metrics.calls.Quality(e.MediaQuality)
+		}
 	}
 	if e.End == nil {
 		n.drafts.Changed(e.Member)

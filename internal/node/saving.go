@@ -50,8 +50,12 @@ func (n *Node) closeDrafts(ctx context.Context) {
 func (n *Node) countSettled(e *invitation.Event) {
 	if e.Member != nil {
 		n.metrics.calls.MemberChanged(e.CallEnd, e.Member.Removed)
-	} else {
-		n.metrics.calls.Ended(*e.CallEnd, !e.Recovered)
+		n.metrics.calls.Quality(e.Member.Quality)
+		return
+	}
+	n.metrics.calls.Ended(*e.CallEnd, !e.Recovered)
+	if e.GroupCall == nil && !e.Recovered {
+		n.metrics.calls.Quality(e.CallerQuality, e.CalleeQuality)
 	}
 }
 

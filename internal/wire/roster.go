@@ -17,6 +17,7 @@ func RosterMessage(r *invitation.Roster) *clientpb.Roster {
 		out.Members = append(out.Members, &clientpb.CallMember{
 			User: string(m.User), Name: m.Profile.Name, Picture: m.Profile.Picture, State: clientpb.MemberState(m.State),
 			LegId: m.LegID, Hold: m.Hold, Leads: m.Leads,
+			Muted: m.Inputs.Muted, CameraOff: m.Inputs.CameraOff, Microphone: clientpb.Microphone(m.Inputs.Microphone),
 		})
 	}
 	return out
@@ -35,7 +36,7 @@ func parseRoster(r *clientpb.Roster) *invitation.Roster {
 		}
 		out.Members = append(out.Members, invitation.Member{
 			User: invitation.User(m.GetUser()), Profile: invitation.Profile{Name: m.GetName(), Picture: m.GetPicture()},
-			State: state, LegID: m.GetLegId(), Hold: m.GetHold(), Leads: m.GetLeads(),
+			State: state, LegID: m.GetLegId(), Hold: m.GetHold(), Leads: m.GetLeads(), Inputs: ParseInputs(m),
 		})
 	}
 	return out

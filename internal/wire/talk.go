@@ -96,6 +96,8 @@ func legMessage(l *invitation.Leg) *clientpb.Leg {
 		TalkMs: milliseconds(l.Talk), End: callEndMessage(l.End), KeepsTicket: l.KeepsTicket, Ticket: l.Ticket,
 		Media: clientpb.Media(l.Media), MediaUntilMs: milliseconds(l.MediaUntil), Hold: l.Hold, Joinable: l.Joinable,
 		Video: l.Video, ChannelId: l.ChannelID, Replaces: l.Replaces, Group: legGroupMessage(l.Group),
+		Muted: l.Inputs.Muted, CameraOff: l.Inputs.CameraOff, Microphone: clientpb.Microphone(l.Inputs.Microphone),
+		Quality: QualityMessage(l.Quality), Inherits: l.Inherits,
 	}
 }
 
@@ -107,6 +109,7 @@ func parseLeg(m *clientpb.Leg) (*invitation.Leg, error) {
 		Busy: m.GetBusy(), Talk: duration(m.GetTalkMs()), KeepsTicket: m.GetKeepsTicket(), Ticket: m.GetTicket(),
 		Media: invitation.Media(m.GetMedia()), MediaUntil: duration(m.GetMediaUntilMs()), Hold: m.GetHold(),
 		Joinable: m.GetJoinable(), Video: m.GetVideo(), ChannelID: m.GetChannelId(), Replaces: m.GetReplaces(),
+		Inputs: ParseInputs(m), Quality: ParseQuality(m.GetQuality()), Inherits: m.GetInherits(),
 	}
 	switch {
 	case err != nil:
@@ -172,6 +175,7 @@ func legViewMessage(v *invitation.LegView) *clientpb.LegView {
 	for _, p := range v.Peers {
 		m.Peers = append(m.Peers, &clientpb.PeerLeg{
 			LegId: p.LegID, Device: string(p.Device), Connected: p.Connected, Hold: p.Hold, Joined: p.Joined,
+			Muted: p.Inputs.Muted, CameraOff: p.Inputs.CameraOff, Microphone: clientpb.Microphone(p.Inputs.Microphone),
 		})
 	}
 	return m
@@ -198,7 +202,7 @@ func parseLegView(m *clientpb.LegView) (*invitation.LegView, error) {
 	for _, p := range m.GetPeers() {
 		v.Peers = append(v.Peers, invitation.PeerLeg{
 			LegID: p.GetLegId(), Device: invitation.Device(p.GetDevice()), Connected: p.GetConnected(),
-			Hold: p.GetHold(), Joined: p.GetJoined(),
+			Hold: p.GetHold(), Joined: p.GetJoined(), Inputs: ParseInputs(p),
 		})
 	}
 	v.End, err = parseCallEnd(m.GetEnd())

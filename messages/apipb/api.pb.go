@@ -1935,7 +1935,16 @@ type Call struct {
 	// fields about the peer are empty. Absent in a call of two.
 	Roster *clientpb.Roster `protobuf:"bytes,16,opt,name=roster,proto3" json:"roster,omitempty"`
 	// The name of the call's LiveKit room. Empty: the node has no LiveKit, or has not heard from another member yet.
-	Room          string `protobuf:"bytes,17,opt,name=room,proto3" json:"room,omitempty"`
+	Room string `protobuf:"bytes,17,opt,name=room,proto3" json:"room,omitempty"`
+	// Whether this user and the other one have turned their microphones off.
+	Muted     bool `protobuf:"varint,18,opt,name=muted,proto3" json:"muted,omitempty"`
+	PeerMuted bool `protobuf:"varint,19,opt,name=peer_muted,json=peerMuted,proto3" json:"peer_muted,omitempty"`
+	// Whether they have turned their cameras off.
+	CameraOff     bool `protobuf:"varint,20,opt,name=camera_off,json=cameraOff,proto3" json:"camera_off,omitempty"`
+	PeerCameraOff bool `protobuf:"varint,21,opt,name=peer_camera_off,json=peerCameraOff,proto3" json:"peer_camera_off,omitempty"`
+	// The last summaries that the two apps have reported about their media.
+	Quality       *clientpb.Quality `protobuf:"bytes,22,opt,name=quality,proto3" json:"quality,omitempty"`
+	PeerQuality   *clientpb.Quality `protobuf:"bytes,23,opt,name=peer_quality,json=peerQuality,proto3" json:"peer_quality,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2087,6 +2096,48 @@ func (x *Call) GetRoom() string {
 		return x.Room
 	}
 	return ""
+}
+
+func (x *Call) GetMuted() bool {
+	if x != nil {
+		return x.Muted
+	}
+	return false
+}
+
+func (x *Call) GetPeerMuted() bool {
+	if x != nil {
+		return x.PeerMuted
+	}
+	return false
+}
+
+func (x *Call) GetCameraOff() bool {
+	if x != nil {
+		return x.CameraOff
+	}
+	return false
+}
+
+func (x *Call) GetPeerCameraOff() bool {
+	if x != nil {
+		return x.PeerCameraOff
+	}
+	return false
+}
+
+func (x *Call) GetQuality() *clientpb.Quality {
+	if x != nil {
+		return x.Quality
+	}
+	return nil
+}
+
+func (x *Call) GetPeerQuality() *clientpb.Quality {
+	if x != nil {
+		return x.PeerQuality
+	}
+	return nil
 }
 
 // ListUserCallsRequest names a user.
@@ -2541,7 +2592,11 @@ type MemberStatus struct {
 	User  string                 `protobuf:"bytes,1,opt,name=user,proto3" json:"user,omitempty"`
 	State clientpb.MemberState   `protobuf:"varint,2,opt,name=state,proto3,enum=ringfleet.client.v1.MemberState" json:"state,omitempty"`
 	// The user has put the call on hold.
-	Hold          bool `protobuf:"varint,3,opt,name=hold,proto3" json:"hold,omitempty"`
+	Hold bool `protobuf:"varint,3,opt,name=hold,proto3" json:"hold,omitempty"`
+	// The user has turned the microphone off.
+	Muted bool `protobuf:"varint,4,opt,name=muted,proto3" json:"muted,omitempty"`
+	// The user has turned the camera off.
+	CameraOff     bool `protobuf:"varint,5,opt,name=camera_off,json=cameraOff,proto3" json:"camera_off,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2593,6 +2648,20 @@ func (x *MemberStatus) GetState() clientpb.MemberState {
 func (x *MemberStatus) GetHold() bool {
 	if x != nil {
 		return x.Hold
+	}
+	return false
+}
+
+func (x *MemberStatus) GetMuted() bool {
+	if x != nil {
+		return x.Muted
+	}
+	return false
+}
+
+func (x *MemberStatus) GetCameraOff() bool {
+	if x != nil {
+		return x.CameraOff
 	}
 	return false
 }
@@ -3869,7 +3938,9 @@ type ExplainResponse struct {
 	// Whether a call would ring now, and which parts of this response are missing.
 	Findings []string `protobuf:"bytes,3,rep,name=findings,proto3" json:"findings,omitempty"`
 	// At most 10, the newest first.
-	Calls         []*CallReport `protobuf:"bytes,4,rep,name=calls,proto3" json:"calls,omitempty"`
+	Calls []*CallReport `protobuf:"bytes,4,rep,name=calls,proto3" json:"calls,omitempty"`
+	// Those of the last 10 calls from the user that were answered, the newest first. They need a history.
+	OutgoingCalls []*CallReport `protobuf:"bytes,5,rep,name=outgoing_calls,json=outgoingCalls,proto3" json:"outgoing_calls,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3928,6 +3999,13 @@ func (x *ExplainResponse) GetFindings() []string {
 func (x *ExplainResponse) GetCalls() []*CallReport {
 	if x != nil {
 		return x.Calls
+	}
+	return nil
+}
+
+func (x *ExplainResponse) GetOutgoingCalls() []*CallReport {
+	if x != nil {
+		return x.OutgoingCalls
 	}
 	return nil
 }
@@ -4980,8 +5058,11 @@ type HistoryRecord struct {
 	// The id of a group call. Then call has the own time of the request's user, and is absent without a user.
 	CallId string `protobuf:"bytes,7,opt,name=call_id,json=callId,proto3" json:"call_id,omitempty"`
 	// The own times of the caller and the callee in a group call. Each user's time is in one record of that call.
-	CallerTalkMs  uint32 `protobuf:"varint,8,opt,name=caller_talk_ms,json=callerTalkMs,proto3" json:"caller_talk_ms,omitempty"`
-	CalleeTalkMs  uint32 `protobuf:"varint,9,opt,name=callee_talk_ms,json=calleeTalkMs,proto3" json:"callee_talk_ms,omitempty"`
+	CallerTalkMs uint32 `protobuf:"varint,8,opt,name=caller_talk_ms,json=callerTalkMs,proto3" json:"caller_talk_ms,omitempty"`
+	CalleeTalkMs uint32 `protobuf:"varint,9,opt,name=callee_talk_ms,json=calleeTalkMs,proto3" json:"callee_talk_ms,omitempty"`
+	// What the two apps have reported about their media, once their users have left the call.
+	CallerQuality *clientpb.Quality `protobuf:"bytes,10,opt,name=caller_quality,json=callerQuality,proto3" json:"caller_quality,omitempty"`
+	CalleeQuality *clientpb.Quality `protobuf:"bytes,11,opt,name=callee_quality,json=calleeQuality,proto3" json:"callee_quality,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -5077,6 +5158,20 @@ func (x *HistoryRecord) GetCalleeTalkMs() uint32 {
 		return x.CalleeTalkMs
 	}
 	return 0
+}
+
+func (x *HistoryRecord) GetCallerQuality() *clientpb.Quality {
+	if x != nil {
+		return x.CallerQuality
+	}
+	return nil
+}
+
+func (x *HistoryRecord) GetCalleeQuality() *clientpb.Quality {
+	if x != nil {
+		return x.CalleeQuality
+	}
+	return nil
 }
 
 // EndedCall is the call that followed an accept.
@@ -6075,7 +6170,7 @@ const file_ringfleet_api_v1_api_proto_rawDesc = "" +
 	"\x06caller\x18\x01 \x01(\tR\x06caller\x12\x10\n" +
 	"\x03key\x18\x02 \x01(\tR\x03key\"D\n" +
 	"\x13CancelGroupResponse\x12-\n" +
-	"\x05group\x18\x01 \x01(\v2\x17.ringfleet.api.v1.GroupR\x05group\"\xf3\x04\n" +
+	"\x05group\x18\x01 \x01(\v2\x17.ringfleet.api.v1.GroupR\x05group\"\xe8\x06\n" +
 	"\x04Call\x12#\n" +
 	"\rinvitation_id\x18\x01 \x01(\tR\finvitationId\x12-\n" +
 	"\x04side\x18\x02 \x01(\x0e2\x19.ringfleet.client.v1.SideR\x04side\x12\x16\n" +
@@ -6096,7 +6191,15 @@ const file_ringfleet_api_v1_api_proto_rawDesc = "" +
 	"peer_media\x18\x0e \x01(\x0e2\x1a.ringfleet.client.v1.MediaR\tpeerMedia\x12:\n" +
 	"\aongoing\x18\x0f \x01(\v2 .ringfleet.client.v1.OngoingCallR\aongoing\x123\n" +
 	"\x06roster\x18\x10 \x01(\v2\x1b.ringfleet.client.v1.RosterR\x06roster\x12\x12\n" +
-	"\x04room\x18\x11 \x01(\tR\x04room\"*\n" +
+	"\x04room\x18\x11 \x01(\tR\x04room\x12\x14\n" +
+	"\x05muted\x18\x12 \x01(\bR\x05muted\x12\x1d\n" +
+	"\n" +
+	"peer_muted\x18\x13 \x01(\bR\tpeerMuted\x12\x1d\n" +
+	"\n" +
+	"camera_off\x18\x14 \x01(\bR\tcameraOff\x12&\n" +
+	"\x0fpeer_camera_off\x18\x15 \x01(\bR\rpeerCameraOff\x126\n" +
+	"\aquality\x18\x16 \x01(\v2\x1c.ringfleet.client.v1.QualityR\aquality\x12?\n" +
+	"\fpeer_quality\x18\x17 \x01(\v2\x1c.ringfleet.client.v1.QualityR\vpeerQuality\"*\n" +
 	"\x14ListUserCallsRequest\x12\x12\n" +
 	"\x04user\x18\x01 \x01(\tR\x04user\"\x83\x01\n" +
 	"\x15ListUserCallsResponse\x12,\n" +
@@ -6122,11 +6225,14 @@ const file_ringfleet_api_v1_api_proto_rawDesc = "" +
 	"\acall_id\x18\x01 \x01(\tR\x06callId\x12\x12\n" +
 	"\x04open\x18\x02 \x01(\bR\x04open\x12\x12\n" +
 	"\x04room\x18\x03 \x01(\tR\x04room\x128\n" +
-	"\amembers\x18\x04 \x03(\v2\x1e.ringfleet.api.v1.MemberStatusR\amembers\"n\n" +
+	"\amembers\x18\x04 \x03(\v2\x1e.ringfleet.api.v1.MemberStatusR\amembers\"\xa3\x01\n" +
 	"\fMemberStatus\x12\x12\n" +
 	"\x04user\x18\x01 \x01(\tR\x04user\x126\n" +
 	"\x05state\x18\x02 \x01(\x0e2 .ringfleet.client.v1.MemberStateR\x05state\x12\x12\n" +
-	"\x04hold\x18\x03 \x01(\bR\x04hold\"\xd6\x01\n" +
+	"\x04hold\x18\x03 \x01(\bR\x04hold\x12\x14\n" +
+	"\x05muted\x18\x04 \x01(\bR\x05muted\x12\x1d\n" +
+	"\n" +
+	"camera_off\x18\x05 \x01(\bR\tcameraOff\"\xd6\x01\n" +
 	"\x10AddMemberRequest\x12\x12\n" +
 	"\x04user\x18\x01 \x01(\tR\x04user\x12\x17\n" +
 	"\acall_id\x18\x02 \x01(\tR\x06callId\x12\x16\n" +
@@ -6216,12 +6322,13 @@ const file_ringfleet_api_v1_api_proto_rawDesc = "" +
 	"\x13SetUserBusyResponse\"I\n" +
 	"\x0eExplainRequest\x12\x12\n" +
 	"\x04user\x18\x01 \x01(\tR\x04user\x12#\n" +
-	"\rinvitation_id\x18\x02 \x01(\tR\finvitationId\"\xd3\x01\n" +
+	"\rinvitation_id\x18\x02 \x01(\tR\finvitationId\"\x98\x02\n" +
 	"\x0fExplainResponse\x12*\n" +
 	"\x04user\x18\x01 \x01(\v2\x16.ringfleet.api.v1.UserR\x04user\x12D\n" +
 	"\rregistrations\x18\x02 \x03(\v2\x1e.ringfleet.api.v1.RegistrationR\rregistrations\x12\x1a\n" +
 	"\bfindings\x18\x03 \x03(\tR\bfindings\x122\n" +
-	"\x05calls\x18\x04 \x03(\v2\x1c.ringfleet.api.v1.CallReportR\x05calls\"\x96\x01\n" +
+	"\x05calls\x18\x04 \x03(\v2\x1c.ringfleet.api.v1.CallReportR\x05calls\x12C\n" +
+	"\x0eoutgoing_calls\x18\x05 \x03(\v2\x1c.ringfleet.api.v1.CallReportR\routgoingCalls\"\x96\x01\n" +
 	"\n" +
 	"CallReport\x12<\n" +
 	"\n" +
@@ -6295,7 +6402,7 @@ const file_ringfleet_api_v1_api_proto_rawDesc = "" +
 	"unanswered\"x\n" +
 	"\x13ListHistoryResponse\x129\n" +
 	"\arecords\x18\x01 \x03(\v2\x1f.ringfleet.api.v1.HistoryRecordR\arecords\x12&\n" +
-	"\x0fnext_page_token\x18\x02 \x01(\tR\rnextPageToken\"\xe3\x02\n" +
+	"\x0fnext_page_token\x18\x02 \x01(\tR\rnextPageToken\"\xed\x03\n" +
 	"\rHistoryRecord\x12-\n" +
 	"\x04side\x18\x01 \x01(\x0e2\x19.ringfleet.client.v1.SideR\x04side\x12<\n" +
 	"\n" +
@@ -6309,7 +6416,10 @@ const file_ringfleet_api_v1_api_proto_rawDesc = "" +
 	"\x06merged\x18\x06 \x01(\bR\x06merged\x12\x17\n" +
 	"\acall_id\x18\a \x01(\tR\x06callId\x12$\n" +
 	"\x0ecaller_talk_ms\x18\b \x01(\rR\fcallerTalkMs\x12$\n" +
-	"\x0ecallee_talk_ms\x18\t \x01(\rR\fcalleeTalkMs\"\xb4\x02\n" +
+	"\x0ecallee_talk_ms\x18\t \x01(\rR\fcalleeTalkMs\x12C\n" +
+	"\x0ecaller_quality\x18\n" +
+	" \x01(\v2\x1c.ringfleet.client.v1.QualityR\rcallerQuality\x12C\n" +
+	"\x0ecallee_quality\x18\v \x01(\v2\x1c.ringfleet.client.v1.QualityR\rcalleeQuality\"\xb4\x02\n" +
 	"\tEndedCall\x12\x17\n" +
 	"\atalk_ms\x18\x01 \x01(\rR\x06talkMs\x12:\n" +
 	"\x06reason\x18\x02 \x01(\x0e2\".ringfleet.client.v1.CallEndReasonR\x06reason\x124\n" +
@@ -6566,8 +6676,9 @@ var file_ringfleet_api_v1_api_proto_goTypes = []any{
 	(clientpb.Media)(0),                  // 96: ringfleet.client.v1.Media
 	(*clientpb.OngoingCall)(nil),         // 97: ringfleet.client.v1.OngoingCall
 	(*clientpb.Roster)(nil),              // 98: ringfleet.client.v1.Roster
-	(clientpb.MemberState)(0),            // 99: ringfleet.client.v1.MemberState
-	(clientpb.CallEndReason)(0),          // 100: ringfleet.client.v1.CallEndReason
+	(*clientpb.Quality)(nil),             // 99: ringfleet.client.v1.Quality
+	(clientpb.MemberState)(0),            // 100: ringfleet.client.v1.MemberState
+	(clientpb.CallEndReason)(0),          // 101: ringfleet.client.v1.CallEndReason
 }
 var file_ringfleet_api_v1_api_proto_depIdxs = []int32{
 	90,  // 0: ringfleet.api.v1.ErrorDetail.code:type_name -> ringfleet.client.v1.InvitationApiCallError
@@ -6599,114 +6710,119 @@ var file_ringfleet_api_v1_api_proto_depIdxs = []int32{
 	96,  // 26: ringfleet.api.v1.Call.peer_media:type_name -> ringfleet.client.v1.Media
 	97,  // 27: ringfleet.api.v1.Call.ongoing:type_name -> ringfleet.client.v1.OngoingCall
 	98,  // 28: ringfleet.api.v1.Call.roster:type_name -> ringfleet.client.v1.Roster
-	27,  // 29: ringfleet.api.v1.ListUserCallsResponse.calls:type_name -> ringfleet.api.v1.Call
-	97,  // 30: ringfleet.api.v1.ListUserCallsResponse.joinable:type_name -> ringfleet.client.v1.OngoingCall
-	27,  // 31: ringfleet.api.v1.HangUpResponse.calls:type_name -> ringfleet.api.v1.Call
-	27,  // 32: ringfleet.api.v1.SetCallLimitResponse.call:type_name -> ringfleet.api.v1.Call
-	36,  // 33: ringfleet.api.v1.ListMembersResponse.members:type_name -> ringfleet.api.v1.MemberStatus
-	99,  // 34: ringfleet.api.v1.MemberStatus.state:type_name -> ringfleet.client.v1.MemberState
-	95,  // 35: ringfleet.api.v1.AddMemberRequest.timers:type_name -> ringfleet.client.v1.Timers
-	5,   // 36: ringfleet.api.v1.AddMemberResponse.invitation:type_name -> ringfleet.api.v1.Invitation
-	41,  // 37: ringfleet.api.v1.PutRegistrationResponse.registration:type_name -> ringfleet.api.v1.Registration
-	41,  // 38: ringfleet.api.v1.ListRegistrationsResponse.registrations:type_name -> ringfleet.api.v1.Registration
-	52,  // 39: ringfleet.api.v1.TestPushResponse.pushes:type_name -> ringfleet.api.v1.PushRecord
-	52,  // 40: ringfleet.api.v1.ListPushesResponse.pushes:type_name -> ringfleet.api.v1.PushRecord
-	2,   // 41: ringfleet.api.v1.PushRecord.result:type_name -> ringfleet.api.v1.PushResult
-	61,  // 42: ringfleet.api.v1.ExplainResponse.user:type_name -> ringfleet.api.v1.User
-	41,  // 43: ringfleet.api.v1.ExplainResponse.registrations:type_name -> ringfleet.api.v1.Registration
-	57,  // 44: ringfleet.api.v1.ExplainResponse.calls:type_name -> ringfleet.api.v1.CallReport
-	5,   // 45: ringfleet.api.v1.CallReport.invitation:type_name -> ringfleet.api.v1.Invitation
-	58,  // 46: ringfleet.api.v1.CallReport.steps:type_name -> ringfleet.api.v1.CallStep
-	61,  // 47: ringfleet.api.v1.GetUserResponse.user:type_name -> ringfleet.api.v1.User
-	63,  // 48: ringfleet.api.v1.User.devices:type_name -> ringfleet.api.v1.Device
-	62,  // 49: ringfleet.api.v1.User.do_not_disturb:type_name -> ringfleet.api.v1.BusyState
-	62,  // 50: ringfleet.api.v1.User.busy_devices:type_name -> ringfleet.api.v1.BusyState
-	6,   // 51: ringfleet.api.v1.ListUserInvitationsResponse.invitations:type_name -> ringfleet.api.v1.UserInvitation
-	6,   // 52: ringfleet.api.v1.ListUserOutcomesResponse.outcomes:type_name -> ringfleet.api.v1.UserInvitation
-	94,  // 53: ringfleet.api.v1.ListHistoryRequest.side:type_name -> ringfleet.client.v1.Side
-	74,  // 54: ringfleet.api.v1.ListHistoryResponse.records:type_name -> ringfleet.api.v1.HistoryRecord
-	94,  // 55: ringfleet.api.v1.HistoryRecord.side:type_name -> ringfleet.client.v1.Side
-	5,   // 56: ringfleet.api.v1.HistoryRecord.invitation:type_name -> ringfleet.api.v1.Invitation
-	75,  // 57: ringfleet.api.v1.HistoryRecord.call:type_name -> ringfleet.api.v1.EndedCall
-	100, // 58: ringfleet.api.v1.EndedCall.reason:type_name -> ringfleet.client.v1.CallEndReason
-	94,  // 59: ringfleet.api.v1.EndedCall.ended_by:type_name -> ringfleet.client.v1.Side
-	82,  // 60: ringfleet.api.v1.GetClusterResponse.cluster:type_name -> ringfleet.api.v1.Cluster
-	82,  // 61: ringfleet.api.v1.WatchClusterResponse.cluster:type_name -> ringfleet.api.v1.Cluster
-	83,  // 62: ringfleet.api.v1.Cluster.members:type_name -> ringfleet.api.v1.Member
-	3,   // 63: ringfleet.api.v1.Member.lifecycle:type_name -> ringfleet.api.v1.Lifecycle
-	86,  // 64: ringfleet.api.v1.GetNodeResponse.node:type_name -> ringfleet.api.v1.Node
-	89,  // 65: ringfleet.api.v1.Node.invitations:type_name -> ringfleet.api.v1.Node.InvitationsEntry
-	7,   // 66: ringfleet.api.v1.InvitationService.GetInvitation:input_type -> ringfleet.api.v1.GetInvitationRequest
-	9,   // 67: ringfleet.api.v1.InvitationService.SendInvitation:input_type -> ringfleet.api.v1.SendInvitationRequest
-	11,  // 68: ringfleet.api.v1.InvitationService.CancelInvitation:input_type -> ringfleet.api.v1.CancelInvitationRequest
-	13,  // 69: ringfleet.api.v1.AnswerService.AcceptInvitation:input_type -> ringfleet.api.v1.AcceptInvitationRequest
-	15,  // 70: ringfleet.api.v1.AnswerService.RefuseInvitation:input_type -> ringfleet.api.v1.RefuseInvitationRequest
-	19,  // 71: ringfleet.api.v1.GroupService.SendGroup:input_type -> ringfleet.api.v1.SendGroupRequest
-	21,  // 72: ringfleet.api.v1.GroupService.GetGroup:input_type -> ringfleet.api.v1.GetGroupRequest
-	23,  // 73: ringfleet.api.v1.GroupService.ChangeGroup:input_type -> ringfleet.api.v1.ChangeGroupRequest
-	25,  // 74: ringfleet.api.v1.GroupService.CancelGroup:input_type -> ringfleet.api.v1.CancelGroupRequest
-	28,  // 75: ringfleet.api.v1.CallService.ListUserCalls:input_type -> ringfleet.api.v1.ListUserCallsRequest
-	30,  // 76: ringfleet.api.v1.CallService.HangUp:input_type -> ringfleet.api.v1.HangUpRequest
-	32,  // 77: ringfleet.api.v1.CallLimitService.SetCallLimit:input_type -> ringfleet.api.v1.SetCallLimitRequest
-	34,  // 78: ringfleet.api.v1.MemberService.ListMembers:input_type -> ringfleet.api.v1.ListMembersRequest
-	37,  // 79: ringfleet.api.v1.MemberService.AddMember:input_type -> ringfleet.api.v1.AddMemberRequest
-	39,  // 80: ringfleet.api.v1.MemberService.RemoveMember:input_type -> ringfleet.api.v1.RemoveMemberRequest
-	42,  // 81: ringfleet.api.v1.PushService.PutRegistration:input_type -> ringfleet.api.v1.PutRegistrationRequest
-	44,  // 82: ringfleet.api.v1.PushService.ListRegistrations:input_type -> ringfleet.api.v1.ListRegistrationsRequest
-	46,  // 83: ringfleet.api.v1.PushService.DeleteRegistrations:input_type -> ringfleet.api.v1.DeleteRegistrationsRequest
-	48,  // 84: ringfleet.api.v1.PushService.TestPush:input_type -> ringfleet.api.v1.TestPushRequest
-	50,  // 85: ringfleet.api.v1.PushService.ListPushes:input_type -> ringfleet.api.v1.ListPushesRequest
-	53,  // 86: ringfleet.api.v1.BusyService.SetUserBusy:input_type -> ringfleet.api.v1.SetUserBusyRequest
-	55,  // 87: ringfleet.api.v1.DiagnosisService.Explain:input_type -> ringfleet.api.v1.ExplainRequest
-	59,  // 88: ringfleet.api.v1.UserService.GetUser:input_type -> ringfleet.api.v1.GetUserRequest
-	64,  // 89: ringfleet.api.v1.UserService.ListUserInvitations:input_type -> ringfleet.api.v1.ListUserInvitationsRequest
-	66,  // 90: ringfleet.api.v1.UserService.ListUserOutcomes:input_type -> ringfleet.api.v1.ListUserOutcomesRequest
-	68,  // 91: ringfleet.api.v1.UserService.EndSession:input_type -> ringfleet.api.v1.EndSessionRequest
-	70,  // 92: ringfleet.api.v1.UserService.EndDevice:input_type -> ringfleet.api.v1.EndDeviceRequest
-	72,  // 93: ringfleet.api.v1.HistoryService.ListHistory:input_type -> ringfleet.api.v1.ListHistoryRequest
-	76,  // 94: ringfleet.api.v1.HistoryService.EraseUser:input_type -> ringfleet.api.v1.EraseUserRequest
-	78,  // 95: ringfleet.api.v1.ClusterService.GetCluster:input_type -> ringfleet.api.v1.GetClusterRequest
-	80,  // 96: ringfleet.api.v1.ClusterService.WatchCluster:input_type -> ringfleet.api.v1.WatchClusterRequest
-	84,  // 97: ringfleet.api.v1.ClusterService.GetNode:input_type -> ringfleet.api.v1.GetNodeRequest
-	87,  // 98: ringfleet.api.v1.ClusterService.DrainNode:input_type -> ringfleet.api.v1.DrainNodeRequest
-	8,   // 99: ringfleet.api.v1.InvitationService.GetInvitation:output_type -> ringfleet.api.v1.GetInvitationResponse
-	10,  // 100: ringfleet.api.v1.InvitationService.SendInvitation:output_type -> ringfleet.api.v1.SendInvitationResponse
-	12,  // 101: ringfleet.api.v1.InvitationService.CancelInvitation:output_type -> ringfleet.api.v1.CancelInvitationResponse
-	14,  // 102: ringfleet.api.v1.AnswerService.AcceptInvitation:output_type -> ringfleet.api.v1.AcceptInvitationResponse
-	16,  // 103: ringfleet.api.v1.AnswerService.RefuseInvitation:output_type -> ringfleet.api.v1.RefuseInvitationResponse
-	20,  // 104: ringfleet.api.v1.GroupService.SendGroup:output_type -> ringfleet.api.v1.SendGroupResponse
-	22,  // 105: ringfleet.api.v1.GroupService.GetGroup:output_type -> ringfleet.api.v1.GetGroupResponse
-	24,  // 106: ringfleet.api.v1.GroupService.ChangeGroup:output_type -> ringfleet.api.v1.ChangeGroupResponse
-	26,  // 107: ringfleet.api.v1.GroupService.CancelGroup:output_type -> ringfleet.api.v1.CancelGroupResponse
-	29,  // 108: ringfleet.api.v1.CallService.ListUserCalls:output_type -> ringfleet.api.v1.ListUserCallsResponse
-	31,  // 109: ringfleet.api.v1.CallService.HangUp:output_type -> ringfleet.api.v1.HangUpResponse
-	33,  // 110: ringfleet.api.v1.CallLimitService.SetCallLimit:output_type -> ringfleet.api.v1.SetCallLimitResponse
-	35,  // 111: ringfleet.api.v1.MemberService.ListMembers:output_type -> ringfleet.api.v1.ListMembersResponse
-	38,  // 112: ringfleet.api.v1.MemberService.AddMember:output_type -> ringfleet.api.v1.AddMemberResponse
-	40,  // 113: ringfleet.api.v1.MemberService.RemoveMember:output_type -> ringfleet.api.v1.RemoveMemberResponse
-	43,  // 114: ringfleet.api.v1.PushService.PutRegistration:output_type -> ringfleet.api.v1.PutRegistrationResponse
-	45,  // 115: ringfleet.api.v1.PushService.ListRegistrations:output_type -> ringfleet.api.v1.ListRegistrationsResponse
-	47,  // 116: ringfleet.api.v1.PushService.DeleteRegistrations:output_type -> ringfleet.api.v1.DeleteRegistrationsResponse
-	49,  // 117: ringfleet.api.v1.PushService.TestPush:output_type -> ringfleet.api.v1.TestPushResponse
-	51,  // 118: ringfleet.api.v1.PushService.ListPushes:output_type -> ringfleet.api.v1.ListPushesResponse
-	54,  // 119: ringfleet.api.v1.BusyService.SetUserBusy:output_type -> ringfleet.api.v1.SetUserBusyResponse
-	56,  // 120: ringfleet.api.v1.DiagnosisService.Explain:output_type -> ringfleet.api.v1.ExplainResponse
-	60,  // 121: ringfleet.api.v1.UserService.GetUser:output_type -> ringfleet.api.v1.GetUserResponse
-	65,  // 122: ringfleet.api.v1.UserService.ListUserInvitations:output_type -> ringfleet.api.v1.ListUserInvitationsResponse
-	67,  // 123: ringfleet.api.v1.UserService.ListUserOutcomes:output_type -> ringfleet.api.v1.ListUserOutcomesResponse
-	69,  // 124: ringfleet.api.v1.UserService.EndSession:output_type -> ringfleet.api.v1.EndSessionResponse
-	71,  // 125: ringfleet.api.v1.UserService.EndDevice:output_type -> ringfleet.api.v1.EndDeviceResponse
-	73,  // 126: ringfleet.api.v1.HistoryService.ListHistory:output_type -> ringfleet.api.v1.ListHistoryResponse
-	77,  // 127: ringfleet.api.v1.HistoryService.EraseUser:output_type -> ringfleet.api.v1.EraseUserResponse
-	79,  // 128: ringfleet.api.v1.ClusterService.GetCluster:output_type -> ringfleet.api.v1.GetClusterResponse
-	81,  // 129: ringfleet.api.v1.ClusterService.WatchCluster:output_type -> ringfleet.api.v1.WatchClusterResponse
-	85,  // 130: ringfleet.api.v1.ClusterService.GetNode:output_type -> ringfleet.api.v1.GetNodeResponse
-	88,  // 131: ringfleet.api.v1.ClusterService.DrainNode:output_type -> ringfleet.api.v1.DrainNodeResponse
-	99,  // [99:132] is the sub-list for method output_type
-	66,  // [66:99] is the sub-list for method input_type
-	66,  // [66:66] is the sub-list for extension type_name
-	66,  // [66:66] is the sub-list for extension extendee
-	0,   // [0:66] is the sub-list for field type_name
+	99,  // 29: ringfleet.api.v1.Call.quality:type_name -> ringfleet.client.v1.Quality
+	99,  // 30: ringfleet.api.v1.Call.peer_quality:type_name -> ringfleet.client.v1.Quality
+	27,  // 31: ringfleet.api.v1.ListUserCallsResponse.calls:type_name -> ringfleet.api.v1.Call
+	97,  // 32: ringfleet.api.v1.ListUserCallsResponse.joinable:type_name -> ringfleet.client.v1.OngoingCall
+	27,  // 33: ringfleet.api.v1.HangUpResponse.calls:type_name -> ringfleet.api.v1.Call
+	27,  // 34: ringfleet.api.v1.SetCallLimitResponse.call:type_name -> ringfleet.api.v1.Call
+	36,  // 35: ringfleet.api.v1.ListMembersResponse.members:type_name -> ringfleet.api.v1.MemberStatus
+	100, // 36: ringfleet.api.v1.MemberStatus.state:type_name -> ringfleet.client.v1.MemberState
+	95,  // 37: ringfleet.api.v1.AddMemberRequest.timers:type_name -> ringfleet.client.v1.Timers
+	5,   // 38: ringfleet.api.v1.AddMemberResponse.invitation:type_name -> ringfleet.api.v1.Invitation
+	41,  // 39: ringfleet.api.v1.PutRegistrationResponse.registration:type_name -> ringfleet.api.v1.Registration
+	41,  // 40: ringfleet.api.v1.ListRegistrationsResponse.registrations:type_name -> ringfleet.api.v1.Registration
+	52,  // 41: ringfleet.api.v1.TestPushResponse.pushes:type_name -> ringfleet.api.v1.PushRecord
+	52,  // 42: ringfleet.api.v1.ListPushesResponse.pushes:type_name -> ringfleet.api.v1.PushRecord
+	2,   // 43: ringfleet.api.v1.PushRecord.result:type_name -> ringfleet.api.v1.PushResult
+	61,  // 44: ringfleet.api.v1.ExplainResponse.user:type_name -> ringfleet.api.v1.User
+	41,  // 45: ringfleet.api.v1.ExplainResponse.registrations:type_name -> ringfleet.api.v1.Registration
+	57,  // 46: ringfleet.api.v1.ExplainResponse.calls:type_name -> ringfleet.api.v1.CallReport
+	57,  // 47: ringfleet.api.v1.ExplainResponse.outgoing_calls:type_name -> ringfleet.api.v1.CallReport
+	5,   // 48: ringfleet.api.v1.CallReport.invitation:type_name -> ringfleet.api.v1.Invitation
+	58,  // 49: ringfleet.api.v1.CallReport.steps:type_name -> ringfleet.api.v1.CallStep
+	61,  // 50: ringfleet.api.v1.GetUserResponse.user:type_name -> ringfleet.api.v1.User
+	63,  // 51: ringfleet.api.v1.User.devices:type_name -> ringfleet.api.v1.Device
+	62,  // 52: ringfleet.api.v1.User.do_not_disturb:type_name -> ringfleet.api.v1.BusyState
+	62,  // 53: ringfleet.api.v1.User.busy_devices:type_name -> ringfleet.api.v1.BusyState
+	6,   // 54: ringfleet.api.v1.ListUserInvitationsResponse.invitations:type_name -> ringfleet.api.v1.UserInvitation
+	6,   // 55: ringfleet.api.v1.ListUserOutcomesResponse.outcomes:type_name -> ringfleet.api.v1.UserInvitation
+	94,  // 56: ringfleet.api.v1.ListHistoryRequest.side:type_name -> ringfleet.client.v1.Side
+	74,  // 57: ringfleet.api.v1.ListHistoryResponse.records:type_name -> ringfleet.api.v1.HistoryRecord
+	94,  // 58: ringfleet.api.v1.HistoryRecord.side:type_name -> ringfleet.client.v1.Side
+	5,   // 59: ringfleet.api.v1.HistoryRecord.invitation:type_name -> ringfleet.api.v1.Invitation
+	75,  // 60: ringfleet.api.v1.HistoryRecord.call:type_name -> ringfleet.api.v1.EndedCall
+	99,  // 61: ringfleet.api.v1.HistoryRecord.caller_quality:type_name -> ringfleet.client.v1.Quality
+	99,  // 62: ringfleet.api.v1.HistoryRecord.callee_quality:type_name -> ringfleet.client.v1.Quality
+	101, // 63: ringfleet.api.v1.EndedCall.reason:type_name -> ringfleet.client.v1.CallEndReason
+	94,  // 64: ringfleet.api.v1.EndedCall.ended_by:type_name -> ringfleet.client.v1.Side
+	82,  // 65: ringfleet.api.v1.GetClusterResponse.cluster:type_name -> ringfleet.api.v1.Cluster
+	82,  // 66: ringfleet.api.v1.WatchClusterResponse.cluster:type_name -> ringfleet.api.v1.Cluster
+	83,  // 67: ringfleet.api.v1.Cluster.members:type_name -> ringfleet.api.v1.Member
+	3,   // 68: ringfleet.api.v1.Member.lifecycle:type_name -> ringfleet.api.v1.Lifecycle
+	86,  // 69: ringfleet.api.v1.GetNodeResponse.node:type_name -> ringfleet.api.v1.Node
+	89,  // 70: ringfleet.api.v1.Node.invitations:type_name -> ringfleet.api.v1.Node.InvitationsEntry
+	7,   // 71: ringfleet.api.v1.InvitationService.GetInvitation:input_type -> ringfleet.api.v1.GetInvitationRequest
+	9,   // 72: ringfleet.api.v1.InvitationService.SendInvitation:input_type -> ringfleet.api.v1.SendInvitationRequest
+	11,  // 73: ringfleet.api.v1.InvitationService.CancelInvitation:input_type -> ringfleet.api.v1.CancelInvitationRequest
+	13,  // 74: ringfleet.api.v1.AnswerService.AcceptInvitation:input_type -> ringfleet.api.v1.AcceptInvitationRequest
+	15,  // 75: ringfleet.api.v1.AnswerService.RefuseInvitation:input_type -> ringfleet.api.v1.RefuseInvitationRequest
+	19,  // 76: ringfleet.api.v1.GroupService.SendGroup:input_type -> ringfleet.api.v1.SendGroupRequest
+	21,  // 77: ringfleet.api.v1.GroupService.GetGroup:input_type -> ringfleet.api.v1.GetGroupRequest
+	23,  // 78: ringfleet.api.v1.GroupService.ChangeGroup:input_type -> ringfleet.api.v1.ChangeGroupRequest
+	25,  // 79: ringfleet.api.v1.GroupService.CancelGroup:input_type -> ringfleet.api.v1.CancelGroupRequest
+	28,  // 80: ringfleet.api.v1.CallService.ListUserCalls:input_type -> ringfleet.api.v1.ListUserCallsRequest
+	30,  // 81: ringfleet.api.v1.CallService.HangUp:input_type -> ringfleet.api.v1.HangUpRequest
+	32,  // 82: ringfleet.api.v1.CallLimitService.SetCallLimit:input_type -> ringfleet.api.v1.SetCallLimitRequest
+	34,  // 83: ringfleet.api.v1.MemberService.ListMembers:input_type -> ringfleet.api.v1.ListMembersRequest
+	37,  // 84: ringfleet.api.v1.MemberService.AddMember:input_type -> ringfleet.api.v1.AddMemberRequest
+	39,  // 85: ringfleet.api.v1.MemberService.RemoveMember:input_type -> ringfleet.api.v1.RemoveMemberRequest
+	42,  // 86: ringfleet.api.v1.PushService.PutRegistration:input_type -> ringfleet.api.v1.PutRegistrationRequest
+	44,  // 87: ringfleet.api.v1.PushService.ListRegistrations:input_type -> ringfleet.api.v1.ListRegistrationsRequest
+	46,  // 88: ringfleet.api.v1.PushService.DeleteRegistrations:input_type -> ringfleet.api.v1.DeleteRegistrationsRequest
+	48,  // 89: ringfleet.api.v1.PushService.TestPush:input_type -> ringfleet.api.v1.TestPushRequest
+	50,  // 90: ringfleet.api.v1.PushService.ListPushes:input_type -> ringfleet.api.v1.ListPushesRequest
+	53,  // 91: ringfleet.api.v1.BusyService.SetUserBusy:input_type -> ringfleet.api.v1.SetUserBusyRequest
+	55,  // 92: ringfleet.api.v1.DiagnosisService.Explain:input_type -> ringfleet.api.v1.ExplainRequest
+	59,  // 93: ringfleet.api.v1.UserService.GetUser:input_type -> ringfleet.api.v1.GetUserRequest
+	64,  // 94: ringfleet.api.v1.UserService.ListUserInvitations:input_type -> ringfleet.api.v1.ListUserInvitationsRequest
+	66,  // 95: ringfleet.api.v1.UserService.ListUserOutcomes:input_type -> ringfleet.api.v1.ListUserOutcomesRequest
+	68,  // 96: ringfleet.api.v1.UserService.EndSession:input_type -> ringfleet.api.v1.EndSessionRequest
+	70,  // 97: ringfleet.api.v1.UserService.EndDevice:input_type -> ringfleet.api.v1.EndDeviceRequest
+	72,  // 98: ringfleet.api.v1.HistoryService.ListHistory:input_type -> ringfleet.api.v1.ListHistoryRequest
+	76,  // 99: ringfleet.api.v1.HistoryService.EraseUser:input_type -> ringfleet.api.v1.EraseUserRequest
+	78,  // 100: ringfleet.api.v1.ClusterService.GetCluster:input_type -> ringfleet.api.v1.GetClusterRequest
+	80,  // 101: ringfleet.api.v1.ClusterService.WatchCluster:input_type -> ringfleet.api.v1.WatchClusterRequest
+	84,  // 102: ringfleet.api.v1.ClusterService.GetNode:input_type -> ringfleet.api.v1.GetNodeRequest
+	87,  // 103: ringfleet.api.v1.ClusterService.DrainNode:input_type -> ringfleet.api.v1.DrainNodeRequest
+	8,   // 104: ringfleet.api.v1.InvitationService.GetInvitation:output_type -> ringfleet.api.v1.GetInvitationResponse
+	10,  // 105: ringfleet.api.v1.InvitationService.SendInvitation:output_type -> ringfleet.api.v1.SendInvitationResponse
+	12,  // 106: ringfleet.api.v1.InvitationService.CancelInvitation:output_type -> ringfleet.api.v1.CancelInvitationResponse
+	14,  // 107: ringfleet.api.v1.AnswerService.AcceptInvitation:output_type -> ringfleet.api.v1.AcceptInvitationResponse
+	16,  // 108: ringfleet.api.v1.AnswerService.RefuseInvitation:output_type -> ringfleet.api.v1.RefuseInvitationResponse
+	20,  // 109: ringfleet.api.v1.GroupService.SendGroup:output_type -> ringfleet.api.v1.SendGroupResponse
+	22,  // 110: ringfleet.api.v1.GroupService.GetGroup:output_type -> ringfleet.api.v1.GetGroupResponse
+	24,  // 111: ringfleet.api.v1.GroupService.ChangeGroup:output_type -> ringfleet.api.v1.ChangeGroupResponse
+	26,  // 112: ringfleet.api.v1.GroupService.CancelGroup:output_type -> ringfleet.api.v1.CancelGroupResponse
+	29,  // 113: ringfleet.api.v1.CallService.ListUserCalls:output_type -> ringfleet.api.v1.ListUserCallsResponse
+	31,  // 114: ringfleet.api.v1.CallService.HangUp:output_type -> ringfleet.api.v1.HangUpResponse
+	33,  // 115: ringfleet.api.v1.CallLimitService.SetCallLimit:output_type -> ringfleet.api.v1.SetCallLimitResponse
+	35,  // 116: ringfleet.api.v1.MemberService.ListMembers:output_type -> ringfleet.api.v1.ListMembersResponse
+	38,  // 117: ringfleet.api.v1.MemberService.AddMember:output_type -> ringfleet.api.v1.AddMemberResponse
+	40,  // 118: ringfleet.api.v1.MemberService.RemoveMember:output_type -> ringfleet.api.v1.RemoveMemberResponse
+	43,  // 119: ringfleet.api.v1.PushService.PutRegistration:output_type -> ringfleet.api.v1.PutRegistrationResponse
+	45,  // 120: ringfleet.api.v1.PushService.ListRegistrations:output_type -> ringfleet.api.v1.ListRegistrationsResponse
+	47,  // 121: ringfleet.api.v1.PushService.DeleteRegistrations:output_type -> ringfleet.api.v1.DeleteRegistrationsResponse
+	49,  // 122: ringfleet.api.v1.PushService.TestPush:output_type -> ringfleet.api.v1.TestPushResponse
+	51,  // 123: ringfleet.api.v1.PushService.ListPushes:output_type -> ringfleet.api.v1.ListPushesResponse
+	54,  // 124: ringfleet.api.v1.BusyService.SetUserBusy:output_type -> ringfleet.api.v1.SetUserBusyResponse
+	56,  // 125: ringfleet.api.v1.DiagnosisService.Explain:output_type -> ringfleet.api.v1.ExplainResponse
+	60,  // 126: ringfleet.api.v1.UserService.GetUser:output_type -> ringfleet.api.v1.GetUserResponse
+	65,  // 127: ringfleet.api.v1.UserService.ListUserInvitations:output_type -> ringfleet.api.v1.ListUserInvitationsResponse
+	67,  // 128: ringfleet.api.v1.UserService.ListUserOutcomes:output_type -> ringfleet.api.v1.ListUserOutcomesResponse
+	69,  // 129: ringfleet.api.v1.UserService.EndSession:output_type -> ringfleet.api.v1.EndSessionResponse
+	71,  // 130: ringfleet.api.v1.UserService.EndDevice:output_type -> ringfleet.api.v1.EndDeviceResponse
+	73,  // 131: ringfleet.api.v1.HistoryService.ListHistory:output_type -> ringfleet.api.v1.ListHistoryResponse
+	77,  // 132: ringfleet.api.v1.HistoryService.EraseUser:output_type -> ringfleet.api.v1.EraseUserResponse
+	79,  // 133: ringfleet.api.v1.ClusterService.GetCluster:output_type -> ringfleet.api.v1.GetClusterResponse
+	81,  // 134: ringfleet.api.v1.ClusterService.WatchCluster:output_type -> ringfleet.api.v1.WatchClusterResponse
+	85,  // 135: ringfleet.api.v1.ClusterService.GetNode:output_type -> ringfleet.api.v1.GetNodeResponse
+	88,  // 136: ringfleet.api.v1.ClusterService.DrainNode:output_type -> ringfleet.api.v1.DrainNodeResponse
+	104, // [104:137] is the sub-list for method output_type
+	71,  // [71:104] is the sub-list for method input_type
+	71,  // [71:71] is the sub-list for extension type_name
+	71,  // [71:71] is the sub-list for extension extendee
+	0,   // [0:71] is the sub-list for field type_name
 }
 
 func init() { file_ringfleet_api_v1_api_proto_init() }

@@ -641,6 +641,63 @@ func (MemberState) EnumDescriptor() ([]byte, []int) {
 	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{9}
 }
 
+// Microphone says whether an app can use a microphone. Read an unknown value as MISSING.
+type Microphone int32
+
+const (
+	// It can, or it reports nothing.
+	Microphone_MICROPHONE_UNSPECIFIED Microphone = 0
+	// The user has not answered the request for permission.
+	Microphone_MICROPHONE_WAITING Microphone = 1
+	// The device has no microphone, or cannot open it.
+	Microphone_MICROPHONE_MISSING Microphone = 2
+	// The user or the system has denied the permission.
+	Microphone_MICROPHONE_BLOCKED Microphone = 3
+)
+
+// Enum value maps for Microphone.
+var (
+	Microphone_name = map[int32]string{
+		0: "MICROPHONE_UNSPECIFIED",
+		1: "MICROPHONE_WAITING",
+		2: "MICROPHONE_MISSING",
+		3: "MICROPHONE_BLOCKED",
+	}
+	Microphone_value = map[string]int32{
+		"MICROPHONE_UNSPECIFIED": 0,
+		"MICROPHONE_WAITING":     1,
+		"MICROPHONE_MISSING":     2,
+		"MICROPHONE_BLOCKED":     3,
+	}
+)
+
+func (x Microphone) Enum() *Microphone {
+	p := new(Microphone)
+	*p = x
+	return p
+}
+
+func (x Microphone) String() string {
+	return protoimpl.X.EnumStringOf(x.Descriptor(), protoreflect.EnumNumber(x))
+}
+
+func (Microphone) Descriptor() protoreflect.EnumDescriptor {
+	return file_ringfleet_client_v1_client_proto_enumTypes[10].Descriptor()
+}
+
+func (Microphone) Type() protoreflect.EnumType {
+	return &file_ringfleet_client_v1_client_proto_enumTypes[10]
+}
+
+func (x Microphone) Number() protoreflect.EnumNumber {
+	return protoreflect.EnumNumber(x)
+}
+
+// Deprecated: Use Microphone.Descriptor instead.
+func (Microphone) EnumDescriptor() ([]byte, []int) {
+	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{10}
+}
+
 // ClientFrame is a frame from a device. The first frame is a Login, which is sent once per connection.
 type ClientFrame struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -4650,7 +4707,17 @@ type Leg struct {
 	// Not 0: the leg asks to take over the call from this leg of its user. It is 0 again after a LegView with joined.
 	Replaces uint32 `protobuf:"varint,19,opt,name=replaces,proto3" json:"replaces,omitempty"`
 	// Present if the device knows that this is a group call.
-	Group         *LegGroup `protobuf:"bytes,20,opt,name=group,proto3" json:"group,omitempty"`
+	Group *LegGroup `protobuf:"bytes,20,opt,name=group,proto3" json:"group,omitempty"`
+	// The user has turned the microphone off.
+	Muted bool `protobuf:"varint,21,opt,name=muted,proto3" json:"muted,omitempty"`
+	// The user sends no picture.
+	CameraOff bool `protobuf:"varint,22,opt,name=camera_off,json=cameraOff,proto3" json:"camera_off,omitempty"`
+	// Whether the app can use a microphone now.
+	Microphone Microphone `protobuf:"varint,23,opt,name=microphone,proto3,enum=ringfleet.client.v1.Microphone" json:"microphone,omitempty"`
+	// The summary of this leg's media so far.
+	Quality *Quality `protobuf:"bytes,24,opt,name=quality,proto3" json:"quality,omitempty"`
+	// With replaces: the leg will take hold, muted and camera_off from the answer, so the seat keeps them.
+	Inherits      bool `protobuf:"varint,25,opt,name=inherits,proto3" json:"inherits,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -4823,6 +4890,41 @@ func (x *Leg) GetGroup() *LegGroup {
 		return x.Group
 	}
 	return nil
+}
+
+func (x *Leg) GetMuted() bool {
+	if x != nil {
+		return x.Muted
+	}
+	return false
+}
+
+func (x *Leg) GetCameraOff() bool {
+	if x != nil {
+		return x.CameraOff
+	}
+	return false
+}
+
+func (x *Leg) GetMicrophone() Microphone {
+	if x != nil {
+		return x.Microphone
+	}
+	return Microphone_MICROPHONE_UNSPECIFIED
+}
+
+func (x *Leg) GetQuality() *Quality {
+	if x != nil {
+		return x.Quality
+	}
+	return nil
+}
+
+func (x *Leg) GetInherits() bool {
+	if x != nil {
+		return x.Inherits
+	}
+	return false
 }
 
 // CallEnd is how a call has ended.
@@ -5088,7 +5190,11 @@ type PeerLeg struct {
 	// The other user has put the call on hold.
 	Hold bool `protobuf:"varint,4,opt,name=hold,proto3" json:"hold,omitempty"`
 	// This leg has taken over the call from another leg of its user.
-	Joined        bool `protobuf:"varint,5,opt,name=joined,proto3" json:"joined,omitempty"`
+	Joined bool `protobuf:"varint,5,opt,name=joined,proto3" json:"joined,omitempty"`
+	// As in the other user's Leg.
+	Muted         bool       `protobuf:"varint,6,opt,name=muted,proto3" json:"muted,omitempty"`
+	CameraOff     bool       `protobuf:"varint,7,opt,name=camera_off,json=cameraOff,proto3" json:"camera_off,omitempty"`
+	Microphone    Microphone `protobuf:"varint,8,opt,name=microphone,proto3,enum=ringfleet.client.v1.Microphone" json:"microphone,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -5156,6 +5262,27 @@ func (x *PeerLeg) GetJoined() bool {
 		return x.Joined
 	}
 	return false
+}
+
+func (x *PeerLeg) GetMuted() bool {
+	if x != nil {
+		return x.Muted
+	}
+	return false
+}
+
+func (x *PeerLeg) GetCameraOff() bool {
+	if x != nil {
+		return x.CameraOff
+	}
+	return false
+}
+
+func (x *PeerLeg) GetMicrophone() Microphone {
+	if x != nil {
+		return x.Microphone
+	}
+	return Microphone_MICROPHONE_UNSPECIFIED
 }
 
 // CallMessage carries a text between two legs, or acknowledges texts. Nodes keep nothing of it and may drop it, so
@@ -5936,7 +6063,11 @@ type OngoingCall struct {
 	// The time since the answer.
 	TalkMs uint32 `protobuf:"varint,11,opt,name=talk_ms,json=talkMs,proto3" json:"talk_ms,omitempty"`
 	// Present for a group call. It lacks the members who have left.
-	Roster        *Roster `protobuf:"bytes,12,opt,name=roster,proto3" json:"roster,omitempty"`
+	Roster *Roster `protobuf:"bytes,12,opt,name=roster,proto3" json:"roster,omitempty"`
+	// As in the last Leg of this user.
+	Hold          bool `protobuf:"varint,13,opt,name=hold,proto3" json:"hold,omitempty"`
+	Muted         bool `protobuf:"varint,14,opt,name=muted,proto3" json:"muted,omitempty"`
+	CameraOff     bool `protobuf:"varint,15,opt,name=camera_off,json=cameraOff,proto3" json:"camera_off,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -6053,6 +6184,27 @@ func (x *OngoingCall) GetRoster() *Roster {
 		return x.Roster
 	}
 	return nil
+}
+
+func (x *OngoingCall) GetHold() bool {
+	if x != nil {
+		return x.Hold
+	}
+	return false
+}
+
+func (x *OngoingCall) GetMuted() bool {
+	if x != nil {
+		return x.Muted
+	}
+	return false
+}
+
+func (x *OngoingCall) GetCameraOff() bool {
+	if x != nil {
+		return x.CameraOff
+	}
+	return false
 }
 
 // QueryIce asks for the STUN and TURN servers of a call. It is answered by Ice. Send it only to a node whose Welcome has
@@ -6327,7 +6479,11 @@ type CallMember struct {
 	// The member has put the call on hold.
 	Hold bool `protobuf:"varint,6,opt,name=hold,proto3" json:"hold,omitempty"`
 	// Toward this device the member has the caller's part, for example in the negotiation of media.
-	Leads         bool `protobuf:"varint,7,opt,name=leads,proto3" json:"leads,omitempty"`
+	Leads bool `protobuf:"varint,7,opt,name=leads,proto3" json:"leads,omitempty"`
+	// As in the member's Leg.
+	Muted         bool       `protobuf:"varint,8,opt,name=muted,proto3" json:"muted,omitempty"`
+	CameraOff     bool       `protobuf:"varint,9,opt,name=camera_off,json=cameraOff,proto3" json:"camera_off,omitempty"`
+	Microphone    Microphone `protobuf:"varint,10,opt,name=microphone,proto3,enum=ringfleet.client.v1.Microphone" json:"microphone,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -6409,6 +6565,27 @@ func (x *CallMember) GetLeads() bool {
 		return x.Leads
 	}
 	return false
+}
+
+func (x *CallMember) GetMuted() bool {
+	if x != nil {
+		return x.Muted
+	}
+	return false
+}
+
+func (x *CallMember) GetCameraOff() bool {
+	if x != nil {
+		return x.CameraOff
+	}
+	return false
+}
+
+func (x *CallMember) GetMicrophone() Microphone {
+	if x != nil {
+		return x.Microphone
+	}
+	return Microphone_MICROPHONE_UNSPECIFIED
 }
 
 // LegGroup is what a device knows of its group call. A node uses the first three fields only without a valid ticket.
@@ -6535,6 +6712,132 @@ func (x *Room) GetToken() string {
 		return x.Token
 	}
 	return ""
+}
+
+// Quality is one user's summary of the media of a call. Nodes cannot verify it, and it never changes a talk time.
+type Quality struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// From the answer until the media first connected. 0: it has not.
+	ConnectMs uint32 `protobuf:"varint,1,opt,name=connect_ms,json=connectMs,proto3" json:"connect_ms,omitempty"`
+	// The audio packets from the other users.
+	PacketsReceived uint32 `protobuf:"varint,2,opt,name=packets_received,json=packetsReceived,proto3" json:"packets_received,omitempty"`
+	PacketsLost     uint32 `protobuf:"varint,3,opt,name=packets_lost,json=packetsLost,proto3" json:"packets_lost,omitempty"`
+	// The mean round trip. 0: not measured.
+	RoundTripMs uint32 `protobuf:"varint,4,opt,name=round_trip_ms,json=roundTripMs,proto3" json:"round_trip_ms,omitempty"`
+	// Some media has passed through a TURN server.
+	Relayed bool `protobuf:"varint,5,opt,name=relayed,proto3" json:"relayed,omitempty"`
+	// For how long the quality was poor, for any reason.
+	PoorMs uint32 `protobuf:"varint,6,opt,name=poor_ms,json=poorMs,proto3" json:"poor_ms,omitempty"`
+	// The worst state of the microphone since the answer.
+	Microphone Microphone `protobuf:"varint,7,opt,name=microphone,proto3,enum=ringfleet.client.v1.Microphone" json:"microphone,omitempty"`
+	// The highest loss of packets to this user, in percent. 0: it has never made the quality poor.
+	PeakIncomingLoss uint32 `protobuf:"varint,8,opt,name=peak_incoming_loss,json=peakIncomingLoss,proto3" json:"peak_incoming_loss,omitempty"`
+	// The same for the packets from this user.
+	PeakOutgoingLoss uint32 `protobuf:"varint,9,opt,name=peak_outgoing_loss,json=peakOutgoingLoss,proto3" json:"peak_outgoing_loss,omitempty"`
+	// The longest round trip. 0: it has never made the quality poor.
+	PeakRoundTripMs uint32 `protobuf:"varint,10,opt,name=peak_round_trip_ms,json=peakRoundTripMs,proto3" json:"peak_round_trip_ms,omitempty"`
+	unknownFields   protoimpl.UnknownFields
+	sizeCache       protoimpl.SizeCache
+}
+
+func (x *Quality) Reset() {
+	*x = Quality{}
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[62]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Quality) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Quality) ProtoMessage() {}
+
+func (x *Quality) ProtoReflect() protoreflect.Message {
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[62]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Quality.ProtoReflect.Descriptor instead.
+func (*Quality) Descriptor() ([]byte, []int) {
+	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{62}
+}
+
+func (x *Quality) GetConnectMs() uint32 {
+	if x != nil {
+		return x.ConnectMs
+	}
+	return 0
+}
+
+func (x *Quality) GetPacketsReceived() uint32 {
+	if x != nil {
+		return x.PacketsReceived
+	}
+	return 0
+}
+
+func (x *Quality) GetPacketsLost() uint32 {
+	if x != nil {
+		return x.PacketsLost
+	}
+	return 0
+}
+
+func (x *Quality) GetRoundTripMs() uint32 {
+	if x != nil {
+		return x.RoundTripMs
+	}
+	return 0
+}
+
+func (x *Quality) GetRelayed() bool {
+	if x != nil {
+		return x.Relayed
+	}
+	return false
+}
+
+func (x *Quality) GetPoorMs() uint32 {
+	if x != nil {
+		return x.PoorMs
+	}
+	return 0
+}
+
+func (x *Quality) GetMicrophone() Microphone {
+	if x != nil {
+		return x.Microphone
+	}
+	return Microphone_MICROPHONE_UNSPECIFIED
+}
+
+func (x *Quality) GetPeakIncomingLoss() uint32 {
+	if x != nil {
+		return x.PeakIncomingLoss
+	}
+	return 0
+}
+
+func (x *Quality) GetPeakOutgoingLoss() uint32 {
+	if x != nil {
+		return x.PeakOutgoingLoss
+	}
+	return 0
+}
+
+func (x *Quality) GetPeakRoundTripMs() uint32 {
+	if x != nil {
+		return x.PeakRoundTripMs
+	}
+	return 0
 }
 
 var File_ringfleet_client_v1_client_proto protoreflect.FileDescriptor
@@ -6866,7 +7169,7 @@ const file_ringfleet_client_v1_client_proto_rawDesc = "" +
 	"\x04code\x18\x01 \x01(\rR\x04code\x12$\n" +
 	"\x0eretry_after_ms\x18\x02 \x01(\rR\fretryAfterMs\x12\x18\n" +
 	"\amessage\x18\x03 \x01(\tR\amessage\x12\x14\n" +
-	"\x05cause\x18\x04 \x01(\tR\x05cause\"\x84\x05\n" +
+	"\x05cause\x18\x04 \x01(\tR\x05cause\"\xce\x06\n" +
 	"\x03Leg\x12#\n" +
 	"\rinvitation_id\x18\x01 \x01(\tR\finvitationId\x12\x15\n" +
 	"\x06leg_id\x18\x02 \x01(\rR\x05legId\x12-\n" +
@@ -6890,7 +7193,15 @@ const file_ringfleet_client_v1_client_proto_rawDesc = "" +
 	"\n" +
 	"channel_id\x18\x12 \x01(\tR\tchannelId\x12\x1a\n" +
 	"\breplaces\x18\x13 \x01(\rR\breplaces\x123\n" +
-	"\x05group\x18\x14 \x01(\v2\x1d.ringfleet.client.v1.LegGroupR\x05group\"\xd2\x01\n" +
+	"\x05group\x18\x14 \x01(\v2\x1d.ringfleet.client.v1.LegGroupR\x05group\x12\x14\n" +
+	"\x05muted\x18\x15 \x01(\bR\x05muted\x12\x1d\n" +
+	"\n" +
+	"camera_off\x18\x16 \x01(\bR\tcameraOff\x12?\n" +
+	"\n" +
+	"microphone\x18\x17 \x01(\x0e2\x1f.ringfleet.client.v1.MicrophoneR\n" +
+	"microphone\x126\n" +
+	"\aquality\x18\x18 \x01(\v2\x1c.ringfleet.client.v1.QualityR\aquality\x12\x1a\n" +
+	"\binherits\x18\x19 \x01(\bR\binherits\"\xd2\x01\n" +
 	"\aCallEnd\x12:\n" +
 	"\x06reason\x18\x01 \x01(\x0e2\".ringfleet.client.v1.CallEndReasonR\x06reason\x12)\n" +
 	"\x02by\x18\x02 \x01(\x0e2\x19.ringfleet.client.v1.SideR\x02by\x12\x12\n" +
@@ -6915,13 +7226,19 @@ const file_ringfleet_client_v1_client_proto_rawDesc = "" +
 	"join_error\x18\v \x01(\tR\tjoinError\x123\n" +
 	"\x06roster\x18\f \x01(\v2\x1b.ringfleet.client.v1.RosterR\x06roster\x12\x17\n" +
 	"\acan_add\x18\r \x01(\bR\x06canAdd\x12-\n" +
-	"\x04room\x18\x0e \x01(\v2\x19.ringfleet.client.v1.RoomR\x04room\"\x82\x01\n" +
+	"\x04room\x18\x0e \x01(\v2\x19.ringfleet.client.v1.RoomR\x04room\"\xf8\x01\n" +
 	"\aPeerLeg\x12\x15\n" +
 	"\x06leg_id\x18\x01 \x01(\rR\x05legId\x12\x16\n" +
 	"\x06device\x18\x02 \x01(\tR\x06device\x12\x1c\n" +
 	"\tconnected\x18\x03 \x01(\bR\tconnected\x12\x12\n" +
 	"\x04hold\x18\x04 \x01(\bR\x04hold\x12\x16\n" +
-	"\x06joined\x18\x05 \x01(\bR\x06joined\"\x9e\x01\n" +
+	"\x06joined\x18\x05 \x01(\bR\x06joined\x12\x14\n" +
+	"\x05muted\x18\x06 \x01(\bR\x05muted\x12\x1d\n" +
+	"\n" +
+	"camera_off\x18\a \x01(\bR\tcameraOff\x12?\n" +
+	"\n" +
+	"microphone\x18\b \x01(\x0e2\x1f.ringfleet.client.v1.MicrophoneR\n" +
+	"microphone\"\x9e\x01\n" +
 	"\vCallMessage\x12#\n" +
 	"\rinvitation_id\x18\x01 \x01(\tR\finvitationId\x12\x1e\n" +
 	"\vpeer_leg_id\x18\x02 \x01(\rR\tpeerLegId\x12\x10\n" +
@@ -6981,7 +7298,7 @@ const file_ringfleet_client_v1_client_proto_rawDesc = "" +
 	"request_id\x18\x01 \x01(\x04R\trequestId\x12A\n" +
 	"\x05error\x18\x02 \x01(\x0e2+.ringfleet.client.v1.InvitationApiCallErrorR\x05error\x12$\n" +
 	"\x0eretry_after_ms\x18\x03 \x01(\rR\fretryAfterMs\x126\n" +
-	"\x05calls\x18\x04 \x03(\v2 .ringfleet.client.v1.OngoingCallR\x05calls\"\x85\x03\n" +
+	"\x05calls\x18\x04 \x03(\v2 .ringfleet.client.v1.OngoingCallR\x05calls\"\xce\x03\n" +
 	"\vOngoingCall\x12#\n" +
 	"\rinvitation_id\x18\x01 \x01(\tR\finvitationId\x12-\n" +
 	"\x04side\x18\x02 \x01(\x0e2\x19.ringfleet.client.v1.SideR\x04side\x12\x15\n" +
@@ -6996,7 +7313,11 @@ const file_ringfleet_client_v1_client_proto_rawDesc = "" +
 	"channel_id\x18\n" +
 	" \x01(\tR\tchannelId\x12\x17\n" +
 	"\atalk_ms\x18\v \x01(\rR\x06talkMs\x123\n" +
-	"\x06roster\x18\f \x01(\v2\x1b.ringfleet.client.v1.RosterR\x06roster\")\n" +
+	"\x06roster\x18\f \x01(\v2\x1b.ringfleet.client.v1.RosterR\x06roster\x12\x12\n" +
+	"\x04hold\x18\r \x01(\bR\x04hold\x12\x14\n" +
+	"\x05muted\x18\x0e \x01(\bR\x05muted\x12\x1d\n" +
+	"\n" +
+	"camera_off\x18\x0f \x01(\bR\tcameraOff\")\n" +
 	"\bQueryIce\x12\x1d\n" +
 	"\n" +
 	"request_id\x18\x01 \x01(\x04R\trequestId\"\xfd\x01\n" +
@@ -7018,7 +7339,7 @@ const file_ringfleet_client_v1_client_proto_rawDesc = "" +
 	"\x06Roster\x12\x17\n" +
 	"\acall_id\x18\x01 \x01(\tR\x06callId\x12\x12\n" +
 	"\x04open\x18\x02 \x01(\bR\x04open\x129\n" +
-	"\amembers\x18\x03 \x03(\v2\x1f.ringfleet.client.v1.CallMemberR\amembers\"\xc7\x01\n" +
+	"\amembers\x18\x03 \x03(\v2\x1f.ringfleet.client.v1.CallMemberR\amembers\"\xbd\x02\n" +
 	"\n" +
 	"CallMember\x12\x12\n" +
 	"\x04user\x18\x01 \x01(\tR\x04user\x12\x12\n" +
@@ -7027,7 +7348,14 @@ const file_ringfleet_client_v1_client_proto_rawDesc = "" +
 	"\x05state\x18\x04 \x01(\x0e2 .ringfleet.client.v1.MemberStateR\x05state\x12\x15\n" +
 	"\x06leg_id\x18\x05 \x01(\rR\x05legId\x12\x12\n" +
 	"\x04hold\x18\x06 \x01(\bR\x04hold\x12\x14\n" +
-	"\x05leads\x18\a \x01(\bR\x05leads\"c\n" +
+	"\x05leads\x18\a \x01(\bR\x05leads\x12\x14\n" +
+	"\x05muted\x18\b \x01(\bR\x05muted\x12\x1d\n" +
+	"\n" +
+	"camera_off\x18\t \x01(\bR\tcameraOff\x12?\n" +
+	"\n" +
+	"microphone\x18\n" +
+	" \x01(\x0e2\x1f.ringfleet.client.v1.MicrophoneR\n" +
+	"microphone\"c\n" +
 	"\bLegGroup\x12\x17\n" +
 	"\acall_id\x18\x01 \x01(\tR\x06callId\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x14\n" +
@@ -7035,7 +7363,22 @@ const file_ringfleet_client_v1_client_proto_rawDesc = "" +
 	"\x05hears\x18\x04 \x03(\tR\x05hears\".\n" +
 	"\x04Room\x12\x10\n" +
 	"\x03url\x18\x01 \x01(\tR\x03url\x12\x14\n" +
-	"\x05token\x18\x02 \x01(\tR\x05token*\xc3\x02\n" +
+	"\x05token\x18\x02 \x01(\tR\x05token\"\x97\x03\n" +
+	"\aQuality\x12\x1d\n" +
+	"\n" +
+	"connect_ms\x18\x01 \x01(\rR\tconnectMs\x12)\n" +
+	"\x10packets_received\x18\x02 \x01(\rR\x0fpacketsReceived\x12!\n" +
+	"\fpackets_lost\x18\x03 \x01(\rR\vpacketsLost\x12\"\n" +
+	"\rround_trip_ms\x18\x04 \x01(\rR\vroundTripMs\x12\x18\n" +
+	"\arelayed\x18\x05 \x01(\bR\arelayed\x12\x17\n" +
+	"\apoor_ms\x18\x06 \x01(\rR\x06poorMs\x12?\n" +
+	"\n" +
+	"microphone\x18\a \x01(\x0e2\x1f.ringfleet.client.v1.MicrophoneR\n" +
+	"microphone\x12,\n" +
+	"\x12peak_incoming_loss\x18\b \x01(\rR\x10peakIncomingLoss\x12,\n" +
+	"\x12peak_outgoing_loss\x18\t \x01(\rR\x10peakOutgoingLoss\x12+\n" +
+	"\x12peak_round_trip_ms\x18\n" +
+	" \x01(\rR\x0fpeakRoundTripMs*\xc3\x02\n" +
 	"\x14LocalInvitationState\x12+\n" +
 	"'LOCAL_INVITATION_STATE_IDLE_UNSPECIFIED\x10\x00\x12)\n" +
 	"%LOCAL_INVITATION_STATE_SENT_TO_REMOTE\x10\x01\x12-\n" +
@@ -7111,7 +7454,13 @@ const file_ringfleet_client_v1_client_proto_rawDesc = "" +
 	"\x14MEMBER_STATE_RINGING\x10\x01\x12\x1a\n" +
 	"\x16MEMBER_STATE_CONNECTED\x10\x02\x12\x1d\n" +
 	"\x19MEMBER_STATE_RECONNECTING\x10\x03\x12\x15\n" +
-	"\x11MEMBER_STATE_LEFT\x10\x04B;Z9github.com/ringfleet/ringfleet/messages/clientpb;clientpbb\x06proto3"
+	"\x11MEMBER_STATE_LEFT\x10\x04*p\n" +
+	"\n" +
+	"Microphone\x12\x1a\n" +
+	"\x16MICROPHONE_UNSPECIFIED\x10\x00\x12\x16\n" +
+	"\x12MICROPHONE_WAITING\x10\x01\x12\x16\n" +
+	"\x12MICROPHONE_MISSING\x10\x02\x12\x16\n" +
+	"\x12MICROPHONE_BLOCKED\x10\x03B;Z9github.com/ringfleet/ringfleet/messages/clientpb;clientpbb\x06proto3"
 
 var (
 	file_ringfleet_client_v1_client_proto_rawDescOnce sync.Once
@@ -7125,8 +7474,8 @@ func file_ringfleet_client_v1_client_proto_rawDescGZIP() []byte {
 	return file_ringfleet_client_v1_client_proto_rawDescData
 }
 
-var file_ringfleet_client_v1_client_proto_enumTypes = make([]protoimpl.EnumInfo, 10)
-var file_ringfleet_client_v1_client_proto_msgTypes = make([]protoimpl.MessageInfo, 62)
+var file_ringfleet_client_v1_client_proto_enumTypes = make([]protoimpl.EnumInfo, 11)
+var file_ringfleet_client_v1_client_proto_msgTypes = make([]protoimpl.MessageInfo, 63)
 var file_ringfleet_client_v1_client_proto_goTypes = []any{
 	(LocalInvitationState)(0),   // 0: ringfleet.client.v1.LocalInvitationState
 	(RemoteInvitationState)(0),  // 1: ringfleet.client.v1.RemoteInvitationState
@@ -7138,176 +7487,183 @@ var file_ringfleet_client_v1_client_proto_goTypes = []any{
 	(CallEndReason)(0),          // 7: ringfleet.client.v1.CallEndReason
 	(Media)(0),                  // 8: ringfleet.client.v1.Media
 	(MemberState)(0),            // 9: ringfleet.client.v1.MemberState
-	(*ClientFrame)(nil),         // 10: ringfleet.client.v1.ClientFrame
-	(*ServerFrame)(nil),         // 11: ringfleet.client.v1.ServerFrame
-	(*Login)(nil),               // 12: ringfleet.client.v1.Login
-	(*Busy)(nil),                // 13: ringfleet.client.v1.Busy
-	(*DoNotDisturb)(nil),        // 14: ringfleet.client.v1.DoNotDisturb
-	(*DoNotDisturbState)(nil),   // 15: ringfleet.client.v1.DoNotDisturbState
-	(*Welcome)(nil),             // 16: ringfleet.client.v1.Welcome
-	(*Renew)(nil),               // 17: ringfleet.client.v1.Renew
-	(*TokenState)(nil),          // 18: ringfleet.client.v1.TokenState
-	(*QueryPresence)(nil),       // 19: ringfleet.client.v1.QueryPresence
-	(*Presence)(nil),            // 20: ringfleet.client.v1.Presence
-	(*QueryMissed)(nil),         // 21: ringfleet.client.v1.QueryMissed
-	(*Missed)(nil),              // 22: ringfleet.client.v1.Missed
-	(*MissedCall)(nil),          // 23: ringfleet.client.v1.MissedCall
-	(*QueryHistory)(nil),        // 24: ringfleet.client.v1.QueryHistory
-	(*History)(nil),             // 25: ringfleet.client.v1.History
-	(*PastCall)(nil),            // 26: ringfleet.client.v1.PastCall
-	(*Heartbeat)(nil),           // 27: ringfleet.client.v1.Heartbeat
-	(*Retell)(nil),              // 28: ringfleet.client.v1.Retell
-	(*Timers)(nil),              // 29: ringfleet.client.v1.Timers
-	(*Send)(nil),                // 30: ringfleet.client.v1.Send
-	(*Resumed)(nil),             // 31: ringfleet.client.v1.Resumed
-	(*Cancel)(nil),              // 32: ringfleet.client.v1.Cancel
-	(*Accept)(nil),              // 33: ringfleet.client.v1.Accept
-	(*Refuse)(nil),              // 34: ringfleet.client.v1.Refuse
-	(*Query)(nil),               // 35: ringfleet.client.v1.Query
-	(*Word)(nil),                // 36: ringfleet.client.v1.Word
-	(*Sent)(nil),                // 37: ringfleet.client.v1.Sent
-	(*Seen)(nil),                // 38: ringfleet.client.v1.Seen
-	(*Accepting)(nil),           // 39: ringfleet.client.v1.Accepting
-	(*Confirmed)(nil),           // 40: ringfleet.client.v1.Confirmed
-	(*LocalDone)(nil),           // 41: ringfleet.client.v1.LocalDone
-	(*RemoteDone)(nil),          // 42: ringfleet.client.v1.RemoteDone
-	(*Logout)(nil),              // 43: ringfleet.client.v1.Logout
-	(*Ping)(nil),                // 44: ringfleet.client.v1.Ping
-	(*Pong)(nil),                // 45: ringfleet.client.v1.Pong
-	(*Answer)(nil),              // 46: ringfleet.client.v1.Answer
-	(*LocalView)(nil),           // 47: ringfleet.client.v1.LocalView
-	(*RemoteView)(nil),          // 48: ringfleet.client.v1.RemoteView
-	(*Ending)(nil),              // 49: ringfleet.client.v1.Ending
-	(*Leg)(nil),                 // 50: ringfleet.client.v1.Leg
-	(*CallEnd)(nil),             // 51: ringfleet.client.v1.CallEnd
-	(*LegView)(nil),             // 52: ringfleet.client.v1.LegView
-	(*PeerLeg)(nil),             // 53: ringfleet.client.v1.PeerLeg
-	(*CallMessage)(nil),         // 54: ringfleet.client.v1.CallMessage
-	(*PeerMessage)(nil),         // 55: ringfleet.client.v1.PeerMessage
-	(*PeerReceipt)(nil),         // 56: ringfleet.client.v1.PeerReceipt
-	(*MessageError)(nil),        // 57: ringfleet.client.v1.MessageError
-	(*PushApp)(nil),             // 58: ringfleet.client.v1.PushApp
-	(*RegisterPush)(nil),        // 59: ringfleet.client.v1.RegisterPush
-	(*UnregisterPush)(nil),      // 60: ringfleet.client.v1.UnregisterPush
-	(*PushAnswer)(nil),          // 61: ringfleet.client.v1.PushAnswer
-	(*QueryCalls)(nil),          // 62: ringfleet.client.v1.QueryCalls
-	(*OngoingCalls)(nil),        // 63: ringfleet.client.v1.OngoingCalls
-	(*OngoingCall)(nil),         // 64: ringfleet.client.v1.OngoingCall
-	(*QueryIce)(nil),            // 65: ringfleet.client.v1.QueryIce
-	(*Ice)(nil),                 // 66: ringfleet.client.v1.Ice
-	(*IceServer)(nil),           // 67: ringfleet.client.v1.IceServer
-	(*Roster)(nil),              // 68: ringfleet.client.v1.Roster
-	(*CallMember)(nil),          // 69: ringfleet.client.v1.CallMember
-	(*LegGroup)(nil),            // 70: ringfleet.client.v1.LegGroup
-	(*Room)(nil),                // 71: ringfleet.client.v1.Room
+	(Microphone)(0),             // 10: ringfleet.client.v1.Microphone
+	(*ClientFrame)(nil),         // 11: ringfleet.client.v1.ClientFrame
+	(*ServerFrame)(nil),         // 12: ringfleet.client.v1.ServerFrame
+	(*Login)(nil),               // 13: ringfleet.client.v1.Login
+	(*Busy)(nil),                // 14: ringfleet.client.v1.Busy
+	(*DoNotDisturb)(nil),        // 15: ringfleet.client.v1.DoNotDisturb
+	(*DoNotDisturbState)(nil),   // 16: ringfleet.client.v1.DoNotDisturbState
+	(*Welcome)(nil),             // 17: ringfleet.client.v1.Welcome
+	(*Renew)(nil),               // 18: ringfleet.client.v1.Renew
+	(*TokenState)(nil),          // 19: ringfleet.client.v1.TokenState
+	(*QueryPresence)(nil),       // 20: ringfleet.client.v1.QueryPresence
+	(*Presence)(nil),            // 21: ringfleet.client.v1.Presence
+	(*QueryMissed)(nil),         // 22: ringfleet.client.v1.QueryMissed
+	(*Missed)(nil),              // 23: ringfleet.client.v1.Missed
+	(*MissedCall)(nil),          // 24: ringfleet.client.v1.MissedCall
+	(*QueryHistory)(nil),        // 25: ringfleet.client.v1.QueryHistory
+	(*History)(nil),             // 26: ringfleet.client.v1.History
+	(*PastCall)(nil),            // 27: ringfleet.client.v1.PastCall
+	(*Heartbeat)(nil),           // 28: ringfleet.client.v1.Heartbeat
+	(*Retell)(nil),              // 29: ringfleet.client.v1.Retell
+	(*Timers)(nil),              // 30: ringfleet.client.v1.Timers
+	(*Send)(nil),                // 31: ringfleet.client.v1.Send
+	(*Resumed)(nil),             // 32: ringfleet.client.v1.Resumed
+	(*Cancel)(nil),              // 33: ringfleet.client.v1.Cancel
+	(*Accept)(nil),              // 34: ringfleet.client.v1.Accept
+	(*Refuse)(nil),              // 35: ringfleet.client.v1.Refuse
+	(*Query)(nil),               // 36: ringfleet.client.v1.Query
+	(*Word)(nil),                // 37: ringfleet.client.v1.Word
+	(*Sent)(nil),                // 38: ringfleet.client.v1.Sent
+	(*Seen)(nil),                // 39: ringfleet.client.v1.Seen
+	(*Accepting)(nil),           // 40: ringfleet.client.v1.Accepting
+	(*Confirmed)(nil),           // 41: ringfleet.client.v1.Confirmed
+	(*LocalDone)(nil),           // 42: ringfleet.client.v1.LocalDone
+	(*RemoteDone)(nil),          // 43: ringfleet.client.v1.RemoteDone
+	(*Logout)(nil),              // 44: ringfleet.client.v1.Logout
+	(*Ping)(nil),                // 45: ringfleet.client.v1.Ping
+	(*Pong)(nil),                // 46: ringfleet.client.v1.Pong
+	(*Answer)(nil),              // 47: ringfleet.client.v1.Answer
+	(*LocalView)(nil),           // 48: ringfleet.client.v1.LocalView
+	(*RemoteView)(nil),          // 49: ringfleet.client.v1.RemoteView
+	(*Ending)(nil),              // 50: ringfleet.client.v1.Ending
+	(*Leg)(nil),                 // 51: ringfleet.client.v1.Leg
+	(*CallEnd)(nil),             // 52: ringfleet.client.v1.CallEnd
+	(*LegView)(nil),             // 53: ringfleet.client.v1.LegView
+	(*PeerLeg)(nil),             // 54: ringfleet.client.v1.PeerLeg
+	(*CallMessage)(nil),         // 55: ringfleet.client.v1.CallMessage
+	(*PeerMessage)(nil),         // 56: ringfleet.client.v1.PeerMessage
+	(*PeerReceipt)(nil),         // 57: ringfleet.client.v1.PeerReceipt
+	(*MessageError)(nil),        // 58: ringfleet.client.v1.MessageError
+	(*PushApp)(nil),             // 59: ringfleet.client.v1.PushApp
+	(*RegisterPush)(nil),        // 60: ringfleet.client.v1.RegisterPush
+	(*UnregisterPush)(nil),      // 61: ringfleet.client.v1.UnregisterPush
+	(*PushAnswer)(nil),          // 62: ringfleet.client.v1.PushAnswer
+	(*QueryCalls)(nil),          // 63: ringfleet.client.v1.QueryCalls
+	(*OngoingCalls)(nil),        // 64: ringfleet.client.v1.OngoingCalls
+	(*OngoingCall)(nil),         // 65: ringfleet.client.v1.OngoingCall
+	(*QueryIce)(nil),            // 66: ringfleet.client.v1.QueryIce
+	(*Ice)(nil),                 // 67: ringfleet.client.v1.Ice
+	(*IceServer)(nil),           // 68: ringfleet.client.v1.IceServer
+	(*Roster)(nil),              // 69: ringfleet.client.v1.Roster
+	(*CallMember)(nil),          // 70: ringfleet.client.v1.CallMember
+	(*LegGroup)(nil),            // 71: ringfleet.client.v1.LegGroup
+	(*Room)(nil),                // 72: ringfleet.client.v1.Room
+	(*Quality)(nil),             // 73: ringfleet.client.v1.Quality
 }
 var file_ringfleet_client_v1_client_proto_depIdxs = []int32{
-	12,  // 0: ringfleet.client.v1.ClientFrame.login:type_name -> ringfleet.client.v1.Login
-	30,  // 1: ringfleet.client.v1.ClientFrame.send:type_name -> ringfleet.client.v1.Send
-	32,  // 2: ringfleet.client.v1.ClientFrame.cancel:type_name -> ringfleet.client.v1.Cancel
-	33,  // 3: ringfleet.client.v1.ClientFrame.accept:type_name -> ringfleet.client.v1.Accept
-	34,  // 4: ringfleet.client.v1.ClientFrame.refuse:type_name -> ringfleet.client.v1.Refuse
-	35,  // 5: ringfleet.client.v1.ClientFrame.query:type_name -> ringfleet.client.v1.Query
-	36,  // 6: ringfleet.client.v1.ClientFrame.word:type_name -> ringfleet.client.v1.Word
-	43,  // 7: ringfleet.client.v1.ClientFrame.logout:type_name -> ringfleet.client.v1.Logout
-	44,  // 8: ringfleet.client.v1.ClientFrame.ping:type_name -> ringfleet.client.v1.Ping
-	17,  // 9: ringfleet.client.v1.ClientFrame.renew:type_name -> ringfleet.client.v1.Renew
-	19,  // 10: ringfleet.client.v1.ClientFrame.query_presence:type_name -> ringfleet.client.v1.QueryPresence
-	13,  // 11: ringfleet.client.v1.ClientFrame.busy:type_name -> ringfleet.client.v1.Busy
-	21,  // 12: ringfleet.client.v1.ClientFrame.query_missed:type_name -> ringfleet.client.v1.QueryMissed
-	14,  // 13: ringfleet.client.v1.ClientFrame.do_not_disturb:type_name -> ringfleet.client.v1.DoNotDisturb
-	50,  // 14: ringfleet.client.v1.ClientFrame.leg:type_name -> ringfleet.client.v1.Leg
-	54,  // 15: ringfleet.client.v1.ClientFrame.call_message:type_name -> ringfleet.client.v1.CallMessage
-	55,  // 16: ringfleet.client.v1.ClientFrame.peer_message:type_name -> ringfleet.client.v1.PeerMessage
-	56,  // 17: ringfleet.client.v1.ClientFrame.peer_receipt:type_name -> ringfleet.client.v1.PeerReceipt
-	59,  // 18: ringfleet.client.v1.ClientFrame.register_push:type_name -> ringfleet.client.v1.RegisterPush
-	60,  // 19: ringfleet.client.v1.ClientFrame.unregister_push:type_name -> ringfleet.client.v1.UnregisterPush
-	24,  // 20: ringfleet.client.v1.ClientFrame.query_history:type_name -> ringfleet.client.v1.QueryHistory
-	62,  // 21: ringfleet.client.v1.ClientFrame.query_calls:type_name -> ringfleet.client.v1.QueryCalls
-	65,  // 22: ringfleet.client.v1.ClientFrame.query_ice:type_name -> ringfleet.client.v1.QueryIce
-	16,  // 23: ringfleet.client.v1.ServerFrame.welcome:type_name -> ringfleet.client.v1.Welcome
-	46,  // 24: ringfleet.client.v1.ServerFrame.answer:type_name -> ringfleet.client.v1.Answer
-	47,  // 25: ringfleet.client.v1.ServerFrame.local:type_name -> ringfleet.client.v1.LocalView
-	48,  // 26: ringfleet.client.v1.ServerFrame.remote:type_name -> ringfleet.client.v1.RemoteView
-	49,  // 27: ringfleet.client.v1.ServerFrame.ending:type_name -> ringfleet.client.v1.Ending
-	45,  // 28: ringfleet.client.v1.ServerFrame.pong:type_name -> ringfleet.client.v1.Pong
-	28,  // 29: ringfleet.client.v1.ServerFrame.retell:type_name -> ringfleet.client.v1.Retell
-	18,  // 30: ringfleet.client.v1.ServerFrame.token:type_name -> ringfleet.client.v1.TokenState
-	20,  // 31: ringfleet.client.v1.ServerFrame.presence:type_name -> ringfleet.client.v1.Presence
-	27,  // 32: ringfleet.client.v1.ServerFrame.heartbeat:type_name -> ringfleet.client.v1.Heartbeat
-	22,  // 33: ringfleet.client.v1.ServerFrame.missed:type_name -> ringfleet.client.v1.Missed
-	15,  // 34: ringfleet.client.v1.ServerFrame.do_not_disturb:type_name -> ringfleet.client.v1.DoNotDisturbState
-	52,  // 35: ringfleet.client.v1.ServerFrame.leg:type_name -> ringfleet.client.v1.LegView
-	54,  // 36: ringfleet.client.v1.ServerFrame.call_message:type_name -> ringfleet.client.v1.CallMessage
-	55,  // 37: ringfleet.client.v1.ServerFrame.peer_message:type_name -> ringfleet.client.v1.PeerMessage
-	56,  // 38: ringfleet.client.v1.ServerFrame.peer_receipt:type_name -> ringfleet.client.v1.PeerReceipt
-	57,  // 39: ringfleet.client.v1.ServerFrame.message_error:type_name -> ringfleet.client.v1.MessageError
-	61,  // 40: ringfleet.client.v1.ServerFrame.push_answer:type_name -> ringfleet.client.v1.PushAnswer
-	25,  // 41: ringfleet.client.v1.ServerFrame.history:type_name -> ringfleet.client.v1.History
-	63,  // 42: ringfleet.client.v1.ServerFrame.ongoing_calls:type_name -> ringfleet.client.v1.OngoingCalls
-	66,  // 43: ringfleet.client.v1.ServerFrame.ice:type_name -> ringfleet.client.v1.Ice
-	36,  // 44: ringfleet.client.v1.Login.words:type_name -> ringfleet.client.v1.Word
-	13,  // 45: ringfleet.client.v1.Login.busy:type_name -> ringfleet.client.v1.Busy
-	13,  // 46: ringfleet.client.v1.DoNotDisturb.set:type_name -> ringfleet.client.v1.Busy
+	13,  // 0: ringfleet.client.v1.ClientFrame.login:type_name -> ringfleet.client.v1.Login
+	31,  // 1: ringfleet.client.v1.ClientFrame.send:type_name -> ringfleet.client.v1.Send
+	33,  // 2: ringfleet.client.v1.ClientFrame.cancel:type_name -> ringfleet.client.v1.Cancel
+	34,  // 3: ringfleet.client.v1.ClientFrame.accept:type_name -> ringfleet.client.v1.Accept
+	35,  // 4: ringfleet.client.v1.ClientFrame.refuse:type_name -> ringfleet.client.v1.Refuse
+	36,  // 5: ringfleet.client.v1.ClientFrame.query:type_name -> ringfleet.client.v1.Query
+	37,  // 6: ringfleet.client.v1.ClientFrame.word:type_name -> ringfleet.client.v1.Word
+	44,  // 7: ringfleet.client.v1.ClientFrame.logout:type_name -> ringfleet.client.v1.Logout
+	45,  // 8: ringfleet.client.v1.ClientFrame.ping:type_name -> ringfleet.client.v1.Ping
+	18,  // 9: ringfleet.client.v1.ClientFrame.renew:type_name -> ringfleet.client.v1.Renew
+	20,  // 10: ringfleet.client.v1.ClientFrame.query_presence:type_name -> ringfleet.client.v1.QueryPresence
+	14,  // 11: ringfleet.client.v1.ClientFrame.busy:type_name -> ringfleet.client.v1.Busy
+	22,  // 12: ringfleet.client.v1.ClientFrame.query_missed:type_name -> ringfleet.client.v1.QueryMissed
+	15,  // 13: ringfleet.client.v1.ClientFrame.do_not_disturb:type_name -> ringfleet.client.v1.DoNotDisturb
+	51,  // 14: ringfleet.client.v1.ClientFrame.leg:type_name -> ringfleet.client.v1.Leg
+	55,  // 15: ringfleet.client.v1.ClientFrame.call_message:type_name -> ringfleet.client.v1.CallMessage
+	56,  // 16: ringfleet.client.v1.ClientFrame.peer_message:type_name -> ringfleet.client.v1.PeerMessage
+	57,  // 17: ringfleet.client.v1.ClientFrame.peer_receipt:type_name -> ringfleet.client.v1.PeerReceipt
+	60,  // 18: ringfleet.client.v1.ClientFrame.register_push:type_name -> ringfleet.client.v1.RegisterPush
+	61,  // 19: ringfleet.client.v1.ClientFrame.unregister_push:type_name -> ringfleet.client.v1.UnregisterPush
+	25,  // 20: ringfleet.client.v1.ClientFrame.query_history:type_name -> ringfleet.client.v1.QueryHistory
+	63,  // 21: ringfleet.client.v1.ClientFrame.query_calls:type_name -> ringfleet.client.v1.QueryCalls
+	66,  // 22: ringfleet.client.v1.ClientFrame.query_ice:type_name -> ringfleet.client.v1.QueryIce
+	17,  // 23: ringfleet.client.v1.ServerFrame.welcome:type_name -> ringfleet.client.v1.Welcome
+	47,  // 24: ringfleet.client.v1.ServerFrame.answer:type_name -> ringfleet.client.v1.Answer
+	48,  // 25: ringfleet.client.v1.ServerFrame.local:type_name -> ringfleet.client.v1.LocalView
+	49,  // 26: ringfleet.client.v1.ServerFrame.remote:type_name -> ringfleet.client.v1.RemoteView
+	50,  // 27: ringfleet.client.v1.ServerFrame.ending:type_name -> ringfleet.client.v1.Ending
+	46,  // 28: ringfleet.client.v1.ServerFrame.pong:type_name -> ringfleet.client.v1.Pong
+	29,  // 29: ringfleet.client.v1.ServerFrame.retell:type_name -> ringfleet.client.v1.Retell
+	19,  // 30: ringfleet.client.v1.ServerFrame.token:type_name -> ringfleet.client.v1.TokenState
+	21,  // 31: ringfleet.client.v1.ServerFrame.presence:type_name -> ringfleet.client.v1.Presence
+	28,  // 32: ringfleet.client.v1.ServerFrame.heartbeat:type_name -> ringfleet.client.v1.Heartbeat
+	23,  // 33: ringfleet.client.v1.ServerFrame.missed:type_name -> ringfleet.client.v1.Missed
+	16,  // 34: ringfleet.client.v1.ServerFrame.do_not_disturb:type_name -> ringfleet.client.v1.DoNotDisturbState
+	53,  // 35: ringfleet.client.v1.ServerFrame.leg:type_name -> ringfleet.client.v1.LegView
+	55,  // 36: ringfleet.client.v1.ServerFrame.call_message:type_name -> ringfleet.client.v1.CallMessage
+	56,  // 37: ringfleet.client.v1.ServerFrame.peer_message:type_name -> ringfleet.client.v1.PeerMessage
+	57,  // 38: ringfleet.client.v1.ServerFrame.peer_receipt:type_name -> ringfleet.client.v1.PeerReceipt
+	58,  // 39: ringfleet.client.v1.ServerFrame.message_error:type_name -> ringfleet.client.v1.MessageError
+	62,  // 40: ringfleet.client.v1.ServerFrame.push_answer:type_name -> ringfleet.client.v1.PushAnswer
+	26,  // 41: ringfleet.client.v1.ServerFrame.history:type_name -> ringfleet.client.v1.History
+	64,  // 42: ringfleet.client.v1.ServerFrame.ongoing_calls:type_name -> ringfleet.client.v1.OngoingCalls
+	67,  // 43: ringfleet.client.v1.ServerFrame.ice:type_name -> ringfleet.client.v1.Ice
+	37,  // 44: ringfleet.client.v1.Login.words:type_name -> ringfleet.client.v1.Word
+	14,  // 45: ringfleet.client.v1.Login.busy:type_name -> ringfleet.client.v1.Busy
+	14,  // 46: ringfleet.client.v1.DoNotDisturb.set:type_name -> ringfleet.client.v1.Busy
 	4,   // 47: ringfleet.client.v1.DoNotDisturbState.error:type_name -> ringfleet.client.v1.InvitationApiCallError
-	29,  // 48: ringfleet.client.v1.Welcome.timers:type_name -> ringfleet.client.v1.Timers
-	58,  // 49: ringfleet.client.v1.Welcome.push_apps:type_name -> ringfleet.client.v1.PushApp
+	30,  // 48: ringfleet.client.v1.Welcome.timers:type_name -> ringfleet.client.v1.Timers
+	59,  // 49: ringfleet.client.v1.Welcome.push_apps:type_name -> ringfleet.client.v1.PushApp
 	4,   // 50: ringfleet.client.v1.Presence.error:type_name -> ringfleet.client.v1.InvitationApiCallError
 	4,   // 51: ringfleet.client.v1.Missed.error:type_name -> ringfleet.client.v1.InvitationApiCallError
-	23,  // 52: ringfleet.client.v1.Missed.calls:type_name -> ringfleet.client.v1.MissedCall
+	24,  // 52: ringfleet.client.v1.Missed.calls:type_name -> ringfleet.client.v1.MissedCall
 	5,   // 53: ringfleet.client.v1.MissedCall.reason:type_name -> ringfleet.client.v1.Reason
 	4,   // 54: ringfleet.client.v1.History.error:type_name -> ringfleet.client.v1.InvitationApiCallError
-	26,  // 55: ringfleet.client.v1.History.calls:type_name -> ringfleet.client.v1.PastCall
+	27,  // 55: ringfleet.client.v1.History.calls:type_name -> ringfleet.client.v1.PastCall
 	6,   // 56: ringfleet.client.v1.PastCall.side:type_name -> ringfleet.client.v1.Side
 	5,   // 57: ringfleet.client.v1.PastCall.reason:type_name -> ringfleet.client.v1.Reason
 	6,   // 58: ringfleet.client.v1.Retell.side:type_name -> ringfleet.client.v1.Side
-	29,  // 59: ringfleet.client.v1.Send.timers:type_name -> ringfleet.client.v1.Timers
-	31,  // 60: ringfleet.client.v1.Send.resumed:type_name -> ringfleet.client.v1.Resumed
+	30,  // 59: ringfleet.client.v1.Send.timers:type_name -> ringfleet.client.v1.Timers
+	32,  // 60: ringfleet.client.v1.Send.resumed:type_name -> ringfleet.client.v1.Resumed
 	0,   // 61: ringfleet.client.v1.Resumed.state:type_name -> ringfleet.client.v1.LocalInvitationState
-	38,  // 62: ringfleet.client.v1.Word.seen:type_name -> ringfleet.client.v1.Seen
-	40,  // 63: ringfleet.client.v1.Word.confirmed:type_name -> ringfleet.client.v1.Confirmed
-	41,  // 64: ringfleet.client.v1.Word.local_done:type_name -> ringfleet.client.v1.LocalDone
-	42,  // 65: ringfleet.client.v1.Word.remote_done:type_name -> ringfleet.client.v1.RemoteDone
-	37,  // 66: ringfleet.client.v1.Word.sent:type_name -> ringfleet.client.v1.Sent
-	39,  // 67: ringfleet.client.v1.Seen.accepting:type_name -> ringfleet.client.v1.Accepting
+	39,  // 62: ringfleet.client.v1.Word.seen:type_name -> ringfleet.client.v1.Seen
+	41,  // 63: ringfleet.client.v1.Word.confirmed:type_name -> ringfleet.client.v1.Confirmed
+	42,  // 64: ringfleet.client.v1.Word.local_done:type_name -> ringfleet.client.v1.LocalDone
+	43,  // 65: ringfleet.client.v1.Word.remote_done:type_name -> ringfleet.client.v1.RemoteDone
+	38,  // 66: ringfleet.client.v1.Word.sent:type_name -> ringfleet.client.v1.Sent
+	40,  // 67: ringfleet.client.v1.Seen.accepting:type_name -> ringfleet.client.v1.Accepting
 	0,   // 68: ringfleet.client.v1.LocalDone.state:type_name -> ringfleet.client.v1.LocalInvitationState
 	1,   // 69: ringfleet.client.v1.RemoteDone.state:type_name -> ringfleet.client.v1.RemoteInvitationState
 	4,   // 70: ringfleet.client.v1.Answer.error:type_name -> ringfleet.client.v1.InvitationApiCallError
-	47,  // 71: ringfleet.client.v1.Answer.local:type_name -> ringfleet.client.v1.LocalView
-	48,  // 72: ringfleet.client.v1.Answer.remote:type_name -> ringfleet.client.v1.RemoteView
+	48,  // 71: ringfleet.client.v1.Answer.local:type_name -> ringfleet.client.v1.LocalView
+	49,  // 72: ringfleet.client.v1.Answer.remote:type_name -> ringfleet.client.v1.RemoteView
 	0,   // 73: ringfleet.client.v1.LocalView.state:type_name -> ringfleet.client.v1.LocalInvitationState
 	2,   // 74: ringfleet.client.v1.LocalView.code:type_name -> ringfleet.client.v1.LocalInvitationError
 	5,   // 75: ringfleet.client.v1.LocalView.reason:type_name -> ringfleet.client.v1.Reason
 	1,   // 76: ringfleet.client.v1.RemoteView.state:type_name -> ringfleet.client.v1.RemoteInvitationState
 	3,   // 77: ringfleet.client.v1.RemoteView.code:type_name -> ringfleet.client.v1.RemoteInvitationError
 	5,   // 78: ringfleet.client.v1.RemoteView.reason:type_name -> ringfleet.client.v1.Reason
-	68,  // 79: ringfleet.client.v1.RemoteView.roster:type_name -> ringfleet.client.v1.Roster
+	69,  // 79: ringfleet.client.v1.RemoteView.roster:type_name -> ringfleet.client.v1.Roster
 	6,   // 80: ringfleet.client.v1.Leg.side:type_name -> ringfleet.client.v1.Side
-	51,  // 81: ringfleet.client.v1.Leg.end:type_name -> ringfleet.client.v1.CallEnd
+	52,  // 81: ringfleet.client.v1.Leg.end:type_name -> ringfleet.client.v1.CallEnd
 	8,   // 82: ringfleet.client.v1.Leg.media:type_name -> ringfleet.client.v1.Media
-	70,  // 83: ringfleet.client.v1.Leg.group:type_name -> ringfleet.client.v1.LegGroup
-	7,   // 84: ringfleet.client.v1.CallEnd.reason:type_name -> ringfleet.client.v1.CallEndReason
-	6,   // 85: ringfleet.client.v1.CallEnd.by:type_name -> ringfleet.client.v1.Side
-	53,  // 86: ringfleet.client.v1.LegView.peers:type_name -> ringfleet.client.v1.PeerLeg
-	51,  // 87: ringfleet.client.v1.LegView.end:type_name -> ringfleet.client.v1.CallEnd
-	64,  // 88: ringfleet.client.v1.LegView.joined:type_name -> ringfleet.client.v1.OngoingCall
-	68,  // 89: ringfleet.client.v1.LegView.roster:type_name -> ringfleet.client.v1.Roster
-	71,  // 90: ringfleet.client.v1.LegView.room:type_name -> ringfleet.client.v1.Room
-	4,   // 91: ringfleet.client.v1.MessageError.error:type_name -> ringfleet.client.v1.InvitationApiCallError
-	4,   // 92: ringfleet.client.v1.PushAnswer.error:type_name -> ringfleet.client.v1.InvitationApiCallError
-	4,   // 93: ringfleet.client.v1.OngoingCalls.error:type_name -> ringfleet.client.v1.InvitationApiCallError
-	64,  // 94: ringfleet.client.v1.OngoingCalls.calls:type_name -> ringfleet.client.v1.OngoingCall
-	6,   // 95: ringfleet.client.v1.OngoingCall.side:type_name -> ringfleet.client.v1.Side
-	68,  // 96: ringfleet.client.v1.OngoingCall.roster:type_name -> ringfleet.client.v1.Roster
-	4,   // 97: ringfleet.client.v1.Ice.error:type_name -> ringfleet.client.v1.InvitationApiCallError
-	67,  // 98: ringfleet.client.v1.Ice.servers:type_name -> ringfleet.client.v1.IceServer
-	69,  // 99: ringfleet.client.v1.Roster.members:type_name -> ringfleet.client.v1.CallMember
-	9,   // 100: ringfleet.client.v1.CallMember.state:type_name -> ringfleet.client.v1.MemberState
-	101, // [101:101] is the sub-list for method output_type
-	101, // [101:101] is the sub-list for method input_type
-	101, // [101:101] is the sub-list for extension type_name
-	101, // [101:101] is the sub-list for extension extendee
-	0,   // [0:101] is the sub-list for field type_name
+	71,  // 83: ringfleet.client.v1.Leg.group:type_name -> ringfleet.client.v1.LegGroup
+	10,  // 84: ringfleet.client.v1.Leg.microphone:type_name -> ringfleet.client.v1.Microphone
+	73,  // 85: ringfleet.client.v1.Leg.quality:type_name -> ringfleet.client.v1.Quality
+	7,   // 86: ringfleet.client.v1.CallEnd.reason:type_name -> ringfleet.client.v1.CallEndReason
+	6,   // 87: ringfleet.client.v1.CallEnd.by:type_name -> ringfleet.client.v1.Side
+	54,  // 88: ringfleet.client.v1.LegView.peers:type_name -> ringfleet.client.v1.PeerLeg
+	52,  // 89: ringfleet.client.v1.LegView.end:type_name -> ringfleet.client.v1.CallEnd
+	65,  // 90: ringfleet.client.v1.LegView.joined:type_name -> ringfleet.client.v1.OngoingCall
+	69,  // 91: ringfleet.client.v1.LegView.roster:type_name -> ringfleet.client.v1.Roster
+	72,  // 92: ringfleet.client.v1.LegView.room:type_name -> ringfleet.client.v1.Room
+	10,  // 93: ringfleet.client.v1.PeerLeg.microphone:type_name -> ringfleet.client.v1.Microphone
+	4,   // 94: ringfleet.client.v1.MessageError.error:type_name -> ringfleet.client.v1.InvitationApiCallError
+	4,   // 95: ringfleet.client.v1.PushAnswer.error:type_name -> ringfleet.client.v1.InvitationApiCallError
+	4,   // 96: ringfleet.client.v1.OngoingCalls.error:type_name -> ringfleet.client.v1.InvitationApiCallError
+	65,  // 97: ringfleet.client.v1.OngoingCalls.calls:type_name -> ringfleet.client.v1.OngoingCall
+	6,   // 98: ringfleet.client.v1.OngoingCall.side:type_name -> ringfleet.client.v1.Side
+	69,  // 99: ringfleet.client.v1.OngoingCall.roster:type_name -> ringfleet.client.v1.Roster
+	4,   // 100: ringfleet.client.v1.Ice.error:type_name -> ringfleet.client.v1.InvitationApiCallError
+	68,  // 101: ringfleet.client.v1.Ice.servers:type_name -> ringfleet.client.v1.IceServer
+	70,  // 102: ringfleet.client.v1.Roster.members:type_name -> ringfleet.client.v1.CallMember
+	9,   // 103: ringfleet.client.v1.CallMember.state:type_name -> ringfleet.client.v1.MemberState
+	10,  // 104: ringfleet.client.v1.CallMember.microphone:type_name -> ringfleet.client.v1.Microphone
+	10,  // 105: ringfleet.client.v1.Quality.microphone:type_name -> ringfleet.client.v1.Microphone
+	106, // [106:106] is the sub-list for method output_type
+	106, // [106:106] is the sub-list for method input_type
+	106, // [106:106] is the sub-list for extension type_name
+	106, // [106:106] is the sub-list for extension extendee
+	0,   // [0:106] is the sub-list for field type_name
 }
 
 func init() { file_ringfleet_client_v1_client_proto_init() }
@@ -7375,8 +7731,8 @@ func file_ringfleet_client_v1_client_proto_init() {
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_ringfleet_client_v1_client_proto_rawDesc), len(file_ringfleet_client_v1_client_proto_rawDesc)),
-			NumEnums:      10,
-			NumMessages:   62,
+			NumEnums:      11,
+			NumMessages:   63,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

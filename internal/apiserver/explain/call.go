@@ -9,7 +9,8 @@ import (
 )
 
 // AddEnded adds the call that followed an invitation to its report.
-func AddEnded(r *apipb.CallReport, c *apipb.EndedCall) {
+func AddEnded(r *apipb.CallReport, record *apipb.HistoryRecord) {
+	c := record.GetCall()
 	who := "The back end"
 	switch c.GetEndedBy() {
 	case clientpb.Side_SIDE_CALLER:
@@ -45,12 +46,21 @@ func AddEnded(r *apipb.CallReport, c *apipb.EndedCall) {
 		text += " The apps have not reported their media."
 	}
 	r.Steps = append(r.Steps, &apipb.CallStep{TimeMs: c.GetEndedTimeMs(), Text: text})
+
+	caller := newSide(r.GetInvitation().GetCaller(), record.GetCallerQuality())
+	callee := newSide(r.GetInvitation().GetCallee(), record.GetCalleeQuality())
+	addQuality(r, caller, callee, record.GetCallId() != "", c.GetEndedTimeMs())
 }
 
-// AddOngoing is like AddEnded, for the callee's call in progress.
-func AddOngoing(r *apipb.CallReport, c *apipb.Call) {
+// AddOngoing is like AddEnded, for a user's call in progress.
+func AddOngoing(r *apipb.CallReport, user string, c *apipb.Call) {
 	r.Summary += fmt.Sprintf(" The call has been in progress for %v.", seconds(c.GetTalkMs())) +
-		media(c.GetPeer(), c.GetPeerMedia()) + media(r.GetInvitation().GetCallee(), c.GetMedia())
+		media(c.GetPeer(), c.GetPeerMedia()) + media(user, c.GetMedia())
+	r.Summary += silence(c.GetPeer(), c.GetPeerHold(), c.GetPeerMuted()) + silence(user, c.GetHold(), c.GetMuted())
+	for _, m := range c.GetRoster().GetMembers() {
+		r.Summary += silence(m.GetUser(), m.GetHold(), m.GetMuted())
+	}
+	addQuality(r, newSide(c.GetPeer(), c.GetPeerQuality()), newSide(user, c.GetQuality()), c.GetRoster() != nil, 0)
 }
 
 func media(user string, m clientpb.Media) string {

@@ -151,6 +151,10 @@ func (l *Leg) receiveRoster(s *Step, r *invitation.Roster) {
 	if l.media.state == MediaConnected && !l.anyMember(func(m *member) bool { return m.heard }) {
 		l.setMedia(s, false, false)
 	}
+	before := l.Trouble()
+	if l.updateQuality(s.Now); l.Trouble() != before { // the member with the poor connection has left
+		l.reportChange(s)
+	}
 }
 
 func (l *Leg) updateMember(s *Step, m *member, next invitation.Member) {
@@ -164,6 +168,7 @@ func (l *Leg) updateMember(s *Step, m *member, next invitation.Member) {
 		return
 	case next.LegID == 0:
 		next.LegID, next.Leads, next.Hold = m.LegID, m.Leads, m.Hold
+		next.Inputs = m.Inputs
 	case next.LegID != m.LegID && m.LegID != 0:
 		l.dropStream(m)
 	}

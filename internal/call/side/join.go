@@ -47,6 +47,8 @@ func (l *Leg) receiveAnswer(s *Step, v *invitation.LegView) {
 	case c != nil:
 		l.stage, l.answeredAt, l.seat.replaces, l.seat.joined = talking, s.Now.Add(-c.Talk)|1, 0, c // never 0
 		l.AllowJoin(c.Video, c.ChannelID)
+		l.media.hold = c.Hold
+		l.media.inputs = invitation.Inputs{Muted: c.Muted, CameraOff: c.CameraOff}
 		s.emit(Event{Kind: Joined, Leg: l})
 	}
 }
@@ -73,10 +75,14 @@ func (l *Leg) followPeer(s *Step, p invitation.PeerLeg) {
 // Logout alone makes their seats wait for a new leg.
 func (d *Device) LogOut(s *Step) {
 	for _, l := range d.legs {
-		if l.stage == talking && l.seat.allowed && d.online && d.CanJoin() {
+		switch {
+		case l.stage != talking || !d.online || !d.CanJoin():
+		case l.seat.allowed:
 			r := l.frame(s.Now)
 			r.End = &invitation.CallEnd{Reason: invitation.CallLoggedOut, By: l.side, Talk: r.Talk}
 			s.send(invitation.Talk{Leg: r})
+		case l.media.state >= MediaConnected: // no hang-up will bring the summary of the media
+			l.report(s)
 		}
 	}
 }

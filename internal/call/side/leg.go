@@ -117,6 +117,7 @@ func (l *Leg) Accepted(s *Step, confirmed invitation.Device, busy bool) {
 	if l.group != nil && l.group.id.IsZero() {
 		l.adoptPeer()
 	}
+	l.updateQuality(s.Now)
 	switch {
 	case l.end == nil:
 		l.report(s)
@@ -196,6 +197,8 @@ func (l *Leg) frame(now Time) *invitation.Leg {
 	}
 	r.KeepsTicket, r.Ticket, r.Hold, r.Replaces = true, l.ticket, l.media.hold, l.seat.replaces
 	r.Joinable, r.Video, r.ChannelID = l.seat.allowed, l.seat.video, l.seat.channelID
+	r.Inputs, r.Inherits = l.media.inputs, l.stage == joining
+	r.Quality = l.media.quality.report(cmp.Or(l.endedAt, now))
 	if r.Media = l.media.state.report(); r.Media == invitation.MediaStopped {
 		r.MediaUntil = max(l.media.since.Sub(l.answeredAt), 0)
 	}
@@ -239,6 +242,7 @@ func (l *Leg) receiveTerms(s *Step, v *invitation.LegView) {
 	for _, p := range v.Peers {
 		if p.Device == l.peerDevice {
 			peerHold = p.Hold
+			l.setPeerInputs(s, p.Inputs)
 		}
 	}
 	if l.group != nil {

@@ -33,6 +33,9 @@ type media struct {
 	since          Time // when the app reported the state
 	state          MediaState
 	hold, peerHold bool
+
+	inputs, peerInputs invitation.Inputs
+	quality            *quality // nil: there is nothing to report yet
 }
 
 // ReportMedia notes whether the media from the other side is connected.
@@ -71,6 +74,12 @@ func (l *Leg) setMedia(s *Step, connected, changed bool) {
 	}
 }
 
+// CopyMedia gives a new leg what the app has said to an unanswered leg of the same call.
+func (l *Leg) CopyMedia(from *Leg) {
+	m := &from.media
+	l.media = media{since: m.since, state: m.state, hold: m.hold, inputs: m.inputs}
+}
+
 // SetHold tells the other side whether the user has put the call on hold.
 func (l *Leg) SetHold(s *Step, hold bool) {
 	if hold != l.media.hold && !l.Over() {
@@ -80,6 +89,7 @@ func (l *Leg) SetHold(s *Step, hold bool) {
 }
 
 func (l *Leg) reportChange(s *Step) {
+	l.updateQuality(s.Now)
 	if l.stage == talking && l.device.maxAbsence != 0 {
 		l.report(s)
 	}

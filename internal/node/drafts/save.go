@@ -38,13 +38,18 @@ type shape struct {
 	reason                            invitation.CallEndReason
 	media                             invitation.MediaResult
 	oneSided, group, talking, staying bool
+	troubles                          uint8 // how many the apps have reported; their other figures are not worth a write
 }
 
 func (s *Saver) summarize(d *saved.Draft) written {
 	e := d.After(s.epoch.Sub(d.Taken))
+	troubles := len(e.CallerQuality.Troubles()) + len(e.CalleeQuality.Troubles())
+	if e.Member != nil {
+		troubles = len(e.Member.Quality.Troubles())
+	}
 	return written{
 		key: d.Key, talk: saved.TalkOf(e), stay: e.CallEnd.Talk, unconfirmed: e.Unconfirmed,
-		shape: shape{e.CallEnd.Reason, e.Media, e.OneSided, e.GroupCall != nil, d.Talking, d.Staying},
+		shape: shape{e.CallEnd.Reason, e.Media, e.OneSided, e.GroupCall != nil, d.Talking, d.Staying, uint8(troubles)},
 	}
 }
 

@@ -154,6 +154,7 @@ func (s *Source) callEvent(c *call.Ended) *invitation.Event {
 		Caller: c.Caller.User, CallerDevice: c.Caller.Name, Callee: c.Callee.User, CalleeDevice: c.Callee.Name,
 		CallEnd: s.shownEnd(c.End), OneSided: c.OneSided, Recovered: c.Recovered,
 		Estimated: c.Estimated, Correction: c.Correction, Unconfirmed: c.Unconfirmed, Media: c.Media,
+		CallerQuality: c.CallerQuality, CalleeQuality: c.CalleeQuality,
 	}
 	if c.Group {
 		e.GroupCall = &invitation.GroupCall{ID: e.ID, Caller: e.Caller, Callee: e.Callee}
@@ -184,6 +185,7 @@ func (s *Source) memberEvent(m *call.MemberEvent) *invitation.Event {
 		e.CallEnd, e.Estimated = s.shownEnd(*m.End), m.Estimated
 		e.Correction, e.Unconfirmed = m.Quality.Correction, m.Quality.Unconfirmed
 		e.Member.Together = &invitation.Together{Talk: m.Together, Estimated: m.Quality.Estimated}
+		e.Member.Quality = m.MediaQuality
 	}
 	return e
 }

@@ -10,6 +10,7 @@ import (
 
 	"github.com/ringfleet/ringfleet/internal/rpc"
 	"github.com/ringfleet/ringfleet/internal/rpc/apierror"
+	"github.com/ringfleet/ringfleet/internal/wire"
 	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/messages/apipb"
 	"github.com/ringfleet/ringfleet/messages/clientpb"
@@ -69,6 +70,7 @@ func recordMessage(r *store.Record, user invitation.User) *apipb.HistoryRecord {
 			CalleeName: r.CalleeProfile.Name, CalleePicture: r.CalleeProfile.Picture,
 		},
 		Unanswered: r.Unanswered, RingMs: rpc.DurationMs(r.Ring), Merged: r.Merged,
+		CallerQuality: wire.QualityMessage(r.CallerQuality), CalleeQuality: wire.QualityMessage(r.CalleeQuality),
 	}
 	if !r.CallID.IsZero() {
 		out.CallId = r.CallID.String()

@@ -226,6 +226,9 @@ func (u *Users) callMessage(device invitation.Device, c call.Summary) *apipb.Cal
 		Peer: string(c.Peer.User), PeerDevice: string(c.Peer.Name), PeerConnected: c.PeerConnected,
 		PeerUnsupported: c.Unsupported, TalkMs: rpc.DurationMs(c.Talk), MaxTalkMs: rpc.DurationMs(c.MaxTalk),
 		Hold: c.Hold, PeerHold: c.PeerHold, Media: clientpb.Media(c.Media), PeerMedia: clientpb.Media(c.PeerMedia),
+		Muted: c.Inputs.Muted, PeerMuted: c.PeerInputs.Muted,
+		CameraOff: c.Inputs.CameraOff, PeerCameraOff: c.PeerInputs.CameraOff,
+		Quality: wire.QualityMessage(c.Quality), PeerQuality: wire.QualityMessage(c.PeerQuality),
 		Roster: wire.RosterMessage(c.Roster),
 	}
 	if u.HasRooms {

@@ -24,10 +24,14 @@ func callID(c *apipb.Call) string { return cmp.Or(c.GetRoster().GetCallId(), c.G
 func others(c *apipb.Call) (members []*apipb.MemberStatus) {
 	if c.GetRoster() == nil {
 		state := seatState(c.GetPeerConnected() || c.GetPeerUnsupported())
-		return []*apipb.MemberStatus{{User: c.GetPeer(), State: state, Hold: c.GetPeerHold()}}
+		return []*apipb.MemberStatus{{
+			User: c.GetPeer(), State: state, Hold: c.GetPeerHold(), Muted: c.GetPeerMuted(), CameraOff: c.GetPeerCameraOff(),
+		}}
 	}
 	for _, m := range c.GetRoster().GetMembers() {
-		members = append(members, &apipb.MemberStatus{User: m.GetUser(), State: m.GetState(), Hold: m.GetHold()})
+		members = append(members, &apipb.MemberStatus{
+			User: m.GetUser(), State: m.GetState(), Hold: m.GetHold(), Muted: m.GetMuted(), CameraOff: m.GetCameraOff(),
+		})
 	}
 	return members
 }
@@ -102,8 +106,10 @@ func (u *Users) listMembers(ctx context.Context, r *apipb.ListMembersRequest) (*
 	if err != nil {
 		return nil, err
 	}
-	members := append(others(c),
-		&apipb.MemberStatus{User: r.GetUser(), State: seatState(c.GetConnected()), Hold: c.GetHold()})
+	members := append(others(c), &apipb.MemberStatus{
+		User: r.GetUser(), State: seatState(c.GetConnected()),
+		Hold: c.GetHold(), Muted: c.GetMuted(), CameraOff: c.GetCameraOff(),
+	})
 	slices.SortFunc(members, func(a, b *apipb.MemberStatus) int { return cmp.Compare(a.GetUser(), b.GetUser()) })
 	return &apipb.ListMembersResponse{
 		CallId: callID(c), Open: c.GetRoster().GetOpen(), Room: c.GetRoom(), Members: members,

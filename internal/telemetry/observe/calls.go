@@ -11,6 +11,7 @@ type Calls struct {
 	ended   *prometheus.CounterVec
 	talk    prometheus.Histogram
 	members *prometheus.CounterVec
+	media   *mediaMetrics
 }
 
 // NewCalls returns the metrics of the calls of one node.
@@ -28,6 +29,7 @@ func NewCalls() *Calls {
 			Name: "ringfleet_call_member_changes_total",
 			Help: "Users who have entered or left a group call, by change: joined, left, lost or removed.",
 		}, []string{"change"}),
+		media: newMediaMetrics(),
 	}
 	for _, change := range []string{"joined", "left", "lost", "removed"} {
 		m.members.WithLabelValues(change)
@@ -62,6 +64,15 @@ func (m *Calls) MemberChanged(end *invitation.CallEnd, removed bool) {
 	m.members.WithLabelValues(change).Inc()
 }
 
+// Quality counts the summaries of users who have left a call. It skips nil.
+func (m *Calls) Quality(summaries ...*invitation.Quality) {
+	for _, q := range summaries {
+		if q != nil {
+			m.media.count(q)
+		}
+	}
+}
+
 // Collector returns the metrics. talking returns how many calls in progress have their caller on the node, and how many
 // have their callee on it.
 func (m *Calls) Collector(talking func() (callers, callees int)) prometheus.Collector {
@@ -75,5 +86,6 @@ func (m *Calls) Collector(talking func() (callers, callees int)) prometheus.Coll
 		m.ended.Collect(ch)
 		m.talk.Collect(ch)
 		m.members.Collect(ch)
+		m.media.collect(ch)
 	})
 }

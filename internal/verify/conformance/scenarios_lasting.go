@@ -5,6 +5,7 @@ var lastingScenarios = append(
 	underBothPolicies(
 		scenario{name: "last/move", play: callMoves, both: true},
 		scenario{name: "last/other-side-moves", play: otherSideMoves, both: true},
+		scenario{name: "last/move-keeps-what-is-off", play: moveKeepsWhatIsOff},
 	),
 	scenario{name: "last/restart", play: callOutlivesRestart, both: true},
 	scenario{name: "last/logout", play: logoutLeavesSeat},
@@ -46,6 +47,20 @@ func move(from, other lineEnd) {
 }
 
 func callMoves(s *scene) { move(joinableCall(s, false)) }
+
+func moveKeepsWhatIsOff(s *scene) {
+	tested, other := joinableCall(s, false)
+	for _, do := range []string{"mute", "setCameraOff", "hold"} {
+		tested.do(command{Do: do, Ref: tested.ref, On: true})
+	}
+	other.await(event{Event: "changed", PeerHeld: true})
+	tablet := tested.tablet().takeOver(other)
+	tablet.do(command{Do: "reportMedia", Ref: tablet.ref, On: true})
+	tablet.await(event{Event: "changed", Media: "connected", Held: true, Muted: true, CameraOff: true})
+	seen := other.do(command{Do: "members", Ref: other.ref}).Members[0]
+	s.require(seen.Held && seen.Muted && seen.CameraOff, "the other side sees %+v", seen)
+	line{tablet, other}.talk()
+}
 
 func otherSideMoves(s *scene) {
 	tested, other := joinableCall(s, false)

@@ -2406,6 +2406,26 @@ func (e *encoder) writeLeg(m *clientpb.Leg) {
 		e.name(`"group":`)
 		e.writeLegGroup(v)
 	}
+	if v := m.GetMuted(); v {
+		e.name(`"muted":`)
+		e.bool(v)
+	}
+	if v := m.GetCameraOff(); v {
+		e.name(`"cameraOff":`)
+		e.bool(v)
+	}
+	if v := m.GetMicrophone(); v != 0 {
+		e.name(`"microphone":`)
+		e.enum(int32(v), clientpb.Microphone_name)
+	}
+	if v := m.GetQuality(); v != nil {
+		e.name(`"quality":`)
+		e.writeQuality(v)
+	}
+	if v := m.GetInherits(); v {
+		e.name(`"inherits":`)
+		e.bool(v)
+	}
 	e.end('}')
 }
 
@@ -2473,6 +2493,21 @@ func (d *decoder) readLeg(m *clientpb.Leg) *clientpb.Leg {
 		case "group":
 			d.once(&seen, 19)
 			m.Group = d.readLegGroup(new(clientpb.LegGroup))
+		case "muted":
+			d.once(&seen, 20)
+			m.Muted = d.bool()
+		case "cameraOff", "camera_off":
+			d.once(&seen, 21)
+			m.CameraOff = d.bool()
+		case "microphone":
+			d.once(&seen, 22)
+			m.Microphone = clientpb.Microphone(d.enum(clientpb.Microphone_value))
+		case "quality":
+			d.once(&seen, 23)
+			m.Quality = d.readQuality(new(clientpb.Quality))
+		case "inherits":
+			d.once(&seen, 24)
+			m.Inherits = d.bool()
 		default:
 			d.fail()
 		}
@@ -2680,6 +2715,18 @@ func (e *encoder) writePeerLeg(m *clientpb.PeerLeg) {
 		e.name(`"joined":`)
 		e.bool(v)
 	}
+	if v := m.GetMuted(); v {
+		e.name(`"muted":`)
+		e.bool(v)
+	}
+	if v := m.GetCameraOff(); v {
+		e.name(`"cameraOff":`)
+		e.bool(v)
+	}
+	if v := m.GetMicrophone(); v != 0 {
+		e.name(`"microphone":`)
+		e.enum(int32(v), clientpb.Microphone_name)
+	}
 	e.end('}')
 }
 
@@ -2702,6 +2749,15 @@ func (d *decoder) readPeerLeg(m *clientpb.PeerLeg) *clientpb.PeerLeg {
 		case "joined":
 			d.once(&seen, 4)
 			m.Joined = d.bool()
+		case "muted":
+			d.once(&seen, 5)
+			m.Muted = d.bool()
+		case "cameraOff", "camera_off":
+			d.once(&seen, 6)
+			m.CameraOff = d.bool()
+		case "microphone":
+			d.once(&seen, 7)
+			m.Microphone = clientpb.Microphone(d.enum(clientpb.Microphone_value))
 		default:
 			d.fail()
 		}
@@ -3226,6 +3282,18 @@ func (e *encoder) writeOngoingCall(m *clientpb.OngoingCall) {
 		e.name(`"roster":`)
 		e.writeRoster(v)
 	}
+	if v := m.GetHold(); v {
+		e.name(`"hold":`)
+		e.bool(v)
+	}
+	if v := m.GetMuted(); v {
+		e.name(`"muted":`)
+		e.bool(v)
+	}
+	if v := m.GetCameraOff(); v {
+		e.name(`"cameraOff":`)
+		e.bool(v)
+	}
 	e.end('}')
 }
 
@@ -3269,6 +3337,15 @@ func (d *decoder) readOngoingCall(m *clientpb.OngoingCall) *clientpb.OngoingCall
 		case "roster":
 			d.once(&seen, 11)
 			m.Roster = d.readRoster(new(clientpb.Roster))
+		case "hold":
+			d.once(&seen, 12)
+			m.Hold = d.bool()
+		case "muted":
+			d.once(&seen, 13)
+			m.Muted = d.bool()
+		case "cameraOff", "camera_off":
+			d.once(&seen, 14)
+			m.CameraOff = d.bool()
 		default:
 			d.fail()
 		}
@@ -3479,6 +3556,18 @@ func (e *encoder) writeCallMember(m *clientpb.CallMember) {
 		e.name(`"leads":`)
 		e.bool(v)
 	}
+	if v := m.GetMuted(); v {
+		e.name(`"muted":`)
+		e.bool(v)
+	}
+	if v := m.GetCameraOff(); v {
+		e.name(`"cameraOff":`)
+		e.bool(v)
+	}
+	if v := m.GetMicrophone(); v != 0 {
+		e.name(`"microphone":`)
+		e.enum(int32(v), clientpb.Microphone_name)
+	}
 	e.end('}')
 }
 
@@ -3507,6 +3596,15 @@ func (d *decoder) readCallMember(m *clientpb.CallMember) *clientpb.CallMember {
 		case "leads":
 			d.once(&seen, 6)
 			m.Leads = d.bool()
+		case "muted":
+			d.once(&seen, 7)
+			m.Muted = d.bool()
+		case "cameraOff", "camera_off":
+			d.once(&seen, 8)
+			m.CameraOff = d.bool()
+		case "microphone":
+			d.once(&seen, 9)
+			m.Microphone = clientpb.Microphone(d.enum(clientpb.Microphone_value))
 		default:
 			d.fail()
 		}
@@ -3593,6 +3691,92 @@ func (d *decoder) readRoom(m *clientpb.Room) *clientpb.Room {
 		case "token":
 			d.once(&seen, 1)
 			m.Token = d.string()
+		default:
+			d.fail()
+		}
+	}
+	return m
+}
+
+func (e *encoder) writeQuality(m *clientpb.Quality) {
+	e.begin('{')
+	if v := m.GetConnectMs(); v != 0 {
+		e.name(`"connectMs":`)
+		e.uint32(v)
+	}
+	if v := m.GetPacketsReceived(); v != 0 {
+		e.name(`"packetsReceived":`)
+		e.uint32(v)
+	}
+	if v := m.GetPacketsLost(); v != 0 {
+		e.name(`"packetsLost":`)
+		e.uint32(v)
+	}
+	if v := m.GetRoundTripMs(); v != 0 {
+		e.name(`"roundTripMs":`)
+		e.uint32(v)
+	}
+	if v := m.GetRelayed(); v {
+		e.name(`"relayed":`)
+		e.bool(v)
+	}
+	if v := m.GetPoorMs(); v != 0 {
+		e.name(`"poorMs":`)
+		e.uint32(v)
+	}
+	if v := m.GetMicrophone(); v != 0 {
+		e.name(`"microphone":`)
+		e.enum(int32(v), clientpb.Microphone_name)
+	}
+	if v := m.GetPeakIncomingLoss(); v != 0 {
+		e.name(`"peakIncomingLoss":`)
+		e.uint32(v)
+	}
+	if v := m.GetPeakOutgoingLoss(); v != 0 {
+		e.name(`"peakOutgoingLoss":`)
+		e.uint32(v)
+	}
+	if v := m.GetPeakRoundTripMs(); v != 0 {
+		e.name(`"peakRoundTripMs":`)
+		e.uint32(v)
+	}
+	e.end('}')
+}
+
+func (d *decoder) readQuality(m *clientpb.Quality) *clientpb.Quality {
+	var seen uint64
+	for d.begin('{'); d.more('}'); {
+		switch string(d.name()) {
+		case "connectMs", "connect_ms":
+			d.once(&seen, 0)
+			m.ConnectMs = d.uint32()
+		case "packetsReceived", "packets_received":
+			d.once(&seen, 1)
+			m.PacketsReceived = d.uint32()
+		case "packetsLost", "packets_lost":
+			d.once(&seen, 2)
+			m.PacketsLost = d.uint32()
+		case "roundTripMs", "round_trip_ms":
+			d.once(&seen, 3)
+			m.RoundTripMs = d.uint32()
+		case "relayed":
+			d.once(&seen, 4)
+			m.Relayed = d.bool()
+		case "poorMs", "poor_ms":
+			d.once(&seen, 5)
+			m.PoorMs = d.uint32()
+		case "microphone":
+			d.once(&seen, 6)
+			m.Microphone = clientpb.Microphone(d.enum(clientpb.Microphone_value))
+		case "peakIncomingLoss", "peak_incoming_loss":
+			d.once(&seen, 7)
+			m.PeakIncomingLoss = d.uint32()
+		case "peakOutgoingLoss", "peak_outgoing_loss":
+			d.once(&seen, 8)
+			m.PeakOutgoingLoss = d.uint32()
+		case "peakRoundTripMs", "peak_round_trip_ms":
+			d.once(&seen, 9)
+			m.PeakRoundTripMs = d.uint32()
 		default:
 			d.fail()
 		}

@@ -4,7 +4,9 @@ import (
 	"errors"
 
 	"github.com/ringfleet/ringfleet/internal/call"
+	"github.com/ringfleet/ringfleet/internal/wire"
 	"github.com/ringfleet/ringfleet/invitation"
+	"github.com/ringfleet/ringfleet/messages/clientpb"
 	"github.com/ringfleet/ringfleet/messages/peerpb"
 )
 
@@ -91,6 +93,8 @@ func seatMessage(s *call.Seat) *peerpb.CallSeat {
 		Device: string(s.Device), LegId: s.LegID, Rank: s.Rank, Source: uint32(s.Source), TalkUs: microseconds(s.Talk),
 		HeldUs: microseconds(s.Held), Witness: uint32(s.Witness), Media: uint32(s.Media), HeardUs: microseconds(s.Heard),
 		Hold: s.Hold, Vacated: uint32(s.Vacated), Stay: s.Stay, Comebacks: s.Comebacks,
+		Muted: s.Inputs.Muted, CameraOff: s.Inputs.CameraOff, Microphone: clientpb.Microphone(s.Inputs.Microphone),
+		Quality: wire.QualityMessage(s.Quality),
 	}
 	if d := s.Details; d != nil {
 		p.Joinable, p.Name, p.Picture, p.Video, p.ChannelId = true, d.Profile.Name, d.Profile.Picture, d.Video, d.ChannelID
@@ -103,6 +107,7 @@ func seatOf(p *peerpb.CallSeat) (call.Seat, error) {
 	s := call.Seat{Talk: duration(p.GetTalkUs()), Occupant: call.Occupant{
 		Device: invitation.Device(p.GetDevice()), LegID: p.GetLegId(), Rank: p.GetRank(), Hold: p.GetHold(),
 		Held: duration(p.GetHeldUs()), Heard: duration(p.GetHeardUs()), Stay: p.GetStay(), Comebacks: p.GetComebacks(),
+		Inputs: wire.ParseInputs(p), Quality: wire.ParseQuality(p.GetQuality()),
 	}}
 	if p.GetJoinable() {
 		s.Details = &call.Details{

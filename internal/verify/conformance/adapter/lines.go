@@ -26,6 +26,7 @@ type Command struct {
 	JoinCrossing bool     `json:"joinCrossing,omitempty"`
 	Joinable     bool     `json:"joinable,omitempty"`
 	Groups       bool     `json:"groups,omitempty"`
+	RetryLogin   bool     `json:"retryLogin,omitempty"`
 	Name         string   `json:"name,omitempty"`
 	Picture      string   `json:"picture,omitempty"`
 	Scripted     bool     `json:"scripted,omitempty"`
@@ -55,6 +56,14 @@ type Command struct {
 	Users    []string        `json:"users,omitempty"`
 	Ms       int64           `json:"ms,omitempty"`
 	Next     string          `json:"next,omitempty"`
+
+	// The fields of reportMicrophone and reportStats.
+	State        string `json:"state,omitempty"`
+	Received     uint32 `json:"received,omitempty"`
+	Lost         uint32 `json:"lost,omitempty"`
+	OutgoingLoss uint8  `json:"outgoingLoss,omitempty"`
+	RoundTripMs  int64  `json:"roundTripMs,omitempty"`
+	Relayed      bool   `json:"relayed,omitempty"`
 
 	// The fields of the commands that play the network for scripted clients.
 	Socket       int    `json:"socket,omitempty"`
@@ -114,6 +123,13 @@ type Event struct {
 	Moved       bool    `json:"moved,omitempty"`
 	TimeLimit   bool    `json:"timeLimit,omitempty"`
 
+	// The fields of changed that are about the sound and the picture.
+	Muted         bool   `json:"muted,omitempty"`
+	CameraOff     bool   `json:"cameraOff,omitempty"`
+	Microphone    string `json:"microphone,omitempty"`
+	Quality       string `json:"quality,omitempty"`
+	QualityReason string `json:"qualityReason,omitempty"`
+
 	// The fields of group calls.
 	GroupID   string   `json:"groupId,omitempty"`
 	Open      bool     `json:"open,omitempty"`
@@ -139,6 +155,10 @@ type Member struct {
 	Name  string `json:"name,omitempty"`
 	State string `json:"state"`
 	Held  bool   `json:"held,omitempty"`
+
+	Muted      bool   `json:"muted,omitempty"`
+	CameraOff  bool   `json:"cameraOff,omitempty"`
+	Microphone string `json:"microphone,omitempty"`
 }
 
 // An Error is what an SDK has thrown or returned.

@@ -33,6 +33,8 @@ type app struct {
 	logouts  atomic.Int64  // a logout stops the logins for an earlier push
 
 	// The observer takes this lock while the client is locked, so code that holds this lock must not call the client.
+	cancelLogin atomic.Pointer[context.CancelFunc]
+
 	connectionMu sync.Mutex
 	connection   string
 
@@ -55,7 +57,7 @@ func newApp(h *host, c command) *app {
 	options := client.Options{
 		User: invitation.User(c.User), Device: invitation.Device(c.Device), CallWaiting: c.CallWaiting,
 		Observer: a.observe, Profile: invitation.Profile{Name: c.Name, Picture: c.Picture}, Joinable: c.Joinable,
-		Groups: c.Groups,
+		Groups: c.Groups, RetryLogin: c.RetryLogin,
 	}
 	if h.script != nil {
 		fake := network{h.script, a.name}
@@ -134,6 +136,10 @@ func (a *app) disconnected() bool {
 func (a *app) login(ctx context.Context) error {
 	if a.disconnected() {
 		a.setConnection("connecting", nil)
+		var cancel context.CancelFunc
+		ctx, cancel = context.WithCancel(ctx)
+		defer cancel()
+		a.cancelLogin.Store(&cancel)
 	}
 	err := a.client.Login(ctx)
 	if errors.Is(err, client.ErrLoggedIn) {
@@ -148,6 +154,9 @@ func (a *app) login(ctx context.Context) error {
 // logout ends the session. If the node does not answer in time, it ends the session only in the client.
 func (a *app) logout(ctx context.Context) {
 	a.logouts.Add(1)
+	if cancel := a.cancelLogin.Load(); cancel != nil { // a Go program gives up a login through its context
+		(*cancel)()
+	}
 	limited, cancel := context.WithTimeout(a.ctx, logoutTimeout)
 	defer cancel()
 	loggedOut := begin(limited, a.client.Logout)
@@ -189,8 +198,10 @@ func (a *app) run(c command) {
 		return
 	case "expect":
 		result.Ref, err = a.expect(c)
-	case "reportMedia", "hold":
+	case "reportMedia", "reportStats", "reportMicrophone", "hold", "mute", "setCameraOff":
 		err = a.setMedia(c)
+	case "members":
+		result.Members, err = a.members(c)
 	case "accept", "refuse", "cancel", "hangUp":
 		err = a.act(c)
 	default:

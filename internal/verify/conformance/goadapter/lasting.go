@@ -3,6 +3,7 @@ package main
 import (
 	"context"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/ringfleet/ringfleet/client"
@@ -10,13 +11,24 @@ import (
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
-// setMedia runs the commands reportMedia and hold.
+// setMedia runs the commands that report something about a call's media.
 func (a *app) setMedia(c command) error {
 	switch call, ok := a.find(c.Ref).(*client.Call); {
 	case !ok:
 		return fmt.Errorf("%w: there is no call %q", errCommand, c.Ref)
 	case c.Do == "hold":
 		call.Hold(c.On)
+	case c.Do == "mute":
+		call.Mute(c.On)
+	case c.Do == "setCameraOff":
+		call.SetCameraOff(c.On)
+	case c.Do == "reportMicrophone":
+		call.ReportMicrophone(invitation.Microphone(slices.Index([]string{"ok", "waiting", "missing", "blocked"}, c.State)))
+	case c.Do == "reportStats":
+		call.ReportStats(invitation.User(c.User), client.Stats{
+			Received: c.Received, Lost: c.Lost, OutgoingLoss: c.OutgoingLoss, Relayed: c.Relayed,
+			RoundTrip: time.Duration(c.RoundTripMs) * time.Millisecond,
+		})
 	case c.User != "":
 		call.ReportMemberMedia(invitation.User(c.User), c.On)
 	default:
@@ -37,6 +49,12 @@ func (a *app) followChanges(call *client.Call, ref string) {
 			e.RoomURL, e.RoomToken = room.URL, room.Token
 		}
 		e.Held, e.PeerHeld = call.Held()
+		in := call.Inputs()
+		e.Muted, e.CameraOff, e.Microphone = in.Muted, in.CameraOff, in.Microphone.String()
+		e.Quality = "good"
+		if reason := call.Quality(); reason != client.QualityGood {
+			e.Quality, e.QualityReason = "poor", reason.String()
+		}
 		if media := call.Media(); media != client.MediaUnreported {
 			e.Media = media.String()
 		}

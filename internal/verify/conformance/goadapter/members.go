@@ -14,10 +14,8 @@ func (a *app) followMembers(call *client.Call, ref string) {
 	legs := map[invitation.User]uint32{}
 	call.OnMembers(func(members []invitation.Member) {
 		events := []event{{Event: "members", Ref: ref, GroupID: call.GroupID().String(), Open: call.Open()}}
+		events[0].Members = memberLines(members)
 		for _, m := range members {
-			events[0].Members = append(events[0].Members, adapter.Member{
-				User: string(m.User), Name: m.Profile.Name, State: m.State.String(), Held: m.Hold,
-			})
 			if m.LegID != 0 && m.LegID != legs[m.User] {
 				events = append(events, event{Event: "memberJoined", Ref: ref, User: string(m.User)})
 			}
@@ -29,6 +27,24 @@ func (a *app) followMembers(call *client.Call, ref string) {
 			}
 		}
 	})
+}
+
+func memberLines(members []invitation.Member) (lines []adapter.Member) {
+	for _, m := range members {
+		lines = append(lines, adapter.Member{
+			User: string(m.User), Name: m.Profile.Name, State: m.State.String(), Held: m.Hold,
+			Muted: m.Inputs.Muted, CameraOff: m.Inputs.CameraOff, Microphone: m.Inputs.Microphone.String(),
+		})
+	}
+	return lines
+}
+
+func (a *app) members(c command) ([]adapter.Member, error) {
+	call, ok := a.find(c.Ref).(*client.Call)
+	if !ok {
+		return nil, fmt.Errorf("%w: there is no call %q", errCommand, c.Ref)
+	}
+	return memberLines(call.Members()), nil
 }
 
 func (a *app) add(ctx context.Context, c command) (event, error) {

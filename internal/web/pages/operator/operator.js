@@ -263,7 +263,7 @@ const time = (ms) => (Number(ms) ? new Date(Number(ms)).toLocaleString() : "");
 const list = (title, items) =>
   items.length ? [element("h3", {}, title), element("ul", {}, ...items.map((item) => element("li", {}, item)))] : [];
 
-function showExplanation({ user, findings, registrations, calls }) {
+function showExplanation({ user, findings, registrations, calls, outgoingCalls }) {
   const report = ({ invitation, summary, steps }) => {
     const first = Number(steps[0]?.timeMs);
     const offset = (ms) => (first && Number(ms) ? `+${((ms - first) / 1000).toFixed(2)} s` : "");
@@ -280,6 +280,8 @@ function showExplanation({ user, findings, registrations, calls }) {
       `${r.device}: ${r.app} (${r.provider}), since ${time(r.registeredTimeMs)}${r.error && `; rejected with ${r.error}`}`)),
     element("h3", {}, calls.length ? "Calls" : "There is no record of a call to this user"),
     ...calls.map(report),
+    ...(outgoingCalls.length ? [element("h3", {}, "Answered calls from this user")] : []),
+    ...outgoingCalls.map(report),
   );
 }
 
