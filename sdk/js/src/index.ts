@@ -27,10 +27,13 @@ export type {
   IceConfiguration,
   IncomingCall,
   MediaState,
+  MediaStats,
   Member,
   MemberState,
+  MicrophoneState,
   OutgoingCall,
   PeerState,
+  QualityReason,
 } from "./calls/call.js";
 export type { OngoingCall } from "./calls/joins.js";
 export type { GroupInvitation, GroupOptions } from "./invitations/group.js";

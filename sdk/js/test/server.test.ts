@@ -140,7 +140,7 @@ test("verifyWebhook throws for the mistakes of a receiver", async () => {
 });
 
 test("the types of events have the fields and kinds that the node has", () => {
-  const go = readFileSync(join(root, "events/event.go"), "utf8");
+  const go = ["event", "quality"].map((name) => readFileSync(join(root, `events/${name}.go`), "utf8")).join("");
   const ts = readFileSync(join(root, "sdk/js/src/server/events.ts"), "utf8");
   const all = (text: string, pattern: RegExp) => Array.from(text.matchAll(pattern), ([, found]) => found!);
   const fields = all(go, /`json:"(.*?)"`/g).map((tag) => tag.replace(",omitempty", "?").replace(",string", ""));

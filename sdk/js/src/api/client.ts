@@ -79,6 +79,11 @@ export interface ClientOptions {
   joinable?: boolean;
   /** Lets calls have more than two users, if the apps of all members set it. It includes `joinable`. */
   groups?: boolean;
+  /**
+   * Makes `login` try again while no node can be reached or the token function fails. The event `connection` reports each
+   * failure with the state `connecting`. A login that a node rejects for good, such as UNAUTHORIZED, still fails.
+   */
+  retryLogin?: boolean;
   /** Called with every frame and every change of state. */
   observe?: (step: Step) => void;
 }
@@ -115,7 +120,8 @@ export interface Client {
   /** The apps that a device may register for. Empty without a session, and if the nodes send no pushes. */
   readonly pushApps: readonly PushApp[];
   /**
-   * Logs in. Rejects with a {@link RingfleetError} if the first connection fails or the node rejects the login.
+   * Logs in. Rejects with a {@link RingfleetError} if the node rejects the login or, without the option `retryLogin`, if
+   * the first connection fails.
    * Aborting `signal` gives up the login. After a successful login the client reconnects by itself. During a session it
    * does the same as {@link Client.reconnect}.
    */
@@ -325,6 +331,7 @@ const newClient = (url: string | readonly string[], options: ClientOptions = {})
     timers: options.timers,
     profile: limitProfile(options),
     groups: options.groups,
+    retryLogin: options.retryLogin,
     token(refused) {
       const source = (refused && freshToken) || token;
       return typeof source === "function" ? source() : source;

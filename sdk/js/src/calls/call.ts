@@ -19,6 +19,27 @@ export type AddOptions = Pick<InviteOptions, "content" | "expireMs" | "noRespons
 
 export type MemberState = "ringing" | "connected" | "reconnecting" | "left";
 
+/**
+ * Whether an app can use a microphone. It is `waiting` while the user has not answered the request for permission,
+ * `missing` if none can be opened, and `blocked` if the permission is denied.
+ */
+export type MicrophoneState = "ok" | "waiting" | "missing" | "blocked";
+
+/** Why the quality of a call is poor. With `incoming-loss` this user hears badly, and with `outgoing-loss` another. */
+export type QualityReason = "microphone" | "incoming-loss" | "outgoing-loss" | "delay";
+
+/** What has happened on the connection to one user since the last report. */
+export interface MediaStats {
+  /** How many audio packets have arrived from that user, and how many were lost. */
+  received?: number;
+  lost?: number;
+  /** The percentage of this side's packets that the user has last reported as lost. */
+  outgoingLoss?: number;
+  roundTripMs?: number;
+  /** Whether the media passes through a TURN server. */
+  relayed?: boolean;
+}
+
 /** Another user of a call. */
 export interface Member {
   readonly user: string;
@@ -29,6 +50,11 @@ export interface Member {
   readonly state: MemberState;
   /** Whether the member has put the call on hold. */
   readonly held: boolean;
+  /** Whether the member has turned the microphone off. */
+  readonly muted: boolean;
+  /** Whether the member has turned the camera off. Hide the video then, because it is black or frozen. */
+  readonly cameraOff: boolean;
+  readonly microphone: MicrophoneState;
   /** It is 0 until media can be negotiated with the member, and changes when the member reloads, moves or returns. */
   readonly legId: number;
   /** Whether the member has the caller's part toward this device. With a `legId`, exactly one of the two has it. */
@@ -154,6 +180,15 @@ export interface CallBase {
   readonly held: boolean;
   /** Whether the other side has. In a group: whether all other members have. */
   readonly peerHeld: boolean;
+  /** Whether this user has turned the microphone off. A reload or a move keeps it, like `held` and `cameraOff`. */
+  readonly muted: boolean;
+  /** Whether this user has turned the camera off. */
+  readonly cameraOff: boolean;
+  /** The last state that `reportMicrophone` has got. */
+  readonly microphone: MicrophoneState;
+  /** It is `poor` while an answered call has a `qualityReason`. `media` says whether there is any media. */
+  readonly quality: "good" | "poor";
+  readonly qualityReason: QualityReason | undefined;
   /** When the call reaches the time limit that your back end has set. Undefined without one, and before the answer. */
   readonly endsAt: Date | undefined;
   /** Whether the apps of both sides have the option `joinable`. It is false before the answer. */
@@ -188,6 +223,17 @@ export interface CallBase {
   iceConfiguration(): Promise<IceConfiguration>;
   /** Tells the other side whether the user has put the call on hold. The user stays busy. */
   hold(held: boolean): void;
+  /** Tells the others whether the user has turned the microphone off. `connect` then silences its tracks. */
+  mute(muted: boolean): void;
+  /** Tells the others whether the user has turned the camera off. `connect` then sends a black picture. */
+  setCameraOff(off: boolean): void;
+  /** Tells the others and the call's record whether the app can use a microphone. */
+  reportMicrophone(state: MicrophoneState): void;
+  /**
+   * Reports the connection to `user`, who is `peer` by default. Call it about every 2 s while that user's media is
+   * reported as connected. The reports decide `quality`. `connect` from ringfleet/webrtc reports by itself.
+   */
+  reportStats(stats: MediaStats, user?: string): void;
   /**
    * Sends a text of at most 32,768 bytes to the other side, even while the call rings. Texts arrive in order and
    * exactly once. Resolves to true when a device of the other side has the text, and to false if the call ends first,

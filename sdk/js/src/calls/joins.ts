@@ -45,7 +45,8 @@ export interface JoinsHost {
 }
 
 /** The leg that a join replaces. */
-type Seat = Pick<OngoingCallFrame, "invitationId" | "side" | "peer" | "legId"> & Pick<LegFrame, "hold" | "group">;
+type Seat = Pick<OngoingCallFrame, "invitationId" | "side" | "peer" | "legId"> &
+  Pick<LegFrame, "hold" | "muted" | "cameraOff" | "group">;
 
 interface Pending {
   readonly seat: Seat;
@@ -131,6 +132,7 @@ export function newJoins(host: JoinsHost) {
           keepsTicket: true,
           joinable: true,
           replaces,
+          inherits: true,
         };
         if (seat.group) leg.group = { callId: seat.group.callId, users: seat.group.users };
         pending.set(invitationId, { seat, leg, waiters: [] });
@@ -145,7 +147,10 @@ export function newJoins(host: JoinsHost) {
     const record = session.invitations.answeredEarlier(direction === "outgoing", id, peer, channelId);
     record.roster = view.joined!.roster;
     const call = phone.joined(host.invitationOf({ ...record, peerName, peerPicture, video }), view);
-    call.hold(!!seat.hold);
+    // The page before a reload may know of more than the nodes do.
+    if (seat.hold) call.hold(true);
+    if (seat.muted) call.mute(true);
+    if (seat.cameraOff) call.setCameraOff(true);
     waiters.forEach((waiter) => waiter.resolve(call));
   };
 
@@ -187,12 +192,14 @@ export function newJoins(host: JoinsHost) {
       const seats: Seat[] = [...legs, ...Array.from(pending.values(), ({ seat }) => seat)];
       leaveNote(
         session.user(),
-        seats.map(({ invitationId, side, peer, legId, hold, group }) => ({
+        seats.map(({ invitationId, side, peer, legId, hold, muted, cameraOff, group }) => ({
           invitationId,
           side,
           peer,
           legId,
           hold,
+          muted,
+          cameraOff,
           group,
         })),
       );

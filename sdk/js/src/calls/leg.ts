@@ -10,7 +10,10 @@
 import type { CallRoom, PeerState } from "./call.js";
 import { advanceMedia, hasConnected, mediaFields } from "./media.js";
 import type { Media } from "./media.js";
-import { groupField } from "./roster.js";
+import type { SeatFields } from "./members.js";
+import { newQuality, qualityField, updateQuality } from "./quality.js";
+import type { Quality } from "./quality.js";
+import { groupField, heardUsers } from "./roster.js";
 import type { Roster } from "./roster.js";
 import type { LegEnd, LegFrame, LegView, Welcome } from "../wire/frames.js";
 import { newStream, setConnected } from "../wire/stream.js";
@@ -59,13 +62,15 @@ export interface Leg {
   awayAt: number;
   sleptMs: number;
   readonly media: Media;
+  /** Undefined until the call is answered. */
+  quality?: Quality;
   /** The leg has taken over the call from another one. */
   joined?: boolean;
   /** What the last view has said. */
   ticket?: string;
   maxTalkMs?: number;
   joinable?: boolean;
-  peerHeld?: boolean;
+  peerSeat?: SeatFields;
   canAdd?: boolean;
   room?: CallRoom;
   /** Present in a group call, where it replaces `streams`. */
@@ -183,6 +188,9 @@ export function takeSeat(
   leg.joined = true;
   leg.busy = !leg.callWaiting;
   leg.answeredAt = now - (joined?.talkMs || 0) || -1;
+  leg.media.held = !!joined?.hold;
+  leg.media.muted = !!joined?.muted;
+  leg.media.cameraOff = !!joined?.cameraOff;
   noteNode(leg, node);
 }
 
@@ -197,14 +205,14 @@ export function applyView(leg: Leg, view: LegView, now: number, peerJoined: () =
   if (view.legId !== leg.legId || leg.settled) return;
   leg.unsupported = !!view.unsupported;
   leg.streams.forEach((stream) => setConnected(stream, false));
-  for (const { legId = 0, device = "", connected = false, hold, joined } of (!leg.roster && view.peers) || []) {
+  for (const { legId = 0, device = "", connected = false, joined, ...seat } of (!leg.roster && view.peers) || []) {
     if (joined && leg.answeredAt && !leg.end && peerStream(leg)?.legId !== legId) {
       if (leg.streams.size) peerJoined();
       leg.streams.clear();
       leg.peerDevice = device;
     }
     if (!leg.caller || leg.joined) leg.peerDevice = leg.peerDevice || device;
-    if (device === leg.peerDevice) leg.peerHeld = hold;
+    if (device === leg.peerDevice) leg.peerSeat = seat;
     if (leg.peerDevice && device !== leg.peerDevice) continue;
     // If the other app is restarted while the call rings, it has a new leg, which needs all messages again.
     const known = leg.streams.get(device);
@@ -260,6 +268,21 @@ export function endSession(leg: Leg, now: number): void {
   if (!leg.end) setEnd(leg, ownEnd(leg, "LOGGED_OUT", Math.min(loss(leg).contact, now)), now);
 }
 
+/** Returns the users whose media the app has reported as connected. */
+export function heard({ roster, media, peer }: Leg): string[] {
+  if (roster) return heardUsers(roster);
+  return media.state === "connected" ? [peer] : [];
+}
+
+/** Brings the quality of an answered leg up to date. The node learns each change of its reason. */
+export function followQuality(leg: Leg, now: number): void {
+  if (!leg.answeredAt || leg.end) return;
+  const quality = (leg.quality ??= newQuality(now));
+  const before = quality.reason;
+  updateQuality(quality, heard(leg), leg.media.microphone, now);
+  if (quality.reason !== before && leg.maxAbsenceMs) leg.changed = true;
+}
+
 /** Applies the time limits that have passed. Returns the next deadline. */
 export function advance(leg: Leg, now: number): number {
   if (!leg.end) {
@@ -289,6 +312,7 @@ export function takeChange(leg: Leg, node: Welcome): boolean {
 /** Returns the leg's frame. `seat` has the fields of a joinable leg. */
 export function frameOf(leg: Leg, seat: Partial<LegFrame>, now: number): LegFrame {
   const lasts = !!leg.answeredAt && !!leg.maxAbsenceMs;
+  const quality = leg.quality && qualityField(leg.quality, leg.endedAt || now);
   return {
     invitationId: leg.id,
     legId: leg.legId,
@@ -301,7 +325,13 @@ export function frameOf(leg: Leg, seat: Partial<LegFrame>, now: number): LegFram
     talkMs: talkMs(leg, now) || undefined,
     end: leg.end,
     group: leg.roster && groupField(leg.roster),
-    ...(lasts && { keepsTicket: true, ticket: leg.ticket, ...mediaFields(leg.media, leg.answeredAt), ...seat }),
+    ...(lasts && {
+      keepsTicket: true,
+      ticket: leg.ticket,
+      ...mediaFields(leg.media, leg.answeredAt),
+      quality,
+      ...seat,
+    }),
   };
 }
 

@@ -17,10 +17,10 @@ import type { IncomingInvitation, Invitation } from "../invitations/invitation.j
 import { iceRequests } from "./ice.js";
 import * as legs from "./leg.js";
 import type { Leg } from "./leg.js";
-import { hasConnected, reportMedia } from "./media.js";
-import type { Media } from "./media.js";
+import { hasConnected, newMedia, reportMedia } from "./media.js";
 import { giveUp, newMail, post, resolveReceipts } from "./mail.js";
-import { invitedMembers, isSeated } from "./members.js";
+import { invitedMembers, isSeated, readSeat } from "./members.js";
+import { addStats, microphoneStates } from "./quality.js";
 import { applyRoster, heardUsers, newRoster, setMembers } from "./roster.js";
 import type { Link } from "./roster.js";
 import { plain } from "../invitations/machine.js";
@@ -115,7 +115,7 @@ export function newLiveCall(host: CallHost, first: readonly Invitation[]): LiveC
   const events = emitter<CallEvents>();
   const answered = deferred<CallOutcome>();
   const ended = deferred<CallEnd>();
-  const media: Media = { since: 0, held: false };
+  const media = newMedia();
   const adds = newAdds(host.inviteGuest);
 
   const newBranch = (invitation: Invitation): Branch => {
@@ -213,6 +213,7 @@ export function newLiveCall(host: CallHost, first: readonly Invitation[]): LiveC
     const accepting = !record.caller && record.shown === "accepting";
     const accepted = record.outcome && record.outcome.outcome === "accepted";
     legs.followInvitation(leg, { id, confirmed, accepting, accepted }, now());
+    legs.followQuality(leg, now());
     const next = legs.advance(leg, now());
     if (next) wakeAt(next);
     if (grace() && legs.takeChange(leg, session.welcome()!)) {
@@ -250,7 +251,8 @@ export function newLiveCall(host: CallHost, first: readonly Invitation[]): LiveC
     if (!leg.answeredAt) return invitedMembers(invitations);
     const seat = end ? "left" : peerState === "reconnecting" ? peerState : "connected";
     const legId = legs.peerStream(leg)?.legId ?? 0;
-    return invitedMembers([invitation]).map((peer) => ({ ...peer, state: seat, held: !!leg.peerHeld, legId }));
+    const details = readSeat({ ...leg.peerSeat, legId, leads: !leg.caller });
+    return invitedMembers([invitation]).map((peer) => ({ ...peer, ...details, state: seat }));
   };
 
   const showMembers = () => {
@@ -295,9 +297,19 @@ export function newLiveCall(host: CallHost, first: readonly Invitation[]): LiveC
     if (media.state !== shownMedia) events.emit("media", (shownMedia = media.state!));
     const ms = leg.answeredAt ? leg.maxTalkMs : undefined;
     if (ms !== limit.ms) limit = { ms, endsAt: ms ? new Date(Date.now() + ms - call.talkMs) : undefined };
-    const { id, content, peerName, peerPicture, video, held, peerHeld, joinable } = call;
+    const { id, content, peerName, peerPicture, video, peerHeld, qualityReason, joinable } = call;
     const group = [shownMembers, call.canAdd, leg.room?.url, leg.room?.token];
-    const details = [peerName, peerPicture, video, media.state, held, peerHeld, joinable, ms, ...group];
+    const details = [
+      peerName,
+      peerPicture,
+      video,
+      JSON.stringify(media),
+      peerHeld,
+      qualityReason,
+      joinable,
+      ms,
+      ...group,
+    ];
     const properties = [state, peerState, id, leg.legId, !outcome, !content, ...details].join();
     if (properties === shown) return;
     shown = properties;
@@ -340,7 +352,7 @@ export function newLiveCall(host: CallHost, first: readonly Invitation[]): LiveC
   const changeMedia = (change: () => unknown) => {
     if (hungUp || end) return;
     const { leg } = main;
-    const reported = () => JSON.stringify([media.state, media.held, leg.roster && heardUsers(leg.roster)]);
+    const reported = () => JSON.stringify([media, legs.heard(leg)]);
     const before = reported();
     change();
     if (reported() !== before && outcome && leg.maxAbsenceMs) leg.changed = true;
@@ -417,7 +429,22 @@ export function newLiveCall(host: CallHost, first: readonly Invitation[]): LiveC
     },
     get peerHeld() {
       const seated = members.filter(isSeated);
-      return main.leg.roster ? seated.length > 0 && seated.every(({ held }) => held) : !!main.leg.peerHeld;
+      return main.leg.roster ? seated.length > 0 && seated.every(({ held }) => held) : !!main.leg.peerSeat?.hold;
+    },
+    get muted() {
+      return media.muted;
+    },
+    get cameraOff() {
+      return media.cameraOff;
+    },
+    get microphone() {
+      return media.microphone;
+    },
+    get quality() {
+      return main.leg.quality?.reason ? "poor" : "good";
+    },
+    get qualityReason() {
+      return main.leg.quality?.reason;
     },
     get endsAt() {
       return limit.endsAt;
@@ -444,6 +471,17 @@ export function newLiveCall(host: CallHost, first: readonly Invitation[]): LiveC
     reportMedia: (connected: boolean, user?: string) => changeMedia(() => reportMember(connected, user)),
     iceConfiguration: iceRequests(session),
     hold: (held: unknown) => changeMedia(() => (media.held = !!held)),
+    mute: (muted: unknown) => changeMedia(() => (media.muted = !!muted)),
+    setCameraOff: (off: unknown) => changeMedia(() => (media.cameraOff = !!off)),
+    reportMicrophone(microphone) {
+      if (!microphoneStates.includes(microphone))
+        throw invalid(`the state of a microphone is one of: ${microphoneStates.join(", ")}`);
+      changeMedia(() => (media.microphone = microphone));
+    },
+    reportStats(stats, user = main.leg.peer) {
+      const { quality } = main.leg;
+      if (quality && legs.heard(main.leg).includes(user)) changeMedia(() => addStats(quality, user, stats));
+    },
     async accept(response?: string) {
       if (main.invitation.direction === "incoming") await main.invitation.accept(response);
       return answered.promise;

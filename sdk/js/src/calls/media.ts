@@ -4,7 +4,8 @@
  * @module
  */
 
-import type { MediaState } from "./call.js";
+import type { MediaState, MicrophoneState } from "./call.js";
+import { microphoneField } from "./quality.js";
 import type { LegFrame } from "../wire/frames.js";
 
 const connectMs = 15_000;
@@ -14,7 +15,12 @@ export interface Media {
   /** When the application reported the state. */
   since: number;
   held: boolean;
+  muted: boolean;
+  cameraOff: boolean;
+  microphone: MicrophoneState;
 }
+
+export const newMedia = (): Media => ({ since: 0, held: false, muted: false, cameraOff: false, microphone: "ok" });
 
 export const hasConnected = ({ state }: Media): boolean => state === "connected" || state === "stopped";
 
@@ -31,8 +37,11 @@ export function advanceMedia(media: Media, answeredAt: number, now: number): num
   return media.state === "connecting" ? failsAt : Infinity;
 }
 
-export const mediaFields = ({ state, since, held }: Media, answeredAt: number): Partial<LegFrame> => ({
-  hold: held || undefined,
+export const mediaFields = ({ state, since, ...media }: Media, answeredAt: number): Partial<LegFrame> => ({
+  hold: media.held || undefined,
+  muted: media.muted || undefined,
+  cameraOff: media.cameraOff || undefined,
+  microphone: microphoneField(media.microphone),
   media: state && `MEDIA_${state === "failed" ? "CONNECTING" : state.toUpperCase()}`,
   mediaUntilMs: state === "stopped" ? Math.max(Math.round(since - answeredAt), 0) : undefined,
 });

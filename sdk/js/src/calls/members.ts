@@ -6,7 +6,8 @@
 
 import type { Call, Member, MemberState } from "./call.js";
 import type { Invitation } from "../invitations/invitation.js";
-import type { RosterFrame } from "../wire/frames.js";
+import { microphoneField, microphoneStates } from "./quality.js";
+import type { InputFields, RosterFrame } from "../wire/frames.js";
 
 const states: MemberState[] = ["ringing", "connected", "reconnecting", "left"];
 
@@ -16,19 +17,32 @@ export const isSeated = ({ state }: Pick<Member, "state">): boolean =>
 /** The caller of an open call has no `groupId` until shortly after the first answer. */
 export const isGroup = (call: Call): boolean => !!call.groupId || call.open;
 
+/** The fields that a PeerLeg and a CallMember have about another user's leg. */
+export interface SeatFields extends InputFields {
+  hold?: boolean;
+  legId?: number;
+  leads?: boolean;
+}
+
+export const readSeat = (frame: SeatFields): Omit<Member, "user" | "name" | "picture" | "state"> => ({
+  held: !!frame.hold,
+  muted: !!frame.muted,
+  cameraOff: !!frame.cameraOff,
+  microphone: microphoneStates.find((state) => microphoneField(state) === frame.microphone) ?? "missing",
+  legId: frame.legId ?? 0,
+  leads: !!frame.leads,
+});
+
 /** Converts a roster, and takes what it lacks from `known`. It skips members in a state of a newer version. */
 export const readMembers = ({ members = [] }: RosterFrame, known: readonly Member[] = []): Member[] =>
-  members.flatMap(({ user = "", hold, ...frame }) => {
+  members.flatMap(({ user = "", ...frame }) => {
     const state = states.find((name) => frame.state === `MEMBER_STATE_${name.toUpperCase()}`);
     if (!state) return [];
     const before = known.find((member) => member.user === user);
     const [name, picture] = [frame.name || before?.name || "", frame.picture || before?.picture || ""];
-    const {
-      legId = 0,
-      leads = false,
-      held = false,
-    } = (isSeated({ state }) && (frame.legId ? { ...frame, held: hold } : before)) || {};
-    return { user, name, picture, state, held, legId, leads };
+    const seat = frame.legId ? readSeat(frame) : before;
+    const person = { user, name, picture, state };
+    return { ...readSeat({}), ...(isSeated(person) && seat), ...person };
   });
 
 /** Returns the members of a call that has no roster. */
@@ -36,11 +50,9 @@ export const invitedMembers = (invitations: readonly Invitation[]): Member[] =>
   invitations
     .filter(({ outcome }) => !outcome || outcome.outcome === "accepted")
     .map(({ peer, peerName, peerPicture, direction, outcome }) => ({
+      ...readSeat({ leads: direction === "incoming" }),
       user: peer,
       name: peerName,
       picture: peerPicture,
       state: outcome || direction === "incoming" ? "connected" : "ringing",
-      held: false,
-      legId: 0,
-      leads: direction === "incoming",
     }));

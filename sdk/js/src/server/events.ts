@@ -89,6 +89,9 @@ export interface EventData {
   media?: string;
   /** The call has reached its time limit. */
   time_limit?: boolean;
+  /** In `call_ended`: what these users' apps have reported about their media. */
+  caller_quality?: QualityData;
+  callee_quality?: QualityData;
   /** The id of a group call, in its own events and in the events of an invitation that leads into it. */
   call_id?: string;
   /** The user who has joined or left a group call; see `memberEvent`. */
@@ -110,6 +113,8 @@ export interface EventData {
   together_ms?: number;
   /** Like `estimated`, for `together_ms`. */
   together_estimated?: boolean;
+  /** Like `caller_quality`, in `member_left`. */
+  member_quality?: QualityData;
   /** The outcome for each callee of a call to several users. */
   callees?: CalleeData[];
 }
@@ -124,4 +129,25 @@ export interface CalleeData {
   code?: string;
   reason?: string;
   missed?: "true";
+}
+
+/** One user's summary of the media of a call (docs/apps/quality.md). */
+export interface QualityData {
+  /** From the answer until the media first connected. */
+  connect_ms?: number;
+  packets_received?: number;
+  packets_lost?: number;
+  /** The mean round trip. */
+  round_trip_ms?: number;
+  /** Some media has passed through a TURN server. */
+  relayed?: boolean;
+  /** For how long the quality was poor. The remaining fields are present only if they have made it so. */
+  poor_ms?: number;
+  /** "waiting", "missing" or "blocked". */
+  microphone?: string;
+  /** In percent of the packets to this user. */
+  peak_incoming_loss?: number;
+  /** In percent of the packets from this user. */
+  peak_outgoing_loss?: number;
+  peak_round_trip_ms?: number;
 }

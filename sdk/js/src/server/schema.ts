@@ -432,6 +432,15 @@ export interface Call {
   roster?: Roster;
   /** The name of the call's LiveKit room. Empty: the node has no LiveKit, or has not heard from another member yet. */
   room?: string;
+  /** Whether this user and the other one have turned their microphones off. */
+  muted?: boolean;
+  peerMuted?: boolean;
+  /** Whether they have turned their cameras off. */
+  cameraOff?: boolean;
+  peerCameraOff?: boolean;
+  /** The last summaries that the two apps have reported about their media. */
+  quality?: Quality;
+  peerQuality?: Quality;
 }
 
 /** OngoingCall is an answered call of the user in which both sides are joinable. */
@@ -454,6 +463,10 @@ export interface OngoingCall {
   talkMs?: number;
   /** Present for a group call. It lacks the members who have left. */
   roster?: Roster;
+  /** As in the last Leg of this user. */
+  hold?: boolean;
+  muted?: boolean;
+  cameraOff?: boolean;
 }
 
 /** Roster has the other users of a group call. */
@@ -481,6 +494,33 @@ export interface CallMember {
   hold?: boolean;
   /** Toward this device the member has the caller's part, for example in the negotiation of media. */
   leads?: boolean;
+  /** As in the member's Leg. */
+  muted?: boolean;
+  cameraOff?: boolean;
+  microphone?: Microphone;
+}
+
+/** Quality is one user's summary of the media of a call. Nodes cannot verify it, and it never changes a talk time. */
+export interface Quality {
+  /** From the answer until the media first connected. 0: it has not. */
+  connectMs?: number;
+  /** The audio packets from the other users. */
+  packetsReceived?: number;
+  packetsLost?: number;
+  /** The mean round trip. 0: not measured. */
+  roundTripMs?: number;
+  /** Some media has passed through a TURN server. */
+  relayed?: boolean;
+  /** For how long the quality was poor, for any reason. */
+  poorMs?: number;
+  /** The worst state of the microphone since the answer. */
+  microphone?: Microphone;
+  /** The highest loss of packets to this user, in percent. 0: it has never made the quality poor. */
+  peakIncomingLoss?: number;
+  /** The same for the packets from this user. */
+  peakOutgoingLoss?: number;
+  /** The longest round trip. 0: it has never made the quality poor. */
+  peakRoundTripMs?: number;
 }
 
 /** HangUpRequest names a user, and one of the user's calls. */
@@ -542,6 +582,10 @@ export interface MemberStatus {
   state?: MemberState;
   /** The user has put the call on hold. */
   hold?: boolean;
+  /** The user has turned the microphone off. */
+  muted?: boolean;
+  /** The user has turned the camera off. */
+  cameraOff?: boolean;
 }
 
 /** AddMemberRequest names a call, and a user to invite. */
@@ -736,6 +780,8 @@ export interface ExplainResponse {
   findings?: string[];
   /** At most 10, the newest first. */
   calls?: CallReport[];
+  /** Those of the last 10 calls from the user that were answered, the newest first. They need a history. */
+  outgoingCalls?: CallReport[];
 }
 
 /** User is a user's session. */
@@ -912,6 +958,9 @@ export interface HistoryRecord {
   /** The own times of the caller and the callee in a group call. Each user's time is in one record of that call. */
   callerTalkMs?: number;
   calleeTalkMs?: number;
+  /** What the two apps have reported about their media, once their users have left the call. */
+  callerQuality?: Quality;
+  calleeQuality?: Quality;
 }
 
 /** EndedCall is the call that followed an accept. */
@@ -1141,6 +1190,17 @@ export type MemberState =
   | "MEMBER_STATE_CONNECTED"
   | "MEMBER_STATE_RECONNECTING"
   | "MEMBER_STATE_LEFT";
+
+/** Microphone says whether an app can use a microphone. Read an unknown value as MISSING. */
+export type Microphone =
+  /** It can, or it reports nothing. */
+  | "MICROPHONE_UNSPECIFIED"
+  /** The user has not answered the request for permission. */
+  | "MICROPHONE_WAITING"
+  /** The device has no microphone, or cannot open it. */
+  | "MICROPHONE_MISSING"
+  /** The user or the system has denied the permission. */
+  | "MICROPHONE_BLOCKED";
 
 /** PushResult is the result of a push. */
 export type PushResult =

@@ -37,6 +37,7 @@ export interface SessionHost {
   readonly timers?: TimerFunctions | undefined;
   readonly profile?: Profile;
   readonly groups?: boolean;
+  readonly retryLogin?: boolean;
   /** Returns the token for a login, undefined for none. `refused` says that a node has rejected the last token. */
   token(refused: boolean): string | undefined | Promise<string | undefined>;
   /** A node has rejected the token of a reconnect. Returns whether {@link SessionHost.token} may have a better one. */
@@ -324,7 +325,7 @@ export function newSession(host: SessionHost) {
         openAnotherAt = wakeAt(began + Time.OpenAnother);
       s.onopen = ifCurrent(() => {
         if (socket) return;
-        if (login && loginReasons && !Array.from(loginReasons).some((needed) => needed())) {
+        if (login && !loginIsWanted()) {
           endSession(0, new RingfleetError("LOGGED_OUT", "the pushed call has ended before the login"));
           return;
         }
@@ -411,7 +412,8 @@ export function newSession(host: SessionHost) {
     const over =
       byNode && (code >= End.Final || (code === End.Replaced && !lateAttempt)) && !triesAnotherToken(code, error);
     const left = before && logoutSent && !invitations.undecided() && !invitations.unsettled();
-    if (over || left || (login && !byNode)) {
+    const loginFails = login && !byNode && !retriesLogin(error);
+    if (over || left || loginFails) {
       endSession(code, error);
       return;
     }
@@ -430,7 +432,13 @@ export function newSession(host: SessionHost) {
     else retryAt = wakeAt(now() + fixed + Math.random() * spread);
     // Usually another node accepts the client at once; if not, the next error is reported.
     if (!login && !(before && elsewhere)) setState("reconnecting", error);
+    else if (login && host.retryLogin) host.connection(state, error);
   };
+
+  const loginIsWanted = () => !loginReasons || Array.from(loginReasons).some((needed) => needed());
+
+  /** A URL that the platform refuses to open stays wrong. */
+  const retriesLogin = ({ code }: RingfleetError) => host.retryLogin && code !== "INVALID_ARGUMENT" && loginIsWanted();
 
   /** Whether the session continues after this disconnect, because the application's next token may be valid. */
   const triesAnotherToken = (code: End | 0, error: RingfleetError) =>
@@ -648,7 +656,9 @@ export function newSession(host: SessionHost) {
 
   /** Makes sure that there is a working connection, without the usual waits. */
   const reconnect = () => {
-    if (state === "disconnected" || login || pageLeft || suspended) return;
+    const waitsToRetry = host.retryLogin && retryAt;
+    if (state === "disconnected" || pageLeft || suspended) return;
+    if (login && !waitsToRetry) return;
     checkSleep();
     if (welcome) {
       if (!liveness.probing()) liveness.probe();

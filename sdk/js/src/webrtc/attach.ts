@@ -8,8 +8,9 @@ import type { Call } from "../calls/call.js";
 import { negotiate } from "./negotiation.js";
 import type { Settings } from "./negotiation.js";
 import { setSilent } from "./silence.js";
+import { statsReader } from "./stats.js";
 
-/** How often the state of a connection is read, because closing it fires no event. */
+/** How often the statistics and the state of a connection are read. Closing it fires no event. */
 const checkMs = 2_000;
 
 /** Returns the function that closes the connection and adds its tracks to `tracks`. */
@@ -17,7 +18,7 @@ export function attach(
   call: Call,
   connection: RTCPeerConnection,
   tracks: Set<MediaStreamTrack | null>,
-  settings: Settings,
+  settings: Settings & { readonly checkInputs: () => void },
 ) {
   /** Which encodings of each sender were active before the hold. A track's `enabled` stays the app's mute. */
   const paused = new Map<RTCRtpSender, boolean[]>();
@@ -48,12 +49,18 @@ export function attach(
     if (wasHeld) holding = holding.then(applyHold).catch(settings.onError);
   };
 
+  const connected = () => connection.signalingState !== "closed" && connection.connectionState === "connected";
+
   const check = () => {
-    call.reportMedia(
-      connection.signalingState !== "closed" && connection.connectionState === "connected",
-      settings.user(),
-    );
+    call.reportMedia(connected(), settings.user());
     followHold();
+    settings.checkInputs();
+  };
+
+  const readStats = statsReader(connection);
+  const reportStats = async () => {
+    const stats = await readStats().catch(() => undefined); // a call works without statistics
+    if (stats) call.reportStats(stats, settings.user());
   };
 
   const events = ["connectionstatechange", "signalingstatechange"];
@@ -63,6 +70,7 @@ export function attach(
   const poll = () => {
     cancelPoll = settings.after(checkMs, poll);
     check();
+    if (connected()) void reportStats();
   };
   poll();
   const stop = negotiate(call, connection, settings);

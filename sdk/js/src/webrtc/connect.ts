@@ -10,10 +10,16 @@ import { isGroup, isSeated } from "../calls/members.js";
 import { afterWith } from "../platform/clock.js";
 import type { TimerFunctions } from "../platform/clock.js";
 import { attach } from "./attach.js";
+import { followInputs } from "./inputs.js";
 
 export interface ConnectOptions {
   /** Leaves the tracks of this side running after the call. By default they are stopped, which frees the camera. */
   keepTracks?: boolean;
+  /**
+   * Says that the app applies `call.muted` and `call.cameraOff` to its tracks, and reports its microphone. By default
+   * `connect` does both. It takes the first video track that is not a screen for the camera.
+   */
+  ownDevices?: boolean;
   /**
    * Called once if the negotiation has failed, for example because the browser has rejected a description. No further
    * negotiation takes place. The default logs the error and hangs up.
@@ -54,12 +60,15 @@ interface Link {
   /** Begins the negotiation. Further calls do nothing. */
   start?: (memberLeads: boolean) => void;
   close?: () => void;
+  connection?: RTCPeerConnection;
 }
 
 /**
  * Negotiates the connection over the call, negotiates again when a side adds or removes a track, restarts ICE when the
- * path is lost, and closes the connection when the call ends. It reports the media to the call, and sends nothing while
- * a side holds it. Both sides call it once, at any stage of the call. Nothing is sent before the call is accepted, so
+ * path is lost, and closes the connection when the call ends. It reports the media and its quality to the call, and
+ * applies hold, mute and camera-off.
+ *
+ * Both sides call it once, at any stage of the call. Nothing is sent before the call is accepted, so
  * a device that only rings learns no address of the other side.
  *
  * With the option `joinable`, pass a function that makes the connection with its tracks and listeners. It is called at
@@ -78,6 +87,9 @@ export function connect(
   let gaveUp = false;
   /** The tracks of closed connections. The next connection may use them, so they run until the end. */
   const tracks = new Set<MediaStreamTrack | null>();
+
+  const connections = () => Array.from(links).flatMap((link) => link.connection ?? []);
+  const checkInputs = options.ownDevices ? () => undefined : followInputs(call, connections);
 
   function hangUp(error: unknown) {
     console.error("ringfleet: the WebRTC negotiation has failed:", error);
@@ -105,8 +117,8 @@ export function connect(
     links.add(link);
     const started = new Promise<boolean>((resolve) => (link.start = resolve));
     const own = { user: () => link.user, started, onError: (error: unknown) => fail(link, error) };
-    const made = (make ? make(link.user) : connection) as RTCPeerConnection;
-    link.close = attach(call, made, tracks, { ...own, nodeServers, after });
+    link.connection = (make ? make(link.user) : connection) as RTCPeerConnection;
+    link.close = attach(call, link.connection, tracks, { ...own, nodeServers, after, checkInputs });
   };
 
   const reopen = (user: string) => {
@@ -142,6 +154,7 @@ export function connect(
   };
 
   const follow = () => {
+    checkInputs();
     if (isOver(call)) {
       links.forEach(drop);
       if (!keepTracks) tracks.forEach(release);

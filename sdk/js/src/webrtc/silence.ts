@@ -19,6 +19,9 @@ function silentCopy(track: MediaStreamTrack) {
 
 const originals = new WeakMap<MediaStreamTrack, MediaStreamTrack>();
 
+/** Returns the app's track of a sender, also while the sender has a copy. */
+export const trackOf = ({ track }: RTCRtpSender): MediaStreamTrack | null => track && (originals.get(track) ?? track);
+
 /** Replaces a sender's audio track with a silent copy, or puts the original back. */
 export async function setSilent(sender: RTCRtpSender, silent: boolean): Promise<void> {
   const { track } = sender;

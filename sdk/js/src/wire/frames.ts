@@ -214,8 +214,29 @@ export interface LegEnd {
   timeLimit?: boolean;
 }
 
+/** The fields about a user's microphone and camera. */
+export interface InputFields {
+  muted?: boolean;
+  cameraOff?: boolean;
+  microphone?: string;
+}
+
+/** The message Quality: the summary of a leg's media. */
+export interface QualityFrame {
+  connectMs?: number;
+  packetsReceived?: number;
+  packetsLost?: number;
+  roundTripMs?: number;
+  relayed?: boolean;
+  poorMs?: number;
+  microphone?: string;
+  peakIncomingLoss?: number;
+  peakOutgoingLoss?: number;
+  peakRoundTripMs?: number;
+}
+
 /** The message Leg: this device's part in a call (docs/clients/protocol-calls.md). */
-export interface LegFrame {
+export interface LegFrame extends InputFields {
   invitationId: string;
   legId: number;
   side: string;
@@ -236,6 +257,8 @@ export interface LegFrame {
   channelId?: string;
   replaces?: number;
   group?: LegGroup;
+  quality?: QualityFrame;
+  inherits?: boolean;
 }
 
 export interface LegGroup {
@@ -249,7 +272,7 @@ export interface LegGroup {
 export interface RosterFrame {
   callId?: string;
   open?: boolean;
-  members?: {
+  members?: (InputFields & {
     user?: string;
     name?: string;
     picture?: string;
@@ -257,13 +280,13 @@ export interface RosterFrame {
     legId?: number;
     hold?: boolean;
     leads?: boolean;
-  }[];
+  })[];
 }
 
 export interface LegView {
   invitationId?: string;
   legId?: number;
-  peers?: { legId?: number; device?: string; connected?: boolean; hold?: boolean; joined?: boolean }[];
+  peers?: (InputFields & { legId?: number; device?: string; connected?: boolean; hold?: boolean; joined?: boolean })[];
   unsupported?: boolean;
   end?: LegEnd;
   settled?: boolean;
@@ -385,6 +408,9 @@ export interface OngoingCallFrame {
   channelId?: string;
   talkMs?: number;
   roster?: RosterFrame;
+  hold?: boolean;
+  muted?: boolean;
+  cameraOff?: boolean;
 }
 
 export interface OngoingAnswer extends QueryAnswer {

@@ -19,7 +19,7 @@ export class Device {
     private readonly emit: Emit,
     WebSocket: SocketConstructor,
   ) {
-    const { callWaiting, joinable, groups } = options;
+    const { callWaiting, joinable, groups, retryLogin } = options;
     const auth = tokens && { token: () => this.askForToken(false), freshToken: () => this.askForToken(true) };
     const client = new Client(urls, {
       user,
@@ -30,6 +30,7 @@ export class Device {
       callWaiting,
       joinable,
       groups,
+      retryLogin,
       WebSocket,
     });
     this.client = client;
@@ -111,8 +112,18 @@ export class Device {
         refs.get(ref, "reportMedia").reportMedia(!!command.on, command.user || undefined);
         break;
       case "hold":
-        refs.get(ref, "hold").hold(!!command.on);
+      case "mute":
+      case "setCameraOff":
+        refs.get(ref, "hold")[command.do](!!command.on);
         break;
+      case "reportMicrophone":
+        refs.get(ref, "reportMicrophone").reportMicrophone(command.state ?? "ok");
+        break;
+      case "reportStats":
+        refs.get(ref, "reportStats").reportStats(command, command.user || undefined);
+        break;
+      case "members":
+        return { members: refs.get(ref, "send").members };
       case "ongoingCalls":
         return { calls: await client.ongoingCalls() };
       case "join":

@@ -1,9 +1,9 @@
 /** The lines that the adapter reads and writes (sdk/conformance/README.md). */
 
-import type { Push } from "../../src/index.js";
+import type { MediaStats, MicrophoneState, Push } from "../../src/index.js";
 
 /** A command of the runner. An absent field is zero or empty. */
-export interface Command {
+export interface Command extends MediaStats {
   n: number;
   do: string;
   client?: string;
@@ -19,6 +19,8 @@ export interface Command {
   callWaiting?: boolean;
   joinable?: boolean;
   groups?: boolean;
+  retryLogin?: boolean;
+  state?: MicrophoneState;
   id?: string;
   on?: boolean;
   joinCrossing?: boolean;

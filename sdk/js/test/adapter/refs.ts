@@ -50,7 +50,9 @@ export class Refs {
     call.on("change", () => {
       const { media, held, peerHeld, joinable, endsAt, canAdd, room } = call;
       const more = { roomUrl: room?.url, roomToken: room?.token, remainingMs: endsAt && +endsAt - Date.now() };
-      this.emit("changed", { ref, media, held, peerHeld, joinable, canAdd, ...more });
+      const { muted, cameraOff, microphone, quality, qualityReason } = call;
+      const sound = { muted, cameraOff, microphone, quality, qualityReason };
+      this.emit("changed", { ref, media, held, peerHeld, joinable, canAdd, ...more, ...sound });
     });
     const showMembers = (members: Call["members"]) => {
       if (call.groupId) this.emit("members", { ref, groupId: call.groupId, open: call.open, members });

@@ -1,0 +1,68 @@
+/**
+ * Applies a call's mute and camera-off to the tracks that its connections send, and reports a missing microphone.
+ *
+ * @module
+ */
+
+import type { Call, MicrophoneState } from "../calls/call.js";
+import { trackOf } from "./silence.js";
+
+/**
+ * Returns a function that keeps tracks disabled while a switch is off. If the app enables such a track itself, the
+ * switch follows, so that the others never see "muted" while they hear the user.
+ */
+function trackSwitch(turnOn: () => void) {
+  const disabled = new Set<MediaStreamTrack>();
+  return (off: boolean, tracks: MediaStreamTrack[]) => {
+    if (!off) {
+      disabled.forEach((track) => (track.enabled = true));
+      disabled.clear();
+    } else if (tracks.some((track) => track.enabled && disabled.has(track))) turnOn();
+    else
+      for (const track of tracks) {
+        track.enabled = false;
+        disabled.add(track);
+      }
+  };
+}
+
+/** Returns why there is no live microphone. A side that never had one may only want to listen, which is no trouble. */
+async function whyNoMicrophone(hadOne: boolean): Promise<MicrophoneState> {
+  const { permissions, mediaDevices } = (globalThis as { navigator?: Partial<Navigator> }).navigator ?? {};
+  const permission = await permissions?.query({ name: "microphone" }).catch(() => undefined);
+  if (permission?.state === "denied") return "blocked";
+  const devices = await mediaDevices?.enumerateDevices().catch(() => undefined);
+  return hadOne || devices?.every(({ kind }) => kind !== "audioinput") ? "missing" : "ok";
+}
+
+const isCamera = (track: MediaStreamTrack) => track.kind === "video" && !track.getSettings().displaySurface;
+
+/** Returns the function to call whenever the call, its connections or their tracks may have changed. */
+export function followInputs(call: Call, connections: () => RTCPeerConnection[]): () => void {
+  const applyMute = trackSwitch(() => call.mute(false));
+  const applyCameraOff = trackSwitch(() => call.setCameraOff(false));
+  /** Only a change is reported, so that the app's own reports stay. */
+  let hadMicrophone = true;
+
+  const checkMicrophone = (open: RTCPeerConnection[], audio: MediaStreamTrack[]) => {
+    const hasMicrophone = audio.some(({ readyState }) => readyState !== "ended");
+    if (hasMicrophone === hadMicrophone) return;
+    const hasAudio = (each: RTCPeerConnection) => each.getReceivers().some(({ track }) => track.kind === "audio");
+    if (!hasMicrophone && !open.some((each) => each.connectionState === "connected" && hasAudio(each))) return;
+    hadMicrophone = hasMicrophone;
+    if (hasMicrophone) call.reportMicrophone("ok");
+    else
+      void whyNoMicrophone(audio.length > 0).then((state) => {
+        if (!hadMicrophone && call.microphone === "ok") call.reportMicrophone(state);
+      });
+  };
+
+  return () => {
+    const open = connections().filter(({ signalingState }) => signalingState !== "closed");
+    const sent = open.map((connection) => connection.getSenders().flatMap((sender) => trackOf(sender) ?? []));
+    const audio = sent.flat().filter(({ kind }) => kind === "audio");
+    applyMute(call.muted, audio);
+    applyCameraOff(call.cameraOff, call.cameraOff ? sent.flatMap((tracks) => tracks.find(isCamera) ?? []) : []);
+    if (!call.muted) checkMicrophone(open, audio);
+  };
+}
