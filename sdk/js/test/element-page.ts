@@ -59,7 +59,7 @@ export function installProbe({ node, width }: { node: string; width: number }): 
     return stream;
   };
   const recorded = <T extends object>(Class: new () => T, list: T[]) =>
-    new Proxy(Class, { construct: () => list[list.push(new Class()) - 1]! });
+    new Proxy(Class, { construct: (_, args: []) => list[list.push(new Class(...args)) - 1]! });
   Object.assign(window, {
     probe,
     RTCPeerConnection: recorded(RTCPeerConnection, probe.connections),

@@ -23,7 +23,8 @@ interface Report {
 }
 
 export class Link {
-  readonly connection = new RTCPeerConnection();
+  /** With one transport for all tracks, a relayed browser needs fewer TURN allocations for each member. */
+  readonly connection = new RTCPeerConnection({ bundlePolicy: "max-bundle" });
   /** The last `report` that the peer was sent. */
   reported = "";
   /** Whether the negotiation with this member of a group has failed. */
