@@ -25,6 +25,8 @@ class CallView extends StatelessWidget {
         Text(call.peerName.isEmpty ? call.peer : call.peerName),
         Text(active ? (call.media ?? CallMedia.connecting).name : call.state.name),
         if (call.peerHeld) const Text('You are on hold'),
+        if (call.members.any((member) => member.muted)) const Text('The other side is muted'),
+        if (call.qualityReason case final reason?) Text('Poor sound: ${reason.name}'),
         Wrap(
           children: [
             for (final MapEntry(:key, :value) in buttons.entries) TextButton(onPressed: value, child: Text(key)),

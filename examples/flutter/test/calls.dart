@@ -1,5 +1,6 @@
 import 'dart:async';
 
+import 'package:flutter/foundation.dart';
 import 'package:flutter_callkit_incoming/fake.dart';
 import 'package:ringfleet_webrtc/ringfleet_webrtc.dart';
 
@@ -62,6 +63,22 @@ void callScenarios() {
     await until(() => bob.connection.sending['video'] == false);
   });
 
+  scenario("the peer's mute and a poor connection are shown, and a camera that is off is not", on: TargetPlatform.iOS, (
+    bob,
+  ) async {
+    final (call, _) = await bob.inCall(video: true);
+    await until(() => bob.app.find<RTCVideoView>().length == 2);
+    call
+      ..mute(on: true)
+      ..setCameraOff(off: true);
+    await bob.shows('The other side is muted');
+    await until(() => bob.app.find<RTCVideoView>().length == 1);
+    await bob.tap('Camera off');
+    await until(() => call.members.single.cameraOff);
+    bob.connection.loss = 40;
+    await bob.shows('Poor sound: incomingLoss');
+  });
+
   scenario('an audio call gains the speaker and the camera', (bob) async {
     await bob.inCall();
     expect((bob.media.speaker, bob.media.track('video'), bob.app.find<RTCVideoView>().length), (false, null, 0));
@@ -96,8 +113,11 @@ void callScenarios() {
     bob.media.denied.add('audio');
     await bob.open();
     final call = await bob.calledBy('Alice');
+    await bob.shows('Answer');
+    final own = bob.client.calls.single;
     await bob.tap('Answer');
     await call.ended;
+    expect(own.microphone, MicrophoneState.blocked);
     expect(bob.app.log.removeLast().contains('NotAllowedError'), true);
   });
 

@@ -18,6 +18,7 @@ export 'src/lasting.dart';
 export 'src/members.dart';
 export 'src/outcome.dart';
 export 'src/push.dart' show Push, PushApp, PushKind, PushStatus;
+export 'src/quality.dart';
 export 'src/screen/background_calls.dart';
 export 'src/screen/call_coordinator.dart';
 export 'src/screen/system_calls.dart';

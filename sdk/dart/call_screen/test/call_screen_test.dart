@@ -14,6 +14,7 @@ void callScreenTests() {
     final app = FakeApp(platform);
     test('${platform.name}: each push token is registered once in each session', () => app.run(() => _registers(name)));
   }
+  test('a failed first login is retried, but not in the background', () => FakeApp(TargetPlatform.iOS).run(_retries));
   test(
     'android: the service outlasts the first of two calls, and close ends the second',
     () => FakeApp(TargetPlatform.android).run(_twoCalls),
@@ -57,6 +58,18 @@ Future<void> _registers(String name) async {
   client.login().ignore();
   await welcome();
   await registered('two');
+}
+
+Future<void> _retries() async {
+  final node = ScriptedNode();
+  var tries = 0;
+  final client = Client('ws://node.test', token: () => throw Exception(tries++), network: node, clock: node.clock);
+  FakeApp.current.enter(AppLifecycleState.resumed);
+  await CallScreen.start(client);
+  await node.clock.advance(const Duration(minutes: 1));
+  expect((tries > 5, client.connection), (true, ConnectionStatus.connecting));
+  FakeApp.current.enter(AppLifecycleState.paused);
+  expect(client.connection, ConnectionStatus.disconnected);
 }
 
 Future<void> _twoCalls() async {

@@ -100,6 +100,18 @@ final class Connection extends RTCPeerConnection {
   );
 
   @override
+  Future<List<StatsReport>> getStats() async {
+    final reports = <StatsReport>[];
+    void add(JSObject entry) {
+      final values = entry.dartify()! as Map<Object?, Object?>;
+      reports.add(StatsReport('${values['id']}', '${values['type']}', values));
+    }
+
+    (await _peer.getStats().toDart).forEach(add.toJS);
+    return reports;
+  }
+
+  @override
   Future<void> restartIce() async => _peer.restartIce();
 
   @override
@@ -122,6 +134,7 @@ extension type _Peer._(JSObject _) implements JSObject {
   external JSPromise<JSAny?> addIceCandidate(_Candidate candidate);
   external _Sender addTrack(_Track track, _Stream stream);
   external JSArray<_Sender> getSenders();
+  external JSPromise<_Stats> getStats();
   external void restartIce();
   external void close();
 }
@@ -135,6 +148,10 @@ extension type _Candidate._(JSObject _) implements JSObject {
   external _Candidate({String? candidate, String? sdpMid, int? sdpMLineIndex});
   external String? candidate, sdpMid;
   external int? sdpMLineIndex;
+}
+
+extension type _Stats(JSObject _) implements JSObject {
+  external void forEach(JSFunction visit);
 }
 
 extension type _Event(JSObject _) implements JSObject {

@@ -38,9 +38,17 @@ abstract class RTCPeerConnection {
   Future<void> addCandidate(RTCIceCandidate candidate);
   Future<RTCRtpSender> addTrack(MediaStreamTrack track, [MediaStream stream]);
   Future<List<RTCRtpSender>> getSenders();
+  Future<List<StatsReport>> getStats();
   Future<void> restartIce();
   Future<void> close();
   Future<void> dispose();
+}
+
+class StatsReport {
+  StatsReport(this.id, this.type, this.values);
+
+  final String id, type;
+  final Map<dynamic, dynamic> values;
 }
 
 class RTCSessionDescription {

@@ -27,6 +27,11 @@ final class Connection extends RTCPeerConnection {
 
   /// How many of the next calls of `setParameters` fail.
   int rejections = 0;
+
+  /// How many audio packets are lost between two calls of `getStats`, beside 100 that arrive.
+  int loss = 0;
+  var _packets = 0;
+  var _lost = 0;
   final _received = <String>{};
   var _offered = <String>[];
   var _state = 'stable';
@@ -100,6 +105,17 @@ final class Connection extends RTCPeerConnection {
         sending[kind] = parameters.encodings!.single.active;
         return true;
       });
+
+  @override
+  Future<List<StatsReport>> getStats() => _invoke(
+    () => [
+      StatsReport('in', 'inbound-rtp', {
+        'kind': 'audio',
+        'packetsReceived': _packets += 100,
+        'packetsLost': _lost += loss,
+      }),
+    ],
+  );
 
   @override
   Future<void> restartIce() => _invoke(() => onRenegotiationNeeded?.call());

@@ -1,7 +1,7 @@
 import 'call.dart';
 import 'calls/live_call.dart';
 
-/// The user's audio settings for a call. They stay on this device, and [Call.changes] reports each change.
+/// The user's audio settings for a call. [Call.changes] reports each change.
 ///
 /// The call only stores them, so that the app, the media and the system's call screen agree. The packages
 /// ringfleet_webrtc and ringfleet_call_screen apply them.
@@ -11,6 +11,7 @@ extension CallAudio on Call {
     _ => null,
   };
 
+  /// The others see it, and a call that was joined has the value of the device that had it.
   bool get muted => _live?.leg.media.muted ?? false;
 
   void mute({required bool on}) => _live?.changeMedia((media, _) => media.muted = on);

@@ -57,6 +57,9 @@ interface class Client {
   /// its media again after each event of [LastingCall.peerJoins].
   ///
   /// With [groups] in all apps, a call can have more than two users. It includes [joinable].
+  ///
+  /// With [retryLogin], [login] tries again while no node can be reached or [token] fails. [connectionChanges] reports
+  /// each failure. A login that a node rejects for good still fails.
   Client(
     String url, {
     Iterable<String> moreUrls = const [],
@@ -72,6 +75,7 @@ interface class Client {
     String picture = '',
     bool joinable = false,
     bool groups = false,
+    bool retryLogin = false,
   }) {
     if (user != null) checkUser('user', user);
     if (device != null) checkDevice(device);
@@ -88,6 +92,7 @@ interface class Client {
         _changes.add(null);
       },
     );
+    sessionOf[this] = _session..retryLogin = retryLogin;
     final limits = MessageLimits(_session);
     _board = Switchboard(
       _invitations,

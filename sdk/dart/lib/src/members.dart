@@ -5,13 +5,23 @@ import 'exception.dart';
 import 'invitations/record.dart';
 import 'lasting.dart';
 import 'outcome.dart';
+import 'quality.dart';
 
 /// Whether a member is in the call.
 enum MemberState { ringing, connected, reconnecting, left }
 
 /// Another user of a call.
 final class Member {
-  const Member(this.user, this.state, {this.name = '', this.picture = '', this.held = false});
+  const Member(
+    this.user,
+    this.state, {
+    this.name = '',
+    this.picture = '',
+    this.held = false,
+    this.muted = false,
+    this.cameraOff = false,
+    this.microphone = MicrophoneState.ok,
+  });
 
   final String user;
   final MemberState state;
@@ -23,10 +33,17 @@ final class Member {
   /// Whether the member has put the call on hold.
   final bool held;
 
+  /// Whether the member has turned the microphone off.
+  final bool muted;
+
+  /// Whether the member has turned the camera off. Hide the video then, because it is black or frozen.
+  final bool cameraOff;
+  final MicrophoneState microphone;
+
   /// Whether the member is connected or reconnecting.
   bool get isInCall => state == MemberState.connected || state == MemberState.reconnecting;
 
-  Object get _fields => (user, state, name, picture, held);
+  Object get _fields => (user, state, name, picture, held, muted, cameraOff, microphone);
 
   @override
   bool operator ==(Object other) => other is Member && _fields == other._fields;

@@ -2,6 +2,7 @@ import 'dart:async';
 
 import 'package:ringfleet/platform.dart';
 import 'package:ringfleet/ringfleet.dart';
+import 'package:ringfleet/webrtc.dart';
 
 import 'lines.dart';
 import 'refs.dart';
@@ -23,6 +24,7 @@ final class Device {
       callWaiting: create.flag('callWaiting'),
       joinable: create.flag('joinable'),
       groups: create.flag('groups'),
+      retryLogin: create.flag('retryLogin'),
       network: network,
       clock: clock,
     );
@@ -94,6 +96,23 @@ final class Device {
         (_refs[ref] as Call).reportMedia(connected: command.flag('on'), user: command.optionalText('user'));
       case 'hold':
         (_refs[ref] as Call).hold(on: command.flag('on'));
+      case 'mute':
+        (_refs[ref] as Call).mute(on: command.flag('on'));
+      case 'setCameraOff':
+        (_refs[ref] as Call).setCameraOff(off: command.flag('on'));
+      case 'reportMicrophone':
+        (_refs[ref] as Call).reportMicrophone(MicrophoneState.values.byName(command.text('state')));
+      case 'reportStats':
+        final stats = MediaStats(
+          received: command.number('received'),
+          lost: command.number('lost'),
+          outgoingLoss: command.number('outgoingLoss'),
+          roundTrip: command.duration('roundTripMs'),
+          relayed: command.flag('relayed'),
+        );
+        (_refs[ref] as Call).reportStats(stats, user: command.optionalText('user'));
+      case 'members':
+        return {'members': memberFields(_refs[ref] as Call)};
       case 'join':
         _refs.addCall(ref, await _client.join(command.text('id')));
       case 'ongoingCalls':

@@ -2,6 +2,7 @@ import 'dart:async';
 
 import 'package:ringfleet/platform.dart';
 import 'package:ringfleet/ringfleet.dart';
+import 'package:ringfleet/webrtc.dart';
 
 import 'lines.dart';
 
@@ -75,6 +76,11 @@ final class Refs {
     'media': call.media?.name,
     'held': call.held,
     'peerHeld': call.peerHeld,
+    'muted': call.muted,
+    'cameraOff': call.cameraOff,
+    'microphone': call.microphone.name,
+    'quality': call.quality.name,
+    'qualityReason': call.qualityReason?.name.replaceFirst('Loss', '-loss'),
     'joinable': call.joinable,
     'canAdd': call.canAdd,
     'roomUrl': call.room?.url,
@@ -84,14 +90,7 @@ final class Refs {
 
   void _emitMembers(String ref, Call call) {
     if (call.groupId.isEmpty || call.end != null) return;
-    _emit('members', {
-      'ref': ref,
-      'groupId': call.groupId,
-      'open': call.isOpen,
-      'members': [
-        for (final m in call.members) {'user': m.user, 'name': m.name, 'state': m.state.name, 'held': m.held},
-      ],
-    });
+    _emit('members', {'ref': ref, 'groupId': call.groupId, 'open': call.isOpen, 'members': memberFields(call)});
   }
 
   bool _add(String ref, Object target) {
@@ -126,6 +125,19 @@ final class Refs {
     ...outcomeFields(outcome),
   });
 }
+
+List<Fields> memberFields(Call call) => [
+  for (final m in call.members)
+    {
+      'user': m.user,
+      'name': m.name,
+      'state': m.state.name,
+      'held': m.held,
+      'muted': m.muted,
+      'cameraOff': m.cameraOff,
+      'microphone': m.microphone.name,
+    },
+];
 
 Fields outcomeFields(Outcome outcome) => {
   'reason': outcome.reason?.name,

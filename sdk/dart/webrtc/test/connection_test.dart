@@ -2,6 +2,7 @@
 
 import 'package:flutter/fake.dart';
 import 'package:flutter/foundation.dart';
+import 'package:flutter_webrtc/fake.dart';
 import 'package:flutter_webrtc/simulated.dart';
 import 'package:ringfleet_webrtc/ringfleet_webrtc.dart';
 
@@ -50,6 +51,29 @@ void connectionTests() {
       await sees(phones[1], {'second-guest'});
       await sees(phones[2], {'first-guest'});
       await Future.wait(phones.map((phone) => phone.client.close()));
+    }),
+  );
+
+  test(
+    'a call that moves stays muted, and opens no camera that was off',
+    () => FakeApp(TargetPlatform.iOS).run(() async {
+      final [desk, phone, peer] = [
+        for (final user in ['mover', 'mover', 'stayer'])
+          Client(const String.fromEnvironment('URL'), user: user, joinable: true),
+      ];
+      peer.incomingCalls.listen((call) => call.accept());
+      await (desk.login(), peer.login()).wait;
+      final call = desk.video.call('stayer')
+        ..mute(on: true)
+        ..setCameraOff(off: true);
+      await until(() => call.joinable && peer.calls.single.members.single.muted);
+      Talks(phone);
+      await phone.login();
+      await phone.join(call.id);
+      final media = FakeMedia.current;
+      await until(() => media.inUse.whereType<Connection>().isNotEmpty);
+      expect((media.track('audio')!.enabled, media.track('video')), (false, null));
+      await Future.wait([desk, phone, peer].map((client) => client.close()));
     }),
   );
 

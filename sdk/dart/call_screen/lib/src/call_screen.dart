@@ -122,10 +122,13 @@ final class CallScreen {
     _inForeground = true;
     await _coordinator.resume();
     // For a pushed call the client logs in by itself, once it knows that this ends no call on another device.
-    if (!_closed && _client.calls.isEmpty) _client.login().ignore();
+    if (!_closed && _client.calls.isEmpty) _coordinator.login().ignore();
   }
 
   void _enterBackground() {
+    // A retry that succeeds in the background could log out the device on which the user talks by then.
+    final retries = _inForeground && _client.connection == ConnectionStatus.connecting;
+    if (retries && _client.calls.isEmpty) _client.logout().ignore();
     _inForeground = false;
     _client.suspend();
   }

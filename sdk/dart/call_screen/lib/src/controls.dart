@@ -23,7 +23,7 @@ final class Controls {
       // On iOS these two events have the id in upper case.
       switch (event) {
         case CallEventActionCallToggleMute(:final id, :final isMuted) when id.toLowerCase() == uuid:
-          call.mute(on: state.muted = isMuted);
+          if (isMuted != state.muted) call.mute(on: state.muted = isMuted);
         case CallEventActionCallToggleHold(:final id, :final isOnHold) when id.toLowerCase() == uuid:
           call.hold(on: state.held = isOnHold);
         default:

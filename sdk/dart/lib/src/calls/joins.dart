@@ -54,6 +54,7 @@ final class Joins extends SessionPart {
         'busy': !_phone.callWaiting,
         'keepsTicket': true,
         'joinable': true,
+        'inherits': true,
         'replaces': listed.integer('legId'),
         'group': _rosterOf(listed)?.fields,
       },

@@ -6,12 +6,14 @@ import '../invitations/record.dart';
 import '../lasting.dart';
 import '../members.dart';
 import '../outcome.dart';
+import '../quality.dart';
 import '../wire/ids.dart';
 import '../wire/json.dart';
 import '../wire/view.dart';
 import '../wire/welcome.dart';
 import 'exchange.dart';
 import 'media.dart';
+import 'quality_meter.dart';
 import 'roster.dart';
 
 /// How long the device waits for the node's view after it has hung up. That view has the talk time of both sides.
@@ -52,7 +54,12 @@ final class Leg {
 
   /// Whether the apps of both sides are joinable.
   bool isOpen = false;
-  bool peerHeld = false;
+
+  /// The last PeerLeg of the other side's device.
+  Json peerSwitches = const Json({});
+
+  /// Null until the call is answered.
+  QualityMeter? quality;
   int? _maxTalkMs;
   String? _ticket;
 
@@ -97,6 +104,11 @@ final class Leg {
     _ => null,
   };
 
+  bool get peerHeld => roster?.allHold ?? peerSwitches.flag('hold');
+
+  /// The users whose media the app has reported as connected.
+  Iterable<String> get _heard => roster?.heard ?? [if (media.state == CallMedia.connected) record.peer];
+
   Side get side => record.machine.side;
 
   Exchange? get peerExchange => exchanges[_peerDevice];
@@ -126,6 +138,7 @@ final class Leg {
     id = record.id;
     legId = view.integer('legId');
     answeredAt = now - (view.object('joined')?.integer('talkMs') ?? 0);
+    if (view.object('joined') case final joined?) media.inherit(joined);
     _busy = !callWaiting;
     _node = node;
     applyView(view, now);
@@ -163,7 +176,7 @@ final class Leg {
   /// Makes the other user of the invitation the first member.
   void _seatPeer(Roster group, Link link) {
     link.exchange = peerExchange;
-    group.seats[record.peer] = link.seat = Seat(record.asMember(MemberState.connected, held: peerHeld))
+    group.seats[record.peer] = link.seat = Seat(record.asMember(MemberState.connected), peerSwitches)
       ..link = link
       ..leads = side == Side.callee
       ..heard = media.state == CallMedia.connected
@@ -174,7 +187,6 @@ final class Leg {
     final group = roster ?? Roster();
     if (roster == null) answeredAt == null ? pair().outbox.giveUp() : _seatPeer(group, pair());
     roster = group..apply(json);
-    peerHeld = group.allHold;
     if (media.state == CallMedia.connected && !group.hearsAnybody) {
       media.report(now, connected: false);
       changed |= answeredAt != null;
@@ -190,6 +202,19 @@ final class Leg {
       seat.heard = connected;
       media.report(now, connected: group.hearsAnybody);
     }
+  }
+
+  void reportStats(String user, MediaStats stats) {
+    if (_heard.contains(user)) quality?.add(user, stats);
+  }
+
+  /// Brings the quality of an answered leg up to date. The node learns each change of its reason.
+  void followQuality(int now) {
+    if (answeredAt == null || end != null) return;
+    final meter = quality ??= QualityMeter(now);
+    final before = meter.reason;
+    meter.update(_heard, media.microphone, now);
+    changed |= meter.reason != before && _node?.maxAbsence != null;
   }
 
   /// The app hangs up. If the invitation has not ended, the caller of this method also cancels or refuses it.
@@ -243,7 +268,7 @@ final class Leg {
       _peerDevice = device;
     }
     if (side == Side.callee || hasJoined) _peerDevice ??= device;
-    if (device == _peerDevice) peerHeld = peer.flag('hold');
+    if (device == _peerDevice) peerSwitches = peer;
     if (_peerDevice != null && device != _peerDevice) return;
     final known = exchanges[device];
     if (known == null && exchanges.length >= _maxExchanges) return;
@@ -325,6 +350,7 @@ final class Leg {
       if (answeredAt case final start? when node.maxAbsence != null) ...{
         'keepsTicket': true,
         'ticket': _ticket,
+        'quality': quality?.fields(end == null ? now : endedAt),
         ...media.fields(start),
         ...seat,
       },

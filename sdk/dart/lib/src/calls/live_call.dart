@@ -246,9 +246,9 @@ final class LiveCall implements Call {
 
   void changeMedia(void Function(Media media, int now) change) {
     if (_hungUp || end != null) return;
-    final before = (_media.state, _media.held);
+    final before = _media.reported;
     change(_media, _now);
-    _main.changed |= before != (_media.state, _media.held) && outcome != null && _session.limits.maxAbsence != null;
+    _main.changed |= before != _media.reported && outcome != null && _session.limits.maxAbsence != null;
     update();
   }
 
@@ -296,7 +296,9 @@ final class LiveCall implements Call {
   }
 
   void _updateLeg(Leg leg) {
-    leg.followInvitation(_now);
+    leg
+      ..followInvitation(_now)
+      ..followQuality(_now);
     if (leg.advance(_now) case final next?) _session.scheduler.wakeAt(next);
     if (_session.welcome case final node? when leg.changed && _graceMs != null) {
       final seat = {
@@ -353,10 +355,10 @@ final class LiveCall implements Call {
     }
     final before = state;
     state = _currentState;
-    final lasting = (_media.state, _media.held, _main.peerHeld, _main.isOpen, _main.endsAt);
+    final lasting = (_media.reported, _main.peerHeld, _main.isOpen, _main.endsAt);
     membership.publish();
     final group = (membership.list, _main.roster?.id, _main.canAdd, _main.room);
-    final details = (lasting, group, _media.muted, _media.speaker);
+    final details = (lasting, group, _main.quality?.reason, _media.speaker);
     final properties = (state, peerState, _main, id, content, outcome, peerName, peerPicture, video, details);
     if (properties == _published) return;
     _published = properties;

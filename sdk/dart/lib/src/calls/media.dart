@@ -1,7 +1,9 @@
 import 'dart:math';
 
 import '../lasting.dart';
+import '../quality.dart';
 import '../wire/json.dart';
+import 'quality_meter.dart';
 
 /// What the app has said about the media of one call. All legs of the call share it.
 final class Media {
@@ -10,6 +12,8 @@ final class Media {
   CallMedia? state;
   bool held = false;
   bool muted = false;
+  bool cameraOff = false;
+  MicrophoneState microphone = MicrophoneState.ok;
 
   /// Null until the user chooses.
   bool? speaker;
@@ -17,7 +21,17 @@ final class Media {
   /// When the app reported [state].
   int since = 0;
 
+  /// The values whose changes the node must learn.
+  Object get reported => (state, held, muted, cameraOff, microphone);
+
   bool get hasConnected => state == CallMedia.connected || state == CallMedia.stopped;
+
+  /// Takes what the user had turned off from the field `joined` of a view.
+  void inherit(Json joined) {
+    held = joined.flag('hold');
+    muted = joined.flag('muted');
+    cameraOff = joined.flag('cameraOff');
+  }
 
   void report(int now, {required bool connected}) {
     final next = connected ? CallMedia.connected : (hasConnected ? CallMedia.stopped : state ?? CallMedia.connecting);
@@ -34,6 +48,9 @@ final class Media {
 
   Frame fields(int answeredAt) => {
     'hold': held,
+    'muted': muted,
+    'cameraOff': cameraOff,
+    'microphone': microphoneField(microphone),
     ...switch (state) {
       null => {},
       CallMedia.connecting || CallMedia.failed => {'media': 'MEDIA_CONNECTING'},

@@ -8,6 +8,7 @@ import '../outcome.dart';
 import 'causes.dart';
 import 'live_call.dart';
 import 'phone.dart';
+import 'roster.dart';
 
 /// The members of one call as the app sees them, and the invitations with which this device adds members.
 final class Membership {
@@ -83,11 +84,11 @@ final class Membership {
     final isStale = leg.end != null && _call.outcome == null;
     if (leg.roster case final roster? when roster.id.isNotEmpty && !isStale) return roster.members;
     final present = _call.peerState == PeerState.reconnecting ? MemberState.reconnecting : MemberState.connected;
-    if (leg.record is Incoming) return [leg.record.asMember(present, held: leg.peerHeld)];
+    if (leg.record is Incoming) return [withSwitches(leg.record.asMember(present), leg.peerSwitches)];
     return [
       for (final record in _invited)
         if (record.outcome is Accepted)
-          record.asMember(present, held: leg.peerHeld)
+          withSwitches(record.asMember(present), leg.peerSwitches)
         else if (record.outcome == null && (_call.isOpen || _call.outcome == null))
           record.asMember(MemberState.ringing),
     ];

@@ -192,7 +192,10 @@ final class Phone extends SessionPart {
 
   @override
   void loggingOut() {
-    if (joinable && session.welcome?.maxAbsence != null) _changeLegs((leg) => leg.logOut(session.scheduler.now));
+    if (session.welcome?.maxAbsence == null) return;
+    if (joinable) return _changeLegs((leg) => leg.logOut(session.scheduler.now));
+    // No hang-up will bring the summary of the media.
+    _changeLegs((leg) => leg.changed |= leg.media.hasConnected);
   }
 
   @override

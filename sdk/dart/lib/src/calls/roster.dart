@@ -1,7 +1,24 @@
 import '../call.dart';
 import '../members.dart';
+import '../quality.dart';
 import '../wire/json.dart';
 import 'exchange.dart';
+import 'quality_meter.dart';
+
+/// Returns a member with the hold, the microphone and the camera from a PeerLeg or a CallMember.
+Member withSwitches(Member member, Json json) => Member(
+  member.user,
+  member.state,
+  name: member.name,
+  picture: member.picture,
+  held: json.flag('hold'),
+  muted: json.flag('muted'),
+  cameraOff: json.flag('cameraOff'),
+  microphone: MicrophoneState.values.firstWhere(
+    (state) => microphoneField(state) == json.enumeration('microphone'),
+    orElse: () => MicrophoneState.missing,
+  ),
+);
 
 /// The path of messages to the other side of a call, or to one member. A new leg of that user gets a new link, and
 /// `connect` makes one connection for each link.
@@ -22,9 +39,12 @@ final class Link {
 
 /// What the device keeps about one user of a roster.
 final class Seat {
-  Seat(this.member);
+  Seat(Member person, this._switches) : member = withSwitches(person, _switches);
 
   Member member;
+
+  /// The last entry that has described the member's leg.
+  Json _switches;
 
   /// Null unless the member is in the call.
   Link? link;
@@ -40,13 +60,14 @@ final class Seat {
 
   void _update(Member next, Json json) {
     final legId = json.optionalInteger('legId');
-    member = Member(
+    if (legId != null || !next.isInCall) _switches = json;
+    final person = Member(
       next.user,
       next.state,
       name: json.optionalString('name') ?? member.name,
       picture: json.optionalString('picture') ?? member.picture,
-      held: legId == null && next.isInCall ? member.held : next.held,
     );
+    member = withSwitches(person, _switches);
     if (!next.isInCall) {
       heard = known = false;
       return _dropLink();
@@ -85,7 +106,9 @@ final class Roster {
 
   Iterable<Link> get links => seats.values.map((seat) => seat.link).nonNulls;
 
-  bool get hearsAnybody => seated.any((seat) => seat.heard);
+  Iterable<String> get heard => seated.where((seat) => seat.heard).map((seat) => seat.member.user);
+
+  bool get hearsAnybody => heard.isNotEmpty;
 
   bool get allHold => seated.isNotEmpty && seated.every((seat) => seat.member.held);
 
@@ -99,7 +122,7 @@ final class Roster {
   Frame get fields => {
     'callId': id,
     if (id.isEmpty) 'name': _name else 'users': [for (final seat in seated) seat.member.user],
-    'hears': [for (final seat in seated.where((seat) => seat.heard)) seat.member.user],
+    'hears': [...heard],
   };
 
   void apply(Json roster) {
@@ -110,8 +133,8 @@ final class Roster {
     for (final json in roster.objects('members')) {
       // A state of a newer version means that the user is not in the call.
       final state = MemberState.values.asNameMap()[json.enumeration('state')?.toLowerCase()] ?? MemberState.left;
-      final member = Member(json.string('user'), state, held: json.flag('hold'));
-      (seats[member.user] ??= earlier.remove(member.user) ?? Seat(member))._update(member, json);
+      final member = Member(json.string('user'), state);
+      (seats[member.user] ??= earlier.remove(member.user) ?? Seat(member, json))._update(member, json);
     }
     for (final seat in earlier.values) {
       seat._dropLink();

@@ -96,8 +96,7 @@ sealed class InvitationRecord {
     roster ??= view.roster;
   }
 
-  Member asMember(MemberState state, {bool held = false}) =>
-      Member(peer, state, name: peerName, picture: peerPicture, held: held);
+  Member asMember(MemberState state) => Member(peer, state, name: peerName, picture: peerPicture);
 
   /// Moves the deadlines earlier by the length of the sleep, because the monotonic clock was stopped meanwhile.
   void countSleep() {

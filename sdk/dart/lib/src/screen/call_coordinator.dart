@@ -9,6 +9,7 @@ import '../outcome.dart';
 import '../platform/clock.dart';
 import '../platform/network.dart';
 import '../push.dart';
+import '../session/session.dart';
 import '../wire/ids.dart';
 import 'background_calls.dart';
 import 'end_reason.dart';
@@ -60,6 +61,12 @@ final class CallCoordinator {
   Future<void> resume() {
     _client.resume();
     return _takeOver();
+  }
+
+  /// Call it in place of [Client.login]. It turns the client's option `retryLogin` on, because phones start offline.
+  Future<void> login() {
+    sessionOf[_client]?.retryLogin = true;
+    return _client.login();
   }
 
   /// Handles a push that arrives in the main isolate. It ignores foreign data.

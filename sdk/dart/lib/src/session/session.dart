@@ -17,6 +17,9 @@ import 'tokens.dart';
 const timedOut = RingfleetException(ErrorCode.timeout, 'the node did not answer in time');
 const _loggedOut = RingfleetException(ErrorCode.loggedOut, 'logout() was called');
 
+/// The session of each client. An app's own implementation of a client has none.
+final sessionOf = Expando<Session>();
+
 /// The login of one device, over as many connections as it takes. Its [parts] handle the frames.
 final class Session {
   Session({
@@ -57,6 +60,8 @@ final class Session {
   final String _givenUser;
   final _backoff = Backoff();
 
+  /// Whether a first login that reaches no node, or gets no token, is tried again.
+  bool retryLogin = false;
   ConnectionStatus status = ConnectionStatus.disconnected;
 
   /// Why the last connection or attempt has failed; null from the next Welcome on.
@@ -134,7 +139,8 @@ final class Session {
 
   /// Makes sure that there is a working connection, without the usual waits.
   void reconnect() {
-    if (status != ConnectionStatus.connected && status != ConnectionStatus.reconnecting) return;
+    final waitsToRetry = retryLogin && _login != null && _dialer == null;
+    if (status != ConnectionStatus.connected && status != ConnectionStatus.reconnecting && !waitsToRetry) return;
     checkSleep();
     final dialer = _dialer;
     if (welcome != null) {
@@ -322,8 +328,9 @@ final class Session {
     tokens.wasRefused |= error.code == ErrorCode.unauthorized || error.code == ErrorCode.tokenExpired;
     final hasOtherToken = tokens.exist && _login == null && _logout == null;
     if (parts.any((part) => part.hasMedia)) _backoff.forgetRefusals();
+    final retries = retryLogin && (_isWanted?.call() ?? true);
     final refused = ending == null
-        ? _login != null
+        ? _login != null && !retries
         : _backoff.endsSession(ending, error, now, wasWelcomed: wasWelcomed, hasOtherToken: hasOtherToken);
     final left = wasWelcomed && _logoutSent && !parts.any((part) => part.owesReport);
     if (refused || left) return _end(error);
@@ -333,6 +340,7 @@ final class Session {
     // A node that shuts down hands its clients over. The app only hears of that if the next attempt fails.
     final handedOver = wasWelcomed && ending == Ending.shutdown && error.retryAfter != null;
     if (_login == null && !handedOver) _setStatus(ConnectionStatus.reconnecting, error);
+    if (_login != null && retryLogin) onStatus((status: status, error: error));
     if (_inBackground) changed();
   }
 

@@ -10,9 +10,11 @@ import '../ice.dart';
 import '../lasting.dart';
 import '../outcome.dart';
 import '../platform/clock.dart';
+import '../quality.dart';
 import 'hold.dart';
 import 'peer_connection.dart';
 import 'signal.dart';
+import 'stats_poller.dart';
 
 /// Negotiates one connection with one leg of the other side.
 ///
@@ -39,6 +41,7 @@ final class Negotiation implements PeerObserver {
   /// Null until the first task of the queue has opened the connection.
   PeerConnection? _opened;
   Hold? _hold;
+  StatsPoller? _stats;
   IceConfiguration? _applied;
   Timer? _restartTimer;
   var _hasTurn = false;
@@ -65,6 +68,9 @@ final class Negotiation implements PeerObserver {
       if (_stopped) return;
       _opened = await open(this);
       if (_closed) return _connection.close();
+      if (_opened case final StatsSource source) {
+        _stats = StatsPoller(source, _clock, (stats) => _call.reportStats(stats, user: user));
+      }
       _hold = Hold(_connection, _clock);
       followHold();
       // The caller asks for the turn, and the callee gives it unasked. Either message starts the negotiation, in case
@@ -80,6 +86,7 @@ final class Negotiation implements PeerObserver {
     _stopped = _closed = true;
     _restartTimer?.cancel();
     _hold?.close();
+    _stats?.close();
     _opened?.close().ignore();
     _report(connected: false);
   }

@@ -40,3 +40,11 @@ abstract interface class PeerObserver {
 
   void onPathState(PathState state);
 }
+
+/// An entry of WebRTC's `getStats`, with `id`, `type` and the other fields under their standard names.
+typedef StatsEntry = Map<Object?, Object?>;
+
+/// A [PeerConnection] can also implement this interface, so that `connect` reports the quality of the call.
+abstract interface class StatsSource {
+  Future<Iterable<StatsEntry>> stats();
+}

@@ -3,7 +3,7 @@ import 'package:ringfleet/ringfleet.dart';
 import 'package:ringfleet/webrtc.dart';
 
 /// A connection of flutter_webrtc for [connect]. Use it directly if the app manages its own tracks.
-final class FlutterConnection implements PeerConnection {
+final class FlutterConnection implements PeerConnection, StatsSource {
   FlutterConnection._(this.rtc, this._configuration);
 
   /// [configuration] is passed to [createPeerConnection]. If it has `iceServers`, the node's servers are not used.
@@ -96,6 +96,11 @@ final class FlutterConnection implements PeerConnection {
       if (!paused) _beforePause.remove(senderId);
     }
   }
+
+  @override
+  Future<Iterable<StatsEntry>> stats() async => [
+    for (final StatsReport(:id, :type, :values) in await rtc.getStats()) {...values, 'id': id, 'type': type},
+  ];
 
   @override
   Future<void> close() {

@@ -19,6 +19,8 @@ final class Talk {
   /// In a group, a failure of one member's connection goes to [onMemberError] instead.
   Talk(this.call, {Map<String, Object?> configuration = const {}, void Function(Object error)? onError}) {
     _onError = onError ?? _hangUp;
+    if (call.cameraOff) _wantsCamera = false;
+    _reportedOff = call.cameraOff;
     connectMembers(
       call,
       (user, observer) => _enqueue(() => _open(user, observer, configuration)),
@@ -27,6 +29,9 @@ final class Talk {
     call.changes.listen((_) => _follow());
     _follow();
   }
+
+  /// After this time without the microphone, the system is probably asking the user.
+  static const _promptTime = Duration(seconds: 2);
 
   final Call call;
 
@@ -48,6 +53,9 @@ final class Talk {
   /// Null until the user chooses.
   bool? _wantsCamera;
 
+  /// What the call was told about the camera. If the call has another value, the app has set that.
+  late bool _reportedOff;
+
   /// The setting that the plugin has received last.
   bool? _speaker;
   var _isOver = false;
@@ -59,11 +67,14 @@ final class Talk {
   /// In a group it is the first of [memberVideos].
   RTCVideoRenderer? get remoteVideo => memberVideos.values.firstOrNull;
 
-  /// The pictures of the members who have sent video, by user.
+  /// The pictures of the members whose cameras are on, by user.
   Map<String, RTCVideoRenderer> get memberVideos => {
     for (final MapEntry(key: user, value: renderer) in _renderers.entries)
-      if (!_isOver && renderer.srcObject != null && _connections[user]?.isClosed == false) user: renderer,
+      if (!_isOver && renderer.srcObject != null && _sendsPicture(user)) user: renderer,
   };
+
+  bool _sendsPicture(String user) =>
+      _connections[user]?.isClosed == false && !call.members.any((member) => member.user == user && member.cameraOff);
 
   /// This side's picture, or null while the camera is off.
   RTCVideoRenderer? get localVideo => _isOver || !cameraOn || _camera == null ? null : _localVideo;
@@ -77,6 +88,7 @@ final class Talk {
   void setCamera({required bool on}) {
     if (_isOver) return;
     _wantsCamera = on;
+    _reportedOff = call.cameraOff;
     _follow();
     _run(() async {
       if (_connections.isEmpty || !await _startCamera()) return;
@@ -96,7 +108,7 @@ final class Talk {
 
   Future<PeerConnection> _open(String user, PeerObserver observer, Map<String, Object?> configuration) async {
     _renderers[user]?.srcObject = null;
-    _microphone ??= await openMicrophone();
+    _microphone ??= await _openMicrophone();
     await _startCamera();
     _speaker = null; // Opening the microphone may have changed the route.
     _follow();
@@ -111,6 +123,20 @@ final class Talk {
       rethrow;
     }
     return connection;
+  }
+
+  Future<MediaStream> _openMicrophone() async {
+    final prompt = Timer(_promptTime, () => call.reportMicrophone(MicrophoneState.waiting));
+    try {
+      final stream = await openMicrophone();
+      call.reportMicrophone(MicrophoneState.ok);
+      return stream;
+    } on Object catch (error) {
+      call.reportMicrophone('$error'.contains('NotAllowedError') ? MicrophoneState.blocked : MicrophoneState.missing);
+      rethrow;
+    } finally {
+      prompt.cancel();
+    }
   }
 
   /// Returns whether it has opened the camera.
@@ -149,6 +175,9 @@ final class Talk {
     _isOver = call.state == CallState.ending || call.state == CallState.ended;
     _changes.add(null);
     if (_isOver) return unawaited(_enqueue(_release));
+    if (call.cameraOff != _reportedOff) return setCamera(on: !call.cameraOff);
+    if (call.cameraOff == cameraOn) call.setCameraOff(off: !cameraOn);
+    _reportedOff = call.cameraOff;
     _microphone?.getTracks().first.enabled = !call.muted;
     _camera?.getTracks().first.enabled = cameraOn;
     _route();
