@@ -24,6 +24,7 @@ plugins:
       - ringfleet.client.v1.Accept
       - ringfleet.client.v1.Word
       - ringfleet.client.v1.CallMessage
+      - ringfleet.client.v1.Quality
       - ringfleet.client.v1.Answer
       - ringfleet.client.v1.LocalView
       - ringfleet.client.v1.RemoteView

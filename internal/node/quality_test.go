@@ -139,7 +139,7 @@ func TestQualityOfAGroup(t *testing.T) {
 		cat.ReportStats("ben", lossyStats)
 		m.legs["ann"].ReportMicrophone(invitation.MicrophoneMissing)
 		m.wait(time.Second)
-		joined, err := m.restart("cat").Join(m.t.Context(), cat.ID())
+		joined, err := m.restart("cat").Join(m.t.Context(), cat.GroupID())
 		m.must(err)
 		m.legs["cat"] = joined
 		m.wait(time.Second)

@@ -14,15 +14,15 @@ const (
 	maxPercent   = 100
 )
 
-// HasInputs is a message with the fields of [invitation.Inputs].
-type HasInputs interface {
+// hasInputs is a message with the fields of [invitation.Inputs].
+type hasInputs interface {
 	GetMuted() bool
 	GetCameraOff() bool
 	GetMicrophone() clientpb.Microphone
 }
 
-// ParseInputs decodes the state of a microphone and a camera.
-func ParseInputs(m HasInputs) invitation.Inputs {
+// parseInputs decodes the state of a microphone and a camera.
+func parseInputs(m hasInputs) invitation.Inputs {
 	return invitation.Inputs{
 		Muted: m.GetMuted(), CameraOff: m.GetCameraOff(), Microphone: parseMicrophone(m.GetMicrophone()),
 	}
@@ -72,4 +72,20 @@ func ParseQuality(m *clientpb.Quality) *invitation.Quality {
 		PeakOutgoingLoss: uint8(min(m.GetPeakOutgoingLoss(), maxPercent)),
 		PeakRoundTrip:    min(duration(m.GetPeakRoundTripMs()), maxRoundTrip),
 	}
+}
+
+// EncodeQuality returns a summary as the bytes of its message, for other nodes and the store.
+func EncodeQuality(q *invitation.Quality) []byte {
+	encoded, _ := QualityMessage(q).MarshalVT() // a message of numbers cannot be invalid
+	return encoded
+}
+
+// DecodeQuality is the inverse of [EncodeQuality]. It returns nil for an empty or damaged summary, because the record
+// around it is still valid.
+func DecodeQuality(encoded []byte) *invitation.Quality {
+	var m clientpb.Quality
+	if len(encoded) == 0 || m.UnmarshalVT(encoded) != nil {
+		return nil
+	}
+	return ParseQuality(&m)
 }

@@ -36,7 +36,7 @@ func parseRoster(r *clientpb.Roster) *invitation.Roster {
 		}
 		out.Members = append(out.Members, invitation.Member{
 			User: invitation.User(m.GetUser()), Profile: invitation.Profile{Name: m.GetName(), Picture: m.GetPicture()},
-			State: state, LegID: m.GetLegId(), Hold: m.GetHold(), Leads: m.GetLeads(), Inputs: ParseInputs(m),
+			State: state, LegID: m.GetLegId(), Hold: m.GetHold(), Leads: m.GetLeads(), Inputs: parseInputs(m),
 		})
 	}
 	return out

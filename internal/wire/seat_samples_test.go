@@ -22,6 +22,24 @@ func init() {
 		}}}},
 		"client_query_calls": {Request: &wire.Request{ID: 7, Body: wire.CallsQuery{}}},
 	})
+	quality := &invitation.Quality{
+		Connect: time.Second, RoundTrip: 80 * time.Millisecond, Poor: time.Minute, PacketsReceived: 900, PacketsLost: 100,
+		Relayed: true, Microphone: invitation.MicrophoneBlocked, PeakIncomingLoss: 30, PeakOutgoingLoss: 9,
+		PeakRoundTrip: 700 * time.Millisecond,
+	}
+	inputs := invitation.Inputs{Muted: true, CameraOff: true, Microphone: invitation.MicrophoneWaiting}
+	clientSamples["client_leg_quality"] = wire.ClientFrame{Up: invitation.Up{Talk: &invitation.Talk{Leg: &invitation.Leg{
+		ID: sampleID, LegID: 8, Side: invitation.Callee, Peer: "zoe", Inputs: inputs, Quality: quality, Inherits: true,
+	}}}}
+	serverSamples["server_leg_inputs"] = wire.ServerFrame{Down: invitation.Down{Talk: &invitation.Talk{
+		View: &invitation.LegView{
+			ID: sampleID, LegID: 8, Peers: []invitation.PeerLeg{{LegID: 7, Inputs: inputs}},
+			Joined: &invitation.OngoingCall{ID: sampleID, Side: invitation.Callee, Hold: true, Muted: true, CameraOff: true},
+			Roster: &invitation.Roster{
+				ID: sampleID, Members: []invitation.Member{{User: "zoe", State: invitation.MemberConnected, Inputs: inputs}},
+			},
+		},
+	}}}
 	maps.Copy(serverSamples, map[string]wire.ServerFrame{
 		"server_welcome_absence": {
 			Down: invitation.Down{Welcome: &invitation.Welcome{Stamp: 1, MaxAbsence: invitation.MaxAbsence}},

@@ -109,7 +109,7 @@ func parseLeg(m *clientpb.Leg) (*invitation.Leg, error) {
 		Busy: m.GetBusy(), Talk: duration(m.GetTalkMs()), KeepsTicket: m.GetKeepsTicket(), Ticket: m.GetTicket(),
 		Media: invitation.Media(m.GetMedia()), MediaUntil: duration(m.GetMediaUntilMs()), Hold: m.GetHold(),
 		Joinable: m.GetJoinable(), Video: m.GetVideo(), ChannelID: m.GetChannelId(), Replaces: m.GetReplaces(),
-		Inputs: ParseInputs(m), Quality: ParseQuality(m.GetQuality()), Inherits: m.GetInherits(),
+		Inputs: parseInputs(m), Quality: ParseQuality(m.GetQuality()), Inherits: m.GetInherits(),
 	}
 	switch {
 	case err != nil:
@@ -202,7 +202,7 @@ func parseLegView(m *clientpb.LegView) (*invitation.LegView, error) {
 	for _, p := range m.GetPeers() {
 		v.Peers = append(v.Peers, invitation.PeerLeg{
 			LegID: p.GetLegId(), Device: invitation.Device(p.GetDevice()), Connected: p.GetConnected(),
-			Hold: p.GetHold(), Joined: p.GetJoined(), Inputs: ParseInputs(p),
+			Hold: p.GetHold(), Joined: p.GetJoined(), Inputs: parseInputs(p),
 		})
 	}
 	v.End, err = parseCallEnd(m.GetEnd())

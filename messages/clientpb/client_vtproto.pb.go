@@ -1334,6 +1334,94 @@ func (m *CallMember) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 	return len(dAtA) - i, nil
 }
 
+func (m *Quality) MarshalVT() (dAtA []byte, err error) {
+	if m == nil {
+		return nil, nil
+	}
+	size := m.SizeVT()
+	dAtA = make([]byte, size)
+	n, err := m.MarshalToSizedBufferVT(dAtA[:size])
+	if err != nil {
+		return nil, err
+	}
+	return dAtA[:n], nil
+}
+
+func (m *Quality) MarshalToVT(dAtA []byte) (int, error) {
+	size := m.SizeVT()
+	return m.MarshalToSizedBufferVT(dAtA[:size])
+}
+
+func (m *Quality) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
+	if m == nil {
+		return 0, nil
+	}
+	i := len(dAtA)
+	_ = i
+	var l int
+	_ = l
+	if m.unknownFields != nil {
+		i -= len(m.unknownFields)
+		copy(dAtA[i:], m.unknownFields)
+	}
+	if m.PeakRoundTripMs != 0 {
+		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.PeakRoundTripMs))
+		i--
+		dAtA[i] = 0x50
+	}
+	if m.PeakOutgoingLoss != 0 {
+		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.PeakOutgoingLoss))
+		i--
+		dAtA[i] = 0x48
+	}
+	if m.PeakIncomingLoss != 0 {
+		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.PeakIncomingLoss))
+		i--
+		dAtA[i] = 0x40
+	}
+	if m.Microphone != 0 {
+		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.Microphone))
+		i--
+		dAtA[i] = 0x38
+	}
+	if m.PoorMs != 0 {
+		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.PoorMs))
+		i--
+		dAtA[i] = 0x30
+	}
+	if m.Relayed {
+		i--
+		if m.Relayed {
+			dAtA[i] = 1
+		} else {
+			dAtA[i] = 0
+		}
+		i--
+		dAtA[i] = 0x28
+	}
+	if m.RoundTripMs != 0 {
+		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.RoundTripMs))
+		i--
+		dAtA[i] = 0x20
+	}
+	if m.PacketsLost != 0 {
+		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.PacketsLost))
+		i--
+		dAtA[i] = 0x18
+	}
+	if m.PacketsReceived != 0 {
+		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.PacketsReceived))
+		i--
+		dAtA[i] = 0x10
+	}
+	if m.ConnectMs != 0 {
+		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.ConnectMs))
+		i--
+		dAtA[i] = 0x8
+	}
+	return len(dAtA) - i, nil
+}
+
 func (m *Timers) SizeVT() (n int) {
 	if m == nil {
 		return 0
@@ -1883,6 +1971,46 @@ func (m *CallMember) SizeVT() (n int) {
 	}
 	if m.Microphone != 0 {
 		n += 1 + protohelpers.SizeOfVarint(uint64(m.Microphone))
+	}
+	n += len(m.unknownFields)
+	return n
+}
+
+func (m *Quality) SizeVT() (n int) {
+	if m == nil {
+		return 0
+	}
+	var l int
+	_ = l
+	if m.ConnectMs != 0 {
+		n += 1 + protohelpers.SizeOfVarint(uint64(m.ConnectMs))
+	}
+	if m.PacketsReceived != 0 {
+		n += 1 + protohelpers.SizeOfVarint(uint64(m.PacketsReceived))
+	}
+	if m.PacketsLost != 0 {
+		n += 1 + protohelpers.SizeOfVarint(uint64(m.PacketsLost))
+	}
+	if m.RoundTripMs != 0 {
+		n += 1 + protohelpers.SizeOfVarint(uint64(m.RoundTripMs))
+	}
+	if m.Relayed {
+		n += 2
+	}
+	if m.PoorMs != 0 {
+		n += 1 + protohelpers.SizeOfVarint(uint64(m.PoorMs))
+	}
+	if m.Microphone != 0 {
+		n += 1 + protohelpers.SizeOfVarint(uint64(m.Microphone))
+	}
+	if m.PeakIncomingLoss != 0 {
+		n += 1 + protohelpers.SizeOfVarint(uint64(m.PeakIncomingLoss))
+	}
+	if m.PeakOutgoingLoss != 0 {
+		n += 1 + protohelpers.SizeOfVarint(uint64(m.PeakOutgoingLoss))
+	}
+	if m.PeakRoundTripMs != 0 {
+		n += 1 + protohelpers.SizeOfVarint(uint64(m.PeakRoundTripMs))
 	}
 	n += len(m.unknownFields)
 	return n
@@ -5212,6 +5340,248 @@ func (m *CallMember) UnmarshalVT(dAtA []byte) error {
 				b := dAtA[iNdEx]
 				iNdEx++
 				m.Microphone |= Microphone(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
+		default:
+			iNdEx = preIndex
+			skippy, err := protohelpers.Skip(dAtA[iNdEx:])
+			if err != nil {
+				return err
+			}
+			if (skippy < 0) || (iNdEx+skippy) < 0 {
+				return protohelpers.ErrInvalidLength
+			}
+			if (iNdEx + skippy) > l {
+				return io.ErrUnexpectedEOF
+			}
+			m.unknownFields = append(m.unknownFields, dAtA[iNdEx:iNdEx+skippy]...)
+			iNdEx += skippy
+		}
+	}
+
+	if iNdEx > l {
+		return io.ErrUnexpectedEOF
+	}
+	return nil
+}
+func (m *Quality) UnmarshalVT(dAtA []byte) error {
+	l := len(dAtA)
+	iNdEx := 0
+	for iNdEx < l {
+		preIndex := iNdEx
+		var wire uint64
+		for shift := uint(0); ; shift += 7 {
+			if shift >= 64 {
+				return protohelpers.ErrIntOverflow
+			}
+			if iNdEx >= l {
+				return io.ErrUnexpectedEOF
+			}
+			b := dAtA[iNdEx]
+			iNdEx++
+			wire |= uint64(b&0x7F) << shift
+			if b < 0x80 {
+				break
+			}
+		}
+		fieldNum := int32(wire >> 3)
+		wireType := int(wire & 0x7)
+		if wireType == 4 {
+			return fmt.Errorf("proto: Quality: wiretype end group for non-group")
+		}
+		if fieldNum <= 0 {
+			return fmt.Errorf("proto: Quality: illegal tag %d (wire type %d)", fieldNum, wire)
+		}
+		switch fieldNum {
+		case 1:
+			if wireType != 0 {
+				return fmt.Errorf("proto: wrong wireType = %d for field ConnectMs", wireType)
+			}
+			m.ConnectMs = 0
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				m.ConnectMs |= uint32(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
+		case 2:
+			if wireType != 0 {
+				return fmt.Errorf("proto: wrong wireType = %d for field PacketsReceived", wireType)
+			}
+			m.PacketsReceived = 0
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				m.PacketsReceived |= uint32(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
+		case 3:
+			if wireType != 0 {
+				return fmt.Errorf("proto: wrong wireType = %d for field PacketsLost", wireType)
+			}
+			m.PacketsLost = 0
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				m.PacketsLost |= uint32(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
+		case 4:
+			if wireType != 0 {
+				return fmt.Errorf("proto: wrong wireType = %d for field RoundTripMs", wireType)
+			}
+			m.RoundTripMs = 0
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				m.RoundTripMs |= uint32(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
+		case 5:
+			if wireType != 0 {
+				return fmt.Errorf("proto: wrong wireType = %d for field Relayed", wireType)
+			}
+			var v int
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				v |= int(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
+			m.Relayed = bool(v != 0)
+		case 6:
+			if wireType != 0 {
+				return fmt.Errorf("proto: wrong wireType = %d for field PoorMs", wireType)
+			}
+			m.PoorMs = 0
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				m.PoorMs |= uint32(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
+		case 7:
+			if wireType != 0 {
+				return fmt.Errorf("proto: wrong wireType = %d for field Microphone", wireType)
+			}
+			m.Microphone = 0
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				m.Microphone |= Microphone(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
+		case 8:
+			if wireType != 0 {
+				return fmt.Errorf("proto: wrong wireType = %d for field PeakIncomingLoss", wireType)
+			}
+			m.PeakIncomingLoss = 0
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				m.PeakIncomingLoss |= uint32(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
+		case 9:
+			if wireType != 0 {
+				return fmt.Errorf("proto: wrong wireType = %d for field PeakOutgoingLoss", wireType)
+			}
+			m.PeakOutgoingLoss = 0
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				m.PeakOutgoingLoss |= uint32(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
+		case 10:
+			if wireType != 0 {
+				return fmt.Errorf("proto: wrong wireType = %d for field PeakRoundTripMs", wireType)
+			}
+			m.PeakRoundTripMs = 0
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				m.PeakRoundTripMs |= uint32(b&0x7F) << shift
 				if b < 0x80 {
 					break
 				}

@@ -14,7 +14,6 @@
 package peerpb
 
 import (
-	clientpb "github.com/ringfleet/ringfleet/messages/clientpb"
 	protoreflect "google.golang.org/protobuf/reflect/protoreflect"
 	protoimpl "google.golang.org/protobuf/runtime/protoimpl"
 	reflect "reflect"
@@ -2968,9 +2967,9 @@ type Event struct {
 	Member        *EventMember `protobuf:"bytes,43,opt,name=member,proto3" json:"member,omitempty"`
 	// In a group_ended event.
 	Callees []*EventCallee `protobuf:"bytes,44,rep,name=callees,proto3" json:"callees,omitempty"`
-	// In a call_ended event.
-	CallerQuality *clientpb.Quality `protobuf:"bytes,45,opt,name=caller_quality,json=callerQuality,proto3" json:"caller_quality,omitempty"`
-	CalleeQuality *clientpb.Quality `protobuf:"bytes,46,opt,name=callee_quality,json=calleeQuality,proto3" json:"callee_quality,omitempty"`
+	// In a call_ended event. They are encoded as in CallSeat.
+	CallerQuality []byte `protobuf:"bytes,45,opt,name=caller_quality,json=callerQuality,proto3" json:"caller_quality,omitempty"`
+	CalleeQuality []byte `protobuf:"bytes,46,opt,name=callee_quality,json=calleeQuality,proto3" json:"callee_quality,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3313,14 +3312,14 @@ func (x *Event) GetCallees() []*EventCallee {
 	return nil
 }
 
-func (x *Event) GetCallerQuality() *clientpb.Quality {
+func (x *Event) GetCallerQuality() []byte {
 	if x != nil {
 		return x.CallerQuality
 	}
 	return nil
 }
 
-func (x *Event) GetCalleeQuality() *clientpb.Quality {
+func (x *Event) GetCalleeQuality() []byte {
 	if x != nil {
 		return x.CalleeQuality
 	}
@@ -3502,11 +3501,12 @@ type EventMember struct {
 	Removed      bool   `protobuf:"varint,6,opt,name=removed,proto3" json:"removed,omitempty"`
 	Last         bool   `protobuf:"varint,7,opt,name=last,proto3" json:"last,omitempty"`
 	// In a member_left event: the member's talk time in this stay. Absent if an older node has made the event.
-	TogetherUs        *int64            `protobuf:"varint,8,opt,name=together_us,json=togetherUs,proto3,oneof" json:"together_us,omitempty"`
-	TogetherEstimated bool              `protobuf:"varint,9,opt,name=together_estimated,json=togetherEstimated,proto3" json:"together_estimated,omitempty"`
-	Quality           *clientpb.Quality `protobuf:"bytes,10,opt,name=quality,proto3" json:"quality,omitempty"`
-	unknownFields     protoimpl.UnknownFields
-	sizeCache         protoimpl.SizeCache
+	TogetherUs        *int64 `protobuf:"varint,8,opt,name=together_us,json=togetherUs,proto3,oneof" json:"together_us,omitempty"`
+	TogetherEstimated bool   `protobuf:"varint,9,opt,name=together_estimated,json=togetherEstimated,proto3" json:"together_estimated,omitempty"`
+	// As in CallSeat.
+	Quality       []byte `protobuf:"bytes,10,opt,name=quality,proto3" json:"quality,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *EventMember) Reset() {
@@ -3602,7 +3602,7 @@ func (x *EventMember) GetTogetherEstimated() bool {
 	return false
 }
 
-func (x *EventMember) GetQuality() *clientpb.Quality {
+func (x *EventMember) GetQuality() []byte {
 	if x != nil {
 		return x.Quality
 	}
@@ -6758,10 +6758,11 @@ type CallSeat struct {
 	Stay      uint64 `protobuf:"varint,18,opt,name=stay,proto3" json:"stay,omitempty"`
 	Comebacks uint32 `protobuf:"varint,19,opt,name=comebacks,proto3" json:"comebacks,omitempty"`
 	// As in the device's Leg.
-	Muted         bool                `protobuf:"varint,20,opt,name=muted,proto3" json:"muted,omitempty"`
-	CameraOff     bool                `protobuf:"varint,21,opt,name=camera_off,json=cameraOff,proto3" json:"camera_off,omitempty"`
-	Microphone    clientpb.Microphone `protobuf:"varint,22,opt,name=microphone,proto3,enum=ringfleet.client.v1.Microphone" json:"microphone,omitempty"`
-	Quality       *clientpb.Quality   `protobuf:"bytes,23,opt,name=quality,proto3" json:"quality,omitempty"`
+	Muted      bool   `protobuf:"varint,20,opt,name=muted,proto3" json:"muted,omitempty"`
+	CameraOff  bool   `protobuf:"varint,21,opt,name=camera_off,json=cameraOff,proto3" json:"camera_off,omitempty"`
+	Microphone uint32 `protobuf:"varint,22,opt,name=microphone,proto3" json:"microphone,omitempty"`
+	// An encoded Quality of the client protocol.
+	Quality       []byte `protobuf:"bytes,23,opt,name=quality,proto3" json:"quality,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -6943,14 +6944,14 @@ func (x *CallSeat) GetCameraOff() bool {
 	return false
 }
 
-func (x *CallSeat) GetMicrophone() clientpb.Microphone {
+func (x *CallSeat) GetMicrophone() uint32 {
 	if x != nil {
 		return x.Microphone
 	}
-	return clientpb.Microphone(0)
+	return 0
 }
 
-func (x *CallSeat) GetQuality() *clientpb.Quality {
+func (x *CallSeat) GetQuality() []byte {
 	if x != nil {
 		return x.Quality
 	}
@@ -7893,7 +7894,7 @@ var File_ringfleet_peer_v1_peer_proto protoreflect.FileDescriptor
 
 const file_ringfleet_peer_v1_peer_proto_rawDesc = "" +
 	"\n" +
-	"\x1cringfleet/peer/v1/peer.proto\x12\x11ringfleet.peer.v1\x1a ringfleet/client/v1/client.proto\"\xdc\x01\n" +
+	"\x1cringfleet/peer/v1/peer.proto\x12\x11ringfleet.peer.v1\"\xdc\x01\n" +
 	"\bEnvelope\x12)\n" +
 	"\x10protocol_version\x18\x01 \x01(\rR\x0fprotocolVersion\x12+\n" +
 	"\x04kind\x18\x02 \x01(\x0e2\x17.ringfleet.peer.v1.KindR\x04kind\x12\x12\n" +
@@ -8089,7 +8090,7 @@ const file_ringfleet_peer_v1_peer_proto_rawDesc = "" +
 	"\tdelivered\x18\x03 \x01(\v2 .ringfleet.peer.v1.InvitationIdsH\x00R\tdeliveredB\t\n" +
 	"\amessage\"!\n" +
 	"\rInvitationIds\x12\x10\n" +
-	"\x03ids\x18\x01 \x03(\fR\x03ids\"\xdc\f\n" +
+	"\x03ids\x18\x01 \x03(\fR\x03ids\"\xa0\f\n" +
 	"\x05Event\x120\n" +
 	"\x04kind\x18\x01 \x01(\x0e2\x1c.ringfleet.peer.v1.EventKindR\x04kind\x12#\n" +
 	"\rinvitation_id\x18\x02 \x01(\fR\finvitationId\x12\x13\n" +
@@ -8146,9 +8147,9 @@ const file_ringfleet_peer_v1_peer_proto_rawDesc = "" +
 	"\n" +
 	"group_call\x18* \x01(\v2\x1c.ringfleet.peer.v1.EventCallR\tgroupCall\x126\n" +
 	"\x06member\x18+ \x01(\v2\x1e.ringfleet.peer.v1.EventMemberR\x06member\x128\n" +
-	"\acallees\x18, \x03(\v2\x1e.ringfleet.peer.v1.EventCalleeR\acallees\x12C\n" +
-	"\x0ecaller_quality\x18- \x01(\v2\x1c.ringfleet.client.v1.QualityR\rcallerQuality\x12C\n" +
-	"\x0ecallee_quality\x18. \x01(\v2\x1c.ringfleet.client.v1.QualityR\rcalleeQuality\"\x9e\x02\n" +
+	"\acallees\x18, \x03(\v2\x1e.ringfleet.peer.v1.EventCalleeR\acallees\x12%\n" +
+	"\x0ecaller_quality\x18- \x01(\fR\rcallerQuality\x12%\n" +
+	"\x0ecallee_quality\x18. \x01(\fR\rcalleeQuality\"\x9e\x02\n" +
 	"\vEventCallee\x12#\n" +
 	"\rinvitation_id\x18\x01 \x01(\fR\finvitationId\x12\x16\n" +
 	"\x06callee\x18\x02 \x01(\tR\x06callee\x12#\n" +
@@ -8161,7 +8162,7 @@ const file_ringfleet_peer_v1_peer_proto_rawDesc = "" +
 	"\tEventCall\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\fR\x02id\x12\x16\n" +
 	"\x06caller\x18\x02 \x01(\tR\x06caller\x12\x16\n" +
-	"\x06callee\x18\x03 \x01(\tR\x06callee\"\xd1\x02\n" +
+	"\x06callee\x18\x03 \x01(\tR\x06callee\"\xb3\x02\n" +
 	"\vEventMember\x12\x12\n" +
 	"\x04user\x18\x01 \x01(\tR\x04user\x12\x16\n" +
 	"\x06device\x18\x02 \x01(\tR\x06device\x12\x12\n" +
@@ -8172,9 +8173,9 @@ const file_ringfleet_peer_v1_peer_proto_rawDesc = "" +
 	"\x04last\x18\a \x01(\bR\x04last\x12$\n" +
 	"\vtogether_us\x18\b \x01(\x03H\x00R\n" +
 	"togetherUs\x88\x01\x01\x12-\n" +
-	"\x12together_estimated\x18\t \x01(\bR\x11togetherEstimated\x126\n" +
+	"\x12together_estimated\x18\t \x01(\bR\x11togetherEstimated\x12\x18\n" +
 	"\aquality\x18\n" +
-	" \x01(\v2\x1c.ringfleet.client.v1.QualityR\aqualityB\x0e\n" +
+	" \x01(\fR\aqualityB\x0e\n" +
 	"\f_together_us\"\xa2\x01\n" +
 	"\bReplicas\x12\x12\n" +
 	"\x04from\x18\x01 \x01(\tR\x04from\x12\x14\n" +
@@ -8466,7 +8467,7 @@ const file_ringfleet_peer_v1_peer_proto_rawDesc = "" +
 	"\n" +
 	"logged_out\x18\x04 \x01(\bR\tloggedOut\x12\x12\n" +
 	"\x04text\x18\x05 \x01(\tR\x04text\x12\x15\n" +
-	"\x06age_us\x18\x06 \x01(\x03R\x05ageUs\"\x87\x05\n" +
+	"\x06age_us\x18\x06 \x01(\x03R\x05ageUs\"\xc8\x04\n" +
 	"\bCallSeat\x12\x16\n" +
 	"\x06device\x18\x01 \x01(\tR\x06device\x12\x15\n" +
 	"\x06leg_id\x18\x02 \x01(\rR\x05legId\x12\x12\n" +
@@ -8491,11 +8492,11 @@ const file_ringfleet_peer_v1_peer_proto_rawDesc = "" +
 	"\tcomebacks\x18\x13 \x01(\rR\tcomebacks\x12\x14\n" +
 	"\x05muted\x18\x14 \x01(\bR\x05muted\x12\x1d\n" +
 	"\n" +
-	"camera_off\x18\x15 \x01(\bR\tcameraOff\x12?\n" +
+	"camera_off\x18\x15 \x01(\bR\tcameraOff\x12\x1e\n" +
 	"\n" +
-	"microphone\x18\x16 \x01(\x0e2\x1f.ringfleet.client.v1.MicrophoneR\n" +
-	"microphone\x126\n" +
-	"\aquality\x18\x17 \x01(\v2\x1c.ringfleet.client.v1.QualityR\aquality\"n\n" +
+	"microphone\x18\x16 \x01(\rR\n" +
+	"microphone\x12\x18\n" +
+	"\aquality\x18\x17 \x01(\fR\aquality\"n\n" +
 	"\rStandingLimit\x12\x12\n" +
 	"\x04user\x18\x01 \x01(\tR\x04user\x122\n" +
 	"\x05limit\x18\x02 \x01(\v2\x1c.ringfleet.peer.v1.CallLimitR\x05limit\x12\x15\n" +
@@ -8762,8 +8763,6 @@ var file_ringfleet_peer_v1_peer_proto_goTypes = []any{
 	(*CallClaim)(nil),          // 83: ringfleet.peer.v1.CallClaim
 	(*ClaimQuery)(nil),         // 84: ringfleet.peer.v1.ClaimQuery
 	(*CallListing)(nil),        // 85: ringfleet.peer.v1.CallListing
-	(*clientpb.Quality)(nil),   // 86: ringfleet.client.v1.Quality
-	(clientpb.Microphone)(0),   // 87: ringfleet.client.v1.Microphone
 }
 var file_ringfleet_peer_v1_peer_proto_depIdxs = []int32{
 	0,  // 0: ringfleet.peer.v1.Envelope.kind:type_name -> ringfleet.peer.v1.Kind
@@ -8792,76 +8791,71 @@ var file_ringfleet_peer_v1_peer_proto_depIdxs = []int32{
 	40, // 23: ringfleet.peer.v1.Event.group_call:type_name -> ringfleet.peer.v1.EventCall
 	41, // 24: ringfleet.peer.v1.Event.member:type_name -> ringfleet.peer.v1.EventMember
 	39, // 25: ringfleet.peer.v1.Event.callees:type_name -> ringfleet.peer.v1.EventCallee
-	86, // 26: ringfleet.peer.v1.Event.caller_quality:type_name -> ringfleet.client.v1.Quality
-	86, // 27: ringfleet.peer.v1.Event.callee_quality:type_name -> ringfleet.client.v1.Quality
-	5,  // 28: ringfleet.peer.v1.EventCallee.outcome:type_name -> ringfleet.peer.v1.Outcome
-	1,  // 29: ringfleet.peer.v1.EventCallee.local:type_name -> ringfleet.peer.v1.LocalState
-	86, // 30: ringfleet.peer.v1.EventMember.quality:type_name -> ringfleet.client.v1.Quality
-	43, // 31: ringfleet.peer.v1.Replicas.entries:type_name -> ringfleet.peer.v1.ReplicaEntry
-	44, // 32: ringfleet.peer.v1.Replicas.acks:type_name -> ringfleet.peer.v1.ReplicaAck
-	8,  // 33: ringfleet.peer.v1.NodeMeta.lifecycle:type_name -> ringfleet.peer.v1.Lifecycle
-	50, // 34: ringfleet.peer.v1.GossipMessage.probe:type_name -> ringfleet.peer.v1.Probe
-	51, // 35: ringfleet.peer.v1.GossipMessage.probe_answer:type_name -> ringfleet.peer.v1.ProbeAnswer
-	49, // 36: ringfleet.peer.v1.GossipMessage.connections:type_name -> ringfleet.peer.v1.Connections
-	47, // 37: ringfleet.peer.v1.GossipMessage.ping:type_name -> ringfleet.peer.v1.Ping
-	48, // 38: ringfleet.peer.v1.GossipMessage.pong:type_name -> ringfleet.peer.v1.Pong
-	9,  // 39: ringfleet.peer.v1.HelloAnswer.refusal:type_name -> ringfleet.peer.v1.Refusal
-	55, // 40: ringfleet.peer.v1.HomeMessage.from:type_name -> ringfleet.peer.v1.HomeAddress
-	55, // 41: ringfleet.peer.v1.HomeMessage.to:type_name -> ringfleet.peer.v1.HomeAddress
-	10, // 42: ringfleet.peer.v1.HomeMessage.route:type_name -> ringfleet.peer.v1.HomeRoute
-	59, // 43: ringfleet.peer.v1.HomeMessage.register:type_name -> ringfleet.peer.v1.Register
-	60, // 44: ringfleet.peer.v1.HomeMessage.registered:type_name -> ringfleet.peer.v1.Registered
-	61, // 45: ringfleet.peer.v1.HomeMessage.sync:type_name -> ringfleet.peer.v1.Sync
-	56, // 46: ringfleet.peer.v1.HomeAddress.node:type_name -> ringfleet.peer.v1.Member
-	57, // 47: ringfleet.peer.v1.HomeAddress.device:type_name -> ringfleet.peer.v1.DeviceName
-	56, // 48: ringfleet.peer.v1.Place.node:type_name -> ringfleet.peer.v1.Member
-	58, // 49: ringfleet.peer.v1.Register.place:type_name -> ringfleet.peer.v1.Place
-	58, // 50: ringfleet.peer.v1.Registered.place:type_name -> ringfleet.peer.v1.Place
-	6,  // 51: ringfleet.peer.v1.Sync.side:type_name -> ringfleet.peer.v1.Side
-	62, // 52: ringfleet.peer.v1.Sync.facts:type_name -> ringfleet.peer.v1.Facts
-	15, // 53: ringfleet.peer.v1.Facts.invite:type_name -> ringfleet.peer.v1.Terms
-	58, // 54: ringfleet.peer.v1.Facts.caller:type_name -> ringfleet.peer.v1.Place
-	1,  // 55: ringfleet.peer.v1.Facts.caller_end:type_name -> ringfleet.peer.v1.LocalState
-	63, // 56: ringfleet.peer.v1.Facts.recipients:type_name -> ringfleet.peer.v1.Recipient
-	64, // 57: ringfleet.peer.v1.Facts.decision:type_name -> ringfleet.peer.v1.Decision
-	58, // 58: ringfleet.peer.v1.Recipient.place:type_name -> ringfleet.peer.v1.Place
-	3,  // 59: ringfleet.peer.v1.Recipient.reply:type_name -> ringfleet.peer.v1.Request
-	2,  // 60: ringfleet.peer.v1.Recipient.end:type_name -> ringfleet.peer.v1.RemoteState
-	5,  // 61: ringfleet.peer.v1.Decision.outcome:type_name -> ringfleet.peer.v1.Outcome
-	55, // 62: ringfleet.peer.v1.CallEnvelope.from:type_name -> ringfleet.peer.v1.HomeAddress
-	55, // 63: ringfleet.peer.v1.CallEnvelope.to:type_name -> ringfleet.peer.v1.HomeAddress
-	10, // 64: ringfleet.peer.v1.CallEnvelope.route:type_name -> ringfleet.peer.v1.HomeRoute
-	66, // 65: ringfleet.peer.v1.CallEnvelope.sync:type_name -> ringfleet.peer.v1.LegSync
-	68, // 66: ringfleet.peer.v1.CallEnvelope.text:type_name -> ringfleet.peer.v1.CallText
-	69, // 67: ringfleet.peer.v1.CallEnvelope.peer_text:type_name -> ringfleet.peer.v1.PeerText
-	70, // 68: ringfleet.peer.v1.CallEnvelope.peer_receipt:type_name -> ringfleet.peer.v1.PeerTextReceipt
-	78, // 69: ringfleet.peer.v1.CallEnvelope.order:type_name -> ringfleet.peer.v1.CallOrder
-	85, // 70: ringfleet.peer.v1.CallEnvelope.listing:type_name -> ringfleet.peer.v1.CallListing
-	83, // 71: ringfleet.peer.v1.CallEnvelope.claim:type_name -> ringfleet.peer.v1.CallClaim
-	77, // 72: ringfleet.peer.v1.CallEnvelope.limit:type_name -> ringfleet.peer.v1.CallLimit
-	6,  // 73: ringfleet.peer.v1.LegSync.side:type_name -> ringfleet.peer.v1.Side
-	67, // 74: ringfleet.peer.v1.LegSync.end:type_name -> ringfleet.peer.v1.LegEnd
-	74, // 75: ringfleet.peer.v1.LegSync.own:type_name -> ringfleet.peer.v1.CallSeat
-	74, // 76: ringfleet.peer.v1.LegSync.yours:type_name -> ringfleet.peer.v1.CallSeat
-	79, // 77: ringfleet.peer.v1.LegSync.group:type_name -> ringfleet.peer.v1.CallGroup
-	82, // 78: ringfleet.peer.v1.LegSync.guests:type_name -> ringfleet.peer.v1.CallGuest
-	67, // 79: ringfleet.peer.v1.LegSync.your_end:type_name -> ringfleet.peer.v1.LegEnd
-	6,  // 80: ringfleet.peer.v1.LegEnd.by:type_name -> ringfleet.peer.v1.Side
-	57, // 81: ringfleet.peer.v1.DeviceCallsRequest.device:type_name -> ringfleet.peer.v1.DeviceName
-	87, // 82: ringfleet.peer.v1.CallSeat.microphone:type_name -> ringfleet.client.v1.Microphone
-	86, // 83: ringfleet.peer.v1.CallSeat.quality:type_name -> ringfleet.client.v1.Quality
-	77, // 84: ringfleet.peer.v1.StandingLimit.limit:type_name -> ringfleet.peer.v1.CallLimit
-	67, // 85: ringfleet.peer.v1.CallOrder.end:type_name -> ringfleet.peer.v1.LegEnd
-	80, // 86: ringfleet.peer.v1.CallGroup.members:type_name -> ringfleet.peer.v1.CallMember
-	81, // 87: ringfleet.peer.v1.CallGroup.earlier:type_name -> ringfleet.peer.v1.CallTally
-	81, // 88: ringfleet.peer.v1.CallMember.earlier:type_name -> ringfleet.peer.v1.CallTally
-	79, // 89: ringfleet.peer.v1.CallClaim.group:type_name -> ringfleet.peer.v1.CallGroup
-	79, // 90: ringfleet.peer.v1.CallListing.group:type_name -> ringfleet.peer.v1.CallGroup
-	91, // [91:91] is the sub-list for method output_type
-	91, // [91:91] is the sub-list for method input_type
-	91, // [91:91] is the sub-list for extension type_name
-	91, // [91:91] is the sub-list for extension extendee
-	0,  // [0:91] is the sub-list for field type_name
+	5,  // 26: ringfleet.peer.v1.EventCallee.outcome:type_name -> ringfleet.peer.v1.Outcome
+	1,  // 27: ringfleet.peer.v1.EventCallee.local:type_name -> ringfleet.peer.v1.LocalState
+	43, // 28: ringfleet.peer.v1.Replicas.entries:type_name -> ringfleet.peer.v1.ReplicaEntry
+	44, // 29: ringfleet.peer.v1.Replicas.acks:type_name -> ringfleet.peer.v1.ReplicaAck
+	8,  // 30: ringfleet.peer.v1.NodeMeta.lifecycle:type_name -> ringfleet.peer.v1.Lifecycle
+	50, // 31: ringfleet.peer.v1.GossipMessage.probe:type_name -> ringfleet.peer.v1.Probe
+	51, // 32: ringfleet.peer.v1.GossipMessage.probe_answer:type_name -> ringfleet.peer.v1.ProbeAnswer
+	49, // 33: ringfleet.peer.v1.GossipMessage.connections:type_name -> ringfleet.peer.v1.Connections
+	47, // 34: ringfleet.peer.v1.GossipMessage.ping:type_name -> ringfleet.peer.v1.Ping
+	48, // 35: ringfleet.peer.v1.GossipMessage.pong:type_name -> ringfleet.peer.v1.Pong
+	9,  // 36: ringfleet.peer.v1.HelloAnswer.refusal:type_name -> ringfleet.peer.v1.Refusal
+	55, // 37: ringfleet.peer.v1.HomeMessage.from:type_name -> ringfleet.peer.v1.HomeAddress
+	55, // 38: ringfleet.peer.v1.HomeMessage.to:type_name -> ringfleet.peer.v1.HomeAddress
+	10, // 39: ringfleet.peer.v1.HomeMessage.route:type_name -> ringfleet.peer.v1.HomeRoute
+	59, // 40: ringfleet.peer.v1.HomeMessage.register:type_name -> ringfleet.peer.v1.Register
+	60, // 41: ringfleet.peer.v1.HomeMessage.registered:type_name -> ringfleet.peer.v1.Registered
+	61, // 42: ringfleet.peer.v1.HomeMessage.sync:type_name -> ringfleet.peer.v1.Sync
+	56, // 43: ringfleet.peer.v1.HomeAddress.node:type_name -> ringfleet.peer.v1.Member
+	57, // 44: ringfleet.peer.v1.HomeAddress.device:type_name -> ringfleet.peer.v1.DeviceName
+	56, // 45: ringfleet.peer.v1.Place.node:type_name -> ringfleet.peer.v1.Member
+	58, // 46: ringfleet.peer.v1.Register.place:type_name -> ringfleet.peer.v1.Place
+	58, // 47: ringfleet.peer.v1.Registered.place:type_name -> ringfleet.peer.v1.Place
+	6,  // 48: ringfleet.peer.v1.Sync.side:type_name -> ringfleet.peer.v1.Side
+	62, // 49: ringfleet.peer.v1.Sync.facts:type_name -> ringfleet.peer.v1.Facts
+	15, // 50: ringfleet.peer.v1.Facts.invite:type_name -> ringfleet.peer.v1.Terms
+	58, // 51: ringfleet.peer.v1.Facts.caller:type_name -> ringfleet.peer.v1.Place
+	1,  // 52: ringfleet.peer.v1.Facts.caller_end:type_name -> ringfleet.peer.v1.LocalState
+	63, // 53: ringfleet.peer.v1.Facts.recipients:type_name -> ringfleet.peer.v1.Recipient
+	64, // 54: ringfleet.peer.v1.Facts.decision:type_name -> ringfleet.peer.v1.Decision
+	58, // 55: ringfleet.peer.v1.Recipient.place:type_name -> ringfleet.peer.v1.Place
+	3,  // 56: ringfleet.peer.v1.Recipient.reply:type_name -> ringfleet.peer.v1.Request
+	2,  // 57: ringfleet.peer.v1.Recipient.end:type_name -> ringfleet.peer.v1.RemoteState
+	5,  // 58: ringfleet.peer.v1.Decision.outcome:type_name -> ringfleet.peer.v1.Outcome
+	55, // 59: ringfleet.peer.v1.CallEnvelope.from:type_name -> ringfleet.peer.v1.HomeAddress
+	55, // 60: ringfleet.peer.v1.CallEnvelope.to:type_name -> ringfleet.peer.v1.HomeAddress
+	10, // 61: ringfleet.peer.v1.CallEnvelope.route:type_name -> ringfleet.peer.v1.HomeRoute
+	66, // 62: ringfleet.peer.v1.CallEnvelope.sync:type_name -> ringfleet.peer.v1.LegSync
+	68, // 63: ringfleet.peer.v1.CallEnvelope.text:type_name -> ringfleet.peer.v1.CallText
+	69, // 64: ringfleet.peer.v1.CallEnvelope.peer_text:type_name -> ringfleet.peer.v1.PeerText
+	70, // 65: ringfleet.peer.v1.CallEnvelope.peer_receipt:type_name -> ringfleet.peer.v1.PeerTextReceipt
+	78, // 66: ringfleet.peer.v1.CallEnvelope.order:type_name -> ringfleet.peer.v1.CallOrder
+	85, // 67: ringfleet.peer.v1.CallEnvelope.listing:type_name -> ringfleet.peer.v1.CallListing
+	83, // 68: ringfleet.peer.v1.CallEnvelope.claim:type_name -> ringfleet.peer.v1.CallClaim
+	77, // 69: ringfleet.peer.v1.CallEnvelope.limit:type_name -> ringfleet.peer.v1.CallLimit
+	6,  // 70: ringfleet.peer.v1.LegSync.side:type_name -> ringfleet.peer.v1.Side
+	67, // 71: ringfleet.peer.v1.LegSync.end:type_name -> ringfleet.peer.v1.LegEnd
+	74, // 72: ringfleet.peer.v1.LegSync.own:type_name -> ringfleet.peer.v1.CallSeat
+	74, // 73: ringfleet.peer.v1.LegSync.yours:type_name -> ringfleet.peer.v1.CallSeat
+	79, // 74: ringfleet.peer.v1.LegSync.group:type_name -> ringfleet.peer.v1.CallGroup
+	82, // 75: ringfleet.peer.v1.LegSync.guests:type_name -> ringfleet.peer.v1.CallGuest
+	67, // 76: ringfleet.peer.v1.LegSync.your_end:type_name -> ringfleet.peer.v1.LegEnd
+	6,  // 77: ringfleet.peer.v1.LegEnd.by:type_name -> ringfleet.peer.v1.Side
+	57, // 78: ringfleet.peer.v1.DeviceCallsRequest.device:type_name -> ringfleet.peer.v1.DeviceName
+	77, // 79: ringfleet.peer.v1.StandingLimit.limit:type_name -> ringfleet.peer.v1.CallLimit
+	67, // 80: ringfleet.peer.v1.CallOrder.end:type_name -> ringfleet.peer.v1.LegEnd
+	80, // 81: ringfleet.peer.v1.CallGroup.members:type_name -> ringfleet.peer.v1.CallMember
+	81, // 82: ringfleet.peer.v1.CallGroup.earlier:type_name -> ringfleet.peer.v1.CallTally
+	81, // 83: ringfleet.peer.v1.CallMember.earlier:type_name -> ringfleet.peer.v1.CallTally
+	79, // 84: ringfleet.peer.v1.CallClaim.group:type_name -> ringfleet.peer.v1.CallGroup
+	79, // 85: ringfleet.peer.v1.CallListing.group:type_name -> ringfleet.peer.v1.CallGroup
+	86, // [86:86] is the sub-list for method output_type
+	86, // [86:86] is the sub-list for method input_type
+	86, // [86:86] is the sub-list for extension type_name
+	86, // [86:86] is the sub-list for extension extendee
+	0,  // [0:86] is the sub-list for field type_name
 }
 
 func init() { file_ringfleet_peer_v1_peer_proto_init() }

@@ -2,7 +2,6 @@ package side
 
 import (
 	"maps"
-	"math"
 	"time"
 
 	"github.com/ringfleet/ringfleet/invitation"
@@ -14,6 +13,8 @@ const (
 	poorLoss      = 8 // percent
 	minLost       = 3 // fewer lost packets in one report prove nothing
 	poorRoundTrip = 600 * time.Millisecond
+
+	maxPackets = 1<<32 - 1
 
 	// How many reports in a row change the quality of a connection.
 	reportsUntilPoor = 2
@@ -53,7 +54,7 @@ type quality struct {
 	trouble    Trouble
 	poorSince  Time
 	roundTrips time.Duration // the sum of all measurements
-	measured   time.Duration // their number
+	measured   int           // their number
 }
 
 // SetInputs tells the others the state of the user's microphone and camera.
@@ -143,7 +144,7 @@ func (l *Leg) seatedAt() Time {
 }
 
 func (q *quality) addUp(stats Stats) {
-	add := func(a, b uint32) uint32 { return a + min(b, math.MaxUint32-a) }
+	add := func(a, b uint32) uint32 { return a + min(b, maxPackets-a) }
 	sum := &q.summary
 	sum.PacketsReceived = add(sum.PacketsReceived, stats.Received)
 	sum.PacketsLost = add(sum.PacketsLost, stats.Lost)
@@ -151,7 +152,7 @@ func (q *quality) addUp(stats Stats) {
 	if stats.RoundTrip > 0 {
 		q.roundTrips += stats.RoundTrip
 		q.measured++
-		sum.RoundTrip = max(q.roundTrips/q.measured, time.Millisecond)
+		sum.RoundTrip = max(q.roundTrips/time.Duration(q.measured), time.Millisecond)
 	}
 }
 

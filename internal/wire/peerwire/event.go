@@ -145,7 +145,7 @@ func eventMessage(e *events.Undelivered) *peerpb.Event {
 		Video: e.Video, Separate: e.Separate, Interrupts: e.Interrupts,
 		Unattended: e.Unattended, Missed: e.Missed, DecidedUs: e.Decided,
 		Estimated: e.Estimated, Correction: e.Correction, UnconfirmedUs: microseconds(e.Unconfirmed), Media: uint32(e.Media),
-		CallerQuality: wire.QualityMessage(e.CallerQuality), CalleeQuality: wire.QualityMessage(e.CalleeQuality),
+		CallerQuality: wire.EncodeQuality(e.CallerQuality), CalleeQuality: wire.EncodeQuality(e.CalleeQuality),
 	}
 	if c := e.GroupCall; c != nil {
 		p.GroupCall = &peerpb.EventCall{Id: c.ID[:], Caller: string(c.Caller), Callee: string(c.Callee)}
@@ -153,7 +153,7 @@ func eventMessage(e *events.Undelivered) *peerpb.Event {
 	if m := e.Member; m != nil {
 		p.Member = &peerpb.EventMember{
 			User: string(m.User), Device: string(m.Device), Name: m.Name, Stay: m.Stay, InvitationId: idBytes(m.Invitation),
-			Removed: m.Removed, Last: m.Last, Quality: wire.QualityMessage(m.Quality),
+			Removed: m.Removed, Last: m.Last, Quality: wire.EncodeQuality(m.Quality),
 		}
 		if t := m.Together; t != nil {
 			p.Member.TogetherUs, p.Member.TogetherEstimated = new(microseconds(t.Talk)), t.Estimated
@@ -205,7 +205,7 @@ func event(p *peerpb.Event) (*events.Undelivered, error) {
 	e.Video, e.Separate, e.Interrupts = p.GetVideo(), p.GetSeparate(), p.GetInterrupts()
 	e.Unattended, e.Missed, e.Decided = p.GetUnattended(), p.GetMissed(), p.GetDecidedUs()
 	e.Estimated, e.Correction, e.Unconfirmed = p.GetEstimated(), p.GetCorrection(), duration(p.GetUnconfirmedUs())
-	e.CallerQuality, e.CalleeQuality = wire.ParseQuality(p.GetCallerQuality()), wire.ParseQuality(p.GetCalleeQuality())
+	e.CallerQuality, e.CalleeQuality = wire.DecodeQuality(p.GetCallerQuality()), wire.DecodeQuality(p.GetCalleeQuality())
 	var errs [11]error
 	e.Kind, errs[0] = enum[invitation.EventKind](p.GetKind(), invitation.EventKinds, "event")
 	e.ID, errs[1] = parseID(p.GetInvitationId())
@@ -226,7 +226,7 @@ func event(p *peerpb.Event) (*events.Undelivered, error) {
 	if m := p.GetMember(); m != nil {
 		e.Member = &invitation.MemberChange{
 			User: invitation.User(m.GetUser()), Device: invitation.Device(m.GetDevice()), Name: m.GetName(), Stay: m.GetStay(),
-			Removed: m.GetRemoved(), Last: m.GetLast(), Quality: wire.ParseQuality(m.GetQuality()),
+			Removed: m.GetRemoved(), Last: m.GetLast(), Quality: wire.DecodeQuality(m.GetQuality()),
 		}
 		copy(e.Member.Invitation[:], m.GetInvitationId())
 		if m.TogetherUs != nil {

@@ -61,6 +61,7 @@ func init() {
 		Member: &invitation.MemberChange{User: "zoe", Together: &invitation.Together{Talk: time.Minute, Estimated: true}},
 	}}
 	samples["events_member_together"] = sample{peerwire.KindEvents, &peerwire.Events{From: "node-1", Copy: left}}
+	addQualitySamples()
 	team := &events.Undelivered{Event: invitation.Event{
 		Kind: invitation.EventGroupEnded, ID: sampleID, Caller: "alice", Callee: "bob",
 		GroupResult: &invitation.GroupResult{Callees: []invitation.CalleeResult{{
@@ -83,4 +84,22 @@ func init() {
 			},
 		}},
 	}}
+}
+
+func addQualitySamples() {
+	quality := &invitation.Quality{
+		Connect: time.Second, RoundTrip: 80 * time.Millisecond, Poor: time.Minute, PacketsReceived: 900, PacketsLost: 100,
+		Relayed: true, Microphone: invitation.MicrophoneBlocked, PeakIncomingLoss: 30, PeakOutgoingLoss: 9,
+		PeakRoundTrip: 700 * time.Millisecond,
+	}
+	inputs := invitation.Inputs{Muted: true, CameraOff: true, Microphone: invitation.MicrophoneWaiting}
+	measured := &events.Undelivered{Event: invitation.Event{
+		Kind: invitation.EventMemberLeft, ID: sampleID, Caller: "alice", CallerQuality: quality, CalleeQuality: quality,
+		Member: &invitation.MemberChange{User: "bob", Quality: quality},
+	}}
+	samples["events_quality"] = sample{peerwire.KindEvents, &peerwire.Events{From: "node-1", Copy: measured}}
+	address := facts.Address{Node: facts.NewMember("node-1", 1), Device: facts.Device{User: "bob", Name: "phone"}}
+	samples["call_sync_quality"] = sample{peerwire.KindCall, &call.Envelope{From: address, To: address, Sync: &call.Sync{
+		ID: sampleID, Side: invitation.Callee, Own: call.Seat{Occupant: call.Occupant{LegID: 7, Inputs: inputs, Quality: quality}},
+	}}}
 }

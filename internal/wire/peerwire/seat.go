@@ -6,7 +6,6 @@ import (
 	"github.com/ringfleet/ringfleet/internal/call"
 	"github.com/ringfleet/ringfleet/internal/wire"
 	"github.com/ringfleet/ringfleet/invitation"
-	"github.com/ringfleet/ringfleet/messages/clientpb"
 	"github.com/ringfleet/ringfleet/messages/peerpb"
 )
 
@@ -93,8 +92,8 @@ func seatMessage(s *call.Seat) *peerpb.CallSeat {
 		Device: string(s.Device), LegId: s.LegID, Rank: s.Rank, Source: uint32(s.Source), TalkUs: microseconds(s.Talk),
 		HeldUs: microseconds(s.Held), Witness: uint32(s.Witness), Media: uint32(s.Media), HeardUs: microseconds(s.Heard),
 		Hold: s.Hold, Vacated: uint32(s.Vacated), Stay: s.Stay, Comebacks: s.Comebacks,
-		Muted: s.Inputs.Muted, CameraOff: s.Inputs.CameraOff, Microphone: clientpb.Microphone(s.Inputs.Microphone),
-		Quality: wire.QualityMessage(s.Quality),
+		Muted: s.Inputs.Muted, CameraOff: s.Inputs.CameraOff, Microphone: uint32(s.Inputs.Microphone),
+		Quality: wire.EncodeQuality(s.Quality),
 	}
 	if d := s.Details; d != nil {
 		p.Joinable, p.Name, p.Picture, p.Video, p.ChannelId = true, d.Profile.Name, d.Profile.Picture, d.Video, d.ChannelID
@@ -107,7 +106,8 @@ func seatOf(p *peerpb.CallSeat) (call.Seat, error) {
 	s := call.Seat{Talk: duration(p.GetTalkUs()), Occupant: call.Occupant{
 		Device: invitation.Device(p.GetDevice()), LegID: p.GetLegId(), Rank: p.GetRank(), Hold: p.GetHold(),
 		Held: duration(p.GetHeldUs()), Heard: duration(p.GetHeardUs()), Stay: p.GetStay(), Comebacks: p.GetComebacks(),
-		Inputs: wire.ParseInputs(p), Quality: wire.ParseQuality(p.GetQuality()),
+		Inputs:  invitation.Inputs{Muted: p.GetMuted(), CameraOff: p.GetCameraOff()},
+		Quality: wire.DecodeQuality(p.GetQuality()),
 	}}
 	if p.GetJoinable() {
 		s.Details = &call.Details{
@@ -115,10 +115,11 @@ func seatOf(p *peerpb.CallSeat) (call.Seat, error) {
 			ChannelID: p.GetChannelId(), Groups: p.GetGroups(),
 		}
 	}
-	var errs [4]error
+	var errs [5]error
 	s.Source, errs[0] = code[call.Source](p.GetSource(), "source")
 	s.Witness, errs[1] = code[call.Witness](p.GetWitness(), "witness")
 	s.Media, errs[2] = code[invitation.Media](p.GetMedia(), "media")
 	s.Vacated, errs[3] = code[invitation.CallEndReason](p.GetVacated(), "reason")
+	s.Inputs.Microphone, errs[4] = code[invitation.Microphone](p.GetMicrophone(), "microphone")
 	return s, errors.Join(errs[:]...)
 }
