@@ -14,6 +14,8 @@ export function App(): ReactElement {
       <Text>
         {call.peerName || call.peer}: {call.peerHeld ? "on hold" : call.state === "active" ? call.media : call.state}
       </Text>
+      {call.members.some((member) => member.muted) && <Text>The other side is muted</Text>}
+      {call.qualityReason && <Text>Poor sound: {call.qualityReason}</Text>}
       {remoteVideo && <RTCView streamURL={remoteVideo} style={{ flex: 3 }} />}
       {localVideo && <RTCView streamURL={localVideo} style={{ flex: 1 }} />}
       {call.direction === "incoming" && call.state === "ringing" && (

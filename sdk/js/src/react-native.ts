@@ -20,9 +20,6 @@ import type { RingfleetError } from "./wire/outcome.js";
 
 export type { NativeModules, PushApps };
 
-/** The shortest pause between two logins. The client reconnects by itself only once it has a session. */
-const retryMs = 5_000;
-
 export interface PhoneOptions {
   push?: PushApps;
   /** The texts of notifications. The defaults are "Missed call" and "Call in progress". */
@@ -68,8 +65,8 @@ export function startPhone(client: Client, modules: NativeModules, options: Phon
   let speaker = false;
   let state: PhoneState;
   let signedOut = false;
-  /** The timer of the next login. It is defined once a login has failed. */
-  let retry: ReturnType<typeof setTimeout> | undefined;
+  /** Whether the phone's own login is in progress, and whether one of its attempts has failed. */
+  let login: "none" | "begun" | "retrying" = "none";
 
   /** A second notification with the same identifier replaces the first. */
   const showMissed = (identifier: string, body: string) =>
@@ -91,16 +88,12 @@ export function startPhone(client: Client, modules: NativeModules, options: Phon
     });
   };
 
-  const change = (call: Call | undefined, values: Partial<Media>) => {
-    Object.assign(media.get(call) ?? {}, values);
+  const change = (apply: (call: Call) => void) => {
+    if (state.call) apply(state.call);
     refresh();
   };
 
-  const screen = newScreen(client, Calls, {
-    isMuted: (call) => !!media.get(call)?.muted,
-    setMuted: (call, muted) => change(call, { muted }),
-    onError,
-  });
+  const screen = newScreen(client, Calls, onError);
 
   const need = () => {
     if (!client.calls.length) return "nothing";
@@ -112,11 +105,12 @@ export function startPhone(client: Client, modules: NativeModules, options: Phon
     client.calls.forEach(follow);
     media.forEach((each) => each.update());
     const call = foremost(client.calls);
-    const { muted = false, local, videos } = media.get(call) ?? {};
+    const { local, videos } = media.get(call) ?? {};
+    const muted = !!call?.muted;
     const memberVideos = new Map<string, string>();
-    for (const { user } of call?.members.filter(isSeated) ?? []) {
+    for (const { user, cameraOff } of call?.members.filter(isSeated) ?? []) {
       const url = videos?.get(user);
-      if (url) memberVideos.set(user, url);
+      if (url && !cameraOff) memberVideos.set(user, url);
     }
     const [remoteVideo] = memberVideos.values();
     state = { call, muted, speaker, remoteVideo, localVideo: videoOf(local)?.enabled ? local!.toURL() : undefined };
@@ -136,18 +130,27 @@ export function startPhone(client: Client, modules: NativeModules, options: Phon
 
   /** A login in the background could log out the device on which the user talks, so `client.expect` decides there. */
   const followApp = () => {
-    clearTimeout(retry);
     const { currentState } = AppState;
-    if (currentState === "background") client.suspend();
+    if (currentState === "background") {
+      if (login !== "none" && !client.calls.length) void client.logout();
+      client.suspend();
+    }
     if (currentState !== "active" || signedOut) return;
     client.resume();
-    if (client.connection === "disconnected") client.login().then(askForNotifications, loginFailed).catch(onError);
+    if (client.connection === "disconnected") logIn().catch(loginFailed);
     void updateService();
   };
-  const loginFailed = (error: RingfleetError) => {
-    const temporary = ["UNREACHABLE", "TIMEOUT"].includes(error.code) || !!error.retryAfterMs;
-    if (!temporary || retry === undefined) onError(error); // a retry that fails again is not reported
-    if (temporary) retry = setTimeout(followApp, Math.max(error.retryAfterMs ?? 0, retryMs * (1 + Math.random())));
+  const logIn = async () => {
+    login = "begun";
+    await client.login({ retry: true }).finally(() => (login = "none"));
+    await askForNotifications();
+  };
+  const loginFailed = (error: RingfleetError) => error.code === "LOGGED_OUT" || onError(error);
+  /** A retry that fails again is not reported. */
+  const attemptEnded = (connection: string, error?: RingfleetError) => {
+    if (connection !== "connecting" || !error || login !== "begun") return;
+    login = "retrying";
+    onError(error);
   };
   let asked: Promise<unknown> | undefined;
   const askForNotifications = () => (asked ??= Notifications.requestPermissionsAsync());
@@ -155,6 +158,7 @@ export function startPhone(client: Client, modules: NativeModules, options: Phon
   const subscriptions = [
     { remove: client.on("call", refresh) },
     { remove: client.on("change", refresh) },
+    { remove: client.on("connection", attemptEnded) },
     { remove: screen.stop },
     Calls.addAudioRouteChangedListener(({ currentRoute }) => {
       speaker = currentRoute.outputs.some(({ portType }) => portType === "builtInSpeaker");
@@ -172,9 +176,9 @@ export function startPhone(client: Client, modules: NativeModules, options: Phon
       return () => listeners.delete(listener);
     },
     getState: () => state,
-    setMuted: (muted) => change(state.call, { muted }),
+    setMuted: (muted) => change((call) => call.mute(muted)),
     setSpeaker: (on) => Calls.setAudioSessionPortOverride(on),
-    setCamera: (camera) => change(state.call, { camera }),
+    setCamera: (on) => change((call) => call.setCameraOff(!on)),
     switchCamera: () => void media.get(state.call)?.switchCamera().catch(onError),
     async signOut() {
       signedOut = true;

@@ -129,18 +129,20 @@ export const lasting = { callGraceMs: 60_000, maxAbsenceMs: 1_800_000, maxMessag
 export const ongoing = { invitationId: "i", side: "SIDE_CALLEE", peer: "bob", legId: 5, talkMs: 3_000 };
 
 /** Gives that call to the leg that has asked for it. Bob holds the call, and it has a time limit. */
-export function admit(socket: FakeSocket): Promise<void> {
+export function admit(socket: FakeSocket, more = {}): Promise<void> {
   const { invitationId, legId } = socket.take().find(({ leg }) => leg?.replaces)!.leg!;
   const peers = [{ legId: 7, device: "tablet", connected: true, hold: true }];
-  return socket.say({ leg: { invitationId, legId, peers, joined: ongoing, joinable: true, maxTalkMs: 3_600_000 } });
+  return socket.say({
+    leg: { invitationId, legId, peers, joined: { ...ongoing, ...more }, joinable: true, maxTalkMs: 3_600_000 },
+  });
 }
 
 /** Lets a client that is logged in join that call. */
-export async function takeOver(w: World): Promise<Call> {
+export async function takeOver(w: World, more = {}): Promise<Call> {
   const joined = w.client.join(ongoing.invitationId);
   await settled();
   const { requestId } = w.socket().frames.find(({ queryCalls }) => queryCalls)!.queryCalls!;
   await w.socket().say({ ongoingCalls: { requestId, calls: [ongoing] } });
-  await admit(w.socket());
+  await admit(w.socket(), more);
   return joined;
 }

@@ -7,7 +7,7 @@ import type { IncomingCall } from "../src/index.js";
 import { startPhone } from "../src/react-native.js";
 import type { IncomingEvent } from "../src/react-native/modules.js";
 import { lasting, offer, stopClock, takeOver, world } from "./fake.js";
-import { newDevice } from "./react-native/device.js";
+import { Connection, newDevice } from "./react-native/device.js";
 
 let pass: (ms: number) => Promise<void>;
 beforeEach(() => void (pass = stopClock()));
@@ -149,7 +149,9 @@ for (const os of ["ios", "android"]) {
       const device = Object.assign(newDevice(os), { denied });
       const w = start(t, device);
       await w.online();
-      await w.after(w.client.call("bob", { video: true }));
+      const call = w.client.call("bob", { video: true });
+      await w.after();
+      assert.equal(call.microphone, denied === "audio" ? "blocked" : "ok");
       const result = [w.screen(), device.tracks.length, w.errors.splice(0).length];
       assert.deepEqual(result, denied === "audio" ? ["", 0, 1] : ["bob connecting", 1, 0]);
     });
@@ -242,4 +244,41 @@ test("an app that starts without a network logs in later", async (t) => {
       .then(() => pass(5_200));
   await w.online();
   assert.deepEqual([w.client.connection, w.errors.splice(0).length], ["connected", 1]);
+});
+
+test("a login is not retried in the background", async (t) => {
+  const device = newDevice("ios");
+  const w = start(t, device);
+  await w.after();
+  await w.socket().lose();
+  device.enter("background");
+  await pass(60_000);
+  assert.deepEqual([w.client.connection, w.sockets.length, w.errors.splice(0).length], ["disconnected", 1, 1]);
+});
+
+test("a joined call stays muted and without its camera, and hides the peer's camera while that is off", async (t) => {
+  const device = newDevice("ios");
+  const addTrack = t.mock.fn(function (this: Connection) {
+    return undefined;
+  });
+  Object.assign(device.modules.WebRTC, {
+    RTCPeerConnection: class extends Connection {
+      override addTrack = addTrack;
+    },
+  });
+  const w = start(t, device);
+  await w.online();
+  await w.after(takeOver(w, { video: true, muted: true, cameraOff: true }));
+  assert.deepEqual(
+    [device.system.sessions[0]!.muted, device.tracks.map(({ enabled }) => enabled)],
+    [true, [false, false]],
+  );
+
+  const { ontrack } = addTrack.mock.calls[0]!.this as { ontrack: (event: unknown) => void };
+  ontrack({ track: { kind: "video" }, streams: [{ toURL: () => "remote" }] });
+  assert.equal(w.phone.getState().remoteVideo, "remote");
+  const { invitationId, legId } = w.socket().frames.find(({ leg }) => leg)!.leg!;
+  const peers = [{ legId: 7, device: "tablet", connected: true, cameraOff: true }];
+  await w.after(w.socket().say({ leg: { invitationId, legId, peers } }));
+  assert.equal(w.phone.getState().remoteVideo, undefined);
 });

@@ -154,6 +154,32 @@ const endOf = (page: Page) =>
   });
 
 describe("video", { timeout: 600_000 }, () => {
+  test("connect applies mute and camera-off, and reports a microphone that has ended", async (t) => {
+    const [alice, bob] = await talking(t, "inputs");
+    await alice.evaluate(async () => {
+      tab.call.mute(true);
+      tab.call.setCameraOff(true);
+      const microphone = await navigator.mediaDevices.getUserMedia({ audio: true });
+      tab.tracks.push(...microphone.getTracks());
+      tab.connection.addTrack(tab.tracks[1]!, microphone);
+    });
+    await waitFor(bob, () => tab.connection.getReceivers().length === 2);
+    assert.deepEqual(await alice.evaluate(() => tab.tracks.map(({ enabled }) => enabled)), [false, false]);
+    await waitFor(bob, () => tab.call.members[0]!.muted && tab.call.members[0]!.cameraOff);
+
+    await alice.evaluate(() => {
+      tab.call.setCameraOff(false);
+      tab.tracks[1]!.enabled = true; // as in an app that does not know call.mute
+    });
+    await waitFor(bob, () => !tab.call.members[0]!.muted);
+    assert.deepEqual(await alice.evaluate(() => tab.tracks.map(({ enabled }) => enabled)), [true, true]);
+
+    await alice.evaluate(() => tab.tracks[1]!.stop());
+    await waitFor(bob, () => tab.call.members[0]!.microphone === "missing");
+    assert.equal(await alice.evaluate(() => tab.call.qualityReason), "microphone");
+    assert.equal(await bob.evaluate(() => tab.call.microphone), "ok", "a side that only listens has no trouble");
+  });
+
   test("the example calls through a TURN server, and finds a new path when that has restarted", async (t) => {
     const folder = mkdtempSync(join(tmpdir(), "ringfleet-video-"));
     t.after(() => rmSync(folder, { recursive: true }));

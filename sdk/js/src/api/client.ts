@@ -121,11 +121,11 @@ export interface Client {
   readonly pushApps: readonly PushApp[];
   /**
    * Logs in. Rejects with a {@link RingfleetError} if the node rejects the login or, without the option `retryLogin`, if
-   * the first connection fails.
+   * the first connection fails. `retry` changes that option, for a call screen that has not made the client.
    * Aborting `signal` gives up the login. After a successful login the client reconnects by itself. During a session it
    * does the same as {@link Client.reconnect}.
    */
-  login(options?: { signal?: AbortSignal }): Promise<void>;
+  login(options?: { signal?: AbortSignal; retry?: boolean }): Promise<void>;
   /** Ends the session, and cancels the invitations that this client has sent. */
   logout(): Promise<void>;
   /**
@@ -323,6 +323,7 @@ const newClient = (url: string | readonly string[], options: ClientOptions = {})
     events.emit("change");
   };
 
+  let retriesLogin = !!options.retryLogin;
   const session = newSession({
     urls: checkUrls(url),
     user,
@@ -331,7 +332,7 @@ const newClient = (url: string | readonly string[], options: ClientOptions = {})
     timers: options.timers,
     profile: limitProfile(options),
     groups: options.groups,
-    retryLogin: options.retryLogin,
+    retriesLogin: () => retriesLogin,
     token(refused) {
       const source = (refused && freshToken) || token;
       return typeof source === "function" ? source() : source;
@@ -500,7 +501,8 @@ const newClient = (url: string | readonly string[], options: ClientOptions = {})
     get pushApps() {
       return session.pushApps();
     },
-    login({ signal } = {}) {
+    login({ signal, retry = retriesLogin } = {}) {
+      retriesLogin = retry;
       const done = login(signal);
       whenAborted(signal, () => {
         if (connection === "connecting") void session.logout();

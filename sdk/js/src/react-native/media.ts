@@ -11,16 +11,17 @@ import { rings } from "./calls.js";
 import type { NativeModules, Stream, Track } from "./modules.js";
 
 export interface Media {
-  muted: boolean;
-  camera: boolean;
   /** The microphone and the camera, while they are open. */
   local?: Stream;
   /** The URL of the video of each member who has sent one. */
   readonly videos: Map<string, string | undefined>;
-  /** Opens or closes the devices if the state of the call demands it, and applies `muted` and `camera`. */
+  /** Opens or closes the devices if the state of the call demands it, and applies its mute and camera-off. */
   update(): void;
   switchCamera(): Promise<void>;
 }
+
+/** After this time without the devices, the system is probably asking the user. */
+const promptMs = 2_000;
 
 export const videoOf = (stream?: Stream): Track | undefined => stream?.getTracks().find(({ kind }) => kind === "video");
 
@@ -50,33 +51,41 @@ export function newMedia(
     return connection;
   };
 
+  /** The library leaves out a device that the user has denied, so a video call without a camera goes on. */
+  const openDevices = async () => {
+    const local = await mediaDevices.getUserMedia({ audio: true, video: call.video });
+    if (local.getTracks().some(({ kind }) => kind === "audio")) return local;
+    local.release();
+    throw new Error("the user has denied the microphone");
+  };
+
   const start = async () => {
     started = true;
     call.reportMedia(false);
-    // The library leaves out a device that the user has denied, so a video call without a camera goes on.
-    const local = await mediaDevices.getUserMedia({ audio: true, video: call.video });
-    if (!local.getTracks().some(({ kind }) => kind === "audio")) {
-      local.release();
-      throw new Error("the user has denied the microphone");
-    }
+    const prompt = setTimeout(() => call.reportMicrophone("waiting"), promptMs);
+    const local = await openDevices()
+      .finally(() => clearTimeout(prompt))
+      .catch((error: Partial<Error>) => {
+        call.reportMicrophone(error.message?.includes("denied") ? "blocked" : "missing");
+        throw error as Error;
+      });
+    call.reportMicrophone("ok");
     media.local = local;
     media.update();
     if (isOver(call)) return;
-    const options = { keepTracks: true, nodeServers: true, onError: fail, onMemberError: onError };
+    const options = { keepTracks: true, ownDevices: true, nodeServers: true, onError: fail, onMemberError: onError };
     connect(call, (user) => newConnection(local, user), options);
   };
 
   const media: Media = {
-    muted: false,
-    camera: true,
     videos: new Map(),
     update() {
       if (isOver(call)) {
         media.local?.release();
         media.local = undefined;
       } else if (!started && !rings(call)) start().catch(fail);
-      const camera = media.camera && call.video; // a call loses its video if it joins a crossing audio call
-      media.local?.getTracks().forEach((track) => (track.enabled = track.kind === "audio" ? !media.muted : camera));
+      const camera = !call.cameraOff && call.video; // a call loses its video if it joins a crossing audio call
+      media.local?.getTracks().forEach((track) => (track.enabled = track.kind === "audio" ? !call.muted : camera));
     },
     async switchCamera() {
       await videoOf(media.local)?.applyConstraints({ facingMode: (front = !front) ? "user" : "environment" });

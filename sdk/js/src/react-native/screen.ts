@@ -24,27 +24,20 @@ interface Shown {
   muted: boolean;
 }
 
-export interface ScreenHost {
-  isMuted(call: Call): boolean;
-  setMuted(call: Call, muted: boolean): void;
-  onError(error: unknown): void;
-}
-
 export interface Screen {
   /** Reports what has changed. Resolves when the system knows it. */
   update(): Promise<void>;
   stop(): void;
 }
 
-export function newScreen(client: Client, system: Calls, host: ScreenHost): Screen {
+export function newScreen(client: Client, system: Calls, onError: (error: unknown) => void): Screen {
   let shown: Shown | undefined;
   /** The calls that must not ring again, because the system has refused or removed them, for example for a Focus. */
   const refused = new WeakSet<Call>();
   let queue = Promise.resolve();
 
   /** Runs a task after the earlier ones, so that no event overtakes the report that has caused it. */
-  const enqueue = (task?: () => unknown) =>
-    (queue = queue.then(task).catch(host.onError).then(reconcile).catch(host.onError));
+  const enqueue = (task?: () => unknown) => (queue = queue.then(task).catch(onError).then(reconcile).catch(onError));
 
   /** A call that rings is not declined, because other devices may show it. Any other call would have no audio. */
   const giveUp = (call: Call) => {
@@ -66,7 +59,7 @@ export function newScreen(client: Client, system: Calls, host: ScreenHost): Scre
     try {
       call = push?.kind === "ring" ? client.expect(push) : client.calls.find(({ id }) => id === serverCallId);
     } catch (error) {
-      host.onError(error);
+      onError(error);
     }
     if (call && call === foremost(client.calls) && call !== shown?.call) {
       if (shown) await remove();
@@ -105,7 +98,7 @@ export function newScreen(client: Client, system: Calls, host: ScreenHost): Scre
       screen.connected = true;
       await (requestId ? system.fulfillIncomingCallConnected(requestId) : system.reportOutgoingCallConnected(id));
     }
-    if (screen.muted !== host.isMuted(call)) await system.setMuted(id, (screen.muted = !screen.muted));
+    if (screen.muted !== call.muted) await system.setMuted(id, (screen.muted = !screen.muted));
     // CallKit may refuse, because the module does not announce hold. The media pauses anyway.
     if (screen.connected && screen.held !== call.held)
       await system.setHeld(id, (screen.held = call.held)).catch(() => undefined);
@@ -154,7 +147,7 @@ export function newScreen(client: Client, system: Calls, host: ScreenHost): Scre
     // The module echoes the app's own reports, and an echo must not undo a later change.
     system.addSetMutedActionListener(
       about((screen, { isMuted }) => {
-        if (isMuted !== screen.muted) host.setMuted(screen.call, (screen.muted = isMuted));
+        if (isMuted !== screen.muted) screen.call.mute((screen.muted = isMuted));
       }),
     ),
     system.addSetHeldActionListener(

@@ -37,7 +37,8 @@ export interface SessionHost {
   readonly timers?: TimerFunctions | undefined;
   readonly profile?: Profile;
   readonly groups?: boolean;
-  readonly retryLogin?: boolean;
+  /** Whether a first login that reaches no node, or gets no token, is tried again. */
+  readonly retriesLogin?: () => boolean;
   /** Returns the token for a login, undefined for none. `refused` says that a node has rejected the last token. */
   token(refused: boolean): string | undefined | Promise<string | undefined>;
   /** A node has rejected the token of a reconnect. Returns whether {@link SessionHost.token} may have a better one. */
@@ -412,7 +413,7 @@ export function newSession(host: SessionHost) {
     const over =
       byNode && (code >= End.Final || (code === End.Replaced && !lateAttempt)) && !triesAnotherToken(code, error);
     const left = before && logoutSent && !invitations.undecided() && !invitations.unsettled();
-    const loginFails = login && !byNode && !retriesLogin(error);
+    const loginFails = login && !byNode && !mayRetry(error);
     if (over || left || loginFails) {
       endSession(code, error);
       return;
@@ -432,13 +433,14 @@ export function newSession(host: SessionHost) {
     else retryAt = wakeAt(now() + fixed + Math.random() * spread);
     // Usually another node accepts the client at once; if not, the next error is reported.
     if (!login && !(before && elsewhere)) setState("reconnecting", error);
-    else if (login && host.retryLogin) host.connection(state, error);
+    else if (login && host.retriesLogin?.()) host.connection(state, error);
   };
 
   const loginIsWanted = () => !loginReasons || Array.from(loginReasons).some((needed) => needed());
 
   /** A URL that the platform refuses to open stays wrong. */
-  const retriesLogin = ({ code }: RingfleetError) => host.retryLogin && code !== "INVALID_ARGUMENT" && loginIsWanted();
+  const mayRetry = ({ code }: RingfleetError) =>
+    host.retriesLogin?.() && code !== "INVALID_ARGUMENT" && loginIsWanted();
 
   /** Whether the session continues after this disconnect, because the application's next token may be valid. */
   const triesAnotherToken = (code: End | 0, error: RingfleetError) =>
@@ -656,7 +658,7 @@ export function newSession(host: SessionHost) {
 
   /** Makes sure that there is a working connection, without the usual waits. */
   const reconnect = () => {
-    const waitsToRetry = host.retryLogin && retryAt;
+    const waitsToRetry = host.retriesLogin?.() && retryAt;
     if (state === "disconnected" || pageLeft || suspended) return;
     if (login && !waitsToRetry) return;
     checkSleep();

@@ -47,7 +47,7 @@ export function followInputs(call: Call, connections: () => RTCPeerConnection[])
   const checkMicrophone = (open: RTCPeerConnection[], audio: MediaStreamTrack[]) => {
     const hasMicrophone = audio.some(({ readyState }) => readyState !== "ended");
     if (hasMicrophone === hadMicrophone) return;
-    const hasAudio = (each: RTCPeerConnection) => each.getReceivers().some(({ track }) => track.kind === "audio");
+    const hasAudio = (each: RTCPeerConnection) => each.remoteDescription?.sdp.includes("m=audio");
     if (!hasMicrophone && !open.some((each) => each.connectionState === "connected" && hasAudio(each))) return;
     hadMicrophone = hasMicrophone;
     if (hasMicrophone) call.reportMicrophone("ok");
