@@ -168,7 +168,6 @@ func (call *Call) cross(own *branch, other *RemoteInvitation) bool {
 	}
 	call.crossing = call.newBranch(&other.common)
 	call.crossing.leg.CopyTexts(own.leg)
-	call.crossing.leg.CopyMedia(own.leg)
 	return true
 }
 

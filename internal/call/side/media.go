@@ -74,12 +74,6 @@ func (l *Leg) setMedia(s *Step, connected, changed bool) {
 	}
 }
 
-// CopyMedia gives a new leg what the app has said to an unanswered leg of the same call.
-func (l *Leg) CopyMedia(from *Leg) {
-	m := &from.media
-	l.media = media{since: m.since, state: m.state, hold: m.hold, inputs: m.inputs}
-}
-
 // SetHold tells the other side whether the user has put the call on hold.
 func (l *Leg) SetHold(s *Step, hold bool) {
 	if hold != l.media.hold && !l.Over() {
