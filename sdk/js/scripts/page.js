@@ -19,7 +19,7 @@ const { outputFiles } = await build({
   write: false,
   format: "esm",
   target: "es2022",
-  define: { sessionStorage: "undefined" }, // the page stores nothing in the browser
+  define: { sessionStorage: "undefined", localStorage: "undefined" }, // the page stores nothing in the browser
   banner: { js: "// Code generated from sdk/js/src by `npm run page` in sdk/js/. DO NOT EDIT." },
 });
 const [{ text }] = outputFiles;

@@ -12,7 +12,7 @@ import type { UserPicker } from "./ui/view.js";
 export { RingfleetCallElement };
 export { defaultTexts } from "./ui/texts.js";
 export type { CallTexts, UserPicker };
-export type { MediaSources } from "./ui/devices.js";
+export type { MediaSources } from "./ui/capture.js";
 export type { ScreenState } from "./ui/status.js";
 
 /** The element's props in JSX. They use no types of React, because an app may not have React. */
@@ -28,6 +28,8 @@ export interface RingfleetCallProps {
   inline?: true;
   muted?: true;
   "no-tone"?: true;
+  "no-notification"?: true;
+  "no-prompt"?: true;
   id?: string;
   class?: string;
   className?: string;

@@ -11,11 +11,14 @@ import type { Line } from "./line.js";
 export function newAdder(line: Line): Controls {
   const input = h("input", { autocomplete: "off", autocapitalize: "none", spellcheck: "false", enterkeyhint: "go" });
   const submit = () => (input.value.trim() ? void line.add(input.value.trim()) : input.focus());
-  const [ring, cancel] = [newButton("ring", submit), newButton("dismiss", () => line.ask(false))];
+  const [ring, cancel] = [newButton("ring", submit), newButton("dismiss", () => line.show(undefined))];
   const element = h("div", { class: "adder", part: "adder", role: "group" }, input, ring.element, cancel.element);
-  element.addEventListener("keydown", ({ key, target, isComposing }) => {
+  element.addEventListener("keydown", (event) => {
+ const { key, target, isComposing } = event;
     if (isComposing) return;
-    if (key === "Escape") line.ask(false);
+    if (key === "Escape") {
+event.preventDefault(); // a dialog of the page stays open
+line.show(undefined);}
     else if (key === "Enter" && target === input) submit();
   });
   queueMicrotask(() => input.focus()); // the view has inserted the form by then

@@ -1,11 +1,23 @@
 /**
- * Remembers mute and camera for the next page in the tab, so that a reload turns no device on.
+ * Remembers the user's devices in the browser, and the camera of each call for the next page in the tab.
  *
  * @module
  */
 
 import type { Call } from "../calls/call.js";
-import type { Choices } from "./devices.js";
+
+export const deviceKinds = { microphone: "audioinput", speaker: "audiooutput", camera: "videoinput" } as const;
+export type DeviceKind = keyof typeof deviceKinds;
+
+/** The seat cannot replace this, because it says only that a camera was turned off, and not which camera was on. */
+export interface CameraChoice {
+  camera: boolean;
+  /** Present if the user has switched between the front and the back camera. */
+  facingMode?: string;
+}
+
+/** An older element has saved its mute here instead of in the seat. */
+type Saved = CameraChoice & { microphone?: boolean };
 
 const storageKey = "ringfleet:devices";
 const maxCalls = 8;
@@ -15,19 +27,36 @@ const keyOf = (call: Call) => `${call.direction}:${call.id}`;
 
 function read() {
   try {
-    return new Map(JSON.parse(sessionStorage.getItem(storageKey) ?? "[]") as [string, Choices][]);
+    return new Map(JSON.parse(sessionStorage.getItem(storageKey) ?? "[]") as [string, Saved][]);
   } catch {
-    return new Map<string, Choices>();
+    return new Map<string, Saved>();
   }
 }
 
-export const savedChoices = (call: Call): Choices | undefined => read().get(keyOf(call));
+export const savedChoice = (call: Call): Saved | undefined => read().get(keyOf(call));
 
-export function saveChoices(call: Call, { microphone, camera }: Choices): void {
-  const entries = Array.from(read().set(keyOf(call), { microphone, camera }));
+export function saveChoice(call: Call, choice: CameraChoice): void {
+  const entries = Array.from(read().set(keyOf(call), choice));
   try {
     sessionStorage.setItem(storageKey, JSON.stringify(entries.slice(-maxCalls)));
   } catch {
     // Without storage the call does not come back after a reload either.
+  }
+}
+
+/** Returns the id of the device that the user has last chosen. It is empty for the default device. */
+export function savedDevice(kind: DeviceKind): string {
+  try {
+    return localStorage.getItem(`ringfleet:${kind}`) ?? "";
+  } catch {
+    return "";
+  }
+}
+
+export function saveDevice(kind: DeviceKind, id: string): void {
+  try {
+    localStorage.setItem(`ringfleet:${kind}`, id);
+  } catch {
+    // Without storage the choice lasts until the end of the call.
   }
 }

@@ -36,11 +36,13 @@ export function newControls(line: Line, board: Switchboard): Controls {
   const { call } = line;
   const toggle = (source: Source) => newButton(source, () => line.devices?.set(source, !line.devices.on[source]));
   const answer = answerButtons(line);
-  const [microphone, camera, screen] = [toggle("microphone"), toggle("camera"), toggle("screen")];
+  const microphone = newButton("microphone", () => line.mute(!call.muted));
+ const menu = newButton("devices", () => line.show(line.form === "menu" ? undefined : "menu"));
+  const [camera, screen] = [toggle("camera"), toggle("screen")];
   const hold = newButton("hold", () => call.hold(!call.held));
   const hangUp = newButton("hang-up", () => call.hangUp());
   const close = newButton("close", () => board.dismiss());
-  const buttons = [microphone, camera, screen, hold, hangUp, close].map((button) => button.element);
+  const buttons = [microphone, camera, screen, hold, menu, hangUp, close].map((button) => button.element);
   const element = h("div", { class: "controls", part: "controls" }, ...answer.elements, ...buttons);
   return {
     line,
@@ -48,7 +50,7 @@ export function newControls(line: Line, board: Switchboard): Controls {
     update(t) {
       const { devices, over } = line;
       const [taken, active] = [!!devices && !over, call.state === "active"];
-      const [muted, films, shares] = [!devices?.on.microphone, devices?.on.camera, devices?.on.screen];
+      const [muted, films, shares] = [call.muted, devices?.on.camera, devices?.on.screen];
       element.classList.toggle("captioned", !taken);
       answer.update(t);
       microphone.update(taken, t(muted ? "unmute" : "mute"), muted ? "microphoneOff" : "microphone", muted);
@@ -58,9 +60,12 @@ export function newControls(line: Line, board: Switchboard): Controls {
         films ? "camera" : "cameraOff",
         !films && call.video,
       );
+      camera.element.classList.toggle("on", !!films);
       screen.update(active && !!devices?.canShare, t(shares ? "stopSharing" : "startSharing"), "screen", shares);
       screen.element.disabled = call.held; // hiding it would move Hang up under the pointer
       hold.update(active, t(call.held ? "resume" : "hold"), call.held ? "play" : "pause", call.held);
+      menu.update(taken, t("devices"), "sliders", line.form === "menu");
+      menu.element.setAttribute("aria-expanded", `${line.form === "menu"}`);
       hangUp.update(taken, t("hangUp"), "hangUp");
       close.update(over, t("close"), "close");
     },

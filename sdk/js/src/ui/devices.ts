@@ -1,37 +1,57 @@
 /**
- * The microphone, the camera and the shared screen of one call.
+ * The microphone, the speaker, the camera and the shared screen of one call.
  *
  * @module
  */
 
+import type { MicrophoneState } from "../calls/call.js";
+import { capture, failureOf, inputs, permissionOf } from "./capture.js";
+import type { Failure, Input, InputIds, MediaSources } from "./capture.js";
+import { deviceKinds, savedDevice, saveDevice } from "./choices.js";
+import type { CameraChoice, DeviceKind } from "./choices.js";
 import type { TextKey } from "./texts.js";
 
-/** The part of `navigator.mediaDevices` that the element uses. Without `getDisplayMedia` it offers no sharing. */
-export type MediaSources = Pick<MediaDevices, "getUserMedia"> & Partial<Pick<MediaDevices, "getDisplayMedia">>;
-
-export const sources = ["microphone", "camera", "screen"] as const;
+export const sources = [...inputs, "screen"] as const;
 export type Source = (typeof sources)[number];
+export type Tracks = Partial<Record<Source, MediaStreamTrack>>;
 
-/** Which devices the user has turned on. */
-export interface Choices {
-  microphone: boolean;
-  camera: boolean;
-}
+/** After this time without a microphone, the browser is probably showing a prompt. */
+const promptMs = 2_000;
+/** For how long an automatic change of the microphone is shown, and counts toward `maxChanges`. */
+const changeMs = 8_000;
+/** A microphone that keeps ending is not opened for ever. */
+const maxChanges = 5;
+
+/** A page that is not a secure context has none. */
+const systemDevices = () => navigator.mediaDevices as Partial<MediaDevices> | undefined;
 
 export class Devices {
-  readonly tracks: Partial<Record<Source, MediaStreamTrack>> = {};
-  /** What the user wants. A device that fails is set to false, so that its button tries again. */
-  readonly on: Record<Source, boolean> = { microphone: false, camera: false, screen: false };
-  readonly problems = new Map<Source, TextKey>();
-  private readonly opening = new Set<Source>();
-  private facingMode = "user";
+  readonly tracks: Tracks = {};
+  /** What the user wants. A source that fails is set to false. The microphone stays open during a mute. */
+  readonly on: Record<Source, boolean> = { microphone: true, camera: false, screen: false };
+  readonly problems = new Map<Source | DeviceKind, TextKey>();
+  microphone: MicrophoneState = "ok";
+  facingMode: string | undefined;
+  private readonly chosen: Partial<Record<DeviceKind, string>> = {};
+  /** The ids with which the tracks were opened. A track that an app has processed does not know its device. */
+  private readonly opened: InputIds = {};
+  /** The newest pending request for each source. The result of an older request is discarded. */
+  private readonly requests = new Map<Source, object>();
+  private present: MediaDeviceInfo[] = [];
+  /** When the microphone was changed automatically. */
+  private changes: number[] = [];
   private closed = false;
+  private readonly onDeviceChange = () => void this.followSystem();
 
   constructor(
     /** Undefined on a page that is not a secure context. */
     private readonly media: MediaSources | undefined,
     private readonly changed: () => void,
-  ) {}
+  ) {
+    systemDevices()?.addEventListener?.("devicechange", this.onDeviceChange);
+    if (!media?.enumerateDevices) return;
+    for (const kind of [...inputs, "speaker"] as const) this.chosen[kind] = savedDevice(kind);
+  }
 
   get canShare(): boolean {
     return !!this.media?.getDisplayMedia;
@@ -42,31 +62,60 @@ export class Devices {
     return this.tracks.camera?.getSettings().facingMode;
   }
 
-  /** Opens the devices with one prompt. If that fails, it opens the device that works. It never rejects. */
-  async start(choices: Choices): Promise<void> {
-    Object.assign(this.on, choices);
-    const error = await (choices.camera ? this.open("microphone", "camera") : this.open("microphone"));
-    if (!error) return;
-    const microphoneError = choices.camera ? await this.open("microphone") : error;
-    this.fail("microphone", microphoneError);
-    if (choices.camera && this.on.camera) this.fail("camera", microphoneError ? await this.open("camera") : error);
+  /** Whether another microphone has just taken over by itself. */
+  get microphoneChanged(): boolean {
+    return !!this.tracks.microphone && this.recentChanges().length > 0;
   }
 
-  /** A muted microphone stays open. The camera is closed, so that its light goes off. */
+  /** Returns the devices that the user can choose besides the default device. */
+  list(kind: DeviceKind): MediaDeviceInfo[] {
+    if (kind === "speaker" && !("setSinkId" in HTMLMediaElement.prototype)) return [];
+    return this.present.filter((each) => each.kind === deviceKinds[kind] && !["", "default"].includes(each.deviceId));
+  }
+
+  /** Returns the id of the device that is in use, or that would be used. It is empty for the default device. */
+  current(kind: DeviceKind): string {
+    if (kind === "camera" && this.facingMode) return this.ifPresent(kind, this.tracks.camera?.getSettings().deviceId);
+    return this.ifPresent(kind, kind !== "speaker" && this.tracks[kind] ? this.opened[kind] : this.chosen[kind]);
+  }
+
+  /** Opens the devices with one prompt. If that fails, it opens the device that works. It never rejects. */
+  async start({ camera, facingMode }: CameraChoice): Promise<void> {
+    this.on.camera = camera;
+    this.facingMode = facingMode;
+    void this.refresh();
+    const together = camera && !(await Promise.all(inputs.map(permissionOf))).includes("denied");
+    const failure = together && inputs.every((input) => this.lacks(input)) ? await this.open(...inputs) : undefined;
+    for (const input of inputs) {
+      const wouldAskAgain = failure === "Denied" && (await permissionOf(input)) !== "granted";
+      if (this.lacks(input)) this.fail(input, wouldAskAgain ? failure : await this.open(input));
+    }
+  }
+
+  /** Opens or closes a source. */
   async set(source: Source, on: boolean): Promise<void> {
     this.on[source] = on;
     this.problems.delete(source);
-    const track = this.tracks[source];
-    if (track) track.enabled = on;
-    if (!on && source !== "microphone") this.release(source);
+    if (!on) this.release(source);
     this.changed();
-    if (on && !track && !this.opening.has(source)) this.fail(source, await this.open(source));
+    if (this.lacks(source)) this.fail(source, await this.open(source));
+  }
+
+  /** Switches to a device, and remembers it. A camera that is off stays off. */
+  async choose(kind: DeviceKind, id: string): Promise<void> {
+    saveDevice(kind, (this.chosen[kind] = id));
+    this.problems.delete(kind);
+    if (kind === "camera") this.facingMode = undefined;
+    if (kind === "speaker") await new Audio().setSinkId(id).catch(() => (this.chosen.speaker = ""));
+    else if (kind === "microphone" || this.on.camera) await this.reopen(kind);
+    const superseded = kind !== "speaker" && this.chosen[kind] !== id;
+    if (!superseded && this.current(kind) !== id) this.problems.set(kind, "deviceFailed");
+    this.changed();
   }
 
   flip(): Promise<void> {
     this.facingMode = this.facing === "user" ? "environment" : "user";
-    this.release("camera"); // many phones cannot open two cameras
-    return this.set("camera", true);
+    return this.reopen("camera");
   }
 
   dismissProblems(): void {
@@ -76,7 +125,20 @@ export class Devices {
 
   close(): void {
     this.closed = true;
+    systemDevices()?.removeEventListener?.("devicechange", this.onDeviceChange);
     for (const source of sources) this.release(source);
+  }
+
+  private lacks(source: Source) {
+    return !this.closed && this.on[source] && !this.tracks[source] && !this.requests.has(source);
+  }
+
+  private ifPresent(kind: DeviceKind, id = "") {
+    return this.list(kind).some(({ deviceId }) => deviceId === id) ? id : "";
+  }
+
+  private recentChanges() {
+    return this.changes.filter((at) => performance.now() - at < changeMs);
   }
 
   private release(source: Source) {
@@ -84,54 +146,93 @@ export class Devices {
     this.tracks[source] = undefined;
   }
 
-  /** Resolves to the name of the error, if there is one. */
-  private async open(...wanted: Source[]): Promise<string | undefined> {
-    if (this.closed) return undefined;
-    for (const source of wanted) this.opening.add(source);
+  private reopen(input: Input) {
+    this.release(input); // many phones cannot open two cameras or two microphones
+    this.requests.delete(input);
+    return this.set(input, true);
+  }
+
+  private async refresh() {
+    this.present = (await this.media?.enumerateDevices?.().catch(() => undefined)) ?? [];
+    this.changed();
+  }
+
+  /** Changes the microphone if one was missing, if the chosen one is back, or if the system has a new default. */
+  private async followSystem() {
+    // Chromium lists the default device under this id, and an open track may stay with the earlier default.
+    const defaultGroup = () => this.present.find((d) => d.kind === "audioinput" && d.deviceId === "default")?.groupId;
+    const best = () => this.ifPresent("microphone", this.chosen.microphone) || defaultGroup();
+    const before = best();
+    await this.refresh();
+    if (this.requests.has("microphone")) return;
+    if (this.tracks.microphone ? best() !== before : this.microphone === "missing") this.changeMicrophone();
+  }
+
+  private changeMicrophone() {
+    this.changes = [...this.recentChanges(), performance.now()];
+    void this.reopen("microphone");
+  }
+
+  private async request(wanted: Source[]): Promise<{ stream: MediaStream; ids: InputIds }> {
+    if (wanted.includes("screen")) return { stream: await this.media!.getDisplayMedia!({ video: true }), ids: {} };
+    const ids: InputIds = {};
+    if (wanted.includes("microphone")) ids.microphone = this.chosen.microphone ?? "";
+    if (wanted.includes("camera")) ids.camera = this.facingMode ? "" : (this.chosen.camera ?? "");
+    return capture(this.media!, ids, this.facingMode);
+  }
+
+  private async open(...wanted: Source[]): Promise<Failure | undefined> {
+    const isNewest = (source: Source) => this.requests.get(source) === wanted;
+    for (const source of wanted) this.requests.set(source, wanted);
+    const promptTimer = setTimeout(() => {
+      if (isNewest("microphone")) this.microphone = "waiting";
+      this.changed();
+    }, promptMs);
     try {
-      const video = wanted.includes("camera") && { facingMode: this.facingMode };
-      const stream = await (wanted.includes("screen")
-        ? this.media!.getDisplayMedia!({ video: true })
-        : this.media!.getUserMedia({ audio: wanted.includes("microphone"), video }));
+      const { stream, ids } = await this.request(wanted);
       for (const track of stream.getTracks()) {
         const source = wanted.find((s) => (s === "microphone") === (track.kind === "audio"));
-        if (source) this.use(source, track);
+        // During the browser's prompt the call may have ended, or the user may have turned the device off.
+        if (source && isNewest(source) && this.on[source] && !this.closed) this.use(source, track, ids);
         else track.stop();
       }
       this.changed();
+      void this.refresh(); // a browser names its devices only after the permission
       return undefined;
     } catch (error) {
-      return (Object(error) as Error).name || "Error";
+      return failureOf(error);
     } finally {
-      for (const source of wanted) this.opening.delete(source);
+      clearTimeout(promptTimer);
+      for (const source of wanted.filter(isNewest)) this.requests.delete(source);
     }
   }
 
-  private use(source: Source, track: MediaStreamTrack) {
+  private use(source: Source, track: MediaStreamTrack, ids: InputIds) {
     this.release(source);
     this.tracks[source] = track;
-    // During the browser's prompt the call may have ended, or the user may have turned the device off.
-    track.enabled = this.on[source];
-    if (this.closed || (!track.enabled && source !== "microphone")) this.release(source);
-    track.addEventListener("ended", () => {
-      if (this.tracks[source] !== track) return;
-      this.release(source);
-      if (source === "screen")
-        void this.set(source, false); // the browser has its own button for this
-      else this.fail(source, "NotFoundError");
-    });
+    if (source !== "screen") this.opened[source] = ids[source];
+    if (source === "microphone") this.microphone = "ok";
+    track.addEventListener("ended", () => this.tracks[source] === track && this.lose(source));
   }
 
-  private fail(source: Source, error: string | undefined) {
+  /** No other camera takes over, because it may show what the user did not choose to show. */
+  private lose(source: Source) {
+    this.release(source);
+    if (source !== "microphone") this.on[source] = false;
+    else if (this.recentChanges().length < maxChanges) this.changeMicrophone();
+    else this.fail(source, "Busy");
+    if (source === "camera") this.problems.set(source, "cameraLost");
+    this.changed();
+  }
+
+  private fail(source: Source, failure: Failure | undefined) {
     // The user may have opened the device since the error. A device that sends must never be shown as off.
-    if (!error || this.tracks[source]) return;
+    if (!failure || !this.lacks(source)) return;
     this.on[source] = false;
-    const denied = error === "NotAllowedError" || error === "SecurityError";
-    const missing = error === "NotFoundError" || error === "OverconstrainedError";
+    if (source === "microphone") this.microphone = failure === "Denied" || !this.media ? "blocked" : "missing";
     if (!this.media) this.problems.set(source, "insecure");
-    else if (source !== "screen")
-      this.problems.set(source, `${source}${denied ? "Denied" : missing ? "Missing" : "Busy"}`);
-    else if (!denied) this.problems.set(source, "sharingFailed"); // closing the picker counts as denied
+    else if (source !== "screen") this.problems.set(source, `${source}${failure}`);
+    else if (failure !== "Denied") this.problems.set(source, "sharingFailed"); // closing the picker counts as denied
     this.changed();
   }
 }

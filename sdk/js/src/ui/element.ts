@@ -7,7 +7,7 @@
 import type { Client } from "../api/client.js";
 import type { Call, CallOptions } from "../calls/call.js";
 import { RingfleetError } from "../wire/outcome.js";
-import type { MediaSources } from "./devices.js";
+import type { MediaSources } from "./capture.js";
 import type { ScreenState } from "./status.js";
 import { Switchboard } from "./switchboard.js";
 import type { Screen } from "./switchboard.js";
@@ -26,9 +26,9 @@ const invalid = (message: string) => new RingfleetError("INVALID_ARGUMENT", `<ri
 
 /** Shows all calls of a client, with their audio and video. It fires `statechange` when `state` has changed. */
 export class RingfleetCallElement extends Base {
-  static readonly observedAttributes = ["muted", "no-tone", "no-add"];
+  static readonly observedAttributes = ["muted", "no-tone", "no-add", "no-notification", "no-prompt", "inline"];
 
-  /** Replaces `navigator.mediaDevices` for later calls, for example to select a device or to blur the background. */
+  /** Replaces `navigator.mediaDevices` for later calls, for example to blur the background. */
   declare mediaDevices: MediaSources | undefined;
   /** How long the end of a call is shown. The default is 5,000. With Infinity it stays until the user closes it. */
   declare endedMs: number | undefined;
@@ -134,7 +134,7 @@ export class RingfleetCallElement extends Base {
     if (!this.board && !this.hasAttribute("state")) return;
     const before = this.ownState;
     const state = (this.ownState = this.draw(this.board, translator(this.ownTexts)));
-    if (this.board?.lines.length) this.tick = setTimeout(() => this.schedule(), tickMs);
+    if (this.board?.front || this.board?.handover.offer) this.tick = setTimeout(() => this.schedule(), tickMs);
     if (state !== before) this.dispatchEvent(new Event("statechange"));
   }
 }

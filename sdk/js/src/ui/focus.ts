@@ -4,7 +4,7 @@
  * @module
  */
 
-function focused() {
+export function focused(): HTMLElement | null {
   let element = document.activeElement;
   while (element?.shadowRoot?.activeElement) element = element.shadowRoot.activeElement;
   return element as HTMLElement | null;
@@ -37,8 +37,10 @@ export function manageFocus(panel: HTMLElement): () => (opened: "by user" | "by 
         previous = null;
         return;
       }
-      const lost = inside && (!before!.isConnected || !!before!.closest("[hidden]"));
-      if (lost || opened === "by user" || (opened && !mayBeTyping(before))) panel.focus({ preventScroll: true });
+      const stillFocused = focused() === before && !before?.closest("[hidden]");
+ const lost = inside && !stillFocused;
+      const mayTake = opened === "by caller" && !mayBeTyping(before);
+ if (lost || mayTake || opened === "by user") panel.focus({ preventScroll: true });
     };
   };
 }

@@ -7,6 +7,7 @@
 import type { Member } from "../calls/call.js";
 import { h, setText } from "./dom.js";
 import type { Line } from "./line.js";
+import type { Output } from "./player.js";
 import { memberName, memberStatus } from "./status.js";
 import type { Translate } from "./texts.js";
 import { newTile } from "./tile.js";
@@ -29,10 +30,10 @@ export function newGallery(changed: () => void) {
     element,
     blocked: () => Array.from(tiles.values()).some((tile) => tile.blocked()),
     unblock: () => tiles.forEach((tile) => tile.unblock()),
-    update(line: Line | undefined, members: readonly Member[], silent: boolean, t: Translate) {
+    update(line: Line | undefined, members: readonly Member[], output: Output, t: Translate) {
       for (const [user, tile] of tiles) {
         if (members.some((member) => member.user === user)) continue;
-        tile.update({ name: "", picture: "" }, true, t); // releases the tracks
+        tile.update({ name: "", picture: "" }, output, t); // releases the tracks
         tile.element.remove();
         tiles.delete(user);
       }
@@ -40,9 +41,9 @@ export function newGallery(changed: () => void) {
       for (const member of members) {
         const tile = tiles.get(member.user) ?? addTile(member.user);
         const [name, status] = [memberName(member), memberStatus(line, member)];
-        const media = status === "connected" && line.links.get(member.user)?.peerMedia;
+        const media = status === "connected" && line.mediaOf(member.user);
         tile.element.setAttribute("aria-label", name);
-        tile.update({ name, picture: member.picture, ...media }, silent, t);
+        tile.update({ name, picture: member.picture, ...media }, output, t);
         setText(tile.status, status === "connected" ? "" : t(status, name));
       }
     },

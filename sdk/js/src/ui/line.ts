@@ -7,13 +7,13 @@
 import type { Call, CallOutcome } from "../calls/call.js";
 import { isOver } from "../calls/call.js";
 import { connect } from "../webrtc/connect.js";
-import { savedChoices, saveChoices } from "./choices.js";
+import type { MediaSources } from "./capture.js";
+import { savedChoice, saveChoice } from "./choices.js";
+import type { CameraChoice } from "./choices.js";
 import { Devices } from "./devices.js";
-import type { Choices, MediaSources } from "./devices.js";
 import { Link } from "./link.js";
+import type { PeerMedia } from "./link.js";
 
-/** After this time without devices, the browser is probably showing a prompt. */
-const promptMs = 2_000;
 /** After this time without media, "reconnecting" would promise too much. */
 export const stalledMs = 15_000;
 const reportAgainMs = 500;
@@ -23,8 +23,12 @@ export class Line {
   devices: Devices | undefined;
   /** The last connection to each user. */
   readonly links = new Map<string, Link>();
-  /** Whether the form that adds a user is open. */
-  asking = false;
+  /** The form that is open. `picker` is the app's own replacement for the adder. */
+  form: "adder" | "picker" | "menu" | undefined;
+  /** Whether the user has made the call's screen small. */
+  small = false;
+  /** Whether a login elsewhere has ended the call here. */
+  displaced = false;
   /** The last add that has not brought its user into the call, until the message about it is dismissed. */
   failedAdd: { user: string; outcome?: CallOutcome; error?: unknown } | undefined;
   /** Whether this side has hung up because WebRTC has failed. */
@@ -34,7 +38,10 @@ export class Line {
   /** Whether the call was answered before the element saw it. */
   private readonly takenOver: boolean;
   private allowsCamera = true;
-  private startedAt = Infinity;
+  /** The last value of `call.cameraOff`, to notice a change by the app. Undefined until the devices are opened. */
+  private cameraOff: boolean | undefined;
+  /** Whether the others expect a picture. In an audio call the camera counts as off only after it has been on. */
+  private hasVideo = false;
   private stoppedAt = Infinity;
   private reportTimer: ReturnType<typeof setTimeout> | undefined;
 
@@ -55,10 +62,6 @@ export class Line {
     return isOver(this.call);
   }
 
-  get awaitsPermission(): boolean {
-    return !this.links.size && performance.now() - this.startedAt > promptMs;
-  }
-
   get stalled(): boolean {
     return performance.now() - this.stoppedAt > stalledMs;
   }
@@ -68,15 +71,27 @@ export class Line {
     if (this.call.direction === "incoming") void this.call.accept();
   }
 
-  ask(asking: boolean): void {
-    this.asking = asking;
+  /** Unmuting also tries a microphone again that has failed. */
+  mute(muted: boolean): void {
+    this.call.mute(muted);
+    if (!muted) void this.devices?.set("microphone", true);
+  }
+
+  /** Returns what a member sends now. */
+  mediaOf(user: string): PeerMedia | undefined {
+    const member = this.member(user);
+    return member && this.links.get(user)?.peerMedia(member);
+  }
+
+  show(form: Line["form"]): void {
+    this.form = form;
     this.failedAdd = undefined;
     this.changed();
   }
 
   /** Adds a user to the call. It never rejects. */
   async add(user: string): Promise<void> {
-    this.ask(false);
+    this.show(undefined);
     try {
       const outcome = await this.call.add(user);
       if (outcome.outcome !== "accepted") this.failedAdd = { user, outcome };
@@ -87,22 +102,26 @@ export class Line {
   }
 
   dismissProblem(): void {
-    if (this.failedAdd) this.ask(this.asking);
+    if (this.failedAdd) this.show(this.form);
     else this.devices?.dismissProblems();
   }
 
-  /** Opens the devices, and then connects them. It never rejects. */
-  async start(media: MediaSources | undefined): Promise<void> {
+  /** Opens the devices. Each connection gets their tracks whenever they are ready. It never rejects. */
+  async openDevices(media: MediaSources | undefined): Promise<void> {
     const { call } = this;
-    const devices = (this.devices = new Devices(media, () => this.update()));
-    this.startedAt = performance.now();
-    const fresh = { microphone: true, camera: call.video && this.allowsCamera };
-    await devices.start(this.takenOver ? await this.earlierChoices() : fresh);
-    if (this.over) return;
+    this.devices = new Devices(media, () => this.update());
+    const choice = this.takenOver ? await this.earlierChoice() : { camera: call.video && this.allowsCamera };
+    this.cameraOff = call.cameraOff;
+    await this.devices.start({ ...choice, camera: choice.camera && !call.cameraOff });
+  }
 
+  /** Connects the members. It needs no devices, so the user hears the others during the browser's prompt. */
+  connect(): void {
+    const { call } = this;
     const newConnection = (user: string) => {
-      const link = new Link(devices, () => this.update());
+      const link = new Link(() => this.update());
       this.links.set(user, link);
+      this.updateLink(user, link);
       return link.connection;
     };
     const onError = (error: unknown) => {
@@ -119,41 +138,70 @@ export class Line {
     try {
       // An earlier listener would consume the messages that wait for connect.
       call.on("message", (text, from) => this.links.get(from)?.receive(text));
-      connect(call, newConnection, { keepTracks: true, onError, onMemberError });
+      connect(call, newConnection, { keepTracks: true, ownDevices: true, onError, onMemberError });
     } catch (error) {
       onError(error);
     }
   }
 
-  /** Only a reload restores the camera. After a move, the user may have turned it off on the other device. */
-  private async earlierChoices(): Promise<Choices> {
-    const { microphone = true, camera = false } = savedChoices(this.call) ?? {};
+  private member(user: string) {
+    return this.call.members.find((member) => member.user === user);
+  }
+
+  /** Only a reload restores the camera. After a move, another camera would show another place. */
+  private async earlierChoice(): Promise<CameraChoice> {
+    const saved = savedChoice(this.call);
+    if (saved?.microphone === false) this.call.mute(true);
     await new Promise((resolve) => setTimeout(resolve)); // the client lists a call before it fires `rejoined`
-    return { microphone, camera: camera && this.reloaded };
+    return saved && this.reloaded ? saved : { camera: false };
   }
 
   private update() {
-    const { call, devices, links } = this;
+    const { devices, links } = this;
     if (this.over) devices?.close();
-    else if (devices) {
-      // The screen may show something else by the time that the user resumes the call.
-      if (call.held && devices.on.screen) void devices.set("screen", false);
-      if (call.joinable) saveChoices(call, devices.on);
-      // In Firefox, connect would silence a microphone that opens during a hold only at its next check.
-      const { microphone } = devices.tracks;
-      if (microphone) microphone.enabled = devices.on.microphone && !call.held && !call.peerHeld;
-      for (const [user, link] of links) {
-        link.sendTracks();
-        if (link.connected) this.report(user, link); // connected media proves that the peer has its listener
-      }
+    else {
+      if (devices) this.updateDevices(devices);
+      for (const [user, link] of links) this.updateLink(user, link);
     }
     this.changed();
   }
 
+  /** Applies the seat to the devices, and reports the devices to the seat. */
+  private updateDevices(devices: Devices) {
+    const { call } = this;
+    // In Firefox, connect would silence a microphone that opens during a hold only at its next check.
+    const { microphone } = devices.tracks;
+    if (microphone) microphone.enabled = !call.muted && !call.held && !call.peerHeld;
+    if (call.microphone !== devices.microphone) call.reportMicrophone(devices.microphone);
+    // The screen may show something else by the time that the user resumes the call.
+    if (call.held && devices.on.screen) void devices.set("screen", false);
+
+    if (this.cameraOff === undefined) return;
+    if (this.cameraOff !== call.cameraOff) {
+      this.cameraOff = call.cameraOff;
+      void devices.set("camera", !call.cameraOff);
+    }
+    this.hasVideo ||= call.video || call.cameraOff || devices.on.camera;
+    this.cameraOff = this.hasVideo && !devices.on.camera;
+    if (this.cameraOff !== call.cameraOff) call.setCameraOff(this.cameraOff);
+    if (call.joinable) saveChoice(call, { camera: devices.on.camera, facingMode: devices.facingMode });
+  }
+
+  private updateLink(user: string, link: Link) {
+    const { call, devices } = this;
+    const member = this.member(user);
+    if (link.connection.signalingState === "closed") return;
+    link.sendTracks(devices?.tracks ?? {}, call.held || !!member?.held);
+    if (call.state === "active") link.receiveAudio(!member?.leads);
+    if (link.connected) this.report(user, link); // connected media proves that the peer has its listener
+  }
+
   private report(to: string, link: Link) {
+    const { call, devices } = this;
+    const report = link.report(!call.muted && call.microphone === "ok", !!devices?.on.camera);
     try {
-      if (link.report !== link.reported) void this.call.send(link.report, { to });
-      link.reported = link.report;
+      if (report !== link.reported) void call.send(report, { to });
+      link.reported = report;
     } catch {
       clearTimeout(this.reportTimer);
       this.reportTimer = setTimeout(() => this.update(), reportAgainMs); // the call is over its rate of messages

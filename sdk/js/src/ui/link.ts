@@ -4,16 +4,21 @@
  * @module
  */
 
+import type { Member, MicrophoneState } from "../calls/call.js";
 import { blackTrack } from "./black.js";
 import { sources } from "./devices.js";
-import type { Devices, Source } from "./devices.js";
+import type { Source, Tracks } from "./devices.js";
 
 /** What a peer sends now. */
-export interface PeerMedia extends Partial<Record<Source, MediaStreamTrack>> {
-  muted?: boolean;
+export interface PeerMedia extends Tracks {
+  /** Why the peer sends no sound. */
+  silence?: "muted" | Exclude<MicrophoneState, "ok">;
 }
 
-/** WebRTC does not tell a receiver about mute, or which video is a screen, so elements send this message. */
+/**
+ * WebRTC does not tell a receiver which video is a screen, so elements send this message. It repeats mute and camera,
+ * because older elements and older nodes do not have them in the seat.
+ */
 interface Report {
   webrtc?: unknown;
   microphone?: unknown;
@@ -40,7 +45,6 @@ export class Link {
   private peerReport: Report = {};
 
   constructor(
-    private readonly devices: Devices,
     private readonly changed: () => void,
   ) {
     this.connection.addEventListener("track", ({ track, transceiver, streams: [stream] }) => {
@@ -54,9 +58,6 @@ export class Link {
       this.wasConnected = this.connected;
       changed();
     });
-    // Without any track the two sides would have nothing to connect.
-    if (!devices.tracks.microphone) this.connection.addTransceiver("audio", { direction: "recvonly" });
-    this.sendTracks();
   }
 
   get connected(): boolean {
@@ -68,22 +69,24 @@ export class Link {
     return this.connected || this.wasConnected ? 0 : performance.now() - this.seenAt;
   }
 
-  get peerMedia(): PeerMedia {
+  peerMedia(member: Member): PeerMedia {
     const { microphone, camera, screen } = this.peerReport;
-    const media: PeerMedia = { muted: microphone === false };
+    const media: PeerMedia = {};
+    if (member.microphone !== "ok") media.silence = member.microphone;
+    else if (member.muted || microphone === false) media.silence = "muted";
     for (const [{ currentDirection, receiver }, stream] of this.received) {
       if (!currentDirection?.includes("recv")) continue; // the peer has removed the track
       const { track } = receiver;
       if (track.kind === "audio") media.microphone ??= track;
       else if (stream === screen || media.camera) media.screen = track;
-      else if (camera !== false) media.camera = track;
+      else media.camera = track;
     }
+    if (member.cameraOff || camera === false) media.camera = undefined;
     return media;
   }
 
   /** The message for the peer. `webrtc` must be its first key, so that `isSignal` of every SDK recognizes it. */
-  get report(): string {
-    const { microphone, camera } = this.devices.on;
+  report(microphone: boolean, camera: boolean): string {
     return JSON.stringify({ webrtc: "devices", microphone, camera, screen: this.screenStream.id } satisfies Report);
   }
 
@@ -98,13 +101,24 @@ export class Link {
     this.changed();
   }
 
-  /** Each source keeps its sender, because each new sender makes all later descriptions longer. */
-  sendTracks(): void {
+  /**
+   * Asks for the peer's sound even without a microphone. The side that answers first waits for the offer, because a
+   * transceiver that it adds earlier would not be matched with the offer's audio.
+   */
+  receiveAudio(offersFirst: boolean): void {
     const { connection } = this;
-    if (connection.signalingState === "closed") return;
+    if (!offersFirst && !connection.localDescription) return;
+    if (connection.getReceivers().some(({ track }) => track.kind === "audio")) return;
+    connection.addTransceiver("audio", { direction: "recvonly" });
+  }
+
+  /** Each source keeps its sender, because each new sender makes all later descriptions longer. */
+  sendTracks(tracks: Tracks, held: boolean): void {
+    const { connection } = this;
     for (const source of sources) {
-      const [track, sent] = [this.devices.tracks[source], this.sent.get(source)];
+      const [track, sent] = [tracks[source], this.sent.get(source)];
       if (track === sent?.track) continue;
+      if (held && !sent) continue; // a new sender could send before connect has paused it
       const sender =
         sent?.sender ?? connection.addTrack(track!, source === "screen" ? this.screenStream : this.mainStream);
       const entry = { sender, track };

@@ -6,11 +6,18 @@
 
 import { h } from "./dom.js";
 
+/** Where the sound goes. An empty `speaker` is the default device. */
+export interface Output {
+  silent: boolean;
+  speaker: string;
+}
+
 export class Player {
   readonly element: HTMLMediaElement;
   /** Whether the browser waits for a click before it plays. */
   blocked = false;
   private track: MediaStreamTrack | undefined;
+  private speaker = "";
 
   constructor(
     kind: "audio" | "video",
@@ -41,6 +48,13 @@ export class Player {
     if (!this.blocked) this.play();
     element.hidden = !track || element.readyState < element.HAVE_METADATA;
     return !element.hidden;
+  }
+
+  setOutput({ silent, speaker }: Output): void {
+    this.element.muted = silent;
+    if (speaker === this.speaker) return;
+    this.speaker = speaker;
+    this.element.setSinkId(speaker).catch(() => undefined); // the previous speaker stays in use
   }
 
   play(): void {

@@ -10,7 +10,8 @@ import type { Invitation } from "../invitations/invitation.js";
 import type { FailureCode, Outcome, RingfleetError } from "../wire/outcome.js";
 import { stalledMs } from "./line.js";
 import type { Line } from "./line.js";
-import type { TextKey } from "./texts.js";
+import { embed } from "./texts.js";
+import type { TextKey, Translate } from "./texts.js";
 
 /** The values of the element's attribute `state`. */
 export type ScreenState =
@@ -26,7 +27,7 @@ const failures: Partial<Record<FailureCode, TextKey>> = {
   LIMIT_EXCEEDED: "tooManyCalls",
 };
 
-export const nameOf = ({ peer, peerName }: Call | Invitation): string => peerName.trim() || peer;
+export const nameOf = ({ peer, peerName }: Pick<Call, "peer" | "peerName">): string => peerName.trim() || peer;
 
 /** Returns the invitations of a call to a team, until a member has accepted. */
 export const teamOf = (call: Call): readonly Invitation[] =>
@@ -100,11 +101,13 @@ function endText(call: Call, { reason, by, moved, timeLimit }: CallEnd): TextKey
   if (reason === "LOST") return "lost";
   if (reason === "LIMIT_EXCEEDED") return "tooManyCalls";
   if (by === "self") return reason === "LOGGED_OUT" ? "loggedOut" : "hungUp";
-  return by === "peer" ? "peerHungUp" : "ended";
+  if (by === "server") return "ended";
+  return reason === "HUNG_UP" ? "peerHungUp" : "lost"; // a page that does not come back has logged out
 }
 
 export function statusOf(line: Line): [ScreenState, TextKey] {
   const { call } = line;
+  if (line.displaced) return ["ended", "displaced"];
   if (line.over) return ["ended", line.failed ? "mediaFailed" : call.end ? endText(call, call.end) : "ended"];
   if (line.rings) return ["incoming", call.video ? "incomingVideo" : "incomingAudio"];
   if (call.state === "ringing") return ["calling", "ringing"];
@@ -120,13 +123,7 @@ export function statusOf(line: Line): [ScreenState, TextKey] {
   return call.media === "connected" ? ["connected", "connected"] : ["connecting", "connecting"];
 }
 
-/** Returns what the user must know besides the state. A lost server is only a notice, because media flows without it. */
-export function noticesOf({ call, devices, over, awaitsPermission }: Line, online: boolean): TextKey[] {
-  if (over || !devices) return [];
-  const notices: TextKey[] = [];
-  if (awaitsPermission) notices.push("permission");
-  if (devices.tracks.screen) notices.push("sharing");
-  if (!online) notices.push("serverAway");
-  else if (call.peerState === "reconnecting") notices.push("peerAway");
-  return notices;
+export function summaryOf(line: Line, t: Translate): string {
+  const title = titleOf(line.call);
+  return `${embed(title)}: ${t(statusOf(line)[1], title)}`;
 }

@@ -4,7 +4,7 @@
  * @module
  */
 
-export const styles = `
+const styles = `
 :host {
   --_background: var(--ringfleet-background, #141822);
   --_text: var(--ringfleet-text, #f5f7fb);
@@ -12,8 +12,10 @@ export const styles = `
   --_surface: color-mix(in srgb, var(--_text) 14%, var(--_background));
   --_dim: color-mix(in srgb, var(--_text) 80%, var(--_background));
   --_glass: color-mix(in srgb, var(--_background) 82%, transparent);
+  --_warning: var(--ringfleet-warning, #ffc857);
   display: block;
   position: fixed;
+  inset: auto;
   inset-block-end: 1.5em;
   inset-inline-end: 1.5em;
   z-index: 1000;
@@ -28,10 +30,17 @@ export const styles = `
   :host, :host([video]) { inset: 0; width: auto; height: auto; border-radius: 0; }
 }
 :host([inline]) { position: relative; inset: auto; z-index: auto; width: auto; height: 30em; box-shadow: none; }
-:host(:not([state])), :host([state=idle]) {
+:host(:not([state])), :host([state=idle]:not([prompt])) {
   position: absolute !important; width: 0 !important; height: 0 !important; box-shadow: none !important;
 }
-:host([hidden]), [hidden], :is(p, div, span):empty:not(.spoken) { display: none !important; }
+:host([popover]) { margin: 0; padding: 0; border: 0; overflow: visible; background: none; pointer-events: auto; }
+:host([lifted]) { min-height: 1em; box-shadow: none !important; }
+:host([small]), :host([prompt]) { height: auto !important; border-radius: 1.25em !important; }
+:host([small]), :host([prompt]:not([inline])) {
+  inset: var(--ringfleet-small-inset, auto .75em max(.75em, env(safe-area-inset-bottom))) !important;
+  width: min(23em, 100vw - 1.5em) !important; margin-inline-start: auto;
+}
+:host([hidden]), [hidden], :is(p, div, span):empty:not(.spoken, .meter) { display: none !important; }
 * { box-sizing: border-box; }
 p { margin: 0; overflow-wrap: anywhere; }
 svg {
@@ -71,10 +80,11 @@ svg {
 .status { display: flex; flex-wrap: wrap; justify-content: center; gap: 0 .6em; color: var(--_dim); }
 :host([state=ended]) .status { flex-direction: column; }
 .time { font-variant-numeric: tabular-nums; }
-:host([state=reconnecting]) #status, :host([state=no-media]) #status { color: var(--ringfleet-warning, #ffc857); }
+:host([state=reconnecting]) #status, :host([state=no-media]) #status { color: var(--_warning); }
 .team, .badge { color: var(--_dim); font-size: .875em; }
 .message { margin-top: .4em; }
 .badge { display: flex; align-items: center; gap: .3em; }
+.badge.trouble { color: var(--_warning); }
 .badge svg { font-size: .75em; }
 
 .remote-video, .remote-screen { position: absolute; inset: 0; z-index: -1; width: 100%; height: 100%; }
@@ -109,7 +119,7 @@ svg {
   grid-auto-rows: minmax(0, 1fr); gap: .4em;
 }
 @container (orientation: landscape) { .tiled { --_columns: var(--_wide); } }
-.tiled > .tile { grid-column: 1 / -1; align-items: start; padding-inline-end: 9em; text-align: start; }
+.tiled > .tile { grid-column: 1 / -1; align-items: start; padding-inline-end: calc(var(--_tools) * 3.2em); text-align: start; }
 .tiled > .tile .avatar { display: none; }
 .tiled > .tile .about { justify-items: start; gap: 0; font-size: .875em; }
 .tiled > .tile .status { flex-wrap: nowrap; white-space: nowrap; }
@@ -165,7 +175,7 @@ button:focus-visible:not(.allow-sound) .face, .allow-sound:focus-visible {
   display: flex; flex-wrap: wrap; justify-content: center; gap: min(.6em, 1.8cqw); width: fit-content;
   margin: auto; padding: .5em; border-radius: 2em; background: var(--_glass);
 }
-.controls:not(.captioned) { font-size: min(1em, 5.3cqw); }
+.controls:not(.captioned) { font-size: min(1em, 4.45cqw); }
 .captioned { flex-wrap: nowrap; width: auto; max-width: 21em; padding: 0 0 3cqh; background: none; }
 .captioned button { flex: 0 1 7em; }
 .captioned .face { font-size: 1.25em; }
@@ -179,11 +189,11 @@ button:focus-visible:not(.allow-sound) .face, .allow-sound:focus-visible {
   z-index: 1; align-self: center; padding: .55em 1em;
   border-radius: 1.2em; background: var(--_surface); font-size: .875em;
 }
-.problem {
-  display: flex; align-items: center; gap: .5em; padding-inline-end: .4em; text-align: start;
-  border: 1px solid var(--ringfleet-warning, #ffc857);
-}
-.dismiss { font-size: .8em; }
+.warning { display: flex; align-items: center; gap: .5em; padding-inline-start: .75em; text-align: start; }
+.warning > svg { color: var(--_warning); font-size: .85em; }
+.problem { padding-inline-end: .4em; border: 1px solid var(--_warning); }
+.countdown { font-variant-numeric: tabular-nums; }
+.dismiss, .retry { font-size: .8em; }
 .allow-sound {
   flex-direction: row; align-self: center; gap: 0; margin-bottom: .5em; padding-inline: .3em 1.1em;
   border-radius: 2em; background: var(--_text); color: var(--_background); font-weight: 600;
@@ -198,12 +208,64 @@ button:focus-visible:not(.allow-sound) .face, .allow-sound:focus-visible {
 .banner bdi { max-width: 100%; overflow: hidden; font-weight: 600; text-overflow: ellipsis; white-space: nowrap; }
 .banner :is(.audio-only, .hold) .face { background: var(--_background); }
 
+.anchor { z-index: 2; display: flex; align-items: end; justify-content: center; height: 0; margin-top: -.6em; }
+.menu {
+  display: grid; gap: .8em; width: min(100%, 22em); max-height: calc(100cqh - 5em); padding: .5em 1em 1em;
+  overflow-y: auto; border-radius: 1.2em; background: var(--_surface); box-shadow: 0 .4em 2em #0006; text-align: start;
+}
+.anchor:has(~ .notice:not([hidden], :empty)) .menu { max-height: calc(100cqh - 10em); }
+.heading { display: flex; align-items: center; justify-content: space-between; margin-bottom: -.4em; font-weight: 600; }
+.heading button { margin-inline-end: -.7em; }
+.row { display: grid; grid-template-columns: auto minmax(0, 1fr); align-items: center; gap: .35em 1em; }
+.row label { display: flex; align-items: center; gap: .4em; color: var(--_dim); font-size: .875em; }
+.row svg { font-size: .8em; }
+.row > svg { grid-area: 2 / 2; justify-self: end; margin-inline-end: .8em; }
+.row select {
+  grid-area: 2 / 1 / 3 / 3; width: 100%; min-width: 0; padding: .55em .75em; padding-inline-end: 2.2em;
+  appearance: none; border: 1px solid color-mix(in srgb, var(--_text) 45%, var(--_background)); border-radius: .7em;
+  background: var(--_background); color: inherit; font: inherit; text-overflow: ellipsis;
+}
+.meter {
+  justify-self: end; width: min(100%, 7.5em); height: .6em; forced-color-adjust: none;
+  background: linear-gradient(to right, var(--ringfleet-accept, #3ecf7f) var(--_level, 0%), #8886 0);
+  mask: repeating-linear-gradient(to right, transparent 0 .2em, #000 0 .5em);
+}
+.meter:dir(rtl) { scale: -1 1; }
+
+.prompt {
+  display: grid; grid-template-columns: 1fr auto; align-items: center; gap: .8em; padding: 1em;
+  border-radius: inherit; background: var(--_background); color: var(--_text); text-align: start;
+}
+.prompt p + p { color: var(--_warning); }
+.action {
+  grid-column: 1 / -1; padding: .65em 1em; border: 1px solid transparent; border-radius: 2em;
+  background: var(--_text); color: var(--_background); font-weight: 600;
+}
+:is(.action, select):focus-visible { outline: 2px solid var(--_text); outline-offset: 2px; }
+
+:host([small]) .panel { container-type: normal; flex-flow: wrap; align-items: center; gap: .5em; padding: .6em; }
+:host([small]) :is(.avatar, video, .gallery, .banners, .team, .message, .tools > :not(.resize)),
+:host([small]) :is(.devices, .camera:not(.on), :is(.screen, .hold):not(.highlighted)) { display: none; }
+:host([small]) .stage { display: flex; flex-direction: row-reverse; min-width: 0; }
+:host([small]) .tile { flex: 1; align-items: start; justify-content: center; min-width: 0; }
+:host([small]) .about {
+  justify-items: start; gap: 0; max-width: 100%; padding: 0 .4em; border-radius: 0; font-size: .875em; text-align: start;
+}
+:host([small]) .name { font-size: 1.15em; -webkit-line-clamp: 1; }
+:host([small]) .status { flex-direction: row; justify-content: start; }
+:host([small]) .tools { align-self: center; }
+:host([small]) .controls { gap: .4em; padding: 0; font-size: .92em; }
+:host([small]) .controls button { flex: none; }
+:host([small]) .controls .face { width: 3em; font-size: 1em; }
+:host([small]) .controls .caption { position: absolute; clip-path: inset(50%); }
+:host([small]) :is(.notice, .allow-sound) { order: -1; width: 100%; border-radius: .8em; }
+
 @container (max-width: 15em) {
   .stage, .controls, .allow-sound { font-size: .8em; }
-  .notice, .banner, .adder { font-size: .72em; }
+  .notice, .banner, .adder, .menu { font-size: .72em; }
   .tiled > .tile { padding-inline-end: 6em; }
   .tiled .time { display: none; }
-  .controls:not(.captioned) { margin-bottom: -.4em; padding: .35em; font-size: 5.8cqw; }
+  .controls:not(.captioned) { margin-bottom: -.4em; padding: .35em; gap: 1cqw; font-size: 5cqw; }
   .hang-up .face { width: 3em; }
   .local-video { max-height: 19cqh; }
   .banner { flex-wrap: wrap; }
@@ -216,3 +278,14 @@ button:focus-visible:not(.allow-sound) .face, .allow-sound:focus-visible {
 }
 @keyframes ring { from { opacity: .5; scale: 1; } to { opacity: 0; scale: 1.5; } }
 `;
+
+export function attachStyledRoot(host: HTMLElement): ShadowRoot {
+  const root = host.attachShadow({ mode: "open" });
+  // Unlike a style element, a constructed sheet needs no 'unsafe-inline'. Simulated DOMs of unit tests lack it.
+  if (Reflect.has(root, "adoptedStyleSheets")) {
+    const sheet = new CSSStyleSheet();
+    sheet.replaceSync(styles);
+    root.adoptedStyleSheets = [sheet];
+  }
+  return root;
+}

@@ -6,7 +6,8 @@
 
 import type { Client } from "../api/client.js";
 import type { Call } from "../calls/call.js";
-import type { MediaSources } from "./devices.js";
+import type { MediaSources } from "./capture.js";
+import { Handover } from "./handover.js";
 import { Line } from "./line.js";
 
 export interface Screen {
@@ -24,6 +25,7 @@ export class Switchboard {
   lines: Line[] = [];
   /** The call that has ended last, while the user is told why. */
   ended: Line | undefined;
+  readonly handover: Handover;
   /** The only call that may get the user's media. All other answered calls are on hold. */
   private selected: Line | undefined;
   private endedTimer: ReturnType<typeof setTimeout> | undefined;
@@ -32,8 +34,14 @@ export class Switchboard {
   private readonly unlisten: (() => void)[];
 
   private constructor(readonly client: Client) {
+    this.handover = new Handover(client, () => this.update());
     // Invitations become calls only while the event `call` has a listener.
     this.unlisten = [
+      () => this.handover.close(),
+      client.on("connection", (_, error) => {
+        const end = this.ended?.call.end;
+        if (error?.code === "REMOTE_LOGIN" && end?.reason === "LOGGED_OUT" && end.by === "self") this.ended!.displaced = true;
+      }),
       client.on("call", (call) => this.update(call)),
       client.on("change", () => this.update()),
       client.on("rejoined", (call) => {
@@ -93,7 +101,9 @@ export class Switchboard {
       if (line.over) this.showEnd(line, screen.endedMs());
       else if (!line.rings && !line.devices) {
         if (!line.call.held) this.selected = line;
-        void line.start(screen.media());
+        this.handover.withdraw();
+ void line.openDevices(screen.media());
+ line.connect();
       }
     }
     this.lines = this.lines.filter((line) => !line.over);

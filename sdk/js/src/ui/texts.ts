@@ -100,14 +100,55 @@ const groupTexts = {
   addFailed: "{name} could not be added.",
 };
 
-/**
- * The English texts. In a state, an ending or a notice, `{name}` stands for the other user's name. In `moreMembers` it
- * is a number.
- */
-export const defaultTexts = { ...pairTexts, ...groupTexts };
+const deviceTexts = {
+  devices: "Devices",
+  microphone: "Microphone",
+  speaker: "Speaker",
+  camera: "Camera",
+  defaultDevice: "System default",
+  level: "Microphone level",
+  retry: "Try again",
+  deviceFailed: "That device does not work, so the default device is used.",
+  microphoneChanged: "Your microphone is now {name}",
+  cameraLost: "The camera was disconnected.",
+  peerMicrophoneWaiting: "Has not allowed the microphone yet",
+  peerMicrophoneMissing: "Has no working microphone",
+  peerMicrophoneBlocked: "Has a blocked microphone",
+  unheard: "Nobody can hear you. Check your microphone.",
+  incomingLoss: "Poor connection. The sound may break up.",
+  outgoingLoss: "Poor connection. You may be hard to hear.",
+  delay: "Slow connection. The sound is delayed.",
+};
 
-/** A translation for an app without groups is complete without the texts of groups. */
-export type CallTexts = typeof pairTexts & Partial<typeof groupTexts>;
+const pageTexts = {
+  minimize: "Minimize",
+  restore: "Show the call",
+  endsIn: "The call ends in {name}",
+  endsSoon: "The call ends in less than a minute.",
+  displaced: "You logged in on another tab or device",
+  ringsElsewhere: "Your calls now ring on another tab or device.",
+  useHere: "Use here",
+  callWaits: "Your call with {name} is waiting for you.",
+  continueHere: "Continue here",
+  promptFailed: "That did not work.",
+};
+
+/**
+ * The English texts. In a state, an ending or a notice, `{name}` stands for the other user's name. It is a number in
+ * `moreMembers`, a device in `microphoneChanged`, and a time in `endsIn`.
+ */
+export const defaultTexts: typeof pairTexts & typeof groupTexts & OptionalTexts = {
+  ...pairTexts,
+  ...groupTexts,
+  ...deviceTexts,
+  ...pageTexts,
+};
+
+/** These keys are optional in all types, so that a translation of the type `typeof defaultTexts` may lack them. */
+type OptionalTexts = Partial<typeof deviceTexts & typeof pageTexts>;
+
+/** A text that a translation lacks is shown in English. */
+export type CallTexts = typeof pairTexts & Partial<typeof groupTexts> & OptionalTexts;
 export type TextKey = keyof CallTexts;
 
 /** Returns a text with the name in it. */
@@ -122,7 +163,7 @@ export function embed(name: string): string {
 export const translator =
   (texts: Partial<CallTexts>): Translate =>
   (key, name = "") =>
-    (texts[key] ?? defaultTexts[key]).replace(/\{name\}/g, () => embed(name));
+    (texts[key] ?? defaultTexts[key]!).replace(/\{name\}/g, () => embed(name));
 
 /** Formats a duration like 1:05 or 1:01:05. */
 export function duration(ms: number): string {

@@ -8,12 +8,20 @@ import { h, setText } from "./dom.js";
 import { icon } from "./icons.js";
 import type { PeerMedia } from "./link.js";
 import { Player } from "./player.js";
+import type { Output } from "./player.js";
 import type { Translate } from "./texts.js";
 
 export interface Peer extends PeerMedia {
   name: string;
   picture: string;
 }
+
+const silenceTexts = {
+  muted: "peerMuted",
+  waiting: "peerMicrophoneWaiting",
+  missing: "peerMicrophoneMissing",
+  blocked: "peerMicrophoneBlocked",
+} as const;
 
 /** `details` are shown below the name. */
 export function newTile(changed: () => void, ...details: Node[]) {
@@ -49,13 +57,14 @@ export function newTile(changed: () => void, ...details: Node[]) {
     element,
     blocked: () => sound.blocked && !sound.element.muted,
     unblock: () => [sound, camera, screen].forEach((player) => player.play()),
-    update(peer: Peer, silent: boolean, t: Translate) {
+    update(peer: Peer, output: Output, t: Translate) {
       setText(name, peer.name);
       setText(initial, /^\p{L}/u.exec(peer.name)?.[0].toUpperCase() ?? "");
       showPicture(peer.picture);
-      setText(mutedText, t("peerMuted", peer.name));
-      muted.hidden = !peer.muted;
-      sound.element.muted = silent;
+      setText(mutedText, peer.silence ? t(silenceTexts[peer.silence], peer.name) : "");
+      muted.hidden = !peer.silence;
+ muted.classList.toggle("trouble", peer.silence !== "muted");
+      sound.setOutput(output);
       sound.update(peer.microphone);
       const [hasCamera, hasScreen] = [camera.update(peer.camera), screen.update(peer.screen)];
       element.classList.toggle("has-video", hasCamera || hasScreen);

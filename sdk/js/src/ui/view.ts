@@ -7,27 +7,31 @@
 import type { Call } from "../calls/call.js";
 import { isGroup } from "../calls/members.js";
 import { newAdder } from "./adder.js";
+import { newAttention } from "./attention.js";
 import { newBanner, newControls } from "./controls.js";
 import type { Controls } from "./controls.js";
 import { h, newButton, setParagraphs, setText } from "./dom.js";
 import { manageFocus } from "./focus.js";
 import { newGallery } from "./gallery.js";
 import type { Line } from "./line.js";
+import { newMenu } from "./menu.js";
+import { newNotices } from "./notices.js";
+import { newOverlay } from "./overlay.js";
 import { Player } from "./player.js";
+import { newPrompt } from "./prompt.js";
 import {
-  failedAddText,
   groupOf,
   memberName,
   memberText,
   nameOf,
-  noticesOf,
   presenceText,
   statusOf,
+  summaryOf,
   teamOf,
   titleOf,
 } from "./status.js";
 import type { ScreenState } from "./status.js";
-import { styles } from "./styles.js";
+import { attachStyledRoot } from "./styles.js";
 import type { Switchboard } from "./switchboard.js";
 import { duration, embed } from "./texts.js";
 import type { Translate } from "./texts.js";
@@ -71,7 +75,9 @@ function newList(parent: HTMLElement, make: (line: Line, board: Switchboard) => 
 /** Returns the function that draws. The view calls `changed` when it must be drawn again. */
 export function newView(host: HTMLElement & { pickUser?: UserPicker }, changed: () => void) {
   let front: Line | undefined;
-  const root = host.attachShadow({ mode: "open" });
+  const root = attachStyledRoot(host);
+ const isFullScreen = (): boolean => !!(panel.getRootNode() as ShadowRoot).fullscreenElement;
+ const showAttention = newAttention(changed);
   const tone = new Tone();
 
   const [status, time] = [h("span", { id: "status", part: "status" }), h("span", { class: "time", part: "time" })];
@@ -81,38 +87,47 @@ export function newView(host: HTMLElement & { pickUser?: UserPicker }, changed: 
   const preview = new Player("video", "local-video", changed);
   const gallery = newGallery(changed);
 
-  const add = newButton("add", async () => {
-    const line = front!;
-    line.ask(!host.pickUser && !line.asking);
-    if (host.pickUser && root.fullscreenElement) void toggleFullScreen(); // the app's picker is outside of the panel
-    const user = await host.pickUser?.(line.call);
-    if (user) await line.add(user);
+  const pick = async (line: Line) => {
+    // The app's picker is outside of the panel, so the panel must not cover it.
+    if (isFullScreen()) void toggleFullScreen();
+    line.show("picker");
+    try {
+      const user = await host.pickUser?.(line.call);
+      if (user) void line.add(user);
+    } finally {
+      if (line.form === "picker") line.show(undefined);
+    }
+  };
+  const add = newButton("add", () => {
+    if (host.pickUser) void pick(front!);
+    else front!.show(front!.form === "adder" ? undefined : "adder");
   });
-  const adder = h("div");
-  const showAdder = newList(adder, newAdder);
+  const [adder, menu] = [h("div"), h("div", { class: "anchor" })];
+  const [showAdder, showMenu] = [newList(adder, newAdder), newList(menu, newMenu)];
+  const resize = newButton("resize", () => {
+    front!.small = !front!.small;
+    front!.show(undefined);
+  });
 
   const flip = newButton("flip", () => front?.devices?.flip());
   const toggleFullScreen = () =>
-    (root.fullscreenElement ? document.exitFullscreen() : panel.requestFullscreen()).catch(() => undefined);
+    (isFullScreen() ? document.exitFullscreen() : panel.requestFullscreen()).catch(() => undefined);
   const fullScreen = newButton("full-screen", toggleFullScreen);
   const allowSound = newButton("allow-sound", changed); // every click in the panel unblocks the sound
-  const dismiss = newButton("dismiss", () => front?.dismissProblem());
-  const problemText = h("p");
-  const problem = h("div", { class: "notice problem", part: "notice" }, problemText, dismiss.element);
-  const notices = h("div", { class: "notice", part: "notice" });
+  const [notices, prompt] = [newNotices(), newPrompt()];
 
-  const [banners, footer] = [h("div", { class: "banners" }), h("div")];
+  const [banners, footer] = [h("div", { class: "banners" }), h("div", { class: "footer" })];
   const [showBanners, showControls] = [newList(banners, newBanner), newList(footer, newControls)];
-  const tools = h("div", { class: "tools" }, fullScreen.element, flip.element, add.element);
+  const tools = h("div", { class: "tools" }, resize.element, fullScreen.element, flip.element, add.element);
   const stage = h("div", { class: "stage" }, tile.element, preview.element, gallery.element, tools);
   const panel = h(
     "div",
     { class: "panel", part: "panel", role: "dialog", "aria-describedby": "status", tabindex: "-1", hidden: "" },
     banners,
     stage,
-    adder,
-    problem,
-    notices,
+    menu,
+ adder,
+ ...notices.elements,
     allowSound.element,
     footer,
   );
@@ -123,14 +138,9 @@ export function newView(host: HTMLElement & { pickUser?: UserPicker }, changed: 
   // Screen readers announce only changes of a region that already exists, so these are outside of the hidden panel.
   const urgent = h("div", { class: "spoken", "aria-live": "assertive" });
   const polite = h("div", { class: "spoken", "aria-live": "polite" });
-  root.append(panel, urgent, polite);
-
-  // Unlike a style element, a constructed sheet needs no 'unsafe-inline'. Simulated DOMs of unit tests lack it.
-  if ("adoptedStyleSheets" in root) {
-    const sheet = new CSSStyleSheet();
-    sheet.replaceSync(styles);
-    root.adoptedStyleSheets = [sheet];
-  }
+  const content = [panel, prompt.element, urgent, polite];
+  root.append(...content);
+  const place = newOverlay(host, content, changed);
 
   const drawDetails = (line: Line, t: Translate) => {
     const { call } = line;
@@ -145,29 +155,30 @@ export function newView(host: HTMLElement & { pickUser?: UserPicker }, changed: 
     setText(message, said && `“${said}”`);
   };
 
-  const drawMedia = (state: ScreenState, t: Translate) => {
-    const { call, devices, links } = front ?? {};
+  const drawMedia = (state: ScreenState, small: boolean, t: Translate) => {
+    const { call, devices } = front ?? {};
+ const output = { silent: host.hasAttribute("muted"), speaker: devices?.current("speaker") ?? "" };
     const live = state !== "ended" && state !== "idle";
     const group = call ? groupOf(call) : [];
     // The only other member fills the screen, as in a call of two. With more members that tile is just the heading.
     const tiled = live && group.length > 1;
-    const peer = call && live && !tiled ? links?.get(group[0]?.user ?? call.peer)?.peerMedia : undefined;
-    gallery.update(front, tiled ? group : [], host.hasAttribute("muted"), t);
+    const peer = call && live && !tiled ? front?.mediaOf(group[0]?.user ?? call.peer) : undefined;
+    gallery.update(front, tiled ? group : [], output, t);
     // A frozen picture would pretend that the call works.
     const media = state === "connected" ? peer : { microphone: state === "held" ? undefined : peer?.microphone };
     const picture = call && !teamOf(call).length && group.length < 2 ? (group[0]?.picture ?? call.peerPicture) : "";
-    tile.update({ name: call ? titleOf(call) : "", picture, ...media }, host.hasAttribute("muted"), t);
+    tile.update({ name: call ? titleOf(call) : "", picture, ...media }, output, t);
     // The preview stays while the peer holds the call, because the peer can resume at any moment.
     const cells = group.length + Number(preview.update(call?.held ? undefined : devices?.tracks.camera));
-    stage.classList.toggle("tiled", tiled);
+    stage.classList.toggle("tiled", tiled && !small);
     stage.style.setProperty("--_wide", `${Math.ceil(Math.sqrt(cells))}`);
     stage.style.setProperty("--_narrow", `${Math.floor(Math.sqrt(cells))}`);
     preview.element.classList.toggle("mirrored", devices?.facing !== "environment");
 
     // Once a call has had video the element stays large, so that the buttons do not move under the pointer.
-    const shown = [peer, ...group.map(({ user }) => links?.get(user)?.peerMedia)].some((m) => m?.camera ?? m?.screen);
+    const shown = [peer, ...group.map(({ user }) => front?.mediaOf(user))].some((m) => m?.camera ?? m?.screen);
     const video = live && (host.hasAttribute("video") || shown || !!devices?.on.camera);
-    const full = !!root.fullscreenElement;
+    const full = isFullScreen();
     host.toggleAttribute("video", video);
     if (full && !live) void toggleFullScreen();
     fullScreen.update(
@@ -178,20 +189,41 @@ export function newView(host: HTMLElement & { pickUser?: UserPicker }, changed: 
     flip.update(!!devices?.facing && navigator.maxTouchPoints > 0, t("flipCamera"), "flip");
   };
 
-  /** Returns the texts that it shows. */
-  const drawNotices = (online: boolean, t: Translate) => {
-    const name = front && titleOf(front.call);
-    const problems = front?.over ? undefined : front?.devices?.problems;
-    const worst = problems?.get("microphone") ?? problems?.get("screen") ?? problems?.get("camera");
-    const texts = front ? noticesOf(front, online).map((key) => t(key, name)) : [];
-    const failedAdd = front?.over ? undefined : front?.failedAdd;
-    setText(problemText, failedAdd ? t(failedAddText(failedAdd), failedAdd.user) : worst ? t(worst, name) : "");
-    problem.hidden = !worst && !failedAdd;
-    dismiss.update(true, t("dismiss"), "close");
-    setParagraphs(notices, texts);
+  /** Returns whether the screen is small. A call that rings needs the full size. */
+  const drawSize = (rings: boolean, t: Translate) => {
+    const mayShrink = !rings && !host.hasAttribute("inline") && !isFullScreen();
+    const small = mayShrink && !!front?.small;
+    host.toggleAttribute("small", small);
+    resize.update(mayShrink && !front?.over, t(small ? "restore" : "minimize"), small ? "up" : "down");
+    return small;
+  };
+
+  const drawForms = (board: Switchboard | undefined, t: Translate) => {
+    const canAdd = !!front?.call.canAdd && !host.hasAttribute("no-add");
+    add.update(canAdd, t("add"), "add", front?.form === "adder");
+    showAdder(canAdd && front?.form === "adder" ? [front] : [], board, t);
+    showMenu(front?.form === "menu" && !front.over ? [front] : [], board, t);
+    stage.style.setProperty("--_tools", `${tools.querySelectorAll("button:not([hidden])").length}`);
+  };
+
+  /** Returns the texts for a screen reader. */
+  const drawNotices = (board: Switchboard | undefined, t: Translate) => {
+    const noticed = notices.update(front, board?.client.connection !== "reconnecting", t);
+    const prompted = prompt.update(front || host.hasAttribute("no-prompt") ? undefined : board?.handover, t);
+    host.toggleAttribute("prompt", prompted.length > 0);
     const blocked = tone.blocked || tile.blocked() || gallery.blocked();
     allowSound.update(blocked, t("allowSound"), "sound");
-    return [problemText.textContent, ...texts, blocked ? t("allowSound") : ""];
+    return [...noticed, ...prompted, blocked ? t("allowSound") : ""];
+  };
+
+  let wasPicking = false;
+  /** Returns whether the content has moved. */
+  const drawLayer = (needsUser: boolean) => {
+    const picking = front?.form === "picker";
+    const rises = needsUser || wasPicking;
+    wasPicking = picking;
+    if (picking || [panel, prompt.element].every(({ hidden }) => hidden)) return place("lower");
+    return place(rises ? "rise" : "stay");
   };
 
   return (board: Switchboard | undefined, t: Translate): ScreenState => {
@@ -200,24 +232,28 @@ export function newView(host: HTMLElement & { pickUser?: UserPicker }, changed: 
     front = board?.front;
     const state = front ? statusOf(front)[0] : "idle";
     const lines = board ? board.lines.concat(board.ended ?? []) : [];
+    const ringing = lines.filter((line) => line.rings);
 
     // The attribute changes before the focus moves, because the styles of a page may hide or show the target.
     if (host.getAttribute("state") !== state) host.setAttribute("state", state);
     panel.hidden = !front;
     if (front) drawDetails(front, t);
-    drawMedia(state, t);
+    drawMedia(state, drawSize(ringing.length > 0, t), t);
     showControls(front ? [front] : [], board, t);
-    const canAdd = !!front?.call.canAdd && !host.hasAttribute("no-add");
-    add.update(canAdd, t("add"), "add", front?.asking);
-    showAdder(canAdd && front?.asking ? [front] : [], board, t);
+    drawForms(board, t);
     showBanners(lines.filter((line) => line !== front).slice(0, maxBanners), board, t);
     tone.play(board && !host.matches("[muted], [no-tone]") ? patternOf(board) : undefined);
-    const noticed = drawNotices(board?.client.connection !== "reconnecting", t);
+    showAttention(host.hasAttribute("no-notification") ? [] : ringing, t);
+    const noticed = drawNotices(board, t);
+    const moved = drawLayer(front ? isNew || ringing.length > 0 : !!board?.handover.offer);
 
-    const summary = (line: Line) => `${embed(titleOf(line.call))}: ${t(statusOf(line)[1], titleOf(line.call))}`;
-    const present = front ? presenceOf(front, t) : [];
-    setParagraphs(urgent, lines.filter((line) => line.rings).map(summary));
-    setParagraphs(polite, [...lines.filter((line) => !line.rings).map(summary), ...present, ...noticed]);
+    // A live region that has just moved is new to a screen reader, so it gets its text at the next redraw.
+    if (!moved || state === "idle") {
+      const summary = (line: Line) => summaryOf(line, t);
+      const present = front ? presenceOf(front, t) : [];
+      setParagraphs(urgent, ringing.map(summary));
+      setParagraphs(polite, [...lines.filter((line) => !line.rings).map(summary), ...present, ...noticed]);
+    }
     moveFocus(isNew && front ? (state === "calling" ? "by user" : "by caller") : undefined);
     return state;
   };

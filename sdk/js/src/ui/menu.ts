@@ -1,0 +1,74 @@
+/**
+ * The menu that chooses the microphone, the speaker and the camera.
+ *
+ * @module
+ */
+
+import type { DeviceKind } from "./choices.js";
+import type { Controls } from "./controls.js";
+import type { Devices } from "./devices.js";
+import { h, newButton, setText } from "./dom.js";
+import { icon } from "./icons.js";
+import type { Line } from "./line.js";
+import { newMeter } from "./meter.js";
+import type { Translate } from "./texts.js";
+
+function newRow(devices: Devices, kind: DeviceKind, ...more: Node[]) {
+  const [name, select] = [h("span"), h("select", { id: kind })];
+  const label = h("label", { for: kind }, icon(kind === "speaker" ? "sound" : kind), name);
+  const element = h("div", { class: "row" }, label, ...more, select, icon("down"));
+  let shown = "";
+  select.addEventListener("change", () => {
+    shown = "";
+    void devices.choose(kind, select.value);
+  });
+  return {
+    element,
+    update(t: Translate) {
+      const listed = devices.list(kind).map(({ label, deviceId }, i) => [label || `${t(kind)} ${i + 1}`, deviceId]);
+      const options = [[t("defaultDevice"), ""], ...listed];
+      setText(name, t(kind));
+      element.hidden = !listed.length && kind !== "microphone";
+      // A change of the options would disturb a list that is open.
+      const wanted = JSON.stringify([options, devices.current(kind)]);
+      if (wanted === shown) return;
+      shown = wanted;
+      select.length = options.length;
+      options.forEach(([text, value], i) => Object.assign(select.options[i]!, { text, value }));
+      select.value = devices.current(kind);
+    },
+  };
+}
+
+export function newMenu(line: Line): Controls {
+  const devices = line.devices!;
+  const meter = newMeter(() => devices.tracks.microphone);
+  const rows = [newRow(devices, "microphone", meter), newRow(devices, "speaker"), newRow(devices, "camera")];
+  const leave = () => {
+    element.closest(".panel")?.querySelector<HTMLElement>("button.devices")?.focus();
+    line.show(undefined);
+  };
+  const [title, close] = [h("p", { id: "menu" }), newButton("dismiss", leave)];
+  const element: HTMLElement = h(
+    "div",
+    { class: "menu", part: "menu", role: "group", "aria-labelledby": "menu" },
+    h("div", { class: "heading" }, title, close.element),
+    ...rows.map((row) => row.element),
+  );
+  element.addEventListener("keydown", (event) => {
+    if (event.key !== "Escape") return;
+    event.preventDefault(); // a dialog of the page stays open
+    leave();
+  });
+  queueMicrotask(() => element.querySelector("select")!.focus()); // the view has inserted the menu by then
+  return {
+    line,
+    element,
+    update(t) {
+      setText(title, t("devices"));
+      meter.setAttribute("aria-label", t("level"));
+      close.update(true, t("close"), "close");
+      for (const row of rows) row.update(t);
+    },
+  };
+}

@@ -1,0 +1,92 @@
+/**
+ * The messages above the buttons: a problem that the user can dismiss, warnings, and notices.
+ *
+ * @module
+ */
+
+import type { QualityReason } from "../calls/call.js";
+import { h, newButton, setParagraphs, setText } from "./dom.js";
+import { icon } from "./icons.js";
+import type { Icon } from "./icons.js";
+import type { Line } from "./line.js";
+import { failedAddText, titleOf } from "./status.js";
+import { duration } from "./texts.js";
+import type { TextKey, Translate } from "./texts.js";
+
+const countdownMs = 60_000;
+
+const qualityTexts: Record<QualityReason, TextKey> = {
+  microphone: "unheard",
+  "incoming-loss": "incomingLoss",
+  "outgoing-loss": "outgoingLoss",
+  delay: "delay",
+};
+
+function problemOf({ call, devices, failedAdd }: Line, t: Translate) {
+  if (failedAdd) return t(failedAddText(failedAdd), failedAdd.user);
+  const ranked = ["microphone", "speaker", "screen", "camera"] as const;
+  const worst = ranked.map((source) => devices?.problems.get(source)).find(Boolean);
+  return worst ? t(worst, titleOf(call)) : "";
+}
+
+function qualityOf({ call, devices }: Line, t: Translate) {
+  const explained = call.microphone === "waiting" || devices?.problems.has("microphone");
+  if (call.qualityReason === "microphone" && explained) return "";
+  return call.qualityReason ? t(qualityTexts[call.qualityReason], titleOf(call)) : "";
+}
+
+function countdownOf({ call }: Line, t: Translate) {
+  const leftMs = (call.endsAt?.getTime() ?? Infinity) - Date.now();
+  return leftMs < countdownMs ? t("endsIn", duration(Math.max(Math.ceil(leftMs / 1000), 0) * 1000)) : "";
+}
+
+/** A lost server is only a notice, because media flows without it. */
+function noticesOf({ call, devices }: Line, online: boolean, t: Translate) {
+  const keys: TextKey[] = [];
+  if (call.microphone === "waiting") keys.push("permission");
+  if (devices?.tracks.screen) keys.push("sharing");
+  if (!online) keys.push("serverAway");
+  else if (call.peerState === "reconnecting") keys.push("peerAway");
+  const microphone = devices?.microphoneChanged && devices.tracks.microphone;
+  const change = microphone ? t("microphoneChanged", microphone.label || t("defaultDevice")) : "";
+  return [...keys.map((key) => t(key, titleOf(call))), change];
+}
+
+function newNotice(name: string, symbol: Icon, ...buttons: Node[]) {
+  const text = h("p");
+  const element = h("div", { class: `notice warning ${name}`, part: `notice ${name}` }, icon(symbol), text, ...buttons);
+  return {
+    element,
+    update(message = "") {
+      setText(text, message);
+      element.hidden = !message;
+      return message;
+    },
+  };
+}
+
+export function newNotices() {
+  let line: Line | undefined;
+  const retry = newButton("retry", () => line?.devices?.set("microphone", true));
+  const dismiss = newButton("dismiss", () => line?.dismissProblem());
+  const problem = newNotice("problem", "warning", retry.element, dismiss.element);
+  const [quality, countdown] = [newNotice("quality", "warning"), newNotice("countdown", "clock")];
+  const others = h("div", { class: "notice", part: "notice" });
+  return {
+    elements: [problem.element, quality.element, countdown.element, others],
+    /** Returns the texts for a screen reader, which hears of the countdown only once. */
+    update(front: Line | undefined, online: boolean, t: Translate): string[] {
+      line = front?.devices && !front.over ? front : undefined;
+      const texts = line ? noticesOf(line, online, t) : [];
+      setParagraphs(others, texts);
+      retry.update(!line?.failedAdd && !line?.devices?.on.microphone, t("retry"), "flip");
+      dismiss.update(true, t("dismiss"), "close");
+      return [
+        problem.update(line && problemOf(line, t)),
+        quality.update(line && qualityOf(line, t)),
+        countdown.update(line && countdownOf(line, t)) && t("endsSoon"),
+        ...texts,
+      ];
+    },
+  };
+}
