@@ -138,8 +138,8 @@ js-browser: sdk/js/node_modules/.package-lock.json ## Test the TypeScript client
 	cd sdk/js && npm run build && npm run test:browser && npm run test:firefox
 
 .PHONY: js-firefox
-js-firefox: sdk/js/node_modules/.package-lock.json ## Also test the node's pages and video calls in Firefox (needs coturn)
-	cd sdk/js && npm run build && npm run test:firefox -- pages video
+js-firefox: sdk/js/node_modules/.package-lock.json ## Also test the node's pages, the element and video calls in Firefox (needs coturn)
+	cd sdk/js && npm run build && npm run test:firefox -- pages video ui-troubles
 
 .PHONY: js-long-call
 js-long-call: sdk/js/node_modules/.package-lock.json ## Let Chromium and Firefox talk through an outage of three minutes, reloads and a move (needs HAProxy)

@@ -27,7 +27,8 @@ async function api(name, user = client.user) {
 async function newClient(user) {
   const { urls } = await api("login", user);
   await client?.logout();
-  client = new Client(urls, { user, joinable: true, token: async () => (await api("login", user)).token });
+  const token = async () => (await api("login", user)).token;
+  client = new Client(urls, { user, token, joinable: true, retryLogin: true });
   callScreen.client = client;
   client.on("change", render);
   client.on("connection", (state) => state === "connected" && sessionStorage.setItem("user", user));

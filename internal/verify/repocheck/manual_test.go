@@ -37,11 +37,11 @@ func TestGoBlocks(t *testing.T) {
 
 var blockLanguage = regexp.MustCompile("(?m)^```(\\w+)$")
 
-// TestReadmeSnippets checks that some test runs each snippet of the README: scripts/first-hour runs the commands, and
-// sdk/js/test/docs.test.ts runs the TypeScript.
+// TestReadmeSnippets checks that some test runs each snippet of the README: scripts/first-hour runs the commands,
+// sdk/js/test/docs.test.ts runs the TypeScript, and sdk/js/test/ui.test.ts runs the page.
 func TestReadmeSnippets(t *testing.T) {
 	for _, block := range blockLanguage.FindAllStringSubmatch(read(t, "README.md"), -1) {
-		if language := block[1]; language != "sh" && language != "ts" {
+		if language := block[1]; language != "sh" && language != "ts" && language != "html" {
 			t.Errorf("README.md has a snippet in %s, which no test runs", language)
 		}
 	}

@@ -244,7 +244,8 @@ testBlocks("javascript.md", "Install", ["sh"], (_, command) => {
   assert.match(command, /^npm install \S+\n$/, "scripts/install.js runs one command, without a shell");
 });
 
-testBlocks("javascript.md", "First call", ["sh", "ts"], async (t, command, code) => {
+// first-page.test.ts compares the HTML with the page that ui.test.ts runs.
+testBlocks("javascript.md", "First call", ["sh", "ts", "html"], async (t, command, code) => {
   const addresses = { CLIENT: "127.0.0.1:0", ADMIN: "127.0.0.1:0", GOSSIP: "off", API: "off" };
   const env = { ...process.env };
   for (const [name, address] of Object.entries(addresses)) env[`RINGFLEET_${name}_ADDRESS`] = address;
@@ -373,8 +374,9 @@ testBlocks("javascript.md", "Tokens from your server", ["sh", "js", "ts"], async
   await run(page, { ...app.names, fetch: () => Promise.resolve(new Response(token)) });
   assert.deepEqual([app.client.user, app.client.connection], ["alice", "connected"]);
 
-  const signedOut = run(page, { ...webApp(t, strict).names, fetch: () => new Response(null, { status: 401 }) });
-  await assert.rejects(signedOut, { code: "TOKEN" });
+  const responses = [new Response("Bad Gateway", { status: 502 }), new Response(token)];
+  await run(page, { ...webApp(t, strict).names, fetch: () => responses.shift() });
+  assert.equal(responses.length, 0, "the page asks again for its token");
   const unlisted = phone(strict, "", { token, WebSocket: pageOf("http://localhost:3000") });
   await assert.rejects(unlisted.client.login(), { code: "ORIGIN_REFUSED" });
   const listed = phone(strict, "", { token, WebSocket: pageOf("https://app.example.com") });

@@ -23,6 +23,11 @@ export interface Probe {
   /** The devices open when this promise has resolved. */
   prompt?: Promise<void>;
   allow?: () => void;
+  /** The constraints of each request for devices. */
+  requests: MediaStreamConstraints[];
+  permissions: Partial<Record<string, PermissionState>>;
+  /** Plugs a microphone or camera in or out, by its name. It stays so after a reload. */
+  plug(name: string, plugged: boolean): void;
 }
 
 export const manualPage = codeBelow("docs/apps/web-element.md", "A page that makes and takes calls")[0]!;
@@ -32,7 +37,7 @@ export async function startSite(files: Map<string, string>) {
   const hash = createHash("sha256")
     .update(/<script>(.*)<\/script>/s.exec(manualPage)![1]!)
     .digest("base64");
-  const policy = `default-src 'self'; script-src 'self' 'sha256-${hash}'; connect-src ws:; require-trusted-types-for 'script'`;
+  const policy = `default-src 'self'; script-src 'self' 'sha256-${hash}'; connect-src ws: http:; require-trusted-types-for 'script'`;
   files.set("/", manualPage);
   for (const file of ["dist/ringfleet.js", "dist/ui.js", "dist/webrtc.js"])
     files.set(`/node_modules/ringfleet/${file}`, readFileSync(new URL(`../../${file}`, import.meta.url), "utf8"));
@@ -40,22 +45,65 @@ export async function startSite(files: Map<string, string>) {
     const type = { js: "text/javascript", css: "text/css" }[url.split(".")[1] ?? ""] ?? "text/html";
     response.writeHead(200, { "Content-Type": type, "Content-Security-Policy": policy }).end(files.get(url));
   }).unref();
+  server.on("upgrade", (_, socket) => socket.on("error", () => undefined).end("HTTP/1.1 502 Bad Gateway\r\n\r\n"));
   await once(server.listen(0, "127.0.0.1"), "listening");
   return `http://127.0.0.1:${(server.address() as AddressInfo).port}/`;
 }
 
 /** Runs in a page before its scripts. It defines `probe`, and sends the manual's address to the test's node. */
 export function installProbe({ node, width }: { node: string; width: number }): void {
-  const probe: Probe = { tracks: [], connections: [], tones: [], errors: {} };
   const devices = navigator.mediaDevices;
-  const open = devices.getUserMedia.bind(devices);
+  const [open, list] = [devices.getUserMedia.bind(devices), devices.enumerateDevices.bind(devices)];
+  // The fake devices of browsers cannot be unplugged, so these names stand in front of them. The first is the default.
+  const names = { audio: ["Built-in microphone", "USB headset"], video: ["Front camera", "Back camera"] };
+  const present = (kind: "audio" | "video") => names[kind].filter((name) => sessionStorage.getItem(name) !== "false");
+  const probe: Probe = {
+    tracks: [],
+    connections: [],
+    tones: [],
+    errors: {},
+    requests: [],
+    permissions: {},
+    plug(name, plugged) {
+      sessionStorage.setItem(name, `${plugged}`);
+      for (const track of probe.tracks.filter(({ label, readyState }) => label === name && readyState === "live")) {
+        track.stop();
+        track.dispatchEvent(new Event("ended"));
+      }
+      devices.dispatchEvent(new Event("devicechange"));
+    },
+  };
+  const choose = (kind: "audio" | "video", wanted: MediaTrackConstraints | true) => {
+    const { deviceId, facingMode } = wanted as { deviceId?: { exact: string }; facingMode?: string };
+    if (probe.errors[kind]) throw new DOMException("", probe.errors[kind]);
+    if (!present(kind).length) throw new DOMException("", "NotFoundError");
+    if (deviceId && !present(kind).includes(deviceId.exact)) throw new DOMException("", "OverconstrainedError");
+    return deviceId?.exact ?? present(kind)[facingMode === "environment" ? 1 : 0]!;
+  };
+  navigator.permissions.query = ({ name }) =>
+    Promise.resolve({ state: probe.permissions[name] ?? "prompt" } as PermissionStatus);
+  devices.enumerateDevices = async () => [
+    ...(await list()).filter(({ kind }) => kind === "audiooutput"),
+    ...(["audio", "video"] as const).flatMap((kind) =>
+      present(kind).map((label) => ({ kind: `${kind}input`, label, deviceId: label }) as MediaDeviceInfo),
+    ),
+  ];
   devices.getUserMedia = devices.getDisplayMedia = async ({ audio, video }: MediaStreamConstraints = {}) => {
+    probe.requests.push({ audio, video });
     await probe.prompt;
-    const error = (audio && probe.errors.audio) || (video && probe.errors.video);
-    if (error) throw new DOMException("", error);
+    const [microphone, camera] = [audio && choose("audio", audio), video && choose("video", video)];
     // Small pictures and unprocessed sound save processor time.
-    const stream = await open({ audio: audio && { echoCancellation: false }, video: video && { width } });
-    probe.tracks.push(...stream.getTracks());
+    const stream = await open({ audio: !!audio && { echoCancellation: false }, video: !!video && { width } });
+    for (const track of stream.getTracks()) {
+      Object.defineProperty(track, "label", { value: track.kind === "audio" ? microphone : camera });
+      // Firefox does not deliver a script's events to the listeners of a track.
+      const events = new EventTarget();
+      track.addEventListener = events.addEventListener.bind(events);
+      track.dispatchEvent = events.dispatchEvent.bind(events);
+      if (track.kind === "video")
+        track.getSettings = () => ({ facingMode: camera === "Back camera" ? "environment" : "user" });
+      probe.tracks.push(track);
+    }
     return stream;
   };
   const recorded = <T extends object>(Class: new () => T, list: T[]) =>
@@ -66,7 +114,10 @@ export function installProbe({ node, width }: { node: string; width: number }): 
     AudioContext: recorded(AudioContext, probe.tones),
     WebSocket: class extends WebSocket {
       constructor(url: string, protocol: string) {
-        super(url.replace("ws://localhost:8080", node), protocol);
+        // With this item, the next connection goes to the site, which answers as a proxy without a node does.
+        const target = sessionStorage.getItem("badGateway") ? `ws://${location.host}` : node;
+        sessionStorage.removeItem("badGateway");
+        super(url.replace("ws://localhost:8080", target), protocol);
       }
     },
   });
@@ -77,7 +128,8 @@ export const reaches = (page: Page, state: ScreenState) =>
 
 export const part = (page: Page, name: string) => page.locator(`[part=${name}]`);
 
-export const shows = (page: Page, text: string) => part(page, "panel").getByText(text).first().waitFor();
+export const shows = (page: Page, text: string) =>
+  page.locator("[part=panel], [part=prompt]").getByText(text).first().waitFor();
 
 /** Moves to a button with the Tab key, and presses Enter. */
 export async function press(page: Page, name: string): Promise<void> {
@@ -104,7 +156,8 @@ export async function inspect(page: Page, state: ScreenState, text: string, shot
   if (!(await page.evaluate("!!window.axe"))) await page.evaluate(axeCore.source);
   const findings = await page.evaluate(async () => {
     const { violations } = await axe.run({ preload: false, resultTypes: ["violations"] });
-    const parts = document.querySelector("ringfleet-call")!.shadowRoot!.querySelectorAll("button, p:not(.spoken p)");
+    const host = document.querySelector("ringfleet-overlay") ?? document.querySelector("ringfleet-call")!;
+    const parts = host.shadowRoot!.querySelectorAll("button, select, p:not(.spoken p)");
     const outside = Array.from(parts).filter((element) => {
       const { left, top, right, bottom } = element.getBoundingClientRect();
       return left < 0 || top < 0 || right > innerWidth || bottom > innerHeight;

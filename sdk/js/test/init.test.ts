@@ -12,6 +12,7 @@ import { fileURLToPath } from "node:url";
 import { buildSync } from "esbuild";
 import type { Page } from "playwright-core";
 import { addHome, addHost, backbone, firewall, openBrowser, run, seeEachOther, sh, start } from "./internet.js";
+import { scriptOf } from "./manual.js";
 import { until } from "./phone.js";
 import { allocate } from "./turn.js";
 
@@ -103,16 +104,18 @@ async function openApp(user: string) {
   const page = await openBrowser(user, { ignoreHTTPSErrors: true }); // ringctl check verifies the certificate
   const watch = `window.connections = [];
     window.RTCPeerConnection = class extends RTCPeerConnection { index = connections.push(this); };`;
+  const html = printed.split("\n\n").find((block) => block.includes("<ringfleet-call>"))!;
   const files: Record<string, { contentType: string; body: string }> = {
-    "/": { contentType: "text/html", body: '<!doctype html><body><script type="module" src="/app.js"></script>' },
-    "/app.js": { contentType: "text/javascript", body: bundle("ringfleet/ui", watch, "window.ready = phone;") },
+    "/": { contentType: "text/html", body: `${html}<script>${watch} window.ready = element;</script>` },
+    "/node_modules/ringfleet/dist/ringfleet.js": { contentType: "text/javascript", body: scriptOf("ringfleet") },
+    "/node_modules/ringfleet/dist/ui.js": { contentType: "text/javascript", body: scriptOf("ui") },
     "/token": { contentType: "text/plain", body: await backend(user, "token") },
   };
   await page.route("https://app.example.com/**", (route) =>
     route.fulfill(files[new URL(route.request().url()).pathname] ?? { status: 404 }),
   );
   await page.goto("https://app.example.com/");
-  await page.waitForFunction("window.ready");
+  await page.waitForFunction('ready.client.connection === "connected"');
   return page;
 }
 

@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { fileURLToPath } from "node:url";
-import { build } from "esbuild";
+import { build, buildSync } from "esbuild";
 
 export interface Block {
   /** The last heading before the block. */
@@ -54,11 +54,18 @@ export async function bundleSnippet(contents: string, loader: "ts" | "tsx" = "ts
   return outputFiles[0]!.text;
 }
 
+/** Returns a file for a script tag, for a test that runs without a build of the package. */
+export function scriptOf(name: "ringfleet" | "ui"): string {
+  const [entry, globalName] = name === "ui" ? ["ui", "ringfleetUI"] : ["index", "ringfleet"];
+  const entryPoints = [fileURLToPath(new URL(`../../src/${entry}.ts`, import.meta.url))];
+  return buildSync({ entryPoints, globalName, bundle: true, write: false }).outputFiles[0]!.text;
+}
+
 /** Returns the HTML and the script of the first call in docs/apps/video.md, for a node and a user. */
 export function videoPage(url: string, user: string): { html: string; script: string } {
   const [html = "", script = ""] = codeBelow("docs/apps/video.md", "A video call");
   return {
     html,
-    script: replaced(script, '"ws://localhost:8080", { user: "alice" }', `"${url}", { user: "${user}" }`),
+    script: replaced(script, '"ws://localhost:8080", { user: "alice"', `"${url}", { user: "${user}"`),
   };
 }

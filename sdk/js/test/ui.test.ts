@@ -1,118 +1,25 @@
 /** <ringfleet-call> in Chromium, on the page of docs/apps/web-element.md. */
 
 import assert from "node:assert/strict";
-import { after, before, describe, test } from "node:test";
+import { describe, test } from "node:test";
 import type { TestContext } from "node:test";
-import type { Browser, Page } from "playwright-core";
 import { createElement } from "react";
 import { renderToString } from "react-dom/server";
-import { WebSocket } from "ws";
-import { Client } from "../src/index.js";
-import type { ClientOptions, IncomingCall } from "../src/index.js";
+import type { IncomingCall } from "../src/index.js";
 import { defaultTexts } from "../src/ui.js";
 import type { RingfleetCallElement } from "../src/ui.js";
 import type { connect } from "../src/webrtc.js";
-import { launchChromium } from "./browsers.js";
-import {
-  inspect,
-  installProbe,
-  manualPage,
-  part,
-  phoneSize,
-  press,
-  reaches,
-  shows,
-  startSite,
-} from "./element-page.js";
+import { inspect, manualPage, part, press, reaches, shows } from "./element-page.js";
 import type { Probe } from "./element-page.js";
+import { caller, dial, files, holds, newPage, node, open, patient, plays, site, uses } from "./element-rig.js";
 import { bundleSnippet, codeBelow } from "./manual.js";
-import { TestNode } from "./node.js";
 import { until } from "./phone.js";
 
 // The globals of a page.
 declare const element: RingfleetCallElement;
 declare const probe: Probe;
-declare const ringfleet: { Client: typeof Client };
 declare const ringfleetWebRTC: { connect: typeof connect };
 declare const plainCall: IncomingCall;
-
-/** Calls ring for longer than a slow machine needs to inspect them. */
-const patient = { expireMs: 300_000, noResponseMs: 300_000 };
-
-const files = new Map<string, string>();
-let browser: Browser;
-let node: TestNode;
-let site: string;
-before(async () => {
-  [browser, node, site] = await Promise.all([
-    launchChromium({ camera: true, autoplay: false }),
-    TestNode.start("--grace", "5m", "--accept-window", "5m"),
-    startSite(files),
-  ]);
-});
-after(() => Promise.all([browser.close(), node.kill()]));
-
-/** An error in the page's console fails the test. That includes violations of its policy and React's warnings. */
-async function newPage(t: TestContext) {
-  const page = await browser.newPage({ viewport: phoneSize, reducedMotion: "reduce" });
-  page.setDefaultTimeout(60_000);
-  const errors: string[] = [];
-  page.on("pageerror", (error) => errors.push(String(error)));
-  page.on("console", (message) => message.type() === "error" && errors.push(message.text()));
-  t.after(async () => {
-    await page.close();
-    assert.deepEqual(errors, []);
-  });
-  await page.addInitScript(installProbe, { node: node.url, width: process.env.SHOTS ? 640 : 160 });
-  return page;
-}
-
-const holds = (page: Page, condition: () => boolean) => until(() => page.evaluate(condition), String(condition));
-
-/** Opens the manual's page. With options, another client replaces the page's client. */
-async function open(t: TestContext, user: string, options?: ClientOptions) {
-  const page = await newPage(t);
-  await page.goto(`${site}#${user}${options ? "-unused" : ""}`);
-  await page.evaluate(
-    async (own) => {
-      element.endedMs = Infinity;
-      if (own) await (element.client = new ringfleet.Client("ws://localhost:8080", own)).login();
-    },
-    options && { user, ...options },
-  );
-  await page.evaluate((limits) => {
-    const dial = element.dial.bind(element);
-    element.dial = (peer, options) => dial(peer, { ...limits, ...options });
-  }, patient);
-  await holds(page, () => element.client!.connection === "connected");
-  return page;
-}
-
-/** A user without a browser and without media. */
-async function caller(t: TestContext, user: string, name?: string) {
-  const client = new Client(node.url, { user, name, WebSocket, joinable: true });
-  t.after(() => client.logout());
-  await client.login();
-  return client;
-}
-
-const dial = (page: Page, user: string, video = true) =>
-  page.evaluate(([u, video]) => void element.dial(u, { video }), [user, video] as const);
-
-/** Waits until the open devices are these. */
-async function uses(page: Page, wanted: string) {
-  const list = () =>
-    probe.tracks
-      .filter((t) => t.readyState === "live")
-      .map((t) => (t.enabled ? t.kind : "muted"))
-      .join(" ");
-  await until(async () => (await page.evaluate(list)) === wanted, `the open devices are "${wanted}"`);
-}
-
-const plays = (page: Page, name = "remote-video") =>
-  part(page, name)
-    .filter({ visible: true })
-    .evaluate((video: HTMLVideoElement) => new Promise((resolve) => video.requestVideoFrameCallback(resolve)));
 
 /** Opens a page that accepts a call with `connect` instead of the element. Its tracks belong to no stream. */
 async function openPlain(t: TestContext, user: string) {
@@ -164,7 +71,7 @@ describe("the element", { concurrency: 2, timeout: 600_000 }, () => {
 
     await bob.evaluate(() => void (probe.prompt = new Promise((resolve) => (probe.allow = resolve))));
     await press(bob, "Accept");
-    await inspect(bob, "connecting", "Allow access");
+    await inspect(bob, "connected", "Allow access", "permission");
     await bob.evaluate(() => probe.allow!());
     for (const page of [alice, bob]) await plays(page);
     await inspect(alice, "connected", "Connected");
@@ -214,6 +121,7 @@ describe("the element", { concurrency: 2, timeout: 600_000 }, () => {
   test("a call continues without a camera, and a second call puts it on hold", async (t) => {
     const [carol, dave] = await Promise.all([open(t, "carol"), open(t, "dave", { callWaiting: true })]);
     await carol.evaluate(() => (probe.errors.video = "NotAllowedError"));
+    await carol.evaluate(() => (probe.permissions.camera = "denied"));
     await dial(carol, "dave");
     await press(dave, "Audio only");
     await inspect(carol, "connected", defaultTexts.cameraDenied, "camera-blocked");
@@ -230,7 +138,6 @@ describe("the element", { concurrency: 2, timeout: 600_000 }, () => {
     await uses(carol, "audio video");
     await carol.evaluate(() => {
       Object.defineProperty(navigator, "maxTouchPoints", { value: 5 });
-      probe.tracks[1]!.getSettings = () => ({ facingMode: "user" });
     });
     await press(carol, "Switch camera");
     await holds(carol, () => probe.tracks.map((track) => track.readyState).join() === "live,ended,live");
@@ -270,9 +177,18 @@ describe("the element", { concurrency: 2, timeout: 600_000 }, () => {
     await mike.evaluate(() => plainCall.send("null"));
     await mike.evaluate(() => plainCall.send('{"webrtc":"devices","microphone":false,"camera":true,"screen":{}}'));
     await shows(lena, "Muted");
+    await mike.evaluate(() => void plainCall.on("message", (text) => (document.title += text)));
     await uses(lena, "audio");
     await press(lena, "Turn camera on");
     await holds(mike, hasPicture);
+    // An older element depends on this message.
+    await holds(mike, () => document.title.includes('{"webrtc":"devices","microphone":true,"camera":true,'));
+
+    // An app without the element has only the seat.
+    await plays(lena);
+    await mike.evaluate(() => plainCall.setCameraOff(true));
+    await part(lena, "remote-video").waitFor({ state: "hidden" });
+    await mike.evaluate(() => plainCall.setCameraOff(false));
 
     await press(lena, "Hold");
     await lena.reload();

@@ -69,6 +69,7 @@ export function newDevices(user, real) {
   const devices = real ? navigator.mediaDevices : undefined;
   return {
     getDisplayMedia: devices?.getDisplayMedia?.bind(devices),
+    enumerateDevices: devices?.enumerateDevices.bind(devices),
     async getUserMedia(wanted) {
       const present = (await devices?.enumerateDevices()) ?? [];
       const has = (kind) => present.some((device) => device.kind === `${kind}input`);

@@ -164,11 +164,13 @@ function newPhone(user, side) {
     user,
     name: (alone && wishes.get("name")) || undefined,
     groups: true,
+    retryLogin: true,
     WebSocket: network.WebSocket,
     observe(step) {
       if (step.type === "sent" || step.type === "received") logFrame(side, step);
       else if (step.type === "invitation") logNote(side, `${user}: ${step.state}${step.invitation.calleeOffline ? ", nobody online" : ""}`, step.state);
       else if (step.state !== "connecting") logNote(side, `${user}: ${step.state}`);
+      else if (step.error) logNote(side, `${user}: ${step.error.message}`);
     },
   });
   // The page stores nothing, so its calls cannot come back after a reload, and the others need not wait for that.

@@ -14,12 +14,12 @@ export function newAdder(line: Line): Controls {
   const [ring, cancel] = [newButton("ring", submit), newButton("dismiss", () => line.show(undefined))];
   const element = h("div", { class: "adder", part: "adder", role: "group" }, input, ring.element, cancel.element);
   element.addEventListener("keydown", (event) => {
- const { key, target, isComposing } = event;
+    const { key, target, isComposing } = event;
     if (isComposing) return;
     if (key === "Escape") {
-event.preventDefault(); // a dialog of the page stays open
-line.show(undefined);}
-    else if (key === "Enter" && target === input) submit();
+      event.preventDefault(); // a dialog of the page stays open
+      line.show(undefined);
+    } else if (key === "Enter" && target === input) submit();
   });
   queueMicrotask(() => input.focus()); // the view has inserted the form by then
   return {

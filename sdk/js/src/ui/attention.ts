@@ -27,7 +27,12 @@ function notify(call: Call, body: string) {
   try {
     if (Notification.permission !== "granted") return undefined;
     // With a tag, several tabs show one notification.
-    const options = { body, icon: call.peerPicture || undefined, tag: `ringfleet:${call.id}`, requireInteraction: true };
+    const options = {
+      body,
+      icon: call.peerPicture || undefined,
+      tag: `ringfleet:${call.id}`,
+      requireInteraction: true,
+    };
     const notification = new Notification(titleOf(call), options);
     notification.onclick = () => window.focus();
     return notification;
@@ -49,7 +54,8 @@ export function newAttention(changed: () => void) {
       notifications.delete(line);
     }
     for (const line of unseen)
-      if (!notifications.has(line)) notifications.set(line, notify(line.call, t(statusOf(line)[1], titleOf(line.call))));
+      if (!notifications.has(line))
+        notifications.set(line, notify(line.call, t(statusOf(line)[1], titleOf(line.call))));
     if (unseen[0]) titles.set(notifications, summaryOf(unseen[0], t));
     else titles.delete(notifications);
     showTitle();

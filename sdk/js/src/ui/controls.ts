@@ -37,7 +37,7 @@ export function newControls(line: Line, board: Switchboard): Controls {
   const toggle = (source: Source) => newButton(source, () => line.devices?.set(source, !line.devices.on[source]));
   const answer = answerButtons(line);
   const microphone = newButton("microphone", () => line.mute(!call.muted));
- const menu = newButton("devices", () => line.show(line.form === "menu" ? undefined : "menu"));
+  const menu = newButton("devices", () => line.show(line.form === "menu" ? undefined : "menu"));
   const [camera, screen] = [toggle("camera"), toggle("screen")];
   const hold = newButton("hold", () => call.hold(!call.held));
   const hangUp = newButton("hang-up", () => call.hangUp());

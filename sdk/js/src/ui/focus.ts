@@ -38,9 +38,9 @@ export function manageFocus(panel: HTMLElement): () => (opened: "by user" | "by 
         return;
       }
       const stillFocused = focused() === before && !before?.closest("[hidden]");
- const lost = inside && !stillFocused;
+      const lost = inside && !stillFocused;
       const mayTake = opened === "by caller" && !mayBeTyping(before);
- if (lost || mayTake || opened === "by user") panel.focus({ preventScroll: true });
+      if (lost || mayTake || opened === "by user") panel.focus({ preventScroll: true });
     };
   };
 }

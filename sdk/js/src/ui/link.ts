@@ -44,9 +44,7 @@ export class Link {
   private readonly received = new Map<RTCRtpTransceiver, string>();
   private peerReport: Report = {};
 
-  constructor(
-    private readonly changed: () => void,
-  ) {
+  constructor(private readonly changed: () => void) {
     this.connection.addEventListener("track", ({ track, transceiver, streams: [stream] }) => {
       this.received.set(transceiver, stream?.id ?? "");
       track.onended = () => this.received.delete(transceiver);

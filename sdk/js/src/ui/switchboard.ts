@@ -40,7 +40,8 @@ export class Switchboard {
       () => this.handover.close(),
       client.on("connection", (_, error) => {
         const end = this.ended?.call.end;
-        if (error?.code === "REMOTE_LOGIN" && end?.reason === "LOGGED_OUT" && end.by === "self") this.ended!.displaced = true;
+        if (error?.code === "REMOTE_LOGIN" && end?.reason === "LOGGED_OUT" && end.by === "self")
+          this.ended!.displaced = true;
       }),
       client.on("call", (call) => this.update(call)),
       client.on("change", () => this.update()),
@@ -102,8 +103,8 @@ export class Switchboard {
       else if (!line.rings && !line.devices) {
         if (!line.call.held) this.selected = line;
         this.handover.withdraw();
- void line.openDevices(screen.media());
- line.connect();
+        void line.openDevices(screen.media());
+        line.connect();
       }
     }
     this.lines = this.lines.filter((line) => !line.over);

@@ -63,7 +63,7 @@ export function newTile(changed: () => void, ...details: Node[]) {
       showPicture(peer.picture);
       setText(mutedText, peer.silence ? t(silenceTexts[peer.silence], peer.name) : "");
       muted.hidden = !peer.silence;
- muted.classList.toggle("trouble", peer.silence !== "muted");
+      muted.classList.toggle("trouble", peer.silence !== "muted");
       sound.setOutput(output);
       sound.update(peer.microphone);
       const [hasCamera, hasScreen] = [camera.update(peer.camera), screen.update(peer.screen)];

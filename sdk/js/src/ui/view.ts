@@ -76,8 +76,8 @@ function newList(parent: HTMLElement, make: (line: Line, board: Switchboard) => 
 export function newView(host: HTMLElement & { pickUser?: UserPicker }, changed: () => void) {
   let front: Line | undefined;
   const root = attachStyledRoot(host);
- const isFullScreen = (): boolean => !!(panel.getRootNode() as ShadowRoot).fullscreenElement;
- const showAttention = newAttention(changed);
+  const isFullScreen = (): boolean => !!(panel.getRootNode() as ShadowRoot).fullscreenElement;
+  const showAttention = newAttention(changed);
   const tone = new Tone();
 
   const [status, time] = [h("span", { id: "status", part: "status" }), h("span", { class: "time", part: "time" })];
@@ -126,8 +126,8 @@ export function newView(host: HTMLElement & { pickUser?: UserPicker }, changed: 
     banners,
     stage,
     menu,
- adder,
- ...notices.elements,
+    adder,
+    ...notices.elements,
     allowSound.element,
     footer,
   );
@@ -157,7 +157,7 @@ export function newView(host: HTMLElement & { pickUser?: UserPicker }, changed: 
 
   const drawMedia = (state: ScreenState, small: boolean, t: Translate) => {
     const { call, devices } = front ?? {};
- const output = { silent: host.hasAttribute("muted"), speaker: devices?.current("speaker") ?? "" };
+    const output = { silent: host.hasAttribute("muted"), speaker: devices?.current("speaker") ?? "" };
     const live = state !== "ended" && state !== "idle";
     const group = call ? groupOf(call) : [];
     // The only other member fills the screen, as in a call of two. With more members that tile is just the heading.
