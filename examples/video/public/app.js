@@ -66,6 +66,7 @@ function render() {
   $("greeting").textContent = `Hello, ${client.user}`;
   $("pushes").hidden = !client.pushApps.some(({ provider }) => provider === "webpush");
   $("pushes").ariaPressed = String(!!stopPushes);
+  callScreen.toggleAttribute("no-notification", !!stopPushes); // worker.js shows one
 }
 
 /**

@@ -54,6 +54,7 @@ export function newControls(line: Line, board: Switchboard): Controls {
       element.classList.toggle("captioned", !taken);
       answer.update(t);
       microphone.update(taken, t(muted ? "unmute" : "mute"), muted ? "microphoneOff" : "microphone", muted);
+      microphone.element.classList.toggle("trouble", call.microphone !== "ok");
       camera.update(
         taken,
         t(films ? "stopCamera" : "startCamera"),

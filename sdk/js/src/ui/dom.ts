@@ -30,6 +30,13 @@ export function setParagraphs(parent: HTMLElement, texts: string[]): void {
   for (const text of missing) parent.append(h("p", {}, new Text(text)));
 }
 
+/** Returns a button that shows a text instead of an icon. */
+export function newAction(click: () => unknown): HTMLButtonElement {
+  const element = h("button", { type: "button", class: "action", part: "action" });
+  element.addEventListener("click", click);
+  return element;
+}
+
 /** Returns a button with the function that updates it. The label is always its accessible name. */
 export function newButton(part: string, click: () => unknown) {
   const [face, caption] = [h("span", { class: "face", part: `button ${part}` }), h("span", { class: "caption" })];

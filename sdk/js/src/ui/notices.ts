@@ -5,7 +5,7 @@
  */
 
 import type { QualityReason } from "../calls/call.js";
-import { h, newButton, setParagraphs, setText } from "./dom.js";
+import { h, newAction, newButton, setParagraphs, setText } from "./dom.js";
 import { icon } from "./icons.js";
 import type { Icon } from "./icons.js";
 import type { Line } from "./line.js";
@@ -67,9 +67,9 @@ function newNotice(name: string, symbol: Icon, ...buttons: Node[]) {
 
 export function newNotices() {
   let line: Line | undefined;
-  const retry = newButton("retry", () => line?.devices?.set("microphone", true));
+  const retry = newAction(() => line?.devices?.set("microphone", true));
   const dismiss = newButton("dismiss", () => line?.dismissProblem());
-  const problem = newNotice("problem", "warning", retry.element, dismiss.element);
+  const problem = newNotice("problem", "warning", retry, dismiss.element);
   const [quality, countdown] = [newNotice("quality", "warning"), newNotice("countdown", "clock")];
   const others = h("div", { class: "notice", part: "notice" });
   return {
@@ -79,7 +79,8 @@ export function newNotices() {
       line = front?.devices && !front.over ? front : undefined;
       const texts = line ? noticesOf(line, online, t) : [];
       setParagraphs(others, texts);
-      retry.update(!line?.failedAdd && !line?.devices?.on.microphone, t("retry"), "flip");
+      retry.hidden = !!line?.failedAdd || !!line?.devices?.on.microphone;
+      setText(retry, t("retry"));
       dismiss.update(true, t("dismiss"), "close");
       return [
         problem.update(line && problemOf(line, t)),

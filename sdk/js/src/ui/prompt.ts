@@ -5,7 +5,7 @@
  */
 
 import { isSeated } from "../calls/members.js";
-import { h, newButton, setParagraphs, setText } from "./dom.js";
+import { h, newAction, newButton, setParagraphs, setText } from "./dom.js";
 import type { Handover } from "./handover.js";
 import { memberName, nameOf } from "./status.js";
 import type { Translate } from "./texts.js";
@@ -18,8 +18,7 @@ function textOf({ offer, displaced, dismissed }: Handover, t: Translate) {
 export function newPrompt() {
   let shown: Handover | undefined;
   const text = h("div", { id: "prompt" });
-  const proceed = h("button", { type: "button", class: "action", part: "action" });
-  proceed.addEventListener("click", () => void shown?.proceed());
+  const proceed = newAction(() => shown?.proceed());
   const dismiss = newButton("dismiss", () => shown?.dismiss());
   const attributes = { class: "prompt", part: "prompt", role: "region", "aria-labelledby": "prompt", hidden: "" };
   const element = h("div", attributes, text, dismiss.element, proceed);

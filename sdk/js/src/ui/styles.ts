@@ -167,6 +167,7 @@ button:focus-visible:not(.allow-sound) .face, .allow-sound:focus-visible {
   outline: 2px solid var(--_text); outline-offset: 2px; box-shadow: 0 0 0 5px var(--_background);
 }
 @media (hover: hover) { button:hover .face { filter: brightness(1.2); } }
+.trouble:not(.highlighted) .face { border-color: var(--_warning); color: var(--_warning); }
 .highlighted .face { background: var(--_text); color: var(--_background); }
 .accept .face, .ring .face { background: var(--ringfleet-accept, #17914f); color: #fff; }
 .decline .face, .hang-up .face { background: var(--ringfleet-decline, #dc3545); color: #fff; }
@@ -190,10 +191,12 @@ button:focus-visible:not(.allow-sound) .face, .allow-sound:focus-visible {
   border-radius: 1.2em; background: var(--_surface); font-size: .875em;
 }
 .warning { display: flex; align-items: center; gap: .5em; padding-inline-start: .75em; text-align: start; }
+.warning p { text-wrap: balance; }
 .warning > svg { color: var(--_warning); font-size: .85em; }
 .problem { padding-inline-end: .4em; border: 1px solid var(--_warning); }
 .countdown { font-variant-numeric: tabular-nums; }
-.dismiss, .retry { font-size: .8em; }
+.problem .action { flex: none; padding: .4em .8em; font-size: .93em; }
+.dismiss { font-size: .8em; }
 .allow-sound {
   flex-direction: row; align-self: center; gap: 0; margin-bottom: .5em; padding-inline: .3em 1.1em;
   border-radius: 2em; background: var(--_text); color: var(--_background); font-weight: 600;
@@ -214,6 +217,9 @@ button:focus-visible:not(.allow-sound) .face, .allow-sound:focus-visible {
   overflow-y: auto; border-radius: 1.2em; background: var(--_surface); box-shadow: 0 .4em 2em #0006; text-align: start;
 }
 .anchor:has(~ .notice:not([hidden], :empty)) .menu { max-height: calc(100cqh - 10em); }
+@container (max-width: 42em) and (orientation: portrait) {
+  .panel:has(.menu) .has-video + .local-video { place-self: start; margin-top: 4em; }
+}
 .heading { display: flex; align-items: center; justify-content: space-between; margin-bottom: -.4em; font-weight: 600; }
 .heading button { margin-inline-end: -.7em; }
 .row { display: grid; grid-template-columns: auto minmax(0, 1fr); align-items: center; gap: .35em 1em; }
@@ -246,13 +252,14 @@ button:focus-visible:not(.allow-sound) .face, .allow-sound:focus-visible {
 :host([small]) .panel { container-type: normal; flex-flow: wrap; align-items: center; gap: .5em; padding: .6em; }
 :host([small]) :is(.avatar, video, .gallery, .banners, .team, .message, .tools > :not(.resize)),
 :host([small]) :is(.devices, .camera:not(.on), :is(.screen, .hold):not(.highlighted)) { display: none; }
-:host([small]) .stage { display: flex; flex-direction: row-reverse; min-width: 0; }
+:host([small]) .stage { display: flex; flex-direction: row-reverse; gap: .3em; min-width: 0; }
 :host([small]) .tile { flex: 1; align-items: start; justify-content: center; min-width: 0; }
 :host([small]) .about {
   justify-items: start; gap: 0; max-width: 100%; padding: 0 .4em; border-radius: 0; font-size: .875em; text-align: start;
 }
 :host([small]) .name { font-size: 1.15em; -webkit-line-clamp: 1; }
 :host([small]) .status { flex-direction: row; justify-content: start; }
+:host([small][state=connected]) #status { display: none; }
 :host([small]) .tools { align-self: center; }
 :host([small]) .controls { gap: .4em; padding: 0; font-size: .92em; }
 :host([small]) .controls button { flex: none; }
@@ -265,6 +272,8 @@ button:focus-visible:not(.allow-sound) .face, .allow-sound:focus-visible {
   .notice, .banner, .adder, .menu { font-size: .72em; }
   .tiled > .tile { padding-inline-end: 6em; }
   .tiled .time { display: none; }
+  .problem { flex-wrap: wrap; justify-content: end; }
+  .problem p { flex: 1 6em; }
   .controls:not(.captioned) { margin-bottom: -.4em; padding: .35em; gap: 1cqw; font-size: 5cqw; }
   .hang-up .face { width: 3em; }
   .local-video { max-height: 19cqh; }
