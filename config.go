@@ -3,6 +3,7 @@ package ringfleet
 import (
 	"cmp"
 	"context"
+	"crypto/tls"
 	"errors"
 	"fmt"
 	"log/slog"
@@ -63,6 +64,10 @@ type Config struct {
 	ClientAddress string
 	// ClientTLS, if set, enables TLS at ClientAddress. The default is plain HTTP, for a proxy that terminates TLS.
 	ClientTLS *TLS
+	// ServeTURN, if set, takes over the TLS connections at ClientAddress that speak TURN, so that a relay can share port
+	// 443. first has the bytes that the node has already read. Set it to the method ServeTLS of a relay.Server. It needs
+	// ClientAddress and ClientTLS, and must not block.
+	ServeTURN func(conn *tls.Conn, first []byte)
 	// TrustedProxies are the addresses of proxies in front of the node. The client's address is read from their header
 	// X-Forwarded-For. Without this setting all clients behind a proxy share its address, and therefore share the
 	// per-address limits.
@@ -233,6 +238,9 @@ func (c Config) Check() error {
 	}
 	if _, development := c.Authenticator.(auth.Development); c.DemoPage {
 		want(development, "DemoPage is for nodes with auth.Development only: its phones log in without tokens")
+	}
+	if c.ServeTURN != nil {
+		want(c.ClientAddress != "" && c.ClientTLS != nil, "ServeTURN needs ClientAddress and ClientTLS")
 	}
 	want(s.Policy <= session.Multi, "Session.Policy is %d: want Single or Multi", s.Policy)
 	want(s.SendRate > 0, "Session.SendRate is %v: want more than 0", s.SendRate)

@@ -64,8 +64,8 @@ func (c Config) node() node.Config {
 			Address: c.AdminAddress, TokensFile: c.AdminTokenFile, OpenMetrics: c.AdminOpenMetrics, NoPage: c.AdminNoPage,
 		},
 		Gateway: c.Gateway, Session: c.Session, Events: c.Events, Trace: c.tracing(), Metrics: c.Metrics,
-		Collectors: c.Collectors,
-		MaxHomes:   c.MaxSessions, MaxInvitations: c.MaxInvitations, MaxOutcomes: c.MaxOutcomes, Logger: c.Logger,
+		Collectors: c.Collectors, ServeTURN: c.ServeTURN,
+		MaxHomes: c.MaxSessions, MaxInvitations: c.MaxInvitations, MaxOutcomes: c.MaxOutcomes, Logger: c.Logger,
 		CallGrace: c.CallGrace, WallClock: c.WallClock, Status: func(s node.State) any { return statusOf(c.Name, s) },
 	}
 	out.Store, out.HistoryRetention, out.Push = c.Store, c.HistoryRetention, c.Push

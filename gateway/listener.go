@@ -83,6 +83,9 @@ func (a *acceptedConn) Write(b []byte) (int, error) {
 
 // adopt gives the socket of nc to a poller if that is possible. Otherwise a goroutine must read c.nc.
 func (c *conn) adopt(nc net.Conn) {
+	if shared, ok := nc.(interface{ TLSConn() *tls.Conn }); ok { // from a port that also serves TURN
+		nc = shared.TLSConn()
+	}
 	transport := nc
 	secure, isTLS := nc.(*tls.Conn)
 	if isTLS {

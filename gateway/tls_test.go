@@ -29,6 +29,7 @@ func certificate(t *testing.T, version uint16) (server, client *tls.Config) {
 type tlsOnTop struct {
 	net.Listener
 	config *tls.Config
+	shared bool // with TURN
 }
 
 // secureLoopback is loopback with TLS. The clients' records pass through the connection that wrap returns, if it is
@@ -45,7 +46,7 @@ func secureLoopback(
 	if err != nil {
 		t.Fatal(err)
 	}
-	return newWorld(t, configure, tlsOnTop{l, server}, func() (net.Conn, error) {
+	return newWorld(t, configure, tlsOnTop{Listener: l, config: server}, func() (net.Conn, error) {
 		nc, err := net.Dial("tcp", l.Addr().String())
 		if err == nil && wrap != nil {
 			nc = wrap(nc)
@@ -79,11 +80,19 @@ func TestIdleTLSHasNoGoroutine(t *testing.T) {
 	if runtime.GOOS != "linux" {
 		t.Skip("only Linux has a poller")
 	}
-	w := secureLoopback(t, tls.VersionTLS13, nil, nil)
-	c := w.online("alice")
-	stacks := make([]byte, 1<<22)
-	w.eventually(func() bool { return !strings.Contains(string(stacks[:runtime.Stack(stacks, true)]), "(*conn).read") })
-	c.checkAlive()
+	server, client := certificate(t, tls.VersionTLS13)
+	for _, shared := range []bool{false, true} {
+		l, err := net.Listen("tcp", "127.0.0.1:0")
+		if err != nil {
+			t.Fatal(err)
+		}
+		dial := func() (net.Conn, error) { return tls.Dial("tcp", l.Addr().String(), client) }
+		w := newWorld(t, nil, tlsOnTop{l, server, shared}, dial)
+		c := w.online("alice")
+		stacks := make([]byte, 1<<22)
+		w.eventually(func() bool { return !strings.Contains(string(stacks[:runtime.Stack(stacks, true)]), "(*conn).read") })
+		c.checkAlive()
+	}
 }
 
 // wiretap is the network below a client's TLS, which a test can change.

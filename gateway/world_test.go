@@ -5,6 +5,7 @@ import (
 	"crypto/tls"
 	"errors"
 	"fmt"
+	"log/slog"
 	"net"
 	"net/http"
 	"slices"
@@ -15,6 +16,7 @@ import (
 
 	"github.com/ringfleet/ringfleet/gateway"
 	"github.com/ringfleet/ringfleet/gateway/auth"
+	"github.com/ringfleet/ringfleet/internal/web/sharedport"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -140,12 +142,17 @@ func newWorld(t *testing.T, configure func(*gateway.Config), l net.Listener, dia
 	b.g = g
 	server := gateway.NewServer("", g.Handler())
 	served := make(chan error, 1)
-	if secure, ok := l.(tlsOnTop); ok {
-		l = tls.NewListener(g.Listener(secure.Listener), secure.config)
-	} else {
-		l = g.Listener(l)
-	}
-	go func() { served <- server.Serve(l) }()
+	go func() {
+		switch secure, ok := l.(tlsOnTop); {
+		case !ok:
+			served <- server.Serve(g.Listener(l))
+		case secure.shared:
+			server.TLSConfig, server.ErrorLog = secure.config, slog.NewLogLogger(slog.DiscardHandler, slog.LevelWarn)
+			served <- sharedport.ServeTLS(server, g.Listener(secure.Listener), nil)
+		default:
+			served <- server.Serve(tls.NewListener(g.Listener(secure.Listener), secure.config))
+		}
+	}()
 	t.Cleanup(func() {
 		ctx, cancel := context.WithTimeout(context.Background(), time.Second)
 		defer cancel()

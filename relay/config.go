@@ -16,14 +16,14 @@ import (
 const (
 	DefaultMinPort         = 49152
 	DefaultMaxPort         = 65535
-	DefaultUserAllocations = 64
+	DefaultUserAllocations = 256
 	DefaultUserMbps        = 20
 )
 
 // maxUserMbps keeps a second's bytes within an int of 32 bits.
 const maxUserMbps = 10_000
 
-// Config configures a relay. It needs PublicIPs, Secret, and at least one of Address and TLSAddress.
+// Config configures a relay. It needs PublicIPs, Secret, and at least one of Address, TLSAddress and SharedPort.
 type Config struct {
 	// Address is the host:port for clients over UDP and TCP. An empty host is every interface.
 	Address string
@@ -31,6 +31,8 @@ type Config struct {
 	TLSAddress string
 	// TLS has the certificate for TLSAddress.
 	TLS *tls.Config
+	// SharedPort says that another server passes connections to [Server.ServeTLS], so the relay needs no address.
+	SharedPort bool
 	// PublicIPs are the addresses at which peers reach this machine: an IPv4 address, an IPv6 address, or one of each.
 	// They need not be on an interface, if a NAT forwards the ports unchanged.
 	PublicIPs []netip.Addr
@@ -92,7 +94,7 @@ func (c Config) Check() error {
 
 func (c Config) checkComplete() error {
 	switch {
-	case c.Address == "" && c.TLSAddress == "":
+	case c.Address == "" && c.TLSAddress == "" && !c.SharedPort:
 		return errors.New("relay: want Address or TLSAddress")
 	case c.TLSAddress != "" && c.TLS == nil:
 		return errors.New("relay: TLSAddress needs TLS")

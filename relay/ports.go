@@ -15,11 +15,11 @@ import (
 // maxBindFailures bounds the system calls of one search for a port. Other programs may use ports of the range.
 const maxBindFailures = 100
 
-// userRequestRate is how many requests per second the clients of one user may send. The burst lets each of the user's
-// allocations ask for all of its permissions at once.
+// userRequestRate is how many requests per second the clients of one user may send. The burst lets 128 allocations ask
+// for all of their permissions at once.
 const (
 	userRequestRate  = 200
-	userRequestBurst = 2 * DefaultUserAllocations * maxPermissions
+	userRequestBurst = 128 * maxPermissions
 )
 
 var userRequests = ratelimit.Limit{PerSecond: userRequestRate, Burst: userRequestBurst}

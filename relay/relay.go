@@ -186,7 +186,9 @@ func (s *Server) Shutdown(ctx context.Context) error {
 
 // Close closes all listeners, connections and allocations at once.
 func (s *Server) Close() {
+	s.mu.Lock() // ServeTLS adds no goroutine after this
 	s.stop()
+	s.mu.Unlock()
 	if s.udp != nil {
 		_, _ = s.udp.Close(), s.tcp.Close()
 	}

@@ -2,6 +2,7 @@ package relay
 
 import (
 	"bufio"
+	"bytes"
 	"context"
 	"crypto/tls"
 	"encoding/binary"
@@ -32,12 +33,35 @@ func (s *Server) accept(l net.Listener, transport string) {
 	for {
 		conn, err := l.Accept()
 		if err == nil {
-			err = s.serve(s.newStream(conn, transport), transport)
+			if transport == transportTLS {
+				conn = tls.Server(conn, s.config.TLS)
+			}
+			err = s.serve(s.newStream(conn, nil), transport)
 		}
 		if err != nil && !s.retryAfter(err) {
 			return
 		}
 	}
+}
+
+// ServeTLS takes over a connection that another server has accepted, and returns at once. first has the bytes that the
+// other server has already read. It implements ringfleet.Config.ServeTURN.
+func (s *Server) ServeTLS(conn *tls.Conn, first []byte) {
+	s.mu.RLock()
+	defer s.mu.RUnlock()
+	if s.running.Err() != nil {
+		_ = conn.NetConn().Close()
+		return
+	}
+	s.goroutines.Go(func() {
+		_ = s.serve(s.newStream(conn, first), transportTLS) // it closes the connection after an error
+	})
+}
+
+// tcpOptions is a [net.TCPConn], or another server's type that embeds one.
+type tcpOptions interface {
+	SetWriteBuffer(size int) error
+	SetKeepAliveConfig(config net.KeepAliveConfig) error
 }
 
 // stream is a client's TCP or TLS connection, presented as a socket for packets.
@@ -50,16 +74,17 @@ type stream struct {
 	detach func() bool // cancels the closing of raw by Server.Close
 }
 
-func (s *Server) newStream(conn net.Conn, transport string) *stream {
-	if tcp, ok := conn.(*net.TCPConn); ok {
-		_ = tcp.SetWriteBuffer(tcpBuffer)
-	}
+func (s *Server) newStream(conn net.Conn, first []byte) *stream {
 	c := &stream{Conn: conn, raw: conn, server: s, source: sourceOf(addrPort(conn.RemoteAddr()).Addr())}
-	if transport == transportTLS {
-		c.Conn = tls.Server(conn, s.config.TLS)
+	if secure, ok := conn.(*tls.Conn); ok {
+		c.raw = secure.NetConn()
 	}
-	c.reader = bufio.NewReader(c.Conn)
-	c.detach = context.AfterFunc(s.running, func() { conn.Close() })
+	if tcp, ok := c.raw.(tcpOptions); ok {
+		_ = tcp.SetWriteBuffer(tcpBuffer)
+		_ = tcp.SetKeepAliveConfig(net.KeepAliveConfig{Enable: true}) // a node's listener turns it off
+	}
+	c.reader = bufio.NewReader(io.MultiReader(bytes.NewReader(first), conn))
+	c.detach = context.AfterFunc(s.running, func() { c.raw.Close() })
 	c.awaitAllocation()
 	return c
 }

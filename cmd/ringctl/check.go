@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 	"net/url"
+	"regexp"
 	"strings"
 	"time"
 
@@ -83,15 +84,19 @@ func (c *checker) run(ctx context.Context) {
 	checkStore()
 }
 
+// turnOnHTTPSPort matches the URL of a TURN server on TCP port 443.
+var turnOnHTTPSPort = regexp.MustCompile(`^turns:.*:443$|:443\?transport=tcp$`)
+
 // checkRelays probes all URLs at once, because their credential may expire while a probe waits for an answer.
 func (c *checker) checkRelays(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, stepTimeout+c.wait)
 	defer cancel()
 	var reports []func()
-	relays := false
+	relays, onHTTPSPort := false, false
 	for _, server := range c.ice.Servers {
 		for _, address := range server.URLs {
 			relays = relays || strings.HasPrefix(address, "turn")
+			onHTTPSPort = onHTTPSPort || turnOnHTTPSPort.MatchString(address)
 			result := make(chan error, 1)
 			go func() { result <- relayprobe.Probe(ctx, address, server.Username, server.Credential, nil) }()
 			reports = append(reports, func() { c.report("relay", address, flagset.Named(address, <-result)) })
@@ -103,6 +108,9 @@ func (c *checker) checkRelays(ctx context.Context) {
 	if !relays {
 		c.print("warn", "relay", "the node names no TURN server, so WebRTC fails between some networks: see "+
 			guide.Page("operators/relay.md"))
+	} else if !onHTTPSPort && c.port() == "443" {
+		c.print("warn", "relay", "no TURN server is on TCP port 443, so calls have no media in networks that allow only "+
+			"HTTPS: set relay-tls-address to :443")
 	}
 }
 

@@ -33,6 +33,8 @@ type Config struct {
 	Cluster       *peers.Cluster // nil: the node is alone
 	Balance       bool           // move devices to other nodes while this node has more than its share
 
+	ServeTURN func(conn *tls.Conn, first []byte) // nil: ClientAddress serves only HTTP
+
 	Gateway gateway.Config
 	Session session.Config
 	Events  events.Config

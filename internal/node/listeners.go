@@ -16,6 +16,7 @@ import (
 	"github.com/ringfleet/ringfleet/internal/node/pushes"
 	"github.com/ringfleet/ringfleet/internal/telemetry/observe"
 	"github.com/ringfleet/ringfleet/internal/web/pages"
+	"github.com/ringfleet/ringfleet/internal/web/sharedport"
 )
 
 // listeners are the HTTP servers of a node, and their certificates.
@@ -34,16 +35,21 @@ type server struct {
 
 // serve starts a server, which runs until shutdown. Without a config there is no TLS.
 func (l *listeners) serve(name string, listener net.Listener, srv *http.Server, config *tls.Config) {
-	l.servers = append(l.servers, &server{name, srv, listener})
-	srv.TLSConfig, srv.ErrorLog = config, newHTTPLog(l.logger.With("server", name))
-	go func() {
-		var err error
+	srv.TLSConfig = config
+	l.start(name, listener, srv, func() error {
 		if config != nil {
-			err = srv.ServeTLS(listener, "", "")
-		} else {
-			err = srv.Serve(listener)
+			return srv.ServeTLS(listener, "", "")
 		}
-		if !errors.Is(err, http.ErrServerClosed) {
+		return srv.Serve(listener)
+	})
+}
+
+// start calls run in the background. run serves the listener until srv is shut down.
+func (l *listeners) start(name string, listener net.Listener, srv *http.Server, run func() error) {
+	l.servers = append(l.servers, &server{name, srv, listener})
+	srv.ErrorLog = newHTTPLog(l.logger.With("server", name))
+	go func() {
+		if err := run(); !errors.Is(err, http.ErrServerClosed) {
 			l.logger.Error("server failed", "server", name, "error", err)
 		}
 	}()
@@ -95,14 +101,7 @@ func (n *Node) listen() error {
 		if err != nil {
 			return fmt.Errorf("ringfleet: client address: %w", err)
 		}
-		srv := gateway.NewServer(address, n.Handler())
-		var config *tls.Config
-		if cert := n.listeners.clientCert; cert != nil {
-			config = cert.ServerConfig()
-			// HTTP/2 is disabled, because its connections cannot be upgraded to a WebSocket.
-			srv.TLSNextProto = map[string]func(*http.Server, *tls.Conn, http.Handler){}
-		}
-		n.listeners.serve("client", n.Listener(listener), srv, config)
+		n.serveClients(n.Listener(listener))
 	}
 	if address := n.config.Admin.Address; address != "" {
 		listener, err := net.Listen("tcp", address)
@@ -112,6 +111,20 @@ func (n *Node) listen() error {
 		n.listeners.serve("admin", listener, gateway.NewServer(address, n.AdminHandler()), nil)
 	}
 	return nil
+}
+
+func (n *Node) serveClients(listener net.Listener) {
+	srv := gateway.NewServer(n.config.ClientAddress, n.Handler())
+	if cert := n.listeners.clientCert; cert != nil {
+		srv.TLSConfig = cert.ServerConfig()
+		// HTTP/2 is disabled, because its connections cannot be upgraded to a WebSocket.
+		srv.TLSNextProto = map[string]func(*http.Server, *tls.Conn, http.Handler){}
+	}
+	if turn := n.config.ServeTURN; turn != nil {
+		n.listeners.start("client", listener, srv, func() error { return sharedport.ServeTLS(srv, listener, turn) })
+		return
+	}
+	n.listeners.serve("client", listener, srv, srv.TLSConfig)
 }
 
 // ClientAddress returns the address for devices, nil if there is none.

@@ -31,7 +31,8 @@ func (r *relaySettings) register(f *flag.FlagSet) {
 	f.StringVar(&r.config.Address, "relay-address", "",
 		"`host:port` of the STUN and TURN relay for UDP and TCP, such as :3478; empty: off")
 	f.StringVar(&r.config.TLSAddress, "relay-tls-address", "",
-		"`host:port` of the relay for TLS, such as :5349; it uses the certificate for clients; empty: off")
+		"`host:port` of the relay for TLS, such as :443; it may be the same as client-address, and uses the "+
+			"certificate for clients; empty: off")
 	f.StringVar(&r.host, "relay-host", "",
 		"public `name` or IP address of the relay; a node without ice-servers derives the URLs from it")
 	f.StringVar(&r.publicIPs, "relay-public-ip", "",
@@ -105,8 +106,26 @@ func (s *settings) resolveRelay() error {
 	}
 	c.MinPort, c.MaxPort = parsePorts(r.ports)
 	want(c.MinPort != 0, "relay-ports %q: want the first and the last port, such as 49152-65535", r.ports)
+	c.SharedPort = !r.alone && sameListener(c.TLSAddress, s.node.ClientAddress)
 	c.SecretOverlap, c.Logger = s.ice.config.TTL, s.node.Logger
 	return errors.Join(append(errs, withSettingNames(c.Check()))...)
+}
+
+// sameListener reports whether two addresses name the same port on the same interfaces. Port 0 is a new port each time.
+func sameListener(a, b string) bool {
+	hostA, portA := splitListener(a)
+	hostB, portB := splitListener(b)
+	return portA != 0 && portA == portB && hostA == hostB
+}
+
+// splitListener returns the host, which is empty for every interface, and the port, which is 0 for a malformed address.
+func splitListener(address string) (host string, port int) {
+	host, service, _ := net.SplitHostPort(address)
+	port, _ = net.LookupPort("tcp", service)
+	if net.ParseIP(host).IsUnspecified() {
+		return "", port
+	}
+	return host, port
 }
 
 // parsePorts parses a range of ports. It returns zeros if the text is no range.
@@ -123,8 +142,7 @@ func parsePorts(text string) (first, last uint16) {
 // urls returns the URLs at which devices reach the relay.
 func (r *relaySettings) urls() (urls []string) {
 	public := func(address string) string {
-		_, service, _ := net.SplitHostPort(address) // checkListen has checked the address
-		port, _ := net.LookupPort("tcp", service)
+		_, port := splitListener(address)
 		return net.JoinHostPort(r.host, strconv.Itoa(port))
 	}
 	if r.config.Address != "" {
@@ -148,7 +166,7 @@ func (s *settings) startRelay(ctx context.Context) (err error) {
 			return err
 		}
 	}
-	if t := s.node.ClientTLS; c.TLSAddress != "" {
+	if t := s.node.ClientTLS; c.TLSAddress != "" && !c.SharedPort {
 		files := certs.Files{Cert: t.Cert, Key: t.Key, MinVersion: t.MinVersion, Source: t.Source}
 		if r.cert, err = certs.Open("relay certificate", files, c.Logger); err != nil {
 			return err
@@ -156,8 +174,17 @@ func (s *settings) startRelay(ctx context.Context) (err error) {
 		c.TLS = r.cert.ServerConfig()
 	}
 	c.Secret = s.ice.secret.Get
-	r.server, err = relay.Start(*c)
-	return withSettingNames(err)
+	config := *c
+	if c.SharedPort {
+		config.TLSAddress = "" // the node listens there
+	}
+	if r.server, err = relay.Start(config); err != nil {
+		return withSettingNames(err)
+	}
+	if c.SharedPort {
+		s.node.ServeTURN = r.server.ServeTLS
+	}
+	return nil
 }
 
 // startLine returns the line with the relay's addresses, or "" if there is no relay.
@@ -171,6 +198,9 @@ func (r *relaySettings) startLine() string {
 	}
 	if address := r.server.TLSAddress(); address != nil {
 		listeners = append(listeners, "turns:"+address.String())
+	}
+	if r.config.SharedPort {
+		listeners = append(listeners, "turns:"+r.config.TLSAddress)
 	}
 	for _, ip := range r.config.PublicIPs {
 		ips = append(ips, ip.String())

@@ -26,6 +26,7 @@ import (
 	"github.com/ringfleet/ringfleet/ice"
 	"github.com/ringfleet/ringfleet/internal/relayprobe"
 	"github.com/ringfleet/ringfleet/internal/telemetry/renamed"
+	"github.com/ringfleet/ringfleet/internal/verify/fleet"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -132,6 +133,27 @@ func TestRelayInTheNode(t *testing.T) {
 	}
 	p.page("/metrics", "ringfleet_relay_allocations_opened_total 3\n")
 	p.allocate(p.turn, "alice", nil) // a node does not wait for allocations
+	p.must(p.cmd.Process.Signal(syscall.SIGTERM))
+	p.must(p.cmd.Wait())
+}
+
+func TestRelaySharesThePortForClients(t *testing.T) {
+	t.Parallel()
+	ports, release, err := fleet.FreePorts("127.0.0.1", 1)
+	if err != nil {
+		t.Fatal(err)
+	}
+	release()
+	address := ports[0]
+	flags, trust := relayFlags(t)
+	shared := []string{"--client-address", address, "--relay-tls-address", address, "--ice-servers=turn:a.invalid"}
+	p := startRelayProcess(t, slices.Concat(freePorts, flags, shared)...)
+	c := relayCredential("alice")
+	p.must(relayprobe.Probe(t.Context(), "turns:"+address, c.Username, c.Credential, trust))
+	response, err := (&http.Client{Transport: &http.Transport{TLSClientConfig: trust}}).Get("https://" + address)
+	p.must(err)
+	response.Body.Close()
+	p.allocate(p.turns, "alice", trust)
 	p.must(p.cmd.Process.Signal(syscall.SIGTERM))
 	p.must(p.cmd.Wait())
 }

@@ -11,7 +11,18 @@ import { connect } from "node:tls";
 import { fileURLToPath } from "node:url";
 import { buildSync } from "esbuild";
 import type { Page } from "playwright-core";
-import { addHome, addHost, backbone, firewall, openBrowser, run, seeEachOther, sh, start } from "./internet.js";
+import {
+  addHome,
+  addHost,
+  backbone,
+  filterOutgoing,
+  firewall,
+  openBrowser,
+  run,
+  seeEachOther,
+  sh,
+  start,
+} from "./internet.js";
 import { scriptOf } from "./manual.js";
 import { until } from "./phone.js";
 import { allocate } from "./turn.js";
@@ -24,13 +35,14 @@ const talkMs = process.env.FULL ? 360_000 : 0;
 
 addHost("server", address);
 addHome("alice", 21);
-addHome("bob", 22, { udp: false });
+addHome("bob", 22, { onlyHTTPS: true });
 sh("mount -t tmpfs none /var/lib && mkdir /var/lib/ringfleet"); // as the unit's StateDirectory does
 const authority = await startAuthority();
 
 let printed: string;
 let server: ReturnType<typeof start>;
 let firstCertificate: string;
+let firstPath: string;
 const pages: Page[] = [];
 after(() => Promise.all(pages.map((page) => page.context().browser()!.close())));
 
@@ -101,7 +113,9 @@ async function backend(id: string, expression: string) {
 }
 
 async function openApp(user: string) {
-  const page = await openBrowser(user, { ignoreHTTPSErrors: true }); // ringctl check verifies the certificate
+  const trustedKey = sh(`curl -sSf --cacert /run/roots.pem https://${backbone}:15000/intermediates/0 |
+    openssl x509 -pubkey -noout | openssl pkey -pubin -outform der | openssl dgst -sha256 -binary | base64`).trim();
+  const page = await openBrowser(user, { trustedKey });
   const watch = `window.connections = [];
     window.RTCPeerConnection = class extends RTCPeerConnection { index = connections.push(this); };`;
   const html = printed.split("\n\n").find((block) => block.includes("<ringfleet-call>"))!;
@@ -118,6 +132,37 @@ async function openApp(user: string) {
   await page.waitForFunction('ready.client.connection === "connected"');
   return page;
 }
+
+/** Lets alice call bob. Each page collects the warnings of that call, and counts the reports about its sound. */
+async function startCall(video: boolean) {
+  const [alice, bob] = pages as [Page, Page];
+  await alice.evaluate(`void ready.dial("bob", { video: ${video} })`);
+  await bob.getByText("Dr. alice").first().waitFor();
+  await bob.getByRole("button", { name: "Accept", exact: true }).click();
+  const watch = `{
+    const call = ready.client.calls.at(-1);
+    const { reportStats } = call;
+    Object.assign(window, { call, warnings: new Set(), reports: 0 });
+    call.reportStats = (stats, user) => {
+      reportStats(stats, user);
+      if (stats.received) reports++;
+      if (call.qualityReason) warnings.add(call.qualityReason);
+    };
+    undefined;
+  }`;
+  for (const page of pages) await page.evaluate(watch);
+}
+
+const warnings = () => Promise.all(pages.map((page) => page.evaluate<string[]>("[...warnings]")));
+
+/** The candidate through which bob's media flows. */
+const pathOfBob = () =>
+  pages[1]!.evaluate<string>(
+    "connections.at(-1).getSenders()[0].transport.iceTransport.getSelectedCandidatePair().local.candidate",
+  );
+
+const why = (what: string) =>
+  run("server", `ringctl why ${what} --api https://${domain}:9190 --token ${folder}/operator-token`);
 
 test("init needs no other program", async () => {
   const ringfleet = sh("command -v ringfleet").trim();
@@ -140,23 +185,19 @@ test("the server gets a certificate, and passes the check from behind a NAT", as
   const output = await run("alice", `${check} --wait 2m --origin https://app.example.com`);
   assert.doesNotMatch(output, /^(warn|FAIL)(?! +store)/m);
   assert.match(output, /^warn +store +not checked/m);
-  for (const url of ["stun:", "turn:.*tcp", "turns:"]) assert.match(output, new RegExp(`ok +relay +${url}`));
-  firstCertificate = await certificate(443);
+  for (const url of ["stun:", "turn:.*tcp", "turns:.*:443"]) assert.match(output, new RegExp(`ok +relay +${url}`));
 });
 
-test("two browsers without a direct path make a video call through the relay", async () => {
+test("a browser that may use only TCP 443 makes a video call through the relay", async () => {
   const [alice, bob] = await Promise.all([openApp("alice"), openApp("bob")]);
   pages.push(alice, bob);
-  await alice.evaluate('void ready.dial("bob", { video: true })');
-  await bob.getByText("Dr. alice").first().waitFor();
-  await bob.getByRole("button", { name: "Accept", exact: true }).click();
+  await startCall(true);
   await seeEachOther(alice, bob);
-  const transport = "connections.at(-1).getSenders()[0].transport.iceTransport";
-  const path = () => bob.evaluate<string>(`${transport}.getSelectedCandidatePair().local.candidate`);
-  const first = await path();
-  assert.match(first, / 203\.0\.113\.10 \d+ typ /);
+  firstCertificate = await certificate(443);
+  firstPath = await pathOfBob();
+  assert.match(firstPath, / 203\.0\.113\.10 \d+ typ /);
   for (const end = Date.now() + talkMs; Date.now() < end;) await seeEachOther(alice, bob);
-  assert.equal(await path(), first, "the call has lost its relay, and has restarted ICE");
+  assert.equal(await pathOfBob(), firstPath, "the call has lost its relay, and has restarted ICE");
 });
 
 const turnSecret = () => readFileSync(`${folder}/node/turn-secret`, "utf8").trim();
@@ -196,9 +237,18 @@ test("the check names the relay's ports if they are closed", async (t) => {
 
 test("the certificate is renewed on all ports, and the call goes on", async () => {
   await server.prints(/ACME certificate obtained.* renewal=true/);
-  for (const port of [443, 5349, 9190]) await until(async () => (await certificate(port)) !== firstCertificate);
+  for (const port of [443, 9190]) await until(async () => (await certificate(port)) !== firstCertificate);
   assert.equal(pages.length, 2);
   await seeEachOther(...pages);
+  assert.equal(await pathOfBob(), firstPath, "the renewal has closed the connection to the relay");
+});
+
+test("a clean call gets no warning", async () => {
+  for (const page of pages) await page.waitForFunction("reports >= 5");
+  assert.deepEqual(await warnings(), [[], []]);
+  const report = await why(await pages[0]!.evaluate<string>("call.id"));
+  assert.match(report, /in progress/);
+  assert.doesNotMatch(report, /broke up|delayed|Nobody heard/);
 });
 
 test("a restart needs no authority, and keeps the call and the history", async () => {
@@ -211,4 +261,22 @@ test("a restart needs no authority, and keeps the call and the history", async (
   await until(async () =>
     (await backend("bob", 'JSON.stringify(await api.listHistory({ user: "bob" }))')).includes("alice"),
   );
+});
+
+test("packets that are lost in one direction are blamed on that stream", async () => {
+  const [alice, bob] = pages as [Page, Page];
+  await startCall(false);
+  for (const page of pages) await page.waitForFunction("reports > 0");
+  filterOutgoing("alice", "meta l4proto udp numgen inc mod 10 < 3 drop;");
+  await alice.waitForFunction('call.qualityReason === "outgoing-loss"');
+  await bob.waitForFunction('call.qualityReason === "incoming-loss"');
+  assert.deepEqual(await warnings(), [["outgoing-loss"], ["incoming-loss"]]);
+
+  const id = await alice.evaluate<string>("call.hangUp().then(() => call.id)");
+  let report = "";
+  await until(async () => (report = await why(id)).includes("alice hung up"));
+  assert.match(report, /The sound from alice to bob broke up/);
+  assert.doesNotMatch(report, /The sound from bob to alice/);
+  for (const user of ["alice", "bob"])
+    assert.match(report, new RegExp(`The app of ${user} reported: .*a relayed path`));
 });

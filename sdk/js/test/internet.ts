@@ -51,7 +51,7 @@ export function firewall(host: string, chains: string) {
 }
 
 /** Adds a machine behind a NAT that chooses a new port for each destination. Two such machines have no direct path. */
-export function addHome(name: string, number: number, { udp = true } = {}) {
+export function addHome(name: string, number: number, { onlyHTTPS = false } = {}) {
   const router = `${name}-nat`;
   addHost(router, `203.0.113.${number}`);
   sh(`ip netns add ${name}
@@ -60,10 +60,15 @@ export function addHome(name: string, number: number, { udp = true } = {}) {
       ip -n ${router} address add 192.168.${number}.1/24 dev lan
       ip netns exec ${router} sh -c 'echo 1 >/proc/sys/net/ipv4/ip_forward'`);
   configure(name, `192.168.${number}.2`, `192.168.${number}.1`);
+  filterOutgoing(name, onlyHTTPS ? "udp dport 53 accept; tcp dport 443 accept; drop;" : "");
+}
+
+/** Replaces the rules for the packets that leave a home. Its connections stay. */
+export function filterOutgoing(home: string, rules: string) {
   firewall(
-    router,
+    `${home}-nat`,
     `chain source { type nat hook postrouting priority 100; oifname eth0 masquerade fully-random; }
-     chain through { type filter hook forward priority 0; ${udp ? "" : "iifname lan udp dport != 53 drop;"} }`,
+     chain through { type filter hook forward priority 0; iifname eth0 accept; ${rules} }`,
   );
 }
 
@@ -96,13 +101,14 @@ export async function run(host: string | undefined, command: string, status = 0)
   return program.output;
 }
 
-/** Opens Chromium with a fake camera on a machine. */
-export async function openBrowser(host: string, { ignoreHTTPSErrors = false } = {}) {
+/** Opens Chromium with a fake camera on a machine. It trusts an authority whose key has the hash `trustedKey`. */
+export async function openBrowser(host: string, { trustedKey = "" } = {}) {
   const executablePath = `/run/chromium-${host}`;
   writeFileSync(executablePath, `#!/bin/sh\nexec ip netns exec ${host} chromium "$@"\n`, { mode: 0o755 });
   const args = ["--use-fake-device-for-media-stream=fps=5", "--use-fake-ui-for-media-stream"];
+  if (trustedKey) args.push(`--ignore-certificate-errors-spki-list=${trustedKey}`); // it also applies to TURN
   const browser = await chromium.launch({ executablePath, args, timeout: 120_000 });
-  const page = await browser.newPage({ ignoreHTTPSErrors, permissions: ["camera", "microphone"] });
+  const page = await browser.newPage({ permissions: ["camera", "microphone"] });
   page.setDefaultTimeout(60_000);
   return page;
 }
