@@ -84,6 +84,9 @@ type Config struct {
 	// ICE, if set, returns the STUN and TURN servers for a call of a user. It must not wait for the network. Package ice
 	// has an implementation.
 	ICE func(user invitation.User) invitation.ICEConfiguration
+	// FetchICE replaces ICE, and may wait for the network until ctx is done. Only the rate of frames limits its calls. The
+	// client receives UNAVAILABLE for an error, and connects no media until a later query succeeds.
+	FetchICE func(ctx context.Context, user invitation.User) (invitation.ICEConfiguration, error)
 	// DoNotDisturb, if set, replaces a user's do-not-disturb with set, unless set is nil, and returns the state after
 	// that. It must return soon after ctx is done. The client receives LIMIT_EXCEEDED for an error that wraps
 	// [invitation.LimitExceeded], and UNAVAILABLE for any other. Without it clients have no do-not-disturb; a node sets

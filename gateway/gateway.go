@@ -196,7 +196,7 @@ func (c *conn) welcomeInfo() *wire.Info {
 		Busy:           true,
 		MaxMissed:      maxMissed,
 		History:        g.config.History != nil,
-		ICE:            g.config.ICE != nil,
+		ICE:            g.hasICE(),
 		DoNotDisturb:   g.config.DoNotDisturb != nil,
 		MaxMessage:     uint32(g.maxMessage()),
 		PushApps:       g.config.Push.apps(),

@@ -12,3 +12,16 @@ func (l *Local) ICEConfiguration(ctx context.Context) (invitation.ICEConfigurati
 	answer, err := requestLocal[wire.ICE](ctx, l, wire.ICEQuery{})
 	return invitation.ICEConfiguration(answer), err
 }
+
+func (g *Gateway) hasICE() bool { return g.config.ICE != nil || g.config.FetchICE != nil }
+
+func (g *Gateway) ice(ctx context.Context, user invitation.User) wire.Reply {
+	if g.config.FetchICE == nil {
+		return wire.Reply{Body: wire.ICE(g.config.ICE(user))}
+	}
+	servers, err := g.config.FetchICE(ctx, user)
+	if err != nil {
+		return wire.Reply{Error: invitation.Unavailable}
+	}
+	return wire.Reply{Body: wire.ICE(servers)}
+}

@@ -50,3 +50,20 @@ func TestICEIsLimitedOnlyByFrames(t *testing.T) {
 		t.Error("no rate counts the query")
 	})
 }
+
+func TestSlowICEDelaysNoOtherFrame(t *testing.T) {
+	bubble(t, func(c *gateway.Config) {
+		c.FetchICE = func(ctx context.Context, _ invitation.User) (invitation.ICEConfiguration, error) {
+			<-ctx.Done()
+			return invitation.ICEConfiguration{}, ctx.Err()
+		}
+	}, func(w *world) {
+		c := w.online("alice")
+		c.send(wire.ClientFrame{Request: &wire.Request{ID: 2, Body: wire.ICEQuery{}}})
+		c.call(send(1, "bob"))
+		c.answer(1)
+		if r := c.receive().Reply; r.Error != invitation.Unavailable {
+			t.Errorf("got %+v", r)
+		}
+	})
+}

@@ -19,6 +19,8 @@ const (
 	queryTimeout = time.Second
 	// historyTimeout is longer, because the hook waits for the record of a call that has just ended.
 	historyTimeout = 3 * time.Second
+	// iceTimeout is half of the time for which the SDKs wait for their servers.
+	iceTimeout = 5 * time.Second
 	// changeTimeout bounds a request that may change something, including its wait for earlier requests. It is longer than
 	// queryTimeout, because a change travels to the user's owner and from there to a second node.
 	changeTimeout = 3 * time.Second
@@ -86,8 +88,8 @@ func (g *Gateway) task(user invitation.User, device invitation.Device, body wire
 		}
 	case wire.ICEQuery:
 		return task{
-			name: "ICE servers", empty: wire.ICE{}, enabled: g.config.ICE != nil, urgent: true, timeout: queryTimeout,
-			run: func(context.Context) wire.Reply { return wire.Reply{Body: wire.ICE(g.config.ICE(user))} },
+			name: "ICE servers", empty: wire.ICE{}, enabled: g.hasICE(), urgent: true, timeout: iceTimeout,
+			run: func(ctx context.Context) wire.Reply { return g.ice(ctx, user) },
 		}
 	case wire.DoNotDisturb:
 		return task{

@@ -2,10 +2,17 @@
 //
 // The credentials follow draft-uberti-behave-turn-rest, which coturn (use-auth-secret), eturnal and pion/turn verify
 // with the shared secret alone. The node never contacts the servers.
+//
+// A hosted service issues its own credentials. They come from [Config.Fixed], or from a back end:
+//
+//	hook, err := ice.NewHook(ice.HookConfig{URL: "https://api.example.com/turn", Secrets: secrets})
+//	servers, err := ice.New(ice.Config{Hook: hook})
+//	config.Gateway.FetchICE = servers.Fetch
 package ice
 
 import (
 	"cmp"
+	"context"
 	"crypto/hmac"
 	"crypto/sha1" //nolint:gosec // the format of the credentials prescribes it
 	"crypto/sha256"
@@ -27,18 +34,27 @@ const (
 	maxTTL = 48 * time.Hour
 	// maxURLs is the number of TURN servers that libwebrtc accepts.
 	maxURLs = 32
+	// fallbackTTL is the TTL of a configuration that lacks the hook's servers. A device that got it during the ring asks
+	// again at the accept.
+	fallbackTTL = time.Second
 )
 
 // Config names the servers.
 type Config struct {
 	// URLs name the servers, for example stun:example.com, turn:example.com?transport=tcp and turns:example.com:443.
 	URLs []string
-	// Secret returns the secret that all TURN servers share. It is called for each credential, so it can be rotated.
+	// Secret returns the secret of the TURN servers in URLs. It is called for each credential, so it can be rotated.
 	Secret func() []byte
 	// TTL is for how long a credential can open a relay. 0: DefaultTTL.
 	TTL time.Duration
 	// RelayOnly asks the devices to send all media through a TURN server.
 	RelayOnly bool
+	// Fixed returns further servers with their credentials, for example from [ParseServers]. Every user can keep these
+	// credentials. It is called for each query, so they can be rotated.
+	Fixed func() []invitation.ICEServer
+	// Hook adds the servers that a back end names for a user. Only [Servers.Fetch] uses it. An answer without a lifetime
+	// is taken to last for TTL.
+	Hook *Hook
 }
 
 // Servers signs credentials. It is safe for concurrent use.
@@ -61,12 +77,13 @@ func New(config Config) (*Servers, error) {
 			s.stun = append(s.stun, url)
 		}
 	}
+	hosted := config.Fixed != nil || config.Hook != nil
 	switch {
-	case len(config.URLs) == 0 || len(config.URLs) > maxURLs:
+	case len(config.URLs) == 0 && !hosted, len(config.URLs) > maxURLs:
 		return nil, fmt.Errorf("%d URLs: want 1 to %d", len(config.URLs), maxURLs)
 	case s.turn != nil && config.Secret == nil:
 		return nil, ErrNoSecret
-	case s.turn == nil && (config.RelayOnly || config.Secret != nil):
+	case s.turn == nil && config.Secret != nil, s.turn == nil && config.RelayOnly && !hosted:
 		return nil, ErrNoTURN
 	case config.TTL < minTTL || config.TTL > maxTTL:
 		return nil, ErrTTL
@@ -81,8 +98,47 @@ var (
 	ErrTTL      = errors.New("a credential must last from 1s to 48h")
 )
 
+// Fetch implements gateway.Config.FetchICE. If the hook fails or is slow, it returns the other servers, because a
+// device that gets an error does not even try a direct path. It fails only if RelayOnly is set and no TURN server is
+// left, because devices ignore RelayOnly in a configuration without servers.
+func (s *Servers) Fetch(ctx context.Context, user invitation.User) (invitation.ICEConfiguration, error) {
+	c := s.Configuration(user)
+	if hook := s.config.Hook; hook != nil {
+		servers, left := hook.servers(ctx, user, s.config.TTL)
+		c.Servers, c.TTL = appendServers(c.Servers, servers), min(c.TTL, max(left, fallbackTTL))
+	}
+	if c.RelayOnly && !slices.ContainsFunc(c.Servers, isTURN) {
+		return invitation.ICEConfiguration{}, ErrNoTURN
+	}
+	return c, nil
+}
+
 // Configuration implements gateway.Config.ICE.
 func (s *Servers) Configuration(user invitation.User) invitation.ICEConfiguration {
+	c := s.signed(user)
+	if s.config.Fixed != nil {
+		c.Servers = appendServers(c.Servers, s.config.Fixed())
+	}
+	return c
+}
+
+// appendServers appends copies of servers, without the URLs beyond maxURLs.
+func appendServers(list, more []invitation.ICEServer) []invitation.ICEServer {
+	room := maxURLs
+	for _, server := range list {
+		room -= len(server.URLs)
+	}
+	for _, server := range more {
+		if n := min(room, len(server.URLs)); n > 0 {
+			server.URLs = slices.Clone(server.URLs[:n])
+			list, room = append(list, server), room-n
+		}
+	}
+	return list
+}
+
+// signed returns the servers of Config.URLs.
+func (s *Servers) signed(user invitation.User) invitation.ICEConfiguration {
 	c := invitation.ICEConfiguration{TTL: s.config.TTL, RelayOnly: s.config.RelayOnly}
 	if s.stun != nil {
 		c.Servers = append(c.Servers, invitation.ICEServer{URLs: slices.Clone(s.stun)})

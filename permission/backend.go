@@ -1,14 +1,11 @@
 package permission
 
 import (
-	"bytes"
 	"context"
 	"crypto/rand"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"net/http"
-	"net/url"
 	"time"
 
 	"github.com/ringfleet/ringfleet/events"
@@ -120,34 +117,13 @@ func (b *Backend) Decide(ctx context.Context, about invitation.Question) (invita
 
 // ask sends a request, and returns the answer and how long it is valid.
 func (b *Backend) ask(ctx context.Context, q question) (answer, time.Duration, error) {
-	body, err := json.Marshal(q)
+	response, err := hook.Ask(ctx, b.config.Client, b.config.URL, q, func(header http.Header, body []byte) {
+		events.Sign(header, b.config.Secrets, "ask_"+rand.Text(), time.Now(), body)
+	})
 	if err != nil {
-		return answer{}, 0, fmt.Errorf("encode the question: %w", err)
-	}
-	request, err := http.NewRequestWithContext(ctx, http.MethodPost, b.config.URL, bytes.NewReader(body))
-	if err != nil {
-		return answer{}, 0, fmt.Errorf("make the request: %w", err)
-	}
-	request.Header = http.Header{
-		"Content-Type": {"application/json"}, "Accept": {"application/json"}, "User-Agent": {"ringfleet"},
-	}
-	events.Sign(request.Header, b.config.Secrets, "ask_"+rand.Text(), time.Now(), body)
-	response, err := b.config.Client.Do(request)
-	if err != nil {
-		return answer{}, 0, plain(err)
+		return answer{}, 0, err
 	}
 	defer response.Body.Close()
 	a, err := read(response)
 	return a, maxAge(response.Header), err
-}
-
-// plain returns an error without the URL, whose query may contain a secret.
-func plain(err error) error {
-	if errors.Is(err, context.DeadlineExceeded) {
-		return errors.New("the back end did not answer in time")
-	}
-	if e, ok := errors.AsType[*url.Error](err); ok {
-		return e.Err
-	}
-	return err
 }

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/ringfleet/ringfleet/internal/sys/fair"
+	"github.com/ringfleet/ringfleet/internal/web/hook"
 )
 
 // askInTurn waits for a connection, and then asks. A timeout counts as the back end's failure only if the back end had
@@ -16,7 +17,7 @@ func (b *Backend) askInTurn(ctx context.Context, q question) (a answer, age time
 	enough := time.Until(deadline) / 10 * 9
 	var given time.Duration // the time that the back end had
 	users := []string{"from " + string(q.Caller), "to " + string(q.Callee)}
-	if err = plain(b.slots.Acquire(ctx, users...)); err == nil {
+	if err = hook.Plain(b.slots.Acquire(ctx, users...)); err == nil {
 		defer b.slots.Release(users...)
 		given = time.Until(deadline)
 		a, age, err = b.ask(ctx, q)

@@ -12,6 +12,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/ringfleet/ringfleet/internal/web/hook"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -49,7 +50,7 @@ func read(response *http.Response) (answer, error) {
 		// this rejection came from. The body's message is not passed on, because it was not written for callers.
 		return answer{message: "the back end that decides who may call whom answered 403"}, nil
 	case err != nil:
-		return answer{}, plain(err)
+		return answer{}, hook.Plain(err)
 	case status < 200 || status > 299:
 		return answer{}, fmt.Errorf(`the back end answered %d: want 2xx, or {"allow": false}`, status)
 	case tooLong:

@@ -132,7 +132,7 @@ func explain(uri *stun.URI, err error) error {
 		return fmt.Errorf("%w: give the relay a valid certificate for %s, with its chain", err, uri.Host)
 	case errors.Is(err, RefusedError{stun.CodeUnauthorized}):
 		return fmt.Errorf("the relay rejects the credential (%w): give it the same turn-secret-file as the nodes, and "+
-			"check that their clocks agree", err)
+			"check that their clocks agree; for a hosted service, check turn-credentials-file or turn-hook-url", err)
 	case errors.Is(err, RefusedError{stun.CodeAllocQuotaReached}):
 		return fmt.Errorf("the user has too many allocations (%w): try another user, or raise relay-user-allocations", err)
 	case errors.Is(err, RefusedError{stun.CodeInsufficientCapacity}):

@@ -24,6 +24,7 @@ type iceSettings struct {
 	defaultURLs []string // the URLs of the node's own relay
 	secretFile  string
 	secret      *filereload.Source[[]byte]
+	hosted      hostedSettings
 }
 
 func (s *iceSettings) register(f *flag.FlagSet) {
@@ -36,6 +37,7 @@ func (s *iceSettings) register(f *flag.FlagSet) {
 		"how long a device can open relays with one TURN credential; more than 0, from 1s to 48h")
 	f.BoolVar(&s.config.RelayOnly, "ice-relay-only", false,
 		"send all media through TURN, so that users do not learn each other's IP addresses")
+	s.hosted.register(f)
 }
 
 // resolve sets the configuration's ICE.
@@ -46,7 +48,11 @@ func (s *iceSettings) resolve(node *ringfleet.Config) error {
 	if s.config.URLs = flagset.Split(s.urls); len(s.config.URLs) == 0 {
 		s.config.URLs = s.defaultURLs
 	}
-	if len(s.config.URLs) == 0 && s.secretFile == "" && !s.config.RelayOnly {
+	if err := s.hosted.resolve(&s.config, node); err != nil {
+		return err
+	}
+	noServers := len(s.config.URLs) == 0 && !s.hosted.enabled()
+	if noServers && s.secretFile == "" && !s.config.RelayOnly {
 		return nil
 	}
 	if err := s.openSecret(node.Logger); err != nil {
@@ -55,8 +61,9 @@ func (s *iceSettings) resolve(node *ringfleet.Config) error {
 	servers, err := ice.New(s.config)
 	switch {
 	case errors.Is(err, ice.ErrNoSecret):
-		return fmt.Errorf("ice-servers: %w: want turn-secret-file, too", err)
-	case errors.Is(err, ice.ErrNoTURN) || len(s.config.URLs) == 0:
+		return fmt.Errorf("ice-servers: %w: want turn-secret-file, too; name the servers of a hosted service in "+
+			"turn-credentials-file instead, or use turn-hook-url", err)
+	case errors.Is(err, ice.ErrNoTURN) || noServers:
 		return errors.New("turn-secret-file and ice-relay-only need a URL such as turn:turn.example.com in ice-servers")
 	case errors.Is(err, ice.ErrTTL):
 		return fmt.Errorf("turn-credential-ttl is %v: %w", s.config.TTL, ice.ErrTTL)
@@ -64,6 +71,9 @@ func (s *iceSettings) resolve(node *ringfleet.Config) error {
 		return fmt.Errorf("ice-servers: %w", err)
 	}
 	node.Gateway.ICE = servers.Configuration
+	if s.config.Hook != nil {
+		node.Gateway.FetchICE = servers.Fetch
+	}
 	return nil
 }
 
@@ -98,7 +108,7 @@ func (s *iceSettings) readSecret() ([]byte, error) {
 
 func (s *iceSettings) reload() error {
 	if s.secret == nil {
-		return nil
+		return s.hosted.reload()
 	}
-	return s.secret.Reload()
+	return errors.Join(s.secret.Reload(), s.hosted.reload())
 }

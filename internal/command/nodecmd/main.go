@@ -58,7 +58,7 @@ func run(program string, args, environ []string, stdout, stderr io.Writer) int {
 	s, err := parse(args, environ)
 	starts := verb == "" && !s.check
 	if !starts && s.origins != nil { // a node that starts logs the warnings itself
-		for _, warning := range slices.Concat(s.origins.Warnings(), s.store.warnings) {
+		for _, warning := range slices.Concat(s.origins.Warnings(), s.store.warnings, s.ice.hosted.warnings()) {
 			fmt.Fprintf(stderr, "%s: warning: %s\n", program, warning)
 		}
 	}
@@ -113,6 +113,9 @@ func (s *settings) serve(ctx context.Context, stdout io.Writer, restore func()) 
 	}
 	for _, warning := range s.store.warnings {
 		log.Warn("a setting of the store may be a mistake", "detail", warning)
+	}
+	for _, warning := range s.ice.hosted.warnings() {
+		log.Warn("TURN credentials are fixed", "detail", warning)
 	}
 	hint := func(flags string) []slog.Attr { return renamed.WithOldKeys(slog.String("hint", flags)) }
 	if s.tokens.mode == "development" {
@@ -225,7 +228,7 @@ func (s *settings) wait(ctx context.Context, node *ringfleet.Node) {
 
 // hasReloadableFiles reports whether there are files that SIGHUP reloads.
 func (s *settings) hasReloadableFiles() bool {
-	return s.ice.secret != nil ||
+	return s.ice.secret != nil || s.ice.hosted.fixed != nil ||
 		s.cluster.keysFile != "" || s.node.AdminTokenFile != "" || s.node.ClientTLS != nil || s.api.cert != "" ||
 		s.tokens.keys != nil || s.tokens.set != nil
 }

@@ -20,6 +20,7 @@ import (
 	"github.com/ringfleet/ringfleet/events"
 	"github.com/ringfleet/ringfleet/gateway"
 	"github.com/ringfleet/ringfleet/gateway/auth"
+	"github.com/ringfleet/ringfleet/ice"
 	"github.com/ringfleet/ringfleet/internal/telemetry/observe"
 	"github.com/ringfleet/ringfleet/internal/verify/pushmock"
 	"github.com/ringfleet/ringfleet/internal/verify/testdb"
@@ -68,7 +69,7 @@ func TestReference(t *testing.T) {
 		strings.ReplaceAll(settingsText, "~", "`"))
 	writeSettings(&want)
 	want.WriteString("\n## Metrics\n\nA node in a cluster has these metrics, in addition to `go_…` and " +
-		"`process_…`. The metrics for events, traces, push, LiveKit, the relay and the store exist only\n" +
+		"`process_…`. The metrics for events, traces, push, LiveKit, TURN and the store exist only\n" +
 		"if they are configured; TLS, an issuer of tokens and the API add more.\n\n| metric | kind | labels | what it is " +
 		"|\n|---|---|---|---|\n")
 	writeMetrics(t, &want)
@@ -122,8 +123,12 @@ func writeMetrics(t *testing.T, out io.Writer) {
 		t.Fatal(err)
 	}
 	defer turn.Close()
+	hook, err := ice.NewHook(ice.HookConfig{URL: "http://backend.invalid", Secrets: []events.Secret{make([]byte, 32)}})
+	if err != nil {
+		t.Fatal(err)
+	}
 	node, err := ringfleet.Start(ringfleet.Config{
-		Collectors: []prometheus.Collector{turn.Collector()},
+		Collectors: []prometheus.Collector{turn.Collector(), hook.Collector()},
 
 		Store:   testdb.SQLite(t),
 		LiveKit: &ringfleet.LiveKitConfig{URL: "ws://livekit.invalid", Key: "key", Secret: strings.Repeat("s", 32)},

@@ -12,5 +12,5 @@ export * from "./server/members.js";
 export * from "./server/schema.js";
 export { signToken } from "./server/token.js";
 export type { TokenOptions } from "./server/token.js";
-export { verifyMayInvite, verifyWebhook } from "./server/webhook.js";
-export type { MayInviteQuestion, RawBody, RequestHeaders } from "./server/webhook.js";
+export { verifyMayInvite, verifyTurnHook, verifyWebhook } from "./server/webhook.js";
+export type { MayInviteQuestion, RawBody, RequestHeaders, TurnQuestion } from "./server/webhook.js";

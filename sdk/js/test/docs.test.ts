@@ -29,6 +29,7 @@ const pages = [
   "docs/apps/calls.md",
   "docs/apps/long-calls.md",
   "docs/apps/groups.md",
+  "docs/operators/hosted-turn.md",
   "docs/operators/livekit.md",
   "docs/apps/invitations.md",
   "docs/apps/agora.md",

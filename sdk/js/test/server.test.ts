@@ -10,7 +10,15 @@ import { after, before, test } from "node:test";
 import express from "express";
 import { jwtVerify } from "jose";
 import { Webhook } from "standardwebhooks";
-import { ApiError, createApi, memberEvent, signToken, verifyMayInvite, verifyWebhook } from "../src/server.js";
+import {
+  ApiError,
+  createApi,
+  memberEvent,
+  signToken,
+  verifyMayInvite,
+  verifyTurnHook,
+  verifyWebhook,
+} from "../src/server.js";
 import type { RawBody, TokenOptions } from "../src/server.js";
 import { freePort, TestNode } from "./node.js";
 import { logout, phone } from "./phone.js";
@@ -28,9 +36,13 @@ const newSecret = () => `whsec_${randomBytes(32).toString("base64")}`;
 const secret = newSecret();
 
 /** The back end that the node asks. Nobody may call carol. */
-const mayInvite = express().post("/", express.raw({ type: () => true }), async (request, response) => {
+const backEnd = express().post("/", express.raw({ type: () => true }), async (request, response) => {
   const asked = await verifyMayInvite(request.body as Buffer, request.headers, secret);
   response.json({ allow: asked && asked.callee !== "carol" });
+});
+backEnd.post("/turn", express.raw({ type: () => true }), async (request, response) => {
+  const asked = await verifyTurnHook(request.body as Buffer, request.headers, secret);
+  response.json([{ urls: "turn:turn.example", username: asked?.user, credential: "password" }]);
 });
 
 const folder = appFolder();
@@ -40,17 +52,19 @@ const file = (name: string, text: string) => {
 };
 
 let node: TestNode | undefined;
-let server: ReturnType<typeof mayInvite.listen> | undefined;
+let server: ReturnType<typeof backEnd.listen> | undefined;
 let apiUrl: string;
 before(async () => {
   const [apiAddress, port] = [`127.0.0.1:${await freePort()}`, await freePort()];
   apiUrl = `http://${apiAddress}`;
-  server = mayInvite.listen(port, "127.0.0.1");
+  server = backEnd.listen(port, "127.0.0.1");
   await once(server, "listening");
   node = await TestNode.start(
     ...["--auth", "jwt", "--token-audience", "ringfleet", "--api-address", apiAddress, "--log-level", "error"],
     ...["--may-invite-url", `http://127.0.0.1:${port}/`, "--may-invite-timeout", "8s"],
     ...file("may-invite-secret", secret),
+    ...["--turn-hook-url", `http://127.0.0.1:${port}/turn`, "--turn-hook-timeout", "5s"],
+    ...file("turn-hook-secret", secret),
     ...file("token-secret", tokenSecret),
     ...file("token-public-keys", pairs.map((pair) => pem(pair.publicKey)).join("")),
     ...file("api-tokens", `backend read,call ${apiToken}`),
@@ -68,6 +82,15 @@ test("a node accepts tokens that are signed with each kind of key", async () => 
     assert.equal(alice.client.user, "alice?>~");
     await logout(alice);
   }
+});
+
+test("a call gets the TURN credential that the back end has issued for its user", async () => {
+  const dave = phone(node!, "", { token: await signToken("dave", { secret: tokenSecret }) });
+  await dave.client.login();
+  assert.deepEqual(await dave.client.call("erin").iceConfiguration(), {
+    iceServers: [{ urls: ["turn:turn.example"], username: "dave", credential: "password" }],
+  });
+  await logout(dave);
 });
 
 test("another library reads the claims of a token", async (t) => {

@@ -49,6 +49,20 @@ export async function verifyMayInvite(
   return (await verify(body, headers, secret)) as MayInviteQuestion | undefined;
 }
 
+/** Asks for the TURN servers and credentials of a user. */
+export interface TurnQuestion {
+  user: string;
+}
+
+/** Like `verifyWebhook`, for the question that nodes post to `--turn-hook-url`. */
+export async function verifyTurnHook(
+  body: RawBody,
+  headers: RequestHeaders,
+  secret: string,
+): Promise<TurnQuestion | undefined> {
+  return (await verify(body, headers, secret)) as TurnQuestion | undefined;
+}
+
 /** Returns the parsed body if one of the secrets has signed it. */
 async function verify(body: RawBody, headers: RequestHeaders, secret: string): Promise<unknown> {
   const secrets = parseSecrets(secret);
