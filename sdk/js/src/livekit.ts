@@ -7,55 +7,20 @@
 import { isOver } from "./calls/call.js";
 import type { Call } from "./calls/call.js";
 import { isSeated } from "./calls/members.js";
+import { roomEvents } from "./livekit/room.js";
+import type { LiveKitRoom, LocalPublication, RemotePublication } from "./livekit/room.js";
+import { sourcesOf } from "./livekit/sources.js";
+import { statsReporter } from "./livekit/stats.js";
 import { afterWith } from "./platform/clock.js";
 import type { TimerFunctions } from "./platform/clock.js";
 
-const roomEvents = [
-  "connectionStateChanged",
-  "participantConnected",
-  "participantDisconnected",
-  "localTrackPublished",
-  "trackPublished",
-  "trackMuted",
-  "trackUnmuted",
-] as const;
-
-interface LocalPublication {
-  readonly source: string;
-  readonly isMuted: boolean;
-  pauseUpstream(): Promise<unknown>;
-  resumeUpstream(): Promise<unknown>;
-}
-
-interface RemotePublication {
-  readonly isDesired: boolean;
-  setSubscribed(subscribed: boolean): void;
-}
-
-/** The members of livekit-client's `Room` that {@link connectRoom} uses. */
-export interface LiveKitRoom {
-  readonly state: string;
-  readonly localParticipant: {
-    readonly trackPublications: ReadonlyMap<string, LocalPublication>;
-    setMicrophoneEnabled(enabled: boolean): Promise<unknown>;
-    setCameraEnabled(enabled: boolean): Promise<unknown>;
-    setTrackSubscriptionPermissions(all: boolean, allowed: { participantIdentity: string; allowAll: boolean }[]): void;
-  };
-  readonly remoteParticipants: ReadonlyMap<
-    string,
-    { readonly connectionQuality: string; readonly trackPublications: ReadonlyMap<string, RemotePublication> }
-  >;
-  connect(url: string, token: string, options?: { autoSubscribe?: boolean }): Promise<unknown>;
-  disconnect(): Promise<unknown>;
-  on(event: (typeof roomEvents)[number], listener: () => void): unknown;
-  off(event: (typeof roomEvents)[number], listener: () => void): unknown;
-  once(event: "disconnected", listener: (reason?: number) => void): unknown;
-}
+export type { LiveKitRoom };
 
 export interface RoomOptions {
   /**
    * Publishes this side's tracks. It is called each time that the room is joined. The default turns on the microphone,
-   * and in a video call the camera. After an outage it turns on those that were on when the room was lost.
+   * and in a video call the camera. After an outage it turns on those that were on when the room was lost. Your own
+   * function must leave out what `call.muted` and `call.cameraOff` have turned off.
    */
   publish?: () => unknown;
   /** Gets the errors of devices, and why the room could not be joined. No error ends the call. The default logs them. */
@@ -70,13 +35,23 @@ const enum Time {
   MaxRetry = 4_000,
   /** How often the room is read without an event. LiveKit resumes a paused track when its device changes. */
   Check = 1_000,
+  Stats = 2_000,
+  /** In this time a device that was pushed out of the room usually learns from its node whether the call has moved. */
+  Return = 1_000,
 }
 
 /** The first attempts often fail only because the node is still creating the room. */
 const reportedFailure = 4;
 
-/** LiveKit's CLIENT_INITIATED and DUPLICATE_IDENTITY: the app has left, or another device has taken over the media. */
-const finalReasons: unknown[] = [1, 2];
+/** LiveKit's reasons: the app has left the room, or another device of the user has entered it. */
+const [clientInitiated, duplicateIdentity] = [1, 2];
+
+/**
+ * How often a device may have returned to the room with one token and still push another device out. A device that
+ * reaches no node cannot know that it has lost its seat. But it has returned first, so it reaches this limit first, and
+ * only the device with the seat gets new tokens.
+ */
+const maxReturns = 3;
 
 /** Returns a function that pauses or resumes this side's tracks. It does not change a muted track. */
 function holdOf(room: LiveKitRoom, onError: (error: unknown) => void) {
@@ -113,8 +88,10 @@ function subscriptionsOf(room: LiveKitRoom) {
 
 /**
  * Keeps a new `Room` of livekit-client in `call.room` from the answer to the end, and returns it. It retries while
- * LiveKit cannot be reached, reports each member's media, and pauses during a hold. Only the users in `call.members`
- * can subscribe to this side's tracks, and it subscribes only to theirs. Call it once, at any stage of the call.
+ * LiveKit cannot be reached, reports each member's media and quality, and applies hold, mute and camera-off. Only the
+ * users in `call.members` can subscribe to this side's tracks, and it subscribes only to theirs.
+ *
+ * Call it once, at any stage of the call.
  */
 export function connectRoom<R extends LiveKitRoom>(call: Call, room: R, options: RoomOptions = {}): R {
   const { publish = publishDevices, onError = (error) => console.error("ringfleet: LiveKit:", error) } = options;
@@ -131,11 +108,39 @@ export function connectRoom<R extends LiveKitRoom>(call: Call, room: R, options:
   /** The users who may subscribe, as JSON. */
   let permitted = "";
   let cancelCheck: (() => void) | undefined;
+  let cancelStats: (() => void) | undefined;
+  /** How many calls of `publish` are in progress. */
+  let publishing = 0;
+  /** Whether the room had media at the last check. It is undefined until the room is first joined. */
+  let flowed: boolean | undefined;
+  let returns = { token: "", count: 0 };
+
+  const onDeviceError = (error: unknown) => isOver(call) || onError(error);
+  const { microphone, camera } = sourcesOf(call, room, onDeviceError);
+  const reportStats = statsReporter(call, room);
+  const sleep = (ms: number) => new Promise<void>((resolve) => after(ms, resolve));
+  const returnsWithToken = () => (returns.token === call.room!.token ? returns.count : 0);
 
   async function publishDevices() {
-    if (on.get("microphone") ?? true) await self.setMicrophoneEnabled(true).catch(onError);
-    if ((on.get("camera") ?? call.video) && !isOver(call)) await self.setCameraEnabled(true);
+    await microphone.publish(on.get("microphone") ?? true);
+    if (!isOver(call)) await camera.publish(on.get("camera") ?? call.video);
   }
+
+  const pollStats = () => {
+    cancelStats = after(Time.Stats, pollStats);
+    if (joined) reportStats();
+  };
+
+  /** Counts the returns to the room, including those that LiveKit's client makes by itself. */
+  const countReturn = (flows: boolean) => {
+    if (flows && flowed === false) returns = { token: call.room!.token, count: returnsWithToken() + 1 };
+    if (joined || flowed) flowed = flows;
+  };
+
+  const awaitReturn = async () => {
+    do await sleep(Time.Return);
+    while (!isOver(call) && returnsWithToken() >= maxReturns);
+  };
 
   const permit = () => {
     const users = call.members.filter((m) => isSeated(m) && !m.held && !call.held).map(({ user }) => user);
@@ -153,22 +158,29 @@ export function connectRoom<R extends LiveKitRoom>(call: Call, room: R, options:
     if (isOver(call)) return room.disconnect();
     const lost = new Promise((resolve) => room.once("disconnected", resolve));
     [joined, permitted] = [true, ""];
+    publishing++;
     check();
-    new Promise((resolve) => resolve(publish())).catch((error: unknown) => isOver(call) || onError(error));
+    void new Promise((resolve) => resolve(publish())).catch(onDeviceError).then(() => {
+      publishing--;
+      check();
+    });
     return lost.finally(() => (joined = false));
   };
 
   const stay = async () => {
     started = true;
+    pollStats();
     for (let failures = 0; !isOver(call);) {
       try {
-        if (finalReasons.includes(await visit())) return;
+        const reason = await visit();
+        if (reason === clientInitiated) return;
+        if (reason === duplicateIdentity) await awaitReturn();
         failures = 0;
       } catch (error) {
         if (++failures === reportedFailure && !isOver(call)) onError(error);
       }
       const wait = Math.min(Time.FirstRetry * 2 ** failures, Time.MaxRetry);
-      if (!isOver(call)) await new Promise<void>((resolve) => after((wait * (1 + Math.random())) / 2, resolve));
+      if (!isOver(call)) await sleep((wait * (1 + Math.random())) / 2);
     }
   };
 
@@ -181,6 +193,7 @@ export function connectRoom<R extends LiveKitRoom>(call: Call, room: R, options:
       permit();
       const held = call.held || call.peerHeld;
       hold(held);
+      for (const source of [microphone, camera]) source.follow(publishing > 0 || room.state !== "connected");
       subscribe(held ? [] : call.members.filter(isSeated).map(({ user }) => user));
     }
     // A track that is missing while the room is connected was removed by the app.
@@ -191,6 +204,7 @@ export function connectRoom<R extends LiveKitRoom>(call: Call, room: R, options:
       published.add(source);
     }
     const flows = room.state === "connected" || room.state === "signalReconnecting";
+    countReturn(flows);
     for (const { user } of call.members.filter(isSeated)) {
       const other = room.remoteParticipants.get(user);
       call.reportMedia(flows && !!other && other.connectionQuality !== "lost", user);
@@ -204,6 +218,7 @@ export function connectRoom<R extends LiveKitRoom>(call: Call, room: R, options:
     check();
     if (!isOver(call)) return;
     unlisten();
+    cancelStats?.();
     roomEvents.forEach((event) => room.off(event, checkSoon));
     if (started) room.disconnect().catch(onError);
   };

@@ -172,6 +172,39 @@ test("a group talks through LiveKit despite faults, and a removed user stays out
   await see(bob, carol);
 });
 
+test("a device returns to its room, keeps its mute, and reports its sound", { timeout: 300_000 }, async (t) => {
+  const { port, nodes, open } = await startAll(t);
+  await startLiveKit(t, port, nodes[0]!);
+  const [alice, bob] = await Promise.all([open("alice", 0), open("bob", 1)]);
+  await alice.evaluate(() => take(client.call("bob", { video: true })));
+  await see(alice, bob);
+  await bob.evaluate(
+    () =>
+      new Promise<void>((resolve) => {
+        call.reportStats = ({ received, roundTripMs }) => void (received && roundTripMs && resolve());
+      }),
+  );
+
+  const { reason } = await intrude(alice, await alice.evaluate(() => call.room!));
+  assert.equal(reason, DisconnectReason.DUPLICATE_IDENTITY);
+  await see(alice, bob);
+
+  const sources = () =>
+    [...(room.remoteParticipants.get("alice")?.trackPublications.values() ?? [])].flatMap((p) =>
+      p.isMuted ? [] : p.source,
+    );
+  const bobGets = (wanted: string) => until(async () => (await bob.evaluate(sources)).sort().join() === wanted, wanted);
+  await bobGets("camera,microphone");
+  await alice.evaluate(() => (call.mute(true), call.setCameraOff(true)));
+  await bobGets("");
+  await until(() => bob.evaluate(() => call.members[0]!.cameraOff));
+  await alice.reload();
+  await plays(alice.locator("video"), 1);
+  assert.equal(await alice.evaluate(() => room.localParticipant.trackPublications.size), 0);
+  await alice.evaluate(() => call.mute(false));
+  await bobGets("microphone");
+});
+
 /** Makes a page send the same `group` in each open call, as a modified app can. */
 const fixGroup = (page: Page) =>
   page.evaluate(() => {

@@ -27,15 +27,18 @@ class Track {
 class FakeRoom extends EventEmitter {
   state = "disconnected";
   down = false;
+  /** The room on another device of the same user. */
+  rival?: FakeRoom;
   readonly log: string[] = [];
   readonly remoteParticipants = new Map<string, { connectionQuality: string; trackPublications: Map<string, Track> }>();
   autoSubscribe = true;
   readonly microphone = { source: "microphone", isMuted: false, pauseUpstream: settled, resumeUpstream: settled };
   readonly localParticipant = {
     trackPublications: new Map<string, FakeRoom["microphone"]>(),
-    setMicrophoneEnabled: () => {
-      this.localParticipant.trackPublications.set("track", this.microphone);
-      return this.record("microphone");
+    setMicrophoneEnabled: (enabled: boolean) => {
+      if (enabled) this.localParticipant.trackPublications.set("track", this.microphone);
+      this.microphone.isMuted = !enabled;
+      return this.record(enabled ? "microphone" : "mute");
     },
     setCameraEnabled: () => this.record("camera"),
     setTrackSubscriptionPermissions: (all: boolean, allowed: { participantIdentity: string }[]) =>
@@ -44,6 +47,7 @@ class FakeRoom extends EventEmitter {
 
   connect(_: string, token: string, { autoSubscribe = true } = {}) {
     if (this.down) return Promise.reject(new Error("down"));
+    if (this.rival?.state === "connected") this.rival.lose(DisconnectReason.DUPLICATE_IDENTITY);
     this.autoSubscribe = autoSubscribe;
     this.state = "connected";
     return this.record(`connect ${token}`);
@@ -150,13 +154,82 @@ for (const muted of [false, true])
     assert.equal(done(), `connect t; allow bob${muted ? "" : "; microphone"}`);
   });
 
-test("another device that takes over the room is not pushed out, and the call goes on", async () => {
-  const { call, room, grant, done } = await talking();
+test("the device with the seat returns after a stale device has pushed it out", async () => {
+  const { room, grant, done } = await talking();
   await grant("t");
   done();
   room.lose(DisconnectReason.DUPLICATE_IDENTITY);
+  await pass(2_000);
+  assert.equal(done(), "connect t; allow bob; microphone");
+});
+
+test("a device whose call has moved does not return", async () => {
+  const { room, show, grant, done } = await talking();
+  await grant("t");
+  done();
+  room.lose(DisconnectReason.DUPLICATE_IDENTITY);
+  await pass(500);
+  await show({ end: { reason: "CALL_END_REASON_HUNG_UP", moved: true }, settled: true });
   await pass(10_000);
-  assert.deepEqual([done(), call.state], ["", "active"]);
+  assert.equal(done(), "disconnect");
+});
+
+test("a stale device that hears nothing from the nodes gives way, until a new token proves its seat", async () => {
+  const [laptop, phone] = [await talking(), await talking()];
+  await laptop.grant("old");
+  laptop.room.down = true;
+  laptop.room.lose(DisconnectReason.SIGNAL_CLOSE);
+  await phone.grant("new");
+  [laptop.room.rival, phone.room.rival] = [phone.room, laptop.room];
+  laptop.room.down = false;
+  await pass(15_000);
+  assert.match(laptop.done(), /connect.*connect/);
+  await pass(15_000);
+  assert.deepEqual([laptop.done(), phone.room.state], ["", "connected"]);
+  await laptop.grant("newer");
+  await pass(2_000);
+  assert.match(laptop.done(), /^connect newer/);
+});
+
+test("a call that is muted when it joins publishes no microphone until the user unmutes", async () => {
+  const { call, grant, done } = await talking();
+  call.mute(true);
+  call.setCameraOff(true);
+  await grant("t");
+  await pass(2_000);
+  assert.equal(done(), "connect t; allow bob");
+  call.mute(false);
+  call.setCameraOff(false); // an audio call has no camera to bring back
+  await pass(2_000);
+  assert.equal(done(), "microphone");
+});
+
+test("a mute outlasts an outage, and ends if the app turns the microphone on in LiveKit", async () => {
+  const { call, room, grant, done } = await talking();
+  await grant("t");
+  done();
+  call.mute(true);
+  await settled();
+  room.lose(DisconnectReason.SERVER_SHUTDOWN);
+  await pass(2_000);
+  assert.equal(done(), "mute; connect t; allow bob");
+  await room.localParticipant.setMicrophoneEnabled(true);
+  await pass(1_000);
+  assert.deepEqual([done(), call.muted], ["microphone", false]);
+});
+
+test("the loss of a member's sound makes the quality poor", async () => {
+  const { call, room, grant } = await talking();
+  await grant("t");
+  const entry = { id: "a", type: "inbound-rtp", kind: "audio", packetsReceived: 0, packetsLost: 0 };
+  const getRTCStatsReport = () => {
+    entry.packetsReceived += 70;
+    entry.packetsLost += 30;
+    return Promise.resolve(new Map([["a", { ...entry }]]));
+  };
+  Object.assign(room.enter("bob"), { source: "microphone", track: { getRTCStatsReport } });
+  await pass(5_000);
+  assert.equal(call.qualityReason, "incoming-loss");
 });
 
 test("a node without LiveKit is named as the cause", async () => {

@@ -29,13 +29,18 @@ interface Entry {
 /** While this side sends fewer packets between two reports, the other side's figure for them is old or rough. */
 const minSent = 25;
 
+/** An `RTCStatsReport`, or a list of its entries. */
+export interface Report {
+  forEach(visit: (entry: unknown) => void): void;
+}
+
 /** Returns a function that resolves to what has happened on the connection since its last call. */
-export function statsReader(connection: RTCPeerConnection): () => Promise<MediaStats> {
+export function statsReader(connection: { getStats(): Promise<Report> }): () => Promise<MediaStats> {
   let earlier = new Map<string | undefined, Entry>();
 
   return async () => {
     const byId = new Map<string | undefined, Entry>();
-    (await connection.getStats()).forEach((entry: Entry) => byId.set(entry.id, entry));
+    (await connection.getStats()).forEach((entry) => byId.set((entry as Entry).id, entry as Entry));
     const [entries, before] = [Array.from(byId.values()), earlier];
     earlier = byId;
 
