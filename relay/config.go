@@ -16,7 +16,7 @@ import (
 const (
 	DefaultMinPort         = 49152
 	DefaultMaxPort         = 65535
-	DefaultUserAllocations = 256
+	DefaultUserAllocations = 384 // Firefox takes up to 360 in a group of 16 (docs/operators/relay.md)
 	DefaultUserMbps        = 20
 )
 

@@ -20,7 +20,7 @@ const (
 	// connections, the relay closes the oldest, so that idle connections cannot lock new clients out.
 	pendingTimeout      = 10 * time.Second
 	maxPending          = 1024
-	maxPendingPerSource = 64
+	maxPendingPerSource = 128 // Firefox opens up to 120 at once in a group of 16
 	// writeTimeout is how long a write may block before the relay closes the connection.
 	writeTimeout = 30 * time.Second
 	// tcpBuffer is the size of a connection's send buffer in bytes. It is small, because late media is useless.

@@ -1,6 +1,7 @@
 package nodecmd
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"flag"
@@ -200,7 +201,8 @@ func (r *relaySettings) startLine() string {
 		listeners = append(listeners, "turns:"+address.String())
 	}
 	if r.config.SharedPort {
-		listeners = append(listeners, "turns:"+r.config.TLSAddress)
+		host, port := splitListener(r.config.TLSAddress)
+		listeners = append(listeners, "turns:"+net.JoinHostPort(cmp.Or(host, "::"), strconv.Itoa(port)))
 	}
 	for _, ip := range r.config.PublicIPs {
 		ips = append(ips, ip.String())
