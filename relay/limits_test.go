@@ -153,7 +153,7 @@ func TestConnectionWithoutAllocationTimesOut(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		for _, allocatedFor := range []time.Duration{0, time.Hour} {
 			conn, _ := net.Pipe()
-			c, begin := (&Server{running: t.Context()}).newStream(conn, transportTCP), time.Now()
+			c, begin := (&Server{running: t.Context()}).newStream(conn, nil), time.Now()
 			if allocatedFor > 0 {
 				c.opened(netip.AddrPort{})
 				time.AfterFunc(allocatedFor, func() { c.closed(netip.AddrPort{}) })

@@ -17,6 +17,7 @@ const layers = [
   "push",
   "calls",
   "webrtc",
+  "livekit",
   "api",
   "ui",
   "react-native",

@@ -280,3 +280,10 @@ test("packets that are lost in one direction are blamed on that stream", async (
   for (const user of ["alice", "bob"])
     assert.match(report, new RegExp(`The app of ${user} reported: .*a relayed path`));
 });
+
+test("a relay on a TLS port of its own works, and the check recommends port 443", async () => {
+  assert.equal(await server.stop(), 0, server.output);
+  firewall("server", "");
+  startServer(" --relay-tls-address :5349");
+  assert.match(await run("alice", `${check} --wait 2m`), /^ok +relay +turns:.*:5349.*\nwarn +relay .* port 443/m);
+});
