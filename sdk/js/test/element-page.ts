@@ -52,6 +52,7 @@ export async function startSite(files: Map<string, string>) {
 
 /** Runs in a page before its scripts. It defines `probe`, and sends the manual's address to the test's node. */
 export function installProbe({ node, width }: { node: string; width: number }): void {
+  if (!isSecureContext) return; // Firefox runs this in the blank page of a new tab, too
   const devices = navigator.mediaDevices;
   const [open, list] = [devices.getUserMedia.bind(devices), devices.enumerateDevices.bind(devices)];
   // The fake devices of browsers cannot be unplugged, so these names stand in front of them. The first is the default.

@@ -181,7 +181,7 @@ describe("the element in trouble", { concurrency: inFirefox ? 1 : 2, timeout: 60
 
   test("the first page rings and rejoins after a 502, and a lost call is not shown as a hang-up", async (t) => {
     const [page, grace] = await Promise.all([newPage(t, /502|establish a connection/), caller(t, "grace")]);
-    await page.addInitScript(() => sessionStorage.setItem("badGateway", "once"));
+    await page.addInitScript(() => isSecureContext && sessionStorage.setItem("badGateway", "once"));
     await page.goto(`${site}#frank`);
     const call = grace.call("frank", patient);
     await click(page, "Accept");
