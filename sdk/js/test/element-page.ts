@@ -97,7 +97,7 @@ export function installProbe({ node, width }: { node: string; width: number }): 
     const stream = await open({ audio: !!audio && { echoCancellation: false }, video: !!video && { width } });
     for (const track of stream.getTracks()) {
       Object.defineProperty(track, "label", { value: track.kind === "audio" ? microphone : camera });
-      // Firefox does not deliver a script's events to the listeners of a track.
+      // With its own target, the event `ended` does not depend on how a browser treats a stopped track.
       const events = new EventTarget();
       track.addEventListener = events.addEventListener.bind(events);
       track.dispatchEvent = events.dispatchEvent.bind(events);

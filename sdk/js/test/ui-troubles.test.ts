@@ -70,7 +70,7 @@ describe("the element in trouble", { concurrency: inFirefox ? 1 : 2, timeout: 60
     await alice.locator("select:focus").press("End");
     await list(alice, "Camera").selectOption("Back camera");
     await sends(alice, "Back camera, USB headset");
-    // Without a sound card, Firefox lists no speaker and runs no AudioContext.
+    // These steps need a sound output, which only Chromium is started with.
     if (!inFirefox) {
       await alice.locator("[role=meter]:not([aria-valuenow='0'])").waitFor();
       const [id] = await list(alice, "Speaker").selectOption({ index: 2 });
