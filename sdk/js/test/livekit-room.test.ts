@@ -181,7 +181,9 @@ test("a device returns to its room, keeps its mute, and reports its sound", { ti
   await bob.evaluate(
     () =>
       new Promise<void>((resolve) => {
-        call.reportStats = ({ received, roundTripMs }) => void (received && roundTripMs && resolve());
+        call.reportStats = ({ received, roundTripMs }) => {
+          if (received && roundTripMs) resolve();
+        };
       }),
   );
 
@@ -195,7 +197,8 @@ test("a device returns to its room, keeps its mute, and reports its sound", { ti
     );
   const bobGets = (wanted: string) => until(async () => (await bob.evaluate(sources)).sort().join() === wanted, wanted);
   await bobGets("camera,microphone");
-  await alice.evaluate(() => (call.mute(true), call.setCameraOff(true)));
+  await alice.evaluate(() => call.mute(true));
+  await alice.evaluate(() => call.setCameraOff(true));
   await bobGets("");
   await until(() => bob.evaluate(() => call.members[0]!.cameraOff));
   await alice.reload();
