@@ -6,6 +6,9 @@ import android.content.pm.PackageManager
 import android.os.Bundle
 import android.widget.LinearLayout
 import android.widget.TextView
+import com.ringfleet.Call
+import com.ringfleet.MicrophoneState
+import com.ringfleet.QualityReason
 import com.ringfleet.Subscription
 import com.ringfleet.telecom.TelecomCall
 import com.ringfleet.webrtc.CallMedia
@@ -41,10 +44,20 @@ class CallActivity : Activity() {
         val shown = ringApp.phone?.telecom?.calls?.lastOrNull() ?: return finish()
         val call = shown.call
         status.text = listOfNotNull(shown.name, call.state.value, call.media, "held".takeIf { call.isPeerHeld })
+            .plus(noticesOf(call))
             .joinToString()
         showMedia(ringApp.phone?.media?.get(shown), call.isVideo)
         controls.removeAllViews()
         buttonsOf(shown).forEach(controls::addView)
+    }
+
+    private fun noticesOf(call: Call) = buildList {
+        for (member in call.members.value) {
+            val name = member.name.ifEmpty { member.user }
+            if (member.isMuted) add("$name is muted")
+            if (member.microphone != MicrophoneState.OK) add("$name has no microphone")
+        }
+        call.qualityReason?.let { add(if (it == QualityReason.MICROPHONE) "nobody hears you" else "poor connection") }
     }
 
     private fun buttonsOf(shown: TelecomCall) = with(shown) {

@@ -15,6 +15,7 @@ import com.ringfleet.RingfleetException
 import kotlinx.coroutines.CoroutineScope
 import kotlinx.coroutines.asCoroutineDispatcher
 import kotlinx.coroutines.launch
+import kotlinx.coroutines.withTimeoutOrNull
 
 /** Signs in and dials. It never shows over the lock screen. */
 class MainActivity : Activity() {
@@ -48,7 +49,8 @@ class MainActivity : Activity() {
     }
 
     private suspend fun dial(phone: Phone, callee: String, video: Boolean) {
-        phone.client.login()
+        // The login keeps trying, but a call must not begin long after the tap.
+        withTimeoutOrNull(10_000) { phone.client.login() } ?: return toast("No connection")
         phone.call(callee, video)
         startActivity(Intent(this, CallActivity::class.java))
     }
@@ -66,7 +68,9 @@ class MainActivity : Activity() {
         try {
             action()
         } catch (e: RingfleetException) {
-            Toast.makeText(applicationContext, e.message, Toast.LENGTH_LONG).show()
+            toast(e.message)
         }
     }
+
+    private fun toast(text: String?) = Toast.makeText(applicationContext, text, Toast.LENGTH_LONG).show()
 }

@@ -26,10 +26,10 @@ class Phone(app: Application, account: Account) {
     val media = mutableMapOf<TelecomCall, CallMedia>()
     val telecom = Telecom(app, client, CallActivity::class.java) { shown ->
         media[shown] = CallMedia(app, shown.call, cameraOn = shown.startsWithCamera)
-            .apply { shown.onMute { isMuted = it } }
     }
 
     init {
+        client.retryLogin = true
         client.isJoinable = true // the other side may reload its page
         telecom.subscribe { media.keys.retainAll(telecom.calls.toSet()) }
         FirebaseMessaging.getInstance().token.addOnSuccessListener {

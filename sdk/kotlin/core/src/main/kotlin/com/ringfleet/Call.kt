@@ -1,5 +1,7 @@
 package com.ringfleet
 
+import com.ringfleet.internal.Inputs
+import com.ringfleet.internal.InternalRingfleetApi
 import com.ringfleet.internal.LiveCall
 import com.ringfleet.internal.MAX_TEXT_BYTES
 import com.ringfleet.internal.checkText
@@ -103,8 +105,19 @@ public class Call internal constructor(internal val live: LiveCall) {
 
     /** Null until the app calls [reportMedia]. */
     public val media: MediaState? get() = loop.read { live.media.state }
-    public val isHeld: Boolean get() = loop.read { live.media.held }
+    public val isHeld: Boolean get() = loop.read { live.media.inputs.held }
     public val isPeerHeld: Boolean get() = loop.read { live.main.peerHeld }
+
+    /** Whether this user has turned the microphone off. A join keeps it, like [isHeld] and [isCameraOff]. */
+    public val isMuted: Boolean get() = loop.read { live.media.inputs.muted }
+    public val isCameraOff: Boolean get() = loop.read { live.media.inputs.cameraOff }
+
+    /** The last state that [reportMicrophone] has got. */
+    public val microphone: MicrophoneState get() = loop.read { live.media.inputs.microphone }
+
+    /** It is poor while an answered call has a [qualityReason]. [media] says whether there is any media. */
+    public val quality: Quality get() = if (qualityReason == null) Quality.GOOD else Quality.POOR
+    public val qualityReason: QualityReason? get() = loop.read { live.main.quality?.reason }
 
     /** When the call reaches its time limit, in milliseconds since 1970. Null without a limit, and until the answer. */
     public val endsAtMs: Long?
@@ -142,7 +155,7 @@ public class Call internal constructor(internal val live: LiveCall) {
     public val room: CallRoom? get() = loop.read { live.main.room }
 
     /** Whether the call comes from [Client.join]. */
-    internal val isJoined: Boolean get() = loop.read { live.main.joined }
+    public val isJoined: Boolean get() = loop.read { live.main.joined }
 
     /**
      * Says whether the media from the other side is connected, which it also is during mute and hold. Report false when
@@ -156,7 +169,35 @@ public class Call internal constructor(internal val live: LiveCall) {
         loop.call { live.changeMedia { live.main.reportMedia(user, connected) } }
 
     /** Tells the other side whether the user has put the call on hold. [connect] then pauses the media. */
-    public fun hold(held: Boolean): Unit = loop.call { live.changeMedia { it.held = held } }
+    public fun hold(held: Boolean): Unit = changeInputs { it.copy(held = held) }
+
+    /** Tells the others whether the user is muted. Without `CallMedia`, the app silences its track itself. */
+    public fun mute(muted: Boolean): Unit = changeInputs { it.copy(muted = muted) }
+
+    /** Tells the others whether the user has turned the camera off. Without `CallMedia`, the app stops it itself. */
+    public fun setCameraOff(off: Boolean): Unit = changeInputs { it.copy(cameraOff = off) }
+
+    /**
+     * Says whether the system has refused or stopped the camera. The others then see the camera as off, but
+     * [isCameraOff] remains the user's choice.
+     */
+    public fun reportCameraStopped(stopped: Boolean): Unit =
+        loop.call { live.changeMedia { it.cameraStopped = stopped } }
+
+    /** Tells the others and the call's record whether the app can use a microphone. */
+    public fun reportMicrophone(state: MicrophoneState): Unit = changeInputs { it.copy(microphone = state) }
+
+    /**
+     * Reports the connection to a user, which decides [quality]. Call it about every 2 s while that user's media is
+     * reported as connected. [connect] reports by itself.
+     */
+    @JvmOverloads
+    public fun reportStats(stats: MediaStats, user: String = peer): Unit =
+        loop.call { live.changeMedia { live.main.reportStats(user, stats) } }
+
+    /** Returns the id of the stream in which a member's web element shares its screen, or an empty text. */
+    @InternalRingfleetApi
+    public fun screenStreamOf(user: String): String = loop.read { live.membership.devicesOf(user).string("screen") }
 
     /**
      * Returns the node's STUN and TURN servers with fresh credentials, or no servers if the node has none. [connect]
@@ -246,4 +287,7 @@ public class Call internal constructor(internal val live: LiveCall) {
     public fun cancelAdd(user: String): Unit = loop.call { live.membership.cancelAdds(user) }
 
     override fun toString(): String = "Call($direction, $peer, ${state.value})"
+
+    private fun changeInputs(change: (Inputs) -> Inputs) =
+        loop.call { live.changeMedia { it.inputs = change(it.inputs) } }
 }

@@ -249,8 +249,8 @@ public class CallCoordinator(private val client: Client, private val system: Sys
 
     private fun causeOf(end: CallEnd?) = when {
         end?.isMoved == true -> EndCause.ANSWERED_ELSEWHERE
-        end?.reason == CallEnd.Reason.LOST -> EndCause.ERROR
-        end?.by == CallEnd.By.SELF -> EndCause.LOCAL
+        end?.reason != CallEnd.Reason.HUNG_UP -> EndCause.ERROR
+        end.by == CallEnd.By.SELF -> EndCause.LOCAL
         else -> EndCause.REMOTE
     }
 

@@ -122,6 +122,15 @@ public class Client(
         set(value) = loop.call { session.allowsGroups = value }
 
     /**
+     * Makes [login] try again while no node can be reached or the token function fails. [connectionChanges] reports
+     * each failure with the state `CONNECTING`. The attempts pause between [suspend] and [resume]. A login that a node
+     * rejects for good, such as `UNAUTHORIZED`, still fails.
+     */
+    public var retryLogin: Boolean
+        get() = loop.read { session.retryLogin }
+        set(value) = loop.call { session.retryLogin = value }
+
+    /**
      * Sets the name and the URL of the picture that the other side of a call sees. Call it before [login]. Only a node
      * in development mode uses them. Other nodes take both from the token.
      */
@@ -130,8 +139,8 @@ public class Client(
         loop.call { session.profile = profileFields(name, picture) }
 
     /**
-     * Logs in. It fails if the first connection fails or the node refuses. Afterwards the client reconnects by itself.
-     * During a session it checks the connection, and ends a suspension.
+     * Logs in. It fails if the node refuses or, without [retryLogin], if the first connection fails. Afterwards the
+     * client reconnects by itself. During a session it checks the connection, and ends a suspension.
      */
     @JvmSynthetic
     public suspend fun login(): Unit = loop.call(session::login).await()

@@ -8,9 +8,9 @@ import java.util.function.BiConsumer
 import java.util.function.Consumer
 
 /**
- * Negotiates WebRTC over the call, restarts ICE when the path is lost, reports the media to the call, pauses it during
- * a hold, and closes the connection at the hang-up (docs/apps/video.md). Both sides call it once, at any stage of the
- * call.
+ * Negotiates WebRTC over the call, restarts ICE when the path is lost, reports the media and its quality to the call,
+ * pauses it during a hold, and closes the connection at the hang-up (docs/apps/video.md). Both sides call it once, at
+ * any stage of the call.
  *
  * An app that allows groups uses [connectMembers] instead. In a group this function connects no further member, and
  * reports an error with the rule `GROUPS_UNSUPPORTED`.

@@ -32,6 +32,12 @@ public interface MediaConnection {
      */
     public fun setPaused(paused: Boolean)
 
+    /**
+     * Returns the result of WebRTC's `getStats`, from which [connect] derives [Call.quality]. It is called every 2 s
+     * while the connection is connected. A failure only skips one report. The default has no statistics.
+     */
+    public fun statsEntries(): CompletableFuture<List<StatsEntry>> = CompletableFuture.completedFuture(emptyList())
+
     public fun close()
 
     /** Creates a connection with the tracks of this side. */
@@ -58,4 +64,10 @@ public interface MediaConnection {
 
     /** An ICE candidate. [sdpMid] is empty if only the index names the media section. */
     public data class Candidate(val sdp: String, val sdpMid: String, val sdpMLineIndex: Int)
+
+    /**
+     * One object of WebRTC's statistics, with the names of https://www.w3.org/TR/webrtc-stats/, such as the type
+     * `inbound-rtp`. A number may be of any subclass of [Number].
+     */
+    public class StatsEntry(public val id: String, public val type: String, public val values: Map<String, Any?>)
 }

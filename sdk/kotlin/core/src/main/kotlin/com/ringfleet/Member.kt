@@ -9,16 +9,39 @@ public enum class MemberState { RINGING, CONNECTED, RECONNECTING, LEFT }
  * @property name is plain text, or empty.
  * @property picture is a URL, or empty.
  * @property isHeld whether the member has put the call on hold.
+ * @property isMuted whether the member has turned the microphone off.
+ * @property isCameraOff whether the member's camera is off or has stopped. Its video is then black or frozen.
  */
-public data class Member @JvmOverloads constructor(
+public data class Member(
     val user: String,
     val state: MemberState,
     val name: String = "",
     val picture: String = "",
     val isHeld: Boolean = false,
+    val isMuted: Boolean = false,
+    val isCameraOff: Boolean = false,
+    val microphone: MicrophoneState = MicrophoneState.OK,
 ) {
+    @JvmOverloads
+    public constructor(
+        user: String,
+        state: MemberState,
+        name: String = "",
+        picture: String = "",
+        isHeld: Boolean = false,
+    ) : this(user, state, name, picture, isHeld, isMuted = false)
+
     /** Whether the member is connected or reconnecting. */
     val isInCall: Boolean get() = state == MemberState.CONNECTED || state == MemberState.RECONNECTING
+
+    /** Java programs and compiled libraries call this signature. It keeps the other properties. */
+    public fun copy(
+        user: String = this.user,
+        state: MemberState = this.state,
+        name: String = this.name,
+        picture: String = this.picture,
+        isHeld: Boolean = this.isHeld,
+    ): Member = Member(user, state, name, picture, isHeld, isMuted, isCameraOff, microphone)
 }
 
 /** What a LiveKit client needs to join the room of a call. */

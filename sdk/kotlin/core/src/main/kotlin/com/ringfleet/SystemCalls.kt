@@ -62,7 +62,7 @@ public interface SystemCalls {
         BUSY,
         ANSWERED_ELSEWHERE,
 
-        /** The accept has failed, or a device was lost. */
+        /** The accept has failed, or the call has ended without a hang-up. */
         ERROR,
     }
 }

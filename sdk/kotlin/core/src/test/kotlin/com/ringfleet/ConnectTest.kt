@@ -1,6 +1,7 @@
 package com.ringfleet
 
 import com.ringfleet.MediaConnection.State
+import com.ringfleet.MediaConnection.StatsEntry
 import java.util.concurrent.CompletableFuture
 import org.junit.Assert.assertEquals
 import org.junit.Assert.assertFalse
@@ -26,6 +27,7 @@ class ConnectTest {
 
     private inner class FakeConnection(val listener: MediaConnection.Listener) : MediaConnection {
         var sends = true
+        var entries: () -> List<StatsEntry> = ::emptyList
 
         init {
             note("open")
@@ -52,6 +54,8 @@ class ConnectTest {
         override fun setPaused(paused: Boolean) {
             sends = !paused
         }
+
+        override fun statsEntries() = CompletableFuture.completedFuture(entries())
 
         override fun close() = note("close")
     }
@@ -129,6 +133,60 @@ class ConnectTest {
         """{"callMessage":{"invitationId":"$ID","peer":"carol","peerLegId":9,"seq":$number,
             "text":"${text.replace("\"", "\\\"")}"}}""",
     )
+
+    /** The numbers have the classes that libwebrtc's RTCStats uses. */
+    private fun entries(round: Int, sent: Int) = listOf(
+        entry("in", "inbound-rtp", "kind" to "audio", "packetsReceived" to 70L * round, "packetsLost" to 30 * round),
+        entry("video", "inbound-rtp", "kind" to "video", "packetsReceived" to 900L * round),
+        entry("out", "outbound-rtp", "kind" to "audio", "packetsSent" to (sent * round).toBigInteger()),
+        entry("theirs", "remote-inbound-rtp", "kind" to "audio", "fractionLost" to 0.25),
+        entry("transport", "transport", "selectedCandidatePairId" to "pair"),
+        entry("unused", "candidate-pair", "currentRoundTripTime" to 2.0),
+        entry("pair", "candidate-pair", "currentRoundTripTime" to 0.04, "remoteCandidateId" to "end"),
+        entry("end", "remote-candidate", "candidateType" to "relay"),
+    )
+
+    private fun entry(id: String, type: String, vararg values: Pair<String, Any>) = StatsEntry(id, type, values.toMap())
+
+    private fun summary(vararg names: String) = names.map { world.last("leg")?.child("quality")?.fields?.get(it) }
+
+    @Test
+    fun `statistics decide the quality, also after a failure to get them`() {
+        talk()
+        connection.entries = { error("no statistics") }
+        world.advance(2_000)
+        var round = 0
+        connection.entries = { entries(++round, sent = 100) }
+        world.advance(4_000)
+        assertEquals(QualityReason.INCOMING_LOSS, call.qualityReason)
+        assertEquals(listOf(140L, 60L, 40L), summary("packetsReceived", "packetsLost", "roundTripMs"))
+        assertEquals(listOf<Any>(30L, 25L, true), summary("peakIncomingLoss", "peakOutgoingLoss", "relayed"))
+        report(State.CONNECTING)
+        world.advance(4_000)
+        assertEquals(2, round)
+    }
+
+    @Test
+    fun `a side that sends little has no outgoing loss, and a logout brings the summary`() {
+        client.allowsGroups = false
+        talk()
+        var round = 0
+        connection.entries = { entries(++round, sent = 24) }
+        world.advance(6_000)
+        client.logoutAsync()
+        assertEquals(listOf(210L, null), summary("packetsReceived", "peakOutgoingLoss"))
+    }
+
+    @Test
+    fun `the signal of an older element shows its mute and camera until its page is replaced`() {
+        talk()
+        say("""{"webrtc":"devices","microphone":false,"camera":false}""")
+        world.receive(view(""))
+        assertTrue(call.members.value.single().run { isMuted && isCameraOff })
+        peerLeg = 8
+        world.receive(view(""","joined":true"""))
+        assertFalse(call.members.value.single().run { isMuted || isCameraOff })
+    }
 
     @Test
     fun `each member has its own connection, part, hold, report and failure`() {

@@ -5,6 +5,7 @@ import com.ringfleet.Client
 import com.ringfleet.GroupInvitation
 import com.ringfleet.IncomingInvitation
 import com.ringfleet.Invitation
+import com.ringfleet.MediaStats
 import com.ringfleet.MissedCall
 import com.ringfleet.OutgoingInvitation
 import com.ringfleet.Platform
@@ -35,6 +36,7 @@ class Device(options: Json, private val output: Output, platform: Platform, scop
     init {
         client.isJoinable = options.boolean("joinable")
         client.allowsGroups = options.boolean("groups")
+        client.retryLogin = options.boolean("retryLogin")
         client.setProfile(options.string("name"), options.string("picture"))
         client.connectionChanges.subscribe {
             output.emit("connection", "state" to it.state.word, "code" to it.error?.code)
@@ -76,6 +78,13 @@ class Device(options: Json, private val output: Output, platform: Platform, scop
                 reportMedia(command.boolean("on"), command.string("user").ifEmpty { peer })
             }
             "hold" -> (refs[ref] as Call).hold(command.boolean("on"))
+            "mute" -> (refs[ref] as Call).mute(command.boolean("on"))
+            "setCameraOff" -> (refs[ref] as Call).setCameraOff(command.boolean("on"))
+            "reportMicrophone" -> (refs[ref] as Call).reportMicrophone(enumValueOf(command.string("state").uppercase()))
+            "reportStats" -> with(refs[ref] as Call) {
+                reportStats(statsOf(command), command.string("user").ifEmpty { peer })
+            }
+            "members" -> return Json.of("members" to membersOf(refs[ref] as Call))
             "join" -> refs.add(ref, client.join(command.string("id")))
             "markMissedCallsSeen" -> client.markMissedCallsSeen(missed)
             "setBusy" -> client.setBusy(command.long("ms"), response)
@@ -164,6 +173,11 @@ class Device(options: Json, private val output: Output, platform: Platform, scop
             }
         }
         return Json.EMPTY
+    }
+
+    private fun statsOf(command: Json) = with(command) {
+        val outgoingLoss = long("outgoingLoss").toInt()
+        MediaStats(long("received"), long("lost"), outgoingLoss, long("roundTripMs"), boolean("relayed"))
     }
 
     private fun registration(command: Json) =

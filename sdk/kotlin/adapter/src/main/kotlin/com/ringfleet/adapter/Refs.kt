@@ -83,9 +83,7 @@ class Refs(private val output: Output, private val scope: CoroutineScope, privat
 
     private fun emitMembers(ref: String, call: Call) {
         if (call.groupId.isEmpty()) return
-        val members = call.members.value.map {
-            Json.of("user" to it.user, "name" to it.name, "state" to it.state.word, "held" to it.isHeld)
-        }
+        val members = membersOf(call)
         output.emit("members", "ref" to ref, "groupId" to call.groupId, "open" to call.isOpen, "members" to members)
     }
 
@@ -95,6 +93,11 @@ class Refs(private val output: Output, private val scope: CoroutineScope, privat
         "media" to call.media?.word,
         "held" to call.isHeld,
         "peerHeld" to call.isPeerHeld,
+        "muted" to call.isMuted,
+        "cameraOff" to call.isCameraOff,
+        "microphone" to call.microphone.word,
+        "quality" to call.quality.word,
+        "qualityReason" to call.qualityReason?.word?.replace('_', '-'),
         "joinable" to call.isJoinable,
         "canAdd" to call.canAdd,
         "roomUrl" to call.room?.url,
@@ -117,6 +120,11 @@ class Refs(private val output: Output, private val scope: CoroutineScope, privat
             with(invitation) { Json.of("ref" to ref, "id" to id, "peer" to peer, "direction" to direction.word) }
         output.emit("outcome", about + fields + with(invitation) { looks(peerName, peerPicture, isVideo) })
     }
+}
+
+fun membersOf(call: Call) = call.members.value.map {
+    Json.of("user" to it.user, "name" to it.name, "state" to it.state.word, "held" to it.isHeld) +
+        Json.of("muted" to it.isMuted, "cameraOff" to it.isCameraOff, "microphone" to it.microphone.word)
 }
 
 fun fieldsOf(outcome: Outcome) = when (outcome) {

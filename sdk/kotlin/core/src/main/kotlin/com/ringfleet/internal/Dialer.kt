@@ -93,7 +93,7 @@ internal class Dialer(private val session: Session, urls: List<String>) {
             unreachable("${address.url} has refused the connection with the status $status$hint", tryNext = true)
         }
 
-        /** The first login is not repeated, so it tries all addresses before it fails. */
+        /** The first login may not be repeated, so it tries all addresses before it fails. */
         private fun unreachable(message: String, tryNext: Boolean = session.isLoggingIn) {
             val hasNext = tried < addresses.size && retryAfterMs == 0L
             if (tryNext && hasNext && this in opening) openAnother()

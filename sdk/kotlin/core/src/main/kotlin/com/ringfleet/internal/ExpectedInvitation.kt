@@ -25,7 +25,7 @@ internal class ExpectedInvitation(private val record: Record, private val push: 
 
     /** The user has accepted. */
     fun accepted() {
-        if (session.state == ConnectionState.DISCONNECTED) reportRinging()
+        if (session.state == ConnectionState.DISCONNECTED || session.isLoginPaused) reportRinging()
     }
 
     /** Refuses by the link. The invitation ends after the first attempt, and more follow until its time is over. */

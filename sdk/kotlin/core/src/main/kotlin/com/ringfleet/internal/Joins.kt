@@ -25,6 +25,7 @@ internal class Joins(private val phone: Phone, private val queries: Queries) : S
             "keepsTicket" to true,
             "joinable" to true,
             "replaces" to listed.uint32("legId"),
+            "inherits" to true,
             "group" to rosterOf(listed)?.toJson(),
         )
     }
@@ -57,15 +58,16 @@ internal class Joins(private val phone: Phone, private val queries: Queries) : S
         val id = view.string("invitationId")
         val join = pending[id]?.takeIf { it.legId == view.uint32("legId") } ?: return
         if (view.string("joinError").isNotEmpty()) return fail(id, callError(view.string("joinError")))
-        val joined = ongoingCallOf(view.child("joined") ?: return)
+        val seat = view.child("joined") ?: return
+        val joined = ongoingCallOf(seat)
         pending -= id
         val machine = Machine(isCaller = joined.direction == Direction.OUTGOING, id = id, phase = Phase.ACCEPTED)
         // The call may have rung here under its id, so it needs a key of its own.
         val record = Record(session, machine, joined.peer, "", joined.channelId, Json.of("key" to randomKey()))
         record.describe(Appearance(joined.peerName, joined.peerPicture, joined.isVideo), separate = false)
-        record.roster = listOf(join.listed, view.child("joined"), view).firstNotNullOfOrNull { it?.child("roster") }
+        record.roster = listOf(join.listed, seat, view).firstNotNullOfOrNull { it.child("roster") }
         record.show()
-        join.result.resolve(phone.addJoined(record, join.legId, joined.talkMs).call)
+        join.result.resolve(phone.addJoined(record, join.legId, joined.talkMs, Inputs(seat)).call)
     }
 
     override fun welcomed(welcome: Welcome) = pending.values.forEach {

@@ -3,6 +3,7 @@ package com.ringfleet.internal
 import com.ringfleet.CallRoom
 import com.ringfleet.InvitationState
 import com.ringfleet.MediaState
+import com.ringfleet.MediaStats
 import com.ringfleet.MemberState
 import com.ringfleet.PeerState
 
@@ -84,7 +85,9 @@ internal class Leg(
         private set
     var bothJoinable = false
         private set
-    var peerHeld = false
+    var peerInputs = Inputs()
+        private set
+    var quality: QualityMeter? = null
         private set
     var canAdd = false
         private set
@@ -116,6 +119,7 @@ internal class Leg(
     val side = sideName(record.isCaller)
     val isAnswered: Boolean get() = answeredAt != null
     val peerStream: Stream? get() = streams[peerDevice]
+    val peerHeld: Boolean get() = roster?.allHold ?: peerInputs.held
     val talkMs: Long get() = talkMsUntil(now)
 
     /** When the call reaches its time limit. */
@@ -123,6 +127,10 @@ internal class Leg(
 
     /** How long the nodes keep the call after the loss of the connection, if the other side has no media. */
     val allowedAbsenceMs: Long get() = record.session.lastWelcome.callGraceMs
+
+    /** The users whose media the app has reported as connected. */
+    private val heard: Set<String>
+        get() = roster?.heardUsers?.toSet() ?: setOfNotNull(record.peer.takeIf { media.state == MediaState.CONNECTED })
 
     private val mediaCounts: Boolean get() = maxAbsenceMs > 0 && media.hasConnected
 
@@ -193,6 +201,10 @@ internal class Leg(
         media.report(group.hearsAnybody, now)
     }
 
+    fun reportStats(user: String, stats: MediaStats) {
+        if (user in heard) quality?.add(user, stats)
+    }
+
     /** If the invitation has not ended, the caller of this method also cancels or refuses it. */
     fun hangUp(text: String) {
         if (end != null || earlyEnd != null) return
@@ -231,6 +243,7 @@ internal class Leg(
     fun advance(): Long {
         if (end == null) {
             val mediaDue = media.advance(answeredAt ?: return NEVER, now)
+            followQuality()
             val timeIsUpAt = endsAt?.plus(HANG_UP_WAIT_MS) ?: NEVER // usually the node ends the call first
             val dueAt = minOf(timeIsUpAt, lostAt())
             if (now < dueAt) return minOf(dueAt, mediaDue)
@@ -252,9 +265,23 @@ internal class Leg(
         return frame(end)
     }
 
-    /** Returns the frame that leaves a joinable call. After a Logout alone, its seat would wait for a new leg. */
-    fun logoutFrame(): Json? =
-        frame(ownEnd("LOGGED_OUT")).takeIf { joinable && isAnswered && end == null && maxAbsenceMs > 0 }
+    /**
+     * Returns the frame that precedes a Logout. It leaves a joinable call, whose seat would otherwise wait for a new
+     * leg. In another call it brings the summary of the media.
+     */
+    fun logoutFrame(): Json? = when {
+        !isAnswered || end != null || maxAbsenceMs == 0L -> null
+        joinable -> frame(ownEnd("LOGGED_OUT"))
+        else -> frame(end = null).takeIf { media.hasConnected }
+    }
+
+    /** The node learns each change of the quality's reason. */
+    private fun followQuality() {
+        val meter = quality ?: QualityMeter(now).also { quality = it }
+        val before = meter.reason
+        meter.update(heard, media.inputs.microphone, now)
+        if (meter.reason != before && maxAbsenceMs > 0) changed = true
+    }
 
     private fun noteSent(nodeGraceMs: Long) {
         graceMs = nodeGraceMs
@@ -299,12 +326,12 @@ internal class Leg(
         )
         val began = answeredAt?.takeIf { maxAbsenceMs > 0 } ?: return fields
         val reportedMs = (media.since - began).coerceIn(0, MAX_UINT32)
-        return fields + Json.of(
+        return fields + media.sentInputs.toJson() + Json.of(
             "keepsTicket" to true,
             "ticket" to ticket,
             "media" to media.wireName,
             "mediaUntilMs" to reportedMs.takeIf { media.state == MediaState.STOPPED },
-            "hold" to media.held,
+            "quality" to quality?.toJson(minOf(endedAt, now)),
             "joinable" to joinable,
             "video" to (joinable && record.appearance.isVideo),
             "channelId" to record.channelId.takeIf { joinable },
@@ -337,7 +364,6 @@ internal class Leg(
     private fun applyRoster(json: Json) {
         val group = roster ?: Roster().also { if (isAnswered) seatPeer(it, pair()) else pair().close() }
         roster = group.update(json)
-        peerHeld = group.allHold
         if (media.state == MediaState.CONNECTED && !group.hearsAnybody) {
             media.report(connected = false, now)
             if (isAnswered) changed = true
@@ -347,7 +373,7 @@ internal class Leg(
     /** Makes the other user of the invitation the first member. */
     private fun seatPeer(group: Roster, link: Link) {
         link.stream = peerStream
-        group.seats[record.peer] = Seat(record.asMember(MemberState.CONNECTED, peerHeld)).also {
+        group.seats[record.peer] = Seat(record.asMember(MemberState.CONNECTED, peerInputs)).also {
             it.link = link
             it.leads = !record.isCaller
             it.heard = media.state == MediaState.CONNECTED
@@ -379,7 +405,7 @@ internal class Leg(
         val stream = streams[device]?.takeIf { it.legId == peer.uint32("legId") } ?: Stream(peer.uint32("legId"))
         if (device in streams || streams.size < MAX_STREAMS) streams[device] = stream
         stream.connected = peer.boolean("connected")
-        if (device == peerDevice) peerHeld = peer.boolean("hold")
+        if (device == peerDevice) peerInputs = Inputs(peer)
     }
 
     private fun talkMsUntil(time: Long) = end?.talkMs ?: answeredAt?.let { (time - it).coerceIn(0, MAX_UINT32) } ?: 0

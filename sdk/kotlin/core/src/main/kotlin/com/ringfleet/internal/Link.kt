@@ -20,6 +20,9 @@ internal class Link(val isPair: Boolean = false, isCaller: Boolean = false) {
     /** Whether a roster has introduced the member's leg, which is so unless a call of two has known it. */
     var hasNewLeg = false
 
+    /** The last signal `devices`. An older web element tells of its mute and its camera only in this way. */
+    var devices = Json.EMPTY
+
     fun add(payload: Payload, onReceipt: (Boolean) -> Unit) {
         outbox.add(payload)
         receipts[outbox.lastSeq] = onReceipt

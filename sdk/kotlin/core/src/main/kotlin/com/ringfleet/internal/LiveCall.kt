@@ -85,9 +85,9 @@ internal class LiveCall(private val phone: Phone, records: List<Record>) {
 
     fun changeMedia(change: (Media) -> Unit) {
         if (hungUp || hasEnded) return
-        val before = media.state to media.held
+        val before = media.state to media.sentInputs
         change(media)
-        if (before != (media.state to media.held) && main.isAnswered && session.lastWelcome.hasLongCalls) {
+        if (before != (media.state to media.sentInputs) && main.isAnswered && session.lastWelcome.hasLongCalls) {
             main.changed = true
         }
         update()
@@ -182,7 +182,7 @@ internal class LiveCall(private val phone: Phone, records: List<Record>) {
         val next = if (end != null) CallState.ENDED else liveState()
         val properties =
             listOf(next, peerState, main, main.record.id, main.record.content, main.record.appearance, outcome) +
-                listOf(media.state, media.held, main.peerHeld, main.bothJoinable, main.endsAt) +
+                listOf(media.state, media.inputs, main.quality?.reason, main.peerHeld, main.bothJoinable, main.endsAt) +
                 listOf(membership.members.value, main.roster?.id, main.canAdd, main.room)
         if (properties == shownProperties) return
         shownProperties = properties

@@ -13,7 +13,11 @@ internal class Media {
 
     /** How long the device has slept without a connection after [since]. */
     var sleptMs = 0L
-    var held = false
+    var inputs = Inputs()
+    var cameraStopped = false
+
+    /** The inputs that the others see. */
+    val sentInputs: Inputs get() = if (cameraStopped) inputs.copy(cameraOff = true) else inputs
 
     val hasConnected: Boolean get() = state == MediaState.CONNECTED || state == MediaState.STOPPED
     val wireName: String? get() = state?.let { "MEDIA_${if (hasConnected) it else MediaState.CONNECTING}" }

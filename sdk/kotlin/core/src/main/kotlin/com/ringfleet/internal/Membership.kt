@@ -43,7 +43,7 @@ internal class Membership(private val live: LiveCall) {
     fun showMembers() {
         val newcomers = live.main.roster?.seated.orEmpty().filter { !it.known }
         if (newcomers.isNotEmpty()) loop.publish { loop.read { newcomers.forEach { it.known = it.member.isInCall } } }
-        members.setIfChanged(currentMembers())
+        members.setIfChanged(currentMembers().map(::withDevices))
     }
 
     /** It follows [showMembers] and the call's state, so that the app knows of a member before any media. */
@@ -58,6 +58,19 @@ internal class Membership(private val live: LiveCall) {
     fun finish() {
         joined.finish()
         loop.later { cancelAdds() }
+    }
+
+    fun devicesOf(user: String): Json {
+        val roster = live.main.roster ?: return live.messages.pair.devices
+        return roster.seats[user]?.link?.devices ?: Json.EMPTY
+    }
+
+    private fun withDevices(member: Member): Member {
+        val devices = devicesOf(member.user).fields
+        return member.copy(
+            isMuted = member.isMuted || devices["microphone"] == false,
+            isCameraOff = member.isCameraOff || devices["camera"] == false,
+        )
     }
 
     private fun usersOf(links: List<Link>) = links.mapNotNull { it.seat?.member?.user }
@@ -81,7 +94,7 @@ internal class Membership(private val live: LiveCall) {
         val present = if (live.peerState == PeerState.RECONNECTING) MemberState.RECONNECTING else MemberState.CONNECTED
         return roster?.members ?: live.legs.map { it.record }.mapNotNull {
             when {
-                !it.isCaller || it.outcome is Outcome.Accepted -> it.asMember(present, main.peerHeld)
+                !it.isCaller || it.outcome is Outcome.Accepted -> it.asMember(present, main.peerInputs)
                 it.outcome == null && (it.opensCall || isUndecided) -> it.asMember(MemberState.RINGING)
                 else -> null
             }

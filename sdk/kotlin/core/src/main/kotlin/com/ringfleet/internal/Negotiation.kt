@@ -34,6 +34,8 @@ internal class Negotiation(
     private var connection: MediaConnection? = null
     private var worker: Job? = null
     private var restarts: Job? = null
+    private var measuring: Job? = null
+    private val stats = StatsReader()
     private var applied = IceConfiguration()
     private var paused = false
     private var failed = false
@@ -97,11 +99,22 @@ internal class Negotiation(
     override fun onState(state: State) {
         launch {
             call.reportMedia(state == State.CONNECTED, user)
+            measuring?.cancel()
             if (state == State.CONNECTED) {
                 restarts?.cancel()
+                measuring = launch { measure() }
             } else if (state != State.CONNECTING && restarts?.isActive != true) {
                 restarts = launch { restartAfter(if (state == State.FAILED) 0 else FIRST_RESTART_MS) }
             }
+        }
+    }
+
+    private suspend fun measure() {
+        while (true) {
+            sleep(STATS_MS)
+            // A call works without statistics. After a cancellation, the next sleep ends the loop.
+            val entries = runCatching { connection?.statsEntries()?.await() }.getOrNull()
+            if (!entries.isNullOrEmpty()) call.reportStats(stats.read(entries), user)
         }
     }
 
@@ -165,6 +178,7 @@ internal class Negotiation(
                 applyHold()
             }
             "candidate" -> logFailure("MediaConnection.addCandidate") { candidateOf(signal)?.let(::addCandidate) }
+            "devices" -> loop.call { live.changeMedia { link.devices = signal } }
         }
     }
 
@@ -227,5 +241,6 @@ internal class Negotiation(
         const val FIRST_RESTART_MS = 3_000L
         const val NEXT_RESTART_MS = 10_000L
         const val SEND_AGAIN_MS = 250L
+        const val STATS_MS = 2_000L
     }
 }

@@ -42,12 +42,15 @@ internal class Phone(val session: Session, val limits: MessageLimits, val querie
     }
 
     /** Adds a call that the node has handed over. */
-    fun addJoined(record: Record, legId: Long, talkMs: Long): LiveCall = LiveCall(this, listOf(record)).also {
-        it.main.takeSeat(legId, talkMs)
-        aboutToEngage(it)
-        all += it
-        it.update()
-        joinedCalls.emit(it.call)
+    fun addJoined(record: Record, legId: Long, talkMs: Long, inherited: Inputs): LiveCall {
+        val live = LiveCall(this, listOf(record))
+        live.media.inputs = inherited
+        live.main.takeSeat(legId, talkMs)
+        aboutToEngage(live)
+        all += live
+        live.update()
+        joinedCalls.emit(live.call)
+        return live
     }
 
     fun afterHangUps(): Promise<Unit> = loop.whenAll(hangUps)

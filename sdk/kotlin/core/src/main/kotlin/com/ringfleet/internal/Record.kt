@@ -142,8 +142,8 @@ internal class Record(
         else -> machine.resumed(remainingMs)
     }
 
-    fun asMember(state: MemberState, held: Boolean = false) =
-        Member(peer, state, appearance.name, appearance.picture, held)
+    fun asMember(state: MemberState, inputs: Inputs = Inputs()) =
+        inputs.applyTo(Member(peer, state, appearance.name, appearance.picture))
 
     fun describe(view: View) {
         roster = roster ?: view.roster

@@ -30,7 +30,7 @@ internal class Seat(var member: Member) {
             picture = json.string("picture").ifEmpty { member.picture },
         )
         if (member.isInCall) return followLeg(json)
-        member = member.copy(isHeld = false)
+        member = Inputs().applyTo(member)
         link = null
         heard = false
         known = false
@@ -40,7 +40,7 @@ internal class Seat(var member: Member) {
         val legId = json.uint32("legId")
         val current = link?.takeIf { legId == 0L || legId == (it.stream?.legId ?: legId) } ?: Link().also { link = it }
         if (legId != 0L) {
-            member = member.copy(isHeld = json.boolean("hold"))
+            member = Inputs(json).applyTo(member)
             leads = json.boolean("leads")
             if (current.stream == null) {
                 current.stream = Stream(legId)
@@ -67,6 +67,7 @@ internal class Roster(private val name: String? = null) {
     val members: List<Member> get() = seats.values.map { it.member }
     val seated: List<Seat> get() = seats.values.filter { it.member.isInCall }
     val links: List<Link> get() = seats.values.mapNotNull { it.link }
+    val heardUsers: List<String> get() = seated.filter { it.heard }.map { it.member.user }
     val hearsAnybody: Boolean get() = seated.any { it.heard }
     val allHold: Boolean get() = seated.isNotEmpty() && seated.all { it.member.isHeld }
 
@@ -93,6 +94,6 @@ internal class Roster(private val name: String? = null) {
     fun toJson() = Json.of(
         "callId" to id,
         if (id.isEmpty()) "name" to name else "users" to seated.map { it.member.user },
-        "hears" to seated.filter { it.heard }.map { it.member.user },
+        "hears" to heardUsers,
     )
 }

@@ -86,6 +86,7 @@ internal class Session(
     /** The fields of each Login that describe the user. */
     var profile = Json.EMPTY
     var allowsGroups = false
+    var retryLogin = false
 
     /** The app has called `suspend`. */
     private var inBackground = false
@@ -106,6 +107,12 @@ internal class Session(
     val lastWelcome: Welcome get() = resumable ?: defaults
     val user: String get() = lastWelcome.user.ifEmpty { configuredUser }
     val isLoggingIn: Boolean get() = loggingIn != null
+
+    /** The app's login is not retried in the background, because it might end a call on the user's other device. */
+    val isLoginPaused: Boolean get() = awaitsLoginRetry && inBackground && !loginIsForPush
+    private val awaitsLoginRetry: Boolean get() = retryLogin && isLoggingIn && attemptUntil == NEVER
+    private val isLoginWanted: Boolean
+        get() = !loginIsForPush || invitations.records.live.any { it.expected?.isWaiting == true }
 
     /** Whether the app may make requests. */
     val isOpen: Boolean get() = resumable != null && loggingOut == null
@@ -135,6 +142,7 @@ internal class Session(
 
     fun login(): Promise<Unit> {
         loginIsForPush = false
+        if (isLoginPaused) hurryLogin()
         loggingIn?.let { return it }
         val done = Promise<Unit>(loop)
         val leaving = loggingOut
@@ -155,6 +163,7 @@ internal class Session(
 
     /** Logs in unless there is a session. The login is given up if the call is over when the socket opens. */
     fun loginForPush() {
+        if (isLoginPaused) hurryLogin()
         if (state != ConnectionState.DISCONNECTED) return
         login()
         loginIsForPush = true
@@ -191,6 +200,7 @@ internal class Session(
 
     /** Makes sure that there is a working connection, without the usual waits. */
     fun reconnect() {
+        if (awaitsLoginRetry && !isLoginPaused) hurryLogin()
         if (resumable == null || state == ConnectionState.SUSPENDED) return
         checkSleep()
         if (welcome != null) {
@@ -215,7 +225,7 @@ internal class Session(
 
     /** A socket has opened. From the first Welcome on the Login names the user, so that no token can change it. */
     fun opened(afterMs: Long) {
-        if (loginIsForPush && isLoggingIn && invitations.records.live.none { it.expected?.isWaiting == true }) {
+        if (isLoggingIn && !isLoginWanted) {
             setState(ConnectionState.DISCONNECTED) // the app gets no error, because it has not asked for this login
             val message = "the call of the push has ended before the login"
             return endSession(Ending.NONE, RingfleetException(RingfleetException.NOT_LOGGED_IN, message))
@@ -262,6 +272,7 @@ internal class Session(
         backoff.failed(wasConnected, if (code == Ending.REPLACED) 0 else error.retryAfterMs, handedOver, gracesMs)
         // After a shutdown another node usually accepts the client at once. If not, the next error is reported.
         if (!isLoggingIn && !(wasConnected && handedOver)) setState(ConnectionState.RECONNECTING, error)
+        if (isLoggingIn && retryLogin) changes.emit(ConnectionChange(state, error))
     }
 
     private fun endsSession(code: Int, error: RingfleetException, wasConnected: Boolean): Boolean {
@@ -270,6 +281,7 @@ internal class Session(
         return when {
             code in Ending.final && !tryAnotherToken -> true
             code == Ending.REPLACED && !(wasConnected && backoff.mayHaveReplacedItself) -> true
+            isLoggingIn && retryLogin && isLoginWanted -> false
             isLoggingIn -> code !in Ending.all
             else -> wasConnected && logoutSent && !records.awaitsVerdict && !records.hasUnsettledAccept
         }
@@ -303,6 +315,11 @@ internal class Session(
         }
         parts.forEach { it.welcomed(next) }
         tick()
+    }
+
+    private fun hurryLogin() {
+        backoff.reset()
+        connect()
     }
 
     private fun connect() {
@@ -383,7 +400,7 @@ internal class Session(
         checkSleep()
         if (timers.isDue(attemptUntil)) connectionLost(Ending.NONE, timeoutError())
         dialer.tick()
-        if (backoff.takeDue()) connect()
+        if (backoff.takeDue() && !isLoginPaused) connect()
         tokens.tick()
         if (timers.isDue(forgetAt)) {
             forgetAt = NEVER

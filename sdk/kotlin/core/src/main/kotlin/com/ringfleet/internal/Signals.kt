@@ -4,7 +4,7 @@ package com.ringfleet.internal
 
 import com.ringfleet.MediaConnection.Candidate
 
-private val kinds = setOf("ask", "turn", "offer", "answer", "candidate")
+private val kinds = setOf("ask", "turn", "offer", "answer", "candidate", "devices")
 
 /** Returns null for a message of the app, and for a kind that this version does not know. */
 internal fun signalOf(text: String): Json? = Json.parse(text)?.takeIf { it.string("webrtc") in kinds }

@@ -4,6 +4,7 @@ import com.ringfleet.IceConfiguration
 import com.ringfleet.MediaConnection
 import com.ringfleet.MediaConnection.Candidate
 import com.ringfleet.MediaConnection.State
+import com.ringfleet.MediaConnection.StatsEntry
 import dev.onvoid.webrtc.CreateSessionDescriptionObserver
 import dev.onvoid.webrtc.PeerConnectionObserver
 import dev.onvoid.webrtc.RTCAnswerOptions
@@ -16,6 +17,7 @@ import dev.onvoid.webrtc.RTCPeerConnectionState
 import dev.onvoid.webrtc.RTCRtpTransceiver
 import dev.onvoid.webrtc.RTCSdpType
 import dev.onvoid.webrtc.RTCSessionDescription
+import dev.onvoid.webrtc.RTCStats
 import dev.onvoid.webrtc.SetSessionDescriptionObserver
 import dev.onvoid.webrtc.media.audio.AudioTrack
 import java.util.concurrent.CompletableFuture
@@ -60,6 +62,10 @@ class ToneConnection(private val audio: Audio, private val listener: MediaConnec
         if (changed.isNotEmpty()) sender.parameters = parameters
     }
 
+    override fun statsEntries() = CompletableFuture<List<StatsEntry>>().also { entries ->
+        connection.getStats { report -> entries.complete(report.stats.values.map(::entryOf)) }
+    }
+
     override fun close() {
         audio.sendOn(null)
         connection.close()
@@ -76,6 +82,10 @@ class ToneConnection(private val audio: Audio, private val listener: MediaConnec
     override fun onTrack(transceiver: RTCRtpTransceiver) {
         (transceiver.receiver.track as? AudioTrack)?.addSink(Ear())
     }
+
+    /** webrtc-java has an enumeration for the types, and null for a type that it does not know. */
+    private fun entryOf(stats: RTCStats) =
+        StatsEntry(stats.id, stats.type?.name.orEmpty().lowercase().replace('_', '-'), stats.attributes)
 
     private fun describe(create: (Result) -> Unit): CompletableFuture<String> {
         val description = checkNotNull(finish(create).join())

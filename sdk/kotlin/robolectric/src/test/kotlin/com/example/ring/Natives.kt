@@ -10,6 +10,7 @@ import java.util.concurrent.ConcurrentHashMap
 import java.util.concurrent.CopyOnWriteArrayList
 import org.robolectric.annotation.Implementation
 import org.robolectric.annotation.Implements
+import org.robolectric.annotation.RealObject
 import org.robolectric.shadows.ShadowSurfaceView
 import org.robolectric.util.ReflectionHelpers
 import org.robolectric.util.ReflectionHelpers.ClassParameter
@@ -19,9 +20,13 @@ import org.webrtc.Camera2Enumerator
 import org.webrtc.CameraVideoCapturer
 import org.webrtc.EglBase
 import org.webrtc.MediaConstraints
+import org.webrtc.MediaStream
 import org.webrtc.MediaStreamTrack
 import org.webrtc.PeerConnection
 import org.webrtc.PeerConnectionFactory
+import org.webrtc.RTCStats
+import org.webrtc.RTCStatsCollectorCallback
+import org.webrtc.RTCStatsReport
 import org.webrtc.RendererCommon
 import org.webrtc.RtpParameters
 import org.webrtc.RtpSender
@@ -46,16 +51,25 @@ class Hardware {
     var isCameraOpen = false
     var settings: PeerConnection.RTCConfiguration? = null
     var observer: PeerConnection.Observer? = null
+    var loss = 0
     var tone: Int? = null
+    var cameraEvents: CameraVideoCapturer.CameraEventsHandler? = null
 }
 
 var hardware = Hardware()
 
+/** The builder of the one factory that all calls and tests share. */
+lateinit var factoryBuilder: PeerConnectionFactory.Builder
+
 @Implements(PeerConnectionFactory.Builder::class)
 class NativeBuilder {
+    @RealObject
+    lateinit var builder: PeerConnectionFactory.Builder
+
     @Implementation
     fun createPeerConnectionFactory(): PeerConnectionFactory =
         ReflectionHelpers.callConstructor(PeerConnectionFactory::class.java, ClassParameter.from(Long::class.java, 1L))
+            .also { factoryBuilder = builder }
 }
 
 @Implements(PeerConnectionFactory::class)
@@ -81,6 +95,7 @@ class NativeFactory {
 @Implements(PeerConnection::class)
 class NativeConnection {
     private val own = hardware
+    private var reports = 0
     private var local: SessionDescription? = null
     private var remote: SessionDescription? = null
 
@@ -108,6 +123,12 @@ class NativeConnection {
         if (description.description != description.type.name) return observer.onSetFailure("wrong type")
         remote = description
         finish(observer)
+    }
+
+    @Implementation
+    fun nativeNewGetStats(callback: RTCStatsCollectorCallback) {
+        val counters = mapOf<String, Any>("packetsReceived" to 70L * ++reports, "packetsLost" to own.loss * reports)
+        callback.onStatsDelivered(RTCStatsReport(0, mapOf("in" to RTCStats(0, "inbound-rtp", "in", counters))))
     }
 
     @Implementation
@@ -153,6 +174,15 @@ class NativeTrack {
     }
 }
 
+@Implements(MediaStream::class)
+class NativeStream {
+    companion object {
+        @JvmStatic
+        @Implementation
+        fun nativeGetId(stream: Long) = "stream $stream"
+    }
+}
+
 @Implements(Camera2Enumerator::class)
 class NativeCameras {
     @Implementation
@@ -164,6 +194,7 @@ class NativeCameras {
     @Implementation
     fun createCapturer(name: String, events: CameraVideoCapturer.CameraEventsHandler?): CameraVideoCapturer {
         val own = hardware.apply { camera += name }
+        own.cameraEvents = events
         val type = CameraVideoCapturer::class.java
         val capturer = Proxy.newProxyInstance(type.classLoader, arrayOf(type)) { _, call, _ ->
             // libwebrtc's CameraCapturer ignores a start while its session is open.

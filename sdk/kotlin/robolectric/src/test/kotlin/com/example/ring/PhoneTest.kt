@@ -30,6 +30,7 @@ import org.robolectric.annotation.Config
     shadows = [
         NativeBuilder::class, NativeFactory::class, NativeConnection::class, NativeSender::class, NativeTrack::class,
         NativeCameras::class, NativeTextures::class, NativeRenderer::class, NativeTone::class, RoutedConnection::class,
+        NativeStream::class,
     ],
 )
 abstract class PhoneTest {

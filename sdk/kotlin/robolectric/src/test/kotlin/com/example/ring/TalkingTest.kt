@@ -6,15 +6,20 @@ import android.content.Intent
 import android.content.pm.ServiceInfo.FOREGROUND_SERVICE_TYPE_CAMERA
 import android.content.pm.ServiceInfo.FOREGROUND_SERVICE_TYPE_MICROPHONE
 import android.content.pm.ServiceInfo.FOREGROUND_SERVICE_TYPE_PHONE_CALL
+import android.media.AudioManager
 import android.media.ToneGenerator
 import android.telecom.CallAudioState
 import android.telecom.Connection
 import android.telecom.DisconnectCause
 import android.telecom.VideoProfile
+import android.view.View
 import com.ringfleet.CallState
 import com.ringfleet.Client
 import com.ringfleet.ConnectionState
+import com.ringfleet.MicrophoneState
 import com.ringfleet.telecom.Telecom
+import java.nio.ByteBuffer
+import java.util.concurrent.CopyOnWriteArrayList
 import org.junit.Assert.assertEquals
 import org.junit.Assert.assertFalse
 import org.junit.Assert.assertNull
@@ -22,11 +27,97 @@ import org.junit.Assert.assertTrue
 import org.junit.Test
 import org.robolectric.Shadows.shadowOf
 import org.robolectric.shadows.ShadowToast
+import org.robolectric.util.ReflectionHelpers
+import org.webrtc.JavaI420Buffer
+import org.webrtc.MediaStream
 import org.webrtc.PeerConnection
+import org.webrtc.RtpReceiver
+import org.webrtc.VideoFrame
+import org.webrtc.VideoSink
+import org.webrtc.VideoTrack
+import org.webrtc.audio.JavaAudioDeviceModule
 
 private const val WITH_MICROPHONE = FOREGROUND_SERVICE_TYPE_PHONE_CALL or FOREGROUND_SERVICE_TYPE_MICROPHONE
 
 class TalkingTest : PhoneTest() {
+    private val bob get() = theirs.members.value.single()
+
+    private fun awaitText(text: String) = device.until(text) {
+        val found = ArrayList<View>()
+        device.screens.single().get().window.decorView.findViewsWithText(found, text, View.FIND_VIEWS_WITH_TEXT)
+        found.isNotEmpty()
+    }
+
+    /** Adds a video track of the other side, and returns a function that delivers a frame of one brightness. */
+    private fun receiveVideo(stream: Long, brightness: Byte): () -> Unit {
+        val track = VideoTrack(VIDEO)
+        val receiver = object : RtpReceiver(VIDEO) {
+            override fun track() = track
+        }
+        hardware.observer?.onAddTrack(receiver, arrayOf(MediaStream(stream)))
+        val sink = ReflectionHelpers.getField<Map<VideoSink, Long>>(track, "sinks").keys.single()
+        val plane = ByteBuffer.allocateDirect(9).put(0, brightness)
+        return { sink.onFrame(VideoFrame(JavaI420Buffer.wrap(3, 3, plane, 3, plane, 2, plane, 2, null), 0, 0)) }
+    }
+
+    @Test
+    fun `a camera that goes off turns black, and a shared screen stays`() {
+        push(video = true)
+        ring()
+        answer()
+        val seen = CopyOnWriteArrayList<Int>()
+        phone.media.getValue(shown).setMemberVideo("alice") { seen += (it.buffer as JavaI420Buffer).dataY[0].toInt() }
+        val camera = receiveVideo(stream = 1, brightness = 10)
+        val screen = receiveVideo(stream = 2, brightness = 20)
+        camera()
+        theirs.sendAsync("""{"webrtc":"devices","microphone":true,"camera":false,"screen":"stream 2"}""")
+        device.until("a black frame") { 0 in seen }
+        camera()
+        screen()
+        assertEquals(listOf(10, 0, 20), seen)
+    }
+
+    @Test
+    fun `the screen explains silence and lost packets, and a logout is no hang-up`() {
+        hardware.loss = 30
+        push()
+        val connection = ring()
+        answer()
+        theirs.mute(true)
+        awaitText("Dr. alice is muted")
+        awaitText("poor connection")
+        val recorder = listOf("audioDeviceModule", "audioInput", "errorCallback")
+            .fold<String, Any>(factoryBuilder) { owner, field -> ReflectionHelpers.getField(owner, field) }
+        (recorder as JavaAudioDeviceModule.AudioRecordErrorCallback).onWebRtcAudioRecordInitError("no device")
+        awaitText("nobody hears you")
+        device.until("the report") { bob.microphone == MicrophoneState.MISSING }
+        alice.logoutAsync()
+        awaitIdle()
+        assertEquals(DisconnectCause.ERROR, connection.disconnectCause.code)
+    }
+
+    @Test
+    fun `a joined call stays muted, and begins without the camera`() {
+        val laptop = login("bob").apply { isJoinable = true }
+        laptop.incoming.subscribe {
+            it.mute(true)
+            it.accept()
+        }
+        theirs = alice.apply { isJoinable = true }.call("bob", video = true).also(::negotiate)
+        device.until("the mute") { theirs.isJoinable && bob.isMuted }
+        startInBackground()
+        phone.telecom.coordinator.setForeground(true)
+        phone.client.loginAsync().join()
+        phone.client.joinAsync(theirs.id).join()
+        device.until("Telecom") { device.telecom.allOutgoingCalls.isNotEmpty() }
+        device.route(device.telecom.run { allowOutgoingCall(onlyOutgoingCall) })
+        awaitMedia()
+        device.until("the report") { bob.isCameraOff }
+        assertTrue(shown.isMuted)
+        assertEquals(false, hardware.enabled[AUDIO])
+        assertFalse("startCapture" in hardware.camera)
+    }
+
     @Test
     fun `a call goes from the push to the hang-up, and so does the next call`() = repeat(2) {
         push()
@@ -65,10 +156,14 @@ class TalkingTest : PhoneTest() {
         device.until("audio") { hardware.sending[AUDIO] == true && connection.state == Connection.STATE_ACTIVE }
         assertEquals(false, hardware.enabled[AUDIO])
         device.tap("Unmute")
-        assertEquals(true, hardware.enabled[AUDIO])
+        device.until("the unmute") { hardware.enabled[AUDIO] == true }
         device.report(connection, CallAudioState(true, CallAudioState.ROUTE_EARPIECE, CallAudioState.ROUTE_ALL))
         device.view("Unmute")
-        assertEquals(false, hardware.enabled[AUDIO])
+        device.until("the mute") { hardware.enabled[AUDIO] == false && bob.isMuted }
+        val audio = checkNotNull(device.app.getSystemService(AudioManager::class.java))
+        audio.isMicrophoneMute = true
+        shown.call.mute(false)
+        device.until("the phone's microphone") { !audio.isMicrophoneMute && hardware.enabled[AUDIO] == true }
     }
 
     @Test
@@ -106,8 +201,12 @@ class TalkingTest : PhoneTest() {
         answer()
         val screen = device.screens.single().pause()
         hardware.isCameraOpen = false
+        hardware.cameraEvents?.onCameraDisconnected()
+        device.until("the report") { bob.isCameraOff }
         screen.resume()
         assertTrue(hardware.isCameraOpen)
+        hardware.cameraEvents?.onFirstFrameAvailable()
+        device.until("the next report") { !bob.isCameraOff }
     }
 
     @Test
@@ -132,6 +231,7 @@ class TalkingTest : PhoneTest() {
         ring()
         answer()
         assertEquals(false, hardware.sending[AUDIO])
+        device.until("the report") { bob.microphone == MicrophoneState.BLOCKED }
         assertEquals(FOREGROUND_SERVICE_TYPE_PHONE_CALL, device.service?.foregroundServiceType)
         val screen = device.screens.single().pause()
         val request = shadowOf(screen.get()).lastRequestedPermission
@@ -139,6 +239,7 @@ class TalkingTest : PhoneTest() {
         screen.resume()
         device.settle()
         assertEquals(true, hardware.sending[AUDIO])
+        device.until("the next report") { bob.microphone == MicrophoneState.OK }
         assertEquals(WITH_MICROPHONE, device.service?.foregroundServiceType)
     }
 

@@ -2,6 +2,7 @@ package com.ringfleet.telecom
 
 import android.content.Context
 import android.content.Intent
+import android.media.AudioManager
 import com.ringfleet.Call
 import com.ringfleet.CallCoordinator
 import com.ringfleet.Client
@@ -44,6 +45,14 @@ internal class AndroidCalls(
         listeners.toList().forEach { logFailure("a listener of Telecom", it::run) }
     }
 
+    /**
+     * Undoes the mute of a headset or a car, which has silenced the microphone of the whole phone. The app's mute does
+     * not go this way, because it would also silence the phone's other calls.
+     */
+    fun unmuteMicrophone() {
+        context.getSystemService(AudioManager::class.java)?.isMicrophoneMute = false
+    }
+
     /** The service starts on the calling thread, because the coordinator must get Android's refusal. */
     override fun keepAwake(awake: Boolean) {
         this.awake = awake
@@ -77,6 +86,7 @@ internal class AndroidCalls(
             notifications.removeIncoming(shown.call.key)
             if (!logFailure("onTalk") { onTalk.accept(shown) }) shown.end()
         }
+        shown.followMute()
         shown.connection.update()
         if (shown.isRinging && shown.connection.mayRing) {
             logFailure("NotificationManager") { notifications.showIncoming(shown, shown.connection.isSilenced) }

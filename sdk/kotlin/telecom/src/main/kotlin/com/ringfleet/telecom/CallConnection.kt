@@ -81,7 +81,7 @@ internal class CallConnection(private val shown: TelecomCall, private val system
 
     @Suppress("OVERRIDE_DEPRECATION") // its successor needs Android 14
     override fun onCallAudioStateChanged(state: CallAudioState) = system.post {
-        // Telecom does not know the app's mute, so a mere change of the route must not undo it.
+        // Telecom does not know the call's mute, so neither its first state nor a new route may undo it.
         if (state.isMuted != (audio.state?.isMuted == true)) shown.isMuted = state.isMuted
         audio.state = state
     }

@@ -9,6 +9,7 @@ import java.util.function.Consumer
 /** A call that the system shows, with the controls of a call screen. Use it on the main thread. */
 public class TelecomCall internal constructor(public val call: Call, private val system: AndroidCalls) {
     private val muteListeners = mutableListOf<Consumer<Boolean>>()
+    private var wasMuted = call.isMuted
     internal val connection = CallConnection(this, system)
 
     /** Whether the user has started, answered or joined the call. Only then may it use the microphone. */
@@ -26,17 +27,16 @@ public class TelecomCall internal constructor(public val call: Call, private val
     /** Whether the call waits for this user's answer. */
     public val isRinging: Boolean get() = !isTaken
 
-    /** False if the user has answered with audio only, which is how a headset or a car answers a video call. */
-    public var startsWithCamera: Boolean = true
+    /** False for a joined call, and after an answer with audio only, which is how a headset or a car answers. */
+    public var startsWithCamera: Boolean = !call.isJoined
         internal set
 
-    /** The app sets it, and so does the mute button of a headset or a car. [onMute] passes it to the media. */
-    public var isMuted: Boolean = false
+    /** The same as [Call.isMuted] and [Call.mute]. The mute button of a headset or a car sets it too. */
+    public var isMuted: Boolean
+        get() = call.isMuted
         set(value) {
-            if (field == value) return
-            field = value
-            muteListeners.forEach { logFailure("a listener of mute") { it.accept(value) } }
-            system.post()
+            call.mute(value)
+            followMute()
         }
 
     /** It changes when the system has changed the route. A video call without a headset starts on the speaker. */
@@ -53,9 +53,18 @@ public class TelecomCall internal constructor(public val call: Call, private val
     /** Declines, cancels or hangs up. */
     public fun end(): Unit = system.coordinator.end(call.key)
 
-    /** Calls the listener with [isMuted] now, and after each change. */
+    /** Calls the listener with [isMuted] now, and after each change. Only media other than `CallMedia` needs it. */
     public fun onMute(listener: Consumer<Boolean>) {
         muteListeners += listener
         listener.accept(isMuted)
+    }
+
+    internal fun followMute() {
+        val muted = isMuted
+        if (muted == wasMuted) return
+        wasMuted = muted
+        if (!muted && connection.audio.state?.isMuted == true) system.unmuteMicrophone()
+        muteListeners.forEach { logFailure("a listener of mute") { it.accept(muted) } }
+        system.post()
     }
 }

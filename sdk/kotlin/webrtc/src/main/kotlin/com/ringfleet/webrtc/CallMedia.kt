@@ -3,25 +3,27 @@ package com.ringfleet.webrtc
 import android.Manifest
 import android.content.Context
 import android.content.pm.PackageManager
+import android.os.Handler
+import android.os.Looper
 import com.ringfleet.Call
 import com.ringfleet.CallState
 import com.ringfleet.IceServer
 import com.ringfleet.MediaConnection
+import com.ringfleet.MicrophoneState
 import com.ringfleet.connectMembers
 import java.util.concurrent.ConcurrentHashMap
+import java.util.concurrent.CopyOnWriteArraySet
 import java.util.function.BiConsumer
 import java.util.function.Consumer
-import kotlin.properties.Delegates
 import org.webrtc.EglBase
 import org.webrtc.VideoSink
-import org.webrtc.VideoTrack
 
 /**
  * Lets the users of a call hear each other, and see each other in a video call. Create one for each call, at any stage.
  * The microphone and the camera run only from the answer to the hang-up, and not during a hold. Any thread may call it.
  *
  * @param iceServers the app's own servers. If there are any, the node's servers are not used.
- * @param cameraOn the first value of [isCameraOn].
+ * @param cameraOn false turns the camera off. A joined call always begins with the camera off.
  * @param onError is called if the media cannot start or the negotiation fails. The default logs and hangs up.
  * In a group, [onMemberError] is called instead.
  */
@@ -39,21 +41,40 @@ public class CallMedia @JvmOverloads constructor(
     private var devices: Devices? = null
     private val connections = mutableMapOf<String, WebRtcConnection>()
     private val memberVideos = ConcurrentHashMap<String, VideoSink>()
+    private val videos = CopyOnWriteArraySet<RemoteVideo>()
+    private val mainThread = Handler(Looper.getMainLooper())
+
+    /** Only a change is reported, so that the app's own reports stay. The main thread owns it. */
+    private var reportedMicrophone = MicrophoneState.OK
 
     /** The member whom [remoteVideo] shows. */
     @Volatile
     private var firstUser: String? = null
 
-    public var isMuted: Boolean by Delegates.observable(false) { _, _, _ -> update() }
+    /** The same as [Call.isMuted] and [Call.mute]. */
+    public var isMuted: Boolean
+        get() = call.isMuted
+        set(value) {
+            call.mute(value)
+            update()
+        }
 
-    /** It has no effect in an audio call. */
-    public var isCameraOn: Boolean by Delegates.observable(cameraOn) { _, _, _ -> update() }
+    /** The opposite of [Call.isCameraOff]. An audio call has no camera, whatever the value. */
+    public var isCameraOn: Boolean
+        get() = !call.isCameraOff
+        set(value) {
+            call.setCameraOff(!value)
+            update()
+        }
 
     /** Gets the frames of the camera. It is usually a `SurfaceViewRenderer` that was initialized with [eglContext]. */
     @Volatile
     public var localVideo: VideoSink? = null
 
-    /** Gets the frames of the other side, also after a restart or a move. In a group it shows one member. */
+    /**
+     * Gets the frames of the other side, also after a restart or a move. In a group it shows one member. It gets a
+     * black frame when that member's camera goes off, and when a hold begins.
+     */
     @Volatile
     public var remoteVideo: VideoSink? = null
 
@@ -62,10 +83,10 @@ public class CallMedia @JvmOverloads constructor(
     public var onMemberError: BiConsumer<String, Exception>? = null
 
     init {
+        if (!cameraOn || call.isJoined) call.setCameraOff(true)
         connectMembers(call, ::fail, ::open)
         call.changes.subscribe {
-            if (it == CallState.ENDING || it == CallState.ENDED) release()
-            if (call.groupId.isNotEmpty()) update() // perhaps only members who hold the call are left
+            if (it == CallState.ENDING || it == CallState.ENDED) release() else update()
         }
     }
 
@@ -91,25 +112,55 @@ public class CallMedia @JvmOverloads constructor(
     }
 
     private fun open(user: String, listener: MediaConnection.Listener): MediaConnection = synchronized(lock) {
-        val own = devices ?: Devices(context, call.isVideo).also { created ->
+        val own = devices ?: Devices(context, call.isVideo, ::reportDevices).also { created ->
             devices = created
             created.camera?.track?.addSink { localVideo?.onFrame(it) }
         }
         val tracks = listOfNotNull(own.microphone, own.camera?.track)
-        val opened = WebRtcConnection(own.factory, tracks, listener, iceServers) { track ->
-            (track as? VideoTrack)?.addSink {
-                memberVideos[user]?.onFrame(it)
-                if (user == firstUser) remoteVideo?.onFrame(it)
-            }
-        }
+        val opened = WebRtcConnection(own.factory, tracks, listener, iceServers)
+        opened.onVideo = { track, streamId -> track.addSink(addVideo(user, streamId)) }
         setConnection(user, opened)
         object : MediaConnection by opened {
             override fun setPaused(paused: Boolean) = update()
 
             override fun close() {
+                videos.filter { it.user == user }.forEach { it.setHidden(true) }
                 setConnection(user, null)
                 opened.close()
+                videos -= videos.filter { it.user == user }.toSet()
             }
+        }
+    }
+
+    private fun addVideo(user: String, streamId: String?): VideoSink {
+        val video = RemoteVideo(user, streamId) {
+            memberVideos[user]?.onFrame(it)
+            if (user == firstUser) remoteVideo?.onFrame(it)
+        }
+        videos += video
+        mainThread.post(::update)
+        return video
+    }
+
+    /** A shared screen stays visible while the camera is off. */
+    private fun isHidden(video: RemoteVideo): Boolean {
+        val member = call.members.value.find { it.user == video.user } ?: return true
+        if (member.isHeld || call.isHeld) return true
+        return member.isCameraOff && video.streamId != call.screenStreamOf(video.user)
+    }
+
+    /** The threads of libwebrtc call it too, so the work is done on the main thread. */
+    private fun reportDevices() {
+        mainThread.post {
+            val own = synchronized(lock) { devices } ?: return@post
+            val microphone = when {
+                !isAllowed(Manifest.permission.RECORD_AUDIO) -> MicrophoneState.BLOCKED
+                own.canRecord -> MicrophoneState.OK
+                else -> MicrophoneState.MISSING
+            }
+            if (microphone != reportedMicrophone) call.reportMicrophone(microphone)
+            reportedMicrophone = microphone
+            own.camera?.let { call.reportCameraStopped(it.hasFailed || !isAllowed(Manifest.permission.CAMERA)) }
         }
     }
 
@@ -123,6 +174,8 @@ public class CallMedia @JvmOverloads constructor(
         val talks = !call.isHeld && !call.isPeerHeld
         own.microphone.setEnabled(!isMuted)
         own.camera?.setRunning(talks && isCameraOn && isAllowed(Manifest.permission.CAMERA))
+        videos.forEach { it.setHidden(isHidden(it)) }
+        reportDevices()
         for ((user, connection) in connections) {
             val sends = talks && call.members.value.none { it.user == user && it.isHeld }
             // libwebrtc opens the microphone when its sender becomes active, and does not try again if that fails.

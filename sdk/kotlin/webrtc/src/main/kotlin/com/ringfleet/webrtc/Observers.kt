@@ -3,7 +3,6 @@ package com.ringfleet.webrtc
 import com.ringfleet.MediaConnection
 import com.ringfleet.MediaConnection.State
 import java.util.concurrent.CompletableFuture
-import java.util.function.Consumer
 import org.webrtc.DataChannel
 import org.webrtc.IceCandidate
 import org.webrtc.MediaStream
@@ -16,7 +15,7 @@ import org.webrtc.SessionDescription
 /** Translates the events of a connection. */
 internal class Observer(
     private val listener: MediaConnection.Listener,
-    private val onTrack: Consumer<MediaStreamTrack>,
+    private val onTrack: (track: MediaStreamTrack, streamId: String?) -> Unit,
 ) : PeerConnection.Observer {
     override fun onIceCandidate(candidate: IceCandidate) =
         listener.onCandidate(with(candidate) { MediaConnection.Candidate(sdp, sdpMid.orEmpty(), sdpMLineIndex) })
@@ -33,7 +32,7 @@ internal class Observer(
     )
 
     override fun onAddTrack(receiver: RtpReceiver, streams: Array<MediaStream>?) {
-        receiver.track()?.let(onTrack::accept)
+        receiver.track()?.let { onTrack(it, streams?.firstOrNull()?.id) }
     }
 
     override fun onSignalingChange(state: PeerConnection.SignalingState?) = Unit

@@ -4,6 +4,7 @@ import com.ringfleet.IceConfiguration
 import com.ringfleet.IceServer
 import com.ringfleet.MediaConnection
 import com.ringfleet.MediaConnection.Candidate
+import com.ringfleet.MediaConnection.StatsEntry
 import java.util.concurrent.CompletableFuture
 import java.util.function.Consumer
 import org.webrtc.IceCandidate
@@ -11,11 +12,12 @@ import org.webrtc.MediaStreamTrack
 import org.webrtc.PeerConnection
 import org.webrtc.PeerConnectionFactory
 import org.webrtc.SessionDescription
+import org.webrtc.VideoTrack
 
 /**
  * A [MediaConnection] on Android's libwebrtc, for an app that captures its own tracks. Other apps use [CallMedia].
  *
- * @param tracks are sent. Their owner disposes of them after the call.
+ * @param tracks are sent. Their owner applies the call's mute and camera-off, and disposes of them after the call.
  * @param iceServers the app's own servers. If there are any, the node's servers are not used.
  * @param onTrack gets each track of the other side on a thread of libwebrtc. [close] disposes of these tracks.
  */
@@ -26,11 +28,18 @@ public class WebRtcConnection @JvmOverloads constructor(
     private val iceServers: List<IceServer> = emptyList(),
     onTrack: Consumer<MediaStreamTrack> = Consumer {},
 ) : MediaConnection {
+    /** Gets each video track of the other side with the id of its stream, on a thread of libwebrtc. */
+    @Volatile
+    internal var onVideo: (VideoTrack, String?) -> Unit = { _, _ -> }
+    private val observer = Observer(listener) { track, streamId ->
+        onTrack.accept(track)
+        if (track is VideoTrack) onVideo(track, streamId)
+    }
     private val settings = PeerConnection.RTCConfiguration(iceServers.map(::serverOf)).apply {
         sdpSemantics = PeerConnection.SdpSemantics.UNIFIED_PLAN
         continualGatheringPolicy = PeerConnection.ContinualGatheringPolicy.GATHER_CONTINUALLY
     }
-    private val connection = checkNotNull(factory.createPeerConnection(settings, Observer(listener, onTrack))) {
+    private val connection = checkNotNull(factory.createPeerConnection(settings, observer)) {
         "libwebrtc has not created a connection: check the ICE servers $iceServers"
     }
 
@@ -63,6 +72,14 @@ public class WebRtcConnection @JvmOverloads constructor(
     override fun restartIce(): Unit = connection.restartIce()
 
     override fun setPaused(paused: Boolean): Unit = sendOnly { !paused }
+
+    override fun statsEntries(): CompletableFuture<List<StatsEntry>> {
+        val entries = CompletableFuture<List<StatsEntry>>()
+        connection.getStats { report ->
+            entries.complete(report.statsMap.values.map { StatsEntry(it.id, it.type, it.members) })
+        }
+        return entries
+    }
 
     override fun close(): Unit = connection.dispose()
 

@@ -1,0 +1,28 @@
+package com.ringfleet.internal
+
+import com.ringfleet.Member
+import com.ringfleet.MicrophoneState
+
+/** A user's hold, microphone and camera, which have the same fields in a Leg, a PeerLeg and a CallMember. */
+internal data class Inputs(
+    val held: Boolean = false,
+    val muted: Boolean = false,
+    val cameraOff: Boolean = false,
+    val microphone: MicrophoneState = MicrophoneState.OK,
+) {
+    /** A state of a newer version counts as a missing microphone. */
+    constructor(json: Json) : this(
+        json.boolean("hold"),
+        json.boolean("muted"),
+        json.boolean("cameraOff"),
+        enumOf(json.enumName("microphone").removePrefix("MICROPHONE_").ifEmpty { "OK" }, MicrophoneState.MISSING),
+    )
+
+    fun toJson() =
+        Json.of("hold" to held, "muted" to muted, "cameraOff" to cameraOff, "microphone" to microphone.wireName)
+
+    fun applyTo(member: Member) =
+        member.copy(isHeld = held, isMuted = muted, isCameraOff = cameraOff, microphone = microphone)
+}
+
+internal val MicrophoneState.wireName: String? get() = if (this == MicrophoneState.OK) null else "MICROPHONE_$name"
