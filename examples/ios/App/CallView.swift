@@ -9,16 +9,20 @@ struct CallView: View {
     @ObservedObject var media: CallMedia
 
     var body: some View {
-        let isMuted = phone.mutedCalls.contains(call.id)
         let progress = call.state == .active ? call.media?.rawValue : nil
         Text("\(call.peerName ?? call.peer): \(call.isPeerHeld ? "on hold" : progress ?? call.state.rawValue)")
+        ForEach(call.members) { member in
+            if member.isMuted { Text("\(member.name ?? member.user) is muted") }
+            if member.microphone != .ok { Text("\(member.name ?? member.user) has no microphone") }
+        }
+        if let reason = call.qualityReason { Text(reason == .microphone ? "Nobody hears you" : "Poor connection") }
         if let video = media.remoteVideo { VideoView(video).frame(height: 320) }
         if let video = media.localVideo {
             VideoView(video).frame(height: 120)
             Button("Switch camera") { media.usesFrontCamera.toggle() }
         }
         if call.direction == .incoming && call.state == .ringing { Button("Accept") { phone[call.id]?.accept() } }
-        Button(isMuted ? "Unmute" : "Mute") { phone.setMuted(!isMuted, for: call.id) }
+        Button(call.isMuted ? "Unmute" : "Mute") { phone.setMuted(!call.isMuted, for: call.id) }
         Button(phone.isSpeakerOn ? "Speaker off" : "Speaker on") { phone.setSpeaker(!phone.isSpeakerOn) }
         Button(media.isCameraOn ? "Camera off" : "Camera on") { media.isCameraOn.toggle() }
         if call.state == .active { Button(call.isHeld ? "Resume" : "Hold") { phone[call.id]?.hold(!call.isHeld) } }

@@ -101,7 +101,7 @@ async function world(t: TestContext, ...flags: string[]) {
   ]);
   const remoteSdp = () => page.evaluate<string>("connection.remoteDescription.sdp");
   const talk = () => Promise.all([phone.hears(880), tab.hears(440)]);
-  return { phone, tab, page, remoteSdp, talk };
+  return { node, phone, tab, page, remoteSdp, talk };
 }
 
 test(`${name} calls and is called, holds, and follows a reload`, async (t) => {
@@ -126,7 +126,7 @@ for (const role of ["caller", "callee"])
   test(`${name} as the ${role} uses only the relay, and renews its credential for an ICE restart`, async (t) => {
     const turn = await startTurn(t, folder, address);
     const flags = [...turn.flags, "--ice-relay-only", "--turn-credential-ttl", `${credentialSeconds}s`];
-    const { phone, tab, page, remoteSdp, talk } = await world(t, ...flags);
+    const { node, phone, tab, page, remoteSdp, talk } = await world(t, ...flags);
     tab.command("passive");
     if (role === "caller") phone.command("call tab");
     else tab.command("call phone");
@@ -144,4 +144,11 @@ for (const role of ["caller", "callee"])
     await until(async () => ufrag(await remoteSdp()) !== ufrag(first));
     await talk();
     assert.deepEqual(new Set((first + (await remoteSdp())).match(/ typ \w+/g)), new Set([" typ relay"]));
+
+    phone.command("hangup");
+    await until(async () => {
+      const metrics = await (await fetch(`http://127.0.0.1:${node.admin}/metrics`)).text();
+      const counts = ['reports_total{path="relayed"}', "round_trip_seconds_count", "loss_ratio_count"];
+      return counts.every((count) => metrics.includes(`ringfleet_media_${count} 2\n`));
+    }, "both sides have reported their statistics");
   });

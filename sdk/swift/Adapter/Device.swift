@@ -32,6 +32,7 @@ final class Device {
         configuration.callWaiting = command.flag("callWaiting")
         configuration.joinable = command.flag("joinable")
         configuration.groups = command.flag("groups")
+        configuration.retryLogin = command.flag("retryLogin")
         if let script {
             configuration.clock = script
             configuration.transport = Script.Network(script: script, client: name)
@@ -88,6 +89,17 @@ final class Device {
             try find(ref, in: calls).reportMedia(isConnected: command.flag("on"), from: command["user"])
         case "reportMedia": try find(ref, in: calls).reportMedia(isConnected: command.flag("on"))
         case "hold": try find(ref, in: calls).hold(command.flag("on"))
+        case "mute": try find(ref, in: calls).mute(command.flag("on"))
+        case "setCameraOff": try find(ref, in: calls).setCameraOff(command.flag("on"))
+        case "reportMicrophone":
+            try find(ref, in: calls).reportMicrophone(Call.MicrophoneState(rawValue: command["state"]) ?? .ok)
+        case "reportStats":
+            let stats = Call.Stats(
+                received: command.number("received"), lost: command.number("lost"),
+                outgoingLoss: command.number("outgoingLoss"), roundTrip: command.time("roundTripMs"),
+                isRelayed: command.flag("relayed"))
+            try find(ref, in: calls).reportStats(stats, from: command["user"].isEmpty ? nil : command["user"])
+        case "members": return ["members": try find(ref, in: calls).members.map(\.fields)]
         case "join": follow(try await client.join(command["id"]), as: ref)
         case "send": return ["delivered": try await find(ref, in: calls).send(command["text"]).isDelivered]
         default: return try await request(command)
@@ -267,7 +279,11 @@ final class Device {
 
     private func tellChanged(_ status: Call.Status, ref: String) {
         let remainingMs = status.endsAt.map { Int($0.timeIntervalSince(clock.date) * 1000) }
-        let flags: Fields = ["held": status.isHeld, "peerHeld": status.isPeerHeld, "joinable": status.isJoinable]
+        let flags: Fields = [
+            "held": status.isHeld, "peerHeld": status.isPeerHeld, "joinable": status.isJoinable,
+            "muted": status.isMuted, "cameraOff": status.isCameraOff, "microphone": status.microphone.rawValue,
+            "quality": status.quality.rawValue, "qualityReason": status.qualityReason?.rawValue,
+        ]
         let group: Fields = ["canAdd": status.canAdd, "roomUrl": status.room?.url, "roomToken": status.room?.token]
         tell("changed", flags + group + ["ref": ref, "media": status.media?.rawValue, "remainingMs": remainingMs])
     }

@@ -92,7 +92,10 @@ extension OngoingCall: Named {
 }
 
 extension Call.Member {
-    var fields: Fields { ["user": user, "name": name ?? "", "state": state.rawValue, "held": isHeld] }
+    var fields: Fields {
+        let inputs: Fields = ["muted": isMuted, "cameraOff": isCameraOff, "microphone": microphone.rawValue]
+        return inputs + ["user": user, "name": name ?? "", "state": state.rawValue, "held": isHeld]
+    }
 }
 
 extension PastCall: Named {

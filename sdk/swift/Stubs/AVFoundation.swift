@@ -25,6 +25,8 @@ public final class AVAudioSession {
 
     public static let routeChangeNotification = Notification.Name("routeChange")
     public private(set) var category = Category.soloAmbient
+    /// Only the fake has a setter.
+    public var isInputAvailable = true { didSet { route(port, .unknown) } }
     public var currentRoute: AVAudioSessionRouteDescription { .init(outputs: [.init(portType: output)]) }
 
     public static func sharedInstance() -> AVAudioSession { shared }
@@ -75,7 +77,28 @@ public final class AVAudioPlayer {
     public func stop() { session.player = nil }
 }
 
-public enum AVMediaType { case audio }
+public enum AVMediaType { case audio, video }
+public enum AVAuthorizationStatus { case notDetermined, restricted, denied, authorized }
+
+public final class AVCaptureSession {
+    public static let wasInterruptedNotification = Notification.Name("wasInterrupted")
+    public static let interruptionEndedNotification = Notification.Name("interruptionEnded")
+    public static let runtimeErrorNotification = Notification.Name("runtimeError")
+    public static let didStartRunningNotification = Notification.Name("didStartRunning")
+
+    public var isInterrupted: Bool { Self.areInterrupted }
+    public var isRunning: Bool { !isInterrupted }
+
+    /// Only in the fake: iOS interrupts all sessions of an app in the background.
+    nonisolated(unsafe) public static var areInterrupted = false {
+        didSet {
+            let name = areInterrupted ? wasInterruptedNotification : interruptionEndedNotification
+            NotificationCenter.default.post(name: name, object: nil)
+        }
+    }
+
+    public init() {}
+}
 
 public struct AVFrameRateRange {
     public let maxFrameRate = 60.0
@@ -106,6 +129,11 @@ public final class AVCaptureDevice {
     public let formats = [192, 1280, 4032].map { Format(formatDescription: CMFormatDescription(width: $0)) }
 
     public init(position: Position) { self.position = position }
+
+    /// Only in the fake.
+    nonisolated(unsafe) public static var permission = AVAuthorizationStatus.authorized
+
+    public static func authorizationStatus(for type: AVMediaType) -> AVAuthorizationStatus { permission }
 
     public static func requestAccess(for type: AVMediaType, completionHandler: @escaping (Bool) -> Void) {
         DispatchQueue.global().async { completionHandler(true) }

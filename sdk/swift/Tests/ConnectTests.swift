@@ -7,6 +7,8 @@ private final class RecordingConnection: PeerConnection {
     let channel = AsyncStream.makeStream(of: PeerConnectionEvent.self)
     private(set) var log: [String] = []
     private(set) var isPaused = false
+    private(set) var rounds = 0
+    var sentPerRound = 100
 
     var events: AsyncStream<PeerConnectionEvent> { channel.stream }
 
@@ -16,6 +18,21 @@ private final class RecordingConnection: PeerConnection {
     func restartIce() { log.append("restart") }
     func setPaused(_ isPaused: Bool) { self.isPaused = isPaused }
     func close() { log.append("close") }
+
+    func statsEntries() async -> [WebRTCStatsEntry] {
+        rounds += 1
+        let entry = WebRTCStatsEntry.init
+        return [
+            entry("in", "inbound-rtp", ["kind": "audio", "packetsReceived": 70 * rounds, "packetsLost": 30 * rounds]),
+            entry("video", "inbound-rtp", ["kind": "video", "packetsReceived": 900 * rounds]),
+            entry("out", "outbound-rtp", ["kind": "audio", "packetsSent": sentPerRound * rounds]),
+            entry("theirs", "remote-inbound-rtp", ["kind": "audio", "fractionLost": NSNumber(value: 0.25)]),
+            entry("transport", "transport", ["selectedCandidatePairId": NSString(string: "pair")]),
+            entry("unused", "candidate-pair", ["currentRoundTripTime": 2.0]),
+            entry("pair", "candidate-pair", ["currentRoundTripTime": 0.04, "remoteCandidateId": "end"]),
+            entry("end", "remote-candidate", ["candidateType": "relay"]),
+        ]
+    }
 
     func makeOffer() -> String {
         log.append("own offer")
@@ -34,6 +51,7 @@ private final class RecordingConnection: PeerConnection {
 @Suite(.timeLimit(.minutes(3)))
 final class ConnectTests {
     private let node = FakeNode()
+    private let client: Client
     private let call: Call
     private let legID: Int
     private var connections: [RecordingConnection] = []
@@ -43,6 +61,7 @@ final class ConnectTests {
 
     init() async throws {
         let client = try Client(node.configuration)
+        self.client = client
         let incoming = client.incomingCalls
         async let login: Void = client.login()
         try await node.welcome(#","maxAbsenceMs":1800000,"ice":true"#)
@@ -113,6 +132,29 @@ final class ConnectTests {
         accept()
         signal("offer", "first")
         try await expect("turn", "answer")
+    }
+
+    @Test(arguments: [24, 100]) func statisticsDecideTheQualityAndALogoutBringsTheSummary(sent: Int) async throws {
+        try await negotiate()
+        let connection = connections[0]
+        connection.sentPerRound = sent
+        connection.channel.continuation.yield(.connected)
+        try await until("three reports") {
+            if connection.rounds == 3 { return true }
+            node.write(#"{"heartbeat":{}}"#)
+            node.advance(by: .milliseconds(250))
+            return false
+        }
+        #expect(call.qualityReason == .incomingLoss)
+        _ = client.beginLogout()
+        var summary: [String: Any] = [:]
+        while summary["packetsReceived"] as? Int != 210 {
+            summary = try await node.take("leg")["quality"] as? [String: Any] ?? [:]
+        }
+        let values = ["packetsLost", "roundTripMs", "peakIncomingLoss", "peakOutgoingLoss"].map { summary[$0] as? Int }
+        let expected: [Int?] = [90, 40, 30, sent == 100 ? 25 : nil]
+        #expect(values == expected)
+        #expect(summary["relayed"] as? Bool == true)
     }
 
     @Test func serversAreKeptForHalfTheirLifeAndRenewedBeforeEachOffer() async throws {

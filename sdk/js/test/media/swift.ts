@@ -50,6 +50,11 @@ function backend() {
       setLocal: ({ value, sdp }) => connection.setLocalDescription({ type: value as RTCSdpType, sdp }),
       setRemote: ({ value, sdp }) => connection.setRemoteDescription({ type: value as RTCSdpType, sdp }),
       addCandidate: ({ candidate }) => connection.addIceCandidate(candidate),
+      getStats: async () => {
+        const entries: Record<string, unknown> = {};
+        (await connection.getStats()).forEach((entry: unknown, id) => (entries[id] = entry));
+        return JSON.stringify(entries);
+      },
       restartIce: () => connection.restartIce(),
       setMicrophone: ({ on }) => (microphone.enabled = on),
       setActive: ({ on }) => {

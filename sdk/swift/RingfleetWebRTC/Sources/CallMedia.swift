@@ -8,15 +8,20 @@ import WebRTC
 /// stays alive until the call is ending. With CallKit, a ``WebRTCEngine`` creates it.
 @MainActor
 public final class CallMedia: ObservableObject {
-    /// With CallKit, use `CallKitPhone.setMuted` instead, so that the call screen shows the change.
+    /// It follows the call's `isMuted`, and setting it mutes the call.
     @Published public var isMuted = false {
-        didSet { microphone.isEnabled = !isMuted }
+        didSet {
+            microphone.track.isEnabled = !isMuted
+            if !isFollowing { call.mute(isMuted) }
+        }
     }
-    /// It begins as true in a video call. Turning it on in an audio call adds video to the call.
+    /// It begins as true in a video call that was not joined, and follows the call's `isCameraOff`. Turning it on in an
+    /// audio call adds video to the call.
     public var isCameraOn: Bool {
-        get { cameraChoice ?? call.isVideo }
+        get { call.isCameraOff ? false : call.isVideo || addsVideo }
         set {
-            cameraChoice = newValue
+            if newValue { addsVideo = true }
+            call.setCameraOff(!newValue)
             updateCamera()
         }
     }
@@ -27,15 +32,18 @@ public final class CallMedia: ObservableObject {
     @Published public private(set) var localVideo: RTCVideoTrack?
     /// It is replaced when the other side restarts or moves. In a group it is the first of ``memberVideos``.
     @Published public private(set) var remoteVideo: RTCVideoTrack?
-    /// The videos of the members who send one, by user.
+    /// The videos of the members who send one, by user. A camera that is off and a held call have none.
     @Published public private(set) var memberVideos: [String: RTCVideoTrack] = [:]
     /// Is called if the connection to one member of a group has failed. The default prints the error.
     public var onMemberError: (@MainActor (String, any Error) -> Void)?
 
-    /// Nil until the app chooses. A ringing video call becomes an audio call if the user takes it with an audio call.
-    @Published private var cameraChoice: Bool?
+    /// The app has turned the camera on, so the call has video even if it is an audio call.
+    private var addsVideo = false
+    /// A change comes from the call. Writing it back might undo a newer change of another thread.
+    private var isFollowing = false
+    private var receivedVideos: [String: RemoteVideo] = [:]
     private let call: Call
-    private let microphone: RTCAudioTrack
+    private let microphone: Microphone
     private var camera: Camera?
     private var connections: [String: Connection] = [:]
     private let onError: (@MainActor (any Error) -> Void)?
@@ -49,13 +57,27 @@ public final class CallMedia: ObservableObject {
     public init(_ call: Call, ice: IceConfiguration? = nil, onError: (@MainActor (any Error) -> Void)? = nil) {
         self.call = call
         self.onError = onError
-        microphone = Connection.factory.audioTrack(withTrackId: "microphone")
+        microphone = Microphone(call)
+        followMute()
+        if call.isJoined && call.isVideo { call.setCameraOff(true) }
         call.connectMembers(
             nodeServers: ice == nil, onError: { self.fail($0, $1) },
             makeConnection: { try self.makeConnection(to: $0, ice: ice) })
         Task {
-            for await _ in call.updates { updateCamera() }
+            for await _ in call.updates {
+                followMute()
+                microphone.report()
+                updateCamera()
+                updateVideos()
+            }
         }
+    }
+
+    private func followMute() {
+        guard isMuted != call.isMuted else { return }
+        isFollowing = true
+        isMuted = call.isMuted
+        isFollowing = false
     }
 
     private func fail(_ user: String, _ error: any Error) {
@@ -67,16 +89,27 @@ public final class CallMedia: ObservableObject {
     }
 
     /// A connection also calls this when it is closed.
-    private func show(_ video: RTCVideoTrack?, of user: String) {
+    private func show(_ video: RemoteVideo?, of user: String) {
         if connections[user]?.isClosed == true { connections[user] = nil }
-        memberVideos[user] = video
+        receivedVideos[user] = video
+        updateVideos()
+    }
+
+    private func updateVideos() {
+        var visible: [String: RTCVideoTrack] = [:]
+        for member in call.members where !member.isHeld && !call.isHeld {
+            guard let video = receivedVideos[member.user] else { continue }
+            let isScreen = video.streamID != nil && video.streamID == member.screenStreamID
+            if isScreen || !member.isCameraOff { visible[member.user] = video.track }
+        }
+        memberVideos = visible
         remoteVideo = call.members.compactMap { memberVideos[$0.user] }.first
     }
 
     private func makeConnection(to user: String, ice: IceConfiguration?) throws -> Connection {
         let connection = try Connection { [weak self] in self?.show($0, of: user) }
         if let ice { try connection.setIceConfiguration(ice) }
-        connection.send(microphone)
+        connection.send(microphone.track)
         if let camera { connection.send(camera.track) }
         connections[user] = connection
         return connection
@@ -98,7 +131,7 @@ public final class CallMedia: ObservableObject {
             localVideo = nil
             return
         }
-        let camera = camera ?? Camera()
+        let camera = camera ?? Camera(call)
         if self.camera == nil {
             for connection in connections.values where !connection.isClosed { connection.send(camera.track) }
         }

@@ -1,7 +1,9 @@
 import AVFoundation
+@_spi(Modules) import Ringfleet
+import UIKit
 import WebRTC
 
-/// A video track, and the capturer that feeds it.
+/// A video track, and the capturer that feeds it. It tells the call when the system refuses or stops the capture.
 @MainActor
 final class Camera {
     private static let width: Int32 = 1280
@@ -14,11 +16,22 @@ final class Camera {
     private let capturer: RTCCameraVideoCapturer
     private var position: AVCaptureDevice.Position?
     private var stopping: Task<Void, any Error>?
+    private let call: Call
+    private var observers: [Observer] = []
+    /// The capture has failed or is interrupted, for example because the app is in the background.
+    private var isHalted = false
 
-    init() {
+    init(_ call: Call) {
+        self.call = call
         let source = Connection.factory.videoSource()
         capturer = RTCCameraVideoCapturer(delegate: source)
         track = Connection.factory.videoTrack(with: source, trackId: "camera")
+        let changes = [
+            AVCaptureSession.wasInterruptedNotification, AVCaptureSession.interruptionEndedNotification,
+            AVCaptureSession.runtimeErrorNotification, AVCaptureSession.didStartRunningNotification,
+            UIApplication.didBecomeActiveNotification,
+        ]
+        observers = changes.map { Observer($0) { [weak self] in self?.followSession() } }
     }
 
     /// It captures nothing if the device has no camera on that side.
@@ -26,6 +39,7 @@ final class Camera {
         stopping?.cancel()
         track.isEnabled = true
         guard position != self.position else { return }
+        defer { report() }
         stop()
         guard let device = RTCCameraVideoCapturer.captureDevices().first(where: { $0.position == position }),
             let format = RTCCameraVideoCapturer.supportedFormats(for: device).min(by: { misfit($0) < misfit($1) })
@@ -48,6 +62,17 @@ final class Camera {
         guard position != nil else { return }
         position = nil
         capturer.stopCapture()
+    }
+
+    private func followSession() {
+        guard position != nil else { return }
+        isHalted = capturer.captureSession.isInterrupted || !capturer.captureSession.isRunning
+        report()
+    }
+
+    private func report() {
+        let isAllowed = AVCaptureDevice.authorizationStatus(for: .video) == .authorized
+        call.reportCameraStopped(isHalted || position == nil || !isAllowed)
     }
 
     private func misfit(_ format: AVCaptureDevice.Format) -> Int32 {

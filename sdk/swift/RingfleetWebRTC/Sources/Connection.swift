@@ -28,7 +28,7 @@ final class Connection: PeerConnection {
     private var isPaused = false
     private(set) var isClosed = false
 
-    init(onVideo: @escaping @MainActor @Sendable (RTCVideoTrack?) -> Void) throws {
+    init(onVideo: @escaping @MainActor @Sendable (RemoteVideo?) -> Void) throws {
         configuration.sdpSemantics = .unifiedPlan
         configuration.continualGatheringPolicy = .gatherContinually
         delegate = ConnectionDelegate(onVideo: onVideo)
@@ -85,6 +85,15 @@ final class Connection: PeerConnection {
             guard parameters.encodings.contains(where: { $0.isActive == isPaused }) else { continue }
             for encoding in parameters.encodings { encoding.isActive = !isPaused }
             sender.parameters = parameters
+        }
+    }
+
+    func statsEntries() async -> [WebRTCStatsEntry] {
+        await withCheckedContinuation { continuation in
+            connection.statistics { @Sendable report in
+                let entries = report.statistics.map { WebRTCStatsEntry(id: $0, type: $1.type, values: $1.values) }
+                continuation.resume(returning: entries)
+            }
         }
     }
 

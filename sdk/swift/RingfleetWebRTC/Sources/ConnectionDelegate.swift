@@ -2,22 +2,23 @@ import Foundation
 import Ringfleet
 import WebRTC
 
+/// A video of another user. A track may be used from any thread, but the framework does not declare that.
+struct RemoteVideo: @unchecked Sendable {
+    let track: RTCVideoTrack
+    let streamID: String?
+}
+
 /// Passes the events of a connection from the framework's thread to the main actor, in their order.
 final class ConnectionDelegate: NSObject, RTCPeerConnectionDelegate {
-    /// A track may be used from any thread, but the framework does not declare that.
-    private struct Video: @unchecked Sendable {
-        let track: RTCVideoTrack?
-    }
-
     let events = AsyncStream.makeStream(of: PeerConnectionEvent.self)
-    private let onVideo: @MainActor @Sendable (RTCVideoTrack?) -> Void
+    private let onVideo: @MainActor @Sendable (RemoteVideo?) -> Void
 
-    init(onVideo: @escaping @MainActor @Sendable (RTCVideoTrack?) -> Void) {
+    init(onVideo: @escaping @MainActor @Sendable (RemoteVideo?) -> Void) {
         self.onVideo = onVideo
     }
 
-    func show(_ track: RTCVideoTrack?) {
-        DispatchQueue.main.async { [onVideo, video = Video(track: track)] in onVideo(video.track) }
+    func show(_ video: RemoteVideo?) {
+        DispatchQueue.main.async { [onVideo] in onVideo(video) }
     }
 
     func peerConnectionShouldNegotiate(_ connection: RTCPeerConnection) {
@@ -39,7 +40,8 @@ final class ConnectionDelegate: NSObject, RTCPeerConnectionDelegate {
     }
 
     func peerConnection(_ connection: RTCPeerConnection, didAdd receiver: RTCRtpReceiver, streams: [RTCMediaStream]) {
-        if let track = receiver.track as? RTCVideoTrack { show(track) }
+        guard let track = receiver.track as? RTCVideoTrack else { return }
+        show(RemoteVideo(track: track, streamID: streams.first?.streamId))
     }
 
     func peerConnection(_ connection: RTCPeerConnection, didRemove receiver: RTCRtpReceiver) {

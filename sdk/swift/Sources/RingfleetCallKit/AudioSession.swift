@@ -1,7 +1,7 @@
 #if os(iOS) || RINGFLEET_STUBS
 import AVFoundation
 import Foundation
-import Ringfleet
+@_spi(Modules) import Ringfleet
 
 /// The app's audio session during calls: its category, the speaker and the ringback. Only CallKit activates it.
 @MainActor

@@ -3,7 +3,7 @@ import AVFoundation
 import Combine
 import Foundation
 import Network
-import Ringfleet
+@_spi(Modules) import Ringfleet
 import UIKit
 import UserNotifications
 
@@ -26,9 +26,6 @@ public final class CallKitPhone: ObservableObject {
 
     private(set) var coordinator: CallCoordinator?
 
-    private static let firstLoginDelay = Duration.seconds(3)
-    private static let maxLoginDelay = Duration.seconds(60)
-
     private let options: Options
     private let media: any MediaEngine
     private let audio: AudioSession
@@ -41,7 +38,6 @@ public final class CallKitPhone: ObservableObject {
     /// The user has opened the app or signed in, and no login has succeeded since. Nothing else causes a login here,
     /// because a login may end the user's call on another device.
     private var needsLogin = false
-    private var login: Task<Void, any Error>?
     /// The push token that this session has registered, or is registering.
     private var registeredToken: Data?
 
@@ -76,11 +72,10 @@ public final class CallKitPhone: ObservableObject {
         client?.calls.first { $0.id == id }
     }
 
-    /// Mutes or unmutes the microphone, and shows that on the call screen.
+    /// Does the same as `Call.mute`, and updates the media and ``mutedCalls`` before it returns.
     public func setMuted(_ isMuted: Bool, for id: UUID) {
-        guard self[id] != nil else { return }
-        applyMute(isMuted, to: id)
-        screen.reportMuted(id, isMuted: isMuted)
+        self[id]?.mute(isMuted)
+        followCalls()
     }
 
     /// The choice lasts until the last call ends. A video call begins on the speaker unless there is a headset.
@@ -99,7 +94,9 @@ public final class CallKitPhone: ObservableObject {
         guard let client else { return }
         needsLogin = false
         for call in client.calls { call.hangUp() }
-        if pushes != nil { try? await client.unregisterPush() }
+        // If the login keeps failing, the next push removes the registration.
+        let isLoginFailing = connection == .connecting && error != nil
+        if pushes != nil && !isLoginFailing { try? await client.unregisterPush() }
         await client.logout()
         guard client === self.client else { return }
         (self.client, coordinator, tasks) = (nil, nil, TaskBag())
@@ -110,12 +107,6 @@ public final class CallKitPhone: ObservableObject {
     func receive(_ push: Push, completion: @escaping CallCoordinator.Completion) {
         if let coordinator { return coordinator.receive(push, completion: completion) }
         CallCoordinator.reject(push, on: screen, using: options.transport, completion: completion)
-    }
-
-    func applyMute(_ isMuted: Bool, to id: UUID) {
-        followCalls()  // The media engine must have the call first.
-        if isMuted { mutedCalls.insert(id) } else { mutedCalls.remove(id) }
-        media.setMuted(isMuted, for: id)
     }
 
     func registerPush() {
@@ -146,11 +137,15 @@ public final class CallKitPhone: ObservableObject {
         registerPush()
     }
 
-    private func followCalls() {
+    func followCalls() {
         let (current, known) = (client?.calls ?? [], calls.map(\.id))
         for call in current where !known.contains(call.id) { media.add(call) }
         calls = current.map(\.status)
-        mutedCalls.formIntersection(calls.map(\.id))
+        let wereMuted = mutedCalls
+        mutedCalls = Set(calls.filter(\.isMuted).map(\.id))
+        for call in calls where call.isMuted != wereMuted.contains(call.id) {
+            media.setMuted(call.isMuted, for: call.id)
+        }
         audio.follow(calls)
     }
 
@@ -180,22 +175,10 @@ public final class CallKitPhone: ObservableObject {
         client?.suspend()
     }
 
-    /// A client reconnects only after its first login, so that login is repeated here unless a node has refused it.
-    /// Each failure also arrives as a change of the connection.
+    /// Each failure arrives as a change of the connection.
     private func logInIfNeeded() {
-        login?.cancel()
-        login = Task {
-            var delay = Self.firstLoginDelay
-            while !Task.isCancelled, isInForeground, needsLogin, let client {
-                do {
-                    try await client.login()
-                    if client === self.client { needsLogin = false }
-                } catch let error as RingfleetError where [.unreachable, .timeout, .token].contains(error.code) {
-                    try await client.clock.sleep(for: delay)
-                    delay = min(delay * 2, Self.maxLoginDelay)
-                }
-            }
-        }
+        guard isInForeground, needsLogin, let client else { return }
+        if client.isLoggedIn { needsLogin = false } else { client.beginRetriedLogin() }
     }
 }
 #endif

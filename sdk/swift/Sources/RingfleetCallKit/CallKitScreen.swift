@@ -23,6 +23,9 @@ final class CallKitScreen: NSObject, SystemCalls, @preconcurrency CXProviderDele
     /// The mutes and holds that the app has requested. They are already applied, and may be outdated when CallKit
     /// performs them.
     private var ownActions: Set<UUID> = []
+    /// The calls that CallKit shows as muted. An action that only repeats CallKit's state is no choice of the user, and
+    /// must not undo the mute that a joined call has inherited.
+    private var shownAsMuted: Set<UUID> = []
 
     private var coordinator: CallCoordinator? { phone?.coordinator }
 
@@ -154,7 +157,6 @@ final class CallKitScreen: NSObject, SystemCalls, @preconcurrency CXProviderDele
         let update = update(for: SystemCall(id: id, peer: action.handle.value))
         update.hasVideo = action.isVideo
         provider.reportCall(with: id, updated: update)
-        if phone?.mutedCalls.contains(id) == true { reportMuted(id, isMuted: true) }
         completion(true)
     }
 
@@ -177,7 +179,14 @@ final class CallKitScreen: NSObject, SystemCalls, @preconcurrency CXProviderDele
     }
 
     func provider(_ provider: CXProvider, perform action: CXSetMutedCallAction) {
-        if ownActions.remove(action.uuid) == nil { phone?.applyMute(action.isMuted, to: action.callUUID) }
+        let id = action.callUUID
+        let isChange = action.isMuted != shownAsMuted.contains(id)
+        shownAsMuted = shownAsMuted.filter { $0 != id && phone?[$0] != nil }
+        if action.isMuted { shownAsMuted.insert(id) }
+        if ownActions.remove(action.uuid) == nil && isChange {
+            coordinator?.mute(id, isMuted: action.isMuted)
+            phone?.followCalls()
+        }
         action.fulfill()
     }
 

@@ -66,6 +66,7 @@ public final class RTCRtpSender {
 public final class RTCCameraVideoCapturer {
     /// Only in the fake: a description of each capture that runs.
     nonisolated(unsafe) public private(set) static var running: [UUID: String] = [:]
+    public let captureSession = AVCaptureSession()
     private let id = UUID()
 
     public init(delegate: RTCVideoSource) {}

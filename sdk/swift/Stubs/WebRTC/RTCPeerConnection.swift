@@ -60,6 +60,10 @@ public final class RTCPeerConnection {
         request(Line(name: "addCandidate", candidate: fields)) { completionHandler($1) }
     }
 
+    public func statistics(completionHandler: @escaping (RTCStatisticsReport) -> Void) {
+        request(Line(name: "getStats")) { json, _ in completionHandler(RTCStatisticsReport(json: json ?? "")) }
+    }
+
     public func restartIce() { command(Line(name: "restartIce")) }
 
     public func close() {
@@ -112,7 +116,7 @@ public final class RTCPeerConnection {
             delegate?.peerConnection(self, didChange: state)
         } else if line.name == "track" {
             let track = line.value == "video" ? RTCVideoTrack() : RTCAudioTrack()
-            delegate?.peerConnection(self, didAdd: RTCRtpReceiver(track: track), streams: [])
+            delegate?.peerConnection(self, didAdd: RTCRtpReceiver(track: track), streams: [RTCMediaStream()])
         } else if line.name == "negotiate" {
             delegate?.peerConnectionShouldNegotiate(self)
         }

@@ -9,7 +9,6 @@ public enum RTCSignalingState { case stable }
 public enum RTCIceConnectionState { case new }
 public enum RTCIceGatheringState { case new }
 
-public final class RTCMediaStream {}
 public final class RTCDataChannel {}
 public final class RTCDefaultVideoEncoderFactory: NSObject {}
 public final class RTCDefaultVideoDecoderFactory: NSObject {}
@@ -59,4 +58,28 @@ public final class RTCRtpEncodingParameters {
 
 public final class RTCRtpParameters {
     public var encodings = [RTCRtpEncodingParameters()]
+}
+
+public final class RTCMediaStream {
+    public let streamId = "stream"
+}
+
+public struct RTCStatistics {
+    public let type: String
+    /// Each value is an `NSNumber` or an `NSString`.
+    public let values: [String: NSObject]
+}
+
+public final class RTCStatisticsReport {
+    public private(set) var statistics: [String: RTCStatistics] = [:]
+
+    init(json: String) {
+        let entries = (try? JSONSerialization.jsonObject(with: Data(json.utf8))) as? [String: [String: Any]]
+        for (id, fields) in entries ?? [:] {
+            let values = fields.compactMapValues { value -> NSObject? in
+                if let text = value as? String { NSString(string: text) } else { value as? NSNumber }
+            }
+            statistics[id] = RTCStatistics(type: fields["type"] as? String ?? "", values: values)
+        }
+    }
 }

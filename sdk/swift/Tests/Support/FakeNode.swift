@@ -75,6 +75,7 @@ final class FakeNode: Transport, Socket, SessionClock {
         return frame?[kind] as? [String: Any] ?? [:]
     }
 
+    var hasSocket: Bool { state.withLock { $0.events != nil } }
     var sent: [String] { state.withLock { $0.sent } }
 
     /// Answers the oldest request for a link, and returns its body.

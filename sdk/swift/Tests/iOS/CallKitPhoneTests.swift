@@ -43,6 +43,11 @@ extension DeviceTests {
                 #expect(!device.sendsAudio && device.audio.output == .builtInSpeaker)
                 device.phone.setMuted(false, for: call.id)
                 try await until("the unmute") { device.sendsAudio && device.shown?.isMuted == false }
+                call.mute(true)
+                device.screen.perform(CXSetMutedCallAction(call: call.id, muted: false))  // It repeats the old state.
+                try await until("the mute") { !device.sendsAudio && device.shown?.isMuted == true }
+                device.screen.perform(CXSetMutedCallAction(call: call.id, muted: false))
+                #expect(!call.isMuted && device.sendsAudio)
             }
         }
 

@@ -67,7 +67,13 @@ extension DeviceTests {
             #expect(audio.output == .builtInSpeaker)
             try await view.press("Mute")
             #expect(!connection.sendsAudio)
+            try await until("alice's mute") { call.members[0].isMuted }
             try await view.press("Unmute")
+            call.mute(true)
+            try await view.shows("bob is muted")
+            audio.isInputAvailable = false
+            try await view.shows("Nobody hears you")
+            audio.isInputAvailable = true
             call.hold(true)
             try await until("bob's hold") { !connection.sendsAudio }
             try await view.press("Hold")

@@ -18,12 +18,25 @@ extension DeviceTests {
         @Test func aLoginThatReachesNoNodeIsRepeated() async throws {
             try await Device.run { device in
                 Device.openApp()
-                for seconds in [3, 6] {
-                    try await failLogin(of: device)
-                    try await device.node.fireTimer(after: .seconds(seconds))
+                try await failLogin(of: device)
+                try await until("the next attempt") {
+                    device.node.advance(by: .seconds(1))
+                    return device.node.hasSocket
                 }
                 try await device.welcome()
                 try await until("the login") { device.phone.connection == .connected }
+            }
+        }
+
+        @Test func theAttemptsPauseInTheBackgroundUntilAPushNeedsTheLogin() async throws {
+            try await Device.run { device in
+                Device.openApp()
+                try await failLogin(of: device)
+                device.client.suspend()
+                device.node.advance(by: .seconds(60))
+                device.client.networkChanged()
+                #expect(!device.node.hasSocket)
+                _ = try await device.ring()
             }
         }
 

@@ -11,14 +11,21 @@ extension Call {
 
         public let user: String
         public internal(set) var state: State
-        /// The member has put the call on hold.
-        public internal(set) var isHeld = false
         /// Grows whenever the member's media must be connected in a group: for a newcomer, and for a member who has
         /// restarted, moved or come back. In a group it replaces ``Call/Status/peerJoins``.
         public internal(set) var joins = 0
+        /// The id of the WebRTC stream in which the member's web element shares its screen. `connect` learns it.
+        public internal(set) var screenStreamID: String?
+        var inputs = Inputs()
         var appearance = Appearance()
 
         public var id: String { user }
+        /// The member has put the call on hold.
+        public var isHeld: Bool { inputs.isHeld }
+        public var isMuted: Bool { inputs.isMuted }
+        /// The member's camera is off or has stopped. Hide its video then, because it is black or frozen.
+        public var isCameraOff: Bool { inputs.isCameraOff }
+        public var microphone: MicrophoneState { inputs.microphone }
         /// The user's name, as plain text.
         public var name: String? { appearance.name }
         public var picture: URL? { appearance.picture }

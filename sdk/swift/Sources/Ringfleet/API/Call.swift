@@ -58,6 +58,12 @@ public struct Call: Identifiable, Hashable, @unchecked Sendable {
         public internal(set) var media: MediaState?
         public internal(set) var isHeld = false
         public internal(set) var isPeerHeld = false
+        /// Whether this user has turned the microphone off. A join keeps it, like ``isHeld`` and ``isCameraOff``.
+        public internal(set) var isMuted = false
+        public internal(set) var isCameraOff = false
+        /// The last state that ``Call/reportMicrophone(_:)`` has got.
+        public internal(set) var microphone = MicrophoneState.ok
+        public internal(set) var qualityReason: QualityReason?
         /// When the call reaches its time limit. Nil without a limit, and until the answer.
         public internal(set) var endsAt: Date?
         /// Whether the apps of both sides have set ``Client/Configuration/joinable``.
@@ -76,7 +82,7 @@ public struct Call: Identifiable, Hashable, @unchecked Sendable {
         /// The call's room, if the nodes use LiveKit. The token is renewed during the call.
         public internal(set) var room: Room?
         /// The call comes from ``Client/join(_:)``.
-        var isJoined = false
+        public internal(set) var isJoined = false
         var isRefusedAsBusy = false
         let appearance: Appearance
 
@@ -84,6 +90,8 @@ public struct Call: Identifiable, Hashable, @unchecked Sendable {
         public var peerName: String? { appearance.name }
         public var peerPicture: URL? { appearance.picture }
         public var isVideo: Bool { appearance.isVideo }
+        /// It is poor while an answered call has a ``qualityReason``. ``media`` says whether there is any media.
+        public var quality: Quality { qualityReason == nil ? .good : .poor }
 
         /// The `call_uuid` of events and of the API.
         public var callUUID: UUID? { invitationID.flatMap(UUID.init(invitationID:)) }
@@ -239,7 +247,7 @@ public struct Call: Identifiable, Hashable, @unchecked Sendable {
     /// Tells the other side whether the user has put the call on hold. Without `connect`, the app pauses its
     /// media itself.
     public func hold(_ isHeld: Bool) {
-        core.run { record.changeMedia { $0.isHeld = isHeld } }
+        core.run { record.changeMedia { $0.inputs.isHeld = isHeld } }
     }
 
     /// Cancels, refuses or hangs up, depending on the state. The other side gets the first 256 bytes of the text,

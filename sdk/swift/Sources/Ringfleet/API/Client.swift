@@ -43,6 +43,10 @@ public final class Client: Sendable {
         public var joinable = false
         /// Lets calls have more than two users (docs/apps/groups.md). It includes ``joinable``.
         public var groups = false
+        /// Makes ``Client/login()`` try again while no node can be reached or the token function fails.
+        /// ``Client/connectionChanges`` reports each failure with the state `connecting`. The attempts pause while the
+        /// app is in the background. A login that a node rejects for good, such as `UNAUTHORIZED`, still fails.
+        public var retryLogin = false
         public var transport: any Transport = SystemTransport()
         public var clock: any SessionClock = SystemClock()
 
@@ -89,10 +93,15 @@ public final class Client: Sendable {
         core.read { core.session.connectionChanges.stream() }
     }
 
-    /// Logs in, and throws if the first connection fails or the node refuses. During a session it does the same as
-    /// ``networkChanged()``.
+    /// Logs in, and throws if the node refuses or, without ``Configuration/retryLogin``, if the first connection fails.
+    /// During a session it does the same as ``networkChanged()``.
     public func login() async throws {
         try await core.run { core.session.login() }.get()
+    }
+
+    /// Begins a login that is retried even without ``Configuration/retryLogin``.
+    package func beginRetriedLogin() {
+        core.run { _ = core.session.login(retrying: true) }
     }
 
     /// Ends the session and its calls. Push registrations stay.
@@ -120,8 +129,6 @@ public final class Client: Sendable {
 
     /// The calls that have not ended, the oldest first.
     public var calls: [Call] { core.read { core.phone.calls.map { Call(core, $0) } } }
-
-    package var clock: any SessionClock { core.scheduler.clock }
 
     /// Yields the statuses of ``calls`` at once, and after each change. A slow reader gets only the latest list.
     package var callChanges: AsyncStream<[Call.Status]> {

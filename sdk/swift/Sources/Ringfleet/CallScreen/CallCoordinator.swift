@@ -27,6 +27,8 @@ public final class CallCoordinator {
         var isAnswered = false
         /// The system shows the call as held.
         var isHeld = false
+        /// The system shows the call as muted.
+        var isMuted = false
         /// This device has accepted or refused the call.
         var isHandled = false
         /// The description that the system has.
@@ -125,6 +127,12 @@ public final class CallCoordinator {
         entries[id]?.call.hold(isHeld)
     }
 
+    /// The user has muted or unmuted the call on the system's screen.
+    public func mute(_ id: UUID, isMuted: Bool) {
+        entries[id]?.isMuted = isMuted
+        entries[id]?.call.mute(isMuted)
+    }
+
     /// The system has dropped all calls.
     public func reset() {
         for (id, entry) in entries where entry.isShown { end(id) {} }
@@ -209,6 +217,10 @@ public final class CallCoordinator {
         if entry.isShown && status.state == .active && entry.isHeld != entry.call.isHeld {
             entry.isHeld.toggle()
             system.reportHeld(status.id, isHeld: entry.isHeld)
+        }
+        if entry.isShown && entry.isMuted != entry.call.isMuted {
+            entry.isMuted.toggle()
+            system.reportMuted(status.id, isMuted: entry.isMuted)
         }
     }
 

@@ -2,7 +2,7 @@ import Foundation
 
 /// The system's call screen, to which a ``CallCoordinator`` reports. The module RingfleetCallKit implements it.
 ///
-/// What the user does on that screen goes the other way, to the coordinator's `answer`, `hold`, `end` and `reset`.
+/// What the user does on that screen goes to the coordinator's `answer`, `hold`, `mute`, `end` and `reset`.
 @MainActor
 public protocol SystemCalls: AnyObject, Sendable {
     /// Shows an incoming call. It must tell the system before it returns. `completion` gets false if the system
@@ -36,6 +36,9 @@ public protocol SystemCalls: AnyObject, Sendable {
 
     /// The app has held or resumed a call, and not the system's screen. By default it does nothing.
     func reportHeld(_ id: UUID, isHeld: Bool)
+
+    /// The app has muted or unmuted a call, or has joined a muted call. By default it does nothing.
+    func reportMuted(_ id: UUID, isMuted: Bool)
 }
 
 extension SystemCalls {
@@ -48,6 +51,8 @@ extension SystemCalls {
     public func reportMissed(_ call: SystemCall) {}
 
     public func reportHeld(_ id: UUID, isHeld: Bool) {}
+
+    public func reportMuted(_ id: UUID, isMuted: Bool) {}
 }
 
 /// What the system's screen shows of a call.
@@ -81,7 +86,7 @@ public enum SystemEndReason: Sendable {
     init(_ call: Call.Status) {
         switch call.outcome {
         case _ where call.end?.isMoved == true: self = .answeredElsewhere
-        case .accepted?: self = call.end?.reason == .lost ? .failed : .remoteEnded
+        case .accepted?: self = (call.end?.reason ?? .hungUp) == .hungUp ? .remoteEnded : .failed
         case .canceled(.answeredElsewhere)?: self = .answeredElsewhere
         case .canceled(.rejectedElsewhere)?: self = .declinedElsewhere
         case .canceled?: self = call.direction == .incoming ? .unanswered : .remoteEnded

@@ -130,10 +130,10 @@ final class CallRecord {
 
     func changeMedia(_ change: (Media) -> Void) {
         if hasHungUp || status.end != nil { return }
-        let before = (media.state, media.isHeld)
+        let before = (media.state, media.sentInputs)
         change(media)
         let isReported = main.answeredAt != nil && core.session.lastWelcome?.maxAbsence != nil
-        if isReported && before != (media.state, media.isHeld) { main.needsReport = true }
+        if isReported && before != (media.state, media.sentInputs) { main.needsReport = true }
     }
 
     // MARK: Messages
@@ -253,7 +253,11 @@ final class CallRecord {
     private func addDetails(to new: inout Call.Status) {
         new.isRefusedAsBusy = main.invitation.isRefusedAsBusy
         new.media = media.state
-        new.isHeld = media.isHeld
+        new.isHeld = media.inputs.isHeld
+        new.isMuted = media.inputs.isMuted
+        new.isCameraOff = media.inputs.isCameraOff
+        new.microphone = media.inputs.microphone
+        new.qualityReason = main.quality?.reason
         new.isPeerHeld = main.isPeerHeld
         new.isJoinable = main.areBothJoinable
         new.isJoined = main.isJoined

@@ -38,7 +38,7 @@ final class Joins: SessionPart {
             LegFrame(
                 invitationId: listed.id, legId: .random(in: 1 ... .max), side: listed.direction.side, peer: listed.peer,
                 busy: (!core.phone.allowsCallWaiting).ifSet, keepsTicket: true, joinable: true, replaces: listed.legID,
-                group: listed.groupID.map { .init(callId: $0, users: users) }),
+                group: listed.groupID.map { .init(callId: $0, users: users) }, inherits: true),
             roster: listed.roster)
         pending[listed.id] = join
         if core.session.welcome == nil { disconnected(since: core.scheduler.now) }
@@ -50,7 +50,8 @@ final class Joins: SessionPart {
             pending[id]?.frame.legId == legID
         else { return }
         if let cause = view.joinError?.nonEmpty { return finish(id, .failure(RingfleetError(callCause: cause))) }
-        guard let joined = view.joined.map(OngoingCall.init) else { return }
+        guard let seat = view.joined else { return }
+        let joined = OngoingCall(seat)
         // The call may have rung here, so its key must not derive from its id.
         let invitation = InvitationRecord(
             joined.direction, peer: joined.peer, content: "", channelID: joined.channelID, now: core.scheduler.now)
@@ -60,7 +61,8 @@ final class Joins: SessionPart {
         invitation.machine.phase = .accepted
         invitation.conclude(at: core.scheduler.now)
         invitation.publish(on: core.scheduler)
-        finish(id, .success(Call(core, core.phone.addJoined(invitation, legID: legID, talkTime: joined.talkTime))))
+        let call = core.phone.addJoined(invitation, legID: legID, talkTime: joined.talkTime, inputs: seat.inputs)
+        finish(id, .success(Call(core, call)))
     }
 
     func welcomed(_ welcome: Welcome) {

@@ -22,7 +22,8 @@ final class Leg {
     /// The leg has taken over the call from another leg of its user.
     private(set) var isJoined = false
     private(set) var areBothJoinable = false
-    private(set) var isPeerHeld = false
+    private(set) var peerInputs = Inputs()
+    private(set) var quality: QualityMeter?
     private(set) var peerJoins = 0
     private(set) var canAdd = false
     private(set) var room: Call.Room?
@@ -61,6 +62,10 @@ final class Leg {
     }
 
     var peerStream: MessageStream? { peerDevice.flatMap { streams[$0] } }
+    var isPeerHeld: Bool { roster?.isHeldByAll ?? peerInputs.isHeld }
+
+    /// The users whose media the app has reported as connected.
+    private var heard: [String] { roster?.heardUsers ?? (media.state == .connected ? [invitation.peer] : []) }
 
     /// The end, once the app may see it.
     var finalEnd: LegEnd? { waitUntil == nil ? end : nil }
@@ -111,6 +116,7 @@ final class Leg {
         followInvitation(at: now)
         if end == nil {
             guard let answeredAt else { return nil }
+            followQuality(at: now)
             let mediaDue = media.advance(to: now, answeredAt: answeredAt)
             let timeIsUpAt = endsAt.map { $0 + Self.hangUpWait }  // Usually the node ends the call first.
             if let timeIsUpAt, timeIsUpAt <= min(now, absence?.lostAt ?? now) {
@@ -138,10 +144,12 @@ final class Leg {
         return frame(end: end, at: now)
     }
 
-    /// Returns the frame that leaves a joinable call. After a Logout alone, its seat would wait for a new leg.
+    /// Returns the frame that precedes a Logout. It leaves a joinable call, whose seat would otherwise wait for a new
+    /// leg. In another call it brings the summary of the media.
     func logoutFrame(at now: Duration) -> LegFrame? {
-        guard isJoinable, answeredAt != nil, end == nil, maxAbsence != nil else { return nil }
-        return frame(end: ownEnd(.loggedOut, at: now), at: now)
+        guard answeredAt != nil, end == nil, maxAbsence != nil else { return nil }
+        if isJoinable { return frame(end: ownEnd(.loggedOut, at: now), at: now) }
+        return media.hasConnected ? frame(end: nil, at: now) : nil
     }
 
     /// If the invitation has not ended, the caller of this method also cancels or refuses it.
@@ -179,7 +187,7 @@ final class Leg {
             // If the other app is restarted while the call rings, it has a new leg, which needs all messages again.
             if streams[device]?.legID != legID { streams[device] = MessageStream(legID: legID) }
             streams[device]?.setConnected(peer.connected ?? false)
-            if device == peerDevice { isPeerHeld = peer.hold ?? false }
+            if device == peerDevice { peerInputs = peer.inputs }
         }
     }
 
@@ -190,7 +198,6 @@ final class Leg {
         }
         roster = group
         group.apply(view, on: scheduler)
-        isPeerHeld = group.isHeldByAll
         guard media.state == .connected, !group.hearsAnybody else { return }
         media.report(isConnected: false, at: now)
         if answeredAt != nil { needsReport = true }
@@ -198,7 +205,7 @@ final class Leg {
 
     /// Makes the other user of the invitation the first member.
     private func seatPeer(in group: Roster, with link: Link) {
-        let seat = Roster.Seat(invitation.member(.connected, isHeld: isPeerHeld))
+        let seat = Roster.Seat(invitation.member(.connected, inputs: peerInputs))
         link.stream = peerStream
         seat.link = link
         seat.leads = invitation.direction == .incoming
@@ -215,6 +222,18 @@ final class Leg {
         if seat.isHeard != isConnected && answeredAt != nil { needsReport = true }
         seat.isHeard = isConnected
         media.report(isConnected: roster.hearsAnybody, at: now)
+    }
+
+    func report(_ stats: Call.Stats, from user: String) {
+        if heard.contains(user) { quality?.add(stats, from: user) }
+    }
+
+    /// The node learns each change of the quality's reason.
+    private func followQuality(at now: Duration) {
+        let before = quality?.reason
+        quality = quality ?? QualityMeter(at: now)
+        quality?.update(heard: heard, microphone: media.inputs.microphone, at: now)
+        if quality?.reason != before && maxAbsence != nil { needsReport = true }
     }
 
     func endUnanswered(at now: Duration) {
@@ -246,7 +265,12 @@ final class Leg {
         frame.ticket = ticket
         frame.media = media.wire
         if media.state == .stopped { frame.mediaUntilMs = max(media.since - answeredAt, .zero).wire }
-        frame.hold = media.isHeld.ifSet
+        let inputs = media.sentInputs
+        frame.hold = inputs.isHeld.ifSet
+        frame.muted = inputs.isMuted.ifSet
+        frame.cameraOff = inputs.isCameraOff.ifSet
+        frame.microphone = inputs.microphone.wire
+        frame.quality = quality?.frame(until: self.end == nil ? now : endedAt)
         guard isJoinable else { return frame }
         frame.joinable = true
         frame.video = invitation.appearance.isVideo.ifSet

@@ -2,13 +2,21 @@
 final class Media {
     private static let connectTime = Duration.seconds(15)
 
-    var isHeld = false
+    var inputs = Inputs()
+    var isCameraStopped = false
     private(set) var state: Call.MediaState?
     /// When the app reported the state.
     private(set) var since = Duration.zero
 
     var hasConnected: Bool { state == .connected || state == .stopped }
     var wire: String? { state.map { hasConnected ? "MEDIA_" + $0.rawValue.uppercased() : "MEDIA_CONNECTING" } }
+
+    /// The inputs that the others see.
+    var sentInputs: Inputs {
+        var sent = inputs
+        if isCameraStopped { sent.isCameraOff = true }
+        return sent
+    }
 
     func report(isConnected: Bool, at now: Duration) {
         let next: Call.MediaState = isConnected ? .connected : hasConnected ? .stopped : state ?? .connecting

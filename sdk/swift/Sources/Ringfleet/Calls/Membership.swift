@@ -44,13 +44,24 @@ final class Membership {
     }
 
     func members(for status: Call.Status) -> [Call.Member] {
+        listedMembers(for: status).map { member in
+            guard let devices = call.links(to: member.user).first?.devices else { return member }
+            var member = member
+            if devices.microphone == false { member.inputs.isMuted = true }
+            if devices.camera == false { member.inputs.isCameraOff = true }
+            member.screenStreamID = devices.screen
+            return member
+        }
+    }
+
+    private func listedMembers(for status: Call.Status) -> [Call.Member] {
         // The first leg of an open call gets no more rosters after its callee has refused.
         let isStale = status.outcome == nil && call.main.end != nil
         if let roster = call.main.roster, roster.id != nil, !isStale { return roster.seats.map(\.member) }
         let present: Call.Member.State = status.peerState == .reconnecting ? .reconnecting : .connected
         return call.legs.map(\.invitation).compactMap { invitation in
             if invitation.direction == .incoming || invitation.state == .accepted {
-                return invitation.member(present, isHeld: status.isPeerHeld)
+                return invitation.member(present, inputs: call.main.peerInputs)
             }
             let rings = invitation.outcome == nil && (invitation.opensCall || status.outcome == nil)
             return rings ? invitation.member(.ringing) : nil

@@ -120,8 +120,9 @@ final class Phone: SessionPart {
     }
 
     /// Adds a call that the node has handed over.
-    func addJoined(_ invitation: InvitationRecord, legID: UInt32, talkTime: Duration) -> CallRecord {
+    func addJoined(_ invitation: InvitationRecord, legID: UInt32, talkTime: Duration, inputs: Inputs) -> CallRecord {
         let call = CallRecord(invitation, core: core)
+        call.media.inputs = inputs
         call.main.takeSeat(as: legID, answeredAt: core.scheduler.now - talkTime, on: core.session.welcome)
         if !allowsCallWaiting { endAll(except: call) }
         all.append(call)

@@ -38,6 +38,7 @@ final class Roster {
     subscript(user: String?) -> Seat? { seats.first { $0.member.user == user } }
 
     var links: [Link] { seats.compactMap(\.link) }
+    var heardUsers: [String] { seats.filter(\.isHeard).map(\.member.user) }
     var hearsAnybody: Bool { seats.contains(where: \.isHeard) }
     var isHeldByAll: Bool { !present.isEmpty && present.allSatisfy(\.isHeld) }
     private var present: [Call.Member] { seats.map(\.member).filter(\.isInCall) }
@@ -49,9 +50,8 @@ final class Roster {
     }
 
     var frame: LegFrame.Group {
-        let hears = seats.filter(\.isHeard).map(\.member.user)
-        guard let id else { return .init(name: name, hears: hears) }
-        return .init(callId: id, users: present.map(\.user), hears: hears)
+        guard let id else { return .init(name: name, hears: heardUsers) }
+        return .init(callId: id, users: present.map(\.user), hears: heardUsers)
     }
 
     func apply(_ view: RosterView, on scheduler: Scheduler) {
@@ -71,13 +71,13 @@ final class Roster {
         seat.member.state = next.state
         seat.member.appearance.merge(next.appearance)
         guard next.isInCall else {
-            (seat.link, seat.isHeard, seat.member.isHeld) = (nil, false, false)
+            (seat.link, seat.isHeard, seat.member.inputs) = (nil, false, Inputs())
             return
         }
         let (legID, knownID) = (entry.legId ?? 0, seat.link?.stream?.legID)
         if seat.link == nil || (legID != 0 && legID != knownID ?? legID) { seat.link = Link(on: scheduler) }
         guard let link = seat.link else { return }
-        if legID != 0 { (seat.leads, seat.member.isHeld) = (entry.leads ?? false, next.isHeld) }
+        if legID != 0 { (seat.leads, seat.member.inputs) = (entry.leads ?? false, next.inputs) }
         if legID != 0 && link.stream == nil {
             link.stream = MessageStream(legID: legID)
             joins += 1

@@ -11,6 +11,7 @@ final class Negotiation {
     private static let nextRestart = Duration.seconds(10)
     private static let sendAgain = Duration.milliseconds(250)
     private static let askAgain = Duration.seconds(1)
+    private static let statsInterval = Duration.seconds(2)
 
     private let call: Call
     private let connection: any PeerConnection
@@ -21,6 +22,8 @@ final class Negotiation {
     private let steps = AsyncStream.makeStream(of: Step.self)
     private var tasks: [Task<Void, Never>] = []
     private var restarts: Task<Void, any Error>?
+    private var measuring: Task<Void, any Error>?
+    private var stats = StatsReader()
     private var appliedServers: IceConfiguration?
 
     private var hasTurn = false
@@ -77,6 +80,18 @@ final class Negotiation {
 
     private func report(isConnected: Bool) {
         call.core.run { call.record.reportMedia(isConnected: isConnected, from: link.user) }
+        measuring.takeValue()?.cancel()
+        if isConnected { measuring = Task { try await measure() } }
+    }
+
+    private func measure() async throws {
+        while true {
+            try await clock.sleep(for: Self.statsInterval)
+            try Task.checkCancellation()
+            let entries = await connection.statsEntries()
+            try Task.checkCancellation()
+            if !entries.isEmpty { call.reportStats(stats.read(entries), from: call.core.read { link.user }) }
+        }
     }
 
     private func run() async throws {
@@ -126,6 +141,8 @@ final class Negotiation {
         case .candidate:
             // A candidate may be out of date after an ICE restart, and the other candidates may still work.
             if let candidate = signal.candidate { try? await connection.add(candidate) }
+        case .devices:
+            call.core.run { link.devices = signal }
         }
     }
 

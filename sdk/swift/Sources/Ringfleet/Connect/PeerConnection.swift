@@ -1,5 +1,5 @@
 /// A WebRTC connection with its tracks, for ``Call/connect(nodeServers:onError:makeConnection:)``. The module
-/// RingfleetWebRTC implements it. At most one of the async methods runs at a time.
+/// RingfleetWebRTC implements it. At most one of the async methods runs at a time, apart from ``statsEntries()``.
 @MainActor
 public protocol PeerConnection: AnyObject, Sendable {
     /// All events since the connection was made. It has one reader.
@@ -24,7 +24,15 @@ public protocol PeerConnection: AnyObject, Sendable {
     /// negotiation, because there may be new senders.
     func setPaused(_ isPaused: Bool)
 
+    /// Returns the result of WebRTC's `getStats`, from which `connect` derives the call's quality. It is called every
+    /// 2 seconds while the connection is connected. By default there are no statistics.
+    func statsEntries() async -> [WebRTCStatsEntry]
+
     func close()
+}
+
+extension PeerConnection {
+    public func statsEntries() async -> [WebRTCStatsEntry] { [] }
 }
 
 public enum PeerConnectionEvent: Sendable {

@@ -3,12 +3,15 @@ import Foundation
 /// A message of the negotiation (docs/apps/video.md, "Native apps").
 struct Signal: Codable {
     enum Kind: String, Codable {
-        case ask, turn, offer, answer, candidate
+        case ask, turn, offer, answer, candidate, devices
     }
 
     let webrtc: Kind
     var sdp: String?
     var candidate: IceCandidate?
+    var microphone: Bool?
+    var camera: Bool?
+    var screen: String?
 
     var text: String { String(decoding: json, as: UTF8.self) }
 

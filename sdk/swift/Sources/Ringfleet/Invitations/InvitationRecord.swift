@@ -91,8 +91,8 @@ final class InvitationRecord {
         return node.maxMembers ?? 0 == 0
     }
 
-    func member(_ state: Call.Member.State, isHeld: Bool = false) -> Call.Member {
-        Call.Member(user: peer, state: state, isHeld: isHeld, appearance: appearance)
+    func member(_ state: Call.Member.State, inputs: Inputs = Inputs()) -> Call.Member {
+        Call.Member(user: peer, state: state, inputs: inputs, appearance: appearance)
     }
 
     /// Takes what a view says about the call and the other user. A view that lacks a field does not clear it.

@@ -83,7 +83,7 @@ final class PushedInvitations: SessionPart {
         let record = pushed.record
         if record.state == .accepting && !pushed.isAccepted {
             pushed.isAccepted = true
-            if session.state == .disconnected { pushed.next = scheduler.now }
+            if session.state == .disconnected || session.isLoginPaused { pushed.next = scheduler.now }
         }
         if let callee = pushed.push.callee, let user = session.user, callee != user {
             // The device has changed hands, and the earlier user could not remove the registration.

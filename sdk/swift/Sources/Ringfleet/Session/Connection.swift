@@ -143,7 +143,7 @@ final class Connection {
         case .closed(_, let reason):
             let what = link === open ? "the connection to \(link.url) was lost" : "no node answers at \(link.url)"
             let error = RingfleetError(.unreachable, reason.isEmpty ? what : "\(what): \(reason)")
-            // A first login is not repeated after a failure, so it tries all addresses before it fails.
+            // A first login may not be repeated after a failure, so it tries all addresses before it fails.
             lose(link, Loss(error: error), triesNext: session.state == .connecting)
         case .refused(let status, let retryAfter):
             if let retryAfter {

@@ -32,6 +32,9 @@ final class Session {
     private let picture: String?
     /// Only a push has asked for the login that is in progress.
     private var isLoginForPush = false
+    private let retriesEachLogin: Bool
+    /// The login that is in progress continues after a failure.
+    private var retriesLogin = false
     private var connection: Connection?
     private var liveness = Liveness()
     private var retries = Retries()
@@ -51,6 +54,7 @@ final class Session {
         device = configuration.device
         name = configuration.name.map { Check.repaired($0, maxBytes: Check.maxName) }
         picture = (configuration.picture?.absoluteString).flatMap { $0.utf8.count <= Check.maxPicture ? $0 : nil }
+        retriesEachLogin = configuration.retryLogin
         self.tokens = tokens
         self.scheduler = scheduler
     }
@@ -66,6 +70,11 @@ final class Session {
     /// Whether the client cannot afford to wait for a socket that does not open.
     var isUrgent: Bool { isActive || parts.contains { $0.grace != nil } }
 
+    /// The app's login is not retried in the background, because it might end a call on the user's other device.
+    var isLoginPaused: Bool { awaitsLoginRetry && isInBackground && !isLoginForPush }
+
+    private var awaitsLoginRetry: Bool { retriesLogin && state == .connecting && connection == nil }
+    private var isLoginWanted: Bool { !isLoginForPush || parts.contains(where: \.wantsLogin) }
     private var now: Duration { scheduler.now }
     private var logoutReadiness: LogoutReadiness { parts.map(\.logoutReadiness).min() ?? .ready }
 
@@ -83,8 +92,11 @@ final class Session {
 
     /// If a logout is in progress, the login begins after it.
     @discardableResult
-    func login(as user: String? = nil) -> Attempt<Void> {
+    func login(as user: String? = nil, retrying: Bool = false) -> Attempt<Void> {
         isLoginForPush = false
+        if pendingLogin == nil { retriesLogin = retriesEachLogin }
+        if retrying { retriesLogin = true }
+        if isLoginPaused { hurryLogin() }
         if let pendingLogin { return pendingLogin.attempt }
         if isOpen {
             reconnect()
@@ -98,6 +110,7 @@ final class Session {
 
     /// Logs in unless there is a session. The login is given up if the call is over when the socket opens.
     func loginForPush() {
+        if isLoginPaused { hurryLogin() }
         guard state == .disconnected else { return }
         login()
         isLoginForPush = true
@@ -117,6 +130,7 @@ final class Session {
 
     /// Makes sure that there is a working connection, without the usual waits.
     func reconnect() {
+        if awaitsLoginRetry && !isLoginPaused { hurryLogin() }
         guard state == .connected || state == .reconnecting else { return }
         if welcome != nil {
             if !liveness.isProbing { probe() }
@@ -148,7 +162,7 @@ final class Session {
         if welcome == nil, let connection, scheduler.isDue(connection.beganAt + Self.attemptTime) {
             lost(Loss(error: .timeout))
         }
-        if scheduler.isDue(retries.nextAt) { connect() }
+        if !isLoginPaused && scheduler.isDue(retries.nextAt) { connect() }
         connection?.tick()
         for part in parts { part.tick() }
         tickLogout()
@@ -207,6 +221,11 @@ final class Session {
         connect()
     }
 
+    private func hurryLogin() {
+        retries.reset()
+        connect()
+    }
+
     private func connect() {
         retries.nextAt = nil
         connection = Connection(session: self)
@@ -228,7 +247,7 @@ final class Session {
     }
 
     func opened(after time: Duration, token: String?) {
-        if isLoginForPush && state == .connecting && !parts.contains(where: \.wantsLogin) {
+        if state == .connecting && !isLoginWanted {
             setState(.disconnected)  // The app gets no error, because it has not asked for this login.
             return end(RingfleetError(.notLoggedIn, "the call of the push has ended before the login"))
         }
@@ -291,7 +310,9 @@ final class Session {
             mayFetch && tokens.refused(loss.error)
         }
         let hasLoggedOut = wasWelcomed && logout?.isSent == true && logoutReadiness == .ready
-        if isFinal || hasLoggedOut || (isFirstLogin && loss.ending == nil) { return end(loss.error) }
+        let isRetried = isFirstLogin && retriesLogin && isLoginWanted
+        let loginFails = isFirstLogin && loss.ending == nil && !isRetried
+        if isFinal || hasLoggedOut || loginFails { return end(loss.error) }
 
         logout?.isSent = false
         retries.schedule(after: loss, at: now, notBefore: addresses.freeAt, graces: parts.compactMap(\.grace))
@@ -299,6 +320,7 @@ final class Session {
         // After a shutdown another node usually takes the client at once. If not, the next error is reported.
         let isHandOver = wasWelcomed && loss.error.code == .shutdown && loss.error.retryAfter != nil
         if !isFirstLogin && !isHandOver { setState(.reconnecting, loss.error) }
+        if isRetried { connectionChanges.send(ConnectionChange(state: state, error: loss.error), on: scheduler) }
     }
 
     private func end(_ error: RingfleetError, byApp: Bool = false) {

@@ -133,6 +133,19 @@ struct LegFrame: Encodable {
         var hears: [String]?
     }
 
+    struct Quality: Encodable {
+        var connectMs: UInt32?
+        var packetsReceived: UInt32?
+        var packetsLost: UInt32?
+        var roundTripMs: UInt32?
+        var relayed: Bool?
+        var poorMs: UInt32?
+        var microphone: String?
+        var peakIncomingLoss: UInt32?
+        var peakOutgoingLoss: UInt32?
+        var peakRoundTripMs: UInt32?
+    }
+
     var invitationId: String
     var legId: UInt32
     var side: String
@@ -148,11 +161,16 @@ struct LegFrame: Encodable {
     var media: String?
     var mediaUntilMs: UInt32?
     var hold: Bool?
+    var muted: Bool?
+    var cameraOff: Bool?
+    var microphone: String?
+    var quality: Quality?
     var joinable: Bool?
     var video: Bool?
     var channelId: String?
     var replaces: UInt32?
     var group: Group?
+    var inherits: Bool?
 }
 
 extension String {

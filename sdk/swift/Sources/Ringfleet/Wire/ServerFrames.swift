@@ -156,7 +156,7 @@ struct Retell: Decodable {
 
 /// The answer to a `QueryFrame`. Which fields it has depends on the kind of the request.
 struct QueryAnswer: Decodable {
-    struct Entry: Decodable {
+    struct Entry: Decodable, InputFields {
         var invitationId: String?
         var caller: String?
         var peer: String?
@@ -178,6 +178,10 @@ struct QueryAnswer: Decodable {
         var device: String?
         var connected: Bool?
         var roster: RosterView?
+        var hold: Bool?
+        var muted: Bool?
+        var cameraOff: Bool?
+        var microphone: Scalar?
 
         var endMs: UInt64 { endedTimeMs.flatMap { UInt64($0.text) } ?? 0 }
         var endDate: Date { Date(timeIntervalSince1970: Double(endMs) / 1000) }
@@ -216,20 +220,23 @@ struct LegEnd: Codable {
 }
 
 struct RosterView: Decodable, Hashable {
-    struct Entry: Decodable, Hashable {
+    struct Entry: Decodable, Hashable, InputFields {
         var user: String?
         var name: String?
         var picture: String?
         var state: Scalar?
         var legId: UInt32?
         var hold: Bool?
+        var muted: Bool?
+        var cameraOff: Bool?
+        var microphone: Scalar?
         var leads: Bool?
 
         /// A state of a newer version means that the user is not in the call.
         var member: Call.Member {
             Call.Member(
                 user: user ?? "", state: Call.Member.State(rawValue: state?.name?.lowercased() ?? "") ?? .left,
-                isHeld: hold ?? false, appearance: Appearance(name: name, link: picture, video: nil))
+                inputs: inputs, appearance: Appearance(name: name, link: picture, video: nil))
         }
     }
 
@@ -244,11 +251,14 @@ struct LegView: Decodable {
         var token: String?
     }
 
-    struct Peer: Decodable {
+    struct Peer: Decodable, InputFields {
         var legId: UInt32?
         var device: String?
         var connected: Bool?
         var hold: Bool?
+        var muted: Bool?
+        var cameraOff: Bool?
+        var microphone: Scalar?
         var joined: Bool?
     }
 

@@ -1,12 +1,12 @@
-#if os(iOS) || RINGFLEET_STUBS
 import Foundation
 
-/// Observes a notification on the main actor until it is released.
-final class Observer {
+/// Observes a notification on the main actor until it is released. Only the modules of this SDK use it.
+@_spi(Modules)
+public final class Observer {
     private let token: any NSObjectProtocol
 
     /// `read` runs at once on the thread of the notification, and `handler` gets its result later.
-    init<Value: Sendable>(
+    public init<Value: Sendable>(
         _ name: Notification.Name, read: @escaping @Sendable (Notification) -> Value,
         handler: @escaping @MainActor @Sendable (Value) -> Void
     ) {
@@ -16,7 +16,7 @@ final class Observer {
         }
     }
 
-    convenience init(_ name: Notification.Name, handler: @escaping @MainActor @Sendable () -> Void) {
+    public convenience init(_ name: Notification.Name, handler: @escaping @MainActor @Sendable () -> Void) {
         self.init(name, read: { _ in }, handler: { _ in handler() })
     }
 
@@ -24,4 +24,3 @@ final class Observer {
         NotificationCenter.default.removeObserver(token)
     }
 }
-#endif
