@@ -111,6 +111,7 @@ internal class Session(
     /** The app's login is not retried in the background, because it might end a call on the user's other device. */
     val isLoginPaused: Boolean get() = awaitsLoginRetry && inBackground && !loginIsForPush
     private val awaitsLoginRetry: Boolean get() = retryLogin && isLoggingIn && attemptUntil == NEVER
+    private val mayRetryLogin: Boolean get() = retryLogin && isLoginWanted
     private val isLoginWanted: Boolean
         get() = !loginIsForPush || invitations.records.live.any { it.expected?.isWaiting == true }
 
@@ -281,8 +282,7 @@ internal class Session(
         return when {
             code in Ending.final && !tryAnotherToken -> true
             code == Ending.REPLACED && !(wasConnected && backoff.mayHaveReplacedItself) -> true
-            isLoggingIn && retryLogin && isLoginWanted -> false
-            isLoggingIn -> code !in Ending.all
+            isLoggingIn -> code !in Ending.all && !mayRetryLogin
             else -> wasConnected && logoutSent && !records.awaitsVerdict && !records.hasUnsettledAccept
         }
     }
