@@ -141,6 +141,10 @@ js-browser: sdk/js/node_modules/.package-lock.json ## Test the TypeScript client
 js-firefox: sdk/js/node_modules/.package-lock.json ## Also test the node's pages, the element and video calls in Firefox (needs coturn)
 	cd sdk/js && npm run build && npm run test:firefox -- pages video ui-troubles
 
+.PHONY: js-webkit
+js-webkit: sdk/js/node_modules/.package-lock.json ## Test the client and the element's ring in WebKitGTK (needs Debian's webkit2gtk-driver, xvfb and xauth)
+	cd sdk/js && npm run build && xvfb-run --auto-servernum npm run test:webkit
+
 .PHONY: js-long-call
 js-long-call: sdk/js/node_modules/.package-lock.json ## Let Chromium and Firefox talk through an outage of three minutes, reloads and a move (needs HAProxy)
 	cd sdk/js && npm run build && npm run test:long-call

@@ -24,6 +24,9 @@ export function App(): ReactElement {
       <Button title={muted ? "Unmute" : "Mute"} onPress={() => phone.setMuted(!muted)} />
       <Button title={speaker ? "Earpiece" : "Speaker"} onPress={() => phone.setSpeaker(!speaker)} />
       <Button title={call.held ? "Resume" : "Hold"} onPress={() => call.hold(!call.held)} />
+      {call.video && (
+        <Button title={localVideo ? "Camera off" : "Camera on"} onPress={() => phone.setCamera(!localVideo)} />
+      )}
       {localVideo && <Button title="Other camera" onPress={() => phone.switchCamera()} />}
       <Button title="Hang up" onPress={() => call.hangUp()} />
     </View>

@@ -65,8 +65,8 @@ export function startPhone(client: Client, modules: NativeModules, options: Phon
   let speaker = false;
   let state: PhoneState;
   let signedOut = false;
-  /** Whether the phone's own login is in progress, and whether one of its attempts has failed. */
-  let login: "none" | "begun" | "retrying" = "none";
+  /** Whether `onError` has got a failed attempt of the current login. */
+  let hasReportedAttempt = false;
 
   /** A second notification with the same identifier replaces the first. */
   const showMissed = (identifier: string, body: string) =>
@@ -131,25 +131,22 @@ export function startPhone(client: Client, modules: NativeModules, options: Phon
   /** A login in the background could log out the device on which the user talks, so `client.expect` decides there. */
   const followApp = () => {
     const { currentState } = AppState;
-    if (currentState === "background") {
-      if (login !== "none" && !client.calls.length) void client.logout();
-      client.suspend();
-    }
+    if (currentState === "background") client.suspend();
     if (currentState !== "active" || signedOut) return;
     client.resume();
     if (client.connection === "disconnected") logIn().catch(loginFailed);
     void updateService();
   };
   const logIn = async () => {
-    login = "begun";
-    await client.login({ retry: true }).finally(() => (login = "none"));
+    hasReportedAttempt = false;
+    await client.login({ retry: true });
     await askForNotifications();
   };
   const loginFailed = (error: RingfleetError) => error.code === "LOGGED_OUT" || onError(error);
   /** A retry that fails again is not reported. */
   const attemptEnded = (connection: string, error?: RingfleetError) => {
-    if (connection !== "connecting" || !error || login !== "begun") return;
-    login = "retrying";
+    if (connection !== "connecting" || !error || hasReportedAttempt) return;
+    hasReportedAttempt = true;
     onError(error);
   };
   let asked: Promise<unknown> | undefined;

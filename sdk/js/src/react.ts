@@ -35,12 +35,14 @@ export interface CallsState {
 
 /**
  * The fields of a call that change. The optional ones are absent while they are unknown or false. `members` is present
- * in a group, and in a call that can become one.
+ * in a group, in a call that can become one, and while the other side sends no sound or has its camera off.
+ * `microphone` is absent while it is `ok`.
  */
 export type CallSnapshot = Pick<Call, "state" | "peer" | "peerState" | "outcome" | "end"> &
   Partial<
     Pick<Call, "media" | "held" | "peerHeld" | "endsAt" | "joinable" | "members" | "canAdd" | "groupId" | "room">
   > &
+  Partial<Pick<Call, "muted" | "cameraOff" | "microphone" | "qualityReason">> &
   CallDetails;
 
 /** The fields of an invitation that change. */
@@ -98,13 +100,19 @@ export function useCall(call: Call): CallSnapshot {
   const peerHeld = useValue(subscribe, () => call.peerHeld);
   const endsAt = useValue(subscribe, () => call.endsAt);
   const joinable = useValue(subscribe, () => call.joinable);
-  const members = useValue(subscribe, () => (isGroup(call) || call.canAdd) && call.members);
+  const muted = useValue(subscribe, () => call.muted);
+  const cameraOff = useValue(subscribe, () => call.cameraOff);
+  const microphone = useValue(subscribe, () => call.microphone !== "ok" && call.microphone);
+  const qualityReason = useValue(subscribe, () => call.qualityReason);
+  const members = useValue(subscribe, () => hasNotableMembers(call) && call.members);
   const canAdd = useValue(subscribe, () => call.canAdd);
   const groupId = useValue(subscribe, () => call.groupId);
   const room = useValue(subscribe, () => call.room);
   return useMemo(() => {
     const optional = { media, held, peerHeld, endsAt, joinable, members, canAdd, groupId, room };
-    const present = Object.entries(optional).filter(([, value]) => value);
+    const present = Object.entries({ ...optional, muted, cameraOff, microphone, qualityReason }).filter(
+      ([, value]) => value,
+    );
     return { state, peer, peerState, outcome, end, ...details, ...Object.fromEntries(present) };
   }, [
     state,
@@ -122,6 +130,10 @@ export function useCall(call: Call): CallSnapshot {
     canAdd,
     groupId,
     room,
+    muted,
+    cameraOff,
+    microphone,
+    qualityReason,
   ]);
 }
 
@@ -158,4 +170,11 @@ export function useInvitation(invitation: Invitation): InvitationSnapshot {
     () => ({ state, calleeOffline, outcome: invitation.outcome, ...details }),
     [invitation, state, calleeOffline, details],
   );
+}
+
+function hasNotableMembers(call: Call) {
+  const hasSomethingOff = call.members.some(
+    ({ muted, cameraOff, microphone }) => muted || cameraOff || microphone !== "ok",
+  );
+  return isGroup(call) || call.canAdd || hasSomethingOff;
 }

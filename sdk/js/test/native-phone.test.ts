@@ -253,10 +253,10 @@ test("a login is not retried in the background", async (t) => {
   await w.socket().lose();
   device.enter("background");
   await pass(60_000);
-  assert.deepEqual([w.client.connection, w.sockets.length, w.errors.splice(0).length], ["disconnected", 1, 1]);
+  assert.deepEqual([w.client.connection, w.sockets.length, w.errors.splice(0).length], ["connecting", 1, 1]);
 });
 
-test("a joined call stays muted and without its camera, and hides the peer's camera while that is off", async (t) => {
+test("a joined call stays muted, starts without its camera, and hides the peer's camera while that is off", async (t) => {
   const device = newDevice("ios");
   const addTrack = t.mock.fn(function (this: Connection) {
     return undefined;
@@ -268,7 +268,7 @@ test("a joined call stays muted and without its camera, and hides the peer's cam
   });
   const w = start(t, device);
   await w.online();
-  await w.after(takeOver(w, { video: true, muted: true, cameraOff: true }));
+  await w.after(takeOver(w, { video: true, muted: true }));
   assert.deepEqual(
     [device.system.sessions[0]!.muted, device.tracks.map(({ enabled }) => enabled)],
     [true, [false, false]],

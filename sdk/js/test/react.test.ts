@@ -192,7 +192,8 @@ test("the hooks have a joined call, with its media, hold and time limit", async 
   const w = world({ joinable: true });
   await w.login(lasting);
   const Status = memo(({ call }: { call: Call }) => {
-    const { state, media, held, peerHeld, joinable, endsAt } = useCall(call);
+    const { state, media, held, peerHeld, joinable, endsAt, muted, qualityReason } = useCall(call);
+    if (muted) return qualityReason ?? "muted";
     return [state, media, held, peerHeld, joinable, Number(endsAt) - Date.now()].join();
   });
   function Calls() {
@@ -212,6 +213,8 @@ test("the hooks have a joined call, with its media, hold and time limit", async 
   const [call] = w.client.calls as [Call];
   assert.equal(await after(() => call.reportMedia(true)), "active,connected,,true,true,3597000");
   assert.equal(await after(() => call.hold(true)), "active,connected,true,true,true,3597000");
+  assert.equal(await after(() => call.mute(true)), "muted");
+  assert.equal(await after(() => call.reportMicrophone("blocked")), "microphone");
 });
 
 test("useCall follows the members of a group", async () => {

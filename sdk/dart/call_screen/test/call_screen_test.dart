@@ -69,7 +69,9 @@ Future<void> _retries() async {
   await node.clock.advance(const Duration(minutes: 1));
   expect((tries > 5, client.connection), (true, ConnectionStatus.connecting));
   FakeApp.current.enter(AppLifecycleState.paused);
-  expect(client.connection, ConnectionStatus.disconnected);
+  tries = 0;
+  await node.clock.advance(const Duration(minutes: 1));
+  expect(tries, 0);
 }
 
 Future<void> _twoCalls() async {

@@ -85,6 +85,9 @@ extension LastingCall on Call {
   /// Whether the apps of both sides are joinable, so that the call can move and outlive a restart.
   bool get joinable => _live?.leg.isOpen ?? false;
 
+  /// Whether this device has taken over the call with `join`.
+  bool get isJoined => _live?.leg.hasJoined ?? false;
+
   /// An event for each new leg that replaces the other side. That leg has no media and none of the earlier messages.
   Stream<void> get peerJoins => _live?.peerJoined.stream ?? const Stream.empty();
 }

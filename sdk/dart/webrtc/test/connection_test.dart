@@ -55,7 +55,7 @@ void connectionTests() {
   );
 
   test(
-    'a call that moves stays muted, and opens no camera that was off',
+    'a call that moves stays muted, and opens no camera',
     () => FakeApp(TargetPlatform.iOS).run(() async {
       final [desk, phone, peer] = [
         for (final user in ['mover', 'mover', 'stayer'])
@@ -63,9 +63,7 @@ void connectionTests() {
       ];
       peer.incomingCalls.listen((call) => call.accept());
       await (desk.login(), peer.login()).wait;
-      final call = desk.video.call('stayer')
-        ..mute(on: true)
-        ..setCameraOff(off: true);
+      final call = desk.video.call('stayer')..mute(on: true);
       await until(() => call.joinable && peer.calls.single.members.single.muted);
       Talks(phone);
       await phone.login();

@@ -19,7 +19,7 @@ export function foremost(calls: readonly Call[]): Call | undefined {
 /** Returns why a call leaves the screen. An incoming call is `unanswered` only if the user has missed it. */
 export function endReason({ outcome, end, direction }: Call): EndReason {
   if (end?.moved || outcome?.reason === "ANSWERED_ELSEWHERE") return "answeredElsewhere";
-  if (outcome?.outcome === "accepted") return end?.reason === "LOST" ? "failed" : "remoteEnded";
+  if (outcome?.outcome === "accepted") return end && end.reason !== "HUNG_UP" ? "failed" : "remoteEnded";
   if (/^CALLE[RE]_|EXPIRED|NO_RESPONSE/.test(outcome?.reason ?? "")) return "unanswered";
   if (outcome?.outcome === "failed") return "failed";
   return direction === "incoming" ? "declinedElsewhere" : "remoteEnded";

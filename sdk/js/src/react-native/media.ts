@@ -33,6 +33,8 @@ export function newMedia(
 ): Media {
   let started = false;
   let front = true;
+  // A call that is active from the start was joined. The user has not chosen to show this device's camera.
+  if (call.state === "active") call.setCameraOff(true);
 
   const fail = (error: unknown) => {
     void call.hangUp();

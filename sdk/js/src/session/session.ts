@@ -438,6 +438,17 @@ export function newSession(host: SessionHost) {
 
   const loginIsWanted = () => !loginReasons || Array.from(loginReasons).some((needed) => needed());
 
+  const awaitsRetry = () => !!login && !!host.retriesLogin?.() && !attemptUntil && !pageLeft;
+
+  /** The app's login is not retried in the background, because it might end a call on the user's other device. */
+  const loginPaused = () => awaitsRetry() && inBackground && !loginReasons;
+
+  const hurryLogin = () => {
+    if (!awaitsRetry()) return;
+    retryAt = failures = 0;
+    connect();
+  };
+
   /** A URL that the platform refuses to open stays wrong. */
   const mayRetry = ({ code }: RingfleetError) =>
     host.retriesLogin?.() && code !== "INVALID_ARGUMENT" && loginIsWanted();
@@ -609,7 +620,7 @@ export function newSession(host: SessionHost) {
     }
     if (isDue(retryAt)) {
       retryAt = 0;
-      connect();
+      if (!loginPaused()) connect();
     }
     if (isDue(renewAt)) {
       renewAt = 0;
@@ -658,9 +669,11 @@ export function newSession(host: SessionHost) {
 
   /** Makes sure that there is a working connection, without the usual waits. */
   const reconnect = () => {
-    const waitsToRetry = host.retriesLogin?.() && retryAt;
     if (state === "disconnected" || pageLeft || suspended) return;
-    if (login && !waitsToRetry) return;
+    if (login) {
+      if (!loginPaused()) hurryLogin();
+      return;
+    }
     checkSleep();
     if (welcome) {
       if (!liveness.probing()) liveness.probe();
@@ -724,6 +737,7 @@ export function newSession(host: SessionHost) {
     loginReasons = undefined;
     if (logout) return loggingOut.then(enterSession);
     if (state === "disconnected") return newLogin();
+    hurryLogin();
     reconnect();
     return loggedIn;
   };
@@ -766,6 +780,7 @@ export function newSession(host: SessionHost) {
         loginReasons = new Set();
         newLogin().catch(() => undefined); // the event `connection` reports a failure
       }
+      if (loginPaused()) hurryLogin();
       if (login) loginReasons?.add(needed);
     },
 

@@ -126,9 +126,6 @@ final class CallScreen {
   }
 
   void _enterBackground() {
-    // A retry that succeeds in the background could log out the device on which the user talks by then.
-    final retries = _inForeground && _client.connection == ConnectionStatus.connecting;
-    if (retries && _client.calls.isEmpty) _client.logout().ignore();
     _inForeground = false;
     _client.suspend();
   }

@@ -83,6 +83,7 @@ final class _Pushed {
 
   /// The app learns of a failed login from the status of the connection.
   void _logIn() {
+    if (_session.isLoginPaused) _session.hurryLogin();
     if (_session.status == ConnectionStatus.disconnected) {
       _session.loginWhile(() => _invitations.live.any((record) => !record.machine.ending));
     }

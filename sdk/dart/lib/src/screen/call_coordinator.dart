@@ -1,10 +1,10 @@
 import 'dart:async';
 
 import '../call.dart';
-import '../calls/live_call.dart';
 import '../client.dart';
 import '../exception.dart';
 import '../invitations/record.dart';
+import '../lasting.dart';
 import '../outcome.dart';
 import '../platform/clock.dart';
 import '../platform/network.dart';
@@ -139,8 +139,7 @@ final class CallCoordinator {
   void _followOutgoing() => _client.calls.where(_startsHere).forEach(_follow);
 
   /// Whether the user has started the call on this device, so that it does not ring.
-  static bool _startsHere(Call call) =>
-      call.direction == CallDirection.outgoing || (call is LiveCall && call.leg.hasJoined);
+  static bool _startsHere(Call call) => call.direction == CallDirection.outgoing || call.isJoined;
 
   /// Puts a call of the client on the screen.
   void _follow(Call call) {
@@ -217,7 +216,7 @@ final class CallCoordinator {
   static SystemEndReason _endReason(Call call) => switch ((call.outcome, call.end)) {
     _ when _wasBusy(call) => SystemEndReason.unanswered,
     (_, CallEnd(moved: true)) => SystemEndReason.answeredElsewhere,
-    (_, CallEnd(reason: CallEndReason.lost)) => SystemEndReason.failed,
+    (_, CallEnd(reason: CallEndReason.lost || CallEndReason.loggedOut)) => SystemEndReason.failed,
     (_, null || CallEnd(by: EndedBy.self)) => SystemEndReason.localEnded,
     (Accepted() || Refused(), _) => SystemEndReason.remoteEnded,
     (final outcome, _) => systemEndReason(outcome?.reason),

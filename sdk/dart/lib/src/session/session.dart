@@ -96,6 +96,11 @@ final class Session {
   /// Whether a new offer may ring now.
   bool get mayRing => _logout == null && !_maybeSlept;
 
+  bool get _awaitsRetry => retryLogin && _login != null && _dialer == null;
+
+  /// The app's login is not retried in the background, because it might end a call on the user's other device.
+  bool get isLoginPaused => _awaitsRetry && _inBackground && _isWanted == null;
+
   bool _isActive() => _logout != null || parts.any((part) => part.isActive);
 
   /// Sends a frame, and returns false if there is no connection to send it on.
@@ -114,6 +119,7 @@ final class Session {
     _isWanted = null;
     if (_logout case final logout?) return logout.future.then((_) => login());
     if (status != ConnectionStatus.disconnected) {
+      hurryLogin();
       reconnect();
       return _login?.future ?? Future.value();
     }
@@ -122,6 +128,13 @@ final class Session {
     _setStatus(ConnectionStatus.connecting);
     _connect();
     return done.future;
+  }
+
+  /// Ends the wait between two attempts of a first login.
+  void hurryLogin() {
+    if (!_awaitsRetry) return;
+    _backoff.hurry();
+    _connect();
   }
 
   Future<void> logout() {
@@ -139,8 +152,8 @@ final class Session {
 
   /// Makes sure that there is a working connection, without the usual waits.
   void reconnect() {
-    final waitsToRetry = retryLogin && _login != null && _dialer == null;
-    if (status != ConnectionStatus.connected && status != ConnectionStatus.reconnecting && !waitsToRetry) return;
+    if (!isLoginPaused) hurryLogin();
+    if (status != ConnectionStatus.connected && status != ConnectionStatus.reconnecting) return;
     checkSleep();
     final dialer = _dialer;
     if (welcome != null) {
@@ -346,7 +359,9 @@ final class Session {
 
   void _retryIn(int ms) {
     _retryTimer?.cancel();
-    _retryTimer = scheduler.after(ms, _connect);
+    _retryTimer = scheduler.after(ms, () {
+      if (!isLoginPaused) _connect();
+    });
   }
 
   void _awaitLinger() => _lingerTimer = scheduler.after(limits.linger, () => _each((part) => part.lingerPassed()));

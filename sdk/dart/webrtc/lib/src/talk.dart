@@ -11,7 +11,7 @@ import 'flutter_connection.dart';
 /// The audio and video of one call. It applies the call's mute, hold and speaker, and frees the devices at the end.
 ///
 /// The microphone and the camera stay off until the call is accepted. Only then is [Call.video] final, because two
-/// calls that cross become one.
+/// calls that cross become one. A call that was joined starts without the camera.
 final class Talk {
   /// [configuration] is passed to [FlutterConnection.open].
   ///
@@ -19,7 +19,7 @@ final class Talk {
   /// In a group, a failure of one member's connection goes to [onMemberError] instead.
   Talk(this.call, {Map<String, Object?> configuration = const {}, void Function(Object error)? onError}) {
     _onError = onError ?? _hangUp;
-    if (call.cameraOff) _wantsCamera = false;
+    if (call.cameraOff || call.isJoined) _wantsCamera = false;
     _reportedOff = call.cameraOff;
     connectMembers(
       call,
