@@ -49,7 +49,8 @@ type Config struct {
 	// open outlast any rotation. 0: [ice.DefaultTTL].
 	SecretOverlap time.Duration
 
-	// UserAllocations is how many allocations one user may have. 0: the default.
+	// UserAllocations is how many allocations one user may have. While more than 80 % of the ports are taken, it is at
+	// most 64. 0: the default.
 	UserAllocations int
 	// UserMbps is how many megabits per second one user may send, and also receive. 0: the default.
 	UserMbps int

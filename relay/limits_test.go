@@ -37,6 +37,16 @@ func TestAllocationsOfAUser(t *testing.T) {
 	}
 }
 
+func TestOneUserCannotTakeTheLastPorts(t *testing.T) {
+	f := newFixture(t, func(c *Config) { c.MinPort, c.MaxPort = 20_000, 20_099 })
+	for range 81 {
+		f.allocate("alice", transportTCP)
+	}
+	f.wantRefusal(f.dial("alice", transportTCP).Allocate(f.ctx), stun.CodeAllocQuotaReached, userAllocations)
+	f.allocate("bob", transportTCP)
+	f.allocate("bob", transportTCP)
+}
+
 func TestNoFreePort(t *testing.T) {
 	_, taken := socket(t, "127.0.0.1")
 	f := newFixture(t, func(c *Config) { c.MinPort, c.MaxPort = taken.Port(), taken.Port() })

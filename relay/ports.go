@@ -15,6 +15,13 @@ import (
 // maxBindFailures bounds the system calls of one search for a port. Other programs may use ports of the range.
 const maxBindFailures = 100
 
+// While more than crowdedPercent of the ports are taken, a user gets at most crowdedAllocations. Otherwise a few users
+// could take all ports, or a single user those of a small range.
+const (
+	crowdedPercent     = 80
+	crowdedAllocations = 64
+)
+
 // userRequestRate is how many requests per second the clients of one user may send. The burst lets 128 allocations ask
 // for all of their permissions at once.
 const (
@@ -61,14 +68,21 @@ func (s *Server) open(a *allocation, network string) (refusal, error) {
 
 // atQuota reports whether a user may have no further allocation. The caller holds s.mu.
 func (s *Server) atQuota(pseudonym string) bool {
+	quota := s.config.UserAllocations
+	if 100*len(s.allocations) > crowdedPercent*s.config.ports() {
+		quota = min(quota, crowdedAllocations)
+	}
 	u := s.users[pseudonym]
-	return u != nil && u.allocations >= s.config.UserAllocations
+	return u != nil && u.allocations >= quota
 }
+
+// ports returns the size of the port range.
+func (c Config) ports() int { return int(c.MaxPort-c.MinPort) + 1 }
 
 // bind opens a random free port of the range. The caller holds s.mu.
 func (s *Server) bind(a *allocation, network string, public netip.Addr) error {
 	local := s.localIP(public)
-	ports := int(s.config.MaxPort-s.config.MinPort) + 1
+	ports := s.config.ports()
 	first := rand.IntN(ports)
 	err := errors.New("all ports of the range are allocated")
 	for i, failures := 0, 0; i < ports && failures < maxBindFailures; i++ {

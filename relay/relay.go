@@ -69,7 +69,7 @@ func start(config Config, now func() time.Time) (*Server, error) {
 		secrets:     secrets{read: config.Secret, overlap: config.SecretOverlap, current: config.Secret()},
 		allocations: map[netip.AddrPort]*allocation{}, users: map[string]*user{},
 	}
-	s.metrics = newMetrics(int(config.MaxPort-config.MinPort) + 1)
+	s.metrics = newMetrics(config.ports())
 	s.running, s.stop = context.WithCancel(context.Background())
 	if err := errors.Join(s.updateFilter(), s.listen()); err != nil {
 		s.Close()
