@@ -231,9 +231,10 @@ func (q *inquiry) callsTo(
 }
 
 // answeredCallsFrom explains the user's own latest calls, because a complaint about the sound may come from either side.
+// It reads a whole page, because one call to a team leaves many unanswered invitations.
 func (q *inquiry) answeredCallsFrom(ctx context.Context, user string) (reports []*apipb.CallReport) {
-	for _, i := range q.readHistory(ctx, user, clientpb.Side_SIDE_CALLER, maxReports) {
-		if i.GetOutcome() == apipb.Outcome_OUTCOME_ACCEPTED {
+	for _, i := range q.readHistory(ctx, user, clientpb.Side_SIDE_CALLER, rpc.MaxPage) {
+		if i.GetOutcome() == apipb.Outcome_OUTCOME_ACCEPTED && len(reports) < maxReports {
 			reports = append(reports, explain.Report(i, nil))
 		}
 	}

@@ -79,6 +79,21 @@ func TestQualityOfACall(t *testing.T) {
 		w.expectMetric(`ringfleet_media_reports_total{path="direct"}`, 1)
 		w.expectMetric(`ringfleet_media_loss_ratio_bucket{le="0.2"}`, 1)
 	})
+	runLasting(t, "unanswered calls do not hide the caller's bad call", nil, func(w *lasting) {
+		w.talk(true)
+		w.measure(cleanStats, lossyStats)
+		w.out.HangUp("")
+		for range 12 {
+			w.wait(10 * time.Second)
+			_, err := w.alice.Call(w.t.Context(), "bob", client.CallOptions{})
+			w.must(err)
+			(<-w.bob.rings).HangUp("")
+		}
+		w.wait(10 * time.Second)
+		if got := whySummaries(w.t, w.nodes[0], w.alice.User()); !strings.Contains(got, brokeUp) {
+			w.t.Errorf("the caller's summary is %q", got)
+		}
+	})
 	runLasting(t, "a restart of the app keeps the trouble and the mute", nil, func(w *lasting) {
 		w.talk(true)
 		w.in.ReportMicrophone(invitation.MicrophoneBlocked)
