@@ -105,6 +105,10 @@ func (c *checker) checkRelays(ctx context.Context) {
 	for _, report := range reports {
 		report()
 	}
+	if c.ice.TTL > 0 && c.ice.TTL <= time.Second { // see ice.Servers.Fetch
+		c.print("warn", "relay", "the list of servers lasts only a second, as it does when turn-hook-url fails or is "+
+			"slow: see "+guide.Page("operators/hosted-turn.md"))
+	}
 	if !relays {
 		c.print("warn", "relay", "the node names no TURN server, so WebRTC fails between some networks: see "+
 			guide.Page("operators/relay.md"))

@@ -69,7 +69,8 @@ Over the API of a node, for the whole cluster:
                                cancel a user's call to a team
   ringctl accept ID            answer for the callee, with --response TEXT; also refuse ID.
                                With --missed the accepted call counts as missed
-  ringctl why USER             why the latest calls to a user did not ring; also why ID
+  ringctl why USER             why the latest calls to a user did not ring, or had bad
+                               sound; also why ID
   ringctl push test USER       send a push to each of a user's devices
   ringctl get calls USER       a user's calls in progress
   ringctl hang-up USER [ID]    end a user's calls, or one, with --response TEXT
