@@ -79,6 +79,27 @@ void callScenarios() {
     await bob.shows('Poor sound: incomingLoss');
   });
 
+  scenario('a shared screen stays visible while the camera is off', on: TargetPlatform.iOS, (bob) async {
+    final (call, _) = await bob.inCall(video: true);
+    await until(() => bob.app.find<RTCVideoView>().length == 2);
+    await call.send('{"webrtc":"devices","screen":"slides"}');
+    call.setCameraOff(off: true);
+    await until(() => bob.app.find<RTCVideoView>().length == 1);
+    bob.connection.receive('video', stream: 'slides');
+    await until(() => bob.app.find<RTCVideoView>().length == 2);
+  });
+
+  scenario('a hold of either side hides the frozen picture', on: TargetPlatform.iOS, (bob) async {
+    final (call, shown) = await bob.inCall(video: true);
+    await until(() => bob.app.find<RTCVideoView>().length == 2);
+    call.hold(on: true);
+    await until(() => bob.app.find<RTCVideoView>().length == 1);
+    call.hold(on: false);
+    await until(() => bob.app.find<RTCVideoView>().length == 2);
+    bob.screen.hold(shown.id, true);
+    await until(() => bob.app.find<RTCVideoView>().length == 1);
+  });
+
   scenario('an audio call gains the speaker and the camera', (bob) async {
     await bob.inCall();
     expect((bob.media.speaker, bob.media.track('video'), bob.app.find<RTCVideoView>().length), (false, null, 0));

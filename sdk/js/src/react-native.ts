@@ -105,12 +105,12 @@ export function startPhone(client: Client, modules: NativeModules, options: Phon
     client.calls.forEach(follow);
     media.forEach((each) => each.update());
     const call = foremost(client.calls);
-    const { local, videos } = media.get(call) ?? {};
+    const { local } = media.get(call) ?? {};
     const muted = !!call?.muted;
     const memberVideos = new Map<string, string>();
-    for (const { user, cameraOff } of call?.members.filter(isSeated) ?? []) {
-      const url = videos?.get(user);
-      if (url && !cameraOff) memberVideos.set(user, url);
+    for (const member of call?.members.filter(isSeated) ?? []) {
+      const url = media.get(call)?.videoUrl(member);
+      if (url) memberVideos.set(member.user, url);
     }
     const [remoteVideo] = memberVideos.values();
     state = { call, muted, speaker, remoteVideo, localVideo: videoOf(local)?.enabled ? local!.toURL() : undefined };
@@ -181,6 +181,8 @@ export function startPhone(client: Client, modules: NativeModules, options: Phon
       signedOut = true;
       appState.remove();
       client.calls.forEach((call) => void call.hangUp());
+      // The removal of the registration would wait for a login that keeps failing.
+      if (client.connection === "connecting" && hasReportedAttempt) await client.logout();
       await stopPushes().catch(onError);
       await client.logout();
       refresh();

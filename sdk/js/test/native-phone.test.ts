@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { afterEach, beforeEach, mock, test } from "node:test";
 import type { TestContext } from "node:test";
-import type { IncomingCall } from "../src/index.js";
+import type { IncomingCall, RingfleetError } from "../src/index.js";
 import { startPhone } from "../src/react-native.js";
 import type { IncomingEvent } from "../src/react-native/modules.js";
 import { lasting, offer, stopClock, takeOver, world } from "./fake.js";
@@ -256,7 +256,17 @@ test("a login is not retried in the background", async (t) => {
   assert.deepEqual([w.client.connection, w.sockets.length, w.errors.splice(0).length], ["connecting", 1, 1]);
 });
 
-test("a joined call stays muted, starts without its camera, and hides the peer's camera while that is off", async (t) => {
+test("a sign-out does not wait for a login that keeps failing", async (t) => {
+  const w = start(t, newDevice("ios"));
+  await w.after();
+  await w.after(w.socket().lose());
+  await w.after(void w.phone.signOut());
+  const codes = w.errors.splice(0).map((error) => (error as RingfleetError).code);
+  assert.deepEqual([w.client.connection, codes], ["disconnected", ["UNREACHABLE", "NOT_LOGGED_IN"]]);
+});
+
+/** Joins a muted video call, and receives the peer's camera. */
+async function joinVideo(t: TestContext) {
   const device = newDevice("ios");
   const addTrack = t.mock.fn(function (this: Connection) {
     return undefined;
@@ -269,16 +279,42 @@ test("a joined call stays muted, starts without its camera, and hides the peer's
   const w = start(t, device);
   await w.online();
   await w.after(takeOver(w, { video: true, muted: true }));
-  assert.deepEqual(
-    [device.system.sessions[0]!.muted, device.tracks.map(({ enabled }) => enabled)],
-    [true, [false, false]],
-  );
 
   const { ontrack } = addTrack.mock.calls[0]!.this as { ontrack: (event: unknown) => void };
-  ontrack({ track: { kind: "video" }, streams: [{ toURL: () => "remote" }] });
-  assert.equal(w.phone.getState().remoteVideo, "remote");
+  const receive = (id: string) => ontrack({ track: { kind: "video" }, streams: [{ id, toURL: () => id }] });
   const { invitationId, legId } = w.socket().frames.find(({ leg }) => leg)!.leg!;
-  const peers = [{ legId: 7, device: "tablet", connected: true, cameraOff: true }];
-  await w.after(w.socket().say({ leg: { invitationId, legId, peers } }));
-  assert.equal(w.phone.getState().remoteVideo, undefined);
+  const setPeer = (switches: object) => {
+    const peers = [{ legId: 7, device: "tablet", connected: true, ...switches }];
+    return w.after(w.socket().say({ leg: { invitationId, legId, peers } }));
+  };
+  await setPeer({});
+  receive("camera");
+  return { device, w, call: w.client.calls[0]!, receive, setPeer, shown: () => w.phone.getState().remoteVideo };
+}
+
+test("a joined call stays muted, and starts without its camera", async (t) => {
+  const { system, tracks } = (await joinVideo(t)).device;
+  assert.deepEqual([system.sessions[0]!.muted, tracks.map(({ enabled }) => enabled)], [true, [false, false]]);
+});
+
+test("a camera that is off is hidden, but a shared screen is not", async (t) => {
+  const { w, call, receive, setPeer, shown } = await joinVideo(t);
+  assert.equal(shown(), "camera");
+  await setPeer({ cameraOff: true });
+  const text = JSON.stringify({ webrtc: "devices", screen: "slides" });
+  await w.after(w.socket().say({ callMessage: { invitationId: call.id, peerLegId: 7, seq: 1, text } }));
+  assert.equal(shown(), undefined);
+  receive("slides");
+  assert.equal(shown(), "slides");
+});
+
+test("a hold of either side hides the frozen picture", async (t) => {
+  const { w, call, setPeer, shown } = await joinVideo(t);
+  await setPeer({ hold: true });
+  assert.equal(shown(), undefined);
+  await setPeer({});
+  assert.equal(shown(), "camera");
+  call.hold(true);
+  await w.after();
+  assert.equal(shown(), undefined);
 });

@@ -91,8 +91,9 @@ abstract class MediaStreamTrack {
 }
 
 class MediaStream {
-  MediaStream.fake(this._tracks);
+  MediaStream.fake(this._tracks, {this.id = 'main'});
 
+  final String id;
   final List<MediaStreamTrack> _tracks;
 
   List<MediaStreamTrack> getTracks() => [..._tracks];

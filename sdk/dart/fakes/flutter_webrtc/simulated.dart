@@ -58,15 +58,15 @@ final class Connection extends RTCPeerConnection {
   @override
   Future<void> setRemoteDescription(RTCSessionDescription description) => _invoke(() {
     _step('remote', description);
-    for (final track in description.sdp!.split(' ').where(_received.add).map(Track.new)) {
-      onTrack?.call((
-        track: track,
-        streams: [
-          MediaStream.fake([track]),
-        ],
-      ));
-    }
+    description.sdp!.split(' ').where(_received.add).forEach(receive);
   });
+
+  /// Announces a track of the other side.
+  void receive(String kind, {String stream = 'main'}) {
+    final track = Track(kind);
+    final source = MediaStream.fake([track], id: stream);
+    onTrack?.call((track: track, streams: [source]));
+  }
 
   void _step(String side, RTCSessionDescription description) {
     _state = switch ((_state, side, description.type)) {

@@ -5,7 +5,7 @@
  */
 
 import { isOver } from "../calls/call.js";
-import type { Call } from "../calls/call.js";
+import type { Call, Member } from "../calls/call.js";
 import { connect } from "../webrtc/connect.js";
 import { rings } from "./calls.js";
 import type { NativeModules, Stream, Track } from "./modules.js";
@@ -13,8 +13,8 @@ import type { NativeModules, Stream, Track } from "./modules.js";
 export interface Media {
   /** The microphone and the camera, while they are open. */
   local?: Stream;
-  /** The URL of the video of each member who has sent one. */
-  readonly videos: Map<string, string | undefined>;
+  /** Returns the URL of a member's video, unless a hold or a camera that is off has made it frozen or black. */
+  videoUrl(member: Member): string | undefined;
   /** Opens or closes the devices if the state of the call demands it, and applies its mute and camera-off. */
   update(): void;
   switchCamera(): Promise<void>;
@@ -25,6 +25,16 @@ const promptMs = 2_000;
 
 export const videoOf = (stream?: Stream): Track | undefined => stream?.getTracks().find(({ kind }) => kind === "video");
 
+/** Returns the id of the stream in which a web element shares its screen, if a message names it. */
+function screenIn(text: string): string | undefined {
+  try {
+    const { webrtc, screen } = JSON.parse(text) as { webrtc?: string; screen?: string };
+    return webrtc === "devices" ? screen : undefined;
+  } catch {
+    return undefined; // a message of the app
+  }
+}
+
 export function newMedia(
   call: Call,
   { mediaDevices, RTCPeerConnection }: NativeModules["WebRTC"],
@@ -33,6 +43,8 @@ export function newMedia(
 ): Media {
   let started = false;
   let front = true;
+  const videos = new Map<string, Stream | undefined>();
+  const screenIds = new Map<string, string>();
   // A call that is active from the start was joined. The user has not chosen to show this device's camera.
   if (call.state === "active") call.setCameraOff(true);
 
@@ -45,10 +57,10 @@ export function newMedia(
     const connection = new RTCPeerConnection();
     local.getTracks().forEach((track) => connection.addTrack(track, local));
     connection.ontrack = ({ track, streams }: { track: Track; streams: Stream[] }) => {
-      if (track.kind === "video") media.videos.set(user, streams[0]?.toURL());
+      if (track.kind === "video") videos.set(user, streams[0]);
       changed();
     };
-    media.videos.delete(user);
+    videos.delete(user);
     changed();
     return connection;
   };
@@ -77,10 +89,21 @@ export function newMedia(
     if (isOver(call)) return;
     const options = { keepTracks: true, ownDevices: true, nodeServers: true, onError: fail, onMemberError: onError };
     connect(call, (user) => newConnection(local, user), options);
+    call.on("message", (text, from) => {
+      const id = screenIn(text);
+      if (!id) return;
+      screenIds.set(from, id);
+      changed();
+    });
   };
 
   const media: Media = {
-    videos: new Map(),
+    videoUrl({ user, held, cameraOff }) {
+      const stream = videos.get(user);
+      if (!stream || held || call.held) return undefined;
+      const isScreen = screenIds.has(user) && screenIds.get(user) === stream.id;
+      return isScreen || !cameraOff ? stream.toURL() : undefined;
+    },
     update() {
       if (isOver(call)) {
         media.local?.release();

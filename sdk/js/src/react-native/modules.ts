@@ -59,6 +59,7 @@ export interface Track {
 }
 
 export interface Stream {
+  readonly id?: string;
   getTracks(): Track[];
   toURL(): string;
   release(): void;

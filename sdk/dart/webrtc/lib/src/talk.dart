@@ -1,4 +1,5 @@
 import 'dart:async';
+import 'dart:convert';
 
 import 'package:flutter/foundation.dart';
 import 'package:flutter_webrtc/flutter_webrtc.dart';
@@ -26,6 +27,7 @@ final class Talk {
       (user, observer) => _enqueue(() => _open(user, observer, configuration)),
       onError: (user, error, _) => _fail(user, error),
     );
+    call.messages.listen(_noteScreen);
     call.changes.listen((_) => _follow());
     _follow();
   }
@@ -45,6 +47,9 @@ final class Talk {
   Future<void> _queue = Future.value();
   final _connections = <String, FlutterConnection>{};
   final _renderers = <String, RTCVideoRenderer>{};
+
+  /// The id of the stream in which each member's web element shares its screen.
+  final _screenIds = <String, String>{};
   MediaStream? _microphone;
   MediaStream? _camera;
   RTCVideoRenderer? _localVideo;
@@ -67,14 +72,18 @@ final class Talk {
   /// In a group it is the first of [memberVideos].
   RTCVideoRenderer? get remoteVideo => memberVideos.values.firstOrNull;
 
-  /// The pictures of the members whose cameras are on, by user.
+  /// The cameras or shared screens of the members, by user. A camera that is off and a held call have no picture.
   Map<String, RTCVideoRenderer> get memberVideos => {
     for (final MapEntry(key: user, value: renderer) in _renderers.entries)
       if (!_isOver && renderer.srcObject != null && _sendsPicture(user)) user: renderer,
   };
 
-  bool _sendsPicture(String user) =>
-      _connections[user]?.isClosed == false && !call.members.any((member) => member.user == user && member.cameraOff);
+  bool _sendsPicture(String user) {
+    final member = call.members.where((member) => member.user == user).firstOrNull;
+    if (member == null || _connections[user]?.isClosed != false) return false;
+    if (member.held || call.held) return false;
+    return !member.cameraOff || _renderers[user]?.srcObject?.id == _screenIds[user];
+  }
 
   /// This side's picture, or null while the camera is off.
   RTCVideoRenderer? get localVideo => _isOver || !cameraOn || _camera == null ? null : _localVideo;
@@ -168,6 +177,17 @@ final class Talk {
     final renderer = _renderers[user] ??= await newRenderer();
     if (!connection.isClosed) renderer.srcObject = event.streams.firstOrNull;
     _changes.add(null);
+  }
+
+  void _noteScreen(TextMessage message) {
+    try {
+      if (jsonDecode(message.text) case {'webrtc': 'devices', 'screen': final String id}) {
+        _screenIds[message.from] = id;
+        _follow();
+      }
+    } on FormatException {
+      // It is a message of the app.
+    }
   }
 
   void _follow() {
