@@ -15,17 +15,37 @@ const messageOf = (error) => (error instanceof Error ? error.message : String(er
 let client;
 /** @type {(() => void) | undefined} */
 let stopPushes;
+/** Counts the logins, so that an earlier login stops trying. */
+let logins = 0;
 
 /** @param {string} name */
 async function api(name, user = client.user) {
   const response = await fetch(`api/${name}?${new URLSearchParams({ user })}`);
-  if (!response.ok) throw new Error(await response.text());
+  if (!response.ok) throw new Error(await response.text(), { cause: response.status });
   return response.json();
+}
+
+/**
+ * Keeps trying while the back end is down. The option retryLogin cannot do that, because a client needs the URLs.
+ * @param {string} user
+ */
+async function nodeUrls(user) {
+  const own = ++logins;
+  while (own === logins) {
+    try {
+      return (await api("login", user)).urls;
+    } catch (error) {
+      if (error instanceof Error && Number(error.cause) < 500) throw error;
+      notify("The server cannot be reached. Trying again…");
+      await new Promise((resolve) => setTimeout(resolve, 1000 + 2000 * Math.random()));
+    }
+  }
+  throw new Error(""); // the newer login has its own messages
 }
 
 /** @param {string} user */
 async function newClient(user) {
-  const { urls } = await api("login", user);
+  const urls = await nodeUrls(user);
   await client?.logout();
   const token = async () => (await api("login", user)).token;
   client = new Client(urls, { user, token, joinable: true, retryLogin: true });
@@ -66,7 +86,6 @@ function render() {
   $("greeting").textContent = `Hello, ${client.user}`;
   $("pushes").hidden = !client.pushApps.some(({ provider }) => provider === "webpush");
   $("pushes").ariaPressed = String(!!stopPushes);
-  callScreen.toggleAttribute("no-notification", !!stopPushes); // worker.js shows one
 }
 
 /**

@@ -223,6 +223,7 @@ describe("video", { timeout: 600_000 }, () => {
         };
       }, inFirefox); // a headless Firefox has no screen to share
       await page.reload();
+      await page.route(/api\/login/, (route) => route.fulfill({ status: 502 }), { times: 1 });
       await page.getByLabel("Your name").fill(user);
       await click(page, "Log in");
       await page.getByText(`Hello, ${user}`).waitFor();
