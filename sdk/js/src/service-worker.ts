@@ -152,6 +152,8 @@ export function handlePushes({ url, look, resubscribed }: WorkerOptions = {}): v
     if (earlier.length) await closeUnreplaced(tag, earlier, shown);
     if (shown.kind === "close" && !shown.missed)
       for (const page of await openPages()) page.postMessage({ ringfleet: "over", invitation: tag });
+    if ((shown.kind ?? "ring") === "ring")
+      for (const page of await openPages()) page.postMessage({ ringfleet: "shown", invitation: tag });
     return shown;
   };
 

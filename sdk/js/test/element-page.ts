@@ -20,6 +20,8 @@ export interface Probe {
   tones: AudioContext[];
   /** The names of the errors with which the devices fail. */
   errors: { audio?: string; video?: string };
+  /** The name of a device that another program uses. */
+  busy?: string;
   /** The devices open when this promise has resolved. */
   prompt?: Promise<void>;
   allow?: () => void;
@@ -79,6 +81,7 @@ export function installProbe({ node, width }: { node: string; width: number }): 
     if (probe.errors[kind]) throw new DOMException("", probe.errors[kind]);
     if (!present(kind).length) throw new DOMException("", "NotFoundError");
     if (deviceId && !present(kind).includes(deviceId.exact)) throw new DOMException("", "OverconstrainedError");
+    if (deviceId && deviceId.exact === probe.busy) throw new DOMException("", "NotReadableError");
     return deviceId?.exact ?? present(kind)[facingMode === "environment" ? 1 : 0]!;
   };
   navigator.permissions.query = ({ name }) =>

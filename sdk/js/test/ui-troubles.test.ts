@@ -4,6 +4,7 @@ import assert from "node:assert/strict";
 import { describe, test } from "node:test";
 import type { TestContext } from "node:test";
 import type { Page } from "playwright-core";
+import type { Client } from "../src/index.js";
 import type { RingfleetCallElement } from "../src/ui.js";
 import { inFirefox } from "./browsers.js";
 import { inspect, part, press, reaches, shows } from "./element-page.js";
@@ -14,6 +15,7 @@ import { until } from "./phone.js";
 // The globals of a page.
 declare const element: RingfleetCallElement;
 declare const probe: Probe;
+declare const ringfleet: { Client: typeof Client };
 declare const notifications: string[];
 
 const click = (page: Page, name: string) => page.getByRole("button", { name, exact: true }).click();
@@ -179,6 +181,34 @@ describe("the element in trouble", { concurrency: inFirefox ? 1 : 2, timeout: 60
     await part(first, "prompt").waitFor({ state: "hidden" });
   });
 
+  test("a client that cannot join does not look for a call to continue", async (t) => {
+    const page = await open(t, "nina");
+    const searches = (joinable: boolean) =>
+      page.evaluate(async (joinable) => {
+        const client = new ringfleet.Client("ws://localhost:8080", { user: "nina", joinable });
+        await client.login();
+        let asked = false;
+        client.ongoingCalls = () => {
+          asked = true;
+          return Promise.resolve([]);
+        };
+        element.client = client;
+        return asked;
+      }, joinable);
+    assert.deepEqual([await searches(true), await searches(false)], [true, false]);
+  });
+
+  test("no other camera replaces a chosen camera that is in use", async (t) => {
+    const { page } = await answered(t, "olga", true);
+    await uses(page, "audio video");
+    await page.evaluate(() => (probe.busy = "Back camera"));
+    await click(page, "Devices");
+    await list(page, "Camera").selectOption("Back camera");
+    await page.locator(".problem").waitFor();
+    assert.equal(await page.evaluate(() => element.call!.cameraOff), true);
+    await uses(page, "audio");
+  });
+
   test("the first page rings and rejoins after a 502, and a lost call is not shown as a hang-up", async (t) => {
     const [page, grace] = await Promise.all([newPage(t, /502|establish a connection/), caller(t, "grace")]);
     await page.addInitScript(() => isSecureContext && sessionStorage.setItem("badGateway", "once"));
@@ -252,6 +282,16 @@ describe("the element in trouble", { concurrency: inFirefox ? 1 : 2, timeout: 60
     await page.evaluate('document.hidden = false; document.dispatchEvent(new Event("visibilitychange"))');
     await holds(page, () => document.title === "Inbox");
     assert.deepEqual(await page.evaluate(() => notifications), ["ken, Incoming video call", "closed"]);
+
+    // The service worker's notification has buttons, so it is the one that stays.
+    await page.evaluate("document.hidden = true");
+    await holds(page, () => notifications.length === 3);
+    await page.evaluate(() => {
+      const data = { ringfleet: "shown", invitation: element.call!.id };
+      navigator.serviceWorker.dispatchEvent(new MessageEvent("message", { data }));
+    });
+    assert.deepEqual(await page.evaluate(() => notifications.slice(3)), ["closed"]);
+    assert.equal(await page.title(), "ken: Incoming video call");
   });
 
   test("an audio call on a phone can be made small, and counts down to its time limit", async (t) => {

@@ -233,3 +233,14 @@ test("a missed call replaces an earlier close, for example if the team member wh
   }
   assert.deepEqual(bodies(), ["Missed call"]);
 });
+
+test("the pages learn that a ring is shown", async () => {
+  const { push, pages } = browser(chromium());
+  const messages: object[] = [];
+  pages.push({ postMessage: (data: object) => messages.push(data) });
+  handlePushes();
+  push(ring);
+  push(missedCall);
+  await pass(1_000);
+  assert.deepEqual(messages, [{ ringfleet: "shown", invitation: "id" }]);
+});

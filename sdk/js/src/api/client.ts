@@ -111,6 +111,8 @@ export interface Client {
   /** The user id that the node confirmed at the login. It stays the same until the session ends. */
   readonly user: string;
   readonly device: string;
+  /** Whether the client has the option `joinable` or `groups`, which {@link Client.join} needs. */
+  readonly joinable: boolean;
   /** The client reconnects by itself until the session ends; then it is `disconnected`. */
   readonly connection: ConnectionState;
   /** The calls that have not ended, the oldest first. Each change creates a new array. */
@@ -498,6 +500,7 @@ const newClient = (url: string | readonly string[], options: ClientOptions = {})
     get invitations() {
       return invitations;
     },
+    joinable: callOptions.joinable,
     get pushApps() {
       return session.pushApps();
     },

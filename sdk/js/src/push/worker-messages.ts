@@ -5,7 +5,7 @@
  * click gets `none`.
  *
  * The worker sends `over` to all pages when it has shown that a call was accepted or declined. It sends `resubscribe`
- * when the browser has replaced or dropped the subscription.
+ * when the browser has replaced or dropped the subscription. It sends `shown` when it has shown a ring.
  *
  * A page sends `dismiss` to close the notifications of a call. It must not read or close them itself, because Chromium
  * could lose a notification that the worker is showing at that moment.
@@ -26,7 +26,7 @@ export type WorkerMessage =
   | Dismiss
   | { readonly ringfleet: "clicked" | "opened" | "none" | "resubscribe" }
   | { readonly ringfleet: "ready"; readonly signedOut?: boolean }
-  | { readonly ringfleet: "over"; readonly invitation: string }
+  | { readonly ringfleet: "shown" | "over"; readonly invitation: string }
   | { readonly ringfleet: "push"; readonly push: Push; readonly accept: boolean };
 
 /** Returns the push that a notification shows; undefined if the notification is not from ringfleet. */

@@ -5,6 +5,7 @@
  */
 
 import type { Call } from "../calls/call.js";
+import type { WorkerMessage } from "../push/worker-messages.js";
 import type { Line } from "./line.js";
 import { statusOf, summaryOf, titleOf } from "./status.js";
 import type { Translate } from "./texts.js";
@@ -20,6 +21,22 @@ function showTitle() {
   const original = replaced?.shown === document.title ? replaced.original : document.title;
   document.title = title ?? original;
   replaced = title ? { original, shown: document.title } : undefined;
+}
+
+/** The ids of the last calls for which the service worker has shown its own notification. */
+let pushed: string[] = [];
+const maxPushed = 16;
+
+function notePush({ data }: MessageEvent<WorkerMessage | undefined>) {
+  if (data?.ringfleet === "shown") pushed = [...pushed, data.invitation].slice(-maxPushed);
+}
+
+function serviceWorkers(): ServiceWorkerContainer | undefined {
+  try {
+    return navigator.serviceWorker;
+  } catch {
+    return undefined; // a sandboxed frame may not read the property
+  }
 }
 
 /** It never asks for the permission, because the app knows the right moment for that. */
@@ -44,16 +61,19 @@ function notify(call: Call, body: string) {
 /** Returns the function to call with the calls that ring. */
 export function newAttention(changed: () => void) {
   const notifications = new Map<Line, Notification | undefined>();
+  serviceWorkers()?.addEventListener("message", notePush);
   return (ringing: Line[], t: Translate): void => {
-    if (ringing.length) document.addEventListener("visibilitychange", changed);
-    else document.removeEventListener("visibilitychange", changed);
+    const listen = ringing.length ? "addEventListener" : "removeEventListener";
+    document[listen]("visibilitychange", changed);
+    serviceWorkers()?.[listen]("message", changed);
     const unseen = document.hidden ? ringing : [];
+    const wanted = unseen.filter(({ call }) => !pushed.includes(call.id));
     for (const [line, notification] of notifications) {
-      if (unseen.includes(line)) continue;
+      if (wanted.includes(line)) continue;
       notification?.close();
       notifications.delete(line);
     }
-    for (const line of unseen)
+    for (const line of wanted)
       if (!notifications.has(line))
         notifications.set(line, notify(line.call, t(statusOf(line)[1], titleOf(line.call))));
     if (unseen[0]) titles.set(notifications, summaryOf(unseen[0], t));

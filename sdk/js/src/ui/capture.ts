@@ -40,7 +40,7 @@ function constraint(id: string | undefined, byDefault: MediaTrackConstraints | t
   return id ? { deviceId: { exact: id } } : byDefault;
 }
 
-/** Opens the inputs with one prompt. The default device replaces a device that is gone or does not work. */
+/** Opens the inputs with one prompt. The default device replaces a device that is gone, and a busy microphone. */
 export async function capture(media: MediaSources, wanted: InputIds, facingMode = "user") {
   let attempts = [wanted];
   for (const input of inputs) if (wanted[input]) attempts = attempts.flatMap((ids) => [ids, { ...ids, [input]: "" }]);
@@ -50,6 +50,8 @@ export async function capture(media: MediaSources, wanted: InputIds, facingMode 
       const [audio, video] = [constraint(ids.microphone, true), constraint(ids.camera, { facingMode })];
       return { ids, stream: await media.getUserMedia({ audio, video }) };
     } catch (error) {
+      // The default camera may show what the user did not choose to show.
+      if (failureOf(error) === "Busy") attempts = attempts.filter(({ camera }) => camera === ids.camera);
       if (!attempts.length || failureOf(error) === "Denied") throw error;
     }
   }

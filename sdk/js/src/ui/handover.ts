@@ -67,7 +67,7 @@ export class Handover {
   private begin() {
     this.inSession = true;
     this.displaced = this.dismissed = this.failed = false;
-    void this.find(++this.search);
+    if (this.client.joinable) void this.find(++this.search);
   }
 
   private async find(search: number) {
