@@ -79,9 +79,9 @@ export function newMedia(
     const prompt = setTimeout(() => call.reportMicrophone("waiting"), promptMs);
     const local = await openDevices()
       .finally(() => clearTimeout(prompt))
-      .catch((error: Partial<Error>) => {
-        call.reportMicrophone(error.message?.includes("denied") ? "blocked" : "missing");
-        throw error as Error;
+      .catch((error: unknown) => {
+        call.reportMicrophone((error as Partial<Error>).message?.includes("denied") ? "blocked" : "missing");
+        throw error;
       });
     call.reportMicrophone("ok");
     media.local = local;
