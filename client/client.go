@@ -56,7 +56,7 @@ type Options struct {
 	// Groups lets a call have more than two users, if all its apps set it; see [Call.Add]. It includes Joinable.
 	Groups bool
 	// RetryLogin makes [Client.Login] try again while no node can be reached or the token function fails, until its
-	// context is done. A login that a node rejects for good still fails.
+	// context is done or Logout is called. A login that a node rejects for good still fails.
 	RetryLogin bool
 
 	// HTTPClient requests the links of a push; see [Client.Expect]. The default is [http.DefaultClient].
@@ -153,25 +153,26 @@ type Client struct {
 
 // lazyState is what a client needs only to reconnect, to end, while a method waits for it, or for optional features.
 type lazyState struct {
-	cancelConnect  context.CancelFunc // cancels reconnecting, or the wait between two attempts of Login
-	failures       uint32             // failed attempts to connect in a row
-	unwelcomed     uint32             // logins that were begun since the last Welcome
-	queries        uint32             // calls of queryNode in progress
-	silences       uint8              // for the next connection: see connection.silences
-	refusals       uint8              // tokens that were rejected since the last Welcome
-	tokenRefused   bool               // see [TokenRefused]
-	sleep          *sleep             // nil: the clocks agree
-	kept           []keptOffer        // offers that cannot be shown yet, the oldest first
-	gaveUpAt       time.Duration      // when an attempt to connect was abandoned; 0: never
-	forgetAt       time.Duration      // when to give up on live invitations; 0: never
-	unsentReports  *reportQueue       // reports to send (recover.go)
-	stale          *connection        // to be closed when the mutex is released
-	progress       chan struct{}      // closed when something changes that Logout or Presence waits for
-	closed         chan struct{}      // closed by Close
-	busy           *busy              // what SetBusy set (busy.go); nil: not called
-	fastRetryUntil time.Duration      // until then the retry interval does not double
-	auditAt        time.Duration      // when to query the invitations that await a notice; 0: never
-	channel        chan Event         // see Events
+	cancelLogin    context.CancelCauseFunc // stops a Login with Options.RetryLogin
+	cancelConnect  context.CancelFunc      // cancels reconnecting, or the wait between two attempts of Login
+	failures       uint32                  // failed attempts to connect in a row
+	unwelcomed     uint32                  // logins that were begun since the last Welcome
+	queries        uint32                  // calls of queryNode in progress
+	silences       uint8                   // for the next connection: see connection.silences
+	refusals       uint8                   // tokens that were rejected since the last Welcome
+	tokenRefused   bool                    // see [TokenRefused]
+	sleep          *sleep                  // nil: the clocks agree
+	kept           []keptOffer             // offers that cannot be shown yet, the oldest first
+	gaveUpAt       time.Duration           // when an attempt to connect was abandoned; 0: never
+	forgetAt       time.Duration           // when to give up on live invitations; 0: never
+	unsentReports  *reportQueue            // reports to send (recover.go)
+	stale          *connection             // to be closed when the mutex is released
+	progress       chan struct{}           // closed when something changes that Logout or Presence waits for
+	closed         chan struct{}           // closed by Close
+	busy           *busy                   // what SetBusy set (busy.go); nil: not called
+	fastRetryUntil time.Duration           // until then the retry interval does not double
+	auditAt        time.Duration           // when to query the invitations that await a notice; 0: never
+	channel        chan Event              // see Events
 
 	joined func(*RemoteInvitation, *LocalInvitation) // see JoinCrossing
 	phone  *phone                                    // nil: the application has used neither calls nor messages
@@ -199,7 +200,7 @@ func (c *Client) writeLazy() *lazyState {
 // freeLazy frees the lazy state if it is all zero.
 func (c *Client) freeLazy() {
 	if r := c.readLazy(); r.cancelConnect == nil && r.failures == 0 && r.unwelcomed == 0 && r.gaveUpAt == 0 &&
-		r.forgetAt == 0 &&
+		r.forgetAt == 0 && r.cancelLogin == nil &&
 		r.unsentReports == nil && r.stale == nil && r.progress == nil && r.closed == nil && r.busy == nil && r.queries == 0 &&
 		r.silences == 0 &&
 		r.refusals == 0 && !r.tokenRefused && r.sleep == nil && r.kept == nil &&

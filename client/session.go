@@ -39,6 +39,12 @@ func (c *Client) login(ctx context.Context, pushed *Call) error {
 		return ErrLoggedIn
 	}
 	c.phase = connecting
+	if c.options.RetryLogin {
+		var cancel context.CancelCauseFunc
+		ctx, cancel = context.WithCancelCause(ctx)
+		defer cancel(nil)
+		c.writeLazy().cancelLogin = cancel
+	}
 	if c.lazy != nil {
 		c.lazy.failures = 0
 	}
@@ -69,6 +75,7 @@ func (c *Client) login(ctx context.Context, pushed *Call) error {
 			return ErrClosed
 		}
 		c.phase, c.writeLazy().cancelConnect = idle, nil
+		c.lazy.cancelLogin = nil
 		switch {
 		case refused != nil && ctx.Err() != nil:
 			return fmt.Errorf("client: log in: %w: %w", context.Cause(ctx), refused)
@@ -108,6 +115,12 @@ func (c *Client) sessionError() error {
 // session is ended on this side alone; the node notices after the grace. The client may Login again.
 func (c *Client) Logout(ctx context.Context) error {
 	c.mu.Lock()
+	if cancel := c.readLazy().cancelLogin; cancel != nil && c.phase == connecting {
+		cancel(invitation.EndLoggedOut)
+		c.disconnect()
+		c.unlockAndFlush()
+		return nil
+	}
 	if err := c.sessionError(); err != nil {
 		c.unlockAndFlush()
 		return err

@@ -29,7 +29,7 @@ func TestOnlyANewTroubleCostsMessages(t *testing.T) {
 		bob.report()
 	}
 	if len(c.envelopes) != 2 || len(alice.got) != 0 {
-		t.Errorf("the homes have sent %d envelopes and %d views, want one Sync and its reply", len(c.envelopes), len(alice.got))
+		t.Errorf("got %d envelopes and %d views, want one Sync and its reply", len(c.envelopes), len(alice.got))
 	}
 }
 

@@ -1,6 +1,7 @@
 import 'dart:async';
 
 import 'package:flutter/foundation.dart';
+import 'package:flutter/widgets.dart';
 import 'package:flutter_callkit_incoming/fake.dart';
 import 'package:ringfleet_webrtc/ringfleet_webrtc.dart';
 
@@ -98,6 +99,14 @@ void callScenarios() {
     await until(() => bob.app.find<RTCVideoView>().length == 2);
     bob.screen.hold(shown.id, true);
     await until(() => bob.app.find<RTCVideoView>().length == 1);
+  });
+
+  scenario('the peer sees no frozen picture while the app is in the background', on: TargetPlatform.iOS, (bob) async {
+    final (call, _) = await bob.inCall(video: true);
+    for (final state in [AppLifecycleState.paused, AppLifecycleState.resumed]) {
+      bob.app.enter(state);
+      await until(() => call.members.single.cameraOff == (state == AppLifecycleState.paused));
+    }
   });
 
   scenario('an audio call gains the speaker and the camera', (bob) async {

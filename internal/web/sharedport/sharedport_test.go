@@ -31,14 +31,14 @@ func dial(t *testing.T, timeout time.Duration) net.Conn {
 		ErrorLog:          slog.NewLogLogger(slog.DiscardHandler, slog.LevelWarn),
 		Handler: http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 			body, _ := io.ReadAll(r.Body)
-			fmt.Fprintf(w, "HTTP for %s: %x", r.TLS.ServerName, body)
+			_, _ = fmt.Fprintf(w, "HTTP for %s: %x", r.TLS.ServerName, body)
 		}),
 	}
 	go func() {
 		_ = sharedport.ServeTLS(server, l, func(conn *tls.Conn, first []byte) {
 			defer conn.Close()
 			rest, _ := io.ReadAll(io.LimitReader(conn, int64(3-len(first))))
-			fmt.Fprintf(conn, "TURN: %x%x", first, rest)
+			_, _ = fmt.Fprintf(conn, "TURN: %x%x", first, rest)
 		})
 	}()
 	t.Cleanup(func() { server.Close() })

@@ -100,6 +100,7 @@ func addQualitySamples() {
 	samples["events_quality"] = sample{peerwire.KindEvents, &peerwire.Events{From: "node-1", Copy: measured}}
 	address := facts.Address{Node: facts.NewMember("node-1", 1), Device: facts.Device{User: "bob", Name: "phone"}}
 	samples["call_sync_quality"] = sample{peerwire.KindCall, &call.Envelope{From: address, To: address, Sync: &call.Sync{
-		ID: sampleID, Side: invitation.Callee, Own: call.Seat{Occupant: call.Occupant{LegID: 7, Inputs: inputs, Quality: quality}},
+		ID: sampleID, Side: invitation.Callee,
+		Own: call.Seat{Occupant: call.Occupant{LegID: 7, Inputs: inputs, Quality: quality}},
 	}}}
 }

@@ -59,7 +59,7 @@ export interface Phone {
  */
 export function startPhone(client: Client, modules: NativeModules, options: PhoneOptions = {}): Phone {
   const { push = {}, texts = {}, onError = (error) => console.error("ringfleet:", error) } = options;
-  const { AppState, Calls, Notifications, WebRTC } = modules;
+  const { AppState, Calls, Notifications } = modules;
   const media = new Map<Call | undefined, Media>();
   const listeners = new Set<() => void>();
   let speaker = false;
@@ -78,7 +78,7 @@ export function startPhone(client: Client, modules: NativeModules, options: Phon
 
   const follow = (call: Call) => {
     if (media.has(call)) return;
-    const own = newMedia(call, WebRTC, refresh, onError);
+    const own = newMedia(call, modules, refresh, onError);
     media.set(call, own);
     void call.ended.then(() => {
       own.update();
@@ -131,6 +131,7 @@ export function startPhone(client: Client, modules: NativeModules, options: Phon
   /** A login in the background could log out the device on which the user talks, so `client.expect` decides there. */
   const followApp = () => {
     const { currentState } = AppState;
+    media.forEach((each) => each.update());
     if (currentState === "background") client.suspend();
     if (currentState !== "active" || signedOut) return;
     client.resume();

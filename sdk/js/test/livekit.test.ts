@@ -237,3 +237,15 @@ test("a node without LiveKit is named as the cause", async () => {
   await pass(16_000);
   assert.match(errors.join(), /--livekit-url/);
 });
+
+test("a blocked microphone is reported until it is published", async () => {
+  const { call, room, grant } = await talking();
+  const deny = () => Promise.reject(new DOMException("", "NotAllowedError"));
+  mock.method(room.localParticipant, "setMicrophoneEnabled", deny, { times: 1 });
+  await grant("t");
+  await pass(1_000);
+  assert.equal(call.microphone, "blocked");
+  await room.localParticipant.setMicrophoneEnabled(true);
+  await pass(1_000);
+  assert.equal(call.microphone, "ok");
+});

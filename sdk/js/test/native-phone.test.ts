@@ -318,3 +318,18 @@ test("a hold of either side hides the frozen picture", async (t) => {
   await w.after();
   assert.equal(shown(), undefined);
 });
+
+test("the camera is off while iOS has the app in the background, and returns only if it was on", async (t) => {
+  const device = newDevice("ios");
+  const w = start(t, device);
+  await w.online();
+  const call = w.client.call("bob", { video: true });
+  await w.after();
+  for (const on of [true, false]) {
+    w.phone.setCamera(on);
+    device.enter("background");
+    assert.equal(call.cameraOff, true);
+    device.enter("active");
+    assert.equal(call.cameraOff, !on);
+  }
+});

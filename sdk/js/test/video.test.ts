@@ -174,6 +174,10 @@ describe("video", { timeout: 600_000 }, () => {
     await waitFor(bob, () => !tab.call.members[0]!.muted);
     assert.deepEqual(await alice.evaluate(() => tab.tracks.map(({ enabled }) => enabled)), [true, true]);
 
+    await alice.evaluate(() => (tab.tracks[1]!.enabled = false));
+    for (const muted of [true, false]) await alice.evaluate((muted) => tab.call.mute(muted), muted);
+    assert.equal(await alice.evaluate(() => tab.tracks[1]!.enabled), false, "the app has disabled this track");
+
     await alice.evaluate(() => tab.tracks[1]!.stop());
     await waitFor(bob, () => tab.call.members[0]!.microphone === "missing");
     assert.equal(await alice.evaluate(() => tab.call.qualityReason), "microphone");

@@ -33,8 +33,6 @@ type app struct {
 	logouts  atomic.Int64  // a logout stops the logins for an earlier push
 
 	// The observer takes this lock while the client is locked, so code that holds this lock must not call the client.
-	cancelLogin atomic.Pointer[context.CancelFunc]
-
 	connectionMu sync.Mutex
 	connection   string
 
@@ -136,10 +134,6 @@ func (a *app) disconnected() bool {
 func (a *app) login(ctx context.Context) error {
 	if a.disconnected() {
 		a.setConnection("connecting", nil)
-		var cancel context.CancelFunc
-		ctx, cancel = context.WithCancel(ctx)
-		defer cancel()
-		a.cancelLogin.Store(&cancel)
 	}
 	err := a.client.Login(ctx)
 	if errors.Is(err, client.ErrLoggedIn) {
@@ -154,9 +148,6 @@ func (a *app) login(ctx context.Context) error {
 // logout ends the session. If the node does not answer in time, it ends the session only in the client.
 func (a *app) logout(ctx context.Context) {
 	a.logouts.Add(1)
-	if cancel := a.cancelLogin.Load(); cancel != nil { // a Go program gives up a login through its context
-		(*cancel)()
-	}
 	limited, cancel := context.WithTimeout(a.ctx, logoutTimeout)
 	defer cancel()
 	loggedOut := begin(limited, a.client.Logout)

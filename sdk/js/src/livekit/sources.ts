@@ -4,7 +4,7 @@
  * @module
  */
 
-import type { Call } from "../calls/call.js";
+import type { Call, MicrophoneState } from "../calls/call.js";
 import type { LiveKitRoom } from "./room.js";
 
 interface Source {
@@ -13,7 +13,16 @@ interface Source {
   isOff(): boolean;
   clearOff(): void;
   enable(enabled: boolean): Promise<unknown>;
+  /** Called while the source is published and on. */
+  works?(): void;
 }
+
+/** LiveKit's client passes on the errors of `getUserMedia`. */
+const microphoneErrors = new Map<string | undefined, MicrophoneState>([
+  ["NotAllowedError", "blocked"],
+  ["NotFoundError", "missing"],
+  ["NotReadableError", "missing"],
+]);
 
 function sourceSwitch(room: LiveKitRoom, source: Source, onError: (error: unknown) => void) {
   /** Whether the source is off only because of the call's switch, and so returns with it. */
@@ -46,6 +55,7 @@ function sourceSwitch(room: LiveKitRoom, source: Source, onError: (error: unknow
       if (changing) return;
       const own = publication();
       const live = !!own && !own.isMuted;
+      if (live) source.works?.();
       const mayAppear = settling && !own;
       if (!source.isOff()) {
         seenOff = false;
@@ -64,7 +74,15 @@ export function sourcesOf(call: Call, room: LiveKitRoom, onError: (error: unknow
     name: "microphone",
     isOff: () => call.muted,
     clearOff: () => call.mute(false),
-    enable: (enabled) => room.localParticipant.setMicrophoneEnabled(enabled),
+    enable: (enabled) =>
+      room.localParticipant.setMicrophoneEnabled(enabled).catch((error: unknown) => {
+        const state = microphoneErrors.get((Object(error) as Partial<Error>).name);
+        if (state) call.reportMicrophone(state);
+        throw error;
+      }),
+    works() {
+      if (call.microphone !== "ok") call.reportMicrophone("ok");
+    },
   };
   const camera: Source = {
     name: "camera",

@@ -37,16 +37,18 @@ function screenIn(text: string): string | undefined {
 
 export function newMedia(
   call: Call,
-  { mediaDevices, RTCPeerConnection }: NativeModules["WebRTC"],
+  { WebRTC: { mediaDevices, RTCPeerConnection }, AppState, Platform }: NativeModules,
   changed: () => void,
   onError: (error: unknown) => void,
 ): Media {
   let started = false;
   let front = true;
+  /** Whether the camera is off only because the app is in the background. */
+  let interrupted = false;
   const videos = new Map<string, Stream | undefined>();
   const screenIds = new Map<string, string>();
   // A call that is active from the start was joined. The user has not chosen to show this device's camera.
-  if (call.state === "active") call.setCameraOff(true);
+  if (call.state === "active" && call.video) call.setCameraOff(true);
 
   const fail = (error: unknown) => {
     void call.hangUp();
@@ -84,6 +86,7 @@ export function newMedia(
         throw error;
       });
     call.reportMicrophone("ok");
+    if (call.video && !videoOf(local)) call.setCameraOff(true);
     media.local = local;
     media.update();
     if (isOver(call)) return;
@@ -95,6 +98,14 @@ export function newMedia(
       screenIds.set(from, id);
       changed();
     });
+  };
+
+  /** iOS stops the camera of an app in the background, and the others would see its last frame. */
+  const followBackground = () => {
+    const stopped = Platform.OS === "ios" && AppState.currentState === "background";
+    const begins = stopped && call.video && !call.cameraOff;
+    const ends = !stopped && interrupted;
+    if (begins || ends) call.setCameraOff((interrupted = stopped));
   };
 
   const media: Media = {
@@ -109,6 +120,7 @@ export function newMedia(
         media.local?.release();
         media.local = undefined;
       } else if (!started && !rings(call)) start().catch(fail);
+      followBackground();
       const camera = !call.cameraOff && call.video; // a call loses its video if it joins a crossing audio call
       media.local?.getTracks().forEach((track) => (track.enabled = track.kind === "audio" ? !call.muted : camera));
     },

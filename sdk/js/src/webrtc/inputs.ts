@@ -7,6 +7,9 @@
 import type { Call, MicrophoneState } from "../calls/call.js";
 import { trackOf } from "./silence.js";
 
+/** The tracks that any call has disabled. A track that the app has disabled stays that way after an unmute. */
+const switched = new WeakSet<MediaStreamTrack>();
+
 /**
  * Returns a function that keeps tracks disabled while a switch is off. If the app enables such a track itself, the
  * switch follows, so that the others never see "muted" while they hear the user.
@@ -15,12 +18,16 @@ function trackSwitch(turnOn: () => void) {
   const disabled = new Set<MediaStreamTrack>();
   return (off: boolean, tracks: MediaStreamTrack[]) => {
     if (!off) {
-      disabled.forEach((track) => (track.enabled = true));
+      for (const track of disabled) {
+        track.enabled = true;
+        switched.delete(track);
+      }
       disabled.clear();
     } else if (tracks.some((track) => track.enabled && disabled.has(track))) turnOn();
     else
-      for (const track of tracks) {
+      for (const track of tracks.filter((each) => each.enabled || switched.has(each))) {
         track.enabled = false;
+        switched.add(track);
         disabled.add(track);
       }
   };

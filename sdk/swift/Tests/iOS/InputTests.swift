@@ -63,6 +63,10 @@ extension DeviceTests {
                 try await see(screen == "stream")
             }
             #expect(atAlice.members[0].isMuted)
+            AVCaptureDevice.permission = .denied
+            Device.openApp()
+            try await until("a blocked microphone is no mute") { !atAlice.members[0].isMuted }
+            AVCaptureDevice.permission = .authorized
             try await logOut()
         }
 

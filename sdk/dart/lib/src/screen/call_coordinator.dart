@@ -216,7 +216,7 @@ final class CallCoordinator {
   static SystemEndReason _endReason(Call call) => switch ((call.outcome, call.end)) {
     _ when _wasBusy(call) => SystemEndReason.unanswered,
     (_, CallEnd(moved: true)) => SystemEndReason.answeredElsewhere,
-    (_, CallEnd(reason: CallEndReason.lost || CallEndReason.loggedOut)) => SystemEndReason.failed,
+    (_, CallEnd(reason: != CallEndReason.hungUp && != CallEndReason.notAccepted)) => SystemEndReason.failed,
     (_, null || CallEnd(by: EndedBy.self)) => SystemEndReason.localEnded,
     (Accepted() || Refused(), _) => SystemEndReason.remoteEnded,
     (final outcome, _) => systemEndReason(outcome?.reason),

@@ -2,6 +2,7 @@ import 'dart:async';
 import 'dart:convert';
 
 import 'package:flutter/foundation.dart';
+import 'package:flutter/widgets.dart' show AppLifecycleListener, AppLifecycleState, WidgetsBinding;
 import 'package:flutter_webrtc/flutter_webrtc.dart';
 import 'package:ringfleet/ringfleet.dart';
 import 'package:ringfleet/webrtc.dart';
@@ -54,6 +55,9 @@ final class Talk {
   MediaStream? _camera;
   RTCVideoRenderer? _localVideo;
   Object? _cameraError;
+
+  /// Null unless the camera is open on iOS.
+  AppLifecycleListener? _lifecycle;
 
   /// Null until the user chooses.
   bool? _wantsCamera;
@@ -112,6 +116,10 @@ final class Talk {
     if (_camera case final camera? when _isPhone && !_isOver) await Helper.switchCamera(camera.getTracks().first);
   }
 
+  /// iOS stops the camera of an app in the background, and the others would see its last frame.
+  bool get _isCameraInterrupted =>
+      _lifecycle != null && WidgetsBinding.instance.lifecycleState == AppLifecycleState.paused;
+
   static bool get _isPhone =>
       !kIsWeb && const {TargetPlatform.android, TargetPlatform.iOS}.contains(defaultTargetPlatform);
 
@@ -155,6 +163,9 @@ final class Talk {
       _localVideo ??= await newRenderer();
       _localVideo!.srcObject = _camera = await openCamera();
       _cameraError = null;
+      if (defaultTargetPlatform == TargetPlatform.iOS && !_isOver) {
+        _lifecycle = AppLifecycleListener(onResume: _follow, onPause: _follow);
+      }
     } on Object catch (error) {
       // The plugin throws strings.
       _cameraError = error;
@@ -194,9 +205,13 @@ final class Talk {
     if (_isOver) return;
     _isOver = call.state == CallState.ending || call.state == CallState.ended;
     _changes.add(null);
-    if (_isOver) return unawaited(_enqueue(_release));
+    if (_isOver) {
+      _lifecycle?.dispose();
+      return unawaited(_enqueue(_release));
+    }
     if (call.cameraOff != _reportedOff) return setCamera(on: !call.cameraOff);
-    if (call.cameraOff == cameraOn) call.setCameraOff(off: !cameraOn);
+    final off = !cameraOn || _isCameraInterrupted;
+    if (call.cameraOff != off) call.setCameraOff(off: off);
     _reportedOff = call.cameraOff;
     _microphone?.getTracks().first.enabled = !call.muted;
     _camera?.getTracks().first.enabled = cameraOn;

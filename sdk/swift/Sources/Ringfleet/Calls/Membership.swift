@@ -47,7 +47,7 @@ final class Membership {
         listedMembers(for: status).map { member in
             guard let devices = call.links(to: member.user).first?.devices else { return member }
             var member = member
-            if devices.microphone == false { member.inputs.isMuted = true }
+            if devices.microphone == false, member.microphone == .ok { member.inputs.isMuted = true }
             if devices.camera == false { member.inputs.isCameraOff = true }
             member.screenStreamID = devices.screen
             return member

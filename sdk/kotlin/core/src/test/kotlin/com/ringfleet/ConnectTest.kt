@@ -183,6 +183,8 @@ class ConnectTest {
         say("""{"webrtc":"devices","microphone":false,"camera":false}""")
         world.receive(view(""))
         assertTrue(call.members.value.single().run { isMuted && isCameraOff })
+        world.receive(view(""","microphone":"MICROPHONE_BLOCKED" """))
+        assertFalse(call.members.value.single().isMuted)
         peerLeg = 8
         world.receive(view(""","joined":true"""))
         assertFalse(call.members.value.single().run { isMuted || isCameraOff })

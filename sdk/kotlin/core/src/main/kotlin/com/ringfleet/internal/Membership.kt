@@ -3,6 +3,7 @@ package com.ringfleet.internal
 import com.ringfleet.CallState
 import com.ringfleet.Member
 import com.ringfleet.MemberState
+import com.ringfleet.MicrophoneState
 import com.ringfleet.Outcome
 import com.ringfleet.PeerState
 
@@ -67,8 +68,9 @@ internal class Membership(private val live: LiveCall) {
 
     private fun withDevices(member: Member): Member {
         val devices = devicesOf(member.user).fields
+        val mutedByUser = devices["microphone"] == false && member.microphone == MicrophoneState.OK
         return member.copy(
-            isMuted = member.isMuted || devices["microphone"] == false,
+            isMuted = member.isMuted || mutedByUser,
             isCameraOff = member.isCameraOff || devices["camera"] == false,
         )
     }
