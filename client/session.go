@@ -63,7 +63,8 @@ func (c *Client) login(ctx context.Context, pushed *Call) error {
 		if again {
 			refused = err
 			c.waitToLogIn(ctx, c.backoff(end))
-			if pushed != nil && read(pushed, func() bool { return pushed.ended || pushed.hungUp }) {
+			isOver := func() bool { return pushed.ended || pushed.hungUp }
+			if pushed != nil && read(pushed, isOver) {
 				err = ErrCallEnded
 			} else if ctx.Err() == nil {
 				continue

@@ -16,7 +16,7 @@ import (
 const maxBindFailures = 100
 
 // While more than crowdedPercent of the ports are taken, a user gets at most crowdedAllocations. Otherwise a few users
-// could take all ports, or a single user those of a small range.
+// could take all ports, and a single user could take a small range.
 const (
 	crowdedPercent     = 80
 	crowdedAllocations = 64

@@ -106,7 +106,7 @@ func (c *checker) checkRelays(ctx context.Context) {
 		report()
 	}
 	if c.ice.TTL > 0 && c.ice.TTL <= time.Second { // see ice.Servers.Fetch
-		c.print("warn", "relay", "the list of servers lasts only a second, as it does when turn-hook-url fails or is "+
+		c.print("warn", "relay", "the list of servers lasts only a second. That happens if turn-hook-url fails or is "+
 			"slow: see "+guide.Page("operators/hosted-turn.md"))
 	}
 	if !relays {

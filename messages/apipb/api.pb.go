@@ -1936,7 +1936,7 @@ type Call struct {
 	Roster *clientpb.Roster `protobuf:"bytes,16,opt,name=roster,proto3" json:"roster,omitempty"`
 	// The name of the call's LiveKit room. Empty: the node has no LiveKit, or has not heard from another member yet.
 	Room string `protobuf:"bytes,17,opt,name=room,proto3" json:"room,omitempty"`
-	// Whether this user and the other one have turned their microphones off.
+	// Whether this user and the peer have turned their microphones off.
 	Muted     bool `protobuf:"varint,18,opt,name=muted,proto3" json:"muted,omitempty"`
 	PeerMuted bool `protobuf:"varint,19,opt,name=peer_muted,json=peerMuted,proto3" json:"peer_muted,omitempty"`
 	// Whether they have turned their cameras off.
@@ -3939,7 +3939,7 @@ type ExplainResponse struct {
 	Findings []string `protobuf:"bytes,3,rep,name=findings,proto3" json:"findings,omitempty"`
 	// At most 10, the newest first.
 	Calls []*CallReport `protobuf:"bytes,4,rep,name=calls,proto3" json:"calls,omitempty"`
-	// Those of the last 10 calls from the user that were answered, the newest first. They need a history.
+	// At most 10 answered calls from the user, the newest first. They need a history.
 	OutgoingCalls []*CallReport `protobuf:"bytes,5,rep,name=outgoing_calls,json=outgoingCalls,proto3" json:"outgoing_calls,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -5060,7 +5060,7 @@ type HistoryRecord struct {
 	// The own times of the caller and the callee in a group call. Each user's time is in one record of that call.
 	CallerTalkMs uint32 `protobuf:"varint,8,opt,name=caller_talk_ms,json=callerTalkMs,proto3" json:"caller_talk_ms,omitempty"`
 	CalleeTalkMs uint32 `protobuf:"varint,9,opt,name=callee_talk_ms,json=calleeTalkMs,proto3" json:"callee_talk_ms,omitempty"`
-	// What the two apps have reported about their media, once their users have left the call.
+	// The two apps' summaries of their media. Each is present once its user has left the call.
 	CallerQuality *clientpb.Quality `protobuf:"bytes,10,opt,name=caller_quality,json=callerQuality,proto3" json:"caller_quality,omitempty"`
 	CalleeQuality *clientpb.Quality `protobuf:"bytes,11,opt,name=callee_quality,json=calleeQuality,proto3" json:"callee_quality,omitempty"`
 	unknownFields protoimpl.UnknownFields

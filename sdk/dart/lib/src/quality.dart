@@ -31,7 +31,7 @@ enum QualityReason {
   delay,
 }
 
-/// What has happened on the connection to one user since the last report.
+/// The statistics of the connection to one user since the last report.
 final class MediaStats {
   const MediaStats({this.received = 0, this.lost = 0, this.outgoingLoss = 0, this.roundTrip, this.relayed = false});
 

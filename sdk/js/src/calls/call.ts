@@ -28,7 +28,7 @@ export type MicrophoneState = "ok" | "waiting" | "missing" | "blocked";
 /** Why the quality of a call is poor. With `incoming-loss` this user hears badly, and with `outgoing-loss` another. */
 export type QualityReason = "microphone" | "incoming-loss" | "outgoing-loss" | "delay";
 
-/** What has happened on the connection to one user since the last report. */
+/** The statistics of the connection to one user since the last report. */
 export interface MediaStats {
   /** How many audio packets have arrived from that user, and how many were lost. */
   received?: number;

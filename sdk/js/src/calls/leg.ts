@@ -205,7 +205,8 @@ export function applyView(leg: Leg, view: LegView, now: number, peerJoined: () =
   if (view.legId !== leg.legId || leg.settled) return;
   leg.unsupported = !!view.unsupported;
   leg.streams.forEach((stream) => setConnected(stream, false));
-  for (const { legId = 0, device = "", connected = false, joined, ...seat } of (!leg.roster && view.peers) || []) {
+  const peers = leg.roster ? [] : (view.peers ?? []);
+  for (const { legId = 0, device = "", connected = false, joined, ...seat } of peers) {
     if (joined && leg.answeredAt && !leg.end && peerStream(leg)?.legId !== legId) {
       if (leg.streams.size) peerJoined();
       leg.streams.clear();
@@ -312,7 +313,8 @@ export function takeChange(leg: Leg, node: Welcome): boolean {
 /** Returns the leg's frame. `seat` has the fields of a joinable leg. */
 export function frameOf(leg: Leg, seat: Partial<LegFrame>, now: number): LegFrame {
   const lasts = !!leg.answeredAt && !!leg.maxAbsenceMs;
-  const quality = leg.quality && qualityField(leg.quality, leg.endedAt || now);
+  const until = leg.endedAt || now;
+  const quality = leg.quality && qualityField(leg.quality, until);
   return {
     invitationId: leg.id,
     legId: leg.legId,

@@ -432,7 +432,7 @@ export interface Call {
   roster?: Roster;
   /** The name of the call's LiveKit room. Empty: the node has no LiveKit, or has not heard from another member yet. */
   room?: string;
-  /** Whether this user and the other one have turned their microphones off. */
+  /** Whether this user and the peer have turned their microphones off. */
   muted?: boolean;
   peerMuted?: boolean;
   /** Whether they have turned their cameras off. */
@@ -780,7 +780,7 @@ export interface ExplainResponse {
   findings?: string[];
   /** At most 10, the newest first. */
   calls?: CallReport[];
-  /** Those of the last 10 calls from the user that were answered, the newest first. They need a history. */
+  /** At most 10 answered calls from the user, the newest first. They need a history. */
   outgoingCalls?: CallReport[];
 }
 
@@ -958,7 +958,7 @@ export interface HistoryRecord {
   /** The own times of the caller and the callee in a group call. Each user's time is in one record of that call. */
   callerTalkMs?: number;
   calleeTalkMs?: number;
-  /** What the two apps have reported about their media, once their users have left the call. */
+  /** The two apps' summaries of their media. Each is present once its user has left the call. */
   callerQuality?: Quality;
   calleeQuality?: Quality;
 }

@@ -27,7 +27,7 @@ const systemDevices = () => navigator.mediaDevices as Partial<MediaDevices> | un
 
 export class Devices {
   readonly tracks: Tracks = {};
-  /** What the user wants. A source that fails is set to false. The microphone stays open during a mute. */
+  /** The user's choices. A source that fails is set to false. The microphone stays open during a mute. */
   readonly on: Record<Source, boolean> = { microphone: true, camera: false, screen: false };
   readonly problems = new Map<Source | DeviceKind, TextKey>();
   microphone: MicrophoneState = "ok";

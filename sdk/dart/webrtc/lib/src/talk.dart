@@ -62,7 +62,7 @@ final class Talk {
   /// Null until the user chooses.
   bool? _wantsCamera;
 
-  /// What the call was told about the camera. If the call has another value, the app has set that.
+  /// The last value of `cameraOff` from this class. If the call has another value, the app has set that.
   late bool _reportedOff;
 
   /// The setting that the plugin has received last.

@@ -26,7 +26,7 @@ extension Call {
         case delay
     }
 
-    /// What has happened on the connection to one user since the last report.
+    /// The statistics of the connection to one user since the last report.
     public struct Stats: Sendable, Hashable {
         /// How many audio packets have arrived from that user.
         public var received: Int

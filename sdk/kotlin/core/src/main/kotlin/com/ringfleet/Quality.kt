@@ -21,7 +21,7 @@ public enum class Quality { GOOD, POOR }
 public enum class QualityReason { MICROPHONE, INCOMING_LOSS, OUTGOING_LOSS, DELAY }
 
 /**
- * What has happened on the connection to one user since the last report.
+ * The statistics of the connection to one user since the last report.
  *
  * @property received how many audio packets have arrived from that user.
  * @property lost how many audio packets from that user were lost.
