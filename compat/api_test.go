@@ -22,6 +22,7 @@ const module = "github.com/ringfleet/ringfleet"
 // rebuilt with the larger value is still correct.
 var growing = map[string][]string{
 	module + "/invitation": {"EventKinds", "MaxUser", "Reasons"},
+	module + "/relay":      {"DefaultUserAllocations"},
 }
 
 // TestAPI compares the exported API of every importable package with the APIs of the promised commits.
