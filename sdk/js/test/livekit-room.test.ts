@@ -200,7 +200,7 @@ test("a device returns to its room, keeps its mute, and reports its sound", { ti
   await alice.evaluate(() => call.mute(true));
   await alice.evaluate(() => call.setCameraOff(true));
   await bobGets("");
-  await until(() => bob.evaluate(() => call.members[0]!.cameraOff));
+  await until(() => bob.evaluate(() => call.members[0]!.cameraOff!));
   await alice.reload();
   await plays(alice.locator("video"), 1);
   assert.equal(await alice.evaluate(() => room.localParticipant.trackPublications.size), 0);

@@ -242,7 +242,7 @@ describe("the element in trouble", { concurrency: inFirefox ? 1 : 2, timeout: 60
       if (tag === "dialog") await inspect(page, "incoming", "Incoming call", "above-dialog");
       await click(page, "Accept");
       await press(page, "Mute");
-      await until(() => call.members[0]!.muted);
+      await until(() => call.members[0]!.muted!);
       await page
         .locator("#cover")
         .evaluate((cover) => (cover instanceof HTMLDialogElement ? cover.close() : cover.remove()));

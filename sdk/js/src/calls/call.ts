@@ -50,11 +50,14 @@ export interface Member {
   readonly state: MemberState;
   /** Whether the member has put the call on hold. */
   readonly held: boolean;
-  /** Whether the member has turned the microphone off. */
-  readonly muted: boolean;
+  /**
+   * Whether the member has turned the microphone off. A call always sets this property and the next two. They are
+   * optional for apps that make their own values of this type.
+   */
+  readonly muted?: boolean;
   /** Whether the member has turned the camera off. Hide the video then, because it is black or frozen. */
-  readonly cameraOff: boolean;
-  readonly microphone: MicrophoneState;
+  readonly cameraOff?: boolean;
+  readonly microphone?: MicrophoneState;
   /** It is 0 until media can be negotiated with the member, and changes when the member reloads, moves or returns. */
   readonly legId: number;
   /** Whether the member has the caller's part toward this device. With a `legId`, exactly one of the two has it. */
