@@ -276,7 +276,8 @@ func (c *Client) receiveWelcome(conn *connection, w *invitation.Welcome) {
 		c.sendBusy()
 		c.phase, conn.since = online, c.now()
 		if r := c.lazy; r != nil {
-			r.cancelConnect, r.cancelLogin, r.forgetAt = nil, nil, 0
+			r.cancelConnect, r.cancelLogin = nil, nil
+			r.forgetAt = 0
 			conn.silences, r.silences = r.silences, 0
 			c.freeLazy()
 		}

@@ -32,7 +32,7 @@ func newAnswer(servers []invitation.ICEServer, asked time.Time, lifetime time.Du
 
 // request is a request in progress.
 type request struct {
-	// awaited is done when the request has ended, or has taken so long that no query waits for it any more.
+	// awaited is done when the request has ended, or when the cache's patience has run out.
 	awaited context.Context
 	waiters int
 }

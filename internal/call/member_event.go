@@ -35,7 +35,7 @@ type MemberEvent struct {
 	Together time.Duration
 	Quality  Quality // of Together
 
-	MediaQuality *invitation.Quality
+	MediaQuality *invitation.Quality // the app's summary of its media; nil: it has reported none
 }
 
 // nameCall says in the event of an end which call it is about.

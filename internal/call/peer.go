@@ -37,7 +37,7 @@ type peer struct {
 	status    ticket.Status
 	standing  standing
 	shown     shown    // what the device knows
-	shownAs   switches // the same for a connected seat
+	shownAs   switches // the seat's switches in the device's last view
 	hasEnded  bool     // its own home has said that its leg is over
 	sharesEnd bool     // its seat was freed with this leg's end or after it, so the two homes settle the record
 	done      bool     // its device no longer has to learn of this side's end

@@ -50,7 +50,8 @@ func (a *app) followChanges(call *client.Call, ref string) {
 		}
 		e.Held, e.PeerHeld = call.Held()
 		in := call.Inputs()
-		e.Muted, e.CameraOff, e.Microphone = in.Muted, in.CameraOff, in.Microphone.String()
+		e.Muted, e.CameraOff = in.Muted, in.CameraOff
+		e.Microphone = in.Microphone.String()
 		e.Quality = "good"
 		if reason := call.Quality(); reason != client.QualityGood {
 			e.Quality, e.QualityReason = "poor", reason.String()

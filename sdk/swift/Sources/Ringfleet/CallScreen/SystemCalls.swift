@@ -2,7 +2,7 @@ import Foundation
 
 /// The system's call screen, to which a ``CallCoordinator`` reports. The module RingfleetCallKit implements it.
 ///
-/// What the user does on that screen goes to the coordinator's `answer`, `hold`, `mute`, `end` and `reset`.
+/// The user's actions on that screen go to the coordinator's `answer`, `hold`, `mute`, `end` and `reset`.
 @MainActor
 public protocol SystemCalls: AnyObject, Sendable {
     /// Shows an incoming call. It must tell the system before it returns. `completion` gets false if the system
