@@ -61,6 +61,9 @@ func (c *Client) followInvitation(inv *common) {
 		if busy && b.accepting() {
 			b.leg.Accepting(s)
 		}
+		if b.confirming() {
+			b.leg.Confirmed(inv.local.machine.Confirmed())
+		}
 	}
 	p.apply(s)
 	b.call.update(b)

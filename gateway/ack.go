@@ -2,12 +2,14 @@ package gateway
 
 import "github.com/ringfleet/ringfleet/invitation"
 
-// A device acknowledges each text of a call, and an acknowledgement covers all earlier texts of its stream. So of the
+// A device may acknowledge each text of a call, and an acknowledgement covers all earlier texts of its stream. So of the
 // acknowledgements that arrive together, only the last one needs to reach the other side. No acknowledgement waits for
 // more input: the reader releases it when it has handled what one read has returned.
 
 // isAck reports whether t is an acknowledgement in a call, without a text.
-func isAck(t *invitation.Talk) bool { return t != nil && t.Message != nil && t.Message.Seq == 0 }
+func isAck(t *invitation.Talk) bool {
+	return t != nil && t.Message != nil && t.Message.Seq == 0 && t.Message.EarlyOffer == ""
+}
 
 // holdAck keeps an acknowledgement until releaseAck. It replaces a held acknowledgement that it covers.
 func (c *conn) holdAck(t *invitation.Talk) {

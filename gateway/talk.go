@@ -40,8 +40,10 @@ func (g *Gateway) maxMessage() int {
 func textOf(t *invitation.Talk) (text string, ok bool) {
 	switch {
 	case t == nil:
+	case t.Message != nil && t.Message.Seq != 0:
+		return t.Message.Text, true
 	case t.Message != nil:
-		return t.Message.Text, t.Message.Seq != 0
+		return t.Message.EarlyOffer, t.Message.EarlyOffer != ""
 	case t.Peer != nil:
 		return t.Peer.Text, true
 	}
@@ -55,8 +57,12 @@ func droppable(t *invitation.Talk) bool { return t != nil && t.View == nil && t.
 // talk checks a Talk of a device and passes it to the backend. hooks is the number of the connection's messages that
 // wait for MayInvite, and maxHooks is the limit of that number.
 func (g *Gateway) talk(c talker, user invitation.User, t *invitation.Talk, hooks *atomic.Int32, maxHooks int32) {
-	if isAck(t) {
-		t.Message.Text = ""
+	if m := t.Message; m != nil { // only the field that textOf returns is checked
+		if m.Seq == 0 {
+			m.Text = ""
+		} else {
+			m.EarlyOffer = ""
+		}
 	}
 	if why := g.checkMessage(user, t); why.Error != invitation.OK {
 		c.rejectMessage(t, why)

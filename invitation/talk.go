@@ -69,6 +69,8 @@ type Leg struct {
 	Quality *Quality // nil: the app has reported nothing
 	// Inherits is set with Replaces if the leg will take the hold and the inputs from [LegView.Joined].
 	Inherits bool
+	// TakesEarlyOffer says that the callee's device takes a [CallMessage.EarlyOffer] while the invitation rings.
+	TakesEarlyOffer bool
 }
 
 // Media is what an app has reported about the media from the other side. Muted and held media counts as connected.
@@ -164,6 +166,10 @@ type LegView struct {
 	Roster *Roster // in a group call it replaces Peers; nil: the device keeps its last roster
 	CanAdd bool    // all apps in the call know groups
 	Room   *Room   // nil: the device keeps its last room
+
+	// SamePaths says that neither this device nor another one has a new connection since the last view. So this view is
+	// no reason to repeat texts.
+	SamePaths bool
 }
 
 // PeerLeg is a leg of the other side.
@@ -184,6 +190,12 @@ type CallMessage struct {
 	Ack       uint32 // the sender has received all texts of the other leg up to this number
 	Text      string
 	Peer      User // in a group call: the user of PeerLegID; "": [Leg.Peer]
+
+	// AckMayWait lets the receiver delay its acknowledgement briefly, so that it can cover later texts.
+	AckMayWait bool
+	// EarlyOffer is the caller's SDP offer, without addresses, for a leg that rings and has [Leg.TakesEarlyOffer]. The
+	// message has no Seq, so it is neither acknowledged nor repeated.
+	EarlyOffer string
 }
 
 // PeerMessage carries a text to the connected devices of a user, without a call. Nodes may drop it.

@@ -34,8 +34,14 @@ type link struct {
 	busy        bool
 	keepsTicket bool
 
+	takesEarlyOffer bool // as in the device's last report
+	hasEarlyOffer   bool // the device was sent one
+
 	viewDue  bool
 	endShown bool
+	// samePaths is set from a view until this device or another one has a new connection. Texts may have been lost then,
+	// and the next view makes the device repeat them.
+	samePaths bool
 }
 
 // reportedLeg returns the record for the first report of a leg to this home.
@@ -90,6 +96,7 @@ func (l *leg) report(s *Step, r *invitation.Leg) {
 	l.link.busy = l.link.busy || r.Busy
 	l.link.keepsTicket, l.link.replaces = r.KeepsTicket, r.Replaces
 	l.link.inherits = r.Inherits && r.Replaces != 0
+	l.link.takesEarlyOffer = r.TakesEarlyOffer
 	if l.group != nil {
 		l.reportGroup(s, r)
 	}
@@ -119,6 +126,7 @@ func (l *leg) returned(now Time, r *invitation.Leg) {
 	k := &l.link
 	k.awayAt, k.reportedAt = 0, now
 	k.ticketAt, k.endShown = 0, false
+	k.samePaths = false
 	l.version.Number = l.home.session.Number
 	if r.End == nil { // the call has not ended elsewhere
 		k.doubtedSince = 0

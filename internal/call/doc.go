@@ -34,6 +34,7 @@
 //     the other leg through the directory (inform.go, [Forward]).
 //  2. Bob's home has the invitation, so it knows that Alice may call Bob (trust.go). Its Sync says so, and the legs are
 //     paired. Each device gets a view that lists the other leg (view.go), and can send messages (relay.go).
+//     Alice's device may send its SDP offer now (early_offer.go).
 //  3. Both devices report that the call was answered. The homes keep their users busy, and give the devices tickets for
 //     their next homes (ticket.go).
 //  4. Bob moves the call to his tablet, whose leg takes his seat (join.go).

@@ -75,6 +75,9 @@ type Text struct {
 	From, To uint32 // leg ids
 	Seq, Ack uint32
 	Text     string
+
+	AckMayWait bool
+	EarlyOffer string
 }
 
 // PeerText is an [invitation.PeerMessage] on its way to a user.

@@ -28,7 +28,14 @@ func (h *Home) sendText(s *Step, m *invitation.CallMessage) {
 	}
 	e := &Envelope{From: h.address(s), To: p.address(), Text: &Text{
 		ID: l.callID(), From: l.linkID(p, l.own.LegID), To: m.PeerLegID, Seq: m.Seq, Ack: m.Ack, Text: m.Text,
+		AckMayWait: m.AckMayWait,
 	}}
+	if m.EarlyOffer != "" && m.Seq == 0 {
+		if !l.maySendEarlyOffer(m.EarlyOffer) {
+			return
+		}
+		e.Text.EarlyOffer = m.EarlyOffer
+	}
 	if !s.View.Members.Has(p.node) {
 		e = lookup(s.View, *e)
 	}
@@ -51,7 +58,12 @@ func (h *Home) receiveText(s *Step, e *Envelope) {
 			return
 		}
 	}
-	m := &invitation.CallMessage{ID: l.id, PeerLegID: t.From, Seq: t.Seq, Ack: t.Ack, Text: t.Text}
+	if t.EarlyOffer != "" && !l.admitEarlyOffer() {
+		return
+	}
+	m := &invitation.CallMessage{
+		ID: l.id, PeerLegID: t.From, Seq: t.Seq, Ack: t.Ack, Text: t.Text, AckMayWait: t.AckMayWait, EarlyOffer: t.EarlyOffer,
+	}
 	if l.group != nil {
 		m.Peer = p.user
 	}

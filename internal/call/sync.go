@@ -141,7 +141,7 @@ func (l *leg) followRelocation(s *Step, p *peer, in *Sync) {
 		l.trust.metAt = s.Now
 	}
 	if p.heard() { // messages to the earlier home were lost, and a view makes the device repeat them at once
-		l.link.viewDue = true
+		l.link.viewDue, l.link.samePaths = true, false
 	}
 	recovered := p.heard() || l.trust.proof != invited
 	if recovered && l.stage.seated() {

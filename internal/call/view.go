@@ -95,6 +95,7 @@ func (l *leg) show(s *Step, settled bool) {
 	}
 	k.viewDue, k.viewAt = false, s.Now
 	k.endShown = showEnd
+	v.SamePaths, k.samePaths = k.samePaths, true
 	s.show(l.home.session.Conn, v)
 }
 

@@ -125,7 +125,7 @@ func wordIsUTF8(m *clientpb.Word) bool {
 }
 
 func callMessageIsUTF8(m *clientpb.CallMessage) bool {
-	return allUTF8(m.GetInvitationId(), m.GetText(), m.GetPeer())
+	return allUTF8(m.GetInvitationId(), m.GetText(), m.GetPeer(), m.GetEarlyOffer())
 }
 
 func answerIsUTF8(m *clientpb.Answer) bool {

@@ -97,7 +97,7 @@ func legMessage(l *invitation.Leg) *clientpb.Leg {
 		Media: clientpb.Media(l.Media), MediaUntilMs: milliseconds(l.MediaUntil), Hold: l.Hold, Joinable: l.Joinable,
 		Video: l.Video, ChannelId: l.ChannelID, Replaces: l.Replaces, Group: legGroupMessage(l.Group),
 		Muted: l.Inputs.Muted, CameraOff: l.Inputs.CameraOff, Microphone: clientpb.Microphone(l.Inputs.Microphone),
-		Quality: QualityMessage(l.Quality), Inherits: l.Inherits,
+		Quality: QualityMessage(l.Quality), Inherits: l.Inherits, TakesEarlyOffer: l.TakesEarlyOffer,
 	}
 }
 
@@ -110,6 +110,7 @@ func parseLeg(m *clientpb.Leg) (*invitation.Leg, error) {
 		Media: invitation.Media(m.GetMedia()), MediaUntil: duration(m.GetMediaUntilMs()), Hold: m.GetHold(),
 		Joinable: m.GetJoinable(), Video: m.GetVideo(), ChannelID: m.GetChannelId(), Replaces: m.GetReplaces(),
 		Inputs: parseInputs(m), Quality: ParseQuality(m.GetQuality()), Inherits: m.GetInherits(),
+		TakesEarlyOffer: m.GetTakesEarlyOffer(),
 	}
 	switch {
 	case err != nil:
@@ -164,7 +165,7 @@ func legViewMessage(v *invitation.LegView) *clientpb.LegView {
 	m := &clientpb.LegView{
 		InvitationId: v.ID.String(), LegId: v.LegID, Unsupported: v.Unsupported, End: callEndMessage(v.End),
 		Settled: v.Settled, Ticket: v.Ticket, MaxTalkMs: milliseconds(v.MaxTalk), Joinable: v.Joinable,
-		JoinError: string(v.JoinError), Roster: RosterMessage(v.Roster), CanAdd: v.CanAdd,
+		JoinError: string(v.JoinError), Roster: RosterMessage(v.Roster), CanAdd: v.CanAdd, SamePaths: v.SamePaths,
 	}
 	if v.Room != nil {
 		m.Room = &clientpb.Room{Url: v.Room.URL, Token: v.Room.Token}
@@ -189,7 +190,7 @@ func parseLegView(m *clientpb.LegView) (*invitation.LegView, error) {
 	v := &invitation.LegView{
 		ID: id, LegID: m.GetLegId(), Unsupported: m.GetUnsupported(), Settled: m.GetSettled(), Ticket: m.GetTicket(),
 		MaxTalk: duration(m.GetMaxTalkMs()), Joinable: m.GetJoinable(), JoinError: invitation.Cause(m.GetJoinError()),
-		Roster: parseRoster(m.GetRoster()), CanAdd: m.GetCanAdd(),
+		Roster: parseRoster(m.GetRoster()), CanAdd: m.GetCanAdd(), SamePaths: m.GetSamePaths(),
 	}
 	if room := m.GetRoom(); room != nil {
 		v.Room = &invitation.Room{URL: room.GetUrl(), Token: room.GetToken()}
@@ -213,6 +214,7 @@ func parseLegView(m *clientpb.LegView) (*invitation.LegView, error) {
 func fillCallMessage(to *clientpb.CallMessage, m *invitation.CallMessage, id string) {
 	to.InvitationId, to.PeerLegId, to.Peer = id, m.PeerLegID, string(m.Peer)
 	to.Seq, to.Ack, to.Text = m.Seq, m.Ack, m.Text
+	to.AckMayWait, to.EarlyOffer = m.AckMayWait, m.EarlyOffer
 }
 
 func parseCallMessage(m *clientpb.CallMessage) (*invitation.CallMessage, error) {
@@ -222,7 +224,7 @@ func parseCallMessage(m *clientpb.CallMessage) (*invitation.CallMessage, error) 
 	}
 	return &invitation.CallMessage{
 		ID: id, PeerLegID: m.GetPeerLegId(), Seq: m.GetSeq(), Ack: m.GetAck(), Text: m.GetText(),
-		Peer: invitation.User(m.GetPeer()),
+		Peer: invitation.User(m.GetPeer()), AckMayWait: m.GetAckMayWait(), EarlyOffer: m.GetEarlyOffer(),
 	}, nil
 }
 

@@ -4717,9 +4717,11 @@ type Leg struct {
 	// The summary of this leg's media so far.
 	Quality *Quality `protobuf:"bytes,24,opt,name=quality,proto3" json:"quality,omitempty"`
 	// With replaces: the leg will take hold, muted and camera_off from the answer, so the seat keeps them.
-	Inherits      bool `protobuf:"varint,25,opt,name=inherits,proto3" json:"inherits,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	Inherits bool `protobuf:"varint,25,opt,name=inherits,proto3" json:"inherits,omitempty"`
+	// The callee's device takes a CallMessage with early_offer while the invitation rings.
+	TakesEarlyOffer bool `protobuf:"varint,26,opt,name=takes_early_offer,json=takesEarlyOffer,proto3" json:"takes_early_offer,omitempty"`
+	unknownFields   protoimpl.UnknownFields
+	sizeCache       protoimpl.SizeCache
 }
 
 func (x *Leg) Reset() {
@@ -4927,6 +4929,13 @@ func (x *Leg) GetInherits() bool {
 	return false
 }
 
+func (x *Leg) GetTakesEarlyOffer() bool {
+	if x != nil {
+		return x.TakesEarlyOffer
+	}
+	return false
+}
+
 // CallEnd is how a call has ended.
 type CallEnd struct {
 	state  protoimpl.MessageState `protogen:"open.v1"`
@@ -5047,7 +5056,9 @@ type LegView struct {
 	// All apps in the call know groups.
 	CanAdd bool `protobuf:"varint,13,opt,name=can_add,json=canAdd,proto3" json:"can_add,omitempty"`
 	// The call's room on the deployment's media server. Absent: the device keeps its last room.
-	Room          *Room `protobuf:"bytes,14,opt,name=room,proto3" json:"room,omitempty"`
+	Room *Room `protobuf:"bytes,14,opt,name=room,proto3" json:"room,omitempty"`
+	// The paths to the other legs are the same as at the last view, so this view is no reason to repeat texts.
+	SamePaths     bool `protobuf:"varint,15,opt,name=same_paths,json=samePaths,proto3" json:"same_paths,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -5180,6 +5191,13 @@ func (x *LegView) GetRoom() *Room {
 	return nil
 }
 
+func (x *LegView) GetSamePaths() bool {
+	if x != nil {
+		return x.SamePaths
+	}
+	return false
+}
+
 // PeerLeg is a leg of the other side.
 type PeerLeg struct {
 	state  protoimpl.MessageState `protogen:"open.v1"`
@@ -5300,7 +5318,11 @@ type CallMessage struct {
 	// At most max_message_bytes of the Welcome, without U+0000.
 	Text string `protobuf:"bytes,5,opt,name=text,proto3" json:"text,omitempty"`
 	// In a group call: the user of peer_leg_id. Empty: the peer of the Leg.
-	Peer          string `protobuf:"bytes,6,opt,name=peer,proto3" json:"peer,omitempty"`
+	Peer string `protobuf:"bytes,6,opt,name=peer,proto3" json:"peer,omitempty"`
+	// With seq: the receiver may delay its acknowledgement by 200 ms, so that it can cover later texts.
+	AckMayWait bool `protobuf:"varint,7,opt,name=ack_may_wait,json=ackMayWait,proto3" json:"ack_may_wait,omitempty"`
+	// Without seq: the caller's SDP offer, without addresses, for a leg that rings. It is neither acknowledged nor repeated.
+	EarlyOffer    string `protobuf:"bytes,8,opt,name=early_offer,json=earlyOffer,proto3" json:"early_offer,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -5373,6 +5395,20 @@ func (x *CallMessage) GetText() string {
 func (x *CallMessage) GetPeer() string {
 	if x != nil {
 		return x.Peer
+	}
+	return ""
+}
+
+func (x *CallMessage) GetAckMayWait() bool {
+	if x != nil {
+		return x.AckMayWait
+	}
+	return false
+}
+
+func (x *CallMessage) GetEarlyOffer() string {
+	if x != nil {
+		return x.EarlyOffer
 	}
 	return ""
 }
@@ -7169,7 +7205,7 @@ const file_ringfleet_client_v1_client_proto_rawDesc = "" +
 	"\x04code\x18\x01 \x01(\rR\x04code\x12$\n" +
 	"\x0eretry_after_ms\x18\x02 \x01(\rR\fretryAfterMs\x12\x18\n" +
 	"\amessage\x18\x03 \x01(\tR\amessage\x12\x14\n" +
-	"\x05cause\x18\x04 \x01(\tR\x05cause\"\xce\x06\n" +
+	"\x05cause\x18\x04 \x01(\tR\x05cause\"\xfa\x06\n" +
 	"\x03Leg\x12#\n" +
 	"\rinvitation_id\x18\x01 \x01(\tR\finvitationId\x12\x15\n" +
 	"\x06leg_id\x18\x02 \x01(\rR\x05legId\x12-\n" +
@@ -7201,7 +7237,8 @@ const file_ringfleet_client_v1_client_proto_rawDesc = "" +
 	"microphone\x18\x17 \x01(\x0e2\x1f.ringfleet.client.v1.MicrophoneR\n" +
 	"microphone\x126\n" +
 	"\aquality\x18\x18 \x01(\v2\x1c.ringfleet.client.v1.QualityR\aquality\x12\x1a\n" +
-	"\binherits\x18\x19 \x01(\bR\binherits\"\xd2\x01\n" +
+	"\binherits\x18\x19 \x01(\bR\binherits\x12*\n" +
+	"\x11takes_early_offer\x18\x1a \x01(\bR\x0ftakesEarlyOffer\"\xd2\x01\n" +
 	"\aCallEnd\x12:\n" +
 	"\x06reason\x18\x01 \x01(\x0e2\".ringfleet.client.v1.CallEndReasonR\x06reason\x12)\n" +
 	"\x02by\x18\x02 \x01(\x0e2\x19.ringfleet.client.v1.SideR\x02by\x12\x12\n" +
@@ -7209,7 +7246,7 @@ const file_ringfleet_client_v1_client_proto_rawDesc = "" +
 	"\atalk_ms\x18\x04 \x01(\rR\x06talkMs\x12\x14\n" +
 	"\x05moved\x18\x05 \x01(\bR\x05moved\x12\x1d\n" +
 	"\n" +
-	"time_limit\x18\x06 \x01(\bR\ttimeLimit\"\x8f\x04\n" +
+	"time_limit\x18\x06 \x01(\bR\ttimeLimit\"\xae\x04\n" +
 	"\aLegView\x12#\n" +
 	"\rinvitation_id\x18\x01 \x01(\tR\finvitationId\x12\x15\n" +
 	"\x06leg_id\x18\x02 \x01(\rR\x05legId\x122\n" +
@@ -7226,7 +7263,9 @@ const file_ringfleet_client_v1_client_proto_rawDesc = "" +
 	"join_error\x18\v \x01(\tR\tjoinError\x123\n" +
 	"\x06roster\x18\f \x01(\v2\x1b.ringfleet.client.v1.RosterR\x06roster\x12\x17\n" +
 	"\acan_add\x18\r \x01(\bR\x06canAdd\x12-\n" +
-	"\x04room\x18\x0e \x01(\v2\x19.ringfleet.client.v1.RoomR\x04room\"\xf8\x01\n" +
+	"\x04room\x18\x0e \x01(\v2\x19.ringfleet.client.v1.RoomR\x04room\x12\x1d\n" +
+	"\n" +
+	"same_paths\x18\x0f \x01(\bR\tsamePaths\"\xf8\x01\n" +
 	"\aPeerLeg\x12\x15\n" +
 	"\x06leg_id\x18\x01 \x01(\rR\x05legId\x12\x16\n" +
 	"\x06device\x18\x02 \x01(\tR\x06device\x12\x1c\n" +
@@ -7238,14 +7277,18 @@ const file_ringfleet_client_v1_client_proto_rawDesc = "" +
 	"camera_off\x18\a \x01(\bR\tcameraOff\x12?\n" +
 	"\n" +
 	"microphone\x18\b \x01(\x0e2\x1f.ringfleet.client.v1.MicrophoneR\n" +
-	"microphone\"\x9e\x01\n" +
+	"microphone\"\xe1\x01\n" +
 	"\vCallMessage\x12#\n" +
 	"\rinvitation_id\x18\x01 \x01(\tR\finvitationId\x12\x1e\n" +
 	"\vpeer_leg_id\x18\x02 \x01(\rR\tpeerLegId\x12\x10\n" +
 	"\x03seq\x18\x03 \x01(\rR\x03seq\x12\x10\n" +
 	"\x03ack\x18\x04 \x01(\rR\x03ack\x12\x12\n" +
 	"\x04text\x18\x05 \x01(\tR\x04text\x12\x12\n" +
-	"\x04peer\x18\x06 \x01(\tR\x04peer\"_\n" +
+	"\x04peer\x18\x06 \x01(\tR\x04peer\x12 \n" +
+	"\fack_may_wait\x18\a \x01(\bR\n" +
+	"ackMayWait\x12\x1f\n" +
+	"\vearly_offer\x18\b \x01(\tR\n" +
+	"earlyOffer\"_\n" +
 	"\vPeerMessage\x12\x12\n" +
 	"\x04peer\x18\x01 \x01(\tR\x04peer\x12\x16\n" +
 	"\x06stream\x18\x02 \x01(\rR\x06stream\x12\x10\n" +

@@ -6256,6 +6256,8 @@ type CallText struct {
 	Seq           uint32                 `protobuf:"varint,4,opt,name=seq,proto3" json:"seq,omitempty"`
 	Ack           uint32                 `protobuf:"varint,5,opt,name=ack,proto3" json:"ack,omitempty"`
 	Text          string                 `protobuf:"bytes,6,opt,name=text,proto3" json:"text,omitempty"`
+	AckMayWait    bool                   `protobuf:"varint,7,opt,name=ack_may_wait,json=ackMayWait,proto3" json:"ack_may_wait,omitempty"`
+	EarlyOffer    string                 `protobuf:"bytes,8,opt,name=early_offer,json=earlyOffer,proto3" json:"early_offer,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -6328,6 +6330,20 @@ func (x *CallText) GetAck() uint32 {
 func (x *CallText) GetText() string {
 	if x != nil {
 		return x.Text
+	}
+	return ""
+}
+
+func (x *CallText) GetAckMayWait() bool {
+	if x != nil {
+		return x.AckMayWait
+	}
+	return false
+}
+
+func (x *CallText) GetEarlyOffer() string {
+	if x != nil {
+		return x.EarlyOffer
 	}
 	return ""
 }
@@ -8425,14 +8441,18 @@ const file_ringfleet_peer_v1_peer_proto_rawDesc = "" +
 	"\x04text\x18\x03 \x01(\tR\x04text\x12\x17\n" +
 	"\atalk_us\x18\x04 \x01(\x03R\x06talkUs\x12\x1d\n" +
 	"\n" +
-	"time_limit\x18\x05 \x01(\bR\ttimeLimit\"\xa3\x01\n" +
+	"time_limit\x18\x05 \x01(\bR\ttimeLimit\"\xe6\x01\n" +
 	"\bCallText\x12#\n" +
 	"\rinvitation_id\x18\x01 \x01(\fR\finvitationId\x12\x1e\n" +
 	"\vfrom_leg_id\x18\x02 \x01(\rR\tfromLegId\x12\x1a\n" +
 	"\tto_leg_id\x18\x03 \x01(\rR\atoLegId\x12\x10\n" +
 	"\x03seq\x18\x04 \x01(\rR\x03seq\x12\x10\n" +
 	"\x03ack\x18\x05 \x01(\rR\x03ack\x12\x12\n" +
-	"\x04text\x18\x06 \x01(\tR\x04text\"H\n" +
+	"\x04text\x18\x06 \x01(\tR\x04text\x12 \n" +
+	"\fack_may_wait\x18\a \x01(\bR\n" +
+	"ackMayWait\x12\x1f\n" +
+	"\vearly_offer\x18\b \x01(\tR\n" +
+	"earlyOffer\"H\n" +
 	"\bPeerText\x12\x16\n" +
 	"\x06stream\x18\x01 \x01(\rR\x06stream\x12\x10\n" +
 	"\x03seq\x18\x02 \x01(\rR\x03seq\x12\x12\n" +

@@ -9,8 +9,8 @@
 //  1. Tell the Device about its connection: Welcome, Disconnected and SessionEnded. Pass each [invitation.Talk] from
 //     the node to Receive.
 //  2. Tell each Leg about its invitation: Open when the invitation has an id, Accepting before the request to accept,
-//     and one of Accepted and NotAccepted at its end. When the app hangs up, call HangUp, and cancel or refuse an
-//     invitation that has not ended.
+//     Confirmed after the confirm, and one of Accepted and NotAccepted at its end. When the app hangs up, call HangUp,
+//     and cancel or refuse an invitation that has not ended.
 //  3. After each input send the frames of the Step in order, pass its events to the app, and call Tick at Deadline.
 //  4. Call [Leg.Read] for each text that the app has taken.
 //  5. Send no new invitation while the Device is HangingUp.

@@ -33,7 +33,7 @@ func (l *Leg) BeginOpen(name string) { l.group = &group{name: name, open: true} 
 // SetRoster applies the roster of an offer or an ongoing call, unless the leg has one. r may be nil.
 func (l *Leg) SetRoster(s *Step, r *invitation.Roster) {
 	if r != nil && l.group == nil {
-		l.receiveRoster(s, r)
+		l.receiveRoster(s, r, false)
 	}
 }
 
@@ -126,7 +126,7 @@ func (l *Leg) adoptPeer() {
 	}}
 }
 
-func (l *Leg) receiveRoster(s *Step, r *invitation.Roster) {
+func (l *Leg) receiveRoster(s *Step, r *invitation.Roster, samePaths bool) {
 	if l.group == nil {
 		if l.group = new(group); l.Answered() {
 			l.adoptPeer()
@@ -137,7 +137,7 @@ func (l *Leg) receiveRoster(s *Step, r *invitation.Roster) {
 	for i, next := range r.Members {
 		m := cmp.Or(l.member(next.User), &member{texts: &texts{peer: next.User}})
 		before := m.Member
-		l.updateMember(s, m, next)
+		l.updateMember(s, m, next, samePaths)
 		members[i], changed = m, changed || m.Member != before
 	}
 	for _, m := range g.members {
@@ -157,7 +157,7 @@ func (l *Leg) receiveRoster(s *Step, r *invitation.Roster) {
 	}
 }
 
-func (l *Leg) updateMember(s *Step, m *member, next invitation.Member) {
+func (l *Leg) updateMember(s *Step, m *member, next invitation.Member, samePaths bool) {
 	reachable := next.State == invitation.MemberConnected && next.LegID != 0
 	next.Profile.Name = cmp.Or(next.Profile.Name, m.Profile.Name)
 	next.Profile.Picture = cmp.Or(next.Profile.Picture, m.Profile.Picture)
@@ -176,9 +176,8 @@ func (l *Leg) updateMember(s *Step, m *member, next invitation.Member) {
 		m.texts.streams = []stream{{}}
 	}
 	to := &m.texts.streams[0]
-	to.legID, to.listed, to.connected = next.LegID, true, reachable
-	to.repeater.stop()
-	l.transmit(s, m.texts, to, to.acked)
+	to.legID = next.LegID
+	l.followView(s, m.texts, to, reachable, samePaths)
 }
 
 func (l *Leg) dropStream(m *member) {

@@ -50,6 +50,7 @@ type Leg struct {
 	id         invitation.ID // zero until Open
 	peer       invitation.User
 	peerDevice invitation.Device
+	confirmed  invitation.Device // the device whose accept a caller has confirmed
 	legID      uint32
 	side       invitation.Side
 	stage      stage
@@ -103,6 +104,9 @@ func (l *Leg) Accepting(s *Step) {
 	}
 }
 
+// Confirmed notes the device whose accept a caller has confirmed. The other devices that ring get no more texts.
+func (l *Leg) Confirmed(device invitation.Device) { l.confirmed = device }
+
 // Accepted handles an invitation that has ended as accepted, after Open. A caller passes the device that it has
 // confirmed, and a callee "". busy is false if the app wants call waiting.
 func (l *Leg) Accepted(s *Step, confirmed invitation.Device, busy bool) {
@@ -154,6 +158,7 @@ func (l *Leg) HangUp(s *Step, text string) {
 // endWith reports l.end to the node, and goes on to the stage hangingUp or ended.
 func (l *Leg) endWith(s *Step, next stage) {
 	l.endedAt = s.Now
+	l.eachTexts(func(t *texts) { l.sendAcks(s, t, s.Now.Add(ackDelay)) })
 	l.report(s)
 	l.eachTexts((*texts).discard)
 	if next == hangingUp && l.reported && !l.settled {
@@ -215,9 +220,9 @@ func (l *Leg) receiveView(s *Step, v *invitation.LegView) {
 	case v.End == nil && l.stage <= talking:
 		l.unsupported = v.Unsupported
 		if v.Roster != nil {
-			l.receiveRoster(s, v.Roster)
+			l.receiveRoster(s, v.Roster, v.SamePaths)
 		} else if l.group == nil {
-			l.receivePeers(s, v.Peers)
+			l.receivePeers(s, v.Peers, v.SamePaths)
 		}
 		l.receiveTerms(s, v)
 	case v.End == nil:
@@ -283,7 +288,7 @@ func (l *Leg) sessionEnded(s *Step) {
 }
 
 func (l *Leg) tick(s *Step) {
-	l.eachTexts(func(t *texts) { l.repeat(s, t) })
+	l.eachTexts(func(t *texts) { l.tickTexts(s, t) })
 	if at := l.mediaFailsAt(); at != 0 && at <= s.Now {
 		l.media.state = MediaFailed
 		s.emit(Event{Kind: Changed, Leg: l})

@@ -3,6 +3,7 @@ package side
 import (
 	"cmp"
 	"slices"
+	"time"
 
 	"github.com/ringfleet/ringfleet/invitation"
 )
@@ -12,6 +13,8 @@ const (
 	// windowBytes bytes.
 	window      = 32
 	windowBytes = 64 << 10
+	// ackDelay is how long an acknowledgement waits for further texts, or for a text that can carry it.
+	ackDelay = 200 * time.Millisecond
 	// maxStreams bounds the legs of the other side that a leg remembers. Each restart of a ringing app adds one.
 	maxStreams = 128
 )
@@ -40,6 +43,7 @@ type stream struct {
 	sent      uint32 // the highest number that was sent to that leg
 	acked     uint32 // the highest number that it has acknowledged
 	received  uint32 // the highest of its numbers that was handed to the app
+	ackAt     Time   // when to acknowledge `received`; 0: no acknowledgement waits
 	repeater  repeater
 	listed    bool // the last view lists that leg
 	connected bool
@@ -103,6 +107,9 @@ func (l *Leg) transmit(s *Step, t *texts, to *stream, after uint32) {
 	if !l.device.online || !to.connected || l.Over() || to.acked < t.dropped {
 		return
 	}
+	if l.confirmed != "" && l.stage == ringing && to.device != l.confirmed {
+		return
+	}
 	bytes := 0
 	for i, text := range t.log[to.acked-t.dropped:] {
 		if i > 0 {
@@ -112,9 +119,10 @@ func (l *Leg) transmit(s *Step, t *texts, to *stream, after uint32) {
 			break
 		}
 		if seq := to.acked + uint32(i) + 1; seq > after {
-			to.sent = max(to.sent, seq)
+			to.sent, to.ackAt = max(to.sent, seq), 0
 			s.send(invitation.Talk{Message: &invitation.CallMessage{
 				ID: l.id, PeerLegID: to.legID, Seq: seq, Ack: to.received, Text: text, Peer: t.peer,
+				AckMayWait: ackMayWait(i, bytes),
 			}})
 		}
 	}
@@ -123,20 +131,58 @@ func (l *Leg) transmit(s *Step, t *texts, to *stream, after uint32) {
 	}
 }
 
-func (l *Leg) repeat(s *Step, t *texts) {
+// ackMayWait reports whether the sender can do without a prompt acknowledgement of a text. The text has `earlier`
+// unacknowledged texts before it, and takes the window to `bytes`. An app may wait for each text, so the first text is
+// acknowledged at once. So is each text in the second half of the window, because the next one may not fit.
+func ackMayWait(earlier, bytes int) bool {
+	return earlier > 0 && earlier+1 < window/2 && bytes < windowBytes/2
+}
+
+// acknowledge tells a leg of the other side which of its texts have arrived.
+func (l *Leg) acknowledge(s *Step, t *texts, from *stream) {
+	from.ackAt = 0
+	if l.device.online {
+		s.send(invitation.Talk{Message: &invitation.CallMessage{
+			ID: l.id, PeerLegID: from.legID, Ack: from.received, Peer: t.peer,
+		}})
+	}
+}
+
+// sendAcks sends the acknowledgements that wait until the given time, or less long.
+func (l *Leg) sendAcks(s *Step, t *texts, until Time) {
+	for i := range t.streams {
+		if from := &t.streams[i]; from.ackAt != 0 && from.ackAt <= until {
+			l.acknowledge(s, t, from)
+		}
+	}
+}
+
+// tickTexts sends the repeats and the acknowledgements that are due.
+func (l *Leg) tickTexts(s *Step, t *texts) {
 	for i := range t.streams {
 		if to := &t.streams[i]; to.repeater.due(s.Now) {
 			l.transmit(s, t, to, to.acked)
 		}
 	}
+	l.sendAcks(s, t, s.Now)
 }
 
-// receivePeers applies the legs that a view lists, and repeats the unacknowledged texts to the legs that are connected.
-func (l *Leg) receivePeers(s *Step, peers []invitation.PeerLeg) {
+// followView applies whether a view lists a leg of the other side as connected. It repeats the unacknowledged texts if
+// they may have been lost on an earlier path.
+func (l *Leg) followView(s *Step, t *texts, to *stream, connected, samePaths bool) {
+	unbroken := samePaths && to.connected && connected
+	to.listed, to.connected = true, connected
+	if !unbroken {
+		to.repeater.stop()
+		l.transmit(s, t, to, to.acked)
+	}
+}
+
+// receivePeers applies the legs that a view lists.
+func (l *Leg) receivePeers(s *Step, peers []invitation.PeerLeg, samePaths bool) {
 	t := &l.texts
 	for i := range t.streams {
-		t.streams[i].listed, t.streams[i].connected = false, false
-		t.streams[i].repeater.stop()
+		t.streams[i].listed = false
 	}
 	for _, p := range peers {
 		l.followPeer(s, p)
@@ -148,8 +194,13 @@ func (l *Leg) receivePeers(s *Step, peers []invitation.PeerLeg) {
 		}
 		l.peerSeen = l.peerDevice != ""
 		if to := t.streamFor(p); to != nil {
-			to.listed, to.connected = true, p.Connected
-			l.transmit(s, t, to, to.acked)
+			l.followView(s, t, to, p.Connected, samePaths)
+		}
+	}
+	for i := range t.streams {
+		if to := &t.streams[i]; !to.listed {
+			to.connected = false
+			to.repeater.stop()
 		}
 	}
 	l.countAcks(s, t)
@@ -189,15 +240,16 @@ func (l *Leg) receiveMessage(s *Step, m *invitation.CallMessage) {
 	if from == nil || user != cmp.Or(t.peer, l.peer) || l.stage == ended {
 		return
 	}
-	if m.Seq == from.received+1 && !l.Over() && l.unread.Fits(m.Text) {
+	isNext := m.Seq == from.received+1 && !l.Over() && l.unread.Fits(m.Text)
+	if isNext {
 		from.received++
 		l.unread.Add(m.Text)
 		s.emit(Event{Kind: Received, Leg: l, User: user, Device: from.device, Text: m.Text})
 	}
-	if m.Seq != 0 {
-		s.send(invitation.Talk{Message: &invitation.CallMessage{
-			ID: l.id, PeerLegID: from.legID, Ack: from.received, Peer: t.peer,
-		}})
+	if isNext && m.AckMayWait {
+		from.ackAt = cmp.Or(from.ackAt, s.Now.Add(ackDelay))
+	} else if m.Seq != 0 {
+		l.acknowledge(s, t, from)
 	}
 	if ack := min(m.Ack, from.sent); ack > from.acked {
 		from.acked = ack
@@ -289,6 +341,7 @@ func (t *texts) connected() bool {
 func (t *texts) deadline() (at Time) {
 	for i := range t.streams {
 		at = invitation.Earliest(at, t.streams[i].repeater.at)
+		at = invitation.Earliest(at, t.streams[i].ackAt)
 	}
 	return at
 }

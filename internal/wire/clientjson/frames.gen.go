@@ -2426,6 +2426,10 @@ func (e *encoder) writeLeg(m *clientpb.Leg) {
 		e.name(`"inherits":`)
 		e.bool(v)
 	}
+	if v := m.GetTakesEarlyOffer(); v {
+		e.name(`"takesEarlyOffer":`)
+		e.bool(v)
+	}
 	e.end('}')
 }
 
@@ -2508,6 +2512,9 @@ func (d *decoder) readLeg(m *clientpb.Leg) *clientpb.Leg {
 		case "inherits":
 			d.once(&seen, 24)
 			m.Inherits = d.bool()
+		case "takesEarlyOffer", "takes_early_offer":
+			d.once(&seen, 25)
+			m.TakesEarlyOffer = d.bool()
 		default:
 			d.fail()
 		}
@@ -2635,6 +2642,10 @@ func (e *encoder) writeLegView(m *clientpb.LegView) {
 		e.name(`"room":`)
 		e.writeRoom(v)
 	}
+	if v := m.GetSamePaths(); v {
+		e.name(`"samePaths":`)
+		e.bool(v)
+	}
 	e.end('}')
 }
 
@@ -2686,6 +2697,9 @@ func (d *decoder) readLegView(m *clientpb.LegView) *clientpb.LegView {
 		case "room":
 			d.once(&seen, 13)
 			m.Room = d.readRoom(new(clientpb.Room))
+		case "samePaths", "same_paths":
+			d.once(&seen, 14)
+			m.SamePaths = d.bool()
 		default:
 			d.fail()
 		}
@@ -2791,6 +2805,14 @@ func (e *encoder) writeCallMessage(m *clientpb.CallMessage) {
 		e.name(`"peer":`)
 		e.string(v)
 	}
+	if v := m.GetAckMayWait(); v {
+		e.name(`"ackMayWait":`)
+		e.bool(v)
+	}
+	if v := m.GetEarlyOffer(); v != "" {
+		e.name(`"earlyOffer":`)
+		e.string(v)
+	}
 	e.end('}')
 }
 
@@ -2816,6 +2838,12 @@ func (d *decoder) readCallMessage(m *clientpb.CallMessage) *clientpb.CallMessage
 		case "peer":
 			d.once(&seen, 5)
 			m.Peer = d.string()
+		case "ackMayWait", "ack_may_wait":
+			d.once(&seen, 6)
+			m.AckMayWait = d.bool()
+		case "earlyOffer", "early_offer":
+			d.once(&seen, 7)
+			m.EarlyOffer = d.string()
 		default:
 			d.fail()
 		}

@@ -18,6 +18,7 @@ func callEnvelopeMessage(e *call.Envelope) (*peerpb.CallEnvelope, error) {
 		t := e.Text
 		p.Message = &peerpb.CallEnvelope_Text{Text: &peerpb.CallText{
 			InvitationId: idBytes(t.ID), FromLegId: t.From, ToLegId: t.To, Seq: t.Seq, Ack: t.Ack, Text: t.Text,
+			AckMayWait: t.AckMayWait, EarlyOffer: t.EarlyOffer,
 		}}
 	case e.Peer != nil:
 		p.Message = &peerpb.CallEnvelope_PeerText{PeerText: &peerpb.PeerText{
@@ -82,7 +83,10 @@ func callEnvelope(data []byte) (*call.Envelope, error) {
 		e.Sync, errs[1] = legSyncOf(m.Sync)
 	case *peerpb.CallEnvelope_Text:
 		t := m.Text
-		e.Text = &call.Text{From: t.GetFromLegId(), To: t.GetToLegId(), Seq: t.GetSeq(), Ack: t.GetAck(), Text: t.GetText()}
+		e.Text = &call.Text{
+			From: t.GetFromLegId(), To: t.GetToLegId(), Seq: t.GetSeq(), Ack: t.GetAck(), Text: t.GetText(),
+			AckMayWait: t.GetAckMayWait(), EarlyOffer: t.GetEarlyOffer(),
+		}
 		e.Text.ID, errs[1] = parseID(t.GetInvitationId())
 	case *peerpb.CallEnvelope_PeerText:
 		e.Peer = &call.PeerText{Stream: m.PeerText.GetStream(), Seq: m.PeerText.GetSeq(), Text: m.PeerText.GetText()}
