@@ -64,6 +64,7 @@ final class Exchange {
   static const _maxWaitMs = 8000;
   static const _maxUnacked = 32;
   static const _maxUnackedBytes = 65536;
+  static const _ackDelayMs = 200;
 
   final int legId;
 
@@ -72,6 +73,9 @@ final class Exchange {
 
   /// When the unacknowledged messages are repeated.
   int? repeatAt;
+
+  /// When [received] is acknowledged, unless a text carries the acknowledgement earlier. Null if none waits.
+  int? ackAt;
   var _connected = false;
   var _acked = 0;
 
@@ -82,11 +86,14 @@ final class Exchange {
   bool get connected => _connected;
 
   /// Notes whether a view lists the other leg as connected. The messages that it has not acknowledged will be sent
-  /// again.
-  set connected(bool value) {
-    _connected = value;
-    _rewind(_firstWaitMs);
+  /// again if they may have been lost on an earlier path.
+  void followView({required bool connected, bool samePaths = false}) {
+    final isUnbroken = samePaths && _connected && connected;
+    _connected = connected;
+    if (!isUnbroken) _rewind(_firstWaitMs);
   }
+
+  void delayAck(int now) => ackAt ??= now + _ackDelayMs;
 
   void _rewind(int wait) {
     _sent = _acked;
@@ -101,6 +108,16 @@ final class Exchange {
     if (!connected || _acked < outbox._dropped || _sent >= outbox.lastSeq || unacked >= _maxUnacked) return null;
     final window = outbox.backlog(this).take(unacked + 1);
     return window.skip(1).bytes <= _maxUnackedBytes ? window.last : null;
+  }
+
+  /// Reports whether the receiver may delay its acknowledgement of the message that [next] has returned.
+  ///
+  /// An app may wait for each message, so the first one is acknowledged at once. So is each message in the second half
+  /// of the window, because the following message may not fit.
+  bool ackMayWait(Outbox outbox) {
+    final position = _sent - _acked + 1;
+    if (position == 1 || position >= _maxUnacked ~/ 2) return false;
+    return outbox.backlog(this).take(position).skip(1).bytes < _maxUnackedBytes ~/ 2;
   }
 
   /// Returns the number of the message.
@@ -127,13 +144,14 @@ final class Inbox {
 
   Stream<TextMessage> get stream => _events.stream;
 
-  /// Takes a message if it is the next one of its exchange, and if there is room.
-  void offer(Exchange exchange, int seq, String text, String from) {
+  /// Takes a message if it is the next one of its exchange, and if there is room. Returns whether it has.
+  bool offer(Exchange exchange, int seq, String text, String from) {
     final message = SizedText(text);
-    if (seq != exchange.received + 1 || !_waiting.map((entry) => entry.message).hasRoomFor(message)) return;
+    if (seq != exchange.received + 1 || !_waiting.map((entry) => entry.message).hasRoomFor(message)) return false;
     exchange.received = seq;
     _waiting.add((message: message, from: from, exchange: exchange));
     _deliver();
+    return true;
   }
 
   /// Drops the messages of the devices that have not answered the call.

@@ -113,6 +113,12 @@ final class Leg {
 
   Exchange? get peerExchange => exchanges[_peerDevice];
 
+  /// The callee's device whose accept this caller has confirmed.
+  String? get confirmedDevice => switch (record) {
+    Outgoing(:final machine) => machine.confirmed,
+    Incoming() => null,
+  };
+
   Iterable<Exchange?> get _talking => roster?.links.map((link) => link.exchange) ?? [peerExchange];
 
   /// The end, once it may be shown to the app.
@@ -183,10 +189,10 @@ final class Leg {
       ..known = true;
   }
 
-  void _applyRoster(Json json, int now) {
+  void _applyRoster(Json json, int now, {bool samePaths = false}) {
     final group = roster ?? Roster();
     if (roster == null) answeredAt == null ? pair().outbox.giveUp() : _seatPeer(group, pair());
-    roster = group..apply(json);
+    roster = group..apply(json, samePaths: samePaths);
     if (media.state == CallMedia.connected && !group.hearsAnybody) {
       media.report(now, connected: false);
       changed |= answeredAt != null;
@@ -228,13 +234,11 @@ final class Leg {
     if (view.integer('legId') != legId || settled) return;
     _peerUnsupported = view.flag('unsupported');
     final json = view.object('end');
-    if (view.object('roster') case final next? when json == null && end == null) _applyRoster(next, now);
-    if (roster == null) {
-      for (final exchange in exchanges.values) {
-        exchange.connected = false;
-      }
-      view.objects('peers').forEach(_notePeer);
+    final samePaths = view.flag('samePaths');
+    if (view.object('roster') case final next? when json == null && end == null) {
+      _applyRoster(next, now, samePaths: samePaths);
     }
+    if (roster == null) _applyPeers(view.objects('peers'), samePaths: samePaths);
     if (json == null) {
       canAdd = view.flag('canAdd');
       if (view.object('room') case final next?) room = CallRoom(next.string('url'), next.string('token'));
@@ -260,7 +264,17 @@ final class Leg {
     ), now);
   }
 
-  void _notePeer(Json peer) {
+  void _applyPeers(Iterable<Json> peers, {required bool samePaths}) {
+    final listed = {for (final peer in peers) peer.integer('legId')};
+    for (final exchange in exchanges.values) {
+      if (!listed.contains(exchange.legId)) exchange.followView(connected: false);
+    }
+    for (final peer in peers) {
+      _notePeer(peer, samePaths: samePaths);
+    }
+  }
+
+  void _notePeer(Json peer, {required bool samePaths}) {
     final (device, peerLegId) = (peer.string('device'), peer.integer('legId'));
     if (peer.flag('joined') && answeredAt != null && end == null && peerExchange?.legId != peerLegId) {
       if (exchanges.isNotEmpty) onPeerJoined();
@@ -274,7 +288,7 @@ final class Leg {
     if (known == null && exchanges.length >= _maxExchanges) return;
     // If the other app is restarted while the call rings, it has a new leg, which needs all messages again.
     final exchange = exchanges[device] = known != null && known.legId == peerLegId ? known : Exchange(peerLegId);
-    exchange.connected = peer.flag('connected');
+    exchange.followView(connected: peer.flag('connected'), samePaths: samePaths);
   }
 
   /// The leg cannot be sent, because there is no connection or because its node does not know calls.

@@ -86,6 +86,15 @@ final class LiveCall implements Call {
 
   Iterable<Link> get _allLinks => _main.roster?.links ?? [pair];
 
+  /// The leg whose accept this caller has confirmed.
+  Leg? get _confirmedLeg => _legs.where((leg) => leg.confirmedDevice != null).firstOrNull;
+
+  /// The exchange with the device that this caller has confirmed. Null until a view has listed that device.
+  Exchange? get confirmedExchange => switch (_confirmedLeg) {
+    final leg? => leg.exchanges[leg.confirmedDevice],
+    null => null,
+  };
+
   Clock get clock => _session.scheduler.clock;
 
   DateTime? get limitTime => switch (_main.endsAt) {
@@ -270,8 +279,12 @@ final class LiveCall implements Call {
     if (exchange == null || (outcome == null ? leg.end != null : leg != _main)) return;
     exchange.acknowledge(link.outbox, message.integer('ack'), _now);
     if (message.optionalInteger('seq') case final seq?) {
-      if (leg.end == null) _inbox.offer(exchange, seq, message.string('text'), from);
-      _sendMessage(leg, link, exchange, {'ack': exchange.received});
+      final isTaken = leg.end == null && _inbox.offer(exchange, seq, message.string('text'), from);
+      if (isTaken && message.flag('ackMayWait')) {
+        exchange.delayAck(_now);
+      } else {
+        _sendMessage(leg, link, exchange);
+      }
     }
     update();
   }
@@ -286,13 +299,32 @@ final class LiveCall implements Call {
       if (_graceMs == null || leg.end != null) continue;
       for (final link in leg.roster?.links ?? [pair]) {
         for (final exchange in _exchanges(leg, link)) {
-          _sendMessages(leg, link, exchange);
+          if (_getsTexts(link, exchange)) _sendMessages(leg, link, exchange);
         }
       }
+    }
+    for (final leg in _open) {
+      _sendAcks(leg, onlyDue: true);
     }
     if (end == null) _publish();
     membership.announceJoins();
     _phone.updated(this);
+  }
+
+  /// From its confirm on, a caller sends texts only to the confirmed device, because they may have its addresses.
+  bool _getsTexts(Link link, Exchange exchange) {
+    if (outcome != null || link.seat != null) return true;
+    return _confirmedLeg == null || exchange == confirmedExchange;
+  }
+
+  /// Sends the acknowledgements that wait.
+  void _sendAcks(Leg leg, {required bool onlyDue}) {
+    for (final link in leg.roster?.links ?? [pair]) {
+      for (final exchange in _exchanges(leg, link)) {
+        if (exchange.ackAt == null) continue;
+        if (!onlyDue || _session.scheduler.isDue(exchange.ackAt)) _sendMessage(leg, link, exchange);
+      }
+    }
   }
 
   void _updateLeg(Leg leg) {
@@ -300,6 +332,7 @@ final class LiveCall implements Call {
       ..followInvitation(_now)
       ..followQuality(_now);
     if (leg.advance(_now) case final next?) _session.scheduler.wakeAt(next);
+    if (leg.end != null) _sendAcks(leg, onlyDue: false);
     if (_session.welcome case final node? when leg.changed && _graceMs != null) {
       final seat = {
         if (_phone.joinable) ...{'joinable': true, 'video': video, 'channelId': channelId},
@@ -332,14 +365,26 @@ final class LiveCall implements Call {
         _session.scheduler.wakeIn(pause);
         break;
       }
-      _sendMessage(leg, link, exchange, {'seq': exchange.markSent(_now), 'text': message.text});
+      final ackMayWait = exchange.ackMayWait(link.outbox);
+      final seq = exchange.markSent(_now);
+      _sendMessage(leg, link, exchange, {'seq': seq, 'text': message.text, 'ackMayWait': ackMayWait});
     }
     if (exchange.repeatAt case final time?) _session.scheduler.wakeAt(time);
   }
 
-  void _sendMessage(Leg leg, Link link, Exchange exchange, Frame fields) => _session.send({
-    'callMessage': {'invitationId': leg.id, 'peerLegId': exchange.legId, 'peer': link.seat?.member.user, ...fields},
-  });
+  /// Each message has the current acknowledgement.
+  void _sendMessage(Leg leg, Link link, Exchange exchange, [Frame fields = const {}]) {
+    exchange.ackAt = null;
+    _session.send({
+      'callMessage': {
+        'invitationId': leg.id,
+        'peerLegId': exchange.legId,
+        'peer': link.seat?.member.user,
+        'ack': exchange.received,
+        ...fields,
+      },
+    });
+  }
 
   /// Tells the app what has changed.
   void _publish() {

@@ -58,7 +58,7 @@ final class Seat {
   /// Whether the app has been told that the member is in the call.
   bool known = false;
 
-  void _update(Member next, Json json) {
+  void _update(Member next, Json json, {required bool samePaths}) {
     final legId = json.optionalInteger('legId');
     if (legId != null || !next.isInCall) _switches = json;
     final person = Member(
@@ -79,7 +79,8 @@ final class Seat {
       if (current.exchange == null) current.announcedTo = {};
       current.exchange ??= Exchange(legId);
     }
-    current.exchange?.connected = legId != null && next.state == MemberState.connected;
+    final connected = legId != null && next.state == MemberState.connected;
+    current.exchange?.followView(connected: connected, samePaths: samePaths);
   }
 
   void _dropLink() {
@@ -125,7 +126,7 @@ final class Roster {
     'hears': [...heard],
   };
 
-  void apply(Json roster) {
+  void apply(Json roster, {bool samePaths = false}) {
     id = roster.string('callId');
     isOpen = roster.flag('open');
     final earlier = seats;
@@ -134,7 +135,8 @@ final class Roster {
       // A state of a newer version means that the user is not in the call.
       final state = MemberState.values.asNameMap()[json.enumeration('state')?.toLowerCase()] ?? MemberState.left;
       final member = Member(json.string('user'), state);
-      (seats[member.user] ??= earlier.remove(member.user) ?? Seat(member, json))._update(member, json);
+      final seat = seats[member.user] ??= earlier.remove(member.user) ?? Seat(member, json);
+      seat._update(member, json, samePaths: samePaths);
     }
     for (final seat in earlier.values) {
       seat._dropLink();
