@@ -69,6 +69,9 @@ final class CallRecord {
         return links.contains { stream(of: $0)?.repeatAt != nil }
     }
 
+    /// The leg whose invitation has the accept that this device has confirmed.
+    var confirmedLeg: Leg? { legs.first { $0.invitation.machine.confirmedDevice != nil } }
+
     var links: [Link] { main.roster?.links ?? [pair] }
 
     /// While a team rings, its link leads to all its members, and so to no single user.
@@ -171,26 +174,54 @@ final class CallRecord {
             guard let number = message.seq, number > 0 else { return }
             let text = Text(message.text ?? "")
             let mailbox = divertsSignals && Call.isSignal(text.value) ? link.signals : inbox
-            if leg.end == nil && number - 1 == stream.received && mailbox.hasRoom(for: text) {
+            let isNext = leg.end == nil && number - 1 == stream.received && mailbox.hasRoom(for: text)
+            if isNext {
                 stream.received = number
                 mailbox.add(text, from: sender, legID: stream.legID, on: core.scheduler)
             }
-            let receipt = CallMessage(
-                invitationId: leg.invitation.id, peerLegId: stream.legID, ack: stream.received, peer: link.user)
-            core.session.send(.callMessage, receipt)
+            if isNext && message.ackMayWait == true {
+                stream.delayAck(at: now)
+            } else {
+                sendAck(of: &stream, over: link, on: leg)
+            }
         }
     }
 
-    private func sendMessages(on leg: Leg) {
-        changeStreams(of: leg) { link, stream in
-            for (number, text) in stream.takeDue(from: link.outbox, at: now, mayTransmit: core.limits.mayTransmit) {
-                let message = CallMessage(
-                    invitationId: leg.invitation.id, peerLegId: stream.legID, seq: UInt32(clamping: number),
-                    text: text.value, peer: link.user)
-                core.session.send(.callMessage, message)
+    /// Sends the frame of a leg. The acknowledgements that wait come before an end, because the node drops them later.
+    func report(_ frame: LegFrame, of leg: Leg) {
+        if frame.end != nil {
+            changeStreams(of: leg) { link, stream in
+                if stream.ackAt != nil { sendAck(of: &stream, over: link, on: leg) }
             }
-            if let time = stream.repeatAt { core.scheduler.wake(at: time) }
         }
+        core.session.send(.leg, frame)
+    }
+
+    private func sendAck(of stream: inout MessageStream, over link: Link, on leg: Leg) {
+        let receipt = CallMessage(
+            invitationId: leg.invitation.id, peerLegId: stream.legID, ack: stream.takeAck(), peer: link.user)
+        core.session.send(.callMessage, receipt)
+    }
+
+    private func sendMessages(on leg: Leg) {
+        // From its confirm on, a caller sends nothing to the other devices that ring, also those of a team.
+        let isRestricted = outcome == nil && leg.roster == nil && confirmedLeg != nil
+        let confirmedID = leg.confirmedStream?.legID
+        changeStreams(of: leg) { link, stream in
+            if !isRestricted || stream.legID == confirmedID { sendTexts(of: &stream, over: link, on: leg) }
+            if core.scheduler.isDue(stream.ackAt) { sendAck(of: &stream, over: link, on: leg) }
+        }
+    }
+
+    private func sendTexts(of stream: inout MessageStream, over link: Link, on leg: Leg) {
+        for due in stream.takeDue(from: link.outbox, at: now, mayTransmit: core.limits.mayTransmit) {
+            let ack = stream.takeAck()
+            let message = CallMessage(
+                invitationId: leg.invitation.id, peerLegId: stream.legID, seq: UInt32(clamping: due.number),
+                ack: ack > 0 ? ack : nil, text: due.text.value, peer: link.user, ackMayWait: due.ackMayWait.ifSet)
+            core.session.send(.callMessage, message)
+        }
+        if let time = stream.repeatAt { core.scheduler.wake(at: time) }
     }
 
     private func changeStreams(of leg: Leg, _ change: (Link, inout MessageStream) -> Void) {
@@ -212,7 +243,7 @@ final class CallRecord {
         let grace = core.session.welcome?.callGrace
         for leg in openLegs {
             if let next = leg.advance(to: now) { core.scheduler.wake(at: next) }
-            if let frame = leg.takeFrame(for: core.session.welcome, at: now) { core.session.send(.leg, frame) }
+            if let frame = leg.takeFrame(for: core.session.welcome, at: now) { report(frame, of: leg) }
         }
         openLegs.removeAll { $0.end != nil && $0.isSettled }
         if outcome == nil { decideOutcome() }

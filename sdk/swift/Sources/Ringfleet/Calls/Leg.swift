@@ -62,6 +62,8 @@ final class Leg {
     }
 
     var peerStream: MessageStream? { peerDevice.flatMap { streams[$0] } }
+    /// The stream to the device whose accept a caller has confirmed.
+    var confirmedStream: MessageStream? { invitation.machine.confirmedDevice.flatMap { streams[$0] } }
     var isPeerHeld: Bool { roster?.isHeldByAll ?? peerInputs.isHeld }
 
     /// The users whose media the app has reported as connected.
@@ -162,8 +164,9 @@ final class Leg {
     func apply(_ view: LegView, at now: Duration) {
         guard view.legId == id, !isSettled else { return }
         isPeerUnsupported = view.unsupported ?? false
-        if let next = view.roster, view.end == nil, end == nil { apply(next, at: now) }
-        if roster == nil { applyPeers(of: view) }
+        let samePaths = view.samePaths ?? false
+        if let next = view.roster, view.end == nil, end == nil { apply(next, samePaths: samePaths, at: now) }
+        if roster == nil { applyPeers(of: view, samePaths: samePaths) }
         guard let viewEnd = view.end else { return applyTerms(of: view) }
         if waitUntil != nil { end?.talkMs = viewEnd.talkMs }  // Both sides get the same time.
         waitUntil = nil
@@ -171,8 +174,9 @@ final class Leg {
         endAfterInvitation(viewEnd, at: now)
     }
 
-    private func applyPeers(of view: LegView) {
-        for device in streams.keys { streams[device]?.setConnected(false) }
+    private func applyPeers(of view: LegView, samePaths: Bool) {
+        let listed = Set((view.peers ?? []).map { $0.device ?? "" })
+        for device in streams.keys where !listed.contains(device) { streams[device]?.setConnected(false) }
         for peer in view.peers ?? [] {
             let (device, legID) = (peer.device ?? "", peer.legId ?? 0)
             if peer.joined == true, answeredAt != nil, end == nil, view.end == nil, peerStream?.legID != legID {
@@ -186,18 +190,18 @@ final class Leg {
             }
             // If the other app is restarted while the call rings, it has a new leg, which needs all messages again.
             if streams[device]?.legID != legID { streams[device] = MessageStream(legID: legID) }
-            streams[device]?.setConnected(peer.connected ?? false)
+            streams[device]?.setConnected(peer.connected ?? false, samePaths: samePaths)
             if device == peerDevice { peerInputs = peer.inputs }
         }
     }
 
-    private func apply(_ view: RosterView, at now: Duration) {
+    private func apply(_ view: RosterView, samePaths: Bool = false, at now: Duration) {
         let group = roster ?? Roster()
         if roster == nil, let pair = invitation.call?.pair {
             if answeredAt == nil { pair.close() } else { seatPeer(in: group, with: pair) }
         }
         roster = group
-        group.apply(view, on: scheduler)
+        group.apply(view, samePaths: samePaths, on: scheduler)
         guard media.state == .connected, !group.hearsAnybody else { return }
         media.report(isConnected: false, at: now)
         if answeredAt != nil { needsReport = true }

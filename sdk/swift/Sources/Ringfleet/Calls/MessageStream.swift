@@ -40,6 +40,15 @@ struct Outbox {
 
 /// The exchange of messages with one leg of the other side (docs/clients/protocol-calls.md, "Messages in a call").
 struct MessageStream {
+    /// A message that must be sent now.
+    struct Due {
+        let number: Int
+        let text: Text
+        let ackMayWait: Bool
+    }
+
+    /// How long an acknowledgement waits for further messages, or for a message that can carry it.
+    private static let ackDelay = Duration.milliseconds(200)
     private static let firstInterval = Duration.seconds(1)
     private static let maxInterval = Duration.seconds(8)
     private static let maxUnacknowledged = 32
@@ -48,6 +57,8 @@ struct MessageStream {
     let legID: UInt32
     /// The sequence number of the last message that was handed to the app.
     var received: UInt32 = 0
+    /// When `received` must be acknowledged. Nil if no acknowledgement waits.
+    private(set) var ackAt: Duration?
     private(set) var isConnected = false
     private(set) var acknowledged = 0
     private(set) var repeatAt: Duration?
@@ -59,17 +70,29 @@ struct MessageStream {
         self.legID = legID
     }
 
-    /// Notes what a view says about the other leg. The messages that it has not acknowledged will be sent again.
-    mutating func setConnected(_ isConnected: Bool) {
+    /// Notes what a view says about the other leg. The messages that it has not acknowledged will be sent again if
+    /// they may have been lost on an earlier path.
+    mutating func setConnected(_ isConnected: Bool, samePaths: Bool = false) {
+        let isUnbroken = samePaths && self.isConnected && isConnected
         self.isConnected = isConnected
-        rewind(interval: Self.firstInterval)
+        if !isUnbroken { rewind(interval: Self.firstInterval) }
     }
 
-    /// Returns the messages that are due and that `mayTransmit` lets pass, with their numbers.
-    mutating func takeDue(from outbox: Outbox, at now: Duration, mayTransmit: (Text) -> Bool) -> [(Int, Text)] {
+    mutating func delayAck(at now: Duration) {
+        ackAt = ackAt ?? now + Self.ackDelay
+    }
+
+    /// Returns the `ack` for a frame that is about to be sent. That frame replaces an acknowledgement that waits.
+    mutating func takeAck() -> UInt32 {
+        ackAt = nil
+        return received
+    }
+
+    /// Returns the messages that are due and that `mayTransmit` lets pass.
+    mutating func takeDue(from outbox: Outbox, at now: Duration, mayTransmit: (Text) -> Bool) -> [Due] {
         if let repeatAt, repeatAt <= now { rewind(interval: min(interval * 2, Self.maxInterval)) }
         guard isConnected, let backlog = outbox.texts(after: acknowledged) else { return [] }
-        var due: [(Int, Text)] = []
+        var due: [Due] = []
         var bytes = 0
         for (offset, text) in backlog.prefix(Self.maxUnacknowledged).enumerated() {
             bytes += offset == 0 ? 0 : text.size
@@ -77,7 +100,7 @@ struct MessageStream {
             guard bytes <= Self.maxUnacknowledgedBytes, mayTransmit(text) else { break }
             sent += 1
             repeatAt = repeatAt ?? now + interval
-            due.append((sent, text))
+            due.append(Due(number: sent, text: text, ackMayWait: Self.ackMayWait(earlier: offset, bytes: bytes)))
         }
         return due
     }
@@ -89,6 +112,12 @@ struct MessageStream {
         interval = Self.firstInterval
         repeatAt = sent > number ? now + interval : nil
         outbox.drop(through: number)
+    }
+
+    /// An app may wait for each message, so the first unacknowledged message needs a prompt acknowledgement. So does
+    /// each message in the second half of the window, because the next message may not fit.
+    private static func ackMayWait(earlier: Int, bytes: Int) -> Bool {
+        earlier > 0 && earlier + 1 < maxUnacknowledged / 2 && bytes < maxUnacknowledgedBytes / 2
     }
 
     private mutating func rewind(interval: Duration) {

@@ -160,8 +160,10 @@ final class Phone: SessionPart {
     }
 
     func willLogOut() {
-        for leg in legs {
-            if let frame = leg.logoutFrame(at: core.scheduler.now) { core.session.send(.leg, frame) }
+        for call in all {
+            for leg in call.openLegs {
+                if let frame = leg.logoutFrame(at: core.scheduler.now) { call.report(frame, of: leg) }
+            }
         }
     }
 

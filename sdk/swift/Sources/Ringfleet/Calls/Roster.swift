@@ -54,19 +54,19 @@ final class Roster {
         return .init(callId: id, users: present.map(\.user), hears: heardUsers)
     }
 
-    func apply(_ view: RosterView, on scheduler: Scheduler) {
+    func apply(_ view: RosterView, samePaths: Bool, on scheduler: Scheduler) {
         (id, isOpen) = (view.callId, view.open ?? false)
         let earlier = seats
         seats = []
         for entry in view.members ?? [] where self[entry.user] == nil {
             let seat = earlier.first { $0.member.user == entry.user } ?? Seat(entry.member)
-            update(seat, by: entry, on: scheduler)
+            update(seat, by: entry, samePaths: samePaths, on: scheduler)
             seats.append(seat)
         }
         for seat in earlier where self[seat.member.user] !== seat { seat.link = nil }
     }
 
-    private func update(_ seat: Seat, by entry: RosterView.Entry, on scheduler: Scheduler) {
+    private func update(_ seat: Seat, by entry: RosterView.Entry, samePaths: Bool, on scheduler: Scheduler) {
         let next = entry.member
         seat.member.state = next.state
         seat.member.appearance.merge(next.appearance)
@@ -83,6 +83,6 @@ final class Roster {
             joins += 1
             seat.member.joins = joins
         }
-        link.stream?.setConnected(legID != 0 && next.state == .connected)
+        link.stream?.setConnected(legID != 0 && next.state == .connected, samePaths: samePaths)
     }
 }

@@ -276,6 +276,7 @@ struct LegView: Decodable {
     var roster: RosterView?
     var canAdd: Bool?
     var room: Room?
+    var samePaths: Bool?
 }
 
 struct CallMessage: Codable {
@@ -285,6 +286,7 @@ struct CallMessage: Codable {
     var ack: UInt32?
     var text: String?
     var peer: String?
+    var ackMayWait: Bool?
 }
 
 /// A PeerMessage or its PeerReceipt.
