@@ -48,16 +48,30 @@ internal class CallMessages(private val session: Session, private val limits: Me
         return receipt
     }
 
-    fun transmit(leg: Leg) = links(leg).forEach { transmitOver(leg, it) }
+    /** Sends the texts that are due. From its confirm on, a caller sends them only to the confirmed device. */
+    fun transmit(leg: Leg) = links(leg).forEach { link ->
+        val receivers = if (leg.hasConfirmed) listOfNotNull(leg.confirmedStream) else streams(leg, link)
+        receivers.forEach { transmitTo(leg, link, it) }
+    }
 
-    private fun transmitOver(leg: Leg, link: Link) = streams(leg, link).forEach { stream ->
+    /** Sends the acknowledgements that are due, or [all] that wait. */
+    fun sendAcks(leg: Leg, all: Boolean = false) = links(leg).forEach { link ->
+        streams(leg, link)
+            .filter { it.ackAt != NEVER }
+            .filter { all || timers.isDue(it.ackAt) }
+            .forEach { sendFrame(leg, link, it) }
+    }
+
+    private fun transmitTo(leg: Leg, link: Link, stream: Stream) {
         for (payload in generateSequence { stream.next(link.outbox, timers.now) }) {
             val pauseMs = limits.pace(payload)
             if (pauseMs > 0) {
                 timers.wakeAfter(pauseMs)
                 break
             }
-            sendFrame(leg, link, stream, "seq" to stream.markSent(timers.now), "text" to payload.text)
+            val seq = stream.markSent(timers.now)
+            val ackMayWait = stream.ackMayWait(link.outbox)
+            sendFrame(leg, link, stream, "seq" to seq, "text" to payload.text, "ackMayWait" to ackMayWait)
         }
         timers.wakeAt(stream.repeatAt)
     }
@@ -75,8 +89,9 @@ internal class CallMessages(private val session: Session, private val limits: Me
         if (leg.end == null && hasRoom && seq == stream.received + 1) {
             stream.received = seq
             if (emitter.hasSubscribers) emitter.emit(received.message) else inbox += received
+            if (frame.boolean("ackMayWait")) return stream.delayAck(timers.now)
         }
-        sendFrame(leg, link, stream, "ack" to stream.received)
+        sendFrame(leg, link, stream)
     }
 
     /** Called when the call is answered. From then on only the stream of the device in the call matters. */
@@ -103,8 +118,9 @@ internal class CallMessages(private val session: Session, private val limits: Me
 
     private fun streams(leg: Leg, link: Link) = if (link.seat == null) leg.streams.values else setOfNotNull(link.stream)
 
+    /** Each frame acknowledges the texts that have arrived. */
     private fun sendFrame(leg: Leg, link: Link, stream: Stream, vararg fields: Pair<String, Any>) {
         val address = Json.of("invitationId" to leg.id, "peerLegId" to stream.legId, "peer" to link.seat?.member?.user)
-        session.send("callMessage", address + Json.of(*fields))
+        session.send("callMessage", address + Json.of("ack" to stream.takeAck(), *fields))
     }
 }

@@ -119,6 +119,12 @@ internal class Leg(
     val side = sideName(record.isCaller)
     val isAnswered: Boolean get() = answeredAt != null
     val peerStream: Stream? get() = streams[peerDevice]
+
+    /** Whether this caller has confirmed an accept in a call of two. */
+    val hasConfirmed: Boolean get() = roster == null && record.machine.confirmed.isNotEmpty()
+
+    /** The stream of the device that this caller has confirmed, or of a leg that has since taken over from it. */
+    val confirmedStream: Stream? get() = if (isAnswered) peerStream else streams[record.machine.confirmed]
     val peerHeld: Boolean get() = roster?.allHold ?: peerInputs.held
     val talkMs: Long get() = talkMsUntil(now)
 
@@ -215,7 +221,9 @@ internal class Leg(
     fun applyView(view: Json, onPeerReplaced: () -> Unit) {
         if (view.uint32("legId") != legId || settled) return
         peerUnsupported = view.boolean("unsupported")
-        if (end == null && view.child("end") == null) view.child("roster")?.let(::applyRoster)
+        if (end == null && view.child("end") == null) {
+            view.child("roster")?.let { applyRoster(it, view.boolean("samePaths")) }
+        }
         if (roster == null) applyPeers(view, onPeerReplaced)
         val viewEnd = LegEnd(view.child("end") ?: return applyTerms(view))
         if (waitUntil != null) end = end?.copy(talkMs = viewEnd.talkMs) // both sides get the same time
@@ -358,12 +366,12 @@ internal class Leg(
     }
 
     private fun takeFirstRoster() {
-        if (roster == null) record.roster?.let(::applyRoster)
+        if (roster == null) record.roster?.let { applyRoster(it, samePaths = false) }
     }
 
-    private fun applyRoster(json: Json) {
+    private fun applyRoster(json: Json, samePaths: Boolean) {
         val group = roster ?: Roster().also { if (isAnswered) seatPeer(it, pair()) else pair().close() }
-        roster = group.update(json)
+        roster = group.update(json, samePaths)
         if (media.state == MediaState.CONNECTED && !group.hearsAnybody) {
             media.report(connected = false, now)
             if (isAnswered) changed = true
@@ -382,11 +390,11 @@ internal class Leg(
     }
 
     private fun applyPeers(view: Json, onPeerReplaced: () -> Unit) {
-        streams.values.forEach { it.connected = false }
-        view.children("peers").forEach {
+        val listed = view.children("peers").mapNotNull {
             if (it.boolean("joined") && view.child("end") == null) followPeer(it, onPeerReplaced)
-            applyPeer(it)
+            applyPeer(it, view.boolean("samePaths"))
         }
+        streams.values.filter { it !in listed }.forEach { it.followView(connected = false, samePaths = false) }
     }
 
     /** Notes a leg that has taken over the other side. */
@@ -397,15 +405,17 @@ internal class Leg(
         streams.clear()
     }
 
-    private fun applyPeer(peer: Json) {
+    /** Returns null for a device that is not in the call. */
+    private fun applyPeer(peer: Json, samePaths: Boolean): Stream? {
         val device = peer.string("device")
         if ((!record.isCaller || joined) && peerDevice.isEmpty()) peerDevice = device
-        if (peerDevice.isNotEmpty() && device != peerDevice) return
+        if (peerDevice.isNotEmpty() && device != peerDevice) return null
         // If the other app is restarted while the call rings, it has a new leg, which needs all messages again.
         val stream = streams[device]?.takeIf { it.legId == peer.uint32("legId") } ?: Stream(peer.uint32("legId"))
         if (device in streams || streams.size < MAX_STREAMS) streams[device] = stream
-        stream.connected = peer.boolean("connected")
+        stream.followView(peer.boolean("connected"), samePaths)
         if (device == peerDevice) peerInputs = Inputs(peer)
+        return stream
     }
 
     private fun talkMsUntil(time: Long) = end?.talkMs ?: answeredAt?.let { (time - it).coerceIn(0, MAX_UINT32) } ?: 0

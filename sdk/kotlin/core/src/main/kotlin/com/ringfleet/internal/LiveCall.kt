@@ -69,7 +69,7 @@ internal class LiveCall(private val phone: Phone, records: List<Record>) {
         openLegs.forEach(::updateLeg)
         openLegs.removeAll { it.end != null && it.settled }
         if (!isDecided) decideOutcome()
-        if (graceMs > 0) legs.filter(::carriesMessages).filter { it.end == null }.forEach(messages::transmit)
+        if (graceMs > 0) transmit()
         if (!hasEnded) show()
         membership.showLinks()
         if (hasEnded && openLegs.isEmpty()) phone.forget(this)
@@ -153,10 +153,21 @@ internal class LiveCall(private val phone: Phone, records: List<Record>) {
     /** After the answer, other members of a team may still ring for a moment. */
     private fun carriesMessages(leg: Leg) = if (isDecided) leg === main else leg.end == null
 
+    private fun transmit() {
+        val carriers = legs.filter(::carriesMessages).filter { it.end == null }
+        // A confirm cancels the other invitations of a team, but their legs end only when the node has answered.
+        val confirmed = legs.find { it.hasConfirmed }
+        carriers.filter { confirmed == null || it === confirmed }.forEach(messages::transmit)
+        carriers.forEach(messages::sendAcks)
+    }
+
     private fun updateLeg(leg: Leg) {
         leg.followInvitation()
         session.timers.wakeAt(leg.advance())
-        if (graceMs > 0) leg.takeFrame(graceMs)?.let { session.send("leg", it) }
+        if (graceMs == 0L) return
+        val frame = leg.takeFrame(graceMs) ?: return
+        if (leg.end != null) messages.sendAcks(leg, all = true)
+        session.send("leg", frame)
     }
 
     private fun decideOutcome() {

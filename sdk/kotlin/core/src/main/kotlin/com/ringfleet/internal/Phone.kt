@@ -131,7 +131,10 @@ internal class Phone(val session: Session, val limits: MessageLimits, val querie
 
     override fun disconnected(since: Long, sleptMs: Long) = changeLegs { it.markAway(since, sleptMs) }
 
-    override fun loggingOut() = all.mapNotNull { it.main.logoutFrame() }.forEach { session.send("leg", it) }
+    override fun loggingOut() = all.forEach { call ->
+        call.messages.sendAcks(call.main, all = true)
+        call.main.logoutFrame()?.let { session.send("leg", it) }
+    }
 
     override fun tick() = all.toList().forEach(LiveCall::update)
 

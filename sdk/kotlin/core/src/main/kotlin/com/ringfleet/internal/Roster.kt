@@ -23,20 +23,20 @@ internal class Seat(var member: Member) {
     /** The app has been told that the member is in the call. */
     var known = false
 
-    fun update(json: Json) {
+    fun update(json: Json, samePaths: Boolean) {
         member = member.copy(
             state = enumOf(json.enumName("state"), unknown = MemberState.LEFT),
             name = json.string("name").ifEmpty { member.name },
             picture = json.string("picture").ifEmpty { member.picture },
         )
-        if (member.isInCall) return followLeg(json)
+        if (member.isInCall) return followLeg(json, samePaths)
         member = Inputs().applyTo(member)
         link = null
         heard = false
         known = false
     }
 
-    private fun followLeg(json: Json) {
+    private fun followLeg(json: Json, samePaths: Boolean) {
         val legId = json.uint32("legId")
         val current = link?.takeIf { legId == 0L || legId == (it.stream?.legId ?: legId) } ?: Link().also { link = it }
         if (legId != 0L) {
@@ -47,7 +47,7 @@ internal class Seat(var member: Member) {
                 current.hasNewLeg = true
             }
         }
-        current.stream?.connected = legId != 0L && member.state == MemberState.CONNECTED
+        current.stream?.followView(legId != 0L && member.state == MemberState.CONNECTED, samePaths)
     }
 }
 
@@ -78,14 +78,15 @@ internal class Roster(private val name: String? = null) {
             else -> PeerState.RECONNECTING.takeIf { seated.isNotEmpty() }
         }
 
-    fun update(json: Json): Roster = apply {
+    fun update(json: Json, samePaths: Boolean = false): Roster = apply {
         id = json.string("callId")
         isOpen = json.boolean("open")
         val earlier = seats.toMutableMap()
         seats.clear()
         for (member in json.children("members")) {
             val user = member.string("user")
-            seats.getOrPut(user) { earlier.remove(user) ?: Seat(Member(user, MemberState.LEFT)) }.update(member)
+            val seat = seats.getOrPut(user) { earlier.remove(user) ?: Seat(Member(user, MemberState.LEFT)) }
+            seat.update(member, samePaths)
         }
         earlier.values.forEach { it.link = null }
     }

@@ -37,15 +37,16 @@ internal class Stream(val legId: Long) {
     private var sent = 0L
     private var waitMs = FIRST_WAIT_MS
 
-    /** Whether the last view lists the other leg as connected. Setting it makes unacknowledged messages due again. */
+    /** Whether the last view lists the other leg as connected. */
     var connected = false
-        set(value) {
-            field = value
-            rewind(FIRST_WAIT_MS)
-        }
+        private set
 
     /** The sequence number of the last message that was accepted for the app. */
     var received = 0L
+
+    /** When [received] must be acknowledged, unless a message carries it earlier. */
+    var ackAt = NEVER
+        private set
 
     /** The highest sequence number that the other leg has acknowledged. */
     var acked = 0L
@@ -53,12 +54,36 @@ internal class Stream(val legId: Long) {
     var repeatAt = NEVER
         private set
 
+    /**
+     * Whether the acknowledgement of the last sent message may wait. An app may wait for each message, so the first
+     * message is acknowledged at once. So is each message in the second half of the window, because the next message
+     * may not fit.
+     */
+    fun ackMayWait(outbox: Outbox): Boolean =
+        sent - acked in 2 until MAX_UNACKED_MESSAGES / 2 && bytesBeyondFirst(outbox, sent) < MAX_UNACKED_BYTES / 2
+
+    /** Applies a view. Unacknowledged messages become due again if they may have been lost on an earlier path. */
+    fun followView(connected: Boolean, samePaths: Boolean) {
+        val unbroken = samePaths && this.connected && connected
+        this.connected = connected
+        if (!unbroken) rewind(FIRST_WAIT_MS)
+    }
+
+    fun delayAck(now: Long) {
+        ackAt = minOf(ackAt, now + ACK_DELAY_MS)
+    }
+
+    /** Returns the `ack` for a frame that is sent now. No acknowledgement waits after that. */
+    fun takeAck(): Long {
+        ackAt = NEVER
+        return received
+    }
+
     /** Returns the message that may be sent now, if any. */
     fun next(outbox: Outbox, now: Long): Payload? {
         if (now >= repeatAt) rewind(minOf(2 * waitMs, MAX_WAIT_MS))
         if (!connected || sent - acked >= MAX_UNACKED_MESSAGES) return null
-        val bytesBeyondFirst = (acked + 2..sent + 1).sumOf { outbox[it]?.bytes ?: 0 }
-        return outbox[sent + 1].takeIf { bytesBeyondFirst <= MAX_UNACKED_BYTES }
+        return outbox[sent + 1].takeIf { bytesBeyondFirst(outbox, sent + 1) <= MAX_UNACKED_BYTES }
     }
 
     /** Notes that the result of [next] is sent, and returns its number. */
@@ -76,6 +101,8 @@ internal class Stream(val legId: Long) {
         outbox.acknowledged(ack)
     }
 
+    private fun bytesBeyondFirst(outbox: Outbox, lastSeq: Long) = (acked + 2..lastSeq).sumOf { outbox[it]?.bytes ?: 0 }
+
     private fun rewind(nextWaitMs: Long) {
         sent = acked
         repeatAt = NEVER
@@ -83,6 +110,7 @@ internal class Stream(val legId: Long) {
     }
 
     private companion object {
+        const val ACK_DELAY_MS = 200L
         const val FIRST_WAIT_MS = 1_000L
         const val MAX_WAIT_MS = 8_000L
         const val MAX_UNACKED_MESSAGES = 32
