@@ -107,7 +107,9 @@ public final class CallMedia: ObservableObject {
     }
 
     private func makeConnection(to user: String, ice: IceConfiguration?) throws -> Connection {
-        let connection = try Connection { [weak self] in self?.show($0, of: user) }
+        // An answer starts the audio unit and its microphone, unless the app starts the audio itself. An offer does not.
+        let isEarly = call.direction == .outgoing || RTCAudioSession.sharedInstance().useManualAudio
+        let connection = try Connection(allowsEarlyNegotiation: isEarly) { [weak self] in self?.show($0, of: user) }
         if let ice { try connection.setIceConfiguration(ice) }
         connection.send(microphone.track)
         if let camera { connection.send(camera.track) }

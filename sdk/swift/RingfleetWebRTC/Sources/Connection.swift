@@ -20,6 +20,8 @@ final class Connection: PeerConnection {
     }()
     private static let constraints = RTCMediaConstraints(mandatoryConstraints: nil, optionalConstraints: nil)
 
+    let allowsEarlyNegotiation: Bool
+
     private let connection: RTCPeerConnection
     /// The framework refuses a new configuration that differs in more than a few fields, so this one is reused.
     private let configuration = RTCConfiguration()
@@ -28,7 +30,8 @@ final class Connection: PeerConnection {
     private var isPaused = false
     private(set) var isClosed = false
 
-    init(onVideo: @escaping @MainActor @Sendable (RemoteVideo?) -> Void) throws {
+    init(allowsEarlyNegotiation: Bool, onVideo: @escaping @MainActor @Sendable (RemoteVideo?) -> Void) throws {
+        self.allowsEarlyNegotiation = allowsEarlyNegotiation
         configuration.sdpSemantics = .unifiedPlan
         configuration.continualGatheringPolicy = .gatherContinually
         delegate = ConnectionDelegate(onVideo: onVideo)
@@ -86,6 +89,11 @@ final class Connection: PeerConnection {
             for encoding in parameters.encodings { encoding.isActive = !isPaused }
             sender.parameters = parameters
         }
+    }
+
+    /// The framework applies parameters at once, but reports no failure. So this reads them again.
+    func areSendersPaused() async -> Bool {
+        connection.senders.allSatisfy { sender in !sender.parameters.encodings.contains(where: \.isActive) }
     }
 
     func statsEntries() async -> [WebRTCStatsEntry] {

@@ -12,6 +12,7 @@ final class CallRecord {
     /// The link of the call of two. When the call becomes a group, it continues as the link to that member.
     private(set) var pair: Link
     private(set) lazy var membership = Membership(of: self, core: core)
+    private(set) lazy var earlyOffer = EarlyOffer(of: self, core: core)
     var ice: (configuration: IceConfiguration, renewAt: Duration)?
     let media: Media
     /// The number of crossing calls that this call may still join. While it is positive, the call does not end with its
@@ -166,6 +167,7 @@ final class CallRecord {
     func receive(_ message: CallMessage, on leg: Leg) {
         // After the answer, other members of a team may still ring for a moment.
         guard outcome == nil ? leg.end == nil : leg === main else { return }
+        if let sdp = message.earlyOffer?.nonEmpty { earlyOffer.receive(sdp, from: message.peerLegId, on: leg) }
         let sender = message.peer?.nonEmpty ?? leg.invitation.peer
         changeStreams(of: leg) { link, stream in
             guard stream.legID == message.peerLegId, sender == link.user ?? leg.invitation.peer else { return }
@@ -178,6 +180,7 @@ final class CallRecord {
             if isNext {
                 stream.received = number
                 mailbox.add(text, from: sender, legID: stream.legID, on: core.scheduler)
+                if mailbox !== inbox { earlyOffer.note(signal: text, from: stream.legID, on: leg) }
             }
             if isNext && message.ackMayWait == true {
                 stream.delayAck(at: now)
@@ -250,8 +253,10 @@ final class CallRecord {
         for leg in outcome == nil ? legs : [main] where grace != nil && leg.end == nil { sendMessages(on: leg) }
         if core.scheduler.isDue(hangUpDeadline) { hangUpDeadline = nil }
         if let deadline = main.settleDeadline, now < deadline { core.scheduler.wake(at: deadline) }
-        defer { membership.resolveAdds() }
-        return status.end == nil && publish()
+        let hasChanged = status.end == nil && publish()
+        membership.resolveAdds()
+        earlyOffer.tick()
+        return hasChanged
     }
 
     private func decideOutcome() {

@@ -66,6 +66,11 @@ final class Leg {
     var confirmedStream: MessageStream? { invitation.machine.confirmedDevice.flatMap { streams[$0] } }
     var isPeerHeld: Bool { roster?.isHeldByAll ?? peerInputs.isHeld }
 
+    var maySendEarlyOffer: Bool {
+        guard invitation.direction == .outgoing, roster == nil else { return false }
+        return invitation.state == .sending || invitation.state == .ringing
+    }
+
     /// The users whose media the app has reported as connected.
     private var heard: [String] { roster?.heardUsers ?? (media.state == .connected ? [invitation.peer] : []) }
 
@@ -264,6 +269,7 @@ final class Leg {
             invitationId: invitationID, legId: id, side: invitation.direction.side, peer: invitation.peer,
             peerDevice: peerDevice, peerSeen: (peerStream != nil).ifSet, answered: (answeredAt != nil).ifSet,
             busy: isBusy.ifSet, talkMs: talkMs(at: now), end: end, group: roster?.frame)
+        frame.takesEarlyOffer = (invitation.direction == .incoming && invitation.outcome == nil).ifSet
         guard let answeredAt, maxAbsence != nil else { return frame }
         frame.keepsTicket = true
         frame.ticket = ticket

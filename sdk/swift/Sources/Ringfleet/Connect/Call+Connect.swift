@@ -2,7 +2,8 @@ extension Call {
     /// Negotiates a WebRTC connection over the call, restarts ICE when the path is lost, reports the media, pauses it
     /// while a side holds the call, and closes the connection when the call is ending (docs/apps/video.md).
     ///
-    /// Both sides call it once, at any stage of the call. Nothing is sent before the call is accepted.
+    /// Both sides call it once, at any stage of the call. No media is sent before the call is accepted. The
+    /// negotiation also waits for that, unless the connection has ``PeerConnection/allowsEarlyNegotiation``.
     ///
     /// An app with the option `groups` uses ``connectMembers(nodeServers:onError:makeConnection:)`` instead. In a group
     /// this method connects no further member, and reports an error with the cause `GROUPS_UNSUPPORTED`.
@@ -12,7 +13,7 @@ extension Call {
     ///   - onError: Is called if the negotiation has failed and stops. The default prints the error and hangs up a
     ///     call of two.
     ///   - makeConnection: Makes a connection with its tracks. It is called at once, and again whenever the other side
-    ///     has restarted or moved.
+    ///     has restarted or moved, or a crossing call has made an early offer useless.
     @MainActor
     public func connect(
         nodeServers: Bool = true, onError: (@MainActor (any Error) -> Void)? = nil,

@@ -59,6 +59,8 @@ final class Connector {
     }
 
     private func keep(_ links: [Link]) {
+        for entry in entries where entry.negotiation?.isCrossed == true { entry.negotiation?.close() }
+        entries.removeAll { $0.negotiation?.isClosed == true }
         for entry in entries where !links.contains(where: { $0 === entry.link }) { entry.negotiation?.close() }
         entries = links.map { link in entries.first { $0.link === link } ?? (link, negotiate(over: link)) }
     }

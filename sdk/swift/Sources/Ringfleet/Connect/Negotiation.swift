@@ -1,7 +1,8 @@
 /// Negotiates one connection with one leg of the other side, and restarts ICE.
 ///
 /// Only the side that has the turn makes an offer, and the other side asks for the turn first. Offers therefore never
-/// collide, and no description is rolled back.
+/// collide, and no description is rolled back. The exception is an early offer, which the caller makes without the turn
+/// before the call is active (docs/apps/video.md, "Early offers").
 @MainActor
 final class Negotiation {
     private typealias Step = @MainActor @Sendable () async throws -> Void
@@ -9,18 +10,23 @@ final class Negotiation {
     /// A path that is only disconnected often recovers by itself within this time.
     private static let firstRestart = Duration.seconds(3)
     private static let nextRestart = Duration.seconds(10)
+    /// The network may have changed since a caller has gathered its candidates during the ring.
+    private static let earlyRestart = Duration.seconds(5)
     private static let sendAgain = Duration.milliseconds(250)
     private static let askAgain = Duration.seconds(1)
     private static let statsInterval = Duration.seconds(2)
+
+    private(set) var isClosed = false
 
     private let call: Call
     private let connection: any PeerConnection
     /// It is used only under the client's lock.
     private let link: Link
     private let usesNodeServers: Bool
-    /// The steps run one after the other, from the accept on.
+    /// The steps run one after the other.
     private let steps = AsyncStream.makeStream(of: Step.self)
     private var tasks: [Task<Void, Never>] = []
+    private var reading: Task<Void, Never>?
     private var restarts: Task<Void, any Error>?
     private var measuring: Task<Void, any Error>?
     private var stats = StatsReader()
@@ -33,6 +39,21 @@ final class Negotiation {
     private var awaitsAnswer = false
     /// This side has begun its first offer or answer, which covers all tracks that were added before.
     private var hasBegun = false
+
+    /// The call is answered. Until then no signal of the other side is applied.
+    private var isActive = false
+    /// This side has tried to make an early offer, whatever has become of it.
+    private var hasTriedEarlyOffer = false
+    /// The caller has set an early offer, and has received neither its answer nor the turn.
+    private var hasOpenEarlyOffer = false
+    /// The callee has answered an early offer. Until it receives the turn, an `ask` has crossed that answer.
+    private var ignoresAsk = false
+    /// The callee has answered an early offer, so its senders are paused until the call is active.
+    private var isPausedUntilActive = false
+    /// An answer that waits for the call to become active, because the senders could not be paused.
+    private var keptAnswer: String?
+    /// The candidates that the other side must not get yet. Nil once candidates are sent as they are found.
+    private var keptCandidates: [IceCandidate]? = []
 
     init(
         _ call: Call, _ connection: any PeerConnection, link: Link, nodeServers: Bool,
@@ -55,14 +76,21 @@ final class Negotiation {
             }
         }
         tasks = [watching, negotiating]
+        if connection.allowsEarlyNegotiation { tasks.append(Task { await followEarlyStages() }) }
+        tasks.append(Task { await awaitAnswer() })
     }
+
+    /// A crossing call has made this side the callee, so the connection with its early offer must be replaced.
+    var isCrossed: Bool { hasTriedEarlyOffer && call.direction == .incoming }
 
     func followHold() {
         let isMemberHeld = call.core.read { seat?.member.isHeld }
-        connection.setPaused(call.isHeld || isMemberHeld ?? call.isPeerHeld)
+        let isHeld = call.isHeld || isMemberHeld ?? call.isPeerHeld
+        connection.setPaused(isHeld || isPausedUntilActive)
     }
 
     func close() {
+        isClosed = true
         for task in tasks { task.cancel() }
         restarts?.cancel()
         connection.close()
@@ -95,20 +123,119 @@ final class Negotiation {
     }
 
     private func run() async throws {
-        guard await call.answered.isAccepted, !Task.isCancelled else { return }
-        // Both sides send a first message, because an app that has not called `connect` yet may consume one of them.
-        owesTurn = call.core.read { seat?.leads ?? (call.record.status.direction == .incoming) }
-        needsOffer = !owesTurn
-        let reading = Task { await readSignals() }
-        defer { reading.cancel() }
-        try await proceed()
+        defer { reading?.cancel() }
         for await step in steps.stream {
             try Task.checkCancellation()
             try await step()
             try Task.checkCancellation()
-            try await proceed()
+            if isActive { try await proceed() }
         }
     }
+
+    // MARK: Until the call is active
+
+    private func followEarlyStages() async {
+        for await _ in call.core.read({ call.record.earlyOffer.changes.stream(startingWith: [()], limit: 1) }) {
+            steps.continuation.yield { [weak self] in try await self?.prepare() }
+        }
+    }
+
+    private func awaitAnswer() async {
+        guard await call.answered.isAccepted else { return }
+        steps.continuation.yield { [weak self] in try await self?.begin() }
+    }
+
+    private var earlyStage: EarlyOffer.Stage {
+        call.core.read { link === call.record.pair ? call.record.earlyOffer.stage : .waiting }
+    }
+
+    private func prepare() async throws {
+        if isActive || isCrossed { return }
+        switch earlyStage {
+        case .waiting: break
+        case .mayOffer: if !hasTriedEarlyOffer { await makeEarlyOffer() }
+        case .maySendCandidates: try await sendKeptCandidates()
+        case .mayAnswer: try await answerEarlyOffer()
+        }
+    }
+
+    /// After a failure the caller asks for the turn when the call is active, as it does without an early offer.
+    private func makeEarlyOffer() async {
+        hasTriedEarlyOffer = true
+        do {
+            try await beginDescription()
+            let offer = try await connection.makeOffer()
+            try Task.checkCancellation()
+            hasOpenEarlyOffer = true
+            call.core.run { call.record.earlyOffer.send(offer) }
+        } catch {
+            hasBegun = false
+        }
+    }
+
+    /// After a failure the callee sends `turn` when the call is active, and so gets a new offer.
+    private func answerEarlyOffer() async throws {
+        guard !ignoresAsk else { return }
+        guard let offer = call.core.run({ link === call.record.pair ? call.record.earlyOffer.take() : nil }) else {
+            return
+        }
+        do {
+            try await beginDescription()
+            keptAnswer = try await connection.makeAnswer(to: offer)
+        } catch {
+            hasBegun = false
+            return
+        }
+        try Task.checkCancellation()
+        ignoresAsk = true
+        if isActive { return }
+        // With this answer a modified caller could connect and receive media without confirming the accept.
+        isPausedUntilActive = true
+        followHold()
+        if await connection.areSendersPaused() { try await sendKeptAnswer() }
+    }
+
+    /// Takes up the part of the caller or of the callee when the call has become active.
+    private func begin() async throws {
+        if isCrossed { return }
+        isActive = true
+        let isCallee = call.core.read { seat?.leads ?? (call.record.status.direction == .incoming) }
+        if hasOpenEarlyOffer {
+            restartIce(after: Self.earlyRestart)
+            let isAnswered = call.core.read { call.record.earlyOffer.isAnsweredByConfirmedDevice }
+            if !isAnswered { try await send(Signal(webrtc: .ask)) }
+        } else {
+            if isCallee { try await answerEarlyOffer() }
+            try Task.checkCancellation()
+            isPausedUntilActive = false
+            if ignoresAsk { followHold() }
+            try await sendKeptAnswer()
+            // Both sides send a first message, because an app that has not called `connect` yet may consume one.
+            owesTurn = isCallee && !ignoresAsk
+            if !isCallee { needsOffer = true }
+        }
+        reading = Task { await readSignals() }
+    }
+
+    private func sendKeptAnswer() async throws {
+        guard let answer = keptAnswer.takeValue() else { return }
+        try await send(Signal(webrtc: .answer, sdp: answer))
+        try await sendKeptCandidates()
+    }
+
+    /// Leaves out the candidates that a description has just brought to the other side.
+    private func sendKeptCandidates(exceptIn sdp: String = "") async throws {
+        for candidate in keptCandidates.takeValue() ?? [] where !candidate.isListed(in: sdp) {
+            try await send(Signal(webrtc: .candidate, candidate: candidate))
+        }
+    }
+
+    private func sendOrKeep(_ candidate: IceCandidate) async throws {
+        guard keptCandidates != nil else { return try await send(Signal(webrtc: .candidate, candidate: candidate)) }
+        keptCandidates?.append(candidate)
+    }
+
+    // MARK: Signals
 
     /// Takes one message at a time, so that the mailbox limits how much the other side can queue here.
     private func readSignals() async {
@@ -126,18 +253,25 @@ final class Negotiation {
     private func receive(_ signal: Signal) async throws {
         switch signal.webrtc {
         case .ask:
-            owesTurn = true
+            if !ignoresAsk { owesTurn = true }
         case .turn:
             (hasTurn, awaitsTurn) = (true, false)
+            ignoresAsk = false
+            if hasOpenEarlyOffer { needsOffer = true }  // The callee has not used the early offer.
+            hasOpenEarlyOffer = false
         case .offer:
             try await beginDescription()
             let answer = try await connection.makeAnswer(to: signal.sdp ?? "")
             try await send(Signal(webrtc: .answer, sdp: answer))
             followHold()
+            try await sendKeptCandidates(exceptIn: answer)
         case .answer:
             try await connection.setAnswer(signal.sdp ?? "")
             awaitsAnswer = false
             followHold()
+            if hasOpenEarlyOffer { hasTurn = true }
+            hasOpenEarlyOffer = false
+            try await sendKeptCandidates()
         case .candidate:
             // A candidate may be out of date after an ICE restart, and the other candidates may still work.
             if let candidate = signal.candidate { try? await connection.add(candidate) }
@@ -147,7 +281,7 @@ final class Negotiation {
     }
 
     private func proceed() async throws {
-        if awaitsAnswer { return }
+        if awaitsAnswer || hasOpenEarlyOffer { return }
         if owesTurn {
             (owesTurn, hasTurn) = (false, false)
             try await send(Signal(webrtc: .turn))
@@ -159,7 +293,9 @@ final class Negotiation {
         }
         try await beginDescription()
         awaitsAnswer = true
-        try await send(Signal(webrtc: .offer, sdp: try await connection.makeOffer()))
+        let offer = try await connection.makeOffer()
+        try await send(Signal(webrtc: .offer, sdp: offer))
+        try await sendKeptCandidates(exceptIn: offer)
     }
 
     /// Any offer may restart ICE, which needs a valid credential on both sides.
@@ -197,6 +333,8 @@ final class Negotiation {
         }
     }
 
+    // MARK: The connection's events
+
     private func handle(_ event: PeerConnectionEvent) {
         switch event {
         case .negotiationNeeded:
@@ -204,9 +342,7 @@ final class Negotiation {
             needsOffer = true
             steps.continuation.yield {}
         case .candidate(let candidate):
-            steps.continuation.yield { [weak self] in
-                try await self?.send(Signal(webrtc: .candidate, candidate: candidate))
-            }
+            steps.continuation.yield { [weak self] in try await self?.sendOrKeep(candidate) }
         case .connected:
             restarts.takeValue()?.cancel()
             report(isConnected: true)
@@ -219,9 +355,13 @@ final class Negotiation {
         }
     }
 
-    /// Restarts continue until there is a path, because a restart that finds no network causes no further event.
     private func losePath(restartingAfter delay: Duration) {
         report(isConnected: false)
+        restartIce(after: delay)
+    }
+
+    /// Restarts continue until there is a path, because a restart that finds no network causes no further event.
+    private func restartIce(after delay: Duration) {
         guard restarts == nil else { return }
         restarts = Task {
             if delay > .zero { try await clock.sleep(for: delay) }
@@ -230,5 +370,13 @@ final class Negotiation {
                 try await clock.sleep(for: Self.nextRestart)
             }
         }
+    }
+}
+
+extension IceCandidate {
+    /// Compares the fields up to the port, because a description may lack the optional fields of a candidate.
+    fileprivate func isListed(in sdp: String) -> Bool {
+        let start = "a=" + candidate.split(separator: " ").prefix(6).joined(separator: " ") + " "
+        return sdp.split(whereSeparator: \.isNewline).contains { $0.hasPrefix(start) }
     }
 }

@@ -5,6 +5,11 @@ public protocol PeerConnection: AnyObject, Sendable {
     /// All events since the connection was made. It has one reader.
     var events: AsyncStream<PeerConnectionEvent> { get }
 
+    /// Whether `connect` may call ``makeOffer()`` while the own call rings, and ``makeAnswer(to:)`` as soon as the user
+    /// has accepted, so that the first word arrives sooner (docs/apps/video.md, "Early offers"). The offer must then
+    /// have no candidates. By default it is false, and both methods are called only when the call is active.
+    var allowsEarlyNegotiation: Bool { get }
+
     func setIceConfiguration(_ configuration: IceConfiguration) throws
 
     /// Creates an offer, sets it as the local description, and returns its SDP.
@@ -24,6 +29,10 @@ public protocol PeerConnection: AnyObject, Sendable {
     /// negotiation, because there may be new senders.
     func setPaused(_ isPaused: Bool)
 
+    /// Waits until ``setPaused(_:)`` has taken effect, and returns whether all senders are paused. An answer is sent
+    /// before the call is active only if they are. By default it returns false.
+    func areSendersPaused() async -> Bool
+
     /// Returns the result of WebRTC's `getStats`, from which `connect` derives the call's quality. It is called every
     /// 2 seconds while the connection is connected. By default there are no statistics.
     func statsEntries() async -> [WebRTCStatsEntry]
@@ -32,6 +41,10 @@ public protocol PeerConnection: AnyObject, Sendable {
 }
 
 extension PeerConnection {
+    public var allowsEarlyNegotiation: Bool { false }
+
+    public func areSendersPaused() async -> Bool { false }
+
     public func statsEntries() async -> [WebRTCStatsEntry] { [] }
 }
 

@@ -171,6 +171,7 @@ struct LegFrame: Encodable {
     var replaces: UInt32?
     var group: Group?
     var inherits: Bool?
+    var takesEarlyOffer: Bool?
 }
 
 extension String {

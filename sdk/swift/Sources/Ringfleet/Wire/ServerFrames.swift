@@ -287,6 +287,7 @@ struct CallMessage: Codable {
     var text: String?
     var peer: String?
     var ackMayWait: Bool?
+    var earlyOffer: String?
 }
 
 /// A PeerMessage or its PeerReceipt.
