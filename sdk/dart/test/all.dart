@@ -1,5 +1,6 @@
 import 'client_test.dart';
 import 'connect_test.dart';
+import 'early_offer_test.dart';
 import 'machine_test.dart';
 import 'screen_test.dart';
 import 'support/harness.dart';
@@ -8,6 +9,7 @@ Future<void> main(List<String> filters) {
   machineTests();
   clientTests();
   connectTests();
+  earlyOfferTests();
   screenTests();
   return runTests(filters);
 }

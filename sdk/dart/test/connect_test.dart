@@ -4,40 +4,15 @@ import 'dart:convert';
 import 'package:ringfleet/ringfleet.dart';
 import 'package:ringfleet/webrtc.dart';
 
+import 'support/fake_connection.dart';
 import 'support/harness.dart';
 import 'support/scripted.dart';
-
-final class _Connection implements PeerConnection {
-  final log = <String>[];
-
-  Future<String> _note(String text) async {
-    log.add(text);
-    return text.contains('broken') ? throw Exception(text) : 'sdp';
-  }
-
-  @override
-  Future<void> setIceConfiguration(IceConfiguration configuration) => _note(configuration.servers.single.credential);
-  @override
-  Future<String> offer() => _note('offer');
-  @override
-  Future<String> answer(String offer) => _note('answer $offer');
-  @override
-  Future<void> applyAnswer(String answer) => _note('apply');
-  @override
-  Future<void> addCandidate(IceCandidate candidate) => _note(candidate.candidate);
-  @override
-  Future<void> restartIce() => _note('restart');
-  @override
-  Future<void> setPaused({required bool paused}) => _note(paused ? 'pause' : 'resume');
-  @override
-  Future<void> close() => _note('close');
-}
 
 /// Bob, whom alice calls. The test plays the node and alice.
 final class _Bob {
   final node = ScriptedNode();
-  final connections = <_Connection>[];
-  final byUser = <String, _Connection>{};
+  final connections = <FakeConnection>[];
+  final byUser = <String, FakeConnection>{};
   final observers = <String, PeerObserver>{};
   final errors = <Object>[];
   late final client = Client('ws://node.test', user: 'bob', network: node, clock: node.clock, groups: true);
@@ -65,7 +40,7 @@ final class _Bob {
 
   void start([Future<void>? opening]) => connect(call, (observer) async {
     this.observer = observer;
-    connections.add(_Connection());
+    connections.add(FakeConnection());
     await opening;
     return connections.last;
   }, onError: (error, _) => errors.add(error));
@@ -102,7 +77,7 @@ final class _Bob {
 
   void startMesh() => connectMembers(call, (user, observer) {
     observers[user] = observer;
-    return byUser[user] = _Connection();
+    return byUser[user] = FakeConnection();
   }, onError: (user, _, _) => errors.add(user));
 
   /// Lists alice with her first leg, and carol.
@@ -312,7 +287,7 @@ void connectTests() {
   });
 
   _test('mesh: the failure of one member does not hang up', (bob) async {
-    runZonedGuarded(() => connectMembers(bob.call, (_, _) => _Connection()), (error, _) => bob.errors.add(error));
+    runZonedGuarded(() => connectMembers(bob.call, (_, _) => FakeConnection()), (error, _) => bob.errors.add(error));
     await bob.accept();
     await bob.roster();
     await bob.carolSays(1, 'offer', 'broken');

@@ -136,13 +136,19 @@ final class Exchange {
   }
 }
 
+/// A text, and the exchange in which it has arrived. That is null if the app implements [Call] itself.
+typedef Received = ({TextMessage message, Exchange? exchange});
+
 /// The received messages that wait for a listener. While the inbox is full, further messages are not acknowledged.
 final class Inbox {
   final _waiting = <({SizedText message, String from, Exchange exchange})>[];
-  late final _events = Events<TextMessage>(onListen: _deliver);
+  late final _events = Events<Received>(onListen: _deliver);
   var _closing = false;
 
-  Stream<TextMessage> get stream => _events.stream;
+  late final Stream<TextMessage> stream = received.map((entry) => entry.message);
+
+  /// The same messages as [stream], with the legs that have sent them.
+  Stream<Received> get received => _events.stream;
 
   /// Takes a message if it is the next one of its exchange, and if there is room. Returns whether it has.
   bool offer(Exchange exchange, int seq, String text, String from) {
@@ -166,7 +172,7 @@ final class Inbox {
   void _deliver() => scheduleMicrotask(() {
     while (_waiting.isNotEmpty && _events.hasActiveListener) {
       final entry = _waiting.removeAt(0);
-      _events.addNow((text: entry.message.text, from: entry.from));
+      _events.addNow((message: (text: entry.message.text, from: entry.from), exchange: entry.exchange));
     }
     if (_closing && _waiting.isEmpty) _events.close();
   });

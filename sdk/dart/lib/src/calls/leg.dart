@@ -119,6 +119,8 @@ final class Leg {
     Incoming() => null,
   };
 
+  bool get takesEarlyOffer => side == Side.callee && answeredAt == null && end == null;
+
   Iterable<Exchange?> get _talking => roster?.links.map((link) => link.exchange) ?? [peerExchange];
 
   /// The end, once it may be shown to the app.
@@ -359,6 +361,7 @@ final class Leg {
       'peerSeen': peerExchange != null,
       'answered': answeredAt != null,
       'busy': _busy,
+      'takesEarlyOffer': takesEarlyOffer,
       'group': roster?.fields,
       'talkMs': talkMs(now),
       if (answeredAt case final start? when node.maxAbsence != null) ...{

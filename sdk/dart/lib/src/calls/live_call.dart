@@ -10,6 +10,7 @@ import '../session/session.dart';
 import '../wire/checks.dart';
 import '../wire/json.dart';
 import '../wire/view.dart';
+import 'early_offers.dart';
 import 'exchange.dart';
 import 'ice_cache.dart';
 import 'leg.dart';
@@ -35,9 +36,13 @@ final class LiveCall implements Call {
   final Session _session;
   late final membership = Membership(this, _phone);
   final peerJoined = Events<void>();
+
+  /// An event after each step until the call has an outcome, also after a step that the app does not see.
+  final stepped = Events<void>();
   late final ice = IceCache(_phone.queries, clock);
   final _media = Media();
   final _inbox = Inbox();
+  final _earlyOffers = EarlyOffers();
   final _changes = Events<CallState>();
   final _peerChanges = Events<PeerState>();
   final _answered = Completer<Outcome>();
@@ -94,6 +99,21 @@ final class LiveCall implements Call {
     final leg? => leg.exchanges[leg.confirmedDevice],
     null => null,
   };
+
+  /// Whether this device is the caller, and a connected device of a callee could get an early offer.
+  bool get canOfferEarly {
+    if (_hungUp || _confirmedLeg != null) return false;
+    return _legs.any((leg) => EarlyOffers.ringing(leg).isNotEmpty);
+  }
+
+  /// The SDP that the caller's current leg has sent while the call rang.
+  String? get earlyOffer => _earlyOffers.receivedFrom(_main.peerExchange);
+
+  /// The same as [messages], with the legs that have sent them.
+  Stream<Received> get received => _inbox.received;
+
+  /// Returns the exchange with the leg at the other end of [link]. A caller has none before the answer.
+  Exchange? exchangeOf(Link link) => link.seat == null ? _main.peerExchange : link.exchange;
 
   Clock get clock => _session.scheduler.clock;
 
@@ -186,13 +206,18 @@ final class LiveCall implements Call {
   Future<bool> sendOver(List<Link> receivers, String text) {
     final message = _phone.limits.check(text);
     if (_hungUp || end != null || receivers.isEmpty) return Future.value(false);
-    Iterable<SizedText> backlog(Link link) =>
-        link.outbox.backlog(link.seat == null ? _main.peerExchange : link.exchange);
+    Iterable<SizedText> backlog(Link link) => link.outbox.backlog(exchangeOf(link));
     final free = [...receivers.where((link) => backlog(link).hasRoomFor(message))];
     _phone.limits.admit(message, backlog(free.firstOrNull ?? receivers.first), copies: free.length);
     final receipts = Future.wait([for (final link in free) link.outbox.add(message)]);
     update();
     return receipts.then((delivered) => free.length == receivers.length && !delivered.contains(false));
+  }
+
+  /// Sends [sdp] to each device that rings, now or later. Throws if it is too long for a message.
+  void offerEarly(String sdp) {
+    _earlyOffers.own = _phone.limits.check(sdp);
+    update();
   }
 
   @override
@@ -271,6 +296,10 @@ final class LiveCall implements Call {
 
   void receiveMessage(Leg leg, Json message) {
     final peerLegId = message.integer('peerLegId');
+    if (message.optionalString('earlyOffer') case final sdp? when leg.takesEarlyOffer) {
+      _earlyOffers.keep(peerLegId, sdp);
+      stepped.add(null);
+    }
     final from = message.optionalString('peer') ?? leg.record.peer;
     final link = leg.roster == null && from == leg.record.peer ? pair : leg.roster?.seats[from]?.link;
     if (link == null) return;
@@ -303,6 +332,10 @@ final class LiveCall implements Call {
         }
       }
     }
+    if (outcome == null) {
+      _sendEarlyOffers();
+      stepped.add(null);
+    }
     for (final leg in _open) {
       _sendAcks(leg, onlyDue: true);
     }
@@ -315,6 +348,21 @@ final class LiveCall implements Call {
   bool _getsTexts(Link link, Exchange exchange) {
     if (outcome != null || link.seat != null) return true;
     return _confirmedLeg == null || exchange == confirmedExchange;
+  }
+
+  void _sendEarlyOffers() {
+    final offer = _earlyOffers.own;
+    if (offer == null || _graceMs == null || !canOfferEarly) return;
+    for (final leg in _legs) {
+      for (final exchange in EarlyOffers.ringing(leg).where(_earlyOffers.isDueFor)) {
+        if (_phone.limits.pace(offer) case final pause when pause > 0) {
+          _session.scheduler.wakeIn(pause);
+          return;
+        }
+        _earlyOffers.markSent(exchange);
+        _sendMessage(leg, pair, exchange, {'earlyOffer': offer.text});
+      }
+    }
   }
 
   /// Sends the acknowledgements that wait.
@@ -417,6 +465,7 @@ final class LiveCall implements Call {
       _changes.close();
       _peerChanges.close();
       peerJoined.close();
+      stepped.close();
       _ended.complete(end);
     }
     _phone.callChanged(this, before);

@@ -1,6 +1,7 @@
 import 'dart:async';
 
 import '../call.dart';
+import '../calls/exchange.dart';
 import '../calls/live_call.dart';
 import '../calls/roster.dart';
 import '../exception.dart';
@@ -17,6 +18,10 @@ import 'peer_connection.dart';
 /// Both sides call it once, at any stage of the call. [open] makes the connection with its tracks. It is called after
 /// the accept, and again whenever the other side has reloaded or moved.
 ///
+/// With [openEarly] the first word arrives sooner, because [open] is also called while this device's own call rings,
+/// and while this device accepts. No media is sent before the answer, and [open] is never called while an incoming call
+/// only rings. It is called again if a crossing call replaces the own call, or if the early attempt has failed.
+///
 /// [onError] is called if [open] or the negotiation has failed. That connection then negotiates no more. The default
 /// passes the error to the zone, and hangs up a call of two.
 ///
@@ -26,26 +31,31 @@ void connect(
   Call call,
   FutureOr<PeerConnection> Function(PeerObserver observer) open, {
   void Function(Object error, StackTrace stack)? onError,
+  bool openEarly = false,
 }) => _Connector(
   call,
   (_, observer) => open(observer),
   onError == null ? null : (_, error, stack) => onError(error, stack),
   pairOnly: true,
+  openEarly: openEarly,
 ).start();
 
 /// Does the same as [connect] with one connection for each member, in a call of two and in a group.
 ///
 /// [open] is called after [GroupCall.members] has listed the user, and again whenever that user has reloaded, moved or
 /// come back. The connection is closed when the user leaves. A failure in a group affects only that connection.
+///
+/// [openEarly] has no effect in a group, and in a call to a team, whose user is not known before the answer.
 void connectMembers(
   Call call,
   FutureOr<PeerConnection> Function(String user, PeerObserver observer) open, {
   void Function(String user, Object error, StackTrace stack)? onError,
-}) => _Connector(call, open, onError, pairOnly: false).start();
+  bool openEarly = false,
+}) => _Connector(call, open, onError, pairOnly: false, openEarly: openEarly && call.invitations.length == 1).start();
 
 /// Keeps one negotiation for each link of a call.
 final class _Connector {
-  _Connector(this._call, this._open, this._onError, {required this.pairOnly});
+  _Connector(this._call, this._open, this._onError, {required this.pairOnly, required this.openEarly});
 
   static const _groupError = RingfleetException(
     ErrorCode.forbidden,
@@ -57,6 +67,7 @@ final class _Connector {
   final FutureOr<PeerConnection> Function(String user, PeerObserver observer) _open;
   final void Function(String user, Object error, StackTrace stack)? _onError;
   final bool pairOnly;
+  final bool openEarly;
   final _negotiations = <Link, Negotiation>{};
   final _subscriptions = <StreamSubscription<void>>[];
 
@@ -72,21 +83,25 @@ final class _Connector {
   Iterable<Link> get _links =>
       _call is LiveCall ? _call.links.where((link) => !pairOnly || link == _call.pair) : [_onlyLink];
 
+  Stream<Received> get _received =>
+      _call is LiveCall ? _call.received : _call.messages.map((message) => (message: message, exchange: null));
+
   void start() {
     if (_isOver) return;
     _call.iceConfiguration().ignore(); // The call keeps the result for the first offer.
     _subscriptions.addAll([
-      _call.messages.listen(_receive),
+      _received.listen(_receive),
+      if (_call is LiveCall) _call.stepped.stream.listen((_) => _followLinks()),
       for (final events in <Stream<void>>[_call.peerJoins, _call.memberJoins, _call.changes])
         events.listen((_) => _update()),
     ]);
     _update();
   }
 
-  void _receive(TextMessage message) {
+  void _receive(Received received) {
     _followLinks();
     for (final negotiation in _negotiations.values) {
-      negotiation.receive(message);
+      negotiation.receive(received);
     }
   }
 
@@ -111,14 +126,15 @@ final class _Connector {
       _negotiations.remove(link)?.close();
     }
     for (final link in links) {
-      _negotiations[link] ??= _begin(link);
+      if (_negotiations[link]?.isCrossed ?? false) _negotiations.remove(link)?.close();
+      final negotiation = _negotiations[link] ??= _begin(link);
+      negotiation.followCall();
     }
   }
 
   Negotiation _begin(Link link) {
     final clock = _call is LiveCall ? _call.clock : Clock.system();
-    final negotiation = Negotiation(_call, link, clock, _fail);
-    return negotiation..start((observer) => _open(negotiation.user, observer));
+    return Negotiation(_call, link, clock, _open, _fail)..start(openEarly: openEarly);
   }
 
   void _fail(String user, Object error, StackTrace stack) {

@@ -11,7 +11,7 @@ final class Hold {
 
   final PeerConnection _connection;
   final Clock _clock;
-  Future<void> _queue = Future.value();
+  Future<bool> _queue = Future.value(true);
   Timer? _retry;
   var _paused = false;
   var _closed = false;
@@ -23,13 +23,21 @@ final class Hold {
     _apply();
   }
 
-  void _apply() => _queue = _queue.then((_) async {
+  /// Pauses the senders, and returns whether the first attempt has succeeded.
+  Future<bool> pause() {
+    _paused = true;
+    return _apply();
+  }
+
+  Future<bool> _apply() => _queue = _queue.then((_) async {
     _retry?.cancel();
     try {
       if (!_closed) await _connection.setPaused(paused: _paused);
+      return true;
     } on Object {
       // WebRTC rejects the parameters of a sender if a negotiation has changed them meanwhile.
       if (!_closed) _retry = _clock.timer(_retryAfter, _apply);
+      return false;
     }
   });
 

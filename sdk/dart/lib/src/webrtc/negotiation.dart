@@ -2,6 +2,7 @@ import 'dart:async';
 import 'dart:convert';
 
 import '../call.dart';
+import '../calls/exchange.dart';
 import '../calls/limits.dart';
 import '../calls/live_call.dart';
 import '../calls/roster.dart';
@@ -21,10 +22,11 @@ import 'stats_poller.dart';
 /// Only the side that has the turn makes an offer, so offers never collide. This is safe because a call delivers its
 /// messages in order and exactly once.
 final class Negotiation implements PeerObserver {
-  Negotiation(this._call, this._link, this._clock, this._onError);
+  Negotiation(this._call, this._link, this._clock, this._open, this._onError);
 
   /// A path that is only disconnected often recovers by itself within this time.
   static const _firstRestart = Duration(seconds: 3);
+  static const _earlyRestart = Duration(seconds: 5);
   static const _nextRestart = Duration(seconds: 10);
   static const _sendAgain = Duration(milliseconds: 250);
   static const _askAgain = Duration(seconds: 1);
@@ -32,14 +34,16 @@ final class Negotiation implements PeerObserver {
   final Call _call;
   final Link _link;
   final Clock _clock;
+  final FutureOr<PeerConnection> Function(String user, PeerObserver observer) _open;
   final void Function(String user, Object error, StackTrace stack) _onError;
   Future<void> _queue = Future.value();
 
   /// The signals in the queue, by their senders.
-  final _waiting = <String, List<SizedText>>{};
+  final _waiting = <String, List<({Signal signal, SizedText text, Exchange? exchange})>>{};
 
   /// Null until the first task of the queue has opened the connection.
   PeerConnection? _opened;
+  _Observer? _observer;
   Hold? _hold;
   StatsPoller? _stats;
   IceConfiguration? _applied;
@@ -51,6 +55,24 @@ final class Negotiation implements PeerObserver {
   var _awaitsAnswer = false;
   var _hasDescribed = false;
 
+  /// What the early work waits for. [followCall] completes it.
+  Completer<void>? _step;
+
+  /// The candidates of an early description that were not sent yet. Null if candidates go through the queue.
+  List<IceCandidate>? _kept;
+
+  /// The answer to the early offer, until it is sent.
+  String? _keptAnswer;
+  var _hasBegunOffer = false;
+  var _hasTriedAnswer = false;
+  var _isPausedUntilActive = false;
+
+  /// Set from the caller's early offer until the callee's `answer` or `turn`.
+  var _hasOfferedEarly = false;
+
+  /// Set from the callee's early answer until it gets the turn. An `ask` in that time has crossed the answer.
+  var _hasAnsweredEarly = false;
+
   /// Whether the negotiation is over. After a failure the media continues until the connection is closed.
   var _stopped = false;
   var _closed = false;
@@ -61,66 +83,234 @@ final class Negotiation implements PeerObserver {
 
   void _report({required bool connected}) => _call.reportMedia(connected: connected, user: user);
 
-  void start(FutureOr<PeerConnection> Function(PeerObserver observer) open) {
+  /// Whether a crossing call has made this device the callee after it has begun its early offer.
+  bool get isCrossed => _hasBegunOffer && _call.direction == CallDirection.incoming;
+
+  /// The call, if this negotiation belongs to its link of two. Only that link has early offers.
+  LiveCall? get _pairCall => _call is LiveCall && _call.pair == _link ? _call : null;
+
+  bool get _awaitsOutcome => !_stopped && _call.outcome == null;
+
+  bool get _canOfferEarly => _pairCall?.canOfferEarly ?? false;
+
+  bool get _canAnswerEarly => _call.state == CallState.accepting && _pairCall?.earlyOffer != null;
+
+  /// The first task of the queue lasts until the call is answered, so no signal is applied before that.
+  void start({required bool openEarly}) {
     _report(connected: false);
     _enqueue(() async {
+      if (openEarly) await _prepare();
       if (await _call.answered is! Accepted) _stopped = true;
-      if (_stopped) return;
-      _opened = await open(this);
-      if (_closed) return _connection.close();
-      if (_opened case final StatsSource source) {
-        _stats = StatsPoller(source, _clock, (stats) => _call.reportStats(stats, user: user));
-      }
-      _hold = Hold(_connection, _clock);
-      followHold();
-      // The caller asks for the turn, and the callee gives it unasked. Either message starts the negotiation, in case
-      // an app's own listener has consumed the other message.
-      _owesTurn = _link.seat?.leads ?? _call.direction == CallDirection.incoming;
-      _needsOffer = !_owesTurn;
+      if (!_stopped) await _activate();
     });
   }
 
-  void followHold() => _hold?.set(paused: _call.held || (_link.seat?.member.held ?? _call.peerHeld));
+  /// Does the work that need not wait for the answer (docs/apps/video.md, "Early offers").
+  Future<void> _prepare() async {
+    while (_awaitsOutcome) {
+      if (_canOfferEarly) return _prepareAsCaller();
+      if (_canAnswerEarly) return _prepareAsCallee();
+      await _nextStep();
+    }
+  }
+
+  Future<void> _prepareAsCaller() async {
+    _hasBegunOffer = true;
+    _kept = [];
+    try {
+      await _openConnection();
+      await _renewServers();
+      if (!_stopped) await _offerEarly();
+    } on Object {
+      return _discardConnection(); // The usual order follows, and reports the failure if that occurs again.
+    }
+    await _sendKeptUntilOutcome(() => _hasAnswerFrom(_pairCall?.confirmedExchange));
+  }
+
+  Future<void> _offerEarly() async {
+    if (_call.state != CallState.sending && _call.state != CallState.ringing) return;
+    final sdp = await _connection.offer();
+    _hasOfferedEarly = _hasDescribed = true;
+    if (!_stopped) _pairCall?.offerEarly(sdp);
+  }
+
+  Future<void> _prepareAsCallee() async {
+    try {
+      await _openConnection();
+    } on Object {
+      // A second attempt could ask the user for the microphone again. The failure matters only if the accept succeeds.
+      if (await _call.answered is Accepted) rethrow;
+      return;
+    }
+    await _answerEarlyOffer();
+    if (_keptAnswer == null || !_awaitsOutcome) return;
+    _isPausedUntilActive = true;
+    if (!await _hold!.pause()) return; // With the answer, a modified caller could get media without confirming.
+    await _sendKeptAnswer();
+    await _sendKeptUntilOutcome(() => true);
+  }
+
+  /// Sets the answer to the early offer, if there is one, and keeps that answer and its candidates.
+  Future<void> _answerEarlyOffer() async {
+    final offer = _pairCall?.earlyOffer;
+    if (offer == null || _hasTriedAnswer) return;
+    _hasTriedAnswer = true;
+    await _renewServers();
+    if (_stopped) return;
+    _kept = [];
+    _hasDescribed = true;
+    try {
+      _keptAnswer = await _connection.answer(offer);
+      _hasAnsweredEarly = true;
+    } on Object {
+      _discardConnection(); // The caller makes a new offer when it gets the turn.
+    }
+  }
+
+  Future<void> _sendKeptAnswer() async {
+    final sdp = _keptAnswer;
+    _keptAnswer = null;
+    if (sdp != null) await _send('answer', {'sdp': sdp});
+  }
+
+  Future<void> _sendKeptUntilOutcome(bool Function() isAllowed) async {
+    while (_awaitsOutcome) {
+      if (_kept case final kept? when kept.isNotEmpty && isAllowed()) {
+        await _sendCandidate(kept.removeAt(0));
+      } else {
+        await _nextStep();
+      }
+    }
+  }
+
+  /// Stops keeping candidates, and sends the kept candidates that [sdp] lacks.
+  Future<void> _releaseKept([String sdp = '']) async {
+    final kept = _kept ?? [];
+    _kept = null;
+    for (final candidate in kept) {
+      // The fields after the candidate's type differ between an event and a description.
+      final essence = candidate.candidate.split(' ').take(8).join(' ');
+      if (!sdp.contains(essence)) await _sendCandidate(candidate);
+    }
+  }
+
+  /// Reports whether an answer from the leg of [exchange] is in the queue.
+  bool _hasAnswerFrom(Exchange? exchange) =>
+      _waiting[user]?.any((entry) => entry.signal.kind == 'answer' && entry.exchange == exchange) ?? false;
+
+  /// Begins the negotiation of the answered call.
+  Future<void> _activate() async {
+    _isPausedUntilActive = false;
+    if (_opened == null) await _openConnection();
+    await _answerEarlyOffer();
+    if (_opened == null) await _openConnection(); // The early offer was of no use.
+    if (_stopped) return;
+    if (_opened case final StatsSource source) {
+      _stats = StatsPoller(source, _clock, (stats) => _call.reportStats(stats, user: user));
+    }
+    followHold();
+    if (_hasOfferedEarly) {
+      // The network may have changed since the candidates were gathered.
+      if (_restartTimer == null) _restartAfter(_earlyRestart);
+      _awaitsTurn = true;
+      if (!_hasAnswerFrom(_pairCall?.exchangeOf(_link))) await _send('ask');
+      return;
+    }
+    await _sendKeptAnswer();
+    await _releaseKept();
+    if (_hasAnsweredEarly) return;
+    // The caller asks for the turn, and the callee gives it unasked. Either message starts the negotiation, in case
+    // an app's own listener has consumed the other message.
+    _owesTurn = _link.seat?.leads ?? _call.direction == CallDirection.incoming;
+    _needsOffer = !_owesTurn;
+  }
+
+  Future<void> _openConnection() async {
+    if (_stopped) return;
+    final observer = _observer = _Observer(this);
+    final connection = await _open(user, observer);
+    if (_closed) return connection.close();
+    _opened = connection;
+    _hold = Hold(connection, _clock);
+    followHold();
+  }
+
+  /// Closes the connection and forgets its state, so that the negotiation can begin with another connection.
+  void _discardConnection() {
+    _observer?.target = null;
+    _restartTimer?.cancel();
+    _hold?.close();
+    _opened?.close().ignore();
+    _restartTimer = null;
+    _hold = null;
+    _opened = null;
+    _applied = null;
+    _kept = null;
+    _hasDescribed = false;
+    _hasOfferedEarly = false;
+    _needsOffer = false;
+  }
+
+  Future<void> _nextStep() => (_step ??= Completer()).future;
+
+  /// Resumes the early work, whose conditions may have changed.
+  void followCall() {
+    _step?.complete();
+    _step = null;
+  }
+
+  void followHold() {
+    final isHeld = _call.held || (_link.seat?.member.held ?? _call.peerHeld);
+    _hold?.set(paused: isHeld || _isPausedUntilActive);
+  }
 
   void close() {
     _stopped = _closed = true;
-    _restartTimer?.cancel();
-    _hold?.close();
     _stats?.close();
-    _opened?.close().ignore();
+    _discardConnection();
+    followCall();
     _report(connected: false);
   }
 
   /// Drops a signal if its sender has more signals waiting than any negotiation needs.
-  void receive(TextMessage message) {
+  void receive(Received received) {
+    final (:message, :exchange) = received;
     if (_stopped || (_link.seat != null && message.from != user)) return;
-    final (signal, text, waiting) = (
-      Signal.parse(message.text),
-      SizedText(message.text),
-      _waiting[message.from] ??= [],
-    );
-    if (signal == null || !waiting.hasRoomFor(text)) return;
-    waiting.add(text);
+    final signal = Signal.parse(message.text);
+    if (signal == null) return;
+    final entry = (signal: signal, text: SizedText(message.text), exchange: exchange);
+    final waiting = _waiting[message.from] ??= [];
+    if (!waiting.map((other) => other.text).hasRoomFor(entry.text)) return;
+    waiting.add(entry);
     _enqueue(() async {
-      waiting.remove(text);
-      // Any member of a team can send messages while the call rings, but only the member who has accepted gets media.
-      if (message.from == user) await _handle(signal);
+      waiting.remove(entry);
+      // Any device of a callee or a team can send messages while the call rings, but only the confirmed one gets media.
+      final isFromPeer = _call is LiveCall ? exchange == _call.exchangeOf(_link) : message.from == user;
+      if (isFromPeer) await _handle(signal);
     });
+    followCall();
   }
 
   Future<void> _handle(Signal signal) async {
     switch (signal.kind) {
       case 'ask':
-        _owesTurn = true;
+        if (!_hasAnsweredEarly) _owesTurn = true;
       case 'turn':
         _hasTurn = true;
         _awaitsTurn = false;
+        _needsOffer |= _hasOfferedEarly; // The callee has not used the early offer.
+        _hasOfferedEarly = _hasAnsweredEarly = false;
       case 'offer':
         await _describe('answer', () => _connection.answer(signal.sdp));
       case 'answer':
+        await _releaseKept();
         await _connection.applyAnswer(signal.sdp);
         _awaitsAnswer = false;
         followHold();
+        if (_hasOfferedEarly) {
+          _hasTurn = true;
+          _awaitsTurn = _hasOfferedEarly = false;
+        }
       case 'candidate':
         try {
           if (signal.candidate case final candidate?) await _connection.addCandidate(candidate);
@@ -131,15 +321,20 @@ final class Negotiation implements PeerObserver {
   }
 
   @override
-  void onCandidate(IceCandidate candidate) => _enqueue(
-    () => _send('candidate', {
-      'candidate': {
-        'candidate': candidate.candidate,
-        'sdpMid': candidate.sdpMid,
-        'sdpMLineIndex': candidate.sdpMLineIndex,
-      },
-    }),
-  );
+  void onCandidate(IceCandidate candidate) {
+    final kept = _kept;
+    if (kept == null) return _enqueue(() => _sendCandidate(candidate));
+    kept.add(candidate);
+    followCall();
+  }
+
+  Future<void> _sendCandidate(IceCandidate candidate) => _send('candidate', {
+    'candidate': {
+      'candidate': candidate.candidate,
+      'sdpMid': candidate.sdpMid,
+      'sdpMLineIndex': candidate.sdpMLineIndex,
+    },
+  });
 
   @override
   void onNegotiationNeeded() {
@@ -207,6 +402,7 @@ final class Negotiation implements PeerObserver {
     final sdp = await create();
     followHold();
     await _send(kind, {'sdp': sdp});
+    await _releaseKept(sdp);
   }
 
   /// Any description may restart ICE, which needs a TURN credential that is still valid.
@@ -239,4 +435,20 @@ final class Negotiation implements PeerObserver {
     _clock.timer(time, over.complete);
     return over.future;
   }
+}
+
+/// Passes on the events of one connection until that connection is discarded.
+final class _Observer implements PeerObserver {
+  _Observer(this.target);
+
+  PeerObserver? target;
+
+  @override
+  void onCandidate(IceCandidate candidate) => target?.onCandidate(candidate);
+
+  @override
+  void onNegotiationNeeded() => target?.onNegotiationNeeded();
+
+  @override
+  void onPathState(PathState state) => target?.onPathState(state);
 }

@@ -12,6 +12,9 @@ abstract interface class PeerConnection {
   Future<void> setIceConfiguration(IceConfiguration configuration);
 
   /// Creates an offer, sets it as the local description, and returns its SDP.
+  ///
+  /// With the option `openEarly`, return the SDP of `createOffer`, because nodes drop an early offer with candidates.
+  /// A second offer may then replace the first one before any answer.
   Future<String> offer();
 
   /// Applies the other side's offer. Then it creates an answer, sets it as the local description, and returns its SDP.
