@@ -50,6 +50,14 @@ func (h *Host) Invitation(ctx context.Context, id invitation.ID) (*Invitation, e
 // Places returns the last known locations of the devices of a user in this node's part of the directory.
 func (h *Host) Places(u invitation.User) []facts.Recipient { return h.directory.places(u) }
 
+// EarlierHomes returns [directory.Table.EarlierHomes] of a user in this node's part of the directory.
+func (h *Host) EarlierHomes(u invitation.User) []facts.Recipient {
+	p := h.directory.part(u)
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return p.table.EarlierHomes(h.Now(), u)
+}
+
 // BusyDevices returns the devices that refuse calls for a user in this node's part of the directory.
 func (h *Host) BusyDevices(u invitation.User) map[invitation.Device]facts.Busy {
 	p := h.directory.part(u)

@@ -114,6 +114,24 @@ func (t *Table) Presence(now Time, members facts.Members, u invitation.User) inv
 // Places returns a user's devices with their locations.
 func (t *Table) Places(u invitation.User) []facts.Recipient { return t.users[u].places() }
 
+// handOverTime is how long after a device has connected its earlier home may still be passing on its calls.
+const handOverTime = 2 * time.Second
+
+// EarlierHomes returns the user's devices that have just connected to another node, each with the location of its
+// earlier home, unless that home has stopped.
+func (t *Table) EarlierHomes(now Time, u invitation.User) (homes []facts.Recipient) {
+	e := t.users[u].entry
+	if e == nil {
+		return nil
+	}
+	for _, d := range e.devices {
+		if d.earlier != nil && now < d.connectedAt.Add(handOverTime) {
+			homes = append(homes, facts.Recipient{Name: d.name, Place: *d.earlier})
+		}
+	}
+	return homes
+}
+
 // places returns the devices with their locations. e may be nil.
 func (e *entry) places() []facts.Recipient {
 	var f facts.Facts

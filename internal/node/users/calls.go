@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"slices"
+	"time"
 
 	"google.golang.org/protobuf/proto"
 
@@ -21,15 +22,47 @@ import (
 
 // listCalls handles [rpc.ListUserCalls].
 func (u *Users) listCalls(ctx context.Context, r *apipb.ListUserCallsRequest) (*apipb.ListUserCallsResponse, error) {
-	calls, err := u.atDevices(ctx, rpc.ListCallsHere, invitation.User(r.GetUser()), "", &peerpb.DeviceCallsRequest{})
+	user := invitation.User(r.GetUser())
+	places := u.Homes.Places(user)
+	calls, err := u.callsAtHomes(ctx, user)
+	if err == nil && !slices.Equal(places, u.Homes.Places(user)) { // a device has connected elsewhere meanwhile
+		calls, err = u.callsAtHomes(ctx, user)
+	}
 	out := &apipb.ListUserCallsResponse{Calls: calls}
-	for _, c := range u.Homes.JoinableCalls(invitation.User(r.GetUser())) {
+	for _, c := range u.Homes.JoinableCalls(user) {
 		seated := func(o *apipb.Call) bool { return o.GetOngoing().GetRoster().GetCallId() == c.ID.String() }
 		if !slices.ContainsFunc(calls, seated) {
 			out.Joinable = append(out.Joinable, wire.OngoingCallMessage(&c))
 		}
 	}
 	return out, err
+}
+
+// earlierHomeTimeout is short, because a device often leaves a node that does not answer.
+const earlierHomeTimeout = 250 * time.Millisecond
+
+// callsAtHomes returns the calls at the homes of a user's devices. An app that is restarted on another node may ask for
+// its calls before its earlier home has passed them on. That home is asked first, because it keeps a call until the
+// later home has it.
+func (u *Users) callsAtHomes(ctx context.Context, user invitation.User) ([]*apipb.Call, error) {
+	var moving []*apipb.Call
+	short, cancel := context.WithTimeout(ctx, earlierHomeTimeout)
+	defer cancel()
+	for _, d := range u.Homes.EarlierHomes(user) {
+		response, _ := u.Remote.DoAt(short, d.Place.Node.Name(), rpc.ListCallsHere, &peerpb.DeviceCallsRequest{
+			Device: &peerpb.DeviceName{User: string(user), Device: string(d.Name)},
+		})
+		found, _ := response.(*apipb.ListUserCallsResponse)
+		moving = append(moving, found.GetCalls()...)
+	}
+	calls, err := u.atDevices(ctx, rpc.ListCallsHere, user, "", &peerpb.DeviceCallsRequest{})
+	for _, c := range moving {
+		arrived := slices.ContainsFunc(calls, func(o *apipb.Call) bool { return callID(o) == callID(c) })
+		if !arrived && c.GetOngoing() != nil {
+			calls = append(calls, c)
+		}
+	}
+	return calls, err
 }
 
 // Calls returns the calls of any user.
