@@ -37,7 +37,9 @@ func TestJoinBeforeTheSeatIsHandedOver(t *testing.T) {
 			time.Sleep(5 * time.Second)
 
 			_ = first.Close()
-			if _, err := testnode.Dial(t, c, phone).Join(t.Context(), out.ID()); err != nil {
+			restarted := testnode.Dial(t, c, phone)
+			time.Sleep(time.Millisecond) // until the directory has the new location
+			if _, err := restarted.Join(t.Context(), out.ID()); err != nil {
 				t.Fatalf("with the directory on %s: %v", owner, err)
 			}
 			time.Sleep(time.Minute)
