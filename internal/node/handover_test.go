@@ -37,6 +37,7 @@ func TestJoinBeforeTheSeatIsHandedOver(t *testing.T) {
 			time.Sleep(5 * time.Second)
 
 			_ = first.Close()
+			time.Sleep(time.Second)
 			restarted := testnode.Dial(t, c, phone)
 			time.Sleep(time.Millisecond) // until the directory has the new location
 			if _, err := restarted.Join(t.Context(), out.ID()); err != nil {
