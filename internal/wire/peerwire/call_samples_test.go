@@ -55,6 +55,12 @@ var callSamples = map[string]*call.Envelope{
 	"text": {
 		From: aliceHome, To: bobHome, Text: &call.Text{ID: sampleID, From: 7, To: 8, Seq: 3, Ack: 2, Text: "v=0\r\n好"},
 	},
+	"text_ack_may_wait": {
+		From: aliceHome, To: bobHome, Text: &call.Text{ID: sampleID, From: 7, To: 8, Seq: 4, Text: "{}", AckMayWait: true},
+	},
+	"text_early_offer": {
+		From: aliceHome, To: bobHome, Text: &call.Text{ID: sampleID, From: 7, To: 8, EarlyOffer: "v=0\r\n"},
+	},
 	"peer_text": {
 		From: aliceHome, To: bobHome, Route: facts.Forwarded, Peer: &call.PeerText{Stream: 11, Seq: 9, Text: "EndCall"},
 	},
