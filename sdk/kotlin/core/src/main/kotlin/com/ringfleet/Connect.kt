@@ -20,9 +20,27 @@ import java.util.function.Consumer
  * It is called again whenever the other side has restarted or moved.
  */
 @JvmOverloads
-public fun connect(call: Call, onError: Consumer<Exception>? = null, factory: MediaConnection.Factory) {
+public fun connect(call: Call, onError: Consumer<Exception>? = null, factory: MediaConnection.Factory): Unit =
+    connect(call, opensEarly = false, onError, factory)
+
+/**
+ * Does the same as the function without [opensEarly], and can prepare the connection before the call is answered, so
+ * that the users hear each other sooner (docs/apps/video.md, "Early offers").
+ *
+ * @param opensEarly lets [factory] be called while an outgoing call rings, and while this device accepts an incoming
+ * call. That connection stays paused until the call is active, so set it only if a paused connection opens no
+ * microphone and no camera. If the early work fails, or the call joins a crossing call, the connection is closed and
+ * [factory] is called again.
+ */
+@JvmOverloads
+public fun connect(
+    call: Call,
+    opensEarly: Boolean,
+    onError: Consumer<Exception>? = null,
+    factory: MediaConnection.Factory,
+) {
     val onPeerError = onError?.let { BiConsumer<String, Exception> { _, error -> it.accept(error) } }
-    Connector(call.live, { _, listener -> factory.create(listener) }, onPeerError, pairOnly = true).start()
+    Connector(call.live, { _, listener -> factory.create(listener) }, onPeerError, pairOnly = true, opensEarly).start()
 }
 
 /**
@@ -38,7 +56,20 @@ public fun connectMembers(
     call: Call,
     onError: BiConsumer<String, Exception>? = null,
     factory: MediaConnection.MemberFactory,
-): Unit = Connector(call.live, factory, onError, pairOnly = false).start()
+): Unit = connectMembers(call, opensEarly = false, onError, factory)
+
+/**
+ * Does the same as the function without [opensEarly].
+ *
+ * @param opensEarly is the same as for [connect]. It has no effect in a group, or for the caller of a team.
+ */
+@JvmOverloads
+public fun connectMembers(
+    call: Call,
+    opensEarly: Boolean,
+    onError: BiConsumer<String, Exception>? = null,
+    factory: MediaConnection.MemberFactory,
+): Unit = Connector(call.live, factory, onError, pairOnly = false, opensEarly).start()
 
 /** Returns whether a message of a call belongs to [connect]. The app's own listener of [Call.messages] skips these. */
 public fun isSignal(text: String): Boolean = text.startsWith("""{"webrtc":""") || signalOf(text) != null

@@ -28,7 +28,8 @@ public interface MediaConnection {
 
     /**
      * Stops or resumes sending, without changing the user's mute. It is repeated after each negotiation, which may have
-     * added a sender.
+     * added a sender. A connection that is opened early is paused until the call is active, and must send nothing once
+     * this method has returned.
      */
     public fun setPaused(paused: Boolean)
 

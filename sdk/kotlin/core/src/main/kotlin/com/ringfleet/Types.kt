@@ -1,5 +1,7 @@
 package com.ringfleet
 
+import com.ringfleet.internal.Stream
+
 /** A client reconnects by itself until its session ends. Then it is [DISCONNECTED]. */
 public enum class ConnectionState {
     DISCONNECTED,
@@ -39,7 +41,12 @@ public enum class TokenRequest {
 public enum class Direction { OUTGOING, INCOMING }
 
 /** A text of another user. */
-public data class Message(val text: String, val from: String)
+public data class Message(val text: String, val from: String) {
+    /** The stream in which a message of a call has come. It tells `connect` which device has sent a signal. */
+    @get:JvmSynthetic
+    @set:JvmSynthetic
+    internal var stream: Stream? = null
+}
 
 /** A call that was refused without ringing, because the user is busy or does not want to be disturbed. */
 public data class TurnedAway @JvmOverloads constructor(

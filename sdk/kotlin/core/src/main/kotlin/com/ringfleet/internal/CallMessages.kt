@@ -83,8 +83,8 @@ internal class CallMessages(private val session: Session, private val limits: Me
         stream.acknowledge(frame.uint32("ack"), link.outbox, timers.now)
         link.resolveReceipts(stream.acked, delivered = true)
         val seq = frame.uint32("seq")
-        if (seq == 0L) return
-        val received = Received(Message(frame.string("text"), from), stream)
+        if (seq == 0L) return keepEarlyOffer(leg, link, frame.string("earlyOffer"))
+        val received = Received(Message(frame.string("text"), from).also { it.stream = stream }, stream)
         val hasRoom = emitter.hasRoom && received.payload.fitsBehind(inbox.map { it.payload })
         if (leg.end == null && hasRoom && seq == stream.received + 1) {
             stream.received = seq
@@ -114,6 +114,10 @@ internal class CallMessages(private val session: Session, private val limits: Me
     fun finish(leg: Leg) {
         links(leg).forEach(Link::close)
         emitter.finish()
+    }
+
+    private fun keepEarlyOffer(leg: Leg, link: Link, sdp: String) {
+        if (leg.takesEarlyOffer && link.isPair) link.earlyOffer = link.earlyOffer ?: sdp.ifEmpty { null }
     }
 
     private fun streams(leg: Leg, link: Link) = if (link.seat == null) leg.streams.values else setOfNotNull(link.stream)

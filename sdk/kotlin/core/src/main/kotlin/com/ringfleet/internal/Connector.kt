@@ -14,12 +14,15 @@ internal class Connector(
     private val factory: MediaConnection.MemberFactory,
     private val onError: BiConsumer<String, Exception>?,
     private val pairOnly: Boolean,
+    opensEarly: Boolean,
 ) {
     private val call = live.call
     private val loop = live.session.loop
     private val negotiations = LinkedHashMap<Link, Negotiation>()
     private var hasRejectedGroup = false
 
+    /** The factory of `connectMembers` needs the user, who is not known while a team rings. */
+    private val opensEarly = opensEarly && (pairOnly || loop.read { live.legs.size == 1 })
     private val isGroup: Boolean get() = loop.read { live.main.roster != null }
 
     /** It is one step, so that no event falls between the subscriptions. */
@@ -31,20 +34,21 @@ internal class Connector(
             update()
         }
         call.changes.subscribe { update() }
+        live.earlyOffer.isDue.changes.subscribe { update() }
         call.messages.subscribe { message -> negotiations.values.forEach { it.receive(message) } }
         logFailure("the request for ICE servers") { live.ice.fetch() }
     }
 
     private fun keep(links: List<Link>) {
         (negotiations.keys - links.toSet()).forEach { negotiations.remove(it)?.close() }
-        links.forEach { negotiations.getOrPut(it) { Negotiation(live, it, ::fail) } }
+        links.forEach { negotiations.getOrPut(it) { Negotiation(live, it, factory, opensEarly && it.isPair, ::fail) } }
     }
 
     private fun update() {
         val state = loop.read { live.state }
         // After a hang-up the end may wait for the node, but the microphone must go off at once.
         if (state >= CallState.ENDING) return keep(emptyList())
-        if (state == CallState.ACTIVE) negotiations.values.forEach { it.update(factory) }
+        negotiations.values.forEach(Negotiation::update)
         if (pairOnly && isGroup && !hasRejectedGroup) {
             hasRejectedGroup = true
             val message = "connect makes one connection, but this call is a group: use connectMembers"

@@ -124,7 +124,9 @@ internal class Leg(
     val hasConfirmed: Boolean get() = roster == null && record.machine.confirmed.isNotEmpty()
 
     /** The stream of the device that this caller has confirmed, or of a leg that has since taken over from it. */
-    val confirmedStream: Stream? get() = if (isAnswered) peerStream else streams[record.machine.confirmed]
+    val confirmedStream: Stream?
+        get() = if (isAnswered) peerStream else streams[record.machine.confirmed].takeIf { hasConfirmed }
+    val takesEarlyOffer: Boolean get() = !record.isCaller && !record.machine.hasEnded
     val peerHeld: Boolean get() = roster?.allHold ?: peerInputs.held
     val talkMs: Long get() = talkMsUntil(now)
 
@@ -328,6 +330,7 @@ internal class Leg(
             "peerSeen" to (peerStream != null),
             "answered" to isAnswered,
             "busy" to busy,
+            "takesEarlyOffer" to takesEarlyOffer,
             "group" to roster?.toJson(),
             "talkMs" to talkMs,
             "end" to end?.toJson(),

@@ -23,6 +23,9 @@ internal class Link(val isPair: Boolean = false, isCaller: Boolean = false) {
     /** The last signal `devices`. An older web element tells of its mute and its camera only in this way. */
     var devices = Json.EMPTY
 
+    /** The caller's early offer, which a callee keeps until `connect` has answered it. */
+    var earlyOffer: String? = null
+
     fun add(payload: Payload, onReceipt: (Boolean) -> Unit) {
         outbox.add(payload)
         receipts[outbox.lastSeq] = onReceipt

@@ -15,6 +15,7 @@ internal class LiveCall(private val phone: Phone, records: List<Record>) {
     val ice = IceCache(session.loop, phone.queries)
     val peerJoined = Emitter<Unit>(session.loop)
     val membership = Membership(this)
+    val earlyOffer = EarlyOffer(this, phone.limits)
 
     /** The legs that decide the outcome: one for each member of a team. */
     var legs = records.map(::newLeg)
@@ -72,6 +73,7 @@ internal class LiveCall(private val phone: Phone, records: List<Record>) {
         if (graceMs > 0) transmit()
         if (!hasEnded) show()
         membership.showLinks()
+        earlyOffer.show()
         if (hasEnded && openLegs.isEmpty()) phone.forget(this)
     }
 
@@ -159,6 +161,7 @@ internal class LiveCall(private val phone: Phone, records: List<Record>) {
         val confirmed = legs.find { it.hasConfirmed }
         carriers.filter { confirmed == null || it === confirmed }.forEach(messages::transmit)
         carriers.forEach(messages::sendAcks)
+        earlyOffer.transmit()
     }
 
     private fun updateLeg(leg: Leg) {

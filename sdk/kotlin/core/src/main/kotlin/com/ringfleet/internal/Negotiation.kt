@@ -1,5 +1,6 @@
 package com.ringfleet.internal
 
+import com.ringfleet.CallState
 import com.ringfleet.Direction
 import com.ringfleet.IceConfiguration
 import com.ringfleet.MediaConnection
@@ -12,6 +13,8 @@ import kotlinx.coroutines.Job
 import kotlinx.coroutines.asCoroutineDispatcher
 import kotlinx.coroutines.cancel
 import kotlinx.coroutines.channels.Channel
+import kotlinx.coroutines.currentCoroutineContext
+import kotlinx.coroutines.ensureActive
 import kotlinx.coroutines.future.await
 import kotlinx.coroutines.isActive
 import kotlinx.coroutines.launch
@@ -25,13 +28,21 @@ import kotlinx.coroutines.yield
 internal class Negotiation(
     private val live: LiveCall,
     private val link: Link,
+    private val factory: MediaConnection.MemberFactory,
+    private val opensEarly: Boolean,
     private val onError: (String, Exception) -> Unit,
-) : MediaConnection.Listener {
+) {
+    private class Signal(val json: Json, val payload: Payload, val stream: Stream?)
+
     private val call = live.call
     private val loop = live.session.loop
     private val scope = CoroutineScope(loop.listeners.asCoroutineDispatcher())
     private val tasks = Channel<suspend MediaConnection.() -> Unit>(Channel.UNLIMITED)
+
+    /** Wakes the worker before the call is active. Until then it takes no [tasks], so it applies no signal. */
+    private val changes = Channel<Unit>(Channel.CONFLATED)
     private var connection: MediaConnection? = null
+    private var events: Events? = null
     private var worker: Job? = null
     private var restarts: Job? = null
     private var measuring: Job? = null
@@ -46,66 +57,94 @@ internal class Negotiation(
     private var needsOffer = false
     private var awaitsAnswer = false
 
+    /** This caller has set an early offer, and has handled neither its answer nor `turn`. */
+    private var awaitsEarlyAnswer = false
+
+    /** This callee has answered an early offer. An `ask` that comes before the next `turn` has crossed that answer. */
+    private var ignoresAsk = false
+
+    /** Whether the other side has this connection's description. [candidates] wait for that. */
+    private var sharesCandidates = false
+    private val candidates = ArrayDeque<MediaConnection.Candidate>()
+
+    /** The candidates that were sent for an early answer. A callee that restarts instead needs them after its offer. */
+    private val sentEarly = mutableListOf<MediaConnection.Candidate>()
+
     /** The signals in [tasks], by their senders. */
-    private val waiting = mutableMapOf<String, MutableList<Payload>>()
+    private val waiting = mutableMapOf<String, MutableList<Signal>>()
 
     private val user: String get() = loop.read { link.seat?.member?.user ?: call.peer }
     private val isOnHold: Boolean get() = loop.read { call.isHeld || (link.seat?.member?.isHeld ?: call.isPeerHeld) }
+    private val isCallActive: Boolean get() = loop.read { live.state == CallState.ACTIVE }
+    private val isCaller: Boolean get() = call.direction == Direction.OUTGOING
+    private val mustPause: Boolean get() = isOnHold || !isCallActive
 
-    /** Follows an active call. The first update creates the connection. */
-    fun update(factory: MediaConnection.MemberFactory) {
-        if (worker == null) {
-            call.reportMedia(false, user)
-            worker = launch { work(factory.create(user, this)) }
-        }
+    /** Whether an answer of the confirmed device is among the [tasks]. */
+    private val hasAnswer: Boolean
+        get() = waiting[user].orEmpty().any { it.json.string("webrtc") == "answer" && isFromPeer(it) }
+
+    /** Follows the call. */
+    fun update() {
+        worker = worker ?: launch { work() }
+        changes.trySend(Unit)
         // A hold is no task, because a task may wait for the node.
-        launch { if (paused != isOnHold) applyHold() }
+        launch { if (paused != mustPause) applyHold() }
     }
 
     /** Drops a signal if its sender has more signals waiting than any negotiation needs. */
     fun receive(message: Message) {
         if (loop.read { link.seat != null } && message.from != user) return
-        val signal = signalOf(message.text) ?: return
+        val signal = Signal(signalOf(message.text) ?: return, Payload(message.text), message.stream)
         val queue = waiting.getOrPut(message.from, ::mutableListOf)
-        val payload = Payload(message.text).takeIf { it.fitsBehind(queue) } ?: return
-        queue += payload
+        if (!signal.payload.fitsBehind(queue.map { it.payload })) return
+        queue += signal
         tasks.trySend {
-            queue -= payload
-            // Before the answer, each member of a team can send messages.
-            if (message.from == user) handle(signal)
+            queue -= signal
+            if (message.from == user && isFromPeer(signal)) handle(signal.json)
         }
+        changes.trySend(Unit)
     }
 
     fun close() {
         scope.cancel()
         tasks.cancel()
-        logFailure("MediaConnection.close") { connection?.close() }
-        connection = null
-        call.reportMedia(false, user)
+        closeConnection()
     }
 
-    override fun onCandidate(candidate: MediaConnection.Candidate) {
-        tasks.trySend { send("candidate", "candidate" to candidate.toJson()) }
+    /** Before the answer, each device of the callee and each member of a team can send messages. */
+    private fun isFromPeer(signal: Signal): Boolean = loop.read {
+        val peer = link.stream ?: live.main.confirmedStream
+        !link.isPair || signal.stream === peer
     }
 
-    override fun onNegotiationNeeded() {
-        launch {
-            // The first offer and its answer include all tracks that were added before them.
-            if (hasDescription) needsOffer = true
-            tasks.trySend {}
+    /** The listener of one connection. */
+    private inner class Events : MediaConnection.Listener {
+        override fun onCandidate(candidate: MediaConnection.Candidate) = note { candidates += candidate }
+
+        /** The first offer and its answer include all tracks that were added before them. */
+        override fun onNegotiationNeeded() = note { if (hasDescription) needsOffer = true }
+
+        override fun onState(state: State) = note { followState(state) }
+
+        /** Ignores the event if the connection has been closed, and otherwise wakes the worker after it. */
+        private fun note(event: () -> Unit) {
+            launch {
+                if (events !== this@Events) return@launch
+                event()
+                changes.trySend(Unit)
+                tasks.trySend {}
+            }
         }
     }
 
-    override fun onState(state: State) {
-        launch {
-            call.reportMedia(state == State.CONNECTED, user)
-            measuring?.cancel()
-            if (state == State.CONNECTED) {
-                restarts?.cancel()
-                measuring = launch { measure() }
-            } else if (state != State.CONNECTING && restarts?.isActive != true) {
-                restarts = launch { restartAfter(if (state == State.FAILED) 0 else FIRST_RESTART_MS) }
-            }
+    private fun followState(state: State) {
+        call.reportMedia(state == State.CONNECTED, user)
+        measuring?.cancel()
+        if (state == State.CONNECTED) {
+            restarts?.cancel()
+            measuring = launch { measure() }
+        } else if (state != State.CONNECTING && restarts?.isActive != true) {
+            restarts = launch { restartAfter(if (state == State.FAILED) 0 else FIRST_RESTART_MS) }
         }
     }
 
@@ -127,21 +166,133 @@ internal class Negotiation(
         }
     }
 
-    private suspend fun work(created: MediaConnection) {
+    private suspend fun work() {
+        if (opensEarly) {
+            offerWhileRinging()
+            answerWhileAccepting()
+        }
+        waitUntil { isCallActive }
+        val opened = connection?.also { applyHold() } ?: open()
+        opened.begin()
+        while (true) {
+            sendCandidates() // before a new offer, which may restart ICE
+            opened.proceed()
+            sendCandidates()
+            tasks.receive()(opened)
+        }
+    }
+
+    /** Returns when the call is active, or this side is the callee. */
+    private suspend fun offerWhileRinging() {
+        waitUntil { isCallActive || !isCaller || live.earlyOffer.isWanted }
+        if (!loop.read { live.earlyOffer.isWanted }) return
+        tryEarly {
+            prepareDescription()
+            val sdp = offer().await()
+            loop.call { live.earlyOffer.send(sdp) }
+            awaitsEarlyAnswer = true
+        }
+        waitUntil { isCallActive || !isCaller }
+        if (!isCaller) closeConnection() // the call has joined a crossing call
+    }
+
+    private suspend fun answerWhileAccepting() {
+        waitUntil { isCallActive || live.earlyOffer.isAnswerable }
+        val offer = loop.read { link.earlyOffer.takeUnless { isCallActive } } ?: return
+        tryEarly { answerEarlyOffer(offer) }
+    }
+
+    /**
+     * Opens a connection before the call is active. After a failure nothing has been sent, so the negotiation can begin
+     * again with a new connection when the call is active.
+     */
+    @Suppress("TooGenericExceptionCaught") // each WebRTC library has its own exceptions
+    private suspend fun tryEarly(block: suspend MediaConnection.() -> Unit) {
+        try {
+            open().block()
+        } catch (e: Exception) {
+            currentCoroutineContext().ensureActive()
+            logFailure("the early WebRTC negotiation") { throw e }
+            closeConnection()
+        }
+    }
+
+    private suspend fun waitUntil(condition: () -> Boolean) {
+        while (!loop.read(condition)) {
+            sendCandidates()
+            changes.receive()
+        }
+    }
+
+    private suspend fun open(): MediaConnection {
+        call.reportMedia(false, user)
+        val created = factory.create(user, Events().also { events = it })
         connection = created
         applyHold()
-        // Both sides send a first message, because the app's own listener may consume one before `connect` is called.
-        owesTurn = loop.read { link.seat?.leads ?: (call.direction == Direction.INCOMING) }
-        needsOffer = !owesTurn
         yield() // handles the events of the factory's tracks before the first description
-        while (true) {
-            created.proceed()
-            tasks.receive()(created)
+        return created
+    }
+
+    private fun closeConnection() {
+        logFailure("MediaConnection.close") { connection?.close() }
+        connection = null
+        events = null
+        restarts?.cancel()
+        measuring?.cancel()
+        candidates.clear()
+        applied = IceConfiguration()
+        hasDescription = false
+        needsOffer = false
+        awaitsEarlyAnswer = false
+        call.reportMedia(false, user)
+    }
+
+    /** Both sides send a first message, because the app's own listener may consume one before `connect` is called. */
+    private suspend fun MediaConnection.begin() {
+        val earlyOffer = loop.read { link.earlyOffer }
+        when {
+            awaitsEarlyAnswer -> {
+                // The network may have changed since the candidates were gathered.
+                restarts?.cancel()
+                restarts = launch { restartAfter(EARLY_RESTART_MS) }
+                if (!hasAnswer) send("ask")
+            }
+            earlyOffer != null -> answerEarlyOffer(earlyOffer)
+            !ignoresAsk -> {
+                owesTurn = loop.read { link.seat?.leads ?: !isCaller }
+                needsOffer = !owesTurn
+            }
+        }
+    }
+
+    private suspend fun MediaConnection.answerEarlyOffer(sdp: String) {
+        answerOffer(sdp)
+        loop.call { link.earlyOffer = null }
+        ignoresAsk = true
+    }
+
+    /** The pause precedes the answer, because the other side can connect as soon as it has the answer. */
+    private suspend fun MediaConnection.answerOffer(offer: String) {
+        prepareDescription()
+        setRemoteDescription(offer, isOffer = true).await()
+        val sdp = answer().await()
+        applyHold()
+        send("answer", "sdp" to sdp)
+        sharesCandidates = true
+    }
+
+    /** The candidates of an early offer wait until the confirmed device has answered it. */
+    private suspend fun sendCandidates() {
+        val maySend = if (awaitsEarlyAnswer) hasAnswer else sharesCandidates
+        if (!maySend) return
+        for (candidate in generateSequence(candidates::removeFirstOrNull)) {
+            if (awaitsEarlyAnswer) sentEarly += candidate
+            send("candidate", "candidate" to candidate.toJson())
         }
     }
 
     private suspend fun MediaConnection.proceed() {
-        if (awaitsAnswer) return
+        if (awaitsAnswer || awaitsEarlyAnswer) return
         if (owesTurn) {
             owesTurn = false
             hasTurn = false
@@ -151,7 +302,10 @@ internal class Negotiation(
         if (hasTurn) {
             prepareDescription()
             awaitsAnswer = true
-            send("offer", "sdp" to offer().await())
+            val sdp = offer().await()
+            send("offer", "sdp" to sdp)
+            candidates.removeAll { it.isIn(sdp) }
+            sharesCandidates = true
         } else {
             awaitsTurn = true
             send("ask")
@@ -160,26 +314,33 @@ internal class Negotiation(
 
     private suspend fun MediaConnection.handle(signal: Json) {
         when (signal.string("webrtc")) {
-            "ask" -> owesTurn = true
-            "turn" -> {
-                hasTurn = true
-                awaitsTurn = false
-            }
-            "offer" -> {
-                prepareDescription()
-                setRemoteDescription(signal.string("sdp"), isOffer = true).await()
-                val sdp = answer().await()
-                applyHold()
-                send("answer", "sdp" to sdp)
-            }
-            "answer" -> {
-                setRemoteDescription(signal.string("sdp"), isOffer = false).await()
-                awaitsAnswer = false
-                applyHold()
-            }
+            "ask" -> if (!ignoresAsk) owesTurn = true
+            "turn" -> takeTurn()
+            "offer" -> answerOffer(signal.string("sdp"))
+            "answer" -> applyAnswer(signal.string("sdp"))
             "candidate" -> logFailure("MediaConnection.addCandidate") { candidateOf(signal)?.let(::addCandidate) }
             "devices" -> loop.call { live.changeMedia { link.devices = signal } }
         }
+    }
+
+    private fun takeTurn() {
+        hasTurn = true
+        awaitsTurn = false
+        ignoresAsk = false
+        if (!awaitsEarlyAnswer) return
+        // The callee does not have the early offer.
+        awaitsEarlyAnswer = false
+        needsOffer = true
+        candidates.addAll(0, sentEarly)
+    }
+
+    private suspend fun MediaConnection.applyAnswer(sdp: String) {
+        setRemoteDescription(sdp, isOffer = false).await()
+        if (awaitsEarlyAnswer) hasTurn = true
+        awaitsEarlyAnswer = false
+        awaitsAnswer = false
+        sharesCandidates = true
+        applyHold()
     }
 
     /** Each offer may restart ICE, for which both sides need valid credentials. */
@@ -194,7 +355,7 @@ internal class Negotiation(
     }
 
     private fun applyHold() {
-        paused = isOnHold
+        paused = mustPause
         connection?.setPaused(paused)
     }
 
@@ -239,6 +400,7 @@ internal class Negotiation(
     private companion object {
         /** A path that is only disconnected often recovers by itself within this time. */
         const val FIRST_RESTART_MS = 3_000L
+        const val EARLY_RESTART_MS = 5_000L
         const val NEXT_RESTART_MS = 10_000L
         const val SEND_AGAIN_MS = 250L
         const val STATS_MS = 2_000L

@@ -13,6 +13,9 @@ internal fun signalOf(text: String): Json? = Json.parse(text)?.takeIf { it.strin
 internal fun Candidate.toJson(): Json =
     Json.of("candidate" to sdp, "sdpMid" to sdpMid) + Json(mapOf("sdpMLineIndex" to sdpMLineIndex))
 
+/** Compares the fields up to the address and port, because a description may leave out the later fields. */
+internal fun Candidate.isIn(description: String): Boolean = sdp.substringBefore(" typ ") + " typ " in description
+
 /** Returns null for the empty candidate with which Firefox marks the end of its candidates. */
 internal fun candidateOf(signal: Json): Candidate? = signal.child("candidate")
     ?.run { Candidate(string("candidate"), string("sdpMid"), long("sdpMLineIndex").toInt()) }

@@ -21,7 +21,7 @@ fun main(args: Array<String>) {
     val audio = Audio()
 
     fun talk(call: Call) {
-        connect(call) { ToneConnection(audio, it) }
+        connect(call, opensEarly = true) { ToneConnection(audio, it) }
         call.endedAsync().thenRun { println("ended") }
     }
 

@@ -260,8 +260,10 @@ class TalkingTest : PhoneTest() {
         device.until("the ringback") { hardware.tone == ToneGenerator.TONE_SUP_RINGTONE }
         assertEquals(Connection.STATE_DIALING, connection.state)
         device.until("the name") { connection.callerDisplayName == "Dr. alice" && alice.calls.value.isNotEmpty() }
+        device.until("the early connection, which is paused") { hardware.sending[AUDIO] == false }
         alice.calls.value.single().accept()
         awaitMedia()
+        device.until("the microphone") { hardware.sending[AUDIO] == true }
         device.until("the end of the ringback") { hardware.tone == null }
         device.tap("Hang up")
         awaitIdle()

@@ -84,7 +84,7 @@ public class CallMedia @JvmOverloads constructor(
 
     init {
         if (!cameraOn || call.isJoined) call.setCameraOff(true)
-        connectMembers(call, ::fail, ::open)
+        connectMembers(call, opensEarly = true, ::fail, ::open)
         call.changes.subscribe {
             if (it == CallState.ENDING || it == CallState.ENDED) release() else update()
         }
@@ -112,6 +112,8 @@ public class CallMedia @JvmOverloads constructor(
     }
 
     private fun open(user: String, listener: MediaConnection.Listener): MediaConnection = synchronized(lock) {
+        // A video call that joins a crossing audio call has created a camera for its first connection.
+        if (devices?.camera != null && !call.isVideo) release()
         val own = devices ?: Devices(context, call.isVideo, ::reportDevices).also { created ->
             devices = created
             created.camera?.track?.addSink { localVideo?.onFrame(it) }
@@ -171,7 +173,7 @@ public class CallMedia @JvmOverloads constructor(
 
     private fun update(): Unit = synchronized(lock) {
         val own = devices ?: return
-        val talks = !call.isHeld && !call.isPeerHeld
+        val talks = call.state.value == CallState.ACTIVE && !call.isHeld && !call.isPeerHeld
         own.microphone.setEnabled(!isMuted)
         own.camera?.setRunning(talks && isCameraOn && isAllowed(Manifest.permission.CAMERA))
         videos.forEach { it.setHidden(isHidden(it)) }
