@@ -29,6 +29,7 @@ plugins:
       - ringfleet.client.v1.LocalView
       - ringfleet.client.v1.RemoteView
       - ringfleet.peer.v1.HomeMessage
+      - ringfleet.peer.v1.CallEnvelope
       - ringfleet.peer.v1.Replicas
   # The JSON of the client protocol without reflection, in package internal/wire/clientjson.
   - local: ["go", "run", "./internal/wire/clientjson/generator"]

@@ -80,6 +80,16 @@ type Text struct {
 	EarlyOffer string
 }
 
+// NewText returns an envelope with a text. It allocates both at once, because most envelopes are texts.
+func NewText(from, to facts.Address, t Text) *Envelope {
+	both := &struct {
+		envelope Envelope
+		text     Text
+	}{Envelope{From: from, To: to}, t}
+	both.envelope.Text = &both.text
+	return &both.envelope
+}
+
 // PeerText is an [invitation.PeerMessage] on its way to a user.
 type PeerText struct {
 	Stream, Seq uint32

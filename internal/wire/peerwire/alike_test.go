@@ -12,6 +12,7 @@ import (
 	"google.golang.org/protobuf/reflect/protoreflect"
 	"pgregory.net/rapid"
 
+	"github.com/ringfleet/ringfleet/cluster"
 	"github.com/ringfleet/ringfleet/internal/wire/peerwire"
 	"github.com/ringfleet/ringfleet/invitation/facts"
 	"github.com/ringfleet/ringfleet/messages/peerpb"
@@ -88,6 +89,35 @@ func FuzzAlike(f *testing.F) {
 	f.Fuzz(func(t *testing.T, data []byte) { readsAlike(t, data) })
 }
 
+// TestAlikeCalls compares the two paths for each sample of an envelope about a call, alone and merged with each other.
+func TestAlikeCalls(t *testing.T) {
+	codec, all := codecAt(now), [][]byte{nil}
+	for _, s := range samples {
+		if s.kind != peerwire.KindCall {
+			continue
+		}
+		data, err := codec.Append(nil, s.kind, s.payload)
+		if err != nil {
+			t.Fatal(err)
+		}
+		byLibrary, _ := codec.Marshal(nil, s.kind, s.payload)
+		if !bytes.Equal(data, byLibrary) {
+			t.Errorf("%+v is written as\n%x, want\n%x", s.payload, data, byLibrary)
+		}
+		all = append(all, data)
+	}
+	for _, first := range all {
+		for _, second := range all {
+			data := slices.Concat(first, second)
+			got, err := codec.Decode(peerwire.KindCall, data)
+			want, wantErr := codec.Parse(peerwire.KindCall, data)
+			if !reflect.DeepEqual(got, want) || !same(err, wantErr) {
+				t.Fatalf("%x is read as\n%+v, %v; want\n%+v, %v", data, got, err, want, wantErr)
+			}
+		}
+	}
+}
+
 // TestAlikeEmptyReplica covers a value that is encoded although it is empty, which the two decoders return differently.
 func TestAlikeEmptyReplica(t *testing.T) {
 	entry := new(peerpb.ReplicaEntry)
@@ -104,7 +134,7 @@ func TestAlikeEmptyReplica(t *testing.T) {
 // TestFastPathIsUsed checks that the messages of a call are not left to the protobuf library.
 func TestFastPathIsUsed(t *testing.T) {
 	for name, s := range samples {
-		if s.kind != peerwire.KindHome && s.kind != peerwire.KindReplicas {
+		if !slices.Contains([]cluster.Kind{peerwire.KindHome, peerwire.KindCall, peerwire.KindReplicas}, s.kind) {
 			continue
 		}
 		if encodes, decodes := codecAt(now).TakesFastPath(s.kind, s.payload, s.golden(t, name)); !encodes || !decodes {

@@ -9,17 +9,23 @@ import (
 	"github.com/ringfleet/ringfleet/messages/peerpb"
 )
 
-func callEnvelopeMessage(e *call.Envelope) (*peerpb.CallEnvelope, error) {
-	p := &peerpb.CallEnvelope{From: addressMessage(e.From), To: addressMessage(e.To), Route: peerpb.HomeRoute(e.Route)}
+// envelopeMessage converts an envelope. The result refers to s and to e.
+func (s *callScratch) envelopeMessage(e *call.Envelope) (*peerpb.CallEnvelope, error) {
+	p := &s.envelope
+	p.From, p.To, p.Route = s.from.set(e.From), s.to.set(e.To), peerpb.HomeRoute(e.Route)
 	switch {
 	case e.Sync != nil:
 		p.Message = &peerpb.CallEnvelope_Sync{Sync: legSyncMessage(e.Sync)}
 	case e.Text != nil:
 		t := e.Text
-		p.Message = &peerpb.CallEnvelope_Text{Text: &peerpb.CallText{
-			InvitationId: idBytes(t.ID), FromLegId: t.From, ToLegId: t.To, Seq: t.Seq, Ack: t.Ack, Text: t.Text,
+		s.text = peerpb.CallText{
+			FromLegId: t.From, ToLegId: t.To, Seq: t.Seq, Ack: t.Ack, Text: t.Text,
 			AckMayWait: t.AckMayWait, EarlyOffer: t.EarlyOffer,
-		}}
+		}
+		if !t.ID.IsZero() {
+			s.text.InvitationId = t.ID[:]
+		}
+		p.Message, s.oneof.Text = &s.oneof, &s.text
 	case e.Peer != nil:
 		p.Message = &peerpb.CallEnvelope_PeerText{PeerText: &peerpb.PeerText{
 			Stream: e.Peer.Stream, Seq: e.Peer.Seq, Text: e.Peer.Text,
@@ -69,13 +75,14 @@ func legEndOf(p *peerpb.LegEnd) (*invitation.CallEnd, error) {
 	return end, errors.Join(errs[:]...)
 }
 
-// callEnvelope is the inverse of callEnvelopeMessage.
-func callEnvelope(data []byte) (*call.Envelope, error) {
-	p := new(peerpb.CallEnvelope)
-	if err := unmarshal.Unmarshal(data, p); err != nil {
-		return nil, malformed("not an envelope about a call")
+// callEnvelopeOf is the inverse of [callScratch.envelopeMessage]. The result refers to no struct of p.
+func callEnvelopeOf(p *peerpb.CallEnvelope) (*call.Envelope, error) {
+	var e *call.Envelope
+	if from, to := address(p.GetFrom()), address(p.GetTo()); p.GetText() != nil {
+		e = call.NewText(from, to, call.Text{})
+	} else {
+		e = &call.Envelope{From: from, To: to}
 	}
-	e := &call.Envelope{From: address(p.GetFrom()), To: address(p.GetTo())}
 	var errs [3]error
 	e.Route, errs[0] = enum[facts.Route](p.GetRoute(), int(facts.Forwarded)+1, "route")
 	switch m := p.GetMessage().(type) {
@@ -83,7 +90,7 @@ func callEnvelope(data []byte) (*call.Envelope, error) {
 		e.Sync, errs[1] = legSyncOf(m.Sync)
 	case *peerpb.CallEnvelope_Text:
 		t := m.Text
-		e.Text = &call.Text{
+		*e.Text = call.Text{
 			From: t.GetFromLegId(), To: t.GetToLegId(), Seq: t.GetSeq(), Ack: t.GetAck(), Text: t.GetText(),
 			AckMayWait: t.GetAckMayWait(), EarlyOffer: t.GetEarlyOffer(),
 		}

@@ -79,7 +79,7 @@ func (c Codec) message(kind cluster.Kind, payload any) (proto.Message, error) {
 		}
 	case *call.Envelope:
 		if kind == KindCall {
-			return callEnvelopeMessage(p)
+			return new(callScratch).envelopeMessage(p)
 		}
 	case *Events:
 		if kind == KindEvents {
@@ -127,7 +127,11 @@ func (c Codec) parse(kind cluster.Kind, data []byte) (any, error) {
 		}
 		return eventsOf(m)
 	case KindCall:
-		return callEnvelope(data)
+		m := new(peerpb.CallEnvelope)
+		if err := unmarshal.Unmarshal(data, m); err != nil {
+			return nil, malformed("not an envelope about a call")
+		}
+		return callEnvelopeOf(m)
 	case KindReplicas:
 		m := new(peerpb.Replicas)
 		if err := unmarshal.Unmarshal(data, m); err != nil {

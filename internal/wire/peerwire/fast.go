@@ -5,14 +5,15 @@ import (
 	"unicode/utf8"
 
 	"github.com/ringfleet/ringfleet/cluster"
+	"github.com/ringfleet/ringfleet/internal/call"
 	"github.com/ringfleet/ringfleet/invitation/facts"
 	"github.com/ringfleet/ringfleet/messages/peerpb"
 )
 
-// Every call causes messages between homes and messages about replicas. These take the fast path, which is the code
-// that vtprotobuf generates. That code does not check that strings are UTF-8, so this file does. All other messages,
-// and every message that the fast path rejects, are left to the protobuf library. A new kind of message therefore needs
-// no change here.
+// Every call causes messages between homes, envelopes about the call and messages about replicas. These take the fast
+// path, which is the code that vtprotobuf generates. That code does not check that strings are UTF-8, so this file does.
+// All other messages, and every message that the fast path rejects, are left to the protobuf library. A new kind of
+// message therefore needs no change here.
 
 // appendFast is Append on the fast path. If ok is false, the caller must use the library.
 func (c Codec) appendFast(buf []byte, kind cluster.Kind, payload any) (out []byte, ok bool) {
@@ -20,6 +21,13 @@ func (c Codec) appendFast(buf []byte, kind cluster.Kind, payload any) (out []byt
 		s := scratches.Get().(*scratch)
 		defer s.release()
 		if p, err := s.homeMessage(m, c.Now()); err == nil && homeIsUTF8(p) {
+			return appendMessage(buf, p)
+		}
+	}
+	if e, isCall := payload.(*call.Envelope); isCall && kind == KindCall {
+		s := callScratches.Get().(*callScratch)
+		defer s.release()
+		if p, err := s.envelopeMessage(e); err == nil && callIsUTF8(p) {
 			return appendMessage(buf, p)
 		}
 	}
@@ -53,6 +61,13 @@ func (c Codec) decodeFast(kind cluster.Kind, data []byte) (payload any, ok bool)
 		if p := s.emptySync(); p.UnmarshalVT(data) == nil && homeIsUTF8(p) {
 			m, err := homeOf(p, c.Now(), c.Pool)
 			return m, err == nil
+		}
+	case KindCall:
+		s := callScratches.Get().(*callScratch)
+		defer s.release()
+		if p := s.emptyText(); p.UnmarshalVT(data) == nil && callIsUTF8(p) {
+			e, err := callEnvelopeOf(p)
+			return e, err == nil
 		}
 	case KindReplicas:
 		if p := new(peerpb.Replicas); p.UnmarshalVT(data) == nil && replicasAreUTF8(p) {
@@ -97,6 +112,53 @@ func factsAreUTF8(f *peerpb.Facts) bool {
 		return false
 	}
 	return allUTF8(f.GetCaller().GetNode().GetName(), f.GetConfirmed(), f.GetDecision().GetAnswerer())
+}
+
+// callIsUTF8 is like homeIsUTF8.
+func callIsUTF8(p *peerpb.CallEnvelope) bool {
+	if !addressIsUTF8(p.GetFrom()) || !addressIsUTF8(p.GetTo()) {
+		return false
+	}
+	switch m := p.GetMessage().(type) {
+	case *peerpb.CallEnvelope_Text:
+		return allUTF8(m.Text.GetText(), m.Text.GetEarlyOffer())
+	case *peerpb.CallEnvelope_Sync:
+		return legSyncIsUTF8(m.Sync)
+	case *peerpb.CallEnvelope_PeerText:
+		return allUTF8(m.PeerText.GetText())
+	case *peerpb.CallEnvelope_Order:
+		return allUTF8(m.Order.GetEnd().GetText())
+	case *peerpb.CallEnvelope_Listing:
+		return groupIsUTF8(m.Listing.GetGroup())
+	case *peerpb.CallEnvelope_Claim:
+		return groupIsUTF8(m.Claim.GetGroup())
+	case *peerpb.CallEnvelope_PeerReceipt, *peerpb.CallEnvelope_Limit:
+		return true
+	}
+	return false
+}
+
+func legSyncIsUTF8(s *peerpb.LegSync) bool {
+	for _, guest := range s.GetGuests() {
+		if !allUTF8(guest.GetUser()) {
+			return false
+		}
+	}
+	return seatIsUTF8(s.GetOwn()) && seatIsUTF8(s.GetYours()) && groupIsUTF8(s.GetGroup()) &&
+		allUTF8(s.GetEnd().GetText(), s.GetYourEnd().GetText())
+}
+
+func seatIsUTF8(s *peerpb.CallSeat) bool {
+	return allUTF8(s.GetDevice(), s.GetName(), s.GetPicture(), s.GetChannelId())
+}
+
+func groupIsUTF8(g *peerpb.CallGroup) bool {
+	for _, m := range g.GetMembers() {
+		if !allUTF8(m.GetUser(), m.GetName(), m.GetDevice(), m.GetInviter()) {
+			return false
+		}
+	}
+	return allUTF8(g.GetCaller(), g.GetCallee(), g.GetChannelId())
 }
 
 func allUTF8(texts ...string) bool {

@@ -40,8 +40,6 @@ func (s *scratch) homeMessage(m *facts.Message, now invitation.Time) (*peerpb.Ho
 	return p, nil
 }
 
-func addressMessage(a facts.Address) *peerpb.HomeAddress { return new(addressScratch).set(a) }
-
 func (s *addressScratch) set(a facts.Address) *peerpb.HomeAddress {
 	s.address.Node = setMember(&s.node, a.Node)
 	if a.Device != (facts.Device{}) {

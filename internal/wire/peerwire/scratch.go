@@ -85,3 +85,28 @@ func (s *scratch) remaining(f *facts.Facts, stage invitation.Stage, now invitati
 	s.deadlines[stage] = left(f.Deadlines[stage], now)
 	return &s.deadlines[stage]
 }
+
+// callScratch is like scratch, for an envelope about a call. Most envelopes are texts.
+type callScratch struct {
+	envelope peerpb.CallEnvelope
+	from, to addressScratch
+	oneof    peerpb.CallEnvelope_Text
+	text     peerpb.CallText
+	id       invitation.ID // the decoder's buffer for the id of the text
+}
+
+var callScratches = sync.Pool{New: func() any { return new(callScratch) }}
+
+// release returns s to the pool, without texts of users.
+func (s *callScratch) release() {
+	*s = callScratch{}
+	callScratches.Put(s)
+}
+
+// emptyText is like [scratch.emptySync]. An envelope without a message becomes a text without an id, which
+// callEnvelopeOf rejects.
+func (s *callScratch) emptyText() *peerpb.CallEnvelope {
+	s.envelope.From, s.envelope.To, s.envelope.Message = s.from.empty(), s.to.empty(), &s.oneof
+	s.oneof.Text, s.text.InvitationId = &s.text, s.id[:0]
+	return &s.envelope
+}
