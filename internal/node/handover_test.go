@@ -23,7 +23,7 @@ func TestJoinBeforeTheSeatIsHandedOver(t *testing.T) {
 			}})
 			defer f.end()
 			a, b, c := f.start("a"), f.start("b"), f.start("c")
-			time.Sleep(20 * time.Second)
+			time.Sleep(2 * time.Minute) // until queries no longer go to the former owner of a user
 
 			phone := client.Options{User: userOn(t, a, owner), Device: "phone", Joinable: true}
 			answering := phone
