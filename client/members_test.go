@@ -91,13 +91,14 @@ func TestAThirdUser(t *testing.T) {
 		x.must(a.SendTo("carol", "welcome"))
 		x.must(a.Send("to all"))
 		x.must(a.Flush(x.soon()))
+		const ackDelay = 200 * time.Millisecond // carol's acknowledgement of her second text may wait
 		x.fails(a.SendTo("dave", "hello?"), invitation.NotFound, "")
 		x.receives(b, "private", "still private", "early", "to all")
 		if m, err := c.Receive(x.soon()); err != nil || m != (client.Message{From: "alice", Text: "welcome"}) {
 			x.Fatal(m, err)
 		}
 		a.HangUp("")
-		x.ended(a, client.CallEnd{Reason: invitation.CallHungUp, By: client.BySelf, Talk: time.Minute})
+		x.ended(a, client.CallEnd{Reason: invitation.CallHungUp, By: client.BySelf, Talk: time.Minute + ackDelay})
 		x.sees(c, "alice left, bob connected")
 		time.Sleep(time.Hour)
 		a = x.admit(c, alice)
@@ -105,10 +106,9 @@ func TestAThirdUser(t *testing.T) {
 		a.HangUp("")
 		time.Sleep(time.Second)
 		b.HangUp("bye")
-		x.ended(
-			c,
-			client.CallEnd{Reason: invitation.CallHungUp, By: client.ByPeer, Text: "bye", Talk: time.Hour + time.Second},
-		)
+		x.ended(c, client.CallEnd{
+			Reason: invitation.CallHungUp, By: client.ByPeer, Text: "bye", Talk: ackDelay + time.Hour + time.Second,
+		})
 	})
 }
 
