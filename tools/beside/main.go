@@ -3,7 +3,9 @@
 // time, the calls a second and the time that a call takes. Servers run one at a time, in turn, on loopback.
 //
 // A call is either only a handshake (invite, received, accept, confirm), or a whole call. In a whole call each side
-// then sends a session description of 6 KB and eight ICE candidates, and the caller hangs up.
+// then sends a session description of 6 KB and eight ICE candidates, and the caller hangs up. With ringfleet each side
+// also does what the connect of the SDKs does: it asks for ICE servers, makes the call joinable, and reports that media
+// has arrived. The other servers have no such requests. The Go SDK has no early offer, so the offer is an ordinary text.
 //
 // The other servers keep no state, so for them a call is over when its last message has arrived. Ringfleet keeps the
 // state of each call, so for it a call is over when both sides have the outcome.

@@ -4,6 +4,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"os"
+	"path/filepath"
 	"strings"
 
 	"github.com/ringfleet/ringfleet/client"
@@ -31,12 +33,17 @@ func ringfleet(name string, node program, json bool) server {
 	}
 }
 
-// ringfleetArgs returns a node's flags. They keep the default settings, except for the limits per user.
-func ringfleetArgs(_ string, self int, all []place, k kind) ([]string, error) {
-	at := all[self]
+// ringfleetArgs returns a node's flags. They keep the default settings, except for the limits per user. The node makes
+// credentials for a TURN server, which nobody contacts.
+func ringfleetArgs(dir string, self int, all []place, k kind) ([]string, error) {
+	at, secret := all[self], filepath.Join(dir, "turn-secret")
+	if err := os.WriteFile(secret, []byte("the secret of a TURN server that does not exist"), 0o600); err != nil {
+		return nil, err
+	}
 	args := []string{
 		"--client-address", at.client, "--admin-address", at.admin, "--api-address", "off", "--log-level", "error",
 		"--send-rate", "100000", "--send-burst", "100000", "--frame-rate", "1000000", "--frame-burst", "1000000",
+		"--ice-servers", "stun:turn.example.com,turn:turn.example.com", "--turn-secret-file", secret,
 	}
 	if k.tls != nil {
 		args = append(args, "--client-tls-cert-file", certFile, "--client-tls-key-file", keyFile)
@@ -57,7 +64,7 @@ func ringfleetReady(ctx context.Context, at place, nodes int) bool {
 
 func dialRingfleet(ctx context.Context, u user, json bool, onEvent func(client.Event)) (*client.Client, error) {
 	return client.Dial(ctx, &client.WebSocket{URLs: []string{u.url(u.at.client)}, JSON: json, TLS: u.tls},
-		client.Options{User: invitation.User(u.name), OnEvent: onEvent})
+		client.Options{User: invitation.User(u.name), OnEvent: onEvent, Joinable: u.whole})
 }
 
 func connectRingfleet(ctx context.Context, caller, callee user, json bool) (pair, error) {

@@ -7,7 +7,7 @@ import (
 )
 
 // signals are the texts that each side of a whole call sends: its session description, and then its ICE candidates.
-// They are JSON as an app writes it, so a server that speaks JSON has to escape them once more.
+// They are the JSON that the connect of the SDKs writes, so a server that speaks JSON has to escape them once more.
 var signals = append([]string{description()}, candidates()...)
 
 const (
@@ -20,16 +20,16 @@ func description() string {
 	for i := 0; sdp.Len()+2*i < descriptionBytes; i++ { // JSON adds two bytes to each line
 		fmt.Fprintf(&sdp, "a=rtcp-fb:%d transport-cc goog-remb\r\n", 96+i%32)
 	}
-	return encode(map[string]any{"type": "offer", "sdp": sdp.String()})
+	return encode(map[string]any{"webrtc": "offer", "sdp": sdp.String()})
 }
 
 func candidates() (texts []string) {
 	for i := range candidateCount {
-		texts = append(texts, encode(map[string]any{
+		texts = append(texts, encode(map[string]any{"webrtc": "candidate", "candidate": map[string]any{
 			"candidate": fmt.Sprintf("candidate:84216304%d 1 udp 1677729535 203.0.113.7 5432%d typ srflx raddr "+
 				"192.0.2.10 rport 54320 generation 0 ufrag 9fKq network-cost 999", i, i),
-			"sdpMid": "0", "sdpMLineIndex": 0,
-		}))
+			"sdpMid": "0", "sdpMLineIndex": 0, "usernameFragment": "9fKq",
+		}}))
 	}
 	return texts
 }

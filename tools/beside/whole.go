@@ -9,7 +9,8 @@ import (
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
-// wholePair makes whole calls with the public client: the handshake, the signals of both sides, and the hang-up.
+// wholePair makes whole calls with the public client, as the connect of the other SDKs makes them: the handshake, a query
+// for ICE servers and the signals of each side, their reports that media has arrived, and the hang-up.
 type wholePair struct {
 	caller, callee *client.Client
 	calleeDone     chan error
@@ -33,12 +34,16 @@ func (p *wholePair) call(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	if err := askForICEServers(ctx, call); err != nil {
+		return err
+	}
 	if a, err := call.Answered(ctx); err != nil || !a.Accepted() {
 		return errors.Join(fmt.Errorf("the answer is %v, with the reason %v", a.Outcome, a.Reason), err)
 	}
 	if err := errors.Join(sendSignals(call), receiveSignals(ctx, call, signals)); err != nil {
 		return err
 	}
+	call.ReportMedia(true)
 	call.HangUp("")
 	if err := awaitHangUp(ctx, call); err != nil {
 		return err
@@ -53,8 +58,20 @@ func (p *wholePair) call(ctx context.Context) error {
 
 // answer plays the callee's part. It sends its signals when it has the caller's description.
 func answer(ctx context.Context, call *client.Call) error {
-	return errors.Join(call.Accept(ctx, ""), receiveSignals(ctx, call, signals[:1]), sendSignals(call),
-		receiveSignals(ctx, call, signals[1:]), awaitHangUp(ctx, call))
+	err := errors.Join(askForICEServers(ctx, call), call.Accept(ctx, ""), receiveSignals(ctx, call, signals[:1]))
+	if err != nil {
+		return err
+	}
+	call.ReportMedia(true) // before the signals, because the caller hangs up as soon as it has them
+	return errors.Join(sendSignals(call), receiveSignals(ctx, call, signals[1:]), awaitHangUp(ctx, call))
+}
+
+func askForICEServers(ctx context.Context, call *client.Call) error {
+	config, err := call.ICEConfiguration(ctx)
+	if err == nil && len(config.Servers) == 0 {
+		err = errors.New("the node has named no ICE server")
+	}
+	return err
 }
 
 func sendSignals(call *client.Call) error {
