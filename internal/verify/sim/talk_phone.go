@@ -228,6 +228,9 @@ func (a *talker) follow(events []phone.Event) {
 		if p.line != nil && !p.line.ID.IsZero() && p.ID().IsZero() {
 			a.step(func(s *side.Step) { p.Open(s, p.id) })
 		}
+		if device := p.confirmed(); device != "" {
+			p.Confirmed(device)
+		}
 	}
 	for _, e := range events {
 		id := e.ID
