@@ -29,7 +29,8 @@ func (l *leg) inform(s *Step, last bool) {
 		asks := s.reached(l.askAt(s, p))
 		hasNews := p.sendNow && l.concerns(s, p)
 		if asks || hasNews || p.replyDue {
-			needsAck := !p.acked && !l.former(p)
+			hasAsked := p.ackComing && !p.sendNow // the Syncs of the two homes have crossed
+			needsAck := !p.acked && !l.former(p) && !hasAsked
 			wantsReply := asks || needsAck
 			l.sendSync(s, p, wantsReply && !last)
 		}
@@ -133,6 +134,7 @@ func (l *leg) sendSync(s *Step, p *peer, wantReply bool) {
 	if wantReply {
 		p.askedAt, p.sentAt = invitation.Earliest(p.askedAt, s.Now), s.Now
 		p.tries++
+		p.ackComing = direct && p.heard()
 	}
 }
 

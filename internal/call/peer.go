@@ -44,6 +44,9 @@ type peer struct {
 	follows   bool     // see Sync.Follows
 	older     bool     // see Sync.Older
 	acked     bool     // its home has the current version of this leg
+	// ackComing is set while the current version of this leg is on its way to a home that has the other leg, or the
+	// acknowledgement is on its way back. A reply to that home need not ask again. If one of the two is lost, the retry asks.
+	ackComing bool
 	sendNow   bool
 	replyDue  bool // its home gets a Sync even if it has no seat
 	// confirmsCall is set when its home has acknowledged that this leg's device is away; see [leg.dormant].

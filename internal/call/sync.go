@@ -92,6 +92,8 @@ func (l *leg) merge(s *Step, p *peer, e *Envelope) {
 		return
 	}
 	l.followRelocation(s, p, in)
+	sameHome := e.From.Node == p.node && in.Version.Number == p.version.Number
+	p.ackComing = p.ackComing && sameHome && seen != l.version
 	joinableChanges := (in.Own.Details == nil) != (p.Details == nil)
 	if joinableChanges && l.own.Details != nil {
 		l.link.viewDue = true
