@@ -126,7 +126,8 @@ func (c *conn) handleMessage(data []byte, now invitation.Time) func() {
 		return c.handleUp(f.Up, over)
 	case f.Login != nil:
 		c.g.timing.begin(c.id, loginID, now)
-		return func() { c.login(f.Login) }
+		login := f.Login // a closure over f would move every frame to the heap
+		return func() { c.login(login) }
 	default:
 		c.beforeLogin(f.Up)
 	}

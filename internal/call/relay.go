@@ -26,10 +26,10 @@ func (h *Home) sendText(s *Step, m *invitation.CallMessage) {
 	if p == nil || tooLate {
 		return
 	}
-	e := &Envelope{From: h.address(s), To: p.address(), Text: &Text{
+	e := NewText(h.address(s), p.address(), Text{
 		ID: l.callID(), From: l.linkID(p, l.own.LegID), To: m.PeerLegID, Seq: m.Seq, Ack: m.Ack, Text: m.Text,
 		AckMayWait: m.AckMayWait,
-	}}
+	})
 	if m.EarlyOffer != "" && m.Seq == 0 {
 		if !l.maySendEarlyOffer(m.EarlyOffer) {
 			return
@@ -61,13 +61,13 @@ func (h *Home) receiveText(s *Step, e *Envelope) {
 	if t.EarlyOffer != "" && !l.admitEarlyOffer() {
 		return
 	}
-	m := &invitation.CallMessage{
+	m := invitation.CallMessage{
 		ID: l.id, PeerLegID: t.From, Seq: t.Seq, Ack: t.Ack, Text: t.Text, AckMayWait: t.AckMayWait, EarlyOffer: t.EarlyOffer,
 	}
 	if l.group != nil {
 		m.Peer = p.user
 	}
-	s.toDevice(h.session.Conn, &invitation.Talk{Message: m})
+	s.passText(h.session.Conn, m)
 }
 
 // paired returns the leg of another user that messages name with an id, or nil.

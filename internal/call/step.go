@@ -125,6 +125,20 @@ func (s *Step) show(conn uint64, v *invitation.LegView) { s.toDevice(conn, &invi
 
 func (s *Step) send(e *Envelope) { s.Effects = append(s.Effects, Effect{Envelope: e}) }
 
+// passText is toDevice for a message of a call, with one allocation instead of three.
+func (s *Step) passText(conn uint64, m invitation.CallMessage) {
+	if conn == 0 {
+		return
+	}
+	all := &struct {
+		down    invitation.Down
+		talk    invitation.Talk
+		message invitation.CallMessage
+	}{message: m}
+	all.down.Talk, all.talk.Message = &all.talk, &all.message
+	s.Out = append(s.Out, home.Effect{Conn: conn, ToDevice: &all.down})
+}
+
 // toDevice sends a message to a connection. If conn is 0, the message is dropped.
 func (s *Step) toDevice(conn uint64, t *invitation.Talk) {
 	if conn != 0 {

@@ -8,7 +8,6 @@ import (
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/reflect/protoreflect"
 
-	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/messages/clientpb"
 )
 
@@ -55,8 +54,7 @@ func decodeFast(data []byte) (frame ClientFrame, ok bool) {
 	case textUpField:
 		var m clientpb.CallMessage
 		if ok = m.UnmarshalVT(body) == nil && callMessageIsUTF8(&m); ok {
-			frame.Up.Talk = new(invitation.Talk)
-			frame.Up.Talk.Message, err = parseCallMessage(&m)
+			frame, err = callMessageUp(&m)
 		}
 	}
 	return frame, ok && err == nil

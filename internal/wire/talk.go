@@ -17,8 +17,6 @@ func talkUp(f *clientpb.ClientFrame) (ClientFrame, error) {
 	switch {
 	case f.GetLeg() != nil:
 		t.Leg, err = parseLeg(f.GetLeg())
-	case f.GetCallMessage() != nil:
-		t.Message, err = parseCallMessage(f.GetCallMessage())
 	case f.GetPeerMessage() != nil:
 		t.Peer, err = parsePeerMessage(f.GetPeerMessage())
 	default:
@@ -30,6 +28,19 @@ func talkUp(f *clientpb.ClientFrame) (ClientFrame, error) {
 	return ClientFrame{Up: invitation.Up{Talk: &t}}, nil
 }
 
+// callMessageUp is talkUp for a message of a call. It allocates only once, because most frames are such messages.
+func callMessageUp(m *clientpb.CallMessage) (ClientFrame, error) {
+	both := new(struct {
+		talk    invitation.Talk
+		message invitation.CallMessage
+	})
+	if err := readCallMessage(m, &both.message); err != nil {
+		return ClientFrame{}, err
+	}
+	both.talk.Message = &both.message
+	return ClientFrame{Up: invitation.Up{Talk: &both.talk}}, nil
+}
+
 // talkDown decodes a frame from a node about a call or with a message.
 func talkDown(f *clientpb.ServerFrame) (ServerFrame, error) {
 	var t invitation.Talk
@@ -38,7 +49,8 @@ func talkDown(f *clientpb.ServerFrame) (ServerFrame, error) {
 	case f.GetLeg() != nil:
 		t.View, err = parseLegView(f.GetLeg())
 	case f.GetCallMessage() != nil:
-		t.Message, err = parseCallMessage(f.GetCallMessage())
+		t.Message = new(invitation.CallMessage)
+		err = readCallMessage(f.GetCallMessage(), t.Message)
 	case f.GetPeerMessage() != nil:
 		t.Peer, err = parsePeerMessage(f.GetPeerMessage())
 	case f.GetMessageError() != nil:
@@ -217,15 +229,16 @@ func fillCallMessage(to *clientpb.CallMessage, m *invitation.CallMessage, id str
 	to.AckMayWait, to.EarlyOffer = m.AckMayWait, m.EarlyOffer
 }
 
-func parseCallMessage(m *clientpb.CallMessage) (*invitation.CallMessage, error) {
+func readCallMessage(m *clientpb.CallMessage, to *invitation.CallMessage) error {
 	id, err := invitation.ParseID(m.GetInvitationId())
 	if err != nil {
-		return nil, badFrame("call message of a malformed invitation id")
+		return badFrame("call message of a malformed invitation id")
 	}
-	return &invitation.CallMessage{
+	*to = invitation.CallMessage{
 		ID: id, PeerLegID: m.GetPeerLegId(), Seq: m.GetSeq(), Ack: m.GetAck(), Text: m.GetText(),
 		Peer: invitation.User(m.GetPeer()), AckMayWait: m.GetAckMayWait(), EarlyOffer: m.GetEarlyOffer(),
-	}, nil
+	}
+	return nil
 }
 
 func peerMessage(m *invitation.PeerMessage) *clientpb.PeerMessage {

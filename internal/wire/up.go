@@ -75,8 +75,9 @@ func decodeUp(codec Codec, data []byte) (ClientFrame, error) {
 		return registerPushFrame(m.RegisterPush)
 	case *clientpb.ClientFrame_UnregisterPush:
 		return unregisterPushFrame(m.UnregisterPush)
-	case *clientpb.ClientFrame_Leg, *clientpb.ClientFrame_CallMessage, *clientpb.ClientFrame_PeerMessage,
-		*clientpb.ClientFrame_PeerReceipt:
+	case *clientpb.ClientFrame_CallMessage:
+		return callMessageUp(m.CallMessage)
+	case *clientpb.ClientFrame_Leg, *clientpb.ClientFrame_PeerMessage, *clientpb.ClientFrame_PeerReceipt:
 		return talkUp(&f)
 	case *clientpb.ClientFrame_Busy:
 		busy := parseBusy(m.Busy)
