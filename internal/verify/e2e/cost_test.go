@@ -1,0 +1,278 @@
+package e2e
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"maps"
+	"net"
+	"runtime"
+	"runtime/debug"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"google.golang.org/protobuf/proto"
+
+	"github.com/ringfleet/ringfleet"
+	"github.com/ringfleet/ringfleet/client"
+	"github.com/ringfleet/ringfleet/cluster/link"
+	"github.com/ringfleet/ringfleet/cluster/placement"
+	"github.com/ringfleet/ringfleet/internal/verify/testnode"
+	"github.com/ringfleet/ringfleet/invitation"
+	"github.com/ringfleet/ringfleet/messages/peerpb"
+)
+
+// These tests count what a whole call costs the nodes, so that a feature cannot raise the cost unnoticed. If a feature
+// needs more, raise the number here, and in docs/operators/performance.md.
+
+func TestAWholeCallsMessagesBetweenNodes(t *testing.T) {
+	want := map[string]int{
+		"home sync":       7,  // the handshake
+		"replicas":        8,  // copies of the invitation's location and outcome, and their acknowledgements
+		"call sync":       17, // 7 to pair the legs, 4 for the answer, 4 for the media, 2 for the hang-up
+		"call text":       36, // 18 texts. Each is acknowledged at once, because no earlier text is unacknowledged
+		"home register":   4,  // both users are busy, and then free
+		"home registered": 4,
+	}
+	synctest.Test(t, func(t *testing.T) {
+		network := &orderedNetwork{messages: map[string]int{}}
+		pair := startPair(t, link.NetworkOptions{Fault: network.carry}, "a", "b", "c", "d")
+		network.take()
+		pair.call(t)
+		if got := network.take(); !maps.Equal(got, want) {
+			t.Errorf("the messages are\n%v, want\n%v", got, want)
+		}
+	})
+}
+
+// TestAWholeCallsAllocations must not run in parallel, because it reads the heap profile of the process.
+func TestAWholeCallsAllocations(t *testing.T) {
+	if info, _ := debug.ReadBuildInfo(); slices.Contains(info.Settings, debug.BuildSetting{Key: "-race", Value: "true"}) {
+		t.Skip("with the race detector, sync.Pool drops objects at random")
+	}
+	for _, c := range []struct {
+		name  string
+		nodes []string
+		most  int64
+	}{
+		{"one node", []string{"a"}, 695},
+		{"four nodes", []string{"a", "b", "c", "d"}, 1_530},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			// The pools have a part for each processor, and a garbage collection empties them.
+			defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(1))
+			defer debug.SetGCPercent(debug.SetGCPercent(-1))
+			synctest.Test(t, func(t *testing.T) {
+				network := new(orderedNetwork)
+				pair := startPair(t, link.NetworkOptions{Fault: network.carry}, c.nodes...)
+				const calls = 10
+				pair.call(t) // the first call fills the pools and the maps
+				byFunction := allocationsInNodes(func() {
+					for range calls {
+						pair.call(t)
+					}
+				})
+				var total int64
+				var list strings.Builder
+				mostFirst := func(a, b string) int { return cmp.Compare(byFunction[b], byFunction[a]) }
+				for _, name := range slices.SortedFunc(maps.Keys(byFunction), mostFirst) {
+					total += byFunction[name]
+					fmt.Fprintf(&list, "%7.1f %s\n", float64(byFunction[name])/calls, name)
+				}
+				t.Logf("%d allocations for a call:\n%s", total/calls, &list)
+				if got := total / calls; got > c.most || got < c.most*9/10 {
+					t.Errorf("a call takes %d allocations, want %d to %d", got, c.most*9/10, c.most)
+				}
+			})
+		})
+	}
+}
+
+// callingPair is two clients that call each other as the SDKs' connect does, in JSON.
+type callingPair struct {
+	caller, callee *client.Client
+	rings          chan *client.Call
+}
+
+// call makes a whole call. Its steps are apart in time, so that the scheduler cannot change which frames a node gets
+// together.
+func (p *callingPair) call(t *testing.T) {
+	t.Helper()
+	must := func(_ any, err error) {
+		t.Helper()
+		if err != nil {
+			t.Fatal(err)
+		}
+	}
+	const step = 20 * time.Millisecond
+	outgoing, err := p.caller.Call(t.Context(), p.callee.User(), client.CallOptions{})
+	must(nil, err)
+	incoming := <-p.rings
+	time.Sleep(time.Second)
+	must(outgoing.ICEConfiguration(t.Context()))
+	must(incoming.ICEConfiguration(t.Context()))
+	must(nil, incoming.Accept(t.Context(), ""))
+	must(outgoing.Answered(t.Context()))
+	for _, sides := range [][2]*client.Call{{outgoing, incoming}, {incoming, outgoing}} {
+		for i := range 9 { // a description and eight candidates
+			time.Sleep(step)
+			size := 200
+			if i == 0 {
+				size = 6_000
+			}
+			must(nil, sides[0].Send(strings.Repeat("a=x\r\n", size/5)))
+			must(sides[1].Receive(t.Context()))
+		}
+	}
+	for _, side := range []*client.Call{outgoing, incoming} {
+		time.Sleep(step)
+		side.ReportMedia(true)
+	}
+	time.Sleep(time.Second)
+	outgoing.HangUp("")
+	must(outgoing.Ended(t.Context()))
+	must(incoming.Ended(t.Context()))
+	time.Sleep(time.Second)
+}
+
+// startPair starts nodes, and connects a pair. With four nodes, each of the two devices and each of their entries in
+// the directory is on a node of its own.
+func startPair(t *testing.T, options link.NetworkOptions, names ...string) *callingPair {
+	t.Helper()
+	nodes := testnode.StartCluster(t, options, ringfleet.Config{}, names...)
+	time.Sleep(time.Minute)
+	table, err := placement.New(names)
+	if err != nil {
+		t.Fatal(err)
+	}
+	ownedBy := func(node int, prefix string) invitation.User {
+		for i := 0; ; i++ {
+			user := invitation.User(fmt.Sprint(prefix, i))
+			if owner, _ := table.Owner(invitation.ShardOf(user)); owner == names[node%len(names)] {
+				return user
+			}
+		}
+	}
+	p := &callingPair{
+		caller: dialJSON(t, nodes[0], ownedBy(2, "alice")),
+		callee: dialJSON(t, nodes[1%len(nodes)], ownedBy(3, "bob")),
+		rings:  make(chan *client.Call, 1),
+	}
+	p.callee.OnCall(func(call *client.Call) { p.rings <- call })
+	time.Sleep(time.Second)
+	return p
+}
+
+func dialJSON(t *testing.T, node *ringfleet.Node, user invitation.User) *client.Client {
+	t.Helper()
+	server := testnode.Serve(t, node)
+	t.Cleanup(server.Close)
+	carrier := &client.WebSocket{
+		URLs: []string{"ws://127.0.0.1"}, JSON: true,
+		NetDial: func(context.Context, string, string) (net.Conn, error) { return server.Dial() },
+	}
+	return testnode.Dial(t, carrier, client.Options{User: user, Device: "phone", Joinable: true})
+}
+
+// orderedNetwork counts the messages between nodes by kind. No two of them arrive at the same time, so on a fake clock
+// the nodes have handled each message before the next one arrives.
+type orderedNetwork struct {
+	mu       sync.Mutex
+	messages map[string]int // nil: nothing is counted
+	last     time.Time      // when the last message arrives
+}
+
+func (n *orderedNetwork) carry(_, _ string, envelope []byte) link.Fate {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	if n.messages != nil {
+		n.messages[kindOf(envelope)]++
+	}
+	delay := max(time.Millisecond, time.Until(n.last)+time.Microsecond)
+	n.last = time.Now().Add(delay)
+	return link.Fate{Delay: delay}
+}
+
+// take returns the counts, and resets them.
+func (n *orderedNetwork) take() map[string]int {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	defer clear(n.messages)
+	return maps.Clone(n.messages)
+}
+
+// kindOf names the message in an envelope, for example "call sync". A message that is malformed has no exact name.
+func kindOf(data []byte) string {
+	envelope := new(peerpb.Envelope)
+	_ = proto.Unmarshal(data, envelope)
+	kind := strings.ToLower(strings.TrimPrefix(envelope.GetKind().String(), "KIND_"))
+	payload, ok := map[string]proto.Message{"home": new(peerpb.HomeMessage), "call": new(peerpb.CallEnvelope)}[kind]
+	if !ok || proto.Unmarshal(envelope.GetPayload(), payload) != nil {
+		return kind
+	}
+	m := payload.ProtoReflect()
+	return kind + " " + string(m.WhichOneof(m.Descriptor().Oneofs().ByName("message")).Name())
+}
+
+// allocationsInNodes returns how many objects the nodes allocate while f runs, by function. It leaves out the clients
+// and the connections in memory. Nothing else may run in the process meanwhile.
+func allocationsInNodes(f func()) map[string]int64 {
+	defer func(rate int) { runtime.MemProfileRate = rate }(runtime.MemProfileRate)
+	runtime.MemProfileRate = 1
+	before := heapProfile()
+	f()
+	byFunction := map[string]int64{}
+	for stack, objects := range heapProfile() {
+		if objects == before[stack] {
+			continue
+		}
+		if name := allocatorInNode(stack); name != "" {
+			byFunction[name] += objects - before[stack]
+		}
+	}
+	return byFunction
+}
+
+// heapProfile returns how many objects each stack has allocated so far.
+func heapProfile() map[[32]uintptr]int64 {
+	runtime.GC() // the profile ends with the last collection
+	var records []runtime.MemProfileRecord
+	n, complete := runtime.MemProfile(nil, true)
+	for !complete {
+		records = make([]runtime.MemProfileRecord, 2*n)
+		n, complete = runtime.MemProfile(records, true)
+	}
+	objects := map[[32]uintptr]int64{}
+	for _, r := range records[:n] {
+		objects[r.Stack0] += r.AllocObjects
+	}
+	return objects
+}
+
+// allocatorInNode returns the innermost function of this module in a stack, or "" if the stack is not a node's.
+func allocatorInNode(stack [32]uintptr) (name string) {
+	const module = "github.com/ringfleet/ringfleet/"
+	frames := runtime.CallersFrames(stack[:])
+	for more := true; more; {
+		var frame runtime.Frame
+		frame, more = frames.Next()
+		function, ours := strings.CutPrefix(frame.Function, module)
+		switch {
+		case strings.HasPrefix(function, "net.(*pipe"), strings.HasPrefix(function, "cluster/link."):
+			return ""
+		case !ours:
+			continue
+		}
+		name = cmp.Or(name, function)
+		for _, part := range []string{"gateway", "actors", "cluster", "internal/node"} { // no client imports these
+			if strings.HasPrefix(function, part) {
+				return name
+			}
+		}
+	}
+	return ""
+}
