@@ -45,6 +45,9 @@ func parseAction(text string) (action, error) {
 		return parseLimit("0", rest)
 	case "most":
 		return parseLimit(cutWord(rest))
+	case "frames":
+		n, err := strconv.Atoi(rest)
+		return func(_ context.Context, p *player) error { return p.checkFrames(n) }, err
 	case "allow":
 		pat, err := parsePattern(rest)
 		return setting(func(p *player) { p.allowed = append(p.allowed, pat) }), err

@@ -130,6 +130,16 @@ func (p *player) checkAtMost(n int, pat pattern) error {
 	return nil
 }
 
+// checkFrames returns an error if the client has sent more than n frames since the last check.
+func (p *player) checkFrames(n int) error {
+	sent := p.frames
+	p.frames = 0
+	if sent > n {
+		return fmt.Errorf("the client has sent %d frames", sent)
+	}
+	return nil
+}
+
 // checkUnexpected returns an error if a significant output was neither expected nor allowed.
 func (p *player) checkUnexpected() error {
 	for _, o := range p.outputs {

@@ -95,6 +95,9 @@ func (p *player) observeFrame(o *output, replies *[]adapter.Command) error {
 	}
 	o.significant, err = p.rules.check(socket, kind, body)
 	p.record(o)
+	if kind != "ping" {
+		p.frames++
+	}
 	if err != nil || kind != "ping" || p.noPongs {
 		return err
 	}

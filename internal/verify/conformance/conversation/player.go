@@ -26,6 +26,7 @@ type player struct {
 	mark    moment    // the times of expectations are measured from this moment
 	outputs []*output // since the last input, without those that were expected
 	allowed []pattern
+	frames  int // that the client has sent since the last line "frames", without pings
 
 	commands map[int]appCommand // by their numbers
 	sockets  map[int]socketState
