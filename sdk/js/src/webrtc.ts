@@ -6,4 +6,4 @@
 
 export { connect } from "./webrtc/connect.js";
 export type { ConnectOptions, PeerConnection } from "./webrtc/connect.js";
-export { isSignal } from "./webrtc/negotiation.js";
+export { isSignal } from "./webrtc/signals.js";

@@ -120,11 +120,11 @@ test("a caller opens its leg when the Send is answered, and names the confirmed 
 test("a callee is busy from its accept on, unless the app wants call waiting", async () => {
   for (const callWaiting of [false, true]) {
     const { call, legs, view, say } = await called({ callWaiting });
-    assert.deepEqual(legs(), [{}]);
+    assert.deepEqual(legs(), [{ takesEarlyOffer: true }]);
     await view({ peers: [peerLeg] });
     void call.accept();
     const known = { peerDevice: "tablet", peerSeen: true, ...(!callWaiting && { busy: true }) };
-    assert.deepEqual(legs(), callWaiting ? [] : [known]);
+    assert.deepEqual(legs(), callWaiting ? [] : [{ ...known, takesEarlyOffer: true }]);
     await say(remote("ACCEPTED"));
     assert.deepEqual(legs(), [{ ...known, answered: true }]);
   }
@@ -136,7 +136,7 @@ test("a call that came before the first listener waits for it, and opens no leg 
   await say(offer("i"));
   assert.deepEqual([legs(), client.calls], [[], []]);
   const call = await new Promise<IncomingCall>((resolve) => client.on("call", resolve));
-  assert.deepEqual([legs(), client.calls, call.state], [[{}], [call], "ringing"]);
+  assert.deepEqual([legs(), client.calls, call.state], [[{ takesEarlyOffer: true }], [call], "ringing"]);
 });
 
 test("a hang-up after the confirm is sent together with the answer", async () => {
@@ -327,7 +327,7 @@ test("only the next message reaches the app, and each one is answered", async ()
   await say({ callMessage: { invitationId: "i", peerLegId: 8, seq: 3, text: "of another leg" } });
   assert.deepEqual(texts, ["1", "2"]);
   assert.deepEqual(
-    socket().frames.map(({ callMessage }) => callMessage?.ack),
+    socket().frames.map(({ callMessage }) => callMessage!.ack ?? 0),
     [0, 1, 1, 1, 2],
   );
 });

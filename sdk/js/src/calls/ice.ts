@@ -14,8 +14,9 @@ const timeoutMs = 10_000;
 export function iceRequests(session: Session): () => Promise<IceConfiguration> {
   /** The time is from the wall clock, because credentials also expire while the device sleeps. */
   let kept: { configuration: IceConfiguration; askedAt: number; ttlMs: number } | undefined;
+  let pending: Promise<IceConfiguration> | undefined;
 
-  return async () => {
+  const request = async (): Promise<IceConfiguration> => {
     const askedAt = Date.now();
     if (kept && askedAt >= kept.askedAt && askedAt < kept.askedAt + kept.ttlMs / 2) return kept.configuration;
     try {
@@ -37,4 +38,6 @@ export function iceRequests(session: Session): () => Promise<IceConfiguration> {
       throw error;
     }
   };
+
+  return () => (pending ??= request().finally(() => (pending = undefined)));
 }

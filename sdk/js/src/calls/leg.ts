@@ -116,6 +116,9 @@ export const sideOf = (leg: Leg): string => (leg.caller ? "SIDE_CALLER" : "SIDE_
 export const talkMs = (leg: Leg, now: number): number =>
   leg.end ? leg.end.talkMs || 0 : leg.answeredAt && Math.max(Math.round(now - leg.answeredAt), 0);
 
+/** Whether the leg belongs to a call of two whose invitation has not ended. */
+export const isUnanswered = (leg: Leg): boolean => !leg.answeredAt && !leg.end && !leg.roster;
+
 /** The stream of the one device of the other side, once a view has listed that device. */
 export const peerStream = (leg: Leg): Stream | undefined => leg.streams.get(leg.peerDevice);
 
@@ -204,8 +207,9 @@ function noteNode(leg: Leg, { callGraceMs = 0, maxAbsenceMs = 0 }: Welcome) {
 export function applyView(leg: Leg, view: LegView, now: number, peerJoined: () => void): void {
   if (view.legId !== leg.legId || leg.settled) return;
   leg.unsupported = !!view.unsupported;
-  leg.streams.forEach((stream) => setConnected(stream, false));
   const peers = leg.roster ? [] : (view.peers ?? []);
+  for (const stream of leg.streams.values())
+    if (!peers.some(({ legId }) => legId === stream.legId)) setConnected(stream, false);
   for (const { legId = 0, device = "", connected = false, joined, ...seat } of peers) {
     if (joined && leg.answeredAt && !leg.end && peerStream(leg)?.legId !== legId) {
       if (leg.streams.size) peerJoined();
@@ -219,7 +223,7 @@ export function applyView(leg: Leg, view: LegView, now: number, peerJoined: () =
     const known = leg.streams.get(device);
     const stream = known && known.legId === legId ? known : newStream(legId);
     if (known || leg.streams.size < maxStreams) leg.streams.set(device, stream);
-    setConnected(stream, connected);
+    setConnected(stream, connected, view.samePaths);
   }
   if (!view.end) {
     leg.ticket = view.ticket || leg.ticket;
@@ -326,6 +330,7 @@ export function frameOf(leg: Leg, seat: Partial<LegFrame>, now: number): LegFram
     busy: leg.busy || undefined,
     talkMs: talkMs(leg, now) || undefined,
     end: leg.end,
+    takesEarlyOffer: (!leg.caller && isUnanswered(leg)) || undefined,
     group: leg.roster && groupField(leg.roster),
     ...(lasts && {
       keepsTicket: true,

@@ -8,6 +8,7 @@
 import { newAdds } from "./adds.js";
 import type { InviteGuest } from "./adds.js";
 import type { Call, CallEnd, CallEndReason, CallEvents, CallOutcome, CallState, Member, PeerState } from "./call.js";
+import { earlyKey, newEarly } from "./early.js";
 import { randomId } from "../invitations/table.js";
 import type { InvitationRecord } from "../invitations/table.js";
 import { checkId, invalid, repairText } from "../wire/check.js";
@@ -157,6 +158,18 @@ export function newLiveCall(host: CallHost, first: readonly Invitation[]): LiveC
   /** The call grace of the connection's node; 0 without a connection, or if the node does not support calls. */
   const grace = () => session.welcome()?.callGraceMs || 0;
 
+  /** Returns the branch whose accept a caller has confirmed, unless the call is open to all its callees. */
+  const confirmedBranch = () => branches.find(({ leg, record }) => leg.caller && record.confirmed && !leg.roster);
+
+  const early = newEarly(
+    () => (confirmedBranch() || hungUp ? [] : branches.map(({ leg }) => leg)),
+    (leg, peerLegId, earlyOffer) => {
+      if (!grace() || session.limits.pace(measure(earlyOffer))) return false;
+      session.send({ callMessage: { invitationId: leg.id, peerLegId, earlyOffer } });
+      return true;
+    },
+  );
+
   /** Returns the links on which a leg can exchange messages, each with the `peer` that its frames name. */
   const linksOf = (leg: Leg): [peer: string | undefined, link: Link][] => {
     if (leg.roster) return leg.answeredAt ? Array.from(leg.roster.links) : [];
@@ -172,8 +185,9 @@ export function newLiveCall(host: CallHost, first: readonly Invitation[]): LiveC
     return !to || (to === leg.peer && reachesOnlyPeer) ? [{ stream: legs.peerStream(leg), mail }] : [];
   };
 
-  const takeRoster = (leg: Leg, frame: RosterFrame) => {
+  const takeRoster = (leg: Leg, frame: RosterFrame, samePaths?: boolean) => {
     if (!leg.roster) {
+      early.channel.offer = undefined;
       const roster = newRoster();
       roster.members = currentMembers();
       const link = { stream: legs.peerStream(leg), mail, heard: media.state === "connected" };
@@ -181,10 +195,15 @@ export function newLiveCall(host: CallHost, first: readonly Invitation[]): LiveC
       leg.roster = roster;
       leg.streams.clear();
     }
-    applyRoster(leg.roster, frame);
+    applyRoster(leg.roster, frame, samePaths);
     if (media.state !== "connected" || heardUsers(leg.roster).length) return;
     reportMedia(media, false, now());
     leg.changed = true;
+  };
+
+  const sendInStream = (leg: Leg, peer: string | undefined, stream: Stream, fields?: CallMessage) => {
+    const ack = streams.takeAck(stream) || undefined;
+    if (grace()) session.send({ callMessage: { invitationId: leg.id, peer, peerLegId: stream.legId, ack, ...fields } });
   };
 
   const sendMessages = (leg: Leg, peer: string | undefined, { stream, mail: outbox }: Link) => {
@@ -197,9 +216,37 @@ export function newLiveCall(host: CallHost, first: readonly Invitation[]): LiveC
         break;
       }
       const seq = streams.markSent(stream, now());
-      session.send({ callMessage: { invitationId: leg.id, peer, peerLegId: stream.legId, seq, text: message.text } });
+      const ackMayWait = streams.ackMayWait(stream, outbox) || undefined;
+      sendInStream(leg, peer, stream, { seq, text: message.text, ackMayWait });
     }
     if (stream.repeatAt) wakeAt(stream.repeatAt);
+  };
+
+  /** Sends the acknowledgements that are due. The end of a leg makes all of them due. */
+  const sendAcks = (leg: Leg) => {
+    for (const [peer, { stream }] of linksOf(leg)) {
+      if (!stream?.ackAt) continue;
+      if (leg.end || stream.ackAt <= now()) sendInStream(leg, peer, stream);
+      else wakeAt(stream.ackAt);
+    }
+  };
+
+  /** From its confirm on, a caller sends only to that device, because its messages may have its addresses. */
+  const sendAllMessages = () => {
+    const confirmed = outcome ? undefined : confirmedBranch();
+    if (confirmed) {
+      const stream = confirmed.leg.streams.get(confirmed.record.confirmed);
+      if (!confirmed.leg.end) sendMessages(confirmed.leg, undefined, { stream, mail });
+      return;
+    }
+    for (const { leg } of outcome ? [main] : branches)
+      if (!leg.end) linksOf(leg).forEach(([peer, link]) => sendMessages(leg, peer, link));
+  };
+
+  const updateEarly = () => {
+    const confirmed = confirmedBranch();
+    if (confirmed) early.channel.confirmedLeg = confirmed.leg.streams.get(confirmed.record.confirmed)?.legId ?? 0;
+    if (!outcome) early.update();
   };
 
   const frameOf = (leg: Leg) =>
@@ -216,6 +263,7 @@ export function newLiveCall(host: CallHost, first: readonly Invitation[]): LiveC
     legs.followQuality(leg, now());
     const next = legs.advance(leg, now());
     if (next) wakeAt(next);
+    if (leg.end) sendAcks(leg);
     if (grace() && legs.takeChange(leg, session.welcome()!)) {
       host.route(id, live);
       session.send({ leg: frameOf(leg) });
@@ -324,8 +372,9 @@ export function newLiveCall(host: CallHost, first: readonly Invitation[]): LiveC
   const update = () => {
     open.forEach(updateLeg);
     if (!outcome) decideOutcome();
-    for (const { leg } of outcome ? [main] : branches)
-      if (grace() && !leg.end) linksOf(leg).forEach(([peer, link]) => sendMessages(leg, peer, link));
+    if (grace()) sendAllMessages();
+    open.forEach(({ leg }) => sendAcks(leg));
+    updateEarly();
     if (main.leg.end) adds.cancel();
     if (!end) show();
     if (end && !open.size) host.done(live);
@@ -336,7 +385,8 @@ export function newLiveCall(host: CallHost, first: readonly Invitation[]): LiveC
   const deliver = () => {
     void Promise.resolve().then(() => {
       while (inbox.length && events.has("message")) {
-        const { text, from } = inbox.shift()!;
+        const { text, from, stream } = inbox.shift()!;
+        early.channel.senderLeg = main.leg.caller && !main.leg.roster && !outcome ? stream.legId : 0;
         events.emitNow("message", text, from);
       }
     });
@@ -346,6 +396,7 @@ export function newLiveCall(host: CallHost, first: readonly Invitation[]): LiveC
   const followPeer = () => {
     giveUp(mail);
     mail = newMail();
+    early.channel.offer = undefined;
     events.emit("peerJoined");
   };
 
@@ -516,6 +567,7 @@ export function newLiveCall(host: CallHost, first: readonly Invitation[]): LiveC
       return events.on(event, listener);
     },
   } as Call;
+  Object.defineProperty(call, earlyKey, { value: early.channel, configurable: true });
 
   const live: LiveCall = {
     call,
@@ -533,16 +585,17 @@ export function newLiveCall(host: CallHost, first: readonly Invitation[]): LiveC
     hasMedia: () => state === "active" && hasConnected(media),
     receiveView(view) {
       const leg = legOf(view.invitationId);
-      if (leg && view.roster && view.legId === leg.legId && !view.end && !leg.end) takeRoster(leg, view.roster);
+      if (leg && view.roster && view.legId === leg.legId && !view.end && !leg.end)
+        takeRoster(leg, view.roster, view.samePaths);
       if (leg) legs.applyView(leg, view, now(), followPeer);
       update();
     },
-    receiveMessage({ invitationId, peer: sender, peerLegId, seq, ack = 0, text = "" }) {
+    receiveMessage({ invitationId, peer: sender, peerLegId, seq, ack = 0, text = "", ackMayWait, earlyOffer }) {
       const leg = legOf(invitationId);
       // After the answer, other members of a team may still ring for a moment.
       if (!leg || (outcome ? leg !== main.leg : leg.end)) return;
       const from = sender || leg.peer;
-      const [peer, link] =
+      const [, link] =
         linksOf(leg).find(([user = leg.peer, { stream }]) => user === from && stream?.legId === peerLegId) ?? [];
       const stream = link?.stream;
       if (!stream) return;
@@ -550,13 +603,14 @@ export function newLiveCall(host: CallHost, first: readonly Invitation[]): LiveC
       resolveReceipts(link.mail, stream.acked, true);
       if (seq) {
         const message = { ...measure(text), from, stream };
-        if (!leg.end && hasRoom(inbox, message) && streams.takeIfNext(stream, seq)) {
+        const isNext = !leg.end && hasRoom(inbox, message) && streams.takeIfNext(stream, seq);
+        if (isNext) {
           inbox.push(message);
           deliver();
         }
-        session.send({ callMessage: { invitationId, peer, peerLegId, ack: stream.received } });
-      }
-      if (ack) update();
+        streams.oweAck(stream, isNext && !!ackMayWait, now());
+      } else if (earlyOffer && !leg.caller) early.channel.offer ??= earlyOffer;
+      update();
     },
     waiting() {
       const { leg } = main;

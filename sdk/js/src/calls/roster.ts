@@ -62,13 +62,13 @@ export function setMembers(roster: Roster, members: readonly Member[]): void {
   }
 }
 
-export function applyRoster(roster: Roster, frame: RosterFrame): void {
+export function applyRoster(roster: Roster, frame: RosterFrame, samePaths?: boolean): void {
   roster.callId = frame.callId ?? "";
   roster.open = !!frame.open;
   setMembers(roster, readMembers(frame, roster.members));
   for (const { user = "", state, legId } of frame.members ?? []) {
     const stream = roster.links.get(user)?.stream;
-    if (stream) setConnected(stream, !!legId && state === "MEMBER_STATE_CONNECTED");
+    if (stream) setConnected(stream, !!legId && state === "MEMBER_STATE_CONNECTED", samePaths);
   }
 }
 

@@ -6,11 +6,13 @@
 
 import type { Call, CallOutcome } from "../calls/call.js";
 import { isOver } from "../calls/call.js";
-import { connect } from "../webrtc/connect.js";
+import { earlyChannel } from "../calls/early.js";
+import { startConnections } from "../webrtc/connect.js";
 import type { MediaSources } from "./capture.js";
 import { savedChoice, saveChoice } from "./choices.js";
 import type { CameraChoice } from "./choices.js";
 import { Devices } from "./devices.js";
+import type { Source } from "./devices.js";
 import { Link } from "./link.js";
 import type { PeerMedia } from "./link.js";
 
@@ -44,6 +46,8 @@ export class Line {
   private hasVideo = false;
   private stoppedAt = Infinity;
   private reportTimer: ReturnType<typeof setTimeout> | undefined;
+  private disconnect: (() => void) | undefined;
+  private readonly unlistenOffer: (() => void) | undefined;
 
   constructor(
     readonly call: Call,
@@ -52,6 +56,9 @@ export class Line {
     this.takenOver = call.state === "active";
     call.on("media", (media) => (this.stoppedAt = media === "stopped" ? performance.now() : Infinity));
     call.on("change", () => this.update());
+    const early = earlyChannel(call);
+    const prepare = () => early?.offer && this.rings && "RTCPeerConnection" in window && this.connect();
+    this.unlistenOffer = early?.onChange(prepare);
   }
 
   get rings(): boolean {
@@ -115,11 +122,17 @@ export class Line {
     await this.devices.start({ ...choice, camera: choice.camera && !call.cameraOff });
   }
 
-  /** Connects the members. It needs no devices, so the user hears the others during the browser's prompt. */
+  /**
+   * Connects the members. It needs no devices, so it can begin while the call rings, and the user hears the others during
+   * the browser's prompt. Further calls do nothing.
+   */
   connect(): void {
     const { call } = this;
+    if (this.disconnect) return;
+    this.disconnect = () => undefined;
+    const expected = (): Source[] => (call.outcome ? [] : call.video ? ["microphone", "camera"] : ["microphone"]);
     const newConnection = (user: string) => {
-      const link = new Link(() => this.update());
+      const link = new Link(() => this.update(), expected);
       this.links.set(user, link);
       this.updateLink(user, link);
       return link.connection;
@@ -138,10 +151,17 @@ export class Line {
     try {
       // An earlier listener would consume the messages that wait for connect.
       call.on("message", (text, from) => this.links.get(from)?.receive(text));
-      connect(call, newConnection, { keepTracks: true, ownDevices: true, onError, onMemberError });
+      const options = { keepTracks: true, ownDevices: true, onError, onMemberError };
+      this.disconnect = startConnections(call, newConnection, options);
     } catch (error) {
       onError(error);
     }
+  }
+
+  /** Leaves a call that only rings to the app, or to another element. */
+  release(): void {
+    this.unlistenOffer?.();
+    this.disconnect?.();
   }
 
   private member(user: string) {
@@ -169,9 +189,9 @@ export class Line {
   /** Applies the seat to the devices, and reports the devices to the seat. */
   private updateDevices(devices: Devices) {
     const { call } = this;
-    // In Firefox, connect would silence a microphone that opens during a hold only at its next check.
+    // In Firefox, connect would silence a microphone that opens during a hold or an accept only at its next check.
     const { microphone } = devices.tracks;
-    if (microphone) microphone.enabled = !call.muted && !call.held && !call.peerHeld;
+    if (microphone) microphone.enabled = !call.muted && !call.held && !call.peerHeld && call.state !== "accepting";
     if (call.microphone !== devices.microphone) call.reportMicrophone(devices.microphone);
     // The screen may show something else by the time that the user resumes the call.
     if (call.held && devices.on.screen) void devices.set("screen", false);

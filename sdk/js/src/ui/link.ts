@@ -44,9 +44,15 @@ export class Link {
   private readonly received = new Map<RTCRtpTransceiver, string>();
   private peerReport: Report = {};
 
-  constructor(private readonly changed: () => void) {
+  /** `expected` returns the sources that the user is likely to open when an early offer is applied, and none later. */
+  constructor(
+    private readonly changed: () => void,
+    expected: () => Source[],
+  ) {
     this.connection.addEventListener("track", ({ track, transceiver, streams: [stream] }) => {
       this.received.set(transceiver, stream?.id ?? "");
+      const source = track.kind === "audio" ? "microphone" : "camera";
+      if (expected().includes(source)) this.reserve(source, transceiver);
       track.onended = () => this.received.delete(transceiver);
       changed();
     });
@@ -108,6 +114,15 @@ export class Link {
     if (!offersFirst && !connection.localDescription) return;
     if (connection.getReceivers().some(({ track }) => track.kind === "audio")) return;
     connection.addTransceiver("audio", { direction: "recvonly" });
+  }
+
+  /** Lets the answer announce a source that is not open yet, so that its track needs no further negotiation. */
+  private reserve(source: Source, transceiver: RTCRtpTransceiver) {
+    const { sender } = transceiver;
+    if (this.sent.has(source) || !(sender as Partial<RTCRtpSender>).setStreams) return;
+    transceiver.direction = "sendrecv";
+    sender.setStreams(this.mainStream);
+    this.sent.set(source, { sender });
   }
 
   /** Each source keeps its sender, because each new sender makes all later descriptions longer. */

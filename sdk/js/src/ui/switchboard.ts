@@ -68,7 +68,10 @@ export class Switchboard {
       boards.delete(this.client);
       clearTimeout(this.endedTimer);
       for (const unlisten of this.unlisten) unlisten();
-      for (const line of this.lines) if (line.devices) void line.call.hangUp();
+      for (const line of this.lines) {
+        if (line.devices) void line.call.hangUp();
+        else line.release();
+      }
     });
   }
 

@@ -24,8 +24,13 @@ export function attach(
   const paused = new Map<RTCRtpSender, boolean[]>();
   let wasHeld = false;
   let holding = Promise.resolve();
+  /** Whether the other side may connect before the call is active. */
+  let reachableEarly = false;
 
-  const onHold = () => call.held || call.members.some(({ user, held }) => held && user === settings.user());
+  const onHold = () =>
+    call.held ||
+    (reachableEarly && call.state !== "active") ||
+    call.members.some(({ user, held }) => held && user === settings.user());
 
   const applyHold = async () => {
     for (const sender of connection.getSenders()) {
@@ -47,6 +52,14 @@ export function attach(
   const followHold = () => {
     wasHeld ||= onHold();
     if (wasHeld) holding = holding.then(applyHold).catch(settings.onError);
+  };
+
+  const pause = async () => {
+    reachableEarly = true;
+    followHold();
+    await holding;
+    const isPaused = (sender: RTCRtpSender) => sender.getParameters().encodings.every(({ active }) => active === false);
+    return connection.getSenders().every(isPaused);
   };
 
   const connected = () => connection.signalingState !== "closed" && connection.connectionState === "connected";
@@ -73,7 +86,7 @@ export function attach(
     if (connected()) void reportStats();
   };
   poll();
-  const stop = negotiate(call, connection, settings);
+  const stop = negotiate(call, connection, { ...settings, pause });
   return () => {
     unlisten();
     cancelPoll();

@@ -11,6 +11,7 @@ import { afterWith } from "../platform/clock.js";
 import type { TimerFunctions } from "../platform/clock.js";
 import { attach } from "./attach.js";
 import { followInputs } from "./inputs.js";
+import type { Settings } from "./negotiation.js";
 
 export interface ConnectOptions {
   /** Leaves the tracks of this side running after the call. By default they are stopped, which frees the camera. */
@@ -68,8 +69,9 @@ interface Link {
  * path is lost, and closes the connection when the call ends. It reports the media and its quality to the call, and
  * applies hold, mute and camera-off.
  *
- * Both sides call it once, at any stage of the call. Nothing is sent before the call is accepted, so
- * a device that only rings learns no address of the other side.
+ * Both sides call it once, at any stage of the call. The sooner they do, the sooner they hear each other, because both
+ * can prepare while the call rings. A device that only rings learns no address of the other side and reveals none, and no
+ * media is sent before the call is active.
  *
  * With the option `joinable`, pass a function that makes the connection with its tracks and listeners. It is called at
  * once, and again whenever the other side has reloaded or moved. With the option `groups` it is called for each
@@ -80,6 +82,15 @@ export function connect(
   connection: PeerConnection | ((user: string) => PeerConnection),
   options: ConnectOptions = {},
 ): void {
+  startConnections(call, connection, options);
+}
+
+/** Is `connect`, but returns a function that closes the connections and leaves the call alone. */
+export function startConnections(
+  call: Call,
+  connection: PeerConnection | ((user: string) => PeerConnection),
+  options: ConnectOptions,
+): () => void {
   const { keepTracks = false, onError = hangUp, onMemberError = logFailure, nodeServers } = options;
   const after = afterWith(options.timers);
   const make = typeof connection === "function" ? connection : undefined;
@@ -113,12 +124,12 @@ export function connect(
     } else onError(error);
   };
 
-  const open = (link: Link) => {
+  const open = (link: Link, early?: Settings["early"]) => {
     links.add(link);
     const started = new Promise<boolean>((resolve) => (link.start = resolve));
     const own = { user: () => link.user, started, onError: (error: unknown) => fail(link, error) };
     link.connection = (make ? make(link.user) : connection) as RTCPeerConnection;
-    link.close = attach(call, link.connection, tracks, { ...own, nodeServers, after, checkInputs });
+    link.close = attach(call, link.connection, tracks, { ...own, nodeServers, after, checkInputs, early });
   };
 
   const reopen = (user: string) => {
@@ -164,14 +175,20 @@ export function connect(
   };
 
   // The first connection exists even if nobody answers, because it reveals the tracks that the end has to stop.
-  open({ user: call.peer, legId: 0 });
-  call.on("peerJoined", () => {
+  open({ user: call.peer, legId: 0 }, { only: make?.length ? call.peer : undefined });
+  const unlistenJoins = call.on("peerJoined", () => {
     links.forEach(drop);
     if (make || isOver(call)) follow();
     else giveUp("the other side has reloaded or moved");
   });
-  call.on("change", follow); // it fires after `members`, so the app knows of a member before any media goes there
+  // The event fires after `members`, so the app knows of a member before any media goes there.
+  const unlistenChanges = call.on("change", follow);
   follow();
+  return () => {
+    unlistenJoins();
+    unlistenChanges();
+    links.forEach(drop);
+  };
 }
 
 function logFailure(error: unknown, user: string) {

@@ -1,47 +1,31 @@
 /**
- * Negotiates one RTCPeerConnection over a call. docs/apps/video.md has the messages, for peers that do not use this
- * module.
+ * Negotiates one RTCPeerConnection over a call.
  *
  * The two sides take turns: only the side that has the turn makes an offer, and the other side asks for the turn first.
- * Offers therefore never collide, and no description is ever rolled back. This is safe because a call delivers its
- * messages in order and exactly once.
+ * Offers therefore never collide. This is safe because a call delivers its messages in order and exactly once.
  *
  * @module
  */
 
 import type { Call } from "../calls/call.js";
+import { earlyChannel } from "../calls/early.js";
 import { isGroup } from "../calls/members.js";
 import type { After } from "../platform/clock.js";
+import { headStart } from "./head-start.js";
 import { serverUpdates } from "./servers.js";
-
-type Signal =
-  | { webrtc: "ask" | "turn" }
-  | { webrtc: "offer" | "answer"; sdp: string }
-  | { webrtc: "candidate"; candidate: RTCIceCandidateInit };
+import { parse } from "./signals.js";
+import type { Signal } from "./signals.js";
 
 /** Times in milliseconds. */
 const enum Time {
   /** A path that is only "disconnected" often recovers by itself within this time. */
   FirstRestart = 3_000,
+  /** The network may have changed since a side has gathered its candidates during the ring. */
+  FirstPath = 5_000,
   NextRestart = 10_000,
   SendAgain = 250,
   AskAgain = 1_000,
 }
-
-const kinds: unknown[] = ["ask", "turn", "offer", "answer", "candidate"] satisfies Signal["webrtc"][];
-
-/** The order of the keys and white space do not matter, because native apps have other JSON encoders. */
-const parse = (text: string): Signal | undefined => {
-  try {
-    const signal = JSON.parse(text) as Signal;
-    return kinds.includes(signal.webrtc) ? signal : undefined;
-  } catch {
-    return undefined;
-  }
-};
-
-/** Reports whether a message of a call belongs to `connect`. An app's own `message` listener skips these. */
-export const isSignal = (text: string): boolean => text.startsWith('{"webrtc":') || !!parse(text); // also newer kinds
 
 /** Whether the call has rejected a message only temporarily. */
 const isTemporary = (error: unknown) => {
@@ -57,10 +41,16 @@ export interface Settings {
   readonly onError: (error: unknown) => void;
   readonly after: After;
   readonly nodeServers: boolean | undefined;
+  /** Present for a call's first connection, which may begin before the answer. */
+  readonly early?: { readonly only: string | undefined };
 }
 
 /** Negotiates with one leg of the other side, and restarts ICE. Returns the function that closes the connection. */
-export function negotiate(call: Call, connection: RTCPeerConnection, settings: Settings): () => void {
+export function negotiate(
+  call: Call,
+  connection: RTCPeerConnection,
+  settings: Settings & { readonly pause: () => Promise<boolean> },
+): () => void {
   const { onError, after, user } = settings;
   const updateServers = serverUpdates(call, connection, settings.nodeServers);
   let hasTurn = false;
@@ -70,6 +60,10 @@ export function negotiate(call: Call, connection: RTCPeerConnection, settings: S
   let needsOffer = false;
   /** Whether the other side waits for the turn. */
   let owesTurn = false;
+  /** Whether the local description is an early offer, for which either an answer or the turn will come. */
+  let offeredEarly = false;
+  /** Whether the other side has the turn because of this side's early answer. Its `ask` has then crossed that answer. */
+  let answeredEarly = false;
   let stopped = false;
   let cancelRestart: (() => void) | undefined;
 
@@ -78,9 +72,17 @@ export function negotiate(call: Call, connection: RTCPeerConnection, settings: S
   // The callee begins by giving the turn away, and the caller by asking for it. If the receiving side has not called
   // connect yet, its app's own listener may consume one of these two messages. In that case the other message starts
   // the negotiation.
-  let queue = settings.started.then((otherLeads) => {
-    needsOffer = !otherLeads;
-    owesTurn = !needsOffer;
+  let queue = settings.started.then(async (otherLeads) => {
+    const { offered = false, hasAnswer = false, answered = false, gathered = false } = (await early?.finish()) ?? {};
+    offeredEarly = offered;
+    answeredEarly = answered;
+    asked = offered && hasAnswer;
+    needsOffer ||= !otherLeads;
+    owesTurn = otherLeads && !answered;
+    if (gathered && active()) {
+      restartAfter(Time.FirstPath);
+      watchPath();
+    }
   });
 
   /** Runs a task after all earlier tasks, and then whatever has become possible. */
@@ -108,7 +110,7 @@ export function negotiate(call: Call, connection: RTCPeerConnection, settings: S
   const send = async (signal: Signal) => {
     while (active()) {
       try {
-        void call.send(JSON.stringify(signal), { to: user() });
+        void call.send(JSON.stringify(signal), { to: call.outcome && user() });
         return;
       } catch (error) {
         if (!isTemporary(error)) throw error;
@@ -117,8 +119,16 @@ export function negotiate(call: Call, connection: RTCPeerConnection, settings: S
     }
   };
 
+  const channel = earlyChannel(call);
+  const early =
+    channel &&
+    settings.early &&
+    headStart(call, connection, channel, { ...settings.early, active, prepare, send, pause: settings.pause });
+
   const describe = async (webrtc: "offer" | "answer") => {
     await connection.setLocalDescription();
+    offeredEarly = false;
+    early?.dropKept();
     await send({ webrtc, sdp: connection.localDescription!.sdp });
   };
 
@@ -129,8 +139,8 @@ export function negotiate(call: Call, connection: RTCPeerConnection, settings: S
   };
 
   const proceed = async () => {
-    if (connection.signalingState !== "stable") return;
-    if (owesTurn) {
+    if (connection.signalingState !== "stable" && !offeredEarly) return;
+    if (owesTurn && !offeredEarly) {
       owesTurn = hasTurn = false;
       await send({ webrtc: "turn" });
     }
@@ -143,11 +153,11 @@ export function negotiate(call: Call, connection: RTCPeerConnection, settings: S
   const receive = async (signal: Signal) => {
     switch (signal.webrtc) {
       case "ask":
-        owesTurn = true;
+        owesTurn ||= !answeredEarly;
         break;
       case "turn":
         hasTurn = true;
-        asked = false;
+        asked = answeredEarly = false;
         break;
       case "offer":
         if (!(await prepare())) return;
@@ -156,6 +166,11 @@ export function negotiate(call: Call, connection: RTCPeerConnection, settings: S
         await describe("answer");
         break;
       case "answer":
+        if (offeredEarly) {
+          hasTurn = true;
+          offeredEarly = asked = needsOffer = false;
+          await early?.sendKept();
+        }
         await connection.setRemoteDescription({ type: "answer", sdp: signal.sdp });
         break;
       case "candidate":
@@ -193,18 +208,24 @@ export function negotiate(call: Call, connection: RTCPeerConnection, settings: S
     enqueue();
   });
   connection.addEventListener("icecandidate", ({ candidate }) => {
-    if (candidate) enqueue(() => send({ webrtc: "candidate", candidate: candidate.toJSON() }));
+    if (!candidate || early?.takes(candidate.toJSON())) return;
+    enqueue(() => send({ webrtc: "candidate", candidate: candidate.toJSON() }));
   });
   const unlisten = call.on("message", (text, from) => {
     const signal = (from === user() || !isGroup(call)) && parse(text);
-    // Any member of a team can send messages while the call rings, but only the member who has accepted gets media.
-    if (signal) enqueue(() => from === user() && receive(signal));
+    if (!signal) return;
+    // Any device that rings can send messages, but only the device that has accepted gets media.
+    const ringingLeg = channel?.senderLeg;
+    const isFromPeer = () => from === user() && (!ringingLeg || ringingLeg === channel.confirmedLeg);
+    if (ringingLeg && signal.webrtc === "answer") early?.noteAnswer(ringingLeg);
+    enqueue(() => isFromPeer() && receive(signal));
   });
 
   enqueue();
   return () => {
     stopped = true;
     unlisten();
+    early?.stop();
     cancelRestart?.();
     connection.close();
   };

@@ -259,6 +259,7 @@ export interface LegFrame extends InputFields {
   group?: LegGroup;
   quality?: QualityFrame;
   inherits?: boolean;
+  takesEarlyOffer?: boolean;
 }
 
 export interface LegGroup {
@@ -298,6 +299,7 @@ export interface LegView {
   roster?: RosterFrame;
   canAdd?: boolean;
   room?: { url?: string; token?: string };
+  samePaths?: boolean;
 }
 
 export interface CallMessage {
@@ -307,6 +309,8 @@ export interface CallMessage {
   seq?: number;
   ack?: number;
   text?: string;
+  ackMayWait?: boolean;
+  earlyOffer?: string;
 }
 
 export interface PeerMessage {

@@ -35,6 +35,8 @@ export interface Stream {
   connected: boolean;
   /** The sequence number of the last message that was handed to the app. */
   received: number;
+  /** When `received` must be acknowledged, if no message has done that by then. */
+  ackAt: number;
   /** The highest sequence number that the other leg has acknowledged. */
   acked: number;
   /** The sequence number of the last message that was sent. It goes back to `acked` for a retransmission. */
@@ -46,6 +48,8 @@ export interface Stream {
 
 const firstWait = 1_000;
 const maxWait = 8_000;
+/** How long an acknowledgement waits for further messages, or for a message that can carry it. */
+const ackDelay = 200;
 const maxUnackedMessages = 32;
 const maxUnackedBytes = 65_536;
 
@@ -59,6 +63,7 @@ export const newStream = (legId: number): Stream => ({
   legId,
   connected: false,
   received: 0,
+  ackAt: 0,
   acked: 0,
   sent: 0,
   repeatAt: 0,
@@ -83,9 +88,11 @@ export function discard(outbox: Outbox): void {
 }
 
 /**
- * Notes whether a view lists the other leg as connected. The messages that it has not acknowledged will be sent again.
+ * Notes whether a view lists the other leg as connected. The messages that it has not acknowledged will be sent again,
+ * unless their path is unbroken.
  */
-export function setConnected(stream: Stream, connected: boolean): void {
+export function setConnected(stream: Stream, connected: boolean, samePaths = false): void {
+  if (samePaths && connected && stream.connected) return;
   stream.connected = connected;
   stream.sent = stream.acked;
   stream.repeatAt = 0;
@@ -113,6 +120,28 @@ export function nextMessage(stream: Stream, outbox: Outbox): Message | undefined
 export function markSent(stream: Stream, now: number): number {
   stream.repeatAt = stream.repeatAt || now + stream.wait;
   return ++stream.sent;
+}
+
+/**
+ * Reports whether the acknowledgement of the message that was just sent may wait. An app may wait for each message, so
+ * the first one is acknowledged at once. So is each message in the second half of the window, because the next one may
+ * not fit.
+ */
+export function ackMayWait({ acked, sent }: Stream, { messages, dropped }: Outbox): boolean {
+  const unacked = sent - acked;
+  if (unacked < 2 || unacked >= maxUnackedMessages / 2) return false;
+  return bytesOf(messages.slice(acked - dropped + 1, sent - dropped)) < maxUnackedBytes / 2;
+}
+
+/** Notes that the other leg needs an acknowledgement, now or soon. */
+export function oweAck(stream: Stream, mayWait: boolean, now: number): void {
+  stream.ackAt = mayWait ? stream.ackAt || now + ackDelay : -1;
+}
+
+/** Returns the field `ack` of a frame that is being sent. */
+export function takeAck(stream: Stream): number {
+  stream.ackAt = 0;
+  return stream.received;
 }
 
 /** Applies an acknowledgement from the other leg. */

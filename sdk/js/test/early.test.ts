@@ -1,0 +1,266 @@
+/** What `connect` does before the answer, between real browsers: docs/apps/video.md, "Early offers". */
+
+import assert from "node:assert/strict";
+import { createSocket } from "node:dgram";
+import { once } from "node:events";
+import { after, before, describe, test } from "node:test";
+import type { TestContext } from "node:test";
+import type { Browser, Page } from "playwright-core";
+import type { Call, Client, ClientOptions, IncomingCall } from "../src/index.js";
+import type { RingfleetCallElement } from "../src/ui.js";
+import type { connect } from "../src/webrtc.js";
+import { launchBrowser } from "./browsers.js";
+import { installProbe, press, reaches, startSite } from "./element-page.js";
+import type { Probe } from "./element-page.js";
+import { Far } from "./far.js";
+import type { Frame } from "./far.js";
+import { until } from "./phone.js";
+
+// The globals of a page.
+declare const element: RingfleetCallElement;
+declare const probe: Probe;
+declare const ringfleet: { Client: new (url: string, options: ClientOptions) => Client };
+declare const ringfleetWebRTC: { connect: typeof connect };
+declare const tab: { client: Client; call: Call; camera: MediaStream; connection: RTCPeerConnection };
+
+const patient = { expireMs: 300_000, noResponseMs: 300_000 };
+let browser: Browser;
+let far: Far;
+let site: string;
+before(async () => {
+  const files = new Map<string, string>();
+  [browser, far, site] = await Promise.all([
+    launchBrowser({ camera: true }),
+    Far.start(0, false, "--accept-window", "5m", "--device-policy", "multi"),
+    startSite(files),
+  ]);
+  const scripts = ["ringfleet", "webrtc"].map(
+    (name) => `<script src="node_modules/ringfleet/dist/${name}.js"></script>`,
+  );
+  files.set("/plain", scripts.join(""));
+});
+after(() => Promise.all([browser.close(), far.close()]));
+
+async function open(t: TestContext, device: string, path: string) {
+  const page = await browser.newPage();
+  page.setDefaultTimeout(60_000);
+  const errors: string[] = [];
+  page.on("pageerror", (error) => errors.push(String(error)));
+  page.on("console", (message) => message.type() === "error" && errors.push(message.text()));
+  t.after(async () => {
+    await page.close();
+    far.frames.length = 0;
+    far.intercept = () => undefined;
+    assert.deepEqual(errors, []);
+  });
+  await page.addInitScript(installProbe, { node: far.url(device), width: 160 });
+  await page.goto(site + path);
+  return page;
+}
+
+/** Opens a page with the element. The proxy knows it by its role. */
+async function withElement(t: TestContext, role: string, user: string) {
+  const page = await open(t, role, `#${user}`);
+  await page.evaluate(() => element.client!.login());
+  return page;
+}
+
+/** Opens a page that calls `connect` with an open camera as soon as it has a call. */
+async function withConnect(t: TestContext, device: string, user: string) {
+  const page = await open(t, device, "plain");
+  await page.evaluate(
+    async (options) => {
+      const client = new ringfleet.Client("ws://localhost:8080", options);
+      const camera = await navigator.mediaDevices.getUserMedia({ video: true });
+      const connection = new RTCPeerConnection();
+      connection.addTrack(camera.getTracks()[0]!, camera);
+      Object.assign(window, { tab: { client, camera, connection } });
+      client.on("call", () => undefined);
+      client.on("change", () => {
+        const [call] = client.calls;
+        if (call && !(tab.call as Call | undefined)) ringfleetWebRTC.connect((tab.call = call), connection);
+      });
+      await client.login();
+    },
+    { user, device },
+  );
+  return page;
+}
+
+const holds = (page: Page, condition: () => unknown) =>
+  until(async () => !!(await page.evaluate(condition)), String(condition));
+const call = (page: Page, users: string | string[]) =>
+  page.evaluate(([callees, options]) => void tab.client.call(callees, options), [users, patient] as const);
+const accept = (page: Page) => page.evaluate(() => void (tab.call as IncomingCall).accept());
+const hasGathered = (page: Page) =>
+  holds(page, () => probe.connections[0]?.localDescription?.sdp.includes(" typ host"));
+
+/** Returns the packets of media that a page has sent or received. */
+const packets = (page: Page, type: "inbound-rtp" | "outbound-rtp") =>
+  page.evaluate(async (type) => {
+    let sum = 0;
+    (await probe.connections[0]!.getStats()).forEach((entry: Record<string, unknown>) => {
+      if (entry.type === type) sum += Number(entry.packetsReceived ?? entry.packetsSent);
+    });
+    return sum;
+  }, type);
+const talk = (...pages: Page[]) =>
+  Promise.all(pages.map((page) => until(async () => (await packets(page, "inbound-rtp")) > 0, "media arrives")));
+
+/** Returns the kinds of the signals that a device has sent or received, other than the element's report. */
+const signals = (device: string, up: boolean) =>
+  far.frames
+    .filter((frame) => frame.device === device && frame.up === up)
+    .map(({ body: { callMessage: m } }) => (m?.earlyOffer ? "early" : /^\{"webrtc":"(\w+)"/.exec(m?.text ?? "")?.[1]))
+    .filter((kind) => kind && kind !== "devices");
+const sentBy = (device: string) => Array.from(new Set(signals(device, true)));
+const hasAddress = (device: string, up: boolean) =>
+  far.frames.some((frame) => frame.device === device && frame.up === up && JSON.stringify(frame).includes(" typ "));
+
+/** Holds back the frames that match, and all that follow them. Returns the function that lets them pass. */
+function holdBack(matches: (frame: Frame) => unknown) {
+  let release!: () => void;
+  const released = new Promise<void>((resolve) => (release = resolve));
+  far.intercept = (frame) => matches(frame) && released;
+  return release;
+}
+
+/** Resolves when all that the sender has sent so far in its call has arrived. */
+const flush = (sender: Page) => sender.evaluate(() => tab.call.send("flush"));
+
+describe("early offers", { timeout: 600_000 }, () => {
+  test("two elements prepare while it rings, without addresses and without a microphone", async (t) => {
+    const [alice, bob] = await Promise.all([withElement(t, "caller", "e-alice"), withElement(t, "callee", "e-bob")]);
+    await alice.evaluate((limits) => void element.dial("e-bob", { ...limits, video: true }), patient);
+    await Promise.all([alice, bob].map(hasGathered));
+    assert.equal(await alice.evaluate(() => element.client!.calls[0]!.send("flush")), true);
+    assert.deepEqual([hasAddress("caller", true), hasAddress("callee", true)], [false, false]);
+    assert.deepEqual(await bob.evaluate(() => probe.requests), []);
+
+    await press(bob, "Accept");
+    await talk(alice, bob);
+    for (const page of [alice, bob]) await page.locator("[part=remote-video]").waitFor();
+    assert.ok(!sentBy("caller").includes("offer") && !sentBy("callee").includes("offer"), "one negotiation is enough");
+  });
+
+  test("an element that is replaced while it rings takes the call", async (t) => {
+    const [alice, bob] = await Promise.all([withElement(t, "caller", "r-alice"), withElement(t, "callee", "r-bob")]);
+    await alice.evaluate((limits) => void element.dial("r-bob", limits), patient);
+    await hasGathered(bob);
+    await bob.evaluate(() => element.remove());
+    await holds(bob, () => probe.connections[0]!.signalingState === "closed");
+    await bob.evaluate(() => document.body.append(element));
+    await press(bob, "Accept");
+    for (const page of [alice, bob]) await reaches(page, "connected");
+  });
+
+  test("a callee without support gets the offer after the answer", async (t) => {
+    const [alice, bob] = await Promise.all([withConnect(t, "caller", "o-alice"), withConnect(t, "callee", "o-bob")]);
+    far.intercept = ({ body: { leg } }) => delete leg?.takesEarlyOffer;
+    await call(alice, "o-bob");
+    await hasGathered(alice);
+    await flush(alice);
+    await accept(bob);
+    await talk(alice, bob);
+    assert.deepEqual(signals("callee", false).slice(0, 2), ["ask", "offer"]);
+  });
+
+  for (const [name, users, rung] of [
+    ["members of a team", ["t-bob", "t-cat"], ["t-bob", "t-cat"]],
+    ["devices of one user", ["d-bob", "d-bob"], "d-bob"],
+  ] as const)
+    test(`of two ${name} that accept at once, only the confirmed one gets an address`, async (t) => {
+      const [alice, loser, winner] = await Promise.all([
+        withConnect(t, "caller", `${users[0]}-caller`),
+        withConnect(t, "loser", users[0]),
+        withConnect(t, "winner", users[1]),
+      ]);
+      await call(alice, typeof rung === "string" ? rung : [...rung]);
+      await Promise.all([alice, loser, winner].map(hasGathered));
+      // The loser's answer arrives first, but the node never gets its accept.
+      far.intercept = ({ device, body }) => {
+        if (device === "loser" && body.accept) Object.assign(body, { accept: undefined, ping: {} });
+      };
+      await accept(loser);
+      await until(() => signals("caller", false).includes("answer"));
+      await accept(winner);
+      await talk(alice, winner);
+      assert.equal(hasAddress("loser", false), false);
+      assert.ok(!sentBy("caller").includes("offer"), "the winner's early answer is used");
+    });
+
+  test("a modified callee that answers without accepting gets no address, and its answer is not applied", async (t) => {
+    const [alice, bob] = await Promise.all([withConnect(t, "caller", "m-alice"), withConnect(t, "callee", "m-bob")]);
+    await call(alice, "m-bob");
+    await Promise.all([alice, bob].map(hasGathered));
+    const answer = () => tab.call.send(JSON.stringify({ webrtc: "answer", sdp: tab.connection.localDescription!.sdp }));
+    assert.equal(await bob.evaluate(answer), true);
+    await flush(alice);
+    assert.equal(hasAddress("caller", true), false);
+    assert.equal(await alice.evaluate(() => tab.connection.remoteDescription), null);
+  });
+
+  for (const inOffer of [true, false])
+    test(`a ringing device sends no packet to an address in ${inOffer ? "an early offer" : "a message"}`, async (t) => {
+      const trap = createSocket("udp4").bind(0, "127.0.0.1");
+      await once(trap, "listening");
+      t.after(() => void trap.close());
+      let trapped = 0;
+      trap.on("message", () => trapped++);
+      const candidate = `candidate:1 1 udp 2130706431 127.0.0.1 ${trap.address().port} typ host`;
+      const user = `a-bob-${inOffer}`;
+
+      const [alice, bob] = await Promise.all([
+        withConnect(t, "caller", `a-${inOffer}`),
+        withConnect(t, "callee", user),
+      ]);
+      far.intercept = ({ up, body: { callMessage: m } }) => {
+        if (inOffer && up && m?.earlyOffer) m.earlyOffer += `a=${candidate}\r\n`;
+      };
+      await call(alice, user);
+      await until(() => sentBy("caller").includes("early"));
+      const signal = JSON.stringify({ webrtc: "candidate", candidate: { candidate, sdpMLineIndex: 0 } });
+      await alice.evaluate((text) => tab.call.send(text), signal);
+      if (!inOffer) await hasGathered(bob);
+      await flush(alice);
+      const known = await bob.evaluate(() => tab.connection.remoteDescription?.sdp ?? "");
+      assert.deepEqual([!known, known.includes("candidate"), trapped], [inOffer, false, 0]);
+      if (inOffer) return;
+      await accept(bob);
+      await until(() => trapped > 0); // the trap works
+    });
+
+  test("a callee sends no media to a modified caller that connects without confirming", async (t) => {
+    const [alice, bob] = await Promise.all([withConnect(t, "caller", "c-alice"), withConnect(t, "callee", "c-bob")]);
+    await call(alice, "c-bob");
+    await Promise.all([alice, bob].map(hasGathered));
+    const release = holdBack(({ device, up, body }) => device === "caller" && up && body.word?.confirmed);
+    await accept(bob);
+    await until(() => signals("caller", false).includes("answer"));
+    // The page applies the answer at once, and keeps `connect` from applying it again.
+    const { sdp } = await bob.evaluate(() => tab.connection.localDescription!.toJSON());
+    await alice.evaluate(async (sdp) => {
+      await tab.connection.setRemoteDescription({ type: "answer", sdp });
+      tab.connection.setRemoteDescription = () => Promise.resolve();
+    }, sdp);
+    await holds(bob, () => tab.connection.connectionState === "connected");
+    await talk(bob);
+    const first = await packets(bob, "inbound-rtp");
+    await until(async () => (await packets(bob, "inbound-rtp")) > first + 10); // the same camera has made frames meanwhile
+    assert.deepEqual([await bob.evaluate(() => tab.call.state), await packets(bob, "outbound-rtp")], ["accepting", 0]);
+    release();
+    await talk(alice);
+  });
+
+  test("a caller that has set its early offer becomes the callee of a crossing call", async (t) => {
+    const [alice, bob] = await Promise.all([withConnect(t, "phone", "x-a"), withConnect(t, "other", "x-b")]);
+    await withConnect(t, "tablet", "x-a"); // it rings, because it knows nothing of the phone's call
+    const release = holdBack(({ device, body }) => device === "phone" && body.send);
+    await call(alice, "x-b");
+    await call(bob, "x-a");
+    await hasGathered(bob);
+    release();
+    await talk(alice, bob);
+    assert.equal(await bob.evaluate(() => tab.call.direction), "incoming");
+  });
+});
