@@ -139,7 +139,7 @@ js-browser: sdk/js/node_modules/.package-lock.json ## Test the TypeScript client
 
 .PHONY: js-firefox
 js-firefox: sdk/js/node_modules/.package-lock.json ## Also test the node's pages, the element and video calls in Firefox (needs coturn)
-	cd sdk/js && npm run build && npm run test:firefox -- pages video ui-troubles
+	cd sdk/js && npm run build && npm run test:firefox -- pages video early ui-troubles
 
 .PHONY: js-webkit
 js-webkit: sdk/js/node_modules/.package-lock.json ## Test the client and the element's ring in WebKitGTK (needs Debian's webkit2gtk-driver, xvfb and xauth)
@@ -371,8 +371,12 @@ hold: ## Kill, restart and pause a node while HOLD invitations ring: each must g
 	if [ -n "$$failed" ]; then echo "failed:$$failed"; exit 1; fi
 
 .PHONY: bench
-bench: ## Compare CPU time, throughput and delay with nats-server and centrifuge (four minutes a run, on an idle machine)
+bench: first-word ## Measure the first word, and compare CPU time and delay with nats-server and centrifuge (four minutes a run, on an idle machine)
 	cd tools/beside && go run . --runs $(RUNS)
+
+.PHONY: first-word
+first-word: sdk/js/node_modules/.package-lock.json ## Measure the time from Accept until two browsers hear each other (needs Chromium; COMMIT=e6f81b6a compares)
+	cd sdk/js && npm run --silent bench -- $(if $(COMMIT),--beside $(COMMIT))
 
 .PHONY: bench-smoke
 bench-smoke: ## The same in some seconds, to see that it works
