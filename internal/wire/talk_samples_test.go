@@ -14,7 +14,9 @@ var (
 	sampleEnd = &invitation.CallEnd{
 		Reason: invitation.CallHungUp, By: invitation.Callee, Text: "再见", Talk: 61_500 * time.Millisecond,
 	}
-	sampleText       = &invitation.CallMessage{ID: sampleID, PeerLegID: 4_000_000_000, Seq: 3, Ack: 2, Text: "v=0\r\n\"好\""}
+	sampleText = &invitation.CallMessage{
+		ID: sampleID, PeerLegID: 4_000_000_000, Seq: 3, Ack: 2, Text: "v=0\r\n\"好\"",
+	}
 	sampleLaterText  = &invitation.CallMessage{ID: sampleID, PeerLegID: 8, Seq: 4, Text: "{}", AckMayWait: true}
 	sampleEarlyOffer = &invitation.CallMessage{ID: sampleID, PeerLegID: 8, EarlyOffer: "v=0\r\n"}
 	samplePeerText   = &invitation.PeerMessage{Peer: "bob", Stream: 4_000_000_001, Seq: 9, Text: "EndCall"}
