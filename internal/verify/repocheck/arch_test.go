@@ -54,7 +54,7 @@ var rules = []rule{
 		in: []string{"./internal/call"},
 		only: []string{
 			"./internal/call/ticket", "./invitation", "./invitation/facts", "./invitation/home", "cmp", "iter", "maps",
-			"slices", "time",
+			"slices", "strings", "time",
 		},
 		reason: "the rules of calls must be pure, so that the simulator can run them",
 		bites:  sample{"internal/call/leg.go", "github.com/ringfleet/ringfleet/actors/homes"},
