@@ -210,10 +210,11 @@ func TestNoSamePathsAfterANewConnection(t *testing.T) {
 				}
 				alice, bob := ringing("alice", devices[0], devices[1])
 				sides := []*side{alice, bob}
+				listsConnected := func(v *invitation.LegView) bool { return v.Peers[0].Connected }
 				wantSamePaths := func(want bool) {
 					t.Helper()
 					for _, s := range sides {
-						if v := s.view(func(*invitation.LegView) bool { return true }); v.SamePaths != want {
+						if v := s.view(listsConnected); v.SamePaths != want {
 							t.Errorf("the %v's view is %+v, want SamePaths %t", s.leg.Side, v, want)
 						}
 					}
@@ -226,7 +227,7 @@ func TestNoSamePathsAfterANewConnection(t *testing.T) {
 				alice.wantOffers() // drops the further views
 				bob.wantOffers()
 
-				// The old connection stays open, so the other side never sees the device as disconnected.
+				// The old connection stays open, so the other side sees the device as disconnected for a moment at most.
 				s := sides[c.returns]
 				next := s.w
 				if c.relocates {
