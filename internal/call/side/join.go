@@ -71,10 +71,11 @@ func (l *Leg) followPeer(s *Step, p invitation.PeerLeg) {
 	}
 }
 
-// LogOut tells the node that the user leaves the joinable calls. The host calls it before it sends Logout, because a
-// Logout alone makes their seats wait for a new leg.
+// LogOut sends the acknowledgements that wait, and tells the node that the user leaves the joinable calls. The host calls
+// it before it sends Logout, because a Logout alone makes their seats wait for a new leg.
 func (d *Device) LogOut(s *Step) {
 	for _, l := range d.legs {
+		l.flushAcks(s)
 		switch {
 		case l.stage != talking || !d.online || !d.CanJoin():
 		case l.seat.allowed:

@@ -158,7 +158,7 @@ func (l *Leg) HangUp(s *Step, text string) {
 // endWith reports l.end to the node, and goes on to the stage hangingUp or ended.
 func (l *Leg) endWith(s *Step, next stage) {
 	l.endedAt = s.Now
-	l.eachTexts(func(t *texts) { l.sendAcks(s, t, s.Now.Add(ackDelay)) })
+	l.flushAcks(s)
 	l.report(s)
 	l.eachTexts((*texts).discard)
 	if next == hangingUp && l.reported && !l.settled {

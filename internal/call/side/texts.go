@@ -157,6 +157,11 @@ func (l *Leg) sendAcks(s *Step, t *texts, until Time) {
 	}
 }
 
+// flushAcks sends all acknowledgements that wait.
+func (l *Leg) flushAcks(s *Step) {
+	l.eachTexts(func(t *texts) { l.sendAcks(s, t, s.Now.Add(ackDelay)) })
+}
+
 // tickTexts sends the repeats and the acknowledgements that are due.
 func (l *Leg) tickTexts(s *Step, t *texts) {
 	for i := range t.streams {

@@ -9,8 +9,8 @@ import type { Browser, Page } from "playwright-core";
 import type { Call, Client, ClientOptions, IncomingCall } from "../src/index.js";
 import type { RingfleetCallElement } from "../src/ui.js";
 import type { connect } from "../src/webrtc.js";
-import { launchBrowser } from "./browsers.js";
-import { installProbe, press, reaches, startSite } from "./element-page.js";
+import { inFirefox, launchBrowser } from "./browsers.js";
+import { installProbe, reaches, startSite } from "./element-page.js";
 import type { Probe } from "./element-page.js";
 import { Far } from "./far.js";
 import type { Frame } from "./far.js";
@@ -66,10 +66,10 @@ async function withElement(t: TestContext, role: string, user: string) {
 }
 
 /** Opens a page that calls `connect` with an open camera as soon as it has a call. */
-async function withConnect(t: TestContext, device: string, user: string) {
+async function withConnect(t: TestContext, device: string, user: string, answerWithAccept = true) {
   const page = await open(t, device, "plain");
   await page.evaluate(
-    async (options) => {
+    async ({ answerWithAccept, ...options }) => {
       const client = new ringfleet.Client("ws://localhost:8080", options);
       const camera = await navigator.mediaDevices.getUserMedia({ video: true });
       const connection = new RTCPeerConnection();
@@ -78,11 +78,12 @@ async function withConnect(t: TestContext, device: string, user: string) {
       client.on("call", () => undefined);
       client.on("change", () => {
         const [call] = client.calls;
-        if (call && !(tab.call as Call | undefined)) ringfleetWebRTC.connect((tab.call = call), connection);
+        if (call && !(tab.call as Call | undefined))
+          ringfleetWebRTC.connect((tab.call = call), connection, { answerWithAccept });
       });
       await client.login();
     },
-    { user, device },
+    { user, device, answerWithAccept },
   );
   return page;
 }
@@ -92,6 +93,10 @@ const holds = (page: Page, condition: () => unknown) =>
 const call = (page: Page, users: string | string[]) =>
   page.evaluate(([callees, options]) => void tab.client.call(callees, options), [users, patient] as const);
 const accept = (page: Page) => page.evaluate(() => void (tab.call as IncomingCall).accept());
+const pickUp = (page: Page) => page.getByRole("button", { name: "Accept", exact: true }).click();
+/** Waits until a page that rings has used the early offer as far as it does before the accept. */
+const isPrepared = (page: Page, device: string) =>
+  inFirefox ? until(() => signals(device, false).includes("early")) : hasGathered(page);
 const hasGathered = (page: Page) =>
   holds(page, () => probe.connections[0]?.localDescription?.sdp.includes(" typ host"));
 
@@ -132,12 +137,13 @@ describe("early offers", { timeout: 600_000 }, () => {
   test("two elements prepare while it rings, without addresses and without a microphone", async (t) => {
     const [alice, bob] = await Promise.all([withElement(t, "caller", "e-alice"), withElement(t, "callee", "e-bob")]);
     await alice.evaluate((limits) => void element.dial("e-bob", { ...limits, video: true }), patient);
-    await Promise.all([alice, bob].map(hasGathered));
+    await Promise.all([hasGathered(alice), isPrepared(bob, "callee")]);
+    if (inFirefox) await new Promise((resolve) => setTimeout(resolve, 6_000)); // longer than its ICE waits for candidates
     assert.equal(await alice.evaluate(() => element.client!.calls[0]!.send("flush")), true);
     assert.deepEqual([hasAddress("caller", true), hasAddress("callee", true)], [false, false]);
     assert.deepEqual(await bob.evaluate(() => probe.requests), []);
 
-    await press(bob, "Accept");
+    await pickUp(bob);
     await talk(alice, bob);
     for (const page of [alice, bob]) await page.locator("[part=remote-video]").waitFor();
     assert.ok(!sentBy("caller").includes("offer") && !sentBy("callee").includes("offer"), "one negotiation is enough");
@@ -146,12 +152,50 @@ describe("early offers", { timeout: 600_000 }, () => {
   test("an element that is replaced while it rings takes the call", async (t) => {
     const [alice, bob] = await Promise.all([withElement(t, "caller", "r-alice"), withElement(t, "callee", "r-bob")]);
     await alice.evaluate((limits) => void element.dial("r-bob", limits), patient);
-    await hasGathered(bob);
+    await holds(bob, () => probe.connections.length);
+    await isPrepared(bob, "callee");
     await bob.evaluate(() => element.remove());
     await holds(bob, () => probe.connections[0]!.signalingState === "closed");
     await bob.evaluate(() => document.body.append(element));
-    await press(bob, "Accept");
+    await pickUp(bob);
     for (const page of [alice, bob]) await reaches(page, "connected");
+  });
+
+  test("by default a callee's senders are left to the app, and its answer waits until the call is active", async (t) => {
+    const alice = await withConnect(t, "caller", "s-alice");
+    const bob = await withConnect(t, "callee", "s-bob", false);
+    await call(alice, "s-bob");
+    await isPrepared(bob, "callee");
+    const release = holdBack(({ up, body }) => up && body.word?.confirmed);
+    const wasActive = await bob.evaluate(async () => {
+      const [sender] = tab.connection.getSenders();
+      const parameters = sender!.getParameters();
+      const { active } = parameters.encodings[0]!;
+      parameters.encodings[0]!.active = false;
+      await sender!.setParameters(parameters);
+      return active;
+    });
+    await accept(bob);
+    await holds(alice, () => tab.call.state === "accepting");
+    await bob.evaluate(() => void tab.call.send("last"));
+    await until(() => far.frames.some(({ body }) => body.callMessage?.text === "last"));
+    assert.deepEqual([wasActive, sentBy("callee")], [true, []]);
+    release();
+    await talk(bob);
+    assert.equal(await bob.evaluate(() => tab.connection.getSenders()[0]!.getParameters().encodings[0]!.active), false);
+    assert.ok(!sentBy("caller").includes("offer"), "the early offer is used");
+  });
+
+  test("a call connects although the addresses from the ring no longer work", async (t) => {
+    const [alice, bob] = await Promise.all([withElement(t, "caller", "n-alice"), withElement(t, "callee", "n-bob")]);
+    far.intercept = ({ up, body: { callMessage: m } }) => {
+      const restarted = [...sentBy("caller"), ...sentBy("callee")].includes("offer");
+      if (up && m?.text && !restarted) m.text = m.text.replace(/\S+ \d+ typ host/g, "127.0.0.1 9 typ host");
+    };
+    await alice.evaluate((limits) => void element.dial("n-bob", limits), patient);
+    await isPrepared(bob, "callee");
+    await pickUp(bob);
+    await talk(alice, bob);
   });
 
   test("a callee without support gets the offer after the answer", async (t) => {
@@ -176,7 +220,7 @@ describe("early offers", { timeout: 600_000 }, () => {
         withConnect(t, "winner", users[1]),
       ]);
       await call(alice, typeof rung === "string" ? rung : [...rung]);
-      await Promise.all([alice, loser, winner].map(hasGathered));
+      await Promise.all([hasGathered(alice), isPrepared(loser, "loser"), isPrepared(winner, "winner")]);
       // The loser's answer arrives first, but the node never gets its accept.
       far.intercept = ({ device, body }) => {
         if (device === "loser" && body.accept) Object.assign(body, { accept: undefined, ping: {} });
@@ -192,9 +236,14 @@ describe("early offers", { timeout: 600_000 }, () => {
   test("a modified callee that answers without accepting gets no address, and its answer is not applied", async (t) => {
     const [alice, bob] = await Promise.all([withConnect(t, "caller", "m-alice"), withConnect(t, "callee", "m-bob")]);
     await call(alice, "m-bob");
-    await Promise.all([alice, bob].map(hasGathered));
-    const answer = () => tab.call.send(JSON.stringify({ webrtc: "answer", sdp: tab.connection.localDescription!.sdp }));
-    assert.equal(await bob.evaluate(answer), true);
+    await Promise.all([hasGathered(alice), isPrepared(bob, "callee")]);
+    const answer = async (sdp: string) => {
+      const own = new RTCPeerConnection();
+      await own.setRemoteDescription({ type: "offer", sdp });
+      return tab.call.send(JSON.stringify({ webrtc: "answer", sdp: (await own.createAnswer()).sdp }));
+    };
+    const [offer] = far.frames.flatMap(({ body }) => body.callMessage?.earlyOffer ?? []);
+    assert.equal(await bob.evaluate(answer, offer!), true);
     await flush(alice);
     assert.equal(hasAddress("caller", true), false);
     assert.equal(await alice.evaluate(() => tab.connection.remoteDescription), null);
@@ -221,10 +270,10 @@ describe("early offers", { timeout: 600_000 }, () => {
       await until(() => sentBy("caller").includes("early"));
       const signal = JSON.stringify({ webrtc: "candidate", candidate: { candidate, sdpMLineIndex: 0 } });
       await alice.evaluate((text) => tab.call.send(text), signal);
-      if (!inOffer) await hasGathered(bob);
+      if (!inOffer) await isPrepared(bob, "callee");
       await flush(alice);
       const known = await bob.evaluate(() => tab.connection.remoteDescription?.sdp ?? "");
-      assert.deepEqual([!known, known.includes("candidate"), trapped], [inOffer, false, 0]);
+      assert.deepEqual([!known, known.includes("candidate"), trapped], [inOffer || inFirefox, false, 0]);
       if (inOffer) return;
       await accept(bob);
       await until(() => trapped > 0); // the trap works
@@ -233,10 +282,11 @@ describe("early offers", { timeout: 600_000 }, () => {
   test("a callee sends no media to a modified caller that connects without confirming", async (t) => {
     const [alice, bob] = await Promise.all([withConnect(t, "caller", "c-alice"), withConnect(t, "callee", "c-bob")]);
     await call(alice, "c-bob");
-    await Promise.all([alice, bob].map(hasGathered));
+    await Promise.all([hasGathered(alice), isPrepared(bob, "callee")]);
     const release = holdBack(({ device, up, body }) => device === "caller" && up && body.word?.confirmed);
     await accept(bob);
     await until(() => signals("caller", false).includes("answer"));
+    await hasGathered(bob);
     // The page applies the answer at once, and keeps `connect` from applying it again.
     const { sdp } = await bob.evaluate(() => tab.connection.localDescription!.toJSON());
     await alice.evaluate(async (sdp) => {

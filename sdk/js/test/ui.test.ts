@@ -65,7 +65,7 @@ describe("the element", { concurrency: 2, timeout: 600_000 }, () => {
     assert.equal(await bob.getByLabel("User").inputValue(), "a b");
     await inspect(bob, "incoming", "Incoming video call");
     assert.equal(await bob.locator("[aria-live=assertive]").textContent(), "alice: Incoming video call");
-    assert.equal(await bob.evaluate(() => probe.tracks.length + probe.connections.length), 0);
+    assert.equal(await bob.evaluate(() => probe.requests.length + probe.tracks.length), 0);
     assert.equal(await bob.evaluate(() => element.shadowRoot!.getAnimations().length), 0);
     await holds(bob, () => probe.tones[0]!.state === "running");
 

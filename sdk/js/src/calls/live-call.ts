@@ -55,6 +55,8 @@ export interface LiveCall {
   /** Starts a call that the node has given to a new leg with this view. It replaces the first `update`. */
   takeSeat(view: LegView): void;
   hasMedia(): boolean;
+  /** Sends the acknowledgements that wait. */
+  flushAcks(): void;
   receiveView(view: LegView): void;
   receiveMessage(message: CallMessage): void;
   /** Whether the call waits for the node to acknowledge a message or a hang-up. */
@@ -222,11 +224,11 @@ export function newLiveCall(host: CallHost, first: readonly Invitation[]): LiveC
     if (stream.repeatAt) wakeAt(stream.repeatAt);
   };
 
-  /** Sends the acknowledgements that are due. The end of a leg makes all of them due. */
-  const sendAcks = (leg: Leg) => {
+  /** Sends the acknowledgements that are due by the given time. */
+  const sendAcks = (leg: Leg, dueBy: number) => {
     for (const [peer, { stream }] of linksOf(leg)) {
       if (!stream?.ackAt) continue;
-      if (leg.end || stream.ackAt <= now()) sendInStream(leg, peer, stream);
+      if (stream.ackAt <= dueBy) sendInStream(leg, peer, stream);
       else wakeAt(stream.ackAt);
     }
   };
@@ -263,7 +265,7 @@ export function newLiveCall(host: CallHost, first: readonly Invitation[]): LiveC
     legs.followQuality(leg, now());
     const next = legs.advance(leg, now());
     if (next) wakeAt(next);
-    if (leg.end) sendAcks(leg);
+    if (leg.end) sendAcks(leg, Infinity);
     if (grace() && legs.takeChange(leg, session.welcome()!)) {
       host.route(id, live);
       session.send({ leg: frameOf(leg) });
@@ -373,7 +375,7 @@ export function newLiveCall(host: CallHost, first: readonly Invitation[]): LiveC
     open.forEach(updateLeg);
     if (!outcome) decideOutcome();
     if (grace()) sendAllMessages();
-    open.forEach(({ leg }) => sendAcks(leg));
+    open.forEach(({ leg }) => sendAcks(leg, now()));
     updateEarly();
     if (main.leg.end) adds.cancel();
     if (!end) show();
@@ -583,6 +585,7 @@ export function newLiveCall(host: CallHost, first: readonly Invitation[]): LiveC
       live.receiveView(view);
     },
     hasMedia: () => state === "active" && hasConnected(media),
+    flushAcks: () => open.forEach(({ leg }) => sendAcks(leg, Infinity)),
     receiveView(view) {
       const leg = legOf(view.invitationId);
       if (leg && view.roster && view.legId === leg.legId && !view.end && !leg.end)

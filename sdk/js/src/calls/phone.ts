@@ -131,8 +131,12 @@ export function newPhone(host: PhoneHost) {
     leg.changed = true;
   };
 
-  /** A login that ends sends no hang-up, which would have brought the summary of the media. */
-  const sendSummaries = () => all.forEach((live) => live.hasMedia() && live.apply(reportAgain));
+  /** A login that ends sends no hang-up, which would have brought the acknowledgements and the summary of the media. */
+  const sendLastReports = () =>
+    all.forEach((live) => {
+      live.flushAcks();
+      if (live.hasMedia()) live.apply(reportAgain);
+    });
 
   session.extend({
     active: () => Array.from(all).some((live) => live.waiting()),
@@ -141,9 +145,9 @@ export function newPhone(host: PhoneHost) {
     hasMedia: () => Array.from(all).some((live) => live.hasMedia()),
     loggingOut() {
       if (host.joinable) all.forEach((live) => live.apply((leg) => logOut(leg, now())));
-      else sendSummaries();
+      else sendLastReports();
     },
-    leavingPage: sendSummaries,
+    leavingPage: sendLastReports,
     deadlines: () => Array.from(all).flatMap((live) => live.deadlines()),
     receive({ leg: view, callMessage, messageError }) {
       const live = byId.get((view ?? callMessage ?? messageError)?.invitationId ?? "");

@@ -46,8 +46,9 @@ export class Line {
   private hasVideo = false;
   private stoppedAt = Infinity;
   private reportTimer: ReturnType<typeof setTimeout> | undefined;
-  private disconnect: (() => void) | undefined;
-  private readonly unlistenOffer: (() => void) | undefined;
+  private connecting = false;
+  /** What `release` undoes. */
+  private readonly cleanups: (() => void)[] = [];
 
   constructor(
     readonly call: Call,
@@ -58,7 +59,7 @@ export class Line {
     call.on("change", () => this.update());
     const early = earlyChannel(call);
     const prepare = () => early?.offer && this.rings && "RTCPeerConnection" in window && this.connect();
-    this.unlistenOffer = early?.onChange(prepare);
+    if (early) this.cleanups.push(early.onChange(prepare));
   }
 
   get rings(): boolean {
@@ -128,8 +129,8 @@ export class Line {
    */
   connect(): void {
     const { call } = this;
-    if (this.disconnect) return;
-    this.disconnect = () => undefined;
+    if (this.connecting) return;
+    this.connecting = true;
     const expected = (): Source[] => (call.outcome ? [] : call.video ? ["microphone", "camera"] : ["microphone"]);
     const newConnection = (user: string) => {
       const link = new Link(() => this.update(), expected);
@@ -150,9 +151,9 @@ export class Line {
     };
     try {
       // An earlier listener would consume the messages that wait for connect.
-      call.on("message", (text, from) => this.links.get(from)?.receive(text));
-      const options = { keepTracks: true, ownDevices: true, onError, onMemberError };
-      this.disconnect = startConnections(call, newConnection, options);
+      this.cleanups.push(call.on("message", (text, from) => this.links.get(from)?.receive(text)));
+      const options = { keepTracks: true, ownDevices: true, answerWithAccept: true, onError, onMemberError };
+      this.cleanups.push(startConnections(call, newConnection, options));
     } catch (error) {
       onError(error);
     }
@@ -160,8 +161,7 @@ export class Line {
 
   /** Leaves a call that only rings to the app, or to another element. */
   release(): void {
-    this.unlistenOffer?.();
-    this.disconnect?.();
+    for (const cleanup of this.cleanups.splice(0)) cleanup();
   }
 
   private member(user: string) {

@@ -22,6 +22,12 @@ export interface ConnectOptions {
    */
   ownDevices?: boolean;
   /**
+   * Lets a callee send its answer together with its accept, so that both sides hear each other sooner. `connect` then
+   * pauses the senders until the call is active, and resumes them just afterwards. So the app must not call
+   * `setParameters` before the media is connected.
+   */
+  answerWithAccept?: boolean;
+  /**
    * Called once if the negotiation has failed, for example because the browser has rejected a description. No further
    * negotiation takes place. The default logs the error and hangs up.
    */
@@ -175,7 +181,8 @@ export function startConnections(
   };
 
   // The first connection exists even if nobody answers, because it reveals the tracks that the end has to stop.
-  open({ user: call.peer, legId: 0 }, { only: make?.length ? call.peer : undefined });
+  const only = make?.length ? call.peer : undefined;
+  open({ user: call.peer, legId: 0 }, { only, answerWithAccept: !!options.answerWithAccept });
   const unlistenJoins = call.on("peerJoined", () => {
     links.forEach(drop);
     if (make || isOver(call)) follow();

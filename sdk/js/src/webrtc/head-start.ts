@@ -11,6 +11,7 @@
 import type { Call } from "../calls/call.js";
 import type { EarlyChannel } from "../calls/early.js";
 import type { Signal } from "./signals.js";
+import { inFirefox } from "./silence.js";
 
 type Stage =
   | "idle"
@@ -24,6 +25,8 @@ type Stage =
 export interface Steps {
   /** The only user whom the connection can serve; undefined if it serves any member of a team. */
   readonly only: string | undefined;
+  /** Whether the app allows `pause`. Otherwise a callee keeps its answer until the call is active. */
+  readonly answerWithAccept: boolean;
   readonly active: () => boolean;
   /** Applies the node's servers. Resolves to false after the end. */
   readonly prepare: () => Promise<boolean>;
@@ -32,8 +35,11 @@ export interface Steps {
   readonly pause: () => Promise<boolean>;
 }
 
-/** Outside of a browser, an answer starts the audio device, which on iOS opens the microphone. */
-const mayAnswerWhileRinging = () => typeof document === "object";
+/**
+ * Outside of a browser, an answer starts the audio device, which on iOS opens the microphone. In Firefox, ICE fails if no
+ * candidate arrives within 5 s after the answer.
+ */
+const mayAnswerWhileRinging = () => typeof document === "object" && !inFirefox();
 
 export type HeadStart = ReturnType<typeof headStart>;
 
@@ -50,6 +56,8 @@ export function headStart(call: Call, connection: RTCPeerConnection, channel: Ea
   let work = Promise.resolve();
 
   const hasAnswer = () => answeredBy.has(channel.confirmedLeg);
+
+  const pause = async () => steps.answerWithAccept && (await steps.pause());
 
   const sendKept = async () => {
     const candidates = kept ?? [];
@@ -80,12 +88,12 @@ export function headStart(call: Call, connection: RTCPeerConnection, channel: Ea
     await connection.setRemoteDescription({ type: "offer", sdp });
     await setLocal();
     stage = "prepared";
-    if (call.state === "ringing") await steps.pause(); // it then takes no time at the accept
+    if (call.state === "ringing") await pause(); // it then takes no time at the accept
   };
 
   /** With the answer the caller can connect, and a modified caller may do that without ever confirming the accept. */
   const sendAnswer = async () => {
-    const mayConnect = call.state === "active" || (call.state === "accepting" && (await steps.pause()));
+    const mayConnect = call.state === "active" || (call.state === "accepting" && (await pause()));
     if (!mayConnect || !steps.active()) return;
     stage = "answered";
     kept = undefined; // the description has them

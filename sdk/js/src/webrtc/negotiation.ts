@@ -12,6 +12,7 @@ import { earlyChannel } from "../calls/early.js";
 import { isGroup } from "../calls/members.js";
 import type { After } from "../platform/clock.js";
 import { headStart } from "./head-start.js";
+import type { Steps } from "./head-start.js";
 import { serverUpdates } from "./servers.js";
 import { parse } from "./signals.js";
 import type { Signal } from "./signals.js";
@@ -42,7 +43,7 @@ export interface Settings {
   readonly after: After;
   readonly nodeServers: boolean | undefined;
   /** Present for a call's first connection, which may begin before the answer. */
-  readonly early?: { readonly only: string | undefined };
+  readonly early?: Pick<Steps, "only" | "answerWithAccept">;
 }
 
 /** Negotiates with one leg of the other side, and restarts ICE. Returns the function that closes the connection. */
@@ -64,6 +65,8 @@ export function negotiate(
   let offeredEarly = false;
   /** Whether the other side has the turn because of this side's early answer. Its `ask` has then crossed that answer. */
   let answeredEarly = false;
+  /** Whether the candidates are from the ring, and no timer watches them yet. */
+  let gatheredEarly = false;
   let stopped = false;
   let cancelRestart: (() => void) | undefined;
 
@@ -79,10 +82,8 @@ export function negotiate(
     asked = offered && hasAnswer;
     needsOffer ||= !otherLeads;
     owesTurn = otherLeads && !answered;
-    if (gathered && active()) {
-      restartAfter(Time.FirstPath);
-      watchPath();
-    }
+    gatheredEarly = gathered;
+    if (answered) expectPath();
   });
 
   /** Runs a task after all earlier tasks, and then whatever has become possible. */
@@ -172,6 +173,7 @@ export function negotiate(
           await early?.sendKept();
         }
         await connection.setRemoteDescription({ type: "answer", sdp: signal.sdp });
+        expectPath();
         break;
       case "candidate":
         // A candidate may be out of date after an ICE restart, and the other candidates may still work.
@@ -198,6 +200,14 @@ export function negotiate(
       cancelRestart = undefined;
     } else if (!cancelRestart && (state === "disconnected" || state === "failed"))
       restartAfter(state === "failed" ? 0 : Time.FirstRestart);
+  };
+
+  /** Call it when both descriptions are set. */
+  const expectPath = () => {
+    if (!gatheredEarly || cancelRestart || !active()) return;
+    gatheredEarly = false;
+    restartAfter(Time.FirstPath);
+    watchPath();
   };
 
   connection.addEventListener("iceconnectionstatechange", watchPath);

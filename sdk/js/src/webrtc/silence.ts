@@ -4,7 +4,7 @@
  * @module
  */
 
-const inFirefox = () => typeof navigator === "object" && /\bGecko\/\d/.test(navigator.userAgent);
+export const inFirefox = (): boolean => typeof navigator === "object" && /\bGecko\/\d/.test(navigator.userAgent);
 
 /** Returns a silent copy. `enabled` and `stop` act on the original, because an app may reach them through the sender. */
 function silentCopy(track: MediaStreamTrack) {

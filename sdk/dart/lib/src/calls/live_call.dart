@@ -365,6 +365,13 @@ final class LiveCall implements Call {
     }
   }
 
+  /// Sends the acknowledgements of all legs without further delay.
+  void flushAcks() {
+    for (final leg in _open) {
+      _sendAcks(leg, onlyDue: false);
+    }
+  }
+
   /// Sends the acknowledgements that wait.
   void _sendAcks(Leg leg, {required bool onlyDue}) {
     for (final link in leg.roster?.links ?? [pair]) {

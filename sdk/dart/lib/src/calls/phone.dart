@@ -192,6 +192,9 @@ final class Phone extends SessionPart {
 
   @override
   void loggingOut() {
+    for (final call in _all) {
+      call.flushAcks();
+    }
     if (session.welcome?.maxAbsence == null) return;
     if (joinable) return _changeLegs((leg) => leg.logOut(session.scheduler.now));
     // No hang-up will bring the summary of the media.

@@ -192,12 +192,14 @@ final class CallRecord {
 
     /// Sends the frame of a leg. The acknowledgements that wait come before an end, because the node drops them later.
     func report(_ frame: LegFrame, of leg: Leg) {
-        if frame.end != nil {
-            changeStreams(of: leg) { link, stream in
-                if stream.ackAt != nil { sendAck(of: &stream, over: link, on: leg) }
-            }
-        }
+        if frame.end != nil { sendWaitingAcks(on: leg) }
         core.session.send(.leg, frame)
+    }
+
+    func sendWaitingAcks(on leg: Leg) {
+        changeStreams(of: leg) { link, stream in
+            if stream.ackAt != nil { sendAck(of: &stream, over: link, on: leg) }
+        }
     }
 
     private func sendAck(of stream: inout MessageStream, over link: Link, on leg: Leg) {

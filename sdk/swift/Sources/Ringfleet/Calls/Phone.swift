@@ -162,6 +162,7 @@ final class Phone: SessionPart {
     func willLogOut() {
         for call in all {
             for leg in call.openLegs {
+                call.sendWaitingAcks(on: leg)
                 if let frame = leg.logoutFrame(at: core.scheduler.now) { call.report(frame, of: leg) }
             }
         }

@@ -365,6 +365,16 @@ class EarlyOfferTest {
     }
 
     @Test
+    fun `a callee that cannot apply the early offer gives the turn with a new connection`() {
+        failsAt = "remote early"
+        ring()
+        connectFake(opensEarly = false)
+        accept()
+        accepted()
+        assertSent(7, "turn")
+    }
+
+    @Test
     fun `by default a callee answers the early offer when the call is active`() {
         ring()
         connectFake(opensEarly = false)

@@ -172,7 +172,9 @@ internal class Negotiation(
             answerWhileAccepting()
         }
         waitUntil { isCallActive }
-        val opened = connection?.also { applyHold() } ?: open()
+        if (connection == null) open() else applyHold()
+        loop.read { link.earlyOffer }?.let { offer -> tryEarly { answerEarlyOffer(offer) } }
+        val opened = connection ?: open()
         opened.begin()
         while (true) {
             sendCandidates() // before a new offer, which may restart ICE
@@ -203,13 +205,13 @@ internal class Negotiation(
     }
 
     /**
-     * Opens a connection before the call is active. After a failure nothing has been sent, so the negotiation can begin
-     * again with a new connection when the call is active.
+     * Makes or answers an early offer. After a failure nothing has been sent, so the negotiation can begin again with a
+     * new connection when the call is active.
      */
     @Suppress("TooGenericExceptionCaught") // each WebRTC library has its own exceptions
     private suspend fun tryEarly(block: suspend MediaConnection.() -> Unit) {
         try {
-            open().block()
+            (connection ?: open()).block()
         } catch (e: Exception) {
             currentCoroutineContext().ensureActive()
             logFailure("the early WebRTC negotiation") { throw e }
@@ -249,7 +251,6 @@ internal class Negotiation(
 
     /** Both sides send a first message, because the app's own listener may consume one before `connect` is called. */
     private suspend fun MediaConnection.begin() {
-        val earlyOffer = loop.read { link.earlyOffer }
         when {
             awaitsEarlyAnswer -> {
                 // The network may have changed since the candidates were gathered.
@@ -257,7 +258,6 @@ internal class Negotiation(
                 restarts = launch { restartAfter(EARLY_RESTART_MS) }
                 if (!hasAnswer) send("ask")
             }
-            earlyOffer != null -> answerEarlyOffer(earlyOffer)
             !ignoresAsk -> {
                 owesTurn = loop.read { link.seat?.leads ?: !isCaller }
                 needsOffer = !owesTurn
