@@ -279,27 +279,29 @@ describe("early offers", { timeout: 600_000 }, () => {
       await until(() => trapped > 0); // the trap works
     });
 
-  test("a callee sends no media to a modified caller that connects without confirming", async (t) => {
+  test("two sides that are connected send no media until the call is active", async (t) => {
     const [alice, bob] = await Promise.all([withConnect(t, "caller", "c-alice"), withConnect(t, "callee", "c-bob")]);
     await call(alice, "c-bob");
     await Promise.all([hasGathered(alice), isPrepared(bob, "callee")]);
-    const release = holdBack(({ device, up, body }) => device === "caller" && up && body.word?.confirmed);
+    // The node does not get the confirm, as from a modified caller.
+    const release = holdBack(({ up, body }) => up && body.word?.confirmed);
     await accept(bob);
-    await until(() => signals("caller", false).includes("answer"));
-    await hasGathered(bob);
-    // The page applies the answer at once, and keeps `connect` from applying it again.
-    const { sdp } = await bob.evaluate(() => tab.connection.localDescription!.toJSON());
-    await alice.evaluate(async (sdp) => {
-      await tab.connection.setRemoteDescription({ type: "answer", sdp });
-      tab.connection.setRemoteDescription = () => Promise.resolve();
-    }, sdp);
-    await holds(bob, () => tab.connection.connectionState === "connected");
-    await talk(bob);
-    const first = await packets(bob, "inbound-rtp");
-    await until(async () => (await packets(bob, "inbound-rtp")) > first + 10); // the same camera has made frames meanwhile
-    assert.deepEqual([await bob.evaluate(() => tab.call.state), await packets(bob, "outbound-rtp")], ["accepting", 0]);
+    if (inFirefox)
+      await hasGathered(bob); // its candidates follow its answer, and wait until the call is active
+    else for (const page of [alice, bob]) await holds(page, () => tab.connection.connectionState === "connected");
+    for (const page of [alice, bob]) {
+      await page.evaluate(async () => {
+        const video = Object.assign(document.createElement("video"), { srcObject: tab.camera, muted: true });
+        await document.body.appendChild(video).play();
+        for (let frames = 0; frames < 5; frames++) await new Promise((next) => video.requestVideoFrameCallback(next));
+      });
+      assert.deepEqual(
+        [await page.evaluate(() => tab.call.state), await packets(page, "outbound-rtp")],
+        ["accepting", 0],
+      );
+    }
     release();
-    await talk(alice);
+    await talk(alice, bob);
   });
 
   test("a caller that has set its early offer becomes the callee of a crossing call", async (t) => {

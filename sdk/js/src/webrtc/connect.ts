@@ -22,9 +22,9 @@ export interface ConnectOptions {
    */
   ownDevices?: boolean;
   /**
-   * Lets a callee send its answer together with its accept, so that both sides hear each other sooner. `connect` then
-   * pauses the senders until the call is active, and resumes them just afterwards. So the app must not call
-   * `setParameters` before the media is connected.
+   * Lets a callee send its answer with its accept, and a caller apply it with its confirm, so that both hear each other
+   * sooner. `connect` then pauses the senders until the call is active, and resumes them just afterwards. So the app must
+   * not call `setParameters` before the media is connected.
    */
   answerWithAccept?: boolean;
   /**

@@ -2,8 +2,8 @@
  * The part of the first negotiation that takes place before the call is answered (docs/apps/video.md, "Early offers").
  *
  * Both sides set their descriptions and gather while the call rings, but keep their addresses to themselves. The callee
- * gives its addresses with its accept, and the caller with its confirm. Neither side applies the other's addresses
- * before the call is active. If a step fails, the call negotiates after the answer.
+ * gives its addresses with its accept, and the caller with its confirm. Neither side lets the other connect before the
+ * call is active, unless its senders are paused. If a step fails, the call negotiates after the answer.
  *
  * @module
  */
@@ -17,6 +17,8 @@ type Stage =
   | "idle"
   /** The caller has set its offer. */
   | "offered"
+  /** The caller has applied the answer of the device that it has confirmed. */
+  | "applied"
   /** The callee has set its answer, and has not sent it. */
   | "prepared"
   | "answered"
@@ -25,7 +27,7 @@ type Stage =
 export interface Steps {
   /** The only user whom the connection can serve; undefined if it serves any member of a team. */
   readonly only: string | undefined;
-  /** Whether the app allows `pause`. Otherwise a callee keeps its answer until the call is active. */
+  /** Whether the app allows `pause`. Otherwise the answer is neither sent nor applied before the call is active. */
   readonly answerWithAccept: boolean;
   readonly active: () => boolean;
   /** Applies the node's servers. Resolves to false after the end. */
@@ -47,15 +49,15 @@ export function headStart(call: Call, connection: RTCPeerConnection, channel: Ea
   let stage: Stage = "idle";
   /** The candidates that nobody may get yet. Undefined while candidates are sent as usual. */
   let kept: RTCIceCandidateInit[] | undefined;
-  /** The legs that have sent an answer to this caller. */
-  const answeredBy = new Set<number>();
+  /** The first answer that each leg has sent to this caller. */
+  const answers = new Map<number, string>();
   /** Whether the connection may have something to offer. The app may add its tracks later. */
   let mayOffer = true;
   let gathered = false;
   let finished = false;
   let work = Promise.resolve();
 
-  const hasAnswer = () => answeredBy.has(channel.confirmedLeg);
+  const hasAnswer = () => answers.has(channel.confirmedLeg);
 
   const pause = async () => steps.answerWithAccept && (await steps.pause());
 
@@ -80,6 +82,13 @@ export function headStart(call: Call, connection: RTCPeerConnection, channel: Ea
     await setLocal(description);
     stage = "offered";
     channel.sendOffer(description.sdp, steps.only);
+  };
+
+  const applyAnswer = async () => {
+    await sendKept();
+    if (call.state !== "accepting" || !(await pause())) return;
+    await connection.setRemoteDescription({ type: "answer", sdp: answers.get(channel.confirmedLeg) });
+    stage = "applied";
   };
 
   const prepareAnswer = async (sdp: string) => {
@@ -111,7 +120,7 @@ export function headStart(call: Call, connection: RTCPeerConnection, channel: Ea
     if (!steps.active()) return;
     if (call.direction === "outgoing") {
       if (stage === "idle") await offer();
-      if (stage === "offered" && hasAnswer()) await sendKept();
+      if (stage === "offered" && hasAnswer()) await applyAnswer();
       return;
     }
     if (stage === "offered") await giveUp(); // a crossing call has made this side the callee
@@ -146,13 +155,13 @@ export function headStart(call: Call, connection: RTCPeerConnection, channel: Ea
       enqueue();
       stop();
       await work;
-      return { offered: stage === "offered", hasAnswer: hasAnswer(), answered: stage === "answered", gathered };
+      return { stage, hasAnswer: hasAnswer(), gathered };
     },
 
     /** Keeps a candidate, or sends it before the answer. Returns false if it is left to the negotiation. */
     takes(candidate: RTCIceCandidateInit): boolean {
       if (kept) kept.push(candidate);
-      else if (!finished && (stage === "offered" || stage === "answered"))
+      else if (!finished && ["offered", "applied", "answered"].includes(stage))
         steps.send({ webrtc: "candidate", candidate }).catch(() => undefined); // other candidates may work
       else return false;
       return true;
@@ -164,8 +173,8 @@ export function headStart(call: Call, connection: RTCPeerConnection, channel: Ea
     },
 
     /** Notes that a leg has sent an answer before the call was answered. */
-    noteAnswer(legId: number) {
-      answeredBy.add(legId);
+    noteAnswer(legId: number, sdp: string) {
+      if (!answers.has(legId)) answers.set(legId, sdp);
       enqueue();
     },
   };

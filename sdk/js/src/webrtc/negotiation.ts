@@ -63,6 +63,8 @@ export function negotiate(
   let owesTurn = false;
   /** Whether the local description is an early offer, for which either an answer or the turn will come. */
   let offeredEarly = false;
+  /** Whether the next answer in the queue has already been applied. */
+  let appliedEarly = false;
   /** Whether the other side has the turn because of this side's early answer. Its `ask` has then crossed that answer. */
   let answeredEarly = false;
   /** Whether the candidates are from the ring, and no timer watches them yet. */
@@ -76,14 +78,19 @@ export function negotiate(
   // connect yet, its app's own listener may consume one of these two messages. In that case the other message starts
   // the negotiation.
   let queue = settings.started.then(async (otherLeads) => {
-    const { offered = false, hasAnswer = false, answered = false, gathered = false } = (await early?.finish()) ?? {};
-    offeredEarly = offered;
-    answeredEarly = answered;
-    asked = offered && hasAnswer;
-    needsOffer ||= !otherLeads;
-    owesTurn = otherLeads && !answered;
+    const { stage, hasAnswer = false, gathered = false } = (await early?.finish()) ?? {};
+    offeredEarly = stage === "offered";
+    appliedEarly = stage === "applied";
+    answeredEarly = stage === "answered";
     gatheredEarly = gathered;
-    if (answered) expectPath();
+    if (appliedEarly || answeredEarly) {
+      hasTurn = appliedEarly;
+      expectPath();
+      return;
+    }
+    asked = offeredEarly && hasAnswer;
+    needsOffer ||= !otherLeads;
+    owesTurn = otherLeads;
   });
 
   /** Runs a task after all earlier tasks, and then whatever has become possible. */
@@ -167,6 +174,10 @@ export function negotiate(
         await describe("answer");
         break;
       case "answer":
+        if (appliedEarly) {
+          appliedEarly = false;
+          break;
+        }
         if (offeredEarly) {
           hasTurn = true;
           offeredEarly = asked = needsOffer = false;
@@ -227,7 +238,7 @@ export function negotiate(
     // Any device that rings can send messages, but only the device that has accepted gets media.
     const ringingLeg = channel?.senderLeg;
     const isFromPeer = () => from === user() && (!ringingLeg || ringingLeg === channel.confirmedLeg);
-    if (ringingLeg && signal.webrtc === "answer") early?.noteAnswer(ringingLeg);
+    if (ringingLeg && signal.webrtc === "answer") early?.noteAnswer(ringingLeg, signal.sdp);
     enqueue(() => isFromPeer() && receive(signal));
   });
 
