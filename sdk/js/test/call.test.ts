@@ -117,6 +117,42 @@ test("a caller opens its leg when the Send is answered, and names the confirmed 
   assert.deepEqual([outcome, reason, call.state, call.peerState], ["accepted", undefined, "active", "connected"]);
 });
 
+test("connect offers again if the callee's app restarts after its early answer was applied", async () => {
+  const { call, view, say } = await ringing();
+  const log: string[] = [];
+  const connection = Object.assign(new EventTarget(), {
+    signalingState: "stable",
+    connectionState: "new",
+    localDescription: undefined as object | undefined,
+    getSenders: () => [],
+    createOffer: () => Promise.resolve({ sdp: "v=0\nm=audio" }),
+    restartIce: () => void log.push("restart"),
+    close: () => undefined,
+    setLocalDescription() {
+      log.push("offer");
+      Object.assign(connection, { signalingState: "have-local-offer", localDescription: { sdp: "" } });
+      return Promise.resolve();
+    },
+    setRemoteDescription({ sdp }: { sdp: string }) {
+      log.push(sdp);
+      connection.signalingState = "stable";
+      return Promise.resolve();
+    },
+  });
+  const signal = (peerLegId: number, seq: number, fields: object) =>
+    say({ callMessage: { invitationId: "i", peerLegId, seq, text: JSON.stringify(fields) } });
+  connect(call, connection, { answerWithAccept: true });
+  await view({ peers: [peerLeg] });
+  await signal(7, 1, { webrtc: "answer", sdp: "first" });
+  await say(confirm);
+  assert.deepEqual(log, ["offer", "first"]);
+  await view({ peers: [{ ...peerLeg, legId: 8 }] });
+  await say(verdict);
+  await signal(8, 1, { webrtc: "turn" });
+  await signal(8, 2, { webrtc: "answer", sdp: "second" });
+  assert.deepEqual(log, ["offer", "first", "restart", "offer", "second"]);
+});
+
 test("a callee is busy from its accept on, unless the app wants call waiting", async () => {
   for (const callWaiting of [false, true]) {
     const { call, legs, view, say } = await called({ callWaiting });

@@ -144,8 +144,11 @@ export function newPhone(host: PhoneHost) {
     legs: () => Array.from(all).flatMap((live) => live.answeredLeg() ?? []),
     hasMedia: () => Array.from(all).some((live) => live.hasMedia()),
     loggingOut() {
-      if (host.joinable) all.forEach((live) => live.apply((leg) => logOut(leg, now())));
-      else sendLastReports();
+      if (!host.joinable) return sendLastReports();
+      for (const live of all) {
+        live.flushAcks();
+        live.apply((leg) => logOut(leg, now()));
+      }
     },
     leavingPage: sendLastReports,
     deadlines: () => Array.from(all).flatMap((live) => live.deadlines()),

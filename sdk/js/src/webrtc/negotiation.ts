@@ -135,7 +135,7 @@ export function negotiate(
 
   const describe = async (webrtc: "offer" | "answer") => {
     await connection.setLocalDescription();
-    offeredEarly = false;
+    offeredEarly = appliedEarly = false;
     early?.dropKept();
     await send({ webrtc, sdp: connection.localDescription!.sdp });
   };
@@ -166,6 +166,11 @@ export function negotiate(
       case "turn":
         hasTurn = true;
         asked = answeredEarly = false;
+        if (appliedEarly) {
+          // The callee's app has restarted since its early answer, and its new leg needs an offer.
+          connection.restartIce();
+          needsOffer = true;
+        }
         break;
       case "offer":
         if (!(await prepare())) return;

@@ -17,7 +17,7 @@ import java.util.function.Consumer
  *
  * @param onError is called if the negotiation has failed. Without it the error is logged and a call of two is hung up.
  * @param factory is called when the call is answered, so a device that only rings learns no address of the other side.
- * It is called again whenever the other side has restarted or moved.
+ * It is called again whenever the other side has restarted or moved, and if the caller's early offer cannot be applied.
  */
 @JvmOverloads
 public fun connect(call: Call, onError: Consumer<Exception>? = null, factory: MediaConnection.Factory): Unit =
