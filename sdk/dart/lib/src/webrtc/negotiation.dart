@@ -55,7 +55,7 @@ final class Negotiation implements PeerObserver {
   var _awaitsAnswer = false;
   var _hasDescribed = false;
 
-  /// What the early work waits for. [followCall] completes it.
+  /// The early work waits for this. [followCall] completes it.
   Completer<void>? _step;
 
   /// The candidates of an early description that were not sent yet. Null if candidates go through the queue.

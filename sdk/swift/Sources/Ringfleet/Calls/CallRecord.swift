@@ -209,7 +209,7 @@ final class CallRecord {
     }
 
     private func sendMessages(on leg: Leg) {
-        // From its confirm on, a caller sends nothing to the other devices that ring, also those of a team.
+        // From its confirm on, a caller sends nothing to the other ringing devices, even in a team.
         let isRestricted = outcome == nil && leg.roster == nil && confirmedLeg != nil
         let confirmedID = leg.confirmedStream?.legID
         changeStreams(of: leg) { link, stream in
