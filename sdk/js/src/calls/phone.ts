@@ -138,17 +138,19 @@ export function newPhone(host: PhoneHost) {
       if (live.hasMedia()) live.apply(reportAgain);
     });
 
+  const leave = (live: LiveCall) => {
+    live.flushAcks();
+    live.apply((leg) => logOut(leg, now()));
+  };
+
   session.extend({
     active: () => Array.from(all).some((live) => live.waiting()),
     needsConnection: () => all.size > 0,
     legs: () => Array.from(all).flatMap((live) => live.answeredLeg() ?? []),
     hasMedia: () => Array.from(all).some((live) => live.hasMedia()),
     loggingOut() {
-      if (!host.joinable) return sendLastReports();
-      for (const live of all) {
-        live.flushAcks();
-        live.apply((leg) => logOut(leg, now()));
-      }
+      if (host.joinable) all.forEach(leave);
+      else sendLastReports();
     },
     leavingPage: sendLastReports,
     deadlines: () => Array.from(all).flatMap((live) => live.deadlines()),
