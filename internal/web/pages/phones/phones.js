@@ -121,6 +121,7 @@ function summary(frame) {
     case "leg":
       return body.end?.reason?.endsWith("HUNG_UP") ? "hang up" : undefined;
     case "callMessage":
+      if (body.earlyOffer) return signals.offer;
       if (!body.seq) return undefined;
       return isSignal(body.text ?? "") ? signals[/"webrtc"\s*:\s*"(offer|answer)"/.exec(body.text)?.[1]] : quote(body.text);
   }
