@@ -728,6 +728,7 @@ type ClientFrame struct {
 	//	*ClientFrame_QueryHistory
 	//	*ClientFrame_QueryCalls
 	//	*ClientFrame_QueryIce
+	//	*ClientFrame_Add
 	Frame         isClientFrame_Frame `protobuf_oneof:"frame"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -977,6 +978,15 @@ func (x *ClientFrame) GetQueryIce() *QueryIce {
 	return nil
 }
 
+func (x *ClientFrame) GetAdd() *Add {
+	if x != nil {
+		if x, ok := x.Frame.(*ClientFrame_Add); ok {
+			return x.Add
+		}
+	}
+	return nil
+}
+
 type isClientFrame_Frame interface {
 	isClientFrame_Frame()
 }
@@ -1073,6 +1083,10 @@ type ClientFrame_QueryIce struct {
 	QueryIce *QueryIce `protobuf:"bytes,23,opt,name=query_ice,json=queryIce,proto3,oneof"`
 }
 
+type ClientFrame_Add struct {
+	Add *Add `protobuf:"bytes,24,opt,name=add,proto3,oneof"`
+}
+
 func (*ClientFrame_Login) isClientFrame_Frame() {}
 
 func (*ClientFrame_Send) isClientFrame_Frame() {}
@@ -1119,6 +1133,8 @@ func (*ClientFrame_QueryCalls) isClientFrame_Frame() {}
 
 func (*ClientFrame_QueryIce) isClientFrame_Frame() {}
 
+func (*ClientFrame_Add) isClientFrame_Frame() {}
+
 // ServerFrame is a frame from a node. A device ignores a frame it does not know.
 type ServerFrame struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -1147,6 +1163,7 @@ type ServerFrame struct {
 	//	*ServerFrame_History
 	//	*ServerFrame_OngoingCalls
 	//	*ServerFrame_Ice
+	//	*ServerFrame_AddState
 	Frame         isServerFrame_Frame `protobuf_oneof:"frame"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1378,6 +1395,15 @@ func (x *ServerFrame) GetIce() *Ice {
 	return nil
 }
 
+func (x *ServerFrame) GetAddState() *AddState {
+	if x != nil {
+		if x, ok := x.Frame.(*ServerFrame_AddState); ok {
+			return x.AddState
+		}
+	}
+	return nil
+}
+
 type isServerFrame_Frame interface {
 	isServerFrame_Frame()
 }
@@ -1466,6 +1492,10 @@ type ServerFrame_Ice struct {
 	Ice *Ice `protobuf:"bytes,21,opt,name=ice,proto3,oneof"`
 }
 
+type ServerFrame_AddState struct {
+	AddState *AddState `protobuf:"bytes,22,opt,name=add_state,json=addState,proto3,oneof"`
+}
+
 func (*ServerFrame_Welcome) isServerFrame_Frame() {}
 
 func (*ServerFrame_Answer) isServerFrame_Frame() {}
@@ -1507,6 +1537,8 @@ func (*ServerFrame_History) isServerFrame_Frame() {}
 func (*ServerFrame_OngoingCalls) isServerFrame_Frame() {}
 
 func (*ServerFrame_Ice) isServerFrame_Frame() {}
+
+func (*ServerFrame_AddState) isServerFrame_Frame() {}
 
 // Login opens the conversation.
 type Login struct {
@@ -1937,7 +1969,9 @@ type Welcome struct {
 	Ice bool `protobuf:"varint,24,opt,name=ice,proto3" json:"ice,omitempty"`
 	// How many users can be in a call. It is set only if the Login had groups. 0: the node must not be sent add_to or
 	// open, because it may ignore them.
-	MaxMembers    uint32 `protobuf:"varint,25,opt,name=max_members,json=maxMembers,proto3" json:"max_members,omitempty"`
+	MaxMembers uint32 `protobuf:"varint,25,opt,name=max_members,json=maxMembers,proto3" json:"max_members,omitempty"`
+	// The node knows Add. It is set only with max_members.
+	Adds          bool `protobuf:"varint,26,opt,name=adds,proto3" json:"adds,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2138,6 +2172,13 @@ func (x *Welcome) GetMaxMembers() uint32 {
 		return x.MaxMembers
 	}
 	return 0
+}
+
+func (x *Welcome) GetAdds() bool {
+	if x != nil {
+		return x.Adds
+	}
+	return false
 }
 
 // Renew replaces the connection's token with a new token of the same user. It is answered by a TokenState. Send it only
@@ -2561,7 +2602,10 @@ type MissedCall struct {
 	CallerPicture string `protobuf:"bytes,7,opt,name=caller_picture,json=callerPicture,proto3" json:"caller_picture,omitempty"`
 	Video         bool   `protobuf:"varint,8,opt,name=video,proto3" json:"video,omitempty"`
 	// A device of the user has marked the call as seen.
-	Seen          bool `protobuf:"varint,9,opt,name=seen,proto3" json:"seen,omitempty"`
+	Seen bool `protobuf:"varint,9,opt,name=seen,proto3" json:"seen,omitempty"`
+	// For a group call: the other users who were in the call or rang for it when this user was called. Only user, name and
+	// picture are set.
+	Members       []*CallMember `protobuf:"bytes,10,rep,name=members,proto3" json:"members,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2657,6 +2701,13 @@ func (x *MissedCall) GetSeen() bool {
 		return x.Seen
 	}
 	return false
+}
+
+func (x *MissedCall) GetMembers() []*CallMember {
+	if x != nil {
+		return x.Members
+	}
+	return nil
 }
 
 // QueryHistory asks for the calls from and to the user, on all devices. It is answered by a History with the same
@@ -2821,7 +2872,10 @@ type PastCall struct {
 	PeerName    string `protobuf:"bytes,11,opt,name=peer_name,json=peerName,proto3" json:"peer_name,omitempty"`
 	PeerPicture string `protobuf:"bytes,12,opt,name=peer_picture,json=peerPicture,proto3" json:"peer_picture,omitempty"`
 	// As in Send.
-	Video         bool `protobuf:"varint,13,opt,name=video,proto3" json:"video,omitempty"`
+	Video bool `protobuf:"varint,13,opt,name=video,proto3" json:"video,omitempty"`
+	// For a group call: the other users who were in the call together with this user. If the user has not been in it, they
+	// are as in MissedCall. Only user, name and picture are set.
+	Members       []*CallMember `protobuf:"bytes,14,rep,name=members,proto3" json:"members,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2945,6 +2999,13 @@ func (x *PastCall) GetVideo() bool {
 		return x.Video
 	}
 	return false
+}
+
+func (x *PastCall) GetMembers() []*CallMember {
+	if x != nil {
+		return x.Members
+	}
+	return nil
 }
 
 // Heartbeat shows a client that asked for it in its Login that the node is there. It is not answered.
@@ -4949,7 +5010,9 @@ type CallEnd struct {
 	// With HUNG_UP by this side: the call continues with another leg of this user.
 	Moved bool `protobuf:"varint,5,opt,name=moved,proto3" json:"moved,omitempty"`
 	// With HUNG_UP by the back end: the call has reached its time limit.
-	TimeLimit     bool `protobuf:"varint,6,opt,name=time_limit,json=timeLimit,proto3" json:"time_limit,omitempty"`
+	TimeLimit bool `protobuf:"varint,6,opt,name=time_limit,json=timeLimit,proto3" json:"time_limit,omitempty"`
+	// In a LegView: the user has waited alone for somebody who rang, and nobody came.
+	NobodyCame    bool `protobuf:"varint,7,opt,name=nobody_came,json=nobodyCame,proto3" json:"nobody_came,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -5022,6 +5085,13 @@ func (x *CallEnd) GetMoved() bool {
 func (x *CallEnd) GetTimeLimit() bool {
 	if x != nil {
 		return x.TimeLimit
+	}
+	return false
+}
+
+func (x *CallEnd) GetNobodyCame() bool {
+	if x != nil {
+		return x.NobodyCame
 	}
 	return false
 }
@@ -6517,9 +6587,11 @@ type CallMember struct {
 	// Toward this device the member has the caller's part, for example in the negotiation of media.
 	Leads bool `protobuf:"varint,7,opt,name=leads,proto3" json:"leads,omitempty"`
 	// As in the member's Leg.
-	Muted         bool       `protobuf:"varint,8,opt,name=muted,proto3" json:"muted,omitempty"`
-	CameraOff     bool       `protobuf:"varint,9,opt,name=camera_off,json=cameraOff,proto3" json:"camera_off,omitempty"`
-	Microphone    Microphone `protobuf:"varint,10,opt,name=microphone,proto3,enum=ringfleet.client.v1.Microphone" json:"microphone,omitempty"`
+	Muted      bool       `protobuf:"varint,8,opt,name=muted,proto3" json:"muted,omitempty"`
+	CameraOff  bool       `protobuf:"varint,9,opt,name=camera_off,json=cameraOff,proto3" json:"camera_off,omitempty"`
+	Microphone Microphone `protobuf:"varint,10,opt,name=microphone,proto3,enum=ringfleet.client.v1.Microphone" json:"microphone,omitempty"`
+	// With RINGING: this device's user has added the member, and can cancel that.
+	Cancelable    bool `protobuf:"varint,11,opt,name=cancelable,proto3" json:"cancelable,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -6624,6 +6696,219 @@ func (x *CallMember) GetMicrophone() Microphone {
 	return Microphone_MICROPHONE_UNSPECIFIED
 }
 
+func (x *CallMember) GetCancelable() bool {
+	if x != nil {
+		return x.Cancelable
+	}
+	return false
+}
+
+// Add asks the node to ring a user for the device's call, or to stop that. The node sends the invitation itself, so the
+// ring does not depend on this device. It is answered by an AddState. A repeated Add with the same key rings nobody again,
+// and returns the current state. Send it only to a node whose Welcome has adds.
+type Add struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Not 0; chosen by the device.
+	RequestId uint64 `protobuf:"varint,1,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
+	// The invitation_id of this device's answered Leg.
+	InvitationId string `protobuf:"bytes,2,opt,name=invitation_id,json=invitationId,proto3" json:"invitation_id,omitempty"`
+	User         string `protobuf:"bytes,3,opt,name=user,proto3" json:"user,omitempty"`
+	// As in Send. With cancel the key may be empty.
+	Key     string  `protobuf:"bytes,4,opt,name=key,proto3" json:"key,omitempty"`
+	Content string  `protobuf:"bytes,5,opt,name=content,proto3" json:"content,omitempty"`
+	Timers  *Timers `protobuf:"bytes,6,opt,name=timers,proto3" json:"timers,omitempty"`
+	// The ring goes on after this user's hang-up. The request fails if the user does not ring.
+	Transfer bool `protobuf:"varint,7,opt,name=transfer,proto3" json:"transfer,omitempty"`
+	// The ring reaches a user who is busy only with another call of this user.
+	Consulted bool `protobuf:"varint,8,opt,name=consulted,proto3" json:"consulted,omitempty"`
+	// Cancels this user's ring of that user. It is not an error if there is none.
+	Cancel        bool `protobuf:"varint,9,opt,name=cancel,proto3" json:"cancel,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Add) Reset() {
+	*x = Add{}
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[60]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Add) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Add) ProtoMessage() {}
+
+func (x *Add) ProtoReflect() protoreflect.Message {
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[60]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Add.ProtoReflect.Descriptor instead.
+func (*Add) Descriptor() ([]byte, []int) {
+	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{60}
+}
+
+func (x *Add) GetRequestId() uint64 {
+	if x != nil {
+		return x.RequestId
+	}
+	return 0
+}
+
+func (x *Add) GetInvitationId() string {
+	if x != nil {
+		return x.InvitationId
+	}
+	return ""
+}
+
+func (x *Add) GetUser() string {
+	if x != nil {
+		return x.User
+	}
+	return ""
+}
+
+func (x *Add) GetKey() string {
+	if x != nil {
+		return x.Key
+	}
+	return ""
+}
+
+func (x *Add) GetContent() string {
+	if x != nil {
+		return x.Content
+	}
+	return ""
+}
+
+func (x *Add) GetTimers() *Timers {
+	if x != nil {
+		return x.Timers
+	}
+	return nil
+}
+
+func (x *Add) GetTransfer() bool {
+	if x != nil {
+		return x.Transfer
+	}
+	return false
+}
+
+func (x *Add) GetConsulted() bool {
+	if x != nil {
+		return x.Consulted
+	}
+	return false
+}
+
+func (x *Add) GetCancel() bool {
+	if x != nil {
+		return x.Cancel
+	}
+	return false
+}
+
+// AddState answers an Add.
+type AddState struct {
+	state     protoimpl.MessageState `protogen:"open.v1"`
+	RequestId uint64                 `protobuf:"varint,1,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
+	// As for a Send with add_to. After UNAVAILABLE the device repeats the Add.
+	Error InvitationApiCallError `protobuf:"varint,2,opt,name=error,proto3,enum=ringfleet.client.v1.InvitationApiCallError" json:"error,omitempty"`
+	// As in Answer.
+	RetryAfterMs uint32 `protobuf:"varint,3,opt,name=retry_after_ms,json=retryAfterMs,proto3" json:"retry_after_ms,omitempty"`
+	Cause        string `protobuf:"bytes,4,opt,name=cause,proto3" json:"cause,omitempty"`
+	Message      string `protobuf:"bytes,5,opt,name=message,proto3" json:"message,omitempty"`
+	// With OK: the invitation. Only invitation_id, state, code, reason, callee and response are set. It is absent after a
+	// cancel without a key.
+	Local         *LocalView `protobuf:"bytes,6,opt,name=local,proto3" json:"local,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *AddState) Reset() {
+	*x = AddState{}
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[61]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *AddState) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*AddState) ProtoMessage() {}
+
+func (x *AddState) ProtoReflect() protoreflect.Message {
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[61]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use AddState.ProtoReflect.Descriptor instead.
+func (*AddState) Descriptor() ([]byte, []int) {
+	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{61}
+}
+
+func (x *AddState) GetRequestId() uint64 {
+	if x != nil {
+		return x.RequestId
+	}
+	return 0
+}
+
+func (x *AddState) GetError() InvitationApiCallError {
+	if x != nil {
+		return x.Error
+	}
+	return InvitationApiCallError_INVITATION_API_CALL_ERROR_OK_UNSPECIFIED
+}
+
+func (x *AddState) GetRetryAfterMs() uint32 {
+	if x != nil {
+		return x.RetryAfterMs
+	}
+	return 0
+}
+
+func (x *AddState) GetCause() string {
+	if x != nil {
+		return x.Cause
+	}
+	return ""
+}
+
+func (x *AddState) GetMessage() string {
+	if x != nil {
+		return x.Message
+	}
+	return ""
+}
+
+func (x *AddState) GetLocal() *LocalView {
+	if x != nil {
+		return x.Local
+	}
+	return nil
+}
+
 // LegGroup is what a device knows of its group call. A node uses the first three fields only without a valid ticket.
 type LegGroup struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -6641,7 +6926,7 @@ type LegGroup struct {
 
 func (x *LegGroup) Reset() {
 	*x = LegGroup{}
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[60]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[62]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6653,7 +6938,7 @@ func (x *LegGroup) String() string {
 func (*LegGroup) ProtoMessage() {}
 
 func (x *LegGroup) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[60]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[62]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6666,7 +6951,7 @@ func (x *LegGroup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LegGroup.ProtoReflect.Descriptor instead.
 func (*LegGroup) Descriptor() ([]byte, []int) {
-	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{60}
+	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{62}
 }
 
 func (x *LegGroup) GetCallId() string {
@@ -6708,7 +6993,7 @@ type Room struct {
 
 func (x *Room) Reset() {
 	*x = Room{}
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[61]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[63]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6720,7 +7005,7 @@ func (x *Room) String() string {
 func (*Room) ProtoMessage() {}
 
 func (x *Room) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[61]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[63]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6733,7 +7018,7 @@ func (x *Room) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Room.ProtoReflect.Descriptor instead.
 func (*Room) Descriptor() ([]byte, []int) {
-	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{61}
+	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{63}
 }
 
 func (x *Room) GetUrl() string {
@@ -6778,7 +7063,7 @@ type Quality struct {
 
 func (x *Quality) Reset() {
 	*x = Quality{}
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[62]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[64]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6790,7 +7075,7 @@ func (x *Quality) String() string {
 func (*Quality) ProtoMessage() {}
 
 func (x *Quality) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[62]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[64]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6803,7 +7088,7 @@ func (x *Quality) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Quality.ProtoReflect.Descriptor instead.
 func (*Quality) Descriptor() ([]byte, []int) {
-	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{62}
+	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{64}
 }
 
 func (x *Quality) GetConnectMs() uint32 {
@@ -6880,7 +7165,7 @@ var File_ringfleet_client_v1_client_proto protoreflect.FileDescriptor
 
 const file_ringfleet_client_v1_client_proto_rawDesc = "" +
 	"\n" +
-	" ringfleet/client/v1/client.proto\x12\x13ringfleet.client.v1\"\x9a\v\n" +
+	" ringfleet/client/v1/client.proto\x12\x13ringfleet.client.v1\"\xc8\v\n" +
 	"\vClientFrame\x122\n" +
 	"\x05login\x18\x01 \x01(\v2\x1a.ringfleet.client.v1.LoginH\x00R\x05login\x12/\n" +
 	"\x04send\x18\x02 \x01(\v2\x19.ringfleet.client.v1.SendH\x00R\x04send\x125\n" +
@@ -6906,8 +7191,9 @@ const file_ringfleet_client_v1_client_proto_rawDesc = "" +
 	"\rquery_history\x18\x15 \x01(\v2!.ringfleet.client.v1.QueryHistoryH\x00R\fqueryHistory\x12B\n" +
 	"\vquery_calls\x18\x16 \x01(\v2\x1f.ringfleet.client.v1.QueryCallsH\x00R\n" +
 	"queryCalls\x12<\n" +
-	"\tquery_ice\x18\x17 \x01(\v2\x1d.ringfleet.client.v1.QueryIceH\x00R\bqueryIceB\a\n" +
-	"\x05frame\"\x9d\n" +
+	"\tquery_ice\x18\x17 \x01(\v2\x1d.ringfleet.client.v1.QueryIceH\x00R\bqueryIce\x12,\n" +
+	"\x03add\x18\x18 \x01(\v2\x18.ringfleet.client.v1.AddH\x00R\x03addB\a\n" +
+	"\x05frame\"\xdb\n" +
 	"\n" +
 	"\vServerFrame\x128\n" +
 	"\awelcome\x18\x01 \x01(\v2\x1c.ringfleet.client.v1.WelcomeH\x00R\awelcome\x125\n" +
@@ -6932,7 +7218,8 @@ const file_ringfleet_client_v1_client_proto_rawDesc = "" +
 	"pushAnswer\x128\n" +
 	"\ahistory\x18\x13 \x01(\v2\x1c.ringfleet.client.v1.HistoryH\x00R\ahistory\x12H\n" +
 	"\rongoing_calls\x18\x14 \x01(\v2!.ringfleet.client.v1.OngoingCallsH\x00R\fongoingCalls\x12,\n" +
-	"\x03ice\x18\x15 \x01(\v2\x18.ringfleet.client.v1.IceH\x00R\x03iceB\a\n" +
+	"\x03ice\x18\x15 \x01(\v2\x18.ringfleet.client.v1.IceH\x00R\x03ice\x12<\n" +
+	"\tadd_state\x18\x16 \x01(\v2\x1d.ringfleet.client.v1.AddStateH\x00R\baddStateB\a\n" +
 	"\x05frame\"\xc5\x03\n" +
 	"\x05Login\x12\x1f\n" +
 	"\vmin_version\x18\x01 \x01(\rR\n" +
@@ -6967,7 +7254,7 @@ const file_ringfleet_client_v1_client_proto_rawDesc = "" +
 	"\x05error\x18\x02 \x01(\x0e2+.ringfleet.client.v1.InvitationApiCallErrorR\x05error\x12$\n" +
 	"\x0eretry_after_ms\x18\x03 \x01(\rR\fretryAfterMs\x12!\n" +
 	"\fremaining_ms\x18\x04 \x01(\rR\vremainingMs\x12\x1a\n" +
-	"\bresponse\x18\x05 \x01(\tR\bresponse\"\xc7\x06\n" +
+	"\bresponse\x18\x05 \x01(\tR\bresponse\"\xdb\x06\n" +
 	"\aWelcome\x12\x18\n" +
 	"\aversion\x18\x01 \x01(\rR\aversion\x12\x12\n" +
 	"\x04user\x18\x02 \x01(\tR\x04user\x12\x14\n" +
@@ -6995,7 +7282,8 @@ const file_ringfleet_client_v1_client_proto_rawDesc = "" +
 	"\x0emax_absence_ms\x18\x17 \x01(\rR\fmaxAbsenceMs\x12\x10\n" +
 	"\x03ice\x18\x18 \x01(\bR\x03ice\x12\x1f\n" +
 	"\vmax_members\x18\x19 \x01(\rR\n" +
-	"maxMembers\"\x1d\n" +
+	"maxMembers\x12\x12\n" +
+	"\x04adds\x18\x1a \x01(\bR\x04adds\"\x1d\n" +
 	"\x05Renew\x12\x14\n" +
 	"\x05token\x18\x01 \x01(\tR\x05token\"\x85\x01\n" +
 	"\n" +
@@ -7027,7 +7315,7 @@ const file_ringfleet_client_v1_client_proto_rawDesc = "" +
 	"request_id\x18\x01 \x01(\x04R\trequestId\x12A\n" +
 	"\x05error\x18\x02 \x01(\x0e2+.ringfleet.client.v1.InvitationApiCallErrorR\x05error\x12$\n" +
 	"\x0eretry_after_ms\x18\x03 \x01(\rR\fretryAfterMs\x125\n" +
-	"\x05calls\x18\x04 \x03(\v2\x1f.ringfleet.client.v1.MissedCallR\x05calls\"\xb3\x02\n" +
+	"\x05calls\x18\x04 \x03(\v2\x1f.ringfleet.client.v1.MissedCallR\x05calls\"\xee\x02\n" +
 	"\n" +
 	"MissedCall\x12#\n" +
 	"\rinvitation_id\x18\x01 \x01(\tR\finvitationId\x12\x16\n" +
@@ -7040,7 +7328,9 @@ const file_ringfleet_client_v1_client_proto_rawDesc = "" +
 	"callerName\x12%\n" +
 	"\x0ecaller_picture\x18\a \x01(\tR\rcallerPicture\x12\x14\n" +
 	"\x05video\x18\b \x01(\bR\x05video\x12\x12\n" +
-	"\x04seen\x18\t \x01(\bR\x04seen\"L\n" +
+	"\x04seen\x18\t \x01(\bR\x04seen\x129\n" +
+	"\amembers\x18\n" +
+	" \x03(\v2\x1f.ringfleet.client.v1.CallMemberR\amembers\"L\n" +
 	"\fQueryHistory\x12\x1d\n" +
 	"\n" +
 	"request_id\x18\x01 \x01(\x04R\trequestId\x12\x1d\n" +
@@ -7052,7 +7342,7 @@ const file_ringfleet_client_v1_client_proto_rawDesc = "" +
 	"\x05error\x18\x02 \x01(\x0e2+.ringfleet.client.v1.InvitationApiCallErrorR\x05error\x12$\n" +
 	"\x0eretry_after_ms\x18\x03 \x01(\rR\fretryAfterMs\x123\n" +
 	"\x05calls\x18\x04 \x03(\v2\x1d.ringfleet.client.v1.PastCallR\x05calls\x12&\n" +
-	"\x0fnext_page_token\x18\x05 \x01(\tR\rnextPageToken\"\xa3\x03\n" +
+	"\x0fnext_page_token\x18\x05 \x01(\tR\rnextPageToken\"\xde\x03\n" +
 	"\bPastCall\x12#\n" +
 	"\rinvitation_id\x18\x01 \x01(\tR\finvitationId\x12-\n" +
 	"\x04side\x18\x02 \x01(\x0e2\x19.ringfleet.client.v1.SideR\x04side\x12\x12\n" +
@@ -7068,7 +7358,8 @@ const file_ringfleet_client_v1_client_proto_rawDesc = "" +
 	" \x01(\rR\x06talkMs\x12\x1b\n" +
 	"\tpeer_name\x18\v \x01(\tR\bpeerName\x12!\n" +
 	"\fpeer_picture\x18\f \x01(\tR\vpeerPicture\x12\x14\n" +
-	"\x05video\x18\r \x01(\bR\x05video\"\v\n" +
+	"\x05video\x18\r \x01(\bR\x05video\x129\n" +
+	"\amembers\x18\x0e \x03(\v2\x1f.ringfleet.client.v1.CallMemberR\amembers\"\v\n" +
 	"\tHeartbeat\"\\\n" +
 	"\x06Retell\x12#\n" +
 	"\rinvitation_id\x18\x01 \x01(\tR\finvitationId\x12-\n" +
@@ -7238,7 +7529,7 @@ const file_ringfleet_client_v1_client_proto_rawDesc = "" +
 	"microphone\x126\n" +
 	"\aquality\x18\x18 \x01(\v2\x1c.ringfleet.client.v1.QualityR\aquality\x12\x1a\n" +
 	"\binherits\x18\x19 \x01(\bR\binherits\x12*\n" +
-	"\x11takes_early_offer\x18\x1a \x01(\bR\x0ftakesEarlyOffer\"\xd2\x01\n" +
+	"\x11takes_early_offer\x18\x1a \x01(\bR\x0ftakesEarlyOffer\"\xf3\x01\n" +
 	"\aCallEnd\x12:\n" +
 	"\x06reason\x18\x01 \x01(\x0e2\".ringfleet.client.v1.CallEndReasonR\x06reason\x12)\n" +
 	"\x02by\x18\x02 \x01(\x0e2\x19.ringfleet.client.v1.SideR\x02by\x12\x12\n" +
@@ -7246,7 +7537,9 @@ const file_ringfleet_client_v1_client_proto_rawDesc = "" +
 	"\atalk_ms\x18\x04 \x01(\rR\x06talkMs\x12\x14\n" +
 	"\x05moved\x18\x05 \x01(\bR\x05moved\x12\x1d\n" +
 	"\n" +
-	"time_limit\x18\x06 \x01(\bR\ttimeLimit\"\xae\x04\n" +
+	"time_limit\x18\x06 \x01(\bR\ttimeLimit\x12\x1f\n" +
+	"\vnobody_came\x18\a \x01(\bR\n" +
+	"nobodyCame\"\xae\x04\n" +
 	"\aLegView\x12#\n" +
 	"\rinvitation_id\x18\x01 \x01(\tR\finvitationId\x12\x15\n" +
 	"\x06leg_id\x18\x02 \x01(\rR\x05legId\x122\n" +
@@ -7382,7 +7675,7 @@ const file_ringfleet_client_v1_client_proto_rawDesc = "" +
 	"\x06Roster\x12\x17\n" +
 	"\acall_id\x18\x01 \x01(\tR\x06callId\x12\x12\n" +
 	"\x04open\x18\x02 \x01(\bR\x04open\x129\n" +
-	"\amembers\x18\x03 \x03(\v2\x1f.ringfleet.client.v1.CallMemberR\amembers\"\xbd\x02\n" +
+	"\amembers\x18\x03 \x03(\v2\x1f.ringfleet.client.v1.CallMemberR\amembers\"\xdd\x02\n" +
 	"\n" +
 	"CallMember\x12\x12\n" +
 	"\x04user\x18\x01 \x01(\tR\x04user\x12\x12\n" +
@@ -7398,7 +7691,29 @@ const file_ringfleet_client_v1_client_proto_rawDesc = "" +
 	"\n" +
 	"microphone\x18\n" +
 	" \x01(\x0e2\x1f.ringfleet.client.v1.MicrophoneR\n" +
-	"microphone\"c\n" +
+	"microphone\x12\x1e\n" +
+	"\n" +
+	"cancelable\x18\v \x01(\bR\n" +
+	"cancelable\"\x90\x02\n" +
+	"\x03Add\x12\x1d\n" +
+	"\n" +
+	"request_id\x18\x01 \x01(\x04R\trequestId\x12#\n" +
+	"\rinvitation_id\x18\x02 \x01(\tR\finvitationId\x12\x12\n" +
+	"\x04user\x18\x03 \x01(\tR\x04user\x12\x10\n" +
+	"\x03key\x18\x04 \x01(\tR\x03key\x12\x18\n" +
+	"\acontent\x18\x05 \x01(\tR\acontent\x123\n" +
+	"\x06timers\x18\x06 \x01(\v2\x1b.ringfleet.client.v1.TimersR\x06timers\x12\x1a\n" +
+	"\btransfer\x18\a \x01(\bR\btransfer\x12\x1c\n" +
+	"\tconsulted\x18\b \x01(\bR\tconsulted\x12\x16\n" +
+	"\x06cancel\x18\t \x01(\bR\x06cancel\"\xf8\x01\n" +
+	"\bAddState\x12\x1d\n" +
+	"\n" +
+	"request_id\x18\x01 \x01(\x04R\trequestId\x12A\n" +
+	"\x05error\x18\x02 \x01(\x0e2+.ringfleet.client.v1.InvitationApiCallErrorR\x05error\x12$\n" +
+	"\x0eretry_after_ms\x18\x03 \x01(\rR\fretryAfterMs\x12\x14\n" +
+	"\x05cause\x18\x04 \x01(\tR\x05cause\x12\x18\n" +
+	"\amessage\x18\x05 \x01(\tR\amessage\x124\n" +
+	"\x05local\x18\x06 \x01(\v2\x1e.ringfleet.client.v1.LocalViewR\x05local\"c\n" +
 	"\bLegGroup\x12\x17\n" +
 	"\acall_id\x18\x01 \x01(\tR\x06callId\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x14\n" +
@@ -7518,7 +7833,7 @@ func file_ringfleet_client_v1_client_proto_rawDescGZIP() []byte {
 }
 
 var file_ringfleet_client_v1_client_proto_enumTypes = make([]protoimpl.EnumInfo, 11)
-var file_ringfleet_client_v1_client_proto_msgTypes = make([]protoimpl.MessageInfo, 63)
+var file_ringfleet_client_v1_client_proto_msgTypes = make([]protoimpl.MessageInfo, 65)
 var file_ringfleet_client_v1_client_proto_goTypes = []any{
 	(LocalInvitationState)(0),   // 0: ringfleet.client.v1.LocalInvitationState
 	(RemoteInvitationState)(0),  // 1: ringfleet.client.v1.RemoteInvitationState
@@ -7591,9 +7906,11 @@ var file_ringfleet_client_v1_client_proto_goTypes = []any{
 	(*IceServer)(nil),           // 68: ringfleet.client.v1.IceServer
 	(*Roster)(nil),              // 69: ringfleet.client.v1.Roster
 	(*CallMember)(nil),          // 70: ringfleet.client.v1.CallMember
-	(*LegGroup)(nil),            // 71: ringfleet.client.v1.LegGroup
-	(*Room)(nil),                // 72: ringfleet.client.v1.Room
-	(*Quality)(nil),             // 73: ringfleet.client.v1.Quality
+	(*Add)(nil),                 // 71: ringfleet.client.v1.Add
+	(*AddState)(nil),            // 72: ringfleet.client.v1.AddState
+	(*LegGroup)(nil),            // 73: ringfleet.client.v1.LegGroup
+	(*Room)(nil),                // 74: ringfleet.client.v1.Room
+	(*Quality)(nil),             // 75: ringfleet.client.v1.Quality
 }
 var file_ringfleet_client_v1_client_proto_depIdxs = []int32{
 	13,  // 0: ringfleet.client.v1.ClientFrame.login:type_name -> ringfleet.client.v1.Login
@@ -7619,94 +7936,101 @@ var file_ringfleet_client_v1_client_proto_depIdxs = []int32{
 	25,  // 20: ringfleet.client.v1.ClientFrame.query_history:type_name -> ringfleet.client.v1.QueryHistory
 	63,  // 21: ringfleet.client.v1.ClientFrame.query_calls:type_name -> ringfleet.client.v1.QueryCalls
 	66,  // 22: ringfleet.client.v1.ClientFrame.query_ice:type_name -> ringfleet.client.v1.QueryIce
-	17,  // 23: ringfleet.client.v1.ServerFrame.welcome:type_name -> ringfleet.client.v1.Welcome
-	47,  // 24: ringfleet.client.v1.ServerFrame.answer:type_name -> ringfleet.client.v1.Answer
-	48,  // 25: ringfleet.client.v1.ServerFrame.local:type_name -> ringfleet.client.v1.LocalView
-	49,  // 26: ringfleet.client.v1.ServerFrame.remote:type_name -> ringfleet.client.v1.RemoteView
-	50,  // 27: ringfleet.client.v1.ServerFrame.ending:type_name -> ringfleet.client.v1.Ending
-	46,  // 28: ringfleet.client.v1.ServerFrame.pong:type_name -> ringfleet.client.v1.Pong
-	29,  // 29: ringfleet.client.v1.ServerFrame.retell:type_name -> ringfleet.client.v1.Retell
-	19,  // 30: ringfleet.client.v1.ServerFrame.token:type_name -> ringfleet.client.v1.TokenState
-	21,  // 31: ringfleet.client.v1.ServerFrame.presence:type_name -> ringfleet.client.v1.Presence
-	28,  // 32: ringfleet.client.v1.ServerFrame.heartbeat:type_name -> ringfleet.client.v1.Heartbeat
-	23,  // 33: ringfleet.client.v1.ServerFrame.missed:type_name -> ringfleet.client.v1.Missed
-	16,  // 34: ringfleet.client.v1.ServerFrame.do_not_disturb:type_name -> ringfleet.client.v1.DoNotDisturbState
-	53,  // 35: ringfleet.client.v1.ServerFrame.leg:type_name -> ringfleet.client.v1.LegView
-	55,  // 36: ringfleet.client.v1.ServerFrame.call_message:type_name -> ringfleet.client.v1.CallMessage
-	56,  // 37: ringfleet.client.v1.ServerFrame.peer_message:type_name -> ringfleet.client.v1.PeerMessage
-	57,  // 38: ringfleet.client.v1.ServerFrame.peer_receipt:type_name -> ringfleet.client.v1.PeerReceipt
-	58,  // 39: ringfleet.client.v1.ServerFrame.message_error:type_name -> ringfleet.client.v1.MessageError
-	62,  // 40: ringfleet.client.v1.ServerFrame.push_answer:type_name -> ringfleet.client.v1.PushAnswer
-	26,  // 41: ringfleet.client.v1.ServerFrame.history:type_name -> ringfleet.client.v1.History
-	64,  // 42: ringfleet.client.v1.ServerFrame.ongoing_calls:type_name -> ringfleet.client.v1.OngoingCalls
-	67,  // 43: ringfleet.client.v1.ServerFrame.ice:type_name -> ringfleet.client.v1.Ice
-	37,  // 44: ringfleet.client.v1.Login.words:type_name -> ringfleet.client.v1.Word
-	14,  // 45: ringfleet.client.v1.Login.busy:type_name -> ringfleet.client.v1.Busy
-	14,  // 46: ringfleet.client.v1.DoNotDisturb.set:type_name -> ringfleet.client.v1.Busy
-	4,   // 47: ringfleet.client.v1.DoNotDisturbState.error:type_name -> ringfleet.client.v1.InvitationApiCallError
-	30,  // 48: ringfleet.client.v1.Welcome.timers:type_name -> ringfleet.client.v1.Timers
-	59,  // 49: ringfleet.client.v1.Welcome.push_apps:type_name -> ringfleet.client.v1.PushApp
-	4,   // 50: ringfleet.client.v1.Presence.error:type_name -> ringfleet.client.v1.InvitationApiCallError
-	4,   // 51: ringfleet.client.v1.Missed.error:type_name -> ringfleet.client.v1.InvitationApiCallError
-	24,  // 52: ringfleet.client.v1.Missed.calls:type_name -> ringfleet.client.v1.MissedCall
-	5,   // 53: ringfleet.client.v1.MissedCall.reason:type_name -> ringfleet.client.v1.Reason
-	4,   // 54: ringfleet.client.v1.History.error:type_name -> ringfleet.client.v1.InvitationApiCallError
-	27,  // 55: ringfleet.client.v1.History.calls:type_name -> ringfleet.client.v1.PastCall
-	6,   // 56: ringfleet.client.v1.PastCall.side:type_name -> ringfleet.client.v1.Side
-	5,   // 57: ringfleet.client.v1.PastCall.reason:type_name -> ringfleet.client.v1.Reason
-	6,   // 58: ringfleet.client.v1.Retell.side:type_name -> ringfleet.client.v1.Side
-	30,  // 59: ringfleet.client.v1.Send.timers:type_name -> ringfleet.client.v1.Timers
-	32,  // 60: ringfleet.client.v1.Send.resumed:type_name -> ringfleet.client.v1.Resumed
-	0,   // 61: ringfleet.client.v1.Resumed.state:type_name -> ringfleet.client.v1.LocalInvitationState
-	39,  // 62: ringfleet.client.v1.Word.seen:type_name -> ringfleet.client.v1.Seen
-	41,  // 63: ringfleet.client.v1.Word.confirmed:type_name -> ringfleet.client.v1.Confirmed
-	42,  // 64: ringfleet.client.v1.Word.local_done:type_name -> ringfleet.client.v1.LocalDone
-	43,  // 65: ringfleet.client.v1.Word.remote_done:type_name -> ringfleet.client.v1.RemoteDone
-	38,  // 66: ringfleet.client.v1.Word.sent:type_name -> ringfleet.client.v1.Sent
-	40,  // 67: ringfleet.client.v1.Seen.accepting:type_name -> ringfleet.client.v1.Accepting
-	0,   // 68: ringfleet.client.v1.LocalDone.state:type_name -> ringfleet.client.v1.LocalInvitationState
-	1,   // 69: ringfleet.client.v1.RemoteDone.state:type_name -> ringfleet.client.v1.RemoteInvitationState
-	4,   // 70: ringfleet.client.v1.Answer.error:type_name -> ringfleet.client.v1.InvitationApiCallError
-	48,  // 71: ringfleet.client.v1.Answer.local:type_name -> ringfleet.client.v1.LocalView
-	49,  // 72: ringfleet.client.v1.Answer.remote:type_name -> ringfleet.client.v1.RemoteView
-	0,   // 73: ringfleet.client.v1.LocalView.state:type_name -> ringfleet.client.v1.LocalInvitationState
-	2,   // 74: ringfleet.client.v1.LocalView.code:type_name -> ringfleet.client.v1.LocalInvitationError
-	5,   // 75: ringfleet.client.v1.LocalView.reason:type_name -> ringfleet.client.v1.Reason
-	1,   // 76: ringfleet.client.v1.RemoteView.state:type_name -> ringfleet.client.v1.RemoteInvitationState
-	3,   // 77: ringfleet.client.v1.RemoteView.code:type_name -> ringfleet.client.v1.RemoteInvitationError
-	5,   // 78: ringfleet.client.v1.RemoteView.reason:type_name -> ringfleet.client.v1.Reason
-	69,  // 79: ringfleet.client.v1.RemoteView.roster:type_name -> ringfleet.client.v1.Roster
-	6,   // 80: ringfleet.client.v1.Leg.side:type_name -> ringfleet.client.v1.Side
-	52,  // 81: ringfleet.client.v1.Leg.end:type_name -> ringfleet.client.v1.CallEnd
-	8,   // 82: ringfleet.client.v1.Leg.media:type_name -> ringfleet.client.v1.Media
-	71,  // 83: ringfleet.client.v1.Leg.group:type_name -> ringfleet.client.v1.LegGroup
-	10,  // 84: ringfleet.client.v1.Leg.microphone:type_name -> ringfleet.client.v1.Microphone
-	73,  // 85: ringfleet.client.v1.Leg.quality:type_name -> ringfleet.client.v1.Quality
-	7,   // 86: ringfleet.client.v1.CallEnd.reason:type_name -> ringfleet.client.v1.CallEndReason
-	6,   // 87: ringfleet.client.v1.CallEnd.by:type_name -> ringfleet.client.v1.Side
-	54,  // 88: ringfleet.client.v1.LegView.peers:type_name -> ringfleet.client.v1.PeerLeg
-	52,  // 89: ringfleet.client.v1.LegView.end:type_name -> ringfleet.client.v1.CallEnd
-	65,  // 90: ringfleet.client.v1.LegView.joined:type_name -> ringfleet.client.v1.OngoingCall
-	69,  // 91: ringfleet.client.v1.LegView.roster:type_name -> ringfleet.client.v1.Roster
-	72,  // 92: ringfleet.client.v1.LegView.room:type_name -> ringfleet.client.v1.Room
-	10,  // 93: ringfleet.client.v1.PeerLeg.microphone:type_name -> ringfleet.client.v1.Microphone
-	4,   // 94: ringfleet.client.v1.MessageError.error:type_name -> ringfleet.client.v1.InvitationApiCallError
-	4,   // 95: ringfleet.client.v1.PushAnswer.error:type_name -> ringfleet.client.v1.InvitationApiCallError
-	4,   // 96: ringfleet.client.v1.OngoingCalls.error:type_name -> ringfleet.client.v1.InvitationApiCallError
-	65,  // 97: ringfleet.client.v1.OngoingCalls.calls:type_name -> ringfleet.client.v1.OngoingCall
-	6,   // 98: ringfleet.client.v1.OngoingCall.side:type_name -> ringfleet.client.v1.Side
-	69,  // 99: ringfleet.client.v1.OngoingCall.roster:type_name -> ringfleet.client.v1.Roster
-	4,   // 100: ringfleet.client.v1.Ice.error:type_name -> ringfleet.client.v1.InvitationApiCallError
-	68,  // 101: ringfleet.client.v1.Ice.servers:type_name -> ringfleet.client.v1.IceServer
-	70,  // 102: ringfleet.client.v1.Roster.members:type_name -> ringfleet.client.v1.CallMember
-	9,   // 103: ringfleet.client.v1.CallMember.state:type_name -> ringfleet.client.v1.MemberState
-	10,  // 104: ringfleet.client.v1.CallMember.microphone:type_name -> ringfleet.client.v1.Microphone
-	10,  // 105: ringfleet.client.v1.Quality.microphone:type_name -> ringfleet.client.v1.Microphone
-	106, // [106:106] is the sub-list for method output_type
-	106, // [106:106] is the sub-list for method input_type
-	106, // [106:106] is the sub-list for extension type_name
-	106, // [106:106] is the sub-list for extension extendee
-	0,   // [0:106] is the sub-list for field type_name
+	71,  // 23: ringfleet.client.v1.ClientFrame.add:type_name -> ringfleet.client.v1.Add
+	17,  // 24: ringfleet.client.v1.ServerFrame.welcome:type_name -> ringfleet.client.v1.Welcome
+	47,  // 25: ringfleet.client.v1.ServerFrame.answer:type_name -> ringfleet.client.v1.Answer
+	48,  // 26: ringfleet.client.v1.ServerFrame.local:type_name -> ringfleet.client.v1.LocalView
+	49,  // 27: ringfleet.client.v1.ServerFrame.remote:type_name -> ringfleet.client.v1.RemoteView
+	50,  // 28: ringfleet.client.v1.ServerFrame.ending:type_name -> ringfleet.client.v1.Ending
+	46,  // 29: ringfleet.client.v1.ServerFrame.pong:type_name -> ringfleet.client.v1.Pong
+	29,  // 30: ringfleet.client.v1.ServerFrame.retell:type_name -> ringfleet.client.v1.Retell
+	19,  // 31: ringfleet.client.v1.ServerFrame.token:type_name -> ringfleet.client.v1.TokenState
+	21,  // 32: ringfleet.client.v1.ServerFrame.presence:type_name -> ringfleet.client.v1.Presence
+	28,  // 33: ringfleet.client.v1.ServerFrame.heartbeat:type_name -> ringfleet.client.v1.Heartbeat
+	23,  // 34: ringfleet.client.v1.ServerFrame.missed:type_name -> ringfleet.client.v1.Missed
+	16,  // 35: ringfleet.client.v1.ServerFrame.do_not_disturb:type_name -> ringfleet.client.v1.DoNotDisturbState
+	53,  // 36: ringfleet.client.v1.ServerFrame.leg:type_name -> ringfleet.client.v1.LegView
+	55,  // 37: ringfleet.client.v1.ServerFrame.call_message:type_name -> ringfleet.client.v1.CallMessage
+	56,  // 38: ringfleet.client.v1.ServerFrame.peer_message:type_name -> ringfleet.client.v1.PeerMessage
+	57,  // 39: ringfleet.client.v1.ServerFrame.peer_receipt:type_name -> ringfleet.client.v1.PeerReceipt
+	58,  // 40: ringfleet.client.v1.ServerFrame.message_error:type_name -> ringfleet.client.v1.MessageError
+	62,  // 41: ringfleet.client.v1.ServerFrame.push_answer:type_name -> ringfleet.client.v1.PushAnswer
+	26,  // 42: ringfleet.client.v1.ServerFrame.history:type_name -> ringfleet.client.v1.History
+	64,  // 43: ringfleet.client.v1.ServerFrame.ongoing_calls:type_name -> ringfleet.client.v1.OngoingCalls
+	67,  // 44: ringfleet.client.v1.ServerFrame.ice:type_name -> ringfleet.client.v1.Ice
+	72,  // 45: ringfleet.client.v1.ServerFrame.add_state:type_name -> ringfleet.client.v1.AddState
+	37,  // 46: ringfleet.client.v1.Login.words:type_name -> ringfleet.client.v1.Word
+	14,  // 47: ringfleet.client.v1.Login.busy:type_name -> ringfleet.client.v1.Busy
+	14,  // 48: ringfleet.client.v1.DoNotDisturb.set:type_name -> ringfleet.client.v1.Busy
+	4,   // 49: ringfleet.client.v1.DoNotDisturbState.error:type_name -> ringfleet.client.v1.InvitationApiCallError
+	30,  // 50: ringfleet.client.v1.Welcome.timers:type_name -> ringfleet.client.v1.Timers
+	59,  // 51: ringfleet.client.v1.Welcome.push_apps:type_name -> ringfleet.client.v1.PushApp
+	4,   // 52: ringfleet.client.v1.Presence.error:type_name -> ringfleet.client.v1.InvitationApiCallError
+	4,   // 53: ringfleet.client.v1.Missed.error:type_name -> ringfleet.client.v1.InvitationApiCallError
+	24,  // 54: ringfleet.client.v1.Missed.calls:type_name -> ringfleet.client.v1.MissedCall
+	5,   // 55: ringfleet.client.v1.MissedCall.reason:type_name -> ringfleet.client.v1.Reason
+	70,  // 56: ringfleet.client.v1.MissedCall.members:type_name -> ringfleet.client.v1.CallMember
+	4,   // 57: ringfleet.client.v1.History.error:type_name -> ringfleet.client.v1.InvitationApiCallError
+	27,  // 58: ringfleet.client.v1.History.calls:type_name -> ringfleet.client.v1.PastCall
+	6,   // 59: ringfleet.client.v1.PastCall.side:type_name -> ringfleet.client.v1.Side
+	5,   // 60: ringfleet.client.v1.PastCall.reason:type_name -> ringfleet.client.v1.Reason
+	70,  // 61: ringfleet.client.v1.PastCall.members:type_name -> ringfleet.client.v1.CallMember
+	6,   // 62: ringfleet.client.v1.Retell.side:type_name -> ringfleet.client.v1.Side
+	30,  // 63: ringfleet.client.v1.Send.timers:type_name -> ringfleet.client.v1.Timers
+	32,  // 64: ringfleet.client.v1.Send.resumed:type_name -> ringfleet.client.v1.Resumed
+	0,   // 65: ringfleet.client.v1.Resumed.state:type_name -> ringfleet.client.v1.LocalInvitationState
+	39,  // 66: ringfleet.client.v1.Word.seen:type_name -> ringfleet.client.v1.Seen
+	41,  // 67: ringfleet.client.v1.Word.confirmed:type_name -> ringfleet.client.v1.Confirmed
+	42,  // 68: ringfleet.client.v1.Word.local_done:type_name -> ringfleet.client.v1.LocalDone
+	43,  // 69: ringfleet.client.v1.Word.remote_done:type_name -> ringfleet.client.v1.RemoteDone
+	38,  // 70: ringfleet.client.v1.Word.sent:type_name -> ringfleet.client.v1.Sent
+	40,  // 71: ringfleet.client.v1.Seen.accepting:type_name -> ringfleet.client.v1.Accepting
+	0,   // 72: ringfleet.client.v1.LocalDone.state:type_name -> ringfleet.client.v1.LocalInvitationState
+	1,   // 73: ringfleet.client.v1.RemoteDone.state:type_name -> ringfleet.client.v1.RemoteInvitationState
+	4,   // 74: ringfleet.client.v1.Answer.error:type_name -> ringfleet.client.v1.InvitationApiCallError
+	48,  // 75: ringfleet.client.v1.Answer.local:type_name -> ringfleet.client.v1.LocalView
+	49,  // 76: ringfleet.client.v1.Answer.remote:type_name -> ringfleet.client.v1.RemoteView
+	0,   // 77: ringfleet.client.v1.LocalView.state:type_name -> ringfleet.client.v1.LocalInvitationState
+	2,   // 78: ringfleet.client.v1.LocalView.code:type_name -> ringfleet.client.v1.LocalInvitationError
+	5,   // 79: ringfleet.client.v1.LocalView.reason:type_name -> ringfleet.client.v1.Reason
+	1,   // 80: ringfleet.client.v1.RemoteView.state:type_name -> ringfleet.client.v1.RemoteInvitationState
+	3,   // 81: ringfleet.client.v1.RemoteView.code:type_name -> ringfleet.client.v1.RemoteInvitationError
+	5,   // 82: ringfleet.client.v1.RemoteView.reason:type_name -> ringfleet.client.v1.Reason
+	69,  // 83: ringfleet.client.v1.RemoteView.roster:type_name -> ringfleet.client.v1.Roster
+	6,   // 84: ringfleet.client.v1.Leg.side:type_name -> ringfleet.client.v1.Side
+	52,  // 85: ringfleet.client.v1.Leg.end:type_name -> ringfleet.client.v1.CallEnd
+	8,   // 86: ringfleet.client.v1.Leg.media:type_name -> ringfleet.client.v1.Media
+	73,  // 87: ringfleet.client.v1.Leg.group:type_name -> ringfleet.client.v1.LegGroup
+	10,  // 88: ringfleet.client.v1.Leg.microphone:type_name -> ringfleet.client.v1.Microphone
+	75,  // 89: ringfleet.client.v1.Leg.quality:type_name -> ringfleet.client.v1.Quality
+	7,   // 90: ringfleet.client.v1.CallEnd.reason:type_name -> ringfleet.client.v1.CallEndReason
+	6,   // 91: ringfleet.client.v1.CallEnd.by:type_name -> ringfleet.client.v1.Side
+	54,  // 92: ringfleet.client.v1.LegView.peers:type_name -> ringfleet.client.v1.PeerLeg
+	52,  // 93: ringfleet.client.v1.LegView.end:type_name -> ringfleet.client.v1.CallEnd
+	65,  // 94: ringfleet.client.v1.LegView.joined:type_name -> ringfleet.client.v1.OngoingCall
+	69,  // 95: ringfleet.client.v1.LegView.roster:type_name -> ringfleet.client.v1.Roster
+	74,  // 96: ringfleet.client.v1.LegView.room:type_name -> ringfleet.client.v1.Room
+	10,  // 97: ringfleet.client.v1.PeerLeg.microphone:type_name -> ringfleet.client.v1.Microphone
+	4,   // 98: ringfleet.client.v1.MessageError.error:type_name -> ringfleet.client.v1.InvitationApiCallError
+	4,   // 99: ringfleet.client.v1.PushAnswer.error:type_name -> ringfleet.client.v1.InvitationApiCallError
+	4,   // 100: ringfleet.client.v1.OngoingCalls.error:type_name -> ringfleet.client.v1.InvitationApiCallError
+	65,  // 101: ringfleet.client.v1.OngoingCalls.calls:type_name -> ringfleet.client.v1.OngoingCall
+	6,   // 102: ringfleet.client.v1.OngoingCall.side:type_name -> ringfleet.client.v1.Side
+	69,  // 103: ringfleet.client.v1.OngoingCall.roster:type_name -> ringfleet.client.v1.Roster
+	4,   // 104: ringfleet.client.v1.Ice.error:type_name -> ringfleet.client.v1.InvitationApiCallError
+	68,  // 105: ringfleet.client.v1.Ice.servers:type_name -> ringfleet.client.v1.IceServer
+	70,  // 106: ringfleet.client.v1.Roster.members:type_name -> ringfleet.client.v1.CallMember
+	9,   // 107: ringfleet.client.v1.CallMember.state:type_name -> ringfleet.client.v1.MemberState
+	10,  // 108: ringfleet.client.v1.CallMember.microphone:type_name -> ringfleet.client.v1.Microphone
+	30,  // 109: ringfleet.client.v1.Add.timers:type_name -> ringfleet.client.v1.Timers
+	4,   // 110: ringfleet.client.v1.AddState.error:type_name -> ringfleet.client.v1.InvitationApiCallError
+	48,  // 111: ringfleet.client.v1.AddState.local:type_name -> ringfleet.client.v1.LocalView
+	10,  // 112: ringfleet.client.v1.Quality.microphone:type_name -> ringfleet.client.v1.Microphone
+	113, // [113:113] is the sub-list for method output_type
+	113, // [113:113] is the sub-list for method input_type
+	113, // [113:113] is the sub-list for extension type_name
+	113, // [113:113] is the sub-list for extension extendee
+	0,   // [0:113] is the sub-list for field type_name
 }
 
 func init() { file_ringfleet_client_v1_client_proto_init() }
@@ -7738,6 +8062,7 @@ func file_ringfleet_client_v1_client_proto_init() {
 		(*ClientFrame_QueryHistory)(nil),
 		(*ClientFrame_QueryCalls)(nil),
 		(*ClientFrame_QueryIce)(nil),
+		(*ClientFrame_Add)(nil),
 	}
 	file_ringfleet_client_v1_client_proto_msgTypes[1].OneofWrappers = []any{
 		(*ServerFrame_Welcome)(nil),
@@ -7761,6 +8086,7 @@ func file_ringfleet_client_v1_client_proto_init() {
 		(*ServerFrame_History)(nil),
 		(*ServerFrame_OngoingCalls)(nil),
 		(*ServerFrame_Ice)(nil),
+		(*ServerFrame_AddState)(nil),
 	}
 	file_ringfleet_client_v1_client_proto_msgTypes[26].OneofWrappers = []any{
 		(*Word_Seen)(nil),
@@ -7775,7 +8101,7 @@ func file_ringfleet_client_v1_client_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_ringfleet_client_v1_client_proto_rawDesc), len(file_ringfleet_client_v1_client_proto_rawDesc)),
 			NumEnums:      11,
-			NumMessages:   63,
+			NumMessages:   65,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -1272,6 +1272,16 @@ func (m *CallMember) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
 	}
+	if m.Cancelable {
+		i--
+		if m.Cancelable {
+			dAtA[i] = 1
+		} else {
+			dAtA[i] = 0
+		}
+		i--
+		dAtA[i] = 0x58
+	}
 	if m.Microphone != 0 {
 		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.Microphone))
 		i--
@@ -1995,6 +2005,9 @@ func (m *CallMember) SizeVT() (n int) {
 	}
 	if m.Microphone != 0 {
 		n += 1 + protohelpers.SizeOfVarint(uint64(m.Microphone))
+	}
+	if m.Cancelable {
+		n += 2
 	}
 	n += len(m.unknownFields)
 	return n
@@ -5420,6 +5433,26 @@ func (m *CallMember) UnmarshalVT(dAtA []byte) error {
 					break
 				}
 			}
+		case 11:
+			if wireType != 0 {
+				return fmt.Errorf("proto: wrong wireType = %d for field Cancelable", wireType)
+			}
+			var v int
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				v |= int(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
+			m.Cancelable = bool(v != 0)
 		default:
 			iNdEx = preIndex
 			skippy, err := protohelpers.Skip(dAtA[iNdEx:])

@@ -101,6 +101,10 @@ func (e *encoder) writeClientFrame(m *clientpb.ClientFrame) {
 		e.name(`"queryIce":`)
 		e.writeQueryIce(v.QueryIce)
 	}
+	if v, ok := m.GetFrame().(*clientpb.ClientFrame_Add); ok {
+		e.name(`"add":`)
+		e.writeAdd(v.Add)
+	}
 	e.end('}')
 }
 
@@ -177,6 +181,9 @@ func (d *decoder) readClientFrame(m *clientpb.ClientFrame) *clientpb.ClientFrame
 		case "queryIce", "query_ice":
 			d.once(&seen, 0)
 			m.Frame = &clientpb.ClientFrame_QueryIce{QueryIce: d.readQueryIce(new(clientpb.QueryIce))}
+		case "add":
+			d.once(&seen, 0)
+			m.Frame = &clientpb.ClientFrame_Add{Add: d.readAdd(new(clientpb.Add))}
 		default:
 			d.fail()
 		}
@@ -270,6 +277,10 @@ func (e *encoder) writeServerFrame(m *clientpb.ServerFrame) {
 		e.name(`"ice":`)
 		e.writeIce(v.Ice)
 	}
+	if v, ok := m.GetFrame().(*clientpb.ServerFrame_AddState); ok {
+		e.name(`"addState":`)
+		e.writeAddState(v.AddState)
+	}
 	e.end('}')
 }
 
@@ -340,6 +351,9 @@ func (d *decoder) readServerFrame(m *clientpb.ServerFrame) *clientpb.ServerFrame
 		case "ice":
 			d.once(&seen, 0)
 			m.Frame = &clientpb.ServerFrame_Ice{Ice: d.readIce(new(clientpb.Ice))}
+		case "addState", "add_state":
+			d.once(&seen, 0)
+			m.Frame = &clientpb.ServerFrame_AddState{AddState: d.readAddState(new(clientpb.AddState))}
 		default:
 			d.fail()
 		}
@@ -687,6 +701,10 @@ func (e *encoder) writeWelcome(m *clientpb.Welcome) {
 		e.name(`"maxMembers":`)
 		e.uint32(v)
 	}
+	if v := m.GetAdds(); v {
+		e.name(`"adds":`)
+		e.bool(v)
+	}
 	e.end('}')
 }
 
@@ -768,6 +786,9 @@ func (d *decoder) readWelcome(m *clientpb.Welcome) *clientpb.Welcome {
 		case "maxMembers", "max_members":
 			d.once(&seen, 23)
 			m.MaxMembers = d.uint32()
+		case "adds":
+			d.once(&seen, 24)
+			m.Adds = d.bool()
 		default:
 			d.fail()
 		}
@@ -1079,6 +1100,14 @@ func (e *encoder) writeMissedCall(m *clientpb.MissedCall) {
 		e.name(`"seen":`)
 		e.bool(v)
 	}
+	if list := m.GetMembers(); len(list) > 0 {
+		e.name(`"members":`)
+		e.begin('[')
+		for _, v := range list {
+			e.writeCallMember(v)
+		}
+		e.end(']')
+	}
 	e.end('}')
 }
 
@@ -1113,6 +1142,11 @@ func (d *decoder) readMissedCall(m *clientpb.MissedCall) *clientpb.MissedCall {
 		case "seen":
 			d.once(&seen, 8)
 			m.Seen = d.bool()
+		case "members":
+			d.once(&seen, 9)
+			for d.begin('['); d.more(']'); {
+				m.Members = append(m.Members, d.readCallMember(new(clientpb.CallMember)))
+			}
 		default:
 			d.fail()
 		}
@@ -1261,6 +1295,14 @@ func (e *encoder) writePastCall(m *clientpb.PastCall) {
 		e.name(`"video":`)
 		e.bool(v)
 	}
+	if list := m.GetMembers(); len(list) > 0 {
+		e.name(`"members":`)
+		e.begin('[')
+		for _, v := range list {
+			e.writeCallMember(v)
+		}
+		e.end(']')
+	}
 	e.end('}')
 }
 
@@ -1307,6 +1349,11 @@ func (d *decoder) readPastCall(m *clientpb.PastCall) *clientpb.PastCall {
 		case "video":
 			d.once(&seen, 12)
 			m.Video = d.bool()
+		case "members":
+			d.once(&seen, 13)
+			for d.begin('['); d.more(']'); {
+				m.Members = append(m.Members, d.readCallMember(new(clientpb.CallMember)))
+			}
 		default:
 			d.fail()
 		}
@@ -2548,6 +2595,10 @@ func (e *encoder) writeCallEnd(m *clientpb.CallEnd) {
 		e.name(`"timeLimit":`)
 		e.bool(v)
 	}
+	if v := m.GetNobodyCame(); v {
+		e.name(`"nobodyCame":`)
+		e.bool(v)
+	}
 	e.end('}')
 }
 
@@ -2573,6 +2624,9 @@ func (d *decoder) readCallEnd(m *clientpb.CallEnd) *clientpb.CallEnd {
 		case "timeLimit", "time_limit":
 			d.once(&seen, 5)
 			m.TimeLimit = d.bool()
+		case "nobodyCame", "nobody_came":
+			d.once(&seen, 6)
+			m.NobodyCame = d.bool()
 		default:
 			d.fail()
 		}
@@ -3596,6 +3650,10 @@ func (e *encoder) writeCallMember(m *clientpb.CallMember) {
 		e.name(`"microphone":`)
 		e.enum(int32(v), clientpb.Microphone_name)
 	}
+	if v := m.GetCancelable(); v {
+		e.name(`"cancelable":`)
+		e.bool(v)
+	}
 	e.end('}')
 }
 
@@ -3633,6 +3691,146 @@ func (d *decoder) readCallMember(m *clientpb.CallMember) *clientpb.CallMember {
 		case "microphone":
 			d.once(&seen, 9)
 			m.Microphone = clientpb.Microphone(d.enum(clientpb.Microphone_value))
+		case "cancelable":
+			d.once(&seen, 10)
+			m.Cancelable = d.bool()
+		default:
+			d.fail()
+		}
+	}
+	return m
+}
+
+func (e *encoder) writeAdd(m *clientpb.Add) {
+	e.begin('{')
+	if v := m.GetRequestId(); v != 0 {
+		e.name(`"requestId":`)
+		e.uint64(v)
+	}
+	if v := m.GetInvitationId(); v != "" {
+		e.name(`"invitationId":`)
+		e.string(v)
+	}
+	if v := m.GetUser(); v != "" {
+		e.name(`"user":`)
+		e.string(v)
+	}
+	if v := m.GetKey(); v != "" {
+		e.name(`"key":`)
+		e.string(v)
+	}
+	if v := m.GetContent(); v != "" {
+		e.name(`"content":`)
+		e.string(v)
+	}
+	if v := m.GetTimers(); v != nil {
+		e.name(`"timers":`)
+		e.writeTimers(v)
+	}
+	if v := m.GetTransfer(); v {
+		e.name(`"transfer":`)
+		e.bool(v)
+	}
+	if v := m.GetConsulted(); v {
+		e.name(`"consulted":`)
+		e.bool(v)
+	}
+	if v := m.GetCancel(); v {
+		e.name(`"cancel":`)
+		e.bool(v)
+	}
+	e.end('}')
+}
+
+func (d *decoder) readAdd(m *clientpb.Add) *clientpb.Add {
+	var seen uint64
+	for d.begin('{'); d.more('}'); {
+		switch string(d.name()) {
+		case "requestId", "request_id":
+			d.once(&seen, 0)
+			m.RequestId = d.uint64()
+		case "invitationId", "invitation_id":
+			d.once(&seen, 1)
+			m.InvitationId = d.string()
+		case "user":
+			d.once(&seen, 2)
+			m.User = d.string()
+		case "key":
+			d.once(&seen, 3)
+			m.Key = d.string()
+		case "content":
+			d.once(&seen, 4)
+			m.Content = d.string()
+		case "timers":
+			d.once(&seen, 5)
+			m.Timers = d.readTimers(new(clientpb.Timers))
+		case "transfer":
+			d.once(&seen, 6)
+			m.Transfer = d.bool()
+		case "consulted":
+			d.once(&seen, 7)
+			m.Consulted = d.bool()
+		case "cancel":
+			d.once(&seen, 8)
+			m.Cancel = d.bool()
+		default:
+			d.fail()
+		}
+	}
+	return m
+}
+
+func (e *encoder) writeAddState(m *clientpb.AddState) {
+	e.begin('{')
+	if v := m.GetRequestId(); v != 0 {
+		e.name(`"requestId":`)
+		e.uint64(v)
+	}
+	if v := m.GetError(); v != 0 {
+		e.name(`"error":`)
+		e.enum(int32(v), clientpb.InvitationApiCallError_name)
+	}
+	if v := m.GetRetryAfterMs(); v != 0 {
+		e.name(`"retryAfterMs":`)
+		e.uint32(v)
+	}
+	if v := m.GetCause(); v != "" {
+		e.name(`"cause":`)
+		e.string(v)
+	}
+	if v := m.GetMessage(); v != "" {
+		e.name(`"message":`)
+		e.string(v)
+	}
+	if v := m.GetLocal(); v != nil {
+		e.name(`"local":`)
+		e.writeLocalView(v)
+	}
+	e.end('}')
+}
+
+func (d *decoder) readAddState(m *clientpb.AddState) *clientpb.AddState {
+	var seen uint64
+	for d.begin('{'); d.more('}'); {
+		switch string(d.name()) {
+		case "requestId", "request_id":
+			d.once(&seen, 0)
+			m.RequestId = d.uint64()
+		case "error":
+			d.once(&seen, 1)
+			m.Error = clientpb.InvitationApiCallError(d.enum(clientpb.InvitationApiCallError_value))
+		case "retryAfterMs", "retry_after_ms":
+			d.once(&seen, 2)
+			m.RetryAfterMs = d.uint32()
+		case "cause":
+			d.once(&seen, 3)
+			m.Cause = d.string()
+		case "message":
+			d.once(&seen, 4)
+			m.Message = d.string()
+		case "local":
+			d.once(&seen, 5)
+			m.Local = d.readLocalView(new(clientpb.LocalView))
 		default:
 			d.fail()
 		}

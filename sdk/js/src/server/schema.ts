@@ -498,6 +498,8 @@ export interface CallMember {
   muted?: boolean;
   cameraOff?: boolean;
   microphone?: Microphone;
+  /** With RINGING: this device's user has added the member, and can cancel that. */
+  cancelable?: boolean;
 }
 
 /** Quality is one user's summary of the media of a call. Nodes cannot verify it, and it never changes a talk time. */
