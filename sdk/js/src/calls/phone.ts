@@ -117,7 +117,7 @@ export function newPhone(host: PhoneHost) {
     join(invitation, own) {
       const live = owners.get(own)!;
       if (owners.has(invitation)) {
-        // Meanwhile a push has made it a call of its own.
+        // A push has made it a call of its own.
         if (live.call.state !== "ending") acceptByDialling(owners.get(invitation)!, own.video);
         return;
       }
@@ -202,6 +202,8 @@ export function newPhone(host: PhoneHost) {
     arrived(invitation: IncomingInvitation): Promise<unknown> | undefined {
       const engaged = () => calls.filter(({ state }) => isEngaged(state));
       const record = host.recordOf(invitation);
+      // A push may be late, so only its offer is a reason to give up a call.
+      if (record.expected) record.offered = () => void crossing.arrived(invitation);
       if (host.callWaiting || record.interrupts || !engaged().length)
         return calls.length && !record.expected ? crossing.arrived(invitation) : undefined;
       const mayRing = new Promise((resolve) => {

@@ -111,6 +111,8 @@ export interface InvitationRecord extends Machine {
    * function `accept` only learns that the user wants the call.
    */
   expected?: { accept(): void; decline(): void } | undefined;
+  /** Callee: called when the node offers an expected invitation that still rings. */
+  offered?: () => void;
 }
 
 interface Pending {
@@ -440,6 +442,7 @@ export function newInvitationTable(host: Host) {
     c.content = view.content ?? "";
     if (c.state === State.Accepting) applyOutput(c, { request: "accept" });
     else applyUpdate(c, u, view);
+    if (c.shown === "ringing") c.offered?.();
   };
 
   /** The node sent the state of an invitation. */
