@@ -1,3 +1,4 @@
+import 'add_test.dart';
 import 'client_test.dart';
 import 'connect_test.dart';
 import 'early_offer_test.dart';
@@ -8,6 +9,7 @@ import 'support/harness.dart';
 Future<void> main(List<String> filters) {
   machineTests();
   clientTests();
+  addTests();
   connectTests();
   earlyOfferTests();
   screenTests();

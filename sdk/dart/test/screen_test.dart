@@ -36,8 +36,45 @@ void _test(String name, Future<void> Function(_Phone phone) body) => test(name, 
 
 void screenTests() {
   _coordinatorTests();
+  _titleTests();
   _coldStartTests();
   _backgroundTests();
+}
+
+void _titleTests() {
+  const roster = {
+    'callId': 'c',
+    'members': [
+      {'user': 'alice', 'state': 'MEMBER_STATE_CONNECTED'},
+      {'user': 'carol', 'state': 'MEMBER_STATE_CONNECTED'},
+      {'user': 'dave', 'state': 'MEMBER_STATE_RINGING'},
+      {'user': 'erin', 'state': 'MEMBER_STATE_LEFT'},
+    ],
+  };
+
+  _test('title: the roster of an offer counts the others until the answer', (phone) async {
+    await phone.logIn();
+    await phone.node.remote('INVITATION_RECEIVED', {'roster': roster});
+    phone.system.answer(callUuid);
+    await phone.settle();
+    await phone.node.remote('ACCEPTED');
+    expect(phone.system.log, ['incoming alice +2', 'updated alice', 'connected']);
+  });
+
+  _test('title: the push of a group counts the others, also for the missed call', (phone) async {
+    await phone.logIn();
+    await phone.coordinator.handlePush(push({'others': '2'}));
+    await phone.settle();
+    await phone.node.remote('CANCELED', {'reason': 'REASON_CALLER_CANCELED'});
+    expect(phone.system.log, ['incoming alice +2', 'ended unanswered', 'missed alice +2']);
+  });
+
+  for (final (others, title) in [('2', 'alice +2'), ('-1', 'alice'), ('many', 'alice')]) {
+    _test('title: a close with $others others in the background', (phone) async {
+      await phone.background.handlePush(push({'kind': 'close', 'missed': 'true', 'others': others}));
+      expect(phone.system.log, ['missed $title']);
+    });
+  }
 }
 
 void _coordinatorTests() {

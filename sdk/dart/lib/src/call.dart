@@ -57,6 +57,7 @@ final class CallEnd {
     this.talkTime = Duration.zero,
     this.moved = false,
     this.timeLimit = false,
+    this.nobodyCame = false,
   });
 
   final CallEndReason reason;
@@ -73,6 +74,9 @@ final class CallEnd {
 
   /// Whether the call has reached the time limit that the back end has set.
   final bool timeLimit;
+
+  /// Whether the user has waited alone for somebody who rang, for example after a transfer, and nobody came.
+  final bool nobodyCame;
 
   @override
   String toString() => 'CallEnd(${reason.name} by ${by.name} after $talkTime)';

@@ -15,6 +15,7 @@ import 'invitations/invitations.dart';
 import 'invitations/pushed.dart';
 import 'invitations/record.dart';
 import 'lasting.dart';
+import 'members.dart';
 import 'outcome.dart';
 import 'platform/clock.dart';
 import 'platform/network.dart';
@@ -27,6 +28,7 @@ import 'session/tokens.dart';
 import 'switchboard.dart';
 import 'wire/checks.dart';
 import 'wire/ids.dart';
+import 'wire/json.dart';
 import 'wire/view.dart';
 
 part 'dialing.dart';
@@ -331,11 +333,17 @@ interface class Client {
           reason: call.reason,
           endedAt: call.time('endedTimeMs'),
           talkTime: call.duration('talkMs') ?? Duration.zero,
+          members: _pastMembers(call),
         ),
     ];
     return (calls: calls, next: page.optionalString('nextPageToken'));
   }
 }
+
+List<Member> _pastMembers(Json call) => List.unmodifiable([
+  for (final member in call.objects('members'))
+    Member(member.string('user'), MemberState.left, name: member.string('name'), picture: member.string('picture')),
+]);
 
 /// More methods of a [Client]. They are an extension because a new member would break the fakes that apps have written
 /// for their tests. They work only on a real client.
@@ -353,7 +361,7 @@ extension ClientExtensions on Client {
     Duration? noResponse,
   }) => _dialing.callOpen(callees, content: content, channelId: channelId, expire: expire, noResponse: noResponse);
 
-  /// Returns the same calls as [Client.missedCalls], with the callers' names and with [PastCall.seen].
+  /// Returns the same calls as [Client.missedCalls], with the callers' names, [PastCall.members] and [PastCall.seen].
   Future<List<PastCall>> missedCallDetails() async => [
     for (final call in (await _queries.ask(QueryKind.missed, () => {'byUser': true})).objects('calls'))
       // Older nodes ignore byUser.
@@ -368,6 +376,7 @@ extension ClientExtensions on Client {
           channelId: call.string('channelId'),
           missed: true,
           seen: call.flag('seen'),
+          members: _pastMembers(call),
           reason: call.reason,
           endedAt: call.time('endedTimeMs'),
         ),

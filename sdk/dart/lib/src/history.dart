@@ -1,4 +1,5 @@
 import 'call.dart';
+import 'members.dart';
 import 'outcome.dart';
 
 /// A call to the user that has ended without an answer. `peer` is the caller.
@@ -21,6 +22,7 @@ final class PastCall {
     this.peerPicture = '',
     this.video = false,
     this.seen = false,
+    this.members = const [],
   });
 
   final String id;
@@ -51,6 +53,9 @@ final class PastCall {
 
   /// Whether a device of the user has marked the call as seen. Only `missedCallDetails` sets it.
   final bool seen;
+
+  /// The other users of a group call, each with only a user id, a name and a picture. Empty for a call of two.
+  final List<Member> members;
 }
 
 /// Up to 50 calls, the newest first. `next` requests the older calls, and is null if there are none.

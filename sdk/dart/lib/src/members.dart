@@ -1,6 +1,7 @@
 import 'call.dart';
 import 'calls/causes.dart';
 import 'calls/live_call.dart';
+import 'calls/membership.dart';
 import 'exception.dart';
 import 'invitations/record.dart';
 import 'lasting.dart';
@@ -21,6 +22,7 @@ final class Member {
     this.muted = false,
     this.cameraOff = false,
     this.microphone = MicrophoneState.ok,
+    this.cancelable = false,
   });
 
   final String user;
@@ -40,10 +42,13 @@ final class Member {
   final bool cameraOff;
   final MicrophoneState microphone;
 
+  /// Whether the member rings, and [GroupCall.cancelAdd] can stop that.
+  final bool cancelable;
+
   /// Whether the member is connected or reconnecting.
   bool get isInCall => state == MemberState.connected || state == MemberState.reconnecting;
 
-  Object get _fields => (user, state, name, picture, held, muted, cameraOff, microphone);
+  Object get _fields => (user, state, name, picture, held, muted, cameraOff, microphone, cancelable);
 
   @override
   bool operator ==(Object other) => other is Member && _fields == other._fields;
@@ -105,16 +110,32 @@ extension GroupCall on Call {
   /// Rings another user for this call, and returns the outcome of that invitation. After an accept it also waits until
   /// [members] no longer lists the user as ringing, or until the call has ended.
   ///
+  /// With [consulted] it also rings a user who is busy only with another call of this user. The accept ends that call.
+  ///
   /// Fails with a [RingfleetException] for an invalid argument, or with the cause `NO_SUCH_CALL`, `GROUPS_UNSUPPORTED`,
   /// `ALREADY_MEMBER`, `CALL_FULL` or `MEMBER_REMOVED`.
-  Future<Outcome> add(String user, {String content = '', Duration? expire, Duration? noResponse}) async =>
-      (_live ?? (throw callError('GROUPS_UNSUPPORTED'))).membership.add(
-        user,
-        Terms(content, channelId, expire, noResponse, video: video, addTo: id),
-      );
+  Future<Outcome> add(
+    String user, {
+    String content = '',
+    Duration? expire,
+    Duration? noResponse,
+    bool consulted = false,
+  }) async => _membership.add(user, _terms(content, expire, noResponse), consulted: consulted);
 
-  /// Stops ringing a user whom this device has added, or has invited to an open call.
-  void cancelAdd(String user) => _live?.membership.cancelAdds(user);
+  /// Rings another user like a consulted [add], and hangs up as soon as that user rings.
+  ///
+  /// If it fails, this user stays in the call. Besides the errors of [add] it has the causes `MEMBER_BUSY` and
+  /// `NOT_RINGING`, and the code [ErrorCode.timeout] after 15 seconds.
+  Future<void> transfer(String user, {String content = '', Duration? expire, Duration? noResponse}) async =>
+      _membership.transfer(user, _terms(content, expire, noResponse));
+
+  Membership get _membership => _live?.membership ?? (throw callError('GROUPS_UNSUPPORTED'));
+
+  Terms _terms(String content, Duration? expire, Duration? noResponse) =>
+      Terms(content, channelId, expire, noResponse, video: video, addTo: id);
+
+  /// Stops ringing a user whom this user has added, or has invited to an open call. It does nothing after the end.
+  void cancelAdd(String user) => _live?.membership.cancelAdd(user);
 
   /// Does the same as [Call.send] for one member. The result is false if that user is not in the call.
   Future<bool> sendTo(String user, String text) => _live?.send(text, to: user) ?? Future.value(false);

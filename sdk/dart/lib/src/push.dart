@@ -65,6 +65,9 @@ final class Push {
   String get callerPicture => data['caller_picture'] ?? '';
   bool get video => data['video'] == 'true';
 
+  /// How many users a group call has besides its caller and this callee. It is 0 in a call of two.
+  int get others => Json(data).integer('others');
+
   /// Empty unless the nodes are set to push the content.
   String get content => data['content'] ?? '';
 

@@ -98,6 +98,9 @@ final class Switchboard implements InvitationObserver {
   }
 
   @override
+  void offered(Incoming invitation) => phone.offered(invitation);
+
+  @override
   void changed(InvitationRecord record) {
     if (record is Incoming && !record.isRinging) {
       _offers.remove(record);

@@ -91,7 +91,14 @@ final class Device {
         final (call, user) = (_refs[ref] as Call, command.optionalText('user'));
         return {'delivered': await (user == null ? call.send(text) : call.sendTo(user, text))};
       case 'add':
-        return outcomeFields(await (_refs[ref] as Call).add(command.text('callee'), content: command.text('content')));
+        final (call, content) = (_refs[ref] as Call, command.text('content'));
+        return outcomeFields(
+          await call.add(command.text('callee'), content: content, consulted: command.flag('consulted')),
+        );
+      case 'transfer':
+        await (_refs[ref] as Call).transfer(command.text('callee'), content: command.text('content'));
+      case 'cancelAdd':
+        (_refs[ref] as Call).cancelAdd(command.text('callee'));
       case 'reportMedia':
         (_refs[ref] as Call).reportMedia(connected: command.flag('on'), user: command.optionalText('user'));
       case 'hold':
@@ -174,6 +181,9 @@ final class Device {
     'peerName': call.peerName,
     'peerPicture': call.peerPicture,
     'video': call.video,
+    'members': [
+      for (final member in call.members) {'user': member.user, 'name': member.name},
+    ],
   };
 
   Fields? _start(String ref, Command command) {

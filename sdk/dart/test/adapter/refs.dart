@@ -67,6 +67,7 @@ final class Refs {
         'talkMs': talkTime.inMilliseconds,
         'moved': end.moved,
         'timeLimit': end.timeLimit,
+        'nobodyCame': end.nobodyCame,
       });
     });
   }
@@ -136,6 +137,7 @@ List<Fields> memberFields(Call call) => [
       'muted': m.muted,
       'cameraOff': m.cameraOff,
       'microphone': m.microphone.name,
+      'cancelable': m.cancelable,
     },
 ];
 

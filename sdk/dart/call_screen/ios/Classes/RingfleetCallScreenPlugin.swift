@@ -106,8 +106,10 @@ public final class RingfleetCallScreenPlugin: NSObject, FlutterPlugin, PKPushReg
   private func describe(_ push: [String: String]) -> CallData {
     let uuid = UUID(uuidString: push["call_uuid"] ?? "") ?? UUID()
     let caller = push["caller"] ?? "unknown"
+    let name = push["caller_name"] ?? caller
+    let others = Int(push["others"] ?? "") ?? 0
     let call = CallData(
-      id: uuid.uuidString.lowercased(), nameCaller: push["caller_name"] ?? caller, handle: caller,
+      id: uuid.uuidString.lowercased(), nameCaller: others > 0 ? "\(name) +\(others)" : name, handle: caller,
       type: push["video"] == "true" ? 1 : 0)
     call.extra = NSDictionary(dictionary: push)
     call.duration = 20 * 86_400_000

@@ -6,6 +6,7 @@ RingfleetException callError(String cause) {
     'NOT_JOINABLE' => (ErrorCode.forbidden, 'both apps need the option joinable, and nodes that know it'),
     'GROUPS_UNSUPPORTED' => (ErrorCode.forbidden, 'all apps need the option groups, and nodes that know it'),
     'MEMBER_REMOVED' => (ErrorCode.forbidden, 'the back end has removed the user from this call'),
+    'NOT_RINGING' => (ErrorCode.forbidden, 'the user does not ring'),
     'CALL_FULL' => (ErrorCode.limitExceeded, 'a call has at most 16 users'),
     'SEND_RATE' => (ErrorCode.limitExceeded, 'this user calls and joins too fast'),
     'CALL_MOVED' => (ErrorCode.notFound, 'another device has just taken over the call'),

@@ -20,7 +20,15 @@ import 'roster.dart';
 const hangUpWaitMs = 1000;
 
 /// The end of a leg. `by` is the wire name of a side, and is empty if the back end has hung up.
-typedef LegEnd = ({CallEndReason reason, String by, String text, int talkMs, bool moved, bool timeLimit});
+typedef LegEnd = ({
+  CallEndReason reason,
+  String by,
+  String text,
+  int talkMs,
+  bool moved,
+  bool timeLimit,
+  bool nobodyCame,
+});
 
 /// This device's part in a call for one invitation (docs/clients/protocol-calls.md, "Legs"). It has no clock and no
 /// socket.
@@ -251,7 +259,15 @@ final class Leg {
     }
     final talkMs = json.integer('talkMs');
     if (end case final own? when _waitUntil != null) {
-      end = (reason: own.reason, by: own.by, text: own.text, talkMs: talkMs, moved: false, timeLimit: false);
+      end = (
+        reason: own.reason,
+        by: own.by,
+        text: own.text,
+        talkMs: talkMs,
+        moved: false,
+        timeLimit: false,
+        nobodyCame: false,
+      );
     }
     _waitUntil = null;
     settled = view.flag('settled');
@@ -263,6 +279,7 @@ final class Leg {
       talkMs: talkMs,
       moved: json.flag('moved'),
       timeLimit: json.flag('timeLimit'),
+      nobodyCame: json.flag('nobodyCame'),
     ), now);
   }
 
@@ -333,7 +350,15 @@ final class Leg {
     if (start == null) return null;
     final timeIsUpAt = limit == null ? null : start + limit + hangUpWaitMs;
     if (timeIsUpAt != null && timeIsUpAt <= min(now, loss?.at ?? now)) {
-      _setEnd((reason: CallEndReason.hungUp, by: '', text: '', talkMs: limit ?? 0, moved: false, timeLimit: true), now);
+      _setEnd((
+        reason: CallEndReason.hungUp,
+        by: '',
+        text: '',
+        talkMs: limit ?? 0,
+        moved: false,
+        timeLimit: true,
+        nobodyCame: false,
+      ), now);
     } else if (loss != null && loss.at <= now) {
       _setEnd(_ownEnd(CallEndReason.lost, loss.contact), now);
     }
@@ -371,7 +396,7 @@ final class Leg {
         ...media.fields(start),
         ...seat,
       },
-      if (end case (:final reason, :final by, :final text, :final talkMs, :final timeLimit, moved: _))
+      if (end case LegEnd(:final reason, :final by, :final text, :final talkMs, :final timeLimit))
         'end': {
           'reason': 'CALL_END_REASON_${reason.name}',
           'by': by,
@@ -382,8 +407,15 @@ final class Leg {
     };
   }
 
-  LegEnd _ownEnd(CallEndReason reason, int until, [String text = '']) =>
-      (reason: reason, by: side.wireName, text: text, talkMs: talkMs(until), moved: false, timeLimit: false);
+  LegEnd _ownEnd(CallEndReason reason, int until, [String text = '']) => (
+    reason: reason,
+    by: side.wireName,
+    text: text,
+    talkMs: talkMs(until),
+    moved: false,
+    timeLimit: false,
+    nobodyCame: false,
+  );
 
   /// A leg ends only after its invitation, so that both sides agree on whether the call was answered.
   void _endAfterInvitation(LegEnd next, int now) {

@@ -228,13 +228,13 @@ final class LiveCall implements Call {
     for (final leg in _legs) {
       leg.hangUp(repaired, _now);
     }
-    for (final leg in _legs) {
+    membership.leave();
+    for (final leg in membership.ringsOn ? [_main] : _legs) {
       unawaited(switch (leg.record) {
         final Outgoing outgoing => outgoing.cancel(),
         final Incoming incoming => incoming.refuse(repaired),
       });
     }
-    membership.cancelAdds();
     update();
     return ended;
   }
@@ -340,7 +340,7 @@ final class LiveCall implements Call {
       _sendAcks(leg, onlyDue: true);
     }
     if (end == null) _publish();
-    membership.announceJoins();
+    membership.update();
     _phone.updated(this);
   }
 
@@ -499,6 +499,7 @@ final class LiveCall implements Call {
         talkTime: Duration(milliseconds: end.talkMs),
         moved: end.moved,
         timeLimit: end.timeLimit,
+        nobodyCame: end.nobodyCame,
       ),
       Refused(:final response) => CallEnd(end.reason, by: callee, text: response),
       Canceled(reason: Reason(isElsewhere: true)) when record is Incoming => CallEnd(end.reason, by: EndedBy.server),

@@ -5,6 +5,7 @@ import '../events.dart';
 import '../invitations/record.dart';
 import '../members.dart';
 import '../outcome.dart';
+import 'add.dart';
 import 'causes.dart';
 import 'live_call.dart';
 import 'phone.dart';
@@ -18,33 +19,98 @@ final class Membership {
 
   final LiveCall _call;
   final Phone _phone;
-  final _adds = <Outgoing>{};
+  final _adds = <Add>{};
+
+  /// The adds on a node that does not know the frame Add.
+  final _sent = <Outgoing>{};
   final changes = Events<List<Member>>();
   late final joins = Events<String>(onListen: announceJoins);
 
   /// It is replaced only when it changes.
   List<Member> list = const [];
 
+  /// Whether the host has left an open call that goes on, so that its first invitations keep ringing.
+  bool ringsOn = false;
+
   Iterable<Outgoing> get _invited => _call.invitations.whereType();
 
-  Future<Outcome> add(String user, Terms terms) async {
-    if (!_phone.groups) throw callError('GROUPS_UNSUPPORTED');
-    if (_call.state != CallState.active) throw callError('NO_SUCH_CALL');
-    final invitation = _call.record.owner.invite(user, terms);
-    _adds.add(invitation);
-    final outcome = await invitation.ended;
-    _adds.remove(invitation);
+  /// The invitations of this device that lead into the group and have not ended.
+  List<Outgoing> get _cancelable => [
+    ...[..._sent, if (_call.isOpen && !ringsOn) ..._invited].where((invitation) => invitation.outcome == null),
+  ];
+
+  bool get _nodeRings => _phone.session.limits.hasAdds;
+
+  Member? operator [](String user) => list.where((member) => member.user == user).firstOrNull;
+
+  Future<Outcome> add(String user, Terms terms, {required bool consulted}) async {
+    _checkAdd(user);
+    final outcome = await (_nodeRings ? _begin(user, terms, consulted: consulted).ended : _invite(user, terms));
     if (outcome case Failed(:final error?) when _rejections.contains(error.cause)) throw error;
-    bool rings() => list.any((member) => member.user == user && member.state == MemberState.ringing);
+    bool rings() => this[user]?.state == MemberState.ringing;
     if (outcome is Accepted && rings()) await changes.stream.any((_) => !rings());
     return outcome;
   }
 
-  /// Cancels the invitation of [user], or all invitations.
-  void cancelAdds([String? user]) {
-    for (final invitation in [..._adds, if (_call.isOpen) ..._invited]) {
-      if (user == null || user == invitation.peer) unawaited(invitation.cancel());
+  Future<void> transfer(String user, Terms terms) async {
+    _checkAdd(user);
+    if (!_nodeRings) throw callError('GROUPS_UNSUPPORTED');
+    final outcome = await _begin(user, terms, isTransfer: true).ended;
+    if (outcome is Accepted) return;
+    if (outcome case Failed(:final error?)) throw error;
+    throw callError(_call.state == CallState.active ? 'NOT_RINGING' : 'NO_SUCH_CALL');
+  }
+
+  void _checkAdd(String user) {
+    if (!_phone.groups) throw callError('GROUPS_UNSUPPORTED');
+    if (_call.state != CallState.active) throw callError('NO_SUCH_CALL');
+    _call.record.owner.checkCallee(user);
+  }
+
+  Add _begin(String user, Terms terms, {bool consulted = false, bool isTransfer = false}) {
+    final add = Add(_call, _phone, user, terms, consulted: consulted, isTransfer: isTransfer);
+    _adds.add(add);
+    return add;
+  }
+
+  Future<Outcome> _invite(String user, Terms terms) {
+    final invitation = _call.record.owner.invite(user, terms);
+    _sent.add(invitation);
+    return invitation.ended.whenComplete(() => _sent.remove(invitation));
+  }
+
+  void cancelAdd(String user) {
+    if (_call.state == CallState.ending || _call.state == CallState.ended) return;
+    final invitations = [..._cancelable.where((invitation) => invitation.peer == user)];
+    final adds = [..._adds.where((add) => add.user == user && !add.isOver)];
+    _cancel(invitations);
+    for (final add in adds) {
+      add.cancel();
     }
+    if (invitations.isNotEmpty || adds.isNotEmpty) return;
+    if (this[user]?.cancelable ?? false) _adds.add(Add.canceling(_call, _phone, user));
+  }
+
+  /// The user hangs up. The node cancels the adds for which it rings.
+  void leave() {
+    final remaining = _call.leg.roster?.seated.length ?? 0;
+    ringsOn = _nodeRings && _call.state == CallState.active && _call.isOpen && remaining >= 2;
+    _cancel(_cancelable);
+  }
+
+  static void _cancel(List<Outgoing> invitations) {
+    for (final invitation in invitations) {
+      unawaited(invitation.cancel());
+    }
+  }
+
+  /// Does what is due, after the app has been told of the call's changes.
+  void update() {
+    announceJoins();
+    for (final add in [..._adds]) {
+      add.update();
+    }
+    _adds.removeWhere((add) => add.isOver);
   }
 
   void publish() {
@@ -57,7 +123,7 @@ final class Membership {
         }
       });
     }
-    final next = _current;
+    final next = [..._current.map(_markCancelable)];
     if (next.length != list.length || next.indexed.any((entry) => entry.$2 != list[entry.$1])) {
       changes.add(list = List.unmodifiable(next));
     }
@@ -73,9 +139,16 @@ final class Membership {
   }
 
   void close() {
-    cancelAdds();
+    _cancel(_cancelable);
     changes.close();
     joins.close();
+  }
+
+  /// An older node does not say who is cancelable, and an open call has no roster at first.
+  Member _markCancelable(Member member) {
+    if (member.state != MemberState.ringing) return member;
+    if (!_cancelable.any((invitation) => invitation.peer == member.user)) return member;
+    return Member(member.user, member.state, name: member.name, picture: member.picture, cancelable: true);
   }
 
   List<Member> get _current {

@@ -61,7 +61,7 @@ final class Phone extends SessionPart {
     onJoining: (own, decided) => _owners[own]?.holdUntil(decided),
     join: (offer, own) async {
       if (!owns(offer)) return _owners[own]?.join(offer);
-      // A push has turned the offer into a call meanwhile.
+      // A push has made the offer a call of its own.
       if (_owners[own]?.state != CallState.ending) _acceptDialled(offer, video: own.video);
     },
   );
@@ -95,6 +95,9 @@ final class Phone extends SessionPart {
       if (_engaged.isNotEmpty && offer.isRinging) _decline(offer);
     });
   }
+
+  /// A push may be late, so only its offer is a reason to give up a call that it crosses.
+  void offered(Incoming offer) => unawaited(_crossing.arrived(offer));
 
   /// Returns the call of an incoming invitation, and makes it if there is none.
   LiveCall callOf(Incoming offer) => _owners[offer] ?? _add([offer]);

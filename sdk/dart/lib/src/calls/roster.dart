@@ -11,6 +11,7 @@ Member withSwitches(Member member, Json json) => Member(
   member.state,
   name: member.name,
   picture: member.picture,
+  cancelable: member.cancelable,
   held: json.flag('hold'),
   muted: json.flag('muted'),
   cameraOff: json.flag('cameraOff'),
@@ -66,6 +67,7 @@ final class Seat {
       next.state,
       name: json.optionalString('name') ?? member.name,
       picture: json.optionalString('picture') ?? member.picture,
+      cancelable: json.flag('cancelable'),
     );
     member = withSwitches(person, _switches);
     if (!next.isInCall) {

@@ -24,6 +24,9 @@ abstract interface class InvitationObserver {
 
   /// A new invitation rings. [changed] follows.
   void arrived(Incoming invitation);
+
+  /// The node has offered an invitation that a push had announced, and that still rings.
+  void offered(Incoming invitation);
   void changed(InvitationRecord record);
   void turnedAway(TurnedAway call);
 }
@@ -248,6 +251,7 @@ final class Invitations extends SessionPart {
       ..describe(view)
       ..content = view.content;
     record.isDecisive ? _apply(record, const Step(request: RequestKind.accept)) : _update(record, view);
+    if (record.isRinging) observer.offered(record);
   }
 
   void _receiveAnswer(Json answer) {

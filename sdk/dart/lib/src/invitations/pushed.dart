@@ -52,6 +52,7 @@ final class _Pushed {
       ..peerName = _push.callerName
       ..peerPicture = _push.callerPicture
       ..video = _push.video
+      ..others = _push.others
       ..isSeparate = _push.data['separate'] == 'true'
       ..onEarlyAccept = _accepted
       ..declineByLink = _decline;

@@ -17,6 +17,15 @@ import 'machine.dart';
 /// The longest time limit of a state, in milliseconds.
 const maxTimerMs = 600000;
 
+/// Returns the outcome of an invitation that has ended in [stage].
+Outcome outcomeOf(Stage stage, ErrorCode? code, Reason? reason, String response, [RingfleetException? error]) =>
+    switch (stage) {
+      Stage.accepted => Accepted(response),
+      Stage.refused => Refused(response, reason: reason),
+      Stage.canceled => Canceled(reason: reason),
+      _ => Failed(code ?? ErrorCode.expire, reason: reason, error: error),
+    };
+
 /// All that a client keeps about one invitation. The app sees it through the interfaces of [Invitation].
 sealed class InvitationRecord {
   InvitationRecord(this.owner, {required this.peer, required this.content, required this.channelId})
@@ -109,12 +118,7 @@ sealed class InvitationRecord {
   void finish([RingfleetException? error]) {
     final Machine(:stage, :code, :reason, :response) = machine;
     endedAt = owner.now;
-    outcome = switch (stage) {
-      Stage.accepted => Accepted(response),
-      Stage.refused => Refused(response, reason: reason),
-      Stage.canceled => Canceled(reason: reason),
-      _ => Failed(code ?? ErrorCode.expire, reason: reason, error: error),
-    };
+    outcome = outcomeOf(stage, code, reason, response, error);
   }
 
   /// Tells the listeners if a property has changed, and returns whether one has.
@@ -157,6 +161,10 @@ final class Terms {
   /// The id of this device's leg in the call to which the invitation adds its callee.
   final String? addTo;
   final bool opensCall;
+
+  Frame? get timers => expire == null && noResponse == null
+      ? null
+      : {'expireMs': expire?.inMilliseconds, 'noResponseMs': noResponse?.inMilliseconds};
 }
 
 final class Outgoing extends InvitationRecord implements OutgoingInvitation {
@@ -215,8 +223,7 @@ final class Outgoing extends InvitationRecord implements OutgoingInvitation {
     'conference': isSeparate && !_leadsIntoGroup,
     'addTo': _terms.addTo,
     'open': opensCall,
-    if (_terms.expire != null || _terms.noResponse != null)
-      'timers': {'expireMs': _terms.expire?.inMilliseconds, 'noResponseMs': _terms.noResponse?.inMilliseconds},
+    'timers': _terms.timers,
   };
 
   /// If a repeated Send has no state, the node restarts its timer. To prevent that, an overdue Send states that its
@@ -259,6 +266,9 @@ final class Incoming extends InvitationRecord implements IncomingInvitation {
   /// Whether the invitation never merges with a call of this device.
   bool isSeparate = false;
 
+  /// How many users the call has besides the caller and this user, according to the push or the offer.
+  int others = 0;
+
   /// Whether the client has refused the invitation because the user is in a call.
   bool refusedAsBusy = false;
 
@@ -278,6 +288,10 @@ final class Incoming extends InvitationRecord implements IncomingInvitation {
   void describe(View view) {
     super.describe(view);
     isSeparate |= view.separate || roster != null;
+    if (view.roster case final roster?) {
+      final present = roster.objects('members').where((member) => member.enumeration('state') != 'LEFT');
+      others = present.where((member) => member.string('user') != peer).length;
+    }
     if (view.interrupts) markInterrupting();
   }
 

@@ -54,6 +54,7 @@ final class BackgroundCalls {
     peerName: push.callerName,
     peerPicture: push.callerPicture,
     video: push.video,
+    others: push.others,
     push: push.data,
     ringTime: ringTime,
   );

@@ -263,7 +263,12 @@ final class _Entry {
   bool isFinished = false;
   Object _look;
 
-  static Object _lookOf(Call call) => (call.peer, call.peerName, call.peerPicture, call.video);
+  static Object _lookOf(Call call) => (call.peer, call.peerName, call.peerPicture, call.video, _othersOf(call));
+
+  static int _othersOf(Call call) => switch (call.invitation) {
+    Incoming(:final others) when call.outcome is! Accepted => others,
+    _ => 0,
+  };
 
   /// Returns whether what the screen shows of the call has changed since the last time.
   bool takeChange() {
@@ -278,6 +283,7 @@ final class _Entry {
     peerName: call.peerName,
     peerPicture: call.peerPicture,
     video: call.video,
+    others: _othersOf(call),
     push: push,
     ringTime: ringTime,
   );

@@ -9,6 +9,7 @@ final class SystemCall {
     this.peerName = '',
     this.peerPicture = '',
     this.video = false,
+    this.others = 0,
   });
 
   /// In lower case.
@@ -20,6 +21,9 @@ final class SystemCall {
   final String peerPicture;
   final bool video;
 
+  /// How many users a ringing or missed group call has besides [peer] and this user. Otherwise it is 0.
+  final int others;
+
   /// The data of the push that has announced the call, if any. The system must store it with the call, because the
   /// isolate that handles the user's response may be another one.
   final Map<Object?, Object?> push;
@@ -30,8 +34,11 @@ final class SystemCall {
   /// The time at which the system should stop ringing if the app has exited. Null if the time is unknown.
   final Duration? ringTime;
 
-  /// The name to show on the screen.
-  String get displayName => peerName.isEmpty ? peer : peerName;
+  /// The name to show on the screen. For a group it is followed by [others], as in "Alice +2".
+  String get displayName {
+    final name = peerName.isEmpty ? peer : peerName;
+    return others > 0 ? '$name +$others' : name;
+  }
 }
 
 /// What has happened on the system's screen.

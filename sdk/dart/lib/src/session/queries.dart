@@ -16,6 +16,7 @@ enum QueryKind {
   history('queryHistory', 'list recent calls without --history-retention'),
   calls('queryCalls', 'list ongoing calls'),
   ice('queryIce', 'name ICE servers'),
+  add('add', 'ring a user for a call'),
   doNotDisturb('doNotDisturb', 'keep do not disturb', lane: #doNotDisturb),
   registerPush('registerPush', 'send pushes', lane: #push),
   unregisterPush('unregisterPush', 'send pushes', lane: #push);
@@ -32,6 +33,13 @@ enum QueryKind {
   /// The queries of one lane go out one after the other, so that a repetition cannot undo a newer change.
   final Symbol? lane;
 
+  /// Whether the query is repeated after this error. A limit ends an add, as it ends a Send.
+  bool outlasts(ErrorCode code) => switch (code) {
+    ErrorCode.unavailable => isPatient,
+    ErrorCode.limitExceeded => isPatient && this != add,
+    _ => false,
+  };
+
   bool isKnownTo(Welcome node) => switch (this) {
     presence => node.hasPresence,
     missed => node.hasMissedCalls,
@@ -39,6 +47,7 @@ enum QueryKind {
     history => node.hasHistory,
     calls => node.maxAbsence != null,
     ice => node.hasIce,
+    add => node.hasAdds,
     doNotDisturb => node.hasDoNotDisturb,
     registerPush || unregisterPush => node.pushApps.isNotEmpty,
   };
@@ -48,24 +57,47 @@ enum QueryKind {
 final class Queries extends SessionPart {
   Queries(this._session);
 
-  static const _answers = ['presence', 'missed', 'history', 'ongoingCalls', 'doNotDisturb', 'pushAnswer', 'ice'];
+  static const _answers = [
+    'presence',
+    'missed',
+    'history',
+    'ongoingCalls',
+    'doNotDisturb',
+    'pushAnswer',
+    'ice',
+    'addState',
+  ];
   static const _repeatMs = 3000;
 
   final Session _session;
   final _ids = RequestIds();
-  final _pending = <String, _Query>{};
+  final _pending = <String, Query>{};
 
   /// Completes with the answer. [fields] is called for each transmission.
   Future<Json> ask(QueryKind kind, Frame Function() fields) async {
     // The system may hand the app its push token while the login is in progress.
     final mayWait = kind.lane == #push && _session.status == ConnectionStatus.connecting;
     if (!_session.isOpen && !mayWait) throw const RingfleetException(ErrorCode.notLoggedIn, 'call login() first');
-    final query = _pending[_ids.next()] = _Query(kind, fields, _session.scheduler.now);
+    final query = _add(kind, fields, kind.timeoutMs);
     _session
       ..wake()
       ..tick();
-    return query.answer.future;
+    return query.answer;
   }
+
+  /// Begins a query of an active call. Unlike [ask], it may be called during a tick.
+  Query start(QueryKind kind, Frame Function() fields, {int? timeoutMs}) {
+    final query = _add(kind, fields, timeoutMs ?? kind.timeoutMs);
+    tick();
+    _session.changed();
+    return query;
+  }
+
+  /// Stops repeating a query, which then gets no answer.
+  void withdraw(Query? query) => _pending.removeWhere((_, other) => other == query);
+
+  Query _add(QueryKind kind, Frame Function() fields, int timeoutMs) =>
+      _pending[_ids.next()] = Query._(kind, fields, timeoutMs, _session.scheduler.now);
 
   @override
   bool get isActive => _pending.isNotEmpty;
@@ -78,8 +110,8 @@ final class Queries extends SessionPart {
     if (answer == null || query == null) return;
     final error = query.error = answer.error;
     if (error == null) {
-      _pending.remove(id)?.answer.complete(answer);
-    } else if (query.kind.isPatient && (error.code == ErrorCode.limitExceeded || error.code == ErrorCode.unavailable)) {
+      _pending.remove(id)?._answer.complete(answer);
+    } else if (query.kind.outlasts(error.code)) {
       query.next = _session.scheduler.now + (error.retryAfter?.inMilliseconds ?? 1000);
     } else {
       _fail(id, error);
@@ -102,10 +134,10 @@ final class Queries extends SessionPart {
     for (final MapEntry(key: id, value: query) in _pending.entries.toList()) {
       final kind = query.kind;
       if (usedLanes.contains(kind.lane)) continue;
-      if (scheduler.isDue(query.until ??= scheduler.now + kind.timeoutMs)) {
+      if (scheduler.isDue(query.until ??= scheduler.now + query.timeoutMs)) {
         _fail(id, query.error ?? timedOut);
       } else if (welcome != null && kind == QueryKind.ice && !welcome.hasIce) {
-        _pending.remove(id)?.answer.complete(const Json({}));
+        _pending.remove(id)?._answer.complete(const Json({}));
       } else if (welcome != null && !kind.isKnownTo(welcome)) {
         _fail(id, RingfleetException(ErrorCode.unavailable, 'this node cannot ${kind.purpose}'));
       } else {
@@ -126,15 +158,17 @@ final class Queries extends SessionPart {
     }
   }
 
-  void _fail(String? id, RingfleetException error) => _pending.remove(id)?.answer.completeError(error);
+  void _fail(String? id, RingfleetException error) => _pending.remove(id)?._answer.completeError(error);
 }
 
-final class _Query {
-  _Query(this.kind, this.fields, this.next);
+/// A request that waits for its answer.
+final class Query {
+  Query._(this.kind, this.fields, this.timeoutMs, this.next);
 
   final QueryKind kind;
   final Frame Function() fields;
-  final answer = Completer<Json>();
+  final int timeoutMs;
+  final _answer = Completer<Json>();
   int next;
 
   /// Null while the query waits for its lane.
@@ -142,4 +176,6 @@ final class _Query {
 
   /// The node's last answer, if that was "try again".
   RingfleetException? error;
+
+  Future<Json> get answer => _answer.future;
 }

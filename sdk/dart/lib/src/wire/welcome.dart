@@ -28,6 +28,7 @@ extension type const Welcome(Json _json) {
   bool get hasMissedSeen => _json.flag('missedSeen');
   bool get hasHistory => _json.flag('history');
   bool get hasGroups => _json.integer('maxMembers') > 0;
+  bool get hasAdds => _json.flag('adds');
   bool get hasIce => _json.flag('ice');
   bool get hasBusy => _json.flag('busy');
   bool get hasDoNotDisturb => _json.flag('doNotDisturb');
