@@ -34,6 +34,7 @@ export type {
   OutgoingCall,
   PeerState,
   QualityReason,
+  TransferOptions,
 } from "./calls/call.js";
 export type { OngoingCall } from "./calls/joins.js";
 export type { GroupInvitation, GroupOptions } from "./invitations/group.js";
@@ -47,5 +48,5 @@ export type { Accepted, Canceled, Failed, FailureCode, Outcome, Reason, Refused 
 export type { ConnectionState } from "./session/session.js";
 export type { Socket, SocketConstructor } from "./platform/socket.js";
 export type { TimerFunctions } from "./platform/clock.js";
-export type { CallDetails } from "./wire/profile.js";
+export type { CallDetails, PastMember } from "./wire/profile.js";
 export type { ClientFrame, PushApp, PushRegistration, ServerFrame } from "./wire/frames.js";

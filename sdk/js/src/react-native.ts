@@ -7,8 +7,9 @@
 import type { Client } from "./api/client.js";
 import type { Call } from "./calls/call.js";
 import { isSeated } from "./calls/members.js";
+import { pushTitle } from "./push/links.js";
 import type { Push } from "./push/links.js";
-import { endReason, foremost } from "./react-native/calls.js";
+import { endReason, expectCall, foremost, titleOf } from "./react-native/calls.js";
 import { newMedia, videoOf } from "./react-native/media.js";
 import type { Media } from "./react-native/media.js";
 import type { NativeModules } from "./react-native/modules.js";
@@ -84,7 +85,7 @@ export function startPhone(client: Client, modules: NativeModules, options: Phon
       own.update();
       media.delete(call);
       if (call.direction === "incoming" && endReason(call) === "unanswered")
-        void showMissed(call.callUuid, call.peerName || call.peer);
+        void showMissed(call.callUuid, titleOf(call));
     });
   };
 
@@ -122,9 +123,9 @@ export function startPhone(client: Client, modules: NativeModules, options: Phon
 
   /** Android may end the process when this returns, unless the service runs by then. */
   const receivePush = async (data: Push) => {
-    if (data.kind === "ring") client.expect(data);
+    if (data.kind === "ring") expectCall(client, data);
     else if (data.missed === "true" && data.call_uuid && (!client.user || data.callee === client.user))
-      await showMissed(data.call_uuid, data.caller_name || data.caller || "");
+      await showMissed(data.call_uuid, pushTitle(data));
     await Promise.all([screen.update(), updateService()]);
   };
 

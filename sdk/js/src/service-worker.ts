@@ -6,7 +6,7 @@
 
 import { newClicks } from "./push/clicks.js";
 import type { Page } from "./push/clicks.js";
-import { reportRinging, requestLink } from "./push/links.js";
+import { pushTitle, reportRinging, requestLink } from "./push/links.js";
 import type { Push } from "./push/links.js";
 import { pushOf } from "./push/worker-messages.js";
 import type { Dismiss, WorkerMessage } from "./push/worker-messages.js";
@@ -68,9 +68,10 @@ interface Scope {
 const closeRetries = 16;
 const closeRetryMs = 2_000;
 
-function defaultLook({ kind, caller = "", caller_name, caller_picture: icon, video, missed, reason }: Push): Look {
+function defaultLook(push: Push): Look {
+  const { kind, caller_picture: icon, video, missed, reason } = push;
   if (kind === "test") return { title: "Test", body: "Notifications of calls arrive here." };
-  const title = caller_name || caller;
+  const title = pushTitle(push);
   const call = video === "true" ? "video call" : "call";
   if (kind === "close") {
     const handled = reason === "REJECTED_ELSEWHERE" ? "The call was declined" : "The call was answered";

@@ -209,6 +209,22 @@ test("a close shows a missed call without a login", async (t) => {
   assert.deepEqual([[...device.missed], w.sockets], [[["a", "Bob"]], []]);
 });
 
+test("the title of a group counts the others, from the push or from the offer", async (t) => {
+  const device = newDevice("android", "background");
+  const w = start(t, device);
+  device.push({ ...ring, kind: "close", call_uuid: "a", missed: "true", callee: "alice", others: "3" });
+  device.push({ ...ring, others: "2" });
+  await w.after();
+  assert.equal(w.screen(), "Bob +2 ringing");
+  await w.online();
+  await w.settle("CANCELED", "REASON_CALLER_CANCELED");
+  assert.deepEqual([...device.missed.values()], ["Bob +3", "Bob +2"]);
+  const states = { bob: "CONNECTED", carol: "CONNECTED", dave: "LEFT" };
+  const members = Object.entries(states).map(([user, state]) => ({ user, state: `MEMBER_STATE_${state}` }));
+  await w.after(w.socket().say({ remote: { ...offer(second).remote, roster: { callId: first, members } } }));
+  assert.equal(w.screen(), "bob +1 ringing");
+});
+
 test("each token is registered, and the sign-out removes it", async (t) => {
   const device = newDevice("android");
   const w = start(t, device);

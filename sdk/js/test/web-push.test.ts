@@ -112,6 +112,20 @@ function ringInPage(id: string) {
 const ring: Push = { kind: "ring", invitation: "id" };
 const missedCall: Push = { kind: "close", missed: "true", invitation: "id" };
 
+test("the title of a group counts the others", async () => {
+  const notifications = chromium();
+  const shown = mock.method(notifications, "showNotification");
+  const { push } = browser(notifications);
+  handlePushes();
+  push({ ...ring, caller_name: "Alice", others: "2" });
+  push({ ...missedCall, caller_name: "Alice" });
+  await pass(2_000);
+  assert.deepEqual(
+    shown.mock.calls.map((call) => call.arguments[0]),
+    ["Alice +2", "Alice"],
+  );
+});
+
 test("Chromium keeps the missed call that replaces a ring", async () => {
   const { push, bodies } = browser(chromium());
   handlePushes();

@@ -3,13 +3,13 @@ import type { DoNotDisturb, TurnedAway } from "../session/availability.js";
 import type { Call, CallOptions, IncomingCall } from "../calls/call.js";
 import { randomKey } from "../invitations/table.js";
 import type { InvitationRecord, InvitationState } from "../invitations/table.js";
-import { checkDevice, checkId, checkText, checkTimer, checkUrls, invalid, maxChannel, maxText } from "../wire/check.js";
+import { checkDevice, checkId, checkUrls } from "../wire/check.js";
 import { newCrossing } from "../invitations/crossing.js";
 import { emitter } from "../platform/emitter.js";
 import type { ClientFrame, PushApp, PushRegistration, QueryAnswer, ServerFrame } from "../wire/frames.js";
 import { newGroup } from "../invitations/group.js";
 import type { Group, GroupInvitation, GroupOptions } from "../invitations/group.js";
-import { newHandle } from "../invitations/invitation.js";
+import { checkTerms, newHandle } from "../invitations/invitation.js";
 import type {
   Handle,
   IncomingInvitation,
@@ -401,13 +401,8 @@ const newClient = (url: string | readonly string[], options: ClientOptions = {})
 
   const invite = (callee: string, terms: Terms = {}) => {
     const { content = "", channelId = "", expireMs, noResponseMs, signal, group, confirm } = terms;
-    checkId("callee", callee);
-    if (callee === session.user()) throw invalid("a user cannot invite itself");
-    checkText("content", content, maxText);
-    checkText("channelId", channelId, maxChannel);
-    checkTimer("expireMs", expireMs);
-    checkTimer("noResponseMs", noResponseMs);
-    const wait = noResponseMs || session.timers().noResponseMs || 30000;
+    checkTerms(session.user(), callee, terms);
+    const wait = session.sendTime(noResponseMs);
     const error = session.open() ? "" : "NOT_LOGGED_IN";
     const timers = { expireMs, noResponseMs };
     const more = {

@@ -6,8 +6,8 @@
 
 import type { MissedAnswer } from "../wire/frames.js";
 import { plain } from "../invitations/machine.js";
-import { detailsOf } from "../wire/profile.js";
-import type { CallDetails } from "../wire/profile.js";
+import { detailsOf, membersOf } from "../wire/profile.js";
+import type { CallDetails, PastMember } from "../wire/profile.js";
 import { invalid } from "../wire/check.js";
 import type { Query } from "../session/queries.js";
 
@@ -22,6 +22,8 @@ export interface MissedCall extends CallDetails {
   readonly endedAt: Date;
   /** True if a device of the user has marked the call with `markMissedCallsSeen`. */
   readonly seen?: boolean;
+  /** For a group: the other users who were in the call or rang for it. */
+  readonly members?: readonly PastMember[];
 }
 
 /**
@@ -39,17 +41,16 @@ export async function queryMissed(
     patient: true,
   });
   return calls
-    .map(
-      ({ invitationId, caller, channelId = "", reason, endedTimeMs = 0, callerName, callerPicture, video, seen }) => ({
-        id: invitationId,
-        peer: caller,
-        channelId,
-        reason: plain(reason),
-        endedAt: new Date(Number(endedTimeMs)),
-        ...detailsOf(callerName, callerPicture, video),
-        ...(seen && { seen }),
-      }),
-    )
+    .map((call) => ({
+      id: call.invitationId,
+      peer: call.caller,
+      channelId: call.channelId ?? "",
+      reason: plain(call.reason),
+      endedAt: new Date(Number(call.endedTimeMs ?? 0)),
+      ...detailsOf(call.callerName, call.callerPicture, call.video),
+      ...(call.seen && { seen: true }),
+      ...membersOf(call.members),
+    }))
     .filter(({ reason }) => !byUser || !reason.endsWith("_ELSEWHERE")); // older nodes ignore byUser
 }
 

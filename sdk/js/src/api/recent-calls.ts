@@ -6,8 +6,8 @@
 
 import type { HistoryAnswer } from "../wire/frames.js";
 import { plain } from "../invitations/machine.js";
-import { detailsOf } from "../wire/profile.js";
-import type { CallDetails } from "../wire/profile.js";
+import { detailsOf, membersOf } from "../wire/profile.js";
+import type { CallDetails, PastMember } from "../wire/profile.js";
 import type { Query } from "../session/queries.js";
 
 /** A call from or to the user that no longer rings. */
@@ -27,6 +27,8 @@ export interface PastCall extends CallDetails {
   readonly endedAt: Date;
   /** The talk time. It is 0 until the call has ended, and if neither app uses calls. */
   readonly talkMs: number;
+  /** For a group: the users who were in the call with this user. Without an accept they are as in a missed call. */
+  readonly members?: readonly PastMember[];
 }
 
 /** A page of the user's history. */
@@ -61,6 +63,7 @@ export async function queryHistory(
       reason: plain(call.reason),
       endedAt: new Date(Number(call.endedTimeMs ?? 0)),
       talkMs: call.talkMs ?? 0,
+      ...membersOf(call.members),
     })),
     next: nextPageToken,
   };

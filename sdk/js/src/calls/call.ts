@@ -15,7 +15,12 @@ export interface CallOptions extends Omit<InviteOptions, keyof DeprecatedInviteO
   open?: boolean;
 }
 
-export type AddOptions = Pick<InviteOptions, "content" | "expireMs" | "noResponseMs" | "signal">;
+export type TransferOptions = Pick<InviteOptions, "content" | "expireMs" | "noResponseMs" | "signal">;
+
+export type AddOptions = TransferOptions & {
+  /** The ring also reaches a user who is busy only with a second call of this user. The accept ends that call. */
+  consulted?: boolean;
+};
 
 export type MemberState = "ringing" | "connected" | "reconnecting" | "left";
 
@@ -62,6 +67,8 @@ export interface Member {
   readonly legId: number;
   /** Whether the member has the caller's part toward this device. With a `legId`, exactly one of the two has it. */
   readonly leads: boolean;
+  /** True while the member rings and `cancelAdd` can stop that, because this user has added the member. */
+  readonly cancelable?: boolean;
 }
 
 /** Lets this user join the call's room on a LiveKit server. */
@@ -117,6 +124,8 @@ export interface CallEnd {
   readonly moved?: true;
   /** The call has reached `endsAt`. The reason is `HUNG_UP`. */
   readonly timeLimit?: true;
+  /** The user has waited alone for somebody who rang, for example after a transfer, and nobody came. */
+  readonly nobodyCame?: true;
 }
 
 /** The events of a call and the arguments of their listeners. */
@@ -212,6 +221,14 @@ export interface CallBase {
    * `ALREADY_MEMBER`, `CALL_FULL` or `MEMBER_REMOVED`, and for invalid arguments.
    */
   add(user: string, options?: AddOptions): Promise<CallOutcome>;
+  /**
+   * Rings a user for the call, hangs up when the ring has begun, and resolves then. The ring also reaches a user who is
+   * busy only with a second call of this user. If it rejects, this user stays in the call. It has the causes of `add`,
+   * and `MEMBER_BUSY` and `NOT_RINGING`. The `code` is `TIMEOUT` after 15 s, and `CANCELED` if the signal is aborted.
+   */
+  transfer(user: string, options?: TransferOptions): Promise<void>;
+  /** Stops the ring of a member who is `cancelable`. It does nothing for other users, and after the end. */
+  cancelAdd(user: string): void;
   /**
    * Says whether the media from the other side is connected, which it also is during mute and hold. Report false when
    * you begin to connect, and then each change. While both apps report true, the call outlasts the loss of all nodes

@@ -46,7 +46,7 @@ export interface JoinsHost {
 
 /** The leg that a join replaces. */
 type Seat = Pick<OngoingCallFrame, "invitationId" | "side" | "peer" | "legId"> &
-  Pick<LegFrame, "hold" | "muted" | "cameraOff" | "group">;
+  Pick<LegFrame, "hold" | "muted" | "cameraOff" | "group"> & { afterReload?: boolean };
 
 interface Pending {
   readonly seat: Seat;
@@ -146,7 +146,7 @@ export function newJoins(host: JoinsHost) {
     const { id, direction, peer, channelId, peerName, peerPicture, video } = describe(view.joined!);
     const record = session.invitations.answeredEarlier(direction === "outgoing", id, peer, channelId);
     record.roster = view.joined!.roster;
-    const call = phone.joined(host.invitationOf({ ...record, peerName, peerPicture, video }), view);
+    const call = phone.joined(host.invitationOf({ ...record, peerName, peerPicture, video }), view, !!seat.afterReload);
     // The page before a reload may know of more than the nodes do.
     if (seat.hold) call.hold(true);
     if (seat.muted) call.mute(true);
@@ -178,7 +178,8 @@ export function newJoins(host: JoinsHost) {
       pending.forEach(({ leg }) => session.send({ leg }));
       if (!host.joinable || !maxAbsenceMs) return;
       // If the call has ended or moved meanwhile, the page just has no call.
-      for (const seat of takeNote<Seat>(session.user())) askFor(seat).then(host.rejoined, () => undefined);
+      for (const seat of takeNote<Seat>(session.user()))
+        askFor({ ...seat, afterReload: true }).then(host.rejoined, () => undefined);
     },
     disconnected(since) {
       giveUpAt = giveUpAt || since + graceMs;

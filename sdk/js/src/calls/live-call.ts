@@ -6,7 +6,7 @@
  */
 
 import { newAdds } from "./adds.js";
-import type { InviteGuest } from "./adds.js";
+import type { AddsHost } from "./adds.js";
 import type { Call, CallEnd, CallEndReason, CallEvents, CallOutcome, CallState, Member, PeerState } from "./call.js";
 import { earlyKey, newEarly } from "./early.js";
 import { randomId } from "../invitations/table.js";
@@ -26,15 +26,12 @@ import { applyRoster, heardUsers, newRoster, setMembers } from "./roster.js";
 import type { Link } from "./roster.js";
 import { plain } from "../invitations/machine.js";
 import { hasRoom, measure } from "../wire/message-limits.js";
-import type { Session } from "../session/session.js";
 import * as streams from "../wire/stream.js";
 import type { Message, Stream } from "../wire/stream.js";
 
-export interface CallHost {
-  readonly session: Session;
+export interface CallHost extends AddsHost {
   readonly callWaiting: boolean;
   readonly joinable: boolean;
-  readonly inviteGuest: InviteGuest;
   recordOf(invitation: Invitation): InvitationRecord;
   /** Routes the frames about the invitation with this id to `call`. */
   route(id: string, call: LiveCall): void;
@@ -107,8 +104,16 @@ function publicEnd(leg: Leg, end: LegEnd, outcome: CallOutcome): CallEnd {
   if (outcome.outcome !== "accepted")
     return { reason, by: endedBy(outcome, leg.caller), text: "response" in outcome ? outcome.response : "", talkMs: 0 };
   const by = end.by === legs.sideOf(leg) ? "self" : end.by ? "peer" : "server";
-  const { text = "", talkMs = 0, moved, timeLimit } = end;
-  return { reason, by, text, talkMs, ...(moved && { moved }), ...(timeLimit && { timeLimit }) };
+  const { text = "", talkMs = 0, moved, timeLimit, nobodyCame } = end;
+  return {
+    reason,
+    by,
+    text,
+    talkMs,
+    ...(moved && { moved }),
+    ...(timeLimit && { timeLimit }),
+    ...(nobodyCame && { nobodyCame }),
+  };
 }
 
 /** Returns a call for one incoming invitation, or for the outgoing ones to a user or a team. Call `update` next. */
@@ -119,7 +124,7 @@ export function newLiveCall(host: CallHost, first: readonly Invitation[]): LiveC
   const answered = deferred<CallOutcome>();
   const ended = deferred<CallEnd>();
   const media = newMedia();
-  const adds = newAdds(host.inviteGuest);
+  const adds = newAdds(host);
 
   const newBranch = (invitation: Invitation): Branch => {
     const record = host.recordOf(invitation);
@@ -295,9 +300,13 @@ export function newLiveCall(host: CallHost, first: readonly Invitation[]): LiveC
     answered.resolve(outcome);
   };
 
+  /** An older node does not say which rings this device can cancel. */
+  const markCancelable = (member: Member): Member =>
+    member.state === "ringing" && adds.invites(member.user) ? { ...member, cancelable: true } : member;
+
   const currentMembers = (): readonly Member[] => {
     const { leg, invitation } = main;
-    if (leg.roster) return leg.roster.members;
+    if (leg.roster) return leg.roster.members.map(markCancelable);
     if (!leg.answeredAt) return invitedMembers(invitations);
     const seat = end ? "left" : peerState === "reconnecting" ? peerState : "connected";
     const legId = legs.peerStream(leg)?.legId ?? 0;
@@ -377,7 +386,7 @@ export function newLiveCall(host: CallHost, first: readonly Invitation[]): LiveC
     if (grace()) sendAllMessages();
     open.forEach(({ leg }) => sendAcks(leg, now()));
     updateEarly();
-    if (main.leg.end) adds.cancel();
+    if (main.leg.end) adds.end(plain(main.leg.end.reason) === "LOGGED_OUT" ? "CALLER_LOGGED_OUT" : "CALLER_CANCELED");
     if (!end) show();
     if (end && !open.size) host.done(live);
     else if (grace() && live.waiting()) session.checkLiveness();
@@ -419,6 +428,9 @@ export function newLiveCall(host: CallHost, first: readonly Invitation[]): LiveC
     if (roster) reportMedia(media, heardUsers(roster).length > 0, now());
     else if (user === peer) reportMedia(media, connected, now());
   };
+
+  /** Whether this is an open call that goes on without this user, so that its first invitations may ring on. */
+  const goesOn = () => call.open && session.knowsAdds() && members.filter(isSeated).length > 1;
 
   const legOf = (id: string | undefined) => Array.from(open).find(({ leg }) => leg.id === id)?.leg;
 
@@ -521,6 +533,8 @@ export function newLiveCall(host: CallHost, first: readonly Invitation[]): LiveC
       return main.leg.room;
     },
     add: (user, options): Promise<CallOutcome> => adds.add(call, user, options),
+    transfer: (user, options): Promise<void> => adds.transfer(call, user, options),
+    cancelAdd: (user): void => adds.cancel(call, user),
     reportMedia: (connected: boolean, user?: string) => changeMedia(() => reportMember(connected, user)),
     iceConfiguration: iceRequests(session),
     hold: (held: unknown) => changeMedia(() => (media.held = !!held)),
@@ -560,7 +574,8 @@ export function newLiveCall(host: CallHost, first: readonly Invitation[]): LiveC
       hungUp = true;
       const text = repairText(given, maxEndText);
       branches.forEach(({ leg }) => legs.hangUp(leg, text, now()));
-      invitations.forEach((i) => void (i.direction === "outgoing" ? i.cancel() : i.refuse(text)));
+      if (state === "active" && goesOn()) invitations.forEach(adds.release);
+      else invitations.forEach((i) => void (i.direction === "outgoing" ? i.cancel() : i.refuse(text)));
       update();
       return ended.promise;
     },

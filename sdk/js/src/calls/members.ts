@@ -8,6 +8,7 @@ import type { Call, Member, MemberState } from "./call.js";
 import type { Invitation } from "../invitations/invitation.js";
 import { microphoneField, microphoneStates } from "./quality.js";
 import type { InputFields, RosterFrame } from "../wire/frames.js";
+import { withOthers } from "../wire/profile.js";
 
 const states: MemberState[] = ["ringing", "connected", "reconnecting", "left"];
 
@@ -16,6 +17,15 @@ export const isSeated = ({ state }: Pick<Member, "state">): boolean =>
 
 /** The caller of an open call has no `groupId` until shortly after the first answer. */
 export const isGroup = (call: Call): boolean => !!call.groupId || call.open;
+
+export const memberRings = (call: Call, user: string): boolean =>
+  call.members.some((member) => member.user === user && member.state === "ringing");
+
+/** Returns the title of an incoming call. Until the offer has brought a roster, only a push can count the others. */
+export function ringTitle(call: Call, caller: string, pushedOthers = 0): string {
+  const others = call.members.filter(({ user, state }) => user !== call.peer && state !== "left");
+  return withOthers(caller, call.groupId ? others.length : pushedOthers);
+}
 
 /** The fields that a PeerLeg and a CallMember have about another user's leg. */
 export interface SeatFields extends InputFields {
@@ -42,7 +52,8 @@ export const readMembers = ({ members = [] }: RosterFrame, known: readonly Membe
     const [name, picture] = [frame.name || before?.name || "", frame.picture || before?.picture || ""];
     const seat = frame.legId ? readSeat(frame) : before;
     const person = { user, name, picture, state };
-    return { ...readSeat({}), ...(isSeated(person) && seat), ...person };
+    const cancelable = state === "ringing" && !!frame.cancelable;
+    return { ...readSeat({}), ...(isSeated(person) && seat), ...person, cancelable };
   });
 
 /** Returns the members of a call that has no roster. */
@@ -54,5 +65,6 @@ export const invitedMembers = (invitations: readonly Invitation[]): Member[] =>
       user: peer,
       name: peerName,
       picture: peerPicture,
+      cancelable: false,
       state: outcome || direction === "incoming" ? "connected" : "ringing",
     }));

@@ -7,6 +7,7 @@
 
 import type { TurnedAway } from "../session/availability.js";
 import type { Call, CallState, IncomingCall } from "./call.js";
+import { consultedBy } from "./consulting.js";
 import { atMost } from "../platform/clock.js";
 import { detailsOf } from "../wire/profile.js";
 import { newCrossing } from "../invitations/crossing.js";
@@ -54,6 +55,10 @@ export function newPhone(host: PhoneHost) {
   let calls: readonly Call[] = [];
   /** One promise for each hang-up that a new invitation waits for. */
   const hangUps = new Set<Promise<void>>();
+  /** The invitations of the calls that the page had before a reload. They ran together there. */
+  const reloaded = new WeakSet<Invitation>();
+
+  const hangingUp = () => (hangUps.size ? Promise.all(hangUps) : undefined);
 
   /** Refuses an invitation because the user is in a call, unless the invitation may interrupt that call. */
   const decline = (invitation: Invitation) => {
@@ -66,9 +71,13 @@ export function newPhone(host: PhoneHost) {
       host.turnedAway({ id, peer, content, channelId, ...detailsOf(peerName, peerPicture, video) });
   };
 
+  const runTogether = (earlier: Call, later: Call) =>
+    consultedBy(earlier) === later.peer || [earlier, later].every(({ invitation }) => reloaded.has(invitation));
+
   const endOthers = (chosen: Call) => {
     for (const call of calls) {
       if (call === chosen || (call.direction === "incoming" && !isEngaged(call.state))) continue;
+      if (runTogether(call, chosen)) continue;
       const record = host.recordOf(call.invitation);
       if (record.expected) record.busy = true; // its accept was never sent, so the hang-up becomes a refusal
       void call.hangUp();
@@ -82,6 +91,7 @@ export function newPhone(host: PhoneHost) {
     recordOf: host.recordOf,
     joinable: host.joinable,
     inviteGuest: host.inviteGuest,
+    hangingUp,
     route: (id, live) => byId.set(id, live),
     unroute: (id, live) => byId.get(id) === live && byId.delete(id),
     changed({ call }, before) {
@@ -184,7 +194,8 @@ export function newPhone(host: PhoneHost) {
     legOf: (call: Call) => owners.get(call.invitation)?.answeredLeg(),
 
     /** Adds the call that the node has given to a new leg with this view. */
-    joined(invitation: Invitation, view: LegView) {
+    joined(invitation: Invitation, view: LegView, afterReload: boolean) {
+      if (afterReload) reloaded.add(invitation);
       byId.get(invitation.id)?.apply((earlier) => endSession(earlier, now()));
       return add([invitation], view);
     },
@@ -193,7 +204,7 @@ export function newPhone(host: PhoneHost) {
     owns: (invitation: Invitation) => owners.has(invitation),
 
     /** Returns a promise if a new invitation has to wait, because its callee may still be busy with this device. */
-    hangingUp: () => (hangUps.size ? Promise.all(hangUps) : undefined),
+    hangingUp,
 
     /**
      * Called when an invitation arrives. If it returns a promise, the invitation must not be shown until the promise

@@ -5,7 +5,7 @@
  */
 
 import type { InvitationRecord, InvitationTable, InvitationState } from "./table.js";
-import { checkText, maxText, repairText } from "../wire/check.js";
+import { checkId, checkText, checkTimer, invalid, maxChannel, maxText, repairText } from "../wire/check.js";
 import type { DeprecatedCancelOptions, DeprecatedInviteOptions } from "./deprecated.js";
 import { emitter } from "../platform/emitter.js";
 import type { Outcome } from "../wire/outcome.js";
@@ -23,6 +23,17 @@ export interface InviteOptions extends DeprecatedInviteOptions {
   noResponseMs?: number;
   /** Aborting this signal cancels the invitation. */
   signal?: AbortSignal;
+}
+
+/** Throws unless `caller` can invite `callee` with these options. */
+export function checkTerms(caller: string, callee: string, options: InviteOptions): void {
+  const { content = "", channelId = "", expireMs, noResponseMs } = options;
+  checkId("callee", callee);
+  if (callee === caller) throw invalid("a user cannot invite itself");
+  checkText("content", content, maxText);
+  checkText("channelId", channelId, maxChannel);
+  checkTimer("expireMs", expireMs);
+  checkTimer("noResponseMs", noResponseMs);
 }
 
 /** The part of an invitation that is the same on both sides. */

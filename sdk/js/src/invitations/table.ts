@@ -177,7 +177,7 @@ const stateOf = (c: InvitationRecord): InvitationState => {
   return c.caller && c.state < State.Ringing ? "sending" : "ringing";
 };
 
-const outcomeOf = (c: InvitationRecord, answer?: Answer): Outcome => {
+export const outcomeOf = (c: Machine, answer?: Answer): Outcome => {
   const reason = (c.reason || undefined) as Reason;
   if (c.state === State.Canceled) return { outcome: "canceled", reason };
   if (c.state === State.Failed) {

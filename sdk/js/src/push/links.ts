@@ -7,6 +7,7 @@
 
 import { afterWith } from "../platform/clock.js";
 import type { After } from "../platform/clock.js";
+import { withOthers } from "../wire/profile.js";
 
 /** The data of a push. The event `callee_offline`, for back ends that push by themselves, has the same fields. */
 export interface Push {
@@ -24,6 +25,8 @@ export interface Push {
   readonly separate?: string;
   /** "true" if the call rings even during another call. */
   readonly interrupts?: string;
+  /** For a group: how many users are in the call besides the caller and the callee, as a decimal number. */
+  readonly others?: string;
   readonly callee?: string;
   readonly channel_id?: string;
   /** Present only if the nodes are configured to send the content, and it fits into the push. */
@@ -38,6 +41,9 @@ export interface Push {
   /** "true" in a close if none of the user's devices has accepted or refused. */
   readonly missed?: string;
 }
+
+export const pushTitle = ({ caller = "", caller_name, others }: Push): string =>
+  withOthers(caller_name || caller, Number(others));
 
 /** The response of a link. */
 export interface Validity {

@@ -4,9 +4,24 @@
  * @module
  */
 
+import type { Client } from "../api/client.js";
 import { isOver } from "../calls/call.js";
 import type { Call } from "../calls/call.js";
+import { ringTitle } from "../calls/members.js";
+import type { Push } from "../push/links.js";
 import type { EndReason } from "./modules.js";
+
+/** The field `others` of the push that has announced a call. */
+const pushedOthers = new WeakMap<Call, number>();
+
+export function expectCall(client: Client, push: Push): Call {
+  const call = client.expect(push);
+  pushedOthers.set(call, Number(push.others));
+  return call;
+}
+
+/** Returns the title of a call that rings or was missed. */
+export const titleOf = (call: Call): string => ringTitle(call, call.peerName || call.peer, pushedOthers.get(call));
 
 export const rings = (call: Call): boolean => call.direction === "incoming" && call.state === "ringing";
 

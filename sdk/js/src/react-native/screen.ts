@@ -6,7 +6,7 @@
 
 import type { Client } from "../api/client.js";
 import type { Call } from "../calls/call.js";
-import { endReason, foremost, rings } from "./calls.js";
+import { endReason, expectCall, foremost, rings, titleOf } from "./calls.js";
 import type { Calls, SystemCall } from "./modules.js";
 
 /** The call on the screen, and what the system knows of it. */
@@ -57,7 +57,7 @@ export function newScreen(client: Client, system: Calls, onError: (error: unknow
     const { serverCallId, metadata: push } = session.incomingCallEvent ?? {};
     let call: Call | undefined;
     try {
-      call = push?.kind === "ring" ? client.expect(push) : client.calls.find(({ id }) => id === serverCallId);
+      call = push?.kind === "ring" ? expectCall(client, push) : client.calls.find(({ id }) => id === serverCallId);
     } catch (error) {
       onError(error);
     }
@@ -68,7 +68,8 @@ export function newScreen(client: Client, system: Calls, onError: (error: unknow
   };
 
   const show = async (call: Call) => {
-    const peer = { id: call.peer, displayName: call.peerName || call.peer, avatarUrl: call.peerPicture || undefined };
+    const displayName = rings(call) ? titleOf(call) : call.peerName || call.peer;
+    const peer = { id: call.peer, displayName, avatarUrl: call.peerPicture || undefined };
     const hasVideo = call.video;
     if (rings(call)) {
       refused.add(call);

@@ -1,5 +1,5 @@
 /**
- * Requests that concern no invitation: presence, missed calls and do-not-disturb. Each is retried until it is answered.
+ * Requests that concern no invitation of this device, such as presence and adds. Each is retried until it is answered.
  *
  * @module
  */
@@ -17,7 +17,9 @@ export interface Query {
   /** How long to wait for the answer, in milliseconds. It may be Infinity. */
   readonly timeoutMs: number;
   /** Whether to ask again while the node answers that it is busy, or that it is asked too often. */
-  readonly patient: boolean;
+  readonly patient: boolean | "unless limited";
+  /** Whether the answer is no longer needed. Such a query is not sent again, and fails. */
+  withdrawn?(): boolean;
 }
 
 interface Pending {
@@ -80,9 +82,11 @@ export function newQueries({ now, wakeAt, due }: Clock, send: (frame: ClientFram
         code,
         answer.message ?? errorTexts[code] ?? "the node refused the request",
         retryAfterMs,
+        answer.cause,
       );
-      if (p.query.patient && (code === "LIMIT_EXCEEDED" || code === "UNAVAILABLE"))
-        p.next = wakeAt(now() + (retryAfterMs || Time.DefaultRetry));
+      const { patient } = p.query;
+      const asksAgain = code === "LIMIT_EXCEEDED" ? patient === true : patient && code === "UNAVAILABLE";
+      if (asksAgain) p.next = wakeAt(now() + (retryAfterMs || Time.DefaultRetry));
       else fail(id, p, p.error);
     },
 
@@ -98,7 +102,7 @@ export function newQueries({ now, wakeAt, due }: Clock, send: (frame: ClientFram
     tick(welcome: Welcome | undefined) {
       pending.forEach((p, id) => {
         const unsupported = welcome && p.query.unsupported(welcome);
-        if (due(p.until)) fail(id, p, p.error ?? timeout());
+        if (p.query.withdrawn?.() || due(p.until)) fail(id, p, p.error ?? timeout());
         else if (unsupported) fail(id, p, new RingfleetError("UNAVAILABLE", unsupported));
         else if (welcome && due(p.next) && send(p.query.frame(id))) p.next = wakeAt(now() + Time.AskAgain);
       });

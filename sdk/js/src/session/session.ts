@@ -553,6 +553,7 @@ export function newSession(host: SessionHost) {
       frame.ongoingCalls ??
       frame.ice ??
       frame.doNotDisturb ??
+      frame.addState ??
       frame.pushAnswer;
     // The application already knows of a call that has rung here, or that this client has refused as busy.
     const turnedAway = frame.remote && !invitations.has(frame.remote.invitationId) && turnedAwayOf(frame.remote);
@@ -768,6 +769,12 @@ export function newSession(host: SessionHost) {
     pushApps: () => lastWelcome?.pushApps ?? [],
 
     timers: () => (lastWelcome && lastWelcome.timers) || {},
+
+    /** Returns for how long a Send or an Add with this time limit is repeated. */
+    sendTime: (noResponseMs?: number) => noResponseMs || lastWelcome?.timers?.noResponseMs || 30_000,
+
+    /** Whether the node of the last Welcome rings for a call. */
+    knowsAdds: () => !!lastWelcome?.adds,
 
     /** Whether invitations can be sent. */
     open: () => (state === "connected" || state === "reconnecting") && !logout,

@@ -129,6 +129,7 @@ export interface Welcome {
   callGraceMs?: number;
   maxAbsenceMs?: number;
   maxMembers?: number;
+  adds?: boolean;
   maxMessageBytes?: number;
   pushApps?: PushApp[];
 }
@@ -152,7 +153,31 @@ export interface QueryAnswer {
   requestId?: string;
   error?: string;
   retryAfterMs?: number;
+  cause?: string;
   message?: string;
+}
+
+/** The message Add, without its request id. */
+export interface AddFrame {
+  invitationId: string;
+  user: string;
+  key?: string;
+  content?: string;
+  timers?: Timers;
+  transfer?: boolean;
+  consulted?: boolean;
+  cancel?: boolean;
+}
+
+export interface AddState extends QueryAnswer {
+  local?: View;
+}
+
+/** The fields of a CallMember that say who it is. */
+export interface PersonFields {
+  user?: string;
+  name?: string;
+  picture?: string;
 }
 
 export interface IceAnswer extends QueryAnswer {
@@ -182,6 +207,7 @@ export interface HistoryAnswer extends QueryAnswer {
     reason?: string;
     endedTimeMs?: string;
     talkMs?: number;
+    members?: PersonFields[];
   }[];
   nextPageToken?: string;
 }
@@ -194,6 +220,7 @@ export interface MissedAnswer extends QueryAnswer {
     reason?: string;
     endedTimeMs?: string;
     seen?: boolean;
+    members?: PersonFields[];
   })[];
 }
 
@@ -212,6 +239,7 @@ export interface LegEnd {
   talkMs?: number;
   moved?: boolean;
   timeLimit?: boolean;
+  nobodyCame?: boolean;
 }
 
 /** The fields about a user's microphone and camera. */
@@ -273,15 +301,14 @@ export interface LegGroup {
 export interface RosterFrame {
   callId?: string;
   open?: boolean;
-  members?: (InputFields & {
-    user?: string;
-    name?: string;
-    picture?: string;
-    state?: string;
-    legId?: number;
-    hold?: boolean;
-    leads?: boolean;
-  })[];
+  members?: (InputFields &
+    PersonFields & {
+      state?: string;
+      legId?: number;
+      hold?: boolean;
+      leads?: boolean;
+      cancelable?: boolean;
+    })[];
 }
 
 export interface LegView {
@@ -357,6 +384,7 @@ export interface ServerFrame {
   peerReceipt?: PeerReceipt;
   messageError?: MessageError;
   pushAnswer?: QueryAnswer;
+  addState?: AddState;
 }
 
 export interface Login {
@@ -386,6 +414,7 @@ export interface ClientFrame extends Partial<Record<RequestKind, Request>> {
   renew?: { token: string };
   queryPresence?: { requestId: string; users: readonly string[] };
   queryCalls?: { requestId: string };
+  add?: AddFrame & { requestId: string };
   queryIce?: { requestId: string };
   queryHistory?: { requestId: string; pageToken?: string };
   queryMissed?: { requestId: string; byUser?: boolean; markSeenMs?: string };

@@ -72,8 +72,8 @@ export type Outcome = Accepted | Refused | Canceled | Failed;
 /** The error of a client's methods. The message says what to do. */
 export class RingfleetError extends Error {
   /**
-   * A name from docs/codes.md, like "UNAUTHORIZED", or one of "UNREACHABLE", "TIMEOUT", "TOKEN" (there was no token)
-   * and "HIDDEN" (the user left the page).
+   * A name from docs/codes.md, like "UNAUTHORIZED", or one of "UNREACHABLE", "TIMEOUT", "TOKEN" (there was no token),
+   * "HIDDEN" (the user left the page) and "CANCELED" (the app canceled a transfer).
    */
   readonly code: string;
   /** The time to wait before another attempt, if the node names one. */

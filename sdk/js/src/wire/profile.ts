@@ -5,6 +5,7 @@
  */
 
 import { repairText } from "./check.js";
+import type { PersonFields } from "./frames.js";
 
 const maxName = 128;
 const maxPicture = 512;
@@ -28,6 +29,24 @@ export interface CallDetails {
   readonly peerPicture?: string;
   readonly video?: boolean;
 }
+
+/** Another user of a group call in a list of calls. */
+export interface PastMember {
+  readonly user: string;
+  /** The user's name, or empty if it is unknown. Never show it as HTML. */
+  readonly name: string;
+  /** The URL of the user's picture, or empty. */
+  readonly picture: string;
+}
+
+/** Returns the field `members` of a call in a list. A call of two has none. */
+export function membersOf(frames: readonly PersonFields[] = []): { members?: PastMember[] } {
+  const members = frames.map(({ user = "", name = "", picture = "" }) => ({ user, name, picture }));
+  return members.length ? { members } : {};
+}
+
+/** Returns the title of a ring or a missed call. `others` counts the users besides the caller and the callee. */
+export const withOthers = (caller: string, others: number): string => (others > 0 ? `${caller} +${others}` : caller);
 
 export const detailsOf = (peerName?: string, peerPicture?: string, video?: boolean): CallDetails => ({
   ...(peerName && { peerName }),

@@ -105,7 +105,15 @@ export class Device {
         void refs.get(ref, "hangUp").hangUp(text);
         break;
       case "add":
-        return { ...(await refs.get(ref, "send").add(command.callee ?? "", options)) };
+        return {
+          ...(await refs.get(ref, "send").add(command.callee ?? "", { ...options, consulted: command.consulted })),
+        };
+      case "transfer":
+        await refs.get(ref, "transfer").transfer(command.callee ?? "", options);
+        break;
+      case "cancelAdd":
+        refs.get(ref, "cancelAdd").cancelAdd(command.callee ?? "");
+        break;
       case "send":
         return { delivered: await refs.get(ref, "send").send(text, { to: command.user || undefined }) };
       case "reportMedia":

@@ -32,6 +32,7 @@ export interface Command extends MediaStats {
   callee?: string;
   callees?: string[];
   open?: boolean;
+  consulted?: boolean;
   content?: string;
   channelId?: string;
   expireMs?: number;
