@@ -94,11 +94,14 @@ function summary(frame) {
       return "welcome";
     case "send":
       return `send to ${body.callee}`;
+    case "add":
+      return body.cancel ? `stop ringing ${body.user}` : `${body.transfer ? "transfer to" : "add"} ${body.user}`;
     case "accept":
     case "refuse":
     case "cancel":
     case "logout":
       return kind;
+    case "addState":
     case "answer": {
       const view = body.local ?? body.remote;
       return `answer: ${body.error ? words(body.error) : view ? words(view.state) : "ok"}`;

@@ -5,6 +5,7 @@
  */
 
 import type { Call } from "../calls/call.js";
+import { ringTitle } from "../calls/members.js";
 import type { WorkerMessage } from "../push/worker-messages.js";
 import type { Line } from "./line.js";
 import { statusOf, summaryOf, titleOf } from "./status.js";
@@ -50,7 +51,7 @@ function notify(call: Call, body: string) {
       tag: `ringfleet:${call.id}`,
       requireInteraction: true,
     };
-    const notification = new Notification(titleOf(call), options);
+    const notification = new Notification(ringTitle(call, titleOf(call)), options);
     notification.onclick = () => window.focus();
     return notification;
   } catch {

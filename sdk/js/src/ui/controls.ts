@@ -4,10 +4,11 @@
  * @module
  */
 
+import type { Member } from "../calls/call.js";
 import type { Source } from "./devices.js";
-import { h, newButton, setText } from "./dom.js";
+import { h, newAction, newButton, setText } from "./dom.js";
 import type { Line } from "./line.js";
-import { memberName, statusOf, titleOf } from "./status.js";
+import { memberName, nameOf, statusText, titleOf } from "./status.js";
 import type { Switchboard } from "./switchboard.js";
 import type { Translate } from "./texts.js";
 
@@ -73,12 +74,47 @@ export function newControls(line: Line, board: Switchboard): Controls {
   };
 }
 
-export function newBanner(line: Line, board: Switchboard): Controls {
+/** Returns the button that stops the ring of a member. */
+export function newCancelAdd() {
+  let cancel: (() => void) | undefined;
+  const element = newAction(() => cancel?.());
+  element.classList.add("cancel-add");
+  return {
+    element,
+    update(line: Line | undefined, member: Member | undefined, t: Translate) {
+      cancel = member && (() => line?.call.cancelAdd(member.user));
+      element.hidden = !member?.cancelable;
+      setText(element, t("addCancel"));
+      element.setAttribute("aria-label", t("cancelAdd", member && memberName(member)));
+    },
+  };
+}
+
+/** Returns the button that transfers the first of two calls to the user of the second. */
+function newConnect(line: Line, board: Switchboard, mayAdd: () => boolean) {
+  const element = newAction(() => {
+    const pair = board.pairWith(line);
+    void pair?.first.transfer(pair.second.call.peer, nameOf(pair.second.call), board.front);
+  });
+  return {
+    element,
+    update(t: Translate) {
+      const pair = mayAdd() ? board.pairWith(line) : undefined;
+      element.hidden = !pair;
+      element.setAttribute("aria-disabled", `${!!pair?.first.transferTo}`); // `disabled` would drop the focus
+      element.setAttribute("aria-label", t("connectWith", board.front && titleOf(board.front.call)));
+      setText(element, t("connect"));
+    },
+  };
+}
+
+export function newBanner(line: Line, board: Switchboard, mayAdd: () => boolean): Controls {
   const [name, status] = [h("bdi"), h("span")];
   const answer = answerButtons(line);
+  const connect = newConnect(line, board, mayAdd);
   const resume = newButton("hold", () => board.resume(line));
   const element = h("div", { class: "banner", part: "banner", role: "group" }, h("p", {}, name, status));
-  element.append(...answer.elements, resume.element);
+  element.append(...answer.elements, connect.element, resume.element);
   return {
     line,
     element,
@@ -87,8 +123,9 @@ export function newBanner(line: Line, board: Switchboard): Controls {
       element.setAttribute("aria-label", t("call", title));
       // The person must know before the accept who else will see and hear them.
       setText(name, line.rings && line.call.groupId ? line.call.members.map(memberName).join(", ") : title);
-      setText(status, t(statusOf(line)[1], title));
+      setText(status, statusText(line, t));
       answer.update(t);
+      connect.update(t);
       resume.update(!line.rings && !line.over, t("resume"), "play");
     },
   };

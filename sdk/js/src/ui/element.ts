@@ -32,7 +32,7 @@ export class RingfleetCallElement extends Base {
   declare mediaDevices: MediaSources | undefined;
   /** How long the end of a call is shown. The default is 5,000. With Infinity it stays until the user closes it. */
   declare endedMs: number | undefined;
-  /** Replaces the field for a user id that the button "Add somebody" opens, for example with a list of contacts. */
+  /** Replaces the field for a user id that "Add somebody" and "Transfer" open, for example with a list of contacts. */
   declare pickUser: UserPicker | undefined;
 
   private ownClient: Client | undefined;

@@ -5,6 +5,7 @@
  */
 
 import type { Member } from "../calls/call.js";
+import { newCancelAdd } from "./controls.js";
 import { h, setText } from "./dom.js";
 import type { Line } from "./line.js";
 import type { Output } from "./player.js";
@@ -12,13 +13,18 @@ import { memberName, memberStatus } from "./status.js";
 import type { Translate } from "./texts.js";
 import { newTile } from "./tile.js";
 
+function newMemberTile(changed: () => void) {
+  const status = h("p", { class: "status" });
+  const cancel = newCancelAdd();
+  return { ...newTile(changed, status, cancel.element), status, cancel };
+}
+
 export function newGallery(changed: () => void) {
   const element = h("div", { class: "gallery" });
-  const tiles = new Map<string, ReturnType<typeof newTile> & { status: HTMLElement }>();
+  const tiles = new Map<string, ReturnType<typeof newMemberTile>>();
 
   const addTile = (user: string) => {
-    const status = h("p", { class: "status" });
-    const tile = { ...newTile(changed, status), status };
+    const tile = newMemberTile(changed);
     tile.element.setAttribute("role", "group");
     tile.element.setAttribute("part", "tile member");
     element.append(tile.element);
@@ -45,6 +51,7 @@ export function newGallery(changed: () => void) {
         tile.element.setAttribute("aria-label", name);
         tile.update({ name, picture: member.picture, ...media }, output, t);
         setText(tile.status, status === "connected" ? "" : t(status, name));
+        tile.cancel.update(line, member, t);
       }
     },
   };

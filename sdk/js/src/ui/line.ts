@@ -25,14 +25,18 @@ export class Line {
   devices: Devices | undefined;
   /** The last connection to each user. */
   readonly links = new Map<string, Link>();
-  /** The form that is open. `picker` is the app's own replacement for the adder. */
-  form: "adder" | "picker" | "menu" | undefined;
+  /** The form that is open. `picker` is the app's own replacement for the field of a user. */
+  form: "adder" | "transfer" | "picker" | "menu" | undefined;
+  /** The user whom the app's picker has chosen for the open form. */
+  picked = "";
+  /** The user to whom the call is being transferred. `done` says that this side has left for that reason. */
+  transferTo: { name: string; done?: boolean } | undefined;
   /** Whether the user has made the call's screen small. */
   small = false;
   /** Whether a login elsewhere has ended the call here. */
   displaced = false;
-  /** The last add that has not brought its user into the call, until the message about it is dismissed. */
-  failedAdd: { user: string; outcome?: CallOutcome; error?: unknown } | undefined;
+  /** The last add or transfer that has failed, until the message about it is dismissed. */
+  failedAdd: { name: string; outcome?: CallOutcome; error?: unknown; transfer?: boolean } | undefined;
   /** Whether this side has hung up because WebRTC has failed. */
   failed = false;
   /** Whether the call comes from the previous page in this tab. */
@@ -91,8 +95,9 @@ export class Line {
     return member && this.links.get(user)?.peerMedia(member);
   }
 
-  show(form: Line["form"]): void {
+  show(form: Line["form"], picked = ""): void {
     this.form = form;
+    this.picked = picked;
     this.failedAdd = undefined;
     this.changed();
   }
@@ -102,9 +107,24 @@ export class Line {
     this.show(undefined);
     try {
       const outcome = await this.call.add(user);
-      if (outcome.outcome !== "accepted") this.failedAdd = { user, outcome };
+      if (outcome.outcome === "refused" || outcome.outcome === "failed") this.failedAdd = { name: user, outcome };
     } catch (error) {
-      this.failedAdd = { user, error };
+      this.failedAdd = { name: user, error };
+    }
+    this.changed();
+  }
+
+  /** Transfers the call. `front` is the line on the screen, which shows a failure. It never rejects. */
+  async transfer(user: string, name = user, front: Line = this): Promise<void> {
+    if (this.transferTo) return;
+    this.transferTo = { name };
+    front.show(undefined);
+    try {
+      await this.call.transfer(user);
+      this.transferTo.done = true;
+    } catch (error) {
+      this.transferTo = undefined;
+      front.failedAdd = { name, error, transfer: true };
     }
     this.changed();
   }

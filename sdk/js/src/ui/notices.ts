@@ -23,7 +23,7 @@ const qualityTexts: Record<QualityReason, TextKey> = {
 };
 
 function problemOf({ call, devices, failedAdd }: Line, t: Translate) {
-  if (failedAdd) return t(failedAddText(failedAdd), failedAdd.user);
+  if (failedAdd) return t(failedAddText(failedAdd), failedAdd.name);
   const ranked = ["microphone", "speaker", "screen", "camera"] as const;
   const worst = ranked.map((source) => devices?.problems.get(source)).find(Boolean);
   return worst ? t(worst, titleOf(call)) : "";
@@ -41,7 +41,7 @@ function countdownOf({ call }: Line, t: Translate) {
 }
 
 /** A lost server is only a notice, because media flows without it. */
-function noticesOf({ call, devices }: Line, online: boolean, t: Translate) {
+function noticesOf({ call, devices, transferTo }: Line, online: boolean, t: Translate) {
   const keys: TextKey[] = [];
   if (call.microphone === "waiting") keys.push("permission");
   if (devices?.tracks.screen) keys.push("sharing");
@@ -49,7 +49,7 @@ function noticesOf({ call, devices }: Line, online: boolean, t: Translate) {
   else if (call.peerState === "reconnecting") keys.push("peerAway");
   const microphone = devices?.microphoneChanged && devices.tracks.microphone;
   const change = microphone ? t("microphoneChanged", microphone.label || t("defaultDevice")) : "";
-  return [...keys.map((key) => t(key, titleOf(call))), change];
+  return [...keys.map((key) => t(key, titleOf(call))), change, transferTo ? t("transferring", transferTo.name) : ""];
 }
 
 function newNotice(name: string, symbol: Icon, ...buttons: Node[]) {

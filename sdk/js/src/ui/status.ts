@@ -39,6 +39,10 @@ export const memberName = ({ user, name }: Member): string => name.trim() || use
 export const groupOf = (call: Call): Member[] =>
   isGroup(call) && call.outcome?.outcome === "accepted" ? call.members.filter(({ state }) => state !== "left") : [];
 
+/** Whether the user is alone in a call while somebody rings for it, for example after a transfer. */
+export const waitsForRing = ({ state, members }: Call): boolean =>
+  state === "active" && !members.some(isSeated) && members.some((member) => member.state === "ringing");
+
 export function titleOf(call: Call): string {
   const group = groupOf(call);
   const names = (group.some(isSeated) ? group.filter(isSeated) : group).map(memberName);
@@ -59,7 +63,7 @@ export function memberStatus({ call, links }: Line, { user, state, held }: Membe
   return link && link.downMs > stalledMs ? "noMedia" : "connecting";
 }
 
-/** The texts about a failed add, by its cause or code. */
+/** The texts about a failed add or transfer, by its cause or code. */
 const addFailures: Partial<Record<string, TextKey>> = {
   ...failures,
   REMOTE_OFFLINE: "addUnreachable",
@@ -70,14 +74,17 @@ const addFailures: Partial<Record<string, TextKey>> = {
   ALREADY_MEMBER: "addPresent",
   CALL_FULL: "addFull",
   MEMBER_REMOVED: "addRemoved",
+  MEMBER_BUSY: "addBusy",
+  NOT_RINGING: "addUnreachable",
 };
 
-export function failedAddText({ outcome, error }: NonNullable<Line["failedAdd"]>): TextKey {
+export function failedAddText({ outcome, error, transfer }: NonNullable<Line["failedAdd"]>): TextKey {
   if (outcome?.reason === "CALLEE_BUSY") return "addBusy";
   if (outcome?.outcome === "refused")
     return outcome.response === "GROUPS_UNSUPPORTED" ? "addUnsupported" : "addDeclined";
   const { cause = "", code = "" } = Object(outcome ?? error) as Partial<RingfleetError>;
-  return addFailures[cause] ?? addFailures[code] ?? "addFailed";
+  if (transfer && cause === "GROUPS_UNSUPPORTED") return "transferUnsupported";
+  return addFailures[cause] ?? addFailures[code] ?? (transfer ? "transferFailed" : "addFailed");
 }
 
 function outcomeText(outcome: Outcome, outgoing: boolean): TextKey {
@@ -93,11 +100,12 @@ function outcomeText(outcome: Outcome, outgoing: boolean): TextKey {
 export const memberText = ({ outcome, state }: Invitation): TextKey =>
   outcome ? outcomeText(outcome, true) : state === "ringing" ? "ringing" : "calling";
 
-function endText(call: Call, { reason, by, moved, timeLimit }: CallEnd): TextKey {
+function endText(call: Call, { reason, by, moved, timeLimit, nobodyCame }: CallEnd): TextKey {
   if (teamOf(call).length) return by === "self" ? "canceled" : "noAnswer";
   if (call.outcome!.outcome !== "accepted") return outcomeText(call.outcome!, call.direction === "outgoing");
   if (moved) return "moved";
   if (timeLimit) return "timeLimit";
+  if (nobodyCame) return "nobodyCame";
   if (reason === "LOST") return "lost";
   if (reason === "LIMIT_EXCEEDED") return "tooManyCalls";
   if (by === "self") return reason === "LOGGED_OUT" ? "loggedOut" : "hungUp";
@@ -108,6 +116,7 @@ function endText(call: Call, { reason, by, moved, timeLimit }: CallEnd): TextKey
 export function statusOf(line: Line): [ScreenState, TextKey] {
   const { call } = line;
   if (line.displaced) return ["ended", "displaced"];
+  if (line.transferTo?.done) return ["ended", "transferred"];
   if (line.over) return ["ended", line.failed ? "mediaFailed" : call.end ? endText(call, call.end) : "ended"];
   if (line.rings) return ["incoming", call.video ? "incomingVideo" : "incomingAudio"];
   if (call.state === "ringing") return ["calling", "ringing"];
@@ -115,6 +124,7 @@ export function statusOf(line: Line): [ScreenState, TextKey] {
     const offline = call.invitations.every((i) => i.direction === "outgoing" && i.calleeOffline);
     return ["calling", offline ? "calleeOffline" : "calling"];
   }
+  if (waitsForRing(call)) return ["connecting", "ringing"];
   if (call.state === "active" && !call.members.some(isSeated)) return ["connecting", "waitingForOthers"];
   if (call.peerState === "unsupported") return ["no-media", "unsupported"];
   if (call.media === "failed" || line.stalled) return ["no-media", "noMedia"];
@@ -123,7 +133,9 @@ export function statusOf(line: Line): [ScreenState, TextKey] {
   return call.media === "connected" ? ["connected", "connected"] : ["connecting", "connecting"];
 }
 
-export function summaryOf(line: Line, t: Translate): string {
-  const title = titleOf(line.call);
-  return `${embed(title)}: ${t(statusOf(line)[1], title)}`;
+export function statusText(line: Line, t: Translate): string {
+  const [, key] = statusOf(line);
+  return t(key, key === "transferred" ? line.transferTo!.name : titleOf(line.call));
 }
+
+export const summaryOf = (line: Line, t: Translate): string => `${embed(titleOf(line.call))}: ${statusText(line, t)}`;

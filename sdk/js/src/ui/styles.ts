@@ -152,6 +152,9 @@ svg {
 }
 .adder input::placeholder { color: var(--_dim); }
 .adder button { font-size: .85em; }
+.transfer-form { flex-wrap: wrap; border-radius: 1.6em; }
+.choices { display: flex; gap: .4em; width: 100%; }
+.choices .action { flex: 1; justify-content: center; }
 
 button {
   position: relative; display: flex; flex-direction: column; align-items: center; gap: .5em; padding: 0;
@@ -247,10 +250,14 @@ button:focus-visible:not(.allow-sound) .face, .allow-sound:focus-visible {
   grid-column: 1 / -1; padding: .65em 1em; border: 1px solid transparent; border-radius: 2em;
   background: var(--_text); color: var(--_background); font-weight: 600;
 }
+.action[aria-disabled=true] { opacity: .4; }
+.banner .action { flex: none; }
+@container (max-height: 9em) { .gallery .tile:has(.cancel-add:not([hidden])) .avatar { display: none; } }
+.cancel-add { margin: .4em 0 .3em; padding: .35em 1em; }
 :is(.action, select):focus-visible { outline: 2px solid var(--_text); outline-offset: 2px; }
 
 :host([small]) .panel { container-type: normal; flex-flow: wrap; align-items: center; gap: .5em; padding: .6em; }
-:host([small]) :is(.avatar, video, .gallery, .banners, .team, .message, .tools > :not(.resize)),
+:host([small]) :is(.avatar, video, .gallery, .banners, .team, .message, .cancel-add, .tools > :not(.resize)),
 :host([small]) :is(.devices, .camera:not(.on), :is(.screen, .hold):not(.highlighted)) { display: none; }
 :host([small]) .stage { display: flex; flex-direction: row-reverse; gap: .3em; min-width: 0; }
 :host([small]) .tile { flex: 1; align-items: start; justify-content: center; min-width: 0; }

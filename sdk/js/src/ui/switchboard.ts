@@ -6,6 +6,9 @@
 
 import type { Client } from "../api/client.js";
 import type { Call } from "../calls/call.js";
+import { setConsulted } from "../calls/consulting.js";
+import { isGroup } from "../calls/members.js";
+import { RingfleetError } from "../wire/outcome.js";
 import type { MediaSources } from "./capture.js";
 import { Handover } from "./handover.js";
 import { Line } from "./line.js";
@@ -84,6 +87,36 @@ export class Switchboard {
     this.selected = line;
     line.call.hold(false);
     this.update();
+  }
+
+  /** Holds a call, and asks a user in a second call. The first call outlasts that call's answer. */
+  consult(line: Line, user: string): void {
+    const { call } = line;
+    line.show(undefined);
+    const isPresent = call.members.some((member) => member.user === user && member.state !== "left");
+    try {
+      if (isPresent) throw new RingfleetError("FORBIDDEN", "the user is in the call", undefined, "ALREADY_MEMBER");
+      setConsulted(call, user);
+      const second = this.client.call(user, { video: call.video && !call.cameraOff });
+      const forget = () => this.client.calls.some(({ peer }) => peer === user) || setConsulted(call, undefined);
+      void second.ended.then(forget);
+      this.update(second);
+    } catch (error) {
+      line.failedAdd = { name: user, error, transfer: true };
+    }
+  }
+
+  /**
+   * Returns the calls that the user can connect: one is `line`, and the other is on the screen. The user must have
+   * dialled the second call during the first. Nothing about that is stored, so it also holds after a reload.
+   */
+  pairWith(line: Line): { first: Line; second: Line } | undefined {
+    const { front } = this;
+    if (!front || front === line) return undefined;
+    const [first, second] = line.call.talkMs >= front.call.talkMs ? [line, front] : [front, line];
+    const { state, direction } = second.call;
+    const isAsked = state === "active" && direction === "outgoing" && !isGroup(second.call);
+    return first.call.canAdd && isAsked ? { first, second } : undefined;
   }
 
   dismiss(): void {

@@ -100,6 +100,21 @@ const groupTexts = {
   addFailed: "{name} could not be added.",
 };
 
+const transferTexts = {
+  cancelAdd: "Cancel the call to {name}",
+  transfer: "Transfer",
+  transferUser: "Transfer to",
+  transferNow: "Transfer now",
+  askFirst: "Ask first",
+  connect: "Connect",
+  connectWith: "Connect with {name}",
+  transferring: "Transferring to {name}…",
+  transferred: "Transferred to {name}",
+  transferUnsupported: "This call cannot be transferred to {name}, because an app or the server does not support that.",
+  transferFailed: "The call could not be transferred to {name}.",
+  nobodyCame: "Nobody came to the call",
+};
+
 const deviceTexts = {
   devices: "Devices",
   microphone: "Microphone",
@@ -140,12 +155,13 @@ const pageTexts = {
 export const defaultTexts: typeof pairTexts & typeof groupTexts & OptionalTexts = {
   ...pairTexts,
   ...groupTexts,
+  ...transferTexts,
   ...deviceTexts,
   ...pageTexts,
 };
 
 /** These keys are optional in all types, so that a translation of the type `typeof defaultTexts` may lack them. */
-type OptionalTexts = Partial<typeof deviceTexts & typeof pageTexts>;
+type OptionalTexts = Partial<typeof transferTexts & typeof deviceTexts & typeof pageTexts>;
 
 /** A text that a translation lacks is shown in English. */
 export type CallTexts = typeof pairTexts & Partial<typeof groupTexts> & OptionalTexts;

@@ -6,9 +6,9 @@
 
 import type { Call } from "../calls/call.js";
 import { isGroup } from "../calls/members.js";
-import { newAdder } from "./adder.js";
+import { newAdder, newTransferForm } from "./adder.js";
 import { newAttention } from "./attention.js";
-import { newBanner, newControls } from "./controls.js";
+import { newBanner, newCancelAdd, newControls } from "./controls.js";
 import type { Controls } from "./controls.js";
 import { h, newButton, setParagraphs, setText } from "./dom.js";
 import { manageFocus } from "./focus.js";
@@ -26,9 +26,11 @@ import {
   nameOf,
   presenceText,
   statusOf,
+  statusText,
   summaryOf,
   teamOf,
   titleOf,
+  waitsForRing,
 } from "./status.js";
 import type { ScreenState } from "./status.js";
 import { attachStyledRoot } from "./styles.js";
@@ -44,8 +46,11 @@ const maxBanners = 3;
 /** How many other members a ringing call names. */
 const maxListed = 4;
 
-/** Resolves to the user whom the person wants to add, or to nothing. */
-export type UserPicker = (call: Call) => string | null | undefined | Promise<string | null | undefined>;
+/** Resolves to the user whom the person wants to add, or to nothing. `purpose` is "transfer" for a transfer. */
+export type UserPicker = (
+  call: Call,
+  purpose?: "transfer",
+) => string | null | undefined | Promise<string | null | undefined>;
 
 /** Returns a sentence about each member of a group. The caller of a ringing call is named elsewhere. */
 function presenceOf({ call, rings, over }: Line, t: Translate) {
@@ -56,7 +61,8 @@ function presenceOf({ call, rings, over }: Line, t: Translate) {
 function patternOf({ front, lines }: Switchboard): Pattern | undefined {
   if (front?.rings) return "incoming";
   if (lines.some((line) => line.rings)) return "waiting";
-  return front?.call.state === "ringing" ? "outgoing" : undefined;
+  if (!front) return undefined;
+  return front.call.state === "ringing" || waitsForRing(front.call) ? "outgoing" : undefined;
 }
 
 /** Returns a function that keeps one child of `parent` for each line. */
@@ -83,17 +89,20 @@ export function newView(host: HTMLElement & { pickUser?: UserPicker }, changed: 
   const [status, time] = [h("span", { id: "status", part: "status" }), h("span", { class: "time", part: "time" })];
   const team = h("div", { class: "team" });
   const message = h("p", { class: "message", part: "message", dir: "auto" });
-  const tile = newTile(changed, h("p", { class: "status" }, status, time), team, message);
+  const cancelAdd = newCancelAdd();
+  const tile = newTile(changed, h("p", { class: "status" }, status, time), team, message, cancelAdd.element);
   const preview = new Player("video", "local-video", changed);
   const gallery = newGallery(changed);
 
-  const pick = async (line: Line) => {
+  const pick = async (line: Line, purpose?: "transfer") => {
     // The app's picker is outside of the panel, so the panel must not cover it.
     if (isFullScreen()) void toggleFullScreen();
     line.show("picker");
     try {
-      const user = await host.pickUser?.(line.call);
-      if (user) void line.add(user);
+      const user = await host.pickUser?.(line.call, purpose);
+      if (!user) return;
+      if (purpose) line.show("transfer", user);
+      else void line.add(user);
     } finally {
       if (line.form === "picker") line.show(undefined);
     }
@@ -102,7 +111,14 @@ export function newView(host: HTMLElement & { pickUser?: UserPicker }, changed: 
     if (host.pickUser) void pick(front!);
     else front!.show(front!.form === "adder" ? undefined : "adder");
   });
+  const transfer = newButton("transfer", () => {
+    if (front!.form === "transfer") front!.show(undefined);
+    else if (host.pickUser) void pick(front!, "transfer");
+    else front!.show("transfer");
+  });
+  const mayAdd = () => !host.hasAttribute("no-add");
   const [adder, menu] = [h("div"), h("div", { class: "anchor" })];
+  const showTransferForm = newList(adder, newTransferForm);
   const [showAdder, showMenu] = [newList(adder, newAdder), newList(menu, newMenu)];
   const resize = newButton("resize", () => {
     front!.small = !front!.small;
@@ -117,8 +133,13 @@ export function newView(host: HTMLElement & { pickUser?: UserPicker }, changed: 
   const [notices, prompt] = [newNotices(), newPrompt()];
 
   const [banners, footer] = [h("div", { class: "banners" }), h("div", { class: "footer" })];
-  const [showBanners, showControls] = [newList(banners, newBanner), newList(footer, newControls)];
-  const tools = h("div", { class: "tools" }, resize.element, fullScreen.element, flip.element, add.element);
+  const showBanners = newList(banners, (line, board) => newBanner(line, board, mayAdd));
+  const showControls = newList(footer, newControls);
+  const tools = h(
+    "div",
+    { class: "tools" },
+    ...[resize, fullScreen, flip, add, transfer].map(({ element }) => element),
+  );
   const stage = h("div", { class: "stage" }, tile.element, preview.element, gallery.element, tools);
   const panel = h(
     "div",
@@ -145,8 +166,8 @@ export function newView(host: HTMLElement & { pickUser?: UserPicker }, changed: 
   const drawDetails = (line: Line, t: Translate) => {
     const { call } = line;
     panel.setAttribute("aria-label", t("call", titleOf(call)));
-    const [state, text] = statusOf(line);
-    setText(status, t(text, titleOf(call)));
+    const [state] = statusOf(line);
+    setText(status, statusText(line, t));
     setText(time, state === "connected" || call.end?.talkMs ? duration(call.talkMs) : "");
     const others = line.rings ? presenceOf(line, t) : [];
     if (others.length > maxListed + 1) others.push(t("moreMembers", `${others.splice(maxListed).length}`));
@@ -164,6 +185,7 @@ export function newView(host: HTMLElement & { pickUser?: UserPicker }, changed: 
     const tiled = live && group.length > 1;
     const peer = call && live && !tiled ? front?.mediaOf(group[0]?.user ?? call.peer) : undefined;
     gallery.update(front, tiled ? group : [], output, t);
+    cancelAdd.update(front, live && !tiled ? group[0] : undefined, t);
     // A frozen picture would pretend that the call works.
     const media = state === "connected" ? peer : { microphone: state === "held" ? undefined : peer?.microphone };
     const picture = call && !teamOf(call).length && group.length < 2 ? (group[0]?.picture ?? call.peerPicture) : "";
@@ -199,9 +221,11 @@ export function newView(host: HTMLElement & { pickUser?: UserPicker }, changed: 
   };
 
   const drawForms = (board: Switchboard | undefined, t: Translate) => {
-    const canAdd = !!front?.call.canAdd && !host.hasAttribute("no-add");
+    const canAdd = !!front?.call.canAdd && mayAdd();
     add.update(canAdd, t("add"), "add", front?.form === "adder");
     showAdder(canAdd && front?.form === "adder" ? [front] : [], board, t);
+    transfer.update(canAdd, t("transfer"), "transfer", front?.form === "transfer");
+    showTransferForm(canAdd && front?.form === "transfer" ? [front] : [], board, t);
     showMenu(front?.form === "menu" && !front.over ? [front] : [], board, t);
     stage.style.setProperty("--_tools", `${tools.querySelectorAll("button:not([hidden])").length}`);
   };

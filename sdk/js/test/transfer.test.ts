@@ -1,0 +1,142 @@
+/** Transfers between three pages with <ringfleet-call>. The calls have no video, because that saves processor time. */
+
+import assert from "node:assert/strict";
+import { mkdtempSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { test } from "node:test";
+import type { Page } from "playwright-core";
+import type { RingfleetCallElement } from "../src/ui.js";
+import { launchChromium } from "./browsers.js";
+import { inspect, installProbe, part, phoneSize, press, reaches, shows, startSite } from "./element-page.js";
+import { TestNode } from "./node.js";
+import { until } from "./phone.js";
+
+declare const element: RingfleetCallElement;
+
+const button = (page: Page, name: string) => page.getByRole("button", { name, exact: true });
+
+/** Waits for a button, and presses it with the keyboard. */
+async function choose(page: Page, name: string) {
+  await button(page, name).waitFor();
+  await press(page, name);
+}
+
+async function transfer(page: Page, user: string, how: "Transfer now" | "Ask first") {
+  await choose(page, "Transfer");
+  await page.keyboard.type(user);
+  await choose(page, how);
+}
+
+/** Waits until the call on the screen has media with this user, and nobody else is in it. */
+async function talksTo(page: Page, user: string) {
+  await part(page, "name")
+    .first()
+    .filter({ hasText: new RegExp(`^${user}$`) })
+    .waitFor();
+  await reaches(page, "connected");
+}
+
+const callsOf = (page: Page, count: number) =>
+  until(async () => (await page.evaluate(() => element.client!.calls.length)) === count, `${count} calls`);
+
+test("a desk transfers a patient at once and after asking, and the patient calls back from the log", async (t) => {
+  const folder = mkdtempSync(join(tmpdir(), "ringfleet-transfer-"));
+  const history = ["--store", join(folder, "store.db"), "--history-retention", "1h"];
+  const [browser, node, site] = await Promise.all([
+    launchChromium({ camera: true }),
+    TestNode.start("--grace", "5m", "--accept-window", "5m", "--expire", "10m", ...history),
+    startSite(new Map()),
+  ]);
+  t.after(async () => {
+    await Promise.all([browser.close(), node.kill()]);
+    rmSync(folder, { recursive: true });
+  });
+  const errors: string[] = [];
+  const keepEnds = (page: Page) => page.evaluate(() => void (element.endedMs = Infinity));
+  const open = async (user: string) => {
+    const page = await browser.newPage({ viewport: phoneSize, reducedMotion: "reduce" });
+    page.setDefaultTimeout(60_000);
+    page.on("pageerror", (error) => errors.push(String(error)));
+    await page.addInitScript(installProbe, { node: node.url, width: 160 });
+    await page.goto(`${site}#${user}`);
+    await keepEnds(page);
+    await until(() => page.evaluate(() => element.client!.connection === "connected"));
+    return page;
+  };
+  const [patient, desk, doctor] = await Promise.all([open("patient"), open("desk"), open("doctor")]);
+  const callDesk = async () => {
+    await patient.evaluate(() => void element.dial("desk"));
+    await choose(desk, "Accept");
+    await talksTo(desk, "patient");
+  };
+  const reloadDesk = async () => {
+    await desk.reload();
+    await keepEnds(desk);
+  };
+
+  // The ring of an add outlasts a reload, and can be canceled afterwards.
+  await callDesk();
+  await choose(desk, "Add somebody");
+  await desk.keyboard.type("doctor\n");
+  await reaches(doctor, "incoming");
+  await reloadDesk();
+  await inspect(desk, "connected", "Ringing…", "transfer-cancel");
+  assert.equal(await button(patient, "Cancel the call to doctor").count(), 0);
+  await choose(desk, "Cancel the call to doctor");
+  await shows(doctor, "Missed call");
+
+  // A failed transfer keeps the call. The doctor declines the next transfer.
+  await doctor.evaluate(() => element.client!.setDoNotDisturb(600_000));
+  await transfer(desk, "doctor", "Transfer now");
+  await shows(desk, "doctor is busy.");
+  await doctor.evaluate(() => element.client!.setDoNotDisturb(0));
+  await transfer(desk, "doctor", "Transfer now");
+  await shows(desk, "Transferred to doctor");
+  await inspect(patient, "connecting", "Ringing…", "transfer-waiting");
+  assert.equal(await part(patient, "name").textContent(), "doctor");
+  await choose(doctor, "Decline");
+  await shows(patient, "Nobody came");
+
+  // The doctor accepts a transfer to the user whom the app's picker has chosen.
+  await callDesk();
+  await desk.evaluate(() => void (element.pickUser = (_, purpose) => purpose && "doctor"));
+  await choose(desk, "Transfer");
+  await inspect(desk, "connected", "Ask first", "transfer-form");
+  await choose(desk, "Transfer now");
+  await choose(doctor, "Accept");
+  await Promise.all([talksTo(patient, "doctor"), talksTo(doctor, "patient")]);
+  await choose(doctor, "Hang up");
+  await reaches(patient, "ended");
+
+  // The desk asks first, returns to the patient, and connects the two after a reload.
+  await callDesk();
+  await choose(desk, "Transfer");
+  await choose(desk, "Ask first");
+  await choose(doctor, "Accept");
+  await shows(patient, "desk put you on hold");
+  await talksTo(desk, "doctor");
+  await inspect(desk, "connected", "On hold", "transfer-asking");
+  await choose(desk, "Resume");
+  await Promise.all([talksTo(desk, "patient"), shows(doctor, "desk put you on hold")]);
+  await reloadDesk();
+  await callsOf(desk, 2);
+  await choose(desk, "Connect with patient");
+  await inspect(doctor, "held", "Incoming call", "transfer-interrupting");
+  await choose(doctor, "Accept");
+  await Promise.all([talksTo(patient, "doctor"), talksTo(doctor, "patient"), callsOf(desk, 0)]);
+  const id = await patient.evaluate(() => element.call!.id);
+  await choose(patient, "Hang up");
+  await callsOf(doctor, 0);
+
+  // The patient has dialled only the desk, but the log names the doctor.
+  const callBack = async (past: string) => {
+    const { calls } = await element.client!.recentCalls();
+    const member = calls.find((call) => call.id === past)?.members?.find(({ user }) => user !== "desk");
+    return !!member && !!element.dial(member.user);
+  };
+  await until(() => patient.evaluate(callBack, id), "the log names the doctor");
+  await choose(doctor, "Accept");
+  await talksTo(patient, "doctor");
+  assert.deepEqual(errors, []);
+});
