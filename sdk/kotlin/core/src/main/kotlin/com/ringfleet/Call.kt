@@ -5,6 +5,7 @@ import com.ringfleet.internal.InternalRingfleetApi
 import com.ringfleet.internal.LiveCall
 import com.ringfleet.internal.MAX_TEXT_BYTES
 import com.ringfleet.internal.checkText
+import com.ringfleet.internal.titleOf
 import java.util.UUID
 import java.util.concurrent.CompletableFuture
 import kotlinx.coroutines.flow.StateFlow
@@ -68,6 +69,10 @@ public class Call internal constructor(internal val live: LiveCall) {
 
     /** The other user's name as plain text, or empty. A caller learns it when the call rings. */
     public val peerName: String get() = invitation.peerName
+
+    /** [peerName], or else [peer]. For a ringing or missed group it also counts the other users, as in "Alice +2". */
+    public val displayName: String get() = loop.read { titleOf(peer, peerName, others) }
+    internal val others: Int get() = loop.read { live.main.record.others }
 
     /** The URL of the other user's picture, or empty. */
     public val peerPicture: String get() = invitation.peerPicture
@@ -265,14 +270,26 @@ public class Call internal constructor(internal val live: LiveCall) {
     /**
      * Rings another user for this call, and returns the outcome of that invitation. After an accept it also waits until
      * [members] no longer lists the user as ringing, or until the call has ended. The arguments are the same as for
-     * [Client.call]. Canceling the coroutine ends only the wait.
+     * [Client.call]. Canceling the coroutine stops the ringing.
      *
      * @throws RingfleetException for an invalid argument, or with the rule `NO_SUCH_CALL`, `GROUPS_UNSUPPORTED`,
      * `ALREADY_MEMBER`, `CALL_FULL` or `MEMBER_REMOVED`.
      */
     @JvmSynthetic
     public suspend fun add(user: String, content: String = "", expireMs: Long = 0, noResponseMs: Long = 0): Outcome =
-        loop.call { live.membership.add(user, content, expireMs, noResponseMs) }.await()
+        add(user, content, expireMs, noResponseMs, consulted = false)
+
+    /**
+     * With [consulted] it also rings a user who is busy only with another call of this user. The accept ends that call.
+     */
+    @JvmSynthetic
+    public suspend fun add(
+        user: String,
+        content: String = "",
+        expireMs: Long = 0,
+        noResponseMs: Long = 0,
+        consulted: Boolean,
+    ): Outcome = loop.call { live.membership.add(user, content, expireMs, noResponseMs, consulted) }.await()
 
     /** [add] for Java. */
     @JvmOverloads
@@ -283,8 +300,37 @@ public class Call internal constructor(internal val live: LiveCall) {
         noResponseMs: Long = 0,
     ): CompletableFuture<Outcome> = loop.future { add(user, content, expireMs, noResponseMs) }
 
-    /** Stops ringing a user whom this device has added, or has invited to an open call. */
-    public fun cancelAdd(user: String): Unit = loop.call { live.membership.cancelAdds(user) }
+    public fun addAsync(
+        user: String,
+        content: String,
+        expireMs: Long,
+        noResponseMs: Long,
+        consulted: Boolean,
+    ): CompletableFuture<Outcome> = loop.future { add(user, content, expireMs, noResponseMs, consulted) }
+
+    /**
+     * Rings another user like a consulted [add], and hangs up as soon as that user rings. If it fails, or the coroutine
+     * is canceled before that, this user stays in the call.
+     *
+     * @throws RingfleetException like [add], with the rule `MEMBER_BUSY` or `NOT_RINGING`, or with the code `TIMEOUT`
+     * after 15 s.
+     */
+    @JvmSynthetic
+    public suspend fun transfer(user: String, content: String = "", expireMs: Long = 0, noResponseMs: Long = 0) {
+        loop.call { live.membership.transfer(user, content, expireMs, noResponseMs) }.await()
+    }
+
+    /** [transfer] for Java. */
+    @JvmOverloads
+    public fun transferAsync(
+        user: String,
+        content: String = "",
+        expireMs: Long = 0,
+        noResponseMs: Long = 0,
+    ): CompletableFuture<Unit> = loop.future { transfer(user, content, expireMs, noResponseMs) }
+
+    /** Stops ringing a user whom this user has added, or has invited to an open call. It does nothing after the end. */
+    public fun cancelAdd(user: String): Unit = loop.call { live.membership.cancelAdd(user) }
 
     override fun toString(): String = "Call($direction, $peer, ${state.value})"
 

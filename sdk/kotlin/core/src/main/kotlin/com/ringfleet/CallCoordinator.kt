@@ -45,7 +45,7 @@ public class CallCoordinator(private val client: Client, private val system: Sys
             return reported != before
         }
 
-        private fun description() = with(call) { listOf(peer, peerName, peerPicture, isVideo) }
+        private fun description() = with(call) { listOf(peer, peerName, displayName, peerPicture, isVideo) }
     }
 
     /** The calls that have not ended, by their keys. */
@@ -62,7 +62,7 @@ public class CallCoordinator(private val client: Client, private val system: Sys
         client.incoming.subscribe { show(it) }
         client.joinedCalls.subscribe { show(it) }
         client.turnedAway.subscribe {
-            markOver(Missed(it.id, it.peer, it.peerName, it.peerPicture, it.isVideo), missed = true)
+            markOver(Missed(it.id, it.peer, it.peerName, it.peerPicture, it.isVideo, it.others), missed = true)
         }
         client.connectionChanges.subscribe { connectionChanged(it.state) }
     }
@@ -210,14 +210,14 @@ public class CallCoordinator(private val client: Client, private val system: Sys
         }
         // Only the node knows that a call which seemed answered is missed, for example because voicemail has taken it.
         if (over[push.invitationId] == false) over -= push.invitationId
-        val notice = with(push) { Missed(invitationId, caller, callerName, callerPicture, isVideo) }
+        val notice = with(push) { Missed(invitationId, caller, callerName, callerPicture, isVideo, others) }
         markOver(notice, missed = push.isMissed && isForUser(push.callee))
     }
 
     private fun finish(entry: Entry) {
         val cause = causeOf(entry)
         remove(entry, cause)
-        val notice = with(entry.call) { Missed(key, peer, peerName, peerPicture, isVideo) }
+        val notice = with(entry.call) { Missed(key, peer, peerName, peerPicture, isVideo, others) }
         markOver(notice, missed = cause == EndCause.MISSED && isForUser(entry.callee))
     }
 

@@ -11,6 +11,7 @@ public enum class MemberState { RINGING, CONNECTED, RECONNECTING, LEFT }
  * @property isHeld whether the member has put the call on hold.
  * @property isMuted whether the member has turned the microphone off.
  * @property isCameraOff whether the member's camera is off or has stopped. Its video is then black or frozen.
+ * @property isCancelable whether the member rings, and [Call.cancelAdd] can stop that.
  */
 public data class Member(
     val user: String,
@@ -21,7 +22,19 @@ public data class Member(
     val isMuted: Boolean = false,
     val isCameraOff: Boolean = false,
     val microphone: MicrophoneState = MicrophoneState.OK,
+    val isCancelable: Boolean = false,
 ) {
+    public constructor(
+        user: String,
+        state: MemberState,
+        name: String = "",
+        picture: String = "",
+        isHeld: Boolean = false,
+        isMuted: Boolean = false,
+        isCameraOff: Boolean = false,
+        microphone: MicrophoneState = MicrophoneState.OK,
+    ) : this(user, state, name, picture, isHeld, isMuted, isCameraOff, microphone, isCancelable = false)
+
     @JvmOverloads
     public constructor(
         user: String,
@@ -41,7 +54,19 @@ public data class Member(
         name: String = this.name,
         picture: String = this.picture,
         isHeld: Boolean = this.isHeld,
-    ): Member = Member(user, state, name, picture, isHeld, isMuted, isCameraOff, microphone)
+    ): Member = Member(user, state, name, picture, isHeld, isMuted, isCameraOff, microphone, isCancelable)
+
+    /** Programs that were compiled before this class had [isCancelable] call this method. */
+    public fun copy(
+        user: String = this.user,
+        state: MemberState = this.state,
+        name: String = this.name,
+        picture: String = this.picture,
+        isHeld: Boolean = this.isHeld,
+        isMuted: Boolean = this.isMuted,
+        isCameraOff: Boolean = this.isCameraOff,
+        microphone: MicrophoneState = this.microphone,
+    ): Member = Member(user, state, name, picture, isHeld, isMuted, isCameraOff, microphone, isCancelable)
 }
 
 /** What a LiveKit client needs to join the room of a call. */

@@ -70,6 +70,7 @@ public enum class FailureCode {
  * @property talkMs the time from the answer to the end, not counting a final period in which a device was disconnected.
  * @property isMoved the call continues on another device of this user.
  * @property isTimeLimit the call has reached [Call.endsAtMs].
+ * @property nobodyCame the user has waited alone for somebody who rang, for example after a transfer, and nobody came.
  */
 public data class CallEnd(
     val reason: Reason,
@@ -78,7 +79,11 @@ public data class CallEnd(
     val talkMs: Long,
     val isMoved: Boolean,
     val isTimeLimit: Boolean,
+    val nobodyCame: Boolean,
 ) {
+    public constructor(reason: Reason, by: By, text: String, talkMs: Long, isMoved: Boolean, isTimeLimit: Boolean) :
+        this(reason, by, text, talkMs, isMoved, isTimeLimit, nobodyCame = false)
+
     public constructor(reason: Reason, by: By, text: String = "", talkMs: Long = 0) :
         this(reason, by, text, talkMs, isMoved = false, isTimeLimit = false)
 
@@ -89,6 +94,16 @@ public data class CallEnd(
         text: String = this.text,
         talkMs: Long = this.talkMs,
     ): CallEnd = copy(reason, by, text, talkMs, isMoved)
+
+    /** Programs that were compiled before this class had [nobodyCame] call this method. */
+    public fun copy(
+        reason: Reason = this.reason,
+        by: By = this.by,
+        text: String = this.text,
+        talkMs: Long = this.talkMs,
+        isMoved: Boolean = this.isMoved,
+        isTimeLimit: Boolean = this.isTimeLimit,
+    ): CallEnd = CallEnd(reason, by, text, talkMs, isMoved, isTimeLimit, nobodyCame)
 
     /** With [NOT_ACCEPTED], [Call.outcome] has the details. [UNKNOWN] is a reason of a newer node. */
     public enum class Reason { HUNG_UP, LOGGED_OUT, LOST, NOT_ACCEPTED, LIMIT_EXCEEDED, UNKNOWN }

@@ -1,5 +1,6 @@
 package com.ringfleet
 
+import com.ringfleet.internal.Appearance
 import com.ringfleet.internal.LINK_TIMEOUT_MS
 import com.ringfleet.internal.MAX_TEXT_BYTES
 import com.ringfleet.internal.callUuidOf
@@ -45,6 +46,9 @@ public class Push private constructor(data: Map<String, String>) {
     public val callee: String = data["callee"].orEmpty()
     public val channelId: String = data["channel_id"].orEmpty()
 
+    /** How many users a group call has besides its caller and this callee. It is 0 in a call of two. */
+    public val others: Int = data["others"]?.toIntOrNull()?.coerceAtLeast(0) ?: 0
+
     /** Empty unless the nodes send the content, and it fits into the push. */
     public val content: String = data["content"].orEmpty()
 
@@ -64,6 +68,7 @@ public class Push private constructor(data: Map<String, String>) {
         else -> Kind.UNKNOWN
     }
 
+    internal val appearance = Appearance(callerName, callerPicture, isVideo, others)
     internal val isSeparate = data["separate"] == "true"
     internal val interrupts = data["interrupts"] == "true"
     internal val validUrl = data["valid_url"]?.ifEmpty { null }

@@ -1,5 +1,7 @@
 package com.ringfleet
 
+import com.ringfleet.internal.titleOf
+
 /**
  * The phone's call screen, as a [CallCoordinator] sees it. On Android it is Telecom, the notifications and a foreground
  * service, which the module ringfleet-telecom implements. An implementation passes the user's actions to
@@ -21,7 +23,7 @@ public interface SystemCalls {
      */
     public fun reportOutgoing(call: Call)
 
-    /** The user, the name, the picture or the video of a call on the screen has changed. */
+    /** The user, the display name, the picture or the video of a call on the screen has changed. */
     public fun reportUpdated(call: Call): Unit = Unit
 
     /** Both sides know that the call is answered. */
@@ -40,13 +42,25 @@ public interface SystemCalls {
     public fun showMissed(call: Missed): Unit = showMissed(call.invitationId, call.peer)
 
     /** What the notice of a missed call shows. The properties are the same as in [Call]. */
-    public class Missed @JvmOverloads constructor(
+    public class Missed internal constructor(
         public val invitationId: String,
         public val peer: String,
-        public val peerName: String = "",
-        public val peerPicture: String = "",
-        public val isVideo: Boolean = false,
-    )
+        public val peerName: String,
+        public val peerPicture: String,
+        public val isVideo: Boolean,
+        others: Int,
+    ) {
+        @JvmOverloads
+        public constructor(
+            invitationId: String,
+            peer: String,
+            peerName: String = "",
+            peerPicture: String = "",
+            isVideo: Boolean = false,
+        ) : this(invitationId, peer, peerName, peerPicture, isVideo, others = 0)
+
+        public val displayName: String = titleOf(peer, peerName, others)
+    }
 
     /** Why a call leaves the screen. These match Telecom's `DisconnectCause`. */
     public enum class EndCause {

@@ -58,6 +58,11 @@ public data class TurnedAway @JvmOverloads constructor(
     val peerPicture: String = "",
     val isVideo: Boolean = false,
 ) {
+    /** The count in the title of the missed call. */
+    @get:JvmSynthetic
+    @set:JvmSynthetic
+    internal var others = 0
+
     /** Programs that were compiled before this class had [peerName] call this method. */
     public fun copy(
         id: String = this.id,
@@ -117,8 +122,9 @@ public data class DoNotDisturb(val remainingMs: Long, val response: String)
  * @property endedAtMs is in milliseconds since 1970.
  * @property isSeen is set after a device of the user has passed this call or a newer call to
  * [Client.markMissedCallsSeen].
+ * @property members are as in [PastCall].
  */
-public data class MissedCall @JvmOverloads constructor(
+public data class MissedCall(
     val id: String,
     val peer: String,
     val channelId: String,
@@ -128,7 +134,34 @@ public data class MissedCall @JvmOverloads constructor(
     val peerPicture: String = "",
     val isVideo: Boolean = false,
     val isSeen: Boolean = false,
+    val members: List<Member> = emptyList(),
 ) {
+    @JvmOverloads
+    public constructor(
+        id: String,
+        peer: String,
+        channelId: String,
+        reason: Reason,
+        endedAtMs: Long,
+        peerName: String = "",
+        peerPicture: String = "",
+        isVideo: Boolean = false,
+        isSeen: Boolean = false,
+    ) : this(id, peer, channelId, reason, endedAtMs, peerName, peerPicture, isVideo, isSeen, emptyList())
+
+    /** Programs that were compiled before this class had [members] call this method. */
+    public fun copy(
+        id: String = this.id,
+        peer: String = this.peer,
+        channelId: String = this.channelId,
+        reason: Reason = this.reason,
+        endedAtMs: Long = this.endedAtMs,
+        peerName: String = this.peerName,
+        peerPicture: String = this.peerPicture,
+        isVideo: Boolean = this.isVideo,
+        isSeen: Boolean = this.isSeen,
+    ): MissedCall = MissedCall(id, peer, channelId, reason, endedAtMs, peerName, peerPicture, isVideo, isSeen, members)
+
     /** Programs that were compiled before this class had [peerName] call this method. */
     public fun copy(
         id: String = this.id,
@@ -146,8 +179,10 @@ public data class MissedCall @JvmOverloads constructor(
  * @property reason is null if the call was accepted or declined.
  * @property endedAtMs is when it stopped ringing, in milliseconds since 1970.
  * @property talkMs is 0 until the call has ended, and if neither app uses calls.
+ * @property members are the other users of a group call, each with only a user id, a name and a picture. The list is
+ * empty for a call of two.
  */
-public data class PastCall @JvmOverloads constructor(
+public data class PastCall(
     val id: String,
     val direction: Direction,
     val peer: String,
@@ -161,7 +196,72 @@ public data class PastCall @JvmOverloads constructor(
     val peerName: String = "",
     val peerPicture: String = "",
     val isVideo: Boolean = false,
+    val members: List<Member> = emptyList(),
 ) {
+    @JvmOverloads
+    public constructor(
+        id: String,
+        direction: Direction,
+        peer: String,
+        channelId: String,
+        group: String,
+        isAccepted: Boolean,
+        isMissed: Boolean,
+        reason: Reason?,
+        endedAtMs: Long,
+        talkMs: Long,
+        peerName: String = "",
+        peerPicture: String = "",
+        isVideo: Boolean = false,
+    ) : this(
+        id,
+        direction,
+        peer,
+        channelId,
+        group,
+        isAccepted,
+        isMissed,
+        reason,
+        endedAtMs,
+        talkMs,
+        peerName,
+        peerPicture,
+        isVideo,
+        emptyList(),
+    )
+
+    /** Programs that were compiled before this class had [members] call this method. */
+    public fun copy(
+        id: String = this.id,
+        direction: Direction = this.direction,
+        peer: String = this.peer,
+        channelId: String = this.channelId,
+        group: String = this.group,
+        isAccepted: Boolean = this.isAccepted,
+        isMissed: Boolean = this.isMissed,
+        reason: Reason? = this.reason,
+        endedAtMs: Long = this.endedAtMs,
+        talkMs: Long = this.talkMs,
+        peerName: String = this.peerName,
+        peerPicture: String = this.peerPicture,
+        isVideo: Boolean = this.isVideo,
+    ): PastCall = PastCall(
+        id,
+        direction,
+        peer,
+        channelId,
+        group,
+        isAccepted,
+        isMissed,
+        reason,
+        endedAtMs,
+        talkMs,
+        peerName,
+        peerPicture,
+        isVideo,
+        members,
+    )
+
     /** Programs that were compiled before this class had [peerName] call this method. */
     public fun copy(
         id: String = this.id,

@@ -69,6 +69,33 @@ class CallCoordinatorTest {
     }
 
     @Test
+    fun `the roster of an offer counts the others until the answer`() {
+        openApp()
+        val members = mapOf("alice" to "CONNECTED", "carol" to "CONNECTED", "dave" to "RINGING", "erin" to "LEFT")
+            .map { (user, state) -> """{"user":"$user","state":"MEMBER_STATE_$state"}""" }
+        world.remote(more = ""","roster":{"callId":"c","members":$members}""")
+        coordinator.answer(ID)
+        world.remote("ACCEPTED")
+        assertLog("incoming alice +2", "updated alice", "connected")
+    }
+
+    @Test
+    fun `the push of a group counts the others, also for the missed call`() {
+        system.push(coordinator, ringPush("others" to "2"))
+        world.respond("""{"valid":false,"reason":"CALLER_CANCELED"}""")
+        system.push(
+            coordinator,
+            ringPush(
+                "kind" to "close",
+                "missed" to "true",
+                "invitation" to OTHER_ID,
+                "others" to "3",
+            ),
+        )
+        assertLog("incoming alice +2", "ended MISSED", "missed alice +2", "missed alice +3")
+    }
+
+    @Test
     fun `an accept that fails disconnects the call, and is no missed call`() {
         system.push(coordinator, ringPush())
         coordinator.answer(ID)

@@ -73,7 +73,11 @@ class FakeSystem(private val world: FakeWorld) : SystemCalls {
     }
 
     override fun showMissed(call: SystemCalls.Missed) = with(call) {
-        if (peerName.isEmpty()) super.showMissed(call) else showMissed(invitationId, "$peerName $peerPicture $isVideo")
+        when {
+            displayName == peer -> super.showMissed(call)
+            peerName.isEmpty() -> showMissed(invitationId, displayName)
+            else -> showMissed(invitationId, "$displayName $peerPicture $isVideo")
+        }
     }
 
     override fun reportUpdated(call: Call) {
@@ -81,7 +85,8 @@ class FakeSystem(private val world: FakeWorld) : SystemCalls {
         log += "updated ${label(call)}"
     }
 
-    private fun label(call: Call) = with(call) { if (peerName.isEmpty()) peer else "$peerName $peerPicture $isVideo" }
+    private fun label(call: Call) =
+        with(call) { if (peerName.isEmpty()) displayName else "$displayName $peerPicture $isVideo" }
 
     private fun add(call: Call, direction: String) {
         rule(awake, "a call is added without the foreground service and its notification")

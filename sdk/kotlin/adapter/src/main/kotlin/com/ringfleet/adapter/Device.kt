@@ -91,7 +91,12 @@ class Device(options: Json, private val output: Output, platform: Platform, scop
             "setDoNotDisturb" -> client.setDoNotDisturb(command.long("ms"), response)
             "registerPush" -> client.registerPush(registration(command))
             "unregisterPush" -> client.unregisterPush(registration(command).takeIf { it.app.isNotEmpty() })
-            "add" -> return fieldsOf((refs[ref] as Call).add(command.string("callee"), command.string("content")))
+            "add" -> with(refs[ref] as Call) {
+                val consulted = command.boolean("consulted")
+                return fieldsOf(add(command.string("callee"), command.string("content"), consulted = consulted))
+            }
+            "transfer" -> (refs[ref] as Call).transfer(command.string("callee"), command.string("content"))
+            "cancelAdd" -> (refs[ref] as Call).cancelAdd(command.string("callee"))
             "send" -> return send(refs[ref] as Call, command.string("text"), command.string("user"))
             "invite", "inviteGroup", "call" -> return start(command)
             else -> return ask(command)
@@ -122,7 +127,7 @@ class Device(options: Json, private val output: Output, platform: Platform, scop
             missed = client.missedCalls()
             val calls = missed.map {
                 Json.of("id" to it.id, "caller" to it.peer, "reason" to it.reason.name, "seen" to it.isSeen) +
-                    looks(it.peerName, it.peerPicture, it.isVideo)
+                    looks(it.peerName, it.peerPicture, it.isVideo) + Json.of("members" to it.members.map(::fieldsOf))
             }
             Json.of("calls" to calls)
         }
@@ -137,7 +142,7 @@ class Device(options: Json, private val output: Output, platform: Platform, scop
             val page = client.recentCalls(command.string("next").ifEmpty { null })
             val calls = page.calls.map {
                 Json.of("id" to it.id, "missed" to it.isMissed, "talkMs" to it.talkMs) +
-                    looks(it.peerName, it.peerPicture, it.isVideo)
+                    looks(it.peerName, it.peerPicture, it.isVideo) + Json.of("members" to it.members.map(::fieldsOf))
             }
             Json.of("calls" to calls, "next" to page.next)
         }

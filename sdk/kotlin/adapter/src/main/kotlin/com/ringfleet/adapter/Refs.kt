@@ -6,6 +6,7 @@ import com.ringfleet.Clock
 import com.ringfleet.GroupInvitation
 import com.ringfleet.Invitation
 import com.ringfleet.InvitationState
+import com.ringfleet.Member
 import com.ringfleet.Outcome
 import com.ringfleet.PeerState
 import com.ringfleet.internal.Json
@@ -72,6 +73,7 @@ class Refs(private val output: Output, private val scope: CoroutineScope, privat
                     "talkMs" to talkMs,
                     "moved" to isMoved,
                     "timeLimit" to isTimeLimit,
+                    "nobodyCame" to nobodyCame,
                 )
             }
         }
@@ -122,9 +124,11 @@ class Refs(private val output: Output, private val scope: CoroutineScope, privat
     }
 }
 
-fun membersOf(call: Call) = call.members.value.map {
-    Json.of("user" to it.user, "name" to it.name, "state" to it.state.word, "held" to it.isHeld) +
-        Json.of("muted" to it.isMuted, "cameraOff" to it.isCameraOff, "microphone" to it.microphone.word)
+fun membersOf(call: Call) = call.members.value.map(::fieldsOf)
+
+fun fieldsOf(member: Member) = with(member) {
+    Json.of("user" to user, "name" to name, "state" to state.word, "held" to isHeld, "cancelable" to isCancelable) +
+        Json.of("muted" to isMuted, "cameraOff" to isCameraOff, "microphone" to microphone.word)
 }
 
 fun fieldsOf(outcome: Outcome) = when (outcome) {

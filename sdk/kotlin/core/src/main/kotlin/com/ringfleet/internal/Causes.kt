@@ -8,6 +8,7 @@ internal fun callError(rule: String): RingfleetException {
         "NOT_JOINABLE" -> "FORBIDDEN" to "a join needs joinable apps on both sides, and nodes that know joins"
         "GROUPS_UNSUPPORTED" -> "FORBIDDEN" to "a group needs apps that allow groups, and nodes that know groups"
         "MEMBER_REMOVED" -> "FORBIDDEN" to "the back end has removed the user from this call"
+        "NOT_RINGING" -> "FORBIDDEN" to "the user does not ring"
         "ALREADY_MEMBER" -> RingfleetException.INVALID_ARGUMENT to "the user is in the call, or rings for it"
         "CALL_FULL" -> RingfleetException.LIMIT_EXCEEDED to "a call has at most 16 users at a time, and 48 in all"
         "SEND_RATE" -> RingfleetException.LIMIT_EXCEEDED to "the user calls or joins too often"

@@ -21,7 +21,8 @@ internal class Crossing(private val session: Session) {
     /** An invitation has come. Returns a promise if it must not be shown before that has resolved. */
     fun arrived(incoming: Record): Promise<Unit>? {
         val own = ownInvitation(incoming) ?: return null
-        if (own.call != null && incoming.expected != null) return null // a push becomes a call of its own
+        // A push may be late, so only its offer is a reason to give up a call.
+        if (own.call != null && incoming.expected != null) return null
         if (session.user < incoming.peer) return loop.whenAll(listOf(incoming.ended), WAIT_MS)
         return joinIfDue(incoming, own)
     }
@@ -67,7 +68,7 @@ internal class Crossing(private val session: Session) {
         incoming.limitVideo(own.appearance.isVideo)
         if (call != null && incoming.call == null) return call.join(incoming)
         invitations.reply(incoming, accept = true)
-        if (call != null) return // a push has made it a call of its own meanwhile
+        if (call != null) return // a push has made it a call of its own
         incoming.ended.then {
             if (incoming.state == InvitationState.ACCEPTED) {
                 joined.emit(Joined(incoming.invitation as IncomingInvitation, own.invitation as OutgoingInvitation))

@@ -88,6 +88,7 @@ internal data class View(
                     json.string(if (forCaller) "calleeName" else "callerName"),
                     json.string(if (forCaller) "calleePicture" else "callerPicture"),
                     json.boolean("video"),
+                    json.child("roster")?.let { countOthers(it, json.string("caller")) },
                 ),
                 separate = json.boolean("separate"),
                 interrupts = json.boolean("interrupts"),
@@ -96,6 +97,9 @@ internal data class View(
         }
     }
 }
+
+private fun countOthers(roster: Json, caller: String) =
+    roster.children("members").count { it.string("user") != caller && it.enumName("state") != "LEFT" }
 
 /** The fields of a Welcome. Without a Welcome they have the defaults of a node. */
 internal class Welcome(json: Json = Json.EMPTY) {
@@ -126,6 +130,7 @@ internal class Welcome(json: Json = Json.EMPTY) {
     val hasDoNotDisturb = json.boolean("doNotDisturb")
     val hasHistory = json.boolean("history")
     val hasGroups = json.uint32("maxMembers") > 0
+    val hasAdds = json.boolean("adds")
     val hasIce = json.boolean("ice")
     val pushApps = json.children("pushApps").map { PushApp(it.string("name"), it.string("provider")) }
 }

@@ -14,6 +14,9 @@ internal class Invitations(private val session: Session) {
         /** The app's view of an invitation has changed, or the invitation is new. */
         fun changed(record: Record)
 
+        /** The node has offered an invitation that a push had announced, and that still rings. */
+        fun offered(record: Record)
+
         fun turnedAway(view: View)
     }
 
@@ -60,7 +63,7 @@ internal class Invitations(private val session: Session) {
         waitingOffers.remove(push.invitationId) // the node repeats that offer
         val machine = Machine(isCaller = false, id = push.invitationId, phase = Phase.RINGING)
         val record = Record(session, machine, push.caller, push.content, push.channelId)
-        with(push) { record.describe(Appearance(callerName, callerPicture, isVideo), isSeparate, interrupts) }
+        record.describe(push.appearance, push.isSeparate, push.interrupts)
         record.expected = ExpectedInvitation(record, push)
         records.add(record)
         apply(record)
@@ -283,6 +286,7 @@ internal class Invitations(private val session: Session) {
         record.content = view.content
         val accepting = record.machine.phase == Phase.ACCEPTING
         if (accepting) apply(record, Output(request = RequestKind.ACCEPT)) else applyView(record, view)
+        if (record.isRinging) listener.offered(record)
     }
 
     private inline fun endUnshown(view: View, end: (Phase, reason: String, code: String) -> Unit) {

@@ -18,6 +18,7 @@ internal data class LegEnd(
     val talkMs: Long,
     val moved: Boolean = false,
     val timeLimit: Boolean = false,
+    val nobodyCame: Boolean = false,
 ) {
     constructor(json: Json) : this(
         json.enumName("reason"),
@@ -26,6 +27,7 @@ internal data class LegEnd(
         json.uint32("talkMs"),
         json.boolean("moved"),
         json.boolean("timeLimit"),
+        json.boolean("nobodyCame"),
     )
 
     fun toJson() = Json.of(

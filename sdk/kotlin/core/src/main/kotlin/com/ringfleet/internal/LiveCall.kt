@@ -14,7 +14,7 @@ internal class LiveCall(private val phone: Phone, records: List<Record>) {
     val media = Media()
     val ice = IceCache(session.loop, phone.queries)
     val peerJoined = Emitter<Unit>(session.loop)
-    val membership = Membership(this)
+    val membership = Membership(this, phone.queries)
     val earlyOffer = EarlyOffer(this, phone.limits)
 
     /** The legs that decide the outcome: one for each member of a team. */
@@ -73,6 +73,7 @@ internal class LiveCall(private val phone: Phone, records: List<Record>) {
         if (graceMs > 0) transmit()
         if (!hasEnded) show()
         membership.showLinks()
+        membership.updateAdds()
         earlyOffer.show()
         if (hasEnded && openLegs.isEmpty()) phone.forget(this)
     }
@@ -123,10 +124,10 @@ internal class LiveCall(private val phone: Phone, records: List<Record>) {
         hungUp = true
         val text = repairText(given, MAX_END_TEXT_BYTES)
         legs.forEach { it.hangUp(text) }
-        legs.map { it.record }.forEach {
+        membership.leave()
+        (if (membership.ringsOn) listOf(main) else legs).map { it.record }.forEach {
             if (it.isCaller) session.invitations.cancel(it) else session.invitations.reply(it, accept = false, text)
         }
-        membership.cancelAdds()
         update()
     }
 
@@ -244,7 +245,7 @@ internal class LiveCall(private val phone: Phone, records: List<Record>) {
                     sideName(!isCaller) -> CallEnd.By.PEER
                     else -> CallEnd.By.SERVER
                 }
-                CallEnd(reason, by, end.text, end.talkMs, end.moved, end.timeLimit)
+                CallEnd(reason, by, end.text, end.talkMs, end.moved, end.timeLimit, end.nobodyCame)
             }
             is Outcome.Refused -> CallEnd(reason, if (isCaller) CallEnd.By.PEER else CallEnd.By.SELF, outcome.response)
             is Outcome.Canceled -> when {

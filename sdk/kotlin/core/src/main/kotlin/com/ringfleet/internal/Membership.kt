@@ -6,14 +6,33 @@ import com.ringfleet.MemberState
 import com.ringfleet.MicrophoneState
 import com.ringfleet.Outcome
 import com.ringfleet.PeerState
+import kotlinx.coroutines.CancellationException
 
 internal const val MAX_MEMBERS = 16
 
+/** The result of an add or a transfer, and the function that stops its ringing. */
+internal class Adding(private val loop: Loop, private val result: Promise<Outcome>, private val cancel: () -> Unit) {
+    suspend fun await(): Outcome = try {
+        result.await()
+    } catch (e: CancellationException) {
+        loop.call(cancel)
+        throw e
+    }
+}
+
 /** The members of one call as the app sees them, and the invitations with which this device adds members. */
-internal class Membership(private val live: LiveCall) {
+internal class Membership(private val live: LiveCall, private val queries: Queries) {
+    private class Wait(val user: String, val ended: Promise<Outcome>, val result: Promise<Outcome>)
+
     private val session = live.session
     private val loop = session.loop
-    private val adds = LinkedHashMap<Record, Promise<Outcome>>()
+    private val adds = mutableListOf<Add>()
+
+    /** The adds on a node that does not know the frame Add. */
+    private val sent = mutableListOf<Record>()
+
+    /** The adds whose results the app has not got. */
+    private val waits = mutableListOf<Wait>()
 
     /** The current links of which [joined] has told. */
     private var announced = emptyList<Link>()
@@ -24,27 +43,69 @@ internal class Membership(private val live: LiveCall) {
     /** The links over which media can be negotiated. */
     val links = Observed(loop, emptyList<Link>())
 
-    fun add(user: String, content: String, expireMs: Long, noResponseMs: Long): Promise<Outcome> {
-        checkUser("user", user)
-        checkArgument(user != session.user) { "a user cannot invite itself" }
-        val own = live.main.record
-        val terms = Terms(own.appearance.isVideo, content, own.channelId, expireMs, noResponseMs, addTo = own.id)
-        if (!session.allowsGroups) throw callError("GROUPS_UNSUPPORTED")
-        if (live.state != CallState.ACTIVE) throw callError("NO_SUCH_CALL")
+    /** The host has left an open call that goes on, so its first invitations keep ringing. */
+    var ringsOn = false
+        private set
+
+    private val nodeRings: Boolean get() = session.lastWelcome.hasAdds
+
+    /** The invitations of this device that lead into the group and have not ended. */
+    private val cancelable: List<Record>
+        get() = (sent + live.legs.map { it.record }.filter { it.opensCall && !ringsOn }).filter { it.outcome == null }
+
+    operator fun get(user: String): Member? = members.value.find { it.user == user }
+
+    fun add(user: String, content: String, expireMs: Long, noResponseMs: Long, consulted: Boolean): Adding {
+        val terms = checkAdd(user, content, expireMs, noResponseMs)
+        if (nodeRings) {
+            val add = begin(user, terms, "consulted" to consulted)
+            return Adding(loop, resultOf(user, add.ended), add::cancel)
+        }
         val record = session.invitations.invite(user, terms, group = null, after = loop.whenAll(emptyList()))
-        record.ended.then(::resolveAdds)
-        return Promise<Outcome>(loop).also { adds[record] = it }
+        sent += record
+        record.ended.then { sent -= record }
+        return Adding(loop, resultOf(user, record.ended)) { session.invitations.cancel(record) }
     }
 
-    /** Cancels the invitation of one user, or all invitations. */
-    fun cancelAdds(user: String? = null) = (adds.keys + live.legs.map { it.record }.filter { it.opensCall })
-        .filter { user == null || it.peer == user }
-        .forEach { session.invitations.cancel(it) }
+    fun transfer(user: String, content: String, expireMs: Long, noResponseMs: Long): Adding {
+        val terms = checkAdd(user, content, expireMs, noResponseMs)
+        if (!nodeRings) throw callError("GROUPS_UNSUPPORTED")
+        val add = begin(user, terms, "transfer" to true)
+        val result = Promise<Outcome>(loop)
+        add.ended.then {
+            val rule = if (live.state == CallState.ACTIVE) "NOT_RINGING" else "NO_SUCH_CALL"
+            if (add.ended.value is Outcome.Canceled) result.reject(callError(rule)) else result.follow(add.ended)
+        }
+        return Adding(loop, result, add::cancel)
+    }
+
+    fun cancelAdd(user: String) {
+        if (live.state == CallState.ENDING || live.state == CallState.ENDED) return
+        val invitations = cancelable.filter { it.peer == user }
+        val own = adds.filter { it.user == user && !it.isOver }
+        invitations.forEach { session.invitations.cancel(it) }
+        own.forEach(Add::cancel)
+        if (invitations.isNotEmpty() || own.isNotEmpty()) return
+        if (this[user]?.isCancelable == true) adds += Add(live, queries, user, Json.EMPTY).apply { cancel() }
+    }
+
+    /** The user hangs up. The node cancels the adds for which it rings. */
+    fun leave() {
+        val remaining = live.main.roster?.takeIf { it.isOpen }?.seated.orEmpty()
+        ringsOn = nodeRings && live.state == CallState.ACTIVE && remaining.size >= 2
+        cancelInvitations()
+    }
+
+    fun updateAdds() {
+        adds.forEach(Add::update)
+        adds.removeAll { it.isOver }
+        resolveAdds()
+    }
 
     fun showMembers() {
         val newcomers = live.main.roster?.seated.orEmpty().filter { !it.known }
         if (newcomers.isNotEmpty()) loop.publish { loop.read { newcomers.forEach { it.known = it.member.isInCall } } }
-        members.setIfChanged(currentMembers().map(::withDevices))
+        members.setIfChanged(currentMembers().map(::withDevices).map(::markCancelable))
     }
 
     /** It follows [showMembers] and the call's state, so that the app knows of a member before any media. */
@@ -53,17 +114,45 @@ internal class Membership(private val live: LiveCall) {
         val current = links.value.filter { it.hasNewLeg && live.state == CallState.ACTIVE }
         usersOf(current - announced.toSet()).forEach(joined::emit)
         announced = current
-        resolveAdds()
     }
 
     fun finish() {
         joined.finish()
-        loop.later { cancelAdds() }
+        loop.later(::cancelInvitations)
     }
 
     fun devicesOf(user: String): Json {
         val roster = live.main.roster ?: return live.messages.pair.devices
         return roster.seats[user]?.link?.devices ?: Json.EMPTY
+    }
+
+    private fun checkAdd(user: String, content: String, expireMs: Long, noResponseMs: Long): Terms {
+        checkUser("user", user)
+        checkArgument(user != session.user) { "a user cannot invite itself" }
+        val own = live.main.record
+        val terms = Terms(own.appearance.isVideo, content, own.channelId, expireMs, noResponseMs, addTo = own.id)
+        if (!session.allowsGroups) throw callError("GROUPS_UNSUPPORTED")
+        if (live.state != CallState.ACTIVE) throw callError("NO_SUCH_CALL")
+        return terms
+    }
+
+    private fun begin(user: String, terms: Terms, option: Pair<String, Boolean>) =
+        Add(live, queries, user, terms.body() + Json.of(option)).also {
+            adds += it
+            it.start(terms.noResponseMs)
+        }
+
+    private fun resultOf(user: String, ended: Promise<Outcome>) = Promise<Outcome>(loop).also {
+        waits += Wait(user, ended, it)
+        ended.then(::resolveAdds)
+    }
+
+    private fun cancelInvitations() = cancelable.forEach { session.invitations.cancel(it) }
+
+    /** An older node does not say who is cancelable, and an open call has no roster at first. */
+    private fun markCancelable(member: Member): Member {
+        val isOwn = member.state == MemberState.RINGING && cancelable.any { it.peer == member.user }
+        return if (isOwn) member.copy(isCancelable = true) else member
     }
 
     private fun withDevices(member: Member): Member {
@@ -77,14 +166,15 @@ internal class Membership(private val live: LiveCall) {
 
     private fun usersOf(links: List<Link>) = links.mapNotNull { it.seat?.member?.user }
 
-    private fun resolveAdds() = adds.keys.toList().forEach { record ->
-        val outcome = record.outcome ?: return@forEach
-        val rule = (outcome as? Outcome.Failed)?.rule?.takeIf { it in rejections }
-        val rings = members.value.any { it.user == record.peer && it.state == MemberState.RINGING }
-        when {
-            rule != null -> adds.remove(record)?.reject(callError(rule))
-            outcome is Outcome.Accepted && rings && live.state != CallState.ENDED -> Unit
-            else -> adds.remove(record)?.resolve(outcome)
+    private fun resolveAdds() {
+        for (wait in waits.toList()) {
+            val outcome = wait.ended.value ?: continue
+            val rings = this[wait.user]?.state == MemberState.RINGING && live.state != CallState.ENDED
+            if (outcome !is Outcome.Accepted || !rings) {
+                waits -= wait
+                val rule = (outcome as? Outcome.Failed)?.rule?.takeIf { it in rejections }
+                if (rule == null) wait.result.resolve(outcome) else wait.result.reject(callError(rule))
+            }
         }
     }
 

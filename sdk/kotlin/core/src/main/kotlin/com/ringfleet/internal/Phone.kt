@@ -158,8 +158,7 @@ internal class Phone(val session: Session, val limits: MessageLimits, val querie
         record.refusedAsBusy = true
         invitations.reply(record, accept = false)
         if (record.call != null) return
-        val (name, picture, video) = record.appearance
-        turnedAway.emit(TurnedAway(record.id, record.peer, record.content, record.channelId, name, picture, video))
+        with(record) { turnedAway.emit(appearance.turnedAway(id, peer, content, channelId)) }
     }
 
     private companion object {

@@ -2,6 +2,8 @@ package com.ringfleet.internal
 
 import com.ringfleet.Direction
 import com.ringfleet.DoNotDisturb
+import com.ringfleet.Member
+import com.ringfleet.MemberState
 import com.ringfleet.MissedCall
 import com.ringfleet.PastCall
 import com.ringfleet.PushRegistration
@@ -19,14 +21,15 @@ internal class Queries(private val session: Session) : SessionPart {
         val isSupported: (Welcome) -> Boolean,
         val lane: Lane? = null,
         val timeoutMs: Long = 30_000,
-        /** Whether to ask again while the node answers that it is busy, or that it is asked too often. */
-        val patient: Boolean = true,
+        /** Whether to ask again after an error. By default: if the node is busy, or is asked too often. */
+        val outlasts: (RingfleetException) -> Boolean = { it.isTemporary },
         /** Whether the answer is empty, and not an error, if the node lacks the feature. */
         val optional: Boolean = false,
     )
 
     private inner class Query(val frameName: String, val kind: Kind, val fields: () -> Json) {
         val answer = Promise<Json>(session.loop)
+        var timeoutMs = kind.timeoutMs
         var until = NEVER
         var nextAt = timers.now
 
@@ -61,6 +64,7 @@ internal class Queries(private val session: Session) : SessionPart {
                 it.string("callerPicture"),
                 it.boolean("video"),
                 it.boolean("seen"),
+                pastMembersOf(it),
             )
         }
         .filterNot { it.reason.isElsewhere } // older nodes ignore byUser
@@ -96,13 +100,29 @@ internal class Queries(private val session: Session) : SessionPart {
     /** It needs no session, because the call of a push exists before the login. */
     fun ice(): Promise<Json> = add(Query("queryIce", ice) { Json.EMPTY })
 
+    /** Returns the AddState. It never throws, because a timer may call it. */
+    fun askForAdd(frame: Json, timeoutMs: Long?): Promise<Json> {
+        val query = Query("add", adds) { frame }
+        if (timeoutMs != null) query.timeoutMs = timeoutMs
+        return try {
+            add(query)
+        } catch (error: RingfleetException) {
+            query.answer.apply { reject(error) }
+        }
+    }
+
+    /** Stops repeating a query, which then gets no answer. */
+    fun withdraw(answer: Promise<Json>) {
+        pending.values.removeAll { it.answer === answer }
+    }
+
     override fun receive(frame: Json) {
         val answer = answerNames.firstNotNullOfOrNull(frame::child) ?: return
         val id = answer.string("requestId")
         val query = pending[id] ?: return
         val code = answer.enumName("error")
         val error = if (code.isEmpty()) null else errorOf(code, answer, "the node has rejected the request: $code")
-        if (error != null && error.isTemporary && query.kind.patient) {
+        if (error != null && query.kind.outlasts(error)) {
             query.error = error
             query.nextAt = timers.now + error.retryAfterMs.ifZero(SECOND_MS)
         } else {
@@ -151,7 +171,7 @@ internal class Queries(private val session: Session) : SessionPart {
 
     /** Sends a query if that is due. Returns an error if it cannot succeed any more. */
     private fun advance(id: String, query: Query): RingfleetException? {
-        if (query.until == NEVER) query.until = timers.now + query.kind.timeoutMs
+        if (query.until == NEVER) query.until = timers.now + query.timeoutMs
         if (timers.isDue(query.until)) return query.error ?: timeoutError()
         val welcome = session.welcome ?: return null
         if (!query.kind.isSupported(welcome)) {
@@ -167,12 +187,14 @@ internal class Queries(private val session: Session) : SessionPart {
     private companion object {
         const val ASK_AGAIN_MS = 3_000L
         const val MAX_PENDING = 1_024
-        val answerNames = listOf("presence", "missed", "history", "doNotDisturb", "pushAnswer", "ongoingCalls", "ice")
-        val presence = Kind("the online status", Welcome::hasPresence, timeoutMs = 10_000, patient = false)
+        val answerNames =
+            listOf("presence", "missed", "history", "doNotDisturb", "pushAnswer", "ongoingCalls", "ice", "addState")
+        val presence = Kind("the online status", Welcome::hasPresence, timeoutMs = 10_000, outlasts = { false })
         val missed = Kind("the list of missed calls", Welcome::hasMissedCalls)
         val seen = Kind("marking missed calls as seen", Welcome::hasMissedSeen)
         val ongoing = Kind("the list of ongoing calls", Welcome::hasLongCalls, optional = true)
         val ice = Kind("ICE servers", Welcome::hasIce, optional = true)
+        val adds = Kind("adding users", Welcome::hasAdds, outlasts = { it.code == RingfleetException.UNAVAILABLE })
         val history = Kind("the history of calls", Welcome::hasHistory)
         val doNotDisturb = Kind("do not disturb", Welcome::hasDoNotDisturb, Lane.DO_NOT_DISTURB)
         val push = Kind("the registration for pushes", { it.pushApps.isNotEmpty() }, Lane.PUSH)
@@ -193,4 +215,9 @@ private fun pastCallOf(json: Json) = PastCall(
     peerName = json.string("peerName"),
     peerPicture = json.string("peerPicture"),
     isVideo = json.boolean("video"),
+    members = pastMembersOf(json),
 )
+
+private fun pastMembersOf(call: Json) = call.children("members").map {
+    Member(it.string("user"), MemberState.LEFT, it.string("name"), it.string("picture"))
+}

@@ -3,7 +3,6 @@ package com.ringfleet.internal
 import com.ringfleet.Call
 import com.ringfleet.IncomingInvitation
 import com.ringfleet.Invitation
-import com.ringfleet.TurnedAway
 
 /** Decides when to announce an incoming invitation, and keeps the list of invitations that the app sees. */
 internal class Reception(private val session: Session, private val phone: Phone, private val crossing: Crossing) :
@@ -34,10 +33,12 @@ internal class Reception(private val session: Session, private val phone: Phone,
         updateList()
     }
 
-    override fun turnedAway(view: View) {
-        val (name, picture, video) = view.appearance
-        phone.turnedAway.emit(TurnedAway(view.id, view.caller, view.content, view.channelId, name, picture, video))
+    override fun offered(record: Record) {
+        crossing.arrived(record)
     }
+
+    override fun turnedAway(view: View) =
+        with(view) { phone.turnedAway.emit(appearance.turnedAway(id, caller, content, channelId)) }
 
     private fun announce(record: Record) {
         if (!withheld.remove(record)) return

@@ -28,12 +28,16 @@ internal class Terms(
         checkTimer("noResponseMs", noResponseMs)
     }
 
-    fun sendBody(callee: String, group: Group?) = Json.of(
+    /** Returns the fields that a Send and an Add share, with a new key. */
+    fun body() = Json.of(
         "key" to randomKey(),
-        "callee" to callee,
         "content" to content,
-        "channelId" to channelId,
         "timers" to Json.of("expireMs" to expireMs, "noResponseMs" to noResponseMs),
+    )
+
+    fun sendBody(callee: String, group: Group?) = body() + Json.of(
+        "callee" to callee,
+        "channelId" to channelId,
         "video" to video,
         "group" to group?.id,
         "conference" to (group?.isOpen == true && !opensCall),
@@ -79,6 +83,9 @@ internal class Record(
     var appearance = Appearance()
         private set
     private var allowsVideo = true
+
+    /** The count in the title of a ringing or missed group call. After the answer it would be out of date. */
+    val others: Int get() = appearance.others?.takeUnless { outcome is Outcome.Accepted } ?: 0
 
     /** The invitation never merges with a crossing call, because it is for several users or from the back end. */
     var separate = false
@@ -188,7 +195,7 @@ internal class Record(
         if (properties == shownProperties) return false
         shownProperties = properties
         shown.set(state, last = machine.hasEnded)
-        if (machine.hasEnded) ended.resolve(toOutcome(answer))
+        if (machine.hasEnded) ended.resolve(with(machine) { outcomeOf(phase, code, reason, response, answer) })
         return true
     }
 
@@ -198,20 +205,19 @@ internal class Record(
         isCaller && machine.phase < Phase.RINGING -> InvitationState.SENDING
         else -> InvitationState.RINGING
     }
-
-    private fun toOutcome(answer: Json): Outcome {
-        val reason = reasonOf(machine.reason)
-        return when (machine.phase) {
-            Phase.ACCEPTED -> Outcome.Accepted(machine.response)
-            Phase.REFUSED -> Outcome.Refused(machine.response, reason)
-            Phase.CANCELED -> Outcome.Canceled(reason ?: Reason.UNKNOWN)
-            else -> Outcome.Failed(
-                code = enumOf(machine.code, FailureCode.UNKNOWN),
-                reason = reason,
-                retryAfterMs = answer.uint32("retryAfterMs"),
-                rule = answer.string("cause").ifEmpty { null },
-                message = answer.string("message").ifEmpty { null },
-            )
-        }
-    }
 }
+
+/** Returns the outcome of an invitation that has ended. [answer] is the Answer that has rejected it, if any. */
+internal fun outcomeOf(phase: Phase, code: String, reason: String, response: String, answer: Json = Json.EMPTY) =
+    when (phase) {
+        Phase.ACCEPTED -> Outcome.Accepted(response)
+        Phase.REFUSED -> Outcome.Refused(response, reasonOf(reason))
+        Phase.CANCELED -> Outcome.Canceled(reasonOf(reason) ?: Reason.UNKNOWN)
+        else -> Outcome.Failed(
+            code = enumOf(code, FailureCode.UNKNOWN),
+            reason = reasonOf(reason),
+            retryAfterMs = answer.uint32("retryAfterMs"),
+            rule = answer.string("cause").ifEmpty { null },
+            message = answer.string("message").ifEmpty { null },
+        )
+    }

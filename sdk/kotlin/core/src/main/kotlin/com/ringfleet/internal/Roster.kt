@@ -28,6 +28,7 @@ internal class Seat(var member: Member) {
             state = enumOf(json.enumName("state"), unknown = MemberState.LEFT),
             name = json.string("name").ifEmpty { member.name },
             picture = json.string("picture").ifEmpty { member.picture },
+            isCancelable = json.boolean("cancelable"),
         )
         if (member.isInCall) return followLeg(json, samePaths)
         member = Inputs().applyTo(member)

@@ -75,7 +75,7 @@ internal class Notifications(
     fun showMissed(call: SystemCalls.Missed) {
         val builder = builder(MISSED)
             .setCategory(Notification.CATEGORY_MISSED_CALL)
-            .setContentTitle(call.peerName.ifEmpty { call.peer })
+            .setContentTitle(call.displayName)
             .setContentText(appearance.missedCall)
             .setContentIntent(context.packageManager.getLaunchIntentForPackage(context.packageName)?.let(::open))
             .setShowWhen(true)

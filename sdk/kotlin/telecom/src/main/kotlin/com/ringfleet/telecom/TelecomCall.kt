@@ -21,8 +21,8 @@ public class TelecomCall internal constructor(public val call: Call, private val
 
     internal val isAnswered: Boolean get() = call.state.value in CallState.ACCEPTING..CallState.ACTIVE
 
-    /** The other user's name, or else the user id. */
-    public val name: String get() = call.peerName.ifEmpty { call.peer }
+    /** The call's [Call.displayName]. */
+    public val name: String get() = call.displayName
 
     /** Whether the call waits for this user's answer. */
     public val isRinging: Boolean get() = !isTaken

@@ -1,0 +1,81 @@
+package com.ringfleet
+
+import com.ringfleet.internal.Json
+import java.util.concurrent.CompletableFuture
+import org.junit.Assert.assertEquals
+import org.junit.Assert.assertFalse
+import org.junit.Assert.assertTrue
+import org.junit.Test
+
+class AddTest {
+    private val world = FakeWorld()
+    private val client = Client("ws://node", user = "bob", platform = world.platform).apply { allowsGroups = true }
+    private val adds: List<Json> get() = world.sent.mapNotNull { it.child("add") }
+
+    private fun talk(nodeRings: Boolean = true): Call {
+        client.incoming.subscribe { it.accept() }
+        client.loginAsync()
+        world.welcome(""","maxMembers":16,"adds":$nodeRings""")
+        world.remote()
+        world.remote("ACCEPTED", ""","settled":true""")
+        return client.calls.value.single()
+    }
+
+    private fun answer(add: Json, state: String) = world.receive(
+        """{"addState":{"requestId":"${add.string("requestId")}",
+            "local":{"invitationId":"other","state":"LOCAL_INVITATION_STATE_$state"}}}""",
+    )
+
+    private fun cancel(future: CompletableFuture<*>) {
+        world.advance()
+        future.cancel(false)
+        world.advance()
+    }
+
+    @Test
+    fun `canceling the coroutine cancels the add`() {
+        cancel(talk().addAsync("carol"))
+        val (first, cancel) = adds
+        assertEquals(first.string("key"), cancel.string("key"))
+        assertTrue(cancel.boolean("cancel"))
+        answer(cancel, "CANCELED")
+        world.advance(4_000)
+        assertEquals(2, adds.size)
+    }
+
+    @Test
+    fun `canceling the coroutine cancels the invitation on an older node`() {
+        cancel(talk(nodeRings = false).addAsync("carol"))
+        val request = world.last("send")?.string("requestId")
+        world.receive("""{"answer":{"requestId":"$request","invitationId":"other"}}""")
+        assertEquals("other", world.last("cancel")?.string("invitationId"))
+    }
+
+    @Test
+    fun `the answer to a cancel is the outcome`() {
+        val call = talk()
+        val outcome = call.addAsync("carol")
+        call.cancelAdd("carol")
+        answer(adds.last(), "ACCEPTED_BY_REMOTE")
+        assertEquals(Outcome.Accepted(""), outcome.getNow(null))
+    }
+
+    @Test
+    fun `a canceled transfer stays in the call`() {
+        val call = talk()
+        cancel(call.transferAsync("carol"))
+        val (first, cancel) = adds
+        assertFalse(first.boolean("cancel"))
+        answer(first, "SENT_TO_REMOTE")
+        answer(cancel, "CANCELED")
+        assertEquals(CallState.ACTIVE, call.state.value)
+    }
+
+    @Test
+    fun `an add without an answer fails, and is canceled`() {
+        val outcome = talk().addAsync("carol", noResponseMs = 1_000)
+        world.advance(1_000)
+        assertEquals(FailureCode.UNAVAILABLE, (outcome.getNow(null) as Outcome.Failed).code)
+        assertTrue(adds.last().boolean("cancel"))
+    }
+}
