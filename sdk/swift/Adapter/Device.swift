@@ -82,7 +82,13 @@ final class Device {
         case "hangUp": try find(ref, in: calls).hangUp(text: command["text"])
         case "add":
             let call = try find(ref, in: calls)
-            return try await call.beginAdd(command["callee"], content: command["content"]).get().fields
+            let (callee, consulted) = (command["callee"], command.flag("consulted"))
+            let adding = try call.beginAdd(callee, content: command["content"], consulted: consulted)
+            return try await adding.result(in: call).fields
+        case "transfer":
+            let call = try find(ref, in: calls)
+            try await call.beginTransfer(command["callee"], content: command["content"]).result(in: call)
+        case "cancelAdd": try find(ref, in: calls).cancelAdd(command["callee"])
         case "send" where !command["user"].isEmpty:
             return ["delivered": try await find(ref, in: calls).send(command["text"], to: command["user"]).isDelivered]
         case "reportMedia" where !command["user"].isEmpty:
@@ -256,7 +262,7 @@ final class Device {
             guard let end = status.end else { return }
             await messages.value
             let cause: Fields = ["reason": end.reason.rawValue, "by": end.by.rawValue, "text": end.text]
-            let flags: Fields = ["moved": end.isMoved, "timeLimit": end.isTimeLimit]
+            let flags: Fields = ["moved": end.isMoved, "timeLimit": end.isTimeLimit, "nobodyCame": end.nobodyCame]
             device.tell("ended", cause + flags + ["ref": ref, "talkMs": end.talkTime.milliseconds])
         }
     }

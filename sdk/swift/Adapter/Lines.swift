@@ -82,7 +82,10 @@ extension Call.Status: Named {}
 extension Invitation.Status: Named {}
 
 extension MissedCall: Named {
-    var fields: Fields { looks + ["id": id, "caller": peer, "reason": reason?.rawValue ?? "", "seen": isSeen] }
+    var fields: Fields {
+        let group: Fields = ["members": members.map(\.fields)]
+        return looks + group + ["id": id, "caller": peer, "reason": reason?.rawValue ?? "", "seen": isSeen]
+    }
 }
 
 extension OngoingCall: Named {
@@ -94,10 +97,13 @@ extension OngoingCall: Named {
 extension Call.Member {
     var fields: Fields {
         let inputs: Fields = ["muted": isMuted, "cameraOff": isCameraOff, "microphone": microphone.rawValue]
-        return inputs + ["user": user, "name": name ?? "", "state": state.rawValue, "held": isHeld]
+        let flags: Fields = ["held": isHeld, "cancelable": isCancelable]
+        return inputs + flags + ["user": user, "name": name ?? "", "state": state.rawValue]
     }
 }
 
 extension PastCall: Named {
-    var fields: Fields { looks + ["id": id, "missed": isMissed, "talkMs": talkTime.milliseconds] }
+    var fields: Fields {
+        looks + ["id": id, "missed": isMissed, "talkMs": talkTime.milliseconds, "members": members.map(\.fields)]
+    }
 }

@@ -143,6 +143,24 @@ struct CallCoordinatorTests {
         try await screen(shows: .connected)
     }
 
+    @Test func theRosterOfAnOfferCountsTheOthersUntilTheAnswer() async throws {
+        try await logIn()
+        let members = [("alice", "CONNECTED"), ("carol", "CONNECTED"), ("dave", "RINGING"), ("erin", "LEFT")]
+            .map { #"{"user":"\#($0)","state":"MEMBER_STATE_\#($1)"}"# }.joined(separator: ",")
+        node.view("remote", "INVITATION_RECEIVED", #","roster":{"callId":"c","members":[\#(members)]}"#)
+        try await screen(shows: .ringing)
+        system.userAnswers(id, coordinator)
+        node.view("remote", "ACCEPTED")
+        try await until("both titles") { system.descriptions.map(\.displayName) == ["alice +2", "alice"] }
+    }
+
+    @Test func thePushOfAGroupCountsTheOthersAlsoForTheMissedCall() async throws {
+        await push(Push(FakeNode.payload.merging(["others": "2"]) { $1 }))
+        try await node.respond(to: "/ringing", with: #"{"valid":false,"reason":"CALLER_CANCELED"}"#)
+        try await until("a missed call") { !system.missed.isEmpty }
+        #expect((system.descriptions + system.missed).map(\.displayName) == ["Dr. Zoë Müller +2", "Dr. Zoë Müller +2"])
+    }
+
     @Test func anAnswerThatLosesAgainstACancelEndsTheCall() async throws {
         await push()
         system.userAnswers(id, coordinator)

@@ -103,7 +103,7 @@ final class CallKitScreen: NSObject, SystemCalls, @preconcurrency CXProviderDele
     func reportMissed(_ call: SystemCall) {
         guard notifiesOfMissedCalls else { return }
         let content = UNMutableNotificationContent()
-        content.title = call.peerName ?? call.peer
+        content.title = call.displayName
         let text = call.isVideo ? "Missed video call" : "Missed call"
         content.body = Bundle.main.localizedString(forKey: text, value: text, table: nil)
         let notification = UNNotificationRequest(identifier: call.id.uuidString, content: content, trigger: nil)
@@ -122,7 +122,7 @@ final class CallKitScreen: NSObject, SystemCalls, @preconcurrency CXProviderDele
     private func update(for call: SystemCall) -> CXCallUpdate {
         let update = CXCallUpdate()
         update.remoteHandle = CXHandle(type: .generic, value: call.peer)
-        update.localizedCallerName = call.peerName
+        update.localizedCallerName = call.displayName == call.peer ? call.peerName : call.displayName
         update.hasVideo = call.isVideo
         update.supportsHolding = true
         update.supportsDTMF = false

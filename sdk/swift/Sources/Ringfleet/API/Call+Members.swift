@@ -16,6 +16,8 @@ extension Call {
         public internal(set) var joins = 0
         /// The id of the WebRTC stream in which the member's web element shares its screen. `connect` learns it.
         public internal(set) var screenStreamID: String?
+        /// The member rings, and ``Call/cancelAdd(_:)`` can stop that.
+        public internal(set) var isCancelable = false
         var inputs = Inputs()
         var appearance = Appearance()
 
@@ -45,7 +47,7 @@ extension Call {
 
     /// Rings another user for this call, and returns the outcome of that invitation. After an accept it also waits
     /// until ``Status/members`` no longer lists the user as ringing, or until the call has ended. The arguments are the
-    /// same as for a call. Canceling the task ends only the wait.
+    /// same as for a call. Canceling the task stops the ringing.
     ///
     /// - Throws: ``RingfleetError`` for an invalid argument, or with the cause `NO_SUCH_CALL`, `GROUPS_UNSUPPORTED`,
     ///   `ALREADY_MEMBER`, `CALL_FULL` or `MEMBER_REMOVED`.
@@ -53,24 +55,52 @@ extension Call {
     public func add(
         _ user: String, content: String = "", expire: Duration? = nil, noResponse: Duration? = nil
     ) async throws -> Outcome {
-        try await beginAdd(user, content: content, expire: expire, noResponse: noResponse).get()
+        try await add(user, content: content, expire: expire, noResponse: noResponse, consulted: false)
     }
 
-    /// Sends the invitation before it returns, so it keeps its order with the other methods.
+    /// With `consulted` it also rings a user who is busy only with another call of this user. The accept ends that
+    /// call.
+    @discardableResult
+    public func add(
+        _ user: String, content: String = "", expire: Duration? = nil, noResponse: Duration? = nil, consulted: Bool
+    ) async throws -> Outcome {
+        try await beginAdd(user, content: content, expire: expire, noResponse: noResponse, consulted: consulted)
+            .result(in: self)
+    }
+
+    /// Rings another user like a consulted add, and hangs up as soon as that user rings. If it fails, or the task is
+    /// canceled before that, this user stays in the call.
+    ///
+    /// - Throws: ``RingfleetError`` like an add, with the cause `MEMBER_BUSY` or `NOT_RINGING`, or with the code
+    ///   `timeout` after 15 seconds.
+    public func transfer(
+        _ user: String, content: String = "", expire: Duration? = nil, noResponse: Duration? = nil
+    ) async throws {
+        try await beginTransfer(user, content: content, expire: expire, noResponse: noResponse).result(in: self)
+    }
+
+    /// Sends the request before it returns, so it keeps its order with the other methods.
     package func beginAdd(
-        _ user: String, content: String, expire: Duration? = nil, noResponse: Duration? = nil
-    ) throws -> Attempt<Outcome> {
-        try core.run {
-            let terms = try InvitationTerms(
-                isVideo: record.status.isVideo, content: content, channelID: record.status.channelID, expire: expire,
-                noResponse: noResponse)
-            return try record.membership.add(user, terms)
-        }
+        _ user: String, content: String, expire: Duration? = nil, noResponse: Duration? = nil, consulted: Bool
+    ) throws -> Adding {
+        try core.run { try record.membership.add(user, terms(content, expire, noResponse), consulted: consulted) }
     }
 
-    /// Stops ringing a user whom this device has added, or has invited to an open call.
+    package func beginTransfer(
+        _ user: String, content: String, expire: Duration? = nil, noResponse: Duration? = nil
+    ) throws -> Adding {
+        try core.run { try record.membership.transfer(to: user, terms(content, expire, noResponse)) }
+    }
+
+    private func terms(_ content: String, _ expire: Duration?, _ noResponse: Duration?) throws -> InvitationTerms {
+        try InvitationTerms(
+            isVideo: record.status.isVideo, content: content, channelID: record.status.channelID, expire: expire,
+            noResponse: noResponse)
+    }
+
+    /// Stops ringing a user whom this user has added, or has invited to an open call. It does nothing after the end.
     public func cancelAdd(_ user: String) {
-        core.run { record.membership.cancelAdds(of: user) }
+        core.run { record.membership.cancelAdd(of: user) }
     }
 
     /// Does the same as ``send(_:)`` for one member. The text is not delivered if that user is not in the call.

@@ -154,6 +154,8 @@ public struct Call: Identifiable, Hashable, @unchecked Sendable {
         public let isMoved: Bool
         /// The call has reached ``Status/endsAt``.
         public let isTimeLimit: Bool
+        /// The user has waited alone for somebody who rang, for example after a transfer, and nobody came.
+        public let nobodyCame: Bool
     }
 
     /// The result of ``Call/send(_:)``.

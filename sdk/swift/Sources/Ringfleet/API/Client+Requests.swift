@@ -72,7 +72,7 @@ extension Client {
             MissedCall(
                 id: call.invitationId ?? "", peer: call.caller ?? "", channelID: call.channelId ?? "",
                 reason: call.reason?.name.map(Reason.init), endedAt: call.endDate, isSeen: call.seen ?? false,
-                endedTimeMs: call.endMs,
+                members: call.pastMembers, endedTimeMs: call.endMs,
                 appearance: Appearance(name: call.callerName, link: call.callerPicture, video: call.video))
         }
         return calls.filter { $0.reason?.isElsewhere != true }  // Older nodes ignore `by_user`.
@@ -94,7 +94,7 @@ extension Client {
                 id: call.invitationId ?? "", direction: Direction(side: call.side), peer: call.peer ?? "",
                 channelID: call.channelId ?? "", group: call.group?.nonEmpty, isAccepted: call.accepted ?? false,
                 isMissed: call.missed ?? false, reason: call.reason?.name.map(Reason.init), endedAt: call.endDate,
-                talkTime: .milliseconds(call.talkMs ?? 0),
+                talkTime: .milliseconds(call.talkMs ?? 0), members: call.pastMembers,
                 appearance: Appearance(name: call.peerName, link: call.peerPicture, video: call.video))
         }
         return RecentCalls(calls: calls, next: answer.nextPageToken?.nonEmpty)

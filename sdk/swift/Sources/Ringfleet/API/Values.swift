@@ -64,6 +64,8 @@ public struct MissedCall: Identifiable, Sendable, Hashable {
     public let endedAt: Date
     /// A device of the user has called ``Client/markMissedCallsSeen(_:)`` for this call or a newer call.
     public let isSeen: Bool
+    /// The other users of a group call, each with only a user id, a name and a picture. Empty for a call of two.
+    public let members: [Call.Member]
     /// The node's exact value of `endedAt`.
     let endedTimeMs: UInt64
     let appearance: Appearance
@@ -92,6 +94,8 @@ public struct PastCall: Identifiable, Sendable, Hashable {
     public let endedAt: Date
     /// Zero until the call has ended, and if neither app uses calls.
     public let talkTime: Duration
+    /// The other users of a group call, each with only a user id, a name and a picture. Empty for a call of two.
+    public let members: [Call.Member]
     let appearance: Appearance
 
     /// The other user's name, as plain text.

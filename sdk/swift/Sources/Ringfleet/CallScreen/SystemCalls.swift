@@ -66,6 +66,12 @@ public struct SystemCall: Identifiable, Sendable, Hashable {
     public var peerName: String? { appearance.name }
     public var peerPicture: URL? { appearance.picture }
     public var isVideo: Bool { appearance.isVideo }
+    /// ``peerName``, or else ``peer``. For a ringing or missed group it also counts the other users, as in "Alice +2".
+    public var displayName: String {
+        let name = peerName ?? peer
+        guard let others = appearance.others, others > 0 else { return name }
+        return "\(name) +\(others)"
+    }
 }
 
 extension SystemCall {
@@ -75,7 +81,9 @@ extension SystemCall {
     }
 
     init(_ call: Call.Status) {
-        self.init(id: call.id, peer: call.peer, appearance: call.appearance)
+        var appearance = call.appearance
+        if call.outcome?.isAccepted == true { appearance.others = nil }  // The count would be out of date.
+        self.init(id: call.id, peer: call.peer, appearance: appearance)
     }
 }
 

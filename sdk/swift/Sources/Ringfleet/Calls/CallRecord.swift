@@ -109,14 +109,14 @@ final class CallRecord {
         hasHungUp = true
         if isEngaged { hangUpDeadline = now + Leg.hangUpWait }
         let text = Check.repaired(text, maxBytes: Self.maxEndText)
-        for leg in legs {
+        membership.leave()
+        for leg in membership.ringsOn ? [main] : legs {
             leg.hangUp(text: text, at: now)
             switch leg.invitation.direction {
             case .outgoing: core.invitations.cancel(leg.invitation)
             case .incoming: core.invitations.reply(to: leg.invitation, accept: false, response: text)
             }
         }
-        membership.cancelAdds()
     }
 
     /// Continues the call with an invitation of the other user instead of its own, and accepts that invitation.
@@ -256,7 +256,7 @@ final class CallRecord {
         if core.scheduler.isDue(hangUpDeadline) { hangUpDeadline = nil }
         if let deadline = main.settleDeadline, now < deadline { core.scheduler.wake(at: deadline) }
         let hasChanged = status.end == nil && publish()
-        membership.resolveAdds()
+        membership.tick()
         earlyOffer.tick()
         return hasChanged
     }
@@ -331,7 +331,7 @@ final class CallRecord {
         if let outcome { answered.resolve(outcome, on: scheduler) }
         if let end {
             hangUpDeadline = nil
-            membership.cancelAdds()
+            membership.cancelInvitations()
             inbox.close(on: scheduler)
             ended.resolve(end, on: scheduler)
         }
@@ -353,6 +353,6 @@ extension Call.End {
             reason: Reason(rawValue: end.reason?.name ?? ""), by: by,
             text: (outcome.isAccepted ? end.text : outcome.response) ?? "",
             talkTime: outcome.isAccepted ? .milliseconds(end.talkMs ?? 0) : .zero, isMoved: end.moved ?? false,
-            isTimeLimit: end.timeLimit ?? false)
+            isTimeLimit: end.timeLimit ?? false, nobodyCame: end.nobodyCame ?? false)
     }
 }

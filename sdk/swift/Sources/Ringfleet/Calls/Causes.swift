@@ -6,6 +6,7 @@ extension RingfleetError {
             case "NOT_JOINABLE": (.forbidden, "a join needs joinable apps on both sides, and nodes that know joins")
             case "GROUPS_UNSUPPORTED": (.forbidden, "all apps need the option groups, and nodes that know it")
             case "MEMBER_REMOVED": (.forbidden, "the back end has removed the user from this call")
+            case "NOT_RINGING": (.forbidden, "the user does not ring")
             case "CALL_FULL": (.limitExceeded, "a call has at most 16 users")
             case "SEND_RATE": (.limitExceeded, "the user calls or joins too often")
             case "CALL_MOVED": (.notFound, "another device has taken over the call")

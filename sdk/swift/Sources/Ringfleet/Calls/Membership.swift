@@ -1,3 +1,35 @@
+import Foundation
+
+/// An add or a transfer whose result the app waits for.
+package final class Adding: @unchecked Sendable {
+    fileprivate let user: String
+    fileprivate let isTransfer: Bool
+    fileprivate let attempt = Attempt<Outcome>()
+    /// These two are used only under the scheduler's lock.
+    fileprivate let outcome: () -> Outcome?
+    private let cancel: () -> Void
+
+    fileprivate init(
+        _ user: String, isTransfer: Bool = false, outcome: @escaping () -> Outcome?, cancel: @escaping () -> Void
+    ) {
+        self.user = user
+        self.isTransfer = isTransfer
+        self.outcome = outcome
+        self.cancel = cancel
+    }
+
+    /// Waits for the result. Canceling the task stops the ringing. The handle keeps the call and its client alive.
+    @discardableResult
+    package func result(in call: Call) async throws -> Outcome {
+        do {
+            return try await attempt.get()
+        } catch let error as CancellationError {
+            call.core.run(cancel)
+            throw error
+        }
+    }
+}
+
 /// The members of one call as the app sees them, and the invitations with which this device adds members.
 final class Membership {
     static let maxMembers = 16
@@ -7,46 +39,108 @@ final class Membership {
 
     private unowned let call: CallRecord
     private unowned let core: Core
-    private var adds: [(invitation: InvitationRecord, attempt: Attempt<Outcome>)] = []
+    private var adds: [Add] = []
+    /// The adds on a node that does not know the frame Add.
+    private var sent: [InvitationRecord] = []
+    private var waits: [Adding] = []
+    /// The host has left an open call that goes on, so its first invitations keep ringing.
+    private(set) var ringsOn = false
 
     init(of call: CallRecord, core: Core) {
         self.call = call
         self.core = core
     }
 
-    var isAdding: Bool { !adds.isEmpty }
+    var isAdding: Bool { !waits.isEmpty }
 
-    func add(_ user: String, _ terms: InvitationTerms) throws -> Attempt<Outcome> {
-        try core.phone.checkCallee(user)
-        guard core.phone.allowsGroups else { throw RingfleetError(callCause: "GROUPS_UNSUPPORTED") }
-        guard call.status.state == .active else { throw RingfleetError(callCause: "NO_SUCH_CALL") }
+    private var nodeRings: Bool { core.session.lastWelcome?.adds == true }
+
+    /// The invitations of this device that lead into the group and have not ended.
+    private var cancelable: [InvitationRecord] {
+        (sent + call.legs.map(\.invitation).filter { $0.opensCall && !ringsOn }).filter { $0.outcome == nil }
+    }
+
+    subscript(user: String) -> Call.Member? { call.status.members.first { $0.user == user } }
+
+    func add(_ user: String, _ terms: InvitationTerms, consulted: Bool) throws -> Adding {
+        try checkAdd(user)
+        if nodeRings { return begin(user, terms, QueryFrame(consulted: consulted.ifSet)) }
         var terms = terms
         terms.addTo = call.status.invitationID
-        let attempt = Attempt<Outcome>()
-        adds.append((core.invitations.invite(user, terms), attempt))
-        return attempt
+        let invitation = core.invitations.invite(user, terms)
+        sent.append(invitation)
+        let adding = Adding(
+            user, outcome: { invitation.outcome }, cancel: { [unowned core] in core.invitations.cancel(invitation) })
+        waits.append(adding)
+        return adding
     }
 
-    /// Cancels the invitation of one user, or all invitations.
-    func cancelAdds(of user: String? = nil) {
-        let invitations = adds.map(\.invitation) + call.legs.map(\.invitation).filter(\.opensCall)
-        for invitation in invitations where user == nil || user == invitation.peer {
-            core.invitations.cancel(invitation)
-        }
+    func transfer(to user: String, _ terms: InvitationTerms) throws -> Adding {
+        try checkAdd(user)
+        guard nodeRings else { throw RingfleetError(callCause: "GROUPS_UNSUPPORTED") }
+        return begin(user, terms, QueryFrame(transfer: true))
     }
 
-    func resolveAdds() {
-        adds.removeAll { add in
-            guard let result = result(of: add.invitation) else { return false }
-            add.attempt.resolve(result, on: core.scheduler)
+    func cancelAdd(of user: String) {
+        if call.hasHungUp || call.status.end != nil { return }
+        let invitations = cancelable.filter { $0.peer == user }
+        let own = adds.filter { $0.user == user }
+        for invitation in invitations { core.invitations.cancel(invitation) }
+        for add in own { add.cancel() }
+        guard invitations.isEmpty, own.isEmpty, self[user]?.isCancelable == true else { return }
+        let add = Add(user, QueryFrame(), of: call, core: core)
+        adds.append(add)
+        add.cancel()
+    }
+
+    /// The user hangs up. The node cancels the adds for which it rings.
+    func leave() {
+        let remaining = call.status.members.filter(\.isInCall).count
+        ringsOn = nodeRings && call.status.state == .active && call.status.isOpen && remaining >= 2
+        cancelInvitations()
+    }
+
+    func cancelInvitations() {
+        for invitation in cancelable { core.invitations.cancel(invitation) }
+    }
+
+    func tick() {
+        for add in adds { add.tick() }
+        adds.removeAll(where: \.isOver)
+        sent.removeAll { $0.outcome != nil }
+        waits.removeAll { adding in
+            guard let result = result(of: adding) else { return false }
+            adding.attempt.resolve(result, on: core.scheduler)
             return true
         }
     }
 
+    private func checkAdd(_ user: String) throws {
+        try core.phone.checkCallee(user)
+        guard core.phone.allowsGroups else { throw RingfleetError(callCause: "GROUPS_UNSUPPORTED") }
+        guard call.status.state == .active else { throw RingfleetError(callCause: "NO_SUCH_CALL") }
+    }
+
+    private func begin(_ user: String, _ terms: InvitationTerms, _ options: QueryFrame) -> Adding {
+        var frame = options
+        frame.key = UUID().hex
+        frame.content = terms.content.nonEmpty
+        frame.timers = terms.timers
+        let add = Add(user, frame, of: call, core: core)
+        adds.append(add)
+        add.start(noResponse: terms.noResponse)
+        let adding = Adding(user, isTransfer: frame.transfer == true, outcome: { add.outcome }, cancel: add.cancel)
+        waits.append(adding)
+        return adding
+    }
+
     func members(for status: Call.Status) -> [Call.Member] {
         listedMembers(for: status).map { member in
-            guard let devices = call.links(to: member.user).first?.devices else { return member }
             var member = member
+            // An older node does not say who is cancelable, and an open call has no roster at first.
+            let isOwn = member.state == .ringing && cancelable.contains { $0.peer == member.user }
+            if isOwn { member.isCancelable = true }
+            guard let devices = call.links(to: member.user).first?.devices else { return member }
             if devices.microphone == false, member.microphone == .ok { member.inputs.isMuted = true }
             if devices.camera == false { member.inputs.isCameraOff = true }
             member.screenStreamID = devices.screen
@@ -68,10 +162,15 @@ final class Membership {
         }
     }
 
-    private func result(of invitation: InvitationRecord) -> Result<Outcome, RingfleetError>? {
-        guard let outcome = invitation.outcome else { return nil }
+    private func result(of adding: Adding) -> Result<Outcome, RingfleetError>? {
+        guard let outcome = adding.outcome() else { return nil }
+        if adding.isTransfer {
+            if outcome.isAccepted { return .success(outcome) }
+            if case .failed(let error, _) = outcome { return .failure(error) }
+            return .failure(RingfleetError(callCause: call.status.state == .active ? "NOT_RINGING" : "NO_SUCH_CALL"))
+        }
         if case .failed(let error, _) = outcome, Self.rejections.contains(error.cause) { return .failure(error) }
-        let rings = call.status.members.contains { $0.user == invitation.peer && $0.state == .ringing }
+        let rings = self[adding.user]?.state == .ringing
         return outcome.isAccepted && rings && call.status.end == nil ? nil : .success(outcome)
     }
 }

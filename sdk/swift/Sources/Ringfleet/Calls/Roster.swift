@@ -69,6 +69,7 @@ final class Roster {
     private func update(_ seat: Seat, by entry: RosterView.Entry, samePaths: Bool, on scheduler: Scheduler) {
         let next = entry.member
         seat.member.state = next.state
+        seat.member.isCancelable = next.isCancelable
         seat.member.appearance.merge(next.appearance)
         guard next.isInCall else {
             (seat.link, seat.isHeard, seat.member.inputs) = (nil, false, Inputs())

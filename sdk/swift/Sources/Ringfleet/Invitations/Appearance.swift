@@ -5,6 +5,8 @@ struct Appearance: Hashable {
     var name: String?
     var picture: URL?
     var isVideo = false
+    /// How many users a group call has besides its caller and this user, according to the push or the offer.
+    var others: Int?
 }
 
 extension Appearance {
@@ -17,5 +19,6 @@ extension Appearance {
         name = newer.name ?? name
         picture = newer.picture ?? picture
         isVideo = isVideo || newer.isVideo
+        others = newer.others ?? others
     }
 }

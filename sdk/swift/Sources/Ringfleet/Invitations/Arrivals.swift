@@ -68,8 +68,8 @@ final class Arrivals: SessionPart {
         holds.removeAll { !$0.record.isRingingHere }
         for record in core.invitations.live where record.isRingingHere {
             if record.isAnnounced {
-                // The user may call somebody whose invitation already rings.
-                if let own = crossedInvitation(by: record, ofCall: false) { join(record, insteadOf: own) }
+                // The user may invite somebody whose invitation already rings, and a push rings before its offer.
+                if let own = crossedInvitation(by: record) { join(record, insteadOf: own) }
             } else if !isHeld(record) && record.isRingingHere {
                 announce(record)
             }
@@ -103,8 +103,7 @@ final class Arrivals: SessionPart {
         let until = core.scheduler.now + Self.holdTime
         if core.phone.isEngaged && !core.phone.allowsCallWaiting && !record.interrupts {
             holds.append((record, .inCall(until: until)))
-        } else if let own = crossedInvitation(by: record, ofCall: true) ?? crossedInvitation(by: record, ofCall: false)
-        {
+        } else if let own = crossedInvitation(by: record) {
             guard sortsFirst(before: record.peer) else { return join(record, insteadOf: own) }
             holds.append((record, .crossing(until: until)))
         } else {
@@ -120,7 +119,12 @@ final class Arrivals: SessionPart {
         (core.session.user ?? "").utf8.lexicographicallyPrecedes(peer.utf8)
     }
 
-    /// Calls are always joined, and plain invitations only if the app has asked for it.
+    private func crossedInvitation(by incoming: InvitationRecord) -> InvitationRecord? {
+        crossedInvitation(by: incoming, ofCall: true) ?? crossedInvitation(by: incoming, ofCall: false)
+    }
+
+    /// Calls are always joined, and plain invitations only if the app has asked for it. A push may be late, so only its
+    /// offer is a reason to give up a call.
     private func crossedInvitation(by incoming: InvitationRecord, ofCall: Bool) -> InvitationRecord? {
         guard !incoming.isSeparate, ofCall ? !incoming.isExpected : joined.hasSubscribers else { return nil }
         return core.invitations.live.first { own in
@@ -156,7 +160,7 @@ final class Arrivals: SessionPart {
         guard join.own.state == .canceled, !join.members.contains(where: { $0.state == .accepted }) else { return nil }
         if join.call?.hasHungUp == true || !join.incoming.isRingingHere { return nil }
         join.incoming.limitVideo(to: join.own.appearance.isVideo)
-        // A push may have made the incoming invitation a call of its own meanwhile.
+        // A push may have made the incoming invitation a call of its own.
         if let call = join.call, join.incoming.call == nil {
             call.join(join.incoming)
             return nil

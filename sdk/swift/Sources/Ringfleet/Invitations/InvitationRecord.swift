@@ -136,18 +136,8 @@ final class InvitationRecord {
     /// Notes the end that the machine has reached. `refusal` is the node's answer to a Send that it has rejected.
     func conclude(at now: Duration, refusal: RingfleetError? = nil) {
         endedAt = now
-        switch machine.phase {
-        case .accepted:
-            outcome = .accepted(response: machine.response)
-        case .refused:
-            outcome = .refused(response: machine.response, reason: machine.reason)
-        case .canceled:
-            outcome = .canceled(machine.reason ?? .callerCanceled)
-        default:
-            let code = machine.code ?? .expire
-            let error = refusal?.code == code ? refusal : nil
-            outcome = .failed(error ?? RingfleetError(code, "the invitation has failed"), reason: machine.reason)
-        }
+        outcome = Outcome(
+            machine.phase, code: machine.code, reason: machine.reason, response: machine.response, refusal: refusal)
     }
 
     /// Tells the app what has changed.
@@ -158,5 +148,24 @@ final class InvitationRecord {
         updates.send(status, isLast: outcome != nil, on: scheduler)
         if let outcome { ended.resolve(outcome, on: scheduler) }
         scheduler.tickAgain()
+    }
+}
+
+extension Outcome {
+    /// The outcome of an invitation that has ended in this phase.
+    init(_ phase: Phase, code: RingfleetError.Code?, reason: Reason?, response: String, refusal: RingfleetError? = nil)
+    {
+        switch phase {
+        case .accepted:
+            self = .accepted(response: response)
+        case .refused:
+            self = .refused(response: response, reason: reason)
+        case .canceled:
+            self = .canceled(reason ?? .callerCanceled)
+        default:
+            let code = code ?? .expire
+            let error = refusal?.code == code ? refusal : nil
+            self = .failed(error ?? RingfleetError(code, "the invitation has failed"), reason: reason)
+        }
     }
 }

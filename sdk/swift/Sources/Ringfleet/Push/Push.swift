@@ -36,6 +36,8 @@ public struct Push: Sendable, Hashable {
     public var isVideo: Bool { appearance.isVideo }
     public var callee: String? { fields["callee"] }
     public var channelID: String? { fields["channel_id"] }
+    /// How many users a group call has besides its caller and this callee. It is 0 in a call of two.
+    public var others: Int { appearance.others ?? 0 }
     /// Only if the nodes are set to send it, and it fits into the push.
     public var content: String? { fields["content"] }
     /// In a close: why the call is over.
@@ -62,7 +64,10 @@ public struct Push: Sendable, Hashable {
     }
 
     var appearance: Appearance {
-        Appearance(name: fields["caller_name"], link: fields["caller_picture"], video: fields["video"] == "true")
+        var appearance = Appearance(
+            name: fields["caller_name"], link: fields["caller_picture"], video: fields["video"] == "true")
+        appearance.others = fields["others"].flatMap { UInt16($0) }.map(Int.init)
+        return appearance
     }
 
     var isSeparate: Bool { fields["separate"] == "true" }

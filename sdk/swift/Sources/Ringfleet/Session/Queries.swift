@@ -14,6 +14,11 @@ struct Query {
     /// Whether to ask again while the node answers that it is busy, or that it is asked too often.
     var isPatient = true
 
+    /// Whether the query is repeated after this error. A limit ends an add, as it ends a Send.
+    func outlasts(_ error: RingfleetError) -> Bool {
+        kind == .add ? error.code == .unavailable : isPatient && error.isTemporary
+    }
+
     /// Whether the Welcome already shows that the answer is empty.
     func hasEmptyAnswer(after welcome: Welcome) -> Bool {
         (kind == .queryCalls && welcome.maxAbsence == nil) || (kind == .queryIce && welcome.ice != true)
@@ -28,6 +33,7 @@ struct Query {
             "this node is too old to mark missed calls as seen"
         case .queryHistory where welcome.history != true: "this node keeps no history: it needs --history-retention"
         case .doNotDisturb where welcome.doNotDisturb != true: "this node is too old for do not disturb"
+        case .add where welcome.adds != true: "this node is too old to ring a user for a call"
         case _ where lane == .push && welcome.pushApps?.isEmpty ?? true: "this node sends no pushes"
         default: nil
         }
@@ -36,17 +42,20 @@ struct Query {
 
 /// Repeats each query until it is answered, or until its time is over.
 final class Queries: SessionPart {
+    typealias Completion = (Result<QueryAnswer, RingfleetError>) -> Void
+
     private final class Pending {
         var query: Query
-        let attempt = Attempt<QueryAnswer>()
+        let completion: Completion
         /// Nil while it waits in its lane.
         var deadline: Duration?
         var next = Duration.zero
         /// The node's last answer, if it was "try again".
         var error: RingfleetError?
 
-        init(_ query: Query) {
+        init(_ query: Query, completion: @escaping Completion) {
             self.query = query
+            self.completion = completion
         }
     }
 
@@ -63,18 +72,31 @@ final class Queries: SessionPart {
     var isActive: Bool { !pending.isEmpty }
 
     func ask(_ query: Query) -> Attempt<QueryAnswer> {
+        let attempt = Attempt<QueryAnswer>()
+        _ = start(query) { [scheduler = session.scheduler] in attempt.resolve($0, on: scheduler) }
+        return attempt
+    }
+
+    /// Returns the id of the request. `completion` runs under the lock, and may run before this method returns.
+    func start(_ query: Query, completion: @escaping Completion) -> String {
+        let request = Pending(query, completion: completion)
+        request.query.frame.requestId = session.nextRequestID()
         // A push token or a pushed call may arrive while the login is in progress.
         let waitsForLogin = query.lane == .push || query.kind == .queryIce
-        guard session.isOpen || (waitsForLogin && session.state == .connecting) else {
-            return Attempt(.failure(RingfleetError(.notLoggedIn, "this request needs a login")))
+        let mayAsk = session.isOpen || (waitsForLogin && session.state == .connecting)
+        if !mayAsk {
+            completion(.failure(RingfleetError(.notLoggedIn, "this request needs a login")))
+        } else if pending.count >= Self.maxPending {
+            completion(.failure(RingfleetError(.limitExceeded, "too many requests wait for the node")))
+        } else {
+            pending.append(request)
         }
-        guard pending.count < Self.maxPending else {
-            return Attempt(.failure(RingfleetError(.limitExceeded, "too many requests wait for the node")))
-        }
-        let request = Pending(query)
-        request.query.frame.requestId = session.nextRequestID()
-        pending.append(request)
-        return request.attempt
+        return request.query.frame.requestId
+    }
+
+    /// Stops repeating a request, which then gets no answer.
+    func withdraw(_ id: String) {
+        pending.removeAll { $0.query.frame.requestId == id }
     }
 
     func welcomed(_ welcome: Welcome) {
@@ -87,8 +109,9 @@ final class Queries: SessionPart {
         else { return }
         guard let code = RingfleetError.Code(wire: answer.error) else { return finish(request, .success(answer)) }
         let error = RingfleetError(
-            code, answer.message ?? "the node has refused the request", retryAfter: Duration(wire: answer.retryAfterMs))
-        guard request.query.isPatient && error.isTemporary else { return finish(request, .failure(error)) }
+            code, answer.message ?? "the node has refused the request", cause: answer.cause,
+            retryAfter: Duration(wire: answer.retryAfterMs))
+        guard request.query.outlasts(error) else { return finish(request, .failure(error)) }
         request.error = error
         request.next = session.scheduler.now + (error.retryAfter ?? .seconds(1))
     }
@@ -123,7 +146,7 @@ final class Queries: SessionPart {
 
     private func finish(_ request: Pending, _ result: Result<QueryAnswer, RingfleetError>) {
         pending.removeAll { $0 === request }
-        request.attempt.resolve(result, on: session.scheduler)
+        request.completion(result)
         session.scheduler.tickAgain()
     }
 }

@@ -5,7 +5,7 @@ import Foundation
 
 enum FrameKind: String {
     case login, logout, renew, ping, word, busy
-    case send, cancel, accept, refuse
+    case send, cancel, accept, refuse, add
     case queryPresence, queryMissed, queryHistory, queryCalls, queryIce, doNotDisturb, registerPush, unregisterPush
     case leg, callMessage, peerMessage, peerReceipt
 
@@ -118,6 +118,14 @@ struct QueryFrame: Encodable {
     var app: String?
     var token: String?
     var sandbox: Bool?
+    var invitationId: String?
+    var user: String?
+    var key: String?
+    var content: String?
+    var timers: Timers?
+    var transfer: Bool?
+    var consulted: Bool?
+    var cancel: Bool?
 }
 
 struct BusyFrame: Encodable {

@@ -18,6 +18,7 @@ struct ServerFrame: Decodable {
     var pushAnswer: QueryAnswer?
     var ongoingCalls: QueryAnswer?
     var ice: QueryAnswer?
+    var addState: QueryAnswer?
     var leg: LegView?
     var callMessage: CallMessage?
     var peerMessage: PeerMessage?
@@ -25,7 +26,7 @@ struct ServerFrame: Decodable {
     var messageError: MessageError?
 
     var queryAnswer: QueryAnswer? {
-        [presence, missed, history, doNotDisturb, pushAnswer, ongoingCalls, ice].compactMap { $0 }.first
+        [presence, missed, history, doNotDisturb, pushAnswer, ongoingCalls, ice, addState].compactMap { $0 }.first
     }
 
     static func decode(_ text: String) -> ServerFrame {
@@ -78,6 +79,7 @@ struct Welcome: Decodable {
     var maxAbsenceMs: UInt32?
     var maxMessageBytes: UInt32?
     var maxMembers: UInt32?
+    var adds: Bool?
     var pushApps: [App]?
 
     struct App: Decodable {
@@ -134,7 +136,9 @@ struct View: Decodable {
 
     /// A view has only the other user's name and picture.
     var appearance: Appearance {
-        Appearance(name: callerName ?? calleeName, link: callerPicture ?? calleePicture, video: video)
+        var appearance = Appearance(name: callerName ?? calleeName, link: callerPicture ?? calleePicture, video: video)
+        appearance.others = roster?.members?.filter { $0.user != caller && $0.member.state != .left }.count
+        return appearance
     }
 }
 
@@ -178,11 +182,13 @@ struct QueryAnswer: Decodable {
         var device: String?
         var connected: Bool?
         var roster: RosterView?
+        var members: [RosterView.Entry]?
         var hold: Bool?
         var muted: Bool?
         var cameraOff: Bool?
         var microphone: Scalar?
 
+        var pastMembers: [Call.Member] { members?.map(\.member) ?? [] }
         var endMs: UInt64 { endedTimeMs.flatMap { UInt64($0.text) } ?? 0 }
         var endDate: Date { Date(timeIntervalSince1970: Double(endMs) / 1000) }
     }
@@ -197,6 +203,8 @@ struct QueryAnswer: Decodable {
     var error: Scalar?
     var retryAfterMs: UInt32?
     var message: String?
+    var cause: String?
+    var local: View?
     var online: [String]?
     var offline: [String]?
     var unknown: [String]?
@@ -217,6 +225,7 @@ struct LegEnd: Codable {
     var talkMs: UInt32?
     var moved: Bool?
     var timeLimit: Bool?
+    var nobodyCame: Bool?
 }
 
 struct RosterView: Decodable, Hashable {
@@ -231,12 +240,14 @@ struct RosterView: Decodable, Hashable {
         var cameraOff: Bool?
         var microphone: Scalar?
         var leads: Bool?
+        var cancelable: Bool?
 
         /// A state of a newer version means that the user is not in the call.
         var member: Call.Member {
             Call.Member(
                 user: user ?? "", state: Call.Member.State(rawValue: state?.name?.lowercased() ?? "") ?? .left,
-                inputs: inputs, appearance: Appearance(name: name, link: picture, video: nil))
+                isCancelable: cancelable ?? false, inputs: inputs,
+                appearance: Appearance(name: name, link: picture, video: nil))
         }
     }
 
