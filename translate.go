@@ -102,7 +102,8 @@ func outcomeOf(s homes.Stage) Outcome {
 	v, terms := s.View, s.View.Terms
 	state, code, reason := v.Local()
 	return Outcome{
-		ID: terms.ID, Caller: terms.Caller, CallerDevice: terms.Device, Callee: terms.Callee, CalleeDevice: v.Chosen,
+		ID: terms.ID, Caller: terms.Caller, CallerDevice: terms.CallerDevice(),
+		Callee: terms.Callee, CalleeDevice: v.Chosen,
 		ChannelID: terms.ChannelID, Outcome: v.Outcome, Local: state, LocalCode: code, Reason: reason,
 		Duration: s.Now.Sub(s.Sent),
 	}

@@ -148,6 +148,14 @@ func (call *Call) decide(changed *branch) {
 			call.decider = call.branches[sent]
 		}
 		call.giveUpCrossing()
+		call.acceptSuccessor()
+	}
+}
+
+func (call *Call) acceptSuccessor() {
+	if next := call.successor; next != nil && !call.hungUp && next.main.inv.unanswered() {
+		next.audioOnly = !call.main.inv.video
+		_, _ = next.main.inv.remote.beginReply(invitation.Accept, "") // it fails only if the session has ended
 	}
 }
 
@@ -194,6 +202,7 @@ func (call *Call) hangUp(text string) {
 	if call.hungUp || call.ended || call.c.phase == closed {
 		return
 	}
+	call.leaveRinging()
 	call.hungUp = true
 	call.cancelAdds()
 	call.giveUpCrossing()
@@ -278,9 +287,15 @@ func (b *branch) outcome() invitation.Outcome {
 	} else {
 		remote = b.inv.remote.machine.State()
 	}
-	switch {
-	case !b.inv.terminal():
+	if !b.inv.terminal() {
 		return invitation.NoOutcome
+	}
+	return outcomeOf(local, remote, reason)
+}
+
+// outcomeOf returns the outcome of an invitation from the terminal state of one side.
+func outcomeOf(local invitation.LocalState, remote invitation.RemoteState, reason invitation.Reason) invitation.Outcome {
+	switch {
 	case local == invitation.LocalAcceptedByRemote, remote == invitation.RemoteAccepted:
 		return invitation.Accepted
 	case local == invitation.LocalRefusedByRemote, remote == invitation.RemoteRefused:
@@ -316,6 +331,7 @@ func (b *branch) answer() Answer {
 func (b *branch) end() CallEnd {
 	e, a := b.leg.End(), b.answer()
 	end, by := CallEnd{Reason: e.Reason, Text: e.Text, Talk: e.Talk, Moved: e.Moved, TimeLimit: e.TimeLimit}, e.By
+	end.NobodyCame = e.NobodyCame
 	elsewhere := a.Reason == invitation.AnsweredElsewhere || a.Reason == invitation.RejectedElsewhere
 	switch {
 	case a.Accepted():

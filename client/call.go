@@ -25,6 +25,9 @@ type Call struct {
 	main     *branch   // the branch of the user who accepted; until an accept, the first branch
 	decider  *branch   // the branch whose invitation gives the Answer; nil: the call is not answered yet
 	crossing *branch   // the other user's invitation, which replaces the branches once they are canceled; nil: none
+	// successor is like crossing, but a push has given the application a call of its own for that invitation. This call
+	// ends, and then the successor is accepted.
+	successor *Call
 
 	inbox    []received
 	changed  chan struct{} // closed by wake; nil: no method waits
@@ -53,6 +56,8 @@ type CallOptions struct {
 	ChannelID string            // see [LocalInvitation.SetChannelID]
 	Timers    invitation.Timers // see [LocalInvitation.SetTimers]
 	Video     bool              // see [LocalInvitation.SetVideo]
+	// Consulted lets [Call.Add] reach a user who is busy only with a second call of this user. The accept ends that call.
+	Consulted bool
 }
 
 // CallState is the state of a [Call].
@@ -126,6 +131,8 @@ type CallEnd struct {
 
 	Moved     bool // with CallHungUp and BySelf: the call continues on another device of this user
 	TimeLimit bool // with CallHungUp and ByServer: the call has reached [Call.EndsAt]
+	// NobodyCame is set if the user has waited alone for somebody who rang, as after a transfer, and nobody came.
+	NobodyCame bool
 }
 
 // Message is a text from another user.

@@ -218,12 +218,24 @@ func (p *phone) arrived(r *RemoteInvitation) {
 	case r.withheld:
 	case p.turnsAway(r):
 		p.hold(r, refuseAfter, true)
-	case own == nil, r.separate(), r.branch != nil: // a call that a push announced does not cross
+	case own == nil, r.separate(), r.branch != nil: // a call that a push announced crosses only with its offer
 		p.ring(r)
 	case p.c.user > r.peer && own.call.cross(own, r):
 		r.withheld = true
 	default: // the other side cancels r, and accepts our call
 		p.hold(r, crossingTime, false)
+	}
+}
+
+// offered handles the node's offer of a call that a push has announced. A push may be late, so only the offer is a reason
+// to give up a crossing call.
+func (p *phone) offered(r *RemoteInvitation) {
+	own := p.crossedBy(r)
+	if own == nil || r.branch == nil || r.withheld || r.separate() || !r.unanswered() || p.c.user < r.peer {
+		return
+	}
+	if call := own.call; call.crossing == nil && !call.hungUp && own.inv.local.supersede() {
+		call.successor = r.branch.call
 	}
 }
 

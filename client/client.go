@@ -116,6 +116,7 @@ type Client struct {
 
 	phase      phase
 	canResume  bool  // the next login resumes the session
+	nodeAdds   bool  // the node of the last Welcome takes an Add
 	loggingOut bool  // Logout was called
 	logoutSent bool  // the logout was sent
 	reportAll  bool  // the node asked for all reports (Welcome.Tell)

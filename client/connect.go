@@ -270,6 +270,7 @@ func (c *Client) receiveWelcome(conn *connection, w *invitation.Welcome) {
 	switch {
 	case first:
 		conn.welcomed, conn.groups = true, w.MaxMembers > 0
+		c.nodeAdds = w.Adds
 		conn.callGrace, conn.maxAbsence = wholeSeconds(w.CallGrace), wholeSeconds(w.MaxAbsence)
 		conn.wake()
 		c.ignoreSleep()

@@ -170,6 +170,7 @@ func (r *RemoteInvitation) receiveExpected(n *invitation.Notice) {
 		c.lazy.phone.reviewHeld()
 		c.applyNotice(&r.common, n)
 		c.resendRequests(&r.common)
+		c.lazy.phone.offered(r)
 	default:
 		var unshown device.Remote
 		if report := unshown.Notice(n).Word; report.Kind != invitation.NoWord {

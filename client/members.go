@@ -80,60 +80,6 @@ func (l *LocalInvitation) SetAddition(a *invitation.Addition) error {
 	return l.set(func() { l.adds = a })
 }
 
-// Add rings another user for an active call, and returns how that invitation has ended. After an accept it also waits
-// until the user is a member. Of the options it uses Content and Timers. The invitation is canceled when ctx is done or
-// the call ends.
-//
-// The errors are as for [LocalInvitation.Send], with the further causes NO_SUCH_CALL, GROUPS_UNSUPPORTED, ALREADY_MEMBER,
-// CALL_FULL and MEMBER_REMOVED.
-func (call *Call) Add(ctx context.Context, user invitation.User, options CallOptions) (Answer, error) {
-	c, l := call.c, call.c.NewLocalInvitation(user)
-	c.mu.Lock()
-	w, err := call.beginAdd(ctx, l, options)
-	c.unlockAndFlush()
-	if err != nil {
-		return Answer{}, err
-	}
-	if _, err = c.awaitAnswer(ctx, w); err == nil {
-		err = l.Wait(ctx)
-	}
-	c.mu.Lock()
-	defer c.unlockAndFlush()
-	call.adds = slices.DeleteFunc(call.adds, func(o *LocalInvitation) bool { return o == l })
-	if err != nil {
-		_ = l.withdraw(false) // it may have ended
-		return Answer{}, err
-	}
-	answer := (&branch{inv: &l.common}).answer()
-	return answer, call.wait(ctx, func() bool {
-		return !answer.Accepted() || call.ended || call.main.leg.MemberState(user) != invitation.MemberRinging
-	})
-}
-
-func (call *Call) beginAdd(ctx context.Context, l *LocalInvitation, options CallOptions) (*waiter, error) {
-	if err := cmp.Or(context.Cause(ctx), call.c.groupsError()); err != nil {
-		return nil, err
-	}
-	if call.state() != CallActive {
-		return nil, causeError(invitation.NoSuchCall)
-	}
-	l.content, l.timers = options.Content, &options.Timers
-	l.channelID, l.video = call.main.inv.channelID, call.main.inv.video && !call.audioOnly
-	l.adds = &invitation.Addition{To: call.main.id()}
-	w, err := l.beginSend()
-	if err == nil {
-		call.adds = append(call.adds, l)
-	}
-	return w, err
-}
-
-// cancelAdds cancels the invitations into a call that this side leaves.
-func (call *Call) cancelAdds() {
-	for _, l := range call.adds {
-		_ = l.withdraw(false) // it may have ended, or have been confirmed
-	}
-}
-
 // releaseBranches ends the legs of an open call that another of its legs carries. Their invitations go on as adds.
 func (call *Call) releaseBranches(branches []*branch) {
 	p := call.phone()

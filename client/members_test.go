@@ -125,7 +125,7 @@ func TestACallWaitsForItsGuest(t *testing.T) {
 		time.Sleep(50 * time.Second)
 		x.sees(c, "alice connected")
 		c.HangUp("")
-		x.ended(a, client.CallEnd{Reason: invitation.CallHungUp, By: client.ByPeer}) // waiting is no talk
+		x.ended(a, client.CallEnd{Reason: invitation.CallHungUp, By: client.ByPeer, NobodyCame: true}) // waiting is no talk
 	})
 }
 

@@ -168,7 +168,8 @@ func (c *Client) beginRestore(s *Saved) error {
 func (l *LocalInvitation) restore(s *SavedInvitation) {
 	c := l.c
 	_, _ = l.machine.Send() // it cannot fail for a new invitation
-	n := invitation.Notice{ID: invitation.NewID(c.user, c.device, l.key), Side: invitation.Caller, Peer: l.peer}
+	send := l.newSend()
+	n := invitation.Notice{ID: send.About(c.user, c.device), Side: invitation.Caller, Peer: l.peer}
 	if s.State != invitation.LocalIdle {
 		n.Local, n.Confirm = min(s.State, invitation.LocalReceivedByRemote), s.Confirmed
 		l.machine.Notice(&n)

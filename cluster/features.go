@@ -32,6 +32,8 @@ const (
 	FeatureDrafts
 	// FeatureLimitOrders says that the member's calls accept a time limit from the directory.
 	FeatureLimitOrders
+	// FeatureAdds says that the member sends the invitations for the adds of devices, and ends a call for everybody.
+	FeatureAdds
 
 	endOfFeatures
 )

@@ -29,17 +29,9 @@ func (g *Gateway) prepareAdd(user invitation.User, device invitation.Device, up 
 	if up.Call.Adds == nil || device == invitation.Agent && up.Call.Adds.Roster != nil {
 		return invitation.Answer{}
 	}
-	var a *invitation.Addition
-	why := invitation.GroupsUnsupported
-	if b, ok := g.backend.(groupBackend); ok {
-		ctx, cancel := context.WithTimeout(context.Background(), g.config.HookTimeout)
-		defer cancel()
-		a, why = b.PrepareAdd(ctx, user, device, up.Call)
-		for tries := 1; why == invitation.NodeRecovering && tries < addTries; tries++ {
-			time.Sleep(addAgain)
-			a, why = b.PrepareAdd(ctx, user, device, up.Call)
-		}
-	}
+	ctx, cancel := context.WithTimeout(context.Background(), g.config.HookTimeout)
+	defer cancel()
+	a, why := g.addition(ctx, user, device, up.Call)
 	if why == "" {
 		up.Call = new(*up.Call) // an in-process client still uses the original
 		up.Call.Adds = a
@@ -49,6 +41,22 @@ func (g *Gateway) prepareAdd(user invitation.User, device invitation.Device, up 
 		return invitation.Answer{Error: code, Refusal: why.Refusal()}
 	}
 	return invitation.Answer{Error: invitation.Unavailable, Refusal: why.Refusal(), RetryAfter: addTries * addAgain}
+}
+
+// addition calls the backend's PrepareAdd, and repeats that while the node has not heard from the other members.
+func (g *Gateway) addition(
+	ctx context.Context, user invitation.User, device invitation.Device, send *invitation.Call,
+) (*invitation.Addition, invitation.Cause) {
+	b, ok := g.backend.(groupBackend)
+	if !ok {
+		return nil, invitation.GroupsUnsupported
+	}
+	a, why := b.PrepareAdd(ctx, user, device, send)
+	for tries := 1; why == invitation.NodeRecovering && tries < addTries; tries++ {
+		time.Sleep(addAgain)
+		a, why = b.PrepareAdd(ctx, user, device, send)
+	}
+	return a, why
 }
 
 // addQueues make the adds of each connection run one after another. So each add sees the guests of the earlier ones,

@@ -1,6 +1,7 @@
 package gateway
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -44,6 +45,8 @@ type task struct {
 	invalid bool           // the arguments are malformed
 	// ordered means that the request waits for the earlier ordered requests of its WebSocket.
 	ordered bool
+	// repeated means that a request above a rate limit is answered with Unavailable, so that the device repeats it.
+	repeated bool
 	// anySize means that a frame above Config.MaxFrame is handled by its outline. Otherwise such a frame is invalid.
 	anySize bool
 	// urgent means that the media of a call waits for the request, which costs almost nothing. Only the rate of frames
@@ -86,6 +89,8 @@ func (g *Gateway) task(user invitation.User, device invitation.Device, body wire
 			name: "ongoing calls", empty: wire.OngoingCalls{}, enabled: g.config.OngoingCalls != nil, timeout: queryTimeout,
 			minAge: handOverTime, run: func(ctx context.Context) wire.Reply { return g.ongoingCalls(ctx, user) },
 		}
+	case wire.Add:
+		return g.addTask(user, device, &q.Add)
 	case wire.ICEQuery:
 		return task{
 			name: "ICE servers", empty: wire.ICE{}, enabled: g.hasICE(), urgent: true, timeout: iceTimeout,
@@ -113,6 +118,8 @@ func (g *Gateway) admitTask(t task, over time.Duration) (rejection wire.Reply, a
 	switch {
 	case t.invalid:
 		return wire.Reply{Error: invitation.InvalidArgument}, false
+	case over > 0 && t.repeated:
+		return wire.Reply{Error: invitation.Unavailable, RetryAfter: over}, false
 	case over > 0:
 		return wire.Reply{Error: invitation.LimitExceeded, RetryAfter: over}, false
 	case t.enabled && t.urgent: // admitted without the limits below
@@ -147,7 +154,7 @@ func (c *conn) request(r *wire.Request, over time.Duration, large bool) {
 			reply.Body = t.empty
 		}
 		if reply.Error == invitation.Unavailable {
-			reply.RetryAfter = c.g.config.RetryAfter
+			reply.RetryAfter = cmp.Or(reply.RetryAfter, c.g.config.RetryAfter)
 		}
 		c.send(wire.ServerFrame{Reply: &reply})
 	}

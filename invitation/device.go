@@ -55,6 +55,8 @@ type Welcome struct {
 	MaxAbsence time.Duration
 	// MaxMembers is how many users can be in a call. It is 0 if the node or the [Login] does not know groups.
 	MaxMembers int
+	// Adds is set if the node takes an [Add] from this device.
+	Adds bool
 }
 
 // Retell requests the state of one invitation, which the server may have lost. The device that sent a live invitation

@@ -1,6 +1,9 @@
 package invitation
 
-import "time"
+import (
+	"cmp"
+	"time"
+)
 
 // WordKind is the kind of a [Word].
 type WordKind uint8
@@ -90,7 +93,7 @@ type Call struct {
 // About returns the id of the call's invitation. For a send, the id is derived from the user, the device and the key.
 func (c *Call) About(user User, device Device) ID {
 	if c.Request == Send {
-		return NewID(user, device, c.Key)
+		return NewID(user, cmp.Or(c.Adds.Adder().Device, device), c.Key)
 	}
 	return c.ID
 }

@@ -100,6 +100,8 @@ const (
 	CallFull          Cause = "CALL_FULL"
 	AlreadyMember     Cause = "ALREADY_MEMBER"
 	MemberRemoved     Cause = "MEMBER_REMOVED"
+	MemberBusy        Cause = "MEMBER_BUSY"
+	NotRinging        Cause = "NOT_RINGING"
 )
 
 // The causes of rejected logins and requests.
@@ -250,6 +252,14 @@ var Causes = []CauseRow{
 	{
 		MemberRemoved, "FORBIDDEN", "the back end has removed the user from this call, does not allow the user with its " +
 			"present members, or has set a limit that is used up", "make a new call",
+	},
+	{
+		MemberBusy, "FORBIDDEN", "the user to whom the call was transferred is busy, or has do-not-disturb",
+		"stay in the call, or transfer it to another user",
+	},
+	{
+		NotRinging, "FORBIDDEN", "the user to whom the call was transferred has declined it already, or has an app " +
+			"without groups", "stay in the call, or transfer it to another user",
 	},
 	{NodeBusy, "OVERLOADED or UNAVAILABLE", "the node is overloaded", "retry after the given time"},
 	{HookUndecided, "UNAVAILABLE", "the deployment's check of who may invite whom failed", "retry after the given time"},

@@ -26,6 +26,8 @@ type Member struct {
 	// LegID is the [CallMessage.PeerLegID] of the member; 0: unknown. When it changes, messages and media begin again.
 	LegID  uint32
 	Inputs Inputs // the member's microphone and camera
+	// Cancelable is set while the member rings because this device's user has added the member.
+	Cancelable bool
 }
 
 // MemberState says whether a member is in the call.
@@ -54,6 +56,7 @@ type Addition struct {
 
 	Roster *Roster // as the callee sees it
 	Seats  string  // for the callee's node; not a text
+	For    Adder
 }
 
 // LegGroup is what a device knows of its group call. A node uses the first three fields only without a valid ticket.
@@ -73,7 +76,7 @@ type Room struct {
 // CallError returns the error of a request to add a user or to join a call that has failed with this cause.
 func (c Cause) CallError() CallError {
 	switch c {
-	case NotJoinable, GroupsUnsupported, MemberRemoved:
+	case NotJoinable, GroupsUnsupported, MemberRemoved, MemberBusy, NotRinging:
 		return Forbidden
 	case SendRate, CallFull:
 		return LimitExceeded

@@ -143,6 +143,8 @@ type CallEnd struct {
 
 	Moved     bool // with CallHungUp by the own side: the call continues with another leg of this user
 	TimeLimit bool // with CallHungUp by the back end: the call has reached its time limit
+	// NobodyCame is set in a view if the user has waited alone for somebody who rang, and nobody came.
+	NobodyCame bool
 }
 
 // LegView is what the node knows of the other side of a leg. It describes a state, so it may arrive any number of

@@ -43,6 +43,8 @@ type CallOptions struct {
 	Room func(name string, user invitation.User, profile invitation.Profile) *invitation.Room
 	// Seated is called when a device has got a seat in a call.
 	Seated func(facts.Device)
+	// CancelRing cancels an invitation to a group call, whichever device has sent it. It may fail silently.
+	CancelRing func(invitation.ID)
 }
 
 // The inputs of a home that concern calls, in addition to *call.Envelope and a *deviceInput with Talk.
@@ -295,6 +297,8 @@ func (h *Host) carryOutCall(d facts.Device, e call.Effect) {
 		h.options.Calls.Ended(e.Ended)
 	case e.Member != nil && h.options.Calls.Member != nil:
 		h.options.Calls.Member(e.Member)
+	case !e.CancelRing.IsZero() && h.options.Calls.CancelRing != nil:
+		h.options.Calls.CancelRing(e.CancelRing)
 	}
 }
 

@@ -62,6 +62,24 @@ func (h *Host) RemoveMember(
 	return h.changeCall(ctx, d, func(c *call.Home, s *call.Step) bool { return c.Remove(s, id, user, text) })
 }
 
+// EndForAll is [call.Home.EndForAll] for a device on this node.
+func (h *Host) EndForAll(ctx context.Context, d facts.Device, id invitation.ID, text string) (bool, error) {
+	return h.changeCall(ctx, d, func(c *call.Home, s *call.Step) bool { return c.EndForAll(s, id, text) })
+}
+
+// Profile returns the name and the picture of a device on this node. It returns the zero value if ctx is done first.
+func (h *Host) Profile(ctx context.Context, d facts.Device) invitation.Profile {
+	var profile invitation.Profile
+	found, _ := h.changeCall(ctx, d, func(_ *call.Home, s *call.Step) bool {
+		profile = s.Home.Profile()
+		return true
+	})
+	if !found { // the actor may still write to profile
+		return invitation.Profile{}
+	}
+	return profile
+}
+
 // addsMember reports whether an input of a home is a send that leads into a group call.
 func addsMember(msg any) bool {
 	m, ok := msg.(*deviceInput)

@@ -30,6 +30,9 @@ func (h *Home) updateBusy(s *Step) {
 	case h.busyUntil == 0 || h.renewBusyAt() <= s.Now:
 		h.busyUntil = s.Now.Add(busyTime)
 	}
+	if h.busyUntil != 0 {
+		s.Home.AllowTransfer(s.Step, h.mayTransfer(s))
+	}
 	s.Home.SetCalls(s.Step, len(h.legs) > 0, h.counts.Accepting > 0, h.busyUntil)
 	s.Home.AllowCallBack(s.Step, h.mayCallBack(s))
 }
@@ -38,23 +41,45 @@ func (h *Home) updateBusy(s *Step) {
 // forgotten its call. So while a device is disconnected, the two users of a call can call each other. With further
 // users an accept would take the callee away from them, so they can only add the disconnected user again.
 func (h *Home) mayCallBack(s *Step) invitation.User {
-	if h.counts.Busy != 1 || h.counts.Accepting > 0 {
+	l := h.onlyBusyLeg()
+	if l == nil {
 		return ""
 	}
-	l := h.legs[slices.IndexFunc(h.legs, func(l *leg) bool { return l.counted.Busy > 0 })]
 	p, away := l.last(), l.link.awayAt != 0
 	if !away && p.connected(s.Now) && l.trust.permission == permitted {
 		return ""
 	}
-	onlyTwo := p.seated() && l.countPeers((*peer).holdsSeat) <= 1
-	l.eachAwaited(s.Now, func(a awaited) { onlyTwo = onlyTwo && a.user == p.user })
-	switch {
+	switch onlyTwo := l.hasOnly(s.Now, p); {
 	case onlyTwo && away, onlyTwo && l.toShow(s, p) == shownAway:
 		return p.user
 	case away:
 		return facts.MembersOf(l.callID())
 	}
 	return ""
+}
+
+// mayTransfer returns whose transfers ring although a call makes the user busy, or "". That is the other user of a call
+// of two, who may have called to ask first.
+func (h *Home) mayTransfer(s *Step) invitation.User {
+	if l := h.onlyBusyLeg(); l != nil && l.hasOnly(s.Now, l.last()) {
+		return l.last().user
+	}
+	return ""
+}
+
+// onlyBusyLeg returns the leg that makes the user busy, or nil unless there is exactly one.
+func (h *Home) onlyBusyLeg() *leg {
+	if h.counts.Busy != 1 || h.counts.Accepting > 0 {
+		return nil
+	}
+	return h.legs[slices.IndexFunc(h.legs, func(l *leg) bool { return l.counted.Busy > 0 })]
+}
+
+// hasOnly reports whether p is the only other user who is in the call or about to enter it.
+func (l *leg) hasOnly(now Time, p *peer) bool {
+	only := p.seated() && l.countPeers((*peer).holdsSeat) <= 1
+	l.eachAwaited(now, func(a awaited) { only = only && a.user == p.user })
+	return only
 }
 
 func (h *Home) renewBusyAt() Time {

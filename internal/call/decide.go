@@ -32,6 +32,7 @@ func (l *leg) decide(s *Step) {
 	if !l.stage.allows(onCallEnded) {
 		return
 	}
+	l.noteWaiting(s.Now)
 	alone := l.alone(s.Now)
 	switch {
 	case alone && l.last().status >= ticket.Left:

@@ -108,6 +108,7 @@ func (l *leg) roster(now Time) *invitation.Roster {
 				shown.LegID, shown.Leads = l.linkID(p, p.LegID), !l.before(p)
 			}
 		}
+		shown.Cancelable = m.Rings && shown.State == invitation.MemberRinging && l.hasAdded(now, m.User)
 		if shown.State != 0 {
 			r.Members = append(r.Members, shown)
 		}

@@ -38,6 +38,9 @@ type group struct {
 	removed    bool
 	cameLate   bool // the leg's ticket was so old that the other homes may have finished the call and forgotten it
 	rebuilt    bool // see [ticket.Group]
+	// outlastsHost is set if at least two others had a seat when this leg ended.
+	outlastsHost bool
+	waitsAlone   bool // all other members have left while somebody rang, and nobody has come since
 }
 
 // groups is what a home keeps in addition if its device has to do with a group call.

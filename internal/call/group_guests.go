@@ -43,6 +43,7 @@ type guest struct {
 
 	charter    ticket.Charter
 	invitation invitation.ID
+	inviter    invitation.User    // "": the back end has invited the user
 	asked      *invitation.Roster // the members in the question to may-invite
 	maxStay    time.Duration      // from its answer
 	briefAt    Time
@@ -50,6 +51,8 @@ type guest struct {
 	keepUntil Time
 	rings     bool // the device's invitation has not ended
 	confirmed bool
+	transfer  bool // see [invitation.Adder]
+	canceled  bool // the home has asked for the end of the ring
 }
 
 func (g *guest) live(now Time) bool { return g.rings || now < g.until }
@@ -187,7 +190,7 @@ func (h *Home) Overhear(s *Step, up *invitation.Up) {
 	h.follow(s)
 	if send := up.Call; send != nil && send.Adds != nil && d.Name != invitation.Agent {
 		if id := send.About(d.User, d.Name); s.Home.Rings(id) {
-			h.expect(s, guest{awaited: awaited{user: send.Callee}, invitation: id, rings: true}, send.Adds)
+			h.expect(s, guest{awaited: awaited{user: send.Callee}, invitation: id, inviter: d.User, rings: true}, send.Adds)
 			if send.Resumed != nil && send.Resumed.Confirmed != "" {
 				h.confirmGuest(s, id)
 			}
@@ -196,16 +199,23 @@ func (h *Home) Overhear(s *Step, up *invitation.Up) {
 	h.finish(s)
 }
 
-// Expect makes the members wait for a user whom the back end has invited, with the result of PrepareAdd. The back end
-// renews the wait while its invitation rings, and ends it with the duration 0. Expect reports whether the device is still
-// in the call.
+// Expect makes the members wait for a user whom the agent has invited, with the result of PrepareAdd. The agent renews the
+// wait while its invitation rings, and ends it with the duration 0, even after this device has left. Expect reports
+// whether the device is still in the call.
 func (h *Home) Expect(s *Step, id invitation.ID, user invitation.User, a *invitation.Addition, d time.Duration) bool {
+	if g := h.guestOf(id); g != nil && d == 0 {
+		g.until = s.Now // updateGuest tells the other homes
+	}
 	return h.atCall(s, a.Roster.ID, func(l *leg) {
 		if g := h.guestOf(id); g != nil {
-			g.until = s.Now.Add(d)
+			g.until, g.canceled = s.Now.Add(d), false
 			l.changed()
 		} else if d > 0 {
-			h.expect(s, guest{awaited: awaited{user: user, until: s.Now.Add(d)}, invitation: id}, a)
+			g := guest{awaited: awaited{user: user, until: s.Now.Add(d)}, invitation: id, transfer: a.For.Transfer}
+			if a.For.Device != "" && len(a.Roster.Members) > 0 {
+				g.inviter = a.Roster.Members[0].User
+			}
+			h.expect(s, g, a)
 		}
 	})
 }
@@ -291,6 +301,10 @@ func (h *Home) updateGuest(s *Step, g *guest) {
 			g.until = s.Now.Add(arrivalTime)
 		}
 	}
+	if l != nil && g.live(s.Now) && !g.canceled && l.rejectsRing(g) {
+		g.canceled = true
+		s.Effects = append(s.Effects, Effect{CancelRing: g.invitation})
+	}
 	switch {
 	case l == nil:
 	case l.hasArrived(g.awaited):
@@ -305,6 +319,10 @@ func (h *Home) updateGuest(s *Step, g *guest) {
 	if s.reached(g.briefAt) {
 		g.briefAt = s.Now.Add(briefGuests)
 		h.brief(s, l, g)
+		if l != nil && l.ringsOn(g) { // only the replies show whether the call still goes on
+			l.changed()
+			h.update(s, l)
+		}
 	}
 	if h.groups.due = invitation.Earliest(h.groups.due, g.briefAt); !g.rings {
 		h.groups.due = min(h.groups.due, g.until)
@@ -319,13 +337,14 @@ func (l *leg) hasArrived(a awaited) bool {
 }
 
 // ownGuests returns the users who have not arrived although this leg has invited them, or has answered their question
-// for a seat. A device cancels its invitations when it leaves, so only those that it has confirmed count after that.
+// for a seat. A device cancels its invitations when it leaves, so only those that it has confirmed count after that,
+// and those of an open call that goes on.
 func (l *leg) ownGuests(now Time) (out []Guest) {
 	if l.group == nil {
 		return nil
 	}
 	for _, g := range l.home.guests() {
-		canceled := l.stage.over() && !g.confirmed
+		canceled := l.stage.over() && !g.confirmed && !l.ringsOn(&g)
 		if g.rings && !canceled {
 			g.until = now.Add(wordTime)
 		}

@@ -127,6 +127,9 @@ func (l *leg) endCall(s *Step, end invitation.CallEnd, from origin) {
 	}
 	l.finale.end, l.finale.origin = &end, from
 	l.finale.at = s.Now
+	if l.group != nil {
+		l.group.outlastsHost = l.countPeers((*peer).seated) > 1
+	}
 	l.fire(onCallEnded)
 	l.home.delayEnd(l)
 }

@@ -59,8 +59,11 @@ func (l *leg) reportHearing(now Time, r *invitation.Leg) {
 		switch {
 		case slices.Contains(r.Group.Hears, p.user):
 			p.mutedAt = 0
-		case l.hears(p) && len(r.Group.Hears) > 0: // otherwise the report says when all media has stopped
+		case len(r.Group.Hears) == 0: // the report says when all media has stopped
+		case l.hears(p):
 			p.mutedAt = now
+		default: // media from others does not bring this member's back
+			p.mutedAt = l.mutedAt(p)
 		}
 	}
 	l.group.hears, l.group.namesHeard = r.Group.Hears, true

@@ -173,6 +173,23 @@ func (h *Home) Remove(s *Step, id invitation.ID, user invitation.User, text stri
 	return known
 }
 
+// EndForAll ends a group call of this device for all its members, on behalf of the back end. It also removes the users who
+// ring. It reports whether the device was in that call.
+func (h *Home) EndForAll(s *Step, id invitation.ID, text string) bool {
+	return h.atCall(s, id, func(l *leg) {
+		end := invitation.CallEnd{Reason: invitation.CallHungUp, Text: text}
+		if l.group != nil && l.admitted() {
+			l.group.removed = true
+			for _, m := range l.describeGroup(s.Now).Members[1:] {
+				if m.Status == ticket.Seated || m.Rings {
+					l.remove(s.Now, l.entryFor(s.Now, m.User), &end)
+				}
+			}
+		}
+		l.endCall(s, end, endedHere)
+	})
+}
+
 // knows reports whether another user is in the call, has been in it, or rings for it.
 func (l *leg) knows(now Time, user invitation.User) bool {
 	if l.group == nil {

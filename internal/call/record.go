@@ -226,7 +226,12 @@ func (l *leg) talkIfPresent(now Time, until time.Duration) time.Duration {
 	if last := t.find(l.last().user); last != nil && !leftAtKnownTime {
 		last.open = true // even if it is lost
 	}
-	t = t.extended(func(*span) time.Duration { return until })
+	t = t.extended(func(o *span) time.Duration {
+		if p := l.member(o.user); p != nil && p.known().mutedAt != 0 { // the later media came from other members
+			return min(until, l.own.clock(p.mutedAt))
+		}
+		return until
+	})
 	own := t.find(l.user())
 	own.until = max(own.until, until)
 	return t.talkUntil(own, until).Talk

@@ -53,6 +53,8 @@ type Effect struct {
 	Check    *Check       // find out whether the caller may invite the callee, and call [Home.Checked]; it may be dropped
 	Ended    *Ended       // tell the back end
 	Member   *MemberEvent // tell the back end
+	// CancelRing is an invitation to a group call that must stop ringing. It may be dropped.
+	CancelRing invitation.ID
 }
 
 // Check asks whether users may be in a call together. It is needed if no home has seen the leg's invitation, or if the

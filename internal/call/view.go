@@ -150,6 +150,10 @@ func (l *leg) endToShow(now Time) *invitation.CallEnd {
 		end = new(*end)
 		end.Talk = talk
 	}
+	if l.finale.alone && l.group != nil && l.group.waitsAlone {
+		end = new(*end)
+		end.NobodyCame = true
+	}
 	return end
 }
 

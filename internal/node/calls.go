@@ -26,8 +26,9 @@ func (n *Node) callOptions() *homes.CallOptions {
 		},
 		Send: n.sendCall, Decide: n.decideCall, Ended: n.callEnded, Silence: n.gateway.Silence, Ping: n.gateway.Ping,
 		Orders: func(user invitation.User) []call.Order { return n.orders.Of(user) }, Member: n.memberChanged,
-		Seated: func(d facts.Device) { n.drafts.Changed(d) },
-		Limits: func(user invitation.User) []call.StandingLimit { return n.orders.LimitsOf(user) },
+		CancelRing: n.cancelRing,
+		Seated:     func(d facts.Device) { n.drafts.Changed(d) },
+		Limits:     func(user invitation.User) []call.StandingLimit { return n.orders.LimitsOf(user) },
 	}
 	if n.config.LiveKit != nil {
 		options.Room = func(name string, user invitation.User, profile invitation.Profile) *invitation.Room {

@@ -65,6 +65,9 @@ const (
 	ExpectGuest      = "ExpectGuest"
 	ExpectGuestHere  = "ExpectGuestHere"
 
+	// AddForDevice passes a device's Add to the owner of its user. Its request is a peerpb.DeviceAdd.
+	AddForDevice = "AddForDevice"
+
 	// FindClaim asks the owner of a caller whether an open call of that caller is in progress. Its request is a
 	// peerpb.ClaimQuery, and its response a peerpb.PreparedAdd, which is empty if there is no such call.
 	FindClaim = "FindClaim"

@@ -64,7 +64,7 @@ func welcomeMessage(f ServerFrame) *clientpb.Welcome {
 	m := &clientpb.Welcome{
 		Stamp: f.Down.Welcome.Stamp, Tell: f.Down.Welcome.Tell, ServerTimeMs: unixMilliseconds(f.Time),
 		CallGraceMs: milliseconds(f.Down.Welcome.CallGrace), MaxAbsenceMs: milliseconds(f.Down.Welcome.MaxAbsence),
-		MaxMembers: uint32(f.Down.Welcome.MaxMembers),
+		MaxMembers: uint32(f.Down.Welcome.MaxMembers), Adds: f.Down.Welcome.Adds,
 	}
 	if f.Info == nil {
 		return m
@@ -166,6 +166,8 @@ func DecodeDown(codec Codec, data []byte) (ServerFrame, error) {
 		return missedFrame(m.Missed)
 	case *clientpb.ServerFrame_OngoingCalls:
 		return ongoingCallsFrame(m.OngoingCalls)
+	case *clientpb.ServerFrame_AddState:
+		return addStateFrame(m.AddState)
 	case *clientpb.ServerFrame_Ice:
 		return iceFrame(m.Ice)
 	case *clientpb.ServerFrame_History:
@@ -187,7 +189,7 @@ func welcomeFrame(m *clientpb.Welcome) ServerFrame {
 	return ServerFrame{
 		Down: invitation.Down{Welcome: &invitation.Welcome{
 			Stamp: m.GetStamp(), Tell: m.GetTell(), CallGrace: duration(m.GetCallGraceMs()),
-			MaxAbsence: duration(m.GetMaxAbsenceMs()), MaxMembers: int(m.GetMaxMembers()),
+			MaxAbsence: duration(m.GetMaxAbsenceMs()), MaxMembers: int(m.GetMaxMembers()), Adds: m.GetAdds(),
 		}},
 		Info: &Info{
 			Version:      m.GetVersion(),
@@ -206,6 +208,7 @@ func welcomeFrame(m *clientpb.Welcome) ServerFrame {
 			MissedSeen:     m.GetMissedSeen(),
 			History:        m.GetHistory(),
 			OngoingCalls:   m.GetMaxAbsenceMs() != 0,
+			Adds:           m.GetAdds(),
 			ICE:            m.GetIce(),
 			DoNotDisturb:   m.GetDoNotDisturb(),
 			MaxMessage:     m.GetMaxMessageBytes(),

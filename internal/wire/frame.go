@@ -77,6 +77,8 @@ type Info struct {
 	History bool
 	// OngoingCalls means that the node answers a [CallsQuery]. The decoder derives it from the Welcome's MaxAbsence.
 	OngoingCalls bool
+	// Adds means that the node answers an [Add]. The decoder copies it from the Welcome.
+	Adds bool
 	// ICE means that the node answers an [ICEQuery].
 	ICE bool
 	// DoNotDisturb means that the node knows the request [DoNotDisturb].

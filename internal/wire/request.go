@@ -25,9 +25,10 @@ type RequestBody interface {
 type Reply struct {
 	ID         uint64
 	Error      invitation.CallError
-	RetryAfter time.Duration // with LimitExceeded and Unavailable: when to ask again
-	Message    string        // with InvalidArgument: what is wrong, for people. Only a [PushAnswer] carries it
-	Body       ReplyBody     // also set with an error, because its type selects the frame
+	RetryAfter time.Duration    // with LimitExceeded and Unavailable: when to ask again
+	Message    string           // what is wrong, for people. Only a [PushAnswer] and an [AddState] carry it
+	Cause      invitation.Cause // only an [AddState] carries it
+	Body       ReplyBody        // also set with an error, because its type selects the frame
 }
 
 // ReplyBody is the part of a [Reply] that depends on its kind.
@@ -35,12 +36,12 @@ type ReplyBody interface {
 	encode(r *Reply) *clientpb.ServerFrame
 }
 
-// Refusal returns the message of r, or nil if it has none.
+// Refusal returns the cause and the message of r, or nil if it has neither.
 func (r *Reply) Refusal() *invitation.Refusal {
-	if r.Message == "" {
+	if r.Message == "" && r.Cause == "" {
 		return nil
 	}
-	return &invitation.Refusal{Message: r.Message}
+	return &invitation.Refusal{Cause: r.Cause, Message: r.Message}
 }
 
 func (r *Reply) code() clientpb.InvitationApiCallError {
@@ -73,6 +74,9 @@ func replyFrame(name string, m replyMessage, body ReplyBody) (ServerFrame, error
 	}
 	if explained, ok := m.(interface{ GetMessage() string }); ok {
 		r.Message = explained.GetMessage()
+	}
+	if explained, ok := m.(interface{ GetCause() string }); ok {
+		r.Cause = invitation.Cause(explained.GetCause())
 	}
 	return ServerFrame{Reply: r}, nil
 }

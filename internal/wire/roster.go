@@ -16,7 +16,7 @@ func RosterMessage(r *invitation.Roster) *clientpb.Roster {
 	for _, m := range r.Members {
 		out.Members = append(out.Members, &clientpb.CallMember{
 			User: string(m.User), Name: m.Profile.Name, Picture: m.Profile.Picture, State: clientpb.MemberState(m.State),
-			LegId: m.LegID, Hold: m.Hold, Leads: m.Leads,
+			LegId: m.LegID, Hold: m.Hold, Leads: m.Leads, Cancelable: m.Cancelable,
 			Muted: m.Inputs.Muted, CameraOff: m.Inputs.CameraOff, Microphone: clientpb.Microphone(m.Inputs.Microphone),
 		})
 	}
@@ -37,6 +37,7 @@ func parseRoster(r *clientpb.Roster) *invitation.Roster {
 		out.Members = append(out.Members, invitation.Member{
 			User: invitation.User(m.GetUser()), Profile: invitation.Profile{Name: m.GetName(), Picture: m.GetPicture()},
 			State: state, LegID: m.GetLegId(), Hold: m.GetHold(), Leads: m.GetLeads(), Inputs: parseInputs(m),
+			Cancelable: m.GetCancelable(),
 		})
 	}
 	return out

@@ -154,7 +154,7 @@ func callEndMessage(e *invitation.CallEnd) *clientpb.CallEnd {
 	}
 	return &clientpb.CallEnd{
 		Reason: clientpb.CallEndReason(e.Reason), By: clientpb.Side(e.By), Text: e.Text, TalkMs: milliseconds(e.Talk),
-		Moved: e.Moved, TimeLimit: e.TimeLimit,
+		Moved: e.Moved, TimeLimit: e.TimeLimit, NobodyCame: e.NobodyCame,
 	}
 }
 
@@ -169,7 +169,7 @@ func parseCallEnd(m *clientpb.CallEnd) (*invitation.CallEnd, error) {
 	}
 	return &invitation.CallEnd{
 		Reason: invitation.CallEndReason(reason), By: invitation.Side(by), Text: m.GetText(), Talk: duration(m.GetTalkMs()),
-		Moved: m.GetMoved(), TimeLimit: m.GetTimeLimit(),
+		Moved: m.GetMoved(), TimeLimit: m.GetTimeLimit(), NobodyCame: m.GetNobodyCame(),
 	}, nil
 }
 

@@ -65,6 +65,8 @@ func decodeUp(codec Codec, data []byte) (ClientFrame, error) {
 		return missedQueryFrame(m.QueryMissed)
 	case *clientpb.ClientFrame_QueryCalls:
 		return requestFrame("query for calls", m.QueryCalls.GetRequestId(), CallsQuery{})
+	case *clientpb.ClientFrame_Add:
+		return addFrame(m.Add)
 	case *clientpb.ClientFrame_QueryIce:
 		return requestFrame("query for ICE servers", m.QueryIce.GetRequestId(), ICEQuery{})
 	case *clientpb.ClientFrame_QueryHistory:

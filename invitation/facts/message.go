@@ -57,6 +57,8 @@ type Busy struct {
 	// Except is the user whose calls still ring: the other side of a call in which a device is disconnected. It can also
 	// be a result of [MembersOf].
 	Except invitation.User
+	// With is the other user of the only call that makes the user busy. A transfer from that user still rings.
+	With invitation.User
 }
 
 // MembersOf returns the [Busy.Except] that lets the invitations to a group call ring. It is not a valid user id.
@@ -71,7 +73,7 @@ func (b Busy) OrNil() *Busy {
 }
 
 // Refuses reports whether the invitation is refused. That is the case while the user is busy, unless a device has
-// already shown the invitation, it is important, or its caller is b.Except. b may be nil.
+// already shown the invitation, it is important, its caller is b.Except, or it is a transfer from b.With. b may be nil.
 func (b *Busy) Refuses(now Time, f *Facts) bool {
 	if b == nil || b.Until <= now {
 		return false
@@ -80,7 +82,13 @@ func (b *Busy) Refuses(now Time, f *Facts) bool {
 	if adds := f.Invite.Adds; adds != nil && adds.Roster != nil && b.Except == MembersOf(adds.Roster.ID) {
 		callsBack = true
 	}
-	return !f.Invite.Important && !callsBack && f.State().Stage == invitation.Offering
+	rings := f.Invite.Important || callsBack || b.Consults(f.Invite)
+	return !rings && f.State().Stage == invitation.Offering
+}
+
+// Consults reports whether an invitation takes the user from the call with b.With into another call of that user.
+func (b *Busy) Consults(t *invitation.Terms) bool {
+	return t.Adds.Adder().Consulted && b.With == t.Caller
 }
 
 // Registered is a message from the directory to a home about its device.

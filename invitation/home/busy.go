@@ -37,9 +37,14 @@ func (h *Home) setBusy(now Time, b facts.Busy) {
 	}
 }
 
-// noteCallBack notes whether a new invitation comes from the user who may call back.
+// noteCallBack notes whether a new invitation comes from the user who may call back, or who may transfer a call.
 func (c *incoming) noteCallBack() {
-	if from := c.home.readLazy().calls.callBackFrom; from != "" && from == c.facts.Invite.Caller && c.unseen() {
+	calls, terms := &c.home.readLazy().calls, c.facts.Invite
+	switch busy := (facts.Busy{With: calls.transferFrom}); {
+	case !c.unseen():
+	case busy.Consults(terms):
+		c.consults = true
+	case calls.callBackFrom != "" && calls.callBackFrom == terms.Caller:
 		c.callsBack = true
 	}
 }

@@ -96,6 +96,7 @@ type calls struct {
 	accepting    bool
 	busyUntil    Time            // 0: no call makes the user busy
 	callBackFrom invitation.User // see [Home.AllowCallBack]
+	transferFrom invitation.User // see [Home.AllowTransfer]
 }
 
 // SetCalls tells the home whether the device has calls, and until when these calls make its user busy. A busyUntil of 0
@@ -107,9 +108,9 @@ type calls struct {
 // invitation rings. It would repeat its offer, and the directory would refuse it.
 func (h *Home) SetCalls(s *Step, hasCalls, accepting bool, busyUntil Time) {
 	before := h.readLazy().calls
-	now := calls{hasCalls, accepting, busyUntil, before.callBackFrom}
+	now := calls{hasCalls, accepting, busyUntil, before.callBackFrom, before.transferFrom}
 	if busyUntil == 0 {
-		now.callBackFrom = ""
+		now.callBackFrom, now.transferFrom = "", ""
 	}
 	if now == before {
 		return
@@ -135,6 +136,19 @@ func (h *Home) AllowCallBack(s *Step, peer invitation.User) {
 	}
 }
 
+// AllowTransfer lets a transfer from peer ring although a call makes the user busy. peer is the only other user in the
+// device's only call, or "". Call it before the SetCalls that makes the user busy, so that one registration has both.
+func (h *Home) AllowTransfer(s *Step, peer invitation.User) {
+	if peer == h.readLazy().calls.transferFrom {
+		return
+	}
+	h.writeLazy().calls.transferFrom = peer
+	if h.inCall() {
+		h.registration.start(s.Now)
+		h.finish(s)
+	}
+}
+
 // inCall reports whether an answered call makes the user busy.
 func (h *Home) inCall() bool { return h.readLazy().calls.busyUntil != 0 }
 
@@ -149,5 +163,5 @@ func (h *Home) currentBusy(now Time) facts.Busy {
 	case now < l.busy.Until:
 		return facts.Busy{Until: l.calls.busyUntil, Response: l.busy.Response}
 	}
-	return facts.Busy{Until: l.calls.busyUntil, Except: l.calls.callBackFrom}
+	return facts.Busy{Until: l.calls.busyUntil, Except: l.calls.callBackFrom, With: l.calls.transferFrom}
 }

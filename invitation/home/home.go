@@ -239,6 +239,9 @@ func (h *Home) logOut(s *Step, why invitation.End) {
 	h.writeLazy().logoutAt = s.Now
 	h.setBusy(s.Now, facts.Busy{})
 	h.cancelAll(s, invitation.LocalIdle)
+	for _, c := range h.incoming {
+		c.askCaller(s)
+	}
 }
 
 // endConnection closes the connection after a logout.

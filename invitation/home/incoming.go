@@ -37,6 +37,7 @@ type incoming struct {
 	disowned    bool // the caller's side has removed the invitation, and does not know its outcome
 	callOpened  bool // see [Home.OpenCall]
 	callsBack   bool // the caller is the other side of the device's call; see [Home.AllowCallBack]
+	consults    bool // the caller transfers another call to the device; see [Home.AllowTransfer]
 	unreported  bool // the device may have the invitation, and was asked for its report; see checkReported
 	// viewChanged is set after a pause or a change of the members. The caller may have gone to another node meanwhile,
 	// whose invitation has not found this home.
@@ -85,7 +86,7 @@ func (c *incoming) remoteState() invitation.RemoteState {
 // notice returns the current state for the device. c.facts.Invite must be set.
 func (c *incoming) notice(now Time) invitation.Notice {
 	n := c.facts.Notice(c.state, invitation.Callee, c.home.device.Name, now)
-	n.Interrupts = n.Interrupts || c.callsBack
+	n.Interrupts = n.Interrupts || c.callsBack || c.consults
 	c.keepSentOutcome(&n)
 	return n
 }
@@ -431,6 +432,8 @@ func (c *incoming) repeatDue(s *Step, r *facts.Recipient, ringing, needsOffer bo
 		return c.retry.due(s.Now, retryLast)
 	case replied:
 		return c.retry.due(s.Now, retryReply)
+	case c.home.logout != 0 && c.awaitsCaller(): // the logout waits for the answer
+		return c.retry.due(s.Now, retryReply)
 	case r.Seen && live:
 		return c.pollDue(s)
 	case r.Seen:
@@ -470,12 +473,25 @@ func (c *incoming) pollDue(s *Step) bool {
 }
 
 // awaitsEnd reports whether the device must stay connected after a logout. That is the case if its accept is confirmed
-// and its report is missing, or if it has reported "accepted" and the invitation is not settled. After a late confirm
+// and its report is missing, or if it has reported "accepted" and the caller may not know that. After a late confirm
 // the caller waits for the report, even though the device was sent a failure.
 func (c *incoming) awaitsEnd() bool {
 	end, sent := c.recipient().End, c.exchange.last.remote
 	confirmedTooLate := c.sentOtherOutcome() && c.remoteState() == invitation.RemoteAccepted
 	notReported := end == invitation.RemoteIdle && (sent == invitation.RemoteAccepted || confirmedTooLate)
-	notSettled := end == invitation.RemoteAccepted && !c.settled
-	return notReported || notSettled
+	return notReported || c.awaitsCaller()
+}
+
+// awaitsCaller reports whether the device has reported "accepted", and the caller's device is not known to have an
+// outcome. The invitation may be settled much later, because that needs the reports of the callee's other devices.
+func (c *incoming) awaitsCaller() bool {
+	return c.recipient().End == invitation.RemoteAccepted && !c.settled && c.facts.CallerEnd == invitation.LocalIdle
+}
+
+// askCaller makes the copy ask the invitation for the caller's outcome now, if the logout waits for that.
+func (c *incoming) askCaller(s *Step) {
+	if c.awaitsCaller() {
+		c.retry = retry{at: s.Now}
+		c.update(s, nil)
+	}
 }

@@ -2247,7 +2247,10 @@ type HangUpRequest struct {
 	// The invitation's id or uuid, but not its call_uuid, or the id of a group call. Empty: all calls of the user.
 	InvitationId string `protobuf:"bytes,2,opt,name=invitation_id,json=invitationId,proto3" json:"invitation_id,omitempty"`
 	// For the apps of both sides, at most 256 bytes.
-	Text          string `protobuf:"bytes,3,opt,name=text,proto3" json:"text,omitempty"`
+	Text string `protobuf:"bytes,3,opt,name=text,proto3" json:"text,omitempty"`
+	// A group call ends for all its members, and its rings stop. Without this field the others go on. It needs
+	// invitation_id, and a user who is in the call now.
+	Everybody     bool `protobuf:"varint,4,opt,name=everybody,proto3" json:"everybody,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2301,6 +2304,13 @@ func (x *HangUpRequest) GetText() string {
 		return x.Text
 	}
 	return ""
+}
+
+func (x *HangUpRequest) GetEverybody() bool {
+	if x != nil {
+		return x.Everybody
+	}
+	return false
 }
 
 // HangUpResponse has the calls that this request has ended, as they were before.
@@ -6204,11 +6214,12 @@ const file_ringfleet_api_v1_api_proto_rawDesc = "" +
 	"\x04user\x18\x01 \x01(\tR\x04user\"\x83\x01\n" +
 	"\x15ListUserCallsResponse\x12,\n" +
 	"\x05calls\x18\x01 \x03(\v2\x16.ringfleet.api.v1.CallR\x05calls\x12<\n" +
-	"\bjoinable\x18\x02 \x03(\v2 .ringfleet.client.v1.OngoingCallR\bjoinable\"\\\n" +
+	"\bjoinable\x18\x02 \x03(\v2 .ringfleet.client.v1.OngoingCallR\bjoinable\"z\n" +
 	"\rHangUpRequest\x12\x12\n" +
 	"\x04user\x18\x01 \x01(\tR\x04user\x12#\n" +
 	"\rinvitation_id\x18\x02 \x01(\tR\finvitationId\x12\x12\n" +
-	"\x04text\x18\x03 \x01(\tR\x04text\">\n" +
+	"\x04text\x18\x03 \x01(\tR\x04text\x12\x1c\n" +
+	"\teverybody\x18\x04 \x01(\bR\teverybody\">\n" +
 	"\x0eHangUpResponse\x12,\n" +
 	"\x05calls\x18\x01 \x03(\v2\x16.ringfleet.api.v1.CallR\x05calls\"\x83\x01\n" +
 	"\x13SetCallLimitRequest\x12\x12\n" +

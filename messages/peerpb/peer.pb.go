@@ -1060,7 +1060,9 @@ type Terms struct {
 	// The time limit of the call that follows; 0: none.
 	MaxTalkSeconds uint32 `protobuf:"varint,14,opt,name=max_talk_seconds,json=maxTalkSeconds,proto3" json:"max_talk_seconds,omitempty"`
 	// The group call into which the invitation leads, encoded as in a ticket.
-	CallGroup     []byte `protobuf:"bytes,15,opt,name=call_group,json=callGroup,proto3" json:"call_group,omitempty"`
+	CallGroup []byte `protobuf:"bytes,15,opt,name=call_group,json=callGroup,proto3" json:"call_group,omitempty"`
+	// Present if the API's device sends the invitation for a device's Add.
+	Adder         *Adder `protobuf:"bytes,16,opt,name=adder,proto3" json:"adder,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1200,6 +1202,74 @@ func (x *Terms) GetCallGroup() []byte {
 	return nil
 }
 
+func (x *Terms) GetAdder() *Adder {
+	if x != nil {
+		return x.Adder
+	}
+	return nil
+}
+
+// Adder describes a device's Add.
+type Adder struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Device        string                 `protobuf:"bytes,1,opt,name=device,proto3" json:"device,omitempty"`
+	Transfer      bool                   `protobuf:"varint,2,opt,name=transfer,proto3" json:"transfer,omitempty"`
+	Consulted     bool                   `protobuf:"varint,3,opt,name=consulted,proto3" json:"consulted,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Adder) Reset() {
+	*x = Adder{}
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[5]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Adder) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Adder) ProtoMessage() {}
+
+func (x *Adder) ProtoReflect() protoreflect.Message {
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[5]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Adder.ProtoReflect.Descriptor instead.
+func (*Adder) Descriptor() ([]byte, []int) {
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{5}
+}
+
+func (x *Adder) GetDevice() string {
+	if x != nil {
+		return x.Device
+	}
+	return ""
+}
+
+func (x *Adder) GetTransfer() bool {
+	if x != nil {
+		return x.Transfer
+	}
+	return false
+}
+
+func (x *Adder) GetConsulted() bool {
+	if x != nil {
+		return x.Consulted
+	}
+	return false
+}
+
 // Outcomes carries records of ended invitations. A node sends them when their users move to another node. It also sends
 // the records that it has from the other side of a call, after the node that kept them was lost.
 type Outcomes struct {
@@ -1212,7 +1282,7 @@ type Outcomes struct {
 
 func (x *Outcomes) Reset() {
 	*x = Outcomes{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[5]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1224,7 +1294,7 @@ func (x *Outcomes) String() string {
 func (*Outcomes) ProtoMessage() {}
 
 func (x *Outcomes) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[5]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1237,7 +1307,7 @@ func (x *Outcomes) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Outcomes.ProtoReflect.Descriptor instead.
 func (*Outcomes) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{5}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *Outcomes) GetOutcomes() []*RememberedOutcome {
@@ -1256,7 +1326,7 @@ type OutcomesHeard struct {
 
 func (x *OutcomesHeard) Reset() {
 	*x = OutcomesHeard{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[6]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1268,7 +1338,7 @@ func (x *OutcomesHeard) String() string {
 func (*OutcomesHeard) ProtoMessage() {}
 
 func (x *OutcomesHeard) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[6]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1281,7 +1351,7 @@ func (x *OutcomesHeard) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OutcomesHeard.ProtoReflect.Descriptor instead.
 func (*OutcomesHeard) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{6}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{7}
 }
 
 // TakeEventsRequest asks a node to deliver events to the back end, because the sender is stopping.
@@ -1295,7 +1365,7 @@ type TakeEventsRequest struct {
 
 func (x *TakeEventsRequest) Reset() {
 	*x = TakeEventsRequest{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[7]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1307,7 +1377,7 @@ func (x *TakeEventsRequest) String() string {
 func (*TakeEventsRequest) ProtoMessage() {}
 
 func (x *TakeEventsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[7]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1320,7 +1390,7 @@ func (x *TakeEventsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TakeEventsRequest.ProtoReflect.Descriptor instead.
 func (*TakeEventsRequest) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{7}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *TakeEventsRequest) GetEvents() []*Event {
@@ -1339,7 +1409,7 @@ type TakeEventsResponse struct {
 
 func (x *TakeEventsResponse) Reset() {
 	*x = TakeEventsResponse{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[8]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1351,7 +1421,7 @@ func (x *TakeEventsResponse) String() string {
 func (*TakeEventsResponse) ProtoMessage() {}
 
 func (x *TakeEventsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[8]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1364,7 +1434,7 @@ func (x *TakeEventsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TakeEventsResponse.ProtoReflect.Descriptor instead.
 func (*TakeEventsResponse) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{8}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{9}
 }
 
 // StatusRequest asks a node for its state, for operators.
@@ -1376,7 +1446,7 @@ type StatusRequest struct {
 
 func (x *StatusRequest) Reset() {
 	*x = StatusRequest{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[9]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1388,7 +1458,7 @@ func (x *StatusRequest) String() string {
 func (*StatusRequest) ProtoMessage() {}
 
 func (x *StatusRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[9]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1401,7 +1471,7 @@ func (x *StatusRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StatusRequest.ProtoReflect.Descriptor instead.
 func (*StatusRequest) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{9}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{10}
 }
 
 // StatusResponse answers a StatusRequest.
@@ -1415,7 +1485,7 @@ type StatusResponse struct {
 
 func (x *StatusResponse) Reset() {
 	*x = StatusResponse{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[10]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1427,7 +1497,7 @@ func (x *StatusResponse) String() string {
 func (*StatusResponse) ProtoMessage() {}
 
 func (x *StatusResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[10]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1440,7 +1510,7 @@ func (x *StatusResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StatusResponse.ProtoReflect.Descriptor instead.
 func (*StatusResponse) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{10}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *StatusResponse) GetStatus() []byte {
@@ -1464,7 +1534,7 @@ type PresenceRequest struct {
 
 func (x *PresenceRequest) Reset() {
 	*x = PresenceRequest{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[11]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1476,7 +1546,7 @@ func (x *PresenceRequest) String() string {
 func (*PresenceRequest) ProtoMessage() {}
 
 func (x *PresenceRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[11]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1489,7 +1559,7 @@ func (x *PresenceRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PresenceRequest.ProtoReflect.Descriptor instead.
 func (*PresenceRequest) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{11}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *PresenceRequest) GetUsers() []string {
@@ -1518,7 +1588,7 @@ type PresenceResponse struct {
 
 func (x *PresenceResponse) Reset() {
 	*x = PresenceResponse{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[12]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1530,7 +1600,7 @@ func (x *PresenceResponse) String() string {
 func (*PresenceResponse) ProtoMessage() {}
 
 func (x *PresenceResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[12]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1543,7 +1613,7 @@ func (x *PresenceResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PresenceResponse.ProtoReflect.Descriptor instead.
 func (*PresenceResponse) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{12}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *PresenceResponse) GetOnline() []string {
@@ -1574,7 +1644,7 @@ type HomeLookRequest struct {
 
 func (x *HomeLookRequest) Reset() {
 	*x = HomeLookRequest{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[13]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1586,7 +1656,7 @@ func (x *HomeLookRequest) String() string {
 func (*HomeLookRequest) ProtoMessage() {}
 
 func (x *HomeLookRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[13]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1599,7 +1669,7 @@ func (x *HomeLookRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HomeLookRequest.ProtoReflect.Descriptor instead.
 func (*HomeLookRequest) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{13}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *HomeLookRequest) GetDevice() *DeviceName {
@@ -1628,7 +1698,7 @@ type HomeLookResponse struct {
 
 func (x *HomeLookResponse) Reset() {
 	*x = HomeLookResponse{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[14]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1640,7 +1710,7 @@ func (x *HomeLookResponse) String() string {
 func (*HomeLookResponse) ProtoMessage() {}
 
 func (x *HomeLookResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[14]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1653,7 +1723,7 @@ func (x *HomeLookResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HomeLookResponse.ProtoReflect.Descriptor instead.
 func (*HomeLookResponse) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{14}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *HomeLookResponse) GetDevices() []*KnownDevice {
@@ -1685,7 +1755,7 @@ type KnownDevice struct {
 
 func (x *KnownDevice) Reset() {
 	*x = KnownDevice{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[15]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1697,7 +1767,7 @@ func (x *KnownDevice) String() string {
 func (*KnownDevice) ProtoMessage() {}
 
 func (x *KnownDevice) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[15]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1710,7 +1780,7 @@ func (x *KnownDevice) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use KnownDevice.ProtoReflect.Descriptor instead.
 func (*KnownDevice) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{15}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *KnownDevice) GetName() string {
@@ -1776,7 +1846,7 @@ type KnownInvitation struct {
 
 func (x *KnownInvitation) Reset() {
 	*x = KnownInvitation{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[16]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1788,7 +1858,7 @@ func (x *KnownInvitation) String() string {
 func (*KnownInvitation) ProtoMessage() {}
 
 func (x *KnownInvitation) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[16]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1801,7 +1871,7 @@ func (x *KnownInvitation) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use KnownInvitation.ProtoReflect.Descriptor instead.
 func (*KnownInvitation) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{16}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *KnownInvitation) GetTerms() *Terms {
@@ -1915,7 +1985,7 @@ type SayForRequest struct {
 
 func (x *SayForRequest) Reset() {
 	*x = SayForRequest{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[17]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1927,7 +1997,7 @@ func (x *SayForRequest) String() string {
 func (*SayForRequest) ProtoMessage() {}
 
 func (x *SayForRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[17]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1940,7 +2010,7 @@ func (x *SayForRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SayForRequest.ProtoReflect.Descriptor instead.
 func (*SayForRequest) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{17}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *SayForRequest) GetDevice() *DeviceName {
@@ -1973,7 +2043,7 @@ type SayForResponse struct {
 
 func (x *SayForResponse) Reset() {
 	*x = SayForResponse{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[18]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1985,7 +2055,7 @@ func (x *SayForResponse) String() string {
 func (*SayForResponse) ProtoMessage() {}
 
 func (x *SayForResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[18]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1998,7 +2068,7 @@ func (x *SayForResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SayForResponse.ProtoReflect.Descriptor instead.
 func (*SayForResponse) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{18}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{19}
 }
 
 // AgentCall is a value of the replicated table "calls": a call that the API makes on behalf of a user, in the state
@@ -2040,13 +2110,14 @@ type AgentCall struct {
 	Video          bool               `protobuf:"varint,25,opt,name=video,proto3" json:"video,omitempty"`
 	// As in Terms. A live call with this field also has ended, so that an older node does not resume it as a call of two.
 	CallGroup     []byte `protobuf:"bytes,26,opt,name=call_group,json=callGroup,proto3" json:"call_group,omitempty"`
+	Adder         *Adder `protobuf:"bytes,27,opt,name=adder,proto3" json:"adder,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *AgentCall) Reset() {
 	*x = AgentCall{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[19]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2058,7 +2129,7 @@ func (x *AgentCall) String() string {
 func (*AgentCall) ProtoMessage() {}
 
 func (x *AgentCall) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[19]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2071,7 +2142,7 @@ func (x *AgentCall) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AgentCall.ProtoReflect.Descriptor instead.
 func (*AgentCall) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{19}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *AgentCall) GetCaller() string {
@@ -2256,6 +2327,13 @@ func (x *AgentCall) GetCallGroup() []byte {
 	return nil
 }
 
+func (x *AgentCall) GetAdder() *Adder {
+	if x != nil {
+		return x.Adder
+	}
+	return nil
+}
+
 // AgentInvitation is one invitation of an AgentCall.
 type AgentInvitation struct {
 	state  protoimpl.MessageState `protogen:"open.v1"`
@@ -2276,7 +2354,7 @@ type AgentInvitation struct {
 
 func (x *AgentInvitation) Reset() {
 	*x = AgentInvitation{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[20]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2288,7 +2366,7 @@ func (x *AgentInvitation) String() string {
 func (*AgentInvitation) ProtoMessage() {}
 
 func (x *AgentInvitation) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[20]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2301,7 +2379,7 @@ func (x *AgentInvitation) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AgentInvitation.ProtoReflect.Descriptor instead.
 func (*AgentInvitation) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{20}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *AgentInvitation) GetCallee() string {
@@ -2364,7 +2442,7 @@ type AnswerRequest struct {
 
 func (x *AnswerRequest) Reset() {
 	*x = AnswerRequest{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[21]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2376,7 +2454,7 @@ func (x *AnswerRequest) String() string {
 func (*AnswerRequest) ProtoMessage() {}
 
 func (x *AnswerRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[21]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2389,7 +2467,7 @@ func (x *AnswerRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AnswerRequest.ProtoReflect.Descriptor instead.
 func (*AnswerRequest) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{21}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *AnswerRequest) GetCaller() string {
@@ -2443,7 +2521,7 @@ type AnswerResponse struct {
 
 func (x *AnswerResponse) Reset() {
 	*x = AnswerResponse{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[22]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2455,7 +2533,7 @@ func (x *AnswerResponse) String() string {
 func (*AnswerResponse) ProtoMessage() {}
 
 func (x *AnswerResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[22]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2468,7 +2546,7 @@ func (x *AnswerResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AnswerResponse.ProtoReflect.Descriptor instead.
 func (*AnswerResponse) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{22}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{23}
 }
 
 // SeenMark says up to when a user has seen the missed calls. As a request it raises the user's mark, and as the
@@ -2484,7 +2562,7 @@ type SeenMark struct {
 
 func (x *SeenMark) Reset() {
 	*x = SeenMark{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[23]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2496,7 +2574,7 @@ func (x *SeenMark) String() string {
 func (*SeenMark) ProtoMessage() {}
 
 func (x *SeenMark) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[23]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2509,7 +2587,7 @@ func (x *SeenMark) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SeenMark.ProtoReflect.Descriptor instead.
 func (*SeenMark) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{23}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *SeenMark) GetUser() string {
@@ -2565,7 +2643,7 @@ type RememberedOutcome struct {
 
 func (x *RememberedOutcome) Reset() {
 	*x = RememberedOutcome{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[24]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2577,7 +2655,7 @@ func (x *RememberedOutcome) String() string {
 func (*RememberedOutcome) ProtoMessage() {}
 
 func (x *RememberedOutcome) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[24]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2590,7 +2668,7 @@ func (x *RememberedOutcome) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RememberedOutcome.ProtoReflect.Descriptor instead.
 func (*RememberedOutcome) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{24}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *RememberedOutcome) GetInvitationId() []byte {
@@ -2766,7 +2844,7 @@ type Events struct {
 
 func (x *Events) Reset() {
 	*x = Events{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[25]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2778,7 +2856,7 @@ func (x *Events) String() string {
 func (*Events) ProtoMessage() {}
 
 func (x *Events) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[25]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2791,7 +2869,7 @@ func (x *Events) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Events.ProtoReflect.Descriptor instead.
 func (*Events) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{25}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *Events) GetFrom() string {
@@ -2870,7 +2948,7 @@ type InvitationIds struct {
 
 func (x *InvitationIds) Reset() {
 	*x = InvitationIds{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[26]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2882,7 +2960,7 @@ func (x *InvitationIds) String() string {
 func (*InvitationIds) ProtoMessage() {}
 
 func (x *InvitationIds) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[26]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2895,7 +2973,7 @@ func (x *InvitationIds) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InvitationIds.ProtoReflect.Descriptor instead.
 func (*InvitationIds) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{26}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *InvitationIds) GetIds() [][]byte {
@@ -2976,7 +3054,7 @@ type Event struct {
 
 func (x *Event) Reset() {
 	*x = Event{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[27]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2988,7 +3066,7 @@ func (x *Event) String() string {
 func (*Event) ProtoMessage() {}
 
 func (x *Event) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[27]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3001,7 +3079,7 @@ func (x *Event) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Event.ProtoReflect.Descriptor instead.
 func (*Event) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{27}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *Event) GetKind() EventKind {
@@ -3344,7 +3422,7 @@ type EventCallee struct {
 
 func (x *EventCallee) Reset() {
 	*x = EventCallee{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[28]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3356,7 +3434,7 @@ func (x *EventCallee) String() string {
 func (*EventCallee) ProtoMessage() {}
 
 func (x *EventCallee) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[28]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3369,7 +3447,7 @@ func (x *EventCallee) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EventCallee.ProtoReflect.Descriptor instead.
 func (*EventCallee) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{28}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *EventCallee) GetInvitationId() []byte {
@@ -3440,7 +3518,7 @@ type EventCall struct {
 
 func (x *EventCall) Reset() {
 	*x = EventCall{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[29]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3452,7 +3530,7 @@ func (x *EventCall) String() string {
 func (*EventCall) ProtoMessage() {}
 
 func (x *EventCall) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[29]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3465,7 +3543,7 @@ func (x *EventCall) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EventCall.ProtoReflect.Descriptor instead.
 func (*EventCall) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{29}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *EventCall) GetId() []byte {
@@ -3511,7 +3589,7 @@ type EventMember struct {
 
 func (x *EventMember) Reset() {
 	*x = EventMember{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[30]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3523,7 +3601,7 @@ func (x *EventMember) String() string {
 func (*EventMember) ProtoMessage() {}
 
 func (x *EventMember) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[30]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3536,7 +3614,7 @@ func (x *EventMember) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EventMember.ProtoReflect.Descriptor instead.
 func (*EventMember) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{30}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *EventMember) GetUser() string {
@@ -3626,7 +3704,7 @@ type Replicas struct {
 
 func (x *Replicas) Reset() {
 	*x = Replicas{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[31]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3638,7 +3716,7 @@ func (x *Replicas) String() string {
 func (*Replicas) ProtoMessage() {}
 
 func (x *Replicas) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[31]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3651,7 +3729,7 @@ func (x *Replicas) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Replicas.ProtoReflect.Descriptor instead.
 func (*Replicas) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{31}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *Replicas) GetFrom() string {
@@ -3700,7 +3778,7 @@ type ReplicaEntry struct {
 
 func (x *ReplicaEntry) Reset() {
 	*x = ReplicaEntry{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[32]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3712,7 +3790,7 @@ func (x *ReplicaEntry) String() string {
 func (*ReplicaEntry) ProtoMessage() {}
 
 func (x *ReplicaEntry) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[32]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3725,7 +3803,7 @@ func (x *ReplicaEntry) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReplicaEntry.ProtoReflect.Descriptor instead.
 func (*ReplicaEntry) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{32}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *ReplicaEntry) GetKey() []byte {
@@ -3781,7 +3859,7 @@ type ReplicaAck struct {
 
 func (x *ReplicaAck) Reset() {
 	*x = ReplicaAck{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[33]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3793,7 +3871,7 @@ func (x *ReplicaAck) String() string {
 func (*ReplicaAck) ProtoMessage() {}
 
 func (x *ReplicaAck) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[33]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3806,7 +3884,7 @@ func (x *ReplicaAck) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReplicaAck.ProtoReflect.Descriptor instead.
 func (*ReplicaAck) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{33}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *ReplicaAck) GetKey() []byte {
@@ -3855,7 +3933,7 @@ type NodeMeta struct {
 
 func (x *NodeMeta) Reset() {
 	*x = NodeMeta{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[34]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3867,7 +3945,7 @@ func (x *NodeMeta) String() string {
 func (*NodeMeta) ProtoMessage() {}
 
 func (x *NodeMeta) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[34]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3880,7 +3958,7 @@ func (x *NodeMeta) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NodeMeta.ProtoReflect.Descriptor instead.
 func (*NodeMeta) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{34}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *NodeMeta) GetCluster() string {
@@ -3986,7 +4064,7 @@ type GossipMessage struct {
 
 func (x *GossipMessage) Reset() {
 	*x = GossipMessage{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[35]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3998,7 +4076,7 @@ func (x *GossipMessage) String() string {
 func (*GossipMessage) ProtoMessage() {}
 
 func (x *GossipMessage) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[35]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4011,7 +4089,7 @@ func (x *GossipMessage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GossipMessage.ProtoReflect.Descriptor instead.
 func (*GossipMessage) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{35}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *GossipMessage) GetMessage() isGossipMessage_Message {
@@ -4116,7 +4194,7 @@ type Ping struct {
 
 func (x *Ping) Reset() {
 	*x = Ping{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[36]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4128,7 +4206,7 @@ func (x *Ping) String() string {
 func (*Ping) ProtoMessage() {}
 
 func (x *Ping) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[36]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4141,7 +4219,7 @@ func (x *Ping) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Ping.ProtoReflect.Descriptor instead.
 func (*Ping) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{36}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *Ping) GetToName() string {
@@ -4188,7 +4266,7 @@ type Pong struct {
 
 func (x *Pong) Reset() {
 	*x = Pong{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[37]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4200,7 +4278,7 @@ func (x *Pong) String() string {
 func (*Pong) ProtoMessage() {}
 
 func (x *Pong) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[37]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4213,7 +4291,7 @@ func (x *Pong) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Pong.ProtoReflect.Descriptor instead.
 func (*Pong) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{37}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *Pong) GetFromName() string {
@@ -4256,7 +4334,7 @@ type Connections struct {
 
 func (x *Connections) Reset() {
 	*x = Connections{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[38]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4268,7 +4346,7 @@ func (x *Connections) String() string {
 func (*Connections) ProtoMessage() {}
 
 func (x *Connections) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[38]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4281,7 +4359,7 @@ func (x *Connections) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Connections.ProtoReflect.Descriptor instead.
 func (*Connections) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{38}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *Connections) GetFromName() string {
@@ -4315,7 +4393,7 @@ type Probe struct {
 
 func (x *Probe) Reset() {
 	*x = Probe{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[39]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4327,7 +4405,7 @@ func (x *Probe) String() string {
 func (*Probe) ProtoMessage() {}
 
 func (x *Probe) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[39]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4340,7 +4418,7 @@ func (x *Probe) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Probe.ProtoReflect.Descriptor instead.
 func (*Probe) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{39}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *Probe) GetNumber() uint64 {
@@ -4389,7 +4467,7 @@ type ProbeAnswer struct {
 
 func (x *ProbeAnswer) Reset() {
 	*x = ProbeAnswer{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[40]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4401,7 +4479,7 @@ func (x *ProbeAnswer) String() string {
 func (*ProbeAnswer) ProtoMessage() {}
 
 func (x *ProbeAnswer) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[40]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4414,7 +4492,7 @@ func (x *ProbeAnswer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ProbeAnswer.ProtoReflect.Descriptor instead.
 func (*ProbeAnswer) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{40}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *ProbeAnswer) GetNumber() uint64 {
@@ -4453,7 +4531,7 @@ type Hello struct {
 
 func (x *Hello) Reset() {
 	*x = Hello{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[41]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4465,7 +4543,7 @@ func (x *Hello) String() string {
 func (*Hello) ProtoMessage() {}
 
 func (x *Hello) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[41]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4478,7 +4556,7 @@ func (x *Hello) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Hello.ProtoReflect.Descriptor instead.
 func (*Hello) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{41}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *Hello) GetCluster() string {
@@ -4563,7 +4641,7 @@ type HelloAnswer struct {
 
 func (x *HelloAnswer) Reset() {
 	*x = HelloAnswer{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[42]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4575,7 +4653,7 @@ func (x *HelloAnswer) String() string {
 func (*HelloAnswer) ProtoMessage() {}
 
 func (x *HelloAnswer) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[42]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4588,7 +4666,7 @@ func (x *HelloAnswer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HelloAnswer.ProtoReflect.Descriptor instead.
 func (*HelloAnswer) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{42}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *HelloAnswer) GetRefusal() Refusal {
@@ -4656,7 +4734,7 @@ type HomeMessage struct {
 
 func (x *HomeMessage) Reset() {
 	*x = HomeMessage{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[43]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4668,7 +4746,7 @@ func (x *HomeMessage) String() string {
 func (*HomeMessage) ProtoMessage() {}
 
 func (x *HomeMessage) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[43]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4681,7 +4759,7 @@ func (x *HomeMessage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HomeMessage.ProtoReflect.Descriptor instead.
 func (*HomeMessage) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{43}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *HomeMessage) GetFrom() *HomeAddress {
@@ -4779,7 +4857,7 @@ type HomeAddress struct {
 
 func (x *HomeAddress) Reset() {
 	*x = HomeAddress{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[44]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4791,7 +4869,7 @@ func (x *HomeAddress) String() string {
 func (*HomeAddress) ProtoMessage() {}
 
 func (x *HomeAddress) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[44]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4804,7 +4882,7 @@ func (x *HomeAddress) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HomeAddress.ProtoReflect.Descriptor instead.
 func (*HomeAddress) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{44}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *HomeAddress) GetNode() *Member {
@@ -4832,7 +4910,7 @@ type Member struct {
 
 func (x *Member) Reset() {
 	*x = Member{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[45]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4844,7 +4922,7 @@ func (x *Member) String() string {
 func (*Member) ProtoMessage() {}
 
 func (x *Member) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[45]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4857,7 +4935,7 @@ func (x *Member) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Member.ProtoReflect.Descriptor instead.
 func (*Member) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{45}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *Member) GetName() string {
@@ -4885,7 +4963,7 @@ type DeviceName struct {
 
 func (x *DeviceName) Reset() {
 	*x = DeviceName{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[46]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4897,7 +4975,7 @@ func (x *DeviceName) String() string {
 func (*DeviceName) ProtoMessage() {}
 
 func (x *DeviceName) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[46]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4910,7 +4988,7 @@ func (x *DeviceName) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeviceName.ProtoReflect.Descriptor instead.
 func (*DeviceName) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{46}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *DeviceName) GetUser() string {
@@ -4940,7 +5018,7 @@ type Place struct {
 
 func (x *Place) Reset() {
 	*x = Place{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[47]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4952,7 +5030,7 @@ func (x *Place) String() string {
 func (*Place) ProtoMessage() {}
 
 func (x *Place) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[47]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4965,7 +5043,7 @@ func (x *Place) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Place.ProtoReflect.Descriptor instead.
 func (*Place) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{47}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *Place) GetNumber() uint64 {
@@ -5013,14 +5091,16 @@ type Register struct {
 	// The device has said that its user takes calls: the Busy of each other device ends when that device is disconnected.
 	ReleaseBusy bool `protobuf:"varint,9,opt,name=release_busy,json=releaseBusy,proto3" json:"release_busy,omitempty"`
 	// With busy_us: the user whose calls still ring.
-	BusyExcept    string `protobuf:"bytes,10,opt,name=busy_except,json=busyExcept,proto3" json:"busy_except,omitempty"`
+	BusyExcept string `protobuf:"bytes,10,opt,name=busy_except,json=busyExcept,proto3" json:"busy_except,omitempty"`
+	// With busy_us: the user whose adds with consulted still ring.
+	BusyWith      string `protobuf:"bytes,11,opt,name=busy_with,json=busyWith,proto3" json:"busy_with,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Register) Reset() {
 	*x = Register{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[48]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5032,7 +5112,7 @@ func (x *Register) String() string {
 func (*Register) ProtoMessage() {}
 
 func (x *Register) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[48]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5045,7 +5125,7 @@ func (x *Register) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Register.ProtoReflect.Descriptor instead.
 func (*Register) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{48}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *Register) GetPlace() *Place {
@@ -5118,6 +5198,13 @@ func (x *Register) GetBusyExcept() string {
 	return ""
 }
 
+func (x *Register) GetBusyWith() string {
+	if x != nil {
+		return x.BusyWith
+	}
+	return ""
+}
+
 // Registered is what the directory sends to a home.
 type Registered struct {
 	state   protoimpl.MessageState `protogen:"open.v1"`
@@ -5142,7 +5229,7 @@ type Registered struct {
 
 func (x *Registered) Reset() {
 	*x = Registered{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[49]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5154,7 +5241,7 @@ func (x *Registered) String() string {
 func (*Registered) ProtoMessage() {}
 
 func (x *Registered) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[49]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5167,7 +5254,7 @@ func (x *Registered) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Registered.ProtoReflect.Descriptor instead.
 func (*Registered) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{49}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *Registered) GetNumber() uint64 {
@@ -5258,7 +5345,7 @@ type Sync struct {
 
 func (x *Sync) Reset() {
 	*x = Sync{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[50]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5270,7 +5357,7 @@ func (x *Sync) String() string {
 func (*Sync) ProtoMessage() {}
 
 func (x *Sync) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[50]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5283,7 +5370,7 @@ func (x *Sync) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Sync.ProtoReflect.Descriptor instead.
 func (*Sync) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{50}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *Sync) GetInvitationId() []byte {
@@ -5364,7 +5451,7 @@ type Facts struct {
 
 func (x *Facts) Reset() {
 	*x = Facts{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[51]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5376,7 +5463,7 @@ func (x *Facts) String() string {
 func (*Facts) ProtoMessage() {}
 
 func (x *Facts) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[51]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5389,7 +5476,7 @@ func (x *Facts) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Facts.ProtoReflect.Descriptor instead.
 func (*Facts) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{51}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *Facts) GetInvite() *Terms {
@@ -5487,7 +5574,7 @@ type Recipient struct {
 
 func (x *Recipient) Reset() {
 	*x = Recipient{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[52]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5499,7 +5586,7 @@ func (x *Recipient) String() string {
 func (*Recipient) ProtoMessage() {}
 
 func (x *Recipient) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[52]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5512,7 +5599,7 @@ func (x *Recipient) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Recipient.ProtoReflect.Descriptor instead.
 func (*Recipient) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{52}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *Recipient) GetName() string {
@@ -5613,7 +5700,7 @@ type Decision struct {
 
 func (x *Decision) Reset() {
 	*x = Decision{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[53]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5625,7 +5712,7 @@ func (x *Decision) String() string {
 func (*Decision) ProtoMessage() {}
 
 func (x *Decision) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[53]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5638,7 +5725,7 @@ func (x *Decision) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Decision.ProtoReflect.Descriptor instead.
 func (*Decision) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{53}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *Decision) GetNumber() uint64 {
@@ -5702,7 +5789,7 @@ type CallEnvelope struct {
 
 func (x *CallEnvelope) Reset() {
 	*x = CallEnvelope{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[54]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5714,7 +5801,7 @@ func (x *CallEnvelope) String() string {
 func (*CallEnvelope) ProtoMessage() {}
 
 func (x *CallEnvelope) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[54]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5727,7 +5814,7 @@ func (x *CallEnvelope) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallEnvelope.ProtoReflect.Descriptor instead.
 func (*CallEnvelope) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{54}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{55}
 }
 
 func (x *CallEnvelope) GetFrom() *HomeAddress {
@@ -5944,7 +6031,7 @@ type LegSync struct {
 
 func (x *LegSync) Reset() {
 	*x = LegSync{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[55]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5956,7 +6043,7 @@ func (x *LegSync) String() string {
 func (*LegSync) ProtoMessage() {}
 
 func (x *LegSync) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[55]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5969,7 +6056,7 @@ func (x *LegSync) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LegSync.ProtoReflect.Descriptor instead.
 func (*LegSync) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{55}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{56}
 }
 
 func (x *LegSync) GetInvitationId() []byte {
@@ -6184,7 +6271,7 @@ type LegEnd struct {
 
 func (x *LegEnd) Reset() {
 	*x = LegEnd{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[56]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6196,7 +6283,7 @@ func (x *LegEnd) String() string {
 func (*LegEnd) ProtoMessage() {}
 
 func (x *LegEnd) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[56]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6209,7 +6296,7 @@ func (x *LegEnd) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LegEnd.ProtoReflect.Descriptor instead.
 func (*LegEnd) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{56}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{57}
 }
 
 func (x *LegEnd) GetReason() uint32 {
@@ -6264,7 +6351,7 @@ type CallText struct {
 
 func (x *CallText) Reset() {
 	*x = CallText{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[57]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6276,7 +6363,7 @@ func (x *CallText) String() string {
 func (*CallText) ProtoMessage() {}
 
 func (x *CallText) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[57]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6289,7 +6376,7 @@ func (x *CallText) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallText.ProtoReflect.Descriptor instead.
 func (*CallText) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{57}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{58}
 }
 
 func (x *CallText) GetInvitationId() []byte {
@@ -6360,7 +6447,7 @@ type PeerText struct {
 
 func (x *PeerText) Reset() {
 	*x = PeerText{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[58]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[59]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6372,7 +6459,7 @@ func (x *PeerText) String() string {
 func (*PeerText) ProtoMessage() {}
 
 func (x *PeerText) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[58]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[59]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6385,7 +6472,7 @@ func (x *PeerText) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PeerText.ProtoReflect.Descriptor instead.
 func (*PeerText) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{58}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{59}
 }
 
 func (x *PeerText) GetStream() uint32 {
@@ -6421,7 +6508,7 @@ type PeerTextReceipt struct {
 
 func (x *PeerTextReceipt) Reset() {
 	*x = PeerTextReceipt{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[59]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[60]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6433,7 +6520,7 @@ func (x *PeerTextReceipt) String() string {
 func (*PeerTextReceipt) ProtoMessage() {}
 
 func (x *PeerTextReceipt) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[59]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[60]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6446,7 +6533,7 @@ func (x *PeerTextReceipt) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PeerTextReceipt.ProtoReflect.Descriptor instead.
 func (*PeerTextReceipt) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{59}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{60}
 }
 
 func (x *PeerTextReceipt) GetStream() uint32 {
@@ -6492,14 +6579,18 @@ type DeviceCallsRequest struct {
 	// For LimitCallHere: the version of the new limit must be above this version.
 	AfterVersion uint64 `protobuf:"varint,10,opt,name=after_version,json=afterVersion,proto3" json:"after_version,omitempty"`
 	// For ListCallsHere: also list the calls that may have ended elsewhere while the node was paused or cut off.
-	WithDormant   bool `protobuf:"varint,11,opt,name=with_dormant,json=withDormant,proto3" json:"with_dormant,omitempty"`
+	WithDormant bool `protobuf:"varint,11,opt,name=with_dormant,json=withDormant,proto3" json:"with_dormant,omitempty"`
+	// For ExpectGuest and ExpectGuestHere: as in Terms.
+	Adder *Adder `protobuf:"bytes,12,opt,name=adder,proto3" json:"adder,omitempty"`
+	// With a hang-up: a group call ends for all its members.
+	Everybody     bool `protobuf:"varint,13,opt,name=everybody,proto3" json:"everybody,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *DeviceCallsRequest) Reset() {
 	*x = DeviceCallsRequest{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[60]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[61]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6511,7 +6602,7 @@ func (x *DeviceCallsRequest) String() string {
 func (*DeviceCallsRequest) ProtoMessage() {}
 
 func (x *DeviceCallsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[60]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[61]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6524,7 +6615,7 @@ func (x *DeviceCallsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeviceCallsRequest.ProtoReflect.Descriptor instead.
 func (*DeviceCallsRequest) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{60}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{61}
 }
 
 func (x *DeviceCallsRequest) GetDevice() *DeviceName {
@@ -6604,6 +6695,181 @@ func (x *DeviceCallsRequest) GetWithDormant() bool {
 	return false
 }
 
+func (x *DeviceCallsRequest) GetAdder() *Adder {
+	if x != nil {
+		return x.Adder
+	}
+	return nil
+}
+
+func (x *DeviceCallsRequest) GetEverybody() bool {
+	if x != nil {
+		return x.Everybody
+	}
+	return false
+}
+
+// DeviceAdd is the request of the method AddForDevice: a device's Add, with what the device's home knows of the call. The
+// response is the API's AddMemberResponse.
+type DeviceAdd struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	User  string                 `protobuf:"bytes,1,opt,name=user,proto3" json:"user,omitempty"`
+	Adder *Adder                 `protobuf:"bytes,2,opt,name=adder,proto3" json:"adder,omitempty"`
+	// 16 bytes: the id of the device's leg.
+	CallId         []byte `protobuf:"bytes,3,opt,name=call_id,json=callId,proto3" json:"call_id,omitempty"`
+	Member         string `protobuf:"bytes,4,opt,name=member,proto3" json:"member,omitempty"`
+	Key            string `protobuf:"bytes,5,opt,name=key,proto3" json:"key,omitempty"`
+	Content        string `protobuf:"bytes,6,opt,name=content,proto3" json:"content,omitempty"`
+	NoResponseMs   uint32 `protobuf:"varint,7,opt,name=no_response_ms,json=noResponseMs,proto3" json:"no_response_ms,omitempty"`
+	ExpireMs       uint32 `protobuf:"varint,8,opt,name=expire_ms,json=expireMs,proto3" json:"expire_ms,omitempty"`
+	AcceptWindowMs uint32 `protobuf:"varint,9,opt,name=accept_window_ms,json=acceptWindowMs,proto3" json:"accept_window_ms,omitempty"`
+	GraceMs        uint32 `protobuf:"varint,10,opt,name=grace_ms,json=graceMs,proto3" json:"grace_ms,omitempty"`
+	LingerMs       uint32 `protobuf:"varint,11,opt,name=linger_ms,json=lingerMs,proto3" json:"linger_ms,omitempty"`
+	Cancel         bool   `protobuf:"varint,12,opt,name=cancel,proto3" json:"cancel,omitempty"`
+	// As in PreparedAdd. They apply only if the key is new.
+	CallGroup []byte `protobuf:"bytes,13,opt,name=call_group,json=callGroup,proto3" json:"call_group,omitempty"`
+	Cause     string `protobuf:"bytes,14,opt,name=cause,proto3" json:"cause,omitempty"`
+	// The URL of the user's picture.
+	Picture       string `protobuf:"bytes,15,opt,name=picture,proto3" json:"picture,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *DeviceAdd) Reset() {
+	*x = DeviceAdd{}
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[62]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *DeviceAdd) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*DeviceAdd) ProtoMessage() {}
+
+func (x *DeviceAdd) ProtoReflect() protoreflect.Message {
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[62]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use DeviceAdd.ProtoReflect.Descriptor instead.
+func (*DeviceAdd) Descriptor() ([]byte, []int) {
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{62}
+}
+
+func (x *DeviceAdd) GetUser() string {
+	if x != nil {
+		return x.User
+	}
+	return ""
+}
+
+func (x *DeviceAdd) GetAdder() *Adder {
+	if x != nil {
+		return x.Adder
+	}
+	return nil
+}
+
+func (x *DeviceAdd) GetCallId() []byte {
+	if x != nil {
+		return x.CallId
+	}
+	return nil
+}
+
+func (x *DeviceAdd) GetMember() string {
+	if x != nil {
+		return x.Member
+	}
+	return ""
+}
+
+func (x *DeviceAdd) GetKey() string {
+	if x != nil {
+		return x.Key
+	}
+	return ""
+}
+
+func (x *DeviceAdd) GetContent() string {
+	if x != nil {
+		return x.Content
+	}
+	return ""
+}
+
+func (x *DeviceAdd) GetNoResponseMs() uint32 {
+	if x != nil {
+		return x.NoResponseMs
+	}
+	return 0
+}
+
+func (x *DeviceAdd) GetExpireMs() uint32 {
+	if x != nil {
+		return x.ExpireMs
+	}
+	return 0
+}
+
+func (x *DeviceAdd) GetAcceptWindowMs() uint32 {
+	if x != nil {
+		return x.AcceptWindowMs
+	}
+	return 0
+}
+
+func (x *DeviceAdd) GetGraceMs() uint32 {
+	if x != nil {
+		return x.GraceMs
+	}
+	return 0
+}
+
+func (x *DeviceAdd) GetLingerMs() uint32 {
+	if x != nil {
+		return x.LingerMs
+	}
+	return 0
+}
+
+func (x *DeviceAdd) GetCancel() bool {
+	if x != nil {
+		return x.Cancel
+	}
+	return false
+}
+
+func (x *DeviceAdd) GetCallGroup() []byte {
+	if x != nil {
+		return x.CallGroup
+	}
+	return nil
+}
+
+func (x *DeviceAdd) GetCause() string {
+	if x != nil {
+		return x.Cause
+	}
+	return ""
+}
+
+func (x *DeviceAdd) GetPicture() string {
+	if x != nil {
+		return x.Picture
+	}
+	return ""
+}
+
 // PreparedAdd is the response of the methods PrepareAddHere and FindClaim. At most one field is set.
 type PreparedAdd struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -6617,7 +6883,7 @@ type PreparedAdd struct {
 
 func (x *PreparedAdd) Reset() {
 	*x = PreparedAdd{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[61]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[63]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6629,7 +6895,7 @@ func (x *PreparedAdd) String() string {
 func (*PreparedAdd) ProtoMessage() {}
 
 func (x *PreparedAdd) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[61]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[63]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6642,7 +6908,7 @@ func (x *PreparedAdd) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PreparedAdd.ProtoReflect.Descriptor instead.
 func (*PreparedAdd) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{61}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{63}
 }
 
 func (x *PreparedAdd) GetCallGroup() []byte {
@@ -6678,7 +6944,7 @@ type StandingOrder struct {
 
 func (x *StandingOrder) Reset() {
 	*x = StandingOrder{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[62]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[64]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6690,7 +6956,7 @@ func (x *StandingOrder) String() string {
 func (*StandingOrder) ProtoMessage() {}
 
 func (x *StandingOrder) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[62]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[64]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6703,7 +6969,7 @@ func (x *StandingOrder) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StandingOrder.ProtoReflect.Descriptor instead.
 func (*StandingOrder) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{62}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{64}
 }
 
 func (x *StandingOrder) GetUser() string {
@@ -6785,7 +7051,7 @@ type CallSeat struct {
 
 func (x *CallSeat) Reset() {
 	*x = CallSeat{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[63]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[65]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6797,7 +7063,7 @@ func (x *CallSeat) String() string {
 func (*CallSeat) ProtoMessage() {}
 
 func (x *CallSeat) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[63]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[65]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6810,7 +7076,7 @@ func (x *CallSeat) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallSeat.ProtoReflect.Descriptor instead.
 func (*CallSeat) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{63}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{65}
 }
 
 func (x *CallSeat) GetDevice() string {
@@ -6988,7 +7254,7 @@ type StandingLimit struct {
 
 func (x *StandingLimit) Reset() {
 	*x = StandingLimit{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[64]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[66]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7000,7 +7266,7 @@ func (x *StandingLimit) String() string {
 func (*StandingLimit) ProtoMessage() {}
 
 func (x *StandingLimit) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[64]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[66]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7013,7 +7279,7 @@ func (x *StandingLimit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StandingLimit.ProtoReflect.Descriptor instead.
 func (*StandingLimit) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{64}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{66}
 }
 
 func (x *StandingLimit) GetUser() string {
@@ -7053,7 +7319,7 @@ type StandingLogout struct {
 
 func (x *StandingLogout) Reset() {
 	*x = StandingLogout{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[65]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[67]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7065,7 +7331,7 @@ func (x *StandingLogout) String() string {
 func (*StandingLogout) ProtoMessage() {}
 
 func (x *StandingLogout) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[65]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[67]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7078,7 +7344,7 @@ func (x *StandingLogout) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StandingLogout.ProtoReflect.Descriptor instead.
 func (*StandingLogout) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{65}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{67}
 }
 
 func (x *StandingLogout) GetUser() string {
@@ -7124,7 +7390,7 @@ type CallLimit struct {
 
 func (x *CallLimit) Reset() {
 	*x = CallLimit{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[66]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[68]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7136,7 +7402,7 @@ func (x *CallLimit) String() string {
 func (*CallLimit) ProtoMessage() {}
 
 func (x *CallLimit) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[66]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[68]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7149,7 +7415,7 @@ func (x *CallLimit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallLimit.ProtoReflect.Descriptor instead.
 func (*CallLimit) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{66}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{68}
 }
 
 func (x *CallLimit) GetCallId() []byte {
@@ -7187,7 +7453,7 @@ type CallOrder struct {
 
 func (x *CallOrder) Reset() {
 	*x = CallOrder{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[67]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[69]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7199,7 +7465,7 @@ func (x *CallOrder) String() string {
 func (*CallOrder) ProtoMessage() {}
 
 func (x *CallOrder) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[67]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[69]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7212,7 +7478,7 @@ func (x *CallOrder) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallOrder.ProtoReflect.Descriptor instead.
 func (*CallOrder) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{67}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{69}
 }
 
 func (x *CallOrder) GetInvitationId() []byte {
@@ -7266,7 +7532,7 @@ type CallGroup struct {
 
 func (x *CallGroup) Reset() {
 	*x = CallGroup{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[68]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[70]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7278,7 +7544,7 @@ func (x *CallGroup) String() string {
 func (*CallGroup) ProtoMessage() {}
 
 func (x *CallGroup) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[68]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[70]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7291,7 +7557,7 @@ func (x *CallGroup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallGroup.ProtoReflect.Descriptor instead.
 func (*CallGroup) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{68}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{70}
 }
 
 func (x *CallGroup) GetCallId() []byte {
@@ -7398,7 +7664,7 @@ type CallMember struct {
 
 func (x *CallMember) Reset() {
 	*x = CallMember{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[69]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[71]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7410,7 +7676,7 @@ func (x *CallMember) String() string {
 func (*CallMember) ProtoMessage() {}
 
 func (x *CallMember) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[69]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[71]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7423,7 +7689,7 @@ func (x *CallMember) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallMember.ProtoReflect.Descriptor instead.
 func (*CallMember) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{69}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{71}
 }
 
 func (x *CallMember) GetUser() string {
@@ -7606,7 +7872,7 @@ type CallTally struct {
 
 func (x *CallTally) Reset() {
 	*x = CallTally{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[70]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[72]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7618,7 +7884,7 @@ func (x *CallTally) String() string {
 func (*CallTally) ProtoMessage() {}
 
 func (x *CallTally) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[70]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[72]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7631,7 +7897,7 @@ func (x *CallTally) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallTally.ProtoReflect.Descriptor instead.
 func (*CallTally) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{70}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{72}
 }
 
 func (x *CallTally) GetUntilUs() int64 {
@@ -7671,7 +7937,7 @@ type CallGuest struct {
 
 func (x *CallGuest) Reset() {
 	*x = CallGuest{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[71]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[73]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7683,7 +7949,7 @@ func (x *CallGuest) String() string {
 func (*CallGuest) ProtoMessage() {}
 
 func (x *CallGuest) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[71]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[73]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7696,7 +7962,7 @@ func (x *CallGuest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallGuest.ProtoReflect.Descriptor instead.
 func (*CallGuest) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{71}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{73}
 }
 
 func (x *CallGuest) GetUser() string {
@@ -7739,7 +8005,7 @@ type CallClaim struct {
 
 func (x *CallClaim) Reset() {
 	*x = CallClaim{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[72]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[74]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7751,7 +8017,7 @@ func (x *CallClaim) String() string {
 func (*CallClaim) ProtoMessage() {}
 
 func (x *CallClaim) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[72]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[74]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7764,7 +8030,7 @@ func (x *CallClaim) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallClaim.ProtoReflect.Descriptor instead.
 func (*CallClaim) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{72}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{74}
 }
 
 func (x *CallClaim) GetGroup() *CallGroup {
@@ -7794,7 +8060,7 @@ type ClaimQuery struct {
 
 func (x *ClaimQuery) Reset() {
 	*x = ClaimQuery{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[73]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[75]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7806,7 +8072,7 @@ func (x *ClaimQuery) String() string {
 func (*ClaimQuery) ProtoMessage() {}
 
 func (x *ClaimQuery) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[73]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[75]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7819,7 +8085,7 @@ func (x *ClaimQuery) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClaimQuery.ProtoReflect.Descriptor instead.
 func (*ClaimQuery) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{73}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{75}
 }
 
 func (x *ClaimQuery) GetCallId() []byte {
@@ -7857,7 +8123,7 @@ type CallListing struct {
 
 func (x *CallListing) Reset() {
 	*x = CallListing{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[74]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[76]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7869,7 +8135,7 @@ func (x *CallListing) String() string {
 func (*CallListing) ProtoMessage() {}
 
 func (x *CallListing) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[74]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[76]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7882,7 +8148,7 @@ func (x *CallListing) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallListing.ProtoReflect.Descriptor instead.
 func (*CallListing) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{74}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{76}
 }
 
 func (x *CallListing) GetGroup() *CallGroup {
@@ -7936,7 +8202,7 @@ const file_ringfleet_peer_v1_peer_proto_rawDesc = "" +
 	"\texpire_us\x18\x02 \x01(\x03R\bexpireUs\x12(\n" +
 	"\x10accept_window_us\x18\x03 \x01(\x03R\x0eacceptWindowUs\x12\x19\n" +
 	"\bgrace_us\x18\x04 \x01(\x03R\agraceUs\x12\x1b\n" +
-	"\tlinger_us\x18\x05 \x01(\x03R\blingerUs\"\xe8\x03\n" +
+	"\tlinger_us\x18\x05 \x01(\x03R\blingerUs\"\x98\x04\n" +
 	"\x05Terms\x12#\n" +
 	"\rinvitation_id\x18\x01 \x01(\fR\finvitationId\x12\x16\n" +
 	"\x06caller\x18\x02 \x01(\tR\x06caller\x12#\n" +
@@ -7958,7 +8224,12 @@ const file_ringfleet_peer_v1_peer_proto_rawDesc = "" +
 	"conference\x12(\n" +
 	"\x10max_talk_seconds\x18\x0e \x01(\rR\x0emaxTalkSeconds\x12\x1d\n" +
 	"\n" +
-	"call_group\x18\x0f \x01(\fR\tcallGroup\"L\n" +
+	"call_group\x18\x0f \x01(\fR\tcallGroup\x12.\n" +
+	"\x05adder\x18\x10 \x01(\v2\x18.ringfleet.peer.v1.AdderR\x05adder\"Y\n" +
+	"\x05Adder\x12\x16\n" +
+	"\x06device\x18\x01 \x01(\tR\x06device\x12\x1a\n" +
+	"\btransfer\x18\x02 \x01(\bR\btransfer\x12\x1c\n" +
+	"\tconsulted\x18\x03 \x01(\bR\tconsulted\"L\n" +
 	"\bOutcomes\x12@\n" +
 	"\boutcomes\x18\x01 \x03(\v2$.ringfleet.peer.v1.RememberedOutcomeR\boutcomes\"\x0f\n" +
 	"\rOutcomesHeard\"E\n" +
@@ -8017,7 +8288,7 @@ const file_ringfleet_peer_v1_peer_proto_rawDesc = "" +
 	"\x06device\x18\x01 \x01(\v2\x1d.ringfleet.peer.v1.DeviceNameR\x06device\x12\x12\n" +
 	"\x04conn\x18\x02 \x01(\x04R\x04conn\x12\x1b\n" +
 	"\tcancel_id\x18\x03 \x01(\fR\bcancelId\"\x10\n" +
-	"\x0eSayForResponse\"\x87\x06\n" +
+	"\x0eSayForResponse\"\xb7\x06\n" +
 	"\tAgentCall\x12\x16\n" +
 	"\x06caller\x18\x01 \x01(\tR\x06caller\x12\x10\n" +
 	"\x03key\x18\x02 \x01(\tR\x03key\x12\x14\n" +
@@ -8049,7 +8320,8 @@ const file_ringfleet_peer_v1_peer_proto_rawDesc = "" +
 	"\x0ecaller_picture\x18\x18 \x01(\tR\rcallerPicture\x12\x14\n" +
 	"\x05video\x18\x19 \x01(\bR\x05video\x12\x1d\n" +
 	"\n" +
-	"call_group\x18\x1a \x01(\fR\tcallGroup\"\xae\x01\n" +
+	"call_group\x18\x1a \x01(\fR\tcallGroup\x12.\n" +
+	"\x05adder\x18\x1b \x01(\v2\x18.ringfleet.peer.v1.AdderR\x05adder\"\xae\x01\n" +
 	"\x0fAgentInvitation\x12\x16\n" +
 	"\x06callee\x18\x01 \x01(\tR\x06callee\x12\x14\n" +
 	"\x05round\x18\x02 \x01(\rR\x05round\x12\x14\n" +
@@ -8299,7 +8571,7 @@ const file_ringfleet_peer_v1_peer_proto_rawDesc = "" +
 	"\x06number\x18\x01 \x01(\x04R\x06number\x12-\n" +
 	"\x04node\x18\x02 \x01(\v2\x19.ringfleet.peer.v1.MemberR\x04node\x12\x12\n" +
 	"\x04lost\x18\x03 \x01(\bR\x04lost\x12\x14\n" +
-	"\x05empty\x18\x04 \x01(\bR\x05empty\"\x8d\x03\n" +
+	"\x05empty\x18\x04 \x01(\bR\x05empty\"\xaa\x03\n" +
 	"\bRegister\x12.\n" +
 	"\x05place\x18\x01 \x01(\v2\x18.ringfleet.peer.v1.PlaceR\x05place\x12\x14\n" +
 	"\x05round\x18\x02 \x01(\x04R\x05round\x12&\n" +
@@ -8313,7 +8585,8 @@ const file_ringfleet_peer_v1_peer_proto_rawDesc = "" +
 	"\frelease_busy\x18\t \x01(\bR\vreleaseBusy\x12\x1f\n" +
 	"\vbusy_except\x18\n" +
 	" \x01(\tR\n" +
-	"busyExceptB\x0f\n" +
+	"busyExcept\x12\x1b\n" +
+	"\tbusy_with\x18\v \x01(\tR\bbusyWithB\x0f\n" +
 	"\r_connected_usB\v\n" +
 	"\t_login_usB\n" +
 	"\n" +
@@ -8460,7 +8733,7 @@ const file_ringfleet_peer_v1_peer_proto_rawDesc = "" +
 	"\x0fPeerTextReceipt\x12\x16\n" +
 	"\x06stream\x18\x01 \x01(\rR\x06stream\x12\x10\n" +
 	"\x03seq\x18\x02 \x01(\rR\x03seq\x12\x18\n" +
-	"\aoffline\x18\x03 \x01(\bR\aoffline\"\x8b\x03\n" +
+	"\aoffline\x18\x03 \x01(\bR\aoffline\"\xd9\x03\n" +
 	"\x12DeviceCallsRequest\x125\n" +
 	"\x06device\x18\x01 \x01(\v2\x1d.ringfleet.peer.v1.DeviceNameR\x06device\x12#\n" +
 	"\rinvitation_id\x18\x02 \x01(\fR\finvitationId\x12\x12\n" +
@@ -8475,7 +8748,27 @@ const file_ringfleet_peer_v1_peer_proto_rawDesc = "" +
 	"\await_ms\x18\t \x01(\rR\x06waitMs\x12#\n" +
 	"\rafter_version\x18\n" +
 	" \x01(\x04R\fafterVersion\x12!\n" +
-	"\fwith_dormant\x18\v \x01(\bR\vwithDormant\"B\n" +
+	"\fwith_dormant\x18\v \x01(\bR\vwithDormant\x12.\n" +
+	"\x05adder\x18\f \x01(\v2\x18.ringfleet.peer.v1.AdderR\x05adder\x12\x1c\n" +
+	"\teverybody\x18\r \x01(\bR\teverybody\"\xb8\x03\n" +
+	"\tDeviceAdd\x12\x12\n" +
+	"\x04user\x18\x01 \x01(\tR\x04user\x12.\n" +
+	"\x05adder\x18\x02 \x01(\v2\x18.ringfleet.peer.v1.AdderR\x05adder\x12\x17\n" +
+	"\acall_id\x18\x03 \x01(\fR\x06callId\x12\x16\n" +
+	"\x06member\x18\x04 \x01(\tR\x06member\x12\x10\n" +
+	"\x03key\x18\x05 \x01(\tR\x03key\x12\x18\n" +
+	"\acontent\x18\x06 \x01(\tR\acontent\x12$\n" +
+	"\x0eno_response_ms\x18\a \x01(\rR\fnoResponseMs\x12\x1b\n" +
+	"\texpire_ms\x18\b \x01(\rR\bexpireMs\x12(\n" +
+	"\x10accept_window_ms\x18\t \x01(\rR\x0eacceptWindowMs\x12\x19\n" +
+	"\bgrace_ms\x18\n" +
+	" \x01(\rR\agraceMs\x12\x1b\n" +
+	"\tlinger_ms\x18\v \x01(\rR\blingerMs\x12\x16\n" +
+	"\x06cancel\x18\f \x01(\bR\x06cancel\x12\x1d\n" +
+	"\n" +
+	"call_group\x18\r \x01(\fR\tcallGroup\x12\x14\n" +
+	"\x05cause\x18\x0e \x01(\tR\x05cause\x12\x18\n" +
+	"\apicture\x18\x0f \x01(\tR\apicture\"B\n" +
 	"\vPreparedAdd\x12\x1d\n" +
 	"\n" +
 	"call_group\x18\x01 \x01(\fR\tcallGroup\x12\x14\n" +
@@ -8695,7 +8988,7 @@ func file_ringfleet_peer_v1_peer_proto_rawDescGZIP() []byte {
 }
 
 var file_ringfleet_peer_v1_peer_proto_enumTypes = make([]protoimpl.EnumInfo, 11)
-var file_ringfleet_peer_v1_peer_proto_msgTypes = make([]protoimpl.MessageInfo, 75)
+var file_ringfleet_peer_v1_peer_proto_msgTypes = make([]protoimpl.MessageInfo, 77)
 var file_ringfleet_peer_v1_peer_proto_goTypes = []any{
 	(Kind)(0),                  // 0: ringfleet.peer.v1.Kind
 	(LocalState)(0),            // 1: ringfleet.peer.v1.LocalState
@@ -8713,169 +9006,175 @@ var file_ringfleet_peer_v1_peer_proto_goTypes = []any{
 	(*NodeResponse)(nil),       // 13: ringfleet.peer.v1.NodeResponse
 	(*Timers)(nil),             // 14: ringfleet.peer.v1.Timers
 	(*Terms)(nil),              // 15: ringfleet.peer.v1.Terms
-	(*Outcomes)(nil),           // 16: ringfleet.peer.v1.Outcomes
-	(*OutcomesHeard)(nil),      // 17: ringfleet.peer.v1.OutcomesHeard
-	(*TakeEventsRequest)(nil),  // 18: ringfleet.peer.v1.TakeEventsRequest
-	(*TakeEventsResponse)(nil), // 19: ringfleet.peer.v1.TakeEventsResponse
-	(*StatusRequest)(nil),      // 20: ringfleet.peer.v1.StatusRequest
-	(*StatusResponse)(nil),     // 21: ringfleet.peer.v1.StatusResponse
-	(*PresenceRequest)(nil),    // 22: ringfleet.peer.v1.PresenceRequest
-	(*PresenceResponse)(nil),   // 23: ringfleet.peer.v1.PresenceResponse
-	(*HomeLookRequest)(nil),    // 24: ringfleet.peer.v1.HomeLookRequest
-	(*HomeLookResponse)(nil),   // 25: ringfleet.peer.v1.HomeLookResponse
-	(*KnownDevice)(nil),        // 26: ringfleet.peer.v1.KnownDevice
-	(*KnownInvitation)(nil),    // 27: ringfleet.peer.v1.KnownInvitation
-	(*SayForRequest)(nil),      // 28: ringfleet.peer.v1.SayForRequest
-	(*SayForResponse)(nil),     // 29: ringfleet.peer.v1.SayForResponse
-	(*AgentCall)(nil),          // 30: ringfleet.peer.v1.AgentCall
-	(*AgentInvitation)(nil),    // 31: ringfleet.peer.v1.AgentInvitation
-	(*AnswerRequest)(nil),      // 32: ringfleet.peer.v1.AnswerRequest
-	(*AnswerResponse)(nil),     // 33: ringfleet.peer.v1.AnswerResponse
-	(*SeenMark)(nil),           // 34: ringfleet.peer.v1.SeenMark
-	(*RememberedOutcome)(nil),  // 35: ringfleet.peer.v1.RememberedOutcome
-	(*Events)(nil),             // 36: ringfleet.peer.v1.Events
-	(*InvitationIds)(nil),      // 37: ringfleet.peer.v1.InvitationIds
-	(*Event)(nil),              // 38: ringfleet.peer.v1.Event
-	(*EventCallee)(nil),        // 39: ringfleet.peer.v1.EventCallee
-	(*EventCall)(nil),          // 40: ringfleet.peer.v1.EventCall
-	(*EventMember)(nil),        // 41: ringfleet.peer.v1.EventMember
-	(*Replicas)(nil),           // 42: ringfleet.peer.v1.Replicas
-	(*ReplicaEntry)(nil),       // 43: ringfleet.peer.v1.ReplicaEntry
-	(*ReplicaAck)(nil),         // 44: ringfleet.peer.v1.ReplicaAck
-	(*NodeMeta)(nil),           // 45: ringfleet.peer.v1.NodeMeta
-	(*GossipMessage)(nil),      // 46: ringfleet.peer.v1.GossipMessage
-	(*Ping)(nil),               // 47: ringfleet.peer.v1.Ping
-	(*Pong)(nil),               // 48: ringfleet.peer.v1.Pong
-	(*Connections)(nil),        // 49: ringfleet.peer.v1.Connections
-	(*Probe)(nil),              // 50: ringfleet.peer.v1.Probe
-	(*ProbeAnswer)(nil),        // 51: ringfleet.peer.v1.ProbeAnswer
-	(*Hello)(nil),              // 52: ringfleet.peer.v1.Hello
-	(*HelloAnswer)(nil),        // 53: ringfleet.peer.v1.HelloAnswer
-	(*HomeMessage)(nil),        // 54: ringfleet.peer.v1.HomeMessage
-	(*HomeAddress)(nil),        // 55: ringfleet.peer.v1.HomeAddress
-	(*Member)(nil),             // 56: ringfleet.peer.v1.Member
-	(*DeviceName)(nil),         // 57: ringfleet.peer.v1.DeviceName
-	(*Place)(nil),              // 58: ringfleet.peer.v1.Place
-	(*Register)(nil),           // 59: ringfleet.peer.v1.Register
-	(*Registered)(nil),         // 60: ringfleet.peer.v1.Registered
-	(*Sync)(nil),               // 61: ringfleet.peer.v1.Sync
-	(*Facts)(nil),              // 62: ringfleet.peer.v1.Facts
-	(*Recipient)(nil),          // 63: ringfleet.peer.v1.Recipient
-	(*Decision)(nil),           // 64: ringfleet.peer.v1.Decision
-	(*CallEnvelope)(nil),       // 65: ringfleet.peer.v1.CallEnvelope
-	(*LegSync)(nil),            // 66: ringfleet.peer.v1.LegSync
-	(*LegEnd)(nil),             // 67: ringfleet.peer.v1.LegEnd
-	(*CallText)(nil),           // 68: ringfleet.peer.v1.CallText
-	(*PeerText)(nil),           // 69: ringfleet.peer.v1.PeerText
-	(*PeerTextReceipt)(nil),    // 70: ringfleet.peer.v1.PeerTextReceipt
-	(*DeviceCallsRequest)(nil), // 71: ringfleet.peer.v1.DeviceCallsRequest
-	(*PreparedAdd)(nil),        // 72: ringfleet.peer.v1.PreparedAdd
-	(*StandingOrder)(nil),      // 73: ringfleet.peer.v1.StandingOrder
-	(*CallSeat)(nil),           // 74: ringfleet.peer.v1.CallSeat
-	(*StandingLimit)(nil),      // 75: ringfleet.peer.v1.StandingLimit
-	(*StandingLogout)(nil),     // 76: ringfleet.peer.v1.StandingLogout
-	(*CallLimit)(nil),          // 77: ringfleet.peer.v1.CallLimit
-	(*CallOrder)(nil),          // 78: ringfleet.peer.v1.CallOrder
-	(*CallGroup)(nil),          // 79: ringfleet.peer.v1.CallGroup
-	(*CallMember)(nil),         // 80: ringfleet.peer.v1.CallMember
-	(*CallTally)(nil),          // 81: ringfleet.peer.v1.CallTally
-	(*CallGuest)(nil),          // 82: ringfleet.peer.v1.CallGuest
-	(*CallClaim)(nil),          // 83: ringfleet.peer.v1.CallClaim
-	(*ClaimQuery)(nil),         // 84: ringfleet.peer.v1.ClaimQuery
-	(*CallListing)(nil),        // 85: ringfleet.peer.v1.CallListing
+	(*Adder)(nil),              // 16: ringfleet.peer.v1.Adder
+	(*Outcomes)(nil),           // 17: ringfleet.peer.v1.Outcomes
+	(*OutcomesHeard)(nil),      // 18: ringfleet.peer.v1.OutcomesHeard
+	(*TakeEventsRequest)(nil),  // 19: ringfleet.peer.v1.TakeEventsRequest
+	(*TakeEventsResponse)(nil), // 20: ringfleet.peer.v1.TakeEventsResponse
+	(*StatusRequest)(nil),      // 21: ringfleet.peer.v1.StatusRequest
+	(*StatusResponse)(nil),     // 22: ringfleet.peer.v1.StatusResponse
+	(*PresenceRequest)(nil),    // 23: ringfleet.peer.v1.PresenceRequest
+	(*PresenceResponse)(nil),   // 24: ringfleet.peer.v1.PresenceResponse
+	(*HomeLookRequest)(nil),    // 25: ringfleet.peer.v1.HomeLookRequest
+	(*HomeLookResponse)(nil),   // 26: ringfleet.peer.v1.HomeLookResponse
+	(*KnownDevice)(nil),        // 27: ringfleet.peer.v1.KnownDevice
+	(*KnownInvitation)(nil),    // 28: ringfleet.peer.v1.KnownInvitation
+	(*SayForRequest)(nil),      // 29: ringfleet.peer.v1.SayForRequest
+	(*SayForResponse)(nil),     // 30: ringfleet.peer.v1.SayForResponse
+	(*AgentCall)(nil),          // 31: ringfleet.peer.v1.AgentCall
+	(*AgentInvitation)(nil),    // 32: ringfleet.peer.v1.AgentInvitation
+	(*AnswerRequest)(nil),      // 33: ringfleet.peer.v1.AnswerRequest
+	(*AnswerResponse)(nil),     // 34: ringfleet.peer.v1.AnswerResponse
+	(*SeenMark)(nil),           // 35: ringfleet.peer.v1.SeenMark
+	(*RememberedOutcome)(nil),  // 36: ringfleet.peer.v1.RememberedOutcome
+	(*Events)(nil),             // 37: ringfleet.peer.v1.Events
+	(*InvitationIds)(nil),      // 38: ringfleet.peer.v1.InvitationIds
+	(*Event)(nil),              // 39: ringfleet.peer.v1.Event
+	(*EventCallee)(nil),        // 40: ringfleet.peer.v1.EventCallee
+	(*EventCall)(nil),          // 41: ringfleet.peer.v1.EventCall
+	(*EventMember)(nil),        // 42: ringfleet.peer.v1.EventMember
+	(*Replicas)(nil),           // 43: ringfleet.peer.v1.Replicas
+	(*ReplicaEntry)(nil),       // 44: ringfleet.peer.v1.ReplicaEntry
+	(*ReplicaAck)(nil),         // 45: ringfleet.peer.v1.ReplicaAck
+	(*NodeMeta)(nil),           // 46: ringfleet.peer.v1.NodeMeta
+	(*GossipMessage)(nil),      // 47: ringfleet.peer.v1.GossipMessage
+	(*Ping)(nil),               // 48: ringfleet.peer.v1.Ping
+	(*Pong)(nil),               // 49: ringfleet.peer.v1.Pong
+	(*Connections)(nil),        // 50: ringfleet.peer.v1.Connections
+	(*Probe)(nil),              // 51: ringfleet.peer.v1.Probe
+	(*ProbeAnswer)(nil),        // 52: ringfleet.peer.v1.ProbeAnswer
+	(*Hello)(nil),              // 53: ringfleet.peer.v1.Hello
+	(*HelloAnswer)(nil),        // 54: ringfleet.peer.v1.HelloAnswer
+	(*HomeMessage)(nil),        // 55: ringfleet.peer.v1.HomeMessage
+	(*HomeAddress)(nil),        // 56: ringfleet.peer.v1.HomeAddress
+	(*Member)(nil),             // 57: ringfleet.peer.v1.Member
+	(*DeviceName)(nil),         // 58: ringfleet.peer.v1.DeviceName
+	(*Place)(nil),              // 59: ringfleet.peer.v1.Place
+	(*Register)(nil),           // 60: ringfleet.peer.v1.Register
+	(*Registered)(nil),         // 61: ringfleet.peer.v1.Registered
+	(*Sync)(nil),               // 62: ringfleet.peer.v1.Sync
+	(*Facts)(nil),              // 63: ringfleet.peer.v1.Facts
+	(*Recipient)(nil),          // 64: ringfleet.peer.v1.Recipient
+	(*Decision)(nil),           // 65: ringfleet.peer.v1.Decision
+	(*CallEnvelope)(nil),       // 66: ringfleet.peer.v1.CallEnvelope
+	(*LegSync)(nil),            // 67: ringfleet.peer.v1.LegSync
+	(*LegEnd)(nil),             // 68: ringfleet.peer.v1.LegEnd
+	(*CallText)(nil),           // 69: ringfleet.peer.v1.CallText
+	(*PeerText)(nil),           // 70: ringfleet.peer.v1.PeerText
+	(*PeerTextReceipt)(nil),    // 71: ringfleet.peer.v1.PeerTextReceipt
+	(*DeviceCallsRequest)(nil), // 72: ringfleet.peer.v1.DeviceCallsRequest
+	(*DeviceAdd)(nil),          // 73: ringfleet.peer.v1.DeviceAdd
+	(*PreparedAdd)(nil),        // 74: ringfleet.peer.v1.PreparedAdd
+	(*StandingOrder)(nil),      // 75: ringfleet.peer.v1.StandingOrder
+	(*CallSeat)(nil),           // 76: ringfleet.peer.v1.CallSeat
+	(*StandingLimit)(nil),      // 77: ringfleet.peer.v1.StandingLimit
+	(*StandingLogout)(nil),     // 78: ringfleet.peer.v1.StandingLogout
+	(*CallLimit)(nil),          // 79: ringfleet.peer.v1.CallLimit
+	(*CallOrder)(nil),          // 80: ringfleet.peer.v1.CallOrder
+	(*CallGroup)(nil),          // 81: ringfleet.peer.v1.CallGroup
+	(*CallMember)(nil),         // 82: ringfleet.peer.v1.CallMember
+	(*CallTally)(nil),          // 83: ringfleet.peer.v1.CallTally
+	(*CallGuest)(nil),          // 84: ringfleet.peer.v1.CallGuest
+	(*CallClaim)(nil),          // 85: ringfleet.peer.v1.CallClaim
+	(*ClaimQuery)(nil),         // 86: ringfleet.peer.v1.ClaimQuery
+	(*CallListing)(nil),        // 87: ringfleet.peer.v1.CallListing
 }
 var file_ringfleet_peer_v1_peer_proto_depIdxs = []int32{
 	0,  // 0: ringfleet.peer.v1.Envelope.kind:type_name -> ringfleet.peer.v1.Kind
 	14, // 1: ringfleet.peer.v1.Terms.timers:type_name -> ringfleet.peer.v1.Timers
-	35, // 2: ringfleet.peer.v1.Outcomes.outcomes:type_name -> ringfleet.peer.v1.RememberedOutcome
-	38, // 3: ringfleet.peer.v1.TakeEventsRequest.events:type_name -> ringfleet.peer.v1.Event
-	57, // 4: ringfleet.peer.v1.HomeLookRequest.device:type_name -> ringfleet.peer.v1.DeviceName
-	26, // 5: ringfleet.peer.v1.HomeLookResponse.devices:type_name -> ringfleet.peer.v1.KnownDevice
-	27, // 6: ringfleet.peer.v1.HomeLookResponse.invitations:type_name -> ringfleet.peer.v1.KnownInvitation
-	15, // 7: ringfleet.peer.v1.KnownInvitation.terms:type_name -> ringfleet.peer.v1.Terms
-	4,  // 8: ringfleet.peer.v1.KnownInvitation.stage:type_name -> ringfleet.peer.v1.Stage
-	5,  // 9: ringfleet.peer.v1.KnownInvitation.outcome:type_name -> ringfleet.peer.v1.Outcome
-	57, // 10: ringfleet.peer.v1.SayForRequest.device:type_name -> ringfleet.peer.v1.DeviceName
-	31, // 11: ringfleet.peer.v1.AgentCall.invitations:type_name -> ringfleet.peer.v1.AgentInvitation
-	6,  // 12: ringfleet.peer.v1.RememberedOutcome.side:type_name -> ringfleet.peer.v1.Side
-	5,  // 13: ringfleet.peer.v1.RememberedOutcome.outcome:type_name -> ringfleet.peer.v1.Outcome
-	1,  // 14: ringfleet.peer.v1.RememberedOutcome.local:type_name -> ringfleet.peer.v1.LocalState
-	38, // 15: ringfleet.peer.v1.Events.copy:type_name -> ringfleet.peer.v1.Event
-	37, // 16: ringfleet.peer.v1.Events.held:type_name -> ringfleet.peer.v1.InvitationIds
-	37, // 17: ringfleet.peer.v1.Events.delivered:type_name -> ringfleet.peer.v1.InvitationIds
-	7,  // 18: ringfleet.peer.v1.Event.kind:type_name -> ringfleet.peer.v1.EventKind
-	2,  // 19: ringfleet.peer.v1.Event.remote:type_name -> ringfleet.peer.v1.RemoteState
-	5,  // 20: ringfleet.peer.v1.Event.outcome:type_name -> ringfleet.peer.v1.Outcome
-	1,  // 21: ringfleet.peer.v1.Event.local:type_name -> ringfleet.peer.v1.LocalState
-	67, // 22: ringfleet.peer.v1.Event.call_end:type_name -> ringfleet.peer.v1.LegEnd
-	40, // 23: ringfleet.peer.v1.Event.group_call:type_name -> ringfleet.peer.v1.EventCall
-	41, // 24: ringfleet.peer.v1.Event.member:type_name -> ringfleet.peer.v1.EventMember
-	39, // 25: ringfleet.peer.v1.Event.callees:type_name -> ringfleet.peer.v1.EventCallee
-	5,  // 26: ringfleet.peer.v1.EventCallee.outcome:type_name -> ringfleet.peer.v1.Outcome
-	1,  // 27: ringfleet.peer.v1.EventCallee.local:type_name -> ringfleet.peer.v1.LocalState
-	43, // 28: ringfleet.peer.v1.Replicas.entries:type_name -> ringfleet.peer.v1.ReplicaEntry
-	44, // 29: ringfleet.peer.v1.Replicas.acks:type_name -> ringfleet.peer.v1.ReplicaAck
-	8,  // 30: ringfleet.peer.v1.NodeMeta.lifecycle:type_name -> ringfleet.peer.v1.Lifecycle
-	50, // 31: ringfleet.peer.v1.GossipMessage.probe:type_name -> ringfleet.peer.v1.Probe
-	51, // 32: ringfleet.peer.v1.GossipMessage.probe_answer:type_name -> ringfleet.peer.v1.ProbeAnswer
-	49, // 33: ringfleet.peer.v1.GossipMessage.connections:type_name -> ringfleet.peer.v1.Connections
-	47, // 34: ringfleet.peer.v1.GossipMessage.ping:type_name -> ringfleet.peer.v1.Ping
-	48, // 35: ringfleet.peer.v1.GossipMessage.pong:type_name -> ringfleet.peer.v1.Pong
-	9,  // 36: ringfleet.peer.v1.HelloAnswer.refusal:type_name -> ringfleet.peer.v1.Refusal
-	55, // 37: ringfleet.peer.v1.HomeMessage.from:type_name -> ringfleet.peer.v1.HomeAddress
-	55, // 38: ringfleet.peer.v1.HomeMessage.to:type_name -> ringfleet.peer.v1.HomeAddress
-	10, // 39: ringfleet.peer.v1.HomeMessage.route:type_name -> ringfleet.peer.v1.HomeRoute
-	59, // 40: ringfleet.peer.v1.HomeMessage.register:type_name -> ringfleet.peer.v1.Register
-	60, // 41: ringfleet.peer.v1.HomeMessage.registered:type_name -> ringfleet.peer.v1.Registered
-	61, // 42: ringfleet.peer.v1.HomeMessage.sync:type_name -> ringfleet.peer.v1.Sync
-	56, // 43: ringfleet.peer.v1.HomeAddress.node:type_name -> ringfleet.peer.v1.Member
-	57, // 44: ringfleet.peer.v1.HomeAddress.device:type_name -> ringfleet.peer.v1.DeviceName
-	56, // 45: ringfleet.peer.v1.Place.node:type_name -> ringfleet.peer.v1.Member
-	58, // 46: ringfleet.peer.v1.Register.place:type_name -> ringfleet.peer.v1.Place
-	58, // 47: ringfleet.peer.v1.Registered.place:type_name -> ringfleet.peer.v1.Place
-	6,  // 48: ringfleet.peer.v1.Sync.side:type_name -> ringfleet.peer.v1.Side
-	62, // 49: ringfleet.peer.v1.Sync.facts:type_name -> ringfleet.peer.v1.Facts
-	15, // 50: ringfleet.peer.v1.Facts.invite:type_name -> ringfleet.peer.v1.Terms
-	58, // 51: ringfleet.peer.v1.Facts.caller:type_name -> ringfleet.peer.v1.Place
-	1,  // 52: ringfleet.peer.v1.Facts.caller_end:type_name -> ringfleet.peer.v1.LocalState
-	63, // 53: ringfleet.peer.v1.Facts.recipients:type_name -> ringfleet.peer.v1.Recipient
-	64, // 54: ringfleet.peer.v1.Facts.decision:type_name -> ringfleet.peer.v1.Decision
-	58, // 55: ringfleet.peer.v1.Recipient.place:type_name -> ringfleet.peer.v1.Place
-	3,  // 56: ringfleet.peer.v1.Recipient.reply:type_name -> ringfleet.peer.v1.Request
-	2,  // 57: ringfleet.peer.v1.Recipient.end:type_name -> ringfleet.peer.v1.RemoteState
-	5,  // 58: ringfleet.peer.v1.Decision.outcome:type_name -> ringfleet.peer.v1.Outcome
-	55, // 59: ringfleet.peer.v1.CallEnvelope.from:type_name -> ringfleet.peer.v1.HomeAddress
-	55, // 60: ringfleet.peer.v1.CallEnvelope.to:type_name -> ringfleet.peer.v1.HomeAddress
-	10, // 61: ringfleet.peer.v1.CallEnvelope.route:type_name -> ringfleet.peer.v1.HomeRoute
-	66, // 62: ringfleet.peer.v1.CallEnvelope.sync:type_name -> ringfleet.peer.v1.LegSync
-	68, // 63: ringfleet.peer.v1.CallEnvelope.text:type_name -> ringfleet.peer.v1.CallText
-	69, // 64: ringfleet.peer.v1.CallEnvelope.peer_text:type_name -> ringfleet.peer.v1.PeerText
-	70, // 65: ringfleet.peer.v1.CallEnvelope.peer_receipt:type_name -> ringfleet.peer.v1.PeerTextReceipt
-	78, // 66: ringfleet.peer.v1.CallEnvelope.order:type_name -> ringfleet.peer.v1.CallOrder
-	85, // 67: ringfleet.peer.v1.CallEnvelope.listing:type_name -> ringfleet.peer.v1.CallListing
-	83, // 68: ringfleet.peer.v1.CallEnvelope.claim:type_name -> ringfleet.peer.v1.CallClaim
-	77, // 69: ringfleet.peer.v1.CallEnvelope.limit:type_name -> ringfleet.peer.v1.CallLimit
-	6,  // 70: ringfleet.peer.v1.LegSync.side:type_name -> ringfleet.peer.v1.Side
-	67, // 71: ringfleet.peer.v1.LegSync.end:type_name -> ringfleet.peer.v1.LegEnd
-	74, // 72: ringfleet.peer.v1.LegSync.own:type_name -> ringfleet.peer.v1.CallSeat
-	74, // 73: ringfleet.peer.v1.LegSync.yours:type_name -> ringfleet.peer.v1.CallSeat
-	79, // 74: ringfleet.peer.v1.LegSync.group:type_name -> ringfleet.peer.v1.CallGroup
-	82, // 75: ringfleet.peer.v1.LegSync.guests:type_name -> ringfleet.peer.v1.CallGuest
-	67, // 76: ringfleet.peer.v1.LegSync.your_end:type_name -> ringfleet.peer.v1.LegEnd
-	6,  // 77: ringfleet.peer.v1.LegEnd.by:type_name -> ringfleet.peer.v1.Side
-	57, // 78: ringfleet.peer.v1.DeviceCallsRequest.device:type_name -> ringfleet.peer.v1.DeviceName
-	77, // 79: ringfleet.peer.v1.StandingLimit.limit:type_name -> ringfleet.peer.v1.CallLimit
-	67, // 80: ringfleet.peer.v1.CallOrder.end:type_name -> ringfleet.peer.v1.LegEnd
-	80, // 81: ringfleet.peer.v1.CallGroup.members:type_name -> ringfleet.peer.v1.CallMember
-	81, // 82: ringfleet.peer.v1.CallGroup.earlier:type_name -> ringfleet.peer.v1.CallTally
-	81, // 83: ringfleet.peer.v1.CallMember.earlier:type_name -> ringfleet.peer.v1.CallTally
-	79, // 84: ringfleet.peer.v1.CallClaim.group:type_name -> ringfleet.peer.v1.CallGroup
-	79, // 85: ringfleet.peer.v1.CallListing.group:type_name -> ringfleet.peer.v1.CallGroup
-	86, // [86:86] is the sub-list for method output_type
-	86, // [86:86] is the sub-list for method input_type
-	86, // [86:86] is the sub-list for extension type_name
-	86, // [86:86] is the sub-list for extension extendee
-	0,  // [0:86] is the sub-list for field type_name
+	16, // 2: ringfleet.peer.v1.Terms.adder:type_name -> ringfleet.peer.v1.Adder
+	36, // 3: ringfleet.peer.v1.Outcomes.outcomes:type_name -> ringfleet.peer.v1.RememberedOutcome
+	39, // 4: ringfleet.peer.v1.TakeEventsRequest.events:type_name -> ringfleet.peer.v1.Event
+	58, // 5: ringfleet.peer.v1.HomeLookRequest.device:type_name -> ringfleet.peer.v1.DeviceName
+	27, // 6: ringfleet.peer.v1.HomeLookResponse.devices:type_name -> ringfleet.peer.v1.KnownDevice
+	28, // 7: ringfleet.peer.v1.HomeLookResponse.invitations:type_name -> ringfleet.peer.v1.KnownInvitation
+	15, // 8: ringfleet.peer.v1.KnownInvitation.terms:type_name -> ringfleet.peer.v1.Terms
+	4,  // 9: ringfleet.peer.v1.KnownInvitation.stage:type_name -> ringfleet.peer.v1.Stage
+	5,  // 10: ringfleet.peer.v1.KnownInvitation.outcome:type_name -> ringfleet.peer.v1.Outcome
+	58, // 11: ringfleet.peer.v1.SayForRequest.device:type_name -> ringfleet.peer.v1.DeviceName
+	32, // 12: ringfleet.peer.v1.AgentCall.invitations:type_name -> ringfleet.peer.v1.AgentInvitation
+	16, // 13: ringfleet.peer.v1.AgentCall.adder:type_name -> ringfleet.peer.v1.Adder
+	6,  // 14: ringfleet.peer.v1.RememberedOutcome.side:type_name -> ringfleet.peer.v1.Side
+	5,  // 15: ringfleet.peer.v1.RememberedOutcome.outcome:type_name -> ringfleet.peer.v1.Outcome
+	1,  // 16: ringfleet.peer.v1.RememberedOutcome.local:type_name -> ringfleet.peer.v1.LocalState
+	39, // 17: ringfleet.peer.v1.Events.copy:type_name -> ringfleet.peer.v1.Event
+	38, // 18: ringfleet.peer.v1.Events.held:type_name -> ringfleet.peer.v1.InvitationIds
+	38, // 19: ringfleet.peer.v1.Events.delivered:type_name -> ringfleet.peer.v1.InvitationIds
+	7,  // 20: ringfleet.peer.v1.Event.kind:type_name -> ringfleet.peer.v1.EventKind
+	2,  // 21: ringfleet.peer.v1.Event.remote:type_name -> ringfleet.peer.v1.RemoteState
+	5,  // 22: ringfleet.peer.v1.Event.outcome:type_name -> ringfleet.peer.v1.Outcome
+	1,  // 23: ringfleet.peer.v1.Event.local:type_name -> ringfleet.peer.v1.LocalState
+	68, // 24: ringfleet.peer.v1.Event.call_end:type_name -> ringfleet.peer.v1.LegEnd
+	41, // 25: ringfleet.peer.v1.Event.group_call:type_name -> ringfleet.peer.v1.EventCall
+	42, // 26: ringfleet.peer.v1.Event.member:type_name -> ringfleet.peer.v1.EventMember
+	40, // 27: ringfleet.peer.v1.Event.callees:type_name -> ringfleet.peer.v1.EventCallee
+	5,  // 28: ringfleet.peer.v1.EventCallee.outcome:type_name -> ringfleet.peer.v1.Outcome
+	1,  // 29: ringfleet.peer.v1.EventCallee.local:type_name -> ringfleet.peer.v1.LocalState
+	44, // 30: ringfleet.peer.v1.Replicas.entries:type_name -> ringfleet.peer.v1.ReplicaEntry
+	45, // 31: ringfleet.peer.v1.Replicas.acks:type_name -> ringfleet.peer.v1.ReplicaAck
+	8,  // 32: ringfleet.peer.v1.NodeMeta.lifecycle:type_name -> ringfleet.peer.v1.Lifecycle
+	51, // 33: ringfleet.peer.v1.GossipMessage.probe:type_name -> ringfleet.peer.v1.Probe
+	52, // 34: ringfleet.peer.v1.GossipMessage.probe_answer:type_name -> ringfleet.peer.v1.ProbeAnswer
+	50, // 35: ringfleet.peer.v1.GossipMessage.connections:type_name -> ringfleet.peer.v1.Connections
+	48, // 36: ringfleet.peer.v1.GossipMessage.ping:type_name -> ringfleet.peer.v1.Ping
+	49, // 37: ringfleet.peer.v1.GossipMessage.pong:type_name -> ringfleet.peer.v1.Pong
+	9,  // 38: ringfleet.peer.v1.HelloAnswer.refusal:type_name -> ringfleet.peer.v1.Refusal
+	56, // 39: ringfleet.peer.v1.HomeMessage.from:type_name -> ringfleet.peer.v1.HomeAddress
+	56, // 40: ringfleet.peer.v1.HomeMessage.to:type_name -> ringfleet.peer.v1.HomeAddress
+	10, // 41: ringfleet.peer.v1.HomeMessage.route:type_name -> ringfleet.peer.v1.HomeRoute
+	60, // 42: ringfleet.peer.v1.HomeMessage.register:type_name -> ringfleet.peer.v1.Register
+	61, // 43: ringfleet.peer.v1.HomeMessage.registered:type_name -> ringfleet.peer.v1.Registered
+	62, // 44: ringfleet.peer.v1.HomeMessage.sync:type_name -> ringfleet.peer.v1.Sync
+	57, // 45: ringfleet.peer.v1.HomeAddress.node:type_name -> ringfleet.peer.v1.Member
+	58, // 46: ringfleet.peer.v1.HomeAddress.device:type_name -> ringfleet.peer.v1.DeviceName
+	57, // 47: ringfleet.peer.v1.Place.node:type_name -> ringfleet.peer.v1.Member
+	59, // 48: ringfleet.peer.v1.Register.place:type_name -> ringfleet.peer.v1.Place
+	59, // 49: ringfleet.peer.v1.Registered.place:type_name -> ringfleet.peer.v1.Place
+	6,  // 50: ringfleet.peer.v1.Sync.side:type_name -> ringfleet.peer.v1.Side
+	63, // 51: ringfleet.peer.v1.Sync.facts:type_name -> ringfleet.peer.v1.Facts
+	15, // 52: ringfleet.peer.v1.Facts.invite:type_name -> ringfleet.peer.v1.Terms
+	59, // 53: ringfleet.peer.v1.Facts.caller:type_name -> ringfleet.peer.v1.Place
+	1,  // 54: ringfleet.peer.v1.Facts.caller_end:type_name -> ringfleet.peer.v1.LocalState
+	64, // 55: ringfleet.peer.v1.Facts.recipients:type_name -> ringfleet.peer.v1.Recipient
+	65, // 56: ringfleet.peer.v1.Facts.decision:type_name -> ringfleet.peer.v1.Decision
+	59, // 57: ringfleet.peer.v1.Recipient.place:type_name -> ringfleet.peer.v1.Place
+	3,  // 58: ringfleet.peer.v1.Recipient.reply:type_name -> ringfleet.peer.v1.Request
+	2,  // 59: ringfleet.peer.v1.Recipient.end:type_name -> ringfleet.peer.v1.RemoteState
+	5,  // 60: ringfleet.peer.v1.Decision.outcome:type_name -> ringfleet.peer.v1.Outcome
+	56, // 61: ringfleet.peer.v1.CallEnvelope.from:type_name -> ringfleet.peer.v1.HomeAddress
+	56, // 62: ringfleet.peer.v1.CallEnvelope.to:type_name -> ringfleet.peer.v1.HomeAddress
+	10, // 63: ringfleet.peer.v1.CallEnvelope.route:type_name -> ringfleet.peer.v1.HomeRoute
+	67, // 64: ringfleet.peer.v1.CallEnvelope.sync:type_name -> ringfleet.peer.v1.LegSync
+	69, // 65: ringfleet.peer.v1.CallEnvelope.text:type_name -> ringfleet.peer.v1.CallText
+	70, // 66: ringfleet.peer.v1.CallEnvelope.peer_text:type_name -> ringfleet.peer.v1.PeerText
+	71, // 67: ringfleet.peer.v1.CallEnvelope.peer_receipt:type_name -> ringfleet.peer.v1.PeerTextReceipt
+	80, // 68: ringfleet.peer.v1.CallEnvelope.order:type_name -> ringfleet.peer.v1.CallOrder
+	87, // 69: ringfleet.peer.v1.CallEnvelope.listing:type_name -> ringfleet.peer.v1.CallListing
+	85, // 70: ringfleet.peer.v1.CallEnvelope.claim:type_name -> ringfleet.peer.v1.CallClaim
+	79, // 71: ringfleet.peer.v1.CallEnvelope.limit:type_name -> ringfleet.peer.v1.CallLimit
+	6,  // 72: ringfleet.peer.v1.LegSync.side:type_name -> ringfleet.peer.v1.Side
+	68, // 73: ringfleet.peer.v1.LegSync.end:type_name -> ringfleet.peer.v1.LegEnd
+	76, // 74: ringfleet.peer.v1.LegSync.own:type_name -> ringfleet.peer.v1.CallSeat
+	76, // 75: ringfleet.peer.v1.LegSync.yours:type_name -> ringfleet.peer.v1.CallSeat
+	81, // 76: ringfleet.peer.v1.LegSync.group:type_name -> ringfleet.peer.v1.CallGroup
+	84, // 77: ringfleet.peer.v1.LegSync.guests:type_name -> ringfleet.peer.v1.CallGuest
+	68, // 78: ringfleet.peer.v1.LegSync.your_end:type_name -> ringfleet.peer.v1.LegEnd
+	6,  // 79: ringfleet.peer.v1.LegEnd.by:type_name -> ringfleet.peer.v1.Side
+	58, // 80: ringfleet.peer.v1.DeviceCallsRequest.device:type_name -> ringfleet.peer.v1.DeviceName
+	16, // 81: ringfleet.peer.v1.DeviceCallsRequest.adder:type_name -> ringfleet.peer.v1.Adder
+	16, // 82: ringfleet.peer.v1.DeviceAdd.adder:type_name -> ringfleet.peer.v1.Adder
+	79, // 83: ringfleet.peer.v1.StandingLimit.limit:type_name -> ringfleet.peer.v1.CallLimit
+	68, // 84: ringfleet.peer.v1.CallOrder.end:type_name -> ringfleet.peer.v1.LegEnd
+	82, // 85: ringfleet.peer.v1.CallGroup.members:type_name -> ringfleet.peer.v1.CallMember
+	83, // 86: ringfleet.peer.v1.CallGroup.earlier:type_name -> ringfleet.peer.v1.CallTally
+	83, // 87: ringfleet.peer.v1.CallMember.earlier:type_name -> ringfleet.peer.v1.CallTally
+	81, // 88: ringfleet.peer.v1.CallClaim.group:type_name -> ringfleet.peer.v1.CallGroup
+	81, // 89: ringfleet.peer.v1.CallListing.group:type_name -> ringfleet.peer.v1.CallGroup
+	90, // [90:90] is the sub-list for method output_type
+	90, // [90:90] is the sub-list for method input_type
+	90, // [90:90] is the sub-list for extension type_name
+	90, // [90:90] is the sub-list for extension extendee
+	0,  // [0:90] is the sub-list for field type_name
 }
 
 func init() { file_ringfleet_peer_v1_peer_proto_init() }
@@ -8883,30 +9182,30 @@ func file_ringfleet_peer_v1_peer_proto_init() {
 	if File_ringfleet_peer_v1_peer_proto != nil {
 		return
 	}
-	file_ringfleet_peer_v1_peer_proto_msgTypes[16].OneofWrappers = []any{}
-	file_ringfleet_peer_v1_peer_proto_msgTypes[24].OneofWrappers = []any{}
-	file_ringfleet_peer_v1_peer_proto_msgTypes[25].OneofWrappers = []any{
+	file_ringfleet_peer_v1_peer_proto_msgTypes[17].OneofWrappers = []any{}
+	file_ringfleet_peer_v1_peer_proto_msgTypes[25].OneofWrappers = []any{}
+	file_ringfleet_peer_v1_peer_proto_msgTypes[26].OneofWrappers = []any{
 		(*Events_Copy)(nil),
 		(*Events_Held)(nil),
 		(*Events_Delivered)(nil),
 	}
-	file_ringfleet_peer_v1_peer_proto_msgTypes[30].OneofWrappers = []any{}
-	file_ringfleet_peer_v1_peer_proto_msgTypes[35].OneofWrappers = []any{
+	file_ringfleet_peer_v1_peer_proto_msgTypes[31].OneofWrappers = []any{}
+	file_ringfleet_peer_v1_peer_proto_msgTypes[36].OneofWrappers = []any{
 		(*GossipMessage_Probe)(nil),
 		(*GossipMessage_ProbeAnswer)(nil),
 		(*GossipMessage_Connections)(nil),
 		(*GossipMessage_Ping)(nil),
 		(*GossipMessage_Pong)(nil),
 	}
-	file_ringfleet_peer_v1_peer_proto_msgTypes[43].OneofWrappers = []any{
+	file_ringfleet_peer_v1_peer_proto_msgTypes[44].OneofWrappers = []any{
 		(*HomeMessage_Register)(nil),
 		(*HomeMessage_Registered)(nil),
 		(*HomeMessage_Sync)(nil),
 	}
-	file_ringfleet_peer_v1_peer_proto_msgTypes[48].OneofWrappers = []any{}
 	file_ringfleet_peer_v1_peer_proto_msgTypes[49].OneofWrappers = []any{}
-	file_ringfleet_peer_v1_peer_proto_msgTypes[51].OneofWrappers = []any{}
-	file_ringfleet_peer_v1_peer_proto_msgTypes[54].OneofWrappers = []any{
+	file_ringfleet_peer_v1_peer_proto_msgTypes[50].OneofWrappers = []any{}
+	file_ringfleet_peer_v1_peer_proto_msgTypes[52].OneofWrappers = []any{}
+	file_ringfleet_peer_v1_peer_proto_msgTypes[55].OneofWrappers = []any{
 		(*CallEnvelope_Sync)(nil),
 		(*CallEnvelope_Text)(nil),
 		(*CallEnvelope_PeerText)(nil),
@@ -8916,14 +9215,14 @@ func file_ringfleet_peer_v1_peer_proto_init() {
 		(*CallEnvelope_Claim)(nil),
 		(*CallEnvelope_Limit)(nil),
 	}
-	file_ringfleet_peer_v1_peer_proto_msgTypes[55].OneofWrappers = []any{}
+	file_ringfleet_peer_v1_peer_proto_msgTypes[56].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_ringfleet_peer_v1_peer_proto_rawDesc), len(file_ringfleet_peer_v1_peer_proto_rawDesc)),
 			NumEnums:      11,
-			NumMessages:   75,
+			NumMessages:   77,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -51,6 +51,16 @@ func (l *Leg) Group() (id invitation.ID, open bool) {
 // CanAdd reports whether the leg is in a call whose apps all know groups.
 func (l *Leg) CanAdd() bool { return l.stage == talking && l.seat.canAdd }
 
+// Seated returns how many other users of a group are connected or reconnecting.
+func (l *Leg) Seated() (n int) {
+	for _, m := range l.members() {
+		if m.State.Seated() {
+			n++
+		}
+	}
+	return n
+}
+
 // Room returns the call's room on the media server, or nil.
 func (l *Leg) Room() *invitation.Room { return l.room }
 

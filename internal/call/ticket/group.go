@@ -218,7 +218,9 @@ func LimitStay(a *invitation.Addition, callee invitation.User, limit time.Durati
 		return a
 	}
 	g.GuestStay = limit
-	return g.Addition(callee)
+	limited := g.Addition(callee)
+	limited.For = a.For
+	return limited
 }
 
 // ParseGroup decodes [invitation.Addition.Seats]. It returns nil if that is malformed.

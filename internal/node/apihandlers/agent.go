@@ -30,6 +30,8 @@ type agents struct {
 	config  *Config
 	records records
 
+	endedAdds endedAdds
+
 	mu      sync.Mutex
 	byUser  map[invitation.User]*agent
 	answers map[invitation.ID]*answer

@@ -1,6 +1,7 @@
 package apihandlers
 
 import (
+	"cmp"
 	"context"
 	"maps"
 	"slices"
@@ -26,8 +27,14 @@ const (
 // callKey identifies a call of an agent. Invitations and groups have separate keys.
 type callKey struct {
 	caller invitation.User
+	device invitation.Device // for whose Add the agent calls; "": the API has asked for the call
 	key    string
 	group  bool
+}
+
+// id returns the id of a single invitation.
+func (k callKey) id() invitation.ID {
+	return invitation.NewID(k.caller, cmp.Or(k.device, Device), k.key)
 }
 
 // call is an invitation, or a call to several users, that an agent makes.
@@ -259,6 +266,7 @@ func (c *call) run() bool {
 		}
 		if state == ended {
 			held = append(held, c.takeHeld(true)...)
+			c.guest.keepResult()
 			of.forget(c)
 		}
 		for _, m := range held {

@@ -100,7 +100,7 @@ func (of *agent) callOf(up invitation.Up) *call {
 	case request.Request != invitation.Send:
 		return of.findID(request.ID)
 	}
-	key := callKey{caller: of.user, key: up.Call.Key}
+	key := callKey{caller: of.user, device: up.Call.Adds.Adder().Device, key: up.Call.Key}
 	if up.Call.Group != "" {
 		key.key, key.group = up.Call.Group, true
 	}

@@ -63,7 +63,9 @@ func (h *Handlers) sendGroupHere(ctx context.Context, r *apipb.SendGroupRequest)
 	return &apipb.SendGroupResponse{NotCalled: notCalled(c.err)}, nil
 }
 
-func groupKey(caller, key string) callKey { return callKey{invitation.User(caller), key, true} }
+func groupKey(caller, key string) callKey {
+	return callKey{caller: invitation.User(caller), key: key, group: true}
+}
 
 func usersOf(names []string) []invitation.User {
 	users := make([]invitation.User, len(names))

@@ -2,6 +2,9 @@ package apihandlers
 
 import (
 	"context"
+	"slices"
+	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/ringfleet/ringfleet/internal/rpc"
@@ -47,12 +50,16 @@ func (h *Handlers) addMember(ctx context.Context, r *apipb.AddMemberRequest) (*a
 	return &apipb.AddMemberResponse{Invitation: sent.GetInvitation()}, nil
 }
 
-// guest tells the members of a call about an invitation of AddMember. Their homes cannot see it, because the agent has
-// a home of its own. A nil guest does nothing.
+// guest tells the members of a call about an invitation that the agent has sent into that call. Their homes cannot see
+// it, because the agent has a home of its own. A nil guest does nothing.
 type guest struct {
-	call    *call
-	terms   invitation.Terms  // only ID, Callee and Adds
-	members []invitation.User // whom to ask, in this order; only run uses it
+	call  *call
+	terms invitation.Terms // only ID, Caller, Device, Callee and Adds
+	legID atomic.Value     // the id by which the adder's devices know the call, as a string
+
+	// Only run uses these.
+	members []invitation.User // whom to ask after the adder, in this order
+	told    []invitation.User // the members who wait for the guest
 
 	announced chan struct{} // closed after the first attempt to tell the members
 	ended     chan struct{} // closed when the invitation has ended
@@ -66,7 +73,7 @@ func startGuest(c *call) *guest {
 		return nil
 	}
 	g := &guest{call: c, announced: make(chan struct{}), ended: make(chan struct{}), stopped: make(chan struct{})}
-	g.terms = invitation.Terms{ID: invitation.NewID(c.key.caller, Device, c.key.key), Callee: c.local.Callee(), Adds: adds}
+	g.terms = invitation.Terms{ID: c.key.id(), Caller: c.key.caller, Device: Device, Callee: c.local.Callee(), Adds: adds}
 	for _, m := range adds.Roster.Members {
 		g.members = append(g.members, m.User)
 	}
@@ -89,7 +96,7 @@ func (g *guest) run(ctx context.Context) {
 		case <-time.After(renewGuest):
 			g.renew(ctx)
 		case <-g.ended:
-			g.renew(ctx)
+			g.conclude(ctx)
 			return
 		case <-ctx.Done():
 			return
@@ -97,26 +104,99 @@ func (g *guest) run(ctx context.Context) {
 	}
 }
 
-// renew tells one member how long to wait. It cancels the invitation if the call has no member any more.
+// renew tells one member to wait, which is the adder if possible. It cancels the invitation if the call has no member any
+// more, or if the ring needs its adder, who has left.
 func (g *guest) renew(ctx context.Context) {
-	if !g.call.admitted() { // may-invite has not allowed it
+	if !g.call.admitted() || g.failed() { // may-invite has not allowed it, or the callee is busy
 		return
 	}
-	wait, over := guestLease, true
-	if state := g.call.local.State(); state.Terminal() && state != invitation.LocalAcceptedByRemote {
-		wait = 0
-	}
-	for _, member := range g.members {
-		ctx, cancel := context.WithTimeout(ctx, renewGuest)
-		seated, err := g.call.agent.agents.config.Users.ExpectGuest(ctx, member, &g.terms, wait)
-		if cancel(); len(seated) > 0 {
-			g.members = seated
-			return
+	adder, over := g.terms.Caller, true
+	others := slices.DeleteFunc(slices.Clone(g.members), func(u invitation.User) bool { return u == adder })
+	for _, member := range append([]invitation.User{adder}, others...) {
+		found, err := g.tell(ctx, member, guestLease)
+		if found == nil {
+			over = over && err == nil
+			continue
 		}
-		over = over && err == nil
+		g.members = rpc.Seated(member, found)
+		if !slices.Contains(g.told, member) {
+			g.told = append(g.told, member)
+		}
+		if member == adder {
+			g.legID.Store(found.GetInvitationId())
+		}
+		how := g.terms.Adds.For
+		needsAdder := how.Device != "" && !how.Transfer
+		over = needsAdder && !slices.Contains(g.members, adder)
+		break
 	}
 	if over {
 		_ = g.call.local.Cancel(ctx) // fails if the invitation has ended
+	}
+}
+
+func (g *guest) failed() bool {
+	state := g.call.local.State()
+	return state.Terminal() && state != invitation.LocalAcceptedByRemote
+}
+
+func (g *guest) tell(ctx context.Context, member invitation.User, wait time.Duration) (*apipb.Call, error) {
+	ctx, cancel := context.WithTimeout(ctx, renewGuest)
+	defer cancel()
+	return g.call.agent.agents.config.Users.ExpectGuest(ctx, member, &g.terms, wait)
+}
+
+// conclude acts on the outcome. A lost request only makes the members wait until their lease is over.
+func (g *guest) conclude(ctx context.Context) {
+	if g.call.local.State() != invitation.LocalAcceptedByRemote {
+		var all sync.WaitGroup
+		for _, member := range g.told {
+			all.Go(func() { _, _ = g.tell(ctx, member, 0) })
+		}
+		all.Wait()
+		return
+	}
+	if t := &g.terms; t.Adds.For.Consulted {
+		ctx, cancel := context.WithTimeout(ctx, renewGuest)
+		defer cancel()
+		_ = g.call.agent.agents.config.Users.EndCallOfTwo(ctx, t.Caller, t.Callee, t.Adds.Roster.ID)
+	}
+	g.renew(ctx)
+}
+
+// state returns the invitation as the agent sees it. It returns an outcome only after the members know it, so that the
+// adder can add the same user again at once.
+func (g *guest) state(ctx context.Context) *apipb.Invitation {
+	found := fromClient(&g.terms, g.call.local)
+	if found.GetStage() == apipb.Stage_STAGE_ENDED {
+		awaitClosed(ctx, g.stopped)
+	}
+	return found
+}
+
+func awaitClosed(ctx context.Context, c <-chan struct{}) {
+	select {
+	case <-c:
+	case <-ctx.Done():
+	}
+}
+
+// ringsFor reports whether a device of the caller has added member to the call in which its leg has the given id.
+func (g *guest) ringsFor(member invitation.User, legID []byte) bool {
+	if g == nil || g.terms.Adds.For.Device == "" || g.terms.Callee != member || len(legID) != len(invitation.ID{}) {
+		return false
+	}
+	id := invitation.ID(legID)
+	return id == g.terms.Adds.Roster.ID || id.String() == g.legID.Load()
+}
+
+// keepResult keeps the outcome of a device's add, and keeps a late repetition of the Add from ringing again. Call it
+// before the agent forgets the call.
+func (g *guest) keepResult() {
+	if g != nil && g.terms.Adds.For.Device != "" && g.call.admitted() {
+		a := g.call.agent.agents
+		a.endedAdds.put(g.terms.ID, endedAdd{fromClient(&g.terms, g.call.local), g.stopped})
+		a.config.Outcomes.KeepID(g.terms.ID)
 	}
 }
 

@@ -54,11 +54,13 @@ type Users interface {
 	Cancel(ctx context.Context, user invitation.User, d *peerwire.KnownDevice, id invitation.ID) error
 	// PrepareAdd returns the call to which a request adds a user, with the request's user as the first member.
 	PrepareAdd(ctx context.Context, r *apipb.AddMemberRequest) (*ticket.Group, error)
-	// ExpectGuest makes any member of a call wait for the callee of an add. It returns the users who have a seat, this
-	// member first, or none if this member has no seat.
+	// ExpectGuest makes any member of a call wait for the callee of an add. It returns that member's call, or nil if
+	// this member has no seat.
 	ExpectGuest(
 		ctx context.Context, member invitation.User, terms *invitation.Terms, wait time.Duration,
-	) ([]invitation.User, error)
+	) (*apipb.Call, error)
+	// EndCallOfTwo ends the calls of a user in which only peer is with that user, except for the call with the given id.
+	EndCallOfTwo(ctx context.Context, user, peer invitation.User, except invitation.ID) error
 	Now() invitation.Time
 }
 
@@ -91,6 +93,7 @@ func New(config Config) *Handlers {
 	rpc.Handle(n, rpc.CancelInvitation, h.cancel, rpc.Recoverable)
 	rpc.Handle(n, rpc.Answer, h.answer)
 	rpc.Handle(n, rpc.AddMember, h.addMember, rpc.Idempotent)
+	rpc.Handle(n, rpc.AddForDevice, h.addForDevice, rpc.Idempotent)
 
 	rpc.Handle(n, rpc.GetGroup, h.getGroup, rpc.ReadOnly)
 	rpc.Handle(n, rpc.SendGroup, h.sendGroup, rpc.Idempotent)

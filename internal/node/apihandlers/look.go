@@ -102,7 +102,7 @@ func invitationOf(v *invitation.View, now invitation.Time) *apipb.Invitation {
 	state, code, reason := v.Local()
 	out := &apipb.Invitation{
 		Id: v.Terms.ID.String(), Uuid: v.Terms.ID.UUID(), Caller: string(v.Terms.Caller),
-		CallerDevice: string(v.Terms.Device), Callee: string(v.Terms.Callee), CalleeDevice: string(v.Chosen),
+		CallerDevice: string(v.Terms.CallerDevice()), Callee: string(v.Terms.Callee), CalleeDevice: string(v.Chosen),
 		Stage: apipb.Stage(v.Stage) + 1, LocalState: clientpb.LocalInvitationState(state),
 		LocalError: clientpb.LocalInvitationError(code), Reason: clientpb.Reason(reason), Outcome: apipb.Outcome(v.Outcome),
 		ChannelId: v.Terms.ChannelID, CalleeOffline: v.CalleeOffline, Group: v.Terms.Group,

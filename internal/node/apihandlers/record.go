@@ -10,6 +10,7 @@ import (
 
 	"github.com/ringfleet/ringfleet/client"
 	"github.com/ringfleet/ringfleet/internal/call/ticket"
+	"github.com/ringfleet/ringfleet/internal/wire/peerwire"
 	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/invitation/facts"
 	"github.com/ringfleet/ringfleet/messages/peerpb"
@@ -100,6 +101,7 @@ func EncodeRecord(r *Record) ([]byte, error) {
 		Caller: string(r.key.caller), Key: r.key.key, Group: r.key.group,
 		Epoch: r.claim.epoch, SinceNs: r.claim.since, Holder: r.claim.holder.Name(), HolderBoot: r.claim.holder.Start(),
 		Released: r.state == released, Ended: r.state == ended, Admitted: r.admitted, LastsUs: r.lasts.Microseconds(),
+		Adder: peerwire.AdderMessage(invitation.Adder{Device: r.key.device}),
 		Stamp: call.Stamp, Content: call.Content, ChannelId: call.ChannelID, Important: call.Important, Open: call.Open,
 		Video: call.Video, CallerName: call.Profile.Name, CallerPicture: call.Profile.Picture,
 		NoResponseUs: t.NoResponse.Microseconds(), ExpireUs: t.Expire.Microseconds(),
@@ -107,6 +109,7 @@ func EncodeRecord(r *Record) ([]byte, error) {
 	}
 	if call.Addition != nil { // an older node must take it for ended, because it would resume it as a call of two
 		m.CallGroup, m.Ended, m.Admitted = []byte(call.Addition.Seats), true, true
+		m.Adder = peerwire.AdderMessage(call.Addition.For)
 	}
 	for _, i := range call.Invitations {
 		m.Invitations = append(m.Invitations, &peerpb.AgentInvitation{
@@ -128,8 +131,9 @@ func DecodeRecord(data []byte) (*Record, error) {
 	span := func(us int64) time.Duration {
 		return time.Duration(min(max(us, 0), time.Hour.Microseconds())) * time.Microsecond
 	}
+	adder := peerwire.AdderOf(m.GetAdder())
 	r := &Record{
-		key:      callKey{invitation.User(m.GetCaller()), m.GetKey(), m.GetGroup()},
+		key:      callKey{invitation.User(m.GetCaller()), adder.Device, m.GetKey(), m.GetGroup()},
 		claim:    claim{m.GetEpoch(), m.GetSinceNs(), facts.NewMember(m.GetHolder(), m.GetHolderBoot())},
 		admitted: m.GetAdmitted(), lasts: span(m.GetLastsUs()),
 	}
@@ -167,6 +171,7 @@ func DecodeRecord(data []byte) (*Record, error) {
 			return nil, errMalformedRecord
 		}
 		r.call.Addition, r.admitted = g.Addition(r.call.Invitations[0].Callee), false
+		r.call.Addition.For = adder
 	}
 	return r, nil
 }

@@ -19,8 +19,8 @@ import (
 func sampleRecords() []*Record {
 	held := claim{epoch: 2, since: 1_234, holder: facts.NewMember("b", 9)}
 	return []*Record{
-		{key: callKey{"alice", "k", false}, claim: held, state: ended, admitted: true, lasts: time.Minute},
-		{key: callKey{"alice", "k", true}, claim: held, state: released, lasts: 3 * time.Minute, call: client.Saved{
+		{key: callKey{"alice", "", "k", false}, claim: held, state: ended, admitted: true, lasts: time.Minute},
+		{key: callKey{"alice", "", "k", true}, claim: held, state: released, lasts: 3 * time.Minute, call: client.Saved{
 			Stamp: 7, Key: "k", Content: "leak", ChannelID: "room", Important: true, Open: true,
 			Timers: invitation.DefaultTimers,
 			Invitations: []client.SavedInvitation{
@@ -31,7 +31,7 @@ func sampleRecords() []*Record {
 				},
 			},
 		}},
-		{key: callKey{"alice", "k", false}, claim: held, call: client.Saved{
+		{key: callKey{"alice", "", "k", false}, claim: held, call: client.Saved{
 			Key: "k", Invitations: []client.SavedInvitation{{Callee: "carol"}},
 			Addition: (&ticket.Group{Members: []ticket.Member{{User: "alice", Status: ticket.Seated}}}).Addition("carol"),
 		}},

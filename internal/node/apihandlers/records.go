@@ -45,7 +45,7 @@ func (s *records) init(config *Config, settle func(invitation.User)) {
 }
 
 func (k callKey) tableKey() string {
-	id := invitation.NewID(k.caller, Device, k.key)
+	id := k.id()
 	if k.group {
 		return string(id[:]) + "g"
 	}
@@ -56,6 +56,12 @@ func (k callKey) tableKey() string {
 func (s *records) get(key callKey) *Record {
 	e, _ := s.table.Get(key.tableKey())
 	return e.Value
+}
+
+// has reports whether an agent on any node makes a single invitation, and that invitation has not ended.
+func (s *records) has(id invitation.ID) bool {
+	e, found := s.table.Get(string(id[:]))
+	return found && e.Value.state != ended
 }
 
 // put writes a new record, and returns when it expires. The record does not expire before the time `until`, so that it

@@ -109,7 +109,9 @@ func (h *Handlers) sendAdding(
 	if code != invitation.OK {
 		return nil, apierror.Call(code, "not an invitation: %s", code.Row().When)
 	}
-	c, first, err := h.agents.begin(callKey{caller: terms.Caller, key: r.GetKey()}, func(c *call) {
+	key := callKey{caller: terms.Caller, device: adds.Adder().Device, key: r.GetKey()}
+	terms.ID, terms.Adds = key.id(), adds
+	c, first, err := h.agents.begin(key, func(c *call) {
 		l := c.agent.client.NewLocalInvitation(terms.Callee)
 		// These cannot fail before the invitation is sent.
 		_, _, _, _ = l.SetKey(r.GetKey()), l.SetContent(terms.Content), l.SetChannelID(terms.ChannelID),
@@ -146,7 +148,7 @@ func fromClient(terms *invitation.Terms, l *client.LocalInvitation) *apipb.Invit
 	state := l.State()
 	out := &apipb.Invitation{
 		Id: terms.ID.String(), Uuid: terms.ID.UUID(), CalleeOffline: l.CalleeOffline(), Caller: string(terms.Caller),
-		CallerDevice: string(Device), Callee: string(terms.Callee), Stage: apipb.Stage_STAGE_OFFERING,
+		CallerDevice: string(terms.CallerDevice()), Callee: string(terms.Callee), Stage: apipb.Stage_STAGE_OFFERING,
 		LocalState: clientpb.LocalInvitationState(state), LocalError: clientpb.LocalInvitationError(l.Code()),
 		Reason: clientpb.Reason(l.Reason()), Content: terms.Content, ChannelId: terms.ChannelID, Response: l.Response(),
 		RemainingMs: uint32(l.Remaining().Milliseconds()),
@@ -207,7 +209,7 @@ func (h *Handlers) cancel(
 	case found.GetStage() == apipb.Stage_STAGE_ENDED:
 		return nil, apierror.Ended(found)
 	}
-	if found.GetCallerDevice() != string(Device) {
+	if found.GetCallerDevice() != string(Device) && !h.agents.records.has(id) {
 		found, err = h.cancelOfDevice(ctx, id, found)
 		return &apipb.CancelInvitationResponse{Invitation: found}, err
 	}

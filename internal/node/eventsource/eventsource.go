@@ -99,8 +99,9 @@ func (s *Source) Happened(kind invitation.EventKind, stage homes.Stage, final bo
 	}
 	v, terms := stage.View, stage.View.Terms
 	e := &invitation.Event{
-		Kind: kind, ID: terms.ID, At: s.config.WallClock().UnixMicro(), Caller: terms.Caller, CallerDevice: terms.Device,
-		Callee: terms.Callee, CalleeDevice: v.Chosen, ChannelID: terms.ChannelID, Group: terms.Group,
+		Kind: kind, ID: terms.ID, At: s.config.WallClock().UnixMicro(), Caller: terms.Caller,
+		CallerDevice: terms.CallerDevice(),
+		Callee:       terms.Callee, CalleeDevice: v.Chosen, ChannelID: terms.ChannelID, Group: terms.Group,
 		Recovered: stage.Recovered, CallerProfile: terms.Profile, CalleeProfile: v.CalleeProfile,
 		Video: terms.Video, Separate: terms.Separate(), Interrupts: terms.Important,
 	}

@@ -101,6 +101,9 @@ func (u *Users) OngoingCalls(ctx context.Context, user invitation.User) ([]invit
 
 // hangUp handles [rpc.HangUp].
 func (u *Users) hangUp(ctx context.Context, r *apipb.HangUpRequest) (*apipb.HangUpResponse, error) {
+	if r.GetEverybody() {
+		return u.endForAll(ctx, r)
+	}
 	order := call.Order{Reason: invitation.CallHungUp, Text: r.GetText()}
 	if r.GetInvitationId() != "" {
 		var err error
@@ -219,6 +222,9 @@ func (u *Users) hangUpHere(ctx context.Context, r *peerpb.DeviceCallsRequest) (*
 		reason = invitation.CallLoggedOut
 	}
 	return u.changeCalls(ctx, r, func(d facts.Device, c *call.Summary) (bool, error) {
+		if c.Roster != nil && r.GetEverybody() {
+			return u.Homes.EndForAll(ctx, d, c.ID, r.GetText())
+		}
 		if c.Roster != nil && len(r.GetInvitationId()) > 0 {
 			return u.Homes.RemoveMember(ctx, d, c.ID, d.User, r.GetText())
 		}

@@ -1,7 +1,9 @@
 package users
 
 import (
+	"cmp"
 	"context"
+	"slices"
 	"time"
 
 	"github.com/ringfleet/ringfleet/cluster"
@@ -9,13 +11,14 @@ import (
 	"github.com/ringfleet/ringfleet/internal/call/ticket"
 	"github.com/ringfleet/ringfleet/internal/rpc"
 	"github.com/ringfleet/ringfleet/internal/rpc/apierror"
+	"github.com/ringfleet/ringfleet/internal/wire/peerwire"
 	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/invitation/facts"
 	"github.com/ringfleet/ringfleet/messages/apipb"
 	"github.com/ringfleet/ringfleet/messages/peerpb"
 )
 
-// This file connects the invitations of AddMember to the homes of a call's members.
+// This file connects the invitations of AddMember and of the frame Add to the homes of a call's members.
 
 // prepareTime is how long an add waits for a home that has not heard from the other members yet.
 const prepareTime = 2 * time.Second
@@ -74,13 +77,14 @@ func (u *Users) prepareAddHere(ctx context.Context, r *peerpb.DeviceCallsRequest
 // ExpectGuest implements apihandlers.Users.
 func (u *Users) ExpectGuest(
 	ctx context.Context, member invitation.User, terms *invitation.Terms, wait time.Duration,
-) ([]invitation.User, error) {
+) (*apipb.Call, error) {
 	response, err := u.Remote.DoAtOwner(ctx, invitation.ShardOf(member), rpc.ExpectGuest, &peerpb.DeviceCallsRequest{
 		Device: &peerpb.DeviceName{User: string(member)}, InvitationId: terms.Adds.Roster.ID[:], WaitMs: rpc.DurationMs(wait),
 		Member: string(terms.Callee), GuestInvitationId: terms.ID[:], CallGroup: []byte(terms.Adds.Seats),
+		Adder: peerwire.AdderMessage(terms.Adds.For),
 	})
 	if found, _ := response.(*apipb.HangUpResponse); len(found.GetCalls()) > 0 {
-		return seated(member, found.GetCalls()[0]), nil
+		return found.GetCalls()[0], nil
 	}
 	if err == nil && u.Peers.LostWithin(u.Grace) { // the member's device may bring the call back
 		err = errRegistering
@@ -101,7 +105,26 @@ func (u *Users) expectGuestHere(ctx context.Context, r *peerpb.DeviceCallsReques
 		return nil, apierror.Call(invitation.InvalidArgument, "the invitation of a guest is malformed")
 	}
 	id, wait := invitation.ID(r.GetGuestInvitationId()), time.Duration(r.GetWaitMs())*time.Millisecond
+	adds := g.Addition(guest)
+	adds.For = peerwire.AdderOf(r.GetAdder())
+	if wait == 0 { // the user may have left the call, and still make the others wait
+		_, err := u.Homes.ExpectGuest(ctx, deviceOf(r.GetDevice()), id, guest, adds, 0)
+		return new(apipb.HangUpResponse), err
+	}
 	return u.changeCalls(ctx, r, func(d facts.Device, _ *call.Summary) (bool, error) {
-		return u.Homes.ExpectGuest(ctx, d, id, guest, g.Addition(guest), wait)
+		return u.Homes.ExpectGuest(ctx, d, id, guest, adds, wait)
 	})
+}
+
+// EndCallOfTwo implements apihandlers.Users.
+func (u *Users) EndCallOfTwo(ctx context.Context, user, peer invitation.User, except invitation.ID) error {
+	calls, err := u.callsAtHomes(ctx, user)
+	for _, c := range calls {
+		ofTwo := slices.Equal(rpc.Seated(user, c), []invitation.User{user, peer})
+		if id, _ := invitation.ParseID(callID(c)); ofTwo && id != except && !id.IsZero() {
+			_, failed := u.order(ctx, user, call.Order{ID: id, Reason: invitation.CallHungUp})
+			err = cmp.Or(err, failed)
+		}
+	}
+	return err
 }

@@ -43,7 +43,7 @@ func (u *Users) limitCallHere(ctx context.Context, r *peerpb.DeviceCallsRequest)
 		if limit == nil {
 			return false, err
 		}
-		members := seated(d.User, u.callMessage(d.Name, *c))
+		members := rpc.Seated(d.User, u.callMessage(d.Name, *c))
 		awaitCopy := u.Orders.PutLimit(members, limit)
 		awaitCopy(ctx)
 		return true, nil

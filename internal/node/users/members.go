@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"slices"
+	"sync"
 
 	"connectrpc.com/connect"
 
@@ -13,46 +14,11 @@ import (
 	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/invitation/facts"
 	"github.com/ringfleet/ringfleet/messages/apipb"
-	"github.com/ringfleet/ringfleet/messages/clientpb"
 	"github.com/ringfleet/ringfleet/messages/peerpb"
 )
 
 // callID returns the id that is the same for all members of a call.
 func callID(c *apipb.Call) string { return cmp.Or(c.GetRoster().GetCallId(), c.GetInvitationId()) }
-
-// others returns the other users of a call.
-func others(c *apipb.Call) (members []*apipb.MemberStatus) {
-	if c.GetRoster() == nil {
-		state := seatState(c.GetPeerConnected() || c.GetPeerUnsupported())
-		return []*apipb.MemberStatus{{
-			User: c.GetPeer(), State: state, Hold: c.GetPeerHold(), Muted: c.GetPeerMuted(), CameraOff: c.GetPeerCameraOff(),
-		}}
-	}
-	for _, m := range c.GetRoster().GetMembers() {
-		members = append(members, &apipb.MemberStatus{
-			User: m.GetUser(), State: m.GetState(), Hold: m.GetHold(), Muted: m.GetMuted(), CameraOff: m.GetCameraOff(),
-		})
-	}
-	return members
-}
-
-func seatState(connected bool) clientpb.MemberState {
-	if connected {
-		return clientpb.MemberState_MEMBER_STATE_CONNECTED
-	}
-	return clientpb.MemberState_MEMBER_STATE_RECONNECTING
-}
-
-// seated returns a user, followed by the others who have a seat in that user's call.
-func seated(user invitation.User, c *apipb.Call) []invitation.User {
-	all := []invitation.User{user}
-	for _, m := range others(c) {
-		if invitation.MemberState(m.GetState()).Seated() {
-			all = append(all, invitation.User(m.GetUser()))
-		}
-	}
-	return all
-}
 
 // Seats implements livekit.Calls.
 func (u *Users) Seats(ctx context.Context, user invitation.User, room string) (all []invitation.User, err error) {
@@ -64,7 +30,7 @@ func (u *Users) Seats(ctx context.Context, user invitation.User, room string) (a
 	}
 	for _, c := range list.GetCalls() {
 		if c.GetRoom() == room {
-			all = append(all, seated(user, c)...)
+			all = append(all, rpc.Seated(user, c)...)
 		}
 	}
 	return all, err
@@ -106,8 +72,8 @@ func (u *Users) listMembers(ctx context.Context, r *apipb.ListMembersRequest) (*
 	if err != nil {
 		return nil, err
 	}
-	members := append(others(c), &apipb.MemberStatus{
-		User: r.GetUser(), State: seatState(c.GetConnected()),
+	members := append(rpc.Others(c), &apipb.MemberStatus{
+		User: r.GetUser(), State: rpc.SeatState(c.GetConnected()),
 		Hold: c.GetHold(), Muted: c.GetMuted(), CameraOff: c.GetCameraOff(),
 	})
 	slices.SortFunc(members, func(a, b *apipb.MemberStatus) int { return cmp.Compare(a.GetUser(), b.GetUser()) })
@@ -138,6 +104,33 @@ func (u *Users) removeMember(ctx context.Context, r *apipb.RemoveMemberRequest) 
 	_, err = u.Remote.Follow(ctx, invitation.ShardOf(invitation.User(r.GetMember())), rpc.HangUp,
 		&apipb.HangUpRequest{User: r.GetMember(), InvitationId: id.String(), Text: r.GetText()})
 	return &apipb.RemoveMemberResponse{}, err
+}
+
+// endForAll ends a call of a user for all its members. As in removeMember, the orders keep the members out after the loss
+// of their homes.
+func (u *Users) endForAll(ctx context.Context, r *apipb.HangUpRequest) (*apipb.HangUpResponse, error) {
+	c, err := u.findCall(ctx, r.GetUser(), r.GetInvitationId(), true)
+	if err != nil {
+		return nil, err
+	}
+	id, err := parseID(callID(c))
+	if err != nil {
+		return nil, err
+	}
+	ended, err := u.atDevices(ctx, rpc.HangUpHere, invitation.User(r.GetUser()), "",
+		&peerpb.DeviceCallsRequest{InvitationId: id[:], Text: r.GetText(), Everybody: true})
+	if err != nil {
+		return nil, err
+	}
+	var orders sync.WaitGroup
+	for _, member := range rpc.Seated(invitation.User(r.GetUser()), c) {
+		orders.Go(func() { // a failure is no error, because the call has ended and a retry would not find it
+			_, _ = u.Remote.Follow(ctx, invitation.ShardOf(member), rpc.HangUp,
+				&apipb.HangUpRequest{User: string(member), InvitationId: id.String(), Text: r.GetText()})
+		})
+	}
+	orders.Wait()
+	return &apipb.HangUpResponse{Calls: ended}, nil
 }
 
 // removeMemberHere handles [rpc.RemoveMemberHere].

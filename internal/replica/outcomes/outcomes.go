@@ -55,7 +55,8 @@ func (o *Outcome) For(side invitation.Side) Outcome {
 // Of returns the outcome of an invitation for one of its users. A zero sent means that the time is unknown.
 func Of(user invitation.User, v *invitation.View, sent, now time.Time) Outcome {
 	o := Outcome{
-		ID: v.Terms.ID, Side: invitation.Callee, Caller: v.Terms.Caller, CallerDevice: v.Terms.Device, Callee: v.Terms.Callee,
+		ID: v.Terms.ID, Side: invitation.Callee, Caller: v.Terms.Caller, CallerDevice: v.Terms.CallerDevice(),
+		Callee:       v.Terms.Callee,
 		CalleeDevice: v.Chosen, ChannelID: v.Terms.ChannelID, Group: v.Terms.Group, Outcome: v.Outcome, Sent: micro(sent),
 		Ended: micro(now), Unattended: v.Unattended, Video: v.Terms.Video,
 		CallerProfile: v.Terms.Profile, CalleeProfile: v.CalleeProfile,

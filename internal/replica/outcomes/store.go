@@ -149,13 +149,23 @@ func (s *Store) Erase(user invitation.User) {
 
 // keepID records a removed outcome for [Store.Forgotten]. The caller holds mu.
 func (s *Store) keepID(o *Outcome) {
-	if o.CallerDevice != invitation.Agent {
-		return
+	if o.CallerDevice == invitation.Agent {
+		s.addForgotten(o.ID)
 	}
+}
+
+// KeepID makes [Store.Forgotten] report an invitation that the API has sent for a device. Its outcome names that device.
+func (s *Store) KeepID(id invitation.ID) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.addForgotten(id)
+}
+
+func (s *Store) addForgotten(id invitation.ID) {
 	if s.forgotten[0] == nil || len(s.forgotten[0]) >= s.config.Max {
 		s.forgotten = [2]map[invitation.ID]struct{}{{}, s.forgotten[0]}
 	}
-	s.forgotten[0][o.ID] = struct{}{}
+	s.forgotten[0][id] = struct{}{}
 }
 
 // Forgotten reports whether the API has sent this invitation for a user of this node, and its outcome was removed. The

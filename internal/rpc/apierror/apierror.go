@@ -61,7 +61,15 @@ func Refused(code invitation.CallError, after time.Duration, why *invitation.Ref
 	if why != nil {
 		detail.Cause, text = string(why.Cause), why.Text()
 	}
-	return detailed(codeOf(code), detail, what+" was refused: "+text)
+	return detailed(codeOf(code), detail, what+WasRefused+text)
+}
+
+// WasRefused precedes the reason in the text of [Refused].
+const WasRefused = " was refused: "
+
+// Code converts one of the contract's codes for an apipb.ErrorDetail.
+func Code(code invitation.CallError) clientpb.InvitationApiCallError {
+	return clientpb.InvitationApiCallError(code)
 }
 
 // Unavailable returns the error for a request that may soon succeed unchanged.

@@ -12,6 +12,10 @@ import (
 var memberScenarios = []scenario{
 	{name: "members/add", play: thirdUserIsAdded, both: true},
 	{name: "members/transfer", play: callIsTransferred, both: true},
+	{name: "members/transfer-at-once", play: transferAtOnce, both: true},
+	{name: "members/transfer-after-asking", play: transferAfterAsking, both: true},
+	{name: "members/transfer-unanswered", play: transferIsUnanswered, both: true},
+	{name: "members/ring-after-move", play: ringOutlastsMove},
 	{name: "members/errors", play: addFails},
 	{name: "members/open", play: openCallIsJoined, both: true},
 	{name: "members/move", play: memberMoves, both: true},

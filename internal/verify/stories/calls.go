@@ -63,6 +63,9 @@ func (c *call) observe() {
 	end, err := c.Ended(done)
 	c.ended = err == nil
 	if c.leg == nil {
+		if c.ended && c.ring != nil {
+			c.ring.Stopped = w.now()
+		}
 		return
 	}
 	c.leg.Call = c.id
@@ -75,7 +78,7 @@ func (c *call) observe() {
 		c.leg.Ended = w.now()
 		c.leg.End = judge.End{
 			Reason: end.Reason.String(), By: end.By.String(), Talk: end.Talk,
-			Moved: end.Moved, TimeLimit: end.TimeLimit,
+			Moved: end.Moved, TimeLimit: end.TimeLimit, NobodyCame: end.NobodyCame,
 		}
 		c.app.trace("has the end %+v", c.leg.End)
 	}
@@ -147,22 +150,26 @@ func (a *app) hold(s Step) {
 
 // hangUp ends the app's calls, except those that only ring here.
 func (a *app) hangUp(Step) {
-	now := a.world.now()
 	for _, c := range a.calls {
 		onlyRings := c.ring != nil && c.ring.Accepted == judge.Never
 		if c.ended || onlyRings || c.hungUp != judge.Never {
 			continue
 		}
-		c.hungUp = now
-		if c.leg != nil {
-			c.leg.HungUp = now
-		}
 		c.HangUp("")
-		for _, r := range a.world.rings {
-			outlastsHost := r.Open && c.leg != nil
-			if r.from == c && r.Over == judge.Never && !r.ByBackEnd && !outlastsHost {
-				r.Canceled = now
-			}
+		c.noteHangUp()
+	}
+}
+
+func (c *call) noteHangUp() {
+	now := c.app.world.now()
+	c.hungUp = min(c.hungUp, now)
+	if c.leg != nil {
+		c.leg.HungUp = min(c.leg.HungUp, now)
+	}
+	for _, r := range c.app.world.rings {
+		own := r.from == c && r.Over == judge.Never && !r.ByBackEnd || r.isAddOf(c)
+		if outlasts := r.Transfer || r.Open && c.leg != nil; own && !outlasts {
+			r.Canceled = min(r.Canceled, now)
 		}
 	}
 }

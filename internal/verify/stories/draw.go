@@ -43,8 +43,11 @@ var (
 	}
 	scenesOfGroups = []scene{
 		{20, (*author).add},
-		{4, (*author).transfer},
+		{4, (*author).leaveDuringAdd},
+		{8, (*author).handOver},
+		{10, (*author).disturbAdd},
 		{2, (*author).orderRemove},
+		{2, (*author).orderEnd},
 		{10, (*author).join},
 	}
 	scenesOfNodes = []scene{{16, (*author).failNode}, {4, (*author).orderUnheard}}

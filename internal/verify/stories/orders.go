@@ -9,6 +9,7 @@ import (
 
 	"github.com/ringfleet/ringfleet/internal/verify/stories/judge"
 	"github.com/ringfleet/ringfleet/internal/verify/testnode"
+	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/messages/apipb"
 )
 
@@ -58,6 +59,31 @@ func (w *world) orderHangUp(s Step) {
 	}
 }
 
+// orderEnd ends a call for everybody, which the judge takes for a removal of each user who is in it or rings for it.
+func (w *world) orderEnd(s Step) {
+	a := w.people[s.Args[0]].app
+	if a == nil || a.activeCall() == nil {
+		return
+	}
+	c := a.activeCall()
+	orders := []*judge.Order{{Kind: judge.RemoveMember, User: c.user(), Call: c.id, At: w.now()}}
+	for _, m := range c.Members() {
+		if m.State != invitation.MemberLeft {
+			orders = append(orders, &judge.Order{Kind: judge.RemoveMember, User: string(m.User), Call: c.id, At: w.now()})
+		}
+	}
+	request := &apipb.HangUpRequest{User: c.user(), InvitationId: c.id, Everybody: true}
+	sent := w.request("CallService/HangUp", request, &apipb.HangUpResponse{}, func(failure string) {
+		w.trace("the end for everybody is answered: %q", failure)
+		for _, o := range orders {
+			o.Acknowledged = failure == ""
+		}
+	})
+	if sent {
+		w.chronicle.Orders = append(w.chronicle.Orders, orders...)
+	}
+}
+
 func (w *world) orderRemove(s Step) {
 	if c := w.people[s.Args[0]].lastCall; c != nil {
 		request := &apipb.RemoveMemberRequest{User: c.user(), CallId: c.id, Member: s.Args[1]}
@@ -104,11 +130,11 @@ func (w *world) orderAdd(s Step) {
 	}
 }
 
-// endRingsOfBackEnd takes the results of the back end's adds from the events.
+// endRingsOfBackEnd takes the results of the adds that no app has learned from the events.
 func (w *world) endRingsOfBackEnd() {
 	for _, r := range w.rings {
 		for _, e := range w.chronicle.Events {
-			if r.ByBackEnd && r.Over == judge.Never && e.Type == "ended" && e.Invitation == r.Invitation {
+			if r.adds && r.Over == judge.Never && e.Type == "ended" && e.Invitation == r.Invitation {
 				r.Over, r.Result = e.At, e.Reason
 			}
 		}

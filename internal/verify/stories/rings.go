@@ -116,8 +116,53 @@ func (a *app) add(s Step) {
 	r := w.newRing(a.person.user, s.Args[0])
 	r.from, r.adds = c, true
 	w.background.Go(func() {
-		w.endRing(r, resultOf(c.Add(w.ctx, invitation.User(r.Callee), client.CallOptions{})))
+		answer, err := c.Add(w.ctx, invitation.User(r.Callee), client.CallOptions{})
+		_, rejected := errors.AsType[invitation.CallError](err)
+		if rejected || err == nil && c.State() == client.CallActive { // otherwise the ring may outlast the app's call
+			w.endRing(r, resultOf(answer, err))
+		}
 	})
+}
+
+func (a *app) transfer(s Step) {
+	c := a.activeCall()
+	if reaches, _ := a.reach(); !reaches || c == nil {
+		return
+	}
+	w := a.world
+	r := w.newRing(a.person.user, s.Args[0])
+	r.from, r.adds, r.Transfer = c, true, true
+	w.background.Go(func() {
+		switch err := c.Transfer(w.ctx, invitation.User(r.Callee), client.CallOptions{}); resultOf(client.Answer{}, err) {
+		case string(invitation.MemberBusy):
+			w.endRing(r, invitation.CalleeBusy.String())
+		case invitation.NoOutcome.String():
+			w.post(c.noteHangUp)
+		default:
+			w.endRing(r, resultOf(client.Answer{}, err))
+		}
+	})
+}
+
+// cancelAdd cancels a ring if the app shows that it can.
+func (a *app) cancelAdd(s Step) {
+	c, guest := a.activeCall(), invitation.User(s.Args[0])
+	cancelable := func(m invitation.Member) bool { return m.User == guest && m.Cancelable }
+	if c == nil || !slices.ContainsFunc(c.Members(), cancelable) || !a.canAct() {
+		return
+	}
+	c.CancelAdd(guest)
+	for _, r := range a.world.rings {
+		if r.isAddOf(c) && r.Callee == s.Args[0] {
+			r.Canceled = min(r.Canceled, a.world.now())
+		}
+	}
+}
+
+// isAddOf reports whether a ring is a live add that the user of a call has made, with any app.
+func (r *ring) isAddOf(c *call) bool {
+	answered := min(r.Accepted, r.Declined, r.Over) != judge.Never || r.Stopped != 0
+	return r.adds && !r.ByBackEnd && r.Caller == c.user() && r.from != nil && r.from.id == c.id && !answered
 }
 
 // rings handles a call that the app shows as ringing.

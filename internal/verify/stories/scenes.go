@@ -123,8 +123,8 @@ func (a *author) addGuest(host, guest string) {
 	}
 }
 
-// transfer lets a member leave while the next one rings, so that somebody may wait alone.
-func (a *author) transfer() {
+// leaveDuringAdd lets a member leave while the next one rings, so that somebody may wait alone.
+func (a *author) leaveDuringAdd() {
 	guests := without(a.cast, a.members...)
 	if len(guests) == 0 {
 		return
@@ -138,6 +138,66 @@ func (a *author) transfer() {
 	a.pass(a.seconds(3, 20))
 	a.say(guest, "answers", host)
 	a.enter(guest)
+}
+
+// handOver transfers the call.
+func (a *author) handOver() {
+	guests := without(a.cast, a.members...)
+	if len(guests) == 0 {
+		return
+	}
+	host, guest := a.member(), pick(a, guests...)
+	a.say(host, "transfers", guest)
+	a.leave(host)
+	if a.chance(30) {
+		a.sayAfter(time.Second, host, "crashes")
+		a.sayAfter(3*time.Second, host, "starts")
+	}
+	a.pass(a.seconds(3, 20))
+	if a.chance(25) {
+		a.say(guest, "declines", host)
+		return
+	}
+	a.say(guest, "answers", host)
+	a.enter(guest)
+}
+
+// disturbAdd lets something happen to the adder or the guest while the guest rings.
+func (a *author) disturbAdd() {
+	guests := without(a.cast, a.members...)
+	if len(guests) == 0 {
+		return
+	}
+	host, guest := a.member(), pick(a, guests...)
+	a.say(host, "adds", guest)
+	a.pass(a.seconds(1, 4))
+	stops := false
+	switch lot := a.IntN(100); {
+	case lot < 20:
+		a.say(host, "moves")
+	case lot < 40:
+		a.say(host, pick(a, "falls-silent", "disconnects"))
+		a.sayAfter(a.seconds(10, 40), host, "reconnects")
+	case lot < 60:
+		a.say(host, "crashes")
+		a.sayAfter(time.Second, host, "starts")
+		a.sayAfter(3*time.Second, host, "joins")
+	case lot < 80:
+		a.say(backEndActor, "removes", a.member(), guest)
+		stops = true
+	default:
+		a.say(host, "cancels", guest)
+		stops = true
+	}
+	a.pass(a.seconds(4, 9))
+	if a.say(guest, "answers", host); !stops {
+		a.enter(guest)
+	}
+}
+
+func (a *author) orderEnd() {
+	a.say(backEndActor, "ends", a.member())
+	a.members = nil
 }
 
 // join lets somebody join an open call, at times just when a member leaves.

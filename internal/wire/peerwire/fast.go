@@ -87,7 +87,7 @@ func homeIsUTF8(p *peerpb.HomeMessage) bool {
 	}
 	switch m := p.GetMessage().(type) {
 	case *peerpb.HomeMessage_Register:
-		return allUTF8(m.Register.GetPlace().GetNode().GetName(), m.Register.GetBusyExcept())
+		return allUTF8(m.Register.GetPlace().GetNode().GetName(), m.Register.GetBusyExcept(), m.Register.GetBusyWith())
 	case *peerpb.HomeMessage_Registered:
 		return allUTF8(m.Registered.GetPlace().GetNode().GetName())
 	case *peerpb.HomeMessage_Sync:
@@ -108,7 +108,7 @@ func factsAreUTF8(f *peerpb.Facts) bool {
 	}
 	if t := f.GetInvite(); t != nil &&
 		!allUTF8(t.GetCaller(), t.GetCallerDevice(), t.GetCallee(), t.GetContent(), t.GetChannelId(), t.GetGroup(),
-			t.GetCallerName(), t.GetCallerPicture()) {
+			t.GetCallerName(), t.GetCallerPicture(), t.GetAdder().GetDevice()) {
 		return false
 	}
 	return allUTF8(f.GetCaller().GetNode().GetName(), f.GetConfirmed(), f.GetDecision().GetAnswerer())

@@ -122,5 +122,20 @@ func additionOf(p *peerpb.Terms) (*invitation.Addition, error) {
 	if g == nil {
 		return nil, malformed("the group of an invitation")
 	}
-	return g.Addition(invitation.User(p.GetCallee())), nil
+	a := g.Addition(invitation.User(p.GetCallee()))
+	a.For = AdderOf(p.GetAdder())
+	return a, nil
+}
+
+// AdderMessage returns nil for the zero value.
+func AdderMessage(a invitation.Adder) *peerpb.Adder {
+	if a == (invitation.Adder{}) {
+		return nil
+	}
+	return &peerpb.Adder{Device: string(a.Device), Transfer: a.Transfer, Consulted: a.Consulted}
+}
+
+// AdderOf is the inverse of [AdderMessage].
+func AdderOf(p *peerpb.Adder) invitation.Adder {
+	return invitation.Adder{Device: invitation.Device(p.GetDevice()), Transfer: p.GetTransfer(), Consulted: p.GetConsulted()}
 }

@@ -84,6 +84,14 @@ func init() {
 			},
 		}},
 	}}
+	transfer := group.Addition("bob")
+	transfer.For = invitation.Adder{Device: "phone", Transfer: true, Consulted: true}
+	samples["home_transfer"] = sample{peerwire.KindHome, &facts.Message{
+		From: aliceHome, To: bobHome, SentAt: now,
+		Sync: &facts.Sync{ID: sampleID, Side: invitation.Callee, Facts: facts.Facts{
+			Invite: &invitation.Terms{ID: sampleID, Caller: "alice", Device: invitation.Agent, Callee: "bob", Adds: transfer},
+		}},
+	}}
 }
 
 func addQualitySamples() {

@@ -18,7 +18,7 @@ func (s *scratch) homeMessage(m *facts.Message, now invitation.Time) (*peerpb.Ho
 		p.Message = &peerpb.HomeMessage_Register{Register: &peerpb.Register{
 			Place: s.place.set(r.Place), Round: r.Round, ConnectedUs: remaining(r.ConnectedAt, now),
 			LoginUs: remaining(r.LoginAt, now), FindCallers: r.FindCallers, BusyUs: remaining(r.Busy.Until, now),
-			BusyResponse: []byte(r.Busy.Response), BusyExcept: string(r.Busy.Except),
+			BusyResponse: []byte(r.Busy.Response), BusyExcept: string(r.Busy.Except), BusyWith: string(r.Busy.With),
 			RaisedFrom: r.RaisedFrom, ReleaseBusy: r.ReleaseBusy,
 		}}
 	case m.Registered != nil:
@@ -161,6 +161,7 @@ func register(p *peerpb.Register, now invitation.Time) *facts.Register {
 		LoginAt: deadline(p.LoginUs, now), FindCallers: p.GetFindCallers(),
 		Busy: facts.Busy{
 			Until: deadline(p.BusyUs, now), Response: string(p.GetBusyResponse()), Except: invitation.User(p.GetBusyExcept()),
+			With: invitation.User(p.GetBusyWith()),
 		},
 		RaisedFrom: p.GetRaisedFrom(), ReleaseBusy: p.GetReleaseBusy(),
 	}

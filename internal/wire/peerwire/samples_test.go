@@ -88,6 +88,9 @@ var homes = map[string]*facts.Message{
 	"busy_except": {From: bobHome, To: bobEntry, SentAt: now, Register: &facts.Register{
 		Place: bobPlace, Busy: facts.Busy{Until: now.Add(time.Minute), Except: "alice"},
 	}},
+	"busy_with": {From: bobHome, To: bobEntry, SentAt: now, Register: &facts.Register{
+		Place: bobPlace, Busy: facts.Busy{Until: now.Add(time.Minute), With: "alice"},
+	}},
 	"profiles": {From: bobHome, To: aliceHome, SentAt: now, Sync: &facts.Sync{
 		ID: sampleID, Side: invitation.Caller, Facts: facts.Facts{
 			Invite: &invitation.Terms{

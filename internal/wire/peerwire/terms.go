@@ -29,7 +29,7 @@ func (s *termsScratch) set(t *invitation.Terms) *peerpb.Terms {
 		CallerPicture:  t.Profile.Picture,
 	}
 	if t.Adds != nil {
-		s.terms.CallGroup = []byte(t.Adds.Seats)
+		s.terms.CallGroup, s.terms.Adder = []byte(t.Adds.Seats), AdderMessage(t.Adds.For)
 	}
 	if !t.ID.IsZero() {
 		s.terms.InvitationId = t.ID[:] // idBytes would allocate

@@ -22,6 +22,7 @@ type Command struct {
 	Tokens       bool     `json:"tokens,omitempty"`
 	Listen       string   `json:"listen,omitempty"` // "call" or "invitation"; also of listen
 	Messages     bool     `json:"messages,omitempty"`
+	Consulted    bool     `json:"consulted,omitempty"`
 	CallWaiting  bool     `json:"callWaiting,omitempty"`
 	JoinCrossing bool     `json:"joinCrossing,omitempty"`
 	Joinable     bool     `json:"joinable,omitempty"`
@@ -121,6 +122,7 @@ type Event struct {
 	PeerHeld    bool    `json:"peerHeld,omitempty"`
 	Joinable    bool    `json:"joinable,omitempty"`
 	Moved       bool    `json:"moved,omitempty"`
+	NobodyCame  bool    `json:"nobodyCame,omitempty"`
 	TimeLimit   bool    `json:"timeLimit,omitempty"`
 
 	// The fields of changed that are about the sound and the picture.
@@ -159,6 +161,7 @@ type Member struct {
 	Muted      bool   `json:"muted,omitempty"`
 	CameraOff  bool   `json:"cameraOff,omitempty"`
 	Microphone string `json:"microphone,omitempty"`
+	Cancelable bool   `json:"cancelable,omitempty"`
 }
 
 // An Error is what an SDK has thrown or returned.

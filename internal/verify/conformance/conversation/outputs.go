@@ -25,7 +25,7 @@ var (
 	// These commands complete when the node has answered.
 	significantResults = []string{
 		"login", "logout", "send", "sendMessage", "online", "setDoNotDisturb", "doNotDisturb", "missedCalls",
-		"recentCalls", "registerPush", "unregisterPush", "ongoingCalls", "join", "add",
+		"recentCalls", "registerPush", "unregisterPush", "ongoingCalls", "join", "add", "transfer",
 	}
 )
 

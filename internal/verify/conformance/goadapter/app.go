@@ -191,6 +191,8 @@ func (a *app) run(c command) {
 		result.Ref, err = a.expect(c)
 	case "reportMedia", "reportStats", "reportMicrophone", "hold", "mute", "setCameraOff":
 		err = a.setMedia(c)
+	case "cancelAdd":
+		err = a.cancelAdd(c)
 	case "members":
 		result.Members, err = a.members(c)
 	case "accept", "refuse", "cancel", "hangUp":
@@ -216,6 +218,8 @@ func (a *app) request(ctx context.Context, c command, result *event) (err error)
 		a.logout(ctx)
 	case "add":
 		*result, err = a.add(ctx, c)
+	case "transfer":
+		err = a.transfer(ctx, c)
 	case "send":
 		result.Delivered, err = a.send(ctx, c)
 	case "sendMessage":

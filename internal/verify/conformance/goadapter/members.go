@@ -34,6 +34,7 @@ func memberLines(members []invitation.Member) (lines []adapter.Member) {
 		lines = append(lines, adapter.Member{
 			User: string(m.User), Name: m.Profile.Name, State: m.State.String(), Held: m.Hold,
 			Muted: m.Inputs.Muted, CameraOff: m.Inputs.CameraOff, Microphone: m.Inputs.Microphone.String(),
+			Cancelable: m.Cancelable,
 		})
 	}
 	return lines
@@ -52,7 +53,24 @@ func (a *app) add(ctx context.Context, c command) (event, error) {
 	if !ok {
 		return event{}, fmt.Errorf("%w: there is no call %q", errCommand, c.Ref)
 	}
-	answer, err := call.Add(ctx, invitation.User(c.Callee), client.CallOptions{Content: c.Content})
+	answer, err := call.Add(ctx, invitation.User(c.Callee), client.CallOptions{Content: c.Content, Consulted: c.Consulted})
 	e := callOutcome(call, answer)
 	return event{Outcome: e.Outcome, Reason: e.Reason, Response: e.Response}, err
+}
+
+func (a *app) transfer(ctx context.Context, c command) error {
+	call, ok := a.find(c.Ref).(*client.Call)
+	if !ok {
+		return fmt.Errorf("%w: there is no call %q", errCommand, c.Ref)
+	}
+	return call.Transfer(ctx, invitation.User(c.Callee), client.CallOptions{Content: c.Content})
+}
+
+func (a *app) cancelAdd(c command) error {
+	call, ok := a.find(c.Ref).(*client.Call)
+	if !ok {
+		return fmt.Errorf("%w: there is no call %q", errCommand, c.Ref)
+	}
+	call.CancelAdd(invitation.User(c.Callee))
+	return nil
 }

@@ -102,6 +102,8 @@ type End struct {
 	Talk      time.Duration
 	Moved     bool
 	TimeLimit bool
+
+	NobodyCame bool
 }
 
 // Flow is a time in which two people could hear each other.
@@ -116,6 +118,8 @@ type Ring struct {
 	Call           string // the call to which it adds the callee; "": it begins a call
 	Open           bool
 	ByBackEnd      bool
+	Transfer       bool
+	Stopped        Time   // when the callee's app stopped ringing without an answer; 0: it has not
 	Invitation     string // "" if the callee's app has not shown it
 	At             Time
 	Rang           Time // on the callee's app

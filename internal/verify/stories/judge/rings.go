@@ -221,9 +221,7 @@ func (c *Chronicle) mustBeAnswered(r *Ring, soon Span) bool {
 			return false
 		}
 	}
-	// The guest must get in if the call still has somebody, unless the adder has canceled the add by leaving.
-	stays := func(l *Leg) bool { return c.parting(l) > soon.To }
-	if !r.Open && !slices.ContainsFunc(c.legsOf(r.Caller, r.Call), stays) {
+	if !c.mustRingOn(r, soon.To) {
 		return false
 	}
 	return slices.ContainsFunc(c.legsIn(r.Call), func(l *Leg) bool { return l.covers(soon) && l.App.works(soon) })

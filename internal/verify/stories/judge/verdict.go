@@ -97,6 +97,7 @@ func Judge(c *Chronicle) Verdict {
 	for _, r := range c.Rings {
 		t.checkBusy(r)
 		t.checkAnswer(r)
+		t.checkStopped(r)
 		t.checkMissed(r)
 	}
 	for _, l := range c.Legs {
@@ -141,7 +142,6 @@ func (t *trial) expect(s subject, ok bool, format string, args ...any) {
 	ruling := Ruling{Check: s.check, Call: s.call}
 	if !ok {
 		ruling.Fault = fmt.Sprintf(format, args...)
-		ruling.Skipped = t.knownFault(s)
 	}
 	t.Rulings = append(t.Rulings, ruling)
 }

@@ -533,6 +533,11 @@ export interface HangUpRequest {
   invitationId?: string;
   /** For the apps of both sides, at most 256 bytes. */
   text?: string;
+  /**
+   * A group call ends for all its members, and its rings stop. Without this field the others go on. It needs
+   * invitationId, and a user who is in the call now.
+   */
+  everybody?: boolean;
 }
 
 /** HangUpResponse has the calls that this request has ended, as they were before. */

@@ -1,0 +1,240 @@
+package client
+
+import (
+	"cmp"
+	"context"
+	"crypto/rand"
+	"errors"
+	"slices"
+	"time"
+
+	"github.com/ringfleet/ringfleet/internal/wire"
+	"github.com/ringfleet/ringfleet/invitation"
+)
+
+// This file adds users to a call: docs/clients/protocol-groups.md, "Adding a user".
+
+const (
+	// askForOutcome is the interval at which the client asks about an add whose user is not listed as ringing.
+	askForOutcome = time.Second
+	// addTimeout bounds a transfer, and a cancel that nobody waits for.
+	addTimeout = 15 * time.Second
+)
+
+// AddLink is a [Link] whose node rings users for the device's call. The links of a [WebSocket] and of a node in the same
+// program implement it.
+type AddLink interface {
+	Link
+	// Add returns the state of the add's invitation, or nil if a cancel has found none. It may block until ctx is done,
+	// and is safe for concurrent use. Its errors are as for [HistoryLink], and the rejections of a send.
+	Add(ctx context.Context, add *invitation.Add) (*invitation.Notice, error)
+}
+
+// Add implements [AddLink].
+func (l *socket) Add(ctx context.Context, add *invitation.Add) (*invitation.Notice, error) {
+	state, err := requestSocket[wire.AddState](ctx, l, wire.Add{Add: *add})
+	return state.Notice, err
+}
+
+// Add rings another user for an active call, and returns how that invitation has ended. After an accept it also waits
+// until the user is a member. Of the options it uses Content, Timers and Consulted. The invitation is canceled when ctx is
+// done, when this user hangs up, or when the call ends. It goes on while this client has no connection, and after
+// [Client.Close].
+//
+// The errors are as for [LocalInvitation.Send], with the further causes NO_SUCH_CALL, GROUPS_UNSUPPORTED, ALREADY_MEMBER,
+// CALL_FULL and MEMBER_REMOVED.
+func (call *Call) Add(ctx context.Context, user invitation.User, options CallOptions) (answer Answer, err error) {
+	add, err := call.newAdd(ctx, user, options)
+	if err == nil {
+		answer, err = call.addByNode(ctx, add)
+	}
+	if errors.Is(err, errors.ErrUnsupported) {
+		answer, err = call.addByInvitation(ctx, user, options)
+	}
+	if err != nil {
+		return Answer{}, err
+	}
+	call.c.mu.Lock()
+	defer call.c.unlockAndFlush()
+	return answer, call.wait(ctx, func() bool { return !answer.Accepted() || call.ended || !call.rings(user) })
+}
+
+// Transfer rings another user for an active call, and hangs up as soon as that ring has begun. The ring also reaches a
+// user who is busy only with a second call of this user, and the accept ends that call. Of the options it uses Content
+// and Timers. It gives up after 15 s.
+//
+// After an error this user stays in the call. The errors are as for [Call.Add], with the further causes MEMBER_BUSY and
+// NOT_RINGING.
+func (call *Call) Transfer(ctx context.Context, user invitation.User, options CallOptions) error {
+	add, err := call.newAdd(ctx, user, options)
+	if err != nil {
+		return err
+	}
+	ctx, cancel := context.WithTimeout(ctx, addTimeout)
+	defer cancel()
+	add.Transfer = true
+	switch _, err = call.c.sendAdd(ctx, add); {
+	case err == nil:
+		call.HangUp("")
+	case errors.Is(err, errors.ErrUnsupported):
+		err = causeError(invitation.GroupsUnsupported)
+	}
+	return err
+}
+
+// CancelAdd stops the ring of a member who is [invitation.Member.Cancelable], even if another device or an earlier run of
+// the program has added that member. It does not wait, and does nothing after the end.
+func (call *Call) CancelAdd(user invitation.User) {
+	call.c.mu.Lock()
+	defer call.c.unlockAndFlush()
+	own := slices.IndexFunc(call.adds, func(l *LocalInvitation) bool { return l.peer == user && !l.terminal() })
+	switch {
+	case call.ended:
+	case own >= 0:
+		_ = call.adds[own].withdraw(false) // it may have been confirmed
+	case call.state() == CallActive:
+		go call.c.cancelAdd(invitation.Add{To: call.main.id(), User: user})
+	}
+}
+
+func (call *Call) newAdd(ctx context.Context, user invitation.User, options CallOptions) (*invitation.Add, error) {
+	call.c.mu.Lock()
+	defer call.c.mu.Unlock()
+	if err := call.addError(ctx); err != nil {
+		return nil, err
+	}
+	terms := invitation.Terms{Caller: call.c.user, Callee: user, Content: options.Content, Timers: options.Timers}
+	if why := terms.Refusal(); why != nil {
+		return nil, callError(invitation.InvalidArgument, 0, why)
+	}
+	return &invitation.Add{
+		To: call.main.id(), User: user, Key: rand.Text(), Content: options.Content, Timers: options.Timers,
+		Consulted: options.Consulted,
+	}, nil
+}
+
+func (call *Call) addError(ctx context.Context) error {
+	if err := cmp.Or(context.Cause(ctx), call.c.groupsError()); err != nil {
+		return err
+	}
+	if call.state() != CallActive {
+		return causeError(invitation.NoSuchCall)
+	}
+	return nil
+}
+
+func (call *Call) rings(user invitation.User) bool {
+	return call.main.leg.MemberState(user) == invitation.MemberRinging
+}
+
+// sendAdd repeats an Add until it is answered. The error is [errors.ErrUnsupported] if the node or the link takes none.
+func (c *Client) sendAdd(ctx context.Context, add *invitation.Add) (*invitation.Notice, error) {
+	c.mu.Lock()
+	supported := c.nodeAdds
+	c.mu.Unlock()
+	if !supported {
+		return nil, errors.ErrUnsupported
+	}
+	return queryUntilAvailable(ctx, c, func(link AddLink) (*invitation.Notice, error) { return link.Add(ctx, add) })
+}
+
+func (c *Client) cancelAdd(add invitation.Add) {
+	ctx, cancel := context.WithTimeout(context.Background(), addTimeout)
+	defer cancel()
+	add.Cancel = true
+	_, _ = c.sendAdd(ctx, &add) // after an error the ring expires
+}
+
+// addByNode sends an Add, and repeats it until its invitation has ended.
+func (call *Call) addByNode(ctx context.Context, add *invitation.Add) (Answer, error) {
+	inCall, stop := context.WithCancel(ctx)
+	defer stop()
+	go func() {
+		defer stop()
+		_ = call.await(inCall, func() bool { return call.ended || call.hungUp })
+	}()
+	for {
+		n, err := call.c.sendAdd(inCall, add)
+		switch {
+		case err == nil && n != nil && n.Local.Terminal():
+			return Answer{Outcome: outcomeOf(n.Local, 0, n.Reason), Reason: n.Reason, Response: n.Response}, nil
+		case ctx.Err() != nil:
+			go call.c.cancelAdd(*add)
+			return Answer{}, context.Cause(ctx)
+		case read(call, func() bool { return call.c.phase == closed }):
+			return Answer{}, ErrClosed
+		case inCall.Err() != nil: // the node decides whether the ring goes on
+			canceled := Answer{Outcome: invitation.Canceled, Reason: invitation.CallerCanceled}
+			return canceled, call.await(ctx, func() bool { return call.ended })
+		case err != nil:
+			return Answer{}, err
+		}
+		call.awaitRing(inCall, add.User)
+	}
+}
+
+// awaitRing waits until a user has stopped ringing. It returns after askForOutcome if no roster has shown the ring.
+func (call *Call) awaitRing(ctx context.Context, user invitation.User) {
+	brief, cancel := context.WithTimeout(ctx, askForOutcome)
+	defer cancel()
+	if call.await(brief, func() bool { return call.rings(user) }) == nil {
+		_ = call.await(ctx, func() bool { return !call.rings(user) }) // the caller checks ctx
+	}
+}
+
+// await is wait for a caller that does not hold the mutex.
+func (call *Call) await(ctx context.Context, ready func() bool) error {
+	call.c.mu.Lock()
+	defer call.c.unlockAndFlush()
+	return call.wait(ctx, ready)
+}
+
+// addByInvitation sends the invitation of an add from this device, for a node that does not take an Add.
+func (call *Call) addByInvitation(ctx context.Context, user invitation.User, options CallOptions) (Answer, error) {
+	c, l := call.c, call.c.NewLocalInvitation(user)
+	c.mu.Lock()
+	w, err := call.beginAdd(ctx, l, options)
+	c.unlockAndFlush()
+	if err != nil {
+		return Answer{}, err
+	}
+	if _, err = c.awaitAnswer(ctx, w); err == nil {
+		err = l.Wait(ctx)
+	}
+	c.mu.Lock()
+	defer c.unlockAndFlush()
+	call.adds = slices.DeleteFunc(call.adds, func(o *LocalInvitation) bool { return o == l })
+	if err != nil {
+		_ = l.withdraw(false) // it may have ended
+		return Answer{}, err
+	}
+	return (&branch{inv: &l.common}).answer(), nil
+}
+
+func (call *Call) beginAdd(ctx context.Context, l *LocalInvitation, options CallOptions) (*waiter, error) {
+	if err := call.addError(ctx); err != nil {
+		return nil, err
+	}
+	l.content, l.timers = options.Content, &options.Timers
+	l.channelID, l.video = call.main.inv.channelID, call.main.inv.video && !call.audioOnly
+	l.adds = &invitation.Addition{To: call.main.id()}
+	w, err := l.beginSend()
+	if err == nil {
+		call.adds = append(call.adds, l)
+	}
+	return w, err
+}
+
+// cancelAdds cancels the invitations into a call that this side leaves.
+func (call *Call) cancelAdds() {
+	for _, l := range call.adds {
+		_ = l.withdraw(false) // it may have ended, or have been confirmed
+	}
+}
+
+// leaveRinging keeps cancelAdds from the first invitations of an open call that goes on without its host.
+func (call *Call) leaveRinging() {
+	if call.c.nodeAdds && call.state() == CallActive && call.main.leg.Seated() > 1 {
+		call.adds = slices.DeleteFunc(call.adds, func(l *LocalInvitation) bool { return l.adds.Open })
+	}
+}

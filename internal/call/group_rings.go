@@ -1,0 +1,63 @@
+package call
+
+import (
+	"slices"
+
+	"github.com/ringfleet/ringfleet/internal/call/ticket"
+	"github.com/ringfleet/ringfleet/invitation"
+)
+
+// A ring belongs to the call, so it outlasts the connection and the app of its inviter. This file says what stops it.
+
+// rejectsRing reports whether a guest must stop ringing.
+func (l *leg) rejectsRing(g *guest) bool {
+	switch {
+	case g.confirmed:
+		return false
+	case l.wasRemoved(g.user), g.inviter != "" && l.wasRemoved(g.inviter):
+		return true
+	case g.inviter != l.user() || !l.stage.over() || g.transfer:
+		return false
+	case g.rings: // the device cancels its own invitations, unless it has left them to an open call
+		return l.group.Open() && !l.anyPeer((*peer).seated)
+	}
+	return l.leftOnPurpose()
+}
+
+func (l *leg) wasRemoved(user invitation.User) bool {
+	if user == l.user() {
+		return l.group.removed
+	}
+	p := l.member(user)
+	return p != nil && p.status == ticket.Removed
+}
+
+// leftOnPurpose reports whether the user has hung up or logged out, or the back end has done so for the user.
+func (l *leg) leftOnPurpose() bool {
+	end := l.finale.end
+	return end != nil && !end.Moved && (end.Reason == invitation.CallHungUp || end.Reason == invitation.CallLoggedOut)
+}
+
+// ringsOn reports whether a guest has one of the first invitations of an open call that goes on without its host.
+func (l *leg) ringsOn(g *guest) bool {
+	firstInvitation := g.rings && g.charter.Started == 0
+	return firstInvitation && l.stage.over() && l.group.outlastsHost && l.anyPeer((*peer).seated)
+}
+
+// hasAdded reports whether a user rings because this leg's user has invited that user.
+func (l *leg) hasAdded(now Time, user invitation.User) bool {
+	return slices.ContainsFunc(l.home.guests(), func(g guest) bool {
+		return g.user == user && g.inviter == l.user() && g.charter.ID == l.group.ID && g.live(now)
+	})
+}
+
+// noteWaiting notes whether the user is alone in the call, and waits for a guest who rings.
+func (l *leg) noteWaiting(now Time) {
+	switch {
+	case l.group == nil:
+	case l.anyPeer((*peer).seated):
+		l.group.waitsAlone = false
+	default:
+		l.eachAwaited(now, func(a awaited) { l.group.waitsAlone = l.group.waitsAlone || !a.joins })
+	}
+}

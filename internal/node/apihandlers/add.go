@@ -1,0 +1,185 @@
+package apihandlers
+
+import (
+	"context"
+	"sync"
+	"time"
+
+	"connectrpc.com/connect"
+
+	"github.com/ringfleet/ringfleet/internal/call/ticket"
+	"github.com/ringfleet/ringfleet/internal/rpc/apierror"
+	"github.com/ringfleet/ringfleet/internal/wire/peerwire"
+	"github.com/ringfleet/ringfleet/invitation"
+	"github.com/ringfleet/ringfleet/messages/apipb"
+	"github.com/ringfleet/ringfleet/messages/clientpb"
+	"github.com/ringfleet/ringfleet/messages/peerpb"
+)
+
+// The agent also sends the invitation for a device's Add, so that the ring does not depend on that device.
+
+// verdictWait is how long a repeated Add waits for the outcome of a confirmed accept. The device asks when the guest has
+// arrived, which may be a moment before the agent has the outcome.
+const verdictWait = 500 * time.Millisecond
+
+// addForDevice handles [rpc.AddForDevice].
+func (h *Handlers) addForDevice(ctx context.Context, r *peerpb.DeviceAdd) (*apipb.AddMemberResponse, error) {
+	user, adder := invitation.User(r.GetUser()), peerwire.AdderOf(r.GetAdder())
+	key := callKey{caller: user, device: adder.Device, key: r.GetKey()}
+	if r.GetCancel() {
+		found, err := h.cancelAdd(ctx, key, r)
+		return &apipb.AddMemberResponse{Invitation: found}, err
+	}
+	found, err := h.stateOfAdd(ctx, key)
+	switch {
+	case err != nil:
+	case found == nil:
+		found, err = h.beginAdd(ctx, adder, r)
+	case found.GetCallee() != r.GetMember():
+		err = keyUsed()
+	}
+	if why := failedTransfer(found); err == nil && adder.Transfer && why != "" {
+		err = apierror.Refused(why.CallError(), 0, why.Refusal(), "the transfer")
+	}
+	return &apipb.AddMemberResponse{Invitation: found}, err
+}
+
+// failedTransfer returns why the adder must stay in the call, or "" if the invitation rings or was accepted.
+func failedTransfer(i *apipb.Invitation) invitation.Cause {
+	switch state := invitation.LocalState(i.GetLocalState()); {
+	case !state.Terminal(), state == invitation.LocalAcceptedByRemote:
+		return ""
+	case invitation.Reason(i.GetReason()) == invitation.CalleeBusy:
+		return invitation.MemberBusy
+	}
+	return invitation.NotRinging
+}
+
+func (h *Handlers) beginAdd(ctx context.Context, adder invitation.Adder, r *peerpb.DeviceAdd) (*apipb.Invitation, error) {
+	g := ticket.ParseGroup(string(r.GetCallGroup()))
+	if g == nil || len(g.Members) == 0 {
+		why := invitation.Cause(r.GetCause())
+		return nil, apierror.Refused(why.CallError(), 0, why.Refusal(), "the add")
+	}
+	adds := g.Addition(invitation.User(r.GetMember()))
+	adds.For = adder
+	_, err := h.sendAdding(ctx, &apipb.SendInvitationRequest{
+		Caller: r.GetUser(), Callee: r.GetMember(), Key: r.GetKey(), Content: r.GetContent(),
+		Video: g.Video, ChannelId: g.ChannelID, CallerName: g.Members[0].Name, CallerPicture: r.GetPicture(),
+		Timers: &clientpb.Timers{
+			NoResponseMs: r.GetNoResponseMs(), ExpireMs: r.GetExpireMs(), AcceptWindowMs: r.GetAcceptWindowMs(),
+			GraceMs: r.GetGraceMs(), LingerMs: r.GetLingerMs(),
+		},
+	}, adds)
+	if err != nil {
+		return nil, err
+	}
+	return h.stateOfAdd(ctx, callKey{caller: invitation.User(r.GetUser()), device: adder.Device, key: r.GetKey()})
+}
+
+// stateOfAdd returns the invitation of an add, or nil if the add is new.
+func (h *Handlers) stateOfAdd(ctx context.Context, key callKey) (*apipb.Invitation, error) {
+	if c := h.agents.agentOf(key.caller).find(key); c != nil {
+		if err := c.awaitSent(ctx); err != nil {
+			return nil, err
+		}
+		c.guest.awaitAnnounced(ctx)
+		c.awaitVerdict(ctx)
+		return c.guest.state(ctx), nil
+	}
+	id := key.id()
+	if ended := h.agents.endedAdds.get(id); ended.result != nil {
+		awaitClosed(ctx, ended.concluded)
+		return ended.result, nil
+	}
+	if h.agents.records.has(id) { // an agent is about to resume it
+		return nil, apierror.Moved()
+	}
+	found, err := h.findHere(ctx, id)
+	switch {
+	case connect.CodeOf(err) != connect.CodeNotFound:
+		return found, err
+	case h.config.Users.Forgotten(id):
+		return nil, apierror.Call(invitation.AlreadyEnd, "this add has ended, and its outcome has expired")
+	}
+	return nil, nil //nolint:nilnil // the add is new
+}
+
+// awaitVerdict waits briefly for the outcome if the agent has confirmed an accept.
+func (c *call) awaitVerdict(ctx context.Context) {
+	if saved := c.local.Save().Invitations; len(saved) > 0 && saved[0].Confirmed != "" {
+		ctx, cancel := context.WithTimeout(ctx, verdictWait)
+		defer cancel()
+		_ = c.local.Wait(ctx) // after a timeout the device asks again
+	}
+}
+
+// cancelAdd cancels the adds of a user that ring r's member for r's call, from whichever device they came. It returns the
+// invitation with the given key, if there is one.
+func (h *Handlers) cancelAdd(ctx context.Context, key callKey, r *peerpb.DeviceAdd) (*apipb.Invitation, error) {
+	var calls []*call
+	if of := h.agents.agentOf(key.caller); of != nil {
+		calls = of.allCalls()
+	}
+	if len(calls) < len(h.agents.records.of(key.caller)) {
+		return nil, apierror.Moved()
+	}
+	for _, c := range calls {
+		named := c.key == key || key.key == "" && c.guest.ringsFor(invitation.User(r.GetMember()), r.GetCallId())
+		if !named {
+			continue
+		}
+		if c.awaitSent(ctx) != nil { // it was rejected, or the device repeats this request
+			continue
+		}
+		err := canceled(c.local.Cancel(ctx))
+		if connect.CodeOf(err) == connect.CodeUnavailable {
+			return nil, err
+		}
+	}
+	if key.key == "" {
+		return nil, nil //nolint:nilnil // the request names no invitation
+	}
+	return h.stateOfAdd(ctx, key)
+}
+
+const (
+	// endedAddsKept is how long a node keeps the result of an add. Later the stored outcome answers, which lacks the
+	// callee's response.
+	endedAddsKept = time.Minute
+	maxEndedAdds  = 10_000
+)
+
+// endedAdds has the latest results of adds, because the adder's device asks for them after the end.
+type endedAdds struct {
+	mu   sync.Mutex
+	byID map[invitation.ID]endedAdd
+}
+
+type endedAdd struct {
+	result    *apipb.Invitation
+	concluded <-chan struct{} // closed when the members know the result
+}
+
+func (e *endedAdds) put(id invitation.ID, add endedAdd) {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	if len(e.byID) >= maxEndedAdds {
+		return
+	}
+	if e.byID == nil {
+		e.byID = map[invitation.ID]endedAdd{}
+	}
+	e.byID[id] = add
+	time.AfterFunc(endedAddsKept, func() {
+		e.mu.Lock()
+		defer e.mu.Unlock()
+		delete(e.byID, id)
+	})
+}
+
+func (e *endedAdds) get(id invitation.ID) endedAdd {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	return e.byID[id]
+}

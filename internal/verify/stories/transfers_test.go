@@ -1,0 +1,186 @@
+package stories_test
+
+import (
+	"fmt"
+	"testing"
+	"time"
+
+	"github.com/ringfleet/ringfleet/internal/verify/stories/judge"
+)
+
+// In these stories a ring belongs to the call, and not to the app of the user who has asked for it.
+
+const annTalksToBen = `
+	0s ann dials ben
+	1s ben answers ann
+`
+
+// wantStopped checks when a user's app stopped ringing without an answer.
+func (p played) wantStopped(user string, want ...string) {
+	p.t.Helper()
+	var got []string
+	for _, r := range p.Rings {
+		if r.Callee == user && r.Call != "" && r.Stopped != 0 {
+			got = append(got, seconds(r.Stopped))
+		}
+	}
+	p.want(user+"'s ring stops", got, want...)
+}
+
+// wantLeg checks when a user's first app in the call entered and left it.
+func (p played) wantLeg(user, want string) {
+	p.t.Helper()
+	for _, l := range p.Legs {
+		if l.App.User == user && l.Call == p.Calls()[0] {
+			got := fmt.Sprint(seconds(l.From), " to ", seconds(l.Ended), flagged(l.End.NobodyCame, "nobody came"))
+			p.want(user+"'s leg", []string{got}, want)
+			return
+		}
+	}
+	p.t.Errorf("%s has not been in the call", user)
+}
+
+func TestARingOutlastsTheAppOfItsAdder(t *testing.T) {
+	for name, steps := range map[string]string{
+		"a reload":              "6s ann crashes \n 7s ann starts \n 9s ann joins",
+		"a move":                "6s ann moves",
+		"a broken connection":   "6s ann disconnects \n 45s ann reconnects",
+		"a silent connection":   "6s ann falls-silent \n 45s ann reconnects",
+		"a restart of node a":   "6s a restarts",
+		"a restart of node b":   "6s b restarts",
+		"a restart of node c":   "6s c restarts",
+		"a crash, and no start": "6s ann crashes",
+	} {
+		t.Run(name, func(t *testing.T) {
+			p := script(t, annTalksToBen+"5s ann adds cat \n"+steps+"\n 40s cat answers ann \n 50s cat hangs-up")
+			p.wantLeg("cat", "40 s to 50 s")
+		})
+	}
+}
+
+func TestARingIsCanceledAfterAReloadOrAMove(t *testing.T) {
+	for name, steps := range map[string]string{
+		"a reload": "6s ann crashes \n 7s ann starts \n 9s ann joins",
+		"a move":   "6s ann moves",
+	} {
+		for _, stop := range []string{"cancels cat", "hangs-up"} {
+			t.Run(name+", "+stop, func(t *testing.T) {
+				p := script(t, annTalksToBen+"5s ann adds cat \n"+steps+"\n 20s ann "+stop)
+				p.wantStopped("cat", "20 s")
+			})
+		}
+	}
+}
+
+func TestWhatStopsARing(t *testing.T) {
+	for _, stop := range []string{
+		"ann hangs-up", "ann logs-out", "backend removes ben cat", "backend removes ben ann", "backend logs-out ann",
+		"backend ends ben",
+	} {
+		t.Run(stop, func(t *testing.T) {
+			p := script(t, annTalksToBen+"2s ann adds dan \n 3s dan answers ann \n 5s ann adds cat \n 10s "+stop)
+			p.wantStopped("cat", "10 s")
+		})
+	}
+	t.Run("the removal of a user who has transferred the call", func(t *testing.T) {
+		p := script(t, annTalksToBen+"5s ann transfers cat \n 10s backend removes ben ann")
+		p.wantStopped("cat", "10 s")
+	})
+	t.Run("the removal of a user whom the back end has added", func(t *testing.T) {
+		p := script(t, annTalksToBen+"5s backend adds ann cat \n 10s backend removes ben cat")
+		p.wantStopped("cat", "10 s")
+	})
+}
+
+func TestTheBackEndsRingOutlastsTheRemovalOfItsUser(t *testing.T) {
+	p := script(t, annTalksToBen+`
+		 5s backend adds ann cat
+		 6s backend removes ben ann
+		20s cat answers ann
+		30s cat hangs-up
+	`)
+	p.wantLeg("cat", "20 s to 30 s")
+}
+
+func TestATransferOutlastsItsSender(t *testing.T) {
+	for _, step := range []string{"ann holds", "ann crashes", "ann logs-out"} {
+		t.Run(step, func(t *testing.T) {
+			p := script(t, annTalksToBen+"5s ann transfers cat \n 6s "+step+"\n 40s cat answers ann \n 50s cat hangs-up")
+			p.wantLeg("ann", "1 s to 5 s")
+			p.wantLeg("ben", "1 s to 50 s")
+			p.wantLeg("cat", "40 s to 50 s")
+			p.wantCallEnded("HUNG_UP 14 s")
+			waits := p.lookOf("ben", 20*time.Second).Members["cat"]
+			p.want("ben sees cat", []string{waits.State}, "ringing")
+		})
+	}
+}
+
+// lookOf returns a user's first look from a given time on.
+func (p played) lookOf(user string, from time.Duration) judge.Look {
+	for _, look := range p.Looks {
+		if look.Leg.App.User == user && look.At >= from {
+			return look
+		}
+	}
+	return judge.Look{}
+}
+
+func TestTheOneWhoWaitsLearnsThatNobodyCame(t *testing.T) {
+	for _, at := range []int{6, 10, 30} {
+		t.Run(fmt.Sprint("declined at ", at), func(t *testing.T) {
+			p := script(t, annTalksToBen+fmt.Sprintf("5s ann transfers cat \n %ds cat declines ann \n 60s ann holds", at))
+			p.wantLeg("ben", fmt.Sprintf("1 s to %d s nobody came", at))
+			p.wantCallEnded("HUNG_UP 4 s")
+		})
+	}
+	t.Run("unanswered", func(t *testing.T) {
+		p := script(t, annTalksToBen+"5s ann transfers cat \n 100s ann holds")
+		p.wantLeg("ben", "1 s to 65 s nobody came")
+	})
+}
+
+func TestATransferToABusyUserFails(t *testing.T) {
+	p := script(t, annTalksToBen+`
+		 2s cat dials dan
+		 3s dan answers cat
+		 5s ann transfers cat
+		20s ann hangs-up
+	`)
+	p.wantResult(5, "callee_busy")
+	p.wantLeg("ann", "1 s to 20 s")
+}
+
+func TestAnOpenCallRingsOnWithoutItsHost(t *testing.T) {
+	const begin = `
+		0s ann opens ben cat dan
+		1s ben answers ann
+		2s cat answers ann
+		5s ann hangs-up
+	`
+	t.Run("and the accept works", func(t *testing.T) {
+		p := script(t, begin+"55s dan answers ann \n 70s dan hangs-up")
+		p.wantLeg("dan", "55 s to 70 s")
+		p.want("ben sees dan", []string{p.lookOf("ben", 50*time.Second).Members["dan"].State}, "ringing")
+	})
+	t.Run("until the call ends", func(t *testing.T) {
+		p := script(t, begin+"19s ben hangs-up \n 20s cat hangs-up \n 50s ann holds")
+		p.wantStopped("dan", "21 s")
+	})
+}
+
+func TestTheBackEndEndsACallForEverybody(t *testing.T) {
+	p := script(t, `
+		 0s ann opens ben cat dan
+		 1s ben answers ann
+		 2s cat answers ann
+		11s backend ends ben
+		15s dan joins
+		16s cat joins
+	`)
+	p.wantEnds("ann", "HUNG_UP by server after 10 s")
+	p.wantEnds("ben", "HUNG_UP by server after 10 s")
+	p.wantEnds("cat", "HUNG_UP by server after 9 s")
+	p.wantStopped("dan", "11 s")
+	p.wantCallEnded("HUNG_UP 10 s")
+}

@@ -1,0 +1,57 @@
+package wire
+
+import (
+	"github.com/ringfleet/ringfleet/invitation"
+	"github.com/ringfleet/ringfleet/messages/clientpb"
+)
+
+// Add asks the node to ring a user for the device's call.
+type Add struct{ invitation.Add }
+
+// AddState answers an [Add].
+type AddState struct {
+	Notice *invitation.Notice // of the caller's side; nil: there is no such invitation
+}
+
+// Announced implements [RequestBody].
+func (Add) Announced(info *Info) bool { return info.Adds }
+
+func (a Add) encode(id uint64) *clientpb.ClientFrame {
+	return &clientpb.ClientFrame{Frame: &clientpb.ClientFrame_Add{Add: &clientpb.Add{
+		RequestId: id, InvitationId: a.To.String(), User: string(a.User), Key: a.Key, Content: a.Content,
+		Timers: requestTimers(a.Timers), Transfer: a.Transfer, Consulted: a.Consulted, Cancel: a.Cancel,
+	}}}
+}
+
+func addFrame(m *clientpb.Add) (ClientFrame, error) {
+	return requestFrame("add", m.GetRequestId(), Add{invitation.Add{
+		To: callID(m.GetInvitationId()), User: invitation.User(m.GetUser()), Key: m.GetKey(), Content: m.GetContent(),
+		Timers: parseTimers(m.GetTimers()), Transfer: m.GetTransfer(), Consulted: m.GetConsulted(), Cancel: m.GetCancel(),
+	}})
+}
+
+func (a AddState) encode(r *Reply) *clientpb.ServerFrame {
+	m := &clientpb.AddState{
+		RequestId: r.ID, Error: r.code(), RetryAfterMs: milliseconds(r.RetryAfter),
+		Cause: string(r.Cause), Message: r.Message,
+	}
+	if n := a.Notice; n != nil {
+		m.Local = &clientpb.LocalView{
+			InvitationId: n.ID.String(), State: clientpb.LocalInvitationState(n.Local),
+			Code: clientpb.LocalInvitationError(n.Code), Reason: clientpb.Reason(n.Reason),
+			Callee: string(n.Peer), Response: n.Response,
+		}
+	}
+	return &clientpb.ServerFrame{Frame: &clientpb.ServerFrame_AddState{AddState: m}}
+}
+
+func addStateFrame(m *clientpb.AddState) (ServerFrame, error) {
+	var a AddState
+	if m.GetLocal() != nil {
+		var err error
+		if a.Notice, err = localNotice(m.GetLocal()); err != nil {
+			return ServerFrame{}, err
+		}
+	}
+	return replyFrame("state of an add", m, a)
+}

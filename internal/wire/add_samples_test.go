@@ -1,0 +1,36 @@
+package wire_test
+
+import (
+	"maps"
+	"time"
+
+	"github.com/ringfleet/ringfleet/internal/wire"
+	"github.com/ringfleet/ringfleet/invitation"
+)
+
+func init() {
+	id := invitation.NewID("alice", "phone", "add")
+	clientSamples["client_add"] = wire.ClientFrame{Request: &wire.Request{ID: 7, Body: wire.Add{Add: invitation.Add{
+		To: id, User: "carol", Key: "k", Content: "hello", Timers: invitation.Timers{Expire: time.Minute},
+		Transfer: true, Consulted: true, Cancel: true,
+	}}}}
+	maps.Copy(serverSamples, map[string]wire.ServerFrame{
+		"server_welcome_adds": {
+			Down: invitation.Down{Welcome: &invitation.Welcome{Stamp: 1, MaxMembers: 16, Adds: true}},
+			Info: &wire.Info{Version: 1, User: "alice", Adds: true},
+		},
+		"server_add_state": {Reply: &wire.Reply{ID: 7, Body: wire.AddState{Notice: &invitation.Notice{
+			ID: id, Side: invitation.Caller, Peer: "carol", Local: invitation.LocalRefusedByRemote, Response: "later",
+		}}}},
+		"server_add_state_error": {Reply: &wire.Reply{
+			ID: 7, Error: invitation.LimitExceeded, RetryAfter: time.Second, Cause: invitation.SendRate, Message: "too fast",
+			Body: wire.AddState{},
+		}},
+		"server_leg_nobody_came": {Down: invitation.Down{Talk: &invitation.Talk{View: &invitation.LegView{
+			ID: id, LegID: 1, End: &invitation.CallEnd{Reason: invitation.CallHungUp, NobodyCame: true},
+			Roster: &invitation.Roster{ID: id, Members: []invitation.Member{
+				{User: "carol", State: invitation.MemberRinging, Cancelable: true},
+			}},
+		}}}},
+	})
+}
