@@ -26,7 +26,7 @@ func (c *Config) encode(e *invitation.Event) Encoded {
 			Group: e.Group, ChannelID: e.ChannelID, Content: e.Content, Response: e.Response,
 			Reason: e.Reason.String(), Video: e.Video, Separate: e.Separate, Interrupts: e.Interrupts, Missed: e.Missed,
 			CallerName: e.CallerProfile.Name, CallerPicture: e.CallerProfile.Picture,
-			CalleeName: e.CalleeProfile.Name, CalleePicture: e.CalleeProfile.Picture,
+			CalleeName: e.CalleeProfile.Name, CalleePicture: e.CalleeProfile.Picture, Others: e.Others,
 		},
 	}
 	d := &m.Data

@@ -50,6 +50,9 @@ type Data struct {
 	Separate   bool `json:"separate,omitempty,string"`
 	Interrupts bool `json:"interrupts,omitempty,string"`
 	Missed     bool `json:"missed,omitempty,string"`
+	// Others is the number of users who are in a group call or ring for it, besides the caller and the callee. It is set in
+	// the events of an invitation that leads into such a call, and is encoded as a string, too.
+	Others int `json:"others,omitempty,string"`
 
 	// RemainingMs is the time until the state times out. It is set in sent, callee_offline, ringing and caller_offline
 	// events.

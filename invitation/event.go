@@ -110,6 +110,14 @@ type Event struct {
 	// member_left also has a CallEnd whose Talk is the length of the stay, and Estimated if that length is not exact. Its
 	// Correction, Media and Unconfirmed belong to [MemberChange.Together].
 	Member *MemberChange
+
+	// Team is set if the invitation belongs to a call to several users that only one of them can take.
+	Team bool
+	// Others is the number of users who are in the group call or ring for it, besides the caller and the callee.
+	Others int
+	// MemberHashes is for the history, and its format is private. In an ended event it identifies the users who were in
+	// the group call or rang for it. In a member_left it identifies the users whom the member has met in this stay.
+	MemberHashes string
 }
 
 // GroupCall identifies a call with more than two users. The id alone does not, because any two devices can make up a

@@ -9,7 +9,7 @@ const MaxPastCalls = 50
 type PastCall struct {
 	ID        ID
 	Side      Side // the user's side
-	Peer      User
+	Peer      User // "" if that user of a group call was erased
 	ChannelID string
 	Group     string // the same in all invitations of one call to several users; "": none
 	Accepted  bool
@@ -21,6 +21,10 @@ type PastCall struct {
 
 	PeerProfile Profile // at the time of the call, as far as it was known
 	Video       bool
+
+	// Members are the other users who were in a group call together with this user. If the user has not been in the call,
+	// they are as in [MissedCall.Members]. It is nil for a call of two.
+	Members *[]Member
 }
 
 // HistoryPage is a part of a user's history.

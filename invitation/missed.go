@@ -16,6 +16,10 @@ type MissedCall struct {
 	CallerProfile Profile
 	Video         bool
 	Seen          bool // a device of the user has marked the call as seen
+
+	// Members are the other users who were in a group call or rang for it when this user was called, with User and
+	// Profile only. It is nil for a call of two, and is a pointer so that MissedCall stays comparable.
+	Members *[]Member
 }
 
 // AnsweredElsewhere reports whether somebody accepted or declined the call: on another device of the user, or as

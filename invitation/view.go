@@ -70,8 +70,8 @@ type View struct {
 	CalleeOffline bool
 	// CalleeProfile is known once a connected device of the callee rings.
 	CalleeProfile Profile
-	// Unattended means that the call is missed in spite of an accept. Either the API has accepted and said so, or the
-	// device whose accept was confirmed has never joined the call.
+	// Unattended means that the call is missed in spite of an answer. Either the API has accepted and said so, the
+	// device whose accept was confirmed has never joined the call, or a node has refused for an app without groups.
 	Unattended bool
 }
 

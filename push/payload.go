@@ -57,4 +57,6 @@ type Payload struct {
 	Video      bool `json:"video,omitempty,string"`
 	Separate   bool `json:"separate,omitempty,string"`
 	Interrupts bool `json:"interrupts,omitempty,string"`
+	// Others is the number of users who are in a group call or ring for it, besides the caller and the callee.
+	Others int `json:"others,omitempty,string"`
 }

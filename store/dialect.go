@@ -79,6 +79,7 @@ var (
 	erasureLock       = lock{class: lockClass + 1}
 	sharedErasureLock = lock{class: lockClass + 1, shared: true}
 	retentionLock     = lock{class: lockClass + 3}
+	revisionLock      = lock{class: lockClass + 4}
 )
 
 func userLock(user invitation.User) lock {

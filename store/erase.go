@@ -1,6 +1,7 @@
 package store
 
 import (
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"database/sql"
@@ -31,8 +32,9 @@ type Erased struct {
 	Registrations int
 }
 
-// EraseUser removes a user's registrations, do-not-disturb, records and saved events. The records are then missing from
-// the other users' history, too. Events and changes that are older than the time `now`, but arrive later, are ignored.
+// EraseUser removes a user's registrations, do-not-disturb, records and saved events. The records of calls of two are
+// then missing from the other users' history, too. The other users of a group call keep their records, without this
+// user. Events and changes that are older than the time `now`, but arrive later, do not bring the user back.
 // After an error other than [ErrUnfinished], call EraseUser again.
 //
 // Running nodes keep the do-not-disturb in memory; the API's EraseUser also turns that off.
@@ -92,7 +94,11 @@ type unfinishedErasure struct {
 // finishErasure deletes the records that an erasure hides, and returns their number.
 func (s *Store) finishErasure(ctx context.Context, e unfinishedErasure) (total int, err error) {
 	for _, side := range []string{"caller", "callee"} {
-		n, err := s.deleteAll(ctx, opErase, "ringfleet_history", historyKey, side+" = $1 AND ended_at <= $2", e.user, e.until)
+		n, err := s.leaveGroups(ctx, side, e)
+		if total += n; err != nil {
+			return total, err
+		}
+		n, err = s.deleteAll(ctx, opErase, "ringfleet_history", historyKey, side+" = $1 AND ended_at <= $2", e.user, e.until)
 		if total += n; err != nil {
 			return total, err
 		}
@@ -103,6 +109,66 @@ func (s *Store) finishErasure(ctx context.Context, e unfinishedErasure) (total i
 	_, err = s.execute(ctx, opErase, "",
 		`DELETE FROM ringfleet_unfinished_erasures WHERE user_id = $1 AND until_at <= $2`, e.user, e.until)
 	return total, err
+}
+
+const (
+	// leaveBatch is how many records one transaction of leaveGroups changes. Each takes a round trip.
+	leaveBatch = 50
+
+	// These statements have placeholders for the side of the erased user, and for the other side. A record is left to the
+	// deletion if its other user is erased, too, or if a repeated event has already written it without the user.
+	selectGroupRecords = `SELECT invitation, caller, callee, call_id, call_hash, ended_at FROM ringfleet_history AS h
+		WHERE %[1]s = $1 AND ended_at BETWEEN $2 AND $3 AND %[2]s <> ''
+			AND (call_id <> '' OR EXISTS (SELECT 1 FROM ringfleet_stays AS s WHERE s.call_id = h.invitation))
+			AND NOT EXISTS (SELECT 1 FROM ringfleet_history AS o
+				WHERE o.invitation = h.invitation AND o.%[1]s = '' AND o.%[2]s = h.%[2]s)
+		ORDER BY ended_at LIMIT $4`
+	updateWithoutUser = `UPDATE ringfleet_history SET %[1]s = '', %[1]s_device = '', %[1]s_name = '', %[1]s_picture = '',
+			%[1]s_quality = '', call_id = $4, call_hash = $5
+		WHERE invitation = $1 AND caller = $2 AND callee = $3`
+)
+
+// leaveGroups removes a user from one side of the records of group calls, and returns their number. It keeps the
+// records, because they have the other users' times.
+func (s *Store) leaveGroups(ctx context.Context, side string, e unfinishedErasure) (total int, err error) {
+	other := "caller"
+	if side == other {
+		other = "callee"
+	}
+	var since int64
+	scan := func(rows *sql.Rows) (r historyRow, err error) {
+		var id, callID string
+		var ended int64
+		if err = rows.Scan(&id, &r.Caller, &r.Callee, &callID, &r.callHash, &ended); err != nil {
+			return r, err
+		}
+		r.Ended = time.UnixMilli(ended)
+		if r.ID, err = invitation.ParseID(id); err == nil {
+			r.CallID, err = invitation.ParseID(cmp.Or(callID, id))
+		}
+		return r, err
+	}
+	for {
+		var rows []historyRow
+		ctx, cancel := context.WithTimeout(ctx, deleteTimeout)
+		err = s.write(ctx, opErase, "", func(tx *sql.Tx) (err error) {
+			rows, err = collect(ctx, tx, scan, fmt.Sprintf(selectGroupRecords, side, other), e.user, since, e.until, leaveBatch)
+			for i := 0; err == nil && i < len(rows); i++ {
+				r := &rows[i]
+				_, err = tx.ExecContext(ctx, fmt.Sprintf(updateWithoutUser, side),
+					r.ID.String(), string(r.Caller), string(r.Callee), r.CallID.String(), r.groupHash())
+			}
+			return err
+		})
+		cancel()
+		if err != nil {
+			return total, err
+		}
+		if total += len(rows); len(rows) < leaveBatch {
+			return total, nil
+		}
+		since = rows[len(rows)-1].Ended.UnixMilli()
+	}
 }
 
 // finishErasures finishes the erasures that any node has begun.
@@ -149,6 +215,26 @@ func (e erasures) covers(user invitation.User, at int64) bool {
 	}
 	erased, ok := e[hashOf(user)]
 	return ok && at <= erased
+}
+
+// apply returns what may be stored of an event about its caller and its callee, or nil. An invitation into a group call
+// is stored without the user who was erased.
+func (e erasures) apply(event *invitation.Event) *invitation.Event {
+	caller, callee := e.covers(event.Caller, millisOf(event)), e.covers(event.Callee, millisOf(event))
+	switch {
+	case !caller && !callee:
+		return event
+	case caller && callee, event.GroupCall == nil:
+		return nil
+	}
+	rest := *event
+	if caller {
+		rest.Caller, rest.CallerDevice, rest.CallerProfile = "", "", invitation.Profile{}
+	} else {
+		rest.Callee, rest.CalleeDevice, rest.CalleeProfile = "", "", invitation.Profile{}
+		rest.Replied = event.Replied || event.CalleeDevice != ""
+	}
+	return &rest
 }
 
 func hashOf(user invitation.User) string {

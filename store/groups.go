@@ -19,7 +19,7 @@ import (
 const (
 	stayKey     = "call_id, call_hash, user_hash, stay"
 	stayColumns = stayKey + `, ended_at, talk_ms, reason, by_backend, was_last, time_limit, estimated, corrected,
-		unconfirmed_ms, media, quality`
+		unconfirmed_ms, media, quality, met`
 )
 
 // callHash identifies a group call, which its id alone does not.
@@ -40,7 +40,8 @@ func groupValues(e *invitation.Event) []any {
 // isMain is the condition that a row is the main record of its "caller" or its "callee". That is the invitation of the
 // first two users, or else the user's earliest accepted invitation, or else the user's earliest invitation.
 func isMain(side string) string {
-	return fmt.Sprintf(`CASE WHEN call_hash = '' THEN TRUE WHEN %[1]s_began THEN FALSE ELSE NOT EXISTS (
+	return fmt.Sprintf(`CASE WHEN call_hash = '' OR call_id = invitation THEN TRUE
+		WHEN %[1]s_began THEN FALSE ELSE NOT EXISTS (
 		SELECT 1 FROM ringfleet_history AS o
 		WHERE o.call_hash <> '' AND o.call_hash = %[2]s.call_hash AND %[2]s.%[1]s IN (o.caller, o.callee)
 			AND (o.outcome <> %[3]d, o.ended_at, o.invitation) < (%[2]s.outcome <> %[3]d, %[2]s.ended_at, %[2]s.invitation)
@@ -53,7 +54,8 @@ var (
 	shownToCallee = fmt.Sprintf("(outcome <> %d OR %s)", invitation.Accepted, isMain("callee"))
 
 	// groupColumns are scanned into a historyRow. The OFFSET has the same purpose as in notErased.
-	groupColumns = `call_id, call_hash, ` + isMain("caller") + ` AS caller_main, ` + isMain("callee") + ` AS callee_main,
+	groupColumns = `call_id, call_hash, members, ` + isMain("caller") + ` AS caller_main,
+		` + isMain("callee") + ` AS callee_main,
 		EXISTS (SELECT 1 FROM ringfleet_stays AS s
 			WHERE s.call_id = coalesce(nullif(ringfleet_history.call_id, ''), invitation) LIMIT 1 OFFSET 0) AS has_stays`
 )
@@ -62,7 +64,8 @@ var (
 type historyRow struct {
 	Record
 
-	callHash               string // "" for the first invitation of a call
+	callHash               string // "" for the first invitation of a call, unless one of its users was erased
+	members                string // see [invitation.Event.MemberHashes]
 	callerMain, calleeMain bool
 	hasStays               bool
 }
@@ -73,7 +76,7 @@ const upsertStay = `INSERT INTO ringfleet_stays AS s (` + stayColumns + `) VALUE
 		reason = excluded.reason, by_backend = excluded.by_backend, was_last = excluded.was_last,
 		time_limit = excluded.time_limit, estimated = excluded.estimated, corrected = excluded.corrected,
 		unconfirmed_ms = excluded.unconfirmed_ms, media = excluded.media,
-		quality = coalesce(nullif(excluded.quality, ''), s.quality)
+		quality = coalesce(nullif(excluded.quality, ''), s.quality), met = coalesce(nullif(excluded.met, ''), s.met)
 	WHERE (NOT excluded.estimated, excluded.estimated AND excluded.corrected, excluded.talk_ms) >
 		(NOT s.estimated, s.estimated AND s.corrected, s.talk_ms)`
 
@@ -93,7 +96,7 @@ func stayRows(events []*invitation.Event, erased erasures) *batch[callUser] {
 		t := cmp.Or(m.Together, &invitation.Together{Talk: end.Talk, Estimated: e.Estimated})
 		rows.add(key, e.GroupCall.ID.String(), key.call, key.user, int64(m.Stay), millisOf(e), t.Talk.Milliseconds(),
 			int(end.Reason), end.By == 0, m.Last, end.TimeLimit, t.Estimated, e.Correction, e.Unconfirmed.Milliseconds(),
-			int(e.Media), qualityText(m.Quality))
+			int(e.Media), qualityText(m.Quality), storable(e.MemberHashes))
 	}
 	return rows
 }
@@ -108,21 +111,38 @@ type attendance struct {
 	unconfirmed                time.Duration
 	media                      invitation.MediaResult
 	qualities                  string // for parseQuality
+	met                        string // the MemberHashes of all stays
 	byBackend, last, estimated bool
 }
 
 // selectAttendances has a placeholder for the ids. The media has connected if it did in any stay.
 var selectAttendances = fmt.Sprintf(`SELECT call_hash, user_hash, ended_at, total_ms, reason, by_backend, was_last,
-		time_limit, estimates > 0, total_unconfirmed_ms, CASE WHEN connected > 0 THEN %[1]d ELSE media END, qualities
+		time_limit, estimates > 0, total_unconfirmed_ms, CASE WHEN connected > 0 THEN %[1]d ELSE media END, qualities,
+		all_met
 	FROM (SELECT *, CAST(sum(talk_ms) OVER w AS BIGINT) AS total_ms, max(stay) OVER w AS latest,
 			count(*) FILTER (WHERE estimated) OVER w AS estimates,
 			CAST(sum(unconfirmed_ms) OVER w AS BIGINT) AS total_unconfirmed_ms,
-			count(*) FILTER (WHERE media = %[1]d) OVER w AS connected, string_agg(quality, ' ') OVER w AS qualities
+			count(*) FILTER (WHERE media = %[1]d) OVER w AS connected, string_agg(quality, ' ') OVER w AS qualities,
+			string_agg(met, ' ') OVER w AS all_met
 		FROM ringfleet_stays WHERE call_id IN (%%s) WINDOW w AS (PARTITION BY call_hash, user_hash)) AS s
 	WHERE stay = latest`, invitation.MediaResultConnected)
 
-// withStays completes the records of a query for viewer, who may be "". It reads nothing if they have no group call.
-func (s *Store) withStays(ctx context.Context, page []historyRow, viewer invitation.User) (all []Record, err error) {
+// addGroups completes the records of a query for viewer, who may be "". It reads nothing if they have no group call.
+func (s *Store) addGroups(ctx context.Context, page []historyRow, viewer invitation.User) error {
+	found, err := s.attendances(ctx, page)
+	if err != nil {
+		return err
+	}
+	for i := range page {
+		if page[i].hasStays {
+			page[i].addStays(found, viewer)
+		}
+	}
+	return s.addMembers(ctx, page, found, viewer)
+}
+
+// attendances returns the attendances of all users in the group calls of a page.
+func (s *Store) attendances(ctx context.Context, page []historyRow) (map[callUser]attendance, error) {
 	var ids []any
 	for i := range page {
 		if r := &page[i]; r.hasStays {
@@ -134,7 +154,7 @@ func (s *Store) withStays(ctx context.Context, page []historyRow, viewer invitat
 		var a attendance
 		var talk, unconfirmed int64
 		err = rows.Scan(&key.call, &key.user, &a.endedAt, &talk, &a.end.Reason, &a.byBackend, &a.last, &a.end.TimeLimit,
-			&a.estimated, &unconfirmed, &a.media, &a.qualities)
+			&a.estimated, &unconfirmed, &a.media, &a.qualities, &a.met)
 		a.unconfirmed = time.Duration(unconfirmed) * time.Millisecond
 		a.end.Talk = time.Duration(talk) * time.Millisecond
 		found[key] = a
@@ -147,17 +167,19 @@ func (s *Store) withStays(ctx context.Context, page []historyRow, viewer invitat
 			return nil, err
 		}
 	}
-	for i := range page {
-		if page[i].hasStays {
-			page[i].addStays(found, viewer)
-		}
-		all = append(all, page[i].Record)
+	return found, nil
+}
+
+// groupHash returns the callHash of the group call that the row has begun or leads into.
+func (r *historyRow) groupHash() string {
+	if r.callHash != "" {
+		return r.callHash
 	}
-	return all, nil
+	return callHash(&invitation.GroupCall{ID: r.ID, Caller: r.Caller, Callee: r.Callee})
 }
 
 func (r *historyRow) addStays(found map[callUser]attendance, viewer invitation.User) {
-	call := cmp.Or(r.callHash, callHash(&invitation.GroupCall{ID: r.ID, Caller: r.Caller, Callee: r.Callee}))
+	call := r.groupHash()
 	add := func(user invitation.User, main bool, own, other invitation.Side) time.Duration {
 		a, ok := found[callUser{call, hashOf(user)}]
 		if !ok || !main {

@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/ringfleet/ringfleet/internal/replica/outcomes"
 	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/store"
 )
@@ -54,7 +55,8 @@ func testGroupCall(t *testing.T, d database) {
 		into(c, ended("refused", "carol", "dave", invitation.Refused, 15)),
 		into(c, ended("back", "carol", "alice", invitation.Accepted, 50)),
 		memberLeft(c, "alice", 0, 25, true), memberLeft(c, "alice", 0, 20, false), memberLeft(c, "alice", 50, 7, false),
-		memberLeft(c, "bob", 0, 90, false), memberLeft(c, "carol", 10, 30, true), memberLeft(c, "carol", 10, 80, true),
+		memberLeft(c, "bob", 0, 90, false),
+		entering(memberLeft(c, "carol", 10, 30, true), 10), entering(memberLeft(c, "carol", 10, 80, true), 10),
 		into(madeUp, ended("other", "mallory", "carol", invitation.Accepted, 1)),
 		memberLeft(madeUp, "bob", 0, 500, false), memberLeft(madeUp, "carol", 1, 2, false),
 	}
@@ -67,7 +69,7 @@ func testGroupCall(t *testing.T, d database) {
 			same(t, string(user), talks(t, s, user), want)
 		}
 	}
-	same(t, "missed calls", names(t, s, store.Query{User: "carol", Unanswered: true}), "missed")
+	same(t, "missed calls", names(t, s, store.Query{User: "carol", Unanswered: true}), "")
 	all, err := s.History(t.Context(), store.Query{})
 	must(t, err)
 	var total time.Duration
@@ -93,5 +95,108 @@ func testOpenCall(t *testing.T, d database) {
 		memberLeft(c, "alice", 0, 60, false), memberLeft(c, "bob", 30, 9, false))
 	for user, want := range map[invitation.User]string{"alice": "c=60", "bob": "b=9", "carol": "c", "dave": "d"} {
 		same(t, string(user), talks(t, s, user), want)
+	}
+}
+
+// listing makes an event list some users of its call.
+func listing(e *invitation.Event, users ...invitation.User) *invitation.Event {
+	e.MemberHashes = outcomes.MemberHashes(e.GroupCall.ID, users)
+	return e
+}
+
+// entering makes a member_left begin its stay at a time of the wall clock.
+func entering(e *invitation.Event, at int) *invitation.Event {
+	e.Member.Stay = uint64(after(at).UnixMilli())
+	return e
+}
+
+// members describes a user's records by their two users and their members.
+func members(t *testing.T, s *store.Store, user invitation.User) string {
+	t.Helper()
+	records, err := s.History(t.Context(), store.Query{User: user})
+	must(t, err)
+	var list []string
+	for _, r := range records {
+		list = append(list, fmt.Sprintf("%s/%s>%s/%s", r.Caller, r.CallerProfile.Name, r.Callee, r.CalleeProfile.Name))
+		if r.Members != nil {
+			for _, m := range *r.Members {
+				list = append(list, m.Profile.Name)
+			}
+		}
+	}
+	return strings.Join(list, " ")
+}
+
+// transfer returns the events of a call in which the desk hands a patient over to a doctor, and leaves first.
+func transfer() (rings, stays []*invitation.Event) {
+	first := ended("first", "patient", "desk", invitation.Accepted, 0)
+	c := &invitation.GroupCall{ID: first.ID, Caller: "patient", Callee: "desk"}
+	second := listing(into(c, ended("second", "desk", "doctor", invitation.Accepted, 20)), "patient", "desk")
+	first.CallerProfile.Name, first.CalleeProfile.Name = "Pat", "Desk"
+	second.CallerProfile.Name, second.CalleeProfile.Name = "Desk", "Doc"
+	joined := memberLeft(c, "patient", 0, 15, false)
+	joined.Kind, joined.CallEnd = invitation.EventMemberJoined, nil
+	return []*invitation.Event{first, second, joined}, []*invitation.Event{
+		listing(memberLeft(c, "desk", 0, 16, false), "patient"),
+		listing(memberLeft(c, "doctor", 20, 40, false), "patient"),
+		memberLeft(c, "patient", 0, 56, false),
+	}
+}
+
+func testMembers(t *testing.T, d database) {
+	s := d.open(t)
+	rings, stays := transfer()
+	add(t, s, stays...)
+	add(t, s, rings...)
+	same(t, "the patient", members(t, s, "patient"), "patient/Pat>desk/Desk Desk Doc")
+	same(t, "the desk", members(t, s, "desk"), "patient/Pat>desk/Desk Pat")
+	same(t, "the doctor", members(t, s, "doctor"), "desk/Desk>doctor/Doc Pat")
+}
+
+func testErasingAMember(t *testing.T, d database) {
+	s := d.open(t)
+	rings, stays := transfer()
+	add(t, s, append(rings, ended("private", "desk", "doctor", invitation.Accepted, -9))...)
+	erased, err := s.EraseUser(t.Context(), "desk", after(30)) // while the call goes on
+	must(t, err)
+	same(t, "erased records", erased.Records, 3)
+	add(t, s, stays...)
+	for range 2 {
+		same(t, "the patient", members(t, s, "patient"), "patient/Pat>/ Doc")
+		same(t, "the doctor", members(t, s, "doctor"), "/>doctor/Doc Pat")
+		same(t, "their times", talks(t, s, "patient")+" "+talks(t, s, "doctor"), "first=56 second=40")
+		same(t, "the desk", members(t, s, "desk"), "")
+		add(t, s, rings...)
+	}
+	_, err = s.EraseUser(t.Context(), "patient", after(90))
+	must(t, err)
+	same(t, "the doctor alone", members(t, s, "doctor"), "/>doctor/Doc")
+	same(t, "records", d.count(t, "ringfleet_history"), 1)
+}
+
+func testMissedAfterAll(t *testing.T, d database) {
+	s, c := d.open(t), &invitation.GroupCall{ID: invitation.NewID("alice", "phone", "open"), Caller: "alice"}
+	inTeam := func(e *invitation.Event, group string, team bool) *invitation.Event {
+		e.Group, e.Team = group, team
+		return e
+	}
+	away := func(name string, at int) *invitation.Event {
+		return ended(name, "alice", "bob", invitation.Undelivered, at)
+	}
+	taken := func(name string, at int) *invitation.Event {
+		return ended(name, "alice", "carol", invitation.Accepted, at)
+	}
+	events := []*invitation.Event{
+		inTeam(away("team", 0), "team", true), inTeam(taken("team!", 2), "team", true),
+		inTeam(away("conference", 1), "all", false), inTeam(taken("conference!", 3), "all", false),
+		into(c, away("before", 10)), entering(memberLeft(c, "bob", 20, 10, false), 20), into(c, away("after", 40)),
+	}
+	for range 2 {
+		for _, e := range events {
+			add(t, s, e)
+		}
+		same(t, "missed", names(t, s, store.Query{User: "bob", Unanswered: true}), "after conference")
+		d.exec(t, "DELETE FROM ringfleet_history; DELETE FROM ringfleet_stays")
+		slices.Reverse(events)
 	}
 }

@@ -17,6 +17,7 @@ import (
 )
 
 // Record is an invitation in the history. It has neither the content nor the response. Times are to the millisecond.
+// In a group call, the caller or the callee is "" if that user was erased.
 type Record struct {
 	ID           invitation.ID
 	Caller       invitation.User
@@ -60,6 +61,11 @@ type Record struct {
 
 	// CallerQuality and CalleeQuality are what the two apps have reported about their media, or nil.
 	CallerQuality, CalleeQuality *invitation.Quality
+
+	// Team means that the invitation belongs to a call to several users that only one of them could take.
+	Team bool
+	// Members is [invitation.PastCall.Members] for [Query.User], or for the callee if the query has no user.
+	Members *[]invitation.Member
 }
 
 // Position is the place of a record in the history.
@@ -96,7 +102,7 @@ var historyColumns = `invitation, caller, callee, ended_at, caller_device, calle
 	outcome, local_state, local_error, reason, unanswered, sent_at, ring_ms,
 	call_ended_at, call_reason, call_ended_by, call_one_sided, talk_ms,
 	call_estimated, call_time_limit, unconfirmed_ms, call_media, caller_quality, callee_quality,
-	caller_name, caller_picture, callee_name, callee_picture, video, ` + isMerged + ` AS merged, ` + groupColumns
+	caller_name, caller_picture, callee_name, callee_picture, video, team, ` + isMerged + ` AS merged, ` + groupColumns
 
 // History returns the records that q selects, the newest first.
 func (s *Store) History(ctx context.Context, q Query) (all []Record, err error) {
@@ -107,9 +113,16 @@ func (s *Store) History(ctx context.Context, q Query) (all []Record, err error) 
 	err = s.do(ctx, opReadHistory, q.User, func() error {
 		rows, err := collect(ctx, s.config.DB, scanRecord, query, args...)
 		if err == nil {
-			all, err = s.withStays(ctx, rows, q.User)
+			err = s.addGroups(ctx, rows, q.User)
 		}
-		return err
+		if err != nil {
+			return err
+		}
+		all = nil
+		for i := range rows {
+			all = append(all, rows[i].Record)
+		}
+		return nil
 	})
 	return all, err
 }
@@ -168,7 +181,7 @@ func scanRecord(rows *sql.Rows) (r historyRow, err error) {
 		&callEnded, &call.Reason, &call.By, &oneSided, &talk, &estimated, &call.TimeLimit, &unconfirmed, &media,
 		&callerQuality, &calleeQuality,
 		&r.CallerProfile.Name, &r.CallerProfile.Picture, &r.CalleeProfile.Name, &r.CalleeProfile.Picture,
-		&r.Video, &r.Merged, &callID, &r.callHash, &r.callerMain, &r.calleeMain, &r.hasStays)
+		&r.Video, &r.Team, &r.Merged, &callID, &r.callHash, &r.members, &r.callerMain, &r.calleeMain, &r.hasStays)
 	if err == nil && callID != "" {
 		r.CallID, err = invitation.ParseID(callID)
 	}
@@ -186,9 +199,9 @@ func scanRecord(rows *sql.Rows) (r historyRow, err error) {
 	return r, err
 }
 
-// AddEvents adds the events ended, call_ended and member_left to the history in one transaction, and ignores other
-// kinds. Events may repeat and come in any order, except that a call_ended with OneSided and Recovered is ignored
-// before its ended. A node with a HistoryRetention calls it.
+// AddEvents adds the events ended, call_ended, member_joined and member_left to the history in one transaction, and
+// ignores other kinds. Events may repeat and come in any order, except that a member_joined, and a call_ended with
+// OneSided and Recovered, are ignored before their ended. A node with a HistoryRetention calls it.
 func (s *Store) AddEvents(ctx context.Context, events []*invitation.Event) error {
 	if len(events) == 0 {
 		return nil
@@ -206,8 +219,8 @@ func (s *Store) AddEvents(ctx context.Context, events []*invitation.Event) error
 		}
 		var ended, calls, claims batch[invitation.ID]
 		for _, e := range events {
-			switch {
-			case erased.covers(e.Caller, millisOf(e)) || erased.covers(e.Callee, millisOf(e)):
+			switch e = erased.apply(e); {
+			case e == nil:
 			case e.Kind == invitation.EventEnded:
 				ended.add(e.ID, outcomeRow(e)...)
 			case e.Kind != invitation.EventCallEnded || e.CallEnd == nil || e.GroupCall != nil:
@@ -220,9 +233,6 @@ func (s *Store) AddEvents(ctx context.Context, events []*invitation.Event) error
 		if err := ended.write(ctx, tx, s.config.Dialect, upsertOutcome); err != nil {
 			return err
 		}
-		if err := failedTeams(events).write(ctx, tx, s.config.Dialect, updateTeams); err != nil {
-			return err
-		}
 		if err := calls.write(ctx, tx, s.config.Dialect, upsertCall); err != nil {
 			return err
 		}
@@ -232,7 +242,10 @@ func (s *Store) AddEvents(ctx context.Context, events []*invitation.Event) error
 		if err := deleteEndedDrafts(ctx, tx, events); err != nil {
 			return err
 		}
-		return claims.write(ctx, tx, s.config.Dialect, updateClaim)
+		if err := claims.write(ctx, tx, s.config.Dialect, updateClaim); err != nil {
+			return err
+		}
+		return s.revise(ctx, tx, events, erased)
 	})
 }
 
@@ -258,7 +271,7 @@ func strengthOf(row string) string {
 // A repeated outcome changes nothing unless it adds the time of the send, so that the record keeps its position.
 var upsertOutcome = `INSERT INTO ringfleet_history AS h (invitation, caller, callee, ended_at, caller_device,
 		callee_device, channel_id, group_key, outcome, local_state, local_error, reason, unanswered, sent_at, ring_ms,
-		caller_name, caller_picture, callee_name, callee_picture, video, outcome_rank,
+		caller_name, caller_picture, callee_name, callee_picture, video, outcome_rank, team, members,
 		call_id, call_hash, caller_began, callee_began)
 	VALUES {rows}
 	ON CONFLICT (invitation, caller, callee) DO UPDATE SET ended_at = excluded.ended_at,
@@ -266,7 +279,7 @@ var upsertOutcome = `INSERT INTO ringfleet_history AS h (invitation, caller, cal
 		group_key = excluded.group_key, outcome = excluded.outcome, local_state = excluded.local_state,
 		local_error = excluded.local_error, reason = excluded.reason, unanswered = excluded.unanswered,
 		sent_at = excluded.sent_at, ring_ms = excluded.ring_ms, video = h.video OR excluded.video,
-		outcome_rank = excluded.outcome_rank,
+		outcome_rank = excluded.outcome_rank, team = h.team OR excluded.team, ` + unlessEmpty("members") + `,
 		caller_began = h.caller_began OR excluded.caller_began, callee_began = h.callee_began OR excluded.callee_began,
 		` + unlessEmpty("caller_name", "caller_picture", "callee_name", "callee_picture", "call_id", "call_hash") + `
 	WHERE CASE
@@ -295,6 +308,7 @@ func outcomeRow(e *invitation.Event) []any {
 		int(e.Local), int(e.Code), int(e.Reason), outcomes.MissedEvent(e), sent, e.Ring.Milliseconds(),
 		storable(e.CallerProfile.Name), storable(e.CallerProfile.Picture),
 		storable(e.CalleeProfile.Name), storable(e.CalleeProfile.Picture), e.Video, events.Rank(e),
+		e.Team, storable(e.MemberHashes),
 	}, groupValues(e)...)
 }
 

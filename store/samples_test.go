@@ -129,6 +129,12 @@ func fillSample(t *testing.T, s *store.Store) {
 		e.At = sampleTime(351).UnixMicro()
 		add(t, s, e)
 	}
+	rings, stays := transfer() // from format 8 on
+	rings[0].Team = true
+	for _, e := range append(rings, stays...) {
+		e.At = sampleTime(352).UnixMicro()
+		add(t, s, e)
+	}
 	fillUnsent(t, s)
 	_, err := s.EraseUser(ctx, "erased", sampleTime(400))
 	must(t, err)
@@ -249,6 +255,9 @@ func testSamples(t *testing.T, fresh database) {
 			must(t, os.WriteFile(d.location, data, 0o600))
 		}
 		checkSample(t, d.open(t))
+		if format >= 8 {
+			same(t, "members", members(t, d.open(t), "patient"), "patient/Pat>desk/Desk Desk Doc")
+		}
 		if format >= 7 {
 			checkSampleQuality(t, d.open(t))
 		}

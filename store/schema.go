@@ -258,6 +258,14 @@ var migrations = []migration{{
 		`ALTER TABLE ringfleet_history ADD COLUMN callee_quality TEXT NOT NULL DEFAULT ''`,
 		`ALTER TABLE ringfleet_stays ADD COLUMN {unless present} quality TEXT NOT NULL DEFAULT ''`,
 	},
+}, {
+	minReader: 1,
+	statements: []string{
+		// These columns have invitation.Event.Team and MemberHashes; see revise.go and members.go.
+		`ALTER TABLE ringfleet_history ADD COLUMN team BOOLEAN NOT NULL DEFAULT FALSE`,
+		`ALTER TABLE ringfleet_history ADD COLUMN members TEXT NOT NULL DEFAULT ''`,
+		`ALTER TABLE ringfleet_stays ADD COLUMN {unless present} met TEXT NOT NULL DEFAULT ''`,
+	},
 }}
 
 // probes name the columns that this version uses. They fail if one is missing.

@@ -35,6 +35,10 @@ type MemberEvent struct {
 	Together time.Duration
 	Quality  Quality // of Together
 
+	// Met has the users who were in the call during this stay. It may lack those who left before the stay ended, because
+	// their own events name this member.
+	Met []invitation.User
+
 	MediaQuality *invitation.Quality // the app's summary of its media; nil: it has reported none
 }
 
@@ -166,6 +170,7 @@ func (l *leg) emitOwnLeft(s *Step) {
 	sawEnd := o.Witness == Left || wasThere
 	e.Estimated = !sawAnswer || !sawEnd || e.End.Reason == invitation.CallLost
 	e.Together, e.Quality = l.nextEvent(s.Now, l.user(), &g.event)
+	e.Met = l.metBy(s.Now, l.user())
 	s.Effects = append(s.Effects, Effect{Member: e})
 }
 
@@ -180,5 +185,28 @@ func (l *leg) emitOtherLeft(s *Step, p *peer) {
 	e.End.Talk = p.clock(p.aliveAt(s.Now))
 	e.Together, e.Quality = l.nextEvent(s.Now, p.user, &p.event)
 	e.Quality.Estimated, p.event.Grade = true, Estimate // the user's own home knows more
+	e.Met = l.metBy(s.Now, p.user)
 	s.Effects = append(s.Effects, Effect{Member: e})
+}
+
+// metBy returns the users whose latest stays overlap with the latest stay of the given user.
+func (l *leg) metBy(now Time, user invitation.User) (met []invitation.User) {
+	t := l.timeline(now, nil)
+	own := t.find(user)
+	if own == nil {
+		return nil
+	}
+	for i := range t {
+		other := &t[i]
+		if other.user == user || other.user == replaced {
+			continue
+		}
+		if p := l.member(other.user); p != nil && !p.answered() && !l.begunWith(p) {
+			continue // its span has no known start
+		}
+		if other.from < own.until && own.from < other.until {
+			met = append(met, other.user)
+		}
+	}
+	return met
 }

@@ -92,6 +92,7 @@ func (n *Node) memberChanged(e *call.MemberEvent) {
 	if e.End == nil {
 		n.drafts.Changed(e.Member)
 	}
+	n.callLog.Entered(e.Member.User, e.Call.ID, e.Stay)
 	n.events.MemberChanged(e)
 	n.rooms.MemberChanged(e)
 }

@@ -71,9 +71,10 @@ type Node struct {
 	remote       *rpc.Nodes
 	users        *users.Users
 	events       *eventsource.Source // nil: there are no sinks
-	pushes       *pushes.Pushes      // nil: there are no push apps
-	outcomes     *outcomes.Store     // nil: the node stores none
-	rooms        *livekit.Rooms      // nil: there is no LiveKit
+	openCalls    calllog.OpenCalls
+	pushes       *pushes.Pushes  // nil: there are no push apps
+	outcomes     *outcomes.Store // nil: the node stores none
+	rooms        *livekit.Rooms  // nil: there is no LiveKit
 	doNotDisturb *donotdisturb.Users
 	orders       *orders.Orders
 	replicas     *replication.Group
@@ -250,16 +251,16 @@ func (n *Node) connect() {
 		n.orders.SaveIn(c.Store)
 	}
 	n.storage.Register(n.remote, n.peers.Names)
-	n.callLog.Connect(n.replicas, n.remote)
 	var store *outcomes.Store
 	if c.MaxOutcomes < 0 {
 		store = replication.DiscardOutcomes(n.remote)
 	} else {
 		store = replication.NewOutcomes(n.replicas, n.remote, outcomes.Config{
-			Linger: c.Session.Timers.Linger, Max: c.MaxOutcomes, WallClock: c.WallClock, TeamFailed: n.teamFailed,
+			Linger: c.Session.Timers.Linger, Max: c.MaxOutcomes, WallClock: c.WallClock, TeamAnswered: n.teamAnswered,
 		})
 		n.outcomes = store
 	}
+	n.callLog.Connect(n.replicas, n.remote, store)
 	n.events.Connect(n.peers, n.remote, n.replicas)
 	n.drafts = n.newDrafts()
 	n.users = &users.Users{

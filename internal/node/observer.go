@@ -52,6 +52,7 @@ func (n *Node) setLocation(s *homes.Stage, here bool) {
 // Arrived implements homes.Observer.
 func (o observer) Arrived(s homes.Stage) {
 	o.Invitations.Arrived(s)
+	o.node.openCalls.Add(s.View.Terms)
 	o.node.pushes.Arrived(&s)
 	o.node.setLocation(&s, true)
 }
@@ -59,12 +60,14 @@ func (o observer) Arrived(s homes.Stage) {
 // Settled implements homes.Observer.
 func (o observer) Settled(s homes.Stage) {
 	o.Invitations.Settled(s)
+	o.node.openCalls.Remove(s.View.Terms)
 	o.node.setLocation(&s, false)
 }
 
 // Departed implements homes.Observer.
 func (o observer) Departed(s homes.Stage) {
 	o.Invitations.Departed(s)
+	o.node.openCalls.Remove(s.View.Terms)
 	o.node.pushes.Departed(s.View.Terms.ID)
 	o.node.setLocation(&s, false)
 	if stream := o.node.Events(); stream != nil {
@@ -77,6 +80,7 @@ func (o observer) StageReached(s homes.Stage) {
 	n := o.node
 	o.Invitations.StageReached(s)
 	n.metrics.recent.Moved(s)
+	n.openCalls.Add(s.View.Terms)
 	if s.First {
 		n.setLocation(&s, true)
 	}
@@ -92,6 +96,7 @@ func (o observer) StageReached(s homes.Stage) {
 	}
 	n.tracer.Ended(s, n.system.Now().Sub(s.Now))
 	if !s.Guessed {
+		s.View.Terms = n.openCalls.Complete(s.View.Terms)
 		now := time.UnixMicro(s.Decided)
 		outcome := outcomes.Of(s.View.Terms.Caller, &s.View, now.Add(-s.Now.Sub(s.Sent)), now)
 		outcome.Replied = s.Answered != 0
@@ -125,12 +130,14 @@ func (n *Node) expired(v *invitation.View) {
 	}
 }
 
-// teamFailed implements outcomes.Config.TeamFailed. Only the caller's owner has the outcomes of all callees.
-func (n *Node) teamFailed(winner *outcomes.Outcome) {
+// teamAnswered implements outcomes.Config.TeamAnswered. Only the caller's owner has the outcomes of all callees.
+func (n *Node) teamAnswered(winner *outcomes.Outcome) {
 	if _, self := n.peers.Owner(winner.Caller); !self || n.stopping.get() != nil {
 		return
 	}
-	for _, o := range n.outcomes.MissTeam(winner) {
-		n.pushes.Missed(&o)
+	for _, o := range n.outcomes.ReviseTeam(winner) {
+		if o.Missed() {
+			n.pushes.Missed(&o)
+		}
 	}
 }

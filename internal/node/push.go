@@ -8,9 +8,11 @@ import (
 
 	"github.com/ringfleet/ringfleet/actors/homes"
 	"github.com/ringfleet/ringfleet/internal/node/pushes"
+	"github.com/ringfleet/ringfleet/internal/push/provider"
 	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/invitation/session"
 	"github.com/ringfleet/ringfleet/messages/apipb"
+	"github.com/ringfleet/ringfleet/push"
 )
 
 // openPushes opens the push apps, if there are any, and lets devices register.
@@ -19,36 +21,47 @@ func (n *Node) openPushes() (err error) {
 	if c.Push.Store == nil && c.Store != nil {
 		c.Push.Store = c.Store
 	}
-	n.pushes, err = pushes.New(pushes.Config{
+	config := pushes.Config{
 		Self: c.Name, Push: c.Push, Links: c.Events.Links, WallClock: c.WallClock,
 		AllDevices: c.Session.Policy == session.Multi, Logger: c.Logger,
-	})
+	}
+	if fake, ok := c.Push.Store.(providerOpener); ok {
+		config.Open = fake.OpenProvider
+	}
+	n.pushes, err = pushes.New(config)
 	if c.Gateway.Push == nil {
 		c.Gateway.Push = n.pushes.Gateway()
 	}
 	return err
 }
 
+// providerOpener is a push store that also replaces the providers. Tests on a fake clock need that, because the real
+// providers use sockets.
+type providerOpener interface {
+	OpenProvider(push.App) (provider.Provider, error)
+}
+
 // eventConsumers returns homes.Options.Events. It is nil without sinks and push apps, so that invitations then spend
 // nothing on events.
 func (n *Node) eventConsumers() homes.Events {
-	switch {
-	case n.events != nil && n.pushes != nil:
-		return bothConsumers{n}
-	case n.events != nil:
-		return n.events
-	case n.pushes != nil:
-		return n.pushes
+	if n.events == nil && n.pushes == nil {
+		return nil
 	}
-	return nil
+	return consumers{n}
 }
 
-type bothConsumers struct{ node *Node }
+type consumers struct{ node *Node }
 
 // Happened implements homes.Events.
-func (b bothConsumers) Happened(kind invitation.EventKind, s homes.Stage, final bool) {
-	b.node.pushes.Happened(kind, s, final)
-	b.node.events.Happened(kind, s, final)
+func (c consumers) Happened(kind invitation.EventKind, s homes.Stage, final bool) {
+	n := c.node
+	s.View.Terms = n.openCalls.Complete(s.View.Terms)
+	if n.pushes != nil {
+		n.pushes.Happened(kind, s, final)
+	}
+	if n.events != nil {
+		n.events.Happened(kind, s, final)
+	}
 }
 
 // forgetEnded completes the API's EndSession and EndDevice: it removes the push registrations, so that a device which

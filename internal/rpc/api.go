@@ -7,6 +7,7 @@ import (
 
 	"github.com/ringfleet/ringfleet/internal/replica/outcomes"
 	"github.com/ringfleet/ringfleet/internal/rpc/apierror"
+	"github.com/ringfleet/ringfleet/internal/wire"
 	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/messages/apipb"
 	"github.com/ringfleet/ringfleet/messages/clientpb"
@@ -42,14 +43,21 @@ func SendOf(r *apipb.AddMemberRequest) *apipb.SendInvitationRequest {
 // Outcome returns what the call log needs of an invitation that has ended. The id is zero if it is malformed.
 func Outcome(i *apipb.Invitation) *outcomes.Outcome {
 	id, _ := invitation.ParseID(i.GetId())
-	return &outcomes.Outcome{
+	o := &outcomes.Outcome{
 		ID: id, Caller: invitation.User(i.GetCaller()), CalleeDevice: invitation.Device(i.GetCalleeDevice()),
 		ChannelID: i.GetChannelId(), Group: i.GetGroup(), Outcome: invitation.Outcome(i.GetOutcome()),
 		Reason: invitation.Reason(i.GetReason()), Ended: int64(i.GetEndedTimeMs()) * 1_000,
-		Unattended: i.GetMissed(), Video: i.GetVideo(),
+		Unattended: i.GetMissed(), Video: i.GetVideo(), Team: i.GetTeam(),
 		CallerProfile: invitation.Profile{Name: i.GetCallerName(), Picture: i.GetCallerPicture()},
 		CalleeProfile: invitation.Profile{Name: i.GetCalleeName(), Picture: i.GetCalleePicture()},
 	}
+	if members := wire.ParseMembers(i.GetMembers()); members != nil {
+		o.Roster = &invitation.Roster{Members: *members}
+	}
+	if o.Team || o.Roster != nil { // only these can be attended, and the oldest nodes never set missed
+		o.SetMissed(i.GetMissed())
+	}
+	return o
 }
 
 // InvitationID parses the invitation_id of a request. The error is an API error.

@@ -86,6 +86,10 @@ const (
 	// peerpb.SeenMark.
 	RaiseSeen = "RaiseSeen"
 
+	// NoteEntry tells a user's owner that the user has entered a group call, and so has not missed it. Its request is a
+	// peerpb.CallEntry.
+	NoteEntry = "NoteEntry"
+
 	// GetOutcome is like GetInvitation, but returns only a stored outcome, and an empty response if there is none.
 	GetOutcome = "GetOutcome"
 

@@ -38,7 +38,7 @@ func (a History) encode(r *Reply) *clientpb.ServerFrame {
 			InvitationId: c.ID.String(), Side: clientpb.Side(c.Side), Peer: string(c.Peer), ChannelId: c.ChannelID,
 			Group: c.Group, Accepted: c.Accepted, Missed: c.Missed, Reason: clientpb.Reason(c.Reason),
 			EndedTimeMs: unixMilliseconds(c.Ended), TalkMs: milliseconds(c.Talk), Video: c.Video,
-			PeerName: c.PeerProfile.Name, PeerPicture: c.PeerProfile.Picture,
+			PeerName: c.PeerProfile.Name, PeerPicture: c.PeerProfile.Picture, Members: MemberMessages(c.Members),
 		})
 	}
 	return &clientpb.ServerFrame{Frame: &clientpb.ServerFrame_History{History: m}}
@@ -57,6 +57,7 @@ func historyFrame(m *clientpb.History) (ServerFrame, error) {
 			Group: c.GetGroup(), Accepted: c.GetAccepted(), Missed: c.GetMissed(), Reason: invitation.Reason(c.GetReason()),
 			Ended: wallClock(c.GetEndedTimeMs()), Talk: duration(c.GetTalkMs()), Video: c.GetVideo(),
 			PeerProfile: invitation.Profile{Name: c.GetPeerName(), Picture: c.GetPeerPicture()},
+			Members:     ParseMembers(c.GetMembers()),
 		})
 	}
 	return replyFrame("history", m, a)

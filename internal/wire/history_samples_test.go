@@ -13,6 +13,7 @@ import (
 func init() {
 	missed := serverSamples["server_missed"].Reply.Body.(wire.Missed).Calls[0]
 	zoe := invitation.Profile{Name: "Dr. Zoë Müller", Picture: "https://example.com/zoe.png"}
+	members := &[]invitation.Member{{User: "zoe", Profile: zoe}, {User: "bob"}}
 	maps.Copy(clientSamples, map[string]wire.ClientFrame{
 		"client_query_missed_mark_seen": {Request: &wire.Request{ID: 7, Body: wire.MissedQuery{MarkSeen: missed.Ended}}},
 		"client_query_history": {Request: &wire.Request{
@@ -33,6 +34,12 @@ func init() {
 		}}}},
 		"server_history_profile": {Reply: &wire.Reply{ID: 7, Body: wire.History{Page: invitation.HistoryPage{
 			Calls: []invitation.PastCall{{ID: missed.ID, Side: invitation.Callee, Peer: "zoe", PeerProfile: zoe, Video: true}},
+		}}}},
+		"server_missed_members": {Reply: &wire.Reply{ID: 7, Body: wire.Missed{Calls: []invitation.MissedCall{
+			{ID: missed.ID, Caller: "zoe", Members: members},
+		}}}},
+		"server_history_members": {Reply: &wire.Reply{ID: 7, Body: wire.History{Page: invitation.HistoryPage{
+			Calls: []invitation.PastCall{{ID: missed.ID, Side: invitation.Callee, Members: members}},
 		}}}},
 		"server_history": {Reply: &wire.Reply{ID: number, Body: wire.History{Page: invitation.HistoryPage{
 			Next: "AwAAAZ",

@@ -41,7 +41,7 @@ func (a Missed) encode(r *Reply) *clientpb.ServerFrame {
 		m.Calls = append(m.Calls, &clientpb.MissedCall{
 			InvitationId: c.ID.String(), Caller: string(c.Caller), ChannelId: c.ChannelID, Reason: clientpb.Reason(c.Reason),
 			EndedTimeMs: unixMilliseconds(c.Ended), Video: c.Video, Seen: c.Seen,
-			CallerName: c.CallerProfile.Name, CallerPicture: c.CallerProfile.Picture,
+			CallerName: c.CallerProfile.Name, CallerPicture: c.CallerProfile.Picture, Members: MemberMessages(c.Members),
 		})
 	}
 	return &clientpb.ServerFrame{Frame: &clientpb.ServerFrame_Missed{Missed: m}}
@@ -58,7 +58,7 @@ func missedFrame(m *clientpb.Missed) (ServerFrame, error) {
 			ID: id, Caller: invitation.User(c.GetCaller()), ChannelID: c.GetChannelId(),
 			Reason: invitation.Reason(c.GetReason()), Ended: wallClock(c.GetEndedTimeMs()),
 			CallerProfile: invitation.Profile{Name: c.GetCallerName(), Picture: c.GetCallerPicture()},
-			Video:         c.GetVideo(), Seen: c.GetSeen(),
+			Video:         c.GetVideo(), Seen: c.GetSeen(), Members: ParseMembers(c.GetMembers()),
 		})
 	}
 	return replyFrame("missed calls", m, a)

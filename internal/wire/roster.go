@@ -42,6 +42,30 @@ func parseRoster(r *clientpb.Roster) *invitation.Roster {
 	return out
 }
 
+// MemberMessages encodes the members in an entry of the call log, who have only a user and a profile.
+func MemberMessages(members *[]invitation.Member) (out []*clientpb.CallMember) {
+	if members == nil {
+		return nil
+	}
+	for _, m := range *members {
+		out = append(out, &clientpb.CallMember{User: string(m.User), Name: m.Profile.Name, Picture: m.Profile.Picture})
+	}
+	return out
+}
+
+// ParseMembers decodes the result of [MemberMessages].
+func ParseMembers(list []*clientpb.CallMember) *[]invitation.Member {
+	if len(list) == 0 {
+		return nil
+	}
+	members := make([]invitation.Member, len(list))
+	for i, m := range list {
+		members[i].User = invitation.User(m.GetUser())
+		members[i].Profile = invitation.Profile{Name: m.GetName(), Picture: m.GetPicture()}
+	}
+	return &members
+}
+
 func legGroupMessage(g *invitation.LegGroup) *clientpb.LegGroup {
 	if g == nil {
 		return nil

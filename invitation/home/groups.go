@@ -2,6 +2,7 @@ package home
 
 import (
 	"github.com/ringfleet/ringfleet/invitation"
+	"github.com/ringfleet/ringfleet/invitation/facts"
 	"github.com/ringfleet/ringfleet/invitation/session"
 )
 
@@ -35,13 +36,17 @@ func (h *Home) Rings(id invitation.ID) bool {
 	return known && h.outgoing[i].live
 }
 
-// refusesGroup reports whether the home refuses a group call for an app that does not know groups. If the user can have
-// other devices, the home waits for this device's accept, because a refusal would end the ringing on all of them.
+// cannotJoin reports whether the invitation leads into a group call, and the device's app does not know groups. Such a
+// device does not ring, because its answer would end the ringing on the user's other devices.
+func (c *incoming) cannotJoin() bool { return c.facts.Invite.Adds != nil && !c.home.groups }
+
+// refusesGroup reports whether the home refuses for a device that cannot join. If the user can have other devices, the
+// home refuses only after an accept, which can come from the API or from a device that rang at an older node.
 func (c *incoming) refusesGroup() bool {
-	h := c.home
-	if c.facts.Invite.Adds == nil || h.groups {
+	if !c.cannotJoin() {
 		return false
 	}
+	h := c.home
 	reply, only := c.recipient().Reply, h.config.Policy == session.Single && !h.agent() && h.connection() != 0
 	return reply == invitation.Accept || only && c.unseen()
 }
@@ -52,4 +57,12 @@ func (c *incoming) refuseGroup() {
 		r.Reply, r.Response = invitation.Refuse, string(invitation.GroupsUnsupported)
 		c.facts.Set(r)
 	}
+}
+
+// refusedGroup reports whether the invitation has ended by refuseGroup, and not by the choice of its callee.
+func (v *Invitation) refusedGroup(s *facts.State) bool {
+	if s.Outcome != invitation.Refused || v.facts.Invite == nil || v.facts.Invite.Adds == nil {
+		return false
+	}
+	return v.facts.Recipient(s.Answerer).Response == string(invitation.GroupsUnsupported)
 }

@@ -376,7 +376,8 @@ func (c *incoming) inform(s *Step, in *facts.Message) {
 	}
 	r := c.recipient()
 
-	needsOffer := ringing && unseen && !h.place.Lost && !c.mustQueue() // show has found no fresh offer
+	mayRing := !h.place.Lost && !c.mustQueue() && !c.cannotJoin()
+	needsOffer := ringing && unseen && mayRing // show has found no fresh offer
 	firstRequest := needsOffer && c.retry.at == 0
 	repeat := c.repeatDue(s, &r, ringing, needsOffer)
 	asked := repeat || in != nil && in.Sync.WantReply

@@ -123,7 +123,7 @@ func (c *incoming) show(s *Step) {
 func (c *incoming) mayStartRinging(now Time) bool {
 	h := c.home
 	freshOffer := c.offeredAt >= h.since && now.Sub(c.offeredAt) < maxOfferAge
-	return freshOffer && h.logout == 0 && !h.agent() && !c.refusesGroup()
+	return freshOffer && h.logout == 0 && !h.agent() && !c.cannotJoin()
 }
 
 // answerPending answers the pending requests whose result is known from the current notice n.

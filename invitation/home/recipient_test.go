@@ -149,8 +149,10 @@ func TestOutcomeAfterAnUnreportedCommit(t *testing.T) {
 }
 
 // The home turns the accept of an app without groups into a refusal, and rejects a repetition of that accept at once.
+// Such an app rings only if it has got the offer from an older node.
 func TestOutcomeAfterARejectedRepetition(t *testing.T) {
-	c := newScene(t, invitation.Login{})
+	seen := invitation.Word{ID: sceneID, Side: invitation.Callee, Kind: invitation.WordSeen}
+	c := newScene(t, invitation.Login{Words: []invitation.Word{seen}})
 	c.sync(facts.Decision{})
 	c.notices = nil
 	c.request(invitation.Accept)

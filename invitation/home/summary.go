@@ -90,6 +90,9 @@ func (v *Invitation) unattended(s *facts.State) bool {
 	if failed && f.Confirmed != "" && s.Outcome != invitation.Canceled {
 		return true
 	}
+	if v.refusedGroup(s) {
+		return true
+	}
 	if r := f.Find(invitation.Agent); r == nil || !r.Busy || r.Reply != invitation.Accept {
 		return false
 	}

@@ -416,7 +416,12 @@ type Invitation struct {
 	// The caller wants a video call.
 	Video bool `protobuf:"varint,26,opt,name=video,proto3" json:"video,omitempty"`
 	// With stage ENDED: the callee has missed the call (docs/backends/call-log.md).
-	Missed        bool `protobuf:"varint,27,opt,name=missed,proto3" json:"missed,omitempty"`
+	Missed bool `protobuf:"varint,27,opt,name=missed,proto3" json:"missed,omitempty"`
+	// The invitation belongs to a call to several users that only one of them can take.
+	Team bool `protobuf:"varint,28,opt,name=team,proto3" json:"team,omitempty"`
+	// For an invitation into a group call, in ListUserOutcomes: the other users who were in the call or rang for it when
+	// the callee was called. Only user and name are set.
+	Members       []*clientpb.CallMember `protobuf:"bytes,29,rep,name=members,proto3" json:"members,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -638,6 +643,20 @@ func (x *Invitation) GetMissed() bool {
 		return x.Missed
 	}
 	return false
+}
+
+func (x *Invitation) GetTeam() bool {
+	if x != nil {
+		return x.Team
+	}
+	return false
+}
+
+func (x *Invitation) GetMembers() []*clientpb.CallMember {
+	if x != nil {
+		return x.Members
+	}
+	return nil
 }
 
 // UserInvitation is an invitation of a user, from the user's side.
@@ -5063,6 +5082,8 @@ type HistoryRecord struct {
 	// The two apps' summaries of their media. Each is present once its user has left the call.
 	CallerQuality *clientpb.Quality `protobuf:"bytes,10,opt,name=caller_quality,json=callerQuality,proto3" json:"caller_quality,omitempty"`
 	CalleeQuality *clientpb.Quality `protobuf:"bytes,11,opt,name=callee_quality,json=calleeQuality,proto3" json:"callee_quality,omitempty"`
+	// For a group call: the members as in the call log of the request's user. Without a user they are the callee's.
+	Members       []*clientpb.CallMember `protobuf:"bytes,12,rep,name=members,proto3" json:"members,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -5170,6 +5191,13 @@ func (x *HistoryRecord) GetCallerQuality() *clientpb.Quality {
 func (x *HistoryRecord) GetCalleeQuality() *clientpb.Quality {
 	if x != nil {
 		return x.CalleeQuality
+	}
+	return nil
+}
+
+func (x *HistoryRecord) GetMembers() []*clientpb.CallMember {
+	if x != nil {
+		return x.Members
 	}
 	return nil
 }
@@ -6034,7 +6062,7 @@ const file_ringfleet_api_v1_api_proto_rawDesc = "" +
 	"\x04code\x18\x01 \x01(\x0e2+.ringfleet.client.v1.InvitationApiCallErrorR\x04code\x12\x1c\n" +
 	"\tretryable\x18\x02 \x01(\bR\tretryable\x12$\n" +
 	"\x0eretry_after_ms\x18\x03 \x01(\rR\fretryAfterMs\x12\x14\n" +
-	"\x05cause\x18\x04 \x01(\tR\x05cause\"\xd3\a\n" +
+	"\x05cause\x18\x04 \x01(\tR\x05cause\"\xa2\b\n" +
 	"\n" +
 	"Invitation\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x16\n" +
@@ -6071,7 +6099,9 @@ const file_ringfleet_api_v1_api_proto_rawDesc = "" +
 	"calleeName\x12%\n" +
 	"\x0ecallee_picture\x18\x19 \x01(\tR\rcalleePicture\x12\x14\n" +
 	"\x05video\x18\x1a \x01(\bR\x05video\x12\x16\n" +
-	"\x06missed\x18\x1b \x01(\bR\x06missed\"}\n" +
+	"\x06missed\x18\x1b \x01(\bR\x06missed\x12\x12\n" +
+	"\x04team\x18\x1c \x01(\bR\x04team\x129\n" +
+	"\amembers\x18\x1d \x03(\v2\x1f.ringfleet.client.v1.CallMemberR\amembers\"}\n" +
 	"\x0eUserInvitation\x12-\n" +
 	"\x04side\x18\x01 \x01(\x0e2\x19.ringfleet.client.v1.SideR\x04side\x12<\n" +
 	"\n" +
@@ -6402,7 +6432,7 @@ const file_ringfleet_api_v1_api_proto_rawDesc = "" +
 	"unanswered\"x\n" +
 	"\x13ListHistoryResponse\x129\n" +
 	"\arecords\x18\x01 \x03(\v2\x1f.ringfleet.api.v1.HistoryRecordR\arecords\x12&\n" +
-	"\x0fnext_page_token\x18\x02 \x01(\tR\rnextPageToken\"\xed\x03\n" +
+	"\x0fnext_page_token\x18\x02 \x01(\tR\rnextPageToken\"\xa8\x04\n" +
 	"\rHistoryRecord\x12-\n" +
 	"\x04side\x18\x01 \x01(\x0e2\x19.ringfleet.client.v1.SideR\x04side\x12<\n" +
 	"\n" +
@@ -6419,7 +6449,8 @@ const file_ringfleet_api_v1_api_proto_rawDesc = "" +
 	"\x0ecallee_talk_ms\x18\t \x01(\rR\fcalleeTalkMs\x12C\n" +
 	"\x0ecaller_quality\x18\n" +
 	" \x01(\v2\x1c.ringfleet.client.v1.QualityR\rcallerQuality\x12C\n" +
-	"\x0ecallee_quality\x18\v \x01(\v2\x1c.ringfleet.client.v1.QualityR\rcalleeQuality\"\xb4\x02\n" +
+	"\x0ecallee_quality\x18\v \x01(\v2\x1c.ringfleet.client.v1.QualityR\rcalleeQuality\x129\n" +
+	"\amembers\x18\f \x03(\v2\x1f.ringfleet.client.v1.CallMemberR\amembers\"\xb4\x02\n" +
 	"\tEndedCall\x12\x17\n" +
 	"\atalk_ms\x18\x01 \x01(\rR\x06talkMs\x12:\n" +
 	"\x06reason\x18\x02 \x01(\x0e2\".ringfleet.client.v1.CallEndReasonR\x06reason\x124\n" +
@@ -6671,14 +6702,15 @@ var file_ringfleet_api_v1_api_proto_goTypes = []any{
 	(clientpb.LocalInvitationState)(0),   // 91: ringfleet.client.v1.LocalInvitationState
 	(clientpb.LocalInvitationError)(0),   // 92: ringfleet.client.v1.LocalInvitationError
 	(clientpb.Reason)(0),                 // 93: ringfleet.client.v1.Reason
-	(clientpb.Side)(0),                   // 94: ringfleet.client.v1.Side
-	(*clientpb.Timers)(nil),              // 95: ringfleet.client.v1.Timers
-	(clientpb.Media)(0),                  // 96: ringfleet.client.v1.Media
-	(*clientpb.OngoingCall)(nil),         // 97: ringfleet.client.v1.OngoingCall
-	(*clientpb.Roster)(nil),              // 98: ringfleet.client.v1.Roster
-	(*clientpb.Quality)(nil),             // 99: ringfleet.client.v1.Quality
-	(clientpb.MemberState)(0),            // 100: ringfleet.client.v1.MemberState
-	(clientpb.CallEndReason)(0),          // 101: ringfleet.client.v1.CallEndReason
+	(*clientpb.CallMember)(nil),          // 94: ringfleet.client.v1.CallMember
+	(clientpb.Side)(0),                   // 95: ringfleet.client.v1.Side
+	(*clientpb.Timers)(nil),              // 96: ringfleet.client.v1.Timers
+	(clientpb.Media)(0),                  // 97: ringfleet.client.v1.Media
+	(*clientpb.OngoingCall)(nil),         // 98: ringfleet.client.v1.OngoingCall
+	(*clientpb.Roster)(nil),              // 99: ringfleet.client.v1.Roster
+	(*clientpb.Quality)(nil),             // 100: ringfleet.client.v1.Quality
+	(clientpb.MemberState)(0),            // 101: ringfleet.client.v1.MemberState
+	(clientpb.CallEndReason)(0),          // 102: ringfleet.client.v1.CallEndReason
 }
 var file_ringfleet_api_v1_api_proto_depIdxs = []int32{
 	90,  // 0: ringfleet.api.v1.ErrorDetail.code:type_name -> ringfleet.client.v1.InvitationApiCallError
@@ -6687,142 +6719,144 @@ var file_ringfleet_api_v1_api_proto_depIdxs = []int32{
 	92,  // 3: ringfleet.api.v1.Invitation.local_error:type_name -> ringfleet.client.v1.LocalInvitationError
 	93,  // 4: ringfleet.api.v1.Invitation.reason:type_name -> ringfleet.client.v1.Reason
 	1,   // 5: ringfleet.api.v1.Invitation.outcome:type_name -> ringfleet.api.v1.Outcome
-	94,  // 6: ringfleet.api.v1.UserInvitation.side:type_name -> ringfleet.client.v1.Side
-	5,   // 7: ringfleet.api.v1.UserInvitation.invitation:type_name -> ringfleet.api.v1.Invitation
-	5,   // 8: ringfleet.api.v1.GetInvitationResponse.invitation:type_name -> ringfleet.api.v1.Invitation
-	95,  // 9: ringfleet.api.v1.SendInvitationRequest.timers:type_name -> ringfleet.client.v1.Timers
-	5,   // 10: ringfleet.api.v1.SendInvitationResponse.invitation:type_name -> ringfleet.api.v1.Invitation
-	5,   // 11: ringfleet.api.v1.CancelInvitationResponse.invitation:type_name -> ringfleet.api.v1.Invitation
-	5,   // 12: ringfleet.api.v1.AcceptInvitationResponse.invitation:type_name -> ringfleet.api.v1.Invitation
-	5,   // 13: ringfleet.api.v1.RefuseInvitationResponse.invitation:type_name -> ringfleet.api.v1.Invitation
-	91,  // 14: ringfleet.api.v1.Group.local_state:type_name -> ringfleet.client.v1.LocalInvitationState
-	5,   // 15: ringfleet.api.v1.Group.invitations:type_name -> ringfleet.api.v1.Invitation
-	90,  // 16: ringfleet.api.v1.NotCalled.error:type_name -> ringfleet.client.v1.InvitationApiCallError
-	95,  // 17: ringfleet.api.v1.SendGroupRequest.timers:type_name -> ringfleet.client.v1.Timers
-	17,  // 18: ringfleet.api.v1.SendGroupResponse.group:type_name -> ringfleet.api.v1.Group
-	18,  // 19: ringfleet.api.v1.SendGroupResponse.not_called:type_name -> ringfleet.api.v1.NotCalled
-	17,  // 20: ringfleet.api.v1.GetGroupResponse.group:type_name -> ringfleet.api.v1.Group
-	17,  // 21: ringfleet.api.v1.ChangeGroupResponse.group:type_name -> ringfleet.api.v1.Group
-	18,  // 22: ringfleet.api.v1.ChangeGroupResponse.not_called:type_name -> ringfleet.api.v1.NotCalled
-	17,  // 23: ringfleet.api.v1.CancelGroupResponse.group:type_name -> ringfleet.api.v1.Group
-	94,  // 24: ringfleet.api.v1.Call.side:type_name -> ringfleet.client.v1.Side
-	96,  // 25: ringfleet.api.v1.Call.media:type_name -> ringfleet.client.v1.Media
-	96,  // 26: ringfleet.api.v1.Call.peer_media:type_name -> ringfleet.client.v1.Media
-	97,  // 27: ringfleet.api.v1.Call.ongoing:type_name -> ringfleet.client.v1.OngoingCall
-	98,  // 28: ringfleet.api.v1.Call.roster:type_name -> ringfleet.client.v1.Roster
-	99,  // 29: ringfleet.api.v1.Call.quality:type_name -> ringfleet.client.v1.Quality
-	99,  // 30: ringfleet.api.v1.Call.peer_quality:type_name -> ringfleet.client.v1.Quality
-	27,  // 31: ringfleet.api.v1.ListUserCallsResponse.calls:type_name -> ringfleet.api.v1.Call
-	97,  // 32: ringfleet.api.v1.ListUserCallsResponse.joinable:type_name -> ringfleet.client.v1.OngoingCall
-	27,  // 33: ringfleet.api.v1.HangUpResponse.calls:type_name -> ringfleet.api.v1.Call
-	27,  // 34: ringfleet.api.v1.SetCallLimitResponse.call:type_name -> ringfleet.api.v1.Call
-	36,  // 35: ringfleet.api.v1.ListMembersResponse.members:type_name -> ringfleet.api.v1.MemberStatus
-	100, // 36: ringfleet.api.v1.MemberStatus.state:type_name -> ringfleet.client.v1.MemberState
-	95,  // 37: ringfleet.api.v1.AddMemberRequest.timers:type_name -> ringfleet.client.v1.Timers
-	5,   // 38: ringfleet.api.v1.AddMemberResponse.invitation:type_name -> ringfleet.api.v1.Invitation
-	41,  // 39: ringfleet.api.v1.PutRegistrationResponse.registration:type_name -> ringfleet.api.v1.Registration
-	41,  // 40: ringfleet.api.v1.ListRegistrationsResponse.registrations:type_name -> ringfleet.api.v1.Registration
-	52,  // 41: ringfleet.api.v1.TestPushResponse.pushes:type_name -> ringfleet.api.v1.PushRecord
-	52,  // 42: ringfleet.api.v1.ListPushesResponse.pushes:type_name -> ringfleet.api.v1.PushRecord
-	2,   // 43: ringfleet.api.v1.PushRecord.result:type_name -> ringfleet.api.v1.PushResult
-	61,  // 44: ringfleet.api.v1.ExplainResponse.user:type_name -> ringfleet.api.v1.User
-	41,  // 45: ringfleet.api.v1.ExplainResponse.registrations:type_name -> ringfleet.api.v1.Registration
-	57,  // 46: ringfleet.api.v1.ExplainResponse.calls:type_name -> ringfleet.api.v1.CallReport
-	57,  // 47: ringfleet.api.v1.ExplainResponse.outgoing_calls:type_name -> ringfleet.api.v1.CallReport
-	5,   // 48: ringfleet.api.v1.CallReport.invitation:type_name -> ringfleet.api.v1.Invitation
-	58,  // 49: ringfleet.api.v1.CallReport.steps:type_name -> ringfleet.api.v1.CallStep
-	61,  // 50: ringfleet.api.v1.GetUserResponse.user:type_name -> ringfleet.api.v1.User
-	63,  // 51: ringfleet.api.v1.User.devices:type_name -> ringfleet.api.v1.Device
-	62,  // 52: ringfleet.api.v1.User.do_not_disturb:type_name -> ringfleet.api.v1.BusyState
-	62,  // 53: ringfleet.api.v1.User.busy_devices:type_name -> ringfleet.api.v1.BusyState
-	6,   // 54: ringfleet.api.v1.ListUserInvitationsResponse.invitations:type_name -> ringfleet.api.v1.UserInvitation
-	6,   // 55: ringfleet.api.v1.ListUserOutcomesResponse.outcomes:type_name -> ringfleet.api.v1.UserInvitation
-	94,  // 56: ringfleet.api.v1.ListHistoryRequest.side:type_name -> ringfleet.client.v1.Side
-	74,  // 57: ringfleet.api.v1.ListHistoryResponse.records:type_name -> ringfleet.api.v1.HistoryRecord
-	94,  // 58: ringfleet.api.v1.HistoryRecord.side:type_name -> ringfleet.client.v1.Side
-	5,   // 59: ringfleet.api.v1.HistoryRecord.invitation:type_name -> ringfleet.api.v1.Invitation
-	75,  // 60: ringfleet.api.v1.HistoryRecord.call:type_name -> ringfleet.api.v1.EndedCall
-	99,  // 61: ringfleet.api.v1.HistoryRecord.caller_quality:type_name -> ringfleet.client.v1.Quality
-	99,  // 62: ringfleet.api.v1.HistoryRecord.callee_quality:type_name -> ringfleet.client.v1.Quality
-	101, // 63: ringfleet.api.v1.EndedCall.reason:type_name -> ringfleet.client.v1.CallEndReason
-	94,  // 64: ringfleet.api.v1.EndedCall.ended_by:type_name -> ringfleet.client.v1.Side
-	82,  // 65: ringfleet.api.v1.GetClusterResponse.cluster:type_name -> ringfleet.api.v1.Cluster
-	82,  // 66: ringfleet.api.v1.WatchClusterResponse.cluster:type_name -> ringfleet.api.v1.Cluster
-	83,  // 67: ringfleet.api.v1.Cluster.members:type_name -> ringfleet.api.v1.Member
-	3,   // 68: ringfleet.api.v1.Member.lifecycle:type_name -> ringfleet.api.v1.Lifecycle
-	86,  // 69: ringfleet.api.v1.GetNodeResponse.node:type_name -> ringfleet.api.v1.Node
-	89,  // 70: ringfleet.api.v1.Node.invitations:type_name -> ringfleet.api.v1.Node.InvitationsEntry
-	7,   // 71: ringfleet.api.v1.InvitationService.GetInvitation:input_type -> ringfleet.api.v1.GetInvitationRequest
-	9,   // 72: ringfleet.api.v1.InvitationService.SendInvitation:input_type -> ringfleet.api.v1.SendInvitationRequest
-	11,  // 73: ringfleet.api.v1.InvitationService.CancelInvitation:input_type -> ringfleet.api.v1.CancelInvitationRequest
-	13,  // 74: ringfleet.api.v1.AnswerService.AcceptInvitation:input_type -> ringfleet.api.v1.AcceptInvitationRequest
-	15,  // 75: ringfleet.api.v1.AnswerService.RefuseInvitation:input_type -> ringfleet.api.v1.RefuseInvitationRequest
-	19,  // 76: ringfleet.api.v1.GroupService.SendGroup:input_type -> ringfleet.api.v1.SendGroupRequest
-	21,  // 77: ringfleet.api.v1.GroupService.GetGroup:input_type -> ringfleet.api.v1.GetGroupRequest
-	23,  // 78: ringfleet.api.v1.GroupService.ChangeGroup:input_type -> ringfleet.api.v1.ChangeGroupRequest
-	25,  // 79: ringfleet.api.v1.GroupService.CancelGroup:input_type -> ringfleet.api.v1.CancelGroupRequest
-	28,  // 80: ringfleet.api.v1.CallService.ListUserCalls:input_type -> ringfleet.api.v1.ListUserCallsRequest
-	30,  // 81: ringfleet.api.v1.CallService.HangUp:input_type -> ringfleet.api.v1.HangUpRequest
-	32,  // 82: ringfleet.api.v1.CallLimitService.SetCallLimit:input_type -> ringfleet.api.v1.SetCallLimitRequest
-	34,  // 83: ringfleet.api.v1.MemberService.ListMembers:input_type -> ringfleet.api.v1.ListMembersRequest
-	37,  // 84: ringfleet.api.v1.MemberService.AddMember:input_type -> ringfleet.api.v1.AddMemberRequest
-	39,  // 85: ringfleet.api.v1.MemberService.RemoveMember:input_type -> ringfleet.api.v1.RemoveMemberRequest
-	42,  // 86: ringfleet.api.v1.PushService.PutRegistration:input_type -> ringfleet.api.v1.PutRegistrationRequest
-	44,  // 87: ringfleet.api.v1.PushService.ListRegistrations:input_type -> ringfleet.api.v1.ListRegistrationsRequest
-	46,  // 88: ringfleet.api.v1.PushService.DeleteRegistrations:input_type -> ringfleet.api.v1.DeleteRegistrationsRequest
-	48,  // 89: ringfleet.api.v1.PushService.TestPush:input_type -> ringfleet.api.v1.TestPushRequest
-	50,  // 90: ringfleet.api.v1.PushService.ListPushes:input_type -> ringfleet.api.v1.ListPushesRequest
-	53,  // 91: ringfleet.api.v1.BusyService.SetUserBusy:input_type -> ringfleet.api.v1.SetUserBusyRequest
-	55,  // 92: ringfleet.api.v1.DiagnosisService.Explain:input_type -> ringfleet.api.v1.ExplainRequest
-	59,  // 93: ringfleet.api.v1.UserService.GetUser:input_type -> ringfleet.api.v1.GetUserRequest
-	64,  // 94: ringfleet.api.v1.UserService.ListUserInvitations:input_type -> ringfleet.api.v1.ListUserInvitationsRequest
-	66,  // 95: ringfleet.api.v1.UserService.ListUserOutcomes:input_type -> ringfleet.api.v1.ListUserOutcomesRequest
-	68,  // 96: ringfleet.api.v1.UserService.EndSession:input_type -> ringfleet.api.v1.EndSessionRequest
-	70,  // 97: ringfleet.api.v1.UserService.EndDevice:input_type -> ringfleet.api.v1.EndDeviceRequest
-	72,  // 98: ringfleet.api.v1.HistoryService.ListHistory:input_type -> ringfleet.api.v1.ListHistoryRequest
-	76,  // 99: ringfleet.api.v1.HistoryService.EraseUser:input_type -> ringfleet.api.v1.EraseUserRequest
-	78,  // 100: ringfleet.api.v1.ClusterService.GetCluster:input_type -> ringfleet.api.v1.GetClusterRequest
-	80,  // 101: ringfleet.api.v1.ClusterService.WatchCluster:input_type -> ringfleet.api.v1.WatchClusterRequest
-	84,  // 102: ringfleet.api.v1.ClusterService.GetNode:input_type -> ringfleet.api.v1.GetNodeRequest
-	87,  // 103: ringfleet.api.v1.ClusterService.DrainNode:input_type -> ringfleet.api.v1.DrainNodeRequest
-	8,   // 104: ringfleet.api.v1.InvitationService.GetInvitation:output_type -> ringfleet.api.v1.GetInvitationResponse
-	10,  // 105: ringfleet.api.v1.InvitationService.SendInvitation:output_type -> ringfleet.api.v1.SendInvitationResponse
-	12,  // 106: ringfleet.api.v1.InvitationService.CancelInvitation:output_type -> ringfleet.api.v1.CancelInvitationResponse
-	14,  // 107: ringfleet.api.v1.AnswerService.AcceptInvitation:output_type -> ringfleet.api.v1.AcceptInvitationResponse
-	16,  // 108: ringfleet.api.v1.AnswerService.RefuseInvitation:output_type -> ringfleet.api.v1.RefuseInvitationResponse
-	20,  // 109: ringfleet.api.v1.GroupService.SendGroup:output_type -> ringfleet.api.v1.SendGroupResponse
-	22,  // 110: ringfleet.api.v1.GroupService.GetGroup:output_type -> ringfleet.api.v1.GetGroupResponse
-	24,  // 111: ringfleet.api.v1.GroupService.ChangeGroup:output_type -> ringfleet.api.v1.ChangeGroupResponse
-	26,  // 112: ringfleet.api.v1.GroupService.CancelGroup:output_type -> ringfleet.api.v1.CancelGroupResponse
-	29,  // 113: ringfleet.api.v1.CallService.ListUserCalls:output_type -> ringfleet.api.v1.ListUserCallsResponse
-	31,  // 114: ringfleet.api.v1.CallService.HangUp:output_type -> ringfleet.api.v1.HangUpResponse
-	33,  // 115: ringfleet.api.v1.CallLimitService.SetCallLimit:output_type -> ringfleet.api.v1.SetCallLimitResponse
-	35,  // 116: ringfleet.api.v1.MemberService.ListMembers:output_type -> ringfleet.api.v1.ListMembersResponse
-	38,  // 117: ringfleet.api.v1.MemberService.AddMember:output_type -> ringfleet.api.v1.AddMemberResponse
-	40,  // 118: ringfleet.api.v1.MemberService.RemoveMember:output_type -> ringfleet.api.v1.RemoveMemberResponse
-	43,  // 119: ringfleet.api.v1.PushService.PutRegistration:output_type -> ringfleet.api.v1.PutRegistrationResponse
-	45,  // 120: ringfleet.api.v1.PushService.ListRegistrations:output_type -> ringfleet.api.v1.ListRegistrationsResponse
-	47,  // 121: ringfleet.api.v1.PushService.DeleteRegistrations:output_type -> ringfleet.api.v1.DeleteRegistrationsResponse
-	49,  // 122: ringfleet.api.v1.PushService.TestPush:output_type -> ringfleet.api.v1.TestPushResponse
-	51,  // 123: ringfleet.api.v1.PushService.ListPushes:output_type -> ringfleet.api.v1.ListPushesResponse
-	54,  // 124: ringfleet.api.v1.BusyService.SetUserBusy:output_type -> ringfleet.api.v1.SetUserBusyResponse
-	56,  // 125: ringfleet.api.v1.DiagnosisService.Explain:output_type -> ringfleet.api.v1.ExplainResponse
-	60,  // 126: ringfleet.api.v1.UserService.GetUser:output_type -> ringfleet.api.v1.GetUserResponse
-	65,  // 127: ringfleet.api.v1.UserService.ListUserInvitations:output_type -> ringfleet.api.v1.ListUserInvitationsResponse
-	67,  // 128: ringfleet.api.v1.UserService.ListUserOutcomes:output_type -> ringfleet.api.v1.ListUserOutcomesResponse
-	69,  // 129: ringfleet.api.v1.UserService.EndSession:output_type -> ringfleet.api.v1.EndSessionResponse
-	71,  // 130: ringfleet.api.v1.UserService.EndDevice:output_type -> ringfleet.api.v1.EndDeviceResponse
-	73,  // 131: ringfleet.api.v1.HistoryService.ListHistory:output_type -> ringfleet.api.v1.ListHistoryResponse
-	77,  // 132: ringfleet.api.v1.HistoryService.EraseUser:output_type -> ringfleet.api.v1.EraseUserResponse
-	79,  // 133: ringfleet.api.v1.ClusterService.GetCluster:output_type -> ringfleet.api.v1.GetClusterResponse
-	81,  // 134: ringfleet.api.v1.ClusterService.WatchCluster:output_type -> ringfleet.api.v1.WatchClusterResponse
-	85,  // 135: ringfleet.api.v1.ClusterService.GetNode:output_type -> ringfleet.api.v1.GetNodeResponse
-	88,  // 136: ringfleet.api.v1.ClusterService.DrainNode:output_type -> ringfleet.api.v1.DrainNodeResponse
-	104, // [104:137] is the sub-list for method output_type
-	71,  // [71:104] is the sub-list for method input_type
-	71,  // [71:71] is the sub-list for extension type_name
-	71,  // [71:71] is the sub-list for extension extendee
-	0,   // [0:71] is the sub-list for field type_name
+	94,  // 6: ringfleet.api.v1.Invitation.members:type_name -> ringfleet.client.v1.CallMember
+	95,  // 7: ringfleet.api.v1.UserInvitation.side:type_name -> ringfleet.client.v1.Side
+	5,   // 8: ringfleet.api.v1.UserInvitation.invitation:type_name -> ringfleet.api.v1.Invitation
+	5,   // 9: ringfleet.api.v1.GetInvitationResponse.invitation:type_name -> ringfleet.api.v1.Invitation
+	96,  // 10: ringfleet.api.v1.SendInvitationRequest.timers:type_name -> ringfleet.client.v1.Timers
+	5,   // 11: ringfleet.api.v1.SendInvitationResponse.invitation:type_name -> ringfleet.api.v1.Invitation
+	5,   // 12: ringfleet.api.v1.CancelInvitationResponse.invitation:type_name -> ringfleet.api.v1.Invitation
+	5,   // 13: ringfleet.api.v1.AcceptInvitationResponse.invitation:type_name -> ringfleet.api.v1.Invitation
+	5,   // 14: ringfleet.api.v1.RefuseInvitationResponse.invitation:type_name -> ringfleet.api.v1.Invitation
+	91,  // 15: ringfleet.api.v1.Group.local_state:type_name -> ringfleet.client.v1.LocalInvitationState
+	5,   // 16: ringfleet.api.v1.Group.invitations:type_name -> ringfleet.api.v1.Invitation
+	90,  // 17: ringfleet.api.v1.NotCalled.error:type_name -> ringfleet.client.v1.InvitationApiCallError
+	96,  // 18: ringfleet.api.v1.SendGroupRequest.timers:type_name -> ringfleet.client.v1.Timers
+	17,  // 19: ringfleet.api.v1.SendGroupResponse.group:type_name -> ringfleet.api.v1.Group
+	18,  // 20: ringfleet.api.v1.SendGroupResponse.not_called:type_name -> ringfleet.api.v1.NotCalled
+	17,  // 21: ringfleet.api.v1.GetGroupResponse.group:type_name -> ringfleet.api.v1.Group
+	17,  // 22: ringfleet.api.v1.ChangeGroupResponse.group:type_name -> ringfleet.api.v1.Group
+	18,  // 23: ringfleet.api.v1.ChangeGroupResponse.not_called:type_name -> ringfleet.api.v1.NotCalled
+	17,  // 24: ringfleet.api.v1.CancelGroupResponse.group:type_name -> ringfleet.api.v1.Group
+	95,  // 25: ringfleet.api.v1.Call.side:type_name -> ringfleet.client.v1.Side
+	97,  // 26: ringfleet.api.v1.Call.media:type_name -> ringfleet.client.v1.Media
+	97,  // 27: ringfleet.api.v1.Call.peer_media:type_name -> ringfleet.client.v1.Media
+	98,  // 28: ringfleet.api.v1.Call.ongoing:type_name -> ringfleet.client.v1.OngoingCall
+	99,  // 29: ringfleet.api.v1.Call.roster:type_name -> ringfleet.client.v1.Roster
+	100, // 30: ringfleet.api.v1.Call.quality:type_name -> ringfleet.client.v1.Quality
+	100, // 31: ringfleet.api.v1.Call.peer_quality:type_name -> ringfleet.client.v1.Quality
+	27,  // 32: ringfleet.api.v1.ListUserCallsResponse.calls:type_name -> ringfleet.api.v1.Call
+	98,  // 33: ringfleet.api.v1.ListUserCallsResponse.joinable:type_name -> ringfleet.client.v1.OngoingCall
+	27,  // 34: ringfleet.api.v1.HangUpResponse.calls:type_name -> ringfleet.api.v1.Call
+	27,  // 35: ringfleet.api.v1.SetCallLimitResponse.call:type_name -> ringfleet.api.v1.Call
+	36,  // 36: ringfleet.api.v1.ListMembersResponse.members:type_name -> ringfleet.api.v1.MemberStatus
+	101, // 37: ringfleet.api.v1.MemberStatus.state:type_name -> ringfleet.client.v1.MemberState
+	96,  // 38: ringfleet.api.v1.AddMemberRequest.timers:type_name -> ringfleet.client.v1.Timers
+	5,   // 39: ringfleet.api.v1.AddMemberResponse.invitation:type_name -> ringfleet.api.v1.Invitation
+	41,  // 40: ringfleet.api.v1.PutRegistrationResponse.registration:type_name -> ringfleet.api.v1.Registration
+	41,  // 41: ringfleet.api.v1.ListRegistrationsResponse.registrations:type_name -> ringfleet.api.v1.Registration
+	52,  // 42: ringfleet.api.v1.TestPushResponse.pushes:type_name -> ringfleet.api.v1.PushRecord
+	52,  // 43: ringfleet.api.v1.ListPushesResponse.pushes:type_name -> ringfleet.api.v1.PushRecord
+	2,   // 44: ringfleet.api.v1.PushRecord.result:type_name -> ringfleet.api.v1.PushResult
+	61,  // 45: ringfleet.api.v1.ExplainResponse.user:type_name -> ringfleet.api.v1.User
+	41,  // 46: ringfleet.api.v1.ExplainResponse.registrations:type_name -> ringfleet.api.v1.Registration
+	57,  // 47: ringfleet.api.v1.ExplainResponse.calls:type_name -> ringfleet.api.v1.CallReport
+	57,  // 48: ringfleet.api.v1.ExplainResponse.outgoing_calls:type_name -> ringfleet.api.v1.CallReport
+	5,   // 49: ringfleet.api.v1.CallReport.invitation:type_name -> ringfleet.api.v1.Invitation
+	58,  // 50: ringfleet.api.v1.CallReport.steps:type_name -> ringfleet.api.v1.CallStep
+	61,  // 51: ringfleet.api.v1.GetUserResponse.user:type_name -> ringfleet.api.v1.User
+	63,  // 52: ringfleet.api.v1.User.devices:type_name -> ringfleet.api.v1.Device
+	62,  // 53: ringfleet.api.v1.User.do_not_disturb:type_name -> ringfleet.api.v1.BusyState
+	62,  // 54: ringfleet.api.v1.User.busy_devices:type_name -> ringfleet.api.v1.BusyState
+	6,   // 55: ringfleet.api.v1.ListUserInvitationsResponse.invitations:type_name -> ringfleet.api.v1.UserInvitation
+	6,   // 56: ringfleet.api.v1.ListUserOutcomesResponse.outcomes:type_name -> ringfleet.api.v1.UserInvitation
+	95,  // 57: ringfleet.api.v1.ListHistoryRequest.side:type_name -> ringfleet.client.v1.Side
+	74,  // 58: ringfleet.api.v1.ListHistoryResponse.records:type_name -> ringfleet.api.v1.HistoryRecord
+	95,  // 59: ringfleet.api.v1.HistoryRecord.side:type_name -> ringfleet.client.v1.Side
+	5,   // 60: ringfleet.api.v1.HistoryRecord.invitation:type_name -> ringfleet.api.v1.Invitation
+	75,  // 61: ringfleet.api.v1.HistoryRecord.call:type_name -> ringfleet.api.v1.EndedCall
+	100, // 62: ringfleet.api.v1.HistoryRecord.caller_quality:type_name -> ringfleet.client.v1.Quality
+	100, // 63: ringfleet.api.v1.HistoryRecord.callee_quality:type_name -> ringfleet.client.v1.Quality
+	94,  // 64: ringfleet.api.v1.HistoryRecord.members:type_name -> ringfleet.client.v1.CallMember
+	102, // 65: ringfleet.api.v1.EndedCall.reason:type_name -> ringfleet.client.v1.CallEndReason
+	95,  // 66: ringfleet.api.v1.EndedCall.ended_by:type_name -> ringfleet.client.v1.Side
+	82,  // 67: ringfleet.api.v1.GetClusterResponse.cluster:type_name -> ringfleet.api.v1.Cluster
+	82,  // 68: ringfleet.api.v1.WatchClusterResponse.cluster:type_name -> ringfleet.api.v1.Cluster
+	83,  // 69: ringfleet.api.v1.Cluster.members:type_name -> ringfleet.api.v1.Member
+	3,   // 70: ringfleet.api.v1.Member.lifecycle:type_name -> ringfleet.api.v1.Lifecycle
+	86,  // 71: ringfleet.api.v1.GetNodeResponse.node:type_name -> ringfleet.api.v1.Node
+	89,  // 72: ringfleet.api.v1.Node.invitations:type_name -> ringfleet.api.v1.Node.InvitationsEntry
+	7,   // 73: ringfleet.api.v1.InvitationService.GetInvitation:input_type -> ringfleet.api.v1.GetInvitationRequest
+	9,   // 74: ringfleet.api.v1.InvitationService.SendInvitation:input_type -> ringfleet.api.v1.SendInvitationRequest
+	11,  // 75: ringfleet.api.v1.InvitationService.CancelInvitation:input_type -> ringfleet.api.v1.CancelInvitationRequest
+	13,  // 76: ringfleet.api.v1.AnswerService.AcceptInvitation:input_type -> ringfleet.api.v1.AcceptInvitationRequest
+	15,  // 77: ringfleet.api.v1.AnswerService.RefuseInvitation:input_type -> ringfleet.api.v1.RefuseInvitationRequest
+	19,  // 78: ringfleet.api.v1.GroupService.SendGroup:input_type -> ringfleet.api.v1.SendGroupRequest
+	21,  // 79: ringfleet.api.v1.GroupService.GetGroup:input_type -> ringfleet.api.v1.GetGroupRequest
+	23,  // 80: ringfleet.api.v1.GroupService.ChangeGroup:input_type -> ringfleet.api.v1.ChangeGroupRequest
+	25,  // 81: ringfleet.api.v1.GroupService.CancelGroup:input_type -> ringfleet.api.v1.CancelGroupRequest
+	28,  // 82: ringfleet.api.v1.CallService.ListUserCalls:input_type -> ringfleet.api.v1.ListUserCallsRequest
+	30,  // 83: ringfleet.api.v1.CallService.HangUp:input_type -> ringfleet.api.v1.HangUpRequest
+	32,  // 84: ringfleet.api.v1.CallLimitService.SetCallLimit:input_type -> ringfleet.api.v1.SetCallLimitRequest
+	34,  // 85: ringfleet.api.v1.MemberService.ListMembers:input_type -> ringfleet.api.v1.ListMembersRequest
+	37,  // 86: ringfleet.api.v1.MemberService.AddMember:input_type -> ringfleet.api.v1.AddMemberRequest
+	39,  // 87: ringfleet.api.v1.MemberService.RemoveMember:input_type -> ringfleet.api.v1.RemoveMemberRequest
+	42,  // 88: ringfleet.api.v1.PushService.PutRegistration:input_type -> ringfleet.api.v1.PutRegistrationRequest
+	44,  // 89: ringfleet.api.v1.PushService.ListRegistrations:input_type -> ringfleet.api.v1.ListRegistrationsRequest
+	46,  // 90: ringfleet.api.v1.PushService.DeleteRegistrations:input_type -> ringfleet.api.v1.DeleteRegistrationsRequest
+	48,  // 91: ringfleet.api.v1.PushService.TestPush:input_type -> ringfleet.api.v1.TestPushRequest
+	50,  // 92: ringfleet.api.v1.PushService.ListPushes:input_type -> ringfleet.api.v1.ListPushesRequest
+	53,  // 93: ringfleet.api.v1.BusyService.SetUserBusy:input_type -> ringfleet.api.v1.SetUserBusyRequest
+	55,  // 94: ringfleet.api.v1.DiagnosisService.Explain:input_type -> ringfleet.api.v1.ExplainRequest
+	59,  // 95: ringfleet.api.v1.UserService.GetUser:input_type -> ringfleet.api.v1.GetUserRequest
+	64,  // 96: ringfleet.api.v1.UserService.ListUserInvitations:input_type -> ringfleet.api.v1.ListUserInvitationsRequest
+	66,  // 97: ringfleet.api.v1.UserService.ListUserOutcomes:input_type -> ringfleet.api.v1.ListUserOutcomesRequest
+	68,  // 98: ringfleet.api.v1.UserService.EndSession:input_type -> ringfleet.api.v1.EndSessionRequest
+	70,  // 99: ringfleet.api.v1.UserService.EndDevice:input_type -> ringfleet.api.v1.EndDeviceRequest
+	72,  // 100: ringfleet.api.v1.HistoryService.ListHistory:input_type -> ringfleet.api.v1.ListHistoryRequest
+	76,  // 101: ringfleet.api.v1.HistoryService.EraseUser:input_type -> ringfleet.api.v1.EraseUserRequest
+	78,  // 102: ringfleet.api.v1.ClusterService.GetCluster:input_type -> ringfleet.api.v1.GetClusterRequest
+	80,  // 103: ringfleet.api.v1.ClusterService.WatchCluster:input_type -> ringfleet.api.v1.WatchClusterRequest
+	84,  // 104: ringfleet.api.v1.ClusterService.GetNode:input_type -> ringfleet.api.v1.GetNodeRequest
+	87,  // 105: ringfleet.api.v1.ClusterService.DrainNode:input_type -> ringfleet.api.v1.DrainNodeRequest
+	8,   // 106: ringfleet.api.v1.InvitationService.GetInvitation:output_type -> ringfleet.api.v1.GetInvitationResponse
+	10,  // 107: ringfleet.api.v1.InvitationService.SendInvitation:output_type -> ringfleet.api.v1.SendInvitationResponse
+	12,  // 108: ringfleet.api.v1.InvitationService.CancelInvitation:output_type -> ringfleet.api.v1.CancelInvitationResponse
+	14,  // 109: ringfleet.api.v1.AnswerService.AcceptInvitation:output_type -> ringfleet.api.v1.AcceptInvitationResponse
+	16,  // 110: ringfleet.api.v1.AnswerService.RefuseInvitation:output_type -> ringfleet.api.v1.RefuseInvitationResponse
+	20,  // 111: ringfleet.api.v1.GroupService.SendGroup:output_type -> ringfleet.api.v1.SendGroupResponse
+	22,  // 112: ringfleet.api.v1.GroupService.GetGroup:output_type -> ringfleet.api.v1.GetGroupResponse
+	24,  // 113: ringfleet.api.v1.GroupService.ChangeGroup:output_type -> ringfleet.api.v1.ChangeGroupResponse
+	26,  // 114: ringfleet.api.v1.GroupService.CancelGroup:output_type -> ringfleet.api.v1.CancelGroupResponse
+	29,  // 115: ringfleet.api.v1.CallService.ListUserCalls:output_type -> ringfleet.api.v1.ListUserCallsResponse
+	31,  // 116: ringfleet.api.v1.CallService.HangUp:output_type -> ringfleet.api.v1.HangUpResponse
+	33,  // 117: ringfleet.api.v1.CallLimitService.SetCallLimit:output_type -> ringfleet.api.v1.SetCallLimitResponse
+	35,  // 118: ringfleet.api.v1.MemberService.ListMembers:output_type -> ringfleet.api.v1.ListMembersResponse
+	38,  // 119: ringfleet.api.v1.MemberService.AddMember:output_type -> ringfleet.api.v1.AddMemberResponse
+	40,  // 120: ringfleet.api.v1.MemberService.RemoveMember:output_type -> ringfleet.api.v1.RemoveMemberResponse
+	43,  // 121: ringfleet.api.v1.PushService.PutRegistration:output_type -> ringfleet.api.v1.PutRegistrationResponse
+	45,  // 122: ringfleet.api.v1.PushService.ListRegistrations:output_type -> ringfleet.api.v1.ListRegistrationsResponse
+	47,  // 123: ringfleet.api.v1.PushService.DeleteRegistrations:output_type -> ringfleet.api.v1.DeleteRegistrationsResponse
+	49,  // 124: ringfleet.api.v1.PushService.TestPush:output_type -> ringfleet.api.v1.TestPushResponse
+	51,  // 125: ringfleet.api.v1.PushService.ListPushes:output_type -> ringfleet.api.v1.ListPushesResponse
+	54,  // 126: ringfleet.api.v1.BusyService.SetUserBusy:output_type -> ringfleet.api.v1.SetUserBusyResponse
+	56,  // 127: ringfleet.api.v1.DiagnosisService.Explain:output_type -> ringfleet.api.v1.ExplainResponse
+	60,  // 128: ringfleet.api.v1.UserService.GetUser:output_type -> ringfleet.api.v1.GetUserResponse
+	65,  // 129: ringfleet.api.v1.UserService.ListUserInvitations:output_type -> ringfleet.api.v1.ListUserInvitationsResponse
+	67,  // 130: ringfleet.api.v1.UserService.ListUserOutcomes:output_type -> ringfleet.api.v1.ListUserOutcomesResponse
+	69,  // 131: ringfleet.api.v1.UserService.EndSession:output_type -> ringfleet.api.v1.EndSessionResponse
+	71,  // 132: ringfleet.api.v1.UserService.EndDevice:output_type -> ringfleet.api.v1.EndDeviceResponse
+	73,  // 133: ringfleet.api.v1.HistoryService.ListHistory:output_type -> ringfleet.api.v1.ListHistoryResponse
+	77,  // 134: ringfleet.api.v1.HistoryService.EraseUser:output_type -> ringfleet.api.v1.EraseUserResponse
+	79,  // 135: ringfleet.api.v1.ClusterService.GetCluster:output_type -> ringfleet.api.v1.GetClusterResponse
+	81,  // 136: ringfleet.api.v1.ClusterService.WatchCluster:output_type -> ringfleet.api.v1.WatchClusterResponse
+	85,  // 137: ringfleet.api.v1.ClusterService.GetNode:output_type -> ringfleet.api.v1.GetNodeResponse
+	88,  // 138: ringfleet.api.v1.ClusterService.DrainNode:output_type -> ringfleet.api.v1.DrainNodeResponse
+	106, // [106:139] is the sub-list for method output_type
+	73,  // [73:106] is the sub-list for method input_type
+	73,  // [73:73] is the sub-list for extension type_name
+	73,  // [73:73] is the sub-list for extension extendee
+	0,   // [0:73] is the sub-list for field type_name
 }
 
 func init() { file_ringfleet_api_v1_api_proto_init() }

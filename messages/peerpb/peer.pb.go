@@ -2558,7 +2558,15 @@ type RememberedOutcome struct {
 	CalleePicture string `protobuf:"bytes,20,opt,name=callee_picture,json=calleePicture,proto3" json:"callee_picture,omitempty"`
 	Video         bool   `protobuf:"varint,21,opt,name=video,proto3" json:"video,omitempty"`
 	// The call is missed although it was accepted, by this callee or by another callee of the group.
-	Unattended    bool `protobuf:"varint,22,opt,name=unattended,proto3" json:"unattended,omitempty"`
+	Unattended bool `protobuf:"varint,22,opt,name=unattended,proto3" json:"unattended,omitempty"`
+	// The call is not missed, because a colleague has talked or the callee has entered the call later.
+	Attended bool `protobuf:"varint,23,opt,name=attended,proto3" json:"attended,omitempty"`
+	// Only one callee of the group can take the call.
+	Team bool `protobuf:"varint,24,opt,name=team,proto3" json:"team,omitempty"`
+	// The group call into which the invitation has led: 16 bytes, or none.
+	CallId []byte `protobuf:"bytes,25,opt,name=call_id,json=callId,proto3" json:"call_id,omitempty"`
+	// The other users who were in that call or rang for it.
+	Members       []*RememberedMember `protobuf:"bytes,26,rep,name=members,proto3" json:"members,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2747,6 +2755,187 @@ func (x *RememberedOutcome) GetUnattended() bool {
 	return false
 }
 
+func (x *RememberedOutcome) GetAttended() bool {
+	if x != nil {
+		return x.Attended
+	}
+	return false
+}
+
+func (x *RememberedOutcome) GetTeam() bool {
+	if x != nil {
+		return x.Team
+	}
+	return false
+}
+
+func (x *RememberedOutcome) GetCallId() []byte {
+	if x != nil {
+		return x.CallId
+	}
+	return nil
+}
+
+func (x *RememberedOutcome) GetMembers() []*RememberedMember {
+	if x != nil {
+		return x.Members
+	}
+	return nil
+}
+
+// RememberedMember is a user in a RememberedOutcome.
+type RememberedMember struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	User          string                 `protobuf:"bytes,1,opt,name=user,proto3" json:"user,omitempty"`
+	Name          string                 `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *RememberedMember) Reset() {
+	*x = RememberedMember{}
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[25]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *RememberedMember) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*RememberedMember) ProtoMessage() {}
+
+func (x *RememberedMember) ProtoReflect() protoreflect.Message {
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[25]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use RememberedMember.ProtoReflect.Descriptor instead.
+func (*RememberedMember) Descriptor() ([]byte, []int) {
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{25}
+}
+
+func (x *RememberedMember) GetUser() string {
+	if x != nil {
+		return x.User
+	}
+	return ""
+}
+
+func (x *RememberedMember) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+// CallEntry tells a user's owner that the user has entered a group call.
+type CallEntry struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	User  string                 `protobuf:"bytes,1,opt,name=user,proto3" json:"user,omitempty"`
+	// 16 bytes.
+	CallId []byte `protobuf:"bytes,2,opt,name=call_id,json=callId,proto3" json:"call_id,omitempty"`
+	// As in EventMember.
+	Stay          uint64 `protobuf:"varint,3,opt,name=stay,proto3" json:"stay,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *CallEntry) Reset() {
+	*x = CallEntry{}
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[26]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *CallEntry) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*CallEntry) ProtoMessage() {}
+
+func (x *CallEntry) ProtoReflect() protoreflect.Message {
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[26]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use CallEntry.ProtoReflect.Descriptor instead.
+func (*CallEntry) Descriptor() ([]byte, []int) {
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{26}
+}
+
+func (x *CallEntry) GetUser() string {
+	if x != nil {
+		return x.User
+	}
+	return ""
+}
+
+func (x *CallEntry) GetCallId() []byte {
+	if x != nil {
+		return x.CallId
+	}
+	return nil
+}
+
+func (x *CallEntry) GetStay() uint64 {
+	if x != nil {
+		return x.Stay
+	}
+	return 0
+}
+
+// CallEntryHeard answers a CallEntry.
+type CallEntryHeard struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *CallEntryHeard) Reset() {
+	*x = CallEntryHeard{}
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[27]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *CallEntryHeard) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*CallEntryHeard) ProtoMessage() {}
+
+func (x *CallEntryHeard) ProtoReflect() protoreflect.Message {
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[27]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use CallEntryHeard.ProtoReflect.Descriptor instead.
+func (*CallEntryHeard) Descriptor() ([]byte, []int) {
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{27}
+}
+
 // Events is a message between two nodes about events that await delivery to the back end.
 type Events struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -2766,7 +2955,7 @@ type Events struct {
 
 func (x *Events) Reset() {
 	*x = Events{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[25]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2778,7 +2967,7 @@ func (x *Events) String() string {
 func (*Events) ProtoMessage() {}
 
 func (x *Events) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[25]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2791,7 +2980,7 @@ func (x *Events) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Events.ProtoReflect.Descriptor instead.
 func (*Events) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{25}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *Events) GetFrom() string {
@@ -2870,7 +3059,7 @@ type InvitationIds struct {
 
 func (x *InvitationIds) Reset() {
 	*x = InvitationIds{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[26]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2882,7 +3071,7 @@ func (x *InvitationIds) String() string {
 func (*InvitationIds) ProtoMessage() {}
 
 func (x *InvitationIds) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[26]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2895,7 +3084,7 @@ func (x *InvitationIds) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InvitationIds.ProtoReflect.Descriptor instead.
 func (*InvitationIds) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{26}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *InvitationIds) GetIds() [][]byte {
@@ -2970,13 +3159,17 @@ type Event struct {
 	// In a call_ended event. They are encoded as in CallSeat.
 	CallerQuality []byte `protobuf:"bytes,45,opt,name=caller_quality,json=callerQuality,proto3" json:"caller_quality,omitempty"`
 	CalleeQuality []byte `protobuf:"bytes,46,opt,name=callee_quality,json=calleeQuality,proto3" json:"callee_quality,omitempty"`
+	// The Go type invitation.Event describes these fields.
+	Team          bool   `protobuf:"varint,47,opt,name=team,proto3" json:"team,omitempty"`
+	Others        uint32 `protobuf:"varint,48,opt,name=others,proto3" json:"others,omitempty"`
+	MemberHashes  string `protobuf:"bytes,49,opt,name=member_hashes,json=memberHashes,proto3" json:"member_hashes,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Event) Reset() {
 	*x = Event{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[27]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2988,7 +3181,7 @@ func (x *Event) String() string {
 func (*Event) ProtoMessage() {}
 
 func (x *Event) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[27]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3001,7 +3194,7 @@ func (x *Event) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Event.ProtoReflect.Descriptor instead.
 func (*Event) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{27}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *Event) GetKind() EventKind {
@@ -3326,6 +3519,27 @@ func (x *Event) GetCalleeQuality() []byte {
 	return nil
 }
 
+func (x *Event) GetTeam() bool {
+	if x != nil {
+		return x.Team
+	}
+	return false
+}
+
+func (x *Event) GetOthers() uint32 {
+	if x != nil {
+		return x.Others
+	}
+	return 0
+}
+
+func (x *Event) GetMemberHashes() string {
+	if x != nil {
+		return x.MemberHashes
+	}
+	return ""
+}
+
 // EventCallee is the Go type invitation.CalleeResult.
 type EventCallee struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -3344,7 +3558,7 @@ type EventCallee struct {
 
 func (x *EventCallee) Reset() {
 	*x = EventCallee{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[28]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3356,7 +3570,7 @@ func (x *EventCallee) String() string {
 func (*EventCallee) ProtoMessage() {}
 
 func (x *EventCallee) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[28]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3369,7 +3583,7 @@ func (x *EventCallee) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EventCallee.ProtoReflect.Descriptor instead.
 func (*EventCallee) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{28}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *EventCallee) GetInvitationId() []byte {
@@ -3440,7 +3654,7 @@ type EventCall struct {
 
 func (x *EventCall) Reset() {
 	*x = EventCall{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[29]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3452,7 +3666,7 @@ func (x *EventCall) String() string {
 func (*EventCall) ProtoMessage() {}
 
 func (x *EventCall) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[29]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3465,7 +3679,7 @@ func (x *EventCall) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EventCall.ProtoReflect.Descriptor instead.
 func (*EventCall) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{29}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *EventCall) GetId() []byte {
@@ -3511,7 +3725,7 @@ type EventMember struct {
 
 func (x *EventMember) Reset() {
 	*x = EventMember{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[30]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3523,7 +3737,7 @@ func (x *EventMember) String() string {
 func (*EventMember) ProtoMessage() {}
 
 func (x *EventMember) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[30]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3536,7 +3750,7 @@ func (x *EventMember) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EventMember.ProtoReflect.Descriptor instead.
 func (*EventMember) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{30}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *EventMember) GetUser() string {
@@ -3626,7 +3840,7 @@ type Replicas struct {
 
 func (x *Replicas) Reset() {
 	*x = Replicas{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[31]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3638,7 +3852,7 @@ func (x *Replicas) String() string {
 func (*Replicas) ProtoMessage() {}
 
 func (x *Replicas) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[31]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3651,7 +3865,7 @@ func (x *Replicas) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Replicas.ProtoReflect.Descriptor instead.
 func (*Replicas) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{31}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *Replicas) GetFrom() string {
@@ -3700,7 +3914,7 @@ type ReplicaEntry struct {
 
 func (x *ReplicaEntry) Reset() {
 	*x = ReplicaEntry{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[32]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3712,7 +3926,7 @@ func (x *ReplicaEntry) String() string {
 func (*ReplicaEntry) ProtoMessage() {}
 
 func (x *ReplicaEntry) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[32]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3725,7 +3939,7 @@ func (x *ReplicaEntry) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReplicaEntry.ProtoReflect.Descriptor instead.
 func (*ReplicaEntry) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{32}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *ReplicaEntry) GetKey() []byte {
@@ -3781,7 +3995,7 @@ type ReplicaAck struct {
 
 func (x *ReplicaAck) Reset() {
 	*x = ReplicaAck{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[33]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3793,7 +4007,7 @@ func (x *ReplicaAck) String() string {
 func (*ReplicaAck) ProtoMessage() {}
 
 func (x *ReplicaAck) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[33]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3806,7 +4020,7 @@ func (x *ReplicaAck) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReplicaAck.ProtoReflect.Descriptor instead.
 func (*ReplicaAck) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{33}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *ReplicaAck) GetKey() []byte {
@@ -3855,7 +4069,7 @@ type NodeMeta struct {
 
 func (x *NodeMeta) Reset() {
 	*x = NodeMeta{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[34]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3867,7 +4081,7 @@ func (x *NodeMeta) String() string {
 func (*NodeMeta) ProtoMessage() {}
 
 func (x *NodeMeta) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[34]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3880,7 +4094,7 @@ func (x *NodeMeta) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NodeMeta.ProtoReflect.Descriptor instead.
 func (*NodeMeta) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{34}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *NodeMeta) GetCluster() string {
@@ -3986,7 +4200,7 @@ type GossipMessage struct {
 
 func (x *GossipMessage) Reset() {
 	*x = GossipMessage{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[35]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3998,7 +4212,7 @@ func (x *GossipMessage) String() string {
 func (*GossipMessage) ProtoMessage() {}
 
 func (x *GossipMessage) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[35]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4011,7 +4225,7 @@ func (x *GossipMessage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GossipMessage.ProtoReflect.Descriptor instead.
 func (*GossipMessage) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{35}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *GossipMessage) GetMessage() isGossipMessage_Message {
@@ -4116,7 +4330,7 @@ type Ping struct {
 
 func (x *Ping) Reset() {
 	*x = Ping{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[36]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4128,7 +4342,7 @@ func (x *Ping) String() string {
 func (*Ping) ProtoMessage() {}
 
 func (x *Ping) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[36]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4141,7 +4355,7 @@ func (x *Ping) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Ping.ProtoReflect.Descriptor instead.
 func (*Ping) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{36}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *Ping) GetToName() string {
@@ -4188,7 +4402,7 @@ type Pong struct {
 
 func (x *Pong) Reset() {
 	*x = Pong{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[37]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4200,7 +4414,7 @@ func (x *Pong) String() string {
 func (*Pong) ProtoMessage() {}
 
 func (x *Pong) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[37]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4213,7 +4427,7 @@ func (x *Pong) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Pong.ProtoReflect.Descriptor instead.
 func (*Pong) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{37}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *Pong) GetFromName() string {
@@ -4256,7 +4470,7 @@ type Connections struct {
 
 func (x *Connections) Reset() {
 	*x = Connections{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[38]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4268,7 +4482,7 @@ func (x *Connections) String() string {
 func (*Connections) ProtoMessage() {}
 
 func (x *Connections) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[38]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4281,7 +4495,7 @@ func (x *Connections) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Connections.ProtoReflect.Descriptor instead.
 func (*Connections) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{38}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *Connections) GetFromName() string {
@@ -4315,7 +4529,7 @@ type Probe struct {
 
 func (x *Probe) Reset() {
 	*x = Probe{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[39]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4327,7 +4541,7 @@ func (x *Probe) String() string {
 func (*Probe) ProtoMessage() {}
 
 func (x *Probe) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[39]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4340,7 +4554,7 @@ func (x *Probe) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Probe.ProtoReflect.Descriptor instead.
 func (*Probe) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{39}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *Probe) GetNumber() uint64 {
@@ -4389,7 +4603,7 @@ type ProbeAnswer struct {
 
 func (x *ProbeAnswer) Reset() {
 	*x = ProbeAnswer{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[40]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4401,7 +4615,7 @@ func (x *ProbeAnswer) String() string {
 func (*ProbeAnswer) ProtoMessage() {}
 
 func (x *ProbeAnswer) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[40]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4414,7 +4628,7 @@ func (x *ProbeAnswer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ProbeAnswer.ProtoReflect.Descriptor instead.
 func (*ProbeAnswer) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{40}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *ProbeAnswer) GetNumber() uint64 {
@@ -4453,7 +4667,7 @@ type Hello struct {
 
 func (x *Hello) Reset() {
 	*x = Hello{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[41]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4465,7 +4679,7 @@ func (x *Hello) String() string {
 func (*Hello) ProtoMessage() {}
 
 func (x *Hello) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[41]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4478,7 +4692,7 @@ func (x *Hello) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Hello.ProtoReflect.Descriptor instead.
 func (*Hello) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{41}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *Hello) GetCluster() string {
@@ -4563,7 +4777,7 @@ type HelloAnswer struct {
 
 func (x *HelloAnswer) Reset() {
 	*x = HelloAnswer{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[42]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4575,7 +4789,7 @@ func (x *HelloAnswer) String() string {
 func (*HelloAnswer) ProtoMessage() {}
 
 func (x *HelloAnswer) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[42]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4588,7 +4802,7 @@ func (x *HelloAnswer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HelloAnswer.ProtoReflect.Descriptor instead.
 func (*HelloAnswer) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{42}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *HelloAnswer) GetRefusal() Refusal {
@@ -4656,7 +4870,7 @@ type HomeMessage struct {
 
 func (x *HomeMessage) Reset() {
 	*x = HomeMessage{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[43]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4668,7 +4882,7 @@ func (x *HomeMessage) String() string {
 func (*HomeMessage) ProtoMessage() {}
 
 func (x *HomeMessage) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[43]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4681,7 +4895,7 @@ func (x *HomeMessage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HomeMessage.ProtoReflect.Descriptor instead.
 func (*HomeMessage) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{43}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *HomeMessage) GetFrom() *HomeAddress {
@@ -4779,7 +4993,7 @@ type HomeAddress struct {
 
 func (x *HomeAddress) Reset() {
 	*x = HomeAddress{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[44]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4791,7 +5005,7 @@ func (x *HomeAddress) String() string {
 func (*HomeAddress) ProtoMessage() {}
 
 func (x *HomeAddress) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[44]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4804,7 +5018,7 @@ func (x *HomeAddress) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HomeAddress.ProtoReflect.Descriptor instead.
 func (*HomeAddress) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{44}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *HomeAddress) GetNode() *Member {
@@ -4832,7 +5046,7 @@ type Member struct {
 
 func (x *Member) Reset() {
 	*x = Member{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[45]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4844,7 +5058,7 @@ func (x *Member) String() string {
 func (*Member) ProtoMessage() {}
 
 func (x *Member) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[45]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4857,7 +5071,7 @@ func (x *Member) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Member.ProtoReflect.Descriptor instead.
 func (*Member) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{45}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *Member) GetName() string {
@@ -4885,7 +5099,7 @@ type DeviceName struct {
 
 func (x *DeviceName) Reset() {
 	*x = DeviceName{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[46]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4897,7 +5111,7 @@ func (x *DeviceName) String() string {
 func (*DeviceName) ProtoMessage() {}
 
 func (x *DeviceName) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[46]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4910,7 +5124,7 @@ func (x *DeviceName) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeviceName.ProtoReflect.Descriptor instead.
 func (*DeviceName) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{46}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *DeviceName) GetUser() string {
@@ -4940,7 +5154,7 @@ type Place struct {
 
 func (x *Place) Reset() {
 	*x = Place{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[47]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4952,7 +5166,7 @@ func (x *Place) String() string {
 func (*Place) ProtoMessage() {}
 
 func (x *Place) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[47]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4965,7 +5179,7 @@ func (x *Place) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Place.ProtoReflect.Descriptor instead.
 func (*Place) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{47}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *Place) GetNumber() uint64 {
@@ -5020,7 +5234,7 @@ type Register struct {
 
 func (x *Register) Reset() {
 	*x = Register{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[48]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5032,7 +5246,7 @@ func (x *Register) String() string {
 func (*Register) ProtoMessage() {}
 
 func (x *Register) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[48]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5045,7 +5259,7 @@ func (x *Register) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Register.ProtoReflect.Descriptor instead.
 func (*Register) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{48}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *Register) GetPlace() *Place {
@@ -5142,7 +5356,7 @@ type Registered struct {
 
 func (x *Registered) Reset() {
 	*x = Registered{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[49]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5154,7 +5368,7 @@ func (x *Registered) String() string {
 func (*Registered) ProtoMessage() {}
 
 func (x *Registered) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[49]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5167,7 +5381,7 @@ func (x *Registered) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Registered.ProtoReflect.Descriptor instead.
 func (*Registered) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{49}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *Registered) GetNumber() uint64 {
@@ -5258,7 +5472,7 @@ type Sync struct {
 
 func (x *Sync) Reset() {
 	*x = Sync{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[50]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5270,7 +5484,7 @@ func (x *Sync) String() string {
 func (*Sync) ProtoMessage() {}
 
 func (x *Sync) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[50]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5283,7 +5497,7 @@ func (x *Sync) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Sync.ProtoReflect.Descriptor instead.
 func (*Sync) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{50}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *Sync) GetInvitationId() []byte {
@@ -5364,7 +5578,7 @@ type Facts struct {
 
 func (x *Facts) Reset() {
 	*x = Facts{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[51]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5376,7 +5590,7 @@ func (x *Facts) String() string {
 func (*Facts) ProtoMessage() {}
 
 func (x *Facts) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[51]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5389,7 +5603,7 @@ func (x *Facts) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Facts.ProtoReflect.Descriptor instead.
 func (*Facts) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{51}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *Facts) GetInvite() *Terms {
@@ -5487,7 +5701,7 @@ type Recipient struct {
 
 func (x *Recipient) Reset() {
 	*x = Recipient{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[52]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5499,7 +5713,7 @@ func (x *Recipient) String() string {
 func (*Recipient) ProtoMessage() {}
 
 func (x *Recipient) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[52]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5512,7 +5726,7 @@ func (x *Recipient) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Recipient.ProtoReflect.Descriptor instead.
 func (*Recipient) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{52}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{55}
 }
 
 func (x *Recipient) GetName() string {
@@ -5613,7 +5827,7 @@ type Decision struct {
 
 func (x *Decision) Reset() {
 	*x = Decision{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[53]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5625,7 +5839,7 @@ func (x *Decision) String() string {
 func (*Decision) ProtoMessage() {}
 
 func (x *Decision) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[53]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5638,7 +5852,7 @@ func (x *Decision) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Decision.ProtoReflect.Descriptor instead.
 func (*Decision) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{53}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{56}
 }
 
 func (x *Decision) GetNumber() uint64 {
@@ -5702,7 +5916,7 @@ type CallEnvelope struct {
 
 func (x *CallEnvelope) Reset() {
 	*x = CallEnvelope{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[54]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5714,7 +5928,7 @@ func (x *CallEnvelope) String() string {
 func (*CallEnvelope) ProtoMessage() {}
 
 func (x *CallEnvelope) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[54]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5727,7 +5941,7 @@ func (x *CallEnvelope) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallEnvelope.ProtoReflect.Descriptor instead.
 func (*CallEnvelope) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{54}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{57}
 }
 
 func (x *CallEnvelope) GetFrom() *HomeAddress {
@@ -5944,7 +6158,7 @@ type LegSync struct {
 
 func (x *LegSync) Reset() {
 	*x = LegSync{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[55]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5956,7 +6170,7 @@ func (x *LegSync) String() string {
 func (*LegSync) ProtoMessage() {}
 
 func (x *LegSync) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[55]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5969,7 +6183,7 @@ func (x *LegSync) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LegSync.ProtoReflect.Descriptor instead.
 func (*LegSync) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{55}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{58}
 }
 
 func (x *LegSync) GetInvitationId() []byte {
@@ -6184,7 +6398,7 @@ type LegEnd struct {
 
 func (x *LegEnd) Reset() {
 	*x = LegEnd{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[56]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[59]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6196,7 +6410,7 @@ func (x *LegEnd) String() string {
 func (*LegEnd) ProtoMessage() {}
 
 func (x *LegEnd) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[56]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[59]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6209,7 +6423,7 @@ func (x *LegEnd) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LegEnd.ProtoReflect.Descriptor instead.
 func (*LegEnd) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{56}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{59}
 }
 
 func (x *LegEnd) GetReason() uint32 {
@@ -6264,7 +6478,7 @@ type CallText struct {
 
 func (x *CallText) Reset() {
 	*x = CallText{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[57]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[60]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6276,7 +6490,7 @@ func (x *CallText) String() string {
 func (*CallText) ProtoMessage() {}
 
 func (x *CallText) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[57]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[60]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6289,7 +6503,7 @@ func (x *CallText) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallText.ProtoReflect.Descriptor instead.
 func (*CallText) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{57}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{60}
 }
 
 func (x *CallText) GetInvitationId() []byte {
@@ -6360,7 +6574,7 @@ type PeerText struct {
 
 func (x *PeerText) Reset() {
 	*x = PeerText{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[58]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[61]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6372,7 +6586,7 @@ func (x *PeerText) String() string {
 func (*PeerText) ProtoMessage() {}
 
 func (x *PeerText) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[58]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[61]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6385,7 +6599,7 @@ func (x *PeerText) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PeerText.ProtoReflect.Descriptor instead.
 func (*PeerText) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{58}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{61}
 }
 
 func (x *PeerText) GetStream() uint32 {
@@ -6421,7 +6635,7 @@ type PeerTextReceipt struct {
 
 func (x *PeerTextReceipt) Reset() {
 	*x = PeerTextReceipt{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[59]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[62]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6433,7 +6647,7 @@ func (x *PeerTextReceipt) String() string {
 func (*PeerTextReceipt) ProtoMessage() {}
 
 func (x *PeerTextReceipt) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[59]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[62]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6446,7 +6660,7 @@ func (x *PeerTextReceipt) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PeerTextReceipt.ProtoReflect.Descriptor instead.
 func (*PeerTextReceipt) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{59}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{62}
 }
 
 func (x *PeerTextReceipt) GetStream() uint32 {
@@ -6499,7 +6713,7 @@ type DeviceCallsRequest struct {
 
 func (x *DeviceCallsRequest) Reset() {
 	*x = DeviceCallsRequest{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[60]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[63]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6511,7 +6725,7 @@ func (x *DeviceCallsRequest) String() string {
 func (*DeviceCallsRequest) ProtoMessage() {}
 
 func (x *DeviceCallsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[60]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[63]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6524,7 +6738,7 @@ func (x *DeviceCallsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeviceCallsRequest.ProtoReflect.Descriptor instead.
 func (*DeviceCallsRequest) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{60}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{63}
 }
 
 func (x *DeviceCallsRequest) GetDevice() *DeviceName {
@@ -6617,7 +6831,7 @@ type PreparedAdd struct {
 
 func (x *PreparedAdd) Reset() {
 	*x = PreparedAdd{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[61]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[64]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6629,7 +6843,7 @@ func (x *PreparedAdd) String() string {
 func (*PreparedAdd) ProtoMessage() {}
 
 func (x *PreparedAdd) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[61]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[64]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6642,7 +6856,7 @@ func (x *PreparedAdd) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PreparedAdd.ProtoReflect.Descriptor instead.
 func (*PreparedAdd) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{61}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{64}
 }
 
 func (x *PreparedAdd) GetCallGroup() []byte {
@@ -6678,7 +6892,7 @@ type StandingOrder struct {
 
 func (x *StandingOrder) Reset() {
 	*x = StandingOrder{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[62]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[65]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6690,7 +6904,7 @@ func (x *StandingOrder) String() string {
 func (*StandingOrder) ProtoMessage() {}
 
 func (x *StandingOrder) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[62]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[65]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6703,7 +6917,7 @@ func (x *StandingOrder) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StandingOrder.ProtoReflect.Descriptor instead.
 func (*StandingOrder) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{62}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{65}
 }
 
 func (x *StandingOrder) GetUser() string {
@@ -6785,7 +6999,7 @@ type CallSeat struct {
 
 func (x *CallSeat) Reset() {
 	*x = CallSeat{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[63]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[66]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6797,7 +7011,7 @@ func (x *CallSeat) String() string {
 func (*CallSeat) ProtoMessage() {}
 
 func (x *CallSeat) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[63]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[66]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6810,7 +7024,7 @@ func (x *CallSeat) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallSeat.ProtoReflect.Descriptor instead.
 func (*CallSeat) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{63}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{66}
 }
 
 func (x *CallSeat) GetDevice() string {
@@ -6988,7 +7202,7 @@ type StandingLimit struct {
 
 func (x *StandingLimit) Reset() {
 	*x = StandingLimit{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[64]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[67]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7000,7 +7214,7 @@ func (x *StandingLimit) String() string {
 func (*StandingLimit) ProtoMessage() {}
 
 func (x *StandingLimit) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[64]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[67]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7013,7 +7227,7 @@ func (x *StandingLimit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StandingLimit.ProtoReflect.Descriptor instead.
 func (*StandingLimit) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{64}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{67}
 }
 
 func (x *StandingLimit) GetUser() string {
@@ -7053,7 +7267,7 @@ type StandingLogout struct {
 
 func (x *StandingLogout) Reset() {
 	*x = StandingLogout{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[65]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[68]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7065,7 +7279,7 @@ func (x *StandingLogout) String() string {
 func (*StandingLogout) ProtoMessage() {}
 
 func (x *StandingLogout) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[65]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[68]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7078,7 +7292,7 @@ func (x *StandingLogout) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StandingLogout.ProtoReflect.Descriptor instead.
 func (*StandingLogout) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{65}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{68}
 }
 
 func (x *StandingLogout) GetUser() string {
@@ -7124,7 +7338,7 @@ type CallLimit struct {
 
 func (x *CallLimit) Reset() {
 	*x = CallLimit{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[66]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[69]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7136,7 +7350,7 @@ func (x *CallLimit) String() string {
 func (*CallLimit) ProtoMessage() {}
 
 func (x *CallLimit) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[66]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[69]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7149,7 +7363,7 @@ func (x *CallLimit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallLimit.ProtoReflect.Descriptor instead.
 func (*CallLimit) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{66}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{69}
 }
 
 func (x *CallLimit) GetCallId() []byte {
@@ -7187,7 +7401,7 @@ type CallOrder struct {
 
 func (x *CallOrder) Reset() {
 	*x = CallOrder{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[67]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[70]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7199,7 +7413,7 @@ func (x *CallOrder) String() string {
 func (*CallOrder) ProtoMessage() {}
 
 func (x *CallOrder) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[67]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[70]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7212,7 +7426,7 @@ func (x *CallOrder) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallOrder.ProtoReflect.Descriptor instead.
 func (*CallOrder) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{67}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{70}
 }
 
 func (x *CallOrder) GetInvitationId() []byte {
@@ -7266,7 +7480,7 @@ type CallGroup struct {
 
 func (x *CallGroup) Reset() {
 	*x = CallGroup{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[68]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[71]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7278,7 +7492,7 @@ func (x *CallGroup) String() string {
 func (*CallGroup) ProtoMessage() {}
 
 func (x *CallGroup) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[68]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[71]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7291,7 +7505,7 @@ func (x *CallGroup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallGroup.ProtoReflect.Descriptor instead.
 func (*CallGroup) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{68}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{71}
 }
 
 func (x *CallGroup) GetCallId() []byte {
@@ -7398,7 +7612,7 @@ type CallMember struct {
 
 func (x *CallMember) Reset() {
 	*x = CallMember{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[69]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[72]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7410,7 +7624,7 @@ func (x *CallMember) String() string {
 func (*CallMember) ProtoMessage() {}
 
 func (x *CallMember) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[69]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[72]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7423,7 +7637,7 @@ func (x *CallMember) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallMember.ProtoReflect.Descriptor instead.
 func (*CallMember) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{69}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{72}
 }
 
 func (x *CallMember) GetUser() string {
@@ -7606,7 +7820,7 @@ type CallTally struct {
 
 func (x *CallTally) Reset() {
 	*x = CallTally{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[70]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[73]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7618,7 +7832,7 @@ func (x *CallTally) String() string {
 func (*CallTally) ProtoMessage() {}
 
 func (x *CallTally) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[70]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[73]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7631,7 +7845,7 @@ func (x *CallTally) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallTally.ProtoReflect.Descriptor instead.
 func (*CallTally) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{70}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{73}
 }
 
 func (x *CallTally) GetUntilUs() int64 {
@@ -7671,7 +7885,7 @@ type CallGuest struct {
 
 func (x *CallGuest) Reset() {
 	*x = CallGuest{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[71]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[74]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7683,7 +7897,7 @@ func (x *CallGuest) String() string {
 func (*CallGuest) ProtoMessage() {}
 
 func (x *CallGuest) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[71]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[74]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7696,7 +7910,7 @@ func (x *CallGuest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallGuest.ProtoReflect.Descriptor instead.
 func (*CallGuest) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{71}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{74}
 }
 
 func (x *CallGuest) GetUser() string {
@@ -7739,7 +7953,7 @@ type CallClaim struct {
 
 func (x *CallClaim) Reset() {
 	*x = CallClaim{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[72]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[75]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7751,7 +7965,7 @@ func (x *CallClaim) String() string {
 func (*CallClaim) ProtoMessage() {}
 
 func (x *CallClaim) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[72]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[75]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7764,7 +7978,7 @@ func (x *CallClaim) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallClaim.ProtoReflect.Descriptor instead.
 func (*CallClaim) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{72}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{75}
 }
 
 func (x *CallClaim) GetGroup() *CallGroup {
@@ -7794,7 +8008,7 @@ type ClaimQuery struct {
 
 func (x *ClaimQuery) Reset() {
 	*x = ClaimQuery{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[73]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[76]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7806,7 +8020,7 @@ func (x *ClaimQuery) String() string {
 func (*ClaimQuery) ProtoMessage() {}
 
 func (x *ClaimQuery) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[73]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[76]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7819,7 +8033,7 @@ func (x *ClaimQuery) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClaimQuery.ProtoReflect.Descriptor instead.
 func (*ClaimQuery) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{73}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{76}
 }
 
 func (x *ClaimQuery) GetCallId() []byte {
@@ -7857,7 +8071,7 @@ type CallListing struct {
 
 func (x *CallListing) Reset() {
 	*x = CallListing{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[74]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[77]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7869,7 +8083,7 @@ func (x *CallListing) String() string {
 func (*CallListing) ProtoMessage() {}
 
 func (x *CallListing) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[74]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[77]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7882,7 +8096,7 @@ func (x *CallListing) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallListing.ProtoReflect.Descriptor instead.
 func (*CallListing) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{74}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{77}
 }
 
 func (x *CallListing) GetGroup() *CallGroup {
@@ -8067,7 +8281,7 @@ const file_ringfleet_peer_v1_peer_proto_rawDesc = "" +
 	"\x0eAnswerResponse\"9\n" +
 	"\bSeenMark\x12\x12\n" +
 	"\x04user\x18\x01 \x01(\tR\x04user\x12\x19\n" +
-	"\buntil_ms\x18\x02 \x01(\x03R\auntilMs\"\xe9\x05\n" +
+	"\buntil_ms\x18\x02 \x01(\x03R\auntilMs\"\xf1\x06\n" +
 	"\x11RememberedOutcome\x12#\n" +
 	"\rinvitation_id\x18\x01 \x01(\fR\finvitationId\x12+\n" +
 	"\x04side\x18\x02 \x01(\x0e2\x17.ringfleet.peer.v1.SideR\x04side\x12\x16\n" +
@@ -8096,9 +8310,21 @@ const file_ringfleet_peer_v1_peer_proto_rawDesc = "" +
 	"\x05video\x18\x15 \x01(\bR\x05video\x12\x1e\n" +
 	"\n" +
 	"unattended\x18\x16 \x01(\bR\n" +
-	"unattendedB\n" +
+	"unattended\x12\x1a\n" +
+	"\battended\x18\x17 \x01(\bR\battended\x12\x12\n" +
+	"\x04team\x18\x18 \x01(\bR\x04team\x12\x17\n" +
+	"\acall_id\x18\x19 \x01(\fR\x06callId\x12=\n" +
+	"\amembers\x18\x1a \x03(\v2#.ringfleet.peer.v1.RememberedMemberR\amembersB\n" +
 	"\n" +
-	"\b_sent_us\"\xd1\x01\n" +
+	"\b_sent_us\":\n" +
+	"\x10RememberedMember\x12\x12\n" +
+	"\x04user\x18\x01 \x01(\tR\x04user\x12\x12\n" +
+	"\x04name\x18\x02 \x01(\tR\x04name\"L\n" +
+	"\tCallEntry\x12\x12\n" +
+	"\x04user\x18\x01 \x01(\tR\x04user\x12\x17\n" +
+	"\acall_id\x18\x02 \x01(\fR\x06callId\x12\x12\n" +
+	"\x04stay\x18\x03 \x01(\x04R\x04stay\"\x10\n" +
+	"\x0eCallEntryHeard\"\xd1\x01\n" +
 	"\x06Events\x12\x12\n" +
 	"\x04from\x18\x04 \x01(\tR\x04from\x12.\n" +
 	"\x04copy\x18\x01 \x01(\v2\x18.ringfleet.peer.v1.EventH\x00R\x04copy\x126\n" +
@@ -8106,7 +8332,7 @@ const file_ringfleet_peer_v1_peer_proto_rawDesc = "" +
 	"\tdelivered\x18\x03 \x01(\v2 .ringfleet.peer.v1.InvitationIdsH\x00R\tdeliveredB\t\n" +
 	"\amessage\"!\n" +
 	"\rInvitationIds\x12\x10\n" +
-	"\x03ids\x18\x01 \x03(\fR\x03ids\"\xa0\f\n" +
+	"\x03ids\x18\x01 \x03(\fR\x03ids\"\xf1\f\n" +
 	"\x05Event\x120\n" +
 	"\x04kind\x18\x01 \x01(\x0e2\x1c.ringfleet.peer.v1.EventKindR\x04kind\x12#\n" +
 	"\rinvitation_id\x18\x02 \x01(\fR\finvitationId\x12\x13\n" +
@@ -8165,7 +8391,10 @@ const file_ringfleet_peer_v1_peer_proto_rawDesc = "" +
 	"\x06member\x18+ \x01(\v2\x1e.ringfleet.peer.v1.EventMemberR\x06member\x128\n" +
 	"\acallees\x18, \x03(\v2\x1e.ringfleet.peer.v1.EventCalleeR\acallees\x12%\n" +
 	"\x0ecaller_quality\x18- \x01(\fR\rcallerQuality\x12%\n" +
-	"\x0ecallee_quality\x18. \x01(\fR\rcalleeQuality\"\x9e\x02\n" +
+	"\x0ecallee_quality\x18. \x01(\fR\rcalleeQuality\x12\x12\n" +
+	"\x04team\x18/ \x01(\bR\x04team\x12\x16\n" +
+	"\x06others\x180 \x01(\rR\x06others\x12#\n" +
+	"\rmember_hashes\x181 \x01(\tR\fmemberHashes\"\x9e\x02\n" +
 	"\vEventCallee\x12#\n" +
 	"\rinvitation_id\x18\x01 \x01(\fR\finvitationId\x12\x16\n" +
 	"\x06callee\x18\x02 \x01(\tR\x06callee\x12#\n" +
@@ -8695,7 +8924,7 @@ func file_ringfleet_peer_v1_peer_proto_rawDescGZIP() []byte {
 }
 
 var file_ringfleet_peer_v1_peer_proto_enumTypes = make([]protoimpl.EnumInfo, 11)
-var file_ringfleet_peer_v1_peer_proto_msgTypes = make([]protoimpl.MessageInfo, 75)
+var file_ringfleet_peer_v1_peer_proto_msgTypes = make([]protoimpl.MessageInfo, 78)
 var file_ringfleet_peer_v1_peer_proto_goTypes = []any{
 	(Kind)(0),                  // 0: ringfleet.peer.v1.Kind
 	(LocalState)(0),            // 1: ringfleet.peer.v1.LocalState
@@ -8733,149 +8962,153 @@ var file_ringfleet_peer_v1_peer_proto_goTypes = []any{
 	(*AnswerResponse)(nil),     // 33: ringfleet.peer.v1.AnswerResponse
 	(*SeenMark)(nil),           // 34: ringfleet.peer.v1.SeenMark
 	(*RememberedOutcome)(nil),  // 35: ringfleet.peer.v1.RememberedOutcome
-	(*Events)(nil),             // 36: ringfleet.peer.v1.Events
-	(*InvitationIds)(nil),      // 37: ringfleet.peer.v1.InvitationIds
-	(*Event)(nil),              // 38: ringfleet.peer.v1.Event
-	(*EventCallee)(nil),        // 39: ringfleet.peer.v1.EventCallee
-	(*EventCall)(nil),          // 40: ringfleet.peer.v1.EventCall
-	(*EventMember)(nil),        // 41: ringfleet.peer.v1.EventMember
-	(*Replicas)(nil),           // 42: ringfleet.peer.v1.Replicas
-	(*ReplicaEntry)(nil),       // 43: ringfleet.peer.v1.ReplicaEntry
-	(*ReplicaAck)(nil),         // 44: ringfleet.peer.v1.ReplicaAck
-	(*NodeMeta)(nil),           // 45: ringfleet.peer.v1.NodeMeta
-	(*GossipMessage)(nil),      // 46: ringfleet.peer.v1.GossipMessage
-	(*Ping)(nil),               // 47: ringfleet.peer.v1.Ping
-	(*Pong)(nil),               // 48: ringfleet.peer.v1.Pong
-	(*Connections)(nil),        // 49: ringfleet.peer.v1.Connections
-	(*Probe)(nil),              // 50: ringfleet.peer.v1.Probe
-	(*ProbeAnswer)(nil),        // 51: ringfleet.peer.v1.ProbeAnswer
-	(*Hello)(nil),              // 52: ringfleet.peer.v1.Hello
-	(*HelloAnswer)(nil),        // 53: ringfleet.peer.v1.HelloAnswer
-	(*HomeMessage)(nil),        // 54: ringfleet.peer.v1.HomeMessage
-	(*HomeAddress)(nil),        // 55: ringfleet.peer.v1.HomeAddress
-	(*Member)(nil),             // 56: ringfleet.peer.v1.Member
-	(*DeviceName)(nil),         // 57: ringfleet.peer.v1.DeviceName
-	(*Place)(nil),              // 58: ringfleet.peer.v1.Place
-	(*Register)(nil),           // 59: ringfleet.peer.v1.Register
-	(*Registered)(nil),         // 60: ringfleet.peer.v1.Registered
-	(*Sync)(nil),               // 61: ringfleet.peer.v1.Sync
-	(*Facts)(nil),              // 62: ringfleet.peer.v1.Facts
-	(*Recipient)(nil),          // 63: ringfleet.peer.v1.Recipient
-	(*Decision)(nil),           // 64: ringfleet.peer.v1.Decision
-	(*CallEnvelope)(nil),       // 65: ringfleet.peer.v1.CallEnvelope
-	(*LegSync)(nil),            // 66: ringfleet.peer.v1.LegSync
-	(*LegEnd)(nil),             // 67: ringfleet.peer.v1.LegEnd
-	(*CallText)(nil),           // 68: ringfleet.peer.v1.CallText
-	(*PeerText)(nil),           // 69: ringfleet.peer.v1.PeerText
-	(*PeerTextReceipt)(nil),    // 70: ringfleet.peer.v1.PeerTextReceipt
-	(*DeviceCallsRequest)(nil), // 71: ringfleet.peer.v1.DeviceCallsRequest
-	(*PreparedAdd)(nil),        // 72: ringfleet.peer.v1.PreparedAdd
-	(*StandingOrder)(nil),      // 73: ringfleet.peer.v1.StandingOrder
-	(*CallSeat)(nil),           // 74: ringfleet.peer.v1.CallSeat
-	(*StandingLimit)(nil),      // 75: ringfleet.peer.v1.StandingLimit
-	(*StandingLogout)(nil),     // 76: ringfleet.peer.v1.StandingLogout
-	(*CallLimit)(nil),          // 77: ringfleet.peer.v1.CallLimit
-	(*CallOrder)(nil),          // 78: ringfleet.peer.v1.CallOrder
-	(*CallGroup)(nil),          // 79: ringfleet.peer.v1.CallGroup
-	(*CallMember)(nil),         // 80: ringfleet.peer.v1.CallMember
-	(*CallTally)(nil),          // 81: ringfleet.peer.v1.CallTally
-	(*CallGuest)(nil),          // 82: ringfleet.peer.v1.CallGuest
-	(*CallClaim)(nil),          // 83: ringfleet.peer.v1.CallClaim
-	(*ClaimQuery)(nil),         // 84: ringfleet.peer.v1.ClaimQuery
-	(*CallListing)(nil),        // 85: ringfleet.peer.v1.CallListing
+	(*RememberedMember)(nil),   // 36: ringfleet.peer.v1.RememberedMember
+	(*CallEntry)(nil),          // 37: ringfleet.peer.v1.CallEntry
+	(*CallEntryHeard)(nil),     // 38: ringfleet.peer.v1.CallEntryHeard
+	(*Events)(nil),             // 39: ringfleet.peer.v1.Events
+	(*InvitationIds)(nil),      // 40: ringfleet.peer.v1.InvitationIds
+	(*Event)(nil),              // 41: ringfleet.peer.v1.Event
+	(*EventCallee)(nil),        // 42: ringfleet.peer.v1.EventCallee
+	(*EventCall)(nil),          // 43: ringfleet.peer.v1.EventCall
+	(*EventMember)(nil),        // 44: ringfleet.peer.v1.EventMember
+	(*Replicas)(nil),           // 45: ringfleet.peer.v1.Replicas
+	(*ReplicaEntry)(nil),       // 46: ringfleet.peer.v1.ReplicaEntry
+	(*ReplicaAck)(nil),         // 47: ringfleet.peer.v1.ReplicaAck
+	(*NodeMeta)(nil),           // 48: ringfleet.peer.v1.NodeMeta
+	(*GossipMessage)(nil),      // 49: ringfleet.peer.v1.GossipMessage
+	(*Ping)(nil),               // 50: ringfleet.peer.v1.Ping
+	(*Pong)(nil),               // 51: ringfleet.peer.v1.Pong
+	(*Connections)(nil),        // 52: ringfleet.peer.v1.Connections
+	(*Probe)(nil),              // 53: ringfleet.peer.v1.Probe
+	(*ProbeAnswer)(nil),        // 54: ringfleet.peer.v1.ProbeAnswer
+	(*Hello)(nil),              // 55: ringfleet.peer.v1.Hello
+	(*HelloAnswer)(nil),        // 56: ringfleet.peer.v1.HelloAnswer
+	(*HomeMessage)(nil),        // 57: ringfleet.peer.v1.HomeMessage
+	(*HomeAddress)(nil),        // 58: ringfleet.peer.v1.HomeAddress
+	(*Member)(nil),             // 59: ringfleet.peer.v1.Member
+	(*DeviceName)(nil),         // 60: ringfleet.peer.v1.DeviceName
+	(*Place)(nil),              // 61: ringfleet.peer.v1.Place
+	(*Register)(nil),           // 62: ringfleet.peer.v1.Register
+	(*Registered)(nil),         // 63: ringfleet.peer.v1.Registered
+	(*Sync)(nil),               // 64: ringfleet.peer.v1.Sync
+	(*Facts)(nil),              // 65: ringfleet.peer.v1.Facts
+	(*Recipient)(nil),          // 66: ringfleet.peer.v1.Recipient
+	(*Decision)(nil),           // 67: ringfleet.peer.v1.Decision
+	(*CallEnvelope)(nil),       // 68: ringfleet.peer.v1.CallEnvelope
+	(*LegSync)(nil),            // 69: ringfleet.peer.v1.LegSync
+	(*LegEnd)(nil),             // 70: ringfleet.peer.v1.LegEnd
+	(*CallText)(nil),           // 71: ringfleet.peer.v1.CallText
+	(*PeerText)(nil),           // 72: ringfleet.peer.v1.PeerText
+	(*PeerTextReceipt)(nil),    // 73: ringfleet.peer.v1.PeerTextReceipt
+	(*DeviceCallsRequest)(nil), // 74: ringfleet.peer.v1.DeviceCallsRequest
+	(*PreparedAdd)(nil),        // 75: ringfleet.peer.v1.PreparedAdd
+	(*StandingOrder)(nil),      // 76: ringfleet.peer.v1.StandingOrder
+	(*CallSeat)(nil),           // 77: ringfleet.peer.v1.CallSeat
+	(*StandingLimit)(nil),      // 78: ringfleet.peer.v1.StandingLimit
+	(*StandingLogout)(nil),     // 79: ringfleet.peer.v1.StandingLogout
+	(*CallLimit)(nil),          // 80: ringfleet.peer.v1.CallLimit
+	(*CallOrder)(nil),          // 81: ringfleet.peer.v1.CallOrder
+	(*CallGroup)(nil),          // 82: ringfleet.peer.v1.CallGroup
+	(*CallMember)(nil),         // 83: ringfleet.peer.v1.CallMember
+	(*CallTally)(nil),          // 84: ringfleet.peer.v1.CallTally
+	(*CallGuest)(nil),          // 85: ringfleet.peer.v1.CallGuest
+	(*CallClaim)(nil),          // 86: ringfleet.peer.v1.CallClaim
+	(*ClaimQuery)(nil),         // 87: ringfleet.peer.v1.ClaimQuery
+	(*CallListing)(nil),        // 88: ringfleet.peer.v1.CallListing
 }
 var file_ringfleet_peer_v1_peer_proto_depIdxs = []int32{
 	0,  // 0: ringfleet.peer.v1.Envelope.kind:type_name -> ringfleet.peer.v1.Kind
 	14, // 1: ringfleet.peer.v1.Terms.timers:type_name -> ringfleet.peer.v1.Timers
 	35, // 2: ringfleet.peer.v1.Outcomes.outcomes:type_name -> ringfleet.peer.v1.RememberedOutcome
-	38, // 3: ringfleet.peer.v1.TakeEventsRequest.events:type_name -> ringfleet.peer.v1.Event
-	57, // 4: ringfleet.peer.v1.HomeLookRequest.device:type_name -> ringfleet.peer.v1.DeviceName
+	41, // 3: ringfleet.peer.v1.TakeEventsRequest.events:type_name -> ringfleet.peer.v1.Event
+	60, // 4: ringfleet.peer.v1.HomeLookRequest.device:type_name -> ringfleet.peer.v1.DeviceName
 	26, // 5: ringfleet.peer.v1.HomeLookResponse.devices:type_name -> ringfleet.peer.v1.KnownDevice
 	27, // 6: ringfleet.peer.v1.HomeLookResponse.invitations:type_name -> ringfleet.peer.v1.KnownInvitation
 	15, // 7: ringfleet.peer.v1.KnownInvitation.terms:type_name -> ringfleet.peer.v1.Terms
 	4,  // 8: ringfleet.peer.v1.KnownInvitation.stage:type_name -> ringfleet.peer.v1.Stage
 	5,  // 9: ringfleet.peer.v1.KnownInvitation.outcome:type_name -> ringfleet.peer.v1.Outcome
-	57, // 10: ringfleet.peer.v1.SayForRequest.device:type_name -> ringfleet.peer.v1.DeviceName
+	60, // 10: ringfleet.peer.v1.SayForRequest.device:type_name -> ringfleet.peer.v1.DeviceName
 	31, // 11: ringfleet.peer.v1.AgentCall.invitations:type_name -> ringfleet.peer.v1.AgentInvitation
 	6,  // 12: ringfleet.peer.v1.RememberedOutcome.side:type_name -> ringfleet.peer.v1.Side
 	5,  // 13: ringfleet.peer.v1.RememberedOutcome.outcome:type_name -> ringfleet.peer.v1.Outcome
 	1,  // 14: ringfleet.peer.v1.RememberedOutcome.local:type_name -> ringfleet.peer.v1.LocalState
-	38, // 15: ringfleet.peer.v1.Events.copy:type_name -> ringfleet.peer.v1.Event
-	37, // 16: ringfleet.peer.v1.Events.held:type_name -> ringfleet.peer.v1.InvitationIds
-	37, // 17: ringfleet.peer.v1.Events.delivered:type_name -> ringfleet.peer.v1.InvitationIds
-	7,  // 18: ringfleet.peer.v1.Event.kind:type_name -> ringfleet.peer.v1.EventKind
-	2,  // 19: ringfleet.peer.v1.Event.remote:type_name -> ringfleet.peer.v1.RemoteState
-	5,  // 20: ringfleet.peer.v1.Event.outcome:type_name -> ringfleet.peer.v1.Outcome
-	1,  // 21: ringfleet.peer.v1.Event.local:type_name -> ringfleet.peer.v1.LocalState
-	67, // 22: ringfleet.peer.v1.Event.call_end:type_name -> ringfleet.peer.v1.LegEnd
-	40, // 23: ringfleet.peer.v1.Event.group_call:type_name -> ringfleet.peer.v1.EventCall
-	41, // 24: ringfleet.peer.v1.Event.member:type_name -> ringfleet.peer.v1.EventMember
-	39, // 25: ringfleet.peer.v1.Event.callees:type_name -> ringfleet.peer.v1.EventCallee
-	5,  // 26: ringfleet.peer.v1.EventCallee.outcome:type_name -> ringfleet.peer.v1.Outcome
-	1,  // 27: ringfleet.peer.v1.EventCallee.local:type_name -> ringfleet.peer.v1.LocalState
-	43, // 28: ringfleet.peer.v1.Replicas.entries:type_name -> ringfleet.peer.v1.ReplicaEntry
-	44, // 29: ringfleet.peer.v1.Replicas.acks:type_name -> ringfleet.peer.v1.ReplicaAck
-	8,  // 30: ringfleet.peer.v1.NodeMeta.lifecycle:type_name -> ringfleet.peer.v1.Lifecycle
-	50, // 31: ringfleet.peer.v1.GossipMessage.probe:type_name -> ringfleet.peer.v1.Probe
-	51, // 32: ringfleet.peer.v1.GossipMessage.probe_answer:type_name -> ringfleet.peer.v1.ProbeAnswer
-	49, // 33: ringfleet.peer.v1.GossipMessage.connections:type_name -> ringfleet.peer.v1.Connections
-	47, // 34: ringfleet.peer.v1.GossipMessage.ping:type_name -> ringfleet.peer.v1.Ping
-	48, // 35: ringfleet.peer.v1.GossipMessage.pong:type_name -> ringfleet.peer.v1.Pong
-	9,  // 36: ringfleet.peer.v1.HelloAnswer.refusal:type_name -> ringfleet.peer.v1.Refusal
-	55, // 37: ringfleet.peer.v1.HomeMessage.from:type_name -> ringfleet.peer.v1.HomeAddress
-	55, // 38: ringfleet.peer.v1.HomeMessage.to:type_name -> ringfleet.peer.v1.HomeAddress
-	10, // 39: ringfleet.peer.v1.HomeMessage.route:type_name -> ringfleet.peer.v1.HomeRoute
-	59, // 40: ringfleet.peer.v1.HomeMessage.register:type_name -> ringfleet.peer.v1.Register
-	60, // 41: ringfleet.peer.v1.HomeMessage.registered:type_name -> ringfleet.peer.v1.Registered
-	61, // 42: ringfleet.peer.v1.HomeMessage.sync:type_name -> ringfleet.peer.v1.Sync
-	56, // 43: ringfleet.peer.v1.HomeAddress.node:type_name -> ringfleet.peer.v1.Member
-	57, // 44: ringfleet.peer.v1.HomeAddress.device:type_name -> ringfleet.peer.v1.DeviceName
-	56, // 45: ringfleet.peer.v1.Place.node:type_name -> ringfleet.peer.v1.Member
-	58, // 46: ringfleet.peer.v1.Register.place:type_name -> ringfleet.peer.v1.Place
-	58, // 47: ringfleet.peer.v1.Registered.place:type_name -> ringfleet.peer.v1.Place
-	6,  // 48: ringfleet.peer.v1.Sync.side:type_name -> ringfleet.peer.v1.Side
-	62, // 49: ringfleet.peer.v1.Sync.facts:type_name -> ringfleet.peer.v1.Facts
-	15, // 50: ringfleet.peer.v1.Facts.invite:type_name -> ringfleet.peer.v1.Terms
-	58, // 51: ringfleet.peer.v1.Facts.caller:type_name -> ringfleet.peer.v1.Place
-	1,  // 52: ringfleet.peer.v1.Facts.caller_end:type_name -> ringfleet.peer.v1.LocalState
-	63, // 53: ringfleet.peer.v1.Facts.recipients:type_name -> ringfleet.peer.v1.Recipient
-	64, // 54: ringfleet.peer.v1.Facts.decision:type_name -> ringfleet.peer.v1.Decision
-	58, // 55: ringfleet.peer.v1.Recipient.place:type_name -> ringfleet.peer.v1.Place
-	3,  // 56: ringfleet.peer.v1.Recipient.reply:type_name -> ringfleet.peer.v1.Request
-	2,  // 57: ringfleet.peer.v1.Recipient.end:type_name -> ringfleet.peer.v1.RemoteState
-	5,  // 58: ringfleet.peer.v1.Decision.outcome:type_name -> ringfleet.peer.v1.Outcome
-	55, // 59: ringfleet.peer.v1.CallEnvelope.from:type_name -> ringfleet.peer.v1.HomeAddress
-	55, // 60: ringfleet.peer.v1.CallEnvelope.to:type_name -> ringfleet.peer.v1.HomeAddress
-	10, // 61: ringfleet.peer.v1.CallEnvelope.route:type_name -> ringfleet.peer.v1.HomeRoute
-	66, // 62: ringfleet.peer.v1.CallEnvelope.sync:type_name -> ringfleet.peer.v1.LegSync
-	68, // 63: ringfleet.peer.v1.CallEnvelope.text:type_name -> ringfleet.peer.v1.CallText
-	69, // 64: ringfleet.peer.v1.CallEnvelope.peer_text:type_name -> ringfleet.peer.v1.PeerText
-	70, // 65: ringfleet.peer.v1.CallEnvelope.peer_receipt:type_name -> ringfleet.peer.v1.PeerTextReceipt
-	78, // 66: ringfleet.peer.v1.CallEnvelope.order:type_name -> ringfleet.peer.v1.CallOrder
-	85, // 67: ringfleet.peer.v1.CallEnvelope.listing:type_name -> ringfleet.peer.v1.CallListing
-	83, // 68: ringfleet.peer.v1.CallEnvelope.claim:type_name -> ringfleet.peer.v1.CallClaim
-	77, // 69: ringfleet.peer.v1.CallEnvelope.limit:type_name -> ringfleet.peer.v1.CallLimit
-	6,  // 70: ringfleet.peer.v1.LegSync.side:type_name -> ringfleet.peer.v1.Side
-	67, // 71: ringfleet.peer.v1.LegSync.end:type_name -> ringfleet.peer.v1.LegEnd
-	74, // 72: ringfleet.peer.v1.LegSync.own:type_name -> ringfleet.peer.v1.CallSeat
-	74, // 73: ringfleet.peer.v1.LegSync.yours:type_name -> ringfleet.peer.v1.CallSeat
-	79, // 74: ringfleet.peer.v1.LegSync.group:type_name -> ringfleet.peer.v1.CallGroup
-	82, // 75: ringfleet.peer.v1.LegSync.guests:type_name -> ringfleet.peer.v1.CallGuest
-	67, // 76: ringfleet.peer.v1.LegSync.your_end:type_name -> ringfleet.peer.v1.LegEnd
-	6,  // 77: ringfleet.peer.v1.LegEnd.by:type_name -> ringfleet.peer.v1.Side
-	57, // 78: ringfleet.peer.v1.DeviceCallsRequest.device:type_name -> ringfleet.peer.v1.DeviceName
-	77, // 79: ringfleet.peer.v1.StandingLimit.limit:type_name -> ringfleet.peer.v1.CallLimit
-	67, // 80: ringfleet.peer.v1.CallOrder.end:type_name -> ringfleet.peer.v1.LegEnd
-	80, // 81: ringfleet.peer.v1.CallGroup.members:type_name -> ringfleet.peer.v1.CallMember
-	81, // 82: ringfleet.peer.v1.CallGroup.earlier:type_name -> ringfleet.peer.v1.CallTally
-	81, // 83: ringfleet.peer.v1.CallMember.earlier:type_name -> ringfleet.peer.v1.CallTally
-	79, // 84: ringfleet.peer.v1.CallClaim.group:type_name -> ringfleet.peer.v1.CallGroup
-	79, // 85: ringfleet.peer.v1.CallListing.group:type_name -> ringfleet.peer.v1.CallGroup
-	86, // [86:86] is the sub-list for method output_type
-	86, // [86:86] is the sub-list for method input_type
-	86, // [86:86] is the sub-list for extension type_name
-	86, // [86:86] is the sub-list for extension extendee
-	0,  // [0:86] is the sub-list for field type_name
+	36, // 15: ringfleet.peer.v1.RememberedOutcome.members:type_name -> ringfleet.peer.v1.RememberedMember
+	41, // 16: ringfleet.peer.v1.Events.copy:type_name -> ringfleet.peer.v1.Event
+	40, // 17: ringfleet.peer.v1.Events.held:type_name -> ringfleet.peer.v1.InvitationIds
+	40, // 18: ringfleet.peer.v1.Events.delivered:type_name -> ringfleet.peer.v1.InvitationIds
+	7,  // 19: ringfleet.peer.v1.Event.kind:type_name -> ringfleet.peer.v1.EventKind
+	2,  // 20: ringfleet.peer.v1.Event.remote:type_name -> ringfleet.peer.v1.RemoteState
+	5,  // 21: ringfleet.peer.v1.Event.outcome:type_name -> ringfleet.peer.v1.Outcome
+	1,  // 22: ringfleet.peer.v1.Event.local:type_name -> ringfleet.peer.v1.LocalState
+	70, // 23: ringfleet.peer.v1.Event.call_end:type_name -> ringfleet.peer.v1.LegEnd
+	43, // 24: ringfleet.peer.v1.Event.group_call:type_name -> ringfleet.peer.v1.EventCall
+	44, // 25: ringfleet.peer.v1.Event.member:type_name -> ringfleet.peer.v1.EventMember
+	42, // 26: ringfleet.peer.v1.Event.callees:type_name -> ringfleet.peer.v1.EventCallee
+	5,  // 27: ringfleet.peer.v1.EventCallee.outcome:type_name -> ringfleet.peer.v1.Outcome
+	1,  // 28: ringfleet.peer.v1.EventCallee.local:type_name -> ringfleet.peer.v1.LocalState
+	46, // 29: ringfleet.peer.v1.Replicas.entries:type_name -> ringfleet.peer.v1.ReplicaEntry
+	47, // 30: ringfleet.peer.v1.Replicas.acks:type_name -> ringfleet.peer.v1.ReplicaAck
+	8,  // 31: ringfleet.peer.v1.NodeMeta.lifecycle:type_name -> ringfleet.peer.v1.Lifecycle
+	53, // 32: ringfleet.peer.v1.GossipMessage.probe:type_name -> ringfleet.peer.v1.Probe
+	54, // 33: ringfleet.peer.v1.GossipMessage.probe_answer:type_name -> ringfleet.peer.v1.ProbeAnswer
+	52, // 34: ringfleet.peer.v1.GossipMessage.connections:type_name -> ringfleet.peer.v1.Connections
+	50, // 35: ringfleet.peer.v1.GossipMessage.ping:type_name -> ringfleet.peer.v1.Ping
+	51, // 36: ringfleet.peer.v1.GossipMessage.pong:type_name -> ringfleet.peer.v1.Pong
+	9,  // 37: ringfleet.peer.v1.HelloAnswer.refusal:type_name -> ringfleet.peer.v1.Refusal
+	58, // 38: ringfleet.peer.v1.HomeMessage.from:type_name -> ringfleet.peer.v1.HomeAddress
+	58, // 39: ringfleet.peer.v1.HomeMessage.to:type_name -> ringfleet.peer.v1.HomeAddress
+	10, // 40: ringfleet.peer.v1.HomeMessage.route:type_name -> ringfleet.peer.v1.HomeRoute
+	62, // 41: ringfleet.peer.v1.HomeMessage.register:type_name -> ringfleet.peer.v1.Register
+	63, // 42: ringfleet.peer.v1.HomeMessage.registered:type_name -> ringfleet.peer.v1.Registered
+	64, // 43: ringfleet.peer.v1.HomeMessage.sync:type_name -> ringfleet.peer.v1.Sync
+	59, // 44: ringfleet.peer.v1.HomeAddress.node:type_name -> ringfleet.peer.v1.Member
+	60, // 45: ringfleet.peer.v1.HomeAddress.device:type_name -> ringfleet.peer.v1.DeviceName
+	59, // 46: ringfleet.peer.v1.Place.node:type_name -> ringfleet.peer.v1.Member
+	61, // 47: ringfleet.peer.v1.Register.place:type_name -> ringfleet.peer.v1.Place
+	61, // 48: ringfleet.peer.v1.Registered.place:type_name -> ringfleet.peer.v1.Place
+	6,  // 49: ringfleet.peer.v1.Sync.side:type_name -> ringfleet.peer.v1.Side
+	65, // 50: ringfleet.peer.v1.Sync.facts:type_name -> ringfleet.peer.v1.Facts
+	15, // 51: ringfleet.peer.v1.Facts.invite:type_name -> ringfleet.peer.v1.Terms
+	61, // 52: ringfleet.peer.v1.Facts.caller:type_name -> ringfleet.peer.v1.Place
+	1,  // 53: ringfleet.peer.v1.Facts.caller_end:type_name -> ringfleet.peer.v1.LocalState
+	66, // 54: ringfleet.peer.v1.Facts.recipients:type_name -> ringfleet.peer.v1.Recipient
+	67, // 55: ringfleet.peer.v1.Facts.decision:type_name -> ringfleet.peer.v1.Decision
+	61, // 56: ringfleet.peer.v1.Recipient.place:type_name -> ringfleet.peer.v1.Place
+	3,  // 57: ringfleet.peer.v1.Recipient.reply:type_name -> ringfleet.peer.v1.Request
+	2,  // 58: ringfleet.peer.v1.Recipient.end:type_name -> ringfleet.peer.v1.RemoteState
+	5,  // 59: ringfleet.peer.v1.Decision.outcome:type_name -> ringfleet.peer.v1.Outcome
+	58, // 60: ringfleet.peer.v1.CallEnvelope.from:type_name -> ringfleet.peer.v1.HomeAddress
+	58, // 61: ringfleet.peer.v1.CallEnvelope.to:type_name -> ringfleet.peer.v1.HomeAddress
+	10, // 62: ringfleet.peer.v1.CallEnvelope.route:type_name -> ringfleet.peer.v1.HomeRoute
+	69, // 63: ringfleet.peer.v1.CallEnvelope.sync:type_name -> ringfleet.peer.v1.LegSync
+	71, // 64: ringfleet.peer.v1.CallEnvelope.text:type_name -> ringfleet.peer.v1.CallText
+	72, // 65: ringfleet.peer.v1.CallEnvelope.peer_text:type_name -> ringfleet.peer.v1.PeerText
+	73, // 66: ringfleet.peer.v1.CallEnvelope.peer_receipt:type_name -> ringfleet.peer.v1.PeerTextReceipt
+	81, // 67: ringfleet.peer.v1.CallEnvelope.order:type_name -> ringfleet.peer.v1.CallOrder
+	88, // 68: ringfleet.peer.v1.CallEnvelope.listing:type_name -> ringfleet.peer.v1.CallListing
+	86, // 69: ringfleet.peer.v1.CallEnvelope.claim:type_name -> ringfleet.peer.v1.CallClaim
+	80, // 70: ringfleet.peer.v1.CallEnvelope.limit:type_name -> ringfleet.peer.v1.CallLimit
+	6,  // 71: ringfleet.peer.v1.LegSync.side:type_name -> ringfleet.peer.v1.Side
+	70, // 72: ringfleet.peer.v1.LegSync.end:type_name -> ringfleet.peer.v1.LegEnd
+	77, // 73: ringfleet.peer.v1.LegSync.own:type_name -> ringfleet.peer.v1.CallSeat
+	77, // 74: ringfleet.peer.v1.LegSync.yours:type_name -> ringfleet.peer.v1.CallSeat
+	82, // 75: ringfleet.peer.v1.LegSync.group:type_name -> ringfleet.peer.v1.CallGroup
+	85, // 76: ringfleet.peer.v1.LegSync.guests:type_name -> ringfleet.peer.v1.CallGuest
+	70, // 77: ringfleet.peer.v1.LegSync.your_end:type_name -> ringfleet.peer.v1.LegEnd
+	6,  // 78: ringfleet.peer.v1.LegEnd.by:type_name -> ringfleet.peer.v1.Side
+	60, // 79: ringfleet.peer.v1.DeviceCallsRequest.device:type_name -> ringfleet.peer.v1.DeviceName
+	80, // 80: ringfleet.peer.v1.StandingLimit.limit:type_name -> ringfleet.peer.v1.CallLimit
+	70, // 81: ringfleet.peer.v1.CallOrder.end:type_name -> ringfleet.peer.v1.LegEnd
+	83, // 82: ringfleet.peer.v1.CallGroup.members:type_name -> ringfleet.peer.v1.CallMember
+	84, // 83: ringfleet.peer.v1.CallGroup.earlier:type_name -> ringfleet.peer.v1.CallTally
+	84, // 84: ringfleet.peer.v1.CallMember.earlier:type_name -> ringfleet.peer.v1.CallTally
+	82, // 85: ringfleet.peer.v1.CallClaim.group:type_name -> ringfleet.peer.v1.CallGroup
+	82, // 86: ringfleet.peer.v1.CallListing.group:type_name -> ringfleet.peer.v1.CallGroup
+	87, // [87:87] is the sub-list for method output_type
+	87, // [87:87] is the sub-list for method input_type
+	87, // [87:87] is the sub-list for extension type_name
+	87, // [87:87] is the sub-list for extension extendee
+	0,  // [0:87] is the sub-list for field type_name
 }
 
 func init() { file_ringfleet_peer_v1_peer_proto_init() }
@@ -8885,28 +9118,28 @@ func file_ringfleet_peer_v1_peer_proto_init() {
 	}
 	file_ringfleet_peer_v1_peer_proto_msgTypes[16].OneofWrappers = []any{}
 	file_ringfleet_peer_v1_peer_proto_msgTypes[24].OneofWrappers = []any{}
-	file_ringfleet_peer_v1_peer_proto_msgTypes[25].OneofWrappers = []any{
+	file_ringfleet_peer_v1_peer_proto_msgTypes[28].OneofWrappers = []any{
 		(*Events_Copy)(nil),
 		(*Events_Held)(nil),
 		(*Events_Delivered)(nil),
 	}
-	file_ringfleet_peer_v1_peer_proto_msgTypes[30].OneofWrappers = []any{}
-	file_ringfleet_peer_v1_peer_proto_msgTypes[35].OneofWrappers = []any{
+	file_ringfleet_peer_v1_peer_proto_msgTypes[33].OneofWrappers = []any{}
+	file_ringfleet_peer_v1_peer_proto_msgTypes[38].OneofWrappers = []any{
 		(*GossipMessage_Probe)(nil),
 		(*GossipMessage_ProbeAnswer)(nil),
 		(*GossipMessage_Connections)(nil),
 		(*GossipMessage_Ping)(nil),
 		(*GossipMessage_Pong)(nil),
 	}
-	file_ringfleet_peer_v1_peer_proto_msgTypes[43].OneofWrappers = []any{
+	file_ringfleet_peer_v1_peer_proto_msgTypes[46].OneofWrappers = []any{
 		(*HomeMessage_Register)(nil),
 		(*HomeMessage_Registered)(nil),
 		(*HomeMessage_Sync)(nil),
 	}
-	file_ringfleet_peer_v1_peer_proto_msgTypes[48].OneofWrappers = []any{}
-	file_ringfleet_peer_v1_peer_proto_msgTypes[49].OneofWrappers = []any{}
 	file_ringfleet_peer_v1_peer_proto_msgTypes[51].OneofWrappers = []any{}
-	file_ringfleet_peer_v1_peer_proto_msgTypes[54].OneofWrappers = []any{
+	file_ringfleet_peer_v1_peer_proto_msgTypes[52].OneofWrappers = []any{}
+	file_ringfleet_peer_v1_peer_proto_msgTypes[54].OneofWrappers = []any{}
+	file_ringfleet_peer_v1_peer_proto_msgTypes[57].OneofWrappers = []any{
 		(*CallEnvelope_Sync)(nil),
 		(*CallEnvelope_Text)(nil),
 		(*CallEnvelope_PeerText)(nil),
@@ -8916,14 +9149,14 @@ func file_ringfleet_peer_v1_peer_proto_init() {
 		(*CallEnvelope_Claim)(nil),
 		(*CallEnvelope_Limit)(nil),
 	}
-	file_ringfleet_peer_v1_peer_proto_msgTypes[55].OneofWrappers = []any{}
+	file_ringfleet_peer_v1_peer_proto_msgTypes[58].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_ringfleet_peer_v1_peer_proto_rawDesc), len(file_ringfleet_peer_v1_peer_proto_rawDesc)),
 			NumEnums:      11,
-			NumMessages:   75,
+			NumMessages:   78,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -11,6 +11,7 @@ import (
 	"github.com/ringfleet/ringfleet/internal/replica/outcomes"
 	"github.com/ringfleet/ringfleet/internal/rpc"
 	"github.com/ringfleet/ringfleet/internal/rpc/apierror"
+	"github.com/ringfleet/ringfleet/internal/wire"
 	"github.com/ringfleet/ringfleet/internal/wire/peerwire"
 	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/messages/apipb"
@@ -108,7 +109,7 @@ func invitationOf(v *invitation.View, now invitation.Time) *apipb.Invitation {
 		ChannelId: v.Terms.ChannelID, CalleeOffline: v.CalleeOffline, Group: v.Terms.Group,
 		CallerName: v.Terms.Profile.Name, CallerPicture: v.Terms.Profile.Picture,
 		CalleeName: v.CalleeProfile.Name, CalleePicture: v.CalleeProfile.Picture,
-		Video: v.Terms.Video, Missed: v.Stage == invitation.Ended && outcomes.MissedView(v),
+		Video: v.Terms.Video, Missed: v.Stage == invitation.Ended && outcomes.MissedView(v), Team: outcomes.IsTeam(v.Terms),
 	}
 	if v.Stage != invitation.Ended && v.Deadline > now {
 		out.RemainingMs = rpc.DurationMs(v.Deadline.Sub(now))
@@ -123,7 +124,7 @@ func outcomeOf(o *outcomes.Outcome) *apipb.Invitation {
 		LocalState: clientpb.LocalInvitationState(o.Local), LocalError: clientpb.LocalInvitationError(o.Code),
 		Reason: clientpb.Reason(o.Reason), Outcome: apipb.Outcome(o.Outcome), ChannelId: o.ChannelID, Group: o.Group,
 		EndedTimeMs: uint64(max(o.Ended/1_000, 0)), RangTimeMs: uint64(max(o.Rang/1_000, 0)),
-		Video: o.Video, Missed: o.Missed(),
+		Video: o.Video, Missed: o.Missed(), Team: o.Team, Members: wire.MemberMessages(o.Members()),
 		CallerName: o.CallerProfile.Name, CallerPicture: o.CallerProfile.Picture,
 		CalleeName: o.CalleeProfile.Name, CalleePicture: o.CalleeProfile.Picture,
 	}

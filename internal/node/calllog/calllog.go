@@ -10,6 +10,7 @@ import (
 	"github.com/ringfleet/ringfleet/internal/node/replication"
 	"github.com/ringfleet/ringfleet/internal/node/storage"
 	"github.com/ringfleet/ringfleet/internal/replica"
+	"github.com/ringfleet/ringfleet/internal/replica/outcomes"
 	"github.com/ringfleet/ringfleet/internal/rpc"
 	"github.com/ringfleet/ringfleet/invitation"
 )
@@ -36,12 +37,13 @@ type Config struct {
 
 // Log is the call log on one node. Make it with [New], and call [Log.Connect] before the first query.
 type Log struct {
-	config  Config
-	group   *replication.Group
-	nodes   *rpc.Nodes
-	marks   *replica.Table[int64] // by user, in Unix milliseconds
-	ends    ends
-	waiting chan struct{} // has an element for each query that waits
+	config   Config
+	group    *replication.Group
+	nodes    *rpc.Nodes
+	outcomes *outcomes.Store
+	marks    *replica.Table[int64] // by user, in Unix milliseconds
+	ends     ends
+	waiting  chan struct{} // has an element for each query that waits
 }
 
 // New returns a call log.
@@ -98,7 +100,10 @@ func (l *Log) Recent(ctx context.Context, user invitation.User, token string) (p
 		return slices.IndexFunc(page.Calls, func(c invitation.PastCall) bool { return c.ID == e.id })
 	}
 	l.await(ctx, latest, recordLag, read, func(e end) bool {
-		return !e.hasOutcome || index(e) >= 0 || slices.Contains(hidden, e.id)
+		if i := index(e); i >= 0 { // the members of a group come with its talk time
+			return !e.inGroup || page.Calls[i].Talk > 0
+		}
+		return !e.hasOutcome || slices.Contains(hidden, e.id)
 	})
 	for _, e := range latest { // the other side's node writes the talk time, up to some seconds later
 		if i := index(e); i >= 0 && page.Calls[i].Accepted && page.Calls[i].Talk == 0 {

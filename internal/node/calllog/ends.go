@@ -22,6 +22,7 @@ type end struct {
 	talk        time.Duration
 	hasOutcome  bool // the device was told the outcome of the invitation
 	mayBeMissed bool
+	inGroup     bool // the user has talked in a group call
 }
 
 // ends has the latest ends of each user. A device learns of an end before the outcomes and the history do, and an app
@@ -45,6 +46,7 @@ func (l *Log) ToDevice(conn uint64, down *invitation.Down) {
 		e = end{id: n.ID, hasOutcome: true, mayBeMissed: n.Reason != invitation.NoReason}
 	case down.Talk != nil && down.Talk.View != nil && down.Talk.View.End != nil:
 		e = end{id: down.Talk.View.ID, talk: down.Talk.View.End.Talk}
+		e.inGroup = down.Talk.View.Roster != nil && e.talk > 0
 	}
 	if e.id.IsZero() || !e.mayBeMissed && !l.config.Storage.KeepsHistory() {
 		return
@@ -71,6 +73,7 @@ func (s *ends) add(user invitation.User, e end) {
 		o := &list[i]
 		o.talk, o.hasOutcome = max(o.talk, e.talk), o.hasOutcome || e.hasOutcome
 		o.mayBeMissed = o.mayBeMissed || e.mayBeMissed
+		o.inGroup = o.inGroup || e.inGroup
 		return
 	}
 	if len(list) == endsPerUser {

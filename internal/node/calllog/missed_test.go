@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/ringfleet/ringfleet/client"
+	"github.com/ringfleet/ringfleet/internal/verify/testnode"
 	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/invitation/session"
 )
@@ -276,4 +277,54 @@ func TestLinkSaysWhetherALoginDisplaces(t *testing.T) {
 			s.t.Errorf("with a connected device: %v", got)
 		}
 	}})
+}
+
+func TestAnAppWithoutGroupsMissesAnAdd(t *testing.T) {
+	// group returns Zoë's call with carol.
+	group := func(s *scene) *client.Call {
+		zoe, carol := s.withGroups("zoe"), s.withGroups("carol")
+		call, err := zoe.Call(s.ctx, s.user("carol"), client.CallOptions{})
+		must(s.t, err)
+		must(s.t, s.rings(carol).Accept(s.ctx, ""))
+		s.await("Zoë can add", true, func() any { return call.CanAdd() })
+		return call
+	}
+	underBothPolicies(t, map[string]func(*scene){
+		"on the only device": func(s *scene) {
+			bob := s.online("bob")
+			timers := invitation.Timers{NoResponse: 3 * time.Second}
+			_, err := group(s).Add(s.ctx, s.user("bob"), client.CallOptions{Timers: timers})
+			must(s.t, err)
+			s.await("missed calls", 1, func() any { return len(s.missed(bob)) })
+			s.await("recent calls", true, func() any {
+				calls := s.recent(bob)
+				return len(calls) == 1 && calls[0].Missed
+			})
+			s.await("a push", true, func() any {
+				pushes := s.mock.Requests(s.token)
+				return len(pushes) > 0 && pushes[len(pushes)-1].Payload.Missed
+			})
+			if members := s.missed(bob)[0].Members; members == nil || len(*members) != 2 || len(bob.incoming) > 0 {
+				s.t.Errorf("the members are %v, and the app has rung %d times", members, len(bob.incoming))
+			}
+		},
+		"beside another device": func(s *scene) {
+			if s.policy == session.Single {
+				return
+			}
+			testnode.Dial(s.t, s.nodes[1], client.Options{
+				User: s.user("bob"), OnCall: func(*client.Call) { s.t.Error("the app without groups rings") },
+			})
+			other, call := s.withGroups("bob"), group(s)
+			added := make(chan client.Answer, 1)
+			go func() {
+				answer, _ := call.Add(s.ctx, s.user("bob"), client.CallOptions{})
+				added <- answer
+			}()
+			must(s.t, s.rings(other).Accept(s.ctx, ""))
+			if answer := <-added; !answer.Accepted() {
+				s.t.Errorf("Zoë got %+v", answer)
+			}
+		},
+	})
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/ringfleet/ringfleet/internal/node/replication"
 	"github.com/ringfleet/ringfleet/internal/node/storage"
 	"github.com/ringfleet/ringfleet/internal/replica"
+	"github.com/ringfleet/ringfleet/internal/replica/outcomes"
 	"github.com/ringfleet/ringfleet/internal/rpc"
 	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/messages/peerpb"
@@ -27,9 +28,9 @@ const (
 	clockSlack = 2 * time.Second
 )
 
-// Connect replicates the marks, and registers their handler.
-func (l *Log) Connect(g *replication.Group, nodes *rpc.Nodes) {
-	l.group, l.nodes = g, nodes
+// Connect replicates the marks, and registers the handlers. inMemory has this node's outcomes.
+func (l *Log) Connect(g *replication.Group, nodes *rpc.Nodes, inMemory *outcomes.Store) {
+	l.group, l.nodes, l.outcomes = g, nodes, inMemory
 	l.marks = replication.NewTable(g, replication.Spec[int64]{
 		Name:   "seen",
 		Encode: func(ms int64) ([]byte, error) { return strconv.AppendInt(nil, ms, 10), nil },
@@ -39,6 +40,7 @@ func (l *Log) Connect(g *replication.Group, nodes *rpc.Nodes) {
 		Holders: func(e *replica.Entry[int64]) []string { return l.holders(invitation.User(e.Key)) },
 	})
 	rpc.Handle(nodes, rpc.RaiseSeen, l.raiseHere, rpc.Idempotent)
+	rpc.Handle(nodes, rpc.NoteEntry, l.noteEntry, rpc.Idempotent)
 }
 
 // holders returns the nodes that keep a user's mark, the owner first.

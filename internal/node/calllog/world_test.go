@@ -166,6 +166,15 @@ func (s *scene) login(at client.Carrier, name string, profile invitation.Profile
 	return d
 }
 
+// withGroups logs a new device of a user in, whose app knows groups.
+func (s *scene) withGroups(name string) *device {
+	d := &device{incoming: make(chan *client.Call, 9)}
+	d.Client = testnode.Dial(s.t, s.nodes[0], client.Options{
+		User: s.user(name), Groups: true, OnCall: func(c *client.Call) { d.incoming <- c },
+	})
+	return d
+}
+
 // online logs a new device of a user in, on another node than Zoë's.
 func (s *scene) online(name string) *device {
 	return s.login(s.nodes[1], name, invitation.Profile{Name: name})

@@ -102,7 +102,7 @@ func (s *Source) Happened(kind invitation.EventKind, stage homes.Stage, final bo
 		Kind: kind, ID: terms.ID, At: s.config.WallClock().UnixMicro(), Caller: terms.Caller, CallerDevice: terms.Device,
 		Callee: terms.Callee, CalleeDevice: v.Chosen, ChannelID: terms.ChannelID, Group: terms.Group,
 		Recovered: stage.Recovered, CallerProfile: terms.Profile, CalleeProfile: v.CalleeProfile,
-		Video: terms.Video, Separate: terms.Separate(), Interrupts: terms.Important,
+		Video: terms.Video, Separate: terms.Separate(), Interrupts: terms.Important, Team: outcomes.IsTeam(terms),
 	}
 	if s.config.Events.Content {
 		e.Content = terms.Content
@@ -111,6 +111,14 @@ func (s *Source) Happened(kind invitation.EventKind, stage homes.Stage, final bo
 		if g := ticket.ParseGroup(terms.Adds.Seats); g != nil {
 			e.GroupCall = &invitation.GroupCall{ID: g.ID, Caller: g.Caller, Callee: g.Callee}
 		}
+	}
+	if r := outcomes.RosterOf(terms); r != nil {
+		e.Others = outcomes.Others(r, terms.Caller)
+		users := make([]invitation.User, len(r.Members))
+		for i := range users {
+			users[i] = r.Members[i].User
+		}
+		e.MemberHashes = outcomes.MemberHashes(r.ID, users)
 	}
 	switch kind {
 	case invitation.EventEnded:
@@ -186,6 +194,7 @@ func (s *Source) memberEvent(m *call.MemberEvent) *invitation.Event {
 		e.Correction, e.Unconfirmed = m.Quality.Correction, m.Quality.Unconfirmed
 		e.Member.Together = &invitation.Together{Talk: m.Together, Estimated: m.Quality.Estimated}
 		e.Member.Quality = m.MediaQuality
+		e.MemberHashes = outcomes.MemberHashes(c.ID, m.Met)
 	}
 	return e
 }

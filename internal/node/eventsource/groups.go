@@ -2,11 +2,11 @@ package eventsource
 
 import (
 	"context"
-	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
 
+	"github.com/ringfleet/ringfleet/internal/replica/outcomes"
 	"github.com/ringfleet/ringfleet/internal/rpc"
 	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/messages/apipb"
@@ -101,9 +101,16 @@ func (s *Source) lookUpGroup(k groupKey, retries int) {
 func (s *Source) groupEvent(g *apipb.Group) *invitation.Event {
 	var decisive *apipb.Invitation
 	result := new(invitation.GroupResult)
-	failed := slices.ContainsFunc(g.GetInvitations(), func(i *apipb.Invitation) bool {
-		return rpc.Outcome(i).FailsTeam()
-	})
+	var sequel outcomes.Sequel
+	for _, i := range g.GetInvitations() {
+		sequel.Team = append(sequel.Team, *rpc.Outcome(i))
+	}
+	missed := func(i *apipb.Invitation) bool {
+		o := rpc.Outcome(i)
+		o.SetMissed(i.GetMissed())
+		o.Revise(sequel)
+		return o.Missed()
+	}
 	for _, i := range g.GetInvitations() {
 		id, err := invitation.ParseID(i.GetId())
 		if err != nil || i.GetStage() != apipb.Stage_STAGE_ENDED {
@@ -113,7 +120,7 @@ func (s *Source) groupEvent(g *apipb.Group) *invitation.Event {
 			ID: id, Callee: invitation.User(i.GetCallee()), CalleeDevice: invitation.Device(i.GetCalleeDevice()),
 			Outcome: invitation.Outcome(i.GetOutcome()), Local: invitation.LocalState(i.GetLocalState()),
 			Code: invitation.LocalError(i.GetLocalError()), Reason: invitation.Reason(i.GetReason()),
-			Missed: i.GetMissed() || failed && invitation.Reason(i.GetReason()) == invitation.AnsweredElsewhere,
+			Missed: missed(i),
 		})
 		accepted := func(i *apipb.Invitation) bool { return i.GetOutcome() == apipb.Outcome_OUTCOME_ACCEPTED }
 		if decisive == nil || !accepted(decisive) && (accepted(i) || i.GetEndedTimeMs() > decisive.GetEndedTimeMs()) {
@@ -130,7 +137,7 @@ func (s *Source) groupEvent(g *apipb.Group) *invitation.Event {
 		Callee: invitation.User(decisive.GetCallee()), CalleeDevice: invitation.Device(decisive.GetCalleeDevice()),
 		ChannelID: decisive.GetChannelId(), Group: g.GetKey(), Outcome: invitation.Outcome(decisive.GetOutcome()),
 		Local: invitation.LocalState(decisive.GetLocalState()), Code: invitation.LocalError(decisive.GetLocalError()),
-		Reason: invitation.Reason(decisive.GetReason()), GroupResult: result, Missed: decisive.GetMissed(),
+		Reason: invitation.Reason(decisive.GetReason()), GroupResult: result, Missed: missed(decisive),
 		Video: o.Video, CallerProfile: o.CallerProfile, CalleeProfile: o.CalleeProfile,
 	}
 }

@@ -20,6 +20,7 @@ func (p *Pushes) Missed(o *outcomes.Outcome) {
 	}
 	terms := &invitation.Terms{
 		ID: o.ID, Caller: o.Caller, Callee: o.Callee, ChannelID: o.ChannelID, Profile: o.CallerProfile, Video: o.Video,
+		Adds: &invitation.Addition{Roster: o.Roster},
 	}
 	e := &event{kind: invitation.EventClose, terms: terms, at: time.Now(), close: newPayload(push.Close, terms)}
 	e.close.Reason, e.close.Missed = o.MissedCall("").Reason.String(), true

@@ -1,11 +1,13 @@
 package pushes
 
 import (
+	"slices"
 	"time"
 
 	"github.com/ringfleet/ringfleet/actors/homes"
 	"github.com/ringfleet/ringfleet/internal/replica/outcomes"
 	"github.com/ringfleet/ringfleet/invitation"
+	"github.com/ringfleet/ringfleet/invitation/facts"
 	"github.com/ringfleet/ringfleet/push"
 )
 
@@ -18,9 +20,11 @@ type event struct {
 	seen    []invitation.Device // the devices that have acknowledged the invitation over a connection
 
 	// The other fields are set for EventClose.
-	close   push.Payload
-	chosen  invitation.Device // the device that has answered
-	guessed bool              // the invitation may have had another outcome on another node
+	close  push.Payload
+	chosen invitation.Device // the device that has answered
+	// unnoticed is set if the call is missed, and no connected device has shown it. Only a push can then tell the user.
+	unnoticed bool
+	guessed   bool // the invitation may have had another outcome on another node
 }
 
 // Happened implements homes.Events. It only passes a message to an actor.
@@ -32,12 +36,22 @@ func (p *Pushes) Happened(kind invitation.EventKind, s homes.Stage, _ bool) {
 	case kind == invitation.EventRinging && s.OfflineKnown:
 		p.invitations.TellLive(terms.ID, newEvent(kind, &s))
 	case kind != invitation.EventClose:
+	case isUnnoticed(&s):
+		p.tell(push.Close, terms, newEvent(kind, &s))
 	case (s.OfflineKnown || p.config.AllDevices) && p.invitations.TellLive(terms.ID, newEvent(kind, &s)):
 	case s.View.Reason == invitation.CalleeBusy:
 		p.notSent(subject{kind: push.Ring, terms: terms}, busy)
 	case s.OfflineKnown && !s.Guessed: // the invitation has come from another node, which may have sent rings
 		p.tell(push.Close, terms, newEvent(kind, &s))
 	}
+}
+
+// isUnnoticed returns [event.unnoticed] for an invitation that has stopped ringing. A busy user is not disturbed.
+func isUnnoticed(s *homes.Stage) bool {
+	if s.Guessed || s.Facts == nil || s.View.Reason == invitation.CalleeBusy || !outcomes.MissedView(&s.View) {
+		return false
+	}
+	return !slices.ContainsFunc(s.Facts.Recipients, func(r facts.Recipient) bool { return r.Seen && !r.Place.Lost })
 }
 
 // Arrived takes over the pushes of an invitation that has come from another node.
@@ -77,6 +91,9 @@ func newEvent(kind invitation.EventKind, s *homes.Stage) *event {
 		e.close, e.chosen, e.guessed = newPayload(push.Close, e.terms), s.View.Chosen, s.Guessed || s.Facts.Caller.Lost
 		e.close.Reason = why.String()
 		e.close.Missed = outcomes.MissedView(&s.View)
+		if e.unnoticed = isUnnoticed(s); e.unnoticed {
+			e.seen, e.chosen = nil, ""
+		}
 	}
 	return e
 }
@@ -85,6 +102,7 @@ func newPayload(kind push.Kind, t *invitation.Terms) push.Payload {
 	return push.Payload{
 		Kind: kind, Invitation: t.ID.String(), CallUUID: t.ID.CallUUID(), Caller: t.Caller, Callee: t.Callee,
 		ChannelID: t.ChannelID, CallerName: t.Profile.Name, CallerPicture: t.Profile.Picture, Video: t.Video,
+		Others: outcomes.Others(outcomes.RosterOf(t), t.Caller),
 	}
 }
 

@@ -38,6 +38,7 @@ type invitationActor struct {
 	ownership
 
 	chosen  bool // targets is complete
+	limited bool // the caller has woken this callee too often
 	targets []*target
 
 	looking     bool      // a lookup is queued or running
@@ -134,6 +135,9 @@ func (inv *invitationActor) onEvent(e *event, now time.Time) {
 		return
 	}
 	isNew, first := inv.until.IsZero(), inv.ring == nil
+	if e.unnoticed && inv.hasHeldBack() {
+		inv.searchAgain()
+	}
 	inv.seen = e.seen
 	switch {
 	case e.kind == invitation.EventClose:
@@ -149,12 +153,30 @@ func (inv *invitationActor) onEvent(e *event, now time.Time) {
 		}
 	}
 	if first && !inv.terms.Important && !inv.pushes.rates.allow(inv.terms.Caller, inv.terms.Callee, now) {
+		inv.limited = true
 		inv.giveUp(rateLimited)
 	}
 	if inv.end != nil && !inv.moved {
 		inv.giveUp(ended)
 	}
 	inv.updateTargets(now)
+}
+
+// hasHeldBack reports whether the actor has rung no device, either because its lookup was not complete or because a
+// connected device showed the call.
+func (inv *invitationActor) hasHeldBack() bool {
+	if inv.limited || slices.ContainsFunc(inv.targets, func(t *target) bool { return t.rung || t.canceled != nil }) {
+		return false
+	}
+	return !inv.chosen || len(inv.seen) > 0
+}
+
+// searchAgain makes the close go to each device that a ring would reach now.
+func (inv *invitationActor) searchAgain() {
+	for _, t := range inv.targets {
+		inv.cancel(t, ended)
+	}
+	inv.chosen, inv.targets, inv.moved = false, nil, true
 }
 
 // extend keeps the actor for as long as its invitation may live. The stage Ringing may begin until the event expires.

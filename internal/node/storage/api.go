@@ -66,10 +66,11 @@ func recordMessage(r *store.Record, user invitation.User) *apipb.HistoryRecord {
 			Stage: apipb.Stage_STAGE_ENDED, Outcome: apipb.Outcome(r.Outcome), Reason: clientpb.Reason(r.Reason),
 			LocalState: clientpb.LocalInvitationState(r.Local), LocalError: clientpb.LocalInvitationError(r.LocalCode),
 			SentTimeMs: rpc.TimeMs(r.Sent), EndedTimeMs: rpc.TimeMs(r.Ended), Video: r.Video, Missed: r.Unanswered,
+			Team:       r.Team,
 			CallerName: r.CallerProfile.Name, CallerPicture: r.CallerProfile.Picture,
 			CalleeName: r.CalleeProfile.Name, CalleePicture: r.CalleeProfile.Picture,
 		},
-		Unanswered: r.Unanswered, RingMs: rpc.DurationMs(r.Ring), Merged: r.Merged,
+		Unanswered: r.Unanswered, RingMs: rpc.DurationMs(r.Ring), Merged: r.Merged, Members: wire.MemberMessages(r.Members),
 		CallerQuality: wire.QualityMessage(r.CallerQuality), CalleeQuality: wire.QualityMessage(r.CalleeQuality),
 	}
 	if !r.CallID.IsZero() {

@@ -36,7 +36,9 @@ func (s *Storage) WithSink(config events.Config) events.Config {
 		config.MaxAge = min(config.MaxAge, s.config.Retention)
 		config.Sinks = append(slices.Clip(config.Sinks), events.SinkConfig{
 			Name: "store", Sink: sink{s.config.Store},
-			Kinds:    []invitation.EventKind{invitation.EventEnded, invitation.EventCallEnded, invitation.EventMemberLeft},
+			Kinds: []invitation.EventKind{
+				invitation.EventEnded, invitation.EventCallEnded, invitation.EventMemberJoined, invitation.EventMemberLeft,
+			},
 			Parallel: 2,
 			Longest:  5 * time.Second, // bounds the pause after an outage
 		})
@@ -118,10 +120,12 @@ func (s *Storage) missed(
 func missedCall(r *store.Record, device invitation.Device) invitation.MissedCall {
 	o := outcomes.Outcome{
 		ID: r.ID, Caller: r.Caller, CalleeDevice: r.CalleeDevice, ChannelID: r.ChannelID, Outcome: r.Outcome,
-		Reason: r.Reason, Unattended: r.Unanswered, Ended: r.Ended.UnixMicro(), CallerProfile: r.CallerProfile,
-		Video: r.Video,
+		Reason: r.Reason, Ended: r.Ended.UnixMicro(), CallerProfile: r.CallerProfile, Video: r.Video,
 	}
-	return o.MissedCall(device)
+	o.SetMissed(r.Unanswered)
+	c := o.MissedCall(device)
+	c.Members = r.Members
+	return c
 }
 
 // merged returns the newest calls of both lists. If a call is in both, the entry in recent wins.

@@ -22,7 +22,7 @@ func (s *Storage) Recent(
 		c := invitation.PastCall{
 			ID: r.ID, Side: invitation.Caller, Peer: r.Callee, ChannelID: r.ChannelID, Group: r.Group,
 			Accepted: r.Outcome == invitation.Accepted, Reason: r.Reason, Ended: r.Ended,
-			PeerProfile: r.CalleeProfile, Video: r.Video,
+			PeerProfile: r.CalleeProfile, Video: r.Video, Members: r.Members,
 		}
 		if r.Callee == user {
 			c.Side, c.Peer, c.PeerProfile, c.Missed = invitation.Callee, r.Caller, r.CallerProfile, r.Unanswered

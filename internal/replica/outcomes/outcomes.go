@@ -29,12 +29,16 @@ type Outcome struct {
 	Reason       invitation.Reason
 	Replied      bool // a device had accepted or refused; CalleeDevice is empty if the caller then canceled
 	Unattended   bool // see [invitation.View.Unattended]; also set for the other callees of such a call
+	Attended     bool // a colleague has talked, or the callee has entered the call later; see [Outcome.Revise]
+	Team         bool // see [IsTeam]
 	Video        bool
 	Sent         int64 // Unix microseconds; 0: not known
 	Rang         int64 // when a device first showed it, in the same unit; 0 if unknown or never
 	Ended        int64 // when the first node stored the outcome, in the same unit
 
 	CallerProfile, CalleeProfile invitation.Profile
+	// Roster is the group call into which the invitation has led, when the callee was called; nil: none. It is immutable.
+	Roster *invitation.Roster
 }
 
 // User returns the user of the outcome's side.
@@ -58,7 +62,7 @@ func Of(user invitation.User, v *invitation.View, sent, now time.Time) Outcome {
 		ID: v.Terms.ID, Side: invitation.Callee, Caller: v.Terms.Caller, CallerDevice: v.Terms.Device, Callee: v.Terms.Callee,
 		CalleeDevice: v.Chosen, ChannelID: v.Terms.ChannelID, Group: v.Terms.Group, Outcome: v.Outcome, Sent: micro(sent),
 		Ended: micro(now), Unattended: v.Unattended, Video: v.Terms.Video,
-		CallerProfile: v.Terms.Profile, CalleeProfile: v.CalleeProfile,
+		CallerProfile: v.Terms.Profile, CalleeProfile: v.CalleeProfile, Team: IsTeam(v.Terms), Roster: RosterOf(v.Terms),
 	}
 	if user == v.Terms.Caller {
 		o.Side = invitation.Caller
@@ -69,16 +73,19 @@ func Of(user invitation.User, v *invitation.View, sent, now time.Time) Outcome {
 
 // order implements replica.Config.Order. Of two equally strong outcomes, the invitation's own outcome wins over the
 // outcome from a callee's home, which does not know when the invitation was sent. After that the earlier outcome wins.
-// The correction of [Store.MissTeam] wins over its original.
+// The result of [Outcome.Revise] wins over its original.
 func order(a, b *Outcome) int {
-	unattended := func(o *Outcome) int {
-		if o.Unattended {
+	revision := func(o *Outcome) int {
+		switch {
+		case o.Attended:
+			return 2
+		case o.Unattended:
 			return 1
 		}
 		return 0
 	}
 	return cmp.Or(cmp.Compare(strength.Of(a.Outcome, a.Reason), strength.Of(b.Outcome, b.Reason)),
-		cmp.Compare(min(a.Sent, 1), min(b.Sent, 1)), cmp.Compare(b.Ended, a.Ended), unattended(a)-unattended(b))
+		cmp.Compare(min(a.Sent, 1), min(b.Sent, 1)), cmp.Compare(b.Ended, a.Ended), revision(a)-revision(b))
 }
 
 // micro returns a time in Unix microseconds; 0 for the zero time.

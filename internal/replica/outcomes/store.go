@@ -22,6 +22,8 @@ const (
 	batchInterval = time.Second / 4
 	// outcomeBytes is the size of an encoded outcome without its names.
 	outcomeBytes = 96
+	// memberBytes is the same for a member.
+	memberBytes = 10
 )
 
 // Config configures a [Store].
@@ -30,9 +32,9 @@ type Config struct {
 	Max       int              // the limit for all outcomes; above it the oldest are removed; default 100,000
 	PerUser   int              // the same limit for the outcomes of one user; default 1,000
 	WallClock func() time.Time // the default is time.Now
-	// TeamFailed, if set, is called in its own goroutine a second after the store has received an outcome that fulfills
-	// [Outcome.FailsTeam]. By then the outcomes of the other callees have arrived.
-	TeamFailed func(winner *Outcome)
+	// TeamAnswered, if set, is called in its own goroutine a second after the store has received the outcome of the
+	// callee who has stopped the ringing of a group. By then the outcomes of the other callees have arrived.
+	TeamAnswered func(winner *Outcome)
 	// NewTable makes the table that has the outcomes, for the caller's side, by invitation id. It adds what is needed
 	// to reach other nodes. The default is a table on this node only.
 	NewTable func(replica.Config[*Outcome]) *replica.Table[*Outcome]
@@ -65,11 +67,21 @@ func New(config Config) *Store {
 	s.table = config.NewTable(replica.Config[*Outcome]{
 		Max: config.Max, Interval: batchInterval, Order: order, Added: s.added, Removed: s.removed,
 		Size: func(o *Outcome) int {
-			return outcomeBytes + len(o.Caller) + len(o.Callee) + len(o.ChannelID) + len(o.Group) +
+			return outcomeBytes + rosterBytes(o.Roster) + len(o.Caller) + len(o.Callee) + len(o.ChannelID) + len(o.Group) +
 				len(o.CallerProfile.Name) + len(o.CallerProfile.Picture) + len(o.CalleeProfile.Name) + len(o.CalleeProfile.Picture)
 		},
 	})
 	return s
+}
+
+func rosterBytes(r *invitation.Roster) (n int) {
+	if r == nil {
+		return 0
+	}
+	for i := range r.Members {
+		n += len(r.Members[i].User) + len(r.Members[i].Profile.Name) + memberBytes
+	}
+	return n + len(r.ID)
 }
 
 // Entry returns the entry of an outcome in the table.
@@ -85,8 +97,9 @@ func (s *Store) Add(o Outcome) { s.table.Put(s.Entry(&o)) }
 
 // added implements replica.Config.Added.
 func (s *Store) added(o *Outcome) {
-	if s.config.TeamFailed != nil && o.FailsTeam() {
-		time.AfterFunc(time.Second, func() { s.config.TeamFailed(o) })
+	decidesTeam := o.failsTeam() || o.Team && o.talked()
+	if s.config.TeamAnswered != nil && decidesTeam {
+		time.AfterFunc(time.Second, func() { s.config.TeamAnswered(o) })
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -123,20 +136,33 @@ func (s *Store) removed(o *Outcome, cause replica.Cause) {
 	}
 }
 
-// MissTeam marks the call as missed for the callees of a failed group. It returns the outcomes that it has changed.
-func (s *Store) MissTeam(winner *Outcome) []Outcome {
-	others := s.List(func(o *Outcome) bool {
-		return o.Side == invitation.Caller && o.Group == winner.Group && o.Reason == invitation.AnsweredElsewhere &&
-			!o.Unattended
+// ReviseTeam revises the outcomes of a group after one callee has answered. It returns those that it has changed.
+func (s *Store) ReviseTeam(winner *Outcome) []Outcome {
+	team := s.List(func(o *Outcome) bool {
+		return o.Side == invitation.Caller && o.Group == winner.Group
 	}, winner.Caller, Point{}, s.config.PerUser)
-	for i := range others {
-		others[i].Unattended = true
-		s.Add(others[i])
-	}
-	return others
+	return s.revise(team, Sequel{Team: team})
 }
 
-// Erase removes the outcomes of a user's invitations from this node.
+// Entered revises the outcomes of a user who has entered a group call at the given time, in Unix milliseconds.
+func (s *Store) Entered(user invitation.User, call invitation.ID, at int64) {
+	rings := s.List(func(o *Outcome) bool {
+		return o.Unanswered() && o.Roster != nil && o.Roster.ID == call
+	}, user, Point{}, s.config.PerUser)
+	s.revise(rings, Sequel{Entered: at})
+}
+
+func (s *Store) revise(list []Outcome, sequel Sequel) (changed []Outcome) {
+	for _, o := range list {
+		if o.Revise(sequel) {
+			s.Add(o)
+			changed = append(changed, o)
+		}
+	}
+	return changed
+}
+
+// Erase removes the outcomes of a user's invitations from this node, and the user from the members of other outcomes.
 func (s *Store) Erase(user invitation.User) {
 	ofUser := func(e *replica.Entry[*Outcome]) bool { return e.Value.Caller == user || e.Value.Callee == user }
 	for _, e := range s.table.Select(ofUser) {
@@ -144,6 +170,17 @@ func (s *Store) Erase(user invitation.User) {
 		s.keepID(e.Value)
 		s.mu.Unlock()
 		s.table.Remove(e.Key)
+	}
+	isUser := func(m invitation.Member) bool { return m.User == user }
+	listsUser := func(e *replica.Entry[*Outcome]) bool {
+		return e.Value.Roster != nil && slices.ContainsFunc(e.Value.Roster.Members, isUser)
+	}
+	for _, e := range s.table.Select(listsUser) {
+		o, roster := *e.Value, *e.Value.Roster
+		roster.Members = slices.DeleteFunc(slices.Clone(roster.Members), isUser)
+		o.Roster = &roster
+		s.table.Remove(e.Key)
+		s.Add(o)
 	}
 }
 

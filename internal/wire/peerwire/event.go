@@ -146,6 +146,7 @@ func eventMessage(e *events.Undelivered) *peerpb.Event {
 		Unattended: e.Unattended, Missed: e.Missed, DecidedUs: e.Decided,
 		Estimated: e.Estimated, Correction: e.Correction, UnconfirmedUs: microseconds(e.Unconfirmed), Media: uint32(e.Media),
 		CallerQuality: wire.EncodeQuality(e.CallerQuality), CalleeQuality: wire.EncodeQuality(e.CalleeQuality),
+		Team: e.Team, Others: uint32(e.Others), MemberHashes: e.MemberHashes,
 	}
 	if c := e.GroupCall; c != nil {
 		p.GroupCall = &peerpb.EventCall{Id: c.ID[:], Caller: string(c.Caller), Callee: string(c.Callee)}
@@ -206,6 +207,8 @@ func event(p *peerpb.Event) (*events.Undelivered, error) {
 	e.Unattended, e.Missed, e.Decided = p.GetUnattended(), p.GetMissed(), p.GetDecidedUs()
 	e.Estimated, e.Correction, e.Unconfirmed = p.GetEstimated(), p.GetCorrection(), duration(p.GetUnconfirmedUs())
 	e.CallerQuality, e.CalleeQuality = wire.DecodeQuality(p.GetCallerQuality()), wire.DecodeQuality(p.GetCalleeQuality())
+	e.Team, e.MemberHashes = p.GetTeam(), p.GetMemberHashes()
+	e.Others = int(min(p.GetOthers(), invitation.MaxRoster))
 	var errs [11]error
 	e.Kind, errs[0] = enum[invitation.EventKind](p.GetKind(), invitation.EventKinds, "event")
 	e.ID, errs[1] = parseID(p.GetInvitationId())

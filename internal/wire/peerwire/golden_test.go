@@ -158,10 +158,25 @@ func bodies() map[string]body {
 			User: "carol", Device: "phone", Name: "Carol", Stay: 7, Invitation: sampleID, Removed: true, Last: true,
 		},
 	}}}
+	roster := &invitation.Roster{ID: sampleID, Members: []invitation.Member{
+		{User: "carol", Profile: invitation.Profile{Name: "Carol"}},
+	}}
+	groupOutcomes := []outcomes.Outcome{{
+		ID: otherID, Side: invitation.Caller, Caller: "zoe", Callee: "bob", Attended: true, Team: true, Roster: roster,
+	}}
+	listings := []*events.Undelivered{{Event: invitation.Event{
+		Kind: invitation.EventEnded, ID: otherID, Team: true, Others: 1, MemberHashes: "0123456789abcdef",
+	}}}
 	named := known()
 	named.Invitations[0].View.CalleeProfile, named.Invitations[0].View.Unattended = bob, true
 	return map[string]body{
 		"events_members": {peerwire.TakeEventsRequest(members), members, func(m proto.Message) (any, error) {
+			return peerwire.MovedEvents(m.(*peerpb.TakeEventsRequest))
+		}},
+		"outcomes_members": {peerwire.OutcomesMessage(groupOutcomes), groupOutcomes, func(m proto.Message) (any, error) {
+			return peerwire.Outcomes(m.(*peerpb.Outcomes))
+		}},
+		"take_events_others": {peerwire.TakeEventsRequest(listings), listings, func(m proto.Message) (any, error) {
 			return peerwire.MovedEvents(m.(*peerpb.TakeEventsRequest))
 		}},
 		"known_named": {peerwire.KnownMessage(named, now), named, func(m proto.Message) (any, error) {

@@ -23,12 +23,18 @@ func outcomeMessage(o *outcomes.Outcome) *peerpb.RememberedOutcome {
 		CallerDevice: string(o.CallerDevice), Callee: string(o.Callee), CalleeDevice: string(o.CalleeDevice),
 		ChannelId: o.ChannelID, Outcome: peerpb.Outcome(o.Outcome), Local: peerpb.LocalState(o.Local), Code: uint32(o.Code),
 		Reason: uint32(o.Reason), EndedUs: o.Ended, Group: o.Group, Replied: o.Replied, RangUs: o.Rang,
-		Unattended: o.Unattended, Video: o.Video,
+		Unattended: o.Unattended, Attended: o.Attended, Team: o.Team, Video: o.Video,
 		CallerName: o.CallerProfile.Name, CallerPicture: o.CallerProfile.Picture,
 		CalleeName: o.CalleeProfile.Name, CalleePicture: o.CalleeProfile.Picture,
 	}
 	if o.Sent != 0 {
 		m.SentUs = new(o.Sent)
+	}
+	if r := o.Roster; r != nil {
+		m.CallId = r.ID[:]
+		for _, member := range r.Members {
+			m.Members = append(m.Members, &peerpb.RememberedMember{User: string(member.User), Name: member.Profile.Name})
+		}
 	}
 	return m
 }
@@ -60,8 +66,12 @@ func outcome(p *peerpb.RememberedOutcome) (outcomes.Outcome, error) {
 		Replied: p.GetReplied(), Rang: p.GetRangUs(), Unattended: p.GetUnattended(), Video: p.GetVideo(),
 		CallerProfile: invitation.Profile{Name: p.GetCallerName(), Picture: p.GetCallerPicture()},
 		CalleeProfile: invitation.Profile{Name: p.GetCalleeName(), Picture: p.GetCalleePicture()},
+		Attended:      p.GetAttended(), Team: p.GetTeam(),
 	}
-	var errs [5]error
+	var errs [6]error
+	if len(p.GetCallId()) > 0 {
+		o.Roster, errs[5] = rememberedRoster(p)
+	}
 	o.ID, errs[0] = parseID(p.GetInvitationId())
 	o.Outcome, errs[1] = enum[invitation.Outcome](p.GetOutcome(), invitation.Outcomes, "outcome")
 	o.Local, errs[2] = enum[invitation.LocalState](p.GetLocal(), invitation.LocalStates, "local state")
@@ -74,4 +84,18 @@ func outcome(p *peerpb.RememberedOutcome) (outcomes.Outcome, error) {
 		return o, malformed("an outcome with an invalid user")
 	}
 	return o, errors.Join(errs[:]...)
+}
+
+func rememberedRoster(p *peerpb.RememberedOutcome) (r *invitation.Roster, err error) {
+	if n := len(p.GetMembers()); n > invitation.MaxRoster {
+		return nil, malformed("an outcome with %d members", n)
+	}
+	r = new(invitation.Roster)
+	for _, m := range p.GetMembers() {
+		r.Members = append(r.Members, invitation.Member{
+			User: invitation.User(m.GetUser()), Profile: invitation.Profile{Name: m.GetName()},
+		})
+	}
+	r.ID, err = parseID(p.GetCallId())
+	return r, err
 }

@@ -183,6 +183,14 @@ type Listed struct {
 	GroupID     string  `json:"groupId,omitempty"`
 	Open        bool    `json:"open,omitempty"`
 	TalkMs      float64 `json:"talkMs,omitempty"`
+
+	Members *[]ListedMember `json:"members,omitempty"` // a pointer, so that Listed is comparable
+}
+
+// A ListedMember is another user of a group call in the call log.
+type ListedMember struct {
+	User string `json:"user"`
+	Name string `json:"name,omitempty"`
 }
 
 // String returns the command's line.

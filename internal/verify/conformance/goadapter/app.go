@@ -235,6 +235,7 @@ func (a *app) request(ctx context.Context, c command, result *event) (err error)
 			result.Calls = append(result.Calls, adapter.Listed{
 				ID: m.ID.String(), Caller: string(m.Caller), Reason: m.Reason.String(),
 				PeerName: m.CallerProfile.Name, PeerPicture: m.CallerProfile.Picture, Video: m.Video, Seen: m.Seen,
+				Members: listedMembers(m.Members),
 			})
 		}
 		a.missed.Store(calls)
@@ -248,7 +249,7 @@ func (a *app) request(ctx context.Context, c command, result *event) (err error)
 		for _, past := range page.Calls {
 			result.Calls = append(result.Calls, adapter.Listed{
 				ID: past.ID.String(), PeerName: past.PeerProfile.Name, PeerPicture: past.PeerProfile.Picture, Video: past.Video,
-				Missed: past.Missed, TalkMs: float64(past.Talk.Milliseconds()),
+				Missed: past.Missed, TalkMs: float64(past.Talk.Milliseconds()), Members: listedMembers(past.Members),
 			})
 		}
 	case "ongoingCalls":

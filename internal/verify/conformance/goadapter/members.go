@@ -56,3 +56,14 @@ func (a *app) add(ctx context.Context, c command) (event, error) {
 	e := callOutcome(call, answer)
 	return event{Outcome: e.Outcome, Reason: e.Reason, Response: e.Response}, err
 }
+
+func listedMembers(members *[]invitation.Member) *[]adapter.ListedMember {
+	if members == nil {
+		return nil
+	}
+	var listed []adapter.ListedMember
+	for _, m := range *members {
+		listed = append(listed, adapter.ListedMember{User: string(m.User), Name: m.Profile.Name})
+	}
+	return &listed
+}

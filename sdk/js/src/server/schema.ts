@@ -209,6 +209,37 @@ export interface Invitation {
   video?: boolean;
   /** With stage ENDED: the callee has missed the call (docs/backends/call-log.md). */
   missed?: boolean;
+  /** The invitation belongs to a call to several users that only one of them can take. */
+  team?: boolean;
+  /**
+   * For an invitation into a group call, in ListUserOutcomes: the other users who were in the call or rang for it when
+   * the callee was called. Only user and name are set.
+   */
+  members?: CallMember[];
+}
+
+/** CallMember is another user of a group call. */
+export interface CallMember {
+  user?: string;
+  /** Empty: the device keeps what it knows. */
+  name?: string;
+  picture?: string;
+  state?: MemberState;
+  /**
+   * The peer_leg_id of messages from and to the member. When it changes, messages and media begin again. 0: the node
+   * does not know it, and the device keeps the last one.
+   */
+  legId?: number;
+  /** The member has put the call on hold. */
+  hold?: boolean;
+  /** Toward this device the member has the caller's part, for example in the negotiation of media. */
+  leads?: boolean;
+  /** As in the member's Leg. */
+  muted?: boolean;
+  cameraOff?: boolean;
+  microphone?: Microphone;
+  /** With RINGING: this device's user has added the member, and can cancel that. */
+  cancelable?: boolean;
 }
 
 /** SendInvitationRequest says who calls whom. */
@@ -476,30 +507,6 @@ export interface Roster {
   /** Everybody who was invited may join, leave and return. */
   open?: boolean;
   members?: CallMember[];
-}
-
-/** CallMember is another user of a group call. */
-export interface CallMember {
-  user?: string;
-  /** Empty: the device keeps what it knows. */
-  name?: string;
-  picture?: string;
-  state?: MemberState;
-  /**
-   * The peer_leg_id of messages from and to the member. When it changes, messages and media begin again. 0: the node
-   * does not know it, and the device keeps the last one.
-   */
-  legId?: number;
-  /** The member has put the call on hold. */
-  hold?: boolean;
-  /** Toward this device the member has the caller's part, for example in the negotiation of media. */
-  leads?: boolean;
-  /** As in the member's Leg. */
-  muted?: boolean;
-  cameraOff?: boolean;
-  microphone?: Microphone;
-  /** With RINGING: this device's user has added the member, and can cancel that. */
-  cancelable?: boolean;
 }
 
 /** Quality is one user's summary of the media of a call. Nodes cannot verify it, and it never changes a talk time. */
@@ -963,6 +970,8 @@ export interface HistoryRecord {
   /** The two apps' summaries of their media. Each is present once its user has left the call. */
   callerQuality?: Quality;
   calleeQuality?: Quality;
+  /** For a group call: the members as in the call log of the request's user. Without a user they are the callee's. */
+  members?: CallMember[];
 }
 
 /** EndedCall is the call that followed an accept. */
@@ -1156,6 +1165,25 @@ export type Outcome =
   /** The server no longer knows. */
   | "OUTCOME_FORGOTTEN";
 
+/** MemberState says whether a member is in the call. */
+export type MemberState =
+  | "MEMBER_STATE_UNSPECIFIED"
+  | "MEMBER_STATE_RINGING"
+  | "MEMBER_STATE_CONNECTED"
+  | "MEMBER_STATE_RECONNECTING"
+  | "MEMBER_STATE_LEFT";
+
+/** Microphone says whether an app can use a microphone. Read an unknown value as MISSING. */
+export type Microphone =
+  /** It can, or it reports nothing. */
+  | "MICROPHONE_UNSPECIFIED"
+  /** The user has not answered the request for permission. */
+  | "MICROPHONE_WAITING"
+  /** The device has no microphone, or cannot open it. */
+  | "MICROPHONE_MISSING"
+  /** The user or the system has denied the permission. */
+  | "MICROPHONE_BLOCKED";
+
 /** InvitationApiCallError answers a request that breaks a rule. Such a request changed nothing. */
 export type InvitationApiCallError =
   | "INVITATION_API_CALL_ERROR_OK_UNSPECIFIED"
@@ -1184,25 +1212,6 @@ export type Media =
   | "MEDIA_CONNECTED"
   /** It was connected, and is not now. */
   | "MEDIA_STOPPED";
-
-/** MemberState says whether a member is in the call. */
-export type MemberState =
-  | "MEMBER_STATE_UNSPECIFIED"
-  | "MEMBER_STATE_RINGING"
-  | "MEMBER_STATE_CONNECTED"
-  | "MEMBER_STATE_RECONNECTING"
-  | "MEMBER_STATE_LEFT";
-
-/** Microphone says whether an app can use a microphone. Read an unknown value as MISSING. */
-export type Microphone =
-  /** It can, or it reports nothing. */
-  | "MICROPHONE_UNSPECIFIED"
-  /** The user has not answered the request for permission. */
-  | "MICROPHONE_WAITING"
-  /** The device has no microphone, or cannot open it. */
-  | "MICROPHONE_MISSING"
-  /** The user or the system has denied the permission. */
-  | "MICROPHONE_BLOCKED";
 
 /** PushResult is the result of a push. */
 export type PushResult =
