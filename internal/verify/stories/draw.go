@@ -75,6 +75,7 @@ func Draw(seed uint64) Story {
 	if a.chance(20) {
 		a.setClock()
 	}
+	a.prologue(seed)
 	a.begin()
 	for range 2 + a.IntN(2*len(a.cast)) {
 		a.pass(a.seconds(2, 12))

@@ -8,6 +8,7 @@ import (
 
 	"github.com/ringfleet/ringfleet/client"
 	"github.com/ringfleet/ringfleet/internal/verify/stories/judge"
+	frames "github.com/ringfleet/ringfleet/internal/wire"
 	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/messages/apipb"
 )
@@ -162,6 +163,7 @@ func (w *world) readRecords() {
 	c := w.chronicle
 	c.History = map[string][]judge.Record{}
 	c.Logs = map[string][]judge.Record{}
+	c.MissedCalls = map[string][]judge.Record{}
 	c.Listed = map[string]int{}
 	open := 0
 	done := func(failure string) {
@@ -175,7 +177,7 @@ func (w *world) readRecords() {
 		if a == nil || user == zoe {
 			continue
 		}
-		open += 3
+		open += 4
 		history, listed := &apipb.ListHistoryResponse{}, &apipb.ListUserCallsResponse{}
 		request := &apipb.ListHistoryRequest{User: user, PageSize: 100}
 		w.request("HistoryService/ListHistory", request, history, func(failure string) {
@@ -191,6 +193,14 @@ func (w *world) readRecords() {
 			log, failure := readCallLog(w.ctx, a.client)
 			w.post(func() {
 				c.Logs[user] = log
+				w.trace("%s has the call log %v", user, log)
+				done(failure)
+			})
+		})
+		w.background.Go(func() {
+			missed, failure := readMissedCalls(w.ctx, a.client)
+			w.post(func() {
+				c.MissedCalls[user] = missed
 				done(failure)
 			})
 		})
@@ -213,6 +223,7 @@ func recordsOfHistory(history *apipb.ListHistoryResponse) (records []judge.Recor
 			Unconfirmed: time.Duration(ended.GetUnconfirmedMs()) * time.Millisecond,
 			Estimated:   ended.GetEstimated(),
 			Media:       ended.GetMedia(),
+			Members:     namesOf(frames.ParseMembers(r.GetMembers())),
 		})
 	}
 	return records
@@ -225,10 +236,34 @@ func readCallLog(ctx context.Context, c *client.Client) (records []judge.Record,
 			return nil, err.Error()
 		}
 		for _, past := range page.Calls {
-			records = append(records, judge.Record{Invitation: past.ID.String(), Missed: past.Missed, Talk: past.Talk})
+			records = append(records, judge.Record{
+				Invitation: past.ID.String(), Missed: past.Missed, Talk: past.Talk, Members: namesOf(past.Members),
+			})
 		}
 		if page.Next == "" {
 			return records, ""
 		}
 	}
+}
+
+func readMissedCalls(ctx context.Context, c *client.Client) (records []judge.Record, failure string) {
+	calls, err := c.UnansweredCalls(ctx)
+	if err != nil {
+		return nil, err.Error()
+	}
+	for _, m := range calls {
+		records = append(records, judge.Record{Invitation: m.ID.String(), Missed: true, Members: namesOf(m.Members)})
+	}
+	return records, ""
+}
+
+func namesOf(members *[]invitation.Member) map[string]string {
+	if members == nil {
+		return nil
+	}
+	names := map[string]string{}
+	for _, m := range *members {
+		names[string(m.User)] = m.Profile.Name
+	}
+	return names
 }

@@ -82,6 +82,12 @@ var forgeries = []forgery{
 	{judge.History, "no time", inRecords(func(r *judge.Record) { r.Ended = false })},
 	{judge.CallLog, "empty", func(c *judge.Chronicle) { c.Logs["ann"] = nil }},
 	{judge.Missed, "not missed", inRecords(func(r *judge.Record) { r.Missed = false })},
+	{judge.Missed, "not listed", func(c *judge.Chronicle) { clear(c.MissedCalls) }},
+	{judge.Members, "nobody", inRecords(func(r *judge.Record) { clear(r.Members) })},
+	{judge.Members, "a stranger", inRecords(func(r *judge.Record) { r.Members = map[string]string{"eve": ""} })},
+	{judge.Pushed, "a busy user is pushed", func(c *judge.Chronicle) {
+		c.Pushes = append(c.Pushes, judge.Push{Invitation: ringOf(c, "zoe", "ann").Sent})
+	}},
 	{judge.CallEnded, "too long", inEvents("call_ended", func(e *judge.Event) { e.TalkMs += 3000 })},
 	{judge.CallEnded, "lost", inEvents("call_ended", func(e *judge.Event) { e.Reason = judge.Lost })},
 	{judge.CallEnded, "missing", inEvents("call_ended", func(e *judge.Event) { e.Type = "" })},

@@ -98,6 +98,7 @@ func (n *node) config(p *process) ringfleet.Config {
 	}
 	config.Gateway.DrainTime = drainTime
 	w.connectBackEnd(&config, p)
+	w.connectPushes(&config, p)
 	if w.story.Nodes > 1 {
 		config.Cluster = w.network.Join(w.t, n.name)
 		config.Cluster.Gossip.Timing = w.gossipTiming()

@@ -54,11 +54,13 @@ func (p *person) newApp(device string) *app {
 	a := &app{world: w, person: p}
 	a.facts = &judge.App{
 		User: p.user, Started: w.now(), Crashed: judge.Never, LoggedOut: judge.Never, Dismissed: judge.Never,
+		Registered: judge.Never,
 	}
 	a.client = client.New(&client.WebSocket{URLs: []string{"ws://localhost"}, NetDial: a.connect}, client.Options{
 		User:    invitation.User(p.user),
 		Device:  invitation.Device(device),
 		Groups:  true,
+		Profile: invitation.Profile{Name: judge.NameOf(p.user)},
 		OnCall:  func(c *client.Call) { w.post(func() { a.rings(c) }) },
 		OnEvent: a.onEvent,
 	})
@@ -68,6 +70,7 @@ func (p *person) newApp(device string) *app {
 		for a.client.Login(w.ctx) != nil && a.runs() {
 			time.Sleep(time.Second) // in the bubble
 		}
+		a.registerPush()
 	})
 	return a
 }

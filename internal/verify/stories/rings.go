@@ -68,14 +68,18 @@ func (a *app) dial(s Step) {
 		var answer client.Answer
 		sdk, err := a.client.Call(w.ctx, invitation.User(r.Callee), client.CallOptions{})
 		if err == nil {
-			w.post(func() { r.from = a.watch(sdk) })
+			w.post(func() { r.from, r.Sent = a.watch(sdk), sdk.ID().String() })
 			answer, err = sdk.Answered(w.ctx)
 		}
 		w.endRing(r, resultOf(answer, err))
 	})
 }
 
-func (a *app) open(s Step) {
+func (a *app) open(s Step) { a.dialSeveral(s, true) }
+
+func (a *app) dialTeam(s Step) { a.dialSeveral(s, false) }
+
+func (a *app) dialSeveral(s Step, open bool) {
 	if !a.canDial(s.Args) {
 		return
 	}
@@ -84,12 +88,16 @@ func (a *app) open(s Step) {
 	var callees []invitation.User
 	for _, callee := range s.Args {
 		r := w.newRing(a.person.user, callee)
-		r.Open, r.adds = true, true
+		r.Open, r.adds, r.Team = open, open, !open
 		rings = append(rings, r)
 		callees = append(callees, invitation.User(callee))
 	}
+	dial := a.client.CallTeam
+	if open {
+		dial = a.client.CallOpen
+	}
 	w.background.Go(func() {
-		sdk, err := a.client.CallOpen(w.ctx, callees, client.CallOptions{})
+		sdk, err := dial(w.ctx, callees, client.CallOptions{})
 		if err != nil {
 			for _, r := range rings {
 				w.endRing(r, resultOf(client.Answer{}, err))
@@ -98,7 +106,7 @@ func (a *app) open(s Step) {
 		}
 		for _, l := range sdk.Invitations() {
 			r := rings[slices.Index(callees, l.Callee())]
-			w.post(func() { r.from = a.watch(sdk) })
+			w.post(func() { r.from, r.Sent = a.watch(sdk), l.ID().String() })
 			w.background.Go(func() {
 				err := l.Wait(w.ctx)
 				w.endRing(r, resultOf(client.Answer{Reason: l.Reason()}, err))
@@ -181,4 +189,17 @@ func (a *app) decline(s Step) {
 		c.ring.Declined = a.world.now()
 		c.HangUp("")
 	}
+}
+
+// wantQuiet turns do-not-disturb on for a while.
+func (a *app) wantQuiet(s Step) {
+	if !a.canAct() {
+		return
+	}
+	w := a.world
+	quiet := &judge.Quiet{User: a.person.user, Span: judge.Span{From: w.now(), To: w.now() + s.duration(0)}}
+	w.chronicle.Quiets = append(w.chronicle.Quiets, quiet)
+	w.background.Go(func() {
+		_ = a.client.SetDoNotDisturb(w.ctx, s.duration(0), "") // the judge notices a user who rings nevertheless
+	})
 }

@@ -38,6 +38,9 @@ var userVerbs = map[string]verb{
 	"crashes":  {"", withApp((*app).crash)},
 	"starts":   {"", withPerson((*person).start)},
 
+	"dials-team":  {"users", withApp((*app).dialTeam)},
+	"wants-quiet": {"duration", withApp((*app).wantQuiet)},
+
 	"falls-silent":  {"", withPerson(func(p *person) { p.setNetwork(silent) })},
 	"disconnects":   {"", withPerson(func(p *person) { p.setNetwork(broken) })},
 	"reconnects":    {"", withPerson(func(p *person) { p.setNetwork(working) })},

@@ -54,6 +54,8 @@ type Chronicle struct {
 	Legs      []*Leg
 	Flows     []*Flow
 	Rings     []*Ring
+	Quiets    []*Quiet
+	Pushes    []Push
 	Orders    []*Order
 	Faults    []*Fault
 	Looks     []Look
@@ -63,17 +65,19 @@ type Chronicle struct {
 	Events      []Event
 	History     map[string][]Record // by user
 	Logs        map[string][]Record // by user; without Call and the fields of the estimate
+	MissedCalls map[string][]Record // by user; with Invitation, Missed and Members
 	Listed      map[string]int      // by user, the calls that the API still lists at the end
 }
 
 // App is one run of a user's app.
 type App struct {
-	User      string
-	Started   Time
-	Crashed   Time
-	LoggedOut Time // by its user
-	Dismissed Time // when it learned that its session is over
-	Absences  []Absence
+	User       string
+	Started    Time
+	Crashed    Time
+	LoggedOut  Time // by its user
+	Dismissed  Time // when it learned that its session is over
+	Registered Time // for pushes
+	Absences   []Absence
 }
 
 // Absence is a time in which an app could not exchange frames with a working node.
@@ -115,7 +119,9 @@ type Ring struct {
 	Caller, Callee string
 	Call           string // the call to which it adds the callee; "": it begins a call
 	Open           bool
+	Team           bool // the caller rings other users at the same moment, and only one can answer
 	ByBackEnd      bool
+	Sent           string // the invitation, if the caller's app has its id
 	Invitation     string // "" if the callee's app has not shown it
 	At             Time
 	Rang           Time // on the callee's app
@@ -126,6 +132,25 @@ type Ring struct {
 	// Result is what the caller was told: "accepted", a reason such as CALLEE_BUSY, or a cause such as ALREADY_MEMBER.
 	Result string
 }
+
+// Quiet is a time in which a user has do-not-disturb.
+type Quiet struct {
+	Span
+	User string
+}
+
+// Push is a push that has reached its provider.
+type Push struct {
+	At             Time
+	Kind           string // "ring" or "close"
+	Invitation     string
+	Caller, Callee string
+	Missed         bool
+	Others         int
+}
+
+// NameOf returns the name with which a user logs in.
+func NameOf(user string) string { return "Dr. " + user }
 
 // OrderKind is a procedure of the API.
 type OrderKind string
@@ -199,20 +224,28 @@ type Event struct {
 	Type string `json:"-"`
 	At   Time   `json:"-"`
 
-	Invitation        string `json:"invitation"`
-	Outcome           string `json:"outcome"`
-	Member            string `json:"member"`
-	Reason            string `json:"reason"`
-	EndedBy           string `json:"ended_by"`
-	TalkMs            int64  `json:"talk_ms"`
-	TogetherMs        int64  `json:"together_ms"`
-	UnconfirmedMs     int64  `json:"unconfirmed_ms"`
-	Media             string `json:"media"`
-	Estimated         bool   `json:"estimated"`
-	TogetherEstimated bool   `json:"together_estimated"`
-	Correction        bool   `json:"correction"`
-	OneSided          bool   `json:"one_sided"`
-	Rank              int64  `json:"rank"`
+	Invitation        string   `json:"invitation"`
+	Outcome           string   `json:"outcome"`
+	Member            string   `json:"member"`
+	Reason            string   `json:"reason"`
+	EndedBy           string   `json:"ended_by"`
+	TalkMs            int64    `json:"talk_ms"`
+	TogetherMs        int64    `json:"together_ms"`
+	UnconfirmedMs     int64    `json:"unconfirmed_ms"`
+	Media             string   `json:"media"`
+	Estimated         bool     `json:"estimated"`
+	TogetherEstimated bool     `json:"together_estimated"`
+	Correction        bool     `json:"correction"`
+	OneSided          bool     `json:"one_sided"`
+	Rank              int64    `json:"rank"`
+	Others            string   `json:"others"`
+	Callees           []Callee `json:"callees"`
+}
+
+// Callee is an entry in a group_ended event.
+type Callee struct {
+	Invitation string `json:"invitation"`
+	Missed     string `json:"missed"`
 }
 
 // Record is an entry of a user's history or call log.
@@ -225,4 +258,5 @@ type Record struct {
 	Unconfirmed time.Duration
 	Estimated   bool
 	Media       string
+	Members     map[string]string // their names, by user
 }

@@ -64,6 +64,7 @@ func (t *trial) checkRecords(call string) {
 		if !slices.ContainsFunc(legs, t.mayBeRefused) {
 			t.checkHistory(legs)
 			t.checkMemberEvents(legs)
+			t.checkMembers(legs)
 		}
 	}
 }

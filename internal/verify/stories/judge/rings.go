@@ -42,6 +42,11 @@ func (c *Chronicle) expectationOf(r *Ring) expectation {
 			return e
 		}
 	}
+	if quiet, sure := c.isQuiet(r); !sure {
+		return either
+	} else if quiet {
+		return mustBeBusy
+	}
 	result := mustRing
 	for _, l := range c.Legs {
 		if l.user() != r.Callee || l.From > moment.To || c.freeOf(l, r.At) {
@@ -227,40 +232,6 @@ func (c *Chronicle) mustBeAnswered(r *Ring, soon Span) bool {
 		return false
 	}
 	return slices.ContainsFunc(c.legsIn(r.Call), func(l *Leg) bool { return l.covers(soon) && l.App.works(soon) })
-}
-
-// checkMissed checks the callee's history and call log for a ring that was declined, canceled or answered.
-func (t *trial) checkMissed(r *Ring) {
-	if r.Rang == Never {
-		return
-	}
-	s := aboutRing(Missed, r)
-	decided := min(r.Accepted, r.Declined, r.Canceled)
-	quiet := Span{r.At, decided + atOnce/2}
-	bothWork := t.workingApp(r.Caller, quiet) != nil && t.workingApp(r.Callee, quiet) != nil
-	if !bothWork || t.troubles().touches(quiet) || r.Over < decided || t.racesWithCancel(r) {
-		t.leaveOpen(s)
-		return
-	}
-	if slices.ContainsFunc(t.Legs, func(l *Leg) bool { return l.user() == r.Callee && l.span().has(r.Declined) }) {
-		t.leaveOpen(s) // a call back that is declined during the old call counts as busy
-		return
-	}
-	if r.Accepted != Never && r.Call != "" {
-		return // a user has one record of a group, which checkHistory finds
-	}
-	isRing := func(record Record) bool { return record.Invitation == r.Invitation }
-	want := decided == r.Canceled
-	for _, records := range [][]Record{t.History[r.Callee], t.Logs[r.Callee]} {
-		i := slices.IndexFunc(records, isRing)
-		if i < 0 && len(t.legsOf(r.Callee, r.Call)) > 0 {
-			continue // the same
-		}
-		if i >= 0 && r.Open && len(t.legsOf(r.Callee, r.Call)) > 0 {
-			continue // the log shows an open call as accepted if the user has joined it later
-		}
-		t.expect(s, i >= 0 && records[i].Missed == want, "%s: the callee has no record with missed = %t", s.call, want)
-	}
 }
 
 // racesWithCancel reports whether the callee answered just when the caller canceled, or left the call.

@@ -23,6 +23,8 @@ const (
 	History     Check = "history"
 	CallLog     Check = "call log"
 	Missed      Check = "missed calls"
+	Members     Check = "members in the log"
+	Pushed      Check = "pushes"
 	CallEnded   Check = "call_ended"
 	MemberLeft  Check = "member events"
 	Estimate    Check = "estimated"
@@ -34,7 +36,7 @@ const (
 // Checks lists all checks.
 var Checks = []Check{
 	Busy, Answer, Consent, Join, Roster, EndCause, NotAlone, Obeyed, Released, AppTalk, History, CallLog, Missed,
-	CallEnded, MemberLeft, Estimate, Unconfirmed, Media, SameAsPair,
+	Members, Pushed, CallEnded, MemberLeft, Estimate, Unconfirmed, Media, SameAsPair,
 }
 
 // Ruling is the result of one check for one call. For the checks of rings, each ring is a call.
@@ -98,6 +100,7 @@ func Judge(c *Chronicle) Verdict {
 		t.checkBusy(r)
 		t.checkAnswer(r)
 		t.checkMissed(r)
+		t.checkPushes(r)
 	}
 	for _, l := range c.Legs {
 		t.checkJoin(l)
