@@ -201,12 +201,18 @@ func (l *leg) metBy(now Time, user invitation.User) (met []invitation.User) {
 		if other.user == user || other.user == replaced {
 			continue
 		}
-		if p := l.member(other.user); p != nil && !p.answered() && !l.begunWith(p) {
-			continue // its span has no known start
+		if p := l.member(other.user); p != nil && !l.knowsStart(p) {
+			continue
 		}
 		if other.from < own.until && own.from < other.until {
 			met = append(met, other.user)
 		}
 	}
 	return met
+}
+
+// knowsStart reports whether another user has entered the call at a known time. A user who was removed while only
+// invited has a span, too.
+func (l *leg) knowsStart(p *peer) bool {
+	return p.LegID != 0 && (p.answered() || l.begunWith(p))
 }

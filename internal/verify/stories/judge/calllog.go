@@ -217,7 +217,7 @@ func (t *trial) checkMembers(legs []*Leg) {
 	}
 	for _, other := range t.usersIn(call) {
 		met := t.anyPair(legs, other, func(own, l *Leg) bool {
-			both := own.span().within(l.span())
+			both := own.proven().within(l.proven())
 			start := Span{both.From, both.From + atOnce}
 			return both.length() >= atOnce && own.App.works(start) && l.App.works(start) && !t.mayBeRefused(l)
 		})
@@ -229,6 +229,14 @@ func (t *trial) checkMembers(legs []*Leg) {
 			t.expect(s, named[other] == NameOf(other), "%s's record names %v, but not %s by name", user, named, other)
 		}
 	}
+}
+
+// proven returns the time in which the nodes must know that the leg was in its call.
+func (l *Leg) proven() Span {
+	if l.leftInTouch() {
+		return l.span()
+	}
+	return Span{l.From, l.lastSign() - lostNodeError}
 }
 
 // anyPair reports whether a condition holds for one of some legs, and a leg of another user in the same call.
