@@ -62,7 +62,7 @@ func TestAfterATransferTheLogsNameEachOther(t *testing.T) {
 		 1s ben answers ann
 		 5s backend adds ben cat
 		 6s ben hangs-up
-		 6.3s cat answers ben
+		 7s cat answers ben
 		15s ann hangs-up
 	`)
 	p.wantLog("ann", "call with ben, cat")
@@ -95,7 +95,7 @@ func TestASleepingPhoneLearnsThatItIsAGroup(t *testing.T) {
 		 0s ann dials ben
 		 1s ben answers ann
 		 5s ann adds cat
-		50s ann hangs-up
+		 9s ann hangs-up
 	`)
 	p.wantPushes("cat", "ring +1", "close missed +1")
 	p.wantLog("cat", "missed with ann, ben")

@@ -17,6 +17,7 @@ var (
 		{5, (*author).dialTeam},
 		{3, (*author).missAndEnter},
 		{3, (*author).handOver},
+		{2, (*author).addSleeping},
 	}
 )
 
@@ -102,6 +103,16 @@ func (a *author) missAndEnter() {
 	a.pass(2 * time.Second)
 	a.step(ann, "hangs-up")
 	a.step(ben, "hangs-up")
+}
+
+func (a *author) addSleeping() {
+	a.say(cat, "crashes")
+	a.call(ann, ben)
+	a.pass(time.Second)
+	a.step(ann, "adds", cat)
+	a.pass(2 * time.Second)
+	a.step(ann, "hangs-up")
+	a.step(cat, "starts")
 }
 
 // handOver lets ben pass ann on to cat. He leaves before or after the answer.

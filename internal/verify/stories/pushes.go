@@ -3,7 +3,9 @@ package stories
 import (
 	"context"
 	"net/http"
+	"slices"
 	"sync"
+	"time"
 
 	"github.com/ringfleet/ringfleet"
 	"github.com/ringfleet/ringfleet/events"
@@ -56,8 +58,26 @@ func (s pushService) Send(ctx context.Context, _ push.Registration, p push.Paylo
 		}
 		w.trace("node %s pushes %+v", machine.name, sent)
 		w.chronicle.Pushes = append(w.chronicle.Pushes, sent)
+		w.nameAdd(sent)
 	})
 	return provider.Verdict{Action: provider.Delivered, Status: http.StatusOK}
+}
+
+// nameAdd gives the id in a ring's push to an add that has just begun, because the SDK does not tell it to the adder.
+func (w *world) nameAdd(p judge.Push) {
+	if p.Kind != string(push.Ring) || slices.ContainsFunc(w.rings, func(r *ring) bool {
+		return r.Sent == p.Invitation || r.Invitation == p.Invitation
+	}) {
+		return
+	}
+	for _, r := range w.rings {
+		sameUsers := r.Caller == p.Caller && r.Callee == p.Callee
+		unnamed := r.adds && r.Sent == "" && r.Invitation == ""
+		if sameUsers && unnamed && r.Over == judge.Never && p.At < r.At+time.Second/2 {
+			r.Sent = p.Invitation
+			return
+		}
+	}
 }
 
 // registerPush runs in the background.

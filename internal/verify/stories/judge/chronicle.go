@@ -121,7 +121,7 @@ type Ring struct {
 	Open           bool
 	Team           bool // the caller rings other users at the same moment, and only one can answer
 	ByBackEnd      bool
-	Sent           string // the invitation, if the caller's app has its id
+	Sent           string // the invitation, if the caller's app or a push has shown its id
 	Invitation     string // "" if the callee's app has not shown it
 	At             Time
 	Rang           Time // on the callee's app
