@@ -13,7 +13,9 @@ import (
 // withoutProbes returns the records of a user without those of zoe's last rings, the oldest first.
 func (p played) withoutProbes(records []judge.Record) []judge.Record {
 	records = slices.DeleteFunc(slices.Clone(records), func(record judge.Record) bool {
-		return slices.ContainsFunc(p.Rings, func(r *judge.Ring) bool { return r.Caller == "zoe" && r.Sent == record.Invitation })
+		return slices.ContainsFunc(p.Rings, func(r *judge.Ring) bool {
+			return r.Caller == "zoe" && r.Sent == record.Invitation
+		})
 	})
 	slices.Reverse(records)
 	return records

@@ -46,7 +46,8 @@ func (c *Chronicle) colleagueTalked(r *Ring) Time {
 
 // fateOf returns how a ring has ended, and when.
 func (c *Chronicle) fateOf(r *Ring) (fate, Time) {
-	f, at := unknown, min(r.Accepted, r.Declined, r.Canceled, c.colleagueTalked(r))
+	var f fate
+	at := min(r.Accepted, r.Declined, r.Canceled, c.colleagueTalked(r))
 	switch {
 	case r.Rang == Never && r.Result == "CALLEE_BUSY":
 		f, at = turnedAway, r.Over
@@ -203,7 +204,8 @@ func (t *trial) checkMembers(legs []*Leg) {
 	s, named := aboutLeg(Members, legs[0]), records[0].Members
 	for _, logged := range t.Logs[user] {
 		if logged.Invitation == records[0].Invitation {
-			t.expect(s, maps.Equal(logged.Members, named), "%s's call log has %v, and the history %v", user, logged.Members, named)
+			t.expect(s, maps.Equal(logged.Members, named),
+				"%s's call log has %v, and the history %v", user, logged.Members, named)
 		}
 	}
 	if !t.isGroup(call) {
