@@ -74,3 +74,14 @@ func (a *app) cancelAdd(c command) error {
 	call.CancelAdd(invitation.User(c.Callee))
 	return nil
 }
+
+func listedMembers(members *[]invitation.Member) *[]adapter.ListedMember {
+	if members == nil {
+		return nil
+	}
+	var listed []adapter.ListedMember
+	for _, m := range *members {
+		listed = append(listed, adapter.ListedMember{User: string(m.User), Name: m.Profile.Name})
+	}
+	return &listed
+}
