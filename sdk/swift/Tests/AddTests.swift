@@ -31,27 +31,18 @@ struct AddTests {
         node.write(#"{"addState":{"requestId":"\#(add["requestId"] ?? "")","local":\#(local)}}"#)
     }
 
-    @Test func cancelingTheTaskCancelsTheAdd() async throws {
-        let call = try await talk()
+    @Test(arguments: [true, false])
+    func cancelingTheTaskEndsOnlyTheWait(nodeRings: Bool) async throws {
+        let call = try await talk(nodeRings: nodeRings)
         let task = Task { try await call.add("carol") }
-        let first = try await node.take("add")
+        let request = try await node.take(nodeRings ? "add" : "send")
+        if !nodeRings {
+            node.write(#"{"answer":{"requestId":"\#(request["requestId"] ?? "")","invitationId":"other"}}"#)
+        }
         task.cancel()
         await #expect(throws: CancellationError.self) { try await task.value }
-        let cancel = try await node.take("add")
-        #expect(cancel["key"] as? String == first["key"] as? String)
-        #expect(cancel["cancel"] as? Bool == true)
-        answer(cancel, with: "CANCELED")
-        node.advance(by: .seconds(4))
-        #expect(!node.sent.contains { $0.hasPrefix(#"{"add""#) })
-    }
-
-    @Test func cancelingTheTaskCancelsTheInvitationOnAnOlderNode() async throws {
-        let call = try await talk(nodeRings: false)
-        let task = Task { try await call.add("carol") }
-        let send = try await node.take("send")
-        node.write(#"{"answer":{"requestId":"\#(send["requestId"] ?? "")","invitationId":"other"}}"#)
-        task.cancel()
-        #expect(try await node.take("cancel")["invitationId"] as? String == "other")
+        _ = call.status  // This waits for the client's step.
+        #expect(!node.sent.contains { $0.contains(#""cancel""#) })
     }
 
     @Test func theAnswerToACancelIsTheOutcome() async throws {

@@ -114,14 +114,12 @@ final class Add {
     final isUnanswered = error.code == ErrorCode.timeout || error.code == ErrorCode.unavailable;
     if (_isTransfer) {
       final cause = _session.limits.hasAdds ? error : callError('GROUPS_UNSUPPORTED');
-      _finish(Failed(cause.code, error: cause));
+      final outcome = Failed(cause.code, error: cause);
+      isUnanswered ? _giveUp(outcome) : _finish(outcome);
     } else if (!isUnanswered) {
       _finish(Failed(error.code, error: error));
     } else if (!_hasBegun) {
-      const outcome = Failed(ErrorCode.unavailable);
-      if (_isCanceling) return _finish(outcome);
-      _ended.complete(outcome);
-      cancel(); // The node may have received the Add.
+      _giveUp(const Failed(ErrorCode.unavailable));
     } else if (_session.limits.hasAdds) {
       _ask();
     } else {
@@ -129,6 +127,13 @@ final class Add {
       final hasCome = _call.membership[user]?.isInCall ?? false;
       _finish(hasCome ? const Accepted() : const Failed(ErrorCode.expire, reason: Reason.outcomeForgotten));
     }
+  }
+
+  /// The node may have received the Add, although it has not answered.
+  void _giveUp(Outcome outcome) {
+    if (_isCanceling) return _finish(outcome);
+    _ended.complete(outcome);
+    cancel();
   }
 
   void _withdraw() {

@@ -47,7 +47,7 @@ extension Call {
 
     /// Rings another user for this call, and returns the outcome of that invitation. After an accept it also waits
     /// until ``Status/members`` no longer lists the user as ringing, or until the call has ended. The arguments are the
-    /// same as for a call. Canceling the task stops the ringing.
+    /// same as for a call. Canceling the task ends only the wait.
     ///
     /// - Throws: ``RingfleetError`` for an invalid argument, or with the cause `NO_SUCH_CALL`, `GROUPS_UNSUPPORTED`,
     ///   `ALREADY_MEMBER`, `CALL_FULL` or `MEMBER_REMOVED`.

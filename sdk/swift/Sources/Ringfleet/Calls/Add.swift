@@ -92,12 +92,12 @@ final class Add {
     private func fail(_ error: RingfleetError) {
         let isUnanswered = error.code == .timeout || error.code == .unavailable
         if isTransfer {
-            finish(.failed(nodeRings ? error : RingfleetError(callCause: "GROUPS_UNSUPPORTED"), reason: nil))
+            let cause = nodeRings ? error : RingfleetError(callCause: "GROUPS_UNSUPPORTED")
+            if isUnanswered { giveUp(cause) } else { finish(.failed(cause, reason: nil)) }
         } else if !isUnanswered {
             finish(.failed(error, reason: nil))
         } else if !hasBegun {
-            outcome = outcome ?? .failed(RingfleetError(.unavailable, error.message), reason: nil)
-            if isCanceling { isOver = true } else { cancel() }  // The node may have received the Add.
+            giveUp(RingfleetError(.unavailable, error.message))
         } else if nodeRings {
             ask()
         } else if call.membership[user]?.isInCall == true {
@@ -106,6 +106,12 @@ final class Add {
         } else {
             finish(Outcome(.failed, code: .expire, reason: .outcomeForgotten, response: ""))
         }
+    }
+
+    /// The node may have received the Add, although it has not answered.
+    private func giveUp(_ error: RingfleetError) {
+        outcome = outcome ?? .failed(error, reason: nil)
+        if isCanceling { isOver = true } else { cancel() }
     }
 
     private func withdraw() {

@@ -3,28 +3,24 @@ import Foundation
 /// An add or a transfer whose result the app waits for.
 package final class Adding: @unchecked Sendable {
     fileprivate let user: String
-    fileprivate let isTransfer: Bool
     fileprivate let attempt = Attempt<Outcome>()
     /// These two are used only under the scheduler's lock.
     fileprivate let outcome: () -> Outcome?
-    private let cancel: () -> Void
+    fileprivate let transfer: Add?
 
-    fileprivate init(
-        _ user: String, isTransfer: Bool = false, outcome: @escaping () -> Outcome?, cancel: @escaping () -> Void
-    ) {
+    fileprivate init(_ user: String, transfer: Add? = nil, outcome: @escaping () -> Outcome?) {
         self.user = user
-        self.isTransfer = isTransfer
+        self.transfer = transfer
         self.outcome = outcome
-        self.cancel = cancel
     }
 
-    /// Waits for the result. Canceling the task stops the ringing. The handle keeps the call and its client alive.
+    /// Waits for the result. Canceling the task stops a transfer. The handle keeps the call and its client alive.
     @discardableResult
     package func result(in call: Call) async throws -> Outcome {
         do {
             return try await attempt.get()
         } catch let error as CancellationError {
-            call.core.run(cancel)
+            call.core.run { transfer?.cancel() }
             throw error
         }
     }
@@ -69,8 +65,7 @@ final class Membership {
         terms.addTo = call.status.invitationID
         let invitation = core.invitations.invite(user, terms)
         sent.append(invitation)
-        let adding = Adding(
-            user, outcome: { invitation.outcome }, cancel: { [unowned core] in core.invitations.cancel(invitation) })
+        let adding = Adding(user) { invitation.outcome }
         waits.append(adding)
         return adding
     }
@@ -129,7 +124,7 @@ final class Membership {
         let add = Add(user, frame, of: call, core: core)
         adds.append(add)
         add.start(noResponse: terms.noResponse)
-        let adding = Adding(user, isTransfer: frame.transfer == true, outcome: { add.outcome }, cancel: add.cancel)
+        let adding = Adding(user, transfer: frame.transfer == true ? add : nil) { add.outcome }
         waits.append(adding)
         return adding
     }
@@ -164,7 +159,7 @@ final class Membership {
 
     private func result(of adding: Adding) -> Result<Outcome, RingfleetError>? {
         guard let outcome = adding.outcome() else { return nil }
-        if adding.isTransfer {
+        if adding.transfer != nil {
             if outcome.isAccepted { return .success(outcome) }
             if case .failed(let error, _) = outcome { return .failure(error) }
             return .failure(RingfleetError(callCause: call.status.state == .active ? "NOT_RINGING" : "NO_SUCH_CALL"))

@@ -270,7 +270,7 @@ public class Call internal constructor(internal val live: LiveCall) {
     /**
      * Rings another user for this call, and returns the outcome of that invitation. After an accept it also waits until
      * [members] no longer lists the user as ringing, or until the call has ended. The arguments are the same as for
-     * [Client.call]. Canceling the coroutine stops the ringing.
+     * [Client.call]. Canceling the coroutine ends only the wait.
      *
      * @throws RingfleetException for an invalid argument, or with the rule `NO_SUCH_CALL`, `GROUPS_UNSUPPORTED`,
      * `ALREADY_MEMBER`, `CALL_FULL` or `MEMBER_REMOVED`.

@@ -33,21 +33,21 @@ class AddTest {
     }
 
     @Test
-    fun `canceling the coroutine cancels the add`() {
-        cancel(talk().addAsync("carol"))
-        val (first, cancel) = adds
-        assertEquals(first.string("key"), cancel.string("key"))
-        assertTrue(cancel.boolean("cancel"))
-        answer(cancel, "CANCELED")
-        world.advance(4_000)
-        assertEquals(2, adds.size)
+    fun `canceling the coroutine ends only the wait`() {
+        val call = talk()
+        cancel(call.addAsync("carol"))
+        cancel(call.addAsync("dave", "", 0, 0, consulted = true))
+        assertEquals(listOf(false, false), adds.map { it.boolean("cancel") })
     }
 
     @Test
-    fun `canceling the coroutine cancels the invitation on an older node`() {
-        cancel(talk(nodeRings = false).addAsync("carol"))
+    fun `canceling the coroutine ends only the wait on an older node`() {
+        val call = talk(nodeRings = false)
+        cancel(call.addAsync("carol"))
         val request = world.last("send")?.string("requestId")
         world.receive("""{"answer":{"requestId":"$request","invitationId":"other"}}""")
+        assertEquals(null, world.last("cancel"))
+        call.cancelAdd("carol")
         assertEquals("other", world.last("cancel")?.string("invitationId"))
     }
 

@@ -89,18 +89,23 @@ internal class Add(private val live: LiveCall, private val queries: Queries, val
         when {
             isTransfer -> {
                 ended.reject(if (session.lastWelcome.hasAdds) error else callError("GROUPS_UNSUPPORTED"))
-                isOver = true
+                if (isUnanswered) giveUp() else isOver = true
             }
             !isUnanswered -> finish(failure)
             !hasBegun -> {
                 ended.resolve(failure.copy(code = FailureCode.UNAVAILABLE))
-                if (isCanceling) isOver = true else cancel() // the node may have received the Add
+                giveUp()
             }
             session.lastWelcome.hasAdds -> ask()
             // The device has moved to an older node, so only the roster can tell the outcome.
             live.membership[user]?.isInCall == true -> finish(Outcome.Accepted(""))
             else -> finish(Outcome.Failed(FailureCode.EXPIRE, Reason.OUTCOME_FORGOTTEN))
         }
+    }
+
+    /** The node may have received the Add, although it has not answered. */
+    private fun giveUp() {
+        if (isCanceling) isOver = true else cancel()
     }
 
     private fun withdraw() {

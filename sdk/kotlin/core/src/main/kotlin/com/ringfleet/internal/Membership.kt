@@ -10,12 +10,12 @@ import kotlinx.coroutines.CancellationException
 
 internal const val MAX_MEMBERS = 16
 
-/** The result of an add or a transfer, and the function that stops its ringing. */
-internal class Adding(private val loop: Loop, private val result: Promise<Outcome>, private val cancel: () -> Unit) {
+/** The result of a transfer. Canceling the wait stops its ringing. */
+internal class Transfer(private val loop: Loop, private val result: Promise<Outcome>, private val add: Add) {
     suspend fun await(): Outcome = try {
         result.await()
     } catch (e: CancellationException) {
-        loop.call(cancel)
+        loop.call(add::cancel)
         throw e
     }
 }
@@ -55,19 +55,16 @@ internal class Membership(private val live: LiveCall, private val queries: Queri
 
     operator fun get(user: String): Member? = members.value.find { it.user == user }
 
-    fun add(user: String, content: String, expireMs: Long, noResponseMs: Long, consulted: Boolean): Adding {
+    fun add(user: String, content: String, expireMs: Long, noResponseMs: Long, consulted: Boolean): Promise<Outcome> {
         val terms = checkAdd(user, content, expireMs, noResponseMs)
-        if (nodeRings) {
-            val add = begin(user, terms, "consulted" to consulted)
-            return Adding(loop, resultOf(user, add.ended), add::cancel)
-        }
+        if (nodeRings) return resultOf(user, begin(user, terms, "consulted" to consulted).ended)
         val record = session.invitations.invite(user, terms, group = null, after = loop.whenAll(emptyList()))
         sent += record
         record.ended.then { sent -= record }
-        return Adding(loop, resultOf(user, record.ended)) { session.invitations.cancel(record) }
+        return resultOf(user, record.ended)
     }
 
-    fun transfer(user: String, content: String, expireMs: Long, noResponseMs: Long): Adding {
+    fun transfer(user: String, content: String, expireMs: Long, noResponseMs: Long): Transfer {
         val terms = checkAdd(user, content, expireMs, noResponseMs)
         if (!nodeRings) throw callError("GROUPS_UNSUPPORTED")
         val add = begin(user, terms, "transfer" to true)
@@ -76,7 +73,7 @@ internal class Membership(private val live: LiveCall, private val queries: Queri
             val rule = if (live.state == CallState.ACTIVE) "NOT_RINGING" else "NO_SUCH_CALL"
             if (add.ended.value is Outcome.Canceled) result.reject(callError(rule)) else result.follow(add.ended)
         }
-        return Adding(loop, result, add::cancel)
+        return Transfer(loop, result, add)
     }
 
     fun cancelAdd(user: String) {
