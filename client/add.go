@@ -78,6 +78,8 @@ func (call *Call) Transfer(ctx context.Context, user invitation.User, options Ca
 		call.HangUp("")
 	case errors.Is(err, errors.ErrUnsupported):
 		err = causeError(invitation.GroupsUnsupported)
+	case ctx.Err() != nil: // the ring may have begun
+		go call.c.cancelAdd(*add)
 	}
 	return err
 }

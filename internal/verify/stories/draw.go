@@ -44,7 +44,7 @@ var (
 	scenesOfGroups = []scene{
 		{20, (*author).add},
 		{4, (*author).leaveDuringAdd},
-		{8, (*author).handOver},
+		{8, (*author).transfer},
 		{10, (*author).disturbAdd},
 		{2, (*author).orderRemove},
 		{2, (*author).orderEnd},

@@ -140,8 +140,8 @@ func (a *author) leaveDuringAdd() {
 	a.enter(guest)
 }
 
-// handOver transfers the call.
-func (a *author) handOver() {
+// transfer transfers the call.
+func (a *author) transfer() {
 	guests := without(a.cast, a.members...)
 	if len(guests) == 0 {
 		return
