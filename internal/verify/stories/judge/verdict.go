@@ -45,7 +45,7 @@ type Ruling struct {
 	Call  string
 	// Fault says what is wrong. It is "" if nothing is.
 	Fault string
-	// Skipped names why the check has no result: the row of a known fault, or Open.
+	// Skipped is Open if the check has no result.
 	Skipped string
 }
 
