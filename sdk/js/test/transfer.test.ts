@@ -109,6 +109,24 @@ test("a desk transfers a patient at once and after asking, and the patient calls
   await choose(doctor, "Hang up");
   await reaches(patient, "ended");
 
+  // The desk also tries the nurse while the doctor's phone rings. The doctor's answer does not cut the patient off.
+  await callDesk();
+  await choose(desk, "Transfer");
+  await choose(desk, "Ask first");
+  await reaches(doctor, "incoming");
+  await choose(desk, "Resume");
+  await desk.evaluate(() => void (element.pickUser = () => "nurse"));
+  await choose(desk, "Transfer");
+  await choose(desk, "Ask first");
+  await choose(doctor, "Accept");
+  const activePeers = () =>
+    desk.evaluate(() => element.client!.calls.flatMap(({ state, peer }) => (state === "active" ? peer : [])));
+  await until(async () => (await activePeers()).includes("doctor"), "the doctor has answered");
+  assert.deepEqual(await activePeers(), ["patient", "doctor"]);
+  await desk.evaluate(() => element.client!.calls.forEach((call) => void call.hangUp()));
+  await Promise.all([patient, desk, doctor].map((page) => callsOf(page, 0)));
+  await desk.evaluate(() => void (element.pickUser = () => "doctor"));
+
   // The desk asks first, returns to the patient, and connects the two after a reload.
   await callDesk();
   await choose(desk, "Transfer");

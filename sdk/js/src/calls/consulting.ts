@@ -10,9 +10,8 @@ import type { Call } from "./call.js";
 /** The client and the element may be in different bundles, so the symbol is global. */
 const key = Symbol.for("ringfleet.consulting");
 
-/** A call with `user` does not end `call` from now on. Undefined undoes that. */
-export function setConsulted(call: Call, user: string | undefined): void {
-  Object.defineProperty(call, key, { value: user, configurable: true });
+/** Returns the users whose answers do not end `call`. The element changes this set. */
+export function consultedBy(call: Call): Set<string> {
+  if (!(key in call)) Object.defineProperty(call, key, { value: new Set() });
+  return Reflect.get(call, key) as Set<string>;
 }
-
-export const consultedBy = (call: Call): unknown => Reflect.get(call, key);

@@ -72,7 +72,7 @@ export function newPhone(host: PhoneHost) {
   };
 
   const runTogether = (earlier: Call, later: Call) =>
-    consultedBy(earlier) === later.peer || [earlier, later].every(({ invitation }) => reloaded.has(invitation));
+    consultedBy(earlier).has(later.peer) || [earlier, later].every(({ invitation }) => reloaded.has(invitation));
 
   const endOthers = (chosen: Call) => {
     for (const call of calls) {

@@ -6,7 +6,7 @@
 
 import type { Client } from "../api/client.js";
 import type { Call } from "../calls/call.js";
-import { setConsulted } from "../calls/consulting.js";
+import { consultedBy } from "../calls/consulting.js";
 import { isGroup } from "../calls/members.js";
 import { RingfleetError } from "../wire/outcome.js";
 import type { MediaSources } from "./capture.js";
@@ -89,17 +89,20 @@ export class Switchboard {
     this.update();
   }
 
-  /** Holds a call, and asks a user in a second call. The first call outlasts that call's answer. */
+  /** Holds a call, and asks a user in a second call. All active calls outlast that call's answer. */
   consult(line: Line, user: string): void {
     const { call } = line;
     line.show(undefined);
     const isPresent = call.members.some((member) => member.user === user && member.state !== "left");
     try {
       if (isPresent) throw new RingfleetError("FORBIDDEN", "the user is in the call", undefined, "ALREADY_MEMBER");
-      setConsulted(call, user);
+      const kept = this.client.calls.filter(({ state }) => state === "active").map(consultedBy);
+      for (const users of kept) users.add(user);
       const second = this.client.call(user, { video: call.video && !call.cameraOff });
-      const forget = () => this.client.calls.some(({ peer }) => peer === user) || setConsulted(call, undefined);
-      void second.ended.then(forget);
+      void second.ended.then(() => {
+        if (this.client.calls.some(({ peer }) => peer === user)) return;
+        for (const users of kept) users.delete(user);
+      });
       this.update(second);
     } catch (error) {
       line.failedAdd = { name: user, error, transfer: true };
