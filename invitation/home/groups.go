@@ -59,6 +59,23 @@ func (c *incoming) refuseGroup() {
 	}
 }
 
+// skipsGroup reports whether a connected device cannot join, and leaves the answer to the user's other devices.
+func (c *incoming) skipsGroup() bool {
+	if !c.cannotJoin() || c.home.agent() {
+		return false
+	}
+	return c.unseen() && !c.unreported && c.recipient().Reply == invitation.NoRequest
+}
+
+// skipGroup records that the device will not show the invitation, so that no push makes it ring. The invitation does not
+// inform such a home again.
+func (c *incoming) skipGroup() {
+	r := c.recipient()
+	r.Skipped = true
+	c.facts.Set(r)
+	c.closed = true
+}
+
 // refusedGroup reports whether the invitation has ended by refuseGroup, and not by the choice of its callee.
 func (v *Invitation) refusedGroup(s *facts.State) bool {
 	if s.Outcome != invitation.Refused || v.facts.Invite == nil || v.facts.Invite.Adds == nil {

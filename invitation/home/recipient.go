@@ -105,6 +105,9 @@ func (c *incoming) show(s *Step) {
 	switch {
 	case c.recipient().End != invitation.RemoteIdle && !n.Remote.Terminal():
 		return // the device has ended the invitation, and the caller's side does not know that yet
+	case ringing && c.skipsGroup():
+		c.skipGroup()
+		return
 	case c.unseen() && !(ringing && c.mayStartRinging(s.Now)):
 		return
 	case ringing && !c.exchange.notified():

@@ -308,6 +308,25 @@ func TestAnAppWithoutGroupsMissesAnAdd(t *testing.T) {
 				s.t.Errorf("the members are %v, and the app has rung %d times", members, len(bob.incoming))
 			}
 		},
+		"on a registered phone": func(s *scene) {
+			testnode.Dial(s.t, s.nodes[1], client.Options{User: s.user("bob"), Device: "phone", OnCall: func(*client.Call) {}})
+			timers := invitation.Timers{NoResponse: 3 * time.Second, Expire: 3 * time.Second}
+			_, err := group(s).Add(s.ctx, s.user("bob"), client.CallOptions{Timers: timers})
+			must(s.t, err)
+			if first := s.mock.Wait(s.token, 1)[0].Payload; !first.Missed {
+				s.t.Errorf("the first push is a %v, want a missed call", first.Kind)
+			}
+		},
+		"beside a sleeping phone": func(s *scene) {
+			if s.policy == session.Single {
+				return
+			}
+			s.online("bob")
+			call := group(s)
+			go func() { _, _ = call.Add(s.ctx, s.user("bob"), client.CallOptions{}) }()
+			s.mock.Wait(s.token, 1)
+			must(s.t, s.rings(s.withGroups("bob")).Accept(s.ctx, ""))
+		},
 		"beside another device": func(s *scene) {
 			if s.policy == session.Single {
 				return

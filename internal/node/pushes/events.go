@@ -17,7 +17,7 @@ type event struct {
 	terms   *invitation.Terms
 	at      time.Time
 	expires time.Time           // when the invitation's stage expires
-	seen    []invitation.Device // the devices that have acknowledged the invitation over a connection
+	seen    []invitation.Device // the devices that have acknowledged the invitation, or whose app lacks groups
 
 	// The other fields are set for EventClose.
 	close  push.Payload
@@ -82,7 +82,9 @@ func newEvent(kind invitation.EventKind, s *homes.Stage) *event {
 		return e
 	}
 	for i := range s.Facts.Recipients {
-		if r := &s.Facts.Recipients[i]; r.Seen {
+		r := &s.Facts.Recipients[i]
+		cannotJoin := r.Skipped && e.terms.Adds != nil && kind != invitation.EventClose
+		if r.Seen || cannotJoin {
 			e.seen = append(e.seen, r.Name)
 		}
 	}
