@@ -50,6 +50,7 @@ type Store struct {
 	// forgotten has the ids of removed outcomes of invitations from the API. It has two generations, a younger and an
 	// older one.
 	forgotten [2]map[invitation.ID]struct{}
+	erasures  erasures
 }
 
 // New returns an empty store.
@@ -97,12 +98,14 @@ func (s *Store) Add(o Outcome) { s.table.Put(s.Entry(&o)) }
 
 // added implements replica.Config.Added.
 func (s *Store) added(o *Outcome) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.trimErasures()
+	o.Roster = s.erasures.filter(o) // the table has not shown this outcome to anybody yet
 	decidesTeam := o.failsTeam() || o.Team && o.talked()
 	if s.config.TeamAnswered != nil && decidesTeam {
 		time.AfterFunc(time.Second, func() { s.config.TeamAnswered(o) })
 	}
-	s.mu.Lock()
-	defer s.mu.Unlock()
 	for _, user := range [...]invitation.User{o.Caller, o.Callee} {
 		list := append(s.byUser[user], o)
 		if len(list) > s.config.PerUser {
@@ -160,28 +163,6 @@ func (s *Store) revise(list []Outcome, sequel Sequel) (changed []Outcome) {
 		}
 	}
 	return changed
-}
-
-// Erase removes the outcomes of a user's invitations from this node, and the user from the members of other outcomes.
-func (s *Store) Erase(user invitation.User) {
-	ofUser := func(e *replica.Entry[*Outcome]) bool { return e.Value.Caller == user || e.Value.Callee == user }
-	for _, e := range s.table.Select(ofUser) {
-		s.mu.Lock()
-		s.keepID(e.Value)
-		s.mu.Unlock()
-		s.table.Remove(e.Key)
-	}
-	isUser := func(m invitation.Member) bool { return m.User == user }
-	listsUser := func(e *replica.Entry[*Outcome]) bool {
-		return e.Value.Roster != nil && slices.ContainsFunc(e.Value.Roster.Members, isUser)
-	}
-	for _, e := range s.table.Select(listsUser) {
-		o, roster := *e.Value, *e.Value.Roster
-		roster.Members = slices.DeleteFunc(slices.Clone(roster.Members), isUser)
-		o.Roster = &roster
-		s.table.Remove(e.Key)
-		s.Add(o)
-	}
 }
 
 // keepID records a removed outcome for [Store.Forgotten]. The caller holds mu.
