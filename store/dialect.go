@@ -79,28 +79,38 @@ var (
 	erasureLock       = lock{class: lockClass + 1}
 	sharedErasureLock = lock{class: lockClass + 1, shared: true}
 	retentionLock     = lock{class: lockClass + 3}
-	revisionLock      = lock{class: lockClass + 4}
+	// A transaction that revises records shares revisionLock and holds their subjectLock, or holds revisionLock alone.
+	revisionLock       = lock{class: lockClass + 4}
+	sharedRevisionLock = lock{class: lockClass + 4, shared: true}
 )
 
-func userLock(user invitation.User) lock {
+func userLock(user invitation.User) lock { return namedLock(lockClass+2, string(user)) }
+
+// subjectLock is the lock of a team or a group call.
+func subjectLock(name string) lock { return namedLock(lockClass+5, name) }
+
+func namedLock(class int32, name string) lock {
 	h := fnv.New32a()
-	_, _ = h.Write([]byte(user)) // never fails
-	return lock{class: lockClass + 2, key: int32(h.Sum32())}
+	_, _ = h.Write([]byte(name)) // never fails
+	return lock{class: class, key: int32(h.Sum32())}
 }
 
-// acquire holds a lock until the transaction ends. The server aborts the transaction if this node then stops
-// responding. In SQLite every transaction has the whole database locked already.
-func (d Dialect) acquire(ctx context.Context, tx *sql.Tx, l lock) error {
-	if d == SQLite {
+// acquire takes locks in the given order, and holds them until the transaction ends. The server aborts the transaction
+// if this node then stops responding. In SQLite every transaction has the whole database locked already.
+func (d Dialect) acquire(ctx context.Context, tx *sql.Tx, locks ...lock) error {
+	if d == SQLite || len(locks) == 0 {
 		return nil
 	}
-	function := "pg_advisory_xact_lock"
-	if l.shared {
-		function += "_shared"
+	var args arguments
+	calls := []string{`SELECT set_config('idle_in_transaction_session_timeout', '15s', true)`}
+	for _, l := range locks {
+		function := "pg_advisory_xact_lock"
+		if l.shared {
+			function += "_shared"
+		}
+		calls = append(calls, function+"("+args.add(l.class)+"::int, "+args.add(l.key)+"::int)")
 	}
-	_, err := tx.ExecContext(ctx,
-		`SELECT set_config('idle_in_transaction_session_timeout', '15s', true), `+function+`($1::int, $2::int)`,
-		l.class, l.key)
+	_, err := tx.ExecContext(ctx, strings.Join(calls, ", "), args...)
 	return err
 }
 

@@ -1,6 +1,8 @@
 package store_test
 
 import (
+	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -199,4 +201,41 @@ func testMissedAfterAll(t *testing.T, d database) {
 		d.exec(t, "DELETE FROM ringfleet_history; DELETE FROM ringfleet_stays")
 		slices.Reverse(events)
 	}
+}
+
+// testIndependentTeams needs PostgreSQL.
+func testIndependentTeams(t *testing.T, d database) {
+	s := d.open(t)
+	ring := func(group string, callee invitation.User, outcome invitation.Outcome) []*invitation.Event {
+		e := ended(group+string(callee), "alice", callee, outcome, 1)
+		e.Group, e.Team = group, true
+		return []*invitation.Event{e}
+	}
+	add(t, s, ring("slow", "bob", invitation.Undelivered)...)
+	ctx, cancel := context.WithTimeout(t.Context(), 10*time.Second)
+	defer cancel()
+	tx, err := d.raw(t).BeginTx(ctx, nil)
+	must(t, err)
+	_, err = tx.ExecContext(ctx, "SELECT 1 FROM ringfleet_history FOR UPDATE")
+	must(t, err)
+	done := make(chan error, 2)
+	start := func(events []*invitation.Event, waiting int) {
+		go func() { done <- s.AddEvents(ctx, events) }()
+		for d.count(t, "pg_stat_activity WHERE wait_event_type = 'Lock'") < waiting {
+			must(t, ctx.Err())
+		}
+	}
+	start(ring("slow", "carol", invitation.Accepted), 1) // waits to revise bob's record
+	must(t, d.open(t).AddEvents(ctx, ring("other", "dave", invitation.Accepted)))
+	start(ring("slow", "bob", invitation.Undelivered), 2)
+	same(t, "writers that wait for the team", d.count(t, "pg_stat_activity WHERE wait_event = 'advisory'"), 1)
+	must(t, tx.Rollback())
+	must(t, errors.Join(<-done, <-done))
+	same(t, "missed", names(t, s, store.Query{User: "bob", Unanswered: true}), "")
+
+	var many []*invitation.Event
+	for i := range 300 {
+		many = append(many, ring(fmt.Sprint(i), "erin", invitation.Accepted)...)
+	}
+	add(t, s, many...)
 }

@@ -217,6 +217,9 @@ func (s *Store) AddEvents(ctx context.Context, events []*invitation.Event) error
 		if err != nil {
 			return err
 		}
+		if err := s.config.Dialect.acquire(ctx, tx, revisionLocks(events)...); err != nil {
+			return err
+		}
 		var ended, calls, claims batch[invitation.ID]
 		for _, e := range events {
 			switch e = erased.apply(e); {

@@ -1,6 +1,7 @@
 package store
 
 import (
+	"cmp"
 	"context"
 	"database/sql"
 	"fmt"
@@ -66,16 +67,36 @@ func (v *revisions) put(r *revisedRow) {
 	v.add(r.ID, r.ID.String(), string(r.Caller), string(r.Callee), strconv.FormatBool(r.Missed()), r.CalleeProfile.Name)
 }
 
-// revise updates the records on which the events have an effect. It runs no statement for calls of two.
+// maxSubjectLocks bounds a transaction's part of PostgreSQL's lock table, which has some thousand entries.
+const maxSubjectLocks = 256
+
+// revisionLocks returns the locks for the teams and group calls of some events. Without them, two transactions with
+// events of one call would each miss the other's rows. They are sorted, and must be taken before any row is written, so
+// that they cause no deadlock.
+func revisionLocks(events []*invitation.Event) []lock {
+	var locks []lock
+	for _, e := range events {
+		switch {
+		case e.GroupCall != nil:
+			locks = append(locks, subjectLock(callHash(e.GroupCall)))
+		case e.Kind == invitation.EventEnded && e.Group != "":
+			locks = append(locks, subjectLock(string(e.Caller)+"\n"+storable(e.Group)))
+		}
+	}
+	slices.SortFunc(locks, func(a, b lock) int { return cmp.Compare(a.key, b.key) })
+	switch locks = slices.Compact(locks); {
+	case len(locks) == 0:
+		return nil
+	case len(locks) > maxSubjectLocks:
+		return []lock{revisionLock}
+	}
+	return slices.Insert(locks, 0, sharedRevisionLock)
+}
+
+// revise updates the records on which the events have an effect. It runs no statement for calls of two. The transaction
+// holds the revisionLocks.
 func (s *Store) revise(ctx context.Context, tx *sql.Tx, events []*invitation.Event, erased erasures) error {
 	teams, groups := teamsOf(events), groupsOf(events, erased)
-	if len(teams) == 0 && len(groups.calls) == 0 {
-		return nil
-	}
-	// Without the lock, two transactions with events of one call would each miss the other's rows.
-	if err := s.config.Dialect.acquire(ctx, tx, revisionLock); err != nil {
-		return err
-	}
 	var changed revisions
 	if err := teams.revise(ctx, tx, &changed); err != nil {
 		return err
@@ -100,8 +121,8 @@ type period struct{ since, until int64 }
 // teamPeriods has the period in which to look for the records of each team.
 type teamPeriods map[team]period
 
-// teamsOf returns the teams of the events. The winner does not end before the other callees, and they do not end before
-// the call is sent. So the period usually contains only the caller's latest records.
+// teamsOf returns the teams of the events. The winner does not end before the other callees, so their periods contain
+// only the caller's latest records. The winner's period is long, because the winner may have been added late.
 func teamsOf(events []*invitation.Event) teamPeriods {
 	const longest = int64(2 * invitation.MaxTimer / time.Millisecond)
 	teams := teamPeriods{}

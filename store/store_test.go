@@ -132,5 +132,6 @@ func TestPostgreSQL(t *testing.T) {
 		t.Run(test.name, func(t *testing.T) { test.run(t, database{server.NewURL(t), server}) })
 	}
 	t.Run("ClockAhead", func(t *testing.T) { testClockAhead(t, database{server.NewURL(t), server}) })
+	t.Run("IndependentTeams", func(t *testing.T) { testIndependentTeams(t, database{server.NewURL(t), server}) })
 	t.Run("KilledServer", func(t *testing.T) { testKilledServer(t, database{server.NewURL(t), server}) })
 }
