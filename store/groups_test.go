@@ -203,6 +203,18 @@ func testMissedAfterAll(t *testing.T, d database) {
 	}
 }
 
+func testEscalatedTeam(t *testing.T, d database) {
+	s := d.open(t)
+	busy := ended("busy", "alice", "bob", invitation.Refused, 0)
+	taken := ended("taken", "alice", "dave", invitation.Accepted, 20)
+	busy.Reason = invitation.CalleeBusy
+	for _, e := range []*invitation.Event{busy, taken} {
+		e.Group, e.Team = "team", true
+		add(t, s, e)
+	}
+	same(t, "missed", names(t, s, store.Query{User: "bob", Unanswered: true}), "")
+}
+
 // testIndependentTeams needs PostgreSQL.
 func testIndependentTeams(t *testing.T, d database) {
 	s := d.open(t)

@@ -132,7 +132,7 @@ func teamsOf(events []*invitation.Event) teamPeriods {
 		}
 		at := millisOf(e)
 		p := period{at - e.Total.Milliseconds() - claimSlackMs, at + longest}
-		if e.Unattended || e.Recovered {
+		if e.Outcome == invitation.Accepted || e.Unattended || e.Recovered {
 			p.since = at - longest
 		}
 		key := team{e.Caller, storable(e.Group)}

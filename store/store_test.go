@@ -93,6 +93,7 @@ var tests = []struct {
 	{"Members", testMembers},
 	{"ErasingAMember", testErasingAMember},
 	{"MissedAfterAll", testMissedAfterAll},
+	{"EscalatedTeam", testEscalatedTeam},
 	{"BacklogLine", testBacklogLine},
 	{"BacklogBounds", testBacklogBounds},
 	{"ErasedBacklog", testErasedBacklog},
