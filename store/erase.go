@@ -8,8 +8,11 @@ import (
 	"encoding/hex"
 	"errors"
 	"fmt"
+	"slices"
+	"strings"
 	"time"
 
+	"github.com/ringfleet/ringfleet/internal/replica/outcomes"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -94,6 +97,9 @@ type unfinishedErasure struct {
 // finishErasure deletes the records that an erasure hides, and returns their number.
 func (s *Store) finishErasure(ctx context.Context, e unfinishedErasure) (total int, err error) {
 	for _, side := range []string{"caller", "callee"} {
+		if err := s.leaveMemberLists(ctx, side, e); err != nil {
+			return total, err
+		}
 		n, err := s.leaveGroups(ctx, side, e)
 		if total += n; err != nil {
 			return total, err
@@ -128,6 +134,19 @@ const (
 		WHERE invitation = $1 AND caller = $2 AND callee = $3`
 )
 
+func scanGroupRecord(rows *sql.Rows) (r historyRow, err error) {
+	var id, callID string
+	var ended int64
+	if err = rows.Scan(&id, &r.Caller, &r.Callee, &callID, &r.callHash, &ended); err != nil {
+		return r, err
+	}
+	r.Ended = time.UnixMilli(ended)
+	if r.ID, err = invitation.ParseID(id); err == nil {
+		r.CallID, err = invitation.ParseID(cmp.Or(callID, id))
+	}
+	return r, err
+}
+
 // leaveGroups removes a user from one side of the records of group calls, and returns their number. It keeps the
 // records, because they have the other users' times.
 func (s *Store) leaveGroups(ctx context.Context, side string, e unfinishedErasure) (total int, err error) {
@@ -136,23 +155,12 @@ func (s *Store) leaveGroups(ctx context.Context, side string, e unfinishedErasur
 		other = "callee"
 	}
 	var since int64
-	scan := func(rows *sql.Rows) (r historyRow, err error) {
-		var id, callID string
-		var ended int64
-		if err = rows.Scan(&id, &r.Caller, &r.Callee, &callID, &r.callHash, &ended); err != nil {
-			return r, err
-		}
-		r.Ended = time.UnixMilli(ended)
-		if r.ID, err = invitation.ParseID(id); err == nil {
-			r.CallID, err = invitation.ParseID(cmp.Or(callID, id))
-		}
-		return r, err
-	}
 	for {
 		var rows []historyRow
 		ctx, cancel := context.WithTimeout(ctx, deleteTimeout)
 		err = s.write(ctx, opErase, "", func(tx *sql.Tx) (err error) {
-			rows, err = collect(ctx, tx, scan, fmt.Sprintf(selectGroupRecords, side, other), e.user, since, e.until, leaveBatch)
+			rows, err = collect(ctx, tx, scanGroupRecord, fmt.Sprintf(selectGroupRecords, side, other),
+				e.user, since, e.until, leaveBatch)
 			for i := 0; err == nil && i < len(rows); i++ {
 				r := &rows[i]
 				_, err = tx.ExecContext(ctx, fmt.Sprintf(updateWithoutUser, side),
@@ -168,6 +176,57 @@ func (s *Store) leaveGroups(ctx context.Context, side string, e unfinishedErasur
 			return total, nil
 		}
 		since = rows[len(rows)-1].Ended.UnixMilli()
+	}
+}
+
+const (
+	// selectGroupCalls has a placeholder for the side of the erased user. Unlike selectGroupRecords, it also finds the
+	// records that will be deleted.
+	selectGroupCalls = `SELECT invitation, caller, callee, call_id, call_hash, ended_at FROM ringfleet_history AS h
+		WHERE %s = $1 AND (ended_at, invitation) > ($2, $3) AND ended_at <= $4
+			AND (call_id <> '' OR EXISTS (SELECT 1 FROM ringfleet_stays AS s WHERE s.call_id = h.invitation))
+		ORDER BY ended_at, invitation LIMIT $5`
+	updateMembers = `UPDATE ringfleet_history AS h
+		SET members = trim(replace(' ' || h.members || ' ', ' ' || v.column3 || ' ', ' ')) FROM (VALUES {rows}) AS v
+		WHERE h.call_hash <> '' AND h.call_hash = v.column2 AND h.call_id = v.column1
+			AND h.members LIKE '%' || v.column3 || '%'`
+	updateMet = `UPDATE ringfleet_stays AS s
+		SET met = trim(replace(' ' || s.met || ' ', ' ' || v.column3 || ' ', ' ')) FROM (VALUES {rows}) AS v
+		WHERE s.call_id = v.column1 AND s.call_hash = v.column2 AND s.met LIKE '%' || v.column3 || '%'`
+)
+
+// leaveMemberLists removes a user's hash from the lists of members in the user's group calls. Otherwise anybody who
+// guesses the user could confirm the guess. It finds the calls by one side of their records, so it precedes leaveGroups.
+func (s *Store) leaveMemberLists(ctx context.Context, side string, e unfinishedErasure) error {
+	var afterMs int64
+	var afterID string
+	for {
+		var rows []historyRow
+		ctx, cancel := context.WithTimeout(ctx, deleteTimeout)
+		err := s.write(ctx, opErase, "", func(tx *sql.Tx) (err error) {
+			rows, err = collect(ctx, tx, scanGroupRecord, fmt.Sprintf(selectGroupCalls, side),
+				e.user, afterMs, afterID, e.until, leaveBatch)
+			if err != nil {
+				return err
+			}
+			var calls batch[string]
+			for i := range rows {
+				r := &rows[i]
+				if hash := r.groupHash(); calls.seen[hash] == 0 {
+					calls.add(hash, r.CallID.String(), hash, outcomes.MemberHash(r.CallID, invitation.User(e.user)))
+				}
+			}
+			if err := calls.write(ctx, tx, s.config.Dialect, updateMembers); err != nil {
+				return err
+			}
+			return calls.write(ctx, tx, s.config.Dialect, updateMet)
+		})
+		cancel()
+		if err != nil || len(rows) < leaveBatch {
+			return err
+		}
+		last := &rows[len(rows)-1]
+		afterMs, afterID = last.Ended.UnixMilli(), last.ID.String()
 	}
 }
 
@@ -222,19 +281,37 @@ func (e erasures) covers(user invitation.User, at int64) bool {
 func (e erasures) apply(event *invitation.Event) *invitation.Event {
 	caller, callee := e.covers(event.Caller, millisOf(event)), e.covers(event.Callee, millisOf(event))
 	switch {
-	case !caller && !callee:
+	case len(e) == 0, !caller && !callee && event.GroupCall == nil:
 		return event
 	case caller && callee, event.GroupCall == nil:
 		return nil
 	}
 	rest := *event
+	rest.MemberHashes = e.memberHashes(event)
 	if caller {
 		rest.Caller, rest.CallerDevice, rest.CallerProfile = "", "", invitation.Profile{}
-	} else {
+	}
+	if callee {
 		rest.Callee, rest.CalleeDevice, rest.CalleeProfile = "", "", invitation.Profile{}
 		rest.Replied = event.Replied || event.CalleeDevice != ""
 	}
 	return &rest
+}
+
+// memberHashes returns the members of a group call's event, without the erased users whom the event names. The other
+// erased users stay, because the store cannot compute their hashes.
+func (e erasures) memberHashes(event *invitation.Event) string {
+	if len(e) == 0 {
+		return event.MemberHashes
+	}
+	c, hashes := event.GroupCall, strings.Fields(event.MemberHashes)
+	for _, user := range []invitation.User{event.Caller, event.Callee, c.Caller, c.Callee} {
+		if e.covers(user, millisOf(event)) {
+			erased := outcomes.MemberHash(c.ID, user)
+			hashes = slices.DeleteFunc(hashes, func(hash string) bool { return hash == erased })
+		}
+	}
+	return strings.Join(hashes, " ")
 }
 
 func hashOf(user invitation.User) string {

@@ -96,7 +96,7 @@ func stayRows(events []*invitation.Event, erased erasures) *batch[callUser] {
 		t := cmp.Or(m.Together, &invitation.Together{Talk: end.Talk, Estimated: e.Estimated})
 		rows.add(key, e.GroupCall.ID.String(), key.call, key.user, int64(m.Stay), millisOf(e), t.Talk.Milliseconds(),
 			int(end.Reason), end.By == 0, m.Last, end.TimeLimit, t.Estimated, e.Correction, e.Unconfirmed.Milliseconds(),
-			int(e.Media), qualityText(m.Quality), storable(e.MemberHashes))
+			int(e.Media), qualityText(m.Quality), storable(erased.memberHashes(e)))
 	}
 	return rows
 }

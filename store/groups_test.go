@@ -215,6 +215,24 @@ func testEscalatedTeam(t *testing.T, d database) {
 	same(t, "missed", names(t, s, store.Query{User: "bob", Unanswered: true}), "")
 }
 
+func testErasedMemberHashes(t *testing.T, d database) {
+	s := d.open(t)
+	rings, stays := transfer()
+	lists := func(user invitation.User) int {
+		has := " LIKE '%" + outcomes.MemberHash(rings[0].ID, user) + "%'"
+		return d.count(t, "ringfleet_history WHERE members"+has) + d.count(t, "ringfleet_stays WHERE met"+has)
+	}
+	add(t, s, append(rings, stays...)...)
+	_, err := s.EraseUser(t.Context(), "desk", after(90))
+	must(t, err)
+	add(t, s, listing(into(rings[1].GroupCall, ended("late", "doctor", "nurse", invitation.Unanswered, 21)), "desk"))
+	same(t, "lists with the desk", lists("desk"), 0)
+	same(t, "lists with the patient", lists("patient"), 2)
+	_, err = s.EraseUser(t.Context(), "patient", after(90)) // the peer in the patient's only record is erased, too
+	must(t, err)
+	same(t, "lists with the erased patient", lists("patient"), 0)
+}
+
 // testIndependentTeams needs PostgreSQL.
 func testIndependentTeams(t *testing.T, d database) {
 	s := d.open(t)

@@ -94,6 +94,7 @@ var tests = []struct {
 	{"ErasingAMember", testErasingAMember},
 	{"MissedAfterAll", testMissedAfterAll},
 	{"EscalatedTeam", testEscalatedTeam},
+	{"ErasedMemberHashes", testErasedMemberHashes},
 	{"BacklogLine", testBacklogLine},
 	{"BacklogBounds", testBacklogBounds},
 	{"ErasedBacklog", testErasedBacklog},
