@@ -110,9 +110,11 @@ func (s *Storage) missed(
 	records, err := s.history(ctx, store.Query{
 		User: user, MissedBy: device, Unanswered: unanswered, Limit: invitation.MaxMissedCalls,
 	})
-	calls := make([]invitation.MissedCall, len(records))
+	calls := make([]invitation.MissedCall, 0, len(records))
 	for i := range records {
-		calls[i] = missedCall(&records[i], device)
+		if r := &records[i]; ensurePeer(r) {
+			calls = append(calls, missedCall(r, device))
+		}
 	}
 	return calls, err
 }

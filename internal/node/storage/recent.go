@@ -7,15 +7,15 @@ import (
 	"github.com/ringfleet/ringfleet/store"
 )
 
-// Recent returns a page of a user's calls for a device. It leaves out the merged halves of crossing calls, and returns
-// their ids.
+// Recent returns a page of a user's calls for a device. It leaves out the merged halves of crossing calls and the calls
+// without a peer, and returns their ids.
 func (s *Storage) Recent(
 	ctx context.Context, user invitation.User, token string,
 ) (page invitation.HistoryPage, hidden []invitation.ID, err error) {
 	records, next, err := s.page(ctx, store.Query{User: user, Limit: invitation.MaxPastCalls}, token)
 	page.Next = next
 	for _, r := range records {
-		if r.Merged {
+		if r.Merged || !ensurePeer(&r) {
 			hidden = append(hidden, r.ID)
 			continue
 		}
@@ -38,4 +38,22 @@ func (s *Storage) Recent(
 		page.Calls = append(page.Calls, c)
 	}
 	return page, hidden, err
+}
+
+// ensurePeer replaces an erased user in a record of a user's query by the first other member, because apps rely on a
+// peer. It reports whether the record has a peer.
+func ensurePeer(r *store.Record) bool {
+	if r.Caller != "" && r.Callee != "" {
+		return true
+	}
+	if r.Members == nil || len(*r.Members) == 0 {
+		return false
+	}
+	m := (*r.Members)[0]
+	if r.Caller == "" {
+		r.Caller, r.CallerProfile = m.User, m.Profile
+	} else {
+		r.Callee, r.CalleeProfile = m.User, m.Profile
+	}
+	return true
 }

@@ -8,6 +8,7 @@ import (
 
 	"github.com/ringfleet/ringfleet"
 	"github.com/ringfleet/ringfleet/client"
+	"github.com/ringfleet/ringfleet/internal/replica/outcomes"
 	"github.com/ringfleet/ringfleet/internal/verify/testdb"
 	"github.com/ringfleet/ringfleet/internal/verify/testnode"
 	"github.com/ringfleet/ringfleet/invitation"
@@ -78,6 +79,44 @@ func TestRecentCallsWithoutHistory(t *testing.T) {
 		c := testnode.Dial(t, carrier, client.Options{User: invitation.User(name)})
 		if _, err := c.RecentCalls(t.Context(), ""); !errors.Is(err, errors.ErrUnsupported) {
 			t.Errorf("%s: %v", name, err)
+		}
+	}
+}
+
+func TestAMemberReplacesAnErasedPeer(t *testing.T) {
+	t.Parallel()
+	config := configWith(testdb.SQLite(t))
+	n := start(t, config)
+	call := &invitation.GroupCall{ID: invitation.NewID("patient", "phone", "call"), Caller: "patient", Callee: "desk"}
+	at := time.Now().Add(-time.Minute).UnixMicro()
+	must(t, config.Store.AddEvents(t.Context(), []*invitation.Event{{
+		Kind: invitation.EventEnded, ID: call.ID, Caller: "patient", Callee: "desk", CalleeDevice: "phone", At: at,
+		Outcome: invitation.Accepted, CallerProfile: invitation.Profile{Name: "Pat"},
+	}, {
+		Kind: invitation.EventEnded, ID: invitation.NewID("desk", "phone", "add"), Caller: "desk", Callee: "nurse", At: at,
+		Outcome: invitation.Unanswered, Reason: invitation.Expired, GroupCall: call,
+		MemberHashes: outcomes.MemberHashes(call.ID, []invitation.User{"patient", "desk"}),
+	}}))
+	nurse := testnode.Dial(t, n, client.Options{User: "nurse"})
+	for _, step := range []struct {
+		erased invitation.User
+		want   string
+	}{{"desk", "[patient/Pat patient/Pat]"}, {"patient", "[]"}} {
+		_, err := config.Store.EraseUser(t.Context(), step.erased, time.Now())
+		must(t, err)
+		recent, err := nurse.RecentCalls(t.Context(), "")
+		must(t, err)
+		missed, err := nurse.UnansweredCalls(t.Context())
+		must(t, err)
+		var peers []string
+		for _, c := range recent.Calls {
+			peers = append(peers, fmt.Sprint(c.Peer, "/", c.PeerProfile.Name))
+		}
+		for _, c := range missed {
+			peers = append(peers, fmt.Sprint(c.Caller, "/", c.CallerProfile.Name))
+		}
+		if got := fmt.Sprint(peers); got != step.want {
+			t.Errorf("without %s: got %s, want %s", step.erased, got, step.want)
 		}
 	}
 }
