@@ -5,6 +5,8 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { after, before, test } from "node:test";
+import { queryMissed } from "../src/api/missed-calls.js";
+import { queryHistory } from "../src/api/recent-calls.js";
 import { TestNode } from "./node.js";
 import { logout, phone, until } from "./phone.js";
 
@@ -63,4 +65,10 @@ test("recent calls list both directions, and need a node with a history", async 
   await assert.rejects(bob.client.recentCalls("x"), { code: "INVALID_ARGUMENT" });
   await assert.rejects(carol.client.recentCalls(), { code: "UNAVAILABLE" });
   await logout(alice, bob, carol);
+});
+
+test("a call without a peer on the wire has an empty peer", async () => {
+  const ask = () => Promise.resolve({ calls: [{ invitationId: "1", side: "SIDE_CALLEE" }] } as never);
+  const [missed, recent] = [await queryMissed(ask, { timeoutMs: 1 }), await queryHistory(ask, undefined, 1)];
+  assert.deepEqual([missed[0]?.peer, recent.calls[0]?.peer], ["", ""]);
 });

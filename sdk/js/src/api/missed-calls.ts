@@ -43,7 +43,7 @@ export async function queryMissed(
   return calls
     .map((call) => ({
       id: call.invitationId,
-      peer: call.caller,
+      peer: (call.caller as string | undefined) ?? "", // a node may omit an erased user
       channelId: call.channelId ?? "",
       reason: plain(call.reason),
       endedAt: new Date(Number(call.endedTimeMs ?? 0)),

@@ -54,7 +54,7 @@ export async function queryHistory(
     calls: calls.map((call) => ({
       id: call.invitationId,
       direction: call.side === "SIDE_CALLER" ? "outgoing" : "incoming",
-      peer: call.peer,
+      peer: (call.peer as string | undefined) ?? "", // a node may omit an erased user
       ...detailsOf(call.peerName, call.peerPicture, call.video),
       channelId: call.channelId ?? "",
       group: call.group ?? "",
