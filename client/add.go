@@ -19,6 +19,7 @@ const (
 	askForOutcome = time.Second
 	// addTimeout bounds a transfer, and a cancel that nobody waits for.
 	addTimeout = 15 * time.Second
+	cancelWait = time.Second
 )
 
 // AddLink is a [Link] whose node rings users for the device's call. The links of a [WebSocket] and of a node in the same
@@ -79,7 +80,7 @@ func (call *Call) Transfer(ctx context.Context, user invitation.User, options Ca
 	case errors.Is(err, errors.ErrUnsupported):
 		err = causeError(invitation.GroupsUnsupported)
 	case ctx.Err() != nil: // the ring may have begun
-		go call.c.cancelAdd(*add)
+		call.c.giveUpAdd(add)
 	}
 	return err
 }
@@ -147,6 +148,29 @@ func (c *Client) cancelAdd(add invitation.Add) {
 	_, _ = c.sendAdd(ctx, &add) // after an error the ring expires
 }
 
+// giveUpAdd cancels an add whose context is done. It waits briefly, because the program may close the client next.
+func (c *Client) giveUpAdd(add *invitation.Add) {
+	done := make(chan struct{})
+	go func() {
+		defer close(done)
+		c.cancelAdd(*add)
+	}()
+	if c.Connected() {
+		select {
+		case <-done:
+		case <-time.After(cancelWait):
+		}
+	}
+}
+
+// wrapping returns err if it wraps cause, and otherwise nil.
+func wrapping(err, cause error) error {
+	if errors.Is(err, cause) {
+		return err
+	}
+	return nil
+}
+
 // addByNode sends an Add, and repeats it until its invitation has ended.
 func (call *Call) addByNode(ctx context.Context, add *invitation.Add) (Answer, error) {
 	inCall, stop := context.WithCancel(ctx)
@@ -161,8 +185,8 @@ func (call *Call) addByNode(ctx context.Context, add *invitation.Add) (Answer, e
 		case err == nil && n != nil && n.Local.Terminal():
 			return Answer{Outcome: outcomeOf(n.Local, 0, n.Reason), Reason: n.Reason, Response: n.Response}, nil
 		case ctx.Err() != nil:
-			go call.c.cancelAdd(*add)
-			return Answer{}, context.Cause(ctx)
+			call.c.giveUpAdd(add)
+			return Answer{}, cmp.Or(wrapping(err, context.Cause(ctx)), context.Cause(ctx))
 		case read(call, func() bool { return call.c.phase == closed }):
 			return Answer{}, ErrClosed
 		case inCall.Err() != nil: // the node decides whether the ring goes on
@@ -171,7 +195,10 @@ func (call *Call) addByNode(ctx context.Context, add *invitation.Add) (Answer, e
 		case err != nil:
 			return Answer{}, err
 		}
-		call.awaitRing(inCall, add.User)
+		if call.awaitRing(inCall, add.User); ctx.Err() != nil {
+			call.c.giveUpAdd(add)
+			return Answer{}, context.Cause(ctx)
+		}
 	}
 }
 

@@ -230,7 +230,7 @@ func (h *Home) guestOf(id invitation.ID) *guest {
 // expect adds a guest. It replaces an earlier invitation of that user to the call.
 func (h *Home) expect(s *Step, g guest, a *invitation.Addition) {
 	known := ticket.ParseGroup(a.Seats)
-	if known == nil || h.guestOf(g.invitation) != nil {
+	if known == nil || len(known.Members) == 0 || h.guestOf(g.invitation) != nil {
 		return
 	}
 	g.charter, g.briefAt = known.Charter, s.Now.Add(retryFirst)
@@ -247,7 +247,8 @@ func (h *Home) expect(s *Step, g guest, a *invitation.Addition) {
 		if l.group == nil {
 			l.becomeGroup(s, known.Charter)
 		}
-		l.learnMember(s, &ticket.Member{User: g.user, Detail: ticket.Detail{Inviter: l.user(), MaxStay: g.maxStay}}, 0)
+		detail := ticket.Detail{Inviter: known.Members[0].User, MaxStay: g.maxStay}
+		l.learnMember(s, &ticket.Member{User: g.user, Detail: detail}, 0)
 		l.group.coverAll(g.user, a.Roster)
 		l.changed()
 		h.update(s, l)
@@ -348,7 +349,7 @@ func (l *leg) ownGuests(now Time) (out []Guest) {
 		if g.rings && !canceled {
 			g.until = now.Add(wordTime)
 		}
-		if g.charter.ID == l.group.ID && now < g.until && !l.hasArrived(g.awaited) {
+		if g.charter.ID == l.group.ID && now < g.until && !l.hasArrived(g.awaited) && !l.rejectsRing(&g) {
 			out = append(out, Guest{User: g.user, After: g.after, For: g.until.Sub(now)})
 		}
 	}

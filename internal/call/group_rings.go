@@ -16,12 +16,13 @@ func (l *leg) rejectsRing(g *guest) bool {
 		return false
 	case l.wasRemoved(g.user), g.inviter != "" && l.wasRemoved(g.inviter):
 		return true
-	case g.inviter != l.user() || !l.stage.over() || g.transfer:
+	case !l.stage.over():
 		return false
 	case g.rings: // the device cancels its own invitations, unless it has left them to an open call
 		return l.group.Open() && !l.anyPeer((*peer).seated)
 	}
-	return l.leftOnPurpose()
+	needsUser := g.inviter == l.user() && !g.transfer
+	return l.leftOnPurpose() && (needsUser || !l.anyPeer((*peer).seated))
 }
 
 func (l *leg) wasRemoved(user invitation.User) bool {

@@ -3,6 +3,7 @@ package call
 import (
 	"time"
 
+	"github.com/ringfleet/ringfleet/internal/call/ticket"
 	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/invitation/facts"
 )
@@ -124,6 +125,11 @@ func (l *leg) endCall(s *Step, end invitation.CallEnd, from origin) {
 	}
 	if last := l.last(); last.goneAt != 0 {
 		last.sharesEnd = true
+	}
+	for i := range l.peers { // the back end may have ended the call for everybody
+		if p := &l.peers[i]; p.status == ticket.Removed && p.goneAt == s.Now {
+			p.sharesEnd = true
+		}
 	}
 	l.finale.end, l.finale.origin = &end, from
 	l.finale.at = s.Now

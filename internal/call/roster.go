@@ -201,7 +201,10 @@ func (l *leg) endStay(s *Step, p *peer) {
 	if !outdated && l.otherLeftAt(s.Now, p) != 0 {
 		l.emitOtherLeft(s, p)
 	}
-	if l.closeSpan(s.Now, p.user); seated {
+	if !outdated || !p.leadIsOld { // the stay may have ended while this user's phone rang, and the Syncs bring its time
+		l.closeSpan(s.Now, p.user)
+	}
+	if seated {
 		p.status = ticket.Seated // so that reseat tells the home of that leg
 	}
 }

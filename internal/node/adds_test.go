@@ -130,6 +130,17 @@ func TestAskFirstAndThenConnect(t *testing.T) {
 			o.expectTalk(o.atPatient, atDoctor, "patient", "surgeon")
 		})
 	}
+	runOffice(t, "a transfer replaces the call that still rings", nil, func(o *office) {
+		_, err := o.desk.Call(o.t.Context(), "doctor", client.CallOptions{})
+		o.must(err)
+		asked := o.ringing(o.doctor)
+		o.must(o.atDesk.Transfer(o.t.Context(), "doctor", client.CallOptions{}))
+		o.expectEnd(asked, time.Second, invitation.CallNotAccepted)
+		atDoctor := o.ringing(o.doctor)
+		o.must(atDoctor.Accept(o.t.Context(), ""))
+		o.wait(time.Second)
+		o.expectTalk(o.atPatient, atDoctor, "patient", "doctor")
+	})
 	runOffice(t, "an add needs the option", nil, func(o *office) {
 		second, asked := o.connect(o.desk, o.doctor)
 		o.same("a plain add", o.add("doctor", client.CallOptions{})(), `refused CALLEE_BUSY "" `)
@@ -205,6 +216,7 @@ func TestTheNodeRingsForAnAdd(t *testing.T) {
 		defer cancel()
 		_, err := o.atDesk.Add(ctx, "doctor", client.CallOptions{})
 		o.same("the error", err, context.DeadlineExceeded)
+		o.must(o.desk.Close())
 		o.expectEnd(o.ringing(o.doctor), time.Second, invitation.CallNotAccepted)
 	})
 	runOffice(t, "and no other member cancels it", nil, func(o *office) {
@@ -217,6 +229,15 @@ func TestTheNodeRingsForAnAdd(t *testing.T) {
 		o.atPatient.CancelAdd("doctor")
 		o.wait(5 * time.Second)
 		o.same("the ring", atDoctor.State(), client.CallRinging)
+	})
+	runOffice(t, "and its error says why it has not begun", nil, func(o *office) {
+		o.hook.Lock()
+		o.hookFails = true
+		o.hook.Unlock()
+		ctx, cancel := context.WithTimeout(o.t.Context(), 4321*time.Millisecond) // between two attempts
+		defer cancel()
+		_, err := o.atDesk.Add(ctx, "doctor", client.CallOptions{})
+		o.same("the cause", causeOf(err), invitation.HookUndecided)
 	})
 	slow := func(c *ringfleet.Config) { c.Session.SendRate, c.Session.SendBurst = 1, 2 }
 	runOffice(t, "within the send rate", slow, func(o *office) {

@@ -33,6 +33,7 @@ type lasting struct {
 
 	hook       sync.Mutex
 	decision   invitation.Decision
+	hookFails  bool
 	inProgress int // questions about a call in progress
 }
 
@@ -102,6 +103,9 @@ func (w *lasting) decide(_ context.Context, q invitation.Question) (invitation.D
 	defer w.hook.Unlock()
 	if q.InProgress {
 		w.inProgress++
+	}
+	if w.hookFails {
+		return invitation.Decision{}, errors.New("the back end is down")
 	}
 	return w.decision, nil
 }

@@ -61,6 +61,9 @@ func (h *Handlers) beginAdd(ctx context.Context, adder invitation.Adder, r *peer
 		why := invitation.Cause(r.GetCause())
 		return nil, apierror.Refused(why.CallError(), 0, why.Refusal(), "the add")
 	}
+	if adder.Transfer {
+		h.stopAsking(ctx, invitation.User(r.GetUser()), invitation.User(r.GetMember()))
+	}
 	adds := g.Addition(invitation.User(r.GetMember()))
 	adds.For = adder
 	_, err := h.sendAdding(ctx, &apipb.SendInvitationRequest{
@@ -75,6 +78,22 @@ func (h *Handlers) beginAdd(ctx context.Context, adder invitation.Adder, r *peer
 		return nil, err
 	}
 	return h.stateOfAdd(ctx, callKey{caller: invitation.User(r.GetUser()), device: adder.Device, key: r.GetKey()})
+}
+
+// stopAsking cancels a user's unanswered call to the callee of a transfer. Otherwise the callee could accept that call, and
+// her app would refuse the transfer. After an error the transfer goes on, because that call has usually just been answered.
+func (h *Handlers) stopAsking(ctx context.Context, user, callee invitation.User) {
+	known, err := h.config.Users.User(ctx, user)
+	if err != nil {
+		return
+	}
+	for i := range known.Invitations {
+		v := &known.Invitations[i].View
+		asks := v.Terms.Caller == user && v.Terms.Callee == callee && !v.Terms.Separate()
+		if asks && v.Stage < invitation.Confirmed {
+			_, _ = h.cancelOfDevice(ctx, v.Terms.ID, invitationOf(v, h.config.Users.Now()))
+		}
+	}
 }
 
 // stateOfAdd returns the invitation of an add, or nil if the add is new.
@@ -140,7 +159,12 @@ func (h *Handlers) cancelAdd(ctx context.Context, key callKey, r *peerpb.DeviceA
 	if key.key == "" {
 		return nil, nil //nolint:nilnil // the request names no invitation
 	}
-	return h.stateOfAdd(ctx, key)
+	found, err := h.stateOfAdd(ctx, key)
+	if found == nil && (err == nil || h.config.Users.Forgotten(key.id())) {
+		h.config.Outcomes.KeepID(key.id()) // the Add may still be on its way, from an earlier connection
+		err = nil
+	}
+	return found, err
 }
 
 const (

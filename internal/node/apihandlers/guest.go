@@ -104,13 +104,16 @@ func (g *guest) run(ctx context.Context) {
 	}
 }
 
-// renew tells one member to wait, which is the adder if possible. It cancels the invitation if the call has no member any
-// more, or if the ring needs its adder, who has left.
+// renew tells the adder to wait. It also tells one other member if the adder is missing or may leave, because the wait must
+// not depend on the home of a user who has left. It cancels the invitation if the call has no member any more, or if the
+// ring needs its adder, who has left.
 func (g *guest) renew(ctx context.Context) {
 	if !g.call.admitted() || g.failed() { // may-invite has not allowed it, or the callee is busy
 		return
 	}
 	adder, over := g.terms.Caller, true
+	how := g.terms.Adds.For
+	needsAdder := how.Device != "" && !how.Transfer
 	others := slices.DeleteFunc(slices.Clone(g.members), func(u invitation.User) bool { return u == adder })
 	for _, member := range append([]invitation.User{adder}, others...) {
 		found, err := g.tell(ctx, member, guestLease)
@@ -122,13 +125,13 @@ func (g *guest) renew(ctx context.Context) {
 		if !slices.Contains(g.told, member) {
 			g.told = append(g.told, member)
 		}
+		over = needsAdder && !slices.Contains(g.members, adder)
 		if member == adder {
 			g.legID.Store(found.GetInvitationId())
 		}
-		how := g.terms.Adds.For
-		needsAdder := how.Device != "" && !how.Transfer
-		over = needsAdder && !slices.Contains(g.members, adder)
-		break
+		if member != adder || needsAdder {
+			break
+		}
 	}
 	if over {
 		_ = g.call.local.Cancel(ctx) // fails if the invitation has ended

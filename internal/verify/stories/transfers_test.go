@@ -103,7 +103,7 @@ func TestTheBackEndsRingOutlastsTheRemovalOfItsUser(t *testing.T) {
 }
 
 func TestATransferOutlastsItsSender(t *testing.T) {
-	for _, step := range []string{"ann holds", "ann crashes", "ann logs-out"} {
+	for _, step := range []string{"ann holds", "ann crashes", "ann logs-out", "a dies"} {
 		t.Run(step, func(t *testing.T) {
 			p := script(t, annTalksToBen+"5s ann transfers cat \n 6s "+step+"\n 40s cat answers ann \n 50s cat hangs-up")
 			p.wantLeg("ann", "1 s to 5 s")
@@ -138,6 +138,38 @@ func TestTheOneWhoWaitsLearnsThatNobodyCame(t *testing.T) {
 		p := script(t, annTalksToBen+"5s ann transfers cat \n 100s ann holds")
 		p.wantLeg("ben", "1 s to 65 s nobody came")
 	})
+}
+
+func TestATransferStopsWhenTheOneWhoWaitsHangsUp(t *testing.T) {
+	script(t, annTalksToBen+"5s ann transfers cat \n 6s ben hangs-up \n 20s ann holds").wantStopped("cat", "6 s")
+}
+
+func TestNobodyWaitsForAnAddWhoseSenderHangsUp(t *testing.T) {
+	script(t, annTalksToBen+"5s ann adds cat \n 10s ann hangs-up").wantLeg("ben", "1 s to 10 s")
+}
+
+func TestAMemberReturnsWhileAGuestRings(t *testing.T) {
+	p := script(t, annTalksToBen+`
+		30s ann adds cat
+		39s ben hangs-up
+		43s ann adds ben
+		49s ben answers ann
+		50s cat answers ann
+		56s ann hangs-up
+	`)
+	p.wantMemberLeft("ann", "45 s of 55 s")
+}
+
+func TestTheEndForEverybodyIsExact(t *testing.T) {
+	p := script(t, `
+		latency=20ms
+		 0s cat opens dan ben
+		 7s ben answers cat
+		14s ben adds ann
+		17s ann answers ben
+		34s backend ends ben
+	`)
+	p.wantCallEnded("HUNG_UP 27 s")
 }
 
 func TestATransferToABusyUserFails(t *testing.T) {

@@ -262,6 +262,11 @@ func (c *Chronicle) endsUnseen(l *Leg) bool {
 	if l.End.Reason != HungUp || !l.leftInTouch() || c.troubles().touches(moment) {
 		return true
 	}
+	// Nobody confirms that a member leaves a call which goes on, so only the media shows that the others were there.
+	mediaFailed := len(c.heard(l)) > 0 && !c.heard(l).touches(moment)
+	if mediaFailed && c.ringing(l.Call).touches(moment) {
+		return true
+	}
 	return slices.ContainsFunc(c.othersOf(l), func(other *Leg) bool {
 		there := Span{other.From, max(other.until(), c.parting(other))}.touches(moment)
 		return there && !other.App.works(moment.within(Span{other.From, Never}))
