@@ -9,7 +9,7 @@ const MaxPastCalls = 50
 type PastCall struct {
 	ID        ID
 	Side      Side // the user's side
-	Peer      User // "" if that user of a group call was erased
+	Peer      User // another member if that user of a group call was erased
 	ChannelID string
 	Group     string // the same in all invitations of one call to several users; "": none
 	Accepted  bool

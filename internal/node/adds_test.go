@@ -239,6 +239,23 @@ func TestTheNodeRingsForAnAdd(t *testing.T) {
 		_, err := o.atDesk.Add(ctx, "doctor", client.CallOptions{})
 		o.same("the cause", causeOf(err), invitation.HookUndecided)
 	})
+	runOffice(t, "after a slow may-invite", nil, func(o *office) {
+		o.hookTakes.Store(int64(3500 * time.Millisecond))
+		o.must(o.atDesk.Transfer(o.t.Context(), "doctor", client.CallOptions{}))
+		atDoctor := o.ringing(o.doctor)
+		o.wait(10 * time.Second)
+		o.must(atDoctor.Accept(o.t.Context(), ""))
+		o.wait(time.Second)
+		o.expectTalk(o.atPatient, atDoctor, "patient", "doctor")
+	})
+	runOffice(t, "unless it is canceled during a slow may-invite", nil, func(o *office) {
+		o.hookTakes.Store(int64(4 * time.Second))
+		ctx, cancel := context.WithTimeout(o.t.Context(), 2700*time.Millisecond)
+		defer cancel()
+		o.same("the transfer fails", o.atDesk.Transfer(ctx, "doctor", client.CallOptions{}) != nil, true)
+		o.wait(10 * time.Second)
+		o.same("the doctor's calls", len(o.doctor.Calls()), 0)
+	})
 	slow := func(c *ringfleet.Config) { c.Session.SendRate, c.Session.SendBurst = 1, 2 }
 	runOffice(t, "within the send rate", slow, func(o *office) {
 		var results []func() string

@@ -31,6 +31,7 @@ type lasting struct {
 	alice, bob *roamer
 	out, in    *client.Call
 
+	hookTakes  atomic.Int64 // a time.Duration
 	hook       sync.Mutex
 	decision   invitation.Decision
 	hookFails  bool
@@ -99,6 +100,7 @@ func runLasting(t *testing.T, name string, adjust func(*ringfleet.Config), test 
 }
 
 func (w *lasting) decide(_ context.Context, q invitation.Question) (invitation.Decision, error) {
+	w.wait(time.Duration(w.hookTakes.Load()))
 	w.hook.Lock()
 	defer w.hook.Unlock()
 	if q.InProgress {

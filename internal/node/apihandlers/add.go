@@ -22,6 +22,10 @@ import (
 // arrived, which may be a moment before the agent has the outcome.
 const verdictWait = 500 * time.Millisecond
 
+// sendWait is how long an Add waits for the node to take its invitation. It is shorter than the request's timeout, so
+// that the device learns why it must repeat the Add, for example because may-invite fails.
+const sendWait = 2 * time.Second
+
 // addForDevice handles [rpc.AddForDevice].
 func (h *Handlers) addForDevice(ctx context.Context, r *peerpb.DeviceAdd) (*apipb.AddMemberResponse, error) {
 	user, adder := invitation.User(r.GetUser()), peerwire.AdderOf(r.GetAdder())
@@ -66,7 +70,9 @@ func (h *Handlers) beginAdd(ctx context.Context, adder invitation.Adder, r *peer
 	}
 	adds := g.Addition(invitation.User(r.GetMember()))
 	adds.For = adder
-	_, err := h.sendAdding(ctx, &apipb.SendInvitationRequest{
+	sending, cancel := context.WithTimeout(ctx, sendWait)
+	defer cancel()
+	_, err := h.sendAdding(sending, &apipb.SendInvitationRequest{
 		Caller: r.GetUser(), Callee: r.GetMember(), Key: r.GetKey(), Content: r.GetContent(),
 		Video: g.Video, ChannelId: g.ChannelID, CallerName: g.Members[0].Name, CallerPicture: r.GetPicture(),
 		Timers: &clientpb.Timers{
@@ -102,7 +108,9 @@ func (h *Handlers) stateOfAdd(ctx context.Context, key callKey) (*apipb.Invitati
 		if err := c.awaitSent(ctx); err != nil {
 			return nil, err
 		}
-		c.guest.awaitAnnounced(ctx)
+		if c.guest.awaitAnnounced(ctx); ctx.Err() != nil { // after a transfer the call would end without the guest
+			return nil, context.Cause(ctx)
+		}
 		c.awaitVerdict(ctx)
 		return c.guest.state(ctx), nil
 	}
@@ -148,9 +156,7 @@ func (h *Handlers) cancelAdd(ctx context.Context, key callKey, r *peerpb.DeviceA
 		if !named {
 			continue
 		}
-		if c.awaitSent(ctx) != nil { // it was rejected, or the device repeats this request
-			continue
-		}
+		awaitClosed(ctx, c.sent)
 		err := canceled(c.local.Cancel(ctx))
 		if connect.CodeOf(err) == connect.CodeUnavailable {
 			return nil, err

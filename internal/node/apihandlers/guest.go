@@ -17,6 +17,8 @@ const (
 	// and the time from an accept to the guest's arrival.
 	guestLease = 15 * time.Second
 	renewGuest = 3 * time.Second
+
+	admissionPoll = 20 * time.Millisecond
 )
 
 // addMember invites a user into a call of a user in this node's part of the directory.
@@ -89,6 +91,15 @@ func (g *guest) run(ctx context.Context) {
 	case <-ctx.Done():
 		return
 	}
+	for !g.call.admitted() { // may-invite has not allowed it yet
+		select {
+		case <-time.After(admissionPoll):
+		case <-g.ended:
+			return
+		case <-ctx.Done():
+			return
+		}
+	}
 	g.renew(ctx)
 	close(g.announced)
 	for {
@@ -108,7 +119,7 @@ func (g *guest) run(ctx context.Context) {
 // not depend on the home of a user who has left. It cancels the invitation if the call has no member any more, or if the
 // ring needs its adder, who has left.
 func (g *guest) renew(ctx context.Context) {
-	if !g.call.admitted() || g.failed() { // may-invite has not allowed it, or the callee is busy
+	if g.failed() {
 		return
 	}
 	adder, over := g.terms.Caller, true
