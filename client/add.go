@@ -5,6 +5,7 @@ import (
 	"context"
 	"crypto/rand"
 	"errors"
+	"fmt"
 	"slices"
 	"time"
 
@@ -138,7 +139,18 @@ func (c *Client) sendAdd(ctx context.Context, add *invitation.Add) (*invitation.
 	if !supported {
 		return nil, errors.ErrUnsupported
 	}
-	return queryUntilAvailable(ctx, c, func(link AddLink) (*invitation.Notice, error) { return link.Add(ctx, add) })
+	var refused error // the last answer with a cause
+	n, err := queryUntilAvailable(ctx, c, func(link AddLink) (*invitation.Notice, error) {
+		n, err := link.Add(ctx, add)
+		if _, hasCause := errors.AsType[*invitation.Refusal](err); hasCause {
+			refused = err
+		}
+		return n, err
+	})
+	if err != nil && ctx.Err() != nil && refused != nil {
+		err = fmt.Errorf("client: the add has not begun: %w: %w", refused, context.Cause(ctx))
+	}
+	return n, err
 }
 
 func (c *Client) cancelAdd(add invitation.Add) {

@@ -294,7 +294,11 @@ func (b *branch) outcome() invitation.Outcome {
 }
 
 // outcomeOf returns the outcome of an invitation from the terminal state of one side.
-func outcomeOf(local invitation.LocalState, remote invitation.RemoteState, reason invitation.Reason) invitation.Outcome {
+func outcomeOf(
+	local invitation.LocalState,
+	remote invitation.RemoteState,
+	reason invitation.Reason,
+) invitation.Outcome {
 	switch {
 	case local == invitation.LocalAcceptedByRemote, remote == invitation.RemoteAccepted:
 		return invitation.Accepted

@@ -187,13 +187,13 @@ func TestAnAppWithoutGroupsStaysOut(t *testing.T) {
 			carol := x.login(client.Options{User: "carol", Joinable: true})
 			a, b := x.connect(x.member("alice"), x.member("bob"))
 			added := x.add(a, "carol")
-			if policy == session.Multi {
-				c := carol.rings()
-				_ = c.Accept(x.soon(), "")
-				x.answered(invitation.Refused, c)
+			want := client.Answer{Outcome: invitation.Refused, Response: "GROUPS_UNSUPPORTED"}
+			if policy == session.Multi { // another device of carol could still connect and ring
+				want = client.Answer{Outcome: invitation.Undelivered, Reason: invitation.NoResponse}
+				time.Sleep(invitation.DefaultTimers.NoResponse)
 			}
 			carol.doesNotRing()
-			if got, err := added(); err != nil || got.Outcome != invitation.Refused || got.Response != "GROUPS_UNSUPPORTED" {
+			if got, err := added(); err != nil || got != want {
 				x.Fatal(got, err)
 			}
 			x.sees(b, "alice connected")

@@ -234,7 +234,7 @@ func TestTheNodeRingsForAnAdd(t *testing.T) {
 		o.hook.Lock()
 		o.hookFails = true
 		o.hook.Unlock()
-		ctx, cancel := context.WithTimeout(o.t.Context(), 4321*time.Millisecond) // between two attempts
+		ctx, cancel := context.WithTimeout(o.t.Context(), 5*time.Second)
 		defer cancel()
 		_, err := o.atDesk.Add(ctx, "doctor", client.CallOptions{})
 		o.same("the cause", causeOf(err), invitation.HookUndecided)

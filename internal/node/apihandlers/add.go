@@ -59,7 +59,11 @@ func failedTransfer(i *apipb.Invitation) invitation.Cause {
 	return invitation.NotRinging
 }
 
-func (h *Handlers) beginAdd(ctx context.Context, adder invitation.Adder, r *peerpb.DeviceAdd) (*apipb.Invitation, error) {
+func (h *Handlers) beginAdd(
+	ctx context.Context,
+	adder invitation.Adder,
+	r *peerpb.DeviceAdd,
+) (*apipb.Invitation, error) {
 	g := ticket.ParseGroup(string(r.GetCallGroup()))
 	if g == nil || len(g.Members) == 0 {
 		why := invitation.Cause(r.GetCause())

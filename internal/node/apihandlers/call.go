@@ -196,9 +196,10 @@ func (c *call) send(ctx context.Context, send func(context.Context) error) {
 // awaitSent waits until the first Send has returned. The error is nil if the node has accepted an invitation of the
 // call.
 func (c *call) awaitSent(ctx context.Context) error {
+	awaitClosed(ctx, c.sent)
 	select {
-	case <-c.sent:
-	case <-ctx.Done():
+	case <-c.sent: // even if ctx is done, too, because the error of the Send says more
+	default:
 		return context.Cause(ctx)
 	}
 	switch {

@@ -23,7 +23,15 @@ func transferAtOnce(s *scene) {
 
 func transferAfterAsking(s *scene) {
 	first := s.sdkOf(asCaller)
-	alice, bob := s.login(first, "alice", groups), s.login(first, "bob", setup{listen: "call", groups: true, callWaiting: true})
+	alice, bob := s.login(
+		first,
+		"alice",
+		groups,
+	), s.login(
+		first,
+		"bob",
+		setup{listen: "call", groups: true, callWaiting: true},
+	)
 	carol := s.login(s.sdkOf(asCallee), "carol", groups)
 	l := dial(alice, "a", bob).accept()
 	second := dial(bob, "b", carol).accept()
@@ -50,7 +58,19 @@ func transferIsUnanswered(s *scene) {
 
 // ringOutlastsMove lets the adder's next device cancel the ring.
 func ringOutlastsMove(s *scene) {
-	alice, bob, carol := s.login(s.tested, "alice", groups), s.login(s.reference, "bob", groups), s.login(s.tested, "carol", groups)
+	alice, bob, carol := s.login(
+		s.tested,
+		"alice",
+		groups,
+	), s.login(
+		s.reference,
+		"bob",
+		groups,
+	), s.login(
+		s.tested,
+		"carol",
+		groups,
+	)
 	l := dial(alice, "a", bob).accept()
 	mark := carol.mark()
 	alice.start(command{Do: "add", Ref: "a", Callee: carol.user})

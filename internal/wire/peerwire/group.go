@@ -137,5 +137,9 @@ func AdderMessage(a invitation.Adder) *peerpb.Adder {
 
 // AdderOf is the inverse of [AdderMessage].
 func AdderOf(p *peerpb.Adder) invitation.Adder {
-	return invitation.Adder{Device: invitation.Device(p.GetDevice()), Transfer: p.GetTransfer(), Consulted: p.GetConsulted()}
+	return invitation.Adder{
+		Device:    invitation.Device(p.GetDevice()),
+		Transfer:  p.GetTransfer(),
+		Consulted: p.GetConsulted(),
+	}
 }
