@@ -74,7 +74,7 @@ func (l *leg) draftStay(now Time) Draft {
 	e.End.Talk, e.Estimated = l.own.Held, true
 	e.Removed, e.Last = l.group.removed, l.finale.alone
 	e.Together, e.Quality = talk, q
-	e.Met = l.metBy(now, l.user())
+	e.Met = new(l.metBy(now, l.user()))
 	d.Member = e
 	d.Staying = l.stage.seated() && l.link.awayAt == 0 && l.own.clock(now)-l.own.Held <= tolerance
 	return d

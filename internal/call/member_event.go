@@ -37,7 +37,7 @@ type MemberEvent struct {
 
 	// Met has the users who were in the call during this stay. It may lack those who left before the stay ended, because
 	// their own events name this member.
-	Met []invitation.User
+	Met *[]invitation.User // a pointer keeps the event comparable; nil with a join
 
 	MediaQuality *invitation.Quality // the app's summary of its media; nil: it has reported none
 }
@@ -170,7 +170,7 @@ func (l *leg) emitOwnLeft(s *Step) {
 	sawEnd := o.Witness == Left || wasThere
 	e.Estimated = !sawAnswer || !sawEnd || e.End.Reason == invitation.CallLost
 	e.Together, e.Quality = l.nextEvent(s.Now, l.user(), &g.event)
-	e.Met = l.metBy(s.Now, l.user())
+	e.Met = new(l.metBy(s.Now, l.user()))
 	s.Effects = append(s.Effects, Effect{Member: e})
 }
 
@@ -185,7 +185,7 @@ func (l *leg) emitOtherLeft(s *Step, p *peer) {
 	e.End.Talk = p.clock(p.aliveAt(s.Now))
 	e.Together, e.Quality = l.nextEvent(s.Now, p.user, &p.event)
 	e.Quality.Estimated, p.event.Grade = true, Estimate // the user's own home knows more
-	e.Met = l.metBy(s.Now, p.user)
+	e.Met = new(l.metBy(s.Now, p.user))
 	s.Effects = append(s.Effects, Effect{Member: e})
 }
 

@@ -195,7 +195,9 @@ func (s *Source) memberEvent(m *call.MemberEvent) *invitation.Event {
 		e.Correction, e.Unconfirmed = m.Quality.Correction, m.Quality.Unconfirmed
 		e.Member.Together = &invitation.Together{Talk: m.Together, Estimated: m.Quality.Estimated}
 		e.Member.Quality = m.MediaQuality
-		e.MemberHashes = outcomes.MemberHashes(c.ID, m.Met)
+		if m.Met != nil {
+			e.MemberHashes = outcomes.MemberHashes(c.ID, *m.Met)
+		}
 	}
 	return e
 }
