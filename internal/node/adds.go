@@ -5,6 +5,8 @@ import (
 	"strings"
 	"time"
 
+	"connectrpc.com/connect"
+
 	"github.com/ringfleet/ringfleet/cluster"
 	"github.com/ringfleet/ringfleet/internal/rpc"
 	"github.com/ringfleet/ringfleet/internal/rpc/apierror"
@@ -25,8 +27,8 @@ func (b backend) Add(
 	ctx context.Context, user invitation.User, device invitation.Device, add *invitation.Add,
 	prepared *invitation.Addition, why invitation.Cause,
 ) (*invitation.Notice, error) {
-	n := b.node
-	if !n.takesAdds() { // an older node has joined since the Welcome
+	n, mixed := b.node, !b.node.takesAdds() // an older node has joined since the Welcome
+	if mixed {
 		why = invitation.GroupsUnsupported
 	}
 	r := &peerpb.DeviceAdd{
@@ -41,14 +43,56 @@ func (b backend) Add(
 		r.Picture = n.homes.Profile(ctx, facts.Device{User: user, Name: device}).Picture
 	}
 	response, err := n.remote.Follow(ctx, invitation.ShardOf(user), rpc.AddForDevice, r)
+	answer, _ := response.(*apipb.AddMemberResponse)
+	found := answer.GetInvitation()
+	detail, _ := apierror.Detail(err)
+	olderOwner := connect.CodeOf(err) == connect.CodeUnimplemented
+	isNew := olderOwner || detail.GetCause() == string(invitation.GroupsUnsupported) || err == nil && found == nil
+	if mixed && isNew {
+		found, err = n.addAsBackEnd(ctx, user, device, add, r)
+	}
 	if detail, ok := apierror.Detail(err); ok && detail.GetCode() != 0 {
 		return nil, addError{detail, err}
 	}
-	if err != nil && why == invitation.GroupsUnsupported { // the owner does not know the method
-		return nil, addError{&apipb.ErrorDetail{Code: apierror.Code(why.CallError()), Cause: string(why)}, nil}
+	return callerNotice(found), err
+}
+
+// addAsBackEnd carries out an Add with the API's procedures, which older nodes know. A rollback needs that until the
+// device has connected again. Such a ring has the id of an AddMember, and outlasts its adder's hang-up.
+func (n *Node) addAsBackEnd(
+	ctx context.Context, user invitation.User, device invitation.Device, add *invitation.Add, r *peerpb.DeviceAdd,
+) (*apipb.Invitation, error) {
+	if why := invitation.GroupsUnsupported; add.Transfer && !add.Cancel {
+		return nil, apierror.Refused(why.CallError(), 0, why.Refusal(), "the transfer")
 	}
-	answer, _ := response.(*apipb.AddMemberResponse)
-	return callerNotice(answer.GetInvitation()), err
+	request := &apipb.AddMemberRequest{
+		User: string(user), CallId: add.To.String(), Member: string(add.User), Content: add.Content,
+		Key: invitation.NewID(user, device, add.Key).String(), Timers: rpc.TimersOf(r),
+	}
+	if !add.Cancel {
+		response, err := n.remote.Follow(ctx, invitation.ShardOf(user), rpc.AddMember, request)
+		answer, _ := response.(*apipb.AddMemberResponse)
+		return answer.GetInvitation(), err
+	}
+	id := invitation.NewID(user, invitation.Agent, rpc.KeyOf(request))
+	// The cancel fails if the invitation has ended, and the query shows that.
+	_, _ = n.remote.Follow(
+		ctx,
+		id.Shard(),
+		rpc.CancelInvitation,
+		&apipb.CancelInvitationRequest{InvitationId: id.String()},
+	)
+	response, err := n.remote.Follow(
+		ctx,
+		id.Shard(),
+		rpc.GetInvitation,
+		&apipb.GetInvitationRequest{InvitationId: id.String()},
+	)
+	if connect.CodeOf(err) == connect.CodeNotFound {
+		err = nil
+	}
+	answer, _ := response.(*apipb.GetInvitationResponse)
+	return answer.GetInvitation(), err
 }
 
 // callerNotice returns what an AddState says about an invitation, or nil for nil.
@@ -67,16 +111,14 @@ func callerNotice(i *apipb.Invitation) *invitation.Notice {
 // addError is an error of the API in the form that the gateway sends to a device.
 type addError struct {
 	detail *apipb.ErrorDetail
-	err    error // it has the text; nil: the text of the cause applies
+	err    error // it has the text
 }
 
 func (e addError) Error() string { return invitation.CallError(e.detail.GetCode()).Error() }
 
 func (e addError) Unwrap() []error {
 	why := &invitation.Refusal{Cause: invitation.Cause(e.detail.GetCause())}
-	if e.err != nil {
-		_, why.Message, _ = strings.Cut(e.err.Error(), apierror.WasRefused)
-	}
+	_, why.Message, _ = strings.Cut(e.err.Error(), apierror.WasRefused)
 	return []error{invitation.CallError(e.detail.GetCode()), why}
 }
 

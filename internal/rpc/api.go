@@ -11,6 +11,7 @@ import (
 	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/messages/apipb"
 	"github.com/ringfleet/ringfleet/messages/clientpb"
+	"github.com/ringfleet/ringfleet/messages/peerpb"
 )
 
 // This file has the rules for API requests that two nodes share: the node that checks a back end's request, and the
@@ -38,6 +39,11 @@ func SendOf(r *apipb.AddMemberRequest) *apipb.SendInvitationRequest {
 		Caller: r.GetUser(), Callee: r.GetMember(), Key: r.GetKey(), Content: r.GetContent(), Timers: r.GetTimers(),
 		Important: r.GetImportant(),
 	}
+}
+
+// KeyOf returns the key of an add's invitation. It must not find an invitation of SendInvitation, or an add to another call.
+func KeyOf(r *apipb.AddMemberRequest) string {
+	return "add-" + invitation.NewID(invitation.User(r.GetCallId()), invitation.Agent, r.GetKey()).String()
 }
 
 // Outcome returns what the call log needs of an invitation that has ended. The id is zero if it is malformed.
@@ -81,6 +87,14 @@ func Timers(t *clientpb.Timers) invitation.Timers {
 	return invitation.Timers{
 		NoResponse: ms(t.GetNoResponseMs()), Expire: ms(t.GetExpireMs()), AcceptWindow: ms(t.GetAcceptWindowMs()),
 		Grace: ms(t.GetGraceMs()), Linger: ms(t.GetLingerMs()),
+	}
+}
+
+// TimersOf returns the timers of a device's add.
+func TimersOf(r *peerpb.DeviceAdd) *clientpb.Timers {
+	return &clientpb.Timers{
+		NoResponseMs: r.GetNoResponseMs(), ExpireMs: r.GetExpireMs(), AcceptWindowMs: r.GetAcceptWindowMs(),
+		GraceMs: r.GetGraceMs(), LingerMs: r.GetLingerMs(),
 	}
 }
 

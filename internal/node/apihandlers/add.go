@@ -8,11 +8,11 @@ import (
 	"connectrpc.com/connect"
 
 	"github.com/ringfleet/ringfleet/internal/call/ticket"
+	"github.com/ringfleet/ringfleet/internal/rpc"
 	"github.com/ringfleet/ringfleet/internal/rpc/apierror"
 	"github.com/ringfleet/ringfleet/internal/wire/peerwire"
 	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/messages/apipb"
-	"github.com/ringfleet/ringfleet/messages/clientpb"
 	"github.com/ringfleet/ringfleet/messages/peerpb"
 )
 
@@ -79,10 +79,7 @@ func (h *Handlers) beginAdd(
 	_, err := h.sendAdding(sending, &apipb.SendInvitationRequest{
 		Caller: r.GetUser(), Callee: r.GetMember(), Key: r.GetKey(), Content: r.GetContent(),
 		Video: g.Video, ChannelId: g.ChannelID, CallerName: g.Members[0].Name, CallerPicture: r.GetPicture(),
-		Timers: &clientpb.Timers{
-			NoResponseMs: r.GetNoResponseMs(), ExpireMs: r.GetExpireMs(), AcceptWindowMs: r.GetAcceptWindowMs(),
-			GraceMs: r.GetGraceMs(), LingerMs: r.GetLingerMs(),
-		},
+		Timers: rpc.TimersOf(r),
 	}, adds)
 	if err != nil {
 		return nil, err

@@ -24,8 +24,7 @@ const (
 // addMember invites a user into a call of a user in this node's part of the directory.
 func (h *Handlers) addMember(ctx context.Context, r *apipb.AddMemberRequest) (*apipb.AddMemberResponse, error) {
 	send := rpc.SendOf(r)
-	// The key must not find an invitation of SendInvitation, or an add to another call.
-	send.Key = "add-" + invitation.NewID(invitation.User(r.GetCallId()), Device, r.GetKey()).String()
+	send.Key = rpc.KeyOf(r)
 	g, refusal := h.config.Users.PrepareAdd(ctx, r)
 
 	// A repeated request is refused because of its own guest, so the refusal applies only if the key is new.

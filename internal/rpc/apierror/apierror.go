@@ -67,11 +67,6 @@ func Refused(code invitation.CallError, after time.Duration, why *invitation.Ref
 // WasRefused precedes the reason in the text of [Refused].
 const WasRefused = " was refused: "
 
-// Code converts one of the contract's codes for an apipb.ErrorDetail.
-func Code(code invitation.CallError) clientpb.InvitationApiCallError {
-	return clientpb.InvitationApiCallError(code)
-}
-
 // Unavailable returns the error for a request that may soon succeed unchanged.
 func Unavailable(format string, args ...any) *connect.Error {
 	return CallAfter(invitation.Unavailable, soon, format, args...)
