@@ -9,6 +9,8 @@ interface Facts {
   caller?: string;
   callee?: string;
   video?: boolean;
+  /** All callees may join, so a callee misses it even if another one talks. */
+  conference?: boolean;
   /** The outcome that the caller's app got. */
   outcome?: Outcome;
   /** A device of the callee has begun to accept, by hand or because calls have crossed. */
@@ -40,9 +42,10 @@ export class Story {
     return this.invitations.get(id)!;
   }
 
-  saw(user: string, { id, direction, peer, video, state, outcome }: Invitation): void {
+  saw(user: string, { id, direction, peer, video, content, state, outcome }: Invitation): void {
     if (!id) return;
     const facts = this.of(id);
+    facts.conference ||= content === "conference";
     if (direction === "outgoing") Object.assign(facts, { caller: user, callee: peer, video, outcome });
     else {
       Object.assign(facts, { caller: peer, callee: user, video });
@@ -57,12 +60,20 @@ export class Story {
       const rowsOf = (user = "") => logs.get(user)!.recent.filter((row) => row.id === id);
       const [sent, received] = [rowsOf(facts.caller), rowsOf(facts.callee)];
       const listed = logs.get(facts.callee!)!.missed.some((call) => call.id === id);
-      const fault = this.judge(facts, sent, received, listed);
+      const group = !facts.conference && sent[0]?.group;
+      const colleagueTalked =
+        !!group && logs.get(facts.caller!)!.recent.some((row) => row.group === group && row.accepted);
+      const fault = this.judge({ ...facts, colleagueTalked }, sent, received, listed);
       return fault ? [`${id}: ${fault}: ${JSON.stringify({ facts, sent, received })}`] : [];
     });
   }
 
-  private judge(facts: Facts, sent: PastCall[], received: PastCall[], listed: boolean): string | undefined {
+  private judge(
+    facts: Facts & { colleagueTalked: boolean },
+    sent: PastCall[],
+    received: PastCall[],
+    listed: boolean,
+  ): string | undefined {
     const { outcome, declined, tried, answered } = facts;
     const reason = outcome && "reason" in outcome ? outcome.reason : undefined;
     // An app that has crashed, or whose session has ended, does not learn the outcome.
@@ -90,6 +101,7 @@ export class Story {
     if (known && refusedByPerson !== (outcome.outcome === "refused" && !reason))
       return "the caller saw another refusal";
     if (refusedByPerson && row.missed) return "a declined call is missed";
+    if (facts.colleagueTalked) return row.missed ? "a colleague has talked, but the call is missed" : undefined;
     // An accept that reached the node is an answer, even if the caller has left before the call began.
     const handled = (tried && row.reason !== "CALLEE_BUSY") || refusedByPerson || row.reason === "ANSWERED_ELSEWHERE";
     return handled || row.missed ? undefined : "nobody has answered, but the call is not missed";
