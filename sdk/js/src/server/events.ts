@@ -52,6 +52,8 @@ export interface EventData {
   interrupts?: "true";
   /** Nobody has answered or declined the call for the callee (docs/backends/call-log.md). */
   missed?: "true";
+  /** In a group call: the number of users who are in it or ring for it, besides the caller and the callee. */
+  others?: string;
   /** The time left until the timeout. */
   remaining_ms?: number;
   expires_at?: string;
