@@ -72,16 +72,18 @@ func (call *Call) Transfer(ctx context.Context, user invitation.User, options Ca
 	if err != nil {
 		return err
 	}
-	ctx, cancel := context.WithTimeout(ctx, addTimeout)
+	limited, cancel := context.WithTimeout(ctx, addTimeout)
 	defer cancel()
 	add.Transfer = true
-	switch _, err = call.c.sendAdd(ctx, add); {
+	switch _, err = call.c.sendAdd(limited, add); {
 	case err == nil:
 		call.HangUp("")
 	case errors.Is(err, errors.ErrUnsupported):
 		err = causeError(invitation.GroupsUnsupported)
 	case ctx.Err() != nil: // the ring may have begun
 		call.c.giveUpAdd(add)
+	case limited.Err() != nil: // the node does not answer, so waiting for the cancel is of no use
+		go call.c.cancelAdd(*add)
 	}
 	return err
 }
