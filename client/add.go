@@ -20,6 +20,7 @@ const (
 	askForOutcome = time.Second
 	// addTimeout bounds a transfer, and a cancel that nobody waits for.
 	addTimeout = 15 * time.Second
+	// cancelWait is how long a method whose context is done waits for the answer to its cancel.
 	cancelWait = time.Second
 )
 
@@ -177,14 +178,6 @@ func (c *Client) giveUpAdd(add *invitation.Add) {
 	}
 }
 
-// wrapping returns err if it wraps cause, and otherwise nil.
-func wrapping(err, cause error) error {
-	if errors.Is(err, cause) {
-		return err
-	}
-	return nil
-}
-
 // addByNode sends an Add, and repeats it until its invitation has ended.
 func (call *Call) addByNode(ctx context.Context, add *invitation.Add) (Answer, error) {
 	inCall, stop := context.WithCancel(ctx)
@@ -200,7 +193,10 @@ func (call *Call) addByNode(ctx context.Context, add *invitation.Add) (Answer, e
 			return Answer{Outcome: outcomeOf(n.Local, 0, n.Reason), Reason: n.Reason, Response: n.Response}, nil
 		case ctx.Err() != nil:
 			call.c.giveUpAdd(add)
-			return Answer{}, cmp.Or(wrapping(err, context.Cause(ctx)), context.Cause(ctx))
+			if !errors.Is(err, context.Cause(ctx)) {
+				err = context.Cause(ctx)
+			}
+			return Answer{}, err
 		case read(call, func() bool { return call.c.phase == closed }):
 			return Answer{}, ErrClosed
 		case inCall.Err() != nil: // the node decides whether the ring goes on
@@ -275,7 +271,8 @@ func (call *Call) cancelAdds() {
 	}
 }
 
-// leaveRinging keeps cancelAdds from the first invitations of an open call that goes on without its host.
+// leaveRinging lets the first invitations of an open call ring on if the call continues without its host. It removes
+// them from call.adds, so that cancelAdds does not cancel them.
 func (call *Call) leaveRinging() {
 	if call.c.nodeAdds && call.state() == CallActive && call.main.leg.Seated() > 1 {
 		call.adds = slices.DeleteFunc(call.adds, func(l *LocalInvitation) bool { return l.adds.Open })

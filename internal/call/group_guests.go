@@ -338,8 +338,8 @@ func (l *leg) hasArrived(a awaited) bool {
 }
 
 // ownGuests returns the users who have not arrived although this leg has invited them, or has answered their question
-// for a seat. A device cancels its invitations when it leaves, so only those that it has confirmed count after that,
-// and those of an open call that goes on.
+// for a seat. A device cancels its invitations when it leaves. After that the members wait only for a guest whose accept
+// it has confirmed, or who rings for an open call that continues.
 func (l *leg) ownGuests(now Time) (out []Guest) {
 	if l.group == nil {
 		return nil

@@ -27,7 +27,8 @@ func (b backend) Add(
 	ctx context.Context, user invitation.User, device invitation.Device, add *invitation.Add,
 	prepared *invitation.Addition, why invitation.Cause,
 ) (*invitation.Notice, error) {
-	n, mixed := b.node, !b.node.takesAdds() // an older node has joined since the Welcome
+	n := b.node
+	mixed := !n.takesAdds() // an older node has joined since the Welcome
 	if mixed {
 		why = invitation.GroupsUnsupported
 	}
@@ -47,8 +48,10 @@ func (b backend) Add(
 	found := answer.GetInvitation()
 	detail, _ := apierror.Detail(err)
 	olderOwner := connect.CodeOf(err) == connect.CodeUnimplemented
-	isNew := olderOwner || detail.GetCause() == string(invitation.GroupsUnsupported) || err == nil && found == nil
-	if mixed && isNew {
+	notBegun := detail.GetCause() == string(invitation.GroupsUnsupported)
+	nothingCanceled := err == nil && found == nil
+	unknownToOwner := olderOwner || notBegun || nothingCanceled
+	if mixed && unknownToOwner {
 		found, err = n.addAsBackEnd(ctx, user, device, add, r)
 	}
 	if detail, ok := apierror.Detail(err); ok && detail.GetCode() != 0 {
@@ -75,19 +78,10 @@ func (n *Node) addAsBackEnd(
 		return answer.GetInvitation(), err
 	}
 	id := invitation.NewID(user, invitation.Agent, rpc.KeyOf(request))
-	// The cancel fails if the invitation has ended, and the query shows that.
-	_, _ = n.remote.Follow(
-		ctx,
-		id.Shard(),
-		rpc.CancelInvitation,
-		&apipb.CancelInvitationRequest{InvitationId: id.String()},
-	)
-	response, err := n.remote.Follow(
-		ctx,
-		id.Shard(),
-		rpc.GetInvitation,
-		&apipb.GetInvitationRequest{InvitationId: id.String()},
-	)
+	cancel := &apipb.CancelInvitationRequest{InvitationId: id.String()}
+	_, _ = n.remote.Follow(ctx, id.Shard(), rpc.CancelInvitation, cancel) // if it fails, the query shows the outcome
+	query := &apipb.GetInvitationRequest{InvitationId: id.String()}
+	response, err := n.remote.Follow(ctx, id.Shard(), rpc.GetInvitation, query)
 	if connect.CodeOf(err) == connect.CodeNotFound {
 		err = nil
 	}

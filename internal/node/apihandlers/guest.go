@@ -114,9 +114,9 @@ func (g *guest) run(ctx context.Context) {
 	}
 }
 
-// renew tells the adder to wait. It also tells one other member if the adder is missing or may leave, because the wait must
-// not depend on the home of a user who has left. It cancels the invitation if the call has no member any more, or if the
-// ring needs its adder, who has left.
+// renew tells the adder to wait for the guest. If the adder is missing or may leave, it also tells one other member, so
+// that the wait outlasts the adder's home. It cancels the invitation if the call has no members. It also cancels a
+// device's add, other than a transfer, once the adder has left.
 func (g *guest) renew(ctx context.Context) {
 	if g.failed() {
 		return

@@ -44,7 +44,7 @@ func (s *Store) Erase(user invitation.User) {
 	}
 }
 
-// trimErasures forgets the erasures that no outcome can precede any more. The caller holds mu.
+// trimErasures forgets old erasures, because no ring from before them can still end. The caller holds mu.
 func (s *Store) trimErasures() {
 	if len(s.erasures.queue) > 0 {
 		s.erasures.trim(s.config.WallClock().Add(-longestRing-s.config.Linger), s.config.Max)

@@ -168,7 +168,8 @@ func (c *call) noteHangUp() {
 	}
 	for _, r := range c.app.world.rings {
 		own := r.from == c && r.Over == judge.Never && !r.ByBackEnd || r.isAddOf(c)
-		if outlasts := r.Transfer || r.Open && c.leg != nil; own && !outlasts {
+		inOpenCall := r.Open && c.leg != nil
+		if own && !r.Transfer && !inOpenCall {
 			r.Canceled = min(r.Canceled, now)
 		}
 	}

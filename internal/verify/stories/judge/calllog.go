@@ -175,7 +175,8 @@ func (t *trial) checkCalledWith(r *Ring, record Record) {
 		t.expect(s, slices.Contains(listed, user), "%s: the missed call lists %v, without %s", s.call, listed, user)
 	}
 	for _, user := range listed {
-		ok := slices.Contains(possible, user) || user == r.Caller && r.Call != ""
+		isAdder := user == r.Caller && r.Call != ""
+		ok := slices.Contains(possible, user) || isAdder
 		t.expect(s, ok, "%s: the missed call lists %s, who was not in the call", s.call, user)
 	}
 }

@@ -33,7 +33,7 @@ enum QueryKind {
   /// The queries of one lane go out one after the other, so that a repetition cannot undo a newer change.
   final Symbol? lane;
 
-  /// Whether the query is repeated after this error. A limit ends an add, as it ends a Send.
+  /// Whether the query is repeated after this error. An add is not repeated after a limit.
   bool outlasts(ErrorCode code) => switch (code) {
     ErrorCode.unavailable => isPatient,
     ErrorCode.limitExceeded => isPatient && this != add,

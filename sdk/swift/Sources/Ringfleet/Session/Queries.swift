@@ -14,7 +14,7 @@ struct Query {
     /// Whether to ask again while the node answers that it is busy, or that it is asked too often.
     var isPatient = true
 
-    /// Whether the query is repeated after this error. A limit ends an add, as it ends a Send.
+    /// Whether the query is repeated after this error. An add is not repeated after a limit.
     func outlasts(_ error: RingfleetError) -> Bool {
         kind == .add ? error.code == .unavailable : isPatient && error.isTemporary
     }
