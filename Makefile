@@ -178,6 +178,10 @@ dart: ## Check, test and install the Dart SDK in sdk/dart (needs Chromium, and D
 swift: ## Check and test the Swift SDK, its example for iOS, and unless QUICK=1 its installation (installs Swift 6 if it is missing)
 	sdk/swift/check $(if $(QUICK),format test manual)
 
+.PHONY: objc-test
+objc-test: ## Test the module for Objective-C against real nodes (installs Swift 6 and GNUstep if they are missing)
+	@sdk/objc/check '$(ONLY)'
+
 .PHONY: swift-sanitize
 swift-sanitize: ## Run the tests of the Swift SDK under the thread sanitizer
 	sdk/swift/check sanitize

@@ -26,6 +26,11 @@ let package = Package(
     ]
 )
 
+#if os(macOS)  // SwiftPM on Linux cannot build Objective-C. sdk/objc/build does that there.
+package.products.append(.library(name: "RingfleetObjC", targets: ["RingfleetObjC"]))
+package.targets.append(.target(name: "RingfleetObjC", dependencies: ["AgoraRtmKit"], path: "sdk/objc/Sources"))
+#endif
+
 // sdk/swift/swiftpm sets this variable on Linux, so that the code for iOS runs on fakes of the frameworks. Apps never
 // see these targets.
 if Context.environment["RINGFLEET_STUBS"] != nil {

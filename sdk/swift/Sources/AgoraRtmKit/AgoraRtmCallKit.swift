@@ -8,14 +8,19 @@ public typealias AgoraRtmRemoteInvitationRefuseBlock = (AgoraRtmInvitationApiCal
 
 /// Sends and answers invitations. Completion handlers and the delegate are called on the main queue.
 public final class AgoraRtmCallKit: NSObject, @unchecked Sendable {
+    let weakDelegate = Weak()
     private let client: Client
-    private let weakDelegate = Weak()
+    private let weakKit: Weak
     private let isListening = Locked(false)
 
-    init(client: Client) {
+    init(client: Client, kit: Weak) {
         self.client = client
+        weakKit = kit
         super.init()
     }
+
+    /// The kit that this object belongs to. It is held weakly.
+    public var rtmKit: AgoraRtmKit? { weakKit.object as? AgoraRtmKit }
 
     /// The delegate is held weakly. An invitation that arrives before the first delegate is set waits for that
     /// delegate.

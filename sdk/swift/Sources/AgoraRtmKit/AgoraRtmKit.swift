@@ -46,7 +46,7 @@ public final class AgoraRtmKit: NSObject, @unchecked Sendable {
             expiring: { tell { $0.rtmKitTokenPrivilegeWillExpire($1) } })
         guard let client = try? Client(configuration, tokens: source) else { return nil }
         self.client = client
-        rtmCallKit = AgoraRtmCallKit(client: client)
+        rtmCallKit = AgoraRtmCallKit(client: client, kit: kit)
         subscriptions = Subscriptions(client: client) { changes in
             tell { $0.rtmKit($1, peersOnlineStatusChanged: changes) }
         }

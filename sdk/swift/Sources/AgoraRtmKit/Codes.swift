@@ -90,6 +90,9 @@ public enum AgoraRtmSendPeerMessageErrorCode: Int, Sendable {
     case incompatibleMessage
     case notInitialized = 101
     case notLoggedIn
+
+    /// The old SDK has this misspelling.
+    public static let imcompatibleMessage = Self.incompatibleMessage
 }
 
 public enum AgoraRtmMessageType: Int, Sendable {
