@@ -48,7 +48,7 @@ if Context.environment["RINGFLEET_STUBS"] != nil {
     let phone: [Target.Dependency] = ["RingfleetCallKit", "RingfleetWebRTC"]
     package.targets += [
         .target(
-            name: "RingfleetWebRTC", dependencies: ["Ringfleet", "SwiftUI", "WebRTC"],
+            name: "RingfleetWebRTC", dependencies: ["Ringfleet", "Security", "SwiftUI", "WebRTC"],
             path: "sdk/swift/RingfleetWebRTC/Sources"),
         .executableTarget(name: "Example", dependencies: phone, path: "examples/ios/App"),
         .executableTarget(name: "TestPhone", dependencies: phone, path: "sdk/swift/TestPhone"),

@@ -12,5 +12,5 @@ Pod::Spec.new do |spec|
   spec.ios.deployment_target = '16.0'
   spec.source_files = 'sdk/swift/RingfleetWebRTC/Sources/**/*.swift'
   spec.dependency 'Ringfleet', spec.version.to_s
-  spec.dependency 'WebRTC-lib', '>= 124.0.0'
+  spec.dependency 'WebRTC-lib', '>= 124.0.0', '!= 141.0.0', '< 149.0.0' # as in the package for SwiftPM
 end

@@ -128,6 +128,30 @@ jobs:
           gh release create "$GITHUB_REF_NAME" dist/* --draft --verify-tag --title "$GITHUB_REF_NAME" \
             --notes-file "$RUNNER_TEMP/notes.md"
 
+  # SwiftPM cannot fetch a package from a folder, so RingfleetWebRTC has a repository of its own.
+  swift-webrtc:
+    needs: publish
+    runs-on: ubuntu-24.04
+    timeout-minutes: 5
+    steps:
+      - uses: actions/checkout@v6
+        with:
+          persist-credentials: false
+      - uses: actions/checkout@v6
+        with:
+          repository: ${{ github.repository }}-webrtc
+          ssh-key: ${{ secrets.SWIFT_WEBRTC_KEY }}
+          path: exported
+      - name: Push the package
+        working-directory: exported
+        run: |
+          git rm -r --quiet --ignore-unmatch .
+          ../sdk/swift/export-webrtc .
+          git add .
+          git -c user.name=release -c user.email=release@users.noreply.github.com commit --message "$GITHUB_REF_NAME"
+          git tag "$GITHUB_REF_NAME"
+          git push --atomic origin HEAD "$GITHUB_REF_NAME"
+
   # This job is the last one, because npm never accepts a version a second time.
   npm:
     needs: publish

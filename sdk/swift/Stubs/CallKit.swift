@@ -111,6 +111,54 @@ open class CXCallController: NSObject {
     }
 }
 
+open class CXCall: NSObject {
+    public let uuid: UUID
+    public let hasEnded: Bool
+
+    init(uuid: UUID, hasEnded: Bool) {
+        self.uuid = uuid
+        self.hasEnded = hasEnded
+    }
+}
+
+public protocol CXCallObserverDelegate: NSObjectProtocol {
+    func callObserver(_ callObserver: CXCallObserver, callChanged call: CXCall)
+}
+
+open class CXCallObserver: NSObject {
+    public var calls: [CXCall] {
+        let own = CXProvider.latest.map { Array($0.calls.keys) } ?? []
+        return (own + cellularCalls).map { CXCall(uuid: $0, hasEnded: false) }
+    }
+
+    public override init() {
+        super.init()
+        Self.latest = self
+    }
+
+    public func setDelegate(_ delegate: (any CXCallObserverDelegate)?, queue: DispatchQueue?) {
+        self.delegate = delegate
+    }
+
+    // MARK: Only in the fake
+
+    nonisolated(unsafe) public private(set) static var latest: CXCallObserver?
+    private var cellularCalls: [UUID] = []
+    private weak var delegate: (any CXCallObserverDelegate)?
+
+    public func beginCellularCall() {
+        let call = CXCall(uuid: UUID(), hasEnded: false)
+        cellularCalls.append(call.uuid)
+        delegate?.callObserver(self, callChanged: call)
+    }
+
+    /// The other side hangs up. iOS then sends no action to resume a call that it has held.
+    public func endCellularCall() {
+        let call = CXCall(uuid: cellularCalls.removeLast(), hasEnded: true)
+        delegate?.callObserver(self, callChanged: call)
+    }
+}
+
 /// All methods but the first are optional in CallKit. Here they are required, so that a wrong name is an error.
 public protocol CXProviderDelegate: NSObjectProtocol {
     func providerDidReset(_ provider: CXProvider)
@@ -168,6 +216,7 @@ open class CXProvider: NSObject {
     public var refusesCalls = false
     /// Apple's developer forums report that CallKit can lose the id of the audio session ("SessionID 0x0").
     public var knowsAudioSession = true
+    public var delaysAudio = false { didSet { updateAudio() } }
     public private(set) var incomingReports = 0
     public private(set) var endReasons: [CXCallEndedReason] = []
     public private(set) var calls: [UUID: ShownCall] = [:] {
@@ -213,6 +262,7 @@ open class CXProvider: NSObject {
     private func updateAudio() {
         let isActive = calls.values.contains { $0.state != .ringing && !$0.isHeld && $0.getsAudio }
         guard isActive != session.isActive, knowsAudioSession || !isActive else { return }
+        if isActive && delaysAudio { return }
         session.isActive = isActive
         if isActive { delegate?.provider(self, didActivate: session) }
         if !isActive { delegate?.provider(self, didDeactivate: session) }

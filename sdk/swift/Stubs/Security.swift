@@ -4,6 +4,7 @@ import Foundation
 import FoundationNetworking
 
 public typealias CFData = Data
+public typealias CFString = String
 public typealias CFArray = [Any]
 public let errSecSuccess: Int32 = 0
 
@@ -18,6 +19,29 @@ public final class SecTrust {
 
     /// Nil stands for an authority of the system.
     public init(authority: Data?) { self.authority = authority }
+}
+
+public struct SecPolicy {
+    let host: String?
+}
+
+/// Only in the fake: the certificates that lead to an authority of the system, with the host of each that has one.
+nonisolated(unsafe) public var systemCertificates: [Data: String?] = [:]
+
+// swift-format-ignore: AlwaysUseLowerCamelCase
+public func SecPolicyCreateBasicX509() -> SecPolicy { SecPolicy(host: nil) }
+
+// swift-format-ignore: AlwaysUseLowerCamelCase
+public func SecPolicyCreateSSL(_ server: Bool, _ hostname: CFString?) -> SecPolicy { SecPolicy(host: hostname) }
+
+// swift-format-ignore: AlwaysUseLowerCamelCase
+public func SecTrustCreateWithCertificates(
+    _ certificate: SecCertificate, _ policy: SecPolicy?, _ trust: UnsafeMutablePointer<SecTrust?>
+) -> Int32 {
+    let host = systemCertificates[certificate.data]
+    let isValid = policy?.host == nil ? host != nil : host == policy?.host
+    trust.pointee = SecTrust(authority: isValid ? nil : certificate.data)
+    return errSecSuccess
 }
 
 // swift-format-ignore: AlwaysUseLowerCamelCase

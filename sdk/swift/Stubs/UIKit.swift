@@ -9,6 +9,7 @@ open class UIApplication {
     public static let shared = UIApplication()
     /// Only the fake has a setter.
     public var applicationState = State.background
+    public var isIdleTimerDisabled = false
 
     public static let didBecomeActiveNotification = Notification.Name("didBecomeActive")
     public static let didEnterBackgroundNotification = Notification.Name("didEnterBackground")

@@ -29,7 +29,9 @@ public final class CallMedia: ObservableObject {
         didSet { updateCamera() }
     }
     /// Nil while the camera does not run.
-    @Published public private(set) var localVideo: RTCVideoTrack?
+    @Published public private(set) var localVideo: RTCVideoTrack? {
+        didSet { updateDisplay() }
+    }
     /// It is replaced when the other side restarts or moves. In a group it is the first of ``memberVideos``.
     @Published public private(set) var remoteVideo: RTCVideoTrack?
     /// The videos of the members who send one, by user. A camera that is off and a held call have none.
@@ -104,6 +106,12 @@ public final class CallMedia: ObservableObject {
         }
         memberVideos = visible
         remoteVideo = call.members.compactMap { memberVideos[$0.user] }.first
+        updateDisplay()
+    }
+
+    private func updateDisplay() {
+        let hasVideo = localVideo != nil || remoteVideo != nil
+        Display.setShowsVideo(hasVideo && mayCapture, in: call.id)
     }
 
     private func makeConnection(to user: String, ice: IceConfiguration?) throws -> Connection {

@@ -27,6 +27,7 @@ final class Connection: PeerConnection {
     private let configuration = RTCConfiguration()
     /// The framework holds its delegate weakly.
     private let delegate: ConnectionDelegate
+    private let verifier = RelayVerifier()
     private var isPaused = false
     private(set) var isClosed = false
 
@@ -35,7 +36,8 @@ final class Connection: PeerConnection {
         configuration.sdpSemantics = .unifiedPlan
         configuration.continualGatheringPolicy = .gatherContinually
         delegate = ConnectionDelegate(onVideo: onVideo)
-        let made = Self.factory.peerConnection(with: configuration, constraints: Self.constraints, delegate: delegate)
+        let made = Self.factory.peerConnection(
+            with: configuration, constraints: Self.constraints, certificateVerifier: verifier, delegate: delegate)
         guard let made else { throw WebRTCError(description: "WebRTC cannot create a connection") }
         connection = made
     }
@@ -51,6 +53,7 @@ final class Connection: PeerConnection {
         configuration.iceServers = ice.servers.map {
             RTCIceServer(urlStrings: $0.urls, username: $0.username, credential: $0.credential)
         }
+        verifier.servers = ice.servers
         configuration.iceTransportPolicy = ice.relayOnly ? .relay : .all
         guard connection.setConfiguration(configuration) else {
             throw WebRTCError(description: "WebRTC has refused the servers \(ice.servers)")

@@ -38,6 +38,8 @@ public final class CallKitPhone: ObservableObject {
     /// The user has opened the app or signed in, and no login has succeeded since. Nothing else causes a login here,
     /// because a login may end the user's call on another device.
     private var needsLogin = false
+    /// While this is set, nothing may log in or register for pushes, because that would undo the sign-out.
+    private var isSigningOut = false
     /// The push token that this session has registered, or is registering.
     private var registeredToken: Data?
 
@@ -92,24 +94,26 @@ public final class CallKitPhone: ObservableObject {
     /// Hangs up, removes the push registration and logs out. Without a network this takes about 30 seconds.
     public func signOut() async {
         guard let client else { return }
-        needsLogin = false
+        isSigningOut = true
         for call in client.calls { call.hangUp() }
         // If the login keeps failing, the next push removes the registration.
         let isLoginFailing = connection == .connecting && error != nil
         if pushes != nil && !isLoginFailing { try? await client.unregisterPush() }
         await client.logout()
         guard client === self.client else { return }
+        isSigningOut = false
         (self.client, coordinator, tasks) = (nil, nil, TaskBag())
         (connection, registeredToken, error) = (.disconnected, nil, nil)
         followCalls()
     }
 
     func receive(_ push: Push, completion: @escaping CallCoordinator.Completion) {
-        if let coordinator { return coordinator.receive(push, completion: completion) }
+        if let coordinator, !isSigningOut { return coordinator.receive(push, completion: completion) }
         CallCoordinator.reject(push, on: screen, using: options.transport, completion: completion)
     }
 
     func registerPush() {
+        guard !isSigningOut else { return }
         guard let client, client.isLoggedIn, let app = options.pushApp else { return }
         guard let token = pushes?.token, token != registeredToken else { return }
         registeredToken = token
@@ -177,7 +181,7 @@ public final class CallKitPhone: ObservableObject {
 
     /// Each failure arrives as a change of the connection.
     private func logInIfNeeded() {
-        guard isInForeground, needsLogin, let client else { return }
+        guard isInForeground, needsLogin, !isSigningOut, let client else { return }
         if client.isLoggedIn { needsLogin = false } else { client.beginRetriedLogin() }
     }
 }

@@ -10,10 +10,13 @@ import UserNotifications
 /// CallKit calls the delegate on the main queue, because `setDelegate` is given no other queue.
 @MainActor
 final class CallKitScreen: NSObject, SystemCalls, @preconcurrency CXProviderDelegate {
-    weak var phone: CallKitPhone?
+    weak var phone: CallKitPhone? {
+        didSet { otherCalls.phone = phone }
+    }
 
     private let provider: CXProvider
     private let controller = CXCallController()
+    private let otherCalls = OtherCalls()
     private let audio: AudioSession
     private let notifiesOfMissedCalls: Bool
     /// The completions of the outgoing calls that CallKit has not started yet.
@@ -88,6 +91,7 @@ final class CallKitScreen: NSObject, SystemCalls, @preconcurrency CXProviderDele
     }
 
     func reportHeld(_ id: UUID, isHeld: Bool) {
+        otherCalls.forget(id)
         if !isHeld { prepareAudio() }
         requestOwn(CXSetHeldCallAction(call: id, onHold: isHeld))
     }
@@ -174,7 +178,10 @@ final class CallKitScreen: NSObject, SystemCalls, @preconcurrency CXProviderDele
     }
 
     func provider(_ provider: CXProvider, perform action: CXSetHeldCallAction) {
-        if ownActions.remove(action.uuid) == nil { coordinator?.hold(action.callUUID, isHeld: action.isOnHold) }
+        if ownActions.remove(action.uuid) == nil {
+            otherCalls.noteHold(of: action.callUUID, isHeld: action.isOnHold)
+            coordinator?.hold(action.callUUID, isHeld: action.isOnHold)
+        }
         action.fulfill()
     }
 

@@ -1,5 +1,10 @@
 import AVFoundation
+import Foundation
 import UIKit
+
+public protocol RTCSSLCertificateVerifier: NSObjectProtocol {
+    func verify(_ derCertificate: Data) -> Bool
+}
 
 public final class RTCPeerConnectionFactory {
     public init(encoderFactory: RTCDefaultVideoEncoderFactory?, decoderFactory: RTCDefaultVideoDecoderFactory?) {}
@@ -10,9 +15,10 @@ public final class RTCPeerConnectionFactory {
 
     public func peerConnection(
         with configuration: RTCConfiguration, constraints: RTCMediaConstraints,
-        delegate: (any RTCPeerConnectionDelegate)?
+        certificateVerifier: any RTCSSLCertificateVerifier, delegate: (any RTCPeerConnectionDelegate)?
     ) -> RTCPeerConnection? {
         let connection = RTCPeerConnection(configuration, delegate: delegate)
+        connection.certificateVerifier = certificateVerifier
         return connection.setConfiguration(configuration) ? connection : nil
     }
 }

@@ -21,6 +21,8 @@ public final class RTCPeerConnection {
     public typealias DescriptionHandler = (RTCSessionDescription?, (any Error)?) -> Void
 
     public private(set) var senders: [RTCRtpSender] = []
+    /// Only in the fake.
+    public internal(set) var certificateVerifier: (any RTCSSLCertificateVerifier)?
 
     /// It refuses another gathering policy, and a TURN server without a credential.
     public func setConfiguration(_ configuration: RTCConfiguration) -> Bool {

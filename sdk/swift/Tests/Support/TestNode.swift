@@ -51,6 +51,7 @@ final class Tap: Transport {
         var holding: String?
         var held: [String] = []
         var isCut = false
+        var failsNextConnection = false
         var sockets: [any Socket] = []
     }
 
@@ -101,7 +102,12 @@ final class Tap: Transport {
     }
 
     func connect(to url: URL, subprotocol: String, events: @escaping @Sendable (SocketEvent) -> Void) -> any Socket {
-        if state.withLock({ $0.isCut }) { return TappedSocket(socket: nil, tap: self) }
+        let fails = state.withLock { state in
+            defer { state.failsNextConnection = false }
+            return state.failsNextConnection
+        }
+        if fails { DispatchQueue.global().async { events(.closed(code: 0, reason: "no route")) } }
+        if fails || state.withLock({ $0.isCut }) { return TappedSocket(socket: nil, tap: self) }
         let socket = SystemTransport().connect(to: url, subprotocol: subprotocol) { [state] event in
             if case .received(let text) = event { state.withLock { $0.received.append(text) } }
             events(event)
