@@ -490,6 +490,38 @@ test("connect ignores the offer of a team's member who has not accepted", async 
   assert.deepEqual(offers, ["bob"]);
 });
 
+test("connect ignores the signals of the callee's other device, whenever they come", async () => {
+  const { call, view, say } = await ringing();
+  const offers: string[] = [];
+  const setRemoteDescription = ({ sdp }: { sdp: string }) => offers.push(sdp);
+  connect(call, Object.assign(new Connection(), { setRemoteDescription }));
+  await view({ peers: [peerLeg, { legId: 8, device: "laptop", connected: true }] });
+  const signal = (peerLegId: number, seq: number) =>
+    say({ callMessage: { invitationId: "i", peerLegId, seq, text: `{"webrtc":"offer","sdp":"${peerLegId}"}` } });
+  await signal(7, 1);
+  await signal(8, 1);
+  await say(confirm);
+  await signal(8, 2);
+  await say(verdict);
+  await signal(8, 3);
+  await pass(500);
+  assert.deepEqual(offers, ["7"]);
+});
+
+test("connect keeps a limited number of signals while it rings, and makes room as it applies them", async () => {
+  const { call, view, say } = await ringing();
+  const addIceCandidate = mock.fn(() => Promise.resolve());
+  connect(call, Object.assign(new Connection(), { addIceCandidate }));
+  await view({ peers: [peerLeg] });
+  const candidate = '{"webrtc":"candidate"}';
+  for (let seq = 1; seq <= 600; seq++) await say(text(seq, candidate));
+  await say(confirm, verdict);
+  await new Promise(setImmediate);
+  assert.equal(addIceCandidate.mock.callCount(), 512);
+  await say(text(601, candidate));
+  assert.equal(addIceCandidate.mock.callCount(), 513);
+});
+
 test("connect repeats a rejected hold if the sender reuses its parameters, as in React Native", async () => {
   const { call } = await talking();
   const parameters = { encodings: [{ active: true }] };

@@ -11,6 +11,8 @@ import type { Call } from "../calls/call.js";
 import { earlyChannel } from "../calls/early.js";
 import { isGroup } from "../calls/members.js";
 import type { After } from "../platform/clock.js";
+import { hasRoom, measure } from "../wire/message-limits.js";
+import type { Message } from "../wire/stream.js";
 import { headStart } from "./head-start.js";
 import type { Steps } from "./head-start.js";
 import { serverUpdates } from "./servers.js";
@@ -69,6 +71,8 @@ export function negotiate(
   let answeredEarly = false;
   /** Whether the candidates are from the ring, and no timer watches them yet. */
   let gatheredEarly = false;
+  /** The signals in the queue, by their senders. The queue does not advance while the call rings. */
+  const waiting = new Map<string, Message[]>();
   let stopped = false;
   let cancelRestart: (() => void) | undefined;
 
@@ -240,11 +244,19 @@ export function negotiate(
   const unlisten = call.on("message", (text, from) => {
     const signal = (from === user() || !isGroup(call)) && parse(text);
     if (!signal) return;
+    const message = measure(text);
+    const backlog = waiting.get(from) ?? [];
+    if (!hasRoom(backlog, message)) return; // no negotiation needs that many
+    backlog.push(message);
+    waiting.set(from, backlog);
     // Any device that rings can send messages, but only the device that has accepted gets media.
     const ringingLeg = channel?.senderLeg;
     const isFromPeer = () => from === user() && (!ringingLeg || ringingLeg === channel.confirmedLeg);
     if (ringingLeg && signal.webrtc === "answer") early?.noteAnswer(ringingLeg, signal.sdp);
-    enqueue(() => isFromPeer() && receive(signal));
+    enqueue(() => {
+      backlog.shift();
+      return isFromPeer() && receive(signal);
+    });
   });
 
   enqueue();
