@@ -1,9 +1,10 @@
 // This file runs at every start, also when a push starts the app in the background.
 import * as WebRTC from "@livekit/react-native-webrtc";
 import * as Calls from "expo-callkit-telecom";
+import * as KeepAwake from "expo-keep-awake";
 import * as Notifications from "expo-notifications";
 import * as TaskManager from "expo-task-manager";
-import { Alert, AppState, Platform } from "react-native";
+import { Alert, AppState, PermissionsAndroid, Platform } from "react-native";
 import BackgroundActions from "react-native-background-actions";
 import { Client } from "ringfleet";
 import { startPhone } from "ringfleet/react-native";
@@ -17,7 +18,7 @@ export const client = new Client(process.env.EXPO_PUBLIC_URL ?? "ws://127.0.0.1:
 
 export const phone = startPhone(
   client,
-  { AppState, Platform, Calls, WebRTC, Notifications, TaskManager, BackgroundActions },
+  { AppState, PermissionsAndroid, Platform, Calls, WebRTC, Notifications, TaskManager, BackgroundActions, KeepAwake },
   {
     push: process.env.EXPO_PUBLIC_PUSH ? { ios: "ios-voip", android: "android", sandbox: __DEV__ } : {},
     onError: (error) => Alert.alert("Ring", String(error)),

@@ -1,5 +1,5 @@
 // The config plugin for Expo (docs/apps/react-native.md). Its options are those of expo-callkit-telecom.
-const { mkdirSync, writeFileSync } = require("node:fs");
+const { existsSync, mkdirSync, readFileSync, writeFileSync } = require("node:fs");
 const { createRequire } = require("node:module");
 const { basename, dirname, join, resolve } = require("node:path");
 
@@ -20,6 +20,64 @@ const service = {
 
 /** The lowest version of Android that Jetpack's Telecom library supports. */
 const minSdk = 26;
+
+/** An app that targets this API level (Android 17) needs a permission for the local network. Other apps have access. */
+const localNetworkSdk = 37;
+
+/**
+ * With scenes, Expo starts React Native only when a scene connects (ExpoAppSceneDelegate.swift), and a launch for a VoIP
+ * push may have no scene. A start at every launch would lose the URL that has opened the app, so this waits for a call.
+ * A scene that connects later uses the same host (RCTRootViewFactory.mm).
+ */
+const launcher = `
+/// Added by ringfleet: starts the JavaScript for a call if the app has no window.
+final class RingfleetLauncher: NSObject, CXCallObserverDelegate {
+  static let shared = RingfleetLauncher()
+  private let observer = CXCallObserver()
+
+  func watchCalls() {
+    observer.setDelegate(self, queue: .main)
+  }
+
+  func callObserver(_ callObserver: CXCallObserver, callChanged call: CXCall) {
+    MainActor.assumeIsolated {
+      guard let app = UIApplication.shared.delegate as? AppDelegate, app.window == nil else { return }
+      guard let factory = app.reactNativeFactory else { return }
+      factory.rootViewFactory.initializeReactHost(
+        launchOptions: nil,
+        bundleConfiguration: factory.bundleConfiguration,
+        devMenuConfiguration: factory.devMenuConfiguration ?? RCTDevMenuConfiguration.default())
+    }
+  }
+}
+`;
+
+/**
+ * Returns the source of the app delegate with the launcher, if the app uses scenes.
+ *
+ * @param {string} source
+ */
+function addLauncher(source) {
+  const usesScenes = source.includes("ExpoReactNativeFactoryProvider");
+  if (!usesScenes || source.includes("RingfleetLauncher")) return source;
+  const assignment = /^( *)reactNativeFactory = factory$/m;
+  if (!assignment.test(source))
+    throw new Error('ringfleet: AppDelegate.swift needs the line "reactNativeFactory = factory" of Expo\'s template');
+  return `import CallKit\n${source.replace(assignment, "$1RingfleetLauncher.shared.watchCalls()\n$&")}${launcher}`;
+}
+
+/**
+ * Returns the API level that the app targets: the option of expo-build-properties, or React Native's default.
+ *
+ * @param {import("expo/config").ExpoConfig} config
+ * @param {string} reactNative the folder of that package
+ */
+function targetSdk(config, reactNative) {
+  const properties = config.plugins?.find((plugin) => plugin[0] === "expo-build-properties")?.[1];
+  const catalog = join(reactNative, "gradle", "libs.versions.toml");
+  const versions = existsSync(catalog) ? readFileSync(catalog, "utf8") : "";
+  return Number(properties?.android?.targetSdkVersion ?? /^targetSdk = "(\d+)"/m.exec(versions)?.[1]);
+}
 
 /**
  * Writes one period of the ringback tone of ITU-T E.180 as a WAV file: 425 Hz for 1 s, and 4 s of silence.
@@ -42,8 +100,9 @@ function writeRingback(file) {
 /** @type {Plugin} */
 module.exports = (config, options = {}) => {
   const root = resolve(config._internal?.projectRoot ?? ".");
+  const appRequire = createRequire(join(root, "package.json"));
   /** @type {typeof import("expo/config-plugins")} */
-  const expo = createRequire(join(root, "package.json"))("expo/config-plugins");
+  const expo = appRequire("expo/config-plugins");
 
   const ringback = join(root, ".expo", "ringback.wav");
   writeRingback(ringback);
@@ -57,9 +116,21 @@ module.exports = (config, options = {}) => {
   };
   config = expo.withPlugins(config, [["expo-callkit-telecom", settings]]);
 
+  // This runs last, because expo-build-properties may come before or after this plugin.
+  config = expo.withFinalizedMod(config, [
+    "ios",
+    (mod) => {
+      const { path, contents } = expo.IOSConfig.Paths.getAppDelegate(mod.modRequest.projectRoot);
+      writeFileSync(path, addLauncher(contents));
+      return mod;
+    },
+  ]);
+
+  const target = targetSdk(config, dirname(appRequire.resolve("react-native/package.json")));
+  const needed = target >= localNetworkSdk ? [...permissions, "ACCESS_LOCAL_NETWORK"] : permissions;
   config = expo.AndroidConfig.Permissions.withPermissions(
     config,
-    permissions.map((name) => `android.permission.${name}`),
+    needed.map((name) => `android.permission.${name}`),
   );
   config = expo.withAndroidManifest(config, (mod) => {
     const app = expo.AndroidConfig.Manifest.getMainApplicationOrThrow(mod.modResults);

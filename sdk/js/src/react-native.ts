@@ -9,7 +9,9 @@ import type { Call } from "./calls/call.js";
 import { isSeated } from "./calls/members.js";
 import { pushTitle } from "./push/links.js";
 import type { Push } from "./push/links.js";
-import { endReason, expectCall, foremost, titleOf } from "./react-native/calls.js";
+import { newAudio } from "./react-native/audio.js";
+import { endReason, expectCall, foremost, rings, titleOf } from "./react-native/calls.js";
+import { displayUpdates } from "./react-native/display.js";
 import { newMedia, videoOf } from "./react-native/media.js";
 import type { Media } from "./react-native/media.js";
 import type { NativeModules } from "./react-native/modules.js";
@@ -54,13 +56,16 @@ export interface Phone {
   signOut(): Promise<void>;
 }
 
+/** The API level from which an app needs a permission for the local network. */
+const android17 = 37;
+
 /**
  * Shows the calls of a client on the system's screen, connects their media, and logs in whenever the app comes to the
  * foreground. Call it while the app's entry file loads, because a push starts the app without any component.
  */
 export function startPhone(client: Client, modules: NativeModules, options: PhoneOptions = {}): Phone {
   const { push = {}, texts = {}, onError = (error) => console.error("ringfleet:", error) } = options;
-  const { AppState, Calls, Notifications } = modules;
+  const { AppState, Calls, Notifications, PermissionsAndroid, Platform } = modules;
   const media = new Map<Call | undefined, Media>();
   const listeners = new Set<() => void>();
   let speaker = false;
@@ -101,8 +106,12 @@ export function startPhone(client: Client, modules: NativeModules, options: Phon
     return client.calls.some((call) => media.get(call)?.local) ? "microphone" : "timers";
   };
   const updateService = serviceUpdates(modules, need, texts.inProgress ?? "Call in progress", onError);
+  const audio = newAudio(modules, () => client.calls.length > 0, onError);
+  const showsVideo = () => !!state.call?.video && !rings(state.call);
+  const updateDisplay = displayUpdates(modules, showsVideo, onError);
 
   function refresh() {
+    audio.update();
     client.calls.forEach(follow);
     media.forEach((each) => each.update());
     const call = foremost(client.calls);
@@ -118,14 +127,23 @@ export function startPhone(client: Client, modules: NativeModules, options: Phon
     if (call?.groupId) state = { ...state, memberVideos };
     void screen.update();
     void updateService();
+    updateDisplay();
     listeners.forEach((listener) => listener());
   }
 
-  /** Android may end the process when this returns, unless the service runs by then. */
+  const allCallsEnded = async () => {
+    while (client.calls.length) await client.calls[0]!.ended;
+  };
+
+  /**
+   * Returns only when no call is left. If a push has started the app and no activity exists, Expo destroys the JavaScript
+   * 2 s after the last task has returned, even while our service runs (TaskService.java of expo-task-manager).
+   */
   const receivePush = async (data: Push) => {
     if (data.kind === "ring") expectCall(client, data);
     else if (data.missed === "true" && data.call_uuid && (!client.user || data.callee === client.user))
       await showMissed(data.call_uuid, pushTitle(data));
+    await allCallsEnded();
     await Promise.all([screen.update(), updateService()]);
   };
 
@@ -133,6 +151,7 @@ export function startPhone(client: Client, modules: NativeModules, options: Phon
   const followApp = () => {
     const { currentState } = AppState;
     media.forEach((each) => each.update());
+    updateDisplay();
     if (currentState === "background") client.suspend();
     if (currentState !== "active" || signedOut) return;
     client.resume();
@@ -141,7 +160,8 @@ export function startPhone(client: Client, modules: NativeModules, options: Phon
   };
   const logIn = async () => {
     hasReportedAttempt = false;
-    await client.login({ retry: true });
+    // The node may be in the local network, so the question cannot wait for the login.
+    await Promise.all([client.login({ retry: true }), askForLocalNetwork()]);
     await askForNotifications();
   };
   const loginFailed = (error: RingfleetError) => error.code === "LOGGED_OUT" || onError(error);
@@ -151,6 +171,12 @@ export function startPhone(client: Client, modules: NativeModules, options: Phon
     hasReportedAttempt = true;
     onError(error);
   };
+  let askedForNetwork: Promise<unknown> | undefined;
+  /** Android shows no question unless the manifest has the permission, which the config plugin decides. */
+  const askForLocalNetwork = async () => {
+    if (Platform.OS !== "android" || Number(Platform.Version ?? 0) < android17) return;
+    await (askedForNetwork ??= PermissionsAndroid?.request("android.permission.ACCESS_LOCAL_NETWORK").catch(onError));
+  };
   let asked: Promise<unknown> | undefined;
   const askForNotifications = () => (asked ??= Notifications.requestPermissionsAsync());
 
@@ -159,6 +185,7 @@ export function startPhone(client: Client, modules: NativeModules, options: Phon
     { remove: client.on("change", refresh) },
     { remove: client.on("connection", attemptEnded) },
     { remove: screen.stop },
+    { remove: audio.stop },
     Calls.addAudioRouteChangedListener(({ currentRoute }) => {
       speaker = currentRoute.outputs.some(({ portType }) => portType === "builtInSpeaker");
       refresh();

@@ -249,7 +249,7 @@ test("each token is registered, and the sign-out removes it", async (t) => {
   assert.deepEqual([w.sent("logout"), w.screen()], [true, ""]);
 });
 
-test("an app that starts without a network logs in later", async (t) => {
+test("a login that fails twice is reported once", async (t) => {
   mock.method(Math, "random", () => 0);
   const w = start(t, newDevice("ios"));
   await w.after();
@@ -279,6 +279,68 @@ test("a sign-out does not wait for a login that keeps failing", async (t) => {
   await w.after(void w.phone.signOut());
   const codes = w.errors.splice(0).map((error) => (error as RingfleetError).code);
   assert.deepEqual([w.client.connection, codes], ["disconnected", ["UNREACHABLE", "NOT_LOGGED_IN"]]);
+});
+
+for (const refusal of ["throws", "silent"] as const)
+  test(`a service that Android has refused (${refusal}) starts at the answer, with one error at most`, async (t) => {
+    const device = Object.assign(newDevice("android", "background"), { refusal });
+    const w = start(t, device);
+    device.push(ring);
+    await w.after();
+    device.system.calls.setAudioSessionPortOverride(true);
+    await w.after();
+    assert.deepEqual([w.screen(), device.timersFire()], ["Bob ringing", true]);
+    assert.equal(w.errors.splice(0).length, refusal === "throws" ? 1 : 0);
+    Object.assign(device, { refusal: undefined });
+    await w.after(device.system.calls.answerCall(w.id()));
+    await w.after(pass(10_000));
+    assert.equal(device.service, "phoneCall");
+  });
+
+test("the display stays on in a new window after the app was swiped away", async (t) => {
+  const device = newDevice("android");
+  const w = start(t, device);
+  await w.online();
+  await w.after(w.client.call("bob", { video: true }));
+  device.swipeAway();
+  await w.after();
+  device.open();
+  await w.after();
+  assert.equal(device.displayStaysOn, true);
+});
+
+test("the audio engine is free for the app outside of calls", async (t) => {
+  const device = newDevice("ios");
+  const w = start(t, device);
+  await w.online();
+  await w.offer();
+  assert.equal(device.engine.available, false);
+  await w.settle("CANCELED", "REASON_CALLER_CANCELED");
+  assert.deepEqual([device.engine.available, device.engine.activations], [true, 0]);
+});
+
+test("Android 17 is asked once for the local network, without waiting for a login that may need it", async (t) => {
+  for (const Version of [36, 37]) {
+    const device = newDevice("android", "background");
+    Object.assign(device.modules.Platform, { Version });
+    const w = start(t, device);
+    await w.after();
+    assert.deepEqual(device.requested, []);
+    ["active", "background", "active"].forEach(device.enter);
+    await w.after();
+    assert.deepEqual(device.requested, Version === 37 ? ["android.permission.ACCESS_LOCAL_NETWORK"] : []);
+  }
+});
+
+test("a phone works without the optional modules", async (t) => {
+  const device = newDevice("ios");
+  const { RTCPeerConnection, mediaDevices } = device.modules.WebRTC;
+  const WebRTC = { RTCPeerConnection, mediaDevices };
+  Object.assign(device.modules, { WebRTC, KeepAwake: undefined, PermissionsAndroid: undefined });
+  const w = start(t, device);
+  await w.online();
+  await w.after(takeOver(w, { video: true }));
+  assert.deepEqual([w.screen(), device.microphoneIsOn()], ["bob connected", true]);
 });
 
 /** Joins a muted video call, and receives the peer's camera. */

@@ -8,8 +8,9 @@
 import type { PeerConnection } from "../webrtc/connect.js";
 
 export interface NativeModules {
-  /** These two are from react-native. */
-  readonly Platform: { readonly OS: string };
+  /** These three are from react-native. Without `PermissionsAndroid` the phone does not ask for the local network. */
+  readonly Platform: { readonly OS: string; readonly Version?: number | string };
+  readonly PermissionsAndroid?: { request(permission: string): Promise<unknown> };
   readonly AppState: {
     readonly currentState: string | null | undefined;
     addEventListener(type: "change", listener: () => void): Subscription;
@@ -20,6 +21,11 @@ export interface NativeModules {
   readonly WebRTC: {
     readonly RTCPeerConnection: new () => Connection;
     readonly mediaDevices: { getUserMedia(constraints: { audio: boolean; video: boolean }): Promise<Stream> };
+    registerGlobals?(): void;
+    readonly RTCAudioSession?: { audioSessionDidActivate(): void; audioSessionDidDeactivate(): void };
+    readonly AudioDeviceModule?: {
+      setEngineAvailability?(availability: { isInputAvailable: boolean; isOutputAvailable: boolean }): Promise<void>;
+    };
   };
   /** expo-notifications */
   readonly Notifications: {
@@ -37,6 +43,11 @@ export interface NativeModules {
   readonly BackgroundActions: {
     start(task: () => Promise<void>, options: ServiceOptions): Promise<void>;
     stop(): Promise<void>;
+  };
+  /** expo-keep-awake. Without it the display may sleep during a video call. */
+  readonly KeepAwake?: {
+    activateKeepAwakeAsync(tag: string): Promise<void>;
+    deactivateKeepAwake(tag: string): Promise<void>;
   };
 }
 
@@ -105,6 +116,9 @@ export interface Calls {
   setMuted(id: string, muted: boolean): Promise<void>;
   setHeld(id: string, held: boolean): Promise<void>;
   setAudioSessionPortOverride(speaker: boolean): void;
+  getAudioSession?(): { isActive: boolean };
+  addAudioSessionActivatedListener?: Listen<unknown>;
+  addAudioSessionDeactivatedListener?: Listen<unknown>;
   registerVoIPPush(): void;
   getVoIPPushToken(): { token: string } | null;
   addVoIPPushTokenUpdatedListener: Listen<unknown>;

@@ -22,14 +22,18 @@ export function serviceUpdates(
   onError: (error: unknown) => void,
 ): () => Promise<void> {
   let running: Need = "nothing";
+  /** Whether the task of the last start has begun. */
+  let began = false;
+  let hasReportedRefusal = false;
   let queue = Promise.resolve();
 
   /** Waits until the task runs, because Android crashes an app that stops a service before it is in the foreground. */
   const start = async (foregroundServiceType: ServiceOptions["foregroundServiceType"]) => {
-    let began: () => void;
-    const beginning = new Promise<void>((resolve) => (began = resolve));
+    began = false;
+    let begin: () => void;
+    const beginning = new Promise<void>((resolve) => (begin = resolve)).then(() => (began = true));
     // The task never returns, because the module would then stop whichever service runs at that time.
-    await service.start(() => new Promise(() => began()), {
+    await service.start(() => new Promise(() => begin()), {
       taskName: "ringfleet",
       taskTitle: title,
       taskDesc: "",
@@ -43,12 +47,20 @@ export function serviceUpdates(
     let next = need();
     // Android also crashes an app that asks for the microphone's type in the background.
     if (next === "microphone" && AppState.currentState !== "active") next = "timers";
-    if (next === running || (next === "timers" && running === "microphone")) return;
+    if (next === "nothing") hasReportedRefusal = false;
+    const isCovered = next === running || (next === "timers" && running === "microphone");
+    if (isCovered && began) return;
     if (running !== "nothing") await service.stop();
     running = "nothing";
     if (next !== "nothing") await start(next === "timers" ? ["phoneCall"] : ["phoneCall", "microphone"]);
     running = next;
   };
 
-  return () => (Platform.OS === "android" ? (queue = queue.then(update).catch(onError)) : queue);
+  /** The call goes on without the service. Each update tries again, because Android may allow it after an answer. */
+  const refused = (error: unknown) => {
+    if (!hasReportedRefusal) onError(error);
+    hasReportedRefusal = true;
+  };
+
+  return () => (Platform.OS === "android" ? (queue = queue.then(update).catch(refused)) : queue);
 }

@@ -1,6 +1,7 @@
 /**
  * A model of expo-callkit-telecom 0.4, from its Swift and Kotlin sources. The module chooses the ids, echoes the app's
- * reports as events, and keeps only the last report, answer and token for a program that does not listen yet.
+ * reports as events, and keeps only the last event of a few kinds for a program that does not listen yet. Its calls
+ * belong to the process, so they outlive the JavaScript.
  */
 
 import type { Calls, IncomingEvent, Participant, SystemCall } from "../../src/react-native/modules.js";
@@ -13,6 +14,14 @@ export interface Session extends SystemCall {
   held?: boolean;
 }
 
+const keptEvents = ["reported", "answered", "token", "activated", "deactivated"];
+
+/**
+ * Android drops an app's call to an emergency number. The module makes a SIP address of the id, which Android never
+ * takes for such a number (`participantUri`, and `EmergencyNumberTracker.isEmergencyNumber`).
+ */
+const isEmergency = ({ phoneNumber }: Participant & { phoneNumber?: string }) => phoneNumber === "112";
+
 export function newSystem(android: boolean) {
   const listeners = new Map<string, (event: never) => void>();
   const kept = new Map<string, object>();
@@ -21,11 +30,12 @@ export function newSystem(android: boolean) {
 
   const emit = (name: string, event: object) => {
     if (listeners.has(name)) void Promise.resolve().then(() => listeners.get(name)?.(event as never));
-    else if (["reported", "answered", "token"].includes(name)) kept.set(name, event);
+    else if (keptEvents.includes(name)) kept.set(name, event);
   };
   const on = (name: string) => (listener: (event: never) => void) => {
     listeners.set(name, listener);
     if (kept.has(name)) emit(name, kept.get(name)!);
+    kept.delete(name);
     return { remove: () => void listeners.delete(name) };
   };
   const native =
@@ -35,14 +45,27 @@ export function newSystem(android: boolean) {
   const set = (id: string, values: Partial<Session>) =>
     void Object.assign(self.sessions.find((session) => session.id === id) ?? {}, values);
 
-  const add = ({ displayName: name }: Participant, video: boolean, incomingCallEvent?: IncomingEvent) => {
+  const setAudio = (active: boolean) => {
+    if (active === self.audioActive) return;
+    self.audioActive = active;
+    emit(active ? "activated" : "deactivated", {});
+  };
+  /** The audio is active while a call has started and is not held. */
+  const followAudio = () => {
+    const isLive = ({ status, held, incomingCallEvent }: Session) =>
+      !held && (status === "connected" || (status === "connecting" && !incomingCallEvent));
+    setAudio(!self.delaysAudio && self.sessions.some(isLive));
+  };
+
+  const add = (peer: Participant, video: boolean, incomingCallEvent?: IncomingEvent) => {
+    const name = peer.displayName;
     if (self.sessions.length && (android || !incomingCallEvent)) throw new Error("A call session already exists");
     if (self.refuses && !android) throw new Error("CallKit has refused the call");
     const id = `${++lastId}`;
     self.sessions.push({ id, name, video, incomingCallEvent, status: incomingCallEvent ? "ringing" : "requesting" });
     emit("added", { session: self.sessions.at(-1) });
     self.work.push(() => {
-      if (self.refuses) self.end(id);
+      if (self.refuses || (android && isEmergency(peer))) self.end(id);
       else if (incomingCallEvent) emit("reported", { id });
       else {
         set(id, { status: "connecting" });
@@ -80,6 +103,9 @@ export function newSystem(android: boolean) {
     }),
     setAudioSessionPortOverride: (speaker) =>
       emit("route", { currentRoute: { outputs: [{ portType: speaker ? "builtInSpeaker" : "builtInReceiver" }] } }),
+    getAudioSession: () => ({ isActive: self.audioActive }),
+    addAudioSessionActivatedListener: on("activated"),
+    addAudioSessionDeactivatedListener: on("deactivated"),
     registerVoIPPush: () => self.work.push(() => self.newToken("first")),
     getVoIPPushToken: () => (token ? { token } : null),
     addVoIPPushTokenUpdatedListener: on("token"),
@@ -97,6 +123,14 @@ export function newSystem(android: boolean) {
   const self = {
     /** The user's actions on the screen have the same effects as the app's requests. */
     calls,
+    audioActive: false,
+    delaysAudio: false,
+    /** Lets the system do its pending work. */
+    run() {
+      self.work.splice(0).forEach((work) => work());
+      followAudio();
+    },
+    forgetListeners: () => listeners.clear(),
     sessions: [] as Session[],
     reasons: [] as string[],
     refuses: false,
