@@ -2,5 +2,9 @@ package io.agora.rtm;
 
 /** The argument of {@link RtmClient#queryPeersBySubscriptionOption}. */
 public interface PeerSubscriptionOption {
-    int ONLINE_STATUS = 0;
+    int ONLINE = 0;
+
+    /** @deprecated Use {@link #ONLINE}, which is the name in the old SDK. */
+    @Deprecated
+    int ONLINE_STATUS = ONLINE;
 }

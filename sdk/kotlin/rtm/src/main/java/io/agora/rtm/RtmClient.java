@@ -1,6 +1,7 @@
 package io.agora.rtm;
 
 import com.ringfleet.rtm.RingfleetRtm;
+import io.agora.rtm.jni.SET_RTM_SERVICE_CONTEXT_ERR_CODE;
 import java.util.Map;
 import java.util.Set;
 
@@ -22,6 +23,11 @@ public abstract class RtmClient {
      */
     public static RtmClient createInstance(Object context, String appId, RtmClientListener listener) throws Exception {
         return RingfleetRtm.createClient(appId, listener);
+    }
+
+    /** Has no effect, because the address decides which nodes the client uses. */
+    public static SET_RTM_SERVICE_CONTEXT_ERR_CODE setRtmServiceContext(RtmServiceContext context) {
+        return SET_RTM_SERVICE_CONTEXT_ERR_CODE.SET_RTM_SERVICE_CONTEXT_ERR_OK;
     }
 
     public static String getSdkVersion() {
@@ -51,11 +57,25 @@ public abstract class RtmClient {
     public abstract void queryPeersBySubscriptionOption(Integer option, ResultCallback<Set<String>> callback);
 
     /** The nodes need {@code --peer-messages}. A message to an offline user fails, whatever the options say. */
+    public void sendMessageToPeer(
+            String peerId, RtmMessage message, SendMessageOptions options, ResultCallback<Void> callback) {
+        // The deprecated overload is the abstract one, because existing subclasses implement it.
+        sendMessageToPeer(message, peerId, options, callback);
+    }
+
+    public void sendMessageToPeer(String peerId, RtmMessage message, ResultCallback<Void> callback) {
+        sendMessageToPeer(peerId, message, new SendMessageOptions(), callback);
+    }
+
+    /** @deprecated Pass the peer first, as in the old SDK. */
+    @Deprecated
     public abstract void sendMessageToPeer(
             RtmMessage message, String peerId, SendMessageOptions options, ResultCallback<Void> callback);
 
+    /** @deprecated Pass the peer first, as in the old SDK. */
+    @Deprecated
     public void sendMessageToPeer(RtmMessage message, String peerId, ResultCallback<Void> callback) {
-        sendMessageToPeer(message, peerId, new SendMessageOptions(), callback);
+        sendMessageToPeer(peerId, message, callback);
     }
 
     public RtmMessage createMessage() {

@@ -15,7 +15,7 @@ public interface RtmClientListener {
     /** The token expires soon, by default in a minute. */
     default void onTokenPrivilegeWillExpire() {}
 
-    /** The numbers are in {@link RtmStatusCode.PeerOnlineState}. */
+    /** The numbers are in {@link PeerOnlineState}. */
     default void onPeersOnlineStatusChanged(Map<String, Integer> peersStatus) {}
 
     /** It is never called. */

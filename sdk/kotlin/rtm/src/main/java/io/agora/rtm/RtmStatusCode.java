@@ -114,6 +114,7 @@ public interface RtmStatusCode {
         int PEER_MESSAGE_ERR_TOO_OFTEN = 5;
         int PEER_MESSAGE_ERR_INVALID_USERID = 6;
         int PEER_MESSAGE_ERR_INVALID_MESSAGE = 7;
+        int PEER_MESSAGE_ERR_IMCOMPATIBLE_MESSAGE = 8; // the old SDK spells it this way
         int PEER_MESSAGE_ERR_NOT_INITIALIZED = 101;
         int PEER_MESSAGE_ERR_USER_NOT_LOGGED_IN = 102;
     }
@@ -141,6 +142,22 @@ public interface RtmStatusCode {
         int PEER_SUBSCRIPTION_STATUS_ERR_USER_NOT_LOGGED_IN = 102;
     }
 
+    interface QueryPeersBySubscriptionOptionError {
+        int QUERY_PEERS_BY_SUBSCRIPTION_OPTION_ERR_OK = 0;
+        int QUERY_PEERS_BY_SUBSCRIPTION_OPTION_ERR_FAILURE = 1;
+        int QUERY_PEERS_BY_SUBSCRIPTION_OPTION_ERR_TIMEOUT = 2;
+        int QUERY_PEERS_BY_SUBSCRIPTION_OPTION_ERR_TOO_OFTEN = 3;
+        int QUERY_PEERS_BY_SUBSCRIPTION_OPTION_ERR_NOT_INITIALIZED = 101;
+        int QUERY_PEERS_BY_SUBSCRIPTION_OPTION_ERR_USER_NOT_LOGGED_IN = 102;
+    }
+
+    interface SetRtmServiceContextError {
+        int SET_RTM_SERVICE_CONTEXT_ERR_OK = 0;
+        int SET_RTM_SERVICE_CONTEXT_ERR_FAILURE = 1;
+    }
+
+    /** @deprecated Use {@link io.agora.rtm.PeerOnlineState}, which is the name in the old SDK. */
+    @Deprecated
     interface PeerOnlineState {
         int ONLINE = 0;
         int UNREACHABLE = 1;

@@ -2,7 +2,7 @@ package com.ringfleet.rtm
 
 import com.ringfleet.Client
 import com.ringfleet.RingfleetException
-import io.agora.rtm.RtmStatusCode.PeerOnlineState
+import io.agora.rtm.PeerOnlineState
 import io.agora.rtm.RtmStatusCode.PeerSubscriptionStatusError as SubscriptionError
 import kotlinx.coroutines.Job
 import kotlinx.coroutines.channels.Channel

@@ -168,16 +168,30 @@ class RtmTest {
         val message = alice.client.createMessage()
         for (text in listOf("bye", "\u0001{}", "a\u0000b")) {
             message.text = text
-            alice.client.sendMessageToPeer(message, bob.user, SendMessageOptions(), null)
+            alice.client.sendMessageToPeer(bob.user, message, SendMessageOptions(), null)
         }
         assertCode(0) {
-            alice.client.sendMessageToPeer(alice.client.createMessage(byteArrayOf(0, -1), "two"), bob.user, it)
+            alice.client.sendMessageToPeer(bob.user, alice.client.createMessage(byteArrayOf(0, -1), "two"), it)
         }
         bob.expect("message bye null", "message \u0001{} null", "message a\u0000b null", "message two [0, -1]")
-        assertCode(3) { alice.client.sendMessageToPeer(message, "nobody", it) }
-        assertCode(6) { alice.client.sendMessageToPeer(message, "", it) }
-        assertCode(7) { alice.client.sendMessageToPeer(alice.client.createMessage("x".repeat(40_000)), bob.user, it) }
-        assertCode(102) { app().client.sendMessageToPeer(message, bob.user, it) }
+        assertCode(3) { alice.client.sendMessageToPeer("nobody", message, it) }
+        assertCode(6) { alice.client.sendMessageToPeer("", message, it) }
+        assertCode(7) { alice.client.sendMessageToPeer(bob.user, alice.client.createMessage("x".repeat(40_000)), it) }
+        assertCode(102) { app().client.sendMessageToPeer(bob.user, message, it) }
+    }
+
+    @Test
+    @Suppress("DEPRECATION")
+    fun `a peer message may also name the message first`() {
+        val (alice, bob) = List(2) { loggedIn() }
+        assertCode(0) { alice.client.sendMessageToPeer(alice.client.createMessage("bye"), bob.user, it) }
+        bob.expect("message bye null")
+    }
+
+    @Test
+    fun `a region is accepted`() {
+        val context = RtmServiceContext().apply { areaCode = RtmServiceContext.RtmAreaCode.AREA_CODE_EU }
+        assertEquals(0, RtmClient.setRtmServiceContext(context).swigValue())
     }
 
     @Test
