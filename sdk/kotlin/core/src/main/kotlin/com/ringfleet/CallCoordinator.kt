@@ -13,6 +13,8 @@ import java.util.concurrent.CompletableFuture
  *   whose call is over becomes a missed call.
  * - An app may start a foreground service from the background only right after a push. So the service starts in
  *   [onPush], and runs until the last call has ended and its decline is sent.
+ * - Android refuses the service if it has lowered the priority of the push. The call still rings, because Telecom keeps
+ *   the process running. The service is started again when the user answers, declines or opens the app.
  * - Telecom allows 5 s for its callbacks. So [answer] and [end] return at once, also without a connection, and a call
  *   whose accept fails is disconnected later.
  * - The system may refuse an incoming call. The call then stays silent, and is not declined, because the user's other
@@ -68,7 +70,12 @@ public class CallCoordinator(private val client: Client, private val system: Sys
     }
 
     /** Call it when the app becomes visible, and when it no longer is. */
-    public fun setForeground(visible: Boolean): Unit = if (visible) client.resume() else client.suspend()
+    @Synchronized
+    public fun setForeground(visible: Boolean) {
+        if (!visible) return client.suspend()
+        client.resume()
+        if (entries.values.any { it.onScreen }) keepAwake()
+    }
 
     /** Registers the device now or after the next login, and again after each later login. */
     @Synchronized
@@ -111,6 +118,7 @@ public class CallCoordinator(private val client: Client, private val system: Sys
     public fun answer(key: String) {
         val entry = entries[key]?.takeIf { it.onScreen || it.silent } ?: return
         entry.handled = true
+        keepAwake()
         entry.call.accept()
     }
 
@@ -124,6 +132,7 @@ public class CallCoordinator(private val client: Client, private val system: Sys
     @Synchronized
     public fun end(key: String) {
         val entry = entries[key] ?: return
+        keepAwake() // Telecom stops keeping the process running before the decline is sent
         entry.call.hangUp()
         removeByUser(entry)
     }
@@ -152,13 +161,18 @@ public class CallCoordinator(private val client: Client, private val system: Sys
 
     private fun report(entry: Entry, rings: Boolean) {
         val call = entry.call
+        keepAwake()
+        if (!awake && !rings) return notAllowed(call.key) // the call would have no microphone and no notification
         val shown = logFailure("SystemCalls") {
-            if (!awake) system.keepAwake(true)
-            awake = true
             entry.onScreen = true
             if (rings) system.reportIncoming(call) else system.reportOutgoing(call)
         }
         if (!shown) notAllowed(call.key)
+    }
+
+    /** Starts the service unless it runs. If the system refuses it, [awake] stays false. */
+    private fun keepAwake() {
+        if (!awake) awake = logFailure("SystemCalls") { system.keepAwake(true) }
     }
 
     @Synchronized
@@ -185,6 +199,7 @@ public class CallCoordinator(private val client: Client, private val system: Sys
         if (!entry.onScreen) return
         if (!entry.connected) {
             entry.connected = true
+            keepAwake() // the app may have accepted without the coordinator
             system.reportConnected(entry.call)
         }
         if (entry.held != entry.call.isHeld) {

@@ -11,7 +11,10 @@ import com.ringfleet.internal.titleOf
  * [Platform.listenerExecutor]. They must not block.
  */
 public interface SystemCalls {
-    /** Starts or stops the foreground service. It is started before the first call is reported. */
+    /**
+     * Starts or stops the foreground service. It is started before the first call is reported. After an exception an
+     * outgoing call ends. An incoming call is still reported, and the start is repeated when the user acts.
+     */
     public fun keepAwake(awake: Boolean)
 
     /** Adds the call to the system and shows that it rings. After an exception the call is silent on this device. */

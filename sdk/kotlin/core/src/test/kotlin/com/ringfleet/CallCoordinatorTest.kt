@@ -42,6 +42,13 @@ class CallCoordinatorTest {
         world.receive("""{"answer":{"requestId":"${world.last("send")?.string("requestId")}","invitationId":"$ID"}}""")
     }
 
+    private fun ringWithoutService() {
+        system.allowsService = false
+        system.push(coordinator, ringPush())
+        assertEquals(listOf("incoming alice"), system.log)
+        system.allowsService = true
+    }
+
     private fun assertSilentUntilCanceled() {
         system.advance(5_000)
         assertEquals(setOf("https://ring.example/ringing"), world.requests.map { it.first.url }.toSet())
@@ -185,20 +192,43 @@ class CallCoordinatorTest {
     }
 
     @Test
-    fun `a call whose service does not start is silent here, and then missed`() {
-        system.allowsService = false
-        system.push(coordinator, ringPush(), mustShow = false)
-        assertSilentUntilCanceled()
-        assertLog("missed alice")
+    fun `a call whose service is refused rings, and its decline starts the service`() {
+        ringWithoutService()
+        system.touch { coordinator.end(ID) }
+        assertTrue(system.awake)
+        world.respond("""{"valid":true}""")
+        world.respond("{}")
+        assertLog("incoming alice", "ended REJECTED")
+        system.assertIdle()
     }
 
     @Test
-    fun `the next call starts the service that a silent call could not start`() {
-        system.allowsService = false
-        system.push(coordinator, ringPush(), mustShow = false)
-        system.allowsService = true
+    fun `an answer starts a service that was refused`() {
+        ringWithoutService()
+        system.touch { coordinator.answer(ID) }
+        assertTrue(system.awake)
+    }
+
+    @Test
+    fun `opening the app starts a service that was refused`() {
+        ringWithoutService()
+        setVisible(true)
+        assertTrue(system.awake)
+    }
+
+    @Test
+    fun `the next call starts a service that was refused`() {
+        ringWithoutService()
         system.push(coordinator, ringPush("invitation" to OTHER_ID))
         assertTrue(system.awake)
+    }
+
+    @Test
+    fun `an outgoing call whose service is refused is canceled`() {
+        system.allowsService = false
+        openApp()
+        callAlice()
+        assertNotNull(world.last("cancel"))
     }
 
     @Test
@@ -363,13 +393,13 @@ class CallCoordinatorTest {
     @Test
     fun `a silent call that the user answers in the app gets the service and the screen`() {
         openApp()
-        system.allowsService = false
+        system.allowsCalls = false
         world.remote()
-        system.allowsService = true
+        system.allowsCalls = true
         coordinator.answer(ID)
         assertNotNull(world.last("accept"))
         world.remote("ACCEPTED")
-        assertLog("outgoing alice", "connected")
+        assertLog("ended ERROR", "outgoing alice", "connected")
         assertTrue(system.awake)
     }
 

@@ -8,7 +8,9 @@ class FakeSystem(private val world: FakeWorld) : SystemCalls {
     private val violations = mutableListOf<String>()
     private val reported = mutableSetOf<String>()
     private val onScreen = mutableSetOf<String>()
-    private var handlingPush = false
+
+    /** A push or a touch on a notification lets an app in the background start its service. */
+    private var mayStartService = false
     private var shownInPush = false
 
     val log = mutableListOf<String>()
@@ -20,18 +22,26 @@ class FakeSystem(private val world: FakeWorld) : SystemCalls {
 
     /** Delivers a push. A push with a high priority must leave something on the screen before its handler returns. */
     fun push(coordinator: CallCoordinator, push: Push, mustShow: Boolean = true) {
-        handlingPush = true
+        mayStartService = true
         shownInPush = false
         coordinator.onPush(push)
-        handlingPush = false
+        mayStartService = false
         rule(!mustShow || shownInPush || onScreen.isNotEmpty(), "a push has shown nothing")
+        advance()
+    }
+
+    /** The user presses a button of the call's notification. */
+    fun touch(button: () -> Unit) {
+        mayStartService = true
+        button()
+        mayStartService = false
         advance()
     }
 
     /** Lets time pass. Doze freezes an app that is neither visible nor a foreground service. */
     fun advance(ms: Long = 0) {
         world.advance(ms)
-        rule(awake || onScreen.isEmpty(), "a call goes on without the foreground service")
+        rule(awake || !allowsService || onScreen.isEmpty(), "a call goes on without the foreground service")
     }
 
     fun assertIdle() {
@@ -44,7 +54,7 @@ class FakeSystem(private val world: FakeWorld) : SystemCalls {
     override fun keepAwake(awake: Boolean) {
         check(allowsService) { "this exception is part of the test" }
         rule(awake != this.awake, "the service is started or stopped twice")
-        rule(!awake || visible || handlingPush, "the service is started from the background")
+        rule(!awake || visible || mayStartService, "the service is started from the background")
         rule(awake || onScreen.isEmpty(), "the service stops during a call")
         this.awake = awake
     }
@@ -64,6 +74,7 @@ class FakeSystem(private val world: FakeWorld) : SystemCalls {
 
     override fun reportEnded(call: Call, cause: SystemCalls.EndCause) {
         rule(onScreen.remove(call.key), "a call that is not on the screen has ended")
+        if (!allowsCalls) reported -= call.key // Telecom has never had the call
         log += "ended $cause"
     }
 
@@ -89,7 +100,7 @@ class FakeSystem(private val world: FakeWorld) : SystemCalls {
         with(call) { if (peerName.isEmpty()) displayName else "$displayName $peerPicture $isVideo" }
 
     private fun add(call: Call, direction: String) {
-        rule(awake, "a call is added without the foreground service and its notification")
+        rule(awake || !allowsService, "a call is added without the foreground service and its notification")
         rule(reported.add(call.key), "a call is added twice")
         onScreen += call.key
         if (!allowsCalls) throw SecurityException("this exception is part of the test")
