@@ -2,6 +2,8 @@
 <manifest xmlns:android="http://schemas.android.com/apk/res/android" package="com.ringfleet.telecom">
   <uses-sdk android:minSdkVersion="31" />
 
+  <!-- ACCESS_LOCAL_NETWORK is left to the app. If an app that targets Android 16 declares it, it loses the access that
+       INTERNET implies. -->
   <uses-permission android:name="android.permission.INTERNET" />
   <uses-permission android:name="android.permission.ACCESS_NETWORK_STATE" />
   <uses-permission android:name="android.permission.MANAGE_OWN_CALLS" />

@@ -12,7 +12,12 @@ import com.ringfleet.Call
 
 internal const val CALL_KEY = "com.ringfleet.telecom.CALL_KEY"
 
-internal val Call.address: Uri get() = Uri.fromParts(PhoneAccount.SCHEME_SIP, peer, null)
+/**
+ * Telecom asks `TelephonyManager.isEmergencyNumber` about each address, whatever its scheme. That check ignores
+ * letters, so the users `112` and `room112` would match. It never matches an address with a host.
+ */
+internal val Call.address: Uri
+    get() = Uri.fromParts(PhoneAccount.SCHEME_SIP, if ('@' in peer) peer else "$peer@ringfleet.invalid", null)
 internal val Call.videoState: Int
     get() = if (isVideo) VideoProfile.STATE_BIDIRECTIONAL else VideoProfile.STATE_AUDIO_ONLY
 
