@@ -19,7 +19,9 @@
     <dependency>
       <groupId>io.github.webrtc-sdk</groupId>
       <artifactId>android</artifactId>
-      <version>137.7151.04</version>
+      <!-- Older builds verify turns: only with their own roots, which lack Let's Encrypt. This build falls back to the
+           system's roots. An SSLCertificateVerifier cannot do that: it gets no chain, and it turns the fallback off. -->
+      <version>144.7559.14</version>
       <type>aar</type>
       <scope>provided</scope>
     </dependency>
@@ -35,6 +37,7 @@
             <goals><goal>run</goal></goals>
             <configuration>
               <target>
+                <delete dir="target/classes" />
                 <unzip src="${io.github.webrtc-sdk:android:aar}" dest="target/aar" />
                 <unzip src="target/aar/classes.jar" dest="target/classes" />
               </target>

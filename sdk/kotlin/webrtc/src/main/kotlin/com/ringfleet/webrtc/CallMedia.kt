@@ -42,6 +42,7 @@ public class CallMedia @JvmOverloads constructor(
     private val connections = mutableMapOf<String, WebRtcConnection>()
     private val memberVideos = ConcurrentHashMap<String, VideoSink>()
     private val videos = CopyOnWriteArraySet<RemoteVideo>()
+    private val preview = HidableVideo { localVideo?.onFrame(it) }
     private val mainThread = Handler(Looper.getMainLooper())
 
     /** Only a change is reported, so that the app's own reports stay. The main thread owns it. */
@@ -67,7 +68,10 @@ public class CallMedia @JvmOverloads constructor(
             update()
         }
 
-    /** Gets the frames of the camera. It is usually a `SurfaceViewRenderer` that was initialized with [eglContext]. */
+    /**
+     * Gets the frames of the camera, and a black frame when the camera stops. It is usually a `SurfaceViewRenderer`
+     * that was initialized with [eglContext].
+     */
     @Volatile
     public var localVideo: VideoSink? = null
 
@@ -116,7 +120,7 @@ public class CallMedia @JvmOverloads constructor(
         if (devices?.camera != null && !call.isVideo) release()
         val own = devices ?: Devices(context, call.isVideo, ::reportDevices).also { created ->
             devices = created
-            created.camera?.track?.addSink { localVideo?.onFrame(it) }
+            created.camera?.track?.addSink(preview)
         }
         val tracks = listOfNotNull(own.microphone, own.camera?.track)
         val opened = WebRtcConnection(own.factory, tracks, listener, iceServers)
@@ -175,7 +179,9 @@ public class CallMedia @JvmOverloads constructor(
         val own = devices ?: return
         val talks = call.state.value == CallState.ACTIVE && !call.isHeld && !call.isPeerHeld
         own.microphone.setEnabled(!isMuted)
-        own.camera?.setRunning(talks && isCameraOn && isAllowed(Manifest.permission.CAMERA))
+        val films = talks && isCameraOn && isAllowed(Manifest.permission.CAMERA)
+        preview.setHidden(!films)
+        own.camera?.setRunning(films)
         videos.forEach { it.setHidden(isHidden(it)) }
         reportDevices()
         for ((user, connection) in connections) {

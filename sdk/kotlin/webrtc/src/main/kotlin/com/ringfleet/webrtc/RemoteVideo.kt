@@ -5,8 +5,11 @@ import org.webrtc.JavaI420Buffer
 import org.webrtc.VideoFrame
 import org.webrtc.VideoSink
 
-/** Passes on the frames of a member's track. A renderer keeps its last frame, so hiding ends with a black frame. */
-internal class RemoteVideo(val user: String, val streamId: String?, private val target: VideoSink) : VideoSink {
+/** The frames of a member's track. */
+internal class RemoteVideo(val user: String, val streamId: String?, target: VideoSink) : HidableVideo(target)
+
+/** Passes on the frames of a track. A renderer keeps its last frame, so hiding ends with a black frame. */
+internal open class HidableVideo(private val target: VideoSink) : VideoSink {
     private var hidden = false
 
     /** The size of the last frame. The black frame has the same size, so that the app's layout stays. */
