@@ -10,7 +10,7 @@
   </parent>
 
   <artifactId>ringfleet-example</artifactId>
-  <description>Compiles the example against Android's classes, libwebrtc and a fake of Firebase</description>
+  <description>Compiles the example against Android's classes, libwebrtc and Firebase</description>
 
   <properties>
     <kotlin.explicitApi>disable</kotlin.explicitApi>
@@ -36,6 +36,11 @@
       <groupId>com.ringfleet</groupId>
       <artifactId>ringfleet-libwebrtc</artifactId>
     </dependency>
+    <dependency>
+      <groupId>com.ringfleet</groupId>
+      <artifactId>ringfleet-firebase</artifactId>
+      <version>${project.version}</version>
+    </dependency>
   </dependencies>
 
   <build>
@@ -43,24 +48,6 @@
       <plugin>
         <groupId>org.jetbrains.kotlin</groupId>
         <artifactId>kotlin-maven-plugin</artifactId>
-        <configuration>
-          <sourceDirs>
-            <sourceDir>stubs</sourceDir>
-          </sourceDirs>
-        </configuration>
-      </plugin>
-      <plugin>
-        <artifactId>maven-dependency-plugin</artifactId>
-        <executions>
-          <execution>
-            <id>libraries</id>
-            <phase>package</phase>
-            <goals><goal>copy-dependencies</goal></goals>
-            <configuration>
-              <includeScope>runtime</includeScope>
-            </configuration>
-          </execution>
-        </executions>
       </plugin>
     </plugins>
   </build>

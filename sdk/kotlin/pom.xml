@@ -178,6 +178,7 @@
       <id>media</id>
       <modules>
         <module>phone</module>
+        <module>firebase</module>
         <module>../../examples/android</module>
         <module>robolectric</module>
       </modules>
@@ -190,6 +191,7 @@
         <module>telecom</module>
         <module>libwebrtc</module>
         <module>webrtc</module>
+        <module>firebase</module>
         <module>../../examples/android</module>
       </modules>
       <build>

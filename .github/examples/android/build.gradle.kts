@@ -1,9 +1,11 @@
-// The project that examples/android/README.md lets its reader create, with the real Firebase. It has no
-// google-services.json, so the app is only built.
+// Builds examples/android. The app gets pushes only if this folder has your google-services.json.
 plugins {
     id("com.android.application") version "8.13.2"
     id("org.jetbrains.kotlin.android") version "2.2.21"
+    id("com.google.gms.google-services") version "4.4.4" apply false
 }
+
+if (file("google-services.json").exists()) apply(plugin = "com.google.gms.google-services")
 
 val repository = file("../../..")
 val ringfleetVersion = repository.resolve("VERSION").readText().trim()
@@ -13,7 +15,8 @@ android {
     compileSdk = 36
     defaultConfig {
         minSdk = 31
-        targetSdk = 36
+        targetSdk = 37
+        versionCode = 1
     }
     sourceSets.getByName("main") {
         manifest.srcFile(repository.resolve("examples/android/src/main/AndroidManifest.xml"))
@@ -32,6 +35,6 @@ dependencies {
     implementation("com.ringfleet:ringfleet:$ringfleetVersion")
     implementation("com.ringfleet:ringfleet-telecom:$ringfleetVersion@aar")
     implementation("com.ringfleet:ringfleet-webrtc:$ringfleetVersion")
-    implementation("io.github.webrtc-sdk:android:137.7151.04")
+    implementation("io.github.webrtc-sdk:android:144.7559.14")
     implementation("com.google.firebase:firebase-messaging:25.0.1")
 }

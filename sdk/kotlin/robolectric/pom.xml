@@ -22,6 +22,12 @@
       <artifactId>ringfleet-example</artifactId>
       <version>${project.version}</version>
     </dependency>
+    <!-- Firebase needs it. -->
+    <dependency>
+      <groupId>androidx.collection</groupId>
+      <artifactId>collection</artifactId>
+      <version>1.1.0</version>
+    </dependency>
     <dependency>
       <groupId>junit</groupId>
       <artifactId>junit</artifactId>
@@ -106,6 +112,34 @@
           </execution>
         </executions>
       </plugin>
+      <!-- Merges the manifests with the same tool as the Android Gradle plugin. -->
+      <plugin>
+        <artifactId>maven-antrun-plugin</artifactId>
+        <executions>
+          <execution>
+            <phase>package</phase>
+            <goals><goal>run</goal></goals>
+            <configuration>
+              <target>
+                <java classname="com.android.manifmerger.Merger" classpathref="maven.plugin.classpath" fork="true"
+                  failonerror="true">
+                  <arg line="--main ../../../examples/android/src/main/AndroidManifest.xml" />
+                  <arg line="--libs ../telecom/src/main/AndroidManifest.xml --out target/AndroidManifest.xml" />
+                  <arg line="--property PACKAGE=com.example.ring" />
+                  <arg line="--property MIN_SDK_VERSION=31 --property TARGET_SDK_VERSION=35" />
+                </java>
+              </target>
+            </configuration>
+          </execution>
+        </executions>
+        <dependencies>
+          <dependency>
+            <groupId>com.android.tools.build</groupId>
+            <artifactId>manifest-merger</artifactId>
+            <version>31.13.2</version>
+          </dependency>
+        </dependencies>
+      </plugin>
     </plugins>
   </build>
 
@@ -114,10 +148,21 @@
       <id>central</id>
       <url>https://repo.maven.apache.org/maven2</url>
     </repository>
-    <!-- It has androidx and R8. -->
+    <!-- It has androidx. -->
     <repository>
       <id>google</id>
       <url>https://dl.google.com/dl/android/maven2</url>
     </repository>
   </repositories>
+
+  <pluginRepositories>
+    <pluginRepository>
+      <id>central</id>
+      <url>https://repo.maven.apache.org/maven2</url>
+    </pluginRepository>
+    <pluginRepository>
+      <id>google</id>
+      <url>https://dl.google.com/dl/android/maven2</url>
+    </pluginRepository>
+  </pluginRepositories>
 </project>

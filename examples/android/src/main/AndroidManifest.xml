@@ -2,6 +2,8 @@
 <manifest xmlns:android="http://schemas.android.com/apk/res/android">
   <!-- The manifest of ringfleet-telecom adds its services and the other permissions. -->
   <uses-permission android:name="android.permission.CAMERA" />
+  <!-- Android 17 needs it to reach a node or a peer in the same Wi-Fi. Declare it only with the target SDK 37. -->
+  <uses-permission android:name="android.permission.ACCESS_LOCAL_NETWORK" />
   <uses-feature android:name="android.hardware.camera" android:required="false" />
 
   <!-- Cleartext is only for the node on your own machine. A backup would give two phones one device id. -->

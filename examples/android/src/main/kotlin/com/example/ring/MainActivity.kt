@@ -17,6 +17,13 @@ import kotlinx.coroutines.asCoroutineDispatcher
 import kotlinx.coroutines.launch
 import kotlinx.coroutines.withTimeoutOrNull
 
+/** Android ignores the permissions that its version does not know. */
+private val permissions = arrayOf(
+    Manifest.permission.RECORD_AUDIO,
+    Manifest.permission.POST_NOTIFICATIONS,
+    "android.permission.ACCESS_LOCAL_NETWORK",
+)
+
 /** Signs in and dials. It never shows over the lock screen. */
 class MainActivity : Activity() {
     override fun onCreate(savedInstanceState: Bundle?) {
@@ -25,19 +32,20 @@ class MainActivity : Activity() {
         val user = field("Your user", ringApp.account.user).apply { isEnabled = ringApp.phone == null }
         val token = field("Token, if the node needs one", ringApp.account.token)
         val signIn = button("Sign in") { attempt { signIn(node.value, user.value, token.value) } }
-        val phone = ringApp.phone ?: return showColumn(node, user, token, signIn)
+        requestPermissions(permissions, 0) // the sign-in may already need the local network
+        val phone = ringApp.signedInPhone ?: return showColumn(node, user, token, signIn)
 
         val callee = field("User to call")
         val audio = button("Call") { attempt { dial(phone, callee.value, video = false) } }
         val video = button("Video call") { attempt { dial(phone, callee.value, video = true) } }
-        showColumn(node, user, token, signIn, callee, audio, video, fullScreenButton())
-        requestPermissions(arrayOf(Manifest.permission.RECORD_AUDIO, Manifest.permission.POST_NOTIFICATIONS), 0)
+        val signOut = button("Sign out") { signOut(phone) }
+        showColumn(node, user, token, signIn, signOut, callee, audio, video, fullScreenButton())
     }
 
     override fun onStart() {
         super.onStart()
         // While a push rings, the client decides when to log in, because a login may end a call on another device.
-        ringApp.phone?.client?.takeIf { it.calls.value.isEmpty() }?.let { attempt { it.login() } }
+        ringApp.signedInPhone?.client?.takeIf { it.calls.value.isEmpty() }?.let { attempt { it.login() } }
     }
 
     /** The first sign-in is tried before it is stored, so that the user can correct it. */
@@ -45,6 +53,13 @@ class MainActivity : Activity() {
         if (ringApp.phone == null) Client(node, user) { token.ifEmpty { null } }.apply { login() }.logout()
         ringApp.account.save(node, user, token)
         ringApp.startPhone()
+        recreate()
+    }
+
+    /** The account goes first, so that neither [onStart] nor a push logs in during the sign-out. */
+    private fun signOut(phone: Phone) {
+        ringApp.account.signOut()
+        attempt { phone.signOut() }
         recreate()
     }
 

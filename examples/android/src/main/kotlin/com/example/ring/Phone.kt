@@ -2,6 +2,7 @@ package com.example.ring
 
 import android.app.Application
 import android.os.SystemClock
+import com.google.firebase.FirebaseApp
 import com.google.firebase.messaging.FirebaseMessaging
 import com.google.firebase.messaging.FirebaseMessagingService
 import com.google.firebase.messaging.RemoteMessage
@@ -32,17 +33,26 @@ class Phone(app: Application, account: Account) {
         client.retryLogin = true
         client.isJoinable = true // the other side may reload its page
         telecom.subscribe { media.keys.retainAll(telecom.calls.toSet()) }
-        FirebaseMessaging.getInstance().token.addOnSuccessListener {
-            telecom.coordinator.setPushRegistration(PushRegistration(PUSH_APP, it))
+        // Without google-services.json Firebase has no app, and getInstance throws.
+        if (FirebaseApp.getApps(app).isNotEmpty()) {
+            FirebaseMessaging.getInstance().token.addOnSuccessListener {
+                telecom.coordinator.setPushRegistration(PushRegistration(PUSH_APP, it))
+            }
         }
     }
 
     fun call(user: String, video: Boolean) = telecom.coordinator.start(client.call(user, video))
+
+    suspend fun signOut() = try {
+        client.unregisterPush()
+    } finally {
+        client.logout()
+    }
 }
 
 /** Forwards Firebase's messages and tokens. Firebase calls it on a thread that may wait. */
 class PushService : FirebaseMessagingService() {
-    private val coordinator get() = ringApp.phone?.telecom?.coordinator
+    private val coordinator get() = ringApp.signedInPhone?.telecom?.coordinator
 
     override fun onMessageReceived(message: RemoteMessage) {
         coordinator?.onPush(Push.parse(message.data))

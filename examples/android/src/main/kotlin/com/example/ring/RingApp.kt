@@ -14,13 +14,16 @@ class RingApp : Application() {
     var phone: Phone? = null
         private set
 
+    /** The phone outlives a sign-out, but must not log in then. */
+    val signedInPhone: Phone? get() = phone?.takeIf { account.isSignedIn }
+
     override fun onCreate() {
         super.onCreate()
         startPhone()
     }
 
     fun startPhone() {
-        if (phone == null && account.user.isNotEmpty()) phone = Phone(this, account)
+        if (phone == null && account.isSignedIn) phone = Phone(this, account)
     }
 }
 
@@ -32,11 +35,15 @@ class Account(context: Context) {
     val user get() = stored.getString("user", null).orEmpty()
     val token get() = stored.getString("token", null).orEmpty()
     val device = stored.getString("device", null) ?: UUID.randomUUID().toString()
+    val isSignedIn get() = stored.getBoolean("signedIn", user.isNotEmpty())
 
     fun save(node: String, user: String, token: String) = stored.edit()
         .putString("node", node)
         .putString("user", user)
         .putString("token", token)
         .putString("device", device)
+        .putBoolean("signedIn", true)
         .apply()
+
+    fun signOut() = stored.edit().putBoolean("signedIn", false).remove("token").apply()
 }

@@ -1,10 +1,12 @@
 package com.example.ring
 
 import android.app.Activity
+import android.app.ForegroundServiceStartNotAllowedException
 import android.app.Notification
 import android.app.NotificationManager
 import android.app.PendingIntent
 import android.app.Service
+import android.content.ComponentName
 import android.content.Intent
 import android.os.Looper
 import android.telecom.CallAudioState
@@ -18,7 +20,9 @@ import org.robolectric.android.controller.ActivityController
 import org.robolectric.annotation.Implementation
 import org.robolectric.annotation.Implements
 import org.robolectric.shadow.api.Shadow
+import org.robolectric.shadows.ShadowContextImpl
 import org.robolectric.shadows.ShadowTelecomManager
+import org.robolectric.util.ReflectionHelpers
 
 /** The user, and the parts of Android that Robolectric leaves to a test. It starts only components of the manifest. */
 class Device {
@@ -29,6 +33,7 @@ class Device {
     var service: Service? = null
         private set
     private var startId = 0
+    private var isRunning = true
 
     val notifications: List<Notification> get() = shadowOf(manager).allNotifications
     val incoming get() = callNotification(Notification.CallStyle.CALL_TYPE_INCOMING)
@@ -49,7 +54,31 @@ class Device {
         shadowOf(Looper.getMainLooper()).idle()
     }
 
+    /** Robolectric has one application for a test, so its next process begins with another `onCreate`. */
+    fun startProcess() {
+        if (!isRunning) app.onCreate()
+        isRunning = true
+    }
+
+    /** Drops all that refers to the app's objects. Its client must be idle, because its threads cannot be killed. */
+    fun killProcess() {
+        val client = checkNotNull(app.phone).client
+        check(client.calls.value.isEmpty()) { "Android has ended the process during a call" }
+        ReflectionHelpers.getField<MutableList<*>>(app, "mActivityLifecycleCallbacks").clear()
+        ReflectionHelpers.setStaticField(Class.forName("com.ringfleet.telecom.AndroidCalls"), "current", null)
+        ReflectionHelpers.setField(app, "phone", null)
+        isRunning = false
+    }
+
+    /** Destroys the windows. Android keeps the process if a service runs. */
+    fun removeTask() {
+        screens.toList().forEach { screens -= it.pause().stop().destroy() }
+        service?.onTaskRemoved(Intent())
+        settle()
+    }
+
     fun open(intent: Intent) {
+        startProcess()
         val name = app.packageManager.getActivityInfo(checkNotNull(intent.component), 0).name
         screens += Robolectric.buildActivity(Class.forName(name).asSubclass(Activity::class.java), intent).setup()
     }
@@ -67,6 +96,7 @@ class Device {
     }
 
     fun tap(notification: Notification?, button: String) {
+        refusesServices = false
         checkNotNull(notification?.extras?.getParcelable(button, PendingIntent::class.java)).send()
         settle()
     }
@@ -95,6 +125,19 @@ class Device {
 
     private fun callNotification(type: Int) =
         notifications.singleOrNull { it.extras.getInt(Notification.EXTRA_CALL_TYPE) == type }
+}
+
+/** Android refuses a service from the background after a push with a lowered priority, until the user acts. */
+@Volatile
+var refusesServices = false
+
+@Implements(className = "android.app.ContextImpl")
+class RefusingContext : ShadowContextImpl() {
+    @Implementation
+    public override fun startForegroundService(service: Intent): ComponentName? {
+        if (refusesServices) throw ForegroundServiceStartNotAllowedException("this exception is part of the test")
+        return super.startForegroundService(service)
+    }
 }
 
 @Implements(Connection::class)

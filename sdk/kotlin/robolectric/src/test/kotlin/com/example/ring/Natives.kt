@@ -51,6 +51,7 @@ class Hardware {
     var isCameraOpen = false
     var settings: PeerConnection.RTCConfiguration? = null
     var observer: PeerConnection.Observer? = null
+    var cameraTrack: VideoTrack? = null
     var loss = 0
     var tone: Int? = null
     var cameraEvents: CameraVideoCapturer.CameraEventsHandler? = null
@@ -84,7 +85,7 @@ class NativeFactory {
     fun createVideoSource(isScreencast: Boolean) = VideoSource(VIDEO)
 
     @Implementation
-    fun createVideoTrack(id: String, source: VideoSource) = VideoTrack(VIDEO)
+    fun createVideoTrack(id: String, source: VideoSource) = VideoTrack(VIDEO).also { hardware.cameraTrack = it }
 
     @Implementation
     fun createPeerConnection(settings: PeerConnection.RTCConfiguration, observer: PeerConnection.Observer) =

@@ -2,6 +2,7 @@ package com.example.ring
 
 import android.Manifest
 import android.app.Notification
+import android.os.Bundle
 import android.telecom.CallAudioState
 import android.telecom.Connection
 import com.google.firebase.messaging.RemoteMessage
@@ -30,7 +31,7 @@ import org.robolectric.annotation.Config
     shadows = [
         NativeBuilder::class, NativeFactory::class, NativeConnection::class, NativeSender::class, NativeTrack::class,
         NativeCameras::class, NativeTextures::class, NativeRenderer::class, NativeTone::class, RoutedConnection::class,
-        NativeStream::class,
+        NativeStream::class, RefusingContext::class,
     ],
 )
 abstract class PhoneTest {
@@ -46,6 +47,7 @@ abstract class PhoneTest {
     @Before
     fun reset() {
         hardware = Hardware()
+        refusesServices = false
         shadowOf(device.app).grantPermissions(Manifest.permission.RECORD_AUDIO, Manifest.permission.CAMERA)
     }
 
@@ -62,15 +64,17 @@ abstract class PhoneTest {
     }
 
     /** Starts the process for a new FCM token. It has no activity and no session. */
-    fun startInBackground() {
-        device.app.account.save(node.url, "bob", "")
+    fun startInBackground(url: String = node.url) {
+        device.app.account.save(url, "bob", "")
         device.app.startPhone()
         firebase { onNewToken("fcm-token") }
     }
 
     fun deliverPush() {
         device.until("a push") { node.pushes.isNotEmpty() }
-        firebase { onMessageReceived(RemoteMessage(node.pushes.remove())) }
+        val extras = Bundle().apply { node.pushes.remove().forEach(::putString) }
+        device.startProcess()
+        firebase { onMessageReceived(RemoteMessage(extras)) }
         device.settle()
     }
 

@@ -55,9 +55,28 @@ class TalkingTest : PhoneTest() {
             override fun track() = track
         }
         hardware.observer?.onAddTrack(receiver, arrayOf(MediaStream(stream)))
-        val sink = ReflectionHelpers.getField<Map<VideoSink, Long>>(track, "sinks").keys.single()
+        return { deliverFrame(track, brightness) }
+    }
+
+    private fun deliverFrame(track: VideoTrack, brightness: Byte) {
         val plane = ByteBuffer.allocateDirect(9).put(0, brightness)
-        return { sink.onFrame(VideoFrame(JavaI420Buffer.wrap(3, 3, plane, 3, plane, 2, plane, 2, null), 0, 0)) }
+        val frame = VideoFrame(JavaI420Buffer.wrap(3, 3, plane, 3, plane, 2, plane, 2, null), 0, 0)
+        ReflectionHelpers.getField<Map<VideoSink, Long>>(track, "sinks").keys.forEach { it.onFrame(frame) }
+    }
+
+    @Test
+    fun `the preview turns black while the camera is off`() {
+        push(video = true)
+        ring()
+        answer()
+        val seen = CopyOnWriteArrayList<Int>()
+        val media = phone.media.getValue(shown)
+        media.localVideo = VideoSink { seen += (it.buffer as JavaI420Buffer).dataY[0].toInt() }
+        for (isOn in listOf(true, false, true)) {
+            media.isCameraOn = isOn
+            deliverFrame(checkNotNull(hardware.cameraTrack), brightness = 10)
+        }
+        assertEquals(listOf(10, 0, 10), seen)
     }
 
     @Test
@@ -246,6 +265,8 @@ class TalkingTest : PhoneTest() {
     @Test
     fun `the user signs in, dials, and hears the ringback until the answer`() {
         device.open(Intent(device.app, MainActivity::class.java))
+        val asked = shadowOf(device.screens.single().get()).lastRequestedPermission.requestedPermissions
+        assertTrue("android.permission.ACCESS_LOCAL_NETWORK" in asked)
         device.view("Node").text = node.url
         device.tap("Sign in")
         device.until("an error for the empty user") { ShadowToast.shownToastCount() == 1 }
