@@ -15,6 +15,7 @@ Future<void> main(List<String> filters) async {
   _clientTests();
   _scriptedTests();
   _version11Tests();
+  _interfaceTests();
   _node = await TestNode.start();
   await runTests(filters);
   await _node.stop();
@@ -286,5 +287,25 @@ void _version11Tests() {
     } finally {
       await client.destroy();
     }
+  });
+}
+
+void _interfaceTests() {
+  test('the JSON of an invitation has its handle under the key of agora_rtm', () {
+    for (final key in ['hashCode', 'handle']) {
+      expect(LocalInvitation.fromJson({'calleeId': 'bob', key: 7}).toJson()['hashCode'], 7);
+      expect(RemoteInvitation.fromJson({'callerId': 'ann', key: 7}).toJson()['hashCode'], 7);
+    }
+  });
+
+  test('1.1: an app may use the results of the session, and change and print a message', () async {
+    final client = await v11.AgoraRtmClient.createInstance(_node.url);
+    expect([await client.setLog(0, 0, ''), await client.login(null, 'results'), await client.logout()].length, 3);
+    await client.destroy();
+    final message = v11.AgoraRtmMessage.fromText('hi')
+      ..ts = 5
+      ..offline = true;
+    expect('$message', '{text: hi, ts: 5, offline: true}');
+    expect('${v11.AgoraRtmLocalInvitation('bob')}'.startsWith('{calleeId: bob, content: null'), true);
   });
 }

@@ -51,6 +51,20 @@ class AgoraRtmClient extends CommonClient {
     _calls.onRemoteInvitationReceived = callback == null ? null : (invitation) => callback(_remote(invitation));
   }
 
+  // In version 1.1 these four return a dynamic value. An app that uses it does not compile against `Future<void>`.
+
+  @override
+  Future<dynamic> login(String? token, String userId) => super.login(token, userId);
+
+  @override
+  Future<dynamic> logout() => super.logout();
+
+  @override
+  Future<dynamic> renewToken(String token) => super.renewToken(token);
+
+  @override
+  Future<dynamic> setLog(int level, int size, String path) => super.setLog(level, size, path);
+
   /// The values are true and false.
   Future<Map<String, dynamic>> queryPeersOnlineStatus(List<String> peerIds) => _link.online(peerIds);
 
@@ -100,6 +114,9 @@ class AgoraRtmLocalInvitation {
     'channelId': channelId,
     'state': state,
   };
+
+  @override
+  String toString() => '${toJson()}';
 }
 
 class AgoraRtmRemoteInvitation {
@@ -127,4 +144,7 @@ class AgoraRtmRemoteInvitation {
     'channelId': channelId,
     'state': state,
   };
+
+  @override
+  String toString() => '${toJson()}';
 }

@@ -8,7 +8,7 @@ class LocalInvitation {
       response = json['response'] as String?,
       channelId = json['channelId'] as String?,
       state = RtmLocalInvitationState.values[json['state'] as int? ?? 0],
-      handle = json['handle'] as int? ?? 0;
+      handle = (json['hashCode'] ?? json['handle']) as int? ?? 0;
 
   String calleeId;
   String? content;
@@ -26,7 +26,8 @@ class LocalInvitation {
     'response': response,
     'channelId': channelId,
     'state': state.toJson(),
-    'handle': handle,
+    'hashCode': handle,
+    'handle': handle, // Deprecated: agora_rtm has only the key above.
   };
 }
 
@@ -38,7 +39,7 @@ class RemoteInvitation {
       response = json['response'] as String?,
       channelId = json['channelId'] as String?,
       state = RtmRemoteInvitationState.values[json['state'] as int? ?? 0],
-      handle = json['handle'] as int? ?? 0;
+      handle = (json['hashCode'] ?? json['handle']) as int? ?? 0;
 
   String callerId;
   String? content;
@@ -56,7 +57,8 @@ class RemoteInvitation {
     'response': response,
     'channelId': channelId,
     'state': state.toJson(),
-    'handle': handle,
+    'hashCode': handle,
+    'handle': handle, // Deprecated: agora_rtm has only the key above.
   };
 }
 

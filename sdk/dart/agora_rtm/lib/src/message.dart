@@ -32,7 +32,10 @@ class RtmMessage {
   bool? isOfflineMessage;
 
   int get ts => serverReceivedTs ?? 0;
+  set ts(int value) => serverReceivedTs = value;
+
   bool get offline => isOfflineMessage ?? false;
+  set offline(bool value) => isOfflineMessage = value;
 
   Map<String, dynamic> toJson() => {
     'text': text,
@@ -43,6 +46,9 @@ class RtmMessage {
     'ts': ts,
     'offline': offline,
   };
+
+  @override
+  String toString() => '{text: $text, ts: $ts, offline: $offline}';
 }
 
 typedef AgoraRtmMessage = RtmMessage;
