@@ -6,9 +6,10 @@ import 'call_view.dart';
 
 /// Fields to call a user, and the calls in progress.
 class Home extends StatelessWidget {
-  const Home(this.talks, {super.key});
+  const Home(this.talks, {required this.onSignOut, super.key});
 
   final Talks talks;
+  final void Function() onSignOut;
 
   Client get client => talks.client;
 
@@ -26,6 +27,7 @@ class Home extends StatelessWidget {
             TextButton(onPressed: _allowCalls, child: const Text('Allow calls')),
             _dialer(context, 'Call a user', client.call),
             _dialer(context, 'Call a user with video', client.video.call),
+            TextButton(onPressed: onSignOut, child: const Text('Sign out')),
           ],
           for (final call in client.calls) CallView(talks.of(call), key: ValueKey(call.key)),
         ],

@@ -15,8 +15,23 @@ const _token = String.fromEnvironment('TOKEN');
 Future<void> main() async {
   final client = Client(_url, user: _user, token: _token.isEmpty ? null : () => _token, device: 'phone');
   final screen = await CallScreen.start(client);
-  runApp(MaterialApp(home: Home(Talks(client))));
+  runApp(MaterialApp(home: Home(Talks(client), onSignOut: () => _signOut(client, screen))));
   if (defaultTargetPlatform == TargetPlatform.android) await _receivePushes(screen);
+}
+
+Future<void> _signOut(Client client, CallScreen screen) async {
+  await screen.close(); // From now on nothing logs in or registers again.
+  try {
+    await client.unregisterPush();
+  } on RingfleetException catch (error) {
+    debugPrint('The phone may still ring: $error');
+  }
+  await client.close();
+  runApp(
+    MaterialApp(
+      home: TextButton(onPressed: main, child: const Text('Sign in')),
+    ),
+  );
 }
 
 Future<void> _receivePushes(CallScreen screen) async {

@@ -6,8 +6,10 @@ import '../../../sdk/dart/webrtc/test/connection_test.dart';
 import 'android.dart';
 import 'calls.dart';
 import 'ios.dart';
+import 'screens.dart';
 
 Future<void> main(List<String> filters) {
+  screenScenarios();
   callScenarios();
   iosScenarios();
   androidScenarios();

@@ -1,28 +1,12 @@
 import 'package:firebase_messaging/firebase_messaging.dart';
 import 'package:flutter/foundation.dart';
 import 'package:flutter/widgets.dart';
-import 'package:ringfleet_example/main.dart';
 
 import 'phone.dart';
 
 void _scenario(String name, Future<void> Function(Phone bob) body) => scenario(name, body, on: TargetPlatform.android);
 
 void androidScenarios() {
-  _scenario('a push rings while the app is closed, and the answer connects the call', (bob) async {
-    final call = await bob.calledBy('Alice');
-    await onBackgroundPush(RemoteMessage(data: bob.pushOf(call)));
-    bob.android.answer(call.callUuid);
-    await bob.open();
-    await bob.talksWith(call);
-  });
-
-  _scenario('a decline is sent although main has not run', (bob) async {
-    final call = await bob.calledBy('Alice');
-    await onBackgroundPush(RemoteMessage(data: bob.pushOf(call)));
-    bob.android.end(call.callUuid);
-    await until(() => bob.declined.contains(call));
-  });
-
   _scenario('a push wakes the suspended client, and a cancel shows a missed call', (bob) async {
     await bob.open();
     bob.app.enter(AppLifecycleState.paused);
@@ -42,8 +26,22 @@ void androidScenarios() {
     final shown = await bob.rings(call);
     await bob.tap('Answer');
     await bob.talksWith(call);
-    expect((shown.rings, bob.android.hasService), (false, true));
+    expect((shown.rings, bob.android.showsFullScreen, bob.android.hasService), (false, false, true));
     await bob.tap('Speaker');
     await until(() => shown.speaker);
+  });
+
+  _scenario('Telecom does not take a caller for an emergency number, whatever surrounds the digits', (bob) async {
+    await bob.open();
+    final caller = await bob.user('Agent', id: 'agent-911');
+    await bob.rings(await bob.calledFrom(caller));
+    await caller.calls.single.hangUp();
+    await until(() => bob.android.missed.isNotEmpty);
+  });
+
+  _scenario('the permissions include the local network', (bob) async {
+    await bob.open();
+    await bob.tap('Allow calls');
+    await until(() => bob.android.hasLocalNetwork);
   });
 }

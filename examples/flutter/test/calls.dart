@@ -116,8 +116,10 @@ void callScenarios() {
       await bob.tap(button);
     }
     await until(() => bob.media.speaker && !bob.media.frontCamera && bob.connection.sending['video'] == true);
+    await until(() => bob.screen.keepsDisplayOn);
     await bob.tap('Camera off');
     expect(bob.media.track('video')!.enabled, false);
+    await until(() => !bob.screen.keepsDisplayOn);
   });
 
   for (final bobWantsVideo in [true, false]) {

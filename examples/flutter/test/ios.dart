@@ -1,5 +1,5 @@
 import 'package:flutter/foundation.dart';
-import 'package:ringfleet/ringfleet.dart';
+import 'package:ringfleet_webrtc/ringfleet_webrtc.dart';
 
 import 'phone.dart';
 
@@ -12,6 +12,7 @@ void iosScenarios() {
     bob.ios.answer(call.callUuid);
     await bob.startInBackground();
     await bob.talksWith(call);
+    expect(bob.client.calls.single.audioReady, true);
     await call.hangUp();
     await bob.shows('bob: suspended');
   });
@@ -85,6 +86,36 @@ void iosScenarios() {
       ..end(second)
       ..elapse(const Duration(hours: 1));
     expect([...bob.ios.calls.values], [shown]);
+  });
+
+  _scenario('an outgoing video call takes the speaker only after CallKit has activated the audio', (bob) async {
+    bob.ios.delaysAudio = true;
+    await bob.open();
+    bob.dial(await bob.user('Alice'), video: true);
+    await until(() => bob.ios.calls.isNotEmpty);
+    expect(bob.media.speaker, false);
+    bob.ios.activateAudio();
+    await until(() => bob.media.speaker);
+    await bob.tap('Hang up');
+  });
+
+  _scenario('a call has media in the end, although CallKit never activates the audio', (bob) async {
+    bob.ios.delaysAudio = true;
+    await bob.inCall();
+  });
+
+  _scenario('after a call that ended on hold the next call waits for the audio, and a hang-up ends that', (bob) async {
+    final (first, shown) = await bob.inCall();
+    bob.ios.hold(shown.id, true);
+    await first.hangUp();
+    await bob.isIdle();
+    bob.ios.delaysAudio = true;
+    bob.ios.answer((await bob.rings(await bob.calledBy('Carol'))).id);
+    await until(() => bob.client.calls.single.state == CallState.active);
+    final released = bob.talks.of(bob.client.calls.single).changes.drain<void>();
+    await bob.tap('Hang up');
+    await released;
+    expect(bob.media.captures, 1);
   });
 
   _scenario('a reset of CallKit ends the call', (bob) async {

@@ -76,8 +76,9 @@ final class Phone {
   Future<void> startInBackground() => example.main();
 
   /// Logs in a user with media of its own. Each has a new id, because the node limits the calls between two users.
-  Future<Client> user(String name) async {
-    final other = Client(const String.fromEnvironment('URL'), user: '${name.toLowerCase()}${++_users}', name: name);
+  Future<Client> user(String name, {String? id}) async {
+    id ??= '${name.toLowerCase()}${++_users}';
+    final other = Client(const String.fromEnvironment('URL'), user: id, name: name);
     _others.add(other);
     FakeApp(TargetPlatform.linux).run(() => Talks(other));
     await other.login();
@@ -85,8 +86,9 @@ final class Phone {
   }
 
   /// Returns the caller's side of a new call to bob.
-  Future<Call> calledBy(String name, {bool video = false}) async {
-    final caller = await user(name);
+  Future<Call> calledBy(String name, {bool video = false}) async => calledFrom(await user(name), video: video);
+
+  Future<Call> calledFrom(Client caller, {bool video = false}) async {
     final call = video ? caller.video.call('bob') : caller.call('bob');
     await until(() => call.id.isNotEmpty, () => call.outcome);
     return call;
@@ -127,8 +129,10 @@ final class Phone {
     return (call, shown);
   }
 
+  bool get _isBusy => screen.ringback || screen.keepsDisplayOn;
+
   Future<void> isIdle() => until(
-    () => screen.calls.isEmpty && media.inUse.isEmpty && !media.hasAudioFocus && !screen.ringback,
+    () => screen.calls.isEmpty && media.inUse.isEmpty && !media.hasAudioFocus && !_isBusy,
     () => (screen.calls, media.inUse),
   );
 
@@ -139,8 +143,11 @@ final class Phone {
 
   Future<void> tap(String label) async {
     await shows(label);
-    app.find<TextButton>().singleWhere((button) => (button.parts.single as Text).data == label).onPressed!();
+    button(label).onPressed!();
   }
+
+  TextButton button(String label) =>
+      app.find<TextButton>().singleWhere((button) => (button.parts.single as Text).data == label);
 
   void dial(Client callee, {bool video = false}) =>
       app.find<TextField>().elementAt(video ? 1 : 0).onSubmitted!(callee.user);

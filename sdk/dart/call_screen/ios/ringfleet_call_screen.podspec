@@ -5,8 +5,8 @@ Pod::Spec.new do |s|
   s.homepage = 'https://github.com/ringfleet/ringfleet'
   s.author = 'The ringfleet authors'
   s.source = { :path => '.' }
-  s.source_files = 'Classes/*.swift'
-  s.frameworks = 'AVFoundation', 'CallKit', 'PushKit'
+  s.source_files = 'ringfleet_call_screen/Sources/ringfleet_call_screen/*.swift'
+  s.frameworks = 'AVFoundation', 'CallKit', 'PushKit', 'UIKit'
   s.dependency 'Flutter'
   s.dependency 'flutter_callkit_incoming'
   s.platform = :ios, '13.0'

@@ -42,8 +42,11 @@ final class ScreenCall {
 /// The native side of the plugin, together with the system.
 abstract base class FakeScreen {
   FakeScreen() {
-    FakeApp.current.channels['ringfleet_call_screen'] = (method, arguments) =>
-        method == 'ringback' ? ringback = arguments['on']! as bool : native(method, arguments);
+    FakeApp.current.channels['ringfleet_call_screen'] = (method, arguments) => switch (method) {
+      'ringback' => ringback = arguments['on']! as bool,
+      'keepDisplayOn' => keepsDisplayOn = arguments['on']! as bool,
+      _ => native(method, arguments),
+    };
   }
 
   static FakeScreen get current =>
@@ -52,16 +55,23 @@ abstract base class FakeScreen {
   /// The app's calls on the screen, by id.
   final calls = <String, ScreenCall>{};
 
-  /// The names in the notifications of missed calls, by id.
+  /// The names in the notices of missed calls, by id.
   final missed = <String, String?>{};
   void Function(CallEvent?)? listener;
   String voipToken = '';
   bool ringback = false;
+  bool keepsDisplayOn = false;
 
   /// Fault: an event is lost while Dart does not listen.
   void send(CallEvent? event) {
     if (listener != null) Timer.run(() => listener?.call(event));
   }
+
+  /// Fires the ring timers of the plugin that are due after [time].
+  void elapse(Duration time);
+
+  /// Drops the state that the native code has only in memory.
+  void endProcess();
 
   // The user does these.
   void answer(String id);

@@ -1,5 +1,7 @@
 import 'dart:async';
 
+import 'package:flutter/fake.dart';
+
 import 'entities/entities.dart';
 import 'fake.dart';
 
@@ -10,6 +12,40 @@ final class FakeAndroid extends FakeScreen {
 
   /// Whether the foreground service runs, which keeps the microphone working in the background.
   bool hasService = false;
+
+  /// Whether Android refuses to start the service. A touch on the call's notification ends that.
+  bool refusesServices = false;
+
+  /// Whether CallkitIncomingActivity covers the lock screen. Fault: the plugin's broadcast never closes it.
+  bool showsFullScreen = false;
+
+  /// Whether the app has asked for `ACCESS_LOCAL_NETWORK`.
+  bool hasLocalNetwork = false;
+
+  @override
+  void elapse(Duration time) {
+    for (final call in [...calls.values]) {
+      if (call.accepted || call.params.duration! > time.inMilliseconds) continue;
+      calls.remove(call.id);
+      missed[call.id] = call.name;
+      showsFullScreen = false;
+      send(CallEventActionCallTimeout(call.id));
+    }
+  }
+
+  @override
+  void endProcess() {
+    backgroundHandler = null;
+    hasService = false;
+  }
+
+  /// The plugin gives the handle to Telecom as a `tel:` address. This is Android's `EmergencyNumberTracker`.
+  static void _addToTelecom(CallKitParams call) {
+    final handle = call.handle!;
+    if (handle.contains('@')) return;
+    final number = handle.replaceAll(RegExp('[^0-9+*#]'), '');
+    if (number == '112' || number == '911') FakeApp.current.log.add('Telecom takes $handle for an emergency number');
+  }
 
   @override
   void send(CallEvent? event) => listener != null ? super.send(event) : unawaited(backgroundHandler?.call(event!));
@@ -22,11 +58,17 @@ final class FakeAndroid extends FakeScreen {
   void answer(String id) {
     final call = calls[id]!..rings = false;
     call.accepted = hasService = true;
+    refusesServices = showsFullScreen = false;
     send(CallEventActionCallAccept(_inEvent(call.params)));
   }
 
   @override
   void end(String id) {
+    if (calls[id]?.rings ?? false) showsFullScreen = false;
+    _end(id);
+  }
+
+  void _end(String id) {
     final call = calls.remove(id);
     if (call == null) return;
     if (!call.accepted) return send(CallEventActionCallDecline(_inEvent(call.params)));
@@ -42,12 +84,16 @@ final class FakeAndroid extends FakeScreen {
 
   @override
   void showIncoming(CallKitParams params) => Timer.run(() {
+    _addToTelecom(params);
     calls[params.id] = ScreenCall(params, rings: true);
+    showsFullScreen = true;
     send(CallEventActionCallIncoming(_inEvent(params)));
   });
 
   @override
   void startCall(CallKitParams params) => Timer.run(() {
+    _addToTelecom(params);
+    if (refusesServices) return; // The plugin logs the exception, and does not list the call.
     final call = calls[params.id] ??= ScreenCall(params, rings: false);
     call.name = params.nameCaller;
     call.accepted = hasService = true;
@@ -62,7 +108,7 @@ final class FakeAndroid extends FakeScreen {
   });
 
   @override
-  void endCall(String id) => Timer.run(() => end(id));
+  void endCall(String id) => Timer.run(() => _end(id));
 
   @override
   void hide(String id) => calls[id]?.rings = false;
@@ -78,6 +124,8 @@ final class FakeAndroid extends FakeScreen {
   Object? native(String method, Map<String, Object?> arguments) => switch ((method, arguments)) {
     ('hold', {'id': final String id, 'on': final bool on}) => calls[id]?.held = on,
     ('speaker', {'id': final String id, 'on': final bool on}) => calls[id]?.speaker = on,
+    ('closeFullScreen', _) => showsFullScreen = false,
+    ('requestLocalNetwork', _) => hasLocalNetwork = true,
     _ => throw UnsupportedError('$method on Android'),
   };
 }

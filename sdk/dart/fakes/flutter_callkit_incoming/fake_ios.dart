@@ -13,6 +13,10 @@ final class FakeIos extends FakeScreen {
   int refusals = 0;
   bool hasAudioCategory = false;
 
+  /// Whether the audio session stays inactive after an answer or a start, until [activateAudio].
+  bool delaysAudio = false;
+  var _isAudioActive = false;
+
   /// The plugin keeps the arguments of its newest request, whichever call they belong to.
   CallKitParams? _newest;
   var _fromPushKit = false;
@@ -43,6 +47,32 @@ final class FakeIos extends FakeScreen {
     if (calls.containsKey(id)) _earlyPushes?[id] = push;
   }
 
+  /// Fault: the plugin sends no event if the call is already connected. The first event is from our Swift code.
+  void activateAudio() {
+    _isAudioActive = true;
+    send(CallEventActionCallToggleAudioSession(true));
+    if (!calls.values.any((call) => call.connected)) send(CallEventActionCallToggleAudioSession(true));
+  }
+
+  void _beginAudio() {
+    if (!delaysAudio && !_isAudioActive) activateAudio();
+  }
+
+  /// Fault: the plugin sends no event if the call was on hold.
+  ScreenCall? _remove(String id) {
+    final call = calls.remove(id);
+    if (call == null || calls.isNotEmpty || !_isAudioActive) return call;
+    _isAudioActive = false;
+    if (!call.held) send(CallEventActionCallToggleAudioSession(false));
+    return call;
+  }
+
+  @override
+  void endProcess() {
+    _earlyPushes = {};
+    _hasAnswered = _hasDialed = hasAudioCategory = false;
+  }
+
   void setVoipToken(String token) {
     voipToken = token;
     send(CallEventActionDidUpdateDevicePushTokenVoip());
@@ -54,7 +84,8 @@ final class FakeIos extends FakeScreen {
     send(null);
   }
 
-  /// Fires the plugin's ring timers. Fault: they do not check whether their own call was answered.
+  /// Fault: the timers do not check whether their own call was answered.
+  @override
   void elapse(Duration time) {
     for (final call in [...calls.values]) {
       if (_hasAnswered || _hasDialed || (call.params.duration ?? 30000) > time.inMilliseconds) continue;
@@ -68,12 +99,13 @@ final class FakeIos extends FakeScreen {
     final call = calls[id]!..rings = false;
     call.accepted = _hasAnswered = true;
     send(CallEventActionCallAccept(call.stored));
+    _beginAudio();
   }
 
   @override
   void end(String id) {
     foreignCalls.remove(id.toUpperCase());
-    final call = calls.remove(id);
+    final call = _remove(id);
     if (call == null) return;
     // Fault: a decline names the newest call.
     send(_hasAnswered || _hasDialed ? CallEventActionCallEnded(call.stored) : CallEventActionCallDecline(_newest!));
@@ -114,6 +146,7 @@ final class FakeIos extends FakeScreen {
       final call = calls[params.id] = ScreenCall(params, rings: rings);
       _hasDialed |= !rings;
       send(rings ? CallEventActionCallIncoming(call.stored) : CallEventActionCallStart(call.stored));
+      if (!rings) _beginAudio();
     });
   }
 
@@ -156,6 +189,8 @@ final class FakeIos extends FakeScreen {
         final pushes = _earlyPushes ?? {};
         _earlyPushes = null;
         return pushes;
+      case ('repeatActivation', _):
+        if (_isAudioActive) send(CallEventActionCallToggleAudioSession(true));
       case ('prepareAudio', _):
         hasAudioCategory = true;
       case ('connected', {'id': final String id}):
@@ -166,7 +201,8 @@ final class FakeIos extends FakeScreen {
         Timer.run(() => end(id));
       case ('end', {'id': final String id, 'reason': final String reason}):
         foreignCalls.remove(id.toUpperCase());
-        calls.remove(id)?.endReason = reason;
+        final call = _remove(id)?..endReason = reason;
+        if (call != null && call.rings && reason == 'unanswered') missed[id] = call.name;
       case ('update', {'id': final String id, 'name': final String name}):
         calls[id]?.name = name;
       default:

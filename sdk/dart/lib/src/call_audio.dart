@@ -20,4 +20,7 @@ extension CallAudio on Call {
   bool get usesSpeaker => _live?.leg.media.speaker ?? video;
 
   void useSpeaker({required bool on}) => _live?.changeMedia((media, _) => media.speaker = on);
+
+  /// False until CallKit has activated the audio session. A microphone that opens before that may stay silent.
+  bool get audioReady => _live?.isAudioReady ?? true;
 }

@@ -82,14 +82,16 @@ Future<void> main(List<String> filters) async {
   write('browser.dart', ringBrowser.replaceAll('ws://localhost:8080', node.url));
   write('main.dart', _program.replaceFirst('NODE', node.url).replaceFirst('REPORT', '$origin/report'));
 
-  test("the manual's Flutter app installs, and compiles against the fakes", () async {
-    final overrides = StringBuffer('dependency_overrides:\n');
+  test("the manual's snippets install together, and its Flutter app compiles against the fakes", () async {
+    final overrides = StringBuffer();
     for (final name in ['flutter', 'flutter_webrtc', 'flutter_callkit_incoming']) {
       Link('${folder.path}/$name/lib').createSync(Directory('fakes/$name').absolute.path, recursive: true);
       File('${folder.path}/$name/pubspec.yaml').writeAsStringSync('name: $name\nenvironment:\n  sdk: ^3.8.0\n');
       overrides.writeln('  $name: {path: ../$name}');
     }
-    await install('$flutter$overrides');
+    await install('${flutter}dependency_overrides:\n$overrides');
+    // The snippet for signalling ends in its own overrides.
+    await install('$flutter${_entries(agoraRtm)}${_entries(ringfleet)}$overrides');
     write('phone.dart', phone);
     await dart(['compile', 'kernel', 'phone.dart']);
   });
@@ -147,7 +149,7 @@ Future<void> main(List<String> filters) async {
 
   test('both packages work in Chromium', () async {
     await install(agoraRtm);
-    await install(agoraRtm + ringfleet.replaceFirst('dependencies', 'dependency_overrides'));
+    await install(agoraRtm + _entries(ringfleet));
     await dart(['compile', 'js', '-O2', '--no-source-maps', '--output', 'main.js', 'main.dart']);
     final page = await Chromium.open(origin, '${folder.path}/chromium');
     try {
@@ -164,6 +166,9 @@ Future<void> main(List<String> filters) async {
   // Chromium's helpers may still write into their folder.
   await until(() => folder.delete(recursive: true).then((_) => true, onError: (_) => false));
 }
+
+/// Returns a snippet of pubspec.yaml without its first line, so that it continues the dependencies of another snippet.
+String _entries(String snippet) => snippet.replaceFirst('dependencies:\n', '');
 
 /// Commits the working copy of the SDK to a new repository, and returns its path.
 Future<String> _publish(String folder) async {

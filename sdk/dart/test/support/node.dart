@@ -6,7 +6,8 @@ import 'harness.dart';
 final class TestNode {
   TestNode._(this._process, this.url);
 
-  static Future<TestNode> start() async {
+  /// [flags] gets the address for clients, and returns further flags.
+  static Future<TestNode> start({List<String> Function(String address)? flags}) async {
     final binary = Platform.environment['TEST_NODE'] ?? (throw StateError('set TEST_NODE, or run "make dart"'));
     final servers = [for (var i = 0; i < 3; i++) await ServerSocket.bind(InternetAddress.loopbackIPv4, 0)];
     final [client, admin, peer] = [for (final server in servers) '127.0.0.1:${server.port}'];
@@ -14,6 +15,7 @@ final class TestNode {
     final process = await Process.start(binary, [
       ...['--client-address', client, '--admin-address', admin, '--peer-address', peer],
       ...['--gossip-address', 'off', '--api-address', 'off'],
+      ...?flags?.call(client),
     ], includeParentEnvironment: false);
     final log = StringBuffer();
     process

@@ -21,11 +21,20 @@ final class AndroidCalls extends PluginCalls {
   Future<void> start() => FlutterCallkitIncoming.onBackgroundMessage(onBackgroundEvent);
 
   @override
-  CallKitParams describe(SystemCall call) => CallKitParams(
+  CallKitParams describe(SystemCall call) => _describe(call, handle: _telecomAddress(call.peer));
+
+  /// The plugin gives the handle to Telecom as a `tel:` address. Android compares its digits with the emergency
+  /// numbers, even in `agent-112`, unless the address has an `@`.
+  static String _telecomAddress(String user) {
+    final mayBeNumber = user.contains(RegExp(r'\d')) && !user.contains('@');
+    return mayBeNumber ? '$user@app' : user;
+  }
+
+  static CallKitParams _describe(SystemCall call, {required String handle}) => CallKitParams(
     id: call.uuid,
     nameCaller: call.displayName,
     avatar: call.peerPicture.isEmpty ? null : call.peerPicture,
-    handle: call.peer,
+    handle: handle,
     type: call.video ? 1 : 0,
     duration: (call.ringTime ?? const Duration(minutes: 1)).inMilliseconds,
     extra: call.push.cast(),
@@ -57,6 +66,7 @@ final class AndroidCalls extends PluginCalls {
       if (call.uuid != uuid || call.answered) continue;
       // The user has answered in the app. `setCallConnected` neither stops the ringtone nor starts the service.
       await FlutterCallkitIncoming.hideCallkitIncoming(describe(call));
+      await callNative('closeFullScreen');
       await FlutterCallkitIncoming.startCall(describe(call));
     }
     await FlutterCallkitIncoming.setCallConnected(uuid);
@@ -78,11 +88,17 @@ final class AndroidCalls extends PluginCalls {
     }
   }
 
+  /// The plugin's `endCall` leaves a ringing call on the lock screen.
   @override
-  Future<void> reportEnded(String uuid, SystemEndReason reason) => FlutterCallkitIncoming.endCall(uuid);
+  Future<void> reportEnded(String uuid, SystemEndReason reason) async {
+    final rings = (await shownCalls()).any((call) => call.uuid == uuid && !call.answered);
+    await FlutterCallkitIncoming.endCall(uuid);
+    if (rings) await callNative('closeFullScreen');
+  }
 
   @override
-  Future<void> reportMissed(SystemCall call) => FlutterCallkitIncoming.showMissCallNotification(describe(call));
+  Future<void> reportMissed(SystemCall call) =>
+      FlutterCallkitIncoming.showMissCallNotification(_describe(call, handle: call.peer));
 
   /// The plugin's `holdCall` does not reach Telecom.
   @override

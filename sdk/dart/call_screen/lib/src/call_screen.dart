@@ -48,9 +48,11 @@ final class CallScreen {
     await BackgroundCalls(AndroidCalls(), user: user).handlePush(data);
   }
 
-  /// Asks Android's user to allow notifications, and opens the settings if the app may not ring over the lock screen.
+  /// Asks Android's user to allow notifications, and since Android 17 the local network, which a call within one Wi-Fi
+  /// needs. It opens the settings if the app may not ring over the lock screen.
   static Future<void> requestPermissions() async {
     if (_isIos) return;
+    await callNative('requestLocalNetwork');
     await FlutterCallkitIncoming.requestNotificationPermission(<String, Object>{});
     if (!await FlutterCallkitIncoming.canUseFullScreenIntent()) {
       await FlutterCallkitIncoming.requestFullIntentPermission();
@@ -73,6 +75,7 @@ final class CallScreen {
   /// The token that this session has registered, or is registering.
   var _registered = '';
   var _inForeground = false;
+  var _hasCalls = false;
   var _closed = false;
 
   /// Handles the data of a Firebase message that arrives in the foreground.
@@ -94,18 +97,20 @@ final class CallScreen {
       call.hangUp().ignore();
     }
     _controls.update();
+    _coordinator.setAudioReady(ready: true);
     await Future.wait([_coordinator.close(), for (final subscription in _subscriptions) subscription.cancel()]);
   }
 
   Future<void> _start() async {
+    _coordinator.setAudioReady(ready: !_isIos);
     _subscriptions.add(FlutterCallkitIncoming.onEvent.listen(_handle));
     await _coordinator.start();
     await _system.start();
     _subscriptions.addAll([
-      _client.changes.listen((_) => _controls.update()),
+      _client.changes.listen((_) => _followCalls()),
       _client.connectionChanges.listen(_followConnection),
     ]);
-    _controls.update();
+    _followCalls();
     if (_isIos) await _readVoipToken();
     _lifecycle = AppLifecycleListener(onResume: _enterForeground, onPause: _enterBackground);
     WidgetsBinding.instance.lifecycleState == AppLifecycleState.resumed ? await _enterForeground() : _enterBackground();
@@ -113,8 +118,17 @@ final class CallScreen {
 
   void _handle(CallEvent? event) {
     if (event is CallEventActionDidUpdateDevicePushTokenVoip) unawaited(_readVoipToken());
+    if (_isIos && event is CallEventActionCallToggleAudioSession) _coordinator.setAudioReady(ready: event.isActive);
     _system.handle(event);
     _controls.handle(event);
+  }
+
+  void _followCalls() {
+    _controls.update();
+    final hadCalls = _hasCalls;
+    _hasCalls = _client.calls.any((call) => call.state != CallState.ending);
+    // CallKit deactivates the audio after the last call. The plugin does not report that if the call was on hold.
+    if (_isIos && hadCalls && !_hasCalls) _coordinator.setAudioReady(ready: false);
   }
 
   Future<void> _enterForeground() async {

@@ -6,7 +6,8 @@ import 'package:ringfleet/webrtc.dart';
 
 import 'plugin_calls.dart';
 
-/// Keeps mute, hold and the speaker the same in the calls and in the system, and plays the ringback tone.
+/// Keeps mute, hold and the speaker the same in the calls and in the system. It also plays the ringback tone, and keeps
+/// the display on for video.
 final class Controls {
   Controls(this._client, this._coordinator, this._system, {required this.ringback});
 
@@ -16,6 +17,7 @@ final class Controls {
   final bool ringback;
   final _states = Expando<_SystemState>();
   var _playsRingback = false;
+  var _keepsDisplayOn = false;
 
   void handle(CallEvent? event) {
     for (final call in _client.calls) {
@@ -38,6 +40,16 @@ final class Controls {
     if (ringback && ringsThere != _playsRingback) {
       unawaited(callNative('ringback', {'on': _playsRingback = ringsThere}));
     }
+    final showsVideo = calls.any(_showsVideo);
+    if (showsVideo != _keepsDisplayOn) unawaited(callNative('keepDisplayOn', {'on': _keepsDisplayOn = showsVideo}));
+  }
+
+  /// An app without video never reports its camera, so in an audio call a camera counts only after it was off.
+  bool _showsVideo(Call call) {
+    final isOff = {_client.user: call.cameraOff, for (final member in call.members) member.user: member.cameraOff};
+    final reporters = _stateOf(call).cameraReporters..addAll(isOff.keys.where((user) => isOff[user]!));
+    if (call.state != CallState.active || call.held) return false;
+    return call.video || reporters.any((user) => isOff[user] == false);
   }
 
   void _report(Call call) {
@@ -60,4 +72,7 @@ final class _SystemState {
   bool muted = false;
   bool held = false;
   Object? route;
+
+  /// The users whose camera was off at some time.
+  final cameraReporters = <String>{};
 }

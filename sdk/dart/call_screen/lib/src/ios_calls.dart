@@ -20,6 +20,8 @@ final class IosCalls extends PluginCalls {
       shown['$uuid'] ??= SystemCall('$uuid', push: push! as Map<Object?, Object?>);
     }
     await _findEnded();
+    // The event is lost if the user has answered before Dart started.
+    if (shown.values.any((call) => call.answered)) await callNative('repeatActivation');
   }
 
   @override

@@ -89,3 +89,9 @@ class CallEventActionCallToggleMute extends CallEvent {
   final String id;
   final bool isMuted;
 }
+
+class CallEventActionCallToggleAudioSession extends CallEvent {
+  CallEventActionCallToggleAudioSession(this.isActive);
+
+  final bool isActive;
+}

@@ -86,6 +86,8 @@ final class LiveCall implements Call {
 
   Leg get leg => _main;
 
+  bool get isAudioReady => _phone.isAudioReady;
+
   /// The links over which media can be negotiated.
   Iterable<Link> get links => _allLinks.where((link) => link == pair || link.exchange != null);
 
@@ -458,7 +460,7 @@ final class LiveCall implements Call {
     final lasting = (_media.reported, _main.peerHeld, _main.isOpen, _main.endsAt);
     membership.publish();
     final group = (membership.list, _main.roster?.id, _main.canAdd, _main.room);
-    final details = (lasting, group, _main.quality?.reason, _media.speaker);
+    final details = (lasting, group, _main.quality?.reason, _media.speaker, isAudioReady);
     final properties = (state, peerState, _main, id, content, outcome, peerName, peerPicture, video, details);
     if (properties == _published) return;
     _published = properties;

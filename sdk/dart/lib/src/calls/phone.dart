@@ -55,6 +55,9 @@ final class Phone extends SessionPart {
   /// slept.
   var _slept = 0;
 
+  /// False while the system's call screen has not given the device's audio to the app.
+  bool isAudioReady = true;
+
   late final _crossing = Crossing(
     _invitations,
     mayJoin: owns,

@@ -1,6 +1,7 @@
 import 'dart:async';
 
 import '../call.dart';
+import '../calls/phone.dart';
 import '../client.dart';
 import '../exception.dart';
 import '../invitations/record.dart';
@@ -81,6 +82,16 @@ final class CallCoordinator {
 
   /// Whether a close says that a call which seemed answered was missed, for example because voicemail has taken it.
   bool _mayBeMissed(Push push) => push.missed && !_missed.contains(push.callUuid);
+
+  /// Sets `audioReady` of all calls. A call screen for iOS sets it to whether CallKit has activated the audio session.
+  void setAudioReady({required bool ready}) {
+    final phone = sessionOf[_client]?.parts.whereType<Phone>().single;
+    if (phone == null) return;
+    phone.isAudioReady = ready;
+    for (final call in [...phone.calls]) {
+      call.update();
+    }
+  }
 
   /// Returns the UUID that [call] has on the screen. For an outgoing call it differs from [Call.callUuid].
   String? screenUuid(Call call) => _entryOf[call]?.uuid;

@@ -36,6 +36,10 @@ final class Talk {
   /// After this time without the microphone, the system is probably asking the user.
   static const _promptTime = Duration(seconds: 2);
 
+  /// The microphone opens after this time even if CallKit has not activated the audio. It never does that for a call
+  /// which it has refused.
+  static const _activationTime = Duration(seconds: 5);
+
   final Call call;
 
   /// Called if the connection to one member of a group has failed. The default logs the error.
@@ -143,6 +147,8 @@ final class Talk {
   }
 
   Future<MediaStream> _openMicrophone() async {
+    if (!call.audioReady && !_isOver) await _awaitAudio();
+    if (_isOver) throw StateError('the call has ended');
     final prompt = Timer(_promptTime, () => call.reportMicrophone(MicrophoneState.waiting));
     try {
       final stream = await openMicrophone();
@@ -155,6 +161,9 @@ final class Talk {
       prompt.cancel();
     }
   }
+
+  Future<void> _awaitAudio() =>
+      call.changes.any((_) => call.audioReady || _isOver).timeout(_activationTime, onTimeout: () => false);
 
   /// Returns whether it has opened the camera.
   Future<bool> _startCamera() async {
@@ -220,7 +229,9 @@ final class Talk {
 
   void _route() {
     // The phone has one route, and a call that is held or rings here must not take it from another call.
-    if (call.held || (call.direction == CallDirection.incoming && _microphone == null)) {
+    // On iOS the plugin's speaker also activates the audio session, which CallKit must do first.
+    final mustWait = call.direction == CallDirection.incoming || !call.audioReady;
+    if (call.held || (mustWait && _microphone == null)) {
       _speaker = null;
     } else if (_isPhone && _speaker != call.usesSpeaker) {
       _speaker = call.usesSpeaker;

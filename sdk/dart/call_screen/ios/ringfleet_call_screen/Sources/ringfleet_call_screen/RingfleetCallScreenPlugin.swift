@@ -1,11 +1,15 @@
+import AVFoundation
 import CallKit
 import Flutter
 import Foundation
 import PushKit
+import UIKit
 import flutter_callkit_incoming
 
 /// Reports VoIP pushes, which cannot wait for Dart, and serves lib/src/ios_calls.dart. It runs on the main queue.
-public final class RingfleetCallScreenPlugin: NSObject, FlutterPlugin, PKPushRegistryDelegate {
+///
+/// PushKit starts when the plugin is registered, so the app delegate must do that at launch, and not in a scene.
+public final class RingfleetCallScreenPlugin: NSObject, FlutterPlugin, PKPushRegistryDelegate, CXCallObserverDelegate {
   private typealias CallData = flutter_callkit_incoming.Data
 
   private static let shared = RingfleetCallScreenPlugin()
@@ -15,6 +19,12 @@ public final class RingfleetCallScreenPlugin: NSObject, FlutterPlugin, PKPushReg
     "failed": 1, "remoteEnded": 2, "unanswered": 3, "answeredElsewhere": 4, "declinedElsewhere": 5,
   ]
 
+  /// The plugin's event for the audio session. Its own constant is not public.
+  private static let audioEvent = "com.hiennv.flutter_callkit_incoming.ACTION_CALL_TOGGLE_AUDIO_SESSION"
+
+  /// How long the app keeps running after a call, in seconds.
+  private static let timeAfterCall = 10.0
+
   private let registry = PKPushRegistry(queue: .main)
   private let controller = CXCallController()
   private let audio = CallAudio()
@@ -22,7 +32,22 @@ public final class RingfleetCallScreenPlugin: NSObject, FlutterPlugin, PKPushReg
   /// The pushes that have rung before Dart started, by UUID. It is nil once Dart has taken them.
   private var earlyPushes: [String: [String: String]]? = [:]
 
+  /// Whether CallKit has activated the audio session in this process.
+  private var wasActivated = false
+
+  /// The app's own `isIdleTimerDisabled`, while a call keeps the display on.
+  private var idleTimerBeforeCall: Bool?
+
+  private var backgroundTask = UIBackgroundTaskIdentifier.invalid
+
   private var plugin: SwiftFlutterCallkitIncomingPlugin { SwiftFlutterCallkitIncomingPlugin.sharedInstance }
+
+  private override init() {
+    super.init()
+    controller.callObserver.setDelegate(self, queue: .main)
+    NotificationCenter.default.addObserver(
+      self, selector: #selector(noteInterruption(_:)), name: AVAudioSession.interruptionNotification, object: nil)
+  }
 
   public static func register(with registrar: FlutterPluginRegistrar) {
     let channel = FlutterMethodChannel(name: "ringfleet_call_screen", binaryMessenger: registrar.messenger())
@@ -42,6 +67,10 @@ public final class RingfleetCallScreenPlugin: NSObject, FlutterPlugin, PKPushReg
       return result(pushes)
     case ("prepareAudio", _):
       audio.prepare()
+    case ("repeatActivation", _):
+      if wasActivated { reportActivation() }
+    case ("keepDisplayOn", _):
+      keepDisplayOn(on)
     case ("ringback", _):
       audio.setRingback(on)
     case ("connected", _):
@@ -95,6 +124,40 @@ public final class RingfleetCallScreenPlugin: NSObject, FlutterPlugin, PKPushReg
         DispatchQueue.main.asyncAfter(deadline: .now() + 0.3) { self.keepIfShown(call.uuid, push) }
         completion()
       })
+  }
+
+  /// Without a call iOS suspends the app, maybe before Dart has sent the decline or the hang-up.
+  public func callObserver(_ callObserver: CXCallObserver, callChanged call: CXCall) {
+    guard call.hasEnded else { return }
+    let task = UIApplication.shared.beginBackgroundTask(withName: "ringfleet") { self.endBackgroundTask() }
+    endBackgroundTask()
+    backgroundTask = task
+    DispatchQueue.main.asyncAfter(deadline: .now() + Self.timeAfterCall) {
+      if self.backgroundTask == task { self.endBackgroundTask() }
+    }
+  }
+
+  private func endBackgroundTask() {
+    if backgroundTask != .invalid { UIApplication.shared.endBackgroundTask(backgroundTask) }
+    backgroundTask = .invalid
+  }
+
+  /// The plugin's `provider(_:didActivate:)` always posts this notification, with itself as the object. It leaves out
+  /// its event for Dart if the call is already connected.
+  @objc private func noteInterruption(_ notification: Notification) {
+    guard notification.object is SwiftFlutterCallkitIncomingPlugin else { return }
+    wasActivated = true
+    reportActivation()
+  }
+
+  private func reportActivation() {
+    plugin.sendEventCustom(Self.audioEvent, body: ["isActive": true])
+  }
+
+  private func keepDisplayOn(_ on: Bool) {
+    let before = idleTimerBeforeCall ?? UIApplication.shared.isIdleTimerDisabled
+    idleTimerBeforeCall = on ? before : nil
+    UIApplication.shared.isIdleTimerDisabled = on || before
   }
 
   /// A call that CallKit has refused must not look declined, because the user's other devices still ring.
