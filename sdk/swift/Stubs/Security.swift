@@ -63,6 +63,9 @@ public func SecTrustSetAnchorCertificatesOnly(_ trust: SecTrust, _ only: Bool) -
 }
 
 // swift-format-ignore: AlwaysUseLowerCamelCase
+public func SecTrustSetNetworkFetchAllowed(_ trust: SecTrust, _ allowFetch: Bool) -> Int32 { errSecSuccess }
+
+// swift-format-ignore: AlwaysUseLowerCamelCase
 public func SecTrustEvaluateWithError(_ trust: SecTrust, _ error: UnsafeMutablePointer<(any Error)?>?) -> Bool {
     trust.authority.map(trust.anchors.contains) ?? trust.trustsSystem
 }

@@ -29,12 +29,13 @@ final class RelayVerifier: NSObject, RTCSSLCertificateVerifier, Sendable {
         return hosts.contains { isTrusted(certificate, by: SecPolicyCreateSSL(true, $0 as CFString)) }
     }
 
-    /// The system downloads missing intermediate certificates.
+    /// WebRTC does not pass the rest of the chain, so the system may have to download an intermediate certificate.
     private func isTrusted(_ certificate: SecCertificate, by policy: SecPolicy) -> Bool {
         var trust: SecTrust?
         guard SecTrustCreateWithCertificates(certificate, policy, &trust) == errSecSuccess, let trust else {
             return false
         }
+        _ = SecTrustSetNetworkFetchAllowed(trust, true)
         return SecTrustEvaluateWithError(trust, nil)
     }
 
