@@ -1,4 +1,5 @@
 // The config plugin for Expo (docs/apps/react-native.md). Its options are those of expo-callkit-telecom.
+const { execFileSync } = require("node:child_process");
 const { existsSync, mkdirSync, readFileSync, writeFileSync } = require("node:fs");
 const { createRequire } = require("node:module");
 const { basename, dirname, join, resolve } = require("node:path");
@@ -53,13 +54,32 @@ final class RingfleetLauncher: NSObject, CXCallObserverDelegate {
 `;
 
 /**
- * Returns the source of the app delegate with the launcher, if the app uses scenes.
+ * Throws if the iOS app links expo-updates, which cannot start without a window, even if it is disabled. Its `bundleURL`
+ * unwraps a controller that only a root view creates, and a root view needs a window
+ * (ExpoUpdatesReactDelegateHandler.swift).
+ *
+ * @param {string} root the folder of the app
+ * @param {string} expo the folder of that package
+ */
+function refuseUpdates(root, expo) {
+  const command = [join(expo, "bin", "autolinking"), "resolve", "--platform", "apple", "--json"];
+  /** @type {{ modules: { packageName: string }[] }} */
+  const { modules } = JSON.parse(execFileSync(process.execPath, command, { cwd: root, encoding: "utf8" }));
+  if (!modules.some(({ packageName }) => packageName === "expo-updates")) return;
+  throw new Error(
+    "ringfleet: with scenes and expo-updates, a call would crash the closed iOS app. " +
+      'Remove expo-updates, list it in "expo.autolinking.ios.exclude" of package.json, ' +
+      'or build with Xcode 26 and without "enableSceneSupport"',
+  );
+}
+
+/**
+ * Returns the source of the app delegate with the launcher.
  *
  * @param {string} source
  */
 function addLauncher(source) {
-  const usesScenes = source.includes("ExpoReactNativeFactoryProvider");
-  if (!usesScenes || source.includes("RingfleetLauncher")) return source;
+  if (source.includes("RingfleetLauncher")) return source;
   const assignment = /^( *)reactNativeFactory = factory$/m;
   if (!assignment.test(source))
     throw new Error('ringfleet: AppDelegate.swift needs the line "reactNativeFactory = factory" of Expo\'s template');
@@ -121,6 +141,9 @@ module.exports = (config, options = {}) => {
     "ios",
     (mod) => {
       const { path, contents } = expo.IOSConfig.Paths.getAppDelegate(mod.modRequest.projectRoot);
+      const usesScenes = contents.includes("ExpoReactNativeFactoryProvider");
+      if (!usesScenes) return mod;
+      refuseUpdates(root, dirname(appRequire.resolve("expo/package.json")));
       writeFileSync(path, addLauncher(contents));
       return mod;
     },

@@ -5,10 +5,12 @@
  */
 
 import type { Client } from "./api/client.js";
+import { isOver } from "./calls/call.js";
 import type { Call } from "./calls/call.js";
 import { isSeated } from "./calls/members.js";
 import { pushTitle } from "./push/links.js";
 import type { Push } from "./push/links.js";
+import { pendingDecline } from "./push/pushed-calls.js";
 import { newAudio } from "./react-native/audio.js";
 import { endReason, expectCall, foremost, rings, titleOf } from "./react-native/calls.js";
 import { displayUpdates } from "./react-native/display.js";
@@ -68,6 +70,8 @@ export function startPhone(client: Client, modules: NativeModules, options: Phon
   const { AppState, Calls, Notifications, PermissionsAndroid, Platform } = modules;
   const media = new Map<Call | undefined, Media>();
   const listeners = new Set<() => void>();
+  /** The pushes whose tasks have not returned. */
+  const openPushes = new Set<Push>();
   let speaker = false;
   let state: PhoneState;
   let signedOut = false;
@@ -101,12 +105,14 @@ export function startPhone(client: Client, modules: NativeModules, options: Phon
 
   const screen = newScreen(client, Calls, onError);
 
+  const isDeclining = () => Array.from(openPushes).some((data) => !!pendingDecline(data));
   const need = () => {
-    if (!client.calls.length) return "nothing";
+    if (!client.calls.length) return isDeclining() ? "timers" : "nothing";
     return client.calls.some((call) => media.get(call)?.local) ? "microphone" : "timers";
   };
   const updateService = serviceUpdates(modules, need, texts.inProgress ?? "Call in progress", onError);
-  const audio = newAudio(modules, () => client.calls.length > 0, onError);
+  const needsAudio = () => client.calls.some((call) => !rings(call) && !isOver(call));
+  const audio = newAudio(modules, needsAudio, onError);
   const showsVideo = () => !!state.call?.video && !rings(state.call);
   const updateDisplay = displayUpdates(modules, showsVideo, onError);
 
@@ -131,19 +137,18 @@ export function startPhone(client: Client, modules: NativeModules, options: Phon
     listeners.forEach((listener) => listener());
   }
 
-  const allCallsEnded = async () => {
-    while (client.calls.length) await client.calls[0]!.ended;
-  };
-
   /**
-   * Returns only when no call is left. If a push has started the app and no activity exists, Expo destroys the JavaScript
-   * 2 s after the last task has returned, even while our service runs (TaskService.java of expo-task-manager).
+   * Returns only when no call is left and the decline of this push needs no further attempt. If a push has started the
+   * app and no activity exists, Expo destroys the JavaScript 2 s after the last task has returned, even while our service
+   * runs (TaskService.java of expo-task-manager).
    */
   const receivePush = async (data: Push) => {
     if (data.kind === "ring") expectCall(client, data);
     else if (data.missed === "true" && data.call_uuid && (!client.user || data.callee === client.user))
       await showMissed(data.call_uuid, pushTitle(data));
-    await allCallsEnded();
+    openPushes.add(data);
+    while (client.calls.length || pendingDecline(data)) await (client.calls[0]?.ended ?? pendingDecline(data));
+    openPushes.delete(data);
     await Promise.all([screen.update(), updateService()]);
   };
 

@@ -313,11 +313,47 @@ test("the audio engine is free for the app outside of calls", async (t) => {
   const device = newDevice("ios");
   const w = start(t, device);
   await w.online();
+  device.system.delaysAudio = true;
   await w.offer();
+  await w.after(device.system.calls.answerCall(w.id()));
   assert.equal(device.engine.available, false);
   await w.settle("CANCELED", "REASON_CALLER_CANCELED");
   assert.deepEqual([device.engine.available, device.engine.activations], [true, 0]);
 });
+
+test("a call that rings and is declined leaves the audio engine to the app", async (t) => {
+  const device = newDevice("ios");
+  const w = start(t, device);
+  await w.online();
+  await w.offer();
+  assert.deepEqual([w.screen(), device.engine.available], ["bob ringing", true]);
+  device.system.end(w.id());
+  await w.after();
+  assert.deepEqual([w.sent("refuse"), device.engine.available], [true, true]);
+});
+
+for (const networkReturns of [true, false])
+  test(`Android stays awake for a decline until ${networkReturns ? "it arrives" : "the call expires"}`, async (t) => {
+    let isOnline = false;
+    let declines = 0;
+    mock.method(globalThis, "fetch", () => {
+      if (!isOnline) return Promise.reject(new TypeError("offline"));
+      declines++;
+      return Promise.resolve({ ok: true, json: () => Promise.resolve({}) });
+    });
+    const device = newDevice("android", "background");
+    const w = start(t, device);
+    device.push({ ...ring, decline_url: "decline" });
+    await w.after();
+    device.system.end(w.id());
+    await w.after();
+    await w.after(pass(4_000));
+    assert.deepEqual([w.screen(), w.client.calls, device.openTasks, device.service], ["", [], 1, "phoneCall"]);
+
+    isOnline = networkReturns;
+    for (let i = 0; i < (networkReturns ? 1 : 15); i++) await w.after(pass(2_000));
+    assert.deepEqual([declines, device.openTasks, device.service], [networkReturns ? 1 : 0, 0, ""]);
+  });
 
 test("Android 17 is asked once for the local network, without waiting for a login that may need it", async (t) => {
   for (const Version of [36, 37]) {

@@ -40,6 +40,11 @@ const viewOf = (push: Push): View => ({
   interrupts: push.interrupts === "true",
 });
 
+const declines = new WeakMap<Push, Promise<void>>();
+
+/** Returns a promise for the end of the attempts to decline a push, while they go on. They may outlast the call. */
+export const pendingDecline = (push: Push): Promise<void> | undefined => declines.get(push);
+
 /** Returns the invitation of a push. It creates the invitation unless the client knows the id. */
 export function expectPush(session: Session, push: Push): InvitationRecord {
   const { kind = "ring", invitation: id = "", caller = "", callee } = push;
@@ -62,16 +67,20 @@ export function expectPush(session: Session, push: Push): InvitationRecord {
   const decline = async () => {
     let url = push.decline_url;
     if (url && c.busy) url += `${url.includes("?") ? "&" : "?"}busy=true`;
-    const done = await requestLink("POST", url, c.response, after);
-    invitations.endExpected(c, State.CalleeRefused, c.busy ? "CALLEE_BUSY" : "");
-    if (!done && url && now() < c.deadline!) after(Time.Poll, () => void decline());
+    for (;;) {
+      const done = await requestLink("POST", url, c.response, after);
+      invitations.endExpected(c, State.CalleeRefused, c.busy ? "CALLEE_BUSY" : "");
+      if (done || !url || now() >= c.deadline!) break;
+      await new Promise<void>((resolve) => after(Time.Poll, resolve));
+    }
+    declines.delete(push);
   };
 
   const c = invitations.expect(id, viewOf(push), {
     accept() {
       if (session.state() === "disconnected") void check();
     },
-    decline: () => void decline(),
+    decline: () => void declines.set(push, decline()),
   });
   c.deadline = now() + ringTime(push);
   const waits = () => !!c.expected && !c.ending;

@@ -10,14 +10,14 @@
 import type { NativeModules } from "./modules.js";
 
 export interface Audio {
-  /** Call it when a call has begun, before its media starts, and when a call has ended. */
+  /** Call it when a call has changed, and before its media starts. */
   update(): void;
   stop(): void;
 }
 
 export function newAudio(
   { Platform, Calls, WebRTC }: NativeModules,
-  hasCalls: () => boolean,
+  needsAudio: () => boolean,
   onError: (error: unknown) => void,
 ): Audio {
   if (Platform.OS !== "ios") return { update: () => undefined, stop: () => undefined };
@@ -34,7 +34,7 @@ export function newAudio(
     if (!active && wasActive) WebRTC.RTCAudioSession?.audioSessionDidDeactivate();
     wasActive = active;
 
-    const available = active || !hasCalls(); // outside of calls the app may use WebRTC without CallKit
+    const available = active || !needsAudio(); // until the user dials or answers, the app may use WebRTC without CallKit
     if (available === wasAvailable) return;
     wasAvailable = available;
     const availability = { isInputAvailable: available, isOutputAvailable: available };
