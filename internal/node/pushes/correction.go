@@ -34,5 +34,6 @@ func (inv *invitationActor) onCorrection(e *event, now time.Time) {
 		return
 	}
 	inv.abandon(ended)
-	inv.end, inv.seen, inv.chosen, inv.ownership = e, nil, false, ownership{moved: true, unshared: true}
+	inv.end, inv.seen, inv.chosen = e, nil, false
+	inv.ownership = ownership{stage: correcting, moved: true}
 }

@@ -47,35 +47,62 @@ type (
 	}
 )
 
+// A stage says whether an actor may push now. A check leads through these stages:
+//
+//	sending → awaitingCheck → asking → sending
+//
+// It returns to awaitingCheck if this node is cut off or was paused, or if a lost node has written again. A claim begins
+// asking anew. An actor that has decided to abandon the state is sending, too, but has no targets.
+type stage int
+
+const (
+	sending       stage = iota
+	awaitingCheck       // the holders are asked at checkAt
+	asking              // the question is written, and the holders' answers are awaited
+	correcting          // the actor sends a [correction], which has no state and so needs no check
+)
+
 // ownership is an actor's relation to the state of its invitation.
 type ownership struct {
-	epoch int64 // 0: the actor does not own the state
-	saved state // as it was last written
+	stage stage
+	lease
+	right
 	// moved is set if another node has had the invitation, and may have sent rings.
 	moved bool
-	// unshared is set if the actor sends a [correction], which has no state.
-	unshared bool
-	// entitled is set if the caller has been connected to this node since the last check, so that the actor may take the
-	// state from another node. orphan is the epoch of a lost node, from which the actor may take it, too.
-	entitled bool
-	orphan   int64
-	// orphanStep is the latest step of the lost node that the actor has seen.
-	orphanStep int
 
-	checkAt time.Time // when the holders are asked; zero: no check is in progress
-	asked   bool
+	checkAt time.Time
 	// patientUntil extends checkTimeout. A close that is late already waits until the node knows whether it is cut off.
 	patientUntil time.Time
 	recheck      bool // the next lookup is a retry, and needs a check first
 }
 
-func (o *ownership) checking() bool { return !o.checkAt.IsZero() }
+// A lease is the state that an actor owns.
+type lease struct {
+	epoch int64 // 0: the actor does not own the state
+	saved state // as it was last written
+}
+
+// A right says from whom an actor may take the state. It lasts until the end of the next check.
+type right struct {
+	// entitled is set if the caller has been connected to this node. The actor may then take the state from any node.
+	entitled bool
+	// lost is the latest state that the actor has seen of a lost node, from which it may take the state; or nil.
+	lost *position
+}
+
+// A position identifies one write of a state.
+type position struct {
+	epoch int64
+	step  int
+}
+
+func (o *ownership) checking() bool { return o.stage == awaitingCheck || o.stage == asking }
 
 // beginCheck stops the actor's pushes until the holders have been asked, which happens at the given time.
 func (inv *invitationActor) beginCheck(at time.Time) {
 	inv.recheck = false
-	if inv.pushes.states != nil && !inv.unshared {
-		inv.checkAt, inv.asked = at, false
+	if inv.pushes.states != nil && inv.stage != correcting {
+		inv.stage, inv.checkAt = awaitingCheck, at
 	}
 }
 
@@ -99,12 +126,13 @@ func (inv *invitationActor) checkEnd(now time.Time) {
 	if inv.epoch == 0 || inv.end.guessed || inv.justResumed(now) {
 		inv.beginCheck(now)
 	} else {
-		inv.checkAt, inv.recheck = time.Time{}, false
+		inv.stage, inv.recheck = sending, false
 	}
 }
 
 func (inv *invitationActor) onOrphaned(o orphaned, now time.Time) {
-	inv.end, inv.orphan, inv.orphanStep, inv.moved = o.end, o.epoch, o.step, true
+	inv.end, inv.moved = o.end, true
+	inv.lost = &position{o.epoch, o.step}
 	inv.patientUntil = now.Add(rejoinTime)
 	if !o.first {
 		now = now.Add(orphanDelay)
@@ -116,8 +144,8 @@ func (inv *invitationActor) onOrphaned(o orphaned, now time.Time) {
 func (inv *invitationActor) check(now time.Time) time.Time {
 	p, key := inv.pushes, stateKey(inv.terms)
 	switch quiet := p.resumedAt().Add(home.QuietAfterPause); {
-	case !now.Before(inv.keepUntil()), inv.orphan != 0 && p.cutOff(): // the majority takes over the closes of lost nodes
-		inv.checkAt = time.Time{}
+	case !now.Before(inv.keepUntil()), inv.lost != nil && p.cutOff(): // the majority takes over the closes of lost nodes
+		inv.stage = sending
 		inv.abandon(expired)
 		return time.Time{}
 	case p.cutOff():
@@ -129,8 +157,8 @@ func (inv *invitationActor) check(now time.Time) time.Time {
 	if now.Before(inv.checkAt) {
 		return inv.checkAt
 	}
-	if !inv.asked { // a holder answers a write with its own state if that state is newer
-		inv.asked = true
+	if inv.stage == awaitingCheck { // a holder answers a write with its own state if that state is newer
+		inv.stage = asking
 		p.states.PutNow(inv.question(key))
 	}
 	patient := now.Before(inv.checkAt.Add(checkTimeout)) || now.Before(inv.patientUntil) || inv.justResumed(now)
@@ -138,21 +166,21 @@ func (inv *invitationActor) check(now time.Time) time.Time {
 		return now.Add(checkPoll)
 	}
 	latest, _ := p.states.Get(key)
-	if inv.orphan != 0 && latest.Value.Epoch == inv.orphan && len(latest.Value.Targets) > 0 {
+	if inv.lost != nil && latest.Value.Epoch == inv.lost.epoch && len(latest.Value.Targets) > 0 {
 		inv.claim(latest, now)
 		return inv.check(now)
 	}
-	inv.checkAt = time.Time{}
+	inv.stage = sending
 	inv.decide(latest.Value, now)
-	inv.entitled, inv.orphan = false, 0
+	inv.right = right{}
 	return time.Time{}
 }
 
 // claim takes over the state of a lost node, unless that node has written again. In both cases it begins another check.
 // A claim needs that check because the other holder may claim the state at the same time.
 func (inv *invitationActor) claim(e replica.Entry[state], now time.Time) {
-	if e.Value.Step != inv.orphanStep {
-		inv.orphanStep, inv.patientUntil = e.Value.Step, now.Add(ownerTime+rejoinTime)
+	if e.Value.Step != inv.lost.step {
+		inv.lost.step, inv.patientUntil = e.Value.Step, now.Add(ownerTime+rejoinTime)
 		inv.beginCheck(now.Add(ownerTime))
 		return
 	}
@@ -162,8 +190,8 @@ func (inv *invitationActor) claim(e replica.Entry[state], now time.Time) {
 		return
 	}
 	inv.inherit(e.Value, now)
-	inv.epoch, inv.saved, inv.orphan, inv.entitled = e.Value.Epoch, e.Value, 0, false
-	inv.checkAt, inv.asked = now, true // the claim is the question
+	inv.lease, inv.right = lease{e.Value.Epoch, e.Value}, right{}
+	inv.stage, inv.checkAt = asking, now // the claim is the question
 }
 
 // question returns the entry that a check writes: the owner's next step, or else the latest entry that this node knows.
@@ -184,7 +212,7 @@ func (inv *invitationActor) decide(s state, now time.Time) {
 	case s.Ended && s.Epoch == inv.epoch && s.Node != inv.pushes.config.Self: // both holders have claimed the same epoch
 		inv.abandon(moved)
 	case inv.epoch != 0 && s.Epoch <= inv.epoch:
-	case inv.orphan != 0, s.Ended, s.Node != "" && !inv.entitled, unfounded:
+	case inv.lost != nil, s.Ended, s.Node != "" && !inv.entitled, unfounded:
 		inv.abandon(moved)
 	default:
 		inv.inherit(s, now)
