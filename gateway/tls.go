@@ -5,8 +5,6 @@ import (
 	"errors"
 	"os"
 	"sync"
-
-	"github.com/ringfleet/ringfleet/internal/sys/tlsbuffer"
 )
 
 // polledTLS runs a tls.Conn on a polled socket, so that an idle TLS connection has neither a goroutine nor a buffer.
@@ -40,7 +38,7 @@ var errNoInput = os.ErrDeadlineExceeded
 func (t *polledTLS) receive(buf []byte, over bool) (n int, wait bool, err error) {
 	t.mayRead, t.exhausted, t.over = true, false, over
 	scratch := readBuffers.Get().(*[readSize]byte)
-	tlsbuffer.With(t.conn, scratch[:], func() {
+	lendBuffer(t.conn, scratch[:], func() {
 		for err == nil && n < len(buf) {
 			var more int
 			more, err = t.conn.Read(buf[n:])

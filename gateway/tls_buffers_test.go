@@ -1,4 +1,4 @@
-package tlsbuffer
+package gateway
 
 import (
 	"bytes"
@@ -10,9 +10,9 @@ import (
 	"testing"
 )
 
-// TestWith reads a long response in small steps, and overwrites the scratch buffer after each step.
-func TestWith(t *testing.T) {
-	if !known {
+// TestLendBuffer reads a long response in small steps, and overwrites the scratch buffer after each step.
+func TestLendBuffer(t *testing.T) {
+	if !connFieldsKnown {
 		t.Fatal("this version of Go has other fields in tls.Conn, so idle TLS connections keep their buffers")
 	}
 	text := strings.Repeat("0123456789", 10_000)
@@ -30,12 +30,12 @@ func TestWith(t *testing.T) {
 	}
 	var got bytes.Buffer
 	for scratch := make([]byte, 16<<10); err == nil; clear(scratch) {
-		With(c, scratch, func() { _, err = io.CopyN(&got, c, 700) })
+		lendBuffer(c, scratch, func() { _, err = io.CopyN(&got, c, 700) })
 	}
 	if !strings.HasSuffix(got.String(), "\r\n\r\n"+text) {
 		t.Errorf("got %d other bytes, and %v", got.Len(), err)
 	}
-	if kept := records.of(c).Cap() + handshake.of(c).Cap() + int(plaintext.of(c).Size()); kept > 0 {
+	if kept := connRecords.of(c).Cap() + connHandshake.of(c).Cap() + int(connPlaintext.of(c).Size()); kept > 0 {
 		t.Errorf("the connection keeps %d bytes", kept)
 	}
 }
