@@ -31,7 +31,7 @@ type TLS struct {
 
 // A CertificateSource provides certificates that are not in files. certmagic's Config and autocert's Manager implement
 // it, and the node lets them answer ACME's challenge TLS-ALPN-01. If a source has a method NotAfter() time.Time, the
-// node's metrics show when its certificate expires.
+// node's metrics show when its certificate expires. With NotBefore() time.Time, the alert also suits short-lived ones.
 type CertificateSource interface {
 	GetCertificate(*tls.ClientHelloInfo) (*tls.Certificate, error)
 }

@@ -104,6 +104,9 @@ func (c *checker) checkAddresses(ctx context.Context) (string, error) {
 	case slices.Contains(errs, nil):
 		return "", warning(fmt.Sprintf("%v: unless this machine lacks that version of IP, correct the DNS records of %s",
 			err, host))
+	case c.lacksHairpinning(ctx, addresses):
+		return "", fmt.Errorf("%w: the server runs on this machine, but the NAT does not lead back to it from inside (no "+
+			"hairpinning): run the check from another network; if it fails there, forward TCP port %s", err, c.port())
 	case errors.Is(err, syscall.ECONNREFUSED):
 		return "", fmt.Errorf("%w: start the node, and see its log (journalctl -u ringfleet)", err)
 	default:

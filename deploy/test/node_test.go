@@ -97,7 +97,7 @@ func settings(t *testing.T) map[string]string {
 	found := map[string]string{}
 	name := ""
 	for line := range strings.Lines(string(help)) {
-		if m := regexp.MustCompile(`^  -([a-z-]+)`).FindStringSubmatch(line); m != nil {
+		if m := regexp.MustCompile(`^  --([a-z-]+)`).FindStringSubmatch(line); m != nil {
 			name = m[1]
 			found[name] = ""
 		}

@@ -102,9 +102,10 @@ func (m *metrics) register(n *Node) {
 func (m *metrics) registerCertificates(n *Node) {
 	if cert := n.listeners.clientCert; cert != nil {
 		m.registry.MustRegister(observe.CertificateExpiry("clients", cert.NotAfter), clientCertExpiry(cert))
+		m.registry.MustRegister(observe.CertificateStart("clients", cert.NotBefore))
 	}
 	if cert := n.listeners.apiCert; cert != nil {
-		m.registry.MustRegister(observe.CertificateExpiry("api", cert.NotAfter))
+		m.registry.MustRegister(observe.CertificateExpiry("api", cert.NotAfter), observe.CertificateStart("api", cert.NotBefore))
 	}
 	if c := n.config.Cluster; c != nil && c.Stream.TLS != nil {
 		m.registry.MustRegister(observe.CertificateExpiry("peers", c.Stream.TLS.NotAfter))

@@ -82,7 +82,7 @@ func compare(_ context.Context, args []string, stdout, stderr io.Writer) int {
 	if errors.Is(err, flag.ErrHelp) {
 		fmt.Fprintf(stdout, compareUsage, threshold.Floor)
 		f.SetOutput(stdout)
-		f.PrintDefaults()
+		flagset.PrintFlags(f)
 		return exitOK
 	}
 	if err == nil && f.NArg() != 2 {

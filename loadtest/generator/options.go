@@ -214,10 +214,10 @@ func printFlags(f *flag.FlagSet, help io.Writer) {
 		list.Var(one.Value, one.Name, one.Usage)
 	})
 	often.SetOutput(help)
-	often.PrintDefaults()
+	flagset.PrintFlags(often)
 	fmt.Fprintln(help, "\nSeldom needed:")
 	rarely.SetOutput(help)
-	rarely.PrintDefaults()
+	flagset.PrintFlags(rarely)
 }
 
 // Complete adds the values of the plan and the defaults for flags that were not given, and validates the options.

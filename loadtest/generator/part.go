@@ -109,7 +109,7 @@ func merge(_ context.Context, args []string, stdout, stderr io.Writer) int {
 	if errors.Is(err, flag.ErrHelp) {
 		fmt.Fprint(stdout, mergeUsage)
 		f.SetOutput(stdout)
-		f.PrintDefaults()
+		flagset.PrintFlags(f)
 		return exitOK
 	}
 	var res *Result

@@ -147,7 +147,7 @@ func worker(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 	case errors.Is(err, flag.ErrHelp):
 		fmt.Fprint(stdout, workerUsage)
 		f.SetOutput(stdout)
-		f.PrintDefaults()
+		flagset.PrintFlags(f)
 		return exitOK
 	case err == nil && (*leader == "" || f.NArg() > 0):
 		err = errors.New("want --leader ADDRESS, and the leader's token in " + tokenVariable)

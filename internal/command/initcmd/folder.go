@@ -79,6 +79,16 @@ func (f *folder) add(name string, mode fs.FileMode, content func() string) {
 	}
 }
 
+// copy adds a file for the node with the content of another file.
+func (f *folder) copy(name, source string) {
+	f.add(name, forNode, func() (text string) {
+		if f.err == nil {
+			text, f.err = textfile.Read(source)
+		}
+		return text
+	})
+}
+
 func (f *folder) read(name string) (text string) {
 	if f.err == nil {
 		text, f.err = textfile.Read(filepath.Join(f.path, name))

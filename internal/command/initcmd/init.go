@@ -10,6 +10,7 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
+	"net/netip"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -27,6 +28,8 @@ const help = `ringfleet init: sets up this machine as a production server.
 
   sudo ringfleet init --domain calls.example.com
 
+If nginx already has port 443, add --behind-proxy.
+
 It writes a folder with keys, settings and a systemd unit, and prints the next
 steps. It starts nothing, and never overwrites a file.
 `
@@ -43,6 +46,11 @@ var plainPath = regexp.MustCompile(`^[\pL\pN/._@+-]+$`)
 // Command has the flags of the command. Its exported fields are the data of the templates.
 type Command struct {
 	Domain, Email, Origins, Authority string
+	AccountID, AccountSecret          string // of an external account binding; the second is a file
+	Cert, Key                         string // files
+	BehindProxy                       bool
+	PublicIP                          string
+	Ports                             Ports
 	Folder                            string
 	Program                           string // the command that the unit starts
 	MustInstall                       bool   // Program is not the running command
@@ -55,6 +63,14 @@ func (c *Command) Register(f *flag.FlagSet) string {
 	f.StringVar(&c.Origins, "origins", "*",
 		"comma-separated `origins` of the web pages that may connect with a token, such as https://app.example.com")
 	f.StringVar(&c.Authority, "acme-url", acme.LetsEncrypt, "`URL` of the certificate authority's ACME directory")
+	f.StringVar(&c.AccountID, "acme-account-id", "", "key `id` of an external account binding, if the authority needs one")
+	f.StringVar(&c.AccountSecret, "acme-account-secret-file", "", "`file` with the HMAC key of acme-account-id")
+	f.StringVar(&c.Cert, "cert", "", "PEM `file` with your own certificate and its chain, in place of ACME")
+	f.StringVar(&c.Key, "key", "", "PEM `file` with the key of cert")
+	f.BoolVar(&c.BehindProxy, "behind-proxy", false,
+		"leave port 443 and the certificate to a web server on this machine, and write a site for nginx")
+	f.StringVar(&c.PublicIP, "public-ip", "",
+		"public `IP` address of this machine, or one of IPv4 and one of IPv6 with a comma; default: what domain resolves to")
 	f.StringVar(&c.Folder, "folder", "/etc/ringfleet", "`folder` to write")
 	return help
 }
@@ -64,11 +80,22 @@ func (c *Command) Resolve() (err error) {
 	if runtime.GOOS == "windows" {
 		return errors.New("this command sets up a Linux server: run it there")
 	}
-	c.Domain, err = acme.Domain(c.Domain, c.Authority)
+	authority := c.Authority
+	if !c.UsesACME() { // any name will do
+		authority = ""
+	}
+	c.Domain, err = acme.Domain(c.Domain, authority)
 	errs := []error{
 		flagset.Named("--domain", err), flagset.Named("--email", acme.CheckEmail(c.Email)),
-		flagset.Named("--acme-url", acme.CheckDirectory(c.Authority)),
+		flagset.Named("--acme-url", acme.CheckDirectory(c.Authority)), c.resolveCertificate(),
 	}
+	addresses := flagset.Split(c.PublicIP)
+	for _, address := range addresses {
+		if _, err := netip.ParseAddr(address); err != nil {
+			errs = append(errs, fmt.Errorf("--public-ip %q: want an IP address", address))
+		}
+	}
+	c.PublicIP = strings.Join(addresses, ",")
 	origins := flagset.Split(c.Origins)
 	for _, origin := range origins {
 		errs = append(errs, flagset.Named("--origins", gateway.CheckOrigin(origin)))
@@ -102,8 +129,20 @@ func (c *Command) ProgramIsTemporary() bool {
 func (c *Command) Run(_ context.Context, stdout io.Writer) error {
 	f := openFolder(c.Folder)
 	addKeys(f)
+	c.copyCertificate(f)
+	var obstacles []string
+	if f.lacks("node/settings") {
+		c.Ports = choosePorts("")
+		obstacles = c.obstacles(c.BehindProxy && !f.lacks("nginx.conf"))
+	} else {
+		c.Ports = choosePorts(f.read("node/settings"))
+	}
+	names := []string{"node/settings", "node/push-apps.yaml", "ringfleet.service"}
+	if c.BehindProxy {
+		names = append(names, "nginx.conf")
+	}
 	var different []string
-	for _, name := range []string{"node/settings", "node/push-apps.yaml", "ringfleet.service"} {
+	for _, name := range names {
 		text := c.render(filepath.Base(name))
 		if f.add(name, forNode, func() string { return text }); f.read(name) != text {
 			different = append(different, name)
@@ -128,6 +167,9 @@ func (c *Command) Run(_ context.Context, stdout io.Writer) error {
 	} else { // the steps could name another domain than the settings do
 		report += "These files differ from what the flags ask for: " + strings.Join(different, ", ") +
 			".\nTo apply the flags, edit those files, or remove them and run this command again.\n"
+	}
+	for _, obstacle := range obstacles { // at the end, where they stay on the screen
+		report += "\nWARNING: " + obstacle + "\n"
 	}
 	_, err := io.WriteString(stdout, report)
 	return err

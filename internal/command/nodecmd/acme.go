@@ -11,13 +11,17 @@ import (
 	"github.com/ringfleet/ringfleet/internal/web/acme"
 )
 
-func registerACME(f *flag.FlagSet, m *acme.Manager) {
+func (s *settings) registerACME(f *flag.FlagSet) {
+	m := &s.acme
 	f.StringVar(&m.Domain, "acme-domain", "",
 		"DNS `name` for which a single node gets and renews its certificate; its port 443 must lead to client-address; "+
 			"by setting it you accept the terms of the authority")
 	f.StringVar(&m.Email, "acme-email", "", "`address` at which the certificate authority can reach you; default: none")
 	f.StringVar(&m.Directory, "acme-url", acme.LetsEncrypt, "`URL` of the certificate authority's ACME directory")
 	f.StringVar(&m.Folder, "acme-folder", "acme", "`folder` in which the node keeps its ACME account and certificate")
+	f.StringVar(&m.AccountID, "acme-account-id", "",
+		"key `id` of an external account binding (EAB), for authorities that need one, such as ZeroSSL and Google")
+	f.StringVar(&s.acmeSecretFile, "acme-account-secret-file", "", "`file` with the HMAC key of acme-account-id")
 }
 
 // resolveACME sets the certificate for clients. An API that other machines can reach gets it too, unless it has its own.
@@ -26,6 +30,10 @@ func (s *settings) resolveACME() error {
 	switch {
 	case m.Domain == "" && (m.Email != "" || m.Directory != acme.LetsEncrypt):
 		return errors.New("acme-email and acme-url are for acme-domain, which is missing")
+	case (m.AccountID == "") != (s.acmeSecretFile == ""):
+		return errors.New("acme-account-id and acme-account-secret-file: want both, or none")
+	case m.Domain == "" && m.AccountID != "":
+		return errors.New("acme-account-id is for acme-domain, which is missing")
 	case m.Domain == "":
 		return nil
 	case s.edge.cert != "" || s.edge.key != "":
@@ -44,6 +52,11 @@ func (s *settings) resolveACME() error {
 		return errors.New("acme-domain needs a client-address that the certificate authority reaches, such as :443")
 	}
 	var err error
+	if m.AccountID != "" {
+		if m.AccountSecret, err = acme.ReadAccountSecret(s.acmeSecretFile); err != nil {
+			return flagset.Named("acme-account-secret-file", err)
+		}
+	}
 	m.Domain, err = acme.Domain(m.Domain, m.Directory)
 	return errors.Join(flagset.Named("acme-domain", err), flagset.Named("acme-email", acme.CheckEmail(m.Email)),
 		flagset.Named("acme-url", acme.CheckDirectory(m.Directory)))

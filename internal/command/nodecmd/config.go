@@ -41,6 +41,7 @@ type settings struct {
 	push            pushSettings
 	edge            edgeSettings
 	acme            acme.Manager
+	acmeSecretFile  string
 	invite          inviteSettings
 	ice             iceSettings
 	relay           relaySettings
@@ -93,8 +94,6 @@ environment overrides the file. Unknown names are errors.
   NODE config print FLAGS   prints the settings in use as such a file, each with its origin
   NODE relay FLAGS          runs a STUN and TURN relay without a node
   NODE version              prints the version, as --version does
-
-Settings:
 `
 
 func help(program string) string {
@@ -112,7 +111,7 @@ func (s *settings) register(f *flag.FlagSet) {
 	f.StringVar(&n.AdminAddress, "admin-address", "127.0.0.1:9090",
 		"`host:port` for health, metrics and status; keep it private")
 	s.edge.register(f)
-	registerACME(f, &s.acme)
+	s.registerACME(f)
 	s.invite.register(f)
 	s.ice.register(f)
 	s.relay.register(f)

@@ -412,13 +412,13 @@ func TestHelp(t *testing.T) {
 	f := flag.NewFlagSet("node", flag.ContinueOnError)
 	new(settings).register(f)
 	f.VisitAll(func(fl *flag.Flag) {
-		if !strings.Contains(stdout, "  -"+fl.Name) || fl.Usage == "" {
+		if len(regexp.MustCompile(`(?m)^  --`+fl.Name+`( |$)`).FindAllString(stdout, -1)) != 1 || fl.Usage == "" {
 			t.Errorf("the help does not tell of --%s", fl.Name)
 		}
 	})
 	for _, want := range []string{
 		"RINGFLEET_CLIENT_ADDRESS", "--config", "  ringctl demo\n", "127.0.0.1:8080", "127.0.0.1:9090", "  node --nodes 3\n",
-		"https://github.com/",
+		"https://github.com/", "\nWhat most servers need:\n  --config FILE\n",
 	} {
 		if !strings.Contains(stdout, want) {
 			t.Errorf("the help does not say %q", want)

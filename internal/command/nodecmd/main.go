@@ -13,7 +13,6 @@ import (
 	"os"
 	"os/signal"
 	"runtime/debug"
-	"slices"
 	"strings"
 	"syscall"
 	"time"
@@ -21,6 +20,7 @@ import (
 	"github.com/ringfleet/ringfleet"
 	"github.com/ringfleet/ringfleet/gateway/auth"
 	"github.com/ringfleet/ringfleet/internal/command/flagset"
+	"github.com/ringfleet/ringfleet/internal/command/guide"
 	"github.com/ringfleet/ringfleet/internal/command/version"
 	"github.com/ringfleet/ringfleet/internal/telemetry/renamed"
 )
@@ -58,15 +58,14 @@ func run(program string, args, environ []string, stdout, stderr io.Writer) int {
 	s, err := parse(args, environ)
 	starts := verb == "" && !s.check
 	if !starts && s.origins != nil { // a node that starts logs the warnings itself
-		for _, warning := range slices.Concat(s.origins.Warnings(), s.store.warnings, s.ice.hosted.warnings()) {
+		for _, warning := range s.warnings() {
 			fmt.Fprintf(stderr, "%s: warning: %s\n", program, warning)
 		}
 	}
 	switch {
 	case errors.Is(err, flag.ErrHelp):
 		fmt.Fprint(stdout, help(program))
-		s.flags.SetOutput(stdout)
-		s.flags.PrintDefaults()
+		printSettings(stdout, s.flags)
 		return exitOK
 	case errors.Is(err, flagset.ErrVersion):
 		fmt.Fprintln(stdout, version.Line("ringfleet"))
@@ -117,6 +116,7 @@ func (s *settings) serve(ctx context.Context, stdout io.Writer, restore func()) 
 	for _, warning := range s.ice.hosted.warnings() {
 		log.Warn("TURN credentials are fixed", "detail", warning)
 	}
+	s.logSecretWarnings()
 	hint := func(flags string) []slog.Attr { return renamed.WithOldKeys(slog.String("hint", flags)) }
 	if s.tokens.mode == "development" {
 		log.LogAttrs(ctx, slog.LevelWarn, "development authentication is on: clients on this machine may log in as any user",
@@ -133,8 +133,7 @@ func (s *settings) serve(ctx context.Context, stdout io.Writer, restore func()) 
 			hint("--admin-tokens-file")...)
 	}
 	if s.api.isUnencrypted(s.node.API) {
-		log.LogAttrs(ctx, slog.LevelWarn, "the API is served without TLS: tokens can be read on the network",
-			hint("--api-tls-cert-file and --api-tls-key-file")...)
+		log.LogAttrs(ctx, slog.LevelWarn, unencryptedAPI, hint("--api-tls-cert-file and --api-tls-key-file")...)
 	}
 	s.logPush(log)
 	if err := s.api.listen(s.node.API); err != nil {
@@ -153,7 +152,7 @@ func (s *settings) serve(ctx context.Context, stdout io.Writer, restore func()) 
 	gc, limit := tuneMemory()
 	node, err := ringfleet.Start(s.node)
 	if err != nil {
-		return explainAddressInUse(err)
+		return s.explainAddressInUse(err)
 	}
 	stopACME, err := s.startACME(node)
 	if err != nil {
@@ -255,7 +254,7 @@ func (s *settings) reload(node *ringfleet.Node, gossip *gossipKeys) {
 }
 
 // explainAddressInUse extends an "address in use" error with the setting to change.
-func explainAddressInUse(err error) error {
+func (s *settings) explainAddressInUse(err error) error {
 	// The gossip library returns the error as text only.
 	if !errors.Is(err, syscall.EADDRINUSE) && !strings.Contains(err.Error(), syscall.EADDRINUSE.Error()) {
 		return err
@@ -265,6 +264,10 @@ func explainAddressInUse(err error) error {
 		if strings.HasPrefix(err.Error(), "ringfleet: "+name+" address") {
 			setting = "--" + name + "-address"
 		}
+	}
+	if setting == "--client-address" && s.acme.Domain != "" { // the authority connects only to port 443
+		return fmt.Errorf("%w: another program listens there; stop it, or run the node behind it: see %s", err,
+			guide.Page("operators/server.md#behind-nginx"))
 	}
 	return fmt.Errorf("%w: another program listens there; stop it, or choose another %s", err, setting)
 }

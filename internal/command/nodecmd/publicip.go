@@ -18,7 +18,11 @@ const (
 	// A start waits for DNS for lookupPatience, because the resolver is often not ready right after a boot.
 	lookupPatience = time.Minute
 	lookupPause    = 2 * time.Second
+	// recordInterval is how often a running relay looks whether the record of its name has moved.
+	recordInterval = 5 * time.Minute
 )
+
+var errUnreachable = errors.New("devices cannot reach that address, which is probably from /etc/hosts")
 
 // lookupFunc is the type of [net.Resolver.LookupNetIP].
 type lookupFunc func(ctx context.Context, network, host string) ([]netip.Addr, error)
@@ -72,6 +76,10 @@ func resolvePublicIPs(
 		resolved[i] = ip.Unmap()
 	}
 	ips, err := choosePublicIPs(resolved, interfaces)
+	private := selectIPs(selectIPs(interfaces, netip.Addr.Is4), netip.Addr.IsPrivate)
+	if errors.Is(err, errUnreachable) && lookupErr == nil && len(private) > 0 {
+		ips, err = private[:1], nil // phones can still ring, and talk where they have a direct path
+	}
 	switch {
 	case err != nil && lookupErr != nil:
 		return nil, fmt.Errorf("relay-host: %w: add the DNS record, or set relay-public-ip", lookupErr)
@@ -84,6 +92,27 @@ func resolvePublicIPs(
 	return ips, nil
 }
 
+// watchRecord warns, until ctx is done, whenever the relay's name no longer leads to the addresses that it announces.
+func watchRecord(ctx context.Context, lookup lookupFunc, host string, used []netip.Addr, log *slog.Logger) {
+	for {
+		select {
+		case <-ctx.Done():
+			return
+		case <-time.After(recordInterval):
+		}
+		resolved, _ := lookup(ctx, "ip", host) // a resolver that fails says nothing about the record
+		for i, ip := range resolved {
+			resolved[i] = ip.Unmap()
+		}
+		public := selectIPs(resolved, ipaddr.IsPublic)
+		isGone := func(ip netip.Addr) bool { return !slices.Contains(resolved, ip) }
+		if len(public) > 0 && slices.ContainsFunc(used, isGone) {
+			log.Warn("relay-host resolves to another address than at the start: restart, so that the relay announces it",
+				"resolved", public, "used", used, "hint", "--relay-public-ip")
+		}
+	}
+}
+
 // choosePublicIPs chooses at most one address of each family among the addresses of the relay's name. If the name has
 // only loopback addresses or none, it chooses the machine's public IPv4 address, provided that there is exactly one.
 func choosePublicIPs(resolved, interfaces []netip.Addr) ([]netip.Addr, error) {
@@ -92,7 +121,7 @@ func choosePublicIPs(resolved, interfaces []netip.Addr) ([]netip.Addr, error) {
 		if own := selectIPs(selectIPs(interfaces, netip.Addr.Is4), ipaddr.IsPublic); len(own) == 1 {
 			return own, nil
 		}
-		return nil, errors.New("devices cannot reach that address, which is probably from /etc/hosts")
+		return nil, errUnreachable
 	}
 	var chosen []netip.Addr
 	for _, family := range [][]netip.Addr{selectIPs(usable, netip.Addr.Is4), selectIPs(usable, netip.Addr.Is6)} {

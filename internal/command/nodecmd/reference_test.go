@@ -21,6 +21,7 @@ import (
 	"github.com/ringfleet/ringfleet/gateway"
 	"github.com/ringfleet/ringfleet/gateway/auth"
 	"github.com/ringfleet/ringfleet/ice"
+	"github.com/ringfleet/ringfleet/internal/command/flagset"
 	"github.com/ringfleet/ringfleet/internal/telemetry/observe"
 	"github.com/ringfleet/ringfleet/internal/verify/pushmock"
 	"github.com/ringfleet/ringfleet/internal/verify/testdb"
@@ -55,9 +56,6 @@ warn about it. Only ~webhook-url~ may be repeated.
 
 Files of settings, keys and tokens may be in UTF-8 or UTF-16, with any line endings. Quotes and spaces around a token,
 key or secret are ignored. For an HS256 secret, the node also accepts tokens that were signed with them included.
-
-| setting | default | what it is |
-|---|---|---|
 `
 
 // TestReference compares docs/operators/reference.md with the settings and metrics in the code. With -update it writes
@@ -93,18 +91,17 @@ func cell(text string) string { return strings.ReplaceAll(text, "|", "\\|") }
 func writeSettings(out io.Writer) {
 	f := flag.NewFlagSet("node", flag.ContinueOnError)
 	new(settings).register(f)
-	f.VisitAll(func(fl *flag.Flag) {
-		value, usage := flag.UnquoteUsage(fl)
-		name := "`--" + fl.Name
-		if value != "" {
-			name += " " + strings.ToUpper(strings.ReplaceAll(value, " ", "-"))
+	for _, topic := range byTopic(f) {
+		fmt.Fprintf(out, "\n### %s\n\n| setting | default | what it is |\n|---|---|---|\n", topic.title)
+		for _, fl := range topic.settings {
+			synopsis, usage := flagset.Synopsis(fl)
+			given := ""
+			if fl.DefValue != "" {
+				given = "`" + fl.DefValue + "`"
+			}
+			fmt.Fprintf(out, "| `%s` | %s | %s |\n", synopsis, given, cell(usage))
 		}
-		given := ""
-		if fl.DefValue != "" {
-			given = "`" + fl.DefValue + "`"
-		}
-		fmt.Fprintf(out, "| %s` | %s | %s |\n", name, given, cell(usage))
-	})
+	}
 }
 
 // discardSink discards events and spans. Their metrics exist only if they are configured.

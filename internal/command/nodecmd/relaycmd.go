@@ -37,8 +37,6 @@ line of the file that --config names.
 
   %[1]s relay config check FLAGS   lists all mistakes in the settings
   %[1]s relay config print FLAGS   prints the settings in use
-
-Settings:
 `
 
 func relayHelp(program string) string {
@@ -82,6 +80,7 @@ func (s *settings) serveRelay(ctx context.Context, stdout io.Writer, restore fun
 	for _, warning := range s.origins.Warnings() {
 		log.Warn("a setting is given more than once", "detail", warning)
 	}
+	s.logSecretWarnings()
 	hangup := make(chan os.Signal, 1)
 	signal.Notify(hangup, syscall.SIGHUP)
 	defer signal.Stop(hangup)
@@ -123,7 +122,7 @@ func (s *settings) relayAdmin(ctx context.Context) (admin observe.Admin, err err
 	registry.MustRegister(s.relay.server.Collector(), collectors.NewGoCollector(),
 		collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}))
 	if cert := s.relay.cert; cert != nil {
-		registry.MustRegister(observe.CertificateExpiry("relay", cert.NotAfter))
+		registry.MustRegister(observe.CertificateExpiry("relay", cert.NotAfter), observe.CertificateStart("relay", cert.NotBefore))
 	}
 	admin = observe.Admin{Gatherer: registry, OpenMetrics: s.node.AdminOpenMetrics, NoPage: true}
 	admin.Ready = func() error {

@@ -39,7 +39,7 @@ func runSubcommand(name string, c subcommand, args []string, stdout, stderr io.W
 	switch {
 	case errors.Is(err, flag.ErrHelp):
 		fmt.Fprintf(stdout, "%s\nFlags:\n", help)
-		f.PrintDefaults()
+		flagset.PrintFlags(f)
 		return exitOK
 	case errors.Is(err, flagset.ErrVersion):
 		fmt.Fprintln(stdout, version.Line("ringfleet"))

@@ -20,7 +20,7 @@ type Files struct {
 	Source     Source // replaces Cert and Key
 }
 
-// A Source provides and renews a certificate by itself. It may have a method NotAfter() time.Time.
+// A Source provides and renews a certificate by itself. It may have the methods NotAfter and NotBefore.
 type Source interface {
 	GetCertificate(*tls.ClientHelloInfo) (*tls.Certificate, error)
 }
@@ -86,6 +86,17 @@ func (c *Cert) NotAfter() time.Time {
 	}
 	if source, ok := c.source.(interface{ NotAfter() time.Time }); ok {
 		return source.NotAfter()
+	}
+	return time.Time{}
+}
+
+// NotBefore returns when the certificate has become valid. It returns the zero time if the source does not tell.
+func (c *Cert) NotBefore() time.Time {
+	if c.files != nil {
+		return c.files.Get().Leaf.NotBefore
+	}
+	if source, ok := c.source.(interface{ NotBefore() time.Time }); ok {
+		return source.NotBefore()
 	}
 	return time.Time{}
 }

@@ -5,6 +5,8 @@ package acme
 import (
 	"context"
 	"crypto/tls"
+	"crypto/x509"
+	"errors"
 	"fmt"
 	"log/slog"
 	"net"
@@ -32,6 +34,8 @@ type Manager struct {
 	Email     string // optional
 	Directory string // the URL of the authority
 	Folder    string // for the account, the certificate and their keys
+	// AccountID and AccountSecret bind the new account to one that the operator has at the authority. They are optional.
+	AccountID, AccountSecret string
 
 	running atomic.Pointer[running]
 }
@@ -47,7 +51,8 @@ func (m *Manager) Start(address *net.TCPAddr, log *slog.Logger) (stop func(), er
 	if err := checkWritable(m.Folder); err != nil {
 		return nil, err
 	}
-	if err := m.setAsideDamaged((&certmagic.ACMEIssuer{CA: m.Directory}).IssuerKey(), log); err != nil {
+	issuerKey := (&certmagic.ACMEIssuer{CA: m.Directory}).IssuerKey()
+	if err := errors.Join(m.setAsideDamaged(issuerKey, log), m.setAsideDamagedAccounts(issuerKey, log)); err != nil {
 		return nil, err
 	}
 	r, logger := &running{}, zap.New(logCore{log})
@@ -68,7 +73,7 @@ func (m *Manager) Start(address *net.TCPAddr, log *slog.Logger) (stop func(), er
 		},
 	})
 	issuer := certmagic.ACMEIssuer{
-		CA: m.Directory, Email: m.Email, Agreed: true, Logger: logger,
+		CA: m.Directory, Email: m.Email, Agreed: true, ExternalAccount: m.externalAccount(), Logger: logger,
 		DisableHTTPChallenge: true, DisableDistributedSolvers: true,
 		ListenHost: address.IP.String(), AltTLSALPNPort: address.Port,
 	}
@@ -119,10 +124,25 @@ func (m *Manager) GetCertificate(hello *tls.ClientHelloInfo) (*tls.Certificate, 
 // NotAfter returns when the certificate expires. Without a certificate it returns the start of 1970, so that the alert
 // for expiring certificates fires.
 func (m *Manager) NotAfter() time.Time {
-	if r := m.running.Load(); r != nil {
-		if found := r.cache.AllMatchingCertificates(m.Domain); len(found) > 0 {
-			return found[0].Leaf.NotAfter
-		}
+	if leaf := m.leaf(); leaf != nil {
+		return leaf.NotAfter
 	}
 	return time.Unix(0, 0)
+}
+
+// NotBefore returns when the certificate has become valid, or the zero time without a certificate.
+func (m *Manager) NotBefore() time.Time {
+	if leaf := m.leaf(); leaf != nil {
+		return leaf.NotBefore
+	}
+	return time.Time{}
+}
+
+func (m *Manager) leaf() *x509.Certificate {
+	if r := m.running.Load(); r != nil {
+		if found := r.cache.AllMatchingCertificates(m.Domain); len(found) > 0 {
+			return found[0].Leaf
+		}
+	}
+	return nil
 }

@@ -33,6 +33,8 @@ const checkOnServer = `${check} --token ${folder}/operator-token`;
 // Browsers refresh their permissions after four minutes, when their credentials have long expired.
 const talkMs = process.env.FULL ? 360_000 : 0;
 
+const accountSecret = Buffer.from("the key of an external account binding at pebble").toString("base64url");
+
 addHost("server", address);
 addHome("alice", 21);
 addHome("bob", 22, { onlyHTTPS: true });
@@ -58,6 +60,8 @@ async function startAuthority() {
     certificate: "/run/roots.pem",
     privateKey: "/run/pebble-key.pem",
     tlsPort: 443,
+    externalAccountBindingRequired: true,
+    externalAccountMACKeys: { ours: accountSecret },
     retryAfter: { authz: 1, order: 1 },
     profiles: { default: { validityPeriod: 350 } },
   };
@@ -167,7 +171,9 @@ const why = (what: string) =>
 test("init needs no other program", async () => {
   const ringfleet = sh("command -v ringfleet").trim();
   const flags = `--domain ${domain} --folder ${folder} --acme-url https://${backbone}:14000/dir`;
-  printed = await run("server", `env -i ${ringfleet} init ${flags}`);
+  writeFileSync("/run/account", accountSecret);
+  const account = "--acme-account-id ours --acme-account-secret-file /run/account";
+  printed = await run("server", `env -i ${ringfleet} init ${flags} ${account}`);
   assert.ok(printed.includes(`sudo ${checkOnServer}\n`), printed);
 });
 
@@ -186,6 +192,14 @@ test("the server gets a certificate, and passes the check from behind a NAT", as
   assert.doesNotMatch(output, /^(warn|FAIL)(?! +store)/m);
   assert.match(output, /^warn +store +not checked/m);
   for (const url of ["stun:", "turn:.*tcp", "turns:.*:443"]) assert.match(output, new RegExp(`ok +relay +${url}`));
+});
+
+test("the server gets a certificate again after a crash has emptied its files", async () => {
+  assert.equal(await server.stop(), 0, server.output);
+  sh("find /var/lib/ringfleet/acme -type f -exec truncate --size 0 {} +");
+  startServer();
+  await server.prints(/ACME account is damaged[^]*ACME certificate obtained/);
+  await run("alice", `${check} --wait 2m`);
 });
 
 test("a browser that may use only TCP 443 makes a video call through the relay", async () => {

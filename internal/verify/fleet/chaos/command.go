@@ -96,7 +96,7 @@ func parse(args []string, help io.Writer) (*chaosRun, error) {
 	case errors.Is(err, flag.ErrHelp):
 		fmt.Fprint(help, usage)
 		own.SetOutput(help)
-		own.PrintDefaults()
+		flagset.PrintFlags(own)
 		fmt.Fprintf(help, "\nKinds of faults, with their default weights:\n%s", faults.Help())
 		return nil, flag.ErrHelp
 	case err != nil:

@@ -1,0 +1,68 @@
+package initcmd
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"path/filepath"
+
+	"github.com/ringfleet/ringfleet/internal/command/flagset"
+	"github.com/ringfleet/ringfleet/internal/files/textfile"
+	"github.com/ringfleet/ringfleet/internal/web/acme"
+)
+
+// UsesACME reports whether the node gets its certificate by itself.
+func (c *Command) UsesACME() bool { return c.Cert == "" && !c.BehindProxy }
+
+// resolveCertificate returns the mistakes in the flags that say where the certificate comes from.
+func (c *Command) resolveCertificate() error {
+	switch {
+	case (c.Cert == "") != (c.Key == ""):
+		return errors.New("--cert and --key: want both, or none")
+	case (c.AccountID == "") != (c.AccountSecret == ""):
+		return errors.New("--acme-account-id and --acme-account-secret-file: want both, or none")
+	case !c.UsesACME() && (c.AccountID != "" || c.Authority != acme.LetsEncrypt):
+		return errors.New("the flags for ACME have no effect with --cert or --behind-proxy: remove them")
+	case c.AccountSecret != "":
+		_, err := acme.ReadAccountSecret(c.AccountSecret)
+		return flagset.Named("--acme-account-secret-file", err)
+	case c.Cert != "":
+		return c.checkOwnCertificate()
+	case c.BehindProxy: // where certbot puts them
+		c.Cert = "/etc/letsencrypt/live/" + c.Domain + "/fullchain.pem"
+		c.Key = "/etc/letsencrypt/live/" + c.Domain + "/privkey.pem"
+	}
+	return nil
+}
+
+func (c *Command) checkOwnCertificate() error {
+	if err := cmp.Or(makePlain("--cert", &c.Cert), makePlain("--key", &c.Key)); err != nil {
+		return err
+	}
+	pair, err := textfile.KeyPair(c.Cert, c.Key)
+	if err == nil && c.Domain != "" {
+		err = pair.Leaf.VerifyHostname(c.Domain)
+	}
+	return flagset.Named("--cert and --key", err)
+}
+
+// makePlain makes a path absolute, and checks that it needs no quoting.
+func makePlain(flag string, path *string) error {
+	absolute, err := filepath.Abs(*path)
+	if err != nil || !plainPath.MatchString(absolute) {
+		return fmt.Errorf("%s %q: want a whole path that has only letters, digits and /._@+-", flag, *path)
+	}
+	*path = absolute
+	return nil
+}
+
+// copyCertificate copies the files that the node needs, because its user cannot read the originals.
+func (c *Command) copyCertificate(f *folder) {
+	if c.AccountSecret != "" {
+		f.copy("node/acme-account-secret", c.AccountSecret)
+	}
+	if c.Cert != "" && !c.BehindProxy {
+		f.copy("node/cert.pem", c.Cert)
+		f.copy("node/cert-key.pem", c.Key)
+	}
+}
