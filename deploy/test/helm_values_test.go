@@ -171,3 +171,23 @@ func TestChartRejectsMistakes(t *testing.T) {
 		t.Errorf("without secrets: got %v, want an error with %q", err, want)
 	}
 }
+
+func TestChartWarnsOfMissingComponents(t *testing.T) {
+	const store = "store: {enabled: true, secret: db}"
+	for values, want := range map[string]string{
+		"enabled: true":                      "", // from the condition of a parent chart
+		"settings: {history-retention: 30d}": "history-retention needs a database",
+		"{settings: {history-retention: 30d}, components: {" + store + "}}":            "",
+		"components: {push: {enabled: true, secret: push}}":                            "push-apps-file needs a database",
+		"settings: {webhook-url: 'https://a.example'}":                                 "webhook-url needs an egress rule",
+		"{settings: {nats-url: 'nats://a'}, components: {events: {enabled: true}}}":    "",
+		"settings: {store: 'postgres://db/calls'}":                                     "enable components.store",
+		"extraEnv: [{name: RINGFLEET_TRACE_ENDPOINT, value: 'http://collector:4318'}]": "enable components.traces",
+	} {
+		out, err := helm(t, values, "template", baseSecrets)
+		warning := regexp.MustCompile(`# WARNING: .*`).FindString(out)
+		if err != nil || !strings.Contains(warning, want) || (warning == "") != (want == "") {
+			t.Errorf("%s: got %q and %v, want %q", values, warning, err, want)
+		}
+	}
+}

@@ -52,6 +52,7 @@ func TestDockerfile(t *testing.T) {
 		fmt.Sprintf("USER %d:%d", *spec.SecurityContext.RunAsUser, *spec.SecurityContext.RunAsGroup),
 		"EXPOSE " + strings.Join(ports, " "),
 		"COPY --from=build /out/node-image/ /",
+		"COPY --from=build /out/licenses/ /licenses/",
 		`ENTRYPOINT ["/ringfleet"]`,
 		"STOPSIGNAL SIGTERM",
 	} {

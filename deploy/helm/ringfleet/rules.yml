@@ -200,8 +200,12 @@ groups:
           summary: "{{ $labels.instance }} has not fetched the token issuer's keys for {{ $value | humanizeDuration }}"
           runbook: docs/operations.md#ringfleetissueraway
 
+      # A short-lived certificate counts only in the last quarter of its lifetime, when its renewal is overdue.
       - alert: RingfleetCertificateEnds
-        expr: ringfleet_certificate_expiry_timestamp_seconds - time() < 14 * 86400
+        expr: |
+          ringfleet_certificate_expiry_timestamp_seconds - time() < 14 * 86400
+          unless ringfleet_certificate_expiry_timestamp_seconds - time()
+          > (ringfleet_certificate_expiry_timestamp_seconds - ringfleet_certificate_start_timestamp_seconds) / 4
         for: 1h
         labels: {severity: ticket}
         annotations:

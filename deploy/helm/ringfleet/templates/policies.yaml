@@ -9,6 +9,10 @@ spec:
 {{- end -}}
 
 {{- $ports := include "ringfleet.ports" . | fromJson -}}
+{{- /* helm template, and a parent chart, do not show NOTES.txt. */ -}}
+{{- range include "ringfleet.warnings" . | fromJsonArray -}}
+# WARNING: {{ . }}
+{{ end -}}
 {{ include "ringfleet.policy" (list . "-nodes") }}
   policyTypes: [Ingress, Egress]
   ingress:

@@ -1,0 +1,32 @@
+{{/*
+The settings that lack a component, as a JSON list of sentences. They are no errors, because a volume or a network policy
+from outside this chart may do the component's job.
+*/}}
+{{- define "ringfleet.warnings" -}}
+  {{- $given := include "ringfleet.settings" . | fromJson -}}
+  {{- range .Values.extraEnv -}}
+    {{- $_ := set $given (trimPrefix "RINGFLEET_" .name | lower | replace "_" "-") "set" -}}
+  {{- end -}}
+  {{- $warnings := list -}}
+
+  {{- $needsEgress := dict "webhook-url" "events" "webhooks-file" "events" "nats-url" "events" "token-jwks-url" "jwks"
+    "livekit-url" "livekit" "may-invite-url" "may-invite" "turn-hook-url" "may-invite" "push-apps-file" "push"
+    "trace-endpoint" "traces" -}}
+  {{- if get $given "store" | regexMatch "^(postgres|set$)" -}}
+    {{- $_ := set $needsEgress "store" "store" -}}
+  {{- end -}}
+  {{- range $setting, $component := $needsEgress -}}
+    {{- if and (get $given $setting) (not (get $.Values.components $component).enabled) -}}
+      {{- $warnings = printf "%s needs an egress rule: enable components.%s" $setting $component | append $warnings -}}
+    {{- end -}}
+  {{- end -}}
+
+  {{- if not (or .Values.components.store.enabled (get $given "store")) -}}
+    {{- range list "history-retention" "push-apps-file" -}}
+      {{- if not (has (get $given .) (list "" "0" "0s")) -}}
+        {{- $warnings = printf "%s needs a database that all pods share: enable components.store" . | append $warnings -}}
+      {{- end -}}
+    {{- end -}}
+  {{- end -}}
+  {{- toJson $warnings -}}
+{{- end -}}
