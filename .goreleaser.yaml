@@ -7,6 +7,7 @@ before:
   hooks:
     - scripts/pack-sdks .cache/sdks
     - scripts/pack-chart .cache/sdks
+    - sh -c 'scripts/notices >.cache/THIRD-PARTY-NOTICES.txt'
 
 snapshot:
   version_template: "{{ .Env.NEXT_VERSION }}-SNAPSHOT-{{ .ShortCommit }}" # the Makefile sets it from the file VERSION
@@ -26,7 +27,11 @@ builds:
   - {<<: *command, id: loadtest, main: ./loadtest, binary: loadtest}
 
 archives:
-  - files: [LICENSE, README.md, CHANGELOG.md]
+  - files:
+      - LICENSE
+      - README.md
+      - CHANGELOG.md
+      - {src: .cache/THIRD-PARTY-NOTICES.txt, strip_parent: true}
     format_overrides:
       - {goos: windows, formats: [zip]}
 

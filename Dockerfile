@@ -22,17 +22,20 @@ RUN go mod download
 COPY . .
 ENV CGO_ENABLED=0
 RUN go build -trimpath -buildvcs=true -ldflags "-s -w" -o /out/ ./cmd/ringfleet ./loadtest
+RUN mkdir /out/licenses && cp LICENSE /out/licenses/ && scripts/notices >/out/licenses/THIRD-PARTY-NOTICES.txt
 # The link keeps /node working, which was the binary's name in earlier images. COPY preserves links only inside folders.
 RUN mkdir /out/node-image && mv /out/ringfleet /out/node-image/ && ln -s ringfleet /out/node-image/node
 
 FROM ${RUN_IMAGE} AS loadtest
 COPY --from=build /out/loadtest /loadtest
+COPY --from=build /out/licenses/ /licenses/
 USER 65532:65532
 ENTRYPOINT ["/loadtest"]
 
 # Docker builds the last stage by default.
 FROM ${RUN_IMAGE} AS node
 COPY --from=build /out/node-image/ /
+COPY --from=build /out/licenses/ /licenses/
 USER 65532:65532
 # The ports for clients, operators, gossip and peers. A node listens on loopback only until its settings say otherwise.
 EXPOSE 8080/tcp 9090/tcp 7946/tcp 7946/udp 7947/tcp

@@ -158,7 +158,7 @@ jobs:
     runs-on: ubuntu-24.04
     timeout-minutes: 10
     permissions:
-      id-token: write # for the package's provenance
+      id-token: write # for trusted publishing, and the package's provenance
     steps:
       - uses: actions/download-artifact@v8
         with:
@@ -168,12 +168,6 @@ jobs:
         with:
           node-version: 24
           registry-url: https://registry.npmjs.org
+      # npm trusts this workflow, so there is no token. That needs npm 11.5.1 or later, which Node.js 24 has.
       - name: Publish the npm package
-        env:
-          NODE_AUTH_TOKEN: ${{ secrets.NPM_TOKEN }}
-        run: |
-          if [ -z "$NODE_AUTH_TOKEN" ]; then
-            echo "::notice::The npm package was not published, because the secret NPM_TOKEN is not set."
-          else
-            npm publish "./dist/ringfleet-${GITHUB_REF_NAME#v}.tgz" --provenance --access public
-          fi
+        run: npm publish "./dist/ringfleet-${GITHUB_REF_NAME#v}.tgz" --provenance --access public
