@@ -2,6 +2,7 @@
 
 import assert from "node:assert/strict";
 import { execFileSync, spawn } from "node:child_process";
+import { randomUUID } from "node:crypto";
 import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -242,7 +243,7 @@ async function loggedIn(t: TestContext, user: string, at: { url: string } = node
 
 // The install takes long, so `npm run test:install` runs it. That script reads the block from the page.
 testBlocks("javascript.md", "Install", ["sh"], (_, command) => {
-  assert.match(command, /^npm install \S+\n$/, "scripts/install.js runs one command, without a shell");
+  assert.match(command, /^npm install( --\S+)* \S+\n$/, "scripts/install.js runs one command, without a shell");
 });
 
 // first-page.test.ts compares the HTML with the page that ui.test.ts runs.
@@ -356,6 +357,22 @@ testBlocks("recipes.md", "Missed calls", ["ts"], async (t, code) => {
   assert.match(toasts.join(), /^alice has called at [^,]*\d:\d\d[^,]*$/);
 });
 
+testBlocks("recipes.md", "Testing your app", ["js"], async (t, code) => {
+  const flags = /^ringfleet (.*)/m.exec(text("docs/apps/recipes.md"))![1]!.split(" ");
+  const own = await TestNode.start(...flags);
+  t.after(() => own.kill());
+  const tests: ((t: TestContext) => Promise<void>)[] = [];
+  await run(replaced(code, "ws://localhost:8080", own.url), {
+    assert,
+    randomUUID,
+    Client,
+    WebSocket,
+    test: (_: string, body: (typeof tests)[number]) => tests.push(body),
+  });
+  assert.equal(tests.length, 2);
+  for (const body of tests) await t.test(body); // a subtest logs its users out while the node still runs
+});
+
 testBlocks("javascript.md", "Tokens from your server", ["sh", "js", "ts"], async (t, commands, server, page) => {
   const keys = mkdtempSync(join(tmpdir(), "ringfleet-js-"));
   t.after(() => rmSync(keys, { recursive: true }));
@@ -414,7 +431,7 @@ test("the names in the documents exist", () => {
   );
   // Names of other packages, of platforms, and of the examples.
   const others =
-    "npm alice bob carol toast init tokenFor localhost shallowRef JSON stringify script src _content _channelId appId areas ws http agora-rtm-sdk";
+    "npm allow-git npmrc ci alice bob carol toast init tokenFor localhost shallowRef JSON stringify script src _content _channelId appId areas ws http agora-rtm-sdk";
   for (const word of others.split(" ")) known.add(word);
   for (const page of ["docs/apps/javascript.md", "docs/apps/agora.md"]) {
     const prose = text(page).replace(/^```.*?^```/gms, "");
