@@ -1,6 +1,6 @@
 /**
- * The commands of "By hand" in docs/clients/protocol.md. A test in internal/verify/e2e compares every field of its
- * frames.
+ * The smallest client and the commands of "By hand" in docs/clients/protocol.md. A test in internal/verify/e2e compares
+ * every field of the frames of "By hand".
  */
 
 import assert from "node:assert/strict";
@@ -9,6 +9,7 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
 import type { TestContext } from "node:test";
+import { codeBelow, replaced } from "./manual.js";
 import { TestNode } from "./node.js";
 import { until } from "./phone.js";
 import { root } from "./programs.js";
@@ -52,4 +53,22 @@ test("the call that is typed into wscat is accepted", async (t) => {
       await terminal.shows(step);
     }
   }
+});
+
+test("the smallest client rings and accepts", async (t) => {
+  const node = await TestNode.start("--log-level", "error");
+  t.after(() => node.kill());
+  const code = replaced(codeBelow("docs/clients/protocol.md", "The smallest client")[0]!, ":8080/", `:${node.port}/`);
+  const start = (...users: string[]) => {
+    const child = spawn(process.execPath, ["--input-type=module", "-", ...users], { cwd: join(root, "sdk/js") });
+    t.after(() => child.kill("SIGKILL"));
+    child.stdin.end(code);
+    let screen = "";
+    child.stdout.setEncoding("utf8").on("data", (chunk: string) => (screen += chunk));
+    return (line: string) => until(() => screen.endsWith(`${line}\n`), `the last line is ${line}`);
+  };
+  const bobShows = start("bob");
+  await bobShows("logged in");
+  await start("alice", "bob")("LOCAL_INVITATION_STATE_ACCEPTED_BY_REMOTE");
+  await bobShows("REMOTE_INVITATION_STATE_ACCEPTED");
 });
