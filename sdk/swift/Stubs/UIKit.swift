@@ -2,6 +2,12 @@
 
 @_exported import Foundation
 
+public struct UIBackgroundTaskIdentifier: Hashable, Sendable {
+    public static let invalid = Self()
+
+    private let id = UUID()
+}
+
 @MainActor
 open class UIApplication {
     public enum State { case active, inactive, background }
@@ -10,6 +16,15 @@ open class UIApplication {
     /// Only the fake has a setter.
     public var applicationState = State.background
     public var isIdleTimerDisabled = false
+    /// Only in the fake.
+    public private(set) var backgroundTasks: Set<UIBackgroundTaskIdentifier> = []
+
+    public func beginBackgroundTask(expirationHandler: (@MainActor @Sendable () -> Void)?) -> UIBackgroundTaskIdentifier
+    {
+        backgroundTasks.insert(UIBackgroundTaskIdentifier()).memberAfterInsert
+    }
+
+    public func endBackgroundTask(_ identifier: UIBackgroundTaskIdentifier) { backgroundTasks.remove(identifier) }
 
     public static let didBecomeActiveNotification = Notification.Name("didBecomeActive")
     public static let didEnterBackgroundNotification = Notification.Name("didEnterBackground")

@@ -174,6 +174,7 @@ final class CallKitScreen: NSObject, SystemCalls, @preconcurrency CXProviderDele
     func provider(_ provider: CXProvider, perform action: CXEndCallAction) {
         guard let coordinator else { return action.fulfill() }
         waitingActions.insert(action.uuid)
+        BackgroundTime.request()
         coordinator.end(action.callUUID) { self.complete(action, isFulfilled: true) }
     }
 

@@ -110,6 +110,16 @@ extension DeviceTests {
             }
         }
 
+        @Test func aDeclineAsksForTimeInTheBackground() async throws {
+            try await Device.run { device in
+                await device.push()
+                let before = UIApplication.shared.backgroundTasks
+                device.screen.perform(CXEndCallAction(call: device.id))
+                #expect(UIApplication.shared.backgroundTasks.subtracting(before).count == 1)
+                try await device.node.respond(to: "/decline", with: "{}")
+            }
+        }
+
         @Test func aMissedCallIsAnnounced() async throws {
             try await Device.run { device in
                 UNUserNotificationCenter.shown = []

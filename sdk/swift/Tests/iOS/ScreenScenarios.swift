@@ -129,7 +129,7 @@ private final class World {
         switch step {
         case "the phone rings": { [self] in shown?.state == .ringing && annsCall?.state == .ringing }
         case "both talk": bothTalk
-        // Only CallKit keeps the app awake.
+        // Only CallKit keeps the app awake for long.
         case "the screen is empty", "the app may sleep": { self.shown == nil }
         case "the phone shows one missed call": { UNUserNotificationCenter.shown.count == 1 }
         case "ann is declined": { [call = try call] in if case .refused? = call.outcome { true } else { false } }
