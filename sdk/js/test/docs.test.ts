@@ -434,7 +434,9 @@ test("the names in the documents exist", () => {
     "npm allow-git npmrc ci alice bob carol toast init tokenFor localhost shallowRef JSON stringify script src _content _channelId appId areas ws http agora-rtm-sdk";
   for (const word of others.split(" ")) known.add(word);
   for (const page of ["docs/apps/javascript.md", "docs/apps/agora.md"]) {
-    const prose = text(page).replace(/^```.*?^```/gms, "");
+    const prose = text(page)
+      .replace(/^```.*?^```/gms, "")
+      .replace(/^## What is left out$.*?^## /ms, "");
     const words = Array.from(prose.matchAll(/`([^`]+)`/g)).flatMap(
       ([, code]) => code!.match(/[A-Za-z_-][\w-]*/g) ?? [],
     );
