@@ -1,6 +1,9 @@
+import 'dart:async';
+
 import 'package:firebase_messaging/firebase_messaging.dart';
 import 'package:flutter/foundation.dart';
 import 'package:flutter/widgets.dart';
+import 'package:ringfleet/ringfleet.dart';
 
 import 'phone.dart';
 
@@ -38,6 +41,35 @@ void androidScenarios() {
     await caller.calls.single.hangUp();
     await until(() => bob.android.missed.isNotEmpty);
   });
+
+  _scenario('without a window a video call has audio, and the camera starts with the window', (bob) async {
+    await bob.open();
+    final call = await bob.calledBy('Alice', video: true);
+    final shown = await bob.rings(call);
+    bob.media.denied.add('video');
+    bob.app.enter(AppLifecycleState.detached);
+    bob.screen.answer(shown.id);
+    await bob.talksWith(call);
+    await until(() => call.members.single.cameraOff);
+    bob.media.denied.clear();
+    bob.app.enter(AppLifecycleState.resumed);
+    await until(() => bob.connection.sending['video'] == true && !call.members.single.cameraOff);
+  });
+
+  for (final hangsUp in [false, true]) {
+    _scenario('the audio does not wait for the camera, which is ${hangsUp ? 'released' : 'sent'} later', (bob) async {
+      final dialog = Completer<void>();
+      bob.media.cameraDialog = dialog.future;
+      final (call, _) = await bob.inCall(video: true);
+      if (hangsUp) {
+        await call.hangUp();
+        await bob.isIdle();
+      }
+      dialog.complete();
+      await Future<void>.delayed(Duration.zero);
+      if (!hangsUp) await until(() => bob.connection.sending['video'] == true);
+    });
+  }
 
   _scenario('the permissions include the local network', (bob) async {
     await bob.open();

@@ -26,7 +26,7 @@ final class FakeApp {
 
   void enter(AppLifecycleState state) {
     lifecycle = state;
-    for (final listener in lifecycleListeners) {
+    for (final listener in [...lifecycleListeners]) {
       if (state == AppLifecycleState.resumed) listener.onResume?.call();
       if (state == AppLifecycleState.paused) listener.onPause?.call();
     }

@@ -1,6 +1,10 @@
 // A test controls the devices through this library.
 
+import 'dart:async';
+
 import 'package:flutter/fake.dart';
+import 'package:flutter/foundation.dart';
+import 'package:flutter/widgets.dart';
 
 import 'flutter_webrtc.dart';
 import 'simulated.dart' if (dart.library.js_interop) 'browser.dart' as backend;
@@ -21,6 +25,9 @@ final class FakeMedia {
   /// A capture waits for this future, which simulates the dialog that asks for the permission.
   Future<void>? dialog;
 
+  /// Like [dialog], but only the camera waits for it.
+  Future<void>? cameraDialog;
+
   /// Fault: opening the microphone takes the focus, and only the disposal of a connection returns it.
   bool hasAudioFocus = false;
   int captures = 0;
@@ -30,11 +37,19 @@ final class FakeMedia {
   MediaStreamTrack? track(String kind) =>
       inUse.whereType<MediaStreamTrack>().where((track) => track.kind == kind).firstOrNull;
 
+  bool get _lacksActivity =>
+      defaultTargetPlatform == TargetPlatform.android && FakeApp.current.lifecycle == AppLifecycleState.detached;
+
   Future<MediaStream> capture(Map<String, dynamic> constraints) async {
     captures++;
     await Future(() => dialog);
     final kinds = constraints.keys.where((kind) => constraints[kind] != false);
-    if (kinds.any(denied.contains)) fail('NotAllowedError');
+    if (kinds.contains('video')) await cameraDialog;
+    if (kinds.any(denied.contains)) {
+      // Fault: `PermissionUtils.requestPermissions` never calls back without an activity.
+      if (_lacksActivity) await Completer<void>().future;
+      fail('NotAllowedError');
+    }
     final tracks = [...kinds.map(backend.Track.new)];
     hasAudioFocus |= kinds.contains('audio');
     inUse.addAll(tracks);

@@ -33,7 +33,7 @@ final class Talk {
     _follow();
   }
 
-  /// After this time without the microphone, the system is probably asking the user.
+  /// After this time without the microphone or the camera, the system is probably asking the user.
   static const _promptTime = Duration(seconds: 2);
 
   /// The microphone opens after this time even if CallKit has not activated the audio. It never does that for a call
@@ -62,6 +62,10 @@ final class Talk {
 
   /// Null unless the camera is open on iOS.
   AppLifecycleListener? _lifecycle;
+
+  /// Null unless the camera waits for a window on Android.
+  AppLifecycleListener? _windowListener;
+  var _isOpeningCamera = false;
 
   /// Null until the user chooses.
   bool? _wantsCamera;
@@ -108,10 +112,7 @@ final class Talk {
     _reportedOff = call.cameraOff;
     _follow();
     _run(() async {
-      if (_connections.isEmpty || !await _startCamera()) return;
-      for (final MapEntry(key: user, value: connection) in _connections.entries) {
-        await _send(connection, _camera).catchError((Object error) => _fail(user, error));
-      }
+      if (_connections.isNotEmpty) await _startCamera();
     });
   }
 
@@ -123,6 +124,12 @@ final class Talk {
   /// iOS stops the camera of an app in the background, and the others would see its last frame.
   bool get _isCameraInterrupted =>
       _lifecycle != null && WidgetsBinding.instance.lifecycleState == AppLifecycleState.paused;
+
+  /// Without an activity, the plugin never answers a request for a device whose permission is missing.
+  static bool get _lacksWindow {
+    if (kIsWeb || defaultTargetPlatform != TargetPlatform.android) return false;
+    return WidgetsBinding.instance.lifecycleState == AppLifecycleState.detached;
+  }
 
   static bool get _isPhone =>
       !kIsWeb && const {TargetPlatform.android, TargetPlatform.iOS}.contains(defaultTargetPlatform);
@@ -165,23 +172,64 @@ final class Talk {
   Future<void> _awaitAudio() =>
       call.changes.any((_) => call.audioReady || _isOver).timeout(_activationTime, onTimeout: () => false);
 
-  /// Returns whether it has opened the camera.
-  Future<bool> _startCamera() async {
-    if (_isOver || !cameraOn || _camera != null) return false;
+  /// Waits for [_promptTime] at most, so that the audio does not depend on the camera. A slower camera is added later.
+  Future<void> _startCamera() async {
+    if (_isOver || !cameraOn || _camera != null || _isOpeningCamera) return;
+    if (_lacksWindow) return _awaitWindow();
+    _isOpeningCamera = true;
+    final opening = _openCamera();
+    final isInTime = await opening.then((_) => true).timeout(_promptTime, onTimeout: () => false);
+    if (isInTime) return _useCamera(await opening);
+    unawaited(opening.then((camera) => _enqueue(() => _useCamera(camera))));
+  }
+
+  void _awaitWindow() {
+    _windowListener ??= AppLifecycleListener(
+      onResume: () {
+        _windowListener?.dispose();
+        _windowListener = null;
+        _run(_startCamera);
+      },
+    );
+    _follow();
+  }
+
+  /// Returns null if the camera cannot be opened.
+  Future<MediaStream?> _openCamera() async {
     try {
-      _localVideo ??= await newRenderer();
-      _localVideo!.srcObject = _camera = await openCamera();
-      _cameraError = null;
-      if (defaultTargetPlatform == TargetPlatform.iOS && !_isOver) {
-        _lifecycle = AppLifecycleListener(onResume: _follow, onPause: _follow);
-      }
+      return await openCamera();
     } on Object catch (error) {
-      // The plugin throws strings.
-      _cameraError = error;
-      _wantsCamera = false;
+      _giveUpCamera(error); // The plugin throws strings.
+      return null;
+    }
+  }
+
+  void _giveUpCamera(Object error) {
+    _cameraError = error;
+    _wantsCamera = false;
+  }
+
+  /// Shows the camera, and adds it to the connections that exist.
+  Future<void> _useCamera(MediaStream? camera) async {
+    _isOpeningCamera = false;
+    if (_isOver) return release(camera);
+    if (camera == null) return _follow();
+    try {
+      (_localVideo ??= await newRenderer()).srcObject = camera;
+    } on Object catch (error) {
+      _giveUpCamera(error);
+      _follow();
+      return release(camera);
+    }
+    _camera = camera;
+    _cameraError = null;
+    if (defaultTargetPlatform == TargetPlatform.iOS && !_isOver) {
+      _lifecycle = AppLifecycleListener(onResume: _follow, onPause: _follow);
     }
     _follow();
-    return _camera != null;
+    for (final MapEntry(key: user, value: connection) in _connections.entries) {
+      await _send(connection, camera).catchError((Object error) => _fail(user, error));
+    }
   }
 
   /// Both tracks are sent in the microphone's stream, so that the other side synchronizes them.
@@ -216,10 +264,11 @@ final class Talk {
     _changes.add(null);
     if (_isOver) {
       _lifecycle?.dispose();
+      _windowListener?.dispose();
       return unawaited(_enqueue(_release));
     }
     if (call.cameraOff != _reportedOff) return setCamera(on: !call.cameraOff);
-    final off = !cameraOn || _isCameraInterrupted;
+    final off = !cameraOn || _isCameraInterrupted || _windowListener != null;
     if (call.cameraOff != off) call.setCameraOff(off: off);
     _reportedOff = call.cameraOff;
     _microphone?.getTracks().first.enabled = !call.muted;
