@@ -29,7 +29,7 @@ func (f connField[T]) of(c *tls.Conn) *T { return (*T)(unsafe.Add(unsafe.Pointer
 
 var (
 	connRecords   = connFieldNamed[bytes.Buffer]("rawInput") // received bytes that are not decrypted yet
-	connPlaintext = connFieldNamed[bytes.Reader]("input")    // the unread part of the last record, in the memory of connRecords
+	connPlaintext = connFieldNamed[bytes.Reader]("input")    // the unread part of the last record, inside connRecords
 	connHandshake = connFieldNamed[bytes.Buffer]("hand")     // an incomplete handshake message
 
 	connFieldsKnown = connRecords.found && connPlaintext.found && connHandshake.found

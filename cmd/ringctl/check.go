@@ -114,7 +114,7 @@ func (c *checker) checkRelays(ctx context.Context) {
 			guide.Page("operators/relay.md"))
 	} else if !onHTTPSPort && c.port() == "443" {
 		c.print("warn", "relay", "no TURN server is on TCP port 443, so calls have no media in networks that allow only "+
-			"HTTPS: set relay-tls-address to :443")
+			"HTTPS: set relay-tls-address to :443; if a proxy has that port, add a relay on another machine, or hosted TURN")
 	}
 }
 

@@ -185,5 +185,8 @@ func (c *checker) checkWebSocket(ctx context.Context) (string, error) {
 	}
 	body, _ := io.ReadAll(io.LimitReader(response.Body, 120)) // the status is enough without it
 	first, _, _ := strings.Cut(string(body), "\n")
+	if first = strings.TrimSpace(first); strings.HasPrefix(first, "<") { // a proxy's page
+		first = http.StatusText(response.StatusCode)
+	}
 	return "", fmt.Errorf("status %d (%s): %s", response.StatusCode, first, advice)
 }

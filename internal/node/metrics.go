@@ -105,7 +105,8 @@ func (m *metrics) registerCertificates(n *Node) {
 		m.registry.MustRegister(observe.CertificateStart("clients", cert.NotBefore))
 	}
 	if cert := n.listeners.apiCert; cert != nil {
-		m.registry.MustRegister(observe.CertificateExpiry("api", cert.NotAfter), observe.CertificateStart("api", cert.NotBefore))
+		m.registry.MustRegister(observe.CertificateExpiry("api", cert.NotAfter))
+		m.registry.MustRegister(observe.CertificateStart("api", cert.NotBefore))
 	}
 	if c := n.config.Cluster; c != nil && c.Stream.TLS != nil {
 		m.registry.MustRegister(observe.CertificateExpiry("peers", c.Stream.TLS.NotAfter))

@@ -24,7 +24,7 @@ func PrintFlag(w io.Writer, fl *flag.Flag) {
 	if !slices.Contains([]string{"", "0", "0s", "false"}, fl.DefValue) {
 		usage += " (default " + fl.DefValue + ")"
 	}
-	fmt.Fprintf(w, "  %s\n        %s\n", synopsis, usage)
+	_, _ = fmt.Fprintf(w, "  %s\n        %s\n", synopsis, usage)
 }
 
 // PrintFlags writes the help of all flags to the output of f. Unlike PrintDefaults it shows two dashes.

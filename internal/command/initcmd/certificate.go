@@ -56,13 +56,18 @@ func makePlain(flag string, path *string) error {
 	return nil
 }
 
-// copyCertificate copies the files that the node needs, because its user cannot read the originals.
-func (c *Command) copyCertificate(f *folder) {
-	if c.AccountSecret != "" {
-		f.copy("node/acme-account-secret", c.AccountSecret)
+// copyCertificate copies the files that the node needs, because its user cannot read the originals. It returns the
+// names of earlier copies that differ.
+func (c *Command) copyCertificate(f *folder) (different []string) {
+	add := func(name, source string) {
+		if source != "" && !f.copy(name, source) {
+			different = append(different, name)
+		}
 	}
-	if c.Cert != "" && !c.BehindProxy {
-		f.copy("node/cert.pem", c.Cert)
-		f.copy("node/cert-key.pem", c.Key)
+	add("node/acme-account-secret", c.AccountSecret)
+	if !c.BehindProxy {
+		add("node/cert.pem", c.Cert)
+		add("node/cert-key.pem", c.Key)
 	}
+	return different
 }

@@ -79,14 +79,21 @@ func (f *folder) add(name string, mode fs.FileMode, content func() string) {
 	}
 }
 
-// copy adds a file for the node with the content of another file.
-func (f *folder) copy(name, source string) {
-	f.add(name, forNode, func() (text string) {
-		if f.err == nil {
-			text, f.err = textfile.Read(source)
-		}
-		return text
-	})
+// copy adds a file for the node with the content of another file. It reports whether both are the same afterwards.
+func (f *folder) copy(name, source string) bool {
+	var text string
+	if f.err == nil {
+		text, f.err = textfile.Read(source)
+	}
+	f.add(name, forNode, func() string { return text })
+	return f.read(name) == text
+}
+
+func (f *folder) readIfPresent(name string) string {
+	if f.lacks(name) {
+		return ""
+	}
+	return f.read(name)
 }
 
 func (f *folder) read(name string) (text string) {

@@ -22,6 +22,7 @@ import (
 	"github.com/ringfleet/ringfleet/internal/command/flagset"
 	"github.com/ringfleet/ringfleet/internal/command/guide"
 	"github.com/ringfleet/ringfleet/internal/web/acme"
+	"github.com/ringfleet/ringfleet/relay"
 )
 
 const help = `ringfleet init: sets up this machine as a production server.
@@ -54,6 +55,8 @@ type Command struct {
 	Folder                            string
 	Program                           string // the command that the unit starts
 	MustInstall                       bool   // Program is not the running command
+
+	publicIPs []netip.Addr
 }
 
 // Register declares the flags, and returns the help text.
@@ -87,15 +90,8 @@ func (c *Command) Resolve() (err error) {
 	c.Domain, err = acme.Domain(c.Domain, authority)
 	errs := []error{
 		flagset.Named("--domain", err), flagset.Named("--email", acme.CheckEmail(c.Email)),
-		flagset.Named("--acme-url", acme.CheckDirectory(c.Authority)), c.resolveCertificate(),
+		flagset.Named("--acme-url", acme.CheckDirectory(c.Authority)), c.resolveCertificate(), c.resolvePublicIPs(),
 	}
-	addresses := flagset.Split(c.PublicIP)
-	for _, address := range addresses {
-		if _, err := netip.ParseAddr(address); err != nil {
-			errs = append(errs, fmt.Errorf("--public-ip %q: want an IP address", address))
-		}
-	}
-	c.PublicIP = strings.Join(addresses, ",")
 	origins := flagset.Split(c.Origins)
 	for _, origin := range origins {
 		errs = append(errs, flagset.Named("--origins", gateway.CheckOrigin(origin)))
@@ -114,6 +110,22 @@ func (c *Command) Resolve() (err error) {
 	return errors.Join(errs...)
 }
 
+func (c *Command) resolvePublicIPs() error {
+	addresses := flagset.Split(c.PublicIP)
+	for _, address := range addresses {
+		ip, err := netip.ParseAddr(address)
+		if err != nil {
+			return fmt.Errorf("--public-ip %q: want an IP address", address)
+		}
+		c.publicIPs = append(c.publicIPs, ip.Unmap())
+	}
+	c.PublicIP = strings.Join(addresses, ",")
+	if (relay.Config{PublicIPs: c.publicIPs}).Check() != nil {
+		return fmt.Errorf("--public-ip %q: want this machine's address, at most one of IPv4 and one of IPv6", c.PublicIP)
+	}
+	return nil
+}
+
 // ProgramIsPrivate reports whether the unit's user lacks the permission to run the program.
 func (c *Command) ProgramIsPrivate() bool {
 	info, err := os.Stat(c.Program)
@@ -129,19 +141,16 @@ func (c *Command) ProgramIsTemporary() bool {
 func (c *Command) Run(_ context.Context, stdout io.Writer) error {
 	f := openFolder(c.Folder)
 	addKeys(f)
-	c.copyCertificate(f)
+	different := c.copyCertificate(f)
+	c.Ports = choosePorts(f.readIfPresent("node/settings") + f.readIfPresent("nginx.conf"))
 	var obstacles []string
 	if f.lacks("node/settings") {
-		c.Ports = choosePorts("")
 		obstacles = c.obstacles(c.BehindProxy && !f.lacks("nginx.conf"))
-	} else {
-		c.Ports = choosePorts(f.read("node/settings"))
 	}
 	names := []string{"node/settings", "node/push-apps.yaml", "ringfleet.service"}
 	if c.BehindProxy {
 		names = append(names, "nginx.conf")
 	}
-	var different []string
 	for _, name := range names {
 		text := c.render(filepath.Base(name))
 		if f.add(name, forNode, func() string { return text }); f.read(name) != text {

@@ -35,7 +35,7 @@ type Ports struct{ Admin, Client, API int }
 var isTaken = func(address string) bool {
 	listener, err := net.Listen("tcp", address)
 	if err == nil {
-		listener.Close()
+		_ = listener.Close()
 	}
 	return errors.Is(err, syscall.EADDRINUSE)
 }
@@ -43,10 +43,22 @@ var isTaken = func(address string) bool {
 // hostsFile is the machine's own list of names. Tests replace it.
 var hostsFile = "/etc/hosts"
 
-// choosePorts keeps the ports of earlier settings, because the node itself may listen there.
+// hasIPv6 reports whether the kernel can open sockets for IPv6. Tests replace it.
+var hasIPv6 = func() bool {
+	listener, err := net.Listen("tcp6", "[::]:0")
+	if err == nil {
+		_ = listener.Close()
+	}
+	return err == nil
+}
+
+// HasIPv6 reports whether nginx may listen on IPv6.
+func (*Command) HasIPv6() bool { return hasIPv6() }
+
+// choosePorts keeps the ports in the text of the files that exist, because the node itself may listen there.
 func choosePorts(earlier string) Ports {
-	choose := func(setting string, port int) int {
-		if m := regexp.MustCompile(`(?m)^` + setting + ` 127\.0\.0\.1:(\d+)`).FindStringSubmatch(earlier); m != nil {
+	choose := func(lines string, port int) int {
+		if m := regexp.MustCompile(`(?m)^ *(?:` + lines + `)127\.0\.0\.1:(\d+)`).FindStringSubmatch(earlier); m != nil {
 			port, _ = strconv.Atoi(m[1])
 			return port
 		}
@@ -56,9 +68,9 @@ func choosePorts(earlier string) Ports {
 		return port
 	}
 	return Ports{
-		Admin:  choose("admin-address", usualAdminPort),
-		Client: choose("client-address", usualClientPort),
-		API:    choose("api-address", usualAPIPort),
+		Admin:  choose("admin-address ", usualAdminPort),
+		Client: choose("client-address |proxy_pass http://", usualClientPort),
+		API:    choose("api-address |grpc_pass grpc://", usualAPIPort),
 	}
 }
 
@@ -68,12 +80,13 @@ func (p Ports) HasUsualAdminPort() bool { return p.Admin == usualAdminPort }
 // obstacles describes what would keep new settings from working on this machine. These are no errors, because the
 // operator may be about to stop the other program. hasSite says that nginx may already serve the API's port for the node.
 func (c *Command) obstacles(hasSite bool) (found []string) {
-	again := "remove " + c.Folder + "/node/settings, and run this command again with "
+	again := "stop the node, remove " + c.Folder + "/node/settings, and run this command again with "
 	if !c.BehindProxy && isTaken(fmt.Sprint(":", httpsPort)) {
-		found = append(found, "Another program listens on TCP port 443. If that is your web server,\n"+again+"--behind-proxy.")
+		found = append(found, "Another program listens on TCP port 443. If that is your web server,\n"+
+			again+"--behind-proxy.")
 	}
 	if isTaken(fmt.Sprint(":", relayPort)) {
-		found = append(found, "Another program, such as coturn, listens on port 3478.\n"+
+		found = append(found, "A program listens on port 3478, such as coturn or a node that still runs.\n"+
 			"Stop it, or change relay-address in "+c.Folder+"/node/settings.")
 	}
 	if !hasSite && isTaken(fmt.Sprint(":", publicAPIPort)) {
@@ -83,6 +96,15 @@ func (c *Command) obstacles(hasSite bool) (found []string) {
 	if c.PublicIP == "" && hasPrivateEntry(c.Domain) && !hasPublicAddress() {
 		found = append(found, "The relay cannot find its public address, because this machine is behind a NAT and has\n"+
 			c.Domain+" in "+hostsFile+". To tell it the address,\n"+again+"--public-ip.")
+	}
+	if _, err := os.Stat(c.Cert); c.BehindProxy && err != nil {
+		found = append(found, c.Cert+" does not exist yet.\n"+
+			"Get the certificate before you add the site, or nginx cannot start.")
+	}
+	for _, ip := range c.publicIPs {
+		if !ipaddr.IsPublic(ip) {
+			found = append(found, ip.String()+" is no public address, so only devices in its network reach the relay.")
+		}
 	}
 	return found
 }

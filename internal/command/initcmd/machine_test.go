@@ -82,12 +82,36 @@ func TestASecondRunKeepsThePorts(t *testing.T) {
 	folder := t.TempDir()
 	onMachine(t, "", ":443", "127.0.0.1:8080")
 	text, err := run(t, folder, "--behind-proxy")
-	wantText(t, text, err, "not WARNING", "not acme-domain", "not relay-tls-address", "client-address 127.0.0.1:8081\n",
-		"proxy_pass http://127.0.0.1:8081;", "/etc/letsencrypt/live/calls.example.com/privkey.pem;")
+	wantText(
+		t,
+		text,
+		err,
+		"fullchain.pem does not exist yet",
+		"not port 443.",
+		"not acme-domain",
+		"not relay-tls-address",
+		"client-address 127.0.0.1:8081\n",
+		"proxy_pass http://127.0.0.1:8081;",
+		"/etc/letsencrypt/live/calls.example.com/privkey.pem;",
+	)
 
 	onMachine(t, "", ":443", ":3478", ":9190", "127.0.0.1:8080", "127.0.0.1:8081", "127.0.0.1:9090", "127.0.0.1:9191")
 	text, err = run(t, folder, "--behind-proxy")
 	wantText(t, text, err, "not WARNING", "not differ")
+
+	if err := os.Remove(folder + "/node/settings"); err != nil {
+		t.Fatal(err)
+	}
+	text, err = run(t, folder, "--behind-proxy")
+	wantText(t, text, err, "not differ", "client-address 127.0.0.1:8081\n", "api-address 127.0.0.1:9191\n")
+}
+
+func TestNginxListensOnIPv6OnlyIfTheKernelHasIt(t *testing.T) {
+	onMachine(t, "")
+	defer func(probe func() bool) { hasIPv6 = probe }(hasIPv6)
+	hasIPv6 = func() bool { return false }
+	text, err := run(t, t.TempDir(), "--behind-proxy")
+	wantText(t, text, err, "listen 443 ssl;\n    server_name", "not [::]")
 }
 
 func TestANameInTheHostsFileNeedsThePublicAddress(t *testing.T) {
@@ -96,6 +120,8 @@ func TestANameInTheHostsFileNeedsThePublicAddress(t *testing.T) {
 	wantText(t, text, err, "again with --public-ip")
 	text, err = run(t, t.TempDir(), "--public-ip", "203.0.113.7, 2001:db8::7")
 	wantText(t, text, err, "not WARNING", "\nrelay-public-ip 203.0.113.7,2001:db8::7\n")
+	text, err = run(t, t.TempDir(), "--public-ip", "10.0.0.1")
+	wantText(t, text, err, "10.0.0.1 is no public address")
 }
 
 func TestAnOwnCertificateAlsoProtectsTheAPI(t *testing.T) {
@@ -108,6 +134,10 @@ func TestAnOwnCertificateAlsoProtectsTheAPI(t *testing.T) {
 	if copied, _ := os.ReadFile(folder + "/node/cert-key.pem"); string(copied) != string(pair.KeyPEM) {
 		t.Errorf("the copy of the key is %q", copied)
 	}
+
+	next := testcert.New(testcert.Options{Names: []string{"calls.example.com"}, Expires: time.Now().AddDate(1, 0, 0)})
+	text, err = run(t, folder, "--cert", write(t, next.PEM), "--key", write(t, next.KeyPEM))
+	wantText(t, text, err, "ask for: node/cert.pem, node/cert-key.pem.")
 }
 
 func TestMistakesInTheFlags(t *testing.T) {
@@ -117,6 +147,8 @@ func TestMistakesInTheFlags(t *testing.T) {
 		"not calls.example.com":          {"--cert", write(t, other.PEM), "--key", write(t, other.KeyPEM)},
 		"has no private key":             {"--cert", write(t, other.PEM), "--key", write(t, other.PEM)},
 		"want an IP address":             {"--public-ip", "calls.example.com"},
+		"at most one of IPv4":            {"--public-ip", "203.0.113.7,203.0.113.8"},
+		"want this machine's address":    {"--public-ip", "0.0.0.0"},
 		"the flags for ACME have no":     {"--behind-proxy", "--acme-url", "https://acme.example.com"},
 		"want only the HMAC key":         {"--acme-account-id=1", "--acme-account-secret-file", write(t, []byte("KEY=abcd"))},
 		"account-secret-file: want both": {"--acme-account-id=1"},

@@ -122,7 +122,8 @@ func (s *settings) relayAdmin(ctx context.Context) (admin observe.Admin, err err
 	registry.MustRegister(s.relay.server.Collector(), collectors.NewGoCollector(),
 		collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}))
 	if cert := s.relay.cert; cert != nil {
-		registry.MustRegister(observe.CertificateExpiry("relay", cert.NotAfter), observe.CertificateStart("relay", cert.NotBefore))
+		registry.MustRegister(observe.CertificateExpiry("relay", cert.NotAfter))
+		registry.MustRegister(observe.CertificateStart("relay", cert.NotBefore))
 	}
 	admin = observe.Admin{Gatherer: registry, OpenMetrics: s.node.AdminOpenMetrics, NoPage: true}
 	admin.Ready = func() error {

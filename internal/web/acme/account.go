@@ -36,29 +36,48 @@ func (m *Manager) externalAccount() *acme.EAB {
 	return &acme.EAB{KeyID: m.AccountID, MACKey: m.AccountSecret}
 }
 
-// setAsideDamagedAccounts renames the files of accounts that cannot be loaded, for example because a crash has left them
-// empty. certmagic would fail on them for ever, but it creates an account if a file is missing.
+// setAsideDamagedAccounts moves away each account that cannot be loaded, for example because a crash has left its files
+// empty. certmagic would fail on it for ever. The whole folder must go, because certmagic takes its name for an e-mail
+// address.
 func (m *Manager) setAsideDamagedAccounts(issuer string, log *slog.Logger) error {
-	users := filepath.Join(m.Folder, "acme", certmagic.StorageKeys.Safe(issuer), "users")
-	return filepath.WalkDir(users, func(file string, _ os.DirEntry, err error) error {
-		if err != nil || !isDamagedAccountFile(file) {
-			return nil //nolint:nilerr // there is no account yet, or certmagic reports the error
+	authority := filepath.Join(m.Folder, "acme", certmagic.StorageKeys.Safe(issuer))
+	users, _ := os.ReadDir(filepath.Join(authority, "users")) // there is no account yet, or certmagic reports the error
+	for _, user := range users {
+		folder := filepath.Join(authority, "users", user.Name())
+		if !isDamagedAccount(folder) {
+			continue
 		}
-		log.Warn("ACME account is damaged: creating a new one", "file", file)
-		return os.Rename(file, file+".damaged")
-	})
+		log.Warn("ACME account is damaged: creating a new one", "folder", folder)
+		aside := filepath.Join(authority, user.Name()+".damaged")
+		if err := os.RemoveAll(aside); err != nil {
+			return err
+		}
+		if err := os.Rename(folder, aside); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
-func isDamagedAccountFile(file string) bool {
-	data, err := os.ReadFile(file)
+// isDamagedAccount reports whether a folder lacks a valid registration or a valid key. It is false if it cannot tell.
+func isDamagedAccount(folder string) bool {
+	files, err := os.ReadDir(folder)
 	if err != nil {
 		return false
 	}
-	switch filepath.Ext(file) {
-	case ".json":
-		err = json.Unmarshal(data, new(acme.Account))
-	case ".key":
-		_, err = certmagic.PEMDecodePrivateKey(data)
+	var hasRegistration, hasKey bool
+	for _, file := range files {
+		data, err := os.ReadFile(filepath.Join(folder, file.Name()))
+		if err != nil {
+			return false
+		}
+		switch filepath.Ext(file.Name()) {
+		case ".json":
+			hasRegistration = json.Unmarshal(data, new(acme.Account)) == nil
+		case ".key":
+			_, err = certmagic.PEMDecodePrivateKey(data)
+			hasKey = err == nil
+		}
 	}
-	return err != nil
+	return !hasRegistration || !hasKey
 }

@@ -10,23 +10,27 @@ import (
 )
 
 func TestOnlyDamagedAccountsAreSetAside(t *testing.T) {
-	m := &Manager{Folder: t.TempDir()}
-	user := filepath.Join(m.Folder, "acme/issuer/users/default")
-	if err := os.MkdirAll(user, 0o700); err != nil {
-		t.Fatal(err)
-	}
 	key := testcert.New(testcert.Options{}).KeyPEM
-	files := map[string][]byte{"good.key": key, "good.json": []byte("{}"), "empty.key": nil, "empty.json": nil}
-	for name, content := range files {
-		if err := os.WriteFile(filepath.Join(user, name), content, 0o600); err != nil {
+	for name, files := range map[string]map[string][]byte{
+		"intact":             {"default.key": key, "default.json": []byte("{}")},
+		"empty key":          {"default.key": nil, "default.json": []byte("{}")},
+		"empty registration": {"default.key": key, "default.json": nil},
+		"half written":       {"default.json": []byte("{}")},
+	} {
+		m := &Manager{Folder: t.TempDir()}
+		user := filepath.Join(m.Folder, "acme/issuer/users/default")
+		if err := os.MkdirAll(user, 0o700); err != nil {
 			t.Fatal(err)
 		}
-	}
-	if err := m.setAsideDamagedAccounts("issuer", slog.New(slog.DiscardHandler)); err != nil {
-		t.Fatal(err)
-	}
-	for name, content := range files {
-		if _, err := os.Stat(filepath.Join(user, name)); (err == nil) != (content != nil) {
+		for file, content := range files {
+			if err := os.WriteFile(filepath.Join(user, file), content, 0o600); err != nil {
+				t.Fatal(err)
+			}
+		}
+		if err := m.setAsideDamagedAccounts("issuer", slog.New(slog.DiscardHandler)); err != nil {
+			t.Fatal(err)
+		}
+		if _, err := os.Stat(user); (err == nil) != (name == "intact") {
 			t.Errorf("%s: %v", name, err)
 		}
 	}

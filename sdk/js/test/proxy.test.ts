@@ -38,7 +38,7 @@ let server: ReturnType<typeof start>;
 
 /** Starts Debian's nginx with its own configuration, and with a site that the operator already has. */
 async function startNginx() {
-  const site = `server { listen 443 ssl default_server; return 200 "the other site";
+  const site = `server { listen 443 ssl; return 200 "the other site";
     ssl_certificate /run/cert.pem; ssl_certificate_key /run/key.pem; }`;
   writeFileSync("/etc/nginx/sites-enabled/other", site);
   // Only root exists in a user namespace.
