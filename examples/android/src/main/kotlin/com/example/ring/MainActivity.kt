@@ -50,6 +50,7 @@ class MainActivity : Activity() {
 
     /** The first sign-in is tried before it is stored, so that the user can correct it. */
     private suspend fun signIn(node: String, user: String, token: String) {
+        ringApp.phone?.awaitSignOut()
         if (ringApp.phone == null) Client(node, user) { token.ifEmpty { null } }.apply { login() }.logout()
         ringApp.account.save(node, user, token)
         ringApp.startPhone()

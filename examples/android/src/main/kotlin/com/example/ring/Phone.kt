@@ -14,6 +14,8 @@ import com.ringfleet.PushRegistration
 import com.ringfleet.telecom.Telecom
 import com.ringfleet.telecom.TelecomCall
 import com.ringfleet.webrtc.CallMedia
+import kotlinx.coroutines.sync.Mutex
+import kotlinx.coroutines.sync.withLock
 
 /** The name of the app in the nodes' push settings. */
 private const val PUSH_APP = "android"
@@ -21,6 +23,7 @@ private const val PUSH_APP = "android"
 /** All calling code of the app. A real app gets each token from its server. */
 class Phone(app: Application, account: Account) {
     private val platform = Platform(Clock.system(SystemClock::elapsedRealtime))
+    private val signingOut = Mutex()
     val client = Client(account.node, account.user, account.device, platform = platform) {
         account.token.ifEmpty { null }
     }
@@ -43,11 +46,16 @@ class Phone(app: Application, account: Account) {
 
     fun call(user: String, video: Boolean) = telecom.coordinator.start(client.call(user, video))
 
-    suspend fun signOut() = try {
-        client.unregisterPush()
-    } finally {
-        client.logout()
+    suspend fun signOut() = signingOut.withLock {
+        try {
+            client.unregisterPush()
+        } finally {
+            client.logout()
+        }
     }
+
+    /** Without a network a sign-out takes seconds, and its logout would end a session that has begun meanwhile. */
+    suspend fun awaitSignOut() = signingOut.withLock {}
 }
 
 /** Forwards Firebase's messages and tokens. Firebase calls it on a thread that may wait. */

@@ -291,6 +291,22 @@ class TalkingTest : PhoneTest() {
     }
 
     @Test
+    fun `a sign-in waits for a sign-out that has no network`() = Relay(node.url).use { relay ->
+        fun isOnline() = phone.client.connection.value == ConnectionState.CONNECTED
+        startInBackground(relay.url)
+        device.open(Intent(device.app, MainActivity::class.java))
+        device.until("the login", ::isOnline)
+        relay.isDown = true
+        device.until("the outage") { !isOnline() }
+        device.tap("Sign out")
+        device.screens.single().recreate()
+        device.tap("Sign in")
+        assertNull("the sign-in has not waited", device.app.signedInPhone)
+        relay.isDown = false
+        device.until("the new session") { device.app.account.isSignedIn && isOnline() }
+    }
+
+    @Test
     fun `with call waiting only the call that was chosen last is not on hold`() {
         val client = Client(node.url, "bob", callWaiting = true).also(clients::add)
         val telecom = Telecom(device.app, client, CallActivity::class.java) {}
