@@ -58,6 +58,7 @@ bool _processOwnsEngine() {
 final class _Player {
   _Player(this._node) {
     if (_isIos) bob.ios.voipToken = 'voip-token';
+    if (!_isIos) bob.android.runInBackground = (entryPoint) => _process.backgroundEngine.run(entryPoint);
   }
 
   final PushNode _node;
@@ -104,12 +105,18 @@ final class _Player {
         screen.hold(screen.calls.keys.single, step.contains('holds'));
       case 'the next connection fails':
         _process.failingConnections = 1;
+      case 'the network is down' || 'the network returns':
+        _process.isOffline = step.endsWith('down');
+      case 'the decline fails twice':
+        await until(() => _process.lostRequests.where((url) => url.path.contains('/decline')).length >= 2);
+        _endIdleProcess();
       case 'the user answers':
         screen.answer(await _ringing());
         // The plugin's TransparentActivity starts the app's activity.
         if (!_isIos) await _process.openWindow();
       case 'the user declines':
         screen.end(await _ringing());
+        if (!_isIos) await _endProcessAfterDecline();
       case 'the user hangs up':
         await until(() => screen.calls.isNotEmpty);
         screen.end(screen.calls.keys.single);
@@ -142,7 +149,7 @@ final class _Player {
         expect(_signedOut.connection, ConnectionStatus.disconnected);
       case 'the app may sleep':
         await bob.isIdle();
-        await until(() => _isIos || !bob.android.hasService);
+        await until(() => _isIos || !_hasService);
       default:
         await _performWithValue(step);
     }
@@ -212,9 +219,18 @@ final class _Player {
     _kill();
   }
 
-  /// A call that CallKit or Telecom has keeps the process running.
+  bool get _hasService => bob.android.hasService || bob.android.declines > 0;
+
+  /// A call that CallKit or Telecom has keeps the process running, and so does a service.
   void _endIdleProcess() {
+    if (!_isIos && _hasService) return;
     if (!_process.hasWindow && bob.screen.calls.isEmpty) _kill();
+  }
+
+  /// Android leaves the app enough time to call its native code, but not to wait for the network.
+  Future<void> _endProcessAfterDecline() async {
+    await Future<void>.delayed(Duration.zero);
+    _endIdleProcess();
   }
 
   void _kill() {

@@ -307,9 +307,20 @@ void _backgroundTests() {
     await phone.background.handlePush(push());
     expect(phone.system.log, ['incoming alice']);
     expect(phone.system.screen[callUuid]?.ringTime, const Duration(minutes: 1));
+    phone.node.responses['/decline'] = {};
     await phone.background.handleAction(phone.system.end(callUuid));
     expect(phone.node.requests.last, 'POST /decline');
     expect(phone.node.connects, 0);
+  });
+
+  _test('background: a decline that fails is repeated, until the call has expired', (phone) async {
+    await phone.background.handlePush(push());
+    var isOver = false;
+    phone.background.handleAction(phone.system.end(callUuid)).then((_) => isOver = true).ignore();
+    await phone.node.clock.advance(const Duration(seconds: 20));
+    expect((isOver, phone.node.requests.where((request) => request == 'POST /decline').length > 1), (false, true));
+    await phone.node.clock.advance(const Duration(seconds: 20));
+    expect(isOver, true);
   });
 
   _test('background: a push rings until it expires if its link fails', (phone) async {

@@ -332,28 +332,20 @@ test("a call that rings and is declined leaves the audio engine to the app", asy
   assert.deepEqual([w.sent("refuse"), device.engine.available], [true, true]);
 });
 
-for (const networkReturns of [true, false])
-  test(`Android stays awake for a decline until ${networkReturns ? "it arrives" : "the call expires"}`, async (t) => {
-    let isOnline = false;
-    let declines = 0;
-    mock.method(globalThis, "fetch", () => {
-      if (!isOnline) return Promise.reject(new TypeError("offline"));
-      declines++;
-      return Promise.resolve({ ok: true, json: () => Promise.resolve({}) });
-    });
-    const device = newDevice("android", "background");
-    const w = start(t, device);
-    device.push({ ...ring, decline_url: "decline" });
-    await w.after();
-    device.system.end(w.id());
-    await w.after();
-    await w.after(pass(4_000));
-    assert.deepEqual([w.screen(), w.client.calls, device.openTasks, device.service], ["", [], 1, "phoneCall"]);
+test("Android stays awake for a decline only until the call expires", async (t) => {
+  mock.method(globalThis, "fetch", () => Promise.reject(new TypeError("offline")));
+  const device = newDevice("android", "background");
+  const w = start(t, device);
+  device.push({ ...ring, decline_url: "decline" });
+  await w.after();
+  device.system.end(w.id());
+  await w.after();
+  await w.after(pass(4_000));
+  assert.deepEqual([w.screen(), w.client.calls, device.openTasks, device.service], ["", [], 1, "phoneCall"]);
 
-    isOnline = networkReturns;
-    for (let i = 0; i < (networkReturns ? 1 : 15); i++) await w.after(pass(2_000));
-    assert.deepEqual([declines, device.openTasks, device.service], [networkReturns ? 1 : 0, 0, ""]);
-  });
+  for (let i = 0; i < 15; i++) await w.after(pass(2_000));
+  assert.deepEqual([device.openTasks, device.service], [0, ""]);
+});
 
 test("Android 17 is asked once for the local network, without waiting for a login that may need it", async (t) => {
   for (const Version of [36, 37]) {

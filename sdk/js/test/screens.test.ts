@@ -128,6 +128,12 @@ async function newSteps(t: TestContext, os: string): Promise<{ steps: Steps; fin
       app.failsNext = true;
       expectedAlerts++;
     },
+    "the network is down": () => (app.isOffline = true),
+    "the network returns": () => (app.isOffline = false),
+    async "the decline fails twice"() {
+      await until(() => app.lostRequests.filter((url) => url.includes("/decline")).length >= 2);
+      device.idle(10);
+    },
 
     "(\\w+) calls": (user) => call(user, false),
     "(\\w+) calls with video": (user) => call(user, true),

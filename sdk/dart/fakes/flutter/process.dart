@@ -45,7 +45,11 @@ final class FakeEngine {
   }
 
   /// It runs outside the engine's zone, so that it can close a socket that opens after [destroy].
-  Future<ConnectionTask<Socket>> _connect() => _zone.parent!.run(() async {
+  Future<ConnectionTask<Socket>> _connect(Uri url) => _zone.parent!.run(() async {
+    if (_process.isOffline) {
+      _process.lostRequests.add(url);
+      throw const SocketException('the network is down');
+    }
     if (_process.failingConnections > 0) {
       _process.failingConnections--;
       throw const SocketException('the network is unreachable');
@@ -63,7 +67,7 @@ final class _Network extends HttpOverrides {
 
   @override
   HttpClient createHttpClient(SecurityContext? context) =>
-      super.createHttpClient(context)..connectionFactory = (_, _, _) => _engine._connect();
+      super.createHttpClient(context)..connectionFactory = (url, _, _) => _engine._connect(url);
 }
 
 /// The process of an app. A push starts it without a window.
@@ -91,6 +95,10 @@ final class FakeProcess {
 
   /// How many of the next connections fail.
   int failingConnections = 0;
+
+  /// Whether all new connections fail. [lostRequests] has their URLs.
+  bool isOffline = false;
+  final lostRequests = <Uri>[];
 
   /// The engine in which Android's plugins run their background handlers.
   FakeEngine get backgroundEngine => _backgroundEngine ??= FakeEngine(this);

@@ -10,6 +10,12 @@ final class FakeAndroid extends FakeScreen {
   /// Fault: the handler runs only in a process that has registered it.
   Future<void> Function(CallEvent)? backgroundHandler;
 
+  /// Runs [backgroundHandler]. A test that models the process sets it, because the plugin has its own engine for that.
+  Future<void> Function(Future<void> Function() entryPoint) runInBackground = (entryPoint) => entryPoint();
+
+  /// How many declines keep DeclineService running.
+  int declines = 0;
+
   /// Whether the foreground service runs, which keeps the microphone working in the background.
   bool hasService = false;
 
@@ -37,6 +43,7 @@ final class FakeAndroid extends FakeScreen {
   void endProcess() {
     backgroundHandler = null;
     hasService = false;
+    declines = 0;
   }
 
   /// The plugin gives the handle to Telecom as a `tel:` address. This is Android's `EmergencyNumberTracker`.
@@ -48,7 +55,10 @@ final class FakeAndroid extends FakeScreen {
   }
 
   @override
-  void send(CallEvent? event) => listener != null ? super.send(event) : unawaited(backgroundHandler?.call(event!));
+  void send(CallEvent? event) {
+    if (listener != null) return super.send(event);
+    if (backgroundHandler case final handler?) unawaited(runInBackground(() => handler(event!)));
+  }
 
   /// Fault: events have neither `handle` nor `isAccepted`.
   static CallKitParams _inEvent(CallKitParams call) =>
@@ -124,6 +134,7 @@ final class FakeAndroid extends FakeScreen {
   Object? native(String method, Map<String, Object?> arguments) => switch ((method, arguments)) {
     ('hold', {'id': final String id, 'on': final bool on}) => calls[id]?.held = on,
     ('speaker', {'id': final String id, 'on': final bool on}) => calls[id]?.speaker = on,
+    ('declining', {'on': final bool on}) => declines += on ? 1 : -1,
     ('closeFullScreen', _) => showsFullScreen = false,
     ('requestLocalNetwork', _) => hasLocalNetwork = true,
     _ => throw UnsupportedError('$method on Android'),

@@ -54,7 +54,7 @@ export async function installExample(t: TestContext, os: string, url: string, re
         super(address, protocol);
         sockets.push(this);
         self.attempts++;
-        if (self.failsNext) queueMicrotask(() => this.terminate());
+        if (self.failsNext || self.isOffline) queueMicrotask(() => this.terminate());
         self.failsNext = false;
         this.on("message", (data: Buffer) => (self.isRegistered ||= "pushAnswer" in JSON.parse(data.toString())));
       }
@@ -66,13 +66,20 @@ export async function installExample(t: TestContext, os: string, url: string, re
       }
     }
 
+    const request = (...args: Parameters<typeof fetch>) => {
+      if (!self.isOffline) return fetch(...args);
+      self.lostRequests.push(args[0] as string);
+      return Promise.reject(new TypeError("the network is down"));
+    };
+
     example = runInNewContext(`${code}; example`, {
       __DEV__: false,
       require: (name: string) => packages[name],
       process: { env: { EXPO_PUBLIC_URL: url, EXPO_PUBLIC_PUSH: registration && "1" } },
       setTimeout: (fire: () => void, ms: number) => [...timers.add({ at: performance.now() + ms, fire })].at(-1),
       clearTimeout: timers.delete.bind(timers),
-      fetch: (...args: Parameters<typeof fetch>) => fetch(...args).finally(() => destroyed && new Promise(() => null)),
+      fetch: (...args: Parameters<typeof fetch>) =>
+        request(...args).finally(() => destroyed && new Promise(() => null)),
       AbortController,
       WebSocket: Socket,
     }) as typeof example;
@@ -108,6 +115,9 @@ export async function installExample(t: TestContext, os: string, url: string, re
     /** The number of connections that the app has begun. */
     attempts: 0,
     failsNext: false,
+    /** Whether all new connections and requests fail. `lostRequests` has the URLs of the requests. */
+    isOffline: false,
+    lostRequests: [] as string[],
     isRegistered: false,
   };
   return self;

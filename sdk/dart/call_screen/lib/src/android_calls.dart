@@ -9,7 +9,15 @@ import 'plugin_calls.dart';
 /// The plugin calls this in an isolate of its own while the main isolate does not listen.
 @pragma('vm:entry-point')
 Future<void> onBackgroundEvent(CallEvent event) async {
-  if (event is CallEventActionCallDecline) await Push.parse(readCall(event.callKitParams).push).decline();
+  if (event is! CallEventActionCallDecline) return;
+  // The call has left Telecom, so only our service keeps Android from freezing the process between the attempts.
+  callNative('declining', {'on': true}).ignore();
+  try {
+    final call = readCall(event.callKitParams);
+    await BackgroundCalls(AndroidCalls()).handleAction((kind: SystemActionKind.end, call: call));
+  } finally {
+    await callNative('declining', {'on': false});
+  }
 }
 
 /// Telecom, with the plugin's notifications and its foreground service.

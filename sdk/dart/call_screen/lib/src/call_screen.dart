@@ -48,8 +48,8 @@ final class CallScreen {
     await BackgroundCalls(AndroidCalls(), user: user).handlePush(data);
   }
 
-  /// Asks Android's user to allow notifications, and since Android 17 the local network, which a call within one Wi-Fi
-  /// needs. It opens the settings if the app may not ring over the lock screen.
+  /// Asks Android's user to allow notifications, and the local network if both the phone and the app's target are
+  /// Android 17 or later. It opens the settings if the app may not ring over the lock screen.
   static Future<void> requestPermissions() async {
     if (_isIos) return;
     await callNative('requestLocalNetwork');

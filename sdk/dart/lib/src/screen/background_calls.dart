@@ -1,3 +1,5 @@
+import 'dart:async';
+
 import '../platform/clock.dart';
 import '../platform/network.dart';
 import '../push.dart';
@@ -10,12 +12,19 @@ import 'system_calls.dart';
 /// calls. An answer starts the app, whose `CallCoordinator` takes the call over from the screen.
 final class BackgroundCalls {
   /// If [user] is set, a push for another user does not ring, and removes that user's registration.
-  BackgroundCalls(this._system, {this.user, Network? network, Clock? clock}) : _network = network, _clock = clock;
+  BackgroundCalls(this._system, {this.user, Network? network, Clock? clock})
+    : _network = network,
+      _clock = clock ?? Clock.system();
+
+  static const _retryPause = Duration(seconds: 2);
+
+  /// Android stops a background service after about this time.
+  static const _maxDeclineTime = Duration(minutes: 1);
 
   final SystemCalls _system;
   final String? user;
   final Network? _network;
-  final Clock? _clock;
+  final Clock _clock;
 
   /// Rings, stops ringing or shows a missed call. It waits 4 seconds at most for a node, and ignores foreign data.
   Future<void> handlePush(Map<Object?, Object?> data) async {
@@ -29,8 +38,18 @@ final class BackgroundCalls {
   }
 
   /// Declines a call that the user has ended on the screen without answering it.
+  ///
+  /// It retries until the call expires, for a minute at most. Keep the process alive until it returns.
   Future<void> handleAction(SystemAction action) async {
-    if (action.kind == SystemActionKind.end && !action.call.answered) await _parse(action.call.push).decline();
+    if (action.kind != SystemActionKind.end || action.call.answered) return;
+    final push = _parse(action.call.push);
+    if (!push.data.containsKey('decline_url')) return;
+    final deadline = _clock.elapsed + (push.ringTime < _maxDeclineTime ? push.ringTime : _maxDeclineTime);
+    while (!await push.decline() && _clock.elapsed < deadline) {
+      final pause = Completer<void>();
+      _clock.timer(_retryPause, pause.complete);
+      await pause.future;
+    }
   }
 
   Future<void> _ring(Push push) async {

@@ -12,7 +12,7 @@ import java.util.concurrent.CompletableFuture
  * - Android lowers the priority of pushes that show nothing. So a ring is shown before [onPush] returns, and a ring
  *   whose call is over becomes a missed call.
  * - An app may start a foreground service from the background only right after a push. So the service starts in
- *   [onPush], and runs until the last call has ended and its decline is sent.
+ *   [onPush], and runs until the last call has ended and its decline has arrived or expired.
  * - Android refuses the service if it has lowered the priority of the push. The call still rings, because Telecom keeps
  *   the process running. The service is started again when the user answers, declines or opens the app.
  * - Telecom allows 5 s for its callbacks. So [answer] and [end] return at once, also without a connection, and a call
@@ -58,6 +58,9 @@ public class CallCoordinator(private val client: Client, private val system: Sys
     private var registration: PushRegistration? = null
     private var registered = false
     private var awake = false
+
+    /** The number of calls that have ended, and whose decline is still retried. */
+    private var declines = 0
 
     init {
         client.suspend()
@@ -210,7 +213,20 @@ public class CallCoordinator(private val client: Client, private val system: Sys
 
     private fun forget(entry: Entry) {
         entries.remove(entry.call.key)
-        if (entries.isNotEmpty() || !awake) return
+        val loop = client.loop
+        val declining = loop.read { entry.call.invitation.record.declining } ?: return sleepIfIdle()
+        declines++
+        loop.future { declining.await() }.thenRunAsync({ declineEnded() }, loop.listeners)
+    }
+
+    @Synchronized
+    private fun declineEnded() {
+        declines--
+        logFailure("SystemCalls", ::sleepIfIdle)
+    }
+
+    private fun sleepIfIdle() {
+        if (entries.isNotEmpty() || declines > 0 || !awake) return
         awake = false
         system.keepAwake(false)
     }

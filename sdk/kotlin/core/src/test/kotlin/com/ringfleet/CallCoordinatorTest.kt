@@ -125,6 +125,26 @@ class CallCoordinatorTest {
     }
 
     @Test
+    fun `a decline that fails keeps the app awake until a retry arrives`() {
+        system.push(coordinator, ringPush())
+        coordinator.end(ID)
+        system.advance(7_000)
+        assertTrue(system.awake)
+        world.respond("{}")
+        system.assertIdle()
+    }
+
+    @Test
+    fun `a decline that never arrives lets the app sleep after the call has expired`() {
+        system.push(coordinator, ringPush())
+        coordinator.end(ID)
+        system.advance(25_000)
+        assertTrue(system.awake)
+        system.advance(11_000)
+        system.assertIdle()
+    }
+
+    @Test
     fun `a stale ring becomes one missed call, although its close and a copy follow`() {
         system.push(coordinator, ringPush())
         world.respond("""{"valid":false,"reason":"CALLER_CANCELED"}""")

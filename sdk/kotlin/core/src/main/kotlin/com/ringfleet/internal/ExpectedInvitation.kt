@@ -34,7 +34,13 @@ internal class ExpectedInvitation(private val record: Record, private val push: 
         val url = push.declineUrl?.let { if (busy) "$it${if ('?' in it) '&' else '?'}busy=true" else it }
         request("POST", url, record.machine.response) { status ->
             end(Phase.REFUSED, if (busy) "CALLEE_BUSY" else "")
-            if (status == null && url != null && timers.now < record.deadline) loop.after(POLL_MS, ::decline)
+            if (status == null && url != null && timers.now < record.deadline) {
+                record.declining = record.declining ?: Promise(loop)
+                loop.after(POLL_MS, ::decline)
+            } else {
+                record.declining?.resolve(Unit)
+                record.declining = null
+            }
         }
     }
 

@@ -103,6 +103,9 @@ internal class Record(
 
     /** Set while only a push has announced the invitation. Meanwhile nothing about it is sent on the connection. */
     var expected: ExpectedInvitation? = null
+
+    /** Set while a decline by the push's link is retried, which outlasts the invitation. */
+    var declining: Promise<Unit>? = null
     var group: Group? = null
     var call: LiveCall? = null
 

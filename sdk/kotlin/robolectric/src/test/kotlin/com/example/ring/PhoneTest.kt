@@ -70,9 +70,10 @@ abstract class PhoneTest {
         firebase { onNewToken("fcm-token") }
     }
 
-    fun deliverPush() {
+    fun deliverPush(relay: Relay? = null) {
         device.until("a push") { node.pushes.isNotEmpty() }
-        val extras = Bundle().apply { node.pushes.remove().forEach(::putString) }
+        val extras = Bundle()
+        node.pushes.remove().forEach { (name, value) -> extras.putString(name, relay?.reroute(value) ?: value) }
         device.startProcess()
         firebase { onMessageReceived(RemoteMessage(extras)) }
         device.settle()

@@ -16,6 +16,7 @@ import java.io.File
 import java.time.Duration
 import org.junit.After
 import org.junit.Assert.assertFalse
+import org.junit.Assert.assertNotNull
 import org.junit.Test
 import org.junit.runner.RunWith
 import org.robolectric.ParameterizedRobolectricTestRunner
@@ -66,7 +67,7 @@ class ScreensTest(private val name: String, private val lines: List<String>) : P
             killIfIdle()
         }
         step("the push arrives") {
-            deliverPush()
+            deliverPush(relay)
             acceptInTelecom()
         }
         step("(\\d+) seconds pass") {
@@ -78,6 +79,14 @@ class ScreensTest(private val name: String, private val lines: List<String>) : P
         step("the system holds the call") { checkNotNull(connection).onHold() }
         step("the system resumes the call") { checkNotNull(connection).onUnhold() }
         step("the next connection fails") { relay.failsNext.set(true) }
+        step("the network is down") { relay.isDown = true }
+        step("the network returns") { relay.isDown = false }
+        step("the decline fails twice") {
+            device.until("two requests") { relay.lostRequests.count { line -> "/decline" in line } >= 2 }
+            device.settle()
+            killIfIdle()
+            assertNotNull("Android has ended the process", device.app.phone)
+        }
     }
 
     private fun addActions() {

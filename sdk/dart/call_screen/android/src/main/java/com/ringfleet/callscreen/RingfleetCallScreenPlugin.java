@@ -88,6 +88,7 @@ public final class RingfleetCallScreenPlugin implements FlutterPlugin, ActivityA
             case "speaker" -> setSpeaker(connection, on);
             case "keepDisplayOn" -> keepDisplayOn(on);
             case "closeFullScreen" -> closeFullScreen();
+            case "declining" -> DeclineService.setDeclining(context, on);
             case "requestLocalNetwork" -> {
                 requestLocalNetwork(result);
                 return;
@@ -118,6 +119,7 @@ public final class RingfleetCallScreenPlugin implements FlutterPlugin, ActivityA
     /** The result waits for the user, because Android cancels a second request while it shows the first. */
     private void requestLocalNetwork(MethodChannel.Result result) {
         boolean isMissing = Build.VERSION.SDK_INT >= ANDROID_17
+                && context.getApplicationInfo().targetSdkVersion >= ANDROID_17
                 && context.checkSelfPermission(LOCAL_NETWORK) != PackageManager.PERMISSION_GRANTED;
         if (!isMissing || activity == null || permissionResult != null) {
             result.success(null);
