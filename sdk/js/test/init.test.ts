@@ -277,11 +277,12 @@ test("a restart needs no authority, and keeps the call and the history", async (
   );
 });
 
-test("packets that are lost in one direction are blamed on that stream", async () => {
+test("packets that are lost in one direction are blamed on that stream", async (t) => {
   const [alice, bob] = pages as [Page, Page];
   await startCall(false);
   for (const page of pages) await page.waitForFunction("reports > 0");
   filterOutgoing("alice", "meta l4proto udp numgen inc mod 10 < 3 drop;");
+  t.after(() => filterOutgoing("alice", "")); // the next test would lose its DNS queries
   await alice.waitForFunction('call.qualityReason === "outgoing-loss"');
   await bob.waitForFunction('call.qualityReason === "incoming-loss"');
   assert.deepEqual(await warnings(), [["outgoing-loss"], ["incoming-loss"]]);
