@@ -303,8 +303,8 @@ void _interfaceTests() {
     expect([await client.setLog(0, 0, ''), await client.login(null, 'results'), await client.logout()].length, 3);
     await client.destroy();
     final message = v11.AgoraRtmMessage.fromText('hi')
-      ..ts = 5
-      ..offline = true;
+      ..serverReceivedTs = 5
+      ..isOfflineMessage = true;
     expect('$message', '{text: hi, ts: 5, offline: true}');
     expect('${v11.AgoraRtmLocalInvitation('bob')}'.startsWith('{calleeId: bob, content: null'), true);
   });

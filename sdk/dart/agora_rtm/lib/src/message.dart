@@ -32,10 +32,7 @@ class RtmMessage {
   bool? isOfflineMessage;
 
   int get ts => serverReceivedTs ?? 0;
-  set ts(int value) => serverReceivedTs = value;
-
   bool get offline => isOfflineMessage ?? false;
-  set offline(bool value) => isOfflineMessage = value;
 
   Map<String, dynamic> toJson() => {
     'text': text,
