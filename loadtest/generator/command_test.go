@@ -171,7 +171,7 @@ func TestHelp(t *testing.T) {
 		t.Errorf("the help begins with %d flags: most are seldom needed", n)
 	}
 	for _, name := range seldom {
-		if !strings.Contains(rarely, "\n  -"+name) {
+		if !strings.Contains(rarely, "\n  --"+name) {
 			t.Errorf("there is no --%s", name)
 		}
 	}

@@ -19,12 +19,12 @@ const (
 	otherOutcome   limit = "guarantees.md: The same outcome on both sides of a call that was not accepted"
 	lateAnswer     limit = "guarantees.md: An immediate answer after the loss of a node"
 	secondEnded    limit = "backends/events.md: One `ended` for each invitation"
-	lostQueue      limit = "backends/events.md: A lost or stopped node"
-	lostGroup      limit = "backends/events.md: When `group_ended` is missing"
-	pushInProgress limit = "operators/push.md: A push in progress"
-	retryAtRejoin  limit = "operators/push.md: A retry while a node returns"
-	unknownClose   limit = "operators/push.md: A close that no node knows of"
-	lostState      limit = "operators/push.md: The loss of all replicas"
+	lostQueue      limit = "backends/events.md: One node may be lost"
+	lostGroup      limit = "races.md: `group_ended` is missing"
+	pushInProgress limit = "races.md: A push in progress"
+	retryAtRejoin  limit = "races.md: A retry while a node returns"
+	unknownClose   limit = "races.md: A close that no node knows of"
+	lostState      limit = "races.md: The loss of all replicas"
 )
 
 // limitOf returns the limit for an excuse of the load generator, or "" if the manual publishes none.
