@@ -1,7 +1,7 @@
 /** Writes dist/: ES modules, CommonJS, each with its types, and bundles for script tags. */
 
 import { execFileSync } from "node:child_process";
-import { copyFileSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { posix, sep } from "node:path";
 import { fileURLToPath } from "node:url";
 import { build } from "esbuild";
@@ -26,7 +26,6 @@ function flatten(dir) {
   for (const path of paths) if (!posix.extname(path)) rmSync(`${dir}/${path}`, { recursive: true });
 }
 
-copyFileSync(`${root}../../LICENSE`, `${root}LICENSE`); // npm packs a file of this name
 rmSync(`${root}dist`, { recursive: true, force: true });
 for (const [name, ...options] of [
   ["esm", "--module", "ES2022", "--moduleResolution", "bundler", "--skipLibCheck"],

@@ -94,8 +94,6 @@ export interface RtmClientEvents {
   MessageFromPeer: (message: RtmMessage, peerId: string, properties: ReceivedMessageProperties) => void;
   /** The first state of subscribed users, and each change within about 5 s. No user is ever `UNREACHABLE`. */
   PeersOnlineStatusChanged: (status: Record<string, RtmStatusCode.PeerOnlineState>) => void;
-  /** Never fires, because ringfleet has no proxy. */
-  FallbackProxyConnected: () => void;
 }
 
 /* eslint-disable-next-line @typescript-eslint/no-namespace -- applications write RtmEvents.RtmClientEvents */
