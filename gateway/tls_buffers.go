@@ -45,12 +45,13 @@ func lendBuffer(c *tls.Conn, scratch []byte, read func()) {
 		return
 	}
 	raw, plain, hand := connRecords.of(c), connPlaintext.of(c), connHandshake.of(c)
-	lent := raw.Len() == 0 && plain.Len() == 0
+	allRead := func() bool { return raw.Len() == 0 && plain.Len() == 0 }
+	lent := allRead()
 	if lent {
 		*raw = *bytes.NewBuffer(scratch[:0])
 	}
 	read()
-	if lent || raw.Len() == 0 && plain.Len() == 0 {
+	if lent || allRead() {
 		unread := make([]byte, plain.Len())
 		_, _ = plain.Read(unread) // fails only if nothing is unread
 		plain.Reset(unread)

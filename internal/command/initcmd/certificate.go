@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
-	"path/filepath"
 
 	"github.com/ringfleet/ringfleet/internal/command/flagset"
 	"github.com/ringfleet/ringfleet/internal/files/textfile"
@@ -16,15 +15,16 @@ func (c *Command) UsesACME() bool { return c.Cert == "" && !c.BehindProxy }
 
 // resolveCertificate returns the mistakes in the flags that say where the certificate comes from.
 func (c *Command) resolveCertificate() error {
+	hasACMEFlags := c.AccountID != "" || c.Authority != acme.LetsEncrypt
 	switch {
 	case (c.Cert == "") != (c.Key == ""):
 		return errors.New("--cert and --key: want both, or none")
-	case (c.AccountID == "") != (c.AccountSecret == ""):
+	case (c.AccountID == "") != (c.AccountSecretFile == ""):
 		return errors.New("--acme-account-id and --acme-account-secret-file: want both, or none")
-	case !c.UsesACME() && (c.AccountID != "" || c.Authority != acme.LetsEncrypt):
+	case hasACMEFlags && !c.UsesACME():
 		return errors.New("the flags for ACME have no effect with --cert or --behind-proxy: remove them")
-	case c.AccountSecret != "":
-		_, err := acme.ReadAccountSecret(c.AccountSecret)
+	case c.AccountSecretFile != "":
+		_, err := acme.ReadAccountSecret(c.AccountSecretFile)
 		return flagset.Named("--acme-account-secret-file", err)
 	case c.Cert != "":
 		return c.checkOwnCertificate()
@@ -48,8 +48,8 @@ func (c *Command) checkOwnCertificate() error {
 
 // makePlain makes a path absolute, and checks that it needs no quoting.
 func makePlain(flag string, path *string) error {
-	absolute, err := filepath.Abs(*path)
-	if err != nil || !plainPath.MatchString(absolute) {
+	absolute, isPlain := plainAbsolute(*path)
+	if !isPlain {
 		return fmt.Errorf("%s %q: want a whole path that has only letters, digits and /._@+-", flag, *path)
 	}
 	*path = absolute
@@ -64,7 +64,7 @@ func (c *Command) copyCertificate(f *folder) (different []string) {
 			different = append(different, name)
 		}
 	}
-	add("node/acme-account-secret", c.AccountSecret)
+	add("node/acme-account-secret", c.AccountSecretFile)
 	if !c.BehindProxy {
 		add("node/cert.pem", c.Cert)
 		add("node/cert-key.pem", c.Key)

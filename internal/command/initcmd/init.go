@@ -47,7 +47,7 @@ var plainPath = regexp.MustCompile(`^[\pL\pN/._@+-]+$`)
 // Command has the flags of the command. Its exported fields are the data of the templates.
 type Command struct {
 	Domain, Email, Origins, Authority string
-	AccountID, AccountSecret          string // of an external account binding; the second is a file
+	AccountID, AccountSecretFile      string // of an external account binding
 	Cert, Key                         string // files
 	BehindProxy                       bool
 	PublicIP                          string
@@ -67,7 +67,7 @@ func (c *Command) Register(f *flag.FlagSet) string {
 		"comma-separated `origins` of the web pages that may connect with a token, such as https://app.example.com")
 	f.StringVar(&c.Authority, "acme-url", acme.LetsEncrypt, "`URL` of the certificate authority's ACME directory")
 	f.StringVar(&c.AccountID, "acme-account-id", "", "key `id` of an external account binding, if the authority needs one")
-	f.StringVar(&c.AccountSecret, "acme-account-secret-file", "", "`file` with the HMAC key of acme-account-id")
+	f.StringVar(&c.AccountSecretFile, "acme-account-secret-file", "", "`file` with the HMAC key of acme-account-id")
 	f.StringVar(&c.Cert, "cert", "", "PEM `file` with your own certificate and its chain, in place of ACME")
 	f.StringVar(&c.Key, "key", "", "PEM `file` with the key of cert")
 	f.BoolVar(&c.BehindProxy, "behind-proxy", false,
@@ -97,8 +97,8 @@ func (c *Command) Resolve() (err error) {
 		errs = append(errs, flagset.Named("--origins", gateway.CheckOrigin(origin)))
 	}
 	c.Origins = strings.Join(origins, ",")
-	path, err := filepath.Abs(c.Folder)
-	if err != nil || c.Folder == "" || !plainPath.MatchString(path) {
+	path, isPlain := plainAbsolute(c.Folder)
+	if !isPlain || c.Folder == "" {
 		errs = append(errs, fmt.Errorf("--folder %q: want a folder whose whole path has only letters, digits and /._@+-",
 			c.Folder))
 	}
@@ -108,6 +108,12 @@ func (c *Command) Resolve() (err error) {
 		c.Program, c.MustInstall = usualProgram, true
 	}
 	return errors.Join(errs...)
+}
+
+// plainAbsolute returns the absolute form of a path, and whether that needs no quoting.
+func plainAbsolute(path string) (string, bool) {
+	absolute, err := filepath.Abs(path)
+	return absolute, err == nil && plainPath.MatchString(absolute)
 }
 
 func (c *Command) resolvePublicIPs() error {

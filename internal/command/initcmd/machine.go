@@ -17,15 +17,18 @@ import (
 
 // This file looks at what the machine already has.
 
-// The usual ports. If another program has one of those on loopback, the node gets the next free port.
+// The ports that other machines connect to.
 const (
-	httpsPort      = 443
-	relayPort      = 3478
-	publicAPIPort  = 9190
-	usualAdminPort = 9090
-	// Behind a proxy:
-	usualClientPort = 8080
-	usualAPIPort    = 9191
+	httpsPort     = 443
+	relayPort     = 3478
+	publicAPIPort = 9190
+)
+
+// The ports on loopback. If another program has one of them, the node gets the next free port.
+const (
+	usualAdminPort  = 9090
+	usualClientPort = 8080 // only behind a proxy
+	usualAPIPort    = 9191 // only behind a proxy
 )
 
 // Ports has the ports that the node uses on loopback.

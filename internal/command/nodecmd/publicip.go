@@ -27,6 +27,15 @@ var errUnreachable = errors.New("devices cannot reach that address, which is pro
 // lookupFunc is the type of [net.Resolver.LookupNetIP].
 type lookupFunc func(ctx context.Context, network, host string) ([]netip.Addr, error)
 
+// addresses returns the addresses of a name. IPv4 addresses have their short form.
+func (lookup lookupFunc) addresses(ctx context.Context, host string) ([]netip.Addr, error) {
+	resolved, err := lookup(ctx, "ip", host)
+	for i, ip := range resolved {
+		resolved[i] = ip.Unmap()
+	}
+	return resolved, err
+}
+
 // findPublicIPs returns the default of relay-public-ip.
 func findPublicIPs(ctx context.Context, host string, log *slog.Logger) ([]netip.Addr, error) {
 	if host == "localhost" {
@@ -71,10 +80,7 @@ func resolvePublicIPs(
 ) ([]netip.Addr, error) {
 	ctx, cancel := context.WithTimeout(ctx, lookupTimeout)
 	defer cancel()
-	resolved, lookupErr := lookup(ctx, "ip", host)
-	for i, ip := range resolved {
-		resolved[i] = ip.Unmap()
-	}
+	resolved, lookupErr := lookup.addresses(ctx, host)
 	ips, err := choosePublicIPs(resolved, interfaces)
 	private := selectIPs(selectIPs(interfaces, netip.Addr.Is4), netip.Addr.IsPrivate)
 	if errors.Is(err, errUnreachable) && lookupErr == nil && len(private) > 0 {
@@ -100,10 +106,7 @@ func watchRecord(ctx context.Context, lookup lookupFunc, host string, used []net
 			return
 		case <-time.After(recordInterval):
 		}
-		resolved, _ := lookup(ctx, "ip", host) // a resolver that fails says nothing about the record
-		for i, ip := range resolved {
-			resolved[i] = ip.Unmap()
-		}
+		resolved, _ := lookup.addresses(ctx, host) // a resolver that fails says nothing about the record
 		public := selectIPs(resolved, ipaddr.IsPublic)
 		isGone := func(ip netip.Addr) bool { return !slices.Contains(resolved, ip) }
 		if len(public) > 0 && slices.ContainsFunc(used, isGone) {

@@ -34,6 +34,7 @@ func (inv *invitationActor) onCorrection(e *event, now time.Time) {
 		return
 	}
 	inv.abandon(ended)
-	inv.end, inv.seen, inv.chosen = e, nil, false
+	inv.end = e
+	inv.seen, inv.chosen = nil, false
 	inv.ownership = ownership{stage: correcting, moved: true}
 }

@@ -51,8 +51,8 @@ type (
 //
 //	sending → awaitingCheck → asking → sending
 //
-// It returns to awaitingCheck if this node is cut off or was paused, or if a lost node has written again. A claim begins
-// asking anew. An actor that has decided to abandon the state is sending, too, but has no targets.
+// It returns to awaitingCheck if this node is cut off or was paused, or if a lost node has written again. After a claim
+// the actor asks again. An actor that has abandoned the state is also in the stage sending, but has no targets.
 type stage int
 
 const (

@@ -50,7 +50,7 @@ struct Scenario: CustomTestStringConvertible {
 /// An iPhone, and Ann's plain client.
 @MainActor
 private final class World {
-    /// What exists while the app's process runs.
+    /// The objects of the app's running process.
     private struct Process {
         let client: Client
         let engine: WebRTCEngine
