@@ -2,6 +2,7 @@ package call
 
 import (
 	"cmp"
+	"slices"
 	"time"
 
 	"github.com/ringfleet/ringfleet/internal/call/ticket"
@@ -275,8 +276,11 @@ func (l *leg) awaitsLostUntil(s *Step) (until Time) {
 	return until
 }
 
-// mayCorrectLater reports whether the return of a missing device would lengthen the estimate for this leg's user.
+// mayCorrectLater reports whether the return of a missing device would lengthen an estimate for this leg's user.
 func (l *leg) mayCorrectLater(now Time) bool {
+	if slices.ContainsFunc(l.earlierLegs(), func(e *leg) bool { return e.mayCorrectLater(now) }) {
+		return true
+	}
 	return l.ownEvent().Grade == Estimate && l.measure(now, l.user()).awaitsReturn
 }
 

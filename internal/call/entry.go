@@ -184,6 +184,8 @@ func (l *leg) register(s *Step) bool {
 			l.dismiss(s)
 			return false
 		}
+		other.emit(s)
+		l.keepEstimates(other)
 		other.dismiss(s)
 		h.remove(s, other)
 	}

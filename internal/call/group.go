@@ -266,6 +266,7 @@ func (l *leg) advanceGroup(s *Step) {
 		}
 	}
 	l.reviseTallies(s.Now)
+	l.correctEarlierStays(s)
 	l.askConsent(s)
 }
 

@@ -63,7 +63,11 @@ func (h *Home) joinHere(s *Step, known *leg, r *invitation.Leg) (*leg, invitatio
 	if known.leavesJoinToOthers() {
 		known.emit(s)
 		h.remove(s, known)
-		return h.open(s, r), ""
+		l := h.open(s, r)
+		if l != nil {
+			l.keepEstimates(known)
+		}
+		return l, ""
 	}
 	switch {
 	case known.stage.seated() && !known.joinable():

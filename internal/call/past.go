@@ -20,6 +20,8 @@ type past struct {
 	spans       []span
 	// unsure is set if a device was missing when a span was replaced. Its return can raise the tallies.
 	unsure bool
+	// earlierLegs had this user's earlier stays, whose events can still be corrected; see earlier_stay.go.
+	earlierLegs []*leg
 }
 
 // replaced is the user of each past span. It is not a valid id.
@@ -81,7 +83,12 @@ func (l *leg) reviseTallies(now Time) {
 	if l.raiseTallies(l.timeline(now, nil), until) {
 		l.changed()
 	}
-	missing := func(p *peer) bool { return p.holdsSeat() && !p.connected(now) }
+	missing := func(p *peer) bool {
+		if p.status == ticket.Lost { // its device can still return, and say how long it has talked
+			return true
+		}
+		return p.holdsSeat() && !p.connected(now)
+	}
 	g.unsure = l.link.awayAt != 0 || l.anyPeer(missing)
 }
 

@@ -50,15 +50,13 @@ func (l *leg) measure(now Time, subject invitation.User) record {
 	r := record{talk: sum.Talk, until: finish.until, claimed: sum.Talk, media: t.mediaResult(of)}
 	if finish.until < of.earlier.Until-tolerance { // the last talk was with a stay that only the tally knows
 		r.exact = r.talk > 0 && !sum.Rough
+		r.settled = of.settled && of.earlier.Until >= of.until-tolerance
 	} else {
 		r.claimed += finish.claimsUntil - finish.until
 		r.exact = finish.exact && !sum.Rough
 		r.settled = finish.settled && finish.until >= of.until-tolerance
 	}
-	if finish.heardUntil > of.earlier.Until {
-		first := of.firstTally()
-		r.heard = first.Talk + t.overlap(first.Until, finish.heardUntil, 0)
-	}
+	r.heard = t.heardTalk(of, finish.heardUntil)
 	if len(t) > 2 {
 		r.allowForMissing(t, of)
 	}
@@ -68,6 +66,21 @@ func (l *leg) measure(now Time, subject invitation.User) record {
 		r.claimed = max(r.claimed, t.longestStay(of))
 	}
 	return r
+}
+
+// heardTalk returns the part of a subject's talk time up to which two devices had media. until is that moment according
+// to the spans.
+func (t timeline) heardTalk(of *span, until time.Duration) time.Duration {
+	if until > of.earlier.Until {
+		first := of.firstTally()
+		return first.Talk + t.overlap(first.Until, until, 0)
+	}
+	if of.user == everybody {
+		return 0
+	}
+	// The media has stopped within the tally. This home may lack the span of the other device, but it has its word.
+	until = max(until, min(of.heardUntil, of.vouchedUntil))
+	return t.talkUntil(of, min(until, of.earlier.Until)).Talk
 }
 
 // allowForMissing adds the time in the middle of a subject that counts only if a missing device returns. Another device

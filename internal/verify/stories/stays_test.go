@@ -153,3 +153,92 @@ func TestTheRingOfAGuestIsNoTimeAfterAllNodesWereLost(t *testing.T) {
 		}
 	}
 }
+
+// benIsSilentWhileAnnLeaves begins the stories in which Ann's first stay of 80 s has an estimate of 26 s.
+const benIsSilentWhileAnnLeaves = `
+	 6s ben dials ann
+	 9s ann answers ben
+	43s ben falls-silent
+	86s ann adds cat
+	87s cat answers ann
+	89s ann hangs-up
+	91s cat adds ann
+`
+
+func TestALostMemberWhoReturnsCorrectsAStayWhoseUserHasEnteredAgain(t *testing.T) {
+	p := script(t, benIsSilentWhileAnnLeaves+`
+		 99s ann answers cat
+		236s ben reconnects
+		242s ann hangs-up
+	`)
+	p.wantMemberLeft("ann", "80 s of 80 s", "143 s of 143 s")
+	p.wantMemberLeft("ben", "80 s of 80 s")
+	p.wantCallEnded("HUNG_UP 223 s estimated")
+}
+
+func TestALostMemberWhoHasHungUpOfflineGetsACorrection(t *testing.T) {
+	p := script(t, benIsSilentWhileAnnLeaves+`
+		 92s ben hangs-up
+		 99s ann answers cat
+		236s ben reconnects
+		242s ann hangs-up
+	`)
+	p.wantMemberLeft("ann", "80 s of 80 s", "143 s of 143 s")
+	p.wantMemberLeft("ben", "80 s of 80 s")
+	p.wantHistory("ben", "80 s estimated media connected")
+	p.wantCallEnded("HUNG_UP 223 s estimated")
+}
+
+func TestAStayIsCorrectedAfterTwoFurtherStays(t *testing.T) {
+	p := script(t, benIsSilentWhileAnnLeaves+`
+		 99s ann answers cat
+		100s cat adds dan
+		101s dan answers cat
+		105s ann hangs-up
+		110s cat adds ann
+		111s ann answers cat
+		115s ann hangs-up
+		125s ben reconnects
+		200s ben hangs-up
+		210s cat hangs-up
+	`)
+	p.wantMemberLeft("ann", "80 s of 80 s", "6 s of 6 s", "4 s of 4 s")
+}
+
+func TestAStayIsCorrectedAfterItsUserHasJoinedAnOpenCallAgain(t *testing.T) {
+	p := script(t, `
+		  0s ann opens ben cat dan
+		  1s ben answers ann
+		  2s cat declines ann
+		  2s dan declines ann
+		 10s ben disconnects
+		100s cat joins
+		101s dan joins
+		110s ann hangs-up
+		120s ann joins
+		130s ben reconnects
+		140s ann hangs-up
+		150s ben hangs-up
+		160s cat hangs-up
+	`)
+	p.wantMemberLeft("ann", "109 s of 109 s", "20 s of 20 s")
+}
+
+// Ben has talked only in Ann's first stay, which his home knows only from a tally when he returns.
+func TestAMemberWhoseTalkIsOnlyInATallyGetsACorrection(t *testing.T) {
+	p := script(t, `
+		  6s ben dials ann
+		  9s ann answers ben
+		 43s ben falls-silent
+		 85s ann adds cat
+		 86s ben hangs-up
+		 95s cat answers ann
+		 99s ann hangs-up
+		101s cat adds ann
+		105s ann answers cat
+		236s ben reconnects
+		242s ann hangs-up
+	`)
+	p.wantMemberLeft("ann", "81 s of 90 s", "137 s of 137 s")
+	p.wantMemberLeft("ben", "77 s of 77 s")
+}
