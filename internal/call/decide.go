@@ -111,8 +111,11 @@ func (l *leg) alone(now Time) bool {
 }
 
 // othersGoOn reports whether the call can continue without this leg's user, because two others are in it or on their
-// way.
+// way. Once the call has gone on, one connected member is enough: this home no longer learns who rings or enters.
 func (l *leg) othersGoOn(now Time) bool {
+	if l.finale.wentOn && l.anyConnected(now) {
+		return true
+	}
 	users := l.countPeers((*peer).holdsSeat)
 	var guest invitation.User
 	l.eachAwaited(now, func(a awaited) {
@@ -124,6 +127,14 @@ func (l *leg) othersGoOn(now Time) bool {
 		}
 	})
 	return users > 1
+}
+
+// noteWentOn notes that the call goes on after this leg has ended.
+func (l *leg) noteWentOn(now Time) {
+	knowsEnd := func(p *peer) bool { return p.connected(now) && p.acked }
+	if l.anyPeer(knowsEnd) && l.othersGoOn(now) {
+		l.finale.wentOn = true
+	}
 }
 
 // callOver reports whether this leg has ended, and the whole call has ended with it or since.

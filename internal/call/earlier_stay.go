@@ -8,7 +8,7 @@ import (
 
 // A user can enter a call again while the event of the earlier stay is an estimate that waits for a missing device. The
 // other homes then talk only to the new leg. So the new leg keeps the earlier leg, and passes on what it learns about
-// the other seats. The earlier leg gets no other input, and its only effect is the correction.
+// the other seats. The earlier leg gets no other input, and its only event is the correction.
 
 // maxEarlierLegs bounds the earlier legs that a leg keeps. The oldest leg gives way, and its estimate stands.
 const maxEarlierLegs = 4
@@ -39,12 +39,25 @@ func (l *leg) correctEarlierStays(s *Step) {
 		if s.reached(earlier.forgetAt(s)) || !earlier.charter().Same(l.charter()) {
 			return true
 		}
+		l.inheritSpan(earlier)
 		earlier.copySeats(s.Now, l)
 		if s.reached(earlier.ownLeftAt(s.Now)) {
 			earlier.emitOwnLeft(s)
 		}
 		return earlier.group.event.Grade == Final
 	})
+}
+
+// inheritSpan adds the span of an earlier stay to the past spans, so that this home can revise the tallies, too. A
+// returning device may know no other member. The span needs this seat's clock, which starts with the answer.
+func (l *leg) inheritSpan(earlier *leg) {
+	if earlier.group.spanInherited || !l.own.answered() {
+		return
+	}
+	earlier.group.spanInherited = true
+	t := earlier.ownSpan(earlier.ownExcess())
+	t.move(earlier.own.answeredAt.Sub(l.own.answeredAt))
+	l.group.keepSpan(t)
 }
 
 // copySeats brings the other seats up to date from a later leg of the same home. It skips a member who has come back

@@ -120,7 +120,7 @@ func (l *leg) eventAt(now Time) Time {
 func (l *leg) overAt() Time {
 	at := l.finale.at
 	for i := range l.peers {
-		if p := &l.peers[i]; p != l.last() {
+		if p := &l.peers[i]; p != l.last() || l.finale.wentOn {
 			at = max(at, p.goneAt)
 		}
 	}

@@ -265,8 +265,8 @@ func (l *leg) advanceGroup(s *Step) {
 			l.vouchFor(s.Now, p)
 		}
 	}
-	l.reviseTallies(s.Now)
 	l.correctEarlierStays(s)
+	l.reviseTallies(s.Now)
 	l.askConsent(s)
 }
 

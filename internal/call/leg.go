@@ -39,6 +39,7 @@ type finale struct {
 	at     Time
 	origin origin
 	alone  bool  // the leg has ended because all others had left
+	wentOn bool  // the call has gone on after this end, with a connected member who knows of it
 	event  Event // the best event that a home of the call has emitted
 }
 
@@ -180,6 +181,7 @@ func (l *leg) advanceCall(s *Step) {
 	}
 	if l.stage.over() {
 		l.agreeOnTalk(s.Now)
+		l.noteWentOn(s.Now)
 	} else if l.stage.seated() {
 		l.forgetEvents()
 	}

@@ -22,6 +22,8 @@ type past struct {
 	unsure bool
 	// earlierLegs had this user's earlier stays, whose events can still be corrected; see earlier_stay.go.
 	earlierLegs []*leg
+	// spanInherited is set in an earlier leg once a later leg has its span.
+	spanInherited bool
 }
 
 // replaced is the user of each past span. It is not a valid id.
@@ -58,16 +60,19 @@ func (l *leg) learnCallTally(now Time, in ticket.Tally) {
 
 // closeSpan is called before the span of a user is replaced.
 func (l *leg) closeSpan(now Time, user invitation.User) {
-	g, t := l.group, l.timeline(now, nil)
+	t := l.timeline(now, nil)
 	closed := t.find(user)
 	if closed == nil {
 		return
 	}
 	l.raiseTallies(t, closed.until)
-	kept := *closed
-	kept.user, kept.open = replaced, false
-	g.spans = append(g.spans[max(len(g.spans)+1-maxPastSpans, 0):], kept)
-	g.unsure = true
+	l.group.keepSpan(*closed)
+}
+
+func (p *past) keepSpan(t span) {
+	t.user, t.open = replaced, false
+	p.spans = append(p.spans[max(len(p.spans)+1-maxPastSpans, 0):], t)
+	p.unsure = true
 }
 
 // reviseTallies adds up the past spans again, until no device is missing.
@@ -87,7 +92,8 @@ func (l *leg) reviseTallies(now Time) {
 		if p.status == ticket.Lost { // its device can still return, and say how long it has talked
 			return true
 		}
-		return p.holdsSeat() && !p.connected(now)
+		certainlyThere := p.heard() && p.connected(now)
+		return p.holdsSeat() && !certainlyThere
 	}
 	g.unsure = l.link.awayAt != 0 || l.anyPeer(missing)
 }
@@ -121,7 +127,11 @@ func (l *leg) raiseTallies(t timeline, until time.Duration) (grown bool) {
 func (t timeline) tally(of *span, until time.Duration) ticket.Tally {
 	best := t.addUp(ticket.Tally{Until: of.from}, until)
 	if first := of.firstTally(); first.Until <= until {
-		if continued := t.addUp(first, until); continued.Beats(best) {
+		continued := t.addUp(first, until)
+		if sameTime := continued.Talk <= best.Talk+tolerance; sameTime { // homes measure slightly different times
+			continued.Rough = continued.Rough || best.Rough
+		}
+		if continued.Beats(best) {
 			best = continued
 		}
 	}

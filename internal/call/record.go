@@ -91,6 +91,15 @@ func (r *record) allowForMissing(t timeline, of *span) {
 		r.claimed, r.awaitsReturn = max(r.claimed, talk), true
 		r.exact, r.settled = false, false
 	}
+	// That time remains unconfirmed after the device is lost, and even if it lies within a tally.
+	for i := range vouched {
+		if o := &vouched[i]; !o.witnessed {
+			o.until = max(o.until, o.vouchedUntil)
+		}
+	}
+	if talk := vouched.tally(of, of.until).Talk; talk > t.tally(of, of.until).Talk+2*tolerance {
+		r.claimed, r.exact = max(r.claimed, talk), false
+	}
 }
 
 // restsOnComeback reports whether a subject's talk time would be longer if the users who have come back had never been

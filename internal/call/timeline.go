@@ -112,6 +112,14 @@ func (t *span) beginAt(known time.Duration) {
 	}
 }
 
+// move puts a span on another clock.
+func (t *span) move(by time.Duration) {
+	times := []*time.Duration{&t.start, &t.from, &t.until, &t.heardUntil, &t.claimsUntil, &t.vouchedUntil, &t.earlier.Until}
+	for _, at := range times {
+		*at += by
+	}
+}
+
 func (l *leg) spanOf(now Time, p *peer, ownExcess time.Duration) span {
 	o := p.Occupant
 	if o.Held = p.clock(p.aliveAt(now)); p.end == nil {

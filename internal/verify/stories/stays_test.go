@@ -242,3 +242,58 @@ func TestAMemberWhoseTalkIsOnlyInATallyGetsACorrection(t *testing.T) {
 	p.wantMemberLeft("ann", "81 s of 90 s", "137 s of 137 s")
 	p.wantMemberLeft("ben", "77 s of 77 s")
 }
+
+// wantUnconfirmed checks the unconfirmed_ms of the call_ended that a back end keeps.
+func (p played) wantUnconfirmed(want string) {
+	p.t.Helper()
+	var got []string
+	for _, e := range p.Kept("call_ended", p.Calls()[0]) {
+		got = append(got, secondsOfMs(e.UnconfirmedMs))
+	}
+	p.want("unconfirmed_ms", got, want)
+}
+
+func TestTheTimeWithALostMemberIsUnconfirmed(t *testing.T) {
+	t.Run("in a tally", func(t *testing.T) {
+		p := script(t, benIsSilentWhileAnnLeaves+"99s ann answers cat \n 200s ben crashes \n 206s ann hangs-up")
+		p.wantCallEnded("HUNG_UP 133 s estimated")
+		p.wantUnconfirmed("54 s")
+	})
+	t.Run("without a tally", func(t *testing.T) {
+		p := script(t, `
+			  6s ben dials ann
+			  9s ann answers ben
+			 43s ben falls-silent
+			 86s ann adds cat
+			 87s cat answers ann
+			 89s ben crashes
+			206s ann hangs-up
+		`)
+		p.wantCallEnded("HUNG_UP 143 s estimated")
+		p.wantUnconfirmed("54 s")
+	})
+}
+
+func TestACallIsAnEstimateIfALostMemberIsOnlyInATally(t *testing.T) {
+	p := script(t, `
+		media=unreported
+		  6s ben dials ann
+		  9s ann answers ben
+		 43s ben falls-silent
+		 86s ann adds cat
+		 87s cat answers ann
+		 89s ann hangs-up
+		 91s cat adds ann
+		 99s ann answers cat
+		200s ben crashes
+		206s ann hangs-up
+	`)
+	p.wantCallEnded("HUNG_UP 133 s estimated")
+}
+
+func TestALostMemberWhoReturnsAfterTheEndCorrectsTheCall(t *testing.T) {
+	p := script(t, benIsSilentWhileAnnLeaves+"99s ann answers cat \n 200s cat hangs-up \n 236s ben reconnects")
+	p.wantMemberLeft("ann", "80 s of 80 s", "101 s of 101 s")
+	p.wantMemberLeft("ben", "80 s of 80 s")
+	p.wantCallEnded("HUNG_UP 181 s estimated")
+}

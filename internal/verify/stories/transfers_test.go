@@ -216,3 +216,24 @@ func TestTheBackEndEndsACallForEverybody(t *testing.T) {
 	p.wantStopped("dan", "11 s")
 	p.wantCallEnded("HUNG_UP 10 s")
 }
+
+// The home of the user who has left must not report the end of a call that it no longer follows.
+func TestATransferredCallEndsOnce(t *testing.T) {
+	for name, story := range map[string]struct{ steps, want string }{
+		"after a long ring": {"40s cat answers ann \n 50s cat hangs-up", "HUNG_UP 14 s"},
+		"declined late":     {"40s cat declines ann \n 60s ann holds", "HUNG_UP 4 s"},
+		"declined while the one who waits is slow": {
+			"9.9s ben falls-silent \n 10s cat declines ann \n 10.5s ben reconnects \n 60s ann holds", "HUNG_UP 4 s",
+		},
+	} {
+		for _, nodes := range []string{"nodes=1", "nodes=3"} {
+			t.Run(name+", "+nodes, func(t *testing.T) {
+				p := script(t, nodes+annTalksToBen+"5s ann transfers cat \n"+story.steps)
+				p.wantCallEnded(story.want)
+				if sent := p.sent("call_ended"); len(sent) != 1 {
+					t.Errorf("the back end got %v, not one call_ended", sent)
+				}
+			})
+		}
+	}
+}
