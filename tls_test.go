@@ -27,7 +27,9 @@ func (s *selfSigned) NotAfter() time.Time { return s.cert.Leaf.NotAfter }
 
 func newSelfSigned(t *testing.T, days int) *selfSigned {
 	t.Helper()
-	c := testcert.New(testcert.Options{Names: []string{"ringfleet-node"}, Expires: time.Now().AddDate(0, 0, days)})
+	c := testcert.New(testcert.Options{
+		Names: []string{"ringfleet-node"}, Begins: time.Now().AddDate(0, 0, -days), Expires: time.Now().AddDate(0, 0, days),
+	})
 	s := &selfSigned{cert: c.TLS, file: filepath.Join(t.TempDir(), "pair.pem")}
 	if err := os.WriteFile(s.file, append(c.PEM, c.KeyPEM...), 0o600); err != nil {
 		t.Fatal(err)
@@ -50,22 +52,28 @@ func TestCertificates(t *testing.T) {
 	}
 	defer node.Shutdown(t.Context())
 
-	t.Run("each has a metric", func(t *testing.T) {
+	wantMetric := func(t *testing.T, name string, want map[string]int64) {
+		t.Helper()
 		families, err := node.Registry().Gather()
 		got := map[string]int64{}
 		for _, family := range families {
-			if family.GetName() == "ringfleet_certificate_expiry_timestamp_seconds" {
+			if family.GetName() == name {
 				for _, m := range family.GetMetric() {
 					got[m.GetLabel()[0].GetValue()] = int64(m.GetGauge().GetValue())
 				}
 			}
 		}
-		want := map[string]int64{
-			"clients": clients.NotAfter().Unix(), "api": api.NotAfter().Unix(), "peers": peers.NotAfter().Unix(),
-		}
 		if err != nil || !maps.Equal(got, want) {
-			t.Errorf("got %v, %v, want %v", got, err, want)
+			t.Errorf("%s: got %v, %v, want %v", name, got, err, want)
 		}
+	}
+	t.Run("each has a metric", func(t *testing.T) {
+		wantMetric(t, "ringfleet_certificate_expiry_timestamp_seconds", map[string]int64{
+			"clients": clients.NotAfter().Unix(), "api": api.NotAfter().Unix(), "peers": peers.NotAfter().Unix(),
+		})
+		wantMetric(t, "ringfleet_certificate_start_timestamp_seconds", map[string]int64{ // the clients' source has none
+			"api": api.cert.Leaf.NotBefore.Unix(), "peers": peers.cert.Leaf.NotBefore.Unix(),
+		})
 	})
 	t.Run("a source serves browsers and authorities", func(t *testing.T) {
 		if err := node.Reload(); err != nil {

@@ -65,16 +65,32 @@ func (t *TLS) Check() error {
 // NotAfter returns until when the node can open links: the expiry of its certificate, or of the certificate's authority
 // if that is earlier. It returns the start of 1970 if the files are unreadable or no longer valid.
 func (t *TLS) NotAfter() time.Time {
-	latest := time.Unix(0, 0)
+	if cert := t.firstToExpire(); cert != nil {
+		return cert.NotAfter
+	}
+	return time.Unix(0, 0)
+}
+
+// NotBefore returns since when the certificate is valid whose expiry [TLS.NotAfter] returns. It returns the zero time if
+// there is no such certificate.
+func (t *TLS) NotBefore() time.Time {
+	if cert := t.firstToExpire(); cert != nil {
+		return cert.NotBefore
+	}
+	return time.Time{}
+}
+
+// firstToExpire returns the certificate that expires first in the chain that lasts longest, or nil.
+func (t *TLS) firstToExpire() (latest *x509.Certificate) {
 	m, err := t.load()
 	if err != nil {
-		return latest
+		return nil
 	}
 	chains, _ := m.chains(x509.ExtKeyUsageAny) // there are none after an error
 	for _, chain := range chains {
 		first := slices.MinFunc(chain, func(a, b *x509.Certificate) int { return a.NotAfter.Compare(b.NotAfter) })
-		if first.NotAfter.After(latest) {
-			latest = first.NotAfter
+		if latest == nil || first.NotAfter.After(latest.NotAfter) {
+			latest = first
 		}
 	}
 	return latest

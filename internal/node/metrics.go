@@ -110,6 +110,7 @@ func (m *metrics) registerCertificates(n *Node) {
 	}
 	if c := n.config.Cluster; c != nil && c.Stream.TLS != nil {
 		m.registry.MustRegister(observe.CertificateExpiry("peers", c.Stream.TLS.NotAfter))
+		m.registry.MustRegister(observe.CertificateStart("peers", c.Stream.TLS.NotBefore))
 	}
 }
 

@@ -20,6 +20,8 @@ import (
 type Options struct {
 	// Names are the DNS names and IP addresses for which the certificate is valid.
 	Names []string
+	// Begins is the start of its validity. The default is the zero time.
+	Begins time.Time
 	// Expires is the end of its validity. The default is in 24 hours.
 	Expires time.Time
 	// Usages restricts the certificate, for example to servers. The default allows every use.
@@ -42,7 +44,7 @@ func New(o Options) *Certificate {
 		o.Key = must(ecdsa.GenerateKey(elliptic.P256(), rand.Reader))
 	}
 	template := &x509.Certificate{
-		NotAfter: cmp.Or(o.Expires, time.Now().Add(24*time.Hour)), ExtKeyUsage: o.Usages,
+		NotBefore: o.Begins, NotAfter: cmp.Or(o.Expires, time.Now().Add(24*time.Hour)), ExtKeyUsage: o.Usages,
 		IsCA: o.Issuer == nil, BasicConstraintsValid: true,
 	}
 	template.Subject.CommonName = "test " + rand.Text()
