@@ -58,9 +58,7 @@ func run(program string, args, environ []string, stdout, stderr io.Writer) int {
 	s, err := parse(args, environ)
 	starts := verb == "" && !s.check
 	if !starts && s.origins != nil { // a node that starts logs the warnings itself
-		for _, warning := range s.warnings() {
-			fmt.Fprintf(stderr, "%s: warning: %s\n", program, warning)
-		}
+		s.printWarnings(stderr, program)
 	}
 	switch {
 	case errors.Is(err, flag.ErrHelp):
@@ -107,16 +105,7 @@ func run(program string, args, environ []string, stdout, stderr io.Writer) int {
 func (s *settings) serve(ctx context.Context, stdout io.Writer, restore func()) error {
 	log := s.node.Logger
 	s.captureStandardLog()
-	for _, warning := range s.origins.Warnings() {
-		log.Warn("a setting is given more than once", "detail", warning)
-	}
-	for _, warning := range s.store.warnings {
-		log.Warn("a setting of the store may be a mistake", "detail", warning)
-	}
-	for _, warning := range s.ice.hosted.warnings() {
-		log.Warn("TURN credentials are fixed", "detail", warning)
-	}
-	s.logSecretWarnings()
+	s.logWarnings()
 	hint := func(flags string) []slog.Attr { return renamed.WithOldKeys(slog.String("hint", flags)) }
 	if s.tokens.mode == "development" {
 		log.LogAttrs(ctx, slog.LevelWarn, "development authentication is on: clients on this machine may log in as any user",

@@ -75,12 +75,8 @@ func parseRelay(args, environ []string) (*settings, error) {
 
 // serveRelay runs a relay without a node until ctx is done, and then drains it.
 func (s *settings) serveRelay(ctx context.Context, stdout io.Writer, restore func()) (err error) {
-	log := s.node.Logger
 	s.captureStandardLog()
-	for _, warning := range s.origins.Warnings() {
-		log.Warn("a setting is given more than once", "detail", warning)
-	}
-	s.logSecretWarnings()
+	s.logWarnings()
 	hangup := make(chan os.Signal, 1)
 	signal.Notify(hangup, syscall.SIGHUP)
 	defer signal.Stop(hangup)

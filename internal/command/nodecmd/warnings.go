@@ -3,8 +3,8 @@ package nodecmd
 import (
 	"flag"
 	"fmt"
+	"io"
 	"regexp"
-	"slices"
 	"strings"
 
 	"github.com/ringfleet/ringfleet/internal/files/textfile"
@@ -16,13 +16,39 @@ const unencryptedAPI = "the API is served without TLS: tokens can be read on the
 // assignment matches a line of a .env file or of YAML. The padding of base64 does not match, because nothing follows it.
 var assignment = regexp.MustCompile(`^(?:export +)?[A-Za-z_][\w.-]* *(?:= *[^=\s]|: +\S)`)
 
-// warnings returns the settings that are valid, but probably mistakes.
-func (s *settings) warnings() []string {
-	all := slices.Concat(s.origins.Warnings(), s.store.warnings, s.ice.hosted.warnings(), s.secretWarnings())
-	if s.api.isUnencrypted(s.node.API) {
-		all = append(all, unencryptedAPI+": set api-tls-cert-file and api-tls-key-file, unless a proxy adds TLS")
+// A warning is about a setting that is valid, but probably a mistake. The log has the event and the detail, and a check
+// of the settings prints only the detail.
+type warning struct{ event, detail string }
+
+// warnings returns the warnings for a node or a relay.
+func (s *settings) warnings() (all []warning) {
+	add := func(event string, details []string) {
+		for _, detail := range details {
+			all = append(all, warning{event, detail})
+		}
 	}
+	add("a setting is given more than once", s.origins.Warnings())
+	add("a setting of the store may be a mistake", s.store.warnings)
+	add("TURN credentials are fixed", s.ice.hosted.warnings())
+	add("the file of a secret may have more than the secret", s.secretWarnings())
 	return all
+}
+
+// printWarnings is for a command that only checks the settings.
+func (s *settings) printWarnings(stderr io.Writer, program string) {
+	for _, w := range s.warnings() {
+		fmt.Fprintf(stderr, "%s: warning: %s\n", program, w.detail)
+	}
+	if s.api.isUnencrypted(s.node.API) {
+		fmt.Fprintf(stderr, "%s: warning: %s: set api-tls-cert-file and api-tls-key-file, unless a proxy adds TLS\n",
+			program, unencryptedAPI)
+	}
+}
+
+func (s *settings) logWarnings() {
+	for _, w := range s.warnings() {
+		s.node.Logger.Warn(w.event, "detail", w.detail)
+	}
 }
 
 // secretWarnings names the files of secrets that also have the name of a variable. That is no error, because a secret may
@@ -39,10 +65,4 @@ func (s *settings) secretWarnings() (warnings []string) {
 		}
 	})
 	return warnings
-}
-
-func (s *settings) logSecretWarnings() {
-	for _, warning := range s.secretWarnings() {
-		s.node.Logger.Warn("the file of a secret may have more than the secret", "detail", warning)
-	}
 }
