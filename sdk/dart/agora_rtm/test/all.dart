@@ -216,6 +216,18 @@ void _scriptedTests() {
     expect(app.states.skip(2).toList(), ['reconnecting interrupt', 'connected loginSuccess']);
   });
 
+  scripted('the app is asked once for a new token after its key was withdrawn', (app, node) async {
+    var expiries = 0;
+    app.client.onTokenExpired = () => expiries++;
+    await node.say('ending', {'code': 4502, 'cause': 'TOKEN_SIGNATURE'});
+    await node.clock.advance(const Duration(seconds: 5));
+    expect(expiries, 1);
+    await app.client.renewToken('second');
+    await node.say('ending', {'code': 4502, 'cause': 'TOKEN_SIGNATURE'});
+    await node.welcome();
+    expect((expiries, node.sent('login').last['token']), (1, 'second'));
+  });
+
   scripted('failures have the numbers of the old SDK', (app, node) async {
     final invitation = await app.calls.createLocalInvitation('alice');
     final forbidden = _callError(() => app.calls.sendLocalInvitation(invitation));

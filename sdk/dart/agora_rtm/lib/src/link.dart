@@ -48,6 +48,9 @@ final class Link {
   /// Whether [_token] was sent to a node.
   var _tokenUsed = false;
 
+  /// The last token of whose refusal the app was told.
+  String? _refusedToken;
+
   /// Set while a reconnect waits for the app's next token.
   Completer<void>? _renewed;
 
@@ -80,6 +83,7 @@ final class Link {
     _token = token ?? '';
     _loggedIn = false;
     _renewed = null;
+    _refusedToken = null;
     for (final feed in _feeds) {
       feed._restart();
     }
@@ -115,6 +119,10 @@ final class Link {
     if (_tokenUsed && _hasExpired(client.connectionError)) {
       if (_renewed == null) scheduleMicrotask(() => onTokenExpired?.call());
       await (_renewed ??= Completer()).future;
+    } else if (_tokenUsed && _loggedIn && client.connectionError?.code == ErrorCode.unauthorized) {
+      // Perhaps its key was withdrawn. Reconnects go on with it, so the session ends unless the app renews it.
+      if (_refusedToken != _token) scheduleMicrotask(() => onTokenExpired?.call());
+      _refusedToken = _token;
     }
     _tokenUsed = true;
     return _token;
