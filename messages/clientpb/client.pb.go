@@ -1548,7 +1548,7 @@ type Login struct {
 	MaxVersion uint32 `protobuf:"varint,2,opt,name=max_version,json=maxVersion,proto3" json:"max_version,omitempty"`
 	// The user; must be the token's subject. May be empty if the token names the user.
 	User string `protobuf:"bytes,3,opt,name=user,proto3" json:"user,omitempty"`
-	// The device: 1 to 64 bytes of the characters of a user id, kept over reconnects.
+	// The device: 1 to 64 of the characters that docs/spec.md allows, kept over reconnects.
 	Device string `protobuf:"bytes,4,opt,name=device,proto3" json:"device,omitempty"`
 	// The token. Absent when the WebSocket request carried it as "Authorization: Bearer …".
 	Token string `protobuf:"bytes,5,opt,name=token,proto3" json:"token,omitempty"`
@@ -3182,7 +3182,7 @@ type Send struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Not 0; unique per device, over reconnects too (start at a random number).
 	RequestId uint64 `protobuf:"varint,1,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
-	// 1 to 64 bytes of the characters of a user id, never used again by this device (for example 128 random bits).
+	// 1 to 64 of the characters of a device id, never used again by this device (for example 128 random bits).
 	Key    string `protobuf:"bytes,2,opt,name=key,proto3" json:"key,omitempty"`
 	Callee string `protobuf:"bytes,3,opt,name=callee,proto3" json:"callee,omitempty"`
 	// At most 8,192 bytes.
@@ -4725,8 +4725,8 @@ func (x *Ending) GetCause() string {
 }
 
 // Leg is a device's part in the call that belongs to an invitation. It is state, not a command: the device sends all
-// of it after each change and after each Welcome, until a LegView says settled. A field that was set never changes,
-// except talk_ms.
+// of it after each change and after each Welcome, until a LegView says settled. The ids, the side and the peer never
+// change once they are set, and the call is never unanswered again.
 type Leg struct {
 	state        protoimpl.MessageState `protogen:"open.v1"`
 	InvitationId string                 `protobuf:"bytes,1,opt,name=invitation_id,json=invitationId,proto3" json:"invitation_id,omitempty"`
