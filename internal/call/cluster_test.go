@@ -24,6 +24,8 @@ const (
 // cluster is four nodes, of which the last one has the whole directory. Messages take no time and arrive in order.
 // Devices report their legs without an invitation, as they do after the loss of their nodes.
 type cluster struct {
+	groups bool // its devices know group calls
+
 	t       *testing.T
 	now     call.Time
 	config  call.Config
@@ -278,7 +280,7 @@ func (d *device) connect(node int) {
 	c := d.cluster
 	c.conns++
 	d.node, d.conn = c.nodes[node], c.conns
-	login := &invitation.Login{User: d.User, Device: d.Name, Resume: d.stamp != 0, Stamp: d.stamp}
+	login := &invitation.Login{User: d.User, Device: d.Name, Resume: d.stamp != 0, Stamp: d.stamp, Groups: c.groups}
 	d.node.do(func() { d.node.Connect(d.Device, d.node.WallClock(), d.conn, 0, login) })
 }
 

@@ -149,6 +149,8 @@ func (h *Home) groupOf(s *Step, send *invitation.Call) (*ticket.Group, invitatio
 	switch {
 	case l == nil && s.Now < h.session.ConnectedAt.Add(settleTime):
 		return nil, invitation.NodeRecovering
+	case l != nil && l.stage == ringing: // an add can overtake the device's report of the answer
+		return nil, invitation.NodeRecovering
 	case l == nil || !l.stage.seated():
 		return nil, invitation.NoSuchCall
 	case l.group == nil:

@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/ringfleet/ringfleet/internal/call"
 	"github.com/ringfleet/ringfleet/internal/call/ticket"
 	"github.com/ringfleet/ringfleet/invitation"
 )
@@ -72,4 +73,17 @@ func (d *device) lists(user invitation.User) bool {
 		return t.View != nil && t.View.Roster != nil &&
 			slices.ContainsFunc(t.View.Roster.Members, func(m invitation.Member) bool { return m.User == user })
 	})
+}
+
+// The gateway handles an add apart from the device's reports, so the add can be faster than the answer before it.
+func TestAnAddWaitsForTheReportOfTheAnswer(t *testing.T) {
+	c := newCluster(t)
+	c.groups = true
+	alice, _ := c.ringing()
+	send := &invitation.Call{Request: invitation.Send, Callee: "carol", Adds: &invitation.Addition{To: callID}}
+	var why invitation.Cause
+	alice.node.AtCalls(alice.Device, func(h *call.Home, s *call.Step) { _, why = h.PrepareAdd(s, send) })
+	if why != invitation.NodeRecovering {
+		t.Errorf("the add is rejected with %q, so the device does not repeat it", why)
+	}
 }

@@ -126,13 +126,16 @@ func (m *meeting) beginOpen() {
 func (m *meeting) add(member, guest invitation.User) {
 	m.Helper()
 	ctx, from := within(m.T, limit), m.calls[member]
-	added := make(chan error, 1)
+	added := make(chan struct{})
 	go func() {
 		_, err := from.Add(ctx, guest, client.CallOptions{})
-		added <- err
+		if err != nil { // reported here, because the guest's phone may never ring
+			m.Errorf("%s adds %s: %v", member, guest, err)
+		}
+		close(added)
 	}()
 	m.accept(guest)
-	m.must("add", <-added)
+	<-added
 }
 
 func (m *meeting) leave(user invitation.User) {
