@@ -90,7 +90,7 @@ func (s *scene) acceptByAPI(id string, missed bool) {
 	s.api("AnswerService/AcceptInvitation", `{"invitation_id":%q,"missed":%t}`, id, missed)
 }
 
-// TestWhatIsMissed has the rows of the table in docs/backends/call-log.md. The row of crossing calls is in
+// TestWhatIsMissed has the cases of "What counts as missed" in docs/backends/call-log.md. Crossing calls are in
 // TestRecentCalls.
 func TestWhatIsMissed(t *testing.T) {
 	underBothPolicies(t, map[string]func(*scene){

@@ -21,7 +21,7 @@ func (d *device) doNotDisturb() wire.Reply {
 	return *d.until("a DoNotDisturbState", func(f wire.ServerFrame) bool { return f.Reply != nil }).Reply
 }
 
-// TestDoNotDisturbInJSON: the node accepts the requests in the form that docs/clients/protocol.md shows. A bad value is
+// TestDoNotDisturbInJSON: the node accepts the requests in the JSON form of client.proto. A bad value is
 // rejected, changes nothing, and does not end the connection.
 func TestDoNotDisturbInJSON(t *testing.T) {
 	bubble(t, ringfleet.Config{}, func(w *world) {

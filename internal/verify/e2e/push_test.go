@@ -17,8 +17,8 @@ import (
 	"github.com/ringfleet/ringfleet/push"
 )
 
-// TestPushRegistrationInJSON: the node accepts the requests in the form that docs/clients/protocol.md shows. A bad
-// value is rejected, changes nothing, and does not end the connection.
+// TestPushRegistrationInJSON: the node accepts the requests in the JSON form of client.proto. A bad value
+// is rejected, changes nothing, and does not end the connection.
 func TestPushRegistrationInJSON(t *testing.T) {
 	mock, store := pushmock.Start(t), new(pushmock.Store)
 	web, encode := mock.NewRegistration(pushmock.Web), base64.RawURLEncoding.EncodeToString

@@ -84,7 +84,7 @@ func (t *topology) expose(call *generator.Seen, last time.Time, all []faults.Rec
 	return e
 }
 
-// storeRetry is how long a node may wait before it writes to a database that was unavailable (docs/operators/store.md).
+// storeRetry is how long a node may wait before it writes to a database that was unavailable.
 const storeRetry = 15 * time.Second
 
 // untilStored returns the exposure of the call's record. The nodes share the lock of one SQLite file, so a write may
