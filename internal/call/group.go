@@ -62,6 +62,7 @@ type membership struct {
 	joinsUntil Time // until when the members wait for this user, who has asked for a seat
 
 	leadIsOld bool // lead is from an invitation, whose roster is as old as the ring
+	unheard   bool // this device has had media from others, but none from the member
 	listed    bool // this home has listed the call for the user
 }
 

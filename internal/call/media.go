@@ -58,12 +58,13 @@ func (l *leg) reportHearing(now Time, r *invitation.Leg) {
 		p := &l.peers[i]
 		switch {
 		case slices.Contains(r.Group.Hears, p.user):
-			p.mutedAt = 0
+			p.mutedAt, p.unheard = 0, false
 		case len(r.Group.Hears) == 0: // the report says when all media has stopped
 		case l.hears(p):
 			p.mutedAt = now
 		default: // media from others does not bring this member's back
 			p.mutedAt = l.mutedAt(p)
+			p.unheard = p.mutedAt == 0
 		}
 	}
 	l.group.hears, l.group.namesHeard = r.Group.Hears, true
@@ -83,8 +84,8 @@ func (l *leg) hears(p *peer) bool {
 
 // mutedAt returns when the device stopped having media from another seat; 0: it has not, or that is not known.
 func (l *leg) mutedAt(p *peer) Time {
-	if at := p.known().mutedAt; at != 0 || l.own.Media != invitation.MediaStopped {
-		return at
+	if known := p.known(); known.mutedAt != 0 || known.unheard || l.own.Media != invitation.MediaStopped {
+		return known.mutedAt
 	}
 	return l.own.answeredAt.Add(l.own.Heard)
 }

@@ -1,6 +1,7 @@
 package call
 
 import (
+	"slices"
 	"time"
 
 	"github.com/ringfleet/ringfleet/internal/call/ticket"
@@ -85,7 +86,8 @@ func (l *leg) reviseTallies(now Time) {
 	for i := range g.spans {
 		until = max(until, g.spans[i].until)
 	}
-	if l.raiseTallies(l.timeline(now, nil), until) {
+	t := l.timeline(now, nil)
+	if l.raiseTallies(t, until) {
 		l.changed()
 	}
 	missing := func(p *peer) bool {
@@ -95,7 +97,11 @@ func (l *leg) reviseTallies(now Time) {
 		certainlyThere := p.heard() && p.connected(now)
 		return p.holdsSeat() && !certainlyThere
 	}
-	g.unsure = l.link.awayAt != 0 || l.anyPeer(missing)
+	mayGrow := func(o span) bool { // a device can be silent long before its home calls it missing
+		unfinished := o.open || !o.witnessed
+		return o.user != replaced && unfinished && o.until < until-tolerance
+	}
+	g.unsure = l.link.awayAt != 0 || l.anyPeer(missing) || slices.ContainsFunc(t, mayGrow)
 }
 
 // raiseTallies continues the tallies of the call and of all stays up to a moment. It reports whether one has grown

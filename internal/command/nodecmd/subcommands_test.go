@@ -113,6 +113,7 @@ func TestMistakesForOneServer(t *testing.T) {
 		setUp:                                "--domain: want one DNS name",
 		setUp + "a.example":                  "unexpected argument",
 		setUp + "--domian a.example":         "domain",
+		setUp + "--domain localhost":         "with a dot",
 		setUp + "--domain https://a.example": "without a scheme",
 		setUp + "--domain *.a.example":       "wildcard",
 		setUp + "--domain 192.0.2.1000":      "DNS name",

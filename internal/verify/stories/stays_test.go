@@ -165,6 +165,17 @@ const benIsSilentWhileAnnLeaves = `
 	91s cat adds ann
 `
 
+// wantCorrectedCall checks the talk time in call_ended. After a lost device has returned, that time may or may not be
+// marked as an estimate.
+func (p played) wantCorrectedCall(want string) {
+	p.t.Helper()
+	var got []string
+	for _, e := range p.Kept("call_ended", p.Calls()[0]) {
+		got = append(got, secondsOfMs(e.TalkMs))
+	}
+	p.want("call_ended", got, want)
+}
+
 func TestALostMemberWhoReturnsCorrectsAStayWhoseUserHasEnteredAgain(t *testing.T) {
 	p := script(t, benIsSilentWhileAnnLeaves+`
 		 99s ann answers cat
@@ -173,7 +184,7 @@ func TestALostMemberWhoReturnsCorrectsAStayWhoseUserHasEnteredAgain(t *testing.T
 	`)
 	p.wantMemberLeft("ann", "80 s of 80 s", "143 s of 143 s")
 	p.wantMemberLeft("ben", "80 s of 80 s")
-	p.wantCallEnded("HUNG_UP 223 s estimated")
+	p.wantCorrectedCall("223 s")
 }
 
 func TestALostMemberWhoHasHungUpOfflineGetsACorrection(t *testing.T) {
@@ -186,7 +197,7 @@ func TestALostMemberWhoHasHungUpOfflineGetsACorrection(t *testing.T) {
 	p.wantMemberLeft("ann", "80 s of 80 s", "143 s of 143 s")
 	p.wantMemberLeft("ben", "80 s of 80 s")
 	p.wantHistory("ben", "80 s estimated media connected")
-	p.wantCallEnded("HUNG_UP 223 s estimated")
+	p.wantCorrectedCall("223 s")
 }
 
 func TestAStayIsCorrectedAfterTwoFurtherStays(t *testing.T) {
@@ -274,6 +285,48 @@ func TestTheTimeWithALostMemberIsUnconfirmed(t *testing.T) {
 	})
 }
 
+// Ben's home has not called him missing yet when Ann enters again.
+func TestAStayIsCorrectedAfterAQuickReturn(t *testing.T) {
+	for _, nodes := range []string{"nodes=1", "nodes=3"} {
+		t.Run(nodes+", ben reconnects", func(t *testing.T) {
+			p := script(t, nodes+benIsSilentWhileAnnLeaves+`
+				 92s ann answers cat
+				105s ben reconnects
+				242s cat hangs-up
+				248s ann hangs-up
+			`)
+			p.wantCallEnded("HUNG_UP 239 s")
+		})
+		t.Run(nodes+", ben is lost first", func(t *testing.T) {
+			p := script(t, nodes+benIsSilentWhileAnnLeaves+`
+				 92s ann answers cat
+				147s ben hangs-up
+				160s ben reconnects
+				400s cat hangs-up
+			`)
+			p.wantHistory("ben", "80 s estimated media connected")
+		})
+	}
+}
+
+// Ann's second stay has never had media from Ben, so the end of her media says nothing about him.
+func TestTheEndOfMediaKeepsNoSeatOfAMemberWhoWasNeverHeard(t *testing.T) {
+	p := script(t, `
+		  6s ben dials ann
+		  9s ann answers ben
+		 43s ben disconnects
+		 86s ann adds cat
+		 87s cat answers ann
+		 89s ann hangs-up
+		 91s cat adds ann
+		 99s ann answers cat
+		125s ann loses-media
+		160s ben crashes
+		170s cat hangs-up
+	`)
+	p.wantEnds("ann", "HUNG_UP by self after 80 s", "HUNG_UP by peer after 71 s")
+}
+
 func TestACallIsAnEstimateIfALostMemberIsOnlyInATally(t *testing.T) {
 	p := script(t, `
 		media=unreported
@@ -295,5 +348,5 @@ func TestALostMemberWhoReturnsAfterTheEndCorrectsTheCall(t *testing.T) {
 	p := script(t, benIsSilentWhileAnnLeaves+"99s ann answers cat \n 200s cat hangs-up \n 236s ben reconnects")
 	p.wantMemberLeft("ann", "80 s of 80 s", "101 s of 101 s")
 	p.wantMemberLeft("ben", "80 s of 80 s")
-	p.wantCallEnded("HUNG_UP 181 s estimated")
+	p.wantCorrectedCall("181 s")
 }

@@ -14,8 +14,12 @@ import (
 func Domain(name, directory string) (string, error) {
 	ascii, err := idna.Registration.ToASCII(strings.ToLower(strings.TrimSuffix(name, ".")))
 	endsInNumber := strings.HasSuffix(strings.TrimRight(ascii, "0123456789"), ".") // an IP address, or a mistyped one
-	if err != nil || !strings.Contains(ascii, ".") || endsInNumber {
+	if err != nil || endsInNumber {
 		return "", errors.New("want one DNS name such as calls.example.com, without a scheme, a port or a wildcard")
+	}
+	if !strings.Contains(ascii, ".") {
+		return "", errors.New("want one DNS name with a dot, such as calls.example.com; for a test on this machine, " +
+			"run ringfleet try")
 	}
 	if directory == LetsEncrypt && !certmagic.SubjectQualifiesForPublicCert(ascii) {
 		return "", errors.New("want a public name, or your own authority in acme-url; for a test in the local network, " +
