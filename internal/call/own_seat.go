@@ -2,6 +2,7 @@ package call
 
 import (
 	"cmp"
+	"time"
 
 	"github.com/ringfleet/ringfleet/internal/call/ticket"
 	"github.com/ringfleet/ringfleet/invitation"
@@ -74,15 +75,25 @@ func (l *leg) ownEndIn(in *Sync) invitation.CallEnd {
 
 // limitHeld cuts off the time that an ended leg reports for after it was lost.
 func (l *leg) limitHeld(m *ticket.Member) {
-	if l.stage.over() && m.Stay == l.own.Stay && m.Held < l.own.Held-2*tolerance {
-		l.own.Held, l.own.Witness = m.Held, Presumed
+	proven := provenHeld(m)
+	if l.stage.over() && m.Stay == l.own.Stay && proven < l.own.Held-2*tolerance {
+		l.own.Held, l.own.Witness = proven, Presumed
 	}
+}
+
+// provenHeld returns for how long a seat was held according to the other homes. A lost device that returns also gets the
+// time in which another device had media from it. The roster may be older than that return.
+func provenHeld(m *ticket.Member) time.Duration {
+	if m.Status == ticket.Lost {
+		return max(m.Held, m.Vouched)
+	}
+	return m.Held
 }
 
 // skipAbsence takes the time in which a user was lost out of the talk times. m is what the other homes have proven.
 func (l *leg) skipAbsence(now Time, m *ticket.Member) {
 	held := l.own.Held
-	l.own.Held = min(held, m.Held)
+	l.own.Held = min(held, provenHeld(m))
 	l.closeSpan(now, l.user())
 	l.own.Held, l.group.since = held, l.own.clock(l.link.reportedAt)
 }

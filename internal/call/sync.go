@@ -100,9 +100,9 @@ func (l *leg) merge(s *Step, p *peer, e *Envelope) {
 	}
 	newlyVacant := in.Own.Vacated != 0 && p.Vacated == 0 // the device's next home must learn of the seat
 
-	wasLost, provenHeld := p.status == ticket.Lost && l.former(p), max(p.Held, p.known().vouchedFor)
-	if p.merge(s, e, l.endIn(in)); wasLost && p.Held > provenHeld { // the device's own word does not fill its absence
-		p.Held, p.Witness = provenHeld, Presumed
+	wasLost, proven := p.status == ticket.Lost && l.former(p), max(p.Held, p.known().vouchedFor)
+	if p.merge(s, e, l.endIn(in)); wasLost && p.Held > proven { // the device's own word does not fill its absence
+		p.Held, p.Witness = proven, Presumed
 	}
 	l.mergeOwn(s, &in.Yours)
 	if seen.Number == l.version.Number && seen.Round > l.version.Round { // the device had this leg here before
