@@ -65,8 +65,9 @@ func (b backend) Add(
 func (n *Node) addAsBackEnd(
 	ctx context.Context, user invitation.User, device invitation.Device, add *invitation.Add, r *peerpb.DeviceAdd,
 ) (*apipb.Invitation, error) {
-	if why := invitation.GroupsUnsupported; add.Transfer && !add.Cancel {
-		return nil, apierror.Refused(why.CallError(), 0, why.Refusal(), "the transfer")
+	unsupported := add.Transfer || !n.peers.AllSupport(cluster.FeatureGroups) // such a node has no AddMember either
+	if why := invitation.GroupsUnsupported; unsupported && !add.Cancel {
+		return nil, apierror.Refused(why.CallError(), 0, why.Refusal(), "the add")
 	}
 	request := &apipb.AddMemberRequest{
 		User: string(user), CallId: add.To.String(), Member: string(add.User), Content: add.Content,
