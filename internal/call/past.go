@@ -19,7 +19,8 @@ const maxPastSpans = 16
 type past struct {
 	earlierCall ticket.Tally // see [ticket.Group.Earlier]; here Until is on this seat's clock
 	spans       []span
-	// unsure is set if a device was missing when a span was replaced. Its return can raise the tallies.
+	// unsure is set from the replacement of a span until no device is missing, silent or lost. The return of such a
+	// device can raise the tallies.
 	unsure bool
 	// earlierLegs had this user's earlier stays, whose events can still be corrected; see earlier_stay.go.
 	earlierLegs []*leg

@@ -114,7 +114,9 @@ func (t *span) beginAt(known time.Duration) {
 
 // move puts a span on another clock.
 func (t *span) move(by time.Duration) {
-	times := []*time.Duration{&t.start, &t.from, &t.until, &t.heardUntil, &t.claimsUntil, &t.vouchedUntil, &t.earlier.Until}
+	times := []*time.Duration{
+		&t.start, &t.from, &t.until, &t.heardUntil, &t.claimsUntil, &t.vouchedUntil, &t.earlier.Until,
+	}
 	for _, at := range times {
 		*at += by
 	}
