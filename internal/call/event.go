@@ -163,7 +163,10 @@ func (l *leg) awaitsConfirmation(now Time, subject invitation.User) bool {
 	if ownMissing || l.finale.end.Reason == invitation.CallLost {
 		return false
 	}
-	pending := func(p *peer) bool { return !l.former(p) && !p.done && p.Vacated == 0 && !l.staysOn(now, p) }
+	pending := func(p *peer) bool {
+		concerned := !l.former(p) || l.thereAtEnd(p) // at a time limit the members leave a moment apart
+		return concerned && !p.done && p.Vacated == 0 && !l.staysOn(now, p)
+	}
 	answersSoon := func(p *peer) bool { return pending(p) && p.missingSince(now) == 0 && !p.older }
 	if l.anyPeer(answersSoon) {
 		return ownPending || len(l.peers) == 1 || !l.measure(now, subject).exact

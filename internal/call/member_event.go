@@ -211,8 +211,7 @@ func (l *leg) metBy(now Time, user invitation.User) (met []invitation.User) {
 	return met
 }
 
-// knowsStart reports whether another user has entered the call at a known time. A user who was removed while only
-// invited has a span, too.
+// knowsStart reports whether another user has entered the call at a known time.
 func (l *leg) knowsStart(p *peer) bool {
 	return p.LegID != 0 && (p.answered() || l.begunWith(p))
 }

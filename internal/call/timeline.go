@@ -62,6 +62,7 @@ func (l *leg) timeline(now Time, into timeline) timeline {
 	for i := range l.peers {
 		switch p := &l.peers[i]; {
 		case p.status == ticket.Invited:
+		case p.status == ticket.Removed && p.LegID == 0 && p.Held == 0: // the user was removed while only invited
 		case p.answered():
 			t = append(t, l.spanOf(now, p, excess))
 		case p.goneAt != 0 || p.seated():

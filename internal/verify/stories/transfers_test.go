@@ -116,6 +116,17 @@ func TestATransferOutlastsItsSender(t *testing.T) {
 	}
 }
 
+func TestAGuestWhoIsRemovedWhileRingingMakesNoRecordAnEstimate(t *testing.T) {
+	p := script(t, annTalksToBen+`
+		10s ann transfers cat
+		22s cat answers ann
+		24s cat adds dan
+		26s backend removes cat dan
+		32s cat hangs-up
+	`)
+	p.wantCallEnded("HUNG_UP 19 s")
+}
+
 // lookOf returns a user's first look from a given time on.
 func (p played) lookOf(user string, from time.Duration) judge.Look {
 	for _, look := range p.Looks {
