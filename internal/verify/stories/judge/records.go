@@ -269,7 +269,9 @@ func (c *Chronicle) endsUnseen(l *Leg) bool {
 	}
 	// Nobody confirms that a member leaves a call which goes on, so only the media shows that the others were there.
 	mediaFailed := len(c.heard(l)) > 0 && !c.heard(l).touches(moment)
-	if mediaFailed && c.ringing(l.Call).touches(moment) {
+	stayOn := slices.DeleteFunc(c.othersOf(l), func(other *Leg) bool { return !other.covers(moment) })
+	goesOn := len(stayOn) > 1 || c.ringing(l.Call).touches(moment)
+	if mediaFailed && goesOn {
 		return true
 	}
 	return slices.ContainsFunc(c.othersOf(l), func(other *Leg) bool {

@@ -105,6 +105,13 @@ func (c *Chronicle) expectationOfAdd(r *Ring) (e expectation, decided bool) {
 	if r.Open {
 		return either, false
 	}
+	neverArrived := func(o *Ring) bool { // that guest still counts as ringing
+		sameGuest := o.Call == r.Call && o.Callee == r.Callee
+		return sameGuest && o.Accepted < r.At && r.At-o.Accepted <= arrivalTime+atOnce
+	}
+	if len(c.legsOf(r.Callee, r.Call)) == 0 && slices.ContainsFunc(c.Rings, neverArrived) {
+		return either, true
+	}
 	isIn := func(l *Leg) bool { return l.covers(around(r.At, atOnce/4)) }
 	return either, !slices.ContainsFunc(c.legsOf(r.Caller, r.Call), isIn)
 }
