@@ -47,7 +47,7 @@ func (s *settings) printWarnings(stderr io.Writer, program string) {
 
 func (s *settings) logWarnings() {
 	for _, w := range s.warnings() {
-		s.node.Logger.Warn(w.event, "detail", w.detail)
+		s.node.Logger.Warn(w.event, "detail", w.detail) //nolint:sloglint // each event is a constant
 	}
 }
 
