@@ -224,6 +224,7 @@ void _scriptedTests() {
     expect(expiries, 1);
     await app.client.renewToken('second');
     await node.say('ending', {'code': 4502, 'cause': 'TOKEN_SIGNATURE'});
+    await node.clock.advance(const Duration(seconds: 5));
     await node.welcome();
     expect((expiries, node.sent('login').last['token']), (1, 'second'));
   });
