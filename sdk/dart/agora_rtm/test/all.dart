@@ -222,6 +222,7 @@ void _scriptedTests() {
     await node.say('ending', {'code': 4502, 'cause': 'TOKEN_SIGNATURE'});
     await node.clock.advance(const Duration(seconds: 5));
     expect(expiries, 1);
+    await node.open(); // This attempt still has the first token.
     await app.client.renewToken('second');
     await node.say('ending', {'code': 4502, 'cause': 'TOKEN_SIGNATURE'});
     await node.clock.advance(const Duration(seconds: 5));
