@@ -71,8 +71,8 @@ func (t *TLS) NotAfter() time.Time {
 	return time.Unix(0, 0)
 }
 
-// NotBefore returns since when the certificate is valid whose expiry [TLS.NotAfter] returns. It returns the zero time if
-// there is no such certificate.
+// NotBefore returns the start of a certificate's validity. It describes the same certificate as [TLS.NotAfter], and
+// returns the zero time if there is none.
 func (t *TLS) NotBefore() time.Time {
 	if cert := t.firstToExpire(); cert != nil {
 		return cert.NotBefore

@@ -10,7 +10,7 @@ import (
 // other homes then talk only to the new leg. So the new leg keeps the earlier leg, and passes on what it learns about
 // the other seats. The earlier leg gets no other input, and its only event is the correction.
 
-// maxEarlierLegs bounds the earlier legs that a leg keeps. The oldest leg gives way, and its estimate stands.
+// maxEarlierLegs bounds the earlier legs that a leg keeps. The oldest leg is dropped without a correction.
 const maxEarlierLegs = 4
 
 func (l *leg) earlierLegs() []*leg {
@@ -33,7 +33,8 @@ func (l *leg) keepEstimates(old *leg) {
 	l.group.earlierLegs = slices.Delete(legs, 0, max(len(legs)-maxEarlierLegs, 0))
 }
 
-// correctEarlierStays emits the corrections that the earlier legs owe, and forgets the legs that can owe none any more.
+// correctEarlierStays emits the corrections that are due for the earlier legs. It forgets a leg once its event is final,
+// or once its linger is over.
 func (l *leg) correctEarlierStays(s *Step) {
 	l.group.earlierLegs = slices.DeleteFunc(l.group.earlierLegs, func(earlier *leg) bool {
 		if s.reached(earlier.forgetAt(s)) || !earlier.charter().Same(l.charter()) {
@@ -48,8 +49,9 @@ func (l *leg) correctEarlierStays(s *Step) {
 	})
 }
 
-// inheritSpan adds the span of an earlier stay to the past spans, so that this home can revise the tallies, too. A
-// returning device may know no other member. The span needs this seat's clock, which starts with the answer.
+// inheritSpan adds the span of an earlier stay to the past spans. This home must be able to revise the tallies, because
+// it may be the only home that a returning device contacts. The method waits for the answer, which starts this seat's
+// clock.
 func (l *leg) inheritSpan(earlier *leg) {
 	if earlier.group.spanInherited || !l.own.answered() {
 		return

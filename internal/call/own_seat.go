@@ -82,7 +82,8 @@ func (l *leg) limitHeld(m *ticket.Member) {
 }
 
 // provenHeld returns for how long a seat was held according to the other homes. A lost device that returns also gets the
-// time in which another device had media from it. The roster may be older than that return.
+// time in which another device had media from it. That time is added here, because the roster may have been written
+// before the return.
 func provenHeld(m *ticket.Member) time.Duration {
 	if m.Status == ticket.Lost {
 		return max(m.Held, m.Vouched)

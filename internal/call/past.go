@@ -22,7 +22,7 @@ type past struct {
 	// unsure is set from the replacement of a span until no device is missing, silent or lost. The return of such a
 	// device can raise the tallies.
 	unsure bool
-	// earlierLegs had this user's earlier stays, whose events can still be corrected; see earlier_stay.go.
+	// earlierLegs are the legs of this user's earlier stays whose events can still be corrected; see earlier_stay.go.
 	earlierLegs []*leg
 	// spanInherited is set in an earlier leg once a later leg has its span.
 	spanInherited bool

@@ -78,7 +78,8 @@ func (t timeline) heardTalk(of *span, until time.Duration) time.Duration {
 	if of.user == everybody {
 		return 0
 	}
-	// The media has stopped within the tally. This home may lack the span of the other device, but it has its word.
+	// The media has stopped within the tally. This home may lack the other device's span, so it uses the time up to
+	// which that device has reported media from the subject.
 	until = max(until, min(of.heardUntil, of.vouchedUntil))
 	return t.talkUntil(of, min(until, of.earlier.Until)).Talk
 }

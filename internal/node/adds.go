@@ -65,7 +65,8 @@ func (b backend) Add(
 func (n *Node) addAsBackEnd(
 	ctx context.Context, user invitation.User, device invitation.Device, add *invitation.Add, r *peerpb.DeviceAdd,
 ) (*apipb.Invitation, error) {
-	unsupported := add.Transfer || !n.peers.AllSupport(cluster.FeatureGroups) // such a node has no AddMember either
+	// AddMember cannot make a transfer, and a node without groups does not have that procedure at all.
+	unsupported := add.Transfer || !n.peers.AllSupport(cluster.FeatureGroups)
 	if why := invitation.GroupsUnsupported; unsupported && !add.Cancel {
 		return nil, apierror.Refused(why.CallError(), 0, why.Refusal(), "the add")
 	}

@@ -121,7 +121,7 @@ func (t *trial) checkCallEnded(call string) {
 			return isAmongLast && l.reason() == e.Reason
 		})
 		t.expect(s, shown, "call_ended has the reason %s, which none of the last members has had", e.Reason)
-		for _, sent := range t.Events { // a back end acts on an event before a stronger one replaces it
+		for _, sent := range t.Events { // a back end acts on an event before a higher rank replaces it
 			if sent.Type == "call_ended" && sent.Invitation == call {
 				t.expect(s, sent.At+atOnce >= t.spanOf(call).To, "call_ended is sent at %v, during the call", sent.At)
 			}

@@ -48,7 +48,7 @@ final class Link {
   /// Whether [_token] was sent to a node.
   var _tokenUsed = false;
 
-  /// The last token of whose refusal the app was told.
+  /// The token that a node has refused last. It keeps [onTokenExpired] from being called twice for one token.
   String? _refusedToken;
 
   /// Set while a reconnect waits for the app's next token.
