@@ -1,4 +1,4 @@
-/** What `connect` does before the answer, between real browsers: docs/apps/video.md, "Early offers". */
+/** What `connect` does before the answer, between real browsers: docs/clients/protocol-media.md. */
 
 import assert from "node:assert/strict";
 import { createSocket } from "node:dgram";

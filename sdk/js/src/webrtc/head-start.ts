@@ -1,5 +1,5 @@
 /**
- * The part of the first negotiation that takes place before the call is answered (docs/apps/video.md, "Early offers").
+ * The part of the first negotiation that takes place before the call is answered (docs/clients/protocol-media.md).
  *
  * Both sides set their descriptions and gather while the call rings, but keep their addresses to themselves. The callee
  * gives its addresses with its accept, and the caller with its confirm. Neither side lets the other connect before the

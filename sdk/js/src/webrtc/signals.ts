@@ -1,5 +1,5 @@
 /**
- * The messages of `connect`. docs/apps/video.md has them, for peers that do not use this package.
+ * The messages of `connect`. docs/clients/protocol-media.md has them, for peers that do not use this package.
  *
  * @module
  */

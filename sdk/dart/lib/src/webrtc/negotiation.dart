@@ -105,7 +105,7 @@ final class Negotiation implements PeerObserver {
     });
   }
 
-  /// Does the work that need not wait for the answer (docs/apps/video.md, "Early offers").
+  /// Does the work that need not wait for the answer (docs/clients/protocol-media.md).
   Future<void> _prepare() async {
     while (_awaitsOutcome) {
       if (_canOfferEarly) return _prepareAsCaller();

@@ -1,7 +1,7 @@
 import '../wire/json.dart';
 import 'peer_connection.dart';
 
-/// A message of the negotiation (docs/apps/video.md).
+/// A message of the negotiation (docs/clients/protocol-media.md).
 extension type Signal._(Json _json) {
   /// Returns null for a message of the app.
   static Signal? parse(String text) {

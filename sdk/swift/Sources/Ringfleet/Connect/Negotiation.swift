@@ -2,7 +2,7 @@
 ///
 /// Only the side that has the turn makes an offer, and the other side asks for the turn first. Offers therefore never
 /// collide, and no description is rolled back. The exception is an early offer, which the caller makes without the turn
-/// before the call is active (docs/apps/video.md, "Early offers").
+/// before the call is active (docs/clients/protocol-media.md).
 @MainActor
 final class Negotiation {
     private typealias Step = @MainActor @Sendable () async throws -> Void

@@ -1,6 +1,6 @@
 import Foundation
 
-/// A message of the negotiation (docs/apps/video.md, "Native apps").
+/// A message of the negotiation (docs/clients/protocol-media.md).
 struct Signal: Codable {
     enum Kind: String, Codable {
         case ask, turn, offer, answer, candidate, devices

@@ -23,7 +23,7 @@ import kotlinx.coroutines.yield
 
 /**
  * Negotiates one connection with one device of the other side. Only the side that has the turn makes an offer, so
- * offers never collide (docs/apps/video.md, "Native apps"). All its state belongs to the queue of the listeners.
+ * offers never collide (docs/clients/protocol-media.md). All its state belongs to the queue of the listeners.
  */
 internal class Negotiation(
     private val live: LiveCall,

@@ -1,4 +1,4 @@
-// The messages of connect (docs/apps/video.md, "Native apps").
+// The messages of connect (docs/clients/protocol-media.md).
 
 package com.ringfleet.internal
 
