@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"net"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -126,6 +127,7 @@ func (s *WebSocket) Dial(ctx context.Context, login invitation.Login, receiver R
 	if s.urlError != nil {
 		return nil, s.urlError
 	}
+	began := time.Now()
 	frame := &wire.Login{Login: login, MinVersion: wire.ProtocolVersion, MaxVersion: wire.ProtocolVersion}
 	token, conn := s.tokenOf(login.User), connectionOf(ctx)
 	if token != nil {
@@ -142,6 +144,7 @@ func (s *WebSocket) Dial(ctx context.Context, login invitation.Login, receiver R
 		return nil, err
 	}
 	l.renewal.source, l.user, l.owner = token, login.User, conn
+	subtractDelay(&frame.Login, time.Since(began))
 	if err := l.sendFrame(wire.ClientFrame{Login: frame}); err != nil {
 		l.conn.Close()
 		return nil, err
@@ -149,6 +152,21 @@ func (s *WebSocket) Dial(ctx context.Context, login invitation.Login, receiver R
 	conn.watch(l)
 	go l.read()
 	return l, nil
+}
+
+// subtractDelay shortens the remaining times in a login by the time that its token and its connection have taken.
+// Otherwise a node that recovers an invitation would let it ring that much longer.
+func subtractDelay(login *invitation.Login, delay time.Duration) {
+	shorten := func(remaining *time.Duration) {
+		if *remaining != 0 { // 0 is an unknown time
+			*remaining = max(*remaining-delay, time.Millisecond)
+		}
+	}
+	shorten(&login.Busy.For)
+	login.Words = slices.Clone(login.Words) // they belong to the caller of Dial
+	for i := range login.Words {
+		shorten(&login.Words[i].Remaining)
+	}
 }
 
 // fitLogin removes the last reports from a login that is larger than nodes accept.

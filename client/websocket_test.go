@@ -200,6 +200,53 @@ func playCallee(t *testing.T, conn net.Conn) {
 	conn.Close()
 }
 
+// TestWebSocketSlowDial: the remaining times in a login count from the moment at which it is sent.
+func TestWebSocketSlowDial(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		logins := make(chan *wire.Login, 1)
+		slowToken := func(context.Context) (string, error) {
+			time.Sleep(time.Second)
+			return "token", nil
+		}
+		carrier := pipeCarrier(&WebSocket{Token: slowToken}, func(conn net.Conn) {
+			time.Sleep(3 * time.Second) // as in a node's queue of logins
+			_, login := upgrade(t, conn)
+			logins <- login
+			discard(conn)
+		})
+		login := invitation.Login{User: "bob", Resume: true, Stamp: 7, Busy: invitation.Busy{For: time.Minute}}
+		for i, remaining := range []time.Duration{30 * time.Second, 2 * time.Second, 0} {
+			login.Words = append(login.Words, invitation.Word{
+				ID: invitation.NewID("alice", "phone", fmt.Sprint(i)), Side: invitation.Callee, Kind: invitation.WordSeen,
+				Remaining: remaining,
+			})
+		}
+		link, err := carrier.Dial(t.Context(), login, deafReceiver{})
+		if err != nil {
+			t.Fatal(err)
+		}
+		sent := <-logins
+		for i, want := range []time.Duration{26 * time.Second, time.Millisecond, 0} {
+			if got := sent.Words[i].Remaining; got != want {
+				t.Errorf("report %d has %v left, want %v", i, got, want)
+			}
+		}
+		if sent.Busy.For != 56*time.Second {
+			t.Errorf("busy for %v, want 56s", sent.Busy.For)
+		}
+		if login.Words[0].Remaining != 30*time.Second {
+			t.Error("Dial has changed its argument")
+		}
+		_ = link.Close()
+		time.Sleep(writeTimeout) // for what was under way
+	})
+}
+
+type deafReceiver struct{}
+
+func (deafReceiver) Receive(invitation.Down) {}
+func (deafReceiver) Lost(error)              {}
+
 func TestWebSocketPings(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		peers := make(chan *peer, 2)
