@@ -142,8 +142,9 @@ func (l *leg) callOver(now Time) bool {
 	return l.stage.over() && !l.lacksMembers && !l.othersGoOn(now)
 }
 
-// last returns another seat that is still held, or else the one that was freed last. In a call of two that is the other
-// side. The result must not be changed if the call has never had another user, because then it is `nobody`.
+// last returns another seat that is still held, or else the one that was freed last. Of seats that were freed together
+// it prefers one whose end is known. In a call of two the result is the other side. It must not be changed if the call
+// has never had another user, because then it is `nobody`.
 func (l *leg) last() *peer {
 	last := &nobody
 	for i := range l.peers {
@@ -151,7 +152,8 @@ func (l *leg) last() *peer {
 		if p.seated() {
 			return p
 		}
-		if p.goneAt > last.goneAt {
+		knownBetter := p.goneAt != 0 && p.goneAt == last.goneAt && p.end != nil && last.end == nil
+		if p.goneAt > last.goneAt || knownBetter {
 			last = p
 		}
 	}
@@ -300,7 +302,7 @@ func (l *leg) settled(s *Step) bool {
 	switch {
 	case s.reached(l.forgetAt(s)):
 		return true
-	case l.stage != ended, l.owesEvents(s.Now), len(l.ownGuests(s.Now)) > 0:
+	case l.stage != ended, l.owesEvents(s.Now), len(l.ownGuests(s.Now)) > 0, l.awaitsCancel(s.Now):
 		return false
 	case !l.own.answered() && l.finale.end.Reason == invitation.CallNotAccepted:
 		return true // the other side learns the end from the invitation

@@ -25,6 +25,14 @@ func (l *leg) rejectsRing(g *guest) bool {
 	return l.leftOnPurpose() && (needsUser || !l.anyPeer((*peer).seated))
 }
 
+// awaitsCancel reports whether a guest of the agent may still arrive, although its ring must stop. Its accept can cross
+// the cancel, and it then learns only from this leg that the call is over.
+func (l *leg) awaitsCancel(now Time) bool {
+	return l.group != nil && slices.ContainsFunc(l.home.guests(), func(g guest) bool {
+		return !g.rings && g.charter.ID == l.group.ID && g.live(now) && !l.hasArrived(g.awaited)
+	})
+}
+
 func (l *leg) wasRemoved(user invitation.User) bool {
 	if user == l.user() {
 		return l.group.removed

@@ -1,6 +1,7 @@
 package stories_test
 
 import (
+	"fmt"
 	"testing"
 
 	"github.com/ringfleet/ringfleet/internal/verify/stories"
@@ -349,4 +350,18 @@ func TestALostMemberWhoReturnsAfterTheEndCorrectsTheCall(t *testing.T) {
 	p.wantMemberLeft("ann", "80 s of 80 s", "101 s of 101 s")
 	p.wantMemberLeft("ben", "80 s of 80 s")
 	p.wantCorrectedCall("181 s")
+}
+
+// The judge fails a story in which the guest stays alone.
+func TestAGuestWhoAcceptsAsTheCallEndsLearnsThat(t *testing.T) {
+	for early := 0; early <= 60; early += 10 {
+		answer := fmt.Sprintf("%dms ben answers cat \n", 23_000-early)
+		const begin = "\n 0s cat dials ann \n 3s ann answers cat \n 15s cat adds ben \n"
+		t.Run(fmt.Sprint("time limit ", early), func(t *testing.T) {
+			script(t, "nodes=3 latency=20ms limit=20s"+begin+answer)
+		})
+		t.Run(fmt.Sprint("hang-up ", early), func(t *testing.T) {
+			script(t, "nodes=3 latency=20ms"+begin+answer+"23s cat hangs-up \n 23s ann hangs-up")
+		})
+	}
 }
