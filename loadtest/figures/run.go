@@ -203,7 +203,7 @@ type Storm struct {
 type Cut struct {
 	T       float64 `json:"t"`
 	Users   int64   `json:"users"`
-	Back    int64   `json:"back"`   // reconnected before the next cut
+	Back    int64   `json:"back"`   // reconnected before the next cut, or after the last one within --reconnect-timeout
 	Seconds float64 `json:"back_s"` // until the last of them was connected
 }
 

@@ -69,6 +69,7 @@ func (r *Run) runStorm(ctx context.Context) error {
 const cutStream = 1 << 35
 
 // cut cuts connections at the same moment, and waits until their users have reconnected or the next cut is due.
+// After the last cut it waits for as long as a user may take to reconnect.
 func (r *Run) cut(ctx context.Context, random *rand.Rand, n int) figures.Cut {
 	r.series.enter(fmt.Sprintf("cut %d", n))
 	begin := time.Now()
@@ -80,10 +81,14 @@ func (r *Run) cut(ctx context.Context, random *rand.Rand, n int) figures.Cut {
 		}
 	}
 	one.Users = int64(len(gone))
+	limit := r.options.cutEvery
+	if n == r.options.cuts {
+		limit = max(limit, r.options.reconnectTimeout)
+	}
 	for {
 		gone = slices.DeleteFunc(gone, func(u *user) bool { return u.client.Connected() })
 		one.Seconds = time.Since(begin).Seconds()
-		if len(gone) == 0 || time.Since(begin) > r.options.cutEvery || !pause(ctx, backInterval) {
+		if len(gone) == 0 || time.Since(begin) > limit || !pause(ctx, backInterval) {
 			break
 		}
 	}
