@@ -127,9 +127,9 @@ func (s *WebSocket) Dial(ctx context.Context, login invitation.Login, receiver R
 	if s.urlError != nil {
 		return nil, s.urlError
 	}
-	began := time.Now()
 	frame := &wire.Login{Login: login, MinVersion: wire.ProtocolVersion, MaxVersion: wire.ProtocolVersion}
 	token, conn := s.tokenOf(login.User), connectionOf(ctx)
+	writtenAt := time.Now().Add(-conn.loginAge())
 	if token != nil {
 		conn.setNewToken(true)
 		var err error
@@ -144,7 +144,7 @@ func (s *WebSocket) Dial(ctx context.Context, login invitation.Login, receiver R
 		return nil, err
 	}
 	l.renewal.source, l.user, l.owner = token, login.User, conn
-	subtractDelay(&frame.Login, time.Since(began))
+	subtractDelay(&frame.Login, time.Since(writtenAt))
 	if err := l.sendFrame(wire.ClientFrame{Login: frame}); err != nil {
 		l.conn.Close()
 		return nil, err
@@ -154,7 +154,21 @@ func (s *WebSocket) Dial(ctx context.Context, login invitation.Login, receiver R
 	return l, nil
 }
 
-// subtractDelay shortens the remaining times in a login by the time that its token and its connection have taken.
+// loginAge returns how long ago the client has written its login. A carrier that wraps a WebSocket may have waited since
+// then. conn may be nil.
+func (conn *connection) loginAge() time.Duration {
+	if conn == nil {
+		return 0
+	}
+	conn.c.mu.Lock()
+	defer conn.c.mu.Unlock()
+	if conn.attempt == nil {
+		return 0
+	}
+	return conn.c.now() - conn.attempt.began
+}
+
+// subtractDelay shortens the remaining times in a login by the time that it has waited for a token and a connection.
 // Otherwise a node that recovers an invitation would let it ring that much longer.
 func subtractDelay(login *invitation.Login, delay time.Duration) {
 	shorten := func(remaining *time.Duration) {

@@ -242,6 +242,39 @@ func TestWebSocketSlowDial(t *testing.T) {
 	})
 }
 
+func TestWebSocketBehindASlowCarrier(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		peers, logins := make(chan *peer, 2), make(chan *wire.Login, 2)
+		carrier := pipeCarrier(&WebSocket{}, func(conn net.Conn) {
+			p, login := upgrade(t, conn)
+			p.welcome()
+			peers <- p
+			logins <- login
+			discard(conn)
+		})
+		slow := dialFunc(func(ctx context.Context, login invitation.Login, r Receiver) (Link, error) {
+			time.Sleep(3 * time.Second)
+			return carrier.Dial(ctx, login, r)
+		})
+		c, err := Dial(t.Context(), slow, Options{User: "alice"})
+		if err != nil {
+			t.Fatal(err)
+		}
+		<-logins
+		if err := c.SetBusy(time.Minute, ""); err != nil {
+			t.Fatal(err)
+		}
+		freeAt := time.Now().Add(time.Minute)
+		(<-peers).conn.Close()
+		got := (<-logins).Busy.For
+		if want := time.Until(freeAt); (got - want).Abs() > time.Millisecond {
+			t.Errorf("busy for %v, want %v", got, want)
+		}
+		_ = c.Close()
+		time.Sleep(writeTimeout) // for what was under way
+	})
+}
+
 type deafReceiver struct{}
 
 func (deafReceiver) Receive(invitation.Down) {}
