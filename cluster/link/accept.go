@@ -248,7 +248,7 @@ func (a *inboundBatch) pong(now ticks) error {
 	if err := a.conn.SetWriteDeadline(time.Now().Add(a.stream.config.Timeout)); err != nil {
 		return fmt.Errorf("set a deadline: %w", err)
 	}
-	if _, err := a.conn.Write(appendHeader(nil, framePong, 0)); err != nil {
+	if _, err := a.conn.Write(pongFrame(a.stream.config.Patience())); err != nil {
 		return fmt.Errorf("answer a ping: %w", err)
 	}
 	return nil

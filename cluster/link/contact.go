@@ -1,7 +1,9 @@
 package link
 
 import (
+	"encoding/binary"
 	"errors"
+	"math"
 	"net"
 	"time"
 
@@ -13,6 +15,7 @@ import (
 type Contact struct {
 	Connected bool          // the connection to the member is open
 	Silence   time.Duration // the time since its last pong
+	Patience  time.Duration // the member's StreamConfig.Patience at that pong
 	// Reconnects counts how often the member has replaced its connection to this node, while it was one of the peers. A
 	// member does that when it has lost this node from its view, and has found it again.
 	Reconnects uint32
@@ -27,7 +30,26 @@ func (s *Stream) Contact(member cluster.Member) (c Contact, ok bool) {
 	}
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	return Contact{Connected: p.up, Silence: s.now().sub(p.heardAt), Reconnects: p.reconnects}, p.heardAt != 0
+	c = Contact{Connected: p.up, Silence: s.now().sub(p.heardAt), Patience: p.patience, Reconnects: p.reconnects}
+	return c, p.heardAt != 0
+}
+
+// pongFrame returns a pong. Its body is empty, or the sender's patience as two bytes of milliseconds. Older nodes ignore
+// the body.
+func pongFrame(patience time.Duration) []byte {
+	if patience <= 0 {
+		return appendHeader(nil, framePong, 0)
+	}
+	milliseconds := min(patience.Milliseconds(), math.MaxUint16)
+	return binary.BigEndian.AppendUint16(appendHeader(nil, framePong, 2), uint16(milliseconds))
+}
+
+// patienceIn returns the patience in the body of a pong.
+func patienceIn(body []byte) time.Duration {
+	if len(body) < 2 {
+		return 0
+	}
+	return time.Duration(binary.BigEndian.Uint16(body)) * time.Millisecond
 }
 
 // noteInbound counts a connection from a member. The caller holds s.mu.

@@ -39,6 +39,7 @@ type peer struct {
 
 	roundTrip time.Duration // how long the answer to the last hello took
 	heardAt   ticks         // when the last pong or the answer to a hello arrived; 0: never, or it has refused since
+	patience  time.Duration // see Contact
 
 	hadInbound bool   // the member has connected to this node
 	reconnects uint32 // see Contact
@@ -274,17 +275,23 @@ func (p *peer) queuePing() {
 
 // readPongs reads the pongs of a peer until the connection ends, or nothing has arrived within the timeout.
 func (p *peer) readPongs(conn net.Conn, reader *frameReader) error {
+	var patience time.Duration // of the peer
 	for {
-		if err := conn.SetReadDeadline(time.Now().Add(p.stream.readTimeout())); err != nil {
+		timeout := max(p.stream.readTimeout(), p.stream.config.Timeout+patience)
+		if err := conn.SetReadDeadline(time.Now().Add(timeout)); err != nil {
 			return fmt.Errorf("set a deadline: %w", err)
 		}
-		if _, _, err := reader.next(maxHello); errors.Is(err, os.ErrDeadlineExceeded) {
+		t, body, err := reader.next(maxHello)
+		if errors.Is(err, os.ErrDeadlineExceeded) {
 			return errNoPong
 		} else if err != nil {
 			return fmt.Errorf("broken: %w", err)
 		}
+		if t == framePong {
+			patience = patienceIn(body)
+		}
 		p.mu.Lock()
-		p.heardAt = p.stream.now()
+		p.heardAt, p.patience = p.stream.now(), patience
 		p.mu.Unlock()
 	}
 }

@@ -420,6 +420,50 @@ func TestContact(t *testing.T) {
 	})
 }
 
+func TestPongsTellHowLateAMemberIs(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		p := newPipes()
+		var patience atomic.Int64
+		b, err := Listen(StreamConfig{
+			Node: "b", Boot: 1, listener: p, Patience: func() time.Duration { return time.Duration(patience.Load()) },
+		})
+		if err != nil {
+			t.Fatal(err)
+		}
+		t.Cleanup(b.Close)
+		if err := b.Start(func(string, []byte, time.Duration) {}); err != nil {
+			t.Fatal(err)
+		}
+		a, err := Listen(StreamConfig{Node: "a", Boot: 1, listener: newPipes(), dial: p.dial})
+		if err != nil {
+			t.Fatal(err)
+		}
+		t.Cleanup(a.Close)
+		member := cluster.Member{Name: "b", Boot: 1, Peer: "10.0.0.1:7947"}
+		a.SetPeers([]cluster.Member{member})
+		for _, c := range []struct{ own, told time.Duration }{
+			{time.Hour, 65_535 * time.Millisecond},
+			{0, 0},
+			{10 * time.Second, 10 * time.Second},
+		} {
+			patience.Store(int64(c.own))
+			time.Sleep(2500 * time.Millisecond)
+			if got, _ := a.Contact(member); got.Patience != c.told {
+				t.Errorf("a patience of %v arrives as %v, want %v", c.own, got.Patience, c.told)
+			}
+		}
+		p.pulled.Store(true)
+		time.Sleep(13 * time.Second)
+		if c, _ := a.Contact(member); !c.Connected {
+			t.Error("the connection was closed within the member's patience")
+		}
+		time.Sleep(3 * time.Second)
+		if c, _ := a.Contact(member); c.Connected {
+			t.Error("the connection has outlasted the member's patience")
+		}
+	})
+}
+
 func TestReconnectsOfAPeerAreCounted(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		toA, toB := newPipes(), newPipes()

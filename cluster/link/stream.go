@@ -43,8 +43,8 @@ type StreamConfig struct {
 	// default values are 1 s and 5 s. The gossip detects suspended processes sooner, and a busy process should not count
 	// as dead.
 	Ping, Timeout time.Duration
-	// Patience returns how much longer than Timeout a peer may send nothing, because this node is late itself. It is
-	// called for each read. By default there is none.
+	// Patience returns how much longer than Timeout a peer may send nothing, because this node is late itself. Pongs
+	// carry it, so that the peers wait as long for this node. It is called for each read. By default there is none.
 	Patience func() time.Duration
 	// Scheduler runs the actors. By default there is none, and the link's own goroutines deliver each envelope and do the
 	// writing.

@@ -11,7 +11,7 @@ import (
 
 // A slow member must not be taken for dead. So a member stays while its link answers, even if the gossip finds it dead.
 // A node that is late itself cannot tell which side has delayed an answer, so it waits longer before it gives up a
-// member or its own quorum.
+// member or its own quorum. Its pongs tell the others how late it is, so that they wait as long for it.
 
 const (
 	// answerTime is how long a pong on the link shows that a member is alive. The gossip needs at least that long to find
@@ -65,7 +65,8 @@ func (p *Peers) spare(m cluster.Member) bool {
 	return ok && mayBeAlive(contact, p.lateness.patience())
 }
 
-func mayBeAlive(c link.Contact, patience time.Duration) bool {
+func mayBeAlive(c link.Contact, ownPatience time.Duration) bool {
+	patience := max(ownPatience, min(c.Patience, maxPatience))
 	if c.Connected {
 		return c.Silence < answerTime+patience
 	}

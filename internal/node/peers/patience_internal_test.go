@@ -52,6 +52,21 @@ func TestWhoMayBeAlive(t *testing.T) {
 	}
 }
 
+func TestAMemberThatSaysItIsLateMayBeSilentForLonger(t *testing.T) {
+	for _, c := range []struct {
+		silence, patience time.Duration
+		want              bool
+	}{
+		{12 * time.Second, 10 * time.Second, true},
+		{13 * time.Second, 10 * time.Second, false},
+		{23 * time.Second, time.Minute, false},
+	} {
+		if mayBeAlive(link.Contact{Connected: true, Silence: c.silence, Patience: c.patience}, 0) != c.want {
+			t.Errorf("%+v: got the opposite", c)
+		}
+	}
+}
+
 func TestALateNodeWaitsLongerForItsLinks(t *testing.T) {
 	other := cluster.Member{Name: "b"}
 	view := cluster.NewView(1, cluster.Member{Name: "a"}, other)
