@@ -129,7 +129,7 @@ func (s *WebSocket) Dial(ctx context.Context, login invitation.Login, receiver R
 	}
 	frame := &wire.Login{Login: login, MinVersion: wire.ProtocolVersion, MaxVersion: wire.ProtocolVersion}
 	token, conn := s.tokenOf(login.User), connectionOf(ctx)
-	writtenAt := time.Now().Add(-conn.loginAge())
+	builtAt := time.Now().Add(-conn.loginAge())
 	if token != nil {
 		conn.setNewToken(true)
 		var err error
@@ -144,7 +144,7 @@ func (s *WebSocket) Dial(ctx context.Context, login invitation.Login, receiver R
 		return nil, err
 	}
 	l.renewal.source, l.user, l.owner = token, login.User, conn
-	subtractDelay(&frame.Login, time.Since(writtenAt))
+	subtractDelay(&frame.Login, time.Since(builtAt))
 	if err := l.sendFrame(wire.ClientFrame{Login: frame}); err != nil {
 		l.conn.Close()
 		return nil, err
@@ -154,7 +154,7 @@ func (s *WebSocket) Dial(ctx context.Context, login invitation.Login, receiver R
 	return l, nil
 }
 
-// loginAge returns how long ago the client has written its login. A carrier that wraps a WebSocket may have waited since
+// loginAge returns how long ago the client has built its login. A carrier that wraps a WebSocket may have waited since
 // then. conn may be nil.
 func (conn *connection) loginAge() time.Duration {
 	if conn == nil {

@@ -151,7 +151,7 @@ func (s *Stream) readHandshake(raw net.Conn) (conn net.Conn, reader *frameReader
 	}
 	in.ages.offset = s.offset(in.node, in.boot)
 	in.ages.offset.observe(now, ticks(hello.GetClockUs()))
-	limited.timeout = s.readTimeout
+	limited.timeout = func() time.Duration { return s.readTimeout(in.node) }
 	s.config.Logger.Debug("a peer has connected", slog.String("peer", in.node))
 	return conn, reader, in, nil
 }

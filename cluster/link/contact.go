@@ -3,7 +3,6 @@ package link
 import (
 	"encoding/binary"
 	"errors"
-	"math"
 	"net"
 	"time"
 
@@ -30,17 +29,21 @@ func (s *Stream) Contact(member cluster.Member) (c Contact, ok bool) {
 	}
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	c = Contact{Connected: p.up, Silence: s.now().sub(p.heardAt), Patience: p.patience, Reconnects: p.reconnects}
+	c = Contact{Connected: p.up, Silence: s.now().sub(p.heardAt), Reconnects: p.reconnects}
+	c.Patience = time.Duration(p.patience.Load())
 	return c, p.heardAt != 0
 }
 
-// pongFrame returns a pong. Its body is empty, or the sender's patience as two bytes of milliseconds. Older nodes ignore
-// the body.
+// maxPeerPatience limits the patience in a pong, because a member that was late may have died since.
+const maxPeerPatience = 20 * time.Second
+
+// pongFrame returns a pong. Its body is empty, or the sender's patience as two bytes of milliseconds. Older nodes
+// ignore the body.
 func pongFrame(patience time.Duration) []byte {
 	if patience <= 0 {
 		return appendHeader(nil, framePong, 0)
 	}
-	milliseconds := min(patience.Milliseconds(), math.MaxUint16)
+	milliseconds := min(patience, maxPeerPatience).Milliseconds()
 	return binary.BigEndian.AppendUint16(appendHeader(nil, framePong, 2), uint16(milliseconds))
 }
 
@@ -49,7 +52,7 @@ func patienceIn(body []byte) time.Duration {
 	if len(body) < 2 {
 		return 0
 	}
-	return time.Duration(binary.BigEndian.Uint16(body)) * time.Millisecond
+	return min(time.Duration(binary.BigEndian.Uint16(body))*time.Millisecond, maxPeerPatience)
 }
 
 // noteInbound counts a connection from a member. The caller holds s.mu.

@@ -18,8 +18,9 @@
 // the caller has reached the intended cluster, node and boot, that there is a common protocol version, and that the
 // caller is a member. Then each frame carries an envelope, a ping, a pong or a stamp. A connection is closed if nothing
 // was received for [StreamConfig.Timeout]. Because a ping waits behind all earlier envelopes, a busy node also sends
-// pongs while it delivers the envelopes. [Stream.Contact] returns the age of the last pong. Frames of an unknown type
-// are skipped.
+// pongs while it delivers the envelopes. The pongs of a node that is short of CPU time contain its
+// [StreamConfig.Patience], and its peers add that to the timeout of both connections. [Stream.Contact] returns the age
+// of the last pong. Frames of an unknown type are skipped.
 //
 // The Hello and its answer contain the clocks of both nodes. Envelopes are preceded by a stamp with the sender's clock
 // in microseconds, and there is at most one stamp every 10 ms. From the stamps the receiver computes how long an

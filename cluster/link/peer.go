@@ -10,6 +10,7 @@ import (
 	"net"
 	"os"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/ringfleet/ringfleet/cluster"
@@ -39,7 +40,7 @@ type peer struct {
 
 	roundTrip time.Duration // how long the answer to the last hello took
 	heardAt   ticks         // when the last pong or the answer to a hello arrived; 0: never, or it has refused since
-	patience  time.Duration // see Contact
+	patience  atomic.Int64  // a time.Duration, see Contact; it does not need mu
 
 	hadInbound bool   // the member has connected to this node
 	reconnects uint32 // see Contact
@@ -275,10 +276,8 @@ func (p *peer) queuePing() {
 
 // readPongs reads the pongs of a peer until the connection ends, or nothing has arrived within the timeout.
 func (p *peer) readPongs(conn net.Conn, reader *frameReader) error {
-	var patience time.Duration // of the peer
 	for {
-		timeout := max(p.stream.readTimeout(), p.stream.config.Timeout+patience)
-		if err := conn.SetReadDeadline(time.Now().Add(timeout)); err != nil {
+		if err := conn.SetReadDeadline(time.Now().Add(p.stream.readTimeout(p.member.Name))); err != nil {
 			return fmt.Errorf("set a deadline: %w", err)
 		}
 		t, body, err := reader.next(maxHello)
@@ -288,10 +287,10 @@ func (p *peer) readPongs(conn net.Conn, reader *frameReader) error {
 			return fmt.Errorf("broken: %w", err)
 		}
 		if t == framePong {
-			patience = patienceIn(body)
+			p.patience.Store(int64(patienceIn(body)))
 		}
 		p.mu.Lock()
-		p.heardAt, p.patience = p.stream.now(), patience
+		p.heardAt = p.stream.now()
 		p.mu.Unlock()
 	}
 }

@@ -422,10 +422,11 @@ func TestContact(t *testing.T) {
 
 func TestPongsTellHowLateAMemberIs(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		p := newPipes()
+		p, toA := newPipes(), newPipes()
 		var patience atomic.Int64
 		b, err := Listen(StreamConfig{
-			Node: "b", Boot: 1, listener: p, Patience: func() time.Duration { return time.Duration(patience.Load()) },
+			Node: "b", Boot: 1, listener: p, dial: toA.dial,
+			Patience: func() time.Duration { return time.Duration(patience.Load()) },
 		})
 		if err != nil {
 			t.Fatal(err)
@@ -434,15 +435,19 @@ func TestPongsTellHowLateAMemberIs(t *testing.T) {
 		if err := b.Start(func(string, []byte, time.Duration) {}); err != nil {
 			t.Fatal(err)
 		}
-		a, err := Listen(StreamConfig{Node: "a", Boot: 1, listener: newPipes(), dial: p.dial})
+		a, err := Listen(StreamConfig{Node: "a", Boot: 1, listener: toA, dial: p.dial})
 		if err != nil {
 			t.Fatal(err)
 		}
 		t.Cleanup(a.Close)
+		if err := a.Start(func(string, []byte, time.Duration) {}); err != nil {
+			t.Fatal(err)
+		}
 		member := cluster.Member{Name: "b", Boot: 1, Peer: "10.0.0.1:7947"}
 		a.SetPeers([]cluster.Member{member})
+		b.SetPeers([]cluster.Member{{Name: "a", Boot: 1, Peer: "10.0.0.2:7947"}})
 		for _, c := range []struct{ own, told time.Duration }{
-			{time.Hour, 65_535 * time.Millisecond},
+			{time.Hour, 20 * time.Second},
 			{0, 0},
 			{10 * time.Second, 10 * time.Second},
 		} {
@@ -453,13 +458,14 @@ func TestPongsTellHowLateAMemberIs(t *testing.T) {
 			}
 		}
 		p.pulled.Store(true)
+		toA.pulled.Store(true)
 		time.Sleep(13 * time.Second)
-		if c, _ := a.Contact(member); !c.Connected {
-			t.Error("the connection was closed within the member's patience")
+		if !a.Connected("b") {
+			t.Error("a connection was closed within the member's patience")
 		}
 		time.Sleep(3 * time.Second)
-		if c, _ := a.Contact(member); c.Connected {
-			t.Error("the connection has outlasted the member's patience")
+		if c, _ := a.Contact(member); c.Connected || a.Stats().Inbound != 0 {
+			t.Error("a connection has outlasted the member's patience")
 		}
 	})
 }

@@ -44,7 +44,8 @@ type StreamConfig struct {
 	// as dead.
 	Ping, Timeout time.Duration
 	// Patience returns how much longer than Timeout a peer may send nothing, because this node is late itself. Pongs
-	// carry it, so that the peers wait as long for this node. It is called for each read. By default there is none.
+	// carry it, so that the peers wait as long for this node, up to 20 s. It is called for each read. By default there is
+	// none.
 	Patience func() time.Duration
 	// Scheduler runs the actors. By default there is none, and the link's own goroutines deliver each envelope and do the
 	// writing.
@@ -190,7 +191,13 @@ func Listen(config StreamConfig) (*Stream, error) {
 }
 
 // readTimeout returns how long a peer may send nothing from now on.
-func (s *Stream) readTimeout() time.Duration { return s.config.Timeout + s.config.Patience() }
+func (s *Stream) readTimeout(member string) time.Duration {
+	patience := s.config.Patience()
+	if p := (*s.peers.Load())[member]; p != nil {
+		patience = max(patience, time.Duration(p.patience.Load()))
+	}
+	return s.config.Timeout + patience
+}
 
 // Addr returns the address that the port is open on.
 func (s *Stream) Addr() net.Addr { return s.listener.Addr() }

@@ -66,7 +66,7 @@ func (p *Peers) spare(m cluster.Member) bool {
 }
 
 func mayBeAlive(c link.Contact, ownPatience time.Duration) bool {
-	patience := max(ownPatience, min(c.Patience, maxPatience))
+	patience := max(ownPatience, c.Patience)
 	if c.Connected {
 		return c.Silence < answerTime+patience
 	}

@@ -59,7 +59,6 @@ func TestAMemberThatSaysItIsLateMayBeSilentForLonger(t *testing.T) {
 	}{
 		{12 * time.Second, 10 * time.Second, true},
 		{13 * time.Second, 10 * time.Second, false},
-		{23 * time.Second, time.Minute, false},
 	} {
 		if mayBeAlive(link.Contact{Connected: true, Silence: c.silence, Patience: c.patience}, 0) != c.want {
 			t.Errorf("%+v: got the opposite", c)
