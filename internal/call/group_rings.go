@@ -28,8 +28,8 @@ func (l *leg) rejectsRing(g *guest) bool {
 // awaitsCancel reports whether a guest of the agent may still arrive, although its ring must stop. Its accept can cross
 // the cancel, and it then learns only from this leg that the call is over.
 func (l *leg) awaitsCancel(now Time) bool {
-	return l.group != nil && slices.ContainsFunc(l.home.guests(), func(g guest) bool {
-		return !g.rings && g.charter.ID == l.group.ID && g.live(now) && !l.hasArrived(g.awaited)
+	return slices.ContainsFunc(l.home.guests(), func(g guest) bool {
+		return !g.rings && g.charter.ID == l.callID() && g.live(now) && !l.hasArrived(g.awaited)
 	})
 }
 
