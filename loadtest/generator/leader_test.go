@@ -15,8 +15,8 @@ import (
 )
 
 // TestHold: with --hold all invitations ring at once, beside other calls. The same keys work in a plan.
+// It is not parallel, because a node whose process is busy with other tests rejects sends as overload.
 func TestHold(t *testing.T) {
-	t.Parallel()
 	file := filepath.Join(t.TempDir(), "plan.yaml")
 	plan := "version: 1\nrate: 5\nmix: {accept: 1}\nhold: {invitations: 40, rate: 400, for: 5s}\n"
 	if err := os.WriteFile(file, []byte(plan), 0o600); err != nil {
