@@ -63,7 +63,7 @@ WITH_SQLITE = store(/.*)?|internal/node(/calllog|/storage)?|internal/verify/(sto
 # fire them at once (compare go.dev/issue/78156). The detector finds races between goroutines of one thread, too.
 # -parallel 1: a bubble would take that thread from tests with real sockets.
 race: ## Run the tests of concurrent packages with the race detector (FULL=1: the slow ones, too)
-	go test -race -short -cpu 1 -parallel 1 -timeout 30m $$(go list $(PKG) | grep -vE '$(RACELESS)')
+	go test -race -short -cpu 1 -parallel 1 -timeout $(if $(FULL),2h,30m) $$(go list $(PKG) | grep -vE '$(RACELESS)')
 
 .PHONY: lint
 lint: ## go vet, golangci-lint and buf's rules for the messages
