@@ -40,7 +40,7 @@ type peer struct {
 
 	roundTrip time.Duration // how long the answer to the last hello took
 	heardAt   ticks         // when the last pong or the answer to a hello arrived; 0: never, or it has refused since
-	patience  atomic.Int64  // a time.Duration, see Contact; it does not need mu
+	patience  atomic.Int64  // Contact.Patience; atomic, so that each read can get its deadline without mu
 
 	hadInbound bool   // the member has connected to this node
 	reconnects uint32 // see Contact

@@ -143,8 +143,8 @@ func (l *leg) callOver(now Time) bool {
 }
 
 // last returns another seat that is still held, or else the one that was freed last. Of seats that were freed together
-// it prefers one whose end is known. In a call of two the result is the other side. It must not be changed if the call
-// has never had another user, because then it is `nobody`.
+// it prefers one whose end is known. In a call of two the result is the other side. If the call has never had another
+// user, the result is the shared value `nobody`, which must not be changed.
 func (l *leg) last() *peer {
 	last := &nobody
 	for i := range l.peers {

@@ -25,8 +25,8 @@ func (l *leg) rejectsRing(g *guest) bool {
 	return l.leftOnPurpose() && (needsUser || !l.anyPeer((*peer).seated))
 }
 
-// awaitsCancel reports whether a guest of the agent may still arrive, although its ring must stop. Its accept can cross
-// the cancel, and it then learns only from this leg that the call is over.
+// awaitsCancel reports whether a user whom the agent has invited may still arrive. That user's accept can cross the
+// cancel of the ring. The ended leg must then still exist, because no other leg can say that the call is over.
 func (l *leg) awaitsCancel(now Time) bool {
 	return slices.ContainsFunc(l.home.guests(), func(g guest) bool {
 		return !g.rings && g.charter.ID == l.callID() && g.live(now) && !l.hasArrived(g.awaited)
