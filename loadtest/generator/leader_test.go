@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"context"
 	"io"
-	"os"
 	"path/filepath"
 	"regexp"
 	"strings"
@@ -13,27 +12,6 @@ import (
 
 	"github.com/ringfleet/ringfleet/loadtest/figures"
 )
-
-// TestHold: with --hold all invitations ring at once, beside other calls. The same keys work in a plan.
-// It is not parallel, because a node whose process is busy with other tests rejects sends as overload.
-func TestHold(t *testing.T) {
-	file := filepath.Join(t.TempDir(), "plan.yaml")
-	plan := "version: 1\nrate: 5\nmix: {accept: 1}\nhold: {invitations: 40, rate: 400, for: 5s}\n"
-	if err := os.WriteFile(file, []byte(plan), 0o600); err != nil {
-		t.Fatal(err)
-	}
-	res, out := runs(t, exitOK, "--self-host", "--users", "10", "--plan", file)
-	if h := res.Held; res.Mode != "hold" || h == nil || h.Invitations != 40 || h.Rang != 40 || h.Answered != 30 {
-		t.Errorf("mode %s, held %+v\n%s", res.Mode, h, out)
-	}
-	for name, outcome := range map[string]string{
-		"hold-accept": "accepted", "hold-refuse": "refused", "hold-cancel": "canceled", "hold-expire": "expired",
-	} {
-		if res.Scenarios[name][outcome] != 10 || res.Scenarios["accept"]["accepted"] == 0 {
-			t.Errorf("the outcomes are %v, want 10 %s, and other calls", res.Scenarios, outcome)
-		}
-	}
-}
 
 // leaderRun is a leader that waits for workers.
 type leaderRun struct {

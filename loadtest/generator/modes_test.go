@@ -6,7 +6,9 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+	"testing/synctest"
 
+	"github.com/ringfleet/ringfleet/client"
 	"github.com/ringfleet/ringfleet/loadtest/figures"
 	"github.com/ringfleet/ringfleet/loadtest/plan"
 )
@@ -24,6 +26,29 @@ func runs(t *testing.T, status int, args ...string) (*figures.Run, string) {
 		t.Fatal(err)
 	}
 	return res, out.String()
+}
+
+// simulates is like runs, but in simulated time, so the result does not depend on the speed of the machine. The run
+// has one node, and must pass.
+func simulates(t *testing.T, args ...string) (*figures.Run, string) {
+	t.Helper()
+	var res *Result
+	var out bytes.Buffer
+	synctest.Test(t, func(t *testing.T) {
+		o, err := parseOptions(append(args, "--target", "a"), &out)
+		if err != nil {
+			t.Fatal(err)
+		}
+		node := startNodes(t, []string{"a"}, "")[0]
+		o.dialer = func(string) client.Carrier { return node }
+		if res, err = o.run(t.Context(), &out); err != nil {
+			t.Fatalf("%v\n%s", err, &out)
+		}
+		if res.status() != exitOK {
+			t.Fatalf("the run has failed\n%s", &out)
+		}
+	})
+	return &res.Run, out.String()
 }
 
 func TestStages(t *testing.T) {
@@ -47,9 +72,8 @@ func TestStages(t *testing.T) {
 
 func TestStorm(t *testing.T) {
 	t.Parallel()
-	res, out := runs(t, exitOK, "--self-host", "--users", "60", "--storm", "--connect-rate", "200", "--storm-cuts", "1",
-		"--storm-every", "2s", "--rate", "20",
-		"--mix", "accept=1,refuse=1")
+	res, out := simulates(t, "--users", "60", "--storm", "--connect-rate", "200", "--storm-cuts", "1",
+		"--storm-every", "2s", "--rate", "20", "--mix", "accept=1,refuse=1")
 	s := res.Storm
 	if res.Mode != "storm" || s == nil || len(s.Cuts) != 1 || s.Cuts[0].Users != 60 || s.Cuts[0].Back != 60 ||
 		s.Rate != 200 || s.Seconds < 0.29 {
@@ -74,7 +98,7 @@ mix: {held: 3, unheard: 1}
 	if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	res, out := runs(t, exitOK, "--self-host", "--users", "20", "--plan", file, "--calls", "40", "--rate", "400",
+	res, out := simulates(t, "--users", "20", "--plan", file, "--calls", "40", "--rate", "400",
 		"--windows", "100ms", "--accept-window", "3s", "--seed", "1")
 	most := int64(0)
 	for _, w := range res.Windows {
@@ -83,6 +107,27 @@ mix: {held: 3, unheard: 1}
 	held, unheard := res.Scenarios["held"]["accepted"], res.Scenarios["unheard"]["expired"]
 	if most != 40 || held+unheard != 40 || held < 20 || unheard == 0 || res.Latency[figures.Late].Count != unheard {
 		t.Errorf("%d rang at once; %v, %+v\n%s", most, res.Scenarios, res.Latency[figures.Late], out)
+	}
+}
+
+// TestHold: with --hold all invitations ring at once, beside other calls. The same keys work in a plan.
+func TestHold(t *testing.T) {
+	t.Parallel()
+	file := filepath.Join(t.TempDir(), "plan.yaml")
+	plan := "version: 1\nrate: 5\nmix: {accept: 1}\nhold: {invitations: 40, rate: 400, for: 5s}\n"
+	if err := os.WriteFile(file, []byte(plan), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	res, out := simulates(t, "--users", "10", "--plan", file)
+	if h := res.Held; res.Mode != "hold" || h == nil || h.Invitations != 40 || h.Rang != 40 || h.Answered != 30 {
+		t.Errorf("mode %s, held %+v\n%s", res.Mode, h, out)
+	}
+	for name, outcome := range map[string]string{
+		"hold-accept": "accepted", "hold-refuse": "refused", "hold-cancel": "canceled", "hold-expire": "expired",
+	} {
+		if res.Scenarios[name][outcome] != 10 || res.Scenarios["accept"]["accepted"] == 0 {
+			t.Errorf("the outcomes are %v, want 10 %s, and other calls", res.Scenarios, outcome)
+		}
 	}
 }
 
@@ -217,7 +262,7 @@ func TestWrongPlans(t *testing.T) {
 // TestTogether makes calls to two users at once, calls that cross, and calls to users who want none.
 func TestTogether(t *testing.T) {
 	t.Parallel()
-	res, out := runs(t, exitOK, "--self-host", "--users", "40", "--mix", "group=1,crossing=1,busy=1", "--calls", "90",
+	res, out := simulates(t, "--users", "40", "--mix", "group=1,crossing=1,busy=1", "--calls", "90",
 		"--rate", "60", "--seed", "5")
 	group, crossing, busy := res.Scenarios["group"], res.Scenarios["crossing"], res.Scenarios["busy"]
 	for _, one := range []map[string]int64{group, crossing} {

@@ -31,7 +31,9 @@ func startNodes(t *testing.T, names []string, address string) []*ringfleet.Node 
 		node, err := ringfleet.Start(ringfleet.Config{
 			Name: name, ClientAddress: address, AdminAddress: address,
 			Gateway: gateway.Config{Authenticator: auth.Development{}, FrameRate: 100_000, FrameBurst: 100_000},
-			Session: session.Config{SendRate: 10_000, SendBurst: 10_000, MaxOutgoing: 4_096, MaxIncoming: 4_096},
+			Session: session.Config{
+				SendRate: 10_000, SendBurst: 10_000, MaxOutgoing: 4_096, MaxIncoming: 4_096, MaxPerCaller: 4_096,
+			},
 			Cluster: &ringfleet.ClusterConfig{Link: memory, Members: names},
 		})
 		if err != nil {
