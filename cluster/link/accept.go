@@ -7,6 +7,7 @@ import (
 	"io"
 	"log/slog"
 	"net"
+	"os"
 	"time"
 
 	"github.com/ringfleet/ringfleet/internal/sys/rawio"
@@ -275,7 +276,8 @@ func (a *inboundBatch) deliver() {
 	}
 }
 
-// timeoutReader sets a new read deadline for each read if timeout is not nil.
+// timeoutReader sets a new read deadline for each read if timeout is not nil. The timeout may grow during a read,
+// because a peer's patience arrives on the other connection.
 type timeoutReader struct {
 	conn    net.Conn
 	timeout func() time.Duration
@@ -284,10 +286,19 @@ type timeoutReader struct {
 var _ io.Reader = (*timeoutReader)(nil)
 
 func (p *timeoutReader) Read(b []byte) (int, error) {
-	if p.timeout != nil {
-		if err := p.conn.SetReadDeadline(time.Now().Add(p.timeout())); err != nil {
+	if p.timeout == nil {
+		return p.conn.Read(b)
+	}
+	began := time.Now()
+	for {
+		timeout := p.timeout()
+		if err := p.conn.SetReadDeadline(began.Add(timeout)); err != nil {
 			return 0, fmt.Errorf("set a deadline: %w", err)
 		}
+		n, err := p.conn.Read(b)
+		timedOut := n == 0 && errors.Is(err, os.ErrDeadlineExceeded)
+		if !timedOut || p.timeout() <= timeout {
+			return n, err
+		}
 	}
-	return p.conn.Read(b)
 }

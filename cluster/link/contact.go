@@ -3,6 +3,7 @@ package link
 import (
 	"encoding/binary"
 	"errors"
+	"math"
 	"net"
 	"time"
 
@@ -34,7 +35,7 @@ func (s *Stream) Contact(member cluster.Member) (c Contact, ok bool) {
 	return c, p.heardAt != 0
 }
 
-// maxPeerPatience limits the patience in a pong, because a member that was late may have died since.
+// maxPeerPatience limits how long a member can make this node wait, because a member that was late may have died since.
 const maxPeerPatience = 20 * time.Second
 
 // pongFrame returns a pong. Its body is empty, or the sender's patience as two bytes of milliseconds. Older nodes
@@ -43,7 +44,7 @@ func pongFrame(patience time.Duration) []byte {
 	if patience <= 0 {
 		return appendHeader(nil, framePong, 0)
 	}
-	milliseconds := min(patience, maxPeerPatience).Milliseconds()
+	milliseconds := min(patience.Milliseconds(), math.MaxUint16)
 	return binary.BigEndian.AppendUint16(appendHeader(nil, framePong, 2), uint16(milliseconds))
 }
 

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 	"net"
+	"os"
 	"strconv"
 	"sync"
 	"sync/atomic"
@@ -466,6 +467,38 @@ func TestPongsTellHowLateAMemberIs(t *testing.T) {
 		time.Sleep(3 * time.Second)
 		if c, _ := a.Contact(member); c.Connected || a.Stats().Inbound != 0 {
 			t.Error("a connection has outlasted the member's patience")
+		}
+	})
+}
+
+func TestTheGreaterPatienceApplies(t *testing.T) {
+	s := &Stream{config: StreamConfig{Timeout: 5 * time.Second, Patience: func() time.Duration { return 3 * time.Second }}}
+	b := &peer{}
+	s.peers.Store(&map[string]*peer{"b": b})
+	for patience, want := range map[time.Duration]time.Duration{
+		time.Second:      8 * time.Second,
+		10 * time.Second: 15 * time.Second,
+	} {
+		b.patience.Store(int64(patience))
+		if got := s.readTimeout("b"); got != want {
+			t.Errorf("with a peer's patience of %v the timeout is %v, want %v", patience, got, want)
+		}
+	}
+}
+
+func TestATimeoutGrowsDuringARead(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		conn, other := net.Pipe()
+		defer conn.Close()
+		defer other.Close()
+		var timeout atomic.Int64
+		timeout.Store(int64(5 * time.Second))
+		time.AfterFunc(time.Second, func() { timeout.Store(int64(15 * time.Second)) })
+		reader := &timeoutReader{conn: conn, timeout: func() time.Duration { return time.Duration(timeout.Load()) }}
+		began := time.Now()
+		_, err := reader.Read(make([]byte, 1))
+		if took := time.Since(began); !errors.Is(err, os.ErrDeadlineExceeded) || took != 15*time.Second {
+			t.Errorf("the read has ended after %v with %v, want a timeout after 15 s", took, err)
 		}
 	})
 }

@@ -44,8 +44,8 @@ type StreamConfig struct {
 	// as dead.
 	Ping, Timeout time.Duration
 	// Patience returns how much longer than Timeout a peer may send nothing, because this node is late itself. Pongs
-	// carry it, so that the peers wait as long for this node, up to 20 s. It is called for each read. By default there is
-	// none.
+	// carry it, so that the peers wait as long for this node, up to 20 s. The function is called for each read and each
+	// pong. By default there is no patience.
 	Patience func() time.Duration
 	// Scheduler runs the actors. By default there is none, and the link's own goroutines deliver each envelope and do the
 	// writing.
@@ -190,7 +190,7 @@ func Listen(config StreamConfig) (*Stream, error) {
 	return s, nil
 }
 
-// readTimeout returns how long a peer may send nothing from now on.
+// readTimeout returns how long a peer may send nothing. The greater patience of the two nodes applies.
 func (s *Stream) readTimeout(member string) time.Duration {
 	patience := s.config.Patience()
 	if p := (*s.peers.Load())[member]; p != nil {
