@@ -11,11 +11,12 @@ import (
 
 // A slow member must not be taken for dead. So a member stays while its link answers, even if the gossip finds it dead.
 // A node that is late itself cannot tell which side has delayed an answer, so it waits longer before it gives up a
-// member or its own quorum. Its pongs tell the others how late it is, so that they wait as long for it.
+// member or its own quorum. Its pongs tell the others how late it is, so that they wait as long for it. A node that
+// seems to be isolated ignores those requests, because the rest of the cluster does not wait for that node.
 
 const (
 	// answerTime is how long a pong on the link shows that a member is alive. The gossip needs at least that long to find
-	// a member dead, so a member that has really fallen silent is removed no later than without this rule.
+	// a member dead, so this rule does not delay the removal of a silent member unless one of the two nodes is late.
 	answerTime = 2500 * time.Millisecond
 
 	// A node is late if two of its last lateSamples checks of the links came more than usualDelay after their time. One
@@ -62,11 +63,32 @@ func (p *Peers) spare(m cluster.Member) bool {
 		return false
 	}
 	contact, ok := l.Contact(m)
-	return ok && mayBeAlive(contact, p.lateness.patience())
+	patience := p.lateness.patience()
+	if !p.isolated.Load() {
+		patience = max(patience, contact.Patience)
+	}
+	return ok && mayBeAlive(contact, patience)
 }
 
-func mayBeAlive(c link.Contact, ownPatience time.Duration) bool {
-	patience := max(ownPatience, c.Patience)
+// checkIsolation notes whether this node has lost a member, and gets answers from fewer than half of its cluster. The
+// caller holds p.mu.
+func (p *Peers) checkIsolation(l contacts) {
+	var present, answering int
+	for _, m := range p.last.Members {
+		if !p.quorum.names[m.Name] {
+			continue
+		}
+		present++
+		contact, ok := l.Contact(m)
+		if m.Name == p.config.Self.Name() || ok && mayBeAlive(contact, p.lateness.patience()) {
+			answering++
+		}
+	}
+	expected := len(p.quorum.names)
+	p.isolated.Store(present < expected && 2*answering < expected)
+}
+
+func mayBeAlive(c link.Contact, patience time.Duration) bool {
 	if c.Connected {
 		return c.Silence < answerTime+patience
 	}

@@ -1,6 +1,7 @@
 package peers
 
 import (
+	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -8,6 +9,7 @@ import (
 	"github.com/ringfleet/ringfleet/cluster"
 	"github.com/ringfleet/ringfleet/cluster/link"
 	"github.com/ringfleet/ringfleet/cluster/membership"
+	"github.com/ringfleet/ringfleet/invitation/facts"
 )
 
 func TestPatience(t *testing.T) {
@@ -52,17 +54,62 @@ func TestWhoMayBeAlive(t *testing.T) {
 	}
 }
 
-func TestAMemberThatSaysItIsLateMayBeSilentForLonger(t *testing.T) {
-	for _, c := range []struct {
-		silence, patience time.Duration
-		want              bool
+// lastContacts is a link whose connections stay open, with a fixed contact for each member.
+type lastContacts struct {
+	*link.Memory
+
+	of map[string]link.Contact
+}
+
+func (lastContacts) Connected(string) bool { return true }
+
+func (l lastContacts) Contact(m cluster.Member) (link.Contact, bool) {
+	c, ok := l.of[m.Name]
+	return c, ok
+}
+
+// Node a is healthy, and the gossip has found b dead. The members that a case does not list have been removed.
+func TestANodeWaitsForALateMemberUnlessItIsIsolated(t *testing.T) {
+	answers := link.Contact{Connected: true}
+	late := link.Contact{Connected: true, Silence: 12 * time.Second, Patience: 10 * time.Second}
+	tooLate := link.Contact{Connected: true, Silence: 13 * time.Second, Patience: 10 * time.Second}
+	for name, c := range map[string]struct {
+		cluster  string
+		contacts map[string]link.Contact
+		want     bool
 	}{
-		{12 * time.Second, 10 * time.Second, true},
-		{13 * time.Second, 10 * time.Second, false},
+		"b alone is late":        {"abc", map[string]link.Contact{"b": late, "c": answers}, true},
+		"b has used its time":    {"abc", map[string]link.Contact{"b": tooLate, "c": answers}, false},
+		"all others are late":    {"abc", map[string]link.Contact{"b": late, "c": late}, true},
+		"the only other is lost": {"abc", map[string]link.Contact{"b": late}, false},
+		"half still answer":      {"abcd", map[string]link.Contact{"b": late, "c": answers}, true},
+		"fewer than half answer": {"abcde", map[string]link.Contact{"b": late, "c": answers, "d": late}, false},
 	} {
-		if mayBeAlive(link.Contact{Connected: true, Silence: c.silence, Patience: c.patience}, 0) != c.want {
-			t.Errorf("%+v: got the opposite", c)
+		l := lastContacts{of: c.contacts}
+		p := &Peers{link: l, config: Config{Self: facts.NewMember("a", 1)}, quorum: quorum{map[string]bool{}}}
+		var members []cluster.Member
+		for _, node := range strings.Split(c.cluster, "") {
+			p.quorum.names[node] = true
+			if _, ok := c.contacts[node]; ok || node == "a" {
+				members = append(members, cluster.Member{Name: node})
+			}
 		}
+		p.last = cluster.NewView(1, members...)
+		p.joined.Store(true)
+		p.checkLinks(l)
+		if got := p.spare(cluster.Member{Name: "b"}); got != c.want {
+			t.Errorf("%s: b is spared: %t, want %t", name, got, c.want)
+		}
+	}
+}
+
+func TestTheLinkLearnsHowLateTheNodeIs(t *testing.T) {
+	p := &Peers{cluster: &Cluster{}}
+	config := p.streamConfig()
+	p.lateness.add(300 * time.Millisecond)
+	p.lateness.add(300 * time.Millisecond)
+	if got := config.Patience(); got != 10*time.Second {
+		t.Errorf("the link has a patience of %v, want 10 s", got)
 	}
 }
 

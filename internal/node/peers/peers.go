@@ -99,6 +99,7 @@ type Peers struct {
 	joinDone    chan struct{}          // closed when join has returned
 	seenOthers  atomic.Bool            // another member has served
 	cutOff      atomic.Bool
+	isolated    atomic.Bool // see checkIsolation
 	lateness    lateness
 	// The times when the members last changed, when a member was last lost, and when this node joined other nodes. 0 means
 	// never.
@@ -162,6 +163,16 @@ func (p *Peers) fixedView() cluster.View {
 
 // listen opens a link over TCP.
 func (p *Peers) listen() error {
+	stream, err := link.Listen(p.streamConfig())
+	if err != nil {
+		return fmt.Errorf("ringfleet: peer address: %w", err)
+	}
+	p.link, p.stream = stream, stream
+	return nil
+}
+
+// streamConfig returns Cluster.Stream with the callbacks of this package.
+func (p *Peers) streamConfig() link.StreamConfig {
 	config := p.cluster.Stream
 	config.Admit = func(node string, boot uint64) bool {
 		g := p.gossip.Load()
@@ -174,12 +185,7 @@ func (p *Peers) listen() error {
 	}
 	config.Patience = p.lateness.patience
 	config.Scheduler, config.Logger = p.config.Scheduler, p.config.Logger
-	stream, err := link.Listen(config)
-	if err != nil {
-		return fmt.Errorf("ringfleet: peer address: %w", err)
-	}
-	p.link, p.stream = stream, stream
-	return nil
+	return config
 }
 
 // Announce makes this node known to the other members, and begins to join them. Call it when the node's own listeners
