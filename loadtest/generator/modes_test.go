@@ -76,7 +76,7 @@ func TestStorm(t *testing.T) {
 		"--storm-every", "2s", "--rate", "20", "--mix", "accept=1,refuse=1")
 	s := res.Storm
 	if res.Mode != "storm" || s == nil || len(s.Cuts) != 1 || s.Cuts[0].Users != 60 || s.Cuts[0].Back != 60 ||
-		s.Rate != 200 || s.Seconds < 0.29 {
+		s.Cuts[0].Seconds == 0 || s.Rate != 200 || s.Seconds < 0.29 {
 		t.Fatalf("%+v\n%s", s, out)
 	}
 	if res.Latency[figures.Connect].Count != 60 || res.Latency[figures.Reconnect].Count != 60 ||
