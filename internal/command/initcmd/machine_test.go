@@ -5,6 +5,7 @@ package initcmd
 import (
 	"errors"
 	"flag"
+	"net"
 	"os"
 	"path/filepath"
 	"slices"
@@ -156,5 +157,29 @@ func TestMistakesInTheFlags(t *testing.T) {
 		if _, err := run(t, t.TempDir(), args...); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%v: got %v, want %q", args, err, want)
 		}
+	}
+}
+
+func TestAPortWithAListenerIsTaken(t *testing.T) {
+	listener, err := net.Listen("tcp", "127.0.0.1:0")
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer listener.Close()
+	for address, want := range map[string]bool{listener.Addr().String(): true, "127.0.0.1:0": false} {
+		if got := isTaken(address); got != want {
+			t.Errorf("%s: got %v, want %v", address, got, want)
+		}
+	}
+}
+
+func TestTheSettingsHaveTheAccountBinding(t *testing.T) {
+	onMachine(t, "")
+	folder := t.TempDir()
+	text, err := run(t, folder, "--acme-account-id=ours", "--acme-account-secret-file", write(t, []byte("ab-_cw")))
+	wantText(t, text, err, "\nacme-account-id ours\n",
+		"\nacme-account-secret-file "+folder+"/node/acme-account-secret\n")
+	if copied, _ := os.ReadFile(folder + "/node/acme-account-secret"); string(copied) != "ab-_cw" {
+		t.Errorf("the copy of the secret is %q", copied)
 	}
 }
