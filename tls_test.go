@@ -94,3 +94,30 @@ func TestCertificates(t *testing.T) {
 		}
 	})
 }
+
+// A datedSource also tells since when its certificate is valid, as the ACME manager does.
+type datedSource struct{ *selfSigned }
+
+func (s datedSource) NotBefore() time.Time { return s.cert.Leaf.NotBefore }
+
+// The alert needs this metric to recognize a short-lived certificate.
+func TestASourceTellsTheStartOfItsCertificate(t *testing.T) {
+	source := datedSource{newSelfSigned(t, 3)}
+	node, err := ringfleet.Start(ringfleet.Config{
+		Authenticator: auth.Development{}, ClientAddress: "127.0.0.1:0", ClientTLS: &ringfleet.TLS{Source: source},
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer node.Shutdown(t.Context())
+	families, err := node.Registry().Gather()
+	var got int64
+	for _, family := range families {
+		if family.GetName() == "ringfleet_certificate_start_timestamp_seconds" {
+			got = int64(family.GetMetric()[0].GetGauge().GetValue())
+		}
+	}
+	if want := source.NotBefore().Unix(); err != nil || got != want {
+		t.Errorf("got the start %d, %v, want %d", got, err, want)
+	}
+}
