@@ -27,6 +27,7 @@ try {
 
   cpSync(join(root, "test/consumer"), folder, { recursive: true });
   run(folder, "npm", "install", "--silent", "--no-audit", "--no-fund");
+  if (!existsSync(join(folder, "node_modules/ringfleet/LICENSE"))) throw new Error("the package has no LICENSE");
   for (const page of ["apps/javascript.md", "apps/agora.md", "apps/video.md", "apps/web-element.md"]) {
     for (const [file] of readFileSync(join(root, "../../docs", page), "utf8").matchAll(/\bdist\/[\w./]+\w/g))
       if (!existsSync(join(folder, "node_modules/ringfleet", file)))
