@@ -99,7 +99,9 @@ func TestAlerts(t *testing.T) {
 		}
 		t.Skip("no promtool here: Debian has it in the package prometheus")
 	}
-	for _, args := range [][]string{{"check", "rules", "rules.yml"}, {"test", "rules", "rules_test.yml"}} {
+	for _, args := range [][]string{
+		{"check", "rules", "rules.yml"}, {"test", "rules", "rules_test.yml", "rules_days_test.yml"},
+	} {
 		cmd := exec.Command(promtool, args...)
 		cmd.Dir = filepath.Join(root, "deploy", "monitoring")
 		if out, err := cmd.CombinedOutput(); err != nil {
