@@ -207,7 +207,8 @@ func (p *peer) handshake(conn net.Conn) (net.Conn, *frameReader, error) {
 	if _, err := conn.Write(hello); err != nil {
 		return nil, nil, fmt.Errorf("send a hello: %w", err)
 	}
-	reader := newFrameReader(conn)
+	limited := &timeoutReader{conn: conn}
+	reader := newFrameReader(limited)
 	answer, err := readAnswer(reader)
 	if err != nil {
 		return nil, nil, err
@@ -216,6 +217,7 @@ func (p *peer) handshake(conn net.Conn) (net.Conn, *frameReader, error) {
 	if err := conn.SetDeadline(time.Time{}); err != nil {
 		return nil, nil, fmt.Errorf("clear a deadline: %w", err)
 	}
+	limited.timeout = func() time.Duration { return s.readTimeout(p.member.Name) }
 	p.mu.Lock()
 	p.down, p.up, p.maxEnvelope = false, true, int(min(answer.GetMaxEnvelope(), maxFrame))
 	p.roundTrip, p.since = min(s.now().sub(sent), maxRoundTrip), s.now()
@@ -232,7 +234,7 @@ var errNoPong = errors.New("no pong within the timeout")
 func (p *peer) serve(conn net.Conn, reader *frameReader) error {
 	ended := make(chan error, 1)
 	p.stream.running.Go(func() {
-		err := p.readPongs(conn, reader)
+		err := p.readPongs(reader)
 		_ = conn.Close() // interrupts a write, too
 		ended <- err
 	})
@@ -275,11 +277,8 @@ func (p *peer) queuePing() {
 }
 
 // readPongs reads the pongs of a peer until the connection ends, or nothing has arrived within the timeout.
-func (p *peer) readPongs(conn net.Conn, reader *frameReader) error {
+func (p *peer) readPongs(reader *frameReader) error {
 	for {
-		if err := conn.SetReadDeadline(time.Now().Add(p.stream.readTimeout(p.member.Name))); err != nil {
-			return fmt.Errorf("set a deadline: %w", err)
-		}
 		t, body, err := reader.next(maxHello)
 		if errors.Is(err, os.ErrDeadlineExceeded) {
 			return errNoPong
