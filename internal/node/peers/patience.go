@@ -12,7 +12,7 @@ import (
 // A slow member must not be taken for dead. So a member stays while its link answers, even if the gossip finds it dead.
 // A node that is late itself cannot tell which side has delayed an answer, so it waits longer before it gives up a
 // member or its own quorum. Its pongs tell the others how late it is, so that they wait as long for it. A node that
-// seems to be isolated ignores those requests, because the rest of the cluster does not wait for that node.
+// seems to be isolated does not keep members for that reason, because the rest of the cluster does not wait for it.
 
 const (
 	// answerTime is how long a pong on the link shows that a member is alive. The gossip needs at least that long to find
@@ -64,28 +64,25 @@ func (p *Peers) spare(m cluster.Member) bool {
 	}
 	contact, ok := l.Contact(m)
 	patience := p.lateness.patience()
-	if !p.isolated.Load() {
+	// A loss before the member's last pong has another cause than its silence.
+	isolated := p.fewAnswer.Load() && p.LostWithin(contact.Silence)
+	if !isolated {
 		patience = max(patience, contact.Patience)
 	}
 	return ok && mayBeAlive(contact, patience)
 }
 
-// checkIsolation notes whether this node has lost a member, and gets answers from fewer than half of its cluster. The
-// caller holds p.mu.
-func (p *Peers) checkIsolation(l contacts) {
-	var present, answering int
+// countAnswers notes whether fewer than half of the cluster answers this node. The caller holds p.mu.
+func (p *Peers) countAnswers(l contacts) {
+	answering := 0
 	for _, m := range p.last.Members {
-		if !p.quorum.names[m.Name] {
-			continue
-		}
-		present++
 		contact, ok := l.Contact(m)
-		if m.Name == p.config.Self.Name() || ok && mayBeAlive(contact, p.lateness.patience()) {
+		answers := m.Name == p.config.Self.Name() || ok && mayBeAlive(contact, p.lateness.patience())
+		if answers && p.quorum.names[m.Name] {
 			answering++
 		}
 	}
-	expected := len(p.quorum.names)
-	p.isolated.Store(present < expected && 2*answering < expected)
+	p.fewAnswer.Store(2*answering < len(p.quorum.names))
 }
 
 func mayBeAlive(c link.Contact, patience time.Duration) bool {

@@ -1,11 +1,14 @@
 package peers
 
 import (
+	"context"
 	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
 
+	"github.com/ringfleet/ringfleet/actors/engine"
+	"github.com/ringfleet/ringfleet/actors/homes"
 	"github.com/ringfleet/ringfleet/cluster"
 	"github.com/ringfleet/ringfleet/cluster/link"
 	"github.com/ringfleet/ringfleet/cluster/membership"
@@ -68,38 +71,71 @@ func (l lastContacts) Contact(m cluster.Member) (link.Contact, bool) {
 	return c, ok
 }
 
-// Node a is healthy, and the gossip has found b dead. The members that a case does not list have been removed.
+// peersOfA returns the peers of node a. Each letter of `expected` is a node of the quorum. The members are a and the
+// nodes with a contact. A node was lost lostAgo before now, unless that is 0.
+func peersOfA(t *testing.T, expected string, l lastContacts, lostAgo time.Duration) *Peers {
+	system := engine.New(engine.Options{})
+	t.Cleanup(func() {
+		if err := system.Stop(context.Background()); err != nil {
+			t.Error(err)
+		}
+	})
+	self := facts.NewMember("a", 1)
+	p := &Peers{link: l, config: Config{Self: self, Homes: homes.New(homes.Options{Self: self, System: system})}}
+	t.Cleanup(p.config.Homes.Close)
+	p.quorum.names = map[string]bool{}
+	for name := range strings.SplitSeq(expected, "") {
+		p.quorum.names[name] = true
+	}
+	members := []cluster.Member{{Name: "a"}}
+	for name := range l.of {
+		members = append(members, cluster.Member{Name: name})
+	}
+	p.last = cluster.NewView(1, members...)
+	p.joined.Store(true)
+	if lostAgo > 0 {
+		time.Sleep(time.Second) // the time 0 means "never"
+		p.goneAt.Store(int64(p.config.Homes.Now()))
+		time.Sleep(lostAgo)
+	}
+	return p
+}
+
+// In each case the gossip of node a has found b dead.
 func TestANodeWaitsForALateMemberUnlessItIsIsolated(t *testing.T) {
+	type of = map[string]link.Contact
 	answers := link.Contact{Connected: true}
+	slow := link.Contact{Connected: true, Silence: 4 * time.Second}
 	late := link.Contact{Connected: true, Silence: 12 * time.Second, Patience: 10 * time.Second}
 	tooLate := link.Contact{Connected: true, Silence: 13 * time.Second, Patience: 10 * time.Second}
 	for name, c := range map[string]struct {
-		cluster  string
-		contacts map[string]link.Contact
-		want     bool
+		expected            string
+		contacts            of
+		lostAgo, timerDelay time.Duration
+		want                bool
 	}{
-		"b alone is late":        {"abc", map[string]link.Contact{"b": late, "c": answers}, true},
-		"b has used its time":    {"abc", map[string]link.Contact{"b": tooLate, "c": answers}, false},
-		"all others are late":    {"abc", map[string]link.Contact{"b": late, "c": late}, true},
-		"the only other is lost": {"abc", map[string]link.Contact{"b": late}, false},
-		"half still answer":      {"abcd", map[string]link.Contact{"b": late, "c": answers}, true},
-		"fewer than half answer": {"abcde", map[string]link.Contact{"b": late, "c": answers, "d": late}, false},
+		"b alone is late":          {"abc", of{"b": late, "c": answers}, 0, 0, true},
+		"b has used its time":      {"abc", of{"b": tooLate, "c": answers}, 0, 0, false},
+		"all others are late":      {"abc", of{"b": late, "c": late}, 0, 0, true},
+		"c fell silent with b":     {"abc", of{"b": late}, 9 * time.Second, 0, false},
+		"c was lost before":        {"abc", of{"b": late}, 20 * time.Second, 0, true},
+		"only a new node answers":  {"abc", of{"b": late, "x": answers}, 9 * time.Second, 0, false},
+		"half still answer":        {"abcd", of{"b": late, "c": answers}, 9 * time.Second, 0, true},
+		"c is slow":                {"abcd", of{"b": late, "c": slow}, 9 * time.Second, 0, false},
+		"c is slow, and a is late": {"abcd", of{"b": late, "c": slow}, 9 * time.Second, 100 * time.Millisecond, true},
+		"two of five answer":       {"abcde", of{"b": late, "c": answers, "d": late}, 9 * time.Second, 0, false},
 	} {
-		l := lastContacts{of: c.contacts}
-		p := &Peers{link: l, config: Config{Self: facts.NewMember("a", 1)}, quorum: quorum{map[string]bool{}}}
-		var members []cluster.Member
-		for _, node := range strings.Split(c.cluster, "") {
-			p.quorum.names[node] = true
-			if _, ok := c.contacts[node]; ok || node == "a" {
-				members = append(members, cluster.Member{Name: node})
+		synctest.Test(t, func(t *testing.T) {
+			l := lastContacts{of: c.contacts}
+			p := peersOfA(t, c.expected, l, c.lostAgo)
+			p.lateness.add(c.timerDelay)
+			p.lateness.add(c.timerDelay)
+			p.fewAnswer.Store(c.want) // an earlier check must not matter
+			p.checkLinks(l)
+			if got := p.spare(cluster.Member{Name: "b"}); got != c.want {
+				t.Errorf("%s: b is spared: %t, want %t", name, got, c.want)
 			}
-		}
-		p.last = cluster.NewView(1, members...)
-		p.joined.Store(true)
-		p.checkLinks(l)
-		if got := p.spare(cluster.Member{Name: "b"}); got != c.want {
-			t.Errorf("%s: b is spared: %t, want %t", name, got, c.want)
-		}
+		})
 	}
 }
 

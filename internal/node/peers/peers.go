@@ -99,7 +99,7 @@ type Peers struct {
 	joinDone    chan struct{}          // closed when join has returned
 	seenOthers  atomic.Bool            // another member has served
 	cutOff      atomic.Bool
-	isolated    atomic.Bool // see checkIsolation
+	fewAnswer   atomic.Bool // see countAnswers
 	lateness    lateness
 	// The times when the members last changed, when a member was last lost, and when this node joined other nodes. 0 means
 	// never.

@@ -89,7 +89,7 @@ func (p *Peers) checkLinks(l contacts) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.checkReunions(l)
-	p.checkIsolation(l)
+	p.countAnswers(l)
 	before := p.unlinked.names()
 	p.unlinked = p.unlinked.check(p.config.Self.Name(), p.last, l.Connected, p.lateness.patience())
 	if !slices.Equal(before, p.unlinked.names()) {
