@@ -31,7 +31,7 @@ func newManager(t *testing.T) (*Manager, <-chan signed) {
 		switch r.URL.Path {
 		case "/dir":
 			w.Header().Set("Content-Type", "application/json")
-			fmt.Fprintf(w, `{"newNonce": "%[1]s/nonce", "newAccount": "%[1]s/account", "newOrder": "%[1]s/order"}`,
+			_, _ = fmt.Fprintf(w, `{"newNonce": "%[1]s/nonce", "newAccount": "%[1]s/account", "newOrder": "%[1]s/order"}`,
 				"http://"+r.Host)
 		case "/account":
 			var request signed
