@@ -37,6 +37,23 @@ func newSelfSigned(t *testing.T, days int) *selfSigned {
 	return s
 }
 
+// wantMetric checks the values of a gauge, by its first label.
+func wantMetric(t *testing.T, node *ringfleet.Node, name string, want map[string]int64) {
+	t.Helper()
+	families, err := node.Registry().Gather()
+	got := map[string]int64{}
+	for _, family := range families {
+		if family.GetName() == name {
+			for _, m := range family.GetMetric() {
+				got[m.GetLabel()[0].GetValue()] = int64(m.GetGauge().GetValue())
+			}
+		}
+	}
+	if err != nil || !maps.Equal(got, want) {
+		t.Errorf("%s: got %v, %v, want %v", name, got, err, want)
+	}
+}
+
 func TestCertificates(t *testing.T) {
 	clients, api, peers := newSelfSigned(t, 1), newSelfSigned(t, 2), newSelfSigned(t, 3)
 	node, err := ringfleet.Start(ringfleet.Config{
@@ -52,26 +69,12 @@ func TestCertificates(t *testing.T) {
 	}
 	defer node.Shutdown(t.Context())
 
-	wantMetric := func(t *testing.T, name string, want map[string]int64) {
-		t.Helper()
-		families, err := node.Registry().Gather()
-		got := map[string]int64{}
-		for _, family := range families {
-			if family.GetName() == name {
-				for _, m := range family.GetMetric() {
-					got[m.GetLabel()[0].GetValue()] = int64(m.GetGauge().GetValue())
-				}
-			}
-		}
-		if err != nil || !maps.Equal(got, want) {
-			t.Errorf("%s: got %v, %v, want %v", name, got, err, want)
-		}
-	}
 	t.Run("each has a metric", func(t *testing.T) {
-		wantMetric(t, "ringfleet_certificate_expiry_timestamp_seconds", map[string]int64{
+		wantMetric(t, node, "ringfleet_certificate_expiry_timestamp_seconds", map[string]int64{
 			"clients": clients.NotAfter().Unix(), "api": api.NotAfter().Unix(), "peers": peers.NotAfter().Unix(),
 		})
-		wantMetric(t, "ringfleet_certificate_start_timestamp_seconds", map[string]int64{ // the clients' source has none
+		wantMetric(t, node, "ringfleet_certificate_start_timestamp_seconds", map[string]int64{
+			// The source of the clients' certificate has no NotBefore.
 			"api": api.cert.Leaf.NotBefore.Unix(), "peers": peers.cert.Leaf.NotBefore.Unix(),
 		})
 	})
@@ -95,7 +98,7 @@ func TestCertificates(t *testing.T) {
 	})
 }
 
-// A datedSource also tells since when its certificate is valid, as the ACME manager does.
+// datedSource is a source with a NotBefore method, like the ACME manager.
 type datedSource struct{ *selfSigned }
 
 func (s datedSource) NotBefore() time.Time { return s.cert.Leaf.NotBefore }
@@ -110,14 +113,7 @@ func TestASourceTellsTheStartOfItsCertificate(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer node.Shutdown(t.Context())
-	families, err := node.Registry().Gather()
-	var got int64
-	for _, family := range families {
-		if family.GetName() == "ringfleet_certificate_start_timestamp_seconds" {
-			got = int64(family.GetMetric()[0].GetGauge().GetValue())
-		}
-	}
-	if want := source.NotBefore().Unix(); err != nil || got != want {
-		t.Errorf("got the start %d, %v, want %d", got, err, want)
-	}
+	wantMetric(t, node, "ringfleet_certificate_start_timestamp_seconds", map[string]int64{
+		"clients": source.NotBefore().Unix(),
+	})
 }

@@ -1,7 +1,6 @@
 package deploy
 
 import (
-	"bytes"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -14,14 +13,9 @@ import (
 // outputAtRoot runs a command in the root of the repository, and returns its standard output.
 func outputAtRoot(t *testing.T, name string, args ...string) string {
 	t.Helper()
-	var complaints bytes.Buffer
 	cmd := exec.CommandContext(t.Context(), name, args...)
-	cmd.Dir, cmd.Stderr = root, &complaints
-	out, err := cmd.Output()
-	if err != nil {
-		t.Fatalf("%s %v: %v: %s", name, args, err, &complaints)
-	}
-	return string(out)
+	cmd.Dir = root
+	return mustRun(t, cmd)
 }
 
 func TestNoticesHaveEachModule(t *testing.T) {

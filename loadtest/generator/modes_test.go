@@ -8,7 +8,6 @@ import (
 	"testing"
 	"testing/synctest"
 
-	"github.com/ringfleet/ringfleet/client"
 	"github.com/ringfleet/ringfleet/loadtest/figures"
 	"github.com/ringfleet/ringfleet/loadtest/plan"
 )
@@ -33,22 +32,14 @@ func runs(t *testing.T, status int, args ...string) (*figures.Run, string) {
 func simulates(t *testing.T, args ...string) (*figures.Run, string) {
 	t.Helper()
 	var res *Result
-	var out bytes.Buffer
+	var out string
 	synctest.Test(t, func(t *testing.T) {
-		o, err := parseOptions(append(args, "--target", "a"), &out)
-		if err != nil {
-			t.Fatal(err)
-		}
-		node := startNodes(t, []string{"a"}, "")[0]
-		o.dialer = func(string) client.Carrier { return node }
-		if res, err = o.run(t.Context(), &out); err != nil {
-			t.Fatalf("%v\n%s", err, &out)
-		}
-		if res.status() != exitOK {
-			t.Fatalf("the run has failed\n%s", &out)
-		}
+		res, out = runOn(t, startNodes(t, []string{"a"}, "")[0], args...)
 	})
-	return &res.Run, out.String()
+	if res.status() != exitOK {
+		t.Fatalf("the run has failed\n%s", out)
+	}
+	return &res.Run, out
 }
 
 func TestStages(t *testing.T) {

@@ -6,10 +6,12 @@ import (
 	"encoding/json"
 	"os"
 	"path/filepath"
+	"strings"
 	"testing"
 	"time"
 
 	"github.com/ringfleet/ringfleet"
+	"github.com/ringfleet/ringfleet/client"
 	peers "github.com/ringfleet/ringfleet/cluster/link"
 	"github.com/ringfleet/ringfleet/gateway"
 	"github.com/ringfleet/ringfleet/gateway/auth"
@@ -49,6 +51,22 @@ func startNodes(t *testing.T, names []string, address string) []*ringfleet.Node 
 		nodes = append(nodes, node)
 	}
 	return nodes
+}
+
+// runOn performs a run whose only target is the given carrier, and returns its result and its output.
+func runOn(t *testing.T, node client.Carrier, args ...string) (*Result, string) {
+	t.Helper()
+	var out strings.Builder
+	o, err := parseOptions(append([]string{"--target", "a"}, args...), &out)
+	if err != nil {
+		t.Fatal(err)
+	}
+	o.dialer = func(string) client.Carrier { return node }
+	res, err := o.run(t.Context(), &out)
+	if err != nil {
+		t.Fatalf("%v\n%s", err, &out)
+	}
+	return res, out.String()
 }
 
 // TestNodes spreads users over the client addresses of three nodes.

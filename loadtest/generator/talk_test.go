@@ -121,20 +121,11 @@ func TestTalksAreJudged(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				test.fault.Carrier = startNodes(t, []string{"a"}, "")[0]
-				o, err := parseOptions(strings.Fields(
-					"--target a --users 4 --rate 10 --calls 8 --seed 1 --mix "+cmp.Or(test.mix, "talk=1,long-talk=1")), io.Discard)
-				if err != nil {
-					t.Fatal(err)
-				}
-				o.dialer = func(string) client.Carrier { return &test.fault }
-				var out strings.Builder
-				res, err := o.run(t.Context(), &out)
-				if err != nil {
-					t.Fatal(err)
-				}
+				res, out := runOn(t, &test.fault, "--users", "4", "--rate", "10", "--calls", "8", "--seed", "1",
+					"--mix", cmp.Or(test.mix, "talk=1,long-talk=1"))
 				broken := res.Violations+res.Failed+res.Errors > 0
-				if broken != (test.want != "") || !strings.Contains(out.String(), test.want) || res.Completed != 8 {
-					t.Errorf("want %q, got\n%s", test.want, &out)
+				if broken != (test.want != "") || !strings.Contains(out, test.want) || res.Completed != 8 {
+					t.Errorf("want %q, got\n%s", test.want, out)
 				}
 			})
 		})
@@ -171,18 +162,9 @@ func TestPairWaitsForItsProbes(t *testing.T) {
 		t.Run(side, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				node := lateCancels{Carrier: startNodes(t, []string{"a"}, "")[0], suffix: suffix}
-				o, err := parseOptions(strings.Fields("--target a --users 2 --concurrency 1 --calls 8 --mix talk=1"), io.Discard)
-				if err != nil {
-					t.Fatal(err)
-				}
-				o.dialer = func(string) client.Carrier { return node }
-				var out strings.Builder
-				res, err := o.run(t.Context(), &out)
-				if err != nil {
-					t.Fatal(err)
-				}
+				res, out := runOn(t, node, "--users", "2", "--concurrency", "1", "--calls", "8", "--mix", "talk=1")
 				if res.Completed != 8 || res.Violations+res.Failed+res.Errors > 0 {
-					t.Errorf("want 8 completed calls, got\n%s", &out)
+					t.Errorf("want 8 completed calls, got\n%s", out)
 				}
 			})
 		})

@@ -3,7 +3,6 @@ package generator
 import (
 	"context"
 	"fmt"
-	"io"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -44,17 +43,7 @@ func (s slowReceiver) Receive(down invitation.Down) {
 // value.
 func runCrossing(t *testing.T, node client.Carrier, limit ...string) *Result {
 	t.Helper()
-	o, err := parseOptions(append([]string{
-		"--target", "a", "--users", "4", "--mix", "crossing=1", "--rate", "10",
-	}, limit...), io.Discard)
-	if err != nil {
-		t.Fatal(err)
-	}
-	o.dialer = func(string) client.Carrier { return node }
-	res, err := o.run(t.Context(), io.Discard)
-	if err != nil {
-		t.Fatal(err)
-	}
+	res, _ := runOn(t, node, append([]string{"--users", "4", "--mix", "crossing=1", "--rate", "10"}, limit...)...)
 	return res
 }
 
