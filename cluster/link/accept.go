@@ -277,7 +277,7 @@ func (a *inboundBatch) deliver() {
 }
 
 // timeoutReader sets a new read deadline for each read if timeout is not nil. The timeout may grow during a read,
-// because a peer's patience arrives on the other connection.
+// because the patience of either node can change meanwhile.
 type timeoutReader struct {
 	conn    net.Conn
 	timeout func() time.Duration

@@ -1,4 +1,4 @@
-# The cases of rules_test.yml that last for days. Evaluating all rules every 15 s would take minutes for them.
+# Unit tests of rules.yml that simulate several days. With the interval of rules_test.yml they would take minutes.
 rule_files:
   - rules.yml
 evaluation_interval: 5m

@@ -11,8 +11,10 @@ import (
 
 // A slow member must not be taken for dead. So a member stays while its link answers, even if the gossip finds it dead.
 // A node that is late itself cannot tell which side has delayed an answer, so it waits longer before it gives up a
-// member or its own quorum. Its pongs tell the others how late it is, so that they wait as long for it. A node that
-// seems to be isolated does not keep members for that reason, because the rest of the cluster does not wait for it.
+// member or its own quorum. Its pongs tell the others how late it is, so that they wait as long for it.
+//
+// A node that seems to be isolated removes a silent member even if that member was late. Otherwise it would keep its
+// quorum, and go on serving after the rest of the cluster has removed it.
 
 const (
 	// answerTime is how long a pong on the link shows that a member is alive. The gossip needs at least that long to find
@@ -64,25 +66,32 @@ func (p *Peers) spare(m cluster.Member) bool {
 	}
 	contact, ok := l.Contact(m)
 	patience := p.lateness.patience()
-	// A loss before the member's last pong has another cause than its silence.
-	isolated := p.fewAnswer.Load() && p.LostWithin(contact.Silence)
+	// Only a node that was lost after this member's last pong is a sign of isolation.
+	isolated := p.hearsMinority.Load() && p.LostWithin(contact.Silence)
 	if !isolated {
 		patience = max(patience, contact.Patience)
 	}
 	return ok && mayBeAlive(contact, patience)
 }
 
-// countAnswers notes whether fewer than half of the cluster answers this node. The caller holds p.mu.
+// countAnswers updates hearsMinority. The caller holds p.mu.
 func (p *Peers) countAnswers(l contacts) {
 	answering := 0
 	for _, m := range p.last.Members {
-		contact, ok := l.Contact(m)
-		answers := m.Name == p.config.Self.Name() || ok && mayBeAlive(contact, p.lateness.patience())
-		if answers && p.quorum.names[m.Name] {
+		if p.quorum.names[m.Name] && p.hears(l, m) {
 			answering++
 		}
 	}
-	p.fewAnswer.Store(2*answering < len(p.quorum.names))
+	p.hearsMinority.Store(2*answering < len(p.quorum.names))
+}
+
+// hears reports whether a member has answered within this node's own patience. A node always hears itself.
+func (p *Peers) hears(l contacts, m cluster.Member) bool {
+	if m.Name == p.config.Self.Name() {
+		return true
+	}
+	contact, ok := l.Contact(m)
+	return ok && mayBeAlive(contact, p.lateness.patience())
 }
 
 func mayBeAlive(c link.Contact, patience time.Duration) bool {

@@ -72,7 +72,7 @@ func (l lastContacts) Contact(m cluster.Member) (link.Contact, bool) {
 }
 
 // peersOfA returns the peers of node a. Each letter of `expected` is a node of the quorum. The members are a and the
-// nodes with a contact. A node was lost lostAgo before now, unless that is 0.
+// nodes with a contact. lostAgo is the time since a node was lost, or 0 if none was.
 func peersOfA(t *testing.T, expected string, l lastContacts, lostAgo time.Duration) *Peers {
 	system := engine.New(engine.Options{})
 	t.Cleanup(func() {
@@ -130,7 +130,7 @@ func TestANodeWaitsForALateMemberUnlessItIsIsolated(t *testing.T) {
 			p := peersOfA(t, c.expected, l, c.lostAgo)
 			p.lateness.add(c.timerDelay)
 			p.lateness.add(c.timerDelay)
-			p.fewAnswer.Store(c.want) // an earlier check must not matter
+			p.hearsMinority.Store(c.want) // an earlier check must not matter
 			p.checkLinks(l)
 			if got := p.spare(cluster.Member{Name: "b"}); got != c.want {
 				t.Errorf("%s: b is spared: %t, want %t", name, got, c.want)

@@ -99,8 +99,9 @@ type Peers struct {
 	joinDone    chan struct{}          // closed when join has returned
 	seenOthers  atomic.Bool            // another member has served
 	cutOff      atomic.Bool
-	fewAnswer   atomic.Bool // see countAnswers
 	lateness    lateness
+	// hearsMinority is set while fewer than half of the quorum's members answer this node.
+	hearsMinority atomic.Bool
 	// The times when the members last changed, when a member was last lost, and when this node joined other nodes. 0 means
 	// never.
 	changedAt, goneAt, joinedAt atomic.Int64

@@ -19,7 +19,7 @@ import (
 	"github.com/ringfleet/ringfleet/internal/verify/testcert"
 )
 
-// A signed is a JSON Web Signature. Its fields are in base64.
+// signed is a JSON Web Signature. Its fields are in base64.
 type signed struct{ Protected, Payload string }
 
 // newManager returns a manager whose authority rejects each new account. The channel has the first of those requests.
