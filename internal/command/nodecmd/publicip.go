@@ -36,8 +36,8 @@ func (lookup lookupFunc) addresses(ctx context.Context, host string) ([]netip.Ad
 	return resolved, err
 }
 
-// findPublicIPs returns the default of relay-public-ip.
-func findPublicIPs(ctx context.Context, host string, log *slog.Logger) ([]netip.Addr, error) {
+// findPublicIPs returns the default of relay-public-ip. If host is a name, its record is watched until ctx is done.
+func findPublicIPs(ctx context.Context, lookup lookupFunc, host string, log *slog.Logger) ([]netip.Addr, error) {
 	if host == "localhost" {
 		host = "127.0.0.1"
 	}
@@ -48,7 +48,12 @@ func findPublicIPs(ctx context.Context, host string, log *slog.Logger) ([]netip.
 	if err != nil {
 		return nil, fmt.Errorf("list the machine's addresses: %w", err)
 	}
-	return awaitPublicIPs(ctx, net.DefaultResolver.LookupNetIP, host, ipaddr.Addresses(interfaces), log)
+	ips, err := awaitPublicIPs(ctx, lookup, host, ipaddr.Addresses(interfaces), log)
+	if err != nil {
+		return nil, err
+	}
+	go watchRecord(ctx, lookup, host, ips, log)
+	return ips, nil
 }
 
 // awaitPublicIPs repeats resolvePublicIPs while DNS does not answer. It does not wait for a name that does not exist.

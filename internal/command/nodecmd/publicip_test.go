@@ -31,10 +31,19 @@ func TestARecordThatMovesIsReported(t *testing.T) {
 	for record, warns := range map[string]bool{"203.0.113.7": false, "127.0.1.1": false, "203.0.113.8": true} {
 		synctest.Test(t, func(t *testing.T) {
 			var log strings.Builder
-			ctx, cancel := context.WithTimeout(t.Context(), recordInterval+time.Second)
-			defer cancel()
-			used := []netip.Addr{netip.MustParseAddr("203.0.113.7")}
-			watchRecord(ctx, lookupOf(record), "calls.example.com", used, slog.New(slog.NewTextHandler(&log, nil)))
+			moves := time.Now().Add(time.Minute)
+			lookup := func(ctx context.Context, network, host string) ([]netip.Addr, error) {
+				if time.Now().Before(moves) {
+					return lookupOf("203.0.113.7")(ctx, network, host)
+				}
+				return lookupOf(record)(ctx, network, host)
+			}
+			logger := slog.New(slog.NewTextHandler(&log, nil))
+			if _, err := findPublicIPs(t.Context(), lookup, "calls.example.com", logger); err != nil {
+				t.Fatal(err)
+			}
+			time.Sleep(recordInterval)
+			synctest.Wait()
 			if strings.Contains(log.String(), "another address") != warns {
 				t.Errorf("%s: the log is %q", record, &log)
 			}

@@ -163,10 +163,9 @@ func (s *settings) startRelay(ctx context.Context) (err error) {
 		return nil
 	}
 	if len(c.PublicIPs) == 0 {
-		if c.PublicIPs, err = findPublicIPs(ctx, r.host, c.Logger); err != nil {
+		if c.PublicIPs, err = findPublicIPs(ctx, net.DefaultResolver.LookupNetIP, r.host, c.Logger); err != nil {
 			return err
 		}
-		go watchRecord(ctx, net.DefaultResolver.LookupNetIP, r.host, c.PublicIPs, c.Logger)
 	}
 	if t := s.node.ClientTLS; c.TLSAddress != "" && !c.SharedPort {
 		files := certs.Files{Cert: t.Cert, Key: t.Key, MinVersion: t.MinVersion, Source: t.Source}
