@@ -21,8 +21,8 @@ type Contact struct {
 	Reconnects uint32
 }
 
-// Contact returns the contact with a member. If ok is false, only Reconnects is valid: the member has never answered, or
-// an attempt to connect has since found its process gone.
+// Contact returns the contact with a member. If ok is false, the member has never answered, or an attempt to connect
+// has since found its process gone. Reconnects is valid in both cases, and Silence in the second.
 func (s *Stream) Contact(member cluster.Member) (c Contact, ok bool) {
 	p := (*s.peers.Load())[member.Name]
 	if p == nil || p.member.Boot != member.Boot {
@@ -32,7 +32,7 @@ func (s *Stream) Contact(member cluster.Member) (c Contact, ok bool) {
 	defer p.mu.Unlock()
 	c = Contact{Connected: p.up, Silence: s.now().sub(p.heardAt), Reconnects: p.reconnects}
 	c.Patience = time.Duration(p.patience.Load())
-	return c, p.heardAt != 0
+	return c, p.heardAt != 0 && !p.gone
 }
 
 // maxPeerPatience limits how long a member can make this node wait, because a member that was late may have died since.
@@ -70,7 +70,7 @@ func (s *Stream) noteInbound(in *inbound) {
 	p.hadInbound = true
 }
 
-// noteFailedConnect forgets the last pong if the error shows that the process is gone. A timeout does not show that,
+// noteFailedConnect marks the process as gone if the error shows that. A timeout does not show it,
 // because either node may be slow.
 func (p *peer) noteFailedConnect(err error) {
 	if failure, ok := errors.AsType[net.Error](err); ok && failure.Timeout() {
@@ -79,6 +79,6 @@ func (p *peer) noteFailedConnect(err error) {
 	if provesDeath(err) {
 		p.mu.Lock()
 		defer p.mu.Unlock()
-		p.heardAt = 0
+		p.gone = true
 	}
 }

@@ -39,7 +39,8 @@ type peer struct {
 	writeErr    error        // the error of the last flush
 
 	roundTrip time.Duration // how long the answer to the last hello took
-	heardAt   ticks         // when the last pong or the answer to a hello arrived; 0: never, or it has refused since
+	heardAt   ticks         // when the last pong or the answer to a hello arrived; 0: never
+	gone      bool          // an attempt to connect has since found the process gone
 	patience  atomic.Int64  // Contact.Patience; atomic, so that each read can get its deadline without mu
 
 	hadInbound bool   // the member has connected to this node
@@ -221,7 +222,7 @@ func (p *peer) handshake(conn net.Conn) (net.Conn, *frameReader, error) {
 	p.mu.Lock()
 	p.down, p.up, p.maxEnvelope = false, true, int(min(answer.GetMaxEnvelope(), maxFrame))
 	p.roundTrip, p.since = min(s.now().sub(sent), maxRoundTrip), s.now()
-	p.heardAt = s.now()
+	p.heardAt, p.gone = s.now(), false
 	p.mu.Unlock()
 	return conn, reader, nil
 }

@@ -404,7 +404,7 @@ func TestContact(t *testing.T) {
 			t.Helper()
 			time.Sleep(wait)
 			c, ok := a.Contact(member)
-			got := "gone"
+			got := fmt.Sprintf("gone, silent for %v", c.Silence)
 			if ok {
 				got = fmt.Sprintf("connected: %t, silent for %v, inbound: %d", c.Connected, c.Silence, b.Stats().Inbound)
 			}
@@ -417,7 +417,13 @@ func TestContact(t *testing.T) {
 		after(14*time.Second, "connected: true, silent for 14.5s, inbound: 1")
 		after(10*time.Second, "connected: false, silent for 24.5s, inbound: 0")
 		refusing.Store(true)
-		after(5*time.Second, "gone")
+		after(5*time.Second, "gone, silent for 29.5s")
+		p.pulled.Store(false)
+		refusing.Store(false)
+		time.Sleep(time.Minute)
+		if _, ok := a.Contact(member); !ok {
+			t.Error("a member that answers again still counts as gone")
+		}
 	})
 }
 

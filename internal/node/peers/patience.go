@@ -66,12 +66,23 @@ func (p *Peers) spare(m cluster.Member) bool {
 	}
 	contact, ok := l.Contact(m)
 	patience := p.lateness.patience()
-	// Only a node that was lost after this member's last pong is a sign of isolation.
-	isolated := p.hearsMinority.Load() && p.LostWithin(contact.Silence)
+	// Only a silent node that was removed after this member's last pong is a sign of isolation.
+	isolated := p.hearsMinority.Load() && p.within(&p.silentLossAt, contact.Silence)
 	if !isolated {
 		patience = max(patience, contact.Patience)
 	}
 	return ok && mayBeAlive(contact, patience)
+}
+
+// wasSilent reports whether a member had stopped answering before it was removed. A member that leaves or is killed
+// answers until the end, which shows that this node's network works.
+func (p *Peers) wasSilent(m cluster.Member) bool {
+	l, ok := p.link.(contacts)
+	if !ok {
+		return false
+	}
+	contact, _ := l.Contact(m)
+	return contact.Silence >= answerTime
 }
 
 // countAnswers updates hearsMinority. The caller holds p.mu.

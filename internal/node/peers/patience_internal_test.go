@@ -61,19 +61,23 @@ func TestWhoMayBeAlive(t *testing.T) {
 type lastContacts struct {
 	*link.Memory
 
-	of map[string]link.Contact
+	of   map[string]link.Contact
+	gone map[string]link.Contact // an attempt to connect has found these members gone
 }
 
 func (lastContacts) Connected(string) bool { return true }
 
 func (l lastContacts) Contact(m cluster.Member) (link.Contact, bool) {
+	if c, ok := l.gone[m.Name]; ok {
+		return c, false
+	}
 	c, ok := l.of[m.Name]
 	return c, ok
 }
 
 // peersOfA returns the peers of node a. Each letter of `expected` is a node of the quorum. The members are a and the
-// nodes with a contact. lostAgo is the time since a node was lost, or 0 if none was.
-func peersOfA(t *testing.T, expected string, l lastContacts, lostAgo time.Duration) *Peers {
+// nodes in l.of.
+func peersOfA(t *testing.T, expected string, l lastContacts) *Peers {
 	system := engine.New(engine.Options{})
 	t.Cleanup(func() {
 		if err := system.Stop(context.Background()); err != nil {
@@ -93,12 +97,14 @@ func peersOfA(t *testing.T, expected string, l lastContacts, lostAgo time.Durati
 	}
 	p.last = cluster.NewView(1, members...)
 	p.joined.Store(true)
-	if lostAgo > 0 {
-		time.Sleep(time.Second) // the time 0 means "never"
-		p.goneAt.Store(int64(p.config.Homes.Now()))
-		time.Sleep(lostAgo)
-	}
+	time.Sleep(time.Second) // the time 0 means "never"
 	return p
+}
+
+// lose tells the peers that a further member has just been removed.
+func lose(p *Peers, name string) {
+	before := cluster.NewView(0, append([]cluster.Member{{Name: name}}, p.last.Members...)...)
+	p.recordChange(before, p.last)
 }
 
 // In each case the gossip of node a has found b dead.
@@ -126,11 +132,41 @@ func TestANodeWaitsForALateMemberUnlessItIsIsolated(t *testing.T) {
 		"two of five answer":       {"abcde", of{"b": late, "c": answers, "d": late}, 9 * time.Second, 0, false},
 	} {
 		synctest.Test(t, func(t *testing.T) {
-			l := lastContacts{of: c.contacts}
-			p := peersOfA(t, c.expected, l, c.lostAgo)
+			l := lastContacts{of: c.contacts, gone: of{"lost": {Silence: 4 * time.Second}}}
+			p := peersOfA(t, c.expected, l)
+			if c.lostAgo > 0 {
+				lose(p, "lost")
+				time.Sleep(c.lostAgo)
+			}
 			p.lateness.add(c.timerDelay)
 			p.lateness.add(c.timerDelay)
 			p.hearsMinority.Store(c.want) // an earlier check must not matter
+			p.checkLinks(l)
+			if got := p.spare(cluster.Member{Name: "b"}); got != c.want {
+				t.Errorf("%s: b is spared: %t, want %t", name, got, c.want)
+			}
+		})
+	}
+}
+
+// A node whose peer drains or is killed still has its network, so it has no reason to give up a late member.
+func TestOnlyASilentLossIsASignOfIsolation(t *testing.T) {
+	late := link.Contact{Connected: true, Silence: 4 * time.Second, Patience: 20 * time.Second}
+	for name, c := range map[string]struct {
+		silence time.Duration
+		want    bool
+	}{
+		"c has left":        {time.Second, true},
+		"c was killed":      {1600 * time.Millisecond, true},
+		"c has been silent": {3 * time.Second, false},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			l := lastContacts{
+				of:   map[string]link.Contact{"b": late},
+				gone: map[string]link.Contact{"c": {Silence: c.silence}},
+			}
+			p := peersOfA(t, "abc", l)
+			lose(p, "c")
 			p.checkLinks(l)
 			if got := p.spare(cluster.Member{Name: "b"}); got != c.want {
 				t.Errorf("%s: b is spared: %t, want %t", name, got, c.want)

@@ -105,6 +105,7 @@ type Peers struct {
 	// The times when the members last changed, when a member was last lost, and when this node joined other nodes. 0 means
 	// never.
 	changedAt, goneAt, joinedAt atomic.Int64
+	silentLossAt                atomic.Int64 // like goneAt, for members that had stopped answering
 
 	mu       sync.Mutex // guards the following
 	last     cluster.View

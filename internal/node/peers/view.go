@@ -35,12 +35,15 @@ func (p *Peers) setView(v cluster.View) {
 }
 
 // recordChange records the time of a change, and prepares the directory for more users. It runs before the router gets
-// the view, so that a request that reaches a new owner sees the change.
+// the view, so that a request that reaches a new owner sees the change, and the link still knows the lost members.
 func (p *Peers) recordChange(before, after cluster.View) {
 	now := int64(p.config.Homes.Now())
 	p.changedAt.Store(now)
-	if len(lostMembers(before, after)) > 0 {
+	for _, name := range lostMembers(before, after) {
 		p.goneAt.Store(now)
+		if lost, _ := before.Member(name); p.wasSilent(lost) {
+			p.silentLossAt.Store(now)
+		}
 	}
 	if takesOver(p.config.Self.Name(), before.Owners(), after.Owners()) {
 		p.config.Homes.BeforeTakeover()
