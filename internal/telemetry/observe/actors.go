@@ -18,8 +18,8 @@ var actorDescs = struct {
 	live, activated, refused, queued, overflow, timers, panics *prometheus.Desc
 }{
 	live: prometheus.NewDesc("ringfleet_actors",
-		"Live actors by kind: session, a device's home; arbiter, an invitation that a device has sent.", []string{"kind"},
-		nil),
+		"Live actors by kind: session is the state of one device, and arbiter is an invitation that a device has sent.",
+		[]string{"kind"}, nil),
 	activated: prometheus.NewDesc("ringfleet_actors_activated_total", "Created actors, by kind.", []string{"kind"}, nil),
 	refused: prometheus.NewDesc("ringfleet_actor_messages_refused_total",
 		"Messages refused because the actor's mailbox, or the node, was full, by kind.", []string{"kind"}, nil),

@@ -74,10 +74,10 @@ func (c *Cluster) Collect(ch chan<- prometheus.Metric) {
 }
 
 var (
-	membersDesc = prometheus.NewDesc("ringfleet_cluster_members", "Members of this node's view, by lifecycle.",
+	membersDesc = prometheus.NewDesc("ringfleet_cluster_members", "Nodes in this node's list of members, by lifecycle.",
 		[]string{"lifecycle"}, nil)
 	epochDesc = prometheus.NewDesc("ringfleet_cluster_view_epoch",
-		"Epoch of this node's view: the number of views since its start.", nil, nil)
+		"Version of this node's list of members, counted since its start.", nil, nil)
 	shardsDesc = prometheus.NewDesc("ringfleet_shards",
 		"Shards whose users are in this node's part of the directory.", []string{"place"}, nil)
 	routedDesc = prometheus.NewDesc("ringfleet_router_messages_total",
@@ -135,7 +135,7 @@ func gaugeOf[S any](name, help string, value func(*S) int) metric[S] {
 
 var routerMetrics = []metric[cluster.Stats]{
 	counterOf("router_forwarded_messages_total",
-		"Messages of other members that were forwarded because the views differed.",
+		"Messages of other members that were forwarded because the lists of members differed.",
 		func(s *cluster.Stats) uint64 { return s.Forwarded }),
 	counterOf("router_relayed_messages_total",
 		"Messages that were sent through another member because there was no direct connection.",
@@ -177,7 +177,7 @@ var linkMetrics = []metric[link.StreamStats]{
 }
 
 var gossipMetrics = []metric[membership.Stats]{
-	counterOf("membership_views_total", "Changes of the view of the members.", func(s *membership.Stats) uint64 {
+	counterOf("membership_views_total", "Changes of the list of members.", func(s *membership.Stats) uint64 {
 		return s.Views
 	}),
 	counterOf("membership_probes_total",
