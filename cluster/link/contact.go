@@ -1,6 +1,7 @@
 package link
 
 import (
+	"cmp"
 	"encoding/binary"
 	"errors"
 	"math"
@@ -14,7 +15,7 @@ import (
 // connection, so a pong proves that messages get through in both directions.
 type Contact struct {
 	Connected bool          // the connection to the member is open
-	Silence   time.Duration // the time since its last pong
+	Silence   time.Duration // the time from its last pong until now, or until its process was found gone
 	Patience  time.Duration // the member's StreamConfig.Patience at that pong
 	// Reconnects counts how often the member has replaced its connection to this node, while it was one of the peers. A
 	// member does that when it has lost this node from its view, and has found it again.
@@ -30,9 +31,10 @@ func (s *Stream) Contact(member cluster.Member) (c Contact, ok bool) {
 	}
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	c = Contact{Connected: p.up, Silence: s.now().sub(p.heardAt), Reconnects: p.reconnects}
+	silentUntil := cmp.Or(p.goneAt, s.now())
+	c = Contact{Connected: p.up, Silence: silentUntil.sub(p.heardAt), Reconnects: p.reconnects}
 	c.Patience = time.Duration(p.patience.Load())
-	return c, p.heardAt != 0 && !p.gone
+	return c, p.heardAt != 0 && p.goneAt == 0
 }
 
 // maxPeerPatience limits how long a member can make this node wait, because a member that was late may have died since.
@@ -79,6 +81,6 @@ func (p *peer) noteFailedConnect(err error) {
 	if provesDeath(err) {
 		p.mu.Lock()
 		defer p.mu.Unlock()
-		p.gone = true
+		p.goneAt = cmp.Or(p.goneAt, p.stream.now())
 	}
 }

@@ -40,7 +40,7 @@ type peer struct {
 
 	roundTrip time.Duration // how long the answer to the last hello took
 	heardAt   ticks         // when the last pong or the answer to a hello arrived; 0: never
-	gone      bool          // an attempt to connect has since found the process gone
+	goneAt    ticks         // when an attempt to connect has since found the process gone; 0: none has
 	patience  atomic.Int64  // Contact.Patience; atomic, so that each read can get its deadline without mu
 
 	hadInbound bool   // the member has connected to this node
@@ -222,7 +222,7 @@ func (p *peer) handshake(conn net.Conn) (net.Conn, *frameReader, error) {
 	p.mu.Lock()
 	p.down, p.up, p.maxEnvelope = false, true, int(min(answer.GetMaxEnvelope(), maxFrame))
 	p.roundTrip, p.since = min(s.now().sub(sent), maxRoundTrip), s.now()
-	p.heardAt, p.gone = s.now(), false
+	p.heardAt, p.goneAt = s.now(), 0
 	p.mu.Unlock()
 	return conn, reader, nil
 }

@@ -404,7 +404,7 @@ func TestContact(t *testing.T) {
 			t.Helper()
 			time.Sleep(wait)
 			c, ok := a.Contact(member)
-			got := fmt.Sprintf("gone, silent for %v", c.Silence)
+			got := "gone"
 			if ok {
 				got = fmt.Sprintf("connected: %t, silent for %v, inbound: %d", c.Connected, c.Silence, b.Stats().Inbound)
 			}
@@ -417,7 +417,14 @@ func TestContact(t *testing.T) {
 		after(14*time.Second, "connected: true, silent for 14.5s, inbound: 1")
 		after(10*time.Second, "connected: false, silent for 24.5s, inbound: 0")
 		refusing.Store(true)
-		after(5*time.Second, "gone, silent for 29.5s")
+		after(5*time.Second, "gone")
+
+		gone, _ := a.Contact(member)
+		after(time.Minute, "gone")
+		if later, _ := a.Contact(member); later.Silence != gone.Silence || gone.Silence < 24500*time.Millisecond {
+			t.Errorf("the silence of a member that is gone is %v, and a minute later %v", gone.Silence, later.Silence)
+		}
+
 		p.pulled.Store(false)
 		refusing.Store(false)
 		time.Sleep(time.Minute)

@@ -156,9 +156,8 @@ func TestOnlyASilentLossIsASignOfIsolation(t *testing.T) {
 		silence time.Duration
 		want    bool
 	}{
-		"c has left":        {time.Second, true},
-		"c was killed":      {1600 * time.Millisecond, true},
-		"c has been silent": {3 * time.Second, false},
+		"c has answered until its end": {time.Second, true},
+		"c has been silent":            {3 * time.Second, false},
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			l := lastContacts{
