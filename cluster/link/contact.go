@@ -22,8 +22,8 @@ type Contact struct {
 	Reconnects uint32
 }
 
-// Contact returns the contact with a member. If ok is false, the member has never answered, or an attempt to connect
-// has since found its process gone. Reconnects is valid in both cases, and Silence in the second.
+// Contact returns the contact with a member. ok is false if an attempt to connect has found the member's process gone,
+// or if the member has never answered. A member that has never answered has no Silence.
 func (s *Stream) Contact(member cluster.Member) (c Contact, ok bool) {
 	p := (*s.peers.Load())[member.Name]
 	if p == nil || p.member.Boot != member.Boot {
@@ -31,10 +31,13 @@ func (s *Stream) Contact(member cluster.Member) (c Contact, ok bool) {
 	}
 	p.mu.Lock()
 	defer p.mu.Unlock()
+	if p.heardAt == 0 {
+		return Contact{Reconnects: p.reconnects}, false
+	}
 	silentUntil := cmp.Or(p.goneAt, s.now())
 	c = Contact{Connected: p.up, Silence: silentUntil.sub(p.heardAt), Reconnects: p.reconnects}
 	c.Patience = time.Duration(p.patience.Load())
-	return c, p.heardAt != 0 && p.goneAt == 0
+	return c, p.goneAt == 0
 }
 
 // maxPeerPatience limits how long a member can make this node wait, because a member that was late may have died since.

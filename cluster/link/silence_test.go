@@ -431,6 +431,14 @@ func TestContact(t *testing.T) {
 		if _, ok := a.Contact(member); !ok {
 			t.Error("a member that answers again still counts as gone")
 		}
+
+		refusing.Store(true)
+		stranger := cluster.Member{Name: "c", Boot: 1, Peer: "10.0.0.2:7947"}
+		a.SetPeers([]cluster.Member{stranger})
+		time.Sleep(time.Minute)
+		if c, ok := a.Contact(stranger); ok || c.Silence != 0 {
+			t.Errorf("a member that has never answered has the contact %+v, %t", c, ok)
+		}
 	})
 }
 

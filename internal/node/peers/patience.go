@@ -74,15 +74,15 @@ func (p *Peers) spare(m cluster.Member) bool {
 	return ok && mayBeAlive(contact, patience)
 }
 
-// wasSilent reports whether a member had stopped answering before it was removed. A member that leaves or is killed
-// answers until the end, which shows that this node's network works.
+// wasSilent reports whether a removed member had used up its time for an answer. Otherwise it has left or was killed,
+// and this node has learned that through a network that works.
 func (p *Peers) wasSilent(m cluster.Member) bool {
 	l, ok := p.link.(contacts)
 	if !ok {
 		return false
 	}
 	contact, _ := l.Contact(m)
-	return contact.Silence >= answerTime
+	return contact.Silence >= answerTime+max(p.lateness.patience(), contact.Patience)
 }
 
 // countAnswers updates hearsMinority. The caller holds p.mu.

@@ -2,6 +2,8 @@ package peers
 
 import (
 	"context"
+	"log/slog"
+	"maps"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -67,6 +69,17 @@ type lastContacts struct {
 
 func (lastContacts) Connected(string) bool { return true }
 
+func (lastContacts) Start(link.Receive) error { return nil }
+
+// SetPeers forgets the removed members, as a real link does.
+func (l lastContacts) SetPeers(peers []cluster.Member) {
+	remaining := cluster.NewView(0, peers...)
+	maps.DeleteFunc(l.gone, func(name string, _ link.Contact) bool {
+		_, ok := remaining.Member(name)
+		return !ok
+	})
+}
+
 func (l lastContacts) Contact(m cluster.Member) (link.Contact, bool) {
 	if c, ok := l.gone[m.Name]; ok {
 		return c, false
@@ -85,8 +98,15 @@ func peersOfA(t *testing.T, expected string, l lastContacts) *Peers {
 		}
 	})
 	self := facts.NewMember("a", 1)
-	p := &Peers{link: l, config: Config{Self: self, Homes: homes.New(homes.Options{Self: self, System: system})}}
+	p := New(Config{
+		Self: self, Homes: homes.New(homes.Options{Self: self, System: system}), Cluster: &Cluster{Link: l},
+		Logger: slog.New(slog.DiscardHandler), Receive: func(cluster.Envelope) error { return nil },
+		Changed: func([]string) {}, Lost: func(string) {}, CutOff: func(bool) {},
+	})
 	t.Cleanup(p.config.Homes.Close)
+	if err := p.Start(); err != nil {
+		t.Fatal(err)
+	}
 	p.quorum.names = map[string]bool{}
 	for name := range strings.SplitSeq(expected, "") {
 		p.quorum.names[name] = true
@@ -101,10 +121,11 @@ func peersOfA(t *testing.T, expected string, l lastContacts) *Peers {
 	return p
 }
 
-// lose tells the peers that a further member has just been removed.
+// lose adds a member to the view, and removes it again.
 func lose(p *Peers, name string) {
-	before := cluster.NewView(0, append([]cluster.Member{{Name: name}}, p.last.Members...)...)
-	p.recordChange(before, p.last)
+	without := p.last
+	p.last = cluster.NewView(0, append([]cluster.Member{{Name: name}}, without.Members...)...)
+	p.setView(without)
 }
 
 // In each case the gossip of node a has found b dead.
@@ -132,7 +153,7 @@ func TestANodeWaitsForALateMemberUnlessItIsIsolated(t *testing.T) {
 		"two of five answer":       {"abcde", of{"b": late, "c": answers, "d": late}, 9 * time.Second, 0, false},
 	} {
 		synctest.Test(t, func(t *testing.T) {
-			l := lastContacts{of: c.contacts, gone: of{"lost": {Silence: 4 * time.Second}}}
+			l := lastContacts{of: c.contacts, gone: of{"lost": {Silence: 5 * time.Second}}}
 			p := peersOfA(t, c.expected, l)
 			if c.lostAgo > 0 {
 				lose(p, "lost")
@@ -153,18 +174,23 @@ func TestANodeWaitsForALateMemberUnlessItIsIsolated(t *testing.T) {
 func TestOnlyASilentLossIsASignOfIsolation(t *testing.T) {
 	late := link.Contact{Connected: true, Silence: 4 * time.Second, Patience: 20 * time.Second}
 	for name, c := range map[string]struct {
-		silence time.Duration
-		want    bool
+		silence, patience, timerDelay time.Duration
+		want                          bool
 	}{
-		"c has answered until its end": {time.Second, true},
-		"c has been silent":            {3 * time.Second, false},
+		"c has answered until its end":   {time.Second, 0, 0, true},
+		"c has been silent":              {3 * time.Second, 0, 0, false},
+		"c was killed while it was late": {5 * time.Second, 10 * time.Second, 0, true},
+		"c was late, and used its time":  {13 * time.Second, 10 * time.Second, 0, false},
+		"c was killed while a was late":  {3 * time.Second, 0, 70 * time.Millisecond, true},
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			l := lastContacts{
 				of:   map[string]link.Contact{"b": late},
-				gone: map[string]link.Contact{"c": {Silence: c.silence}},
+				gone: map[string]link.Contact{"c": {Silence: c.silence, Patience: c.patience}},
 			}
 			p := peersOfA(t, "abc", l)
+			p.lateness.add(c.timerDelay)
+			p.lateness.add(c.timerDelay)
 			lose(p, "c")
 			p.checkLinks(l)
 			if got := p.spare(cluster.Member{Name: "b"}); got != c.want {
