@@ -23,7 +23,7 @@ type Contact struct {
 }
 
 // Contact returns the contact with a member. ok is false if an attempt to connect has found the member's process gone,
-// or if the member has never answered. A member that has never answered has no Silence.
+// or if the member has never answered. In the second case Silence is 0.
 func (s *Stream) Contact(member cluster.Member) (c Contact, ok bool) {
 	p := (*s.peers.Load())[member.Name]
 	if p == nil || p.member.Boot != member.Boot {

@@ -40,7 +40,7 @@ type peer struct {
 
 	roundTrip time.Duration // how long the answer to the last hello took
 	heardAt   ticks         // when the last pong or the answer to a hello arrived; 0: never
-	goneAt    ticks         // when an attempt to connect has since found the process gone; 0: none has
+	goneAt    ticks         // when an attempt to connect first found the process gone; a handshake resets it to 0
 	patience  atomic.Int64  // Contact.Patience; atomic, so that each read can get its deadline without mu
 
 	hadInbound bool   // the member has connected to this node

@@ -74,8 +74,8 @@ func (p *Peers) spare(m cluster.Member) bool {
 	return ok && mayBeAlive(contact, patience)
 }
 
-// wasSilent reports whether a removed member had used up its time for an answer. Otherwise it has left or was killed,
-// and this node has learned that through a network that works.
+// wasSilent reports whether a removed member had used up its time for an answer. Any other member has left or was
+// killed. Such a loss is no sign of isolation, because the news of it has reached this node.
 func (p *Peers) wasSilent(m cluster.Member) bool {
 	l, ok := p.link.(contacts)
 	if !ok {

@@ -71,7 +71,7 @@ func (lastContacts) Connected(string) bool { return true }
 
 func (lastContacts) Start(link.Receive) error { return nil }
 
-// SetPeers forgets the removed members, as a real link does.
+// SetPeers deletes the contacts of removed members, like [link.Stream.SetPeers].
 func (l lastContacts) SetPeers(peers []cluster.Member) {
 	remaining := cluster.NewView(0, peers...)
 	maps.DeleteFunc(l.gone, func(name string, _ link.Contact) bool {
@@ -117,11 +117,11 @@ func peersOfA(t *testing.T, expected string, l lastContacts) *Peers {
 	}
 	p.last = cluster.NewView(1, members...)
 	p.joined.Store(true)
-	time.Sleep(time.Second) // the time 0 means "never"
+	time.Sleep(time.Second) // a loss at the time 0 would count as no loss
 	return p
 }
 
-// lose adds a member to the view, and removes it again.
+// lose applies a change of the view in which the named member is removed.
 func lose(p *Peers, name string) {
 	without := p.last
 	p.last = cluster.NewView(0, append([]cluster.Member{{Name: name}}, without.Members...)...)

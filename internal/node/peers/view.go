@@ -35,7 +35,8 @@ func (p *Peers) setView(v cluster.View) {
 }
 
 // recordChange records the time of a change, and prepares the directory for more users. It runs before the router gets
-// the view, so that a request that reaches a new owner sees the change, and the link still knows the lost members.
+// the view, so that a request that reaches a new owner sees the change. wasSilent needs that order, too, because the
+// router makes the link forget the lost members.
 func (p *Peers) recordChange(before, after cluster.View) {
 	now := int64(p.config.Homes.Now())
 	p.changedAt.Store(now)
