@@ -10,10 +10,14 @@ import (
 	"syscall"
 
 	"github.com/ringfleet/ringfleet/internal/verify/fleet/chaos"
+	"github.com/ringfleet/ringfleet/internal/verify/fleet/crowd"
 )
 
 func main() {
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	context.AfterFunc(ctx, stop) // a second signal kills the program
+	if len(os.Args) > 1 && os.Args[1] == crowd.Name {
+		os.Exit(crowd.Command(ctx, os.Args[2:], os.Stdout, os.Stderr))
+	}
 	os.Exit(chaos.Loadtest(ctx, os.Args[1:], os.Stdout, os.Stderr))
 }

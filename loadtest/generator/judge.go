@@ -8,6 +8,7 @@ import (
 
 	"github.com/ringfleet/ringfleet/client"
 	"github.com/ringfleet/ringfleet/internal/judge"
+	"github.com/ringfleet/ringfleet/internal/judge/observed"
 	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/invitation/device"
 )
@@ -61,20 +62,6 @@ func (h *history) noteSent(at time.Time) {
 	h.caller.Sent()
 }
 
-// machineEvents maps the client's events to the events of the protocol's state machines.
-var machineEvents = map[client.EventKind]device.Event{
-	client.LocalInvitationReceivedByPeer: device.ReceivedByPeer,
-	client.LocalInvitationAccepted:       device.Accepted,
-	client.LocalInvitationRefused:        device.Refused,
-	client.LocalInvitationCanceled:       device.Canceled,
-	client.LocalInvitationFailure:        device.Failed,
-	client.RemoteInvitationReceived:      device.Received,
-	client.RemoteInvitationAccepted:      device.Accepted,
-	client.RemoteInvitationRefused:       device.Refused,
-	client.RemoteInvitationCanceled:      device.Canceled,
-	client.RemoteInvitationFailure:       device.Failed,
-}
-
 // observe records a step of one side's client, and checks it (P3, P4, and the tables of codes).
 func (h *history) observe(side invitation.Side, o client.Observation) {
 	h.moments = append(h.moments, moment{at: o.At, side: side, text: describe(o)})
@@ -97,19 +84,18 @@ func (h *history) observe(side invitation.Side, o client.Observation) {
 			h.endAnswered = o.At
 		}
 	case client.StepEvent:
-		if e := machineEvents[o.Event]; e != device.NoEvent {
-			h.event(side, e, o)
+		if e, ok := observed.Event(side, o); ok {
+			h.event(e, o)
 		}
 	case client.StepRepeated, client.StepNoticed, client.StepWord, client.StepIgnored:
 	}
 }
 
-func (h *history) event(side invitation.Side, e device.Event, o client.Observation) {
-	ev, part := judge.Event{Side: side, Event: e, Reason: o.Reason}, &h.caller
-	if side == invitation.Caller {
-		ev.State, ev.Code = uint8(o.LocalState), uint8(o.LocalCode)
-	} else {
-		ev.State, ev.Code, part = uint8(o.RemoteState), uint8(o.RemoteCode), &h.callee
+func (h *history) event(ev judge.Event, o client.Observation) {
+	side, e := ev.Side, ev.Event
+	part := &h.caller
+	if side != invitation.Caller {
+		part = &h.callee
 	}
 	if v := part.Observe(ev); v != nil {
 		h.violations = append(h.violations, v.Error())

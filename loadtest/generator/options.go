@@ -28,6 +28,7 @@ const usage = `loadtest: makes calls on ringfleet nodes and checks every one of 
   LOADTEST --self-host --users 1000 --hold 3000
   LOADTEST --workers 3 --target ws://127.0.0.1:8080 --users 50000 --rate 2000 --duration 5m
   LOADTEST --chaos --users 300 --rate 100 --duration 2m    (--chaos --help lists its flags)
+  LOADTEST crowd --calls 10000 --steps join:20s,kill:20s   (crowd --help lists its flags)
   LOADTEST compare before.json after.json
   LOADTEST report result.json report.html
   LOADTEST merge part-1.json part-2.json

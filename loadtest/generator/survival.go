@@ -5,6 +5,7 @@ import (
 
 	"github.com/ringfleet/ringfleet/client"
 	"github.com/ringfleet/ringfleet/internal/judge"
+	"github.com/ringfleet/ringfleet/internal/judge/observed"
 	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/invitation/device"
 )
@@ -116,7 +117,7 @@ func (h *history) expiredUnheard(cond conditions) bool {
 // noteViolation records a message with which a node violates the protocol, as the client reports it. A confirmation
 // that was not requested is always a violation.
 func (h *history) noteViolation(v client.Violation) {
-	if v == client.AcceptedUnconfirmed || v == client.AcceptedUnasked {
+	if observed.Inexcusable(v) {
 		h.violations = append(h.violations, "contract: "+v.String())
 		return
 	}

@@ -11,22 +11,21 @@ import (
 
 	"github.com/ringfleet/ringfleet/client"
 	"github.com/ringfleet/ringfleet/internal/judge"
+	"github.com/ringfleet/ringfleet/internal/judge/observed"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
 // The promises of docs/apps/calls.md.
 const (
-	promiseEnd      judge.Promise = "one end"
-	promiseMessages judge.Promise = "messages in order"
-	promiseBusy     judge.Promise = "busy until the end"
+	promiseEnd      = observed.OneEnd
+	promiseMessages = observed.MessagesInOrder
+	promiseBusy     = observed.BusyUntilEnd
 )
 
 const (
 	// talkInterval is the time between two messages of one side.
 	talkInterval = 250 * time.Millisecond
-	// talkPatience is how long a message or a hang-up may take, and how long a user may stay busy after the end, once
-	// both sides are connected and no fault lasts. Devices repeat a message after 8 s at the latest.
-	talkPatience = 10 * time.Second
+	talkPatience = observed.Patience
 	// talkStream is the random stream of the lengths of calls, and of who hangs up.
 	talkStream = 1 << 34
 	hangUpText = "bye"
@@ -196,7 +195,7 @@ func (t talk) judgeEnd(s *talker, by client.Party) bool {
 		return false
 	}
 	t.note(s.side, "ended: %v by %v after %v", end.Reason, end.By, end.Talk)
-	if end.Reason == invitation.CallHungUp && end.By == by && end.Text == hangUpText {
+	if observed.HungUp(end, by, hangUpText) {
 		return true
 	}
 	cond := t.conditions(time.Now())

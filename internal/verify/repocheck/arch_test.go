@@ -173,11 +173,14 @@ var rules = []rule{
 		bites:  sample{"internal/wire/codec.go", "github.com/ringfleet/ringfleet/invitation/device"},
 	},
 	{
-		in:     []string{"./loadtest/..."},
-		except: []string{"loadtest/generator/selfhost.go", "internal/verify/fleet/chaos/owners.go", "store/unsent.go"},
-		never:  serverSide,
-		reason: "the load generator sees what a client sees, so it cannot cheat; only the file behind --self-host " +
-			"starts a node, and the chaos run computes the users' owners only to deny excuses; it also opens the " +
+		in: []string{"./loadtest/..."},
+		except: []string{
+			"loadtest/generator/selfhost.go", "internal/verify/fleet/crowd/host/node.go",
+			"internal/verify/fleet/chaos/owners.go", "store/unsent.go",
+		},
+		never: serverSide,
+		reason: "the load generator sees what a client sees, so it cannot cheat; only the files behind --self-host and " +
+			"crowd start a node, and the chaos run computes the users' owners only to deny excuses; it also opens the " +
 			"store, which keeps unsent events in the nodes' format",
 		bites: sample{"loadtest/generator/run.go", "github.com/ringfleet/ringfleet"},
 	},

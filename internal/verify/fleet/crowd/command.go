@@ -1,0 +1,55 @@
+// Package crowd is the command `loadtest crowd`. It holds many calls on a cluster, measures new calls beside them, and
+// changes the cluster's members meanwhile. docs/operators/loadtest.md is its manual.
+//
+// The command starts itself once for each node (member.go). Each of these processes holds phones without sockets
+// (package host). The parent process sets up the held calls (setup.go), makes new calls (beside.go, call.go), plays the
+// steps (run.go, steps.go), and judges what the phones report (verdict.go, ledger.go).
+package crowd
+
+import (
+	"context"
+	"errors"
+	"flag"
+	"fmt"
+	"io"
+	"os"
+
+	"github.com/ringfleet/ringfleet/internal/verify/fleet/crowd/host"
+)
+
+// Name is the first argument of the command. The program must pass the further arguments to [Command].
+const Name = "crowd"
+
+// hostArgument follows Name in the command line of a child process.
+const hostArgument = "host"
+
+// The exit statuses.
+const (
+	exitOK     = 0
+	exitBroken = 1
+	exitUsage  = 2
+)
+
+// Command runs the command, and returns the exit status.
+func Command(ctx context.Context, args []string, stdout, stderr io.Writer) int {
+	if len(args) == 1 && args[0] == hostArgument {
+		return status(host.Run(ctx, os.Stdin, stdout), stderr)
+	}
+	o, err := parseOptions(args, stdout)
+	switch {
+	case errors.Is(err, flag.ErrHelp):
+		return exitOK
+	case err != nil:
+		fmt.Fprintf(stderr, "loadtest: %v (see crowd --help)\n", err)
+		return exitUsage
+	}
+	return status(newRun(o, stdout).perform(ctx), stderr)
+}
+
+func status(err error, stderr io.Writer) int {
+	if err != nil {
+		fmt.Fprintf(stderr, "loadtest: %v\n", err)
+		return exitBroken
+	}
+	return exitOK
+}

@@ -1,0 +1,116 @@
+package crowd
+
+import (
+	"math/rand/v2"
+	"sync"
+	"time"
+
+	"github.com/ringfleet/ringfleet/client"
+	"github.com/ringfleet/ringfleet/invitation"
+)
+
+// state is the state of a call that the run wants to hold.
+type state uint8
+
+const (
+	wanted     state = iota // it is not set up
+	held                    // it must last
+	dropped                 // it has ended, although it had to last
+	orphaned                // one of its phones was killed, so it must end
+	lost                    // it was orphaned, and has ended as promised
+	overstayed              // it was orphaned, and has not ended in time
+	sampled                 // the run hangs it up
+	states
+)
+
+// ledger has the states of the held calls, in one byte for each call. It is safe for concurrent use.
+type ledger struct {
+	mu       sync.Mutex
+	calls    []state // by pair
+	counts   [states]int
+	earliest time.Time // an orphaned call must last until then
+}
+
+func newLedger(calls int) *ledger {
+	return &ledger{calls: make([]state, calls), counts: [states]int{wanted: calls}}
+}
+
+// set changes a state. The mutex is held.
+func (l *ledger) set(p pair, to state) {
+	l.counts[l.calls[p]]--
+	l.counts[to]++
+	l.calls[p] = to
+}
+
+func (l *ledger) count(s state) int {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return l.counts[s]
+}
+
+func (l *ledger) state(p pair) state {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return l.calls[p]
+}
+
+// hold records that a call is set up. A sweep may have found its end already.
+func (l *ledger) hold(p pair) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if l.calls[p] == wanted {
+		l.set(p, held)
+	}
+}
+
+// end records that one side of a call had ended by the given time, and returns the call's new state. The result `news`
+// is false if the call had its verdict already.
+func (l *ledger) end(p pair, end client.CallEnd, by time.Time) (_ state, news bool) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	to := dropped
+	switch l.calls[p] {
+	case wanted, held:
+	case orphaned:
+		if end.Reason == invitation.CallLost && !by.Before(l.earliest) {
+			to = lost
+		}
+	default:
+		return l.calls[p], false
+	}
+	l.set(p, to)
+	return to, true
+}
+
+// orphan marks the held calls that lose a phone, and returns them.
+func (l *ledger) orphan(earliest time.Time, losesPhone func(pair) bool) (orphans []pair) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.earliest = earliest
+	for p := range pair(len(l.calls)) {
+		if l.calls[p] == held && losesPhone(p) {
+			l.set(p, orphaned)
+			orphans = append(orphans, p)
+		}
+	}
+	return orphans
+}
+
+// move changes the state of up to n calls, and returns them. It picks them at random, because a fixed stride could
+// always pick the same node.
+func (l *ledger) move(from, to state, n int) (moved []pair) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	left := l.counts[from]
+	for p := range pair(len(l.calls)) {
+		if l.calls[p] != from {
+			continue
+		}
+		if rand.N(left) < n-len(moved) {
+			l.set(p, to)
+			moved = append(moved, p)
+		}
+		left--
+	}
+	return moved
+}

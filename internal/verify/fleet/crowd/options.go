@@ -1,0 +1,104 @@
+package crowd
+
+import (
+	"errors"
+	"flag"
+	"fmt"
+	"io"
+	"log/slog"
+	"regexp"
+	"time"
+
+	"github.com/ringfleet/ringfleet/internal/command/flagset"
+	"github.com/ringfleet/ringfleet/invitation"
+)
+
+const usage = `Usage: loadtest crowd [flags]
+
+It starts a cluster on this machine, holds calls between devices without sockets, and measures
+new calls beside them. It exits with 1 if a held call ends or a promise is broken.
+
+Each of the --steps is ACTION or ACTION:TIME. A step lasts for its time, or until its action is done.
+
+  rest          nothing happens
+  join          a node without devices joins
+  pause         the newest node without devices is stopped for the step's time
+  drain         that node is drained, and exits
+  kill          that node is killed
+  kill-devices  a node with devices is killed, and the step waits until its calls have ended
+
+`
+
+const (
+	maxCalls  = 100_000_000 // the numbers of all phones must fit into a host.Number
+	maxNodes  = 64
+	maxAtOnce = 100_000
+)
+
+type options struct {
+	calls, nodes, atOnce int
+	pairs, sample        int
+	media                float64
+	setUpTime, callGrace time.Duration
+	progress             time.Duration
+	steps                []step
+	dir, counters        string
+	profiles             bool
+	logLevel             slog.Level
+}
+
+func parseOptions(args []string, help io.Writer) (*options, error) {
+	o := new(options)
+	f := flag.NewFlagSet("loadtest crowd", flag.ContinueOnError)
+	f.IntVar(&o.calls, "calls", 10_000, "calls to hold")
+	f.IntVar(&o.nodes, "nodes", 2, "nodes with devices")
+	f.IntVar(&o.atOnce, "concurrency", 64, "held calls that are set up at a time")
+	f.Float64Var(&o.media, "media", 0.5, "share of the calls that report their media, 0 to 1")
+	f.DurationVar(&o.setUpTime, "set-up-time", 5*time.Minute, "time after which the steps begin with fewer than --calls")
+	f.IntVar(&o.pairs, "pairs", 16, "further pairs of users, who each make one short call a second")
+	f.IntVar(&o.sample, "sample", 1000, "held calls that send texts and hang up at the end")
+	f.DurationVar(&o.callGrace, "call-grace", invitation.DefaultCallGrace, "the nodes' call grace")
+	steps := f.String("steps", "rest:1m", "comma-separated `list` of what happens while the calls are held")
+	f.DurationVar(&o.progress, "progress", 5*time.Second, "time between two progress lines")
+	f.StringVar(&o.dir, "dir", "", "`directory` for the nodes' logs; by default they are kept only after a failure")
+	f.BoolVar(&o.profiles, "cpu-profiles", false, "write a CPU profile for each step and node to --dir")
+	f.TextVar(&o.logLevel, "log-level", slog.LevelInfo, "`level` of the nodes' logs: debug, info, warn or error")
+	f.StringVar(&o.counters, "counters", "_peer_|_router_messages|dropped|refus|repeat|_shed|spared",
+		"regular `expression` for the nodes' counters that the report shows")
+	f.SetOutput(help)
+	f.Usage = func() {
+		fmt.Fprint(help, usage)
+		flagset.PrintFlags(f)
+	}
+	err := flagset.Arguments(f, args, nil)
+	if err != nil {
+		return nil, err
+	}
+	if f.NArg() > 0 {
+		return nil, fmt.Errorf("unexpected argument %q", f.Arg(0))
+	}
+	o.steps, err = parseSteps(*steps, o.nodes)
+	return o, errors.Join(o.check(), flagset.Named("--steps", err))
+}
+
+func (o *options) check() error {
+	var errs []error
+	want := func(ok bool, format string, args ...any) {
+		if !ok {
+			errs = append(errs, fmt.Errorf(format, args...))
+		}
+	}
+	want(o.calls >= 1 && o.calls <= maxCalls, "--calls: want 1 to %d", maxCalls)
+	want(o.nodes >= 2 && o.nodes <= maxNodes, "--nodes: want 2 to %d", maxNodes)
+	want(o.atOnce >= 1 && o.atOnce <= maxAtOnce, "--concurrency: want 1 to %d", maxAtOnce)
+	want(o.pairs >= 0 && o.pairs <= maxAtOnce, "--pairs: want 0 to %d", maxAtOnce)
+	want(o.media >= 0 && o.media <= 1, "--media: want 0 to 1")
+	want(o.sample >= 0, "--sample: want 0 or more")
+	want(o.setUpTime > 0, "--set-up-time: want more than 0")
+	want(o.progress >= sweepInterval, "--progress: want %v or more", sweepInterval)
+	want(o.callGrace >= invitation.MinTimer && o.callGrace <= invitation.MaxTimer, "--call-grace: want %v to %v",
+		invitation.MinTimer, invitation.MaxTimer)
+	want(!o.profiles || o.dir != "", "--cpu-profiles needs --dir")
+	_, err := regexp.Compile(o.counters)
+	return errors.Join(append(errs, flagset.Named("--counters", err))...)
+}

@@ -1,0 +1,78 @@
+package crowd
+
+import (
+	"fmt"
+	"io"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+)
+
+// say prints a line with the time and the current step.
+func (r *run) say(format string, args ...any) {
+	step := ""
+	if t := r.tally.Load(); t != nil {
+		step = t.name
+	}
+	r.outMu.Lock()
+	defer r.outMu.Unlock()
+	fmt.Fprintf(r.out, "%4.0f s  %-10s %s\n", time.Since(r.began).Seconds(), step, fmt.Sprintf(format, args...))
+}
+
+// report prints the figures of each step, and a summary. All other goroutines of the run have ended.
+func (r *run) report() {
+	for _, t := range r.tallies {
+		t.print(r.out)
+	}
+	l := r.ledger
+	fmt.Fprintf(r.out, "\nsummary: %d of %d calls set up, %d dropped, %d lost with their node, %d refusals, %d broken\n",
+		r.calls-l.count(wanted), r.calls, l.count(dropped), l.count(lost), r.refusals.Load(), r.broken.Load())
+	for _, wrong := range []outcome{calledOffline, freeButBusy, busyButFree} {
+		sum := 0
+		for _, t := range r.tallies {
+			for what, n := range t.counts {
+				if strings.HasSuffix(what, string(wrong)) {
+					sum += n
+				}
+			}
+		}
+		fmt.Fprintf(r.out, "  %s: %d\n", wrong, sum)
+	}
+}
+
+// print prints the figures that are not zero.
+func (t *tally) print(out io.Writer) {
+	u := t.usage
+	fmt.Fprintf(out, "\n%s: %v, %d calls held, %.2f cores, %.0f MB resident\n",
+		t.name, round(t.lasted), t.held, u.CPU.Seconds()/t.lasted.Seconds(), u.Resident/1e6)
+	if calls := float64(t.held); calls > 0 {
+		cpu := float64(u.CPU.Microseconds()) / calls
+		fmt.Fprintf(out, "  for each held call: %.0f µs of CPU (%.0f µs a minute), %.1f KB of live heap, %.1f KB resident\n",
+			cpu, cpu/t.lasted.Minutes(), u.Heap/calls/1e3, u.Resident/calls/1e3)
+	}
+	for _, what := range slices.Sorted(maps.Keys(t.waits)) {
+		h := t.waits[what]
+		fmt.Fprintf(out, "  %-52s %10d  p50 %-8v p99 %-8v max %v\n",
+			what, h.Count(), round(h.At(0.5)), round(h.At(0.99)), round(h.Max()))
+	}
+	for _, what := range slices.Sorted(maps.Keys(t.counts)) {
+		if n := t.counts[what]; n > 0 {
+			fmt.Fprintf(out, "  %-52s %10d\n", what, n)
+		}
+	}
+	for _, name := range slices.Sorted(maps.Keys(u.Counters)) {
+		if n := u.Counters[name]; n > 0 {
+			fmt.Fprintf(out, "  %-52s %10.0f  %.0f/s\n", name, n, n/t.lasted.Seconds())
+		}
+	}
+}
+
+// round rounds a duration to three significant digits.
+func round(d time.Duration) time.Duration {
+	unit := time.Duration(1)
+	for d/unit >= 1000 {
+		unit *= 10
+	}
+	return d.Round(unit)
+}

@@ -1,0 +1,158 @@
+package crowd
+
+import (
+	"context"
+	"crypto/rand"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/ringfleet/ringfleet/internal/verify/fleet/crowd/host"
+	"github.com/ringfleet/ringfleet/loadtest/stats"
+)
+
+// run is one run of the command.
+type run struct {
+	*options
+	began     time.Time
+	ticketKey []byte
+	abort     context.CancelCauseFunc
+	hosts     []*member // the nodes with phones; the slice does not change once they have started
+	ledger    *ledger
+	changes   changes
+
+	tally    atomic.Pointer[tally] // of the current step
+	online   atomic.Int64          // phones that have logged in
+	refusals atomic.Int64
+	broken   atomic.Int64    // violations
+	recent   stats.Histogram // the waits of the new calls that were accepted since the last progress line
+
+	// Only the goroutine that plays the steps uses these fields.
+	spares  []*member // the nodes without phones
+	started int       // processes
+	tallies []*tally
+
+	sweepMu sync.Mutex // held during a sweep, so that the ledger is up to date when a full sweep returns
+	outMu   sync.Mutex
+	out     io.Writer
+}
+
+func newRun(o *options, out io.Writer) *run {
+	return &run{options: o, began: time.Now(), ticketKey: []byte(rand.Text()), ledger: newLedger(o.calls), out: out}
+}
+
+// perform does the whole run, and prints its report. It returns nil if the run has passed.
+func (r *run) perform(ctx context.Context) (err error) {
+	temporary := r.dir == ""
+	if temporary {
+		r.dir, err = os.MkdirTemp("", "ringfleet-crowd-")
+	} else {
+		err = os.MkdirAll(r.dir, 0o750)
+	}
+	if err != nil {
+		return err
+	}
+	r.say("the nodes' logs are in %s", r.dir)
+	ctx, r.abort = context.WithCancelCause(ctx)
+	defer r.abort(nil)
+	r.playAll(ctx)
+	err = context.Cause(ctx)
+	for _, m := range r.living() {
+		err = errors.Join(err, m.kill())
+	}
+	r.report()
+	if n := r.broken.Load(); n > 0 {
+		err = errors.Join(err, fmt.Errorf("promises were broken %d times", n))
+	}
+	if err != nil {
+		return fmt.Errorf("%w; the nodes' logs are in %s", err, r.dir)
+	}
+	if temporary {
+		return os.RemoveAll(r.dir)
+	}
+	return nil
+}
+
+// playAll plays the steps, with the fixed phases before and after them.
+func (r *run) playAll(ctx context.Context) {
+	r.phase(ctx, "start", r.startHosts)
+	if ctx.Err() != nil {
+		return
+	}
+	watcher := newGroup(ctx)
+	defer watcher.stop()
+	watcher.Go(func() { r.watch(ctx, watcher.running) })
+	r.phase(ctx, "login", r.login)
+
+	beside := newGroup(ctx)
+	defer beside.stop()
+	r.phase(ctx, "set-up", func(ctx context.Context) error {
+		for i := range r.pairs {
+			beside.Go(func() { r.keepCalling(ctx, beside.running, i) })
+		}
+		return r.setUp(ctx)
+	})
+	for i := range r.nodes {
+		beside.Go(func() { r.keepProbing(ctx, beside.running, i) })
+	}
+	for _, s := range r.steps {
+		r.phase(ctx, string(s.action), func(ctx context.Context) error { return r.play(ctx, s) })
+	}
+	r.phase(ctx, "sample", func(ctx context.Context) error {
+		beside.stop()
+		r.hangUpSample(ctx)
+		return nil
+	})
+}
+
+// lastReading is how long a run that was interrupted or aborted waits for the figures of its last phase.
+const lastReading = 10 * time.Second
+
+// phase does one part of the run, with a tally of its own. It does nothing once the run is aborted.
+func (r *run) phase(ctx context.Context, name string, do func(context.Context) error) {
+	if ctx.Err() != nil {
+		return
+	}
+	t := newTally(fmt.Sprintf("%02d-%s", len(r.tallies), name))
+	r.tallies = append(r.tallies, t)
+	r.tally.Store(t)
+	r.say("begins")
+	for _, m := range r.living() {
+		r.ask(ctx, m, "Profile", t.name, nil)
+	}
+	if err := do(ctx); err != nil {
+		r.abort(err)
+	}
+	if ctx.Err() != nil {
+		var cancel context.CancelFunc
+		ctx, cancel = context.WithTimeout(context.WithoutCancel(ctx), lastReading)
+		defer cancel()
+	}
+	r.sweep(ctx, true)
+	for _, m := range r.living() {
+		r.read(ctx, m)
+		t.usage.Heap += m.usage.Heap
+		t.usage.Resident += m.usage.Resident
+	}
+	t.lasted = time.Since(t.began)
+	t.held = r.ledger.count(held)
+}
+
+// read adds what a member has used since its last reading to the current tally, and completes its CPU profile.
+func (r *run) read(ctx context.Context, m *member) {
+	var now host.Usage
+	if ok := r.ask(ctx, m, "Usage", host.None{}, &now); !ok {
+		return
+	}
+	sum := &r.tally.Load().usage
+	sum.CPU += now.CPU - m.usage.CPU
+	for name, value := range now.Counters {
+		sum.Counters[name] += value - m.usage.Counters[name]
+	}
+	m.usage = now
+	r.ask(ctx, m, "Profile", "", nil)
+}

@@ -1,0 +1,93 @@
+package crowd
+
+import (
+	"context"
+	"errors"
+	"math/rand/v2"
+	"time"
+
+	"github.com/ringfleet/ringfleet/internal/verify/fleet/crowd/host"
+)
+
+const (
+	loginBatch   = 200 // phones
+	loginsAtOnce = 16  // batches
+
+	// The wait before another attempt to set up a held call doubles between these bounds.
+	minBackoff = 500 * time.Millisecond
+	maxBackoff = 8 * time.Second
+)
+
+// startHosts starts the nodes that will have phones.
+func (r *run) startHosts(ctx context.Context) error {
+	for range r.nodes {
+		m, err := r.start(ctx)
+		if err != nil {
+			return err
+		}
+		r.hosts = append(r.hosts, m)
+	}
+	return nil
+}
+
+// login logs in the phones of all pairs.
+func (r *run) login(ctx context.Context) error {
+	phones := 2 * (r.calls + r.pairs + r.nodes)
+	inParallel(ctx, loginsAtOnce, (phones+loginBatch-1)/loginBatch, func(batch int) {
+		byHost := map[*member][]host.Number{}
+		for i := batch * loginBatch; i < min((batch+1)*loginBatch, phones); i++ {
+			m := r.hostOf(host.Number(i))
+			byHost[m] = append(byHost[m], host.Number(i))
+		}
+		for m, numbers := range byHost {
+			r.ask(ctx, m, "Login", numbers, nil)
+			r.online.Add(int64(len(numbers)))
+		}
+	})
+	return nil
+}
+
+// setUp sets up the held calls, until all are held or the set-up time is over.
+func (r *run) setUp(ctx context.Context) error {
+	deadline := time.Now().Add(r.setUpTime)
+	trying, cancel := context.WithDeadline(ctx, deadline)
+	defer cancel()
+	// There are more goroutines than slots, so that the nodes have their full load while other calls are being judged.
+	slots := make(chan struct{}, r.atOnce)
+	inParallel(trying, 2*r.atOnce, r.calls, func(i int) {
+		p := pair(i)
+		var freeSince time.Time
+		for backoff := minBackoff; trying.Err() == nil; backoff = min(2*backoff, maxBackoff) {
+			slots <- struct{}{}
+			c := r.newCall(heldCall, p)
+			c.GiveUp = deadline
+			dialed := trying.Err() == nil && c.dial(ctx)
+			<-slots
+			if !dialed {
+				return
+			}
+			if accepted := c.conclude(ctx, &freeSince); accepted {
+				r.ledger.hold(p)
+				return
+			}
+			sleepUntil(trying, time.Now().Add(backoff/2+rand.N(backoff/2)))
+		}
+	})
+	if r.ledger.count(wanted) == r.calls {
+		return errors.New("no call was set up within --set-up-time")
+	}
+	return nil
+}
+
+// hangUpSample shows that held calls still work: some of them exchange texts and hang up.
+func (r *run) hangUpSample(ctx context.Context) {
+	sample := r.ledger.move(held, sampled, r.sample)
+	// Texts that never arrive would otherwise cost the phones' whole patience for each round of calls.
+	beginning, cancel := context.WithCancel(ctx)
+	defer cancel()
+	inParallel(beginning, r.atOnce, len(sample), func(i int) {
+		if completed := r.newCall(heldCall, sample[i]).talk(ctx); !completed {
+			cancel()
+		}
+	})
+}

@@ -1,0 +1,136 @@
+package crowd
+
+import (
+	"fmt"
+	"time"
+
+	"github.com/ringfleet/ringfleet/internal/judge"
+	"github.com/ringfleet/ringfleet/internal/judge/observed"
+	"github.com/ringfleet/ringfleet/internal/verify/fleet/crowd/host"
+	"github.com/ringfleet/ringfleet/invitation"
+	"github.com/ringfleet/ringfleet/invitation/device"
+)
+
+// The promises that only this command checks.
+const (
+	promiseLasts judge.Promise = "a held call lasts"
+	promiseLost  judge.Promise = "a call ends after the call grace"
+)
+
+// outcome is how an invitation has ended, as the report names it.
+type outcome string
+
+const (
+	accepted      outcome = "accepted"
+	refused       outcome = "given up after refusals"
+	failed        outcome = "failed"
+	busy          outcome = "busy user refused as busy"
+	notInCall     outcome = "user's call had ended"
+	calledOffline outcome = "connected user called offline"
+	freeButBusy   outcome = "free user refused as busy"
+	busyButFree   outcome = "busy user treated as free"
+)
+
+// shownViolations is how many violations of one promise are printed for each step. All are counted.
+const shownViolations = 3
+
+func (r *run) violate(t *tally, promise judge.Promise, format string, args ...any) {
+	r.broken.Add(1)
+	n := t.add("BROKEN: "+string(promise), 1)
+	if n <= shownViolations {
+		r.say("BROKEN: %s: %s", promise, fmt.Sprintf(format, args...))
+	}
+}
+
+// judge compares what both phones have seen of an invitation. A kill or a pause excuses a wrong outcome on which the
+// sides agree (docs/guarantees.md), but the outcome is still counted.
+func (c *call) judge(freeSince time.Time) outcome {
+	caller, callee := &c.caller.Record, &c.callee.Record
+	switch {
+	case c.caller.Refused:
+		return refused
+	case c.caller.Err != "":
+		c.violate(judge.P2, "the call could not be made: %s", c.caller.Err)
+		return failed
+	case !caller.Ended() || callee.Open():
+		c.violate(judge.P2, "a side has no terminal event after %v", host.Patience)
+		return failed
+	}
+	_, separated := c.run.changes.since(c.began)
+	if v := judge.CheckAgreement(caller, []*judge.Record{callee}, judge.Excuse{Partitioned: separated}); v != nil {
+		c.violate(v.Promise, "%s", v.What)
+		return failed
+	}
+	result := c.outcome()
+	switch result {
+	case accepted, busy, notInCall:
+	case freeButBusy:
+		_, recovering := c.run.changes.since(c.began.Add(-observed.Patience))
+		if !recovering && c.began.Sub(freeSince) > observed.Patience {
+			c.violate(observed.BusyUntilEnd, "the callee is busy, but has had no call for over %v", observed.Patience)
+		}
+	case busyButFree:
+		if !separated {
+			c.violate(observed.BusyUntilEnd, "%s", result)
+		}
+	default:
+		if !separated {
+			c.violate(judge.P5, "%s after %v", result, round(c.caller.Answer))
+		}
+	}
+	return result
+}
+
+// outcome names the end of an invitation on which the sides agree.
+func (c *call) outcome() outcome {
+	caller := c.caller.Record
+	switch {
+	case c.Probe && !c.callee.InCall:
+		return notInCall
+	case c.Probe && c.callee.Offered:
+		return busyButFree
+	case c.Probe && caller.Reason == invitation.CalleeBusy:
+		return busy
+	case caller.End == device.Accepted:
+		return accepted
+	case caller.Reason == invitation.CalleeBusy:
+		return freeButBusy
+	case caller.Reason == invitation.CalleeOffline:
+		return calledOffline
+	}
+	return outcome(fmt.Sprintf("ended as %v %v", caller.End, caller.Reason))
+}
+
+// judgeSweep judges what a process has found among its phones.
+func (r *run) judgeSweep(swept *host.Swept) {
+	t := r.tally.Load()
+	t.add("devices: reconnects", swept.Reconnects)
+	for _, f := range swept.Findings {
+		// The invitation may have begun long before the finding.
+		changed, _ := r.changes.since(f.At.Add(-invitation.DefaultTimers.NoResponse))
+		if f.Excusable && changed {
+			t.add("devices: withheld "+f.Violation.What, 1)
+			continue
+		}
+		r.violate(t, f.Violation.Promise, "%s: %s", f.Phone.User(), f.Violation.What)
+	}
+	for _, e := range swept.Ended {
+		verdict, news := r.ledger.end(pairOf(e.Phone), e.End, time.Now())
+		switch {
+		case !news:
+		case verdict == lost:
+			t.took("held calls: from the kill until LOST", time.Since(t.began))
+		default:
+			r.violate(t, promiseLasts, "the call of %s has ended as %v by %v, after a talk of %v",
+				e.Phone.User(), e.End.Reason, e.End.By, round(e.End.Talk))
+		}
+	}
+}
+
+// judgeOverdue counts the calls that still last, although one of their phones was killed longer than bound ago.
+func (r *run) judgeOverdue(calls []pair, bound time.Duration) {
+	for _, p := range calls {
+		r.violate(r.tally.Load(), promiseLost, "the call of %s (media: %v) still lasts %v after the kill",
+			p.caller().User(), r.reportsMedia(p), round(bound))
+	}
+}
