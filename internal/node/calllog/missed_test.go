@@ -280,13 +280,13 @@ func TestLinkSaysWhetherALoginDisplaces(t *testing.T) {
 }
 
 func TestAnAppWithoutGroupsMissesAnAdd(t *testing.T) {
-	// group returns Zoë's call with carol.
+	// group returns alice's call with carol. Zoë is not the caller, because she has just logged in without groups.
 	group := func(s *scene) *client.Call {
-		zoe, carol := s.withGroups("zoe"), s.withGroups("carol")
-		call, err := zoe.Call(s.ctx, s.user("carol"), client.CallOptions{})
+		alice, carol := s.withGroups("alice"), s.withGroups("carol")
+		call, err := alice.Call(s.ctx, s.user("carol"), client.CallOptions{})
 		must(s.t, err)
 		must(s.t, s.rings(carol).Accept(s.ctx, ""))
-		s.await("Zoë can add", true, func() any { return call.CanAdd() })
+		s.await("alice can add", true, func() any { return call.CanAdd() })
 		return call
 	}
 	underBothPolicies(t, map[string]func(*scene){
@@ -342,7 +342,7 @@ func TestAnAppWithoutGroupsMissesAnAdd(t *testing.T) {
 			}()
 			must(s.t, s.rings(other).Accept(s.ctx, ""))
 			if answer := <-added; !answer.Accepted() {
-				s.t.Errorf("Zoë got %+v", answer)
+				s.t.Errorf("alice got %+v", answer)
 			}
 		},
 	})

@@ -73,6 +73,9 @@ func (w *world) Deliver(_ context.Context, batch []events.Encoded) error {
 }
 
 // A scene has a caller, Zoë, and a callee, bob, whose sleeping phone is registered for pushes.
+//
+// Under the policy single, a user may log in again only when the directory has the earlier login, for example because
+// that device has rung. Otherwise the two logins race, and either can win (docs/races.md).
 type scene struct {
 	*world
 	t      *testing.T
