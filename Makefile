@@ -241,7 +241,7 @@ network-test: ## Test real nodes behind nginx and HAProxy in network namespaces 
 		-fleet.network -fleet.commit '$(COMMIT)' $(NETWORKFLAGS)
 
 .PHONY: compat
-compat: sdk/js/node_modules/.package-lock.json ## Check that programs, settings, clients, tickets and stores of commit e6f81b6a work with this one (FULL=1: also of 5032a43, 8a54bfb and 1337613)
+compat: sdk/js/node_modules/.package-lock.json ## Check that programs, settings, clients, tickets and stores of commit 049df3c5 work with this one (FULL=1: also of e6f81b6a, 5032a43, 8a54bfb and 1337613)
 	cd compat && go vet ./... && go test -count=1 . $(if $(FULL),-full)
 	go test ./internal/call -run TestPromisedTickets
 	TEST_POSTGRES=1 go test ./internal/verify/fleet -count=1 $(VERBOSE) -timeout 1h -run '$(COMPAT)' \
@@ -250,7 +250,7 @@ compat: sdk/js/node_modules/.package-lock.json ## Check that programs, settings,
 	cd compat/sdks && go test -count=1 -timeout 30m . $(if $(FULL),-full -breaks)
 
 .PHONY: upgrade-test
-upgrade-test: ## Upgrade a cluster of commit e6f81b6a and roll it back, under load and with group calls (needs PostgreSQL; FULL=1: for longer, and also of 5032a43 and 8a54bfb)
+upgrade-test: ## Upgrade a cluster of commit 049df3c5 and roll it back, under load and with group calls (needs PostgreSQL; FULL=1: for longer, and also of e6f81b6a, 5032a43 and 8a54bfb)
 	TEST_POSTGRES=1 go test ./internal/verify/fleet -count=1 $(VERBOSE) -timeout 30m -run 'TestUpgradeAndBack$$' -fleet.size $(if $(FULL),full,short)
 
 .PHONY: trace-demo
@@ -268,6 +268,23 @@ overload: ## Send a node twice the calls, and then twice the logins, that it can
 .PHONY: largest
 largest: ## Connect SOCKETS users (50,000 for each core, 200,000 at most), let a third talk, and kill a node (15 minutes)
 	go test ./internal/verify/fleet -count=1 -v -timeout 1h -run TestLargest -fleet.size largest -fleet.sockets $(or $(SOCKETS),0)
+
+.PHONY: crowd
+crowd: crowd-changes crowd-overload crowd-loss ## Do the next three runs (CROWD sets their calls, CROWDFLAGS adds flags)
+
+.PHONY: crowd-changes
+crowd-changes: ## Hold 200,000 calls while a node joins, pauses, drains, joins again and is killed: none may end
+	go run ./loadtest crowd --calls $(or $(CROWD),200000) --set-up-time 10m --require-all \
+		--steps rest:1m,join:40s,pause:10s,rest:30s,drain:30s,join:40s,kill:90s $(CROWDFLAGS)
+
+.PHONY: crowd-overload
+crowd-overload: ## Ask two nodes for 400,000 calls: they may refuse some, and must lose none
+	go run ./loadtest crowd --calls $(or $(CROWD),400000) --set-up-time 5m --steps rest:2m $(CROWDFLAGS)
+
+.PHONY: crowd-loss
+crowd-loss: ## Hold 30,000 calls and kill a node with devices: its calls must end in time, and no others
+	go run ./loadtest crowd --calls $(or $(CROWD),30000) --nodes 3 --require-all \
+		--steps rest:40s,kill-devices,rest:30s $(CROWDFLAGS)
 
 .PHONY: overload-smoke
 overload-smoke: ## Send a node more calls at once than it takes, and check that none is lost
@@ -418,7 +435,8 @@ ci: ## Run everything that CI runs
 
 NIGHTLY := test platforms install-check deploy-test js-node22 js-load bench-smoke race explore-smoke sim stories fuzz cluster-test compat \
 	network-test rolling-test k8s-test overload-smoke overload largest hold chaos-broken chaos swift-sanitize js-install \
-	dist-test js-firefox js-random js-long-call livekit-test media-test server-test swift kotlin conformance-mixed
+	dist-test js-firefox js-random js-long-call livekit-test media-test server-test swift kotlin conformance-mixed \
+	crowd-changes crowd-overload crowd-loss
 
 .PHONY: nightly
 nightly: ## Run what takes too long for CI: explorer, simulator, fuzz targets, real clusters, Kubernetes, faults (hours)

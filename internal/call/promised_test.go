@@ -27,7 +27,7 @@ type promisedLeg struct {
 // never change, because calls go on during an upgrade.
 func TestPromisedTickets(t *testing.T) {
 	files, err := filepath.Glob("testdata/tickets/*/*.json")
-	if err != nil || len(files) < 3 {
+	if err != nil || len(files) < 6 {
 		t.Fatalf("the files are %q, %v", files, err)
 	}
 	for _, file := range files {

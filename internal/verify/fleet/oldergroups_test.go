@@ -61,14 +61,17 @@ func TestOlderPartsStayOutOfGroups(t *testing.T) {
 
 // TestOlderAppsAreTransferred lets a desk ask a doctor first, and then connect a patient. Only the desk has today's SDK.
 func TestOlderAppsAreTransferred(t *testing.T) {
-	requireSize(t)
+	forPromised(t, testOlderAppsAreTransferred, fleet.BeforeTransfers)
+}
+
+func testOlderAppsAreTransferred(t *testing.T, commit string) {
 	ctx, target := within(t, 5*time.Minute), startCluster(t, fleet.Config{}, "node").Nodes()[0].ClientURL()
 	must := func(err error) {
 		if t.Helper(); err != nil {
 			t.Fatal(err)
 		}
 	}
-	source, err := fleet.Source(ctx, fleet.Promised)
+	source, err := fleet.Source(ctx, commit)
 	must(err)
 	program, err := filepath.Abs("testdata/olderapps/main.go")
 	must(err)

@@ -29,7 +29,7 @@ func TestOlderStore(t *testing.T) {
 	forPromised(t, func(t *testing.T, commit string) {
 		t.Run("SQLite", func(t *testing.T) { testOlderStore(t, commit, filepath.Join(t.TempDir(), "store.db"), 1) })
 		t.Run("PostgreSQL", func(t *testing.T) { testOlderStore(t, commit, testdb.StartPostgres(t).URL(), 2) })
-	}, fleet.BeforeGroups)
+	}, fleet.BeforeTransfers, fleet.BeforeGroups)
 }
 
 func testOlderStore(t *testing.T, commit, location string, nodes int) {

@@ -10,10 +10,12 @@ import (
 
 // Promised is the latest commit whose programs, clients and settings work with every later commit. Its nodes form one
 // cluster with the nodes of every later commit. `make compat` checks both.
-const Promised = "e6f81b6a"
+const Promised = "049df3c5"
 
 // These earlier commits have the same promise. `make compat FULL=1` checks it.
 const (
+	// BeforeTransfers has tickets and group calls, but neither transfers nor saved events.
+	BeforeTransfers = "e6f81b6a"
 	// BeforeGroups has calls of two users and a store, but neither tickets nor group calls.
 	BeforeGroups = "5032a43"
 	// BeforeCalls has only invitations, and no store.

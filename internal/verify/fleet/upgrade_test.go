@@ -33,11 +33,11 @@ import (
 // node must know all of that. The webhook is down until the end, and must then get the outcome of every call.
 //
 // From [fleet.BeforeGroups] on, the nodes share a store, the load has calls in progress, and one call lasts throughout.
-// From [fleet.Promised] on, two group calls last throughout, too, and their members change in each mix of versions.
+// From [fleet.BeforeTransfers] on, two group calls last throughout, too, and their members change in each mix.
 // The nodes of [fleet.BeforeCalls] copy busy users one by one, and lose the calls of the API in a restart. So this
 // test has few busy users, and only phones make calls.
 func TestUpgradeAndBack(t *testing.T) {
-	forPromised(t, testUpgradeAndBack, fleet.BeforeGroups, fleet.BeforeCalls)
+	forPromised(t, testUpgradeAndBack, fleet.BeforeTransfers, fleet.BeforeGroups, fleet.BeforeCalls)
 }
 
 func testUpgradeAndBack(t *testing.T, commit string) {
