@@ -75,6 +75,20 @@ func TestRepeat(t *testing.T) {
 	}
 }
 
+func TestHoldReportsItsAim(t *testing.T) {
+	answeredAfter := []time.Duration{time.Second, 7 * time.Second, 5 * time.Second}
+	for aim, want := range map[time.Duration]string{
+		5 * time.Second: "the aim of 5 s was missed by 1 of 3 answers",
+		7 * time.Second: "the aim of 7 s was met",
+	} {
+		var out strings.Builder
+		res := holdResult{Told: len(answeredAfter), Aim: compareWithAim(answeredAfter, aim)}
+		if res.print(&out); !strings.Contains(out.String(), want) {
+			t.Errorf("the report lacks %q:%s", want, &out)
+		}
+	}
+}
+
 func TestWrongFlags(t *testing.T) {
 	for _, test := range []struct{ args, want string }{
 		{"--rate 1 --token x", "no tokens"},
@@ -90,6 +104,7 @@ func TestWrongFlags(t *testing.T) {
 		{"--rate 1 --storm", "--storm"},
 		{"--rate 1 --part 1/2", "--part"},
 		{"--hold -1", "--hold"},
+		{"--hold 1 --hold-aim -1s", "--hold-aim"},
 	} {
 		var out, errs bytes.Buffer
 		if status := Command(t.Context(), strings.Fields(test.args), &out, &errs); status != exitUsage ||

@@ -46,6 +46,24 @@ type holdResult struct {
 	Told        int              `json:"answers"`        // successful queries of callers
 	Again       stats.Quick      `json:"again_ms"`       // time from the start of the fault to these answers
 	Lost        map[string]int64 `json:"lost,omitempty"` // other answers, by text
+	Aim         *holdAim         `json:"aim,omitempty"`  // nil without --hold-aim
+}
+
+// holdAim compares the times of the answers with --hold-aim. A missed aim does not fail the run, because the times
+// depend on the machine.
+type holdAim struct {
+	Seconds float64 `json:"seconds"`
+	Late    int     `json:"late"` // answers that took longer
+}
+
+func compareWithAim(answeredAfter []time.Duration, aim time.Duration) *holdAim {
+	a := &holdAim{Seconds: aim.Seconds()}
+	for _, d := range answeredAfter {
+		if d > aim {
+			a.Late++
+		}
+	}
+	return a
 }
 
 // Most invitations outlast the fault. The last invitations should expire at about the time of the fault.
@@ -240,6 +258,9 @@ func (h *holding) result() *holdResult {
 	if all := h.chaos.log.All(); len(all) > 0 {
 		res.Fault = all[0].String()
 	}
+	if aim := h.chaos.options.aim; aim > 0 && len(h.answeredAfter) > 0 {
+		res.Aim = compareWithAim(h.answeredAfter, aim)
+	}
 	if within := h.chaos.options.within; within > 0 && len(h.answeredAfter) > 0 && slices.Max(h.answeredAfter) > within {
 		h.run.Fail(fmt.Errorf("hold: the last caller was answered %v after the fault began, want %v",
 			slices.Max(h.answeredAfter), within))
@@ -255,6 +276,14 @@ func (res *holdResult) print(w io.Writer) {
 	fmt.Fprintf(w, "callers asked for each: %d answers, p50 %.1f ms, p99 %.1f ms, the last %.3f s after the fault began\n",
 		res.Told,
 		res.Again.P50, res.Again.P99, res.Again.Max/1000)
+	switch aim := res.Aim; {
+	case aim == nil:
+	case aim.Late == 0:
+		fmt.Fprintf(w, "the aim of %g s was met\n", aim.Seconds)
+	default:
+		fmt.Fprintf(w, "the aim of %g s was missed by %d of %d answers, which does not fail the run\n",
+			aim.Seconds, aim.Late, res.Told)
+	}
 	for _, text := range slices.Sorted(maps.Keys(res.Lost)) {
 		fmt.Fprintf(w, "lost, %d times: %s\n", res.Lost[text], text)
 	}

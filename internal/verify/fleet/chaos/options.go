@@ -32,6 +32,7 @@ type options struct {
 	holdRate  float64
 	lasts     time.Duration
 	within    time.Duration // 0: no limit
+	aim       time.Duration // 0: none
 	excused   float64       // in thousandths of all calls; 0: no limit
 	args      []string      // this run's arguments, for the command that repeats it
 }
@@ -63,6 +64,8 @@ func (c *options) register(f *flag.FlagSet) {
 		"for nodes that are broken on purpose: end the run at the first violation, and fail if there is none")
 	f.DurationVar(&c.within, "hold-within", 0,
 		"with --hold: fail if a caller's query is answered later than this after the fault began; default: no limit")
+	f.DurationVar(&c.aim, "hold-aim", 0,
+		"with --hold: report how many queries are answered later than this after the fault began, without failing")
 	f.Float64Var(&c.excused, "chaos-excused", 0,
 		"also fail if published limits excuse more than this many thousandths of the calls")
 }
@@ -109,6 +112,8 @@ func (c *options) complete(o *generator.Options) error {
 	case c.every < 0 || c.longest < 0 || c.idle < 0 || c.within < 0 || c.excused < 0:
 		return errors.New("--chaos-every, --chaos-longest, --chaos-idle, --hold-within and --chaos-excused cannot " +
 			"be negative")
+	case c.aim < 0:
+		return fmt.Errorf("--hold-aim %v: want 0 or more", c.aim)
 	case c.pingTime != 0 && c.pingTime < time.Second:
 		return fmt.Errorf("--chaos-ping %v: want 0, or 1s or more", c.pingTime)
 	case c.hold < 0 || c.hold > maxHold:
