@@ -43,6 +43,7 @@ type options struct {
 	progress             time.Duration
 	steps                []step
 	dir, counters        string
+	requireAll           bool
 	profiles             bool
 	logLevel             slog.Level
 }
@@ -55,6 +56,7 @@ func parseOptions(args []string, help io.Writer) (*options, error) {
 	f.IntVar(&o.atOnce, "concurrency", 64, "held calls that are set up at a time")
 	f.Float64Var(&o.media, "media", 0.5, "share of the calls that report their media, 0 to 1")
 	f.DurationVar(&o.setUpTime, "set-up-time", 5*time.Minute, "time after which the steps begin with fewer than --calls")
+	f.BoolVar(&o.requireAll, "require-all", false, "fail unless all --calls are set up within --set-up-time")
 	f.IntVar(&o.pairs, "pairs", 16, "further pairs of users, who each make one short call a second")
 	f.IntVar(&o.sample, "sample", 1000, "held calls that send texts and hang up at the end")
 	f.DurationVar(&o.callGrace, "call-grace", invitation.DefaultCallGrace, "the nodes' call grace")
@@ -65,12 +67,12 @@ func parseOptions(args []string, help io.Writer) (*options, error) {
 	f.TextVar(&o.logLevel, "log-level", slog.LevelInfo, "`level` of the nodes' logs: debug, info, warn or error")
 	f.StringVar(&o.counters, "counters", "_peer_|_router_messages|dropped|refus|repeat|_shed|spared",
 		"regular `expression` for the nodes' counters that the report shows")
-	f.SetOutput(help)
-	f.Usage = func() {
+	err := flagset.Arguments(f, args, nil)
+	if errors.Is(err, flag.ErrHelp) {
 		fmt.Fprint(help, usage)
+		f.SetOutput(help)
 		flagset.PrintFlags(f)
 	}
-	err := flagset.Arguments(f, args, nil)
 	if err != nil {
 		return nil, err
 	}

@@ -65,6 +65,9 @@ func (r *run) perform(ctx context.Context) (err error) {
 		err = errors.Join(err, m.kill())
 	}
 	r.report()
+	if n := r.ledger.count(wanted); n > 0 && r.requireAll {
+		err = errors.Join(err, fmt.Errorf("%d calls were not set up", n))
+	}
 	if n := r.broken.Load(); n > 0 {
 		err = errors.Join(err, fmt.Errorf("promises were broken %d times", n))
 	}

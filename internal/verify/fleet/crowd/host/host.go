@@ -89,7 +89,12 @@ func Run(ctx context.Context, input io.Reader, output io.Writer) error {
 			server.ServeConn(conn)
 		}
 	}()
-	if _, err := fmt.Fprintf(output, "crowd: ready, control %v, gossip %s\n", listener.Addr(), h.node.GossipAddress()); err != nil {
+	if _, err := fmt.Fprintf(
+		output,
+		"crowd: ready, control %v, gossip %s\n",
+		listener.Addr(),
+		h.node.GossipAddress(),
+	); err != nil {
 		return err
 	}
 	<-ctx.Done()

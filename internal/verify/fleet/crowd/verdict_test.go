@@ -1,0 +1,94 @@
+package crowd
+
+import (
+	"fmt"
+	"testing"
+	"time"
+
+	"github.com/ringfleet/ringfleet/client"
+	"github.com/ringfleet/ringfleet/internal/judge"
+	"github.com/ringfleet/ringfleet/internal/verify/fleet/crowd/host"
+	"github.com/ringfleet/ringfleet/internal/verify/fleet/faults"
+	"github.com/ringfleet/ringfleet/invitation"
+	"github.com/ringfleet/ringfleet/invitation/device"
+)
+
+func TestVerdicts(t *testing.T) {
+	ended := func(e device.Event, reason invitation.Reason) host.Dialed {
+		return host.Dialed{Record: judge.Record{Involved: true, End: e, Reason: reason}}
+	}
+	yes := ended(device.Accepted, invitation.NoReason)
+	isBusy := ended(device.Refused, invitation.CalleeBusy)
+	for name, row := range map[string]struct {
+		kind           kind
+		caller         host.Dialed
+		callee         host.Answered
+		freeFor        time.Duration
+		want           outcome
+		inJoin, inKill int64 // violations
+	}{
+		"accepted":      {caller: yes, callee: host.Answered{Record: yes.Record}, want: accepted},
+		"one side only": {caller: yes, want: failed, inJoin: 1, inKill: 1},
+		"no end":        {want: failed, inJoin: 1, inKill: 1},
+		"overload":      {caller: host.Dialed{Err: "UNAVAILABLE", Refused: true}, want: refused},
+		"offline":       {caller: ended(device.Failed, invitation.CalleeOffline), want: calledOffline, inJoin: 1},
+		"just hung up":  {caller: isBusy, freeFor: time.Second, want: freeButBusy},
+		"stays busy":    {caller: isBusy, freeFor: time.Minute, want: freeButBusy, inJoin: 1},
+		"busy":          {kind: probe, caller: isBusy, callee: host.Answered{InCall: true}, want: busy},
+		"only the SDK refuses": {
+			kind: probe, caller: isBusy, callee: host.Answered{InCall: true, Offered: true}, want: busyButFree, inJoin: 1,
+		},
+	} {
+		for change, broken := range map[faults.Kind]int64{planned: row.inJoin, faults.Crash: row.inKill} {
+			t.Run(fmt.Sprint(name, "/", change), func(t *testing.T) {
+				r := testRun(t, "")
+				r.changes.begin(change)
+				c := r.newCall(row.kind, 0)
+				c.caller, c.callee = row.caller, row.callee
+				got := c.judge(c.began.Add(-row.freeFor))
+				if got != row.want || r.broken.Load() != broken {
+					t.Errorf("%q with %d violations, want %q with %d", got, r.broken.Load(), row.want, broken)
+				}
+			})
+		}
+	}
+}
+
+func TestOnlyOrphansMayEndAndOnlyAfterTheGrace(t *testing.T) {
+	l := newLedger(5)
+	for p := range pair(5) {
+		l.hold(p)
+	}
+	graceEnds := time.Now()
+	l.orphan(graceEnds, func(p pair) bool { return p != 0 })
+	asLost := client.CallEnd{Reason: invitation.CallLost}
+	l.end(0, asLost, graceEnds)
+	l.end(1, asLost, graceEnds.Add(-time.Second))
+	l.end(2, client.CallEnd{Reason: invitation.CallHungUp}, graceEnds)
+	l.end(3, asLost, graceEnds)
+	l.move(orphaned, overstayed, 4)
+	if want := [5]state{dropped, dropped, dropped, lost, overstayed}; [5]state(l.calls) != want {
+		t.Errorf("states %v, want %v", l.calls, want)
+	}
+}
+
+func TestEachRouteGetsItsShareOfCallsAndMedia(t *testing.T) {
+	for nodes := 2; nodes <= 5; nodes++ {
+		o := options{nodes: nodes, media: 0.25}
+		routes := nodes * (nodes - 1)
+		withMedia := map[[2]int]int{}
+		for p := range pair(100 * routes) {
+			if o.reportsMedia(p) {
+				withMedia[[2]int{o.nodeOf(p.caller()), o.nodeOf(p.callee())}]++
+			}
+		}
+		for route, n := range withMedia {
+			if route[0] == route[1] || n != 25 {
+				t.Errorf("%d nodes: the route %v has %d calls with media", nodes, route, n)
+			}
+		}
+		if len(withMedia) != routes {
+			t.Errorf("%d nodes: %d routes, want %d", nodes, len(withMedia), routes)
+		}
+	}
+}
