@@ -13,8 +13,8 @@ type onEvent func(invitation.EventKind, Stage)
 
 func (f onEvent) Happened(kind invitation.EventKind, s Stage, _ bool) { f(kind, s) }
 
-// TestNobodyIsUnreachableWhileItIsAsked: a recreated invitation reports no device as unreachable while it is still
-// asking other nodes for the facts.
+// TestNobodyIsUnreachableWhileItIsAsked: a recreated invitation that has rung reports no device as unreachable while it
+// is still asking other nodes for the facts.
 func TestNobodyIsUnreachableWhileItIsAsked(t *testing.T) {
 	in(t, 2, session.Config{}, func(t *testing.T, w *world) {
 		w.nodes[0].host.options.Events = onEvent(func(kind invitation.EventKind, s Stage) {
@@ -27,7 +27,7 @@ func TestNobodyIsUnreachableWhileItIsAsked(t *testing.T) {
 		w.loses(func(*facts.Message) bool { return true })
 		alice.call(invitation.Call{
 			Request: invitation.Send, RequestID: 1, Key: "k", Callee: "bob",
-			Resumed: &invitation.Resumed{Local: invitation.LocalSentToRemote, Remaining: 20 * time.Second},
+			Resumed: &invitation.Resumed{Local: invitation.LocalReceivedByRemote, Remaining: 20 * time.Second},
 		})
 		sleep(time.Second)
 		_ = alice.Close()

@@ -20,6 +20,9 @@ type Summary struct {
 	CalleeOffline bool // no device of the callee is connected
 	CalleeSilent  bool // neither the directory nor a home of the callee has answered
 	CallerOffline bool // the caller's device is not connected
+	// AwaitsFirstRing is set with Asking if nothing suggests that the call has rung or ended. The callee's phone may be
+	// asleep, so its push must not wait for the facts.
+	AwaitsFirstRing bool
 
 	// These are the times at which the invitation was sent, first rang and was accepted. A time is 0 if that did not
 	// happen, or if the time was lost with a node.
@@ -55,6 +58,21 @@ func (v *Invitation) calleeOffline() bool {
 
 // calleeSilent reports whether the callee's side has not answered yet.
 func (v *Invitation) calleeSilent() bool { return len(v.facts.Recipients) == 0 && !v.callee.offline }
+
+// awaitsFirstRing reports whether the caller still waits for a phone to ring, and the call has arrived with
+// enough time left for that.
+func (v *Invitation) awaitsFirstRing() bool {
+	f := &v.facts
+	switch {
+	case v.state.Stage != invitation.Offering, v.readClaims().confirmed != "":
+		return false
+	case f.Cancel != invitation.NoReason, f.CallerEnd != invitation.LocalIdle:
+		return false
+	case v.inquiry.stored().Outcome != invitation.NoOutcome:
+		return false
+	}
+	return v.state.Deadline > v.begun.Add(leastAskTime)
+}
 
 // final reports whether the invitation has ended and its outcome can no longer change. If the caller's device may have
 // confirmed an accept, the outcome can still change to "accepted" until that device or the accepting device has
@@ -121,6 +139,7 @@ func (v *Invitation) Summary() Summary {
 		CalleeSilent:  v.calleeSilent(),
 		CallerOffline: v.facts.Caller.Lost,
 	}
+	sum.AwaitsFirstRing = sum.Asking && v.awaitsFirstRing()
 	sum.View.Version = 1
 	sum.View.CalleeProfile = v.facts.CalleeProfile(s.Answerer)
 	sum.View.Unattended = v.unattended(&s)
