@@ -27,12 +27,21 @@ func (a *acks) AckPayload() []byte {
 }
 
 func (a *acks) NotifyPingComplete(other *memberlist.Node, _ time.Duration, checksum []byte) {
-	(*Membership)(a).compareChecksum(other.Address(), checksum)
+	(*Membership)(a).compareChecksum(other.Name, other.Address(), checksum)
 }
 
 // compareChecksum starts a comparison of lists with the node at an address if its checksum differs from this node's.
-func (m *Membership) compareChecksum(address string, checksum []byte) {
-	if len(checksum) == 0 || bytes.Equal(checksum, (*acks)(m).AckPayload()) { // earlier releases send no checksum
+func (m *Membership) compareChecksum(gossip, address string, checksum []byte) {
+	if len(checksum) == 0 { // earlier releases send no checksum
+		return
+	}
+	m.mu.Lock()
+	same := bytes.Equal(checksum, m.roster.checksum())
+	if e := m.roster.others[gossip]; e != nil && same {
+		e.behind = false
+	}
+	m.mu.Unlock()
+	if same {
 		return
 	}
 	select {

@@ -98,6 +98,10 @@ type Config struct {
 	// stays in the view, because the caller has other signs of its life. It is asked again for as long as the gossip lacks
 	// the member. Spare is called under a lock, and must not block or call the Membership. By default no member is spared.
 	Spare func(cluster.Member) bool
+	// Late reports whether a spared member or this node is short of CPU time. If neither is, the member's gossip counts as
+	// blocked, and the member is removed 5 s after it has missed a change of the members. Late is called like Spare. By
+	// default no node is late.
+	Late func(cluster.Member) bool
 	// NameTimeout is how long this node waits for that other node to drain or stop, before OnConflict is called.
 	// Its view is empty meanwhile. The default is not to wait.
 	NameTimeout time.Duration
@@ -128,6 +132,9 @@ func (c Config) withDefaults() (Config, error) {
 	setDefault(&c.Timing.Rejoin, 10*time.Second)
 	if c.OnView == nil {
 		c.OnView = func(cluster.View) {}
+	}
+	if c.Late == nil {
+		c.Late = func(cluster.Member) bool { return false }
 	}
 	if c.Spare == nil {
 		c.Spare = func(cluster.Member) bool { return false }

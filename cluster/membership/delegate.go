@@ -54,6 +54,9 @@ func (m *Membership) nodeChanged(n *memberlist.Node) {
 	}
 	m.mu.Lock()
 	changed := m.roster.set(n.Name, member)
+	if changed {
+		m.roster.noteChange()
+	}
 	m.mu.Unlock()
 	if changed {
 		signal(m.changed)

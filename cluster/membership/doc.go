@@ -35,7 +35,8 @@
 // result applies to this node only, until memberlist agrees. The member is probed again every second, and returns to
 // the view when it answers.
 //
-// [Config].Spare can overrule both kinds of detection, for a member that shows other signs of life.
+// [Config].Spare can overrule both kinds of detection, for a member that shows other signs of life. Such a member
+// may miss changes of the members. It is then removed, unless [Config].Late says that it only needs more time.
 //
 // The timeouts of these probes adapt to the round trip. Each second a node pings one member to measure it, and waits
 // that much longer for the member's answers. This needs cluster.FeaturePing in the member's [Config].Features.

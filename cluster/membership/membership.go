@@ -322,6 +322,7 @@ func (m *Membership) setLifecycle(l cluster.Lifecycle, wait time.Duration) error
 		return ErrStopped
 	}
 	m.roster.self.Lifecycle = l
+	m.roster.noteChange()
 	m.left = l == cluster.Left
 	m.mu.Unlock()
 	signal(m.changed)

@@ -130,5 +130,5 @@ func (m *Membership) receivePong(pong *peerpb.Pong) {
 	}
 	address := e.member.Gossip
 	m.mu.Unlock()
-	m.compareChecksum(address, pong.GetChecksum())
+	m.compareChecksum(pong.GetFromName(), address, pong.GetChecksum())
 }

@@ -24,6 +24,9 @@ type entry struct {
 	// sparedSince is when memberlist removed the node, which has stayed in the view (spare.go). It is zero for a node that
 	// is in the gossip.
 	sparedSince time.Time
+	// behind is set if a node has joined or changed since this entry's node last sent a checksum that equals the roster's.
+	// A loss does not set it, because each node detects a loss by itself.
+	behind bool
 
 	roundTrip roundTrip
 	pingedAt  time.Time
@@ -60,6 +63,13 @@ func (r *roster) set(gossip string, m cluster.Member) bool {
 	changed := e.member != m
 	e.member, e.sparedSince = m, time.Time{}
 	return changed
+}
+
+// noteChange records that the other nodes have yet to learn of a new or changed node.
+func (r *roster) noteChange() {
+	for _, e := range r.others {
+		e.behind = true
+	}
 }
 
 // supersedes reports whether m is a later start of other at the same address, so that other is dead.

@@ -10,6 +10,10 @@ import (
 // The gossip has fixed timeouts, so it finds a member dead that is only short of CPU time. Removing that member would
 // move its shards and its devices, which costs even more CPU time. So Config.Spare can keep it in the view, until the
 // member has refuted its death in the gossip.
+//
+// A member outside the gossip does not learn that a node joins or drains, and a new node does not learn of that member.
+// The nodes then disagree about the owners of shards, and calls do not find their users. A late member catches up when
+// it gets CPU time. A member whose gossip is blocked never does, so it stays only while it misses no change.
 
 const (
 	// spareInterval is how often Config.Spare is asked again.
@@ -17,6 +21,9 @@ const (
 	// maxSpareTime is how long a member can stay in the view without being in the gossip. It has a bound, because such a
 	// member does not learn of other changes.
 	maxSpareTime = 2 * time.Minute
+	// maxBehindTime is how long a spared member that is on time can stay after it has missed a change. It allows for one
+	// comparison of lists that times out, and for the next attempt.
+	maxBehindTime = 5 * time.Second
 )
 
 // spares reports whether a node stays in the view, although it was found dead. The caller holds mu.
@@ -59,27 +66,41 @@ func (m *Membership) watchSpared(gossip string, since time.Time) {
 	m.once.Log(slog.LevelWarn, "spared "+gossip,
 		"member is missing from the gossip, but stays in the cluster: check both nodes for a lack of CPU time",
 		slog.String("gossip", gossip))
+	watch := spareWatch{since: since, excusedAt: since}
 	for {
 		select {
 		case <-m.ctx.Done():
 			return
 		case <-time.After(spareInterval):
 		}
-		if !m.reviewSpared(gossip, since) {
+		if !m.reviewSpared(gossip, &watch) {
 			return
 		}
 	}
 }
 
+// spareWatch has the times of one absence of a node from the gossip.
+type spareWatch struct {
+	since     time.Time // see entry.sparedSince
+	excusedAt time.Time // the last review at which the node had missed no change, or Config.Late was true
+}
+
 // reviewSpared removes a node that is no longer spared, and reports whether it still is.
-func (m *Membership) reviewSpared(gossip string, since time.Time) bool {
+func (m *Membership) reviewSpared(gossip string, watch *spareWatch) bool {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	e := m.roster.others[gossip]
-	if e == nil || !e.sparedSince.Equal(since) {
+	if e == nil || !e.sparedSince.Equal(watch.since) {
 		return false
 	}
-	if time.Since(since) < maxSpareTime && m.spares(e) {
+	if !e.behind || m.config.Late(e.member) {
+		watch.excusedAt = time.Now()
+	}
+	if time.Since(watch.excusedAt) >= maxBehindTime {
+		m.once.Log(slog.LevelWarn, "behind "+gossip,
+			"member removed, because it has missed a change of the members: allow UDP and TCP to the gossip ports",
+			slog.String("gossip", gossip))
+	} else if time.Since(watch.since) < maxSpareTime && m.spares(e) {
 		return true
 	}
 	m.remove(gossip)

@@ -11,7 +11,11 @@ import (
 
 // A slow member must not be taken for dead. So a member stays while its link answers, even if the gossip finds it dead.
 // A node that is late itself cannot tell which side has delayed an answer, so it waits longer before it gives up a
-// member or its own quorum. Its pongs tell the others how late it is, so that they wait as long for it.
+// member or its own quorum. Its pongs tell the others how late it is, so that they wait longer for it, too.
+//
+// A member that was late at its last pong may have died since, and accepts that need its part of the directory wait for
+// its removal. So the lateness of a member never keeps it until the accept window closes. A node's own patience needs
+// no such limit, because it ends lateSamples checks after the node was last late.
 //
 // A node that seems to be isolated removes a silent member even if that member was late. Otherwise it would keep its
 // quorum, and go on serving after the rest of the cluster has removed it.
@@ -28,6 +32,10 @@ const (
 	// patienceFactor converts the delay of a timer to the delay of an answer, which waits in several queues of both nodes.
 	patienceFactor = 40
 	maxPatience    = 20 * time.Second
+
+	// maxSilence is how long a node that is on time keeps a late member without a pong. It leaves 5 s of the default
+	// accept window, in which homes register with their new owners and invitations repeat their messages.
+	maxSilence = 10 * time.Second
 )
 
 // lateness measures how much longer than usual this node waits for other nodes.
@@ -69,9 +77,22 @@ func (p *Peers) spare(m cluster.Member) bool {
 	// Only a silent node that was removed after this member's last pong is a sign of isolation.
 	isolated := p.hearsMinority.Load() && p.within(&p.silentLossAt, contact.Silence)
 	if !isolated {
-		patience = max(patience, contact.Patience)
+		patience = max(patience, patienceFor(contact))
 	}
 	return ok && mayBeAlive(contact, patience)
+}
+
+// patienceFor returns the further time that a member gets because it was late at its last pong.
+func patienceFor(c link.Contact) time.Duration { return min(c.Patience, maxSilence-answerTime) }
+
+// late implements membership.Config.Late.
+func (p *Peers) late(m cluster.Member) bool {
+	l, ok := p.link.(contacts)
+	if !ok {
+		return false
+	}
+	contact, _ := l.Contact(m)
+	return contact.Patience > 0 || p.lateness.patience() > 0
 }
 
 // wasSilent reports whether a removed member had used up its time for an answer. Any other member has left or was
@@ -82,7 +103,7 @@ func (p *Peers) wasSilent(m cluster.Member) bool {
 		return false
 	}
 	contact, _ := l.Contact(m)
-	return contact.Silence >= answerTime+max(p.lateness.patience(), contact.Patience)
+	return contact.Silence >= answerTime+max(p.lateness.patience(), patienceFor(contact))
 }
 
 // countAnswers updates hearsMinority. The caller holds p.mu.

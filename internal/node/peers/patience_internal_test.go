@@ -133,8 +133,8 @@ func TestANodeWaitsForALateMemberUnlessItIsIsolated(t *testing.T) {
 	type of = map[string]link.Contact
 	answers := link.Contact{Connected: true}
 	slow := link.Contact{Connected: true, Silence: 4 * time.Second}
-	late := link.Contact{Connected: true, Silence: 12 * time.Second, Patience: 10 * time.Second}
-	tooLate := link.Contact{Connected: true, Silence: 13 * time.Second, Patience: 10 * time.Second}
+	late := link.Contact{Connected: true, Silence: 9500 * time.Millisecond, Patience: 10 * time.Second}
+	tooLate := link.Contact{Connected: true, Silence: 10 * time.Second, Patience: 20 * time.Second}
 	for name, c := range map[string]struct {
 		expected            string
 		contacts            of
@@ -180,7 +180,7 @@ func TestOnlyASilentLossIsASignOfIsolation(t *testing.T) {
 		"c has answered until its end":   {time.Second, 0, 0, true},
 		"c has been silent":              {3 * time.Second, 0, 0, false},
 		"c was killed while it was late": {5 * time.Second, 10 * time.Second, 0, true},
-		"c was late, and used its time":  {13 * time.Second, 10 * time.Second, 0, false},
+		"c was late, and used its time":  {10 * time.Second, 20 * time.Second, 0, false},
 		"c was killed while a was late":  {3 * time.Second, 0, 70 * time.Millisecond, true},
 	} {
 		synctest.Test(t, func(t *testing.T) {

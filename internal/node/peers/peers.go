@@ -205,6 +205,7 @@ func (p *Peers) Announce(client net.Addr) error {
 	}
 	config.OnView, config.OnConflict, config.Logger = p.setView, p.config.Conflict, p.config.Logger
 	config.Spare = p.spare
+	config.Late = p.late
 	config.Features = cluster.SupportedFeatures() &^ p.config.Unused
 	config.NameTimeout = min(p.cluster.JoinTimeout, maxWaitForName)
 	gossip, err := membership.Start(config)
