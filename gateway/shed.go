@@ -105,12 +105,30 @@ func (s *shedder) probeReturned(now invitation.Time) {
 // each request, because it counts rejections. Call it also for requests that do not come from a connection of this
 // gateway.
 func (g *Gateway) Busy(call *invitation.Call) bool {
-	return call.Request == invitation.Send && call.Resumed == nil && g.shed.rejects(g.now())
+	if call.Request != invitation.Send || call.Resumed != nil {
+		return false
+	}
+	if g.backendLate(call.Callee) {
+		g.shed.rejected.Add(1)
+		return true
+	}
+	return g.shed.rejects(g.now())
+}
+
+// delayBackend is the optional method Delay of a [Backend].
+type delayBackend interface {
+	Delay(callee invitation.User) time.Duration
+}
+
+// backendLate reports whether the backend is too far behind for a new call. A round trip passes the queues of two nodes.
+func (g *Gateway) backendLate(callee invitation.User) bool {
+	b, ok := g.backend.(delayBackend)
+	return ok && g.shed.limit > 0 && b.Delay(callee) > 2*g.shed.limit
 }
 
 // Overloaded reports whether new sends are rejected now. A backend uses it to hold back repeated sends of invitations
 // that nobody else knows, because [Gateway.Busy] lets all repeated sends pass.
-func (g *Gateway) Overloaded() bool { return g.shed.overloaded(g.now()) }
+func (g *Gateway) Overloaded() bool { return g.shed.overloaded(g.now()) || g.backendLate("") }
 
 // startShedding sets how the shedder sends its probes.
 func (g *Gateway) startShedding() {

@@ -155,7 +155,10 @@ func (h *Host) ReceiveCall(e *call.Envelope) {
 		h.enforceOrders(e)
 	case e.Route == facts.Lookup:
 		h.checkClaims(e)
-		for _, next := range call.Forward(h.view.Load(), h.Places(user), h.Presence(user), e) {
+		if e.Sync == nil && e.Claim == nil { // a person waits, and the repeat of the envelope should find the user
+			h.pacer.Fetch(user, nil)
+		}
+		for _, next := range call.Forward(h.view.Load(), h.Places(user), h.directory.presence(user), e) {
 			h.sendCall(next)
 		}
 		if e.Sync != nil {
@@ -198,6 +201,7 @@ func (h *Host) BroadcastCall(e *call.Envelope) {
 
 // sendCall sends an envelope to a home or to the directory, on this node or another one.
 func (h *Host) sendCall(e *call.Envelope) {
+	h.pacer.Sent(e.To.Node)
 	if e.To.Node == h.options.Self {
 		h.ReceiveCall(e)
 	} else if h.options.Calls != nil {
@@ -208,7 +212,7 @@ func (h *Host) sendCall(e *call.Envelope) {
 // step passes an input to the home. It then passes the input to the device's calls, if the device has calls or if msg
 // is about a call.
 func (a *homeActor) step(now invitation.Time, input func(*home.Step), msg any) {
-	defer a.trackActive(a.active(), a.host.view.Load())
+	defer a.trackActivity(a.activity(), a.host.view.Load())
 	options := a.host.options.Calls
 	if a.calls == nil && (options == nil || !aboutCalls(msg) && !addsMember(msg)) {
 		a.host.step(now, input)
@@ -312,7 +316,7 @@ func (a *homeActor) deadline() invitation.Time {
 
 // dropCalls forgets the calls of a home that is removed. The device reports them to its next home.
 func (a *homeActor) dropCalls() {
-	a.host.updates.activeHomes.remove(a.machine.Session().Device)
+	a.host.updates.activeHomes.set(a.machine.Session().Device, activity{})
 	if a.calls != nil {
 		a.host.talking.change(a.calls.counted, call.Counts{})
 		a.calls = nil

@@ -64,6 +64,12 @@ func (d *directoryParts) receive(m *facts.Message) {
 	p.sending = false
 }
 
+// consume is receive for a message that goes back to the pool afterwards.
+func (d *directoryParts) consume(m *facts.Message) {
+	d.receive(m)
+	d.host.options.Pool.Release(m)
+}
+
 // EnforceLogouts applies [Options.Logout] to the devices of a user that are already in this node's directory.
 func (h *Host) EnforceLogouts(u invitation.User) {
 	var out []*facts.Message

@@ -9,6 +9,7 @@ import (
 	"github.com/ringfleet/ringfleet/actors/engine"
 	"github.com/ringfleet/ringfleet/cluster/directory"
 	"github.com/ringfleet/ringfleet/internal/call"
+	"github.com/ringfleet/ringfleet/internal/pace"
 	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/invitation/facts"
 	"github.com/ringfleet/ringfleet/invitation/home"
@@ -72,6 +73,8 @@ type Options struct {
 	// MaxHomes and MaxInvitations limit the live actors. Above a limit, an input that needs a new actor is rejected with
 	// [engine.ErrFull]. The default of each is 8,388,608.
 	MaxHomes, MaxInvitations int
+	// Marks makes the host give way to other nodes that are behind. If it is nil, the host measures only its own queues.
+	Marks *MarkOptions
 }
 
 // Host runs the machines of one node. Create it with [New].
@@ -92,9 +95,11 @@ type Host struct {
 	listings    listings
 	claims      claims
 	updates     updates
-	steps       sync.Pool // of *home.Step
-	callSteps   sync.Pool // of *call.Step
-	connects    sync.Pool // of *connect
+	pacer       *pace.Pacer
+	takesOver   atomic.Bool // BeforeTakeover was called for the next placement
+	steps       sync.Pool   // of *home.Step
+	callSteps   sync.Pool   // of *call.Step
+	connects    sync.Pool   // of *connect
 	halted      chan struct{}
 	halt        sync.Once
 }
@@ -112,14 +117,15 @@ func New(options Options) *Host {
 	if h.options.MoveDone == nil {
 		h.options.MoveDone = func(bool) {}
 	}
-	h.steps.New = func() any { return &home.Step{Pool: options.Pool} }
+	h.pacer = h.newPacer()
+	h.steps.New = func() any { return &home.Step{Pool: options.Pool, Pace: h.pacer} }
 	h.callSteps.New = func() any { return new(call.Step) }
 	h.connects.New = func() any { return new(connect) }
 	self := options.Self
 	h.members = home.View{Self: self, Members: facts.Members{self}, Owner: func(invitation.User) facts.Member {
 		return self
 	}}
-	h.updateView()
+	h.view.Store(h.currentView())
 	h.homes = engine.NewDirectory(h.system, engine.DirectoryOptions[facts.Device]{
 		Activate: h.newHome, Miss: h.noHome, Limit: options.MaxHomes,
 		Mailbox: h.mailbox(),
@@ -130,7 +136,7 @@ func New(options Options) *Host {
 	h.directory.init(h, directory.Config{
 		Single: h.config.Policy == session.Single, MaxDevices: h.config.MaxDevices,
 		MaxCallers: h.config.MaxIncoming, MaxPerCaller: h.config.MaxPerCaller, Busy: options.Busy, Pool: options.Pool,
-		Logout: options.Logout,
+		Logout: options.Logout, Awaits: h.pacer.Awaits,
 	})
 	go h.expire()
 	return h
@@ -140,41 +146,42 @@ func New(options Options) *Host {
 // So devices whose login was waiting must reconnect, and the node makes no phone ring for [home.QuietAfterPause].
 func (h *Host) Suspended() {
 	h.resumedAt.Store(int64(h.system.Now()))
-	h.updateView()
 	h.directory.membersChanged()
-	h.updateActive() // a pause changes nothing for an idle home
-	time.AfterFunc(home.QuietAfterPause, func() {
-		select {
-		case <-h.halted:
-		default:
-			h.updateView()
-			h.updateActive()
-		}
-	})
+	h.refreshView()
+	h.after(home.QuietAfterPause, h.refreshView)
 }
 
-// SetView sets the members of the cluster, and updates all machines. Idle homes are updated in the background.
+// refreshView updates the machines after a change that leaves the members as they are.
+func (h *Host) refreshView() {
+	h.viewMu.Lock()
+	defer h.viewMu.Unlock()
+	after := h.currentView()
+	before := h.view.Swap(after)
+	h.updates.active.add(before, after, h.runActivePass)
+}
+
+// SetView sets the members of the cluster. The machines that the change concerns are updated in the background.
 func (h *Host) SetView(v home.View) {
 	h.viewMu.Lock()
-	before := h.members
+	defer h.viewMu.Unlock()
 	h.members = v
-	h.viewMu.Unlock()
+	before, after := h.view.Load(), h.currentView()
 	if slices.ContainsFunc(before.Members, func(m facts.Member) bool { return !v.Members.Has(m) }) {
 		h.directory.membersChanged() // before the directory sees the view; a new member only takes users from this node
 	}
-	h.updateView()
-	h.updateAll()
+	h.setLanes(before, after)
+	h.view.Store(after)
+	h.updates.active.add(before, after, h.runActivePass)
+	h.updates.owners.add(before, after, h.runOwnersPass)
 }
 
-// updateView computes the view that the machines see.
-func (h *Host) updateView() {
-	h.viewMu.Lock()
-	defer h.viewMu.Unlock()
+// currentView computes the view that the machines see. The caller holds h.viewMu.
+func (h *Host) currentView() *home.View {
 	v := h.members
 	v.StoresOutcomes = h.options.AskStored != nil
 	v.ResumedAt = invitation.Time(h.resumedAt.Load())
 	v.Quiet = v.Quiet || v.ResumedAt != 0 && h.Now() < v.ResumedAt.Add(home.QuietAfterPause)
-	h.view.Store(&v)
+	return &v
 }
 
 // ClusterStarted must be called on a node that is alone or the first of its cluster. Users without a connection then
@@ -183,7 +190,10 @@ func (h *Host) ClusterStarted() { h.directory.started() }
 
 // BeforeTakeover must be called before this node's part of the directory gets more users. That happens when this node
 // joins a cluster, or when another node gives up its part. The devices of those users have not registered here yet.
-func (h *Host) BeforeTakeover() { h.directory.membersChanged() }
+func (h *Host) BeforeTakeover() {
+	h.takesOver.Store(true)
+	h.directory.membersChanged()
+}
 
 // Connect handles a device's authenticated connection. Messages to the device are sent through [Network].Device. age is
 // how long ago the connection was opened. A device's newest connection wins, whichever login arrives last.
@@ -229,6 +239,7 @@ func (h *Host) Receive(m *facts.Message) error {
 // send sends a message to its machine, on this node or another one.
 func (h *Host) send(m *facts.Message) {
 	h.view.Load().Redirect(m)
+	h.pacer.Sent(m.To.Node)
 	if m.To.Node != h.options.Self {
 		h.options.Network.Send(m)
 		h.options.Pool.Release(m)
@@ -243,8 +254,7 @@ func (h *Host) receive(
 ) error {
 	switch home.TargetOf(m) {
 	case home.ForDirectory:
-		h.directory.receive(m)
-		h.options.Pool.Release(m)
+		h.toDirectory(m)
 		return nil
 	case home.ForInvitation:
 		return toInvitation(m.Sync.ID, m)
@@ -255,7 +265,11 @@ func (h *Host) receive(
 
 // Presence returns whether a user in this node's part of the directory is connected.
 func (h *Host) Presence(u invitation.User) invitation.Presence {
-	return h.directory.presence(u)
+	presence := h.directory.presence(u)
+	if presence == invitation.PresenceUnknown { // the asker tries again
+		h.pacer.Fetch(u, nil)
+	}
+	return presence
 }
 
 // ReleaseBusy calls [directory.Table.ReleaseBusy] for a user in this node's part of the directory. match must not call
@@ -300,11 +314,14 @@ type Stats struct {
 	Engine      engine.Stats
 	Homes       engine.DirectoryStats
 	Invitations engine.DirectoryStats
+	Pace        pace.Stats
 }
 
 // Stats returns the counts. It takes a few hundred locks, each briefly.
 func (h *Host) Stats() Stats {
-	return Stats{Engine: h.system.Stats(), Homes: h.homes.Stats(), Invitations: h.invitations.Stats()}
+	return Stats{
+		Engine: h.system.Stats(), Homes: h.homes.Stats(), Invitations: h.invitations.Stats(), Pace: h.pacer.Stats(),
+	}
 }
 
 // Close stops the host's own goroutine. The actors stop with Options.System.

@@ -202,6 +202,10 @@ func (a *homeActor) handle(c *engine.Context, msg any) {
 	now, m := c.Now(), &a.machine
 	input, moved := m.Update, m.Moving()
 	switch msg := msg.(type) {
+	case engine.Tick:
+		if postponed := a.postponeUpkeep(c, now); postponed {
+			return
+		}
 	case move:
 		input = func(s *home.Step) { msg.reply <- msg.may(m.Conn()) && m.Move(s) }
 	case *connect:

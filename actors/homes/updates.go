@@ -1,168 +1,148 @@
 package homes
 
 import (
-	"hash/maphash"
 	"maps"
 	"slices"
 	"sync"
 
+	"github.com/ringfleet/ringfleet/internal/pace"
+	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/invitation/facts"
 	"github.com/ringfleet/ringfleet/invitation/home"
 )
 
-// A machine sees a new view with its next input, so the host sends an update to each machine after a change. All actors
-// wait for the workers in one queue. If all idle homes entered that queue at once, each call would wait behind them.
-//
-// So only the invitations and the active homes, which have invitations or calls, are updated at once. The idle homes
-// follow in batches. A full mailbox drops an update, which is harmless because that machine has other inputs.
-
-// A batch has as many idle homes as other actors wait for a worker, within these bounds. So the idle homes get half of
-// the turns on a busy node. They cannot wait until the node is calm, because a new owner reports their users as offline
-// if they have not registered after 5 s.
-const (
-	minIdleBatch = 256
-	maxIdleBatch = 4096
-)
+// A machine sees a new view with its next input, so the host sends an update to the machines that a change concerns.
+// Invitations and their homes get it at once, because people wait for them. Other homes get it in their turn (package
+// pace), and only if their user has a new owner or their calls may be affected. A full mailbox drops an update, which is
+// harmless because that machine has other inputs.
 
 // updates has the state of the passes that bring a new view to the machines.
 type updates struct {
-	active, idle pass
-	activeHomes  deviceSet
+	active, owners pass
+	activeHomes    activeHomes
+	pausedAt       invitation.Time // the last long pause that the active pass has handled
 }
 
-// pass merges all requests that arrive during a pass over the machines into one further pass.
+// pass merges all views that arrive during a pass over the machines into one further pass.
 type pass struct {
 	mu      sync.Mutex
 	started bool
-	again   bool
+	views   views // begins with the last view of the previous pass
 }
 
-// request reports whether the caller must start the pass.
-func (p *pass) request() bool {
+// views is a series of views, the oldest first. A machine may have seen any of them last.
+type views []*home.View
+
+// add notes a change of the view, and starts run unless the pass is running.
+func (p *pass) add(before, after *home.View, run func()) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	p.again = p.started
-	p.started = true
-	return !p.again
-}
-
-// finish reports whether the caller must repeat the pass.
-func (p *pass) finish() (repeat bool) {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	p.started = p.again
-	p.again = false
-	return p.started
-}
-
-// updateAll makes every machine look at the new view.
-func (h *Host) updateAll() {
-	h.updateActive()
-	if h.updates.idle.request() {
-		go h.startIdlePass()
+	if p.views == nil {
+		p.views = views{before}
+	}
+	p.views = append(p.views, after)
+	if !p.started {
+		p.started = true
+		go run()
 	}
 }
 
-// updateActive makes the invitations and the active homes look at the new view.
-func (h *Host) updateActive() {
-	if h.updates.active.request() {
-		h.runActivePass()
-	}
+// next returns the views for the next pass. If it returns nil, there is none and the caller stops.
+func (p *pass) next() views {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	all := p.views
+	p.views = nil
+	p.started = all != nil
+	return all
 }
 
+// runActivePass updates the invitations and the active homes. A further pass waits until the first machines have run.
 func (h *Host) runActivePass() {
-	for _, d := range h.updates.activeHomes.list() {
-		_ = h.homes.Tell(d, update{})
+	all := h.updates.active.next()
+	if all == nil {
+		return
 	}
 	for id := range h.invitations.Keys() {
 		_ = h.invitations.Tell(id, update{})
 	}
-	h.system.Enqueue(func() {
-		if h.updates.active.finish() {
-			h.runActivePass()
-		}
-	})
-}
-
-// startIdlePass lists the homes, which takes O(homes), and updates the first batch. The list includes the active homes,
-// because a second update costs them little.
-func (h *Host) startIdlePass() {
-	h.updateIdle(slices.AppendSeq(make([]facts.Device, 0, h.homes.Len()), h.homes.Keys()))
-}
-
-// updateIdle updates one batch of homes. The next batch follows behind the work that arrives meanwhile. No timer is
-// involved, so a node without other work loses no time.
-func (h *Host) updateIdle(devices []facts.Device) {
-	if len(devices) == 0 {
-		if h.updates.idle.finish() {
-			go h.startIdlePass()
-		}
-		return
-	}
-	size := max(h.system.Stats().Queued, minIdleBatch)
-	size = min(size, maxIdleBatch, len(devices))
-	for _, d := range devices[:size] {
+	atOnce, inTurn := h.concernedHomes(all)
+	for _, d := range atOnce {
 		_ = h.homes.Tell(d, update{})
 	}
-	h.system.Enqueue(func() { h.updateIdle(devices[size:]) })
-}
-
-// active reports whether the home has invitations or calls.
-func (a *homeActor) active() bool { return a.calls != nil || !a.machine.Idle() }
-
-// trackActive keeps the set of active homes current after a step. Both arguments are from before that step.
-func (a *homeActor) trackActive(wasActive bool, view *home.View) {
-	if a.active() == wasActive {
-		return
+	for _, d := range inTurn {
+		h.pacer.Schedule(d, all.last().Owner(d.User), pace.News)
 	}
-	h, device := a.host, a.machine.Session().Device
-	if wasActive {
-		h.updates.activeHomes.remove(device)
-		return
+	h.system.Enqueue(func() { go h.runActivePass() })
+}
+
+// concernedHomes returns the active homes that need an update.
+func (h *Host) concernedHomes(all views) (atOnce, inTurn []facts.Device) {
+	pausedAt := h.system.PausedAt(h.Now())
+	paused := pausedAt != h.updates.pausedAt
+	h.updates.pausedAt = pausedAt
+	wasCutOff := slices.ContainsFunc(all, func(v *home.View) bool { return v.CutOff })
+	stayed := all.stayed()
+	h.updates.activeHomes.each(func(d facts.Device, a activity) {
+		switch {
+		case a.invitations, all.last().CutOff: // a node that is cut off sends the devices away
+			atOnce = append(atOnce, d)
+		case paused, wasCutOff, !stayed[a.restsWith]:
+			inTurn = append(inTurn, d)
+		}
+	})
+	return atOnce, inTurn
+}
+
+// runOwnersPass schedules the homes that must register again. It reads the key of each home, which costs about a
+// hundredth of a registration.
+func (h *Host) runOwnersPass() {
+	for all := h.updates.owners.next(); all != nil; all = h.updates.owners.next() {
+		if all.mayChangeOwners() {
+			h.scheduleRegistrations(all)
+		}
+		h.pacer.Listed(all.last().Placement)
 	}
-	h.updates.activeHomes.add(device)
-	if h.view.Load() != view { // the pass for the new view may have missed this home
-		_ = h.homes.Tell(device, update{})
+}
+
+func (h *Host) scheduleRegistrations(all views) {
+	last, earlier := all.last(), all[:len(all)-1]
+	for d := range h.homes.Keys() {
+		owner := last.Owner(d.User)
+		differs := func(v *home.View) bool { return v.Owner(d.User) != owner || v.Reunions[owner] != last.Reunions[owner] }
+		if slices.ContainsFunc(earlier, differs) {
+			h.pacer.Schedule(d, owner, pace.Registration)
+		}
 	}
 }
 
-// deviceSet is a set that is split into parts with a lock each, because all workers change it.
-type deviceSet [64]deviceSetPart
+func (all views) last() *home.View { return all[len(all)-1] }
 
-type deviceSetPart struct {
-	mu      sync.Mutex
-	devices map[facts.Device]struct{}
-}
-
-var deviceSetSeed = maphash.MakeSeed()
-
-func (s *deviceSet) part(d facts.Device) *deviceSetPart {
-	return &s[maphash.String(deviceSetSeed, string(d.User))%uint64(len(s))]
-}
-
-func (s *deviceSet) add(d facts.Device) {
-	p := s.part(d)
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	if p.devices == nil {
-		p.devices = map[facts.Device]struct{}{}
+// stayed returns the members that each view has.
+func (all views) stayed() map[facts.Member]bool {
+	members := map[facts.Member]bool{}
+	for _, m := range all.last().Members {
+		members[m] = true
 	}
-	p.devices[d] = struct{}{}
-}
-
-func (s *deviceSet) remove(d facts.Device) {
-	p := s.part(d)
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	delete(p.devices, d)
-}
-
-func (s *deviceSet) list() (devices []facts.Device) {
-	for i := range s {
-		p := &s[i]
-		p.mu.Lock()
-		devices = slices.AppendSeq(devices, maps.Keys(p.devices))
-		p.mu.Unlock()
+	for _, v := range all {
+		maps.DeleteFunc(members, func(m facts.Member, _ bool) bool { return !v.Members.Has(m) })
 	}
-	return devices
+	return members
+}
+
+// mayChangeOwners reports whether any home may have to register again. A member that only enters or leaves the view
+// without owning users changes nothing.
+func (all views) mayChangeOwners() bool {
+	last := all.last()
+	for _, v := range all {
+		if v.Placement == 0 || v.Placement != last.Placement {
+			return true
+		}
+		for m, number := range v.Reunions {
+			if now, stays := last.Reunions[m]; stays && now != number {
+				return true
+			}
+		}
+	}
+	return false
 }

@@ -3,9 +3,7 @@ package homes
 import (
 	"context"
 	"fmt"
-	"slices"
 	"strings"
-	"sync"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -17,32 +15,23 @@ import (
 )
 
 // crowded is a node with one worker and many idle homes, on which ann calls ben.
-type crowded struct {
-	*node
-
-	cancelCall func(context.Context) error
-	stepsMu    sync.Mutex
-	steps      []invitation.User // the users whose owner a machine has looked up, which a home does in each step
-}
+type crowded struct{ *node }
 
 const idleHomes = 5_000
 
-func onCrowdedNode(t *testing.T, do func(t *testing.T, c *crowded)) {
+func onCrowdedNode(t *testing.T, do func(t *testing.T, c crowded)) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
 		w := &world{t: t, workers: 1}
 		w.begin(1)
 		defer w.end()
-		c := &crowded{node: w.nodes[0]}
+		c := crowded{w.nodes[0]}
 		connectIdle(t, c.host, idleHomes)
 		ann, ben := c.phone("ann", "d"), c.phone("ben", "d")
 		defer ann.Close()
 		defer ben.Close()
-		local, _ := ann.call(t, ben)
-		c.cancelCall = local.Cancel
-		c.changeView()
+		ann.call(t, ben)
 		sleep(time.Second)
-		c.takeSteps()
 		do(t, c)
 	})
 }
@@ -57,125 +46,76 @@ func connectIdle(tb testing.TB, h *Host, devices int) {
 	}
 }
 
-func (c *crowded) changeView() {
-	c.host.SetView(home.View{Self: c.self, Members: facts.Members{c.self}, Owner: func(u invitation.User) facts.Member {
-		c.note(u)
+// callActors is the number of actors of ann's call.
+const callActors = 3
+
+var newcomer = facts.NewMember("newcomer", 1)
+
+// giveAway sets a view in which another member owns the idle users whose number ends with a suffix.
+func (c crowded) giveAway(suffix string) {
+	owner := func(u invitation.User) facts.Member {
+		if strings.HasPrefix(string(u), "idle") && strings.HasSuffix(string(u), suffix) {
+			return newcomer
+		}
 		return c.self
-	}})
-}
-
-func (c *crowded) note(u invitation.User) {
-	c.stepsMu.Lock()
-	defer c.stepsMu.Unlock()
-	c.steps = append(c.steps, u)
-}
-
-func (c *crowded) takeSteps() []invitation.User {
+	}
+	c.host.SetView(home.View{Self: c.self, Members: facts.Members{c.self, newcomer}, Owner: owner})
 	synctest.Wait()
-	c.stepsMu.Lock()
-	defer c.stepsMu.Unlock()
-	steps := c.steps
-	c.steps = nil
-	return steps
 }
 
-// whileBusy calls do while the only worker is blocked.
-func (c *crowded) whileBusy(do func()) {
+// workOf calls do while the only worker is blocked. It returns how many tasks then wait for the worker, and how many homes
+// wait for a turn.
+func (c crowded) workOf(do func()) (queued, waiting int) {
 	done := make(chan struct{})
 	defer close(done)
 	c.system.Enqueue(func() { <-done })
 	synctest.Wait()
 	do()
 	synctest.Wait()
-}
-
-func countIdle(steps []invitation.User) (count int) {
-	for _, u := range steps {
-		if strings.HasPrefix(string(u), "idle") {
-			count++
-		}
-	}
-	return count
+	stats := c.host.Stats()
+	return stats.Engine.Queued, stats.Pace.Waiting
 }
 
 func TestCallsDoNotWaitForIdleHomesAfterAChange(t *testing.T) {
-	onCrowdedNode(t, func(t *testing.T, c *crowded) {
-		c.whileBusy(func() {
-			c.changeView()
-			synctest.Wait()
-			c.system.Enqueue(func() { c.note("new work") })
-		})
-		steps := c.takeSteps()
-		for who, most := range map[invitation.User]int{"ann": 0, "ben": 0, "new work": minIdleBatch} {
-			if before := countIdle(steps[:slices.Index(steps, who)]); before > most {
-				t.Errorf("%s has waited for %d idle homes, want %d at most", who, before, most)
-			}
+	onCrowdedNode(t, func(t *testing.T, c crowded) {
+		if queued, waiting := c.workOf(func() { c.giveAway("") }); queued > 50 || queued+waiting < idleHomes {
+			t.Errorf("%d tasks are in front of new work, and %d homes wait for a turn", queued, waiting)
 		}
-		if updated := countIdle(steps); updated != idleHomes {
-			t.Errorf("%d idle homes were updated before any time had passed, want %d", updated, idleHomes)
+		synctest.Wait()
+		if waiting := c.host.Stats().Pace.Waiting; waiting > 0 {
+			t.Errorf("%d homes wait although the node has nothing to do", waiting)
+		}
+	})
+}
+
+func TestAChangeWakesOnlyTheHomesWithANewOwner(t *testing.T) {
+	onCrowdedNode(t, func(t *testing.T, c crowded) {
+		const moved, others = idleHomes / 10, callActors + 3 // two marks, and the end of the pass
+		if queued, waiting := c.workOf(func() { c.giveAway("7") }); queued+waiting != moved+others {
+			t.Errorf("%d users have moved, and the change causes %d tasks", moved, queued+waiting)
 		}
 	})
 }
 
 func TestRepeatedChangesDoNotPileUp(t *testing.T) {
-	onCrowdedNode(t, func(t *testing.T, c *crowded) {
-		stepsAfter := func(changes int) []invitation.User {
-			c.whileBusy(func() {
-				for range changes {
-					c.changeView()
-					synctest.Wait()
-				}
-			})
-			return c.takeSteps()
-		}
-		two, twenty := stepsAfter(2), stepsAfter(20)
-		if len(twenty) != len(two) {
-			t.Errorf("2 changes take %d steps, and 20 changes take %d", len(two), len(twenty))
-		}
-		if updated := countIdle(two); updated != 2*idleHomes {
-			t.Errorf("a change during a pass must cause one more pass, but idle homes took %d steps", updated)
-		}
-	})
-}
-
-func TestIdleHomesGetHalfOfTheTurnsOnABusyNode(t *testing.T) {
-	onCrowdedNode(t, func(t *testing.T, c *crowded) {
-		const busyActors = 1_000
-		turns := 0
-		var work func()
-		work = func() {
-			if c.host.updates.idle.running() {
-				turns++
-				c.system.Enqueue(work)
+	onCrowdedNode(t, func(t *testing.T, c crowded) {
+		_, waiting := c.workOf(func() {
+			for range 10 {
+				c.giveAway("")
+				c.giveAway("nobody")
 			}
-		}
-		c.whileBusy(func() {
-			for range busyActors {
-				c.system.Enqueue(work)
-			}
-			c.changeView()
 		})
-		if updated := countIdle(c.takeSteps()); turns != updated {
-			t.Errorf("other actors had %d turns while %d idle homes were updated", turns, updated)
+		if waiting > 2*idleHomes { // each home may wait once for each of its two owners
+			t.Errorf("%d homes wait for a turn", waiting)
 		}
 	})
 }
 
 func TestAPauseDoesNotWakeIdleHomes(t *testing.T) {
-	onCrowdedNode(t, func(t *testing.T, c *crowded) {
-		c.host.Suspended()
-		sleep(time.Second)
-		if steps := c.takeSteps(); countIdle(steps) > 0 || !slices.Contains(steps, "ann") {
-			t.Errorf("idle homes took %d of %d steps", countIdle(steps), len(steps))
-		}
-		if err := c.cancelCall(t.Context()); err != nil {
-			t.Fatal(err)
-		}
-		sleep(7 * time.Minute) // longer than the linger
-		c.takeSteps()
-		c.host.Suspended()
-		if steps := c.takeSteps(); len(steps) > 0 {
-			t.Errorf("after the call, a pause causes %d steps", len(steps))
+	onCrowdedNode(t, func(t *testing.T, c crowded) {
+		const want = callActors + 1 // and the end of the pass
+		if queued, waiting := c.workOf(c.host.Suspended); queued != want || waiting != 0 {
+			t.Errorf("a pause causes %d tasks at once and %d later, want %d and 0", queued, waiting, want)
 		}
 	})
 }
@@ -190,7 +130,7 @@ func BenchmarkChangeOfMembers(b *testing.B) {
 	defer h.Close()
 	// settle returns the longest wait for a worker, when the node has no more work.
 	settle := func() (longest time.Duration) {
-		for busy := true; busy; busy = system.Stats().Queued > 0 || h.updates.idle.running() {
+		for busy := true; busy; busy = h.updates.owners.running() || system.Stats().Queued > 0 {
 			began, done := time.Now(), make(chan struct{})
 			system.Enqueue(func() { close(done) })
 			<-done

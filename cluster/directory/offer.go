@@ -31,10 +31,7 @@ func (r *request) offer() {
 	// A recreated invitation is older than a cluster that has just started. The callee's devices may still reconnect, just
 	// as the caller's device did.
 	recreated := sync.WantReply && !sync.Ring
-	offline := !online && (r.now >= r.table.completeAt || r.table.started && !recreated) &&
-		// Otherwise another node owns the shard, and homes register here only after this node has noticed the change of
-		// owner.
-		r.owner(r.in.To.Device.User) == r.in.To.Node
+	offline := !online && r.knowsAllDevices(recreated)
 	// Send the device locations to the invitation actor if the forwarded message may have been lost, if no device is
 	// connected, or if the user is busy.
 	if online && sync.WantReply || offline || refused {
@@ -48,11 +45,48 @@ func (r *request) offer() {
 	}
 }
 
+// knowsAllDevices reports whether each connected device of the user has registered here.
+func (r *request) knowsAllDevices(recreated bool) bool {
+	user := r.in.To.Device.User
+	if r.owner(user) != r.in.To.Node { // homes register here only after this node has noticed the change of owner
+		return false
+	}
+	if r.table.awaits(user) {
+		return false
+	}
+	justStarted := r.table.started && !recreated
+	return justStarted || r.now >= r.table.completeAt
+}
+
+// NeedsAllDevices reports whether a message to the directory is an offer that no device has shown yet. The answer to
+// such an offer may be wrong while a device of the callee has not registered.
+func NeedsAllDevices(m *facts.Message) bool {
+	offers := m.Route != facts.Lookup && m.Sync != nil && m.Sync.Facts.Invite != nil
+	return offers && m.Sync.Facts.State().Stage == invitation.Offering
+}
+
+// outdated reports whether a connected device may have registered with another owner since it last registered here. Its
+// home then decides whether the user is busy.
+func (r *request) outdated(d *device) bool {
+	user := r.in.To.Device.User
+	if len(r.entry.devices) > 1 && !r.table.config.Single { // the user's other devices would ring
+		return false
+	}
+	if !r.members.Reach(d.place) {
+		return false
+	}
+	if r.owner(user) != r.in.To.Node {
+		return true
+	}
+	changedAt := r.table.completeAt.Add(-registrationTime)
+	return d.registeredAt < changedAt && r.table.awaits(user)
+}
+
 // refuseIfBusy refuses an invitation if the user is busy, and reports whether it did. The refusal is recorded for one
 // device.
 func (r *request) refuseIfBusy(f, places *facts.Facts) bool {
 	for i := range r.entry.devices {
-		if d := &r.entry.devices[i]; d.validBusy(r.now, r.members).Refuses(r.now, f) {
+		if d := &r.entry.devices[i]; d.validBusy(r.now, r.members).Refuses(r.now, f) && !r.outdated(d) {
 			p := places.Recipient(d.name)
 			p.HomeReason, p.Response = invitation.CalleeBusy, d.busy.Response
 			places.Set(p)

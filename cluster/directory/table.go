@@ -23,6 +23,9 @@ type Config struct {
 	Pool *facts.Pool // makes the messages; may be nil
 	// Logout returns the back end's latest logout that covers a device. If it is nil, there are no logouts.
 	Logout func(facts.Device) Logout
+	// Awaits reports whether homes of a user may still have to register here, however long ago the members have changed.
+	// Such a user is not reported as offline. If Awaits is nil, only the time since the change counts.
+	Awaits func(invitation.User) bool
 }
 
 const (
@@ -99,13 +102,15 @@ func (t *Table) MembersChanged(now Time) { t.completeAt, t.started = now.Add(reg
 // Complete reports whether all connected devices have had enough time to register.
 func (t *Table) Complete(now Time) bool { return t.started || now >= t.completeAt }
 
+func (t *Table) awaits(u invitation.User) bool { return t.config.Awaits != nil && t.config.Awaits(u) }
+
 // Presence reports whether a user has a device connected.
 func (t *Table) Presence(now Time, members facts.Members, u invitation.User) invitation.Presence {
 	e := t.users[u].entry
 	switch {
 	case e != nil && slices.ContainsFunc(e.devices, func(d device) bool { return members.Reach(d.place) }):
 		return invitation.PresenceOnline
-	case !t.Complete(now):
+	case !t.Complete(now), t.awaits(u):
 		return invitation.PresenceUnknown
 	}
 	return invitation.PresenceOffline

@@ -21,6 +21,7 @@
 //	draft.go       what the back end is told if no home is left
 //	pause.go       what a leg may do after its node was paused or cut off
 //	probe.go       whether the device is still here after a pause
+//	upkeep.go      what can wait while nodes are behind
 //	precedence.go  the orders of stays, legs and Syncs
 //
 // A call of two finds its other seat by the invitation (pairing.go). With its first guest it becomes a group

@@ -268,7 +268,8 @@ func (h *Home) update(s *Step, l *leg) {
 		return
 	}
 	h.count(s, l, l.counts(s))
-	l.due = l.deadline(s)
+	urgent, upkeep := l.deadlines(s)
+	l.due, l.urgentDue = invitation.Earliest(urgent, upkeep), urgent
 	h.due = invitation.Earliest(h.due, l.due)
 }
 
@@ -300,8 +301,11 @@ func (h *Home) finish(s *Step) {
 	if h.groups != nil {
 		h.updateGroups(s)
 	}
-	if len(h.legs) == 0 {
+	switch len(h.legs) {
+	case 0:
 		h.due = 0
+	case 1: // saves the tick for a repeat whose answer has come
+		h.due = h.legs[0].due
 	}
 	h.inbox.expire(s.Now)
 	h.updateBusy(s)
@@ -309,8 +313,12 @@ func (h *Home) finish(s *Step) {
 
 // Deadline returns when to call Update; 0: never.
 func (h *Home) Deadline() Time {
-	at := invitation.Earliest(invitation.Earliest(h.due, h.renewBusyAt()), h.inbox.until)
-	at = invitation.Earliest(at, h.releaseEndAt())
+	return invitation.Earliest(invitation.Earliest(h.due, h.renewBusyAt()), h.ownDeadline())
+}
+
+// ownDeadline returns the earliest deadline that belongs to no leg and is no upkeep.
+func (h *Home) ownDeadline() Time {
+	at := invitation.Earliest(h.inbox.until, h.releaseEndAt())
 	at = invitation.Earliest(at, h.probe.nextAt)
 	if h.groups != nil {
 		at = invitation.Earliest(at, h.groups.due)

@@ -28,6 +28,9 @@ func (l *leg) inform(s *Step, last bool) {
 		p := &l.peers[i]
 		asks := s.reached(l.askAt(s, p))
 		hasNews := p.sendNow && l.concerns(s, p)
+		if asks && !hasNews && !p.replyDue {
+			asks = !p.skipsRepeat(s)
+		}
 		if asks || hasNews || p.replyDue {
 			hasAsked := p.ackComing && !p.sendNow // the Syncs of the two homes have crossed
 			needsAck := !p.acked && !l.former(p) && !hasAsked
@@ -123,7 +126,7 @@ func (l *leg) sendSync(s *Step, p *peer, wantReply bool) {
 	if direct {
 		s.send(e)
 	}
-	if !direct || p.tries > 1 || p.awayAt != 0 {
+	if p.needsLookup(s) {
 		search := lookup(s.View, *e)
 		if p.Details != nil { // the seat may have moved to another device
 			search.To.Device.Name = ""
@@ -136,6 +139,11 @@ func (l *leg) sendSync(s *Step, p *peer, wantReply bool) {
 		p.tries++
 		p.ackComing = direct && p.heard()
 	}
+}
+
+// needsLookup reports whether the device may have another home than the last known one.
+func (p *peer) needsLookup(s *Step) bool {
+	return !s.View.Members.Has(p.node) || p.tries > 1 || p.awayAt != 0
 }
 
 // reply sends the leg to the sender of an envelope, which need not be the home that has p's seat.

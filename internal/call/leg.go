@@ -31,6 +31,8 @@ type leg struct {
 	version Version
 	counted Counts // this leg's part of Home.counts
 	due     Time   // when to call advance; 0: never
+	// urgentDue is due without the upkeep; see upkeep.go.
+	urgentDue Time
 }
 
 // finale is how a call has ended.
@@ -168,6 +170,9 @@ func (l *leg) advance(s *Step) {
 func (l *leg) knownToOthers() bool { return l.group == nil || l.own.answered() }
 
 func (l *leg) advanceCall(s *Step) {
+	for i := range l.peers {
+		l.peers[i].excuseSilence(s)
+	}
 	l.updateDoubt(s)
 	l.askPermission(s)
 	if l.group != nil {
@@ -199,29 +204,34 @@ func (l *leg) advanceCall(s *Step) {
 	}
 }
 
-// deadline returns the next time at which advance has something to do; 0: never.
-func (l *leg) deadline(s *Step) (next Time) {
+// deadlines returns the next times at which advance has something urgent to do, and upkeep; 0: never.
+func (l *leg) deadlines(s *Step) (urgent, upkeep Time) {
 	consider := func(times ...Time) {
 		for _, at := range times {
 			if at > s.Now {
-				next = invitation.Earliest(next, at)
+				urgent = invitation.Earliest(urgent, at)
 			}
 		}
 	}
 	consider(l.forgetAt(s))
 	if l.stage == moved {
-		return next
+		return urgent, 0
 	}
 	consider(l.abandonedAt(s), l.payAt(), l.limitAt(), l.busyEndsAt(s))
 	consider(l.checkAt(), l.searchEndsAt(), l.eventAt(s.Now), l.ownSeatLostAt(s), l.switchViewAt())
 	for i := range l.peers {
 		p := &l.peers[i]
-		consider(l.askAt(s, p), p.silentAt(), p.inquireAt, l.seatLeftAt(p), l.seatLostAt(s, p))
+		consider(p.silentAt(), p.inquireAt, l.seatLeftAt(p), l.seatLostAt(s, p))
+		if at := l.askAt(s, p); at > s.Now && l.asksRoutinely(s.Now, p) {
+			upkeep = invitation.Earliest(upkeep, at)
+		} else {
+			consider(at)
+		}
 	}
 	if l.group != nil {
 		l.groupDeadlines(s, consider)
 	}
-	return next
+	return urgent, upkeep
 }
 
 // countsAsCaller reports whether this leg's user has been in the call longest. Each call has one such leg.

@@ -24,11 +24,11 @@ type peer struct {
 	// The other side can be missing in three ways. Each field is the time when that began, or 0 if it does not apply.
 	awayAt     Time // its home has said that the device is not connected
 	nodeLostAt Time // its node has left the members
-	askedAt    Time // a question to its home is unanswered
+	askedAt    Time // a question to its home is unanswered; see also excuseSilence
 
 	heardAt   Time // 0: its home has not been heard yet
 	sentAt    Time // when the last question was sent
-	keptUntil Time // the seat is not lost before this time, because a new leg has asked for it
+	keptUntil Time // the seat is not lost before this time, because a new leg has asked for it or its node was behind
 	inquireAt Time // when to ask the directory for orders; 0: never
 	goneAt    Time // when the seat was freed; 0: it is held, or never was
 	tries     int32

@@ -2,12 +2,14 @@ package node
 
 import (
 	"sync"
+	"time"
 
 	"github.com/ringfleet/ringfleet/actors/homes"
 	"github.com/ringfleet/ringfleet/cluster"
 	"github.com/ringfleet/ringfleet/cluster/directory"
 	"github.com/ringfleet/ringfleet/gateway"
 	"github.com/ringfleet/ringfleet/internal/call"
+	"github.com/ringfleet/ringfleet/internal/pace"
 	"github.com/ringfleet/ringfleet/internal/rpc/ask"
 	"github.com/ringfleet/ringfleet/internal/wire/peerwire"
 	"github.com/ringfleet/ringfleet/invitation"
@@ -33,6 +35,7 @@ func (n *Node) newHomes() *homes.Host {
 		Logout:     func(d facts.Device) directory.Logout { return n.orders.LogoutOf(d) },
 		Pool:       facts.NewPool(func() facts.Store { return new(sync.Pool) }),
 		Calls:      n.callOptions(),
+		Marks:      n.markOptions(),
 		MaxHomes:   n.config.MaxHomes, MaxInvitations: n.config.MaxInvitations,
 	}
 	options.Events, options.DelaySent = n.eventConsumers(), n.events != nil && n.events.WakesOnSent()
@@ -44,6 +47,13 @@ func (n *Node) newHomes() *homes.Host {
 		host.ClusterStarted()
 	}
 	return host
+}
+
+func (n *Node) markOptions() *homes.MarkOptions {
+	return &homes.MarkOptions{
+		Send:      func(to facts.Member, m *pace.Mark) { _ = n.peers.Send(to.Name(), peerwire.KindMark, m) },
+		Supported: func(m facts.Member) bool { return n.peers.Supports(m.Name(), cluster.FeatureMarks) },
+	}
 }
 
 // self returns this node as a member. A restarted node is a new member, except in a cluster whose members never change.
@@ -59,6 +69,9 @@ type backend struct{ node *Node }
 
 // Ready is the optional method of gateway.Backend.
 func (b backend) Ready() error { return b.node.Ready() }
+
+// Delay is the optional method of gateway.Backend.
+func (b backend) Delay(callee invitation.User) time.Duration { return b.node.homes.Delay(callee) }
 
 // Attach implements gateway.Backend.
 func (b backend) Attach(conn uint64, login invitation.Login) error {
@@ -137,6 +150,8 @@ func (n *Node) receive(e cluster.Envelope) error {
 		return n.homes.Receive(p)
 	case *call.Envelope:
 		n.homes.ReceiveCall(p)
+	case *pace.Mark:
+		n.homes.ReceiveMark(p)
 	case *peerwire.Events:
 		n.events.Receive(p)
 	case *peerwire.Replicas:

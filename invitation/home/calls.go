@@ -157,11 +157,15 @@ func (h *Home) hasCalls() bool { return h.readLazy().calls.any }
 // currentBusy returns until when the user takes no calls, because the device has said so or is in a call.
 func (h *Home) currentBusy(now Time) facts.Busy {
 	l := h.readLazy()
+	callUntil := l.calls.busyUntil
+	if h.inCall() { // the renewal may be waiting for its turn
+		callUntil = max(callUntil, now.Add(time.Second))
+	}
 	switch {
-	case l.calls.busyUntil <= l.busy.Until:
+	case callUntil <= l.busy.Until:
 		return l.busy
 	case now < l.busy.Until:
-		return facts.Busy{Until: l.calls.busyUntil, Response: l.busy.Response}
+		return facts.Busy{Until: callUntil, Response: l.busy.Response}
 	}
-	return facts.Busy{Until: l.calls.busyUntil, Except: l.calls.callBackFrom, With: l.calls.transferFrom}
+	return facts.Busy{Until: callUntil, Except: l.calls.callBackFrom, With: l.calls.transferFrom}
 }

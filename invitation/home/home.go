@@ -414,8 +414,16 @@ func (h *Home) caller() Caller {
 
 // Deadline returns when to call Update; 0: never.
 func (h *Home) Deadline() Time {
-	d := invitation.Earliest(h.registration.retry.at, h.incomingDue)
-	d = invitation.Earliest(d, h.readLazy().movesUntil)
+	return invitation.Earliest(h.registration.retry.at, h.UrgentDeadline())
+}
+
+// UrgentDeadline is [Home.Deadline] without the routine renewal of the registration. Until then a host that is behind may
+// postpone Update.
+func (h *Home) UrgentDeadline() Time {
+	d := invitation.Earliest(h.incomingDue, h.readLazy().movesUntil)
+	if !h.registration.routine() {
+		d = invitation.Earliest(d, h.registration.retry.at)
+	}
 	d = invitation.Earliest(d, h.heldDeadline())
 	switch {
 	case h.lingers():

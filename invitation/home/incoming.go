@@ -380,7 +380,11 @@ func (c *incoming) inform(s *Step, in *facts.Message) {
 	mayRing := !h.place.Lost && !c.mustQueue() && !c.cannotJoin()
 	needsOffer := ringing && unseen && mayRing // show has found no fresh offer
 	firstRequest := needsOffer && c.retry.at == 0
+	sentBefore := c.retry.repeats()
 	repeat := c.repeatDue(s, &r, ringing, needsOffer)
+	if repeat && sentBefore {
+		repeat = s.MayRepeat(f.Caller.Node, facts.Member{})
+	}
 	asked := repeat || in != nil && in.Sync.WantReply
 	news := c.reported == nil || r != *c.reported
 	callerMoved := c.reportedTo != f.Caller.Number

@@ -135,7 +135,11 @@ func (v *Invitation) inform(s *Step, in *facts.Message) {
 	mayRing := v.mayRing(s)
 	offers := v.state.Stage <= invitation.Ringing && !v.asking()
 	v.followDirectory(s, offers)
+	sentBefore := v.retry.repeats()
 	repeat := v.repeatDue(s, mayRing)
+	if repeat && sentBefore {
+		repeat = s.MayRepeat(v.calleeNode(s), v.callee.directory)
+	}
 	sync := facts.Sync{
 		ID:        v.id,
 		Side:      invitation.Callee,
@@ -152,6 +156,16 @@ func (v *Invitation) inform(s *Step, in *facts.Message) {
 		return // the directory would forward an offer that makes no phone ring
 	}
 	v.informDirectory(s, &sync, repeat)
+}
+
+// calleeNode returns the node of the first connected device of the callee; zero: none is known.
+func (v *Invitation) calleeNode(s *Step) facts.Member {
+	for i := range v.facts.Recipients {
+		if place := v.facts.Recipients[i].Place; s.View.Members.Reach(place) {
+			return place.Node
+		}
+	}
+	return facts.Member{}
 }
 
 // wantsReply reports whether the received message `in` asks for a reply to a recipient's home. A request from the

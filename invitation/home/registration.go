@@ -42,6 +42,9 @@ func (r *registration) start(now Time) {
 
 func (r *registration) done() bool { return r.confirmed == r.round }
 
+// routine reports whether the next Register only renews what the directory knows.
+func (r *registration) routine() bool { return r.done() && !r.findCallers && !r.recheck }
+
 // followView starts a round if the directory may have lost the location, or may have a later location.
 func (r *registration) followView(s *Step, user invitation.User, hasOutgoing bool) {
 	if owner := s.View.Owner(user); owner != r.owner {
@@ -96,7 +99,11 @@ func (h *Home) register(s *Step) {
 		r.callArrived = false
 		r.retry.tries = 0
 	}
+	repeats := r.retry.repeats()
 	r.retry.due(s.Now, backoff) // sets the time of the next attempt
+	if repeats && !s.MayRepeat(r.owner, facts.Member{}) {
+		return
+	}
 	s.send(h.address(s), s.directory(h.device.User), s.Pool.NewRegister(&facts.Register{
 		Place:       h.place,
 		Round:       uint64(r.round),

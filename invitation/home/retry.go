@@ -40,3 +40,7 @@ func (r *retry) due(now Time, interval time.Duration) bool {
 	}
 	return due
 }
+
+// repeats reports whether the timer runs because a message was sent. Otherwise it is stopped, or was set for a message
+// with news.
+func (r *retry) repeats() bool { return r.tries > 0 || r.intervalMs != 0 }

@@ -34,6 +34,8 @@ type View struct {
 	// Reunions has a number for each member. It changes whenever that member may have lost this node and found it again,
 	// while this node has kept it. In between, the member could not tell the homes here of other logins and of logouts.
 	Reunions map[facts.Member]uint32
+	// Placement identifies the results of Owner. It is equal on all nodes that agree on the owners; 0: unknown.
+	Placement uint64
 }
 
 // Redirect readdresses a message to the directory if the message is for a home on an unreachable node. The host calls
@@ -76,6 +78,7 @@ type Step struct {
 	View *View
 	Pool *facts.Pool // makes the messages; may be nil
 	Out  []Effect
+	Pace Pace // nil: no node is ever behind
 }
 
 // Effect is one action of the host. Exactly one field is set, except that ToDevice comes with Conn.

@@ -1,6 +1,8 @@
 package peers
 
 import (
+	"fmt"
+	"hash/fnv"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -129,6 +131,7 @@ func (p *Peers) homesView(v cluster.View) home.View {
 	for _, name := range placement.Members() {
 		owners = append(owners, byName[name])
 	}
+	view.Placement = hashOwners(owners)
 	view.Owner = func(u invitation.User) facts.Member { // called often, so the owners are resolved above
 		if i, ok := placement.Index(invitation.ShardOf(u)); ok {
 			return owners[i]
@@ -136,6 +139,15 @@ func (p *Peers) homesView(v cluster.View) home.View {
 		return view.Self
 	}
 	return view
+}
+
+// hashOwners returns home.View.Placement for the owners in ascending order. It is part of the peer protocol.
+func hashOwners(owners []facts.Member) uint64 {
+	hash := fnv.New64a()
+	for _, m := range owners {
+		_, _ = fmt.Fprintf(hash, "%s\x00%d\x00", m.Name(), m.Start()) // a hash returns no error
+	}
+	return hash.Sum64()
 }
 
 // Changed returns a channel that is closed when the members change.

@@ -161,6 +161,7 @@ func (u *Users) User(ctx context.Context, user invitation.User) (*peerwire.Known
 	if err != nil {
 		return all, err
 	}
+	u.Homes.AwaitDevices(ctx, user)
 	known := false
 	for _, p := range u.Homes.Places(user) {
 		found, err := u.queryNode(ctx, p.Place.Node.Name(), &peerpb.HomeLookRequest{

@@ -16,6 +16,7 @@ func NewActors(stats func() homes.Stats) *Actors { return &Actors{stats} }
 
 var actorDescs = struct {
 	live, activated, refused, queued, overflow, timers, panics *prometheus.Desc
+	repeats, peerDelay, upkeepWaiting, upkeepDelay             *prometheus.Desc
 }{
 	live: prometheus.NewDesc("ringfleet_actors",
 		"Live actors by kind: session is the state of one device, and arbiter is an invitation that a device has sent.",
@@ -30,6 +31,15 @@ var actorDescs = struct {
 	timers: prometheus.NewDesc("ringfleet_timers", "Pending deadlines.", nil, nil),
 	panics: prometheus.NewDesc("ringfleet_actor_panics_total", "Panics of actors; each ended at most one invitation.",
 		nil, nil),
+	repeats: prometheus.NewDesc("ringfleet_message_repeats_total",
+		"Messages about calls that were due again, by result: sent, or held because the receiving node was behind.",
+		[]string{"result"}, nil),
+	peerDelay: prometheus.NewDesc("ringfleet_cluster_queue_delay_seconds",
+		"How long the messages to the slowest node have been waiting in queues.", nil, nil),
+	upkeepWaiting: prometheus.NewDesc("ringfleet_upkeep_waiting_users",
+		"Users whose background work waits, such as the registration with a new owner.", nil, nil),
+	upkeepDelay: prometheus.NewDesc("ringfleet_upkeep_delay_seconds",
+		"How long the oldest background work has been waiting.", nil, nil),
 }
 
 // Describe implements [prometheus.Collector].
@@ -54,4 +64,9 @@ func (a *Actors) Collect(ch chan<- prometheus.Metric) {
 	counter(d.overflow, s.Engine.Overflow)
 	gauge(d.timers, s.Engine.Timers)
 	counter(d.panics, s.Engine.Panics)
+	counter(d.repeats, s.Pace.Repeats.Sent, "sent")
+	counter(d.repeats, s.Pace.Repeats.Held, "held")
+	gauge(d.upkeepWaiting, s.Pace.Waiting)
+	ch <- prometheus.MustNewConstMetric(d.peerDelay, prometheus.GaugeValue, s.Pace.Delay.Seconds())
+	ch <- prometheus.MustNewConstMetric(d.upkeepDelay, prometheus.GaugeValue, s.Pace.LongestWait.Seconds())
 }

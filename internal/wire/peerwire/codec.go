@@ -9,6 +9,7 @@ import (
 
 	"github.com/ringfleet/ringfleet/cluster"
 	"github.com/ringfleet/ringfleet/internal/call"
+	"github.com/ringfleet/ringfleet/internal/pace"
 	"github.com/ringfleet/ringfleet/internal/rpc/ask"
 	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/invitation/facts"
@@ -21,6 +22,7 @@ const (
 	KindEvents   = cluster.Kind(peerpb.Kind_KIND_EVENTS)
 	KindReplicas = cluster.Kind(peerpb.Kind_KIND_REPLICAS)
 	KindCall     = cluster.Kind(peerpb.Kind_KIND_CALL)
+	KindMark     = cluster.Kind(peerpb.Kind_KIND_MARK)
 	KindRequest  = cluster.Kind(peerpb.Kind_KIND_REQUEST)
 	KindResponse = cluster.Kind(peerpb.Kind_KIND_RESPONSE)
 )
@@ -89,6 +91,10 @@ func (c Codec) message(kind cluster.Kind, payload any) (proto.Message, error) {
 		if kind == KindReplicas {
 			return replicasMessage(p), nil
 		}
+	case *pace.Mark:
+		if kind == KindMark {
+			return markMessage(p), nil
+		}
 	case *ask.Request:
 		if kind == KindRequest {
 			return requestMessage(p), nil
@@ -101,9 +107,9 @@ func (c Codec) message(kind cluster.Kind, payload any) (proto.Message, error) {
 	return nil, fmt.Errorf("kind %d does not carry it", kind)
 }
 
-// Decode reads the payload of an envelope: a *[facts.Message], *[Events], *[Replicas], *[ask.Request] or
-// *[ask.Response], by kind. Its error wraps [ErrMalformed], or [cluster.ErrUnknown] for what a newer version may have
-// sent.
+// Decode reads the payload of an envelope: a *[facts.Message], *[Events], *[Replicas], *[call.Envelope], *[pace.Mark],
+// *[ask.Request] or *[ask.Response], by kind. Its error wraps [ErrMalformed], or [cluster.ErrUnknown] for what a newer
+// version may have sent.
 func (c Codec) Decode(kind cluster.Kind, data []byte) (any, error) {
 	if payload, ok := c.decodeFast(kind, data); ok {
 		return payload, nil
@@ -138,6 +144,8 @@ func (c Codec) parse(kind cluster.Kind, data []byte) (any, error) {
 			return nil, malformed("not a message about replicas")
 		}
 		return replicasOf(m)
+	case KindMark:
+		return parseMark(data)
 	case KindRequest:
 		return request(data)
 	case KindResponse:

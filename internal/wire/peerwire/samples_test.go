@@ -6,6 +6,7 @@ import (
 
 	"github.com/ringfleet/ringfleet/cluster"
 	"github.com/ringfleet/ringfleet/events"
+	"github.com/ringfleet/ringfleet/internal/pace"
 	"github.com/ringfleet/ringfleet/internal/replica"
 	"github.com/ringfleet/ringfleet/internal/rpc/ask"
 	"github.com/ringfleet/ringfleet/internal/wire/peerwire"
@@ -178,6 +179,12 @@ var samples = map[string]sample{
 	},
 	"replicas_acks": {peerwire.KindReplicas, &peerwire.Replicas{
 		From: "node-2", Table: "busy", Acks: []replica.Ack{{Key: "alice", Version: 1 << 60}},
+	}},
+
+	"mark": {peerwire.KindMark, &pace.Mark{From: facts.NewMember("node-1", 7), Number: 1}},
+	"mark_echo": {peerwire.KindMark, &pace.Mark{
+		From: facts.NewMember("node-2", 1<<62), Number: 9, Echo: true, Placement: 1 << 63, Registering: true,
+		Wanted: []invitation.User{"alice", "bob"},
 	}},
 
 	"node_request": {peerwire.KindRequest, &ask.Request{

@@ -1,0 +1,122 @@
+package homes
+
+import (
+	"context"
+	"time"
+
+	"github.com/ringfleet/ringfleet/actors/engine"
+	"github.com/ringfleet/ringfleet/cluster/directory"
+	"github.com/ringfleet/ringfleet/internal/pace"
+	"github.com/ringfleet/ringfleet/invitation"
+	"github.com/ringfleet/ringfleet/invitation/facts"
+	"github.com/ringfleet/ringfleet/invitation/home"
+)
+
+// This file connects the machines to package pace, which makes upkeep and repeats give way while nodes are behind.
+
+// MarkOptions let a host measure how far other nodes are behind. Both functions are required, and must not block.
+type MarkOptions struct {
+	// Send passes a mark to [Host.ReceiveMark] of another node, on the path of the other messages. It may drop the mark.
+	Send func(to facts.Member, m *pace.Mark)
+	// Supported reports whether a member understands marks. [Host.SetView] calls it.
+	Supported func(facts.Member) bool
+}
+
+func (h *Host) newPacer() *pace.Pacer {
+	return pace.New(pace.Config{
+		Self: h.options.Self, Now: h.Now, Enqueue: h.system.Enqueue, After: h.after,
+		Send: func(to facts.Member, m *pace.Mark) { h.options.Marks.Send(to, m) },
+		Wake: func(d facts.Device) { _ = h.homes.Tell(d, update{}) },
+	})
+}
+
+// after calls f after a time, unless the host is closed by then.
+func (h *Host) after(d time.Duration, f func()) {
+	time.AfterFunc(d, func() {
+		select {
+		case <-h.halted:
+		default:
+			f()
+		}
+	})
+}
+
+// setLanes passes the members of a new view to the pacer.
+func (h *Host) setLanes(before, v *home.View) {
+	var members facts.Members
+	for _, m := range v.Members {
+		if h.options.Marks != nil && h.options.Marks.Supported(m) {
+			members = append(members, m)
+		}
+	}
+	h.pacer.SetMembers(members, v.Placement)
+	if before.Placement == v.Placement {
+		return
+	}
+	takesOver := h.takesOver.Swap(false)
+	if takesOver {
+		formerOwner, self := before.Owner, v.Self
+		h.pacer.TakeOver(func(u invitation.User) bool { return formerOwner(u) != self })
+	}
+}
+
+// ReceiveMark handles a mark from another node.
+func (h *Host) ReceiveMark(m *pace.Mark) { h.pacer.Receive(m) }
+
+// Delay returns how late a new call to a user would be, because other nodes or this node's upkeep are behind. callee may
+// be "". The result does not include the time that actors wait for a worker here. O(members).
+func (h *Host) Delay(callee invitation.User) time.Duration {
+	if callee == "" {
+		return h.pacer.Delay(facts.Member{})
+	}
+	return h.pacer.Delay(h.view.Load().Owner(callee))
+}
+
+// toDirectory passes a message to this node's part of the directory. An offer first waits for the callee's homes if
+// they are about to register here, because only they know whether the callee is busy.
+func (h *Host) toDirectory(m *facts.Message) {
+	if h.pacer.TakingOver() && directory.NeedsAllDevices(m) {
+		held := h.pacer.Fetch(m.To.Device.User, func() { h.directory.consume(m) })
+		if held {
+			return
+		}
+	}
+	h.directory.consume(m)
+}
+
+// AwaitDevices waits for the homes of a user that are about to register in this node's part of the directory. It takes
+// less than half a second, and returns at once unless the user has just got this node as its owner. An actor must not
+// call it.
+func (h *Host) AwaitDevices(ctx context.Context, user invitation.User) {
+	registered := make(chan struct{})
+	waits := h.pacer.Fetch(user, func() { close(registered) })
+	if !waits {
+		return
+	}
+	select {
+	case <-registered:
+	case <-ctx.Done():
+	case <-h.halted:
+	}
+}
+
+// postponeUpkeep reports whether a tick is only for upkeep that has to wait for its turn. It then sets the timer for the
+// home's other deadlines.
+func (a *homeActor) postponeUpkeep(c *engine.Context, now invitation.Time) bool {
+	h, urgent := a.host, a.machine.UrgentDeadline()
+	view := h.view.Load()
+	var peer facts.Member
+	if a.calls != nil {
+		urgent = invitation.Earliest(urgent, a.calls.UrgentDeadline())
+		peer = a.calls.UpkeepNode(view)
+	}
+	if urgent != 0 && urgent <= now {
+		return false
+	}
+	device := a.machine.Session().Device
+	granted := h.pacer.TakeTurn(device, view.Owner(device.User), peer)
+	if !granted {
+		arm(c, &a.timer, urgent, engine.Tick{})
+	}
+	return !granted
+}

@@ -1,0 +1,96 @@
+package call
+
+import (
+	"github.com/ringfleet/ringfleet/invitation"
+	"github.com/ringfleet/ringfleet/invitation/facts"
+	"github.com/ringfleet/ringfleet/invitation/home"
+)
+
+// This file says which work of a home can wait while nodes are behind, and that such a wait counts against nobody. Upkeep
+// is the renewal of "busy", and the routine questions to other homes.
+
+// UrgentDeadline is [Home.Deadline] without the upkeep. Until then the host may postpone Update. O(legs).
+func (h *Home) UrgentDeadline() Time {
+	at := h.ownDeadline()
+	for _, l := range h.legs {
+		at = invitation.Earliest(at, l.urgentDue)
+	}
+	return at
+}
+
+// asksRoutinely reports whether the next question to another home is upkeep. That includes the search for a device that
+// is known to be away, because its next home announces itself. Guests are awaited only while Syncs renew them.
+func (l *leg) asksRoutinely(now Time, p *peer) bool {
+	if l.awaitsGuests(now) {
+		return false
+	}
+	if p.nodeLostAt != 0 {
+		return true
+	}
+	return p.askedAt == 0 && p.acked
+}
+
+// UpkeepNode returns the node that gets the routine questions of the device's first call; zero: there is none.
+func (h *Home) UpkeepNode(view *home.View) facts.Member {
+	if len(h.legs) == 0 {
+		return facts.Member{}
+	}
+	p := h.legs[0].last()
+	if view.Members.Has(p.node) {
+		return p.node
+	}
+	return view.Owner(p.user)
+}
+
+// RestsWith returns the node of the other side if the device has a single call of two in which both devices are
+// connected. Otherwise it returns zero. Such a call needs no Update when other members come or go, or after a pause that
+// is too short for [Step.PausedAt].
+func (h *Home) RestsWith() facts.Member {
+	if len(h.legs) != 1 || h.groups != nil {
+		return facts.Member{}
+	}
+	l := h.legs[0]
+	if l.stage != talking || l.group != nil || len(l.peers) != 1 || l.deviceAbsent() {
+		return facts.Member{}
+	}
+	p := &l.peers[0]
+	if p.shown != shownConnected {
+		return facts.Member{}
+	}
+	return p.node
+}
+
+// excuseSilence keeps a question that may only wait in a queue from counting against another device.
+func (p *peer) excuseSilence(s *Step) {
+	overdue := p.heard() && s.reached(after(p.askedAt, retryFirst))
+	knownAway := p.awayAt != 0 || p.nodeLostAt != 0
+	if s.Pace == nil || !overdue || knownAway {
+		return
+	}
+	from, until := s.Pace.Behind(p.node)
+	switch {
+	case until <= p.askedAt:
+	case from < p.silentAt():
+		p.askedAt = min(until, s.Now)
+	default: // the home was silent before its node fell behind, but a repeat must get a chance after that
+		p.keptUntil = max(p.keptUntil, until.Add(retryLast+silentAfter))
+	}
+}
+
+// skipsRepeat reports whether a question that is due repeats an earlier one, and is held back because a node is behind.
+// It then sets the time of the next try.
+func (p *peer) skipsRepeat(s *Step) bool {
+	if p.tries == 0 {
+		return false
+	}
+	var via facts.Member
+	if p.needsLookup(s) {
+		via = s.View.Owner(p.user)
+	}
+	if s.MayRepeat(p.node, via) {
+		return false
+	}
+	p.sentAt = s.Now
+	p.tries++
+	return true
+}

@@ -1,0 +1,123 @@
+package node_test
+
+import (
+	"context"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/ringfleet/ringfleet/client"
+	"github.com/ringfleet/ringfleet/invitation"
+)
+
+// The upkeep of 1,500 calls is about 100 messages a second for each node.
+func TestCallsOutlastNodesThatCannotKeepUp(t *testing.T) {
+	inBoundedCluster(t, func(t *testing.T, w *bounded) {
+		others := w.connect(10)
+		w.hold(1_500)
+		w.capacity.Store(60)
+		time.Sleep(4 * time.Minute)
+		w.expectHeld()
+		if got := w.attempt(others, time.Second); got.refused != len(others) {
+			t.Errorf("new calls during the overload: %+v", got)
+		}
+		for _, metric := range []string{`ringfleet_message_repeats_total{result="sent"}`, "ringfleet_gateway_sends_shed_total"} {
+			if metricOf(t, w.a, metric) == 0 {
+				t.Errorf("%s is 0", metric)
+			}
+		}
+
+		w.capacity.Store(1_000)
+		time.Sleep(5 * time.Second)
+		w.expectPrompt("after the overload", others, 500*time.Millisecond)
+		w.expectHeld()
+	})
+}
+
+func TestNewCallsDoNotWaitForAChangeOfMembers(t *testing.T) {
+	inBoundedCluster(t, func(_ *testing.T, w *bounded) {
+		others := w.connect(30)
+		w.hold(3_000)
+		w.capacity.Store(1_000)
+		w.start("c")
+		w.expectPrompt("after a join", others, 700*time.Millisecond)
+		w.stop("c")
+		w.expectPrompt("after a stop", others, 700*time.Millisecond)
+		w.start("c")
+		time.Sleep(10 * time.Second)
+		w.kill("c")
+		w.expectPrompt("after a kill", others, 7*time.Second) // a link in memory does not report the kill
+		time.Sleep(70 * time.Second)
+		w.expectHeld()
+	})
+}
+
+func TestTooManyNewCallsAreRefused(t *testing.T) {
+	inBoundedCluster(t, func(t *testing.T, w *bounded) {
+		const capacity, seconds = 1_000, 10
+		w.hold(1)
+		sample := w.connect(100)
+		pairs := w.connect(3_000)
+		time.Sleep(time.Second)
+		before := w.handled.Load()
+		w.attempt(sample, time.Second)
+		time.Sleep(time.Second)
+		possible := 2 * capacity * seconds * len(sample) / int(w.handled.Load()-before)
+
+		w.capacity.Store(capacity)
+		result := make(chan attempts)
+		go func() { result <- w.attempt(pairs, seconds*time.Second) }()
+		time.Sleep(8 * time.Second)
+		expectPromptTextAndHangUp(t, w.held[0])
+		got := <-result
+		t.Logf("%+v, and the capacity is %d calls", got, possible)
+		if got.failed > 0 || got.refused == 0 || got.answered < possible*3/4 {
+			t.Error("want about as many answered calls as the capacity allows, and all other calls refused")
+		}
+		time.Sleep(3 * time.Second)
+		w.expectPrompt("after the overload", sample, 500*time.Millisecond)
+	})
+}
+
+func expectPromptTextAndHangUp(t *testing.T, p *callPair) {
+	t.Helper()
+	ctx, cancel := context.WithTimeout(t.Context(), 2*time.Second)
+	defer cancel()
+	if err := p.outgoing.Send("bye"); err != nil {
+		t.Error(err)
+	}
+	if _, err := p.incoming.Load().Receive(ctx); err != nil {
+		t.Errorf("the text: %v", err)
+	}
+	p.outgoing.HangUp("")
+	if _, err := p.incoming.Load().Ended(ctx); err != nil {
+		t.Errorf("the hang-up: %v", err)
+	}
+}
+
+// The registrations with the new node take more than 10 s here.
+func TestALongTakeoverCallsNobodyOfflineOrFree(t *testing.T) {
+	inBoundedCluster(t, func(t *testing.T, w *bounded) {
+		w.hold(40)
+		idle := w.connect(8_000)
+		var rings atomic.Int32
+		for _, p := range w.held {
+			dial(t, w.a, client.Options{User: p.callee.User(), Device: "tablet", OnCall: func(*client.Call) { rings.Add(1) }})
+		}
+		w.capacity.Store(500)
+		w.start("c")
+		offline := 0
+		for i, p := range w.held {
+			asker, user := idle[i].caller, idle[i].callee.User()
+			go asker.Call(t.Context(), p.callee.User(), client.CallOptions{}) //nolint:errcheck // only the ring counts
+			if presence, _ := asker.Presence(t.Context(), user); presence[user] != invitation.PresenceOnline {
+				offline++
+			}
+			time.Sleep(200 * time.Millisecond)
+		}
+		time.Sleep(20 * time.Second)
+		if offline > 0 || rings.Load() > 0 {
+			t.Errorf("%d connected users were not online, and %d tablets of busy users rang", offline, rings.Load())
+		}
+	})
+}

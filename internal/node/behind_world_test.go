@@ -1,0 +1,184 @@
+package node_test
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/ringfleet/ringfleet"
+	"github.com/ringfleet/ringfleet/client"
+	peers "github.com/ringfleet/ringfleet/cluster/link"
+	"github.com/ringfleet/ringfleet/invitation"
+	"github.com/ringfleet/ringfleet/invitation/session"
+)
+
+// bounded is a cluster on a fake clock in which each node handles a bounded number of messages a second. The callers are
+// on node a, and the callees on node b.
+type bounded struct {
+	*fleet
+
+	t        *testing.T
+	a, b     *ringfleet.Node
+	capacity atomic.Int64 // messages from other nodes that a node handles in a second; 0: any number
+	handled  atomic.Int64 // by all nodes
+	pairs    []*callPair
+	held     []*callPair
+}
+
+// boundedLink takes its time for each message that it receives.
+type boundedLink struct {
+	*peers.Memory
+
+	world *bounded
+}
+
+func (l boundedLink) Start(receive peers.Receive) error {
+	return l.Memory.Start(func(from string, envelope []byte, age time.Duration) {
+		if capacity := l.world.capacity.Load(); capacity > 0 {
+			time.Sleep(time.Second / time.Duration(capacity))
+		}
+		l.world.handled.Add(1)
+		receive(from, envelope, age)
+	})
+}
+
+// callPair is a caller and a callee who accepts each call.
+type callPair struct {
+	caller, callee *client.Client
+	outgoing       *client.Call
+	incoming       atomic.Pointer[client.Call]
+}
+
+func inBoundedCluster(t *testing.T, test func(*testing.T, *bounded)) {
+	t.Helper()
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		w := &bounded{t: t, fleet: newFleet(t, peers.NetworkOptions{Queue: 40_000})} // the 4 MiB of a link over TCP
+		w.logins = 1_000_000
+		w.adjust = func(c *ringfleet.Config) {
+			c.Cluster.Link = boundedLink{c.Cluster.Link.(*peers.Memory), w}
+			c.Session.Policy = session.Multi
+		}
+		w.a, w.b = w.start("a"), w.start("b")
+		defer w.close()
+		time.Sleep(10 * time.Second)
+		test(t, w)
+	})
+}
+
+func (w *bounded) close() {
+	w.capacity.Store(0)
+	for _, p := range w.pairs {
+		_, _ = p.caller.Close(), p.callee.Close()
+	}
+	w.end()
+}
+
+func (w *bounded) connect(count int) []*callPair {
+	for range count {
+		p, number := new(callPair), len(w.pairs)
+		p.caller = dial(w.t, w.a, client.Options{User: invitation.User(fmt.Sprint("caller", number))})
+		p.callee = dial(w.t, w.b, client.Options{
+			User: invitation.User(fmt.Sprint("callee", number)),
+			OnCall: func(c *client.Call) {
+				p.incoming.Store(c)
+				go c.Accept(w.t.Context(), "") //nolint:errcheck // the caller sees the result
+			},
+		})
+		w.pairs = append(w.pairs, p)
+	}
+	return w.pairs[len(w.pairs)-count:]
+}
+
+// hold sets up calls evenly within 30 s, and leaves them in progress.
+func (w *bounded) hold(count int) {
+	w.held = w.connect(count)
+	for _, p := range w.held {
+		if err := p.call(w.t.Context()); err != nil {
+			w.t.Fatal(err)
+		}
+		time.Sleep(30 * time.Second / time.Duration(count))
+	}
+}
+
+func (p *callPair) call(ctx context.Context) (err error) {
+	ctx, cancel := context.WithTimeout(ctx, 20*time.Second)
+	defer cancel()
+	sending, cancel := context.WithTimeout(ctx, 900*time.Millisecond) // the SDK would repeat a refused send after that
+	defer cancel()
+	if p.outgoing, err = p.caller.Call(sending, p.callee.User(), client.CallOptions{}); err != nil {
+		return err
+	}
+	answer, err := p.outgoing.Answered(ctx)
+	if err != nil || !answer.Accepted() {
+		p.outgoing.HangUp("")
+		return errors.Join(err, fmt.Errorf("the answer is %+v", answer))
+	}
+	return nil
+}
+
+// expectHeld fails if a held call has ended, or if a device sees the other side as away.
+func (w *bounded) expectHeld() {
+	w.t.Helper()
+	ended, away := 0, 0
+	for _, p := range w.held {
+		for _, side := range []*client.Call{p.outgoing, p.incoming.Load()} {
+			if side.State() == client.CallEnded {
+				ended++
+			} else if side.PeerState() != client.PeerConnected {
+				away++
+			}
+		}
+	}
+	if ended+away > 0 {
+		w.t.Errorf("of %d devices in a call, %d have lost it, and %d see the other side as away", 2*len(w.held), ended, away)
+	}
+}
+
+// attempts is what has become of new calls.
+type attempts struct {
+	answered, refused, failed int
+	longestAnswer             time.Duration
+}
+
+// attempt lets each pair make one call, evenly within a time, and hang up.
+func (w *bounded) attempt(pairs []*callPair, within time.Duration) (all attempts) {
+	var mu sync.Mutex
+	var running sync.WaitGroup
+	for _, p := range pairs {
+		running.Go(func() {
+			began := time.Now()
+			err := p.call(w.t.Context())
+			mu.Lock()
+			defer mu.Unlock()
+			switch {
+			case err == nil:
+				p.outgoing.HangUp("")
+				all.answered++
+				all.longestAnswer = max(all.longestAnswer, time.Since(began))
+			case errors.Is(err, invitation.Unavailable):
+				all.refused++
+			default:
+				all.failed++
+			}
+		})
+		time.Sleep(within / time.Duration(len(pairs)))
+	}
+	running.Wait()
+	return all
+}
+
+// expectPrompt fails unless new calls are answered within a time.
+func (w *bounded) expectPrompt(when string, pairs []*callPair, most time.Duration) {
+	w.t.Helper()
+	got := w.attempt(pairs, 10*time.Second)
+	w.t.Logf("%s: %+v", when, got)
+	if got.answered != len(pairs) || got.longestAnswer > most {
+		w.t.Errorf("%s, want %d calls that are answered within %v", when, len(pairs), most)
+	}
+}

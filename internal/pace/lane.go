@@ -1,0 +1,135 @@
+package pace
+
+import (
+	"slices"
+	"sync/atomic"
+	"time"
+
+	"github.com/ringfleet/ringfleet/internal/ratelimit"
+	"github.com/ringfleet/ringfleet/invitation"
+	"github.com/ringfleet/ringfleet/invitation/facts"
+)
+
+const (
+	// markEvery is the number of messages after which a mark follows.
+	markEvery = 128
+	// maxOpenMarks bounds the marks of a lane that have no echo. A further mark repeats the last number.
+	maxOpenMarks = 4096
+	// lateAfter is the time in queues at which a member is behind. It is shorter than the first wait for an answer.
+	lateAfter = 200 * time.Millisecond
+	// silentTicks is how long a member may send no echo at all. Ticks are counted instead of time, so that a pause of this
+	// node does not count against the member.
+	silentTicks = int(5 * time.Second / tickEvery)
+	// maxDistance is the longest round trip that is put down to the network instead of queues.
+	maxDistance = 500 * time.Millisecond
+	// distanceKept is the least time for which the shortest round trip is remembered. After that the route may be longer.
+	distanceKept = time.Minute
+)
+
+// lane is the path from this node to a member and back. Pacer.mu guards all fields except member and messages.
+type lane struct {
+	member   facts.Member
+	messages atomic.Uint64 // sent so far
+
+	open       []position // of the marks without an echo, the oldest first
+	marked     position   // of the last mark
+	echoed     position   // of the last mark that has an echo. Invariant: no count is above the count in marked
+	distance   distance
+	quietTicks int // with open marks since the last echo
+
+	late bool // the last echo has waited in queues for more than lateAfter
+	// lateFrom and lateUntil span the latest series of late echoes, from the first mark to the last echo.
+	lateFrom, lateUntil Time
+	repeats             ratelimit.Bucket
+
+	turns   uint64 // given to homes so far
+	window  uint64 // how many turns may follow the last echoed mark
+	waiting [classes]queue
+	next    Class // gets the next turn
+
+	// awaitedFrom is the number of the first mark whose echo can say that the member's homes have registered here. It is 0
+	// if this node does not wait for them.
+	awaitedFrom uint64
+	wanted      []invitation.User // for the next mark
+}
+
+// position is the state of a lane when a mark was made.
+type position struct {
+	number, messages, turns uint64
+	at                      Time
+}
+
+func newLane(m facts.Member) *lane { return &lane{member: m, window: minWindow} }
+
+// openMark notes a new mark, and returns its number.
+func (l *lane) openMark(now Time) uint64 {
+	if len(l.open) == maxOpenMarks {
+		l.marked.at = now
+		return l.marked.number
+	}
+	l.marked = position{number: l.marked.number + 1, messages: l.messages.Load(), turns: l.turns, at: now}
+	l.open = append(l.open, l.marked)
+	return l.marked.number
+}
+
+// closeMark handles the echo of a mark. The marks before it were lost or overtaken.
+func (l *lane) closeMark(now Time, number uint64) {
+	i := slices.IndexFunc(l.open, func(p position) bool { return p.number == number })
+	if i < 0 {
+		return
+	}
+	turns := l.open[i].turns - l.echoed.turns
+	l.echoed = l.open[i]
+	l.open = slices.Delete(l.open, 0, i+1)
+	l.quietTicks = 0
+
+	roundTrip := now.Sub(l.echoed.at)
+	l.distance.observe(now, roundTrip)
+	queued := roundTrip - l.distance.shortest()
+	l.adaptWindow(turns, queued)
+	l.late = queued > lateAfter
+	if !l.late {
+		return
+	}
+	if l.echoed.at > l.lateUntil {
+		l.lateFrom = l.echoed.at
+	}
+	l.lateUntil = now
+}
+
+// repeatMarkAt returns when to send another mark if the last mark has no echo.
+func (l *lane) repeatMarkAt() Time { return l.marked.at.Add(l.distance.shortest() + lateAfter) }
+
+// silent reports whether the member or its link seems dead. A member that is only behind keeps sending echoes.
+func (l *lane) silent() bool { return l.quietTicks >= silentTicks }
+
+// backlog returns how many messages the member may not have handled yet.
+func (l *lane) backlog() uint64 { return l.messages.Load() - l.echoed.messages }
+
+// queued returns for how long the oldest open mark has been in queues. It is 0 while the backlog is small, because
+// holding back a few messages would relieve nobody.
+func (l *lane) queued(now Time) time.Duration {
+	if len(l.open) == 0 || l.backlog() < markEvery {
+		return 0
+	}
+	return max(now.Sub(l.open[0].at)-l.distance.shortest(), 0)
+}
+
+// distance is the shortest recent round trip of a lane.
+type distance struct {
+	since             Time // when the current period began; 0: nothing was measured
+	current, previous time.Duration
+}
+
+func (d *distance) observe(now Time, roundTrip time.Duration) {
+	switch {
+	case d.since == 0:
+		*d = distance{since: now, current: roundTrip, previous: roundTrip}
+	case now >= d.since.Add(distanceKept):
+		*d = distance{since: now, current: roundTrip, previous: d.current}
+	default:
+		d.current = min(d.current, roundTrip)
+	}
+}
+
+func (d *distance) shortest() time.Duration { return min(d.current, d.previous, maxDistance) }

@@ -1,0 +1,123 @@
+package pace
+
+import (
+	"slices"
+	"time"
+
+	"github.com/ringfleet/ringfleet/internal/ratelimit"
+	"github.com/ringfleet/ringfleet/invitation/facts"
+)
+
+// repeatBudget limits the repeats to a member that is behind. Most unanswered messages then only wait in a queue.
+var repeatBudget = ratelimit.Limit{PerSecond: 10, Burst: 50}
+
+// maxUpkeepWait is how long upkeep may wait before new calls count as late. A home renews "busy" 30 s before that state
+// expires in the directory.
+const maxUpkeepWait = 10 * time.Second
+
+// Repeats counts the unanswered messages whose timer has expired.
+type Repeats struct{ Sent, Held uint64 }
+
+// MayRepeat implements home.Pace.
+func (p *Pacer) MayRepeat(to, via facts.Member) bool {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	allowed := p.takeRepeat(to)
+	if allowed && via != to {
+		allowed = p.takeRepeat(via)
+	}
+	if allowed {
+		p.repeats.Sent++
+	} else {
+		p.repeats.Held++
+	}
+	return allowed
+}
+
+// takeRepeat reports whether a member may get a repeat, and charges its budget if it is behind.
+func (p *Pacer) takeRepeat(m facts.Member) bool {
+	l, now := p.find(m), p.config.Now()
+	if l == nil || l.queued(now) <= lateAfter {
+		return true
+	}
+	return l.repeats.Take(time.Duration(now), 1, repeatBudget) == 0
+}
+
+// Behind implements home.Pace. It sends a mark if there is no recent one, so that a later call can know more.
+func (p *Pacer) Behind(m facts.Member) (from, until Time) {
+	l := p.find(m)
+	if l == nil {
+		l = p.self
+	}
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if len(l.open) == 0 && p.config.Now() >= l.repeatMarkAt() {
+		p.mark(l)
+	}
+	return l.lateFrom, l.lateUntil
+}
+
+// Delay returns how late the messages of a new call would be. owner has the callee in its part of the directory, and may
+// be zero. The nodes of the callee's devices are unknown, so the delay that half of the other members have stands for
+// them. One slow member of a large cluster therefore does not stop the calls between the others.
+func (p *Pacer) Delay(owner facts.Member) time.Duration {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	now := p.config.Now()
+	delay := p.self.upkeepOverdue(now) // the gateway measures this node's own queues
+	others := p.lanes[1:]
+	var delays []time.Duration
+	for _, l := range others {
+		d := l.delay(now)
+		if l.member == owner {
+			delay = max(delay, d)
+		}
+		if d > 0 {
+			delays = append(delays, d)
+		}
+	}
+	if half := (len(others) + 1) / 2; half > 0 && len(delays) >= half {
+		slices.Sort(delays)
+		delay = max(delay, delays[len(delays)-half])
+	}
+	return delay
+}
+
+// delay returns how far the member is behind. Only a late echo shows that. A member that has suddenly stopped answering
+// is about to be replaced, and new calls should wait for that instead of being refused.
+func (l *lane) delay(now Time) time.Duration {
+	if !l.late || l.silent() {
+		return l.upkeepOverdue(now)
+	}
+	return max(l.queued(now), l.upkeepOverdue(now))
+}
+
+func (l *lane) upkeepOverdue(now Time) time.Duration {
+	return max(l.waiting[upkeep].wait(now)-maxUpkeepWait, 0)
+}
+
+// Stats describes a [Pacer].
+type Stats struct {
+	Repeats Repeats
+	// Delay is for how long the messages to the slowest member have been waiting in queues.
+	Delay time.Duration
+	// Waiting is the number of users whose homes wait for a turn, and LongestWait is how long the first has waited.
+	Waiting     int
+	LongestWait time.Duration
+}
+
+// Stats returns the current figures. O(members).
+func (p *Pacer) Stats() Stats {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	now := p.config.Now()
+	s := Stats{Repeats: p.repeats}
+	for _, l := range p.lanes {
+		s.Delay = max(s.Delay, l.queued(now))
+		for i := range l.waiting {
+			s.Waiting += l.waiting[i].len()
+			s.LongestWait = max(s.LongestWait, l.waiting[i].wait(now))
+		}
+	}
+	return s
+}

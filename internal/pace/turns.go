@@ -1,0 +1,128 @@
+package pace
+
+import (
+	"time"
+
+	"github.com/ringfleet/ringfleet/invitation"
+	"github.com/ringfleet/ringfleet/invitation/facts"
+)
+
+// Work for which no person waits needs a turn from the lane that its messages take. A lane has a window of turns, which
+// its echoes reopen. The window grows while the queues are short and shrinks when they are long, as in LEDBAT (RFC
+// 6817). So this work uses the spare capacity, and adds little delay to calls.
+
+const (
+	// targetDelay is the time that a round trip may spend in queues before the window shrinks.
+	targetDelay = 50 * time.Millisecond
+	minWindow   = 32
+	maxWindow   = 8192
+	// messagesPerTurn gives the turns their share of a lane that other work fills. The window is at least the backlog
+	// divided by this number.
+	messagesPerTurn = 4
+)
+
+// Class is the reason for which a home waits for a turn. The classes of a lane get turns in rotation.
+type Class uint8
+
+// The classes.
+const (
+	Registration Class = iota // the lane's member has become the owner of the home's user, or may have lost the location
+	News                      // the home's calls must look at a new view
+	upkeep                    // the home's timer has expired for a renewal or a routine question
+	classes
+)
+
+// TakeTurn reports whether a home may do its upkeep now. Otherwise the pacer wakes it later. The upkeep sends messages
+// to the owner of the home's user and to peer, which may be zero.
+func (p *Pacer) TakeTurn(d facts.Device, owner, peer facts.Member) bool {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	l := p.laneFor(owner)
+	other := l
+	if peer != (facts.Member{}) {
+		other = p.laneFor(peer)
+	}
+	if other.demand()*l.window > l.demand()*other.window {
+		l = other // the home waits in the lane that is fuller for its window
+	}
+	granted := l.hasRoom()
+	if granted {
+		l.turns++
+	} else {
+		l.waiting[upkeep].push(p.config.Now(), d)
+	}
+	p.markTurns(l)
+	return granted
+}
+
+// Schedule wakes a home when it gets a turn. owner is the owner of the home's user.
+func (p *Pacer) Schedule(d facts.Device, owner facts.Member, class Class) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	l := p.find(owner)
+	if l == nil || class != Registration {
+		l, class = p.laneFor(owner), News
+	}
+	l.waiting[class].push(p.config.Now(), d)
+	p.giveTurns(l)
+}
+
+// laneFor returns the lane that paces the work for a node.
+func (p *Pacer) laneFor(m facts.Member) *lane {
+	if l := p.find(m); l != nil && !l.silent() {
+		return l
+	}
+	return p.self
+}
+
+// giveTurns wakes as many waiting homes as the window allows.
+func (p *Pacer) giveTurns(l *lane) {
+	for l.hasRoom() && l.waitingUsers() > 0 {
+		q := &l.waiting[l.next]
+		l.next = (l.next + 1) % classes
+		if !q.empty() {
+			user, devices := q.pop()
+			p.wake(l, user, devices)
+		}
+	}
+	p.markTurns(l)
+}
+
+func (p *Pacer) wake(l *lane, user invitation.User, devices []invitation.Device) {
+	for _, name := range devices {
+		l.turns++
+		p.config.Wake(facts.Device{User: user, Name: name})
+	}
+}
+
+// markTurns sends a mark after each half of the window, so that an echo reopens the window.
+func (p *Pacer) markTurns(l *lane) {
+	if l.turns-l.marked.turns >= l.window/2 && len(l.open) < maxOpenMarks {
+		p.mark(l)
+	}
+}
+
+func (l *lane) hasRoom() bool { return l.turns-l.echoed.turns < l.window }
+
+func (l *lane) waitingUsers() (count int) {
+	for i := range l.waiting {
+		count += l.waiting[i].len()
+	}
+	return count
+}
+
+// demand returns the number of turns that are under way or waited for.
+func (l *lane) demand() uint64 { return l.turns - l.echoed.turns + uint64(l.waitingUsers()) }
+
+// adaptWindow handles an echo that covers a number of turns and has spent a time in queues. The window changes by at
+// most a quarter in each round trip. An unused window shrinks, because it says nothing about the capacity.
+func (l *lane) adaptWindow(turns uint64, queued time.Duration) {
+	step := (min(turns, l.window) + 3) / 4
+	if queued <= targetDelay && l.waitingUsers() > 0 {
+		l.window += step
+	} else {
+		l.window -= step
+	}
+	l.window = max(l.window, minWindow, l.backlog()/messagesPerTurn)
+	l.window = min(l.window, maxWindow)
+}
