@@ -21,7 +21,7 @@ func TestCallsOutlastNodesThatCannotKeepUp(t *testing.T) {
 		if got := w.attempt(others, time.Second); got.refused != len(others) {
 			t.Errorf("new calls during the overload: %+v", got)
 		}
-		for _, metric := range []string{`ringfleet_message_repeats_total{result="sent"}`, "ringfleet_gateway_sends_shed_total"} {
+		for _, metric := range []string{`ringfleet_message_repeats_total{result="held"}`, "ringfleet_gateway_sends_shed_total"} {
 			if metricOf(t, w.a, metric) == 0 {
 				t.Errorf("%s is 0", metric)
 			}

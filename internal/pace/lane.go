@@ -5,7 +5,6 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/ringfleet/ringfleet/internal/ratelimit"
 	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/invitation/facts"
 )
@@ -17,6 +16,8 @@ const (
 	maxOpenMarks = 4096
 	// lateAfter is the time in queues at which a member is behind. It is shorter than the first wait for an answer.
 	lateAfter = 200 * time.Millisecond
+	// maxMarkWait is the longest time between two marks while an echo is missing.
+	maxMarkWait = time.Second
 	// silentTicks is how long a member may send no echo at all. Ticks are counted instead of time, so that a pause of this
 	// node does not count against the member.
 	silentTicks = int(5 * time.Second / tickEvery)
@@ -40,10 +41,11 @@ type lane struct {
 	late bool // the last echo has waited in queues for more than lateAfter
 	// lateFrom and lateUntil span the latest series of late echoes, from the first mark to the last echo.
 	lateFrom, lateUntil Time
-	repeats             ratelimit.Bucket
+	repeatCredit        uint64 // in messages; see messagesPerRepeat
 
 	turns   uint64 // given to homes so far
 	window  uint64 // how many turns may follow the last echoed mark
+	share   uint64 // replaces a smaller window; see messagesPerTurn
 	waiting [classes]queue
 	next    Class // gets the next turn
 
@@ -59,7 +61,9 @@ type position struct {
 	at                      Time
 }
 
-func newLane(m facts.Member) *lane { return &lane{member: m, window: minWindow} }
+func newLane(m facts.Member) *lane {
+	return &lane{member: m, window: minWindow, repeatCredit: maxRepeatCredit}
+}
 
 // openMark notes a new mark, and returns its number.
 func (l *lane) openMark(now Time) uint64 {
@@ -79,6 +83,8 @@ func (l *lane) closeMark(now Time, number uint64) {
 		return
 	}
 	turns := l.open[i].turns - l.echoed.turns
+	handled := l.open[i].messages - l.echoed.messages
+	l.repeatCredit = min(l.repeatCredit+handled, maxRepeatCredit)
 	l.echoed = l.open[i]
 	l.open = slices.Delete(l.open, 0, i+1)
 	l.quietTicks = 0
@@ -97,8 +103,15 @@ func (l *lane) closeMark(now Time, number uint64) {
 	l.lateUntil = now
 }
 
-// repeatMarkAt returns when to send another mark if the last mark has no echo.
-func (l *lane) repeatMarkAt() Time { return l.marked.at.Add(l.distance.shortest() + lateAfter) }
+// repeatMarkAt returns when to send another mark if the last mark has no echo. Marks are work, too, so a member that
+// is far behind gets fewer.
+func (l *lane) repeatMarkAt() Time {
+	wait := lateAfter
+	if len(l.open) > 0 {
+		wait = max(wait, l.marked.at.Sub(l.open[0].at)/4)
+	}
+	return l.marked.at.Add(l.distance.shortest() + min(wait, maxMarkWait))
+}
 
 // silent reports whether the member or its link seems dead. A member that is only behind keeps sending echoes.
 func (l *lane) silent() bool { return l.quietTicks >= silentTicks }

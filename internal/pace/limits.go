@@ -4,12 +4,16 @@ import (
 	"slices"
 	"time"
 
-	"github.com/ringfleet/ringfleet/internal/ratelimit"
 	"github.com/ringfleet/ringfleet/invitation/facts"
 )
 
-// repeatBudget limits the repeats to a member that is behind. Most unanswered messages then only wait in a queue.
-var repeatBudget = ratelimit.Limit{PerSecond: 10, Burst: 50}
+// While a member is behind, most unanswered messages only wait in a queue. The member then gets one repeat for a number
+// of messages that it has handled, so repeats take a fixed share of any capacity.
+const (
+	messagesPerRepeat = 20
+	repeatBurst       = 50
+	maxRepeatCredit   = repeatBurst * messagesPerRepeat
+)
 
 // maxUpkeepWait is how long upkeep may wait before new calls count as late. A home renews "busy" 30 s before that state
 // expires in the directory.
@@ -40,7 +44,11 @@ func (p *Pacer) takeRepeat(m facts.Member) bool {
 	if l == nil || l.queued(now) <= lateAfter {
 		return true
 	}
-	return l.repeats.Take(time.Duration(now), 1, repeatBudget) == 0
+	if l.repeatCredit < messagesPerRepeat {
+		return false
+	}
+	l.repeatCredit -= messagesPerRepeat
+	return true
 }
 
 // Behind implements home.Pace. It sends a mark if there is no recent one, so that a later call can know more.

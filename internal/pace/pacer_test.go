@@ -135,7 +135,7 @@ func TestOneSlowMemberHoldsBackOnlyItsOwnWork(t *testing.T) {
 	n, slow, healthy := w.nodes[0], w.nodes[1], w.nodes[2]
 	slow.delay = time.Second
 	w.send(1, 2*time.Second)
-	if toSlow, toHealthy := n.repeat(1000, slow), n.repeat(1000, healthy); toSlow != repeatBudget.Burst || toHealthy != 1000 {
+	if toSlow, toHealthy := n.repeat(1000, slow), n.repeat(1000, healthy); toSlow != repeatBurst || toHealthy != 1000 {
 		t.Errorf("%d and %d repeats were allowed", toSlow, toHealthy)
 	}
 	if got := n.Stats().Repeats; got != (Repeats{Sent: 1050, Held: 950}) {
@@ -212,7 +212,7 @@ func TestTurnsHaveAShareOfAFullLane(t *testing.T) {
 	w.send(1, 2*time.Second)
 	n.schedule(100_000, slow, Registration)
 	w.send(1, 10*time.Second)
-	if woken := len(n.woken); woken < 4_000 || woken > 6_000 {
+	if woken := len(n.woken); woken < 2_000 || woken > 3_000 {
 		t.Errorf("%d turns beside 20,000 messages", woken)
 	}
 }

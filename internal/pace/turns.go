@@ -17,8 +17,8 @@ const (
 	minWindow   = 32
 	maxWindow   = 8192
 	// messagesPerTurn gives the turns their share of a lane that other work fills. The window is at least the backlog
-	// divided by this number.
-	messagesPerTurn = 4
+	// divided by this number. A turn causes up to four messages, so the share cannot make the backlog grow.
+	messagesPerTurn = 8
 )
 
 // Class is the reason for which a home waits for a turn. The classes of a lane get turns in rotation.
@@ -42,7 +42,7 @@ func (p *Pacer) TakeTurn(d facts.Device, owner, peer facts.Member) bool {
 	if peer != (facts.Member{}) {
 		other = p.laneFor(peer)
 	}
-	if other.demand()*l.window > l.demand()*other.window {
+	if other.demand()*l.limit() > l.demand()*other.limit() {
 		l = other // the home waits in the lane that is fuller for its window
 	}
 	granted := l.hasRoom()
@@ -97,12 +97,14 @@ func (p *Pacer) wake(l *lane, user invitation.User, devices []invitation.Device)
 
 // markTurns sends a mark after each half of the window, so that an echo reopens the window.
 func (p *Pacer) markTurns(l *lane) {
-	if l.turns-l.marked.turns >= l.window/2 && len(l.open) < maxOpenMarks {
+	if l.turns-l.marked.turns >= l.limit()/2 && len(l.open) < maxOpenMarks {
 		p.mark(l)
 	}
 }
 
-func (l *lane) hasRoom() bool { return l.turns-l.echoed.turns < l.window }
+func (l *lane) hasRoom() bool { return l.turns-l.echoed.turns < l.limit() }
+
+func (l *lane) limit() uint64 { return max(l.window, l.share) }
 
 func (l *lane) waitingUsers() (count int) {
 	for i := range l.waiting {
@@ -114,15 +116,18 @@ func (l *lane) waitingUsers() (count int) {
 // demand returns the number of turns that are under way or waited for.
 func (l *lane) demand() uint64 { return l.turns - l.echoed.turns + uint64(l.waitingUsers()) }
 
-// adaptWindow handles an echo that covers a number of turns and has spent a time in queues. The window changes by at
-// most a quarter in each round trip. An unused window shrinks, because it says nothing about the capacity.
+// adaptWindow handles an echo that covers a number of turns and has spent a time in queues. A window that is in use
+// changes by a quarter in each round trip. An unused window shrinks, because the capacity may have changed.
 func (l *lane) adaptWindow(turns uint64, queued time.Duration) {
 	step := (min(turns, l.window) + 3) / 4
-	if queued <= targetDelay && l.waitingUsers() > 0 {
-		l.window += step
-	} else {
+	switch {
+	case l.waitingUsers() == 0:
+		l.window -= l.window / 4
+	case queued > targetDelay:
 		l.window -= step
+	default:
+		l.window += step
 	}
-	l.window = max(l.window, minWindow, l.backlog()/messagesPerTurn)
-	l.window = min(l.window, maxWindow)
+	l.window = min(max(l.window, minWindow), maxWindow)
+	l.share = min(l.backlog()/messagesPerTurn, maxWindow)
 }
