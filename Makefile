@@ -219,6 +219,7 @@ explore-smoke: ## Visit every state of small simulated clusters (a minute); EXPL
 sim: ## Simulate 100,000 random clusters (minutes); SIMFLAGS='-homes.from N -homes.trace' traces one
 	go test ./internal/verify/sim -run 'TestWorlds|TestEverywhere|TestSleep$$|TestCalls$$|TestLongCalls|TestGroupCalls' -v -timeout 24h -homes.worlds 100000 -homes.sleeps 20000 -homes.calls 5000 -homes.long 20000 -homes.groups 10000 -homes.mishaps 2 $(SIMFLAGS)
 	go test ./internal/verify/sim -run TestCallMutants -timeout 1h -homes.edits
+	go test ./internal/verify/sim -run 'TestCapacity$$' -v -timeout 1h -homes.crowds 200 $(SIMFLAGS)
 
 # The test binary runs without `go test`, so that its tally is the last output.
 .PHONY: stories

@@ -26,6 +26,8 @@
 //
 //	go test ./internal/verify/sim -run TestLongCalls -v -homes.from 17 -homes.trace
 //
+// TestCapacity has hundreds of calls on nodes that handle a bounded number of messages a second (capacity.go).
+//
 // [Explore] visits every state of a [Small] world, with the same nodes, phones and checks, and chooses itself what
 // arrives next. It must copy and compare the messages in flight between nodes, so each message is a data value (see the
 // type arrival) and not a function.

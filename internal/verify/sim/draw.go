@@ -28,6 +28,7 @@ type Mutant struct {
 	OneByOne     bool // phones send the invitations of a group as separate ones
 
 	Talk TalkMutant
+	Pace PaceMutant
 }
 
 // Result is the result of a world.

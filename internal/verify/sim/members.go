@@ -154,6 +154,9 @@ func (n *node) setView(v home.View) {
 		n.world.mutant.View(&v)
 	}
 	n.View = &v
+	if n.paced() {
+		n.processor.pacer.SetMembers(v.Members, v.Placement)
+	}
 }
 
 // checkMembersSoon makes all nodes update their views, each after a random delay.

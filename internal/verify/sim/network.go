@@ -28,15 +28,32 @@ func (n *node) SendToNode(m *facts.Message) {
 	})
 }
 
-// carry delays, loses or duplicates a message of this node. The function `arrives` creates the event that delivers the
-// message to the receiving node.
+// carry sends a message of this node. The function `arrives` creates the event that delivers the message to the
+// receiving node. If that node has a bounded capacity, the message waits in its queue.
 func (n *node) carry(from, to facts.Address, arrives func(*node) arrival) {
+	if n.processor == nil {
+		n.transmit(from, to, arrives)
+		return
+	}
+	if n.paced() {
+		n.processor.pacer.Sent(to.Node)
+	}
+	n.transmit(from, to, func(there *node) arrival { return there.processor.queued(arrives(there)) })
+}
+
+// transmit delays, loses or duplicates a message. Between nodes with a bounded capacity, messages stay in order and are
+// not duplicated, because a mark must follow the messages that it measures.
+func (n *node) transmit(from, to facts.Address, arrives func(*node) arrival) {
 	w := n.world
 	i := slices.IndexFunc(w.nodes, func(o *node) bool { return o.View.Self == to.Node && o.up })
 	if i < 0 {
 		return
 	}
 	other := w.nodes[i]
+	if other == n && n.processor != nil {
+		arrives(n).arrive(w)
+		return
+	}
 	if other == n {
 		w.inOrder(from.Device, to.Device, n.delay(), arrives(n))
 		return
@@ -49,6 +66,10 @@ func (n *node) carry(from, to facts.Address, arrives func(*node) arrival) {
 		return
 	}
 	a := arrives(other)
+	if n.processor != nil {
+		w.inOrder(n, other, w.delay(), a)
+		return
+	}
 	w.later(w.delay(), a)
 	if w.Float64() < w.loss/2 {
 		w.later(w.delay(), a)

@@ -32,6 +32,7 @@ type node struct {
 	cutFrom    map[string]bool
 	unlinkedAt map[facts.Member]Time // when it found the link with a member silent
 	outcomes   []*storedOutcome
+	processor  *processor // nil: its capacity has no bound
 }
 
 var config = session.Config{}.WithDefaults()
@@ -47,6 +48,9 @@ func (w *World) start(name string, start uint64) *node {
 		n.clock, n.wallClock = w.ms(0, 3600_000), w.ms(0, int(maxClockError/time.Millisecond))
 	}
 	self := facts.NewMember(name, start)
+	if w.capacity > 0 {
+		n.boundCapacity(self)
+	}
 	n.setView(home.View{Self: self, Members: facts.Members{self}, Owner: func(invitation.User) facts.Member {
 		return self
 	}})
@@ -119,7 +123,17 @@ func (n *node) delay() time.Duration {
 	return time.Duration(n.world.IntN(1_000_000))
 }
 
-func (n *node) AfterHome(h *host.Home) { setTimer(n, h, (*node).AtHome) }
+func (n *node) AfterHome(h *host.Home) { setTimer(n, h, (*node).tickHome) }
+
+// tickHome handles the timer of a home.
+func (n *node) tickHome(h *host.Home, update func(*home.Step)) {
+	urgent, postponed := n.postponeUpkeep(h)
+	if postponed {
+		setTimerAt(n, h, urgent, (*node).tickHome)
+		return
+	}
+	n.AtHome(h, update)
+}
 
 func (n *node) AfterInvitation(v *host.Invitation) {
 	n.world.backEnd.observe(n, v.Machine)
@@ -150,7 +164,13 @@ func setTimer[M host.Machine, K comparable](
 	if a.Dropped || n.world.explorer != nil { // the explorer checks all deadlines itself
 		return
 	}
-	at := a.Deadline()
+	setTimerAt(n, a, a.Deadline(), give)
+}
+
+// setTimerAt sets the machine's timer, unless it is set for an earlier time. If `at` is 0, it does nothing.
+func setTimerAt[M host.Machine, K comparable](
+	n *node, a *host.Actor[M, K], at Time, give func(*node, *host.Actor[M, K], func(*home.Step)),
+) {
 	if at == 0 || a.Timer != 0 && a.Timer <= at && a.Timer > n.Now() {
 		return
 	}

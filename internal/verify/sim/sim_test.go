@@ -23,6 +23,7 @@ var (
 	callWorlds  = flag.Uint64("homes.calls", 200, "how many worlds with short calls that go on after the accept")
 	longWorlds  = flag.Uint64("homes.long", 400, "how many worlds with one long call")
 	groupWorlds = flag.Uint64("homes.groups", 150, "how many worlds with a group call")
+	crowdWorlds = flag.Uint64("homes.crowds", 3, "how many worlds with many calls and too little capacity")
 	from        = flag.Uint64("homes.from", 0, "the first seed")
 	trace       = flag.Bool("homes.trace", false, "print what happens in the first one, and run no other")
 )

@@ -39,6 +39,7 @@ type World struct {
 
 	single       bool    // a user may be logged in on one device only
 	loss         float64 // rate at which messages between nodes are lost
+	capacity     float64 // messages a second of a node that starts; 0: no bound
 	envelopes    envelopeFaults
 	relays       relays
 	allowed      map[Allowance]bool // the allowances that the judge has used

@@ -87,6 +87,7 @@ type Node struct {
 	Senders   *home.Senders // nil: the limits per user are not checked
 	View      *home.View    // call Update after replacing it
 	Directory *directory.Table
+	Pace      home.Pace // nil: no node is ever behind
 
 	// Set both of these if devices use calls.
 	CallEnv     CallEnvironment
@@ -308,7 +309,7 @@ func (n *Node) AtInvitation(v *Invitation, input func(*home.Step)) {
 // step runs one input and carries out its effects in order.
 func (n *Node) step(input func(*home.Step)) {
 	s := &n.scratch // the environment queues all messages, so steps are never nested
-	*s = home.Step{Now: n.Env.Now(), View: n.View, Out: s.Out[:0]}
+	*s = home.Step{Now: n.Env.Now(), View: n.View, Pace: n.Pace, Out: s.Out[:0]}
 	input(s)
 	for i := range s.Out {
 		switch e := &s.Out[i]; {

@@ -1,0 +1,141 @@
+package sim
+
+import (
+	"time"
+
+	"github.com/ringfleet/ringfleet/internal/pace"
+	"github.com/ringfleet/ringfleet/internal/verify/sim/host"
+	"github.com/ringfleet/ringfleet/invitation"
+	"github.com/ringfleet/ringfleet/invitation/facts"
+)
+
+// This file bounds the messages that a node handles in a second, and connects such a node to package pace.
+
+// PaceMutant breaks a rule of docs/contributors/adr/0023-pace.md.
+type PaceMutant struct {
+	NoPacer        bool
+	NeverHolds     bool // each repeat is sent
+	NeverExcuses   bool // no node counts as behind when its homes are silent
+	NeverPostpones bool // upkeep needs no turn
+}
+
+// processor is the queue of a node with a bounded capacity. Frames of devices and timers do not wait in it.
+type processor struct {
+	node     *node
+	capacity float64     // in messages a second; it may be changed at any time
+	pacer    *pace.Pacer // nil: a mutant has removed it
+	jobs     []job       // the oldest first, which is in progress
+	messages int         // how many of the jobs are messages
+	handled  int         // messages so far
+}
+
+type job struct {
+	arrival
+	isMessage bool // other jobs take no time
+}
+
+// boundCapacity gives a new node its queue and its pacer.
+func (n *node) boundCapacity(self facts.Member) {
+	w := n.world
+	p := &processor{node: n, capacity: w.capacity}
+	n.processor = p
+	if w.mutant.Pace.NoPacer {
+		return
+	}
+	p.pacer = pace.New(pace.Config{
+		Self: self, Now: n.Now, Send: p.sendMark, Enqueue: p.enqueue, Wake: p.wake,
+		After: func(d time.Duration, f func()) { w.later(d, onNode{n, f}) },
+	})
+	n.Pace = p
+}
+
+// paced reports whether the node has a pacer.
+func (n *node) paced() bool { return n.Pace != nil }
+
+func (p *processor) enqueue(f func()) { p.push(job{arrival: script(f)}) }
+
+// queued returns an arrival that puts a message into the queue.
+func (p *processor) queued(message arrival) arrival {
+	return onNode{p.node, func() { p.push(job{arrival: message, isMessage: true}) }}
+}
+
+func (p *processor) push(j job) {
+	p.jobs = append(p.jobs, j)
+	if j.isMessage {
+		p.messages++
+	}
+	if len(p.jobs) == 1 {
+		p.startJob()
+	}
+}
+
+func (p *processor) startJob() {
+	var takes time.Duration
+	if p.jobs[0].isMessage {
+		takes = time.Duration(float64(time.Second) / p.capacity)
+	}
+	p.node.world.later(takes, onNode{p.node, p.finishJob})
+}
+
+func (p *processor) finishJob() {
+	j := p.jobs[0]
+	j.arrive(p.node.world)
+	p.jobs = p.jobs[1:]
+	if j.isMessage {
+		p.messages--
+		p.handled++
+	}
+	if len(p.jobs) > 0 {
+		p.startJob()
+	}
+}
+
+// sendMark sends a mark on the link of the other messages. The receiving pacer puts the mark into its node's queue.
+//
+// A mark takes no time there. A world has far fewer calls than a real node, but as many marks that a timer repeats.
+func (p *processor) sendMark(to facts.Member, m *pace.Mark) {
+	p.node.transmit(facts.Address{}, facts.Address{Node: to}, func(there *node) arrival {
+		return onNode{there, func() { there.processor.pacer.Receive(m) }}
+	})
+}
+
+func (p *processor) wake(d facts.Device) {
+	p.enqueue(func() {
+		if h := p.node.Home(d); h != nil {
+			p.node.AtHome(h, h.Machine.Update)
+		}
+	})
+}
+
+// MayRepeat implements home.Pace.
+func (p *processor) MayRepeat(to, via facts.Member) bool {
+	return p.node.world.mutant.Pace.NeverHolds || p.pacer.MayRepeat(to, via)
+}
+
+// Behind implements home.Pace.
+func (p *processor) Behind(m facts.Member) (from, until Time) {
+	from, until = p.pacer.Behind(m) // the mutant sends the same marks
+	if p.node.world.mutant.Pace.NeverExcuses {
+		return 0, 0
+	}
+	return from, until
+}
+
+// postponeUpkeep reports whether a home's timer is only for upkeep that has to wait for its turn.
+// It also returns the earliest of the home's other deadlines. Package actors/homes has the same rule.
+func (n *node) postponeUpkeep(h *host.Home) (urgent Time, postponed bool) {
+	if !n.paced() || n.world.mutant.Pace.NeverPostpones {
+		return 0, false
+	}
+	urgent = h.Machine.UrgentDeadline()
+	var peer facts.Member
+	if h.Calls != nil {
+		urgent = invitation.Earliest(urgent, h.Calls.UrgentDeadline())
+		peer = h.Calls.UpkeepNode(n.View)
+	}
+	if urgent != 0 && urgent <= n.Now() {
+		return 0, false
+	}
+	granted := n.processor.pacer.TakeTurn(h.Key, n.View.Owner(h.Key.User), peer)
+	return urgent, !granted
+}
