@@ -14,20 +14,31 @@ import (
 
 // This file connects the machines to package pace, which makes upkeep and repeats give way while nodes are behind.
 
-// MarkOptions let a host measure how far other nodes are behind. Both functions are required, and must not block.
+// MarkOptions let a host measure how far other nodes are behind. All functions are required, and must not block.
 type MarkOptions struct {
 	// Send passes a mark to [Host.ReceiveMark] of another node, on the path of the other messages. It may drop the mark.
 	Send func(to facts.Member, m *pace.Mark)
 	// Supported reports whether a member understands marks. [Host.SetView] calls it.
 	Supported func(facts.Member) bool
+	// Silence returns the time since a member has last shown that it reads this node's messages. ok is false if the link
+	// does not know that.
+	Silence func(facts.Member) (silence time.Duration, ok bool)
 }
 
 func (h *Host) newPacer() *pace.Pacer {
 	return pace.New(pace.Config{
-		Self: h.options.Self, Now: h.Now, Enqueue: h.system.Enqueue, After: h.after,
+		Self: h.options.Self, Now: h.Now, Enqueue: h.system.Enqueue, After: h.after, ReadAt: h.readAt,
 		Send: func(to facts.Member, m *pace.Mark) { h.options.Marks.Send(to, m) },
 		Wake: func(d facts.Device) { _ = h.homes.Tell(d, update{}) },
 	})
+}
+
+func (h *Host) readAt(m facts.Member) invitation.Time {
+	silence, ok := h.options.Marks.Silence(m)
+	if !ok {
+		return 0
+	}
+	return h.Now().Add(-silence)
 }
 
 // after calls f after a time, unless the host is closed by then.

@@ -94,8 +94,8 @@ func (h *Host) concernedHomes(all views) (atOnce, inTurn []facts.Device) {
 	return atOnce, inTurn
 }
 
-// runOwnersPass schedules the homes that must register again. It reads the key of each home, which costs about a
-// hundredth of a registration.
+// runOwnersPass schedules the homes that must register again. It reads the key of each home, but wakes no other
+// home.
 func (h *Host) runOwnersPass() {
 	for all := h.updates.owners.next(); all != nil; all = h.updates.owners.next() {
 		if all.mayChangeOwners() {

@@ -142,11 +142,15 @@ func (p *peer) membersChanged(s *Step) {
 func (p *peer) merge(s *Step, e *Envelope, end *invitation.CallEnd) {
 	in := e.Sync
 	p.mergeSeat(s, in)
+	// A Sync that has waited in a queue does not bring back a node that was lost meanwhile.
+	if e.From.Node != p.node || s.View.Members.Has(p.node) {
+		p.nodeLostAt = 0
+	}
 	p.Device, p.node = e.From.Device.Name, e.From.Node
 	p.version, p.older = in.Version, in.Older
 	p.heardAt = s.Now
 	p.askedAt, p.tries = 0, 0
-	p.awayAt, p.nodeLostAt = 0, 0
+	p.awayAt = 0
 	if in.Away {
 		p.awayAt = max(s.Now.Add(-in.AwayFor), 1)
 	}

@@ -53,6 +53,7 @@ func (n *Node) markOptions() *homes.MarkOptions {
 	return &homes.MarkOptions{
 		Send:      func(to facts.Member, m *pace.Mark) { _ = n.peers.Send(to.Name(), peerwire.KindMark, m) },
 		Supported: func(m facts.Member) bool { return n.peers.Supports(m.Name(), cluster.FeatureMarks) },
+		Silence:   func(m facts.Member) (time.Duration, bool) { return n.peers.Silence(m) },
 	}
 }
 

@@ -4,6 +4,7 @@ import (
 	"context"
 	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/ringfleet/ringfleet/client"
@@ -12,7 +13,10 @@ import (
 
 // The upkeep of 1,500 calls is about 100 messages a second for each node.
 func TestCallsOutlastNodesThatCannotKeepUp(t *testing.T) {
-	inBoundedCluster(t, func(t *testing.T, w *bounded) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		w := newBounded(t)
+		defer w.close()
 		others := w.connect(10)
 		w.hold(1_500)
 		w.capacity.Store(60)
@@ -35,7 +39,10 @@ func TestCallsOutlastNodesThatCannotKeepUp(t *testing.T) {
 }
 
 func TestNewCallsDoNotWaitForAChangeOfMembers(t *testing.T) {
-	inBoundedCluster(t, func(_ *testing.T, w *bounded) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		w := newBounded(t)
+		defer w.close()
 		others := w.connect(30)
 		w.hold(3_000)
 		w.capacity.Store(1_000)
@@ -53,7 +60,10 @@ func TestNewCallsDoNotWaitForAChangeOfMembers(t *testing.T) {
 }
 
 func TestTooManyNewCallsAreRefused(t *testing.T) {
-	inBoundedCluster(t, func(t *testing.T, w *bounded) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		w := newBounded(t)
+		defer w.close()
 		const capacity, seconds = 1_000, 10
 		w.hold(1)
 		sample := w.connect(100)
@@ -97,7 +107,10 @@ func expectPromptTextAndHangUp(t *testing.T, p *callPair) {
 
 // The registrations with the new node take more than 10 s here.
 func TestALongTakeoverCallsNobodyOfflineOrFree(t *testing.T) {
-	inBoundedCluster(t, func(t *testing.T, w *bounded) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		w := newBounded(t)
+		defer w.close()
 		w.hold(40)
 		idle := w.connect(8_000)
 		var rings atomic.Int32

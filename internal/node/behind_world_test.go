@@ -7,7 +7,6 @@ import (
 	"sync"
 	"sync/atomic"
 	"testing"
-	"testing/synctest"
 	"time"
 
 	"github.com/ringfleet/ringfleet"
@@ -54,21 +53,16 @@ type callPair struct {
 	incoming       atomic.Pointer[client.Call]
 }
 
-func inBoundedCluster(t *testing.T, test func(*testing.T, *bounded)) {
-	t.Helper()
-	t.Parallel()
-	synctest.Test(t, func(t *testing.T) {
-		w := &bounded{t: t, fleet: newFleet(t, peers.NetworkOptions{Queue: 40_000})} // the 4 MiB of a link over TCP
-		w.logins = 1_000_000
-		w.adjust = func(c *ringfleet.Config) {
-			c.Cluster.Link = boundedLink{c.Cluster.Link.(*peers.Memory), w}
-			c.Session.Policy = session.Multi
-		}
-		w.a, w.b = w.start("a"), w.start("b")
-		defer w.close()
-		time.Sleep(10 * time.Second)
-		test(t, w)
-	})
+func newBounded(t *testing.T) *bounded {
+	w := &bounded{t: t, fleet: newFleet(t, peers.NetworkOptions{Queue: 40_000})} // the 4 MiB of a link over TCP
+	w.logins = 1_000_000
+	w.adjust = func(c *ringfleet.Config) {
+		c.Cluster.Link = boundedLink{c.Cluster.Link.(*peers.Memory), w}
+		c.Session.Policy = session.Multi
+	}
+	w.a, w.b = w.start("a"), w.start("b")
+	time.Sleep(10 * time.Second)
+	return w
 }
 
 func (w *bounded) close() {

@@ -113,6 +113,7 @@ func TestNodeThatDoesNotBelong(t *testing.T) {
 			b := onSockets(t, "b", func(c *ringfleet.ClusterConfig) {
 				trust(files)(c)
 				c.Join = []string{a.GossipAddress()}
+				c.JoinTimeout = time.Hour // on a slow machine the node would serve alone before its seed has answered
 				tt.change(c)
 			})
 			until(t, "the reason", func() bool { return strings.Contains(b.Ready().Error(), tt.reason) })

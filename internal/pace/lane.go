@@ -16,10 +16,14 @@ const (
 	maxOpenMarks = 4096
 	// lateAfter is the time in queues at which a member is behind. It is shorter than the first wait for an answer.
 	lateAfter = 200 * time.Millisecond
+	// overdueAfter is how long a mark may have no echo before a member that reads counts as behind. A lost mark has been
+	// replaced by then. After maxQueued the member is stuck, and its reading no longer counts.
+	overdueAfter = time.Second
+	maxQueued    = 10 * time.Minute
 	// maxMarkWait is the longest time between two marks while an echo is missing.
 	maxMarkWait = time.Second
-	// silentTicks is how long a member may send no echo at all. Ticks are counted instead of time, so that a pause of this
-	// node does not count against the member.
+	// silentTicks is how long a member may neither echo nor read. Ticks are counted instead of time, so that a pause of
+	// this node does not count against the member.
 	silentTicks = int(5 * time.Second / tickEvery)
 	// maxDistance is the longest round trip that is put down to the network instead of queues.
 	maxDistance = 500 * time.Millisecond
@@ -36,10 +40,10 @@ type lane struct {
 	marked     position   // of the last mark
 	echoed     position   // of the last mark that has an echo. Invariant: no count is above the count in marked
 	distance   distance
-	quietTicks int // with open marks since the last echo
+	quietTicks int // with open marks since the last sign of the member
 
-	late bool // the last echo has waited in queues for more than lateAfter
-	// lateFrom and lateUntil span the latest series of late echoes, from the first mark to the last echo.
+	late bool // the last echo has waited in queues for more than lateAfter, or the next echo is overdue
+	// lateFrom and lateUntil span the latest period in which the member was known to be behind.
 	lateFrom, lateUntil Time
 	repeatCredit        uint64 // in messages; see messagesPerRepeat
 
@@ -93,14 +97,31 @@ func (l *lane) closeMark(now Time, number uint64) {
 	l.distance.observe(now, roundTrip)
 	queued := roundTrip - l.distance.shortest()
 	l.adaptWindow(turns, queued)
-	l.late = queued > lateAfter
-	if !l.late {
+	l.late = false
+	if queued > lateAfter {
+		l.noteLate(l.echoed.at, now)
+	}
+}
+
+// noteReading handles a sign that the member was reading messages at a time. If a mark was overdue then, that mark is in
+// a queue. There must be an open mark.
+func (l *lane) noteReading(at Time) {
+	sentAt := l.open[0].at
+	queued := at.Sub(sentAt) - l.distance.shortest()
+	isNew := at >= l.lateUntil.Add(tickEvery) // the time of one sign is not exactly the same at each tick
+	if !isNew || queued <= overdueAfter || queued > maxQueued {
 		return
 	}
-	if l.echoed.at > l.lateUntil {
-		l.lateFrom = l.echoed.at
+	l.quietTicks = 0
+	l.noteLate(sentAt, at)
+}
+
+func (l *lane) noteLate(from, until Time) {
+	l.late = true
+	if from > l.lateUntil {
+		l.lateFrom = from
 	}
-	l.lateUntil = now
+	l.lateUntil = until
 }
 
 // repeatMarkAt returns when to send another mark if the last mark has no echo. Marks are work, too, so a member that
@@ -113,7 +134,7 @@ func (l *lane) repeatMarkAt() Time {
 	return l.marked.at.Add(l.distance.shortest() + min(wait, maxMarkWait))
 }
 
-// silent reports whether the member or its link seems dead. A member that is only behind keeps sending echoes.
+// silent reports whether the member or its link seems dead. A member that is only behind keeps reading.
 func (l *lane) silent() bool { return l.quietTicks >= silentTicks }
 
 // backlog returns how many messages the member may not have handled yet.

@@ -91,8 +91,8 @@ func (p *Pacer) Delay(owner facts.Member) time.Duration {
 	return delay
 }
 
-// delay returns how far the member is behind. Only a late echo shows that. A member that has suddenly stopped answering
-// is about to be replaced, and new calls should wait for that instead of being refused.
+// delay returns how far the member is behind. A member that has suddenly stopped is not behind. It is about to be
+// replaced, and new calls should wait for that instead of being refused.
 func (l *lane) delay(now Time) time.Duration {
 	if !l.late || l.silent() {
 		return l.upkeepOverdue(now)

@@ -20,6 +20,9 @@ type Config struct {
 	// Send passes a mark to [Pacer.Receive] of another member, behind the messages that were sent to it before. It may
 	// lose the mark.
 	Send func(to facts.Member, m *Mark)
+	// ReadAt returns when another member has last shown that it reads this node's messages; 0: unknown. That sign must not
+	// wait in the queues of the messages.
+	ReadAt func(facts.Member) Time
 	// Enqueue calls f after the actors that are waiting now have run.
 	Enqueue func(f func())
 	// After calls f after a time.
@@ -193,9 +196,11 @@ func (p *Pacer) tick() {
 		}
 		p.startTicking()
 		if l == p.self { // its marks are never lost
+			l.noteReading(now)
 			continue
 		}
 		l.quietTicks++
+		l.noteReading(p.config.ReadAt(l.member))
 		if l.silent() {
 			p.stopWaitingFor(l)
 		}

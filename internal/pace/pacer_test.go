@@ -41,6 +41,12 @@ func newWorld(size int) *world {
 			Self: n.member, Now: func() Time { return w.now }, After: w.after,
 			Enqueue: func(f func()) { w.after(0, f) },
 			Wake:    func(d facts.Device) { n.woken = append(n.woken, d.User) },
+			ReadAt: func(m facts.Member) Time {
+				if w.nodes[m.Start()].deaf {
+					return 0
+				}
+				return w.now
+			},
 			Send: func(to facts.Member, m *Mark) {
 				if other := w.nodes[to.Start()]; !other.deaf {
 					w.after(other.delay, func() { other.Receive(m) })
@@ -190,6 +196,22 @@ func TestASilentMemberExcusesNothingAndBlocksNothing(t *testing.T) {
 	w.run(3 * time.Second)
 	if len(n.woken) != 1000 || n.TakingOver() {
 		t.Errorf("%d homes were woken; the takeover goes on: %v", len(n.woken), n.TakingOver())
+	}
+}
+
+func TestAMemberThatReadsIsBehindUntilItIsStuck(t *testing.T) {
+	w := measuredWorld(2)
+	n, slow := w.nodes[0], w.nodes[1]
+	slow.delay = time.Hour
+	began := w.now
+	n.schedule(1000, slow, News)
+	w.run(time.Minute)
+	if from, until := n.Behind(slow.member); from != began || w.now.Sub(until) > tickEvery || len(n.woken) > minWindow {
+		t.Errorf("behind for %v, and %d homes were woken", until.Sub(from), len(n.woken))
+	}
+	w.run(maxQueued)
+	if from, until := n.Behind(slow.member); until.Sub(from) > maxQueued || len(n.woken) != 1000 {
+		t.Errorf("behind for %v, and %d homes were woken", until.Sub(from), len(n.woken))
 	}
 }
 

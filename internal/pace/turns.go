@@ -13,7 +13,7 @@ import (
 
 const (
 	// targetDelay is the time that a round trip may spend in queues before the window shrinks.
-	targetDelay = 50 * time.Millisecond
+	targetDelay = 25 * time.Millisecond
 	minWindow   = 32
 	maxWindow   = 8192
 	// messagesPerTurn gives the turns their share of a lane that other work fills. The window is at least the backlog

@@ -11,6 +11,9 @@ const (
 	// windowBytes bounds the entries that a node has not acknowledged, so that a backlog does not delay calls on the
 	// link.
 	windowBytes = 512 << 10
+	// handOverEntries is a further bound for the entries that a change of members moves. They all wait at once, and calls
+	// wait on the link until the receiver has merged a window of them.
+	handOverEntries = 512
 	// entryBytes is the size of an encoded entry without its key and value.
 	entryBytes = 32
 	// firstRetry is how long a node may take to acknowledge. It doubles up to maxDoublings times while the node is
@@ -27,9 +30,11 @@ type outbox[V any] struct {
 	waiting   list.List // of *transfer[V]
 	sent      list.List // of *transfer[V], the oldest first
 	sentBytes int
-	nextBatch time.Time // the earliest time of the next batch
-	full      bool      // entries wait because the window is full
-	timeouts  int       // since the last acknowledgement
+	// handingOver counts the transfers in sent that this node has not written.
+	handingOver int
+	nextBatch   time.Time // the earliest time of the next batch
+	full        bool      // entries wait because the window is full
+	timeouts    int       // since the last acknowledgement
 }
 
 // transfer is a record on its way to one node.
@@ -49,6 +54,9 @@ func (p *transfer[V]) cancel() {
 	} else {
 		p.box.sent.Remove(p.element)
 		p.box.sentBytes -= p.size
+		if !p.written {
+			p.box.handingOver--
+		}
 	}
 	p.element, p.sentAt = nil, time.Time{}
 }
@@ -57,6 +65,9 @@ func (p *transfer[V]) markSent(size int, now time.Time) {
 	p.cancel()
 	p.element, p.size, p.sentAt = p.box.sent.PushBack(p), size, now
 	p.box.sentBytes += p.size
+	if !p.written {
+		p.box.handingOver++
+	}
 	p.record.shared = true
 }
 
@@ -231,6 +242,9 @@ func (t *Table[V]) takeBatch(box *outbox[V], now time.Time) (batch []Entry[V]) {
 	}
 	for box.waiting.Len() > 0 && box.sentBytes < windowBytes && (window == 0 || box.sent.Len() < window) {
 		p := box.waiting.Front().Value.(*transfer[V])
+		if !p.written && box.handingOver >= handOverEntries {
+			break
+		}
 		size := entryBytes + len(p.record.Key)
 		if t.config.Size != nil && !p.record.Deleted {
 			size += t.config.Size(p.record.Value)
@@ -285,21 +299,24 @@ func (t *Table[V]) Flush(ctx context.Context, awaited func(node string) bool) (l
 	t.wakeBy(time.Now())
 	t.mu.Unlock()
 	done := func(r *record[V]) bool {
+		t.mu.Lock()
+		defer t.mu.Unlock()
 		return !slices.ContainsFunc(r.pending, func(p *transfer[V]) bool { return awaited(p.box.node) })
 	}
 	ticker := time.NewTicker(flushPoll)
 	defer ticker.Stop()
 	for {
-		t.mu.Lock()
-		open = slices.DeleteFunc(open, done)
-		t.mu.Unlock()
+		// Each record is checked about once, because the link to other nodes waits for the lock.
+		for len(open) > 0 && done(open[0]) {
+			open = open[1:]
+		}
 		if len(open) == 0 {
 			return 0
 		}
 		select {
 		case <-ticker.C:
 		case <-ctx.Done():
-			return len(open)
+			return len(slices.DeleteFunc(open, done))
 		}
 	}
 }

@@ -192,8 +192,8 @@ func TestWhatIsMissed(t *testing.T) {
 	})
 }
 
-func TestRecentCalls(t *testing.T) {
-	underBothPolicies(t, map[string]func(*scene){
+func TestRecentCallsHaveTheLatestCall(t *testing.T) {
+	onAFakeClock(t, map[string]func(*scene){
 		"right after the hang-up": func(s *scene) {
 			bob := s.online("bob")
 			awaitBusy := func(want bool) {
@@ -228,6 +228,11 @@ func TestRecentCalls(t *testing.T) {
 				s.t.Errorf("got %+v", got)
 			}
 		},
+	})
+}
+
+func TestRecentCalls(t *testing.T) {
+	underBothPolicies(t, map[string]func(*scene){
 		"crossing calls": func(s *scene) {
 			s.wake(usual)
 			// Bob dials before Zoë's offer reaches him.

@@ -11,6 +11,7 @@ import (
 	"sync"
 	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/ringfleet/ringfleet"
@@ -27,7 +28,7 @@ import (
 
 var zoe = invitation.Profile{Name: "Dr. Zoë Müller", Picture: "https://example.com/zoe.png"}
 
-// world is three nodes with a history, pushes and a back end. It runs in real time, because the providers use sockets.
+// world is three nodes with a history, pushes and a back end. Pushes need real time, because providers use sockets.
 type world struct {
 	nodes  []*ringfleet.Node
 	mock   *pushmock.Mock
@@ -42,23 +43,44 @@ func underBothPolicies(t *testing.T, scenes map[string]func(*scene)) {
 	var running sync.WaitGroup
 	defer running.Wait()
 	for _, policy := range []session.Policy{session.Single, session.Multi} {
-		w := &world{mock: pushmock.Start(t), policy: policy}
-		config := ringfleet.Config{
-			Store: testdb.SQLite(t), HistoryRetention: time.Hour, API: &ringfleet.APIConfig{Rate: 10_000},
-			Session: session.Config{Policy: policy}, Push: push.Config{Apps: w.mock.Apps()},
-			Events: events.Config{
-				Links: &events.Links{Base: "https://ring.example", Key: make([]byte, 32)},
-				Sinks: []events.SinkConfig{{Name: "test", Sink: w}},
-			},
-		}
-		config.Gateway.MayInvite = func(_ context.Context, caller, _ invitation.User) (bool, error) {
-			return !strings.HasPrefix(string(caller), "mallory"), nil
-		}
-		w.nodes = testnode.StartCluster(t, link.NetworkOptions{}, config, "a", "b", "c")
+		w := newWorld(t, policy, pushmock.Start(t))
 		for name, play := range scenes {
 			running.Go(func() { t.Run(fmt.Sprint(policy, "/", name), func(t *testing.T) { play(w.newScene(t)) }) })
 		}
 	}
+}
+
+// onAFakeClock runs scenes without pushes. It is for a query that waits only a limited time for the database.
+func onAFakeClock(t *testing.T, scenes map[string]func(*scene)) {
+	t.Parallel()
+	for _, policy := range []session.Policy{session.Single, session.Multi} {
+		for name, play := range scenes {
+			t.Run(fmt.Sprint(policy, "/", name), func(t *testing.T) {
+				synctest.Test(t, func(t *testing.T) { play(newWorld(t, policy, nil).newScene(t)) })
+			})
+		}
+	}
+}
+
+// newWorld starts the nodes. If mock is nil, they send no pushes.
+func newWorld(t *testing.T, policy session.Policy, mock *pushmock.Mock) *world {
+	w := &world{mock: mock, policy: policy}
+	config := ringfleet.Config{
+		Store: testdb.SQLite(t), HistoryRetention: time.Hour, API: &ringfleet.APIConfig{Rate: 10_000},
+		Session: session.Config{Policy: policy},
+		Events: events.Config{
+			Links: &events.Links{Base: "https://ring.example", Key: make([]byte, 32)},
+			Sinks: []events.SinkConfig{{Name: "test", Sink: w}},
+		},
+	}
+	if mock != nil {
+		config.Push.Apps = mock.Apps()
+	}
+	config.Gateway.MayInvite = func(_ context.Context, caller, _ invitation.User) (bool, error) {
+		return !strings.HasPrefix(string(caller), "mallory"), nil
+	}
+	w.nodes = testnode.StartCluster(t, link.NetworkOptions{}, config, "a", "b", "c")
+	return w
 }
 
 func (w *world) Deliver(_ context.Context, batch []events.Encoded) error {
@@ -90,9 +112,12 @@ type scene struct {
 func (w *world) newScene(t *testing.T) *scene {
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	t.Cleanup(cancel)
-	s := &scene{world: w, t: t, ctx: ctx, number: w.scenes.Add(1), token: w.mock.NewRegistration(pushmock.FCM).Token}
-	s.api("PushService/PutRegistration", `{"user":%q,"device":"phone","app":%q,"token":%q}`,
-		s.user("bob"), pushmock.FCM, s.token)
+	s := &scene{world: w, t: t, ctx: ctx, number: w.scenes.Add(1)}
+	if w.mock != nil {
+		s.token = w.mock.NewRegistration(pushmock.FCM).Token
+		s.api("PushService/PutRegistration", `{"user":%q,"device":"phone","app":%q,"token":%q}`,
+			s.user("bob"), pushmock.FCM, s.token)
+	}
 	s.zoe = s.login(w.nodes[0], "zoe", zoe)
 	return s
 }

@@ -7,6 +7,7 @@ import (
 
 	"github.com/ringfleet/ringfleet/cluster"
 	"github.com/ringfleet/ringfleet/cluster/link"
+	"github.com/ringfleet/ringfleet/invitation/facts"
 )
 
 // A slow member must not be taken for dead. So a member stays while its link answers, even if the gossip finds it dead.
@@ -64,6 +65,17 @@ func (l *lateness) patience() time.Duration { return time.Duration(l.extra.Load(
 type contacts interface {
 	Contact(cluster.Member) (link.Contact, bool)
 	Connected(member string) bool
+}
+
+// Silence returns the time since a member's last pong. ok is false if the link has no pongs, or no connection to that
+// member.
+func (p *Peers) Silence(m facts.Member) (silence time.Duration, ok bool) {
+	l, ok := p.link.(contacts)
+	if !ok {
+		return 0, false
+	}
+	contact, ok := l.Contact(cluster.Member{Name: m.Name(), Boot: m.Start()})
+	return contact.Silence, ok && contact.Connected
 }
 
 // spare implements membership.Config.Spare.

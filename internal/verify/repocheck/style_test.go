@@ -3,6 +3,7 @@ package repocheck
 import (
 	"bytes"
 	"go/ast"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -37,11 +38,14 @@ func TestNoSleepBites(t *testing.T) {
 	}
 }
 
+// startsBubble matches package synctest, and the helpers that run a test in one of its bubbles.
+var startsBubble = regexp.MustCompile(`synctest\.|inBubble\(|withDispatch\(`)
+
 // sleepers returns the test files that sleep on the wall clock.
 func sleepers(files []source) []string {
 	bubbles := map[string]bool{}
 	for _, f := range files {
-		if f.test && (bytes.Contains(f.text, []byte("synctest.")) || bytes.Contains(f.text, []byte("inBubble("))) {
+		if f.test && startsBubble.Match(f.text) {
 			bubbles[f.path], bubbles[f.pkg()] = true, true
 		}
 	}

@@ -43,7 +43,7 @@ func (n *node) boundCapacity(self facts.Member) {
 		return
 	}
 	p.pacer = pace.New(pace.Config{
-		Self: self, Now: n.Now, Send: p.sendMark, Enqueue: p.enqueue, Wake: p.wake,
+		Self: self, Now: n.Now, Send: p.sendMark, Enqueue: p.enqueue, Wake: p.wake, ReadAt: p.readAt,
 		After: func(d time.Duration, f func()) { w.later(d, onNode{n, f}) },
 	})
 	n.Pace = p
@@ -97,6 +97,16 @@ func (p *processor) sendMark(to facts.Member, m *pace.Mark) {
 	p.node.transmit(facts.Address{}, facts.Address{Node: to}, func(there *node) arrival {
 		return onNode{there, func() { there.processor.pacer.Receive(m) }}
 	})
+}
+
+// readAt stands for the pongs of the link, which a running node sends however long its queue is.
+func (p *processor) readAt(m facts.Member) Time {
+	for _, other := range p.node.world.nodes {
+		if other.View.Self == m && other.up && !other.suspended && !p.node.cutFrom[m.Name()] {
+			return p.node.Now()
+		}
+	}
+	return 0
 }
 
 func (p *processor) wake(d facts.Device) {

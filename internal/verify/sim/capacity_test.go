@@ -14,9 +14,9 @@ import (
 // TestCapacity runs worlds in which nodes cannot handle the upkeep of their calls for minutes.
 func TestCapacity(t *testing.T) { testWorlds(t, runCrowd, *crowdWorlds) }
 
-// TestCapacityMutants looks for a world that passes with the pacer, and drops calls without one of the pacer's rules.
+// TestCapacityMutants looks for a world that passes with the pacer, and fails without one of the pacer's rules.
 func TestCapacityMutants(t *testing.T) {
-	const firstSeed, seeds = 2, 20 // the first seed is known to detect all mutants
+	const firstSeed, seeds = 2, 20 // the first two seeds are known to detect all mutants
 	survivors := []PaceMutant{{NoPacer: true}, {NeverHolds: true}, {NeverExcuses: true}, {NeverPostpones: true}}
 	for seed := uint64(firstSeed); seed < firstSeed+seeds && len(survivors) > 0; seed++ {
 		if r := runCrowd(seed, Mutant{}, nil); len(r.Findings) > 0 {
@@ -25,7 +25,7 @@ func TestCapacityMutants(t *testing.T) {
 		survivors = slices.DeleteFunc(survivors, func(m PaceMutant) bool {
 			failure := runCrowd(seed, Mutant{Pace: m}, nil).Failure
 			t.Logf("seed %d, %+v: %s", seed, m, failure.What)
-			return failure.Kind == callDropped
+			return failure.Kind == callDropped || failure.Kind == queueStays
 		})
 	}
 	for _, m := range survivors {
