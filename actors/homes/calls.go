@@ -210,8 +210,8 @@ func (h *Host) sendCall(e *call.Envelope) {
 }
 
 // step passes an input to the home. It then passes the input to the device's calls, if the device has calls or if msg
-// is about a call.
-func (a *homeActor) step(now invitation.Time, input func(*home.Step), msg any) {
+// is about a call. hasTurn lets the calls do their upkeep.
+func (a *homeActor) step(now invitation.Time, input func(*home.Step), msg any, hasTurn bool) {
 	defer a.trackActivity(a.activity(), a.host.view.Load())
 	options := a.host.options.Calls
 	if a.calls == nil && (options == nil || !aboutCalls(msg) && !addsMember(msg)) {
@@ -224,7 +224,7 @@ func (a *homeActor) step(now invitation.Time, input func(*home.Step), msg any) {
 			Step: step, Config: cmp.Or(a.host.rekeyed.Load(), &options.Config), Home: &a.machine,
 			PausedAt:  a.host.system.PausedAt(now),
 			WallClock: uint64(max(a.host.options.WallClock().UnixMilli(), 1)), Silence: options.Silence,
-			Ping: options.Ping, Room: options.Room, Effects: s.Effects,
+			Ping: options.Ping, Room: options.Room, Effects: s.Effects, DefersUpkeep: !hasTurn,
 		}
 		if m, ok := msg.(disconnect); ok && m.conn == a.machine.Conn() {
 			s.Silence = func(uint64) time.Duration { return m.silence }

@@ -4,7 +4,6 @@ import (
 	"context"
 	"time"
 
-	"github.com/ringfleet/ringfleet/actors/engine"
 	"github.com/ringfleet/ringfleet/cluster/directory"
 	"github.com/ringfleet/ringfleet/internal/pace"
 	"github.com/ringfleet/ringfleet/invitation"
@@ -111,23 +110,20 @@ func (h *Host) AwaitDevices(ctx context.Context, user invitation.User) {
 	}
 }
 
-// postponeUpkeep reports whether a tick is only for upkeep that has to wait for its turn. It then sets the timer for the
-// home's other deadlines.
-func (a *homeActor) postponeUpkeep(c *engine.Context, now invitation.Time) bool {
-	h, urgent := a.host, a.machine.UrgentDeadline()
-	view := h.view.Load()
+// urgentDeadline is deadline without the upkeep.
+func (a *homeActor) urgentDeadline() invitation.Time {
+	if a.calls == nil {
+		return a.machine.UrgentDeadline()
+	}
+	return invitation.Earliest(a.machine.UrgentDeadline(), a.calls.UrgentDeadline())
+}
+
+// takeUpkeepTurn reports whether the home may do its upkeep now. Otherwise it gets an update when its turn has come.
+func (a *homeActor) takeUpkeepTurn() bool {
+	view, device := a.host.view.Load(), a.machine.Session().Device
 	var peer facts.Member
 	if a.calls != nil {
-		urgent = invitation.Earliest(urgent, a.calls.UrgentDeadline())
 		peer = a.calls.UpkeepNode(view)
 	}
-	if urgent != 0 && urgent <= now {
-		return false
-	}
-	device := a.machine.Session().Device
-	granted := h.pacer.TakeTurn(device, view.Owner(device.User), peer)
-	if !granted {
-		arm(c, &a.timer, urgent, engine.Tick{})
-	}
-	return !granted
+	return a.host.pacer.TakeTurn(device, view.Owner(device.User), peer)
 }

@@ -201,9 +201,18 @@ func (a *homeActor) handle(c *engine.Context, msg any) {
 	}
 	now, m := c.Now(), &a.machine
 	input, moved := m.Update, m.Moving()
+	hasTurn := false
 	switch msg := msg.(type) {
+	case update:
+		hasTurn = true
 	case engine.Tick:
-		if postponed := a.postponeUpkeep(c, now); postponed {
+		urgent := a.urgentDeadline()
+		if urgent != 0 && urgent <= now {
+			break
+		}
+		hasTurn = a.takeUpkeepTurn()
+		if !hasTurn {
+			arm(c, &a.timer, urgent, msg)
 			return
 		}
 	case move:
@@ -234,7 +243,7 @@ func (a *homeActor) handle(c *engine.Context, msg any) {
 	case *home.ToInvitation:
 		input = func(s *home.Step) { m.Undelivered(s, msg) }
 	}
-	a.step(now, input, msg)
+	a.step(now, input, msg, hasTurn)
 	a.leaveIfCutOff(msg)
 	if moved && !m.Moving() {
 		a.host.options.MoveDone(m.Connected())

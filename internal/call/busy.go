@@ -21,13 +21,14 @@ const (
 
 // updateBusy tells the device's home whether the calls make the user busy.
 func (h *Home) updateBusy(s *Step) {
-	if !s.legChanged && !s.reached(h.renewBusyAt()) { // most inputs are texts
+	renews := s.reached(h.renewBusyAt()) && !s.DefersUpkeep
+	if !s.legChanged && !renews { // most inputs are texts
 		return
 	}
 	switch {
 	case h.counts.Busy == 0:
 		h.busyUntil = 0
-	case h.busyUntil == 0 || h.renewBusyAt() <= s.Now:
+	case h.busyUntil == 0 || renews:
 		h.busyUntil = s.Now.Add(busyTime)
 	}
 	if h.busyUntil != 0 {

@@ -26,7 +26,7 @@ func (l *leg) inform(s *Step, last bool) {
 	}
 	for i := range l.peers {
 		p := &l.peers[i]
-		asks := s.reached(l.askAt(s, p))
+		asks := s.reached(l.askAt(s, p)) && !l.defersQuestion(s, p)
 		hasNews := p.sendNow && l.concerns(s, p)
 		if asks && !hasNews && !p.replyDue {
 			asks = !p.skipsRepeat(s)

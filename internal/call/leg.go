@@ -222,10 +222,11 @@ func (l *leg) deadlines(s *Step) (urgent, upkeep Time) {
 	for i := range l.peers {
 		p := &l.peers[i]
 		consider(p.silentAt(), p.inquireAt, l.seatLeftAt(p), l.seatLostAt(s, p))
-		if at := l.askAt(s, p); at > s.Now && l.asksRoutinely(s.Now, p) {
-			upkeep = invitation.Earliest(upkeep, at)
-		} else {
+		switch at := l.askAt(s, p); {
+		case !l.asksRoutinely(s.Now, p):
 			consider(at)
+		case at > s.Now, s.DefersUpkeep:
+			upkeep = invitation.Earliest(upkeep, at)
 		}
 	}
 	if l.group != nil {

@@ -41,8 +41,11 @@ type Step struct {
 	// connection has ended. nil: every connection answers.
 	Ping func(conn uint64) Time
 	// Room returns what a member needs to join the call's room on the media server. nil: the deployment has none.
-	Room    func(name string, user invitation.User, profile invitation.Profile) *invitation.Room
-	Effects []Effect
+	Room func(name string, user invitation.User, profile invitation.Profile) *invitation.Room
+	// DefersUpkeep leaves the upkeep that is due to a later Update. A host that paces upkeep sets it for each input
+	// without a turn. [Home.Deadline] is then in the past.
+	DefersUpkeep bool
+	Effects      []Effect
 
 	legChanged bool // the input has updated or removed a leg
 }

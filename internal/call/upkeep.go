@@ -30,6 +30,10 @@ func (l *leg) asksRoutinely(now Time, p *peer) bool {
 	return p.askedAt == 0 && p.acked
 }
 
+func (l *leg) defersQuestion(s *Step, p *peer) bool {
+	return s.DefersUpkeep && l.asksRoutinely(s.Now, p)
+}
+
 // UpkeepNode returns the node that gets the routine questions of the device's first call; zero: there is none.
 func (h *Home) UpkeepNode(view *home.View) facts.Member {
 	if len(h.legs) == 0 {

@@ -96,7 +96,7 @@ func (l *lane) closeMark(now Time, number uint64) {
 	roundTrip := now.Sub(l.echoed.at)
 	l.distance.observe(now, roundTrip)
 	queued := roundTrip - l.distance.shortest()
-	l.adaptWindow(turns, queued)
+	l.adaptWindow(now, turns, queued)
 	l.late = false
 	if queued > lateAfter {
 		l.noteLate(l.echoed.at, now)

@@ -14,8 +14,10 @@ import (
 const (
 	// targetDelay is the time that a round trip may spend in queues before the window shrinks.
 	targetDelay = 25 * time.Millisecond
-	minWindow   = 32
-	maxWindow   = 8192
+	// hurryAfter is the wait of upkeep at which the target doubles, because new calls would soon be rejected.
+	hurryAfter = maxUpkeepWait / 4
+	minWindow  = 32
+	maxWindow  = 8192
 	// messagesPerTurn gives the turns their share of a lane that other work fills. The window is at least the backlog
 	// divided by this number. A turn causes up to four messages, so the share cannot make the backlog grow.
 	messagesPerTurn = 8
@@ -118,12 +120,16 @@ func (l *lane) demand() uint64 { return l.turns - l.echoed.turns + uint64(l.wait
 
 // adaptWindow handles an echo that covers a number of turns and has spent a time in queues. A window that is in use
 // changes by a quarter in each round trip. An unused window shrinks, because the capacity may have changed.
-func (l *lane) adaptWindow(turns uint64, queued time.Duration) {
+func (l *lane) adaptWindow(now Time, turns uint64, queued time.Duration) {
+	target := targetDelay
+	if l.waiting[upkeep].wait(now) > hurryAfter {
+		target *= 2
+	}
 	step := (min(turns, l.window) + 3) / 4
 	switch {
 	case l.waitingUsers() == 0:
 		l.window -= l.window / 4
-	case queued > targetDelay:
+	case queued > target:
 		l.window -= step
 	default:
 		l.window += step

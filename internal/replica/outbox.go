@@ -12,8 +12,10 @@ const (
 	// link.
 	windowBytes = 512 << 10
 	// handOverEntries is a further bound for the entries that a change of members moves. They all wait at once, and calls
-	// wait on the link until the receiver has merged a window of them.
+	// wait on the link until the receiver has merged a window of them. For a distant node the bound is one entry for
+	// each handOverPace of the round trip, if that is more.
 	handOverEntries = 512
+	handOverPace    = 25 * time.Microsecond
 	// entryBytes is the size of an encoded entry without its key and value.
 	entryBytes = 32
 	// firstRetry is how long a node may take to acknowledge. It doubles up to maxDoublings times while the node is
@@ -32,9 +34,10 @@ type outbox[V any] struct {
 	sentBytes int
 	// handingOver counts the transfers in sent that this node has not written.
 	handingOver int
-	nextBatch   time.Time // the earliest time of the next batch
-	full        bool      // entries wait because the window is full
-	timeouts    int       // since the last acknowledgement
+	roundTrip   time.Duration // the shortest time until an acknowledgement; 0: unknown
+	nextBatch   time.Time     // the earliest time of the next batch
+	full        bool          // entries wait because the window is full
+	timeouts    int           // since the last acknowledgement
 }
 
 // transfer is a record on its way to one node.
@@ -140,6 +143,7 @@ func (t *Table[V]) Acknowledge(node string, acks []Ack) {
 		return
 	}
 	box.timeouts = 0
+	box.measureRoundTrip(now)
 	for _, ack := range acks {
 		r := t.byKey[ack.Key]
 		if r == nil || ack.Version != r.Version && ack.Version != AnyVersion {
@@ -212,6 +216,17 @@ func (t *Table[V]) planNext(box *outbox[V], now time.Time) {
 	}
 }
 
+// measureRoundTrip takes an acknowledgement for the answer to the oldest transfer.
+func (b *outbox[V]) measureRoundTrip(now time.Time) {
+	oldest := b.sent.Front()
+	if oldest == nil {
+		return
+	}
+	if took := now.Sub(oldest.Value.(*transfer[V]).sentAt); b.roundTrip == 0 || took < b.roundTrip {
+		b.roundTrip = took
+	}
+}
+
 func (b *outbox[V]) timeout() time.Duration { return firstRetry << min(b.timeouts, maxDoublings) }
 
 // requeueOverdue puts the transfers that were not acknowledged in time in front of those that wait.
@@ -242,7 +257,7 @@ func (t *Table[V]) takeBatch(box *outbox[V], now time.Time) (batch []Entry[V]) {
 	}
 	for box.waiting.Len() > 0 && box.sentBytes < windowBytes && (window == 0 || box.sent.Len() < window) {
 		p := box.waiting.Front().Value.(*transfer[V])
-		if !p.written && box.handingOver >= handOverEntries {
+		if !p.written && box.handingOver >= max(handOverEntries, int(box.roundTrip/handOverPace)) {
 			break
 		}
 		size := entryBytes + len(p.record.Key)

@@ -7,6 +7,7 @@ import (
 	"github.com/ringfleet/ringfleet/internal/verify/sim/host"
 	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/invitation/facts"
+	"github.com/ringfleet/ringfleet/invitation/home"
 )
 
 // This file bounds the messages that a node handles in a second, and connects such a node to package pace.
@@ -112,7 +113,7 @@ func (p *processor) readAt(m facts.Member) Time {
 func (p *processor) wake(d facts.Device) {
 	p.enqueue(func() {
 		if h := p.node.Home(d); h != nil {
-			p.node.AtHome(h, h.Machine.Update)
+			p.node.giveTurn(h)
 		}
 	})
 }
@@ -131,21 +132,32 @@ func (p *processor) Behind(m facts.Member) (from, until Time) {
 	return from, until
 }
 
-// postponeUpkeep reports whether a home's timer is only for upkeep that has to wait for its turn.
-// It also returns the earliest of the home's other deadlines. Package actors/homes has the same rule.
-func (n *node) postponeUpkeep(h *host.Home) (urgent Time, postponed bool) {
+// tickHome handles the timer of a home, whose upkeep needs a turn. Package actors/homes has the same rule.
+func (n *node) tickHome(h *host.Home, update func(*home.Step)) {
 	if !n.paced() || n.world.mutant.Pace.NeverPostpones {
-		return 0, false
+		n.giveTurn(h)
+		return
 	}
-	urgent = h.Machine.UrgentDeadline()
+	urgent := h.Machine.UrgentDeadline()
 	var peer facts.Member
 	if h.Calls != nil {
 		urgent = invitation.Earliest(urgent, h.Calls.UrgentDeadline())
 		peer = h.Calls.UpkeepNode(n.View)
 	}
 	if urgent != 0 && urgent <= n.Now() {
-		return 0, false
+		n.AtHome(h, update)
+		return
 	}
 	granted := n.processor.pacer.TakeTurn(h.Key, n.View.Owner(h.Key.User), peer)
-	return urgent, !granted
+	if granted {
+		n.giveTurn(h)
+	} else {
+		setTimerAt(n, h, urgent, (*node).tickHome)
+	}
+}
+
+func (n *node) giveTurn(h *host.Home) {
+	n.HasTurn = true
+	n.AtHome(h, h.Machine.Update)
+	n.HasTurn = false
 }

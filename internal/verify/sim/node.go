@@ -125,16 +125,6 @@ func (n *node) delay() time.Duration {
 
 func (n *node) AfterHome(h *host.Home) { setTimer(n, h, (*node).tickHome) }
 
-// tickHome handles the timer of a home.
-func (n *node) tickHome(h *host.Home, update func(*home.Step)) {
-	urgent, postponed := n.postponeUpkeep(h)
-	if postponed {
-		setTimerAt(n, h, urgent, (*node).tickHome)
-		return
-	}
-	n.AtHome(h, update)
-}
-
 func (n *node) AfterInvitation(v *host.Invitation) {
 	n.world.backEnd.observe(n, v.Machine)
 	if v.Machine.State().Stage == invitation.Ended {

@@ -88,6 +88,7 @@ type Node struct {
 	View      *home.View    // call Update after replacing it
 	Directory *directory.Table
 	Pace      home.Pace // nil: no node is ever behind
+	HasTurn   bool      // with Pace: the current input may do upkeep
 
 	// Set both of these if devices use calls.
 	CallEnv     CallEnvironment
