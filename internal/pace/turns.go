@@ -40,12 +40,8 @@ func (p *Pacer) TakeTurn(d facts.Device, owner, peer facts.Member) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	l := p.laneFor(owner)
-	other := l
 	if peer != (facts.Member{}) {
-		other = p.laneFor(peer)
-	}
-	if other.demand()*l.limit() > l.demand()*other.limit() {
-		l = other // the home waits in the lane that is fuller for its window
+		l = p.narrower(l, p.laneFor(peer))
 	}
 	granted := l.hasRoom()
 	if granted {
@@ -67,6 +63,18 @@ func (p *Pacer) Schedule(d facts.Device, owner facts.Member, class Class) {
 	}
 	l.waiting[class].push(p.config.Now(), d)
 	p.giveTurns(l)
+}
+
+// narrower returns the lane that paces work whose messages take two lanes. A lane to another member also measures this
+// node's own queue. Of two such lanes the result is the lane that is fuller for its window.
+func (p *Pacer) narrower(a, b *lane) *lane {
+	switch {
+	case b == p.self:
+		return a
+	case a == p.self, b.demand()*a.limit() > a.demand()*b.limit():
+		return b
+	}
+	return a
 }
 
 // laneFor returns the lane that paces the work for a node.
