@@ -11,6 +11,7 @@ import (
 // activity says which changes of the view concern a home. An idle home has the zero value.
 type activity struct {
 	invitations, calls bool
+	claims             bool         // see call.Home.Claims
 	restsWith          facts.Member // see call.Home.RestsWith
 }
 
@@ -19,7 +20,7 @@ func (a *homeActor) activity() activity {
 	case a.machine.Invitations() > 0:
 		return activity{invitations: true}
 	case a.calls != nil:
-		return activity{calls: true, restsWith: a.calls.RestsWith()}
+		return activity{calls: true, claims: a.calls.Claims(), restsWith: a.calls.RestsWith()}
 	}
 	return activity{}
 }

@@ -62,7 +62,7 @@ func (a *invitationActor) observe(now invitation.Time) {
 		}
 	}
 	// No device counts as late while the facts are requested, except before the first ring. A new owner of the callee is
-	// silent about a sleeping phone for seconds, and the push for a call that has not moved does not wait for it either.
+	// silent about a sleeping phone for seconds, and the push must not wait that long.
 	awaitsFacts := w.asking && !s.AwaitsFirstRing
 	if first || s.View.Stage != w.stage || awaitsFacts {
 		w.stage, w.reached, w.asking = s.View.Stage, now, s.Asking

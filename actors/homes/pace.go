@@ -95,19 +95,19 @@ func (h *Host) toDirectory(m *facts.Message) {
 }
 
 // AwaitDevices waits for the homes of a user that are about to register in this node's part of the directory. It takes
-// less than half a second, and returns at once unless the user has just got this node as its owner. An actor must not
-// call it.
-func (h *Host) AwaitDevices(ctx context.Context, user invitation.User) {
+// less than half a second, and returns at once unless the user has just got this node as its owner. It returns false if
+// a home may still be missing. An actor must not call it.
+func (h *Host) AwaitDevices(ctx context.Context, user invitation.User) bool {
 	registered := make(chan struct{})
 	waits := h.pacer.Fetch(user, func() { close(registered) })
-	if !waits {
-		return
+	if waits {
+		select {
+		case <-registered:
+		case <-ctx.Done():
+		case <-h.halted:
+		}
 	}
-	select {
-	case <-registered:
-	case <-ctx.Done():
-	case <-h.halted:
-	}
+	return !h.pacer.Lacks(user)
 }
 
 // urgentDeadline is deadline without the upkeep.

@@ -4,6 +4,7 @@ import (
 	"maps"
 	"slices"
 	"sync"
+	"time"
 
 	"github.com/ringfleet/ringfleet/internal/pace"
 	"github.com/ringfleet/ringfleet/invitation"
@@ -82,12 +83,16 @@ func (h *Host) concernedHomes(all views) (atOnce, inTurn []facts.Device) {
 	paused := pausedAt != h.updates.pausedAt
 	h.updates.pausedAt = pausedAt
 	wasCutOff := slices.ContainsFunc(all, func(v *home.View) bool { return v.CutOff })
-	stayed := all.stayed()
+	wasAlone := slices.ContainsFunc(all, func(v *home.View) bool { return len(v.Members) == 1 })
+	gotCompany := wasAlone && len(all.last().Members) > 1 // from now on a pause makes a home doubt its calls
+	stayed, newOwners := all.stayed(), all.mayChangeOwners()
 	h.updates.activeHomes.each(func(d facts.Device, a activity) {
 		switch {
 		case a.invitations, all.last().CutOff: // a node that is cut off sends the devices away
 			atOnce = append(atOnce, d)
-		case paused, wasCutOff, !stayed[a.restsWith]:
+		case a.claims && newOwners: // a new owner waits only briefly for the claims of group calls
+			atOnce = append(atOnce, d)
+		case paused, wasCutOff, gotCompany, !stayed[a.restsWith]:
 			inTurn = append(inTurn, d)
 		}
 	})
@@ -145,4 +150,20 @@ func (all views) mayChangeOwners() bool {
 		}
 	}
 	return false
+}
+
+// lossKept is how long a view says when a member was lost. It exceeds the wait of a home for its turn.
+const lossKept = 15 * time.Minute
+
+// lossTimes returns LostAt for the view that follows another view.
+func lossTimes(before, after *home.View, now invitation.Time) map[facts.Member]invitation.Time {
+	times := map[facts.Member]invitation.Time{}
+	maps.Copy(times, before.LostAt)
+	for _, m := range before.Members {
+		times[m] = now
+	}
+	maps.DeleteFunc(times, func(m facts.Member, at invitation.Time) bool {
+		return after.Members.Has(m) || now >= at.Add(lossKept)
+	})
+	return times
 }

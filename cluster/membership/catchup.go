@@ -38,7 +38,7 @@ func (m *Membership) compareChecksum(gossip, address string, checksum []byte) {
 	m.mu.Lock()
 	same := bytes.Equal(checksum, m.roster.checksum())
 	if e := m.roster.others[gossip]; e != nil && same {
-		e.behind = false
+		e.missedChange = false
 	}
 	m.mu.Unlock()
 	if same {

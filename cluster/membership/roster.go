@@ -24,9 +24,9 @@ type entry struct {
 	// sparedSince is when memberlist removed the node, which has stayed in the view (spare.go). It is zero for a node that
 	// is in the gossip.
 	sparedSince time.Time
-	// behind is set if a node has joined or changed since this entry's node last sent a checksum that equals the roster's.
+	// missedChange is set if a node has joined or changed since this entry's node last sent a checksum that equals the roster's.
 	// A loss does not set it, because each node detects a loss by itself.
-	behind bool
+	missedChange bool
 
 	roundTrip roundTrip
 	pingedAt  time.Time
@@ -68,7 +68,7 @@ func (r *roster) set(gossip string, m cluster.Member) bool {
 // noteChange records that the other nodes have yet to learn of a new or changed node.
 func (r *roster) noteChange() {
 	for _, e := range r.others {
-		e.behind = true
+		e.missedChange = true
 	}
 }
 

@@ -93,7 +93,7 @@ func (m *Membership) reviewSpared(gossip string, watch *spareWatch) bool {
 	if e == nil || !e.sparedSince.Equal(watch.since) {
 		return false
 	}
-	if !e.behind || m.config.Late(e.member) {
+	if !e.missedChange || m.config.Late(e.member) {
 		watch.excusedAt = time.Now()
 	}
 	if time.Since(watch.excusedAt) >= maxBehindTime {

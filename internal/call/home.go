@@ -304,7 +304,7 @@ func (h *Home) finish(s *Step) {
 	switch len(h.legs) {
 	case 0:
 		h.due = 0
-	case 1: // saves the tick for a repeat whose answer has come
+	case 1: // h.due may still be the time of a repeat that an answer has made needless
 		h.due = h.legs[0].due
 	}
 	h.inbox.expire(s.Now)

@@ -1,6 +1,7 @@
 package call
 
 import (
+	"cmp"
 	"time"
 
 	"github.com/ringfleet/ringfleet/internal/call/ticket"
@@ -131,7 +132,7 @@ func (p *peer) membersChanged(s *Step) {
 	switch member := s.View.Members.Has(p.node); {
 	case !p.heard():
 	case !member && p.nodeLostAt == 0:
-		p.nodeLostAt = s.Now
+		p.nodeLostAt = max(cmp.Or(s.View.LostAt[p.node], s.Now), p.heardAt)
 	case member && p.nodeLostAt != 0:
 		p.sendNow = true
 	}

@@ -64,6 +64,15 @@ func (h *Home) RestsWith() facts.Member {
 	return p.node
 }
 
+// Claims reports whether the home may have to repeat the claim of a group call to a new owner. O(1).
+func (h *Home) Claims() bool {
+	if len(h.legs) != 1 {
+		return len(h.legs) > 1
+	}
+	l := h.legs[0]
+	return l.group != nil && l.group.claiming.renewAt != 0
+}
+
 // excuseSilence keeps a question that may only wait in a queue from counting against another device.
 func (p *peer) excuseSilence(s *Step) {
 	overdue := p.heard() && s.reached(after(p.askedAt, retryFirst))

@@ -134,3 +134,26 @@ func TestALongTakeoverCallsNobodyOfflineOrFree(t *testing.T) {
 		}
 	})
 }
+
+// The homes on node a need more than 10 s for their turns after the kill.
+func TestTheGraceBeginsWhenTheNodeIsLost(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		w := newBounded(t)
+		defer w.close()
+		w.start("c")
+		w.hold(1_500)
+		w.capacity.Store(80)
+		w.kill("b")
+		time.Sleep(invitation.DefaultCallGrace + 8*time.Second) // the gossip needs up to 6 s
+		left := 0
+		for _, p := range w.held {
+			if p.outgoing.State() != client.CallEnded {
+				left++
+			}
+		}
+		if left > 0 {
+			t.Errorf("%d calls outlast their callee", left)
+		}
+	})
+}

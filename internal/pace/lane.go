@@ -28,12 +28,15 @@ const (
 	// maxDistance is the longest round trip that is put down to the network instead of queues.
 	maxDistance = 500 * time.Millisecond
 	// distanceKept is the least time for which the shortest round trip is remembered. After that the route may be longer.
-	distanceKept = time.Minute
+	distanceKept = 5 * time.Second
+	// calmBacklog is the largest backlog at which a longer round trip counts as a longer route instead of a queue.
+	calmBacklog = 2 * markEvery
 )
 
-// lane is the path from this node to a member and back. Pacer.mu guards all fields except member and messages.
+// lane is the path from this node to a member and back. Pacer.mu guards all fields except the first three.
 type lane struct {
 	member   facts.Member
+	own      bool          // the member is this node
 	messages atomic.Uint64 // sent so far
 
 	open       []position // of the marks without an echo, the oldest first
@@ -94,7 +97,7 @@ func (l *lane) closeMark(now Time, number uint64) {
 	l.quietTicks = 0
 
 	roundTrip := now.Sub(l.echoed.at)
-	l.distance.observe(now, roundTrip)
+	l.distance.observe(now, roundTrip, l.backlog() <= calmBacklog)
 	queued := roundTrip - l.distance.shortest()
 	l.adaptWindow(now, turns, queued)
 	l.late = false
@@ -108,7 +111,7 @@ func (l *lane) closeMark(now Time, number uint64) {
 func (l *lane) noteReading(at Time) {
 	sentAt := l.open[0].at
 	queued := at.Sub(sentAt) - l.distance.shortest()
-	isNew := at >= l.lateUntil.Add(tickEvery) // the time of one sign is not exactly the same at each tick
+	isNew := at >= l.lateUntil.Add(tickEvery) // ReadAt may report the same pong again, with a slightly later time
 	if !isNew || queued <= overdueAfter || queued > maxQueued {
 		return
 	}
@@ -155,11 +158,11 @@ type distance struct {
 	current, previous time.Duration
 }
 
-func (d *distance) observe(now Time, roundTrip time.Duration) {
+func (d *distance) observe(now Time, roundTrip time.Duration, calm bool) {
 	switch {
 	case d.since == 0:
 		*d = distance{since: now, current: roundTrip, previous: roundTrip}
-	case now >= d.since.Add(distanceKept):
+	case calm && now >= d.since.Add(distanceKept):
 		*d = distance{since: now, current: roundTrip, previous: d.current}
 	default:
 		d.current = min(d.current, roundTrip)

@@ -19,6 +19,9 @@ const (
 // expires in the directory.
 const maxUpkeepWait = 10 * time.Second
 
+// farBehind is the delay that does not count if only half of the other members have it.
+const farBehind = time.Second
+
 // Repeats counts the unanswered messages whose timer has expired.
 type Repeats struct{ Sent, Held uint64 }
 
@@ -66,8 +69,8 @@ func (p *Pacer) Behind(m facts.Member) (from, until Time) {
 }
 
 // Delay returns how late the messages of a new call would be. owner has the callee in its part of the directory, and may
-// be zero. The nodes of the callee's devices are unknown, so the delay that half of the other members have stands for
-// them. One slow member of a large cluster therefore does not stop the calls between the others.
+// be zero. The nodes of the callee's devices are unknown. So every call counts as late if most of the other members
+// are behind, or if half of them are far behind.
 func (p *Pacer) Delay(owner facts.Member) time.Duration {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -84,11 +87,17 @@ func (p *Pacer) Delay(owner facts.Member) time.Duration {
 			delays = append(delays, d)
 		}
 	}
-	if half := (len(others) + 1) / 2; half > 0 && len(delays) >= half {
-		slices.Sort(delays)
-		delay = max(delay, delays[len(delays)-half])
+	slices.Sort(delays)
+	most, half := len(others)/2+1, (len(others)+1)/2
+	return max(delay, nthLongest(delays, most), nthLongest(delays, half)-farBehind)
+}
+
+// nthLongest returns the delay that n of the ascending delays reach, or 0.
+func nthLongest(delays []time.Duration, n int) time.Duration {
+	if n == 0 || n > len(delays) {
+		return 0
 	}
-	return delay
+	return delays[len(delays)-n]
 }
 
 // delay returns how far the member is behind. A member that has suddenly stopped is not behind. It is about to be

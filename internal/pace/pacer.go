@@ -64,6 +64,7 @@ type Pacer struct {
 // New returns the pacer of a node that knows no other member yet.
 func New(config Config) *Pacer {
 	p := &Pacer{config: config, self: newLane(config.Self)}
+	p.self.own = true
 	p.byMember.Store(&map[facts.Member]*lane{})
 	p.SetMembers(nil, 0)
 	return p
@@ -154,7 +155,7 @@ func (p *Pacer) answer(l *lane, m *Mark) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if m.Registering {
-		p.await(l)
+		p.noteRegistering(l, m)
 	}
 	for _, user := range m.Wanted {
 		p.wake(l, user, l.waiting[Registration].take(user))

@@ -159,12 +159,49 @@ func TestOneSlowMemberHoldsBackOnlyItsOwnWork(t *testing.T) {
 	}
 }
 
-func TestAllCallsAreLateIfHalfOfTheOthersAreBehind(t *testing.T) {
-	w := measuredWorld(3)
-	w.nodes[1].delay = time.Second
-	w.send(1, 2*time.Second)
-	if d := w.nodes[0].Delay(w.nodes[2].member); d < 900*time.Millisecond {
+func TestAllCallsAreLateIfHalfOfTheOthersAreFarBehind(t *testing.T) {
+	for delay, want := range map[time.Duration]bool{400 * time.Millisecond: false, 2 * time.Second: true} {
+		w := measuredWorld(3)
+		w.nodes[1].delay = delay
+		w.send(1, 3*time.Second)
+		if d := w.nodes[0].Delay(w.nodes[2].member); (d > lateAfter) != want {
+			t.Errorf("one member is %v behind, and other calls count as %v late", delay, d)
+		}
+	}
+}
+
+func TestAStandingQueueIsNoDistance(t *testing.T) {
+	w := measuredWorld(2)
+	w.nodes[1].delay = 600 * time.Millisecond
+	w.send(1, 3*time.Minute)
+	if d := w.nodes[0].Delay(w.nodes[1].member); d < 500*time.Millisecond {
 		t.Errorf("the delay is %v", d)
+	}
+}
+
+func TestALongerRouteRejectsNoCalls(t *testing.T) {
+	w := measuredWorld(2)
+	n, far := w.nodes[0], w.nodes[1]
+	far.delay = 60 * time.Millisecond
+	for i := range 90_000 {
+		n.TakeTurn(device(i), far.member, far.member)
+		w.run(time.Second / 3000)
+		if d := n.Delay(far.member); d > 0 {
+			t.Fatalf("the delay is %v after %d s", d, i/3000)
+		}
+	}
+}
+
+func TestATakeoverKeepsAwaitingTheUsersOfAReunion(t *testing.T) {
+	w := measuredWorld(2)
+	owner := w.nodes[0]
+	owner.delay = 100 * time.Millisecond
+	w.nodes[1].schedule(50_000, owner, Registration)
+	w.run(time.Second)
+	owner.TakeOver(func(invitation.User) bool { return false })
+	w.run(time.Second)
+	if user := device(49_999).User; !owner.Awaits(user) || !owner.Lacks(user) {
+		t.Error("a user who has not registered is not awaited")
 	}
 }
 

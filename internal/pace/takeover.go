@@ -37,12 +37,13 @@ type takeover struct {
 	placement uint64      // of this node's view
 	beganAt   Time        // when a member last began to be awaited
 	settledAt Time        // settleTime after a member last ceased to be awaited
-	// moved has a function for each change of the owners. If there is none, a member has said on its own that its homes
-	// register, for example after it had lost this node. Then any user may be missing.
-	moved   []func(invitation.User) bool
-	fetches map[invitation.User]*fetch
-	order   []*fetch                 // the oldest first, including some that have finished
-	fetched map[invitation.User]Time // from when on the directory has all devices of the user
+	// moved has a function for each change of the owners. If there is none, a member has seen the change before this
+	// node, and any user may be missing.
+	moved     []func(invitation.User) bool
+	everybody bool // any user may be missing, whatever moved says
+	fetches   map[invitation.User]*fetch
+	order     []*fetch                 // the oldest first, including some that have finished
+	fetched   map[invitation.User]Time // from when on the directory has all devices of the user
 }
 
 // fetch is the question to all awaited members for one user.
@@ -66,7 +67,7 @@ func (p *Pacer) TakeOver(moved func(invitation.User) bool) {
 	defer p.mu.Unlock()
 	t := &p.takeover
 	if len(t.moved) == maxChanges {
-		t.moved[0] = func(invitation.User) bool { return true }
+		t.everybody = true
 	} else {
 		t.moved = append(t.moved, moved)
 	}
@@ -74,6 +75,17 @@ func (p *Pacer) TakeOver(moved func(invitation.User) bool) {
 		l.awaitedFrom = 0 // an echo that is on its way is outdated
 		p.await(l)
 	}
+}
+
+// noteRegistering handles a mark whose sender has homes that must register here.
+func (p *Pacer) noteRegistering(l *lane, m *Mark) {
+	if l.awaitedFrom != 0 || l.silent() {
+		return
+	}
+	if m.Placement == p.takeover.placement { // the member has lost this node and found it again
+		p.takeover.everybody = true
+	}
+	p.await(l)
 }
 
 // await begins to wait for the homes of a member.
@@ -135,13 +147,37 @@ func (p *Pacer) Awaits(user invitation.User) bool {
 	return p.takeover.concerns(user)
 }
 
+// Lacks reports whether a member has yet to say that the homes of a user have registered. Unlike [Pacer.Awaits] it does
+// not allow for a lost registration.
+func (p *Pacer) Lacks(user invitation.User) bool {
+	if !p.TakingOver() {
+		return false
+	}
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return p.missingLanes(user) != nil
+}
+
+// missingLanes returns the lanes to the members that may have an unregistered home of a user.
+func (p *Pacer) missingLanes(user invitation.User) (missing []*lane) {
+	if _, fetched := p.takeover.fetched[user]; fetched || !p.takeover.concerns(user) {
+		return nil
+	}
+	for _, l := range p.lanes {
+		if l.awaitedFrom != 0 {
+			missing = append(missing, l)
+		}
+	}
+	return missing
+}
+
 func (t *takeover) concerns(user invitation.User) bool {
 	hasMoved := func(moved func(invitation.User) bool) bool { return moved(user) }
-	return len(t.moved) == 0 || slices.ContainsFunc(t.moved, hasMoved)
+	return t.everybody || len(t.moved) == 0 || slices.ContainsFunc(t.moved, hasMoved)
 }
 
 // Fetch makes the homes of a user register at once, if they are awaited. If it returns true, it calls done when they
-// have registered, or after fetchTime. done may be nil.
+// have registered, or at the first tick after fetchTime. done may be nil.
 func (p *Pacer) Fetch(user invitation.User, done func()) bool {
 	if !p.TakingOver() {
 		return false
@@ -149,7 +185,11 @@ func (p *Pacer) Fetch(user invitation.User, done func()) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	f := p.takeover.fetches[user]
-	if f == nil {
+	limit := maxFetches
+	if done == nil { // queries must leave room for calls
+		limit = MaxWanted / 2
+	}
+	if f == nil && len(p.takeover.fetches) < limit {
 		f = p.startFetch(user)
 	}
 	if f == nil || done == nil || len(f.held) == maxHeld {
@@ -159,18 +199,10 @@ func (p *Pacer) Fetch(user invitation.User, done func()) bool {
 	return true
 }
 
-// startFetch returns nil if the user needs no fetch, or if there are too many.
+// startFetch returns nil if the user needs no fetch.
 func (p *Pacer) startFetch(user invitation.User) *fetch {
 	t := &p.takeover
-	if _, done := t.fetched[user]; done || len(t.fetches) == maxFetches || !t.concerns(user) {
-		return nil
-	}
-	f := &fetch{user: user, beganAt: p.config.Now()}
-	for _, l := range p.lanes {
-		if l.awaitedFrom != 0 {
-			f.missing = append(f.missing, l)
-		}
-	}
+	f := &fetch{user: user, beganAt: p.config.Now(), missing: p.missingLanes(user)}
 	if f.missing == nil {
 		return nil
 	}
@@ -254,4 +286,5 @@ func (p *Pacer) advanceTakeover(now Time) {
 	}
 	t.active.Store(false)
 	t.moved, t.fetched = nil, nil
+	t.everybody = false
 }

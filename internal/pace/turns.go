@@ -14,10 +14,12 @@ import (
 const (
 	// targetDelay is the time that a round trip may spend in queues before the window shrinks.
 	targetDelay = 25 * time.Millisecond
-	// hurryAfter is the wait of upkeep at which the target doubles, because new calls would soon be rejected.
-	hurryAfter = maxUpkeepWait / 4
-	minWindow  = 32
-	maxWindow  = 8192
+	// hurryAfter is how long homes may wait before the target rises. It reaches maxTargetDelay at maxUpkeepWait, when new
+	// calls would be rejected.
+	hurryAfter     = maxUpkeepWait / 4
+	maxTargetDelay = 150 * time.Millisecond
+	minWindow      = 32
+	maxWindow      = 8192
 	// messagesPerTurn gives the turns their share of a lane that other work fills. The window is at least the backlog
 	// divided by this number. A turn causes up to four messages, so the share cannot make the backlog grow.
 	messagesPerTurn = 8
@@ -129,19 +131,31 @@ func (l *lane) demand() uint64 { return l.turns - l.echoed.turns + uint64(l.wait
 // adaptWindow handles an echo that covers a number of turns and has spent a time in queues. A window that is in use
 // changes by a quarter in each round trip. An unused window shrinks, because the capacity may have changed.
 func (l *lane) adaptWindow(now Time, turns uint64, queued time.Duration) {
-	target := targetDelay
-	if l.waiting[upkeep].wait(now) > hurryAfter {
-		target *= 2
-	}
 	step := (min(turns, l.window) + 3) / 4
 	switch {
 	case l.waitingUsers() == 0:
 		l.window -= l.window / 4
-	case queued > target:
+	case queued >= l.target(now):
 		l.window -= step
 	default:
 		l.window += step
 	}
 	l.window = min(max(l.window, minWindow), maxWindow)
 	l.share = min(l.backlog()/messagesPerTurn, maxWindow)
+}
+
+// target returns the time in queues below which the window grows.
+//
+// The node's own lane keeps the smallest window unless it has to hurry. That window keeps one core busy. A larger window
+// would occupy all workers, and their queue does not show that the links from other nodes then get no CPU time.
+func (l *lane) target(now Time) time.Duration {
+	waited := max(l.waiting[upkeep].wait(now), l.waiting[News].wait(now))
+	if waited > hurryAfter {
+		urgency := min(float64(waited-hurryAfter)/float64(maxUpkeepWait-hurryAfter), 1)
+		return targetDelay + time.Duration(urgency*float64(maxTargetDelay-targetDelay))
+	}
+	if l.own && l.waiting[Registration].wait(now) < maxUpkeepWait {
+		return 0
+	}
+	return targetDelay
 }

@@ -11,8 +11,8 @@ const (
 	// windowBytes bounds the entries that a node has not acknowledged, so that a backlog does not delay calls on the
 	// link.
 	windowBytes = 512 << 10
-	// handOverEntries is a further bound for the entries that a change of members moves. They all wait at once, and calls
-	// wait on the link until the receiver has merged a window of them. For a distant node the bound is one entry for
+	// handOverEntries is a further bound for the entries that a change of members moves. Calls wait on the link while
+	// the receiver merges these entries. For a distant node the bound is one entry for
 	// each handOverPace of the round trip, if that is more.
 	handOverEntries = 512
 	handOverPace    = 25 * time.Microsecond
@@ -321,7 +321,7 @@ func (t *Table[V]) Flush(ctx context.Context, awaited func(node string) bool) (l
 	ticker := time.NewTicker(flushPoll)
 	defer ticker.Stop()
 	for {
-		// Each record is checked about once, because the link to other nodes waits for the lock.
+		// A scan of all records at each poll would keep the lock from the link, which needs it for acknowledgements.
 		for len(open) > 0 && done(open[0]) {
 			open = open[1:]
 		}

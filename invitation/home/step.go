@@ -36,6 +36,9 @@ type View struct {
 	Reunions map[facts.Member]uint32
 	// Placement identifies the results of Owner. It is equal on all nodes that agree on the owners; 0: unknown.
 	Placement uint64
+	// LostAt says when the members were lost that have left the view in the last minutes, because a machine may see the
+	// view later. It may be nil.
+	LostAt map[facts.Member]Time
 }
 
 // Redirect readdresses a message to the directory if the message is for a home on an unreachable node. The host calls

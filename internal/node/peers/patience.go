@@ -67,15 +67,15 @@ type contacts interface {
 	Connected(member string) bool
 }
 
-// Silence returns the time since a member's last pong. ok is false if the link has no pongs, or no connection to that
-// member.
+// Silence returns the time since a member's last pong. ok is false if the link has no pongs, or lacks one of the
+// two connections. A member that does not list this node does not connect to it.
 func (p *Peers) Silence(m facts.Member) (silence time.Duration, ok bool) {
 	l, ok := p.link.(contacts)
 	if !ok {
 		return 0, false
 	}
 	contact, ok := l.Contact(cluster.Member{Name: m.Name(), Boot: m.Start()})
-	return contact.Silence, ok && contact.Connected
+	return contact.Silence, ok && l.Connected(m.Name())
 }
 
 // spare implements membership.Config.Spare.

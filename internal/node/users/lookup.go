@@ -161,7 +161,11 @@ func (u *Users) User(ctx context.Context, user invitation.User) (*peerwire.Known
 	if err != nil {
 		return all, err
 	}
-	u.Homes.AwaitDevices(ctx, user)
+	registered := u.Homes.AwaitDevices(ctx, user)
+	// In the first seconds the missing member is usually one that has not noticed the change yet.
+	if !registered && u.Homes.Complete() {
+		return all, errRegistering
+	}
 	known := false
 	for _, p := range u.Homes.Places(user) {
 		found, err := u.queryNode(ctx, p.Place.Node.Name(), &peerpb.HomeLookRequest{
@@ -179,8 +183,8 @@ func (u *Users) User(ctx context.Context, user invitation.User) (*peerwire.Known
 	return all, nil
 }
 
-// errRegistering is returned for 5 s after the members have changed, while devices reconnect and homes register.
-var errRegistering = apierror.Unavailable("a node has joined, left or been drained less than 5 s ago, and devices " +
+// errRegistering is returned after the members have changed, while devices reconnect and homes register.
+var errRegistering = apierror.Unavailable("a node has just joined, left or been drained, and devices " +
 	"are still registering: retry")
 
 // wasOffline reports whether a user was offline when this node joined. It asks the node that had the user in its part
