@@ -30,7 +30,7 @@ const (
 	// distanceKept is the least time for which the shortest round trip is remembered. After that the route may be longer.
 	distanceKept = 5 * time.Second
 	// calmBacklog is the largest backlog at which a longer round trip counts as a longer route instead of a queue.
-	calmBacklog = 2 * markEvery
+	calmBacklog = markEvery
 )
 
 // lane is the path from this node to a member and back. Pacer.mu guards all fields except the first three.

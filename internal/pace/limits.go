@@ -10,7 +10,7 @@ import (
 // While a member is behind, most unanswered messages only wait in a queue. The member then gets one repeat for a number
 // of messages that it has handled, so repeats take a fixed share of any capacity.
 const (
-	messagesPerRepeat = 20
+	messagesPerRepeat = 50
 	repeatBurst       = 50
 	maxRepeatCredit   = repeatBurst * messagesPerRepeat
 )
