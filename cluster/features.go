@@ -34,7 +34,8 @@ const (
 	FeatureLimitOrders
 	// FeatureAdds says that the member sends the invitations for the adds of devices, and ends a call for everybody.
 	FeatureAdds
-	// FeatureMarks says that the member echoes marks, which show how far it is behind and whether its homes have registered.
+	// FeatureMarks says that the member echoes marks, which show how far it is behind and whether its homes have
+	// registered.
 	FeatureMarks
 
 	endOfFeatures

@@ -23,8 +23,8 @@ type Authenticator = auth.Authenticator
 // A backend may also have a method Ready() error. While that returns an error, /readyz and upgrades that come through
 // a proxy are answered with 503, so that a load balancer chooses another node.
 //
-// A backend may have a method Delay(callee invitation.User) time.Duration, which returns how long a round trip for a new
-// call would wait in the queues of other nodes. callee may be "". Above twice Config.MaxDelay the send is rejected.
+// A backend may have a method Delay(callee invitation.User) time.Duration, which returns how long a round trip for a
+// new call would wait in the queues of other nodes. callee may be "". Above twice Config.MaxDelay the send is rejected.
 //
 // A backend that knows calls has a method Talk, which is like Say but takes an *[invitation.Talk]. Say never gets one.
 type Backend interface {

@@ -120,7 +120,8 @@ type delayBackend interface {
 	Delay(callee invitation.User) time.Duration
 }
 
-// backendLate reports whether the backend is too far behind for a new call. A round trip passes the queues of two nodes.
+// backendLate reports whether the backend is too far behind for a new call. A round trip passes the queues of two
+// nodes.
 func (g *Gateway) backendLate(callee invitation.User) bool {
 	b, ok := g.backend.(delayBackend)
 	return ok && g.shed.limit > 0 && b.Delay(callee) > 2*g.shed.limit

@@ -73,8 +73,8 @@ func (h *Host) setLanes(before, v *home.View) {
 // ReceiveMark handles a mark from another node.
 func (h *Host) ReceiveMark(m *pace.Mark) { h.pacer.Receive(m) }
 
-// Delay returns how late a new call to a user would be, because other nodes or this node's upkeep are behind. callee may
-// be "". The result does not include the time that actors wait for a worker here. O(members).
+// Delay returns how late a new call to a user would be, because other nodes or this node's upkeep are behind. callee
+// may be "". The result does not include the time that actors wait for a worker here. O(members).
 func (h *Host) Delay(callee invitation.User) time.Duration {
 	if callee == "" {
 		return h.pacer.Delay(facts.Member{})

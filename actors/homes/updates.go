@@ -14,8 +14,8 @@ import (
 
 // A machine sees a new view with its next input, so the host sends an update to the machines that a change concerns.
 // Invitations and their homes get it at once, because people wait for them. Other homes get it in their turn (package
-// pace), and only if their user has a new owner or their calls may be affected. A full mailbox drops an update, which is
-// harmless because that machine has other inputs.
+// pace), and only if their user has a new owner or their calls may be affected. A full mailbox drops an update, which
+// is harmless because that machine has other inputs.
 
 // updates has the state of the passes that bring a new view to the machines.
 type updates struct {

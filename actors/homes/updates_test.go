@@ -63,8 +63,8 @@ func (c crowded) giveAway(suffix string) {
 	synctest.Wait()
 }
 
-// workOf calls do while the only worker is blocked. It returns how many tasks then wait for the worker, and how many homes
-// wait for a turn.
+// workOf calls do while the only worker is blocked. It returns how many tasks then wait for the worker, and how many
+// homes wait for a turn.
 func (c crowded) workOf(do func()) (queued, waiting int) {
 	done := make(chan struct{})
 	defer close(done)

@@ -24,8 +24,8 @@ type entry struct {
 	// sparedSince is when memberlist removed the node, which has stayed in the view (spare.go). It is zero for a node that
 	// is in the gossip.
 	sparedSince time.Time
-	// missedChange is set if a node has joined or changed since this entry's node last sent a checksum that equals the roster's.
-	// A loss does not set it, because each node detects a loss by itself.
+	// missedChange is set if a node has joined or changed since this entry's node last sent a checksum that equals the
+	// roster's. A loss does not set it, because each node detects a loss by itself.
 	missedChange bool
 
 	roundTrip roundTrip

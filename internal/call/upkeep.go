@@ -6,8 +6,8 @@ import (
 	"github.com/ringfleet/ringfleet/invitation/home"
 )
 
-// This file says which work of a home can wait while nodes are behind, and that such a wait counts against nobody. Upkeep
-// is the renewal of "busy", and the routine questions to other homes.
+// This file says which work of a home can wait while nodes are behind, and that such a wait counts against nobody.
+// Upkeep is the renewal of "busy", and the routine questions to other homes.
 
 // UrgentDeadline is [Home.Deadline] without the upkeep. Until then the host may postpone Update. O(legs).
 func (h *Home) UrgentDeadline() Time {
@@ -47,8 +47,8 @@ func (h *Home) UpkeepNode(view *home.View) facts.Member {
 }
 
 // RestsWith returns the node of the other side if the device has a single call of two in which both devices are
-// connected. Otherwise it returns zero. Such a call needs no Update when other members come or go, or after a pause that
-// is too short for [Step.PausedAt].
+// connected. Otherwise it returns zero. Such a call needs no Update when other members come or go, or after a pause
+// that is too short for [Step.PausedAt].
 func (h *Home) RestsWith() facts.Member {
 	if len(h.legs) != 1 || h.groups != nil {
 		return facts.Member{}

@@ -16,8 +16,8 @@ import (
 	"github.com/ringfleet/ringfleet/invitation/session"
 )
 
-// bounded is a cluster on a fake clock in which each node handles a bounded number of messages a second. The callers are
-// on node a, and the callees on node b.
+// bounded is a cluster on a fake clock in which each node handles a bounded number of messages a second. The callers
+// are on node a, and the callees on node b.
 type bounded struct {
 	*fleet
 

@@ -1,8 +1,8 @@
 // Package pace measures how far a node and its peers are behind, and makes work that can wait give way. Design:
 // docs/contributors/adr/0023-pace.md.
 //
-// A node has a lane to each member, including itself. Now and then it sends a [Mark] along a lane. The mark waits in the
-// same queues as the messages before it, and so does its echo. An echo therefore proves that the member has worked
+// A node has a lane to each member, including itself. Now and then it sends a [Mark] along a lane. The mark waits in
+// the same queues as the messages before it, and so does its echo. An echo therefore proves that the member has worked
 // through those messages. The rules follow from that:
 //
 //	lane.go      when a member is behind, and when it is silent

@@ -106,8 +106,8 @@ func (l *lane) closeMark(now Time, number uint64) {
 	}
 }
 
-// noteReading handles a sign that the member was reading messages at a time. If a mark was overdue then, that mark is in
-// a queue. There must be an open mark.
+// noteReading handles a sign that the member was reading messages at a time. If a mark was overdue then, that mark is
+// in a queue. There must be an open mark.
 func (l *lane) noteReading(at Time) {
 	sentAt := l.open[0].at
 	queued := at.Sub(sentAt) - l.distance.shortest()

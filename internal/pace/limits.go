@@ -17,7 +17,7 @@ const (
 
 // maxUpkeepWait is how long upkeep may wait before new calls count as late. A home renews "busy" 30 s before that state
 // expires in the directory.
-const maxUpkeepWait = 10 * time.Second
+const maxUpkeepWait = 20 * time.Second
 
 // farBehind is the delay that does not count if only half of the other members have it.
 const farBehind = time.Second
@@ -68,8 +68,8 @@ func (p *Pacer) Behind(m facts.Member) (from, until Time) {
 	return l.lateFrom, l.lateUntil
 }
 
-// Delay returns how late the messages of a new call would be. owner has the callee in its part of the directory, and may
-// be zero. The nodes of the callee's devices are unknown. So every call counts as late if most of the other members
+// Delay returns how late the messages of a new call would be. owner has the callee in its part of the directory, and
+// may be zero. The nodes of the callee's devices are unknown. So every call counts as late if most of the other members
 // are behind, or if half of them are far behind.
 func (p *Pacer) Delay(owner facts.Member) time.Duration {
 	p.mu.Lock()

@@ -8,15 +8,15 @@ import (
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
-// The homes of a user register with a new owner in their turn, which can take many seconds. So the new owner awaits each
-// member until an echo says that all its homes have registered. If somebody asks for a user meanwhile, the owner fetches
-// that user: it names the user in a mark, and the user's homes register out of turn.
+// The homes of a user register with a new owner in their turn, which can take many seconds. So the new owner awaits
+// each member until an echo says that all its homes have registered. If somebody asks for a user meanwhile, the owner
+// fetches that user: it names the user in a mark, and the user's homes register out of turn.
 
 const (
 	// MaxWanted is the largest number of users in a mark.
 	MaxWanted = 512
-	// maxFetches bounds the users that are being fetched, and maxHeld the messages that wait for one user. Further messages
-	// do not wait.
+	// maxFetches bounds the users that are being fetched, and maxHeld the messages that wait for one user. Further
+	// messages do not wait.
 	maxFetches = 4096
 	maxHeld    = 16
 	// fetchTime is how long a message waits for a fetch. An offer must reach the callee's home within 500 ms.

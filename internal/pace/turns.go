@@ -16,7 +16,7 @@ const (
 	targetDelay = 25 * time.Millisecond
 	// hurryAfter is how long homes may wait before the target rises. It reaches maxTargetDelay at maxUpkeepWait, when new
 	// calls would be rejected.
-	hurryAfter     = maxUpkeepWait / 4
+	hurryAfter     = 2500 * time.Millisecond
 	maxTargetDelay = 150 * time.Millisecond
 	minWindow      = 32
 	maxWindow      = 8192
@@ -146,15 +146,15 @@ func (l *lane) adaptWindow(now Time, turns uint64, queued time.Duration) {
 
 // target returns the time in queues below which the window grows.
 //
-// The node's own lane keeps the smallest window unless it has to hurry. That window keeps one core busy. A larger window
-// would occupy all workers, and their queue does not show that the links from other nodes then get no CPU time.
+// The node's own lane keeps the smallest window unless it has to hurry. That window keeps one core busy. A larger
+// window would occupy all workers, and their queue does not show that the links from other nodes then get no CPU time.
 func (l *lane) target(now Time) time.Duration {
 	waited := max(l.waiting[upkeep].wait(now), l.waiting[News].wait(now))
 	if waited > hurryAfter {
 		urgency := min(float64(waited-hurryAfter)/float64(maxUpkeepWait-hurryAfter), 1)
 		return targetDelay + time.Duration(urgency*float64(maxTargetDelay-targetDelay))
 	}
-	if l.own && l.waiting[Registration].wait(now) < maxUpkeepWait {
+	if l.own && l.waiting[Registration].wait(now) < maxUpkeepWait/2 {
 		return 0
 	}
 	return targetDelay

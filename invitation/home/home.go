@@ -417,8 +417,8 @@ func (h *Home) Deadline() Time {
 	return invitation.Earliest(h.registration.retry.at, h.UrgentDeadline())
 }
 
-// UrgentDeadline is [Home.Deadline] without the routine renewal of the registration. Until then a host that is behind may
-// postpone Update.
+// UrgentDeadline is [Home.Deadline] without the routine renewal of the registration. Until then a host that is behind
+// may postpone Update.
 func (h *Home) UrgentDeadline() Time {
 	d := invitation.Earliest(h.incomingDue, h.readLazy().movesUntil)
 	if !h.registration.routine() {

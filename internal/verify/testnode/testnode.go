@@ -20,8 +20,8 @@ import (
 const shutdownTimeout = 10 * time.Second
 
 // Start starts a node that is shut down at the end of the test. If config has no authenticator, anybody may log in as
-// any user. Unless config sets Gateway.MaxDelay, the node rejects no request for being late, because that would depend on
-// the load of the machine.
+// any user. Unless config sets Gateway.MaxDelay, the node rejects no request for being late, because that would depend
+// on the load of the machine.
 func Start(t testing.TB, config ringfleet.Config) *ringfleet.Node {
 	t.Helper()
 	if config.Gateway.MaxDelay == 0 {

@@ -11,8 +11,8 @@ const (
 	probeInterval = 250 * time.Millisecond // between two probes from one node; it is within a user's default send rate
 )
 
-// keepCalling makes the calls of one pair of --pairs, until the context `running` is done or a phone is killed. The pair
-// skips the calls that are due while it waits.
+// keepCalling makes the calls of one pair of --pairs, until the context `running` is done or a phone is killed. The
+// pair skips the calls that are due while it waits.
 func (r *run) keepCalling(ctx, running context.Context, i int) {
 	p := pair(r.calls + i)
 	due := time.Now().Add(callInterval * time.Duration(i) / time.Duration(r.pairs))

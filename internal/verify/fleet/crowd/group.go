@@ -26,7 +26,8 @@ func (g *group) stop() {
 	g.Wait()
 }
 
-// inParallel calls the function `do` for 0 to n-1 on several goroutines, and waits. It begins no call after ctx is done.
+// inParallel calls the function `do` for 0 to n-1 on several goroutines, and waits. It begins no call after ctx is
+// done.
 func inParallel(ctx context.Context, goroutines, n int, do func(i int)) {
 	var next atomic.Int64
 	var all sync.WaitGroup

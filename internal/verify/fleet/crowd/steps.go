@@ -146,7 +146,8 @@ func (r *run) killDevices(ctx context.Context, victim *member) error {
 	return nil
 }
 
-// stopMedia lets the surviving phones report that their media has stopped, as a real app does when the other phone dies.
+// stopMedia lets the surviving phones report that their media has stopped, as a real app does when the other phone
+// dies.
 func (r *run) stopMedia(ctx context.Context, orphans []pair) {
 	phones := map[*member][]host.Number{}
 	for _, p := range orphans {

@@ -1,5 +1,5 @@
-// Package host is one process of `loadtest crowd`. It embeds a node and holds phones, which are clients without sockets.
-// The parent process operates the phones through net/rpc on loopback, and judges what they report.
+// Package host is one process of `loadtest crowd`. It embeds a node and holds phones, which are clients without
+// sockets. The parent process operates the phones through net/rpc on loopback, and judges what they report.
 //
 // All times in replies are taken in this process, so the way to the parent is not part of a measured wait.
 package host
