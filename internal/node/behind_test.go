@@ -52,8 +52,8 @@ func TestNewCallsDoNotWaitForAChangeOfMembers(t *testing.T) {
 		w.expectPrompt("after a stop", others, 700*time.Millisecond)
 		w.start("c")
 		time.Sleep(10 * time.Second)
-		w.kill("c")
-		w.expectPrompt("after a kill", others, 7*time.Second) // a link in memory does not report the kill
+		w.killUntilNoticed("c")
+		w.expectPrompt("after a kill", others, 700*time.Millisecond)
 		time.Sleep(70 * time.Second)
 		w.expectHeld()
 	})
@@ -117,20 +117,20 @@ func TestALongTakeoverCallsNobodyOfflineOrFree(t *testing.T) {
 		for _, p := range w.held {
 			dial(t, w.a, client.Options{User: p.callee.User(), Device: "tablet", OnCall: func(*client.Call) { rings.Add(1) }})
 		}
+		synctest.Wait() // otherwise the registrations of these logins may still be on the link
 		w.capacity.Store(500)
 		w.start("c")
-		offline := 0
 		for i, p := range w.held {
 			asker, user := idle[i].caller, idle[i].callee.User()
 			go asker.Call(t.Context(), p.callee.User(), client.CallOptions{}) //nolint:errcheck // only the ring counts
-			if presence, _ := asker.Presence(t.Context(), user); presence[user] != invitation.PresenceOnline {
-				offline++
+			if presence, err := asker.Presence(t.Context(), user); presence[user] != invitation.PresenceOnline {
+				t.Errorf("connected user %d is %v: %v", i, presence[user], err)
 			}
 			time.Sleep(200 * time.Millisecond)
 		}
 		time.Sleep(20 * time.Second)
-		if offline > 0 || rings.Load() > 0 {
-			t.Errorf("%d connected users were not online, and %d tablets of busy users rang", offline, rings.Load())
+		if rings.Load() > 0 {
+			t.Errorf("%d tablets of busy users rang", rings.Load())
 		}
 	})
 }
@@ -144,8 +144,8 @@ func TestTheGraceBeginsWhenTheNodeIsLost(t *testing.T) {
 		w.start("c")
 		w.hold(1_500)
 		w.capacity.Store(80)
-		w.kill("b")
-		time.Sleep(invitation.DefaultCallGrace + 8*time.Second) // the gossip needs up to 6 s
+		w.killUntilNoticed("b")
+		time.Sleep(invitation.DefaultCallGrace + time.Second)
 		left := 0
 		for _, p := range w.held {
 			if p.outgoing.State() != client.CallEnded {

@@ -176,3 +176,13 @@ func (w *bounded) expectPrompt(when string, pairs []*callPair, most time.Duratio
 		w.t.Errorf("%s, want %d calls that are answered within %v", when, len(pairs), most)
 	}
 }
+
+// killUntilNoticed kills a node, and waits until the gossip has removed it on all other nodes.
+func (w *bounded) killUntilNoticed(name string) {
+	w.kill(name)
+	for _, n := range w.nodes {
+		for len(n.Status().Cluster.Members) > len(w.nodes) {
+			time.Sleep(10 * time.Millisecond)
+		}
+	}
+}

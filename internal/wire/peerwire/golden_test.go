@@ -57,6 +57,8 @@ func (s sample) proto() proto.Message {
 		return new(peerpb.CallEnvelope)
 	case peerwire.KindEvents:
 		return new(peerpb.Events)
+	case peerwire.KindMark:
+		return new(peerpb.Mark)
 	case peerwire.KindReplicas:
 		return new(peerpb.Replicas)
 	case peerwire.KindRequest:
