@@ -218,6 +218,7 @@ func (s *Stream) readFrames(conn net.Conn, reader *frameReader, in *inbound) err
 				return batch.err
 			}
 		case frameStamp:
+			s.noteReceived(in)
 			if err := batch.ages.read(s.now(), body); err != nil {
 				return err
 			}

@@ -20,6 +20,9 @@ type Contact struct {
 	// Reconnects counts how often the member has replaced its connection to this node, while it was one of the peers. A
 	// member does that when it has lost this node from its view, and has found it again.
 	Reconnects uint32
+	// SentFor is for how long after its last pong frames have still come from the member. They prove that its process
+	// runs, but not that it reads.
+	SentFor time.Duration
 }
 
 // Contact returns the contact with a member. ok is false if an attempt to connect has found the member's process gone,
@@ -37,6 +40,7 @@ func (s *Stream) Contact(member cluster.Member) (c Contact, ok bool) {
 	silentUntil := cmp.Or(p.goneAt, s.now())
 	c = Contact{Connected: p.up, Silence: silentUntil.sub(p.heardAt), Reconnects: p.reconnects}
 	c.Patience = time.Duration(p.patience.Load())
+	c.SentFor = max(ticks(p.receivedAt.Load()).sub(p.heardAt), 0)
 	return c, p.goneAt == 0
 }
 
@@ -73,6 +77,13 @@ func (s *Stream) noteInbound(in *inbound) {
 		p.reconnects++
 	}
 	p.hadInbound = true
+}
+
+// noteReceived notes that a frame has come from a member.
+func (s *Stream) noteReceived(in *inbound) {
+	if p := (*s.peers.Load())[in.node]; p != nil && p.member.Boot == in.boot {
+		p.receivedAt.Store(int64(s.now()))
+	}
 }
 
 // noteFailedConnect marks the process as gone if the error shows that. A timeout does not show it,

@@ -43,8 +43,9 @@ type peer struct {
 	goneAt    ticks         // when an attempt to connect first found the process gone; a handshake resets it to 0
 	patience  atomic.Int64  // Contact.Patience; atomic, so that each read can get its deadline without mu
 
-	hadInbound bool   // the member has connected to this node
-	reconnects uint32 // see Contact
+	receivedAt atomic.Int64 // the ticks at which the last stamp came from the member
+	hadInbound bool         // the member has connected to this node
+	reconnects uint32       // see Contact
 
 	stamped ticks // the last stamp in waiting; 0: none since waiting was emptied
 

@@ -94,8 +94,15 @@ func (p *Peers) spare(m cluster.Member) bool {
 	return ok && mayBeAlive(contact, patience)
 }
 
-// patienceFor returns the further time that a member gets because it was late at its last pong.
-func patienceFor(c link.Contact) time.Duration { return min(c.Patience, maxSilence-answerTime) }
+// patienceFor returns the further time that a member gets because it was late at its last pong. A member that is
+// short of CPU time may still send while its pong is overdue, and then maxSilence counts from its last frame.
+func patienceFor(c link.Contact) time.Duration {
+	limit := maxSilence - answerTime
+	if c.SentFor >= answerTime {
+		limit += c.SentFor
+	}
+	return min(c.Patience, limit)
+}
 
 // late implements membership.Config.Late.
 func (p *Peers) late(m cluster.Member) bool {

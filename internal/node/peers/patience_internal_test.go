@@ -282,3 +282,20 @@ func TestALateNodeKeepsASilentMemberUpToTheMaximum(t *testing.T) {
 		})
 	}
 }
+
+func TestALateMemberStaysWhileItSends(t *testing.T) {
+	for _, c := range []struct {
+		silence, sentFor time.Duration
+		stays            bool
+	}{
+		{10 * time.Second, time.Second, false}, // it has died between two pongs
+		{15 * time.Second, 6 * time.Second, true},
+		{16 * time.Second, 6 * time.Second, false},
+		{23 * time.Second, 23 * time.Second, false}, // it does not read
+	} {
+		contact := link.Contact{Connected: true, Patience: maxPatience, Silence: c.silence, SentFor: c.sentFor}
+		if got := mayBeAlive(contact, patienceFor(contact)); got != c.stays {
+			t.Errorf("%+v: the member stays: %v", contact, got)
+		}
+	}
+}
