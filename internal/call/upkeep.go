@@ -18,8 +18,8 @@ func (h *Home) UrgentDeadline() Time {
 	return at
 }
 
-// asksRoutinely reports whether the next question to another home is upkeep. That includes the search for a device that
-// is known to be away, because its next home announces itself. Guests are awaited only while Syncs renew them.
+// asksRoutinely reports whether the next question to another home is upkeep. That includes the search for a device
+// whose node is lost, because its next home announces itself. Guests are awaited only while Syncs renew them.
 func (l *leg) asksRoutinely(now Time, p *peer) bool {
 	if l.awaitsGuests(now) {
 		return false
@@ -90,7 +90,7 @@ func (p *peer) excuseSilence(s *Step) {
 	}
 }
 
-// skipsRepeat reports whether a question that is due repeats an earlier one, and is held back because a node is behind.
+// skipsRepeat reports whether a question that is due is a repeat, and is held back because a node is behind.
 // It then sets the time of the next try.
 func (p *peer) skipsRepeat(s *Step) bool {
 	if p.tries == 0 {
