@@ -201,7 +201,7 @@ func (l *leg) contest(s *Step, rival *Claim) {
 func (l *leg) disown(s *Step, c *Claim) {
 	end := l.finale.end
 	if end == nil {
-		end = &invitation.CallEnd{Reason: invitation.CallHungUp, Talk: l.own.Held}
+		end = &invitation.CallEnd{Reason: invitation.CallHungUp, Talk: l.ownSeat(s.Now).Held}
 		if m := c.Group.Find(l.user()); m != nil && m.Status == ticket.Seated {
 			end.By, end.Moved = l.side, true
 		}

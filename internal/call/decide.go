@@ -67,7 +67,7 @@ func (l *leg) freeSeats(s *Step) {
 // depart notes that a user no longer has a seat. end is nil if the home has it already, or does not know it.
 func (l *leg) depart(now Time, p *peer, status ticket.Status, end *invitation.CallEnd) {
 	if p.seated() {
-		p.Held = p.clock(p.aliveAt(now))
+		p.stopClock(now)
 		p.goneAt, p.inquireAt = now, 0
 		p.sharesEnd = l.stage.over() && p.mayAnswer(status)
 	}
@@ -177,21 +177,16 @@ func (l *leg) endAfter(s *Step, p *peer) {
 	l.endCall(s, end, from)
 }
 
-// endWithout ends the leg because the last other user is lost. The wait for that user is not part of the call, except
-// while this device had media.
+// endWithout ends the leg because the last other user is lost.
 func (l *leg) endWithout(s *Step, p *peer) {
 	l.finale.alone = true
 	l.endCall(s, l.departure(p), endedHere)
-	held := l.own.clock(p.lastTrace(s.Now))
+	l.finale.desertedAt = max(p.lastTrace(s.Now), 1)
 	for i := range l.peers { // another user may have left while the lost one was missing
 		if o := &l.peers[i]; o != p && o.answered() {
-			held = max(held, l.own.clock(o.aliveAt(s.Now)))
+			l.finale.desertedAt = max(l.finale.desertedAt, o.aliveAt(s.Now))
 		}
 	}
-	if p.Vacated == 0 {
-		held = max(held, l.own.lastHeard())
-	}
-	l.own.Held = min(l.own.Held, held)
 }
 
 // departure returns how another user has left.
@@ -291,10 +286,10 @@ func (l *leg) awaitsLostUntil(s *Step) (until Time) {
 
 // mayCorrectLater reports whether the return of a missing device would lengthen an estimate for this leg's user.
 func (l *leg) mayCorrectLater(now Time) bool {
-	if slices.ContainsFunc(l.earlierLegs(), func(e *leg) bool { return e.mayCorrectLater(now) }) {
+	if slices.ContainsFunc(l.estimates(), func(e estimate) bool { return l.measure(now, e.stayKey()).AwaitsReturn }) {
 		return true
 	}
-	return l.ownEvent().Grade == Estimate && l.measure(now, l.user()).awaitsReturn
+	return l.ownEvent().Grade == Estimate && l.measure(now, l.stayKey()).AwaitsReturn
 }
 
 // settled reports whether a leg that has ended can be forgotten.

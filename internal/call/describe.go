@@ -15,7 +15,7 @@ func (l *leg) describeGroup(now Time) *ticket.Group {
 	out := &ticket.Group{Charter: l.group.Charter, Rebuilt: l.group.rebuilt}
 	out.Members = make([]ticket.Member, 0, 1+len(l.peers))
 	clock := l.provenClock(now)
-	out.Members = append(out.Members, l.describeOwn(clock))
+	out.Members = append(out.Members, l.describeOwn(now, clock))
 	for i := range l.peers {
 		out.Members = append(out.Members, l.describeMember(now, &l.peers[i], clock))
 	}
@@ -31,18 +31,16 @@ func (l *leg) describeGroup(now Time) *ticket.Group {
 func (l *leg) shareRoster(now Time) *ticket.Group {
 	g, out := l.group, l.describeGroup(now)
 	out.Detailed = true
-	if !g.earlierCall.Empty() {
-		out.Earlier = g.earlierCall
-		out.Earlier.Until = max(l.own.clock(now)-g.earlierCall.Until, 0)
-	}
+	out.Observations = l.shareLog(now)
+	l.addConclusions(now, out)
 	for pair := range g.covered {
 		out.Cover(pair[0], pair[1])
 	}
 	return out
 }
 
-func (l *leg) describeOwn(clock time.Duration) ticket.Member {
-	m := l.own.entry(l.user())
+func (l *leg) describeOwn(now Time, clock time.Duration) ticket.Member {
+	m := new(l.ownSeat(now)).entry(l.user())
 	m.Talk, m.Away = clock, l.link.awayAt != 0
 	switch {
 	case l.group.removed:
@@ -61,7 +59,8 @@ func (l *leg) describeMember(now Time, p *peer, ownClock time.Duration) ticket.M
 	m.Status = p.status
 	p.ledger.describe(&m)
 	if p.answered() {
-		m.Talk = max(ownClock-l.lead(p), 0)
+		lead, _ := l.lead(p)
+		m.Talk = max(ownClock-lead, 0)
 	}
 	switch {
 	case p.seated():

@@ -3,6 +3,7 @@ package call
 import (
 	"time"
 
+	"github.com/ringfleet/ringfleet/internal/call/record"
 	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/invitation/facts"
 	"github.com/ringfleet/ringfleet/invitation/home"
@@ -19,6 +20,7 @@ type link struct {
 
 	openedAt   Time // when this home has got the leg
 	reportedAt Time // when the device first reported the leg on its current connection
+	signAt     Time // the last sign of life of a device in this seat
 	// awayAt is when the device disconnected. It stays set until the device reports the leg again, because a program may
 	// resume a login without its calls. It is 0 if the leg was reported on the current connection.
 	awayAt Time
@@ -48,6 +50,7 @@ type link struct {
 func reportedLeg(s *Step, h *Home, r *invitation.Leg) *leg {
 	l := newLeg(s, h, r.ID, r.Side, facts.Device{User: r.Peer, Name: r.PeerDevice})
 	l.own.LegID = r.LegID
+	l.beginSighting(r)
 	joins := r.Replaces != 0
 	switch terms, _ := s.Home.Addition(r.ID); {
 	case r.Group != nil || terms != nil:
@@ -83,16 +86,19 @@ func (l *leg) takeInvitation(s *Step, r *invitation.Leg) {
 func (l *leg) resumeTalk(s *Step, r *invitation.Leg) {
 	o := &l.own
 	l.stage = talking
-	o.Source, o.Held = Reported, min(r.Talk, maxReportedTalk)
+	o.Source, l.link.signAt = Reported, s.Now
 	if r.End != nil { // the device does not say how long ago
 		o.Source = Guessed
 	}
-	o.answeredAt = s.Now.Add(-o.Held)
+	o.answeredAt = s.Now.Add(-min(r.Talk, maxReportedTalk))
 	l.redeem(s, r.Ticket)
 }
 
 // report merges a report of the device.
 func (l *leg) report(s *Step, r *invitation.Leg) {
+	if l.link.awayAt != 0 && l.stage != moved && l.stage != ended {
+		l.beginSighting(r)
+	}
 	l.link.busy = l.link.busy || r.Busy
 	l.link.keepsTicket, l.link.replaces = r.KeepsTicket, r.Replaces
 	l.link.inherits = r.Inherits && r.Replaces != 0
@@ -113,7 +119,7 @@ func (l *leg) report(s *Step, r *invitation.Leg) {
 		if r.End != nil {
 			l.reportEnd(s, r)
 		} else if l.stage == ending {
-			l.wasPresentAtEnd()
+			l.sighting.statement.Outlived = true
 		}
 	}
 	if l.link.awayAt != 0 {
@@ -161,7 +167,7 @@ func (l *leg) reportAnswer(s *Step, r *invitation.Leg) {
 		l.changed()
 	}
 	if l.stage.allows(onSeated) {
-		o.Vacated, o.Witness = 0, Presumed
+		o.Vacated = 0
 		l.fire(onSeated)
 	}
 }
@@ -176,24 +182,19 @@ func (l *leg) reportEnd(s *Step, r *invitation.Leg) {
 		end.Talk = known.Talk // the user had hung up before a home gave up the call
 		l.finale.end = &end
 	}
-	switch o := &l.own; {
+	word := record.HungUp
+	switch {
 	case from == endedBefore && known != nil:
-		l.wasPresentAtEnd()
-		if o.Witness = Present; known.By == 0 && l.finale.origin == endedHere {
-			o.Witness = Left
-		}
+		word = record.Acknowledged
 	case from == endedBefore:
-		o.Held, o.Witness = max(o.Held, min(r.Talk, o.clock(s.Now))), Present
-	case end.Reason == invitation.CallLost: // without media the device does not know when it has lost the call
-		claim := o.Occupant
-		claim.Held = min(r.Talk, o.clock(s.Now))
-		o.Held, o.Witness = max(o.Held, claim.lastHeard()), Present
+		word = record.Repeated
+	case end.Reason == invitation.CallLost:
+		word = record.GaveUp
 	case agrees && (r.Talk-known.Talk).Abs() <= tolerance && l.link.awayAt == 0:
 		// The device repeats the talk time of its view, which is not on the seat's clock if the user has waited alone.
-		l.leftAt(s, o.Held)
-	default:
-		l.leftAt(s, min(r.Talk, o.clock(s.Now)))
+		word = record.Agreed
 	}
+	l.noteWord(s.Now, word, r.Talk)
 	if agrees {
 		l.link.doubtedSince = 0
 	}
@@ -223,46 +224,6 @@ func (l *leg) endOf(now Time, r *invitation.Leg) (invitation.CallEnd, origin) {
 	return end, endedHere
 }
 
-// leftAt notes when the device says that it has ended the call. An earlier time is plausible even on an open
-// connection, because the frame may have waited there while the device had no network. But then it makes the record an
-// estimate. The device cannot take back the time in its earlier reports. Their arrival proves nothing, because they
-// may have waited, too.
-func (l *leg) leftAt(s *Step, claim time.Duration) {
-	o := &l.own
-	hasTime := claim != 0 // a client may leave the time out
-	stated := min(l.link.statedTalk, o.Held)
-	claim = max(claim, stated)
-	switch seen := o.Held; {
-	case l.link.awayAt != 0 || l.link.doubtedSince != 0:
-		o.Held, o.Witness = claim, Left
-		o.atLeast(seen, s.Config.Grace)
-	case (claim - seen).Abs() <= tolerance:
-		o.Witness = Left
-	case claim < seen && hasTime:
-		o.Held = claim
-		o.atLeast(seen, s.Config.Grace)
-	}
-}
-
-// wasPresentAtEnd notes that the device was still in the call when it ended. Unless somebody has hung up, the last part
-// of the call was a wait for a missing device, which counts only as far as this device had media.
-func (l *leg) wasPresentAtEnd() {
-	claim := l.own.Occupant
-	if claim.Held = l.own.clock(l.finale.at); l.finale.end.Reason != invitation.CallHungUp {
-		claim.Held = claim.lastHeard()
-	}
-	if l.last().Vacated == 0 {
-		l.own.Held = max(l.own.Held, claim.Held)
-	}
-}
-
-// noteSignOfLife brings the time for which the seat was held up to date, from the device's connection.
-func (l *leg) noteSignOfLife(s *Step, conn uint64) {
-	if l.stage == talking && l.link.awayAt == 0 {
-		l.own.Held = l.own.clock(invitation.Earliest(s.Now.Add(-s.silence(conn)), l.link.doubtedSince))
-	}
-}
-
 // sessionChanged applies a change of the device's session or of the members.
 func (l *leg) sessionChanged(s *Step, before home.Session) {
 	now := l.home.session
@@ -277,12 +238,13 @@ func (l *leg) sessionChanged(s *Step, before home.Session) {
 		l.changed()
 	case now.Number != l.version.Number: // the directory has increased the epoch
 		l.version.Number = now.Number
+		l.sighting.epoch = now.Number
 		l.changed()
 	}
 	switch {
 	case now.LoggedOut && !now.Displaced && !before.LoggedOut: // the device has logged out here
-		if l.stage == talking && l.link.doubtedSince == 0 && s.Now.Sub(l.own.answeredAt)-l.own.Held <= tolerance {
-			l.own.Witness = Left
+		if l.stage == talking && l.link.doubtedSince == 0 && s.Now.Sub(l.link.signAt) <= tolerance {
+			l.noteWord(s.Now, record.LoggedOut, 0)
 		}
 		l.loginEnded(s, invitation.CallLoggedOut)
 		l.link.doubtedSince = 0
@@ -293,6 +255,9 @@ func (l *leg) sessionChanged(s *Step, before home.Session) {
 	}
 	for i := range l.peers {
 		l.peers[i].membersChanged(s)
+	}
+	if now.Conn != before.Conn {
+		l.observe(s.Now)
 	}
 }
 

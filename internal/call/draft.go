@@ -3,6 +3,7 @@ package call
 import (
 	"time"
 
+	"github.com/ringfleet/ringfleet/internal/call/record"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -62,35 +63,35 @@ func (l *leg) draftsCall(now Time) bool {
 }
 
 func (l *leg) draftCall(now Time) Draft {
-	d, talk, q := l.draft(now, everybody)
+	d, talk, q := l.draft(now, record.Call)
 	d.Ended = l.aboutEnd(l.draftEnd(), talk, q)
 	return d
 }
 
 func (l *leg) draftStay(now Time) Draft {
-	d, talk, q := l.draft(now, l.user())
+	d, talk, q := l.draft(now, l.stayKey())
 	e := l.aboutOwnStay()
 	e.End = new(l.draftEnd())
-	e.End.Talk, e.Estimated = l.own.Held, true
+	e.End.Talk, e.Estimated = l.presence(now, l.stayKey()).Until, true
 	e.Removed, e.Last = l.group.removed, l.finale.alone
 	e.Together, e.Quality = talk, q
-	e.Met = new(l.metBy(now, l.user()))
+	e.Met = new(l.company(now, l.stayKey()).Met)
 	d.Member = e
-	d.Staying = l.stage.seated() && l.link.awayAt == 0 && l.own.clock(now)-l.own.Held <= tolerance
+	d.Staying = l.stage.seated() && l.link.awayAt == 0 && now.Sub(l.link.signAt) <= tolerance
 	return d
 }
 
 // draft returns a draft without its event, and the values for that event.
-func (l *leg) draft(now Time, subject invitation.User) (d Draft, talk time.Duration, q Quality) {
+func (l *leg) draft(now Time, subject record.Key) (d Draft, talk time.Duration, q Quality) {
 	r := l.measure(now, subject)
-	q = r.quality(r.talk)
+	q = qualityOfTalk(&r, r.Talk)
 	q.Estimated = true
-	if q.Media != invitation.MediaResultConnected && r.talk < mediaTime {
+	if q.Media != invitation.MediaResultConnected && r.Talk < mediaTime {
 		q.Media = invitation.MediaResultUnknown
 	}
-	d.Idle = max(l.own.clock(now)-max(r.until, 0), 0)
+	d.Idle = min(max(l.callClock(now)-r.Until, 0), l.own.clock(now))
 	d.Talking = l.stage.seated() && d.Idle <= tolerance
-	return d, r.talk, q
+	return d, r.Talk, q
 }
 
 // draftEnd returns the leg's end without its text, or a loss if it has not ended.

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/ringfleet/ringfleet/internal/call/record"
 	"github.com/ringfleet/ringfleet/internal/call/ticket"
 	"github.com/ringfleet/ringfleet/invitation"
 )
@@ -30,7 +31,7 @@ func (l *leg) reportGroup(s *Step, r *invitation.Leg) {
 		return
 	}
 	if r.Group.ID.IsZero() {
-		if l.stage != joining && l.own.Held <= 2*s.Config.Grace {
+		if l.stage != joining && l.own.clock(s.Now) <= 2*s.Config.Grace {
 			l.enter(s, l.home.openCall(r.Group.Name, r.Video, r.ChannelID))
 			l.trust.proof = matched
 		}
@@ -53,6 +54,9 @@ func (l *leg) ask(now Time, user invitation.User) {
 func (l *leg) enter(s *Step, known *ticket.Group) {
 	g := l.group
 	g.Charter, g.admitted = known.Charter, true
+	if g.rebuilt { // nothing proves the observations of that call
+		l.log = record.Log{}
+	}
 	g.rebuilt = known.Rebuilt
 	l.peers, l.link.viewDue = nil, true
 	l.own.Details = cmp.Or(l.own.Details, &Details{Video: g.Video, ChannelID: g.ChannelID})
@@ -120,15 +124,13 @@ func (l *leg) enterByInvitation(s *Step) {
 			o.Stay = max(o.Stay, other.own.Stay+1)
 		}
 	}
-	o.answeredAt, o.Held = s.Now, 0
+	o.answeredAt = s.Now
 	l.link.openedAt = s.Now
 	l.trust.proof, l.trust.paid = invited, true
 	known.Started = cmp.Or(known.Started, o.Stay)
-	known.Earlier = ticket.Tally{} // the roster is as old as the ring, so the members' Syncs must bring its times
-	l.enter(s, withDetails(known, known.Members[0].Held))
-	for i := range l.peers {
-		l.peers[i].leadIsOld = true
-	}
+	known = withDetails(known, known.Members[0].Held)
+	l.enter(s, known)
+	l.guessStart(known)
 
 	g.inviter = terms.Caller
 	g.coverAll(l.user(), terms.Adds.Roster)
@@ -164,7 +166,7 @@ func (l *leg) looksForOthersUntil() Time {
 func (l *leg) dismiss(s *Step) {
 	l.emit(s)
 	if l.link.awayAt == 0 {
-		end := cmp.Or(l.finale.end, &invitation.CallEnd{Reason: invitation.CallLost, By: l.side, Talk: l.own.Held})
+		end := cmp.Or(l.finale.end, &invitation.CallEnd{Reason: invitation.CallLost, By: l.side, Talk: l.ownSeat(s.Now).Held})
 		s.show(l.home.session.Conn, &invitation.LegView{ID: l.id, LegID: l.own.LegID, End: end, Settled: true})
 	}
 	l.fire(onDropped)

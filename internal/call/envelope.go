@@ -60,6 +60,9 @@ type Sync struct {
 	Doubted bool                // the call may have ended elsewhere while the sender was paused or cut off
 	Event   Event
 
+	// Observations is the encoded log of an answered call of two. Nodes of earlier releases send none.
+	Observations string
+
 	Group *GroupSync // nil: the call has two users, or the sender has no seat in it
 
 	// These fields repeat parts of Own and Event in a Sync that a home sends, for programs that read them through package

@@ -3,6 +3,7 @@ package call
 import (
 	"time"
 
+	"github.com/ringfleet/ringfleet/internal/call/record"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -94,7 +95,7 @@ func (l *leg) eventAt(now Time) Time {
 	p := l.last()
 	if f.event.Grade != NotEmitted {
 		switch {
-		case !l.owesCorrection(now, everybody, f.event):
+		case !l.owesCorrection(now, record.Call, f.event):
 			return 0
 		case l.before(p):
 			return now
@@ -103,7 +104,7 @@ func (l *leg) eventAt(now Time) Time {
 	}
 	overAt, responsible := l.overAt(), l.responsible()
 	missing := p.missingSince(now) != 0
-	switch waits := l.awaitsConfirmation(now, everybody); {
+	switch waits := l.awaitsConfirmation(now, record.Call); {
 	case responsible && waits:
 		return overAt.Add(confirmTime)
 	case responsible, missing && !waits:
@@ -157,7 +158,7 @@ func (l *leg) turn(mayEmit func(*peer) bool) time.Duration {
 }
 
 // awaitsConfirmation reports whether a short wait can make the record of a subject exact, after this leg's end.
-func (l *leg) awaitsConfirmation(now Time, subject invitation.User) bool {
+func (l *leg) awaitsConfirmation(now Time, subject record.Key) bool {
 	ownPending := l.stage != ended
 	ownMissing := ownPending && l.link.awayAt != 0
 	if ownMissing || l.finale.end.Reason == invitation.CallLost {
@@ -169,7 +170,7 @@ func (l *leg) awaitsConfirmation(now Time, subject invitation.User) bool {
 	}
 	answersSoon := func(p *peer) bool { return pending(p) && p.missingSince(now) == 0 && !p.older }
 	if l.anyPeer(answersSoon) {
-		return ownPending || len(l.peers) == 1 || !l.measure(now, subject).exact
+		return ownPending || len(l.peers) == 1 || !l.measure(now, subject).Exact
 	}
 	last := l.last()
 	if inVain := last.older || pending(last); inVain { // an older home does not wait
@@ -178,17 +179,27 @@ func (l *leg) awaitsConfirmation(now Time, subject invitation.User) bool {
 	return ownPending
 }
 
+// staysOn reports whether another user has been heard since this leg left a call that goes on. That is all the
+// confirmation that this leg's record can get, unless its media had stopped before.
+func (l *leg) staysOn(now Time, p *peer) bool {
+	if !p.holdsSeat() || p.aliveAt(now) < now || p.heardAt < l.finale.at {
+		return false
+	}
+	mediaFailed := l.own.Media == invitation.MediaStopped && l.own.Heard < l.ownSeat(now).Held-tolerance
+	return !mediaFailed && l.othersGoOn(now)
+}
+
 // owesCorrection reports whether the devices have proven another talk time than an event has for a subject.
-func (l *leg) owesCorrection(now Time, subject invitation.User, emitted Event) bool {
+func (l *leg) owesCorrection(now Time, subject record.Key, emitted Event) bool {
 	if emitted.Grade == Final || l.stage != ended {
 		return false
 	}
 	r := l.measure(now, subject)
 	pending := func(p *peer) bool { return !l.former(p) && !p.confirmedEnd() }
-	if !r.settled && l.anyPeer(pending) {
+	if !r.Settled && l.anyPeer(pending) {
 		return false
 	}
-	change := r.provenTalk(emitted) - emitted.Talk
+	change := provenTalk(&r, emitted) - emitted.Talk
 	if emitted.Grade == OneSided {
 		change = change.Abs()
 	}
@@ -196,14 +207,14 @@ func (l *leg) owesCorrection(now Time, subject invitation.User, emitted Event) b
 }
 
 // nextEvent returns the talk time and the quality for the next event about a subject, and notes that event in emitted.
-func (l *leg) nextEvent(now Time, subject invitation.User, emitted *Event) (time.Duration, Quality) {
+func (l *leg) nextEvent(now Time, subject record.Key, emitted *Event) (time.Duration, Quality) {
 	r := l.measure(now, subject)
-	talk := r.provenTalk(*emitted)
-	sameTime := subject == l.user() || l.begunWith(l.last())
+	talk := provenTalk(&r, *emitted)
+	sameTime := subject == l.stayKey() || l.begunWith(l.last())
 	if l.stage.over() && sameTime && (talk-l.finale.end.Talk).Abs() <= tolerance {
 		talk = l.finale.end.Talk // see agreeOnTalk
 	}
-	q := r.quality(talk)
+	q := qualityOfTalk(&r, talk)
 	q.Correction = emitted.Grade != NotEmitted
 	*emitted = Event{Final, talk}
 	if q.Estimated && !q.Correction {
@@ -221,7 +232,7 @@ func (l *leg) emitEnd(s *Step) {
 	if p.end != nil && p.answered() && p.end.Reason < end.Reason { // what a user did beats what a home has concluded
 		end = *p.end
 	}
-	talk, q := l.nextEvent(s.Now, everybody, &f.event)
+	talk, q := l.nextEvent(s.Now, record.Call, &f.event)
 	e := l.aboutEnd(end, talk, q)
 	if e.OneSided && !e.Correction {
 		f.event.Grade = OneSided

@@ -19,9 +19,9 @@ type group struct {
 	ticket.Charter
 	ledger // of this leg's stay
 	consent
-	past
 
-	claiming claiming
+	claiming  claiming
+	estimates []estimate
 
 	shown    *invitation.Roster // in the device's last view
 	hears    []invitation.User  // as in the device's last report
@@ -55,21 +55,18 @@ type groups struct {
 type membership struct {
 	ledger
 
-	guests []awaited     // whom the member has invited
-	lead   time.Duration // by which this leg's seat has answered earlier, according to a roster
+	guests []awaited // whom the member has invited
 
+	mediaAt    Time // until when this device has had media from the member; 0: never
 	mutedAt    Time // when this device stopped having media from the member, and went on with others
 	joinsUntil Time // until when the members wait for this user, who has asked for a seat
 
-	leadIsOld bool // lead is from an invitation, whose roster is as old as the ring
-	unheard   bool // this device has had media from others, but none from the member
-	listed    bool // this home has listed the call for the user
+	unheard bool // this device has had media from others, but none from the member
+	listed  bool // this home has listed the call for the user
 }
 
 // ledger is what each home of a group keeps about each stay, so that any of them can report it.
 type ledger struct {
-	since      time.Duration // see [ticket.Detail]
-	earlier    ticket.Tally
 	event      Event         // about the end of the stay
 	vouchedFor time.Duration // the seat's clock when another device last had media from it
 	maxStay    time.Duration // see [ticket.Detail]
@@ -78,11 +75,7 @@ type ledger struct {
 
 // learn merges a roster's entry for the same stay, except for its event.
 func (d *ledger) learn(m *ticket.Member) {
-	if m.Earlier.Beats(d.earlier) {
-		d.earlier = m.Earlier
-	}
 	d.vouchedFor = max(d.vouchedFor, m.Vouched)
-	d.since = max(d.since, m.Since)
 	d.maxStay = shorterLimit(d.maxStay, m.MaxStay)
 	d.inviter = cmp.Or(d.inviter, m.Inviter)
 }
@@ -98,8 +91,7 @@ func (d *ledger) learnEvent(m *ticket.Member) {
 }
 
 func (d *ledger) describe(m *ticket.Member) {
-	m.Earlier, m.MaxStay = d.earlier, d.maxStay
-	m.Inviter, m.Since = d.inviter, d.since
+	m.MaxStay, m.Inviter = d.maxStay, d.inviter
 	m.Vouched = d.vouchedFor
 	m.Reported, m.Estimate = d.event.Grade != NotEmitted, d.event.Grade == Estimate
 	m.ReportedTalk = d.event.Talk
@@ -134,6 +126,9 @@ func (l *leg) admitted() bool { return l.group == nil || l.group.admitted }
 
 // arrived reports whether the user has been in the call for the others, too. In a call of two the handshake says so.
 func (l *leg) arrived() bool { return l.group == nil || l.group.arrived }
+
+// accepted reports whether this home knows that the others have not given up its seat.
+func (l *leg) accepted() bool { return l.group == nil || l.group.accepted }
 
 // isCaller reports whether this leg's user has sent the call's first invitation.
 func (l *leg) isCaller() bool {
@@ -173,7 +168,7 @@ func sinceStart(c *ticket.Charter, stay uint64) time.Duration {
 	if c.Started == 0 || stay <= c.Started {
 		return 0
 	}
-	return time.Duration(min(stay-c.Started, uint64(dusk/time.Millisecond))) * time.Millisecond
+	return time.Duration(min(stay-c.Started, uint64(longest/time.Millisecond))) * time.Millisecond
 }
 
 func (h *Home) useGroups() *groups {
@@ -261,24 +256,25 @@ func (l *leg) advanceGroup(s *Step) {
 		g.notifyAt, g.notifiedAt = 0, s.Now
 		l.changed()
 	}
+	lastSign := l.own.answeredAt.Add(l.ownSeat(s.Now).Held)
 	for i := range l.peers {
 		if p := &l.peers[i]; p.seated() {
-			l.vouchFor(s.Now, p)
+			l.vouchFor(s.Now, p, lastSign)
 		}
 	}
-	l.correctEarlierStays(s)
-	l.reviseTallies(s.Now)
+	l.correctEstimates(s)
 	l.askConsent(s)
 }
 
 // vouchFor notes until when this device has had media from another seat.
-func (l *leg) vouchFor(now Time, p *peer) {
+func (l *leg) vouchFor(now Time, p *peer, lastSign Time) {
 	until := l.mutedAt(p)
 	if l.hears(p) {
-		until = l.own.answeredAt.Add(l.own.Held)
+		until = lastSign
 	}
 	if until != 0 {
-		p.vouchedFor = max(p.vouchedFor, p.clock(min(until, now)))
+		p.mediaAt = min(until, now)
+		p.vouchedFor = max(p.vouchedFor, p.clock(p.mediaAt))
 	}
 }
 

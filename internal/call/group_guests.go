@@ -173,11 +173,11 @@ func (l *leg) pairAsGroup(s *Step) (*ticket.Group, invitation.Cause) {
 	case !l.knowsGroups():
 		return nil, invitation.GroupsUnsupported
 	}
-	members := []ticket.Member{l.own.entry(l.user()), p.entry(p.user)}
+	members := []ticket.Member{new(l.ownSeat(s.Now)).entry(l.user()), p.entry(p.user)}
 	members[0].Status, members[1].Status = ticket.Seated, ticket.Seated
 	members[0].Talk, members[1].Talk = l.own.clock(s.Now), p.clock(s.Now)
 	members[1].Away = p.missingSince(s.Now) != 0
-	return &ticket.Group{Charter: l.pairCharter(s), Members: members, Detailed: true}, ""
+	return &ticket.Group{Charter: l.pairCharter(s), Members: members, Detailed: true, Observations: l.shareLog(s.Now)}, ""
 }
 
 // Overhear replaces Update after the device's home has got a message from the device, other than a Talk.
@@ -250,7 +250,7 @@ func (h *Home) expect(s *Step, g guest, a *invitation.Addition) {
 			l.becomeGroup(s, known.Charter)
 		}
 		detail := ticket.Detail{Inviter: known.Members[0].User, MaxStay: g.maxStay}
-		l.learnMember(s, &ticket.Member{User: g.user, Detail: detail}, 0)
+		l.learnMember(s, &ticket.Member{User: g.user, Detail: detail})
 		l.group.coverAll(g.user, a.Roster)
 		l.changed()
 		h.update(s, l)

@@ -16,13 +16,14 @@ const settleTime = 5 * time.Second
 
 // Home is what the home of a device keeps for calls and messages. Create it with [New].
 type Home struct {
-	session   home.Session // as of the last input
-	view      *home.View   // as of the last input
-	legs      []*leg       // by invitation id
-	due       Time         // no leg needs an update before this time; 0: never
-	holdUntil Time         // see settleTime
-	pausedAt  Time         // Step.PausedAt of the last input
-	wokeAt    Time         // the first input after the last pause; 0: there was no pause
+	session   home.Session  // as of the last input
+	view      *home.View    // as of the last input
+	legs      []*leg        // by invitation id
+	due       Time          // no leg needs an update before this time; 0: never
+	holdUntil Time          // see settleTime
+	pausedAt  Time          // Step.PausedAt of the last input
+	wokeAt    Time          // the first input after the last pause; 0: there was no pause
+	grace     time.Duration // [Config.Grace]
 	probe     probe
 	payAt     Time // see payAgain
 	busyUntil Time // 0: no leg makes the user busy
@@ -43,7 +44,9 @@ type Counts struct {
 func (c Counts) Seats() int32 { return c.Callers + c.Callees }
 
 // New returns the calls of a device that has none.
-func New(s *Step) *Home { return &Home{session: s.Home.Session(), view: s.View, pausedAt: s.PausedAt} }
+func New(s *Step) *Home {
+	return &Home{session: s.Home.Session(), view: s.View, pausedAt: s.PausedAt, grace: s.Config.Grace}
+}
 
 // FromDevice handles a message from the device on a connection. The gateway has checked its text, and the permission
 // for a peer message.
@@ -244,7 +247,9 @@ func (h *Home) receiveSync(s *Step, e *Envelope) {
 	l := h.inCall(in.ID)
 	if l != nil {
 		l.noteSignOfLife(s, h.session.Conn)
-		if l.receive(s, e) {
+		l.observe(s.Now)
+		received := l.receive(s, e)
+		if received {
 			h.update(s, l)
 			return
 		}

@@ -155,7 +155,7 @@ func (l *leg) reply(s *Step, p *peer, e *Envelope) {
 func (l *leg) sync(now Time, p *peer) *Sync {
 	m := &Sync{
 		ID: l.callID(), Side: l.side, Version: l.version, Seen: p.version, Permitted: l.trust.permission == permitted,
-		Own: l.own.describe(now), Yours: p.describe(now), Limit: l.limit,
+		Own: l.ownSeat(now), Yours: p.describe(now), Limit: l.limit,
 		End: l.finale.end, Done: l.stage == ended, Follows: l.finale.origin == endedByPeer, Event: l.finale.event,
 	}
 	m.LegID, m.Talk = m.Own.LegID, m.Own.Talk
@@ -173,6 +173,8 @@ func (l *leg) sync(now Time, p *peer) *Sync {
 		m.Replaces = l.own.LegID
 	case l.group != nil:
 		m.Group = &GroupSync{Group: *l.shareRoster(now), Guests: l.ownGuests(now), YourEnd: p.end}
+	case l.own.answered():
+		m.Observations = l.shareLog(now)
 	}
 	if l.link.awayAt != 0 {
 		m.AwayFor = now.Sub(l.link.awayAt)

@@ -26,7 +26,7 @@ func (l *leg) joinable() bool {
 
 // open reports whether a new leg can take this leg's seat.
 func (l *leg) open(s *Step) bool {
-	own := l.own.describe(s.Now)
+	own := l.ownSeat(s.Now)
 	return l.stage.seated() && l.joinable() && own.recent(s)
 }
 
@@ -44,12 +44,12 @@ func (l *leg) takeSeat(now Time, legID uint32) {
 		o.Rank = o.nextRank(o.Device == device)
 		o.LegID, o.Device = legID, device
 	}
-	o.stopMedia()
+	o.stopMedia(o.clock(l.link.signAt))
 	o.Vacated, o.Inputs.Microphone = 0, invitation.MicrophoneOK
 	if !l.link.inherits {
 		o.Hold, o.Inputs = false, invitation.Inputs{}
 	}
-	o.Witness, o.Held = Presumed, o.clock(now)
+	l.link.signAt = now
 	l.link.viewDue = true
 	l.fire(onSeated)
 	l.changed()
@@ -273,7 +273,9 @@ func (l *leg) beginStay(s *Step, mine *ticket.Member, in *Sync) bool {
 	l.own.Source, l.own.answeredAt = Measured, s.Now
 	l.trust.proof = matched
 	l.enter(s, known)
-	if g.inviter = mine.Inviter; mine.MaxStay != 0 {
+	l.guessStart(known)
+	g.inviter = mine.Inviter
+	if mine.MaxStay != 0 {
 		g.maxStay = mine.MaxStay - mine.Held
 	}
 	l.grant(g.granted)
@@ -284,6 +286,7 @@ func (l *leg) beginStay(s *Step, mine *ticket.Member, in *Sync) bool {
 func (l *leg) inherit(s *Step, e *Envelope) {
 	in := e.Sync
 	l.own, l.limit = in.Yours.local(s.Now), in.Limit
+	l.link.signAt = l.own.answeredAt.Add(in.Yours.Held)
 	l.trust.permission, l.trust.proof = permitted, matched
 	if in.Group != nil {
 		l.group.arrived = true
@@ -294,6 +297,10 @@ func (l *leg) inherit(s *Step, e *Envelope) {
 	p := l.partner()
 	*p = newPeer(s.Now, e.From.Device)
 	p.merge(s, e, in.End)
+	l.mergeSendersLog(p, in)
+	if p.lacksLog {
+		l.recall(new(in.Yours.entry(l.user())))
+	}
 	p.startInquiries(s.Now)
 }
 
@@ -334,7 +341,7 @@ func (l *leg) outranked(now Time) {
 func (l *leg) advanceMoved(s *Step) {
 	if l.link.awayAt == 0 {
 		s.show(l.home.session.Conn, &invitation.LegView{ID: l.id, LegID: l.own.LegID, Settled: true, End: &invitation.CallEnd{
-			Reason: invitation.CallHungUp, By: l.side, Talk: l.talkIfPresent(s.Now, l.own.clock(l.finale.at)), Moved: true,
+			Reason: invitation.CallHungUp, By: l.side, Talk: l.talkIfPresent(s.Now, l.finale.at), Moved: true,
 		}})
 	}
 	if l.link.awayAt == 0 || l.home.session.Left || s.reached(l.forgetAt(s)) {

@@ -3,6 +3,7 @@ package call
 import (
 	"time"
 
+	"github.com/ringfleet/ringfleet/internal/call/record"
 	"github.com/ringfleet/ringfleet/internal/call/ticket"
 	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/invitation/facts"
@@ -28,6 +29,9 @@ type leg struct {
 	trust  trust  // whether the call is permitted, and who pays for it
 	finale finale // set from the stage ending on
 
+	sighting sighting
+	log      record.Log // see observe.go
+
 	version Version
 	counted Counts // this leg's part of Home.counts
 	due     Time   // when to call advance; 0: never
@@ -37,12 +41,14 @@ type leg struct {
 
 // finale is how a call has ended.
 type finale struct {
-	end    *invitation.CallEnd // nil: the call goes on. Messages refer to it, so a change needs a copy
-	at     Time
-	origin origin
-	alone  bool  // the leg has ended because all others had left
-	wentOn bool  // the call has gone on after this end, with a connected member who knows of it
-	event  Event // the best event that a home of the call has emitted
+	end *invitation.CallEnd // nil: the call goes on. Messages refer to it, so a change needs a copy
+	at  Time
+	// desertedAt is the last trace of another user if the leg has ended because the last one is lost, and otherwise 0.
+	desertedAt Time
+	origin     origin
+	alone      bool  // the leg has ended because all others had left
+	wentOn     bool  // the call has gone on after this end, with a connected member who knows of it
+	event      Event // the best event that a home of the call has emitted
 }
 
 // origin is where the end of a leg comes from. It decides which home emits the event.
@@ -124,7 +130,7 @@ func (l *leg) endCall(s *Step, end invitation.CallEnd, from origin) {
 	}
 	l.noteSignOfLife(s, l.home.session.Conn)
 	if from != endedByPeer || !l.begunWith(l.last()) {
-		end.Talk = l.measure(s.Now, l.user()).talk
+		end.Talk = l.measure(s.Now, l.stayKey()).Talk
 	}
 	if last := l.last(); last.goneAt != 0 {
 		last.sharesEnd = true
@@ -181,9 +187,11 @@ func (l *leg) advanceCall(s *Step) {
 		}
 		l.advanceGroup(s)
 	}
-	if l.decide(s); l.stage == dropped {
+	l.decide(s)
+	if l.stage == dropped {
 		return
 	}
+	l.noteGivenUp(s.Now)
 	if l.stage.over() {
 		l.agreeOnTalk(s.Now)
 		l.noteWentOn(s.Now)

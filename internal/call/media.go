@@ -22,7 +22,7 @@ func (l *leg) reportMedia(now Time, r *invitation.Leg) {
 	case invitation.MediaStopped:
 		o.Media, o.Heard = r.Media, min(r.MediaUntil, o.clock(now))
 	default:
-		o.stopMedia()
+		o.stopMedia(o.clock(l.link.signAt))
 		o.Media = max(o.Media, r.Media)
 	}
 	same := o.Occupant == before
@@ -109,9 +109,9 @@ func (o *Occupant) lastHeard() time.Duration {
 // hadMedia reports whether the seat's media is connected, or was.
 func (o *Occupant) hadMedia() bool { return o.Media >= invitation.MediaConnected }
 
-// stopMedia notes that the seat's media is no longer connected.
-func (o *Occupant) stopMedia() {
+// stopMedia notes that the seat's media has not been connected since a time on its clock.
+func (o *Occupant) stopMedia(at time.Duration) {
 	if o.Media == invitation.MediaConnected {
-		o.Media, o.Heard = invitation.MediaStopped, o.Held
+		o.Media, o.Heard = invitation.MediaStopped, at
 	}
 }

@@ -3,6 +3,7 @@ package call
 import (
 	"time"
 
+	"github.com/ringfleet/ringfleet/internal/call/record"
 	"github.com/ringfleet/ringfleet/internal/call/ticket"
 	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/invitation/facts"
@@ -103,13 +104,13 @@ func (l *leg) ownLeftAt(now Time) Time {
 	case !l.stage.over(), !l.mayReportStays():
 		return 0
 	case g.event.Grade != NotEmitted:
-		if l.owesCorrection(now, l.user(), g.event) {
+		if l.owesCorrection(now, l.stayKey(), g.event) {
 			return now
 		}
 		return 0
 	case !g.accepted: // the other homes know the seat's clock
 		return endedAt.Add(eventDelay)
-	case !l.awaitsConfirmation(now, l.user()):
+	case !l.awaitsConfirmation(now, l.stayKey()):
 		return now
 	case l.stage != ended:
 		return endedAt.Add(confirmTime)
@@ -159,18 +160,20 @@ func (l *leg) emitOwnLeft(s *Step) {
 	g, o, e := l.group, &l.own, l.aboutOwnStay()
 	l.agreeOnTalk(s.Now)
 	e.End = new(*l.finale.end)
-	e.End.Talk = o.Held
+	believed, company := l.presence(s.Now, l.stayKey()), l.company(s.Now, l.stayKey())
+	e.End.Talk = believed.Until
 	if l.cameEnded() && e.End.Reason == invitation.CallLost { // the device counts its wait for a node, too
-		e.End.Talk = min(o.Held, max(o.lastHeard(), l.lastCompany(s.Now)))
+		e.End.Talk = company.Until
 	}
 	e.Removed, e.Last = g.removed, l.finale.alone
 
 	sawAnswer := o.Source == Measured && g.accepted
-	wasThere := o.Witness == Present && o.clock(l.finale.at)-o.Held <= tolerance
-	sawEnd := o.Witness == Left || wasThere
+	wasThere := believed.Witness == record.Present && o.clock(l.finale.at)-believed.Until <= tolerance
+	sawEnd := believed.Witness == record.Left || wasThere
 	e.Estimated = !sawAnswer || !sawEnd || e.End.Reason == invitation.CallLost
-	e.Together, e.Quality = l.nextEvent(s.Now, l.user(), &g.event)
-	e.Met = new(l.metBy(s.Now, l.user()))
+	e.Together, e.Quality = l.nextEvent(s.Now, l.stayKey(), &g.event)
+	e.Met = &company.Met
+	l.noteOwnLeft(s, e)
 	s.Effects = append(s.Effects, Effect{Member: e})
 }
 
@@ -182,36 +185,9 @@ func (l *leg) emitOtherLeft(s *Step, p *peer) {
 	if p.seated() { // its call has ended with this leg's
 		e.End, e.Last = new(*l.finale.end), true
 	}
-	e.End.Talk = p.clock(p.aliveAt(s.Now))
-	e.Together, e.Quality = l.nextEvent(s.Now, p.user, &p.event)
+	e.End.Talk = l.presence(s.Now, p.stayKey()).Until
+	e.Together, e.Quality = l.nextEvent(s.Now, p.stayKey(), &p.event)
 	e.Quality.Estimated, p.event.Grade = true, Estimate // the user's own home knows more
-	e.Met = new(l.metBy(s.Now, p.user))
+	e.Met = new(l.company(s.Now, p.stayKey()).Met)
 	s.Effects = append(s.Effects, Effect{Member: e})
-}
-
-// metBy returns the users whose latest stays overlap with the latest stay of the given user.
-func (l *leg) metBy(now Time, user invitation.User) (met []invitation.User) {
-	t := l.timeline(now, nil)
-	own := t.find(user)
-	if own == nil {
-		return nil
-	}
-	for i := range t {
-		other := &t[i]
-		if other.user == user || other.user == replaced {
-			continue
-		}
-		if p := l.member(other.user); p != nil && !l.knowsStart(p) {
-			continue
-		}
-		if other.from < own.until && own.from < other.until {
-			met = append(met, other.user)
-		}
-	}
-	return met
-}
-
-// knowsStart reports whether another user has entered the call at a known time.
-func (l *leg) knowsStart(p *peer) bool {
-	return p.LegID != 0 && (p.answered() || l.begunWith(p))
 }

@@ -2,7 +2,6 @@ package call
 
 import (
 	"cmp"
-	"time"
 
 	"github.com/ringfleet/ringfleet/internal/call/ticket"
 	"github.com/ringfleet/ringfleet/invitation"
@@ -36,7 +35,6 @@ func (l *leg) learnOwn(s *Step, m *ticket.Member, in *Sync) {
 	case otherLeg: // the sender does not know this leg yet
 	case m.Status == ticket.Lost && m.Comebacks >= o.Comebacks && in.End != nil && !l.group.accepted:
 		l.endCall(s, invitation.CallEnd{Reason: invitation.CallLost, By: l.side}, endedHere) // the call is over
-		l.limitHeld(m)
 	case m.Status == ticket.Lost && m.Comebacks >= o.Comebacks:
 		l.refute(s, m)
 	default:
@@ -51,7 +49,6 @@ func (l *leg) learnOwnEnd(s *Step, m *ticket.Member, in *Sync) {
 	g.removed = g.removed || m.Status == ticket.Removed
 	if !g.accepted {
 		g.ledger.learnEvent(m) // an earlier home of the device may have reported the end
-		l.limitHeld(m)
 	}
 	end := l.ownEndIn(in)
 	if end.By != 0 && !g.arrived { // the device has hung up right after its answer
@@ -73,48 +70,21 @@ func (l *leg) ownEndIn(in *Sync) invitation.CallEnd {
 	return end
 }
 
-// limitHeld cuts off the time that an ended leg reports for after it was lost.
-func (l *leg) limitHeld(m *ticket.Member) {
-	proven := provenHeld(m)
-	if l.stage.over() && m.Stay == l.own.Stay && proven < l.own.Held-2*tolerance {
-		l.own.Held, l.own.Witness = proven, Presumed
-	}
-}
-
-// provenHeld returns for how long a seat was held according to the other homes. A lost device that returns also gets the
-// time in which another device had media from it. That time is added here, because the roster may have been written
-// before the return.
-func provenHeld(m *ticket.Member) time.Duration {
-	if m.Status == ticket.Lost {
-		return max(m.Held, m.Vouched)
-	}
-	return m.Held
-}
-
-// skipAbsence takes the time in which a user was lost out of the talk times. m is what the other homes have proven.
-func (l *leg) skipAbsence(now Time, m *ticket.Member) {
-	held := l.own.Held
-	l.own.Held = min(held, provenHeld(m))
-	l.closeSpan(now, l.user())
-	l.own.Held, l.group.since = held, l.own.clock(l.link.reportedAt)
-}
-
 // refute answers a home that has given this seat up. If the device is still missing, the home forgets the leg, and the
 // device can bring it back later.
 func (l *leg) refute(s *Step, m *ticket.Member) {
 	switch {
 	case l.stage.over():
-		if !l.group.accepted {
-			l.limitHeld(m)
-		}
 	case l.link.awayAt != 0:
 		l.fire(onDropped)
 	case l.countPeers((*peer).seated) >= invitation.MaxMembers:
 		l.endCall(s, invitation.CallEnd{Reason: invitation.CallLost, By: l.side}, endedHere)
 	default:
-		if !l.group.accepted { // otherwise it has been in another part of the call, during a partition
-			l.skipAbsence(s.Now, m)
+		since := l.link.reportedAt
+		if l.group.accepted { // it has been in another part of the call, during a partition
+			since = s.Now
 		}
+		l.beginSpell(s.Now, since)
 		l.own.Comebacks, l.group.arrived = m.Comebacks+1, false
 		l.accept(s)
 		l.changed()

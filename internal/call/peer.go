@@ -44,6 +44,7 @@ type peer struct {
 	done      bool     // its device no longer has to learn of this side's end
 	follows   bool     // see Sync.Follows
 	older     bool     // see Sync.Older
+	lacksLog  bool     // its last Sync has added no observations to the log; see retell.go
 	acked     bool     // its home has the current version of this leg
 	// ackComing is set while the current version of this leg is on its way to a home that has the other leg, or the
 	// acknowledgement is on its way back. A reply to that home need not ask again. If one of the two is lost, the retry asks.
@@ -112,6 +113,9 @@ func (p *peer) aliveAt(now Time) Time {
 	return invitation.Earliest(now, p.missingSince(now))
 }
 
+// stopClock keeps the last sign of life of a device that is gone.
+func (p *peer) stopClock(now Time) { p.Held = p.clock(p.aliveAt(now)) }
+
 // lastTrace returns since when this home has had no sign of a missing device.
 func (p *peer) lastTrace(now Time) Time {
 	if !p.heard() {
@@ -176,16 +180,13 @@ func (p *peer) mergeSeat(s *Step, in *Sync) {
 	p.Source = before.Source
 	p.Quality = before.Quality.Merge(p.Quality)
 	p.Rank, p.Comebacks = max(p.Rank, before.Rank), max(p.Comebacks, before.Comebacks)
-	switch {
-	case in.End == nil:
-		p.Held = max(clock-(in.Own.Talk-in.Own.Held), 0)
-	case p.end != nil && before.Witness == Left:
-		p.Held, p.Witness = before.Held, Left
-	default:
-		p.Held = min(p.Held, clock)
-		p.atLeast(min(before.Held, clock), s.Config.Grace)
+	held := min(in.Own.Held, clock)
+	if in.End == nil { // the age of the last sign of life holds even if that home has another clock
+		held = max(clock-(in.Own.Talk-in.Own.Held), 0)
 	}
-	if before.stopMedia(); before.hadMedia() && !p.hadMedia() && !in.Older {
+	p.Held = held
+	before.stopMedia(before.Held)
+	if before.hadMedia() && !p.hadMedia() && !in.Older {
 		p.Media, p.Heard = before.Media, before.Heard
 	}
 	if before.Vacated == 0 || before.LegID != p.LegID {

@@ -35,7 +35,7 @@ func (l *leg) senderInRoster(s *Step, e *Envelope) *peer {
 			sender.Status = ticket.Removed // that holds even if the user has a later leg
 		}
 		if p := l.member(from.User); p == nil || p.supersededBy(&sender) || sender.Status == ticket.Removed {
-			l.learnMember(s, &sender, l.provenClock(s.Now))
+			l.learnMember(s, &sender)
 		}
 	}
 	p := l.member(from.User)
@@ -63,7 +63,6 @@ func (l *leg) mergeRoster(s *Step, p *peer, in *Sync) {
 		p.guests = append(p.guests, awaited{guest.User, guest.After, s.Now.Add(guest.For), guest.Joins})
 	}
 	known := withDetails(&in.Group.Group, in.Own.Talk)
-	l.learnCallTally(s.Now, known.Earlier)
 	l.learn(s, known)
 	l.learnOwn(s, known.Find(l.user()), in)
 }
@@ -99,25 +98,23 @@ func (l *leg) learn(s *Step, in *ticket.Group) {
 		g.Started = in.Started
 		l.link.viewDue = l.link.viewDue || l.limit.MaxTalk != 0
 	}
-	ownClock := l.provenClock(s.Now) // when the roster was written
+	observed := l.mergeLog(in.Observations)
+	if !observed {
+		l.recallRoster(in)
+	}
 	if mine := in.Find(l.user()); mine != nil && l.isOwnStay(mine) {
-		ownClock = mine.Talk
 		g.ledger.learn(mine)
 	}
 	for i := range in.Members {
-		l.learnMember(s, &in.Members[i], ownClock)
-	}
-	if in.Earlier.Beats(g.earlierCall) {
-		g.earlierCall = in.Earlier
-		g.earlierCall.Until = ownClock - in.Earlier.Until
+		l.learnMember(s, &in.Members[i])
 	}
 	in.EachCovered(g.cover)
 }
 
 func (l *leg) isOwnStay(m *ticket.Member) bool { return m.LegID != 0 && m.Stay == l.own.Stay }
 
-// learnMember merges a roster's entry for another user. ownClock is this seat's clock when the entry was written.
-func (l *leg) learnMember(s *Step, m *ticket.Member, ownClock time.Duration) {
+// learnMember merges a roster's entry for another user.
+func (l *leg) learnMember(s *Step, m *ticket.Member) {
 	onlyRings := m.Status == ticket.Invited && !l.group.Open() // only an open call lets such a user enter later
 	if m.User == l.user() || onlyRings {
 		return
@@ -133,10 +130,10 @@ func (l *leg) learnMember(s *Step, m *ticket.Member, ownClock time.Duration) {
 		return
 	}
 	if p.supersededBy(m) {
-		l.replace(s, p, m, ownClock)
+		l.replace(s, p, m)
 	}
 	if m.Stay == p.Stay {
-		l.learnStay(s.Now, p, m, ownClock)
+		l.learnStay(s.Now, p, m)
 	}
 	if m.Status == ticket.Removed {
 		l.remove(s.Now, p, nil)
@@ -144,11 +141,8 @@ func (l *leg) learnMember(s *Step, m *ticket.Member, ownClock time.Duration) {
 }
 
 // learnStay merges a roster's entry for the stay that this home knows. The member's own home has the last word.
-func (l *leg) learnStay(now Time, p *peer, m *ticket.Member, ownClock time.Duration) {
+func (l *leg) learnStay(now Time, p *peer, m *ticket.Member) {
 	p.ledger.learn(m)
-	if p.leadIsOld {
-		p.lead, p.leadIsOld = ownClock-m.Talk, false
-	}
 	if !p.heard() && p.Source == Guessed {
 		p.Held, p.Media = max(p.Held, m.Held), max(p.Media, m.Media)
 		// The earliest start wins, so a roster that only repeats a sign of life does not renew it.
@@ -158,9 +152,6 @@ func (l *leg) learnStay(now Time, p *peer, m *ticket.Member, ownClock time.Durat
 	switch {
 	case m.Status >= ticket.Left:
 		l.depart(now, p, ticket.Left, nil)
-		if !p.hasEnded && m.Confirmed {
-			p.Held, p.Witness = m.Held, Left
-		}
 	case m.Status == ticket.Lost && sameLeg && !p.heard():
 		l.depart(now, p, ticket.Lost, nil)
 	}
@@ -172,17 +163,16 @@ func (l *leg) learnStay(now Time, p *peer, m *ticket.Member, ownClock time.Durat
 }
 
 // replace gives a user's entry to a later stay, a later leg or a comeback.
-func (l *leg) replace(s *Step, p *peer, m *ticket.Member, ownClock time.Duration) {
+func (l *leg) replace(s *Step, p *peer, m *ticket.Member) {
 	var next peer
 	kept := membership{listed: p.listed, guests: p.guests}
 	if m.Stay == p.Stay && p.answered() {
 		next = p.successor(s.Now, occupantOf(m))
 		kept.ledger = p.ledger
-		kept.lead, kept.leadIsOld = p.lead, p.leadIsOld
 		kept.event = Event{} // if its end was reported, it has come back since
 	} else {
 		l.endStay(s, p)
-		next, kept.lead = l.newStay(s.Now, m), ownClock-m.Talk
+		next = l.newStay(s.Now, m)
 	}
 	next.membership = &kept
 	l.reseat(s, p, next, nil)
@@ -200,9 +190,6 @@ func (l *leg) endStay(s *Step, p *peer) {
 	outdated := seated && !p.heard() // this home knows the stay only from a ticket, and another home has seen its end
 	if !outdated && l.otherLeftAt(s.Now, p) != 0 {
 		l.emitOtherLeft(s, p)
-	}
-	if !outdated || !p.leadIsOld { // the stay may have ended while this user's phone rang, and the Syncs bring its time
-		l.closeSpan(s.Now, p.user)
 	}
 	if seated {
 		p.status = ticket.Seated // so that reseat tells the home of that leg

@@ -3,6 +3,7 @@ package call
 import (
 	"time"
 
+	"github.com/ringfleet/ringfleet/internal/call/record"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -33,7 +34,9 @@ type Occupant struct {
 	Hold    bool
 	Inputs  invitation.Inputs
 
-	Held  time.Duration // the seat's clock at its device's last sign of life, or at its end
+	// Held is the seat's clock at its device's last sign of life, or at its end. It says since when a device is missing.
+	// A leg does not keep Held and Witness for its own seat; see [leg.ownSeat].
+	Held  time.Duration
 	Heard time.Duration // with MediaStopped: the seat's clock when the media stopped
 
 	Details *Details            // nil: the app is not joinable
@@ -60,13 +63,13 @@ const (
 )
 
 // Witness says what the device itself has confirmed of [Occupant.Held].
-type Witness uint8
+type Witness = record.Witness
 
-// The witnesses. Their numbers are part of the peer protocol.
+// The witnesses.
 const (
-	Presumed Witness = iota // nothing: the home has concluded the time from the connection
-	Present                 // the device was in the call for at least that time
-	Left                    // the device or the back end has ended the call at that time
+	Presumed = record.Presumed
+	Present  = record.Present
+	Left     = record.Left
 )
 
 // seat is a [Seat] on the clock of this node.
@@ -112,14 +115,6 @@ func (t *seat) mergeClock(now Time, in *Seat) {
 	startsEarlier := in.answered() && in.Source == t.Source && at < t.answeredAt
 	if in.Source > t.Source || startsEarlier {
 		t.answeredAt, t.Source = at, in.Source
-	}
-}
-
-// atLeast raises Held to what a home has seen, if a device has claimed much less. A device may claim up to the grace
-// less, because it can hang up before its home notices that the connection is lost.
-func (o *Occupant) atLeast(seen, grace time.Duration) {
-	if o.Held < seen-grace {
-		o.Held, o.Witness = seen, Presumed
 	}
 }
 

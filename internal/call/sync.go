@@ -1,7 +1,6 @@
 package call
 
 import (
-	"github.com/ringfleet/ringfleet/internal/call/ticket"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -100,11 +99,9 @@ func (l *leg) merge(s *Step, p *peer, e *Envelope) {
 	}
 	newlyVacant := in.Own.Vacated != 0 && p.Vacated == 0 // the device's next home must learn of the seat
 
-	wasLost, proven := p.status == ticket.Lost && l.former(p), max(p.Held, p.known().vouchedFor)
-	if p.merge(s, e, l.endIn(in)); wasLost && p.Held > proven { // the device's own word does not fill its absence
-		p.Held, p.Witness = proven, Presumed
-	}
-	l.mergeOwn(s, &in.Yours)
+	p.merge(s, e, l.endIn(in))
+	l.mergeSendersLog(p, in)
+	l.mergeOwn(s, p, &in.Yours)
 	if seen.Number == l.version.Number && seen.Round > l.version.Round { // the device had this leg here before
 		l.version.Round = seen.Round
 		l.changed()
@@ -171,7 +168,7 @@ func (l *leg) endIn(in *Sync) *invitation.CallEnd {
 }
 
 // mergeOwn applies what another home remembers of this seat, which this home may know only from its device.
-func (l *leg) mergeOwn(s *Step, in *Seat) {
+func (l *leg) mergeOwn(s *Step, p *peer, in *Seat) {
 	o := &l.own
 	if !o.answered() || !in.answered() || in.Stay != o.Stay {
 		return
@@ -179,15 +176,10 @@ func (l *leg) mergeOwn(s *Step, in *Seat) {
 	if in.Rank > 0 { // the device knows nothing of the seat's earlier legs
 		o.Quality = in.Quality.Merge(o.Quality)
 	}
-	learns, startedAt := in.Source > o.Source, o.answeredAt
+	if in.Source > o.Source && p.lacksLog {
+		l.recall(new(in.entry(l.user())))
+	}
 	o.mergeClock(s.Now, in)
-	if o.Source == Guessed && o.Vacated != 0 { // a better guess must not make the seat seem vacant for longer
-		o.Held += startedAt.Sub(o.answeredAt)
-	}
-	o.Held = min(o.Held, o.clock(s.Now))
-	if learns {
-		o.atLeast(in.Held, s.Config.Grace)
-	}
 	if in.LegID == o.LegID {
 		o.Rank = max(o.Rank, in.Rank)
 	}
@@ -204,11 +196,11 @@ func (l *leg) receiveGone(s *Step, e *Envelope) {
 		p.done = true
 	case !p.heard(), !p.seated(), p.end != nil, p.Vacated != 0, sameLogin(number, p.version.Number):
 	case l.joinable() && new(p.describe(s.Now)).recent(s):
-		p.Held = p.clock(p.aliveAt(s.Now))
+		p.stopClock(s.Now)
 		p.Vacated, p.vacatedAt = invitation.CallLost, s.Now
 		p.awayAt = invitation.Earliest(p.awayAt, s.Now)
 	default:
-		p.Held = p.clock(p.aliveAt(s.Now))
+		p.stopClock(s.Now)
 		p.end = &invitation.CallEnd{Reason: invitation.CallLost, By: opposite(l.side), Talk: p.Held}
 		p.hasEnded, p.done = true, true
 	}

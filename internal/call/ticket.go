@@ -99,11 +99,12 @@ func (l *leg) redeem(s *Step, text string) {
 	}
 	o := &l.own
 	l.trust.permission, l.trust.proof = permitted, max(l.trust.proof, matched)
+	talk := o.clock(s.Now)
 	if t.Group != nil { // the length of a stay is reported, too, and no other seat bounds it
-		o.Held = min(o.Held, t.Talk+age+ticketMargin)
+		talk = min(talk, t.Talk+age+ticketMargin)
 	}
-	o.Rank, o.Held = t.Rank, max(o.Held, t.Talk)
-	o.answeredAt = s.Now.Add(-o.Held)
+	talk = max(talk, t.Talk)
+	o.Rank, o.answeredAt = t.Rank, s.Now.Add(-talk)
 	l.setLimit(Limit{t.MaxTalk, t.LimitVersion})
 	if t.Group != nil {
 		l.resume(&t.Group.Members[0])
@@ -111,11 +112,13 @@ func (l *leg) redeem(s *Step, text string) {
 		l.enter(s, withDetails(t.Group, t.Talk))
 		return
 	}
-	elapsed := max(min(age, o.Held-t.Talk), 0) // neither a clock nor the device alone can make it longer
+	elapsed := max(min(age, talk-t.Talk), 0) // neither a clock nor the device alone can make it longer
 	l.peers = l.peers[:0]
 	for _, other := range t.Others {
 		l.peers = append(l.peers, peerFromTicket(s.Now, &other, elapsed))
+		l.recall(&ticket.Member{User: other.User, Rank: other.Rank, LegID: other.LegID, Held: other.Held})
 	}
+	l.recall(&ticket.Member{User: l.user(), Rank: o.Rank, LegID: o.LegID, Held: t.Talk})
 }
 
 // fits reports whether a ticket has the form and the other side that the device reports.

@@ -3,6 +3,7 @@ package call
 import (
 	"slices"
 
+	"github.com/ringfleet/ringfleet/internal/call/record"
 	"github.com/ringfleet/ringfleet/internal/call/ticket"
 	"github.com/ringfleet/ringfleet/invitation"
 )
@@ -182,6 +183,7 @@ func (l *leg) readmit(s *Step, e *Envelope, v Verdict) {
 		}
 		g.arrived, g.maxStay = true, u.claim.Members[0].MaxStay
 		l.enter(s, &ticket.Group{Charter: c, Rebuilt: true})
+		l.log.Enter(l.stayKey()).Place(sinceStart(&c, l.own.Stay), record.Retold)
 	}
 	l.setLimit(firstLimit(v.MaxTalk))
 	m := e.Sync.Own.entry(e.From.Device.User)
@@ -193,7 +195,9 @@ func (l *leg) readmit(s *Step, e *Envelope, v Verdict) {
 	}
 	m.Talk = max(min(m.Talk, e.Sync.Own.Talk), 0)
 	m.Held = min(m.Held, m.Talk)
-	l.learnMember(s, &m, l.own.clock(s.Now))
+	l.log.Enter(stayOf(&m)).Place(l.callClock(s.Now)-m.Talk, record.Retold)
+	l.recall(&m)
+	l.learnMember(s, &m)
 	l.changed()
 }
 

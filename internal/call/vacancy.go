@@ -24,7 +24,7 @@ func (l *leg) waitsForJoin(s *Step) bool {
 
 // vacate makes the seat wait for a new leg.
 func (l *leg) vacate(now Time, why invitation.CallEndReason) {
-	l.own.stopMedia()
+	l.own.stopMedia(l.own.clock(l.link.signAt))
 	l.own.Vacated, l.own.vacatedAt = why, now
 	l.link.awayAt = cmp.Or(l.link.awayAt, now)
 	l.fire(onVacated)
@@ -37,7 +37,7 @@ func (l *leg) handOver(s *Step) {
 	if l.stage != vacant || l.link.doubtedSince != 0 || !l.admitted() {
 		return
 	}
-	self, own := l.home.address(s), l.own.describe(s.Now)
+	self, own := l.home.address(s), l.ownSeat(s.Now)
 	if l.group != nil {
 		s.send(lookup(s.View, Envelope{From: self, To: self, Sync: &Sync{
 			ID: l.group.ID, Side: l.side, Limit: l.limit, Own: own, Yours: own, Group: &GroupSync{Group: *l.shareRoster(s.Now)},
@@ -47,6 +47,7 @@ func (l *leg) handOver(s *Step) {
 		s.send(lookup(s.View, Envelope{From: p.address(), To: self, Sync: &Sync{
 			ID: l.id, Side: opposite(l.side), Version: p.version, Seen: l.version, Permitted: true, Limit: l.limit,
 			Own: p.describe(s.Now), Yours: own, Away: since != 0, AwayFor: s.Now.Sub(cmp.Or(since, s.Now)),
+			Observations: l.shareLog(s.Now),
 		}}))
 	}
 }
@@ -73,6 +74,7 @@ func vacatedLeg(s *Step, h *Home, e *Envelope) *leg {
 	if handedOver {
 		l.link.peer = ""
 	}
+	l.sighting.epoch = h.session.Number
 	l.inherit(s, e)
 	l.fire(onSeated)
 	l.vacate(s.Now, cmp.Or(in.Yours.Vacated, invitation.CallLost))

@@ -142,9 +142,10 @@ func (l *leg) endToShow(now Time) *invitation.CallEnd {
 	var talk time.Duration
 	switch {
 	case l.lacksEarlierStays():
-		talk = l.own.Held
+		talk = l.ownSeat(now).Held
 	case l.own.hadMedia() && lacksOtherSide:
-		talk = l.talkIfPresent(now, l.own.lastHeard())
+		own := l.ownSeat(now)
+		talk = l.talkIfPresent(now, l.own.answeredAt.Add(own.lastHeard()))
 	}
 	if talk > end.Talk+tolerance {
 		end = new(*end)

@@ -6328,6 +6328,9 @@ type LegSync struct {
 	EventTalkUs int64  `protobuf:"varint,25,opt,name=event_talk_us,json=eventTalkUs,proto3" json:"event_talk_us,omitempty"`
 	// The call may have ended elsewhere while the sender's node was paused or cut off.
 	Doubted bool `protobuf:"varint,29,opt,name=doubted,proto3" json:"doubted,omitempty"`
+	// What the homes of a call of two have seen, in the form that tickets have, too (record.Log). Without it, the receiver
+	// takes the record from own and yours.
+	Observations []byte `protobuf:"bytes,30,opt,name=observations,proto3" json:"observations,omitempty"`
 	// The remaining fields are for group calls.
 	Group  *CallGroup   `protobuf:"bytes,26,opt,name=group,proto3" json:"group,omitempty"`
 	Guests []*CallGuest `protobuf:"bytes,27,rep,name=guests,proto3" json:"guests,omitempty"`
@@ -6540,6 +6543,13 @@ func (x *LegSync) GetDoubted() bool {
 		return x.Doubted
 	}
 	return false
+}
+
+func (x *LegSync) GetObservations() []byte {
+	if x != nil {
+		return x.Observations
+	}
+	return nil
 }
 
 func (x *LegSync) GetGroup() *CallGroup {
@@ -7833,7 +7843,9 @@ type CallGroup struct {
 	Detailed bool       `protobuf:"varint,8,opt,name=detailed,proto3" json:"detailed,omitempty"`
 	Earlier  *CallTally `protobuf:"bytes,9,opt,name=earlier,proto3" json:"earlier,omitempty"`
 	// The call was built again from the word of its devices, because no ticket was valid.
-	Rebuilt       bool `protobuf:"varint,10,opt,name=rebuilt,proto3" json:"rebuilt,omitempty"`
+	Rebuilt bool `protobuf:"varint,10,opt,name=rebuilt,proto3" json:"rebuilt,omitempty"`
+	// As in LegSync. Without it, the receiver takes the record from the members and the tallies.
+	Observations  []byte `protobuf:"bytes,11,opt,name=observations,proto3" json:"observations,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -7936,6 +7948,13 @@ func (x *CallGroup) GetRebuilt() bool {
 		return x.Rebuilt
 	}
 	return false
+}
+
+func (x *CallGroup) GetObservations() []byte {
+	if x != nil {
+		return x.Observations
+	}
+	return nil
 }
 
 // CallMember is one user of a group call. The type ticket.Member explains the fields.
@@ -8999,7 +9018,7 @@ const file_ringfleet_peer_v1_peer_proto_rawDesc = "" +
 	"\x05claim\x18\n" +
 	" \x01(\v2\x1c.ringfleet.peer.v1.CallClaimH\x00R\x05claim\x124\n" +
 	"\x05limit\x18\v \x01(\v2\x1c.ringfleet.peer.v1.CallLimitH\x00R\x05limitB\t\n" +
-	"\amessage\"\xde\a\n" +
+	"\amessage\"\x82\b\n" +
 	"\aLegSync\x12#\n" +
 	"\rinvitation_id\x18\x01 \x01(\fR\finvitationId\x12+\n" +
 	"\x04side\x18\x02 \x01(\x0e2\x17.ringfleet.peer.v1.SideR\x04side\x12\x15\n" +
@@ -9030,7 +9049,8 @@ const file_ringfleet_peer_v1_peer_proto_rawDesc = "" +
 	"\vevent_grade\x18\x18 \x01(\rR\n" +
 	"eventGrade\x12\"\n" +
 	"\revent_talk_us\x18\x19 \x01(\x03R\veventTalkUs\x12\x18\n" +
-	"\adoubted\x18\x1d \x01(\bR\adoubted\x122\n" +
+	"\adoubted\x18\x1d \x01(\bR\adoubted\x12\"\n" +
+	"\fobservations\x18\x1e \x01(\fR\fobservations\x122\n" +
 	"\x05group\x18\x1a \x01(\v2\x1c.ringfleet.peer.v1.CallGroupR\x05group\x124\n" +
 	"\x06guests\x18\x1b \x03(\v2\x1c.ringfleet.peer.v1.CallGuestR\x06guests\x124\n" +
 	"\byour_end\x18\x1c \x01(\v2\x19.ringfleet.peer.v1.LegEndR\ayourEndB\n" +
@@ -9157,7 +9177,7 @@ const file_ringfleet_peer_v1_peer_proto_rawDesc = "" +
 	"\rinvitation_id\x18\x01 \x01(\fR\finvitationId\x12+\n" +
 	"\x03end\x18\x02 \x01(\v2\x19.ringfleet.peer.v1.LegEndR\x03end\x12\x12\n" +
 	"\x04stay\x18\x03 \x01(\x04R\x04stay\x12\x18\n" +
-	"\aremoved\x18\x04 \x01(\bR\aremoved\"\xcf\x02\n" +
+	"\aremoved\x18\x04 \x01(\bR\aremoved\"\xf3\x02\n" +
 	"\tCallGroup\x12\x17\n" +
 	"\acall_id\x18\x01 \x01(\fR\x06callId\x12\x16\n" +
 	"\x06caller\x18\x02 \x01(\tR\x06caller\x12\x16\n" +
@@ -9171,7 +9191,8 @@ const file_ringfleet_peer_v1_peer_proto_rawDesc = "" +
 	"\bdetailed\x18\b \x01(\bR\bdetailed\x126\n" +
 	"\aearlier\x18\t \x01(\v2\x1c.ringfleet.peer.v1.CallTallyR\aearlier\x12\x18\n" +
 	"\arebuilt\x18\n" +
-	" \x01(\bR\arebuilt\"\x8f\x05\n" +
+	" \x01(\bR\arebuilt\x12\"\n" +
+	"\fobservations\x18\v \x01(\fR\fobservations\"\x8f\x05\n" +
 	"\n" +
 	"CallMember\x12\x12\n" +
 	"\x04user\x18\x01 \x01(\tR\x04user\x12\x12\n" +

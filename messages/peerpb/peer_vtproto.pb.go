@@ -1737,6 +1737,15 @@ func (m *LegSync) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
 	}
+	if len(m.Observations) > 0 {
+		i -= len(m.Observations)
+		copy(dAtA[i:], m.Observations)
+		i = protohelpers.EncodeVarint(dAtA, i, uint64(len(m.Observations)))
+		i--
+		dAtA[i] = 0x1
+		i--
+		dAtA[i] = 0xf2
+	}
 	if m.Doubted {
 		i--
 		if m.Doubted {
@@ -2580,6 +2589,13 @@ func (m *CallGroup) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 	if m.unknownFields != nil {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
+	}
+	if len(m.Observations) > 0 {
+		i -= len(m.Observations)
+		copy(dAtA[i:], m.Observations)
+		i = protohelpers.EncodeVarint(dAtA, i, uint64(len(m.Observations)))
+		i--
+		dAtA[i] = 0x5a
 	}
 	if m.Rebuilt {
 		i--
@@ -3957,6 +3973,10 @@ func (m *LegSync) SizeVT() (n int) {
 	if m.Doubted {
 		n += 3
 	}
+	l = len(m.Observations)
+	if l > 0 {
+		n += 2 + l + protohelpers.SizeOfVarint(uint64(l))
+	}
 	n += len(m.unknownFields)
 	return n
 }
@@ -4234,6 +4254,10 @@ func (m *CallGroup) SizeVT() (n int) {
 	}
 	if m.Rebuilt {
 		n += 2
+	}
+	l = len(m.Observations)
+	if l > 0 {
+		n += 1 + l + protohelpers.SizeOfVarint(uint64(l))
 	}
 	n += len(m.unknownFields)
 	return n
@@ -9273,6 +9297,40 @@ func (m *LegSync) UnmarshalVT(dAtA []byte) error {
 				}
 			}
 			m.Doubted = bool(v != 0)
+		case 30:
+			if wireType != 2 {
+				return fmt.Errorf("proto: wrong wireType = %d for field Observations", wireType)
+			}
+			var byteLen int
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				byteLen |= int(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
+			if byteLen < 0 {
+				return protohelpers.ErrInvalidLength
+			}
+			postIndex := iNdEx + byteLen
+			if postIndex < 0 {
+				return protohelpers.ErrInvalidLength
+			}
+			if postIndex > l {
+				return io.ErrUnexpectedEOF
+			}
+			m.Observations = append(m.Observations[:0], dAtA[iNdEx:postIndex]...)
+			if m.Observations == nil {
+				m.Observations = []byte{}
+			}
+			iNdEx = postIndex
 		default:
 			iNdEx = preIndex
 			skippy, err := protohelpers.Skip(dAtA[iNdEx:])
@@ -11082,6 +11140,40 @@ func (m *CallGroup) UnmarshalVT(dAtA []byte) error {
 				}
 			}
 			m.Rebuilt = bool(v != 0)
+		case 11:
+			if wireType != 2 {
+				return fmt.Errorf("proto: wrong wireType = %d for field Observations", wireType)
+			}
+			var byteLen int
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				byteLen |= int(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
+			if byteLen < 0 {
+				return protohelpers.ErrInvalidLength
+			}
+			postIndex := iNdEx + byteLen
+			if postIndex < 0 {
+				return protohelpers.ErrInvalidLength
+			}
+			if postIndex > l {
+				return io.ErrUnexpectedEOF
+			}
+			m.Observations = append(m.Observations[:0], dAtA[iNdEx:postIndex]...)
+			if m.Observations == nil {
+				m.Observations = []byte{}
+			}
+			iNdEx = postIndex
 		default:
 			iNdEx = preIndex
 			skippy, err := protohelpers.Skip(dAtA[iNdEx:])

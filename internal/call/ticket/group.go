@@ -23,21 +23,16 @@ type Group struct {
 	Rebuilt bool
 	// GuestStay is the back end's limit for the stay of the user whose invitation carries this roster; 0: none.
 	GuestStay time.Duration
+	// Observations is the encoded log of package record, or "". A home that gets it ignores the tallies.
+	Observations string
 }
 
 // Tally is the talk time up to some moment. It stands in for the stays that later stays of their users have replaced.
+// Only nodes of earlier releases compute their records from it.
 type Tally struct {
 	Until time.Duration
 	Talk  time.Duration
 	Rough bool // Talk depends on the end of a stay that no device has confirmed
-}
-
-// Beats reports whether a tally knows more than another one of the same subject.
-func (t Tally) Beats(other Tally) bool {
-	if t.Talk != other.Talk {
-		return t.Talk > other.Talk
-	}
-	return t.Rough && !other.Rough
 }
 
 // Empty reports whether the tally says nothing.
@@ -208,7 +203,7 @@ func (g *Group) Roster(viewer invitation.User) *invitation.Roster {
 
 // Addition returns what an invitation to the call carries.
 func (g *Group) Addition(callee invitation.User) *invitation.Addition {
-	return &invitation.Addition{Roster: g.Roster(callee), Seats: string(g.appendDetails(g.appendTo(nil)))}
+	return &invitation.Addition{Roster: g.Roster(callee), Seats: string(g.appendObservations(g.appendDetails(g.appendTo(nil))))}
 }
 
 // LimitStay returns a copy of what an invitation to a group carries, with a limit for the stay of its callee.

@@ -69,6 +69,14 @@ func (g *Group) appendDetails(b []byte) []byte {
 	return b
 }
 
+// appendObservations must follow appendDetails.
+func (g *Group) appendObservations(b []byte) []byte {
+	if !g.Detailed || g.Observations == "" {
+		return b
+	}
+	return appendTexts(b, g.Observations)
+}
+
 func (r *reader) details(g *Group) {
 	if len(r.rest) == 0 {
 		return
@@ -89,6 +97,9 @@ func (r *reader) details(g *Group) {
 		d.ReportedTalk, d.Since = r.duration(), r.duration()
 		d.Vouched = r.duration()
 		g.Members[i].Detail = d
+	}
+	if g.Detailed && len(r.rest) > 0 {
+		g.Observations = r.text()
 	}
 }
 

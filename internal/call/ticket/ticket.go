@@ -66,8 +66,10 @@ func (k Keys) Seal(h Holder, t *Ticket) string {
 	if t.Group != nil {
 		b = appendNumbers(t.Group.appendTo(b), bit(t.Arrived))
 		detailed := t.Group.appendDetails(b)
-		if base64.RawURLEncoding.EncodedLen(len(detailed)+macSize) <= invitation.MaxTicket {
-			b = detailed // only a full roster of very long user ids has no room for them
+		for _, longer := range [][]byte{detailed, t.Group.appendObservations(detailed)} {
+			if base64.RawURLEncoding.EncodedLen(len(longer)+macSize) <= invitation.MaxTicket {
+				b = longer // only a large roster of very long user ids has no room for all parts
+			}
 		}
 	}
 	return base64.RawURLEncoding.EncodeToString(append(b, sign(k[0], h, b)...))

@@ -15,6 +15,7 @@ func groupMessage(g *ticket.Group) *peerpb.CallGroup {
 	p := &peerpb.CallGroup{
 		CallId: idBytes(g.ID), Caller: string(g.Caller), Callee: string(g.Callee), StartedMs: g.Started, Video: g.Video,
 		ChannelId: g.ChannelID, Detailed: g.Detailed, Earlier: tallyMessage(g.Earlier), Rebuilt: g.Rebuilt,
+		Observations: []byte(g.Observations),
 	}
 	for i := range g.Members {
 		m := &g.Members[i]
@@ -59,7 +60,7 @@ func groupOf(p *peerpb.CallGroup) (ticket.Group, error) {
 		Video: p.GetVideo(), ChannelID: p.GetChannelId(),
 	}}
 	g.Detailed, g.Earlier = p.GetDetailed(), tallyOf(p.GetEarlier())
-	g.Rebuilt = p.GetRebuilt()
+	g.Rebuilt, g.Observations = p.GetRebuilt(), string(p.GetObservations())
 	for _, m := range p.GetMembers() {
 		if m.GetMedia() > uint32(invitation.MediaStopped) {
 			return g, unknown("media of a member")

@@ -27,7 +27,7 @@ func legSyncMessage(s *call.Sync) *peerpb.LegSync {
 	}
 	if !s.Older && !s.Gone {
 		p.Own, p.Yours, p.Replaces, p.Follows = seatMessage(&s.Own), seatMessage(&s.Yours), s.Replaces, s.Follows
-		p.Doubted = s.Doubted
+		p.Doubted, p.Observations = s.Doubted, []byte(s.Observations)
 		p.LimitUs, p.LimitVersion = microseconds(s.Limit.MaxTalk), s.Limit.Version
 		p.EventGrade, p.EventTalkUs = uint32(s.Event.Grade), microseconds(s.Event.Talk)
 	}
@@ -54,7 +54,7 @@ func legSyncOf(p *peerpb.LegSync) (*call.Sync, error) {
 		deriveSeats(s, p)
 	default:
 		s.Replaces, s.Follows, s.Event.Talk = p.GetReplaces(), p.GetFollows(), duration(p.GetEventTalkUs())
-		s.Doubted = p.GetDoubted()
+		s.Doubted, s.Observations = p.GetDoubted(), string(p.GetObservations())
 		s.Limit = call.Limit{MaxTalk: duration(p.GetLimitUs()), Version: p.GetLimitVersion()}
 		s.Own, errs[3] = seatOf(p.GetOwn())
 		s.Yours, errs[4] = seatOf(p.GetYours())

@@ -1,0 +1,181 @@
+package record
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"github.com/ringfleet/ringfleet/invitation"
+)
+
+// maxObservations bounds the observations of a spell. A device that returns proves the time before, so only its last
+// connections matter: the last one with signs of life, the one with the end, and one that repeats the end.
+const maxObservations = 3
+
+// Log is what one home knows of all observations of a call. The zero value is empty.
+type Log struct {
+	Stays   []Stay // ordered by key, each key once
+	Earlier Sum    // of the whole call
+}
+
+// Key identifies a stay: the time from a user's entry into the call until the user leaves.
+type Key struct {
+	User   invitation.User
+	Number uint64 // higher for a later entry; 0 for those who have begun the call
+}
+
+// Stay has the observations of one stay.
+type Stay struct {
+	Key
+
+	// Start is the call's clock at the answer. A better Basis replaces it. With the same Basis it only falls, because each
+	// delay of a message makes a start seem later. It is 0 for those who have begun the call.
+	Start time.Duration
+	Basis Basis
+
+	Spells  []Spell // ordered by Since; never empty
+	Earlier Sum     // of this stay
+}
+
+// Basis says where the start of a stay comes from.
+type Basis uint8
+
+// The bases, from the worst to the best.
+const (
+	Unknown    Basis = iota
+	Guessed          // from a roster that may be as old as the ring
+	AfterGuess       // a home has compared the stay's clock with its own, whose start is a guess
+	Retold           // from the roster of an earlier release, or from two devices that have built a call again
+	Compared         // a home has compared the stay's clock with its own
+)
+
+// Spell is a part of a stay. The next one begins when a user comes back whom the group had given up. Its times are on
+// the stay's clock.
+type Spell struct {
+	Since time.Duration // when it has begun, in whole milliseconds; 0 for the first spell
+	// Heard is until when other devices have reported media from this user. It only grows, and is 0 in a call of two.
+	Heard time.Duration
+	// GivenUp is the user's last sign of life before the group has gone on without the user; 0: it has not. It only grows.
+	GivenUp time.Duration
+	// Observations are ordered by connection. Only the last maxObservations are kept.
+	Observations []Observation
+}
+
+func (g *Log) search(k Key) (int, bool) {
+	return slices.BinarySearchFunc(g.Stays, k, func(s Stay, k Key) int {
+		return cmp.Or(cmp.Compare(s.User, k.User), cmp.Compare(s.Number, k.Number))
+	})
+}
+
+// Find returns a stay, or nil. The pointer is valid until a stay is added or dropped.
+func (g *Log) Find(k Key) *Stay {
+	if i, found := g.search(k); found {
+		return &g.Stays[i]
+	}
+	return nil
+}
+
+// Enter is like Find, but adds a stay that is missing.
+func (g *Log) Enter(k Key) *Stay {
+	i, found := g.search(k)
+	if !found {
+		g.Stays = slices.Insert(g.Stays, i, Stay{Key: k, Spells: make([]Spell, 1)})
+		if k.Number == 0 {
+			g.Stays[i].Basis = Compared
+		}
+	}
+	return &g.Stays[i]
+}
+
+// Merge adds what another copy knows, and shares no memory with it. The result depends neither on the order of merges
+// nor on repeats.
+func (g *Log) Merge(in *Log) {
+	g.Earlier.Merge(in.Earlier)
+	for i := range in.Stays {
+		from := &in.Stays[i]
+		stay := g.Enter(from.Key)
+		stay.Place(from.Start, from.Basis)
+		stay.Earlier.Merge(from.Earlier)
+		for j := range from.Spells {
+			stay.Resume(from.Spells[j].Since).merge(&from.Spells[j])
+		}
+	}
+}
+
+// Place merges a value for the start.
+func (s *Stay) Place(start time.Duration, basis Basis) {
+	better := basis > s.Basis || basis == s.Basis && start < s.Start
+	if better && s.Number != 0 {
+		s.Start, s.Basis = start, basis
+	}
+}
+
+// Resume returns the spell that begins at a time, which it adds if needed.
+func (s *Stay) Resume(since time.Duration) *Spell {
+	since = since.Truncate(time.Millisecond)
+	i, found := slices.BinarySearchFunc(s.Spells, since, func(p Spell, since time.Duration) int {
+		return cmp.Compare(p.Since, since)
+	})
+	if !found {
+		s.Spells = slices.Insert(s.Spells, i, Spell{Since: since})
+	}
+	return &s.Spells[i]
+}
+
+// Current returns the last spell.
+func (s *Stay) Current() *Spell { return &s.Spells[len(s.Spells)-1] }
+
+// Write stores the next revision of an observation in the last spell.
+func (s *Stay) Write(o *Observation) {
+	spell := s.Current()
+	if known := spell.Find(o.Connection); known != nil {
+		o.Revision.Edits = known.Revision.Edits + 1
+	}
+	spell.keep(o)
+}
+
+// Find returns an observation, or nil.
+func (p *Spell) Find(c Connection) *Observation {
+	for i := range p.Observations {
+		if p.Observations[i].Connection == c {
+			return &p.Observations[i]
+		}
+	}
+	return nil
+}
+
+// Latest returns the observation of the last connection, or nil.
+func (p *Spell) Latest() *Observation {
+	if len(p.Observations) == 0 {
+		return nil
+	}
+	return &p.Observations[len(p.Observations)-1]
+}
+
+// Hear notes that another device has had media from the user until a time.
+func (p *Spell) Hear(until time.Duration) { p.Heard = max(p.Heard, until) }
+
+// GiveUp notes that the group goes on without the user.
+func (p *Spell) GiveUp(lastSign time.Duration) {
+	p.GivenUp = max(p.GivenUp, lastSign, time.Millisecond)
+}
+
+func (p *Spell) merge(in *Spell) {
+	p.Hear(in.Heard)
+	p.GivenUp = max(p.GivenUp, in.GivenUp)
+	for i := range in.Observations {
+		p.keep(&in.Observations[i])
+	}
+}
+
+func (p *Spell) keep(o *Observation) {
+	if known := p.Find(o.Connection); known != nil {
+		if o.newerThan(known) {
+			*known = *o
+		}
+		return
+	}
+	p.Observations = append(p.Observations, *o)
+	slices.SortFunc(p.Observations, func(a, b Observation) int { return a.Connection.compare(b.Connection) })
+	p.Observations = slices.Delete(p.Observations, 0, max(len(p.Observations)-maxObservations, 0))
+}

@@ -1,0 +1,154 @@
+package record
+
+import (
+	"time"
+
+	"github.com/ringfleet/ringfleet/invitation"
+)
+
+// Tolerance is the largest difference between two times that still counts as agreement. A record that is not an
+// estimate can contain two such differences.
+const Tolerance = time.Second
+
+// Witness says what the device itself has confirmed of a time.
+type Witness uint8
+
+// The witnesses. Their numbers are part of the peer protocol.
+const (
+	Presumed Witness = iota // nothing: the time comes from the connection
+	Present                 // the device was in the call for at least that time
+	Left                    // the device or the back end has ended the call at that time
+)
+
+// Presence is what is believed of one spell. Its times are on the stay's clock, without [Observation.Ahead].
+type Presence struct {
+	Until   time.Duration // the end of the user's time in the call, so far
+	Witness Witness
+
+	media      invitation.Media
+	mediaUntil time.Duration // only valid with MediaStopped
+	timed      bool          // the clock of Until is agreed
+	sawLoss    bool          // a home has seen the end of the last connection that had signs of life
+	leftWith   uint32        // the leg that has hung up; 0: none
+}
+
+// Presence returns what is believed of the spell. grace is how long a call waits for a device that is not connected.
+func (p *Spell) Presence(grace time.Duration) Presence {
+	b := Presence{Until: p.Since}
+	for i := range p.Observations {
+		o := &p.Observations[i]
+		if b.leftWith != 0 && b.leftWith == o.Connection.LegID { // a leg cannot take its hang-up back
+			continue
+		}
+		proven := max(b.Until, p.GivenUp, p.Heard)
+		b.readMedia(o)
+		b.readSigns(o)
+		b.readStatement(o, grace)
+		if p.GivenUp != 0 && !o.Accepted && b.Until > proven+2*Tolerance { // its own word does not fill its absence
+			b.Until, b.Witness = proven, Presumed
+		}
+	}
+	b.Until = max(b.Until, p.Since)
+	return b
+}
+
+// readMedia applies the state of the media. Media that was connected once is never again "never connected".
+func (b *Presence) readMedia(o *Observation) {
+	switch {
+	case o.Media >= invitation.MediaConnected:
+		b.media, b.mediaUntil = o.Media, o.MediaUntil-o.Ahead
+	case b.media == invitation.MediaConnected:
+		b.media, b.mediaUntil = invitation.MediaStopped, b.Until
+	default:
+		b.media = max(b.media, o.Media)
+	}
+}
+
+// readSigns applies what the home has seen itself. A device that returns to the call has been in it meanwhile.
+func (b *Presence) readSigns(o *Observation) {
+	if o.Live || o.Clock != ClockGuessed { // a stated end needs no clock of the home
+		b.timed = o.Clock == ClockAgreed
+	}
+	if o.Live {
+		b.Until, b.Witness = o.LastSign-o.Ahead, Presumed
+		b.sawLoss = !o.Open
+	}
+	if o.Open {
+		b.Until = max(b.Until, o.Note.Until)
+	}
+	if o.Deserted && o.End.Cause == ByLoss { // the wait for a lost user is part of the call only while there was media
+		end := o.AloneFrom - o.Ahead
+		if !o.End.OtherVacant {
+			end = max(end, b.heardBefore(b.Until))
+		}
+		b.Until = min(b.Until, end)
+	}
+}
+
+// readStatement applies what the device has said about the end, as far as that is plausible.
+func (b *Presence) readStatement(o *Observation, grace time.Duration) {
+	said := o.Statement
+	stated := said.Talk - o.Ahead
+	if said.Outlived || said.Word == Acknowledged {
+		b.stayUntilEnd(o)
+	}
+	switch said.Word {
+	case Nothing:
+	case HungUp:
+		b.hangUp(o, grace)
+	case Agreed, LoggedOut:
+		b.Witness = Left
+	case GaveUp:
+		if b.sawLoss { // without media a device does not know when it has lost the call
+			stated = b.heardBefore(stated)
+		}
+		b.Until, b.Witness = max(b.Until, stated), Present
+	case Repeated:
+		b.Until, b.Witness = max(b.Until, stated), Present
+	case Acknowledged:
+		b.Witness = Present
+		if o.End.Cause == ByOrder {
+			b.Witness = Left
+		}
+	}
+	if b.Witness == Left && said.Word != LoggedOut && said.Word != Nothing {
+		b.leftWith = o.Connection.LegID
+	}
+}
+
+// stayUntilEnd applies that the device was still in the call when its home ended the leg.
+func (b *Presence) stayUntilEnd(o *Observation) {
+	end := o.End.At - o.Ahead
+	if o.End.Cause == ByLoss {
+		end = b.heardBefore(end)
+	}
+	if !o.End.OtherVacant {
+		b.Until = max(b.Until, end)
+	}
+}
+
+// hangUp applies the time of a hang-up. A time before the last sign of life is plausible, because a device can hang up
+// before its home notices that the connection is lost. The frame may even have waited in an open connection, but then
+// nothing confirms the time. The device cannot take back more than the grace, nor the time in its earlier reports.
+func (b *Presence) hangUp(o *Observation, grace time.Duration) {
+	said, seen := o.Statement, b.Until
+	stated := max(said.Talk-o.Ahead, min(said.Before-o.Ahead, seen))
+	switch {
+	case stated < seen-grace:
+		b.Witness = Presumed
+	case said.Late:
+		b.Until, b.Witness = stated, Left
+	case (stated - seen).Abs() <= Tolerance:
+		b.Witness = Left
+	case stated < seen && said.Talk != 0:
+		b.Until = stated
+	}
+}
+
+// heardBefore returns when the device last had media, if it was in the call until a time; 0: never.
+func (b *Presence) heardBefore(until time.Duration) time.Duration {
+	if b.media == invitation.MediaConnected {
+		return until
+	}
+	return min(b.mediaUntil, until)
+}
