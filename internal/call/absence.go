@@ -31,8 +31,18 @@ func (l *leg) seatLostAt(s *Step, p *peer) Time {
 		if heard := l.lastHeardAt(p); heard > p.lastTrace(s.Now) {
 			at = min(heard.Add(s.Config.Grace), longest)
 		}
+		if l.lackedMediaBefore(p.lastTrace(s.Now)) && !l.anyConnected(s.Now) {
+			at = max(at, min(l.mayReturnUntil(s, p), l.othersMayReturnUntil(s)))
+		}
 	}
 	return max(at, l.link.reportedAt.Add(settleTime), l.home.holdUntil, p.keptUntil)
+}
+
+// lackedMediaBefore reports whether this leg's device has been in the call without any media since before a given time.
+// Its lack of media then says nothing about a member who went missing at that time.
+func (l *leg) lackedMediaBefore(at Time) bool {
+	o := &l.own
+	return l.stage.seated() && o.Media != invitation.MediaConnected && o.answeredAt.Add(o.Heard+tolerance) < at
 }
 
 // judgesOthers reports whether this home may decide that another seat is lost.
@@ -71,7 +81,7 @@ func (l *leg) ownSeatLostAt(s *Step) Time {
 		return 0
 	}
 	if l.stage == vacant {
-		return max(l.own.vacatedAt.Add(vacancy+ownExtraGrace), l.home.holdUntil)
+		return max(l.own.vacatedAt.Add(vacancy+ownExtraGrace), l.home.holdUntil, l.lastHomeUntil(s))
 	}
 	at, longest := l.link.awayAt.Add(s.Config.Grace), l.link.awayAt.Add(s.Config.MaxAbsence)
 	for i := range l.peers {
@@ -84,7 +94,49 @@ func (l *leg) ownSeatLostAt(s *Step) Time {
 			at = min(max(at, stoppedAt.Add(s.Config.Grace)), longest)
 		}
 	}
-	return max(at.Add(ownExtraGrace), l.home.holdUntil)
+	return max(at.Add(ownExtraGrace), l.home.holdUntil, l.lastHomeUntil(s))
+}
+
+// lastHomeUntil returns until when this home keeps its leg because no other home would report the end of the call.
+func (l *leg) lastHomeUntil(s *Step) Time {
+	reportsEnd := func(p *peer) bool {
+		homeAnswers := p.heard() && p.nodeLostAt == 0 && !s.reached(p.silentAt())
+		return homeAnswers && s.Now < l.mayReturnUntil(s, p)
+	}
+	if l.anyConnected(s.Now) || l.anyPeer(reportsEnd) {
+		return 0
+	}
+	return l.othersMayReturnUntil(s)
+}
+
+// othersMayReturnUntil returns until when two missing members can continue the call without this leg's user.
+func (l *leg) othersMayReturnUntil(s *Step) Time {
+	var latest, secondLatest Time
+	for i := range l.peers {
+		until := l.mayReturnUntil(s, &l.peers[i])
+		latest, secondLatest = max(latest, until), max(secondLatest, min(latest, until))
+	}
+	return secondLatest
+}
+
+// mayReturnUntil returns until when a missing member can return to the other members. It returns 0 for any other
+// user. The member's own home waits ownExtraGrace longer, so two homes never leave the end to each other.
+func (l *leg) mayReturnUntil(s *Step, p *peer) Time {
+	hasMedia := func(o *peer) bool {
+		// The member's last report is outdated if this device has since lost its media while it heard others.
+		outdated := o.known().mutedAt != 0 && o.known().mutedAt.Add(tolerance) >= o.lastTrace(s.Now)
+		return o.holdsSeat() && o.Media == invitation.MediaConnected && !outdated
+	}
+	switch since := p.missingSince(s.Now); {
+	case since == 0, !p.holdsSeat():
+		return 0
+	case p.Vacated != 0:
+		return p.vacatedAt.Add(vacancy)
+	case hasMedia(p) && l.countPeers(hasMedia) > 1:
+		return since.Add(s.Config.MaxAbsence)
+	default:
+		return since.Add(s.Config.Grace)
+	}
 }
 
 // mayBeHeardBy reports whether another device may have media from this leg's missing device. The last report of another

@@ -211,7 +211,8 @@ func (l *leg) surplus(now Time) bool {
 }
 
 // giveUp ends a leg whose device is gone. If the others can go on, their homes are not told, because an end is final
-// and the device may have a newer home. If they have no devices either, this home reports the end of the call.
+// and the device may have a newer home. If their devices are missing, too, this home reports that its own user is lost.
+// It reports the other users and the end of the call only when no two of them can return.
 func (l *leg) giveUp(s *Step) {
 	end := invitation.CallEnd{Reason: cmp.Or(l.own.Vacated, invitation.CallLost), By: l.side}
 	if !l.othersGoOn(s.Now) || !l.anyPeer((*peer).seated) {
@@ -219,8 +220,9 @@ func (l *leg) giveUp(s *Step) {
 		return
 	}
 	if !l.anyConnected(s.Now) {
+		othersLost := s.Now >= l.othersMayReturnUntil(s)
 		for i := range l.peers {
-			if p := &l.peers[i]; p.seated() {
+			if p := &l.peers[i]; p.seated() && othersLost {
 				l.depart(s.Now, p, ticket.Lost, nil)
 			}
 		}

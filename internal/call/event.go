@@ -226,18 +226,31 @@ func (l *leg) nextEvent(now Time, subject record.Key, emitted *Event) (time.Dura
 
 // emitEnd emits the event of the call's end.
 func (l *leg) emitEnd(s *Step) {
-	f, p := &l.finale, l.last()
+	f := &l.finale
 	l.agreeOnTalk(s.Now)
-	end := *f.end
-	if p.end != nil && p.answered() && p.end.Reason < end.Reason { // what a user did beats what a home has concluded
-		end = *p.end
-	}
+	end := l.endOfCall()
 	talk, q := l.nextEvent(s.Now, record.Call, &f.event)
 	e := l.aboutEnd(end, talk, q)
 	if e.OneSided && !e.Correction {
 		f.event.Grade = OneSided
 	}
 	s.Effects = append(s.Effects, Effect{Ended: e})
+}
+
+// endOfCall returns the departure that has ended the whole call. A departure after which the call went on is not the
+// reason. If the last two users have left together, a user's action wins over a home's conclusion.
+func (l *leg) endOfCall() invitation.CallEnd {
+	f, p := &l.finale, l.last()
+	waitedAlone := p.goneAt != 0 && p.goneAt < f.at && !f.alone
+	switch {
+	case waitedAlone, !p.answered():
+		return *f.end
+	case f.wentOn && !p.seated() && p.goneAt > f.at:
+		return l.departure(p)
+	case p.end != nil && p.end.Reason < f.end.Reason:
+		return *p.end
+	}
+	return *f.end
 }
 
 func (l *leg) aboutEnd(end invitation.CallEnd, talk time.Duration, q Quality) *Ended {

@@ -195,7 +195,7 @@ func (l *leg) advanceCall(s *Step) {
 	if l.stage.over() {
 		l.agreeOnTalk(s.Now)
 		l.noteWentOn(s.Now)
-	} else if l.stage.seated() {
+	} else if l.goesOn() {
 		l.forgetEvents()
 	}
 	l.emitDue(s, s.reached(l.forgetAt(s)))

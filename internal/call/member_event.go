@@ -65,6 +65,12 @@ func (l *leg) ownEvent() Event {
 	return l.finale.event
 }
 
+// goesOn reports whether this leg disproves an end that another home has reported. A leg that waits alone for a guest
+// does not while its own device is missing.
+func (l *leg) goesOn() bool {
+	return l.stage.seated() && (l.link.awayAt == 0 || l.anyPeer((*peer).seated))
+}
+
 // forgetEvents forgets that another home has reported an end, because the call goes on for this leg.
 func (l *leg) forgetEvents() {
 	l.finale.event = Event{}
