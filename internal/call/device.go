@@ -39,6 +39,8 @@ type link struct {
 	takesEarlyOffer bool // as in the device's last report
 	hasEarlyOffer   bool // the device was sent one
 
+	inRoster bool // another home of a group has listed this leg as seated
+
 	viewDue  bool
 	endShown bool
 	// samePaths is set from a view until this device or another one has a new connection. Texts may have been lost then,

@@ -127,9 +127,6 @@ func (l *leg) admitted() bool { return l.group == nil || l.group.admitted }
 // arrived reports whether the user has been in the call for the others, too. In a call of two the handshake says so.
 func (l *leg) arrived() bool { return l.group == nil || l.group.arrived }
 
-// accepted reports whether this home knows that the others have not given up its seat.
-func (l *leg) accepted() bool { return l.group == nil || l.group.accepted }
-
 // isCaller reports whether this leg's user has sent the call's first invitation.
 func (l *leg) isCaller() bool {
 	if l.group == nil {

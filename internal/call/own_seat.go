@@ -39,6 +39,7 @@ func (l *leg) learnOwn(s *Step, m *ticket.Member, in *Sync) {
 		l.refute(s, m)
 	default:
 		o.Stay, o.Comebacks = m.Stay, max(o.Comebacks, m.Comebacks)
+		l.link.inRoster = true
 		l.accept(s)
 	}
 }

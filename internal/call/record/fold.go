@@ -180,16 +180,18 @@ func (s *span) wordAbout(other *span) (heard, talked time.Duration) {
 
 func (s *span) leftBy(at time.Duration) bool { return s.witness == Left && s.until <= at+Tolerance }
 
-// confirms reports whether the user was certainly there until this span or the other one has ended.
+// confirms reports whether the user was certainly there until this span or the other one has ended. No device confirms
+// that another user leaves a call which goes on, so its home vouches for its connection. That is not enough if the other
+// user's media had stopped before.
 func (s *span) confirms(other *span) bool {
-	return s.timed && (s.witness != Presumed || s.outlasts(other))
+	mediaFailed := other.media == invitation.MediaStopped && other.heardUntil < other.until-Tolerance
+	vouched := s.outlasts(other) && !mediaFailed
+	return s.timed && (s.witness != Presumed || vouched)
 }
 
-// outlasts reports whether the user was there when another one left a call that has gone on. No device confirms that,
-// so the home vouches for the connection. That is not enough if the other user's media had stopped before.
+// outlasts reports whether the user was there when another one left a call that has gone on.
 func (s *span) outlasts(other *span) bool {
-	mediaFailed := other.media == invitation.MediaStopped && other.heardUntil < other.until-Tolerance
-	return other.wentOn && s.seenAt >= other.until-Tolerance && !mediaFailed
+	return other.wentOn && s.seenAt >= other.until-Tolerance
 }
 
 // othersAfter returns how many spans other than one are still open, or have lasted well beyond a moment.

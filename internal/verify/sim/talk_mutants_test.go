@@ -194,11 +194,11 @@ var callMutants = []callMutant{
 	},
 	{
 		"the talk time is where the seats overlap", longCalls, 2, Broken,
-		edit{"timeline.go", `min(ownEnd, latestEnd, until)`, `min(max(ownEnd, latestEnd), until)`},
+		edit{"record/timeline.go", `min(t[i].until, latestEnd, until)`, `min(max(t[i].until, latestEnd), until)`},
 	},
 	{
 		"silence is no sign of life", longCalls, 15, Broken,
-		edit{"device.go", `-s.silence(conn)`, `0`},
+		edit{"observe.go", `-s.silence(conn)`, `0`},
 	},
 	{
 		"an estimate is corrected", longCalls, 4, Broken,
@@ -206,11 +206,11 @@ var callMutants = []callMutant{
 	},
 	{
 		"a correction needs the media of both", longCalls, 20, Broken,
-		edit{"record.go", `min(a.heardUntil, b.heardUntil))`, `min(a.until, b.until))`},
+		edit{"record/fold.go", `min(t[i].heardUntil, t[j].heardUntil))`, `min(t[i].until, t[j].until))`},
 	},
 	{
 		"an event waits for the other device", longCalls, 13, Broken,
-		edit{"event.go", `waits := l.awaitsConfirmation(now, everybody)`, `waits := false`},
+		edit{"event.go", `waits := l.awaitsConfirmation(now, record.Call)`, `waits := false`},
 	},
 	{
 		"a logout leaves the seat vacant", longCalls, 5, Broken,
