@@ -17,6 +17,8 @@ type author struct {
 	members     []string // of the call
 	invited     []string // to the call, if it is open
 	answered    time.Duration
+	entered     time.Duration // when the latest member has entered
+	nodesFail   bool          // the story may have faults of nodes
 	nodesWorkAt time.Duration // nodes fail one at a time
 }
 
@@ -49,6 +51,7 @@ var (
 		{2, (*author).orderRemove},
 		{2, (*author).orderEnd},
 		{10, (*author).join},
+		{4, (*author).loseAllSignalling},
 	}
 	scenesOfNodes = []scene{{16, (*author).failNode}, {4, (*author).orderUnheard}}
 )
@@ -64,7 +67,7 @@ func Draw(seed uint64) Story {
 		WithTwin: seed%3 == 0,
 	}
 	if a.chance(10) {
-		a.story.Limit = a.seconds(20, 120)
+		a.story.Limit = a.seconds(20, 180)
 	}
 	scenes := slices.Clone(scenesOfTwo)
 	a.cast = []string{ann, ben}
@@ -72,7 +75,8 @@ func Draw(seed uint64) Story {
 		a.cast = append(a.cast, cat, pick(a, dan, eve))
 		scenes = append(scenes, scenesOfGroups...)
 	}
-	if a.chance(30) {
+	a.nodesFail = a.chance(30)
+	if a.nodesFail {
 		scenes = append(scenes, scenesOfNodes...)
 	}
 	if a.chance(20) {
@@ -134,4 +138,20 @@ func (a *author) memberBut(user string) string { return pick(a, without(a.member
 
 func (a *author) leave(user string) { a.members = without(a.members, user) }
 
-func (a *author) enter(user string) { a.members = append(without(a.members, user), user) }
+func (a *author) enter(user string) {
+	a.members = append(without(a.members, user), user)
+	a.entered = a.now
+}
+
+// talk precedes a scene that can make a record an estimate. It usually waits until each member has talked for longer
+// than an estimate may be off, because the judge would otherwise accept a record of 0 s. The remaining scenes follow at
+// once, so that faults also meet new members and rings.
+func (a *author) talk() {
+	length := a.seconds(35, 60)
+	if a.nodesFail {
+		length = a.seconds(78, 100)
+	}
+	if a.chance(80) {
+		a.now = max(a.now, max(a.answered, a.entered)+length)
+	}
+}

@@ -75,6 +75,7 @@ func (a *author) hold() {
 func (a *author) move() { a.say(a.member(), "moves") }
 
 func (a *author) logOut() {
+	a.talk()
 	user := a.member()
 	a.say(user, "logs-out")
 	a.restartApp(user)
@@ -222,6 +223,7 @@ func (a *author) join() {
 }
 
 func (a *author) crash() {
+	a.talk()
 	user := a.member()
 	other := a.memberBut(user)
 	if a.chance(25) {
@@ -282,6 +284,7 @@ func (a *author) outage() time.Duration {
 }
 
 func (a *author) loseSignalling() {
+	a.talk()
 	user := a.member()
 	length := a.outage()
 	a.say(user, pick(a, "falls-silent", "disconnects"))
@@ -302,8 +305,26 @@ func (a *author) loseSignalling() {
 	a.pass(length)
 }
 
+// loseAllSignalling takes the network from all members. One of them may lose the media, too.
+func (a *author) loseAllSignalling() {
+	a.talk()
+	length := a.seconds(20, 180)
+	if a.chance(60) {
+		user := a.member()
+		a.say(user, "loses-media")
+		a.sayAfter(length, user, "regains-media")
+		a.pass(a.seconds(0, 3))
+	}
+	for _, user := range a.members {
+		a.say(user, pick(a, "falls-silent", "disconnects", "disconnects"))
+		a.sayAfter(length+a.seconds(0, 2), user, "reconnects")
+	}
+	a.pass(length + 5*time.Second)
+}
+
 // returnLate lets a member hang up without a network, and come back when the nodes have forgotten the call.
 func (a *author) returnLate() {
+	a.talk()
 	user := a.member()
 	a.say(user, "disconnects")
 	a.pass(a.seconds(1, 5))
@@ -347,6 +368,7 @@ func (a *author) orderLimit() {
 }
 
 func (a *author) orderLogOut() {
+	a.talk()
 	user := a.member()
 	a.say(backEndActor, "logs-out", user)
 	a.restartApp(user)
@@ -354,6 +376,7 @@ func (a *author) orderLogOut() {
 
 // orderUnheard gives an order while all members are away, and restarts each node before they return.
 func (a *author) orderUnheard() {
+	a.talk()
 	a.now = max(a.now, a.nodesWorkAt)
 	away := a.members
 	for _, user := range away {
@@ -377,6 +400,7 @@ func (a *author) setClock() {
 }
 
 func (a *author) failNode() {
+	a.talk()
 	a.now = max(a.now, a.nodesWorkAt)
 	name := pick(a, nodeNames[:a.story.Nodes]...)
 	length := pick(a, a.seconds(2, 15), a.seconds(15, 90))
@@ -409,7 +433,7 @@ func (a *author) abandon() {
 	for _, s := range a.story.Steps {
 		a.now = max(a.now, s.At, a.nodesWorkAt)
 	}
-	a.pass(a.seconds(10, 150))
+	a.pass(pick(a, a.seconds(10, 75), a.seconds(75, 150), a.seconds(75, 150)))
 	for _, user := range a.cast {
 		a.say(user, "crashes")
 	}

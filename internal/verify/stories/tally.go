@@ -22,9 +22,10 @@ type Tally struct {
 
 // count has the calls of one check.
 type count struct {
-	calls   int
-	failed  int
-	skipped map[string]int // by the reason; a call counts if the check has skipped any part of it
+	calls      int
+	failed     int
+	skipped    int            // the check has skipped some part of these calls
+	allowances map[string]int // by their lines in the table; a call counts once for each allowance that it has got
 }
 
 // Add counts one story.
@@ -37,14 +38,13 @@ func (t *Tally) Add(v judge.Verdict, passed bool) {
 		t.failed++
 	}
 	t.measures = append(t.measures, v.Measures...)
-	for _, r := range summarize(v.Rulings) {
-		c := t.countOf(r.Check)
-		c.calls++
-		if r.Skipped != "" {
-			c.skipped[r.Skipped]++
-		} else if r.Fault != "" {
-			c.failed++
-		}
+	byCall := map[judge.Ruling][]judge.Ruling{}
+	for _, r := range v.Rulings {
+		key := judge.Ruling{Check: r.Check, Call: r.Call}
+		byCall[key] = append(byCall[key], r)
+	}
+	for key, rulings := range byCall {
+		t.countOf(key.Check).add(rulings)
 	}
 }
 
@@ -53,45 +53,46 @@ func (t *Tally) countOf(check judge.Check) *count {
 		t.counts = map[judge.Check]*count{}
 	}
 	if t.counts[check] == nil {
-		t.counts[check] = &count{skipped: map[string]int{}}
+		t.counts[check] = &count{allowances: map[string]int{}}
 	}
 	return t.counts[check]
 }
 
-// summarize returns the gravest ruling for each check and call.
-func summarize(rulings []judge.Ruling) map[judge.Ruling]judge.Ruling {
-	gravest := map[judge.Ruling]judge.Ruling{}
+// add counts the rulings of the check about one call.
+func (c *count) add(rulings []judge.Ruling) {
+	c.calls++
+	if len(judge.Verdict{Rulings: rulings}.Faults()) > 0 {
+		c.failed++
+	}
+	if slices.ContainsFunc(rulings, func(r judge.Ruling) bool { return r.Skipped != "" }) {
+		c.skipped++
+	}
+	lines := map[string]bool{}
 	for _, r := range rulings {
-		key := judge.Ruling{Check: r.Check, Call: r.Call}
-		if before, seen := gravest[key]; !seen || gravity(r) > gravity(before) {
-			gravest[key] = r
+		switch {
+		case r.Skipped != "" && r.Fault != "":
+			lines["known fault "+string(r.Skipped)] = true
+		case r.Skipped != "":
+			lines["left open: "+string(r.Skipped)] = true
+		case r.Widened != "":
+			lines["widened: "+string(r.Widened)] = true
 		}
 	}
-	return gravest
-}
-
-func gravity(r judge.Ruling) int {
-	switch {
-	case r.Fault != "" && r.Skipped == "":
-		return 3
-	case r.Fault != "":
-		return 2
-	case r.Skipped != "":
-		return 1
+	for line := range lines {
+		c.allowances[line]++
 	}
-	return 0
 }
 
-// Print writes the errors of the talk times, what each check has left out, and last the number of stories.
+// Print writes the errors of the talk times, the allowances of each check, and last the number of stories.
 func (t *Tally) Print(w io.Writer) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	var text strings.Builder
-	fmt.Fprintf(&text, "\n%-22s %7s %8s %8s %8s %8s  %s\n",
-		"error of the talk time", "records", "50 %", "90 %", "99 %", "maximum", "right value wider than 2 s")
+	fmt.Fprintf(&text, "\n%-22s %7s %8s %8s %8s %8s %15s %16s\n",
+		"error of the talk time", "records", "50 %", "90 %", "99 %", "maximum", "range over 2 s", "0 s is rejected")
 	t.printErrors(&text, "exact", false)
 	t.printErrors(&text, "estimated", true)
-	fmt.Fprintf(&text, "\n%-22s %7s %8s %11s\n", "check", "calls", "failed", "not judged")
+	fmt.Fprintf(&text, "\n%-22s %7s %8s %11s\n", "check", "calls", "failed", "left open")
 	for _, check := range judge.Checks {
 		t.countOf(check).print(&text, check)
 	}
@@ -100,7 +101,7 @@ func (t *Tally) Print(w io.Writer) {
 
 func (t *Tally) printErrors(text *strings.Builder, name string, estimated bool) {
 	var errors []time.Duration
-	wide := 0
+	wide, rejectsZero := 0, 0
 	for _, m := range t.measures {
 		if m.Estimated != estimated {
 			continue
@@ -108,6 +109,9 @@ func (t *Tally) printErrors(text *strings.Builder, name string, estimated bool) 
 		errors = append(errors, m.Error)
 		if m.Width > 2*time.Second {
 			wide++
+		}
+		if m.RejectsZero {
+			rejectsZero++
 		}
 	}
 	if len(errors) == 0 {
@@ -118,19 +122,14 @@ func (t *Tally) printErrors(text *strings.Builder, name string, estimated bool) 
 	for _, percent := range []int{50, 90, 99, 100} {
 		fmt.Fprintf(text, " %6.2f s", errors[(len(errors)-1)*percent/100].Seconds())
 	}
-	fmt.Fprintf(text, "  %.1f %%\n", share(wide, len(errors)))
+	fmt.Fprintf(text, " %13.1f %% %14.1f %%\n", share(wide, len(errors)), share(rejectsZero, len(errors)))
 }
 
 func (c *count) print(text *strings.Builder, check judge.Check) {
-	skipped := 0
-	var reasons []string
-	for _, reason := range slices.Sorted(maps.Keys(c.skipped)) {
-		skipped += c.skipped[reason]
-		reasons = append(reasons, fmt.Sprintf("%s: %d", reason, c.skipped[reason]))
+	fmt.Fprintf(text, "%-22s %7d %8d %9.1f %%\n", check, c.calls, c.failed, share(c.skipped, c.calls))
+	for _, line := range slices.Sorted(maps.Keys(c.allowances)) {
+		fmt.Fprintf(text, "%30d  %s\n", c.allowances[line], line)
 	}
-	line := fmt.Sprintf("%-22s %7d %8d %9.1f %%  %s",
-		check, c.calls, c.failed, share(skipped, c.calls), strings.Join(reasons, ", "))
-	fmt.Fprintln(text, strings.TrimSpace(line))
 }
 
 func share(part, all int) float64 { return 100 * float64(part) / float64(max(all, 1)) }

@@ -1,6 +1,9 @@
 package judge
 
-import "slices"
+import (
+	"cmp"
+	"slices"
+)
 
 // This file checks that a ring into a call outlasts its adder's app, and stops when it must.
 
@@ -43,12 +46,13 @@ func (t *trial) checkStopped(r *Ring) {
 			due = min(due, o.At)
 		}
 	}
-	if r.Call == "" || r.Rang > due || due == Never || min(r.Accepted, r.Declined) <= due+atOnce {
-		return
+	if r.Call == "" || r.Rang > due || due == Never || min(r.Accepted, r.Declined) <= due {
+		return // there is no ring to stop
 	}
 	s, quiet := aboutRing(Answer, r), Span{r.At, due + atOnce}
-	if t.workingApp(r.Caller, quiet) == nil || t.workingApp(r.Callee, quiet) == nil || t.troubles().touches(quiet) {
-		t.leaveOpen(s)
+	crossed := when(min(r.Accepted, r.Declined) <= quiet.To, "an answer races with a cancel")
+	if why := cmp.Or(crossed, t.disturbance(r, quiet)); why != "" {
+		t.leaveOpen(s, why)
 		return
 	}
 	t.expect(s, r.Stopped != 0 && r.Stopped <= due+atOnce, "%s: it rings on after %v", s.call, round(due))

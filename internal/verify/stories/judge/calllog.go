@@ -44,15 +44,15 @@ func (c *Chronicle) colleagueTalked(r *Ring) Time {
 	return Never
 }
 
-// fateOf returns how a ring has ended, and when.
-func (c *Chronicle) fateOf(r *Ring) (fate, Time) {
+// fateOf returns how a ring has ended and when, or why that is unknown.
+func (c *Chronicle) fateOf(r *Ring) (fate, Time, Allowance) {
 	var f fate
 	at := min(r.Accepted, r.Declined, r.Canceled, c.colleagueTalked(r))
 	switch {
 	case r.Rang == Never && r.Result == "CALLEE_BUSY":
 		f, at = turnedAway, r.Over
 	case at == Never:
-		return unknown, Never
+		return unknown, Never, "nobody has answered or canceled the ring"
 	case at == r.Canceled:
 		f = canceled
 	case at == r.Accepted, at == r.Declined:
@@ -62,17 +62,20 @@ func (c *Chronicle) fateOf(r *Ring) (fate, Time) {
 	}
 	calm := Span{r.At, at + atOnce/2}
 	overBefore := r.Over < at && f != takenByColleague
-	switch {
-	case c.workingApp(r.Caller, calm) == nil, c.troubles().touches(calm), overBefore, c.racesWithCancel(r):
-		return unknown, Never
-	case f == answered && c.workingApp(r.Callee, calm) == nil:
-		return unknown, Never
-	case f == canceled && min(r.Accepted, r.Declined) != Never: // the app was away, and did not know of the cancel
-		return unknown, Never
-	case slices.ContainsFunc(c.Legs, func(l *Leg) bool { return l.user() == r.Callee && l.span().has(r.Declined) }):
-		return unknown, Never // a call back that is declined during the old call counts as busy
+	declinedIn := func(l *Leg) bool { return l.user() == r.Callee && l.span().has(r.Declined) }
+	why := cmp.Or(
+		when(c.troubles().touches(calm), nodeFault),
+		when(c.workingApp(r.Caller, calm) == nil, callerAway),
+		when(overBefore, "the ring was over before its answer or cancel"),
+		when(c.racesWithCancel(r), "an answer races with a cancel"),
+		when(f == answered && c.workingApp(r.Callee, calm) == nil, calleeAway),
+		when(f == canceled && min(r.Accepted, r.Declined) != Never, "the callee has answered a canceled ring"),
+		when(slices.ContainsFunc(c.Legs, declinedIn), "a ring that is declined during a call may count as busy"),
+	)
+	if why != "" {
+		return unknown, Never, why
 	}
-	return f, at
+	return f, at, ""
 }
 
 // enteredLater reports whether the callee has entered the ring's call after the ring, and whether that is certain.
@@ -93,17 +96,24 @@ func (c *Chronicle) enteredLater(r *Ring) (entered, sure bool) {
 
 // checkMissed checks all places that say whether the callee has missed a call.
 func (t *trial) checkMissed(r *Ring) {
-	if r.id() == "" || r.Accepted != Never && r.Call != "" {
+	if r.Accepted != Never && r.Call != "" {
 		return // a user has one record of a group, which checkHistory finds
 	}
 	s := aboutRing(Missed, r)
-	f, _ := t.fateOf(r)
+	f, _, unknownFate := t.fateOf(r)
 	entered, sure := t.enteredLater(r)
 	colleagueAt := t.colleagueTalked(r)
 	_, listed := t.Logs[r.Callee]
 	lateTrouble := colleagueAt != Never && t.troubles().touches(around(colleagueAt, atOnce))
-	if f == unknown || !sure || !listed || lateTrouble {
-		t.leaveOpen(s)
+	why := cmp.Or(
+		when(r.id() == "", unnamedRing),
+		unknownFate,
+		when(!sure, "the callee may have entered the call later"),
+		when(!listed, "the callee's records were not read"),
+		when(lateTrouble, nodeFault),
+	)
+	if why != "" {
+		t.leaveOpen(s, why)
 		return
 	}
 	want := f != answered && !entered && colleagueAt == Never
@@ -111,7 +121,8 @@ func (t *trial) checkMissed(r *Ring) {
 	for name, records := range map[string][]Record{"history": t.History[r.Callee], "call log": t.Logs[r.Callee]} {
 		i := slices.IndexFunc(records, isRing)
 		if i < 0 && len(t.legsOf(r.Callee, r.Call)) > 0 {
-			continue // the user's one record is another invitation
+			t.leaveOpen(s, "the user's one record of the group is another invitation")
+			continue
 		}
 		t.expect(s, i >= 0 && records[i].Missed == want, "%s: the %s has no record with missed = %t", s.call, name, want)
 	}
@@ -166,10 +177,11 @@ func (c *Chronicle) company(r *Ring, until Time) (certain, possible []string) {
 func (t *trial) checkCalledWith(r *Ring, record Record) {
 	s := aboutRing(Members, r)
 	if r.Open && r.Call == "" {
-		t.leaveOpen(s) // no app has learned the id of the call
+		t.leaveOpen(s, unnamedCall)
 		return
 	}
 	certain, possible := t.company(r, r.Over)
+	t.widenIf(s, len(possible) > len(certain), "further users may have been in the call")
 	listed := slices.Sorted(maps.Keys(record.Members))
 	for _, user := range certain {
 		t.expect(s, slices.Contains(listed, user), "%s: the missed call lists %v, without %s", s.call, listed, user)
@@ -200,7 +212,8 @@ func (t *trial) checkMembers(legs []*Leg) {
 	user, call := legs[0].user(), legs[0].Call
 	records := t.RecordsOf(user, call)
 	if len(records) != 1 {
-		return // checkHistory judges that
+		t.leaveAllOpen(call, noRecord, Members)
+		return
 	}
 	s, named := aboutLeg(Members, legs[0]), records[0].Members
 	for _, logged := range t.Logs[user] {
@@ -216,7 +229,9 @@ func (t *trial) checkMembers(legs []*Leg) {
 		mayHaveMet := t.anyPair(legs, other, func(own, l *Leg) bool {
 			return slices.ContainsFunc(t.mayBeIn(own), t.mayBeIn(l).touches)
 		})
-		t.expect(s, mayHaveMet || t.acceptedUnseen(other, call), "%s's record names %s, whom %[1]s has not met", user, other)
+		unseen := t.acceptedUnseen(other, call)
+		t.widenIf(s, unseen, "a guest has accepted, but the app has shown no call")
+		t.expect(s, mayHaveMet || unseen, "%s's record names %s, whom %[1]s has not met", user, other)
 	}
 	for _, other := range t.usersIn(call) {
 		met := t.anyPair(legs, other, func(own, l *Leg) bool {
@@ -225,14 +240,19 @@ func (t *trial) checkMembers(legs []*Leg) {
 			return both.length() >= atOnce && own.App.works(start) && l.App.works(start) && !t.mayBeRefused(l)
 		})
 		switch {
-		case !met || other == user:
+		case other == user:
+		case !met:
+			_, isNamed := named[other]
+			t.widenIf(s, isNamed || t.anyPair(legs, other, overlap), "two members have met briefly or without proof")
 		case t.troubles().touches(t.spanOf(call)):
-			t.leaveOpen(s) // a lost node may take an invitation's record or a stay's start with it
+			t.leaveOpen(s, nodeFault) // a lost node may take an invitation's record or a stay's start with it
 		default:
 			t.expect(s, named[other] == NameOf(other), "%s's record names %v, but not %s by name", user, named, other)
 		}
 	}
 }
+
+func overlap(a, b *Leg) bool { return a.span().touches(b.span()) }
 
 // proven returns the time in which the nodes must know that the leg was in its call.
 func (l *Leg) proven() Span {
@@ -263,13 +283,10 @@ func (c *Chronicle) PushesOf(r *Ring) []Push {
 
 // checkPushes checks that a user learns of a missed call by one push if no app could show it, and of no other.
 func (t *trial) checkPushes(r *Ring) {
-	if r.id() == "" {
-		return
-	}
 	s := aboutRing(Pushed, r)
-	f, at := t.fateOf(r)
-	if f == unknown {
-		t.leaveOpen(s)
+	f, at, unknownFate := t.fateOf(r)
+	if why := cmp.Or(when(r.id() == "", unnamedRing), unknownFate); why != "" {
+		t.leaveOpen(s, why)
 		return
 	}
 	pushes, missed := t.PushesOf(r), 0
@@ -279,7 +296,10 @@ func (t *trial) checkPushes(r *Ring) {
 		}
 		certain, possible := t.company(r, p.At)
 		fits := len(certain) <= p.Others && p.Others <= len(possible)
-		t.expect(s, fits || r.Open && r.Call == "", "%s: a push has %d others, but %v were there", s.call, p.Others, certain)
+		unnamed := r.Open && r.Call == ""
+		t.widenIf(s, unnamed, unnamedCall)
+		t.widenIf(s, len(possible) > len(certain), "further users may have been in the call")
+		t.expect(s, fits || unnamed, "%s: a push has %d others, but %v were there", s.call, p.Others, certain)
 	}
 	switch {
 	case f == turnedAway && t.expectationOf(r) == mustBeBusy:
@@ -289,6 +309,7 @@ func (t *trial) checkPushes(r *Ring) {
 	case f == canceled && t.needsPush(r, at):
 		t.expect(s, missed == 1, "%s: %d pushes say that it is missed, not 1", s.call, missed)
 	default:
+		t.widenIf(s, true, "an app may have shown the end, so a push is optional")
 		t.expect(s, missed <= 1, "%s: %d pushes say that it is missed", s.call, missed)
 	}
 }

@@ -230,6 +230,8 @@ type Event struct {
 	At   Time   `json:"-"`
 
 	Invitation        string   `json:"invitation"`
+	CallID            string   `json:"call_id"`
+	Caller            string   `json:"caller"`
 	Outcome           string   `json:"outcome"`
 	Member            string   `json:"member"`
 	Reason            string   `json:"reason"`

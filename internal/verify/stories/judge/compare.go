@@ -14,7 +14,7 @@ func Compare(pair, added *Chronicle) Verdict {
 	if !sameSteps && len(pair.troubles()) > 0 {
 		// An app reconnects to a node after a random wait, so a step or an order may have been possible in one run only.
 		for _, call := range added.Calls() {
-			t.leaveOpen(subject{check: SameAsPair, call: call})
+			t.leaveAllOpen(call, "a step was possible in only one run", SameAsPair)
 		}
 		return t.Verdict
 	}
@@ -31,12 +31,16 @@ func (t *trial) compareRing(pair *Chronicle, r *Ring) {
 	i := slices.IndexFunc(t.Rings, func(o *Ring) bool {
 		return o.Caller == r.Caller && o.Callee == r.Callee && o.At == r.At
 	})
-	if i < 0 || r.At > min(pair.LastStep, t.LastStep) {
+	if r.At > min(pair.LastStep, t.LastStep) {
+		return // the final probes are not part of the story
+	}
+	if i < 0 {
+		t.leaveOpen(aboutRing(SameAsPair, r), "a step was possible in only one run")
 		return
 	}
 	s := aboutRing(SameAsPair, t.Rings[i])
 	if t.troubles().touches(around(r.At, atOnce)) {
-		t.leaveOpen(s)
+		t.leaveOpen(s, nodeFault)
 		return
 	}
 	isBusy := func(r *Ring) bool { return r.Rang == Never && r.Result == "CALLEE_BUSY" }
@@ -51,7 +55,7 @@ func (t *trial) compareLeg(pair *Chronicle, l *Leg) {
 	if i < 0 {
 		s := subject{check: SameAsPair, call: l.Call}
 		if t.troubles().touches(around(l.From, atOnce)) {
-			t.leaveOpen(s)
+			t.leaveOpen(s, nodeFault)
 		} else {
 			t.expect(s, false, "%s enters a call at %v only without the add", l.user(), round(l.From))
 		}
@@ -59,18 +63,20 @@ func (t *trial) compareLeg(pair *Chronicle, l *Leg) {
 	}
 	twin := t.Legs[i]
 	s := aboutLeg(SameAsPair, twin)
-	bound := max(pair.bound(l.Call, !pair.calm(l.Call)), t.bound(twin.Call, !t.calm(twin.Call)))
+	bound := max(pair.bound(l.Call, !pair.calm(l.Call)), t.allowError(s, !t.calm(twin.Call)))
 	near := func(a, b time.Duration) bool { return (a - b).Abs() <= bound }
 
 	sameEnd := l.End.Reason == twin.End.Reason && l.End.By == twin.End.By && l.End.TimeLimit == twin.End.TimeLimit
 	sameTalk := near(l.End.Talk, twin.End.Talk) || pair.endedUnproven(l)
+	t.widenIf(s, pair.endedUnproven(l), "the back end has ended the call of an absent app without media")
 	sameTimes := near(l.Ended, twin.Ended) && sameTalk
 	t.expect(s, sameEnd && sameTimes,
 		"%s's call %s without the add, and %s after it", l.user(), l.ending(), twin.ending())
 
 	records, twins := pair.RecordsOf(l.user(), l.Call), t.RecordsOf(l.user(), twin.Call)
 	if len(records) != 1 || len(twins) != 1 {
-		return // checkHistory judges that
+		t.leaveOpen(s, noRecord)
+		return
 	}
 	a, b := records[0], twins[0]
 	if !a.Estimated && !b.Estimated {

@@ -1,6 +1,7 @@
 package judge
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"time"
@@ -11,6 +12,11 @@ import (
 // cause is a reason for which a leg may end. Only a hang-up has a party, because the two sides of a failure may blame
 // each other.
 type cause struct{ reason, by string }
+
+// differ reports whether a list has more than one kind of cause.
+func differ(causes []cause) bool {
+	return slices.ContainsFunc(causes, func(c cause) bool { return c != causes[0] })
+}
 
 // causesOf returns the reasons for which the leg's own user may have left the call by a given time.
 func (c *Chronicle) causesOf(l *Leg, at Time) (causes []cause) {
@@ -145,14 +151,14 @@ func (c *Chronicle) wouldMeet(user, call string, until Time) bool {
 }
 
 func (t *trial) checkEndCause(l *Leg) {
-	if l.Ended == Never {
-		return
-	}
 	s := aboutLeg(EndCause, l)
-	if t.mayBeRefused(l) {
-		t.leaveOpen(s)
+	if why := cmp.Or(when(l.Ended == Never, noEndShown), when(t.mayBeRefused(l), refusable)); why != "" {
+		t.leaveOpen(s, why)
 		return
 	}
+	t.widenIf(s, differ(append(t.causesOf(l, l.Ended), t.causesFromOthers(l)...)), severalCauses)
+	t.widenIf(s, l.End.Reason != HungUp, "either side may be blamed for a loss or a logout")
+	t.widenIf(s, l.End.TimeLimit && t.limitSkew(l.Call) > 0, wrongClocks)
 	t.expect(s, t.endHasCause(l), "%s's call ends at %v as %+v, without such a cause", l.user(), round(l.Ended), l.End)
 }
 
@@ -217,49 +223,59 @@ func (c *Chronicle) mustBeLost(l *Leg, gap Absence) Time {
 	return since + callGrace
 }
 
-// uninformed returns the times in which an app need not know what the nodes know.
-func (c *Chronicle) uninformed(app *App) spans {
-	return append(c.troubles(), app.away()...)
-}
-
 // patience is how long a call may outlast the cause of its end: a round trip, and the wait for the confirmation.
 const patience = atOnce + time.Second
 
 func (t *trial) checkNotAlone(l *Leg) {
-	excused := append(t.uninformed(l.App), t.ringing(l.Call)...)
+	s := aboutLeg(NotAlone, l)
+	company := t.ringing(l.Call)
+	var seated, arriving spans
 	for _, other := range t.othersOf(l) {
-		excused = append(excused, t.seated(other)...)
+		company = append(company, t.seated(other).within(other.span())...)
+		seated = append(seated, t.seated(other)...)
 	}
 	for _, r := range t.Rings {
 		// A guest who has accepted may be lost before the guest's app shows the call.
 		if r.Accepted != Never && t.enteredBy(r, r.Callee) == nil {
-			excused = append(excused, Span{r.At, r.Accepted + idleTimeout + 2*callGrace})
+			arriving = append(arriving, Span{r.At, r.Accepted + idleTimeout + 2*callGrace})
 		}
 	}
-	alone := spans{l.span()}.within(Span{0, t.End}).without(excused).longest()
-	t.expect(aboutLeg(NotAlone, l), alone.length() <= patience,
+	lonely := spans{l.span()}.within(Span{0, t.End}).without(company)
+	lonely = t.excuse(s, lonely, seated, "the nodes may still wait for a missing member")
+	lonely = t.excuse(s, lonely, arriving, "a guest has accepted, but the app has shown no call")
+	alone := t.excuseUninformed(s, lonely, l.App).longest()
+	t.expect(s, alone.length() <= patience,
 		"%s is alone in the call from %v to %v", l.user(), round(alone.From), round(alone.To))
 }
 
 func (t *trial) checkObeyed(l *Leg) {
+	s := aboutLeg(Obeyed, l)
 	forbidden := t.overLimit(l.Call)
+	for _, limit := range t.limits(l.Call) {
+		if limit.endsAt != Never && !limit.sure {
+			t.leaveOpen(s, failedOrder)
+		}
+		t.widenIf(s, limit.endsAt != Never && t.limitSkew(l.Call) > 0, wrongClocks)
+	}
 	for _, o := range t.ordersFor(l) {
 		if o.Acknowledged {
 			forbidden = append(forbidden, Span{o.At, Never})
+		} else {
+			t.leaveOpen(s, failedOrder)
 		}
 	}
 	if forbidden.length() == 0 {
-		return
+		return // there is nothing to obey
 	}
-	late := forbidden.within(l.span()).within(Span{0, t.End}).without(t.uninformed(l.App)).longest()
-	t.expect(aboutLeg(Obeyed, l), late.length() <= patience,
+	late := t.excuseUninformed(s, forbidden.within(l.span()).within(Span{0, t.End}), l.App).longest()
+	t.expect(s, late.length() <= patience,
 		"%s is in the call from %v to %v, against an order or the time limit",
 		l.user(), round(late.From), round(late.To))
 }
 
 // checkLoggedOut checks that an app learns of an EndSession as soon as it can.
 func (t *trial) checkLoggedOut(o *Order) {
-	if o.Kind != EndSession || !o.Acknowledged {
+	if o.Kind != EndSession {
 		return
 	}
 	for _, app := range t.Apps {
@@ -268,7 +284,11 @@ func (t *trial) checkLoggedOut(o *Order) {
 			continue
 		}
 		s := subject{check: Obeyed, call: fmt.Sprint("the logout of ", o.User, " at ", o.At), app: app}
-		late := spans{loggedIn}.without(t.uninformed(app)).longest()
+		if !o.Acknowledged {
+			t.leaveOpen(s, failedOrder)
+			continue
+		}
+		late := t.excuseUninformed(s, spans{loggedIn}, app).longest()
 		t.expect(s, late.length() <= patience, "%s has no effect", s.call)
 	}
 }

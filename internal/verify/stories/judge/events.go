@@ -10,10 +10,7 @@ import (
 
 // Kept returns the events of a type about a call. Of the events with one id it returns the highest rank.
 func (c *Chronicle) Kept(kind, call string) (kept []Event) {
-	for _, e := range c.Events {
-		if e.Type != kind || e.Invitation != call {
-			continue
-		}
+	for _, e := range c.sent(kind, call) {
 		switch i := slices.IndexFunc(kept, func(o Event) bool { return o.ID == e.ID }); {
 		case i < 0:
 			kept = append(kept, e)
@@ -24,14 +21,24 @@ func (c *Chronicle) Kept(kind, call string) (kept []Event) {
 	return kept
 }
 
+// sent returns all events of a type about a call. A back end acts on each of them before a higher rank replaces it.
+func (c *Chronicle) sent(kind, call string) (sent []Event) {
+	for _, e := range c.Events {
+		if e.Type == kind && e.Invitation == call {
+			sent = append(sent, e)
+		}
+	}
+	return sent
+}
+
 func ms(n int64) time.Duration { return time.Duration(n) * time.Millisecond }
 
 // String returns the event's type, and the fields that are set.
 func (e Event) String() string {
 	text := fmt.Sprintf("%s %s %s", e.Type, e.Member, e.Reason)
 	if e.Type != "member_joined" {
-		text += fmt.Sprintf(" talk=%v together=%v unconfirmed=%v media=%q",
-			ms(e.TalkMs), ms(e.TogetherMs), ms(e.UnconfirmedMs), e.Media)
+		text += fmt.Sprintf(" by=%s talk=%v together=%v unconfirmed=%v media=%q",
+			e.EndedBy, ms(e.TalkMs), ms(e.TogetherMs), ms(e.UnconfirmedMs), e.Media)
 	}
 	names := []string{"estimated", "together_estimated", "correction", "one_sided"}
 	for i, set := range []bool{e.Estimated, e.TogetherEstimated, e.Correction, e.OneSided} {

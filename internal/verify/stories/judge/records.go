@@ -1,6 +1,7 @@
 package judge
 
 import (
+	"cmp"
 	"slices"
 	"time"
 )
@@ -22,8 +23,19 @@ func (c *Chronicle) bound(call string, estimated bool) time.Duration {
 	return lostNodeError
 }
 
+// allowError returns the bound for a check, and records it if it is wider than the bound of an exact time.
+func (t *trial) allowError(s subject, estimated bool) time.Duration {
+	bound := t.bound(s.call, estimated)
+	t.widenIf(s, bound == estimateError, "the bound is 27 s")
+	t.widenIf(s, bound >= lostNodeError, "the bound is 70 s, because a node has failed")
+	t.widenIf(s, bound > lostNodeError, wrongClocks)
+	return bound
+}
+
 func (t *trial) checkAppTalk(l *Leg) {
+	s := aboutLeg(AppTalk, l)
 	if l.Ended == Never {
+		t.leaveOpen(s, noEndShown)
 		return
 	}
 	together := t.together(t.legsOf(l.user(), l.Call))
@@ -33,6 +45,7 @@ func (t *trial) checkAppTalk(l *Leg) {
 	for _, other := range t.othersOf(l) {
 		for _, gap := range other.App.gaps() {
 			if gap.To+atOnce >= min(l.until(), other.until()) {
+				t.widenIf(s, least.within(gap.Span).length() > 0, "another member was missing at the end")
 				least = least.without(spans{gap.Span})
 			}
 		}
@@ -40,32 +53,41 @@ func (t *trial) checkAppTalk(l *Leg) {
 	most := together.apparent
 	if !l.leftInTouch() {
 		// An app without a connection cannot know that the others have gone.
+		t.widenIf(s, true, appAway)
 		most = append(most, Span{l.lastSign(), l.Ended})
 	}
 	if l.End.Reason == LoggedOut && l.End.By == Self {
 		// An app whose session is over gets no time from its node, so it shows the time since its answer.
+		t.widenIf(s, true, "an app that is logged out counts by itself")
 		most = append(most, Span{stay.earliest, l.Ended})
 	}
 	right := Range{least.within(Span{0, l.lastSign()}).length(), most.within(Span{stay.earliest, l.Ended}).length()}
-	t.expect(aboutLeg(AppTalk, l), right.errorOf(l.End.Talk) <= t.bound(l.Call, !t.calm(l.Call)),
+	t.noteRange(s, right)
+	bound := t.allowError(s, !t.calm(l.Call))
+	t.expect(s, right.errorOf(l.End.Talk) <= bound,
 		"%s's app shows a talk time of %v, not %v", l.user(), round(l.End.Talk), right)
 }
 
 func (t *trial) checkRecords(call string) {
-	if len(t.usersIn(call)) < 2 || t.mayLackRecords(call) {
-		for _, check := range []Check{History, CallLog, CallEnded} {
-			t.leaveOpen(subject{check: check, call: call})
-		}
+	ofUsers := []Check{History, CallLog, MemberLeft, Members, Estimate, Unconfirmed, Media}
+	why := cmp.Or(
+		when(len(t.usersIn(call)) < 2, "only one app has shown the call"),
+		when(t.mayLackRecords(call), "a node was killed before it had saved the call"),
+	)
+	if why != "" {
+		t.leaveAllOpen(call, why, append(ofUsers, CallEnded)...)
 		return
 	}
 	t.checkCallEnded(call)
 	for _, user := range t.usersIn(call) {
 		legs := t.legsOf(user, call)
-		if !slices.ContainsFunc(legs, t.mayBeRefused) {
-			t.checkHistory(legs)
-			t.checkMemberEvents(legs)
-			t.checkMembers(legs)
+		if slices.ContainsFunc(legs, t.mayBeRefused) {
+			t.leaveAllOpen(call, refusable, ofUsers...)
+			continue
 		}
+		t.checkHistory(legs)
+		t.checkMemberEvents(legs)
+		t.checkMembers(legs)
 	}
 }
 
@@ -110,23 +132,16 @@ func (t *trial) checkCallEnded(call string) {
 	legs := t.legsIn(call)
 	together := t.together(legs)
 	right := together.recorded()
+	t.noteRange(s, right)
+	t.widenIf(s, e.OneSided, oneSided)
 	if e.OneSided {
 		right.Most = t.spanOf(call).length() // it has only the word of one device
 	}
-	t.expect(s, right.errorOf(ms(e.TalkMs)) <= t.bound(call, e.Estimated),
+	bound := t.allowError(s, e.Estimated)
+	t.expect(s, right.errorOf(ms(e.TalkMs)) <= bound,
 		"call_ended has a talk time of %v (estimated: %t), not %v", round(ms(e.TalkMs)), e.Estimated, right)
-	if t.calm(call) {
-		shown := slices.ContainsFunc(legs, func(l *Leg) bool {
-			isAmongLast := !together.certain.touches(Span{l.until() + atOnce, Never})
-			return isAmongLast && l.reason() == e.Reason
-		})
-		t.expect(s, shown, "call_ended has the reason %s, which none of the last members has had", e.Reason)
-		for _, sent := range t.Events { // a back end acts on an event before a higher rank replaces it
-			if sent.Type == "call_ended" && sent.Invitation == call {
-				t.expect(s, sent.At+atOnce >= t.spanOf(call).To, "call_ended is sent at %v, during the call", sent.At)
-			}
-		}
-	}
+	t.checkCallReason(s, e)
+	t.checkNotEarly(s)
 	record := Record{Talk: ms(e.TalkMs), Unconfirmed: ms(e.UnconfirmedMs), Estimated: e.Estimated, Media: e.Media}
 	t.checkDetails("call_ended", legs, record)
 }
@@ -148,8 +163,9 @@ func (t *trial) checkHistory(legs []*Leg) {
 	records := t.RecordsOf(user, call)
 	together := t.together(legs)
 	right := together.recorded()
-	if len(records) == 0 && right.Least <= t.bound(call, !t.calm(call)) && right.Least < atOnce {
-		return // the user has hardly been in the call
+	if len(records) == 0 && right.Least < atOnce {
+		t.leaveAllOpen(call, "a user who has hardly talked has no record", History, CallLog)
+		return
 	}
 	t.expect(s, len(records) == 1, "%s's history has %d records with a time for the call, not 1", user, len(records))
 	if len(records) != 1 {
@@ -157,11 +173,17 @@ func (t *trial) checkHistory(legs []*Leg) {
 	}
 	r := records[0]
 	if slices.ContainsFunc(t.Kept("call_ended", call), func(e Event) bool { return e.OneSided }) {
+		t.widenIf(s, true, oneSided)
 		right.Most = t.spanOf(call).length()
 	}
 	off := right.errorOf(r.Talk)
-	t.Measures = append(t.Measures, Measure{Error: off, Estimated: r.Estimated, Width: right.Most - right.Least})
-	t.expect(s, off <= t.bound(call, r.Estimated)*time.Duration(t.countStays(legs)),
+	t.noteRange(s, together.recorded())
+	t.widenIf(s, t.countStays(legs) > 1, severalStays)
+	bound := t.allowError(s, r.Estimated) * time.Duration(t.countStays(legs))
+	t.Measures = append(t.Measures, Measure{
+		Error: off, Estimated: r.Estimated, Width: right.Most - right.Least, RejectsZero: right.errorOf(0) > bound,
+	})
+	t.expect(s, off <= bound,
 		"%s's history has a talk time of %v (estimated: %t), not %v", user, round(r.Talk), r.Estimated, right)
 	t.checkDetails(user+"'s history", legs, r)
 
@@ -178,20 +200,19 @@ func (t *trial) checkMemberEvents(legs []*Leg) {
 	left := slices.DeleteFunc(t.Kept("member_left", call), isOther)
 	joined := slices.DeleteFunc(t.Kept("member_joined", call), isOther)
 	if !t.isGroup(call) && len(left) == 0 {
-		return
+		return // a call of two has no member events
 	}
 	s := aboutLeg(MemberLeft, legs[0])
-	stays := t.countStays(legs)
-	if t.calm(call) {
-		t.expect(s, len(joined) == stays && len(left) == stays,
-			"%s has %d member_joined and %d member_left for %d stays", user, len(joined), len(left), stays)
-	}
+	t.checkStayCount(s, legs, joined, left)
+	t.checkMemberReasons(s, legs)
+	t.checkComebacks(s, legs)
+	t.widenIf(s, len(left) > 1, severalStays)
 	var sum Record
 	var stayed, stayBound, talkBound time.Duration
 	for _, e := range left {
 		stayed += ms(e.TalkMs)
-		stayBound += t.bound(call, e.Estimated)
-		talkBound += t.bound(call, e.TogetherEstimated)
+		stayBound += t.allowError(s, e.Estimated)
+		talkBound += t.allowError(s, e.TogetherEstimated)
 		sum.Talk += ms(e.TogetherMs)
 		sum.Unconfirmed += ms(e.UnconfirmedMs)
 		sum.Estimated = sum.Estimated || e.TogetherEstimated
@@ -204,6 +225,9 @@ func (t *trial) checkMemberEvents(legs []*Leg) {
 	if t.calm(call) {
 		stay = present.recorded()
 	}
+	t.widenIf(s, stay.Least+atOnce < present.certain.length(), "after an absence or a fault, time alone need not count")
+	t.noteRange(s, present.recorded())
+	t.noteRange(s, together.recorded())
 	t.expect(s, stay.errorOf(stayed) <= max(stayBound, atOnce),
 		"%s's %d member_left have a talk_ms of %v, not %v", user, len(left), round(stayed), stay)
 	t.expect(s, together.recorded().errorOf(sum.Talk) <= max(talkBound, atOnce),
@@ -211,15 +235,6 @@ func (t *trial) checkMemberEvents(legs []*Leg) {
 		user, len(left), round(sum.Talk), sum.Estimated, together.recorded())
 	if len(left) > 0 {
 		t.checkDetails(user+"'s member_left", legs, sum)
-	}
-	if !t.troubles().touches(Span{legs[0].From, t.End}) && !slices.ContainsFunc(legs, t.mayHaveVanished) {
-		for _, e := range t.Events {
-			if e.Type == "member_left" && e.Invitation == call && e.Member == user {
-				shown := slices.ContainsFunc(legs, func(l *Leg) bool { return l.End.Reason == e.Reason })
-				t.expect(s, shown,
-					"a member_left at %v has the reason %s, which %s's app has not shown", e.At, e.Reason, user)
-			}
-		}
 	}
 }
 
@@ -251,7 +266,7 @@ func (t *trial) checkEstimate(name string, legs []*Leg, r Record) {
 	case slices.ContainsFunc(deciding, t.endsByCrash):
 		t.expect(s, r.Estimated, "%s is no estimate, although a device has crashed", name)
 	default:
-		t.leaveOpen(s)
+		t.leaveOpen(s, "a node or a device may have missed the end of a stay")
 	}
 }
 
@@ -304,7 +319,10 @@ func (t *trial) checkUnconfirmed(name string, legs []*Leg, r Record) {
 		reported = append(reported, t.heard(l).within(allowed).without(l.App.away())...)
 	}
 	right := Range{reported.length(), t.spanOf(call).length()}
-	bound := t.bound(call, !t.calm(call)) * time.Duration(t.countStays(t.legsOf(legs[0].user(), call)))
+	stays := t.countStays(t.legsOf(legs[0].user(), call))
+	t.noteRange(s, right)
+	t.widenIf(s, stays > 1, severalStays)
+	bound := t.allowError(s, !t.calm(call)) * time.Duration(stays)
 	t.expect(s, right.errorOf(r.Talk+r.Unconfirmed) <= bound,
 		"%s has %v of talk and %v unconfirmed, which is not %v", name, round(r.Talk), round(r.Unconfirmed), right)
 }
@@ -331,14 +349,21 @@ func (t *trial) checkMedia(name string, legs []*Leg, r Record) {
 	othersHadMedia := want == "never" && slices.ContainsFunc(t.Flows, func(f *Flow) bool {
 		return f.Legs[0].Call == call
 	})
-	if len(working) < 2 || disturbed || othersHadMedia || t.troubles().touches(Span{soon.From, t.End}) {
-		t.leaveOpen(s)
+	why := cmp.Or(
+		when(len(working) < 2, "a member has left before the first reports"),
+		when(disturbed, appAway),
+		when(othersHadMedia, "only other members had media"),
+		when(t.troubles().touches(Span{soon.From, t.End}), nodeFault),
+	)
+	if why != "" {
+		t.leaveOpen(s, why)
 		return
 	}
 	// The apps disagree if one of them has left before it had media.
 	disagree := want == "connected" && slices.ContainsFunc(t.legsIn(call), func(l *Leg) bool {
 		return t.heard(l).length() < atOnce/2
 	})
+	t.widenIf(s, disagree, "a member has left before it had media")
 	if disagree && r.Media == "one_sided" {
 		want = r.Media
 	}
@@ -349,7 +374,9 @@ func (t *trial) checkMedia(name string, legs []*Leg, r Record) {
 func (t *trial) checkInventedCalls() {
 	for _, e := range t.Events {
 		if e.Type == "call_ended" && len(t.legsIn(e.Invitation)) == 0 {
-			t.expect(subject{check: CallEnded, call: e.Invitation}, ms(e.TalkMs) <= estimateError,
+			s := subject{check: CallEnded, call: e.Invitation}
+			t.widenIf(s, true, "a call that no app has shown may have 27 s")
+			t.expect(s, ms(e.TalkMs) <= estimateError,
 				"call_ended has %v for a call that no app has shown", ms(e.TalkMs))
 		}
 	}

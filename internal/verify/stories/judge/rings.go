@@ -1,31 +1,38 @@
 package judge
 
-import "slices"
+import (
+	"cmp"
+	"slices"
+)
 
 // This file checks who rings, who is busy, and who gets into a call.
 
 // expectation is what must become of a ring.
-type expectation int
+type expectation struct {
+	result string
+	open   Allowance // why any result is right
+}
 
-const (
-	either expectation = iota
-	mustRing
-	mustBeBusy
-	mustNotRing
+var (
+	mustRing    = expectation{result: "rings"}
+	mustBeBusy  = expectation{result: "is busy"}
+	mustNotRing = expectation{result: "does not ring"}
 )
+
+func either(why Allowance) expectation { return expectation{open: why} }
 
 func (t *trial) checkBusy(r *Ring) {
 	s := aboutRing(Busy, r)
 	rang := r.Rang <= r.At+atOnce
-	switch t.expectationOf(r) {
-	case either:
-		t.leaveOpen(s)
+	switch e := t.expectationOf(r); e {
 	case mustRing:
 		t.expect(s, rang, "%s: it does not ring, and the result is %q", s.call, r.Result)
 	case mustBeBusy:
 		t.expect(s, !rang && r.Result == "CALLEE_BUSY", "%s: it is not busy, and the result is %q", s.call, r.Result)
 	case mustNotRing:
 		t.expect(s, r.Rang == Never, "%s: it rings against the back end's will", s.call)
+	default:
+		t.leaveOpen(s, e.open)
 	}
 }
 
@@ -34,8 +41,8 @@ func (c *Chronicle) expectationOf(r *Ring) expectation {
 		return mustNotRing
 	}
 	moment := Span{r.At, r.At + atOnce/4}
-	if !c.undisturbed(r, moment) || c.crossesAnother(r) {
-		return either
+	if why := cmp.Or(c.interference(r, moment), when(c.crossesAnother(r), "two rings cross")); why != "" {
+		return either(why)
 	}
 	if r.Call != "" {
 		if e, decided := c.expectationOfAdd(r); decided {
@@ -43,7 +50,7 @@ func (c *Chronicle) expectationOf(r *Ring) expectation {
 		}
 	}
 	if quiet, sure := c.isQuiet(r); !sure {
-		return either
+		return either("do-not-disturb may just have begun or expired")
 	} else if quiet {
 		return mustBeBusy
 	}
@@ -52,22 +59,30 @@ func (c *Chronicle) expectationOf(r *Ring) expectation {
 		if l.user() != r.Callee || l.From > moment.To || c.freeOf(l, r.At) {
 			continue
 		}
-		switch c.expectationDuring(l, r) {
+		switch e := c.expectationDuring(l, r); e {
 		case mustBeBusy:
 			return mustBeBusy
 		case mustRing:
 		default:
-			result = either
+			result = e
 		}
 	}
 	return result
 }
 
-// undisturbed reports whether the nodes, and the apps of a ring's two users, have worked throughout a span.
-func (c *Chronicle) undisturbed(r *Ring, s Span) bool {
+// disturbance says whether a node, or the app of one of a ring's two users, has failed within a span.
+func (c *Chronicle) disturbance(r *Ring, s Span) Allowance {
+	return cmp.Or(
+		when(c.troubles().touches(s), nodeFault),
+		when(c.workingApp(r.Caller, s) == nil, callerAway),
+		when(c.workingApp(r.Callee, s) == nil, calleeAway),
+	)
+}
+
+// interference says whether a ring was disturbed within a span or just before it, or was canceled by its end.
+func (c *Chronicle) interference(r *Ring, s Span) Allowance {
 	s.From -= atOnce / 4
-	bothWork := c.workingApp(r.Caller, s) != nil && c.workingApp(r.Callee, s) != nil
-	return bothWork && !c.troubles().touches(s) && r.Canceled > s.To
+	return cmp.Or(c.disturbance(r, s), when(r.Canceled <= s.To, "the caller has canceled"))
 }
 
 // crossesAnother reports whether another ring may have decided this one: a ring between the same users, or a ring that
@@ -97,23 +112,23 @@ func (c *Chronicle) expectationOfAdd(r *Ring) (e expectation, decided bool) {
 		if o.Acknowledged && o.At < r.At-atOnce {
 			return mustNotRing, true
 		}
-		return either, true
+		return either("the guest's removal is new or was not acknowledged"), true
 	}
 	if c.wouldMeet(r.Callee, r.Call, r.At) {
-		return either, true // checkConsent judges whether they meet
+		return either(refusable), true // checkConsent judges whether they meet
 	}
 	if r.Open {
-		return either, false
+		return expectation{}, false
 	}
 	neverArrived := func(o *Ring) bool { // that guest still counts as ringing
 		sameGuest := o.Call == r.Call && o.Callee == r.Callee
 		return sameGuest && o.Accepted < r.At && r.At-o.Accepted <= arrivalTime+atOnce
 	}
 	if len(c.legsOf(r.Callee, r.Call)) == 0 && slices.ContainsFunc(c.Rings, neverArrived) {
-		return either, true
+		return either("a guest has accepted, but the app has shown no call"), true
 	}
 	isIn := func(l *Leg) bool { return l.covers(around(r.At, atOnce/4)) }
-	return either, !slices.ContainsFunc(c.legsOf(r.Caller, r.Call), isIn)
+	return either("the adder may not be in the call"), !slices.ContainsFunc(c.legsOf(r.Caller, r.Call), isIn)
 }
 
 // freeOf reports whether a leg can no longer keep its user busy at a given time.
@@ -137,6 +152,7 @@ func (c *Chronicle) freeOf(l *Leg, at Time) bool {
 // expectationDuring returns what must become of a ring for a user who has, or may still have, the given leg.
 func (c *Chronicle) expectationDuring(l *Leg, r *Ring) expectation {
 	moment := around(r.At, atOnce/2)
+	const maybeSeated = "the callee is missing from a call, or is just entering or leaving"
 	active := l.covers(moment) && l.App.works(moment)
 	if r.Call == l.Call {
 		switch {
@@ -145,14 +161,14 @@ func (c *Chronicle) expectationDuring(l *Leg, r *Ring) expectation {
 		case l.crashedVisibly(r.At):
 			return mustRing // a member whose device is missing can be added again
 		}
-		return either
+		return either(maybeSeated)
 	}
 	callers := c.legsOf(r.Caller, l.Call)
 	if len(callers) == 0 || c.freeOf(callers[len(callers)-1], r.At) {
 		if active {
 			return mustBeBusy
 		}
-		return either
+		return either(maybeSeated)
 	}
 	return c.expectationOfCallBack(l, callers[len(callers)-1], r, active)
 }
@@ -171,7 +187,7 @@ func (c *Chronicle) expectationOfCallBack(callee, caller *Leg, r *Ring, calleeIs
 		thirds = append(thirds, c.seated(other)...)
 	}
 	if r.Call != "" || thirds.touches(moment) {
-		return either
+		return either("a call back may concern a third member")
 	}
 	if callee.crashedVisibly(r.At) || caller.crashedVisibly(r.At) {
 		rejoined := c.nextLeg(callee) != nil && c.nextLeg(callee).From <= moment.To
@@ -179,7 +195,7 @@ func (c *Chronicle) expectationOfCallBack(callee, caller *Leg, r *Ring, calleeIs
 			return mustRing
 		}
 	}
-	return either
+	return either("a call back follows no crash that a node has seen")
 }
 
 // crashedVisibly reports whether the app had crashed in the call before a given time, while its node could see that.
@@ -205,8 +221,8 @@ func (t *trial) checkAnswer(r *Ring) {
 	}
 	s := aboutRing(Answer, r)
 	soon := Span{r.Accepted, r.Accepted + atOnce/2}
-	if !t.mustBeAnswered(r, soon) {
-		t.leaveOpen(s)
+	if why := t.whyAcceptMayFail(r, soon); why != "" {
+		t.leaveOpen(s, why)
 		return
 	}
 	guest := t.enteredBy(r, r.Callee)
@@ -217,26 +233,21 @@ func (t *trial) checkAnswer(r *Ring) {
 	t.expect(s, ok, "%s: the accept at %v begins no call, and the result is %q", s.call, round(r.Accepted), r.Result)
 }
 
-func (c *Chronicle) mustBeAnswered(r *Ring, soon Span) bool {
-	if c.workingApp(r.Callee, soon) == nil || c.troubles().touches(Span{r.At, soon.To}) {
-		return false
-	}
+func (c *Chronicle) whyAcceptMayFail(r *Ring, soon Span) Allowance {
 	beginsOpenCall := r.Open && c.spanOf(r.Call).From >= soon.From
 	if r.Call == "" || beginsOpenCall {
-		return c.undisturbed(r, Span{r.At, soon.To})
+		return c.interference(r, Span{r.At, soon.To})
 	}
-	if c.wouldMeet(r.Callee, r.Call, soon.To) {
-		return false
-	}
-	for _, o := range c.Orders {
-		if o.User == r.Callee && o.Call == r.Call {
-			return false
-		}
-	}
-	if !c.mustRingOn(r, soon.To) {
-		return false
-	}
-	return slices.ContainsFunc(c.legsIn(r.Call), func(l *Leg) bool { return l.covers(soon) && l.App.works(soon) })
+	namesGuest := func(o *Order) bool { return o.User == r.Callee && o.Call == r.Call }
+	isConnected := func(l *Leg) bool { return l.covers(soon) && l.App.works(soon) }
+	return cmp.Or(
+		when(c.troubles().touches(Span{r.At, soon.To}), nodeFault),
+		when(c.workingApp(r.Callee, soon) == nil, calleeAway),
+		when(c.wouldMeet(r.Callee, r.Call, soon.To), refusable),
+		when(slices.ContainsFunc(c.Orders, namesGuest), "an order names the guest"),
+		when(!c.mustRingOn(r, soon.To), "the adder may have stopped the ring"),
+		when(!slices.ContainsFunc(c.legsIn(r.Call), isConnected), "no member is connected"),
+	)
 }
 
 // racesWithCancel reports whether the callee answered just when the caller canceled, or left the call.
@@ -275,7 +286,15 @@ func (t *trial) checkRosters(call string) {
 	judged := false
 	for _, look := range t.Looks {
 		lately := Span{look.At - atOnce/2, look.At}
-		if look.Leg.Call != call || !look.Leg.covers(lately) || t.uninformed(look.Leg.App).touches(lately) {
+		if look.Leg.Call != call || !look.Leg.covers(lately) {
+			continue
+		}
+		why := cmp.Or(
+			when(t.troubles().touches(lately), nodeFault),
+			when(look.Leg.App.away().touches(lately), appAway),
+		)
+		if why != "" {
+			t.leaveOpen(s, why)
 			continue
 		}
 		judged = true
@@ -286,7 +305,7 @@ func (t *trial) checkRosters(call string) {
 		}
 	}
 	if !judged {
-		t.leaveOpen(s)
+		t.leaveOpen(s, "no app was looked at in a quiet moment")
 	}
 }
 
@@ -298,7 +317,12 @@ func (t *trial) checkMember(s subject, look Look, user string, lately Span) {
 		if next := t.nextLeg(l); next != nil && takesOver(l, next) {
 			seated = append(seated, Span{l.until(), next.From})
 		}
-		if !l.covers(lately) || !l.App.works(lately) || t.mayBeRefused(l) || t.mayBeRefused(look.Leg) {
+		if !l.covers(lately) || !l.App.works(lately) {
+			t.widenIf(s, t.seated(l).touches(lately), "a member is missing, or is just entering or leaving")
+			continue
+		}
+		if t.mayBeRefused(l) || t.mayBeRefused(look.Leg) {
+			t.leaveOpen(s, refusable)
 			continue
 		}
 		i := slices.IndexFunc(t.Looks, func(o Look) bool { return o.Leg == l && o.At == look.At })
@@ -307,7 +331,11 @@ func (t *trial) checkMember(s subject, look Look, user string, lately Span) {
 			t.expect(s, shown == want, "at %v %s shows %s as %+v, not %+v", look.At, look.Leg.user(), user, shown, want)
 		}
 	}
-	if !seated.touches(lately) && !t.ringing(s.call).touches(lately) {
+	switch {
+	case seated.touches(lately):
+	case t.ringing(s.call).touches(lately):
+		t.widenIf(s, true, "a user who is not in the call may have any state while a guest rings")
+	default:
 		t.expect(s, shown.State != "connected", "at %v %s shows %s, who is gone", look.At, look.Leg.user(), user)
 	}
 }

@@ -45,18 +45,18 @@ type Ruling struct {
 	Call  string
 	// Fault says what is wrong. It is "" if nothing is.
 	Fault string
-	// Skipped is Open if the check has no result.
-	Skipped string
+	// Skipped says why the check has no result. Together with Fault it names a known fault of the product.
+	Skipped Allowance
+	// Widened says why the check has accepted further results.
+	Widened Allowance
 }
-
-// Open means that the manual allows more than one result.
-const Open = "left open"
 
 // Measure is the error of a talk time in the history.
 type Measure struct {
-	Error     time.Duration // the distance from the right range
-	Estimated bool
-	Width     time.Duration // of the right range
+	Error       time.Duration // the distance from the right range
+	Estimated   bool
+	Width       time.Duration // of the right range
+	RejectsZero bool          // a record of 0 s would have failed the check
 }
 
 // Verdict is the judge's result for a story.
@@ -147,9 +147,4 @@ func (t *trial) expect(s subject, ok bool, format string, args ...any) {
 		ruling.Fault = fmt.Sprintf(format, args...)
 	}
 	t.Rulings = append(t.Rulings, ruling)
-}
-
-// leaveOpen records that a check has no result.
-func (t *trial) leaveOpen(s subject) {
-	t.Rulings = append(t.Rulings, Ruling{Check: s.check, Call: s.call, Skipped: Open})
 }
