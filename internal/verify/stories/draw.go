@@ -41,7 +41,9 @@ var (
 		{1, (*author).returnLate},
 		{2, (*author).orderHangUp},
 		{3, (*author).orderLimit},
+		{2, (*author).moveWithLimit},
 		{1, (*author).orderLogOut},
+		{2, (*author).failWebhook},
 	}
 	scenesOfGroups = []scene{
 		{20, (*author).add},

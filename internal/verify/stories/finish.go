@@ -33,6 +33,7 @@ func (w *world) finish() {
 	w.awaitRecords()
 	w.probeEverybody()
 	w.readRecords()
+	w.chronicle.Backlog = w.countBacklog()
 	w.endRingsOfBackEnd()
 	for _, r := range w.rings {
 		if r.adds && r.from != nil {

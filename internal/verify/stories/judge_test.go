@@ -61,6 +61,9 @@ var forgeries = []forgery{
 	{judge.Busy, "a busy user rings", func(c *judge.Chronicle) { ringOf(c, "zoe", "ann").Rang = 15 * time.Second }},
 	{judge.Busy, "a free user does not ring", func(c *judge.Chronicle) { ringOf(c, "zoe", "ben").Rang = judge.Never }},
 	{judge.Answer, "an accept is late", func(c *judge.Chronicle) { legOf(c, "ben").From += 3 * time.Second }},
+	{judge.RingLasts, "a ring stops by itself", func(c *judge.Chronicle) {
+		ringOf(c, "ann", "cat").Declined = judge.Never
+	}},
 	{judge.Consent, "two users meet", func(c *judge.Chronicle) { c.Apart = [2]string{"cat", "ben"} }},
 	{judge.Join, "a join ends at once", func(c *judge.Chronicle) {
 		legOf(c, "cat").Ended = 12 * time.Second
@@ -76,6 +79,7 @@ var forgeries = []forgery{
 		c.Orders = append(c.Orders, &limit)
 	}},
 	{judge.Released, "a call stays listed", func(c *judge.Chronicle) { c.Listed["ann"] = 1 }},
+	{judge.Released, "an event stays in the store", func(c *judge.Chronicle) { c.Backlog = 1 }},
 	{judge.AppTalk, "too long", func(c *judge.Chronicle) { legOf(c, "cat").End.Talk += 3 * time.Second }},
 	{judge.History, "too long", inRecords(func(r *judge.Record) { r.Talk += 3 * time.Second })},
 	{judge.History, "too short", inRecords(func(r *judge.Record) { r.Talk -= 3 * time.Second })},
@@ -111,6 +115,37 @@ func TestEachCheckCanFail(t *testing.T) {
 				t.Error("the judge does not notice it")
 			}
 		})
+	}
+}
+
+func TestEventsAreJudgedAfterAnAbsenceAndAFault(t *testing.T) {
+	p := script(t, annTalksToBen+`
+		nodes=1
+		  2s ann adds cat
+		  3s cat answers ann
+		 10s a restarts
+		 60s cat crashes
+		150s ann hangs-up
+	`)
+	early := func(e *judge.Event) { e.At = 12 * time.Second }
+	byBackEnd := func(e *judge.Event) { e.EndedBy = "backend" }
+	for _, f := range []forgery{
+		{judge.CallEnded, "logged out", inEvents("call_ended", func(e *judge.Event) { e.Reason = judge.LoggedOut })},
+		{judge.CallEnded, "by the back end", inEvents("call_ended", byBackEnd)},
+		{judge.CallEnded, "a further, early event", func(c *judge.Chronicle) {
+			c.Events = append(c.Events, p.sent("call_ended")[0])
+			early(&c.Events[len(c.Events)-1])
+		}},
+		{judge.MemberLeft, "by the back end", inEvents("member_left", byBackEnd)},
+		{judge.MemberLeft, "early", inEvents("member_left", early)},
+		{judge.MemberLeft, "no member_joined", inEvents("member_joined", func(e *judge.Event) { e.Type = "" })},
+	} {
+		forged := *p.Chronicle
+		forged.Events = slices.Clone(p.Events)
+		f.change(&forged)
+		if !fails(judge.Judge(&forged), f.check) {
+			t.Errorf("the check %q does not notice the forgery %q", f.check, f.name)
+		}
 	}
 }
 

@@ -367,6 +367,24 @@ func (a *author) orderLimit() {
 	a.say(backEndActor, "limits", a.member(), limit.String())
 }
 
+// moveWithLimit lets a member move while the call has a time limit, and lets the call reach that limit.
+func (a *author) moveWithLimit() {
+	left := a.seconds(8, 20)
+	limit := (a.now - a.answered).Truncate(time.Second) + left + time.Second/2
+	a.say(backEndActor, "limits", a.member(), limit.String())
+	a.sayAfter(a.seconds(1, 5), a.member(), "moves")
+	a.pass(left + 5*time.Second)
+	a.members = nil
+}
+
+// failWebhook lets a member leave while the webhook is down, so that final events wait in the store.
+func (a *author) failWebhook() {
+	a.say(backEndActor, "goes-down")
+	a.sayAfter(a.seconds(5, 40), backEndActor, "comes-up")
+	a.pass(time.Second)
+	a.hangUp()
+}
+
 func (a *author) orderLogOut() {
 	a.talk()
 	user := a.member()

@@ -11,7 +11,6 @@ import (
 	"time"
 
 	"github.com/ringfleet/ringfleet/internal/verify/stories/judge"
-	"github.com/ringfleet/ringfleet/internal/verify/testdb"
 	"github.com/ringfleet/ringfleet/internal/verify/testnode"
 	"github.com/ringfleet/ringfleet/store"
 )
@@ -29,6 +28,7 @@ type world struct {
 
 	network   *testnode.Network
 	store     *store.Store
+	storePath string
 	ticketKey byte
 	nodes     []*node
 	people    map[string]*person
@@ -65,13 +65,13 @@ func Play(t *testing.T, story Story, trace bool) *judge.Chronicle {
 		ctx, cancel := context.WithCancel(t.Context())
 		w := &world{
 			t: t, story: story, tracing: trace, chronicle: chronicle, ctx: ctx,
-			store:    testdb.SQLite(t),
 			people:   map[string]*person{},
 			flows:    map[[2]*call]*judge.Flow{},
 			wake:     make(chan struct{}, 1),
 			changed:  make(chan struct{}),
 			arrivals: map[[2]string]time.Time{},
 		}
+		w.openStore()
 		defer w.close(cancel)
 		w.setUp()
 		for _, step := range story.Steps {

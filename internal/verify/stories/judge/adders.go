@@ -5,7 +5,7 @@ import (
 	"slices"
 )
 
-// This file checks that a ring into a call outlasts its adder's app, and stops when it must.
+// This file checks that a ring lasts until somebody stops it, also without its adder's app, and that it then stops.
 
 // mustRingOn reports whether nothing that the adder has done or suffered until a given time may have stopped a ring.
 func (c *Chronicle) mustRingOn(r *Ring, until Time) bool {
@@ -19,7 +19,7 @@ func (c *Chronicle) mustRingOn(r *Ring, until Time) bool {
 	case r.ByBackEnd, r.Transfer:
 		return true
 	case r.Open: // the host's app keeps the first invitations
-		return c.workingApp(r.Caller, rings) != nil && !c.leftOneBehind(r, rings)
+		return c.keepsSession(r.Caller, rings) && !c.leftOneBehind(r, rings)
 	}
 	keepsSeat := func(l *Leg) bool {
 		vanished := l.until() == l.App.Crashed && until < min(l.until()+callGrace, c.nextLogin(l.App)+joinWait)
@@ -56,4 +56,69 @@ func (t *trial) checkStopped(r *Ring) {
 		return
 	}
 	t.expect(s, r.Stopped != 0 && r.Stopped <= due+atOnce, "%s: it rings on after %v", s.call, round(due))
+}
+
+// checkLasts checks that a ring which nobody has stopped lasts until its answer or its timer.
+func (t *trial) checkLasts(r *Ring) {
+	if r.Rang == Never {
+		return // checkBusy judges whether it had to ring
+	}
+	s := aboutRing(RingLasts, r)
+	due := min(r.Accepted, r.Declined, r.Canceled, t.colleagueTalked(r), r.At+ringTime)
+	early := r.Stopped != 0 && r.Stopped+atOnce/2 < due
+	if why := t.whyRingMayStop(r); early && why != "" {
+		t.leaveOpen(s, why)
+		return
+	}
+	s.known = t.knownRingFault(r, r.Stopped)
+	t.expect(s, !early, "%s: it stops at %v, although nobody has stopped it", s.call, round(r.Stopped))
+}
+
+// whyRingMayStop returns what may have stopped a ring, other than an answer, a cancel or its timer.
+func (c *Chronicle) whyRingMayStop(r *Ring) Allowance {
+	rings := Span{r.At, r.Stopped + atOnce/4}
+	takesAnother := func(user string) bool {
+		return slices.ContainsFunc(c.Legs, func(l *Leg) bool {
+			return l.user() == user && rings.has(l.From) && (l.Call != r.Call || user == r.Callee)
+		})
+	}
+	namesUser := func(o *Order) bool {
+		applies := o.Call == r.Call || o.Kind == EndSession && o.At >= r.At
+		return (o.User == r.Callee || o.User == r.Caller) && o.Kind != SetCallLimit && o.At <= rings.To && applies
+	}
+	why := cmp.Or(
+		when(!c.keepsSession(r.Callee, rings), calleeAway),
+		when(takesAnother(r.Callee), "the callee has entered a call"),
+		when(slices.ContainsFunc(c.Orders, namesUser), "an order names the caller or the callee"),
+	)
+	if r.Call == "" || c.spanOf(r.Call).From > r.Stopped {
+		return cmp.Or(
+			why,
+			when(!c.keepsSession(r.Caller, rings), callerAway),
+			when(takesAnother(r.Caller), "the caller has entered a call"),
+		)
+	}
+	// The call of a user who waits alone ends with the ring, so that end does not explain why the ring has stopped.
+	waits := func(l *Leg) bool {
+		return l.From <= r.Stopped && l.until()+patience >= r.Stopped && len(c.reportable(l, Event{At: r.Stopped})) == 0
+	}
+	losesReplicas := func(f *Fault) bool { return f.Kind == Kill && f.touches(rings) && c.allStoppedAt(f.From) }
+	return cmp.Or(
+		why,
+		when(!c.mustRingOn(r, rings.To), "the adder may have stopped the ring"),
+		when(!slices.ContainsFunc(c.legsIn(r.Call), waits), "all members may have left"),
+		when(c.wouldMeet(r.Callee, r.Call, rings.To), refusable),
+		when(!r.Open && slices.ContainsFunc(c.Faults, losesReplicas), "all nodes were killed"),
+	)
+}
+
+// allStoppedAt reports whether no node ran at a given time.
+func (c *Chronicle) allStoppedAt(at Time) bool {
+	stopped := 0
+	for _, f := range c.Faults {
+		if f.stopsNode() && f.has(at) {
+			stopped++
+		}
+	}
+	return stopped >= c.Nodes
 }

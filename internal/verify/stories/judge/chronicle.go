@@ -26,7 +26,9 @@ const (
 	busyWhenAbsent = 75 * time.Second
 	maxAbsence     = 30 * time.Minute // of a device whose media is connected
 	correctionTime = 5 * time.Minute
-	saveTime       = 3 * time.Second // until the store has a new call
+	saveTime       = 3 * time.Second  // until the store has a new call
+	ringGrace      = 30 * time.Second // for which an invitation waits for a device that is away
+	ringTime       = 60 * time.Second // from the first ring until the invitation expires
 	longestRing    = 95 * time.Second
 )
 
@@ -68,6 +70,7 @@ type Chronicle struct {
 	Logs        map[string][]Record // by user; without Call and the fields of the estimate
 	MissedCalls map[string][]Record // by user; with Invitation, Missed and Members
 	Listed      map[string]int      // by user, the calls that the API still lists at the end
+	Backlog     int                 // the events that still wait in the store at the end
 }
 
 // App is one run of a user's app.

@@ -311,3 +311,8 @@ func (t *trial) checkReleased(call string) {
 		t.expect(subject{check: Released, call: call}, t.Listed[user] == 0, "the API still lists a call of %s", user)
 	}
 }
+
+// checkBacklog checks that the store keeps no event after the webhook has had the time to receive them all.
+func (t *trial) checkBacklog() {
+	t.expect(subject{check: Released, call: "the backlog"}, t.Backlog == 0, "%d events stay in the store", t.Backlog)
+}

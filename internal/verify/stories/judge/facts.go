@@ -36,9 +36,23 @@ func (a *App) away() (all spans) {
 
 // works reports whether the app was logged in and connected throughout a span.
 func (a *App) works(s Span) bool {
-	running := a.Started <= s.From && s.To < min(a.Crashed, a.LoggedOut, a.Dismissed)
-	return running && !a.away().touches(s)
+	return a.runs(s) && !a.away().touches(s)
 }
+
+// runs reports whether the app was logged in throughout a span, with or without a connection.
+func (a *App) runs(s Span) bool {
+	return a.Started <= s.From && s.To < min(a.Crashed, a.LoggedOut, a.Dismissed)
+}
+
+// keepsSession reports whether one app of a user ran throughout a span, and was never away for as long as the grace.
+func (c *Chronicle) keepsSession(user string, s Span) bool {
+	return slices.ContainsFunc(c.Apps, func(a *App) bool {
+		tooLong := func(away Span) bool { return away.touches(s) && min(away.To, s.To)-away.From >= ringGrace-atOnce }
+		return a.User == user && a.runs(s) && !slices.ContainsFunc(a.away(), tooLong)
+	})
+}
+
+func (f *Fault) stopsNode() bool { return f.Kind == Restart || f.Kind == Kill }
 
 // loggedInBefore reports whether the app has had a connection before a given time.
 func (a *App) loggedInBefore(t Time) bool {

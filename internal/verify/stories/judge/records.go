@@ -114,7 +114,7 @@ func (c *Chronicle) AwaitsStore() bool {
 func (c *Chronicle) AllNodesStopped() bool {
 	stopped := map[string]bool{}
 	for _, f := range c.Faults {
-		if f.Kind == Restart || f.Kind == Kill {
+		if f.stopsNode() {
 			stopped[f.Node] = true
 		}
 	}

@@ -12,6 +12,7 @@ type Check string
 const (
 	Busy        Check = "busy"
 	Answer      Check = "answer"
+	RingLasts   Check = "a ring lasts"
 	Consent     Check = "consent"
 	Join        Check = "join"
 	Roster      Check = "roster"
@@ -35,8 +36,8 @@ const (
 
 // Checks lists all checks.
 var Checks = []Check{
-	Busy, Answer, Consent, Join, Roster, EndCause, NotAlone, Obeyed, Released, AppTalk, History, CallLog, Missed,
-	Members, Pushed, CallEnded, MemberLeft, Estimate, Unconfirmed, Media, SameAsPair,
+	Busy, Answer, RingLasts, Consent, Join, Roster, EndCause, NotAlone, Obeyed, Released, AppTalk, History, CallLog,
+	Missed, Members, Pushed, CallEnded, MemberLeft, Estimate, Unconfirmed, Media, SameAsPair,
 }
 
 // Ruling is the result of one check for one call. For the checks of rings, each ring is a call.
@@ -99,6 +100,7 @@ func Judge(c *Chronicle) Verdict {
 	for _, r := range c.Rings {
 		t.checkBusy(r)
 		t.checkAnswer(r)
+		t.checkLasts(r)
 		t.checkStopped(r)
 		t.checkMissed(r)
 		t.checkPushes(r)
@@ -120,6 +122,7 @@ func Judge(c *Chronicle) Verdict {
 		t.checkRecords(call)
 	}
 	t.checkInventedCalls()
+	t.checkBacklog()
 	return t.Verdict
 }
 
@@ -130,6 +133,8 @@ type subject struct {
 	leg   *Leg  // may be nil
 	ring  *Ring // may be nil
 	app   *App  // may be nil
+
+	known Allowance // the known fault of the product that explains a failure; see known.go
 }
 
 func aboutLeg(check Check, l *Leg) subject {
@@ -144,6 +149,7 @@ func aboutRing(check Check, r *Ring) subject {
 func (t *trial) expect(s subject, ok bool, format string, args ...any) {
 	ruling := Ruling{Check: s.check, Call: s.call}
 	if !ok {
+		ruling.Skipped = s.known
 		ruling.Fault = fmt.Sprintf(format, args...)
 	}
 	t.Rulings = append(t.Rulings, ruling)

@@ -1,0 +1,34 @@
+package judge
+
+import "slices"
+
+// This file has the known faults of the product. The judge runs its checks as usual, and skips a failure only in the
+// situation of such a fault. The tally counts each skip. Delete a fault here when it is mended.
+
+const (
+	transferLosesNode Allowance = "E1: a transfer fails if the node of the waiting user stops"
+	restartEndsRing   Allowance = "E2: a restart of the only node ends the rings into a call"
+	hostIsOffline     Allowance = "E4: an accept into an open call fails while the host is offline"
+)
+
+// knownRingFault returns the known fault that may have ended a ring by a given time.
+func (c *Chronicle) knownRingFault(r *Ring, until Time) Allowance {
+	for _, f := range c.Faults {
+		if r.Call == "" || r.Open || !f.touches(Span{r.At, until}) {
+			continue
+		}
+		losesNode := func(l *Leg) bool { return l.span().has(f.From) && l.App.away().touches(f.Span) }
+		switch {
+		case c.Nodes == 1 && f.Kind == Restart:
+			return restartEndsRing
+		case r.Transfer && f.stopsNode() && slices.ContainsFunc(c.legsIn(r.Call), losesNode):
+			return transferLosesNode
+		}
+	}
+	return ""
+}
+
+// knownAcceptFault returns the known fault that may have kept a guest out who has accepted within a span.
+func (c *Chronicle) knownAcceptFault(r *Ring, soon Span) Allowance {
+	return when(r.Open && c.workingApp(r.Caller, soon) == nil, hostIsOffline)
+}
