@@ -68,8 +68,10 @@ func (p *process) RoundTrip(r *http.Request) (*http.Response, error) {
 	return response.Result(), nil
 }
 
+// retryTime covers the longest pause of a node's retries, and a look at the backlog.
+const retryTime = 40 * time.Second
+
 func (w *world) restoreWebhook() {
-	const retryTime = 40 * time.Second // the longest pause of a node's retries, and a look at the backlog
 	if w.webhookDown.Swap(false) {
 		w.caughtUpAt = w.now() + retryTime
 	}

@@ -44,11 +44,13 @@ var (
 		{2, (*author).moveWithLimit},
 		{1, (*author).orderLogOut},
 		{2, (*author).failWebhook},
+		{2, (*author).failStore},
 	}
 	scenesOfGroups = []scene{
 		{20, (*author).add},
 		{4, (*author).leaveDuringAdd},
 		{8, (*author).transfer},
+		{4, (*author).transferToBusy},
 		{10, (*author).disturbAdd},
 		{2, (*author).orderRemove},
 		{2, (*author).orderEnd},
@@ -76,6 +78,10 @@ func Draw(seed uint64) Story {
 	if !a.story.WithTwin {
 		a.cast = append(a.cast, cat, pick(a, dan, eve))
 		scenes = append(scenes, scenesOfGroups...)
+		if a.chance(25) {
+			a.story.Desk = pick(a, ann, cat)
+			scenes = append(scenes, scene{30, (*author).askAndTransfer})
+		}
 	}
 	a.nodesFail = a.chance(30)
 	if a.nodesFail {

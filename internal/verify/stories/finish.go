@@ -51,7 +51,7 @@ func (w *world) repair() {
 		switch s.Verb {
 		case "restarts", "recovers", "replaces-key":
 			settled = max(settled, s.At+reconnectTime)
-		case "pauses":
+		case "pauses", "is-slow":
 			settled = max(settled, s.At+s.duration(0)+reconnectTime)
 		}
 	}
@@ -62,6 +62,7 @@ func (w *world) repair() {
 		n.recover(Step{})
 	}
 	w.restoreWebhook()
+	w.restoreStore(Step{})
 	for _, user := range users {
 		w.people[user].setNetwork(working)
 	}

@@ -25,6 +25,7 @@ type node struct {
 	// The world's mutex guards changes of these fields.
 	process     *process // nil: none runs
 	pausedUntil time.Time
+	slowUntil   time.Time
 	isCut       bool
 }
 
@@ -40,6 +41,9 @@ type process struct {
 const (
 	restartTime = 5 * time.Second // for which a node that restarts is down
 	drainTime   = 3 * time.Second // the default of the command
+
+	slowDelay    = 600 * time.Millisecond // of each message from or to a slow node
+	slowPatience = 20 * time.Second       // that the pongs of a slow node ask for
 )
 
 func (w *world) startNodes() {
@@ -72,6 +76,9 @@ func (w *world) delay(from, to string, _ []byte) link.Fate {
 	for _, n := range w.nodes {
 		if n.name == from || n.name == to {
 			arrival = later(arrival, n.pausedUntil)
+			if n.isSlow() {
+				arrival = later(arrival, time.Now().Add(slowDelay))
+			}
 		}
 	}
 	w.arrivals[way] = arrival
@@ -101,20 +108,21 @@ func (n *node) config(p *process) ringfleet.Config {
 	w.connectPushes(&config, p)
 	if w.story.Nodes > 1 {
 		config.Cluster = w.network.Join(w.t, n.name)
-		config.Cluster.Gossip.Timing = w.gossipTiming()
+		if w.story.hasNodeFault() {
+			config.Cluster.Link = newPongLink(config.Cluster.Link, n.patience)
+		} else {
+			// Pings and a fast gossip would have nothing to find out, and would be most of the cost of idle time.
+			config.Cluster.Gossip.Timing = idleGossip
+		}
 	}
 	return config
 }
 
-// gossipTiming returns the default timing if a node of the story fails. Otherwise the gossip is slow, because it has
-// nothing to find out, and would be most of the cost of idle time.
-func (w *world) gossipTiming() membership.Timing {
-	for _, s := range w.story.Steps {
-		if slices.Contains([]string{"restarts", "dies", "pauses", "is-cut", "replaces-key"}, s.Verb) {
-			return membership.Timing{}
-		}
-	}
-	return membership.Timing{Probe: 10 * time.Second, Gossip: time.Second, Sync: 5 * time.Minute}
+var idleGossip = membership.Timing{Probe: 10 * time.Second, Gossip: time.Second, Sync: 5 * time.Minute}
+
+func (s Story) hasNodeFault() bool {
+	faults := []string{"restarts", "dies", "pauses", "is-slow", "is-cut", "replaces-key"}
+	return slices.ContainsFunc(s.Steps, func(step Step) bool { return slices.Contains(faults, step.Verb) })
 }
 
 // start starts a process. The node's fault ends when that process is ready.
@@ -204,6 +212,31 @@ func (n *node) pause(s Step) {
 }
 
 func (n *node) isPaused() bool { return time.Now().Before(n.pausedUntil) }
+
+// slowDown delays the node's messages from and to other nodes, and makes it miss the gossip. Only its pongs keep it in
+// the cluster.
+func (n *node) slowDown(s Step) {
+	if !n.beginFault(judge.Slow) {
+		return
+	}
+	w := n.world
+	w.change(func() { n.slowUntil = time.Now().Add(s.duration(0)) })
+	w.network.Cut(n.name, true, true)
+	w.network.MendLinks(n.name)
+	time.AfterFunc(s.duration(0), func() { w.post(n.reconnect) })
+}
+
+func (n *node) isSlow() bool { return time.Now().Before(n.slowUntil) }
+
+// patience returns how much longer the other nodes should wait for this node. Any goroutine may call it.
+func (n *node) patience() time.Duration {
+	n.world.mu.Lock()
+	defer n.world.mu.Unlock()
+	if n.isSlow() {
+		return slowPatience
+	}
+	return 0
+}
 
 // cut separates the node from the other nodes. Devices, the store and the back end still reach it.
 func (n *node) cut(Step) {

@@ -63,6 +63,8 @@ func (p *person) newApp(device string) *app {
 		Profile: invitation.Profile{Name: judge.NameOf(p.user)},
 		OnCall:  func(c *client.Call) { w.post(func() { a.rings(c) }) },
 		OnEvent: a.onEvent,
+
+		CallWaiting: p.user == w.story.Desk,
 	})
 	w.apps = append(w.apps, a)
 	w.chronicle.Apps = append(w.chronicle.Apps, a.facts)

@@ -132,20 +132,38 @@ func (a *app) add(s Step) {
 	})
 }
 
+// callWithout returns the latest active call in which a user is not a member, or else the latest active call.
+func (a *app) callWithout(user string) *call {
+	for _, c := range slices.Backward(a.calls) {
+		if c.isActive() && !c.seats(user) {
+			return c
+		}
+	}
+	return a.activeCall()
+}
+
 func (a *app) transfer(s Step) {
-	c := a.activeCall()
+	c := a.callWithout(s.Args[0])
 	if reaches, _ := a.reach(); !reaches || c == nil {
 		return
 	}
 	w := a.world
 	r := w.newRing(a.person.user, s.Args[0])
 	r.from, r.adds, r.Transfer = c, true, true
+	for _, asking := range w.rings { // a transfer cancels its user's own call to the guest
+		if !asking.adds && asking.Caller == r.Caller && asking.Callee == r.Callee && asking.Over == judge.Never {
+			asking.Canceled = min(asking.Canceled, w.now())
+		}
+	}
 	w.background.Go(func() {
 		switch err := c.Transfer(w.ctx, invitation.User(r.Callee), client.CallOptions{}); resultOf(client.Answer{}, err) {
 		case string(invitation.MemberBusy):
 			w.endRing(r, invitation.CalleeBusy.String())
 		case invitation.NoOutcome.String():
-			w.post(c.noteHangUp)
+			w.post(func() {
+				r.HandedOver = true
+				c.noteHangUp()
+			})
 		default:
 			w.endRing(r, resultOf(client.Answer{}, err))
 		}

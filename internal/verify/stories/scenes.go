@@ -154,6 +154,10 @@ func (a *author) transfer() {
 		a.sayAfter(time.Second, host, "crashes")
 		a.sayAfter(3*time.Second, host, "starts")
 	}
+	if a.nodesFail && a.now >= a.nodesWorkAt && a.chance(40) {
+		a.pass(2 * time.Second)
+		a.failNodeNow()
+	}
 	a.pass(a.seconds(3, 20))
 	if a.chance(25) {
 		a.say(guest, "declines", host)
@@ -161,6 +165,51 @@ func (a *author) transfer() {
 	}
 	a.say(guest, "answers", host)
 	a.enter(guest)
+}
+
+// askAndTransfer lets the desk call the guest before it transfers the call. At times it does not wait for her answer.
+func (a *author) askAndTransfer() {
+	desk, guests := a.story.Desk, without(a.cast, a.members...)
+	if len(guests) == 0 || !slices.Contains(a.members, desk) {
+		return
+	}
+	guest := pick(a, guests...)
+	a.say(desk, "holds")
+	a.step(desk, "dials", guest)
+	if a.chance(80) {
+		a.step(guest, "answers", desk)
+	}
+	a.pass(a.seconds(3, 15))
+	a.say(desk, "transfers", guest)
+	a.leave(desk)
+	a.pass(a.seconds(2, 8))
+	if a.chance(20) {
+		a.say(guest, "declines", desk)
+	} else {
+		a.say(guest, "answers", desk)
+		a.enter(guest)
+	}
+	a.pass(5 * time.Second)
+	a.say(desk, "hangs-up") // after a decline the second call is still there
+}
+
+// transferToBusy transfers the call to a guest who talks to somebody outside the cast.
+func (a *author) transferToBusy() {
+	guests := without(a.cast, a.members...)
+	if len(guests) == 0 {
+		return
+	}
+	guest, stranger := pick(a, guests...), without(users, a.cast...)[0]
+	a.say(stranger, "dials", guest)
+	a.step(guest, "answers", stranger)
+	a.pass(a.seconds(3, 6))
+	if a.nodesFail && a.story.Nodes > 1 && a.now >= a.nodesWorkAt {
+		a.say(pick(a, nodeNames...), "is-slow", "10s")
+		a.nodesWorkAt = a.now + 30*time.Second
+	}
+	a.step(a.member(), "transfers", guest)
+	a.pass(a.seconds(4, 8))
+	a.say(stranger, "hangs-up")
 }
 
 // disturbAdd lets something happen to the adder or the guest while the guest rings.
@@ -385,6 +434,19 @@ func (a *author) failWebhook() {
 	a.hangUp()
 }
 
+// failStore lets the next scenes happen while the store is down. No node fails until the store has caught up.
+func (a *author) failStore() {
+	a.now = max(a.now, a.nodesWorkAt)
+	length := a.seconds(10, 120)
+	a.say(storeActor, "goes-down")
+	a.sayAfter(length, storeActor, "comes-up")
+	a.nodesWorkAt = a.now + length + retryTime
+	if a.chance(50) {
+		a.pass(time.Second)
+		a.hangUp()
+	}
+}
+
 func (a *author) orderLogOut() {
 	a.talk()
 	user := a.member()
@@ -420,9 +482,15 @@ func (a *author) setClock() {
 func (a *author) failNode() {
 	a.talk()
 	a.now = max(a.now, a.nodesWorkAt)
+	a.failNodeNow()
+}
+
+func (a *author) failNodeNow() {
 	name := pick(a, nodeNames[:a.story.Nodes]...)
 	length := pick(a, a.seconds(2, 15), a.seconds(15, 90))
 	switch lot := a.IntN(100); {
+	case a.story.Nodes > 1 && a.chance(20):
+		a.say(name, "is-slow", length.String())
 	case lot < 25:
 		length = 15 * time.Second
 		a.say(name, "restarts")

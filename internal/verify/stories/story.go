@@ -19,6 +19,7 @@ const (
 	zoe = "zoe"
 
 	backEndActor = "backend"
+	storeActor   = "store"
 	clusterActor = "cluster"
 )
 
@@ -34,6 +35,7 @@ type Story struct {
 	Devices  string        // the device policy: "single" or "multi"
 	Media    string        // "reported", "unreported", or "blocked" if it is reported and never connects
 	Limit    time.Duration // the time limit in may-invite's answer to a call of two; 0: none
+	Desk     string        // the user whose apps have call waiting; "": nobody
 	Steps    []Step        // the earliest first
 	WithTwin bool          // it is a story of two, which also runs after a declined add
 }
@@ -41,7 +43,7 @@ type Story struct {
 // Step is one thing that somebody does. A step that is impossible at its time does nothing.
 type Step struct {
 	At    time.Duration
-	Actor string // a user, a node, "backend" or "cluster"
+	Actor string // a user, a node, "backend", "store" or "cluster"
 	Verb  string
 	Args  []string
 }
@@ -55,8 +57,12 @@ func (s Step) String() string {
 // String returns the text that [Parse] reads.
 func (s Story) String() string {
 	var text strings.Builder
-	fmt.Fprintf(&text, "nodes=%d latency=%v devices=%s media=%s limit=%v twin=%t\n",
+	fmt.Fprintf(&text, "nodes=%d latency=%v devices=%s media=%s limit=%v twin=%t",
 		s.Nodes, s.Latency, s.Devices, s.Media, s.Limit, s.WithTwin)
+	if s.Desk != "" {
+		text.WriteString(" desk=" + s.Desk)
+	}
+	text.WriteString("\n")
 	for _, step := range s.Steps {
 		fmt.Fprintln(&text, step)
 	}
@@ -103,6 +109,8 @@ func (s *Story) parseSettings(words []string) (err error) {
 			s.Media, err = value, oneOf(value, "reported", "unreported", "blocked")
 		case "limit":
 			s.Limit, err = time.ParseDuration(value)
+		case "desk":
+			s.Desk, err = value, oneOf(value, users...)
 		case "twin":
 			s.WithTwin, err = strconv.ParseBool(value)
 		default:

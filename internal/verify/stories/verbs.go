@@ -17,6 +17,8 @@ func verbsOf(actor string) map[string]verb {
 		return nodeVerbs
 	case actor == backEndActor:
 		return backEndVerbs
+	case actor == storeActor:
+		return storeVerbs
 	case actor == clusterActor:
 		return clusterVerbs
 	}
@@ -63,10 +65,16 @@ var backEndVerbs = map[string]verb{
 	"comes-up":  {"", func(w *world, _ Step) { w.restoreWebhook() }},
 }
 
+var storeVerbs = map[string]verb{
+	"goes-down": {"", (*world).failStore},
+	"comes-up":  {"", (*world).restoreStore},
+}
+
 var nodeVerbs = map[string]verb{
 	"restarts": {"", withNode((*node).restart)},
 	"dies":     {"", withNode((*node).kill)},
 	"pauses":   {"duration", withNode((*node).pause)},
+	"is-slow":  {"duration", withNode((*node).slowDown)},
 	"is-cut":   {"", withNode((*node).cut)},
 	"recovers": {"", withNode((*node).recover)},
 	"is-off":   {"duration", withNode((*node).setClock)},

@@ -39,7 +39,8 @@ type world struct {
 	flows     map[[2]*call]*judge.Flow // the media that is connected now
 
 	webhookDown atomic.Bool // the receiver of events answers 502
-	caughtUpAt  judge.Time  // by then the events of its last outage must have arrived
+	storeOutage *judge.Span // nil: the store works
+	caughtUpAt  judge.Time  // by then the events of the last outage of either must have arrived
 
 	ctx        context.Context // of the work in the background
 	background sync.WaitGroup
@@ -59,6 +60,7 @@ func Play(t *testing.T, story Story, trace bool) *judge.Chronicle {
 		Nodes:        story.Nodes,
 		ReportsMedia: story.Media != "unreported",
 		Limit:        story.Limit,
+		Desk:         story.Desk,
 		Apart:        [2]string{ben, eve},
 	}
 	synctest.Test(t, func(t *testing.T) {

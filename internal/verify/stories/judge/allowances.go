@@ -8,7 +8,7 @@ type Allowance string
 
 // Several checks make these allowances. Any other allowance is named where it is made.
 const (
-	nodeFault     Allowance = "a node has failed or is recovering"
+	nodeFault     Allowance = "a node is slow, has failed or is recovering"
 	appAway       Allowance = "an app is away"
 	callerAway    Allowance = "the caller's app is away or has stopped"
 	calleeAway    Allowance = "the callee's app is away or has stopped"

@@ -306,6 +306,9 @@ func (t *trial) checkPushes(r *Ring) {
 		t.expect(s, len(pushes) == 0, "%s: a busy user gets %d pushes", s.call, len(pushes))
 	case f == answered && r.Call == "", f == takenByColleague && r.Over >= at-atOnce:
 		t.expect(s, missed == 0, "%s: a push says that it is missed", s.call)
+	case f == canceled && slices.ContainsFunc(t.StoreOutages, func(o *Span) bool { return o.touches(r.span()) }):
+		t.widenIf(s, true, "the store is down, so a push is optional")
+		t.expect(s, missed <= 1, "%s: %d pushes say that it is missed", s.call, missed)
 	case f == canceled && t.needsPush(r, at):
 		t.expect(s, missed == 1, "%s: %d pushes say that it is missed, not 1", s.call, missed)
 	default:

@@ -29,6 +29,7 @@ const (
 	saveTime       = 3 * time.Second  // until the store has a new call
 	ringGrace      = 30 * time.Second // for which an invitation waits for a device that is away
 	ringTime       = 60 * time.Second // from the first ring until the invitation expires
+	slowTime       = 10 * time.Second // for which a node still counts as slow
 	longestRing    = 95 * time.Second
 )
 
@@ -49,6 +50,7 @@ type Chronicle struct {
 	ReportsMedia bool          // the apps report their media
 	Limit        time.Duration // the time limit that may-invite gives to each call that begins with two users
 	Apart        [2]string     // the users whom may-invite keeps apart
+	Desk         string        // the user whose apps have call waiting
 	LastStep     Time          // of the story; what follows only ends the calls
 	End          Time
 
@@ -63,6 +65,8 @@ type Chronicle struct {
 	Faults    []*Fault
 	Looks     []Look
 	Questions []Question
+
+	StoreOutages []*Span
 
 	Explanation string // the last one that the back end has asked for
 	Events      []Event
@@ -128,6 +132,7 @@ type Ring struct {
 	Team           bool // the caller rings other users at the same moment, and only one can answer
 	ByBackEnd      bool
 	Transfer       bool
+	HandedOver     bool   // the transfer has succeeded, so the caller has left
 	Stopped        Time   // when the callee's app stopped ringing without an answer; 0: it has not
 	Sent           string // the invitation, if the caller's app or a push has shown its id
 	Invitation     string // "" if the callee's app has not shown it
@@ -189,6 +194,7 @@ const (
 	Restart    FaultKind = "restart"
 	Kill       FaultKind = "kill"
 	Pause      FaultKind = "pause"
+	Slow       FaultKind = "slow"
 	Cut        FaultKind = "cut"
 	WrongClock FaultKind = "wrong clock"
 )

@@ -24,6 +24,9 @@ func (c *Chronicle) causesOf(l *Leg, at Time) (causes []cause) {
 	if l.HungUp <= at || c.tookAnotherCall(l) <= at {
 		causes = append(causes, cause{HungUp, Self})
 	}
+	if c.consultationEndsAt(l) <= at {
+		causes = append(causes, cause{HungUp, Server})
+	}
 	if l.App.LoggedOut <= at {
 		causes = append(causes, cause{reason: LoggedOut})
 	}
@@ -50,6 +53,9 @@ func (c *Chronicle) causesOf(l *Leg, at Time) (causes []cause) {
 
 // tookAnotherCall returns when the leg's user first answered another call, which hangs this call up.
 func (c *Chronicle) tookAnotherCall(l *Leg) Time {
+	if l.user() == c.Desk {
+		return Never
+	}
 	first := Never
 	for _, other := range c.Legs {
 		if other.user() == l.user() && other.Call != l.Call && other.From >= l.From {

@@ -177,9 +177,22 @@ func (c *Chronicle) lastHeard(l *Leg, s Span) Time {
 }
 
 // troubles returns the times in which a node was out of order, or the cluster was still recovering from that.
-func (c *Chronicle) troubles() (all spans) {
+func (c *Chronicle) troubles() spans { return append(c.outages(), c.slowness()...) }
+
+// slowness returns the troubles in which a node was only slow.
+func (c *Chronicle) slowness() (all spans) {
 	for _, f := range c.Faults {
-		if f.Kind != WrongClock {
+		if f.Kind == Slow {
+			all = append(all, Span{f.From, f.To + slowTime})
+		}
+	}
+	return all
+}
+
+// outages returns the troubles in which a node was lost or paused.
+func (c *Chronicle) outages() (all spans) {
+	for _, f := range c.Faults {
+		if f.Kind != WrongClock && f.Kind != Slow {
 			all = append(all, Span{f.From, f.To + lostNodeError})
 		}
 	}

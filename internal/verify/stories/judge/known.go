@@ -8,6 +8,7 @@ import "slices"
 const (
 	transferLosesNode Allowance = "E1: a transfer fails if the node of the waiting user stops"
 	restartEndsRing   Allowance = "E2: a restart of the only node ends the rings into a call"
+	busyComesLate     Allowance = "E3: a transfer to a busy user succeeds if a node is slow"
 	hostIsOffline     Allowance = "E4: an accept into an open call fails while the host is offline"
 )
 

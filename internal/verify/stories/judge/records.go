@@ -14,7 +14,7 @@ func (c *Chronicle) bound(call string, estimated bool) time.Duration {
 		return atOnce
 	}
 	s := c.spanOf(call)
-	if !c.troubles().touches(Span{s.From, s.To + callGrace}) {
+	if !c.outages().touches(Span{s.From, s.To + callGrace}) {
 		return estimateError
 	}
 	if slices.ContainsFunc(c.legsIn(call), func(l *Leg) bool { return l.Joined }) {

@@ -163,6 +163,9 @@ func (c *Chronicle) expectationDuring(l *Leg, r *Ring) expectation {
 		}
 		return either(maybeSeated)
 	}
+	if r.Callee == c.Desk || active && c.isConsultation(l.Call, r) {
+		return mustRing
+	}
 	callers := c.legsOf(r.Caller, l.Call)
 	if len(callers) == 0 || c.freeOf(callers[len(callers)-1], r.At) {
 		if active {

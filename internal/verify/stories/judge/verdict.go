@@ -99,6 +99,7 @@ func Judge(c *Chronicle) Verdict {
 	t := &trial{Chronicle: c}
 	for _, r := range c.Rings {
 		t.checkBusy(r)
+		t.checkTransferToBusy(r)
 		t.checkAnswer(r)
 		t.checkLasts(r)
 		t.checkStopped(r)

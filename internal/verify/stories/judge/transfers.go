@@ -1,0 +1,47 @@
+package judge
+
+import "slices"
+
+// This file has the rules for a transfer to a user who is in another call.
+
+// isConsultation reports whether a ring is a transfer, and the given call is a second call between just its two users.
+func (c *Chronicle) isConsultation(call string, r *Ring) bool {
+	var users []string
+	for _, l := range c.legsIn(call) {
+		if l.span().has(r.At) {
+			users = append(users, l.user())
+		}
+	}
+	bothTalk := len(users) == 2 && slices.Contains(users, r.Caller) && slices.Contains(users, r.Callee)
+	return r.Transfer && r.Call != call && bothTalk
+}
+
+// consultationEndsAt returns when the accept of a transfer ends the leg's call, or Never.
+func (c *Chronicle) consultationEndsAt(l *Leg) Time {
+	first := Never
+	for _, r := range c.Rings {
+		if c.isConsultation(l.Call, r) {
+			first = min(first, r.Accepted)
+		}
+	}
+	return first
+}
+
+// checkTransferToBusy checks that a user stays in the call after a transfer to a user who talks to somebody else.
+func (t *trial) checkTransferToBusy(r *Ring) {
+	moment := around(r.At, atOnce)
+	isBusy := func(l *Leg) bool {
+		elsewhere := l.user() == r.Callee && len(t.legsOf(r.Caller, l.Call)) == 0
+		return elsewhere && l.covers(moment) && l.App.works(moment)
+	}
+	if !r.Transfer || r.Callee == t.Desk || !slices.ContainsFunc(t.Legs, isBusy) {
+		return // this is no such transfer
+	}
+	s := aboutRing(Busy, r)
+	if t.outages().touches(moment) {
+		t.leaveOpen(s, nodeFault)
+		return
+	}
+	s.known = when(t.slowness().touches(moment), busyComesLate)
+	t.expect(s, !r.HandedOver, "%s: the transfer succeeds, although %s is busy", s.call, r.Callee)
+}
