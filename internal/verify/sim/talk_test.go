@@ -1,19 +1,12 @@
 package sim
 
 import (
-	"encoding/json"
 	"flag"
-	"fmt"
-	"go/ast"
-	"go/parser"
-	"go/token"
-	"os"
-	"os/exec"
 	"path/filepath"
-	"regexp"
 	"slices"
-	"strings"
 	"testing"
+
+	"github.com/ringfleet/ringfleet/internal/verify/edits"
 )
 
 var withEdits = flag.Bool("homes.edits", false, "have TestCallMutants also compile and run the mutants that are edits")
@@ -37,21 +30,16 @@ func (c Mutant) run(m *callMutant, seed uint64) Result { return m.world(seed, c,
 
 func (c TalkMutant) run(m *callMutant, seed uint64) Result { return Mutant{Talk: c}.run(m, seed) }
 
-// An edit replaces text in the body of a function. The file is in internal/call, and has the old text exactly once.
-//
-// All edits are compiled into one second test program, because compiling takes much longer than running a world. In
-// that program an edited function has a further body for each edit, and the variable editSwitch chooses among them.
+// An edit is an [edits.Edit] of a file in internal/call.
 type edit struct{ file, old, new string }
 
-const (
-	editSwitch    = "SIM_EDIT"           // the environment variable with the rule that is switched off
-	editsCompiled = "SIM_EDITS_COMPILED" // the environment variable that is set in the second test program
-)
+func (e edit) inSource() edits.Edit {
+	return edits.Edit{File: filepath.Join("../../call", e.file), Old: e.old, New: e.new}
+}
 
-//nolint:errcheck,gosec // the name of the variable is valid
 func (edit) run(m *callMutant, seed uint64) Result {
-	os.Setenv(editSwitch, m.without)
-	defer os.Unsetenv(editSwitch)
+	disable := edits.Enable(m.without)
+	defer disable()
 	return m.world(seed, Mutant{}, nil)
 }
 
@@ -60,9 +48,9 @@ func (edit) run(m *callMutant, seed uint64) Result {
 //
 //	go test ./internal/verify/sim -v -homes.edits -run 'TestCallMutants/a_ticket_is_signed'
 func TestCallMutants(t *testing.T) {
-	compiled := os.Getenv(editsCompiled) != ""
+	compiled := edits.Compiled()
 	if *withEdits && !compiled {
-		runWithEdits(t)
+		edits.Rerun(t, allEdits())
 		return
 	}
 	t.Parallel()
@@ -77,7 +65,7 @@ func TestCallMutants(t *testing.T) {
 // search looks for a world that fails without the rule, and passes with it.
 func (m *callMutant) search(t *testing.T) {
 	if e, isEdit := m.change.(edit); isEdit {
-		if _, err := e.locate(); err != nil {
+		if err := e.inSource().Check(); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -97,112 +85,20 @@ func (m *callMutant) search(t *testing.T) {
 func TestEditsFit(t *testing.T) {
 	for _, m := range callMutants {
 		if e, isEdit := m.change.(edit); isEdit {
-			if _, err := e.locate(); err != nil {
+			if err := e.inSource().Check(); err != nil {
 				t.Errorf("%s: %v", m.without, err)
 			}
 		}
 	}
 }
 
-// body is the body of a function in a source file, with its braces.
-type body struct {
-	path, source string
-	from, until  int // offsets in source
-}
-
-func (b body) text() string { return b.source[b.from:b.until] }
-
-// locate returns the body that the edit changes.
-func (e edit) locate() (body, error) {
-	path, err := filepath.Abs(filepath.Join("../../call", e.file))
-	if err != nil {
-		return body{}, err
-	}
-	source, err := os.ReadFile(path)
-	if err != nil {
-		return body{}, err
-	}
-	if n := strings.Count(string(source), e.old); n != 1 {
-		return body{}, fmt.Errorf("%s has %q %d times, want once", e.file, e.old, n)
-	}
-	files := token.NewFileSet()
-	file, err := parser.ParseFile(files, path, source, parser.SkipObjectResolution)
-	if err != nil {
-		return body{}, err
-	}
-	for _, d := range file.Decls {
-		if f, ok := d.(*ast.FuncDecl); ok {
-			b := body{path, string(source), files.Position(f.Body.Pos()).Offset, files.Position(f.Body.End()).Offset}
-			if strings.Contains(b.text(), e.old) {
-				return b, nil
-			}
-		}
-	}
-	return body{}, fmt.Errorf("%s has %q outside the body of a function", e.file, e.old)
-}
-
-// editedSources returns the source with all edits that fit, for the path of each file that they change.
-func editedSources() map[string]string {
-	branches := map[body]string{}
-	var bodies []body
+// allEdits returns the mutants that are edits, by the rule that they remove.
+func allEdits() map[string]edits.Edit {
+	all := map[string]edits.Edit{}
 	for _, m := range callMutants {
-		e, isEdit := m.change.(edit)
-		if !isEdit {
-			continue
+		if e, isEdit := m.change.(edit); isEdit {
+			all[m.without] = e.inSource()
 		}
-		b, err := e.locate()
-		if err != nil {
-			continue // the search for this mutant reports the error
-		}
-		if branches[b] == "" {
-			bodies = append(bodies, b)
-		}
-		edited := strings.Replace(b.text(), e.old, e.new, 1)
-		branches[b] += fmt.Sprintf("if simOS.Getenv(%q) == %q %s else ", editSwitch, m.without, edited)
 	}
-	// The last body is replaced first, so that the offsets of the others stay valid.
-	slices.SortFunc(bodies, func(a, b body) int { return b.from - a.from })
-	sources := map[string]string{}
-	for _, b := range bodies {
-		source, begun := sources[b.path]
-		if !begun {
-			source = b.source
-		}
-		sources[b.path] = source[:b.from] + "{ " + branches[b] + b.text() + " }" + source[b.until:]
-	}
-	for path, source := range sources {
-		sources[path] = packageClause.ReplaceAllString(source, `$0; import simOS "os"`)
-	}
-	return sources
-}
-
-var packageClause = regexp.MustCompile(`(?m)^package \w+`)
-
-// runWithEdits compiles the tests with the edited sources, and runs the mutants that -run chooses in that program.
-func runWithEdits(t *testing.T) {
-	dir := t.TempDir()
-	write := func(name string, content []byte) string {
-		path := filepath.Join(dir, name)
-		if err := os.WriteFile(path, content, 0o600); err != nil {
-			t.Fatal(err)
-		}
-		return path
-	}
-	replace := map[string]string{}
-	for path, source := range editedSources() {
-		replace[path] = write(fmt.Sprint(len(replace), ".go"), []byte(source))
-	}
-	overlay, err := json.Marshal(map[string]any{"Replace": replace})
-	if err != nil {
-		t.Fatal(err)
-	}
-	_, chosen, _ := strings.Cut(flag.Lookup("test.run").Value.String(), "/")
-	cmd := exec.CommandContext(t.Context(), "go", "test", "-vet=off", "-count=1", "-timeout=0",
-		fmt.Sprint("-v=", testing.Verbose()), "-overlay", write("overlay.json", overlay),
-		"-run", "^TestCallMutants$/"+chosen, ".")
-	cmd.Env = append(os.Environ(), editsCompiled+"=1")
-	cmd.Stdout, cmd.Stderr = t.Output(), t.Output()
-	if err := cmd.Run(); err != nil {
-		t.Error(err)
-	}
+	return all
 }
