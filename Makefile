@@ -221,9 +221,11 @@ sim: ## Simulate 100,000 random clusters (minutes); SIMFLAGS='-homes.from N -hom
 	go test ./internal/verify/sim -run TestCallMutants -timeout 1h -homes.edits
 	go test ./internal/verify/sim -run 'TestCapacity$$' -v -timeout 1h -homes.crowds 200 $(SIMFLAGS)
 
-# The test binary runs without `go test`, so that its tally is the last output.
+# The test binary runs without `go test`, so that its tally is the last output. A run with STORYFLAGS leaves out the
+# mutants, because it usually replays one story.
 .PHONY: stories
 stories: ## Judge the whole product in 2,000 random stories (minutes); STORYFLAGS='-stories.from N -stories.count 1 -stories.trace'
+	$(if $(STORYFLAGS),,go test ./internal/verify/stories -run '^TestMutants$$' -v -timeout 1h -stories.edits)
 	go test -c -o bin/stories.test ./internal/verify/stories
 	@bin/stories.test -test.run '^TestStories$$' -stories.count 2000 $(STORYFLAGS)
 

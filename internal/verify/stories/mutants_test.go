@@ -1,0 +1,88 @@
+package stories_test
+
+import (
+	"flag"
+	"testing"
+
+	"github.com/ringfleet/ringfleet/internal/verify/edits"
+	"github.com/ringfleet/ringfleet/internal/verify/stories"
+	"github.com/ringfleet/ringfleet/internal/verify/stories/judge"
+)
+
+var withEdits = flag.Bool("stories.edits", false, "have TestMutants compile and run the product with planted faults")
+
+// mutant is the product with a planted fault, and the check that a random story must then fail.
+type mutant struct {
+	name  string
+	seed  uint64 // the search begins at this seed, which is known to detect the fault
+	check judge.Check
+	edit  edits.Edit
+}
+
+const root = "../../../"
+
+var mutants = []mutant{
+	{"the ring of a transfer ends when the desk leaves", 1, judge.RingLasts, edits.Edit{
+		File: root + "internal/call/group_rings.go",
+		Old:  ` && !g.transfer`,
+	}},
+	{"a time limit is lost at a move", 6, judge.Obeyed, edits.Edit{
+		File: root + "internal/call/join.go",
+		Old:  `= permitted, matched`,
+		New:  `= permitted, matched; l.limit.MaxTalk = 0`,
+	}},
+	{"a delivered event stays in the store", 11, judge.Released, edits.Edit{
+		File: root + "events/backlog.go",
+		Old:  `n.backlog.Remove(ctx, delivered)`,
+		New:  `n.backlog.Remove(ctx, delivered[:0])`,
+	}},
+	{"ended_by is swapped", 1, judge.CallEnded, edits.Edit{
+		File: root + "events/encode.go",
+		Old:  `case by == invitation.Caller:`,
+		New:  `case by == invitation.Caller: d.EndedBy = "callee"; case by == invitation.Callee:`,
+	}},
+}
+
+// TestMutants shows that random stories detect each planted fault. Without -stories.edits it only checks that the edits
+// fit the source.
+func TestMutants(t *testing.T) {
+	all := map[string]edits.Edit{}
+	for _, m := range mutants {
+		if err := m.edit.Check(); err != nil {
+			t.Fatalf("%s: %v", m.name, err)
+		}
+		all[m.name] = m.edit
+	}
+	switch {
+	case edits.Compiled():
+		for _, m := range mutants {
+			t.Run(m.name, m.search)
+		}
+	case *withEdits:
+		edits.Rerun(t, all)
+	}
+}
+
+// search looks for a story that fails with the fault, and passes without it.
+func (m mutant) search(t *testing.T) {
+	const most = 200 // seeds
+	for seed := m.seed; seed < m.seed+most; seed++ {
+		story := stories.Draw(seed)
+		if !fails(m.try(t, story), m.check) {
+			continue
+		}
+		original := stories.Try(t, story, false)
+		if len(original.Faults()) == 0 {
+			t.Logf("found with seed %d", seed)
+			return
+		}
+	}
+	t.Errorf("none of %d stories fails the check %q", most, m.check)
+}
+
+func (m mutant) try(t *testing.T, story stories.Story) judge.Verdict {
+	t.Helper()
+	disable := edits.Enable(m.name)
+	defer disable()
+	return stories.Try(t, story, false)
+}
