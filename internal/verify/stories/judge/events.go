@@ -31,6 +31,11 @@ func (c *Chronicle) sent(kind, call string) (sent []Event) {
 	return sent
 }
 
+// comesOutranked reports whether a back end drops an event, because it already has that id with a higher rank.
+func (c *Chronicle) comesOutranked(e Event) bool {
+	return slices.ContainsFunc(c.Events, func(o Event) bool { return o.ID == e.ID && o.At < e.At && o.Rank > e.Rank })
+}
+
 func ms(n int64) time.Duration { return time.Duration(n) * time.Millisecond }
 
 // String returns the event's type, and the fields that are set.

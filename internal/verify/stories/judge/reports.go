@@ -139,6 +139,10 @@ func (t *trial) checkMemberReasons(s subject, legs []*Leg) {
 		if e.Member != user {
 			continue
 		}
+		if separated && t.comesOutranked(e) {
+			t.leaveOpen(s, "after an absence or a fault, a repeat with a lower rank may have other values")
+			continue
+		}
 		var causes []cause
 		for _, l := range legs {
 			causes = append(causes, t.reportable(l, e)...)
