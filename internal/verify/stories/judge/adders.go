@@ -64,9 +64,8 @@ func (t *trial) checkLasts(r *Ring) {
 		return // checkBusy judges whether it had to ring
 	}
 	s := aboutRing(RingLasts, r)
-	due := min(r.Accepted, r.Declined, r.Canceled, t.colleagueTalked(r), r.At+ringTime)
-	early := r.Stopped != 0 && r.Stopped+atOnce/2 < due
-	if why := t.whyRingMayStop(r); early && why != "" {
+	early := r.Stopped != 0 && r.Stopped+atOnce/2 < t.dueAt(r)
+	if why := t.whyRingMayStop(r, r.Stopped); early && why != "" {
 		t.leaveOpen(s, why)
 		return
 	}
@@ -74,9 +73,37 @@ func (t *trial) checkLasts(r *Ring) {
 	t.expect(s, !early, "%s: it stops at %v, although nobody has stopped it", s.call, round(r.Stopped))
 }
 
-// whyRingMayStop returns what may have stopped a ring, other than an answer, a cancel or its timer.
-func (c *Chronicle) whyRingMayStop(r *Ring) Allowance {
-	rings := Span{r.At, r.Stopped + atOnce/4}
+// dueAt returns when a ring is answered, is canceled or expires.
+func (c *Chronicle) dueAt(r *Ring) Time {
+	return min(r.Accepted, r.Declined, r.Canceled, c.colleagueTalked(r), r.At+ringTime)
+}
+
+// stopsWaiting reports whether a leg has ended while a guest rang for its call, without a cause of its own.
+func (c *Chronicle) stopsWaiting(l *Leg, r *Ring) bool {
+	rings := Span{r.Rang + atOnce/2, c.dueAt(r) - atOnce/2}
+	replaced := c.nextLogin(l.App) <= l.Ended
+	return rings.has(l.Ended) && !replaced && len(c.reportable(l, Event{At: l.Ended})) == 0
+}
+
+// checkAwaited checks that the call of a member who is left alone lasts as long as a guest must ring.
+func (t *trial) checkAwaited(r *Ring) {
+	s := aboutRing(RingLasts, r)
+	for _, l := range t.legsIn(r.Call) {
+		if !t.stopsWaiting(l, r) {
+			continue
+		}
+		if why := t.whyRingMayStop(r, l.Ended); why != "" {
+			t.leaveOpen(s, why)
+			continue
+		}
+		s.known = t.knownRingFault(r, l.Ended)
+		t.expect(s, false, "%s: %s's call ends at %v, before the answer", s.call, l.user(), round(l.Ended))
+	}
+}
+
+// whyRingMayStop returns what may have stopped a ring by a given time, other than an answer, a cancel or its timer.
+func (c *Chronicle) whyRingMayStop(r *Ring, at Time) Allowance {
+	rings := Span{r.At, at + atOnce/4}
 	takesAnother := func(user string) bool {
 		return slices.ContainsFunc(c.Legs, func(l *Leg) bool {
 			return l.user() == user && rings.has(l.From) && (l.Call != r.Call || user == r.Callee)
@@ -91,7 +118,7 @@ func (c *Chronicle) whyRingMayStop(r *Ring) Allowance {
 		when(takesAnother(r.Callee), "the callee has entered a call"),
 		when(slices.ContainsFunc(c.Orders, namesUser), "an order names the caller or the callee"),
 	)
-	if r.Call == "" || c.spanOf(r.Call).From > r.Stopped {
+	if r.Call == "" || c.spanOf(r.Call).From > at {
 		return cmp.Or(
 			why,
 			when(!c.keepsSession(r.Caller, rings), callerAway),
@@ -100,7 +127,7 @@ func (c *Chronicle) whyRingMayStop(r *Ring) Allowance {
 	}
 	// The call of a user who waits alone ends with the ring, so that end does not explain why the ring has stopped.
 	waits := func(l *Leg) bool {
-		return l.From <= r.Stopped && l.until()+patience >= r.Stopped && len(c.reportable(l, Event{At: r.Stopped})) == 0
+		return l.From <= at && l.until()+patience >= at && len(c.reportable(l, Event{At: at})) == 0
 	}
 	losesReplicas := func(f *Fault) bool { return f.Kind == Kill && f.touches(rings) && c.allStoppedAt(f.From) }
 	return cmp.Or(

@@ -205,6 +205,7 @@ type Fault struct {
 	Kind   FaultKind
 	Node   string
 	Offset time.Duration // of a wrong clock
+	Apps   []*App        // their latest connection led to the node when the fault began
 }
 
 // Look is what an app showed about its call at one moment.

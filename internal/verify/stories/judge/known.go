@@ -18,7 +18,9 @@ func (c *Chronicle) knownRingFault(r *Ring, until Time) Allowance {
 		if r.Call == "" || r.Open || !f.touches(Span{r.At, until}) {
 			continue
 		}
-		losesNode := func(l *Leg) bool { return l.span().has(f.From) && l.App.away().touches(f.Span) }
+		losesNode := func(l *Leg) bool {
+			return l.user() != r.Caller && l.span().has(f.From) && slices.Contains(f.Apps, l.App)
+		}
 		switch {
 		case c.Nodes == 1 && f.Kind == Restart:
 			return restartEndsRing
@@ -32,4 +34,19 @@ func (c *Chronicle) knownRingFault(r *Ring, until Time) Allowance {
 // knownAcceptFault returns the known fault that may have kept a guest out who has accepted within a span.
 func (c *Chronicle) knownAcceptFault(r *Ring, soon Span) Allowance {
 	return when(r.Open && c.workingApp(r.Caller, soon) == nil, hostIsOffline)
+}
+
+// knownGuestFault returns the known fault by which the guest of a transfer has entered a call that was already over.
+func (c *Chronicle) knownGuestFault(guest *Leg) Allowance {
+	for _, r := range c.Rings {
+		if c.enteredBy(r, r.Callee) != guest {
+			continue
+		}
+		for _, l := range c.othersOf(guest) {
+			if c.stopsWaiting(l, r) {
+				return c.knownRingFault(r, l.Ended)
+			}
+		}
+	}
+	return ""
 }

@@ -203,6 +203,7 @@ func (t *trial) checkMemberEvents(legs []*Leg) {
 		return // a call of two has no member events
 	}
 	s := aboutLeg(MemberLeft, legs[0])
+	s.known = t.knownGuestFault(legs[len(legs)-1])
 	t.checkStayCount(s, legs, joined, left)
 	t.checkMemberReasons(s, legs)
 	t.checkComebacks(s, legs)

@@ -102,6 +102,7 @@ func Judge(c *Chronicle) Verdict {
 		t.checkTransferToBusy(r)
 		t.checkAnswer(r)
 		t.checkLasts(r)
+		t.checkAwaited(r)
 		t.checkStopped(r)
 		t.checkMissed(r)
 		t.checkPushes(r)
