@@ -16,7 +16,7 @@ const ownExtraGrace = 15 * time.Second
 // seatLostAt returns when another seat counts as lost. Before the answer the invitation's timers apply instead.
 func (l *leg) seatLostAt(s *Step, p *peer) Time {
 	since := p.missingSince(s.Now)
-	if since == 0 || p.standing != seen || !p.holdsSeat() || !l.judgesOthers(s) {
+	if since == 0 || p.standing != seen || !p.inCall() || !l.judgesOthers(s) {
 		return 0
 	}
 	at, longest := since.Add(s.Config.Grace), since.Add(s.Config.MaxAbsence)
@@ -72,7 +72,7 @@ func (l *leg) mayStillTalk(p *peer) bool {
 	if l.stage.seated() {
 		return l.hears(p)
 	}
-	return p.Media == invitation.MediaConnected && p.nodeLostAt == 0 && l.countPeers((*peer).holdsSeat) > 1
+	return p.Media == invitation.MediaConnected && p.nodeLostAt == 0 && l.countPeers((*peer).inCall) > 1
 }
 
 // ownSeatLostAt returns when this home gives up its own device.
@@ -86,7 +86,7 @@ func (l *leg) ownSeatLostAt(s *Step) Time {
 	at, longest := l.link.awayAt.Add(s.Config.Grace), l.link.awayAt.Add(s.Config.MaxAbsence)
 	for i := range l.peers {
 		switch p := &l.peers[i]; {
-		case !p.seated(), l.own.Media == invitation.MediaUnreported:
+		case !p.seatKept(), l.own.Media == invitation.MediaUnreported:
 		case l.mayBeHeardBy(s.Now, p):
 			at = longest
 		case p.Media == invitation.MediaStopped:
@@ -125,10 +125,10 @@ func (l *leg) mayReturnUntil(s *Step, p *peer) Time {
 	hasMedia := func(o *peer) bool {
 		// The member's last report is outdated if this device has since lost its media while it heard others.
 		outdated := o.known().mutedAt != 0 && o.known().mutedAt.Add(tolerance) >= o.lastTrace(s.Now)
-		return o.holdsSeat() && o.Media == invitation.MediaConnected && !outdated
+		return o.inCall() && o.Media == invitation.MediaConnected && !outdated
 	}
 	switch since := p.missingSince(s.Now); {
-	case since == 0, !p.holdsSeat():
+	case since == 0, !p.inCall():
 		return 0
 	case p.Vacated != 0:
 		return p.vacatedAt.Add(vacancy)

@@ -78,7 +78,7 @@ func (h *Home) onlyBusyLeg() *leg {
 
 // hasOnly reports whether p is the only other user who is in the call or about to enter it.
 func (l *leg) hasOnly(now Time, p *peer) bool {
-	only := p.seated() && l.countPeers((*peer).holdsSeat) <= 1
+	only := p.seatKept() && l.countPeers((*peer).inCall) <= 1
 	l.eachAwaited(now, func(a awaited) { only = only && a.user == p.user })
 	return only
 }

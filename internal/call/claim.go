@@ -54,8 +54,8 @@ type claiming struct {
 	taken   bool // the directory has answered with a claim
 }
 
-// claim sends the claim of the leg's call if that is due.
-func (l *leg) claim(s *Step) {
+// renewClaim sends the claim of the leg's call if that is due.
+func (l *leg) renewClaim(s *Step) {
 	g, c := l.group, &l.group.claiming
 	keepsClaim := l.stage.seated() && l.mayPublish(s.Now)
 	needsClaim := keepsClaim || l.awaitsGrant()
@@ -85,7 +85,7 @@ func withoutSeats(g *ticket.Group) *ticket.Group {
 	out := new(*g)
 	out.Members = slices.Clone(g.Members)
 	for i := range out.Members {
-		if m := &out.Members[i]; hasSeat(m) {
+		if m := &out.Members[i]; seatedOrLost(m) {
 			m.Status = ticket.Left
 		}
 	}
@@ -144,7 +144,7 @@ func (h *Home) receiveClaim(s *Step, c *Claim) {
 		return
 	}
 	if !l.admitted() {
-		if u := l.group.unproven; u != nil && u.claim.Same(&c.Group.Charter) {
+		if u := l.group.unproven; u != nil && u.roster.Same(&c.Group.Charter) {
 			l.group.claiming.taken = true
 		}
 		return
@@ -229,10 +229,10 @@ func (c *Claim) outlasts(user invitation.User, leg *Occupant) bool {
 // seats reports whether a leg has a seat in the call. A lost member has one, because that member can come back.
 func (c *Claim) seats(user invitation.User, leg *Occupant) bool {
 	m := c.Group.Find(user)
-	return m != nil && hasSeat(m) && m.LegID == leg.LegID && m.Device == leg.Device
+	return m != nil && seatedOrLost(m) && m.LegID == leg.LegID && m.Device == leg.Device
 }
 
-func hasSeat(m *ticket.Member) bool { return m.Status == ticket.Seated || m.Status == ticket.Lost }
+func seatedOrLost(m *ticket.Member) bool { return m.Status == ticket.Seated || m.Status == ticket.Lost }
 
 // excludesPair reports whether the leg of a call of two cannot be part of the call. Such a leg can be part of it if its
 // home has not learned of the group yet.
@@ -241,7 +241,7 @@ func (c *Claim) excludesPair(user invitation.User, leg *Occupant) bool {
 	switch {
 	case m == nil || c.seats(user, leg):
 		return false
-	case !hasSeat(m) || m.Stay != 0:
+	case !seatedOrLost(m) || m.Stay != 0:
 		return true
 	case !leg.answered(): // another device of the callee may not know yet that the invitation has ended
 		return false
@@ -265,7 +265,7 @@ func BeginsCall(a *invitation.Addition) *ticket.Charter {
 // the call like any other add.
 func (c *Claim) PrepareAdd(callee invitation.User) (*invitation.Addition, invitation.Cause) {
 	founder := c.Group.Find(c.Group.Caller)
-	if founder == nil || !hasSeat(founder) {
+	if founder == nil || !seatedOrLost(founder) {
 		return nil, invitation.NoSuchCall
 	}
 	return additionFor(withFirst(c.Group, founder), callee)

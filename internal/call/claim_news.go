@@ -31,7 +31,7 @@ func (l *leg) noteNews(c *Claim) {
 			return false
 		}
 		p := l.member(m.User)
-		return p == nil || !p.seated()
+		return p == nil || !p.seatKept()
 	}
 	if !l.anyPeer((*peer).heard) && slices.ContainsFunc(c.Group.Members, unexpected) {
 		l.lacksMembers = true

@@ -27,7 +27,7 @@ const (
 // Claims are the group calls in progress that the users in one part of the directory have begun. The zero value is
 // empty.
 type Claims struct {
-	all        map[claimKey]claimed
+	all        map[claimKey]claimEntry
 	sweepAt    Time
 	completeAt Time // before this time, claims may be missing
 }
@@ -43,7 +43,7 @@ func keyOf(user invitation.User, c *ticket.Charter) claimKey {
 	return claimKey{user, c.ID, c.Caller, c.Callee}
 }
 
-type claimed struct {
+type claimEntry struct {
 	Claim
 
 	since Time // when the first claim with this key has arrived
@@ -109,10 +109,10 @@ func (t *Claims) receiveClaim(now Time, e *Envelope) (forSender, forReceiver *Cl
 	case live && known.closed:
 		t.all[key] = known
 		return forSender, nil
-	case noRoom, !hasSeat(&g.Members[0]): // a leg that has ended claims nothing
+	case noRoom, !seatedOrLost(&g.Members[0]): // a leg that has ended claims nothing
 		return forSender, nil
 	case !live:
-		known = claimed{since: now}
+		known = claimEntry{since: now}
 	case known.Group.Rebuilt == g.Rebuilt && oneCall(known.Group, g):
 		g = withDepartures(g, known.Group)
 	}
@@ -120,7 +120,7 @@ func (t *Claims) receiveClaim(now Time, e *Envelope) (forSender, forReceiver *Cl
 	t.all[key] = known
 
 	// The first two users may have made up their call a second time before it became a group.
-	if m := g.Find(user); m != nil && !g.Open() && !hasSeat(m) {
+	if m := g.Find(user); m != nil && !g.Open() && !seatedOrLost(m) {
 		forReceiver = &Claim{Group: g}
 	}
 	return forSender, forReceiver
@@ -129,9 +129,9 @@ func (t *Claims) receiveClaim(now Time, e *Envelope) (forSender, forReceiver *Cl
 // rejects reports whether a group may not replace the claim. Of two calls the one that has the claim wins, because an
 // earlier start can come from an old ticket or from a device's word. The start decides only if the claim has just
 // arrived, as all claims do when the directory moves.
-func (c *claimed) rejects(now Time, g *ticket.Group) bool {
+func (c *claimEntry) rejects(now Time, g *ticket.Group) bool {
 	switch sender := &g.Members[0]; {
-	case !hasSeat(sender):
+	case !seatedOrLost(sender):
 		return !oneCall(c.Group, g)
 	case g.Rebuilt != c.Group.Rebuilt: // a proven call wins
 		return g.Rebuilt
@@ -218,7 +218,7 @@ func (t *Claims) receiveSync(now Time, e *Envelope) (forSender, forReceiver *Cla
 
 func (t *Claims) sweep(now Time) {
 	if t.all == nil {
-		t.all = map[claimKey]claimed{}
+		t.all = map[claimKey]claimEntry{}
 	}
 	if now < t.sweepAt {
 		return

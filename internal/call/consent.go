@@ -59,7 +59,7 @@ func (l *leg) cleared(p *peer) bool { return l.group == nil || l.group.covers(l.
 // mustAskAbout reports whether this home has to ask before its user may talk to another one. That is the job of the one
 // who has come back after being lost, and otherwise of the one who has entered later.
 func (l *leg) mustAskAbout(p *peer) bool {
-	if !p.seated() || l.cleared(p) {
+	if !p.seatKept() || l.cleared(p) {
 		return false
 	}
 	if cameBack := l.own.Comebacks > 0; cameBack != (p.Comebacks > 0) {
@@ -109,7 +109,8 @@ func (l *leg) consentsToJoin(s *Step, known *ticket.Group) bool {
 // has invited this one. If nobody has, it names the first member.
 func (l *leg) askToEnter(s *Step, known *ticket.Group) {
 	members := known.Roster(l.user())
-	if l.pay(s); !l.trust.paid || len(members.Members) == 0 {
+	l.pay(s)
+	if !l.trust.paid || len(members.Members) == 0 {
 		return
 	}
 	l.group.askedAt = s.Now

@@ -66,7 +66,7 @@ func (l *leg) freeSeats(s *Step) {
 
 // depart notes that a user no longer has a seat. end is nil if the home has it already, or does not know it.
 func (l *leg) depart(now Time, p *peer, status ticket.Status, end *invitation.CallEnd) {
-	if p.seated() {
+	if p.seatKept() {
 		p.stopClock(now)
 		p.goneAt, p.inquireAt = now, 0
 		p.sharesEnd = l.stage.over() && p.mayAnswer(status)
@@ -99,7 +99,7 @@ func (l *leg) seatLeftAt(p *peer) Time {
 // device can stay away from its home.
 func (l *leg) stayEndsAt(p *peer) Time {
 	limit := p.known().maxStay
-	if limit == 0 || !p.holdsSeat() || !l.stage.seated() {
+	if limit == 0 || !p.inCall() || !l.stage.seated() {
 		return 0
 	}
 	return max(p.answeredAt.Add(limit+eventDelay), 1)
@@ -107,7 +107,7 @@ func (l *leg) stayEndsAt(p *peer) Time {
 
 // alone reports whether nobody else is in the call or about to enter it.
 func (l *leg) alone(now Time) bool {
-	return !l.anyPeer((*peer).seated) && !l.awaitsGuests(now) && now >= l.looksForOthersUntil()
+	return !l.anyPeer((*peer).seatKept) && !l.awaitsGuests(now) && now >= l.looksForOthersUntil()
 }
 
 // othersGoOn reports whether the call can continue without this leg's user, because two others are in it or on their
@@ -116,12 +116,12 @@ func (l *leg) othersGoOn(now Time) bool {
 	if l.finale.wentOn && l.anyConnected(now) {
 		return true
 	}
-	users := l.countPeers((*peer).holdsSeat)
+	users := l.countPeers((*peer).inCall)
 	var guest invitation.User
 	l.eachAwaited(now, func(a awaited) {
 		p := l.member(a.user)
-		hasSeat := p != nil && p.holdsSeat()
-		if !hasSeat && a.user != guest { // two members may wait for the same guest
+		entered := p != nil && p.inCall()
+		if !entered && a.user != guest { // two members may wait for the same guest
 			guest = a.user
 			users++
 		}
@@ -149,7 +149,7 @@ func (l *leg) last() *peer {
 	last := &nobody
 	for i := range l.peers {
 		p := &l.peers[i]
-		if p.seated() {
+		if p.seatKept() {
 			return p
 		}
 		knownBetter := p.goneAt != 0 && p.goneAt == last.goneAt && p.end != nil && last.end == nil
@@ -207,7 +207,7 @@ func (l *leg) surplus(now Time) bool {
 	if len(l.peers) < invitation.MaxMembers || !l.stage.seated() || l.own.clock(now) >= newcomerTime {
 		return false
 	}
-	return l.countPeers(func(p *peer) bool { return p.seated() && !l.before(p) }) >= invitation.MaxMembers
+	return l.countPeers(func(p *peer) bool { return p.seatKept() && !l.before(p) }) >= invitation.MaxMembers
 }
 
 // giveUp ends a leg whose device is gone. If the others can go on, their homes are not told, because an end is final
@@ -215,14 +215,14 @@ func (l *leg) surplus(now Time) bool {
 // It reports the other users and the end of the call only when no two of them can return.
 func (l *leg) giveUp(s *Step) {
 	end := invitation.CallEnd{Reason: cmp.Or(l.own.Vacated, invitation.CallLost), By: l.side}
-	if !l.othersGoOn(s.Now) || !l.anyPeer((*peer).seated) {
+	if !l.othersGoOn(s.Now) || !l.anyPeer((*peer).seatKept) {
 		l.endCall(s, end, endedHere)
 		return
 	}
 	if !l.anyConnected(s.Now) {
 		othersLost := s.Now >= l.othersMayReturnUntil(s)
 		for i := range l.peers {
-			if p := &l.peers[i]; p.seated() && othersLost {
+			if p := &l.peers[i]; p.seatKept() && othersLost {
 				l.depart(s.Now, p, ticket.Lost, nil)
 			}
 		}

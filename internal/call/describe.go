@@ -63,7 +63,7 @@ func (l *leg) describeMember(now Time, p *peer, ownClock time.Duration) ticket.M
 		m.Talk = max(ownClock-lead, 0)
 	}
 	switch {
-	case p.seated():
+	case p.seatKept():
 		m.Held, m.Away = p.clock(p.aliveAt(now)), p.missingSince(now) != 0
 		m.Heard = l.hears(p) && l.link.awayAt == 0 && l.stage == talking
 	case p.status == ticket.Lost && l.stage.over() && !l.outlasted(now, p): // the others may still hear that member
@@ -99,9 +99,9 @@ func (l *leg) roster(now Time) *invitation.Roster {
 		shown := invitation.Member{User: m.User, State: m.State(), Profile: invitation.Profile{Name: m.Name}}
 		if i < len(l.peers) {
 			switch p := &l.peers[i]; {
-			case p.seated() && !l.cleared(p):
+			case p.seatKept() && !l.cleared(p):
 				shown.State = invitation.MemberRinging
-			case p.seated() && p.heard():
+			case p.seatKept() && p.heard():
 				shown.Profile = p.profile()
 				shown.Hold, shown.Inputs = p.switches().hold, p.Inputs
 				shown.LegID, shown.Leads = l.linkID(p, p.LegID), !l.before(p)

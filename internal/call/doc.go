@@ -15,8 +15,9 @@
 //	join.go        how a new leg takes a seat; vacancy.go keeps the seat for it
 //	absence.go     when a missing device loses its seat
 //	decide.go      when a leg ends, and when its home forgets it
-//	timeline.go    where the seats overlap
-//	record.go      the talk time, and how far it can be trusted
+//	observe.go     what the home writes down for the record; clocks.go puts the stays on one clock
+//	record.go      how the home reads a record, which package record computes
+//	retell.go      the records of calls with nodes and tickets of earlier releases
 //	event.go       which home tells the back end, and when
 //	draft.go       what the back end is told if no home is left
 //	pause.go       what a leg may do after its node was paused or cut off
@@ -25,9 +26,9 @@
 //	precedence.go  the orders of stays, legs and Syncs
 //
 // A call of two finds its other seat by the invitation (pairing.go). With its first guest it becomes a group
-// (group.go), which has a roster instead (roster.go, own_seat.go, describe.go, past.go). Only a group has guests
+// (group.go), which has a roster instead (roster.go, own_seat.go, describe.go). Only a group has guests
 // (group_guests.go), further ways to get a seat (entry.go, unproven.go, consent.go), listings (group_listing.go) and
-// events about members (member_event.go, earlier_stay.go).
+// events about members (member_event.go, estimates.go).
 //
 // # One call
 //

@@ -43,8 +43,8 @@ func (h *Home) Drafts(s *Step) (drafts []Draft, open bool) {
 
 // mayDraft reports whether the leg may cause an event. It pays for the leg as an event would.
 func (l *leg) mayDraft(s *Step) bool {
-	hasSeat := l.stage.seated() || l.stage.over()
-	if !hasSeat || !l.mayReport() || l.finale.origin == endedBefore || l.trust.permission != permitted {
+	wasSeated := l.stage.seated() || l.stage.over()
+	if !wasSeated || !l.mayReport() || l.finale.origin == endedBefore || l.trust.permission != permitted {
 		return false
 	}
 	if l.trust.proof != unmatched || s.reached(l.link.reportedAt.Add(matchTime)) {

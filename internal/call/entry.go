@@ -85,7 +85,8 @@ func (l *leg) advanceEntry(s *Step) bool {
 		l.dismiss(s)
 		return false
 	}
-	if l.pay(s); l.trust.paid {
+	l.pay(s)
+	if l.trust.paid {
 		l.inform(s, false)
 	}
 	return false

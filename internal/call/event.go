@@ -148,7 +148,7 @@ func (l *leg) responsible() bool {
 // thereAtEnd reports whether another user was in the call until about the end of this leg, or longer.
 func (l *leg) thereAtEnd(p *peer) bool {
 	leftShortlyBefore := p.goneAt != 0 && p.goneAt.Add(eventDelay) > l.finale.at
-	return p.seated() || p.sharesEnd || leftShortlyBefore
+	return p.seatKept() || p.sharesEnd || leftShortlyBefore
 }
 
 // turn returns how long this home waits for the homes before it that may emit the same event.
@@ -182,7 +182,7 @@ func (l *leg) awaitsConfirmation(now Time, subject record.Key) bool {
 // staysOn reports whether another user has been heard since this leg left a call that goes on. That is all the
 // confirmation that this leg's record can get, unless its media had stopped before.
 func (l *leg) staysOn(now Time, p *peer) bool {
-	if !p.holdsSeat() || p.aliveAt(now) < now || p.heardAt < l.finale.at {
+	if !p.inCall() || p.aliveAt(now) < now || p.heardAt < l.finale.at {
 		return false
 	}
 	mediaFailed := l.own.Media == invitation.MediaStopped && l.own.Heard < l.ownSeat(now).Held-tolerance
@@ -245,7 +245,7 @@ func (l *leg) endOfCall() invitation.CallEnd {
 	switch {
 	case waitedAlone, !p.answered():
 		return *f.end
-	case f.wentOn && !p.seated() && p.goneAt > f.at:
+	case f.wentOn && !p.seatKept() && p.goneAt > f.at:
 		return l.departure(p)
 	case p.end != nil && p.end.Reason < f.end.Reason:
 		return *p.end

@@ -255,7 +255,7 @@ func (l *leg) advanceGroup(s *Step) {
 	}
 	lastSign := l.own.answeredAt.Add(l.ownSeat(s.Now).Held)
 	for i := range l.peers {
-		if p := &l.peers[i]; p.seated() {
+		if p := &l.peers[i]; p.seatKept() {
 			l.vouchFor(s.Now, p, lastSign)
 		}
 	}

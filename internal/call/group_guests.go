@@ -142,7 +142,8 @@ func (h *Home) groupOf(s *Step, send *invitation.Call) (*ticket.Group, invitatio
 	}
 	if send.Adds.Open {
 		known := h.openCall(send.Group, send.Video, send.ChannelID)
-		if l = h.inCall(known.ID); l == nil {
+		l = h.inCall(known.ID)
+		if l == nil {
 			return known, ""
 		}
 	}
@@ -155,8 +156,8 @@ func (h *Home) groupOf(s *Step, send *invitation.Call) (*ticket.Group, invitatio
 		return nil, invitation.NoSuchCall
 	case l.group == nil:
 		return l.pairAsGroup(s)
-	case !l.group.admitted, !l.group.accepted && l.anyPeer((*peer).seated),
-		l.anyPeer(func(p *peer) bool { return p.seated() && !p.heard() && p.missingSince(s.Now) == 0 }):
+	case !l.group.admitted, !l.group.accepted && l.anyPeer((*peer).seatKept),
+		l.anyPeer(func(p *peer) bool { return p.seatKept() && !p.heard() && p.missingSince(s.Now) == 0 }):
 		return nil, invitation.NodeRecovering
 	}
 	return l.shareRoster(s.Now), ""
@@ -300,7 +301,8 @@ func (h *Home) updateGroups(s *Step) {
 func (h *Home) updateGuest(s *Step, g *guest) {
 	l, stops := h.groups.legs[g.charter.ID], g.rings && !s.Home.Rings(g.invitation)
 	if stops {
-		if g.rings = false; g.confirmed {
+		g.rings = false
+		if g.confirmed {
 			g.until = s.Now.Add(arrivalTime)
 		}
 	}
@@ -327,7 +329,8 @@ func (h *Home) updateGuest(s *Step, g *guest) {
 			h.update(s, l)
 		}
 	}
-	if h.groups.due = invitation.Earliest(h.groups.due, g.briefAt); !g.rings {
+	h.groups.due = invitation.Earliest(h.groups.due, g.briefAt)
+	if !g.rings {
 		h.groups.due = min(h.groups.due, g.until)
 	}
 }

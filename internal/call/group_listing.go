@@ -72,7 +72,8 @@ func (l *leg) list(s *Step) {
 	}
 	first := !l.anyPeer(func(p *peer) bool { return p.connected(s.Now) && !l.before(p) })
 	lists, known := first && l.stage == talking && l.link.awayAt == 0, l.describeGroup(s.Now)
-	if g.listAt = s.Now.Add(renewListing); over {
+	g.listAt = s.Now.Add(renewListing)
+	if over {
 		g.listAt = 0
 	}
 	closesOpenCall := over && g.Open() // another member may have made the listings
@@ -100,7 +101,7 @@ func (l *leg) canJoin(now Time, p *peer) bool {
 	if l.group.Open() {
 		return p.status != ticket.Removed
 	}
-	return p.seated() && p.missingSince(now) != 0
+	return p.seatKept() && p.missingSince(now) != 0
 }
 
 // Listings are the group calls that the users in one part of the directory can join. The zero value is empty.
@@ -126,7 +127,8 @@ func (t *Listings) Receive(now Time, e *Envelope) bool {
 	if c, ok := joinableCall(m.Group, user); ok && !m.Withdrawn && len(all) < maxListings {
 		all = append(all, listed{c, m.Group.Charter, now.Add(listingTime)})
 	}
-	if delete(t.byUser, user); len(all) > 0 && len(t.byUser) < maxListedUsers {
+	delete(t.byUser, user)
+	if len(all) > 0 && len(t.byUser) < maxListedUsers {
 		t.byUser[user] = all
 	}
 	return true
@@ -166,7 +168,8 @@ func joinableCall(g *ticket.Group, user invitation.User) (c invitation.OngoingCa
 	if m := g.Find(user); m != nil && m.Status == ticket.Seated {
 		c.LegID, c.Device, c.Connected, c.Talk = max(m.LegID, 1), m.Device, !m.Away, m.Held
 	}
-	if ok = len(c.Roster.Members) > 0; ok {
+	ok = len(c.Roster.Members) > 0
+	if ok {
 		c.Peer, c.PeerProfile = c.Roster.Members[0].User, c.Roster.Members[0].Profile
 	}
 	return c, ok

@@ -19,10 +19,10 @@ func (l *leg) rejectsRing(g *guest) bool {
 	case !l.stage.over():
 		return false
 	case g.rings: // the device cancels its own invitations, unless it has left them to an open call
-		return l.group.Open() && !l.anyPeer((*peer).seated)
+		return l.group.Open() && !l.anyPeer((*peer).seatKept)
 	}
 	needsUser := g.inviter == l.user() && !g.transfer
-	return l.leftOnPurpose() && (needsUser || !l.anyPeer((*peer).seated))
+	return l.leftOnPurpose() && (needsUser || !l.anyPeer((*peer).seatKept))
 }
 
 // awaitsCancel reports whether a user whom the agent has invited may still arrive. That user's accept can cross the
@@ -50,7 +50,7 @@ func (l *leg) leftOnPurpose() bool {
 // ringsOn reports whether a guest has one of the first invitations of an open call that goes on without its host.
 func (l *leg) ringsOn(g *guest) bool {
 	firstInvitation := g.rings && g.charter.Started == 0
-	return firstInvitation && l.stage.over() && l.group.outlastsHost && l.anyPeer((*peer).seated)
+	return firstInvitation && l.stage.over() && l.group.outlastsHost && l.anyPeer((*peer).seatKept)
 }
 
 // hasAdded reports whether a user rings because this leg's user has invited that user.
@@ -64,7 +64,7 @@ func (l *leg) hasAdded(now Time, user invitation.User) bool {
 func (l *leg) noteWaiting(now Time) {
 	switch {
 	case l.group == nil:
-	case l.anyPeer((*peer).seated):
+	case l.anyPeer((*peer).seatKept):
 		l.group.waitsAlone = false
 	default:
 		l.eachAwaited(now, func(a awaited) { l.group.waitsAlone = l.group.waitsAlone || !a.joins })

@@ -150,7 +150,8 @@ func (h *Home) follow(s *Step) {
 func (h *Home) report(s *Step, r *invitation.Leg) {
 	l := h.find(r.ID)
 	if l == nil || l.own.LegID != r.LegID {
-		if l = h.admit(s, l, r); l == nil {
+		l = h.admit(s, l, r)
+		if l == nil {
 			return
 		}
 	}
@@ -178,7 +179,8 @@ func (h *Home) admit(s *Step, known *leg, r *invitation.Leg) *leg {
 	case !joins:
 		return nil
 	default:
-		if known, why = h.joinHere(s, known, r); why == "" {
+		known, why = h.joinHere(s, known, r)
+		if why == "" {
 			return known
 		}
 	}
@@ -253,9 +255,12 @@ func (h *Home) receiveSync(s *Step, e *Envelope) {
 			h.update(s, l)
 			return
 		}
-	} else if l = vacatedLeg(s, h, e); l != nil && h.find(l.id) == nil && h.add(s, l) {
-		h.update(s, l)
-		return
+	} else if l := vacatedLeg(s, h, e); l != nil && h.find(l.id) == nil {
+		added := h.add(s, l)
+		if added {
+			h.update(s, l)
+			return
+		}
 	}
 	// After the device has connected it needs a moment to report its legs.
 	reported := h.session.Conn != 0 && s.Now >= h.session.ConnectedAt.Add(settleTime)
@@ -268,7 +273,8 @@ func (h *Home) receiveSync(s *Step, e *Envelope) {
 
 // update advances a leg after an input, and removes it if it is over.
 func (h *Home) update(s *Step, l *leg) {
-	if l.advance(s); l.stage == dropped {
+	l.advance(s)
+	if l.stage == dropped {
 		h.remove(s, l)
 		return
 	}

@@ -42,7 +42,7 @@ func (l *leg) inform(s *Step, last bool) {
 }
 
 // former reports whether an entry is a user who has no seat, and has no part in the end of this leg either.
-func (l *leg) former(p *peer) bool { return !p.seated() && !p.sharesEnd && l.admitted() }
+func (l *leg) former(p *peer) bool { return !p.seatKept() && !p.sharesEnd && l.admitted() }
 
 // concerns reports whether the home of another user needs this leg's changes.
 func (l *leg) concerns(s *Step, p *peer) bool {

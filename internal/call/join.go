@@ -121,7 +121,7 @@ func (l *leg) answerQuestion(s *Step, e *Envelope) {
 	}
 	user := e.From.Device.User
 	p := l.findPeer(func(p *peer) bool {
-		onlyRings := p.seated() && !p.answered()
+		onlyRings := p.seatKept() && !p.answered()
 		return p.user == user && !onlyRings
 	})
 	if p == nil && l.group != nil {
@@ -142,11 +142,11 @@ func (l *leg) answerQuestion(s *Step, e *Envelope) {
 // awaitJoin makes the members of an open call wait for a user who is about to enter it. Otherwise the last but one
 // could leave, and the last one would end the call that the user has just joined. Joins alone do not keep a call going.
 func (l *leg) awaitJoin(now Time, p *peer) {
-	mayEnter := l.charter().Open() && !p.seated() && p.status != ticket.Removed
+	mayEnter := l.charter().Open() && !p.seatKept() && p.status != ticket.Removed
 	if !mayEnter || !l.stage.seated() {
 		return
 	}
-	goesOn := l.anyPeer((*peer).seated)
+	goesOn := l.anyPeer((*peer).seatKept)
 	l.eachAwaited(now, func(a awaited) { goesOn = goesOn || !a.joins })
 	if goesOn {
 		p.joinsUntil = now.Add(settleTime)

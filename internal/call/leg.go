@@ -143,7 +143,7 @@ func (l *leg) endCall(s *Step, end invitation.CallEnd, from origin) {
 	l.finale.end, l.finale.origin = &end, from
 	l.finale.at = s.Now
 	if l.group != nil {
-		l.group.outlastsHost = l.countPeers((*peer).seated) > 1
+		l.group.outlastsHost = l.countPeers((*peer).seatKept) > 1
 	}
 	l.fire(onCallEnded)
 	l.home.delayEnd(l)
@@ -204,7 +204,7 @@ func (l *leg) advanceCall(s *Step) {
 	l.show(s, settled)
 	if l.group != nil {
 		l.askForNews(s)
-		l.claim(s)
+		l.renewClaim(s)
 		l.list(s)
 	}
 	if settled {
@@ -245,7 +245,7 @@ func (l *leg) deadlines(s *Step) (urgent, upkeep Time) {
 
 // countsAsCaller reports whether this leg's user has been in the call longest. Each call has one such leg.
 func (l *leg) countsAsCaller() bool {
-	return l.arrived() && !l.anyPeer(func(p *peer) bool { return p.seated() && !l.before(p) })
+	return l.arrived() && !l.anyPeer(func(p *peer) bool { return p.seatKept() && !l.before(p) })
 }
 
 func (l *leg) counts(s *Step) (c Counts) {

@@ -68,7 +68,7 @@ func (l *leg) ownEvent() Event {
 // goesOn reports whether this leg disproves an end that another home has reported. A leg that waits alone for a guest
 // does not while its own device is missing.
 func (l *leg) goesOn() bool {
-	return l.stage.seated() && (l.link.awayAt == 0 || l.anyPeer((*peer).seated))
+	return l.stage.seated() && (l.link.awayAt == 0 || l.anyPeer((*peer).seatKept))
 }
 
 // forgetEvents forgets that another home has reported an end, because the call goes on for this leg.
@@ -134,13 +134,13 @@ func (l *leg) otherLeftAt(now Time, p *peer) Time {
 		return 0
 	}
 	since := p.goneAt
-	if p.seated() {
+	if p.seatKept() {
 		if !l.callOver(now) || l.finale.origin == endedBefore {
 			return 0
 		}
 		since = l.overAt()
 	}
-	return since.Add(eventDelay + turnTime + l.turn((*peer).seated))
+	return since.Add(eventDelay + turnTime + l.turn((*peer).seatKept))
 }
 
 func (l *leg) eachStayEventAt(now Time, f func(Time)) {
@@ -188,7 +188,7 @@ func (l *leg) emitOtherLeft(s *Step, p *peer) {
 		Call: l.group.Charter, Member: p.address().Device, Name: p.profile().Name, Stay: p.Stay,
 		End: new(l.departure(p)), Removed: p.status == ticket.Removed, Estimated: true, MediaQuality: p.Quality,
 	}
-	if p.seated() { // its call has ended with this leg's
+	if p.seatKept() { // its call has ended with this leg's
 		e.End, e.Last = new(*l.finale.end), true
 	}
 	e.End.Talk = l.presence(s.Now, p.stayKey()).Until

@@ -125,7 +125,8 @@ func (l *leg) inquire(s *Step, p *peer) {
 		return
 	}
 	s.send(lookup(s.View, Envelope{From: l.home.address(s), To: p.address(), Sync: l.sync(s.Now, p)}))
-	if p.inquiries, p.inquireAt = p.inquiries-1, 0; p.inquiries > 0 {
+	p.inquiries, p.inquireAt = p.inquiries-1, 0
+	if p.inquiries > 0 {
 		p.inquireAt = s.Now.Add(inquiryGaps[orderInquiries-1-p.inquiries])
 	}
 }
@@ -141,7 +142,7 @@ func (h *Home) receiveOrder(s *Step, e *Envelope) {
 	case o.Removed:
 		l.remove(s.Now, p, &o.End)
 	case p.Stay != o.Stay:
-	case p.seated(), p.status == ticket.Lost:
+	case p.seatKept(), p.status == ticket.Lost:
 		end := o.End
 		if end.By != 0 { // the directory does not know this leg's side
 			end.By = opposite(l.side)

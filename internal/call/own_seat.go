@@ -78,7 +78,7 @@ func (l *leg) refute(s *Step, m *ticket.Member) {
 	case l.stage.over():
 	case l.link.awayAt != 0:
 		l.fire(onDropped)
-	case l.countPeers((*peer).seated) >= invitation.MaxMembers:
+	case l.countPeers((*peer).seatKept) >= invitation.MaxMembers:
 		l.endCall(s, invitation.CallEnd{Reason: invitation.CallLost, By: l.side}, endedHere)
 	default:
 		since := l.link.reportedAt

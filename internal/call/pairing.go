@@ -131,7 +131,8 @@ func (l *leg) choose(now Time, device invitation.Device) {
 		l.peers = append(l.peers, newPeer(now, facts.Device{User: user, Name: device}))
 	}
 	p := l.partner()
-	if p.standing = chosen; p.heard() {
+	p.standing = chosen
+	if p.heard() {
 		p.standing = seen
 	}
 }

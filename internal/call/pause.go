@@ -92,7 +92,7 @@ func (l *leg) updateDoubt(s *Step) {
 		}
 	case l.link.doubtedSince != 0 && l.deviceStayed():
 		l.link.doubtedSince = 0
-		if l.anyPeer(func(p *peer) bool { return p.seated() && !p.connected(s.Now) }) {
+		if l.anyPeer(func(p *peer) bool { return p.seatKept() && !p.connected(s.Now) }) {
 			l.changed() // that leg may be dormant until this home confirms the call
 		}
 	}

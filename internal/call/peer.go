@@ -67,7 +67,8 @@ const (
 // newPeer returns the entry for a leg that has not been found yet.
 func newPeer(now Time, d facts.Device) peer {
 	p := peer{user: d.User, status: ticket.Seated, askedAt: now, sendNow: true}
-	if p.Device = d.Name; d.Name != "" {
+	p.Device = d.Name
+	if d.Name != "" {
 		p.standing = chosen
 	}
 	return p
@@ -75,13 +76,14 @@ func newPeer(now Time, d facts.Device) peer {
 
 func (p *peer) heard() bool { return p.heardAt != 0 }
 
-func (p *peer) seated() bool { return p.status == ticket.Seated }
+// seatKept reports whether this home has not freed the seat. Its leg may still ring, or may just have ended.
+func (p *peer) seatKept() bool { return p.status == ticket.Seated }
 
-// holdsSeat reports whether the user is in the call, as far as this home knows. A device that may only ring is not.
-func (p *peer) holdsSeat() bool { return p.seated() && p.end == nil && p.standing != candidate }
+// inCall reports whether the user is in the call, as far as this home knows. A device that may only ring is not.
+func (p *peer) inCall() bool { return p.seatKept() && p.end == nil && p.standing != candidate }
 
 // connected reports whether the user is in the call, and its device is not missing.
-func (p *peer) connected(now Time) bool { return p.holdsSeat() && p.missingSince(now) == 0 }
+func (p *peer) connected(now Time) bool { return p.inCall() && p.missingSince(now) == 0 }
 
 // confirmedEnd reports whether the user's home has sent its last word on the seat's time.
 func (p *peer) confirmedEnd() bool { return p.done && p.end != nil && p.answered() && !p.older }
@@ -106,7 +108,7 @@ func (p *peer) missingSince(now Time) Time {
 func (p *peer) aliveAt(now Time) Time {
 	stated := p.answeredAt.Add(p.Held)
 	wasSilent := stated < p.heardAt.Add(-tolerance) // its home had no sign of life when it was last heard
-	wasThere := p.heard() && p.seated() && p.end == nil && p.awayAt == 0 && !wasSilent
+	wasThere := p.heard() && p.seatKept() && p.end == nil && p.awayAt == 0 && !wasSilent
 	if p.answered() && !wasThere {
 		return stated
 	}

@@ -43,7 +43,8 @@ func (h *Home) followProbe(s *Step) bool {
 		heardAt = s.Ping(conn)
 	}
 	if p.sent {
-		if p.silent = heardAt <= p.heardAt; !p.silent {
+		p.silent = heardAt <= p.heardAt
+		if !p.silent {
 			p.answers++
 		}
 	}

@@ -43,7 +43,7 @@ func (l *leg) talkIfPresent(now, until Time) time.Duration {
 			p = last
 		}
 		missing := p == last && lastIsMissing
-		if p == nil || !p.holdsSeat() && !missing {
+		if p == nil || !p.inCall() && !missing {
 			return 0
 		}
 		return l.callClock(invitation.Earliest(until, p.known().mutedAt)) // any later media came from other members

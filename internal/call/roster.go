@@ -43,7 +43,7 @@ func (l *leg) senderInRoster(s *Step, e *Envelope) *peer {
 		return nil
 	}
 	otherLeg := p.Stay != in.Own.Stay || p.LegID != in.Own.LegID
-	otherDevice := p.seated() && p.Device != from.Name
+	otherDevice := p.seatKept() && p.Device != from.Name
 	unawareOfEnd := l.former(p) && p.status >= ticket.Left && in.End == nil
 	if otherLeg || otherDevice || unawareOfEnd {
 		l.correct(s, p, e)
@@ -155,7 +155,7 @@ func (l *leg) learnStay(now Time, p *peer, m *ticket.Member) {
 	case m.Status == ticket.Lost && sameLeg && !p.heard():
 		l.depart(now, p, ticket.Lost, nil)
 	}
-	isOver := !p.seated() || l.stage.over()
+	isOver := !p.seatKept() || l.stage.over()
 	aboutThisEnd := m.Status >= ticket.Left || sameLeg
 	if aboutThisEnd && isOver {
 		p.ledger.learnEvent(m)
@@ -183,7 +183,7 @@ func (l *leg) endStay(s *Step, p *peer) {
 	if !p.answered() {
 		return
 	}
-	seated := p.seated()
+	seated := p.seatKept()
 	if seated { // the user was added again while the device was missing
 		l.depart(s.Now, p, ticket.Lost, nil)
 	}

@@ -194,7 +194,7 @@ func (l *leg) receiveGone(s *Step, e *Envelope) {
 	case p == nil, number < p.version.Number:
 	case l.stage.over():
 		p.done = true
-	case !p.heard(), !p.seated(), p.end != nil, p.Vacated != 0, sameLogin(number, p.version.Number):
+	case !p.heard(), !p.seatKept(), p.end != nil, p.Vacated != 0, sameLogin(number, p.version.Number):
 	case l.joinable() && new(p.describe(s.Now)).recent(s):
 		p.stopClock(s.Now)
 		p.Vacated, p.vacatedAt = invitation.CallLost, s.Now
@@ -209,12 +209,13 @@ func (l *leg) receiveGone(s *Step, e *Envelope) {
 // reseat gives a seat to a leg that this home has not heard yet, and tells the home of the earlier leg.
 func (l *leg) reseat(s *Step, p *peer, next peer, from *Envelope) {
 	earlier := p.address()
-	tell := p.seated() && p.LegID != next.LegID && s.View.Members.Has(earlier.Node)
+	tell := p.seatKept() && p.LegID != next.LegID && s.View.Members.Has(earlier.Node)
 	if from != nil && from.From == earlier {
 		tell = false
 	}
 	next.standing = seen
-	if *p = next; tell {
+	*p = next
+	if tell {
 		s.send(&Envelope{From: l.home.address(s), To: earlier, Sync: l.sync(s.Now, p)})
 	}
 }

@@ -141,10 +141,12 @@ func (l *leg) askPermission(s *Step) {
 		return
 	}
 	t.paid = t.paid && t.proof != unmatched
-	if l.pay(s); t.paid {
+	l.pay(s)
+	if t.paid {
 		t.checkedAt = s.Now
 		c := l.check()
-		if c.InProgress = l.own.answered(); c.InProgress && !l.partner().heard() { // the last Sync may have been lost
+		c.InProgress = l.own.answered()
+		if c.InProgress && !l.partner().heard() { // the last Sync may have been lost
 			l.changed()
 		}
 		s.Effects = append(s.Effects, Effect{Check: &c})

@@ -19,8 +19,8 @@ import (
 
 // unproven is what a leg of a group keeps if its ticket was not valid.
 type unproven struct {
-	claim *ticket.Group // the roster in the ticket; its first member is this leg's user
-	named []invitation.User
+	roster *ticket.Group // from the ticket; its first member is this leg's user
+	named  []invitation.User
 
 	// asked has when may-invite was last asked about a user, and answers has its answer.
 	asked   map[invitation.User]Time
@@ -35,7 +35,7 @@ func (l *leg) keepUnproven(t *ticket.Ticket, signed bool) {
 	if t == nil || t.Group == nil || len(t.Group.Members) == 0 {
 		return
 	}
-	l.group.unproven = &unproven{claim: withDetails(t.Group, t.Talk), signed: signed}
+	l.group.unproven = &unproven{roster: withDetails(t.Group, t.Talk), signed: signed}
 	l.resume(&t.Group.Members[0]) // this only names the stay and the leg, so that events and messages continue
 }
 
@@ -47,8 +47,9 @@ func (l *leg) reportUnproven(r *invitation.Leg) {
 	if u == nil || r.Group == nil || l.group.admitted {
 		return
 	}
-	if u.named = r.Group.Users; len(u.named) > 1 {
-		l.own.Comebacks = u.claim.Members[0].Comebacks + 1
+	u.named = r.Group.Users
+	if len(u.named) > 1 {
+		l.own.Comebacks = u.roster.Members[0].Comebacks + 1
 	}
 }
 
@@ -80,8 +81,8 @@ func (l *leg) resume(mine *ticket.Member) {
 // then given up that member's messages, so the two could never talk again. An old roster does no harm, because newer
 // entries win.
 func (l *leg) learnFromExpired(s *Step) {
-	if u := l.group.unproven; u != nil && u.signed && l.group.Same(&u.claim.Charter) {
-		l.learn(s, u.claim)
+	if u := l.group.unproven; u != nil && u.signed && l.group.Same(&u.roster.Charter) {
+		l.learn(s, u.roster)
 	}
 	l.group.unproven = nil
 }
@@ -98,7 +99,7 @@ func (l *leg) meet(s *Step, e *Envelope) {
 		return
 	}
 	l.trust.proof = max(l.trust.proof, matched)
-	if u.claim.Began(user) || u.claim.Began(l.user()) {
+	if u.roster.Began(user) || u.roster.Began(l.user()) {
 		u.metAt = s.Now
 	}
 	switch {
@@ -117,7 +118,7 @@ func (l *leg) mayRebuild(s *Step) bool {
 	if g.admitted {
 		return g.rebuilt
 	}
-	c := &g.unproven.claim.Charter
+	c := &g.unproven.roster.Charter
 	validCallee := c.Open() || c.Callee.Valid()
 	first := Check{ID: c.ID, Caller: c.Caller, Callee: c.Callee}
 	possible := c.ID == g.ID && c.Caller.Valid() && validCallee && first.possible()
@@ -130,7 +131,8 @@ func (l *leg) mayRebuild(s *Step) bool {
 // askInProgress asks whether a user may be in the call with the others whom the device names.
 func (l *leg) askInProgress(s *Step, user invitation.User) {
 	u := l.group.unproven
-	if l.pay(s); !l.trust.paid || s.Now < after(u.asked[user], checkAgain) {
+	l.pay(s)
+	if !l.trust.paid || s.Now < after(u.asked[user], checkAgain) {
 		return
 	}
 	if u.asked == nil {
@@ -138,10 +140,10 @@ func (l *leg) askInProgress(s *Step, user invitation.User) {
 	}
 	u.asked[user] = s.Now
 	c := &Check{ID: l.id, Caller: l.user(), Callee: user, InProgress: true}
-	if user == u.claim.Caller { // as in the first invitation
+	if user == u.roster.Caller { // as in the first invitation
 		c.Caller, c.Callee = c.Callee, c.Caller
 	}
-	c.Call = &invitation.Roster{ID: l.group.ID, Open: u.claim.Open()}
+	c.Call = &invitation.Roster{ID: l.group.ID, Open: u.roster.Open()}
 	for _, member := range append([]invitation.User{l.user()}, u.named...) {
 		if member != c.Callee {
 			c.Call.Members = append(c.Call.Members, invitation.Member{User: member, State: invitation.MemberConnected})
@@ -159,7 +161,8 @@ func (l *leg) checkedInProgress(s *Step, c *Check, v Verdict) {
 	if u == nil || u.asked[user] == 0 {
 		return
 	}
-	if u.answers[user] = v; v.Permitted {
+	u.answers[user] = v
+	if v.Permitted {
 		l.group.coverAll(c.Callee, c.Call)
 		return
 	}
@@ -176,12 +179,12 @@ func (l *leg) checkedInProgress(s *Step, c *Check, v Verdict) {
 func (l *leg) readmit(s *Step, e *Envelope, v Verdict) {
 	g, u := l.group, l.group.unproven
 	if !g.admitted {
-		c := ticket.Charter{ID: g.ID, Caller: u.claim.Caller, Callee: u.claim.Callee}
-		c.Started = min(max(u.claim.Started, 1), startedAt(s, 0))
+		c := ticket.Charter{ID: g.ID, Caller: u.roster.Caller, Callee: u.roster.Callee}
+		c.Started = min(max(u.roster.Started, 1), startedAt(s, 0))
 		if d := l.own.Details; d != nil {
 			c.Video, c.ChannelID = d.Video, d.ChannelID
 		}
-		g.arrived, g.maxStay = true, u.claim.Members[0].MaxStay
+		g.arrived, g.maxStay = true, u.roster.Members[0].MaxStay
 		l.enter(s, &ticket.Group{Charter: c, Rebuilt: true})
 		l.log.Enter(l.stayKey()).Place(sinceStart(&c, l.own.Stay), record.Retold)
 	}
@@ -189,8 +192,8 @@ func (l *leg) readmit(s *Step, e *Envelope, v Verdict) {
 	m := e.Sync.Own.entry(e.From.Device.User)
 	m.Device, m.Status = e.From.Device.Name, ticket.Seated
 	m.Talk, m.MaxStay = 0, v.MaxStay
-	if known := u.claim.Find(m.User); known != nil { // a stay counts from when both devices say that it began
-		m.Talk = l.own.clock(s.Now) - (u.claim.Members[0].Talk - known.Talk)
+	if known := u.roster.Find(m.User); known != nil { // a stay counts from when both devices say that it began
+		m.Talk = l.own.clock(s.Now) - (u.roster.Members[0].Talk - known.Talk)
 		m.MaxStay = shorterLimit(m.MaxStay, known.MaxStay)
 	}
 	m.Talk = max(min(m.Talk, e.Sync.Own.Talk), 0)
@@ -221,7 +224,8 @@ func (l *leg) preferProven(s *Step, e *Envelope) {
 		return
 	}
 	comebacks := max(l.own.Comebacks, mine.Comebacks) + 1 // the device has given up the members that the roster lacked
-	if l.recoverSeat(s, mine, e); !l.rebuilt() {
+	l.recoverSeat(s, mine, e)
+	if !l.rebuilt() {
 		l.own.Comebacks = comebacks
 		l.changed()
 	}

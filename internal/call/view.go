@@ -84,7 +84,8 @@ func (l *leg) show(s *Step, settled bool) {
 		l.peers[i].shownAs = l.peers[i].switches()
 	}
 	v := l.view(s.Now)
-	if v.Settled = settled; showEnd {
+	v.Settled = settled
+	if showEnd {
 		v.End = l.endToShow(s.Now)
 	}
 	if l.earnsTicket(s) {

@@ -306,7 +306,7 @@ var callMutants = []callMutant{
 	},
 	{
 		"a new leg adds nobody before it has heard the others", groupCalls, 34, Broken,
-		edit{"group_guests.go", `!l.group.admitted, !l.group.accepted && l.anyPeer((*peer).seated),
+		edit{"group_guests.go", `!l.group.admitted, !l.group.accepted && l.anyPeer((*peer).seatKept),
 		l.any`, `!l.group.admitted, false && l.any`},
 	},
 	{
