@@ -184,8 +184,7 @@ func (s *span) leftBy(at time.Duration) bool { return s.witness == Left && s.unt
 // that another user leaves a call which goes on, so its home vouches for its connection. That is not enough if the other
 // user's media had stopped before.
 func (s *span) confirms(other *span) bool {
-	mediaFailed := other.media == invitation.MediaStopped && other.heardUntil < other.until-Tolerance
-	vouched := s.outlasts(other) && !mediaFailed
+	vouched := s.outlasts(other) && !other.deaf
 	return s.timed && (s.witness != Presumed || vouched)
 }
 

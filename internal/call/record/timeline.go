@@ -37,6 +37,7 @@ type span struct {
 	media    invitation.Media
 	witness  Witness
 	timed    bool // its start and its clock are no guesses
+	deaf     bool // its device has reported that the media stopped before its end
 	done     bool // its device will say nothing more
 	wentOn   bool // the call has gone on after its end
 	open     bool // the user still has the seat
@@ -75,6 +76,7 @@ func newSpan(stay *Stay, spell *Spell, grace time.Duration) span {
 		heardBy: start + spell.Heard, freedAt: dusk, seenAt: dawn, ahead: o.Ahead, media: b.media, witness: b.Witness,
 		timed: b.timed && stay.Basis > Guessed, done: o.End.Done, wentOn: o.End.WentOn,
 	}
+	s.deaf = o.Media == invitation.MediaStopped && s.heardUntil < s.until-Tolerance
 	s.open = o.End.Cause == NotEnded && o.Note.FreedAt == 0
 	s.alive = s.open && o.Open && !o.Note.Missing
 	if o.Live {

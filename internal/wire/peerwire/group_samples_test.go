@@ -51,6 +51,12 @@ func init() {
 		ID: sampleID, Side: invitation.Callee, Own: call.Seat{Occupant: call.Occupant{LegID: 8}},
 		Group: &call.GroupSync{Group: detailed, Guests: []call.Guest{{User: "carol", Joins: true}}},
 	}}}
+	samples["call_sync_observations"] = sample{peerwire.KindCall, &call.Envelope{
+		From: aliceHome, To: bobHome, Sync: &call.Sync{
+			ID: sampleID, Side: invitation.Callee, Own: call.Seat{Occupant: call.Occupant{LegID: 8}}, Observations: "\xff2",
+			Group: &call.GroupSync{Group: ticket.Group{Charter: group.Charter, Observations: "\xff3"}},
+		},
+	}}
 	rebuilt := ticket.Group{Charter: group.Charter, Detailed: true, Rebuilt: true}
 	rebuilt.Members = []ticket.Member{{User: "zoe", Detail: ticket.Detail{Since: time.Minute, Vouched: time.Hour}}}
 	samples["call_listing_rebuilt"] = sample{peerwire.KindCall, &call.Envelope{

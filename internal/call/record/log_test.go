@@ -1,0 +1,133 @@
+package record_test
+
+import (
+	"crypto/sha256"
+	"encoding/hex"
+	"math/rand/v2"
+	"reflect"
+	"testing"
+	"time"
+
+	"github.com/ringfleet/ringfleet/internal/call/record"
+	"github.com/ringfleet/ringfleet/invitation"
+)
+
+var users = []invitation.User{"ann", "ben", "cat", "dan"}
+
+// fill gives each field one of a few values, so that copies often collide.
+func fill(r *rand.Rand, v reflect.Value) {
+	switch {
+	case v.Kind() == reflect.Struct:
+		for i := range v.NumField() {
+			fill(r, v.Field(i))
+		}
+	case v.Kind() == reflect.Bool:
+		v.SetBool(r.IntN(2) == 0)
+	case v.Kind() == reflect.String:
+		v.SetString(string(users[r.IntN(2)]))
+	case v.Kind() == reflect.Slice:
+		n := 1 + r.IntN(3)
+		v.Set(reflect.MakeSlice(v.Type(), n, n))
+		for i := range n {
+			fill(r, v.Index(i))
+		}
+	case v.CanInt():
+		v.SetInt(int64(r.IntN(2)) * int64(time.Minute))
+	default:
+		v.SetUint(r.Uint64N(2))
+	}
+}
+
+func merged(logs ...*record.Log) *record.Log {
+	sum := new(record.Log)
+	for _, g := range logs {
+		sum.Merge(g)
+	}
+	return sum
+}
+
+func randomLog(r *rand.Rand) *record.Log {
+	g := new(record.Log)
+	fill(r, reflect.ValueOf(g).Elem())
+	return merged(g)
+}
+
+func TestCopiesMergeInAnyOrder(t *testing.T) {
+	for seed := range uint64(1000) {
+		r := rand.New(rand.NewPCG(seed, 0))
+		a, b, c := randomLog(r), randomLog(r), randomLog(r)
+		want := merged(a, b, c)
+		for name, got := range map[string]*record.Log{
+			"backwards":            merged(c, b, a),
+			"through a third home": merged(b, merged(c, a)),
+			"with repeats":         merged(a, c, a, b, want, c),
+		} {
+			if !reflect.DeepEqual(got, want) {
+				t.Fatalf("seed %d, %s:\ngot  %+v\nwant %+v", seed, name, got, want)
+			}
+		}
+	}
+}
+
+func TestALaterRevisionDiscardsTheNote(t *testing.T) {
+	var writer record.Log
+	o := record.Observation{Live: true, Open: true, LastSign: 20 * time.Second}
+	writer.Enter(ann).Write(new(o))
+	watcher := merged(&writer)
+	spell := watcher.Find(ann).Current()
+	spell.Latest().Note.Until = time.Minute
+	watcher.Merge(&writer)
+	if got := spell.Presence(grace).Until; got != time.Minute {
+		t.Errorf("an open observation lasts for %v, not until its node was last heard", got)
+	}
+
+	o.Open, o.LastSign = false, 10*time.Second // the home has noticed the silence
+	writer.Find(ann).Write(&o)
+	watcher.Merge(&writer)
+	if got := spell.Presence(grace).Until; got != 10*time.Second {
+		t.Errorf("a closed observation lasts for %v, not until its last sign of life", got)
+	}
+}
+
+func TestEachFieldIsEncoded(t *testing.T) {
+	for seed := range uint64(20) {
+		g := randomLog(rand.New(rand.NewPCG(seed, 0)))
+		text := g.Encode()
+		if got, ok := record.Decode(text + "from a later release"); !ok || !reflect.DeepEqual(merged(&got), g) {
+			t.Fatalf("got %+v, %t; want %+v", got, ok, g)
+		}
+		for size := range len(text) {
+			if _, ok := record.Decode(text[:size]); ok {
+				t.Fatalf("%d of %d bytes are taken for a log", size, len(text))
+			}
+		}
+	}
+}
+
+// Other releases read this form from Syncs and tickets, so it never changes.
+func TestTheEncodingStays(t *testing.T) {
+	const want = "470c526bc227ccc4"
+	r, sum := rand.New(rand.NewPCG(1, 0)), sha256.New()
+	for range 10 {
+		sum.Write([]byte(randomLog(r).Encode()))
+	}
+	if got := hex.EncodeToString(sum.Sum(nil)[:8]); got != want {
+		t.Errorf("the encodings have the hash %s", got)
+	}
+}
+
+func FuzzDecode(f *testing.F) {
+	for seed := range uint64(50) {
+		f.Add(randomLog(rand.New(rand.NewPCG(seed, 0))).Encode())
+	}
+	f.Fuzz(func(t *testing.T, text string) {
+		in, _ := record.Decode(text)
+		g := merged(&in)
+		g.Trim(grace)
+		for _, subject := range []record.Key{record.Call, ann} {
+			if r := fold(g, subject); r.Talk < 0 || r.Heard > r.Talk || r.Reported < r.Talk {
+				t.Errorf("the record of %v is %+v", subject, r)
+			}
+		}
+	})
+}
