@@ -136,6 +136,7 @@ func (l *leg) returned(now Time, r *invitation.Leg) {
 	k.ticketAt, k.endShown = 0, false
 	k.samePaths = false
 	l.version.Number = l.home.session.Number
+	l.sighting.epoch = l.version.Number
 	if r.End == nil { // the call has not ended elsewhere
 		k.doubtedSince = 0
 	}
@@ -184,19 +185,19 @@ func (l *leg) reportEnd(s *Step, r *invitation.Leg) {
 		end.Talk = known.Talk // the user had hung up before a home gave up the call
 		l.finale.end = &end
 	}
-	word := record.HungUp
+	kind := record.HungUp
 	switch {
 	case from == endedBefore && known != nil:
-		word = record.Acknowledged
+		kind = record.Acknowledged
 	case from == endedBefore:
-		word = record.Repeated
+		kind = record.Repeated
 	case end.Reason == invitation.CallLost:
-		word = record.GaveUp
+		kind = record.GaveUp
 	case agrees && (r.Talk-known.Talk).Abs() <= tolerance && l.link.awayAt == 0:
 		// The device repeats the talk time of its view, which is not on the seat's clock if the user has waited alone.
-		word = record.Agreed
+		kind = record.Agreed
 	}
-	l.noteWord(s.Now, word, r.Talk)
+	l.noteStatement(s.Now, kind, r.Talk)
 	if agrees {
 		l.link.doubtedSince = 0
 	}
@@ -246,7 +247,7 @@ func (l *leg) sessionChanged(s *Step, before home.Session) {
 	switch {
 	case now.LoggedOut && !now.Displaced && !before.LoggedOut: // the device has logged out here
 		if l.stage == talking && l.link.doubtedSince == 0 && s.Now.Sub(l.link.signAt) <= tolerance {
-			l.noteWord(s.Now, record.LoggedOut, 0)
+			l.noteStatement(s.Now, record.LoggedOut, 0)
 		}
 		l.loginEnded(s, invitation.CallLoggedOut)
 		l.link.doubtedSince = 0

@@ -261,6 +261,7 @@ func (l *leg) aboutEnd(end invitation.CallEnd, talk time.Duration, q Quality) *E
 		OneSided:  !twoSided || l.lacksFirstUser(),
 		Estimated: q.Estimated, Correction: q.Correction, Unconfirmed: q.Unconfirmed, Media: q.Media,
 	}
+	e.Estimated = e.Estimated || e.OneSided
 	l.nameCall(e)
 	e.CallerQuality, e.CalleeQuality = l.qualityOf(e.Caller.User), l.qualityOf(e.Callee.User)
 	return e

@@ -17,6 +17,7 @@ type sighting struct {
 	live      bool // see [record.Observation]
 	statement record.Statement
 	statedAt  Time
+	storedAs  record.Connection // zero: it is not in the log yet
 }
 
 func (l *leg) stayKey() record.Key { return record.Key{User: l.user(), Number: l.own.Stay} }
@@ -35,10 +36,10 @@ func (l *leg) noteSignOfLife(s *Step, conn uint64) {
 	}
 }
 
-// noteWord notes what the device says about its end.
-func (l *leg) noteWord(now Time, word record.Word, talk time.Duration) {
+// noteStatement notes what the device says about its end.
+func (l *leg) noteStatement(now Time, kind record.Kind, talk time.Duration) {
 	said := &l.sighting.statement
-	said.Word, said.Talk = word, talk
+	said.Kind, said.Talk = kind, talk
 	firstReport := !l.sighting.live && !said.Outlived
 	said.Late = firstReport || l.link.doubtedSince != 0
 	l.sighting.statedAt = now
@@ -56,6 +57,10 @@ func (l *leg) observe(now Time) {
 	own := l.observation(now)
 	own.Ahead, own.Clock = ahead, clock
 	stay := l.log.Enter(l.stayKey())
+	if before := l.sighting.storedAs; before != own.Connection && before.LegID == l.own.LegID {
+		stay.Current().Withdraw(before) // with a rank or an epoch that is too low, an end would hide later signs of life
+	}
+	l.sighting.storedAs = own.Connection
 	stay.Write(&own)
 
 	origin := l.own.answeredAt.Add(ahead - stay.Start)
@@ -70,8 +75,9 @@ func (l *leg) observe(now Time) {
 // observation returns what the home has seen of its device, except for the state of the clock.
 func (l *leg) observation(now Time) record.Observation {
 	own, sight := &l.own, &l.sighting
+	opened := time.Duration(l.link.openedAt).Milliseconds()
 	o := record.Observation{
-		Connection: record.Connection{Rank: own.Rank, LegID: own.LegID, Epoch: sight.epoch},
+		Connection: record.Connection{Rank: own.Rank, LegID: own.LegID, Epoch: sight.epoch, Opened: uint64(opened)},
 		Revision:   record.Revision{Round: l.version.Round, Direct: true},
 		Live:       sight.live, Accepted: l.link.inRoster, Media: own.Media, MediaUntil: own.Heard, Statement: sight.statement,
 	}
@@ -116,19 +122,21 @@ func (l *leg) watch(now Time, p *peer, origin Time) {
 	stay := l.log.Enter(p.stayKey())
 	start := origin.Add(stay.Start)
 	if p.lacksLog {
-		stay.Write(new(l.retell(p, start)))
+		l.retell(stay, p, start)
 	}
-	spell := stay.Current()
+	// Neither of the two devices can make a time longer with its own clock.
+	clock := func(at Time) time.Duration { return min(p.clock(at), at.Sub(start)) }
+	period := stay.Current()
 	if until := p.known().mediaAt; until != 0 {
-		spell.Hear(until.Sub(start))
+		period.Hear(clock(until))
 	}
-	o := spell.Latest()
+	o := period.Latest()
 	if o == nil {
 		return
 	}
 	aliveAt := p.aliveAt(now)
-	if p.heard() { // neither of the two clocks can make the time longer alone
-		o.Note.Until = min(p.clock(aliveAt), aliveAt.Sub(start))
+	if p.heard() {
+		o.Note.Until = clock(aliveAt)
 	}
 	o.Note.Missing = !p.heard() || aliveAt < now
 	o.Note.FreedAt = 0
@@ -149,14 +157,14 @@ func (l *leg) noteGivenUp(now Time) {
 		}
 		if l.log.Enter(p.stayKey()).Current().GivenUp == 0 {
 			l.observe(now)
-			spell := l.log.Find(p.stayKey()).Current()
-			spell.GiveUp(spell.Presence(l.home.grace).Until)
+			period := l.log.Find(p.stayKey()).Current()
+			period.GiveUp(period.Presence(l.home.grace).Until)
 		}
 	}
 }
 
-// beginSpell notes that this leg's user has been back since a moment, after the group had given the user up.
-func (l *leg) beginSpell(now, since Time) {
+// beginPeriod notes that this leg's user has been back since a moment, after the group had given the user up.
+func (l *leg) beginPeriod(now, since Time) {
 	l.observe(now)
 	l.log.Enter(l.stayKey()).Resume(l.provenClock(since))
 }
@@ -170,12 +178,12 @@ func (l *leg) mergeLog(encoded string) bool {
 }
 
 // mergeSendersLog adds the observations in the Sync of a call of two, and notes if a Sync of either form has none. A
-// device that may only ring must not write the record of its user.
+// device that may only ring must not write the record of its user, nor must a home that does not know the rank of its leg.
 func (l *leg) mergeSendersLog(p *peer, in *Sync) {
 	switch {
 	case in.Group != nil: // they come with the roster
 		p.lacksLog = in.Group.Observations == ""
-	case p.standing == candidate:
+	case p.standing == candidate, in.Own.Rank < p.Rank:
 		p.lacksLog = true
 	default:
 		p.lacksLog = !l.mergeLog(in.Observations)

@@ -85,7 +85,7 @@ func (l *leg) refute(s *Step, m *ticket.Member) {
 		if l.group.accepted { // it has been in another part of the call, during a partition
 			since = s.Now
 		}
-		l.beginSpell(s.Now, since)
+		l.beginPeriod(s.Now, since)
 		l.own.Comebacks, l.group.arrived = m.Comebacks+1, false
 		l.accept(s)
 		l.changed()

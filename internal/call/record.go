@@ -56,8 +56,8 @@ func provenTalk(r *record.Record, emitted Event) time.Duration {
 	switch {
 	case emitted.Grade <= OneSided:
 		return r.Talk
-	case r.Heard > emitted.Talk+2*tolerance:
-		return r.Heard
+	case r.WithMedia > emitted.Talk+2*tolerance:
+		return r.WithMedia
 	case emitted.Talk <= r.Talk+tolerance:
 		return emitted.Talk
 	}

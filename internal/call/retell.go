@@ -10,8 +10,19 @@ import (
 // Nodes of earlier releases exchange conclusions instead of observations, and so does the ticket of a call of two. This
 // file translates in both directions.
 
-// retell returns the observation for a seat whose last Sync had none. start is when its stay is known to have begun.
-func (l *leg) retell(p *peer, start Time) record.Observation {
+// retell writes the observation for a seat whose last Sync had none. start is when its stay is known to have begun.
+func (l *leg) retell(stay *record.Stay, p *peer, start Time) {
+	o := l.observationOf(p, start)
+	if known := stay.Current().Latest(); known != nil && known.Connection.Epoch == o.Connection.Epoch {
+		if known.Statement.Final() {
+			return
+		}
+		o.Connection.Opened = known.Connection.Opened
+	}
+	stay.Write(&o)
+}
+
+func (l *leg) observationOf(p *peer, start Time) record.Observation {
 	o := record.Observation{
 		Connection: record.Connection{Rank: p.Rank, LegID: p.LegID, Epoch: p.version.Number},
 		Revision:   record.Revision{Round: p.version.Round},
@@ -29,14 +40,14 @@ func (l *leg) retell(p *peer, start Time) record.Observation {
 	}
 	switch {
 	case p.hasEnded && p.Witness == Left:
-		o.Statement = record.Statement{Word: record.HungUp, Talk: p.Held, Late: true}
+		o.Statement = record.Statement{Kind: record.HungUp, Talk: p.Held, Late: true}
 	case p.hasEnded && p.Witness == Present:
-		o.Statement = record.Statement{Word: record.Repeated, Talk: p.Held}
+		o.Statement = record.Statement{Kind: record.Repeated, Talk: p.Held}
 	default:
 		o.Live, o.LastSign = true, p.Held
 		o.Open = !p.hasEnded && p.awayAt == 0
 		if p.Witness == Left {
-			o.Statement.Word = record.LoggedOut
+			o.Statement.Kind = record.LoggedOut
 		}
 	}
 	return o
@@ -48,18 +59,18 @@ func (l *leg) recall(m *ticket.Member) {
 	if m.Since < stay.Current().Since {
 		return
 	}
-	spell := stay.Resume(m.Since)
-	spell.Hear(m.Vouched)
+	period := stay.Resume(m.Since)
+	period.Hear(m.Vouched)
 	if m.Status == ticket.Lost {
-		spell.GiveUp(m.Held)
+		period.GiveUp(m.Held)
 	}
 	o := record.Observation{
 		Connection: record.Connection{Rank: m.Rank, LegID: m.LegID}, Note: record.Note{Missing: true},
 		Live: true, Open: true, Accepted: true, LastSign: m.Held, Media: m.Media,
 	}
 	if m.Confirmed && m.Status >= ticket.Left {
-		o.Statement.Word = record.LoggedOut // unlike a hang-up, this word gives way to the observations of that leg
-	} else if known := spell.Find(o.Connection); known != nil && (known.LastSign > m.Held || known.Statement.Word != 0) {
+		o.Statement.Kind = record.LoggedOut // unlike a hang-up, a logout gives way to the observations of that leg
+	} else if known := period.Find(o.Connection); known != nil && (known.LastSign > m.Held || known.Statement.Kind != 0) {
 		return
 	}
 	stay.Write(&o)

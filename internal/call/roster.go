@@ -168,6 +168,7 @@ func (l *leg) replace(s *Step, p *peer, m *ticket.Member) {
 	kept := membership{listed: p.listed, guests: p.guests}
 	if m.Stay == p.Stay && p.answered() {
 		next = p.successor(s.Now, occupantOf(m))
+		next.startInquiries(s.Now) // the back end may have removed the user while the nodes were separated
 		kept.ledger = p.ledger
 		kept.event = Event{} // if its end was reported, it has come back since
 	} else {

@@ -8,14 +8,14 @@ import (
 )
 
 // A log travels in Syncs, tickets and invitations in one form: a sequence of varints, with its durations in whole
-// milliseconds. Nodes of different releases read each other's logs, so a later release may only append to it.
+// milliseconds. Nodes of different releases read each other's logs, so a later release may only append after the last stay.
 
 // maxDuration bounds a decoded duration, so that sums of durations stay within a timeline.
 const maxDuration = 10 * 365 * 24 * time.Hour
 
 // Encode returns the log in its form for other homes. The result is never empty.
 func (g *Log) Encode() string {
-	b := g.Earlier.appendTo(make([]byte, 0, 256))
+	b := g.Earlier.appendTo(make([]byte, 0, 1024))
 	b = appendNumbers(b, uint64(len(g.Stays)))
 	for i := range g.Stays {
 		b = g.Stays[i].appendTo(b)
@@ -50,10 +50,10 @@ func (s *Stay) appendTo(b []byte) []byte {
 	b = append(appendNumbers(b, uint64(len(s.User))), s.User...)
 	b = appendNumbers(b, s.Number, uint64(s.Basis))
 	b = s.Earlier.appendTo(appendDurations(b, s.Start))
-	b = appendNumbers(b, uint64(len(s.Spells)))
-	for i := range s.Spells {
-		p := &s.Spells[i]
-		b = appendDurations(b, p.Since, p.Heard, p.GivenUp)
+	b = appendNumbers(b, uint64(len(s.Periods)))
+	for i := range s.Periods {
+		p := &s.Periods[i]
+		b = appendDurations(b, p.Since, p.HeardByOthers, p.GivenUp)
 		b = appendNumbers(b, uint64(len(p.Observations)))
 		for j := range p.Observations {
 			b = p.Observations[j].appendTo(b)
@@ -64,14 +64,14 @@ func (s *Stay) appendTo(b []byte) []byte {
 
 func (r *reader) stay() Stay {
 	s := Stay{Key: Key{r.user(), r.number()}, Basis: Basis(r.number()), Start: r.duration(), Earlier: r.sum()}
-	s.Spells = make([]Spell, r.count())
-	for i := range s.Spells {
-		p := Spell{Since: r.duration(), Heard: r.duration(), GivenUp: r.duration()}
+	s.Periods = make([]Period, r.count())
+	for i := range s.Periods {
+		p := Period{Since: r.duration(), HeardByOthers: r.duration(), GivenUp: r.duration()}
 		p.Observations = make([]Observation, r.count())
 		for j := range p.Observations {
 			p.Observations[j] = r.observation()
 		}
-		s.Spells[i] = p
+		s.Periods[i] = p
 	}
 	return s
 }
@@ -96,9 +96,9 @@ func (o *Observation) appendTo(b []byte) []byte {
 	for i, set := range o.switches() {
 		bits |= bit(*set) << i
 	}
-	b = appendNumbers(b, o.Connection.Rank, uint64(o.Connection.LegID), o.Connection.Epoch)
+	b = appendNumbers(b, o.Connection.Rank, uint64(o.Connection.LegID), o.Connection.Epoch, o.Connection.Opened)
 	b = appendNumbers(b, uint64(o.Revision.Round), uint64(o.Revision.Edits))
-	b = appendNumbers(b, uint64(o.Clock), uint64(o.Media), uint64(o.End.Cause), uint64(o.Statement.Word), bits)
+	b = appendNumbers(b, uint64(o.Clock), uint64(o.Media), uint64(o.End.Cause), uint64(o.Statement.Kind), bits)
 	for _, d := range o.times() {
 		b = appendDurations(b, *d)
 	}
@@ -106,10 +106,10 @@ func (o *Observation) appendTo(b []byte) []byte {
 }
 
 func (r *reader) observation() (o Observation) {
-	o.Connection = Connection{Rank: r.number(), LegID: uint32(r.number()), Epoch: r.number()}
+	o.Connection = Connection{Rank: r.number(), LegID: uint32(r.number()), Epoch: r.number(), Opened: r.number()}
 	o.Revision = Revision{Round: uint32(r.number()), Edits: uint32(r.number())}
 	o.Clock, o.Media = Clock(r.number()), invitation.Media(r.number())
-	o.End.Cause, o.Statement.Word = Cause(r.number()), Word(r.number())
+	o.End.Cause, o.Statement.Kind = Cause(r.number()), Kind(r.number())
 	bits := r.number()
 	for i, set := range o.switches() {
 		*set = bits>>i&1 != 0

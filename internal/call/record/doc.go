@@ -8,6 +8,7 @@
 //	fold.go         the record, and how far it can be trusted
 //	company.go      who was in the call with a user
 //	sum.go          what stands in for the stays that a log no longer has
+//	trim.go         the bounds of a log
 //	codec.go        the form of a log in Syncs and tickets
 //
 // Each stay has a clock that starts with its answer, and its observations are on that clock. The call's clock starts

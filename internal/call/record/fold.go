@@ -29,9 +29,9 @@ type Question struct {
 type Record struct {
 	// Talk is the time in which the subject has lasted and at least two users were in the call.
 	Talk time.Duration
-	// Heard is the part of Talk up to the last moment at which two devices had media. It is at most Talk.
-	Heard time.Duration
-	// Reported is the longest talk time that the word of one device would give. It is at least Talk.
+	// WithMedia is the part of Talk up to the last moment at which two devices had media. It is at most Talk.
+	WithMedia time.Duration
+	// Reported is the longest talk time that the reports of one device would give. It is at least Talk.
 	Reported time.Duration
 	// Until is the call's clock at the end of the talk. It is far below 0 if there was no talk.
 	Until time.Duration
@@ -41,8 +41,8 @@ type Record struct {
 	Exact bool
 	// Settled is set if the devices that were there last will say nothing more about the subject.
 	Settled bool
-	// AwaitsReturn is set if Talk grows when a missing device returns, from which another one has had media meanwhile. It
-	// rules out Exact and Settled.
+	// AwaitsReturn is set if Talk grows when a missing device returns. Another device has had media from the missing
+	// device meanwhile. It rules out Exact and Settled.
 	AwaitsReturn bool
 }
 
@@ -50,7 +50,7 @@ type Record struct {
 func (g *Log) Fold(q Question) Record {
 	var room [2]span // a call of two needs no allocation
 	t := g.timeline(q.Grace, room[:0])
-	own := &span{until: dusk}
+	own := &span{until: latest}
 	if q.Subject != Call {
 		own = t.last(q.Subject)
 	}
@@ -62,12 +62,12 @@ func (g *Log) Fold(q Question) Record {
 		Talk: sum.Talk, Reported: sum.Talk + end.reportedUntil - end.until, Until: end.until, Media: t.media(own),
 		Exact: end.exact && !sum.Rough, Settled: end.settled && end.until >= own.until-Tolerance,
 	}
-	r.Heard = min(g.addUp(t, q.Subject, end.heardUntil).Talk, r.Talk)
-	if earlier := g.earlier(q.Subject); earlier.Talk > t.talk(q.Subject, dawn, dusk) && end.until < earlier.Until {
+	r.WithMedia = min(g.addUp(t, q.Subject, end.heardUntil).Talk, r.Talk)
+	if earlier := g.earlier(q.Subject); earlier.Talk > t.talk(q.Subject, earliest, latest) && end.until < earlier.Until {
 		r.Reported, r.Exact = r.Talk, !sum.Rough // the last talk was with a stay that only the sum knows
 	}
 	if len(t) > 2 {
-		r.allowForMissing(t, q.Subject, own.until)
+		g.allowForMissing(&r, t, q.Subject, own.until)
 	}
 	for i := range t {
 		if q.Partial && t[i].of(q.Subject) {
@@ -78,7 +78,7 @@ func (g *Log) Fold(q Question) Record {
 }
 
 // allowForMissing adds the time in the middle of a subject in which one device has had media from a missing one.
-func (r *Record) allowForMissing(t timeline, subject Key, until time.Duration) {
+func (g *Log) allowForMissing(r *Record, t timeline, subject Key, until time.Duration) {
 	gain := func(counts func(span) bool) time.Duration {
 		longer := t.withEnds(func(s span) time.Duration {
 			if counts(s) {
@@ -86,7 +86,7 @@ func (r *Record) allowForMissing(t timeline, subject Key, until time.Duration) {
 			}
 			return s.until
 		})
-		return longer.talk(subject, dawn, until) - t.talk(subject, dawn, until)
+		return g.addUp(longer, subject, until).Talk - r.Talk
 	}
 	if more := gain(func(s span) bool { return s.witness == Presumed }); more > 2*Tolerance {
 		r.Reported, r.Exact = max(r.Reported, r.Talk+more), false
@@ -107,7 +107,7 @@ func (t timeline) rough(subject Key, from, until time.Duration) bool {
 			case !unsure(s):
 				return s.until
 			case s.open && shift > 0: // the device may return, and prove any later time
-				return dusk
+				return latest
 			}
 			return s.until + shift
 		})
@@ -126,7 +126,7 @@ type finish struct {
 
 // finish looks at each two users who were in the call together, and returns the end of the two who have lasted longest.
 func (t timeline) finish(subject Key) finish {
-	f := finish{until: dawn, heardUntil: dawn}
+	f := finish{until: earliest, heardUntil: earliest}
 	t.eachPair(subject, func(i, j int) {
 		f.until = max(f.until, min(t[i].until, t[j].until))
 		f.heardUntil = max(f.heardUntil, min(t[i].heardUntil, t[j].heardUntil))
@@ -137,11 +137,11 @@ func (t timeline) finish(subject Key) finish {
 		if min(a.until, b.until) < f.until-Tolerance {
 			return
 		}
-		heard, reported := b.wordAbout(a)
+		heard, reported := b.reportsAbout(a)
 		if subject != Call && t.othersAfter(a, f.until) > 1 { // b's own times may be about a third user
 			heard, reported = a.heardBy, a.heardBy
 		}
-		ownHeard, ownReported := a.wordAbout(b)
+		ownHeard, ownReported := a.reportsAbout(b)
 		disputed := max(heard, ownHeard) > f.until+mediaLag
 		onPurpose := a.leftBy(f.until) || b.leftBy(f.until)
 		confirmed := a.confirms(b) && b.confirms(a)
@@ -169,8 +169,8 @@ func (t timeline) eachPair(subject Key, f func(own, other int)) {
 	}
 }
 
-// wordAbout returns until when the device says that it had media from another span, and that the two have talked.
-func (s *span) wordAbout(other *span) (heard, talked time.Duration) {
+// reportsAbout returns until when the device says that it had media from another span, and that the two have talked.
+func (s *span) reportsAbout(other *span) (heard, talked time.Duration) {
 	talked = s.until
 	if s.media >= invitation.MediaConnected {
 		talked = s.heardUntil

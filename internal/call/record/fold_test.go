@@ -24,9 +24,9 @@ func seenUntil(n int) record.Observation {
 }
 
 // says returns a connection that only brings an end.
-func says(word record.Word, n int) record.Observation {
+func says(kind record.Kind, n int) record.Observation {
 	return record.Observation{
-		Statement: record.Statement{Word: word, Talk: seconds(n), Late: true},
+		Statement: record.Statement{Kind: kind, Talk: seconds(n), Late: true},
 		End:       record.End{Cause: record.OnPurpose, At: seconds(n), Done: true},
 	}
 }
@@ -43,10 +43,11 @@ func endAt(r *rand.Rand, stay *record.Stay, n int) bool {
 	switch r.IntN(8) {
 	case 0: // the app crashes
 		write(stay, seenUntil(r.IntN(n)), seenUntil(n))
+		stay.Current().Latest().Note.FreedAt = seconds(n + 60)
 		return false
 	case 1: // its node is lost
 		o := seenUntil(0)
-		o.Open, o.Note = true, record.Note{Until: seconds(n), Missing: true}
+		o.Open, o.Note = true, record.Note{Until: seconds(n), Missing: true, FreedAt: seconds(n + 60)}
 		write(stay, o)
 		return false
 	case 2: // the device adds an hour at its next home
@@ -136,8 +137,8 @@ func TestHowFarADeviceIsBelieved(t *testing.T) {
 		var g record.Log
 		write(g.Enter(ann), seenUntil(300), withMedia(says(record.HungUp, 300), 300))
 		write(g.Enter(ben), c.ben...)
-		spell := g.Find(ben).Current()
-		spell.GivenUp, spell.Heard = seconds(c.givenUp), seconds(c.heard)
+		period := g.Find(ben).Current()
+		period.GivenUp, period.HeardByOthers = seconds(c.givenUp), seconds(c.heard)
 		for _, subject := range []record.Key{record.Call, ann, ben} {
 			if r := fold(&g, subject); r.Talk != seconds(c.talk) || r.Exact != c.exact {
 				t.Errorf("%s: %v has %+v", name, subject, r)

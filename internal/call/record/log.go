@@ -8,10 +8,6 @@ import (
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
-// maxObservations bounds the observations of a spell. A device that returns proves the time before, so only its last
-// connections matter: the last one with signs of life, the one with the end, and one that repeats the end.
-const maxObservations = 3
-
 // Log is what one home knows of all observations of a call. The zero value is empty.
 type Log struct {
 	Stays   []Stay // ordered by key, each key once
@@ -33,8 +29,8 @@ type Stay struct {
 	Start time.Duration
 	Basis Basis
 
-	Spells  []Spell // ordered by Since; never empty
-	Earlier Sum     // of this stay
+	Periods []Period // ordered by Since; never empty
+	Earlier Sum      // of this stay
 }
 
 // Basis says where the start of a stay comes from.
@@ -49,40 +45,39 @@ const (
 	Compared         // a home has compared the stay's clock with its own
 )
 
-// Spell is a part of a stay. The next one begins when a user comes back whom the group had given up. Its times are on
+// Period is a part of a stay. The next one begins when a user comes back whom the group had given up. Its times are on
 // the stay's clock.
-type Spell struct {
-	Since time.Duration // when it has begun, in whole milliseconds; 0 for the first spell
-	// Heard is until when other devices have reported media from this user. It only grows, and is 0 in a call of two.
-	Heard time.Duration
+type Period struct {
+	Since time.Duration // when it has begun, in whole milliseconds; 0 for the first period
+	// HeardByOthers is until when other devices have reported media from this user. It only grows, and is 0 in a call of two.
+	HeardByOthers time.Duration
 	// GivenUp is the user's last sign of life before the group has gone on without the user; 0: it has not. It only grows.
 	GivenUp time.Duration
-	// Observations are ordered by connection. Only the last maxObservations are kept.
+	// Observations are ordered by connection. [Log.Trim] drops those that no longer matter.
 	Observations []Observation
-}
-
-func (g *Log) search(k Key) (int, bool) {
-	return slices.BinarySearchFunc(g.Stays, k, func(s Stay, k Key) int {
-		return cmp.Or(cmp.Compare(s.User, k.User), cmp.Compare(s.Number, k.Number))
-	})
 }
 
 // Find returns a stay, or nil. The pointer is valid until a stay is added or dropped.
 func (g *Log) Find(k Key) *Stay {
-	if i, found := g.search(k); found {
-		return &g.Stays[i]
+	for i := range g.Stays {
+		if s := &g.Stays[i]; s.Number == k.Number && s.User == k.User {
+			return s
+		}
 	}
 	return nil
 }
 
 // Enter is like Find, but adds a stay that is missing.
 func (g *Log) Enter(k Key) *Stay {
-	i, found := g.search(k)
-	if !found {
-		g.Stays = slices.Insert(g.Stays, i, Stay{Key: k, Spells: make([]Spell, 1)})
-		if k.Number == 0 {
-			g.Stays[i].Basis = Compared
-		}
+	if known := g.Find(k); known != nil {
+		return known
+	}
+	i, _ := slices.BinarySearchFunc(g.Stays, k, func(s Stay, k Key) int {
+		return cmp.Or(cmp.Compare(s.User, k.User), cmp.Compare(s.Number, k.Number))
+	})
+	g.Stays = slices.Insert(g.Stays, i, Stay{Key: k, Periods: make([]Period, 1)})
+	if k.Number == 0 {
+		g.Stays[i].Basis = Compared
 	}
 	return &g.Stays[i]
 }
@@ -96,8 +91,8 @@ func (g *Log) Merge(in *Log) {
 		stay := g.Enter(from.Key)
 		stay.Place(from.Start, from.Basis)
 		stay.Earlier.Merge(from.Earlier)
-		for j := range from.Spells {
-			stay.Resume(from.Spells[j].Since).merge(&from.Spells[j])
+		for j := range from.Periods {
+			stay.Resume(from.Periods[j].Since).merge(&from.Periods[j])
 		}
 	}
 }
@@ -110,32 +105,33 @@ func (s *Stay) Place(start time.Duration, basis Basis) {
 	}
 }
 
-// Resume returns the spell that begins at a time, which it adds if needed.
-func (s *Stay) Resume(since time.Duration) *Spell {
+// Resume returns the period that begins at a time, which it adds if needed.
+func (s *Stay) Resume(since time.Duration) *Period {
 	since = since.Truncate(time.Millisecond)
-	i, found := slices.BinarySearchFunc(s.Spells, since, func(p Spell, since time.Duration) int {
+	i, found := slices.BinarySearchFunc(s.Periods, since, func(p Period, since time.Duration) int {
 		return cmp.Compare(p.Since, since)
 	})
 	if !found {
-		s.Spells = slices.Insert(s.Spells, i, Spell{Since: since})
+		s.Periods = slices.Insert(s.Periods, i, Period{Since: since})
 	}
-	return &s.Spells[i]
+	return &s.Periods[i]
 }
 
-// Current returns the last spell.
-func (s *Stay) Current() *Spell { return &s.Spells[len(s.Spells)-1] }
+// Current returns the last period.
+func (s *Stay) Current() *Period { return &s.Periods[len(s.Periods)-1] }
 
-// Write stores the next revision of an observation in the last spell.
+// Write stores the next revision of an observation in the last period.
 func (s *Stay) Write(o *Observation) {
-	spell := s.Current()
-	if known := spell.Find(o.Connection); known != nil {
+	period := s.Current()
+	if known := period.Find(o.Connection); known != nil {
 		o.Revision.Edits = known.Revision.Edits + 1
 	}
-	spell.keep(o)
+	period.keep(o)
+	period.trim()
 }
 
 // Find returns an observation, or nil.
-func (p *Spell) Find(c Connection) *Observation {
+func (p *Period) Find(c Connection) *Observation {
 	for i := range p.Observations {
 		if p.Observations[i].Connection == c {
 			return &p.Observations[i]
@@ -144,8 +140,13 @@ func (p *Spell) Find(c Connection) *Observation {
 	return nil
 }
 
+// Withdraw removes an observation that its writer has stored under a wrong connection.
+func (p *Period) Withdraw(c Connection) {
+	p.Observations = slices.DeleteFunc(p.Observations, func(o Observation) bool { return o.Connection == c })
+}
+
 // Latest returns the observation of the last connection, or nil.
-func (p *Spell) Latest() *Observation {
+func (p *Period) Latest() *Observation {
 	if len(p.Observations) == 0 {
 		return nil
 	}
@@ -153,22 +154,22 @@ func (p *Spell) Latest() *Observation {
 }
 
 // Hear notes that another device has had media from the user until a time.
-func (p *Spell) Hear(until time.Duration) { p.Heard = max(p.Heard, until) }
+func (p *Period) Hear(until time.Duration) { p.HeardByOthers = max(p.HeardByOthers, until) }
 
 // GiveUp notes that the group goes on without the user.
-func (p *Spell) GiveUp(lastSign time.Duration) {
+func (p *Period) GiveUp(lastSign time.Duration) {
 	p.GivenUp = max(p.GivenUp, lastSign, time.Millisecond)
 }
 
-func (p *Spell) merge(in *Spell) {
-	p.Hear(in.Heard)
+func (p *Period) merge(in *Period) {
+	p.Hear(in.HeardByOthers)
 	p.GivenUp = max(p.GivenUp, in.GivenUp)
 	for i := range in.Observations {
 		p.keep(&in.Observations[i])
 	}
 }
 
-func (p *Spell) keep(o *Observation) {
+func (p *Period) keep(o *Observation) {
 	if known := p.Find(o.Connection); known != nil {
 		if o.newerThan(known) {
 			*known = *o
@@ -177,5 +178,4 @@ func (p *Spell) keep(o *Observation) {
 	}
 	p.Observations = append(p.Observations, *o)
 	slices.SortFunc(p.Observations, func(a, b Observation) int { return a.Connection.compare(b.Connection) })
-	p.Observations = slices.Delete(p.Observations, 0, max(len(p.Observations)-maxObservations, 0))
 }

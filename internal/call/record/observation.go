@@ -47,11 +47,14 @@ type Observation struct {
 	Note      Note
 }
 
-// Connection identifies an observation within a [Spell]. A later connection is greater.
+// Connection identifies an observation within a [Period]. A later connection is greater.
 type Connection struct {
 	Rank  uint64 // orders the legs of a stay
 	LegID uint32
 	Epoch uint64 // orders the connections of a leg; 0: the observation stands for all that a ticket or roster recalls
+	// Opened is when the home has got the leg, in ms on its own clock. A device can report a leg again on the same
+	// connection after the home has forgotten it.
+	Opened uint64
 }
 
 // Revision orders the states of an observation, by its fields in their order.
@@ -66,7 +69,7 @@ type Revision struct {
 // Clock says how far the clock of a stay can be trusted.
 type Clock uint8
 
-// The states of a clock. Their numbers are part of the peer protocol, as are those of the other types here.
+// The states of a clock. The numbers of all enumerations in this package are part of the peer protocol.
 const (
 	ClockGuessed  Clock = iota // it comes from a wall clock, or from a leg that had already ended
 	ClockDisputed              // it differs from the clocks of all other stays
@@ -96,23 +99,26 @@ const (
 
 // Statement is what the device has said about the end.
 type Statement struct {
-	Word Word
-	// Talk is the time that came with Word. It is at most the clock at its arrival, and 0 if the client has left it out.
+	Kind Kind
+	// Talk is the time that came with Kind. It is at most the clock at its arrival, and 0 if the client has left it out.
 	Talk time.Duration
 	// Before is the longest time that the device had reported to this home without an end.
 	Before time.Duration
-	// Late is set if Word has had to wait for a connection, or for a node that was paused.
+	// Late is set if Kind has had to wait for a connection, or for a node that was paused.
 	Late bool
 	// Outlived is set if the device has reported that the call goes on, after the home had ended the leg.
 	Outlived bool
 }
 
-// Word is the kind of a [Statement].
-type Word uint8
+// Final reports whether the device has ended its leg. Nothing that the leg says later is believed.
+func (s Statement) Final() bool { return s.Kind != Nothing && s.Kind != LoggedOut }
 
-// The words.
+// Kind says what a [Statement] is about.
+type Kind uint8
+
+// The kinds.
 const (
-	Nothing      Word = iota
+	Nothing      Kind = iota
 	HungUp            // the device has ended the call at Talk
 	Agreed            // it has ended the call for the same reason and at the same time as its home
 	LoggedOut         // it has logged out. Another leg may still continue the stay
@@ -133,7 +139,8 @@ type Note struct {
 }
 
 func (c Connection) compare(o Connection) int {
-	return cmp.Or(cmp.Compare(c.Rank, o.Rank), cmp.Compare(c.LegID, o.LegID), cmp.Compare(c.Epoch, o.Epoch))
+	byLeg := cmp.Or(cmp.Compare(c.Rank, o.Rank), cmp.Compare(c.LegID, o.LegID))
+	return cmp.Or(byLeg, cmp.Compare(c.Epoch, o.Epoch), cmp.Compare(c.Opened, o.Opened))
 }
 
 func (r Revision) compare(o Revision) int {

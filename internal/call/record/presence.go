@@ -20,7 +20,7 @@ const (
 	Left                    // the device or the back end has ended the call at that time
 )
 
-// Presence is what is believed of one spell. Its times are on the stay's clock, without [Observation.Ahead].
+// Presence is what is believed of one period. Its times are on the stay's clock, without [Observation.Ahead].
 type Presence struct {
 	Until   time.Duration // the end of the user's time in the call, so far
 	Witness Witness
@@ -29,27 +29,38 @@ type Presence struct {
 	mediaUntil time.Duration // only valid with MediaStopped
 	timed      bool          // the clock of Until is agreed
 	sawLoss    bool          // a home has seen the end of the last connection that had signs of life
-	leftWith   uint32        // the leg that has hung up; 0: none
 }
 
-// Presence returns what is believed of the spell. grace is how long a call waits for a device that is not connected.
-func (p *Spell) Presence(grace time.Duration) Presence {
+// Presence returns what is believed of the period. grace is how long a call waits for a device that is not connected.
+func (p *Period) Presence(grace time.Duration) Presence {
 	b := Presence{Until: p.Since}
 	for i := range p.Observations {
 		o := &p.Observations[i]
-		if b.leftWith != 0 && b.leftWith == o.Connection.LegID { // a leg cannot take its hang-up back
+		if p.followsEnd(i) {
 			continue
 		}
-		proven := max(b.Until, p.GivenUp, p.Heard)
+		proven := max(b.Until, p.GivenUp, p.HeardByOthers)
 		b.readMedia(o)
 		b.readSigns(o)
 		b.readStatement(o, grace)
-		if p.GivenUp != 0 && !o.Accepted && b.Until > proven+2*Tolerance { // its own word does not fill its absence
+		// The time after the group has given a user up counts only if another device had media from that user.
+		if p.GivenUp != 0 && !o.Accepted && b.Until > proven+2*Tolerance {
 			b.Until, b.Witness = proven, Presumed
 		}
 	}
 	b.Until = max(b.Until, p.Since)
 	return b
+}
+
+// followsEnd reports whether the leg of the observation with an index had stated its end before.
+func (p *Period) followsEnd(i int) bool {
+	for j := range i {
+		earlier := &p.Observations[j]
+		if earlier.Statement.Final() && earlier.Connection.LegID == p.Observations[i].Connection.LegID {
+			return true
+		}
+	}
+	return false
 }
 
 // readMedia applies the state of the media. Media that was connected once is never again "never connected".
@@ -89,10 +100,10 @@ func (b *Presence) readSigns(o *Observation) {
 func (b *Presence) readStatement(o *Observation, grace time.Duration) {
 	said := o.Statement
 	stated := said.Talk - o.Ahead
-	if said.Outlived || said.Word == Acknowledged {
+	if said.Outlived || said.Kind == Acknowledged {
 		b.stayUntilEnd(o)
 	}
-	switch said.Word {
+	switch said.Kind {
 	case Nothing:
 	case HungUp:
 		b.hangUp(o, grace)
@@ -110,9 +121,6 @@ func (b *Presence) readStatement(o *Observation, grace time.Duration) {
 		if o.End.Cause == ByOrder {
 			b.Witness = Left
 		}
-	}
-	if b.Witness == Left && said.Word != LoggedOut && said.Word != Nothing {
-		b.leftWith = o.Connection.LegID
 	}
 }
 

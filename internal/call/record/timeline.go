@@ -8,7 +8,7 @@ import (
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
-// This file lays the spells side by side on the call's clock, and adds up where they overlap. Here Ann talks to Ben,
+// This file lays the periods side by side on the call's clock, and adds up where they overlap. Here Ann talks to Ben,
 // waits alone for Cat, and talks to her:
 //
 //	        0    10   20   30   40
@@ -19,19 +19,19 @@ import (
 
 // The bounds of a timeline.
 const (
-	dawn time.Duration = -dusk
-	dusk time.Duration = 1 << 61 // 73 years, so that sums do not overflow
+	earliest time.Duration = -latest
+	latest   time.Duration = 1 << 61 // 73 years, so that sums do not overflow
 )
 
-// span is a spell on the call's clock.
+// span is a period on the call's clock.
 type span struct {
 	Key
 
 	from, until time.Duration // from is not after until, and the spans of one user do not overlap
 	heardUntil  time.Duration // until when its device had media
 	heardBy     time.Duration // until when another device says that it has had media from this one
-	freedAt     time.Duration // since when the others know that the user is gone; dusk: that is not known
-	seenAt      time.Duration // when its own home has last seen the device; dawn: not on the last connection
+	freedAt     time.Duration // since when the others know that the user is gone; latest: that is not known
+	seenAt      time.Duration // when its own home has last seen the device; earliest: not on the last connection
 	ahead       time.Duration // the further time that only its device reports
 
 	media    invitation.Media
@@ -52,11 +52,11 @@ type timeline []span
 func (g *Log) timeline(grace time.Duration, t timeline) timeline {
 	for i := range g.Stays {
 		stay := &g.Stays[i]
-		for j := range stay.Spells {
-			if stay.Spells[j].Latest() == nil {
+		for j := range stay.Periods {
+			if stay.Periods[j].Latest() == nil {
 				continue
 			}
-			t = append(t, newSpan(stay, &stay.Spells[j], grace))
+			t = append(t, newSpan(stay, &stay.Periods[j], grace))
 			if n := len(t); n > 1 && t[n-2].User == stay.User {
 				t[n-2].replaceBy(&t[n-1], stay.Basis)
 			}
@@ -69,11 +69,11 @@ func (g *Log) timeline(grace time.Duration, t timeline) timeline {
 	return t
 }
 
-func newSpan(stay *Stay, spell *Spell, grace time.Duration) span {
-	b, o, start := spell.Presence(grace), spell.Latest(), stay.Start
+func newSpan(stay *Stay, period *Period, grace time.Duration) span {
+	b, o, start := period.Presence(grace), period.Latest(), stay.Start
 	s := span{
-		Key: stay.Key, from: start + spell.Since, until: start + b.Until, heardUntil: start + b.heardBefore(b.Until),
-		heardBy: start + spell.Heard, freedAt: dusk, seenAt: dawn, ahead: o.Ahead, media: b.media, witness: b.Witness,
+		Key: stay.Key, from: start + period.Since, until: start + b.Until, heardUntil: start + b.heardBefore(b.Until),
+		heardBy: start + period.HeardByOthers, freedAt: latest, seenAt: earliest, ahead: o.Ahead, media: b.media, witness: b.Witness,
 		timed: b.timed && stay.Basis > Guessed, done: o.End.Done, wentOn: o.End.WentOn,
 	}
 	s.deaf = o.Media == invitation.MediaStopped && s.heardUntil < s.until-Tolerance
@@ -109,7 +109,7 @@ func (t timeline) withUnpaired(o *Observation) timeline {
 	if o == nil || !o.Unpaired {
 		return t
 	}
-	other := span{until: t[0].until, freedAt: dusk, seenAt: dawn}
+	other := span{until: t[0].until, freedAt: latest, seenAt: earliest}
 	if o.Deserted {
 		other.until = min(other.until, o.AloneFrom)
 	}
@@ -134,7 +134,7 @@ func (t timeline) talk(subject Key, from, until time.Duration) (sum time.Duratio
 
 // overlap returns for how long at least two users were in the call between two moments.
 func (t timeline) overlap(from, until time.Duration) (sum time.Duration) {
-	latestEnd := dawn // of the spans that have begun earlier
+	latestEnd := earliest // of the spans that have begun earlier
 	for i := range t {
 		first, last := max(t[i].from, from), min(t[i].until, latestEnd, until)
 		if first < last {

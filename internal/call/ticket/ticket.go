@@ -68,7 +68,7 @@ func (k Keys) Seal(h Holder, t *Ticket) string {
 		detailed := t.Group.appendDetails(b)
 		for _, longer := range [][]byte{detailed, t.Group.appendObservations(detailed)} {
 			if base64.RawURLEncoding.EncodedLen(len(longer)+macSize) <= invitation.MaxTicket {
-				b = longer // only a large roster of very long user ids has no room for all parts
+				b = longer // only very many stays with long user ids leave no room for all parts
 			}
 		}
 	}

@@ -33,6 +33,13 @@ func TestGroupsWithAWrongClock(t *testing.T) {
 	}
 }
 
+// In this world bob is removed while the nodes are separated, and joins through a home that does not know that.
+func TestAJoinInAGroupDoesNotEvadeARemoval(t *testing.T) {
+	if r := groupCalls(170, Mutant{}, nil); len(r.Findings) != 0 {
+		t.Error(r.Failure)
+	}
+}
+
 func TestAClosedPageEndsAGroupOnce(t *testing.T) { testWorlds(t, closedPage, 1) }
 
 var closedPage = inParty(func(p *party) {
