@@ -124,7 +124,9 @@ func (l *leg) othersMayReturnUntil(s *Step) Time {
 func (l *leg) mayReturnUntil(s *Step, p *peer) Time {
 	hasMedia := func(o *peer) bool {
 		// The member's last report is outdated if this device has since lost its media while it heard others.
-		outdated := o.known().mutedAt != 0 && o.known().mutedAt.Add(tolerance) >= o.lastTrace(s.Now)
+		mutedAt := o.known().mutedAt
+		heardOthers := l.own.Media == invitation.MediaConnected || l.own.Heard > l.own.clock(mutedAt)+tolerance
+		outdated := mutedAt != 0 && heardOthers && mutedAt.Add(tolerance) >= o.lastTrace(s.Now)
 		return o.inCall() && o.Media == invitation.MediaConnected && !outdated
 	}
 	switch since := p.missingSince(s.Now); {

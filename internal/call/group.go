@@ -36,6 +36,7 @@ type group struct {
 	accepted   bool // another member has answered this home, and has not denied the seat
 	namesHeard bool // the device knows of the group, so that hears is valid
 	removed    bool
+	wasAway    bool // the leg's ticket was so old that the other homes may have reported the user as lost
 	cameLate   bool // the leg's ticket was so old that the other homes may have finished the call and forgotten it
 	rebuilt    bool // see [ticket.Group]
 	// outlastsHost is set if at least two others had a seat when this leg ended.

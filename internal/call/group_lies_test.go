@@ -292,3 +292,53 @@ func TestAGuestCannotClaimAnEarlierStartAfterANewKey(t *testing.T) {
 		t.Errorf("the events are %+v", left)
 	}
 }
+
+// Alice is away, so bob's time depends on when carol has left.
+func TestAMemberWhoHasLeftCannotChangeThatTime(t *testing.T) {
+	for name, nodes := range map[string][]int{"on the same connection": nil, "on further connections": {3, 1, 2, 3}} {
+		for _, lie := range []time.Duration{time.Second, 500 * time.Second} {
+			for _, older := range []bool{false, true} {
+				c := newTrio(t, 0)
+				c.lose = func(e *call.Envelope) bool {
+					if older && e.Sync != nil && e.Sync.Group != nil {
+						e.Sync.Group.Observations = ""
+					}
+					return false
+				}
+				c.alice.disconnect()
+				c.wait(290 * time.Second)
+				c.carol.leg.Talk = 300 * time.Second
+				c.carol.hangUp()
+				c.wait(200 * time.Second)
+				c.carol.leg.Talk = lie
+				if nodes == nil {
+					c.carol.report()
+				}
+				for _, node := range nodes {
+					c.carol.connect(node)
+					c.carol.report()
+				}
+				c.bob.leg.Talk = 500 * time.Second
+				c.bob.hangUp()
+				c.wait(time.Minute)
+				if got := c.lastLeft("bob").Together; got != 300*time.Second {
+					t.Errorf("carol reports %v %s (older nodes: %t), and bob has talked for %v", lie, name, older, got)
+				}
+			}
+		}
+	}
+}
+
+func TestALiarsClockStaysOutOfAnotherMembersRecord(t *testing.T) {
+	c := newTrio(t, 0)
+	c.carol.leg.Talk = time.Hour
+	c.carol.connect(3)
+	c.carol.report()
+	c.wait(20 * time.Second)
+	c.alice.leg.Talk = 30 * time.Second
+	c.alice.hangUp()
+	c.wait(time.Minute)
+	if e := c.lastLeft("alice"); e.Together != 30*time.Second || e.Quality.Estimated || e.Quality.Unconfirmed != 0 {
+		t.Errorf("alice has %v with %+v", e.Together, e.Quality)
+	}
+}

@@ -82,7 +82,9 @@ func (l *leg) forgetEvents() {
 // accept notes that another member knows this leg's seat.
 func (l *leg) accept(s *Step) {
 	g := l.group
-	if !g.arrived {
+	// If no home has kept this seat's clock, none knows whether a loss was reported either.
+	mayHaveBeenLost := g.wasAway && !g.accepted && l.own.Source != Measured && l.stage.seated()
+	if !g.arrived || mayHaveBeenLost {
 		l.emitJoin(s)
 	}
 	l.link.viewDue = l.link.viewDue || !g.accepted

@@ -61,8 +61,12 @@ func (l *leg) recall(m *ticket.Member) {
 	}
 	period := stay.Resume(m.Since)
 	period.Hear(m.Vouched)
-	if m.Status == ticket.Lost {
+	ownStayIsOver := m.Status >= ticket.Left && stay.Key == l.stayKey()
+	if m.Status == ticket.Lost || ownStayIsOver {
 		period.GiveUp(m.Held)
+	}
+	if known := period.Latest(); known != nil && known.Statement.Final() && stay.Key != l.stayKey() {
+		return
 	}
 	o := record.Observation{
 		Connection: record.Connection{Rank: m.Rank, LegID: m.LegID}, Note: record.Note{Missing: true},

@@ -110,7 +110,8 @@ func (b *Presence) readStatement(o *Observation, grace time.Duration) {
 	case Agreed, LoggedOut:
 		b.Witness = Left
 	case GaveUp:
-		if b.sawLoss { // without media a device does not know when it has lost the call
+		// A device notices late that its connection is lost, so its time is used only if nothing better is known.
+		if b.sawLoss || b.media >= invitation.MediaConnected && b.Until > 0 {
 			stated = b.heardBefore(stated)
 		}
 		b.Until, b.Witness = max(b.Until, stated), Present
