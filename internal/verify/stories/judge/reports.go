@@ -121,7 +121,8 @@ func (t *trial) checkNotEarly(s subject) {
 			if t.mustHaveSeat(l, e.At) {
 				seated[l.user()] = true
 			}
-			if l.until() > soon.To && l.App.works(soon) && !t.troubles().touches(soon) {
+			entered := l.From <= soon.To || t.calm(s.call) // a call that was given up may come back, and get new members
+			if entered && l.until() > soon.To && l.App.works(soon) && !t.troubles().touches(soon) {
 				informed = true
 			}
 		}
