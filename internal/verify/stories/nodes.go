@@ -42,8 +42,8 @@ const (
 	restartTime = 5 * time.Second // for which a node that restarts is down
 	drainTime   = 3 * time.Second // the default of the command
 
-	slowDelay    = 600 * time.Millisecond // of each message from or to a slow node
-	slowPatience = 20 * time.Second       // that the pongs of a slow node ask for
+	slowDelay    = 1200 * time.Millisecond // of each message from or to a slow node
+	slowPatience = 20 * time.Second        // that the pongs of a slow node ask for
 )
 
 func (w *world) startNodes() {
