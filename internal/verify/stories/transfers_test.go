@@ -194,6 +194,23 @@ func TestATransferToABusyUserFails(t *testing.T) {
 	p.wantLeg("ann", "1 s to 20 s")
 }
 
+func TestTheAcceptOfATransferEndsTheCallThatAskedFirst(t *testing.T) {
+	p := script(t, annTalksToBen+`
+		desk=ann
+		 5s ann dials cat
+		 6s cat answers ann
+		11s ann transfers cat
+		15s cat answers ann
+		25s cat hangs-up
+	`)
+	p.wantCallEnded("HUNG_UP 20 s")
+	var asked []string
+	for _, e := range p.Kept("call_ended", p.Calls()[1]) {
+		asked = append(asked, secondsOfMs(e.TalkMs))
+	}
+	p.want("the second call", asked, "9 s")
+}
+
 func TestAnOpenCallRingsOnWithoutItsHost(t *testing.T) {
 	const begin = `
 		0s ann opens ben cat dan
