@@ -31,7 +31,9 @@ func (l *leg) seatLostAt(s *Step, p *peer) Time {
 		if heard := l.lastHeardAt(p); heard > p.lastTrace(s.Now) {
 			at = min(heard.Add(s.Config.Grace), longest)
 		}
-		if l.lackedMediaBefore(p.lastTrace(s.Now)) && !l.anyConnected(s.Now) {
+		ownIsSilent := l.stage == talking && s.Now.Sub(l.link.signAt) > tolerance
+		knowsNothing := ownIsSilent || l.lackedMediaBefore(p.lastTrace(s.Now))
+		if knowsNothing && !l.anyConnected(s.Now) {
 			at = max(at, min(l.mayReturnUntil(s, p), l.othersMayReturnUntil(s)))
 		}
 	}

@@ -34,6 +34,7 @@ func (g *group) inDoubt() bool {
 // emitJoin emits the event about the start of the leg's stay, as soon as the leg may do that.
 func (l *leg) emitJoin(s *Step) {
 	c := &l.group.claiming
+	l.group.mayBeReported = false
 	c.owesJoin = l.group.inDoubt()
 	if !c.owesJoin {
 		s.Effects = append(s.Effects, Effect{Member: l.aboutOwnStay()})

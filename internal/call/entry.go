@@ -24,6 +24,10 @@ import (
 // reportGroup applies what the device knows of its group, if the home knows nothing better.
 func (l *leg) reportGroup(s *Step, r *invitation.Leg) {
 	g := l.group
+	awayForLong := l.stage.seated() && s.Now.Sub(l.link.signAt) > s.Config.Grace
+	if awayForLong && l.link.awayAt != 0 {
+		g.mayBeReported = true
+	}
 	l.reportHearing(s.Now, r)
 	l.reportUnproven(r)
 	wantsSeat := r.Answered || l.stage == joining

@@ -31,14 +31,14 @@ type group struct {
 	notifyAt   Time // when they are told of a further change; 0: there is none
 	listAt     Time // when to renew the listings
 
-	admitted   bool // an invitation, a ticket or a member has shown that the leg has a seat
-	arrived    bool // another member has known this stay, perhaps before the leg came to this home
-	accepted   bool // another member has answered this home, and has not denied the seat
-	namesHeard bool // the device knows of the group, so that hears is valid
-	removed    bool
-	wasAway    bool // the leg's ticket was so old that the other homes may have reported the user as lost
-	cameLate   bool // the leg's ticket was so old that the other homes may have finished the call and forgotten it
-	rebuilt    bool // see [ticket.Group]
+	admitted      bool // an invitation, a ticket or a member has shown that the leg has a seat
+	arrived       bool // another member has known this stay, perhaps before the leg came to this home
+	accepted      bool // another member has answered this home, and has not denied the seat
+	namesHeard    bool // the device knows of the group, so that hears is valid
+	removed       bool
+	mayBeReported bool // another home may have reported the end of this stay, and no join has followed
+	cameLate      bool // the leg's ticket was so old that the other homes may have finished the call and forgotten it
+	rebuilt       bool // see [ticket.Group]
 	// outlastsHost is set if at least two others had a seat when this leg ended.
 	outlastsHost bool
 	waitsAlone   bool // all other members have left while somebody rang, and nobody has come since

@@ -203,6 +203,7 @@ func (l *leg) advanceCall(s *Step) {
 	l.inform(s, settled)
 	l.show(s, settled)
 	if l.group != nil {
+		l.reportReturn(s)
 		l.askForNews(s)
 		l.renewClaim(s)
 		l.list(s)

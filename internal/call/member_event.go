@@ -75,16 +75,25 @@ func (l *leg) goesOn() bool {
 func (l *leg) forgetEvents() {
 	l.finale.event = Event{}
 	if l.group != nil {
+		l.group.mayBeReported = l.group.mayBeReported || l.group.event.Grade != NotEmitted
 		l.group.event = Event{}
+	}
+}
+
+// reportReturn tells the back end that a user is in the call again, whose end another home may have reported. A home
+// that gives up a call whose devices are all missing tells no other home, so the event can be a mere repeat.
+func (l *leg) reportReturn(s *Step) {
+	inTouch := l.stage == talking && l.link.awayAt == 0 && s.Now.Sub(l.link.signAt) <= tolerance
+	hasCompany := func(p *peer) bool { return p.heard() && p.connected(s.Now) }
+	if l.group.mayBeReported && inTouch && l.mayReport() && l.anyPeer(hasCompany) {
+		l.emitJoin(s)
 	}
 }
 
 // accept notes that another member knows this leg's seat.
 func (l *leg) accept(s *Step) {
 	g := l.group
-	// If no home has kept this seat's clock, none knows whether a loss was reported either.
-	mayHaveBeenLost := g.wasAway && !g.accepted && l.own.Source != Measured && l.stage.seated()
-	if !g.arrived || mayHaveBeenLost {
+	if !g.arrived {
 		l.emitJoin(s)
 	}
 	l.link.viewDue = l.link.viewDue || !g.accepted

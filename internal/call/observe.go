@@ -10,8 +10,8 @@ import (
 
 // This file writes what the home sees into the leg's log. It draws no conclusions; package record does that.
 
-// sighting is what the home has seen on the connection on which the device has last reported the leg. Its moments are on
-// the node's clock, because the start of the seat's clock can still be corrected.
+// sighting is what the home has seen on the connection on which the device has last reported the leg. Its moments are
+// on the node's clock, because the start of the seat's clock can still be corrected.
 type sighting struct {
 	epoch     uint64
 	live      bool // see [record.Observation]
@@ -178,7 +178,8 @@ func (l *leg) mergeLog(encoded string) bool {
 }
 
 // mergeSendersLog adds the observations in the Sync of a call of two, and notes if a Sync of either form has none. A
-// device that may only ring must not write the record of its user, nor must a home that does not know the rank of its leg.
+// device that may only ring must not write the record of its user, nor must a home that does not know the rank of its
+// leg.
 func (l *leg) mergeSendersLog(p *peer, in *Sync) {
 	switch {
 	case in.Group != nil: // they come with the roster

@@ -109,7 +109,7 @@ func (l *leg) redeem(s *Step, text string) {
 	if t.Group != nil {
 		l.resume(&t.Group.Members[0])
 		l.group.arrived, l.group.cameLate = t.Arrived, age > s.Config.Linger
-		l.group.wasAway = age > s.Config.Grace
+		l.group.mayBeReported = max(age, talk-t.Talk) > s.Config.Grace+ownExtraGrace
 		l.enter(s, withDetails(t.Group, t.Talk))
 		return
 	}

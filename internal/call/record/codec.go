@@ -8,7 +8,8 @@ import (
 )
 
 // A log travels in Syncs, tickets and invitations in one form: a sequence of varints, with its durations in whole
-// milliseconds. Nodes of different releases read each other's logs, so a later release may only append after the last stay.
+// milliseconds. Nodes of different releases read each other's logs, so a later release may only append after the last
+// stay.
 
 // maxDuration bounds a decoded duration, so that sums of durations stay within a timeline.
 const maxDuration = 10 * 365 * 24 * time.Hour

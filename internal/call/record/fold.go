@@ -181,8 +181,8 @@ func (s *span) reportsAbout(other *span) (heard, talked time.Duration) {
 func (s *span) leftBy(at time.Duration) bool { return s.witness == Left && s.until <= at+Tolerance }
 
 // confirms reports whether the user was certainly there until this span or the other one has ended. No device confirms
-// that another user leaves a call which goes on, so its home vouches for its connection. That is not enough if the other
-// user's media had stopped before.
+// that another user leaves a call which goes on, so its home vouches for its connection. That is not enough if the
+// other user's media had stopped before.
 func (s *span) confirms(other *span) bool {
 	vouched := s.outlasts(other) && !other.deaf
 	return s.timed && (s.witness != Presumed || vouched)

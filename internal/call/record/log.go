@@ -49,7 +49,8 @@ const (
 // the stay's clock.
 type Period struct {
 	Since time.Duration // when it has begun, in whole milliseconds; 0 for the first period
-	// HeardByOthers is until when other devices have reported media from this user. It only grows, and is 0 in a call of two.
+	// HeardByOthers is until when other devices have reported media from this user. It only grows, and is 0 in a call of
+	// two.
 	HeardByOthers time.Duration
 	// GivenUp is the user's last sign of life before the group has gone on without the user; 0: it has not. It only grows.
 	GivenUp time.Duration

@@ -9,8 +9,8 @@ import (
 )
 
 // Observation is what one home has seen of its own device on one connection. Only that home writes it, except for its
-// [Note]. It has what the device has said, and no opinion about that. Its times are on the clock of the stay as that home
-// keeps it, so they include Ahead.
+// [Note]. It has what the device has said, and no opinion about that. Its times are on the clock of the stay as that
+// home keeps it, so they include Ahead.
 type Observation struct {
 	Connection Connection
 	Revision   Revision
@@ -127,8 +127,8 @@ const (
 	Repeated          // it has got the end from an earlier home, with the time Talk
 )
 
-// Note is what the other homes know about one revision of an observation. A later revision discards it. Its times do not
-// include [Observation.Ahead].
+// Note is what the other homes know about one revision of an observation. A later revision discards it. Its times do
+// not include [Observation.Ahead].
 type Note struct {
 	// Until is when the writer's node was last heard, without news of the device. An open observation lasts until then.
 	Until time.Duration

@@ -5,8 +5,8 @@ import (
 	"time"
 )
 
-// Sum is a subject's talk time up to some moment. It stands in for the periods that [Log.Trim] has dropped, and for those
-// that the roster of an earlier release no longer has. The zero value says nothing.
+// Sum is a subject's talk time up to some moment. It stands in for the periods that [Log.Trim] has dropped, and for
+// those that the roster of an earlier release no longer has. The zero value says nothing.
 type Sum struct {
 	Until time.Duration // on the call's clock
 	Talk  time.Duration

@@ -31,8 +31,8 @@ func (g *Log) isReplaced(i int) bool {
 	return i+1 < len(g.Stays) && g.Stays[i+1].User == g.Stays[i].User
 }
 
-// Trim keeps the log within its bounds. It sums up and drops the oldest periods beyond [MaxReplaced]. A sum that a missing device could have changed makes
-// its record an estimate.
+// Trim keeps the log within its bounds. It sums up and drops the oldest periods beyond [MaxReplaced]. A sum that a
+// missing device could have changed makes its record an estimate.
 func (g *Log) Trim(grace time.Duration) {
 	for i := range g.Stays {
 		for j := range g.Stays[i].Periods {
@@ -72,7 +72,8 @@ func (g *Log) mergeSum(subject Key, sum Sum) {
 	}
 }
 
-// trim drops the observations that no longer matter. It keeps the last one with signs of life, and a stated end after it.
+// trim drops the observations that no longer matter. It keeps the last one with signs of life, and a stated end after
+// it.
 func (p *Period) trim() {
 	for i := len(p.Observations) - 1; i > 0; i-- {
 		if p.followsEnd(i) {

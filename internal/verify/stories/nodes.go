@@ -104,6 +104,8 @@ func (n *node) config(p *process) ringfleet.Config {
 		WallClock:        func() time.Time { return time.Now().Add(time.Duration(n.clock.Load())) },
 	}
 	config.Gateway.DrainTime = drainTime
+	// Steps are at whole seconds. A timeout at the moment of a step would make the result depend on the scheduler.
+	config.Gateway.IdleTimeout = time.Minute - 500*time.Millisecond
 	w.connectBackEnd(&config, p)
 	w.connectPushes(&config, p)
 	if w.story.Nodes > 1 {

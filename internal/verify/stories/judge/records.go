@@ -32,6 +32,14 @@ func (t *trial) allowError(s subject, estimated bool) time.Duration {
 	return bound
 }
 
+// hungUpWithoutNode reports whether the app had no connection from its hang-up until it has shown the end.
+func (l *Leg) hungUpWithoutNode() bool {
+	if l.End.Reason != HungUp || l.End.By != Self || l.End.Moved || l.HungUp > l.Ended {
+		return false
+	}
+	return slices.ContainsFunc(l.App.away(), func(s Span) bool { return s.From < l.HungUp && l.Ended < s.To })
+}
+
 func (t *trial) checkAppTalk(l *Leg) {
 	s := aboutLeg(AppTalk, l)
 	if l.Ended == Never {
@@ -62,6 +70,9 @@ func (t *trial) checkAppTalk(l *Leg) {
 		most = append(most, Span{stay.earliest, l.Ended})
 	}
 	right := Range{least.within(Span{0, l.lastSign()}).length(), most.within(Span{stay.earliest, l.Ended}).length()}
+	if l.hungUpWithoutNode() { // no view can tell it another time than its own (protocol-calls.md)
+		right = Range{l.HungUp - stay.latest, l.HungUp - stay.earliest}
+	}
 	t.noteRange(s, right)
 	bound := t.allowError(s, !t.calm(l.Call))
 	t.expect(s, right.errorOf(l.End.Talk) <= bound,
