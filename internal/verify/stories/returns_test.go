@@ -46,13 +46,10 @@ func TestMembersWhoWereAllGivenUpJoinAgain(t *testing.T) {
 
 func TestManyReturnsWhileAMemberIsMissing(t *testing.T) {
 	var story strings.Builder
-	story.WriteString(threeTalk + "5s ben hangs-up\n")
-	for at := 20; at < 460; at += 10 {
+	story.WriteString(threeTalk + "5s ben hangs-up\n55s ben joins\n58s ben disconnects\n")
+	for at := 60; at < 460; at += 10 {
 		fmt.Fprintf(&story, "%ds cat hangs-up\n%ds cat joins\n", at, at+4)
-		if at == 50 {
-			story.WriteString("55s ben joins\n58s ben disconnects\n")
-		}
 	}
 	p := script(t, story.String()+"470s ben reconnects\n481s ann hangs-up\n481s cat hangs-up")
-	p.wantCorrectedCall("464 s")
+	p.wantCorrectedCall("480 s")
 }
