@@ -121,13 +121,15 @@ func (t *trial) checkNotEarly(s subject) {
 			if t.mustHaveSeat(l, e.At) {
 				seated[l.user()] = true
 			}
-			entered := l.From <= soon.To || t.calm(s.call) // a call that was given up may come back, and get new members
+			// A call that was given up may come back, and get new members.
+			entered := l.From <= soon.To || t.calm(s.call)
 			if entered && l.until() > soon.To && l.App.works(soon) && !t.troubles().touches(soon) {
 				informed = true
 			}
 		}
 		goesOn := informed || len(seated) > 1
-		t.widenIf(s, !goesOn && t.spanOf(s.call).To > soon.To, "an app that cannot know of the end is still in the call")
+		outlasted := t.spanOf(s.call).To > soon.To
+		t.widenIf(s, outlasted && !goesOn, "an app that cannot know of the end is still in the call")
 		t.expect(s, !goesOn, "call_ended is sent at %v, during the call", round(e.At))
 	}
 }
@@ -141,7 +143,7 @@ func (t *trial) checkMemberReasons(s subject, legs []*Leg) {
 			continue
 		}
 		if separated && t.comesOutranked(e) {
-			t.leaveOpen(s, "after an absence or a fault, a repeat with a lower rank may have other values")
+			t.leaveOpen(s, "after an absence or a fault, a repeat that a back end drops may have other values")
 			continue
 		}
 		var causes []cause
@@ -151,7 +153,8 @@ func (t *trial) checkMemberReasons(s subject, legs []*Leg) {
 		}
 		t.widenIf(s, differ(causes), severalCauses)
 		t.expect(s, slices.Contains(causes, cause{e.Reason, e.EndedBy}),
-			"%s's member_left at %v says %s by %s, but the causes are %v", user, round(e.At), e.Reason, e.EndedBy, causes)
+			"%s's member_left at %v says %s by %s, but the causes are %v",
+			user, round(e.At), e.Reason, e.EndedBy, causes)
 		shown := slices.ContainsFunc(legs, func(l *Leg) bool { return l.End.Reason == e.Reason })
 		t.widenIf(s, !shown && separated, otherReason)
 		t.expect(s, shown || separated,
