@@ -56,6 +56,9 @@ func (l *leg) compareClocks() (ahead time.Duration, clock record.Clock) {
 	if ahead == longest { // there is no other clock
 		return 0, record.ClockAgreed
 	}
+	if l.own.Source == Measured && ahead.Abs() <= 2*tolerance { // the handshake was slow
+		return max(ahead, 0), record.ClockAgreed
+	}
 	return max(ahead, 0), record.ClockDisputed
 }
 

@@ -139,7 +139,9 @@ func (l *leg) noteWentOn(now Time) {
 
 // callOver reports whether this leg has ended, and the whole call has ended with it or since.
 func (l *leg) callOver(now Time) bool {
-	return l.stage.over() && !l.lacksMembers && !l.othersGoOn(now)
+	// A guest may have entered while this node was paused or cut off.
+	outdated := l.link.doubtedSince != 0 && l.finale.mayGoOn && l.anyPeer((*peer).inCall)
+	return l.stage.over() && !outdated && !l.lacksMembers && !l.othersGoOn(now)
 }
 
 // last returns another seat that is still held, or else the one that was freed last. Of seats that were freed together

@@ -47,6 +47,7 @@ type finale struct {
 	desertedAt Time
 	origin     origin
 	alone      bool  // the leg has ended because all others had left
+	mayGoOn    bool  // two other users were in the call or on their way when the leg ended
 	wentOn     bool  // the call has gone on after this end, with a connected member who knows of it
 	event      Event // the best event that a home of the call has emitted
 }
@@ -141,7 +142,7 @@ func (l *leg) endCall(s *Step, end invitation.CallEnd, from origin) {
 		}
 	}
 	l.finale.end, l.finale.origin = &end, from
-	l.finale.at = s.Now
+	l.finale.at, l.finale.mayGoOn = s.Now, l.othersGoOn(s.Now)
 	if l.group != nil {
 		l.group.outlastsHost = l.countPeers((*peer).seatKept) > 1
 	}

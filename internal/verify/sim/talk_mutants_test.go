@@ -118,7 +118,7 @@ var callMutants = []callMutant{
 	},
 	{
 		"a vacant seat waits only briefly", longCalls, 32, Broken,
-		edit{"absence.go", `case p.Vacated != 0:`, `case false:`},
+		edit{"absence.go", `at = p.vacatedAt.Add(vacancy)`, ``},
 	},
 	{
 		"a device with media does not give up", longCalls, 5, Broken,

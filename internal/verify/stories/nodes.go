@@ -236,8 +236,14 @@ func (n *node) slowDown(s Step) {
 	}
 	w := n.world
 	w.change(func() { n.slowUntil = time.Now().Add(s.duration(0)) })
-	w.network.Cut(n.name, true, true)
-	w.network.MendLinks(n.name)
+	loseGossip := func() {
+		if n.isSlow() {
+			w.network.Cut(n.name, true, true)
+			w.network.MendLinks(n.name)
+		}
+	}
+	// The other nodes must first learn from a pong that the node is late. Otherwise they may rightly take it for dead.
+	time.AfterFunc(pingInterval+2*slowDelay, func() { w.post(loseGossip) })
 	time.AfterFunc(s.duration(0), func() { w.post(n.reconnect) })
 }
 
