@@ -59,14 +59,16 @@ func testFailedTeam(t *testing.T, d database) {
 
 func testMerged(t *testing.T, d database) {
 	s := d.open(t)
-	add(t, s,
+	intoGroup := ended("added", "alice", "carol", invitation.Accepted, 1)
+	intoGroup.GroupCall = &invitation.GroupCall{ID: invitation.NewID("alice", "phone", "group"), Caller: "alice"}
+	add(t, s, intoGroup,
 		elsewhere("merged", "bob", "alice", 0), ended("joined", "alice", "bob", invitation.Accepted, 1),
 		elsewhere("lie", "carol", "alice", 0),
 		elsewhere("team", "dave", "alice", 0), ended("called back", "alice", "dave", invitation.Accepted, 9),
 		elsewhere("both", "erin", "alice", 0), elsewhere("gave up", "alice", "erin", 0))
 	records, err := s.History(t.Context(), store.Query{User: "alice"})
 	must(t, err)
-	same(t, "records", len(records), 7)
+	same(t, "records", len(records), 8)
 	for _, r := range records {
 		same(t, r.ChannelID, r.Merged, r.ChannelID == "merged")
 	}

@@ -32,7 +32,7 @@ func (l *leg) seatLostAt(s *Step, p *peer) Time {
 			at = min(heard.Add(s.Config.Grace), longest)
 		}
 		ownIsSilent := l.stage == talking && s.Now.Sub(l.link.signAt) > tolerance
-		knowsNothing := ownIsSilent || l.lackedMediaBefore(p.lastTrace(s.Now))
+		knowsNothing := ownIsSilent || p.known().unheard || l.lackedMediaBefore(p.lastTrace(s.Now))
 		if knowsNothing && !l.anyConnected(s.Now) {
 			at = max(at, min(l.mayReturnUntil(s, p), l.othersMayReturnUntil(s)))
 		}
@@ -69,12 +69,20 @@ func (l *leg) judgesOthers(s *Step) bool {
 func (l *leg) cameEnded() bool { return l.finale.at == l.link.openedAt }
 
 // mayStillTalk reports whether the media of a missing device may be connected. After this leg has left, that can only
-// be with a third user, and it matters only while the device has a home that will report its end.
+// be with a third user.
 func (l *leg) mayStillTalk(p *peer) bool {
 	if l.stage.seated() {
 		return l.hears(p)
 	}
-	return p.Media == invitation.MediaConnected && p.nodeLostAt == 0 && l.countPeers((*peer).inCall) > 1
+	return p.Media == invitation.MediaConnected && l.countPeers((*peer).inCall) > 1
+}
+
+// outlivesHomes reports whether other members may still talk although all their homes are lost. If they never return,
+// only this home can report the end of the call.
+func (l *leg) outlivesHomes() bool {
+	hasHome := func(p *peer) bool { return p.inCall() && p.nodeLostAt == 0 }
+	mayTalk := func(p *peer) bool { return p.inCall() && l.mayStillTalk(p) }
+	return l.stage.over() && !l.anyPeer(hasHome) && l.anyPeer(mayTalk)
 }
 
 // ownSeatLostAt returns when this home gives up its own device.

@@ -274,6 +274,9 @@ func (l *leg) forgetAt(s *Step) Time {
 	if l.stage == joining {
 		return l.link.openedAt.Add(joinTime)
 	}
+	if l.outlivesHomes() {
+		return l.finale.at.Add(s.Config.Linger + s.Config.MaxAbsence)
+	}
 	return after(l.finale.at, s.Config.Linger)
 }
 

@@ -186,8 +186,10 @@ func (l *leg) reportEnd(s *Step, r *invitation.Leg) {
 		l.finale.end = &end
 	}
 	kind := record.HungUp
+	// A device that was away may have missed an extension of its limit, and then has ended the call before its home did.
+	usedOldLimit := r.End.TimeLimit && l.finale.at.Sub(l.link.signAt) > tolerance
 	switch {
-	case from == endedBefore && known != nil:
+	case from == endedBefore && known != nil && !usedOldLimit:
 		kind = record.Acknowledged
 	case from == endedBefore:
 		kind = record.Repeated

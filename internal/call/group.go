@@ -22,6 +22,7 @@ type group struct {
 
 	claiming  claiming
 	estimates []estimate
+	disproved Event // the last end of this stay that another home has reported while the stay went on
 
 	shown    *invitation.Roster // in the device's last view
 	hears    []invitation.User  // as in the device's last report

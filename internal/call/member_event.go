@@ -75,7 +75,9 @@ func (l *leg) goesOn() bool {
 func (l *leg) forgetEvents() {
 	l.finale.event = Event{}
 	if l.group != nil {
-		l.group.mayBeReported = l.group.mayBeReported || l.group.event.Grade != NotEmitted
+		if e := l.group.event; e.Grade != NotEmitted && e != l.group.disproved {
+			l.group.mayBeReported, l.group.disproved = true, e
+		}
 		l.group.event = Event{}
 	}
 }
@@ -108,9 +110,9 @@ func (l *leg) aboutOwnStay() *MemberEvent {
 }
 
 // mayReportStays is mayReport for the events about stays. A leg whose end comes from an earlier home knows only its
-// ticket, until another home has answered.
+// ticket, until another home has answered. If the ticket is old, that home may only know its ticket, too.
 func (l *leg) mayReportStays() bool {
-	onlyTicket := l.finale.origin == endedBefore && !l.group.accepted
+	onlyTicket := l.finale.origin == endedBefore && (!l.group.accepted || l.group.cameLate)
 	return l.mayReport() && !onlyTicket
 }
 
@@ -179,7 +181,8 @@ func (l *leg) emitOwnLeft(s *Step) {
 	e.End = new(*l.finale.end)
 	believed, company := l.presence(s.Now, l.stayKey()), l.company(s.Now, l.stayKey())
 	e.End.Talk = believed.Until
-	if l.cameEnded() && e.End.Reason == invitation.CallLost { // the device counts its wait for a node, too
+	learnedLate := l.cameEnded() || l.finale.origin == endedByPeer
+	if learnedLate && e.End.Reason == invitation.CallLost { // the device counts its wait for a node, too
 		e.End.Talk = company.Until
 	}
 	e.Removed, e.Last = g.removed, l.finale.alone

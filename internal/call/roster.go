@@ -152,7 +152,7 @@ func (l *leg) learnStay(now Time, p *peer, m *ticket.Member) {
 	switch {
 	case m.Status >= ticket.Left:
 		l.depart(now, p, ticket.Left, nil)
-	case m.Status == ticket.Lost && sameLeg && !p.heard():
+	case m.Status == ticket.Lost && sameLeg && (!p.heard() || p.Vacated != 0): // a new leg learns late of a vacancy
 		l.depart(now, p, ticket.Lost, nil)
 	}
 	isOver := !p.seatKept() || l.stage.over()

@@ -44,6 +44,9 @@ func (h *Home) Calls(s *Step) []Summary {
 			ID: l.id, Side: l.side, Talk: l.own.clock(s.Now), MaxTalk: l.limit.MaxTalk, Connected: !l.deviceAbsent(),
 			Hold: l.own.Hold, Media: l.own.Media, Inputs: l.own.Inputs, Quality: l.own.Quality, Dormant: l.dormant(s.Now),
 		}
+		// A device whose login was ended while it was away brings back a call that only its ticket knows.
+		onlyTicket := l.stage == vacant && !l.anyPeer((*peer).heard)
+		c.Dormant = c.Dormant || onlyTicket && s.reached(l.link.openedAt.Add(settleTime))
 		if l.group != nil {
 			c.Peer.User, c.Roster = l.link.peer, l.roster(s.Now)
 		} else {

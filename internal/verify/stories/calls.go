@@ -184,12 +184,14 @@ func (a *app) join(Step) {
 // joinThen joins the first call that the app lists, and then calls done.
 func (a *app) joinThen(done func()) {
 	w := a.world
+	askedAt := w.now().Truncate(time.Second)
 	w.background.Go(func() {
 		sdk, err := a.joinListedCall()
 		w.post(func() {
 			defer done()
 			if err != nil {
 				a.trace("cannot join: %v", err)
+				w.chronicle.Unable = append(w.chronicle.Unable, askedAt)
 			} else if !a.stopped {
 				c := a.watch(sdk)
 				c.joined = true

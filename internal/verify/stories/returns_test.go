@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+
+	"github.com/ringfleet/ringfleet/internal/verify/stories"
 )
 
 // The judge checks the events and the records of these stories.
@@ -52,4 +54,25 @@ func TestManyReturnsWhileAMemberIsMissing(t *testing.T) {
 	}
 	p := script(t, story.String()+"470s ben reconnects\n481s ann hangs-up\n481s cat hangs-up")
 	p.wantCorrectedCall("480 s")
+}
+
+func TestRareStories(t *testing.T) {
+	for name, seed := range map[string]uint64{
+		"an add does not hide a team's call from the call log":    721,
+		"a member who has never heard another does not judge her": 992,
+		"a new leg does not wait again for a vacant seat":         1090,
+		"an end that devices repeat much later is not reported":   1123,
+		"a stay does not outlast a call that was lost":            1256,
+		"a device has missed the extension of its limit":          1332,
+		"a slow handshake gives an exact record":                  1391,
+		"two members talk on after their nodes have restarted":    1538,
+		"a device that was logged out brings no call back":        1572,
+		"a paused node does not end a call that was transferred":  1712,
+	} {
+		t.Run(name, func(t *testing.T) {
+			for _, f := range stories.Try(t, stories.Draw(seed), *trace).Faults() {
+				t.Errorf("%s: %s", f.Check, f.Fault)
+			}
+		})
+	}
 }

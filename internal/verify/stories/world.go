@@ -88,7 +88,8 @@ func Play(t *testing.T, story Story, trace bool) *judge.Chronicle {
 
 // setUp starts the nodes, and the app of each user whom the story names.
 func (w *world) setUp() {
-	const loginTime = 2 * time.Second
+	// The fraction keeps the steps off the ticks of the nodes' timers, so a ping never comes at the moment of a step.
+	const loginTime = 2*time.Second + 100*time.Microsecond
 	w.began = time.Now()
 	w.startNodes()
 	w.began = time.Now().Add(loginTime)

@@ -54,7 +54,7 @@ type Chronicle struct {
 	LastStep     Time          // of the story; what follows only ends the calls
 	End          Time
 
-	Unable    []Time // the steps that were left out for lack of a connection
+	Unable    []Time // the steps that were left out for lack of a connection, and the joins that have failed
 	Apps      []*App
 	Legs      []*Leg
 	Flows     []*Flow

@@ -10,6 +10,7 @@ const (
 	restartEndsRing   Allowance = "E2: a restart of the only node ends the rings into a call"
 	busyComesLate     Allowance = "E3: a transfer to a busy user succeeds if a node is slow"
 	hostIsOffline     Allowance = "E4: an accept into an open call fails while the host is offline"
+	addCrossesEnd     Allowance = "E8: an add that crosses the end of its call on a slow node still rings"
 )
 
 // knownRingFault returns the known fault that may have ended a ring by a given time.
@@ -46,6 +47,20 @@ func (c *Chronicle) knownGuestFault(guest *Leg) Allowance {
 			if c.stopsWaiting(l, r) {
 				return c.knownRingFault(r, l.Ended)
 			}
+		}
+	}
+	return ""
+}
+
+// knownAddFault returns the known fault by which a guest has entered a call that had ended just as it was added.
+func (c *Chronicle) knownAddFault(call string) Allowance {
+	for _, r := range c.Rings {
+		guest := c.enteredBy(r, r.Callee)
+		if r.Call != call || guest == nil || !c.slowness().touches(around(r.At, atOnce)) {
+			continue
+		}
+		if !slices.ContainsFunc(c.othersOf(guest), func(l *Leg) bool { return l.Ended > r.At+2*atOnce }) {
+			return addCrossesEnd
 		}
 	}
 	return ""
