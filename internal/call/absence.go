@@ -31,20 +31,25 @@ func (l *leg) seatLostAt(s *Step, p *peer) Time {
 		if heard := l.lastHeardAt(p); heard > p.lastTrace(s.Now) {
 			at = min(heard.Add(s.Config.Grace), longest)
 		}
-		ownIsSilent := l.stage == talking && s.Now.Sub(l.link.signAt) > tolerance
-		knowsNothing := ownIsSilent || p.known().unheard || l.lackedMediaBefore(p.lastTrace(s.Now))
-		if knowsNothing && !l.anyConnected(s.Now) {
+		if l.cannotTell(s.Now, p) && !l.anyConnected(s.Now) {
 			at = max(at, min(l.mayReturnUntil(s, p), l.othersMayReturnUntil(s)))
 		}
 	}
 	return max(at, l.link.reportedAt.Add(settleTime), l.home.holdUntil, p.keptUntil)
 }
 
-// lackedMediaBefore reports whether this leg's device has been in the call without any media since before a given time.
-// Its lack of media then says nothing about a member who went missing at that time.
-func (l *leg) lackedMediaBefore(at Time) bool {
-	o := &l.own
-	return l.stage.seated() && o.Media != invitation.MediaConnected && o.answeredAt.Add(o.Heard+tolerance) < at
+// cannotTell reports whether it says nothing about a missing member that this leg's device has no media from there.
+func (l *leg) cannotTell(now Time, p *peer) bool {
+	switch o := &l.own; {
+	case !l.stage.seated():
+		return false
+	case l.stage == talking && now.Sub(l.link.signAt) > tolerance: // this device is silent itself
+		return true
+	case o.Media == invitation.MediaConnected: // it hears another missing member, who may hear this one
+		return p.known().unheard
+	default: // its media had failed before the member's last sign of life
+		return o.answeredAt.Add(o.Heard+tolerance) < p.aliveAt(now) && p.heard()
+	}
 }
 
 // judgesOthers reports whether this home may decide that another seat is lost.

@@ -79,7 +79,11 @@ func (l *leg) observation(now Time) record.Observation {
 	o := record.Observation{
 		Connection: record.Connection{Rank: own.Rank, LegID: own.LegID, Epoch: sight.epoch, Opened: uint64(opened)},
 		Revision:   record.Revision{Round: l.version.Round, Direct: true},
-		Live:       sight.live, Accepted: l.link.inRoster, Media: own.Media, MediaUntil: own.Heard, Statement: sight.statement,
+		Live:       sight.live,
+		Accepted:   l.link.inRoster,
+		Media:      own.Media,
+		MediaUntil: own.Heard,
+		Statement:  sight.statement,
 	}
 	o.Statement.Talk = min(o.Statement.Talk, own.clock(sight.statedAt))
 	o.Statement.Before = l.link.statedTalk

@@ -72,9 +72,19 @@ func (g *Log) timeline(grace time.Duration, t timeline) timeline {
 func newSpan(stay *Stay, period *Period, grace time.Duration) span {
 	b, o, start := period.Presence(grace), period.Latest(), stay.Start
 	s := span{
-		Key: stay.Key, from: start + period.Since, until: start + b.Until, heardUntil: start + b.heardBefore(b.Until),
-		heardBy: start + period.HeardByOthers, freedAt: latest, seenAt: earliest, ahead: o.Ahead, media: b.media, witness: b.Witness,
-		timed: b.timed && stay.Basis > Guessed, done: o.End.Done, wentOn: o.End.WentOn,
+		Key:        stay.Key,
+		from:       start + period.Since,
+		until:      start + b.Until,
+		heardUntil: start + b.heardBefore(b.Until),
+		heardBy:    start + period.HeardByOthers,
+		freedAt:    latest,
+		seenAt:     earliest,
+		ahead:      o.Ahead,
+		media:      b.media,
+		witness:    b.Witness,
+		timed:      b.timed && stay.Basis > Guessed,
+		done:       o.End.Done,
+		wentOn:     o.End.WentOn,
 	}
 	s.deaf = o.Media == invitation.MediaStopped && s.heardUntil < s.until-Tolerance
 	s.open = o.End.Cause == NotEnded && o.Note.FreedAt == 0

@@ -203,7 +203,10 @@ func (g *Group) Roster(viewer invitation.User) *invitation.Roster {
 
 // Addition returns what an invitation to the call carries.
 func (g *Group) Addition(callee invitation.User) *invitation.Addition {
-	return &invitation.Addition{Roster: g.Roster(callee), Seats: string(g.appendObservations(g.appendDetails(g.appendTo(nil))))}
+	return &invitation.Addition{
+		Roster: g.Roster(callee),
+		Seats:  string(g.appendObservations(g.appendDetails(g.appendTo(nil)))),
+	}
 }
 
 // LimitStay returns a copy of what an invitation to a group carries, with a limit for the stay of its callee.

@@ -51,10 +51,16 @@ var rules = []rule{
 		bites: sample{"invitation/home/step.go", "github.com/ringfleet/ringfleet/messages/clientpb"},
 	},
 	{
+		in:     []string{"./internal/call/record"},
+		only:   []string{"./invitation", "bytes", "cmp", "encoding/binary", "slices", "time"},
+		reason: "a record must depend on nothing but the observations",
+		bites:  sample{"internal/call/record/fold.go", "github.com/ringfleet/ringfleet/internal/call/ticket"},
+	},
+	{
 		in: []string{"./internal/call"},
 		only: []string{
-			"./internal/call/ticket", "./invitation", "./invitation/facts", "./invitation/home", "cmp", "iter", "maps",
-			"slices", "strings", "time",
+			"./internal/call/record", "./internal/call/ticket", "./invitation", "./invitation/facts", "./invitation/home",
+			"cmp", "iter", "maps", "slices", "strings", "time",
 		},
 		reason: "the rules of calls must be pure, so that the simulator can run them",
 		bites:  sample{"internal/call/leg.go", "github.com/ringfleet/ringfleet/actors/homes"},
