@@ -75,7 +75,7 @@ func (l *leg) show(s *Step, settled bool) {
 	if !l.stage.over() {
 		l.updateShown(s)
 	}
-	showEnd := l.showsEnd(settled)
+	showEnd := l.showsEnd(s.Now, settled)
 	due := k.viewDue || settled || showEnd != k.endShown || l.needsTicket(s)
 	if !due || k.awayAt != 0 {
 		return
@@ -102,7 +102,11 @@ func (l *leg) show(s *Step, settled bool) {
 
 // showsEnd reports whether the device's view has the end. If this device has ended the call, that is only after the
 // other homes have acknowledged the end. From then on no user is busy, unless a directory is slow; see delayEnd.
-func (l *leg) showsEnd(settled bool) bool {
+func (l *leg) showsEnd(now Time, settled bool) bool {
+	if l.stage == ending && l.finale.end.TimeLimit && !l.link.endShown && !settled {
+		// All homes reach the limit together, and another one may know that its device has been silent for long.
+		return !l.anyPeer(func(p *peer) bool { return p.heard() && p.connected(now) && p.heardAt < l.finale.at })
+	}
 	if l.stage != ended {
 		return l.stage == ending
 	}

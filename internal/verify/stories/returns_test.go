@@ -60,6 +60,7 @@ func TestRareStories(t *testing.T) {
 	for name, seed := range map[string]uint64{
 		"an add does not hide a team's call from the call log":    721,
 		"a member who has never heard another does not judge her": 992,
+		"an app at its limit does not count a long silence":       963,
 		"a new leg does not wait again for a vacant seat":         1090,
 		"an end that devices repeat much later is not reported":   1123,
 		"a stay does not outlast a call that was lost":            1256,
