@@ -282,7 +282,7 @@ crowd-changes: ## Hold 200,000 calls while a node joins, pauses, drains, joins a
 
 .PHONY: crowd-overload
 crowd-overload: ## Ask two nodes for 400,000 calls: they may refuse some, and must lose none
-	go run ./loadtest crowd --calls $(or $(CROWD),400000) --set-up-time 5m --steps rest:2m $(CROWDFLAGS)
+	go run ./loadtest crowd --calls $(or $(CROWD),400000) --concurrency 1000 --set-up-time 5m --steps rest:2m $(CROWDFLAGS)
 
 .PHONY: crowd-loss
 crowd-loss: ## Hold 30,000 calls and kill a node with devices: its calls must end in time, and no others

@@ -175,8 +175,7 @@ func (l *leg) beginPeriod(now, since Time) {
 
 // mergeLog adds the observations of another home or of a ticket, and reports whether there were any.
 func (l *leg) mergeLog(encoded string) bool {
-	in, ok := record.Decode(encoded)
-	l.log.Merge(&in)
+	ok := l.log.Merge(encoded)
 	l.log.Trim(l.home.grace)
 	return ok
 }

@@ -2,6 +2,7 @@ package record
 
 import (
 	"encoding/binary"
+	"strings"
 	"time"
 
 	"github.com/ringfleet/ringfleet/invitation"
@@ -24,19 +25,18 @@ func (g *Log) Encode() string {
 	return string(b)
 }
 
-// Decode is the inverse of [Log.Encode]. It reports whether the text is a log. The result is only fit for [Log.Merge],
-// which restores the order and the bounds.
-func Decode(text string) (g Log, ok bool) {
-	r := reader{rest: []byte(text)}
-	g.Earlier = r.sum()
-	g.Stays = make([]Stay, r.count())
-	for i := range g.Stays {
-		g.Stays[i] = r.stay()
+// Merge adds what an encoded copy knows. The result depends neither on the order of merges nor on repeats. It reports
+// whether the text is a whole log. Otherwise it has added only the parts before the fault.
+func (g *Log) Merge(text string) bool {
+	r := reader{rest: text}
+	earlier, stays := r.sum(), r.number()
+	if !r.failed {
+		g.Earlier.Merge(earlier)
 	}
-	if r.failed {
-		return Log{}, false
+	for ; stays > 0 && !r.failed; stays-- {
+		r.mergeStay(g)
 	}
-	return g, true
+	return !r.failed
 }
 
 func (s Sum) appendTo(b []byte) []byte {
@@ -63,18 +63,41 @@ func (s *Stay) appendTo(b []byte) []byte {
 	return b
 }
 
-func (r *reader) stay() Stay {
-	s := Stay{Key: Key{r.user(), r.number()}, Basis: Basis(r.number()), Start: r.duration(), Earlier: r.sum()}
-	s.Periods = make([]Period, r.count())
-	for i := range s.Periods {
-		p := Period{Since: r.duration(), HeardByOthers: r.duration(), GivenUp: r.duration()}
-		p.Observations = make([]Observation, r.count())
-		for j := range p.Observations {
-			p.Observations[j] = r.observation()
-		}
-		s.Periods[i] = p
+func (r *reader) mergeStay(g *Log) {
+	key := Key{r.user(), r.number()}
+	basis, start := Basis(r.number()), r.duration()
+	earlier, periods := r.sum(), r.number()
+	if r.failed {
+		return
 	}
-	return s
+	stay := g.Find(key)
+	if stay == nil {
+		key.User = invitation.User(strings.Clone(string(key.User))) // the log must not keep the whole text
+		stay = g.Enter(key)
+	}
+	stay.Place(start, basis)
+	stay.Earlier.Merge(earlier)
+	for ; periods > 0 && !r.failed; periods-- {
+		r.mergePeriod(stay)
+	}
+}
+
+func (r *reader) mergePeriod(stay *Stay) {
+	since, heard, givenUp := r.duration(), r.duration(), r.duration()
+	observations := r.number()
+	if r.failed {
+		return
+	}
+	p := stay.Resume(since)
+	p.Hear(heard)
+	p.GivenUp = max(p.GivenUp, givenUp)
+	for range observations {
+		o := r.observation()
+		if r.failed {
+			return
+		}
+		p.keep(&o)
+	}
 }
 
 // switches and times list the fields of an observation in the order of its encoding.
@@ -144,44 +167,34 @@ func appendDurations(b []byte, durations ...time.Duration) []byte {
 
 // reader returns zeros once it has failed.
 type reader struct {
-	rest   []byte
+	rest   string
 	failed bool
 }
 
-func (r *reader) skip(size int) {
-	if size <= 0 {
-		r.rest, r.failed = nil, true
-		return
+// take removes the next bytes. It fails unless there is at least one to take.
+func (r *reader) take(size int) (taken string) {
+	if size <= 0 || size > len(r.rest) {
+		r.rest, r.failed = "", true
+		return ""
 	}
-	r.rest = r.rest[size:]
+	taken, r.rest = r.rest[:size], r.rest[size:]
+	return taken
 }
 
+// head returns enough bytes for any number.
+func (r *reader) head() string { return r.rest[:min(len(r.rest), binary.MaxVarintLen64)] }
+
 func (r *reader) number() uint64 {
-	n, size := binary.Uvarint(r.rest)
-	r.skip(size)
+	n, size := binary.Uvarint([]byte(r.head()))
+	r.take(size)
 	return n
 }
 
 func (r *reader) duration() time.Duration {
 	const most = int64(maxDuration / time.Millisecond)
-	ms, size := binary.Varint(r.rest)
-	r.skip(size)
+	ms, size := binary.Varint([]byte(r.head()))
+	r.take(size)
 	return time.Duration(min(max(ms, -most), most)) * time.Millisecond
 }
 
-// count reads a length, which cannot exceed the bytes that are left.
-func (r *reader) count() int {
-	n := r.number()
-	if n > uint64(len(r.rest)) {
-		r.rest, r.failed = nil, true
-		return 0
-	}
-	return int(n)
-}
-
-func (r *reader) user() invitation.User {
-	size := r.count()
-	user := invitation.User(r.rest[:size])
-	r.skip(size) // an empty id is malformed
-	return user
-}
+func (r *reader) user() invitation.User { return invitation.User(r.take(int(r.number()))) }

@@ -48,7 +48,7 @@ func (g *Log) Company(q Question) (c Company) {
 // that `presumed` returns for it. Both moments are on the call's clock. The function gets the key [Call] for a side of
 // which no home has seen anything.
 func (g *Log) TalkIfPresent(q Question, until time.Duration, presumed func(Key) time.Duration) time.Duration {
-	t := g.timeline(q.Grace, nil).withEnds(func(s span) time.Duration {
+	t := g.timeline(q.Grace, nil).withEnds(nil, func(s span) time.Duration {
 		switch {
 		case s.replaced:
 			return s.until

@@ -80,7 +80,7 @@ func (g *Log) Fold(q Question) Record {
 // allowForMissing adds the time in the middle of a subject in which one device has had media from a missing one.
 func (g *Log) allowForMissing(r *Record, t timeline, subject Key, until time.Duration) {
 	gain := func(counts func(span) bool) time.Duration {
-		longer := t.withEnds(func(s span) time.Duration {
+		longer := t.withEnds(nil, func(s span) time.Duration {
 			if counts(s) {
 				return max(s.until, s.heardBy)
 			}
@@ -102,7 +102,8 @@ func (t timeline) rough(subject Key, from, until time.Duration) bool {
 		return false
 	}
 	talk := func(shift time.Duration) time.Duration {
-		shifted := t.withEnds(func(s span) time.Duration {
+		var room [2]span
+		shifted := t.withEnds(room[:0], func(s span) time.Duration {
 			switch {
 			case !unsure(s):
 				return s.until

@@ -90,7 +90,7 @@ func TestTheFoldAgreesWithCountingTicks(t *testing.T) {
 
 		whole := merged(&g)
 		for range 2 { // another copy brings the dropped stays back
-			g.Merge(whole)
+			g.Merge(whole.Encode())
 			g.Trim(grace)
 		}
 		summed += len(whole.Stays) - len(g.Stays)

@@ -83,21 +83,6 @@ func (g *Log) Enter(k Key) *Stay {
 	return &g.Stays[i]
 }
 
-// Merge adds what another copy knows, and shares no memory with it. The result depends neither on the order of merges
-// nor on repeats.
-func (g *Log) Merge(in *Log) {
-	g.Earlier.Merge(in.Earlier)
-	for i := range in.Stays {
-		from := &in.Stays[i]
-		stay := g.Enter(from.Key)
-		stay.Place(from.Start, from.Basis)
-		stay.Earlier.Merge(from.Earlier)
-		for j := range from.Periods {
-			stay.Resume(from.Periods[j].Since).merge(&from.Periods[j])
-		}
-	}
-}
-
 // Place merges a value for the start.
 func (s *Stay) Place(start time.Duration, basis Basis) {
 	better := basis > s.Basis || basis == s.Basis && start < s.Start
@@ -160,14 +145,6 @@ func (p *Period) Hear(until time.Duration) { p.HeardByOthers = max(p.HeardByOthe
 // GiveUp notes that the group goes on without the user.
 func (p *Period) GiveUp(lastSign time.Duration) {
 	p.GivenUp = max(p.GivenUp, lastSign, time.Millisecond)
-}
-
-func (p *Period) merge(in *Period) {
-	p.Hear(in.HeardByOthers)
-	p.GivenUp = max(p.GivenUp, in.GivenUp)
-	for i := range in.Observations {
-		p.keep(&in.Observations[i])
-	}
 }
 
 func (p *Period) keep(o *Observation) {

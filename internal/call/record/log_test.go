@@ -41,7 +41,7 @@ func fill(r *rand.Rand, v reflect.Value) {
 func merged(logs ...*record.Log) *record.Log {
 	sum := new(record.Log)
 	for _, g := range logs {
-		sum.Merge(g)
+		sum.Merge(g.Encode())
 	}
 	return sum
 }
@@ -76,28 +76,33 @@ func TestALaterRevisionDiscardsTheNote(t *testing.T) {
 	watcher := merged(&writer)
 	period := watcher.Find(ann).Current()
 	period.Latest().Note.Until = time.Minute
-	watcher.Merge(&writer)
+	watcher.Merge(writer.Encode())
 	if got := period.Presence(grace).Until; got != time.Minute {
 		t.Errorf("an open observation lasts for %v, not until its node was last heard", got)
 	}
 
 	o.Open, o.LastSign = false, 10*time.Second // the home has noticed the silence
 	writer.Find(ann).Write(&o)
-	watcher.Merge(&writer)
+	watcher.Merge(writer.Encode())
 	if got := period.Presence(grace).Until; got != 10*time.Second {
 		t.Errorf("a closed observation lasts for %v, not until its last sign of life", got)
 	}
 }
 
 func TestEachFieldIsEncoded(t *testing.T) {
-	for seed := range uint64(20) {
-		g := randomLog(rand.New(rand.NewPCG(seed, 0)))
+	for seed := range uint64(50) {
+		var g, got record.Log
+		fill(rand.New(rand.NewPCG(seed, 0)), reflect.ValueOf(&g).Elem())
+		g.Stays = g.Stays[:1]
+		stay, period := &g.Stays[0], &g.Stays[0].Periods[0]
+		stay.Number, stay.Basis, stay.Periods = 7, record.Retold, stay.Periods[:1]
+		period.Since, period.Observations = 0, period.Observations[:1]
 		text := g.Encode()
-		if got, ok := record.Decode(text + "from a later release"); !ok || !reflect.DeepEqual(merged(&got), g) {
+		if ok := got.Merge(text + "from a later release"); !ok || !reflect.DeepEqual(got, g) {
 			t.Fatalf("got %+v, %t; want %+v", got, ok, g)
 		}
 		for size := range len(text) {
-			if _, ok := record.Decode(text[:size]); ok {
+			if new(record.Log).Merge(text[:size]) {
 				t.Fatalf("%d of %d bytes are taken for a log", size, len(text))
 			}
 		}
@@ -116,13 +121,13 @@ func TestTheEncodingStays(t *testing.T) {
 	}
 }
 
-func FuzzDecode(f *testing.F) {
+func FuzzMerge(f *testing.F) {
 	for seed := range uint64(50) {
 		f.Add(randomLog(rand.New(rand.NewPCG(seed, 0))).Encode())
 	}
 	f.Fuzz(func(t *testing.T, text string) {
-		in, _ := record.Decode(text)
-		g := merged(&in)
+		g := new(record.Log)
+		g.Merge(text)
 		g.Trim(grace)
 		for _, subject := range []record.Key{record.Call, ann} {
 			if r := fold(g, subject); r.Talk < 0 || r.WithMedia > r.Talk || r.Reported < r.Talk {

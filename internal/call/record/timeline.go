@@ -156,13 +156,13 @@ func (t timeline) overlap(from, until time.Duration) (sum time.Duration) {
 	return sum
 }
 
-// withEnds returns a copy of the timeline in which each span has another end.
-func (t timeline) withEnds(end func(span) time.Duration) timeline {
-	t = slices.Clone(t)
-	for i := range t {
-		t[i].until = end(t[i])
+// withEnds appends a copy of the timeline to an empty slice, and gives each span another end.
+func (t timeline) withEnds(into timeline, end func(span) time.Duration) timeline {
+	for _, s := range t {
+		s.until = end(s)
+		into = append(into, s)
 	}
-	return t
+	return into
 }
 
 // last returns the last span of a stay, or nil.

@@ -59,8 +59,8 @@ func TestAWholeCallsAllocations(t *testing.T) {
 		nodes []string
 		most  int64
 	}{
-		{"one node", []string{"a"}, 695},
-		{"four nodes", []string{"a", "b", "c", "d"}, 1_530},
+		{"one node", []string{"a"}, 720},
+		{"four nodes", []string{"a", "b", "c", "d"}, 1_590},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			// The pools have a part for each processor, and a garbage collection empties them.

@@ -52,7 +52,7 @@ var rules = []rule{
 	},
 	{
 		in:     []string{"./internal/call/record"},
-		only:   []string{"./invitation", "bytes", "cmp", "encoding/binary", "slices", "time"},
+		only:   []string{"./invitation", "bytes", "cmp", "encoding/binary", "slices", "strings", "time"},
 		reason: "a record must depend on nothing but the observations",
 		bites:  sample{"internal/call/record/fold.go", "github.com/ringfleet/ringfleet/internal/call/ticket"},
 	},
