@@ -107,6 +107,9 @@ func (p *person) setNetwork(state networkState) {
 	if state != working && before != working {
 		return
 	}
+	if state != working && p.app != nil && !p.app.client.Connected() { // there is no connection to lose
+		p.world.noteUnable()
+	}
 	p.world.change(func() { p.network = state })
 	for _, a := range p.world.apps {
 		switch {

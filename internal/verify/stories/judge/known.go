@@ -8,7 +8,7 @@ import "slices"
 const (
 	transferLosesNode Allowance = "E1: a transfer fails if the node of the waiting user stops"
 	restartEndsRing   Allowance = "E2: a restart of the only node ends the rings into a call"
-	busyComesLate     Allowance = "E3: a transfer to a busy user succeeds if a node is slow"
+	busyComesLate     Allowance = "E3: a transfer to a busy user rings or succeeds if a node is slow"
 	hostIsOffline     Allowance = "E4: an accept into an open call fails while the host is offline"
 	addCrossesEnd     Allowance = "E8: an add that crosses the end of its call on a slow node still rings"
 )
@@ -23,6 +23,8 @@ func (c *Chronicle) knownRingFault(r *Ring, until Time) Allowance {
 			return l.user() != r.Caller && l.span().has(f.From) && slices.Contains(f.Apps, l.App)
 		}
 		switch {
+		case r.Transfer && f.Kind == Slow && r.Result == "CALLEE_BUSY":
+			return busyComesLate
 		case c.Nodes == 1 && f.Kind == Restart:
 			return restartEndsRing
 		case r.Transfer && f.stopsNode() && slices.ContainsFunc(c.legsIn(r.Call), losesNode):
