@@ -136,7 +136,7 @@ func (l *leg) ownSeat(now Time) Seat {
 		return t
 	}
 	believed := l.presence(now, l.stayKey())
-	t.Witness = believed.Witness
+	t.Witness = Witness(believed.Witness)
 	if l.stage.over() {
 		ahead, _ := l.compareClocks()
 		t.Held = believed.Until + ahead
@@ -155,7 +155,7 @@ func (l *leg) addConclusions(now Time, out *ticket.Group) {
 		m.Since = stay.Current().Since
 		if i > 0 && m.Status != ticket.Seated {
 			believed := stay.Current().Presence(l.home.grace)
-			m.Held, m.Confirmed = believed.Until, believed.Witness == Left
+			m.Held, m.Confirmed = believed.Until, believed.Witness == record.Left
 		}
 	}
 	l.log.EachSum(l.home.grace, func(subject record.Key, sum record.Sum) {

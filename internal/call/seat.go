@@ -63,13 +63,13 @@ const (
 )
 
 // Witness says what the device itself has confirmed of [Occupant.Held].
-type Witness = record.Witness
+type Witness uint8
 
-// The witnesses.
+// The witnesses; see [record.Witness].
 const (
-	Presumed = record.Presumed
-	Present  = record.Present
-	Left     = record.Left
+	Presumed = Witness(record.Presumed)
+	Present  = Witness(record.Present)
+	Left     = Witness(record.Left)
 )
 
 // seat is a [Seat] on the clock of this node.
