@@ -85,6 +85,8 @@ test("three pages see each other, and go on after a killed node, a reload and th
   await inspect(alice, "connected", "could not be set up", "group");
   await broken.hangUp();
   await dave.client.logout();
+  // A text that bob sent to dave, too, would not be delivered to everybody.
+  await until(() => bob.evaluate(() => element.call!.members.some((m) => m.user === "dave" && m.state === "left")));
 
   await nodes[1]!.kill();
   assert.equal(await bob.evaluate(() => element.call!.send("back")), true);
