@@ -86,7 +86,8 @@ func (l *leg) place(now Time, p *peer, origin Time) {
 	if p.Source != Measured { // its device cannot have answered before it rang
 		start = max(start, stay.Start)
 	}
-	trusted := p.Source == Measured && (l.own.Source == Measured || p.clock(now) < settleTime)
+	ownClockWillDo := l.own.Source == Measured || p.clock(now) < settleTime
+	trusted := p.Source == Measured && ownClockWillDo
 	switch {
 	case ownBasis < record.Retold && l.before(p):
 		stay.Place(start, record.AfterGuess)

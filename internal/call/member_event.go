@@ -68,7 +68,8 @@ func (l *leg) ownEvent() Event {
 // goesOn reports whether this leg disproves an end that another home has reported. A leg that waits alone for a guest
 // does not while its own device is missing.
 func (l *leg) goesOn() bool {
-	return l.stage.seated() && (l.link.awayAt == 0 || l.anyPeer((*peer).seatKept))
+	missingAndAlone := l.link.awayAt != 0 && !l.anyPeer((*peer).seatKept)
+	return l.stage.seated() && !missingAndAlone
 }
 
 // forgetEvents forgets that another home has reported an end, because the call goes on for this leg.

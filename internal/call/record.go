@@ -43,7 +43,8 @@ func (l *leg) talkIfPresent(now, until Time) time.Duration {
 			p = last
 		}
 		missing := p == last && lastIsMissing
-		if p == nil || !p.inCall() && !missing {
+		inCall := p != nil && p.inCall()
+		if !inCall && !missing {
 			return 0
 		}
 		return l.callClock(invitation.Earliest(until, p.known().mutedAt)) // any later media came from other members

@@ -46,7 +46,9 @@ func (h *Home) Calls(s *Step) []Summary {
 		}
 		// A device whose login was ended while it was away brings back a call that only its ticket knows.
 		onlyTicket := l.stage == vacant && !l.anyPeer((*peer).heard)
-		c.Dormant = c.Dormant || onlyTicket && s.reached(l.link.openedAt.Add(settleTime))
+		if onlyTicket && s.reached(l.link.openedAt.Add(settleTime)) {
+			c.Dormant = true
+		}
 		if l.group != nil {
 			c.Peer.User, c.Roster = l.link.peer, l.roster(s.Now)
 		} else {

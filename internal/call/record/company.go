@@ -30,7 +30,8 @@ func (g *Log) Company(q Question) (c Company) {
 	for i := range t {
 		if other := &t[i]; other.User != own.User {
 			until = max(until, other.until)
-			c.Pending = c.Pending || other.open && other.until < own.until-Tolerance
+			unseen := other.open && other.until < own.until-Tolerance
+			c.Pending = c.Pending || unseen
 		}
 	}
 	c.Until = min(until, own.until) - g.Find(q.Subject).Start

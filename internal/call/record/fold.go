@@ -146,10 +146,12 @@ func (t timeline) finish(subject Key) finish {
 		disputed := max(heard, ownHeard) > f.until+mediaLag
 		onPurpose := a.leftBy(f.until) || b.leftBy(f.until)
 		confirmed := a.confirms(b) && b.confirms(a)
-		final := a.done && (b.done || b.outlasts(a))
+		exact := onPurpose && confirmed && !disputed
+		otherIsKnown := b.done || b.outlasts(a)
+		final := a.done && otherIsKnown
 
 		f.reportedUntil = max(f.reportedUntil, reported, ownReported)
-		f.exact = f.exact || onPurpose && confirmed && !disputed
+		f.exact = f.exact || exact
 		f.settled = f.settled || final
 	})
 	return f

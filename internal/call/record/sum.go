@@ -13,7 +13,8 @@ type Sum struct {
 	Rough bool // Talk depends on an end that no device has confirmed
 }
 
-// Merge keeps the sum that knows more. Of two equal times the later one wins, so that no time can count twice.
+// Merge keeps the sum with the longer talk time. If the times are equal, it prefers a rough sum, and then the sum that
+// ends later, so that no time can count twice.
 func (s *Sum) Merge(in Sum) {
 	if cmp.Or(cmp.Compare(in.Talk, s.Talk), compareFlags(in.Rough, s.Rough), cmp.Compare(in.Until, s.Until)) > 0 {
 		*s = in

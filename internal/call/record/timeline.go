@@ -103,7 +103,8 @@ func newSpan(stay *Stay, period *Period, grace time.Duration) span {
 
 // replaceBy ends a span before the next one of its user, whose start has the given basis.
 func (s *span) replaceBy(next *span, basis Basis) {
-	s.replaced, s.open, s.alive = true, false, false
+	s.replaced = true
+	s.open, s.alive = false, false
 	if s.Key == next.Key && s.until >= next.from-Tolerance { // the user has never been away
 		s.witness = max(s.witness, Present)
 	}
