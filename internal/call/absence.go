@@ -38,12 +38,12 @@ func (l *leg) seatLostAt(s *Step, p *peer) Time {
 	return max(at, l.link.reportedAt.Add(settleTime), l.home.holdUntil, p.keptUntil)
 }
 
-// cannotTell reports whether it says nothing about a missing member that this leg's device has no media from there.
+// cannotTell reports whether a missing member may still be talking, although this device has no media from that member.
 func (l *leg) cannotTell(now Time, p *peer) bool {
 	switch o := &l.own; {
 	case !l.stage.seated():
 		return false
-	case l.stage == talking && now.Sub(l.link.signAt) > tolerance: // this device is silent itself
+	case l.stage == talking && l.link.silent(now):
 		return true
 	case o.Media == invitation.MediaConnected: // it hears another missing member, who may hear this one
 		return p.known().unheard

@@ -48,6 +48,9 @@ type link struct {
 	samePaths bool
 }
 
+// silent reports whether the device's last sign of life is clearly before a time.
+func (k *link) silent(at Time) bool { return at.Sub(k.signAt) > tolerance }
+
 // reportedLeg returns the record for the first report of a leg to this home.
 func reportedLeg(s *Step, h *Home, r *invitation.Leg) *leg {
 	l := newLeg(s, h, r.ID, r.Side, facts.Device{User: r.Peer, Name: r.PeerDevice})
@@ -187,7 +190,7 @@ func (l *leg) reportEnd(s *Step, r *invitation.Leg) {
 	}
 	kind := record.HungUp
 	// A device that was away may have missed an extension of its limit, and then has ended the call before its home did.
-	usedOldLimit := r.End.TimeLimit && l.finale.at.Sub(l.link.signAt) > tolerance
+	usedOldLimit := r.End.TimeLimit && l.link.silent(l.finale.at)
 	switch {
 	case from == endedBefore && known != nil && !usedOldLimit:
 		kind = record.Acknowledged
@@ -248,7 +251,7 @@ func (l *leg) sessionChanged(s *Step, before home.Session) {
 	}
 	switch {
 	case now.LoggedOut && !now.Displaced && !before.LoggedOut: // the device has logged out here
-		if l.stage == talking && l.link.doubtedSince == 0 && s.Now.Sub(l.link.signAt) <= tolerance {
+		if l.stage == talking && l.link.doubtedSince == 0 && !l.link.silent(s.Now) {
 			l.noteStatement(s.Now, record.LoggedOut, 0)
 		}
 		l.loginEnded(s, invitation.CallLoggedOut)

@@ -77,7 +77,7 @@ func (l *leg) draftStay(now Time) Draft {
 	e.Together, e.Quality = talk, q
 	e.Met = new(l.company(now, l.stayKey()).Met)
 	d.Member = e
-	d.Staying = l.stage.seated() && l.link.awayAt == 0 && now.Sub(l.link.signAt) <= tolerance
+	d.Staying = l.stage.seated() && l.link.awayAt == 0 && !l.link.silent(now)
 	return d
 }
 

@@ -86,7 +86,7 @@ func (l *leg) forgetEvents() {
 // reportReturn tells the back end that a user is in the call again, whose end another home may have reported. A home
 // that gives up a call whose devices are all missing tells no other home, so the event can be a mere repeat.
 func (l *leg) reportReturn(s *Step) {
-	inTouch := l.stage == talking && l.link.awayAt == 0 && s.Now.Sub(l.link.signAt) <= tolerance
+	inTouch := l.stage == talking && l.link.awayAt == 0 && !l.link.silent(s.Now)
 	hasCompany := func(p *peer) bool { return p.heard() && p.connected(s.Now) }
 	if l.group.mayBeReported && inTouch && l.mayReport() && l.anyPeer(hasCompany) {
 		l.emitJoin(s)

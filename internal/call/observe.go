@@ -89,7 +89,7 @@ func (l *leg) observation(now Time) record.Observation {
 	o.Statement.Before = l.link.statedTalk
 	if o.Live {
 		o.LastSign = own.clock(l.link.signAt)
-		o.Open = l.stage == talking && l.link.awayAt == 0 && now.Sub(l.link.signAt) <= tolerance
+		o.Open = l.stage == talking && l.link.awayAt == 0 && !l.link.silent(now)
 	}
 	aloneAt := l.finale.desertedAt
 	if p := l.last(); p != &nobody && !p.answered() {
