@@ -103,7 +103,7 @@ func (l *leg) show(s *Step, settled bool) {
 // showsEnd reports whether the device's view has the end. If this device has ended the call, that is only after the
 // other homes have acknowledged the end. From then on no user is busy, unless a directory is slow; see delayEnd.
 func (l *leg) showsEnd(now Time, settled bool) bool {
-	if l.stage == ending && l.finale.end.TimeLimit && !l.link.endShown && !settled {
+	if l.stage == ending && l.endedAtLimit() && !l.link.endShown && !settled {
 		// All homes reach the limit together, and another one may know that its device has been silent for long.
 		return !l.anyPeer(func(p *peer) bool { return p.heard() && p.connected(now) && p.heardAt < l.finale.at })
 	}
@@ -112,6 +112,13 @@ func (l *leg) showsEnd(now Time, settled bool) bool {
 	}
 	unaware := func(p *peer) bool { return !p.acked && !p.done && !l.former(p) }
 	return l.link.endShown || settled || !l.anyPeer(unaware)
+}
+
+// endedAtLimit reports whether the leg has run until a time limit. It is false if the back end has set a limit that had
+// already passed. A device must get such a limit together with the end, or it would report the limit as its talk time.
+func (l *leg) endedAtLimit() bool {
+	overdue := l.maxTalk() != 0 && l.own.clock(l.finale.at) > l.maxTalk()+tolerance
+	return l.finale.end.TimeLimit && !overdue
 }
 
 func (l *leg) view(now Time) *invitation.LegView {

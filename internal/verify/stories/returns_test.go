@@ -77,3 +77,14 @@ func TestRareStories(t *testing.T) {
 		})
 	}
 }
+
+func TestALimitThatHasPassedKeepsTheTalkTime(t *testing.T) {
+	scriptOnOneAndThreeNodes(t, "a call of two", `
+		 0s ann dials ben
+		 1s ben answers ann
+		61s backend limits ann 10s
+	`, func(p played) {
+		p.wantEnds("ann", "HUNG_UP by server after 60 s")
+		p.wantEnds("ben", "HUNG_UP by server after 60 s")
+	})
+}
