@@ -190,7 +190,7 @@ func (l *leg) reportEnd(s *Step, r *invitation.Leg) {
 	}
 	kind := record.HungUp
 	// A device that was away may have missed an extension of its limit, and then has ended the call before its home did.
-	usedOldLimit := r.End.TimeLimit && l.link.silent(l.finale.at)
+	usedOldLimit := r.End.TimeLimit && l.limit.Version != 0 && l.link.silent(l.finale.at)
 	switch {
 	case from == endedBefore && known != nil && !usedOldLimit:
 		kind = record.Acknowledged

@@ -206,9 +206,19 @@ func (l *leg) emitOtherLeft(s *Step, p *peer) {
 	if p.seatKept() { // its call has ended with this leg's
 		e.End, e.Last = new(*l.finale.end), true
 	}
+	if p.inCall() && l.finale.mayGoOn && l.lostSinceEnd(s.Now, p) {
+		e.End = &invitation.CallEnd{Reason: invitation.CallLost, By: opposite(l.side)}
+	}
 	e.End.Talk = l.presence(s.Now, p.stayKey()).Until
 	e.Together, e.Quality = l.nextEvent(s.Now, p.stayKey(), &p.event)
 	e.Quality.Estimated, p.event.Grade = true, Estimate // the user's own home knows more
 	e.Met = new(l.company(s.Now, p.stayKey()).Met)
 	s.Effects = append(s.Effects, Effect{Member: e})
+}
+
+// lostSinceEnd reports whether a member is missing, and the call has ended because another member was lost after this
+// leg's end. That end then says nothing about the missing member.
+func (l *leg) lostSinceEnd(now Time, p *peer) bool {
+	lostLater := func(o *peer) bool { return o.status == ticket.Lost && o.goneAt > l.finale.at }
+	return p.missingSince(now) != 0 && l.anyPeer(lostLater)
 }

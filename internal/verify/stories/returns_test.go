@@ -88,3 +88,26 @@ func TestALimitThatHasPassedKeepsTheTalkTime(t *testing.T) {
 		p.wantEnds("ben", "HUNG_UP by server after 60 s")
 	})
 }
+
+func TestAHangUpIsNotPassedToMembersWhoAreLostLater(t *testing.T) {
+	p := script(t, `nodes=3
+		   0s ann opens ben cat
+		   1s ben answers ann
+		   2s cat answers ann
+		  60s ann crashes
+		  60s ben crashes
+		  60s a dies
+		  60s b dies
+		  61s a recovers
+		  61s b recovers
+		  70s cat hangs-up
+		2000s zoe holds
+	`)
+	var reasons []string
+	for _, e := range p.Kept("member_left", p.Calls()[0]) {
+		if e.Member != "cat" {
+			reasons = append(reasons, e.Reason)
+		}
+	}
+	p.want("the ends of ann and ben", reasons, "LOST", "LOST")
+}
