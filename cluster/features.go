@@ -37,6 +37,8 @@ const (
 	// FeatureMarks says that the member echoes marks, which show how far it is behind and whether its homes have
 	// registered.
 	FeatureMarks
+	// FeatureLeases says that the member vouches for its quiet calls and busy users, and relies on such leases.
+	FeatureLeases
 
 	endOfFeatures
 )

@@ -46,6 +46,8 @@ func (c *conn) checkTimeouts(now invitation.Time) invitation.Time {
 	end := invitation.End(0)
 	heard := invitation.Time(c.lastFrameAt.Load())
 	next := heard.Add(config.IdleTimeout)
+	silentAt := heard.Add(config.PingInterval + reportSilenceAfter)
+	silent := !c.pending && now >= silentAt
 	switch {
 	case c.stalled && now >= c.deadline:
 		end = invitation.EndSlowReader
@@ -61,6 +63,9 @@ func (c *conn) checkTimeouts(now invitation.Time) invitation.Time {
 		next = invitation.Earliest(next, c.pingLocked(now))
 		c.warnTokenExpiryLocked(now)
 		next = invitation.Earliest(next, c.token.nextCheck())
+		if !silent {
+			next = min(next, silentAt)
+		}
 	}
 	if c.stalled {
 		next = invitation.Earliest(next, c.deadline)
@@ -69,6 +74,9 @@ func (c *conn) checkTimeouts(now invitation.Time) invitation.Time {
 	if end != 0 {
 		c.finish(invitation.Ending{End: end}, "")
 		return now.Add(config.CloseTimeout)
+	}
+	if b, ok := c.g.backend.(silenceBackend); ok && silent {
+		b.Silent(c.user, c.device)
 	}
 	return next
 }
@@ -117,6 +125,14 @@ func (g *Gateway) Ping(connection uint64) invitation.Time {
 
 // pongTime is how long the answer to a ping may take before its connection counts as silent.
 const pongTime = 2 * time.Second
+
+// reportSilenceAfter is how long that answer may take before the backend is told.
+const reportSilenceAfter = 10 * time.Second
+
+// silenceBackend is the optional method Silent of a [Backend].
+type silenceBackend interface {
+	Silent(user invitation.User, device invitation.Device)
+}
 
 // Silence returns for how long nothing has come from a WebSocket that has missed a ping. It is 0 for any other
 // connection. [Backend.Detach] can still ask for the connection that has ended.

@@ -226,6 +226,9 @@ func (a *homeActor) step(now invitation.Time, input func(*home.Step), msg any, h
 			WallClock: uint64(max(a.host.options.WallClock().UnixMilli(), 1)), Silence: options.Silence,
 			Ping: options.Ping, Room: options.Room, Effects: s.Effects, DefersUpkeep: !hasTurn,
 		}
+		if a.host.options.Leases != nil {
+			s.Leases = a.host.leases
+		}
 		if m, ok := msg.(disconnect); ok && m.conn == a.machine.Conn() {
 			s.Silence = func(uint64) time.Duration { return m.silence }
 		}
@@ -258,7 +261,7 @@ func aboutCalls(msg any) bool {
 	switch m := msg.(type) {
 	case *deviceInput:
 		return m.up.Talk != nil
-	case *call.Envelope, checked, changeCall, inspect[[]call.Summary]:
+	case *call.Envelope, checked, revoked, silent, changeCall, inspect[[]call.Summary]:
 		return true
 	}
 	return false
@@ -280,6 +283,10 @@ func (a *homeActor) receiveCall(s *call.Step, msg any) {
 		a.calls.Receive(s, m)
 	case checked:
 		a.calls.Checked(s, m.check, m.verdict)
+	case revoked:
+		a.calls.Revoked(s, m.by, m.call)
+	case silent:
+		a.calls.Silent(s)
 	case changeCall:
 		m.reply <- new(m.change(&a.calls.Home, s))
 	case inspect[[]call.Summary]:
@@ -317,7 +324,9 @@ func (a *homeActor) deadline() invitation.Time {
 // dropCalls forgets the calls of a home that is removed. The device reports them to its next home.
 func (a *homeActor) dropCalls() {
 	a.host.updates.activeHomes.set(a.machine.Session().Device, activity{})
+	a.machine.RevokeBusy(a.host.leases)
 	if a.calls != nil {
+		a.calls.Revoke(a.host.leases)
 		a.host.talking.change(a.calls.counted, call.Counts{})
 		a.calls = nil
 	}

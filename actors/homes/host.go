@@ -9,6 +9,7 @@ import (
 	"github.com/ringfleet/ringfleet/actors/engine"
 	"github.com/ringfleet/ringfleet/cluster/directory"
 	"github.com/ringfleet/ringfleet/internal/call"
+	"github.com/ringfleet/ringfleet/internal/lease"
 	"github.com/ringfleet/ringfleet/internal/pace"
 	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/invitation/facts"
@@ -75,6 +76,8 @@ type Options struct {
 	MaxHomes, MaxInvitations int
 	// Marks makes the host give way to other nodes that are behind. If it is nil, the host measures only its own queues.
 	Marks *MarkOptions
+	// Leases spares quiet calls their routine messages. If it is nil, each call proves its own life.
+	Leases *LeaseOptions
 }
 
 // Host runs the machines of one node. Create it with [New].
@@ -96,6 +99,7 @@ type Host struct {
 	claims      claims
 	updates     updates
 	pacer       *pace.Pacer
+	leases      *lease.Table
 	takesOver   atomic.Bool // BeforeTakeover was called for the next placement
 	steps       sync.Pool   // of *home.Step
 	callSteps   sync.Pool   // of *call.Step
@@ -118,7 +122,8 @@ func New(options Options) *Host {
 		h.options.MoveDone = func(bool) {}
 	}
 	h.pacer = h.newPacer()
-	h.steps.New = func() any { return &home.Step{Pool: options.Pool, Pace: h.pacer} }
+	h.leases = h.newLeases()
+	h.steps.New = func() any { return &home.Step{Pool: options.Pool, Pace: h.pacer, BusyLeases: h.leases} }
 	h.callSteps.New = func() any { return new(call.Step) }
 	h.connects.New = func() any { return new(connect) }
 	self := options.Self
@@ -136,7 +141,7 @@ func New(options Options) *Host {
 	h.directory.init(h, directory.Config{
 		Single: h.config.Policy == session.Single, MaxDevices: h.config.MaxDevices,
 		MaxCallers: h.config.MaxIncoming, MaxPerCaller: h.config.MaxPerCaller, Busy: options.Busy, Pool: options.Pool,
-		Logout: options.Logout, Awaits: h.pacer.Awaits,
+		Logout: options.Logout, Awaits: h.pacer.Awaits, RenewedAt: h.leases.RenewedAt,
 	})
 	go h.expire()
 	return h
@@ -171,6 +176,7 @@ func (h *Host) SetView(v home.View) {
 		h.directory.membersChanged() // before the directory sees the view; a new member only takes users from this node
 	}
 	h.setLanes(before, after)
+	h.setLeases(after)
 	h.view.Store(after)
 	h.updates.active.add(before, after, h.runActivePass)
 	h.updates.owners.add(before, after, h.runOwnersPass)
@@ -316,12 +322,14 @@ type Stats struct {
 	Homes       engine.DirectoryStats
 	Invitations engine.DirectoryStats
 	Pace        pace.Stats
+	Leases      lease.Stats
 }
 
 // Stats returns the counts. It takes a few hundred locks, each briefly.
 func (h *Host) Stats() Stats {
 	return Stats{
 		Engine: h.system.Stats(), Homes: h.homes.Stats(), Invitations: h.invitations.Stats(), Pace: h.pacer.Stats(),
+		Leases: h.leases.Stats(),
 	}
 }
 

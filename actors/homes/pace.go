@@ -119,11 +119,16 @@ func (a *homeActor) urgentDeadline() invitation.Time {
 }
 
 // takeUpkeepTurn reports whether the home may do its upkeep now. Otherwise it gets an update when its turn has come.
-func (a *homeActor) takeUpkeepTurn() bool {
+func (a *homeActor) takeUpkeepTurn(now invitation.Time) bool {
 	view, device := a.host.view.Load(), a.machine.Session().Device
+	owner := view.Owner(device.User)
 	var peer facts.Member
-	if a.calls != nil {
+	switch {
+	case a.calls == nil:
+	case now < a.machine.Deadline() && a.calls.UpkeepIsLocal(now):
+		owner = view.Self
+	default:
 		peer = a.calls.UpkeepNode(view)
 	}
-	return a.host.pacer.TakeTurn(device, view.Owner(device.User), peer)
+	return a.host.pacer.TakeTurn(device, owner, peer)
 }

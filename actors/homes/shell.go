@@ -210,7 +210,7 @@ func (a *homeActor) handle(c *engine.Context, msg any) {
 		if urgent != 0 && urgent <= now {
 			break
 		}
-		hasTurn = a.takeUpkeepTurn()
+		hasTurn = a.takeUpkeepTurn(now)
 		if !hasTurn {
 			arm(c, &a.timer, urgent, msg)
 			return

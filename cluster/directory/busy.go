@@ -1,18 +1,60 @@
 package directory
 
 import (
+	"cmp"
 	"time"
 
 	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/invitation/facts"
 )
 
-// validBusy returns the device's Busy, or nil if it refuses no calls.
-func (d *device) validBusy(now Time, members facts.Members) *facts.Busy {
-	if d.busy == nil || d.busy.Until <= now || d.busyReleased && !members.Reach(d.place) {
+// busyAfterRenewal is how long the renewal of a lease keeps the node's users busy. So it is also how long they stay
+// busy after their node is lost.
+const busyAfterRenewal = time.Minute
+
+// validBusy returns a device's Busy, or nil if it refuses no calls.
+func (t *Table) validBusy(now Time, members facts.Members, d *device) *facts.Busy {
+	released := d.busyReleased && !members.Reach(d.place)
+	if d.busy == nil || released {
 		return nil
 	}
-	return d.busy
+	b := *d.busy
+	b.Until = max(b.Until, t.leasedUntil(d))
+	if b.Until <= now {
+		return nil
+	}
+	return &b
+}
+
+// leasedUntil returns until when a lease keeps a device busy, or 0.
+func (t *Table) leasedUntil(d *device) Time {
+	if d.busyTerm == 0 || t.config.RenewedAt == nil {
+		return 0
+	}
+	renewedAt := t.config.RenewedAt(d.place.Node, d.busyTerm)
+	if renewedAt == 0 {
+		return 0
+	}
+	return renewedAt.Add(busyAfterRenewal)
+}
+
+// RevokeBusy ends the Busy that a device's home on a node has registered under a lease, up to an epoch and a round.
+func (t *Table) RevokeBusy(node facts.Member, of facts.Device, number, round uint64) {
+	e := t.users[of.User].entry
+	if e == nil {
+		return
+	}
+	for i := range e.devices {
+		d := &e.devices[i]
+		covered := cmp.Or(cmp.Compare(d.place.Number, number), cmp.Compare(d.busyRound, round)) <= 0
+		if d.name != of.Name || d.place.Node != node || !covered {
+			continue
+		}
+		d.busyRound = max(d.busyRound, round) // a registration that was delayed must not bring it back
+		if d.busyTerm != 0 {
+			d.busy, d.busyTerm = nil, 0
+		}
+	}
 }
 
 // BusyDevices returns the devices of a user that refuse calls, whether or not they are connected.
@@ -20,7 +62,7 @@ func (t *Table) BusyDevices(now Time, members facts.Members, u invitation.User) 
 	found := map[invitation.Device]facts.Busy{}
 	if e := t.users[u].entry; e != nil {
 		for i := range e.devices {
-			if b := e.devices[i].validBusy(now, members); b != nil {
+			if b := t.validBusy(now, members, &e.devices[i]); b != nil {
 				found[e.devices[i].name] = *b
 			}
 		}
@@ -57,6 +99,7 @@ func (r *request) registerBusy(d *device, newer bool) {
 	}
 	repeated := !newer && in.Round == d.busyRound
 	d.busy, d.busyRound = in.Busy.OrNil(), in.Round
+	d.busyTerm = in.LeaseTerm
 	if in.ReleaseBusy && !repeated {
 		r.entry.releaseBusy(func(other invitation.Device) bool { return other != d.name })
 	}

@@ -86,7 +86,7 @@ func (r *request) outdated(d *device) bool {
 // device.
 func (r *request) refuseIfBusy(f, places *facts.Facts) bool {
 	for i := range r.entry.devices {
-		if d := &r.entry.devices[i]; d.validBusy(r.now, r.members).Refuses(r.now, f) && !r.outdated(d) {
+		if d := &r.entry.devices[i]; r.table.validBusy(r.now, r.members, d).Refuses(r.now, f) && !r.outdated(d) {
 			p := places.Recipient(d.name)
 			p.HomeReason, p.Response = invitation.CalleeBusy, d.busy.Response
 			places.Set(p)

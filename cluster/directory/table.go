@@ -26,6 +26,8 @@ type Config struct {
 	// Awaits reports whether homes of a user may still have to register here, however long ago the members have changed.
 	// Such a user is not reported as offline. If Awaits is nil, only the time since the change counts.
 	Awaits func(invitation.User) bool
+	// RenewedAt returns when a node has last renewed a term of its lease, or 0. If it is nil, no node grants a lease.
+	RenewedAt func(grantor facts.Member, term uint32) Time
 }
 
 const (
@@ -69,6 +71,7 @@ type device struct {
 	registeredAt Time
 	busy         *facts.Busy // nil: the user takes calls
 	busyRound    uint64      // the round of the Register message that set busy
+	busyTerm     uint32      // see [facts.Register.LeaseTerm]
 	busyReleased bool        // busy is valid only while the device is connected; see [Table.ReleaseBusy]
 }
 

@@ -12,7 +12,7 @@ import (
 
 const (
 	// busyTime is how long the directory keeps a user busy for a call. So it is also how long the user stays busy after
-	// the home is lost. The home renews the state after half of that time.
+	// the home is lost. Without a lease the home renews the state after half of that time.
 	busyTime = time.Minute
 	// maxEndDelay is how long the end of a call waits for the directory. It has room for one repeated registration. A
 	// device waits for a second after its hang-up, and the waits of both homes leave 200 ms of that for the messages.
@@ -21,6 +21,7 @@ const (
 
 // updateBusy tells the device's home whether the calls make the user busy.
 func (h *Home) updateBusy(s *Step) {
+	h.busyLeased = s.Home.BusyLeased()
 	renews := s.reached(h.renewBusyAt()) && !s.DefersUpkeep
 	if !s.legChanged && !renews { // most inputs are texts
 		return
@@ -36,6 +37,7 @@ func (h *Home) updateBusy(s *Step) {
 	}
 	s.Home.SetCalls(s.Step, len(h.legs) > 0, h.counts.Accepting > 0, h.busyUntil)
 	s.Home.AllowCallBack(s.Step, h.mayCallBack(s))
+	h.busyLeased = s.Home.BusyLeased()
 }
 
 // mayCallBack returns whose invitations ring although a call makes the user busy, or "". An app that has crashed has
@@ -84,7 +86,7 @@ func (l *leg) hasOnly(now Time, p *peer) bool {
 }
 
 func (h *Home) renewBusyAt() Time {
-	if h.busyUntil == 0 {
+	if h.busyUntil == 0 || h.busyLeased {
 		return 0
 	}
 	return h.busyUntil.Add(-busyTime / 2)

@@ -9,6 +9,7 @@ import (
 
 	"github.com/ringfleet/ringfleet/internal/call"
 	"github.com/ringfleet/ringfleet/internal/call/ticket"
+	"github.com/ringfleet/ringfleet/internal/lease"
 	"github.com/ringfleet/ringfleet/internal/verify/sim/host"
 	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/invitation/facts"
@@ -44,8 +45,9 @@ type cluster struct {
 	envelopes []*call.Envelope // that homes have sent
 	events    []call.Ended
 
-	lose     func(*call.Envelope) bool // nil: none is lost
-	loseHome func(*facts.Message) bool // the same for the messages of package home
+	lose      func(*call.Envelope) bool // nil: none is lost
+	loseHome  func(*facts.Message) bool // the same for the messages of package home
+	loseLease func(to facts.Member, m *lease.Message) bool
 }
 
 type node struct {
@@ -54,9 +56,13 @@ type node struct {
 
 	down bool
 	skew time.Duration // of its wall clock
+
+	leaseTickAt call.Time // 0: the timer of its leases is not set
+	leaseTick   func()
 }
 
-func newCluster(t *testing.T) *cluster {
+// newCluster starts the nodes. The nodes with the indexes in `older` do not know leases.
+func newCluster(t *testing.T, older ...int) *cluster {
 	c := &cluster{t: t, now: call.Time(time.Hour)}
 	config := session.Config{}.WithDefaults()
 	c.config = call.Config{
@@ -67,7 +73,11 @@ func newCluster(t *testing.T) *cluster {
 		n := &node{cluster: c}
 		n.Node = host.Node{
 			Env: n, Config: &config, View: &home.View{Self: facts.NewMember(fmt.Sprint("n", i), 1)},
-			Directory: host.NewDirectory(c.now.Add(-time.Minute), &config, false), CallEnv: n, CallConfig: &c.config,
+			CallEnv: n, CallConfig: &c.config,
+		}
+		n.StartDirectory(c.now.Add(-time.Minute), false)
+		if !slices.Contains(older, i) {
+			n.useLeases()
 		}
 		n.MemberEvent = func(*call.MemberEvent) {}
 		c.nodes = append(c.nodes, n)
@@ -76,14 +86,40 @@ func newCluster(t *testing.T) *cluster {
 	return c
 }
 
+func (n *node) useLeases() {
+	n.UseLeases(lease.Config{
+		Enqueue: func(f func()) { n.post(n.View.Self, func(*node) { f() }) },
+		After:   func(d time.Duration, f func()) { n.leaseTickAt, n.leaseTick = n.now.Add(d), f },
+		Send: func(to facts.Member, m *lease.Message) {
+			if n.loseLease == nil || !n.loseLease(to, m) {
+				n.post(to, func(there *node) { there.Leases.Receive(m) })
+			}
+		},
+	})
+}
+
+func (n *node) tick() {
+	if n.leaseTickAt != 0 && n.leaseTickAt <= n.now {
+		n.leaseTickAt = 0
+		n.leaseTick()
+	}
+	n.Tick()
+}
+
 func (c *cluster) updateViews() {
-	var members facts.Members
+	var members, withLeases facts.Members
 	for _, n := range c.nodes {
 		if !n.down {
 			members = append(members, n.View.Self)
 		}
+		if !n.down && n.Leases != nil {
+			withLeases = append(withLeases, n.View.Self)
+		}
 	}
 	for _, n := range c.nodes {
+		if n.Leases != nil {
+			n.Leases.SetMembers(withLeases)
+		}
 		n.changeView(func(v *home.View) {
 			v.Members, v.Owner = members, func(invitation.User) facts.Member { return c.nodes[3].View.Self }
 		})
@@ -132,11 +168,12 @@ func (c *cluster) wait(d time.Duration) {
 		for _, n := range c.nodes {
 			if !n.down {
 				next = invitation.Earliest(next, n.Deadline())
+				next = invitation.Earliest(next, n.leaseTickAt)
 			}
 		}
 		c.now = max(c.now, next)
 		for _, n := range c.nodes {
-			n.do(n.Tick)
+			n.do(n.tick)
 		}
 	}
 }
@@ -358,5 +395,5 @@ func (d *device) wantNoEnd() {
 // loseDirectory makes the directory forget all locations.
 func (c *cluster) loseDirectory() {
 	n := c.nodes[3]
-	n.Directory = host.NewDirectory(c.now.Add(-time.Minute), n.Config, false)
+	n.StartDirectory(c.now.Add(-time.Minute), false)
 }

@@ -22,6 +22,7 @@
 //	draft.go       what the back end is told if no home is left
 //	pause.go       what a leg may do after its node was paused or cut off
 //	probe.go       whether the device is still here after a pause
+//	rest.go        when a quiet call needs no messages between its homes
 //	upkeep.go      what can wait while nodes are behind
 //	precedence.go  the orders of stays, legs and Syncs
 //

@@ -62,6 +62,8 @@ type Sync struct {
 
 	// Observations is the encoded log of an answered call of two. Nodes of earlier releases send none.
 	Observations string
+	// LeaseTerm is the term of the lease under which the sender's node vouches for the leg (rest.go); 0: it does not.
+	LeaseTerm uint32
 
 	Group *GroupSync // nil: the call has two users, or the sender has no seat in it
 

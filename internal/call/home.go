@@ -16,21 +16,22 @@ const settleTime = 5 * time.Second
 
 // Home is what the home of a device keeps for calls and messages. Create it with [New].
 type Home struct {
-	session   home.Session  // as of the last input
-	view      *home.View    // as of the last input
-	legs      []*leg        // by invitation id
-	due       Time          // no leg needs an update before this time; 0: never
-	holdUntil Time          // see settleTime
-	pausedAt  Time          // Step.PausedAt of the last input
-	wokeAt    Time          // the first input after the last pause; 0: there was no pause
-	grace     time.Duration // [Config.Grace]
-	probe     probe
-	payAt     Time // see payAgain
-	busyUntil Time // 0: no leg makes the user busy
-	delayed   *leg // its end waits for the directory, see delayEnd; nil: none
-	counts    Counts
-	inbox     inbox
-	groups    *groups // nil: the device has nothing to do with a group call
+	session    home.Session  // as of the last input
+	view       *home.View    // as of the last input
+	legs       []*leg        // by invitation id
+	due        Time          // no leg needs an update before this time; 0: never
+	holdUntil  Time          // see settleTime
+	pausedAt   Time          // Step.PausedAt of the last input
+	wokeAt     Time          // the first input after the last pause; 0: there was no pause
+	grace      time.Duration // [Config.Grace]
+	probe      probe
+	payAt      Time // see payAgain
+	busyUntil  Time // 0: no leg makes the user busy
+	delayed    *leg // its end waits for the directory, see delayEnd; nil: none
+	busyLeased bool // busyUntil needs no renewal
+	counts     Counts
+	inbox      inbox
+	groups     *groups // nil: the device has nothing to do with a group call
 }
 
 // Counts are numbers of legs that have not ended.
@@ -278,6 +279,7 @@ func (h *Home) update(s *Step, l *leg) {
 		h.remove(s, l)
 		return
 	}
+	l.checkHolder(s)
 	h.count(s, l, l.counts(s))
 	urgent, upkeep := l.deadlines(s)
 	l.due, l.urgentDue = invitation.Earliest(urgent, upkeep), urgent
@@ -291,6 +293,7 @@ func (h *Home) remove(s *Step, l *leg) {
 	}
 	h.count(s, l, Counts{})
 	l.unregister()
+	l.revoke(s.Leases)
 	if i, found := h.search(l.id); found && h.legs[i] == l { // the update of another leg may have removed it
 		h.legs = slices.Delete(h.legs, i, i+1)
 	}

@@ -14,8 +14,8 @@ const (
 	retryFirst = 300 * time.Millisecond // for a change that is not acknowledged; doubles with each try
 	retryLast  = 4 * time.Second        // the longest such interval, while the call depends on an answer
 	askMissing = 10 * time.Second       // while the other device is missing; its new home may lack the leg
-	// askIdle is for all other cases, because the other home may be gone although its node is not. The home of the user
-	// who has entered later waits silentAfter longer, so that usually only one of the two asks.
+	// askIdle is for all other legs that do not rest, because the other home may be gone although its node is not. The
+	// home of the user who has entered later waits silentAfter longer, so that usually only one of the two asks.
 	askIdle = 30 * time.Second
 )
 
@@ -78,10 +78,11 @@ func (l *leg) askAt(s *Step, p *peer) Time {
 		}
 		return at
 	}
+	at := max(last, l.rest.interruptedAt).Add(l.rest.askInterval())
 	if l.before(p) {
-		return last.Add(askIdle)
+		return at
 	}
-	return last.Add(askIdle + silentAfter)
+	return at.Add(silentAfter)
 }
 
 // mayBeForged reports whether nothing shows that this leg has a call with another one.
@@ -122,6 +123,7 @@ func (l *leg) askFormerAt(p *peer) Time {
 func (l *leg) sendSync(s *Step, p *peer, wantReply bool) {
 	e := &Envelope{From: l.home.address(s), To: p.address(), Sync: l.sync(s.Now, p)}
 	e.Sync.WantReply = wantReply
+	e.Sync.LeaseTerm = l.grantLease(s, p)
 	direct := s.View.Members.Has(p.node)
 	if direct {
 		s.send(e)
@@ -137,6 +139,7 @@ func (l *leg) sendSync(s *Step, p *peer, wantReply bool) {
 	if wantReply {
 		p.askedAt, p.sentAt = invitation.Earliest(p.askedAt, s.Now), s.Now
 		p.tries++
+		l.rest.noteQuestion()
 		p.ackComing = direct && p.heard()
 	}
 }

@@ -28,6 +28,7 @@ type leg struct {
 	link   link   // the device's connection
 	trust  trust  // whether the call is permitted, and who pays for it
 	finale finale // set from the stage ending on
+	rest   rest
 
 	sighting sighting
 	log      record.Log // see observe.go
@@ -201,6 +202,7 @@ func (l *leg) advanceCall(s *Step) {
 	}
 	l.emitDue(s, s.reached(l.forgetAt(s)))
 	settled := l.stage.over() && !l.delayed() && !l.awaitsGrant() && l.settled(s)
+	l.updateRest(s)
 	l.inform(s, settled)
 	l.show(s, settled)
 	if l.group != nil {
@@ -239,6 +241,7 @@ func (l *leg) deadlines(s *Step) (urgent, upkeep Time) {
 			upkeep = invitation.Earliest(upkeep, at)
 		}
 	}
+	upkeep = invitation.Earliest(upkeep, l.renewTicketAt(s))
 	if l.group != nil {
 		l.groupDeadlines(s, consider)
 	}

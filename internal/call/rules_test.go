@@ -184,7 +184,7 @@ func TestHomeEndsNoCallJustAfterItsDeviceHasConnected(t *testing.T) {
 func TestHomeEndsNoCallJustAfterItsNodeWasCutOff(t *testing.T) {
 	c := newCluster(t)
 	alice, _ := c.talking()
-	c.lose = func(e *call.Envelope) bool { return e.From.Device.User == "bob" }
+	c.cutLinks(1)
 	c.nodes[0].changeView(func(v *home.View) { v.Quiet = true })
 	c.nodes[1].changeView(func(v *home.View) { v.Quiet = true })
 	c.wait(3 * grace)
@@ -210,8 +210,8 @@ func TestDeviceIsAwayUntilItReportsTheLeg(t *testing.T) {
 	}
 }
 
-func TestHomeAsksTheOtherEvery30Seconds(t *testing.T) {
-	c := newCluster(t)
+func TestHomeAsksAnOlderNodeEvery30Seconds(t *testing.T) {
+	c := newCluster(t, 1)
 	alice, _ := c.talking()
 	c.envelopes = nil
 	c.wait(5 * time.Minute)

@@ -100,6 +100,7 @@ func (l *leg) merge(s *Step, p *peer, e *Envelope) {
 	newlyVacant := in.Own.Vacated != 0 && p.Vacated == 0 // the device's next home must learn of the seat
 
 	p.merge(s, e, l.endIn(in))
+	l.rest.term = in.LeaseTerm
 	l.mergeSendersLog(p, in)
 	l.mergeOwn(s, p, &in.Yours)
 	if seen.Number == l.version.Number && seen.Round > l.version.Round { // the device had this leg here before

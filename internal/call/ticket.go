@@ -16,6 +16,8 @@ const (
 	// renewTicket is the age at which a ticket is renewed, together with the next Sync. Idle homes
 	// exchange Syncs every askIdle, so that is once a minute, and not much later after a further Sync.
 	renewTicket = askIdle + silentAfter + time.Second
+	// renewAtRest is the same age for a leg that rests, and so gets no Syncs.
+	renewAtRest = time.Minute
 	// ticketMargin is how much longer than the longest absence a ticket is valid. It covers the time to the next renewal,
 	// the time that a device needs to notice a lost connection, and three minutes between the wall clocks of two nodes.
 	ticketMargin = 5 * time.Minute
@@ -36,8 +38,19 @@ func (l *leg) earnsTicket(s *Step) bool {
 
 // needsTicket reports whether the device has no recent ticket, although the home knows something newer.
 func (l *leg) needsTicket(s *Step) bool {
+	if s.reached(l.renewTicketAt(s)) {
+		return true
+	}
 	due := after(l.link.ticketAt, renewTicket)
 	return l.earnsTicket(s) && l.anyPeer(func(p *peer) bool { return p.heardAt > due })
+}
+
+// renewTicketAt returns when the other node's lease renews the ticket; 0: only a Sync does.
+func (l *leg) renewTicketAt(s *Step) Time {
+	if !l.rest.resting || !l.earnsTicket(s) {
+		return 0
+	}
+	return l.link.ticketAt.Add(renewAtRest)
 }
 
 func (l *leg) holder() ticket.Holder {

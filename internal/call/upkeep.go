@@ -7,7 +7,7 @@ import (
 )
 
 // This file says which work of a home can wait while nodes are behind, and that such a wait counts against nobody.
-// Upkeep is the renewal of "busy", and the routine questions to other homes.
+// Upkeep is the renewal of "busy" and of tickets, and the routine questions to other homes.
 
 // UrgentDeadline is [Home.Deadline] without the upkeep. Until then the host may postpone Update. O(legs).
 func (h *Home) UrgentDeadline() Time {
@@ -44,6 +44,15 @@ func (h *Home) UpkeepNode(view *home.View) facts.Member {
 		return p.node
 	}
 	return view.Owner(p.user)
+}
+
+// UpkeepIsLocal reports whether the upkeep that is due only renews a ticket, and so concerns no other node.
+func (h *Home) UpkeepIsLocal(now Time) bool {
+	if len(h.legs) != 1 || h.renewBusyAt() != 0 {
+		return false
+	}
+	l := h.legs[0]
+	return l.rest.resting && now < l.last().heardAt.Add(auditEvery)
 }
 
 // RestsWith returns the node of the other side if the device has a single call of two in which both devices are

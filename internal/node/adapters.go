@@ -9,6 +9,7 @@ import (
 	"github.com/ringfleet/ringfleet/cluster/directory"
 	"github.com/ringfleet/ringfleet/gateway"
 	"github.com/ringfleet/ringfleet/internal/call"
+	"github.com/ringfleet/ringfleet/internal/lease"
 	"github.com/ringfleet/ringfleet/internal/pace"
 	"github.com/ringfleet/ringfleet/internal/rpc/ask"
 	"github.com/ringfleet/ringfleet/internal/wire/peerwire"
@@ -36,6 +37,7 @@ func (n *Node) newHomes() *homes.Host {
 		Pool:       facts.NewPool(func() facts.Store { return new(sync.Pool) }),
 		Calls:      n.callOptions(),
 		Marks:      n.markOptions(),
+		Leases:     n.leaseOptions(),
 		MaxHomes:   n.config.MaxHomes, MaxInvitations: n.config.MaxInvitations,
 	}
 	options.Events, options.DelaySent = n.eventConsumers(), n.events != nil && n.events.WakesOnSent()
@@ -54,6 +56,13 @@ func (n *Node) markOptions() *homes.MarkOptions {
 		Send:      func(to facts.Member, m *pace.Mark) { _ = n.peers.Send(to.Name(), peerwire.KindMark, m) },
 		Supported: func(m facts.Member) bool { return n.peers.Supports(m.Name(), cluster.FeatureMarks) },
 		Silence:   func(m facts.Member) (time.Duration, bool) { return n.peers.Silence(m) },
+	}
+}
+
+func (n *Node) leaseOptions() *homes.LeaseOptions {
+	return &homes.LeaseOptions{
+		Send:      func(to facts.Member, m *lease.Message) { _ = n.peers.Send(to.Name(), peerwire.KindLease, m) },
+		Supported: func(m facts.Member) bool { return n.peers.Supports(m.Name(), cluster.FeatureLeases) },
 	}
 }
 
@@ -91,6 +100,11 @@ func (b backend) Say(conn uint64, user invitation.User, device invitation.Device
 // Detach implements gateway.Backend.
 func (b backend) Detach(conn uint64, user invitation.User, device invitation.Device) {
 	b.node.homes.Disconnect(facts.Device{User: user, Name: device}, conn)
+}
+
+// Silent is the optional method of gateway.Backend.
+func (b backend) Silent(user invitation.User, device invitation.Device) {
+	b.node.homes.Silent(facts.Device{User: user, Name: device})
 }
 
 // scheduler runs the node's actors. It implements gateway.Scheduler and link.Scheduler.
@@ -153,6 +167,8 @@ func (n *Node) receive(e cluster.Envelope) error {
 		n.homes.ReceiveCall(p)
 	case *pace.Mark:
 		n.homes.ReceiveMark(p)
+	case *lease.Message:
+		n.homes.ReceiveLease(p)
 	case *peerwire.Events:
 		n.events.Receive(p)
 	case *peerwire.Replicas:

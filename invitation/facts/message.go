@@ -48,6 +48,8 @@ type Register struct {
 	// ReleaseBusy says that the device has ended its Busy explicitly. The Busy of each other device of the user then ends
 	// when that device is disconnected.
 	ReleaseBusy bool
+	// LeaseTerm makes Busy last for as long as the sender's node renews this term of its lease; 0: there is no lease.
+	LeaseTerm uint32
 }
 
 // Busy says until when a device's user takes no calls. The zero value means that the user takes calls.

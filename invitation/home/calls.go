@@ -161,6 +161,9 @@ func (h *Home) currentBusy(now Time) facts.Busy {
 	if h.inCall() { // the renewal may be waiting for its turn
 		callUntil = max(callUntil, now.Add(time.Second))
 	}
+	if h.inCall() && len(l.lease.holders) > 0 {
+		callUntil = max(callUntil, now.Add(leasedBusyTime))
+	}
 	switch {
 	case callUntil <= l.busy.Until:
 		return l.busy

@@ -276,6 +276,7 @@ func (h *Home) leave(s *Step, sameLogin bool) {
 		h.setLost(s.Now)
 	}
 	unregister(s, h.device, h.place.Number)
+	h.RevokeBusy(s.BusyLeases)
 	if !sameLogin {
 		h.cancelAll(s, invitation.LocalFailure)
 	} else {
@@ -352,6 +353,7 @@ func (h *Home) finish(s *Step) {
 		h.registration.start(s.Now)
 	}
 	h.register(s)
+	h.settleLease(s)
 	h.updateInvitations(s)
 	h.freeLazy(s.Now)
 }

@@ -15,6 +15,7 @@ type lazyState struct {
 	awaitedCalls []invitation.ID // invitations to the user that the directory has listed and that have not arrived
 	held         []heldRequest   // the oldest first
 	calls        calls
+	lease        busyLease
 
 	formerNumbers formerNumbers
 	endedThrough  loginNumber // see facts.Registered
@@ -56,5 +57,6 @@ func (l *lazyState) unused(now Time) bool {
 		l.reportsUntil <= now &&
 		len(l.awaitedCalls) == 0 &&
 		len(l.held) == 0 &&
+		len(l.lease.holders) == 0 &&
 		l.calls == (calls{})
 }

@@ -88,6 +88,7 @@ func (h *Home) register(s *Step) {
 		r.retry = retry{}
 		return
 	}
+	h.followLease(s)
 	if r.retry.at > s.Now {
 		return
 	}
@@ -113,6 +114,7 @@ func (h *Home) register(s *Step) {
 		Busy:        h.currentBusy(s.Now),
 		RaisedFrom:  uint64(h.readLazy().formerNumbers.first()),
 		ReleaseBusy: r.releaseBusy,
+		LeaseTerm:   h.readLazy().lease.term,
 	}))
 }
 

@@ -82,6 +82,8 @@ type Step struct {
 	Pool *facts.Pool // makes the messages; may be nil
 	Out  []Effect
 	Pace Pace // nil: no node is ever behind
+
+	BusyLeases BusyLeases // nil: the node grants none
 }
 
 // Effect is one action of the host. Exactly one field is set, except that ToDevice comes with Conn.

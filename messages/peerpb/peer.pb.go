@@ -43,6 +43,8 @@ const (
 	Kind_KIND_CALL Kind = 10
 	// A Mark, for a node with the feature Marks.
 	Kind_KIND_MARK Kind = 11
+	// A Lease, for a node with the feature Leases.
+	Kind_KIND_LEASE Kind = 12
 	// A NodeRequest, for the node, or for the owner of the shard.
 	Kind_KIND_REQUEST Kind = 16
 	// A NodeResponse, for the node.
@@ -58,6 +60,7 @@ var (
 		9:  "KIND_REPLICAS",
 		10: "KIND_CALL",
 		11: "KIND_MARK",
+		12: "KIND_LEASE",
 		16: "KIND_REQUEST",
 		17: "KIND_RESPONSE",
 	}
@@ -68,6 +71,7 @@ var (
 		"KIND_REPLICAS":    9,
 		"KIND_CALL":        10,
 		"KIND_MARK":        11,
+		"KIND_LEASE":       12,
 		"KIND_REQUEST":     16,
 		"KIND_RESPONSE":    17,
 	}
@@ -890,6 +894,184 @@ func (x *Mark) GetWanted() []string {
 	return nil
 }
 
+// Lease asks a node to vouch for what its homes have stated under a term, or is the answer.
+type Lease struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	From  *Member                `protobuf:"bytes,1,opt,name=from,proto3" json:"from,omitempty"`
+	// Set in the answer.
+	Grants bool `protobuf:"varint,2,opt,name=grants,proto3" json:"grants,omitempty"`
+	// When the request was sent, on its sender's clock. The answer repeats it.
+	AskedAt int64 `protobuf:"varint,3,opt,name=asked_at,json=askedAt,proto3" json:"asked_at,omitempty"`
+	// In a request: the latest term that the sender knows, or 0. A new term ends all earlier statements.
+	Term uint32 `protobuf:"fixed32,4,opt,name=term,proto3" json:"term,omitempty"`
+	// How many revocations of the term the asking node has. The answer's revocations begin after them.
+	Received uint64 `protobuf:"varint,5,opt,name=received,proto3" json:"received,omitempty"`
+	// At most 512.
+	Revocations []*Revocation `protobuf:"bytes,6,rep,name=revocations,proto3" json:"revocations,omitempty"`
+	// Further revocations wait, so this answer vouches for nothing.
+	More          bool `protobuf:"varint,7,opt,name=more,proto3" json:"more,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Lease) Reset() {
+	*x = Lease{}
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[2]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Lease) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Lease) ProtoMessage() {}
+
+func (x *Lease) ProtoReflect() protoreflect.Message {
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[2]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Lease.ProtoReflect.Descriptor instead.
+func (*Lease) Descriptor() ([]byte, []int) {
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{2}
+}
+
+func (x *Lease) GetFrom() *Member {
+	if x != nil {
+		return x.From
+	}
+	return nil
+}
+
+func (x *Lease) GetGrants() bool {
+	if x != nil {
+		return x.Grants
+	}
+	return false
+}
+
+func (x *Lease) GetAskedAt() int64 {
+	if x != nil {
+		return x.AskedAt
+	}
+	return 0
+}
+
+func (x *Lease) GetTerm() uint32 {
+	if x != nil {
+		return x.Term
+	}
+	return 0
+}
+
+func (x *Lease) GetReceived() uint64 {
+	if x != nil {
+		return x.Received
+	}
+	return 0
+}
+
+func (x *Lease) GetRevocations() []*Revocation {
+	if x != nil {
+		return x.Revocations
+	}
+	return nil
+}
+
+func (x *Lease) GetMore() bool {
+	if x != nil {
+		return x.More
+	}
+	return false
+}
+
+// Revocation ends a statement that a home has made under a lease.
+type Revocation struct {
+	state  protoimpl.MessageState `protogen:"open.v1"`
+	User   string                 `protobuf:"bytes,1,opt,name=user,proto3" json:"user,omitempty"`
+	Device string                 `protobuf:"bytes,2,opt,name=device,proto3" json:"device,omitempty"`
+	// A leg of this call has stopped informing the device's home. Empty: a call no longer makes the device busy.
+	CallId []byte `protobuf:"bytes,3,opt,name=call_id,json=callId,proto3" json:"call_id,omitempty"`
+	// The epoch and the round of the last Register whose Busy is revoked.
+	Number        uint64 `protobuf:"varint,4,opt,name=number,proto3" json:"number,omitempty"`
+	Round         uint64 `protobuf:"varint,5,opt,name=round,proto3" json:"round,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Revocation) Reset() {
+	*x = Revocation{}
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[3]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Revocation) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Revocation) ProtoMessage() {}
+
+func (x *Revocation) ProtoReflect() protoreflect.Message {
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[3]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Revocation.ProtoReflect.Descriptor instead.
+func (*Revocation) Descriptor() ([]byte, []int) {
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{3}
+}
+
+func (x *Revocation) GetUser() string {
+	if x != nil {
+		return x.User
+	}
+	return ""
+}
+
+func (x *Revocation) GetDevice() string {
+	if x != nil {
+		return x.Device
+	}
+	return ""
+}
+
+func (x *Revocation) GetCallId() []byte {
+	if x != nil {
+		return x.CallId
+	}
+	return nil
+}
+
+func (x *Revocation) GetNumber() uint64 {
+	if x != nil {
+		return x.Number
+	}
+	return 0
+}
+
+func (x *Revocation) GetRound() uint64 {
+	if x != nil {
+		return x.Round
+	}
+	return 0
+}
+
 // NodeRequest asks a node for something that it knows or can do. The sender waits for the NodeResponse, and does not
 // retry automatically.
 type NodeRequest struct {
@@ -910,7 +1092,7 @@ type NodeRequest struct {
 
 func (x *NodeRequest) Reset() {
 	*x = NodeRequest{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[2]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -922,7 +1104,7 @@ func (x *NodeRequest) String() string {
 func (*NodeRequest) ProtoMessage() {}
 
 func (x *NodeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[2]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -935,7 +1117,7 @@ func (x *NodeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NodeRequest.ProtoReflect.Descriptor instead.
 func (*NodeRequest) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{2}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *NodeRequest) GetId() uint64 {
@@ -991,7 +1173,7 @@ type NodeResponse struct {
 
 func (x *NodeResponse) Reset() {
 	*x = NodeResponse{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[3]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1003,7 +1185,7 @@ func (x *NodeResponse) String() string {
 func (*NodeResponse) ProtoMessage() {}
 
 func (x *NodeResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[3]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1016,7 +1198,7 @@ func (x *NodeResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NodeResponse.ProtoReflect.Descriptor instead.
 func (*NodeResponse) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{3}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *NodeResponse) GetId() uint64 {
@@ -1068,7 +1250,7 @@ type Timers struct {
 
 func (x *Timers) Reset() {
 	*x = Timers{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[4]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1080,7 +1262,7 @@ func (x *Timers) String() string {
 func (*Timers) ProtoMessage() {}
 
 func (x *Timers) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[4]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1093,7 +1275,7 @@ func (x *Timers) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Timers.ProtoReflect.Descriptor instead.
 func (*Timers) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{4}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *Timers) GetNoResponseUs() int64 {
@@ -1163,7 +1345,7 @@ type Terms struct {
 
 func (x *Terms) Reset() {
 	*x = Terms{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[5]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1175,7 +1357,7 @@ func (x *Terms) String() string {
 func (*Terms) ProtoMessage() {}
 
 func (x *Terms) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[5]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1188,7 +1370,7 @@ func (x *Terms) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Terms.ProtoReflect.Descriptor instead.
 func (*Terms) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{5}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *Terms) GetInvitationId() []byte {
@@ -1315,7 +1497,7 @@ type Adder struct {
 
 func (x *Adder) Reset() {
 	*x = Adder{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[6]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1327,7 +1509,7 @@ func (x *Adder) String() string {
 func (*Adder) ProtoMessage() {}
 
 func (x *Adder) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[6]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1340,7 +1522,7 @@ func (x *Adder) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Adder.ProtoReflect.Descriptor instead.
 func (*Adder) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{6}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *Adder) GetDevice() string {
@@ -1376,7 +1558,7 @@ type Outcomes struct {
 
 func (x *Outcomes) Reset() {
 	*x = Outcomes{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[7]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1388,7 +1570,7 @@ func (x *Outcomes) String() string {
 func (*Outcomes) ProtoMessage() {}
 
 func (x *Outcomes) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[7]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1401,7 +1583,7 @@ func (x *Outcomes) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Outcomes.ProtoReflect.Descriptor instead.
 func (*Outcomes) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{7}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *Outcomes) GetOutcomes() []*RememberedOutcome {
@@ -1420,7 +1602,7 @@ type OutcomesHeard struct {
 
 func (x *OutcomesHeard) Reset() {
 	*x = OutcomesHeard{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[8]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1432,7 +1614,7 @@ func (x *OutcomesHeard) String() string {
 func (*OutcomesHeard) ProtoMessage() {}
 
 func (x *OutcomesHeard) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[8]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1445,7 +1627,7 @@ func (x *OutcomesHeard) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OutcomesHeard.ProtoReflect.Descriptor instead.
 func (*OutcomesHeard) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{8}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{10}
 }
 
 // TakeEventsRequest asks a node to deliver events to the back end, because the sender is stopping.
@@ -1459,7 +1641,7 @@ type TakeEventsRequest struct {
 
 func (x *TakeEventsRequest) Reset() {
 	*x = TakeEventsRequest{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[9]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1471,7 +1653,7 @@ func (x *TakeEventsRequest) String() string {
 func (*TakeEventsRequest) ProtoMessage() {}
 
 func (x *TakeEventsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[9]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1484,7 +1666,7 @@ func (x *TakeEventsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TakeEventsRequest.ProtoReflect.Descriptor instead.
 func (*TakeEventsRequest) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{9}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *TakeEventsRequest) GetEvents() []*Event {
@@ -1503,7 +1685,7 @@ type TakeEventsResponse struct {
 
 func (x *TakeEventsResponse) Reset() {
 	*x = TakeEventsResponse{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[10]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1515,7 +1697,7 @@ func (x *TakeEventsResponse) String() string {
 func (*TakeEventsResponse) ProtoMessage() {}
 
 func (x *TakeEventsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[10]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1528,7 +1710,7 @@ func (x *TakeEventsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TakeEventsResponse.ProtoReflect.Descriptor instead.
 func (*TakeEventsResponse) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{10}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{12}
 }
 
 // StatusRequest asks a node for its state, for operators.
@@ -1540,7 +1722,7 @@ type StatusRequest struct {
 
 func (x *StatusRequest) Reset() {
 	*x = StatusRequest{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[11]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1552,7 +1734,7 @@ func (x *StatusRequest) String() string {
 func (*StatusRequest) ProtoMessage() {}
 
 func (x *StatusRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[11]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1565,7 +1747,7 @@ func (x *StatusRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StatusRequest.ProtoReflect.Descriptor instead.
 func (*StatusRequest) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{11}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{13}
 }
 
 // StatusResponse answers a StatusRequest.
@@ -1579,7 +1761,7 @@ type StatusResponse struct {
 
 func (x *StatusResponse) Reset() {
 	*x = StatusResponse{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[12]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1591,7 +1773,7 @@ func (x *StatusResponse) String() string {
 func (*StatusResponse) ProtoMessage() {}
 
 func (x *StatusResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[12]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1604,7 +1786,7 @@ func (x *StatusResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StatusResponse.ProtoReflect.Descriptor instead.
 func (*StatusResponse) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{12}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *StatusResponse) GetStatus() []byte {
@@ -1628,7 +1810,7 @@ type PresenceRequest struct {
 
 func (x *PresenceRequest) Reset() {
 	*x = PresenceRequest{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[13]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1640,7 +1822,7 @@ func (x *PresenceRequest) String() string {
 func (*PresenceRequest) ProtoMessage() {}
 
 func (x *PresenceRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[13]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1653,7 +1835,7 @@ func (x *PresenceRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PresenceRequest.ProtoReflect.Descriptor instead.
 func (*PresenceRequest) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{13}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *PresenceRequest) GetUsers() []string {
@@ -1682,7 +1864,7 @@ type PresenceResponse struct {
 
 func (x *PresenceResponse) Reset() {
 	*x = PresenceResponse{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[14]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1694,7 +1876,7 @@ func (x *PresenceResponse) String() string {
 func (*PresenceResponse) ProtoMessage() {}
 
 func (x *PresenceResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[14]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1707,7 +1889,7 @@ func (x *PresenceResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PresenceResponse.ProtoReflect.Descriptor instead.
 func (*PresenceResponse) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{14}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *PresenceResponse) GetOnline() []string {
@@ -1738,7 +1920,7 @@ type HomeLookRequest struct {
 
 func (x *HomeLookRequest) Reset() {
 	*x = HomeLookRequest{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[15]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1750,7 +1932,7 @@ func (x *HomeLookRequest) String() string {
 func (*HomeLookRequest) ProtoMessage() {}
 
 func (x *HomeLookRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[15]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1763,7 +1945,7 @@ func (x *HomeLookRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HomeLookRequest.ProtoReflect.Descriptor instead.
 func (*HomeLookRequest) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{15}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *HomeLookRequest) GetDevice() *DeviceName {
@@ -1792,7 +1974,7 @@ type HomeLookResponse struct {
 
 func (x *HomeLookResponse) Reset() {
 	*x = HomeLookResponse{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[16]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1804,7 +1986,7 @@ func (x *HomeLookResponse) String() string {
 func (*HomeLookResponse) ProtoMessage() {}
 
 func (x *HomeLookResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[16]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1817,7 +1999,7 @@ func (x *HomeLookResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HomeLookResponse.ProtoReflect.Descriptor instead.
 func (*HomeLookResponse) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{16}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *HomeLookResponse) GetDevices() []*KnownDevice {
@@ -1849,7 +2031,7 @@ type KnownDevice struct {
 
 func (x *KnownDevice) Reset() {
 	*x = KnownDevice{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[17]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1861,7 +2043,7 @@ func (x *KnownDevice) String() string {
 func (*KnownDevice) ProtoMessage() {}
 
 func (x *KnownDevice) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[17]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1874,7 +2056,7 @@ func (x *KnownDevice) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use KnownDevice.ProtoReflect.Descriptor instead.
 func (*KnownDevice) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{17}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *KnownDevice) GetName() string {
@@ -1940,7 +2122,7 @@ type KnownInvitation struct {
 
 func (x *KnownInvitation) Reset() {
 	*x = KnownInvitation{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[18]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1952,7 +2134,7 @@ func (x *KnownInvitation) String() string {
 func (*KnownInvitation) ProtoMessage() {}
 
 func (x *KnownInvitation) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[18]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1965,7 +2147,7 @@ func (x *KnownInvitation) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use KnownInvitation.ProtoReflect.Descriptor instead.
 func (*KnownInvitation) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{18}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *KnownInvitation) GetTerms() *Terms {
@@ -2079,7 +2261,7 @@ type SayForRequest struct {
 
 func (x *SayForRequest) Reset() {
 	*x = SayForRequest{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[19]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2091,7 +2273,7 @@ func (x *SayForRequest) String() string {
 func (*SayForRequest) ProtoMessage() {}
 
 func (x *SayForRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[19]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2104,7 +2286,7 @@ func (x *SayForRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SayForRequest.ProtoReflect.Descriptor instead.
 func (*SayForRequest) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{19}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *SayForRequest) GetDevice() *DeviceName {
@@ -2137,7 +2319,7 @@ type SayForResponse struct {
 
 func (x *SayForResponse) Reset() {
 	*x = SayForResponse{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[20]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2149,7 +2331,7 @@ func (x *SayForResponse) String() string {
 func (*SayForResponse) ProtoMessage() {}
 
 func (x *SayForResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[20]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2162,7 +2344,7 @@ func (x *SayForResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SayForResponse.ProtoReflect.Descriptor instead.
 func (*SayForResponse) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{20}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{22}
 }
 
 // AgentCall is a value of the replicated table "calls": a call that the API makes on behalf of a user, in the state
@@ -2211,7 +2393,7 @@ type AgentCall struct {
 
 func (x *AgentCall) Reset() {
 	*x = AgentCall{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[21]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2223,7 +2405,7 @@ func (x *AgentCall) String() string {
 func (*AgentCall) ProtoMessage() {}
 
 func (x *AgentCall) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[21]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2236,7 +2418,7 @@ func (x *AgentCall) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AgentCall.ProtoReflect.Descriptor instead.
 func (*AgentCall) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{21}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *AgentCall) GetCaller() string {
@@ -2448,7 +2630,7 @@ type AgentInvitation struct {
 
 func (x *AgentInvitation) Reset() {
 	*x = AgentInvitation{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[22]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2460,7 +2642,7 @@ func (x *AgentInvitation) String() string {
 func (*AgentInvitation) ProtoMessage() {}
 
 func (x *AgentInvitation) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[22]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2473,7 +2655,7 @@ func (x *AgentInvitation) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AgentInvitation.ProtoReflect.Descriptor instead.
 func (*AgentInvitation) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{22}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *AgentInvitation) GetCallee() string {
@@ -2536,7 +2718,7 @@ type AnswerRequest struct {
 
 func (x *AnswerRequest) Reset() {
 	*x = AnswerRequest{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[23]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2548,7 +2730,7 @@ func (x *AnswerRequest) String() string {
 func (*AnswerRequest) ProtoMessage() {}
 
 func (x *AnswerRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[23]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2561,7 +2743,7 @@ func (x *AnswerRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AnswerRequest.ProtoReflect.Descriptor instead.
 func (*AnswerRequest) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{23}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *AnswerRequest) GetCaller() string {
@@ -2615,7 +2797,7 @@ type AnswerResponse struct {
 
 func (x *AnswerResponse) Reset() {
 	*x = AnswerResponse{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[24]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2627,7 +2809,7 @@ func (x *AnswerResponse) String() string {
 func (*AnswerResponse) ProtoMessage() {}
 
 func (x *AnswerResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[24]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2640,7 +2822,7 @@ func (x *AnswerResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AnswerResponse.ProtoReflect.Descriptor instead.
 func (*AnswerResponse) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{24}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{26}
 }
 
 // SeenMark says up to when a user has seen the missed calls. As a request it raises the user's mark, and as the
@@ -2656,7 +2838,7 @@ type SeenMark struct {
 
 func (x *SeenMark) Reset() {
 	*x = SeenMark{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[25]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2668,7 +2850,7 @@ func (x *SeenMark) String() string {
 func (*SeenMark) ProtoMessage() {}
 
 func (x *SeenMark) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[25]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2681,7 +2863,7 @@ func (x *SeenMark) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SeenMark.ProtoReflect.Descriptor instead.
 func (*SeenMark) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{25}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *SeenMark) GetUser() string {
@@ -2745,7 +2927,7 @@ type RememberedOutcome struct {
 
 func (x *RememberedOutcome) Reset() {
 	*x = RememberedOutcome{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[26]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2757,7 +2939,7 @@ func (x *RememberedOutcome) String() string {
 func (*RememberedOutcome) ProtoMessage() {}
 
 func (x *RememberedOutcome) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[26]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2770,7 +2952,7 @@ func (x *RememberedOutcome) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RememberedOutcome.ProtoReflect.Descriptor instead.
 func (*RememberedOutcome) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{26}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *RememberedOutcome) GetInvitationId() []byte {
@@ -2966,7 +3148,7 @@ type RememberedMember struct {
 
 func (x *RememberedMember) Reset() {
 	*x = RememberedMember{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[27]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2978,7 +3160,7 @@ func (x *RememberedMember) String() string {
 func (*RememberedMember) ProtoMessage() {}
 
 func (x *RememberedMember) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[27]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2991,7 +3173,7 @@ func (x *RememberedMember) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RememberedMember.ProtoReflect.Descriptor instead.
 func (*RememberedMember) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{27}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *RememberedMember) GetUser() string {
@@ -3022,7 +3204,7 @@ type CallEntry struct {
 
 func (x *CallEntry) Reset() {
 	*x = CallEntry{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[28]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3034,7 +3216,7 @@ func (x *CallEntry) String() string {
 func (*CallEntry) ProtoMessage() {}
 
 func (x *CallEntry) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[28]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3047,7 +3229,7 @@ func (x *CallEntry) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallEntry.ProtoReflect.Descriptor instead.
 func (*CallEntry) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{28}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *CallEntry) GetUser() string {
@@ -3080,7 +3262,7 @@ type CallEntryHeard struct {
 
 func (x *CallEntryHeard) Reset() {
 	*x = CallEntryHeard{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[29]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3092,7 +3274,7 @@ func (x *CallEntryHeard) String() string {
 func (*CallEntryHeard) ProtoMessage() {}
 
 func (x *CallEntryHeard) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[29]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3105,7 +3287,7 @@ func (x *CallEntryHeard) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallEntryHeard.ProtoReflect.Descriptor instead.
 func (*CallEntryHeard) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{29}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{31}
 }
 
 // Events is a message between two nodes about events that await delivery to the back end.
@@ -3127,7 +3309,7 @@ type Events struct {
 
 func (x *Events) Reset() {
 	*x = Events{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[30]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3139,7 +3321,7 @@ func (x *Events) String() string {
 func (*Events) ProtoMessage() {}
 
 func (x *Events) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[30]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3152,7 +3334,7 @@ func (x *Events) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Events.ProtoReflect.Descriptor instead.
 func (*Events) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{30}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *Events) GetFrom() string {
@@ -3231,7 +3413,7 @@ type InvitationIds struct {
 
 func (x *InvitationIds) Reset() {
 	*x = InvitationIds{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[31]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3243,7 +3425,7 @@ func (x *InvitationIds) String() string {
 func (*InvitationIds) ProtoMessage() {}
 
 func (x *InvitationIds) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[31]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3256,7 +3438,7 @@ func (x *InvitationIds) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InvitationIds.ProtoReflect.Descriptor instead.
 func (*InvitationIds) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{31}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *InvitationIds) GetIds() [][]byte {
@@ -3341,7 +3523,7 @@ type Event struct {
 
 func (x *Event) Reset() {
 	*x = Event{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[32]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3353,7 +3535,7 @@ func (x *Event) String() string {
 func (*Event) ProtoMessage() {}
 
 func (x *Event) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[32]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3366,7 +3548,7 @@ func (x *Event) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Event.ProtoReflect.Descriptor instead.
 func (*Event) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{32}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *Event) GetKind() EventKind {
@@ -3730,7 +3912,7 @@ type EventCallee struct {
 
 func (x *EventCallee) Reset() {
 	*x = EventCallee{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[33]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3742,7 +3924,7 @@ func (x *EventCallee) String() string {
 func (*EventCallee) ProtoMessage() {}
 
 func (x *EventCallee) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[33]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3755,7 +3937,7 @@ func (x *EventCallee) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EventCallee.ProtoReflect.Descriptor instead.
 func (*EventCallee) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{33}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *EventCallee) GetInvitationId() []byte {
@@ -3826,7 +4008,7 @@ type EventCall struct {
 
 func (x *EventCall) Reset() {
 	*x = EventCall{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[34]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3838,7 +4020,7 @@ func (x *EventCall) String() string {
 func (*EventCall) ProtoMessage() {}
 
 func (x *EventCall) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[34]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3851,7 +4033,7 @@ func (x *EventCall) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EventCall.ProtoReflect.Descriptor instead.
 func (*EventCall) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{34}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *EventCall) GetId() []byte {
@@ -3897,7 +4079,7 @@ type EventMember struct {
 
 func (x *EventMember) Reset() {
 	*x = EventMember{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[35]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3909,7 +4091,7 @@ func (x *EventMember) String() string {
 func (*EventMember) ProtoMessage() {}
 
 func (x *EventMember) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[35]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3922,7 +4104,7 @@ func (x *EventMember) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EventMember.ProtoReflect.Descriptor instead.
 func (*EventMember) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{35}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *EventMember) GetUser() string {
@@ -4012,7 +4194,7 @@ type Replicas struct {
 
 func (x *Replicas) Reset() {
 	*x = Replicas{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[36]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4024,7 +4206,7 @@ func (x *Replicas) String() string {
 func (*Replicas) ProtoMessage() {}
 
 func (x *Replicas) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[36]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4037,7 +4219,7 @@ func (x *Replicas) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Replicas.ProtoReflect.Descriptor instead.
 func (*Replicas) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{36}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *Replicas) GetFrom() string {
@@ -4086,7 +4268,7 @@ type ReplicaEntry struct {
 
 func (x *ReplicaEntry) Reset() {
 	*x = ReplicaEntry{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[37]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4098,7 +4280,7 @@ func (x *ReplicaEntry) String() string {
 func (*ReplicaEntry) ProtoMessage() {}
 
 func (x *ReplicaEntry) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[37]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4111,7 +4293,7 @@ func (x *ReplicaEntry) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReplicaEntry.ProtoReflect.Descriptor instead.
 func (*ReplicaEntry) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{37}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *ReplicaEntry) GetKey() []byte {
@@ -4167,7 +4349,7 @@ type ReplicaAck struct {
 
 func (x *ReplicaAck) Reset() {
 	*x = ReplicaAck{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[38]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4179,7 +4361,7 @@ func (x *ReplicaAck) String() string {
 func (*ReplicaAck) ProtoMessage() {}
 
 func (x *ReplicaAck) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[38]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4192,7 +4374,7 @@ func (x *ReplicaAck) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReplicaAck.ProtoReflect.Descriptor instead.
 func (*ReplicaAck) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{38}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *ReplicaAck) GetKey() []byte {
@@ -4241,7 +4423,7 @@ type NodeMeta struct {
 
 func (x *NodeMeta) Reset() {
 	*x = NodeMeta{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[39]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4253,7 +4435,7 @@ func (x *NodeMeta) String() string {
 func (*NodeMeta) ProtoMessage() {}
 
 func (x *NodeMeta) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[39]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4266,7 +4448,7 @@ func (x *NodeMeta) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NodeMeta.ProtoReflect.Descriptor instead.
 func (*NodeMeta) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{39}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *NodeMeta) GetCluster() string {
@@ -4372,7 +4554,7 @@ type GossipMessage struct {
 
 func (x *GossipMessage) Reset() {
 	*x = GossipMessage{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[40]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4384,7 +4566,7 @@ func (x *GossipMessage) String() string {
 func (*GossipMessage) ProtoMessage() {}
 
 func (x *GossipMessage) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[40]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4397,7 +4579,7 @@ func (x *GossipMessage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GossipMessage.ProtoReflect.Descriptor instead.
 func (*GossipMessage) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{40}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *GossipMessage) GetMessage() isGossipMessage_Message {
@@ -4502,7 +4684,7 @@ type Ping struct {
 
 func (x *Ping) Reset() {
 	*x = Ping{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[41]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4514,7 +4696,7 @@ func (x *Ping) String() string {
 func (*Ping) ProtoMessage() {}
 
 func (x *Ping) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[41]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4527,7 +4709,7 @@ func (x *Ping) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Ping.ProtoReflect.Descriptor instead.
 func (*Ping) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{41}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *Ping) GetToName() string {
@@ -4574,7 +4756,7 @@ type Pong struct {
 
 func (x *Pong) Reset() {
 	*x = Pong{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[42]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4586,7 +4768,7 @@ func (x *Pong) String() string {
 func (*Pong) ProtoMessage() {}
 
 func (x *Pong) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[42]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4599,7 +4781,7 @@ func (x *Pong) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Pong.ProtoReflect.Descriptor instead.
 func (*Pong) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{42}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *Pong) GetFromName() string {
@@ -4642,7 +4824,7 @@ type Connections struct {
 
 func (x *Connections) Reset() {
 	*x = Connections{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[43]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4654,7 +4836,7 @@ func (x *Connections) String() string {
 func (*Connections) ProtoMessage() {}
 
 func (x *Connections) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[43]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4667,7 +4849,7 @@ func (x *Connections) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Connections.ProtoReflect.Descriptor instead.
 func (*Connections) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{43}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *Connections) GetFromName() string {
@@ -4701,7 +4883,7 @@ type Probe struct {
 
 func (x *Probe) Reset() {
 	*x = Probe{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[44]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4713,7 +4895,7 @@ func (x *Probe) String() string {
 func (*Probe) ProtoMessage() {}
 
 func (x *Probe) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[44]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4726,7 +4908,7 @@ func (x *Probe) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Probe.ProtoReflect.Descriptor instead.
 func (*Probe) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{44}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *Probe) GetNumber() uint64 {
@@ -4775,7 +4957,7 @@ type ProbeAnswer struct {
 
 func (x *ProbeAnswer) Reset() {
 	*x = ProbeAnswer{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[45]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4787,7 +4969,7 @@ func (x *ProbeAnswer) String() string {
 func (*ProbeAnswer) ProtoMessage() {}
 
 func (x *ProbeAnswer) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[45]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4800,7 +4982,7 @@ func (x *ProbeAnswer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ProbeAnswer.ProtoReflect.Descriptor instead.
 func (*ProbeAnswer) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{45}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *ProbeAnswer) GetNumber() uint64 {
@@ -4839,7 +5021,7 @@ type Hello struct {
 
 func (x *Hello) Reset() {
 	*x = Hello{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[46]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4851,7 +5033,7 @@ func (x *Hello) String() string {
 func (*Hello) ProtoMessage() {}
 
 func (x *Hello) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[46]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4864,7 +5046,7 @@ func (x *Hello) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Hello.ProtoReflect.Descriptor instead.
 func (*Hello) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{46}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *Hello) GetCluster() string {
@@ -4949,7 +5131,7 @@ type HelloAnswer struct {
 
 func (x *HelloAnswer) Reset() {
 	*x = HelloAnswer{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[47]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4961,7 +5143,7 @@ func (x *HelloAnswer) String() string {
 func (*HelloAnswer) ProtoMessage() {}
 
 func (x *HelloAnswer) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[47]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4974,7 +5156,7 @@ func (x *HelloAnswer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HelloAnswer.ProtoReflect.Descriptor instead.
 func (*HelloAnswer) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{47}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *HelloAnswer) GetRefusal() Refusal {
@@ -5042,7 +5224,7 @@ type HomeMessage struct {
 
 func (x *HomeMessage) Reset() {
 	*x = HomeMessage{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[48]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5054,7 +5236,7 @@ func (x *HomeMessage) String() string {
 func (*HomeMessage) ProtoMessage() {}
 
 func (x *HomeMessage) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[48]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5067,7 +5249,7 @@ func (x *HomeMessage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HomeMessage.ProtoReflect.Descriptor instead.
 func (*HomeMessage) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{48}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *HomeMessage) GetFrom() *HomeAddress {
@@ -5165,7 +5347,7 @@ type HomeAddress struct {
 
 func (x *HomeAddress) Reset() {
 	*x = HomeAddress{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[49]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5177,7 +5359,7 @@ func (x *HomeAddress) String() string {
 func (*HomeAddress) ProtoMessage() {}
 
 func (x *HomeAddress) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[49]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5190,7 +5372,7 @@ func (x *HomeAddress) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HomeAddress.ProtoReflect.Descriptor instead.
 func (*HomeAddress) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{49}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *HomeAddress) GetNode() *Member {
@@ -5218,7 +5400,7 @@ type Member struct {
 
 func (x *Member) Reset() {
 	*x = Member{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[50]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5230,7 +5412,7 @@ func (x *Member) String() string {
 func (*Member) ProtoMessage() {}
 
 func (x *Member) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[50]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5243,7 +5425,7 @@ func (x *Member) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Member.ProtoReflect.Descriptor instead.
 func (*Member) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{50}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *Member) GetName() string {
@@ -5271,7 +5453,7 @@ type DeviceName struct {
 
 func (x *DeviceName) Reset() {
 	*x = DeviceName{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[51]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5283,7 +5465,7 @@ func (x *DeviceName) String() string {
 func (*DeviceName) ProtoMessage() {}
 
 func (x *DeviceName) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[51]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5296,7 +5478,7 @@ func (x *DeviceName) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeviceName.ProtoReflect.Descriptor instead.
 func (*DeviceName) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{51}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *DeviceName) GetUser() string {
@@ -5326,7 +5508,7 @@ type Place struct {
 
 func (x *Place) Reset() {
 	*x = Place{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[52]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5338,7 +5520,7 @@ func (x *Place) String() string {
 func (*Place) ProtoMessage() {}
 
 func (x *Place) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[52]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5351,7 +5533,7 @@ func (x *Place) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Place.ProtoReflect.Descriptor instead.
 func (*Place) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{52}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *Place) GetNumber() uint64 {
@@ -5401,14 +5583,16 @@ type Register struct {
 	// With busy_us: the user whose calls still ring.
 	BusyExcept string `protobuf:"bytes,10,opt,name=busy_except,json=busyExcept,proto3" json:"busy_except,omitempty"`
 	// With busy_us: the user whose adds with consulted still ring.
-	BusyWith      string `protobuf:"bytes,11,opt,name=busy_with,json=busyWith,proto3" json:"busy_with,omitempty"`
+	BusyWith string `protobuf:"bytes,11,opt,name=busy_with,json=busyWith,proto3" json:"busy_with,omitempty"`
+	// With busy_us: the user stays busy while the sender's node renews this term of its Lease. 0: there is no lease.
+	LeaseTerm     uint32 `protobuf:"fixed32,12,opt,name=lease_term,json=leaseTerm,proto3" json:"lease_term,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Register) Reset() {
 	*x = Register{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[53]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5420,7 +5604,7 @@ func (x *Register) String() string {
 func (*Register) ProtoMessage() {}
 
 func (x *Register) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[53]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5433,7 +5617,7 @@ func (x *Register) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Register.ProtoReflect.Descriptor instead.
 func (*Register) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{53}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{55}
 }
 
 func (x *Register) GetPlace() *Place {
@@ -5513,6 +5697,13 @@ func (x *Register) GetBusyWith() string {
 	return ""
 }
 
+func (x *Register) GetLeaseTerm() uint32 {
+	if x != nil {
+		return x.LeaseTerm
+	}
+	return 0
+}
+
 // Registered is what the directory sends to a home.
 type Registered struct {
 	state   protoimpl.MessageState `protogen:"open.v1"`
@@ -5537,7 +5728,7 @@ type Registered struct {
 
 func (x *Registered) Reset() {
 	*x = Registered{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[54]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5549,7 +5740,7 @@ func (x *Registered) String() string {
 func (*Registered) ProtoMessage() {}
 
 func (x *Registered) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[54]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5562,7 +5753,7 @@ func (x *Registered) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Registered.ProtoReflect.Descriptor instead.
 func (*Registered) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{54}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{56}
 }
 
 func (x *Registered) GetNumber() uint64 {
@@ -5653,7 +5844,7 @@ type Sync struct {
 
 func (x *Sync) Reset() {
 	*x = Sync{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[55]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5665,7 +5856,7 @@ func (x *Sync) String() string {
 func (*Sync) ProtoMessage() {}
 
 func (x *Sync) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[55]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5678,7 +5869,7 @@ func (x *Sync) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Sync.ProtoReflect.Descriptor instead.
 func (*Sync) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{55}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{57}
 }
 
 func (x *Sync) GetInvitationId() []byte {
@@ -5759,7 +5950,7 @@ type Facts struct {
 
 func (x *Facts) Reset() {
 	*x = Facts{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[56]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5771,7 +5962,7 @@ func (x *Facts) String() string {
 func (*Facts) ProtoMessage() {}
 
 func (x *Facts) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[56]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5784,7 +5975,7 @@ func (x *Facts) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Facts.ProtoReflect.Descriptor instead.
 func (*Facts) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{56}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{58}
 }
 
 func (x *Facts) GetInvite() *Terms {
@@ -5882,7 +6073,7 @@ type Recipient struct {
 
 func (x *Recipient) Reset() {
 	*x = Recipient{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[57]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[59]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5894,7 +6085,7 @@ func (x *Recipient) String() string {
 func (*Recipient) ProtoMessage() {}
 
 func (x *Recipient) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[57]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[59]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5907,7 +6098,7 @@ func (x *Recipient) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Recipient.ProtoReflect.Descriptor instead.
 func (*Recipient) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{57}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{59}
 }
 
 func (x *Recipient) GetName() string {
@@ -6008,7 +6199,7 @@ type Decision struct {
 
 func (x *Decision) Reset() {
 	*x = Decision{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[58]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[60]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6020,7 +6211,7 @@ func (x *Decision) String() string {
 func (*Decision) ProtoMessage() {}
 
 func (x *Decision) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[58]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[60]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6033,7 +6224,7 @@ func (x *Decision) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Decision.ProtoReflect.Descriptor instead.
 func (*Decision) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{58}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{60}
 }
 
 func (x *Decision) GetNumber() uint64 {
@@ -6097,7 +6288,7 @@ type CallEnvelope struct {
 
 func (x *CallEnvelope) Reset() {
 	*x = CallEnvelope{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[59]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[61]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6109,7 +6300,7 @@ func (x *CallEnvelope) String() string {
 func (*CallEnvelope) ProtoMessage() {}
 
 func (x *CallEnvelope) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[59]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[61]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6122,7 +6313,7 @@ func (x *CallEnvelope) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallEnvelope.ProtoReflect.Descriptor instead.
 func (*CallEnvelope) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{59}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{61}
 }
 
 func (x *CallEnvelope) GetFrom() *HomeAddress {
@@ -6331,6 +6522,8 @@ type LegSync struct {
 	// What the homes of a call of two have seen, in the form that tickets have, too (record.Log). Without it, the receiver
 	// takes the record from own and yours.
 	Observations []byte `protobuf:"bytes,30,opt,name=observations,proto3" json:"observations,omitempty"`
+	// The leg stays as it is while the sender's node renews this term of its Lease. 0: there is no lease.
+	LeaseTerm uint32 `protobuf:"fixed32,31,opt,name=lease_term,json=leaseTerm,proto3" json:"lease_term,omitempty"`
 	// The remaining fields are for group calls.
 	Group  *CallGroup   `protobuf:"bytes,26,opt,name=group,proto3" json:"group,omitempty"`
 	Guests []*CallGuest `protobuf:"bytes,27,rep,name=guests,proto3" json:"guests,omitempty"`
@@ -6342,7 +6535,7 @@ type LegSync struct {
 
 func (x *LegSync) Reset() {
 	*x = LegSync{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[60]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[62]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6354,7 +6547,7 @@ func (x *LegSync) String() string {
 func (*LegSync) ProtoMessage() {}
 
 func (x *LegSync) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[60]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[62]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6367,7 +6560,7 @@ func (x *LegSync) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LegSync.ProtoReflect.Descriptor instead.
 func (*LegSync) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{60}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{62}
 }
 
 func (x *LegSync) GetInvitationId() []byte {
@@ -6552,6 +6745,13 @@ func (x *LegSync) GetObservations() []byte {
 	return nil
 }
 
+func (x *LegSync) GetLeaseTerm() uint32 {
+	if x != nil {
+		return x.LeaseTerm
+	}
+	return 0
+}
+
 func (x *LegSync) GetGroup() *CallGroup {
 	if x != nil {
 		return x.Group
@@ -6589,7 +6789,7 @@ type LegEnd struct {
 
 func (x *LegEnd) Reset() {
 	*x = LegEnd{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[61]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[63]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6601,7 +6801,7 @@ func (x *LegEnd) String() string {
 func (*LegEnd) ProtoMessage() {}
 
 func (x *LegEnd) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[61]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[63]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6614,7 +6814,7 @@ func (x *LegEnd) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LegEnd.ProtoReflect.Descriptor instead.
 func (*LegEnd) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{61}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{63}
 }
 
 func (x *LegEnd) GetReason() uint32 {
@@ -6669,7 +6869,7 @@ type CallText struct {
 
 func (x *CallText) Reset() {
 	*x = CallText{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[62]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[64]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6681,7 +6881,7 @@ func (x *CallText) String() string {
 func (*CallText) ProtoMessage() {}
 
 func (x *CallText) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[62]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[64]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6694,7 +6894,7 @@ func (x *CallText) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallText.ProtoReflect.Descriptor instead.
 func (*CallText) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{62}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{64}
 }
 
 func (x *CallText) GetInvitationId() []byte {
@@ -6765,7 +6965,7 @@ type PeerText struct {
 
 func (x *PeerText) Reset() {
 	*x = PeerText{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[63]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[65]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6777,7 +6977,7 @@ func (x *PeerText) String() string {
 func (*PeerText) ProtoMessage() {}
 
 func (x *PeerText) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[63]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[65]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6790,7 +6990,7 @@ func (x *PeerText) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PeerText.ProtoReflect.Descriptor instead.
 func (*PeerText) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{63}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{65}
 }
 
 func (x *PeerText) GetStream() uint32 {
@@ -6826,7 +7026,7 @@ type PeerTextReceipt struct {
 
 func (x *PeerTextReceipt) Reset() {
 	*x = PeerTextReceipt{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[64]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[66]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6838,7 +7038,7 @@ func (x *PeerTextReceipt) String() string {
 func (*PeerTextReceipt) ProtoMessage() {}
 
 func (x *PeerTextReceipt) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[64]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[66]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6851,7 +7051,7 @@ func (x *PeerTextReceipt) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PeerTextReceipt.ProtoReflect.Descriptor instead.
 func (*PeerTextReceipt) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{64}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{66}
 }
 
 func (x *PeerTextReceipt) GetStream() uint32 {
@@ -6908,7 +7108,7 @@ type DeviceCallsRequest struct {
 
 func (x *DeviceCallsRequest) Reset() {
 	*x = DeviceCallsRequest{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[65]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[67]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6920,7 +7120,7 @@ func (x *DeviceCallsRequest) String() string {
 func (*DeviceCallsRequest) ProtoMessage() {}
 
 func (x *DeviceCallsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[65]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[67]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6933,7 +7133,7 @@ func (x *DeviceCallsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeviceCallsRequest.ProtoReflect.Descriptor instead.
 func (*DeviceCallsRequest) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{65}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{67}
 }
 
 func (x *DeviceCallsRequest) GetDevice() *DeviceName {
@@ -7055,7 +7255,7 @@ type DeviceAdd struct {
 
 func (x *DeviceAdd) Reset() {
 	*x = DeviceAdd{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[66]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[68]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7067,7 +7267,7 @@ func (x *DeviceAdd) String() string {
 func (*DeviceAdd) ProtoMessage() {}
 
 func (x *DeviceAdd) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[66]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[68]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7080,7 +7280,7 @@ func (x *DeviceAdd) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeviceAdd.ProtoReflect.Descriptor instead.
 func (*DeviceAdd) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{66}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{68}
 }
 
 func (x *DeviceAdd) GetUser() string {
@@ -7201,7 +7401,7 @@ type PreparedAdd struct {
 
 func (x *PreparedAdd) Reset() {
 	*x = PreparedAdd{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[67]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[69]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7213,7 +7413,7 @@ func (x *PreparedAdd) String() string {
 func (*PreparedAdd) ProtoMessage() {}
 
 func (x *PreparedAdd) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[67]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[69]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7226,7 +7426,7 @@ func (x *PreparedAdd) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PreparedAdd.ProtoReflect.Descriptor instead.
 func (*PreparedAdd) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{67}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{69}
 }
 
 func (x *PreparedAdd) GetCallGroup() []byte {
@@ -7262,7 +7462,7 @@ type StandingOrder struct {
 
 func (x *StandingOrder) Reset() {
 	*x = StandingOrder{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[68]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[70]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7274,7 +7474,7 @@ func (x *StandingOrder) String() string {
 func (*StandingOrder) ProtoMessage() {}
 
 func (x *StandingOrder) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[68]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[70]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7287,7 +7487,7 @@ func (x *StandingOrder) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StandingOrder.ProtoReflect.Descriptor instead.
 func (*StandingOrder) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{68}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{70}
 }
 
 func (x *StandingOrder) GetUser() string {
@@ -7369,7 +7569,7 @@ type CallSeat struct {
 
 func (x *CallSeat) Reset() {
 	*x = CallSeat{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[69]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[71]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7381,7 +7581,7 @@ func (x *CallSeat) String() string {
 func (*CallSeat) ProtoMessage() {}
 
 func (x *CallSeat) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[69]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[71]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7394,7 +7594,7 @@ func (x *CallSeat) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallSeat.ProtoReflect.Descriptor instead.
 func (*CallSeat) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{69}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{71}
 }
 
 func (x *CallSeat) GetDevice() string {
@@ -7572,7 +7772,7 @@ type StandingLimit struct {
 
 func (x *StandingLimit) Reset() {
 	*x = StandingLimit{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[70]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[72]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7584,7 +7784,7 @@ func (x *StandingLimit) String() string {
 func (*StandingLimit) ProtoMessage() {}
 
 func (x *StandingLimit) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[70]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[72]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7597,7 +7797,7 @@ func (x *StandingLimit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StandingLimit.ProtoReflect.Descriptor instead.
 func (*StandingLimit) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{70}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{72}
 }
 
 func (x *StandingLimit) GetUser() string {
@@ -7637,7 +7837,7 @@ type StandingLogout struct {
 
 func (x *StandingLogout) Reset() {
 	*x = StandingLogout{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[71]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[73]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7649,7 +7849,7 @@ func (x *StandingLogout) String() string {
 func (*StandingLogout) ProtoMessage() {}
 
 func (x *StandingLogout) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[71]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[73]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7662,7 +7862,7 @@ func (x *StandingLogout) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StandingLogout.ProtoReflect.Descriptor instead.
 func (*StandingLogout) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{71}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{73}
 }
 
 func (x *StandingLogout) GetUser() string {
@@ -7708,7 +7908,7 @@ type CallLimit struct {
 
 func (x *CallLimit) Reset() {
 	*x = CallLimit{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[72]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[74]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7720,7 +7920,7 @@ func (x *CallLimit) String() string {
 func (*CallLimit) ProtoMessage() {}
 
 func (x *CallLimit) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[72]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[74]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7733,7 +7933,7 @@ func (x *CallLimit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallLimit.ProtoReflect.Descriptor instead.
 func (*CallLimit) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{72}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{74}
 }
 
 func (x *CallLimit) GetCallId() []byte {
@@ -7771,7 +7971,7 @@ type CallOrder struct {
 
 func (x *CallOrder) Reset() {
 	*x = CallOrder{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[73]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[75]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7783,7 +7983,7 @@ func (x *CallOrder) String() string {
 func (*CallOrder) ProtoMessage() {}
 
 func (x *CallOrder) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[73]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[75]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7796,7 +7996,7 @@ func (x *CallOrder) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallOrder.ProtoReflect.Descriptor instead.
 func (*CallOrder) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{73}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{75}
 }
 
 func (x *CallOrder) GetInvitationId() []byte {
@@ -7852,7 +8052,7 @@ type CallGroup struct {
 
 func (x *CallGroup) Reset() {
 	*x = CallGroup{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[74]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[76]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7864,7 +8064,7 @@ func (x *CallGroup) String() string {
 func (*CallGroup) ProtoMessage() {}
 
 func (x *CallGroup) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[74]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[76]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7877,7 +8077,7 @@ func (x *CallGroup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallGroup.ProtoReflect.Descriptor instead.
 func (*CallGroup) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{74}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{76}
 }
 
 func (x *CallGroup) GetCallId() []byte {
@@ -7991,7 +8191,7 @@ type CallMember struct {
 
 func (x *CallMember) Reset() {
 	*x = CallMember{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[75]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[77]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8003,7 +8203,7 @@ func (x *CallMember) String() string {
 func (*CallMember) ProtoMessage() {}
 
 func (x *CallMember) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[75]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[77]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8016,7 +8216,7 @@ func (x *CallMember) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallMember.ProtoReflect.Descriptor instead.
 func (*CallMember) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{75}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{77}
 }
 
 func (x *CallMember) GetUser() string {
@@ -8199,7 +8399,7 @@ type CallTally struct {
 
 func (x *CallTally) Reset() {
 	*x = CallTally{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[76]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[78]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8211,7 +8411,7 @@ func (x *CallTally) String() string {
 func (*CallTally) ProtoMessage() {}
 
 func (x *CallTally) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[76]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[78]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8224,7 +8424,7 @@ func (x *CallTally) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallTally.ProtoReflect.Descriptor instead.
 func (*CallTally) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{76}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{78}
 }
 
 func (x *CallTally) GetUntilUs() int64 {
@@ -8264,7 +8464,7 @@ type CallGuest struct {
 
 func (x *CallGuest) Reset() {
 	*x = CallGuest{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[77]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[79]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8276,7 +8476,7 @@ func (x *CallGuest) String() string {
 func (*CallGuest) ProtoMessage() {}
 
 func (x *CallGuest) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[77]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[79]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8289,7 +8489,7 @@ func (x *CallGuest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallGuest.ProtoReflect.Descriptor instead.
 func (*CallGuest) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{77}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{79}
 }
 
 func (x *CallGuest) GetUser() string {
@@ -8332,7 +8532,7 @@ type CallClaim struct {
 
 func (x *CallClaim) Reset() {
 	*x = CallClaim{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[78]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[80]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8344,7 +8544,7 @@ func (x *CallClaim) String() string {
 func (*CallClaim) ProtoMessage() {}
 
 func (x *CallClaim) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[78]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[80]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8357,7 +8557,7 @@ func (x *CallClaim) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallClaim.ProtoReflect.Descriptor instead.
 func (*CallClaim) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{78}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{80}
 }
 
 func (x *CallClaim) GetGroup() *CallGroup {
@@ -8387,7 +8587,7 @@ type ClaimQuery struct {
 
 func (x *ClaimQuery) Reset() {
 	*x = ClaimQuery{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[79]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[81]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8399,7 +8599,7 @@ func (x *ClaimQuery) String() string {
 func (*ClaimQuery) ProtoMessage() {}
 
 func (x *ClaimQuery) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[79]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[81]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8412,7 +8612,7 @@ func (x *ClaimQuery) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClaimQuery.ProtoReflect.Descriptor instead.
 func (*ClaimQuery) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{79}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{81}
 }
 
 func (x *ClaimQuery) GetCallId() []byte {
@@ -8450,7 +8650,7 @@ type CallListing struct {
 
 func (x *CallListing) Reset() {
 	*x = CallListing{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[80]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[82]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8462,7 +8662,7 @@ func (x *CallListing) String() string {
 func (*CallListing) ProtoMessage() {}
 
 func (x *CallListing) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[80]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[82]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8475,7 +8675,7 @@ func (x *CallListing) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallListing.ProtoReflect.Descriptor instead.
 func (*CallListing) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{80}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{82}
 }
 
 func (x *CallListing) GetGroup() *CallGroup {
@@ -8518,7 +8718,22 @@ const file_ringfleet_peer_v1_peer_proto_rawDesc = "" +
 	"\x04echo\x18\x03 \x01(\bR\x04echo\x12\x1c\n" +
 	"\tplacement\x18\x04 \x01(\x06R\tplacement\x12 \n" +
 	"\vregistering\x18\x05 \x01(\bR\vregistering\x12\x16\n" +
-	"\x06wanted\x18\x06 \x03(\tR\x06wanted\"\x80\x01\n" +
+	"\x06wanted\x18\x06 \x03(\tR\x06wanted\"\xee\x01\n" +
+	"\x05Lease\x12-\n" +
+	"\x04from\x18\x01 \x01(\v2\x19.ringfleet.peer.v1.MemberR\x04from\x12\x16\n" +
+	"\x06grants\x18\x02 \x01(\bR\x06grants\x12\x19\n" +
+	"\basked_at\x18\x03 \x01(\x03R\aaskedAt\x12\x12\n" +
+	"\x04term\x18\x04 \x01(\aR\x04term\x12\x1a\n" +
+	"\breceived\x18\x05 \x01(\x04R\breceived\x12?\n" +
+	"\vrevocations\x18\x06 \x03(\v2\x1d.ringfleet.peer.v1.RevocationR\vrevocations\x12\x12\n" +
+	"\x04more\x18\a \x01(\bR\x04more\"\x7f\n" +
+	"\n" +
+	"Revocation\x12\x12\n" +
+	"\x04user\x18\x01 \x01(\tR\x04user\x12\x16\n" +
+	"\x06device\x18\x02 \x01(\tR\x06device\x12\x17\n" +
+	"\acall_id\x18\x03 \x01(\fR\x06callId\x12\x16\n" +
+	"\x06number\x18\x04 \x01(\x04R\x06number\x12\x14\n" +
+	"\x05round\x18\x05 \x01(\x04R\x05round\"\x80\x01\n" +
 	"\vNodeRequest\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x12\x12\n" +
 	"\x04node\x18\x02 \x01(\tR\x04node\x12\x16\n" +
@@ -8920,7 +9135,7 @@ const file_ringfleet_peer_v1_peer_proto_rawDesc = "" +
 	"\x06number\x18\x01 \x01(\x04R\x06number\x12-\n" +
 	"\x04node\x18\x02 \x01(\v2\x19.ringfleet.peer.v1.MemberR\x04node\x12\x12\n" +
 	"\x04lost\x18\x03 \x01(\bR\x04lost\x12\x14\n" +
-	"\x05empty\x18\x04 \x01(\bR\x05empty\"\xaa\x03\n" +
+	"\x05empty\x18\x04 \x01(\bR\x05empty\"\xc9\x03\n" +
 	"\bRegister\x12.\n" +
 	"\x05place\x18\x01 \x01(\v2\x18.ringfleet.peer.v1.PlaceR\x05place\x12\x14\n" +
 	"\x05round\x18\x02 \x01(\x04R\x05round\x12&\n" +
@@ -8935,7 +9150,9 @@ const file_ringfleet_peer_v1_peer_proto_rawDesc = "" +
 	"\vbusy_except\x18\n" +
 	" \x01(\tR\n" +
 	"busyExcept\x12\x1b\n" +
-	"\tbusy_with\x18\v \x01(\tR\bbusyWithB\x0f\n" +
+	"\tbusy_with\x18\v \x01(\tR\bbusyWith\x12\x1d\n" +
+	"\n" +
+	"lease_term\x18\f \x01(\aR\tleaseTermB\x0f\n" +
 	"\r_connected_usB\v\n" +
 	"\t_login_usB\n" +
 	"\n" +
@@ -9018,7 +9235,7 @@ const file_ringfleet_peer_v1_peer_proto_rawDesc = "" +
 	"\x05claim\x18\n" +
 	" \x01(\v2\x1c.ringfleet.peer.v1.CallClaimH\x00R\x05claim\x124\n" +
 	"\x05limit\x18\v \x01(\v2\x1c.ringfleet.peer.v1.CallLimitH\x00R\x05limitB\t\n" +
-	"\amessage\"\x82\b\n" +
+	"\amessage\"\xa1\b\n" +
 	"\aLegSync\x12#\n" +
 	"\rinvitation_id\x18\x01 \x01(\fR\finvitationId\x12+\n" +
 	"\x04side\x18\x02 \x01(\x0e2\x17.ringfleet.peer.v1.SideR\x04side\x12\x15\n" +
@@ -9050,7 +9267,9 @@ const file_ringfleet_peer_v1_peer_proto_rawDesc = "" +
 	"eventGrade\x12\"\n" +
 	"\revent_talk_us\x18\x19 \x01(\x03R\veventTalkUs\x12\x18\n" +
 	"\adoubted\x18\x1d \x01(\bR\adoubted\x12\"\n" +
-	"\fobservations\x18\x1e \x01(\fR\fobservations\x122\n" +
+	"\fobservations\x18\x1e \x01(\fR\fobservations\x12\x1d\n" +
+	"\n" +
+	"lease_term\x18\x1f \x01(\aR\tleaseTerm\x122\n" +
 	"\x05group\x18\x1a \x01(\v2\x1c.ringfleet.peer.v1.CallGroupR\x05group\x124\n" +
 	"\x06guests\x18\x1b \x03(\v2\x1c.ringfleet.peer.v1.CallGuestR\x06guests\x124\n" +
 	"\byour_end\x18\x1c \x01(\v2\x19.ringfleet.peer.v1.LegEndR\ayourEndB\n" +
@@ -9242,7 +9461,7 @@ const file_ringfleet_peer_v1_peer_proto_rawDesc = "" +
 	"\vCallListing\x122\n" +
 	"\x05group\x18\x01 \x01(\v2\x1c.ringfleet.peer.v1.CallGroupR\x05group\x12#\n" +
 	"\rinvitation_id\x18\x02 \x01(\fR\finvitationId\x12\x1c\n" +
-	"\twithdrawn\x18\x03 \x01(\bR\twithdrawn*\x98\x01\n" +
+	"\twithdrawn\x18\x03 \x01(\bR\twithdrawn*\xa8\x01\n" +
 	"\x04Kind\x12\x14\n" +
 	"\x10KIND_UNSPECIFIED\x10\x00\x12\r\n" +
 	"\tKIND_HOME\x10\x05\x12\x0f\n" +
@@ -9250,7 +9469,9 @@ const file_ringfleet_peer_v1_peer_proto_rawDesc = "" +
 	"\rKIND_REPLICAS\x10\t\x12\r\n" +
 	"\tKIND_CALL\x10\n" +
 	"\x12\r\n" +
-	"\tKIND_MARK\x10\v\x12\x10\n" +
+	"\tKIND_MARK\x10\v\x12\x0e\n" +
+	"\n" +
+	"KIND_LEASE\x10\f\x12\x10\n" +
 	"\fKIND_REQUEST\x10\x10\x12\x11\n" +
 	"\rKIND_RESPONSE\x10\x11\"\x04\b\x01\x10\x04*\xec\x01\n" +
 	"\n" +
@@ -9340,7 +9561,7 @@ func file_ringfleet_peer_v1_peer_proto_rawDescGZIP() []byte {
 }
 
 var file_ringfleet_peer_v1_peer_proto_enumTypes = make([]protoimpl.EnumInfo, 11)
-var file_ringfleet_peer_v1_peer_proto_msgTypes = make([]protoimpl.MessageInfo, 81)
+var file_ringfleet_peer_v1_peer_proto_msgTypes = make([]protoimpl.MessageInfo, 83)
 var file_ringfleet_peer_v1_peer_proto_goTypes = []any{
 	(Kind)(0),                  // 0: ringfleet.peer.v1.Kind
 	(LocalState)(0),            // 1: ringfleet.peer.v1.LocalState
@@ -9355,184 +9576,188 @@ var file_ringfleet_peer_v1_peer_proto_goTypes = []any{
 	(HomeRoute)(0),             // 10: ringfleet.peer.v1.HomeRoute
 	(*Envelope)(nil),           // 11: ringfleet.peer.v1.Envelope
 	(*Mark)(nil),               // 12: ringfleet.peer.v1.Mark
-	(*NodeRequest)(nil),        // 13: ringfleet.peer.v1.NodeRequest
-	(*NodeResponse)(nil),       // 14: ringfleet.peer.v1.NodeResponse
-	(*Timers)(nil),             // 15: ringfleet.peer.v1.Timers
-	(*Terms)(nil),              // 16: ringfleet.peer.v1.Terms
-	(*Adder)(nil),              // 17: ringfleet.peer.v1.Adder
-	(*Outcomes)(nil),           // 18: ringfleet.peer.v1.Outcomes
-	(*OutcomesHeard)(nil),      // 19: ringfleet.peer.v1.OutcomesHeard
-	(*TakeEventsRequest)(nil),  // 20: ringfleet.peer.v1.TakeEventsRequest
-	(*TakeEventsResponse)(nil), // 21: ringfleet.peer.v1.TakeEventsResponse
-	(*StatusRequest)(nil),      // 22: ringfleet.peer.v1.StatusRequest
-	(*StatusResponse)(nil),     // 23: ringfleet.peer.v1.StatusResponse
-	(*PresenceRequest)(nil),    // 24: ringfleet.peer.v1.PresenceRequest
-	(*PresenceResponse)(nil),   // 25: ringfleet.peer.v1.PresenceResponse
-	(*HomeLookRequest)(nil),    // 26: ringfleet.peer.v1.HomeLookRequest
-	(*HomeLookResponse)(nil),   // 27: ringfleet.peer.v1.HomeLookResponse
-	(*KnownDevice)(nil),        // 28: ringfleet.peer.v1.KnownDevice
-	(*KnownInvitation)(nil),    // 29: ringfleet.peer.v1.KnownInvitation
-	(*SayForRequest)(nil),      // 30: ringfleet.peer.v1.SayForRequest
-	(*SayForResponse)(nil),     // 31: ringfleet.peer.v1.SayForResponse
-	(*AgentCall)(nil),          // 32: ringfleet.peer.v1.AgentCall
-	(*AgentInvitation)(nil),    // 33: ringfleet.peer.v1.AgentInvitation
-	(*AnswerRequest)(nil),      // 34: ringfleet.peer.v1.AnswerRequest
-	(*AnswerResponse)(nil),     // 35: ringfleet.peer.v1.AnswerResponse
-	(*SeenMark)(nil),           // 36: ringfleet.peer.v1.SeenMark
-	(*RememberedOutcome)(nil),  // 37: ringfleet.peer.v1.RememberedOutcome
-	(*RememberedMember)(nil),   // 38: ringfleet.peer.v1.RememberedMember
-	(*CallEntry)(nil),          // 39: ringfleet.peer.v1.CallEntry
-	(*CallEntryHeard)(nil),     // 40: ringfleet.peer.v1.CallEntryHeard
-	(*Events)(nil),             // 41: ringfleet.peer.v1.Events
-	(*InvitationIds)(nil),      // 42: ringfleet.peer.v1.InvitationIds
-	(*Event)(nil),              // 43: ringfleet.peer.v1.Event
-	(*EventCallee)(nil),        // 44: ringfleet.peer.v1.EventCallee
-	(*EventCall)(nil),          // 45: ringfleet.peer.v1.EventCall
-	(*EventMember)(nil),        // 46: ringfleet.peer.v1.EventMember
-	(*Replicas)(nil),           // 47: ringfleet.peer.v1.Replicas
-	(*ReplicaEntry)(nil),       // 48: ringfleet.peer.v1.ReplicaEntry
-	(*ReplicaAck)(nil),         // 49: ringfleet.peer.v1.ReplicaAck
-	(*NodeMeta)(nil),           // 50: ringfleet.peer.v1.NodeMeta
-	(*GossipMessage)(nil),      // 51: ringfleet.peer.v1.GossipMessage
-	(*Ping)(nil),               // 52: ringfleet.peer.v1.Ping
-	(*Pong)(nil),               // 53: ringfleet.peer.v1.Pong
-	(*Connections)(nil),        // 54: ringfleet.peer.v1.Connections
-	(*Probe)(nil),              // 55: ringfleet.peer.v1.Probe
-	(*ProbeAnswer)(nil),        // 56: ringfleet.peer.v1.ProbeAnswer
-	(*Hello)(nil),              // 57: ringfleet.peer.v1.Hello
-	(*HelloAnswer)(nil),        // 58: ringfleet.peer.v1.HelloAnswer
-	(*HomeMessage)(nil),        // 59: ringfleet.peer.v1.HomeMessage
-	(*HomeAddress)(nil),        // 60: ringfleet.peer.v1.HomeAddress
-	(*Member)(nil),             // 61: ringfleet.peer.v1.Member
-	(*DeviceName)(nil),         // 62: ringfleet.peer.v1.DeviceName
-	(*Place)(nil),              // 63: ringfleet.peer.v1.Place
-	(*Register)(nil),           // 64: ringfleet.peer.v1.Register
-	(*Registered)(nil),         // 65: ringfleet.peer.v1.Registered
-	(*Sync)(nil),               // 66: ringfleet.peer.v1.Sync
-	(*Facts)(nil),              // 67: ringfleet.peer.v1.Facts
-	(*Recipient)(nil),          // 68: ringfleet.peer.v1.Recipient
-	(*Decision)(nil),           // 69: ringfleet.peer.v1.Decision
-	(*CallEnvelope)(nil),       // 70: ringfleet.peer.v1.CallEnvelope
-	(*LegSync)(nil),            // 71: ringfleet.peer.v1.LegSync
-	(*LegEnd)(nil),             // 72: ringfleet.peer.v1.LegEnd
-	(*CallText)(nil),           // 73: ringfleet.peer.v1.CallText
-	(*PeerText)(nil),           // 74: ringfleet.peer.v1.PeerText
-	(*PeerTextReceipt)(nil),    // 75: ringfleet.peer.v1.PeerTextReceipt
-	(*DeviceCallsRequest)(nil), // 76: ringfleet.peer.v1.DeviceCallsRequest
-	(*DeviceAdd)(nil),          // 77: ringfleet.peer.v1.DeviceAdd
-	(*PreparedAdd)(nil),        // 78: ringfleet.peer.v1.PreparedAdd
-	(*StandingOrder)(nil),      // 79: ringfleet.peer.v1.StandingOrder
-	(*CallSeat)(nil),           // 80: ringfleet.peer.v1.CallSeat
-	(*StandingLimit)(nil),      // 81: ringfleet.peer.v1.StandingLimit
-	(*StandingLogout)(nil),     // 82: ringfleet.peer.v1.StandingLogout
-	(*CallLimit)(nil),          // 83: ringfleet.peer.v1.CallLimit
-	(*CallOrder)(nil),          // 84: ringfleet.peer.v1.CallOrder
-	(*CallGroup)(nil),          // 85: ringfleet.peer.v1.CallGroup
-	(*CallMember)(nil),         // 86: ringfleet.peer.v1.CallMember
-	(*CallTally)(nil),          // 87: ringfleet.peer.v1.CallTally
-	(*CallGuest)(nil),          // 88: ringfleet.peer.v1.CallGuest
-	(*CallClaim)(nil),          // 89: ringfleet.peer.v1.CallClaim
-	(*ClaimQuery)(nil),         // 90: ringfleet.peer.v1.ClaimQuery
-	(*CallListing)(nil),        // 91: ringfleet.peer.v1.CallListing
+	(*Lease)(nil),              // 13: ringfleet.peer.v1.Lease
+	(*Revocation)(nil),         // 14: ringfleet.peer.v1.Revocation
+	(*NodeRequest)(nil),        // 15: ringfleet.peer.v1.NodeRequest
+	(*NodeResponse)(nil),       // 16: ringfleet.peer.v1.NodeResponse
+	(*Timers)(nil),             // 17: ringfleet.peer.v1.Timers
+	(*Terms)(nil),              // 18: ringfleet.peer.v1.Terms
+	(*Adder)(nil),              // 19: ringfleet.peer.v1.Adder
+	(*Outcomes)(nil),           // 20: ringfleet.peer.v1.Outcomes
+	(*OutcomesHeard)(nil),      // 21: ringfleet.peer.v1.OutcomesHeard
+	(*TakeEventsRequest)(nil),  // 22: ringfleet.peer.v1.TakeEventsRequest
+	(*TakeEventsResponse)(nil), // 23: ringfleet.peer.v1.TakeEventsResponse
+	(*StatusRequest)(nil),      // 24: ringfleet.peer.v1.StatusRequest
+	(*StatusResponse)(nil),     // 25: ringfleet.peer.v1.StatusResponse
+	(*PresenceRequest)(nil),    // 26: ringfleet.peer.v1.PresenceRequest
+	(*PresenceResponse)(nil),   // 27: ringfleet.peer.v1.PresenceResponse
+	(*HomeLookRequest)(nil),    // 28: ringfleet.peer.v1.HomeLookRequest
+	(*HomeLookResponse)(nil),   // 29: ringfleet.peer.v1.HomeLookResponse
+	(*KnownDevice)(nil),        // 30: ringfleet.peer.v1.KnownDevice
+	(*KnownInvitation)(nil),    // 31: ringfleet.peer.v1.KnownInvitation
+	(*SayForRequest)(nil),      // 32: ringfleet.peer.v1.SayForRequest
+	(*SayForResponse)(nil),     // 33: ringfleet.peer.v1.SayForResponse
+	(*AgentCall)(nil),          // 34: ringfleet.peer.v1.AgentCall
+	(*AgentInvitation)(nil),    // 35: ringfleet.peer.v1.AgentInvitation
+	(*AnswerRequest)(nil),      // 36: ringfleet.peer.v1.AnswerRequest
+	(*AnswerResponse)(nil),     // 37: ringfleet.peer.v1.AnswerResponse
+	(*SeenMark)(nil),           // 38: ringfleet.peer.v1.SeenMark
+	(*RememberedOutcome)(nil),  // 39: ringfleet.peer.v1.RememberedOutcome
+	(*RememberedMember)(nil),   // 40: ringfleet.peer.v1.RememberedMember
+	(*CallEntry)(nil),          // 41: ringfleet.peer.v1.CallEntry
+	(*CallEntryHeard)(nil),     // 42: ringfleet.peer.v1.CallEntryHeard
+	(*Events)(nil),             // 43: ringfleet.peer.v1.Events
+	(*InvitationIds)(nil),      // 44: ringfleet.peer.v1.InvitationIds
+	(*Event)(nil),              // 45: ringfleet.peer.v1.Event
+	(*EventCallee)(nil),        // 46: ringfleet.peer.v1.EventCallee
+	(*EventCall)(nil),          // 47: ringfleet.peer.v1.EventCall
+	(*EventMember)(nil),        // 48: ringfleet.peer.v1.EventMember
+	(*Replicas)(nil),           // 49: ringfleet.peer.v1.Replicas
+	(*ReplicaEntry)(nil),       // 50: ringfleet.peer.v1.ReplicaEntry
+	(*ReplicaAck)(nil),         // 51: ringfleet.peer.v1.ReplicaAck
+	(*NodeMeta)(nil),           // 52: ringfleet.peer.v1.NodeMeta
+	(*GossipMessage)(nil),      // 53: ringfleet.peer.v1.GossipMessage
+	(*Ping)(nil),               // 54: ringfleet.peer.v1.Ping
+	(*Pong)(nil),               // 55: ringfleet.peer.v1.Pong
+	(*Connections)(nil),        // 56: ringfleet.peer.v1.Connections
+	(*Probe)(nil),              // 57: ringfleet.peer.v1.Probe
+	(*ProbeAnswer)(nil),        // 58: ringfleet.peer.v1.ProbeAnswer
+	(*Hello)(nil),              // 59: ringfleet.peer.v1.Hello
+	(*HelloAnswer)(nil),        // 60: ringfleet.peer.v1.HelloAnswer
+	(*HomeMessage)(nil),        // 61: ringfleet.peer.v1.HomeMessage
+	(*HomeAddress)(nil),        // 62: ringfleet.peer.v1.HomeAddress
+	(*Member)(nil),             // 63: ringfleet.peer.v1.Member
+	(*DeviceName)(nil),         // 64: ringfleet.peer.v1.DeviceName
+	(*Place)(nil),              // 65: ringfleet.peer.v1.Place
+	(*Register)(nil),           // 66: ringfleet.peer.v1.Register
+	(*Registered)(nil),         // 67: ringfleet.peer.v1.Registered
+	(*Sync)(nil),               // 68: ringfleet.peer.v1.Sync
+	(*Facts)(nil),              // 69: ringfleet.peer.v1.Facts
+	(*Recipient)(nil),          // 70: ringfleet.peer.v1.Recipient
+	(*Decision)(nil),           // 71: ringfleet.peer.v1.Decision
+	(*CallEnvelope)(nil),       // 72: ringfleet.peer.v1.CallEnvelope
+	(*LegSync)(nil),            // 73: ringfleet.peer.v1.LegSync
+	(*LegEnd)(nil),             // 74: ringfleet.peer.v1.LegEnd
+	(*CallText)(nil),           // 75: ringfleet.peer.v1.CallText
+	(*PeerText)(nil),           // 76: ringfleet.peer.v1.PeerText
+	(*PeerTextReceipt)(nil),    // 77: ringfleet.peer.v1.PeerTextReceipt
+	(*DeviceCallsRequest)(nil), // 78: ringfleet.peer.v1.DeviceCallsRequest
+	(*DeviceAdd)(nil),          // 79: ringfleet.peer.v1.DeviceAdd
+	(*PreparedAdd)(nil),        // 80: ringfleet.peer.v1.PreparedAdd
+	(*StandingOrder)(nil),      // 81: ringfleet.peer.v1.StandingOrder
+	(*CallSeat)(nil),           // 82: ringfleet.peer.v1.CallSeat
+	(*StandingLimit)(nil),      // 83: ringfleet.peer.v1.StandingLimit
+	(*StandingLogout)(nil),     // 84: ringfleet.peer.v1.StandingLogout
+	(*CallLimit)(nil),          // 85: ringfleet.peer.v1.CallLimit
+	(*CallOrder)(nil),          // 86: ringfleet.peer.v1.CallOrder
+	(*CallGroup)(nil),          // 87: ringfleet.peer.v1.CallGroup
+	(*CallMember)(nil),         // 88: ringfleet.peer.v1.CallMember
+	(*CallTally)(nil),          // 89: ringfleet.peer.v1.CallTally
+	(*CallGuest)(nil),          // 90: ringfleet.peer.v1.CallGuest
+	(*CallClaim)(nil),          // 91: ringfleet.peer.v1.CallClaim
+	(*ClaimQuery)(nil),         // 92: ringfleet.peer.v1.ClaimQuery
+	(*CallListing)(nil),        // 93: ringfleet.peer.v1.CallListing
 }
 var file_ringfleet_peer_v1_peer_proto_depIdxs = []int32{
 	0,  // 0: ringfleet.peer.v1.Envelope.kind:type_name -> ringfleet.peer.v1.Kind
-	61, // 1: ringfleet.peer.v1.Mark.from:type_name -> ringfleet.peer.v1.Member
-	15, // 2: ringfleet.peer.v1.Terms.timers:type_name -> ringfleet.peer.v1.Timers
-	17, // 3: ringfleet.peer.v1.Terms.adder:type_name -> ringfleet.peer.v1.Adder
-	37, // 4: ringfleet.peer.v1.Outcomes.outcomes:type_name -> ringfleet.peer.v1.RememberedOutcome
-	43, // 5: ringfleet.peer.v1.TakeEventsRequest.events:type_name -> ringfleet.peer.v1.Event
-	62, // 6: ringfleet.peer.v1.HomeLookRequest.device:type_name -> ringfleet.peer.v1.DeviceName
-	28, // 7: ringfleet.peer.v1.HomeLookResponse.devices:type_name -> ringfleet.peer.v1.KnownDevice
-	29, // 8: ringfleet.peer.v1.HomeLookResponse.invitations:type_name -> ringfleet.peer.v1.KnownInvitation
-	16, // 9: ringfleet.peer.v1.KnownInvitation.terms:type_name -> ringfleet.peer.v1.Terms
-	4,  // 10: ringfleet.peer.v1.KnownInvitation.stage:type_name -> ringfleet.peer.v1.Stage
-	5,  // 11: ringfleet.peer.v1.KnownInvitation.outcome:type_name -> ringfleet.peer.v1.Outcome
-	62, // 12: ringfleet.peer.v1.SayForRequest.device:type_name -> ringfleet.peer.v1.DeviceName
-	33, // 13: ringfleet.peer.v1.AgentCall.invitations:type_name -> ringfleet.peer.v1.AgentInvitation
-	17, // 14: ringfleet.peer.v1.AgentCall.adder:type_name -> ringfleet.peer.v1.Adder
-	6,  // 15: ringfleet.peer.v1.RememberedOutcome.side:type_name -> ringfleet.peer.v1.Side
-	5,  // 16: ringfleet.peer.v1.RememberedOutcome.outcome:type_name -> ringfleet.peer.v1.Outcome
-	1,  // 17: ringfleet.peer.v1.RememberedOutcome.local:type_name -> ringfleet.peer.v1.LocalState
-	38, // 18: ringfleet.peer.v1.RememberedOutcome.members:type_name -> ringfleet.peer.v1.RememberedMember
-	43, // 19: ringfleet.peer.v1.Events.copy:type_name -> ringfleet.peer.v1.Event
-	42, // 20: ringfleet.peer.v1.Events.held:type_name -> ringfleet.peer.v1.InvitationIds
-	42, // 21: ringfleet.peer.v1.Events.delivered:type_name -> ringfleet.peer.v1.InvitationIds
-	7,  // 22: ringfleet.peer.v1.Event.kind:type_name -> ringfleet.peer.v1.EventKind
-	2,  // 23: ringfleet.peer.v1.Event.remote:type_name -> ringfleet.peer.v1.RemoteState
-	5,  // 24: ringfleet.peer.v1.Event.outcome:type_name -> ringfleet.peer.v1.Outcome
-	1,  // 25: ringfleet.peer.v1.Event.local:type_name -> ringfleet.peer.v1.LocalState
-	72, // 26: ringfleet.peer.v1.Event.call_end:type_name -> ringfleet.peer.v1.LegEnd
-	45, // 27: ringfleet.peer.v1.Event.group_call:type_name -> ringfleet.peer.v1.EventCall
-	46, // 28: ringfleet.peer.v1.Event.member:type_name -> ringfleet.peer.v1.EventMember
-	44, // 29: ringfleet.peer.v1.Event.callees:type_name -> ringfleet.peer.v1.EventCallee
-	5,  // 30: ringfleet.peer.v1.EventCallee.outcome:type_name -> ringfleet.peer.v1.Outcome
-	1,  // 31: ringfleet.peer.v1.EventCallee.local:type_name -> ringfleet.peer.v1.LocalState
-	48, // 32: ringfleet.peer.v1.Replicas.entries:type_name -> ringfleet.peer.v1.ReplicaEntry
-	49, // 33: ringfleet.peer.v1.Replicas.acks:type_name -> ringfleet.peer.v1.ReplicaAck
-	8,  // 34: ringfleet.peer.v1.NodeMeta.lifecycle:type_name -> ringfleet.peer.v1.Lifecycle
-	55, // 35: ringfleet.peer.v1.GossipMessage.probe:type_name -> ringfleet.peer.v1.Probe
-	56, // 36: ringfleet.peer.v1.GossipMessage.probe_answer:type_name -> ringfleet.peer.v1.ProbeAnswer
-	54, // 37: ringfleet.peer.v1.GossipMessage.connections:type_name -> ringfleet.peer.v1.Connections
-	52, // 38: ringfleet.peer.v1.GossipMessage.ping:type_name -> ringfleet.peer.v1.Ping
-	53, // 39: ringfleet.peer.v1.GossipMessage.pong:type_name -> ringfleet.peer.v1.Pong
-	9,  // 40: ringfleet.peer.v1.HelloAnswer.refusal:type_name -> ringfleet.peer.v1.Refusal
-	60, // 41: ringfleet.peer.v1.HomeMessage.from:type_name -> ringfleet.peer.v1.HomeAddress
-	60, // 42: ringfleet.peer.v1.HomeMessage.to:type_name -> ringfleet.peer.v1.HomeAddress
-	10, // 43: ringfleet.peer.v1.HomeMessage.route:type_name -> ringfleet.peer.v1.HomeRoute
-	64, // 44: ringfleet.peer.v1.HomeMessage.register:type_name -> ringfleet.peer.v1.Register
-	65, // 45: ringfleet.peer.v1.HomeMessage.registered:type_name -> ringfleet.peer.v1.Registered
-	66, // 46: ringfleet.peer.v1.HomeMessage.sync:type_name -> ringfleet.peer.v1.Sync
-	61, // 47: ringfleet.peer.v1.HomeAddress.node:type_name -> ringfleet.peer.v1.Member
-	62, // 48: ringfleet.peer.v1.HomeAddress.device:type_name -> ringfleet.peer.v1.DeviceName
-	61, // 49: ringfleet.peer.v1.Place.node:type_name -> ringfleet.peer.v1.Member
-	63, // 50: ringfleet.peer.v1.Register.place:type_name -> ringfleet.peer.v1.Place
-	63, // 51: ringfleet.peer.v1.Registered.place:type_name -> ringfleet.peer.v1.Place
-	6,  // 52: ringfleet.peer.v1.Sync.side:type_name -> ringfleet.peer.v1.Side
-	67, // 53: ringfleet.peer.v1.Sync.facts:type_name -> ringfleet.peer.v1.Facts
-	16, // 54: ringfleet.peer.v1.Facts.invite:type_name -> ringfleet.peer.v1.Terms
-	63, // 55: ringfleet.peer.v1.Facts.caller:type_name -> ringfleet.peer.v1.Place
-	1,  // 56: ringfleet.peer.v1.Facts.caller_end:type_name -> ringfleet.peer.v1.LocalState
-	68, // 57: ringfleet.peer.v1.Facts.recipients:type_name -> ringfleet.peer.v1.Recipient
-	69, // 58: ringfleet.peer.v1.Facts.decision:type_name -> ringfleet.peer.v1.Decision
-	63, // 59: ringfleet.peer.v1.Recipient.place:type_name -> ringfleet.peer.v1.Place
-	3,  // 60: ringfleet.peer.v1.Recipient.reply:type_name -> ringfleet.peer.v1.Request
-	2,  // 61: ringfleet.peer.v1.Recipient.end:type_name -> ringfleet.peer.v1.RemoteState
-	5,  // 62: ringfleet.peer.v1.Decision.outcome:type_name -> ringfleet.peer.v1.Outcome
-	60, // 63: ringfleet.peer.v1.CallEnvelope.from:type_name -> ringfleet.peer.v1.HomeAddress
-	60, // 64: ringfleet.peer.v1.CallEnvelope.to:type_name -> ringfleet.peer.v1.HomeAddress
-	10, // 65: ringfleet.peer.v1.CallEnvelope.route:type_name -> ringfleet.peer.v1.HomeRoute
-	71, // 66: ringfleet.peer.v1.CallEnvelope.sync:type_name -> ringfleet.peer.v1.LegSync
-	73, // 67: ringfleet.peer.v1.CallEnvelope.text:type_name -> ringfleet.peer.v1.CallText
-	74, // 68: ringfleet.peer.v1.CallEnvelope.peer_text:type_name -> ringfleet.peer.v1.PeerText
-	75, // 69: ringfleet.peer.v1.CallEnvelope.peer_receipt:type_name -> ringfleet.peer.v1.PeerTextReceipt
-	84, // 70: ringfleet.peer.v1.CallEnvelope.order:type_name -> ringfleet.peer.v1.CallOrder
-	91, // 71: ringfleet.peer.v1.CallEnvelope.listing:type_name -> ringfleet.peer.v1.CallListing
-	89, // 72: ringfleet.peer.v1.CallEnvelope.claim:type_name -> ringfleet.peer.v1.CallClaim
-	83, // 73: ringfleet.peer.v1.CallEnvelope.limit:type_name -> ringfleet.peer.v1.CallLimit
-	6,  // 74: ringfleet.peer.v1.LegSync.side:type_name -> ringfleet.peer.v1.Side
-	72, // 75: ringfleet.peer.v1.LegSync.end:type_name -> ringfleet.peer.v1.LegEnd
-	80, // 76: ringfleet.peer.v1.LegSync.own:type_name -> ringfleet.peer.v1.CallSeat
-	80, // 77: ringfleet.peer.v1.LegSync.yours:type_name -> ringfleet.peer.v1.CallSeat
-	85, // 78: ringfleet.peer.v1.LegSync.group:type_name -> ringfleet.peer.v1.CallGroup
-	88, // 79: ringfleet.peer.v1.LegSync.guests:type_name -> ringfleet.peer.v1.CallGuest
-	72, // 80: ringfleet.peer.v1.LegSync.your_end:type_name -> ringfleet.peer.v1.LegEnd
-	6,  // 81: ringfleet.peer.v1.LegEnd.by:type_name -> ringfleet.peer.v1.Side
-	62, // 82: ringfleet.peer.v1.DeviceCallsRequest.device:type_name -> ringfleet.peer.v1.DeviceName
-	17, // 83: ringfleet.peer.v1.DeviceCallsRequest.adder:type_name -> ringfleet.peer.v1.Adder
-	17, // 84: ringfleet.peer.v1.DeviceAdd.adder:type_name -> ringfleet.peer.v1.Adder
-	83, // 85: ringfleet.peer.v1.StandingLimit.limit:type_name -> ringfleet.peer.v1.CallLimit
-	72, // 86: ringfleet.peer.v1.CallOrder.end:type_name -> ringfleet.peer.v1.LegEnd
-	86, // 87: ringfleet.peer.v1.CallGroup.members:type_name -> ringfleet.peer.v1.CallMember
-	87, // 88: ringfleet.peer.v1.CallGroup.earlier:type_name -> ringfleet.peer.v1.CallTally
-	87, // 89: ringfleet.peer.v1.CallMember.earlier:type_name -> ringfleet.peer.v1.CallTally
-	85, // 90: ringfleet.peer.v1.CallClaim.group:type_name -> ringfleet.peer.v1.CallGroup
-	85, // 91: ringfleet.peer.v1.CallListing.group:type_name -> ringfleet.peer.v1.CallGroup
-	92, // [92:92] is the sub-list for method output_type
-	92, // [92:92] is the sub-list for method input_type
-	92, // [92:92] is the sub-list for extension type_name
-	92, // [92:92] is the sub-list for extension extendee
-	0,  // [0:92] is the sub-list for field type_name
+	63, // 1: ringfleet.peer.v1.Mark.from:type_name -> ringfleet.peer.v1.Member
+	63, // 2: ringfleet.peer.v1.Lease.from:type_name -> ringfleet.peer.v1.Member
+	14, // 3: ringfleet.peer.v1.Lease.revocations:type_name -> ringfleet.peer.v1.Revocation
+	17, // 4: ringfleet.peer.v1.Terms.timers:type_name -> ringfleet.peer.v1.Timers
+	19, // 5: ringfleet.peer.v1.Terms.adder:type_name -> ringfleet.peer.v1.Adder
+	39, // 6: ringfleet.peer.v1.Outcomes.outcomes:type_name -> ringfleet.peer.v1.RememberedOutcome
+	45, // 7: ringfleet.peer.v1.TakeEventsRequest.events:type_name -> ringfleet.peer.v1.Event
+	64, // 8: ringfleet.peer.v1.HomeLookRequest.device:type_name -> ringfleet.peer.v1.DeviceName
+	30, // 9: ringfleet.peer.v1.HomeLookResponse.devices:type_name -> ringfleet.peer.v1.KnownDevice
+	31, // 10: ringfleet.peer.v1.HomeLookResponse.invitations:type_name -> ringfleet.peer.v1.KnownInvitation
+	18, // 11: ringfleet.peer.v1.KnownInvitation.terms:type_name -> ringfleet.peer.v1.Terms
+	4,  // 12: ringfleet.peer.v1.KnownInvitation.stage:type_name -> ringfleet.peer.v1.Stage
+	5,  // 13: ringfleet.peer.v1.KnownInvitation.outcome:type_name -> ringfleet.peer.v1.Outcome
+	64, // 14: ringfleet.peer.v1.SayForRequest.device:type_name -> ringfleet.peer.v1.DeviceName
+	35, // 15: ringfleet.peer.v1.AgentCall.invitations:type_name -> ringfleet.peer.v1.AgentInvitation
+	19, // 16: ringfleet.peer.v1.AgentCall.adder:type_name -> ringfleet.peer.v1.Adder
+	6,  // 17: ringfleet.peer.v1.RememberedOutcome.side:type_name -> ringfleet.peer.v1.Side
+	5,  // 18: ringfleet.peer.v1.RememberedOutcome.outcome:type_name -> ringfleet.peer.v1.Outcome
+	1,  // 19: ringfleet.peer.v1.RememberedOutcome.local:type_name -> ringfleet.peer.v1.LocalState
+	40, // 20: ringfleet.peer.v1.RememberedOutcome.members:type_name -> ringfleet.peer.v1.RememberedMember
+	45, // 21: ringfleet.peer.v1.Events.copy:type_name -> ringfleet.peer.v1.Event
+	44, // 22: ringfleet.peer.v1.Events.held:type_name -> ringfleet.peer.v1.InvitationIds
+	44, // 23: ringfleet.peer.v1.Events.delivered:type_name -> ringfleet.peer.v1.InvitationIds
+	7,  // 24: ringfleet.peer.v1.Event.kind:type_name -> ringfleet.peer.v1.EventKind
+	2,  // 25: ringfleet.peer.v1.Event.remote:type_name -> ringfleet.peer.v1.RemoteState
+	5,  // 26: ringfleet.peer.v1.Event.outcome:type_name -> ringfleet.peer.v1.Outcome
+	1,  // 27: ringfleet.peer.v1.Event.local:type_name -> ringfleet.peer.v1.LocalState
+	74, // 28: ringfleet.peer.v1.Event.call_end:type_name -> ringfleet.peer.v1.LegEnd
+	47, // 29: ringfleet.peer.v1.Event.group_call:type_name -> ringfleet.peer.v1.EventCall
+	48, // 30: ringfleet.peer.v1.Event.member:type_name -> ringfleet.peer.v1.EventMember
+	46, // 31: ringfleet.peer.v1.Event.callees:type_name -> ringfleet.peer.v1.EventCallee
+	5,  // 32: ringfleet.peer.v1.EventCallee.outcome:type_name -> ringfleet.peer.v1.Outcome
+	1,  // 33: ringfleet.peer.v1.EventCallee.local:type_name -> ringfleet.peer.v1.LocalState
+	50, // 34: ringfleet.peer.v1.Replicas.entries:type_name -> ringfleet.peer.v1.ReplicaEntry
+	51, // 35: ringfleet.peer.v1.Replicas.acks:type_name -> ringfleet.peer.v1.ReplicaAck
+	8,  // 36: ringfleet.peer.v1.NodeMeta.lifecycle:type_name -> ringfleet.peer.v1.Lifecycle
+	57, // 37: ringfleet.peer.v1.GossipMessage.probe:type_name -> ringfleet.peer.v1.Probe
+	58, // 38: ringfleet.peer.v1.GossipMessage.probe_answer:type_name -> ringfleet.peer.v1.ProbeAnswer
+	56, // 39: ringfleet.peer.v1.GossipMessage.connections:type_name -> ringfleet.peer.v1.Connections
+	54, // 40: ringfleet.peer.v1.GossipMessage.ping:type_name -> ringfleet.peer.v1.Ping
+	55, // 41: ringfleet.peer.v1.GossipMessage.pong:type_name -> ringfleet.peer.v1.Pong
+	9,  // 42: ringfleet.peer.v1.HelloAnswer.refusal:type_name -> ringfleet.peer.v1.Refusal
+	62, // 43: ringfleet.peer.v1.HomeMessage.from:type_name -> ringfleet.peer.v1.HomeAddress
+	62, // 44: ringfleet.peer.v1.HomeMessage.to:type_name -> ringfleet.peer.v1.HomeAddress
+	10, // 45: ringfleet.peer.v1.HomeMessage.route:type_name -> ringfleet.peer.v1.HomeRoute
+	66, // 46: ringfleet.peer.v1.HomeMessage.register:type_name -> ringfleet.peer.v1.Register
+	67, // 47: ringfleet.peer.v1.HomeMessage.registered:type_name -> ringfleet.peer.v1.Registered
+	68, // 48: ringfleet.peer.v1.HomeMessage.sync:type_name -> ringfleet.peer.v1.Sync
+	63, // 49: ringfleet.peer.v1.HomeAddress.node:type_name -> ringfleet.peer.v1.Member
+	64, // 50: ringfleet.peer.v1.HomeAddress.device:type_name -> ringfleet.peer.v1.DeviceName
+	63, // 51: ringfleet.peer.v1.Place.node:type_name -> ringfleet.peer.v1.Member
+	65, // 52: ringfleet.peer.v1.Register.place:type_name -> ringfleet.peer.v1.Place
+	65, // 53: ringfleet.peer.v1.Registered.place:type_name -> ringfleet.peer.v1.Place
+	6,  // 54: ringfleet.peer.v1.Sync.side:type_name -> ringfleet.peer.v1.Side
+	69, // 55: ringfleet.peer.v1.Sync.facts:type_name -> ringfleet.peer.v1.Facts
+	18, // 56: ringfleet.peer.v1.Facts.invite:type_name -> ringfleet.peer.v1.Terms
+	65, // 57: ringfleet.peer.v1.Facts.caller:type_name -> ringfleet.peer.v1.Place
+	1,  // 58: ringfleet.peer.v1.Facts.caller_end:type_name -> ringfleet.peer.v1.LocalState
+	70, // 59: ringfleet.peer.v1.Facts.recipients:type_name -> ringfleet.peer.v1.Recipient
+	71, // 60: ringfleet.peer.v1.Facts.decision:type_name -> ringfleet.peer.v1.Decision
+	65, // 61: ringfleet.peer.v1.Recipient.place:type_name -> ringfleet.peer.v1.Place
+	3,  // 62: ringfleet.peer.v1.Recipient.reply:type_name -> ringfleet.peer.v1.Request
+	2,  // 63: ringfleet.peer.v1.Recipient.end:type_name -> ringfleet.peer.v1.RemoteState
+	5,  // 64: ringfleet.peer.v1.Decision.outcome:type_name -> ringfleet.peer.v1.Outcome
+	62, // 65: ringfleet.peer.v1.CallEnvelope.from:type_name -> ringfleet.peer.v1.HomeAddress
+	62, // 66: ringfleet.peer.v1.CallEnvelope.to:type_name -> ringfleet.peer.v1.HomeAddress
+	10, // 67: ringfleet.peer.v1.CallEnvelope.route:type_name -> ringfleet.peer.v1.HomeRoute
+	73, // 68: ringfleet.peer.v1.CallEnvelope.sync:type_name -> ringfleet.peer.v1.LegSync
+	75, // 69: ringfleet.peer.v1.CallEnvelope.text:type_name -> ringfleet.peer.v1.CallText
+	76, // 70: ringfleet.peer.v1.CallEnvelope.peer_text:type_name -> ringfleet.peer.v1.PeerText
+	77, // 71: ringfleet.peer.v1.CallEnvelope.peer_receipt:type_name -> ringfleet.peer.v1.PeerTextReceipt
+	86, // 72: ringfleet.peer.v1.CallEnvelope.order:type_name -> ringfleet.peer.v1.CallOrder
+	93, // 73: ringfleet.peer.v1.CallEnvelope.listing:type_name -> ringfleet.peer.v1.CallListing
+	91, // 74: ringfleet.peer.v1.CallEnvelope.claim:type_name -> ringfleet.peer.v1.CallClaim
+	85, // 75: ringfleet.peer.v1.CallEnvelope.limit:type_name -> ringfleet.peer.v1.CallLimit
+	6,  // 76: ringfleet.peer.v1.LegSync.side:type_name -> ringfleet.peer.v1.Side
+	74, // 77: ringfleet.peer.v1.LegSync.end:type_name -> ringfleet.peer.v1.LegEnd
+	82, // 78: ringfleet.peer.v1.LegSync.own:type_name -> ringfleet.peer.v1.CallSeat
+	82, // 79: ringfleet.peer.v1.LegSync.yours:type_name -> ringfleet.peer.v1.CallSeat
+	87, // 80: ringfleet.peer.v1.LegSync.group:type_name -> ringfleet.peer.v1.CallGroup
+	90, // 81: ringfleet.peer.v1.LegSync.guests:type_name -> ringfleet.peer.v1.CallGuest
+	74, // 82: ringfleet.peer.v1.LegSync.your_end:type_name -> ringfleet.peer.v1.LegEnd
+	6,  // 83: ringfleet.peer.v1.LegEnd.by:type_name -> ringfleet.peer.v1.Side
+	64, // 84: ringfleet.peer.v1.DeviceCallsRequest.device:type_name -> ringfleet.peer.v1.DeviceName
+	19, // 85: ringfleet.peer.v1.DeviceCallsRequest.adder:type_name -> ringfleet.peer.v1.Adder
+	19, // 86: ringfleet.peer.v1.DeviceAdd.adder:type_name -> ringfleet.peer.v1.Adder
+	85, // 87: ringfleet.peer.v1.StandingLimit.limit:type_name -> ringfleet.peer.v1.CallLimit
+	74, // 88: ringfleet.peer.v1.CallOrder.end:type_name -> ringfleet.peer.v1.LegEnd
+	88, // 89: ringfleet.peer.v1.CallGroup.members:type_name -> ringfleet.peer.v1.CallMember
+	89, // 90: ringfleet.peer.v1.CallGroup.earlier:type_name -> ringfleet.peer.v1.CallTally
+	89, // 91: ringfleet.peer.v1.CallMember.earlier:type_name -> ringfleet.peer.v1.CallTally
+	87, // 92: ringfleet.peer.v1.CallClaim.group:type_name -> ringfleet.peer.v1.CallGroup
+	87, // 93: ringfleet.peer.v1.CallListing.group:type_name -> ringfleet.peer.v1.CallGroup
+	94, // [94:94] is the sub-list for method output_type
+	94, // [94:94] is the sub-list for method input_type
+	94, // [94:94] is the sub-list for extension type_name
+	94, // [94:94] is the sub-list for extension extendee
+	0,  // [0:94] is the sub-list for field type_name
 }
 
 func init() { file_ringfleet_peer_v1_peer_proto_init() }
@@ -9540,30 +9765,30 @@ func file_ringfleet_peer_v1_peer_proto_init() {
 	if File_ringfleet_peer_v1_peer_proto != nil {
 		return
 	}
-	file_ringfleet_peer_v1_peer_proto_msgTypes[18].OneofWrappers = []any{}
-	file_ringfleet_peer_v1_peer_proto_msgTypes[26].OneofWrappers = []any{}
-	file_ringfleet_peer_v1_peer_proto_msgTypes[30].OneofWrappers = []any{
+	file_ringfleet_peer_v1_peer_proto_msgTypes[20].OneofWrappers = []any{}
+	file_ringfleet_peer_v1_peer_proto_msgTypes[28].OneofWrappers = []any{}
+	file_ringfleet_peer_v1_peer_proto_msgTypes[32].OneofWrappers = []any{
 		(*Events_Copy)(nil),
 		(*Events_Held)(nil),
 		(*Events_Delivered)(nil),
 	}
-	file_ringfleet_peer_v1_peer_proto_msgTypes[35].OneofWrappers = []any{}
-	file_ringfleet_peer_v1_peer_proto_msgTypes[40].OneofWrappers = []any{
+	file_ringfleet_peer_v1_peer_proto_msgTypes[37].OneofWrappers = []any{}
+	file_ringfleet_peer_v1_peer_proto_msgTypes[42].OneofWrappers = []any{
 		(*GossipMessage_Probe)(nil),
 		(*GossipMessage_ProbeAnswer)(nil),
 		(*GossipMessage_Connections)(nil),
 		(*GossipMessage_Ping)(nil),
 		(*GossipMessage_Pong)(nil),
 	}
-	file_ringfleet_peer_v1_peer_proto_msgTypes[48].OneofWrappers = []any{
+	file_ringfleet_peer_v1_peer_proto_msgTypes[50].OneofWrappers = []any{
 		(*HomeMessage_Register)(nil),
 		(*HomeMessage_Registered)(nil),
 		(*HomeMessage_Sync)(nil),
 	}
-	file_ringfleet_peer_v1_peer_proto_msgTypes[53].OneofWrappers = []any{}
-	file_ringfleet_peer_v1_peer_proto_msgTypes[54].OneofWrappers = []any{}
+	file_ringfleet_peer_v1_peer_proto_msgTypes[55].OneofWrappers = []any{}
 	file_ringfleet_peer_v1_peer_proto_msgTypes[56].OneofWrappers = []any{}
-	file_ringfleet_peer_v1_peer_proto_msgTypes[59].OneofWrappers = []any{
+	file_ringfleet_peer_v1_peer_proto_msgTypes[58].OneofWrappers = []any{}
+	file_ringfleet_peer_v1_peer_proto_msgTypes[61].OneofWrappers = []any{
 		(*CallEnvelope_Sync)(nil),
 		(*CallEnvelope_Text)(nil),
 		(*CallEnvelope_PeerText)(nil),
@@ -9573,14 +9798,14 @@ func file_ringfleet_peer_v1_peer_proto_init() {
 		(*CallEnvelope_Claim)(nil),
 		(*CallEnvelope_Limit)(nil),
 	}
-	file_ringfleet_peer_v1_peer_proto_msgTypes[60].OneofWrappers = []any{}
+	file_ringfleet_peer_v1_peer_proto_msgTypes[62].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_ringfleet_peer_v1_peer_proto_rawDesc), len(file_ringfleet_peer_v1_peer_proto_rawDesc)),
 			NumEnums:      11,
-			NumMessages:   81,
+			NumMessages:   83,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

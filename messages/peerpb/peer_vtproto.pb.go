@@ -872,6 +872,12 @@ func (m *Register) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
 	}
+	if m.LeaseTerm != 0 {
+		i -= 4
+		binary.LittleEndian.PutUint32(dAtA[i:], uint32(m.LeaseTerm))
+		i--
+		dAtA[i] = 0x65
+	}
 	if len(m.BusyWith) > 0 {
 		i -= len(m.BusyWith)
 		copy(dAtA[i:], m.BusyWith)
@@ -1736,6 +1742,14 @@ func (m *LegSync) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 	if m.unknownFields != nil {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
+	}
+	if m.LeaseTerm != 0 {
+		i -= 4
+		binary.LittleEndian.PutUint32(dAtA[i:], uint32(m.LeaseTerm))
+		i--
+		dAtA[i] = 0x1
+		i--
+		dAtA[i] = 0xfd
 	}
 	if len(m.Observations) > 0 {
 		i -= len(m.Observations)
@@ -3530,6 +3544,9 @@ func (m *Register) SizeVT() (n int) {
 	if l > 0 {
 		n += 1 + l + protohelpers.SizeOfVarint(uint64(l))
 	}
+	if m.LeaseTerm != 0 {
+		n += 5
+	}
 	n += len(m.unknownFields)
 	return n
 }
@@ -3976,6 +3993,9 @@ func (m *LegSync) SizeVT() (n int) {
 	l = len(m.Observations)
 	if l > 0 {
 		n += 2 + l + protohelpers.SizeOfVarint(uint64(l))
+	}
+	if m.LeaseTerm != 0 {
+		n += 6
 	}
 	n += len(m.unknownFields)
 	return n
@@ -6761,6 +6781,16 @@ func (m *Register) UnmarshalVT(dAtA []byte) error {
 			}
 			m.BusyWith = string(dAtA[iNdEx:postIndex])
 			iNdEx = postIndex
+		case 12:
+			if wireType != 5 {
+				return fmt.Errorf("proto: wrong wireType = %d for field LeaseTerm", wireType)
+			}
+			m.LeaseTerm = 0
+			if (iNdEx + 4) > l {
+				return io.ErrUnexpectedEOF
+			}
+			m.LeaseTerm = uint32(binary.LittleEndian.Uint32(dAtA[iNdEx:]))
+			iNdEx += 4
 		default:
 			iNdEx = preIndex
 			skippy, err := protohelpers.Skip(dAtA[iNdEx:])
@@ -9331,6 +9361,16 @@ func (m *LegSync) UnmarshalVT(dAtA []byte) error {
 				m.Observations = []byte{}
 			}
 			iNdEx = postIndex
+		case 31:
+			if wireType != 5 {
+				return fmt.Errorf("proto: wrong wireType = %d for field LeaseTerm", wireType)
+			}
+			m.LeaseTerm = 0
+			if (iNdEx + 4) > l {
+				return io.ErrUnexpectedEOF
+			}
+			m.LeaseTerm = uint32(binary.LittleEndian.Uint32(dAtA[iNdEx:]))
+			iNdEx += 4
 		default:
 			iNdEx = preIndex
 			skippy, err := protohelpers.Skip(dAtA[iNdEx:])

@@ -17,6 +17,7 @@ func NewActors(stats func() homes.Stats) *Actors { return &Actors{stats} }
 var actorDescs = struct {
 	live, activated, refused, queued, overflow, timers, panics *prometheus.Desc
 	repeats, peerDelay, upkeepWaiting, upkeepDelay             *prometheus.Desc
+	leaseLapses, auditFindings                                 *prometheus.Desc
 }{
 	live: prometheus.NewDesc("ringfleet_actors",
 		"Live actors by kind: session is the state of one device, and arbiter is an invitation that a device has sent.",
@@ -40,6 +41,11 @@ var actorDescs = struct {
 		"Users whose background work waits, such as the registration with a new owner.", nil, nil),
 	upkeepDelay: prometheus.NewDesc("ringfleet_upkeep_delay_seconds",
 		"How long the oldest background work has been waiting.", nil, nil),
+	leaseLapses: prometheus.NewDesc("ringfleet_lease_lapses_total",
+		"How often a member has stopped vouching for its calls, so that each of them had to be checked.", nil, nil),
+	auditFindings: prometheus.NewDesc("ringfleet_lease_audit_findings_total",
+		"Calls whose other side did not answer the audit, although its node had vouched for it. This should stay 0.",
+		nil, nil),
 }
 
 // Describe implements [prometheus.Collector].
@@ -66,6 +72,8 @@ func (a *Actors) Collect(ch chan<- prometheus.Metric) {
 	counter(d.panics, s.Engine.Panics)
 	counter(d.repeats, s.Pace.Repeats.Sent, "sent")
 	counter(d.repeats, s.Pace.Repeats.Held, "held")
+	counter(d.leaseLapses, s.Leases.Lapses)
+	counter(d.auditFindings, s.Leases.Findings)
 	gauge(d.upkeepWaiting, s.Pace.Waiting)
 	ch <- prometheus.MustNewConstMetric(d.peerDelay, prometheus.GaugeValue, s.Pace.Delay.Seconds())
 	ch <- prometheus.MustNewConstMetric(d.upkeepDelay, prometheus.GaugeValue, s.Pace.LongestWait.Seconds())

@@ -65,6 +65,8 @@ var endings = []act{
 			w.judgeRecord(invitation.CallLost, talk, ticketAge)
 		}
 	}},
+	{"an app and its home vanish", olderApp, (*longCall).loseAppAndHome},
+	{"an app and its node die", olderApp, (*longCall).loseAppAndNode},
 	{"a closed page", olderApp, func(w *longCall, a, b *talker) {
 		talk := w.talk()
 		a.stop(true)
@@ -134,6 +136,28 @@ var endings = []act{
 		e := w.judgeRecord(invitation.CallHungUp, talk, ticketAge+20*time.Second)
 		w.require(e.End.By == 0, "the record does not name the back end")
 	}},
+}
+
+// loseAppAndHome drops a home without a last message, as a panic would.
+func (w *longCall) loseAppAndHome(a, _ *talker) {
+	w.envelopes.lossy = false
+	talk, n := w.talk(), a.phone.node
+	n.DropHome(n.Home(a.phone.device()))
+	a.stop(false)
+	w.wait(10 * time.Second)
+	w.require(!w.busy(a.phone.User), "the user without a home is busy")
+	w.judgeRecord(invitation.CallLost, talk, ticketAge)
+}
+
+func (w *longCall) loseAppAndNode(a, _ *talker) {
+	talk := w.talk()
+	w.killFor(a.phone.node, time.Minute)
+	a.stop(false)
+	w.wait(time.Minute + time.Second)
+	w.require(!w.busy(a.phone.User), "the user of the lost node is busy")
+	if w.ticketsWork() {
+		w.judgeRecord(invitation.CallLost, talk, ticketAge)
+	}
 }
 
 func (w *longCall) talk() time.Duration { return w.now.Sub(w.answeredAt) }

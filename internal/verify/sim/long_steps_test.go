@@ -47,7 +47,7 @@ func (a *talker) enterTunnel() (lastPong Time) {
 	w := a.phone.world
 	sincePong := w.between(0, keepAlive-2*time.Second)
 	lastPong = w.now.Add(-sincePong)
-	a.talks.lastPongs[a.phone.Conn] = lastPong
+	a.talks.fallSilent(a.phone, lastPong)
 	a.phone.blocked, a.tunnel = true, true
 	a.drop(idleLimit - sincePong)
 	return lastPong

@@ -159,6 +159,9 @@ func (w *longCall) repair() {
 		w.require(w.busy(user), "%s is not busy", user)
 	}
 	w.envelopes.lossy = lossy
+	for _, n := range w.nodes {
+		w.require(n.Leases.Stats().Findings == 0, "the audit of %s has a finding", n.name())
+	}
 }
 
 // talker returns the one app with which a user is in the call.

@@ -154,6 +154,7 @@ func (n *node) setView(v home.View) {
 		n.world.mutant.View(&v)
 	}
 	n.View = &v
+	n.setLeases()
 	if n.paced() {
 		n.processor.pacer.SetMembers(v.Members, v.Placement)
 	}

@@ -78,7 +78,11 @@ func (n *node) newDirectory() {
 	if n.world.mutant.TrustsAtOnce {
 		now = now.Add(-time.Minute)
 	}
-	n.Directory = host.NewDirectory(now, &config, n.world.single)
+	if n.world.explorer != nil { // it cannot copy a directory that refers to its node
+		n.Directory = host.NewDirectory(now, &config, n.world.single)
+		return
+	}
+	n.StartDirectory(now, n.world.single)
 }
 
 func (n *node) Now() Time { return n.world.now.Add(n.clock) }

@@ -5,6 +5,7 @@ import (
 
 	legs "github.com/ringfleet/ringfleet/internal/call"
 	"github.com/ringfleet/ringfleet/internal/call/side"
+	"github.com/ringfleet/ringfleet/internal/lease"
 	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/invitation/facts"
 )
@@ -12,6 +13,11 @@ import (
 // callMutants each remove one rule of calls (docs/contributors/adr/0018-calls.md, docs/contributors/adr/0020-seats.md
 // and docs/clients/protocol-calls.md). talk_test.go runs them.
 var callMutants = []callMutant{
+	// The rules of leases.
+	{"a node revokes the leg of a home that vanishes", longCalls, 1, Broken, withoutRevocations(true)},
+	{"a node revokes the busy of a home that vanishes", longCalls, 1, Broken, withoutRevocations(false)},
+	{"a dead node loses its lease", longCalls, 1, Broken, edit{"../lease/hold.go", `return h.current.at`, `return t.config.Now()`}},
+
 	// The rules of nodes.
 	{"the call grace is 60 s", RunWithCalls, 206, FalselyLost, TalkMutant{Config: func(c *legs.Config) {
 		c.Grace = 45 * time.Second
@@ -374,4 +380,15 @@ func takesAnyNumber(a *talker, t *invitation.Talk) bool {
 		t.Message.Seq = uint32(a.part(m.ID).received[a.talks.parts[(m.PeerLegID-1)%uint32(len(a.talks.parts))]] + 1)
 	}
 	return true
+}
+
+// withoutRevocations sends the revocations of legs, or those of busy users, to nobody.
+func withoutRevocations(ofLegs bool) TalkMutant {
+	return TalkMutant{Lease: func(m *lease.Message) {
+		for i, r := range m.Revocations {
+			if r.Call.IsZero() != ofLegs {
+				m.Revocations[i].Device = facts.Device{}
+			}
+		}
+	}}
 }

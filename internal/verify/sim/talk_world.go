@@ -6,6 +6,7 @@ import (
 	legs "github.com/ringfleet/ringfleet/internal/call"
 	"github.com/ringfleet/ringfleet/internal/call/side"
 	"github.com/ringfleet/ringfleet/internal/call/ticket"
+	"github.com/ringfleet/ringfleet/internal/lease"
 	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/invitation/facts"
 	"github.com/ringfleet/ringfleet/invitation/session"
@@ -88,6 +89,7 @@ type TalkMutant struct {
 	Envelope func(*node, *legs.Envelope) bool     // called before an envelope is sent
 	Up       func(*talker, *invitation.Talk) bool // called before a phone sends a frame
 	Down     func(*talker, *invitation.Talk) bool // called before a phone handles a frame
+	Lease    func(*lease.Message)                 // called before a message about a lease is sent
 	SameLeg  bool                                 // an app that is started again has the same leg id
 }
 
@@ -124,6 +126,7 @@ func (t *talks) equipNode(n *node) {
 	n.CallEnv, n.CallConfig = n, &t.config
 	n.MemberEvent = func(e *legs.MemberEvent) { t.plot.memberEvent(e) }
 	n.Ping = t.world.lastFrameAt
+	n.useLeases()
 	if t.maxSkew > 0 {
 		n.callSkew = t.world.between(0, t.maxSkew)
 	}

@@ -43,20 +43,28 @@ var mutants = []mutant{
 	}},
 }
 
-// TestMutants shows that random stories detect each planted fault. Without -stories.edits it only checks that the edits
+// TestMutants shows that stories detect each planted fault. Without -stories.edits it only checks that the edits
 // fit the source.
 func TestMutants(t *testing.T) {
 	all := map[string]edits.Edit{}
 	for _, m := range mutants {
-		if err := m.edit.Check(); err != nil {
-			t.Fatalf("%s: %v", m.name, err)
-		}
 		all[m.name] = m.edit
+	}
+	for _, r := range leaseRules {
+		all[r.name] = r.edit
+	}
+	for name, edit := range all {
+		if err := edit.Check(); err != nil {
+			t.Fatalf("%s: %v", name, err)
+		}
 	}
 	switch {
 	case edits.Compiled():
 		for _, m := range mutants {
 			t.Run(m.name, m.search)
+		}
+		for _, r := range leaseRules {
+			t.Run(r.name, r.detect)
 		}
 	case *withEdits:
 		edits.Rerun(t, all)

@@ -9,6 +9,7 @@ import (
 
 	"github.com/ringfleet/ringfleet/cluster"
 	"github.com/ringfleet/ringfleet/internal/call"
+	"github.com/ringfleet/ringfleet/internal/lease"
 	"github.com/ringfleet/ringfleet/internal/pace"
 	"github.com/ringfleet/ringfleet/internal/rpc/ask"
 	"github.com/ringfleet/ringfleet/invitation"
@@ -23,6 +24,7 @@ const (
 	KindReplicas = cluster.Kind(peerpb.Kind_KIND_REPLICAS)
 	KindCall     = cluster.Kind(peerpb.Kind_KIND_CALL)
 	KindMark     = cluster.Kind(peerpb.Kind_KIND_MARK)
+	KindLease    = cluster.Kind(peerpb.Kind_KIND_LEASE)
 	KindRequest  = cluster.Kind(peerpb.Kind_KIND_REQUEST)
 	KindResponse = cluster.Kind(peerpb.Kind_KIND_RESPONSE)
 )
@@ -95,6 +97,10 @@ func (c Codec) message(kind cluster.Kind, payload any) (proto.Message, error) {
 		if kind == KindMark {
 			return markMessage(p), nil
 		}
+	case *lease.Message:
+		if kind == KindLease {
+			return leaseMessage(p), nil
+		}
 	case *ask.Request:
 		if kind == KindRequest {
 			return requestMessage(p), nil
@@ -108,8 +114,8 @@ func (c Codec) message(kind cluster.Kind, payload any) (proto.Message, error) {
 }
 
 // Decode reads the payload of an envelope: a *[facts.Message], *[Events], *[Replicas], *[call.Envelope], *[pace.Mark],
-// *[ask.Request] or *[ask.Response], by kind. Its error wraps [ErrMalformed], or [cluster.ErrUnknown] for what a newer
-// version may have sent.
+// *[lease.Message], *[ask.Request] or *[ask.Response], by kind. Its error wraps [ErrMalformed], or [cluster.ErrUnknown]
+// for what a newer version may have sent.
 func (c Codec) Decode(kind cluster.Kind, data []byte) (any, error) {
 	if payload, ok := c.decodeFast(kind, data); ok {
 		return payload, nil
@@ -146,6 +152,8 @@ func (c Codec) parse(kind cluster.Kind, data []byte) (any, error) {
 		return replicasOf(m)
 	case KindMark:
 		return parseMark(data)
+	case KindLease:
+		return parseLease(data)
 	case KindRequest:
 		return request(data)
 	case KindResponse:

@@ -57,6 +57,8 @@ func (s sample) proto() proto.Message {
 		return new(peerpb.CallEnvelope)
 	case peerwire.KindEvents:
 		return new(peerpb.Events)
+	case peerwire.KindLease:
+		return new(peerpb.Lease)
 	case peerwire.KindMark:
 		return new(peerpb.Mark)
 	case peerwire.KindReplicas:

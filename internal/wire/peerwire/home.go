@@ -19,7 +19,7 @@ func (s *scratch) homeMessage(m *facts.Message, now invitation.Time) (*peerpb.Ho
 			Place: s.place.set(r.Place), Round: r.Round, ConnectedUs: remaining(r.ConnectedAt, now),
 			LoginUs: remaining(r.LoginAt, now), FindCallers: r.FindCallers, BusyUs: remaining(r.Busy.Until, now),
 			BusyResponse: []byte(r.Busy.Response), BusyExcept: string(r.Busy.Except), BusyWith: string(r.Busy.With),
-			RaisedFrom: r.RaisedFrom, ReleaseBusy: r.ReleaseBusy,
+			RaisedFrom: r.RaisedFrom, ReleaseBusy: r.ReleaseBusy, LeaseTerm: r.LeaseTerm,
 		}}
 	case m.Registered != nil:
 		r := m.Registered
@@ -163,7 +163,7 @@ func register(p *peerpb.Register, now invitation.Time) *facts.Register {
 			Until: deadline(p.BusyUs, now), Response: string(p.GetBusyResponse()), Except: invitation.User(p.GetBusyExcept()),
 			With: invitation.User(p.GetBusyWith()),
 		},
-		RaisedFrom: p.GetRaisedFrom(), ReleaseBusy: p.GetReleaseBusy(),
+		RaisedFrom: p.GetRaisedFrom(), ReleaseBusy: p.GetReleaseBusy(), LeaseTerm: p.GetLeaseTerm(),
 	}
 }
 

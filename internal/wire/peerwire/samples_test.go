@@ -6,6 +6,7 @@ import (
 
 	"github.com/ringfleet/ringfleet/cluster"
 	"github.com/ringfleet/ringfleet/events"
+	"github.com/ringfleet/ringfleet/internal/lease"
 	"github.com/ringfleet/ringfleet/internal/pace"
 	"github.com/ringfleet/ringfleet/internal/replica"
 	"github.com/ringfleet/ringfleet/internal/rpc/ask"
@@ -78,6 +79,9 @@ var homes = map[string]*facts.Message{
 	},
 	"release_busy": {
 		From: bobHome, To: bobEntry, SentAt: now, Register: &facts.Register{Place: bobPlace, ReleaseBusy: true},
+	},
+	"leased_busy": {
+		From: bobHome, To: bobEntry, SentAt: now, Register: &facts.Register{Place: bobPlace, LeaseTerm: 1 << 31},
 	},
 	"no_callers": {
 		From: bobEntry, To: bobHome, SentAt: now, Registered: &facts.Registered{Place: bobPlace, NoCallers: true},
@@ -179,6 +183,14 @@ var samples = map[string]sample{
 	},
 	"replicas_acks": {peerwire.KindReplicas, &peerwire.Replicas{
 		From: "node-2", Table: "busy", Acks: []replica.Ack{{Key: "alice", Version: 1 << 60}},
+	}},
+
+	"lease_request": {peerwire.KindLease, &lease.Message{From: facts.NewMember("node-1", 7), AskedAt: 5}},
+	"lease_grant": {peerwire.KindLease, &lease.Message{
+		From: facts.NewMember("node-2", 8), Grants: true, AskedAt: 5, Term: 1 << 31, Received: 3, More: true,
+		Revocations: []lease.Revocation{
+			{Device: aliceHome.Device, Call: sampleID}, {Device: bobHome.Device, Number: 1 << 60, Round: 4},
+		},
 	}},
 
 	"mark": {peerwire.KindMark, &pace.Mark{From: facts.NewMember("node-1", 7), Number: 1}},

@@ -13,6 +13,7 @@ import (
 
 	"github.com/ringfleet/ringfleet/cluster/directory"
 	"github.com/ringfleet/ringfleet/internal/call"
+	"github.com/ringfleet/ringfleet/internal/lease"
 	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/invitation/facts"
 	"github.com/ringfleet/ringfleet/invitation/home"
@@ -98,6 +99,7 @@ type Node struct {
 	Claims      call.Claims
 	PausedAt    call.Time                   // see [call.Step]
 	Ping        func(conn uint64) call.Time // see [call.Step]
+	Leases      *lease.Table                // nil: the node is too old for leases; see [Node.UseLeases]
 
 	Homes       []*Home       // in the order of their creation
 	Invitations []*Invitation // in the order of their creation
@@ -107,12 +109,16 @@ type Node struct {
 
 // NewDirectory returns an empty part of the directory that has started at the given time.
 func NewDirectory(start invitation.Time, config *session.Config, single bool) *directory.Table {
-	return directory.New(start, directory.Config{
+	return directory.New(start, directoryConfig(config, single))
+}
+
+func directoryConfig(config *session.Config, single bool) directory.Config {
+	return directory.Config{
 		Single:       single,
 		MaxDevices:   config.MaxDevices,
 		MaxCallers:   config.MaxIncoming,
 		MaxPerCaller: config.MaxPerCaller,
-	})
+	}
 }
 
 // Home returns the home of a device, or nil.
@@ -289,7 +295,7 @@ func (n *Node) AtHome(h *Home, input func(*home.Step)) {
 
 func (n *Node) afterHome(h *Home) {
 	if h.Machine.Done(n.Env.Now()) {
-		n.Homes = drop(n.Homes, h)
+		n.DropHome(h)
 	}
 	if n.Observer != nil {
 		n.Observer.AfterHome(h)
@@ -311,6 +317,9 @@ func (n *Node) AtInvitation(v *Invitation, input func(*home.Step)) {
 func (n *Node) step(input func(*home.Step)) {
 	s := &n.scratch // the environment queues all messages, so steps are never nested
 	*s = home.Step{Now: n.Env.Now(), View: n.View, Pace: n.Pace, Out: s.Out[:0]}
+	if n.Leases != nil {
+		s.BusyLeases = n.Leases
+	}
 	input(s)
 	for i := range s.Out {
 		switch e := &s.Out[i]; {

@@ -1,0 +1,167 @@
+package call
+
+import (
+	"slices"
+	"time"
+
+	"github.com/ringfleet/ringfleet/invitation"
+	"github.com/ringfleet/ringfleet/invitation/facts"
+)
+
+// A call of two rests while both devices are connected and both homes know each other's state. The homes then ask no
+// routine questions, because each has sent its leg under its node's lease. Such a leg repeats each change until it is
+// acknowledged, and is revoked when it stops doing that. Groups do not rest: their Syncs also spread the roster.
+
+// auditEvery is how often a resting leg asks all the same, in case a revocation was forgotten.
+const auditEvery = 10 * time.Minute
+
+// Leases are the leases between this node and its members. Package lease describes the methods. When Holds becomes
+// false, the host calls [Home.Update] with a new view.
+type Leases interface {
+	Term(holder facts.Member) uint32
+	Holds(grantor facts.Member, term uint32) bool
+	RenewedAt(grantor facts.Member, term uint32) Time
+	RevokeLeg(home facts.Address, call invitation.ID)
+	CountFinding()
+}
+
+// rest is what a leg knows about leases.
+type rest struct {
+	// holderNode and holderDevice name the home that may rely on this leg. holderNode is zero if there is none.
+	holderNode   facts.Member
+	holderDevice invitation.Device
+
+	interruptedAt Time   // the last renewal before this leg's own device has ended a rest; it counts like a Sync
+	term          uint32 // in the other side's last Sync
+	resting       bool
+	auditing      bool // the audit's question has no answer yet
+}
+
+// mayRest reports whether nothing on this side needs routine Syncs.
+func (l *leg) mayRest(s *Step) bool {
+	if s.Leases == nil || l.group != nil || l.lacksMembers || l.stage != talking || l.trust.permission != permitted {
+		return false
+	}
+	deviceIsHere := !l.deviceAbsent() && !l.link.silent(s.Now) && l.link.doubtedSince == 0
+	return deviceIsHere && l.partner().heard() && l.partner().inCall()
+}
+
+// grantLease returns the term for a Sync to the other side, or 0, and notes who may rely on that Sync.
+func (l *leg) grantLease(s *Step, p *peer) uint32 {
+	if !l.mayRest(s) {
+		return 0
+	}
+	l.checkHolder(s)
+	l.rest.holderNode, l.rest.holderDevice = p.node, p.Device
+	return s.Leases.Term(p.node)
+}
+
+// checkHolder revokes the leg if its changes no longer go to the home that may rely on it.
+func (l *leg) checkHolder(s *Step) {
+	if l.rest.holderNode == (facts.Member{}) {
+		return
+	}
+	informs := l.stage.seated() || l.stage.over()
+	if !informs || l.group != nil || l.holderEntry() == nil {
+		l.revoke(s.Leases)
+	}
+}
+
+func (l *leg) holderAddress() facts.Address {
+	return facts.Address{Node: l.rest.holderNode, Device: facts.Device{User: l.link.peer, Name: l.rest.holderDevice}}
+}
+
+// holderEntry returns the entry of the home that may rely on this leg; nil if the seat has another home now.
+func (l *leg) holderEntry() *peer {
+	return l.findPeer(func(p *peer) bool { return p.address() == l.holderAddress() })
+}
+
+// revoke tells the home that may rely on this leg to ask again. An ordinary end needs no revocation.
+func (l *leg) revoke(leases Leases) {
+	if l.rest.holderNode == (facts.Member{}) {
+		return
+	}
+	if p := l.holderEntry(); p == nil || !p.hasEnded {
+		leases.RevokeLeg(l.holderAddress(), l.id)
+	}
+	l.rest.holderNode, l.rest.holderDevice = facts.Member{}, ""
+}
+
+// updateRest begins or ends the rest. When it ends, the routine question is usually overdue.
+func (l *leg) updateRest(s *Step) {
+	r, p := &l.rest, l.last()
+	holds := r.term != 0 && s.Leases != nil && s.Leases.Holds(p.node, r.term)
+	if r.auditing {
+		l.judgeAudit(s, holds)
+	}
+	soonOver := l.link.awayAt != 0 || l.link.doubtedSince != 0 // after a reconnect or a pause
+	if r.resting && holds && soonOver {
+		r.interruptedAt = s.Leases.RenewedAt(p.node, r.term)
+	}
+	inStep := p.acked && p.askedAt == 0 && p.answered()
+	r.resting = holds && inStep && l.mayRest(s) && p.connected(s.Now)
+}
+
+// judgeAudit counts a finding if the other leg is gone, although its node has vouched for it after the question.
+func (l *leg) judgeAudit(s *Step, holds bool) {
+	p := l.last()
+	vouched := holds && s.Leases.RenewedAt(p.node, l.rest.term) > p.askedAt
+	answeredGone := p.end != nil || p.Vacated != 0
+	switch {
+	case !holds, p.askedAt == 0, l.group != nil:
+		l.rest.auditing = false
+	case answeredGone, vouched && s.reached(p.silentAt()):
+		l.rest.auditing = false
+		s.Leases.CountFinding()
+	}
+}
+
+// noteQuestion is called for each Sync that wants a reply.
+func (r *rest) noteQuestion() {
+	r.auditing = r.auditing || r.resting
+	r.resting = false
+}
+
+// askInterval returns the time between two routine questions.
+func (r *rest) askInterval() time.Duration {
+	if r.resting {
+		return auditEvery
+	}
+	return askIdle
+}
+
+// Revoked handles the revocation of a leg on another node or on this node.
+func (h *Home) Revoked(s *Step, by facts.Member, id invitation.ID) {
+	h.follow(s)
+	if l := h.find(id); l != nil && l.mayRelyOn(by) {
+		l.rest.term = 0
+		l.changed() // a Sync that was delayed cannot acknowledge a new version
+		h.update(s, l)
+	}
+	h.finish(s)
+}
+
+func (l *leg) mayRelyOn(node facts.Member) bool {
+	if l.group != nil || !l.stage.seated() {
+		return false
+	}
+	return !l.partner().heard() || l.partner().node == node
+}
+
+// Silent must be called when [Step.Silence] has begun to report the device's connection.
+func (h *Home) Silent(s *Step) {
+	h.follow(s)
+	for _, l := range slices.Clone(h.legs) { // update may remove legs
+		if l.rest.resting {
+			h.update(s, l)
+		}
+	}
+	h.finish(s)
+}
+
+// Revoke revokes all legs. The host calls it before it drops a Home that is not Done.
+func (h *Home) Revoke(leases Leases) {
+	for _, l := range h.legs {
+		l.revoke(leases)
+	}
+}

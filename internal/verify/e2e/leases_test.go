@@ -1,0 +1,89 @@
+package e2e
+
+import (
+	"context"
+	"maps"
+	"sync/atomic"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/ringfleet/ringfleet"
+	"github.com/ringfleet/ringfleet/client"
+	"github.com/ringfleet/ringfleet/cluster/link"
+	"github.com/ringfleet/ringfleet/internal/verify/testnode"
+	"github.com/ringfleet/ringfleet/invitation"
+)
+
+// rest returns the caller's side of a call that has been quiet for two minutes.
+func (p *callingPair) rest(t *testing.T) *client.Call {
+	t.Helper()
+	outgoing, err := p.caller.Call(t.Context(), p.callee.User(), client.CallOptions{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	if err := (<-p.rings).Accept(t.Context(), ""); err != nil {
+		t.Fatal(err)
+	}
+	time.Sleep(2 * time.Minute)
+	return outgoing
+}
+
+func wantLostWithin(t *testing.T, call *client.Call, d time.Duration) {
+	t.Helper()
+	ctx, cancel := context.WithTimeout(t.Context(), d)
+	defer cancel()
+	end, err := call.Ended(ctx)
+	if err != nil || end.Reason != invitation.CallLost {
+		t.Errorf("the call has the end %+v and the error %v, want LOST", end, err)
+	}
+}
+
+func TestAQuietCallsMessagesBetweenNodes(t *testing.T) {
+	want := map[string]int{
+		"call sync":       12, // the audit
+		"home register":   12, // idle devices send these, too
+		"home registered": 12,
+		"lease":           4 * 3 * 2 * 720, // for each node and member, however many calls they have
+	}
+	synctest.Test(t, func(t *testing.T) {
+		network := &orderedNetwork{messages: map[string]int{}}
+		startPair(t, link.NetworkOptions{Fault: network.carry}, "a", "b", "c", "d").rest(t)
+		network.take()
+		time.Sleep(time.Hour)
+		got := network.take()
+		delete(got, "mark") // one follows every 16 turns or more
+		if !maps.Equal(got, want) {
+			t.Errorf("the messages of an hour are\n%v, want\n%v", got, want)
+		}
+	})
+}
+
+func TestAQuietCallNoticesADeadLinkToAMember(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var dead atomic.Bool
+		fault := func(_, _ string, _ []byte) link.Fate { return link.Fate{Lost: dead.Load()} }
+		call := startPair(t, link.NetworkOptions{Fault: fault}, "a", "b").rest(t)
+		time.Sleep(5 * time.Second) // the next ticket is not due for almost a minute
+		dead.Store(true)
+		wantLostWithin(t, call, 21*time.Second+invitation.DefaultCallGrace)
+	})
+}
+
+func TestAQuietCallNoticesAHomeWhoseLastSyncIsLost(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var losing atomic.Bool
+		fault := func(from, _ string, envelope []byte) link.Fate {
+			return link.Fate{Lost: losing.Load() && from == "b" && kindOf(envelope) == "call sync"}
+		}
+		nodes := testnode.StartCluster(t, link.NetworkOptions{Fault: fault}, ringfleet.Config{}, "a", "b", "c")
+		p := &callingPair{
+			caller: dialJSON(t, nodes[0], "alice"), callee: dialJSON(t, nodes[1], "bob"), rings: make(chan *client.Call, 1),
+		}
+		p.callee.OnCall(func(call *client.Call) { p.rings <- call })
+		call := p.rest(t)
+		losing.Store(true)
+		testnode.Dial(t, nodes[2], client.Options{User: "bob", Device: "phone"}) // the app has restarted
+		wantLostWithin(t, call, 5*time.Second+invitation.DefaultCallGrace)
+	})
+}
