@@ -289,6 +289,12 @@ crowd-loss: ## Hold 30,000 calls and kill a node with devices: its calls must en
 	go run ./loadtest crowd --calls $(or $(CROWD),30000) --nodes 3 --require-all \
 		--steps rest:40s,kill-devices,rest:30s $(CROWDFLAGS)
 
+# GOGC=200 is the default of the node's command.
+.PHONY: million
+million: ## Hold a million calls for ten minutes, then add and kill a node (21 GB; CROWD sets the calls)
+	GOGC=$(or $(GOGC),200) go run ./loadtest crowd --calls $(or $(CROWD),1000000) --memory-per-call 21 \
+		--set-up-time 30m --require-all --progress 15s --steps rest:1m,rest:10m,join:90s,kill:2m $(CROWDFLAGS)
+
 .PHONY: overload-smoke
 overload-smoke: ## Send a node more calls at once than it takes, and check that none is lost
 	go test ./internal/verify/fleet -count=1 -v -timeout 10m -run TestBurst -fleet.size overload-short
@@ -439,7 +445,7 @@ ci: ## Run everything that CI runs
 NIGHTLY := test platforms install-check deploy-test js-node22 js-load bench-smoke race explore-smoke sim stories fuzz cluster-test compat \
 	network-test rolling-test k8s-test overload-smoke overload largest hold chaos-broken chaos swift-sanitize js-install \
 	dist-test js-firefox js-random js-long-call livekit-test media-test server-test swift kotlin conformance-mixed \
-	crowd-changes crowd-overload crowd-loss
+	crowd-changes crowd-overload crowd-loss million
 
 .PHONY: nightly
 nightly: ## Run what takes too long for CI: explorer, simulator, fuzz targets, real clusters, Kubernetes, faults (hours)

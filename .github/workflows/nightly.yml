@@ -40,9 +40,11 @@ jobs:
         with:
           fetch-depth: 0 # some targets build earlier commits
           persist-credentials: false
-      - run: .github/debian/run make nightly "NIGHTLY=$TARGET"
+      - run: .github/debian/run make nightly "NIGHTLY=$TARGET" "CROWD=$CROWD"
         env:
           TARGET: ${{ matrix.target }}
+          # A hosted runner does not have the memory for a million calls.
+          CROWD: ${{ fromJSON('{"million":500000,"million-ringing":500000}')[matrix.target] }}
 
   govulncheck:
     runs-on: ubuntu-24.04

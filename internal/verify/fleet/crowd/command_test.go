@@ -40,19 +40,23 @@ func TestHeldCallsOutlastAJoinAndAKill(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	var out strings.Builder
-	args := append(strings.Fields("--calls 20 --pairs 2 --steps join,kill --cpu-profiles --dir"), dir)
+	args := append(strings.Fields("--calls 20 --pairs 2 --steps join,kill --cpu-profiles --heap-profiles --pprof --dir"), dir)
 	if status := Command(t.Context(), args, &out, &out); status != exitOK {
 		t.Fatalf("status %d\n%s", status, &out)
 	}
 	for _, want := range []string{
 		"20 of 20 calls set up, 0 dropped", `held calls: hung up after their texts +20\n`, "ringfleet_peer_sent_messages",
+		`[1-9][\d.]+ messages between nodes`, host.AuditFindings + ": ", "node-3 serves profiles at http://127.0.0.1:",
 	} {
 		if !regexp.MustCompile(want).MatchString(out.String()) {
 			t.Errorf("the output lacks %q:\n%s", want, &out)
 		}
 	}
-	if profile, err := os.ReadFile(filepath.Join(dir, "04-kill.node-3.pprof")); len(profile) == 0 {
-		t.Errorf("the killed node has no profile: %v", err)
+	for _, name := range []string{"04-kill.node-3.pprof", "04-kill.node-3.heap"} {
+		profile, err := os.ReadFile(filepath.Join(dir, name))
+		if len(profile) == 0 {
+			t.Errorf("the killed node has no profile %s: %v", name, err)
+		}
 	}
 }
 

@@ -50,6 +50,10 @@ func (r *run) start(ctx context.Context) (*member, error) {
 		return nil, err
 	}
 	command := exec.Command(self, Name, hostArgument)
+	if r.memoryLimit > 0 {
+		// The last value of a variable wins, so the user can still set the limit.
+		command.Env = append([]string{fmt.Sprint("GOMEMLIMIT=", r.memoryLimit)}, os.Environ()...)
+	}
 	input, err := command.StdinPipe() // stays open until one of the two processes exits
 	if err != nil {
 		return nil, err
@@ -65,7 +69,18 @@ func (r *run) start(ctx context.Context) (*member, error) {
 	if err != nil {
 		return nil, errors.Join(fmt.Errorf("start %s: %w", m.name, err), m.process.Kill())
 	}
+	if r.serveProfiles {
+		r.announceProfiles(ctx, m)
+	}
 	return m, nil
+}
+
+func (r *run) announceProfiles(ctx context.Context, m *member) {
+	var url string
+	ok := r.ask(ctx, m, "ServeProfiles", host.None{}, &url)
+	if ok {
+		r.say("%s serves profiles at %s", m.name, url)
+	}
 }
 
 func (m *member) connect(ctx context.Context) error {

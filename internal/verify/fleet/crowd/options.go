@@ -45,6 +45,9 @@ type options struct {
 	dir, counters        string
 	requireAll           bool
 	profiles             bool
+	heapProfiles         bool
+	serveProfiles        bool
+	memoryPerCall        float64 // KB
 	logLevel             slog.Level
 }
 
@@ -64,8 +67,12 @@ func parseOptions(args []string, help io.Writer) (*options, error) {
 	f.DurationVar(&o.progress, "progress", 5*time.Second, "time between two progress lines")
 	f.StringVar(&o.dir, "dir", "", "`directory` for the nodes' logs; by default they are kept only after a failure")
 	f.BoolVar(&o.profiles, "cpu-profiles", false, "write a CPU profile for each step and node to --dir")
+	f.BoolVar(&o.heapProfiles, "heap-profiles", false, "write a heap profile for each step and node to --dir")
+	f.BoolVar(&o.serveProfiles, "pprof", false, "let each node serve /debug/pprof/ on loopback, and print its URL")
+	f.Float64Var(&o.memoryPerCall, "memory-per-call", 0,
+		"`KB` that must be available for each call; it also sets the nodes' GOMEMLIMIT; 0: neither")
 	f.TextVar(&o.logLevel, "log-level", slog.LevelInfo, "`level` of the nodes' logs: debug, info, warn or error")
-	f.StringVar(&o.counters, "counters", "_peer_|_router_messages|dropped|refus|repeat|_shed|spared",
+	f.StringVar(&o.counters, "counters", "_peer_|_router_messages|dropped|refus|repeat|_shed|spared|_lease_",
 		"regular `expression` for the nodes' counters that the report shows")
 	err := flagset.Arguments(f, args, nil)
 	if errors.Is(err, flag.ErrHelp) {
@@ -101,6 +108,8 @@ func (o *options) check() error {
 	want(o.callGrace >= invitation.MinTimer && o.callGrace <= invitation.MaxTimer, "--call-grace: want %v to %v",
 		invitation.MinTimer, invitation.MaxTimer)
 	want(!o.profiles || o.dir != "", "--cpu-profiles needs --dir")
+	want(!o.heapProfiles || o.dir != "", "--heap-profiles needs --dir")
+	want(o.memoryPerCall >= 0, "--memory-per-call: want 0 or more")
 	_, err := regexp.Compile(o.counters)
 	return errors.Join(append(errs, flagset.Named("--counters", err))...)
 }

@@ -7,6 +7,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/ringfleet/ringfleet/internal/verify/fleet/crowd/host"
 )
 
 // say prints a line with the time and the current step.
@@ -39,17 +41,33 @@ func (r *run) report() {
 		}
 		fmt.Fprintf(r.out, "  %s: %d\n", wrong, sum)
 	}
+	fmt.Fprintf(r.out, "  %s: %s\n", host.AuditFindings, r.auditFindings())
+}
+
+// auditFindings returns the sum over all nodes and steps, or "absent" if no node has the counter.
+func (r *run) auditFindings() string {
+	if !slices.ContainsFunc(r.tallies, func(t *tally) bool { return t.usage.Audited }) {
+		return "absent"
+	}
+	sum := 0.0
+	for _, t := range r.tallies {
+		sum += t.usage.AuditFindings
+	}
+	return fmt.Sprintf("%.0f", sum)
 }
 
 // print prints the figures that are not zero.
 func (t *tally) print(out io.Writer) {
 	u := t.usage
-	fmt.Fprintf(out, "\n%s: %v, %d calls held, %.2f cores, %.0f MB resident\n",
-		t.name, round(t.lasted), t.held, u.CPU.Seconds()/t.lasted.Seconds(), u.Resident/1e6)
+	fmt.Fprintf(out, "\n%s: %v, %d calls held, %.2f cores, %.0f MB resident, %d garbage collections\n",
+		t.name, round(t.lasted), t.held, u.CPU.Seconds()/t.lasted.Seconds(), u.Resident/1e6, u.Collections)
 	if calls := float64(t.held); calls > 0 {
 		cpu := float64(u.CPU.Microseconds()) / calls
 		fmt.Fprintf(out, "  for each held call: %.0f µs of CPU (%.0f µs a minute), %.1f KB of live heap, %.1f KB resident\n",
 			cpu, cpu/t.lasted.Minutes(), u.Heap/calls/1e3, u.Resident/calls/1e3)
+		messages := u.Messages / calls
+		fmt.Fprintf(out, "  for each held call: %.3f messages between nodes (%.3f a minute)\n",
+			messages, messages/t.lasted.Minutes())
 	}
 	for _, what := range slices.Sorted(maps.Keys(t.waits)) {
 		h := t.waits[what]

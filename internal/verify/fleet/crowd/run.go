@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"path/filepath"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -32,9 +33,10 @@ type run struct {
 	recent   stats.Histogram // the waits of the new calls that were accepted since the last progress line
 
 	// Only the goroutine that plays the steps uses these fields.
-	spares  []*member // the nodes without phones
-	started int       // processes
-	tallies []*tally
+	spares      []*member // the nodes without phones
+	started     int       // processes
+	tallies     []*tally
+	memoryLimit int64 // of each node, in bytes; 0: none
 
 	sweepMu sync.Mutex // held during a sweep, so that the ledger is up to date when a full sweep returns
 	outMu   sync.Mutex
@@ -47,6 +49,10 @@ func newRun(o *options, out io.Writer) *run {
 
 // perform does the whole run, and prints its report. It returns nil if the run has passed.
 func (r *run) perform(ctx context.Context) (err error) {
+	err = r.planMemory(os.DirFS("/"))
+	if err != nil {
+		return err
+	}
 	temporary := r.dir == ""
 	if temporary {
 		r.dir, err = os.MkdirTemp("", "ringfleet-crowd-")
@@ -145,17 +151,31 @@ func (r *run) phase(ctx context.Context, name string, do func(context.Context) e
 	t.held = r.ledger.count(held)
 }
 
-// read adds what a member has used since its last reading to the current tally, and completes its CPU profile.
+// read adds what a member has used since its last reading to the current tally, and completes its profiles.
 func (r *run) read(ctx context.Context, m *member) {
 	var now host.Usage
 	if ok := r.ask(ctx, m, "Usage", host.None{}, &now); !ok {
 		return
 	}
+	r.account(m, now)
+	r.ask(ctx, m, "Profile", "", nil)
+	if r.heapProfiles {
+		r.ask(ctx, m, "HeapProfile", filepath.Join(r.dir, r.tally.Load().name+"."+m.name+".heap"), nil)
+	}
+}
+
+// account adds the difference from a member's last reading to the current tally.
+func (r *run) account(m *member, now host.Usage) {
 	sum := &r.tally.Load().usage
 	sum.CPU += now.CPU - m.usage.CPU
+	sum.Collections += now.Collections - m.usage.Collections
+	sum.Messages += now.Messages - m.usage.Messages
+	sum.Audited = sum.Audited || now.Audited
+	findings := now.AuditFindings - m.usage.AuditFindings
+	sum.AuditFindings += findings
+	r.judgeAudit(m, findings)
 	for name, value := range now.Counters {
 		sum.Counters[name] += value - m.usage.Counters[name]
 	}
 	m.usage = now
-	r.ask(ctx, m, "Profile", "", nil)
 }

@@ -15,6 +15,7 @@ import (
 const (
 	promiseLasts judge.Promise = "a held call lasts"
 	promiseLost  judge.Promise = "a call ends after the call grace"
+	promiseAudit judge.Promise = "the audit finds nothing without a fault"
 )
 
 // outcome is how an invitation has ended, as the report names it.
@@ -124,6 +125,15 @@ func (r *run) judgeSweep(swept *host.Swept) {
 			r.violate(t, promiseLasts, "the call of %s has ended as %v by %v, after a talk of %v",
 				e.Phone.User(), e.End.Reason, e.End.By, round(e.End.Talk))
 		}
+	}
+}
+
+// judgeAudit judges the new findings of a node's audit of leases. The audit is slow, so a kill or a pause excuses the
+// findings of the whole remaining run.
+func (r *run) judgeAudit(m *member, findings float64) {
+	_, separated := r.changes.since(r.began)
+	if findings > 0 && !separated {
+		r.violate(r.tally.Load(), promiseAudit, "%s: %s has grown by %.0f", m.name, host.AuditFindings, findings)
 	}
 }
 

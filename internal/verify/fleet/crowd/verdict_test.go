@@ -92,3 +92,17 @@ func TestEachRouteGetsItsShareOfCallsAndMedia(t *testing.T) {
 		}
 	}
 }
+
+func TestOnlyAFaultExcusesFindingsOfTheAudit(t *testing.T) {
+	for change, want := range map[faults.Kind]int64{planned: 1, faults.Crash: 0, faults.Pause: 0} {
+		r, m := testRun(t, ""), new(member)
+		r.account(m, host.Usage{})
+		r.changes.begin(change)()
+		r.account(m, host.Usage{AuditFindings: 2})
+		r.account(m, host.Usage{AuditFindings: 2})
+		findings := r.tally.Load().usage.AuditFindings
+		if r.broken.Load() != want || findings != 2 {
+			t.Errorf("after a %v: %d violations and %v findings, want %d and 2", change, r.broken.Load(), findings, want)
+		}
+	}
+}

@@ -11,7 +11,7 @@ import (
 
 const (
 	// partialSweep is the number of phones in a partial sweep. It keeps the sweeps out of the CPU time per call.
-	partialSweep = 10_000
+	partialSweep = 2_000
 	// maxFindings bounds the findings that wait for a sweep. Further findings are dropped. Excusable findings may fill
 	// only half of the room, so that they cannot hide a broken promise.
 	maxFindings = 10_000

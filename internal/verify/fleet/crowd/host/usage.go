@@ -1,11 +1,8 @@
 package host
 
 import (
-	"os"
-	"path/filepath"
 	"regexp"
 	"runtime/metrics"
-	"runtime/pprof"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
@@ -15,38 +12,61 @@ import (
 	"github.com/ringfleet/ringfleet/loadtest/scrape"
 )
 
+// The counters that are read whatever [Config.Counters] selects.
+const (
+	AuditFindings = "ringfleet_lease_audit_findings_total"
+	sentMessages  = "ringfleet_peer_sent_messages_total"
+)
+
 // Usage is what a process has used since its start. It includes the phones.
 type Usage struct {
 	CPU      time.Duration
 	Heap     float64            // the bytes that were live at the last garbage collection
 	Resident float64            // bytes
 	Counters map[string]float64 // the node's counters, by name and values of labels
+
+	Collections   uint64  // garbage collections
+	Messages      float64 // sent to other nodes
+	AuditFindings float64
+	Audited       bool // the node has the counter [AuditFindings]
 }
 
 // Usage reads the usage.
 func (h *Host) Usage(_ None, u *Usage) error {
 	u.CPU = osproc.CPUTime()
-	live := []metrics.Sample{{Name: "/gc/heap/live:bytes"}}
-	metrics.Read(live)
-	u.Heap = float64(live[0].Value.Uint64())
+	samples := []metrics.Sample{{Name: "/gc/heap/live:bytes"}, {Name: "/gc/cycles/total:gc-cycles"}}
+	metrics.Read(samples)
+	u.Heap = float64(samples[0].Value.Uint64())
+	u.Collections = samples[1].Value.Uint64()
 	u.Resident = resident()
+	return u.readCounters(h.node.Registry(), h.config.Counters)
+}
 
-	wanted, err := regexp.Compile(h.config.Counters)
+func (u *Usage) readCounters(from prometheus.Gatherer, pattern string) error {
+	wanted, err := regexp.Compile(pattern)
 	if err != nil {
 		return err
 	}
-	families, err := h.node.Registry().Gather()
+	families, err := from.Gather()
 	u.Counters = map[string]float64{}
 	for _, family := range families {
-		if !wanted.MatchString(family.GetName()) {
-			continue
-		}
 		for _, m := range family.GetMetric() {
 			name := family.GetName()
+			value := m.GetCounter().GetValue() // 0 for other types
+			switch name {
+			case sentMessages:
+				u.Messages += value
+			case AuditFindings:
+				u.AuditFindings += value
+				u.Audited = true
+			}
+			if !wanted.MatchString(name) {
+				continue
+			}
 			for _, label := range m.GetLabel() {
 				name += " " + label.GetValue()
 			}
-			u.Counters[name] = m.GetCounter().GetValue() // 0 for other types
+			u.Counters[name] = value
 		}
 	}
 	return err
@@ -63,23 +83,4 @@ func resident() float64 {
 		}
 	}
 	return 0
-}
-
-// Profile completes the current CPU profile. It begins the profile of the given step, unless step is "".
-func (h *Host) Profile(step string, _ *None) (err error) {
-	h.profileMu.Lock()
-	defer h.profileMu.Unlock()
-	if h.profile != nil {
-		pprof.StopCPUProfile()
-		err = h.profile.Close()
-		h.profile = nil
-	}
-	if err != nil || step == "" || h.config.Profiles == "" {
-		return err
-	}
-	h.profile, err = os.Create(filepath.Join(h.config.Profiles, filepath.Base(step)+"."+h.config.Name+".pprof"))
-	if err != nil {
-		return err
-	}
-	return pprof.StartCPUProfile(h.profile)
 }

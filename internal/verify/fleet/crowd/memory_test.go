@@ -1,0 +1,29 @@
+package crowd
+
+import (
+	"strings"
+	"testing"
+	"testing/fstest"
+)
+
+func TestMemoryIsCheckedAndShared(t *testing.T) {
+	root := fstest.MapFS{
+		"proc/meminfo":                 {Data: []byte("MemFree:  1 kB\nMemAvailable:   1000000 kB\n")},
+		"proc/self/cgroup":             {Data: []byte("0::/a/b\n")},
+		"sys/fs/cgroup/a/b/memory.max": {Data: []byte("max\n")},
+	}
+	r := testRun(t, "--calls 50000 --memory-per-call 20")
+	err := r.planMemory(fstest.MapFS{})
+	if err != nil || r.memoryLimit != 0 {
+		t.Errorf("without /proc: limit %d, error %v", r.memoryLimit, err)
+	}
+	err = r.planMemory(root)
+	if err != nil || r.memoryLimit != 435_200_000 {
+		t.Errorf("with enough memory: limit %d, error %v", r.memoryLimit, err)
+	}
+	root["sys/fs/cgroup/a/memory.max"] = &fstest.MapFile{Data: []byte("500000000\n")}
+	err = r.planMemory(root)
+	if err == nil || !strings.Contains(err.Error(), "to 25000 or less") {
+		t.Errorf("in a small control group: %v", err)
+	}
+}
