@@ -191,7 +191,9 @@ func BenchmarkIdleSockets(b *testing.B) {
 			l.AwaitCalls()
 			loggedIn := cpuOf(b, f)
 			l.Lasts(period)
-			b.ReportMetric((cpuOf(b, f)-loggedIn).Seconds()/period.Seconds(), "cores")
+			idle := cpuOf(b, f) - loggedIn
+			b.ReportMetric(idle.Seconds()/period.Seconds(), "cores")
+			b.ReportMetric(float64(idle.Microseconds())/float64(users)/period.Minutes(), "cpu-µs/connection-minute")
 			b.ReportMetric(float64((loggedIn-started).Microseconds())/float64(users), "cpu-µs/login")
 			b.ReportMetric((total(b, f, memory)-empty)/float64(users), "rss-B/connection")
 			b.ReportMetric(total(b, f, "ringfleet_devices_moved_total"), "moves")
