@@ -295,6 +295,18 @@ million: ## Hold a million calls for ten minutes, then add and kill a node (21 G
 	GOGC=$(or $(GOGC),200) go run ./loadtest crowd --calls $(or $(CROWD),1000000) --memory-per-call 21 \
 		--set-up-time 30m --require-all --progress 15s --steps rest:1m,rest:10m,join:90s,kill:2m $(CROWDFLAGS)
 
+.PHONY: million-history
+million-history: ## Do the same with 200,000 calls, a history and a webhook, and judge the events and records (6 GB)
+	GOGC=$(or $(GOGC),200) go run ./loadtest crowd --calls $(or $(CROWD),200000) --memory-per-call 30 \
+		--history --rate 500 \
+		--set-up-time 30m --require-all --progress 15s --steps rest:1m,rest:10m,join:90s,kill:2m $(CROWDFLAGS)
+
+.PHONY: million-ringing
+million-ringing: ## Let a million calls ring across two nodes and expire (20 GB; RING must exceed the set-up's time)
+	GOGC=$(or $(GOGC),200) go run ./loadtest crowd --calls $(or $(CROWD),1000000) --memory-per-call 20 \
+		--ring $(or $(RING),8m) --rate 2500 \
+		--set-up-time $(or $(RING),8m) --require-all --progress 15s --steps rest:20s $(CROWDFLAGS)
+
 .PHONY: overload-smoke
 overload-smoke: ## Send a node more calls at once than it takes, and check that none is lost
 	go test ./internal/verify/fleet -count=1 -v -timeout 10m -run TestBurst -fleet.size overload-short
@@ -445,7 +457,7 @@ ci: ## Run everything that CI runs
 NIGHTLY := test platforms install-check deploy-test js-node22 js-load bench-smoke race explore-smoke sim stories fuzz cluster-test compat \
 	network-test rolling-test k8s-test overload-smoke overload largest hold chaos-broken chaos swift-sanitize js-install \
 	dist-test js-firefox js-random js-long-call livekit-test media-test server-test swift kotlin conformance-mixed \
-	crowd-changes crowd-overload crowd-loss million
+	crowd-changes crowd-overload crowd-loss million million-history million-ringing
 
 .PHONY: nightly
 nightly: ## Run what takes too long for CI: explorer, simulator, fuzz targets, real clusters, Kubernetes, faults (hours)

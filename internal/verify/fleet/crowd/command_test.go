@@ -36,11 +36,22 @@ func testRun(t *testing.T, flags string) *run {
 	return r
 }
 
+// wantPass runs the command, which must pass and print a match of the pattern.
+func wantPass(t *testing.T, flags, pattern string) {
+	t.Helper()
+	var out strings.Builder
+	status := Command(t.Context(), append(strings.Fields(flags), "--dir", t.TempDir()), &out, &out)
+	if status != exitOK || !regexp.MustCompile(pattern).MatchString(out.String()) {
+		t.Errorf("status %d, want 0 and %q:\n%s", status, pattern, &out)
+	}
+}
+
 func TestHeldCallsOutlastAJoinAndAKill(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	var out strings.Builder
-	args := append(strings.Fields("--calls 20 --pairs 2 --steps join,kill --cpu-profiles --heap-profiles --pprof --dir"), dir)
+	const flags = "--calls 20 --pairs 2 --steps join,kill --cpu-profiles --heap-profiles --pprof --dir"
+	args := append(strings.Fields(flags), dir)
 	if status := Command(t.Context(), args, &out, &out); status != exitOK {
 		t.Fatalf("status %d\n%s", status, &out)
 	}
@@ -116,6 +127,9 @@ func TestWrongFlags(t *testing.T) {
 		"--media 2":                         "--media",
 		"--counters (":                      "--counters",
 		"--cpu-profiles":                    "needs --dir",
+		"--ring 11m":                        "--ring: want",
+		"--ring 1m --history":               "--history",
+		"--ring 1m --steps kill-devices":    "kill-devices",
 		"--steps nap":                       "want rest, join",
 		"--steps join,pause":                "want a time",
 		"--steps join,drain,kill":           "put a join before it",
@@ -135,7 +149,7 @@ func TestDocumentedCommands(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		plain := regexp.MustCompile(`\$\(or \$\(\w+\),(\d+)\)|\\\n`).ReplaceAllString(string(text), "$1")
+		plain := regexp.MustCompile(`\$\(or \$\(\w+\),(\w+)\)|\\\n`).ReplaceAllString(string(text), "$1")
 		commands := regexp.MustCompile(`go run \./loadtest crowd (--calls[^$\n]+)`).FindAllStringSubmatch(plain, -1)
 		if len(commands) == 0 {
 			t.Errorf("%s has no commands", file)

@@ -55,3 +55,28 @@ func sleepUntil(ctx context.Context, at time.Time) bool {
 	}
 	return ctx.Err() == nil
 }
+
+// maxCatchUp is how much lost time a pacer makes up for. Calls that begin in a burst would also expire in a burst.
+const maxCatchUp = 200 * time.Millisecond
+
+// pacer spreads work over time. It is safe for concurrent use.
+type pacer struct {
+	rate int // turns in a second; 0: no limit
+
+	mu   sync.Mutex
+	last time.Time // when the last turn is due
+}
+
+// wait waits for the caller's turn, or until ctx is done.
+func (p *pacer) wait(ctx context.Context) {
+	if p.rate == 0 {
+		return
+	}
+	p.mu.Lock()
+	now := time.Now()
+	behind := min(now.Sub(p.last), maxCatchUp)
+	due := now.Add(time.Second/time.Duration(p.rate) - behind)
+	p.last = due
+	p.mu.Unlock()
+	sleepUntil(ctx, due)
+}

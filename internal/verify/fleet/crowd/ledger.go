@@ -18,8 +18,10 @@ const (
 	dropped                 // it has ended, although it had to last
 	orphaned                // one of its phones was killed, so it must end
 	lost                    // it was orphaned, and has ended as promised
-	overstayed              // it was orphaned, and has not ended in time
+	overstayed              // it was orphaned or had to expire, and has not ended in time
 	sampled                 // the run hangs it up
+	expiring                // it has rung, and has expired on one phone
+	expired                 // it has expired on both phones
 	states
 )
 
@@ -80,6 +82,20 @@ func (l *ledger) end(p pair, end client.CallEnd, by time.Time) (_ state, news bo
 	}
 	l.set(p, to)
 	return to, true
+}
+
+// stopRinging records the outcome of a ringing call on one of its phones.
+func (l *ledger) stopRinging(p pair, reason invitation.Reason) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	switch was := l.calls[p]; {
+	case reason != invitation.Expired:
+		l.set(p, dropped)
+	case was == wanted || was == held:
+		l.set(p, expiring)
+	case was == expiring:
+		l.set(p, expired)
+	}
 }
 
 // orphan marks the held calls that lose a phone, and returns them.

@@ -35,6 +35,12 @@ func (r *run) start(ctx context.Context) (*member, error) {
 		Name: m.name, TicketKey: r.ticketKey, CallGrace: r.callGrace, LogLevel: r.logLevel, Counters: r.counters,
 		Step: r.tally.Load().name,
 	}
+	if r.ring > 0 {
+		config.Unanswered = pair(r.calls).caller()
+	}
+	if r.history {
+		config.Backend = &r.backend.config
+	}
 	if r.profiles {
 		config.Profiles = r.dir
 	}

@@ -7,6 +7,7 @@ import (
 	"io"
 	"log/slog"
 	"regexp"
+	"slices"
 	"time"
 
 	"github.com/ringfleet/ringfleet/internal/command/flagset"
@@ -37,10 +38,12 @@ const (
 
 type options struct {
 	calls, nodes, atOnce int
-	pairs, sample        int
+	pairs, sample, rate  int
 	media                float64
 	setUpTime, callGrace time.Duration
 	progress             time.Duration
+	ring, maxLate        time.Duration
+	history              bool
 	steps                []step
 	dir, counters        string
 	requireAll           bool
@@ -57,12 +60,16 @@ func parseOptions(args []string, help io.Writer) (*options, error) {
 	f.IntVar(&o.calls, "calls", 10_000, "calls to hold")
 	f.IntVar(&o.nodes, "nodes", 2, "nodes with devices")
 	f.IntVar(&o.atOnce, "concurrency", 64, "held calls that are set up at a time")
+	f.IntVar(&o.rate, "rate", 0, "held calls that are set up in a second at most; 0: no limit")
 	f.Float64Var(&o.media, "media", 0.5, "share of the calls that report their media, 0 to 1")
 	f.DurationVar(&o.setUpTime, "set-up-time", 5*time.Minute, "time after which the steps begin with fewer than --calls")
 	f.BoolVar(&o.requireAll, "require-all", false, "fail unless all --calls are set up within --set-up-time")
 	f.IntVar(&o.pairs, "pairs", 16, "further pairs of users, who each make one short call a second")
 	f.IntVar(&o.sample, "sample", 1000, "held calls that send texts and hang up at the end")
 	f.DurationVar(&o.callGrace, "call-grace", invitation.DefaultCallGrace, "the nodes' call grace")
+	f.BoolVar(&o.history, "history", false, "give the nodes a history in SQLite and a webhook, and judge both")
+	f.DurationVar(&o.ring, "ring", 0, "let the held calls ring for this time, until they expire; 0: they are accepted")
+	f.DurationVar(&o.maxLate, "max-late", time.Second, "time by which a phone may learn late of the expiry of --ring")
 	steps := f.String("steps", "rest:1m", "comma-separated `list` of what happens while the calls are held")
 	f.DurationVar(&o.progress, "progress", 5*time.Second, "time between two progress lines")
 	f.StringVar(&o.dir, "dir", "", "`directory` for the nodes' logs; by default they are kept only after a failure")
@@ -72,7 +79,8 @@ func parseOptions(args []string, help io.Writer) (*options, error) {
 	f.Float64Var(&o.memoryPerCall, "memory-per-call", 0,
 		"`KB` that must be available for each call; it also sets the nodes' GOMEMLIMIT; 0: neither")
 	f.TextVar(&o.logLevel, "log-level", slog.LevelInfo, "`level` of the nodes' logs: debug, info, warn or error")
-	f.StringVar(&o.counters, "counters", "_peer_|_router_messages|dropped|refus|repeat|_shed|spared|_lease_",
+	f.StringVar(&o.counters, "counters",
+		"_peer_|_router_messages|dropped|refus|repeat|_shed|spared|_lease_|_events_|_store_",
 		"regular `expression` for the nodes' counters that the report shows")
 	err := flagset.Arguments(f, args, nil)
 	if errors.Is(err, flag.ErrHelp) {
@@ -102,6 +110,7 @@ func (o *options) check() error {
 	want(o.atOnce >= 1 && o.atOnce <= maxAtOnce, "--concurrency: want 1 to %d", maxAtOnce)
 	want(o.pairs >= 0 && o.pairs <= maxAtOnce, "--pairs: want 0 to %d", maxAtOnce)
 	want(o.media >= 0 && o.media <= 1, "--media: want 0 to 1")
+	want(o.rate >= 0, "--rate: want 0 or more")
 	want(o.sample >= 0, "--sample: want 0 or more")
 	want(o.setUpTime > 0, "--set-up-time: want more than 0")
 	want(o.progress >= sweepInterval, "--progress: want %v or more", sweepInterval)
@@ -110,6 +119,14 @@ func (o *options) check() error {
 	want(!o.profiles || o.dir != "", "--cpu-profiles needs --dir")
 	want(!o.heapProfiles || o.dir != "", "--heap-profiles needs --dir")
 	want(o.memoryPerCall >= 0, "--memory-per-call: want 0 or more")
+	want(o.maxLate >= 0, "--max-late: want 0 or more")
+	if o.ring != 0 {
+		want(o.ring >= invitation.MinTimer && o.ring <= invitation.MaxTimer, "--ring: want %v to %v",
+			invitation.MinTimer, invitation.MaxTimer)
+		want(!o.history, "--history needs accepted calls: remove --ring")
+		killsDevices := slices.ContainsFunc(o.steps, func(s step) bool { return s.action == killDevices })
+		want(!killsDevices, "the step kill-devices needs accepted calls: remove --ring")
+	}
 	_, err := regexp.Compile(o.counters)
 	return errors.Join(append(errs, flagset.Named("--counters", err))...)
 }

@@ -41,6 +41,9 @@ func (r *run) report() {
 		}
 		fmt.Fprintf(r.out, "  %s: %d\n", wrong, sum)
 	}
+	if r.ring > 0 {
+		fmt.Fprintf(r.out, "  expired on both phones: %d\n", l.count(expired))
+	}
 	fmt.Fprintf(r.out, "  %s: %s\n", host.AuditFindings, r.auditFindings())
 }
 

@@ -25,6 +25,8 @@ type run struct {
 	hosts     []*member // the nodes with phones; the slice does not change once they have started
 	ledger    *ledger
 	changes   changes
+	backend   *backend   // nil without --history
+	timelines []timeline // by pair; nil without --history
 
 	tally    atomic.Pointer[tally] // of the current step
 	online   atomic.Int64          // phones that have logged in
@@ -63,12 +65,22 @@ func (r *run) perform(ctx context.Context) (err error) {
 		return err
 	}
 	r.say("the nodes' logs are in %s", r.dir)
+	if r.history {
+		r.timelines = make([]timeline, r.calls)
+		r.backend, err = startBackend(r.dir)
+		if err != nil {
+			return err
+		}
+	}
 	ctx, r.abort = context.WithCancelCause(ctx)
 	defer r.abort(nil)
 	r.playAll(ctx)
 	err = context.Cause(ctx)
 	for _, m := range r.living() {
 		err = errors.Join(err, m.kill())
+	}
+	if r.history {
+		err = errors.Join(err, r.backend.close())
 	}
 	r.report()
 	if n := r.ledger.count(wanted); n > 0 && r.requireAll {
@@ -105,17 +117,34 @@ func (r *run) playAll(ctx context.Context) {
 		}
 		return r.setUp(ctx)
 	})
+	if r.ring > 0 {
+		rang := time.Now()
+		r.playSteps(ctx)
+		r.phase(ctx, "expiry", func(ctx context.Context) error {
+			r.awaitExpiry(ctx, rang)
+			beside.stop()
+			return nil
+		})
+		return
+	}
 	for i := range r.nodes {
 		beside.Go(func() { r.keepProbing(ctx, beside.running, i) })
 	}
-	for _, s := range r.steps {
-		r.phase(ctx, string(s.action), func(ctx context.Context) error { return r.play(ctx, s) })
-	}
+	r.playSteps(ctx)
 	r.phase(ctx, "sample", func(ctx context.Context) error {
 		beside.stop()
 		r.hangUpSample(ctx)
 		return nil
 	})
+	if r.history {
+		r.phase(ctx, "history", r.judgeHistory)
+	}
+}
+
+func (r *run) playSteps(ctx context.Context) {
+	for _, s := range r.steps {
+		r.phase(ctx, string(s.action), func(ctx context.Context) error { return r.play(ctx, s) })
+	}
 }
 
 // lastReading is how long a run that was interrupted or aborted waits for the figures of its last phase.

@@ -54,19 +54,29 @@ func (r *run) setUp(ctx context.Context) error {
 	defer cancel()
 	// There are more goroutines than slots, so that the nodes have their full load while other calls are being judged.
 	slots := make(chan struct{}, r.atOnce)
+	pace := pacer{rate: r.rate}
 	inParallel(trying, 2*r.atOnce, r.calls, func(i int) {
+		pace.wait(trying)
 		p := pair(i)
 		var freeSince time.Time
 		for backoff := minBackoff; trying.Err() == nil; backoff = min(2*backoff, maxBackoff) {
 			slots <- struct{}{}
 			c := r.newCall(heldCall, p)
 			c.GiveUp = deadline
+			c.Ring = r.ring
 			dialed := trying.Err() == nil && c.dial(ctx)
 			<-slots
 			if !dialed {
 				return
 			}
+			if r.ring > 0 && c.caller.Ring > 0 {
+				r.ledger.hold(p)
+				return
+			}
 			if accepted := c.conclude(ctx, &freeSince); accepted {
+				if r.history {
+					r.timelines[p] = timeline{id: c.caller.ID, dialed: c.began, accepted: time.Now()}
+				}
 				r.ledger.hold(p)
 				return
 			}
@@ -75,6 +85,9 @@ func (r *run) setUp(ctx context.Context) error {
 	})
 	if r.ledger.count(wanted) == r.calls {
 		return errors.New("no call was set up within --set-up-time")
+	}
+	if r.ring > 0 && r.requireAll {
+		return r.checkAllRing(ctx)
 	}
 	return nil
 }
@@ -86,8 +99,15 @@ func (r *run) hangUpSample(ctx context.Context) {
 	beginning, cancel := context.WithCancel(ctx)
 	defer cancel()
 	inParallel(beginning, r.atOnce, len(sample), func(i int) {
-		if completed := r.newCall(heldCall, sample[i]).talk(ctx); !completed {
+		c := r.newCall(heldCall, sample[i])
+		completed := c.talk(ctx)
+		if !completed {
 			cancel()
+			return
+		}
+		if r.history {
+			line := &r.timelines[sample[i]]
+			line.sampled, line.hungUp = c.began, time.Now()
 		}
 	})
 }

@@ -115,6 +115,9 @@ func (r *run) judgeSweep(swept *host.Swept) {
 		}
 		r.violate(t, f.Violation.Promise, "%s: %s", f.Phone.User(), f.Violation.What)
 	}
+	for _, rung := range swept.Rung {
+		r.judgeRung(t, rung)
+	}
 	for _, e := range swept.Ended {
 		verdict, news := r.ledger.end(pairOf(e.Phone), e.End, time.Now())
 		switch {

@@ -60,10 +60,10 @@ func (p *phone) observeIncoming(o client.Observation) {
 	}
 }
 
-// accept accepts each call that rings, except for a probe.
+// accept accepts each call that rings, except for a probe and for a call that must expire.
 func (p *phone) accept(call *client.Call) {
 	switch call.Content() {
-	case probeContent:
+	case probeContent, ringContent:
 		return
 	case callContent:
 	default:

@@ -15,6 +15,7 @@ import (
 const (
 	callContent  = "call"
 	probeContent = "probe"
+	ringContent  = "ring"
 )
 
 // Dial is the argument of [Host.Dial].
@@ -22,6 +23,8 @@ type Dial struct {
 	From, To Number
 	Terms    Terms
 	Probe    bool // the callee does not accept, and the caller cancels as soon as the call rings
+	// Ring, if set, is the expiry of a call that the callee does not answer.
+	Ring time.Duration
 	// GiveUp is the time after which a refusal by the node is final. Before that time, the SDK backs off and retries.
 	GiveUp time.Time
 }
@@ -47,7 +50,7 @@ type dialing struct {
 	rang   chan struct{}
 }
 
-// Dial makes a call, and waits until its invitation has ended.
+// Dial makes a call, and waits until its invitation has ended. With [Dial.Ring] it waits only until the call rings.
 func (h *Host) Dial(args Dial, reply *Dialed) error {
 	p := h.phone(args.From)
 	sending, giveUp := context.WithTimeout(context.Background(), max(time.Until(args.GiveUp), 0)+Patience)
@@ -61,6 +64,10 @@ func (h *Host) Dial(args Dial, reply *Dialed) error {
 	options := client.CallOptions{Content: callContent}
 	if args.Probe {
 		options.Content = probeContent
+	}
+	if args.Ring > 0 {
+		options.Content = ringContent
+		options.Timers.Expire = args.Ring
 	}
 	call, err := p.client.Call(sending, args.To.User(), options)
 	if err == nil {
@@ -82,9 +89,12 @@ func (h *Host) Dial(args Dial, reply *Dialed) error {
 func (p *phone) awaitAnswer(call *client.Call, d *dialing) {
 	ctx, cancel := patiently()
 	defer cancel()
-	if d.Probe {
+	if d.Probe || d.Ring > 0 {
 		select {
 		case <-d.rang:
+			if d.Ring > 0 {
+				return
+			}
 			call.HangUp("")
 		case <-call.Done():
 		case <-ctx.Done():

@@ -19,14 +19,23 @@ import (
 
 // Config configures a process. The parent writes it to the standard input, as JSON.
 type Config struct {
-	Name      string
-	Join      []string // the gossip addresses of other nodes
-	TicketKey []byte
-	CallGrace time.Duration
-	LogLevel  slog.Level
-	Counters  string // a regular expression for the names in [Usage.Counters]
-	Profiles  string // the directory for CPU profiles; "": none are written
-	Step      string // the name of the first profile
+	Name       string
+	Join       []string // the gossip addresses of other nodes
+	TicketKey  []byte
+	CallGrace  time.Duration
+	LogLevel   slog.Level
+	Counters   string   // a regular expression for the names in [Usage.Counters]
+	Profiles   string   // the directory for CPU profiles; "": none are written
+	Step       string   // the name of the first profile
+	Unanswered Number   // the phones below this number make or get a call that nobody answers
+	Backend    *Backend // nil: the node has no history, and sends no events
+}
+
+// Backend says where a node keeps its history and sends its events.
+type Backend struct {
+	Store   string // the SQLite file of all nodes
+	Webhook string // URL
+	Secret  []byte
 }
 
 // ReadyLine matches the line that a process prints when its node serves. The submatches are the addresses for net/rpc
@@ -53,6 +62,7 @@ type Host struct {
 	all        []*phone // only appended to
 	swept      int      // the index in all at which the next partial sweep begins
 	findings   []Finding
+	rung       []Rung // at most one for each phone and call
 	reconnects int
 }
 

@@ -33,6 +33,7 @@ type phone struct {
 	incoming []incoming              // the last keptIncoming invitations to the phone, the oldest first
 	call     *client.Call            // the last call that was accepted
 	changed  chan struct{}           // closed at the next event of an incoming invitation; nil: nobody waits
+	ringing  *ringClock              // nil unless the number is below [Config.Unanswered]
 }
 
 // Login logs in new phones, one after the other.
@@ -41,6 +42,9 @@ func (h *Host) Login(numbers []Number, _ *None) error {
 	defer cancel()
 	for _, n := range numbers {
 		p := &phone{host: h, number: n}
+		if n < h.config.Unanswered {
+			p.ringing = new(ringClock)
+		}
 		c, err := client.Dial(ctx, h.node, client.Options{
 			User: n.User(), Device: "load", Observer: p.observe, OnCall: p.accept,
 		})
@@ -67,6 +71,9 @@ func (h *Host) phone(n Number) *phone {
 func (p *phone) observe(o client.Observation) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
+	if p.ringing != nil {
+		p.observeRinging(o)
+	}
 	switch {
 	case o.Step == client.StepViolation:
 		p.report(judge.Violation{Promise: "contract", What: o.Violation.String()}, !observed.Inexcusable(o.Violation))

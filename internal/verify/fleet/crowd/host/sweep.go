@@ -34,6 +34,7 @@ type Ended struct {
 // Swept has the news since the last sweep.
 type Swept struct {
 	Ended      []Ended
+	Rung       []Rung
 	Findings   []Finding
 	Reconnects int           // connections that the node has closed
 	CPU        time.Duration // since the start of the process
@@ -63,6 +64,7 @@ func (h *Host) Sweep(full bool, reply *Swept) error {
 		h.swept = until % max(len(h.all), 1)
 	}
 	reply.Findings, h.findings = h.findings, nil
+	reply.Rung, h.rung = h.rung, nil
 	reply.Reconnects, h.reconnects = h.reconnects, 0
 	h.mu.Unlock()
 
