@@ -64,6 +64,8 @@ func runCrowd(seed uint64, m Mutant, trace io.Writer) Result {
 	w.eventLimit = 50 * maxEvents
 	w.capacity = ampleCapacity
 	w.talks = newTalks(w.World, w, false)
+	// Calls that rest have almost no upkeep. So most worlds have no leases, and in the others they return late.
+	w.withoutLeases, w.losesLeases = seed%4 != 1, true
 	w.startNodes(3)
 	return w.follow(w.run)
 }
@@ -82,7 +84,9 @@ func (w *crowd) run() {
 	w.startCalls(calls)
 	w.measureUpkeep()
 	w.setCapacity(slowNodes, share)
-	w.watch(lasts)
+	w.watch(lasts / 2)
+	w.losesLeases = false
+	w.watch(lasts / 2)
 	if killsDuringShortage {
 		w.killWithDevices(victim)
 	}

@@ -32,6 +32,9 @@ func (n *node) setLeases() {
 // sendLease sends a message about a lease. It takes the same link as the envelopes of calls, and has their faults.
 func (n *node) sendLease(to facts.Member, m *lease.Message) {
 	w := n.world
+	if w.talks.losesLeases {
+		return
+	}
 	if mutate := w.mutant.Talk.Lease; mutate != nil {
 		mutate(m)
 	}

@@ -32,6 +32,9 @@ type talks struct {
 	stranger invitation.User // the hook never permits this user's calls
 	orders   map[invitation.User]timedOrder
 
+	withoutLeases bool // the nodes that start are too old for leases
+	losesLeases   bool // no message about a lease arrives
+
 	// maxSkew bounds the callSkew of a node that starts.
 	maxSkew time.Duration
 	// lastPongs has the connections whose packets have stopped, with the time of the last pong of each.
@@ -126,7 +129,9 @@ func (t *talks) equipNode(n *node) {
 	n.CallEnv, n.CallConfig = n, &t.config
 	n.MemberEvent = func(e *legs.MemberEvent) { t.plot.memberEvent(e) }
 	n.Ping = t.world.lastFrameAt
-	n.useLeases()
+	if !t.withoutLeases {
+		n.useLeases()
+	}
 	if t.maxSkew > 0 {
 		n.callSkew = t.world.between(0, t.maxSkew)
 	}

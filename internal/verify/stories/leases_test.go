@@ -36,12 +36,13 @@ var leaseRules = []leaseRule{
 		story: `nodes=3
 			  0s ann dials ben
 			  1s ben answers ann
+			125s ben falls-silent
 			125s b dies
 			125s ben crashes
 			190s zoe dials ben
 			300s zoe holds`,
 		result: func(c *judge.Chronicle) string { return c.Rings[1].Result },
-		want:   "CALLEE_OFFLINE",
+		want:   "undelivered",
 		edit:   edits.Edit{File: root + "internal/lease/hold.go", Old: `return h.current.at`, New: `return t.config.Now()`},
 	},
 	{
