@@ -226,9 +226,6 @@ func (a *homeActor) step(now invitation.Time, input func(*home.Step), msg any, h
 			WallClock: uint64(max(a.host.options.WallClock().UnixMilli(), 1)), Silence: options.Silence,
 			Ping: options.Ping, Room: options.Room, Effects: s.Effects, DefersUpkeep: !hasTurn,
 		}
-		if a.host.options.Leases != nil {
-			s.Leases = a.host.leases
-		}
 		if m, ok := msg.(disconnect); ok && m.conn == a.machine.Conn() {
 			s.Silence = func(uint64) time.Duration { return m.silence }
 		}
@@ -261,7 +258,7 @@ func aboutCalls(msg any) bool {
 	switch m := msg.(type) {
 	case *deviceInput:
 		return m.up.Talk != nil
-	case *call.Envelope, checked, revoked, silent, changeCall, inspect[[]call.Summary]:
+	case *call.Envelope, checked, silent, changeCall, inspect[[]call.Summary]:
 		return true
 	}
 	return false
@@ -270,6 +267,10 @@ func aboutCalls(msg any) bool {
 func (a *homeActor) receiveCall(s *call.Step, msg any) {
 	if m, ok := msg.(*deviceInput); ok && m.up.Talk == nil {
 		a.calls.Overhear(s, &m.up)
+		return
+	}
+	if m, ok := msg.(revoked); ok {
+		a.calls.Revoked(s, m.by, m.call)
 		return
 	}
 	if !aboutCalls(msg) {
@@ -283,8 +284,6 @@ func (a *homeActor) receiveCall(s *call.Step, msg any) {
 		a.calls.Receive(s, m)
 	case checked:
 		a.calls.Checked(s, m.check, m.verdict)
-	case revoked:
-		a.calls.Revoked(s, m.by, m.call)
 	case silent:
 		a.calls.Silent(s)
 	case changeCall:

@@ -123,7 +123,7 @@ func New(options Options) *Host {
 	}
 	h.pacer = h.newPacer()
 	h.leases = h.newLeases()
-	h.steps.New = func() any { return &home.Step{Pool: options.Pool, Pace: h.pacer, BusyLeases: h.leases} }
+	h.steps.New = func() any { return &home.Step{Pool: options.Pool, Pace: h.pacer, Leases: h.machineLeases()} }
 	h.callSteps.New = func() any { return new(call.Step) }
 	h.connects.New = func() any { return new(connect) }
 	self := options.Self

@@ -42,6 +42,14 @@ func (h *Host) newLeases() *lease.Table {
 	})
 }
 
+// machineLeases returns [home.Step.Leases].
+func (h *Host) machineLeases() home.Leases {
+	if h.options.Leases == nil {
+		return nil
+	}
+	return h.leases
+}
+
 // setLeases passes the members of a new view to the leases.
 func (h *Host) setLeases(v *home.View) {
 	var members facts.Members

@@ -230,6 +230,8 @@ func (a *homeActor) handle(c *engine.Context, msg any) {
 		input = func(s *home.Step) { m.Connect(s, wallClock, msg.conn, now.Sub(msg.opened), &msg.login) }
 	case *deviceInput:
 		input = func(s *home.Step) { m.FromDevice(s, msg.conn, &msg.up) }
+	case revoked:
+		input = func(s *home.Step) { m.Revoked(s, msg.call) }
 	case leave:
 		input = m.Release
 	case disconnect:
@@ -335,6 +337,7 @@ func (a *invitationActor) Receive(c *engine.Context, msg any) {
 	})
 	if m.Done() {
 		a.reportRemoval(now)
+		m.Revoke(a.host.leases)
 		c.Leave()
 	} else {
 		arm(c, &a.timer, invitation.Earliest(m.Deadline(), a.answerDeadline(now)), msg)
@@ -344,6 +347,7 @@ func (a *invitationActor) Receive(c *engine.Context, msg any) {
 
 // OnPanic implements engine.Behavior.
 func (a *invitationActor) OnPanic(c *engine.Context, _ any, _ []byte, msg any) {
+	a.machine.Revoke(a.host.leases)
 	conn := a.machine.Conn()
 	if m, ok := msg.(*home.ToInvitation); ok {
 		conn = m.Caller.Conn

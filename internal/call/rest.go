@@ -6,6 +6,7 @@ import (
 
 	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/invitation/facts"
+	"github.com/ringfleet/ringfleet/invitation/home"
 )
 
 // A call of two rests while both devices are connected and both homes know each other's state. The homes then ask no
@@ -14,16 +15,6 @@ import (
 
 // auditEvery is how often a resting leg asks all the same, in case a revocation was forgotten.
 const auditEvery = 10 * time.Minute
-
-// Leases are the leases between this node and its members. Package lease describes the methods. When Holds becomes
-// false, the host calls [Home.Update] with a new view.
-type Leases interface {
-	Term(holder facts.Member) uint32
-	Holds(grantor facts.Member, term uint32) bool
-	RenewedAt(grantor facts.Member, term uint32) Time
-	RevokeLeg(home facts.Address, call invitation.ID)
-	CountFinding()
-}
 
 // rest is what a leg knows about leases.
 type rest struct {
@@ -39,11 +30,17 @@ type rest struct {
 
 // mayRest reports whether nothing on this side needs routine Syncs.
 func (l *leg) mayRest(s *Step) bool {
-	if s.Leases == nil || l.group != nil || l.lacksMembers || l.stage != talking || l.trust.permission != permitted {
+	if s.Leases == nil || l.group != nil || l.lacksMembers || len(l.peers) != 1 || l.trust.permission != permitted {
 		return false
 	}
-	deviceIsHere := !l.deviceAbsent() && !l.link.silent(s.Now) && l.link.doubtedSince == 0
-	return deviceIsHere && l.partner().heard() && l.partner().inCall()
+	p := l.partner()
+	if l.deviceAbsent() || l.link.doubtedSince != 0 || !p.heard() {
+		return false
+	}
+	if l.stage == ringing {
+		return p.end == nil
+	}
+	return l.stage == talking && !l.link.silent(s.Now) && p.inCall()
 }
 
 // grantLease returns the term for a Sync to the other side, or 0, and notes who may rely on that Sync.
@@ -61,7 +58,7 @@ func (l *leg) checkHolder(s *Step) {
 	if l.rest.holderNode == (facts.Member{}) {
 		return
 	}
-	informs := l.stage.seated() || l.stage.over()
+	informs := l.stage == ringing || l.stage.seated() || l.stage.over()
 	if !informs || l.group != nil || l.holderEntry() == nil {
 		l.revoke(s.Leases)
 	}
@@ -77,12 +74,15 @@ func (l *leg) holderEntry() *peer {
 }
 
 // revoke tells the home that may rely on this leg to ask again. An ordinary end needs no revocation.
-func (l *leg) revoke(leases Leases) {
+func (l *leg) revoke(leases home.Leases) {
 	if l.rest.holderNode == (facts.Member{}) {
 		return
 	}
-	if p := l.holderEntry(); p == nil || !p.hasEnded {
-		leases.RevokeLeg(l.holderAddress(), l.id)
+	p := l.holderEntry()
+	holderEnded := p != nil && p.hasEnded
+	unaccepted := l.finale.end != nil && l.finale.end.Reason == invitation.CallNotAccepted // the invitation says that
+	if !holderEnded && !unaccepted {
+		leases.RevokeCall(l.holderAddress(), l.id)
 	}
 	l.rest.holderNode, l.rest.holderDevice = facts.Member{}, ""
 }
@@ -98,8 +98,8 @@ func (l *leg) updateRest(s *Step) {
 	if r.resting && holds && soonOver {
 		r.interruptedAt = s.Leases.RenewedAt(p.node, r.term)
 	}
-	inStep := p.acked && p.askedAt == 0 && p.answered()
-	r.resting = holds && inStep && l.mayRest(s) && p.connected(s.Now)
+	inStep := p.acked && p.askedAt == 0 && p.answered() == l.own.answered()
+	r.resting = holds && inStep && l.mayRest(s) && p.missingSince(s.Now) == 0
 }
 
 // judgeAudit counts a finding if the other leg is gone, although its node has vouched for it after the question.
@@ -142,10 +142,12 @@ func (h *Home) Revoked(s *Step, by facts.Member, id invitation.ID) {
 }
 
 func (l *leg) mayRelyOn(node facts.Member) bool {
-	if l.group != nil || !l.stage.seated() {
-		return false
-	}
-	return !l.partner().heard() || l.partner().node == node
+	live := l.stage == ringing || l.stage.seated()
+	return live && l.group == nil && l.anyPeer(func(p *peer) bool { return p.mayBeOn(node) })
+}
+
+func (p *peer) mayBeOn(node facts.Member) bool {
+	return !p.heard() || p.node == node
 }
 
 // Silent must be called when [Step.Silence] has begun to report the device's connection.
@@ -160,7 +162,7 @@ func (h *Home) Silent(s *Step) {
 }
 
 // Revoke revokes all legs. The host calls it before it drops a Home that is not Done.
-func (h *Home) Revoke(leases Leases) {
+func (h *Home) Revoke(leases home.Leases) {
 	for _, l := range h.legs {
 		l.revoke(leases)
 	}

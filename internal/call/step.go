@@ -45,7 +45,6 @@ type Step struct {
 	// DefersUpkeep leaves the upkeep that is due to a later Update. A host that paces upkeep sets it for each input
 	// without a turn. [Home.Deadline] is then in the past.
 	DefersUpkeep bool
-	Leases       Leases // nil: no call rests
 	Effects      []Effect
 
 	legChanged bool // the input has updated or removed a leg

@@ -37,8 +37,8 @@ func (t *Table) Term(holder facts.Member) uint32 {
 	return 0
 }
 
-// RevokeLeg tells a home that a leg on this node no longer informs it.
-func (t *Table) RevokeLeg(home facts.Address, call invitation.ID) {
+// RevokeCall tells a home that an invitation or a leg on this node no longer informs it.
+func (t *Table) RevokeCall(home facts.Address, call invitation.ID) {
 	t.revoke(home.Node, Revocation{Device: home.Device, Call: call})
 }
 

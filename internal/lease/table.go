@@ -57,8 +57,8 @@ type Message struct {
 
 // Revocation ends a statement of a home.
 type Revocation struct {
-	// If Call is set, a leg of that call has stopped informing the home of Device. Otherwise a call no longer makes
-	// Device busy.
+	// If Call is set, that invitation or a leg of its call has stopped informing the home of Device. Otherwise a call no
+	// longer makes Device busy.
 	Device facts.Device
 	Call   invitation.ID
 	// Number and Round name the last registration whose "busy" is revoked; see [facts.Register].

@@ -126,6 +126,9 @@ type Sync struct {
 	Settled       bool // from the invitation: all devices have reported the outcome, so forget it
 	CalleeOffline bool // from the directory: no device of the callee is connected
 	CalleeFull    bool // from the directory, with CalleeOffline: the callee's limit of incoming invitations is reached
+
+	// LeaseTerm is the term of the lease under which the invitation's node vouches for a ring; 0: it does not.
+	LeaseTerm uint32
 }
 
 // Shift converts the message to a clock that is ahead of the sender's by d. The clocks of two nodes are unrelated, so

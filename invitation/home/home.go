@@ -276,7 +276,7 @@ func (h *Home) leave(s *Step, sameLogin bool) {
 		h.setLost(s.Now)
 	}
 	unregister(s, h.device, h.place.Number)
-	h.RevokeBusy(s.BusyLeases)
+	h.RevokeBusy(s.Leases)
 	if !sameLogin {
 		h.cancelAll(s, invitation.LocalFailure)
 	} else {

@@ -42,6 +42,9 @@ type incoming struct {
 	// viewChanged is set after a pause or a change of the members. The caller may have gone to another node meanwhile,
 	// whose invitation has not found this home.
 	viewChanged bool
+	// revoked is set for good once a lease of the invitation was revoked, because a delayed message may still have its term.
+	revoked   bool
+	leaseTerm uint32 // of the invitation's last message; see rests
 
 	// offeredAt is the send time of the newest offer that may ring the device. Facts alone never start a device ringing,
 	// because they may be old: the call may have ended while the device was disconnected. See mayStartRinging.
@@ -114,6 +117,7 @@ func (c *incoming) reconnect(away time.Duration) {
 	c.retry = retry{}
 	c.unanswered = 0
 	c.unreported = false
+	c.leaseTerm = 0
 	r := facts.Recipient{Name: c.home.device.Name, Place: c.home.place}
 	if c.recipient().End == invitation.RemoteAccepted { // the caller may still wait for it, and a restarted app has lost it
 		r.End = invitation.RemoteAccepted
@@ -163,6 +167,7 @@ func (c *incoming) receive(s *Step, m *facts.Message) {
 	case fromEarlierHome: // the caller has connected to another node since
 		return
 	}
+	c.noteLease(sync)
 	fresh := s.Now.Sub(m.SentAt) < maxOfferAge && c.begun.Sub(m.SentAt) < maxFirstOfferAge
 	if sync.Ring && fresh && !s.View.Quiet {
 		c.offeredAt = max(c.offeredAt, m.SentAt)
@@ -458,7 +463,8 @@ func (c *incoming) connectedAfterAccept() bool {
 
 // pollDue reports whether it is time to ask the invitation actor for its state while the device shows the call. The
 // home normally asks rarely. It asks often in the last seconds before it would end the invitation itself. An invitation
-// on this node is asked only in those seconds, because its messages are never lost; but see viewChanged.
+// on this node is asked only in those seconds, because its messages are never lost; but see viewChanged. The same
+// holds for an invitation under its node's lease.
 func (c *incoming) pollDue(s *Step) bool {
 	now := s.Now
 	end, _ := c.expiry()
@@ -466,7 +472,9 @@ func (c *incoming) pollDue(s *Step) bool {
 	if end != 0 && from <= now {
 		return c.retry.due(now, backoff)
 	}
-	if end != 0 && c.facts.Caller.Node == s.View.Self && !c.viewChanged {
+	local := c.facts.Caller.Node == s.View.Self && !c.viewChanged
+	reliable := local || c.rests(s)
+	if end != 0 && reliable {
 		c.retry = retry{at: from}
 		return false
 	}

@@ -192,6 +192,7 @@ func (v *Invitation) informHome(s *Step, r *facts.Recipient, t topic, sync *fact
 	}
 	theirs := *sync
 	theirs.Facts = sync.Facts.For(r.Name)
+	theirs.LeaseTerm = v.grantLease(s, r)
 	if knowsTerms := was.answered && !reconnected; knowsTerms && !repeat && !asked {
 		theirs.Facts.Invite = nil
 	}

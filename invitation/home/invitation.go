@@ -29,6 +29,7 @@ type Invitation struct {
 	endedAt Time // when the stage Ended was first seen; 0: not yet
 	settled bool // all devices have reported the outcome
 	closed  bool // the host can drop the invitation
+	leased  bool // a home may rely on the node's lease; see grantLease
 
 	// left is set if the caller's device is connected to another node. The device recreates a live invitation there, so
 	// this copy closes at once. An ended invitation stays until the recipients know the outcome.

@@ -1,81 +1,75 @@
 package home
 
 import (
-	"slices"
-	"time"
-
+	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/invitation/facts"
 )
 
-// A home registers a call's "busy" under its node's lease, so that it need not renew it. In return it must end that
-// state at each node that it has told, including the user's former owners, which may become owners again.
-
-// leasedBusyTime is how long the "busy" of a registration lasts even without a lease, if the home has not been renewing
-// it. The owner may be too new to hold a lease yet, or too old to know leases.
-const leasedBusyTime = time.Minute
-
-// BusyLeases are the leases that a node grants to the owners of its users.
-type BusyLeases interface {
-	// Term returns the term of the lease to a node; 0: that node holds none. The host calls Update when it changes.
+// Leases are the leases between a node and its members; see docs/contributors/adr/0025-leases.md. What a machine states
+// under a term of its node's lease needs no renewal, and stays true until it is replaced or revoked. When a term ends or
+// lapses, the host updates the homes with a new view.
+type Leases interface {
+	// Term returns the term of the lease to a node; 0: that node holds none.
 	Term(holder facts.Member) uint32
-	// RevokeBusy passes its last three arguments to RevokeBusy of an owner's directory, or ends the term.
+	// Holds reports whether this node can rely on a node's statements of a term.
+	Holds(grantor facts.Member, term uint32) bool
+	// RenewedAt returns when a node has last vouched for those statements, or 0.
+	RenewedAt(grantor facts.Member, term uint32) Time
+	// RevokeCall makes the host of a home call [Home.Revoked], and the same method of the home's calls.
+	RevokeCall(home facts.Address, id invitation.ID)
+	// RevokeBusy passes its last three arguments to RevokeBusy of an owner's directory.
 	RevokeBusy(owner facts.Member, d facts.Device, number, round uint64)
+	// CountFinding counts a statement that has turned out to be false, although it was not revoked.
+	CountFinding()
 }
 
-// busyLease is what a home has registered under leases.
-type busyLease struct {
-	term    uint32        // of the last Register; 0: it had none
-	holders facts.Members // the nodes that may keep the user busy
-}
-
-// BusyLeased reports whether the directory keeps the user busy without a further [Home.SetCalls].
-func (h *Home) BusyLeased() bool { return h.readLazy().lease.term != 0 }
-
-// leaseTerm returns the term for a Register now, or 0. A Busy of the device needs renewals, because its response ends
-// before the call may.
-func (h *Home) leaseTerm(s *Step) uint32 {
-	if s.BusyLeases == nil || !h.inCall() || s.Now < h.readLazy().busy.Until {
+// grantLease returns the term for a message to a recipient's home, or 0. A home whose device rings then stops polling,
+// because the invitation repeats the end of the ring until that device has reported it.
+func (v *Invitation) grantLease(s *Step, r *facts.Recipient) uint32 {
+	rings := v.state.Stage == invitation.Ringing && r.Seen && !r.Skipped && r.End == invitation.RemoteIdle
+	if s.Leases == nil || !rings {
 		return 0
 	}
-	return s.BusyLeases.Term(h.registration.owner)
+	v.leased = true
+	return s.Leases.Term(r.Place.Node)
 }
 
-// followLease starts a round if the directory needs another term. The caller sends the Register.
-func (h *Home) followLease(s *Step) {
-	r, term := &h.registration, h.leaseTerm(s)
-	if term == h.readLazy().lease.term {
+// Revoke tells the homes that may rely on the invitation to poll again. The host calls it whenever it drops an
+// invitation.
+func (v *Invitation) Revoke(leases Leases) {
+	if !v.leased {
 		return
 	}
-	l := &h.writeLazy().lease
-	l.term = term
-	r.start(s.Now)
-	if term != 0 && !l.holders.Has(r.owner) {
-		l.holders = append(l.holders, r.owner)
+	for _, r := range v.facts.Recipients {
+		if r.End == invitation.RemoteIdle {
+			device := facts.Device{User: v.facts.Invite.Callee, Name: r.Name}
+			leases.RevokeCall(facts.Address{Node: r.Place.Node, Device: device}, v.id)
+		}
 	}
 }
 
-// settleLease ends the leased "busy" of a user whose calls are over.
-func (h *Home) settleLease(s *Step) {
-	switch {
-	case len(h.readLazy().lease.holders) == 0, h.inCall():
-	case h.registration.done():
-		h.lazy.lease.holders = slices.DeleteFunc(h.lazy.lease.holders, func(m facts.Member) bool {
-			return m == h.registration.owner
-		})
-		h.RevokeBusy(s.BusyLeases)
-	case h.Done(s.Now):
-		h.RevokeBusy(s.BusyLeases)
+// Revoked handles the revocation of an invitation to the device.
+func (h *Home) Revoked(s *Step, id invitation.ID) {
+	if c := h.find(id); c != nil {
+		rested := c.rests(s)
+		c.revoked = true
+		if rested {
+			c.retry = retry{at: s.Now}
+		}
+		c.update(s, nil)
+	}
+	h.finish(s)
+}
+
+// noteLease notes the term in a message of the invitation, if that message is for the device's current connection.
+func (c *incoming) noteLease(sync *facts.Sync) {
+	c.leaseTerm = 0
+	if sync.Facts.Recipient(c.home.device.Name).Place == c.home.place {
+		c.leaseTerm = sync.LeaseTerm
 	}
 }
 
-// RevokeBusy ends everything that the home has registered under leases. The host calls it for a home that it drops
-// before Done.
-func (h *Home) RevokeBusy(leases BusyLeases) {
-	if h.lazy == nil {
-		return
-	}
-	for _, holder := range h.lazy.lease.holders {
-		leases.RevokeBusy(holder, h.device, h.place.Number, uint64(h.registration.round))
-	}
-	h.lazy.lease = busyLease{}
+// rests reports whether the caller's node vouches for the invitation.
+func (c *incoming) rests(s *Step) bool {
+	return c.leaseTerm != 0 && !c.revoked && s.Leases != nil && s.Leases.Holds(c.facts.Caller.Node, c.leaseTerm)
 }

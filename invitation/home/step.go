@@ -83,7 +83,7 @@ type Step struct {
 	Out  []Effect
 	Pace Pace // nil: no node is ever behind
 
-	BusyLeases BusyLeases // nil: the node grants none
+	Leases Leases // nil: the node grants none
 }
 
 // Effect is one action of the host. Exactly one field is set, except that ToDevice comes with Conn.

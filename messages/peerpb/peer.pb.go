@@ -998,7 +998,8 @@ type Revocation struct {
 	state  protoimpl.MessageState `protogen:"open.v1"`
 	User   string                 `protobuf:"bytes,1,opt,name=user,proto3" json:"user,omitempty"`
 	Device string                 `protobuf:"bytes,2,opt,name=device,proto3" json:"device,omitempty"`
-	// A leg of this call has stopped informing the device's home. Empty: a call no longer makes the device busy.
+	// This invitation, or a leg of its call, has stopped informing the device's home. Empty: a call no longer makes the
+	// device busy.
 	CallId []byte `protobuf:"bytes,3,opt,name=call_id,json=callId,proto3" json:"call_id,omitempty"`
 	// The epoch and the round of the last Register whose Busy is revoked.
 	Number        uint64 `protobuf:"varint,4,opt,name=number,proto3" json:"number,omitempty"`
@@ -5830,14 +5831,16 @@ func (x *Registered) GetEndedThrough() uint64 {
 type Sync struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// 16 bytes.
-	InvitationId  []byte `protobuf:"bytes,1,opt,name=invitation_id,json=invitationId,proto3" json:"invitation_id,omitempty"`
-	Side          Side   `protobuf:"varint,2,opt,name=side,proto3,enum=ringfleet.peer.v1.Side" json:"side,omitempty"`
-	Facts         *Facts `protobuf:"bytes,3,opt,name=facts,proto3" json:"facts,omitempty"`
-	Want          bool   `protobuf:"varint,4,opt,name=want,proto3" json:"want,omitempty"`
-	Ring          bool   `protobuf:"varint,5,opt,name=ring,proto3" json:"ring,omitempty"`
-	Settled       bool   `protobuf:"varint,6,opt,name=settled,proto3" json:"settled,omitempty"`
-	Nobody        bool   `protobuf:"varint,7,opt,name=nobody,proto3" json:"nobody,omitempty"`
-	Full          bool   `protobuf:"varint,8,opt,name=full,proto3" json:"full,omitempty"`
+	InvitationId []byte `protobuf:"bytes,1,opt,name=invitation_id,json=invitationId,proto3" json:"invitation_id,omitempty"`
+	Side         Side   `protobuf:"varint,2,opt,name=side,proto3,enum=ringfleet.peer.v1.Side" json:"side,omitempty"`
+	Facts        *Facts `protobuf:"bytes,3,opt,name=facts,proto3" json:"facts,omitempty"`
+	Want         bool   `protobuf:"varint,4,opt,name=want,proto3" json:"want,omitempty"`
+	Ring         bool   `protobuf:"varint,5,opt,name=ring,proto3" json:"ring,omitempty"`
+	Settled      bool   `protobuf:"varint,6,opt,name=settled,proto3" json:"settled,omitempty"`
+	Nobody       bool   `protobuf:"varint,7,opt,name=nobody,proto3" json:"nobody,omitempty"`
+	Full         bool   `protobuf:"varint,8,opt,name=full,proto3" json:"full,omitempty"`
+	// The invitation rings while the sender's node renews this term of its Lease. 0: there is no lease.
+	LeaseTerm     uint32 `protobuf:"fixed32,9,opt,name=lease_term,json=leaseTerm,proto3" json:"lease_term,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -5926,6 +5929,13 @@ func (x *Sync) GetFull() bool {
 		return x.Full
 	}
 	return false
+}
+
+func (x *Sync) GetLeaseTerm() uint32 {
+	if x != nil {
+		return x.LeaseTerm
+	}
+	return 0
 }
 
 // Facts are what a node knows of an invitation.
@@ -9172,7 +9182,7 @@ const file_ringfleet_peer_v1_peer_proto_rawDesc = "" +
 	"no_callers\x18\t \x01(\bR\tnoCallers\x12#\n" +
 	"\rended_through\x18\n" +
 	" \x01(\x04R\fendedThroughB\v\n" +
-	"\t_login_us\"\xf6\x01\n" +
+	"\t_login_us\"\x95\x02\n" +
 	"\x04Sync\x12#\n" +
 	"\rinvitation_id\x18\x01 \x01(\fR\finvitationId\x12+\n" +
 	"\x04side\x18\x02 \x01(\x0e2\x17.ringfleet.peer.v1.SideR\x04side\x12.\n" +
@@ -9181,7 +9191,9 @@ const file_ringfleet_peer_v1_peer_proto_rawDesc = "" +
 	"\x04ring\x18\x05 \x01(\bR\x04ring\x12\x18\n" +
 	"\asettled\x18\x06 \x01(\bR\asettled\x12\x16\n" +
 	"\x06nobody\x18\a \x01(\bR\x06nobody\x12\x12\n" +
-	"\x04full\x18\b \x01(\bR\x04full\"\xf8\x03\n" +
+	"\x04full\x18\b \x01(\bR\x04full\x12\x1d\n" +
+	"\n" +
+	"lease_term\x18\t \x01(\aR\tleaseTerm\"\xf8\x03\n" +
 	"\x05Facts\x120\n" +
 	"\x06invite\x18\x01 \x01(\v2\x18.ringfleet.peer.v1.TermsR\x06invite\x120\n" +
 	"\x06caller\x18\x02 \x01(\v2\x18.ringfleet.peer.v1.PlaceR\x06caller\x12\x16\n" +

@@ -1089,6 +1089,12 @@ func (m *Sync) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
 	}
+	if m.LeaseTerm != 0 {
+		i -= 4
+		binary.LittleEndian.PutUint32(dAtA[i:], uint32(m.LeaseTerm))
+		i--
+		dAtA[i] = 0x4d
+	}
 	if m.Full {
 		i--
 		if m.Full {
@@ -3626,6 +3632,9 @@ func (m *Sync) SizeVT() (n int) {
 	}
 	if m.Full {
 		n += 2
+	}
+	if m.LeaseTerm != 0 {
+		n += 5
 	}
 	n += len(m.unknownFields)
 	return n
@@ -7305,6 +7314,16 @@ func (m *Sync) UnmarshalVT(dAtA []byte) error {
 				}
 			}
 			m.Full = bool(v != 0)
+		case 9:
+			if wireType != 5 {
+				return fmt.Errorf("proto: wrong wireType = %d for field LeaseTerm", wireType)
+			}
+			m.LeaseTerm = 0
+			if (iNdEx + 4) > l {
+				return io.ErrUnexpectedEOF
+			}
+			m.LeaseTerm = uint32(binary.LittleEndian.Uint32(dAtA[iNdEx:]))
+			iNdEx += 4
 		default:
 			iNdEx = preIndex
 			skippy, err := protohelpers.Skip(dAtA[iNdEx:])

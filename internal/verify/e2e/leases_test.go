@@ -87,3 +87,39 @@ func TestAQuietCallNoticesAHomeWhoseLastSyncIsLost(t *testing.T) {
 		wantLostWithin(t, call, 5*time.Second+invitation.DefaultCallGrace)
 	})
 }
+
+func TestALongRingSendsNothingAndStillEndsWithItsCaller(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		network := &orderedNetwork{messages: map[string]int{}}
+		var losing atomic.Bool
+		fault := func(from, to string, envelope []byte) link.Fate {
+			fate := network.carry(from, to, envelope)
+			fate.Lost = losing.Load() && from == "a" && to == "b" && kindOf(envelope) == "home sync"
+			return fate
+		}
+		nodes := testnode.StartCluster(t, link.NetworkOptions{Fault: fault}, ringfleet.Config{}, "a", "b", "c")
+		alice, bob := dialJSON(t, nodes[0], "alice"), dialJSON(t, nodes[1], "bob")
+		rings := make(chan *client.Call, 1)
+		bob.OnCall(func(call *client.Call) { rings <- call })
+		timers := invitation.Timers{Expire: 9 * time.Minute, Linger: time.Second}
+		if _, err := alice.Call(t.Context(), "bob", client.CallOptions{Timers: timers}); err != nil {
+			t.Fatal(err)
+		}
+		incoming := <-rings
+		time.Sleep(15 * time.Second)
+		network.take()
+		time.Sleep(4 * time.Minute)
+		if got := network.take(); got["home sync"]+got["call sync"] != 0 {
+			t.Errorf("the ring has caused the messages %v", got)
+		}
+
+		losing.Store(true)
+		_ = alice.Close() // it never fails
+		testnode.Dial(t, nodes[2], client.Options{User: "alice", Device: "phone"})
+		ctx, cancel := context.WithTimeout(t.Context(), 45*time.Second)
+		defer cancel()
+		if _, err := incoming.Ended(ctx); err != nil {
+			t.Errorf("the phone still rings: %v", err)
+		}
+	})
+}

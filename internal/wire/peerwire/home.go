@@ -71,6 +71,7 @@ func (s *scratch) syncMessage(m *facts.Sync, now invitation.Time) *peerpb.Sync {
 	s.sync = peerpb.Sync{
 		Side: peerpb.Side(m.Side), Facts: s.factsMessage(&m.Facts, now),
 		Want: m.WantReply, Ring: m.Ring, Settled: m.Settled, Nobody: m.CalleeOffline, Full: m.CalleeFull,
+		LeaseTerm: m.LeaseTerm,
 	}
 	if !m.ID.IsZero() {
 		s.sync.InvitationId = m.ID[:] // idBytes would allocate
@@ -190,7 +191,7 @@ func registered(p *peerpb.Registered, now invitation.Time) (*facts.Registered, e
 func syncOf(p *peerpb.Sync, s *facts.Sync, now invitation.Time) error {
 	*s = facts.Sync{
 		WantReply: p.GetWant(), Ring: p.GetRing(), Settled: p.GetSettled(), CalleeOffline: p.GetNobody(),
-		CalleeFull: p.GetFull(),
+		CalleeFull: p.GetFull(), LeaseTerm: p.GetLeaseTerm(),
 	}
 	var errs [3]error
 	s.ID, errs[0] = parseID(p.GetInvitationId())

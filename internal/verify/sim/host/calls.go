@@ -79,9 +79,6 @@ func (n *Node) stepWithCalls(h *Home, input func(*call.Step)) {
 		Config: n.CallConfig, Home: h.Machine, PausedAt: n.PausedAt, Ping: n.Ping, WallClock: n.CallEnv.WallClock(),
 		Silence: n.CallEnv.Silence, DefersUpkeep: n.Pace != nil && !n.HasTurn,
 	}
-	if n.Leases != nil {
-		s.Leases = n.Leases
-	}
 	n.step(func(step *home.Step) {
 		s.Step = step
 		input(&s)

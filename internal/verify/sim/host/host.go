@@ -245,6 +245,7 @@ func (n *Node) ReceiveStored(a *home.Stored) {
 func (n *Node) DropInvitation(id invitation.ID) {
 	if v := n.Invitation(id); v != nil {
 		n.Invitations = drop(n.Invitations, v)
+		v.Machine.Revoke(n.Leases)
 	}
 }
 
@@ -307,6 +308,7 @@ func (n *Node) AtInvitation(v *Invitation, input func(*home.Step)) {
 	n.step(input)
 	if v.Machine.Done() {
 		n.Invitations = drop(n.Invitations, v)
+		v.Machine.Revoke(n.Leases)
 	}
 	if n.Observer != nil {
 		n.Observer.AfterInvitation(v)
@@ -318,7 +320,7 @@ func (n *Node) step(input func(*home.Step)) {
 	s := &n.scratch // the environment queues all messages, so steps are never nested
 	*s = home.Step{Now: n.Env.Now(), View: n.View, Pace: n.Pace, Out: s.Out[:0]}
 	if n.Leases != nil {
-		s.BusyLeases = n.Leases
+		s.Leases = n.Leases
 	}
 	input(s)
 	for i := range s.Out {

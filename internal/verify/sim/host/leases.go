@@ -33,7 +33,10 @@ func (n *Node) passRevocation(by facts.Member, r lease.Revocation) {
 	if r.Call.IsZero() {
 		n.Directory.RevokeBusy(by, r.Device, r.Number, r.Round)
 	} else {
-		n.AtCalls(r.Device, func(c *call.Home, s *call.Step) { c.Revoked(s, by, r.Call) })
+		n.AtCalls(r.Device, func(c *call.Home, s *call.Step) {
+			s.Home.Revoked(s.Step, r.Call)
+			c.Revoked(s, by, r.Call)
+		})
 	}
 }
 
