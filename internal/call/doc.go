@@ -33,8 +33,8 @@
 //
 // # One call
 //
-//  1. Alice's device reports a leg when its Send is answered, and Bob's when it rings (device.go). Each home looks for
-//     the other leg through the directory (inform.go, [Forward]).
+//  1. Alice's device reports a leg when its Send is answered, and Bob's when it rings (device.go). Bob's home sends his
+//     leg to her home (greeting.go). If it does not arrive, her home searches through the directory ([Forward]).
 //  2. Bob's home has the invitation, so it knows that Alice may call Bob (trust.go). Its Sync says so, and the legs are
 //     paired. Each device gets a view that lists the other leg (view.go), and can send messages (relay.go).
 //     Alice's device may send its SDP offer now (early_offer.go).

@@ -31,7 +31,8 @@ type Home struct {
 	busyLeased bool // busyUntil needs no renewal
 	counts     Counts
 	inbox      inbox
-	groups     *groups // nil: the device has nothing to do with a group call
+	greetings  []greeting // the oldest first
+	groups     *groups    // nil: the device has nothing to do with a group call
 }
 
 // Counts are numbers of legs that have not ended.
@@ -150,6 +151,7 @@ func (h *Home) follow(s *Step) {
 // report handles the device's report of a leg.
 func (h *Home) report(s *Step, r *invitation.Leg) {
 	l := h.find(r.ID)
+	isNew := l == nil
 	if l == nil || l.own.LegID != r.LegID {
 		l = h.admit(s, l, r)
 		if l == nil {
@@ -157,6 +159,9 @@ func (h *Home) report(s *Step, r *invitation.Leg) {
 		}
 	}
 	l.report(s, r)
+	if isNew {
+		h.receiveGreetings(s, l)
+	}
 	h.update(s, l)
 }
 
@@ -263,6 +268,10 @@ func (h *Home) receiveSync(s *Step, e *Envelope) {
 			return
 		}
 	}
+	kept := l == nil && h.keepGreeting(s, e)
+	if kept {
+		return
+	}
 	// After the device has connected it needs a moment to report its legs.
 	reported := h.session.Conn != 0 && s.Now >= h.session.ConnectedAt.Add(settleTime)
 	if reported && in.WantReply && in.Permitted {
@@ -321,6 +330,7 @@ func (h *Home) finish(s *Step) {
 	case 1: // h.due may still be the time of a repeat that an answer has made needless
 		h.due = h.legs[0].due
 	}
+	h.dropGreetings(s)
 	h.inbox.expire(s.Now)
 	h.updateBusy(s)
 }
@@ -341,7 +351,9 @@ func (h *Home) ownDeadline() Time {
 }
 
 // Done reports whether the host can drop h. The host also drops h whenever it drops the device's home.
-func (h *Home) Done() bool { return len(h.legs) == 0 && h.inbox.until == 0 && h.groups == nil }
+func (h *Home) Done() bool {
+	return len(h.legs) == 0 && len(h.greetings) == 0 && h.inbox.until == 0 && h.groups == nil
+}
 
 // Counts returns the numbers of legs. O(1).
 func (h *Home) Counts() Counts { return h.counts }

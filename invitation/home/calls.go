@@ -56,6 +56,12 @@ func (h *Home) MaxTalk(id invitation.ID) time.Duration {
 	return 0
 }
 
+// ExpectsCall reports whether the device has sent this invitation to callee, and [Home.OpenCall] has not used it yet.
+func (h *Home) ExpectsCall(id invitation.ID, callee invitation.User) bool {
+	i, known := h.findOutgoing(id)
+	return known && callee != "" && h.outgoing[i].callee == callee
+}
+
 // OpenCall reports whether the home has this invitation between its device and peer. It returns true only once for each
 // invitation, so that one send cannot pay for many calls.
 func (h *Home) OpenCall(id invitation.ID, side invitation.Side, peer invitation.User) bool {
