@@ -26,6 +26,7 @@ func (l *leg) inform(s *Step, last bool) {
 	}
 	for i := range l.peers {
 		p := &l.peers[i]
+		p.replyDue = p.replyDue || s.reached(p.ackAt)
 		asks := s.reached(l.askAt(s, p)) && !l.defersQuestion(s, p)
 		hasNews := p.sendNow && l.concerns(s, p)
 		if asks && !hasNews && !p.replyDue {
@@ -136,6 +137,7 @@ func (l *leg) sendSync(s *Step, p *peer, wantReply bool) {
 		s.send(search)
 	}
 	p.sendNow, p.replyDue = false, false
+	p.ackAt = 0
 	if wantReply {
 		p.askedAt, p.sentAt = invitation.Earliest(p.askedAt, s.Now), s.Now
 		p.tries++

@@ -233,7 +233,7 @@ func (l *leg) deadlines(s *Step) (urgent, upkeep Time) {
 	consider(l.checkAt(), l.searchEndsAt(), l.eventAt(s.Now), l.ownSeatLostAt(s), l.switchViewAt())
 	for i := range l.peers {
 		p := &l.peers[i]
-		consider(p.silentAt(), p.inquireAt, l.seatLeftAt(p), l.seatLostAt(s, p))
+		consider(p.ackAt, p.silentAt(), p.inquireAt, l.seatLeftAt(p), l.seatLostAt(s, p))
 		switch at := l.askAt(s, p); {
 		case !l.asksRoutinely(s.Now, p):
 			consider(at)

@@ -29,6 +29,7 @@ type peer struct {
 
 	heardAt   Time // 0: its home has not been heard yet
 	sentAt    Time // when the last question was sent
+	ackAt     Time // when to send an acknowledgement that waits for the next Sync; 0: none waits
 	keptUntil Time // the seat is not lost before this time, because a new leg has asked for it or its node was behind
 	inquireAt Time // when to ask the directory for orders; 0: never
 	goneAt    Time // when the seat was freed; 0: it is held, or never was

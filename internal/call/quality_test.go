@@ -28,6 +28,7 @@ func TestOnlyANewTroubleCostsMessages(t *testing.T) {
 		bob.leg.Quality = &invitation.Quality{PacketsReceived: uint32(i), PeakIncomingLoss: i}
 		bob.report()
 	}
+	c.wait(time.Second)
 	if len(c.envelopes) != 2 || len(alice.got) != 0 {
 		t.Errorf("got %d envelopes and %d views, want one Sync and its reply", len(c.envelopes), len(alice.got))
 	}

@@ -98,6 +98,7 @@ func (l *leg) merge(s *Step, p *peer, e *Envelope) {
 		l.link.viewDue = true
 	}
 	newlyVacant := in.Own.Vacated != 0 && p.Vacated == 0 // the device's next home must learn of the seat
+	ordinary := l.ordinaryChange(p, e)
 
 	p.merge(s, e, l.endIn(in))
 	l.rest.term = in.LeaseTerm
@@ -115,7 +116,10 @@ func (l *leg) merge(s *Step, p *peer, e *Envelope) {
 		p.confirmsCall = !in.Doubted
 	}
 	p.sendNow = p.sendNow && !p.acked
-	p.replyDue = p.replyDue || in.WantReply || newlyVacant
+	p.replyDue = p.replyDue || newlyVacant
+	if in.WantReply {
+		p.planReply(s.Now, ordinary)
+	}
 	if l.group != nil {
 		l.lacksMembers = false
 		l.mergeRoster(s, p, in)

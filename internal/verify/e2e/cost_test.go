@@ -33,7 +33,7 @@ func TestAWholeCallsMessagesBetweenNodes(t *testing.T) {
 	want := map[string]int{
 		"home sync":       7,  // the handshake
 		"replicas":        8,  // copies of the invitation's location and outcome, and their acknowledgements
-		"call sync":       13, // 3 to pair the legs, 4 for the answer, 4 for the media, 2 for the hang-up
+		"call sync":       12, // 3 to pair the legs, 4 for the answer, 3 for the media, 2 for the hang-up
 		"call text":       36, // 18 texts. Each is acknowledged at once, because no earlier text is unacknowledged
 		"home register":   4,  // both users are busy, and then free
 		"home registered": 4,
