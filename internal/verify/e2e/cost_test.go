@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"maps"
 	"net"
+	"regexp"
 	"runtime"
 	"runtime/debug"
 	"slices"
@@ -76,6 +77,7 @@ func TestAWholeCallsAllocations(t *testing.T) {
 						pair.call(t)
 					}
 				})
+				maps.DeleteFunc(byFunction, func(name string, _ int64) bool { return renewsLeases.MatchString(name) })
 				var total int64
 				var list strings.Builder
 				mostFirst := func(a, b string) int { return cmp.Compare(byFunction[b], byFunction[a]) }
@@ -91,6 +93,9 @@ func TestAWholeCallsAllocations(t *testing.T) {
 		})
 	}
 }
+
+// renewsLeases matches the functions that allocate as time passes, with or without calls.
+var renewsLeases = regexp.MustCompile(`^internal/(lease\.|wire/peerwire\.(parseLease|leaseMessage))`)
 
 // callingPair is two clients that call each other as the SDKs' connect does, in JSON.
 type callingPair struct {

@@ -116,10 +116,12 @@ func TestALongRingSendsNothingAndStillEndsWithItsCaller(t *testing.T) {
 		losing.Store(true)
 		_ = alice.Close() // it never fails
 		testnode.Dial(t, nodes[2], client.Options{User: "alice", Device: "phone"})
-		ctx, cancel := context.WithTimeout(t.Context(), 45*time.Second)
+		time.Sleep(2 * time.Second) // until the invitation has given up
+		losing.Store(false)
+		ctx, cancel := context.WithTimeout(t.Context(), 15*time.Second)
 		defer cancel()
 		if _, err := incoming.Ended(ctx); err != nil {
-			t.Errorf("the phone still rings: %v", err)
+			t.Errorf("the phone still rings after the messages %v: %v", network.take(), err)
 		}
 	})
 }
