@@ -14,8 +14,8 @@ import (
 const ackDelay = 50 * time.Millisecond
 
 // ordinaryChange reports whether a Sync that is not merged yet has a change whose acknowledgement only stops the
-// retries. That excludes a repeat, a question, an end and a recovery, because a device or a decision waits for the reply
-// to these. In a group the reply may have news of the other members.
+// retries. That excludes a repeat, a question, an end and a recovery, because a device or a decision waits for the
+// reply to these. In a group the reply may have news of the other members.
 func (l *leg) ordinaryChange(p *peer, e *Envelope) bool {
 	in := e.Sync
 	switch {

@@ -42,8 +42,8 @@ func (h *Home) keepGreeting(s *Step, e *Envelope) bool {
 // expectsLeg reports whether a Sync is from a user whom the device has invited, and the device has yet to open its leg.
 func expectsLeg(s *Step, e *Envelope) bool { return s.Home.ExpectsCall(e.Sync.ID, e.From.Device.User) }
 
-// receiveGreetings passes the waiting greetings to a leg that the device has just opened, and postpones the leg's search
-// until its first retry.
+// receiveGreetings passes the waiting greetings to a leg that the device has just opened, and postpones the leg's
+// search until its first retry.
 func (h *Home) receiveGreetings(s *Step, l *leg) {
 	ringsOut := l.side == invitation.Caller && l.stage == ringing
 	if !ringsOut || l.trust.proof != invited {
