@@ -292,18 +292,18 @@ crowd-loss: ## Hold 30,000 calls and kill a node with devices: its calls must en
 # GOGC=200 is the default of the node's command.
 .PHONY: million
 million: ## Hold a million calls for ten minutes, then add and kill a node (21 GB; CROWD sets the calls)
-	GOGC=$(or $(GOGC),200) go run ./loadtest crowd --calls $(or $(CROWD),1000000) --memory-per-call 21 \
+	go run ./loadtest crowd --calls $(or $(CROWD),1000000) --memory-per-call 21 --concurrency 256 \
 		--set-up-time 30m --require-all --progress 15s --steps rest:1m,rest:10m,join:90s,kill:2m $(CROWDFLAGS)
 
 .PHONY: million-history
 million-history: ## Do the same with 200,000 calls, a history and a webhook, and judge the events and records (6 GB)
-	GOGC=$(or $(GOGC),200) go run ./loadtest crowd --calls $(or $(CROWD),200000) --memory-per-call 30 \
+	go run ./loadtest crowd --calls $(or $(CROWD),200000) --memory-per-call 30 \
 		--history --rate 500 \
 		--set-up-time 30m --require-all --progress 15s --steps rest:1m,rest:10m,join:90s,kill:2m $(CROWDFLAGS)
 
 .PHONY: million-ringing
 million-ringing: ## Let a million calls ring across two nodes and expire (20 GB; RING must exceed the set-up's time)
-	GOGC=$(or $(GOGC),200) go run ./loadtest crowd --calls $(or $(CROWD),1000000) --memory-per-call 20 \
+	go run ./loadtest crowd --calls $(or $(CROWD),1000000) --memory-per-call 20 \
 		--ring $(or $(RING),8m) --rate 2500 \
 		--set-up-time $(or $(RING),8m) --require-all --progress 15s --steps rest:20s $(CROWDFLAGS)
 

@@ -56,9 +56,10 @@ func (r *run) start(ctx context.Context) (*member, error) {
 		return nil, err
 	}
 	command := exec.Command(self, Name, hostArgument)
-	if r.memoryLimit > 0 {
-		// The last value of a variable wins, so the user can still set the limit.
-		command.Env = append([]string{fmt.Sprint("GOMEMLIMIT=", r.memoryLimit)}, os.Environ()...)
+	if hasDevices := r.started <= r.nodes; hasDevices && r.memoryLimit > 0 {
+		// Only GOGC=off stops the collection that Go forces every two minutes. The last value of a variable wins, so the
+		// user can still set both.
+		command.Env = append([]string{"GOGC=off", fmt.Sprint("GOMEMLIMIT=", r.memoryLimit)}, os.Environ()...)
 	}
 	input, err := command.StdinPipe() // stays open until one of the two processes exits
 	if err != nil {

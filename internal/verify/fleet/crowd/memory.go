@@ -12,6 +12,9 @@ import (
 // nodes that join, for the parent process and for the system.
 const hostsShare = 0.85
 
+// leastMemory is what those nodes may use together however few calls they have, in bytes.
+const leastMemory = 1e9
+
 // planMemory checks that the machine has the memory of --memory-per-call, and sets the memory limit of the nodes.
 // Without a limit, garbage would grow to a multiple of the live heap. The argument is the root of the file system.
 func (r *run) planMemory(root fs.FS) error {
@@ -24,11 +27,12 @@ func (r *run) planMemory(root fs.FS) error {
 		return nil
 	}
 	perCall := r.memoryPerCall * 1e3
-	if needed := float64(r.calls) * perCall; needed > available {
+	needed := float64(r.calls) * perCall
+	if needed > available {
 		return fmt.Errorf("%d calls need %.1f GB of memory, but %.1f GB are available: "+
 			"set --calls (CROWD for make) to %d or less", r.calls, needed/1e9, available/1e9, int(available/perCall))
 	}
-	r.memoryLimit = int64(available * hostsShare / float64(r.nodes))
+	r.memoryLimit = int64(min(max(needed, leastMemory), available*hostsShare) / float64(r.nodes))
 	r.say("%.1f GB of memory are available, and the default GOMEMLIMIT of each node is %.1f GB",
 		available/1e9, float64(r.memoryLimit)/1e9)
 	return nil
