@@ -224,7 +224,7 @@ func (a *homeActor) step(now invitation.Time, input func(*home.Step), msg any, h
 			Step: step, Config: cmp.Or(a.host.rekeyed.Load(), &options.Config), Home: &a.machine,
 			PausedAt:  a.host.system.PausedAt(now),
 			WallClock: uint64(max(a.host.options.WallClock().UnixMilli(), 1)), Silence: options.Silence,
-			Ping: options.Ping, Room: options.Room, Effects: s.Effects, DefersUpkeep: !hasTurn,
+			Ping: options.Ping, Room: options.Room, Effects: s.Effects, Sealer: s.Sealer, DefersUpkeep: !hasTurn,
 		}
 		if m, ok := msg.(disconnect); ok && m.conn == a.machine.Conn() {
 			s.Silence = func(uint64) time.Duration { return m.silence }
@@ -249,7 +249,7 @@ func (a *homeActor) step(now invitation.Time, input func(*home.Step), msg any, h
 		a.host.carryOutCall(a.machine.Session().Device, e)
 	}
 	clear(s.Effects)
-	*s = call.Step{Effects: s.Effects[:0]}
+	*s = call.Step{Effects: s.Effects[:0], Sealer: s.Sealer}
 	a.host.callSteps.Put(s)
 }
 

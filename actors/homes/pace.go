@@ -118,14 +118,21 @@ func (a *homeActor) urgentDeadline() invitation.Time {
 	return invitation.Earliest(a.machine.UrgentDeadline(), a.calls.UrgentDeadline())
 }
 
+// onTime is how late a timer may be on a node that is not behind. Such a node renews a ticket without a turn, because
+// the turn would cost about as much as the ticket.
+const onTime = 100 * time.Millisecond
+
 // takeUpkeepTurn reports whether the home may do its upkeep now. Otherwise it gets an update when its turn has come.
 func (a *homeActor) takeUpkeepTurn(now invitation.Time) bool {
 	view, device := a.host.view.Load(), a.machine.Session().Device
 	owner := view.Owner(device.User)
+	onlyTicket := a.calls != nil && a.calls.UpkeepIsLocal(now) && now < a.machine.Deadline()
 	var peer facts.Member
 	switch {
 	case a.calls == nil:
-	case now < a.machine.Deadline() && a.calls.UpkeepIsLocal(now):
+	case onlyTicket && now < a.timer.Add(onTime):
+		return true
+	case onlyTicket:
 		owner = view.Self
 	default:
 		peer = a.calls.UpkeepNode(view)

@@ -46,6 +46,7 @@ type Step struct {
 	// without a turn. [Home.Deadline] is then in the past.
 	DefersUpkeep bool
 	Effects      []Effect
+	Sealer       ticket.Sealer // a host saves work if it passes this on to a later step
 
 	legChanged bool // the input has updated or removed a leg
 }

@@ -65,7 +65,7 @@ func (l *leg) ticket(s *Step) string {
 	}
 	if l.group != nil {
 		t.Group, t.Arrived = l.shareRoster(s.Now), l.group.arrived
-		return s.Config.Keys.Seal(l.holder(), &t)
+		return s.Sealer.Seal(*s.Config.Keys, l.holder(), &t)
 	}
 	t.Others = make([]ticket.Seat, len(l.peers))
 	for i := range l.peers {
@@ -77,7 +77,7 @@ func (l *leg) ticket(s *Step) string {
 			o.Video, o.ChannelID = d.Video, d.ChannelID
 		}
 	}
-	return s.Config.Keys.Seal(l.holder(), &t)
+	return s.Sealer.Seal(*s.Config.Keys, l.holder(), &t)
 }
 
 // openTicket returns the content and the age of a ticket; nil if it is not this leg's.

@@ -7,7 +7,6 @@ package ticket
 
 import (
 	"crypto/hmac"
-	"crypto/sha256"
 	"encoding/base64"
 	"encoding/binary"
 	"math"
@@ -55,8 +54,11 @@ type Seat struct {
 type Keys [][]byte
 
 // Seal returns the text of a ticket. There must be a key.
-func (k Keys) Seal(h Holder, t *Ticket) string {
-	b := appendNumbers(make([]byte, 0, 128),
+func (k Keys) Seal(h Holder, t *Ticket) string { return new(Sealer).Seal(k, h, t) }
+
+// appendTo appends the content of a ticket to an empty buffer.
+func (t *Ticket) appendTo(b []byte) []byte {
+	b = appendNumbers(b,
 		t.IssuedAt, t.Rank, milliseconds(t.Talk), milliseconds(t.MaxTalk), t.LimitVersion, uint64(len(t.Others)))
 	for _, o := range t.Others {
 		b = appendTexts(b, string(o.User), string(o.Device), o.ChannelID)
@@ -72,7 +74,7 @@ func (k Keys) Seal(h Holder, t *Ticket) string {
 			}
 		}
 	}
-	return base64.RawURLEncoding.EncodeToString(append(b, sign(k[0], h, b)...))
+	return b
 }
 
 // Open returns the content of a ticket. It returns nil unless one of the keys has signed the ticket for this holder.
@@ -81,7 +83,7 @@ func (k Keys) Open(h Holder, text string) *Ticket {
 	if mac == nil {
 		return nil
 	}
-	if !slices.ContainsFunc(k, func(key []byte) bool { return hmac.Equal(mac, sign(key, h, content)) }) {
+	if !slices.ContainsFunc(k, func(key []byte) bool { return hmac.Equal(mac, new(Sealer).sign(key, h, content)) }) {
 		return nil
 	}
 	return parse(content)
@@ -122,13 +124,6 @@ func parse(content []byte) *Ticket {
 		return nil
 	}
 	return t
-}
-
-func sign(key []byte, h Holder, content []byte) []byte {
-	b := appendTexts(make([]byte, 0, 256), "ringfleet call ticket", string(h.ID[:]), string(h.User), string(h.Device))
-	mac := hmac.New(sha256.New, key)
-	mac.Write(append(appendNumbers(b, uint64(h.Side), uint64(h.LegID)), content...))
-	return mac.Sum(b[:0])[:macSize]
 }
 
 func milliseconds(d time.Duration) uint64 { return uint64(max(d.Milliseconds(), 0)) }

@@ -152,11 +152,11 @@ var callMutants = []callMutant{
 	},
 	{
 		"a ticket is signed", longCalls, 0, Broken,
-		edit{"ticket/ticket.go", `hmac.Equal(mac, sign(key, h, content))`, `len(mac) > 0`},
+		edit{"ticket/ticket.go", `hmac.Equal(mac, new(Sealer).sign(key, h, content))`, `len(mac) > 0`},
 	},
 	{
 		"a ticket is for one user", longCalls, 0, Broken,
-		edit{"ticket/ticket.go", `string(h.User), `, ``},
+		edit{"ticket/sealer.go", `string(h.User), `, ``},
 	},
 	{
 		"an earlier key is accepted", longCalls, 14, Broken,
@@ -180,7 +180,7 @@ var callMutants = []callMutant{
 	},
 	{
 		"a ticket is renewed", longCalls, 1, Broken,
-		edit{"ticket.go", `ticketAt, renewTicket)`, `ticketAt, 55*time.Hour)`},
+		edit{"ticket.go", `ticketAt.Add(renewAtRest)`, `ticketAt.Add(55*time.Hour)`},
 	},
 	{
 		"a ticket has the time limit", longCalls, 0, Broken,
