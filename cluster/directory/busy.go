@@ -12,30 +12,31 @@ import (
 // busy after their node is lost.
 const busyAfterRenewal = time.Minute
 
+// releaseTime is how long a device must stay connected under a lease to undo the release of its Busy.
+const releaseTime = 30 * time.Second
+
 // validBusy returns a device's Busy, or nil if it refuses no calls.
 func (t *Table) validBusy(now Time, members facts.Members, d *device) *facts.Busy {
-	released := d.busyReleased && !members.Reach(d.place)
+	released := t.released(d) && !members.Reach(d.place)
 	if d.busy == nil || released {
 		return nil
 	}
 	b := *d.busy
-	b.Until = max(b.Until, t.leasedUntil(d))
+	if at := t.renewedAt(d); at != 0 {
+		b.Until = max(b.Until, at.Add(busyAfterRenewal))
+	}
 	if b.Until <= now {
 		return nil
 	}
 	return &b
 }
 
-// leasedUntil returns until when a lease keeps a device busy, or 0.
-func (t *Table) leasedUntil(d *device) Time {
+// renewedAt returns when a lease has last renewed a device's Busy, or 0.
+func (t *Table) renewedAt(d *device) Time {
 	if d.busyTerm == 0 || t.config.RenewedAt == nil {
 		return 0
 	}
-	renewedAt := t.config.RenewedAt(d.place.Node, d.busyTerm)
-	if renewedAt == 0 {
-		return 0
-	}
-	return renewedAt.Add(busyAfterRenewal)
+	return t.config.RenewedAt(d.place.Node, d.busyTerm)
 }
 
 // RevokeBusy ends the Busy that a device's home on a node has registered under a lease, up to an epoch and a round.
@@ -75,14 +76,24 @@ func (t *Table) BusyDevices(now Time, members facts.Members, u invitation.User) 
 // with its connection, unless the device says Busy again.
 func (t *Table) ReleaseBusy(u invitation.User, match func(invitation.Device) bool) {
 	if e := t.users[u].entry; e != nil {
-		e.releaseBusy(match)
+		t.releaseBusy(e, match)
 	}
 }
 
-func (e *entry) releaseBusy(match func(invitation.Device) bool) {
+// released reports whether the release of a device's Busy still applies. A lease stands for the registration with
+// which a connected device's home would say Busy again.
+func (t *Table) released(d *device) bool {
+	saidAgain := d.releaseUntil != 0 && t.renewedAt(d) >= d.releaseUntil
+	return d.busyReleased && !saidAgain
+}
+
+func (t *Table) releaseBusy(e *entry, match func(invitation.Device) bool) {
 	for i := range e.devices {
 		if d := &e.devices[i]; d.busy != nil && match(d.name) {
-			d.busyReleased = true
+			d.busyReleased, d.releaseUntil = true, 0
+			if at := t.renewedAt(d); at != 0 && !d.place.Lost {
+				d.releaseUntil = at.Add(releaseTime)
+			}
 		}
 	}
 }
@@ -94,6 +105,13 @@ func (r *request) registerBusy(d *device, newer bool) {
 	if !newer && (in.Place != d.place || in.Round < d.busyRound) {
 		return
 	}
+	revoked := !newer && in.Round == d.busyRound && in.LeaseTerm != 0 && d.busy == nil
+	if revoked {
+		return
+	}
+	if in.Place.Lost {
+		d.busyReleased, d.releaseUntil = r.table.released(d), 0
+	}
 	if !in.Place.Lost && (newer || d.busy == nil || !sameBusy(*d.busy, in.Busy)) { // the device is alive
 		d.busyReleased = false
 	}
@@ -101,7 +119,7 @@ func (r *request) registerBusy(d *device, newer bool) {
 	d.busy, d.busyRound = in.Busy.OrNil(), in.Round
 	d.busyTerm = in.LeaseTerm
 	if in.ReleaseBusy && !repeated {
-		r.entry.releaseBusy(func(other invitation.Device) bool { return other != d.name })
+		r.table.releaseBusy(r.entry, func(other invitation.Device) bool { return other != d.name })
 	}
 }
 

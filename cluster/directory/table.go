@@ -73,6 +73,7 @@ type device struct {
 	busyRound    uint64      // the round of the Register message that set busy
 	busyTerm     uint32      // see [facts.Register.LeaseTerm]
 	busyReleased bool        // busy is valid only while the device is connected; see [Table.ReleaseBusy]
+	releaseUntil Time        // a renewal of the lease at this time or later undoes busyReleased; 0: none does
 }
 
 // caller is an invitation to the user. When a device connects, its location is sent to the invitation.

@@ -255,6 +255,7 @@ func (h *Home) receiveSync(s *Step, e *Envelope) {
 	l := h.inCall(in.ID)
 	if l != nil {
 		l.noteSignOfLife(s, h.session.Conn)
+		l.noteRenewal(s)
 		l.observe(s.Now)
 		received := l.receive(s, e)
 		if received {

@@ -138,6 +138,7 @@ func (l *leg) sendSync(s *Step, p *peer, wantReply bool) {
 	}
 	p.sendNow, p.replyDue = false, false
 	p.ackAt = 0
+	l.rest.newFigures = false
 	if wantReply {
 		p.askedAt, p.sentAt = invitation.Earliest(p.askedAt, s.Now), s.Now
 		p.tries++

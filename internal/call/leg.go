@@ -178,6 +178,7 @@ func (l *leg) advance(s *Step) {
 func (l *leg) knownToOthers() bool { return l.group == nil || l.own.answered() }
 
 func (l *leg) advanceCall(s *Step) {
+	l.noteRenewal(s)
 	for i := range l.peers {
 		l.peers[i].excuseSilence(s)
 	}

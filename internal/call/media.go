@@ -29,6 +29,9 @@ func (l *leg) reportMedia(now Time, r *invitation.Leg) {
 	if o.answered() {
 		o.Quality = o.Quality.Merge(r.Quality)
 	}
+	if !sameFigures(o.Quality, before.Quality) {
+		l.rest.newFigures = true
+	}
 	switch {
 	case same && slices.Equal(o.Quality.Troubles(), before.Quality.Troubles()): // new figures wait for the next Sync
 	case l.group != nil: // each change costs a Sync and a view for each member
@@ -36,6 +39,13 @@ func (l *leg) reportMedia(now Time, r *invitation.Leg) {
 	default:
 		l.changed()
 	}
+}
+
+func sameFigures(a, b *invitation.Quality) bool {
+	if a == nil || b == nil {
+		return a == b
+	}
+	return *a == *b
 }
 
 // qualityOf returns the summary of a user's latest stay, or nil.

@@ -28,6 +28,7 @@ type peer struct {
 	askedAt    Time // a question to its home is unanswered; see also excuseSilence
 
 	heardAt   Time // 0: its home has not been heard yet
+	lapsedAt  Time // the last renewal of its node's lease, if that has lapsed since the last Sync; otherwise 0
 	sentAt    Time // when the last question was sent
 	ackAt     Time // when to send an acknowledgement that waits for the next Sync; 0: none waits
 	keptUntil Time // the seat is not lost before this time, because a new leg has asked for it or its node was behind
@@ -113,7 +114,11 @@ func (p *peer) aliveAt(now Time) Time {
 	if p.answered() && !wasThere {
 		return stated
 	}
-	return invitation.Earliest(now, p.missingSince(now))
+	since := p.missingSince(now)
+	if since != 0 && p.lapsedAt != 0 { // the question may have waited for its turn
+		since = min(since, max(p.lapsedAt, p.heardAt))
+	}
+	return invitation.Earliest(now, since)
 }
 
 // stopClock keeps the last sign of life of a device that is gone.
@@ -156,7 +161,7 @@ func (p *peer) merge(s *Step, e *Envelope, end *invitation.CallEnd) {
 	}
 	p.Device, p.node = e.From.Device.Name, e.From.Node
 	p.version, p.older = in.Version, in.Older
-	p.heardAt = s.Now
+	p.heardAt, p.lapsedAt = s.Now, 0
 	p.askedAt, p.tries = 0, 0
 	p.awayAt = 0
 	if in.Away {

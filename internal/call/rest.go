@@ -22,9 +22,11 @@ type rest struct {
 	holderNode   facts.Member
 	holderDevice invitation.Device
 
-	interruptedAt Time   // the last renewal before this leg's own device has ended a rest; it counts like a Sync
+	// interruptedAt is the last renewal before a reconnect or a pause. The next routine question is timed from it.
+	interruptedAt Time
 	term          uint32 // in the other side's last Sync
 	resting       bool
+	newFigures    bool // the summary of the quality has changed since the last Sync
 	auditing      bool // the audit's question has no answer yet
 }
 
@@ -91,15 +93,32 @@ func (l *leg) revoke(leases home.Leases) {
 func (l *leg) updateRest(s *Step) {
 	r, p := &l.rest, l.last()
 	holds := r.term != 0 && s.Leases != nil && s.Leases.Holds(p.node, r.term)
+	if r.resting && !holds {
+		p.lapsedAt = s.Leases.RenewedAt(p.node, r.term)
+	}
 	if r.auditing {
 		l.judgeAudit(s, holds)
 	}
-	soonOver := l.link.awayAt != 0 || l.link.doubtedSince != 0 // after a reconnect or a pause
-	if r.resting && holds && soonOver {
+	brieflyInterrupted := l.link.awayAt != 0 || l.link.doubtedSince != 0 // after a reconnect or a pause
+	if r.resting && holds && brieflyInterrupted {
 		r.interruptedAt = s.Leases.RenewedAt(p.node, r.term)
 	}
-	inStep := p.acked && p.askedAt == 0 && p.answered() == l.own.answered()
+	inStep := !r.newFigures && p.acked && p.askedAt == 0 && p.answered() == l.own.answered()
 	r.resting = holds && inStep && l.mayRest(s) && p.missingSince(s.Now) == 0
+	if r.resting {
+		p.lapsedAt = 0
+	}
+}
+
+// noteRenewal takes the last renewal of the lease as a sign of life of the other device.
+func (l *leg) noteRenewal(s *Step) {
+	p := l.last()
+	if !l.rest.resting || !p.inCall() {
+		return
+	}
+	if at := s.Leases.RenewedAt(p.node, l.rest.term); at != 0 {
+		p.Held = max(p.Held, p.clock(at))
+	}
 }
 
 // judgeAudit counts a finding if the other leg is gone, although its node has vouched for it after the question.

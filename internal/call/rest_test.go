@@ -12,7 +12,10 @@ import (
 	"github.com/ringfleet/ringfleet/invitation/home"
 )
 
-const renewal = 5 * time.Second // the interval at which nodes renew their leases
+const (
+	renewal = 5 * time.Second       // the interval at which nodes renew their leases
+	ackWait = 50 * time.Millisecond // by which the last Sync follows the answer
+)
 
 // resting is like talking, but for a call with tickets that has been quiet for two minutes.
 func (c *cluster) resting() (alice, bob *device) {
@@ -143,7 +146,7 @@ func TestTheAuditFindsAForgottenRevocation(t *testing.T) {
 	c := newCluster(t)
 	alice, _ := c.resting()
 	c.nodes[1].Homes = nil
-	c.wait(8*time.Minute + grace)
+	c.wait(8*time.Minute + ackWait + grace)
 	alice.wantEnd(lost, callee)
 	if c.findings() != 1 {
 		t.Errorf("the audit has %d findings, want 1", c.findings())
@@ -164,6 +167,9 @@ func TestALeaseLapsesWithItsLink(t *testing.T) {
 	}
 	c.wait(20 * time.Second)
 	alice.wantEnd(lost, callee)
+	if talk := alice.view().End.Talk; talk != 2*time.Minute {
+		t.Errorf("the call has lasted %v, want the time until the last renewal", talk)
+	}
 }
 
 func TestNoTicketIsRenewedWithoutTheOtherNode(t *testing.T) {
@@ -247,5 +253,51 @@ func TestAnOlderOwnerGetsRenewals(t *testing.T) {
 		if !c.busy("bob") {
 			t.Fatal("bob is not busy")
 		}
+	}
+}
+
+func TestALeaseUndoesTheReleaseOfABusyDeviceThatStays(t *testing.T) {
+	for stays, want := range map[time.Duration]bool{20 * time.Second: false, 40 * time.Second: true} {
+		c := newCluster(t)
+		_, bob := c.resting()
+		c.nodes[3].Directory.ReleaseBusy("bob", func(invitation.Device) bool { return true })
+		c.wait(stays)
+		bob.disconnect()
+		c.wait(30 * time.Second)
+		if c.busy("bob") != want {
+			t.Errorf("bob has disconnected %v after the release, and is busy: %v", stays, !want)
+		}
+	}
+}
+
+func TestNewFiguresInterruptTheRest(t *testing.T) {
+	c := newCluster(t)
+	alice, bob := c.resting()
+	bob.leg.Quality = &invitation.Quality{PacketsReceived: 3000}
+	bob.report()
+	c.wait(35 * time.Second)
+	c.kill(1)
+	c.wait(grace)
+	alice.acknowledge()
+	if q := c.events[0].CalleeQuality; q == nil || q.PacketsReceived != 3000 {
+		t.Errorf("the event has the quality %+v", q)
+	}
+}
+
+func TestADelayedRegisterDoesNotUndoARevocation(t *testing.T) {
+	c := newCluster(t)
+	var last *facts.Message
+	c.loseHome = func(m *facts.Message) bool {
+		if m.Register != nil && m.From.Device.User == "bob" {
+			last = m
+		}
+		return false
+	}
+	_, bob := c.talking()
+	bob.panicAtHome()
+	c.wait(renewal)
+	c.nodes[3].do(func() { c.nodes[3].Receive(last) })
+	if c.busy("bob") {
+		t.Error("bob is busy")
 	}
 }

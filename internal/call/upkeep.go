@@ -56,8 +56,8 @@ func (h *Home) UpkeepIsLocal(now Time) bool {
 }
 
 // RestsWith returns the node of the other side if the device has a single call of two in which both devices are
-// connected. Otherwise it returns zero. Such a call needs no Update when other members come or go, or after a pause
-// that is too short for [Step.PausedAt].
+// connected, with or without a lease. Otherwise it returns zero. Such a call needs no Update when other members come or
+// go, or after a pause that is too short for [Step.PausedAt].
 func (h *Home) RestsWith() facts.Member {
 	if len(h.legs) != 1 || h.groups != nil {
 		return facts.Member{}

@@ -43,8 +43,9 @@ type incoming struct {
 	// whose invitation has not found this home.
 	viewChanged bool
 	// revoked is set for good once a lease of the invitation was revoked, because a delayed message may still have its term.
-	revoked   bool
-	leaseTerm uint32 // of the invitation's last message; see rests
+	revoked    bool
+	skipsPolls bool   // because of the lease, retry is set for the last seconds of the ring
+	leaseTerm  uint32 // of the invitation's last message; see rests
 
 	// offeredAt is the send time of the newest offer that may ring the device. Facts alone never start a device ringing,
 	// because they may be old: the call may have ended while the device was disconnected. See mayStartRinging.
@@ -385,6 +386,7 @@ func (c *incoming) inform(s *Step, in *facts.Message) {
 	mayRing := !h.place.Lost && !c.mustQueue() && !c.cannotJoin()
 	needsOffer := ringing && unseen && mayRing // show has found no fresh offer
 	firstRequest := needsOffer && c.retry.at == 0
+	c.resumePolls(s)
 	sentBefore := c.retry.repeats()
 	repeat := c.repeatDue(s, &r, ringing, needsOffer)
 	if repeat && sentBefore {
@@ -476,6 +478,7 @@ func (c *incoming) pollDue(s *Step) bool {
 	reliable := local || c.rests(s)
 	if end != 0 && reliable {
 		c.retry = retry{at: from}
+		c.skipsPolls = !local
 		return false
 	}
 	due := c.retry.due(now, retryRinging)

@@ -17,7 +17,7 @@ type Leases interface {
 	RenewedAt(grantor facts.Member, term uint32) Time
 	// RevokeCall makes the host of a home call [Home.Revoked], and the same method of the home's calls.
 	RevokeCall(home facts.Address, id invitation.ID)
-	// RevokeBusy passes its last three arguments to RevokeBusy of an owner's directory.
+	// RevokeBusy ends the Busy that a device has registered with an owner, up to an epoch and a round.
 	RevokeBusy(owner facts.Member, d facts.Device, number, round uint64)
 	// CountFinding counts a statement that has turned out to be false, although it was not revoked.
 	CountFinding()
@@ -51,11 +51,7 @@ func (v *Invitation) Revoke(leases Leases) {
 // Revoked handles the revocation of an invitation to the device.
 func (h *Home) Revoked(s *Step, id invitation.ID) {
 	if c := h.find(id); c != nil {
-		rested := c.rests(s)
 		c.revoked = true
-		if rested {
-			c.retry = retry{at: s.Now}
-		}
 		c.update(s, nil)
 	}
 	h.finish(s)
@@ -72,4 +68,14 @@ func (c *incoming) noteLease(sync *facts.Sync) {
 // rests reports whether the caller's node vouches for the invitation.
 func (c *incoming) rests(s *Step) bool {
 	return c.leaseTerm != 0 && !c.revoked && s.Leases != nil && s.Leases.Holds(c.facts.Caller.Node, c.leaseTerm)
+}
+
+// resumePolls makes a poll due if the home has stopped polling, and the lease has ended or its node is lost.
+func (c *incoming) resumePolls(s *Step) {
+	leaseEnded := c.leaseTerm != 0 && !c.rests(s)
+	unvouched := leaseEnded || c.callerGoneAt != 0
+	if c.skipsPolls && unvouched {
+		c.retry = retry{at: s.Now}
+	}
+	c.skipsPolls = false
 }

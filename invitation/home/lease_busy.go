@@ -23,8 +23,8 @@ type busyLease struct {
 // BusyLeased reports whether the directory keeps the user busy without a further [Home.SetCalls].
 func (h *Home) BusyLeased() bool { return h.readLazy().lease.term != 0 }
 
-// leaseTerm returns the term for a Register now, or 0. A Busy of the device needs renewals, because its response ends
-// before the call may.
+// leaseTerm returns the term for a Register now, or 0. While the device has set a Busy itself, the home keeps renewing,
+// because the text of that Busy may expire before the call ends.
 func (h *Home) leaseTerm(s *Step) uint32 {
 	if s.Leases == nil || !h.inCall() || s.Now < h.readLazy().busy.Until {
 		return 0

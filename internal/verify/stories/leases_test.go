@@ -2,6 +2,7 @@ package stories_test
 
 import (
 	"testing"
+	"time"
 
 	"github.com/ringfleet/ringfleet/internal/verify/edits"
 	"github.com/ringfleet/ringfleet/internal/verify/stories"
@@ -74,6 +75,20 @@ func TestLeaseRules(t *testing.T) {
 				t.Errorf("the result is %q, want %q", got, r.want)
 			}
 		})
+	}
+}
+
+func TestARingSearchesForItsCallerWhenTheNodeIsLost(t *testing.T) {
+	c := stories.Play(t, parse(t, `nodes=3
+		  0s ann dials ben
+		 15s ann falls-silent
+		 15s a dies
+		 15s ann crashes
+		 16s ann reconnects
+		 17s ann starts
+		100s zoe holds`), *trace)
+	if stopped := c.Rings[0].Stopped; stopped > 30*time.Second { // without a search it rings for 30 s after the loss
+		t.Errorf("the phone rings until %v", stopped)
 	}
 }
 
