@@ -100,10 +100,11 @@ type Host struct {
 	updates     updates
 	pacer       *pace.Pacer
 	leases      *lease.Table
-	takesOver   atomic.Bool // BeforeTakeover was called for the next placement
-	steps       sync.Pool   // of *home.Step
-	callSteps   sync.Pool   // of *call.Step
-	connects    sync.Pool   // of *connect
+	scheduling  chan struct{} // a lock for schedule, which may wait while it holds it
+	takesOver   atomic.Bool   // BeforeTakeover was called for the next placement
+	steps       sync.Pool     // of *home.Step
+	callSteps   sync.Pool     // of *call.Step
+	connects    sync.Pool     // of *connect
 	halted      chan struct{}
 	halt        sync.Once
 }
@@ -112,7 +113,7 @@ type Host struct {
 func New(options Options) *Host {
 	h := &Host{
 		options: options, config: options.Session.WithDefaults(), system: options.System, halted: make(chan struct{}),
-		senders: home.NewSenders(new(sync.Mutex)),
+		senders: home.NewSenders(new(sync.Mutex)), scheduling: make(chan struct{}, 1),
 	}
 	h.senders.Overloaded = options.Overloaded
 	if h.options.WallClock == nil {

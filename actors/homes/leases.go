@@ -87,7 +87,5 @@ func (h *Host) wakeCalls(selected func(activity) bool) {
 			devices = append(devices, d)
 		}
 	})
-	for _, d := range devices {
-		h.pacer.Schedule(d, h.view.Load().Owner(d.User), pace.News)
-	}
+	h.schedule(devices, h.view.Load(), pace.News)
 }

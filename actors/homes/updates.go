@@ -71,9 +71,7 @@ func (h *Host) runActivePass() {
 	for _, d := range atOnce {
 		_ = h.homes.Tell(d, update{})
 	}
-	for _, d := range inTurn {
-		h.pacer.Schedule(d, all.last().Owner(d.User), pace.News)
-	}
+	h.schedule(inTurn, all.last(), pace.News)
 	h.system.Enqueue(func() { go h.runActivePass() })
 }
 
@@ -112,13 +110,15 @@ func (h *Host) runOwnersPass() {
 
 func (h *Host) scheduleRegistrations(all views) {
 	last, earlier := all.last(), all[:len(all)-1]
+	var moved []facts.Device
 	for d := range h.homes.Keys() {
 		owner := last.Owner(d.User)
 		differs := func(v *home.View) bool { return v.Owner(d.User) != owner || v.Reunions[owner] != last.Reunions[owner] }
 		if slices.ContainsFunc(earlier, differs) {
-			h.pacer.Schedule(d, owner, pace.Registration)
+			moved = append(moved, d)
 		}
 	}
+	h.schedule(moved, last, pace.Registration)
 }
 
 func (all views) last() *home.View { return all[len(all)-1] }
