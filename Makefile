@@ -291,8 +291,8 @@ crowd-loss: ## Hold 30,000 calls and kill a node with devices: its calls must en
 
 # GOGC=200 is the default of the node's command.
 .PHONY: million
-million: ## Hold a million calls for ten minutes, then add and kill a node (21 GB; CROWD sets the calls)
-	go run ./loadtest crowd --calls $(or $(CROWD),1000000) --memory-per-call 21 --concurrency 256 \
+million: ## Hold a million calls for ten minutes, then add and kill a node (22 GB; CROWD sets the calls)
+	go run ./loadtest crowd --calls $(or $(CROWD),1000000) --memory-per-call 22 --concurrency 128 \
 		--set-up-time 30m --require-all --progress 15s --steps rest:1m,rest:10m,join:90s,kill:2m $(CROWDFLAGS)
 
 .PHONY: million-history

@@ -56,10 +56,9 @@ func (r *run) start(ctx context.Context) (*member, error) {
 		return nil, err
 	}
 	command := exec.Command(self, Name, hostArgument)
-	if hasDevices := r.started <= r.nodes; hasDevices && r.memoryLimit > 0 {
-		// Only GOGC=off stops the collection that Go forces every two minutes. The last value of a variable wins, so the
-		// user can still set both.
-		command.Env = append([]string{"GOGC=off", fmt.Sprint("GOMEMLIMIT=", r.memoryLimit)}, os.Environ()...)
+	if r.memoryLimit > 0 {
+		// GOGC is as in the command ringfleet. The last value of a variable wins, so the user can still set both.
+		command.Env = append([]string{"GOGC=200", fmt.Sprint("GOMEMLIMIT=", r.memoryLimit)}, os.Environ()...)
 	}
 	input, err := command.StdinPipe() // stays open until one of the two processes exits
 	if err != nil {

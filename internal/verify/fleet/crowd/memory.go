@@ -10,7 +10,7 @@ import (
 
 // hostsShare is the share of the available memory that the nodes with phones may use together. The rest is for the
 // nodes that join, for the parent process and for the system.
-const hostsShare = 0.85
+const hostsShare = 0.88
 
 // leastMemory is what those nodes may use together however few calls they have, in bytes.
 const leastMemory = 1e9

@@ -18,7 +18,7 @@ func TestMemoryIsCheckedAndShared(t *testing.T) {
 		t.Errorf("without /proc: limit %d, error %v", r.memoryLimit, err)
 	}
 	err = r.planMemory(root)
-	if err != nil || r.memoryLimit != 435_200_000 {
+	if err != nil || r.memoryLimit != 450_560_000 {
 		t.Errorf("with enough memory: limit %d, error %v", r.memoryLimit, err)
 	}
 	root["sys/fs/cgroup/a/memory.max"] = &fstest.MapFile{Data: []byte("500000000\n")}
