@@ -42,7 +42,8 @@ type incoming struct {
 	// viewChanged is set after a pause or a change of the members. The caller may have gone to another node meanwhile,
 	// whose invitation has not found this home.
 	viewChanged bool
-	// revoked is set for good once a lease of the invitation was revoked, because a delayed message may still have its term.
+	// revoked is set for good once a lease of the invitation was revoked, because a delayed message may still have its
+	// term.
 	revoked    bool
 	skipsPolls bool   // because of the lease, retry is set for the last seconds of the ring
 	leaseTerm  uint32 // of the invitation's last message; see rests

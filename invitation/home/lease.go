@@ -6,8 +6,8 @@ import (
 )
 
 // Leases are the leases between a node and its members; see docs/contributors/adr/0025-leases.md. What a machine states
-// under a term of its node's lease needs no renewal, and stays true until it is replaced or revoked. When a term ends or
-// lapses, the host updates the homes with a new view.
+// under a term of its node's lease needs no renewal, and stays true until it is replaced or revoked. When a term ends
+// or lapses, the host updates the homes with a new view.
 type Leases interface {
 	// Term returns the term of the lease to a node; 0: that node holds none.
 	Term(holder facts.Member) uint32

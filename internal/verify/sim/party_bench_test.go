@@ -77,6 +77,8 @@ func (m *meter) meeting(b *testing.B, seed uint64, seats int) *party {
 		return true
 	}}}, nil)
 	p.liar, p.nodes = "", nil
+	p.withoutLeases = seats > 2 // a group does not rest, and the renewals of 100 nodes are slow to simulate
+	p.eventLimit = 100 * maxEvents
 	p.startNodes(100)
 	var members []*talker
 	for i := range seats {

@@ -14,18 +14,18 @@ import (
 // and docs/clients/protocol-calls.md). talk_test.go runs them.
 var callMutants = []callMutant{
 	// The rules of leases.
-	{"a node revokes the leg of a home that vanishes", longCalls, 1, Broken, withoutRevocations(true)},
-	{"a node revokes the busy of a home that vanishes", longCalls, 1, Broken, withoutRevocations(false)},
-	{"a dead node loses its lease", longCalls, 1, Broken, edit{"../lease/hold.go", `return h.current.at`, `return t.config.Now()`}},
+	{"a node revokes the leg of a home that vanishes", longCalls, 19, Broken, withoutRevocations(true)},
+	{"a node revokes the busy of a home that vanishes", longCalls, 29, Broken, withoutRevocations(false)},
+	{"a dead node loses its lease", longCalls, 7, Broken, edit{"../lease/hold.go", `return h.current.at`, `return t.config.Now()`}},
 
 	// The rules of nodes.
-	{"the call grace is 60 s", RunWithCalls, 206, FalselyLost, TalkMutant{Config: func(c *legs.Config) {
+	{"the call grace is 60 s", RunWithCalls, 350, FalselyLost, TalkMutant{Config: func(c *legs.Config) {
 		c.Grace = 45 * time.Second
 	}}},
 	{"a call ends after the grace", RunWithCalls, 162, LateEnd, TalkMutant{Config: func(c *legs.Config) {
 		c.Grace = 5 * time.Minute
 	}}},
-	{"a home forgets an end after the linger", RunWithCalls, 9, LegLeft, TalkMutant{Config: func(c *legs.Config) {
+	{"a home forgets an end after the linger", RunWithCalls, 28, LegLeft, TalkMutant{Config: func(c *legs.Config) {
 		c.Linger = time.Hour
 	}}},
 	{"only the two sides can send into a call", RunWithCalls, 101, Intruded, TalkMutant{Envelope: posesAsOtherSide}},
@@ -42,7 +42,7 @@ var callMutants = []callMutant{
 			s.Version.Number += 10
 		}
 	})},
-	{"homes answer each other", RunWithCalls, 5, FalselyLost, changedSync(func(_ *legs.Envelope, s *legs.Sync) {
+	{"homes answer each other", RunWithCalls, 13, FalselyLost, changedSync(func(_ *legs.Envelope, s *legs.Sync) {
 		s.WantReply = s.WantReply && s.Seen == legs.Version{}
 	})},
 	{"a home tells the other one of an end", RunWithCalls, 1, LateEnd, changedSync(func(_ *legs.Envelope, s *legs.Sync) {
@@ -54,24 +54,29 @@ var callMutants = []callMutant{
 	{"one home emits the event", RunWithCalls, 1, NoEvent, changedSync(func(_ *legs.Envelope, s *legs.Sync) {
 		s.Event.Grade = legs.Final
 	})},
-	{"only one home emits it", RunWithCalls, 134, TwoEvents, changedSync(func(_ *legs.Envelope, s *legs.Sync) {
+	{"only one home emits it", RunWithCalls, 156, TwoEvents, changedSync(func(_ *legs.Envelope, s *legs.Sync) {
 		s.Event = legs.Event{}
 	})},
-	{"a home renews busy in time", RunWithCalls, 21, NotBusy, changedBusy(-45 * time.Second)},
-	{"busy expires without its home", RunWithCalls, 553, StaysBusy, changedBusy(time.Hour)},
+	{"a lease renews busy", RunWithCalls, 1, NotBusy, Mutant{Message: func(_ *node, m *facts.Message) bool {
+		if m.Register != nil {
+			m.Register.LeaseTerm = 0
+		}
+		return true
+	}}},
+	{"busy expires without its home", RunWithCalls, 1219, StaysBusy, changedBusy(time.Hour)},
 
 	// The rules of devices.
 	{"a device reports its legs after each Welcome", RunWithCalls, 13, FalselyLost, TalkMutant{
 		Up: func(a *talker, t *invitation.Talk) bool { return t.Leg == nil || !a.welcomes },
 	}},
-	{"a device reports that it has seen the other side", RunWithCalls, 4796, LateEnd, changedLeg(func(l *invitation.Leg) {
+	{"a device reports that it has seen the other side", RunWithCalls, 6408, LateEnd, changedLeg(func(l *invitation.Leg) {
 		l.PeerSeen = false
 	})},
 	{
 		"a caller names the device that it has confirmed", RunWithCalls, 43, FalselyLost,
 		changedLeg(func(l *invitation.Leg) { l.PeerDevice = "" }),
 	},
-	{"a device in a call is busy", RunWithCalls, 16, NotBusy, changedLeg(func(l *invitation.Leg) { l.Busy = false })},
+	{"a device in a call is busy", RunWithCalls, 21, NotBusy, changedLeg(func(l *invitation.Leg) { l.Busy = false })},
 	{
 		"an app with call waiting is not busy",
 		RunWithCalls,
@@ -79,11 +84,11 @@ var callMutants = []callMutant{
 		StaysBusy,
 		changedLeg(func(l *invitation.Leg) { l.Busy = l.Answered }),
 	},
-	{"each leg has its own id", RunWithCalls, 175, FalselyLost, TalkMutant{SameLeg: true}},
-	{"a device repeats its messages", RunWithCalls, 42, Stalled, TalkMutant{
+	{"each leg has its own id", RunWithCalls, 180, FalselyLost, TalkMutant{SameLeg: true}},
+	{"a device repeats its messages", RunWithCalls, 43, Stalled, TalkMutant{
 		Up: func(a *talker, t *invitation.Talk) bool { return t.Message == nil || !a.ticks },
 	}},
-	{"a device takes only the next number", RunWithCalls, 0, Garbled, TalkMutant{Down: takesAnyNumber}},
+	{"a device takes only the next number", RunWithCalls, 1, Garbled, TalkMutant{Down: takesAnyNumber}},
 	{"a device acknowledges only what has arrived", RunWithCalls, 0, Garbled, TalkMutant{
 		Up: func(_ *talker, t *invitation.Talk) bool {
 			if t.Message != nil && t.Message.Seq == 0 {
@@ -115,27 +120,27 @@ var callMutants = []callMutant{
 		edit{"absence.go", `l.own.Media == invitation.MediaUnreported:`, `true:`},
 	},
 	{
-		"an app without reports gets only the grace", longCalls, 166, Broken,
+		"an app without reports gets only the grace", longCalls, 201, Broken,
 		edit{"absence.go", `p.heard() && p.Media == invitation.MediaUnreported`, `false`},
 	},
 	{
-		"the grace begins when the media stops", longCalls, 40, Broken,
+		"the grace begins when the media stops", longCalls, 52, Broken,
 		edit{"absence.go", `heard > p.lastTrace(s.Now)`, `false`},
 	},
 	{
-		"a vacant seat waits only briefly", longCalls, 32, Broken,
+		"a vacant seat waits only briefly", longCalls, 55, Broken,
 		edit{"absence.go", `at = p.vacatedAt.Add(vacancy)`, ``},
 	},
 	{
-		"a device with media does not give up", longCalls, 5, Broken,
+		"a device with media does not give up", longCalls, 8, Broken,
 		edit{"side/media.go", `return min(l.lastContact().Add(d.grace),`, `return min(d.offlineAt.Add(2*d.grace),`},
 	},
 	{
-		"a device keeps an end through an outage", longCalls, 5, Broken,
+		"a device keeps an end through an outage", longCalls, 18, Broken,
 		edit{"side/leg.go", `max(d.maxAbsence, keepEnded)`, `keepEnded`},
 	},
 	{
-		"a device keeps the time limit itself", longCalls, 100, Broken,
+		"a device keeps the time limit itself", longCalls, 153, Broken,
 		edit{"side/leg.go", `l.stage != talking || l.maxTalk == 0`, `true`},
 	},
 	{
@@ -159,15 +164,15 @@ var callMutants = []callMutant{
 		edit{"ticket/sealer.go", `string(h.User), `, ``},
 	},
 	{
-		"an earlier key is accepted", longCalls, 14, Broken,
+		"an earlier key is accepted", longCalls, 30, Broken,
 		edit{"ticket/ticket.go", `ContainsFunc(k,`, `ContainsFunc(k[:1],`},
 	},
 	{
-		"a ticket expires", longCalls, 0, Broken,
+		"a ticket expires", longCalls, 11, Broken,
 		edit{"ticket.go", `<= s.Config.MaxAbsence+ticketMargin`, `<= 100*time.Hour`},
 	},
 	{
-		"a ticket allows for skew", longCalls, 33, Broken,
+		"a ticket allows for skew", longCalls, 104, Broken,
 		edit{"ticket.go", `age < -ticketMargin`, `age < 0`},
 	},
 	{
@@ -179,7 +184,7 @@ var callMutants = []callMutant{
 		edit{"ticket.go", `case fromFuture(age):`, `case fromFuture(age) && t.Group == nil:`},
 	},
 	{
-		"a ticket is renewed", longCalls, 1, Broken,
+		"a ticket is renewed", longCalls, 14, Broken,
 		edit{"ticket.go", `ticketAt.Add(renewAtRest)`, `ticketAt.Add(55*time.Hour)`},
 	},
 	{
@@ -187,7 +192,7 @@ var callMutants = []callMutant{
 		edit{"ticket.go", `l.setLimit(Limit{t.MaxTalk, t.LimitVersion})`, ``},
 	},
 	{
-		"legs pair while the hook is down", longCalls, 15, Broken,
+		"legs pair while the hook is down", longCalls, 21, Broken,
 		edit{"pairing.go", `return l.own.answered() && in.Own.answered()`, `return false`},
 	},
 	{
@@ -199,31 +204,31 @@ var callMutants = []callMutant{
 		edit{"sync.go", `l.setLimit(in.Limit)`, ``},
 	},
 	{
-		"the talk time is where the seats overlap", longCalls, 2, Broken,
+		"the talk time is where the seats overlap", longCalls, 9, Broken,
 		edit{"record/timeline.go", `min(t[i].until, latestEnd, until)`, `min(max(t[i].until, latestEnd), until)`},
 	},
 	{
-		"silence is no sign of life", longCalls, 15, Broken,
+		"silence is no sign of life", longCalls, 19, Broken,
 		edit{"observe.go", `-s.silence(conn)`, `0`},
 	},
 	{
-		"an estimate is corrected", longCalls, 4, Broken,
+		"an estimate is corrected", longCalls, 20, Broken,
 		edit{"event.go", `return change > 2*tolerance`, `return change > 2*tolerance && emitted.Grade == OneSided`},
 	},
 	{
-		"a correction needs the media of both", longCalls, 20, Broken,
+		"a correction needs the media of both", longCalls, 53, Broken,
 		edit{"record/fold.go", `min(t[i].heardUntil, t[j].heardUntil))`, `min(t[i].until, t[j].until))`},
 	},
 	{
-		"an event waits for the other device", longCalls, 13, Broken,
+		"an event waits for the other device", longCalls, 15, Broken,
 		edit{"event.go", `waits := l.awaitsConfirmation(now, record.Call)`, `waits := false`},
 	},
 	{
-		"a logout leaves the seat vacant", longCalls, 5, Broken,
+		"a logout leaves the seat vacant", longCalls, 8, Broken,
 		edit{"device.go", `l.waitsForJoin(s)`, `false`},
 	},
 	{
-		"a vacant seat is handed over", longCalls, 747, Broken,
+		"a vacant seat is handed over", longCalls, 1260, Broken,
 		edit{"leg.go", `l.handOver(s)`, ``},
 	},
 	{
@@ -231,7 +236,7 @@ var callMutants = []callMutant{
 		edit{"pairing.go", `case l.own.answered() && in.Yours.outranks(&l.own.Occupant):`, `case false:`},
 	},
 	{
-		"a reload raises only the lower half of the rank", longCalls, 29, Broken,
+		"a reload raises only the lower half of the rank", longCalls, 689, Broken,
 		edit{"precedence.go", `if sameDevice {`, `if false {`},
 	},
 	{
@@ -239,15 +244,15 @@ var callMutants = []callMutant{
 		edit{"join.go", `mine.LegID != l.link.replaces`, `false`},
 	},
 	{
-		"a seat that is long gone cannot be joined", longCalls, 2, Broken,
+		"a seat that is long gone cannot be joined", longCalls, 92, Broken,
 		edit{"join.go", `t.Talk-t.Held <=`, `0 <=`},
 	},
 	{
-		"a home looks on all devices of the user", longCalls, 153, Broken,
+		"a home looks on all devices of the user", longCalls, 210, Broken,
 		edit{"inform.go", `if p.Details != nil {`, `if false {`},
 	},
 	{
-		"a home asks for orders after a move", longCalls, 1140, Broken,
+		"a home asks for orders after a move", longCalls, 2052, Broken,
 		edit{"order.go", `= orderInquiries, now`, `= 1, now`},
 	},
 	{
@@ -255,7 +260,7 @@ var callMutants = []callMutant{
 		edit{"order.go", `in.Own.Talk > o.Age`, `true`},
 	},
 	{
-		"a leg ends when its seat is denied", groupCalls, 7, Broken,
+		"a leg ends when its seat is denied", groupCalls, 507, Broken,
 		edit{"own_seat.go", `l.endCall(s, end, endedHere)`, ``},
 	},
 	{
@@ -263,39 +268,39 @@ var callMutants = []callMutant{
 		edit{"roster.go", `l.learn(s, known)`, ``},
 	},
 	{
-		"a lost member can refute that", groupCalls, 17, Broken,
+		"a lost member can refute that", groupCalls, 23, Broken,
 		edit{"own_seat.go", `l.refute(s, m)`, ``},
 	},
 	{
-		"lost members are asked again", groupCalls, 24, Broken,
+		"lost members are asked again", groupCalls, 50, Broken,
 		edit{"inform.go", `p.sentAt < p.goneAt.Add(OrderTime)`, `false`},
 	},
 	{
-		"a third member's media keeps a seat", groupCalls, 207, Broken,
+		"a third member's media keeps a seat", groupCalls, 293, Broken,
 		edit{"group.go", `d.vouchedFor = max(d.vouchedFor, m.Vouched)`, ``},
 	},
 	{
-		"a comeback restarts the streams of both sides", groupCalls, 384, Broken,
+		"a comeback restarts the streams of both sides", groupCalls, 518, Broken,
 		edit{"relay.go", `legID+l.own.Comebacks+p.Comebacks`, `legID`},
 	},
 	{
-		"a leg waits for guests", groupCalls, 6, Broken,
+		"a leg waits for guests", groupCalls, 131, Broken,
 		edit{"decide.go", `!l.awaitsGuests(now)`, `true`},
 	},
 	{
-		"the last member leaves", groupCalls, 5, Broken,
+		"the last member leaves", groupCalls, 7, Broken,
 		edit{"decide.go", `alone := l.alone(s.Now)`, `alone := l.alone(s.Now) && l.group == nil`},
 	},
 	{
-		"media keeps a member", groupCalls, 35, Broken,
+		"media keeps a member", groupCalls, 44, Broken,
 		edit{"absence.go", `case l.mayStillTalk(p):`, `case l.group != nil: case l.mayStillTalk(p):`},
 	},
 	{
-		"only an open call lets users return", groupCalls, 191, Broken,
+		"only an open call lets users return", groupCalls, 337, Broken,
 		edit{"join.go", `case !known.Open(), sameLeg:`, `case sameLeg:`},
 	},
 	{
-		"a later stay has a higher number", addedAgainWithSkewedClocks, 0, Broken,
+		"a later stay has a higher number", addedAgainWithSkewedClocks, 1, Broken,
 		edit{"precedence.go", `max(stay, known.Members[i].Stay+1)`, `max(stay, uint64(i))`},
 	},
 	{
@@ -303,20 +308,20 @@ var callMutants = []callMutant{
 		edit{"unproven.go", `l.learnFromExpired(s)`, ``},
 	},
 	{
-		"members vouch for a leg without a ticket", groupCalls, 56, Broken,
+		"members vouch for a leg without a ticket", groupCalls, 156, Broken,
 		edit{"join.go", `l.recoverSeat(s, mine, e)`, ``},
 	},
 	{
-		"a vacant seat of a group is handed over", groupCalls, 118, Broken,
+		"a vacant seat of a group is handed over", groupCalls, 254, Broken,
 		edit{"vacancy.go", `|| !l.admitted() {`, `|| l.group != nil {`},
 	},
 	{
-		"a new leg adds nobody before it has heard the others", groupCalls, 34, Broken,
+		"a new leg adds nobody before it has heard the others", groupCalls, 58, Broken,
 		edit{"group_guests.go", `!l.group.admitted, !l.group.accepted && l.anyPeer((*peer).seatKept),
 		l.any`, `!l.group.admitted, false && l.any`},
 	},
 	{
-		"others report a lost member", groupCalls, 69, Broken,
+		"others report a lost member", groupCalls, 284, Broken,
 		edit{"member_event.go", `if p.status == ticket.Invited ||`, `if p.status < ticket.Left ||`},
 	},
 	{
