@@ -76,6 +76,9 @@ func (m *meter) meeting(b *testing.B, seed uint64, seats int) *party {
 		}
 		return true
 	}}}, nil)
+	for _, n := range p.nodes {
+		n.up = false
+	}
 	p.liar, p.nodes = "", nil
 	p.withoutLeases = seats > 2 // a group does not rest, and the renewals of 100 nodes are slow to simulate
 	p.eventLimit = 100 * maxEvents

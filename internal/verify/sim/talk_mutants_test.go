@@ -16,7 +16,13 @@ var callMutants = []callMutant{
 	// The rules of leases.
 	{"a node revokes the leg of a home that vanishes", longCalls, 19, Broken, withoutRevocations(true)},
 	{"a node revokes the busy of a home that vanishes", longCalls, 29, Broken, withoutRevocations(false)},
-	{"a dead node loses its lease", longCalls, 7, Broken, edit{"../lease/hold.go", `return h.current.at`, `return t.config.Now()`}},
+	{
+		"a dead node loses its lease",
+		longCalls,
+		7,
+		Broken,
+		edit{"../lease/hold.go", `return h.current.at`, `return t.config.Now()`},
+	},
 
 	// The rules of nodes.
 	{"the call grace is 60 s", RunWithCalls, 350, FalselyLost, TalkMutant{Config: func(c *legs.Config) {
@@ -57,7 +63,7 @@ var callMutants = []callMutant{
 	{"only one home emits it", RunWithCalls, 156, TwoEvents, changedSync(func(_ *legs.Envelope, s *legs.Sync) {
 		s.Event = legs.Event{}
 	})},
-	{"a lease renews busy", RunWithCalls, 1, NotBusy, Mutant{Message: func(_ *node, m *facts.Message) bool {
+	{"a lease renews busy", RunWithCalls, 15, NotBusy, Mutant{Message: func(_ *node, m *facts.Message) bool {
 		if m.Register != nil {
 			m.Register.LeaseTerm = 0
 		}

@@ -81,7 +81,10 @@ var homes = map[string]*facts.Message{
 		From: bobHome, To: bobEntry, SentAt: now, Register: &facts.Register{Place: bobPlace, ReleaseBusy: true},
 	},
 	"leased_ring": {
-		From: aliceHome, To: bobHome, SentAt: now, Sync: &facts.Sync{ID: sampleID, Side: invitation.Callee, LeaseTerm: 1 << 31},
+		From:   aliceHome,
+		To:     bobHome,
+		SentAt: now,
+		Sync:   &facts.Sync{ID: sampleID, Side: invitation.Callee, LeaseTerm: 1 << 31},
 	},
 	"leased_busy": {
 		From: bobHome, To: bobEntry, SentAt: now, Register: &facts.Register{Place: bobPlace, LeaseTerm: 1 << 31},
