@@ -16,6 +16,9 @@ import (
 // auditEvery is how often a resting leg asks all the same, in case a revocation was forgotten.
 const auditEvery = 10 * time.Minute
 
+// promptTrip is the longest round trip between two homes after which their copies of the clocks need no correction.
+const promptTrip = 500 * time.Millisecond
+
 // rest is what a leg knows about leases.
 type rest struct {
 	// holderNode and holderDevice name the home that may rely on this leg. holderNode is zero if there is none.
@@ -27,6 +30,7 @@ type rest struct {
 	term          uint32 // in the other side's last Sync
 	resting       bool
 	newFigures    bool // the summary of the quality has changed since the last Sync
+	clocksChecked bool // see [leg.checkClocks]
 	auditing      bool // the audit's question has no answer yet
 }
 
@@ -104,10 +108,20 @@ func (l *leg) updateRest(s *Step) {
 		r.interruptedAt = s.Leases.RenewedAt(p.node, r.term)
 	}
 	inStep := !r.newFigures && p.acked && p.askedAt == 0 && p.answered() == l.own.answered()
-	r.resting = holds && inStep && l.mayRest(s) && p.missingSince(s.Now) == 0
+	clocksSettled := r.clocksChecked || !l.own.answered()
+	r.resting = holds && inStep && clocksSettled && l.mayRest(s) && p.missingSince(s.Now) == 0
 	if r.resting {
 		p.lapsedAt = 0
 	}
+}
+
+// checkClocks notes whether this seat's clock has come back promptly from the other home. A slow Sync leaves a copy of
+// a clock behind, and only a faster Sync corrects it. So the routine questions go on until then.
+func (l *leg) checkClocks(now Time, in *Sync, sameHome bool) {
+	bothRun := in.Own.answered() && in.Yours.answered()
+	prompt := bothRun && l.own.clock(now)-in.Yours.Talk <= promptTrip
+	checkedBefore := sameHome && l.rest.clocksChecked
+	l.rest.clocksChecked = prompt || checkedBefore
 }
 
 // noteRenewal takes the last renewal of the lease as a sign of life of the other device.

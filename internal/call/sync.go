@@ -104,6 +104,7 @@ func (l *leg) merge(s *Step, p *peer, e *Envelope) {
 	l.rest.term = in.LeaseTerm
 	l.mergeSendersLog(p, in)
 	l.mergeOwn(s, p, &in.Yours)
+	l.checkClocks(s.Now, in, sameHome)
 	if seen.Number == l.version.Number && seen.Round > l.version.Round { // the device had this leg here before
 		l.version.Round = seen.Round
 		l.changed()
