@@ -71,6 +71,7 @@ func (c crowded) workOf(do func()) (queued, waiting int) {
 	c.system.Enqueue(func() { <-done })
 	synctest.Wait()
 	do()
+	sleep((idleHomes/scheduleBatch + 1) * schedulePause)
 	synctest.Wait()
 	stats := c.host.Stats()
 	return stats.Engine.Queued, stats.Pace.Waiting
@@ -154,4 +155,15 @@ func (p *pass) running() bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	return p.started
+}
+
+func TestAPassLetsBusyActorsRunBetweenItsBatches(t *testing.T) {
+	onCrowdedNode(t, func(t *testing.T, c crowded) {
+		c.workOf(func() {
+			c.giveAway("")
+			if waiting := c.host.Stats().Pace.Waiting; waiting == 0 || waiting > scheduleBatch {
+				t.Errorf("%d homes were scheduled before the first pause", waiting)
+			}
+		})
+	})
 }

@@ -82,6 +82,7 @@ func TestAQuietCallNoticesAHomeWhoseLastSyncIsLost(t *testing.T) {
 		}
 		p.callee.OnCall(func(call *client.Call) { p.rings <- call })
 		call := p.rest(t)
+		time.Sleep(time.Millisecond) // a renewal is due at this very moment, and the test is about the next renewal
 		losing.Store(true)
 		testnode.Dial(t, nodes[2], client.Options{User: "bob", Device: "phone"}) // the app has restarted
 		wantLostWithin(t, call, 5*time.Second+invitation.DefaultCallGrace)
