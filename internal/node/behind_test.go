@@ -11,15 +11,16 @@ import (
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
-// The upkeep of 1,500 calls is about 100 messages a second for each node.
+// While their leases have lapsed, the upkeep of 1,500 calls is about 50 messages a second for each node.
 func TestCallsOutlastNodesThatCannotKeepUp(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		w := newBounded(t)
 		defer w.close()
 		others := w.connect(10)
+		w.noLeases.Store(true)
 		w.hold(1_500)
-		w.capacity.Store(60)
+		w.capacity.Store(30)
 		time.Sleep(4 * time.Minute)
 		w.expectHeld()
 		if got := w.attempt(others, time.Second); got.refused != len(others) {

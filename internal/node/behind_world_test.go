@@ -25,6 +25,7 @@ type bounded struct {
 	a, b     *ringfleet.Node
 	capacity atomic.Int64 // messages from other nodes that a node handles in a second; 0: any number
 	handled  atomic.Int64 // by all nodes
+	noLeases atomic.Bool  // no message about a lease arrives, so the calls do not rest
 	pairs    []*callPair
 	held     []*callPair
 }
@@ -38,6 +39,9 @@ type boundedLink struct {
 
 func (l boundedLink) Start(receive peers.Receive) error {
 	return l.Memory.Start(func(from string, envelope []byte, age time.Duration) {
+		if l.world.noLeases.Load() && aboutLease(envelope) {
+			return
+		}
 		if capacity := l.world.capacity.Load(); capacity > 0 {
 			time.Sleep(time.Second / time.Duration(capacity))
 		}

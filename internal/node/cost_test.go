@@ -7,10 +7,13 @@ import (
 	"testing/synctest"
 	"time"
 
+	"google.golang.org/protobuf/proto"
+
 	"github.com/ringfleet/ringfleet/client"
 	peers "github.com/ringfleet/ringfleet/cluster/link"
 	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/messages/apipb"
+	"github.com/ringfleet/ringfleet/messages/peerpb"
 )
 
 // cost is the number of messages between nodes that a request causes.
@@ -19,12 +22,19 @@ type cost struct {
 	messages int64
 }
 
+func aboutLease(data []byte) bool {
+	envelope := new(peerpb.Envelope)
+	return proto.Unmarshal(data, envelope) == nil && envelope.GetKind() == peerpb.Kind_KIND_LEASE
+}
+
 // requestCosts starts a cluster, lets its last node join, and makes one request of each kind 10 s later. The node that
 // is asked has the phones, a second node owns the caller, and a third one owns the callee.
 func requestCosts(t *testing.T, size int) (costs []cost) {
 	var messages atomic.Int64
-	f := newFleet(t, peers.NetworkOptions{Fault: func(string, string, []byte) peers.Fate {
-		messages.Add(1)
+	f := newFleet(t, peers.NetworkOptions{Fault: func(_, _ string, envelope []byte) peers.Fate {
+		if !aboutLease(envelope) { // the nodes renew their leases with or without requests
+			messages.Add(1)
+		}
 		return peers.Fate{}
 	}})
 	for i := range size {

@@ -90,6 +90,9 @@ func (w *crowd) run() {
 	if killsDuringShortage {
 		w.killWithDevices(victim)
 	}
+	if !w.withoutLeases {
+		w.upkeep += w.registrations()
+	}
 	w.setCapacity(w.nodes, headroom)
 	w.awaitEmptyQueues()
 	if !killsDuringShortage {
@@ -125,6 +128,14 @@ func (w *crowd) measureUpkeep() {
 	for _, n := range w.nodes {
 		w.upkeep += float64(n.processor.handled) / period.Seconds() / float64(len(w.nodes))
 	}
+}
+
+// registrations returns the messages a second for each node while all devices register within 30 s. Without leases
+// they always do that. With leases they do it every ten minutes, so measureUpkeep does not see it.
+func (w *crowd) registrations() float64 {
+	nodes := float64(len(w.nodes))
+	withRemoteOwner := float64(len(w.phones)) * (nodes - 1) / nodes
+	return 2 * withRemoteOwner / 30 / nodes
 }
 
 // setCapacity gives nodes a multiple of the capacity that the upkeep needs.
