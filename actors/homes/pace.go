@@ -126,10 +126,11 @@ const onTime = 100 * time.Millisecond
 func (a *homeActor) takeUpkeepTurn(now invitation.Time) bool {
 	view, device := a.host.view.Load(), a.machine.Session().Device
 	owner := view.Owner(device.User)
-	onlyTicket := a.calls != nil && a.calls.UpkeepIsLocal(now) && now < a.machine.Deadline()
+	onlyTicket := a.calls != nil && a.calls.UpkeepIsLocal(now, view, a.host.leases) && now < a.machine.Deadline()
 	var peer facts.Member
 	switch {
 	case a.calls == nil:
+	case onlyTicket && a.machine.RegistersIn(view, a.host.leases): // the turn comes from the owner's lane
 	case onlyTicket && now < a.timer.Add(onTime):
 		return true
 	case onlyTicket:

@@ -47,12 +47,14 @@ func (h *Home) UpkeepNode(view *home.View) facts.Member {
 }
 
 // UpkeepIsLocal reports whether the upkeep that is due only renews a ticket, and so concerns no other node.
-func (h *Home) UpkeepIsLocal(now Time) bool {
+func (h *Home) UpkeepIsLocal(now Time, view *home.View, leases home.Leases) bool {
 	if len(h.legs) != 1 || h.renewBusyAt() != 0 {
 		return false
 	}
 	l := h.legs[0]
-	return l.rest.resting && now < l.last().heardAt.Add(auditEvery)
+	p := l.last()
+	restGoesOn := l.rest.resting && view.Members.Has(p.node) && leases.Holds(p.node, l.rest.term)
+	return restGoesOn && now < p.heardAt.Add(auditEvery)
 }
 
 // RestsWith returns the node of the other side if the device has a single call of two in which both devices are

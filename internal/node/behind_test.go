@@ -60,6 +60,23 @@ func TestNewCallsDoNotWaitForAChangeOfMembers(t *testing.T) {
 	})
 }
 
+// More tickets are due in a second than the new node can take registrations.
+func TestATicketDoesNotMakeItsHomeRegisterOutOfTurn(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		w := newBounded(t)
+		defer w.close()
+		w.hold(3_000)
+		time.Sleep(30 * time.Second)
+		w.capacity.Store(20)
+		w.start("c")
+		time.Sleep(30 * time.Second)
+		if queued := w.sent.Load() - w.handled.Load(); queued > 600 { // 2,000 homes have a new owner
+			t.Errorf("%d messages wait on the links", queued)
+		}
+	})
+}
+
 func TestTooManyNewCallsAreRefused(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {

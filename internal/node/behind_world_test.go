@@ -26,6 +26,7 @@ type bounded struct {
 	capacity atomic.Int64 // messages from other nodes that a node handles in a second; 0: any number
 	handled  atomic.Int64 // by all nodes
 	noLeases atomic.Bool  // no message about a lease arrives, so the calls do not rest
+	sent     atomic.Int64 // by all nodes
 	pairs    []*callPair
 	held     []*callPair
 }
@@ -58,7 +59,12 @@ type callPair struct {
 }
 
 func newBounded(t *testing.T) *bounded {
-	w := &bounded{t: t, fleet: newFleet(t, peers.NetworkOptions{Queue: 40_000})} // the 4 MiB of a link over TCP
+	w := &bounded{t: t}
+	count := func(string, string, []byte) peers.Fate {
+		w.sent.Add(1)
+		return peers.Fate{}
+	}
+	w.fleet = newFleet(t, peers.NetworkOptions{Fault: count, Queue: 40_000}) // the 4 MiB of a link over TCP
 	w.logins = 1_000_000
 	w.adjust = func(c *ringfleet.Config) {
 		c.Cluster.Link = boundedLink{c.Cluster.Link.(*peers.Memory), w}

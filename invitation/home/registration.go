@@ -66,6 +66,13 @@ func (r *registration) followView(s *Step, user invitation.User, hasOutgoing boo
 	r.verifying = verifying
 }
 
+// RegistersIn reports whether the home's next step in a view would register again, although no timer has expired.
+func (h *Home) RegistersIn(view *View, leases Leases) bool {
+	r := &h.registration
+	newTerm := h.BusyLeased() && leases.Term(r.owner) != h.readLazy().lease.term
+	return newTerm || view.Owner(h.device.User) != r.owner || uint16(view.Reunions[r.owner]) != r.reunions
+}
+
 // setFindCallers starts or stops asking the directory for callers.
 func (r *registration) setFindCallers(now Time, find bool) {
 	if find == r.findCallers {
