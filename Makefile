@@ -302,10 +302,10 @@ million-history: ## Do the same with 200,000 calls, a history and a webhook, and
 		--set-up-time 30m --require-all --progress 15s --steps rest:1m,rest:10m,join:90s,kill:2m $(CROWDFLAGS)
 
 .PHONY: million-ringing
-million-ringing: ## Let a million calls ring across two nodes and expire (20 GB; RING must exceed the set-up's time)
-	go run ./loadtest crowd --calls $(or $(CROWD),1000000) --memory-per-call 20 \
-		--ring $(or $(RING),8m) --rate 2500 \
-		--set-up-time $(or $(RING),8m) --require-all --progress 15s --steps rest:20s $(CROWDFLAGS)
+million-ringing: ## Let a million calls ring across two nodes and expire (22 GB; RING must exceed the set-up's time)
+	go run ./loadtest crowd --calls $(or $(CROWD),1000000) --memory-per-call 22 \
+		--ring $(or $(RING),9m) --rate 2000 \
+		--set-up-time $(or $(RING),9m) --require-all --progress 15s --steps rest:20s $(CROWDFLAGS)
 
 .PHONY: overload-smoke
 overload-smoke: ## Send a node more calls at once than it takes, and check that none is lost

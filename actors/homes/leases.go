@@ -34,6 +34,7 @@ func (h *Host) newLeases() *lease.Table {
 	return lease.New(lease.Config{
 		Self: h.options.Self, FirstTerm: rand.Uint32(), Now: h.Now, Enqueue: h.system.Enqueue, After: h.after,
 		Send:    func(to facts.Member, m *lease.Message) { h.options.Leases.Send(to, m) },
+		Behind:  h.pacer.Behind,
 		Revoked: h.passRevocation,
 		Lapsed: func(grantor facts.Member) {
 			go h.wakeCalls(func(a activity) bool { return a.restsWith == grantor })

@@ -88,6 +88,7 @@ func newCluster(t *testing.T, older ...int) *cluster {
 
 func (n *node) useLeases() {
 	n.UseLeases(lease.Config{
+		Behind:  func(facts.Member) (from, until invitation.Time) { return 0, 0 },
 		Enqueue: func(f func()) { n.post(n.View.Self, func(*node) { f() }) },
 		After:   func(d time.Duration, f func()) { n.leaseTickAt, n.leaseTick = n.now.Add(d), f },
 		Send: func(to facts.Member, m *lease.Message) {

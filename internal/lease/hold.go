@@ -88,7 +88,7 @@ func (t *Table) receiveGrant(p *pair, m *Message) []Revocation {
 	h.received += uint64(len(news))
 	if !m.More {
 		h.current.at = m.AskedAt
-		h.valid = now < m.AskedAt.Add(lapseAfter)
+		h.valid = h.valid || now < m.AskedAt.Add(lapseAfter)
 	}
 	t.store(p, h)
 	if m.More && len(news) > 0 {
@@ -100,10 +100,21 @@ func (t *Table) receiveGrant(p *pair, m *Message) []Revocation {
 // expire ends a lease whose last renewal is too old.
 func (t *Table) expire(p *pair) {
 	h := *p.held.Load()
-	if h.valid && t.config.Now() >= h.current.at.Add(lapseAfter) {
+	overdue := h.valid && t.config.Now() >= h.current.at.Add(lapseAfter)
+	if overdue && !t.mayOnlyBeLate(p) {
 		h.valid = false
 		t.store(p, h)
 	}
+}
+
+// mayOnlyBeLate reports whether a member's grants may wait in a queue. A lapse would then add a question for each call
+// to that same queue. After the member has caught up, it has time for one renewal.
+func (t *Table) mayOnlyBeLate(p *pair) bool {
+	if p.lostAt != 0 {
+		return false
+	}
+	_, until := t.config.Behind(p.member)
+	return until != 0 && t.config.Now() < until.Add(2*renewEvery)
 }
 
 // store replaces the state of a lease, and wakes the homes if they can no longer rely on it. The loss of a member has

@@ -17,6 +17,7 @@ type link struct {
 	grantor, holder *Table
 	underWay        []*Message
 	revoked         []uint64 // the rounds of the revocations that the holder has passed on
+	behindUntil     Time
 	lapses          int
 	restatements    int
 }
@@ -33,6 +34,7 @@ func (l *link) start(self facts.Member, firstTerm uint32) *Table {
 		Send:    func(_ facts.Member, m *Message) { l.underWay = append(l.underWay, m) },
 		Enqueue: func(f func()) { f() },
 		After:   func(time.Duration, func()) {},
+		Behind:  func(facts.Member) (from, until Time) { return 0, l.behindUntil },
 		Revoked: func(_ facts.Member, r Revocation) { l.revoked = append(l.revoked, r.Round) },
 		Lapsed:  func(facts.Member) { l.lapses++ },
 		Restate: func() { l.restatements++ },
@@ -169,5 +171,25 @@ func TestANodeGrantsNothingToALostMember(t *testing.T) {
 	l.renew()
 	if !l.holds() || !slices.Equal(l.revoked, []uint64{7}) {
 		t.Errorf("after its return the member has the revocations %v", l.revoked)
+	}
+}
+
+func TestALeaseOutlastsAQueueButNotTheSilenceAfterIt(t *testing.T) {
+	l := newLink()
+	l.renew()
+	for range 12 {
+		l.behindUntil = l.now
+		l.tick()
+	}
+	firstAskedAt := l.underWay[0].AskedAt
+	l.underWay = l.underWay[:1]
+	l.deliver(l.take(0))
+	l.deliver(l.take(0))
+	if !l.holds() || l.holder.RenewedAt(grantor, l.grantor.Term(holder)) != firstAskedAt {
+		t.Fatal("want a lease that holds, and that is dated by its last answered request")
+	}
+	l.tick()
+	if l.holds() || l.lapses != 1 {
+		t.Errorf("the lease holds: %v, after %d lapses", l.holds(), l.lapses)
 	}
 }

@@ -35,6 +35,8 @@ type Config struct {
 	Enqueue func(f func())
 	// After calls f after a time.
 	After func(d time.Duration, f func())
+	// Behind returns the latest period in which messages to a member were handled, but late; 0 if there was none.
+	Behind func(member facts.Member) (from, until Time)
 	// Revoked passes a revocation to the home or the directory on this node. It must not lose it.
 	Revoked func(by facts.Member, r Revocation)
 	// Lapsed must wake the homes that rely on a member's lease.

@@ -77,6 +77,34 @@ func TestATicketDoesNotMakeItsHomeRegisterOutOfTurn(t *testing.T) {
 	})
 }
 
+// The ends of the short rings wait in a queue for longer than a lease lasts.
+func TestRingsThatExpireInAQueueCauseLittleFurtherWork(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		w := newBounded(t)
+		defer w.close()
+		const each = 1_000
+		for i, p := range w.connect(2 * each) {
+			p.callee.OnCall(func(*client.Call) {})
+			timers := invitation.Timers{Expire: []time.Duration{time.Minute, 9 * time.Minute}[i%2]}
+			if _, err := p.caller.Call(t.Context(), p.callee.User(), client.CallOptions{Timers: timers}); err != nil {
+				t.Fatal(err)
+			}
+			time.Sleep(5 * time.Millisecond)
+		}
+		time.Sleep(30 * time.Second)
+		w.capacity.Store(40)
+		time.Sleep(5 * time.Minute)
+		lapses := metricOf(t, w.b, "ringfleet_lease_lapses_total")
+		held := metricOf(t, w.a, `ringfleet_message_repeats_total{result="held"}`)
+		queued := w.sent.Load() - w.handled.Load()
+		t.Logf("%v lapses, %v repeats were held back, and %d messages wait", lapses, held, queued)
+		if lapses > 0 || held > 10*each || queued > 10 {
+			t.Error("want no lapse, a few held repeats for each ring, and empty queues")
+		}
+	})
+}
+
 func TestTooManyNewCallsAreRefused(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {

@@ -478,7 +478,7 @@ func (c *incoming) pollDue(s *Step) bool {
 	local := c.facts.Caller.Node == s.View.Self && !c.viewChanged
 	reliable := local || c.rests(s)
 	if end != 0 && reliable {
-		c.retry = retry{at: from}
+		c.retry = pollAt(from)
 		c.skipsPolls = !local
 		return false
 	}

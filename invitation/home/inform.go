@@ -139,6 +139,9 @@ func (v *Invitation) inform(s *Step, in *facts.Message) {
 	repeat := v.repeatDue(s, mayRing)
 	if repeat && sentBefore {
 		repeat = s.MayRepeat(v.calleeNode(s), v.callee.directory)
+		if !repeat && v.state.Reason == invitation.Expired { // the callee's home has that deadline, too
+			v.retry.giveWay(s, v.calleeNode(s))
+		}
 	}
 	sync := facts.Sync{
 		ID:        v.id,

@@ -75,7 +75,7 @@ func (c *incoming) resumePolls(s *Step) {
 	leaseEnded := c.leaseTerm != 0 && !c.rests(s)
 	unvouched := leaseEnded || c.callerGoneAt != 0
 	if c.skipsPolls && unvouched {
-		c.retry = retry{at: s.Now}
+		c.retry = pollAt(s.Now)
 	}
 	c.skipsPolls = false
 }

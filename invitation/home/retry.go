@@ -1,6 +1,10 @@
 package home
 
-import "time"
+import (
+	"time"
+
+	"github.com/ringfleet/ringfleet/invitation/facts"
+)
 
 // The intervals at which unanswered messages are repeated.
 const (
@@ -44,3 +48,18 @@ func (r *retry) due(now Time, interval time.Duration) bool {
 // repeats reports whether the timer runs because a message was sent. Otherwise it is stopped, or was set for a message
 // with news.
 func (r *retry) repeats() bool { return r.tries > 0 || r.intervalMs != 0 }
+
+// noInterval differs from each interval, so the next call of due restarts the timer.
+const noInterval = -1
+
+// pollAt returns a timer for a poll. A poll has no news, so it counts as a repeat, and gives way while nodes are behind.
+func pollAt(at Time) retry { return retry{at: at, intervalMs: noInterval} }
+
+// giveWay postpones the next try after a repeat was held back. Each try costs a step even if it sends nothing, so the
+// tries get rarer while a node stays behind.
+func (r *retry) giveWay(s *Step, to facts.Member) {
+	from, until := s.Pace.Behind(to)
+	if s.Now < until.Add(retryLast) {
+		r.at = max(r.at, s.Now.Add(min(until.Sub(from), retryRinging)))
+	}
+}

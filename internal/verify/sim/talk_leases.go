@@ -18,8 +18,15 @@ func (n *node) useLeases() {
 	if n.processor != nil {
 		enqueue = n.processor.enqueue
 	}
-	n.UseLeases(lease.Config{Send: n.sendLease, Enqueue: enqueue, After: after})
+	n.UseLeases(lease.Config{Send: n.sendLease, Enqueue: enqueue, After: after, Behind: n.behind})
 	n.setLeases()
+}
+
+func (n *node) behind(m facts.Member) (from, until Time) {
+	if !n.paced() {
+		return 0, 0
+	}
+	return n.Pace.Behind(m)
 }
 
 // setLeases passes the members of the view to the leases.
