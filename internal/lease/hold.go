@@ -100,8 +100,12 @@ func (t *Table) receiveGrant(p *pair, m *Message) []Revocation {
 // expire ends a lease whose last renewal is too old.
 func (t *Table) expire(p *pair) {
 	h := *p.held.Load()
-	overdue := h.valid && t.config.Now() >= h.current.at.Add(lapseAfter)
-	if overdue && !t.mayOnlyBeLate(p) {
+	age := t.config.Now().Sub(h.current.at)
+	if !h.valid || age < 2*renewEvery {
+		return
+	}
+	excused := t.mayOnlyBeLate(p) // from the first missed renewal on, because the question starts a measurement
+	if age >= lapseAfter && !excused {
 		h.valid = false
 		t.store(p, h)
 	}

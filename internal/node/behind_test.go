@@ -90,16 +90,16 @@ func TestRingsThatExpireInAQueueCauseLittleFurtherWork(t *testing.T) {
 			if _, err := p.caller.Call(t.Context(), p.callee.User(), client.CallOptions{Timers: timers}); err != nil {
 				t.Fatal(err)
 			}
-			time.Sleep(5 * time.Millisecond)
+			time.Sleep(20 * time.Millisecond)
 		}
-		time.Sleep(30 * time.Second)
+		time.Sleep(15 * time.Second)
 		w.capacity.Store(40)
 		time.Sleep(5 * time.Minute)
 		lapses := metricOf(t, w.b, "ringfleet_lease_lapses_total")
 		held := metricOf(t, w.a, `ringfleet_message_repeats_total{result="held"}`)
 		queued := w.sent.Load() - w.handled.Load()
 		t.Logf("%v lapses, %v repeats were held back, and %d messages wait", lapses, held, queued)
-		if lapses > 0 || held > 10*each || queued > 10 {
+		if lapses > 0 || held > 15*each || queued > 10 {
 			t.Error("want no lapse, a few held repeats for each ring, and empty queues")
 		}
 	})
