@@ -71,7 +71,7 @@ func (h *Host) runActivePass() {
 	for _, d := range atOnce {
 		_ = h.homes.Tell(d, update{})
 	}
-	h.schedule(inTurn, all.last(), pace.News)
+	go h.schedule(inTurn, all.last(), pace.News) // the next pass must not wait for that
 	h.system.Enqueue(func() { go h.runActivePass() })
 }
 

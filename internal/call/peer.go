@@ -28,7 +28,7 @@ type peer struct {
 	askedAt    Time // a question to its home is unanswered; see also excuseSilence
 
 	heardAt   Time // 0: its home has not been heard yet
-	lapsedAt  Time // the last renewal of its node's lease, if that has lapsed since the last Sync; otherwise 0
+	lapsedAt  Time // the last renewal of its node's lease, if that became too old after the last Sync; otherwise 0
 	sentAt    Time // when the last question was sent
 	ackAt     Time // when to send an acknowledgement that waits for the next Sync; 0: none waits
 	keptUntil Time // the seat is not lost before this time, because a new leg has asked for it or its node was behind

@@ -16,6 +16,9 @@ import (
 // auditEvery is how often a resting leg asks all the same, in case a revocation was forgotten.
 const auditEvery = 10 * time.Minute
 
+// freshRenewal is how long a renewal counts for the talk time. A lease lasts longer only while its node is behind.
+const freshRenewal = 25 * time.Second
+
 // promptTrip is the longest round trip between two homes after which their copies of the clocks need no correction.
 const promptTrip = 500 * time.Millisecond
 
@@ -97,7 +100,8 @@ func (l *leg) revoke(leases home.Leases) {
 func (l *leg) updateRest(s *Step) {
 	r, p := &l.rest, l.last()
 	holds := r.term != 0 && s.Leases != nil && s.Leases.Holds(p.node, r.term)
-	if r.resting && !holds {
+	vouched := holds && s.Now < s.Leases.RenewedAt(p.node, r.term).Add(freshRenewal)
+	if r.resting && !vouched {
 		p.lapsedAt = s.Leases.RenewedAt(p.node, r.term)
 	}
 	if r.auditing {
@@ -110,13 +114,13 @@ func (l *leg) updateRest(s *Step) {
 	inStep := !r.newFigures && p.acked && p.askedAt == 0 && p.answered() == l.own.answered()
 	clocksSettled := r.clocksChecked || !l.own.answered()
 	r.resting = holds && inStep && clocksSettled && l.mayRest(s) && p.missingSince(s.Now) == 0
-	if r.resting {
+	if r.resting && vouched {
 		p.lapsedAt = 0
 	}
 }
 
-// checkClocks notes whether this seat's clock has come back promptly from the other home. A slow Sync leaves a copy of
-// a clock behind, and only a faster Sync corrects it. So the routine questions go on until then.
+// checkClocks notes whether this seat's clock has come back promptly from the other home. A delayed Sync makes a copy
+// of a clock too short, and only a faster Sync corrects it. So the routine questions go on until then.
 func (l *leg) checkClocks(now Time, in *Sync, sameHome bool) {
 	bothRun := in.Own.answered() && in.Yours.answered()
 	prompt := bothRun && l.own.clock(now)-in.Yours.Talk <= promptTrip

@@ -9,6 +9,9 @@ import (
 // lapseAfter is the age of the last renewal at which a lease lapses. It has room for two lost renewals.
 const lapseAfter = 20 * time.Second
 
+// maxLateness replaces lapseAfter while a member is behind.
+const maxLateness = 5 * time.Minute
+
 // held is what this node knows of the lease that a member grants.
 type held struct {
 	// earlier is the term before current. Its users stay busy while their homes register again.
@@ -114,7 +117,7 @@ func (t *Table) expire(p *pair) {
 // mayOnlyBeLate reports whether a member's grants may wait in a queue. A lapse would then add a question for each call
 // to that same queue. After the member has caught up, it has time for one renewal.
 func (t *Table) mayOnlyBeLate(p *pair) bool {
-	if p.lostAt != 0 {
+	if p.lostAt != 0 || t.config.Now() >= p.held.Load().current.at.Add(maxLateness) {
 		return false
 	}
 	_, until := t.config.Behind(p.member)

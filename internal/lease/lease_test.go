@@ -193,3 +193,15 @@ func TestALeaseOutlastsAQueueButNotTheSilenceAfterIt(t *testing.T) {
 		t.Errorf("the lease holds: %v, after %d lapses", l.holds(), l.lapses)
 	}
 }
+
+func TestTheLeaseOfAMemberThatStaysBehindLapses(t *testing.T) {
+	l := newLink()
+	l.renew()
+	for range maxLateness / renewEvery {
+		l.behindUntil = l.now
+		l.tick()
+	}
+	if l.holds() {
+		t.Errorf("the lease holds after %v without a renewal", maxLateness)
+	}
+}

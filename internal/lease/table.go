@@ -36,6 +36,7 @@ type Config struct {
 	// After calls f after a time.
 	After func(d time.Duration, f func())
 	// Behind returns the latest period in which messages to a member were handled, but late; 0 if there was none.
+	// It may start a measurement for a later call.
 	Behind func(member facts.Member) (from, until Time)
 	// Revoked passes a revocation to the home or the directory on this node. It must not lose it.
 	Revoked func(by facts.Member, r Revocation)

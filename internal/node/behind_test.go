@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/ringfleet/ringfleet/client"
+	peers "github.com/ringfleet/ringfleet/cluster/link"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -200,6 +201,48 @@ func TestTheGraceBeginsWhenTheNodeIsLost(t *testing.T) {
 		}
 		if left > 0 {
 			t.Errorf("%d calls outlast their callee", left)
+		}
+	})
+}
+
+// fallsBehind delays the messages of a node more and more from a time on. After 30 s they no longer arrive.
+func fallsBehind(node string, from time.Time) peers.NetworkOptions {
+	return peers.NetworkOptions{Fault: func(sender, _ string, _ []byte) peers.Fate {
+		elapsed := time.Since(from)
+		if sender != node || elapsed < 0 {
+			return peers.Fate{}
+		}
+		return peers.Fate{Delay: 5 * elapsed, Lost: elapsed > 30*time.Second}
+	}}
+}
+
+func TestTheQueueOfALostNodeIsNotBilled(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		slowFrom := time.Now().Add(3 * time.Minute)
+		w := &bounded{t: t, fleet: newFleet(t, fallsBehind("b", slowFrom))}
+		w.a, w.b = w.start("a"), w.start("b")
+		w.start("c")
+		defer w.close()
+		time.Sleep(10 * time.Second)
+		began := time.Now()
+		w.hold(9)
+		time.Sleep(time.Until(slowFrom))
+		for _, other := range w.held[1:] { // their messages show that node b is behind
+			time.Sleep(time.Second)
+			other.outgoing.Hold(true)
+		}
+		time.Sleep(23 * time.Second)
+		_ = w.held[0].callee.Close()
+		talked := time.Since(began)
+		time.Sleep(140 * time.Second)
+		if metricOf(t, w.a, "ringfleet_lease_lapses_total") > 0 {
+			t.Fatal("the lease has lapsed, although its node is only behind")
+		}
+		w.killUntilNoticed("b")
+		end, err := w.held[0].outgoing.Ended(t.Context())
+		if err != nil || (end.Talk-talked).Abs() > 10*time.Second {
+			t.Errorf("the call has lasted %v, and has the end %+v and the error %v", talked, end, err)
 		}
 	})
 }

@@ -73,8 +73,11 @@ func (c *incoming) rests(s *Step) bool {
 // resumePolls makes a poll due if the home has stopped polling, and the lease has ended or its node is lost.
 func (c *incoming) resumePolls(s *Step) {
 	leaseEnded := c.leaseTerm != 0 && !c.rests(s)
-	unvouched := leaseEnded || c.callerGoneAt != 0
-	if c.skipsPolls && unvouched {
+	switch {
+	case !c.skipsPolls:
+	case leaseEnded && c.revoked, c.callerGoneAt != 0: // the invitation may be gone, so the poll must not give way
+		c.retry = retry{at: s.Now}
+	case leaseEnded:
 		c.retry = pollAt(s.Now)
 	}
 	c.skipsPolls = false
