@@ -189,7 +189,9 @@ func (p *peer) mergeSeat(s *Step, in *Sync) {
 	p.Quality = before.Quality.Merge(p.Quality)
 	p.Rank, p.Comebacks = max(p.Rank, before.Rank), max(p.Comebacks, before.Comebacks)
 	held := min(in.Own.Held, clock)
-	if in.End == nil { // the age of the last sign of life holds even if that home has another clock
+	sameClock := in.Own.Source == Measured && p.Source == Measured
+	waitedLong := sameClock && clock-in.Own.Talk > freshFor // in a queue, so its arrival is no sign of life
+	if in.End == nil && !waitedLong {                       // the age of the last sign of life holds even if that home has another clock
 		held = max(clock-(in.Own.Talk-in.Own.Held), 0)
 	}
 	p.Held = held

@@ -16,8 +16,9 @@ import (
 // auditEvery is how often a resting leg asks all the same, in case a revocation was forgotten.
 const auditEvery = 10 * time.Minute
 
-// freshRenewal is how long a renewal counts for the talk time. A lease lasts longer only while its node is behind.
-const freshRenewal = 25 * time.Second
+// freshFor is the age up to which a renewal or a Sync shows that a device is in its call now. They get older only while
+// a node is behind.
+const freshFor = 25 * time.Second
 
 // promptTrip is the longest round trip between two homes after which their copies of the clocks need no correction.
 const promptTrip = 500 * time.Millisecond
@@ -100,7 +101,7 @@ func (l *leg) revoke(leases home.Leases) {
 func (l *leg) updateRest(s *Step) {
 	r, p := &l.rest, l.last()
 	holds := r.term != 0 && s.Leases != nil && s.Leases.Holds(p.node, r.term)
-	vouched := holds && s.Now < s.Leases.RenewedAt(p.node, r.term).Add(freshRenewal)
+	vouched := holds && s.Now < s.Leases.RenewedAt(p.node, r.term).Add(freshFor)
 	if r.resting && !vouched {
 		p.lapsedAt = s.Leases.RenewedAt(p.node, r.term)
 	}

@@ -61,19 +61,25 @@ func TestNewCallsDoNotWaitForAChangeOfMembers(t *testing.T) {
 	})
 }
 
-// More tickets are due in a second than the new node can take registrations.
+// All tickets are due just after the join. The new node is fast enough not to count as silent.
 func TestATicketDoesNotMakeItsHomeRegisterOutOfTurn(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		w := newBounded(t)
 		defer w.close()
-		w.hold(3_000)
-		time.Sleep(30 * time.Second)
-		w.capacity.Store(20)
+		began := time.Now()
+		for _, p := range w.connect(1_500) {
+			go p.call(t.Context()) //nolint:errcheck // only the load counts
+			time.Sleep(time.Millisecond)
+		}
+		time.Sleep(time.Until(began.Add(59 * time.Second)))
+		w.capacity.Store(100)
 		w.start("c")
-		time.Sleep(30 * time.Second)
-		if queued := w.sent.Load() - w.handled.Load(); queued > 600 { // 2,000 homes have a new owner
-			t.Errorf("%d messages wait on the links", queued)
+		time.Sleep(time.Until(began.Add(63 * time.Second)))
+		queued := w.sent.Load() - w.handled.Load()
+		t.Logf("%d messages wait on the links", queued)
+		if queued > 500 {
+			t.Error("want most of the 1,000 homes with a new owner to wait for their turn")
 		}
 	})
 }
