@@ -250,7 +250,7 @@ func (u *upgrade) checkEvents(loadCalls int64) {
 			data := w.outcomes[id].Data
 			caller := invitation.User(data.Caller)
 			// An invitation of the load without content only checks whether a user is busy, and is not one of its calls.
-			if strings.HasPrefix(string(caller), "load-") && data.Content != "" {
+			if strings.HasPrefix(string(caller), "load-") && w.hadContent[id] {
 				ofLoad++
 			} else if data.Outcome == u.outcomes[caller].String() {
 				delete(missing, caller)
@@ -274,12 +274,16 @@ type lateWebhook struct {
 	mu       sync.Mutex
 	up       bool
 	outcomes map[string]events.Message // for each id the highest rank, or the last event of an older node
+	// hadContent has the ids of which any event had a content. The event with the highest rank may lack it, because the
+	// store keeps no texts.
+	hadContent map[string]bool
 }
 
 func (h *lateWebhook) start() {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	h.up = true
+	h.hadContent = map[string]bool{}
 }
 
 // ServeHTTP implements http.Handler.
@@ -293,7 +297,11 @@ func (h *lateWebhook) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	for i := range batch {
-		if e := &batch[i]; e.Data.Rank == 0 || e.Data.Rank > h.outcomes[e.ID].Data.Rank {
+		e := &batch[i]
+		if e.Data.Content != "" {
+			h.hadContent[e.ID] = true
+		}
+		if e.Data.Rank == 0 || e.Data.Rank > h.outcomes[e.ID].Data.Rank {
 			h.outcomes[e.ID] = *e
 		}
 	}
