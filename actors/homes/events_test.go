@@ -33,3 +33,41 @@ func TestNobodyIsUnreachableWhileItIsAsked(t *testing.T) {
 		_ = alice.Close()
 	})
 }
+
+// TestTimesOfACallerWhoMovesAfterTheAnswer: the caller's new node reports the true times of the ring, or none.
+func TestTimesOfACallerWhoMovesAfterTheAnswer(t *testing.T) {
+	const rings = 2 * time.Second
+	for name, accepts := range map[string]bool{"the confirm is lost": true, "the refusal is lost": false} {
+		t.Run(name, func(t *testing.T) {
+			in(t, 3, session.Config{}, func(t *testing.T, w *world) {
+				ended := make(chan Stage, 10)
+				w.nodes[2].host.options.Events = onEvent(func(kind invitation.EventKind, s Stage) {
+					if kind == invitation.EventEnded {
+						ended <- s
+					}
+				})
+				alice, bob := w.nodes[0].phone("alice", "a"), w.nodes[1].phone("bob", "b")
+				defer closeAll(t, alice, bob)
+				_, r := alice.call(t, bob)
+				sleep(rings)
+				w.loses(func(m *facts.Message) bool { return !accepts || m.Sync != nil && m.Sync.Facts.Confirmed != "" })
+				answer := r.Refuse
+				if accepts {
+					answer = r.Accept
+				}
+				go func() { _ = answer(t.Context(), "") }()
+				sleep(time.Millisecond)
+				w.nodes[0].roam(w.nodes[2])
+				old := w.nodes[0].self
+				w.loses(func(m *facts.Message) bool { return m.From.Node == old || m.To.Node == old })
+
+				s := <-ended
+				ring, total := s.Answered.Sub(s.Rang), s.Now.Sub(s.Sent)
+				isTrue := ring >= rings && ring <= total && total < 2*rings
+				if s.Rang == 0 || !isTrue && !s.Recovered {
+					t.Errorf("it rang from %d for %v, and took %v; want %v", s.Rang, ring, total, rings)
+				}
+			})
+		})
+	}
+}

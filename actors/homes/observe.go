@@ -42,7 +42,9 @@ func (a *invitationActor) observe(now invitation.Time) {
 	if w.sent = cmp.Or(s.Sent, w.sent); first && s.First {
 		w.reached = w.sent
 	}
-	if w.rang == 0 && s.View.Stage < invitation.Ended {
+	// A recreated invitation may learn of the ring together with the answer.
+	rangBeforeEnd := s.View.Stage < invitation.Ended || (!s.First && s.View.Chosen != "")
+	if w.rang == 0 && rangBeforeEnd {
 		w.rang = s.Rang
 	}
 	if w.answered == 0 && s.View.Chosen != "" {

@@ -121,6 +121,7 @@ func (v *Invitation) resume(now Time, r *invitation.Resumed) {
 	v.askUntil = now.Add(askTime)
 	v.retry = retry{at: now}
 	v.confirm(r.Confirmed)
+	v.timesLost = r.Confirmed != ""
 	switch {
 	case r.Remaining == 0:
 	case r.Local == invitation.LocalSentToRemote:

@@ -47,6 +47,9 @@ type Invitation struct {
 	// sentHere is set if this node received the original send. Otherwise the invitation was recreated after a change of
 	// nodes, and the callee's side may know facts that are missing here.
 	sentHere bool
+	// timesLost is set if the invitation was recreated after the confirm. The device then reports the rest of the accept
+	// window, so the deadlines no longer tell when the earlier stages began.
+	timesLost bool
 	// admitted is set once the send can no longer be rejected for the callee's limit of incoming invitations. The answer
 	// to the send waits for that; see canAnswerSend.
 	admitted bool

@@ -1,6 +1,7 @@
 package home
 
 import (
+	"cmp"
 	"slices"
 	"time"
 
@@ -44,8 +45,17 @@ func (s *Summary) setTimes(v *Invitation) {
 	if v.readClaims().rang {
 		s.Rang = 0
 	}
-	if !v.sentHere && s.Sent == v.begun { // the device sent it to an earlier home first, at an unknown time
+	switch {
+	case v.sentHere:
+	case v.timesLost:
 		s.Sent = 0
+		if s.Rang != 0 {
+			s.Rang = cmp.Or(s.Accepted, v.begun)
+		}
+	case s.Sent == v.begun: // the device sent it to an earlier home first, at an unknown time
+		s.Sent = 0
+	case s.Rang != 0: // the two deadlines have come on different ways, with different delays
+		s.Sent = min(s.Sent, s.Rang)
 	}
 }
 
