@@ -2,6 +2,7 @@ package homes
 
 import (
 	"fmt"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -50,6 +51,35 @@ func TestDirectoryServesWhileItExpires(t *testing.T) {
 		sleep(time.Second)
 		if known(renewed) != len(renewed) || known(old) != 0 {
 			t.Errorf("%d renewed and %d old users are known, want %d and 0", known(renewed), known(old), len(renewed))
+		}
+	})
+}
+
+// TestRenewalsAreSpread: devices that log in together do not renew their registrations together.
+func TestRenewalsAreSpread(t *testing.T) {
+	in(t, 2, session.Config{}, func(t *testing.T, w *world) {
+		var registers atomic.Int32
+		w.loses(func(m *facts.Message) bool {
+			if m.Register != nil {
+				registers.Add(1)
+			}
+			return false
+		})
+		phones := make([]*phone, 400)
+		for i := range phones {
+			phones[i] = w.nodes[0].phone(invitation.User(fmt.Sprint("user", i)), "a")
+		}
+		defer closeAll(t, phones...)
+		sleep(30 * time.Second)
+		logins := registers.Swap(0)
+		var renewals, busiestMinute int32
+		for range 30 {
+			sleep(time.Minute)
+			busiestMinute = max(busiestMinute, registers.Load())
+			renewals += registers.Swap(0)
+		}
+		if logins == 0 || renewals != 3*logins || busiestMinute > logins/3 {
+			t.Errorf("%d logins were renewed %d times in 30 minutes, %d times in one", logins, renewals, busiestMinute)
 		}
 	})
 }

@@ -12,6 +12,13 @@ import (
 // devices for that long.
 const registrationInterval = 10 * time.Minute
 
+// firstRenewal returns the time from a login or a change until the first renewal. It differs between users. Otherwise
+// the registrations of a flood of logins, or of a change of members, would come together again in every interval.
+func firstRenewal(user invitation.User) time.Duration {
+	const step = registrationInterval / 2 / invitation.Shards
+	return registrationInterval - step*time.Duration(invitation.ShardOf(user))
+}
+
 // recheckAfter is the delay of one extra registration, which a home with outgoing invitations sends after a change of
 // members or a pause. The directory cannot inform a home whose node it does not list yet, so the home may have missed
 // that its device has connected elsewhere.
@@ -31,12 +38,14 @@ type registration struct {
 	verifying   bool // ringing is suspended, and a round was started to verify the location
 	recheck     bool // another round follows when this one is confirmed; see recheckAfter
 	releaseBusy bool // see facts.Register; set until the directory has confirmed the current round
+	renewing    bool // only the interval has started the current round
 	retry       retry
 }
 
 // start starts a new round.
 func (r *registration) start(now Time) {
 	r.round++
+	r.renewing = false
 	r.retry = retry{at: now}
 }
 
@@ -74,14 +83,14 @@ func (h *Home) RegistersIn(view *View, leases Leases) bool {
 }
 
 // setFindCallers starts or stops asking the directory for callers.
-func (r *registration) setFindCallers(now Time, find bool) {
+func (r *registration) setFindCallers(now Time, user invitation.User, find bool) {
 	if find == r.findCallers {
 		return
 	}
 	r.findCallers = find
 	r.retry = retry{at: now}
 	if !find && r.done() {
-		r.retry.at = now.Add(registrationInterval)
+		r.retry.at = now.Add(firstRenewal(user))
 	}
 }
 
@@ -89,7 +98,7 @@ func (r *registration) setFindCallers(now Time, find bool) {
 func (h *Home) register(s *Step) {
 	r := &h.registration
 	r.followView(s, h.device.User, len(h.outgoing) > 0)
-	r.setFindCallers(s.Now, h.awaitsCallers())
+	r.setFindCallers(s.Now, h.device.User, h.awaitsCallers())
 	if h.agent() && !r.findCallers { // the API is not in the directory
 		r.confirmed = r.round
 		r.retry = retry{}
@@ -100,8 +109,9 @@ func (h *Home) register(s *Step) {
 		return
 	}
 	if r.done() && !r.findCallers {
-		r.recheck = false
 		r.start(s.Now)
+		r.renewing = !r.recheck
+		r.recheck = false
 	}
 	if r.callArrived { // the directory sends a limited number of callers at a time: there may be more
 		r.callArrived = false
@@ -172,8 +182,10 @@ func (h *Home) confirmRound(now Time, m *facts.Registered) {
 		r.retry = retry{at: now.Add(recheckAfter)}
 	case h.place.Lost && !h.place.Empty: // the device may be connected to another node
 		r.retry = retry{at: now.Add(retryRinging)}
-	default:
+	case r.renewing:
 		r.retry = retry{at: now.Add(registrationInterval)}
+	default:
+		r.retry = retry{at: now.Add(firstRenewal(h.device.User))}
 	}
 }
 

@@ -52,8 +52,8 @@ func (r *retry) repeats() bool { return r.tries > 0 || r.intervalMs != 0 }
 // noInterval differs from each interval, so the next call of due restarts the timer.
 const noInterval = -1
 
-// pollAt returns a timer for a poll. A poll has no news, so it counts as a repeat. It gives
-// way while nodes are behind.
+// pollAt returns a timer for a poll. A poll has no news, so it counts as a repeat. It gives way while nodes are
+// behind.
 func pollAt(at Time) retry { return retry{at: at, intervalMs: noInterval} }
 
 // giveWay postpones the next try after a repeat was held back. Each try costs a step even if it sends nothing, so the
