@@ -161,6 +161,11 @@ js-random: sdk/js/node_modules/.package-lock.json ## Let random users dial, answ
 conformance: $(if $(SDK)$(ONLY),,conformance-broken) ## Test the SDKs against the protocol and real nodes (SDK=go,dart and ONLY=push/ select)
 	go run ./sdk/conformance --sdk '$(SDK)' --only '$(ONLY)'
 
+.PHONY: conformance-attach
+conformance-attach: ## Run the conformance suite for Go and JavaScript against nodes that serve devices through Node.Attach
+	go build -o bin/attachnode ./internal/verify/conformance/attachnode
+	go run ./sdk/conformance --sdk go,typescript --only '$(ONLY)' --node '$(CURDIR)/bin/attachnode'
+
 .PHONY: conformance-mixed
 conformance-mixed: ## Make 2,000 calls between SDKs of different languages, with cuts and a killed node
 	go run ./sdk/conformance --sdk '$(SDK)' --mixed 2000
@@ -457,6 +462,7 @@ ci: ## Run everything that CI runs
 NIGHTLY := test platforms install-check deploy-test js-node22 js-load bench-smoke race explore-smoke sim stories fuzz cluster-test compat \
 	network-test rolling-test k8s-test overload-smoke overload largest hold chaos-broken chaos swift-sanitize js-install \
 	dist-test js-firefox js-random js-long-call livekit-test media-test server-test swift kotlin conformance-mixed \
+	conformance-attach \
 	crowd-changes crowd-overload crowd-loss million million-history million-ringing
 
 .PHONY: nightly

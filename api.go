@@ -7,12 +7,53 @@ import (
 	"net"
 
 	"github.com/ringfleet/ringfleet/gateway/auth"
+	"github.com/ringfleet/ringfleet/messages/apipb/apipbconnect"
 )
+
+// API has all procedures of the API for back ends (docs/backends/api.md). Get it from [Node.API].
+type API struct {
+	apipbconnect.InvitationServiceClient
+	apipbconnect.AnswerServiceClient
+	apipbconnect.GroupServiceClient
+	apipbconnect.CallServiceClient
+	apipbconnect.CallLimitServiceClient
+	apipbconnect.MemberServiceClient
+	apipbconnect.BusyServiceClient
+	apipbconnect.UserServiceClient
+	apipbconnect.PushServiceClient
+	apipbconnect.HistoryServiceClient
+	apipbconnect.DiagnosisServiceClient
+	apipbconnect.ClusterServiceClient
+}
+
+// API returns the API for the program that embeds the node. It calls the same handlers as a request from the network,
+// but needs no token, and APIConfig.Rate does not apply. Without Config.API each request fails with
+// FAILED_PRECONDITION. An empty APIConfig is enough, and opens no port.
+func (n *Node) API() *API { return n.api() }
+
+func (n *Node) newAPI() *API {
+	const url = "http://in-process"
+	client := n.node.APIClient()
+	return &API{
+		apipbconnect.NewInvitationServiceClient(client, url),
+		apipbconnect.NewAnswerServiceClient(client, url),
+		apipbconnect.NewGroupServiceClient(client, url),
+		apipbconnect.NewCallServiceClient(client, url),
+		apipbconnect.NewCallLimitServiceClient(client, url),
+		apipbconnect.NewMemberServiceClient(client, url),
+		apipbconnect.NewBusyServiceClient(client, url),
+		apipbconnect.NewUserServiceClient(client, url),
+		apipbconnect.NewPushServiceClient(client, url),
+		apipbconnect.NewHistoryServiceClient(client, url),
+		apipbconnect.NewDiagnosisServiceClient(client, url),
+		apipbconnect.NewClusterServiceClient(client, url),
+	}
+}
 
 // APIConfig configures the API for back ends and operators (docs/backends/api.md).
 type APIConfig struct {
 	// Address is the host:port that the API listens on. The default, "", means that the node does not listen. In that
-	// case, mount [Node.APIHandler].
+	// case, use [Node.API] or mount [Node.APIHandler].
 	Address string
 	// Listener, if set, is used instead of listening on Address. The node closes it.
 	Listener net.Listener

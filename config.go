@@ -30,7 +30,8 @@ type Config struct {
 	// Name identifies the node: unique in its cluster, and the same after a restart. The default is "node".
 	Name string
 	// Authenticator decides which user a device belongs to: [auth.NewJWT], [auth.Development] on loopback, or your own.
-	// Required. If it has a method Ready() error, [Node.Ready] calls it.
+	// It is [auth.HostOnly] if your program logs all devices in. Required. If it has a method Ready() error, [Node.Ready]
+	// calls it.
 	Authenticator auth.Authenticator
 	// MayInvite decides whether caller may invite callee. It is called for each invitation and presence query, by several
 	// goroutines at once, and may block until ctx is done. To reject the request, return false, or an
@@ -58,6 +59,10 @@ type Config struct {
 	// not block, because other invitations wait for it. If the caller's node is lost, the call of OnOutcome may be
 	// skipped, or repeated on another node. Use Events for reliable records.
 	OnOutcome func(Outcome)
+	// OnConnection, if set, is called when a device has logged in over a WebSocket or an attachment, and again when that
+	// connection has ended. It runs on its own goroutine, so no device waits for it, and it may block until ctx is done.
+	// A process that is killed reports no ends.
+	OnConnection func(ctx context.Context, e ConnectionEvent)
 
 	// ClientAddress is the host:port that the node listens on for devices, like "127.0.0.1:8080". The default, "", means
 	// that the node does not listen. In that case, mount [Node.Handler] on your own server.

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"net"
 	"net/http"
+	"sync"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
@@ -20,6 +21,7 @@ import (
 type Node struct {
 	config Config
 	node   *node.Node
+	api    func() *API
 }
 
 var _ client.Carrier = (*Node)(nil)
@@ -36,7 +38,9 @@ func Start(config Config) (*Node, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &Node{config, running}, nil
+	n := &Node{config: config, node: running}
+	n.api = sync.OnceValue(n.newAPI)
+	return n, nil
 }
 
 // Shutdown stops the node. It rejects new connections, moves the node's shards to the other members of its cluster,

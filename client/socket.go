@@ -307,7 +307,9 @@ func (l *socket) received(message []byte) error {
 		l.info.Store(frame.Info)
 		l.carrier.maxSent.Store(int64(frame.Info.MaxFrame))
 		l.receiver.Receive(frame.Down)
-	case frame.Pong == nil:
+	case frame.Pong != nil: // in a tunnel
+		l.owner.receivePong(pongPayload(*frame.Pong))
+	default:
 		l.receiver.Receive(frame.Down)
 	}
 	return nil

@@ -127,6 +127,11 @@ func (s *WebSocket) Dial(ctx context.Context, login invitation.Login, receiver R
 	if s.urlError != nil {
 		return nil, s.urlError
 	}
+	return s.logIn(ctx, login, func() (*socket, error) { return s.open(ctx, receiver, connectionOf(ctx).urgent()) })
+}
+
+// logIn gets a token, opens a socket, and sends the login on it.
+func (s *WebSocket) logIn(ctx context.Context, login invitation.Login, open func() (*socket, error)) (Link, error) {
 	frame := &wire.Login{Login: login, MinVersion: wire.ProtocolVersion, MaxVersion: wire.ProtocolVersion}
 	token, conn := s.tokenOf(login.User), connectionOf(ctx)
 	builtAt := time.Now().Add(-conn.loginAge())
@@ -139,7 +144,7 @@ func (s *WebSocket) Dial(ctx context.Context, login invitation.Login, receiver R
 	}
 	s.fitLogin(frame)
 	conn.deferReports(login.Words[len(frame.Words):])
-	l, err := s.open(ctx, receiver, conn.urgent())
+	l, err := open()
 	if err != nil {
 		return nil, err
 	}

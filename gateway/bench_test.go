@@ -261,6 +261,50 @@ func BenchmarkSocketIdle(b *testing.B) {
 	}
 }
 
+// answeredTransport counts the frames that all devices have received.
+type answeredTransport struct{ sync.WaitGroup }
+
+func (t *answeredTransport) Send(context.Context, []byte) error { t.Done(); return nil }
+func (*answeredTransport) Close(invitation.End)                 {}
+
+// BenchmarkAttachedIdle is BenchmarkSocketIdle for devices that are attached.
+func BenchmarkAttachedIdle(b *testing.B) {
+	const conns = 5_000
+	heap := func() float64 {
+		var m runtime.MemStats
+		runtime.GC()
+		runtime.GC() // empties the pools
+		runtime.ReadMemStats(&m)
+		return float64(m.HeapAlloc)
+	}
+	for b.Loop() {
+		back, transport := &answering{}, new(answeredTransport)
+		g, err := gateway.New(gateway.Config{Authenticator: trustAll{}}, back)
+		if err != nil {
+			b.Fatal(err)
+		}
+		back.g = g
+		before, goroutines := heap(), runtime.NumGoroutine()
+		attachments := make([]*gateway.Attachment, conns)
+		for i := range attachments {
+			if attachments[i], err = g.Attach(transport, gateway.AttachOptions{Binary: true}); err != nil {
+				b.Fatal(err)
+			}
+			for _, f := range []wire.ClientFrame{loginFrame("alice", ""), sendFrame(1, "bob")} {
+				frame, _ := wire.EncodeUp(nil, wire.Binary, f)
+				transport.Add(1)
+				attachments[i].Receive(frame)
+				transport.Wait()
+			}
+		}
+		b.ReportMetric((heap()-before)/conns, "heap-B/conn")
+		b.ReportMetric(float64(runtime.NumGoroutine()-goroutines), "goroutines")
+		for _, a := range attachments {
+			a.Close()
+		}
+	}
+}
+
 // BenchmarkSocketCall reports the gateway's CPU for one call and its answer: two frames, read,
 // decoded, encoded and written.
 func BenchmarkSocketCall(b *testing.B) {

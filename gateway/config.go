@@ -57,6 +57,10 @@ type Config struct {
 	// Decide replaces MayInvite, and all that is said about MayInvite applies to it. It also learns whether the call is
 	// already in progress, and can give it a time limit.
 	Decide func(context.Context, invitation.Question) (invitation.Decision, error)
+	// OnConnection, if set, is called when a device has logged in over a WebSocket or an attachment, and again when that
+	// connection has ended. It runs on its own goroutine, so no device waits for it, and it may block until ctx is done.
+	// A process that is killed reports no ends.
+	OnConnection func(ctx context.Context, e ConnectionEvent)
 	// AllowUndecided allows a Send for which MayInvite has failed. It does not apply to presence queries, nor to a
 	// question that has used up its time in the queue of package permission while the back end works.
 	AllowUndecided bool

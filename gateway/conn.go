@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"log/slog"
-	"net"
 	"net/netip"
 	"runtime/debug"
 	"strings"
@@ -14,7 +13,6 @@ import (
 
 	"github.com/gobwas/ws"
 
-	"github.com/ringfleet/ringfleet/gateway/auth"
 	"github.com/ringfleet/ringfleet/internal/ratelimit"
 	"github.com/ringfleet/ringfleet/internal/sys/timingwheel"
 	"github.com/ringfleet/ringfleet/internal/wire"
@@ -30,8 +28,9 @@ type conn struct {
 	g  *Gateway
 	id uint64
 
-	// The socket. It is either nc, which a goroutine reads, or the descriptor fd, which the poller in poll reads.
-	nc   net.Conn
+	// The socket. It is either nc, which a goroutine or an [Attachment] reads, or the descriptor fd, which the poller
+	// in poll reads.
+	nc   socketWriter
 	poll *poller
 	tls  *polledTLS // nil: fd carries no TLS
 	fd   int32
@@ -46,7 +45,7 @@ type conn struct {
 	frames      ratelimit.Bucket
 	partial     *partialMessage  // nil while no frame has begun
 	heldAck     *invitation.Talk // nil between two reads
-	authRequest *auth.Request    // from the HTTP request; nil once logged in
+	credentials *credentials     // nil once logged in
 
 	user   invitation.User // set before the backend knows of the connection, then constant
 	device invitation.Device
@@ -109,7 +108,10 @@ func (c *conn) deliver(down invitation.Down) {
 func (c *conn) welcome() {
 	c.mu.Lock()
 	first := !c.welcomed
-	c.welcomed = true
+	if first && !c.closing && !c.dead {
+		c.welcomed = true
+		c.reportLocked(true)
+	}
 	c.mu.Unlock()
 	if first {
 		c.g.recordLogin(c.id, 0)
@@ -308,6 +310,7 @@ func (c *conn) tearDown() {
 		return
 	}
 	c.dead = true
+	c.reportLocked(false)
 	end, pending := c.end, c.pending
 	if c.nc != nil {
 		go c.nc.Close() // with TLS it sends close_notify, which may block

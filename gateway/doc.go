@@ -22,7 +22,8 @@
 // the upgrade; a few goroutines poll all of them with epoll (poll_linux.go). So does a TLS connection that
 // [Gateway.Listener] has accepted (tls.go). Any other connection has a goroutine that waits in a read of one byte
 // (read.go). One goroutine at a time reads a connection: the reader (reader.go). Frames to a device are encoded into a
-// pooled buffer, and several go out in one write (flush.go). One timing wheel has all timeouts (timeouts.go).
+// pooled buffer, and several go out in one write (flush.go). One timing wheel has all timeouts (timeouts.go). A program
+// that has its own connection to a device passes the frames in and out itself (attach.go).
 //
 // # Disconnects
 //

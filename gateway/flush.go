@@ -2,6 +2,7 @@ package gateway
 
 import (
 	"errors"
+	"io"
 	"os"
 	"sync"
 	"time"
@@ -166,6 +167,12 @@ func (c *conn) writable() {
 		c.countOut(-int(c.outBuffered))
 		c.queueLocked()
 	}
+}
+
+// socketWriter is the writing side of a connection without a poller.
+type socketWriter interface {
+	io.WriteCloser
+	SetWriteDeadline(t time.Time) error
 }
 
 // writeAll writes to a socket without a poller until the queue is empty. It runs in its own goroutine.

@@ -41,6 +41,7 @@ type Gateway struct {
 	callChecks atomic.Int64 // checks that wait for MayInvite; see CheckCall
 	heldBusy   heldBusy
 	inOrder    requestOrder // orders do-not-disturb requests
+	reports    requestOrder // orders the calls of Config.OnConnection
 	refusals   atomic.Int64 // connections that only carry a rejection; see refuseByEnding
 	buffered   atomic.Int64 // bytes of unfinished frames and stalled queues
 
@@ -204,26 +205,43 @@ func (c *conn) welcomeInfo() *wire.Info {
 }
 
 // startConn serves an upgraded socket. first is the input that followed the HTTP request.
-func (g *Gateway) startConn(nc net.Conn, opened invitation.Time, first []byte, codec wire.Codec, hello auth.Request) {
-	c := &conn{
-		g: g, id: g.lastID.Add(1), fd: -1, codec: codec, authRequest: &hello, addr: hello.Address,
-		opened: opened, pending: true, reading: true,
-	}
-	c.lastFrameAt.Store(int64(c.opened))
+func (g *Gateway) startConn(nc net.Conn, opened invitation.Time, first []byte, codec wire.Codec, hello credentials) {
+	c := g.newConn(opened, codec, hello)
+	c.reading = true
 	c.adopt(nc)
-	g.stats.opened.Add(1)
-	c.timer.Owner = c
-	g.wheel.Arm(&c.timer, c.opened.Add(g.config.LoginTimeout))
-	g.conns.add(c.id, c) // from here on, other goroutines can see c
-	switch {
-	case c.nc != nil:
-		go c.readLoop(first)
+	g.register(c)
+	switch socket, needsGoroutine := c.nc.(net.Conn); {
+	case needsGoroutine:
+		go c.readLoop(socket, first)
 	case !c.poll.watch(c):
 		c.endReading()
 	case len(first) > 0 || c.tls != nil || !c.stopReading(): // a tls.Conn may have input that epoll does not report
 		go c.readOnGoroutine(func() { c.feedAll(first) })
 	}
-	if g.draining.Load() { // Shutdown may have begun before it could see c
+	g.endIfDraining(c)
+}
+
+// newConn returns a connection without a socket.
+func (g *Gateway) newConn(opened invitation.Time, codec wire.Codec, hello credentials) *conn {
+	c := &conn{
+		g: g, id: g.lastID.Add(1), fd: -1, codec: codec, credentials: &hello, addr: hello.Address,
+		opened: opened, pending: true,
+	}
+	c.lastFrameAt.Store(int64(opened))
+	c.timer.Owner = c
+	return c
+}
+
+// register starts the login timeout of a new connection. From then on, other goroutines can see the connection.
+func (g *Gateway) register(c *conn) {
+	g.stats.opened.Add(1)
+	g.wheel.Arm(&c.timer, c.opened.Add(g.config.LoginTimeout))
+	g.conns.add(c.id, c)
+}
+
+// endIfDraining closes a new connection if Shutdown has begun before it could see that connection.
+func (g *Gateway) endIfDraining(c *conn) {
+	if g.draining.Load() {
 		c.finish(g.shutdownEnding(), "")
 	}
 }

@@ -10,8 +10,6 @@ import (
 
 	"github.com/gobwas/ws"
 
-	"github.com/ringfleet/ringfleet/gateway/auth"
-	"github.com/ringfleet/ringfleet/internal/tokenfile"
 	"github.com/ringfleet/ringfleet/internal/wire"
 )
 
@@ -115,7 +113,7 @@ func (g *Gateway) connect(w http.ResponseWriter, r *http.Request) {
 		g.checkEmpty()
 		return
 	}
-	g.startConn(nc, opened, buffered(rw), codec, authRequestOf(r, from))
+	g.startConn(nc, opened, buffered(rw), codec, credentialsOf(r, from))
 }
 
 // admit counts a connection toward the limits, and waits for its turn to log in. A TLS connection does not wait here,
@@ -135,15 +133,6 @@ func (g *Gateway) admit(r *http.Request, from netip.Addr) (refused *upgradeRefus
 	g.admission.leave(from, true)
 	g.checkEmpty()
 	return refused
-}
-
-func authRequestOf(r *http.Request, from netip.Addr) auth.Request {
-	return auth.Request{
-		Token:     tokenfile.Token(r.Header.Get("Authorization")),
-		Address:   from,
-		Forwarded: r.Header.Get("Forwarded") != "" || r.Header.Get("X-Forwarded-For") != "",
-		Host:      r.Host,
-	}
 }
 
 // refusePath answers requests for other paths.

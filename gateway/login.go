@@ -53,7 +53,7 @@ func (c *conn) login(l *wire.Login) {
 
 // authenticate checks a login. On success it sets user, device and token, and replaces the claimed profile in l.
 func (c *conn) authenticate(l *wire.Login) *rejection {
-	who, rejected := c.g.identify(l, *c.authRequest, c.opened)
+	who, rejected := c.g.identify(l, *c.credentials, c.opened)
 	if rejected != nil {
 		return rejected
 	}
@@ -67,7 +67,7 @@ func (c *conn) authenticate(l *wire.Login) *rejection {
 }
 
 // identify counts a login towards the rate limits, and returns its user. opened is when its connection was admitted.
-func (g *Gateway) identify(l *wire.Login, r auth.Request, opened invitation.Time) (auth.Identity, *rejection) {
+func (g *Gateway) identify(l *wire.Login, r credentials, opened invitation.Time) (auth.Identity, *rejection) {
 	if _, err := wire.Negotiate(l.MinVersion, l.MaxVersion); err != nil {
 		return auth.Identity{}, reject(invitation.EndBadVersion, "")
 	}
@@ -87,7 +87,7 @@ func (g *Gateway) identify(l *wire.Login, r auth.Request, opened invitation.Time
 	left := opened.Add(g.config.LoginTimeout).Sub(g.now())
 	ctx, cancel := context.WithTimeout(context.Background(), left)
 	defer cancel()
-	who, err := g.config.Authenticator.Authenticate(ctx, r)
+	who, err := r.verify(ctx, g.config.Authenticator)
 	if err == nil && l.User != "" && who.User != l.User {
 		err = auth.ErrOtherUser
 	}
@@ -184,7 +184,7 @@ func (c *conn) attach(l *wire.Login) *rejection {
 	if err := c.callAttach(login); err != nil {
 		return c.g.refusedAttach(err)
 	}
-	c.loggedIn, c.authRequest = true, nil
+	c.loggedIn, c.credentials = true, nil
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.dead {

@@ -7,10 +7,13 @@ import (
 	"net/http"
 	"net/netip"
 	"net/url"
+	"slices"
 	"strconv"
 	"strings"
 
 	"golang.org/x/net/idna"
+
+	"github.com/ringfleet/ringfleet/gateway/auth"
 )
 
 // An origin identifies a web page (RFC 6454), in the form that browsers send in the Origin header: lower case, without
@@ -191,24 +194,32 @@ func parseOrigins(settings []string) (list []origin, all bool) {
 // Without this check any web page could make calls through a development node on the visitor's machine.
 func (g *Gateway) AllowsOrigin(r *http.Request) bool {
 	text := r.Header.Get("Origin")
-	if text == "" || g.anyOrigin {
+	if text == "" {
 		return true
 	}
-	if page, err := parseOrigin(text); err == nil {
-		if page.sameHost(r.Host) || g.loopback && page.isLoopback() {
-			return true
-		}
-		for _, o := range g.origins {
-			if o.allows(page) {
-				return true
-			}
-		}
+	page, err := parseOrigin(text)
+	allowed := err == nil && g.listsOrigin(page, r.Host)
+	hint := "add it to --origins if it is yours"
+	if _, hasSession := auth.IdentityOf(r.Context()); hasSession { // any website can make a browser send its cookie
+		allowed = allowed && page != nullOrigin
+		hint = "add it to Config.Origins if it is yours; * and null do not apply to a request with an identity"
+	} else {
+		allowed = allowed || g.anyOrigin
+	}
+	if allowed {
+		return true
 	}
 	origin, host := printable(text), printable(r.Host)
 	g.originLog.Log(slog.LevelWarn, origin, "connection refused: the page's origin is not allowed",
 		slog.String("origin", origin),
-		slog.String("host", host), slog.String("hint", "add it to --origins if it is yours"))
+		slog.String("host", host), slog.String("hint", hint))
 	return false
+}
+
+// listsOrigin reports whether a page may connect to a host even without [AnyOrigin].
+func (g *Gateway) listsOrigin(page origin, host string) bool {
+	isLocal := g.loopback && page.isLoopback()
+	return isLocal || page.sameHost(host) || slices.ContainsFunc(g.origins, func(o origin) bool { return o.allows(page) })
 }
 
 // maxLogged is how many bytes of a client's text are logged.

@@ -1,6 +1,8 @@
 package gateway
 
 import (
+	"io"
+
 	"github.com/gobwas/ws"
 
 	"github.com/ringfleet/ringfleet/invitation"
@@ -23,16 +25,16 @@ type partialMessage struct {
 
 // readLoop is the reader of a connection without a poller. It waits for one byte, so that an idle connection has no
 // buffer. A client's frame has at least six bytes, so that the second read does not wait for the next frame.
-func (c *conn) readLoop(first []byte) {
+func (c *conn) readLoop(socket io.Reader, first []byte) {
 	defer c.endReading()
 	c.feedAll(first)
 	for {
-		if _, err := c.nc.Read(c.firstByte[:]); err != nil {
+		if _, err := socket.Read(c.firstByte[:]); err != nil {
 			return
 		}
 		buf := readBuffers.Get().(*[readSize]byte)
 		buf[0] = c.firstByte[0]
-		n, err := c.nc.Read(buf[1:])
+		n, err := socket.Read(buf[1:])
 		c.feedAll(buf[:1+n])
 		readBuffers.Put(buf)
 		if err != nil {

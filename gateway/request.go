@@ -6,7 +6,9 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"maps"
 	"runtime/debug"
+	"slices"
 	"sync"
 	"time"
 
@@ -244,6 +246,13 @@ func (o *requestOrder) start(conn uint64, f func()) {
 			delete(o.last, conn)
 		}
 	}()
+}
+
+// running returns a channel for each connection with unfinished functions. It is closed when they have returned.
+func (o *requestOrder) running() []chan struct{} {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	return slices.Collect(maps.Values(o.last))
 }
 
 // recoverHooks calls f, which calls hooks, and logs their panics.

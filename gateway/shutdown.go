@@ -44,6 +44,7 @@ func (g *Gateway) Shutdown(ctx context.Context) error {
 	for _, c := range g.conns.all() { // there are none left, unless ctx is done
 		c.abort()
 	}
+	g.awaitReports(ctx)
 	g.pollMu.Lock()
 	defer g.pollMu.Unlock()
 	for _, p := range g.pollers {

@@ -36,7 +36,7 @@ func (s diagnosis) Explain(
 	if err != nil {
 		return nil, err
 	}
-	if s.fromOperator(r.Header()) {
+	if s.fromOperator(ctx, r.Header()) {
 		addWarnings(ctx, s.config.Backend, out)
 	}
 	return connect.NewResponse(out), nil

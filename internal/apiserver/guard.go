@@ -80,6 +80,9 @@ func callerOf(ctx context.Context) string {
 func (g guard) admit(
 	ctx context.Context, spec connect.Spec, peer connect.Peer, header http.Header,
 ) (context.Context, error) {
+	if isInProcess(ctx) {
+		return context.WithValue(ctx, callerKey{}, inProcessName), nil
+	}
 	name, err := g.authenticate(spec.Procedure, header)
 	if err != nil {
 		return nil, g.end(ctx, spec, peer, name, subject{}, time.Now(), err)
@@ -115,8 +118,8 @@ func (g guard) authenticate(procedure string, header http.Header) (string, error
 }
 
 // fromOperator reports whether a request may see the warnings of nodes, which may name hosts, roles and files.
-func (s *Server) fromOperator(header http.Header) bool {
-	if s.config.Tokens == nil {
+func (s *Server) fromOperator(ctx context.Context, header http.Header) bool {
+	if s.config.Tokens == nil || isInProcess(ctx) {
 		return true
 	}
 	grant, err := s.config.Tokens.Check(tokenfile.Token(header.Get("Authorization")))
@@ -172,7 +175,9 @@ func (g guard) WrapStreamingHandler(next connect.StreamingHandlerFunc) connect.S
 		warning := &warningStream{StreamingHandlerConn: stream}
 		stream = warning
 		err := error(apierror.Limited(time.Second, "the token has %d streams open: close one", MaxStreams))
-		if g.server.limits.enter(name) {
+		if isInProcess(ctx) {
+			err = next(ctx, stream)
+		} else if g.server.limits.enter(name) {
 			if isStandard(stream.Spec().Procedure) {
 				var cancel context.CancelFunc
 				ctx, cancel = g.server.untilStopped(ctx)

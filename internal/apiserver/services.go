@@ -259,7 +259,7 @@ func (s nodes) GetNode(
 	if err != nil {
 		return nil, err
 	}
-	if node := response.Msg.GetNode(); node != nil && !s.fromOperator(r.Header()) {
+	if node := response.Msg.GetNode(); node != nil && !s.fromOperator(ctx, r.Header()) {
 		node.Warnings = nil
 	}
 	return response, nil

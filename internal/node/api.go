@@ -6,8 +6,10 @@ import (
 	"fmt"
 	"net"
 	"net/http"
+	"net/netip"
 	"strings"
 
+	"connectrpc.com/connect"
 	"google.golang.org/protobuf/proto"
 
 	"github.com/ringfleet/ringfleet/events"
@@ -88,7 +90,39 @@ func (n *Node) APIHandler() http.Handler {
 	if n.api == nil {
 		return http.NotFoundHandler()
 	}
+	if n.config.API.TokensFile == "" {
+		return n.warnOfStrangers(n.api.Handler())
+	}
 	return n.api.Handler()
+}
+
+// warnOfStrangers logs a warning if an API without tokens serves another machine. It does not reject the request,
+// because the program may have authenticated it.
+func (n *Node) warnOfStrangers(next http.Handler) http.Handler {
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		from, err := netip.ParseAddrPort(r.RemoteAddr)
+		isRemote := err == nil && !from.Addr().Unmap().IsLoopback()
+		if isRemote || r.Header.Get("Forwarded") != "" || r.Header.Get("X-Forwarded-For") != "" {
+			n.config.Logger.Warn("APIHandler has no tokens, and has served a request from another machine",
+				"from", r.RemoteAddr, "hint", "set API.TokensFile, or use Node.API and do not mount the handler")
+		}
+		next.ServeHTTP(w, r)
+	})
+}
+
+// APIClient returns the client through which the node's own program calls the API.
+func (n *Node) APIClient() connect.HTTPClient {
+	if n.api == nil {
+		return noAPI{}
+	}
+	return apiserver.InProcess{Handler: n.api.Handler()}
+}
+
+type noAPI struct{}
+
+// Do implements connect.HTTPClient.
+func (noAPI) Do(*http.Request) (*http.Response, error) {
+	return nil, apierror.New(connect.CodeFailedPrecondition, "the node has no API: set Config.API to &APIConfig{}")
 }
 
 // apiBackend implements apiserver.Backend.

@@ -229,3 +229,27 @@ func TestBalanceGivesUp(t *testing.T) {
 		f.end()
 	})
 }
+
+// TestAFourthNodeGetsItsShareOfAttachedDevices: the program's load balancer sends each new tunnel to the next node.
+func TestAFourthNodeGetsItsShareOfAttachedDevices(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		const users = 240
+		f := newFleet(t, peers.NetworkOptions{})
+		nodes := []*ringfleet.Node{f.start("a"), f.start("b"), f.start("c"), nil}
+		var turn, serving atomic.Int32
+		serving.Store(3)
+		carrier := &client.Tunneled{Open: func(context.Context) (client.Tunnel, error) {
+			return testnode.Attach(nodes[turn.Add(1)%serving.Load()], ringfleet.AttachOptions{})
+		}}
+		for i := range users {
+			dial(t, carrier, client.Options{User: invitation.User("user" + strconv.Itoa(i))})
+		}
+		nodes[3] = f.start("d")
+		serving.Store(4)
+		time.Sleep(10 * time.Minute)
+		if got := nodes[3].Status().Devices; got < users/8 {
+			t.Errorf("the new node has %d of %d devices", got, users)
+		}
+		t.Log(nodes[3].Status().Devices)
+	})
+}

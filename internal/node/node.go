@@ -292,6 +292,11 @@ func (n *Node) connect() {
 	}
 }
 
+// Attach connects a device whose frames the program carries.
+func (n *Node) Attach(transport gateway.Transport, options gateway.AttachOptions) (*gateway.Attachment, error) {
+	return n.gateway.Attach(transport, options)
+}
+
 // Dial connects an in-process device. It implements [client.Carrier].
 func (n *Node) Dial(ctx context.Context, login invitation.Login, receiver client.Receiver) (client.Link, error) {
 	if err := context.Cause(ctx); err != nil {

@@ -112,7 +112,7 @@ func (o observer) StageReached(s homes.Stage) {
 		}
 	}
 	if n.config.Ended != nil {
-		n.config.Ended(s)
+		n.system.Contain("OnOutcome", func() { n.config.Ended(s) })
 	}
 }
 

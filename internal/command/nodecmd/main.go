@@ -29,6 +29,9 @@ import (
 // its messages begin with.
 func Main(program string) { os.Exit(run(program, os.Args[1:], os.Environ(), os.Stdout, os.Stderr)) }
 
+// StartNode starts the node. A program for tests can replace it before it calls [Main].
+var StartNode = ringfleet.Start
+
 // The exit statuses.
 const (
 	exitOK    = 0
@@ -139,7 +142,7 @@ func (s *settings) serve(ctx context.Context, stdout io.Writer, restore func()) 
 		s.node.Collectors = append(s.node.Collectors, relay.Collector())
 	}
 	gc, limit := tuneMemory()
-	node, err := ringfleet.Start(s.node)
+	node, err := StartNode(s.node)
 	if err != nil {
 		return s.explainAddressInUse(err)
 	}

@@ -267,6 +267,7 @@ var rules = []rule{
 		in: []string{"./examples/..."},
 		only: []string{
 			"std", "others", ".", "./client/...", "./events", "./gateway/auth", "./invitation", "./examples/...",
+			"./messages/apipb",
 		},
 		reason: "an example shows an embedder what an embedder can import",
 		bites:  sample{"examples/embed/main.go", "github.com/ringfleet/ringfleet/gateway"},

@@ -15,8 +15,9 @@ var goBlock = regexp.MustCompile("(?s)```go\n(.*?)```")
 // TestGoBlocks: the lines of each block of Go code in these pages appear in an example that runs, in the same order.
 func TestGoBlocks(t *testing.T) {
 	for page, example := range map[string]string{
-		"docs/apps/go.md":          "internal/verify/e2e/manual_test.go",
-		"docs/apps/invitations.md": "internal/verify/e2e/manual_invitations_test.go",
+		"docs/backends/embedding.md": "examples/platform/calls.go",
+		"docs/apps/go.md":            "internal/verify/e2e/manual_test.go",
+		"docs/apps/invitations.md":   "internal/verify/e2e/manual_invitations_test.go",
 	} {
 		blocks := goBlock.FindAllStringSubmatch(read(t, page), -1)
 		if len(blocks) == 0 {

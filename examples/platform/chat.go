@@ -1,0 +1,142 @@
+package main
+
+import (
+	"context"
+	"encoding/json"
+	"io"
+	"net"
+	"net/http"
+	"sync"
+	"time"
+
+	"github.com/gobwas/ws"
+	"github.com/gobwas/ws/wsutil"
+
+	"github.com/ringfleet/ringfleet"
+)
+
+const (
+	maxMessage   = 512 << 10 // bytes; room for a frame of 128 KiB as a JSON string
+	writeTimeout = 10 * time.Second
+)
+
+type platform struct {
+	node    *ringfleet.Node
+	sockets sync.Map // the latest *socket of each user in this process
+}
+
+// message is what apps and the server exchange: either a line of chat, or a part of a tunnel.
+type message struct {
+	User string `json:"user,omitempty"` // the other user
+	Chat string `json:"chat,omitempty"`
+
+	Tunnel int    `json:"tunnel,omitempty"` // the app numbers its tunnels from 1
+	Frame  string `json:"frame"`
+	Closed bool   `json:"closed,omitempty"`
+}
+
+// userOf stands for your store of sessions. Here the cookie is just the user's name.
+func userOf(r *http.Request) (user string, loggedIn bool) {
+	cookie, err := r.Cookie("session")
+	if err != nil {
+		return "", false
+	}
+	return cookie.Value, cookie.Value != ""
+}
+
+// hasBlocked stands for your block list.
+func hasBlocked(user, other string) bool { return user == "bob" && other == "mallory" }
+
+func (p *platform) serveLogout(w http.ResponseWriter, r *http.Request) {
+	user, loggedIn := userOf(r)
+	if !loggedIn {
+		http.Error(w, "log in first", http.StatusUnauthorized)
+		return
+	}
+	if err := p.endCalls(r.Context(), user); err != nil {
+		http.Error(w, err.Error(), http.StatusServiceUnavailable)
+	}
+}
+
+func (p *platform) serveChat(w http.ResponseWriter, r *http.Request) {
+	if origin := r.Header.Get("Origin"); origin != "" && origin != "http://"+r.Host {
+		http.Error(w, "only our own pages may connect", http.StatusForbidden)
+		return
+	}
+	user, loggedIn := userOf(r)
+	if !loggedIn {
+		http.Error(w, "log in first", http.StatusUnauthorized)
+		return
+	}
+	conn, _, _, err := ws.UpgradeHTTP(r, w)
+	if conn != nil {
+		defer conn.Close()
+	}
+	if err != nil {
+		return
+	}
+	s := &socket{conn: conn, request: r}
+	p.sockets.Store(user, s)
+	defer p.sockets.CompareAndDelete(user, s)
+	defer s.closeTunnel()
+	for {
+		m, err := s.read()
+		switch {
+		case err != nil:
+			return
+		case m.Tunnel != 0:
+			p.carry(s, m)
+		default:
+			p.chat(r.Context(), user, m)
+		}
+	}
+}
+
+func (p *platform) chat(ctx context.Context, from string, m message) {
+	if to, online := p.sockets.Load(m.User); online && !hasBlocked(m.User, from) {
+		_ = to.(*socket).write(ctx, message{User: from, Chat: m.Chat}) // this chat does not retry
+	}
+}
+
+// socket is the WebSocket of an app.
+type socket struct {
+	conn    net.Conn
+	request *http.Request
+	writing sync.Mutex
+
+	// Only the goroutine that reads the socket uses these fields.
+	tunnel     int
+	attachment *ringfleet.Attachment
+}
+
+func (s *socket) read() (m message, err error) {
+	data, err := wsutil.ReadClientText(struct {
+		io.Reader
+		io.Writer
+	}{io.LimitReader(s.conn, maxMessage), s.conn})
+	if err == nil {
+		err = json.Unmarshal(data, &m)
+	}
+	return m, err
+}
+
+// write sends a message, and closes the socket if that fails.
+func (s *socket) write(ctx context.Context, m message) error {
+	data, err := json.Marshal(m)
+	if err != nil {
+		return err
+	}
+	ctx, cancel := context.WithTimeout(ctx, writeTimeout)
+	defer cancel()
+	deadline, _ := ctx.Deadline()
+	s.writing.Lock()
+	defer s.writing.Unlock()
+	_ = s.conn.SetWriteDeadline(deadline) // if this fails, the write fails too
+	if _, err = s.conn.Write(ws.MustCompileFrame(ws.NewTextFrame(data))); err != nil {
+		s.close()
+	}
+	_ = s.conn.SetWriteDeadline(time.Time{}) // for the pongs, which read writes
+	return err
+}
+
+func (s *socket) close() { _ = s.conn.Close() }

@@ -1,0 +1,77 @@
+// Command platform is a small chat server that has added calls to the socket and the login that it already had.
+// docs/backends/embedding.md walks through it.
+//
+//	go run ./examples/platform
+//
+// chat.go stands for your own code, and calls.go is all that ringfleet adds to it.
+package main
+
+import (
+	"context"
+	"errors"
+	"flag"
+	"fmt"
+	"net"
+	"net/http"
+	"os"
+	"os/signal"
+	"syscall"
+	"time"
+
+	"github.com/ringfleet/ringfleet/gateway/auth"
+)
+
+type settings struct {
+	name, address, gossip string
+	join                  []string
+}
+
+func main() {
+	var s settings
+	flag.StringVar(&s.name, "name", "chat-0", "`name` of this process, unique in the cluster")
+	flag.StringVar(&s.address, "address", "127.0.0.1:8090", "`host:port` for apps")
+	flag.StringVar(&s.gossip, "gossip", "127.0.0.1:0", "`IP:port` at which other processes join this one")
+	flag.Func("join", "gossip `address` of another process; may be repeated", func(address string) error {
+		s.join = append(s.join, address)
+		return nil
+	})
+	flag.Parse()
+	if err := run(s); err != nil {
+		fmt.Fprintln(os.Stderr, "platform:", err)
+		os.Exit(1)
+	}
+}
+
+func run(s settings) error {
+	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
+	defer stop()
+	if auth.CheckLoopback(s.address) != nil {
+		return fmt.Errorf("--address %q: want 127.0.0.1 and a port, because this example has no passwords", s.address)
+	}
+	listener, err := net.Listen("tcp", s.address)
+	if err != nil {
+		return err
+	}
+	p := new(platform)
+	if p.node, err = startNode(s); err != nil {
+		return err
+	}
+	mux := http.NewServeMux()
+	mux.HandleFunc("GET /chat", p.serveChat)
+	mux.HandleFunc("POST /logout", p.serveLogout)
+	mux.Handle("GET /readyz", p.node.Handler())
+	server := &http.Server{Handler: http.NewCrossOriginProtection().Handler(mux), ReadHeaderTimeout: 5 * time.Second}
+	served := make(chan error, 1)
+	go func() { served <- server.Serve(listener) }()
+	fmt.Printf("serving ws://%s/chat, gossip at %s\n", listener.Addr(), p.node.GossipAddress())
+
+	select {
+	case <-ctx.Done():
+	case <-p.node.Done():
+		err = p.node.Err()
+	case err = <-served:
+	}
+	ctx, cancel := context.WithTimeout(context.Background(), 25*time.Second)
+	defer cancel()
+	return errors.Join(err, p.node.Shutdown(ctx), server.Shutdown(ctx))
+}

@@ -1,0 +1,185 @@
+package gateway
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net"
+	"net/netip"
+	"os"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/gobwas/ws"
+
+	"github.com/ringfleet/ringfleet/gateway/auth"
+	"github.com/ringfleet/ringfleet/internal/wire"
+	"github.com/ringfleet/ringfleet/invitation"
+)
+
+// An attached device has a conn like any other, so that all limits, timeouts and queues exist only once. This file adds
+// the WebSocket header to each frame that enters the conn, and removes it from each frame that leaves. An empty frame
+// stands for a ping or a pong.
+
+// Transport carries frames to a device, over a connection that belongs to the program.
+type Transport interface {
+	// Send sends a frame, which it may keep. It is called by one goroutine at a time, and may block until ctx is done.
+	// Further frames wait meanwhile, up to the limits of [Config]. An error ends the attachment.
+	//
+	// An empty frame is a ping, which the device answers with an empty frame. Pass both on like any other frame.
+	Send(ctx context.Context, frame []byte) error
+	// Close is called once, when the attachment has ended. A Send that is blocked may not have returned yet. end is 0 if
+	// the program has closed the attachment, or if Send has failed. With [invitation.EndShutdown] the device should move
+	// to another node, so close its connection. In all other cases it is enough to tell the device.
+	Close(end invitation.End)
+}
+
+// AttachOptions describe the device of [Gateway.Attach].
+type AttachOptions struct {
+	// Identity is the user whom the program has authenticated. Its Expires is required. If it is nil, the Authenticator
+	// checks the device's token instead.
+	Identity *auth.Identity
+	// Binary selects protobuf's binary encoding. The default is JSON, which all SDKs support.
+	Binary bool
+	// Address is the device's address, for the limits of an address. By default those limits do not apply.
+	Address netip.Addr
+}
+
+// Attachment is a device's connection through a [Transport]. It has no goroutine while it is idle. Its methods are safe
+// for concurrent use.
+type Attachment struct {
+	conn   *conn
+	reader sync.Mutex
+}
+
+// Attach connects a device whose frames the program carries. The device's first frame is its login. The connection
+// counts as a WebSocket in all limits and metrics. The program has to check the origin of a web page itself.
+//
+// The error wraps [invitation.EndShutdown] if the device should use another node, and [invitation.EndOverloaded] if it
+// should try again later. Other errors are mistakes in the arguments. After an error transport is never called.
+func (g *Gateway) Attach(transport Transport, options AttachOptions) (*Attachment, error) {
+	if transport == nil {
+		return nil, errors.New("gateway: attach: the transport is nil")
+	}
+	hello := credentials{Request: auth.Request{Address: options.Address}}
+	if who := options.Identity; who != nil {
+		if err := checkIdentity(who); err != nil {
+			return nil, fmt.Errorf("gateway: attach: %w", err)
+		}
+		hello.identity = new(*who)
+	}
+	refused := &refusedDraining
+	if !g.draining.Load() {
+		refused = g.admission.enter(options.Address)
+	}
+	if refused != nil {
+		g.stats.countUpgradeRefusal(refused.name)
+		return nil, fmt.Errorf("gateway: attach: %s: %w", refused.text, refusalEnds[refused])
+	}
+	codec := wire.JSON
+	if options.Binary {
+		codec = wire.Binary
+	}
+	c := g.newConn(g.now(), codec, hello)
+	c.nc = &transportWriter{conn: c, transport: transport}
+	g.register(c)
+	g.endIfDraining(c)
+	return &Attachment{conn: c}, nil
+}
+
+// Receive handles a frame from the device. It neither changes nor keeps the frame, and ignores it after the end of the
+// attachment. Like the reader of a WebSocket, it blocks during the login, and while many of the device's calls wait for
+// Config.MayInvite.
+func (a *Attachment) Receive(frame []byte) {
+	a.reader.Lock()
+	defer a.reader.Unlock()
+	c := a.conn
+	if !c.startReading(false) {
+		return
+	}
+	defer c.stopReading()
+	op := c.opcode()
+	if len(frame) == 0 {
+		op = ws.OpPong
+	}
+	buf := readBuffers.Get().(*[readSize]byte)
+	defer readBuffers.Put(buf)
+	header := len(appendClientHeader(buf[:0], op, len(frame)))
+	for ; header+len(frame) > 0 && !c.discarding; header = 0 {
+		n := copy(buf[header:], frame)
+		frame = frame[n:]
+		c.feedAll(buf[:header+n])
+	}
+}
+
+// Close ends the attachment like a lost connection: the device is not logged out, and its calls wait for it. It may be
+// called more than once.
+func (a *Attachment) Close() { a.conn.tearDown() }
+
+// appendClientHeader is appendHeader for the frame of a client. Its mask is zero, which leaves the payload as it is.
+func appendClientHeader(b []byte, op ws.OpCode, n int) []byte {
+	const masked = 0x80
+	start := len(b)
+	b = appendHeader(b, op, n)
+	b[start+1] |= masked
+	return append(b, 0, 0, 0, 0)
+}
+
+// transportWriter is the [socketWriter] of an attached device.
+type transportWriter struct {
+	conn      *conn
+	transport Transport
+	deadline  time.Time
+}
+
+const transportPanic = "panic in the transport of an attached device"
+
+// SetWriteDeadline implements socketWriter.
+func (w *transportWriter) SetWriteDeadline(t time.Time) error {
+	w.deadline = t
+	return nil
+}
+
+// Write implements socketWriter. data consists of whole WebSocket frames.
+func (w *transportWriter) Write(data []byte) (int, error) {
+	ctx, cancel := context.WithDeadline(context.Background(), w.deadline)
+	defer cancel()
+	for rest := slices.Clone(data); len(rest) > 0; {
+		h, size, _ := parseHeader(rest) // the gateway has written the header
+		if h.OpCode == ws.OpClose {
+			return 0, net.ErrClosed // no answer will come, so the connection ends at once
+		}
+		end := size + int(h.Length)
+		if err := w.send(ctx, rest[size:end:end]); err != nil {
+			return 0, err
+		}
+		rest = rest[end:]
+	}
+	return len(data), nil
+}
+
+func (w *transportWriter) send(ctx context.Context, frame []byte) error {
+	c := w.conn
+	c.mu.Lock()
+	dead := c.dead
+	c.mu.Unlock()
+	err := net.ErrClosed
+	if !dead {
+		c.g.contain(transportPanic, func() { err = w.transport.Send(ctx, frame) })
+	}
+	if ctx.Err() != nil {
+		return os.ErrDeadlineExceeded
+	}
+	return err
+}
+
+// Close implements socketWriter.
+func (w *transportWriter) Close() error {
+	c := w.conn
+	c.mu.Lock()
+	end := c.end
+	c.mu.Unlock()
+	c.g.contain(transportPanic, func() { w.transport.Close(end) })
+	return nil
+}
