@@ -29,6 +29,8 @@ type API struct {
 // API returns the API for the program that embeds the node. It calls the same handlers as a request from the network,
 // but needs no token, and APIConfig.Rate does not apply. Without Config.API each request fails with
 // FAILED_PRECONDITION. An empty APIConfig is enough, and opens no port.
+//
+// While a request places a call, the context of Config.MayInvite or Config.Decide has the values of its context.
 func (n *Node) API() *API { return n.api() }
 
 func (n *Node) newAPI() *API {

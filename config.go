@@ -38,7 +38,7 @@ type Config struct {
 	// [*invitation.Refusal] with a reason for the caller. For any other error the caller receives UNAVAILABLE. By default
 	// every user may invite every other user.
 	MayInvite func(ctx context.Context, caller, callee invitation.User) (bool, error)
-	// Decide replaces MayInvite. It also learns whether the call is already in progress, and can give it a time limit.
+	// Decide replaces MayInvite. It also learns what the question is about, and can give a call a time limit.
 	Decide func(context.Context, invitation.Question) (invitation.Decision, error)
 	// MultiDevice allows a user several devices: all of them ring, and the first one to accept gets the call. By default a
 	// new login logs the user's other device out.

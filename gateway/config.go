@@ -54,8 +54,8 @@ type Config struct {
 	// an [*invitation.Refusal] also rejects the Send, and the caller receives its cause and message. For any other error
 	// the caller receives UNAVAILABLE, unless AllowUndecided is set.
 	MayInvite func(ctx context.Context, caller, callee invitation.User) (bool, error)
-	// Decide replaces MayInvite, and all that is said about MayInvite applies to it. It also learns whether the call is
-	// already in progress, and can give it a time limit.
+	// Decide replaces MayInvite, and all that is said about MayInvite applies to it. It also learns what the question
+	// is about, and can give a call a time limit.
 	Decide func(context.Context, invitation.Question) (invitation.Decision, error)
 	// OnConnection, if set, is called when a device has logged in over a WebSocket or an attachment, and again when that
 	// connection has ended. It runs on its own goroutine, so no device waits for it, and it may block until ctx is done.

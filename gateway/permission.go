@@ -1,6 +1,7 @@
 package gateway
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"log/slog"
@@ -25,10 +26,7 @@ func (g *Gateway) maySend(caller invitation.User, device invitation.Device, up *
 	if a := g.prepareAdd(caller, device, up); a.Error != invitation.OK || !g.Restricted() {
 		return a
 	}
-	q := invitation.Question{Caller: caller, Callee: up.Call.Callee}
-	if adds := up.Call.Adds; adds != nil {
-		q.Call = adds.Roster
-	}
+	q := questionAbout(caller, device, up.Call)
 	a, limits := g.mayCall(q)
 	if limits.MaxTalk == 0 && limits.MaxStay == 0 {
 		return a
@@ -41,9 +39,22 @@ func (g *Gateway) maySend(caller invitation.User, device invitation.Device, up *
 	return a
 }
 
+func questionAbout(caller invitation.User, device invitation.Device, send *invitation.Call) invitation.Question {
+	device = cmp.Or(send.Adds.Adder().Device, device) // the agent also sends the adds of devices
+	q := invitation.Question{
+		Caller: caller, Callee: send.Callee, ID: send.About(caller, device), Device: device, ChannelID: send.ChannelID,
+		Video: send.Video, ByAPI: device == invitation.Agent,
+	}
+	if send.Adds != nil {
+		q.Call = send.Adds.Roster
+	}
+	return q
+}
+
 // mayCall is like mayInvite, but returns valid limits in whole seconds. An invalid limit refuses the call even with
 // Config.AllowUndecided, because the call would otherwise have no limit.
 func (g *Gateway) mayCall(q invitation.Question) (invitation.Answer, invitation.Decision) {
+	q.Purpose = invitation.PurposeCall
 	a, d := g.mayInvite(q)
 	if d.MaxTalk >= 0 && d.MaxStay >= 0 {
 		d.MaxTalk, d.MaxStay = wholeSeconds(d.MaxTalk), wholeSeconds(d.MaxStay)
@@ -82,7 +93,7 @@ func (g *Gateway) mayInvite(q invitation.Question) (invitation.Answer, invitatio
 		return a, invitation.Decision{}
 	case !d.Allow:
 		g.stats.forbidden.Add(1)
-		return invitation.Answer{Error: invitation.Forbidden, Refusal: why}, invitation.Decision{}
+		return invitation.Answer{Error: invitation.Forbidden, Refusal: why}, invitation.Decision{Final: d.Final}
 	}
 	return invitation.Answer{}, d
 }
@@ -97,7 +108,7 @@ func (g *Gateway) askHook(
 		d.Allow, err = g.config.MayInvite(ctx, q.Caller, q.Callee)
 	}
 	if refusal, ok := errors.AsType[*invitation.Refusal](err); ok {
-		return invitation.Decision{}, truncated(refusal), nil
+		return invitation.Decision{Final: d.Final}, truncated(refusal), nil
 	}
 	return d, nil, err
 }

@@ -124,7 +124,7 @@ func (g *Gateway) maySee(ctx context.Context, user, other invitation.User) (resu
 	ctx, cancel := context.WithTimeout(ctx, min(g.config.HookTimeout, hookTimeout))
 	defer cancel()
 	g.recoverHooks(func() {
-		d, _, err := g.askHook(ctx, invitation.Question{Caller: user, Callee: other})
+		d, _, err := g.askHook(ctx, invitation.Question{Caller: user, Callee: other, Purpose: invitation.PurposePresence})
 		may := d.Allow
 		switch {
 		case err == nil && !may:

@@ -106,13 +106,15 @@ func (g *Gateway) checkMessage(user invitation.User, t *invitation.Talk) invitat
 }
 
 // mayMessage asks MayInvite whether one of two users may invite the other. Either direction suffices, because a callee
-// must be able to reply to a caller whom the callee may not call.
+// must be able to reply to a caller whom the callee may not call. Only a final refusal stops that.
 func (g *Gateway) mayMessage(from, to invitation.User) invitation.Answer {
-	a, _ := g.mayInvite(invitation.Question{Caller: from, Callee: to})
-	if a.Error != invitation.Forbidden {
+	q := invitation.Question{Caller: from, Callee: to, Purpose: invitation.PurposeMessage}
+	a, d := g.mayInvite(q)
+	if a.Error != invitation.Forbidden || d.Final {
 		return a
 	}
-	if back, _ := g.mayInvite(invitation.Question{Caller: to, Callee: from}); back.Error != invitation.Forbidden {
+	q.Caller, q.Callee = to, from
+	if back, _ := g.mayInvite(q); back.Error != invitation.Forbidden {
 		return back
 	}
 	return a

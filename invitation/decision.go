@@ -5,6 +5,16 @@ import "time"
 // MaxTimeLimit is the longest time limit of a call.
 const MaxTimeLimit = 30 * 24 * time.Hour
 
+// Purpose says why a [Question] is asked. Later versions may add purposes, so treat an unknown one like a call.
+type Purpose string
+
+// The purposes.
+const (
+	PurposeCall     Purpose = "call"     // Callee would ring, or be in a call with Caller
+	PurposePresence Purpose = "presence" // Caller would see whether Callee is online
+	PurposeMessage  Purpose = "message"  // the two would exchange a text without a call; see [Decision.Final]
+)
+
 // Question asks a deployment whether one user may invite another.
 type Question struct {
 	Caller, Callee User
@@ -16,6 +26,21 @@ type Question struct {
 	// Entering is set if Callee enters Call without a new invitation, and meets a member whom no earlier question has
 	// covered. Caller is the user who has invited Callee, and may have left. Skip checks such as "is already in a call".
 	Entering bool
+
+	Purpose Purpose
+
+	// The other fields are set only with PurposeCall.
+
+	// ID is the id of the invitation. The same invitation can cause several questions.
+	ID ID
+	// Device is the device that sends the invitation. It is "" if the node has met the call without an invitation, as with
+	// InProgress and Entering. Then ChannelID and Video may be missing.
+	Device Device
+	// ChannelID and Video are what the caller has chosen.
+	ChannelID string
+	Video     bool
+	// ByAPI is set if the back end has placed the call.
+	ByAPI bool
 }
 
 // Decision is the answer to a [Question].
@@ -26,4 +51,7 @@ type Decision struct {
 	MaxTalk time.Duration
 	// MaxStay is like MaxTalk, but ends the call only for Callee. It applies only if the question has a Call.
 	MaxStay time.Duration
+	// Final marks a refusal that also stops Caller's texts to Callee, as a block list needs. Without it Caller may still
+	// write to a Callee who may write to Caller. It applies also if the hook returns a [*Refusal].
+	Final bool
 }

@@ -67,6 +67,13 @@ type question struct {
 	InProgress bool            `json:"in_progress,omitempty"`
 	Entering   bool            `json:"entering,omitempty"`
 	Call       *group          `json:"call,omitempty"`
+
+	Purpose    invitation.Purpose `json:"purpose,omitempty"`
+	Invitation string             `json:"invitation,omitempty"`
+	Device     invitation.Device  `json:"caller_device,omitempty"`
+	ChannelID  string             `json:"channel_id,omitempty"`
+	Video      bool               `json:"video,omitempty"`
+	ByAPI      bool               `json:"by_api,omitempty"`
 }
 
 // group is the call to which the caller wants to add the callee.
@@ -77,7 +84,13 @@ type group struct {
 }
 
 func questionOf(about invitation.Question) question {
-	q := question{Caller: about.Caller, Callee: about.Callee, InProgress: about.InProgress, Entering: about.Entering}
+	q := question{
+		Caller: about.Caller, Callee: about.Callee, InProgress: about.InProgress, Entering: about.Entering,
+		Purpose: about.Purpose, Device: about.Device, ChannelID: about.ChannelID, Video: about.Video, ByAPI: about.ByAPI,
+	}
+	if !about.ID.IsZero() {
+		q.Invitation = about.ID.String()
+	}
 	if r := about.Call; r != nil {
 		q.Call = &group{ID: r.ID.String(), Open: r.Open}
 		for _, m := range r.Members {
@@ -102,7 +115,9 @@ func (b *Backend) MayInvite(ctx context.Context, caller, callee invitation.User)
 // was done, or that the answer is malformed. A malformed time limit is returned as a negative one.
 func (b *Backend) Decide(ctx context.Context, about invitation.Question) (invitation.Decision, error) {
 	q := questionOf(about)
-	if a, ok := b.answers.get(q, time.Now()); ok {
+	key := q
+	key.Invitation = "" // otherwise no answer could serve a second call
+	if a, ok := b.answers.get(key, time.Now()); ok {
 		return a.verdict()
 	}
 	a, age, err := b.askInTurn(ctx, q)
@@ -110,7 +125,7 @@ func (b *Backend) Decide(ctx context.Context, about invitation.Question) (invita
 		return invitation.Decision{}, fmt.Errorf("permission: %w", err)
 	}
 	if age > 0 && q.Call == nil { // the members change
-		b.answers.put(q, a, time.Now().Add(age))
+		b.answers.put(key, a, time.Now().Add(age))
 	}
 	return a.verdict()
 }

@@ -297,3 +297,31 @@ func TestQuestionAboutAGroupCall(t *testing.T) {
 		}
 	}
 }
+
+func TestTheCacheRespectsAllFieldsButTheID(t *testing.T) {
+	var last atomic.Value
+	b, asked := backend(t, func(w http.ResponseWriter, r *http.Request) {
+		body, _ := io.ReadAll(r.Body)
+		last.Store(string(body))
+		w.Header().Set("Cache-Control", "max-age=600")
+		_, _ = io.WriteString(w, `{"allow": false, "final": true, "cause": "BLOCKED"}`)
+	}, permission.Config{})
+	first := invitation.ID{1}
+	for field, q := range map[string]invitation.Question{
+		`"invitation":"` + first.String(): {},
+		`"purpose":"message"`:             {Purpose: invitation.PurposeMessage},
+		`"caller_device":"car"`:           {Device: "car"},
+		`"channel_id":"ride"`:             {ChannelID: "ride"},
+		`"video":true`:                    {Video: true},
+		`"by_api":true`:                   {ByAPI: true},
+	} {
+		for _, q.ID = range []invitation.ID{first, {2}} {
+			if d, err := b.Decide(t.Context(), q); !d.Final || d.Allow || err == nil {
+				t.Errorf("%s: got %+v, %v", field, d, err)
+			}
+		}
+		if n, body := asked.Swap(0), last.Load().(string); n != 1 || !strings.Contains(body, field) {
+			t.Errorf("%s: asked %d times, at last with %s", field, n, body)
+		}
+	}
+}

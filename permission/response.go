@@ -19,6 +19,7 @@ import (
 // answer is the decision of the back end.
 type answer struct {
 	allow   bool
+	final   bool
 	cause   invitation.Cause
 	message string
 	maxTalk time.Duration
@@ -28,9 +29,9 @@ type answer struct {
 // verdict converts an answer to the results of Decide.
 func (a answer) verdict() (invitation.Decision, error) {
 	if !a.allow && (a.cause != "" || a.message != "") {
-		return invitation.Decision{}, &invitation.Refusal{Cause: a.cause, Message: a.message}
+		return invitation.Decision{Final: a.final}, &invitation.Refusal{Cause: a.cause, Message: a.message}
 	}
-	return invitation.Decision{Allow: a.allow, MaxTalk: a.maxTalk, MaxStay: a.maxStay}, nil
+	return invitation.Decision{Allow: a.allow, MaxTalk: a.maxTalk, MaxStay: a.maxStay, Final: a.final}, nil
 }
 
 // read reads and parses a response. A response that allows the call must be well-formed and have a 2xx status. A
@@ -41,14 +42,14 @@ func read(response *http.Response) (answer, error) {
 	tooLong := len(text) > maxAnswer
 	text = bytes.TrimPrefix(text, []byte("\ufeff"))
 	b := scan(text)
-	refusal := answer{cause: invitation.Cause(b.cause), message: b.message}
+	refusal := answer{cause: invitation.Cause(b.cause), message: b.message, final: b.final}
 	switch status := response.StatusCode; {
 	case b.no:
 		return refusal, nil
 	case status == http.StatusForbidden:
 		// The status may come from a firewall, and the node does not log rejections. So the message tells the caller where
 		// this rejection came from. The body's message is not passed on, because it was not written for callers.
-		return answer{message: "the back end that decides who may call whom answered 403"}, nil
+		return answer{message: "the back end that decides who may call whom answered 403", final: b.final}, nil
 	case err != nil:
 		return answer{}, hook.Plain(err)
 	case status < 200 || status > 299:
@@ -63,7 +64,7 @@ func read(response *http.Response) (answer, error) {
 
 // body has what [scan] has found in a response.
 type body struct {
-	yes, no        bool
+	yes, no, final bool
 	cause, message string
 	maxTalk        time.Duration
 	maxStay        time.Duration
@@ -85,6 +86,8 @@ func scan(text []byte) (b body) {
 		case "allow":
 			b.yes = value == true
 			b.no = b.no || isNo(value)
+		case "final":
+			b.final = !isNo(value)
 		case "cause":
 			b.cause, _ = value.(string)
 		case "message":

@@ -18,8 +18,9 @@ func startNode(s settings) (*ringfleet.Node, error) {
 	return ringfleet.Start(ringfleet.Config{
 		Name:          s.name,
 		Authenticator: auth.HostOnly{},
-		MayInvite: func(_ context.Context, caller, callee invitation.User) (bool, error) {
-			return !hasBlocked(string(callee), string(caller)), nil
+		Decide: func(_ context.Context, q invitation.Question) (invitation.Decision, error) {
+			blocked := hasBlocked(string(q.Callee), string(q.Caller))
+			return invitation.Decision{Allow: !blocked, Final: blocked}, nil
 		},
 		API:     &ringfleet.APIConfig{},
 		Cluster: &ringfleet.ClusterConfig{GossipAddress: s.gossip, PeerAddress: "127.0.0.1:0", Join: s.join},

@@ -80,7 +80,7 @@ func callerOf(ctx context.Context) string {
 func (g guard) admit(
 	ctx context.Context, spec connect.Spec, peer connect.Peer, header http.Header,
 ) (context.Context, error) {
-	if isInProcess(ctx) {
+	if IsInProcess(ctx) {
 		return context.WithValue(ctx, callerKey{}, inProcessName), nil
 	}
 	name, err := g.authenticate(spec.Procedure, header)
@@ -119,7 +119,7 @@ func (g guard) authenticate(procedure string, header http.Header) (string, error
 
 // fromOperator reports whether a request may see the warnings of nodes, which may name hosts, roles and files.
 func (s *Server) fromOperator(ctx context.Context, header http.Header) bool {
-	if s.config.Tokens == nil || isInProcess(ctx) {
+	if s.config.Tokens == nil || IsInProcess(ctx) {
 		return true
 	}
 	grant, err := s.config.Tokens.Check(tokenfile.Token(header.Get("Authorization")))
@@ -175,7 +175,7 @@ func (g guard) WrapStreamingHandler(next connect.StreamingHandlerFunc) connect.S
 		warning := &warningStream{StreamingHandlerConn: stream}
 		stream = warning
 		err := error(apierror.Limited(time.Second, "the token has %d streams open: close one", MaxStreams))
-		if isInProcess(ctx) {
+		if IsInProcess(ctx) {
 			err = next(ctx, stream)
 		} else if g.server.limits.enter(name) {
 			if isStandard(stream.Spec().Procedure) {

@@ -11,9 +11,9 @@ const inProcessName = "in-process"
 
 type inProcessKey struct{}
 
-// isInProcess reports whether the node's own program has made a request. Such a request needs no token, and has no
+// IsInProcess reports whether the node's own program has made a request. Such a request needs no token, and has no
 // limit of rate or streams.
-func isInProcess(ctx context.Context) bool { return ctx.Value(inProcessKey{}) != nil }
+func IsInProcess(ctx context.Context) bool { return ctx.Value(inProcessKey{}) != nil }
 
 // InProcess passes requests to the handler of the API without a network. It implements connect.HTTPClient.
 type InProcess struct{ Handler http.Handler }

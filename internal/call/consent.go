@@ -120,6 +120,7 @@ func (l *leg) askToEnter(s *Step, known *ticket.Group) {
 	}
 	s.Effects = append(s.Effects, Effect{Check: &Check{
 		ID: l.id, Caller: cmp.Or(inviter, members.Members[0].User), Callee: l.user(), Call: members, Entering: true,
+		ChannelID: known.ChannelID, Video: known.Video,
 	}})
 }
 

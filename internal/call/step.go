@@ -69,6 +69,8 @@ type Check struct {
 	InProgress     bool               // the device says that the call was answered
 	Entering       bool               // Callee enters a group call without a new invitation
 	Call           *invitation.Roster // the members of a group call, without Callee; nil: the call has two users
+	ChannelID      string             // "" also if it is unknown
+	Video          bool
 }
 
 // Verdict is the result of a [Check].

@@ -149,8 +149,16 @@ func (l *leg) askPermission(s *Step) {
 		if c.InProgress && !l.partner().heard() { // the last Sync may have been lost
 			l.changed()
 		}
-		s.Effects = append(s.Effects, Effect{Check: &c})
+		l.askWithDetails(s, &c)
 	}
+}
+
+// askWithDetails asks a question, with the details of the call as far as the device has reported them.
+func (l *leg) askWithDetails(s *Step, c *Check) {
+	if d := l.own.Details; d != nil {
+		c.ChannelID, c.Video = d.ChannelID, d.Video
+	}
+	s.Effects = append(s.Effects, Effect{Check: c})
 }
 
 // pay tries to pay for the leg, unless it has paid.

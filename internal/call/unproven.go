@@ -149,7 +149,7 @@ func (l *leg) askInProgress(s *Step, user invitation.User) {
 			c.Call.Members = append(c.Call.Members, invitation.Member{User: member, State: invitation.MemberConnected})
 		}
 	}
-	s.Effects = append(s.Effects, Effect{Check: c})
+	l.askWithDetails(s, c)
 }
 
 // checkedInProgress handles the answer to askInProgress. The other leg gets its seat when it repeats its question.

@@ -132,6 +132,11 @@ type apiBackend struct{ node *Node }
 func (b apiBackend) Do(
 	ctx context.Context, to apiserver.Target, method string, request proto.Message,
 ) (proto.Message, error) {
+	if hooks := b.node.hooks; hooks != nil && apiserver.IsInProcess(ctx) {
+		var end func()
+		ctx, end = hooks.Begin(ctx)
+		defer end()
+	}
 	if to.Here {
 		to.Node = b.node.config.Name
 	}

@@ -35,6 +35,7 @@ import (
 	"github.com/ringfleet/ringfleet/gateway"
 	"github.com/ringfleet/ringfleet/internal/apiserver"
 	"github.com/ringfleet/ringfleet/internal/node/apihandlers"
+	"github.com/ringfleet/ringfleet/internal/node/askback"
 	"github.com/ringfleet/ringfleet/internal/node/calllog"
 	"github.com/ringfleet/ringfleet/internal/node/donotdisturb"
 	"github.com/ringfleet/ringfleet/internal/node/drafts"
@@ -82,6 +83,7 @@ type Node struct {
 	drafts       *drafts.Saver // nil: there is no history
 	callLog      *calllog.Log
 	handlers     *apihandlers.Handlers
+	hooks        *askback.Hooks    // nil if everybody may invite everybody
 	api          *apiserver.Server // nil: there is no API
 	links        *apiserver.Links
 	balancer     balancer
@@ -181,7 +183,7 @@ func (n *Node) open() (err error) {
 	if err := n.openPushes(); err != nil {
 		return err
 	}
-	if n.gateway, err = gateway.New(c.Gateway, backend{n}); err != nil {
+	if n.gateway, err = gateway.New(n.withAskBack(c.Gateway), backend{n}); err != nil {
 		return err
 	}
 	if c.Admin.TokensFile != "" {
@@ -276,6 +278,7 @@ func (n *Node) connect() {
 		Self: n.self(), Cluster: agentCluster{n}, Nodes: n.remote, Users: n.users, Busy: n.doNotDisturb, Outcomes: store,
 		Linger: c.Session.Timers.Linger, WallClock: c.WallClock, Carrier: n,
 	})
+	n.startAskBack()
 	if c.Cluster != nil {
 		n.pushes.Connect(n.replicas, n.peers.IsCutOff)
 	}

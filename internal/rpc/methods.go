@@ -68,6 +68,9 @@ const (
 	// AddForDevice passes a device's Add to the owner of its user. Its request is a peerpb.DeviceAdd.
 	AddForDevice = "AddForDevice"
 
+	// Decide calls the hook of the node at which a program has placed a call. Its request is a peerpb.HookQuestion.
+	Decide = "Decide"
+
 	// FindClaim asks the owner of a caller whether an open call of that caller is in progress. Its request is a
 	// peerpb.ClaimQuery, and its response a peerpb.PreparedAdd, which is empty if there is no such call.
 	FindClaim = "FindClaim"

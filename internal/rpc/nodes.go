@@ -108,7 +108,13 @@ func (n *Nodes) forward(
 	}
 	ctx, cancel := context.WithTimeout(ctx, Timeout)
 	defer cancel()
-	answer, err := n.asker.AskRepeatedly(ctx, h.resend, send, method, body)
+	sendWithOrigin := func(r *ask.Request) error {
+		if origin := OriginOf(ctx); origin.Node == n.config.Self {
+			r.Origin = origin.Request
+		}
+		return send(r)
+	}
+	answer, err := n.asker.AskRepeatedly(ctx, h.resend, sendWithOrigin, method, body)
 	if err != nil {
 		return nil, apierror.FromNode(err)
 	}
@@ -122,6 +128,9 @@ func (n *Nodes) forward(
 // ReceiveRequest handles the request of another node.
 func (n *Nodes) ReceiveRequest(e cluster.Envelope, r *ask.Request) {
 	n.asker.HandleRequest(r, func(ctx context.Context, method string, body []byte) (answer []byte, err error) {
+		if r.Origin != 0 {
+			ctx = WithOrigin(ctx, Origin{r.Node, r.Origin})
+		}
 		do := func() error {
 			answer, err = n.serve(ctx, method, body)
 			return err

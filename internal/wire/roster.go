@@ -1,6 +1,8 @@
 package wire
 
 import (
+	"google.golang.org/protobuf/proto"
+
 	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/messages/clientpb"
 )
@@ -115,4 +117,16 @@ func addTo(a *invitation.Addition) string {
 		return ""
 	}
 	return a.To.String()
+}
+
+// EncodeRoster encodes a roster for a message between nodes. A nil roster has no bytes.
+func EncodeRoster(r *invitation.Roster) ([]byte, error) { return proto.Marshal(RosterMessage(r)) }
+
+// DecodeRoster is the inverse of [EncodeRoster].
+func DecodeRoster(data []byte) (*invitation.Roster, error) {
+	m := new(clientpb.Roster)
+	if err := proto.Unmarshal(data, m); err != nil || len(data) == 0 {
+		return nil, err
+	}
+	return parseRoster(m), nil
 }

@@ -1086,7 +1086,9 @@ type NodeRequest struct {
 	// How long the sender waits for the response.
 	RemainingUs uint64 `protobuf:"varint,4,opt,name=remaining_us,json=remainingUs,proto3" json:"remaining_us,omitempty"`
 	// The arguments, in the format that the method defines.
-	Body          []byte `protobuf:"bytes,5,opt,name=body,proto3" json:"body,omitempty"`
+	Body []byte `protobuf:"bytes,5,opt,name=body,proto3" json:"body,omitempty"`
+	// The number of the request that the sender's own program has made, for a HookQuestion. 0: there is none.
+	Origin        uint64 `protobuf:"varint,6,opt,name=origin,proto3" json:"origin,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1156,6 +1158,197 @@ func (x *NodeRequest) GetBody() []byte {
 	return nil
 }
 
+func (x *NodeRequest) GetOrigin() uint64 {
+	if x != nil {
+		return x.Origin
+	}
+	return 0
+}
+
+// HookQuestion asks the node at which a program has placed a call whether that call may ring.
+type HookQuestion struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The origin of the NodeRequest that has placed the call.
+	Request uint64 `protobuf:"varint,1,opt,name=request,proto3" json:"request,omitempty"`
+	// The id of the invitation.
+	Id        []byte `protobuf:"bytes,2,opt,name=id,proto3" json:"id,omitempty"`
+	Caller    string `protobuf:"bytes,3,opt,name=caller,proto3" json:"caller,omitempty"`
+	Callee    string `protobuf:"bytes,4,opt,name=callee,proto3" json:"callee,omitempty"`
+	ChannelId string `protobuf:"bytes,5,opt,name=channel_id,json=channelId,proto3" json:"channel_id,omitempty"`
+	Video     bool   `protobuf:"varint,6,opt,name=video,proto3" json:"video,omitempty"`
+	// An encoded ringfleet.client.v1.Roster, if the invitation leads into a group call.
+	Roster        []byte `protobuf:"bytes,7,opt,name=roster,proto3" json:"roster,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *HookQuestion) Reset() {
+	*x = HookQuestion{}
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[5]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *HookQuestion) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*HookQuestion) ProtoMessage() {}
+
+func (x *HookQuestion) ProtoReflect() protoreflect.Message {
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[5]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use HookQuestion.ProtoReflect.Descriptor instead.
+func (*HookQuestion) Descriptor() ([]byte, []int) {
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{5}
+}
+
+func (x *HookQuestion) GetRequest() uint64 {
+	if x != nil {
+		return x.Request
+	}
+	return 0
+}
+
+func (x *HookQuestion) GetId() []byte {
+	if x != nil {
+		return x.Id
+	}
+	return nil
+}
+
+func (x *HookQuestion) GetCaller() string {
+	if x != nil {
+		return x.Caller
+	}
+	return ""
+}
+
+func (x *HookQuestion) GetCallee() string {
+	if x != nil {
+		return x.Callee
+	}
+	return ""
+}
+
+func (x *HookQuestion) GetChannelId() string {
+	if x != nil {
+		return x.ChannelId
+	}
+	return ""
+}
+
+func (x *HookQuestion) GetVideo() bool {
+	if x != nil {
+		return x.Video
+	}
+	return false
+}
+
+func (x *HookQuestion) GetRoster() []byte {
+	if x != nil {
+		return x.Roster
+	}
+	return nil
+}
+
+// HookAnswer answers a HookQuestion.
+type HookAnswer struct {
+	state     protoimpl.MessageState `protogen:"open.v1"`
+	Allow     bool                   `protobuf:"varint,1,opt,name=allow,proto3" json:"allow,omitempty"`
+	MaxTalkNs int64                  `protobuf:"varint,2,opt,name=max_talk_ns,json=maxTalkNs,proto3" json:"max_talk_ns,omitempty"`
+	MaxStayNs int64                  `protobuf:"varint,3,opt,name=max_stay_ns,json=maxStayNs,proto3" json:"max_stay_ns,omitempty"`
+	// The hook has returned an error that is not a refusal.
+	Failed bool `protobuf:"varint,4,opt,name=failed,proto3" json:"failed,omitempty"`
+	// The cause of a refusal.
+	Cause string `protobuf:"bytes,5,opt,name=cause,proto3" json:"cause,omitempty"`
+	// The text of a refusal or an error.
+	Message       string `protobuf:"bytes,6,opt,name=message,proto3" json:"message,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *HookAnswer) Reset() {
+	*x = HookAnswer{}
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[6]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *HookAnswer) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*HookAnswer) ProtoMessage() {}
+
+func (x *HookAnswer) ProtoReflect() protoreflect.Message {
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[6]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use HookAnswer.ProtoReflect.Descriptor instead.
+func (*HookAnswer) Descriptor() ([]byte, []int) {
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{6}
+}
+
+func (x *HookAnswer) GetAllow() bool {
+	if x != nil {
+		return x.Allow
+	}
+	return false
+}
+
+func (x *HookAnswer) GetMaxTalkNs() int64 {
+	if x != nil {
+		return x.MaxTalkNs
+	}
+	return 0
+}
+
+func (x *HookAnswer) GetMaxStayNs() int64 {
+	if x != nil {
+		return x.MaxStayNs
+	}
+	return 0
+}
+
+func (x *HookAnswer) GetFailed() bool {
+	if x != nil {
+		return x.Failed
+	}
+	return false
+}
+
+func (x *HookAnswer) GetCause() string {
+	if x != nil {
+		return x.Cause
+	}
+	return ""
+}
+
+func (x *HookAnswer) GetMessage() string {
+	if x != nil {
+		return x.Message
+	}
+	return ""
+}
+
 // NodeResponse answers a NodeRequest.
 type NodeResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -1174,7 +1367,7 @@ type NodeResponse struct {
 
 func (x *NodeResponse) Reset() {
 	*x = NodeResponse{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[5]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1186,7 +1379,7 @@ func (x *NodeResponse) String() string {
 func (*NodeResponse) ProtoMessage() {}
 
 func (x *NodeResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[5]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1199,7 +1392,7 @@ func (x *NodeResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NodeResponse.ProtoReflect.Descriptor instead.
 func (*NodeResponse) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{5}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *NodeResponse) GetId() uint64 {
@@ -1251,7 +1444,7 @@ type Timers struct {
 
 func (x *Timers) Reset() {
 	*x = Timers{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[6]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1263,7 +1456,7 @@ func (x *Timers) String() string {
 func (*Timers) ProtoMessage() {}
 
 func (x *Timers) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[6]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1276,7 +1469,7 @@ func (x *Timers) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Timers.ProtoReflect.Descriptor instead.
 func (*Timers) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{6}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *Timers) GetNoResponseUs() int64 {
@@ -1346,7 +1539,7 @@ type Terms struct {
 
 func (x *Terms) Reset() {
 	*x = Terms{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[7]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1358,7 +1551,7 @@ func (x *Terms) String() string {
 func (*Terms) ProtoMessage() {}
 
 func (x *Terms) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[7]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1371,7 +1564,7 @@ func (x *Terms) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Terms.ProtoReflect.Descriptor instead.
 func (*Terms) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{7}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *Terms) GetInvitationId() []byte {
@@ -1498,7 +1691,7 @@ type Adder struct {
 
 func (x *Adder) Reset() {
 	*x = Adder{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[8]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1510,7 +1703,7 @@ func (x *Adder) String() string {
 func (*Adder) ProtoMessage() {}
 
 func (x *Adder) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[8]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1523,7 +1716,7 @@ func (x *Adder) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Adder.ProtoReflect.Descriptor instead.
 func (*Adder) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{8}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *Adder) GetDevice() string {
@@ -1559,7 +1752,7 @@ type Outcomes struct {
 
 func (x *Outcomes) Reset() {
 	*x = Outcomes{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[9]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1571,7 +1764,7 @@ func (x *Outcomes) String() string {
 func (*Outcomes) ProtoMessage() {}
 
 func (x *Outcomes) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[9]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1584,7 +1777,7 @@ func (x *Outcomes) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Outcomes.ProtoReflect.Descriptor instead.
 func (*Outcomes) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{9}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *Outcomes) GetOutcomes() []*RememberedOutcome {
@@ -1603,7 +1796,7 @@ type OutcomesHeard struct {
 
 func (x *OutcomesHeard) Reset() {
 	*x = OutcomesHeard{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[10]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1615,7 +1808,7 @@ func (x *OutcomesHeard) String() string {
 func (*OutcomesHeard) ProtoMessage() {}
 
 func (x *OutcomesHeard) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[10]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1628,7 +1821,7 @@ func (x *OutcomesHeard) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OutcomesHeard.ProtoReflect.Descriptor instead.
 func (*OutcomesHeard) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{10}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{12}
 }
 
 // TakeEventsRequest asks a node to deliver events to the back end, because the sender is stopping.
@@ -1642,7 +1835,7 @@ type TakeEventsRequest struct {
 
 func (x *TakeEventsRequest) Reset() {
 	*x = TakeEventsRequest{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[11]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1654,7 +1847,7 @@ func (x *TakeEventsRequest) String() string {
 func (*TakeEventsRequest) ProtoMessage() {}
 
 func (x *TakeEventsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[11]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1667,7 +1860,7 @@ func (x *TakeEventsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TakeEventsRequest.ProtoReflect.Descriptor instead.
 func (*TakeEventsRequest) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{11}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *TakeEventsRequest) GetEvents() []*Event {
@@ -1686,7 +1879,7 @@ type TakeEventsResponse struct {
 
 func (x *TakeEventsResponse) Reset() {
 	*x = TakeEventsResponse{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[12]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1698,7 +1891,7 @@ func (x *TakeEventsResponse) String() string {
 func (*TakeEventsResponse) ProtoMessage() {}
 
 func (x *TakeEventsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[12]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1711,7 +1904,7 @@ func (x *TakeEventsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TakeEventsResponse.ProtoReflect.Descriptor instead.
 func (*TakeEventsResponse) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{12}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{14}
 }
 
 // StatusRequest asks a node for its state, for operators.
@@ -1723,7 +1916,7 @@ type StatusRequest struct {
 
 func (x *StatusRequest) Reset() {
 	*x = StatusRequest{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[13]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1735,7 +1928,7 @@ func (x *StatusRequest) String() string {
 func (*StatusRequest) ProtoMessage() {}
 
 func (x *StatusRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[13]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1748,7 +1941,7 @@ func (x *StatusRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StatusRequest.ProtoReflect.Descriptor instead.
 func (*StatusRequest) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{13}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{15}
 }
 
 // StatusResponse answers a StatusRequest.
@@ -1762,7 +1955,7 @@ type StatusResponse struct {
 
 func (x *StatusResponse) Reset() {
 	*x = StatusResponse{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[14]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1774,7 +1967,7 @@ func (x *StatusResponse) String() string {
 func (*StatusResponse) ProtoMessage() {}
 
 func (x *StatusResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[14]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1787,7 +1980,7 @@ func (x *StatusResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StatusResponse.ProtoReflect.Descriptor instead.
 func (*StatusResponse) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{14}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *StatusResponse) GetStatus() []byte {
@@ -1811,7 +2004,7 @@ type PresenceRequest struct {
 
 func (x *PresenceRequest) Reset() {
 	*x = PresenceRequest{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[15]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1823,7 +2016,7 @@ func (x *PresenceRequest) String() string {
 func (*PresenceRequest) ProtoMessage() {}
 
 func (x *PresenceRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[15]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1836,7 +2029,7 @@ func (x *PresenceRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PresenceRequest.ProtoReflect.Descriptor instead.
 func (*PresenceRequest) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{15}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *PresenceRequest) GetUsers() []string {
@@ -1865,7 +2058,7 @@ type PresenceResponse struct {
 
 func (x *PresenceResponse) Reset() {
 	*x = PresenceResponse{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[16]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1877,7 +2070,7 @@ func (x *PresenceResponse) String() string {
 func (*PresenceResponse) ProtoMessage() {}
 
 func (x *PresenceResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[16]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1890,7 +2083,7 @@ func (x *PresenceResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PresenceResponse.ProtoReflect.Descriptor instead.
 func (*PresenceResponse) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{16}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *PresenceResponse) GetOnline() []string {
@@ -1921,7 +2114,7 @@ type HomeLookRequest struct {
 
 func (x *HomeLookRequest) Reset() {
 	*x = HomeLookRequest{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[17]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1933,7 +2126,7 @@ func (x *HomeLookRequest) String() string {
 func (*HomeLookRequest) ProtoMessage() {}
 
 func (x *HomeLookRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[17]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1946,7 +2139,7 @@ func (x *HomeLookRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HomeLookRequest.ProtoReflect.Descriptor instead.
 func (*HomeLookRequest) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{17}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *HomeLookRequest) GetDevice() *DeviceName {
@@ -1975,7 +2168,7 @@ type HomeLookResponse struct {
 
 func (x *HomeLookResponse) Reset() {
 	*x = HomeLookResponse{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[18]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1987,7 +2180,7 @@ func (x *HomeLookResponse) String() string {
 func (*HomeLookResponse) ProtoMessage() {}
 
 func (x *HomeLookResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[18]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2000,7 +2193,7 @@ func (x *HomeLookResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HomeLookResponse.ProtoReflect.Descriptor instead.
 func (*HomeLookResponse) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{18}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *HomeLookResponse) GetDevices() []*KnownDevice {
@@ -2032,7 +2225,7 @@ type KnownDevice struct {
 
 func (x *KnownDevice) Reset() {
 	*x = KnownDevice{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[19]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2044,7 +2237,7 @@ func (x *KnownDevice) String() string {
 func (*KnownDevice) ProtoMessage() {}
 
 func (x *KnownDevice) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[19]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2057,7 +2250,7 @@ func (x *KnownDevice) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use KnownDevice.ProtoReflect.Descriptor instead.
 func (*KnownDevice) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{19}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *KnownDevice) GetName() string {
@@ -2123,7 +2316,7 @@ type KnownInvitation struct {
 
 func (x *KnownInvitation) Reset() {
 	*x = KnownInvitation{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[20]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2135,7 +2328,7 @@ func (x *KnownInvitation) String() string {
 func (*KnownInvitation) ProtoMessage() {}
 
 func (x *KnownInvitation) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[20]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2148,7 +2341,7 @@ func (x *KnownInvitation) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use KnownInvitation.ProtoReflect.Descriptor instead.
 func (*KnownInvitation) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{20}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *KnownInvitation) GetTerms() *Terms {
@@ -2262,7 +2455,7 @@ type SayForRequest struct {
 
 func (x *SayForRequest) Reset() {
 	*x = SayForRequest{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[21]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2274,7 +2467,7 @@ func (x *SayForRequest) String() string {
 func (*SayForRequest) ProtoMessage() {}
 
 func (x *SayForRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[21]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2287,7 +2480,7 @@ func (x *SayForRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SayForRequest.ProtoReflect.Descriptor instead.
 func (*SayForRequest) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{21}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *SayForRequest) GetDevice() *DeviceName {
@@ -2320,7 +2513,7 @@ type SayForResponse struct {
 
 func (x *SayForResponse) Reset() {
 	*x = SayForResponse{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[22]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2332,7 +2525,7 @@ func (x *SayForResponse) String() string {
 func (*SayForResponse) ProtoMessage() {}
 
 func (x *SayForResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[22]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2345,7 +2538,7 @@ func (x *SayForResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SayForResponse.ProtoReflect.Descriptor instead.
 func (*SayForResponse) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{22}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{24}
 }
 
 // AgentCall is a value of the replicated table "calls": a call that the API makes on behalf of a user, in the state
@@ -2394,7 +2587,7 @@ type AgentCall struct {
 
 func (x *AgentCall) Reset() {
 	*x = AgentCall{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[23]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2406,7 +2599,7 @@ func (x *AgentCall) String() string {
 func (*AgentCall) ProtoMessage() {}
 
 func (x *AgentCall) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[23]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2419,7 +2612,7 @@ func (x *AgentCall) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AgentCall.ProtoReflect.Descriptor instead.
 func (*AgentCall) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{23}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *AgentCall) GetCaller() string {
@@ -2631,7 +2824,7 @@ type AgentInvitation struct {
 
 func (x *AgentInvitation) Reset() {
 	*x = AgentInvitation{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[24]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2643,7 +2836,7 @@ func (x *AgentInvitation) String() string {
 func (*AgentInvitation) ProtoMessage() {}
 
 func (x *AgentInvitation) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[24]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2656,7 +2849,7 @@ func (x *AgentInvitation) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AgentInvitation.ProtoReflect.Descriptor instead.
 func (*AgentInvitation) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{24}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *AgentInvitation) GetCallee() string {
@@ -2719,7 +2912,7 @@ type AnswerRequest struct {
 
 func (x *AnswerRequest) Reset() {
 	*x = AnswerRequest{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[25]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2731,7 +2924,7 @@ func (x *AnswerRequest) String() string {
 func (*AnswerRequest) ProtoMessage() {}
 
 func (x *AnswerRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[25]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2744,7 +2937,7 @@ func (x *AnswerRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AnswerRequest.ProtoReflect.Descriptor instead.
 func (*AnswerRequest) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{25}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *AnswerRequest) GetCaller() string {
@@ -2798,7 +2991,7 @@ type AnswerResponse struct {
 
 func (x *AnswerResponse) Reset() {
 	*x = AnswerResponse{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[26]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2810,7 +3003,7 @@ func (x *AnswerResponse) String() string {
 func (*AnswerResponse) ProtoMessage() {}
 
 func (x *AnswerResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[26]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2823,7 +3016,7 @@ func (x *AnswerResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AnswerResponse.ProtoReflect.Descriptor instead.
 func (*AnswerResponse) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{26}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{28}
 }
 
 // SeenMark says up to when a user has seen the missed calls. As a request it raises the user's mark, and as the
@@ -2839,7 +3032,7 @@ type SeenMark struct {
 
 func (x *SeenMark) Reset() {
 	*x = SeenMark{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[27]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2851,7 +3044,7 @@ func (x *SeenMark) String() string {
 func (*SeenMark) ProtoMessage() {}
 
 func (x *SeenMark) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[27]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2864,7 +3057,7 @@ func (x *SeenMark) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SeenMark.ProtoReflect.Descriptor instead.
 func (*SeenMark) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{27}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *SeenMark) GetUser() string {
@@ -2928,7 +3121,7 @@ type RememberedOutcome struct {
 
 func (x *RememberedOutcome) Reset() {
 	*x = RememberedOutcome{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[28]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2940,7 +3133,7 @@ func (x *RememberedOutcome) String() string {
 func (*RememberedOutcome) ProtoMessage() {}
 
 func (x *RememberedOutcome) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[28]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2953,7 +3146,7 @@ func (x *RememberedOutcome) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RememberedOutcome.ProtoReflect.Descriptor instead.
 func (*RememberedOutcome) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{28}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *RememberedOutcome) GetInvitationId() []byte {
@@ -3149,7 +3342,7 @@ type RememberedMember struct {
 
 func (x *RememberedMember) Reset() {
 	*x = RememberedMember{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[29]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3161,7 +3354,7 @@ func (x *RememberedMember) String() string {
 func (*RememberedMember) ProtoMessage() {}
 
 func (x *RememberedMember) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[29]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3174,7 +3367,7 @@ func (x *RememberedMember) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RememberedMember.ProtoReflect.Descriptor instead.
 func (*RememberedMember) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{29}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *RememberedMember) GetUser() string {
@@ -3205,7 +3398,7 @@ type CallEntry struct {
 
 func (x *CallEntry) Reset() {
 	*x = CallEntry{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[30]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3217,7 +3410,7 @@ func (x *CallEntry) String() string {
 func (*CallEntry) ProtoMessage() {}
 
 func (x *CallEntry) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[30]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3230,7 +3423,7 @@ func (x *CallEntry) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallEntry.ProtoReflect.Descriptor instead.
 func (*CallEntry) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{30}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *CallEntry) GetUser() string {
@@ -3263,7 +3456,7 @@ type CallEntryHeard struct {
 
 func (x *CallEntryHeard) Reset() {
 	*x = CallEntryHeard{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[31]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3275,7 +3468,7 @@ func (x *CallEntryHeard) String() string {
 func (*CallEntryHeard) ProtoMessage() {}
 
 func (x *CallEntryHeard) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[31]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3288,7 +3481,7 @@ func (x *CallEntryHeard) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallEntryHeard.ProtoReflect.Descriptor instead.
 func (*CallEntryHeard) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{31}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{33}
 }
 
 // Events is a message between two nodes about events that await delivery to the back end.
@@ -3310,7 +3503,7 @@ type Events struct {
 
 func (x *Events) Reset() {
 	*x = Events{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[32]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3322,7 +3515,7 @@ func (x *Events) String() string {
 func (*Events) ProtoMessage() {}
 
 func (x *Events) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[32]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3335,7 +3528,7 @@ func (x *Events) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Events.ProtoReflect.Descriptor instead.
 func (*Events) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{32}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *Events) GetFrom() string {
@@ -3414,7 +3607,7 @@ type InvitationIds struct {
 
 func (x *InvitationIds) Reset() {
 	*x = InvitationIds{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[33]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3426,7 +3619,7 @@ func (x *InvitationIds) String() string {
 func (*InvitationIds) ProtoMessage() {}
 
 func (x *InvitationIds) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[33]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3439,7 +3632,7 @@ func (x *InvitationIds) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InvitationIds.ProtoReflect.Descriptor instead.
 func (*InvitationIds) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{33}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *InvitationIds) GetIds() [][]byte {
@@ -3524,7 +3717,7 @@ type Event struct {
 
 func (x *Event) Reset() {
 	*x = Event{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[34]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3536,7 +3729,7 @@ func (x *Event) String() string {
 func (*Event) ProtoMessage() {}
 
 func (x *Event) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[34]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3549,7 +3742,7 @@ func (x *Event) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Event.ProtoReflect.Descriptor instead.
 func (*Event) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{34}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *Event) GetKind() EventKind {
@@ -3913,7 +4106,7 @@ type EventCallee struct {
 
 func (x *EventCallee) Reset() {
 	*x = EventCallee{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[35]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3925,7 +4118,7 @@ func (x *EventCallee) String() string {
 func (*EventCallee) ProtoMessage() {}
 
 func (x *EventCallee) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[35]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3938,7 +4131,7 @@ func (x *EventCallee) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EventCallee.ProtoReflect.Descriptor instead.
 func (*EventCallee) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{35}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *EventCallee) GetInvitationId() []byte {
@@ -4009,7 +4202,7 @@ type EventCall struct {
 
 func (x *EventCall) Reset() {
 	*x = EventCall{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[36]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4021,7 +4214,7 @@ func (x *EventCall) String() string {
 func (*EventCall) ProtoMessage() {}
 
 func (x *EventCall) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[36]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4034,7 +4227,7 @@ func (x *EventCall) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EventCall.ProtoReflect.Descriptor instead.
 func (*EventCall) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{36}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *EventCall) GetId() []byte {
@@ -4080,7 +4273,7 @@ type EventMember struct {
 
 func (x *EventMember) Reset() {
 	*x = EventMember{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[37]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4092,7 +4285,7 @@ func (x *EventMember) String() string {
 func (*EventMember) ProtoMessage() {}
 
 func (x *EventMember) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[37]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4105,7 +4298,7 @@ func (x *EventMember) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EventMember.ProtoReflect.Descriptor instead.
 func (*EventMember) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{37}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *EventMember) GetUser() string {
@@ -4195,7 +4388,7 @@ type Replicas struct {
 
 func (x *Replicas) Reset() {
 	*x = Replicas{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[38]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4207,7 +4400,7 @@ func (x *Replicas) String() string {
 func (*Replicas) ProtoMessage() {}
 
 func (x *Replicas) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[38]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4220,7 +4413,7 @@ func (x *Replicas) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Replicas.ProtoReflect.Descriptor instead.
 func (*Replicas) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{38}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *Replicas) GetFrom() string {
@@ -4269,7 +4462,7 @@ type ReplicaEntry struct {
 
 func (x *ReplicaEntry) Reset() {
 	*x = ReplicaEntry{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[39]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4281,7 +4474,7 @@ func (x *ReplicaEntry) String() string {
 func (*ReplicaEntry) ProtoMessage() {}
 
 func (x *ReplicaEntry) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[39]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4294,7 +4487,7 @@ func (x *ReplicaEntry) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReplicaEntry.ProtoReflect.Descriptor instead.
 func (*ReplicaEntry) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{39}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *ReplicaEntry) GetKey() []byte {
@@ -4350,7 +4543,7 @@ type ReplicaAck struct {
 
 func (x *ReplicaAck) Reset() {
 	*x = ReplicaAck{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[40]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4362,7 +4555,7 @@ func (x *ReplicaAck) String() string {
 func (*ReplicaAck) ProtoMessage() {}
 
 func (x *ReplicaAck) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[40]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4375,7 +4568,7 @@ func (x *ReplicaAck) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReplicaAck.ProtoReflect.Descriptor instead.
 func (*ReplicaAck) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{40}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *ReplicaAck) GetKey() []byte {
@@ -4424,7 +4617,7 @@ type NodeMeta struct {
 
 func (x *NodeMeta) Reset() {
 	*x = NodeMeta{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[41]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4436,7 +4629,7 @@ func (x *NodeMeta) String() string {
 func (*NodeMeta) ProtoMessage() {}
 
 func (x *NodeMeta) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[41]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4449,7 +4642,7 @@ func (x *NodeMeta) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NodeMeta.ProtoReflect.Descriptor instead.
 func (*NodeMeta) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{41}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *NodeMeta) GetCluster() string {
@@ -4555,7 +4748,7 @@ type GossipMessage struct {
 
 func (x *GossipMessage) Reset() {
 	*x = GossipMessage{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[42]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4567,7 +4760,7 @@ func (x *GossipMessage) String() string {
 func (*GossipMessage) ProtoMessage() {}
 
 func (x *GossipMessage) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[42]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4580,7 +4773,7 @@ func (x *GossipMessage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GossipMessage.ProtoReflect.Descriptor instead.
 func (*GossipMessage) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{42}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *GossipMessage) GetMessage() isGossipMessage_Message {
@@ -4685,7 +4878,7 @@ type Ping struct {
 
 func (x *Ping) Reset() {
 	*x = Ping{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[43]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4697,7 +4890,7 @@ func (x *Ping) String() string {
 func (*Ping) ProtoMessage() {}
 
 func (x *Ping) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[43]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4710,7 +4903,7 @@ func (x *Ping) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Ping.ProtoReflect.Descriptor instead.
 func (*Ping) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{43}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *Ping) GetToName() string {
@@ -4757,7 +4950,7 @@ type Pong struct {
 
 func (x *Pong) Reset() {
 	*x = Pong{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[44]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4769,7 +4962,7 @@ func (x *Pong) String() string {
 func (*Pong) ProtoMessage() {}
 
 func (x *Pong) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[44]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4782,7 +4975,7 @@ func (x *Pong) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Pong.ProtoReflect.Descriptor instead.
 func (*Pong) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{44}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *Pong) GetFromName() string {
@@ -4825,7 +5018,7 @@ type Connections struct {
 
 func (x *Connections) Reset() {
 	*x = Connections{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[45]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4837,7 +5030,7 @@ func (x *Connections) String() string {
 func (*Connections) ProtoMessage() {}
 
 func (x *Connections) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[45]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4850,7 +5043,7 @@ func (x *Connections) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Connections.ProtoReflect.Descriptor instead.
 func (*Connections) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{45}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *Connections) GetFromName() string {
@@ -4884,7 +5077,7 @@ type Probe struct {
 
 func (x *Probe) Reset() {
 	*x = Probe{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[46]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4896,7 +5089,7 @@ func (x *Probe) String() string {
 func (*Probe) ProtoMessage() {}
 
 func (x *Probe) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[46]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4909,7 +5102,7 @@ func (x *Probe) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Probe.ProtoReflect.Descriptor instead.
 func (*Probe) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{46}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *Probe) GetNumber() uint64 {
@@ -4958,7 +5151,7 @@ type ProbeAnswer struct {
 
 func (x *ProbeAnswer) Reset() {
 	*x = ProbeAnswer{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[47]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4970,7 +5163,7 @@ func (x *ProbeAnswer) String() string {
 func (*ProbeAnswer) ProtoMessage() {}
 
 func (x *ProbeAnswer) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[47]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4983,7 +5176,7 @@ func (x *ProbeAnswer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ProbeAnswer.ProtoReflect.Descriptor instead.
 func (*ProbeAnswer) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{47}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *ProbeAnswer) GetNumber() uint64 {
@@ -5022,7 +5215,7 @@ type Hello struct {
 
 func (x *Hello) Reset() {
 	*x = Hello{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[48]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5034,7 +5227,7 @@ func (x *Hello) String() string {
 func (*Hello) ProtoMessage() {}
 
 func (x *Hello) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[48]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5047,7 +5240,7 @@ func (x *Hello) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Hello.ProtoReflect.Descriptor instead.
 func (*Hello) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{48}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *Hello) GetCluster() string {
@@ -5132,7 +5325,7 @@ type HelloAnswer struct {
 
 func (x *HelloAnswer) Reset() {
 	*x = HelloAnswer{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[49]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5144,7 +5337,7 @@ func (x *HelloAnswer) String() string {
 func (*HelloAnswer) ProtoMessage() {}
 
 func (x *HelloAnswer) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[49]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5157,7 +5350,7 @@ func (x *HelloAnswer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HelloAnswer.ProtoReflect.Descriptor instead.
 func (*HelloAnswer) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{49}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *HelloAnswer) GetRefusal() Refusal {
@@ -5225,7 +5418,7 @@ type HomeMessage struct {
 
 func (x *HomeMessage) Reset() {
 	*x = HomeMessage{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[50]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5237,7 +5430,7 @@ func (x *HomeMessage) String() string {
 func (*HomeMessage) ProtoMessage() {}
 
 func (x *HomeMessage) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[50]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5250,7 +5443,7 @@ func (x *HomeMessage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HomeMessage.ProtoReflect.Descriptor instead.
 func (*HomeMessage) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{50}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *HomeMessage) GetFrom() *HomeAddress {
@@ -5348,7 +5541,7 @@ type HomeAddress struct {
 
 func (x *HomeAddress) Reset() {
 	*x = HomeAddress{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[51]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5360,7 +5553,7 @@ func (x *HomeAddress) String() string {
 func (*HomeAddress) ProtoMessage() {}
 
 func (x *HomeAddress) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[51]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5373,7 +5566,7 @@ func (x *HomeAddress) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HomeAddress.ProtoReflect.Descriptor instead.
 func (*HomeAddress) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{51}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *HomeAddress) GetNode() *Member {
@@ -5401,7 +5594,7 @@ type Member struct {
 
 func (x *Member) Reset() {
 	*x = Member{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[52]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5413,7 +5606,7 @@ func (x *Member) String() string {
 func (*Member) ProtoMessage() {}
 
 func (x *Member) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[52]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5426,7 +5619,7 @@ func (x *Member) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Member.ProtoReflect.Descriptor instead.
 func (*Member) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{52}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *Member) GetName() string {
@@ -5454,7 +5647,7 @@ type DeviceName struct {
 
 func (x *DeviceName) Reset() {
 	*x = DeviceName{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[53]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5466,7 +5659,7 @@ func (x *DeviceName) String() string {
 func (*DeviceName) ProtoMessage() {}
 
 func (x *DeviceName) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[53]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5479,7 +5672,7 @@ func (x *DeviceName) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeviceName.ProtoReflect.Descriptor instead.
 func (*DeviceName) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{53}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{55}
 }
 
 func (x *DeviceName) GetUser() string {
@@ -5509,7 +5702,7 @@ type Place struct {
 
 func (x *Place) Reset() {
 	*x = Place{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[54]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5521,7 +5714,7 @@ func (x *Place) String() string {
 func (*Place) ProtoMessage() {}
 
 func (x *Place) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[54]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5534,7 +5727,7 @@ func (x *Place) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Place.ProtoReflect.Descriptor instead.
 func (*Place) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{54}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{56}
 }
 
 func (x *Place) GetNumber() uint64 {
@@ -5593,7 +5786,7 @@ type Register struct {
 
 func (x *Register) Reset() {
 	*x = Register{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[55]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5605,7 +5798,7 @@ func (x *Register) String() string {
 func (*Register) ProtoMessage() {}
 
 func (x *Register) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[55]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5618,7 +5811,7 @@ func (x *Register) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Register.ProtoReflect.Descriptor instead.
 func (*Register) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{55}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{57}
 }
 
 func (x *Register) GetPlace() *Place {
@@ -5729,7 +5922,7 @@ type Registered struct {
 
 func (x *Registered) Reset() {
 	*x = Registered{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[56]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5741,7 +5934,7 @@ func (x *Registered) String() string {
 func (*Registered) ProtoMessage() {}
 
 func (x *Registered) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[56]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5754,7 +5947,7 @@ func (x *Registered) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Registered.ProtoReflect.Descriptor instead.
 func (*Registered) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{56}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{58}
 }
 
 func (x *Registered) GetNumber() uint64 {
@@ -5847,7 +6040,7 @@ type Sync struct {
 
 func (x *Sync) Reset() {
 	*x = Sync{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[57]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[59]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5859,7 +6052,7 @@ func (x *Sync) String() string {
 func (*Sync) ProtoMessage() {}
 
 func (x *Sync) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[57]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[59]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5872,7 +6065,7 @@ func (x *Sync) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Sync.ProtoReflect.Descriptor instead.
 func (*Sync) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{57}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{59}
 }
 
 func (x *Sync) GetInvitationId() []byte {
@@ -5960,7 +6153,7 @@ type Facts struct {
 
 func (x *Facts) Reset() {
 	*x = Facts{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[58]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[60]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5972,7 +6165,7 @@ func (x *Facts) String() string {
 func (*Facts) ProtoMessage() {}
 
 func (x *Facts) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[58]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[60]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5985,7 +6178,7 @@ func (x *Facts) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Facts.ProtoReflect.Descriptor instead.
 func (*Facts) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{58}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{60}
 }
 
 func (x *Facts) GetInvite() *Terms {
@@ -6083,7 +6276,7 @@ type Recipient struct {
 
 func (x *Recipient) Reset() {
 	*x = Recipient{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[59]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[61]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6095,7 +6288,7 @@ func (x *Recipient) String() string {
 func (*Recipient) ProtoMessage() {}
 
 func (x *Recipient) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[59]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[61]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6108,7 +6301,7 @@ func (x *Recipient) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Recipient.ProtoReflect.Descriptor instead.
 func (*Recipient) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{59}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{61}
 }
 
 func (x *Recipient) GetName() string {
@@ -6209,7 +6402,7 @@ type Decision struct {
 
 func (x *Decision) Reset() {
 	*x = Decision{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[60]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[62]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6221,7 +6414,7 @@ func (x *Decision) String() string {
 func (*Decision) ProtoMessage() {}
 
 func (x *Decision) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[60]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[62]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6234,7 +6427,7 @@ func (x *Decision) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Decision.ProtoReflect.Descriptor instead.
 func (*Decision) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{60}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{62}
 }
 
 func (x *Decision) GetNumber() uint64 {
@@ -6298,7 +6491,7 @@ type CallEnvelope struct {
 
 func (x *CallEnvelope) Reset() {
 	*x = CallEnvelope{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[61]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[63]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6310,7 +6503,7 @@ func (x *CallEnvelope) String() string {
 func (*CallEnvelope) ProtoMessage() {}
 
 func (x *CallEnvelope) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[61]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[63]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6323,7 +6516,7 @@ func (x *CallEnvelope) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallEnvelope.ProtoReflect.Descriptor instead.
 func (*CallEnvelope) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{61}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{63}
 }
 
 func (x *CallEnvelope) GetFrom() *HomeAddress {
@@ -6545,7 +6738,7 @@ type LegSync struct {
 
 func (x *LegSync) Reset() {
 	*x = LegSync{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[62]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[64]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6557,7 +6750,7 @@ func (x *LegSync) String() string {
 func (*LegSync) ProtoMessage() {}
 
 func (x *LegSync) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[62]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[64]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6570,7 +6763,7 @@ func (x *LegSync) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LegSync.ProtoReflect.Descriptor instead.
 func (*LegSync) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{62}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{64}
 }
 
 func (x *LegSync) GetInvitationId() []byte {
@@ -6799,7 +6992,7 @@ type LegEnd struct {
 
 func (x *LegEnd) Reset() {
 	*x = LegEnd{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[63]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[65]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6811,7 +7004,7 @@ func (x *LegEnd) String() string {
 func (*LegEnd) ProtoMessage() {}
 
 func (x *LegEnd) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[63]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[65]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6824,7 +7017,7 @@ func (x *LegEnd) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LegEnd.ProtoReflect.Descriptor instead.
 func (*LegEnd) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{63}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{65}
 }
 
 func (x *LegEnd) GetReason() uint32 {
@@ -6879,7 +7072,7 @@ type CallText struct {
 
 func (x *CallText) Reset() {
 	*x = CallText{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[64]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[66]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6891,7 +7084,7 @@ func (x *CallText) String() string {
 func (*CallText) ProtoMessage() {}
 
 func (x *CallText) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[64]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[66]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6904,7 +7097,7 @@ func (x *CallText) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallText.ProtoReflect.Descriptor instead.
 func (*CallText) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{64}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{66}
 }
 
 func (x *CallText) GetInvitationId() []byte {
@@ -6975,7 +7168,7 @@ type PeerText struct {
 
 func (x *PeerText) Reset() {
 	*x = PeerText{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[65]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[67]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6987,7 +7180,7 @@ func (x *PeerText) String() string {
 func (*PeerText) ProtoMessage() {}
 
 func (x *PeerText) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[65]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[67]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7000,7 +7193,7 @@ func (x *PeerText) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PeerText.ProtoReflect.Descriptor instead.
 func (*PeerText) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{65}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{67}
 }
 
 func (x *PeerText) GetStream() uint32 {
@@ -7036,7 +7229,7 @@ type PeerTextReceipt struct {
 
 func (x *PeerTextReceipt) Reset() {
 	*x = PeerTextReceipt{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[66]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[68]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7048,7 +7241,7 @@ func (x *PeerTextReceipt) String() string {
 func (*PeerTextReceipt) ProtoMessage() {}
 
 func (x *PeerTextReceipt) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[66]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[68]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7061,7 +7254,7 @@ func (x *PeerTextReceipt) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PeerTextReceipt.ProtoReflect.Descriptor instead.
 func (*PeerTextReceipt) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{66}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{68}
 }
 
 func (x *PeerTextReceipt) GetStream() uint32 {
@@ -7118,7 +7311,7 @@ type DeviceCallsRequest struct {
 
 func (x *DeviceCallsRequest) Reset() {
 	*x = DeviceCallsRequest{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[67]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[69]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7130,7 +7323,7 @@ func (x *DeviceCallsRequest) String() string {
 func (*DeviceCallsRequest) ProtoMessage() {}
 
 func (x *DeviceCallsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[67]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[69]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7143,7 +7336,7 @@ func (x *DeviceCallsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeviceCallsRequest.ProtoReflect.Descriptor instead.
 func (*DeviceCallsRequest) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{67}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{69}
 }
 
 func (x *DeviceCallsRequest) GetDevice() *DeviceName {
@@ -7265,7 +7458,7 @@ type DeviceAdd struct {
 
 func (x *DeviceAdd) Reset() {
 	*x = DeviceAdd{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[68]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[70]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7277,7 +7470,7 @@ func (x *DeviceAdd) String() string {
 func (*DeviceAdd) ProtoMessage() {}
 
 func (x *DeviceAdd) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[68]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[70]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7290,7 +7483,7 @@ func (x *DeviceAdd) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeviceAdd.ProtoReflect.Descriptor instead.
 func (*DeviceAdd) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{68}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{70}
 }
 
 func (x *DeviceAdd) GetUser() string {
@@ -7411,7 +7604,7 @@ type PreparedAdd struct {
 
 func (x *PreparedAdd) Reset() {
 	*x = PreparedAdd{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[69]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[71]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7423,7 +7616,7 @@ func (x *PreparedAdd) String() string {
 func (*PreparedAdd) ProtoMessage() {}
 
 func (x *PreparedAdd) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[69]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[71]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7436,7 +7629,7 @@ func (x *PreparedAdd) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PreparedAdd.ProtoReflect.Descriptor instead.
 func (*PreparedAdd) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{69}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{71}
 }
 
 func (x *PreparedAdd) GetCallGroup() []byte {
@@ -7472,7 +7665,7 @@ type StandingOrder struct {
 
 func (x *StandingOrder) Reset() {
 	*x = StandingOrder{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[70]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[72]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7484,7 +7677,7 @@ func (x *StandingOrder) String() string {
 func (*StandingOrder) ProtoMessage() {}
 
 func (x *StandingOrder) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[70]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[72]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7497,7 +7690,7 @@ func (x *StandingOrder) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StandingOrder.ProtoReflect.Descriptor instead.
 func (*StandingOrder) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{70}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{72}
 }
 
 func (x *StandingOrder) GetUser() string {
@@ -7579,7 +7772,7 @@ type CallSeat struct {
 
 func (x *CallSeat) Reset() {
 	*x = CallSeat{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[71]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[73]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7591,7 +7784,7 @@ func (x *CallSeat) String() string {
 func (*CallSeat) ProtoMessage() {}
 
 func (x *CallSeat) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[71]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[73]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7604,7 +7797,7 @@ func (x *CallSeat) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallSeat.ProtoReflect.Descriptor instead.
 func (*CallSeat) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{71}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{73}
 }
 
 func (x *CallSeat) GetDevice() string {
@@ -7782,7 +7975,7 @@ type StandingLimit struct {
 
 func (x *StandingLimit) Reset() {
 	*x = StandingLimit{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[72]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[74]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7794,7 +7987,7 @@ func (x *StandingLimit) String() string {
 func (*StandingLimit) ProtoMessage() {}
 
 func (x *StandingLimit) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[72]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[74]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7807,7 +8000,7 @@ func (x *StandingLimit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StandingLimit.ProtoReflect.Descriptor instead.
 func (*StandingLimit) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{72}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{74}
 }
 
 func (x *StandingLimit) GetUser() string {
@@ -7847,7 +8040,7 @@ type StandingLogout struct {
 
 func (x *StandingLogout) Reset() {
 	*x = StandingLogout{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[73]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[75]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7859,7 +8052,7 @@ func (x *StandingLogout) String() string {
 func (*StandingLogout) ProtoMessage() {}
 
 func (x *StandingLogout) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[73]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[75]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7872,7 +8065,7 @@ func (x *StandingLogout) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StandingLogout.ProtoReflect.Descriptor instead.
 func (*StandingLogout) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{73}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{75}
 }
 
 func (x *StandingLogout) GetUser() string {
@@ -7918,7 +8111,7 @@ type CallLimit struct {
 
 func (x *CallLimit) Reset() {
 	*x = CallLimit{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[74]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[76]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7930,7 +8123,7 @@ func (x *CallLimit) String() string {
 func (*CallLimit) ProtoMessage() {}
 
 func (x *CallLimit) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[74]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[76]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7943,7 +8136,7 @@ func (x *CallLimit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallLimit.ProtoReflect.Descriptor instead.
 func (*CallLimit) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{74}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{76}
 }
 
 func (x *CallLimit) GetCallId() []byte {
@@ -7981,7 +8174,7 @@ type CallOrder struct {
 
 func (x *CallOrder) Reset() {
 	*x = CallOrder{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[75]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[77]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7993,7 +8186,7 @@ func (x *CallOrder) String() string {
 func (*CallOrder) ProtoMessage() {}
 
 func (x *CallOrder) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[75]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[77]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8006,7 +8199,7 @@ func (x *CallOrder) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallOrder.ProtoReflect.Descriptor instead.
 func (*CallOrder) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{75}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{77}
 }
 
 func (x *CallOrder) GetInvitationId() []byte {
@@ -8062,7 +8255,7 @@ type CallGroup struct {
 
 func (x *CallGroup) Reset() {
 	*x = CallGroup{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[76]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[78]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8074,7 +8267,7 @@ func (x *CallGroup) String() string {
 func (*CallGroup) ProtoMessage() {}
 
 func (x *CallGroup) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[76]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[78]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8087,7 +8280,7 @@ func (x *CallGroup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallGroup.ProtoReflect.Descriptor instead.
 func (*CallGroup) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{76}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{78}
 }
 
 func (x *CallGroup) GetCallId() []byte {
@@ -8201,7 +8394,7 @@ type CallMember struct {
 
 func (x *CallMember) Reset() {
 	*x = CallMember{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[77]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[79]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8213,7 +8406,7 @@ func (x *CallMember) String() string {
 func (*CallMember) ProtoMessage() {}
 
 func (x *CallMember) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[77]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[79]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8226,7 +8419,7 @@ func (x *CallMember) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallMember.ProtoReflect.Descriptor instead.
 func (*CallMember) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{77}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{79}
 }
 
 func (x *CallMember) GetUser() string {
@@ -8409,7 +8602,7 @@ type CallTally struct {
 
 func (x *CallTally) Reset() {
 	*x = CallTally{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[78]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[80]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8421,7 +8614,7 @@ func (x *CallTally) String() string {
 func (*CallTally) ProtoMessage() {}
 
 func (x *CallTally) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[78]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[80]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8434,7 +8627,7 @@ func (x *CallTally) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallTally.ProtoReflect.Descriptor instead.
 func (*CallTally) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{78}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{80}
 }
 
 func (x *CallTally) GetUntilUs() int64 {
@@ -8474,7 +8667,7 @@ type CallGuest struct {
 
 func (x *CallGuest) Reset() {
 	*x = CallGuest{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[79]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[81]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8486,7 +8679,7 @@ func (x *CallGuest) String() string {
 func (*CallGuest) ProtoMessage() {}
 
 func (x *CallGuest) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[79]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[81]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8499,7 +8692,7 @@ func (x *CallGuest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallGuest.ProtoReflect.Descriptor instead.
 func (*CallGuest) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{79}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{81}
 }
 
 func (x *CallGuest) GetUser() string {
@@ -8542,7 +8735,7 @@ type CallClaim struct {
 
 func (x *CallClaim) Reset() {
 	*x = CallClaim{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[80]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[82]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8554,7 +8747,7 @@ func (x *CallClaim) String() string {
 func (*CallClaim) ProtoMessage() {}
 
 func (x *CallClaim) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[80]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[82]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8567,7 +8760,7 @@ func (x *CallClaim) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallClaim.ProtoReflect.Descriptor instead.
 func (*CallClaim) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{80}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{82}
 }
 
 func (x *CallClaim) GetGroup() *CallGroup {
@@ -8597,7 +8790,7 @@ type ClaimQuery struct {
 
 func (x *ClaimQuery) Reset() {
 	*x = ClaimQuery{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[81]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[83]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8609,7 +8802,7 @@ func (x *ClaimQuery) String() string {
 func (*ClaimQuery) ProtoMessage() {}
 
 func (x *ClaimQuery) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[81]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[83]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8622,7 +8815,7 @@ func (x *ClaimQuery) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClaimQuery.ProtoReflect.Descriptor instead.
 func (*ClaimQuery) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{81}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{83}
 }
 
 func (x *ClaimQuery) GetCallId() []byte {
@@ -8660,7 +8853,7 @@ type CallListing struct {
 
 func (x *CallListing) Reset() {
 	*x = CallListing{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[82]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[84]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8672,7 +8865,7 @@ func (x *CallListing) String() string {
 func (*CallListing) ProtoMessage() {}
 
 func (x *CallListing) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[82]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[84]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8685,7 +8878,7 @@ func (x *CallListing) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallListing.ProtoReflect.Descriptor instead.
 func (*CallListing) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{82}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{84}
 }
 
 func (x *CallListing) GetGroup() *CallGroup {
@@ -8743,13 +8936,31 @@ const file_ringfleet_peer_v1_peer_proto_rawDesc = "" +
 	"\x06device\x18\x02 \x01(\tR\x06device\x12\x17\n" +
 	"\acall_id\x18\x03 \x01(\fR\x06callId\x12\x16\n" +
 	"\x06number\x18\x04 \x01(\x04R\x06number\x12\x14\n" +
-	"\x05round\x18\x05 \x01(\x04R\x05round\"\x80\x01\n" +
+	"\x05round\x18\x05 \x01(\x04R\x05round\"\x98\x01\n" +
 	"\vNodeRequest\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x12\x12\n" +
 	"\x04node\x18\x02 \x01(\tR\x04node\x12\x16\n" +
 	"\x06method\x18\x03 \x01(\tR\x06method\x12!\n" +
 	"\fremaining_us\x18\x04 \x01(\x04R\vremainingUs\x12\x12\n" +
-	"\x04body\x18\x05 \x01(\fR\x04body\"x\n" +
+	"\x04body\x18\x05 \x01(\fR\x04body\x12\x16\n" +
+	"\x06origin\x18\x06 \x01(\x04R\x06origin\"\xb5\x01\n" +
+	"\fHookQuestion\x12\x18\n" +
+	"\arequest\x18\x01 \x01(\x04R\arequest\x12\x0e\n" +
+	"\x02id\x18\x02 \x01(\fR\x02id\x12\x16\n" +
+	"\x06caller\x18\x03 \x01(\tR\x06caller\x12\x16\n" +
+	"\x06callee\x18\x04 \x01(\tR\x06callee\x12\x1d\n" +
+	"\n" +
+	"channel_id\x18\x05 \x01(\tR\tchannelId\x12\x14\n" +
+	"\x05video\x18\x06 \x01(\bR\x05video\x12\x16\n" +
+	"\x06roster\x18\a \x01(\fR\x06roster\"\xaa\x01\n" +
+	"\n" +
+	"HookAnswer\x12\x14\n" +
+	"\x05allow\x18\x01 \x01(\bR\x05allow\x12\x1e\n" +
+	"\vmax_talk_ns\x18\x02 \x01(\x03R\tmaxTalkNs\x12\x1e\n" +
+	"\vmax_stay_ns\x18\x03 \x01(\x03R\tmaxStayNs\x12\x16\n" +
+	"\x06failed\x18\x04 \x01(\bR\x06failed\x12\x14\n" +
+	"\x05cause\x18\x05 \x01(\tR\x05cause\x12\x18\n" +
+	"\amessage\x18\x06 \x01(\tR\amessage\"x\n" +
 	"\fNodeResponse\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x12\x12\n" +
 	"\x04code\x18\x02 \x01(\rR\x04code\x12\x18\n" +
@@ -9573,7 +9784,7 @@ func file_ringfleet_peer_v1_peer_proto_rawDescGZIP() []byte {
 }
 
 var file_ringfleet_peer_v1_peer_proto_enumTypes = make([]protoimpl.EnumInfo, 11)
-var file_ringfleet_peer_v1_peer_proto_msgTypes = make([]protoimpl.MessageInfo, 83)
+var file_ringfleet_peer_v1_peer_proto_msgTypes = make([]protoimpl.MessageInfo, 85)
 var file_ringfleet_peer_v1_peer_proto_goTypes = []any{
 	(Kind)(0),                  // 0: ringfleet.peer.v1.Kind
 	(LocalState)(0),            // 1: ringfleet.peer.v1.LocalState
@@ -9591,180 +9802,182 @@ var file_ringfleet_peer_v1_peer_proto_goTypes = []any{
 	(*Lease)(nil),              // 13: ringfleet.peer.v1.Lease
 	(*Revocation)(nil),         // 14: ringfleet.peer.v1.Revocation
 	(*NodeRequest)(nil),        // 15: ringfleet.peer.v1.NodeRequest
-	(*NodeResponse)(nil),       // 16: ringfleet.peer.v1.NodeResponse
-	(*Timers)(nil),             // 17: ringfleet.peer.v1.Timers
-	(*Terms)(nil),              // 18: ringfleet.peer.v1.Terms
-	(*Adder)(nil),              // 19: ringfleet.peer.v1.Adder
-	(*Outcomes)(nil),           // 20: ringfleet.peer.v1.Outcomes
-	(*OutcomesHeard)(nil),      // 21: ringfleet.peer.v1.OutcomesHeard
-	(*TakeEventsRequest)(nil),  // 22: ringfleet.peer.v1.TakeEventsRequest
-	(*TakeEventsResponse)(nil), // 23: ringfleet.peer.v1.TakeEventsResponse
-	(*StatusRequest)(nil),      // 24: ringfleet.peer.v1.StatusRequest
-	(*StatusResponse)(nil),     // 25: ringfleet.peer.v1.StatusResponse
-	(*PresenceRequest)(nil),    // 26: ringfleet.peer.v1.PresenceRequest
-	(*PresenceResponse)(nil),   // 27: ringfleet.peer.v1.PresenceResponse
-	(*HomeLookRequest)(nil),    // 28: ringfleet.peer.v1.HomeLookRequest
-	(*HomeLookResponse)(nil),   // 29: ringfleet.peer.v1.HomeLookResponse
-	(*KnownDevice)(nil),        // 30: ringfleet.peer.v1.KnownDevice
-	(*KnownInvitation)(nil),    // 31: ringfleet.peer.v1.KnownInvitation
-	(*SayForRequest)(nil),      // 32: ringfleet.peer.v1.SayForRequest
-	(*SayForResponse)(nil),     // 33: ringfleet.peer.v1.SayForResponse
-	(*AgentCall)(nil),          // 34: ringfleet.peer.v1.AgentCall
-	(*AgentInvitation)(nil),    // 35: ringfleet.peer.v1.AgentInvitation
-	(*AnswerRequest)(nil),      // 36: ringfleet.peer.v1.AnswerRequest
-	(*AnswerResponse)(nil),     // 37: ringfleet.peer.v1.AnswerResponse
-	(*SeenMark)(nil),           // 38: ringfleet.peer.v1.SeenMark
-	(*RememberedOutcome)(nil),  // 39: ringfleet.peer.v1.RememberedOutcome
-	(*RememberedMember)(nil),   // 40: ringfleet.peer.v1.RememberedMember
-	(*CallEntry)(nil),          // 41: ringfleet.peer.v1.CallEntry
-	(*CallEntryHeard)(nil),     // 42: ringfleet.peer.v1.CallEntryHeard
-	(*Events)(nil),             // 43: ringfleet.peer.v1.Events
-	(*InvitationIds)(nil),      // 44: ringfleet.peer.v1.InvitationIds
-	(*Event)(nil),              // 45: ringfleet.peer.v1.Event
-	(*EventCallee)(nil),        // 46: ringfleet.peer.v1.EventCallee
-	(*EventCall)(nil),          // 47: ringfleet.peer.v1.EventCall
-	(*EventMember)(nil),        // 48: ringfleet.peer.v1.EventMember
-	(*Replicas)(nil),           // 49: ringfleet.peer.v1.Replicas
-	(*ReplicaEntry)(nil),       // 50: ringfleet.peer.v1.ReplicaEntry
-	(*ReplicaAck)(nil),         // 51: ringfleet.peer.v1.ReplicaAck
-	(*NodeMeta)(nil),           // 52: ringfleet.peer.v1.NodeMeta
-	(*GossipMessage)(nil),      // 53: ringfleet.peer.v1.GossipMessage
-	(*Ping)(nil),               // 54: ringfleet.peer.v1.Ping
-	(*Pong)(nil),               // 55: ringfleet.peer.v1.Pong
-	(*Connections)(nil),        // 56: ringfleet.peer.v1.Connections
-	(*Probe)(nil),              // 57: ringfleet.peer.v1.Probe
-	(*ProbeAnswer)(nil),        // 58: ringfleet.peer.v1.ProbeAnswer
-	(*Hello)(nil),              // 59: ringfleet.peer.v1.Hello
-	(*HelloAnswer)(nil),        // 60: ringfleet.peer.v1.HelloAnswer
-	(*HomeMessage)(nil),        // 61: ringfleet.peer.v1.HomeMessage
-	(*HomeAddress)(nil),        // 62: ringfleet.peer.v1.HomeAddress
-	(*Member)(nil),             // 63: ringfleet.peer.v1.Member
-	(*DeviceName)(nil),         // 64: ringfleet.peer.v1.DeviceName
-	(*Place)(nil),              // 65: ringfleet.peer.v1.Place
-	(*Register)(nil),           // 66: ringfleet.peer.v1.Register
-	(*Registered)(nil),         // 67: ringfleet.peer.v1.Registered
-	(*Sync)(nil),               // 68: ringfleet.peer.v1.Sync
-	(*Facts)(nil),              // 69: ringfleet.peer.v1.Facts
-	(*Recipient)(nil),          // 70: ringfleet.peer.v1.Recipient
-	(*Decision)(nil),           // 71: ringfleet.peer.v1.Decision
-	(*CallEnvelope)(nil),       // 72: ringfleet.peer.v1.CallEnvelope
-	(*LegSync)(nil),            // 73: ringfleet.peer.v1.LegSync
-	(*LegEnd)(nil),             // 74: ringfleet.peer.v1.LegEnd
-	(*CallText)(nil),           // 75: ringfleet.peer.v1.CallText
-	(*PeerText)(nil),           // 76: ringfleet.peer.v1.PeerText
-	(*PeerTextReceipt)(nil),    // 77: ringfleet.peer.v1.PeerTextReceipt
-	(*DeviceCallsRequest)(nil), // 78: ringfleet.peer.v1.DeviceCallsRequest
-	(*DeviceAdd)(nil),          // 79: ringfleet.peer.v1.DeviceAdd
-	(*PreparedAdd)(nil),        // 80: ringfleet.peer.v1.PreparedAdd
-	(*StandingOrder)(nil),      // 81: ringfleet.peer.v1.StandingOrder
-	(*CallSeat)(nil),           // 82: ringfleet.peer.v1.CallSeat
-	(*StandingLimit)(nil),      // 83: ringfleet.peer.v1.StandingLimit
-	(*StandingLogout)(nil),     // 84: ringfleet.peer.v1.StandingLogout
-	(*CallLimit)(nil),          // 85: ringfleet.peer.v1.CallLimit
-	(*CallOrder)(nil),          // 86: ringfleet.peer.v1.CallOrder
-	(*CallGroup)(nil),          // 87: ringfleet.peer.v1.CallGroup
-	(*CallMember)(nil),         // 88: ringfleet.peer.v1.CallMember
-	(*CallTally)(nil),          // 89: ringfleet.peer.v1.CallTally
-	(*CallGuest)(nil),          // 90: ringfleet.peer.v1.CallGuest
-	(*CallClaim)(nil),          // 91: ringfleet.peer.v1.CallClaim
-	(*ClaimQuery)(nil),         // 92: ringfleet.peer.v1.ClaimQuery
-	(*CallListing)(nil),        // 93: ringfleet.peer.v1.CallListing
+	(*HookQuestion)(nil),       // 16: ringfleet.peer.v1.HookQuestion
+	(*HookAnswer)(nil),         // 17: ringfleet.peer.v1.HookAnswer
+	(*NodeResponse)(nil),       // 18: ringfleet.peer.v1.NodeResponse
+	(*Timers)(nil),             // 19: ringfleet.peer.v1.Timers
+	(*Terms)(nil),              // 20: ringfleet.peer.v1.Terms
+	(*Adder)(nil),              // 21: ringfleet.peer.v1.Adder
+	(*Outcomes)(nil),           // 22: ringfleet.peer.v1.Outcomes
+	(*OutcomesHeard)(nil),      // 23: ringfleet.peer.v1.OutcomesHeard
+	(*TakeEventsRequest)(nil),  // 24: ringfleet.peer.v1.TakeEventsRequest
+	(*TakeEventsResponse)(nil), // 25: ringfleet.peer.v1.TakeEventsResponse
+	(*StatusRequest)(nil),      // 26: ringfleet.peer.v1.StatusRequest
+	(*StatusResponse)(nil),     // 27: ringfleet.peer.v1.StatusResponse
+	(*PresenceRequest)(nil),    // 28: ringfleet.peer.v1.PresenceRequest
+	(*PresenceResponse)(nil),   // 29: ringfleet.peer.v1.PresenceResponse
+	(*HomeLookRequest)(nil),    // 30: ringfleet.peer.v1.HomeLookRequest
+	(*HomeLookResponse)(nil),   // 31: ringfleet.peer.v1.HomeLookResponse
+	(*KnownDevice)(nil),        // 32: ringfleet.peer.v1.KnownDevice
+	(*KnownInvitation)(nil),    // 33: ringfleet.peer.v1.KnownInvitation
+	(*SayForRequest)(nil),      // 34: ringfleet.peer.v1.SayForRequest
+	(*SayForResponse)(nil),     // 35: ringfleet.peer.v1.SayForResponse
+	(*AgentCall)(nil),          // 36: ringfleet.peer.v1.AgentCall
+	(*AgentInvitation)(nil),    // 37: ringfleet.peer.v1.AgentInvitation
+	(*AnswerRequest)(nil),      // 38: ringfleet.peer.v1.AnswerRequest
+	(*AnswerResponse)(nil),     // 39: ringfleet.peer.v1.AnswerResponse
+	(*SeenMark)(nil),           // 40: ringfleet.peer.v1.SeenMark
+	(*RememberedOutcome)(nil),  // 41: ringfleet.peer.v1.RememberedOutcome
+	(*RememberedMember)(nil),   // 42: ringfleet.peer.v1.RememberedMember
+	(*CallEntry)(nil),          // 43: ringfleet.peer.v1.CallEntry
+	(*CallEntryHeard)(nil),     // 44: ringfleet.peer.v1.CallEntryHeard
+	(*Events)(nil),             // 45: ringfleet.peer.v1.Events
+	(*InvitationIds)(nil),      // 46: ringfleet.peer.v1.InvitationIds
+	(*Event)(nil),              // 47: ringfleet.peer.v1.Event
+	(*EventCallee)(nil),        // 48: ringfleet.peer.v1.EventCallee
+	(*EventCall)(nil),          // 49: ringfleet.peer.v1.EventCall
+	(*EventMember)(nil),        // 50: ringfleet.peer.v1.EventMember
+	(*Replicas)(nil),           // 51: ringfleet.peer.v1.Replicas
+	(*ReplicaEntry)(nil),       // 52: ringfleet.peer.v1.ReplicaEntry
+	(*ReplicaAck)(nil),         // 53: ringfleet.peer.v1.ReplicaAck
+	(*NodeMeta)(nil),           // 54: ringfleet.peer.v1.NodeMeta
+	(*GossipMessage)(nil),      // 55: ringfleet.peer.v1.GossipMessage
+	(*Ping)(nil),               // 56: ringfleet.peer.v1.Ping
+	(*Pong)(nil),               // 57: ringfleet.peer.v1.Pong
+	(*Connections)(nil),        // 58: ringfleet.peer.v1.Connections
+	(*Probe)(nil),              // 59: ringfleet.peer.v1.Probe
+	(*ProbeAnswer)(nil),        // 60: ringfleet.peer.v1.ProbeAnswer
+	(*Hello)(nil),              // 61: ringfleet.peer.v1.Hello
+	(*HelloAnswer)(nil),        // 62: ringfleet.peer.v1.HelloAnswer
+	(*HomeMessage)(nil),        // 63: ringfleet.peer.v1.HomeMessage
+	(*HomeAddress)(nil),        // 64: ringfleet.peer.v1.HomeAddress
+	(*Member)(nil),             // 65: ringfleet.peer.v1.Member
+	(*DeviceName)(nil),         // 66: ringfleet.peer.v1.DeviceName
+	(*Place)(nil),              // 67: ringfleet.peer.v1.Place
+	(*Register)(nil),           // 68: ringfleet.peer.v1.Register
+	(*Registered)(nil),         // 69: ringfleet.peer.v1.Registered
+	(*Sync)(nil),               // 70: ringfleet.peer.v1.Sync
+	(*Facts)(nil),              // 71: ringfleet.peer.v1.Facts
+	(*Recipient)(nil),          // 72: ringfleet.peer.v1.Recipient
+	(*Decision)(nil),           // 73: ringfleet.peer.v1.Decision
+	(*CallEnvelope)(nil),       // 74: ringfleet.peer.v1.CallEnvelope
+	(*LegSync)(nil),            // 75: ringfleet.peer.v1.LegSync
+	(*LegEnd)(nil),             // 76: ringfleet.peer.v1.LegEnd
+	(*CallText)(nil),           // 77: ringfleet.peer.v1.CallText
+	(*PeerText)(nil),           // 78: ringfleet.peer.v1.PeerText
+	(*PeerTextReceipt)(nil),    // 79: ringfleet.peer.v1.PeerTextReceipt
+	(*DeviceCallsRequest)(nil), // 80: ringfleet.peer.v1.DeviceCallsRequest
+	(*DeviceAdd)(nil),          // 81: ringfleet.peer.v1.DeviceAdd
+	(*PreparedAdd)(nil),        // 82: ringfleet.peer.v1.PreparedAdd
+	(*StandingOrder)(nil),      // 83: ringfleet.peer.v1.StandingOrder
+	(*CallSeat)(nil),           // 84: ringfleet.peer.v1.CallSeat
+	(*StandingLimit)(nil),      // 85: ringfleet.peer.v1.StandingLimit
+	(*StandingLogout)(nil),     // 86: ringfleet.peer.v1.StandingLogout
+	(*CallLimit)(nil),          // 87: ringfleet.peer.v1.CallLimit
+	(*CallOrder)(nil),          // 88: ringfleet.peer.v1.CallOrder
+	(*CallGroup)(nil),          // 89: ringfleet.peer.v1.CallGroup
+	(*CallMember)(nil),         // 90: ringfleet.peer.v1.CallMember
+	(*CallTally)(nil),          // 91: ringfleet.peer.v1.CallTally
+	(*CallGuest)(nil),          // 92: ringfleet.peer.v1.CallGuest
+	(*CallClaim)(nil),          // 93: ringfleet.peer.v1.CallClaim
+	(*ClaimQuery)(nil),         // 94: ringfleet.peer.v1.ClaimQuery
+	(*CallListing)(nil),        // 95: ringfleet.peer.v1.CallListing
 }
 var file_ringfleet_peer_v1_peer_proto_depIdxs = []int32{
 	0,  // 0: ringfleet.peer.v1.Envelope.kind:type_name -> ringfleet.peer.v1.Kind
-	63, // 1: ringfleet.peer.v1.Mark.from:type_name -> ringfleet.peer.v1.Member
-	63, // 2: ringfleet.peer.v1.Lease.from:type_name -> ringfleet.peer.v1.Member
+	65, // 1: ringfleet.peer.v1.Mark.from:type_name -> ringfleet.peer.v1.Member
+	65, // 2: ringfleet.peer.v1.Lease.from:type_name -> ringfleet.peer.v1.Member
 	14, // 3: ringfleet.peer.v1.Lease.revocations:type_name -> ringfleet.peer.v1.Revocation
-	17, // 4: ringfleet.peer.v1.Terms.timers:type_name -> ringfleet.peer.v1.Timers
-	19, // 5: ringfleet.peer.v1.Terms.adder:type_name -> ringfleet.peer.v1.Adder
-	39, // 6: ringfleet.peer.v1.Outcomes.outcomes:type_name -> ringfleet.peer.v1.RememberedOutcome
-	45, // 7: ringfleet.peer.v1.TakeEventsRequest.events:type_name -> ringfleet.peer.v1.Event
-	64, // 8: ringfleet.peer.v1.HomeLookRequest.device:type_name -> ringfleet.peer.v1.DeviceName
-	30, // 9: ringfleet.peer.v1.HomeLookResponse.devices:type_name -> ringfleet.peer.v1.KnownDevice
-	31, // 10: ringfleet.peer.v1.HomeLookResponse.invitations:type_name -> ringfleet.peer.v1.KnownInvitation
-	18, // 11: ringfleet.peer.v1.KnownInvitation.terms:type_name -> ringfleet.peer.v1.Terms
+	19, // 4: ringfleet.peer.v1.Terms.timers:type_name -> ringfleet.peer.v1.Timers
+	21, // 5: ringfleet.peer.v1.Terms.adder:type_name -> ringfleet.peer.v1.Adder
+	41, // 6: ringfleet.peer.v1.Outcomes.outcomes:type_name -> ringfleet.peer.v1.RememberedOutcome
+	47, // 7: ringfleet.peer.v1.TakeEventsRequest.events:type_name -> ringfleet.peer.v1.Event
+	66, // 8: ringfleet.peer.v1.HomeLookRequest.device:type_name -> ringfleet.peer.v1.DeviceName
+	32, // 9: ringfleet.peer.v1.HomeLookResponse.devices:type_name -> ringfleet.peer.v1.KnownDevice
+	33, // 10: ringfleet.peer.v1.HomeLookResponse.invitations:type_name -> ringfleet.peer.v1.KnownInvitation
+	20, // 11: ringfleet.peer.v1.KnownInvitation.terms:type_name -> ringfleet.peer.v1.Terms
 	4,  // 12: ringfleet.peer.v1.KnownInvitation.stage:type_name -> ringfleet.peer.v1.Stage
 	5,  // 13: ringfleet.peer.v1.KnownInvitation.outcome:type_name -> ringfleet.peer.v1.Outcome
-	64, // 14: ringfleet.peer.v1.SayForRequest.device:type_name -> ringfleet.peer.v1.DeviceName
-	35, // 15: ringfleet.peer.v1.AgentCall.invitations:type_name -> ringfleet.peer.v1.AgentInvitation
-	19, // 16: ringfleet.peer.v1.AgentCall.adder:type_name -> ringfleet.peer.v1.Adder
+	66, // 14: ringfleet.peer.v1.SayForRequest.device:type_name -> ringfleet.peer.v1.DeviceName
+	37, // 15: ringfleet.peer.v1.AgentCall.invitations:type_name -> ringfleet.peer.v1.AgentInvitation
+	21, // 16: ringfleet.peer.v1.AgentCall.adder:type_name -> ringfleet.peer.v1.Adder
 	6,  // 17: ringfleet.peer.v1.RememberedOutcome.side:type_name -> ringfleet.peer.v1.Side
 	5,  // 18: ringfleet.peer.v1.RememberedOutcome.outcome:type_name -> ringfleet.peer.v1.Outcome
 	1,  // 19: ringfleet.peer.v1.RememberedOutcome.local:type_name -> ringfleet.peer.v1.LocalState
-	40, // 20: ringfleet.peer.v1.RememberedOutcome.members:type_name -> ringfleet.peer.v1.RememberedMember
-	45, // 21: ringfleet.peer.v1.Events.copy:type_name -> ringfleet.peer.v1.Event
-	44, // 22: ringfleet.peer.v1.Events.held:type_name -> ringfleet.peer.v1.InvitationIds
-	44, // 23: ringfleet.peer.v1.Events.delivered:type_name -> ringfleet.peer.v1.InvitationIds
+	42, // 20: ringfleet.peer.v1.RememberedOutcome.members:type_name -> ringfleet.peer.v1.RememberedMember
+	47, // 21: ringfleet.peer.v1.Events.copy:type_name -> ringfleet.peer.v1.Event
+	46, // 22: ringfleet.peer.v1.Events.held:type_name -> ringfleet.peer.v1.InvitationIds
+	46, // 23: ringfleet.peer.v1.Events.delivered:type_name -> ringfleet.peer.v1.InvitationIds
 	7,  // 24: ringfleet.peer.v1.Event.kind:type_name -> ringfleet.peer.v1.EventKind
 	2,  // 25: ringfleet.peer.v1.Event.remote:type_name -> ringfleet.peer.v1.RemoteState
 	5,  // 26: ringfleet.peer.v1.Event.outcome:type_name -> ringfleet.peer.v1.Outcome
 	1,  // 27: ringfleet.peer.v1.Event.local:type_name -> ringfleet.peer.v1.LocalState
-	74, // 28: ringfleet.peer.v1.Event.call_end:type_name -> ringfleet.peer.v1.LegEnd
-	47, // 29: ringfleet.peer.v1.Event.group_call:type_name -> ringfleet.peer.v1.EventCall
-	48, // 30: ringfleet.peer.v1.Event.member:type_name -> ringfleet.peer.v1.EventMember
-	46, // 31: ringfleet.peer.v1.Event.callees:type_name -> ringfleet.peer.v1.EventCallee
+	76, // 28: ringfleet.peer.v1.Event.call_end:type_name -> ringfleet.peer.v1.LegEnd
+	49, // 29: ringfleet.peer.v1.Event.group_call:type_name -> ringfleet.peer.v1.EventCall
+	50, // 30: ringfleet.peer.v1.Event.member:type_name -> ringfleet.peer.v1.EventMember
+	48, // 31: ringfleet.peer.v1.Event.callees:type_name -> ringfleet.peer.v1.EventCallee
 	5,  // 32: ringfleet.peer.v1.EventCallee.outcome:type_name -> ringfleet.peer.v1.Outcome
 	1,  // 33: ringfleet.peer.v1.EventCallee.local:type_name -> ringfleet.peer.v1.LocalState
-	50, // 34: ringfleet.peer.v1.Replicas.entries:type_name -> ringfleet.peer.v1.ReplicaEntry
-	51, // 35: ringfleet.peer.v1.Replicas.acks:type_name -> ringfleet.peer.v1.ReplicaAck
+	52, // 34: ringfleet.peer.v1.Replicas.entries:type_name -> ringfleet.peer.v1.ReplicaEntry
+	53, // 35: ringfleet.peer.v1.Replicas.acks:type_name -> ringfleet.peer.v1.ReplicaAck
 	8,  // 36: ringfleet.peer.v1.NodeMeta.lifecycle:type_name -> ringfleet.peer.v1.Lifecycle
-	57, // 37: ringfleet.peer.v1.GossipMessage.probe:type_name -> ringfleet.peer.v1.Probe
-	58, // 38: ringfleet.peer.v1.GossipMessage.probe_answer:type_name -> ringfleet.peer.v1.ProbeAnswer
-	56, // 39: ringfleet.peer.v1.GossipMessage.connections:type_name -> ringfleet.peer.v1.Connections
-	54, // 40: ringfleet.peer.v1.GossipMessage.ping:type_name -> ringfleet.peer.v1.Ping
-	55, // 41: ringfleet.peer.v1.GossipMessage.pong:type_name -> ringfleet.peer.v1.Pong
+	59, // 37: ringfleet.peer.v1.GossipMessage.probe:type_name -> ringfleet.peer.v1.Probe
+	60, // 38: ringfleet.peer.v1.GossipMessage.probe_answer:type_name -> ringfleet.peer.v1.ProbeAnswer
+	58, // 39: ringfleet.peer.v1.GossipMessage.connections:type_name -> ringfleet.peer.v1.Connections
+	56, // 40: ringfleet.peer.v1.GossipMessage.ping:type_name -> ringfleet.peer.v1.Ping
+	57, // 41: ringfleet.peer.v1.GossipMessage.pong:type_name -> ringfleet.peer.v1.Pong
 	9,  // 42: ringfleet.peer.v1.HelloAnswer.refusal:type_name -> ringfleet.peer.v1.Refusal
-	62, // 43: ringfleet.peer.v1.HomeMessage.from:type_name -> ringfleet.peer.v1.HomeAddress
-	62, // 44: ringfleet.peer.v1.HomeMessage.to:type_name -> ringfleet.peer.v1.HomeAddress
+	64, // 43: ringfleet.peer.v1.HomeMessage.from:type_name -> ringfleet.peer.v1.HomeAddress
+	64, // 44: ringfleet.peer.v1.HomeMessage.to:type_name -> ringfleet.peer.v1.HomeAddress
 	10, // 45: ringfleet.peer.v1.HomeMessage.route:type_name -> ringfleet.peer.v1.HomeRoute
-	66, // 46: ringfleet.peer.v1.HomeMessage.register:type_name -> ringfleet.peer.v1.Register
-	67, // 47: ringfleet.peer.v1.HomeMessage.registered:type_name -> ringfleet.peer.v1.Registered
-	68, // 48: ringfleet.peer.v1.HomeMessage.sync:type_name -> ringfleet.peer.v1.Sync
-	63, // 49: ringfleet.peer.v1.HomeAddress.node:type_name -> ringfleet.peer.v1.Member
-	64, // 50: ringfleet.peer.v1.HomeAddress.device:type_name -> ringfleet.peer.v1.DeviceName
-	63, // 51: ringfleet.peer.v1.Place.node:type_name -> ringfleet.peer.v1.Member
-	65, // 52: ringfleet.peer.v1.Register.place:type_name -> ringfleet.peer.v1.Place
-	65, // 53: ringfleet.peer.v1.Registered.place:type_name -> ringfleet.peer.v1.Place
+	68, // 46: ringfleet.peer.v1.HomeMessage.register:type_name -> ringfleet.peer.v1.Register
+	69, // 47: ringfleet.peer.v1.HomeMessage.registered:type_name -> ringfleet.peer.v1.Registered
+	70, // 48: ringfleet.peer.v1.HomeMessage.sync:type_name -> ringfleet.peer.v1.Sync
+	65, // 49: ringfleet.peer.v1.HomeAddress.node:type_name -> ringfleet.peer.v1.Member
+	66, // 50: ringfleet.peer.v1.HomeAddress.device:type_name -> ringfleet.peer.v1.DeviceName
+	65, // 51: ringfleet.peer.v1.Place.node:type_name -> ringfleet.peer.v1.Member
+	67, // 52: ringfleet.peer.v1.Register.place:type_name -> ringfleet.peer.v1.Place
+	67, // 53: ringfleet.peer.v1.Registered.place:type_name -> ringfleet.peer.v1.Place
 	6,  // 54: ringfleet.peer.v1.Sync.side:type_name -> ringfleet.peer.v1.Side
-	69, // 55: ringfleet.peer.v1.Sync.facts:type_name -> ringfleet.peer.v1.Facts
-	18, // 56: ringfleet.peer.v1.Facts.invite:type_name -> ringfleet.peer.v1.Terms
-	65, // 57: ringfleet.peer.v1.Facts.caller:type_name -> ringfleet.peer.v1.Place
+	71, // 55: ringfleet.peer.v1.Sync.facts:type_name -> ringfleet.peer.v1.Facts
+	20, // 56: ringfleet.peer.v1.Facts.invite:type_name -> ringfleet.peer.v1.Terms
+	67, // 57: ringfleet.peer.v1.Facts.caller:type_name -> ringfleet.peer.v1.Place
 	1,  // 58: ringfleet.peer.v1.Facts.caller_end:type_name -> ringfleet.peer.v1.LocalState
-	70, // 59: ringfleet.peer.v1.Facts.recipients:type_name -> ringfleet.peer.v1.Recipient
-	71, // 60: ringfleet.peer.v1.Facts.decision:type_name -> ringfleet.peer.v1.Decision
-	65, // 61: ringfleet.peer.v1.Recipient.place:type_name -> ringfleet.peer.v1.Place
+	72, // 59: ringfleet.peer.v1.Facts.recipients:type_name -> ringfleet.peer.v1.Recipient
+	73, // 60: ringfleet.peer.v1.Facts.decision:type_name -> ringfleet.peer.v1.Decision
+	67, // 61: ringfleet.peer.v1.Recipient.place:type_name -> ringfleet.peer.v1.Place
 	3,  // 62: ringfleet.peer.v1.Recipient.reply:type_name -> ringfleet.peer.v1.Request
 	2,  // 63: ringfleet.peer.v1.Recipient.end:type_name -> ringfleet.peer.v1.RemoteState
 	5,  // 64: ringfleet.peer.v1.Decision.outcome:type_name -> ringfleet.peer.v1.Outcome
-	62, // 65: ringfleet.peer.v1.CallEnvelope.from:type_name -> ringfleet.peer.v1.HomeAddress
-	62, // 66: ringfleet.peer.v1.CallEnvelope.to:type_name -> ringfleet.peer.v1.HomeAddress
+	64, // 65: ringfleet.peer.v1.CallEnvelope.from:type_name -> ringfleet.peer.v1.HomeAddress
+	64, // 66: ringfleet.peer.v1.CallEnvelope.to:type_name -> ringfleet.peer.v1.HomeAddress
 	10, // 67: ringfleet.peer.v1.CallEnvelope.route:type_name -> ringfleet.peer.v1.HomeRoute
-	73, // 68: ringfleet.peer.v1.CallEnvelope.sync:type_name -> ringfleet.peer.v1.LegSync
-	75, // 69: ringfleet.peer.v1.CallEnvelope.text:type_name -> ringfleet.peer.v1.CallText
-	76, // 70: ringfleet.peer.v1.CallEnvelope.peer_text:type_name -> ringfleet.peer.v1.PeerText
-	77, // 71: ringfleet.peer.v1.CallEnvelope.peer_receipt:type_name -> ringfleet.peer.v1.PeerTextReceipt
-	86, // 72: ringfleet.peer.v1.CallEnvelope.order:type_name -> ringfleet.peer.v1.CallOrder
-	93, // 73: ringfleet.peer.v1.CallEnvelope.listing:type_name -> ringfleet.peer.v1.CallListing
-	91, // 74: ringfleet.peer.v1.CallEnvelope.claim:type_name -> ringfleet.peer.v1.CallClaim
-	85, // 75: ringfleet.peer.v1.CallEnvelope.limit:type_name -> ringfleet.peer.v1.CallLimit
+	75, // 68: ringfleet.peer.v1.CallEnvelope.sync:type_name -> ringfleet.peer.v1.LegSync
+	77, // 69: ringfleet.peer.v1.CallEnvelope.text:type_name -> ringfleet.peer.v1.CallText
+	78, // 70: ringfleet.peer.v1.CallEnvelope.peer_text:type_name -> ringfleet.peer.v1.PeerText
+	79, // 71: ringfleet.peer.v1.CallEnvelope.peer_receipt:type_name -> ringfleet.peer.v1.PeerTextReceipt
+	88, // 72: ringfleet.peer.v1.CallEnvelope.order:type_name -> ringfleet.peer.v1.CallOrder
+	95, // 73: ringfleet.peer.v1.CallEnvelope.listing:type_name -> ringfleet.peer.v1.CallListing
+	93, // 74: ringfleet.peer.v1.CallEnvelope.claim:type_name -> ringfleet.peer.v1.CallClaim
+	87, // 75: ringfleet.peer.v1.CallEnvelope.limit:type_name -> ringfleet.peer.v1.CallLimit
 	6,  // 76: ringfleet.peer.v1.LegSync.side:type_name -> ringfleet.peer.v1.Side
-	74, // 77: ringfleet.peer.v1.LegSync.end:type_name -> ringfleet.peer.v1.LegEnd
-	82, // 78: ringfleet.peer.v1.LegSync.own:type_name -> ringfleet.peer.v1.CallSeat
-	82, // 79: ringfleet.peer.v1.LegSync.yours:type_name -> ringfleet.peer.v1.CallSeat
-	87, // 80: ringfleet.peer.v1.LegSync.group:type_name -> ringfleet.peer.v1.CallGroup
-	90, // 81: ringfleet.peer.v1.LegSync.guests:type_name -> ringfleet.peer.v1.CallGuest
-	74, // 82: ringfleet.peer.v1.LegSync.your_end:type_name -> ringfleet.peer.v1.LegEnd
+	76, // 77: ringfleet.peer.v1.LegSync.end:type_name -> ringfleet.peer.v1.LegEnd
+	84, // 78: ringfleet.peer.v1.LegSync.own:type_name -> ringfleet.peer.v1.CallSeat
+	84, // 79: ringfleet.peer.v1.LegSync.yours:type_name -> ringfleet.peer.v1.CallSeat
+	89, // 80: ringfleet.peer.v1.LegSync.group:type_name -> ringfleet.peer.v1.CallGroup
+	92, // 81: ringfleet.peer.v1.LegSync.guests:type_name -> ringfleet.peer.v1.CallGuest
+	76, // 82: ringfleet.peer.v1.LegSync.your_end:type_name -> ringfleet.peer.v1.LegEnd
 	6,  // 83: ringfleet.peer.v1.LegEnd.by:type_name -> ringfleet.peer.v1.Side
-	64, // 84: ringfleet.peer.v1.DeviceCallsRequest.device:type_name -> ringfleet.peer.v1.DeviceName
-	19, // 85: ringfleet.peer.v1.DeviceCallsRequest.adder:type_name -> ringfleet.peer.v1.Adder
-	19, // 86: ringfleet.peer.v1.DeviceAdd.adder:type_name -> ringfleet.peer.v1.Adder
-	85, // 87: ringfleet.peer.v1.StandingLimit.limit:type_name -> ringfleet.peer.v1.CallLimit
-	74, // 88: ringfleet.peer.v1.CallOrder.end:type_name -> ringfleet.peer.v1.LegEnd
-	88, // 89: ringfleet.peer.v1.CallGroup.members:type_name -> ringfleet.peer.v1.CallMember
-	89, // 90: ringfleet.peer.v1.CallGroup.earlier:type_name -> ringfleet.peer.v1.CallTally
-	89, // 91: ringfleet.peer.v1.CallMember.earlier:type_name -> ringfleet.peer.v1.CallTally
-	87, // 92: ringfleet.peer.v1.CallClaim.group:type_name -> ringfleet.peer.v1.CallGroup
-	87, // 93: ringfleet.peer.v1.CallListing.group:type_name -> ringfleet.peer.v1.CallGroup
+	66, // 84: ringfleet.peer.v1.DeviceCallsRequest.device:type_name -> ringfleet.peer.v1.DeviceName
+	21, // 85: ringfleet.peer.v1.DeviceCallsRequest.adder:type_name -> ringfleet.peer.v1.Adder
+	21, // 86: ringfleet.peer.v1.DeviceAdd.adder:type_name -> ringfleet.peer.v1.Adder
+	87, // 87: ringfleet.peer.v1.StandingLimit.limit:type_name -> ringfleet.peer.v1.CallLimit
+	76, // 88: ringfleet.peer.v1.CallOrder.end:type_name -> ringfleet.peer.v1.LegEnd
+	90, // 89: ringfleet.peer.v1.CallGroup.members:type_name -> ringfleet.peer.v1.CallMember
+	91, // 90: ringfleet.peer.v1.CallGroup.earlier:type_name -> ringfleet.peer.v1.CallTally
+	91, // 91: ringfleet.peer.v1.CallMember.earlier:type_name -> ringfleet.peer.v1.CallTally
+	89, // 92: ringfleet.peer.v1.CallClaim.group:type_name -> ringfleet.peer.v1.CallGroup
+	89, // 93: ringfleet.peer.v1.CallListing.group:type_name -> ringfleet.peer.v1.CallGroup
 	94, // [94:94] is the sub-list for method output_type
 	94, // [94:94] is the sub-list for method input_type
 	94, // [94:94] is the sub-list for extension type_name
@@ -9777,30 +9990,30 @@ func file_ringfleet_peer_v1_peer_proto_init() {
 	if File_ringfleet_peer_v1_peer_proto != nil {
 		return
 	}
-	file_ringfleet_peer_v1_peer_proto_msgTypes[20].OneofWrappers = []any{}
-	file_ringfleet_peer_v1_peer_proto_msgTypes[28].OneofWrappers = []any{}
-	file_ringfleet_peer_v1_peer_proto_msgTypes[32].OneofWrappers = []any{
+	file_ringfleet_peer_v1_peer_proto_msgTypes[22].OneofWrappers = []any{}
+	file_ringfleet_peer_v1_peer_proto_msgTypes[30].OneofWrappers = []any{}
+	file_ringfleet_peer_v1_peer_proto_msgTypes[34].OneofWrappers = []any{
 		(*Events_Copy)(nil),
 		(*Events_Held)(nil),
 		(*Events_Delivered)(nil),
 	}
-	file_ringfleet_peer_v1_peer_proto_msgTypes[37].OneofWrappers = []any{}
-	file_ringfleet_peer_v1_peer_proto_msgTypes[42].OneofWrappers = []any{
+	file_ringfleet_peer_v1_peer_proto_msgTypes[39].OneofWrappers = []any{}
+	file_ringfleet_peer_v1_peer_proto_msgTypes[44].OneofWrappers = []any{
 		(*GossipMessage_Probe)(nil),
 		(*GossipMessage_ProbeAnswer)(nil),
 		(*GossipMessage_Connections)(nil),
 		(*GossipMessage_Ping)(nil),
 		(*GossipMessage_Pong)(nil),
 	}
-	file_ringfleet_peer_v1_peer_proto_msgTypes[50].OneofWrappers = []any{
+	file_ringfleet_peer_v1_peer_proto_msgTypes[52].OneofWrappers = []any{
 		(*HomeMessage_Register)(nil),
 		(*HomeMessage_Registered)(nil),
 		(*HomeMessage_Sync)(nil),
 	}
-	file_ringfleet_peer_v1_peer_proto_msgTypes[55].OneofWrappers = []any{}
-	file_ringfleet_peer_v1_peer_proto_msgTypes[56].OneofWrappers = []any{}
+	file_ringfleet_peer_v1_peer_proto_msgTypes[57].OneofWrappers = []any{}
 	file_ringfleet_peer_v1_peer_proto_msgTypes[58].OneofWrappers = []any{}
-	file_ringfleet_peer_v1_peer_proto_msgTypes[61].OneofWrappers = []any{
+	file_ringfleet_peer_v1_peer_proto_msgTypes[60].OneofWrappers = []any{}
+	file_ringfleet_peer_v1_peer_proto_msgTypes[63].OneofWrappers = []any{
 		(*CallEnvelope_Sync)(nil),
 		(*CallEnvelope_Text)(nil),
 		(*CallEnvelope_PeerText)(nil),
@@ -9810,14 +10023,14 @@ func file_ringfleet_peer_v1_peer_proto_init() {
 		(*CallEnvelope_Claim)(nil),
 		(*CallEnvelope_Limit)(nil),
 	}
-	file_ringfleet_peer_v1_peer_proto_msgTypes[62].OneofWrappers = []any{}
+	file_ringfleet_peer_v1_peer_proto_msgTypes[64].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_ringfleet_peer_v1_peer_proto_rawDesc), len(file_ringfleet_peer_v1_peer_proto_rawDesc)),
 			NumEnums:      11,
-			NumMessages:   83,
+			NumMessages:   85,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

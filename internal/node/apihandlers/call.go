@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/ringfleet/ringfleet/client"
+	"github.com/ringfleet/ringfleet/internal/rpc"
 	"github.com/ringfleet/ringfleet/internal/rpc/apierror"
 	"github.com/ringfleet/ringfleet/invitation"
 )
@@ -58,6 +59,8 @@ type call struct {
 	// A callee can be added to a conference after its last invitation has ended, but only until run notices that end.
 	adding int  // calls of add in progress; guarded by mu
 	ended  bool // guarded by mu
+
+	origins map[invitation.User]rpc.Origin // of the latest request for each callee; guarded by mu
 
 	saving sync.Mutex
 	saved  *Record   // what save has written last; guarded by saving
@@ -294,6 +297,7 @@ func (c *call) hasEnded() bool {
 
 // add calls one more user of a group. The caller must wake the call afterwards.
 func (c *call) add(ctx context.Context, callee invitation.User) error {
+	c.noteOrigin(ctx, callee)
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.ended {

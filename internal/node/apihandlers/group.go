@@ -54,6 +54,7 @@ func (h *Handlers) sendGroupHere(ctx context.Context, r *apipb.SendGroupRequest)
 	if err != nil {
 		return nil, refused(err)
 	}
+	c.noteOrigin(ctx, usersOf(r.GetCallees())...)
 	if first {
 		go c.send(c.agent.ctx, c.group.Send) // the node's timers bound this goroutine
 	}

@@ -126,9 +126,11 @@ func (h *Handlers) sendAdding(
 		_ = l.SetAddition(adds)
 		c.local = l
 	})
-	switch {
-	case err != nil:
+	if err != nil {
 		return nil, refused(err)
+	}
+	c.noteOrigin(ctx, terms.Callee)
+	switch {
 	case first:
 		c.send(ctx, c.local.Send)
 	case !terms.Repeats(&invitation.Terms{

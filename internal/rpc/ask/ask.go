@@ -20,6 +20,7 @@ type Request struct {
 	Method    string
 	Remaining time.Duration // until the sender stops waiting
 	Body      []byte
+	Origin    uint64 // the Request of an rpc.Origin on the sender; 0: none
 }
 
 // Response answers a [Request].

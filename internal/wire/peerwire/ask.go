@@ -13,6 +13,7 @@ import (
 func requestMessage(r *ask.Request) proto.Message {
 	return &peerpb.NodeRequest{
 		Id: r.ID, Node: r.Node, Method: r.Method, RemainingUs: uint64(max(r.Remaining, 0) / time.Microsecond), Body: r.Body,
+		Origin: r.Origin,
 	}
 }
 
@@ -26,7 +27,7 @@ func request(data []byte) (*ask.Request, error) {
 	}
 	return &ask.Request{
 		ID: m.GetId(), Node: m.GetNode(), Method: m.GetMethod(),
-		Remaining: duration(int64(min(m.GetRemainingUs(), math.MaxInt64))), Body: m.GetBody(),
+		Remaining: duration(int64(min(m.GetRemainingUs(), math.MaxInt64))), Body: m.GetBody(), Origin: m.GetOrigin(),
 	}, nil
 }
 

@@ -33,6 +33,16 @@ export async function verifyWebhook(
 export interface MayInviteQuestion {
   caller: string;
   callee: string;
+  /** `call`, `presence` or `message`. Treat any other value like `call`. */
+  purpose?: string;
+  /** The id of the invitation. */
+  invitation?: string;
+  /** It is missing if the node has met the call without an invitation. Then `channel_id` and `video` may be, too. */
+  caller_device?: string;
+  channel_id?: string;
+  video?: boolean;
+  /** The back end has placed the call. */
+  by_api?: boolean;
   in_progress?: boolean;
   /** The callee enters `call` without a new invitation, and meets a member whom no earlier question has covered. */
   entering?: boolean;

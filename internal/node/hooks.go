@@ -1,0 +1,41 @@
+package node
+
+import (
+	"context"
+
+	"github.com/ringfleet/ringfleet/gateway"
+	"github.com/ringfleet/ringfleet/internal/node/askback"
+	"github.com/ringfleet/ringfleet/invitation"
+)
+
+// hookOf returns the program's hook Decide or MayInvite, or nil if it has neither.
+func hookOf(c *gateway.Config) askback.Hook {
+	if c.MayInvite == nil {
+		return c.Decide
+	}
+	return func(ctx context.Context, q invitation.Question) (invitation.Decision, error) {
+		allow, err := c.MayInvite(ctx, q.Caller, q.Callee)
+		return invitation.Decision{Allow: allow}, err
+	}
+}
+
+// withAskBack returns the settings of the gateway, in which package askback stands in for the program's hook.
+func (n *Node) withAskBack(c gateway.Config) gateway.Config {
+	if hookOf(&c) != nil {
+		c.MayInvite = nil
+		c.Decide = func(ctx context.Context, q invitation.Question) (invitation.Decision, error) {
+			return n.hooks.Decide(ctx, q)
+		}
+	}
+	return c
+}
+
+// startAskBack needs the handlers of the API.
+func (n *Node) startAskBack() {
+	c := &n.config
+	if hook := hookOf(&c.Gateway); hook != nil {
+		n.hooks = askback.New(askback.Config{
+			Self: c.Name, Boot: c.Boot, Hook: hook, Nodes: n.remote, OriginOf: n.handlers.OriginOf,
+		})
+	}
+}

@@ -1,0 +1,58 @@
+package peerwire
+
+import (
+	"errors"
+	"strings"
+	"time"
+
+	"github.com/ringfleet/ringfleet/internal/wire"
+	"github.com/ringfleet/ringfleet/invitation"
+	"github.com/ringfleet/ringfleet/messages/peerpb"
+)
+
+// EncodeQuestion encodes the question about a call that a request to the API makes.
+func EncodeQuestion(request uint64, q *invitation.Question) (*peerpb.HookQuestion, error) {
+	roster, err := wire.EncodeRoster(q.Call)
+	return &peerpb.HookQuestion{
+		Request: request, Id: q.ID[:], Caller: string(q.Caller), Callee: string(q.Callee), ChannelId: q.ChannelID,
+		Video: q.Video, Roster: roster,
+	}, err
+}
+
+// DecodeQuestion is the inverse of [EncodeQuestion].
+func DecodeQuestion(p *peerpb.HookQuestion) (invitation.Question, error) {
+	roster, err := wire.DecodeRoster(p.GetRoster())
+	if err != nil || len(p.GetId()) != len(invitation.ID{}) {
+		return invitation.Question{}, malformed("not a question for the hook")
+	}
+	return invitation.Question{
+		Purpose: invitation.PurposeCall, ID: invitation.ID(p.GetId()), Device: invitation.Agent, ByAPI: true,
+		Caller: invitation.User(p.GetCaller()), Callee: invitation.User(p.GetCallee()), ChannelID: p.GetChannelId(),
+		Video: p.GetVideo(), Call: roster,
+	}, nil
+}
+
+// EncodeDecision encodes the results of the hook for a call.
+func EncodeDecision(d invitation.Decision, err error) *peerpb.HookAnswer {
+	valid := func(text string) string { return strings.ToValidUTF8(text, "") }
+	if refusal, ok := errors.AsType[*invitation.Refusal](err); ok {
+		return &peerpb.HookAnswer{Cause: valid(string(refusal.Cause)), Message: valid(refusal.Message)}
+	}
+	if err != nil {
+		return &peerpb.HookAnswer{Failed: true, Message: valid(err.Error())}
+	}
+	return &peerpb.HookAnswer{Allow: d.Allow, MaxTalkNs: int64(d.MaxTalk), MaxStayNs: int64(d.MaxStay)}
+}
+
+// DecodeDecision is the inverse of [EncodeDecision].
+func DecodeDecision(p *peerpb.HookAnswer) (invitation.Decision, error) {
+	switch {
+	case p.GetFailed():
+		return invitation.Decision{}, errors.New(p.GetMessage())
+	case p.GetCause() != "" || p.GetMessage() != "":
+		return invitation.Decision{}, &invitation.Refusal{Cause: invitation.Cause(p.GetCause()), Message: p.GetMessage()}
+	}
+	return invitation.Decision{
+		Allow: p.GetAllow(), MaxTalk: time.Duration(p.GetMaxTalkNs()), MaxStay: time.Duration(p.GetMaxStayNs()),
+	}, nil
+}
