@@ -167,7 +167,9 @@ func TestFaultsOfTheProgramAreContained(t *testing.T) {
 				if _, err := c.out.Answered(t.Context()); err != nil || time.Since(began) > 100*time.Millisecond {
 					t.Errorf("the call was answered after %v: %v", time.Since(began), err)
 				}
-				<-transport.closed
+				if <-transport.closed; time.Since(began) > 10*time.Second {
+					t.Errorf("the transport was closed after %v", time.Since(began))
+				}
 				c.check(t, 2)
 			})
 		})
@@ -218,6 +220,38 @@ func TestOnConnectionReportsInOrderBeforeShutdownReturns(t *testing.T) {
 		testnode.Shutdown(t, node)
 		if want := []string{"ann phone true 0\n", "ann phone false 4000\n"}; !slices.Equal(got, want) {
 			t.Errorf("got %q, want %q", got, want)
+		}
+	})
+}
+
+func TestATokenDoesNotExtendTheLoginOfTheProgram(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		node := testnode.Start(t, ringfleet.Config{}) // its authenticator takes any token, for ever
+		options := as("ann")
+		options.Identity.Expires = time.Now().Add(5 * time.Second)
+		transport := faultyTransport{func() {}, make(chan invitation.End, 1)}
+		attachment, err := node.Attach(transport, options)
+		must(t, err)
+		attachment.Receive([]byte(loginFrame))
+		attachment.Receive([]byte(`{"renew":{"token":"any"}}`))
+		if end := <-transport.closed; end != invitation.EndTokenExpired {
+			t.Errorf("the transport was closed with %v", end)
+		}
+	})
+}
+
+func TestShutdownWaitsUntilTransportsAreClosed(t *testing.T) {
+	embedded(t, ringfleet.Config{}, func(t *testing.T, node *ringfleet.Node) {
+		var returned atomic.Int32
+		slow := func() {
+			<-time.After(2 * time.Second)
+			returned.Add(1)
+		}
+		_, err := node.Attach(faultyTransport{slow, make(chan invitation.End, 1)}, as("ann"))
+		must(t, err)
+		testnode.Shutdown(t, node)
+		if n := returned.Load(); n != 2 {
+			t.Errorf("%d calls have returned, want the Send of the Ending, and Close", n)
 		}
 	})
 }

@@ -27,6 +27,7 @@ func TestLoginByMiddleware(t *testing.T) {
 		"expired": {User: "ann", Expires: time.Unix(1, 0)},
 	}
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		r.Host = "chat.example.com"
 		if who, ok := sessions[r.Header.Get("Cookie")]; ok {
 			r = r.WithContext(auth.WithIdentity(r.Context(), who))
 		}
@@ -37,7 +38,8 @@ func TestLoginByMiddleware(t *testing.T) {
 	const welcome = `"user":"ann"`
 	for _, c := range []struct{ cookie, origin, want string }{
 		{"valid", "", welcome},
-		{"valid", server.URL, welcome},
+		{"valid", "https://chat.example.com", welcome},
+		{"valid", "http://chat.example.com", "ORIGIN_REFUSED"},
 		{"valid", "https://app.example.com", welcome},
 		{"valid", "https://stranger.example.com", "ORIGIN_REFUSED"},
 		{"valid", "null", "ORIGIN_REFUSED"},

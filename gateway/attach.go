@@ -22,7 +22,8 @@ import (
 // the WebSocket header to each frame that enters the conn, and removes it from each frame that leaves. An empty frame
 // stands for a ping or a pong.
 
-// Transport carries frames to a device, over a connection that belongs to the program.
+// Transport carries frames to a device, over a connection that belongs to the program. Its methods may be called
+// before Attach has returned.
 type Transport interface {
 	// Send sends a frame, which it may keep. It is called by one goroutine at a time, and may block until ctx is done.
 	// Further frames wait meanwhile, up to the limits of [Config]. An error ends the attachment.
@@ -30,8 +31,8 @@ type Transport interface {
 	// An empty frame is a ping, which the device answers with an empty frame. Pass both on like any other frame.
 	Send(ctx context.Context, frame []byte) error
 	// Close is called once, when the attachment has ended. A Send that is blocked may not have returned yet. end is 0 if
-	// the program has closed the attachment, or if Send has failed. With [invitation.EndShutdown] the device should move
-	// to another node, so close its connection. In all other cases it is enough to tell the device.
+	// the program has closed the attachment, or if Send has failed in time. With [invitation.EndShutdown] the device
+	// should move to another node, so close its connection. In all other cases it is enough to tell the device.
 	Close(end invitation.End)
 }
 
@@ -49,8 +50,9 @@ type AttachOptions struct {
 // Attachment is a device's connection through a [Transport]. It has no goroutine while it is idle. Its methods are safe
 // for concurrent use.
 type Attachment struct {
-	conn   *conn
-	reader sync.Mutex
+	conn    *conn
+	reader  sync.Mutex
+	hadTurn bool // it has passed the queue of logins; guarded by reader
 }
 
 // Attach connects a device whose frames the program carries. The device's first frame is its login. The connection
@@ -89,8 +91,8 @@ func (g *Gateway) Attach(transport Transport, options AttachOptions) (*Attachmen
 }
 
 // Receive handles a frame from the device. It neither changes nor keeps the frame, and ignores it after the end of the
-// attachment. Like the reader of a WebSocket, it blocks during the login, and while many of the device's calls wait for
-// Config.MayInvite.
+// attachment. Like the reader of a WebSocket, it blocks during the login, which can take seconds in a flood of logins.
+// It also blocks while many of the device's calls wait for Config.MayInvite.
 func (a *Attachment) Receive(frame []byte) {
 	a.reader.Lock()
 	defer a.reader.Unlock()
@@ -99,6 +101,13 @@ func (a *Attachment) Receive(frame []byte) {
 		return
 	}
 	defer c.stopReading()
+	if !a.hadTurn {
+		a.hadTurn = true
+		if !c.g.logins.await(nil) {
+			c.g.stats.countUpgradeRefusal(refusedBusy.name)
+			c.fail(invitation.EndOverloaded, refusedBusy.text)
+		}
+	}
 	op := c.opcode()
 	if len(frame) == 0 {
 		op = ws.OpPong
@@ -145,6 +154,7 @@ func (w *transportWriter) SetWriteDeadline(t time.Time) error {
 func (w *transportWriter) Write(data []byte) (int, error) {
 	ctx, cancel := context.WithDeadline(context.Background(), w.deadline)
 	defer cancel()
+	defer context.AfterFunc(ctx, w.giveUp)()
 	for rest := slices.Clone(data); len(rest) > 0; {
 		h, size, _ := parseHeader(rest) // the gateway has written the header
 		if h.OpCode == ws.OpClose {
@@ -157,6 +167,12 @@ func (w *transportWriter) Write(data []byte) (int, error) {
 		rest = rest[end:]
 	}
 	return len(data), nil
+}
+
+// giveUp ends the attachment at the write deadline, even if Send ignores its context.
+func (w *transportWriter) giveUp() {
+	w.conn.finish(invitation.Ending{End: invitation.EndSlowReader}, "")
+	w.conn.tearDown()
 }
 
 func (w *transportWriter) send(ctx context.Context, frame []byte) error {

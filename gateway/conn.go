@@ -39,6 +39,7 @@ type conn struct {
 	codec       wire.Codec
 	discarding  bool // framing is lost: discard all input
 	loggedIn    bool // the backend has accepted the login
+	byHost      bool // the program has authenticated the user, so no token can extend the login
 	firstByte   [1]byte
 	discarded   int32 // bytes received after the connection began to close
 	inBuffered  int32 // bytes of partial that are counted in Gateway.buffered
@@ -313,7 +314,7 @@ func (c *conn) tearDown() {
 	c.reportLocked(false)
 	end, pending := c.end, c.pending
 	if c.nc != nil {
-		go c.nc.Close() // with TLS it sends close_notify, which may block
+		c.closeWriter()
 	} else {
 		c.closeTLSLocked()
 		c.poll.hangUp(c.fd)
@@ -329,6 +330,15 @@ func (c *conn) tearDown() {
 	if c.g.log.Enabled(context.Background(), slog.LevelDebug) {
 		c.g.log.LogAttrs(context.Background(), slog.LevelDebug, "connection closed", slog.Uint64("conn", c.id),
 			slog.String("end", endName(end)), slog.Duration("age", c.g.now().Sub(c.opened)))
+	}
+}
+
+// closeWriter closes nc on another goroutine, because both a [Transport] and the close_notify of TLS may block.
+func (c *conn) closeWriter() {
+	if _, attached := c.nc.(*transportWriter); attached {
+		c.g.closings.start(c.id, func() { _ = c.nc.Close() })
+	} else {
+		go c.nc.Close()
 	}
 }
 

@@ -38,7 +38,7 @@ func (c *conn) reportLocked(connected bool) {
 func (g *Gateway) awaitReports(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, g.config.HookTimeout)
 	defer cancel()
-	for _, done := range g.reports.running() {
+	for _, done := range append(g.reports.running(), g.closings.running()...) {
 		select {
 		case <-done:
 		case <-ctx.Done():

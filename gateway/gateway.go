@@ -42,6 +42,7 @@ type Gateway struct {
 	heldBusy   heldBusy
 	inOrder    requestOrder // orders do-not-disturb requests
 	reports    requestOrder // orders the calls of Config.OnConnection
+	closings   requestOrder // runs the calls of Transport.Close
 	refusals   atomic.Int64 // connections that only carry a rejection; see refuseByEnding
 	buffered   atomic.Int64 // bytes of unfinished frames and stalled queues
 
@@ -225,7 +226,7 @@ func (g *Gateway) startConn(nc net.Conn, opened invitation.Time, first []byte, c
 func (g *Gateway) newConn(opened invitation.Time, codec wire.Codec, hello credentials) *conn {
 	c := &conn{
 		g: g, id: g.lastID.Add(1), fd: -1, codec: codec, credentials: &hello, addr: hello.Address,
-		opened: opened, pending: true,
+		opened: opened, pending: true, byHost: hello.identity != nil,
 	}
 	c.lastFrameAt.Store(int64(opened))
 	c.timer.Owner = c

@@ -198,13 +198,14 @@ func (g *Gateway) AllowsOrigin(r *http.Request) bool {
 		return true
 	}
 	page, err := parseOrigin(text)
-	allowed := err == nil && g.listsOrigin(page, r.Host)
-	hint := "add it to --origins if it is yours"
-	if _, hasSession := auth.IdentityOf(r.Context()); hasSession { // any website can make a browser send its cookie
-		allowed = allowed && page != nullOrigin
+	listed := err == nil && g.listsOrigin(page)
+	sameHost := page.sameHost(r.Host)
+	allowed, hint := listed || sameHost || g.anyOrigin, "add it to --origins if it is yours"
+	if _, hasSession := auth.IdentityOf(r.Context()); hasSession {
+		// Any page can make a browser send its cookie, and anybody on the network can forge a page without TLS.
+		authentic := page.scheme == "https" || page.isLoopback()
+		allowed = (listed && page != nullOrigin) || (sameHost && authentic)
 		hint = "add it to Config.Origins if it is yours; * and null do not apply to a request with an identity"
-	} else {
-		allowed = allowed || g.anyOrigin
 	}
 	if allowed {
 		return true
@@ -216,10 +217,10 @@ func (g *Gateway) AllowsOrigin(r *http.Request) bool {
 	return false
 }
 
-// listsOrigin reports whether a page may connect to a host even without [AnyOrigin].
-func (g *Gateway) listsOrigin(page origin, host string) bool {
+// listsOrigin reports whether a page may connect to any host, even without [AnyOrigin].
+func (g *Gateway) listsOrigin(page origin) bool {
 	isLocal := g.loopback && page.isLoopback()
-	return isLocal || page.sameHost(host) || slices.ContainsFunc(g.origins, func(o origin) bool { return o.allows(page) })
+	return isLocal || slices.ContainsFunc(g.origins, func(o origin) bool { return o.allows(page) })
 }
 
 // maxLogged is how many bytes of a client's text are logged.

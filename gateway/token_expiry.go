@@ -117,6 +117,9 @@ func (c *conn) beginRenewal() (wire.TokenState, bool) {
 
 // checkRenewal returns the user of the token, or the answer that rejects it.
 func (c *conn) checkRenewal(token string) (auth.Identity, wire.TokenState) {
+	if c.byHost {
+		return auth.Identity{}, wire.TokenState{Refused: "the platform has logged this connection in: reconnect to renew it"}
+	}
 	ctx, cancel := context.WithTimeout(context.Background(), c.g.config.LoginTimeout)
 	defer cancel()
 	// Only auth.Development uses the other fields, and it takes no tokens.

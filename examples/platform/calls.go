@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"log/slog"
+	"net/http"
 	"time"
 
 	"connectrpc.com/connect"
@@ -28,6 +29,21 @@ func startNode(s settings) (*ringfleet.Node, error) {
 	})
 }
 
+func identityOf(r *http.Request) *auth.Identity {
+	user, loggedIn := userOf(r)
+	if !loggedIn {
+		return nil // the node rejects the login
+	}
+	return &auth.Identity{User: invitation.User(user), Expires: time.Now().Add(time.Hour)}
+}
+
+func (p *platform) serveNode(w http.ResponseWriter, r *http.Request) {
+	if who := identityOf(r); who != nil {
+		r = r.WithContext(auth.WithIdentity(r.Context(), *who))
+	}
+	p.node.Handler().ServeHTTP(w, r)
+}
+
 // carry passes a message of an app's tunnel to the node. A higher number begins a new tunnel.
 func (p *platform) carry(s *socket, m message) {
 	if m.Tunnel > s.tunnel {
@@ -44,14 +60,8 @@ func (p *platform) carry(s *socket, m message) {
 
 func (p *platform) openTunnel(s *socket, number int) {
 	s.closeTunnel()
-	user, loggedIn := userOf(s.request) // the session may have ended since the socket was opened
-	if !loggedIn {
-		s.close()
-		return
-	}
-	who := auth.Identity{User: invitation.User(user), Expires: time.Now().Add(time.Hour)}
 	t := tunnel{s, number}
-	attachment, err := p.node.Attach(t, ringfleet.AttachOptions{Identity: &who})
+	attachment, err := p.node.Attach(t, ringfleet.AttachOptions{Identity: identityOf(s.request)})
 	s.tunnel, s.attachment = number, attachment
 	if err != nil {
 		slog.Warn("no calls for this socket", "error", err)

@@ -21,6 +21,7 @@ const (
 )
 
 type platform struct {
+	origin  string // of your pages, such as "https://chat.example.com"
 	node    *ringfleet.Node
 	sockets sync.Map // the latest *socket of each user in this process
 }
@@ -53,13 +54,14 @@ func (p *platform) serveLogout(w http.ResponseWriter, r *http.Request) {
 		http.Error(w, "log in first", http.StatusUnauthorized)
 		return
 	}
+	// Delete the session here. Otherwise the app could log in again.
 	if err := p.endCalls(r.Context(), user); err != nil {
 		http.Error(w, err.Error(), http.StatusServiceUnavailable)
 	}
 }
 
 func (p *platform) serveChat(w http.ResponseWriter, r *http.Request) {
-	if origin := r.Header.Get("Origin"); origin != "" && origin != "http://"+r.Host {
+	if origin := r.Header.Get("Origin"); origin != "" && origin != p.origin {
 		http.Error(w, "only our own pages may connect", http.StatusForbidden)
 		return
 	}

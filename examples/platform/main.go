@@ -52,14 +52,15 @@ func run(s settings) error {
 	if err != nil {
 		return err
 	}
-	p := new(platform)
+	p := &platform{origin: "http://" + listener.Addr().String()}
 	if p.node, err = startNode(s); err != nil {
 		return err
 	}
 	mux := http.NewServeMux()
 	mux.HandleFunc("GET /chat", p.serveChat)
 	mux.HandleFunc("POST /logout", p.serveLogout)
-	mux.Handle("GET /readyz", p.node.Handler())
+	mux.HandleFunc("/v1/connect", p.serveNode)
+	mux.HandleFunc("GET /readyz", p.serveNode)
 	server := &http.Server{Handler: http.NewCrossOriginProtection().Handler(mux), ReadHeaderTimeout: 5 * time.Second}
 	served := make(chan error, 1)
 	go func() { served <- server.Serve(listener) }()

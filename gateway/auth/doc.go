@@ -53,7 +53,7 @@ type Request struct {
 // Identity is the authenticated user of a connection.
 type Identity struct {
 	User    invitation.User
-	Expires time.Time // when the connection is closed with EndUnauthorized; zero: never
+	Expires time.Time // when the connection is closed with EndTokenExpired; an Authenticator may give zero for never
 	// Profile is shown to the other side of each call of the connection, after [invitation.Profile.Clean].
 	Profile invitation.Profile
 }

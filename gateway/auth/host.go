@@ -13,7 +13,8 @@ type identityKey struct{}
 //
 // who.Expires is required. The device reconnects at that time, so that the program checks its session again.
 //
-// A browser sends cookies from the pages of any website. So the origins "*" and "null" do not apply to such a request.
+// A browser sends cookies from the pages of any website. So the origins "*" and "null" do not apply to such a request,
+// and a page of the same host needs https or an entry in the origins.
 func WithIdentity(ctx context.Context, who Identity) context.Context {
 	return context.WithValue(ctx, identityKey{}, who)
 }

@@ -241,8 +241,9 @@ func TestAFourthNodeGetsItsShareOfAttachedDevices(t *testing.T) {
 		carrier := &client.Tunneled{Open: func(context.Context) (client.Tunnel, error) {
 			return testnode.Attach(nodes[turn.Add(1)%serving.Load()], ringfleet.AttachOptions{})
 		}}
-		for i := range users {
-			dial(t, carrier, client.Options{User: invitation.User("user" + strconv.Itoa(i))})
+		devices := make([]*client.Client, users)
+		for i := range devices {
+			devices[i] = dial(t, carrier, client.Options{User: invitation.User("user" + strconv.Itoa(i))})
 		}
 		nodes[3] = f.start("d")
 		serving.Store(4)
@@ -250,6 +251,9 @@ func TestAFourthNodeGetsItsShareOfAttachedDevices(t *testing.T) {
 		if got := nodes[3].Status().Devices; got < users/8 {
 			t.Errorf("the new node has %d of %d devices", got, users)
 		}
-		t.Log(nodes[3].Status().Devices)
+		for _, c := range devices {
+			_ = c.Close()
+		}
+		f.end()
 	})
 }

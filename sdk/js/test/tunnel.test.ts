@@ -77,12 +77,18 @@ test("a call runs on the platform's socket, and outlives it", async (t) => {
   await bob.client.logout();
 });
 
-test("a tunnel answers pings, and is closed even if it opens too late", async () => {
+test("a tunnel answers pings, and is closed after a send has failed", async () => {
   const log: string[] = [];
   let events!: TunnelEvents;
   const Socket = tunneled((given) => {
     events = given;
-    return Promise.resolve({ send: (frame) => log.push(`send ${frame}`), close: () => log.push("close") });
+    return {
+      send(frame) {
+        if (frame === "fails") throw new Error("the queue is full");
+        log.push(`send ${frame}`);
+      },
+      close: () => log.push("close"),
+    };
   });
   const socket = new Socket("", "");
   socket.onmessage = ({ data }: { data: string }) => log.push(`message ${data}`);
@@ -96,7 +102,7 @@ test("a tunnel answers pings, and is closed even if it opens too late", async ()
   await setImmediate();
   assert.deepEqual(log.splice(0), ["send ", "message last", "closed"]);
 
-  new Socket("", "").close();
+  new Socket("", "").send("fails");
   await setImmediate();
   assert.deepEqual(log, ["close"]);
 });

@@ -17,34 +17,48 @@ export interface TunnelEvents {
 
 /**
  * Returns a value for the client's option `WebSocket` that sends all frames over your own connection. The client calls
- * `open` for its login and for each reconnect. While your connection is down, `open` may wait or throw.
+ * `open` for its login and for each reconnect, and uses one tunnel at a time. While your connection is down, `open` or
+ * `send` should throw.
  */
-export function tunneled(open: (events: TunnelEvents) => Tunnel | Promise<Tunnel>): SocketConstructor {
+export function tunneled(open: (events: TunnelEvents) => Tunnel): SocketConstructor {
   return class implements Socket {
     onopen: (() => void) | undefined = undefined;
     onmessage: ((event: { data: string }) => void) | undefined = undefined;
     onclose: ((event: { reason: string }) => void) | undefined = undefined;
     onerror: unknown = undefined;
     private tunnel: Tunnel | undefined;
-    private endedBy: "client" | "platform" | undefined;
+    private ended = false;
 
     constructor() {
-      this.connect().catch((error: unknown) => {
+      try {
+        this.tunnel = open({
+          received: (frame) => {
+            this.receive(frame);
+          },
+          closed: () => {
+            this.tunnel = undefined;
+            this.lose("the tunnel was closed");
+          },
+        });
+      } catch (error) {
         this.lose(String(error));
+      }
+      later(() => {
+        if (!this.ended) this.onopen?.();
       });
     }
 
     send(frame: string): void {
       try {
-        if (!this.endedBy) this.tunnel?.send(frame);
+        if (!this.ended) this.tunnel?.send(frame);
       } catch (error) {
         this.lose(String(error));
       }
     }
 
     close(): void {
-      if (this.endedBy) return;
-      this.endedBy = "client";
+      if (this.ended) return;
+      this.ended = true;
       try {
         this.tunnel?.close();
       } catch {
@@ -52,25 +66,15 @@ export function tunneled(open: (events: TunnelEvents) => Tunnel | Promise<Tunnel
       }
     }
 
-    private async connect(): Promise<void> {
-      this.tunnel = await open({
-        received: (frame) => {
-          if (this.endedBy) return;
-          // An empty frame is the node's ping.
-          if (!frame) this.send("");
-          else later(() => this.onmessage?.({ data: frame }));
-        },
-        closed: () => {
-          this.lose("the tunnel was closed");
-        },
-      });
-      if (!this.endedBy) this.onopen?.();
-      else if (this.endedBy === "client") this.tunnel.close();
+    private receive(frame: string): void {
+      const isPing = frame === "";
+      if (isPing) this.send("");
+      else if (!this.ended) later(() => this.onmessage?.({ data: frame }));
     }
 
     private lose(reason: string): void {
-      if (this.endedBy) return;
-      this.endedBy = "platform";
+      if (this.ended) return;
+      this.close();
       later(() => this.onclose?.({ reason }));
     }
   };
