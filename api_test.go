@@ -70,6 +70,11 @@ func TestAPIInProcessNeedsNoTokenAndHasNoRate(t *testing.T) {
 		if status := getUser(t, node, "in-process"); status != http.StatusUnauthorized {
 			t.Errorf("a request to the handler without a token has got %d", status)
 		}
+		testnode.Shutdown(t, node)
+		_, err = node.API().EndSession(t.Context(), connect.NewRequest(&apipb.EndSessionRequest{User: "alice"}))
+		if connect.CodeOf(err) != connect.CodeUnavailable {
+			t.Errorf("after Shutdown: %v", err)
+		}
 	})
 }
 

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"strings"
+	"sync"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -58,7 +59,7 @@ func TestAFinalRefusalStopsTexts(t *testing.T) {
 				if q.Caller == "pest" {
 					return invitation.Decision{Final: final}, why
 				}
-				return invitation.Decision{Allow: true}, nil
+				return invitation.Decision{Allow: q.Reply}, nil
 			}
 			embedded(t, config, func(t *testing.T, node *ringfleet.Node) {
 				_, err := testnode.Dial(t, node, client.Options{User: "pest"}).SendMessage(t.Context(), "ann", "hi")
@@ -107,5 +108,28 @@ func TestTheHookGetsTheContextOfTheAPI(t *testing.T) {
 			}
 			pass(time.Minute)
 		}
+	})
+}
+
+func TestAFloodOfRequestsDoesNotGetAroundTheHook(t *testing.T) {
+	config := ringfleet.Config{API: new(ringfleet.APIConfig)}
+	config.Gateway.AllowUndecided = true
+	config.MayInvite = func(context.Context, invitation.User, invitation.User) (bool, error) {
+		<-time.After(200 * time.Millisecond)
+		return false, nil
+	}
+	synctest.Test(t, func(t *testing.T) {
+		api := testnode.StartCluster(t, link.NetworkOptions{}, config, "a", "b", "c")[0].API()
+		var requests sync.WaitGroup
+		for i := range 600 {
+			requests.Go(func() {
+				send := &apipb.SendInvitationRequest{Caller: fmt.Sprint("a", i), Callee: fmt.Sprint("b", i), Key: "k"}
+				if _, err := api.SendInvitation(t.Context(), connect.NewRequest(send)); err == nil {
+					t.Errorf("call %d was placed", i)
+				}
+			})
+		}
+		requests.Wait()
+		pass(time.Minute)
 	})
 }

@@ -113,7 +113,7 @@ func (g *Gateway) mayMessage(from, to invitation.User) invitation.Answer {
 	if a.Error != invitation.Forbidden || d.Final {
 		return a
 	}
-	q.Caller, q.Callee = to, from
+	q.Caller, q.Callee, q.Reply = to, from, true
 	if back, _ := g.mayInvite(q); back.Error != invitation.Forbidden {
 		return back
 	}

@@ -28,6 +28,9 @@ type Question struct {
 	Entering bool
 
 	Purpose Purpose
+	// Reply is set with PurposeMessage if Callee writes the text, and the question has the two users swapped. The node asks
+	// it after a refusal that is not final, so that a user can reply to somebody who may write to that user.
+	Reply bool
 
 	// The other fields are set only with PurposeCall.
 
@@ -36,7 +39,7 @@ type Question struct {
 	// Device is the device that sends the invitation. It is "" if the node has met the call without an invitation, as with
 	// InProgress and Entering. Then ChannelID and Video may be missing.
 	Device Device
-	// ChannelID and Video are what the caller has chosen.
+	// ChannelID and Video are what a device says, unless a request to the API has named them.
 	ChannelID string
 	Video     bool
 	// ByAPI is set if the back end has placed the call.

@@ -69,6 +69,7 @@ type question struct {
 	Call       *group          `json:"call,omitempty"`
 
 	Purpose    invitation.Purpose `json:"purpose,omitempty"`
+	Reply      bool               `json:"reply,omitempty"`
 	Invitation string             `json:"invitation,omitempty"`
 	Device     invitation.Device  `json:"caller_device,omitempty"`
 	ChannelID  string             `json:"channel_id,omitempty"`
@@ -87,6 +88,7 @@ func questionOf(about invitation.Question) question {
 	q := question{
 		Caller: about.Caller, Callee: about.Callee, InProgress: about.InProgress, Entering: about.Entering,
 		Purpose: about.Purpose, Device: about.Device, ChannelID: about.ChannelID, Video: about.Video, ByAPI: about.ByAPI,
+		Reply: about.Reply,
 	}
 	if !about.ID.IsZero() {
 		q.Invitation = about.ID.String()
@@ -101,7 +103,7 @@ func questionOf(about invitation.Question) question {
 }
 
 // MayInvite is [Backend.Decide] for gateway.Config.MayInvite. It cannot pass a time limit on, so it refuses a call that
-// has one.
+// has one. Its questions have only the two users, and its refusals are never final.
 func (b *Backend) MayInvite(ctx context.Context, caller, callee invitation.User) (bool, error) {
 	d, err := b.Decide(ctx, invitation.Question{Caller: caller, Callee: callee})
 	if d.MaxTalk != 0 {

@@ -312,6 +312,7 @@ func TestTheCacheRespectsAllFieldsButTheID(t *testing.T) {
 		`"purpose":"message"`:             {Purpose: invitation.PurposeMessage},
 		`"caller_device":"car"`:           {Device: "car"},
 		`"channel_id":"ride"`:             {ChannelID: "ride"},
+		`"reply":true`:                    {Reply: true},
 		`"video":true`:                    {Video: true},
 		`"by_api":true`:                   {ByAPI: true},
 	} {

@@ -8,6 +8,7 @@ import (
 	"connectrpc.com/connect"
 
 	"github.com/ringfleet/ringfleet/cluster"
+	"github.com/ringfleet/ringfleet/internal/call/ticket"
 	"github.com/ringfleet/ringfleet/internal/rpc"
 	"github.com/ringfleet/ringfleet/internal/rpc/apierror"
 	"github.com/ringfleet/ringfleet/invitation"
@@ -52,12 +53,43 @@ func (b backend) Add(
 	nothingCanceled := err == nil && found == nil
 	unknownToOwner := olderOwner || notBegun || nothingCanceled
 	if mixed && unknownToOwner {
-		found, err = n.addAsBackEnd(ctx, user, device, add, r)
+		if err = n.mayAddAsBackEnd(ctx, user, device, add, prepared); err == nil {
+			found, err = n.addAsBackEnd(ctx, user, device, add, r)
+		}
 	}
 	if detail, ok := apierror.Detail(err); ok && detail.GetCode() != 0 {
 		return nil, addError{detail, err}
 	}
 	return callerNotice(found), err
+}
+
+// mayAddAsBackEnd asks the hook about a device's add. The question of addAsBackEnd is not enough, because it says that
+// the back end has placed the call.
+func (n *Node) mayAddAsBackEnd(
+	ctx context.Context, user invitation.User, device invitation.Device, add *invitation.Add,
+	prepared *invitation.Addition,
+) error {
+	if n.config.Gateway.Decide == nil || add.Cancel {
+		return nil
+	}
+	q := invitation.Question{Caller: user, Callee: add.User, Device: device, ID: invitation.NewID(user, device, add.Key)}
+	if prepared != nil {
+		q.Call = prepared.Roster
+		if g := ticket.ParseGroup(prepared.Seats); g != nil {
+			q.ChannelID, q.Video = g.ChannelID, g.Video
+		}
+	}
+	allowed := make(chan bool, 1)
+	n.gateway.DecideCall(q, func(d invitation.Decision) { allowed <- d.Allow })
+	select {
+	case allow := <-allowed:
+		if allow {
+			return nil
+		}
+		return apierror.Refused(invitation.Forbidden, 0, nil, "the add")
+	case <-ctx.Done():
+		return apierror.Refused(invitation.Unavailable, 0, invitation.HookUndecided.Refusal(), "the add")
+	}
 }
 
 // addAsBackEnd carries out an Add with the API's procedures, which older nodes know. A rollback needs that until the

@@ -8,6 +8,7 @@ import (
 	"net/http"
 	"net/netip"
 	"strings"
+	"sync/atomic"
 
 	"connectrpc.com/connect"
 	"google.golang.org/protobuf/proto"
@@ -96,13 +97,15 @@ func (n *Node) APIHandler() http.Handler {
 	return n.api.Handler()
 }
 
-// warnOfStrangers logs a warning if an API without tokens serves another machine. It does not reject the request,
+// warnOfStrangers logs one warning if an API without tokens serves another machine. It does not reject the request,
 // because the program may have authenticated it.
 func (n *Node) warnOfStrangers(next http.Handler) http.Handler {
+	var warned atomic.Bool
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		from, err := netip.ParseAddrPort(r.RemoteAddr)
 		isRemote := err == nil && !from.Addr().Unmap().IsLoopback()
-		if isRemote || r.Header.Get("Forwarded") != "" || r.Header.Get("X-Forwarded-For") != "" {
+		isRemote = isRemote || r.Header.Get("Forwarded") != "" || r.Header.Get("X-Forwarded-For") != ""
+		if isRemote && !warned.Swap(true) {
 			n.config.Logger.Warn("APIHandler has no tokens, and has served a request from another machine",
 				"from", r.RemoteAddr, "hint", "set API.TokensFile, or use Node.API and do not mount the handler")
 		}
@@ -111,18 +114,19 @@ func (n *Node) warnOfStrangers(next http.Handler) http.Handler {
 }
 
 // APIClient returns the client through which the node's own program calls the API.
-func (n *Node) APIClient() connect.HTTPClient {
-	if n.api == nil {
-		return noAPI{}
-	}
-	return apiserver.InProcess{Handler: n.api.Handler()}
-}
+func (n *Node) APIClient() connect.HTTPClient { return apiClient{n} }
 
-type noAPI struct{}
+type apiClient struct{ node *Node }
 
 // Do implements connect.HTTPClient.
-func (noAPI) Do(*http.Request) (*http.Response, error) {
-	return nil, apierror.New(connect.CodeFailedPrecondition, "the node has no API: set Config.API to &APIConfig{}")
+func (c apiClient) Do(r *http.Request) (*http.Response, error) {
+	switch {
+	case c.node.api == nil:
+		return nil, apierror.New(connect.CodeFailedPrecondition, "the node has no API: set Config.API to &APIConfig{}")
+	case c.node.running.Err() != nil:
+		return nil, apierror.Unavailable("the node has stopped")
+	}
+	return apiserver.InProcess{Handler: c.node.api.Handler()}.Do(r)
 }
 
 // apiBackend implements apiserver.Backend.

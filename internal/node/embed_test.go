@@ -26,10 +26,11 @@ type members struct {
 	t      *testing.T
 	links  *peers.Network
 	gossip *membership.Network
+	config ringfleet.Config // further settings of all nodes
 }
 
 func newMembers(t *testing.T) members {
-	return members{t, peers.NewNetwork(peers.NetworkOptions{}), newGossip(t)}
+	return members{t: t, links: peers.NewNetwork(peers.NetworkOptions{}), gossip: newGossip(t)}
 }
 
 func (m members) start(name string, join ...string) *ringfleet.Node {
@@ -38,12 +39,12 @@ func (m members) start(name string, join ...string) *ringfleet.Node {
 	if err != nil {
 		m.t.Fatal(err)
 	}
-	return start(m.t, ringfleet.Config{
-		Name: name, Authenticator: auth.Development{},
-		Cluster: &ringfleet.ClusterConfig{
-			Join: join, JoinTimeout: time.Hour, Link: memory, Gossip: ringfleet.GossipConfig{Network: m.gossip},
-		},
-	})
+	config := m.config
+	config.Name, config.Authenticator = name, auth.Development{}
+	config.Cluster = &ringfleet.ClusterConfig{
+		Join: join, JoinTimeout: time.Hour, Link: memory, Gossip: ringfleet.GossipConfig{Network: m.gossip},
+	}
+	return start(m.t, config)
 }
 
 // TestWaitReady: WaitReady waits until a node serves, or returns the reason why the node does not serve.

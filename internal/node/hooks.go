@@ -36,6 +36,7 @@ func (n *Node) startAskBack() {
 	if hook := hookOf(&c.Gateway); hook != nil {
 		n.hooks = askback.New(askback.Config{
 			Self: c.Name, Boot: c.Boot, Hook: hook, Nodes: n.remote, OriginOf: n.handlers.OriginOf,
+			Decided: n.handlers.Decided,
 		})
 	}
 }

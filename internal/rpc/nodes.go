@@ -52,7 +52,9 @@ type Nodes struct {
 // New returns the nodes. Register the handlers with [Handle] before anything else.
 func New(config Config) *Nodes {
 	n := &Nodes{config: config, handlers: map[string]handler{}}
-	n.asker = ask.New(ask.Config{Self: config.Self, FirstID: config.Boot, Logger: config.Logger, Reply: n.reply})
+	n.asker = ask.New(ask.Config{
+		Self: config.Self, FirstID: config.Boot, Logger: config.Logger, Reply: n.reply, SlowMethod: Decide,
+	})
 	return n
 }
 

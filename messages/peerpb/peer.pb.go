@@ -2817,9 +2817,12 @@ type AgentInvitation struct {
 	// The device of the callee whose accept was confirmed.
 	Confirmed string `protobuf:"bytes,5,opt,name=confirmed,proto3" json:"confirmed,omitempty"`
 	// The reason of a cancel that was not answered, by number.
-	Cancel        uint32 `protobuf:"varint,6,opt,name=cancel,proto3" json:"cancel,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	Cancel uint32 `protobuf:"varint,6,opt,name=cancel,proto3" json:"cancel,omitempty"`
+	// The time limits that may-invite has given; 0: none.
+	MaxTalkSeconds uint32 `protobuf:"varint,7,opt,name=max_talk_seconds,json=maxTalkSeconds,proto3" json:"max_talk_seconds,omitempty"`
+	MaxStaySeconds uint32 `protobuf:"varint,8,opt,name=max_stay_seconds,json=maxStaySeconds,proto3" json:"max_stay_seconds,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
 }
 
 func (x *AgentInvitation) Reset() {
@@ -2890,6 +2893,20 @@ func (x *AgentInvitation) GetConfirmed() string {
 func (x *AgentInvitation) GetCancel() uint32 {
 	if x != nil {
 		return x.Cancel
+	}
+	return 0
+}
+
+func (x *AgentInvitation) GetMaxTalkSeconds() uint32 {
+	if x != nil {
+		return x.MaxTalkSeconds
+	}
+	return 0
+}
+
+func (x *AgentInvitation) GetMaxStaySeconds() uint32 {
+	if x != nil {
+		return x.MaxStaySeconds
 	}
 	return 0
 }
@@ -9091,14 +9108,16 @@ const file_ringfleet_peer_v1_peer_proto_rawDesc = "" +
 	"\x05video\x18\x19 \x01(\bR\x05video\x12\x1d\n" +
 	"\n" +
 	"call_group\x18\x1a \x01(\fR\tcallGroup\x12.\n" +
-	"\x05adder\x18\x1b \x01(\v2\x18.ringfleet.peer.v1.AdderR\x05adder\"\xae\x01\n" +
+	"\x05adder\x18\x1b \x01(\v2\x18.ringfleet.peer.v1.AdderR\x05adder\"\x82\x02\n" +
 	"\x0fAgentInvitation\x12\x16\n" +
 	"\x06callee\x18\x01 \x01(\tR\x06callee\x12\x14\n" +
 	"\x05round\x18\x02 \x01(\rR\x05round\x12\x14\n" +
 	"\x05state\x18\x03 \x01(\rR\x05state\x12!\n" +
 	"\fremaining_us\x18\x04 \x01(\x03R\vremainingUs\x12\x1c\n" +
 	"\tconfirmed\x18\x05 \x01(\tR\tconfirmed\x12\x16\n" +
-	"\x06cancel\x18\x06 \x01(\rR\x06cancel\"\xb0\x01\n" +
+	"\x06cancel\x18\x06 \x01(\rR\x06cancel\x12(\n" +
+	"\x10max_talk_seconds\x18\a \x01(\rR\x0emaxTalkSeconds\x12(\n" +
+	"\x10max_stay_seconds\x18\b \x01(\rR\x0emaxStaySeconds\"\xb0\x01\n" +
 	"\rAnswerRequest\x12\x16\n" +
 	"\x06caller\x18\x01 \x01(\tR\x06caller\x12\x16\n" +
 	"\x06callee\x18\x02 \x01(\tR\x06callee\x12#\n" +

@@ -61,6 +61,7 @@ type call struct {
 	ended  bool // guarded by mu
 
 	origins map[invitation.User]rpc.Origin // of the latest request for each callee; guarded by mu
+	limits  atomic.Pointer[timeLimits]     // replaced only while saving is held
 
 	saving sync.Mutex
 	saved  *Record   // what save has written last; guarded by saving
@@ -354,7 +355,7 @@ func (c *call) superseded() bool {
 func (c *call) save(state recordState) {
 	c.saving.Lock()
 	defer c.saving.Unlock()
-	r := &Record{key: c.key, claim: c.claim, state: state, call: c.snapshot()}
+	r := &Record{key: c.key, claim: c.claim, state: state, call: c.snapshot(), limits: c.timeLimits()}
 	switch {
 	case c.saved == nil && len(r.call.Invitations) == 0: // nothing was sent
 		return

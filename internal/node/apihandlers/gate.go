@@ -76,8 +76,11 @@ func (l gatedLink) Say(up invitation.Up) error {
 			up.Call.Busy = true
 		}
 	}
-	if c := l.gate.agent.callOf(up); c != nil && c.hold(heldMessage{l.link, up}) {
-		return nil
+	if c := l.gate.agent.callOf(up); c != nil {
+		up.Call = c.withTimeLimit(up.Call)
+		if c.hold(heldMessage{l.link, up}) {
+			return nil
+		}
 	}
 	return l.link.Say(up) //nolint:wrapcheck // the wrapped link's error
 }

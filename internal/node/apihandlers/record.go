@@ -3,6 +3,7 @@ package apihandlers
 import (
 	"cmp"
 	"errors"
+	"maps"
 	"slices"
 	"time"
 
@@ -27,6 +28,8 @@ type Record struct {
 	// agree on that moment without wall clocks, because each replica is sent with the time until its expiry.
 	call  client.Saved
 	lasts time.Duration
+
+	limits timeLimits
 }
 
 type recordState uint8
@@ -67,7 +70,7 @@ func (r *Record) size() int {
 
 // sameState reports whether two records of a call differ only by the time that has passed.
 func (r *Record) sameState(o *Record) bool {
-	return r.state == o.state && r.call.Stamp == o.call.Stamp &&
+	return r.state == o.state && r.call.Stamp == o.call.Stamp && maps.Equal(r.limits, o.limits) &&
 		slices.EqualFunc(r.call.Invitations, o.call.Invitations, func(a, b client.SavedInvitation) bool {
 			a.Remaining, b.Remaining = min(a.Remaining, 1), min(b.Remaining, 1)
 			return a == b
@@ -115,6 +118,7 @@ func EncodeRecord(r *Record) ([]byte, error) {
 		m.Invitations = append(m.Invitations, &peerpb.AgentInvitation{
 			Callee: string(i.Callee), Round: uint32(i.Round), State: uint32(i.State), RemainingUs: i.Remaining.Microseconds(),
 			Confirmed: string(i.Confirmed), Cancel: uint32(i.Cancel),
+			MaxTalkSeconds: r.limits[i.Callee].talk, MaxStaySeconds: r.limits[i.Callee].stay,
 		})
 	}
 	return proto.Marshal(m) //nolint:wrapcheck // the caller adds the table's name
@@ -146,6 +150,7 @@ func DecodeRecord(data []byte) (*Record, error) {
 	case m.GetReleased():
 		r.state = released
 	}
+	r.limits = timeLimitsOf(m.GetInvitations())
 	r.call = client.Saved{
 		Stamp: m.GetStamp(), Key: m.GetKey(), Content: m.GetContent(), ChannelID: m.GetChannelId(),
 		Important: m.GetImportant(), Open: m.GetOpen(), Video: m.GetVideo(),

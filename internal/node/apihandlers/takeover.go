@@ -167,6 +167,7 @@ func (of *agent) resume(claimed []replica.Entry[*Record]) {
 		r, saved := e.Value, e.Value.at(time.Until(e.Expires))
 		c := of.newCall(r.key, r.claim)
 		c.saved, c.until = r, e.Expires
+		c.limits.Store(new(r.limits))
 		var err error
 		if r.key.group {
 			c.group, err = of.client.RestoreGroup(&saved)

@@ -7,10 +7,12 @@ package askback
 import (
 	"context"
 	"errors"
+	"fmt"
 	"sync"
 	"sync/atomic"
 
 	"github.com/ringfleet/ringfleet/internal/rpc"
+	"github.com/ringfleet/ringfleet/internal/sys/fair"
 	"github.com/ringfleet/ringfleet/internal/wire/peerwire"
 	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/messages/peerpb"
@@ -27,6 +29,8 @@ type Config struct {
 	Nodes *rpc.Nodes
 	// OriginOf returns the origin of the request that has caused a question.
 	OriginOf func(*invitation.Question) rpc.Origin
+	// Decided is told each answer of the hook that is not an error.
+	Decided func(*invitation.Question, invitation.Decision)
 }
 
 // Hooks calls the hook on the right node.
@@ -53,6 +57,14 @@ func (h *Hooks) Begin(ctx context.Context) (withOrigin context.Context, end func
 
 // Decide is a [Hook].
 func (h *Hooks) Decide(ctx context.Context, q invitation.Question) (invitation.Decision, error) {
+	d, err := h.ask(ctx, q)
+	if err == nil {
+		h.config.Decided(&q, d)
+	}
+	return d, err
+}
+
+func (h *Hooks) ask(ctx context.Context, q invitation.Question) (invitation.Decision, error) {
 	origin := h.config.OriginOf(&q)
 	if origin == (rpc.Origin{}) {
 		return h.config.Hook(ctx, q)
@@ -66,10 +78,16 @@ func (h *Hooks) Decide(ctx context.Context, q invitation.Question) (invitation.D
 		return peerwire.DecodeDecision(answer)
 	}
 	if err != nil {
-		return invitation.Decision{}, errors.Join(errors.New("no answer from the node of the request"), err)
+		return invitation.Decision{}, unaskedError{fmt.Errorf("no answer from the node of the request: %w", err)}
 	}
 	return h.config.Hook(ctx, q) // that node has left
 }
+
+// unaskedError is an error that says nothing about the hook. So the call must not ring because of AllowUndecided.
+type unaskedError struct{ error }
+
+// Is makes the gateway treat the error like a crowded queue.
+func (unaskedError) Is(target error) bool { return target == fair.ErrCrowded }
 
 func (h *Hooks) answer(ctx context.Context, r *peerpb.HookQuestion) (*peerpb.HookAnswer, error) {
 	q, err := peerwire.DecodeQuestion(r)
@@ -79,7 +97,11 @@ func (h *Hooks) answer(ctx context.Context, r *peerpb.HookQuestion) (*peerpb.Hoo
 	if request, running := h.contexts.Load(r.GetRequest()); running {
 		ctx = withValues{ctx, request.(context.Context).Value}
 	}
-	return peerwire.EncodeDecision(h.config.Hook(ctx, q)), nil
+	d, err := h.config.Hook(ctx, q)
+	if errors.Is(err, fair.ErrCrowded) {
+		return nil, err
+	}
+	return peerwire.EncodeDecision(d, err), nil
 }
 
 // withValues has the deadline of one context, and also the values of another.

@@ -77,6 +77,8 @@ type Config struct {
 	MaxWaiting int
 	// MaxServing limits the requests of other nodes that are served at once; the default is 256.
 	MaxServing int
+	// SlowMethod has a limit of MaxServing for itself, so that its requests do not keep other requests out.
+	SlowMethod string
 	// MaxTime limits how long a request of another node is served; the default is 30 s.
 	MaxTime time.Duration
 	// Logger gets panics of handlers. By default nothing is logged.
@@ -89,10 +91,11 @@ type Asker struct {
 	ctx    context.Context //nolint:containedctx // of all served requests, until Close
 	cancel context.CancelFunc
 
-	mu      sync.Mutex
-	last    uint64
-	waiting map[uint64]chan *Response
-	serving int
+	mu          sync.Mutex
+	last        uint64
+	waiting     map[uint64]chan *Response
+	serving     int
+	servingSlow int
 }
 
 // New returns an Asker. It has no goroutines of its own.
@@ -198,10 +201,14 @@ func (a *Asker) HandleResponse(r *Response) {
 // HandleRequest serves a request from another node on its own goroutine, and sends the response. An [*Error] is sent as
 // it is, any other error as internal.
 func (a *Asker) HandleRequest(r *Request, serve Handler) {
+	serving := &a.serving
+	if r.Method == a.config.SlowMethod {
+		serving = &a.servingSlow
+	}
 	a.mu.Lock()
-	full := a.serving >= a.config.MaxServing
+	full := *serving >= a.config.MaxServing
 	if !full {
-		a.serving++
+		*serving++
 	}
 	a.mu.Unlock()
 	if full {
@@ -211,7 +218,7 @@ func (a *Asker) HandleRequest(r *Request, serve Handler) {
 	go func() {
 		defer func() {
 			a.mu.Lock()
-			a.serving--
+			*serving--
 			a.mu.Unlock()
 		}()
 		a.reply(r, a.serve(r, serve))

@@ -35,6 +35,8 @@ export interface MayInviteQuestion {
   callee: string;
   /** `call`, `presence` or `message`. Treat any other value like `call`. */
   purpose?: string;
+  /** The callee writes the text, and the node asks again with the two users swapped. */
+  reply?: boolean;
   /** The id of the invitation. */
   invitation?: string;
   /** It is missing if the node has met the call without an invitation. Then `channel_id` and `video` may be, too. */
