@@ -110,7 +110,7 @@ func TestAnAttachedDeviceHarmsOnlyItself(t *testing.T) {
 		invitation.EndBadFrame:      {loginFrame, "{"},
 		invitation.EndFrameTooLarge: {loginFrame, strings.Repeat(" ", 17<<20)},
 		invitation.EndUnauthorized:  {strings.Replace(loginFrame, `"device"`, `"user":"alice","device"`, 1)},
-		invitation.EndRateExceeded:   append([]string{loginFrame}, flood...),
+		invitation.EndRateExceeded:  append([]string{loginFrame}, flood...),
 	} {
 		t.Run(want.String(), func(t *testing.T) {
 			embedded(t, ringfleet.Config{}, func(t *testing.T, node *ringfleet.Node) {
@@ -167,8 +167,8 @@ func TestFaultsOfTheProgramAreContained(t *testing.T) {
 				if _, err := c.out.Answered(t.Context()); err != nil || time.Since(began) > 100*time.Millisecond {
 					t.Errorf("the call was answered after %v: %v", time.Since(began), err)
 				}
-				if <-transport.closed; time.Since(began) > 10*time.Second {
-					t.Errorf("the transport was closed after %v", time.Since(began))
+				if end := <-transport.closed; time.Since(began) > 10*time.Second {
+					t.Errorf("the transport was closed with %v after %v", end, time.Since(began))
 				}
 				c.check(t, 2)
 			})
@@ -179,7 +179,8 @@ func TestFaultsOfTheProgramAreContained(t *testing.T) {
 func TestAttachRefuses(t *testing.T) {
 	embedded(t, ringfleet.Config{Gateway: gateway.Config{MaxConnections: 1}}, func(t *testing.T, node *ringfleet.Node) {
 		for want, who := range map[string]*auth.Identity{"no Expires": {User: "ann"}, "invalid User": as("").Identity} {
-			if _, err := testnode.Attach(node, ringfleet.AttachOptions{Identity: who}); !strings.Contains(fmt.Sprint(err), want) {
+			_, err := testnode.Attach(node, ringfleet.AttachOptions{Identity: who})
+			if !strings.Contains(fmt.Sprint(err), want) {
 				t.Errorf("%+v: %v, want %q", who, err, want)
 			}
 		}

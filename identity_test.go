@@ -58,8 +58,10 @@ func TestLoginByMiddleware(t *testing.T) {
 			if early != nil {
 				reader = early
 			}
-			if f, err := ws.ReadFrame(reader); !strings.Contains(string(f.Payload), c.want) {
-				t.Errorf("the login has got %s, %v", f.Payload, err)
+			messages, err := wsutil.ReadServerMessage(reader, nil)
+			must(t, err)
+			if got := string(messages[0].Payload); !strings.Contains(got, c.want) {
+				t.Errorf("the login has got %s", got)
 			}
 
 			beacon := strings.Replace(loginFrame, `"device"`, `"resume":true,"device"`, 1)

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"net"
 	"sync"
 	"time"
@@ -81,12 +82,16 @@ func (b *bridge) Close() error {
 func (b *bridge) copyToTunnel() {
 	defer b.closeTunnel()
 	for {
-		f, err := ws.ReadFrame(b.far)
-		if err != nil || f.Header.OpCode == ws.OpClose {
+		h, err := ws.ReadHeader(b.far)
+		if err != nil || h.OpCode == ws.OpClose {
 			return
 		}
-		frame := ws.UnmaskFrameInPlace(f).Payload // a pong is an empty frame
-		if f.Header.OpCode == ws.OpPing {
+		frame := make([]byte, h.Length) // a pong is an empty frame
+		if _, err := io.ReadFull(b.far, frame); err != nil {
+			return
+		}
+		ws.Cipher(frame, h.Mask, 0)
+		if h.OpCode == ws.OpPing {
 			frame, err = wire.EncodeUp(nil, b.codec, wire.ClientFrame{Ping: new(pingNumber(frame))})
 		}
 		if err != nil || b.tunnel.Send(frame) != nil {

@@ -335,10 +335,11 @@ func (c *conn) tearDown() {
 
 // closeWriter closes nc on another goroutine, because both a [Transport] and the close_notify of TLS may block.
 func (c *conn) closeWriter() {
+	closeSocket := func() { _ = c.nc.Close() }
 	if _, attached := c.nc.(*transportWriter); attached {
-		c.g.closings.start(c.id, func() { _ = c.nc.Close() })
+		c.g.closings.start(c.id, closeSocket)
 	} else {
-		go c.nc.Close()
+		go closeSocket()
 	}
 }
 

@@ -3,6 +3,7 @@ package main
 import (
 	"context"
 	"errors"
+	"log"
 	"log/slog"
 	"net/http"
 	"time"
@@ -64,7 +65,7 @@ func (p *platform) openTunnel(s *socket, number int) {
 	attachment, err := p.node.Attach(t, ringfleet.AttachOptions{Identity: identityOf(s.request)})
 	s.tunnel, s.attachment = number, attachment
 	if err != nil {
-		slog.Warn("no calls for this socket", "error", err)
+		log.Println("no calls for this socket:", err)
 		end, _ := errors.AsType[invitation.End](err)
 		t.Close(end)
 	}

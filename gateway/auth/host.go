@@ -32,6 +32,7 @@ type HostOnly struct{}
 // Authenticate rejects each login, because it is only called for a device that the program has not authenticated.
 func (HostOnly) Authenticate(context.Context, Request) (Identity, error) {
 	return Identity{}, &invitation.Refusal{
-		Cause: invitation.TokenMissing, Message: "the connection has no session of the platform, and the node takes no tokens",
+		Cause:   invitation.TokenMissing,
+		Message: "the connection has no session of the platform, and the node takes no tokens",
 	}
 }

@@ -209,7 +209,7 @@ var samples = map[string]sample{
 		ID: 1 << 61, Node: "node-2", Method: "GetUser", Remaining: 2_500 * time.Millisecond, Body: []byte("\x0a\x05alice"),
 	}},
 	"node_request_origin": {peerwire.KindRequest, &ask.Request{ID: 8, Node: "node-2", Method: "SendGroup", Origin: 9}},
-	"node_response": {peerwire.KindResponse, &ask.Response{ID: 1 << 61, Body: []byte("\x00\xff")}},
+	"node_response":       {peerwire.KindResponse, &ask.Response{ID: 1 << 61, Body: []byte("\x00\xff")}},
 	"node_response_error": {
 		peerwire.KindResponse, &ask.Response{ID: 7, Code: 14, Message: "try again", Detail: []byte("\x10\x01")},
 	},
