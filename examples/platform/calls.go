@@ -3,7 +3,6 @@ package main
 import (
 	"context"
 	"errors"
-	"log"
 	"log/slog"
 	"net/http"
 	"time"
@@ -65,7 +64,7 @@ func (p *platform) openTunnel(s *socket, number int) {
 	attachment, err := p.node.Attach(t, ringfleet.AttachOptions{Identity: identityOf(s.request)})
 	s.tunnel, s.attachment = number, attachment
 	if err != nil {
-		log.Println("no calls for this socket:", err)
+		slog.Default().Warn("no calls for this socket", "error", err)
 		end, _ := errors.AsType[invitation.End](err)
 		t.Close(end)
 	}
