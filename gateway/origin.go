@@ -204,7 +204,9 @@ func (g *Gateway) AllowsOrigin(r *http.Request) bool {
 	if _, hasSession := auth.IdentityOf(r.Context()); hasSession {
 		// Any page can make a browser send its cookie, and anybody on the network can forge a page without TLS.
 		authentic := page.scheme == "https" || page.isLoopback()
-		allowed = (listed && page != nullOrigin) || (sameHost && authentic)
+		ownPage := sameHost && authentic
+		namedPage := listed && page != nullOrigin
+		allowed = ownPage || namedPage
 		hint = "add it to Config.Origins if it is yours; * and null do not apply to a request with an identity"
 	}
 	if allowed {

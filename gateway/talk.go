@@ -113,7 +113,8 @@ func (g *Gateway) mayMessage(from, to invitation.User) invitation.Answer {
 	if a.Error != invitation.Forbidden || d.Final {
 		return a
 	}
-	q.Caller, q.Callee, q.Reply = to, from, true
+	q.Caller, q.Callee = to, from
+	q.Reply = true
 	if back, _ := g.mayInvite(q); back.Error != invitation.Forbidden {
 		return back
 	}

@@ -54,7 +54,7 @@ type Decision struct {
 	MaxTalk time.Duration
 	// MaxStay is like MaxTalk, but ends the call only for Callee. It applies only if the question has a Call.
 	MaxStay time.Duration
-	// Final marks a refusal that also stops Caller's texts to Callee, as a block list needs. Without it Caller may still
-	// write to a Callee who may write to Caller. It applies also if the hook returns a [*Refusal].
+	// Final marks a refusal that also stops Caller's texts to Callee. Use it for a block list. After any other refusal
+	// the node asks again; see [Question.Reply]. Final applies also if the hook returns a [*Refusal].
 	Final bool
 }

@@ -43,7 +43,8 @@ func (a *invitationActor) observe(now invitation.Time) {
 		w.reached = w.sent
 	}
 	// A recreated invitation may learn of the ring together with the answer.
-	rangBeforeEnd := s.View.Stage < invitation.Ended || (!s.First && s.View.Chosen != "")
+	answeredAfterMove := !s.First && s.View.Chosen != ""
+	rangBeforeEnd := s.View.Stage < invitation.Ended || answeredAfterMove
 	if w.rang == 0 && rangBeforeEnd {
 		w.rang = s.Rang
 	}

@@ -29,7 +29,7 @@ type Config struct {
 	Nodes *rpc.Nodes
 	// OriginOf returns the origin of the request that has caused a question.
 	OriginOf func(*invitation.Question) rpc.Origin
-	// Decided is told each answer of the hook that is not an error.
+	// Decided is called with each answer of the hook that is not an error.
 	Decided func(*invitation.Question, invitation.Decision)
 }
 
