@@ -31,8 +31,10 @@ type Transport interface {
 	// An empty frame is a ping, which the device answers with an empty frame. Pass both on like any other frame.
 	Send(ctx context.Context, frame []byte) error
 	// Close is called once, when the attachment has ended. A Send that is blocked may not have returned yet. end is 0 if
-	// the program has closed the attachment, or if Send has failed in time. With [invitation.EndShutdown] the device
-	// should move to another node, so close its connection. In all other cases it is enough to tell the device.
+	// the program has closed the attachment, or if Send has failed before its deadline.
+	//
+	// With [invitation.EndShutdown] the device should move to another node, so close its connection. In all other cases
+	// it is enough to tell the device.
 	Close(end invitation.End)
 }
 

@@ -35,11 +35,12 @@ type conn struct {
 	tls  *polledTLS // nil: fd carries no TLS
 	fd   int32
 
+	byHost bool // the program has authenticated the user, so no token can extend the login
+
 	// Only the reader uses these fields.
 	codec       wire.Codec
 	discarding  bool // framing is lost: discard all input
 	loggedIn    bool // the backend has accepted the login
-	byHost      bool // the program has authenticated the user, so no token can extend the login
 	firstByte   [1]byte
 	discarded   int32 // bytes received after the connection began to close
 	inBuffered  int32 // bytes of partial that are counted in Gateway.buffered
