@@ -9,7 +9,7 @@ import (
 )
 
 // CallLimit is a time limit that the back end has set for a call. Nodes read these limits when they start, so use the
-// API to set a limit while nodes run.
+// API to set a limit while nodes run. An erased user has a hash in place of the id, as in [Order].
 type CallLimit struct {
 	User    invitation.User // a user who was in the call at that time
 	ID      invitation.ID   // of the call
@@ -20,8 +20,15 @@ type CallLimit struct {
 
 const callLimitColumns = `user_id, call_id, max_talk_ms, version, ordered_at`
 
-// PutCallLimits stores limits in one transaction. It skips a limit if the store has a higher version, or if the user
-// was erased after the limit was set.
+var callLimitTable = orderTable{
+	name:    "ringfleet_call_limits",
+	columns: "user_hash, " + callLimitColumns,
+	onConflict: `ON CONFLICT (user_id, call_id) DO UPDATE
+		SET max_talk_ms = excluded.max_talk_ms, version = excluded.version, ordered_at = excluded.ordered_at
+		WHERE o.version < excluded.version`,
+}
+
+// PutCallLimits stores limits in one transaction. It skips a limit if the store has a higher version.
 func (s *Store) PutCallLimits(ctx context.Context, limits []CallLimit) error {
 	rows := make([]orderRow, len(limits))
 	for i, l := range limits {
@@ -30,10 +37,7 @@ func (s *Store) PutCallLimits(ctx context.Context, limits []CallLimit) error {
 			values: []any{hashOf(l.User), string(l.User), l.ID.String(), l.MaxTalk.Milliseconds(), int64(l.Version)},
 		}
 	}
-	return s.putOrderRows(ctx, rows, `INSERT INTO ringfleet_call_limits AS l (user_hash, `+callLimitColumns+`)
-		VALUES {rows} ON CONFLICT (user_id, call_id) DO UPDATE
-		SET max_talk_ms = excluded.max_talk_ms, version = excluded.version, ordered_at = excluded.ordered_at
-		WHERE l.version < excluded.version`)
+	return s.putOrderRows(ctx, callLimitTable, rows)
 }
 
 // CallLimits returns at most count limits that were set in the last hour, the newest first.

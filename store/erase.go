@@ -40,6 +40,8 @@ type Erased struct {
 // user. Events and changes that are older than the time `now`, but arrive later, do not bring the user back.
 // After an error other than [ErrUnfinished], call EraseUser again.
 //
+// Each [Order], [CallLimit] and [Logout] stays under a hash of the user id until it expires.
+//
 // Running nodes keep the do-not-disturb in memory; the API's EraseUser also turns that off.
 func (s *Store) EraseUser(ctx context.Context, user invitation.User, now time.Time) (erased Erased, err error) {
 	rest := unfinishedErasure{user: string(user)}
@@ -55,8 +57,8 @@ func (s *Store) EraseUser(ctx context.Context, user invitation.User, now time.Ti
 		if _, err = tx.ExecContext(ctx, `DELETE FROM ringfleet_do_not_disturb WHERE user_id = $1`, string(user)); err != nil {
 			return err
 		}
-		for _, table := range []string{"ringfleet_orders", "ringfleet_call_limits", "ringfleet_logouts"} {
-			if _, err = tx.ExecContext(ctx, `DELETE FROM `+table+` WHERE user_id = $1`, string(user)); err != nil {
+		for _, table := range []orderTable{hangUpTable, callLimitTable, logoutTable} {
+			if err = table.erase(ctx, tx, s.config.Dialect, user); err != nil {
 				return err
 			}
 		}

@@ -11,4 +11,4 @@ func (s *Store) AddMigration(minReader int, statements ...string) {
 }
 
 // SQL returns the statement of a query.
-func (q Query) SQL(d Dialect) (string, []any) { return q.sql(d) }
+func (q Query) SQL(d Dialect) (string, []any) { return q.sql(d, nil) }

@@ -94,6 +94,10 @@ type Query struct {
 	After Position
 	// Limit is the greatest number of records. The default is 100.
 	Limit int
+	// UserPrefix selects the calls in which the id of the caller or of the callee starts with this text. It has no
+	// wildcards. Side and Unanswered apply to these users as they do to User. The query reads the records of all users
+	// until the page is full, so bound it with [Store.Horizon].
+	UserPrefix string
 }
 
 const defaultLimit = 100
@@ -106,7 +110,12 @@ var historyColumns = `invitation, caller, callee, ended_at, caller_device, calle
 
 // History returns the records that q selects, the newest first.
 func (s *Store) History(ctx context.Context, q Query) (all []Record, err error) {
-	query, args := q.sql(s.config.Dialect)
+	return s.historyWithout(ctx, q, nil)
+}
+
+// historyWithout is History without the calls of some callers.
+func (s *Store) historyWithout(ctx context.Context, q Query, callers []string) (all []Record, err error) {
+	query, args := q.sql(s.config.Dialect, callers)
 	if query == "" {
 		return nil, nil
 	}
@@ -127,23 +136,37 @@ func (s *Store) History(ctx context.Context, q Query) (all []Record, err error) 
 	return all, err
 }
 
-// sql returns the statement of a query, or "" if no record can match.
-func (q Query) sql(d Dialect) (query string, args arguments) {
-	if q.Limit <= 0 {
-		q.Limit = defaultLimit
-	}
-	if q.isMissedList() {
-		return q.missedSQL(d)
-	}
-	arg := args.add
+// periodCondition returns the condition of Since, Until and After.
+func (q Query) periodCondition(args *arguments) string {
 	// Until and After are combined into one upper bound, because SQLite uses only one bound in an index. No id sorts below
 	// "".
 	ended, id := upperBound(q.Until), ""
 	if !q.After.Ended.IsZero() && q.After.Ended.UnixMilli() < ended {
 		ended, id = q.After.Ended.UnixMilli(), q.After.ID.String()
 	}
-	where := fmt.Sprintf("outcome <> 0 AND ended_at >= %s AND (ended_at, invitation) < (%s, %s) AND %s",
-		arg(toMillis(q.Since)), arg(ended), arg(id), notErased)
+	return fmt.Sprintf("ended_at >= %s AND (ended_at, invitation) < (%s)",
+		args.add(toMillis(q.Since)), args.add(ended, id))
+}
+
+// includesOutgoing reports whether the selected users may be the callers.
+func (q Query) includesOutgoing() bool {
+	return q.Side != invitation.Callee && !q.Unanswered && q.MissedBy == ""
+}
+
+// sql returns the statement of a query, or "" if no record can match.
+func (q Query) sql(d Dialect, exceptCallers []string) (query string, args arguments) {
+	if q.Limit <= 0 {
+		q.Limit = defaultLimit
+	}
+	if q.isMissedList() {
+		return q.missedSQL(d, exceptCallers)
+	}
+	arg := args.add
+	where := "outcome <> 0 AND " + q.periodCondition(&args) + andNotFrom(exceptCallers, &args)
+	if q.UserPrefix != "" {
+		where += " AND " + q.prefixCondition(&args)
+	}
+	where += " AND " + notErased
 	if q.Unanswered {
 		where += " AND unanswered"
 	}
@@ -158,7 +181,7 @@ func (q Query) sql(d Dialect) (query string, args arguments) {
 	// Each side is read from its own index, so that a page costs the same however many calls the user has.
 	user := arg(string(q.User))
 	var sides []string
-	if q.Side != invitation.Callee && !q.Unanswered && q.MissedBy == "" {
+	if q.includesOutgoing() {
 		sides = append(sides, from+"caller = "+user+" AND "+shownToCaller+" AND "+where+order)
 	}
 	if q.Side != invitation.Caller {

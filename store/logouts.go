@@ -12,7 +12,7 @@ import (
 const LogoutLifetime = 30 * 24 * time.Hour
 
 // Logout says that the back end has ended logins of a user. Nodes read logouts when they start, so use the API to end a
-// login while nodes run.
+// login while nodes run. An erased user has hashes in place of ids, as in [Order].
 type Logout struct {
 	User    invitation.User
 	Device  invitation.Device // "": all devices
@@ -22,8 +22,16 @@ type Logout struct {
 
 const logoutColumns = `user_id, device, last_login, ordered_at`
 
+var logoutTable = orderTable{
+	name:    "ringfleet_logouts",
+	columns: "user_hash, " + logoutColumns,
+	onConflict: `ON CONFLICT (user_id, device) DO UPDATE
+		SET last_login = excluded.last_login, ordered_at = excluded.ordered_at
+		WHERE o.last_login < excluded.last_login`,
+}
+
 // PutLogouts stores logouts in one transaction. It skips a logout if the store has a later logout for the same devices,
-// if the user was erased after it, or if it is more than a day old.
+// or if it is more than a day old.
 func (s *Store) PutLogouts(ctx context.Context, logouts []Logout) error {
 	rows := make([]orderRow, len(logouts))
 	for i, l := range logouts {
@@ -32,10 +40,7 @@ func (s *Store) PutLogouts(ctx context.Context, logouts []Logout) error {
 			values: []any{hashOf(l.User), string(l.User), string(l.Device), int64(l.Through)},
 		}
 	}
-	return s.putOrderRows(ctx, rows, `INSERT INTO ringfleet_logouts AS l (user_hash, `+logoutColumns+`)
-		VALUES {rows} ON CONFLICT (user_id, device) DO UPDATE
-		SET last_login = excluded.last_login, ordered_at = excluded.ordered_at
-		WHERE l.last_login < excluded.last_login`)
+	return s.putOrderRows(ctx, logoutTable, rows)
 }
 
 // Logouts returns at most limit logouts that are younger than [LogoutLifetime], the newest first.

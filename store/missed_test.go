@@ -44,6 +44,21 @@ func testMissedAmongAnswered(t *testing.T, d database) {
 	}
 }
 
+func testMissedCandidates(t *testing.T, d database) {
+	s := d.open(t)
+	calls := []*invitation.Event{ended("friend", "carol", "bob", invitation.Canceled, -1)}
+	for i := range 1_200 {
+		calls = append(calls, ended(fmt.Sprint(i), invitation.User(fmt.Sprint("pest", i/600)), "bob", invitation.Canceled, i))
+	}
+	add(t, s, calls...)
+	for _, unanswered := range []bool{false, true} {
+		all, err := s.MissedCandidates(t.Context(), store.Query{User: "bob", MissedBy: "phone", Unanswered: unanswered})
+		must(t, err)
+		same(t, "candidates", len(all), 201)
+		same(t, "the oldest", all[len(all)-1].ChannelID, "friend")
+	}
+}
+
 // checkPlan checks that a query does not read all answered calls.
 func checkPlan(t *testing.T, d database, s *store.Store, q store.Query) {
 	t.Helper()

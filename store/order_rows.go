@@ -4,14 +4,67 @@ import (
 	"cmp"
 	"context"
 	"database/sql"
+	"fmt"
 	"slices"
+	"strings"
 	"time"
 
+	"github.com/ringfleet/ringfleet/internal/pseudonym"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
 // This file has what the tables of hang-ups, time limits and logouts have in common. Their column ordered_at goes by
 // the clock of the database.
+
+// orderTable is one of these tables.
+type orderTable struct {
+	name       string
+	columns    string // separated by ", "
+	onConflict string // the stored row has the alias o
+}
+
+func (t orderTable) upsert() string {
+	return `INSERT INTO ` + t.name + ` AS o (` + t.columns + `) VALUES {rows} ` + t.onConflict
+}
+
+// pseudonymize replaces the values in a row that could name an erased user.
+func (t orderTable) pseudonymize(user invitation.User, values []any) {
+	for i, column := range strings.Split(t.columns, ", ") {
+		switch column {
+		case "user_id":
+			values[i] = string(pseudonym.User(user))
+		case "user_hash": // with the hash of the user, Expire would delete the row
+			values[i] = hashOf(pseudonym.User(user))
+		case "device":
+			device := invitation.Device(fmt.Sprintf("%s", values[i])) // a driver may return a string or bytes
+			values[i] = string(pseudonym.Device(user, device))
+		case "end_text":
+			values[i] = ""
+		}
+	}
+}
+
+// erase moves a user's rows to the user's pseudonym. Deleting them would let a phone that is offline resume its login
+// and its call after a restart of all nodes.
+func (t orderTable) erase(ctx context.Context, tx *sql.Tx, d Dialect, user invitation.User) error {
+	deleted, err := collect(ctx, tx, func(rows *sql.Rows) ([]any, error) {
+		values := make([]any, strings.Count(t.columns, ",")+1)
+		targets := make([]any, len(values))
+		for i := range values {
+			targets[i] = &values[i]
+		}
+		return values, rows.Scan(targets...)
+	}, `DELETE FROM `+t.name+` WHERE user_id = $1 RETURNING `+t.columns, string(user))
+	if err != nil {
+		return err
+	}
+	var rows batch[int]
+	for i, values := range deleted {
+		t.pseudonymize(user, values)
+		rows.add(i, values...)
+	}
+	return rows.write(ctx, tx, d, t.upsert())
+}
 
 // orderRow is a row for one of these tables.
 type orderRow struct {
@@ -21,9 +74,9 @@ type orderRow struct {
 	values []any     // all columns but ordered_at, which is the last
 }
 
-// putOrderRows runs an upsert for the rows in one transaction. It skips a row if its user was erased after the order,
-// or if the order is so old that the store may have forgotten such an erasure.
-func (s *Store) putOrderRows(ctx context.Context, all []orderRow, upsert string) error {
+// putOrderRows writes rows in one transaction. A row gets a pseudonym if its user was erased after the order. It is
+// skipped if the order is so old that the store may have forgotten such an erasure.
+func (s *Store) putOrderRows(ctx context.Context, table orderTable, all []orderRow) error {
 	clock, err := s.clock(ctx, opOrders)
 	if err != nil {
 		return err
@@ -43,14 +96,23 @@ func (s *Store) putOrderRows(ctx context.Context, all []orderRow, upsert string)
 		if err != nil {
 			return err
 		}
-		var rows batch[[2]string]
+		// The renamed rows have their own statement, because the other rows may include a copy with the same pseudonym.
+		var unchanged, renamed batch[[2]string]
 		for _, r := range all {
-			if !erased.covers(r.user, r.at.UnixMilli()) {
-				orderedAt := clock.Add(r.at.Sub(now)).UnixMilli()
-				rows.add([2]string{string(r.user), r.key}, append(r.values, orderedAt)...)
+			key := [2]string{string(r.user), r.key}
+			orderedAt := clock.Add(r.at.Sub(now)).UnixMilli()
+			values := append(slices.Clone(r.values), orderedAt)
+			if erased.covers(r.user, r.at.UnixMilli()) {
+				table.pseudonymize(r.user, values)
+				renamed.add(key, values...)
+			} else {
+				unchanged.add(key, values...)
 			}
 		}
-		return rows.write(ctx, tx, s.config.Dialect, upsert)
+		if err := renamed.write(ctx, tx, s.config.Dialect, table.upsert()); err != nil {
+			return err
+		}
+		return unchanged.write(ctx, tx, s.config.Dialect, table.upsert())
 	})
 }
 

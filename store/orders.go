@@ -10,6 +10,8 @@ import (
 
 // Order says that the back end has ended calls of a user. Nodes read orders when they start, so use the API to end a
 // call while nodes run.
+//
+// If the user was erased after the order, the store has hashes in place of User and Device, and no Text.
 type Order struct {
 	User      invitation.User
 	Device    invitation.Device // "": all devices
@@ -27,8 +29,15 @@ const (
 	orderKeep = 2 * invitation.MaxAbsence
 )
 
-// PutOrders stores orders in one transaction. It skips an order if the store has a later order for the same calls, or
-// if the user was erased after the order.
+var hangUpTable = orderTable{
+	name:    "ringfleet_orders",
+	columns: orderColumns,
+	onConflict: `ON CONFLICT (user_id, device, invitation) DO UPDATE
+		SET logged_out = excluded.logged_out, end_text = excluded.end_text, ordered_at = excluded.ordered_at
+		WHERE o.ordered_at < excluded.ordered_at`,
+}
+
+// PutOrders stores orders in one transaction. It skips an order if the store has a later order for the same calls.
 func (s *Store) PutOrders(ctx context.Context, orders []Order) error {
 	rows := make([]orderRow, len(orders))
 	for i, o := range orders {
@@ -37,10 +46,7 @@ func (s *Store) PutOrders(ctx context.Context, orders []Order) error {
 			values: []any{string(o.User), string(o.Device), o.ID.String(), o.LoggedOut, storable(o.Text)},
 		}
 	}
-	return s.putOrderRows(ctx, rows, `INSERT INTO ringfleet_orders AS o (`+orderColumns+`)
-		VALUES {rows} ON CONFLICT (user_id, device, invitation) DO UPDATE
-		SET logged_out = excluded.logged_out, end_text = excluded.end_text, ordered_at = excluded.ordered_at
-		WHERE o.ordered_at < excluded.ordered_at`)
+	return s.putOrderRows(ctx, hangUpTable, rows)
 }
 
 // Orders returns at most limit orders of the last hour, the newest first. If the database's clock was set back, an

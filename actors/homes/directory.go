@@ -2,6 +2,7 @@ package homes
 
 import (
 	"hash/maphash"
+	"slices"
 	"sync"
 	"time"
 
@@ -80,6 +81,22 @@ func (h *Host) EnforceLogouts(u invitation.User) {
 	p.mu.Unlock()
 	for _, m := range out {
 		d.contain(func() { h.send(m) })
+	}
+}
+
+// EnforceLogoutsFunc calls [Host.EnforceLogouts] for each user in this node's directory for whom match returns true.
+func (h *Host) EnforceLogoutsFunc(match func(invitation.User) bool) {
+	var users []invitation.User
+	for i := range h.directory.parts {
+		p := &h.directory.parts[i]
+		p.mu.Lock()
+		users = slices.AppendSeq(users[:0], p.table.Users())
+		p.mu.Unlock()
+		for _, u := range users {
+			if match(u) {
+				h.EnforceLogouts(u)
+			}
+		}
 	}
 }
 

@@ -1,6 +1,8 @@
 package directory
 
 import (
+	"iter"
+	"maps"
 	"time"
 
 	"github.com/ringfleet/ringfleet/invitation"
@@ -63,3 +65,6 @@ func (t *Table) EnforceLogouts(now Time, self facts.Member, u invitation.User) [
 	}
 	return r.out
 }
+
+// Users returns the users in the table, in no order.
+func (t *Table) Users() iter.Seq[invitation.User] { return maps.Keys(t.users) }

@@ -179,7 +179,8 @@ func isURL(text string) bool {
 }
 
 func (o *apiOptions) validate(words []string) error {
-	const anID, things = "an invitation's id", `"invitation ID", "user ID", "calls USER" or "group USER KEY"`
+	const anID = "an invitation's id"
+	const things = `"invitation ID", "user ID", "calls USER", "history PREFIX" or "group USER KEY"`
 	command, rest := words[0], words[1:]
 	n := apiCommands[command]
 	if command == "get" || command == "cancel" {
@@ -196,8 +197,10 @@ func (o *apiOptions) validate(words []string) error {
 			"accept": anID, "refuse": anID, "end": "a user, and maybe a device", "drain": "a node",
 			"why": "a user, or " + anID, "push": `"test USER"`, "limit": "a user, " + anID + ", and a time",
 		}[command])
-	case command == "get" && !slices.Contains([]string{"invitation", "user", "calls", "group"}, rest[0]):
+	case command == "get" && !slices.Contains([]string{"invitation", "user", "calls", "history", "group"}, rest[0]):
 		return fmt.Errorf("get %s: want %s", rest[0], things)
+	case command == "get" && rest[0] == "history" && rest[1] == "":
+		return errors.New(`get history: want the start of a user id, such as "acme:"`)
 	case command == "push" && rest[0] != "test":
 		return fmt.Errorf(`push %s: want "push test USER"`, rest[0])
 	case command == "send" && (o.from == "" || len(o.to) == 0 || o.key == ""):
@@ -341,6 +344,8 @@ func (c *apiClient) runCommand(ctx context.Context, words []string) error {
 		switch words[1] {
 		case "user":
 			return c.getUser(ctx, words[2])
+		case "history":
+			return c.getHistory(ctx, words[2])
 		case "calls":
 			return c.getCalls(ctx, words[2])
 		case "group":

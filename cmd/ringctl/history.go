@@ -2,6 +2,7 @@ package main
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"strings"
 	"time"
@@ -15,6 +16,8 @@ import (
 
 // historySize is how many records get user shows.
 const historySize = 20
+
+const earlierCalls = "HistoryService/ListHistory has the earlier calls"
 
 // storedHistory is the newest part of a user's history.
 type storedHistory struct {
@@ -46,22 +49,62 @@ func (c *apiClient) printHistory(h storedHistory) {
 	fmt.Fprintln(c.out)
 	lines := []string{"HISTORY\tPEER\tSTATE\tENDED\tTALK"}
 	for _, r := range h.records {
-		i, talk := r.GetInvitation(), "-"
+		i := r.GetInvitation()
 		peer := "to " + i.GetCallee()
 		if r.GetSide() == clientpb.Side_SIDE_CALLEE {
 			peer = "from " + i.GetCaller()
 		}
-		if call := r.GetCall(); call != nil {
-			talk = (time.Duration(call.GetTalkMs()) * time.Millisecond).Round(time.Second).String()
-			if call.GetEstimated() {
-				talk += " (estimate)"
-			}
-		}
-		ended := time.UnixMilli(int64(i.GetEndedTimeMs())).Format(time.DateTime)
-		lines = append(lines, strings.Join([]string{i.GetId(), printable.Text(peer), stateOf(i), ended, talk}, "\t"))
+		lines = append(lines, historyLine(r, printable.Text(peer)))
 	}
 	c.table(lines...)
 	if h.more {
-		fmt.Fprintln(c.out, "HistoryService/ListHistory has the earlier calls")
+		fmt.Fprintln(c.out, earlierCalls)
 	}
+}
+
+// historyLine returns the row of a record. users has the columns that follow the id.
+func historyLine(r *apipb.HistoryRecord, users string) string {
+	i, talk := r.GetInvitation(), "-"
+	if call := r.GetCall(); call != nil {
+		talk = (time.Duration(call.GetTalkMs()) * time.Millisecond).Round(time.Second).String()
+		if call.GetEstimated() {
+			talk += " (estimate)"
+		}
+	}
+	ended := time.UnixMilli(int64(i.GetEndedTimeMs())).Format(time.DateTime)
+	return strings.Join([]string{i.GetId(), users, stateOf(i), ended, talk}, "\t")
+}
+
+// getHistory prints the newest calls of the users with a prefix. It joins pages, because they may be short.
+func (c *apiClient) getHistory(ctx context.Context, prefix string) error {
+	all := &apipb.ListHistoryResponse{UserPrefix: prefix}
+	for range maxPages {
+		r, err := c.history.ListHistory(ctx, connect.NewRequest(&apipb.ListHistoryRequest{
+			UserPrefix: prefix, PageSize: uint32(pageSize - len(all.GetRecords())), PageToken: all.GetNextPageToken(),
+		}))
+		if err != nil {
+			return err
+		}
+		if r.Msg.GetUserPrefix() != prefix {
+			return errors.New("this node cannot list the history by a prefix: upgrade it")
+		}
+		all.Records = append(all.Records, r.Msg.GetRecords()...)
+		all.NextPageToken = r.Msg.GetNextPageToken()
+		if all.GetNextPageToken() == "" || len(all.GetRecords()) >= pageSize {
+			break
+		}
+	}
+	if c.options.output == "json" {
+		return c.json(all)
+	}
+	lines := []string{"HISTORY\tCALLER\tCALLEE\tSTATE\tENDED\tTALK"}
+	for _, r := range all.GetRecords() {
+		i := r.GetInvitation()
+		lines = append(lines, historyLine(r, printable.Text(i.GetCaller())+"\t"+printable.Text(i.GetCallee())))
+	}
+	c.table(lines...)
+	if all.GetNextPageToken() != "" {
+		fmt.Fprintln(c.out, earlierCalls)
+	}
+	return nil
 }

@@ -30,6 +30,9 @@ func TestGetUserShowsHistory(t *testing.T) {
 	}
 	prints(`HISTORY .* TALK\n`+ended.ID.String()+` +from alice .* 1m23s\n`, "get", "user", "bob")
 	prints(`"history":\[.*"talkMs":83000`, "--output", "json", "get", "user", "bob")
+	prints(ended.ID.String()+` +alice +bob .* 1m23s\n$`, "get", "history", "ali")
+	prints(`TALK\n$`, "get", "history", "acme:")
+	prints(`"records":\[.*"talkMs":83000`, "--output", "json", "get", "history", "b")
 	if err := s.Close(); err != nil {
 		t.Fatal(err)
 	}

@@ -73,6 +73,8 @@ Over the API of a node, for the whole cluster:
                                sound; also why ID
   ringctl push test USER       send a push to each of a user's devices
   ringctl get calls USER       a user's calls in progress
+  ringctl get history PREFIX   the last 100 stored calls of the users whose ids start
+                               with PREFIX, such as acme:
   ringctl hang-up USER [ID]    end a user's calls, or one, with --response TEXT
   ringctl limit USER ID TIME   end a call TIME after its answer, such as 30m; 0: never
   ringctl end USER [DEVICE]    log a user out, on all devices or on one

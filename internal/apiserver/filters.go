@@ -12,7 +12,8 @@ import (
 // The names that people give to a filter by mistake.
 var (
 	userFilter = filterNames(
-		`u|usr|user|caller|callee|peer|account|participant|call|invitation|channel|group|device`)
+		`u|usr|user|caller|callee|peer|account|participant|call|invitation|channel|group|device|` +
+			`.*prefix(es)?|brand|tenant`)
 	callFilter         = filterNames(`call|invitation|uuid|channel|peer|caller|callee|device`)
 	registrationFilter = filterNames(
 		`reg|registration|device|(push|device|registration|fcm|apns|voip)?[_-]?token|endpoint|app|provider|platform`)
@@ -29,7 +30,8 @@ func mistakenFilter(m proto.Message, ignored []string) string {
 	names := registrationFilter
 	switch r := m.(type) {
 	case *apipb.ListHistoryRequest:
-		filter, advice, names = r.GetUser(), `"user", or no filter for the calls of all users`, userFilter
+		filter, names = r.GetUser()+r.GetUserPrefix(), userFilter
+		advice = `"user" or "user_prefix", or no filter for the calls of all users`
 	case *apipb.DeleteRegistrationsRequest:
 		filter, advice = r.GetDevice()+r.GetRegistrationId(), `"registration_id" or "device", or neither for all devices`
 	case *apipb.TestPushRequest:

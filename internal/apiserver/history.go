@@ -23,13 +23,20 @@ func (s history) ListHistory(
 ) (*connect.Response[apipb.ListHistoryResponse], error) {
 	m := r.Msg
 	user := invitation.User(m.GetUser())
+	prefix := invitation.User(m.GetUserPrefix())
+	unknownSide := m.GetSide() < 0 || m.GetSide() > clientpb.Side_SIDE_CALLEE
+	sideOfNobody := m.GetSide() != 0 && user == "" && prefix == ""
 	switch {
+	case user != "" && prefix != "":
+		return nil, invalid("user_prefix: want either user or user_prefix, not both")
+	case prefix != "" && !prefix.Valid():
+		return nil, invalid("user_prefix: %v", prefix.Check())
 	case user != "" && !user.Valid():
 		return nil, invalid("user: %v", user.Check())
 	case m.GetPageSize() > rpc.MaxPage:
 		return nil, invalid("page_size: want 1 to %d, or 0 for the default", rpc.MaxPage)
-	case m.GetSide() < 0 || m.GetSide() > clientpb.Side_SIDE_CALLEE || m.GetSide() != 0 && user == "":
-		return nil, invalid("side: want SIDE_CALLER or SIDE_CALLEE together with a user, or no side")
+	case unknownSide || sideOfNobody:
+		return nil, invalid("side: want SIDE_CALLER or SIDE_CALLEE together with a user or a user_prefix, or no side")
 	case m.GetUntilTimeMs() != 0 && m.GetUntilTimeMs() < m.GetSinceTimeMs():
 		return nil, invalid("until_time_ms: is before since_time_ms")
 	}

@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"github.com/ringfleet/ringfleet/internal/call/ticket"
+	"github.com/ringfleet/ringfleet/internal/pseudonym"
 	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/invitation/facts"
 )
@@ -89,7 +90,7 @@ func keepOut(orders []Order, e *Envelope) *Envelope {
 // ends reports whether the order is for the seat of the user to whom a Sync is sent. The first two users have entered
 // at the same time, and the sender knows its own clock best.
 func (o *Order) ends(in *Sync, user invitation.User) bool {
-	if o.Device != "" && o.Device != in.Yours.Device {
+	if !pseudonym.Covers(o.Device, user, in.Yours.Device) {
 		return false
 	}
 	if o.LastLogin != 0 && in.Seen.Number >= facts.LoginNumber(o.LastLogin+1) {

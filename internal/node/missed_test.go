@@ -266,3 +266,36 @@ func TestMissedCallsAfterLoss(t *testing.T) {
 		})
 	}
 }
+
+func TestFrequentCallerDoesNotDisplaceOthers(t *testing.T) {
+	test := func(w *lasting, restart func()) {
+		ring := func(caller *roamer) {
+			l := caller.NewLocalInvitation("carol")
+			w.must(l.Send(w.t.Context()))
+			w.must(l.Cancel(w.t.Context()))
+			w.wait(450 * time.Millisecond)
+		}
+		ring(w.alice)
+		for range 110 {
+			ring(w.bob)
+		}
+		w.wait(5 * time.Second)
+		restart()
+		carol := testnode.Dial(w.t, w.nodes[0], client.Options{User: "carol"})
+		missed, err := carol.MissedCalls(w.t.Context())
+		w.must(err)
+		unanswered, err := carol.UnansweredCalls(w.t.Context())
+		w.must(err)
+		for _, calls := range [][]invitation.MissedCall{missed, unanswered} {
+			hasFriend := slices.ContainsFunc(calls, func(c invitation.MissedCall) bool { return c.Caller == w.alice.User() })
+			if len(calls) != invitation.MaxMissedCalls || !hasFriend {
+				w.t.Errorf("the list has %d calls; it has the friend: %t", len(calls), hasFriend)
+			}
+		}
+	}
+	sameClock := func(c *ringfleet.Config) { c.WallClock = time.Now }
+	withoutStore := func(c *ringfleet.Config) { c.WallClock, c.Store, c.HistoryRetention = time.Now, nil, 0 }
+	runLasting(t, "memory", withoutStore, func(w *lasting) { test(w, func() {}) })
+	runLasting(t, "store", sameClock, func(w *lasting) { test(w, w.restartAll) })
+	runLasting(t, "both", sameClock, func(w *lasting) { test(w, func() {}) })
+}

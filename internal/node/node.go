@@ -247,7 +247,7 @@ func (n *Node) connect() {
 	})
 	n.replicas = replication.New(c.Name, n.peers, c.Logger)
 	n.doNotDisturb = donotdisturb.New(n.replicas, n.remote, n.homes)
-	n.orders = orders.New(n.replicas, c.WallClock, n.homes.EnforceLogouts)
+	n.orders = orders.New(n.replicas, c.WallClock, n.homes)
 	if c.Store != nil {
 		n.doNotDisturb.SaveIn(c.Store, c.Name)
 		n.orders.SaveIn(c.Store)

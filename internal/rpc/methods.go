@@ -88,6 +88,10 @@ const (
 	// GetBusy returns a user's do-not-disturb as an apipb.BusyState. Its request is an apipb.GetUserRequest.
 	GetBusy = "GetBusy"
 
+	// ListMissed is ListUserOutcomes for a device's list of missed calls. It returns one page, in which a frequent
+	// caller makes room for the other callers.
+	ListMissed = "ListMissed"
+
 	// RaiseSeen raises and returns the time up to which a user has seen the missed calls. Its request is a
 	// peerpb.SeenMark.
 	RaiseSeen = "RaiseSeen"

@@ -4931,7 +4931,11 @@ type ListHistoryRequest struct {
 	// Only the calls in which the user has this side.
 	Side clientpb.Side `protobuf:"varint,6,opt,name=side,proto3,enum=ringfleet.client.v1.Side" json:"side,omitempty"`
 	// Only the records in which unanswered is set. With a user, only calls to that user.
-	Unanswered    bool `protobuf:"varint,7,opt,name=unanswered,proto3" json:"unanswered,omitempty"`
+	Unanswered bool `protobuf:"varint,7,opt,name=unanswered,proto3" json:"unanswered,omitempty"`
+	// Instead of user: only the calls in which the id of the caller or of the callee starts with this text, such as
+	// "acme:". Case matters, and there are no wildcards. side and unanswered then apply to these users. One request
+	// searches 10,000 calls, so a page can be short or empty although it has a next_page_token.
+	UserPrefix    string `protobuf:"bytes,8,opt,name=user_prefix,json=userPrefix,proto3" json:"user_prefix,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -5015,12 +5019,21 @@ func (x *ListHistoryRequest) GetUnanswered() bool {
 	return false
 }
 
+func (x *ListHistoryRequest) GetUserPrefix() string {
+	if x != nil {
+		return x.UserPrefix
+	}
+	return ""
+}
+
 // ListHistoryResponse is a page.
 type ListHistoryResponse struct {
 	state   protoimpl.MessageState `protogen:"open.v1"`
 	Records []*HistoryRecord       `protobuf:"bytes,1,rep,name=records,proto3" json:"records,omitempty"`
 	// Empty: this is the last page.
 	NextPageToken string `protobuf:"bytes,2,opt,name=next_page_token,json=nextPageToken,proto3" json:"next_page_token,omitempty"`
+	// The user_prefix of the request. An older node ignores that filter and leaves this field empty.
+	UserPrefix    string `protobuf:"bytes,3,opt,name=user_prefix,json=userPrefix,proto3" json:"user_prefix,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -5065,6 +5078,13 @@ func (x *ListHistoryResponse) GetRecords() []*HistoryRecord {
 func (x *ListHistoryResponse) GetNextPageToken() string {
 	if x != nil {
 		return x.NextPageToken
+	}
+	return ""
+}
+
+func (x *ListHistoryResponse) GetUserPrefix() string {
+	if x != nil {
+		return x.UserPrefix
 	}
 	return ""
 }
@@ -6429,7 +6449,7 @@ const file_ringfleet_api_v1_api_proto_rawDesc = "" +
 	"\x10EndDeviceRequest\x12\x12\n" +
 	"\x04user\x18\x01 \x01(\tR\x04user\x12\x16\n" +
 	"\x06device\x18\x02 \x01(\tR\x06device\"\x13\n" +
-	"\x11EndDeviceResponse\"\xfb\x01\n" +
+	"\x11EndDeviceResponse\"\x9c\x02\n" +
 	"\x12ListHistoryRequest\x12\x12\n" +
 	"\x04user\x18\x01 \x01(\tR\x04user\x12\x1b\n" +
 	"\tpage_size\x18\x02 \x01(\rR\bpageSize\x12\x1d\n" +
@@ -6440,10 +6460,14 @@ const file_ringfleet_api_v1_api_proto_rawDesc = "" +
 	"\x04side\x18\x06 \x01(\x0e2\x19.ringfleet.client.v1.SideR\x04side\x12\x1e\n" +
 	"\n" +
 	"unanswered\x18\a \x01(\bR\n" +
-	"unanswered\"x\n" +
+	"unanswered\x12\x1f\n" +
+	"\vuser_prefix\x18\b \x01(\tR\n" +
+	"userPrefix\"\x99\x01\n" +
 	"\x13ListHistoryResponse\x129\n" +
 	"\arecords\x18\x01 \x03(\v2\x1f.ringfleet.api.v1.HistoryRecordR\arecords\x12&\n" +
-	"\x0fnext_page_token\x18\x02 \x01(\tR\rnextPageToken\"\xa8\x04\n" +
+	"\x0fnext_page_token\x18\x02 \x01(\tR\rnextPageToken\x12\x1f\n" +
+	"\vuser_prefix\x18\x03 \x01(\tR\n" +
+	"userPrefix\"\xa8\x04\n" +
 	"\rHistoryRecord\x12-\n" +
 	"\x04side\x18\x01 \x01(\x0e2\x19.ringfleet.client.v1.SideR\x04side\x12<\n" +
 	"\n" +

@@ -103,6 +103,7 @@ func New(config Config) *Handlers {
 	rpc.Handle(n, rpc.GetUser, h.getUser, rpc.ReadOnly)
 	rpc.Handle(n, rpc.ListUserInvitations, h.listInvitations, rpc.ReadOnly)
 	rpc.Handle(n, rpc.ListUserOutcomes, h.listOutcomes, rpc.ReadOnly)
+	rpc.Handle(n, rpc.ListMissed, h.listMissed, rpc.ReadOnly)
 	rpc.Handle(n, rpc.EndSession, h.endSession)
 	rpc.Handle(n, rpc.EndDevice, h.endDevice)
 

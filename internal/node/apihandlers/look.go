@@ -207,11 +207,7 @@ func (h *Handlers) listOutcomes(
 		return nil, err
 	}
 	size, out := pageSize(r.GetPageSize()), &apipb.ListUserOutcomesResponse{}
-	device := invitation.Device(r.GetMissedBy())
-	want := func(o *outcomes.Outcome) bool {
-		return (device == "" || o.MissedBy(device)) && (!r.GetUnanswered() || o.Unanswered())
-	}
-	found := h.config.Outcomes.List(want, invitation.User(r.GetUser()), before, size+1)
+	found := h.config.Outcomes.List(outcomeFilter(r), invitation.User(r.GetUser()), before, size+1)
 	for i := range found {
 		if i == size {
 			point := outcomes.PointOf(&found[i-1])
@@ -223,4 +219,25 @@ func (h *Handlers) listOutcomes(
 		})
 	}
 	return out, nil
+}
+
+// listMissed handles [rpc.ListMissed].
+func (h *Handlers) listMissed(
+	_ context.Context, r *apipb.ListUserOutcomesRequest,
+) (*apipb.ListUserOutcomesResponse, error) {
+	out := &apipb.ListUserOutcomesResponse{}
+	for _, o := range h.config.Outcomes.ListMissed(outcomeFilter(r), invitation.User(r.GetUser())) {
+		out.Outcomes = append(out.Outcomes, &apipb.UserInvitation{Side: clientpb.Side(o.Side), Invitation: outcomeOf(&o)})
+	}
+	return out, nil
+}
+
+func outcomeFilter(r *apipb.ListUserOutcomesRequest) func(*outcomes.Outcome) bool {
+	device := invitation.Device(r.GetMissedBy())
+	return func(o *outcomes.Outcome) bool {
+		if device != "" && !o.MissedBy(device) {
+			return false
+		}
+		return !r.GetUnanswered() || o.Unanswered()
+	}
 }

@@ -10,6 +10,7 @@ import (
 
 	"github.com/ringfleet/ringfleet/cluster/directory"
 	"github.com/ringfleet/ringfleet/internal/node/replication"
+	"github.com/ringfleet/ringfleet/internal/pseudonym"
 	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/invitation/facts"
 	"github.com/ringfleet/ringfleet/messages/peerpb"
@@ -48,8 +49,7 @@ func (s *Orders) PutLogout(
 // LogoutOf implements homes.Options.Logout.
 func (s *Orders) LogoutOf(d facts.Device) directory.Logout {
 	for _, l := range slices.Backward(s.logouts.of(d.User)) {
-		covers := l.Device == "" || l.Device == d.Name
-		if covers && s.plausible(l) {
+		if pseudonym.Covers(l.Device, d.User, d.Name) && s.plausible(l) {
 			return directory.Logout{Through: l.Through, Age: time.Since(l.At)}
 		}
 	}

@@ -5,6 +5,8 @@
 //
 // Each kind of order has its own table. So an order never replaces or evicts an order of another kind, and an older
 // node, which knows only the table of hang-ups, ignores the other kinds.
+//
+// The store has the orders of an erased user under a pseudonym. The tables hold and replicate them under that name.
 package orders
 
 import (
@@ -13,7 +15,6 @@ import (
 	"time"
 
 	"github.com/ringfleet/ringfleet/internal/node/replication"
-	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/store"
 )
 
@@ -25,14 +26,12 @@ type Orders struct {
 	wallClock func() time.Time
 }
 
-// New returns the orders of a node. wallClock is the clock that numbers logins. enforceLogouts is called on another
-// goroutine when this node has learned of a user's logout.
-func New(g *replication.Group, wallClock func() time.Time, enforceLogouts func(invitation.User)) *Orders {
-	arrivals := &notifier{notify: enforceLogouts}
+// New returns the orders of a node. wallClock is the clock that numbers logins.
+func New(g *replication.Group, wallClock func() time.Time, d Directory) *Orders {
 	return &Orders{
 		hangUps:   newTable(g, hangUpKind()),
 		limits:    newTable(g, limitKind()),
-		logouts:   newTable(g, logoutKind(arrivals.add)),
+		logouts:   newTable(g, logoutKind(notifyOfLogouts(d))),
 		wallClock: wallClock,
 	}
 }

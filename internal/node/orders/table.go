@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/ringfleet/ringfleet/internal/node/replication"
+	"github.com/ringfleet/ringfleet/internal/pseudonym"
 	"github.com/ringfleet/ringfleet/internal/replica"
 	"github.com/ringfleet/ringfleet/invitation"
 )
@@ -54,6 +55,8 @@ type table[T any] struct {
 
 	mu     sync.RWMutex             // may be locked while the replicas are locked
 	byUser map[invitation.User][]*T // the oldest first
+	// erased counts the orders of each shard that have a pseudonym, so that most lookups need not compute a hash.
+	erased [invitation.Shards]int32
 }
 
 func newTable[T any](g *replication.Group, k kind[T]) *table[T] {
@@ -62,7 +65,7 @@ func newTable[T any](g *replication.Group, k kind[T]) *table[T] {
 		Max: maxOrders, Interval: batchInterval, Order: k.compare, Size: k.size, Added: t.added, Removed: t.removed,
 		Holders: func(e *replica.Entry[*T]) []string {
 			user, _, _ := strings.Cut(e.Key, "\n")
-			return g.Ranked(invitation.ShardOf(invitation.User(user)))
+			return g.Ranked(pseudonym.ShardOf(invitation.User(user)))
 		},
 	})
 	return t
@@ -93,17 +96,34 @@ func (t *table[T]) put(orders ...*T) (awaitCopy func(context.Context)) {
 	}
 }
 
-// of returns the orders of a user, the oldest first.
+// of returns the orders of a user and of that user's pseudonym, the oldest first.
 func (t *table[T]) of(user invitation.User) []*T {
 	t.mu.RLock()
 	defer t.mu.RUnlock()
-	return slices.Clone(t.byUser[user])
+	all := slices.Clone(t.byUser[user])
+	if t.erased[invitation.ShardOf(user)] == 0 {
+		return all
+	}
+	for _, o := range t.byUser[pseudonym.User(user)] {
+		subject := t.header(o).subject
+		i := slices.IndexFunc(all, func(other *T) bool { return t.header(other).subject == subject })
+		if i < 0 {
+			all = append(all, o)
+		} else if t.compare(o, all[i]) > 0 {
+			all[i] = o
+		}
+	}
+	slices.SortStableFunc(all, t.compare)
+	return all
 }
 
 func (t *table[T]) added(o *T) {
 	user := t.header(o).user
 	t.mu.Lock()
 	defer t.mu.Unlock()
+	if pseudonym.Is(user) {
+		t.erased[pseudonym.ShardOf(user)]++
+	}
 	list := t.byUser[user]
 	i, _ := slices.BinarySearchFunc(list, o, t.compare)
 	list = slices.Insert(list, i, o)
@@ -117,6 +137,9 @@ func (t *table[T]) removed(o *T, _ replica.Cause) {
 	user := t.header(o).user
 	t.mu.Lock()
 	defer t.mu.Unlock()
+	if pseudonym.Is(user) {
+		t.erased[pseudonym.ShardOf(user)]--
+	}
 	t.byUser[user] = slices.DeleteFunc(t.byUser[user], func(other *T) bool { return other == o })
 	if len(t.byUser[user]) == 0 {
 		delete(t.byUser, user)

@@ -33,6 +33,7 @@ func (s *Storage) listHistory(ctx context.Context, r *apipb.ListHistoryRequest) 
 	records, next, err := s.page(ctx, store.Query{
 		User: invitation.User(r.GetUser()), Side: invitation.Side(r.GetSide()), Unanswered: r.GetUnanswered(),
 		Since: timeOf(r.GetSinceTimeMs()), Until: timeOf(r.GetUntilTimeMs()), Limit: int(r.GetPageSize()),
+		UserPrefix: r.GetUserPrefix(),
 	}, r.GetPageToken())
 	if errors.Is(err, invitation.InvalidArgument) {
 		return nil, apierror.Call(invitation.InvalidArgument, "page_token: want the next_page_token of the page before")
@@ -40,7 +41,7 @@ func (s *Storage) listHistory(ctx context.Context, r *apipb.ListHistoryRequest) 
 	if err != nil {
 		return nil, s.unavailable(err)
 	}
-	out := &apipb.ListHistoryResponse{NextPageToken: next}
+	out := &apipb.ListHistoryResponse{NextPageToken: next, UserPrefix: r.GetUserPrefix()}
 	for i := range records {
 		out.Records = append(out.Records, recordMessage(&records[i], invitation.User(r.GetUser())))
 	}
@@ -78,6 +79,7 @@ func recordMessage(r *store.Record, user invitation.User) *apipb.HistoryRecord {
 		out.CallerTalkMs, out.CalleeTalkMs = rpc.DurationMs(r.CallerTalk), rpc.DurationMs(r.CalleeTalk)
 	}
 	switch user {
+	case "": // must not match an erased caller or callee
 	case r.Caller:
 		out.Side = clientpb.Side_SIDE_CALLER
 	case r.Callee:

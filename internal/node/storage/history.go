@@ -46,16 +46,16 @@ func (s *Storage) WithSink(config events.Config) events.Config {
 	return config
 }
 
-// history is Store.History without the records that have expired but were not removed yet. During an outage it fails at
+// admit returns a query without the records that have expired but were not removed yet. During an outage it fails at
 // once, because waiting queries would use up the gateway's limit, which all kinds of queries share.
-func (s *Storage) history(ctx context.Context, q store.Query) ([]store.Record, error) {
+func (s *Storage) admit(q store.Query) (store.Query, error) {
 	if err := s.failure.Load(); err != nil {
-		return nil, *err
+		return q, *err
 	}
 	if oldest := s.config.WallClock().Add(-time.Duration(s.visible.Load())); q.Since.Before(oldest) {
 		q.Since = oldest
 	}
-	return s.config.Store.History(ctx, q)
+	return q, nil
 }
 
 // missedTimeout is how long a query for missed calls waits for the database. The gateway allows a second in total.
@@ -74,7 +74,8 @@ func (s *Storage) WithMissed(recent MissedFunc, unanswered bool) MissedFunc {
 	}
 	return func(ctx context.Context, user invitation.User, device invitation.Device) ([]invitation.MissedCall, error) {
 		if recent == nil {
-			return s.missed(ctx, user, device, unanswered)
+			stored, err := s.missed(ctx, user, device, unanswered)
+			return merged(nil, stored), err
 		}
 		var older []invitation.MissedCall
 		read := make(chan error, 1)
@@ -107,9 +108,11 @@ func (s *Storage) missed(
 ) ([]invitation.MissedCall, error) {
 	ctx, cancel := context.WithTimeout(ctx, missedTimeout)
 	defer cancel()
-	records, err := s.history(ctx, store.Query{
-		User: user, MissedBy: device, Unanswered: unanswered, Limit: invitation.MaxMissedCalls,
-	})
+	q, err := s.admit(store.Query{User: user, MissedBy: device, Unanswered: unanswered, Limit: invitation.MaxMissedCalls})
+	if err != nil {
+		return nil, err
+	}
+	records, err := s.config.Store.MissedCandidates(ctx, q)
 	calls := make([]invitation.MissedCall, 0, len(records))
 	for i := range records {
 		if r := &records[i]; ensurePeer(r) {
@@ -130,7 +133,7 @@ func missedCall(r *store.Record, device invitation.Device) invitation.MissedCall
 	return c
 }
 
-// merged returns the newest calls of both lists. If a call is in both, the entry in recent wins.
+// merged joins two lists, and caps the result. If a call is in both, the entry in recent wins.
 func merged(recent, stored []invitation.MissedCall) []invitation.MissedCall {
 	all := slices.Clone(recent)
 	for _, c := range stored {
@@ -141,5 +144,5 @@ func merged(recent, stored []invitation.MissedCall) []invitation.MissedCall {
 	slices.SortFunc(all, func(a, b invitation.MissedCall) int {
 		return cmp.Or(b.Ended.Compare(a.Ended), b.ID.Compare(a.ID))
 	})
-	return all[:min(len(all), invitation.MaxMissedCalls)]
+	return outcomes.TrimMissed(all, func(c *invitation.MissedCall) invitation.User { return c.Caller })
 }

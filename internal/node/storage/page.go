@@ -12,13 +12,15 @@ import (
 
 const (
 	defaultPage = 50
+	// prefixSearch is how many records of all users are searched for one page of a query with a prefix.
+	prefixSearch = 10_000
 	// tokenKind differs from the first bytes of the API's other page tokens.
 	tokenKind = 3
 	tokenSize = 1 + 8 + len(invitation.ID{})
 )
 
 // page returns a page of q.Limit records, and the token of the next page, "" after the last. The error for a malformed
-// token is invitation.InvalidArgument.
+// token is invitation.InvalidArgument. With q.UserPrefix, any page may be short or empty.
 func (s *Storage) page(ctx context.Context, q store.Query, token string) ([]store.Record, string, error) {
 	if token != "" {
 		b, err := base64.RawURLEncoding.Strict().DecodeString(token)
@@ -32,11 +34,32 @@ func (s *Storage) page(ctx context.Context, q store.Query, token string) ([]stor
 	}
 	size := q.Limit
 	q.Limit++ // shows whether there is a next page
-	records, err := s.history(ctx, q)
-	if err != nil || len(records) <= size {
-		return records, "", err
+	q, err := s.admit(q)
+	if err != nil {
+		return nil, "", err
 	}
-	last := records[size-1].Position()
+	var next string
+	if q.UserPrefix != "" {
+		horizon, err := s.config.Store.Horizon(ctx, q, prefixSearch)
+		if err != nil {
+			return nil, "", err
+		}
+		if !horizon.IsZero() {
+			q.Since = horizon
+			next = tokenAfter(store.Position{Ended: horizon}) // no id sorts below the zero id
+		}
+	}
+	records, err := s.config.Store.History(ctx, q)
+	if err != nil {
+		return nil, "", err
+	}
+	if len(records) > size {
+		return records[:size], tokenAfter(records[size-1].Position()), nil
+	}
+	return records, next, nil
+}
+
+func tokenAfter(last store.Position) string {
 	b := binary.BigEndian.AppendUint64([]byte{tokenKind}, uint64(last.Ended.UnixMilli()))
-	return records[:size], base64.RawURLEncoding.EncodeToString(append(b, last.ID[:]...)), nil
+	return base64.RawURLEncoding.EncodeToString(append(b, last.ID[:]...))
 }

@@ -4,6 +4,8 @@ import (
 	"context"
 	"time"
 
+	"connectrpc.com/connect"
+
 	"github.com/ringfleet/ringfleet/internal/rpc"
 	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/messages/apipb"
@@ -32,10 +34,13 @@ func (u *Users) Unanswered(
 func (u *Users) missed(
 	ctx context.Context, user invitation.User, device invitation.Device, unanswered bool,
 ) ([]invitation.MissedCall, error) {
-	response, err := u.Remote.DoAtOwner(ctx, invitation.ShardOf(user), rpc.ListUserOutcomes,
-		&apipb.ListUserOutcomesRequest{
-			User: string(user), PageSize: invitation.MaxMissedCalls, MissedBy: string(device), Unanswered: unanswered,
-		})
+	request := &apipb.ListUserOutcomesRequest{
+		User: string(user), PageSize: invitation.MaxMissedCalls, MissedBy: string(device), Unanswered: unanswered,
+	}
+	response, err := u.Remote.DoAtOwner(ctx, invitation.ShardOf(user), rpc.ListMissed, request)
+	if connect.CodeOf(err) == connect.CodeUnimplemented { // the owner runs an older version
+		response, err = u.Remote.DoAtOwner(ctx, invitation.ShardOf(user), rpc.ListUserOutcomes, request)
+	}
 	if err != nil {
 		return nil, err
 	}

@@ -30,7 +30,7 @@ const (
 type Config struct {
 	Linger    time.Duration    // how long an outcome is stored; the default is invitation.DefaultTimers.Linger
 	Max       int              // the limit for all outcomes; above it the oldest are removed; default 100,000
-	PerUser   int              // the same limit for the outcomes of one user; default 1,000
+	PerUser   int              // the limit for the outcomes of one user (see evictionIndex); default 1,000
 	WallClock func() time.Time // the default is time.Now
 	// TeamAnswered, if set, is called in its own goroutine a second after the store has received the outcome of the
 	// callee who has stopped the ringing of a group. By then the outcomes of the other callees have arrived.
@@ -109,13 +109,8 @@ func (s *Store) added(o *Outcome) {
 	for _, user := range [...]invitation.User{o.Caller, o.Callee} {
 		list := append(s.byUser[user], o)
 		if len(list) > s.config.PerUser {
-			oldest := 0
-			for i := range list { // outcomes from other nodes are not in order
-				if list[i].Ended < list[oldest].Ended {
-					oldest = i
-				}
-			}
-			list = slices.Delete(list, oldest, oldest+1)
+			i := evictionIndex(list)
+			list = slices.Delete(list, i, i+1)
 		}
 		s.byUser[user] = list
 	}

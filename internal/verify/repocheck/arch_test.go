@@ -60,6 +60,7 @@ var rules = []rule{
 		in: []string{"./internal/call"},
 		only: []string{
 			"./internal/call/record", "./internal/call/ticket", "./invitation", "./invitation/facts", "./invitation/home",
+			"./internal/pseudonym",
 			"cmp", "iter", "maps", "slices", "strings", "time",
 		},
 		reason: "the rules of calls must be pure, so that the simulator can run them",
@@ -138,6 +139,7 @@ var rules = []rule{
 			"std", "./events/...", "./internal/web/hook", "./internal/telemetry/renamed", "./internal/files/textfile",
 			"./invitation",
 			"./internal/replica/outcomes", "./internal/replica", "./internal/saved", "./internal/strength",
+			"./internal/pseudonym",
 			"github.com/prometheus/client_golang/prometheus", "github.com/nats-io/nats.go/...",
 		},
 		reason: "a receiver in Go links this package to verify what it gets; the node gives it what happens, and the " +

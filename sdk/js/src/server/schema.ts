@@ -944,6 +944,12 @@ export interface ListHistoryRequest {
   side?: Side;
   /** Only the records in which unanswered is set. With a user, only calls to that user. */
   unanswered?: boolean;
+  /**
+   * Instead of user: only the calls in which the id of the caller or of the callee starts with this text, such as
+   * "acme:". Case matters, and there are no wildcards. side and unanswered then apply to these users. One request
+   * searches 10,000 calls, so a page can be short or empty although it has a nextPageToken.
+   */
+  userPrefix?: string;
 }
 
 /** ListHistoryResponse is a page. */
@@ -951,6 +957,8 @@ export interface ListHistoryResponse {
   records?: HistoryRecord[];
   /** Empty: this is the last page. */
   nextPageToken?: string;
+  /** The userPrefix of the request. An older node ignores that filter and leaves this field empty. */
+  userPrefix?: string;
 }
 
 /** HistoryRecord is an invitation that has ended. */
