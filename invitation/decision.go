@@ -25,6 +25,7 @@ type Question struct {
 	Call *Roster
 	// Entering is set if Callee enters Call without a new invitation, and meets a member whom no earlier question has
 	// covered. Caller is the user who has invited Callee, and may have left. Skip checks such as "is already in a call".
+	// It is also set if Callee returns to an open call, unless Callee is known to have hung up.
 	Entering bool
 
 	Purpose Purpose

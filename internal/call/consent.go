@@ -13,6 +13,10 @@ import (
 // covers its callee with everybody who is in the call or rings. But the call can gain users while that callee rings, is
 // lost or has left. So homes pass on which pairs are covered, and the home of a user who meets somebody new asks again.
 // Until the answer the two exchange no messages, and that user gets no room.
+//
+// The back end may have changed its mind about a user whose stay it has ended. So the earlier answers let a user return
+// to an open call only if that user is known to have hung up. A member may not know how a stay has ended, because its
+// home is new or the user was lost, and then the home asks, too.
 
 // maxCovered is more than the pairs of a full roster. At that size a leg forgets the guests who have never come.
 const maxCovered = invitation.MaxRoster * invitation.MaxRoster / 2
@@ -26,6 +30,8 @@ type consent struct {
 	askedAt  Time                            // when an unanswered question was asked; 0: there is none
 	granted  Verdict                         // the limits for a leg that is still joining
 	required bool                            // the deployment decides who may invite whom
+	outdated bool                            // the earlier answers do not let this leg join
+	renewed  bool                            // may-invite has allowed this leg to join
 }
 
 func pairOf(a, b invitation.User) [2]invitation.User { return [2]invitation.User{min(a, b), max(a, b)} }
@@ -88,15 +94,26 @@ func (l *leg) askConsent(s *Step) {
 	}
 }
 
-// consentsToJoin reports whether this leg's user may talk to all members of a roster, and otherwise asks.
-func (l *leg) consentsToJoin(s *Step, known *ticket.Group) bool {
+// hungUpByUser reports whether a device has chosen to end a stay. end is nil if it is unknown.
+func hungUpByUser(end *invitation.CallEnd) bool {
+	return end != nil && end.Reason == invitation.CallHungUp && end.By != 0
+}
+
+// consentsToJoin reports whether this leg's user may talk to all members of a roster, and otherwise asks. lastEnd is
+// the end of the user's last stay, or nil.
+func (l *leg) consentsToJoin(s *Step, known *ticket.Group, lastEnd *invitation.CallEnd) bool {
 	g := l.group
+	returns := known.Find(l.user()).Status != ticket.Invited
+	if g.required && returns && !hungUpByUser(lastEnd) {
+		g.outdated = true
+	}
 	g.Charter = known.Charter
 	known.EachCovered(g.cover)
 	uncovered := func(m ticket.Member) bool {
 		return m.Status == ticket.Seated && m.User != l.user() && !g.covers(l.user(), m.User)
 	}
-	if !slices.ContainsFunc(known.Members, uncovered) {
+	answersHold := !g.outdated || g.renewed
+	if answersHold && !slices.ContainsFunc(known.Members, uncovered) {
 		return true
 	}
 	if s.Now >= after(g.askedAt, checkAgain) {
@@ -135,6 +152,7 @@ func (l *leg) consented(s *Step, c *Check, v Verdict) {
 		if g.admitted {
 			l.grant(v)
 		} else {
+			g.renewed = true
 			g.granted.MaxTalk = shorterLimit(g.granted.MaxTalk, v.MaxTalk)
 			g.granted.MaxStay = shorterLimit(g.granted.MaxStay, v.MaxStay)
 		}

@@ -53,6 +53,7 @@ type guest struct {
 	confirmed bool
 	transfer  bool // see [invitation.Adder]
 	canceled  bool // the home has asked for the end of the ring
+	overtaken bool // the user has joined the call without this invitation, which still rings
 }
 
 func (g *guest) live(now Time) bool { return g.rings || now < g.until }
@@ -291,7 +292,7 @@ func (h *Home) updateGroups(s *Step) {
 		}
 	}
 	all.guests = slices.DeleteFunc(all.guests, func(g guest) bool {
-		return !g.live(s.Now) && !unanswered[g.charter.ID]
+		return !g.live(s.Now) && !g.overtaken && !unanswered[g.charter.ID]
 	})
 	if len(all.guests) == 0 && len(all.legs) == 0 && !all.awaiting {
 		h.groups = nil
@@ -306,13 +307,18 @@ func (h *Home) updateGuest(s *Step, g *guest) {
 			g.until = s.Now.Add(arrivalTime)
 		}
 	}
-	if l != nil && g.live(s.Now) && !g.canceled && l.rejectsRing(g) {
+	g.overtaken = g.overtaken && s.Home.Rings(g.invitation)
+	mayRing := g.live(s.Now) || g.overtaken
+	if l != nil && mayRing && !g.canceled && l.rejectsRing(g) {
 		g.canceled = true
 		s.Effects = append(s.Effects, Effect{CancelRing: g.invitation})
 	}
 	switch {
 	case l == nil:
 	case l.hasArrived(g.awaited):
+		if g.rings && !g.confirmed {
+			g.overtaken = l.group.required
+		}
 		g.rings, g.until = false, 0
 	case stops, !g.live(s.Now):
 		l.changed()

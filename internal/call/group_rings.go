@@ -14,6 +14,10 @@ func (l *leg) rejectsRing(g *guest) bool {
 	switch {
 	case g.confirmed:
 		return false
+	case l.outdatesRing(g):
+		return true
+	case g.overtaken && l.stage.over(): // this leg will not learn how the user's stay ends
+		return true
 	case l.wasRemoved(g.user), g.inviter != "" && l.wasRemoved(g.inviter):
 		return true
 	case !l.stage.over():
@@ -23,6 +27,14 @@ func (l *leg) rejectsRing(g *guest) bool {
 	}
 	needsUser := g.inviter == l.user() && !g.transfer
 	return l.leftOnPurpose() && (needsUser || !l.anyPeer((*peer).seatKept))
+}
+
+// outdatesRing reports whether a guest has joined during the ring, and the back end may have ended that stay. An accept
+// would then bring the user back without a question to may-invite.
+func (l *leg) outdatesRing(g *guest) bool {
+	p := l.member(g.user)
+	hasLeft := p != nil && p.Stay > g.after && p.status >= ticket.Left
+	return hasLeft && l.group.required && !hungUpByUser(p.end)
 }
 
 // awaitsCancel reports whether a user whom the agent has invited may still arrive. That user's accept can cross the

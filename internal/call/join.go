@@ -266,7 +266,7 @@ func (l *leg) join(s *Step, mine *ticket.Member, e *Envelope) {
 // left of the limit of the earlier stay.
 func (l *leg) beginStay(s *Step, mine *ticket.Member, in *Sync) bool {
 	g, known := l.group, withDetails(&in.Group.Group, in.Own.Talk)
-	if !l.consentsToJoin(s, known) {
+	if !l.consentsToJoin(s, known, in.Group.YourEnd) {
 		return false
 	}
 	l.own.Stay = nextStay(s, known)

@@ -185,6 +185,135 @@ func TestMayInviteIsAskedAboutUsersWhoMeet(t *testing.T) {
 	})
 }
 
+func (m *meeting) refuse(callee invitation.User) {
+	m.hook.Lock()
+	defer m.hook.Unlock()
+	m.refused = callee
+}
+
+// hangUpByAPI sends HangUp without an id, and returns 10 s later.
+func (m *meeting) hangUpByAPI(user string) {
+	m.t.Helper()
+	r := &apipb.HangUpRequest{User: user, Text: "your credit is used up"}
+	must(m.t, m.nodes[0], "CallService/HangUp", r, new(apipb.HangUpResponse))
+	m.wait(10 * time.Second)
+}
+
+// switchTo gives a user a new app that can join calls, on the first node.
+func (m *meeting) switchTo(user invitation.User, device invitation.Device) {
+	app := testnode.Dial(m.t, m.nodes[0], client.Options{User: user, Device: device, Groups: true})
+	m.apps[user] = &roamer{fleet: m.fleet, Client: app}
+}
+
+func TestMayInviteIsAskedAfterTheBackEndHasEndedAStay(t *testing.T) {
+	for name, end := range map[string]func(*meeting){
+		"HangUp": func(m *meeting) { m.hangUpByAPI("fay") },
+		"HangUp after a return": func(m *meeting) {
+			m.hangUp("fay")
+			m.must(m.join("fay"))
+			m.hangUpByAPI("fay")
+		},
+		"HangUp and another device": func(m *meeting) {
+			m.hangUpByAPI("fay")
+			m.switchTo("fay", "tablet")
+		},
+		"HangUp and new homes for all": func(m *meeting) {
+			m.hangUpByAPI("fay")
+			m.outlastRestart("ann", "cat")
+			m.switchTo("fay", "phone")
+		},
+		"HangUp while her node is lost": func(m *meeting) {
+			m.kill("b")
+			m.wait(20 * time.Second)
+			m.hangUpByAPI("fay")
+			m.wait(20 * time.Second)
+			m.switchTo("fay", "phone")
+		},
+		"HangUp after her seat was lost": func(m *meeting) {
+			m.kill("b")
+			m.wait(2 * time.Minute)
+			m.hangUpByAPI("fay")
+			m.switchTo("fay", "phone")
+		},
+		"EndSession": func(m *meeting) {
+			must(m.t, m.nodes[0], "UserService/EndSession", &apipb.EndSessionRequest{User: "fay"}, new(apipb.EndSessionResponse))
+			m.wait(10 * time.Second)
+			m.switchTo("fay", "phone")
+		},
+	} {
+		runMeeting(t, name, func(m *meeting) {
+			m.beginOpen("fay")
+			m.accept("fay")
+			end(m)
+			m.refuse("fay")
+			m.expectKeptOut(m.join("fay"))
+			if m.t.Failed() {
+				return
+			}
+			m.refuse("")
+			m.must(m.join("fay"))
+			m.expectEntering("ann invites fay to [ann cat]", "ann invites fay to [ann cat]")
+			m.expectMembers("ann", "ann cat fay")
+		})
+	}
+	runMeeting(t, "the host", func(m *meeting) {
+		m.beginOpen("fay")
+		m.accept("fay")
+		m.hangUpByAPI("ann")
+		m.switchTo("ann", "phone")
+		m.refuse("ann")
+		m.expectKeptOut(m.join("ann"))
+	})
+	runMeeting(t, "another device takes the seat right after the HangUp", func(m *meeting) {
+		m.beginOpen("fay")
+		m.accept("fay")
+		m.kill("b")
+		m.wait(30 * time.Second)
+		m.refuse("fay")
+		must(m.t, m.nodes[0], "CallService/HangUp", &apipb.HangUpRequest{User: "fay"}, new(apipb.HangUpResponse))
+		m.switchTo("fay", "tablet")
+		_ = m.join("fay") // it succeeds for a moment if the members have not learned of the order yet
+		m.expectMembers("ann", "ann cat fay:left")
+	})
+}
+
+func TestARingFromBeforeAHangUpIsNoWayBack(t *testing.T) {
+	join := func(m *meeting) {
+		m.switchTo("fay", "tablet")
+		m.must(m.join("fay"))
+	}
+	for name, joinDuringRing := range map[string]func(*meeting){
+		"the host's ring": func(m *meeting) {
+			m.beginOpen("fay")
+			join(m)
+		},
+		"the ring of a host who leaves": func(m *meeting) {
+			m.beginOpen("fay", "gus")
+			m.must(m.ringing("gus").Accept(m.t.Context(), ""))
+			join(m)
+			m.hangUp("ann")
+		},
+		"an add": func(m *meeting) {
+			m.beginOpen()
+			m.open("fay", "b")
+			m.add("cat", "fay", "1", "")
+			m.wait(time.Second)
+			join(m)
+		},
+	} {
+		runMeeting(t, name, func(m *meeting) {
+			joinDuringRing(m)
+			m.hangUpByAPI("fay")
+			m.open("fay", "a")
+			select {
+			case <-m.apps["fay"].rings:
+				m.t.Error("the invitation still rings")
+			case <-time.After(5 * time.Second):
+			}
+		})
+	}
+}
+
 func TestTheBackEndLimitsOneStay(t *testing.T) {
 	runMeeting(t, "the others talk on, whatever the limit of the call is", func(m *meeting) {
 		r := &apipb.SetCallLimitRequest{User: "ann", InvitationId: m.id, MaxTalkMs: new(uint32(3_600_000))}
@@ -219,6 +348,10 @@ func TestTheBackEndLimitsOneStay(t *testing.T) {
 		m.wait(time.Minute)
 		m.expectKeptOut(m.join("fay"))
 		m.expectTimeLeft("ann", 0)
+
+		m.outlastRestart("ann", "cat", "dan")
+		m.switchTo("fay", "tablet")
+		m.expectKeptOut(m.join("fay"))
 	})
 }
 

@@ -30,6 +30,7 @@ type meeting struct {
 	questions []invitation.Question
 	limits    map[invitation.User]invitation.Decision // the limits in the answers about a callee
 	failing   bool                                    // questions with Entering get no answer
+	refused   invitation.User                         // each question about this callee is refused
 }
 
 func runMeeting(t *testing.T, name string, test func(*meeting)) {
@@ -52,6 +53,7 @@ func runMeeting(t *testing.T, name string, test func(*meeting)) {
 			}
 			d := m.limits[q.Callee]
 			d.Allow = q.Callee != "eve" || !withBen
+			d.Allow = d.Allow && q.Callee != m.refused
 			return d, nil
 		}
 	}
