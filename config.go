@@ -12,6 +12,7 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 	sdk "go.opentelemetry.io/otel/sdk/trace"
+	"go.opentelemetry.io/otel/trace"
 
 	"github.com/ringfleet/ringfleet/events"
 	"github.com/ringfleet/ringfleet/gateway"
@@ -161,8 +162,11 @@ type Config struct {
 // own spans; docs/operations.md shows a trace.
 type TraceConfig struct {
 	// Exporter exports the spans, for example an exporter from go.opentelemetry.io/otel/exporters/otlp. The node shuts it
-	// down. The default is none: there are no traces.
+	// down. Without an Exporter or a TracerProvider there are no traces.
 	Exporter sdk.SpanExporter
+	// TracerProvider is the program's own provider, which then creates the spans. Do not set Exporter as well. Shut the
+	// provider down after the node. Its sampler should follow the parent span, which the default sampler does.
+	TracerProvider trace.TracerProvider
 	// Ratio is the share of invitations to trace: more than 0, at most 1. All nodes of a cluster need the same value, so
 	// that they trace the same invitations. The default is 0.01.
 	Ratio float64
@@ -265,8 +269,8 @@ func (c Config) Check() error {
 	want(c.MaxSessions >= 0 && c.MaxInvitations >= 0, "MaxSessions and MaxInvitations: want 0 (the default) or more")
 	want(c.MaxOutcomes >= 0 || c.API == nil, "MaxOutcomes is %d, but the api needs outcomes: want 0 (the default) or more",
 		c.MaxOutcomes)
-	trace := c.tracing()
-	errs = append(errs, trace.Check())
+	traces := c.tracing()
+	errs = append(errs, traces.Check())
 	if c.ClientTLS != nil {
 		errs = append(errs, c.ClientTLS.checkServer("ClientTLS"))
 	}

@@ -91,7 +91,7 @@ func (c Config) node() node.Config {
 func (c Config) tracing() tracing.Config {
 	t := tracing.Config{
 		Exporter: c.Trace.Exporter, Ratio: cmp.Or(c.Trace.Ratio, defaultTraceRatio), Node: c.Name, Logger: c.Logger,
-		WallClock: c.WallClock,
+		Provider: c.Trace.TracerProvider, WallClock: c.WallClock,
 	}
 	if c.Cluster != nil {
 		t.Build = c.Cluster.Build

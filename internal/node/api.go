@@ -53,13 +53,15 @@ func (n *Node) openAPI() error {
 			return fmt.Errorf("ringfleet: api address: %w", err)
 		}
 	}
-	handler := n.api.Handler()
+	handler := n.tracedAPI()
 	if tokens == nil {
 		handler = requireLocalHost(handler)
 	}
 	n.listeners.serve("api", listener, apiserver.NewHTTPServer(handler), n.apiTLS())
 	return nil
 }
+
+func (n *Node) tracedAPI() http.Handler { return n.tracer.ReadTraceparent(n.api.Handler()) }
 
 // apiTLS returns the TLS configuration of the API's address, nil for no TLS.
 func (n *Node) apiTLS() *tls.Config {
@@ -92,9 +94,9 @@ func (n *Node) APIHandler() http.Handler {
 		return http.NotFoundHandler()
 	}
 	if n.config.API.TokensFile == "" {
-		return n.warnOfStrangers(n.api.Handler())
+		return n.warnOfStrangers(n.tracedAPI())
 	}
-	return n.api.Handler()
+	return n.tracedAPI()
 }
 
 // warnOfStrangers logs one warning if an API without tokens serves another machine. It does not reject the request,
@@ -126,7 +128,7 @@ func (c apiClient) Do(r *http.Request) (*http.Response, error) {
 	case c.node.running.Err() != nil:
 		return nil, apierror.Unavailable("the node has stopped")
 	}
-	return apiserver.InProcess{Handler: c.node.api.Handler()}.Do(r)
+	return apiserver.InProcess{Handler: c.node.tracedAPI()}.Do(r)
 }
 
 // apiBackend implements apiserver.Backend.
@@ -145,7 +147,9 @@ func (b apiBackend) Do(
 		to.Node = b.node.config.Name
 	}
 	if to.Node == "" {
+		traceResponse := b.node.tracer.Request(ctx, method, request)
 		response, err := b.node.remote.Follow(ctx, to.Shard, method, request)
+		traceResponse(response)
 		return b.node.forgetEnded(ctx, request, response, err)
 	}
 	response, err := b.node.remote.DoAt(ctx, to.Node, method, request)

@@ -9,6 +9,9 @@
 // The frames that the device received and sent are the events of the connection's span. That span lasts from its first
 // event to its last, and is exported some time later.
 //
+// A program's own provider chooses its span ids itself, so it cannot create that root. The invitation's span is then a
+// sibling of the other spans, and their common parent is never exported.
+//
 // No span contains a user's name, a device's name or content.
 package tracing
 
@@ -34,11 +37,14 @@ import (
 
 // Config configures a [Tracer].
 type Config struct {
-	// Exporter receives the spans. If it is nil, no spans are created. The tracer shuts it down.
+	// Exporter receives the spans. The tracer shuts it down.
 	Exporter sdk.SpanExporter
+	// Provider creates the spans if there is no Exporter. The tracer does not shut it down.
+	Provider trace.TracerProvider
 	// Ratio is the share of invitations that are traced: more than 0, and at most 1. All nodes need the same ratio.
 	Ratio float64
 	// Node and Build are attributes of each span, unless the environment overrides them (OTEL_RESOURCE_ATTRIBUTES).
+	// A Provider has its own resource instead.
 	Node, Build string
 	// Logger receives a sample of the exporter's errors.
 	Logger *slog.Logger
@@ -46,9 +52,14 @@ type Config struct {
 	WallClock func() time.Time
 }
 
+func (c *Config) enabled() bool { return c.Exporter != nil || c.Provider != nil }
+
 // Check returns an error if c is invalid.
 func (c *Config) Check() error {
-	if c.Exporter != nil && !(c.Ratio > 0 && c.Ratio <= 1) { // NaN fails this, too
+	if c.Exporter != nil && c.Provider != nil {
+		return errors.New("tracing: Exporter and TracerProvider are both set: set only one")
+	}
+	if c.enabled() && !(c.Ratio > 0 && c.Ratio <= 1) { // NaN fails this, too
 		return fmt.Errorf("tracing: the ratio is %v: want more than 0, at most 1", c.Ratio)
 	}
 	return nil
@@ -67,13 +78,14 @@ var partyNames = [...]string{"caller's connection", "callee's connection"}
 
 // Tracer creates spans. A nil Tracer traces nothing. Its methods are safe for concurrent use and do not block.
 type Tracer struct {
-	provider  *sdk.TracerProvider
+	provider  *sdk.TracerProvider // nil with Config.Provider
 	tracer    trace.Tracer
 	threshold uint64
 	log       *logsample.Logger
 	wallClock func() time.Time
 	stop      chan struct{}
-	stopped   sync.WaitGroup
+	stopped   chan struct{}
+	finished  chan *span // spans that wait for Tracer.end
 	closing   sync.Once
 
 	exported, failed, lost atomic.Uint64
@@ -97,7 +109,7 @@ type span struct {
 }
 
 const (
-	// maxOpen bounds the open spans. Spans above this limit are counted as lost.
+	// maxOpen bounds the open spans, and also the finished spans. Spans above this limit are counted as lost.
 	maxOpen = 16_384
 	// sweepEvery is how often the tracer looks for finished spans.
 	sweepEvery = time.Second
@@ -108,9 +120,9 @@ const (
 	abandonAfter = invitation.MaxTimer + time.Minute
 )
 
-// New returns a tracer, nil for a Config without an Exporter.
+// New returns a tracer, nil for a Config without an Exporter or a Provider.
 func New(c Config) (*Tracer, error) {
-	if c.Exporter == nil {
+	if !c.enabled() {
 		return nil, c.Check() //nolint:nilnil // a nil Tracer is usable
 	}
 	if err := c.Check(); err != nil {
@@ -118,25 +130,38 @@ func New(c Config) (*Tracer, error) {
 	}
 	t := &Tracer{
 		threshold: uint64(c.Ratio * (1 << 63)), log: logsample.New(c.Logger), wallClock: c.WallClock,
-		stop: make(chan struct{}), open: map[part]*span{},
+		stop: make(chan struct{}), stopped: make(chan struct{}),
+		finished: make(chan *span, maxOpen), open: map[part]*span{},
 	}
 	if t.wallClock == nil {
 		t.wallClock = time.Now
 	}
+	provider := c.Provider
+	if provider == nil {
+		if err := t.openProvider(&c); err != nil {
+			return nil, err
+		}
+		provider = t.provider
+	}
+	t.tracer = provider.Tracer("github.com/ringfleet/ringfleet")
+	go t.run()
+	return t, nil
+}
+
+// openProvider creates the provider for c.Exporter.
+func (t *Tracer) openProvider(c *Config) error {
 	about, err := resource.Merge(resource.NewSchemaless(
 		attribute.String("service.name", "ringfleet"), attribute.String("service.instance.id", c.Node),
 		attribute.String("service.version", c.Build),
 	), resource.Environment()) // OTEL_SERVICE_NAME and OTEL_RESOURCE_ATTRIBUTES take precedence
 	if err != nil {
-		return nil, fmt.Errorf("tracing: %w", err)
+		return fmt.Errorf("tracing: %w", err)
 	}
 	t.provider = sdk.NewTracerProvider(
 		sdk.WithBatcher(counting{c.Exporter, t}), sdk.WithIDGenerator(ids{}), sdk.WithSampler(sdk.AlwaysSample()),
 		sdk.WithResource(about),
 	)
-	t.tracer = t.provider.Tracer("github.com/ringfleet/ringfleet")
-	t.stopped.Go(t.sweeps)
-	return t, nil
+	return nil
 }
 
 // Traces reports whether an invitation is traced.
@@ -150,6 +175,13 @@ func root(id invitation.ID) (s trace.SpanID) {
 	copy(s[:], id[8:])
 	s[0] |= 1 // it must not be zero
 	return s
+}
+
+// belowRoot returns the context for a child of the root span of an invitation's trace.
+func belowRoot(id invitation.ID) context.Context {
+	return trace.ContextWithRemoteSpanContext(context.Background(), trace.NewSpanContext(trace.SpanContextConfig{
+		TraceID: trace.TraceID(id), SpanID: root(id), TraceFlags: trace.FlagsSampled,
+	}))
 }
 
 // Note records that a party of a traced invitation received or sent something. over says that the party now knows the
@@ -166,15 +198,11 @@ func (t *Tracer) Note(
 			t.lost.Add(1)
 			return
 		}
-		parent := trace.NewSpanContext(trace.SpanContextConfig{
-			TraceID: trace.TraceID(id), SpanID: root(id), TraceFlags: trace.FlagsSampled, Remote: true,
-		})
 		kind := trace.SpanKindInternal
 		if party <= CalleeConnection {
 			kind = trace.SpanKindServer
 		}
-		_, otel := t.tracer.Start(trace.ContextWithRemoteSpanContext(context.Background(), parent), partyNames[party],
-			trace.WithTimestamp(now), trace.WithSpanKind(kind))
+		_, otel := t.tracer.Start(belowRoot(id), partyNames[party], trace.WithTimestamp(now), trace.WithSpanKind(kind))
 		s = &span{Span: otel}
 		t.open[key] = s
 	}
@@ -188,41 +216,72 @@ type Stage struct {
 	From, To time.Time
 }
 
-// Invitation creates the root span of an invitation that has ended, and a child span for each of its stages.
+// Invitation creates the span of an invitation that has ended, and a child span for each of its stages.
 func (t *Tracer) Invitation(id invitation.ID, from, to time.Time, stages []Stage, about ...attribute.KeyValue) {
-	ctx, span := t.tracer.Start(context.WithValue(context.Background(), rootOf{}, id), "invitation", trace.WithNewRoot(),
-		trace.WithTimestamp(from), trace.WithAttributes(about...))
+	parent := belowRoot(id)
+	if t.provider != nil { // its IDGenerator makes this span the root
+		parent = context.WithValue(context.Background(), rootOf{}, id)
+	}
+	ctx, span := t.tracer.Start(parent, "invitation", trace.WithTimestamp(from), trace.WithAttributes(about...))
 	for _, stage := range stages {
 		_, part := t.tracer.Start(ctx, stage.Name, trace.WithTimestamp(stage.From))
-		part.End(trace.WithTimestamp(stage.To))
+		t.finish(part, stage.To)
 	}
-	span.End(trace.WithTimestamp(to))
+	t.finish(span, to)
 }
 
-func (t *Tracer) sweeps() {
+// finish ends a span without blocking.
+func (t *Tracer) finish(s trace.Span, at time.Time) {
+	select {
+	case t.finished <- &span{Span: s, last: at}:
+	default:
+		t.lost.Add(1)
+	}
+}
+
+// end ends spans. Only run calls it, and without the lock, because a program's provider may export synchronously.
+func (t *Tracer) end(spans ...*span) {
+	for _, s := range spans {
+		s.End(trace.WithTimestamp(s.last))
+		if t.provider == nil && s.SpanContext().IsSampled() {
+			t.exported.Add(1)
+		}
+	}
+}
+
+func (t *Tracer) run() {
+	defer close(t.stopped)
 	ticker := time.NewTicker(sweepEvery)
 	defer ticker.Stop()
 	for {
 		select {
+		case s := <-t.finished:
+			t.end(s)
 		case <-ticker.C:
-			t.sweep(time.Now(), false)
+			t.end(t.sweep(time.Now(), false)...)
 		case <-t.stop:
+			for range len(t.finished) {
+				t.end(<-t.finished)
+			}
+			t.end(t.sweep(time.Now(), true)...)
 			return
 		}
 	}
 }
 
-// sweep ends the spans that are finished. If all is set, it ends the other spans, too.
-func (t *Tracer) sweep(now time.Time, all bool) {
+// sweep removes and returns the open spans that have been silent for long enough, or all open spans.
+func (t *Tracer) sweep(now time.Time, all bool) (removed []*span) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	for key, s := range t.open {
 		idle := now.Sub(s.last)
-		if all || s.over && idle > endAfter || idle > abandonAfter {
-			s.End(trace.WithTimestamp(s.last))
+		complete := s.over && idle > endAfter
+		if all || complete || idle > abandonAfter {
+			removed = append(removed, s)
 			delete(t.open, key)
 		}
 	}
+	return removed
 }
 
 // Shutdown ends all spans and sends what is left, until ctx is done.
@@ -231,8 +290,13 @@ func (t *Tracer) Shutdown(ctx context.Context) error {
 		return nil
 	}
 	t.closing.Do(func() { close(t.stop) })
-	t.stopped.Wait()
-	t.sweep(time.Now(), true)
+	select {
+	case <-t.stopped:
+	case <-ctx.Done():
+	}
+	if t.provider == nil {
+		return nil
+	}
 	if err := t.provider.Shutdown(ctx); err != nil && !errors.Is(err, context.Canceled) {
 		return fmt.Errorf("tracing: %w", err)
 	}

@@ -165,7 +165,38 @@ func TestBounds(t *testing.T) {
 	})
 }
 
+// stuck is an exporter that blocks until it is closed.
+type stuck chan struct{}
+
+func (s stuck) ExportSpans(context.Context, []sdk.ReadOnlySpan) error {
+	<-s
+	return nil
+}
+
+func (stuck) Shutdown(context.Context) error { return nil }
+
+func TestAProviderThatBlocksDelaysNoCall(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		exporter := make(stuck)
+		defer close(exporter)
+		tracer := open(t, tracing.Config{Provider: sdk.NewTracerProvider(sdk.WithSyncer(exporter)), Ratio: 1})
+		for i := range 20_000 {
+			tracer.Note(id(i), tracing.CallerConnection, 0, time.Now(), "said done", true)
+			time.Sleep(time.Millisecond)
+			tracer.Invitation(id(i), time.Now(), time.Now(), nil)
+		}
+		ctx, cancel := context.WithTimeout(t.Context(), time.Second)
+		defer cancel()
+		if err := tracer.Shutdown(ctx); err != nil {
+			t.Error(err)
+		}
+	})
+}
+
 func TestCheck(t *testing.T) {
+	if _, err := tracing.New(tracing.Config{Exporter: new(kept), Provider: sdk.NewTracerProvider(), Ratio: 1}); err == nil {
+		t.Error("an exporter is taken together with a provider")
+	}
 	for _, ratio := range []float64{-1, 0, 1.1, math.NaN()} {
 		if _, err := tracing.New(tracing.Config{Exporter: new(kept), Ratio: ratio}); err == nil {
 			t.Errorf("a ratio of %v is taken", ratio)
