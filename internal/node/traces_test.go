@@ -34,7 +34,8 @@ type tracedHosts struct {
 func runTracedHosts(t *testing.T, test func(*testing.T, *tracedHosts)) {
 	synctest.Test(t, func(t *testing.T) {
 		recorder := tracetest.NewSpanRecorder()
-		provider := sdk.NewTracerProvider(sdk.WithSpanProcessor(recorder), sdk.WithSampler(sdk.ParentBased(sdk.NeverSample())))
+		provider := sdk.NewTracerProvider(sdk.WithSpanProcessor(recorder),
+			sdk.WithSampler(sdk.ParentBased(sdk.NeverSample())))
 		m := newMembers(t)
 		m.config = ringfleet.Config{
 			API: new(ringfleet.APIConfig), Trace: ringfleet.TraceConfig{TracerProvider: provider, Ratio: 1},

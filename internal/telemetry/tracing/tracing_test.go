@@ -194,7 +194,8 @@ func TestAProviderThatBlocksDelaysNoCall(t *testing.T) {
 }
 
 func TestCheck(t *testing.T) {
-	if _, err := tracing.New(tracing.Config{Exporter: new(kept), Provider: sdk.NewTracerProvider(), Ratio: 1}); err == nil {
+	both := tracing.Config{Exporter: new(kept), Provider: sdk.NewTracerProvider(), Ratio: 1}
+	if _, err := tracing.New(both); err == nil {
 		t.Error("an exporter is taken together with a provider")
 	}
 	for _, ratio := range []float64{-1, 0, 1.1, math.NaN()} {
