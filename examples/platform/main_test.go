@@ -31,6 +31,9 @@ func TestMain(m *testing.M) {
 		main()
 		return
 	}
+	if os.Getenv("TEST_LOAD") != "" {
+		loadtest(context.Background())
+	}
 	m.Run()
 }
 

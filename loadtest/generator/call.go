@@ -27,6 +27,7 @@ type call struct {
 	outgoing *client.Call // of a scenario that talks; set by the send
 	done     chan struct{}
 	over     atomic.Bool
+	guests   []invitation.User // of the attempt
 
 	mu            sync.Mutex
 	local         *client.LocalInvitation  // set when it rings

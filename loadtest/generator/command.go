@@ -22,20 +22,29 @@ const (
 	exitUsage  = 2
 )
 
-// subcommands are the commands other than a load run, by their name in the first argument.
+// subcommands are the commands that make no calls, by their name in the first argument.
 var subcommands = map[string]func(ctx context.Context, args []string, stdout, stderr io.Writer) int{
-	"compare": compare, "merge": merge, "report": render, "worker": worker,
+	"compare": compare, "merge": merge, "report": render,
 }
 
 // Command is the command loadtest. It returns the exit status.
 func Command(ctx context.Context, args []string, stdout, stderr io.Writer) int {
+	return CommandWith(ctx, nil, args, stdout, stderr)
+}
+
+// CommandWith is like [Command], but connects the users through a platform's own carrier; nil stands for WebSockets.
+// The flag --workers starts the running program again, so it works only if args are os.Args[1:].
+func CommandWith(ctx context.Context, carrier CarrierFunc, args []string, stdout, stderr io.Writer) int {
+	if len(args) > 0 && args[0] == "worker" {
+		return worker(ctx, carrier, args[1:], stdout, stderr)
+	}
 	if len(args) > 0 && args[0] == "version" {
 		args = []string{"--version"}
 	}
 	if len(args) > 0 && subcommands[args[0]] != nil {
 		return subcommands[args[0]](ctx, args[1:], stdout, stderr)
 	}
-	o, err := parseOptions(args, stdout)
+	o, err := parseJob(args, stdout, nil, carrier)
 	switch {
 	case errors.Is(err, flag.ErrHelp):
 		return exitOK

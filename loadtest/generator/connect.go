@@ -10,7 +10,6 @@ import (
 	"time"
 
 	"github.com/ringfleet/ringfleet/client"
-	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/loadtest/arrivals"
 )
 
@@ -21,7 +20,7 @@ const concurrentLogins = 64
 func (r *Run) connect(ctx context.Context) error {
 	r.users = make([]*user, r.options.Users)
 	for i := range r.users {
-		r.users[i] = r.newUser(invitation.User(fmt.Sprintf("%s-%d", r.prefix, i)), uint64(i))
+		r.users[i] = r.newUser(r.regularName(i), uint64(i))
 	}
 	r.setAsideTalkers()
 	ctx, cancel := context.WithCancelCause(ctx)

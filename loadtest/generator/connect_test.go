@@ -52,7 +52,7 @@ func (c *countedLogins) runUntil(ctx context.Context, t *testing.T, args string)
 	if err != nil {
 		t.Fatal(err)
 	}
-	o.dialer = func(string) client.Carrier { return c }
+	o.platform = func(Connection) client.Carrier { return c }
 	var out strings.Builder
 	res, err := o.run(ctx, &out)
 	return res, out.String(), err

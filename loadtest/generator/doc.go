@@ -1,5 +1,6 @@
 // Package generator makes calls, checks each of them, and measures their latencies. Its [Command] is the program
-// loadtest. internal/verify/fleet/chaos uses it to make calls while it injects faults.
+// loadtest. internal/verify/fleet/chaos uses it to make calls while it injects faults. A platform calls
+// [CommandWith] to make the calls through its own socket.
 //
 // [Command] parses the flags (options.go, shape.go, tokens.go, part.go) and starts a [Run]: users (connect.go, user.go)
 // make calls on schedule, or as fast as earlier calls end (drive.go, make_call.go, call.go). The clients of both sides

@@ -8,6 +8,8 @@ import (
 	"sync"
 	"sync/atomic"
 	"time"
+
+	"github.com/ringfleet/ringfleet/invitation"
 )
 
 // drive makes calls until --calls were made, --duration is over, or ctx is done. It returns when all are judged.
@@ -121,6 +123,8 @@ type attempt struct {
 	another        *user     // the second callee of a group
 	together       *together // see call
 	intended       time.Time // when the call is due
+
+	guests []invitation.User // the spare users that the call has borrowed
 }
 
 // draw chooses the scenario and the users of the nth call. They depend on the seed and n alone, so that the same seed

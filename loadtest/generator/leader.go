@@ -186,6 +186,7 @@ func (o *Options) runParts(ctx context.Context, workers []*workerConn, out *scre
 	if _, err := tell(loginStatus(o.Users), func(i int) workerMessage {
 		return workerMessage{Job: &job{
 			Args: o.args, Targets: o.Targets, Seed: o.Seed, Part: i, Parts: len(workers), Interval: out.interval(),
+			Users: o.accounts.digest, Platform: o.platform != nil,
 		}}
 	}); err != nil {
 		return nil, err

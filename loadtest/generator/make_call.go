@@ -26,22 +26,29 @@ func (r *Run) makeCallWithHook(ctx context.Context, a attempt, begun func(*call)
 	case s.crosses && a.together == nil:
 		r.makeCrossing(ctx, a)
 		return
+	case s.callee != connected && !r.borrowGuests(ctx, &a):
+		return
 	case s.callee == busy:
-		a.callee = r.guest(ctx, "busy", lateStream+uint64(a.draw), func(c *client.Client) error {
+		name := r.guestName(a.guests, 0, "busy", a.draw)
+		a.callee = r.guest(ctx, name, lateStream+uint64(a.draw), func(c *client.Client) error {
 			return c.SetBusy(time.Hour, "")
 		})
 		defer r.dismiss(a.callee)
 		a.intended = time.Now()
 	case s.talks():
-		defer r.takeTalkers(ctx, &a)()
+		release, ok := r.takeTalkers(ctx, &a)
+		if !ok {
+			return
+		}
+		defer release()
 	}
 	c := r.newCall(a)
 	switch s.callee {
 	case connected, busy:
 	case absent:
-		c.callee = r.sleeper("absent", c.number)
+		c.callee = r.sleeper("absent", c)
 	case late:
-		c.peer = r.newUser(r.sleeper("late", c.number), lateStream+uint64(a.draw))
+		c.peer = r.newUser(r.sleeper("late", c), lateStream+uint64(a.draw))
 		c.callee = c.peer.name
 		defer r.dismiss(c.peer)
 	}
@@ -63,14 +70,14 @@ func (r *Run) makeCallWithHook(ctx context.Context, a attempt, begun func(*call)
 	r.judge(c)
 }
 
-// sleeper returns the name of a new callee who is not logged in.
-func (r *Run) sleeper(kind string, number int64) invitation.User {
+// sleeper returns the name of a callee who is not logged in.
+func (r *Run) sleeper(kind string, c *call) invitation.User {
 	if ch := r.options.Chaos; ch != nil && ch.Sleeper != nil {
 		if user := ch.Sleeper(); user != "" {
 			return user
 		}
 	}
-	return invitation.User(fmt.Sprintf("%s-%s-%d", r.prefix, kind, number))
+	return r.guestName(c.guests, 0, kind, c.number)
 }
 
 // newCall returns a call that is about to be made.
@@ -78,7 +85,7 @@ func (r *Run) newCall(a attempt) *call {
 	n := r.started.Add(1)
 	c := &call{
 		run: r, number: n, draw: a.draw, tag: r.content(n), node: a.caller.carrier.node(), caller: a.caller, peer: a.callee,
-		intended: a.intended, together: a.together, done: make(chan struct{}),
+		intended: a.intended, together: a.together, guests: a.guests, done: make(chan struct{}),
 	}
 	if c.peer != nil {
 		c.callee = c.peer.name
@@ -101,12 +108,14 @@ func (c *call) newHistory(s *scenario) history {
 // lateStream is the random stream of callees who log in after the send.
 const lateStream = 1 << 40
 
-// forget removes the call from the run and from its users.
+// forget removes the call from the run and from its users, and releases an absent callee.
 func (c *call) forget() {
 	c.run.calls.Delete(c.tag)
 	c.caller.forget(c)
 	if c.peer != nil {
 		c.peer.forget(c)
+	} else {
+		c.run.spares.release(c.callee)
 	}
 }
 

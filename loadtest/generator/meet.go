@@ -30,7 +30,8 @@ func (t talk) meet(members []*talker) {
 	}()
 	for s := t.history.scenario; len(members) < s.seats; {
 		adder := members[len(members)-1]
-		guest := &talker{side: invitation.Callee, user: t.run.talkingGuest(context.Background(), s, t.draw, len(members))}
+		u := t.run.talkingGuest(context.Background(), s, t.guests, t.draw, len(members))
+		guest := &talker{side: invitation.Callee, user: u}
 		if members = append(members, guest); !t.add(adder, guest) {
 			return
 		}

@@ -101,7 +101,7 @@ func perform(t *testing.T, play func(*scene), args ...string) *Result {
 		if err != nil {
 			t.Fatal(err)
 		}
-		o.dialer = func(target string) client.Carrier { return sc.doors[target] }
+		o.platform = func(c Connection) client.Carrier { return sc.doors[c.Target] }
 		ctx, stop := context.WithCancel(t.Context())
 		ended := make(chan error)
 		go func() {
@@ -160,7 +160,7 @@ func TestLogoutsDoNotWaitForLostNodes(t *testing.T) {
 			t.Fatal(err)
 		}
 		d := &door{node: startNodes(t, []string{"a"}, "")[0]}
-		o.dialer = func(string) client.Carrier { return d }
+		o.platform = func(Connection) client.Carrier { return d }
 		r := newRun(o, io.Discard)
 		if _, err := r.measure(t.Context()); err != nil {
 			t.Fatal(err)
@@ -243,7 +243,7 @@ func TestNodesThatStartLater(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			o.dialer = func(string) client.Carrier { return d }
+			o.platform = func(Connection) client.Carrier { return d }
 			time.AfterFunc(10*time.Second, d.open)
 			res, err := o.run(t.Context(), &out)
 			switch {

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"context"
 	"encoding/json"
+	"io"
 	"os"
 	"path/filepath"
 	"strings"
@@ -53,6 +54,10 @@ func startNodes(t *testing.T, names []string, address string) []*ringfleet.Node 
 	return nodes
 }
 
+func parseOptions(args []string, help io.Writer) (*Options, error) {
+	return parseJob(args, help, nil, nil)
+}
+
 // runOn performs a run whose only target is the given carrier, and returns its result and its output.
 func runOn(t *testing.T, node client.Carrier, args ...string) (*Result, string) {
 	t.Helper()
@@ -61,7 +66,7 @@ func runOn(t *testing.T, node client.Carrier, args ...string) (*Result, string) 
 	if err != nil {
 		t.Fatal(err)
 	}
-	o.dialer = func(string) client.Carrier { return node }
+	o.platform = func(Connection) client.Carrier { return node }
 	res, err := o.run(t.Context(), &out)
 	if err != nil {
 		t.Fatalf("%v\n%s", err, &out)

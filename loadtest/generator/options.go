@@ -58,6 +58,7 @@ type Options struct {
 	Chaos *Chaos
 
 	selfHost     bool
+	usersSet     bool // by --users or by the plan
 	sources      sources
 	concurrency  int
 	mixText      string
@@ -75,23 +76,24 @@ type Options struct {
 	slowLog          int
 
 	shapeOptions
-	tokens  tokenOptions
-	hold    holdOptions
-	workers leaderOptions
+	tokens   tokenOptions
+	accounts accounts
+	hold     holdOptions
+	workers  leaderOptions
 
 	// Only a worker has the next two fields.
 	job    *job
 	leader *leaderLink
 
-	dialer func(target string) client.Carrier // nil: a WebSocket
+	platform CarrierFunc // nil: a WebSocket
 	// start calls as precisely as the system can, not with the runtime's timers alone
 	exact bool
 }
 
 // carrier returns the transport of connections to a target.
 func (o *Options) carrier(target string) client.Carrier {
-	if o.dialer != nil {
-		return o.dialer(target)
+	if o.platform != nil {
+		return platformCarrier{o, target}
 	}
 	w := &client.WebSocket{URLs: []string{target}, JSON: o.json, TokenFor: o.tokens.source()}
 	w.NetDial = o.sourcesFor(target).dialer()
@@ -124,7 +126,10 @@ func NewOptions(f *flag.FlagSet) *Options {
 		"IP `address` of this machine from which users connect; may be repeated: give one for every 8,000 connections "+
 			"to a target; default: the system's choice, and on Linux enough addresses for a target on loopback")
 	f.BoolVar(&o.selfHost, "self-host", false, "start a node in this process, on a free loopback port")
-	f.IntVar(&o.Users, "users", 100, "number of users")
+	f.IntVar(&o.Users, "users", 100, "number of users who stay logged in")
+	f.StringVar(&o.accounts.file, "users-file", "",
+		"CSV `file` with a user and a token in each line; the default of --users is then all of them, or half of them "+
+			"if the mix needs spare users, such as callees who are offline")
 	f.Int64Var(&o.Calls, "calls", 0, "number of calls; default 1,000 if there is no --duration")
 	f.DurationVar(&o.Duration, "duration", 0, "how long calls are made")
 	f.Float64Var(&o.Rate, "rate", 0,
@@ -166,15 +171,13 @@ func NewOptions(f *flag.FlagSet) *Options {
 	return o
 }
 
-func parseOptions(args []string, help io.Writer) (*Options, error) { return parseJob(args, help, nil) }
-
 // parseJob parses the command line of loadtest. For a worker, args are the leader's arguments, and j is the worker's
 // part of the run.
-func parseJob(args []string, help io.Writer, j *job) (*Options, error) {
+func parseJob(args []string, help io.Writer, j *job, platform CarrierFunc) (*Options, error) {
 	f := flag.NewFlagSet("loadtest", flag.ContinueOnError)
 	f.SetOutput(io.Discard)
 	o := NewOptions(f)
-	o.job = j
+	o.job, o.platform = j, platform
 	o.hold.register(f) // not in NewOptions, because programs that call it may have flags with these names
 	o.workers.register(f)
 	err := flagset.Arguments(f, args, nil)
@@ -201,7 +204,7 @@ var seldom = []string{
 	"accept-window", "await", "call-grace", "content-bytes", "expire", "grace", "hold-lasts", "hold-rate", "listen",
 	"json-protocol", "jwt-audience", "jwt-issuer", "jwt-key-id", "jwt-lifetime", "linger",
 	"mark", "metrics-token-file", "no-response", "progress", "reconnect-timeout", "scrape-every", "slow-log",
-	"source", "storm-every", "storm-share", "takeover", "windows",
+	"source", "storm-every", "storm-share", "takeover", "token", "windows",
 }
 
 // printFlags lists the flags, the seldom needed ones last.
@@ -227,6 +230,7 @@ func (o *Options) Complete(f *flag.FlagSet, args []string) error {
 	if err := o.readPlan(f); err != nil {
 		return err
 	}
+	f.Visit(func(one *flag.Flag) { o.usersSet = o.usersSet || one.Name == "users" })
 	if o.job != nil {
 		o.job.apply(o)
 	}
@@ -241,9 +245,6 @@ func (o *Options) complete() error {
 	if o.Calls == 0 && o.Duration == 0 && o.stages == "" && o.mode() == "calls" {
 		o.Calls = 1000
 	}
-	if o.concurrency == 0 {
-		o.concurrency = max(o.Users/2, 1)
-	}
 	if o.Seed == 0 {
 		var b [8]byte
 		rand.Read(b[:]) // never fails
@@ -251,7 +252,7 @@ func (o *Options) complete() error {
 	}
 	err := o.tokens.complete()
 	if err == nil {
-		err = o.shapeOptions.complete(o)
+		err = o.checkPlatform()
 	}
 	if err != nil {
 		return err
@@ -262,6 +263,18 @@ func (o *Options) complete() error {
 		}
 	} else if o.mix.total == 0 {
 		o.mix = defaultMix()
+	}
+	if err = o.accounts.read(o); err == nil {
+		err = o.setAsideSpares()
+	}
+	if err != nil {
+		return fmt.Errorf("--users-file: %w", err)
+	}
+	if o.concurrency == 0 {
+		o.concurrency = max(o.Users/2, 1)
+	}
+	if err := o.shapeOptions.complete(o); err != nil {
+		return err
 	}
 	switch {
 	case o.Chaos != nil && (o.selfHost || len(o.Targets) > 0):

@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"github.com/ringfleet/ringfleet/internal/command/flagset"
+	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/loadtest/figures"
 	"github.com/ringfleet/ringfleet/loadtest/threshold"
 )
@@ -78,6 +79,8 @@ func (p *part) apply(o *Options) {
 	i := p.index()
 	mine := func(n int) int { return n*(i+1)/p.of - n*i/p.of }
 	o.Users, o.concurrency = mine(o.Users), mine(o.concurrency)
+	share := func(all []invitation.User) []invitation.User { return all[len(all)*i/p.of : len(all)*(i+1)/p.of] }
+	o.accounts.regular, o.accounts.spare = share(o.accounts.regular), share(o.accounts.spare)
 	o.Calls = int64(mine(int(o.Calls)))
 	if n := o.hold.count; n > 0 { // each part sends for the same time
 		o.hold.count, o.hold.rate = mine(n), o.hold.rate*float64(mine(n))/float64(n)

@@ -23,6 +23,7 @@ type Run struct {
 	nodes   []*node // the nodes that users connect to
 	all     meters  // all nodes, including nodes whose metrics are only read
 	users   []*user
+	spares  *spares
 	// inviters are the users of the scenarios without messages, and freePairs the other users while they have no call.
 	inviters  []*user
 	freePairs chan [2]*user
@@ -67,7 +68,7 @@ func newRun(o *Options, out io.Writer) *Run {
 		outcomes: map[string]int64{}, codes: map[string]int64{}, scenarios: map[string]map[string]int64{},
 		errors: map[string]int64{}, losses: map[string]int64{}, failed: map[string]int64{}, excused: map[string]int64{},
 		allowed: map[string]int64{}, withheld: map[string]int64{}, printed: map[string]int64{},
-		slowest: slowest{most: o.slowLog}, steps: newTimings(),
+		slowest: slowest{most: o.slowLog}, steps: newTimings(), spares: newSpares(&o.accounts),
 	}
 	r.series.width, r.series.parts = o.windows, o.part.of > 0
 	r.series.gauges = func() (inFlight, online int64) { return r.inFlight.Load(), r.online.Load() }

@@ -79,7 +79,7 @@ func through(t *testing.T, args ...string) *figures.Run {
 		if err != nil {
 			t.Fatal(err)
 		}
-		o.dialer = func(string) client.Carrier { return node }
+		o.platform = func(Connection) client.Carrier { return node }
 		node.from, node.to = time.Now().Add(5*time.Second), time.Now().Add(7*time.Second)
 		if res, err = o.run(t.Context(), io.Discard); err != nil {
 			t.Fatal(err)
@@ -142,7 +142,7 @@ func TestLateGeneratorIsCorrected(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		o.dialer = func(string) client.Carrier { return node }
+		o.platform = func(Connection) client.Carrier { return node }
 		r := newRun(o, io.Discard)
 		if err := r.connect(t.Context()); err != nil {
 			t.Fatal(err)

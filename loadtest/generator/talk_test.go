@@ -179,7 +179,7 @@ func TestUnsentCallFails(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		o.dialer = func(string) client.Carrier { return node }
+		o.platform = func(Connection) client.Carrier { return node }
 		r := newRun(o, io.Discard)
 		if err := r.connect(t.Context()); err != nil {
 			t.Fatal(err)

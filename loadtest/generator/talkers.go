@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/ringfleet/ringfleet/client"
+	"github.com/ringfleet/ringfleet/invitation"
 )
 
 // The users of a call with messages are busy, and cannot take other calls meanwhile. So some users of the run are set
@@ -36,7 +37,8 @@ func (r *Run) setAsideTalkers() {
 }
 
 // takeTalkers sets the caller and the callee of a call with messages. Call release when that call has ended.
-func (r *Run) takeTalkers(ctx context.Context, a *attempt) (release func()) {
+// It returns false if there are no users for the call.
+func (r *Run) takeTalkers(ctx context.Context, a *attempt) (release func(), ok bool) {
 	if a.scenario.seats == 0 {
 		select {
 		case pair := <-r.freePairs:
@@ -46,16 +48,25 @@ func (r *Run) takeTalkers(ctx context.Context, a *attempt) (release func()) {
 			for _, u := range pair {
 				u.client.OnCall(func(*client.Call) {})
 			}
-			return func() { r.releaseTalkers(pair) }
+			return func() { r.releaseTalkers(pair) }, true
 		default:
 		}
 	}
-	caller, callee := r.talkingGuest(ctx, a.scenario, a.draw, 0), r.talkingGuest(ctx, a.scenario, a.draw, 1)
+	if !r.borrowGuests(ctx, a) {
+		return nil, false
+	}
+	caller := r.talkingGuest(ctx, a.scenario, a.guests, a.draw, 0)
+	callee := r.talkingGuest(ctx, a.scenario, a.guests, a.draw, 1)
 	a.caller, a.callee, a.intended = caller, callee, time.Now()
 	return func() {
 		r.dismiss(callee)
 		r.dismiss(caller)
-	}
+		for _, unused := range a.guests { // of a group that has not reached its size
+			if unused != "" {
+				r.spares.release(unused)
+			}
+		}
+	}, true
 }
 
 // releaseTalkers frees a pair when its call is judged, and when its phones have stopped ringing for the checks of
@@ -73,7 +84,7 @@ func (r *Run) releaseTalkers(pair [2]*user) {
 }
 
 // talkingGuest logs in the user for one seat of a call with messages. The caller has the seat 0.
-func (r *Run) talkingGuest(ctx context.Context, s *scenario, draw int64, seat int) *user {
+func (r *Run) talkingGuest(ctx context.Context, s *scenario, borrowed []invitation.User, draw int64, seat int) *user {
 	receiveCalls := func(c *client.Client) error {
 		c.OnCall(func(in *client.Call) {
 			if seat > 1 { // for the callee, call.answer accepts the invitation, and the call follows that
@@ -82,6 +93,7 @@ func (r *Run) talkingGuest(ctx context.Context, s *scenario, draw int64, seat in
 		})
 		return nil
 	}
-	return r.guest(ctx, fmt.Sprint("talk-", seat), uint64(4+seat)*lateStream+uint64(draw), receiveCalls,
+	name := r.guestName(borrowed, seat, fmt.Sprint("talk-", seat), draw)
+	return r.guest(ctx, name, uint64(4+seat)*lateStream+uint64(draw), receiveCalls,
 		func(o *client.Options) { o.Groups = s.seats > 0 })
 }

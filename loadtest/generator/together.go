@@ -122,13 +122,17 @@ func (r *Run) sendGroup(ctx context.Context, calls []*call) (*client.LocalInvita
 
 // makeCrossing makes two users call each other at the same moment. Their clients join the two calls.
 func (r *Run) makeCrossing(ctx context.Context, a attempt) {
+	if !r.borrowGuests(ctx, &a) {
+		return
+	}
 	var users [2]*user
 	for i := range users {
 		join := func(c *client.Client) error {
 			c.JoinCrossing(func(*client.RemoteInvitation, *client.LocalInvitation) {})
 			return nil
 		}
-		users[i] = r.guest(ctx, fmt.Sprintf("crossing-%d", i), lateStream*uint64(2+i)+uint64(a.draw), join)
+		name := r.guestName(a.guests, i, fmt.Sprint("crossing-", i), a.draw)
+		users[i] = r.guest(ctx, name, lateStream*uint64(2+i)+uint64(a.draw), join)
 		defer r.dismiss(users[i])
 	}
 	a.intended, a.together = time.Now(), &together{}
@@ -144,12 +148,15 @@ func (r *Run) makeCrossing(ctx context.Context, a attempt) {
 // guest logs in a user who takes part in one call only. The call has begun, so the login continues even if the run
 // ends.
 func (r *Run) guest(
-	ctx context.Context, kind string, number uint64, prepare func(*client.Client) error, options ...func(*client.Options),
+	ctx context.Context, name invitation.User, number uint64, prepare func(*client.Client) error,
+	options ...func(*client.Options),
 ) *user {
-	u := r.newUser(invitation.User(fmt.Sprintf("%s-%s-%d", r.prefix, kind, number%lateStream)), number, options...)
+	u := r.newUser(name, number, options...)
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), r.requestTimeout())
 	defer cancel()
-	if err := errors.Join(prepare(u.client), u.loginUntil(ctx)); err != nil && ctx.Err() == nil {
+	err := errors.Join(prepare(u.client), u.loginUntil(ctx))
+	reported := ctx.Err() == nil || r.spares != nil // for a spare user, only this error names the line of the file
+	if err != nil && reported {
 		u.fail(fmt.Errorf("a guest: %w", err))
 	}
 	return u
@@ -161,5 +168,10 @@ func (r *Run) dismiss(u *user) {
 	r.judging.Go(func() {
 		u.unjudged.Wait()
 		u.logout(r.requestTimeout())
+		if r.spares != nil {
+			// Nodes order a device's logins by time, and a coarse or simulated clock may not have advanced since the login.
+			time.Sleep(time.Millisecond)
+			r.spares.release(u.name)
+		}
 	})
 }

@@ -34,6 +34,8 @@ type tokenOptions struct {
 
 	method jwt.SigningMethod // nil: no key
 	key    any
+
+	listed func(context.Context, invitation.User) (string, error) // the tokens of --users-file; nil: none
 }
 
 func (t *tokenOptions) register(f *flag.FlagSet) {
@@ -159,7 +161,7 @@ func (t *tokenOptions) source() func(context.Context, invitation.User) (string, 
 	case t.method != nil:
 		return t.sign
 	}
-	return nil
+	return t.listed
 }
 
 // sign returns a new token for a user.

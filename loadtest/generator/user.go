@@ -62,10 +62,10 @@ func (u *user) login(ctx context.Context) error {
 			return nil
 		}
 		if ctx.Err() != nil {
-			return err
+			break
 		}
 	}
-	return err
+	return u.run.options.accounts.locate(u.name, err)
 }
 
 // loginUntil logs the user in, and retries until ctx is done. After a failed first attempt the user counts as
@@ -76,6 +76,9 @@ func (u *user) loginUntil(ctx context.Context) error {
 		err := u.login(ctx)
 		if err == nil || errors.Is(err, client.ErrClosed) {
 			return err
+		}
+		if u.run.options.tokens.listed != nil && errors.Is(err, invitation.EndUnauthorized) {
+			return err // the next attempt would have the same token
 		}
 		if round == 0 {
 			u.absences.begin(begin)
@@ -139,7 +142,7 @@ func (u *user) noteSession(o client.Observation) {
 	case client.SessionEnded:
 		u.noteDisconnected()
 		if !errors.Is(o.Err, invitation.EndLoggedOut) {
-			u.fail(fmt.Errorf("a session ended: %w", o.Err))
+			u.fail(fmt.Errorf("a session ended: %w", u.run.options.accounts.locate(u.name, o.Err)))
 		}
 	default:
 	}

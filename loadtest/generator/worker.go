@@ -52,6 +52,10 @@ type job struct {
 	Parts   int      `json:"parts"`
 	// Interval is how often the worker sends its progress.
 	Interval time.Duration `json:"interval"`
+	// Users is the digest of the leader's --users-file. With different files, two workers could log in the same user.
+	Users string `json:"users,omitempty"`
+	// Platform is true if the leader has a [CarrierFunc].
+	Platform bool `json:"platform,omitempty"`
 }
 
 // apply turns the leader's options into the worker's.
@@ -137,7 +141,7 @@ const workerUsage = `loadtest worker: makes a part of the run of a loadtest with
 `
 
 // worker is the command worker.
-func worker(ctx context.Context, args []string, stdout, stderr io.Writer) int {
+func worker(ctx context.Context, carrier CarrierFunc, args []string, stdout, stderr io.Writer) int {
 	f := flag.NewFlagSet("loadtest worker", flag.ContinueOnError)
 	f.SetOutput(io.Discard)
 	leader := f.String("leader", "", "`address` of the leader, as it prints it")
@@ -159,7 +163,7 @@ func worker(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 	conn, err := dialLeader(ctx, *leader, *wait)
 	if err == nil {
 		defer conn.Close()
-		if err = work(ctx, conn); err != nil {
+		if err = work(ctx, conn, carrier); err != nil {
 			_ = conn.send(workerMessage{Error: err.Error()}) // the leader may be gone
 		}
 	}
@@ -187,7 +191,7 @@ func dialLeader(ctx context.Context, address string, wait time.Duration) (*worke
 }
 
 // work joins the leader, makes the calls of the part that the leader assigns, and sends the result.
-func work(ctx context.Context, conn *workerConn) error {
+func work(ctx context.Context, conn *workerConn, carrier CarrierFunc) error {
 	if err := conn.send(workerMessage{Token: os.Getenv(tokenVariable), Version: workerVersion}); err != nil {
 		return err
 	}
@@ -200,7 +204,7 @@ func work(ctx context.Context, conn *workerConn) error {
 	if err != nil {
 		return fmt.Errorf("join the leader: %w", err)
 	}
-	o, err := parseJob(m.Job.Args, io.Discard, m.Job)
+	o, err := parseJob(m.Job.Args, io.Discard, m.Job, carrier)
 	if err != nil {
 		return err
 	}

@@ -15,7 +15,7 @@ var goBlock = regexp.MustCompile("(?s)```go\n(.*?)```")
 // TestGoBlocks: the lines of each block of Go code in these pages appear in an example that runs, in the same order.
 func TestGoBlocks(t *testing.T) {
 	for page, example := range map[string]string{
-		"docs/backends/embedding.md": "examples/platform/calls.go",
+		"docs/backends/embedding.md": "examples/platform/calls.go examples/platform/load_test.go",
 		"docs/apps/go.md":            "internal/verify/e2e/manual_test.go",
 		"docs/apps/invitations.md":   "internal/verify/e2e/manual_invitations_test.go",
 	} {
@@ -23,8 +23,12 @@ func TestGoBlocks(t *testing.T) {
 		if len(blocks) == 0 {
 			t.Errorf("%s has no Go code", page)
 		}
+		var code strings.Builder
+		for file := range strings.FieldsSeq(example) {
+			code.WriteString(read(t, file))
+		}
 		for _, block := range blocks {
-			rest := read(t, example)
+			rest := code.String()
 			for line := range strings.Lines(block[1]) {
 				var found bool
 				if _, rest, found = strings.Cut(rest, strings.TrimSpace(line)); !found {

@@ -1,0 +1,69 @@
+package userfile
+
+import (
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+)
+
+func read(t *testing.T, text string) ([]Account, error) {
+	t.Helper()
+	file := filepath.Join(t.TempDir(), "users.csv")
+	if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	return Read(file)
+}
+
+func TestForms(t *testing.T) {
+	for want, texts := range map[string][]string{
+		"ann=A|007=B": {
+			"ann,A\n007,B", "ann;A\r\n007;B\r\n", "ann\tA\r007\tB\r", " ann   A \n\n007 B\n", "user token\nann A\n007 B",
+			"\ufeffUser ID;Access_Token;;\nann;A;;\n;;;\n007;B;;\n",
+			"\xff\xfe" + strings.Join(strings.Split("ann\tA\r\n007\tB\r\n", ""), "\x00") + "\x00",
+			"#TYPE Object\n\"user\",\"token\"\n\"ann\", \"A\"\n'007',Bearer B\n",
+			"sep=;\nann;A\n007;B", "Users and tokens,\n\nuser,token\nann,A\nuser,token\n007,B",
+			"id\ttoken\tnote\tuser\n\tA\t\"two\nlines\"\tann\n2\tB\t\t007\n",
+		},
+		"Lee, Ann=a=1; b=2": {`"Lee, Ann","a=1; b=2"`, "user\ttoken\nLee, Ann\ta=1; b=2"},
+		"ann=|Bo Li=":       {"ann\nBo Li", "User\nann\nBo Li"},
+	} {
+		for _, text := range texts {
+			accounts, err := read(t, text)
+			var got []string
+			for _, a := range accounts {
+				got = append(got, string(a.User)+"="+a.Token)
+			}
+			if strings.Join(got, "|") != want {
+				t.Errorf("%q: got %q, %v; want %s", text, got, err, want)
+			}
+		}
+	}
+}
+
+func TestErrorsNameTheLineAndNoToken(t *testing.T) {
+	for _, c := range []struct{ text, want string }{
+		{"\n", "no users"},
+		{"user,token\n", "no users"},
+		{"user,token\nSECRET,a\n\nSECRET,b", "line 4: the same user is in line 2"},
+		{"a,SECRET\nb;SECRET", "line 2: column 2 has no token"},
+		{"a,SECRET\n,SECRET", "line 2: column 1 has no user"},
+		{"a,b,SECRET", "line 1: there are 3 columns"},
+		{"a,SECRET\nb,\"SECRET\nc,SECRET", "line 2: a quote"},
+		{"a,SECRET;SECRET", "line 1: both"},
+		{"id,name,token\n1,a,SECRET", "line 1: the header is ambiguous"},
+		{"a,SECRET\nuser,token\nz,SECRET", "line 2: there are rows above"},
+		{strings.Repeat("SECRET", 50) + ",a", "line 1: column 1 is not a user id"},
+		{"eyJa.b.SECRET,ann", "line 1: column 1 has a JWT"},
+		{"token\nSECRET", "line 1: the header has no column"},
+		{"4.91701E+12,SECRET", "line 1: a spreadsheet has rounded"},
+		{"a,SECRET\xe9", "line 1: column 2 is not a token"},
+		{`[{"user":"a","token":"SECRET"}]`, "line 1: this is JSON"},
+	} {
+		_, err := read(t, c.text)
+		if err == nil || !strings.Contains(err.Error(), c.want) || strings.Contains(err.Error(), "SECRET") {
+			t.Errorf("%q: got %v, want %s", c.text, err, c.want)
+		}
+	}
+}
