@@ -60,6 +60,9 @@ type Config struct {
 	// not block, because other invitations wait for it. If the caller's node is lost, the call of OnOutcome may be
 	// skipped, or repeated on another node. Use Events for reliable records.
 	OnOutcome func(Outcome)
+	// Limits, if set, returns a user's own limits, for example for a dispatcher, a bot or a brand. It is called for each
+	// connection, and must not block. The limits of an [auth.Identity] win over its answer.
+	Limits func(invitation.User) invitation.Limits
 	// OnConnection, if set, is called when a device has logged in over a WebSocket or an attachment, and again when that
 	// connection has ended. It runs on its own goroutine, so no device waits for it, and it may block until ctx is done.
 	// A process that is killed reports no ends.
@@ -252,6 +255,10 @@ func (c Config) Check() error {
 		want(c.ClientAddress != "" && c.ClientTLS != nil, "ServeTURN needs ClientAddress and ClientTLS")
 	}
 	want(s.Policy <= session.Multi, "Session.Policy is %d: want Single or Multi", s.Policy)
+	want(s.PairRate >= 0, "Session.PairRate is %d: want 0 (no limit) or more", s.PairRate)
+	want(s.API.SendRate >= 0, "Session.API.SendRate is %v: want 0 (the default) or more", s.API.SendRate)
+	want(s.API.SendBurst >= 0, "Session.API.SendBurst is %d: want 0 (the default) or more", s.API.SendBurst)
+	want(s.API.MaxOutgoing >= 0, "Session.API.MaxOutgoing is %d: want 0 (the default) or more", s.API.MaxOutgoing)
 	want(s.SendRate > 0, "Session.SendRate is %v: want more than 0", s.SendRate)
 	for _, n := range []struct {
 		name  string

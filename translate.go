@@ -23,6 +23,7 @@ func (c Config) resolve() (Config, error) {
 		same("Authenticator", &c.Authenticator, "Gateway.Authenticator", &c.Gateway.Authenticator),
 		same("MayInvite", &c.MayInvite, "Gateway.MayInvite", &c.Gateway.MayInvite),
 		same("Decide", &c.Decide, "Gateway.Decide", &c.Gateway.Decide),
+		same("Limits", &c.Limits, "Gateway.Limits", &c.Gateway.Limits),
 		same("OnConnection", &c.OnConnection, "Gateway.OnConnection", &c.Gateway.OnConnection),
 		same("PeerMessages", &c.PeerMessages, "Gateway.PeerMessages", &c.Gateway.PeerMessages),
 		same("Origins", &c.Origins, "Gateway.Origins", &c.Gateway.Origins),

@@ -57,6 +57,9 @@ type Config struct {
 	// Decide replaces MayInvite, and all that is said about MayInvite applies to it. It also learns what the question
 	// is about, and can give a call a time limit.
 	Decide func(context.Context, invitation.Question) (invitation.Decision, error)
+	// Limits, if set, returns a user's own limits, for example for a dispatcher, a bot or a brand. It is called for each
+	// connection, and must not block. The limits of an [auth.Identity] win over its answer.
+	Limits func(invitation.User) invitation.Limits
 	// OnConnection, if set, is called when a device has logged in over a WebSocket or an attachment, and again when that
 	// connection has ended. It runs on its own goroutine, so no device waits for it, and it may block until ctx is done.
 	// A process that is killed reports no ends.

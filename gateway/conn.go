@@ -51,6 +51,7 @@ type conn struct {
 
 	user   invitation.User // set before the backend knows of the connection, then constant
 	device invitation.Device
+	limits *invitation.Limits // nil: the user has none of their own; the login sets it under mu
 	opened invitation.Time
 	addr   netip.Addr
 
@@ -177,7 +178,7 @@ func (c *conn) appendFrame(f wire.ServerFrame) error {
 		c.lastPing = c.g.now()
 	}
 	c.g.stats.framesOut.Add(1)
-	c.owed.add(&f.Down, c.g.config.FrameBurst+c.g.config.QueueFrames)
+	c.owed.add(&f.Down, c.frameLimit().Burst+c.g.config.QueueFrames)
 	if c.stalled {
 		c.countOut(len(c.out.b) - start)
 	}

@@ -38,8 +38,6 @@ func perSecond(rate, burst int) ratelimit.Limit {
 	return ratelimit.Limit{PerSecond: float64(rate), Burst: burst}
 }
 
-func (c *Config) frameLimit() ratelimit.Limit { return perSecond(c.FrameRate, c.FrameBurst) }
-
 // enter admits a connection, or returns the rejection.
 func (a *admission) enter(from netip.Addr) *upgradeRefusal {
 	if a.sockets.Add(1) > int64(a.maxSockets) {

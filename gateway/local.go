@@ -59,6 +59,9 @@ func (g *Gateway) Open(login invitation.Login, receiver Receiver) (*Local, error
 		g.stats.countLogin(end)
 		return nil, end
 	}
+	if login.Limits == nil && login.Device != invitation.Agent { // the API has its own limits
+		login.Limits = g.limitsOf(login.User, invitation.Limits{})
+	}
 	l := &Local{g: g, id: g.lastID.Add(1), user: login.User, device: login.Device, receiver: receiver}
 	g.conns.add(l.id, l)
 	end := invitation.End(0)

@@ -58,9 +58,11 @@ func (c *conn) authenticate(l *wire.Login) *rejection {
 		return rejected
 	}
 	c.user, c.device, l.Profile = who.User, l.Device, who.Profile
+	l.Limits = c.g.limitsOf(who.User, who.Limits)
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.limits = l.Limits
 	if !who.Expires.IsZero() {
-		c.mu.Lock()
-		defer c.mu.Unlock()
 		c.setTokenExpiryLocked(c.g.now().Add(time.Until(who.Expires)))
 	}
 	return nil

@@ -60,7 +60,7 @@ func (c *conn) countMessage(up *invitation.Up, size int, now invitation.Time) (o
 // countFrame counts a frame against the connection's rate limit, and returns the time by which the frame is too early.
 // It returns false if it has closed the connection for exceeding the limit.
 func (c *conn) countFrame(now invitation.Time) (over time.Duration, ok bool) {
-	limit := c.g.config.frameLimit()
+	limit := c.frameLimit()
 	over = c.frames.Overdraw(time.Duration(now), 1, limit)
 	if over > 0 {
 		c.g.stats.overRate.Add(1)

@@ -180,7 +180,7 @@ func (c *conn) talk(t *invitation.Talk, over time.Duration) {
 		return
 	}
 	if more := min(invitation.MessageFrames(text)-1, c.g.config.FrameBurst/2); more > 0 {
-		c.frames.Overdraw(time.Duration(c.g.now()), more, c.g.config.frameLimit())
+		c.frames.Overdraw(time.Duration(c.g.now()), more, c.frameLimit())
 	}
 	c.g.talk(c, c.user, t, &c.pendingHooks, maxPendingHooks)
 }

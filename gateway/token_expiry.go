@@ -167,6 +167,9 @@ func (c *conn) endRenewal(who auth.Identity, state wire.TokenState) {
 		c.g.stats.renewals[1].Add(1)
 	}
 	c.send(wire.ServerFrame{Token: &state})
+	if accepted && !c.hasLimits(c.g.limitsOf(who.User, who.Limits)) { // the next login applies the new limits
+		c.finish(invitation.Ending{End: invitation.EndShutdown}, "")
+	}
 }
 
 // recoverRenewal closes only this connection if the authenticator panics.

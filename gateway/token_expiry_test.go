@@ -5,6 +5,7 @@ import (
 	"net/http"
 	"net/netip"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -303,5 +304,22 @@ func TestGatewayChecksTheExpiryOfARenewal(t *testing.T) {
 		if s := c.state(); !strings.Contains(s.Refused, "expired") || s.Remaining < 59*time.Minute {
 			w.t.Errorf("answered by %+v", s)
 		}
+	})
+}
+
+func TestARenewalWithOtherLimitsReconnects(t *testing.T) {
+	var burst atomic.Int32
+	burst.Store(5)
+	bubble(t, withTokens(t, func(c *gateway.Config) {
+		c.Limits = func(invitation.User) invitation.Limits { return invitation.Limits{SendBurst: int(burst.Load())} }
+	}), func(w *world) {
+		c := w.loginWith(time.Hour)
+		for _, n := range []int32{5, 5, 6} {
+			time.Sleep(time.Second)
+			burst.Store(n)
+			c.send(renewFrame(token(t, "alice", time.Hour)))
+			c.state()
+		}
+		c.checkEnd(invitation.EndShutdown)
 	})
 }

@@ -34,6 +34,8 @@ type Login struct {
 	Leaving bool
 	// Groups is set if the app can be in a call with more than two users.
 	Groups bool
+	// Limits are the user's own limits, or nil. The gateway sets them.
+	Limits *Limits
 }
 
 // Busy is sent for a user who wants no calls for a while. New invitations to the user are refused at once. The zero

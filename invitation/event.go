@@ -120,6 +120,11 @@ type Event struct {
 	MemberHashes string
 }
 
+// Unsent reports whether e is the ended event of an invitation that has never begun; see events.Config.Unsent.
+func (e *Event) Unsent() bool {
+	return e.Kind == EventEnded && e.Outcome == Forgotten && e.Local == LocalIdle
+}
+
 // GroupCall identifies a call with more than two users. The id alone does not, because any two devices can make up a
 // call with any id.
 type GroupCall struct {

@@ -73,6 +73,7 @@ const (
 	ResumedState   Cause = "RESUMED"
 	FrameRate      Cause = "FRAME_RATE"
 	SendRate       Cause = "SEND_RATE"
+	PairRate       Cause = "PAIR_RATE"
 	OutgoingLimit  Cause = "OUTGOING_LIMIT"
 	IncomingLimit  Cause = "INCOMING_LIMIT"
 	ClientLimit    Cause = "CLIENT_LIMIT"
@@ -197,6 +198,7 @@ var Causes = []CauseRow{
 	{ResumedState, "INVALID_ARGUMENT", "the send has an impossible state in resumed", "correct the client"},
 	{FrameRate, "LIMIT_EXCEEDED", "this connection sends frames too fast", "retry after the given time"},
 	{SendRate, "LIMIT_EXCEEDED", "this user sends invitations too fast", "retry after the given time"},
+	{PairRate, "LIMIT_EXCEEDED", "this user has called this callee too often in a minute", "retry after the given time"},
 	{
 		OutgoingLimit, "LIMIT_EXCEEDED", "this user has reached the limit of live outgoing invitations",
 		"end one of them first, or raise `--max-outgoing`",

@@ -57,6 +57,8 @@ type Addition struct {
 	Roster *Roster // as the callee sees it
 	Seats  string  // for the callee's node; not a text
 	For    Adder
+	// Limits are the limits of the device in For, or nil. Only the node that sends the invitation has them.
+	Limits *Limits
 }
 
 // LegGroup is what a device knows of its group call. A node uses the first three fields only without a valid ticket.

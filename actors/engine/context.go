@@ -64,6 +64,10 @@ func (c *Context) Tell(msg any) { c.sys.root.Send(c.pid, msg) }
 // Waiting returns how many messages wait in the actor's mailbox.
 func (c *Context) Waiting() int { return c.mailbox.UserMessageCount() }
 
+// ExtendMailbox lets n more messages wait for this actor than DirectoryOptions.Mailbox allows. It replaces an earlier
+// extension.
+func (c *Context) ExtendMailbox(n int) { c.mailbox.extension.Store(int32(n)) }
+
 // PID returns the actor's PID, with which other protoactor actors can send it messages, watch it and stop it. The PID
 // belongs to this actor and not to its key, so the guarantees of [Directory] do not hold for messages sent to it. A
 // request reaches the behavior as an *actor.MessageEnvelope, which names the sender.

@@ -159,6 +159,9 @@ func (s *shard[K]) find(key K, hash uint32, msg any, mailbox int) (*activation[K
 		return nil, ErrStopped
 	}
 	a := s.live.get(hash, key)
+	if a != nil && mailbox == s.dir.mailbox {
+		mailbox += int(a.mailbox.extension.Load())
+	}
 	switch {
 	case a != nil && a.mailbox.UserMessageCount() >= mailbox:
 		s.busy++

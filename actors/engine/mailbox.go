@@ -33,6 +33,7 @@ type mailbox struct {
 	pool         *pool
 	state        atomic.Int32
 	waiting      atomic.Int32 // user messages posted and not yet handed to the actor
+	extension    atomic.Int32 // see Context.ExtendMailbox
 	suspended    bool         // set by protoactor's supervision: only system messages are handled
 }
 

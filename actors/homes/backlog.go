@@ -113,7 +113,7 @@ func (a *homeActor) putOff(c *engine.Context, msg any) bool {
 	} else {
 		b.queues[key.lane] = append(b.queues[key.lane], key)
 	}
-	if b.inputs[key] = msg; len(b.inputs) >= a.host.mailbox() {
+	if b.inputs[key] = msg; len(b.inputs) >= a.host.mailbox()+messagesPerCall*a.furtherInvitations() {
 		a.handleBacklog(c)
 	}
 	return true

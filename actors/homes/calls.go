@@ -1,7 +1,6 @@
 package homes
 
 import (
-	"cmp"
 	"context"
 	"sync/atomic"
 	"time"
@@ -221,7 +220,7 @@ func (a *homeActor) step(now invitation.Time, input func(*home.Step), msg any, h
 	s := a.host.callSteps.Get().(*call.Step)
 	a.host.step(now, func(step *home.Step) {
 		*s = call.Step{
-			Step: step, Config: cmp.Or(a.host.rekeyed.Load(), &options.Config), Home: &a.machine,
+			Step: step, Config: a.callConfig(), Home: &a.machine,
 			PausedAt:  a.host.system.PausedAt(now),
 			WallClock: uint64(max(a.host.options.WallClock().UnixMilli(), 1)), Silence: options.Silence,
 			Ping: options.Ping, Room: options.Room, Effects: s.Effects, Sealer: s.Sealer, DefersUpkeep: !hasTurn,

@@ -226,6 +226,7 @@ func (a *homeActor) handle(c *engine.Context, msg any) {
 			a.host.release(msg)
 			return
 		}
+		a.setLimits(c, &msg.login)
 		wallClock := uint64(max(a.host.options.WallClock().UnixMilli(), 1))
 		input = func(s *home.Step) { m.Connect(s, wallClock, msg.conn, now.Sub(msg.opened), &msg.login) }
 	case *deviceInput:

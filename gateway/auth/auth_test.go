@@ -366,3 +366,40 @@ func TestProfileOfAToken(t *testing.T) {
 		}
 	}
 }
+
+func TestLimitsOfAToken(t *testing.T) {
+	secret := []byte(strings.Repeat("s", 32))
+	key, err := auth.SecretKey(secret)
+	if err != nil {
+		t.Fatal(err)
+	}
+	config := auth.JWTConfig{Keys: []auth.Key{key}, MaxLimits: invitation.Limits{SendRate: 50, SendBurst: 20}}
+	ignoring := newJWT(t, config)
+	config.LimitsClaim = "limits"
+	type object = map[string]any
+	for _, tt := range []struct {
+		claim any
+		want  invitation.Limits
+		says  string
+	}{
+		{claim: nil},
+		{claim: object{"send_rate": 1e30, "send_burst": 5}, want: invitation.Limits{SendRate: 50, SendBurst: 5}},
+		{claim: object{"max-incoming": "500", "pair_rate": nil}, want: invitation.Limits{MaxIncoming: 500}},
+		{claim: object{"send_rat": 1}, says: `"send_rat" is not a limit`},
+		{claim: object{"max_outgoing": 0}, says: "want a number above 0"},
+		{claim: object{"send_rate": "NaN"}, says: "want a number above 0"},
+		{claim: object{"pair_rate": 0.5}, says: "want a whole number"},
+		{claim: "gold", says: "want an object"},
+	} {
+		r := auth.Request{Token: sign(t, jwt.SigningMethodHS256, secret, with(alice(time.Hour), "limits", tt.claim))}
+		who, err := newJWT(t, config).Authenticate(t.Context(), r)
+		if who.Limits != tt.want || (err == nil) != (tt.says == "") {
+			t.Errorf("%v: got %+v, %v", tt.claim, who.Limits, err)
+		} else if err != nil && !strings.Contains(auth.Explain(err).Text(), tt.says) {
+			t.Errorf("%v: %v", tt.claim, err)
+		}
+		if who, err := ignoring.Authenticate(t.Context(), r); err != nil || who.Limits != (invitation.Limits{}) {
+			t.Errorf("%v without the setting: got %+v, %v", tt.claim, who.Limits, err)
+		}
+	}
+}

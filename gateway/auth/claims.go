@@ -12,6 +12,7 @@ import (
 
 	"github.com/golang-jwt/jwt/v5"
 
+	"github.com/ringfleet/ringfleet/internal/ratelimit/userlimits"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -52,7 +53,31 @@ func (j *JWT) identity(claims jwt.MapClaims, now time.Time) (Identity, error) {
 		who.Profile.Name, _ = claims["name"].(string)
 		who.Profile.Picture, _ = claims["picture"].(string)
 	}
+	if who.Limits, err = j.limits(claims); err != nil {
+		return Identity{}, refuse(ErrClaims, fmt.Sprintf("the token's %s is invalid: %v", j.config.LimitsClaim, err), "")
+	}
 	return who, nil
+}
+
+// limits returns the limits in the claims. A mistake is an error, because the token may be meant to lower a limit.
+func (j *JWT) limits(claims jwt.MapClaims) (limits invitation.Limits, err error) {
+	claim := claims[j.config.LimitsClaim]
+	if j.config.LimitsClaim == "" || claim == nil {
+		return limits, nil
+	}
+	fields, ok := claim.(map[string]any)
+	if !ok {
+		return limits, errors.New(`want an object like {"send_rate": 100}`)
+	}
+	for name, value := range fields {
+		if value == nil {
+			continue
+		}
+		if err := userlimits.Set(&limits, name, fmt.Sprint(value)); err != nil {
+			return limits, err
+		}
+	}
+	return limits.AtMost(j.config.MaxLimits), nil
 }
 
 // dateOf returns the time in a claim; zero without that claim.

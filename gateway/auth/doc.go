@@ -56,6 +56,8 @@ type Identity struct {
 	Expires time.Time // when the connection is closed with EndTokenExpired; an Authenticator may give zero for never
 	// Profile is shown to the other side of each call of the connection, after [invitation.Profile.Clean].
 	Profile invitation.Profile
+	// Limits replace the node's limits for this connection.
+	Limits invitation.Limits
 }
 
 // The errors that reject a login. The more specific errors wrap ErrBadToken; ErrNoExpiry and ErrSubject wrap ErrClaims.

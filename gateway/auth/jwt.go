@@ -9,6 +9,8 @@ import (
 	"time"
 
 	"github.com/golang-jwt/jwt/v5"
+
+	"github.com/ringfleet/ringfleet/invitation"
 )
 
 // DefaultLeeway is how much the issuer's clock may differ from the node's.
@@ -37,6 +39,10 @@ type JWTConfig struct {
 	Leeway time.Duration
 	// Profiles shows the claims name and picture to the other side of each call.
 	Profiles bool
+	// LimitsClaim is the claim that can give a user other limits, like {"send_rate": 100}. By default no claim can.
+	LimitsClaim string
+	// MaxLimits are the highest values that LimitsClaim can give. A field that is 0 allows up to [invitation.MaxLimit].
+	MaxLimits invitation.Limits
 }
 
 // JWT authenticates with JSON Web Tokens (RFC 7519). A token must be signed by one of the keys, and must have an exp;

@@ -42,7 +42,11 @@ func (b backend) Add(
 	}
 	if why == "" && prepared != nil {
 		r.CallGroup = []byte(prepared.Seats)
-		r.Picture = n.homes.Profile(ctx, facts.Device{User: user, Name: device}).Picture
+		adder := facts.Device{User: user, Name: device}
+		r.Picture = n.homes.Profile(ctx, adder).Picture
+		limits := n.homes.Limits(ctx, adder)
+		r.SendRate, r.SendBurst = limits.SendRate, uint32(limits.SendBurst)
+		r.MaxOutgoing, r.PairRate = uint32(limits.MaxOutgoing), uint32(limits.PairRate)
 	}
 	response, err := n.remote.Follow(ctx, invitation.ShardOf(user), rpc.AddForDevice, r)
 	answer, _ := response.(*apipb.AddMemberResponse)

@@ -5,11 +5,6 @@ import (
 	"github.com/ringfleet/ringfleet/invitation/session"
 )
 
-// framesPerCall is how many frames about one invitation a device may have to send or receive in a burst, for example
-// after it has reconnected. These frames are the request for its report, the repeated request, queries, and the views
-// of the handshake.
-const framesPerCall = 8
-
 // fitGateway raises the limits of a connection, so that one device can have as many calls as a user may have. It
 // changes only limits that have their default values.
 func fitGateway(g *gateway.Config, users session.Config) {
@@ -19,8 +14,8 @@ func fitGateway(g *gateway.Config, users session.Config) {
 		value           *int
 		standard, needs int
 	}{
-		{&g.Backlog, defaults.Backlog, framesPerCall * calls},
-		{&g.FrameBurst, defaults.FrameBurst, framesPerCall * calls},
+		{&g.Backlog, defaults.Backlog, gateway.FramesPerCall * calls},
+		{&g.FrameBurst, defaults.FrameBurst, gateway.FramesPerCall * calls},
 		{&g.FrameRate, defaults.FrameRate, calls / 2},
 	} {
 		if *limit.value == 0 || *limit.value == limit.standard {

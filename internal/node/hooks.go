@@ -2,6 +2,7 @@ package node
 
 import (
 	"context"
+	"errors"
 
 	"github.com/ringfleet/ringfleet/gateway"
 	"github.com/ringfleet/ringfleet/internal/node/askback"
@@ -23,11 +24,21 @@ func hookOf(c *gateway.Config) askback.Hook {
 func (n *Node) withAskBack(c gateway.Config) gateway.Config {
 	if hookOf(&c) != nil {
 		c.MayInvite = nil
-		c.Decide = func(ctx context.Context, q invitation.Question) (invitation.Decision, error) {
-			return n.hooks.Decide(ctx, q)
-		}
+		c.Decide = n.decide
 	}
 	return c
+}
+
+func (n *Node) decide(ctx context.Context, q invitation.Question) (invitation.Decision, error) {
+	refused, done := false, n.events.Asking(&q)
+	defer func() { done(refused) }() // the hook may panic after it has reserved something
+	d, err := n.hooks.Decide(ctx, q)
+	if err == nil {
+		refused = !d.Allow
+	} else {
+		refused = errors.As(err, new(*invitation.Refusal))
+	}
+	return d, err
 }
 
 // startAskBack needs the handlers of the API.

@@ -48,6 +48,7 @@ func (v *Invitation) requestSend(s *Step, m *ToInvitation) {
 		v.send(s.Now, call, cmp.Or(call.Profile.Clean(), m.profile.OrZero()))
 		if m.senders != nil {
 			v.writeClaims().senders = m.senders
+			v.config = m.config
 		}
 	case !terms.Repeats(v.facts.Invite):
 		answerNow(s, v.caller.Conn, call, invitation.Answer{Error: invitation.AlreadySent})

@@ -84,16 +84,16 @@ func (h *Home) OpenCall(id invitation.ID, side invitation.Side, peer invitation.
 // AllowSend counts a call toward the user's send rate. It returns false, and counts nothing, if that would use more
 // than half of the burst, so that the user can still send invitations.
 func (h *Home) AllowSend(now Time) bool {
-	config := *h.config
-	config.SendBurst = (config.SendBurst + 1) / 2
-	_, ok := h.senders.allow(h.device.User, "", now, &config)
-	return ok
+	limits := h.config.Limits()
+	limits.SendBurst = (limits.SendBurst + 1) / 2
+	_, why := h.senders.allow(account{user: h.device.User}, "", "", now, limits)
+	return why == ""
 }
 
 // AllowRecovery is like AllowSend, but for a call that the device has brought from another node. These calls are
 // counted separately, with the same rate and the given burst.
 func (h *Home) AllowRecovery(now Time, burst int) bool {
-	return h.senders.allowRecovery(h.device.User, now, h.config.SendRate, burst)
+	return h.senders.allowRecovery(account{user: h.device.User}, now, h.config.SendRate, burst)
 }
 
 // calls is what a home knows about the calls of its device.

@@ -99,9 +99,14 @@ func (v *Invitation) charge(now Time) bool {
 	if now < c.chargeAt {
 		return false
 	}
-	wait, ok := c.senders.allowResumed(v.caller.Device.User, v.facts.Invite.Group, now, v.config)
+	if c.senders.overloaded() { // the gateway rejects only new sends then
+		c.chargeAt = now.Add(minChargeWait)
+		return false
+	}
+	terms := v.facts.Invite
+	wait, why := c.senders.allow(account{user: v.caller.Device.User}, terms.Callee, terms.Group, now, v.config.Limits())
 	c.chargeAt = now.Add(max(wait, minChargeWait))
-	return ok
+	return why == ""
 }
 
 // checkConfirm handles a claimed confirm. It turns the claim into a fact, begins to ask the callee's side about it, or

@@ -66,6 +66,7 @@ type outgoing struct {
 	// reportedOnly is set if the record was made for a report of an outcome. No send was needed to create such a record,
 	// so it counts toward the home's limit of records until the invitation is removed.
 	reportedOnly   bool
+	byAPI          bool   // it counts toward the limits of the API
 	maxTalkSeconds uint32 // see [Home.MaxTalk]
 }
 
@@ -300,14 +301,16 @@ func (h *Home) leaveOutgoing(s *Step) {
 // RemoveOutgoing forgets the invitations that the device has sent. The host calls it for a home that it drops before
 // Done, because they count toward the user's limits.
 func (h *Home) RemoveOutgoing() {
-	h.addLive(-h.live)
+	for i := range h.outgoing {
+		h.setLive(i, false)
+	}
 	h.outgoing = nil
 }
 
-// addLive counts live outgoing invitations toward the user's limits.
-func (h *Home) addLive(n int32) {
+// addLive counts a live outgoing invitation toward its limits. n is 1 or -1.
+func (h *Home) addLive(o *outgoing, n int32) {
 	h.live += n
-	h.senders.addLive(h.device.User, int(n))
+	h.senders.addLive(account{h.device.User, o.byAPI}, int(n))
 }
 
 // Update does what is due. Call it at Deadline, and when the members have changed.

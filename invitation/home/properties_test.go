@@ -149,7 +149,7 @@ func TestHomeProperties(t *testing.T) {
 					live++
 				}
 			}
-			if got := senders.live(bob.User); got != live {
+			if got := senders.live(account{user: bob.User}); got != live {
 				t.Fatalf("%d invitations count for the user's limit, want %d", got, live)
 			}
 			if !slices.IsSortedFunc(h.incoming, func(a, b *incoming) int { return a.id.Compare(b.id) }) {

@@ -28,9 +28,9 @@ func (h *Home) FromInvitation(s *Step, m *ToHome) {
 func (h *Home) setLive(i int, live bool) {
 	switch o := &h.outgoing[i]; {
 	case live && !o.live:
-		h.addLive(1)
+		h.addLive(o, 1)
 	case !live && o.live:
-		h.addLive(-1)
+		h.addLive(o, -1)
 	}
 	h.outgoing[i].live = live
 }

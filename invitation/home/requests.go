@@ -30,6 +30,9 @@ func (h *Home) canAddIncoming() bool {
 // canAddOutgoing is like canAddIncoming, but for the invitations that the device has sent.
 func (h *Home) canAddOutgoing() bool {
 	limit := lingerFactor * h.config.MaxOutgoing
+	if h.agent() { // its live invitations are limited by their accounts
+		limit += lingerFactor * max(h.config.APILimits().MaxOutgoing, int(h.live))
+	}
 	if len(h.outgoing) >= limit {
 		h.outgoing = slices.DeleteFunc(h.outgoing, func(o outgoing) bool {
 			over := !o.live && !o.awaitsEnd && !o.reportedOnly
@@ -39,7 +42,8 @@ func (h *Home) canAddOutgoing() bool {
 			return over
 		})
 	}
-	return len(h.outgoing) < limit && h.senders.live(h.device.User) < h.config.MaxDevices*h.config.MaxOutgoing
+	userHasRoom := h.agent() || h.senders.live(account{user: h.device.User}) < h.config.MaxDevices*h.config.MaxOutgoing
+	return len(h.outgoing) < limit && userHasRoom
 }
 
 // FromDevice handles a message from the device on a connection.
@@ -89,7 +93,7 @@ func (h *Home) report(s *Step, up *invitation.Up) {
 
 // mayBring reports whether the device may report an outgoing invitation that this home does not have.
 func (h *Home) mayBring(w *invitation.Word) bool {
-	withinLimit := w.Kind == invitation.WordDone || int(h.live) < h.config.MaxOutgoing // an ended invitation is not live
+	withinLimit := w.Kind == invitation.WordDone || h.mayResume() // an ended invitation is not live
 	return h.mayHaveSent(w.ID) && withinLimit && h.canAddOutgoing()
 }
 
@@ -155,39 +159,15 @@ func (h *Home) validSend(call *invitation.Call) bool {
 	return terms.Check() == invitation.OK && invitation.ValidKey(call.Key) && validGroup
 }
 
-// checkSend returns the error for a send that exceeds the contract's limits. counted is false if the invitation itself
-// must count the send toward the send rate. Such a send may have been counted before, so it is not rejected for the
-// rate.
-func (h *Home) checkSend(now Time, call *invitation.Call) (counted bool, a invitation.Answer) {
-	if !h.validSend(call) {
-		return false, invitation.Answer{Error: invitation.InvalidArgument}
-	}
-	resumes := call.Resumed != nil && call.Resumed.Local != invitation.LocalIdle
-	deviceAtLimit := int(h.live) >= h.config.MaxOutgoing
-	userAtLimit := !resumes && h.senders.live(h.device.User) >= h.config.MaxOutgoing
-	if deviceAtLimit || userAtLimit || !h.canAddOutgoing() {
-		return false, invitation.Answer{
-			Error: invitation.LimitExceeded, Refusal: &invitation.Refusal{Cause: invitation.OutgoingLimit},
-		}
-	}
-	if resumes || call.Resumed != nil && h.senders.overloaded() {
-		return false, invitation.Answer{}
-	}
-	if wait, ok := h.senders.allow(h.device.User, call.Group, now, h.config); !ok {
-		return false, invitation.Answer{
-			Error: invitation.LimitExceeded, RetryAfter: wait, Refusal: &invitation.Refusal{Cause: invitation.SendRate},
-		}
-	}
-	return true, invitation.Answer{}
-}
-
 // forward passes a message from the device to the invitation, which is created if it does not exist. counted is set for
 // a send that has been counted toward the send rate.
 func (h *Home) forward(s *Step, id invitation.ID, up *invitation.Up, counted bool) {
 	i, known := h.findOutgoing(id)
 	if !known {
 		ended := up.Word != nil && up.Word.Kind == invitation.WordDone
-		h.outgoing = slices.Insert(h.outgoing, i, outgoing{id: id, awaitsEnd: true, reportedOnly: ended})
+		h.outgoing = slices.Insert(h.outgoing, i, outgoing{
+			id: id, awaitsEnd: true, reportedOnly: ended, byAPI: h.accountOf(up.Call).api,
+		})
 		h.setLive(i, !ended)
 	}
 	if counted {
@@ -195,7 +175,7 @@ func (h *Home) forward(s *Step, id invitation.ID, up *invitation.Up, counted boo
 	}
 	m := &ToInvitation{ID: id, Create: !known, FromDevice: up, profile: h.profile}
 	if !counted && !h.agent() { // a node itself resumes the calls of the API, so they were counted before
-		m.senders = h.senders
+		m.senders, m.config = h.senders, h.config
 	}
 	h.toInvitation(s, m)
 }

@@ -6,7 +6,6 @@ import (
 
 	"github.com/ringfleet/ringfleet/internal/ratelimit"
 	"github.com/ringfleet/ringfleet/invitation"
-	"github.com/ringfleet/ringfleet/invitation/session"
 )
 
 // Senders counts what each user sends from one node, on all devices together. All homes of a node share it. A nil
@@ -17,8 +16,15 @@ type Senders struct {
 	Overloaded func() bool
 
 	lock    Locker
-	users   map[invitation.User]sender
+	users   map[account]sender
 	sweepAt int // the number of users at which sweep next removes the unused entries
+	pairs   pairs
+}
+
+// account is whose limits a send counts toward: a user, or the back end that calls as that user.
+type account struct {
+	user invitation.User
+	api  bool
 }
 
 type sender struct {
@@ -48,11 +54,11 @@ type Locker interface {
 
 // NewSenders returns an empty Senders. lock protects it, because homes run at the same time.
 func NewSenders(lock Locker) *Senders {
-	return &Senders{lock: lock, users: map[invitation.User]sender{}}
+	return &Senders{lock: lock, users: map[account]sender{}, pairs: pairs{times: map[userPair][]Time{}}}
 }
 
 // live returns the number of a user's live outgoing invitations.
-func (s *Senders) live(u invitation.User) int {
+func (s *Senders) live(u account) int {
 	if s == nil {
 		return 0
 	}
@@ -62,7 +68,7 @@ func (s *Senders) live(u invitation.User) int {
 }
 
 // addLive adds n to the number of a user's live outgoing invitations.
-func (s *Senders) addLive(u invitation.User, n int) {
+func (s *Senders) addLive(u account, n int) {
 	if s == nil || n == 0 {
 		return
 	}
@@ -76,42 +82,49 @@ func (s *Senders) addLive(u invitation.User, n int) {
 // overloaded reports whether the node rejects new sends.
 func (s *Senders) overloaded() bool { return s != nil && s.Overloaded != nil && s.Overloaded() }
 
-// allowResumed is like allow, but for a repeated send, which the gateway does not reject during an overload.
-func (s *Senders) allowResumed(
-	u invitation.User, groupName string, now Time, config *session.Config,
-) (wait time.Duration, ok bool) {
-	if s.overloaded() {
-		return 0, false
-	}
-	return s.allow(u, groupName, now, config)
-}
-
-// allow counts a send. If the limit does not allow it, ok is false, and wait is the time until it does. The sends of a
-// group count as one.
+// allow counts a send. If a limit does not allow it, why names that limit, and wait is the time until it does. callee is
+// "" if nobody rings.
 func (s *Senders) allow(
-	u invitation.User, groupName string, now Time, config *session.Config,
-) (wait time.Duration, ok bool) {
+	from account, callee invitation.User, groupName string, now Time, limits invitation.Limits,
+) (wait time.Duration, why invitation.Cause) {
 	if s == nil {
-		return 0, true
+		return 0, ""
 	}
 	s.lock.Lock()
 	defer s.lock.Unlock()
 	s.sweep(now)
-	e := s.users[u]
+	limitsPair := limits.PairRate > 0 && callee != ""
+	if limitsPair {
+		if wait = s.pairs.wait(userPair{from, callee}, now, limits.PairRate); wait > 0 {
+			return wait, invitation.PairRate
+		}
+	}
+	if wait = s.takeSend(from, groupName, now, limits); wait > 0 {
+		return wait, invitation.SendRate
+	}
+	if limitsPair {
+		s.pairs.add(userPair{from, callee}, now)
+	}
+	return 0, ""
+}
+
+// takeSend counts a send toward the send rate. The sends of a group count as one. The caller holds the lock.
+func (s *Senders) takeSend(from account, groupName string, now Time, limits invitation.Limits) (wait time.Duration) {
+	e := s.users[from]
 	if i := slices.IndexFunc(e.groups, func(g group) bool { return g.name == groupName && g.left > 0 }); i >= 0 {
 		e.groups[i].left--
-		return 0, true
+		return 0
 	}
-	wait = e.sends.Take(time.Duration(now), 1, ratelimit.Limit{PerSecond: config.SendRate, Burst: config.SendBurst})
+	wait = e.sends.Take(time.Duration(now), 1, ratelimit.Limit{PerSecond: limits.SendRate, Burst: limits.SendBurst})
 	if wait == 0 && groupName != "" {
-		e.groups = append(e.groups[max(0, len(e.groups)+1-maxGroups):], group{groupName, config.MaxOutgoing - 1})
+		e.groups = append(e.groups[max(0, len(e.groups)+1-maxGroups):], group{groupName, limits.MaxOutgoing - 1})
 	}
-	s.users[u] = e
-	return wait, wait == 0
+	s.users[from] = e
+	return wait
 }
 
 // allowRecovery counts a call that has come from another node, and reports whether the limit allows it.
-func (s *Senders) allowRecovery(u invitation.User, now Time, perSecond float64, burst int) bool {
+func (s *Senders) allowRecovery(u account, now Time, perSecond float64, burst int) bool {
 	if s == nil {
 		return true
 	}

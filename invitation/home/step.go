@@ -5,6 +5,7 @@ import (
 
 	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/invitation/facts"
+	"github.com/ringfleet/ringfleet/invitation/session"
 )
 
 // Time is a point on the clock of the node that runs the machine.
@@ -129,6 +130,7 @@ type ToInvitation struct {
 
 	profile *invitation.Profile // of the login, with FromDevice
 	senders *Senders            // set with a send that the home has not counted for the send rate
+	config  *session.Config     // of the home, with senders
 }
 
 // ToHome is a message from an invitation to its caller's home.

@@ -32,6 +32,30 @@ type Config struct {
 	SendRate     float64 // sends per second of a user on one node, sustained; default 10
 	SendBurst    int     // sends of a user on one node at once, default 20
 	Remember     int     // ended invitations whose ids are remembered, default 64
+	// PairRate limits the sends per minute from one user to one callee, on one node. The default is no limit.
+	PairRate int
+	// API has the limits for the calls that the back end places as one user. These calls do not count toward that user's
+	// limits. The defaults are a SendRate of 100, a SendBurst of 1,000 and a MaxOutgoing of 1,000. A limit of users
+	// replaces its default here if it is higher, or if it was lowered. There is no default PairRate, and MaxIncoming is
+	// not used.
+	API invitation.Limits
+}
+
+// Limits returns the limits of users who have none of their own.
+func (c Config) Limits() invitation.Limits {
+	return invitation.Limits{
+		MaxOutgoing: c.MaxOutgoing, MaxIncoming: c.MaxIncoming, SendRate: c.SendRate, SendBurst: c.SendBurst,
+		PairRate: c.PairRate,
+	}
+}
+
+// WithLimits returns c with a user's own limits.
+func (c Config) WithLimits(own invitation.Limits) Config {
+	l := own.Or(c.Limits())
+	c.MaxOutgoing, c.MaxIncoming = l.MaxOutgoing, l.MaxIncoming
+	c.SendRate, c.SendBurst = l.SendRate, l.SendBurst
+	c.PairRate = l.PairRate
+	return c
 }
 
 // DefaultConfig has the defaults of [Config].
@@ -46,6 +70,12 @@ var DefaultConfig = Config{
 	Remember:     64,
 }
 
+// The defaults of Config.API.
+const (
+	apiSendRate = 100
+	apiCalls    = 1_000
+)
+
 // WithDefaults returns c with each zero field taken from [DefaultConfig].
 func (c Config) WithDefaults() Config {
 	d := DefaultConfig
@@ -55,4 +85,23 @@ func (c Config) WithDefaults() Config {
 	c.SendBurst, c.Remember = cmp.Or(c.SendBurst, d.SendBurst), cmp.Or(c.Remember, d.Remember)
 	c.SendRate = cmp.Or(c.SendRate, d.SendRate)
 	return c
+}
+
+// APILimits returns c.API with its defaults. c must come from [Config.WithDefaults].
+func (c Config) APILimits() invitation.Limits {
+	d := DefaultConfig
+	return c.API.Or(invitation.Limits{
+		SendRate:    forAPI(c.SendRate, d.SendRate, apiSendRate),
+		SendBurst:   forAPI(c.SendBurst, d.SendBurst, apiCalls),
+		MaxOutgoing: forAPI(c.MaxOutgoing, d.MaxOutgoing, apiCalls),
+	})
+}
+
+// forAPI returns the default of a limit of the API. A deployment that has lowered the limit of users may rely on it to
+// restrain its back end, too.
+func forAPI[T int | float64](ofUsers, usualOfUsers, usualOfAPI T) T {
+	if ofUsers < usualOfUsers {
+		return ofUsers
+	}
+	return max(ofUsers, usualOfAPI)
 }

@@ -13,6 +13,7 @@ func TestWithDefaults(t *testing.T) {
 	}
 	full := Config{
 		Multi, invitation.Timers{NoResponse: 1, Expire: 2, AcceptWindow: 3, Grace: 4, Linger: 5}, 1, 2, 3, 4, 5, 6, 7,
+		8, invitation.Limits{SendRate: 9},
 	}
 	if got := full.WithDefaults(); got != full {
 		t.Errorf("a full Config becomes %+v", got)

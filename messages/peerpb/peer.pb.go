@@ -7468,7 +7468,12 @@ type DeviceAdd struct {
 	CallGroup []byte `protobuf:"bytes,13,opt,name=call_group,json=callGroup,proto3" json:"call_group,omitempty"`
 	Cause     string `protobuf:"bytes,14,opt,name=cause,proto3" json:"cause,omitempty"`
 	// The URL of the user's picture.
-	Picture       string `protobuf:"bytes,15,opt,name=picture,proto3" json:"picture,omitempty"`
+	Picture string `protobuf:"bytes,15,opt,name=picture,proto3" json:"picture,omitempty"`
+	// The limits of the device. 0 stands for the limit of the node that receives the request.
+	MaxOutgoing   uint32  `protobuf:"varint,16,opt,name=max_outgoing,json=maxOutgoing,proto3" json:"max_outgoing,omitempty"`
+	SendRate      float64 `protobuf:"fixed64,17,opt,name=send_rate,json=sendRate,proto3" json:"send_rate,omitempty"`
+	SendBurst     uint32  `protobuf:"varint,18,opt,name=send_burst,json=sendBurst,proto3" json:"send_burst,omitempty"`
+	PairRate      uint32  `protobuf:"varint,19,opt,name=pair_rate,json=pairRate,proto3" json:"pair_rate,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -7606,6 +7611,34 @@ func (x *DeviceAdd) GetPicture() string {
 		return x.Picture
 	}
 	return ""
+}
+
+func (x *DeviceAdd) GetMaxOutgoing() uint32 {
+	if x != nil {
+		return x.MaxOutgoing
+	}
+	return 0
+}
+
+func (x *DeviceAdd) GetSendRate() float64 {
+	if x != nil {
+		return x.SendRate
+	}
+	return 0
+}
+
+func (x *DeviceAdd) GetSendBurst() uint32 {
+	if x != nil {
+		return x.SendBurst
+	}
+	return 0
+}
+
+func (x *DeviceAdd) GetPairRate() uint32 {
+	if x != nil {
+		return x.PairRate
+	}
+	return 0
 }
 
 // PreparedAdd is the response of the methods PrepareAddHere and FindClaim. At most one field is set.
@@ -9561,7 +9594,7 @@ const file_ringfleet_peer_v1_peer_proto_rawDesc = "" +
 	" \x01(\x04R\fafterVersion\x12!\n" +
 	"\fwith_dormant\x18\v \x01(\bR\vwithDormant\x12.\n" +
 	"\x05adder\x18\f \x01(\v2\x18.ringfleet.peer.v1.AdderR\x05adder\x12\x1c\n" +
-	"\teverybody\x18\r \x01(\bR\teverybody\"\xb8\x03\n" +
+	"\teverybody\x18\r \x01(\bR\teverybody\"\xb4\x04\n" +
 	"\tDeviceAdd\x12\x12\n" +
 	"\x04user\x18\x01 \x01(\tR\x04user\x12.\n" +
 	"\x05adder\x18\x02 \x01(\v2\x18.ringfleet.peer.v1.AdderR\x05adder\x12\x17\n" +
@@ -9579,7 +9612,12 @@ const file_ringfleet_peer_v1_peer_proto_rawDesc = "" +
 	"\n" +
 	"call_group\x18\r \x01(\fR\tcallGroup\x12\x14\n" +
 	"\x05cause\x18\x0e \x01(\tR\x05cause\x12\x18\n" +
-	"\apicture\x18\x0f \x01(\tR\apicture\"B\n" +
+	"\apicture\x18\x0f \x01(\tR\apicture\x12!\n" +
+	"\fmax_outgoing\x18\x10 \x01(\rR\vmaxOutgoing\x12\x1b\n" +
+	"\tsend_rate\x18\x11 \x01(\x01R\bsendRate\x12\x1d\n" +
+	"\n" +
+	"send_burst\x18\x12 \x01(\rR\tsendBurst\x12\x1b\n" +
+	"\tpair_rate\x18\x13 \x01(\rR\bpairRate\"B\n" +
 	"\vPreparedAdd\x12\x1d\n" +
 	"\n" +
 	"call_group\x18\x01 \x01(\fR\tcallGroup\x12\x14\n" +

@@ -160,6 +160,13 @@ func (s *settings) register(f *flag.FlagSet) {
 		"live incoming invitations of a user from one caller; 0: the default")
 	f.Float64Var(&u.SendRate, "send-rate", d.SendRate, "sends per second of a user on one node, sustained; 0: the default")
 	f.IntVar(&u.SendBurst, "send-burst", d.SendBurst, "burst of sends per user on one node; 0: the default")
+	f.IntVar(&u.PairRate, "pair-rate", 0, "sends per minute from one user to one callee, on one node; 0: no limit")
+	f.Float64Var(&u.API.SendRate, "api-send-rate", 0,
+		"calls per second that the API may place as one user; 0: 100, or send-rate if that is higher or was lowered")
+	f.IntVar(&u.API.SendBurst, "api-send-burst", 0,
+		"burst of calls that the API may place as one user; 0: 1000, or send-burst if that is higher or was lowered")
+	f.IntVar(&u.API.MaxOutgoing, "api-max-outgoing", 0,
+		"live invitations that the API may have as one user; 0: 1000, or max-outgoing if that is higher or was lowered")
 	f.IntVar(&g.MaxConnections, "max-connections", 0, "connections of the node; 0: as many as ulimit -n allows")
 	f.IntVar(&g.MaxPerAddress, "max-connections-per-address", 0, "connections from one address; 0: no limit")
 	f.IntVar(&g.LoginRate, "login-rate", 5_000, "logins per second of the node; 0: the default")

@@ -15,6 +15,7 @@ import (
 	"github.com/ringfleet/ringfleet/internal/command/flagset"
 	"github.com/ringfleet/ringfleet/internal/files/filereload"
 	"github.com/ringfleet/ringfleet/internal/files/textfile"
+	"github.com/ringfleet/ringfleet/internal/ratelimit/userlimits"
 )
 
 // tokenSettings are the settings for the authentication of clients.
@@ -28,6 +29,9 @@ type tokenSettings struct {
 	issuer     string
 	audience   string
 	claim      string
+
+	limitsClaim string
+	maxLimits   string
 
 	logger *slog.Logger
 
@@ -55,12 +59,16 @@ func (s *tokenSettings) register(f *flag.FlagSet) {
 		"show the claims name and picture of tokens to the other side of each call, and put them into pushes and the history")
 	f.StringVar(&s.claim, "token-user-claim", "sub",
 		"the claim of tokens that has the user id: text of printable ASCII, 255 bytes at most, or a whole number")
+	f.StringVar(&s.limitsClaim, "token-limits-claim", "",
+		"the claim of tokens that can give a user other limits, up to token-limits-max; default: none")
+	f.StringVar(&s.maxLimits, "token-limits-max", "",
+		"the highest `limits` that a token can give, like send_rate=100,max_incoming=1000; a token can only lower the others")
 }
 
 // resolveAuth sets the configuration's Authenticator.
 func (s *settings) resolveAuth() error {
 	t := &s.tokens
-	jwt := t.publicKeys+t.secret+t.jwks+t.issuer+t.audience != "" || t.claim != "" && t.claim != "sub"
+	jwt := t.publicKeys+t.secret+t.jwks+t.issuer+t.audience+t.limitsClaim+t.maxLimits != "" || t.claim != "" && t.claim != "sub"
 	switch {
 	case t.mode == "development" && jwt:
 		return errors.New("token settings are for --auth jwt, but auth is development")
@@ -72,16 +80,24 @@ func (s *settings) resolveAuth() error {
 		return nil
 	case t.publicKeys+t.secret+t.jwks == "":
 		return errors.New("auth jwt needs token-public-keys-file, token-secret-file or token-jwks-url")
+	case t.maxLimits != "" && t.limitsClaim == "":
+		return errors.New("token-limits-max needs token-limits-claim")
+	}
+	most, err := userlimits.Parse(t.maxLimits)
+	if err != nil {
+		return fmt.Errorf("token-limits-max: %w", err)
 	}
 	t.logger = s.node.Logger
-	config := auth.JWTConfig{Issuer: t.issuer, Audience: t.audience, UserClaim: t.claim, Profiles: t.profiles}
+	config := auth.JWTConfig{
+		Issuer: t.issuer, Audience: t.audience, UserClaim: t.claim, Profiles: t.profiles,
+		LimitsClaim: t.limitsClaim, MaxLimits: most.Or(s.node.Session.WithDefaults().Limits()),
+	}
 	var files []string
 	for _, name := range []string{t.secret, t.publicKeys} {
 		if name != "" {
 			files = append(files, name)
 		}
 	}
-	var err error
 	if len(files) > 0 {
 		if t.keys, err = filereload.New("token keys", s.node.Logger, t.readKeys, files...); err != nil {
 			return err

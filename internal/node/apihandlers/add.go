@@ -73,6 +73,10 @@ func (h *Handlers) beginAdd(
 		h.stopAsking(ctx, invitation.User(r.GetUser()), invitation.User(r.GetMember()))
 	}
 	adds := g.Addition(invitation.User(r.GetMember()))
+	adds.Limits = &invitation.Limits{
+		MaxOutgoing: int(r.GetMaxOutgoing()), SendRate: r.GetSendRate(), SendBurst: int(r.GetSendBurst()),
+		PairRate: int(r.GetPairRate()),
+	}
 	adds.For = adder
 	sending, cancel := context.WithTimeout(ctx, sendWait)
 	defer cancel()

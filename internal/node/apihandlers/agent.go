@@ -99,6 +99,7 @@ func (a *agents) newAgent(user invitation.User) *agent {
 	of.carrier = &showCarrier{Carrier: of.gate}
 	of.client = client.New(of.carrier, client.Options{
 		User: user, Device: Device, Linger: a.config.Linger, OnRemoteInvitation: of.carrier.onShown,
+		MaxInvitations: 2 * invitation.MaxLimit, // the agent's home applies the limits
 	})
 	a.byUser[user] = of
 	return of

@@ -43,7 +43,7 @@ func (s *Source) Drain(ctx context.Context) {
 	if s == nil {
 		return
 	}
-	s.awaitGroups(ctx)
+	s.awaitLookups(ctx)
 	delivering, cancel := limited(ctx, drainTime)
 	defer cancel()
 	if err := s.stream.Drain(delivering); err != nil && !errors.Is(err, context.Canceled) {

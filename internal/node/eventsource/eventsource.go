@@ -5,6 +5,7 @@ package eventsource
 import (
 	"context"
 	"log/slog"
+	"sync/atomic"
 	"time"
 
 	"github.com/ringfleet/ringfleet/actors/homes"
@@ -43,6 +44,9 @@ type Source struct {
 	remote *rpc.Nodes
 	copies copies
 	groups groups
+
+	questions questions
+	lookups   atomic.Int64 // the lookups that are scheduled or running
 }
 
 // New returns a source, nil if there are no sinks. Call [Source.Connect] before the first event.
@@ -50,7 +54,7 @@ func New(config Config) (*Source, error) {
 	if err := config.Events.Check(); err != nil || len(config.Events.Sinks) == 0 {
 		return nil, err
 	}
-	s := &Source{config: config}
+	s := &Source{config: config, questions: questions{waiting: map[invitation.ID]*question{}}}
 	s.config.WakeOthers = config.WakeOthers && config.Events.Links != nil
 	config.Events.Logger, config.Events.LinkSent = config.Logger, s.config.WakeOthers
 	if config.Copies {
@@ -98,6 +102,9 @@ func (s *Source) Happened(kind invitation.EventKind, stage homes.Stage, final bo
 		return // no event has asked the back end to wake a device
 	}
 	v, terms := stage.View, stage.View.Terms
+	if s.config.Events.Unsent {
+		s.questions.begun(terms.ID)
+	}
 	e := &invitation.Event{
 		Kind: kind, ID: terms.ID, At: s.config.WallClock().UnixMicro(), Caller: terms.Caller,
 		CallerDevice: terms.CallerDevice(),

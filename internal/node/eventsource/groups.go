@@ -3,7 +3,6 @@ package eventsource
 import (
 	"context"
 	"sync"
-	"sync/atomic"
 	"time"
 
 	"github.com/ringfleet/ringfleet/internal/replica/outcomes"
@@ -18,17 +17,12 @@ const (
 	groupDelay   = time.Second // most invitations of a group end at the same time
 	groupRetry   = 2 * time.Second
 	groupRetries = 30 // after a node is lost, the lookup may fail for as long as the grace
-	// groupDrainTime bounds how long a stopping node waits for its lookups. They may fail for 5 s after the node has
-	// given up its shards, and then need a retry.
-	groupDrainTime = 8 * time.Second
-	groupPoll      = 20 * time.Millisecond
 )
 
 // groups are the calls to several users with a pending lookup.
 type groups struct {
 	mu      sync.Mutex
 	waiting map[groupKey]struct{}
-	pending atomic.Int64 // the lookups that are scheduled or running
 }
 
 type groupKey struct {
@@ -50,29 +44,7 @@ func (s *Source) invitationEnded(k groupKey) {
 		s.groups.waiting = map[groupKey]struct{}{}
 	}
 	s.groups.waiting[k] = struct{}{}
-	s.scheduleLookup(k, groupDelay, groupRetries)
-}
-
-func (s *Source) scheduleLookup(k groupKey, delay time.Duration, retries int) {
-	s.groups.pending.Add(1)
-	time.AfterFunc(delay, func() {
-		defer s.groups.pending.Add(-1)
-		s.lookUpGroup(k, retries)
-	})
-}
-
-// awaitGroups waits for the pending lookups, because the node stops and no other node would make them.
-func (s *Source) awaitGroups(ctx context.Context) {
-	ctx, cancel := limited(ctx, groupDrainTime)
-	defer cancel()
-	for s.groups.pending.Load() > 0 {
-		select {
-		case <-ctx.Done():
-			s.config.Logger.Warn("group_ended may be missing: lookups left at shutdown", "lookups", s.groups.pending.Load())
-			return
-		case <-time.After(groupPoll):
-		}
-	}
+	s.schedule(groupDelay, func() { s.lookUpGroup(k, groupRetries) })
 }
 
 // lookUpGroup emits an event if all invitations of the group have ended.
@@ -87,7 +59,7 @@ func (s *Source) lookUpGroup(k groupKey, retries int) {
 	})
 	if err != nil {
 		if retries > 0 {
-			s.scheduleLookup(k, groupRetry, retries-1)
+			s.schedule(groupRetry, func() { s.lookUpGroup(k, retries-1) })
 		}
 		return
 	}

@@ -58,7 +58,7 @@ func MissedView(v *invitation.View) bool {
 // MissedEvent is [Outcome.Missed] for an event ended, which may come from a node of any version.
 func MissedEvent(e *invitation.Event) bool {
 	o := Outcome{CalleeDevice: e.CalleeDevice, Reason: e.Reason, Replied: e.Replied, Unattended: e.Unattended}
-	return o.Missed()
+	return o.Missed() && !e.Unsent()
 }
 
 // Unanswered reports whether the outcome belongs to an incoming call which the user has missed.

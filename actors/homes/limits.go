@@ -1,0 +1,56 @@
+package homes
+
+import (
+	"cmp"
+	"context"
+
+	"github.com/ringfleet/ringfleet/actors/engine"
+	"github.com/ringfleet/ringfleet/internal/call"
+	"github.com/ringfleet/ringfleet/invitation"
+	"github.com/ringfleet/ringfleet/invitation/facts"
+)
+
+// setLimits gives the home the limits of a login, and a mailbox that fits them.
+func (a *homeActor) setLimits(c *engine.Context, login *invitation.Login) {
+	config := &a.host.config
+	if login.Limits != nil {
+		config = new(config.WithLimits(*login.Limits))
+	}
+	a.machine.SetConfig(config)
+	further := a.furtherInvitations()
+	if login.Device == invitation.Agent {
+		further += config.APILimits().MaxOutgoing
+	}
+	c.ExtendMailbox(messagesPerCall * min(further, 2*invitation.MaxLimit))
+}
+
+// furtherInvitations returns how many more invitations this home's user may have than other users.
+func (a *homeActor) furtherInvitations() int {
+	own, usual := a.machine.Config(), &a.host.config
+	return max(own.MaxIncoming+own.MaxOutgoing-usual.MaxIncoming-usual.MaxOutgoing, 0)
+}
+
+// callConfig returns the settings for the home's calls. Their limit grows with the user's limit of invitations.
+func (a *homeActor) callConfig() *call.Config {
+	h := a.host
+	config := cmp.Or(h.rekeyed.Load(), &h.options.Calls.Config)
+	if further := a.furtherInvitations(); further > 0 {
+		legsPerInvitation := config.MaxLegs / (h.config.MaxIncoming + h.config.MaxOutgoing)
+		config = new(*config)
+		config.MaxLegs += further * legsPerInvitation
+	}
+	return config
+}
+
+// Limits returns the limits of a device that has a call on this node. Otherwise the result may be zero.
+func (h *Host) Limits(ctx context.Context, d facts.Device) invitation.Limits {
+	var limits invitation.Limits
+	found, _ := h.changeCall(ctx, d, func(_ *call.Home, s *call.Step) bool {
+		limits = s.Home.Config().Limits()
+		return true
+	})
+	if !found { // the actor may still write to limits
+		return invitation.Limits{}
+	}
+	return limits
+}

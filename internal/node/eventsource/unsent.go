@@ -1,0 +1,99 @@
+package eventsource
+
+import (
+	"context"
+	"sync"
+	"time"
+
+	"connectrpc.com/connect"
+
+	"github.com/ringfleet/ringfleet/internal/rpc"
+	"github.com/ringfleet/ringfleet/invitation"
+	"github.com/ringfleet/ringfleet/messages/apipb"
+)
+
+// A back end may reserve something when may-invite asks it about a call. But the call may never begin, because a limit
+// rejects it, the device disconnects, or the answer comes too late. This file gives such a call an `ended` event. It asks
+// the cluster first, because the device may have repeated its send on another node.
+
+// unsentDelay is the time from the end of the last question about an invitation to its lookup.
+const unsentDelay = 5 * time.Second
+
+// questions are the invitations about which the back end was asked, and which have had no event on this node since.
+type questions struct {
+	mu      sync.Mutex
+	waiting map[invitation.ID]*question
+}
+
+// question is the latest question about an invitation. A lookup that belongs to an earlier question has no effect.
+type question struct {
+	invitation.Question
+
+	mayHold bool // the back end may hold a reservation from an earlier question
+}
+
+// Asking is called before may-invite gets a question. Call done when the hook has returned.
+func (s *Source) Asking(q *invitation.Question) (done func(refused bool)) {
+	if s == nil || !s.config.Events.Unsent || q.Device == "" {
+		return func(bool) {}
+	}
+	all, latest := &s.questions, &question{Question: *q}
+	all.mu.Lock()
+	defer all.mu.Unlock()
+	latest.mayHold = all.waiting[q.ID] != nil
+	all.waiting[q.ID] = latest
+	return func(refused bool) {
+		if refused && !latest.mayHold {
+			all.take(latest)
+			return
+		}
+		s.schedule(unsentDelay, func() { s.lookUpUnsent(latest, groupRetries) })
+	}
+}
+
+// begun is called for each event of an invitation.
+func (all *questions) begun(id invitation.ID) {
+	all.mu.Lock()
+	defer all.mu.Unlock()
+	delete(all.waiting, id)
+}
+
+func (all *questions) has(q *question) bool {
+	all.mu.Lock()
+	defer all.mu.Unlock()
+	return all.waiting[q.ID] == q
+}
+
+// take removes a question, and reports whether it was still waiting.
+func (all *questions) take(q *question) bool {
+	all.mu.Lock()
+	defer all.mu.Unlock()
+	if all.waiting[q.ID] != q {
+		return false
+	}
+	delete(all.waiting, q.ID)
+	return true
+}
+
+// lookUpUnsent emits the event for a question, unless some node has the invitation.
+func (s *Source) lookUpUnsent(q *question, retries int) {
+	if !s.questions.has(q) {
+		return
+	}
+	ctx, cancel := context.WithTimeout(context.Background(), rpc.Timeout)
+	defer cancel()
+	request := &apipb.GetInvitationRequest{InvitationId: q.ID.String()}
+	_, err := s.remote.DoAtOwner(ctx, q.ID.Shard(), rpc.GetInvitation, request)
+	failed := err != nil && connect.CodeOf(err) != connect.CodeNotFound
+	if failed && retries > 0 {
+		s.schedule(groupRetry, func() { s.lookUpUnsent(q, retries-1) })
+		return
+	}
+	if s.questions.take(q) && err != nil {
+		s.stream.Emit(&invitation.Event{
+			Kind: invitation.EventEnded, ID: q.ID, At: s.config.WallClock().UnixMicro(),
+			Caller: q.Caller, CallerDevice: q.Device, Callee: q.Callee, ChannelID: q.ChannelID, Video: q.Video,
+			Outcome: invitation.Forgotten, Local: invitation.LocalIdle, Recovered: true,
+		})
+	}
+}
