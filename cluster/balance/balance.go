@@ -3,11 +3,16 @@
 // alone:
 //
 //	var b balance.Balancer
-//	each second: send away b.Next(now, connections, mean) devices
+//	each second: send away b.NextAmong(now, connections, others) devices
 //	when such a device is connected again, or after a second: b.Moved(now, returned)
 //
 // Each second a node disconnects 1/50 of its surplus, but at most 250 devices. So the surplus is gone within minutes,
 // there are few additional logins, and the node learns the other nodes' new counts before it has disconnected too many.
+//
+// A load balancer that chooses at random gives an empty node only its share of the moved devices. So filling that node
+// to 75 % of the mean costs 0.75 reconnects for each device of the whole cluster, however many nodes are empty. That is
+// why nodes stop before the load is quite even, and wait for the end of a rollout.
+//
 // A [Balancer] is not safe for concurrent use.
 package balance
 
@@ -29,6 +34,9 @@ const (
 	firstPause  = time.Minute
 	maxPause    = time.Hour
 	leastExcess = 0.1 // relative to the mean
+	// rolloutLoad is how many connections a node keeps during a rollout, relative to the mean. Without a limit, the last
+	// node to be replaced would collect 2.7 times the mean. A lower limit costs more reconnects.
+	rolloutLoad = 1.35
 	// countAge is how old the counts of other nodes can be, in seconds. It is countValid of package membership.
 	countAge = 35
 )
@@ -45,29 +53,74 @@ type Balancer struct {
 	recent [countAge]int // a ring buffer with the node's connection count for each of the last seconds
 	next   int           // the index in recent for the next second
 	filled int           // how many elements of recent are set
+
+	changes changes
+	filler  filler
+}
+
+// NextAmong returns how many devices to send away in this second. others holds the connection counts of the other
+// nodes that serve. Call it instead of [Balancer.Next], to which it adds two rules:
+//
+//   - During a rollout a node tolerates a larger surplus, because most moved devices would soon have to move again.
+//   - While a new node is far below the mean, all nodes above the mean send devices away. In a large cluster, none of
+//     them has a surplus of 10 %.
+func (b *Balancer) NextAmong(now time.Time, connections int, others []int) int {
+	counts := append(slices.Clone(others), connections)
+	slices.Sort(counts)
+	mean := float64(sum(counts)) / float64(len(counts))
+	if b.changes.observe(now, len(counts)) {
+		b.filler = filler{}
+	}
+	if b.changes.rolling(now) {
+		return b.Next(now, connections, rolloutLoad*mean)
+	}
+	rate := b.surplusRate(now, connections, mean)
+	if b.changes.replacing(now) || now.Before(b.resumeAt) {
+		b.filler.stop()
+	} else if fill := b.filler.next(now, counts, mean); float64(connections) > mean {
+		rate = max(rate, fill)
+	}
+	return b.take(rate)
+}
+
+func sum(counts []int) (total int) {
+	for _, count := range counts {
+		total += count
+	}
+	return total
 }
 
 // Next returns how many devices to send away in this second. mean is the mean number of connections of all nodes. A
 // node starts when it exceeds the mean by 10 % and by more than random variation explains. It stops when the surplus
-// has fallen to a quarter of that threshold.
+// has fallen to half of that threshold.
 //
 // The mean is made of counts that are up to 35 s old. So it is compared with the node's lowest count in that time.
 // Otherwise every node would seem to have a surplus while users log in at all nodes.
 func (b *Balancer) Next(now time.Time, connections int, mean float64) int {
+	return b.take(b.surplusRate(now, connections, mean))
+}
+
+// surplusRate returns how many devices per second the node's own surplus calls for.
+func (b *Balancer) surplusRate(now time.Time, connections int, mean float64) float64 {
 	b.recent[b.next] = connections
 	b.next, b.filled = (b.next+1)%countAge, min(b.filled+1, countAge)
 	surplus := float64(slices.Min(b.recent[:b.filled])) - mean
 	begin := max(leastExcess*mean, 2*math.Sqrt(mean))
 	switch {
-	case now.Before(b.resumeAt) || surplus <= begin/4:
-		b.moving, b.due = false, 0
+	case now.Before(b.resumeAt) || surplus <= begin/2:
+		b.moving = false
 	case surplus > begin:
 		b.moving = true
 	}
 	if !b.moving {
 		return 0
 	}
-	b.due += min(surplus/spread, maxRate)
+	return min(surplus/spread, maxRate)
+}
+
+// take returns the whole devices that are due after a second at this rate.
+func (b *Balancer) take(rate float64) int {
+	b.due += rate
 	n := int(b.due)
 	b.due -= float64(n)
 	return n
@@ -77,6 +130,7 @@ func (b *Balancer) Next(now time.Time, connections int, mean float64) int {
 // the node pauses, for a minute at first, and for up to an hour if that happens again and again.
 func (b *Balancer) Moved(now time.Time, returned bool) (pinned bool) {
 	b.moved++
+	b.filler.step.moved++
 	if returned {
 		b.returned++
 	}
@@ -85,7 +139,7 @@ func (b *Balancer) Moved(now time.Time, returned bool) (pinned bool) {
 	}
 	pinned = b.returned >= mostOfThem && !now.Before(b.resumeAt)
 	if pinned {
-		b.pause = min(max(2*b.pause, firstPause), maxPause)
+		b.pause = longer(b.pause)
 		b.resumeAt = now.Add(b.pause)
 	} else if b.returned < mostOfThem {
 		b.pause = 0
@@ -96,3 +150,6 @@ func (b *Balancer) Moved(now time.Time, returned bool) (pinned bool) {
 
 // Pause returns the length of the pause that began when Moved last returned true.
 func (b *Balancer) Pause() time.Duration { return b.pause }
+
+// longer returns the pause after a further failure.
+func longer(pause time.Duration) time.Duration { return min(max(2*pause, firstPause), maxPause) }

@@ -15,7 +15,7 @@ type world struct {
 	rand    *rand.Rand
 	each    []Balancer
 	now     time.Time
-	means   []float64
+	others  [][]int // what each node knows about the other nodes
 	pinned  int
 	moved   int
 	busiest int // the most logins at a node in a second
@@ -39,7 +39,7 @@ func sticky(_ *rand.Rand, _ []int, from int) int { return from }
 func newWorld(nodes []int, choose func(*rand.Rand, []int, int) int) *world {
 	return &world{
 		nodes: nodes, choose: choose, rand: rand.New(rand.NewPCG(1, 2)), each: make([]Balancer, len(nodes)),
-		now: time.Unix(1e9, 0), means: make([]float64, len(nodes)),
+		now: time.Unix(1e9, 0), others: make([][]int, len(nodes)),
 	}
 }
 
@@ -56,10 +56,10 @@ func (w *world) second() {
 	w.now = w.now.Add(time.Second)
 	logins := make([]int, len(w.nodes))
 	for i := range w.nodes {
-		if w.means[i] == 0 || int(w.now.Unix())%10 == i%10 {
-			w.means[i] = w.mean()
+		if w.others[i] == nil || int(w.now.Unix())%10 == i%10 {
+			w.others[i] = slices.Delete(slices.Clone(w.nodes), i, i+1)
 		}
-		for range w.each[i].Next(w.now, w.nodes[i], w.means[i]) {
+		for range w.each[i].NextAmong(w.now, w.nodes[i], w.others[i]) {
 			w.moved++
 			w.nodes[i]--
 			to := w.choose(w.rand, w.nodes, i)
@@ -93,7 +93,7 @@ func TestEvens(t *testing.T) {
 	}{
 		"few, any node":            {[]int{0, 142, 258}, anyNode, 5, 4},
 		"few, fewest connections":  {[]int{0, 142, 258}, fewest, 2, 4},
-		"five, any node":           {rolled(), anyNode, 10, 200},
+		"five, any node":           {rolled(), anyNode, 10, maxRate},
 		"five, fewest connections": {rolled(), fewest, 6, 750},
 		"fifty, any node":          {fifty, anyNode, 4, 150},
 		"fifty, fewest":            {slices.Clone(fifty), fewest, 2, 1500},

@@ -151,7 +151,7 @@ func (n network) Send(m *facts.Message) {
 // Device implements homes.Network.
 func (n network) Device(conn uint64, down *invitation.Down) {
 	if w := down.Welcome; w != nil {
-		w.Adds = w.MaxMembers > 0 && n.node.takesAdds()
+		n.node.balancer.renewer.announce(conn, w)
 	}
 	n.node.tracer.ToDevice(conn, down)
 	n.node.callLog.ToDevice(conn, down)

@@ -29,12 +29,16 @@ type balancer struct {
 	peers   *peers.Peers
 	ready   func() error
 	logger  *slog.Logger
-	enabled bool // if false, it only sends its connection count to the other nodes
+	enabled bool // if false, it moves no device because of load
+	renewer renewer
 
 	moved atomic.Uint64
 
 	mu     sync.Mutex
 	decide balance.Balancer
+	// renewals counts the renewer's moves that are in progress. Such a device may well return to a node that has no
+	// surplus, which says nothing about the load balancer.
+	renewals int
 
 	next func() (facts.Device, bool) // iterates over the devices; nil restarts the iteration
 	stop func()
@@ -59,25 +63,40 @@ func (b *balancer) run(ctx context.Context) {
 			counted = time.Now()
 			gossip.SendConnections(b.gateway.Remote())
 		}
-		if b.enabled && b.ready() == nil {
-			b.move(b.excess(gossip.Connections()))
+		if b.ready() != nil {
+			continue
+		}
+		renewed := b.renewer.renew(b.moveOutdated)
+		if b.enabled {
+			b.move(b.excess(gossip.Connections()) - renewed)
 		}
 	}
 }
 
+// moveOutdated moves a device for the renewer.
+func (b *balancer) moveOutdated(ctx context.Context, d facts.Device, outdated func(conn uint64) bool) bool {
+	b.countRenewals(1) // first, because the device may return before Move does
+	moved := b.homes.Move(ctx, d, outdated)
+	if !moved {
+		b.countRenewals(-1)
+	}
+	return moved
+}
+
+func (b *balancer) countRenewals(n int) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	b.renewals = max(b.renewals+n, 0)
+}
+
 // excess returns how many devices to move now. others holds the connection counts of the other members, if known.
 func (b *balancer) excess(others []int, known bool) int {
-	if !known || len(others) == 0 {
+	if !known {
 		return 0
-	}
-	own := b.gateway.Remote()
-	sum := own
-	for _, count := range others {
-		sum += count
 	}
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	return b.decide.Next(time.Now(), own, float64(sum)/float64(len(others)+1))
+	return b.decide.NextAmong(time.Now(), b.gateway.Remote(), others)
 }
 
 // move sends up to n devices to other nodes. It continues where its previous run stopped. It may try every device,
@@ -110,6 +129,10 @@ func (b *balancer) device() (d facts.Device, ok bool) {
 func (b *balancer) onMoved(returned bool) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
+	if b.renewals > 0 {
+		b.renewals--
+		return
+	}
 	if b.decide.Moved(time.Now(), returned) {
 		b.logger.Warn("moved devices reconnect to this node: the load balancer pins clients to nodes, so the "+
 			"connections stay "+

@@ -292,6 +292,7 @@ func (n *Node) connect() {
 	}
 	n.balancer = balancer{
 		gateway: n.gateway, homes: n.homes, peers: n.peers, ready: n.Ready, logger: c.Logger, enabled: c.Balance,
+		renewer: renewer{node: n},
 	}
 }
 

@@ -1,0 +1,232 @@
+package balance
+
+import (
+	"math/rand/v2"
+	"slices"
+	"testing"
+	"time"
+)
+
+const phonesPerNode = 30_000
+
+// fleet models a cluster whose members change. Each node sends its count every 10 s. Phones reconnect only when a node
+// disconnects them.
+type fleet struct {
+	nodes  []*member // the nodes that serve
+	route  route
+	rand   *rand.Rand
+	second int
+
+	reconnects int
+	highest    int // the most connections of a node
+	busiest    int // the most logins that balancing has caused at a node in a second
+	lastMove   int // the last second in which balancing moved a phone
+}
+
+type member struct {
+	Balancer
+	phones, announced, logins int
+}
+
+// route is a load balancer. from is nil if the phone's node is gone.
+type route func(f *fleet, from *member) *member
+
+func atRandom(f *fleet, _ *member) *member { return f.nodes[f.rand.IntN(len(f.nodes))] }
+
+func leastConnections(f *fleet, _ *member) *member {
+	best := f.nodes[0]
+	for _, m := range f.nodes {
+		if m.phones < best.phones {
+			best = m
+		}
+	}
+	return best
+}
+
+func sendsBack(f *fleet, from *member) *member {
+	if from == nil {
+		return atRandom(f, nil)
+	}
+	return from
+}
+
+func newFleet(size int, route route) *fleet {
+	f := &fleet{route: route, rand: rand.New(rand.NewPCG(1, 2))}
+	for range size {
+		f.nodes = append(f.nodes, &member{phones: phonesPerNode, announced: phonesPerNode})
+	}
+	f.run(60)
+	return f
+}
+
+func (f *fleet) reconnect(from *member) *member {
+	to := f.route(f, from)
+	to.phones++
+	f.reconnects++
+	return to
+}
+
+func (f *fleet) run(seconds int) {
+	var others []int
+	for range seconds {
+		f.second++
+		now := time.Unix(int64(f.second), 0)
+		for _, m := range f.nodes {
+			others = others[:0]
+			for _, other := range f.nodes {
+				if other != m {
+					others = append(others, other.announced)
+				}
+			}
+			for range m.NextAmong(now, m.phones, others) {
+				m.phones--
+				to := f.reconnect(m)
+				to.logins++
+				m.Moved(now, to == m)
+				f.lastMove = f.second
+			}
+		}
+		for i, m := range f.nodes {
+			f.highest, f.busiest, m.logins = max(f.highest, m.phones), max(f.busiest, m.logins), 0
+			if f.second%10 == i%10 {
+				m.announced = m.phones
+			}
+		}
+	}
+}
+
+func (f *fleet) add(nodes int) {
+	for range nodes {
+		f.nodes = append(f.nodes, new(member))
+	}
+}
+
+// remove stops the oldest nodes.
+func (f *fleet) remove(nodes int) {
+	gone := f.nodes[:nodes]
+	f.nodes = f.nodes[nodes:]
+	for _, m := range gone {
+		for range m.phones {
+			f.reconnect(nil)
+		}
+	}
+}
+
+// loads returns the connections of the nodes relative to the mean.
+func (f *fleet) loads() (loads []float64) {
+	total := 0
+	for _, m := range f.nodes {
+		total += m.phones
+	}
+	for _, m := range f.nodes {
+		loads = append(loads, float64(m.phones*len(f.nodes))/float64(total))
+	}
+	return loads
+}
+
+func grow(nodes int) func(*fleet) { return func(f *fleet) { f.add(nodes) } }
+
+// roll replaces all nodes, one batch in each period of seconds. A node is away for 15 s.
+func roll(batch, period int) func(*fleet) {
+	return func(f *fleet) {
+		for range len(f.nodes) / batch {
+			f.run(period - 15)
+			f.remove(batch)
+			f.run(15)
+			f.add(batch)
+		}
+	}
+}
+
+// outage removes nodes for ten minutes.
+func outage(nodes int) func(*fleet) {
+	return func(f *fleet) {
+		f.remove(nodes)
+		f.run(600)
+		f.add(nodes)
+	}
+}
+
+// TestFleet prints, with -v, the figures in docs/operators/balancing.md.
+func TestFleet(t *testing.T) {
+	for _, c := range []struct {
+		name          string
+		size          int
+		change        func(*fleet)
+		random, least float64 // the most reconnects per phone behind each load balancer
+		highest       float64 // relative to phonesPerNode
+	}{
+		{"3 to 4", 3, grow(1), 0.9, 0.25, 1.01},
+		{"5 to 6", 5, grow(1), 0.85, 0.17, 1.01},
+		{"50 to 51", 50, grow(1), 0.8, 0.02, 1.03},
+		{"50 to 54", 50, grow(4), 0.8, 0.08, 1.03},
+		{"50 to 60", 50, grow(10), 0.8, 0.17, 1.03},
+		{"rollout of 3", 3, roll(1, 30), 2.6, 1.7, 2.3},
+		{"rollout of 5", 5, roll(1, 30), 2.6, 1.5, 2.4},
+		{"rollout of 50", 50, roll(1, 30), 2.8, 1.1, 1.6},
+		{"rollout of 50, 5 at a time", 50, roll(5, 30), 2.7, 1.3, 2.2},
+		{"rollout of 50, 5 minutes each", 50, roll(1, 300), 2.9, 1.1, 1.6},
+		{"17 of 50 return", 50, outage(17), 1.3, 0.7, 1.55},
+	} {
+		measure := func(t *testing.T, route route, most float64) *fleet {
+			f := newFleet(c.size, route)
+			c.change(f)
+			changed := f.second
+			f.run(20 * 60)
+			if fullest := slices.Max(f.loads()); fullest > 1.11 && f.nodes[0].Pause() == 0 {
+				t.Errorf("after 20 minutes a node has %.2f times the mean", fullest)
+			}
+			f.run(55 * 60)
+			each := float64(f.reconnects) / float64(c.size*phonesPerNode)
+			t.Logf("%.2f reconnects per phone, highest load %d, emptiest node %.0f %%, last move after %d s, %d logins/s",
+				each, f.highest, 100*slices.Min(f.loads()), max(f.lastMove-changed, 0), f.busiest)
+			if each > most {
+				t.Errorf("want at most %.2f reconnects per phone", most)
+			}
+			return f
+		}
+		expectEven := func(t *testing.T, f *fleet) {
+			if slices.Min(f.loads()) < 0.65 || float64(f.highest) > c.highest*phonesPerNode {
+				t.Errorf("want 65 %% on the emptiest node, and a load of at most %.0f", c.highest*phonesPerNode)
+			}
+		}
+		t.Run(c.name+"/random", func(t *testing.T) { expectEven(t, measure(t, atRandom, c.random)) })
+		t.Run(c.name+"/least", func(t *testing.T) { expectEven(t, measure(t, leastConnections, c.least)) })
+		t.Run(c.name+"/sticky", func(t *testing.T) { measure(t, sendsBack, min(c.random, 1.9)) })
+	}
+}
+
+// TestNewNodeFillsWithinMinutes: it gets no flood of logins, and an earlier restart does not delay it.
+func TestNewNodeFillsWithinMinutes(t *testing.T) {
+	for _, route := range []route{atRandom, leastConnections} {
+		f := newFleet(50, route)
+		outage(1)(f)
+		f.add(1)
+		f.run(7 * 60)
+		if emptiest := slices.Min(f.loads()); emptiest < 0.74 || f.busiest > 2*maxRate {
+			t.Errorf("the emptiest node has %.2f of the mean; %d logins in a second", emptiest, f.busiest)
+		}
+	}
+}
+
+// TestNodeOutsideTheLoadBalancer: a node that gets no phones causes few moves, and other new nodes still fill.
+func TestNodeOutsideTheLoadBalancer(t *testing.T) {
+	outside := new(member)
+	f := newFleet(50, func(f *fleet, _ *member) *member {
+		for {
+			if m := atRandom(f, nil); m != outside {
+				return m
+			}
+		}
+	})
+	f.nodes = append(f.nodes, outside)
+	f.run(2 * 3600)
+	if f.reconnects > 50*phonesPerNode/20 {
+		t.Errorf("%d reconnects in vain", f.reconnects)
+	}
+	f.add(1)
+	f.run(10 * 60)
+	if load := f.loads()[51]; load < 0.74 {
+		t.Errorf("the new node has %.2f of the mean", load)
+	}
+}
