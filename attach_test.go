@@ -256,3 +256,22 @@ func TestShutdownWaitsUntilTransportsAreClosed(t *testing.T) {
 		}
 	})
 }
+
+// TestLoginsAtOneInstant is what a platform's unit test does on a fake clock.
+func TestLoginsAtOneInstant(t *testing.T) {
+	embedded(t, ringfleet.Config{}, func(t *testing.T, node *ringfleet.Node) {
+		pass(time.Minute)
+		rings := make(chan *client.Call, 1)
+		bob := client.Options{User: "bob", Device: "phone", OnCall: func(c *client.Call) { rings <- c }}
+		for range 3 {
+			must(t, testnode.Dial(t, node, bob).Logout(t.Context()))
+			synctest.Wait()
+		}
+		testnode.Dial(t, node, bob)
+		_, err := testnode.Dial(t, node, client.Options{User: "alice"}).Call(t.Context(), "bob", client.CallOptions{})
+		must(t, err)
+		if pass(time.Second); len(rings) == 0 {
+			t.Error("the call does not ring")
+		}
+	})
+}

@@ -28,7 +28,7 @@ func (r *request) register() {
 	ended := !in.Place.Lost && logout.ends(r.now, in.Place, d.loginTime(in))
 	switch {
 	case ended: // a higher number would make it look like a later login
-	case !newer && before != in.Place && !in.Place.Lost && in.ConnectedAt > d.connectedAt:
+	case !newer && before != in.Place && !in.Place.Lost && d.precedes(in):
 		// The later connection has the lower number.
 		r.sendRegistered(r.in.From, &facts.Registered{
 			Number: in.Place.Number, Place: before, RaisedFrom: d.raisedFrom, Raise: true,
@@ -94,6 +94,15 @@ func (r *request) register() {
 	if len(next) > 0 {
 		r.sendCallers(next, r.entry.places())
 	}
+}
+
+// precedes reports whether the device's known connection is older than the connection in a Register. On a coarse or a
+// fake clock a connection can end, and the next can begin, at the same instant.
+func (d *device) precedes(in *facts.Register) bool {
+	if in.ConnectedAt == d.connectedAt {
+		return d.place.Lost
+	}
+	return in.ConnectedAt > d.connectedAt
 }
 
 // hasLogin reports whether a location belongs to the device's current login.
