@@ -13,8 +13,10 @@ import (
 	"github.com/ringfleet/ringfleet/client"
 	"github.com/ringfleet/ringfleet/cluster/link"
 	"github.com/ringfleet/ringfleet/events"
+	"github.com/ringfleet/ringfleet/internal/verify/testdb"
 	"github.com/ringfleet/ringfleet/internal/verify/testnode"
 	"github.com/ringfleet/ringfleet/invitation"
+	"github.com/ringfleet/ringfleet/store"
 )
 
 // brand is a back end that allows two calls at a time.
@@ -72,7 +74,17 @@ func withBrand(t *testing.T, config ringfleet.Config, test func(*testing.T, *bra
 	config.Events = events.Config{Unsent: true, Sinks: []events.SinkConfig{{
 		Name: "brand", Sink: b, Kinds: []invitation.EventKind{invitation.EventEnded, invitation.EventCallEnded},
 	}}}
-	synctest.Test(t, func(t *testing.T) { test(t, b, testnode.StartCluster(t, link.NetworkOptions{}, config, "a", "b")) })
+	synctest.Test(t, func(t *testing.T) {
+		config.Store, config.HistoryRetention = testdb.SQLite(t), time.Hour
+		test(t, b, testnode.StartCluster(t, link.NetworkOptions{}, config, "a", "b"))
+		records, err := config.Store.History(t.Context(), store.Query{})
+		must(t, err)
+		for _, r := range records {
+			if r.Outcome == invitation.Forgotten {
+				t.Errorf("the history has %+v", r)
+			}
+		}
+	})
 }
 
 func TestABrandHasTwoCalls(t *testing.T) {

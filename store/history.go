@@ -226,7 +226,6 @@ func scanRecord(rows *sql.Rows) (r historyRow, err error) {
 // ignores other kinds. Events may repeat and come in any order, except that a member_joined, and a call_ended with
 // OneSided and Recovered, are ignored before their ended. A node with a HistoryRetention calls it.
 func (s *Store) AddEvents(ctx context.Context, events []*invitation.Event) error {
-	events = slices.DeleteFunc(slices.Clone(events), (*invitation.Event).Unsent)
 	if len(events) == 0 {
 		return nil
 	}

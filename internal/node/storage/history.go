@@ -19,7 +19,7 @@ type sink struct{ store *store.Store }
 
 // DeliverEvents is what the stream calls in place of Deliver.
 func (s sink) DeliverEvents(ctx context.Context, batch []*invitation.Event) error {
-	return s.store.AddEvents(ctx, batch)
+	return s.store.AddEvents(ctx, slices.DeleteFunc(slices.Clone(batch), (*invitation.Event).Unsent))
 }
 
 // Deliver implements events.Sink.
