@@ -294,6 +294,10 @@ crowd-loss: ## Hold 30,000 calls and kill a node with devices: its calls must en
 	go run ./loadtest crowd --calls $(or $(CROWD),30000) --nodes 3 --require-all \
 		--steps rest:40s,kill-devices,rest:30s $(CROWDFLAGS)
 
+.PHONY: zones
+zones: ## Let fifty nodes on a fake clock grow, restart in waves and lose a zone during calls
+	go test -count=1 -v -timeout 40m ./internal/verify/zones -nodes 50 -scenes 100 $(ZONESFLAGS)
+
 # GOGC=200 is the default of the node's command.
 .PHONY: million
 million: ## Hold a million calls for ten minutes, then add and kill a node (22 GB; CROWD sets the calls)
@@ -462,7 +466,7 @@ ci: ## Run everything that CI runs
 NIGHTLY := test platforms install-check deploy-test js-node22 js-load bench-smoke race explore-smoke sim stories fuzz cluster-test compat \
 	network-test rolling-test k8s-test overload-smoke overload largest hold chaos-broken chaos swift-sanitize js-install \
 	dist-test js-firefox js-random js-long-call livekit-test media-test server-test swift kotlin conformance-mixed \
-	conformance-attach \
+	conformance-attach zones \
 	crowd-changes crowd-overload crowd-loss million million-history million-ringing
 
 .PHONY: nightly

@@ -33,6 +33,9 @@ type ClusterConfig struct {
 	// Namespace separates clusters with the same name, like a Kubernetes namespace. Two nodes reject each other if both
 	// have a namespace and the namespaces differ. The default is none.
 	Namespace string
+	// Zone is the node's availability zone, such as "eu-west-1a". Nodes keep copies of their state in another zone, so
+	// that the cluster can lose a whole zone. The default is none. A cluster with Members ignores it.
+	Zone string
 	// Join lists the gossip addresses of other members. An entry is IP:port, name:port or file:PATH. A name may resolve to
 	// several addresses, and a file has one entry on each line. Entries are resolved again for each attempt to join.
 	Join []string
@@ -170,7 +173,7 @@ func (c ClusterConfig) peers(name string, boot uint64) *peers.Cluster {
 		Gossip: membership.Config{
 			Cluster: c.Name, Namespace: c.Namespace, Name: name, Boot: boot, Bind: c.GossipAddress, Advertise: c.GossipAdvertise,
 			Peer: c.PeerAdvertise, Gateway: c.ClientAdvertise, Build: c.Build, Seeds: c.Join, Keys: c.GossipKeys,
-			Timing: c.Gossip.Timing, Network: c.Gossip.Network,
+			Timing: c.Gossip.Timing, Network: c.Gossip.Network, Zone: c.Zone,
 		},
 		Members: c.Members, Link: c.Link, JoinTimeout: c.JoinTimeout,
 		Stream: link.StreamConfig{Cluster: c.Name, Node: name, Boot: boot, Listen: c.PeerAddress, TLS: c.PeerTLS},

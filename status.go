@@ -106,6 +106,7 @@ type MemberStatus struct {
 	Gateway   string `json:"gateway"`
 	Gossip    string `json:"gossip"`
 	Build     string `json:"build"`
+	Zone      string `json:"zone,omitempty"`
 	Shards    int    `json:"shards"` // the shards that the member owns in this view
 }
 
@@ -178,7 +179,7 @@ func clusterStatus(state observe.ClusterState) *ClusterStatus {
 	for _, m := range state.View.Members {
 		s.Members = append(s.Members, MemberStatus{
 			Name: m.Name, Boot: m.Boot, Lifecycle: m.Lifecycle.String(), Peer: m.Peer, Gateway: m.Gateway, Gossip: m.Gossip,
-			Build: m.Build, Shards: state.Owned[m.Name],
+			Build: m.Build, Zone: m.Zone, Shards: state.Owned[m.Name],
 		})
 	}
 	return s

@@ -39,6 +39,8 @@ const (
 	FeatureMarks
 	// FeatureLeases says that the member vouches for its quiet calls and busy users, and relies on such leases.
 	FeatureLeases
+	// FeatureZones says that the member keeps a copy of each entry outside its owner's zone, once all members do.
+	FeatureZones
 
 	endOfFeatures
 )

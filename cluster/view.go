@@ -50,6 +50,8 @@ type Member struct {
 	Build string
 	// Features are the additions to the peer protocol that the member understands.
 	Features Features
+	// Zone names the members that may fail together, such as an availability zone. It may be "".
+	Zone string
 }
 
 // View is a list of members, ascending by name, each name once. It is immutable: do not change its slice.

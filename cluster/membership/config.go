@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"log/slog"
 	"net"
+	"regexp"
 	"strconv"
 	"time"
 
@@ -13,7 +14,7 @@ import (
 
 // The limits of a [Config]; together they fit into the 512 bytes of metadata that gossip carries.
 const (
-	MaxCluster = 64  // bytes of a cluster's name, and of its namespace
+	MaxCluster = 64  // bytes of a cluster's name, of its namespace, and of a zone
 	MaxName    = 100 // bytes of a member's name
 	MaxAddress = 100 // bytes of an address
 	MaxBuild   = 40  // bytes of a build's name
@@ -78,6 +79,8 @@ type Config struct {
 	Peer, Gateway string
 	// Build is the version of the software, for people.
 	Build string
+	// Zone is the member's [cluster.Member.Zone].
+	Zone string
 	// Features are announced to the other members. The default is none.
 	Features cluster.Features
 	// Lifecycle is the first lifecycle of this node. The default is cluster.Joining.
@@ -161,6 +164,8 @@ func (c Config) Check() error {
 	return err
 }
 
+var validZone = regexp.MustCompile(`^[\w.:/-]*$`)
+
 func (c *Config) check() error {
 	for _, f := range []struct {
 		what, value string
@@ -168,6 +173,7 @@ func (c *Config) check() error {
 	}{
 		{"cluster", c.Cluster, MaxCluster},
 		{"namespace", c.Namespace, MaxCluster},
+		{"zone", c.Zone, MaxCluster},
 		{"name", c.Name, MaxName},
 		{"peer address", c.Peer, MaxAddress},
 		{"gateway address", c.Gateway, MaxAddress},
@@ -176,6 +182,9 @@ func (c *Config) check() error {
 		if len(f.value) > f.most {
 			return fmt.Errorf("membership: the %s has %d bytes; at most %d", f.what, len(f.value), f.most)
 		}
+	}
+	if !validZone.MatchString(c.Zone) { // a space or an unexpanded variable would silently name another zone
+		return fmt.Errorf("membership: the zone is %q: want letters, digits and the characters -_.:/", c.Zone)
 	}
 	if c.Name == "" {
 		return errors.New("membership: a node needs a name that it keeps over restarts")

@@ -85,6 +85,7 @@ func Start(config Config) (*Membership, error) {
 		differs: make(chan string), probing: map[string]bool{}, waiting: map[uint64]chan bool{},
 		roster: newRoster(cluster.Member{
 			Name: config.Name, Boot: config.Boot, Peer: config.Peer, Gateway: config.Gateway, Build: config.Build,
+			Zone:      config.Zone,
 			Lifecycle: config.Lifecycle, Features: config.Features,
 		}),
 	}

@@ -36,6 +36,7 @@ func encodeMeta(in place, m cluster.Member) ([]byte, error) {
 		Shards:         invitation.Shards,
 		Lifecycle:      peerpb.Lifecycle(m.Lifecycle),
 		Build:          m.Build,
+		Zone:           m.Zone,
 		Features:       uint64(m.Features),
 	})
 	if err == nil && len(data) > maxMeta {
@@ -74,6 +75,7 @@ func decodeMeta(in place, gossip, address string, data []byte) (cluster.Member, 
 		Gossip:    address,
 		Lifecycle: cluster.Lifecycle(meta.GetLifecycle()),
 		Build:     meta.GetBuild(),
+		Zone:      meta.GetZone(),
 		Features:  cluster.Features(meta.GetFeatures()),
 	}
 	switch {

@@ -170,5 +170,11 @@ func (c *apiClient) cluster(v *apipb.Cluster) {
 			strings.ToLower(strings.TrimPrefix(m.GetLifecycle().String(), "LIFECYCLE_")), m.GetShards(), m.GetClientAddress(),
 			m.GetPeerAddress(), m.GetBuild()))
 	}
+	if slices.ContainsFunc(v.GetMembers(), func(m *apipb.Member) bool { return m.GetZone() != "" }) {
+		lines[0] += "\tZONE"
+		for i, m := range v.GetMembers() {
+			lines[i+1] += "\t" + m.GetZone()
+		}
+	}
 	c.table(lines...)
 }

@@ -19,6 +19,8 @@ type agentCluster struct{ node *Node }
 func (c agentCluster) Replicate(config replica.Config[*apihandlers.Record]) *replica.Table[*apihandlers.Record] {
 	if c.node.peers.Changeable() { // fixed members never take over from each other
 		config.Holders = c.holders
+		// The next owner must have the record. With a third holder, either of the two others may become that owner.
+		config.Suffices = func(_ string, holders []string) bool { return len(holders) <= 2 }
 	}
 	return replication.NewTable(c.node.replicas, replication.Spec[*apihandlers.Record]{
 		Name: "calls", Fenced: true, Encode: apihandlers.EncodeRecord,
@@ -26,14 +28,14 @@ func (c agentCluster) Replicate(config replica.Config[*apihandlers.Record]) *rep
 	}, config)
 }
 
-// holders returns the node that owns the caller's shard, and the node that would take the shard over. A third holder
-// would be wrong, because its acknowledgement does not show that the next owner has the record.
+// holders returns the node that owns the caller's shard, and the nodes that take the shard over if that node or its
+// zone is lost.
 func (c agentCluster) holders(e *replica.Entry[*apihandlers.Record]) []string {
 	if e.Value == nil { // the record had already expired when it was sent
 		return nil
 	}
-	ranked := c.node.replicas.Ranked(invitation.ShardOf(e.Value.Caller()))
-	return slices.DeleteFunc(slices.Clone(ranked[:min(len(ranked), 2)]), func(node string) bool {
+	holders := c.node.replicas.Holders(invitation.ShardOf(e.Value.Caller()), 2)
+	return slices.DeleteFunc(slices.Clone(holders), func(node string) bool {
 		return !c.Resumes(node)
 	})
 }

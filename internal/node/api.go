@@ -176,6 +176,7 @@ func (b apiBackend) Cluster() (*apipb.Cluster, <-chan struct{}) {
 		out.Members = append(out.Members, &apipb.Member{
 			Name: m.Name, Boot: m.Boot, Lifecycle: apipb.Lifecycle(m.Lifecycle) + 1, PeerAddress: m.Peer,
 			ClientAddress: m.Gateway, GossipAddress: m.Gossip, Build: m.Build, Shards: uint32(state.Owned[m.Name]),
+			Zone: m.Zone,
 		})
 	}
 	return out, changed

@@ -150,7 +150,7 @@ func (t *Table[V]) Acknowledge(node string, acks []Ack) {
 			continue
 		}
 		if t.cancelIf(r, func(p *transfer[V]) bool { return p.box == box }) {
-			r.copied = true
+			r.copied = r.copied || t.config.Suffices == nil || t.config.Suffices(node, r.holders)
 			t.reschedule(r, now)
 		}
 	}
@@ -272,7 +272,8 @@ func (t *Table[V]) takeBatch(box *outbox[V], now time.Time) (batch []Entry[V]) {
 	return batch
 }
 
-// Await waits until another node has the entry of a key, or no other node needs it. The error is the cause of ctx.
+// Await waits until another node has the entry of a key, or no other node needs it; see [Config.Suffices]. The error
+// is the cause of ctx.
 func (t *Table[V]) Await(ctx context.Context, key string) error {
 	for {
 		t.mu.Lock()

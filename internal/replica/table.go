@@ -18,6 +18,9 @@ type Config[V any] struct {
 	// Holders returns the nodes that must have an entry. The table keeps the slice and does not change it. If the
 	// result is empty, or Holders is nil, the entry stays on this node.
 	Holders func(e *Entry[V]) []string
+	// Suffices reports whether the acknowledgement of one of an entry's holders ends [Table.Await]. If it is nil, the
+	// first acknowledgement does. The acknowledgements of all holders always do.
+	Suffices func(node string, holders []string) bool
 	// Send sends entries to a node, which passes them to [Table.Receive] and answers with [Table.Acknowledge]. It must
 	// not block. It may lose entries, because the table retries.
 	Send func(node string, entries []Entry[V])

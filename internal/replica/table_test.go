@@ -241,3 +241,21 @@ func TestShortLivedValuesAreNotSent(t *testing.T) {
 		}
 	})
 }
+
+func TestAwaitNeedsAnAcknowledgementThatSuffices(t *testing.T) {
+	table := replica.New(replica.Config[int]{
+		Self: "a", Max: 1, Send: func(string, []entry) {},
+		Holders:  func(*entry) []string { return []string{"a", "near", "far", "silent"} },
+		Suffices: func(node string, _ []string) bool { return node == "far" },
+	})
+	defer table.Close()
+	table.PutNow(entry{Key: "k", Expires: time.Now().Add(time.Hour)})
+	noTime, cancel := context.WithCancel(t.Context())
+	cancel()
+	for _, node := range []string{"near", "far"} {
+		table.Acknowledge(node, []replica.Ack{{Key: "k", Version: replica.AnyVersion}})
+		if err := table.Await(noTime, "k"); (err == nil) != (node == "far") {
+			t.Errorf("after %s: %v", node, err)
+		}
+	}
+}

@@ -5697,7 +5697,9 @@ type Member struct {
 	GossipAddress string `protobuf:"bytes,6,opt,name=gossip_address,json=gossipAddress,proto3" json:"gossip_address,omitempty"`
 	Build         string `protobuf:"bytes,7,opt,name=build,proto3" json:"build,omitempty"`
 	// How many of the 4,096 shards it owns.
-	Shards        uint32 `protobuf:"varint,8,opt,name=shards,proto3" json:"shards,omitempty"`
+	Shards uint32 `protobuf:"varint,8,opt,name=shards,proto3" json:"shards,omitempty"`
+	// Its availability zone, or empty.
+	Zone          string `protobuf:"bytes,9,opt,name=zone,proto3" json:"zone,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -5786,6 +5788,13 @@ func (x *Member) GetShards() uint32 {
 		return x.Shards
 	}
 	return 0
+}
+
+func (x *Member) GetZone() string {
+	if x != nil {
+		return x.Zone
+	}
+	return ""
 }
 
 // GetNodeRequest names a node.
@@ -6514,7 +6523,7 @@ const file_ringfleet_api_v1_api_proto_rawDesc = "" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x12\n" +
 	"\x04node\x18\x02 \x01(\tR\x04node\x12\x14\n" +
 	"\x05epoch\x18\x03 \x01(\x04R\x05epoch\x122\n" +
-	"\amembers\x18\x04 \x03(\v2\x18.ringfleet.api.v1.MemberR\amembers\"\x8a\x02\n" +
+	"\amembers\x18\x04 \x03(\v2\x18.ringfleet.api.v1.MemberR\amembers\"\x9e\x02\n" +
 	"\x06Member\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x12\n" +
 	"\x04boot\x18\x02 \x01(\x04R\x04boot\x129\n" +
@@ -6523,7 +6532,8 @@ const file_ringfleet_api_v1_api_proto_rawDesc = "" +
 	"\x0eclient_address\x18\x05 \x01(\tR\rclientAddress\x12%\n" +
 	"\x0egossip_address\x18\x06 \x01(\tR\rgossipAddress\x12\x14\n" +
 	"\x05build\x18\a \x01(\tR\x05build\x12\x16\n" +
-	"\x06shards\x18\b \x01(\rR\x06shards\"$\n" +
+	"\x06shards\x18\b \x01(\rR\x06shards\x12\x12\n" +
+	"\x04zone\x18\t \x01(\tR\x04zone\"$\n" +
 	"\x0eGetNodeRequest\x12\x12\n" +
 	"\x04node\x18\x01 \x01(\tR\x04node\"=\n" +
 	"\x0fGetNodeResponse\x12*\n" +

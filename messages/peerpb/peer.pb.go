@@ -4627,7 +4627,9 @@ type NodeMeta struct {
 	Namespace string `protobuf:"bytes,11,opt,name=namespace,proto3" json:"namespace,omitempty"`
 	// The additions to this version of the protocol that the node understands, one bit each (cluster.Features). A node
 	// ignores the bits that it does not know, and sends a member only the messages that the member understands.
-	Features      uint64 `protobuf:"varint,12,opt,name=features,proto3" json:"features,omitempty"`
+	Features uint64 `protobuf:"varint,12,opt,name=features,proto3" json:"features,omitempty"`
+	// The nodes of one zone may fail together. It may be empty.
+	Zone          string `protobuf:"bytes,13,opt,name=zone,proto3" json:"zone,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -4744,6 +4746,13 @@ func (x *NodeMeta) GetFeatures() uint64 {
 		return x.Features
 	}
 	return 0
+}
+
+func (x *NodeMeta) GetZone() string {
+	if x != nil {
+		return x.Zone
+	}
+	return ""
 }
 
 // GossipMessage is a message between two nodes over the gossip's transport.
@@ -9317,7 +9326,7 @@ const file_ringfleet_peer_v1_peer_proto_rawDesc = "" +
 	"\n" +
 	"ReplicaAck\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\fR\x03key\x12\x18\n" +
-	"\aversion\x18\x02 \x01(\x06R\aversion\"\xfe\x02\n" +
+	"\aversion\x18\x02 \x01(\x06R\aversion\"\x92\x03\n" +
 	"\bNodeMeta\x12\x18\n" +
 	"\acluster\x18\x01 \x01(\tR\acluster\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x12\n" +
@@ -9333,7 +9342,8 @@ const file_ringfleet_peer_v1_peer_proto_rawDesc = "" +
 	"\x05build\x18\n" +
 	" \x01(\tR\x05build\x12\x1c\n" +
 	"\tnamespace\x18\v \x01(\tR\tnamespace\x12\x1a\n" +
-	"\bfeatures\x18\f \x01(\x04R\bfeatures\"\xb3\x02\n" +
+	"\bfeatures\x18\f \x01(\x04R\bfeatures\x12\x12\n" +
+	"\x04zone\x18\r \x01(\tR\x04zone\"\xb3\x02\n" +
 	"\rGossipMessage\x120\n" +
 	"\x05probe\x18\x01 \x01(\v2\x18.ringfleet.peer.v1.ProbeH\x00R\x05probe\x12C\n" +
 	"\fprobe_answer\x18\x02 \x01(\v2\x1e.ringfleet.peer.v1.ProbeAnswerH\x00R\vprobeAnswer\x12B\n" +

@@ -21,6 +21,7 @@ import (
 type clusterSettings struct {
 	name            string
 	namespace       string
+	zone            string
 	gossip          string
 	gossipAdvertise string
 	keysFile        string
@@ -41,6 +42,8 @@ func (c *clusterSettings) register(f *flag.FlagSet) {
 	f.StringVar(&c.name, "cluster-name", "ringfleet", "`name` of the cluster; nodes of other clusters are rejected")
 	f.StringVar(&c.namespace, "cluster-namespace", "",
 		"Kubernetes `namespace` of the cluster; nodes of other namespaces are rejected, nodes without one are not")
+	f.StringVar(&c.zone, "zone", "",
+		"availability `zone` of this node; copies of its state go to another zone; default: none")
 	flagset.Text(f, &c.gossip, "gossip-address", "127.0.0.1:7946",
 		"`IP:port` where nodes find each other (UDP and TCP); off: a single node", off)
 	f.StringVar(&c.gossipAdvertise, "gossip-advertise", "",
@@ -89,10 +92,11 @@ func (c *clusterSettings) resolve(node string) (*ringfleet.ClusterConfig, error)
 		Name: c.name, Namespace: c.namespace, PeerAddress: c.peer, PeerAdvertise: c.peerAdvertise, TLS: tls,
 		ClientAdvertise: c.clientAdvertise, JoinTimeout: c.joinTimeout, Build: version.Build(), NoBalance: !c.balance,
 		GossipAddress: c.gossip, GossipAdvertise: c.gossipAdvertise, Join: flagset.Split(c.join), GossipKeys: keys,
+		Zone: c.zone,
 	}
 	member := membership.Config{
 		Cluster: config.Name, Namespace: c.namespace, Name: node, Bind: c.gossip, Advertise: c.gossipAdvertise,
-		Peer: c.peerAdvertise, Gateway: c.clientAdvertise, Build: config.Build, Keys: keys,
+		Peer: c.peerAdvertise, Gateway: c.clientAdvertise, Build: config.Build, Keys: keys, Zone: c.zone,
 	}
 	errs = []error{withSettingNames(member.Check())}
 	for _, place := range config.Join {

@@ -61,6 +61,7 @@ var fieldSettings = map[string]string{
 	"membership.the advertised address": "gossip-advertise",
 	"membership.the name":               "name",
 	"membership.the namespace":          "cluster-namespace",
+	"membership.the zone":               "zone",
 	"membership.the peer address":       "peer-advertise",
 	"membership.the gateway address":    "client-advertise",
 }

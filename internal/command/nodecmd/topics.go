@@ -21,7 +21,7 @@ var topics = []struct{ title, patterns string }{
 	{"Push notifications", "push-* links-*"},
 	{"Media", "ice-* relay-* turn-* livekit-*"},
 	{"The API, the history and events", "api-* history-* webhook* nats-* events-*"},
-	{"The cluster", "name nodes join* cluster-* gossip-* peer-* client-advertise balance insecure-cluster"},
+	{"The cluster", "name nodes zone join* cluster-* gossip-* peer-* client-advertise balance insecure-cluster"},
 	{"Monitoring", "admin-* insecure-admin pages log-* trace-*"},
 	{"Limits", "max-* send-* pair-rate login-* frame-* presence-rate ping-interval idle-timeout"},
 	{"Starting and stopping", "check drain-spread shutdown-timeout wall-clock-offset"},

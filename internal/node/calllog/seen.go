@@ -45,7 +45,7 @@ func (l *Log) Connect(g *replication.Group, nodes *rpc.Nodes, inMemory *outcomes
 
 // holders returns the nodes that keep a user's mark, the owner first.
 func (l *Log) holders(user invitation.User) []string {
-	return slices.DeleteFunc(slices.Clone(l.group.Ranked(invitation.ShardOf(user))), l.group.Older)
+	return slices.DeleteFunc(slices.Clone(l.group.Holders(invitation.ShardOf(user), replication.Copies)), l.group.Older)
 }
 
 // raiseHere handles [rpc.RaiseSeen].

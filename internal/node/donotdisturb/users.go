@@ -64,7 +64,7 @@ func (u *Users) holders(e *replica.Entry[string]) []string {
 	if u.group.Mixed() {
 		return u.group.Members()
 	}
-	return u.group.Ranked(invitation.ShardOf(invitation.User(e.Key)))
+	return u.group.Holders(invitation.ShardOf(invitation.User(e.Key)), replication.Copies)
 }
 
 // Busy returns the time until which a user is busy. It implements homes.Options.Busy.

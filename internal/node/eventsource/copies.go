@@ -19,6 +19,7 @@ const ackDelay = 100 * time.Millisecond
 // older members understand.
 type copies struct {
 	*Source
+	group   *replication.Group
 	table   replica.Endpoint[*events.Undelivered]
 	toOlder func(node string, entries []replica.Entry[*events.Undelivered])
 	link    *replication.Link[*events.Undelivered]
@@ -34,6 +35,7 @@ func (c *copies) Replicate(
 }
 
 func (c *copies) connect(g *replication.Group) {
+	c.group = g
 	c.link = replication.NewLink(g, replication.Spec[*events.Undelivered]{
 		Name: "events", Encode: peerwire.EncodeEvent, Decode: decodeEvent, AckDelay: ackDelay, Older: c.toOlder,
 	})
@@ -48,14 +50,24 @@ func decodeEvent(data []byte, age time.Duration) (*events.Undelivered, error) {
 	return e, err
 }
 
-// Backup implements events.Peers. It prefers the callee's owner, which receives the outcome anyway, and otherwise picks
-// another node. Older members cannot decode the end of a call, or the events of a group call.
+// Backup implements events.Peers. It prefers a node in another zone. Older members cannot decode the end of a call, or
+// the events of a group call.
 func (c *copies) Backup(e *invitation.Event) string {
 	suits := func(name string) bool {
 		return name != "" && name != c.config.Self &&
 			(e.GroupCall == nil || c.peers.Supports(name, cluster.FeatureGroups)) &&
 			(e.Kind != invitation.EventCallEnded || c.peers.Supports(name, cluster.FeatureCalls))
 	}
+	if c.group.HasZone() {
+		if name := c.choose(e, func(name string) bool { return c.group.Apart(c.config.Self, name) }); name != "" {
+			return name
+		}
+	}
+	return c.choose(e, suits)
+}
+
+// choose returns a node that suits, or "". It prefers the callee's owner, which receives the outcome anyway.
+func (c *copies) choose(e *invitation.Event, suits func(name string) bool) string {
 	if name, _ := c.peers.Owner(e.Callee); suits(name) {
 		return name
 	}

@@ -65,7 +65,7 @@ func newTable[T any](g *replication.Group, k kind[T]) *table[T] {
 		Max: maxOrders, Interval: batchInterval, Order: k.compare, Size: k.size, Added: t.added, Removed: t.removed,
 		Holders: func(e *replica.Entry[*T]) []string {
 			user, _, _ := strings.Cut(e.Key, "\n")
-			return g.Ranked(pseudonym.ShardOf(invitation.User(user)))
+			return g.Holders(pseudonym.ShardOf(invitation.User(user)), replication.Copies)
 		},
 	})
 	return t

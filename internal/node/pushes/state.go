@@ -61,7 +61,7 @@ func stateConfig() replica.Config[state] {
 	}
 }
 
-// Connect replicates the states of this node's pushes to the owner of each caller, and to that owner's successor.
+// Connect replicates the states of this node's pushes to the owner of each caller, and to that owner's successors.
 // cutOff reports whether the node sees less than half of the members. A node that is not part of a cluster does not
 // call Connect.
 func (p *Pushes) Connect(g *replication.Group, cutOff func() bool) {
@@ -70,8 +70,7 @@ func (p *Pushes) Connect(g *replication.Group, cutOff func() bool) {
 	}
 	p.cutOff = cutOff
 	p.holders = func(key string) []string {
-		ranked := g.Ranked(idOf(key).Shard() % invitation.Shards) // the key may come from another node
-		return ranked[:min(len(ranked), 2)]
+		return g.Holders(idOf(key).Shard()%invitation.Shards, 2) // the key may come from another node
 	}
 	config := stateConfig()
 	config.Holders = func(e *replica.Entry[state]) []string { return p.holders(e.Key) }

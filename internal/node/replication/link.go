@@ -48,6 +48,9 @@ type Link[V any] struct {
 func NewTable[V any](g *Group, spec Spec[V], config replica.Config[V]) *replica.Table[V] {
 	l := NewLink(g, spec)
 	config.Self, config.Send = g.self, l.Send
+	if config.Suffices == nil {
+		config.Suffices = g.outlastsZone
+	}
 	t := replica.New(config)
 	if spec.Fenced {
 		l.better = func(e *replica.Entry[V]) (replica.Entry[V], bool) {

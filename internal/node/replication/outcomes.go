@@ -57,21 +57,24 @@ func DiscardOutcomes(nodes *rpc.Nodes) *outcomes.Store {
 
 // holders implements replica.Config.Holders. The holders are the owners of the caller and of the callee. If one node
 // owns both, its successor holds the second replica, unless the successor is an older member, which rejects outcomes of
-// users that it does not own.
+// users that it does not own. If both holders are in one zone, there is a third in another zone.
 func (c *outcomeCopies) holders(e *outcomeEntry) []string {
 	if e.Value == nil { // another node has sent a tombstone
 		return nil
 	}
-	ofCaller := c.group.Ranked(invitation.ShardOf(e.Value.Caller))
-	switch ofCallee := c.owner(e.Value.Callee); {
+	l := c.group.current()
+	r := l.ranking(invitation.ShardOf(e.Value.Caller))
+	switch ofCaller, ofCallee := r.first, c.owner(e.Value.Callee); {
 	case len(ofCaller) == 0:
 		return nil
-	case ofCallee != ofCaller[0]:
+	case l.zones.apart(ofCaller[0], ofCallee):
 		return []string{ofCaller[0], ofCallee}
+	case ofCallee != ofCaller[0]:
+		return r.withHeir([]string{ofCaller[0], ofCallee})
 	case len(ofCaller) > 1 && !c.group.Older(ofCaller[1]):
-		return ofCaller[:2]
+		return r.withHeir(ofCaller[:2])
 	}
-	return ofCaller[:1]
+	return r.first[:1]
 }
 
 func (c *outcomeCopies) owner(user invitation.User) string {

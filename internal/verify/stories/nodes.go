@@ -111,7 +111,7 @@ func (n *node) config(p *process) ringfleet.Config {
 	if w.story.Nodes > 1 {
 		config.Cluster = w.network.Join(w.t, n.name)
 		if w.story.hasNodeFault() {
-			config.Cluster.Link = newPongLink(config.Cluster.Link, n.patience)
+			config.Cluster.Link = testnode.WithPongs(config.Cluster.Link, n.patience)
 		} else {
 			// Pings and a fast gossip would have nothing to find out, and would be most of the cost of idle time.
 			config.Cluster.Gossip.Timing = idleGossip
@@ -243,7 +243,7 @@ func (n *node) slowDown(s Step) {
 		}
 	}
 	// The other nodes must first learn from a pong that the node is late. Otherwise they may rightly take it for dead.
-	time.AfterFunc(pingInterval+2*slowDelay, func() { w.post(loseGossip) })
+	time.AfterFunc(testnode.PingInterval+2*slowDelay, func() { w.post(loseGossip) })
 	time.AfterFunc(s.duration(0), func() { w.post(n.reconnect) })
 }
 

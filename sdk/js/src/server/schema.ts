@@ -1054,6 +1054,8 @@ export interface Member {
   build?: string;
   /** How many of the 4,096 shards it owns. */
   shards?: number;
+  /** Its availability zone, or empty. */
+  zone?: string;
 }
 
 /** GetNodeRequest names a node. */

@@ -1,4 +1,4 @@
-package stories
+package testnode
 
 import (
 	"bytes"
@@ -14,7 +14,7 @@ import (
 
 // These are the defaults of [link.Stream].
 const (
-	pingInterval = time.Second
+	PingInterval = time.Second
 	linkTimeout  = 5 * time.Second
 )
 
@@ -50,13 +50,14 @@ type linkPeer struct {
 	pingAt, pongAt    time.Time // when its last ping and its last pong arrived
 }
 
-func newPongLink(inner ringfleet.Link, patience func() time.Duration) *pongLink {
+// WithPongs adds pings and pongs to a link in memory. patience returns how much longer other nodes should wait for it.
+func WithPongs(inner ringfleet.Link, patience func() time.Duration) ringfleet.Link {
 	return &pongLink{Link: inner, process: serial.Add(1), patience: patience}
 }
 
 // Start implements [ringfleet.Link].
 func (l *pongLink) Start(receive link.Receive) error {
-	time.AfterFunc(pingInterval, l.tick)
+	time.AfterFunc(PingInterval, l.tick)
 	return l.Link.Start(func(from string, envelope []byte, age time.Duration) {
 		if bytes.HasPrefix(envelope, []byte(pingPrefix)) || bytes.HasPrefix(envelope, []byte(pongPrefix)) {
 			l.receiveFrame(from, envelope)
@@ -89,7 +90,7 @@ func (l *pongLink) SetPeers(members []cluster.Member) {
 	l.peers = peers
 }
 
-// tick pings all peers. It sends without the mutex, because a send takes the world's mutex.
+// tick pings all peers. It sends without the mutex, because a send may take the test's mutex.
 func (l *pongLink) tick() {
 	var peers []linkPeer
 	l.mu.Lock()
@@ -104,7 +105,7 @@ func (l *pongLink) tick() {
 	for _, p := range peers {
 		l.sendFrame(p.member.Name, pingPrefix, p.outbound)
 	}
-	time.AfterFunc(pingInterval, l.tick)
+	time.AfterFunc(PingInterval, l.tick)
 }
 
 func (l *pongLink) sendFrame(to, prefix string, value uint64) {
