@@ -161,6 +161,13 @@ func TestChartRejectsMistakes(t *testing.T) {
 		{"{settings: {store: a.db}, components: {store: {enabled: true, secret: db}}}", "both name the database"},
 		{"extraSecrets: {gossip: other}", "extraSecrets.gossip"},
 		{"extraSecrets: {a/b: other}", "a/b"},
+		{"podLabels: {app.kubernetes.io/name: other}", "podLabels cannot change"},
+		{"affinity: {nodeAfinity: {}}", "nodeAfinity"},
+		{"zoneFieldPath: eu-west-1a", "zoneFieldPath"},
+		{"updateStrategy: {rollingUpdate: {maxUnavailable: 0}}", "maxUnavailable"},
+		{"podDisruptionBudget: {maxUnavailable: 1, minAvailable: 2}", "remove one"},
+		{"{replicas: 50, components: {hpa: {enabled: true}}}", "raise maxReplicas"},
+		{"components: {hpa: {enabled: true, averageConnections: 50000}}", "below settings.max-connections"},
 	} {
 		if _, err := helm(t, c.values, "template", baseSecrets); err == nil || !strings.Contains(err.Error(), c.want) {
 			t.Errorf("%s: got %v, want an error with %q", c.values, err, c.want)

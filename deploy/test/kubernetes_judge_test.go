@@ -26,6 +26,8 @@ const (
 // podState is what Kubernetes and the node itself say about a pod.
 type podState struct {
 	name     string
+	address  string
+	zone     string // as the node reports it
 	restarts int32
 	endpoint bool     // Kubernetes sends clients to it
 	ready    bool     // the node's own readiness, which comes earlier
@@ -66,14 +68,14 @@ func podStates(token string) ([]podState, error) {
 }
 
 func stateOf(pod corev1.Pod, token string) podState {
-	state := podState{name: pod.Name}
+	state := podState{name: pod.Name, address: pod.Status.PodIP}
 	for _, c := range pod.Status.ContainerStatuses {
 		state.restarts, state.endpoint = c.RestartCount, c.Ready && pod.DeletionTimestamp == nil
 	}
 	var status struct {
 		Ready   bool
 		Cluster struct {
-			Members []struct{ Name, Lifecycle string }
+			Members []struct{ Name, Lifecycle, Zone string }
 		}
 	}
 	if pod.Status.PodIP == "" || getJSON("http://"+pod.Status.PodIP+":9090/status", token, &status) != nil {
@@ -81,6 +83,9 @@ func stateOf(pod corev1.Pod, token string) podState {
 	}
 	state.ready = status.Ready
 	for _, m := range status.Cluster.Members {
+		if m.Name == pod.Name {
+			state.zone = m.Zone
+		}
 		if m.Lifecycle == "serving" {
 			state.serving = append(state.serving, m.Name)
 		}
@@ -151,7 +156,7 @@ func watchPods(t *testing.T) (stop func()) {
 }
 
 // startLoad starts the load generator, with a service as its target.
-func startLoad(t *testing.T, name string) *fleet.Load {
+func startLoad(t *testing.T, name string, users int) *fleet.Load {
 	t.Helper()
 	service := runKubectl(t, "get", "service", name, "-o", "jsonpath={.spec.clusterIP}")
 	// kube-proxy routes to a pod some time after it is an endpoint.
@@ -160,7 +165,7 @@ func startLoad(t *testing.T, name string) *fleet.Load {
 	}
 	useNewAddress(t, service)
 	return fleet.StartLoad(t, command(t, "loadtest"), "--target", "ws://"+service+":8080",
-		"--users", "200", "--rate", fmt.Sprint(callsPerSecond), "--duration", "1h", "--seed", "1",
+		"--users", fmt.Sprint(users), "--rate", fmt.Sprint(callsPerSecond), "--duration", "1h", "--seed", "1",
 		"--allow-reconnects", "--reconnect-timeout", "90s", "--takeover", takeoverTime.String(),
 		"--jwt-audience", "ringfleet", "--jwt-key-file", overlayPath(t, "secrets", "tokens-key.pem"))
 }

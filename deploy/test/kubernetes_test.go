@@ -1,6 +1,7 @@
 package deploy
 
 import (
+	"cmp"
 	"os"
 	"testing"
 	"time"
@@ -44,10 +45,13 @@ type scenario struct {
 	act func(t *testing.T)
 	// outage says that no pod serves for a while. The calls that are in progress then may be lost.
 	outage bool
+	// users is the number of connected users. The default is 200.
+	users int
 }
 
 var scenarios = []scenario{
 	{name: "first-start"},
+	{name: "growth", users: growthUsers, act: growCluster},
 	{name: "rollout", act: func(t *testing.T) {
 		runKubectl(t, "rollout", "restart", "statefulset/ringfleet")
 		runKubectl(t, "rollout", "status", "statefulset/ringfleet", "--timeout=5m")
@@ -94,7 +98,7 @@ func (s scenario) run(t *testing.T) {
 	awaitCluster(t, 3)
 	took := time.Since(began)
 
-	load := startLoad(t, service)
+	load := startLoad(t, service, cmp.Or(s.users, 200))
 	time.Sleep(settleTime)
 	if s.act != nil {
 		began = time.Now()

@@ -120,10 +120,11 @@ type pod struct {
 	env       map[string]string
 }
 
-// podName and podIP are the values of the downward API in tests.
+// These are the values of the downward API in tests.
 const (
 	podName = "ringfleet-0"
 	podIP   = "127.0.0.1"
+	podZone = "eu-west-1a"
 )
 
 // nodes returns a pod of each overlay that runs the node.
@@ -187,6 +188,7 @@ func resolve(t *testing.T, overlay string, c corev1.Container, v corev1.EnvVar, 
 	case v.ValueFrom.FieldRef != nil:
 		value, ok := map[string]string{
 			"metadata.name": podName, "metadata.namespace": "ringfleet", "status.podIP": podIP,
+			"metadata.labels['topology.kubernetes.io/zone']": podZone, "metadata.annotations['zone']": "annotated",
 		}[v.ValueFrom.FieldRef.FieldPath]
 		if !ok {
 			t.Errorf("%s: unexpected field %s", v.Name, v.ValueFrom.FieldRef.FieldPath)

@@ -24,7 +24,7 @@ secrets:
 # More secrets to mount. For example, "turn: ringfleet-turn" mounts that secret as the folder /etc/ringfleet/turn.
 extraSecrets: {}
 
-# Any setting of docs/operators/reference.md. A change restarts the pods one at a time. The pods' ports follow the
+# Any setting of docs/operators/reference.md. A change starts a rollout. The pods' ports follow the
 # addresses, and their grace period follows shutdown-timeout. The settings *-advertise may contain $(POD_IP).
 settings:
   client-address: ":8080"
@@ -49,8 +49,26 @@ resources:
   limits: {cpu: "2", memory: 2Gi}
 
 podAnnotations: {}
+podLabels: {}
+priorityClassName: ""
 nodeSelector: {}
 tolerations: []
+affinity: {}
+
+# A constraint without a labelSelector selects the release's pods. null spreads the pods over machines and zones where
+# that is possible, and [] sets no constraints.
+topologySpreadConstraints: null
+
+# The field of the pod that holds the node's zone. Kubernetes sets this label from 1.35 on. Write "" for an image that
+# lacks the setting zone. See "Zones" in docs/operators/deployment.md.
+zoneFieldPath: metadata.labels['topology.kubernetes.io/zone']
+
+# By default, rollouts and evictions stop one pod at a time. See "Several pods at a time" in
+# docs/operators/deployment.md.
+updateStrategy: {} # for example {rollingUpdate: {maxUnavailable: 10%}}
+minReadySeconds: 10
+podDisruptionBudget:
+  enabled: true # also set maxUnavailable (default: 1) or minAvailable
 
 # The clients' service, at port 8080.
 service:
@@ -82,6 +100,12 @@ components:
     minReplicas: 3
     maxReplicas: 9
     averageCPU: 600m
+    averageMemory: 300Mi # about 30,000 connections; write 640Mi if the nodes terminate TLS
+    # The connections per pod, such as 30000. This target replaces averageMemory, and needs a metrics adapter. Without it
+    # the autoscaler removes no pods, because it cannot tell whether their connections fit on the other pods.
+    averageConnections: 0
+    extraMetrics: [] # further "metrics" of a HorizontalPodAutoscaler
+    behavior: {} # overrides single fields, for example {scaleUp: {stabilizationWindowSeconds: 0}}
   jwks: # also set token-jwks-url
     enabled: false
     egress:

@@ -8,7 +8,7 @@ metadata:
 spec:
   serviceName: ringfleet-nodes
   replicas: 3
-  # Nodes can start in any order. Updates still replace one pod at a time.
+  # Nodes can start in any order. Updates still replace one pod at a time; overlays/large replaces several.
   podManagementPolicy: Parallel
   minReadySeconds: 10 # gives the clients of the previous node time to reconnect elsewhere
   revisionHistoryLimit: 5
@@ -73,6 +73,12 @@ spec:
               valueFrom:
                 fieldRef:
                   fieldPath: metadata.namespace
+            # Kubernetes copies this label from the machine from 1.35 on. Without the label the node has no zone. Older
+            # images reject the variable; see "Zones" in docs/operators/deployment.md.
+            - name: RINGFLEET_ZONE
+              valueFrom:
+                fieldRef:
+                  fieldPath: metadata.labels['topology.kubernetes.io/zone']
             # In an IPv6 cluster, write [$(POD_IP)]:7946 and so on.
             - {name: RINGFLEET_GOSSIP_ADVERTISE, value: "$(POD_IP):7946"}
             - {name: RINGFLEET_PEER_ADVERTISE, value: "$(POD_IP):7947"}

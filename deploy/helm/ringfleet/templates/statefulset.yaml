@@ -2,6 +2,20 @@
 {{- $pods := include "ringfleet.podLabels" . -}}
 {{- $ports := include "ringfleet.ports" . | fromJson -}}
 {{- $secrets := include "ringfleet.secrets" . | fromJson -}}
+{{- $labels := fromJson $pods -}}
+{{- range $label, $value := .Values.podLabels -}}
+  {{- if hasKey $labels $label -}}
+    {{- fail (printf "podLabels cannot change %s, because the chart selects its pods by that label" $label) -}}
+  {{- end -}}
+  {{- $_ := set $labels $label $value -}}
+{{- end -}}
+{{- $spread := .Values.topologySpreadConstraints -}}
+{{- if not (kindIs "slice" $spread) -}}
+  {{- $spread = list -}}
+  {{- range list "kubernetes.io/hostname" "topology.kubernetes.io/zone" -}}
+    {{- $spread = dict "maxSkew" 1 "topologyKey" . "whenUnsatisfiable" "ScheduleAnyway" | append $spread -}}
+  {{- end -}}
+{{- end -}}
 apiVersion: apps/v1
 kind: StatefulSet
 {{ include "ringfleet.metadata" (list . "") }}
@@ -18,13 +32,17 @@ spec:
   replicas: {{ .Values.replicas }}
   {{- end }}
   podManagementPolicy: Parallel
-  minReadySeconds: 10
+  {{- with .Values.updateStrategy }}
+  updateStrategy: {{- toYaml . | nindent 4 }}
+  {{- end }}
+  {{- /* The value is missing after "helm upgrade --reuse-values" from a chart that lacked it. */}}
+  minReadySeconds: {{ hasKey .Values "minReadySeconds" | ternary .Values.minReadySeconds 10 }}
   revisionHistoryLimit: 5
   selector:
     matchLabels: {{ $pods }}
   template:
     metadata:
-      labels: {{ $pods }}
+      labels: {{ toJson $labels }}
       annotations:
         kubectl.kubernetes.io/default-container: node
         checksum/settings: {{ include "ringfleet.settings" . | sha256sum | quote }}
@@ -37,7 +55,8 @@ spec:
       enableServiceLinks: false
       {{- /* The sum of the wait in preStop, the shutdown, and a margin. */}}
       terminationGracePeriodSeconds: {{ add 5 (include "ringfleet.shutdownSeconds" .) 10 }}
-      {{- range $field, $value := pick .Values "imagePullSecrets" "nodeSelector" "tolerations" }}
+      {{- range $field, $value := pick .Values "imagePullSecrets" "nodeSelector" "tolerations" "affinity"
+        "priorityClassName" }}
       {{- if $value }}
       {{ $field }}: {{- toYaml $value | nindent 8 }}
       {{- end }}
@@ -50,12 +69,9 @@ spec:
         seccompProfile:
           type: RuntimeDefault
       topologySpreadConstraints:
-        {{- range list "kubernetes.io/hostname" "topology.kubernetes.io/zone" }}
-        - maxSkew: 1
-          topologyKey: {{ . }}
-          whenUnsatisfiable: ScheduleAnyway
-          labelSelector:
-            matchLabels: {{ $pods }}
+        {{- range $spread }}
+        {{- $selector := .labelSelector | default (dict "matchLabels" (fromJson $pods)) }}
+        - {{ set (deepCopy .) "labelSelector" $selector | toJson }}
         {{- end }}
       containers:
         - name: node

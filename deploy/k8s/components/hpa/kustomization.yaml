@@ -1,5 +1,6 @@
-# An example that scales between 3 and 9 nodes by CPU usage. It needs the metrics server. Each change moves shards, and
-# each removed node makes its clients reconnect, so the cluster grows quickly and shrinks slowly.
+# An autoscaler that grows the cluster from 3 to 9 nodes by CPU and memory usage. It needs the metrics server. It removes
+# only the pods above maxReplicas, so raise that number for a larger cluster. See "Autoscaling" in
+# docs/operators/deployment.md.
 #
 # On a running cluster, first make kubectl forget the replica count that it applied. Otherwise the next apply sets it to
 # 1:
