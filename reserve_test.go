@@ -105,13 +105,13 @@ func TestABrandHasTwoCalls(t *testing.T) {
 func TestACallThatALimitRejectsFreesItsPlace(t *testing.T) {
 	var atCaller, atCallee ringfleet.Config
 	atCaller.Session.PairRate, atCallee.Session.MaxPerCaller = 1, 1
-	for _, config := range []ringfleet.Config{atCaller, atCallee} {
+	for unsent, config := range []ringfleet.Config{atCaller, atCallee} { // the caller's limits come before the question
 		withBrand(t, config, func(t *testing.T, b *brand, nodes []*ringfleet.Node) {
 			ann := testnode.Dial(t, nodes[0], client.Options{User: "ann"})
 			if n := placed(t, ann, 1) + placed(t, ann, 1); n != 1 {
 				t.Errorf("%d calls were placed", n)
 			}
-			b.check(t, 1, 1)
+			b.check(t, 1, unsent)
 		})
 	}
 }

@@ -79,6 +79,9 @@ func TestTheHookGetsTheContextOfTheAPI(t *testing.T) {
 		if _, bounded := ctx.Deadline(); !bounded || !q.ByAPI || q.ChannelID != "ride" || q.ID.IsZero() {
 			t.Errorf("asked %+v, with a deadline: %v", q, bounded)
 		}
+		if alone := q.Callee == "ann"; alone != (q.Group == "") {
+			t.Errorf("the group of %s is %q", q.Callee, q.Group)
+		}
 		if ctx.Value(forCallee{}) != string(q.Callee) {
 			return invitation.Decision{}, &invitation.Refusal{Cause: "NO_RIDE", Message: "not this rider"}
 		}

@@ -20,11 +20,21 @@ func (g *Gateway) waits(call *invitation.Call) bool {
 	return call.Request == invitation.Send && (g.Restricted() || call.Adds != nil)
 }
 
+// sendTrier is a [Backend] that can reject a send before the hook is asked about it. TrySend may block.
+type sendTrier interface {
+	TrySend(caller invitation.User, device invitation.Device, send *invitation.Call) invitation.Answer
+}
+
 // maySend returns the answer to a Send; its Error is OK if the Send may go on. It adds the call's time limit and its
 // members to up.
 func (g *Gateway) maySend(caller invitation.User, device invitation.Device, up *invitation.Up) invitation.Answer {
 	if a := g.prepareAdd(caller, device, up); a.Error != invitation.OK || !g.Restricted() {
 		return a
+	}
+	if b, ok := g.backend.(sendTrier); ok {
+		if a := b.TrySend(caller, device, up.Call); a.Error != invitation.OK {
+			return a
+		}
 	}
 	q := questionAbout(caller, device, up.Call)
 	a, limits := g.mayCall(q)
@@ -43,7 +53,7 @@ func questionAbout(caller invitation.User, device invitation.Device, send *invit
 	device = cmp.Or(send.Adds.Adder().Device, device) // the agent also sends the adds of devices
 	q := invitation.Question{
 		Caller: caller, Callee: send.Callee, ID: send.About(caller, device), Device: device, ChannelID: send.ChannelID,
-		Video: send.Video, ByAPI: device == invitation.Agent,
+		Video: send.Video, Group: send.Group, ByAPI: device == invitation.Agent,
 	}
 	if send.Adds != nil {
 		q.Call = send.Adds.Roster

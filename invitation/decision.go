@@ -43,6 +43,8 @@ type Question struct {
 	// ChannelID and Video are what a device says, unless a request to the API has named them.
 	ChannelID string
 	Video     bool
+	// Group is the same for all invitations of one call of Caller to several users. Otherwise it is "".
+	Group string
 	// ByAPI is set if the back end has placed the call.
 	ByAPI bool
 }

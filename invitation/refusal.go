@@ -201,7 +201,7 @@ var Causes = []CauseRow{
 	{PairRate, "LIMIT_EXCEEDED", "this user has called this callee too often in a minute", "retry after the given time"},
 	{
 		OutgoingLimit, "LIMIT_EXCEEDED", "this user has reached the limit of live outgoing invitations",
-		"end one of them first, or raise `--max-outgoing`",
+		"end one of them first, or raise `--max-outgoing`; for the API, `--api-max-outgoing`",
 	},
 	{
 		IncomingLimit, "LIMIT_EXCEEDED",

@@ -74,6 +74,7 @@ type question struct {
 	Device     invitation.Device  `json:"caller_device,omitempty"`
 	ChannelID  string             `json:"channel_id,omitempty"`
 	Video      bool               `json:"video,omitempty"`
+	Group      string             `json:"group,omitempty"`
 	ByAPI      bool               `json:"by_api,omitempty"`
 }
 
@@ -88,7 +89,7 @@ func questionOf(about invitation.Question) question {
 	q := question{
 		Caller: about.Caller, Callee: about.Callee, InProgress: about.InProgress, Entering: about.Entering,
 		Purpose: about.Purpose, Device: about.Device, ChannelID: about.ChannelID, Video: about.Video, ByAPI: about.ByAPI,
-		Reply: about.Reply,
+		Reply: about.Reply, Group: about.Group,
 	}
 	if !about.ID.IsZero() {
 		q.Invitation = about.ID.String()
@@ -118,7 +119,7 @@ func (b *Backend) MayInvite(ctx context.Context, caller, callee invitation.User)
 func (b *Backend) Decide(ctx context.Context, about invitation.Question) (invitation.Decision, error) {
 	q := questionOf(about)
 	key := q
-	key.Invitation = "" // otherwise no answer could serve a second call
+	key.Invitation, key.Group = "", "" // otherwise no answer could serve a second call
 	if a, ok := b.answers.get(key, time.Now()); ok {
 		return a.verdict()
 	}

@@ -54,3 +54,21 @@ func (h *Host) Limits(ctx context.Context, d facts.Device) invitation.Limits {
 	}
 	return limits
 }
+
+// trySend is the input of a home for [Host.TrySend].
+type trySend struct {
+	send  *invitation.Call
+	reply chan<- invitation.Answer
+}
+
+// TrySend returns the error that a device's send would get now. The answer is OK if the home does not answer in time.
+func (h *Host) TrySend(ctx context.Context, d facts.Device, send *invitation.Call) (a invitation.Answer) {
+	reply := make(chan invitation.Answer, 1)
+	if h.homes.Tell(d, trySend{send, reply}) == nil {
+		select {
+		case a = <-reply:
+		case <-ctx.Done():
+		}
+	}
+	return a
+}

@@ -173,6 +173,8 @@ func (h *Host) noHome(_ facts.Device, msg any) {
 		m.reply <- nil
 	case changeCall:
 		m.reply <- nil
+	case trySend:
+		m.reply <- invitation.Answer{}
 	case *deviceInput: // the home was lost: the device must reconnect and report its state
 		h.endInternal(m.conn)
 	}
@@ -203,6 +205,9 @@ func (a *homeActor) handle(c *engine.Context, msg any) {
 	input, moved := m.Update, m.Moving()
 	hasTurn := false
 	switch msg := msg.(type) {
+	case trySend:
+		msg.reply <- m.TrySend(now, msg.send)
+		return
 	case update:
 		hasTurn = true
 	case engine.Tick:

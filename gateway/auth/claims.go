@@ -54,7 +54,7 @@ func (j *JWT) identity(claims jwt.MapClaims, now time.Time) (Identity, error) {
 		who.Profile.Picture, _ = claims["picture"].(string)
 	}
 	if who.Limits, err = j.limits(claims); err != nil {
-		return Identity{}, refuse(ErrClaims, fmt.Sprintf("the token's %s is invalid: %v", j.config.LimitsClaim, err), "")
+		return Identity{}, refuse(ErrClaims, fmt.Sprintf("the claim %s is invalid: %v", j.config.LimitsClaim, err), "")
 	}
 	return who, nil
 }

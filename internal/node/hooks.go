@@ -3,10 +3,12 @@ package node
 import (
 	"context"
 	"errors"
+	"time"
 
 	"github.com/ringfleet/ringfleet/gateway"
 	"github.com/ringfleet/ringfleet/internal/node/askback"
 	"github.com/ringfleet/ringfleet/invitation"
+	"github.com/ringfleet/ringfleet/invitation/facts"
 )
 
 // hookOf returns the program's hook Decide or MayInvite, or nil if it has neither.
@@ -50,4 +52,15 @@ func (n *Node) startAskBack() {
 			Decided: n.handlers.Decided,
 		})
 	}
+}
+
+// TrySend is the optional method of gateway.Backend. It costs a message to the home, which is worthwhile only if the
+// back end reserves something for each question.
+func (b backend) TrySend(user invitation.User, device invitation.Device, send *invitation.Call) invitation.Answer {
+	if !b.node.config.Events.Unsent {
+		return invitation.Answer{}
+	}
+	ctx, cancel := context.WithTimeout(context.Background(), time.Second)
+	defer cancel()
+	return b.node.homes.TrySend(ctx, facts.Device{User: user, Name: device}, send)
 }

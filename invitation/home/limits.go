@@ -16,8 +16,8 @@ func resumes(send *invitation.Call) bool {
 	return send.Resumed != nil && send.Resumed.Local != invitation.LocalIdle
 }
 
-// accountOf returns whose limits a send counts toward. The agent sends for the back end, but also the adds of the user's
-// devices. send is nil for a report.
+// accountOf returns whose limits a send counts toward. The agent sends for the back end, but also the adds of the
+// user's devices. send is nil for a report.
 func (h *Home) accountOf(send *invitation.Call) account {
 	forDevice := send != nil && send.Adds.Adder().Device != ""
 	return account{user: h.device.User, api: h.agent() && !forDevice}
@@ -38,25 +38,35 @@ func (h *Home) limitsOf(send *invitation.Call) invitation.Limits {
 // always may, because it is part of a node.
 func (h *Home) mayResume() bool { return h.agent() || int(h.live) < h.config.MaxOutgoing }
 
+// TrySend returns the error that a send would get now. It counts nothing.
+func (h *Home) TrySend(now Time, send *invitation.Call) invitation.Answer {
+	id := send.About(h.device.User, h.device.Name)
+	if _, sent := h.findOutgoing(id); sent || h.hasEnded(id) {
+		return invitation.Answer{}
+	}
+	_, a := h.checkSend(now, send, h.senders.copyFor(h.accountOf(send), send.Callee))
+	return a
+}
+
 // checkSend returns the error for a send that exceeds the contract's limits. counted is false if the invitation itself
 // must count the send toward the send rate. Such a send may have been counted before, so it is not rejected for the
 // rate.
-func (h *Home) checkSend(now Time, send *invitation.Call) (counted bool, a invitation.Answer) {
+func (h *Home) checkSend(now Time, send *invitation.Call, senders *Senders) (counted bool, a invitation.Answer) {
 	if !h.validSend(send) {
 		return false, invitation.Answer{Error: invitation.InvalidArgument}
 	}
 	from, limits := h.accountOf(send), h.limitsOf(send)
-	userAtLimit := !resumes(send) && h.senders.live(from) >= limits.MaxOutgoing
+	userAtLimit := !resumes(send) && senders.live(from) >= limits.MaxOutgoing
 	if userAtLimit || !h.mayResume() || !h.canAddOutgoing() {
 		return false, invitation.Answer{
 			Error: invitation.LimitExceeded, Refusal: &invitation.Refusal{Cause: invitation.OutgoingLimit},
 		}
 	}
-	repeatedInOverload := send.Resumed != nil && h.senders.overloaded()
+	repeatedInOverload := send.Resumed != nil && senders.overloaded()
 	if resumes(send) || repeatedInOverload {
 		return false, invitation.Answer{}
 	}
-	if wait, why := h.senders.allow(from, send.Callee, send.Group, now, limits); why != "" {
+	if wait, why := senders.allow(from, send.Callee, send.Group, now, limits); why != "" {
 		return false, invitation.Answer{
 			Error: invitation.LimitExceeded, RetryAfter: wait, Refusal: &invitation.Refusal{Cause: why},
 		}

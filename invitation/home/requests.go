@@ -120,7 +120,7 @@ func (h *Home) request(s *Step, up *invitation.Up) {
 	c := h.find(id)
 	switch {
 	case call.Request == invitation.Send && !sent:
-		counted, a := h.checkSend(s.Now, call)
+		counted, a := h.checkSend(s.Now, call, h.senders)
 		if a.Error != invitation.OK {
 			answerNow(s, h.conn, call, a)
 			return

@@ -57,6 +57,21 @@ func NewSenders(lock Locker) *Senders {
 	return &Senders{lock: lock, users: map[account]sender{}, pairs: pairs{times: map[userPair][]Time{}}}
 }
 
+// copyFor returns a copy of the counts that concern one send.
+func (s *Senders) copyFor(from account, callee invitation.User) *Senders {
+	if s == nil {
+		return nil
+	}
+	s.lock.Lock()
+	defer s.lock.Unlock()
+	c := NewSenders(s.lock)
+	c.Overloaded = s.Overloaded
+	e, key := s.users[from], userPair{from, callee}
+	e.groups = slices.Clone(e.groups)
+	c.users[from], c.pairs.times[key] = e, slices.Clip(s.pairs.times[key])
+	return c
+}
+
 // live returns the number of a user's live outgoing invitations.
 func (s *Senders) live(u account) int {
 	if s == nil {
@@ -82,8 +97,8 @@ func (s *Senders) addLive(u account, n int) {
 // overloaded reports whether the node rejects new sends.
 func (s *Senders) overloaded() bool { return s != nil && s.Overloaded != nil && s.Overloaded() }
 
-// allow counts a send. If a limit does not allow it, why names that limit, and wait is the time until it does. callee is
-// "" if nobody rings.
+// allow counts a send. If a limit does not allow it, why names that limit, and wait is the time until it does.
+// callee is "" if nobody rings.
 func (s *Senders) allow(
 	from account, callee invitation.User, groupName string, now Time, limits invitation.Limits,
 ) (wait time.Duration, why invitation.Cause) {

@@ -1177,7 +1177,9 @@ type HookQuestion struct {
 	ChannelId string `protobuf:"bytes,5,opt,name=channel_id,json=channelId,proto3" json:"channel_id,omitempty"`
 	Video     bool   `protobuf:"varint,6,opt,name=video,proto3" json:"video,omitempty"`
 	// An encoded ringfleet.client.v1.Roster, if the invitation leads into a group call.
-	Roster        []byte `protobuf:"bytes,7,opt,name=roster,proto3" json:"roster,omitempty"`
+	Roster []byte `protobuf:"bytes,7,opt,name=roster,proto3" json:"roster,omitempty"`
+	// The key of a call to several users.
+	Group         string `protobuf:"bytes,8,opt,name=group,proto3" json:"group,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1259,6 +1261,13 @@ func (x *HookQuestion) GetRoster() []byte {
 		return x.Roster
 	}
 	return nil
+}
+
+func (x *HookQuestion) GetGroup() string {
+	if x != nil {
+		return x.Group
+	}
+	return ""
 }
 
 // HookAnswer answers a HookQuestion.
@@ -9002,7 +9011,7 @@ const file_ringfleet_peer_v1_peer_proto_rawDesc = "" +
 	"\x06method\x18\x03 \x01(\tR\x06method\x12!\n" +
 	"\fremaining_us\x18\x04 \x01(\x04R\vremainingUs\x12\x12\n" +
 	"\x04body\x18\x05 \x01(\fR\x04body\x12\x16\n" +
-	"\x06origin\x18\x06 \x01(\x04R\x06origin\"\xb5\x01\n" +
+	"\x06origin\x18\x06 \x01(\x04R\x06origin\"\xcb\x01\n" +
 	"\fHookQuestion\x12\x18\n" +
 	"\arequest\x18\x01 \x01(\x04R\arequest\x12\x0e\n" +
 	"\x02id\x18\x02 \x01(\fR\x02id\x12\x16\n" +
@@ -9011,7 +9020,8 @@ const file_ringfleet_peer_v1_peer_proto_rawDesc = "" +
 	"\n" +
 	"channel_id\x18\x05 \x01(\tR\tchannelId\x12\x14\n" +
 	"\x05video\x18\x06 \x01(\bR\x05video\x12\x16\n" +
-	"\x06roster\x18\a \x01(\fR\x06roster\"\xaa\x01\n" +
+	"\x06roster\x18\a \x01(\fR\x06roster\x12\x14\n" +
+	"\x05group\x18\b \x01(\tR\x05group\"\xaa\x01\n" +
 	"\n" +
 	"HookAnswer\x12\x14\n" +
 	"\x05allow\x18\x01 \x01(\bR\x05allow\x12\x1e\n" +

@@ -68,7 +68,8 @@ func (s *tokenSettings) register(f *flag.FlagSet) {
 // resolveAuth sets the configuration's Authenticator.
 func (s *settings) resolveAuth() error {
 	t := &s.tokens
-	jwt := t.publicKeys+t.secret+t.jwks+t.issuer+t.audience+t.limitsClaim+t.maxLimits != "" || t.claim != "" && t.claim != "sub"
+	otherClaim := t.claim != "" && t.claim != "sub"
+	jwt := otherClaim || t.publicKeys+t.secret+t.jwks+t.issuer+t.audience+t.limitsClaim+t.maxLimits != ""
 	switch {
 	case t.mode == "development" && jwt:
 		return errors.New("token settings are for --auth jwt, but auth is development")

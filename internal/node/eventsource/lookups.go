@@ -28,7 +28,8 @@ func (s *Source) awaitLookups(ctx context.Context) {
 	for s.lookups.Load() > 0 {
 		select {
 		case <-ctx.Done():
-			s.config.Logger.Warn("group_ended may be missing: lookups left at shutdown", "lookups", s.lookups.Load())
+			s.config.Logger.Warn("group_ended may be missing: lookups left at shutdown", "lookups", s.lookups.Load(),
+				"also_for_unsent_calls", s.config.Events.Unsent)
 			return
 		case <-time.After(lookupPoll):
 		}

@@ -13,8 +13,8 @@ import (
 )
 
 // A back end may reserve something when may-invite asks it about a call. But the call may never begin, because a limit
-// rejects it, the device disconnects, or the answer comes too late. This file gives such a call an `ended` event. It asks
-// the cluster first, because the device may have repeated its send on another node.
+// rejects it, the device disconnects, or the answer comes too late. This file gives such a call an `ended` event.
+// It asks the cluster first, because the device may have repeated its send on another node.
 
 // unsentDelay is the time from the end of the last question about an invitation to its lookup.
 const unsentDelay = 5 * time.Second
@@ -93,7 +93,7 @@ func (s *Source) lookUpUnsent(q *question, retries int) {
 		s.stream.Emit(&invitation.Event{
 			Kind: invitation.EventEnded, ID: q.ID, At: s.config.WallClock().UnixMicro(),
 			Caller: q.Caller, CallerDevice: q.Device, Callee: q.Callee, ChannelID: q.ChannelID, Video: q.Video,
-			Outcome: invitation.Forgotten, Local: invitation.LocalIdle, Recovered: true,
+			Outcome: invitation.Forgotten, Local: invitation.LocalIdle, Recovered: true, Group: q.Group,
 		})
 	}
 }

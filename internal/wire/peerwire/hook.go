@@ -14,6 +14,7 @@ import (
 func EncodeQuestion(request uint64, q *invitation.Question) (*peerpb.HookQuestion, error) {
 	roster, err := wire.EncodeRoster(q.Call)
 	return &peerpb.HookQuestion{
+		Group:   q.Group,
 		Request: request, Id: q.ID[:], Caller: string(q.Caller), Callee: string(q.Callee), ChannelId: q.ChannelID,
 		Video: q.Video, Roster: roster,
 	}, err
@@ -28,7 +29,7 @@ func DecodeQuestion(p *peerpb.HookQuestion) (invitation.Question, error) {
 	return invitation.Question{
 		Purpose: invitation.PurposeCall, ID: invitation.ID(p.GetId()), Device: invitation.Agent, ByAPI: true,
 		Caller: invitation.User(p.GetCaller()), Callee: invitation.User(p.GetCallee()), ChannelID: p.GetChannelId(),
-		Video: p.GetVideo(), Call: roster,
+		Video: p.GetVideo(), Call: roster, Group: p.GetGroup(),
 	}, nil
 }
 
