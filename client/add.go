@@ -63,8 +63,8 @@ func (call *Call) Add(ctx context.Context, user invitation.User, options CallOpt
 }
 
 // Transfer rings another user for an active call, and hangs up as soon as that ring has begun. The ring also reaches a
-// user who is busy only with a second call of this user, and the accept ends that call. Of the options it uses Content
-// and Timers. It gives up after 15 s.
+// user who is busy only with a second call of this user, and the accept ends that call. Of the options it uses Content,
+// Timers and Returns. It gives up after 15 s.
 //
 // After an error this user stays in the call. The errors are as for [Call.Add], with the further causes MEMBER_BUSY and
 // NOT_RINGING.
@@ -75,7 +75,7 @@ func (call *Call) Transfer(ctx context.Context, user invitation.User, options Ca
 	}
 	limited, cancel := context.WithTimeout(ctx, addTimeout)
 	defer cancel()
-	add.Transfer = true
+	add.Transfer, add.Returns = true, options.Returns
 	switch _, err = call.c.sendAdd(limited, add); {
 	case err == nil:
 		call.HangUp("")
@@ -87,6 +87,16 @@ func (call *Call) Transfer(ctx context.Context, user invitation.User, options Ca
 		go call.c.cancelAdd(*add)
 	}
 	return err
+}
+
+// Returned reports whether this call is a transfer of this user that has come back, and why. [Call.Peer] waits in it.
+func (call *Call) Returned() (why invitation.Return, ok bool) {
+	call.c.mu.Lock()
+	defer call.c.mu.Unlock()
+	if r := call.main.inv.remote; r != nil && r.roster != nil {
+		why = r.roster.Returned
+	}
+	return why, why.From != ""
 }
 
 // CancelAdd stops the ring of a member who is [invitation.Member.Cancelable], even if another device or an earlier run of

@@ -56,7 +56,8 @@ func questionAbout(caller invitation.User, device invitation.Device, send *invit
 		Video: send.Video, Group: send.Group, ByAPI: device == invitation.Agent,
 	}
 	if send.Adds != nil {
-		q.Call = send.Adds.Roster
+		q.Call, q.Returned = send.Adds.Roster, send.Adds.For.Returned.From != ""
+		q.ByAPI = q.ByAPI && !q.Returned
 	}
 	return q
 }

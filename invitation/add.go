@@ -11,6 +11,7 @@ type Add struct {
 
 	Transfer, Consulted bool // as in [Adder]
 	Cancel              bool
+	Returns             bool // as in [Adder]
 }
 
 // Adder describes an [Add] in the invitation that the [Agent] sends for it. The zero value means that the invitation does
@@ -19,6 +20,36 @@ type Adder struct {
 	Device    Device // the invitation has the id that this device's own send would have
 	Transfer  bool   // the ring goes on after the adder has left the call
 	Consulted bool   // the ring reaches a callee who is busy only with another call of the adder
+	Returns   bool   // with Transfer: the adder rings again if nobody takes the call
+	// Returned is set, without the other fields, in the invitation that rings the adder again.
+	Returned Return
+}
+
+// Return says why a transfer comes back to the user who has made it. The zero value means that a call is no return.
+type Return struct {
+	From   User // who has not taken the call
+	Reason ReturnReason
+}
+
+// ReturnReason is why a user has not taken a transfer. Later versions may add reasons.
+type ReturnReason string
+
+// The reasons.
+const (
+	ReturnDeclined    ReturnReason = "declined"
+	ReturnBusy        ReturnReason = "busy"
+	ReturnUnanswered  ReturnReason = "unanswered"  // the call has rung until its time was over
+	ReturnUnreachable ReturnReason = "unreachable" // the user is offline, does not exist, or has lost the connection
+)
+
+// shownRoster returns the roster for the callee's devices.
+func (a *Addition) shownRoster() *Roster {
+	if a.For.Returned == (Return{}) {
+		return a.Roster
+	}
+	r := *a.Roster
+	r.Returned = a.For.Returned
+	return &r
 }
 
 // Adder returns a.For, or the zero value if a is nil.

@@ -45,6 +45,8 @@ type Question struct {
 	Video     bool
 	// Group is the same for all invitations of one call of Caller to several users. Otherwise it is "".
 	Group string
+	// Returned is set if Callee has transferred Caller, nobody has taken the call, and Callee has asked to get it back.
+	Returned bool
 	// ByAPI is set if the back end has placed the call.
 	ByAPI bool
 }

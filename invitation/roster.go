@@ -11,9 +11,10 @@ const (
 
 // Roster has the other users of a group call. It is never changed, and is shared by pointer.
 type Roster struct {
-	ID      ID   // the id of the call, which is the same for all members
-	Open    bool // everybody who was invited may join, leave and return
-	Members []Member
+	ID       ID   // the id of the call, which is the same for all members
+	Open     bool // everybody who was invited may join, leave and return
+	Members  []Member
+	Returned Return // set only in the [Notice] of an invitation
 }
 
 // Member is another user of a call.

@@ -187,7 +187,7 @@ func (v *View) Notice(side Side, device Device, now Time) Notice {
 	n.PeerProfile, n.Video = v.Terms.Profile, v.Terms.Video
 	n.Separate, n.Interrupts = v.Terms.Separate(), v.Terms.Important
 	if a := v.Terms.Adds; a != nil {
-		n.Roster = a.Roster
+		n.Roster = a.shownRoster()
 	}
 	if device != v.Chosen {
 		n.Response = ""

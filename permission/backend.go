@@ -75,6 +75,7 @@ type question struct {
 	ChannelID  string             `json:"channel_id,omitempty"`
 	Video      bool               `json:"video,omitempty"`
 	Group      string             `json:"group,omitempty"`
+	Returned   bool               `json:"returned,omitempty"`
 	ByAPI      bool               `json:"by_api,omitempty"`
 }
 
@@ -89,7 +90,7 @@ func questionOf(about invitation.Question) question {
 	q := question{
 		Caller: about.Caller, Callee: about.Callee, InProgress: about.InProgress, Entering: about.Entering,
 		Purpose: about.Purpose, Device: about.Device, ChannelID: about.ChannelID, Video: about.Video, ByAPI: about.ByAPI,
-		Reply: about.Reply, Group: about.Group,
+		Reply: about.Reply, Returned: about.Returned, Group: about.Group,
 	}
 	if !about.ID.IsZero() {
 		q.Invitation = about.ID.String()

@@ -59,4 +59,7 @@ type Payload struct {
 	Interrupts bool `json:"interrupts,omitempty,string"`
 	// Others is the number of users who are in a group call or ring for it, besides the caller and the callee.
 	Others int `json:"others,omitempty,string"`
+	// Transferred is the user whom the caller hands over with a transfer, and TransferredName is that user's name.
+	Transferred     invitation.User `json:"transferred,omitempty"`
+	TransferredName string          `json:"transferred_name,omitempty"`
 }

@@ -8,6 +8,7 @@ import (
 	"connectrpc.com/connect"
 
 	"github.com/ringfleet/ringfleet/cluster"
+	"github.com/ringfleet/ringfleet/internal/call"
 	"github.com/ringfleet/ringfleet/internal/call/ticket"
 	"github.com/ringfleet/ringfleet/internal/rpc"
 	"github.com/ringfleet/ringfleet/internal/rpc/apierror"
@@ -29,6 +30,11 @@ func (b backend) Add(
 	prepared *invitation.Addition, why invitation.Cause,
 ) (*invitation.Notice, error) {
 	n := b.node
+	if add.Cancel {
+		if err := n.homes.WithdrawAdd(ctx, facts.Device{User: user, Name: device}, add); err != nil {
+			return nil, err
+		}
+	}
 	mixed := !n.takesAdds() // an older node has joined since the Welcome
 	if mixed {
 		why = invitation.GroupsUnsupported
@@ -40,6 +46,7 @@ func (b backend) Add(
 		AcceptWindowMs: rpc.DurationMs(add.Timers.AcceptWindow), GraceMs: rpc.DurationMs(add.Timers.Grace),
 		LingerMs: rpc.DurationMs(add.Timers.Linger), Cause: string(why), CallId: add.To[:],
 	}
+	r.Adder.Returns = add.Transfer && add.Returns
 	if why == "" && prepared != nil {
 		r.CallGroup = []byte(prepared.Seats)
 		adder := facts.Device{User: user, Name: device}
@@ -166,5 +173,18 @@ func (n *Node) cancelRing(id invitation.ID) {
 		defer cancel()
 		_, _ = n.remote.Follow(ctx, id.Shard(), rpc.CancelInvitation,
 			&apipb.CancelInvitationRequest{InvitationId: id.String(), AnyDevice: true})
+	}()
+}
+
+// remindOfRing implements homes.CallOptions.Remind. The home repeats a reminder that is lost.
+func (n *Node) remindOfRing(m *call.Reminder) {
+	r := &peerpb.RingReminder{Ring: []byte(m.Record), RingMs: rpc.DurationMs(m.For), Cancel: m.Cancel}
+	for _, user := range m.Members {
+		r.Members = append(r.Members, string(user))
+	}
+	go func() {
+		ctx, cancel := context.WithTimeout(context.Background(), rpc.Timeout)
+		defer cancel()
+		_, _ = n.remote.DoAtOwner(ctx, m.ID.Shard(), rpc.RemindOfRing, r)
 	}()
 }

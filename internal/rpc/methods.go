@@ -65,8 +65,18 @@ const (
 	ExpectGuest      = "ExpectGuest"
 	ExpectGuestHere  = "ExpectGuestHere"
 
+	// RemindOfRing goes to the owner of an invitation into a call. Its request is a peerpb.RingReminder.
+	RemindOfRing = "RemindOfRing"
+	// SeeksCaller asks the owner of a user whether a device shows an invitation whose caller's side is lost.
+	// SeeksCallerHere asks one device. The request is a peerpb.DeviceCallsRequest, and the response a BoolValue.
+	SeeksCaller     = "SeeksCaller"
+	SeeksCallerHere = "SeeksCallerHere"
+
 	// AddForDevice passes a device's Add to the owner of its user. Its request is a peerpb.DeviceAdd.
 	AddForDevice = "AddForDevice"
+	// ReturnTransfer rings the adder of a failed transfer again. Its request is a peerpb.DeviceAdd whose user waits in the
+	// call, and goes to the owner of that user.
+	ReturnTransfer = "ReturnTransfer"
 
 	// Decide calls the hook of the node at which a program has placed a call. Its request is a peerpb.HookQuestion.
 	Decide = "Decide"

@@ -15,6 +15,7 @@ func RosterMessage(r *invitation.Roster) *clientpb.Roster {
 		return nil
 	}
 	out := &clientpb.Roster{CallId: r.ID.String(), Open: r.Open}
+	out.ReturnedFrom, out.ReturnReason = string(r.Returned.From), string(r.Returned.Reason)
 	for _, m := range r.Members {
 		out.Members = append(out.Members, &clientpb.CallMember{
 			User: string(m.User), Name: m.Profile.Name, Picture: m.Profile.Picture, State: clientpb.MemberState(m.State),
@@ -31,6 +32,7 @@ func parseRoster(r *clientpb.Roster) *invitation.Roster {
 		return nil
 	}
 	out := &invitation.Roster{ID: callID(r.GetCallId()), Open: r.GetOpen()}
+	out.Returned = ParseReturn(r)
 	for _, m := range r.GetMembers() {
 		state := invitation.MemberLeft
 		if s := m.GetState(); s > 0 && s < clientpb.MemberState_MEMBER_STATE_LEFT {
@@ -129,4 +131,15 @@ func DecodeRoster(data []byte) (*invitation.Roster, error) {
 		return nil, err
 	}
 	return parseRoster(m), nil
+}
+
+// ParseReturn decodes the fields of a message that say why a transfer returns.
+func ParseReturn(m interface {
+	GetReturnedFrom() string
+	GetReturnReason() string
+},
+) invitation.Return {
+	return invitation.Return{
+		From: invitation.User(m.GetReturnedFrom()), Reason: invitation.ReturnReason(m.GetReturnReason()),
+	}
 }

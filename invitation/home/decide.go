@@ -284,7 +284,7 @@ func (v *Invitation) expiry() (Time, facts.Decision) {
 		return 0, facts.Decision{}
 	}
 	at := v.state.Deadline
-	if gone := v.caller.Since.Add(grace); f.Caller.Lost && gone < at {
+	if gone := v.caller.Since.Add(grace); f.Caller.Lost && !v.standsIn && gone < at {
 		at = gone
 		why = invitation.CallerGone
 	}

@@ -36,6 +36,16 @@ func (h *Home) Rings(id invitation.ID) bool {
 	return known && h.outgoing[i].live
 }
 
+// SeeksCaller reports whether the device has an incoming invitation without an outcome, whose caller's node is unknown
+// or lost.
+func (h *Home) SeeksCaller(id invitation.ID) bool {
+	c := h.find(id)
+	if c == nil || c.closed || c.hasEnded() {
+		return false
+	}
+	return c.awaitsInvite() || c.callerGoneAt != 0
+}
+
 // cannotJoin reports whether the invitation leads into a group call, and the device's app does not know groups. Such a
 // device does not ring, because its answer would end the ringing on the user's other devices.
 func (c *incoming) cannotJoin() bool { return c.facts.Invite.Adds != nil && !c.home.groups }

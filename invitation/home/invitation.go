@@ -42,6 +42,7 @@ type Invitation struct {
 	// rangByPush is set if Acknowledge has begun the stage Ringing, so there may be no recipient that shows the
 	// invitation. It is never set for a recreated invitation, which cannot know how the stage began.
 	rangByPush bool
+	standsIn   bool // see [Home.StandIn]
 
 	sentStatus homeStatus // the status that was last sent to the caller's home
 	// sentHere is set if this node received the original send. Otherwise the invitation was recreated after a change of
@@ -124,6 +125,9 @@ func (v *Invitation) FromHome(s *Step, m *ToInvitation) {
 	if v.left && v.state.Stage < invitation.Ended {
 		v.closed = true
 		return
+	}
+	if m.standsIn != nil {
+		v.standsIn = *m.standsIn
 	}
 	if m.Facts != nil {
 		v.facts.Merge(m.Facts)
@@ -247,6 +251,7 @@ func (v *Invitation) update(s *Step, in *facts.Message) {
 				v.deriveState()
 			}
 		}
+		v.standIn(s)
 		v.noteProgress(s)
 		v.show(s)
 		v.inform(s, in)
@@ -344,6 +349,7 @@ func (v *Invitation) Deadline() Time {
 		at = invitation.Earliest(at, v.begun.Add(maxAnswerDelay))
 	}
 	at = invitation.Earliest(at, v.inquiry.deadline())
+	at = invitation.Earliest(at, v.standInAt())
 	return invitation.Earliest(v.retry.at, at)
 }
 

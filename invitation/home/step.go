@@ -131,6 +131,8 @@ type ToInvitation struct {
 	profile *invitation.Profile // of the login, with FromDevice
 	senders *Senders            // set with a send that the home has not counted for the send rate
 	config  *session.Config     // of the home, with senders
+
+	standsIn *bool // see [Home.StandIn]; nil: no change
 }
 
 // ToHome is a message from an invitation to its caller's home.

@@ -6514,8 +6514,12 @@ type Roster struct {
 	// The id of the call, which is the same for all members.
 	CallId string `protobuf:"bytes,1,opt,name=call_id,json=callId,proto3" json:"call_id,omitempty"`
 	// Everybody who was invited may join, leave and return.
-	Open          bool          `protobuf:"varint,2,opt,name=open,proto3" json:"open,omitempty"`
-	Members       []*CallMember `protobuf:"bytes,3,rep,name=members,proto3" json:"members,omitempty"`
+	Open    bool          `protobuf:"varint,2,opt,name=open,proto3" json:"open,omitempty"`
+	Members []*CallMember `protobuf:"bytes,3,rep,name=members,proto3" json:"members,omitempty"`
+	// Only in a RemoteView: the invitation brings back a call that this device's user has transferred to this user.
+	ReturnedFrom string `protobuf:"bytes,4,opt,name=returned_from,json=returnedFrom,proto3" json:"returned_from,omitempty"`
+	// With returned_from: "declined", "busy", "unanswered" or "unreachable". Later versions may add reasons.
+	ReturnReason  string `protobuf:"bytes,5,opt,name=return_reason,json=returnReason,proto3" json:"return_reason,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -6569,6 +6573,20 @@ func (x *Roster) GetMembers() []*CallMember {
 		return x.Members
 	}
 	return nil
+}
+
+func (x *Roster) GetReturnedFrom() string {
+	if x != nil {
+		return x.ReturnedFrom
+	}
+	return ""
+}
+
+func (x *Roster) GetReturnReason() string {
+	if x != nil {
+		return x.ReturnReason
+	}
+	return ""
 }
 
 // CallMember is another user of a group call.
@@ -6722,7 +6740,9 @@ type Add struct {
 	// The ring reaches a user who is busy only with another call of this user.
 	Consulted bool `protobuf:"varint,8,opt,name=consulted,proto3" json:"consulted,omitempty"`
 	// Cancels this user's ring of that user. It is not an error if there is none.
-	Cancel        bool `protobuf:"varint,9,opt,name=cancel,proto3" json:"cancel,omitempty"`
+	Cancel bool `protobuf:"varint,9,opt,name=cancel,proto3" json:"cancel,omitempty"`
+	// With transfer: if nobody takes the call, this device's user rings again. Older nodes ignore it.
+	Returns       bool `protobuf:"varint,10,opt,name=returns,proto3" json:"returns,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -6816,6 +6836,13 @@ func (x *Add) GetConsulted() bool {
 func (x *Add) GetCancel() bool {
 	if x != nil {
 		return x.Cancel
+	}
+	return false
+}
+
+func (x *Add) GetReturns() bool {
+	if x != nil {
+		return x.Returns
 	}
 	return false
 }
@@ -7671,11 +7698,13 @@ const file_ringfleet_client_v1_client_proto_rawDesc = "" +
 	"\busername\x18\x02 \x01(\tR\busername\x12\x1e\n" +
 	"\n" +
 	"credential\x18\x03 \x01(\tR\n" +
-	"credential\"p\n" +
+	"credential\"\xba\x01\n" +
 	"\x06Roster\x12\x17\n" +
 	"\acall_id\x18\x01 \x01(\tR\x06callId\x12\x12\n" +
 	"\x04open\x18\x02 \x01(\bR\x04open\x129\n" +
-	"\amembers\x18\x03 \x03(\v2\x1f.ringfleet.client.v1.CallMemberR\amembers\"\xdd\x02\n" +
+	"\amembers\x18\x03 \x03(\v2\x1f.ringfleet.client.v1.CallMemberR\amembers\x12#\n" +
+	"\rreturned_from\x18\x04 \x01(\tR\freturnedFrom\x12#\n" +
+	"\rreturn_reason\x18\x05 \x01(\tR\freturnReason\"\xdd\x02\n" +
 	"\n" +
 	"CallMember\x12\x12\n" +
 	"\x04user\x18\x01 \x01(\tR\x04user\x12\x12\n" +
@@ -7694,7 +7723,7 @@ const file_ringfleet_client_v1_client_proto_rawDesc = "" +
 	"microphone\x12\x1e\n" +
 	"\n" +
 	"cancelable\x18\v \x01(\bR\n" +
-	"cancelable\"\x90\x02\n" +
+	"cancelable\"\xaa\x02\n" +
 	"\x03Add\x12\x1d\n" +
 	"\n" +
 	"request_id\x18\x01 \x01(\x04R\trequestId\x12#\n" +
@@ -7705,7 +7734,9 @@ const file_ringfleet_client_v1_client_proto_rawDesc = "" +
 	"\x06timers\x18\x06 \x01(\v2\x1b.ringfleet.client.v1.TimersR\x06timers\x12\x1a\n" +
 	"\btransfer\x18\a \x01(\bR\btransfer\x12\x1c\n" +
 	"\tconsulted\x18\b \x01(\bR\tconsulted\x12\x16\n" +
-	"\x06cancel\x18\t \x01(\bR\x06cancel\"\xf8\x01\n" +
+	"\x06cancel\x18\t \x01(\bR\x06cancel\x12\x18\n" +
+	"\areturns\x18\n" +
+	" \x01(\bR\areturns\"\xf8\x01\n" +
 	"\bAddState\x12\x1d\n" +
 	"\n" +
 	"request_id\x18\x01 \x01(\x04R\trequestId\x12A\n" +

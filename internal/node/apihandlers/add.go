@@ -26,6 +26,14 @@ const verdictWait = 500 * time.Millisecond
 // that the device learns why it must repeat the Add, for example because may-invite fails.
 const sendWait = 2 * time.Second
 
+const (
+	// calleeWait is how long a transfer waits to learn whether its callee is busy. After that the callee counts as
+	// offline, because her connection may be dead. SDKs give a transfer 15 s.
+	calleeWait = 6 * time.Second
+	// calleePoll is the part of calleeWait that one request waits. The device then repeats its Add.
+	calleePoll = time.Second
+)
+
 // addForDevice handles [rpc.AddForDevice].
 func (h *Handlers) addForDevice(ctx context.Context, r *peerpb.DeviceAdd) (*apipb.AddMemberResponse, error) {
 	user, adder := invitation.User(r.GetUser()), peerwire.AdderOf(r.GetAdder())
@@ -116,6 +124,9 @@ func (h *Handlers) stateOfAdd(ctx context.Context, key callKey) (*apipb.Invitati
 		if c.guest.awaitAnnounced(ctx); ctx.Err() != nil { // after a transfer the call would end without the guest
 			return nil, context.Cause(ctx)
 		}
+		if poll(calleePoll, c.guest.knowsCallee); !c.guest.knowsCallee() {
+			return nil, apierror.Unavailable("the callee's node has not answered yet: retry with the same key")
+		}
 		c.awaitVerdict(ctx)
 		return c.guest.state(ctx), nil
 	}
@@ -135,6 +146,13 @@ func (h *Handlers) stateOfAdd(ctx context.Context, key callKey) (*apipb.Invitati
 		return nil, apierror.Call(invitation.AlreadyEnd, "this add has ended, and its outcome has expired")
 	}
 	return nil, nil //nolint:nilnil // the add is new
+}
+
+// knowsCallee reports whether the adder may get its answer. The adder of a transfer hangs up at that answer.
+func (g *guest) knowsCallee() bool {
+	l := g.call.local
+	silent := l.State() == invitation.LocalSentToRemote && !l.CalleeOffline()
+	return !g.terms.Adds.For.Transfer || !silent || time.Since(g.began) >= calleeWait
 }
 
 // awaitVerdict waits briefly for the outcome if the agent has confirmed an accept.

@@ -163,7 +163,8 @@ func (of *agent) logout(ctx context.Context) {
 }
 
 // Close rejects new calls. It waits for the existing calls to end or to move to other nodes, until the context
-// `patience` is done. Then it cancels the remaining calls, and waits for them to end until ctx is done.
+// `patience` is done. Then it cancels the remaining calls, and waits for them to end until ctx is done. It leaves
+// a ring into a call to the members of that call.
 func (h *Handlers) Close(ctx, patience context.Context) {
 	a := &h.agents
 	left := make(chan struct{})
@@ -182,9 +183,13 @@ func (h *Handlers) Close(ctx, patience context.Context) {
 	}
 	a.mu.Lock()
 	rest := slices.DeleteFunc(slices.Collect(maps.Values(a.byUser)), func(of *agent) bool { return of.stopping })
-	a.mu.Unlock()
 	var group sync.WaitGroup
 	for _, of := range rest {
+		if slices.ContainsFunc(of.allCalls(), (*call).outlastsNodes) {
+			of.stopping = true
+			group.Go(func() { a.stop(of, 0) })
+			continue
+		}
 		group.Go(func() {
 			of.logout(ctx)
 			of.running.Wait()
@@ -193,5 +198,6 @@ func (h *Handlers) Close(ctx, patience context.Context) {
 			}
 		})
 	}
+	a.mu.Unlock()
 	group.Wait()
 }

@@ -262,6 +262,9 @@ func (c *call) run() bool {
 		}
 		held, state := c.takeHeld(false), running // first, so that the saved state includes these messages
 		if c.hasEnded() {
+			if !c.guest.giveBack(of.ctx) {
+				return false
+			}
 			state = ended
 		}
 		c.save(state)

@@ -7,6 +7,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/ringfleet/ringfleet/client"
 	"github.com/ringfleet/ringfleet/internal/rpc"
 	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/messages/apipb"
@@ -23,7 +24,17 @@ const (
 
 // addMember invites a user into a call of a user in this node's part of the directory.
 func (h *Handlers) addMember(ctx context.Context, r *apipb.AddMemberRequest) (*apipb.AddMemberResponse, error) {
+	return h.ringMember(ctx, r, invitation.Return{})
+}
+
+// ringMember is addMember, also for the return of a transfer.
+func (h *Handlers) ringMember(
+	ctx context.Context, r *apipb.AddMemberRequest, returned invitation.Return,
+) (*apipb.AddMemberResponse, error) {
 	send := rpc.SendOf(r)
+	if returned.From != "" { // a receptionist has usually taken the next call by now
+		send.Important = true
+	}
 	send.Key = rpc.KeyOf(r)
 	g, refusal := h.config.Users.PrepareAdd(ctx, r)
 
@@ -41,7 +52,9 @@ func (h *Handlers) addMember(ctx context.Context, r *apipb.AddMemberRequest) (*a
 		return nil, refusal
 	}
 	send.Video, send.ChannelId, send.CallerName = g.Video, g.ChannelID, g.Members[0].Name
-	sent, err := h.sendAdding(ctx, send, g.Addition(terms.Callee))
+	adds := g.Addition(terms.Callee)
+	adds.For.Returned = returned
+	sent, err := h.sendAdding(ctx, send, adds)
 	if err != nil {
 		return nil, err
 	}
@@ -58,10 +71,18 @@ type guest struct {
 	terms invitation.Terms // only ID, Caller, Device, Callee and Adds
 	legID atomic.Value     // the id by which the adder's devices know the call, as a string
 
-	// Only run uses these.
-	members []invitation.User // whom to ask after the adder, in this order
-	told    []invitation.User // the members who wait for the guest
+	leaving leaving
 
+	began time.Time
+
+	// Only run uses these.
+	members []invitation.User // who may be in the call
+	told    []invitation.User // the members who may wait for the guest
+	// searchUntil is the earliest time at which the call counts as over if no member is found. A member who is changing
+	// nodes has no seat for a moment, and a resumed ring knows only the first members until it gets a reminder.
+	searchUntil time.Time
+
+	reminders chan []string // asks for a renewal now, and may name further members
 	announced chan struct{} // closed after the first attempt to tell the members
 	ended     chan struct{} // closed when the invitation has ended
 	stopped   chan struct{} // closed when run has returned
@@ -75,9 +96,19 @@ func startGuest(c *call) *guest {
 	}
 	g := &guest{call: c, announced: make(chan struct{}), ended: make(chan struct{}), stopped: make(chan struct{})}
 	g.terms = invitation.Terms{ID: c.key.id(), Caller: c.key.caller, Device: Device, Callee: c.local.Callee(), Adds: adds}
+	g.began, g.reminders = time.Now(), make(chan []string, invitation.MaxMembers)
+	g.told = []invitation.User{c.key.caller}
+	if c.resuming.Load() {
+		g.searchUntil = g.began.Add(guestLease)
+	}
+	c.local.OnEvent(func(client.Event) {
+		c.wake()
+		g.remind(nil) // the members need the new deadline
+	})
 	for _, m := range adds.Roster.Members {
 		g.members = append(g.members, m.User)
 	}
+	g.leaving.reported = c.resuming.Load() // an earlier agent may have answered the device
 	c.agent.running.Go(func() { g.run(c.agent.ctx) })
 	return g
 }
@@ -105,6 +136,16 @@ func (g *guest) run(ctx context.Context) {
 		select {
 		case <-time.After(renewGuest):
 			g.renew(ctx)
+		case members := <-g.reminders:
+			for len(g.reminders) > 0 {
+				members = append(members, <-g.reminders...)
+			}
+			for _, user := range members {
+				g.members = include(g.members, invitation.User(user))
+			}
+			if !g.call.local.State().Terminal() {
+				g.renew(ctx)
+			}
 		case <-g.ended:
 			g.conclude(ctx)
 			return
@@ -114,38 +155,74 @@ func (g *guest) run(ctx context.Context) {
 	}
 }
 
-// renew tells the adder to wait for the guest. If the adder is missing or may leave, it also tells one other member, so
-// that the wait outlasts the adder's home. It cancels the invitation if the call has no members. It also cancels a
-// device's add, other than a transfer, once the adder has left.
+// remind makes run renew the ring soon, also at the given members.
+func (g *guest) remind(members []string) {
+	select {
+	case g.reminders <- members:
+	default: // a member who gets no renewal repeats its reminder
+	}
+}
+
+func include(users []invitation.User, more ...invitation.User) []invitation.User {
+	for _, user := range more {
+		if !slices.Contains(users, user) {
+			users = append(users, user)
+		}
+	}
+	return users
+}
+
+// renew tells all members to wait for the guest. It cancels the invitation if the call has no members. It also cancels
+// a device's add, other than a transfer, once the adder has left.
 func (g *guest) renew(ctx context.Context) {
 	if g.failed() {
 		return
 	}
-	adder, over := g.terms.Caller, true
+	var seated, unsure []invitation.User
+	asked := []invitation.User{g.terms.Callee}
+	for next := include(g.members, g.terms.Caller); len(next) > 0; {
+		next = slices.DeleteFunc(next, func(u invitation.User) bool { return slices.Contains(asked, u) })
+		asked = append(asked, next...)
+		named, failed := g.tellAll(ctx, next)
+		seated, unsure = include(seated, named...), append(unsure, failed...)
+		next = named
+	}
 	how := g.terms.Adds.For
-	needsAdder := how.Device != "" && !how.Transfer
-	others := slices.DeleteFunc(slices.Clone(g.members), func(u invitation.User) bool { return u == adder })
-	for _, member := range append([]invitation.User{adder}, others...) {
-		found, err := g.tell(ctx, member, guestLease)
-		if found == nil {
-			over = over && err == nil
-			continue
-		}
-		g.members = rpc.Seated(member, found)
-		if !slices.Contains(g.told, member) {
-			g.told = append(g.told, member)
-		}
-		over = needsAdder && !slices.Contains(g.members, adder)
-		if member == adder {
-			g.legID.Store(found.GetInvitationId())
-		}
-		if member != adder || needsAdder {
-			break
-		}
+	var over bool
+	if len(seated) > 0 {
+		needsAdder := how.Device != "" && !how.Transfer
+		over = needsAdder && !slices.Contains(seated, g.terms.Caller)
+		g.members, g.searchUntil = include(seated, unsure...), time.Now().Add(renewGuest+time.Second)
+	} else {
+		over = len(unsure) == 0 && !time.Now().Before(g.searchUntil)
+		g.members = asked
 	}
 	if over {
 		_ = g.call.local.Cancel(ctx) // fails if the invitation has ended
 	}
+}
+
+// tellAll renews the wait of some users. It returns who has a seat according to their homes, and who has not answered.
+func (g *guest) tellAll(ctx context.Context, users []invitation.User) (seated, failed []invitation.User) {
+	calls, errs := make([]*apipb.Call, len(users)), make([]error, len(users))
+	var all sync.WaitGroup
+	for i, user := range users {
+		all.Go(func() { calls[i], errs[i] = g.tell(ctx, user, guestLease) })
+	}
+	all.Wait()
+	g.told = include(g.told, users...)
+	for i, user := range users {
+		switch {
+		case calls[i] != nil:
+			seated = include(seated, rpc.Seated(user, calls[i])...)
+			if user == g.terms.Caller {
+				g.legID.Store(calls[i].GetInvitationId())
+			}
+		case errs[i] != nil:
+			failed = append(failed, user)
+		}
+	}
+	return seated, failed
 }
 
 func (g *guest) failed() bool {
@@ -156,7 +233,7 @@ func (g *guest) failed() bool {
 func (g *guest) tell(ctx context.Context, member invitation.User, wait time.Duration) (*apipb.Call, error) {
 	ctx, cancel := context.WithTimeout(ctx, renewGuest)
 	defer cancel()
-	return g.call.agent.agents.config.Users.ExpectGuest(ctx, member, &g.terms, wait)
+	return g.call.agent.agents.config.Users.ExpectGuest(ctx, member, &g.terms, wait, g.ring())
 }
 
 // conclude acts on the outcome. A lost request only makes the members wait until their lease is over.
@@ -180,7 +257,7 @@ func (g *guest) conclude(ctx context.Context) {
 // state returns the invitation as the agent sees it. It returns an outcome only after the members know it, so that the
 // adder can add the same user again at once.
 func (g *guest) state(ctx context.Context) *apipb.Invitation {
-	found := fromClient(&g.terms, g.call.local)
+	found := g.report()
 	if found.GetStage() == apipb.Stage_STAGE_ENDED {
 		awaitClosed(ctx, g.stopped)
 	}

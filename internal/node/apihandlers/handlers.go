@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/ringfleet/ringfleet/client"
+	homecall "github.com/ringfleet/ringfleet/internal/call"
 	"github.com/ringfleet/ringfleet/internal/call/ticket"
 	"github.com/ringfleet/ringfleet/internal/replica/outcomes"
 	"github.com/ringfleet/ringfleet/internal/rpc"
@@ -57,8 +58,10 @@ type Users interface {
 	// ExpectGuest makes any member of a call wait for the callee of an add. It returns that member's call, or nil if
 	// this member has no seat.
 	ExpectGuest(
-		ctx context.Context, member invitation.User, terms *invitation.Terms, wait time.Duration,
+		ctx context.Context, member invitation.User, terms *invitation.Terms, wait time.Duration, ring homecall.Ring,
 	) (*apipb.Call, error)
+	// SeeksCaller reports whether a device of any callee shows an invitation whose caller's side is lost.
+	SeeksCaller(ctx context.Context, callee invitation.User, id invitation.ID) (bool, error)
 	// EndCallOfTwo ends the calls of a user in which only peer is with that user, except for the call with the given id.
 	EndCallOfTwo(ctx context.Context, user, peer invitation.User, except invitation.ID) error
 	Now() invitation.Time
@@ -93,7 +96,9 @@ func New(config Config) *Handlers {
 	rpc.Handle(n, rpc.CancelInvitation, h.cancel, rpc.Recoverable)
 	rpc.Handle(n, rpc.Answer, h.answer)
 	rpc.Handle(n, rpc.AddMember, h.addMember, rpc.Idempotent)
+	rpc.Handle(n, rpc.ReturnTransfer, h.returnTransfer, rpc.Idempotent)
 	rpc.Handle(n, rpc.AddForDevice, h.addForDevice, rpc.Idempotent)
+	rpc.Handle(n, rpc.RemindOfRing, h.remindOfRing)
 
 	rpc.Handle(n, rpc.GetGroup, h.getGroup, rpc.ReadOnly)
 	rpc.Handle(n, rpc.SendGroup, h.sendGroup, rpc.Idempotent)

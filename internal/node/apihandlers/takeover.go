@@ -3,6 +3,7 @@ package apihandlers
 import (
 	"context"
 	"maps"
+	"math"
 	"slices"
 	"time"
 
@@ -249,10 +250,21 @@ func (a *agents) stop(of *agent, wait time.Duration) {
 	}
 }
 
-// cancelAll cancels the calls of a stopped agent by logging it out, and waits until they have ended, so that their
-// events leave this node.
-func (a *agents) cancelAll(link client.Link, calls []*call) {
-	_ = link.Say(invitation.Up{Logout: true}) // if the connection is closed, the calls can no longer be ended
+// cancelAll cancels the calls of a stopped agent, except for the rings that the members of a call can bring back. It
+// waits until they have ended, so that their events leave this node.
+func (a *agents) cancelAll(link client.Link, all []*call) {
+	calls := slices.DeleteFunc(slices.Clone(all), (*call).outlastsNodes)
+	// The errors of Say are ignored, because without the connection the calls can no longer be ended.
+	if len(calls) == len(all) {
+		_ = link.Say(invitation.Up{Logout: true})
+	} else {
+		for _, c := range calls {
+			for _, l := range c.invitations() {
+				cancel := &invitation.Call{Request: invitation.Cancel, RequestID: math.MaxUint32, ID: l.ID()}
+				_ = link.Say(invitation.Up{Call: cancel})
+			}
+		}
+	}
 	ctx, cancel := context.WithTimeout(context.Background(), takeoverWait)
 	defer cancel()
 	for _, c := range calls {

@@ -119,6 +119,9 @@ func (p *Pushes) payload(e *event) push.Payload {
 	out.ExpiresAt, out.Separate, out.Interrupts = e.expires, t.Separate(), t.Important
 	out.ValidURL, out.DeclineURL = links.URL(t.ID, ends), links.DeclineURL(t.ID, ends)
 	out.RingingURL = links.RingingURL(t.ID, ends)
+	if m := outcomes.Transferred(t); m != nil {
+		out.Transferred, out.TransferredName = m.User, m.Profile.Name
+	}
 	if p.config.Push.Content {
 		out.Content = t.Content
 	} else {

@@ -79,6 +79,7 @@ func variants(p push.Payload) []push.Payload {
 		add(form)
 	}
 	short.CallerPicture, short.CallerName = "", ""
+	short.Transferred, short.TransferredName = "", ""
 	add(short)
 	return all
 }

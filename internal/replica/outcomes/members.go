@@ -55,3 +55,16 @@ func MemberHashes(call invitation.ID, users []invitation.User) string {
 	}
 	return strings.Join(hashes, " ")
 }
+
+// Transferred returns the first user who waits for the callee of a transfer, or nil for any other invitation.
+func Transferred(t *invitation.Terms) *invitation.Member {
+	if !t.Adds.Adder().Transfer {
+		return nil
+	}
+	for _, m := range t.Adds.Roster.Members {
+		if m.User != t.Caller && m.State.Seated() {
+			return &m
+		}
+	}
+	return nil
+}

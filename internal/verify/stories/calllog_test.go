@@ -181,3 +181,16 @@ func TestAMissedCallThatNoAppHasShownIsPushed(t *testing.T) {
 		}
 	}
 }
+
+func TestThePushOfATransferNamesWhoWaits(t *testing.T) {
+	for verb, want := range map[string]string{"transfers": "ann" + judge.NameOf("ann"), "adds": ""} {
+		p := script(t, `
+			 0s cat crashes
+			 0s ann dials ben
+			 1s ben answers ann
+			 5s ben `+verb+` cat
+		`)
+		i := slices.IndexFunc(p.Pushes, func(push judge.Push) bool { return push.Callee == "cat" })
+		p.want("the push of "+verb, []string{p.Pushes[i].Transferred + p.Pushes[i].TransferredName}, want)
+	}
+}

@@ -55,6 +55,7 @@ func (s pushService) Send(ctx context.Context, _ push.Registration, p push.Paylo
 		sent := judge.Push{
 			At: w.now(), Kind: string(p.Kind), Invitation: p.Invitation, Missed: p.Missed, Others: p.Others,
 			Caller: string(p.Caller), Callee: string(p.Callee),
+			Transferred: string(p.Transferred), TransferredName: p.TransferredName,
 		}
 		w.trace("node %s pushes %+v", machine.name, sent)
 		w.chronicle.Pushes = append(w.chronicle.Pushes, sent)

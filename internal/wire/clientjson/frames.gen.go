@@ -3583,6 +3583,14 @@ func (e *encoder) writeRoster(m *clientpb.Roster) {
 		}
 		e.end(']')
 	}
+	if v := m.GetReturnedFrom(); v != "" {
+		e.name(`"returnedFrom":`)
+		e.string(v)
+	}
+	if v := m.GetReturnReason(); v != "" {
+		e.name(`"returnReason":`)
+		e.string(v)
+	}
 	e.end('}')
 }
 
@@ -3601,6 +3609,12 @@ func (d *decoder) readRoster(m *clientpb.Roster) *clientpb.Roster {
 			for d.begin('['); d.more(']'); {
 				m.Members = append(m.Members, d.readCallMember(new(clientpb.CallMember)))
 			}
+		case "returnedFrom", "returned_from":
+			d.once(&seen, 3)
+			m.ReturnedFrom = d.string()
+		case "returnReason", "return_reason":
+			d.once(&seen, 4)
+			m.ReturnReason = d.string()
 		default:
 			d.fail()
 		}
@@ -3739,6 +3753,10 @@ func (e *encoder) writeAdd(m *clientpb.Add) {
 		e.name(`"cancel":`)
 		e.bool(v)
 	}
+	if v := m.GetReturns(); v {
+		e.name(`"returns":`)
+		e.bool(v)
+	}
 	e.end('}')
 }
 
@@ -3773,6 +3791,9 @@ func (d *decoder) readAdd(m *clientpb.Add) *clientpb.Add {
 		case "cancel":
 			d.once(&seen, 8)
 			m.Cancel = d.bool()
+		case "returns":
+			d.once(&seen, 9)
+			m.Returns = d.bool()
 		default:
 			d.fail()
 		}

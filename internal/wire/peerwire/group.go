@@ -5,6 +5,7 @@ import (
 
 	"github.com/ringfleet/ringfleet/internal/call"
 	"github.com/ringfleet/ringfleet/internal/call/ticket"
+	"github.com/ringfleet/ringfleet/internal/wire"
 	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/messages/peerpb"
 )
@@ -133,7 +134,10 @@ func AdderMessage(a invitation.Adder) *peerpb.Adder {
 	if a == (invitation.Adder{}) {
 		return nil
 	}
-	return &peerpb.Adder{Device: string(a.Device), Transfer: a.Transfer, Consulted: a.Consulted}
+	return &peerpb.Adder{
+		Device: string(a.Device), Transfer: a.Transfer, Consulted: a.Consulted, Returns: a.Returns,
+		ReturnedFrom: string(a.Returned.From), ReturnReason: string(a.Returned.Reason),
+	}
 }
 
 // AdderOf is the inverse of [AdderMessage].
@@ -142,5 +146,7 @@ func AdderOf(p *peerpb.Adder) invitation.Adder {
 		Device:    invitation.Device(p.GetDevice()),
 		Transfer:  p.GetTransfer(),
 		Consulted: p.GetConsulted(),
+		Returns:   p.GetReturns(),
+		Returned:  wire.ParseReturn(p),
 	}
 }

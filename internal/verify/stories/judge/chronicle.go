@@ -160,6 +160,8 @@ type Push struct {
 	Caller, Callee string
 	Missed         bool
 	Others         int
+
+	Transferred, TransferredName string
 }
 
 // NameOf returns the name with which a user logs in.

@@ -507,6 +507,10 @@ export interface Roster {
   /** Everybody who was invited may join, leave and return. */
   open?: boolean;
   members?: CallMember[];
+  /** Only in a RemoteView: the invitation brings back a call that this device's user has transferred to this user. */
+  returnedFrom?: string;
+  /** With returnedFrom: "declined", "busy", "unanswered" or "unreachable". Later versions may add reasons. */
+  returnReason?: string;
 }
 
 /** Quality is one user's summary of the media of a call. Nodes cannot verify it, and it never changes a talk time. */
