@@ -23,10 +23,13 @@ type rejection struct {
 }
 
 // Check returns nil if the database answers, accepts writes, and this version can use it. It notices if the database
-// was replaced or migrated since the last call. A node calls it every two seconds.
+// was replaced, migrated or taken over since the last call. A node calls it every two seconds.
 func (s *Store) Check(ctx context.Context) error {
 	return s.do(ctx, opCheck, "", func() error {
 		applied, err := s.applied(ctx, s.config.DB)
+		if err == nil && applied >= ownerFormat {
+			_, err = s.checkOwner(ctx, s.config.DB)
+		}
 		switch {
 		case refused(err), errors.Is(err, errVanished):
 			s.fail(err)

@@ -22,10 +22,15 @@ func (s *Store) prepare(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if err := s.enableWAL(ctx); err != nil || applied >= len(s.migrations) {
+	if err := s.enableWAL(ctx); err != nil {
 		return err
 	}
-	return asDamage(s.transact(ctx, func(tx *sql.Tx) error { return s.migrate(ctx, tx) }))
+	if applied < len(s.migrations) {
+		if err := s.transact(ctx, func(tx *sql.Tx) error { return s.migrate(ctx, tx) }); err != nil {
+			return asDamage(err)
+		}
+	}
+	return s.settleOwner(ctx)
 }
 
 // inspect returns the number of migrations that the database has, or why the store cannot use it.
@@ -43,7 +48,10 @@ func (s *Store) inspect(ctx context.Context, db *sql.DB) (applied int, err error
 		ctx, cancel = context.WithTimeout(ctx, inspectTimeout)
 		defer cancel()
 	}
-	if applied, err = s.applied(ctx, db); err != nil || applied < len(s.migrations) {
+	if applied, err = s.applied(ctx, db); err == nil && applied >= ownerFormat {
+		_, err = s.checkOwner(ctx, db)
+	}
+	if err != nil || applied < len(s.migrations) {
 		return applied, err
 	}
 	return applied, probe(ctx, db)

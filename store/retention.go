@@ -5,14 +5,12 @@ import (
 	"database/sql"
 	"errors"
 	"time"
+
+	"github.com/ringfleet/ringfleet/internal/saved"
 )
 
-const (
-	// shortenDelay is how long a shorter retention waits before it deletes records, so that an operator can undo a typo.
-	shortenDelay = 24 * time.Hour
-	// expireLag is how long a record may outlive its retention, because nodes call Expire only now and then.
-	expireLag = 20 * time.Minute
-)
+// expireLag is how long a record may outlive its retention, because nodes call Expire only now and then.
+const expireLag = 20 * time.Minute
 
 // RetentionRequest is the retention that a node's settings ask for.
 type RetentionRequest struct {
@@ -62,22 +60,15 @@ func (s *Store) RequestRetention(ctx context.Context, now time.Time, want Retent
 
 // after returns the state that follows a request.
 func (r Retention) after(want RetentionRequest, now time.Time) Retention {
-	granted := Retention{Cluster: want.Cluster, Keep: want.Retention}
-	switch {
-	case want.Confirmed:
-		return granted
-	case want.Cluster != r.Cluster:
+	if want.Cluster != r.Cluster && !want.Confirmed {
 		if want.Retention > r.Shorter { // the other cluster may be the one that was given this database by mistake
 			r.Shorter, r.ShorterAt = 0, time.Time{}
 		}
-	case want.Retention >= r.Keep:
-		return granted
-	case want.Retention != r.Shorter:
-		r.Shorter, r.ShorterAt = want.Retention, now.Add(shortenDelay)
-	case !now.Before(r.ShorterAt):
-		return granted
+		return r
 	}
-	return r
+	limit := saved.Limit[time.Duration]{Keep: r.Keep, Lower: r.Shorter, LowerAt: r.ShorterAt}
+	limit = limit.After(want.Retention, want.Confirmed, now)
+	return Retention{Cluster: want.Cluster, Keep: limit.Keep, Shorter: limit.Lower, ShorterAt: limit.LowerAt}
 }
 
 const retentionColumns = `cluster_name, keep_ms, shorter_ms, shorter_at`
@@ -92,13 +83,13 @@ func readRetention(ctx context.Context, tx *sql.Tx) (r Retention, err error) {
 }
 
 // firstRetention returns the state of a database that remembers no retention. A database of format 1 may have records
-// all the same. If they are older than the request allows, the result keeps all of them for shortenDelay.
+// all the same. If they are older than the request allows, the result keeps all of them for saved.LowerDelay.
 func firstRetention(ctx context.Context, tx *sql.Tx, now time.Time, want RetentionRequest) (Retention, error) {
 	r := Retention{Cluster: want.Cluster, Keep: want.Retention}
 	var oldest sql.NullInt64
 	err := tx.QueryRowContext(ctx, `SELECT min(ended_at) FROM ringfleet_history`).Scan(&oldest)
 	if age := now.Sub(time.UnixMilli(oldest.Int64)); oldest.Valid && age-expireLag > r.Keep {
-		r.Keep = age.Truncate(shortenDelay) + 2*shortenDelay
+		r.Keep = age.Truncate(saved.LowerDelay) + 2*saved.LowerDelay
 	}
 	return r, err
 }

@@ -92,6 +92,7 @@ var (
 func fillSample(t *testing.T, s *store.Store) {
 	t.Helper()
 	ctx := t.Context()
+	fillGuards(t, s)
 	for _, r := range sampleRegistrations {
 		must(t, s.PutRegistration(ctx, r))
 	}
@@ -255,6 +256,9 @@ func testSamples(t *testing.T, fresh database) {
 			must(t, os.WriteFile(d.location, data, 0o600))
 		}
 		checkSample(t, d.open(t))
+		if format >= 9 {
+			checkGuards(t, d)
+		}
 		if format >= 8 {
 			same(t, "members", members(t, d.open(t), "patient"), "patient/Pat>desk/Desk Desk Doc")
 		}
@@ -322,4 +326,24 @@ func checkUnsent(t *testing.T, s *store.Store) {
 	same(t, "the backlog", page, []saved.Event{sampleWaiting})
 	add(t, s, callEnd("lee", invitation.CallHungUp, 1))
 	same(t, "the drafts", settled(t, s, -100*365*day), "kim=5") // whatever the date is today
+}
+
+// fillGuards writes the owner, the bounds and the turn that are in the samples from format 9 on.
+func fillGuards(t *testing.T, s *store.Store) {
+	t.Helper()
+	s.UseAs(saved.Claim{Owner: saved.Owner{ID: "live", Cluster: "sample"}})
+	requestBounds(t, s, sampleTime(0), 500, 3*day)
+	requestBounds(t, s, sampleTime(0), 50, day)
+	takesTurn(t, s, 0, "a.1")
+}
+
+func checkGuards(t *testing.T, d database) {
+	t.Helper()
+	wantForeign(t, d.openAs(t, "sample", "test", ""))
+	s, at := d.openAs(t, "sample", "live", ""), sampleTime(0).Add(day)
+	same(t, "bounds", requestBounds(t, s, sampleTime(9), 50, day), saved.GuardedBounds{
+		Age:    saved.Limit[time.Duration]{Keep: 3 * day, Lower: day, LowerAt: at},
+		Events: saved.Limit[int]{Keep: 500, Lower: 50, LowerAt: at},
+	})
+	same(t, "the turn", takesTurn(t, s, 9, "b.1", "a.1"), false)
 }

@@ -266,6 +266,34 @@ var migrations = []migration{{
 		`ALTER TABLE ringfleet_history ADD COLUMN members TEXT NOT NULL DEFAULT ''`,
 		`ALTER TABLE ringfleet_stays ADD COLUMN {unless present} met TEXT NOT NULL DEFAULT ''`,
 	},
+}, {
+	minReader: 1,
+	statements: []string{
+		// The only row names the deployment that may use the database; see owner.go.
+		`CREATE TABLE IF NOT EXISTS ringfleet_owner (
+			id           INTEGER NOT NULL PRIMARY KEY,
+			deployment   TEXT NOT NULL,
+			cluster_name TEXT NOT NULL
+		)`,
+		// A row has the bounds of a cluster's backlogs; see bounds.go.
+		`CREATE TABLE IF NOT EXISTS ringfleet_bounds (
+			cluster_name    {key} NOT NULL PRIMARY KEY,
+			age_ms          BIGINT NOT NULL,
+			lower_age_ms    BIGINT NOT NULL,
+			lower_age_at    BIGINT NOT NULL,
+			events          BIGINT NOT NULL,
+			lower_events    BIGINT NOT NULL,
+			lower_events_at BIGINT NOT NULL
+		)`,
+		// A row names the process that is delivering a backlog; see turns.go.
+		`CREATE TABLE IF NOT EXISTS ringfleet_turns (
+			cluster_name {key} NOT NULL,
+			sink         {key} NOT NULL,
+			run          {key} NOT NULL,
+			taken_at     BIGINT NOT NULL,
+			PRIMARY KEY (cluster_name, sink)
+		)`,
+	},
 }}
 
 // probes name the columns that this version uses. They fail if one is missing.
@@ -280,6 +308,9 @@ var probes = []string{
 	`SELECT ` + backlogColumns + ` FROM ringfleet_backlog LIMIT 0`,
 	`SELECT ` + draftColumns + ` FROM ringfleet_drafts LIMIT 0`,
 	`SELECT cluster_name, run, seen_at FROM ringfleet_runs LIMIT 0`,
+	`SELECT id, deployment, cluster_name FROM ringfleet_owner LIMIT 0`,
+	`SELECT cluster_name, ` + boundsColumns + ` FROM ringfleet_bounds LIMIT 0`,
+	`SELECT cluster_name, sink, run, taken_at FROM ringfleet_turns LIMIT 0`,
 	`SELECT user_hash, until_at FROM ringfleet_seen LIMIT 0`,
 	`SELECT user_hash, erased_at FROM ringfleet_erasures LIMIT 0`,
 	`SELECT id, ` + retentionColumns + ` FROM ringfleet_retention LIMIT 0`,

@@ -9,6 +9,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/ringfleet/ringfleet/internal/saved"
 	"github.com/ringfleet/ringfleet/internal/sys/fair"
 	"github.com/ringfleet/ringfleet/invitation"
 )
@@ -63,6 +64,9 @@ type Store struct {
 	limits     limits
 	hadTables  atomic.Bool // a preparation has succeeded
 
+	claim    atomic.Pointer[saved.Claim] // nil: no node uses the store, so any owner is accepted
+	hasOwner atomic.Bool
+
 	running   context.Context // done after Close
 	stop      context.CancelFunc
 	preparing sync.WaitGroup
@@ -111,7 +115,9 @@ func (s *Store) Close() error {
 	return errors.Join(err, s.config.DB.Close())
 }
 
-func refused(err error) bool { return errors.Is(err, ErrDamaged) || errors.Is(err, ErrNewer) }
+func refused(err error) bool {
+	return errors.Is(err, ErrDamaged) || errors.Is(err, ErrNewer) || errors.Is(err, ErrForeign)
+}
 
 // ready waits until the database is prepared. The preparation has its own goroutine, so that a caller with a short
 // timeout does not abort a long migration.

@@ -48,6 +48,12 @@ type Backlog interface {
 	Trim(ctx context.Context) (Size, error)
 }
 
+// The default bounds of a backlog.
+const (
+	DefaultEvents = 1_000_000
+	DefaultAge    = 72 * time.Hour
+)
+
 // Bounds limit a backlog.
 type Bounds struct {
 	Events int

@@ -1,0 +1,78 @@
+package store
+
+import (
+	"context"
+	"database/sql"
+	"errors"
+	"time"
+
+	"github.com/ringfleet/ringfleet/internal/saved"
+)
+
+const boundsColumns = `age_ms, lower_age_ms, lower_age_at, events, lower_events, lower_events_at`
+
+// RequestBounds is for package ringfleet. It is like [Store.RequestRetention], for the bounds of a cluster's backlogs.
+func (s *Store) RequestBounds(
+	ctx context.Context, now time.Time, want saved.BoundsRequest,
+) (b saved.GuardedBounds, err error) {
+	want.Age = max(want.Age.Truncate(time.Millisecond), time.Millisecond)
+	err = s.write(ctx, opExpire, "", func(tx *sql.Tx) error {
+		if err := s.config.Dialect.acquire(ctx, tx, retentionLock); err != nil {
+			return err
+		}
+		stored, err := readBounds(ctx, tx, want.Cluster)
+		if errors.Is(err, sql.ErrNoRows) {
+			stored, err = firstBounds(ctx, tx, want)
+		}
+		if err != nil {
+			return err
+		}
+		b.Age = stored.Age.After(want.Age, want.AgeConfirmed, now)
+		b.Events = stored.Events.After(want.Events, want.EventsConfirmed, now)
+		_, err = tx.ExecContext(ctx, `INSERT INTO ringfleet_bounds (cluster_name, `+boundsColumns+`)
+			VALUES ($1, $2, $3, $4, $5, $6, $7) ON CONFLICT (cluster_name) DO UPDATE
+			SET age_ms = $2, lower_age_ms = $3, lower_age_at = $4, events = $5, lower_events = $6, lower_events_at = $7`,
+			want.Cluster, b.Age.Keep.Milliseconds(), b.Age.Lower.Milliseconds(), toMillis(b.Age.LowerAt),
+			b.Events.Keep, b.Events.Lower, toMillis(b.Events.LowerAt))
+		return err
+	})
+	return b, err
+}
+
+func readBounds(ctx context.Context, tx *sql.Tx, cluster string) (b saved.GuardedBounds, err error) {
+	var age, lowerAge, ageAt, eventsAt int64
+	err = tx.QueryRowContext(ctx, `SELECT `+boundsColumns+` FROM ringfleet_bounds WHERE cluster_name = $1`, cluster).
+		Scan(&age, &lowerAge, &ageAt, &b.Events.Keep, &b.Events.Lower, &eventsAt)
+	b.Age.Keep, b.Age.Lower = time.Duration(age)*time.Millisecond, time.Duration(lowerAge)*time.Millisecond
+	b.Age.LowerAt, b.Events.LowerAt = fromMillis(ageAt), fromMillis(eventsAt)
+	return b, err
+}
+
+// firstBounds returns the state of a database that remembers no bounds. It may have events from before format 9, and
+// the result keeps all of them.
+func firstBounds(ctx context.Context, tx *sql.Tx, want saved.BoundsRequest) (b saved.GuardedBounds, err error) {
+	var age int64
+	var events int
+	err = tx.QueryRowContext(ctx, `SELECT coalesce(max(age_ms), 0), coalesce(max(events), 0) FROM (
+			SELECT max(expires_at - event_at) AS age_ms, count(*) AS events FROM ringfleet_backlog
+			WHERE cluster_name = $1 GROUP BY sink
+		) AS backlogs`, want.Cluster).Scan(&age, &events)
+	b.Age.Keep = time.Duration(age) * time.Millisecond
+	if events > want.Events {
+		b.Events.Keep = max(events, saved.DefaultEvents)
+	}
+	return b, err
+}
+
+// Backlogs is for package ringfleet. It returns the names of the backlogs that have events.
+func (s *Store) Backlogs(ctx context.Context) (lines []saved.Line, err error) {
+	scan := func(rows *sql.Rows) (l saved.Line, err error) {
+		err = rows.Scan(&l.Cluster, &l.Sink)
+		return l, err
+	}
+	err = s.do(ctx, opExpire, "", func() error {
+		lines, err = collect(ctx, s.config.DB, scan, `SELECT DISTINCT cluster_name, sink FROM ringfleet_backlog`)
+		return err
+	})
+	return lines, err
+}

@@ -1,0 +1,85 @@
+package store
+
+import (
+	"context"
+	"database/sql"
+	"errors"
+	"fmt"
+
+	"github.com/ringfleet/ringfleet/internal/saved"
+)
+
+// ErrForeign means that the database belongs to another deployment. The store neither reads nor writes its data, and
+// inspects it again after 30 s.
+var ErrForeign = errors.New("the database belongs to another deployment, and was left untouched")
+
+// ownerFormat is the first format that has the table ringfleet_owner.
+const ownerFormat = 9
+
+// UseAs is for package ringfleet. From now on the store rejects the database of another deployment.
+func (s *Store) UseAs(claim saved.Claim) {
+	if before := s.claim.Swap(&claim); before == nil || *before != claim {
+		s.reset()
+	}
+}
+
+// HasOwner is for package ringfleet. It reports whether the database belonged to a deployment at the last check.
+func (s *Store) HasOwner() bool { return s.hasOwner.Load() }
+
+// checkOwner returns ErrForeign if the database belongs to another deployment. Otherwise it reports whether this
+// deployment must be recorded as the owner.
+func (s *Store) checkOwner(ctx context.Context, q querier) (take bool, err error) {
+	claim := s.claim.Load()
+	if claim == nil {
+		return false, nil
+	}
+	var owner saved.Owner
+	err = q.QueryRowContext(ctx, `SELECT deployment, cluster_name FROM ringfleet_owner`).Scan(&owner.ID, &owner.Cluster)
+	if err != nil && !errors.Is(err, sql.ErrNoRows) {
+		return false, asDamage(err)
+	}
+	s.hasOwner.Store(owner.ID != "")
+	confirmation := claim.Owner.TakeoverFrom(owner)
+	switch {
+	case owner.String() == claim.Owner.String():
+		return false, nil
+	case claim.Confirmed.Has(confirmation):
+		return true, nil
+	case owner.ID == "":
+		// A database in use needs a confirmation. Otherwise a staging node could lock out a production without an id.
+		return isUnused(ctx, q)
+	}
+	return false, fmt.Errorf("%w: its owner has --deployment-id %s and the cluster %s. Correct --store, or use these "+
+		"values if this node is part of that deployment. To lock the owner out, add --history-confirm %s",
+		ErrForeign, owner.ID, owner.Cluster, confirmation)
+}
+
+func isUnused(ctx context.Context, q querier) (unused bool, err error) {
+	query := `SELECT TRUE`
+	for _, table := range []string{"retention", "history", "registrations", "do_not_disturb", "logouts"} {
+		query += ` AND NOT EXISTS (SELECT 1 FROM ringfleet_` + table + `)`
+	}
+	err = q.QueryRowContext(ctx, query).Scan(&unused)
+	return unused, err
+}
+
+// settleOwner is like checkOwner, but also records the new owner.
+func (s *Store) settleOwner(ctx context.Context) error {
+	ctx, cancel := context.WithTimeout(ctx, inspectTimeout)
+	defer cancel()
+	if take, err := s.checkOwner(ctx, s.config.DB); !take {
+		return err
+	}
+	return s.transact(ctx, func(tx *sql.Tx) error {
+		if err := s.config.Dialect.acquire(ctx, tx, retentionLock); err != nil {
+			return err
+		}
+		if take, err := s.checkOwner(ctx, tx); !take {
+			return err
+		}
+		owner := s.claim.Load().Owner
+		_, err := tx.ExecContext(ctx, `INSERT INTO ringfleet_owner (id, deployment, cluster_name) VALUES (1, $1, $2)
+			ON CONFLICT (id) DO UPDATE SET deployment = $1, cluster_name = $2`, owner.ID, owner.Cluster)
+		return err
+	})
+}

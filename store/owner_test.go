@@ -1,0 +1,93 @@
+package store_test
+
+import (
+	"errors"
+	"testing"
+	"time"
+
+	"github.com/ringfleet/ringfleet/internal/saved"
+	"github.com/ringfleet/ringfleet/store"
+)
+
+func (d database) openAs(t *testing.T, cluster, id string, confirmed saved.Confirmations) *store.Store {
+	s := d.open(t)
+	s.UseAs(saved.Claim{Owner: saved.Owner{ID: id, Cluster: cluster}, Confirmed: confirmed})
+	return s
+}
+
+func wantForeign(t *testing.T, s *store.Store) {
+	t.Helper()
+	checked := s.Check(t.Context())
+	_, read := s.Registrations(t.Context(), "bob")
+	if !errors.Is(checked, store.ErrForeign) || !errors.Is(read, store.ErrForeign) {
+		t.Errorf("the check returns %v, and a query %v", checked, read)
+	}
+}
+
+func testOwner(t *testing.T, d database) {
+	production := d.openAs(t, "c", "live", "")
+	must(t, production.Check(t.Context()))
+	wantForeign(t, d.openAs(t, "c", "", ""))
+	wantForeign(t, d.openAs(t, "staging", "live", ""))
+	wantForeign(t, d.openAs(t, "c", "test", "none:owner=c/test"))
+
+	newer := d.openAs(t, "c", "test", "")
+	newer.AddMigration(store.Format+1, `CREATE TABLE later (id INTEGER)`)
+	wantForeign(t, newer)
+	must(t, production.Check(t.Context()))
+
+	must(t, d.openAs(t, "c", "test", "c:7d, c/live:owner=c/test").Check(t.Context()))
+	wantForeign(t, production)
+	must(t, d.openAs(t, "c", "", "c/test:owner=none").Check(t.Context()))
+	must(t, d.openAs(t, "other", "", "").Check(t.Context()))
+}
+
+func testFirstOwnerOfAUsedDatabase(t *testing.T, d database) {
+	withoutID := d.openAs(t, "c", "", "")
+	must(t, withoutID.PutRegistration(t.Context(), sampleRegistrations[0]))
+	must(t, d.openAs(t, "c", "test", "").Check(t.Context()))
+	must(t, withoutID.Check(t.Context()))
+	must(t, d.openAs(t, "c", "live", "none:owner=c/live").Check(t.Context()))
+	wantForeign(t, withoutID)
+}
+
+func requestBounds(t *testing.T, s *store.Store, now time.Time, events int, age time.Duration) saved.GuardedBounds {
+	t.Helper()
+	b, err := s.RequestBounds(t.Context(), now, saved.BoundsRequest{
+		Cluster: sampleLine.Cluster, Bounds: saved.Bounds{Events: events, Age: age},
+	})
+	must(t, err)
+	return b
+}
+
+func testFirstBounds(t *testing.T, d database) {
+	s, now := d.open(t), sampleTime(0)
+	must(t, s.Backlog(sampleLine).Add(t.Context(), []saved.Event{waiting("ann", now), waiting("ben", now)}, "", 3*day))
+	b := requestBounds(t, s, now, 1, time.Second)
+	same(t, "at first", []any{b.Events.Keep, b.Age.Keep}, []any{saved.DefaultEvents, 3 * day})
+	b = requestBounds(t, s, now.Add(day), 1, time.Second)
+	same(t, "a day later", []any{b.Events.Keep, b.Age.Keep}, []any{1, time.Second})
+	lines, err := s.Backlogs(t.Context())
+	must(t, err)
+	same(t, "backlogs", lines, []saved.Line{sampleLine})
+}
+
+func takesTurn(t *testing.T, s *store.Store, second int64, self string, others ...string) bool {
+	t.Helper()
+	taken, err := s.Backlog(sampleLine).TakeTurn(t.Context(), sampleTime(second), self, append(others, self))
+	must(t, err)
+	return taken
+}
+
+func testTurns(t *testing.T, d database) {
+	s := d.open(t)
+	same(t, "free", takesTurn(t, s, 0, "a", "b"), true)
+	same(t, "renewed", takesTurn(t, s, 20, "a", "b"), true)
+	must(t, s.Backlog(sampleLine).EndTurn(t.Context(), "b"))
+	same(t, "taken", takesTurn(t, s, 40, "b", "a"), false)
+	same(t, "expired", takesTurn(t, s, 60, "b", "a"), true)
+	same(t, "its process is gone", takesTurn(t, s, 60, "a"), true)
+	same(t, "from the future", takesTurn(t, s, 0, "b", "a"), true)
+	must(t, s.Backlog(sampleLine).EndTurn(t.Context(), "b"))
+	same(t, "ended", takesTurn(t, s, 0, "a", "b"), true)
+}
