@@ -98,6 +98,8 @@ type Query struct {
 	// wildcards. Side and Unanswered apply to these users as they do to User. The query reads the records of all users
 	// until the page is full, so bound it with [Store.Horizon].
 	UserPrefix string
+	// ID selects the records of one invitation.
+	ID invitation.ID
 }
 
 const defaultLimit = 100
@@ -136,13 +138,17 @@ func (s *Store) historyWithout(ctx context.Context, q Query, callers []string) (
 	return all, err
 }
 
-// periodCondition returns the condition of Since, Until and After.
+// periodCondition returns the condition of Since, Until, After and ID.
 func (q Query) periodCondition(args *arguments) string {
 	// Until and After are combined into one upper bound, because SQLite uses only one bound in an index. No id sorts below
 	// "".
 	ended, id := upperBound(q.Until), ""
 	if !q.After.Ended.IsZero() && q.After.Ended.UnixMilli() < ended {
 		ended, id = q.After.Ended.UnixMilli(), q.After.ID.String()
+	}
+	if !q.ID.IsZero() { // each "+ 0" makes the planner use the primary key instead of an index by time
+		return fmt.Sprintf("invitation = %s AND ended_at + 0 >= %s AND (ended_at + 0, invitation) < (%s)",
+			args.add(q.ID.String()), args.add(toMillis(q.Since)), args.add(ended, id))
 	}
 	return fmt.Sprintf("ended_at >= %s AND (ended_at, invitation) < (%s)",
 		args.add(toMillis(q.Since)), args.add(ended, id))

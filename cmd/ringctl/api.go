@@ -33,7 +33,7 @@ import (
 // apiCommands are the commands that use the API, with the number of arguments of each.
 var apiCommands = map[string]struct{ least, most int }{
 	"get": {2, 3}, "send": {0, 0}, "cancel": {1, 3}, "accept": {1, 1}, "refuse": {1, 1}, "end": {1, 2}, "cluster": {0, 0},
-	"watch": {0, 0}, "drain": {1, 1}, "accept-members": {0, 0}, "hang-up": {1, 2}, "why": {1, 1},
+	"watch": {0, 0}, "drain": {1, 1}, "accept-members": {0, 0}, "hang-up": {1, 2}, "why": {1, 3},
 	"push": {2, 2}, "limit": {3, 3},
 }
 
@@ -134,6 +134,9 @@ func isDashedID(words []string, text string) bool {
 		return false
 	}
 	before := len(words) - 1
+	if words[0] == "why" { // its further words are a time
+		return before == 0
+	}
 	return before < apiCommands[words[0]].most && (words[0] != "get" || before == 1 || before == 2 && words[1] == "group")
 }
 
@@ -381,7 +384,7 @@ func (c *apiClient) runCommand(ctx context.Context, words []string) error {
 		}))
 		return show(c, r, err, func(m *apipb.RefuseInvitationResponse) { c.invitation(m.GetInvitation()) })
 	case "why":
-		return c.why(ctx, words[1])
+		return c.why(ctx, words[1], strings.Join(words[2:], " "))
 	case "push":
 		return c.testPush(ctx, words[2])
 	case "limit":

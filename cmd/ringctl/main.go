@@ -70,7 +70,7 @@ Over the API of a node, for the whole cluster:
   ringctl accept ID            answer for the callee, with --response TEXT; also refuse ID.
                                With --missed the accepted call counts as missed
   ringctl why USER             why the latest calls to a user did not ring, or had bad
-                               sound; also why ID
+                               sound; also why ID, why USER 2027-01-31 [14:30]
   ringctl push test USER       send a push to each of a user's devices
   ringctl get calls USER       a user's calls in progress
   ringctl get history PREFIX   the last 100 stored calls of the users whose ids start

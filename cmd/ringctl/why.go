@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"time"
 
 	"connectrpc.com/connect"
 
@@ -13,9 +14,12 @@ import (
 	"github.com/ringfleet/ringfleet/messages/apipb"
 )
 
-// why explains the latest calls to a user, or one call.
-func (c *apiClient) why(ctx context.Context, about string) error {
+// why explains the latest calls to a user, or one call. when is for setPeriod.
+func (c *apiClient) why(ctx context.Context, about, when string) error {
 	found, err := explain.About(about, func(r *apipb.ExplainRequest) (*apipb.ExplainResponse, error) {
+		if err := setPeriod(r, when); err != nil {
+			return nil, err
+		}
 		response, err := c.diagnosis.Explain(ctx, connect.NewRequest(r))
 		if err != nil {
 			return nil, err
@@ -23,6 +27,18 @@ func (c *apiClient) why(ctx context.Context, about string) error {
 		return response.Msg, nil
 	})
 	return show(c, connect.NewResponse(found), err, c.explanation)
+}
+
+// setPeriod limits a request to a local day, or to the hour around a local time. when may be "".
+func setPeriod(r *apipb.ExplainRequest, when string) error {
+	if day, err := time.ParseInLocation(time.DateOnly, when, time.Local); err == nil {
+		explain.Between(r, day, day.AddDate(0, 0, 1))
+	} else if t, err := time.ParseInLocation("2006-01-02 15:04", when, time.Local); err == nil {
+		explain.Around(r, t)
+	} else if when != "" {
+		return fmt.Errorf("the time is %q: want a day like 2027-01-31, or a time like 2027-01-31 14:30", when)
+	}
+	return nil
 }
 
 func (c *apiClient) explanation(e *apipb.ExplainResponse) {
@@ -50,6 +66,10 @@ func (c *apiClient) explanation(e *apipb.ExplainResponse) {
 		fmt.Fprintln(c.out, "\nAnswered calls from this user:")
 	}
 	c.printCalls(e.GetOutgoingCalls())
+	if len(e.GetFailedOutgoingCalls()) > 0 {
+		fmt.Fprintln(c.out, "\nUnanswered calls from this user:")
+	}
+	c.printCalls(e.GetFailedOutgoingCalls())
 }
 
 func (c *apiClient) printCalls(calls []*apipb.CallReport) {

@@ -8,6 +8,7 @@ import (
 	"math"
 	"net/http"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
@@ -59,12 +60,17 @@ func addWarnings(ctx context.Context, backend Backend, out *apipb.ExplainRespons
 }
 
 // ExplainHandler serves DiagnosisService/Explain to the operators' page. The query parameter "about" is the text of
-// [explain.About]. The caller checks the token.
+// [explain.About], and "at" is an optional time for [explain.Around], in milliseconds since 1970.
+// The caller checks the token.
 func ExplainHandler(backend Backend) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		ctx, cancel := context.WithTimeout(r.Context(), explainTimeout)
 		defer cancel()
+		at, _ := strconv.ParseInt(r.FormValue("at"), 10, 64)
 		out, err := explain.About(r.FormValue("about"), func(r *apipb.ExplainRequest) (*apipb.ExplainResponse, error) {
+			if at > 0 {
+				explain.Around(r, time.UnixMilli(at))
+			}
 			return explainRequest(ctx, backend, r)
 		})
 		if err != nil {
@@ -97,10 +103,12 @@ const (
 // inquiry collects the parts of an explanation. People ask when something is broken, so a part that fails becomes a
 // finding, and the other parts are still returned.
 type inquiry struct {
-	backend    Backend
-	missing    []string
-	stored     []*apipb.HistoryRecord // all that readHistory has read
-	hasHistory bool                   // the store has answered
+	backend      Backend
+	id           string // of the invitation that is explained, or ""
+	since, until uint64 // as in the request about a user
+	missing      []string
+	stored       []*apipb.HistoryRecord // all that readHistory has read
+	hasHistory   bool                   // the store has answered
 }
 
 // ask returns one part of the explanation. It returns nil if the request fails, if the part does not exist, or if the
@@ -130,29 +138,28 @@ func explainRequest(ctx context.Context, backend Backend, r *apipb.ExplainReques
 	if (r.GetUser() == "") == (r.GetInvitationId() == "") {
 		return nil, invalid("user and invitation_id: want one of them")
 	}
-	user, id := r.GetUser(), r.GetInvitationId()
+	if r.GetUntilTimeMs() != 0 && r.GetUntilTimeMs() < r.GetSinceTimeMs() {
+		return nil, invalid("until_time_ms: is before since_time_ms")
+	}
+	q, user := &inquiry{backend: backend, id: r.GetInvitationId()}, r.GetUser()
 	var named *apipb.Invitation
-	if id != "" {
-		to, err := targetOfInvitation(&id)
-		if err != nil {
+	if q.id == "" {
+		q.since, q.until = r.GetSinceTimeMs(), r.GetUntilTimeMs()
+	} else {
+		var err error
+		if named, err = q.find(ctx); err != nil {
 			return nil, err
 		}
-		answer, err := backend.Do(ctx, to, rpc.GetInvitation, &apipb.GetInvitationRequest{InvitationId: id})
-		if err != nil {
-			return nil, err
-		}
-		found, _ := answer.(*apipb.GetInvitationResponse)
-		named = found.GetInvitation()
 		user = named.GetCallee()
 	}
 	owner, err := targetOfUser("user", user)
 	if err != nil {
 		return nil, err
 	}
-	q, here := &inquiry{backend: backend}, Target{Here: true}
+	here := Target{Here: true}
 	state := ask[apipb.GetUserResponse](ctx, q, "the devices", owner, rpc.GetUser, &apipb.GetUserRequest{User: user})
 	pushes := ask[apipb.ListPushesResponse](ctx, q, "the pushes", here, rpc.ListPushes,
-		&apipb.ListPushesRequest{User: user, InvitationId: id})
+		&apipb.ListPushesRequest{User: user, InvitationId: q.id})
 	if nodes := pushes.GetUnreachedNodes(); len(nodes) > 0 {
 		q.missing = append(q.missing, "This answer lacks the pushes of these nodes: "+strings.Join(nodes, ", ")+".")
 	}
@@ -173,11 +180,47 @@ func explainRequest(ctx context.Context, backend Backend, r *apipb.ExplainReques
 		out.Calls = append(out.Calls, explain.Report(i, own))
 	}
 	if named == nil && q.hasHistory {
-		out.OutgoingCalls = q.answeredCallsFrom(ctx, user)
+		out.OutgoingCalls, out.FailedOutgoingCalls = q.callsFrom(ctx, user)
 	}
 	q.addTalk(ctx, owner, user, slices.Concat(out.GetCalls(), out.GetOutgoingCalls()))
 	out.Findings = slices.Concat(out.Findings, explain.WrongSettings(pushes.GetPushes()), q.missing)
 	return out, nil
+}
+
+// find returns the invitation with q.id, from the nodes' memory or else from the history.
+func (q *inquiry) find(ctx context.Context) (*apipb.Invitation, error) {
+	to, err := targetOfInvitation(&q.id)
+	if err != nil {
+		return nil, err
+	}
+	answer, err := q.backend.Do(ctx, to, rpc.GetInvitation, &apipb.GetInvitationRequest{InvitationId: q.id})
+	if err == nil {
+		found, _ := answer.(*apipb.GetInvitationResponse)
+		return found.GetInvitation(), nil
+	}
+	for _, i := range q.readHistory(ctx, "", 0, rpc.MaxPage) {
+		if i.GetOutcome() != apipb.Outcome_OUTCOME_UNSPECIFIED && i.GetCallee() != "" { // neither made up nor erased
+			return i, nil
+		}
+	}
+	if len(q.missing) > 0 {
+		return nil, apierror.Unavailable("%s", q.missing[0])
+	}
+	return nil, err
+}
+
+// limit returns the length of each list of calls.
+func (q *inquiry) limit() int {
+	if q.since != 0 || q.until != 0 {
+		return rpc.MaxPage
+	}
+	return maxReports
+}
+
+// inPeriod reports whether an invitation has ended between q.since and q.until. A live invitation counts as ending now.
+func (q *inquiry) inPeriod(i *apipb.Invitation) bool {
+	ended := cmp.Or(i.GetEndedTimeMs(), rpc.TimeMs(time.Now()))
+	return ended >= q.since && ended < cmp.Or(q.until, math.MaxUint64)
 }
 
 // callsTo returns the latest invitations to a user, or only the named one. The same invitation may be found among the
@@ -190,7 +233,8 @@ func (q *inquiry) callsTo(
 		return slices.ContainsFunc(calls, func(i *apipb.Invitation) bool { return i.GetId() == id })
 	}
 	add := func(i *apipb.Invitation) {
-		if !known(i.GetId()) && i.GetCallee() == user && (named == nil || named.GetId() == i.GetId()) {
+		wanted := named == nil || named.GetId() == i.GetId()
+		if wanted && !known(i.GetId()) && i.GetCallee() == user && q.inPeriod(i) {
 			calls = append(calls, i)
 		}
 	}
@@ -222,23 +266,27 @@ func (q *inquiry) callsTo(
 			&apipb.GetInvitationRequest{InvitationId: id}).GetInvitation())
 		break
 	}
-	for _, i := range q.readHistory(ctx, user, clientpb.Side_SIDE_CALLEE, maxReports) {
+	for _, i := range q.readHistory(ctx, user, clientpb.Side_SIDE_CALLEE, uint32(q.limit())) {
 		add(i)
 	}
 	end := func(i *apipb.Invitation) uint64 { return cmp.Or(i.GetEndedTimeMs(), math.MaxUint64) } // live calls come first
 	slices.SortStableFunc(calls, func(a, b *apipb.Invitation) int { return cmp.Compare(end(b), end(a)) })
-	return calls[:min(len(calls), maxReports)]
+	return calls[:min(len(calls), q.limit())]
 }
 
-// answeredCallsFrom explains the user's own latest calls, because a complaint about the sound may come from either side.
-// It reads a whole page, because one call to a team leaves many unanswered invitations.
-func (q *inquiry) answeredCallsFrom(ctx context.Context, user string) (reports []*apipb.CallReport) {
+// callsFrom explains the user's own latest calls, because a complaint may come from either side. It reads a whole page,
+// because one call to a team leaves many unanswered invitations.
+func (q *inquiry) callsFrom(ctx context.Context, user string) (answered, failed []*apipb.CallReport) {
 	for _, i := range q.readHistory(ctx, user, clientpb.Side_SIDE_CALLER, rpc.MaxPage) {
-		if i.GetOutcome() == apipb.Outcome_OUTCOME_ACCEPTED && len(reports) < maxReports {
-			reports = append(reports, explain.Report(i, nil))
+		list := &failed
+		if i.GetOutcome() == apipb.Outcome_OUTCOME_ACCEPTED {
+			list = &answered
+		}
+		if len(*list) < q.limit() && i.GetReason() != clientpb.Reason_REASON_ANSWERED_ELSEWHERE {
+			*list = append(*list, explain.Report(i, nil))
 		}
 	}
-	return reports
+	return answered, failed
 }
 
 // readHistory returns the latest stored invitations in which a user has this side.
@@ -246,7 +294,12 @@ func (q *inquiry) readHistory(
 	ctx context.Context, user string, side clientpb.Side, limit uint32,
 ) (calls []*apipb.Invitation) {
 	page := ask[apipb.ListHistoryResponse](ctx, q, "the stored calls", Target{Here: true}, rpc.ListHistory,
-		&apipb.ListHistoryRequest{User: user, PageSize: limit, Side: side})
+		&apipb.ListHistoryRequest{
+			User: user, PageSize: limit, Side: side, InvitationId: q.id, SinceTimeMs: q.since, UntilTimeMs: q.until,
+		})
+	if page.GetNextPageToken() != "" && q.limit() > maxReports {
+		q.missing = append(q.missing, "This answer lacks the earlier calls of the period: ask about a shorter period.")
+	}
 	q.hasHistory = page != nil
 	q.stored = append(q.stored, page.GetRecords()...)
 	for _, r := range page.GetRecords() {
@@ -267,7 +320,7 @@ func (q *inquiry) addTalk(ctx context.Context, owner Target, user string, report
 			open[i.GetId()] = r
 		}
 	}
-	for _, record := range q.stored {
+	for _, record := range slices.Backward(q.stored) { // the user's own records have that user's part of a group call
 		if id := record.GetInvitation().GetId(); open[id] != nil && record.GetCall() != nil {
 			explain.AddEnded(open[id], record)
 			delete(open, id)

@@ -30,7 +30,7 @@ func mistakenFilter(m proto.Message, ignored []string) string {
 	names := registrationFilter
 	switch r := m.(type) {
 	case *apipb.ListHistoryRequest:
-		filter, names = r.GetUser()+r.GetUserPrefix(), userFilter
+		filter, names = r.GetUser()+r.GetUserPrefix()+r.GetInvitationId(), userFilter
 		advice = `"user" or "user_prefix", or no filter for the calls of all users`
 	case *apipb.DeleteRegistrationsRequest:
 		filter, advice = r.GetDevice()+r.GetRegistrationId(), `"registration_id" or "device", or neither for all devices`

@@ -40,6 +40,11 @@ func (s history) ListHistory(
 	case m.GetUntilTimeMs() != 0 && m.GetUntilTimeMs() < m.GetSinceTimeMs():
 		return nil, invalid("until_time_ms: is before since_time_ms")
 	}
+	if m.GetInvitationId() != "" {
+		if _, err := targetOfInvitation(&m.InvitationId); err != nil {
+			return nil, err
+		}
+	}
 	return do[apipb.ListHistoryResponse](ctx, s.Server, Target{Here: true}, rpc.ListHistory, r)
 }
 

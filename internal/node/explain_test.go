@@ -1,6 +1,7 @@
 package node_test
 
 import (
+	"fmt"
 	"net/http"
 	"net/http/httptest"
 	"slices"
@@ -11,7 +12,9 @@ import (
 
 	"github.com/ringfleet/ringfleet"
 	"github.com/ringfleet/ringfleet/client"
+	"github.com/ringfleet/ringfleet/internal/verify/testdb"
 	"github.com/ringfleet/ringfleet/internal/verify/testnode"
+	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/messages/apipb"
 )
 
@@ -73,4 +76,50 @@ func TestExplainWithoutTokensIsForThisMachine(t *testing.T) {
 			t.Errorf("%s: status %d with %s, want %d", url, w.Code, w.Body, want)
 		}
 	}
+}
+
+// TestExplainYesterdaysCall: 110 later calls have reached the desk since then.
+func TestExplainYesterdaysCall(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		node := testnode.Start(t, ringfleet.Config{
+			API: new(ringfleet.APIConfig), Store: testdb.SQLite(t), HistoryRetention: 48 * time.Hour,
+		})
+		desk := testnode.Dial(t, node, client.Options{User: "desk", OnCall: func(c *client.Call) {
+			time.AfterFunc(time.Second, func() { _ = c.Accept(t.Context(), "") })
+		}})
+		ann := testnode.Dial(t, node, client.Options{User: "ann"})
+		call := func(from *client.Client, to invitation.User) string {
+			c, err := from.Call(t.Context(), to, client.CallOptions{})
+			if err != nil {
+				t.Fatal(err)
+			}
+			time.Sleep(5 * time.Second)
+			c.HangUp("")
+			time.Sleep(5 * time.Second)
+			return c.ID().String()
+		}
+		explain := func(r *apipb.ExplainRequest) *apipb.ExplainResponse {
+			e := new(apipb.ExplainResponse)
+			must(t, node, "DiagnosisService/Explain", r, e)
+			if len(e.GetCalls()) != 1 {
+				t.Fatalf("%v is explained with %v", r, e)
+			}
+			return e
+		}
+		byID, failed := &apipb.ExplainRequest{InvitationId: call(ann, "desk")}, call(desk, "nobody")
+		byTime := &apipb.ExplainRequest{User: "desk", UntilTimeMs: uint64(time.Now().UnixMilli())}
+		want := explain(byID).GetCalls()[0].GetSteps()
+		for range 110 {
+			call(ann, "desk")
+		}
+		for _, r := range []*apipb.ExplainRequest{byID, byTime} {
+			got := fmt.Sprint(explain(r).GetCalls()[0].GetSteps())
+			if got != fmt.Sprint(want) || !strings.Contains(got, "4s") {
+				t.Errorf("%v is explained with %s, want %v", r, got, want)
+			}
+		}
+		if got := explain(byTime).GetFailedOutgoingCalls(); len(got) != 1 || got[0].GetInvitation().GetId() != failed {
+			t.Errorf("the failed calls are %v", got)
+		}
+	})
 }

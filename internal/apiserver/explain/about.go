@@ -1,6 +1,8 @@
 package explain
 
 import (
+	"time"
+
 	"connectrpc.com/connect"
 
 	"github.com/ringfleet/ringfleet/invitation"
@@ -26,8 +28,18 @@ func About(
 	if err != nil {
 		return nil, err
 	}
-	const hint = "No invitation with this id was found in the nodes' memory, so this is about a user of that name. " +
-		"For an older call, ask about its callee."
+	const hint = "No invitation with this id was found in the nodes' memory or in the history, " +
+		"so this is about a user of that name."
 	out.Findings = append([]string{hint}, out.Findings...)
 	return out, nil
+}
+
+// Around limits a request to the hour around a time, because people do not remember the time of a call exactly.
+func Around(r *apipb.ExplainRequest, t time.Time) {
+	Between(r, t.Add(-time.Hour/2), t.Add(time.Hour/2))
+}
+
+// Between limits a request to a period.
+func Between(r *apipb.ExplainRequest, since, until time.Time) {
+	r.SinceTimeMs, r.UntilTimeMs = uint64(max(since.UnixMilli(), 1)), uint64(max(until.UnixMilli(), 1))
 }

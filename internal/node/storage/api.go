@@ -30,10 +30,11 @@ func (s *Storage) listHistory(ctx context.Context, r *apipb.ListHistoryRequest) 
 	if !s.KeepsHistory() {
 		return nil, apierror.New(connect.CodeFailedPrecondition, "this node keeps no history: set --history-retention")
 	}
+	id, _ := invitation.ParseID(r.GetInvitationId()) // it is valid or empty
 	records, next, err := s.page(ctx, store.Query{
 		User: invitation.User(r.GetUser()), Side: invitation.Side(r.GetSide()), Unanswered: r.GetUnanswered(),
 		Since: timeOf(r.GetSinceTimeMs()), Until: timeOf(r.GetUntilTimeMs()), Limit: int(r.GetPageSize()),
-		UserPrefix: r.GetUserPrefix(),
+		UserPrefix: r.GetUserPrefix(), ID: id,
 	}, r.GetPageToken())
 	if errors.Is(err, invitation.InvalidArgument) {
 		return nil, apierror.Call(invitation.InvalidArgument, "page_token: want the next_page_token of the page before")

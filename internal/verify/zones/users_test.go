@@ -19,9 +19,10 @@ import (
 type scene struct {
 	*phases
 
-	fleet   *fleet
-	name    string
-	clients []*client.Client
+	fleet    *fleet
+	name     string
+	clients  []*client.Client
+	ofCallee chan *client.Call // the calls that ring at the callee
 }
 
 // phases has channels that are closed one after the other.
@@ -38,6 +39,7 @@ var scenes = map[string]func(*scene, context.Context) error{
 	"accepts-meanwhile":  func(s *scene, ctx context.Context) error { return s.rings(ctx, s.meanwhile) },
 	"api-rings":          func(s *scene, ctx context.Context) error { return s.apiRings(ctx, s.afterwards) },
 	"api-meanwhile":      func(s *scene, ctx context.Context) error { return s.apiRings(ctx, s.meanwhile) },
+	"transfer-returns":   (*scene).transferReturns,
 	"has-just-ended":     (*scene).hasJustEnded,
 	"is-not-disturbed":   (*scene).isNotDisturbed,
 	"hangs-up-meanwhile": (*scene).hangsUpMeanwhile,
@@ -55,6 +57,7 @@ func (s *scene) meanwhile() {
 func (s *scene) callee() invitation.User { return invitation.User(s.name + "-callee") }
 
 func (s *scene) login(ctx context.Context, options client.Options) (*client.Client, error) {
+	options.Groups = options.OnRemoteInvitation == nil
 	c, err := client.Dial(ctx, &client.WebSocket{URLs: []string{"ws://ring.example"}, NetDial: s.fleet.dial}, options)
 	if err == nil {
 		s.clients = append(s.clients, c)
@@ -74,6 +77,7 @@ func receive[T any](ctx context.Context, from <-chan T) (v T, err error) {
 // call makes a call, which its callee accepts after wait has returned.
 func (s *scene) call(ctx context.Context, wait func()) (out, in *client.Call, err error) {
 	rings := make(chan *client.Call, 8)
+	s.ofCallee = rings
 	if _, err = s.login(ctx, client.Options{User: s.callee(), OnCall: func(c *client.Call) { rings <- c }}); err != nil {
 		return nil, nil, err
 	}
@@ -191,4 +195,37 @@ func (s *scene) isNotDisturbed(ctx context.Context) error {
 		return errors.Join(fmt.Errorf("the call to a busy user is %v", l.State()), err)
 	}
 	return nil
+}
+
+// transferReturns has a transfer that is declined during the change.
+func (s *scene) transferReturns(ctx context.Context) error {
+	doctor, rings := s.callee()+"-doctor", make(chan *client.Call, 8)
+	if _, err := s.login(ctx, client.Options{User: doctor, OnCall: func(c *client.Call) { rings <- c }}); err != nil {
+		return err
+	}
+	patient, desk, err := s.call(ctx, func() {})
+	if err != nil {
+		return err
+	}
+	pass(time.Second)
+	if err := desk.Transfer(ctx, doctor, client.CallOptions{Returns: true}); err != nil {
+		return err
+	}
+	ring, err := receive(ctx, rings)
+	if err != nil {
+		return err
+	}
+	s.meanwhile()
+	ring.HangUp("")
+	if desk, err = receive(ctx, s.ofCallee); err != nil {
+		return fmt.Errorf("no return: %w", err)
+	}
+	if err := desk.Accept(ctx, ""); err != nil {
+		return err
+	}
+	s.afterwards()
+	if err = desk.Send("sorry"); err == nil {
+		_, err = patient.Receive(ctx)
+	}
+	return err
 }

@@ -263,7 +263,7 @@ const time = (ms) => (Number(ms) ? new Date(Number(ms)).toLocaleString() : "");
 const list = (title, items) =>
   items.length ? [element("h3", {}, title), element("ul", {}, ...items.map((item) => element("li", {}, item)))] : [];
 
-function showExplanation({ user, findings, registrations, calls, outgoingCalls }) {
+function showExplanation({ user, findings, registrations, calls, outgoingCalls, failedOutgoingCalls }) {
   const report = ({ invitation, summary, steps }) => {
     const first = Number(steps[0]?.timeMs);
     const offset = (ms) => (first && Number(ms) ? `+${((ms - first) / 1000).toFixed(2)} s` : "");
@@ -282,14 +282,17 @@ function showExplanation({ user, findings, registrations, calls, outgoingCalls }
     ...calls.map(report),
     ...(outgoingCalls.length ? [element("h3", {}, "Answered calls from this user")] : []),
     ...outgoingCalls.map(report),
+    ...(failedOutgoingCalls.length ? [element("h3", {}, "Unanswered calls from this user")] : []),
+    ...failedOutgoingCalls.map(report),
   );
 }
 
 id("why").addEventListener("submit", async (event) => {
   event.preventDefault();
   const about = id("about").value;
+  const at = String(Date.parse(id("at").value) || "");
   try {
-    const answer = await get(`explain?${new URLSearchParams({ about })}`);
+    const answer = await get(`explain?${new URLSearchParams({ about, at })}`);
     const body = await answer.text();
     if (about !== id("about").value) return;
     if (!answer.ok) throw new Error(body);

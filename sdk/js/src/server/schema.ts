@@ -787,6 +787,12 @@ export interface ExplainRequest {
   user?: string;
   /** The invitation's id or uuid, but not its callUuid. */
   invitationId?: string;
+  /**
+   * With user: only the calls whose ringing ended in this period, as in ListHistoryRequest. Each list of the response
+   * then has up to 100 calls instead of 10.
+   */
+  sinceTimeMs?: string;
+  untilTimeMs?: string;
 }
 
 /** ExplainResponse describes the callee as it is now, and the calls. */
@@ -800,6 +806,8 @@ export interface ExplainResponse {
   calls?: CallReport[];
   /** At most 10 answered calls from the user, the newest first. They need a history. */
   outgoingCalls?: CallReport[];
+  /** The same for the calls from the user that were not answered. */
+  failedOutgoingCalls?: CallReport[];
 }
 
 /** User is a user's session. */
@@ -954,6 +962,8 @@ export interface ListHistoryRequest {
    * searches 10,000 calls, so a page can be short or empty although it has a nextPageToken.
    */
   userPrefix?: string;
+  /** Only the invitation with this id or uuid. An older node ignores this filter. */
+  invitationId?: string;
 }
 
 /** ListHistoryResponse is a page. */
