@@ -103,10 +103,14 @@ type Config struct {
 	// nodes of a cluster need the same value. The default, 0, is no history. If the store remembers a longer retention,
 	// older calls are hidden at once, and deleted after a day.
 	HistoryRetention time.Duration
-	// HistoryConfirm applies a shorter HistoryRetention at once, or takes over the history of a cluster with another name.
-	// It names the cluster and the retention as the node's warning does, such as "ringfleet:30d". Any other value has no
-	// effect.
+	// HistoryConfirm applies a lower HistoryRetention, Events.MaxAge or Events.Backlog at once, or takes over the store
+	// of another cluster or deployment. It names the change as the node's warning does, such as "ringfleet:30d". Commas
+	// separate several changes. Any other value has no effect.
 	HistoryConfirm string
+	// DeploymentID tells this deployment from others, such as production from staging. A new Store remembers it together
+	// with HistoryOwner, and then rejects nodes with other values. It has up to 64 letters, digits, dots, hyphens and
+	// underscores, and is not secret. All nodes of a cluster need the same value. The default is none.
+	DeploymentID string
 	// HistoryOwner is the name by which the store tells this deployment from others. The default is the name of Cluster
 	// with its namespace, or "ringfleet" for a single node.
 	HistoryOwner string

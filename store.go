@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"net/netip"
 	"path"
+	"regexp"
 	"time"
 
 	"github.com/ringfleet/ringfleet/store"
@@ -14,9 +15,15 @@ import (
 // minRetention is the shortest retention that is accepted. A shorter one is probably a mistake in the unit.
 const minRetention = time.Minute
 
+var deploymentID = regexp.MustCompile(`^[\w.-]{0,64}$`)
+
 // checkStore returns the errors in the settings of the store.
 func (c Config) checkStore() error {
 	var errs []error
+	if !deploymentID.MatchString(c.DeploymentID) {
+		errs = append(errs,
+			errors.New("ringfleet: DeploymentID is invalid: want up to 64 letters, digits, dots, hyphens and underscores"))
+	}
 	if c.HistoryRetention != 0 && c.HistoryRetention < minRetention {
 		errs = append(errs, fmt.Errorf("ringfleet: HistoryRetention is %v: want %v or more, or 0 for no history",
 			c.HistoryRetention, minRetention))

@@ -14,12 +14,10 @@ import (
 
 // This file writes a sink's backlog, and catchup.go delivers it. A final event that is overdue is saved, but stays in
 // the queue, so that it keeps its texts and its order in a short outage. It is released to the backlog when the queue
-// has no room or time for it.
+// has no room or time for it, or when other nodes should try it. Its copy on another node stays until the store has it,
+// and only the store drops it for its age.
 
 const (
-	defaultBacklog    = 1_000_000
-	defaultBacklogAge = 72 * time.Hour
-
 	// saveInterval is how often a sender looks for events that a slow receiver has made overdue. While deliveries fail,
 	// each final event is overdue at once, and saveGap is the least time between two writes.
 	saveInterval = time.Second
@@ -36,7 +34,7 @@ func isFinal(e *invitation.Event) bool { return isCopied(e) || e.Kind == invitat
 
 // BacklogBounds is for package ringfleet. It returns the bounds of each backlog.
 func (c Config) BacklogBounds() saved.Bounds {
-	return saved.Bounds{Events: cmp.Or(c.Backlog, defaultBacklog), Age: cmp.Or(c.MaxAge, defaultBacklogAge)}
+	return saved.Bounds{Events: cmp.Or(c.Backlog, saved.DefaultEvents), Age: cmp.Or(c.MaxAge, saved.DefaultAge)}
 }
 
 // UseBacklogs is for package ringfleet. It gives each sink a backlog in the node's store.
@@ -99,6 +97,8 @@ type row struct {
 	state   rowState
 	written bool // the store has the event
 	listed  bool // it is in sender.changed
+	// unfinished is set from the release of the event until the store has it. Its copy must stay for that time.
+	unfinished *queued
 }
 
 // setRow notes a change for the backlog. The caller holds mu.
@@ -122,13 +122,45 @@ func (n *sender) release(e *entry) bool {
 	if n.backlog == nil || !isFinal(e.event) {
 		return false
 	}
-	tooOld := time.Since(e.since) >= n.stream.backlogAge
-	rejected := tooOld || len(n.changed) >= maxUnsaved
-	if rejected && e.row == nil {
+	if len(n.changed) >= maxUnsaved && e.row == nil {
 		return false
 	}
 	n.setRow(e, rowReleased)
+	if e.row.written {
+		n.finished = append(n.finished, e.queued)
+	} else {
+		e.row.unfinished = e.queued
+	}
 	return true
+}
+
+// handOver releases the saved events that this node fails to deliver, because another node may reach the receiver.
+// While the sink is enabled, it keeps the events that would lose their texts, and the order of a short outage.
+func (n *sender) handOver() {
+	n.mu.Lock()
+	defer n.unlock()
+	var next *entry
+	for e := n.queue.oldest; e != n.queue.unsaved; e = next {
+		next = e.next
+		if !n.disabled && time.Since(e.since) < defaultMaxAge {
+			return
+		}
+		isSaved := e.row != nil && e.row.written
+		mayLeave := n.disabled || !n.stream.config.losesTexts(e.event)
+		if isSaved && mayLeave && !e.inFlight {
+			n.queue.remove(e)
+			n.release(e)
+		}
+	}
+}
+
+// markWritten notes that the store has an event. The caller holds mu.
+func (n *sender) markWritten(r *row) {
+	r.written = true
+	if r.unfinished != nil {
+		n.finished = append(n.finished, r.unfinished)
+		r.unfinished = nil
+	}
 }
 
 // keepSaving writes the changes to the backlog until ctx is done.
@@ -177,12 +209,12 @@ func (n *sender) save(ctx context.Context) error {
 		n.mu.Lock()
 		for _, r := range rows {
 			if err == nil {
-				r.written = true
+				n.markWritten(r)
 			} else {
 				n.list(r)
 			}
 		}
-		n.mu.Unlock()
+		n.unlock()
 		if err != nil {
 			return err
 		}
@@ -207,11 +239,11 @@ func (n *sender) takeChanges() (rows []*row, states []row) {
 
 // holdOverdue fills a batch with the final events that have waited for too long. The caller holds mu.
 func (n *sender) holdOverdue() {
-	if _, isHistory := n.config.Sink.(eventSink); isHistory {
+	if n.config.isHistory() {
 		return // its events are overdue because the store is down or overloaded
 	}
 	patience := n.config.Timeout
-	if n.failures > 0 {
+	if n.failures > 0 || n.disabled {
 		patience = 0
 	}
 	for q := n.queue; q.unsaved != nil && len(n.changed) < storeBatch; q.unsaved = q.unsaved.next {
@@ -259,6 +291,13 @@ func (c *Config) savedForm(e *invitation.Event) saved.Event {
 		return saved.Event{Key: key, Event: e}
 	}
 	return saved.Event{Key: key, Event: bare}
+}
+
+// losesTexts reports whether the saved form of an event lacks a text that the event has.
+func (c *Config) losesTexts(e *invitation.Event) bool {
+	hasEndText := e.CallEnd != nil && e.CallEnd.Text != ""
+	hasTexts := hasEndText || e.Content != "" || e.Response != ""
+	return hasTexts && !c.SaveContent
 }
 
 // withoutTexts returns a copy of an event without the texts that users have written.

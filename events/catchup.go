@@ -12,14 +12,18 @@ import (
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
-// One node delivers a sink's backlog, page by page. It uses at most half of the sink's parallel deliveries. Its failures
-// do not pause the queue, and the queue's failures do not pause the backlog, but both obey a Retry-After. A page has one
-// event after a failure, and doubles with each success. So a receiver that is down gets few requests, and an event that
-// it never accepts ends up alone.
+// The node that has the turn delivers a sink's backlog, page by page. Any node takes the turn when events are due, and
+// gives it up after a failure, so the turn ends up at a node that reaches the receiver.
+//
+// That node uses at most half of the sink's parallel deliveries. Its failures do not pause the queue, and the queue's
+// failures do not pause the backlog, but both obey a Retry-After. A page has one event after a failure, and doubles
+// with each success. So a receiver that is down gets few requests, and an event that it never accepts ends up alone.
 
 const (
 	// backlogPoll is how often the node looks at a backlog that has no events due, and applies its bounds.
 	backlogPoll = 5 * time.Second
+	// pollingNodes is about how many nodes besides the leader look for due events in that time, in a cluster of any size.
+	pollingNodes = 3
 	// rejectedDelay is the time until an event is tried again that the receiver has rejected by itself, or that this
 	// version cannot read.
 	rejectedDelay = 5 * time.Minute
@@ -46,44 +50,85 @@ type catcher struct {
 	pageSize    int
 	failedPages int       // since the last success
 	retryAt     time.Time // no page is delivered before this time
-	trimAt      time.Time
+	tidyAt      time.Time
+	hasTurn     bool
 }
 
 // step delivers a page if it can, and returns the time until the next step. The error comes from the store.
 func (c *catcher) step(ctx context.Context) (time.Duration, error) {
-	if !c.backlog.Leads() {
-		c.setSize(saved.Size{})
-		return backlogPoll, nil
-	}
 	page, err := c.nextPage(ctx)
-	if err != nil || len(page) == 0 {
+	if err != nil {
 		return backlogPoll, err
+	}
+	if len(page) == 0 {
+		return backlogPoll, c.endTurn(ctx)
 	}
 	result := c.deliverPage(ctx, page)
 	c.adapt(result)
-	if err := c.record(ctx, result); err != nil {
+	if err = c.record(ctx, result); err == nil && result.err != nil {
+		err = c.endTurn(ctx)
+	}
+	if err != nil {
 		return backlogPoll, err
 	}
 	return min(time.Until(c.retryAt), backlogPoll), nil
 }
 
+// tidy hands events over to other nodes, and applies the backlog's bounds if this node leads.
+func (c *catcher) tidy(ctx context.Context) error {
+	if c.backlog.Nodes() > 1 {
+		c.handOver()
+	}
+	if !c.backlog.Leads() {
+		c.setSize(saved.Size{})
+		return nil
+	}
+	size, err := c.backlog.Trim(ctx)
+	c.countTrimmed(size)
+	if err == nil {
+		c.setSize(size)
+	}
+	return err
+}
+
+// takeTurn sets hasTurn. It writes nothing while the backlog is idle.
+func (c *catcher) takeTurn(ctx context.Context) (err error) {
+	if !c.hasTurn {
+		if !c.backlog.Leads() && rand.N(c.backlog.Nodes()) >= pollingNodes {
+			return nil
+		}
+		if due, err := c.backlog.Due(ctx, 1); len(due) == 0 {
+			return err
+		}
+	}
+	c.hasTurn, err = c.backlog.TakeTurn(ctx)
+	return err
+}
+
+func (c *catcher) endTurn(ctx context.Context) error {
+	if !c.hasTurn {
+		return nil
+	}
+	c.hasTurn = false
+	ctx, cancel := context.WithTimeout(ctx, storeTimeout)
+	defer cancel()
+	return c.backlog.EndTurn(ctx)
+}
+
 func (c *catcher) nextPage(ctx context.Context) ([]saved.Event, error) {
 	ctx, cancel := context.WithTimeout(ctx, storeTimeout)
 	defer cancel()
-	if !time.Now().Before(c.trimAt) {
-		size, err := c.backlog.Trim(ctx)
-		c.countTrimmed(size)
-		if err != nil {
+	if !time.Now().Before(c.tidyAt) {
+		if err := c.tidy(ctx); err != nil {
 			return nil, err
 		}
-		c.setSize(size)
-		if size.Events == 0 {
-			return nil, nil
-		}
-		c.trimAt = time.Now().Add(backlogPoll)
+		c.tidyAt = time.Now().Add(backlogPoll)
 	}
 	if c.paused() || time.Now().Before(c.retryAt) {
 		return nil, nil
+	}
+	if err := c.takeTurn(ctx); !c.hasTurn {
+		return nil, err
 	}
 	if c.failedPages >= skipAfter {
 		if err := c.skipSome(ctx); err != nil {
@@ -184,11 +229,11 @@ func cutBatch(lane []saved.Event, limit int) (batch, rest []saved.Event) {
 
 // deliverBatch makes one delivery, and reports whether the page has had no failure so far.
 func (c *catcher) deliverBatch(ctx context.Context, batch []saved.Event, result *pageResult) bool {
-	events, keys := make([]*invitation.Event, len(batch)), make([]saved.Key, len(batch))
+	events, keys := make([]outgoing, len(batch)), make([]saved.Key, len(batch))
 	for i, e := range batch {
-		events[i], keys[i] = e.Event, e.Key
+		events[i].event, keys[i] = e.Event, e.Key
 		if !c.stream.config.Content { // the event may have been saved with other settings
-			events[i] = withoutTexts(e.Event)
+			events[i].event = withoutTexts(e.Event)
 		}
 	}
 	err := c.callSink(ctx, events)

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/ringfleet/ringfleet/internal/replica"
+	"github.com/ringfleet/ringfleet/internal/saved"
 	"github.com/ringfleet/ringfleet/internal/strength"
 	"github.com/ringfleet/ringfleet/invitation"
 )
@@ -34,6 +35,7 @@ type replicator interface {
 // nodes. It implements replica.Endpoint.
 type copies struct {
 	config *Config
+	maxAge time.Duration // of a copy
 	// own has this node's outcomes, by copyID. The key of a tombstone is the id followed by the name of the backup node.
 	// So if a backup was replaced while it was paused, it is still told to drop its copy when it comes back.
 	own *replica.Table[*ownCopy]
@@ -92,7 +94,10 @@ func idOf(key string) (id invitation.ID) {
 }
 
 func newCopies(config *Config) *copies {
-	c := &copies{config: config}
+	c := &copies{config: config, maxAge: config.MaxAge}
+	if slices.ContainsFunc(config.Sinks, SinkConfig.isHistory) { // a copy must last until the store is back
+		c.maxAge = max(c.maxAge, saved.DefaultAge)
+	}
 	send := c.sendToPeers
 	if r, ok := config.Peers.(replicator); ok {
 		send = r.Replicate(c, c.sendToPeers)
@@ -211,13 +216,14 @@ func (c *copies) ownEntry(o *ownCopy) replica.Entry[*ownCopy] {
 	if o.node != "" {
 		c.own.Remove(keyOf(copyID(o.event), o.node))
 	}
-	return replica.Entry[*ownCopy]{Key: keyOf(copyID(o.event), ""), Value: o, Expires: o.since.Add(c.config.MaxAge)}
+	return replica.Entry[*ownCopy]{Key: keyOf(copyID(o.event), ""), Value: o, Expires: o.since.Add(c.maxAge)}
 }
 
 // release tells a node to drop its copy of an outcome.
 func (c *copies) release(id invitation.ID, node string) {
 	if node != "" {
-		c.own.Put(replica.Entry[*ownCopy]{Key: keyOf(id, node), Deleted: true, Keep: time.Now().Add(c.config.MaxAge)})
+		keep := time.Now().Add(min(c.maxAge, max(c.config.MaxAge, defaultMaxAge)))
+		c.own.Put(replica.Entry[*ownCopy]{Key: keyOf(id, node), Deleted: true, Keep: keep})
 	}
 }
 
@@ -314,7 +320,7 @@ func (s *Stream) Lost(node string) {
 func (c *copies) keptEntry(from string, e *Undelivered) replica.Entry[*keptCopy] {
 	since := time.Now().Add(-e.Age)
 	return replica.Entry[*keptCopy]{
-		Key: keyOf(copyID(&e.Event), from), Value: &keptCopy{e.Event, since, e.Sinks}, Expires: since.Add(c.config.MaxAge),
+		Key: keyOf(copyID(&e.Event), from), Value: &keptCopy{e.Event, since, e.Sinks}, Expires: since.Add(c.maxAge),
 	}
 }
 

@@ -14,7 +14,10 @@ import (
 )
 
 // encode encodes an event as a [Message].
-func (c *Config) encode(e *invitation.Event) Encoded {
+func (c *Config) encode(e *invitation.Event) Encoded { return c.encodeLate(e, 0) }
+
+// encodeLate is encode for an event that has spent a part of its remaining time in the queue.
+func (c *Config) encodeLate(e *invitation.Event, spent time.Duration) Encoded {
 	subject := e.ID.String()
 	m := &Message{
 		SpecVersion: "1.0", ID: ID(e.Kind, e.ID), Source: c.Source, Type: Type(e.Kind), Subject: subject,
@@ -55,9 +58,10 @@ func (c *Config) encode(e *invitation.Event) Encoded {
 		revision = memberRevision(e)
 	default:
 		expires := encodable(m.Time.Add(e.Remaining))
-		d.RemainingMs, d.ExpiresAt = e.Remaining.Milliseconds(), &expires
+		remaining := e.Remaining - spent
+		d.RemainingMs, d.ExpiresAt = remaining.Milliseconds(), &expires
 		// A call that has ended at once, for example because the callee is busy, must not wake a phone.
-		wakes := e.Kind == invitation.EventCalleeOffline || e.Kind == invitation.EventSent && c.LinkSent && e.Remaining > 0
+		wakes := e.Kind == invitation.EventCalleeOffline || e.Kind == invitation.EventSent && c.LinkSent && remaining > 0
 		if c.Links != nil && wakes {
 			d.ValidURL, d.DeclineURL = c.Links.URL(e.ID, expires), c.Links.DeclineURL(e.ID, expires)
 			d.RingingURL = c.Links.RingingURL(e.ID, expires)

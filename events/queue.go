@@ -186,7 +186,7 @@ func (q *queue) nextBatch(now time.Time, limit int) (batch []*entry) {
 	size := 0
 	for len(batch) < limit && len(q.ready) > 0 && size < maxBatchBytes {
 		c := q.ready[0]
-		if len(c.entries) > 0 && now.Sub(c.entries[0].since) >= q.maxAge {
+		if len(c.entries) > 0 && q.isTooOld(c.entries[0], now) {
 			e := c.entries[0]
 			q.remove(e)
 			q.drop(e, causeAge)
@@ -211,6 +211,10 @@ func (q *queue) nextBatch(now time.Time, limit int) (batch []*entry) {
 		}
 	}
 	return batch
+}
+
+func (q *queue) isTooOld(e *entry, now time.Time) bool {
+	return now.Sub(e.since) >= q.maxAge || e.isExpiredOrder(now)
 }
 
 // sizeOf estimates the size of an encoded event.

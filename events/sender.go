@@ -57,7 +57,7 @@ type sender struct {
 
 	backlog     saved.Backlog // nil: there is none. It is set once, before the goroutines start that use it
 	changed     []*row        // the rows whose state the backlog lacks
-	backlogSize saved.Size    // zero unless this node delivers the backlog
+	backlogSize saved.Size    // zero unless this node leads
 }
 
 // counts has the statistics of a sink's events.
@@ -133,10 +133,10 @@ func (n *sender) wakeUp() {
 
 // drop handles an event that leaves the queue undelivered. The caller holds mu.
 func (n *sender) drop(e *entry, cause dropCause) {
-	n.finished = append(n.finished, e.queued)
 	if n.release(e) {
 		return
 	}
+	n.finished = append(n.finished, e.queued)
 	n.counts.dropped[cause]++
 	if n.burst.dropped == 0 {
 		n.log.Warn("dropping events, the oldest first", "cause", cause.String(), "queued", n.queue.count)
@@ -167,7 +167,8 @@ func (n *sender) run(ctx context.Context) {
 				n.fullBatchesUntil = now.Add(batchInterval)
 			}
 			n.inFlight++
-			deliveries.Go(func() { n.deliver(ctx, batch) })
+			events := n.outgoingOf(batch, now)
+			deliveries.Go(func() { n.deliver(ctx, batch, events) })
 		}
 		n.queue.expire(now)
 		n.endBurst(now)
@@ -231,11 +232,7 @@ func (n *sender) endBurst(now time.Time) {
 }
 
 // deliver delivers a batch.
-func (n *sender) deliver(ctx context.Context, batch []*entry) {
-	events := make([]*invitation.Event, len(batch))
-	for i, e := range batch {
-		events[i] = e.event
-	}
+func (n *sender) deliver(ctx context.Context, batch []*entry, events []outgoing) {
 	err := n.callSink(ctx, events)
 	defer n.wakeUp()
 	n.mu.Lock()
@@ -261,7 +258,7 @@ func (n *sender) deliver(ctx context.Context, batch []*entry) {
 }
 
 // callSink makes one delivery. A panic of the sink counts as a failed delivery.
-func (n *sender) callSink(ctx context.Context, batch []*invitation.Event) (err error) {
+func (n *sender) callSink(ctx context.Context, batch []outgoing) (err error) {
 	n.slots <- struct{}{}
 	defer func() { <-n.slots }()
 	defer func() {
@@ -273,11 +270,15 @@ func (n *sender) callSink(ctx context.Context, batch []*invitation.Event) (err e
 	ctx, cancel := context.WithTimeout(ctx, n.config.Timeout)
 	defer cancel()
 	if sink, ok := n.config.Sink.(eventSink); ok {
-		return sink.DeliverEvents(ctx, batch)
+		events := make([]*invitation.Event, len(batch))
+		for i, e := range batch {
+			events[i] = e.event
+		}
+		return sink.DeliverEvents(ctx, events)
 	}
 	encoded := make([]Encoded, len(batch))
 	for i, e := range batch {
-		encoded[i] = n.stream.config.encode(e)
+		encoded[i] = n.stream.config.encodeLate(e.event, e.spent)
 	}
 	return n.config.Sink.Deliver(ctx, encoded) //nolint:wrapcheck // it is logged with the name of the sink
 }

@@ -63,7 +63,11 @@ func (n *sender) reportRest() {
 		}
 	}
 	for _, r := range n.changed {
-		if r.state == rowReleased && !r.written {
+		switch {
+		case r.unfinished == nil:
+		case n.stream.hasBackup(r.event):
+			onOtherNodes++
+		default:
 			final++
 		}
 	}

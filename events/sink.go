@@ -96,6 +96,11 @@ func (c SinkConfig) withDefaults() SinkConfig {
 	return c
 }
 
+func (c SinkConfig) isHistory() bool {
+	_, ok := c.Sink.(eventSink)
+	return ok
+}
+
 func (c SinkConfig) check() error {
 	c = c.withDefaults()
 	switch {

@@ -23,7 +23,8 @@ type Config struct {
 	// Queue is the greatest number of undelivered events for a sink. The default is 100,000.
 	Queue int
 	// MaxAge is the age at which an undelivered event is dropped. The default is 15 min, and three days for the final
-	// events of a node with a history.
+	// events of a node with a history. If the store remembers a higher MaxAge or Backlog, the lower value applies to
+	// final events only after a day.
 	MaxAge time.Duration
 	// Links makes the links in callee_offline events. The default is no links.
 	Links *Links
@@ -106,16 +107,15 @@ func (c Config) Check() error {
 
 // Stream delivers events to sinks. Make it with [New].
 type Stream struct {
-	config     Config
-	senders    []*sender
-	backlogAge time.Duration
-	ctx        context.Context // done when the stream stops
-	cancel     context.CancelFunc
-	running    sync.WaitGroup
-	flush      *time.Timer
-	drained    chan struct{} // wakes Drain; has room for one
-	unbatched  bool          // a sink has a Batch of 1
-	copies     *copies
+	config    Config
+	senders   []*sender
+	ctx       context.Context // done when the stream stops
+	cancel    context.CancelFunc
+	running   sync.WaitGroup
+	flush     *time.Timer
+	drained   chan struct{} // wakes Drain; has room for one
+	unbatched bool          // a sink has a Batch of 1
+	copies    *copies
 
 	mu          sync.Mutex
 	closed      bool
@@ -131,7 +131,7 @@ func New(config Config) (*Stream, error) {
 	}
 	ctx, cancel := context.WithCancel(context.Background())
 	s := &Stream{
-		config: config.withDefaults(), backlogAge: config.BacklogBounds().Age, ctx: ctx, cancel: cancel,
+		config: config.withDefaults(), ctx: ctx, cancel: cancel,
 		drained: make(chan struct{}, 1),
 	}
 	s.copies = newCopies(&s.config)

@@ -77,7 +77,8 @@ func (b *secretsBed) files() string {
 	return strings.Join(names, " ")
 }
 
-const madeFiles = "admin-tokens ca-key.pem ca.pem gossip-keys node-key.pem node.pem tokens-key.pem tokens.pem"
+const madeFiles = "admin-tokens ca-key.pem ca.pem deployment-id gossip-keys node-key.pem " +
+	"node.pem tokens-key.pem tokens.pem"
 
 // TestSecretsOfARunningCluster: in a second clone, make-secrets makes no keys that would lock out a running cluster,
 // but can copy the cluster's keys.

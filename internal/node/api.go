@@ -61,7 +61,26 @@ func (n *Node) openAPI() error {
 	return nil
 }
 
-func (n *Node) tracedAPI() http.Handler { return n.tracer.ReadTraceparent(n.api.Handler()) }
+func (n *Node) tracedAPI() http.Handler {
+	return n.withClientAddress(n.tracer.ReadTraceparent(n.api.Handler()))
+}
+
+// withClientAddress makes the API's log name the client instead of a trusted proxy.
+func (n *Node) withClientAddress(next http.Handler) http.Handler {
+	addressOf := n.config.Gateway.ClientAddress
+	if addressOf == nil {
+		return next
+	}
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if peer, err := netip.ParseAddrPort(r.RemoteAddr); err == nil {
+			if client := addressOf(r); client.IsValid() && client != peer.Addr() {
+				r = r.WithContext(r.Context()) // a handler must not change its request
+				r.RemoteAddr = client.String()
+			}
+		}
+		next.ServeHTTP(w, r)
+	})
+}
 
 // apiTLS returns the TLS configuration of the API's address, nil for no TLS.
 func (n *Node) apiTLS() *tls.Config {

@@ -46,6 +46,7 @@ type Config struct {
 	HistoryRetention time.Duration
 	HistoryOwner     string // the cluster's name in the store
 	HistoryConfirm   string
+	DeploymentID     string
 
 	CallGrace              time.Duration
 	TicketKeys, GossipKeys [][]byte

@@ -49,6 +49,7 @@ import (
 	"github.com/ringfleet/ringfleet/internal/node/users"
 	"github.com/ringfleet/ringfleet/internal/replica/outcomes"
 	"github.com/ringfleet/ringfleet/internal/rpc"
+	"github.com/ringfleet/ringfleet/internal/saved"
 	"github.com/ringfleet/ringfleet/internal/telemetry/observe"
 	"github.com/ringfleet/ringfleet/internal/telemetry/tracing"
 	"github.com/ringfleet/ringfleet/internal/tokenfile"
@@ -154,7 +155,8 @@ func (n *Node) open() (err error) {
 	}
 	n.storage = storage.New(storage.Config{
 		Store: c.Store, Retention: c.HistoryRetention, PushStore: c.Push.Store, WallClock: c.WallClock, Logger: c.Logger,
-		Cluster: c.HistoryOwner, Confirm: c.HistoryConfirm, Forget: n.forgetErased,
+		Cluster: c.HistoryOwner, Confirm: saved.Confirmations(c.HistoryConfirm), Forget: n.forgetErased,
+		Deployment: c.DeploymentID, Events: c.Events,
 	})
 	n.callLog = calllog.New(calllog.Config{
 		Self: c.Name, Storage: n.storage, Linger: c.Session.WithDefaults().Timers.Linger, WallClock: c.WallClock,

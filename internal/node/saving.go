@@ -25,7 +25,7 @@ func (n *Node) newDrafts() *drafts.Saver {
 		SameName:   c.Cluster != nil && c.Cluster.Fixed(),
 		NotSaving:  func() []string { return n.peers.Lacking(cluster.FeatureDrafts) },
 		ReturnTime: n.callOptions().Config.ReturnTime(),
-		Event:      n.events.DraftEvent, Sinks: n.Events().SinksOf, BacklogAge: c.Events.BacklogBounds().Age,
+		Event:      n.events.DraftEvent, Sinks: n.Events().SinksOf, BacklogAge: n.storage.BacklogAge(),
 		Settled: n.countSettled, WallClock: c.WallClock, Logger: c.Logger,
 	})
 }
@@ -36,7 +36,7 @@ func (n *Node) startSaving() {
 	}
 	n.drafts.Start()
 	n.Events().UseBacklogs(func(sink string) saved.Backlog {
-		return n.storage.Backlog(sink, n.config.Events.BacklogBounds(), savingMembers{n})
+		return n.storage.Backlog(sink, savingMembers{n})
 	})
 }
 
@@ -59,11 +59,11 @@ func (n *Node) countSettled(e *invitation.Event) {
 	}
 }
 
-// adoptTime is how long no node leads after the members have changed. Meanwhile the nodes with the copies of a lost
+// adoptTime is how long no node is steady after the members have changed. Meanwhile the nodes with the copies of a lost
 // node's events take over their rows, so that the events are not delivered twice.
 const adoptTime = 5 * time.Second
 
-// savingMembers implements saved.Members.
+// savingMembers implements storage.Members.
 type savingMembers struct{ node *Node }
 
 // Self implements saved.Members.
@@ -80,13 +80,22 @@ func (m savingMembers) Running() []string {
 	return all
 }
 
+// Steady implements storage.Members.
+func (m savingMembers) Steady() bool {
+	p := m.node.peers
+	if p.Alone() {
+		return true
+	}
+	return p.Ready() == nil && !p.ChangedWithin(adoptTime)
+}
+
 // Leads implements saved.Members. Of the serving members that save, the member with the lowest name leads.
 func (m savingMembers) Leads() bool {
 	p := m.node.peers
 	if p.Alone() {
 		return true
 	}
-	if p.Ready() != nil || p.ChangedWithin(adoptTime) {
+	if !m.Steady() {
 		return false
 	}
 	cannotSave := func(name string) bool { return !p.Supports(name, cluster.FeatureDrafts) }

@@ -40,10 +40,18 @@ type Backlog interface {
 	// Remove deletes events.
 	Remove(ctx context.Context, keys []Key) error
 
-	// Leads reports whether this node delivers the backlog. Only that node calls the remaining methods.
-	Leads() bool
 	// Due returns the first events of the line that no running node holds.
 	Due(ctx context.Context, limit int) ([]Event, error)
+
+	// Nodes returns the number of running nodes.
+	Nodes() int
+	// TakeTurn takes or renews the turn to deliver the due events, and reports whether this node has it.
+	TakeTurn(ctx context.Context) (bool, error)
+	// EndTurn lets another node take the turn.
+	EndTurn(ctx context.Context) error
+
+	// Leads reports whether this node trims and measures the backlog.
+	Leads() bool
 	// Trim drops the events that are beyond the backlog's bounds.
 	Trim(ctx context.Context) (Size, error)
 }

@@ -34,6 +34,7 @@ func addKeys(f *folder) {
 		return tokenLine("backend", "read,call", "backend/api-token") + operator()
 	})
 	f.add("node/admin-tokens", forNode, operator)
+	f.add("node/deployment-id", forNode, func() string { return hex.EncodeToString(random()[:8]) + "\n" })
 	f.add("node/turn-secret", forNode, newToken)
 	f.add("node/links-key", forNode, func() string { return base64.StdEncoding.EncodeToString(random()) + "\n" })
 	f.add("node/vapid.pem", forNode, func() string {

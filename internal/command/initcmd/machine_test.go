@@ -183,3 +183,22 @@ func TestTheSettingsHaveTheAccountBinding(t *testing.T) {
 		t.Errorf("the copy of the secret is %q", copied)
 	}
 }
+
+func TestNginxLogsNoLinksAndNamesTheClientsOfTheAPI(t *testing.T) {
+	onMachine(t, "")
+	text, err := run(t, t.TempDir(), "--behind-proxy")
+	wantText(t, text, err, "error_log /dev/null;", "grpc_set_header X-Forwarded-For $remote_addr;")
+}
+
+func TestEachServerHasItsOwnDeploymentID(t *testing.T) {
+	onMachine(t, "")
+	idOf := func(path string) string {
+		text, err := run(t, path)
+		wantText(t, text, err, "\ndeployment-id-file "+path+"/node/deployment-id\n")
+		return openFolder(path).read("node/deployment-id")
+	}
+	path := t.TempDir()
+	if first, again, other := idOf(path), idOf(path), idOf(t.TempDir()); first != again || first == other {
+		t.Errorf("the id is %q, then %q, and %q on another server", first, again, other)
+	}
+}

@@ -267,6 +267,7 @@ func (s *settings) resolve(failed bool) error {
 	errs = append(errs, s.trace.resolve(&s.node), s.resolveAuth(), s.edge.resolve(&s.node), s.invite.resolve(&s.node),
 		s.resolveICE(), s.liveKit.resolve(&s.node), s.checkNodes(), s.checkAdmin())
 	errs = append(errs, s.push.resolve(&s.node), s.store.resolve(&s.node, s.push.file != ""))
+	errs = append(errs, s.store.resolveDeployment(&s.node))
 	failed = failed || errors.Join(errs...) != nil
 	s.node.Events, err = s.events.resolve(failed || s.check || s.nodes > 0)
 	if s.events.setsBacklog() && s.node.HistoryRetention == 0 {

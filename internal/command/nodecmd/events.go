@@ -127,6 +127,16 @@ func (s *eventSettings) register(f *flag.FlagSet) {
 	f.StringVar(&s.source, "events-source", "/ringfleet", "the `source` of events, the same on all nodes")
 }
 
+// warnings is for a short age, because a new database has no earlier value to compare with.
+func (s *eventSettings) warnings() []string {
+	const usualOutage = 5 * time.Minute
+	if age := time.Duration(s.age); age != 0 && age < usualOutage {
+		return []string{fmt.Sprintf("events-age: events are deleted if their receiver is away for %s: "+
+			"for days, write d, such as 3d", days.Words(age))}
+	}
+	return nil
+}
+
 // setsBacklog reports whether a setting of the backlog differs from its default.
 func (s *eventSettings) setsBacklog() bool {
 	return s.saveContent || s.backlog != events.Config{}.BacklogBounds().Events

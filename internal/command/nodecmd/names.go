@@ -9,6 +9,7 @@ import (
 // fieldSettings maps the fields in errors about a configuration to their settings.
 var fieldSettings = map[string]string{
 	"CallGrace":                         "call-grace",
+	"DeploymentID":                      "deployment-id",
 	"HistoryRetention":                  "history-retention",
 	"LiveKit.APIURL":                    "livekit-api-url",
 	"LiveKit.Key":                       "livekit-key",

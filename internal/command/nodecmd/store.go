@@ -13,6 +13,7 @@ import (
 	"github.com/ringfleet/ringfleet"
 	"github.com/ringfleet/ringfleet/internal/command/flagset"
 	"github.com/ringfleet/ringfleet/internal/files/redact"
+	"github.com/ringfleet/ringfleet/internal/files/textfile"
 	"github.com/ringfleet/ringfleet/internal/sys/days"
 	"github.com/ringfleet/ringfleet/store/postgres"
 	"github.com/ringfleet/ringfleet/store/sqlite"
@@ -23,8 +24,9 @@ const defaultStore = "ringfleet.db"
 
 // storeSettings are the settings for the database (docs/operators/store.md).
 type storeSettings struct {
-	location string
-	warnings []string // about settings that are valid, but probably mistakes
+	location                   string
+	deployment, deploymentFile string
+	warnings                   []string // about settings that are valid, but probably mistakes
 }
 
 // notAPath matches words that were meant as "off" or as a kind of database, and variables that nothing has expanded.
@@ -51,8 +53,27 @@ func (s *storeSettings) register(f *flag.FlagSet, node *ringfleet.Config) {
 	f.Var((*retentionValue)(&node.HistoryRetention), "history-retention",
 		"`duration` for which the store keeps the history of calls, such as 30d or 1y (m is minutes); 0: no history")
 	f.StringVar(&node.HistoryConfirm, "history-confirm", "",
-		"`cluster:retention` from the node's warning, to apply a shorter retention at once or to take over the history "+
-			"of another cluster")
+		"comma-separated `changes` from the node's warnings, to apply a lower history-retention, events-age or "+
+			"events-backlog at once, or to take over the store of another cluster or deployment")
+	f.StringVar(&s.deployment, "deployment-id", "",
+		"`id` of this deployment, the same on all nodes; a store that remembers it rejects other deployments; default: none")
+	f.StringVar(&s.deploymentFile, "deployment-id-file", "", "`file` with the value of deployment-id")
+}
+
+func (s *storeSettings) resolveDeployment(node *ringfleet.Config) error {
+	node.DeploymentID = s.deployment
+	if s.deploymentFile == "" {
+		return nil
+	}
+	id, err := textfile.Value(s.deploymentFile)
+	if err != nil {
+		return fmt.Errorf("deployment-id-file: %w", err)
+	}
+	if node.DeploymentID != "" {
+		return errors.New("deployment-id and deployment-id-file: want only one")
+	}
+	node.DeploymentID = id
+	return nil
 }
 
 // resolve sets the node's store, without connecting or creating a file. needed says that a feature other than history

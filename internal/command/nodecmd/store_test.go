@@ -134,3 +134,17 @@ func TestSecretsAreNeverShown(t *testing.T) {
 		hides(key, "", nil, "--admin-tokens-file", key)
 	}
 }
+
+func TestDeploymentID(t *testing.T) {
+	file := "--deployment-id-file=" + writeFile(t, "id", "live\r\n")
+	for _, arg := range []string{"--deployment-id=live", file} {
+		if s, err := parse([]string{arg}, nil); err != nil || s.node.DeploymentID != "live" {
+			t.Errorf("%s: got %q, %v", arg, s.node.DeploymentID, err)
+		}
+	}
+	for _, args := range [][]string{{"--deployment-id=${ID}"}, {file + "-missing"}, {file, "--deployment-id=test"}} {
+		if _, err := parse(args, nil); err == nil || !strings.Contains(err.Error(), "deployment-id") {
+			t.Errorf("%s: got %v", args, err)
+		}
+	}
+}

@@ -8,7 +8,7 @@ import (
 	"testing"
 )
 
-func TestASecretWithTheNameOfAVariableGetsAWarning(t *testing.T) {
+func TestASecretWithALabelOrACommentGetsAWarning(t *testing.T) {
 	const secret = "0123456789abcdefghijklmnopqrstuvwxyzABCDEFG"
 	uses := map[string][]string{
 		"livekit-secret-file": {"--livekit-url=wss://livekit.example.com", "--livekit-key=key"},
@@ -17,6 +17,7 @@ func TestASecretWithTheNameOfAVariableGetsAWarning(t *testing.T) {
 	}
 	for text, warns := range map[string]bool{
 		"LIVEKIT_API_SECRET=" + secret + "\n": true, "export SECRET='" + secret + "'\r\n": true, "secret: " + secret: true,
+		"API Secret: " + secret: true, secret + " # production\n": true, secret + "\t#": true, " " + secret + " \n": false,
 		secret: false, "a" + secret + "==\n": false,
 	} {
 		for setting, args := range uses {
@@ -45,5 +46,14 @@ func TestANodeWithACMEIsNotToldToLeavePort443(t *testing.T) {
 	err := s.explainAddressInUse(fmt.Errorf("ringfleet: client address: %w", syscall.EADDRINUSE))
 	if !errors.Is(err, syscall.EADDRINUSE) || !strings.HasSuffix(err.Error(), "server.md#behind-nginx") {
 		t.Error(err)
+	}
+}
+
+func TestTheCheckWarnsOfAShortAgeOfEvents(t *testing.T) {
+	for age, warns := range map[string]bool{"3s": true, "3m": true, "3d": false, "auto": false} {
+		code, _, stderr := command("config", "check", "--events-age", age)
+		if code != exitOK || strings.Contains(stderr, "warning: events-age") != warns {
+			t.Errorf("%s: status %d, %q", age, code, stderr)
+		}
 	}
 }

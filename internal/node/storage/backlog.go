@@ -2,28 +2,44 @@ package storage
 
 import (
 	"context"
+	"math"
 	"time"
 
 	"github.com/ringfleet/ringfleet/internal/saved"
 	"github.com/ringfleet/ringfleet/store"
 )
 
+// Members are the processes that share the backlogs.
+type Members interface {
+	saved.Members
+	// Steady reports whether this process can rely on Running to tell which events no process holds.
+	Steady() bool
+}
+
 // backlog implements saved.Backlog.
 type backlog struct {
 	store.Backlog
-	saved.Members
+	Members
 	storage *Storage
-	bounds  saved.Bounds
 }
 
 // Backlog returns the backlog of a sink. The node must keep a history.
-func (s *Storage) Backlog(sink string, bounds saved.Bounds, members saved.Members) saved.Backlog {
-	return backlog{s.config.Store.Backlog(saved.Line{Cluster: s.config.Cluster, Sink: sink}), members, s, bounds}
+func (s *Storage) Backlog(sink string, members Members) saved.Backlog {
+	return backlog{s.config.Store.Backlog(saved.Line{Cluster: s.config.Cluster, Sink: sink}), members, s}
+}
+
+// BacklogAge returns how long a saved event may wait. Until the store has answered, that is at least the default,
+// because the node's setting may be a typo.
+func (s *Storage) BacklogAge() time.Duration {
+	if bounds := s.bounds.Load(); bounds != nil {
+		return bounds.Age
+	}
+	return max(s.config.Events.MaxAge, saved.DefaultAge)
 }
 
 // Add implements saved.Backlog.
 func (b backlog) Add(ctx context.Context, events []saved.Event) error {
-	return b.Backlog.Add(ctx, events, b.Self(), b.bounds.Age)
+	return b.Backlog.Add(ctx, events, b.Self(), b.storage.BacklogAge())
 }
 
 // Release implements saved.Backlog.
@@ -31,17 +47,36 @@ func (b backlog) Release(ctx context.Context, keys []saved.Key, delay time.Durat
 	return b.Backlog.Release(ctx, keys, b.storage.config.WallClock().Add(delay))
 }
 
-// Due implements saved.Backlog. A shorter retention hides events at once, just as it hides records.
-func (b backlog) Due(ctx context.Context, limit int) ([]saved.Event, error) {
-	now, age := b.storage.config.WallClock(), min(b.bounds.Age, time.Duration(b.storage.visible.Load()))
-	return b.Backlog.Due(ctx, now, now.Add(-age), b.Running(), limit)
+// bounds returns the bounds that apply, with the retention. They drop nothing until the store has answered.
+func (b backlog) bounds() saved.Bounds {
+	bounds := b.storage.bounds.Load()
+	if bounds == nil {
+		return saved.Bounds{Events: math.MaxInt32, Age: math.MaxInt64}
+	}
+	return saved.Bounds{Events: bounds.Events, Age: min(bounds.Age, time.Duration(b.storage.keep.Load()))}
 }
+
+// Due implements saved.Backlog.
+func (b backlog) Due(ctx context.Context, limit int) ([]saved.Event, error) {
+	if !b.Steady() {
+		return nil, nil
+	}
+	now := b.storage.config.WallClock()
+	return b.Backlog.Due(ctx, now, now.Add(-b.bounds().Age), b.Running(), limit)
+}
+
+// Nodes implements saved.Backlog.
+func (b backlog) Nodes() int { return len(b.Running()) }
+
+// TakeTurn implements saved.Backlog.
+func (b backlog) TakeTurn(ctx context.Context) (bool, error) {
+	return b.Backlog.TakeTurn(ctx, time.Now(), b.Self(), b.Running())
+}
+
+// EndTurn implements saved.Backlog.
+func (b backlog) EndTurn(ctx context.Context) error { return b.Backlog.EndTurn(ctx, b.Self()) }
 
 // Trim implements saved.Backlog.
 func (b backlog) Trim(ctx context.Context) (saved.Size, error) {
-	bounds := b.bounds
-	if keep := time.Duration(b.storage.keep.Load()); keep != 0 {
-		bounds.Age = min(bounds.Age, keep)
-	}
-	return b.Backlog.Trim(ctx, b.storage.config.WallClock(), bounds)
+	return b.Backlog.Trim(ctx, b.storage.config.WallClock(), b.bounds())
 }

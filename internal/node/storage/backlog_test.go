@@ -22,6 +22,7 @@ import (
 	"github.com/ringfleet/ringfleet/internal/node/storage"
 	"github.com/ringfleet/ringfleet/internal/saved"
 	"github.com/ringfleet/ringfleet/internal/verify/testdb"
+	"github.com/ringfleet/ringfleet/internal/verify/testnode"
 	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/store"
 )
@@ -36,6 +37,7 @@ type outage struct {
 	path    string       // of the store
 	ahead   atomic.Int64 // the node's wall clock
 	emitted uint64
+	log     testnode.Log
 
 	mu       sync.Mutex
 	answer   func([]events.Data) error
@@ -106,7 +108,9 @@ func (o *outage) restart() {
 func (o *outage) start() {
 	c := &o.config
 	o.storage = storage.New(storage.Config{
-		Store: c.Store, Retention: c.HistoryRetention, WallClock: c.WallClock, Logger: slog.New(slog.DiscardHandler),
+		Store: c.Store, Retention: c.HistoryRetention, WallClock: c.WallClock,
+		Logger: slog.New(slog.NewTextHandler(&o.log, nil)),
+		Events: c.Events, Cluster: "c", Confirm: saved.Confirmations(c.HistoryConfirm),
 	})
 	o.storage.Start()
 	var err error
@@ -114,7 +118,7 @@ func (o *outage) start() {
 	must(o.t, err)
 	o.starts++
 	o.stream.UseBacklogs(func(sink string) saved.Backlog {
-		return o.storage.Backlog(sink, c.Events.BacklogBounds(), alone(fmt.Sprint(o.starts)))
+		return o.storage.Backlog(sink, alone(fmt.Sprint(o.starts)))
 	})
 }
 
@@ -128,6 +132,7 @@ type alone string
 
 func (a alone) Self() string      { return string(a) }
 func (a alone) Running() []string { return []string{a.Self()} }
+func (alone) Steady() bool        { return true }
 func (alone) Leads() bool         { return true }
 
 func numberedEvent(kind invitation.EventKind, number uint64, caller invitation.User, at time.Time) *invitation.Event {

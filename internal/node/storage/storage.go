@@ -13,7 +13,9 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
+	"github.com/ringfleet/ringfleet/events"
 	"github.com/ringfleet/ringfleet/internal/rpc"
+	"github.com/ringfleet/ringfleet/internal/saved"
 	"github.com/ringfleet/ringfleet/internal/sys/days"
 	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/push"
@@ -29,14 +31,16 @@ const (
 
 // Config is what [New] needs.
 type Config struct {
-	Store     *store.Store          // nil: there is none
-	Retention time.Duration         // how long the history is kept; 0 if the node keeps none
-	Cluster   string                // the name under which the store remembers the retention
-	Confirm   string                // see ringfleet.Config.HistoryConfirm
-	Forget    func(invitation.User) // removes an erased user from this node's memory
-	PushStore push.Store            // for erasing users, because it may differ from Store; may be nil
-	WallClock func() time.Time
-	Logger    *slog.Logger
+	Store      *store.Store          // nil: there is none
+	Retention  time.Duration         // how long the history is kept; 0 if the node keeps none
+	Cluster    string                // the name under which the store remembers the retention
+	Deployment string                // see ringfleet.Config.DeploymentID
+	Events     events.Config         // for the names and the bounds of the backlogs
+	Confirm    saved.Confirmations   // see ringfleet.Config.HistoryConfirm
+	Forget     func(invitation.User) // removes an erased user from this node's memory
+	PushStore  push.Store            // for erasing users, because it may differ from Store; may be nil
+	WallClock  func() time.Time
+	Logger     *slog.Logger
 }
 
 // Storage is a node's use of its store. Make it with [New]. It also works without a store.
@@ -53,7 +57,9 @@ type Storage struct {
 	wake        chan struct{} // starts a removal of expired rows; has room for one
 	visible     atomic.Int64  // the age, as a time.Duration, from which queries omit a record
 	keep        atomic.Int64  // the age from which a record may be deleted; 0: not known yet
-	unconfirmed atomic.Bool   // the store remembers a longer retention or another cluster
+	unconfirmed atomic.Bool   // the store remembers a higher limit or another cluster
+
+	bounds atomic.Pointer[saved.Bounds] // of the backlogs; nil: not known yet. It is set after keep
 }
 
 // New returns the storage of a node. It does not use the database before [Storage.Start].
@@ -62,6 +68,7 @@ func New(config Config) *Storage {
 	s.visible.Store(int64(config.Retention))
 	if config.Store != nil {
 		s.status.Store(&Status{})
+		config.Store.UseAs(saved.Claim{Owner: config.owner(), Confirmed: config.Confirm})
 	}
 	return s
 }
@@ -121,9 +128,10 @@ func (s *Storage) watch(ctx context.Context) {
 			return
 		case err == nil && !wasUp:
 			log.Info("store available", "history", days.Words(s.config.Retention))
+			s.warnWithoutOwner()
 			s.expireSoon()
 		case err == nil, !wasUp && time.Since(logged) < remindInterval:
-		case errors.Is(err, store.ErrDamaged), errors.Is(err, store.ErrNewer):
+		case errors.Is(err, store.ErrDamaged), errors.Is(err, store.ErrNewer), errors.Is(err, store.ErrForeign):
 			log.Error("store refused: calls go on without it", "error", err)
 			logged = time.Now()
 		default:
@@ -154,9 +162,10 @@ func (s *Storage) Collectors() []prometheus.Collector {
 	return []prometheus.Collector{
 		s.config.Store.Collector(),
 		gauge(&s.up, "ringfleet_store_up",
-			"1 if the store has passed its last check; 0 if it is unreachable, rejects writes, is damaged, or is too new."),
+			"1 if the store has passed its last check; 0 if it is unreachable, rejects writes, is damaged, is too new, "+
+				"or belongs to another deployment."),
 		gauge(&s.unconfirmed, "ringfleet_store_retention_unconfirmed",
-			"1 if a shorter history retention will soon delete records, or if the store belongs to another cluster."),
+			"1 if a lowered setting will soon delete records or events, or if the store belongs to another cluster."),
 	}
 }
 

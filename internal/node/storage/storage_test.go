@@ -398,7 +398,6 @@ func TestDamagedDatabase(t *testing.T) {
 	var log testnode.Log
 	config := configWith(testdb.Open(t, path))
 	config.Logger = slog.New(slog.NewTextHandler(&log, nil))
-	config.Events.MaxAge = time.Second // so that the shutdown does not wait
 	n := start(t, config)
 	n.talk(n)
 	eventually(t, "error logged", true, func() bool { return strings.Contains(log.String(), "database is damaged") })

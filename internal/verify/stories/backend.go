@@ -57,7 +57,9 @@ func (p *process) RoundTrip(r *http.Request) (*http.Response, error) {
 	switch {
 	case r.URL.Path == mayInvitePath:
 		err = w.answerQuestion(body, response)
-	case w.webhookDown.Load():
+	case p.machine.slips.gone.Swap(false):
+		response.WriteHeader(http.StatusGone)
+	case w.webhookDown.Load(), p.machine.slips.blocked.Load():
 		response.WriteHeader(http.StatusBadGateway)
 	default:
 		err = w.receiveEvents(p, body)

@@ -21,6 +21,7 @@ type node struct {
 	clock  atomic.Int64 // how far its wall clock is off
 	fault  *judge.Fault // nil: it works
 	isDead bool         // it was killed, and has not been started again
+	slips  slips
 
 	// The world's mutex guards changes of these fields.
 	process     *process // nil: none runs
@@ -103,6 +104,7 @@ func (n *node) config(p *process) ringfleet.Config {
 		TicketKeys:       [][]byte{bytes.Repeat([]byte{w.ticketKey}, 32)},
 		WallClock:        func() time.Time { return time.Now().Add(time.Duration(n.clock.Load())) },
 	}
+	config.Events.MaxAge = n.slips.eventsAge
 	config.Gateway.DrainTime = drainTime
 	// Steps are at whole seconds. A timeout at the moment of a step would make the result depend on the scheduler.
 	config.Gateway.IdleTimeout = time.Minute - 500*time.Millisecond

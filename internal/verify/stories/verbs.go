@@ -78,6 +78,10 @@ var nodeVerbs = map[string]verb{
 	"is-cut":   {"", withNode((*node).cut)},
 	"recovers": {"", withNode((*node).recover)},
 	"is-off":   {"duration", withNode((*node).setClock)},
+
+	"gets-410":        {"", withNode((*node).getGone)},
+	"loses-webhook":   {"", withNode((*node).loseWebhook)},
+	"regains-webhook": {"", withNode((*node).regainWebhook)},
 }
 
 var clusterVerbs = map[string]verb{
@@ -85,6 +89,8 @@ var clusterVerbs = map[string]verb{
 	"restarts":     {"", withAllNodes((*node).restart)},
 	"dies":         {"", withAllNodes((*node).kill)},
 	"recovers":     {"", withAllNodes((*node).recover)},
+
+	"sets-events-age": {"duration", withAllNodes((*node).setEventsAge)},
 }
 
 func withPerson(do func(*person)) func(*world, Step) {
