@@ -44,6 +44,8 @@ type CallOptions struct {
 	Seated func(facts.Device)
 	// CancelRing cancels an invitation to a group call, whichever device has sent it. It may fail silently.
 	CancelRing func(invitation.ID)
+	// Remind sends a reminder to the owner of its invitation. It may fail silently.
+	Remind func(*call.Reminder)
 }
 
 // The inputs of a home that concern calls, in addition to *call.Envelope and a *deviceInput with Talk.
@@ -308,6 +310,8 @@ func (h *Host) carryOutCall(d facts.Device, e call.Effect) {
 		h.options.Calls.Member(e.Member)
 	case !e.CancelRing.IsZero() && h.options.Calls.CancelRing != nil:
 		h.options.Calls.CancelRing(e.CancelRing)
+	case e.Remind != nil && h.options.Calls.Remind != nil:
+		h.options.Calls.Remind(e.Remind)
 	}
 }
 

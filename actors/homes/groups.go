@@ -55,6 +55,28 @@ func (h *Host) ExpectGuest(
 	return h.changeCall(ctx, d, func(c *call.Home, s *call.Step) bool { return c.Expect(s, id, user, a, wait) })
 }
 
+// HoldRing is [call.Home.HoldRing] for a device on this node.
+func (h *Host) HoldRing(
+	ctx context.Context, d facts.Device, id invitation.ID, user invitation.User, a *invitation.Addition,
+	wait time.Duration, r call.Ring,
+) (bool, error) {
+	return h.changeCall(ctx, d, func(c *call.Home, s *call.Step) bool { return c.HoldRing(s, id, user, a, wait, r) })
+}
+
+// WithdrawAdd is [call.Home.Withdraw] for a device on this node.
+func (h *Host) WithdrawAdd(ctx context.Context, d facts.Device, add *invitation.Add) error {
+	_, err := h.changeCall(ctx, d, func(c *call.Home, _ *call.Step) bool {
+		c.Withdraw(add)
+		return true
+	})
+	return err
+}
+
+// SeeksCaller reports whether a device on this node shows an invitation whose caller's side is lost.
+func (h *Host) SeeksCaller(ctx context.Context, d facts.Device, id invitation.ID) (bool, error) {
+	return h.changeCall(ctx, d, func(_ *call.Home, s *call.Step) bool { return s.Home.SeeksCaller(id) })
+}
+
 // RemoveMember is [call.Home.Remove] for a device on this node.
 func (h *Host) RemoveMember(
 	ctx context.Context, d facts.Device, id invitation.ID, user invitation.User, text string,

@@ -26,6 +26,7 @@ type group struct {
 
 	shown    *invitation.Roster // in the device's last view
 	hears    []invitation.User  // as in the device's last report
+	briefing *ticket.Group      // the last listing for this guest, until greetBriefed has used it
 	unproven *unproven          // nil: the device has shown no ticket, or a valid one
 
 	notifiedAt Time // when the other homes were last told of the hold or the media
@@ -251,6 +252,7 @@ func (l *leg) advanceGroup(s *Step) {
 	if p := l.firstGuest(s.Now); p != nil && p.sentAt == 0 { // its first Sync has probably come before this leg's answer
 		l.sendSync(s, p, true)
 	}
+	l.greetBriefed(s)
 	if s.reached(g.notifyAt) {
 		g.notifyAt, g.notifiedAt = 0, s.Now
 		l.changed()

@@ -37,7 +37,7 @@ type awaited struct {
 	joins bool
 }
 
-// guest is the record of an invitation that this device, or the back end on its behalf, has sent.
+// guest is the record of an invitation that this device has sent, or that the agent has sent into its call.
 type guest struct {
 	awaited
 
@@ -47,6 +47,7 @@ type guest struct {
 	asked      *invitation.Roster // the members in the question to may-invite
 	maxStay    time.Duration      // from its answer
 	briefAt    Time
+	ring       heldRing
 	// keepUntil keeps a callee of an open call who has refused at once, because the other sends may not have arrived yet.
 	keepUntil Time
 	rings     bool // the device's invitation has not ended
@@ -54,6 +55,7 @@ type guest struct {
 	transfer  bool // see [invitation.Adder]
 	canceled  bool // the home has asked for the end of the ring
 	overtaken bool // the user has joined the call without this invitation, which still rings
+	standsIn  bool // see standInFor
 }
 
 func (g *guest) live(now Time) bool { return g.rings || now < g.until }
@@ -207,18 +209,29 @@ func (h *Home) Overhear(s *Step, up *invitation.Up) {
 // wait while its invitation rings, and ends it with the duration 0, even after this device has left. Expect reports
 // whether the device is still in the call.
 func (h *Home) Expect(s *Step, id invitation.ID, user invitation.User, a *invitation.Addition, d time.Duration) bool {
+	return h.HoldRing(s, id, user, a, d, Ring{})
+}
+
+// HoldRing is like Expect, and also makes the member hold the ring.
+func (h *Home) HoldRing(
+	s *Step, id invitation.ID, user invitation.User, a *invitation.Addition, d time.Duration, r Ring,
+) bool {
 	if g := h.guestOf(id); g != nil && d == 0 {
 		g.until = s.Now // updateGuest tells the other homes
 	}
 	return h.atCall(s, a.Roster.ID, func(l *leg) {
 		if g := h.guestOf(id); g != nil {
 			g.until, g.canceled = s.Now.Add(d), false
-			l.changed()
+			l.hold(s.Now, g, r)
+			if l.speaksFor(s.Now, g) {
+				l.changed()
+			}
 		} else if d > 0 {
 			g := guest{awaited: awaited{user: user, until: s.Now.Add(d)}, invitation: id, transfer: a.For.Transfer}
 			if a.For.Device != "" && len(a.Roster.Members) > 0 {
 				g.inviter = a.Roster.Members[0].User
 			}
+			l.hold(s.Now, &g, r)
 			h.expect(s, g, a)
 		}
 	})
@@ -245,7 +258,10 @@ func (h *Home) expect(s *Step, g guest, a *invitation.Addition) {
 	if m := known.Find(g.user); m != nil && !present(m) {
 		g.after = m.Stay
 	}
-	replaced := func(o guest) bool { return o.user == g.user && o.charter.ID == known.ID }
+	replaced := func(o guest) bool {
+		bothRing := g.held() && o.live(s.Now) // two members have invited the user at the same time
+		return o.user == g.user && o.charter.ID == known.ID && !bothRing
+	}
 	h.useGroups().guests = append(slices.DeleteFunc(h.guests(), replaced), g)
 	if l := h.inCall(known.ID); l != nil && l.stage.seated() && l.charter().Same(&known.Charter) {
 		if l.group == nil {
@@ -326,6 +342,10 @@ func (h *Home) updateGuest(s *Step, g *guest) {
 	}
 	if !g.live(s.Now) {
 		return
+	}
+	h.standInFor(s, l, g)
+	if l != nil {
+		h.groups.due = invitation.Earliest(h.groups.due, l.remind(s, g))
 	}
 	if s.reached(g.briefAt) {
 		g.briefAt = s.Now.Add(briefGuests)

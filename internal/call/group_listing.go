@@ -38,6 +38,7 @@ func (h *Home) sendListing(s *Step, to invitation.User, m *Listing) {
 // brief tells a guest's ringing devices who is in the call. l is nil if this device has no seat in it.
 func (h *Home) brief(s *Step, l *leg, g *guest) {
 	switch {
+	case l != nil && !l.speaksFor(s.Now, g):
 	case l != nil && l.group.admitted:
 		h.sendListing(s, g.user, &Listing{Group: l.describeGroup(s.Now), Invitation: g.invitation})
 	case g.charter.Started == 0:
@@ -48,14 +49,43 @@ func (h *Home) brief(s *Step, l *leg, g *guest) {
 // receiveListing shows a ringing device who is in the call now.
 func (h *Home) receiveListing(s *Step, m *Listing) {
 	l := h.find(m.Invitation)
+	if l == nil || l.group == nil {
+		return
+	}
+	l.group.briefing = m.Group
+	if l.group.admitted {
+		l.greetBriefed(s)
+	}
 	terms, _ := s.Home.Addition(m.Invitation)
-	if l == nil || terms == nil || l.group == nil || l.stage != ringing || l.link.awayAt != 0 {
+	if terms == nil || l.stage != ringing || l.link.awayAt != 0 {
 		return
 	}
 	r := m.Group.Roster(l.user())
 	if !slices.Equal(r.Members, cmp.Or(l.group.shown, terms.Adds.Roster).Members) {
 		l.group.shown = r
 		s.show(h.session.Conn, &invitation.LegView{ID: l.id, LegID: l.own.LegID, Roster: r})
+	}
+}
+
+// greetBriefed sends a new guest's leg to the members who have entered the call since its invitation was sent. All
+// members whom that invitation names may have left.
+func (l *leg) greetBriefed(s *Step) {
+	known := l.group.briefing
+	if known == nil || !l.stage.seated() {
+		return
+	}
+	l.group.briefing = nil
+	if !l.group.Same(&known.Charter) {
+		return
+	}
+	for i := range known.Members {
+		m := &known.Members[i]
+		if m.Status != ticket.Seated || m.User == l.user() {
+			continue
+		}
+		if p := l.entryFor(s.Now, m.User); p != nil && !p.seatKept() {
+			l.sendSync(s, p, true)
+		}
 	}
 }
 

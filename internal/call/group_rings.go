@@ -20,6 +20,8 @@ func (l *leg) rejectsRing(g *guest) bool {
 		return true
 	case l.wasRemoved(g.user), g.inviter != "" && l.wasRemoved(g.inviter):
 		return true
+	case l.lacksAdder(g):
+		return true
 	case !l.stage.over():
 		return false
 	case g.rings: // the device cancels its own invitations, unless it has left them to an open call
@@ -27,6 +29,25 @@ func (l *leg) rejectsRing(g *guest) bool {
 	}
 	needsUser := g.inviter == l.user() && !g.transfer
 	return l.leftOnPurpose() && (needsUser || !l.anyPeer((*peer).seatKept))
+}
+
+// lacksAdder reports whether another member has added a guest, and has left the call without transferring it.
+func (l *leg) lacksAdder(g *guest) bool {
+	p := l.member(g.inviter)
+	return p != nil && p.status >= ticket.Left && !g.transfer
+}
+
+// standInFor makes one of the first invitations of an open call independent of the host's connection, for as long as
+// another member is connected. l may be nil.
+func (h *Home) standInFor(s *Step, l *leg, g *guest) {
+	if !g.rings || !g.charter.Open() {
+		return
+	}
+	goesOn := l != nil && l.anyConnected(s.Now) && !l.rejectsRing(g)
+	if goesOn != g.standsIn {
+		g.standsIn = goesOn
+		s.Home.StandIn(s.Step, g.invitation, goesOn)
+	}
 }
 
 // outdatesRing reports whether a guest has joined during the ring, and the back end may have ended that stay. An accept

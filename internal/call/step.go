@@ -59,6 +59,7 @@ type Effect struct {
 	Member   *MemberEvent // tell the back end
 	// CancelRing is an invitation to a group call that must stop ringing. It may be dropped.
 	CancelRing invitation.ID
+	Remind     *Reminder // send it to the owner of its invitation; it may be dropped
 }
 
 // Check asks whether users may be in a call together. It is needed if no home has seen the leg's invitation, or if the

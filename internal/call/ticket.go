@@ -65,6 +65,7 @@ func (l *leg) ticket(s *Step) string {
 	}
 	if l.group != nil {
 		t.Group, t.Arrived = l.shareRoster(s.Now), l.group.arrived
+		t.Rings = l.heldRings(s.Now)
 		return s.Sealer.Seal(*s.Config.Keys, l.holder(), &t)
 	}
 	t.Others = make([]ticket.Seat, len(l.peers))
@@ -124,6 +125,7 @@ func (l *leg) redeem(s *Step, text string) {
 		l.group.arrived, l.group.cameLate = t.Arrived, age > s.Config.Linger
 		l.group.mayBeReported = max(age, talk-t.Talk) > s.Config.Grace+ownExtraGrace
 		l.enter(s, withDetails(t.Group, t.Talk))
+		l.redeemRings(s.Now, t.Rings, age)
 		return
 	}
 	elapsed := max(min(age, talk-t.Talk), 0) // neither a clock nor the device alone can make it longer

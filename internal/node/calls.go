@@ -27,6 +27,7 @@ func (n *Node) callOptions() *homes.CallOptions {
 		Send: n.sendCall, Decide: n.decideCall, Ended: n.callEnded, Silence: n.gateway.Silence, Ping: n.gateway.Ping,
 		Orders: func(user invitation.User) []call.Order { return n.orders.Of(user) }, Member: n.memberChanged,
 		CancelRing: n.cancelRing,
+		Remind:     n.remindOfRing,
 		Seated:     func(d facts.Device) { n.drafts.Changed(d) },
 		Limits:     func(user invitation.User) []call.StandingLimit { return n.orders.LimitsOf(user) },
 	}

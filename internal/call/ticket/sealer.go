@@ -18,7 +18,7 @@ type Sealer struct {
 
 // Seal is [Keys.Seal].
 func (s *Sealer) Seal(k Keys, h Holder, t *Ticket) string {
-	s.content = t.appendTo(s.content[:0])
+	s.content = t.appendTo(s.content[:0], k[0])
 	s.content = append(s.content, s.sign(k[0], h, s.content)...)
 	s.scratch = base64.RawURLEncoding.AppendEncode(s.scratch[:0], s.content)
 	return string(s.scratch)

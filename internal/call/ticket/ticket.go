@@ -1,5 +1,5 @@
 // Package ticket signs and checks the copy of a call that a device carries from one node to the next. A ticket is not
-// encrypted, and has nothing that its device may not know.
+// encrypted, except for its rings. The rest has nothing that its device may not know.
 //
 // A ticket is the base64 of its content and of 16 bytes of HMAC-SHA256. Nodes of different releases read each other's
 // tickets, so a later release may only append to the content.
@@ -37,6 +37,7 @@ type Ticket struct {
 	Others       []Seat // the other seat of a call of two
 	Group        *Group // in a group call it replaces Others
 	Arrived      bool   // with Group: another member knows the holder's seat
+	Rings        []Ring // with Group
 }
 
 // Seat is the seat of another user.
@@ -57,7 +58,7 @@ type Keys [][]byte
 func (k Keys) Seal(h Holder, t *Ticket) string { return new(Sealer).Seal(k, h, t) }
 
 // appendTo appends the content of a ticket to an empty buffer.
-func (t *Ticket) appendTo(b []byte) []byte {
+func (t *Ticket) appendTo(b, key []byte) []byte {
 	b = appendNumbers(b,
 		t.IssuedAt, t.Rank, milliseconds(t.Talk), milliseconds(t.MaxTalk), t.LimitVersion, uint64(len(t.Others)))
 	for _, o := range t.Others {
@@ -69,12 +70,19 @@ func (t *Ticket) appendTo(b []byte) []byte {
 		b = appendNumbers(t.Group.appendTo(b), bit(t.Arrived))
 		detailed := t.Group.appendDetails(b)
 		for _, longer := range [][]byte{detailed, t.Group.appendObservations(detailed)} {
-			if base64.RawURLEncoding.EncodedLen(len(longer)+macSize) <= invitation.MaxTicket {
-				b = longer // only very many stays with long user ids leave no room for all parts
+			if !fits(len(longer)) { // only very many stays with long user ids leave no room for all parts
+				return b
 			}
+			b = longer
 		}
+		b = t.appendRings(b, key)
 	}
 	return b
+}
+
+// fits reports whether a ticket can have content of this size.
+func fits(size int) bool {
+	return base64.RawURLEncoding.EncodedLen(size+macSize) <= invitation.MaxTicket
 }
 
 // Open returns the content of a ticket. It returns nil unless one of the keys has signed the ticket for this holder.
@@ -83,16 +91,17 @@ func (k Keys) Open(h Holder, text string) *Ticket {
 	if mac == nil {
 		return nil
 	}
-	if !slices.ContainsFunc(k, func(key []byte) bool { return hmac.Equal(mac, new(Sealer).sign(key, h, content)) }) {
+	i := slices.IndexFunc(k, func(key []byte) bool { return hmac.Equal(mac, new(Sealer).sign(key, h, content)) })
+	if i < 0 {
 		return nil
 	}
-	return parse(content)
+	return parse(content, k[i])
 }
 
 // Unverified returns the content of a ticket without checking its signature, or nil. It is only the word of a device.
 func Unverified(text string) *Ticket {
 	content, _ := split(text)
-	return parse(content)
+	return parse(content, nil)
 }
 
 // split decodes the text of a ticket. Both results are nil if it is malformed.
@@ -104,7 +113,8 @@ func split(text string) (content, mac []byte) {
 	return b[:len(b)-macSize], b[len(b)-macSize:]
 }
 
-func parse(content []byte) *Ticket {
+// parse leaves out the rings if key is nil.
+func parse(content, key []byte) *Ticket {
 	r := reader{rest: content}
 	t := &Ticket{
 		IssuedAt: r.number(), Rank: r.number(), Talk: r.duration(), MaxTalk: r.duration(), LimitVersion: r.number(),
@@ -119,6 +129,7 @@ func parse(content []byte) *Ticket {
 	if len(t.Others) == 0 {
 		t.Group, t.Arrived = r.group(), r.number() != 0
 		r.details(t.Group)
+		t.Rings = r.rings(key)
 	}
 	if r.failed {
 		return nil

@@ -268,6 +268,7 @@ func (c *call) run() bool {
 			state = ended
 		}
 		c.save(state)
+		c.guest.noteState()
 		if state == running && !c.awaitCopy(of.ctx, held) {
 			of.agents.stopSoon(of)
 			return false

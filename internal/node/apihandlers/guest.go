@@ -7,7 +7,6 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/ringfleet/ringfleet/client"
 	"github.com/ringfleet/ringfleet/internal/rpc"
 	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/messages/apipb"
@@ -74,6 +73,7 @@ type guest struct {
 	leaving leaving
 
 	began time.Time
+	saved invitation.LocalState // as of the last noteState
 
 	// Only run uses these.
 	members []invitation.User // who may be in the call
@@ -101,10 +101,6 @@ func startGuest(c *call) *guest {
 	if c.resuming.Load() {
 		g.searchUntil = g.began.Add(guestLease)
 	}
-	c.local.OnEvent(func(client.Event) {
-		c.wake()
-		g.remind(nil) // the members need the new deadline
-	})
 	for _, m := range adds.Roster.Members {
 		g.members = append(g.members, m.User)
 	}
@@ -152,6 +148,18 @@ func (g *guest) run(ctx context.Context) {
 		case <-ctx.Done():
 			return
 		}
+	}
+}
+
+// noteState renews the ring if its state has changed, because the members need the new deadline. Only the goroutine of
+// the call uses it.
+func (g *guest) noteState() {
+	if g == nil {
+		return
+	}
+	if state := g.call.local.State(); state != g.saved {
+		g.saved = state
+		g.remind(nil)
 	}
 }
 

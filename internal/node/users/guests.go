@@ -6,6 +6,8 @@ import (
 	"slices"
 	"time"
 
+	"google.golang.org/protobuf/types/known/wrapperspb"
+
 	"github.com/ringfleet/ringfleet/cluster"
 	"github.com/ringfleet/ringfleet/internal/call"
 	"github.com/ringfleet/ringfleet/internal/call/ticket"
@@ -76,12 +78,12 @@ func (u *Users) prepareAddHere(ctx context.Context, r *peerpb.DeviceCallsRequest
 
 // ExpectGuest implements apihandlers.Users.
 func (u *Users) ExpectGuest(
-	ctx context.Context, member invitation.User, terms *invitation.Terms, wait time.Duration,
+	ctx context.Context, member invitation.User, terms *invitation.Terms, wait time.Duration, ring call.Ring,
 ) (*apipb.Call, error) {
 	response, err := u.Remote.DoAtOwner(ctx, invitation.ShardOf(member), rpc.ExpectGuest, &peerpb.DeviceCallsRequest{
 		Device: &peerpb.DeviceName{User: string(member)}, InvitationId: terms.Adds.Roster.ID[:], WaitMs: rpc.DurationMs(wait),
 		Member: string(terms.Callee), GuestInvitationId: terms.ID[:], CallGroup: []byte(terms.Adds.Seats),
-		Adder: peerwire.AdderMessage(terms.Adds.For),
+		Adder: peerwire.AdderMessage(terms.Adds.For), Ring: []byte(ring.Record), RingMs: rpc.DurationMs(ring.For),
 	})
 	if found, _ := response.(*apipb.HangUpResponse); len(found.GetCalls()) > 0 {
 		return found.GetCalls()[0], nil
@@ -111,9 +113,38 @@ func (u *Users) expectGuestHere(ctx context.Context, r *peerpb.DeviceCallsReques
 		_, err := u.Homes.ExpectGuest(ctx, deviceOf(r.GetDevice()), id, guest, adds, 0)
 		return new(apipb.HangUpResponse), err
 	}
+	ring := call.Ring{Record: string(r.GetRing()), For: time.Duration(r.GetRingMs()) * time.Millisecond}
 	return u.changeCalls(ctx, r, func(d facts.Device, _ *call.Summary) (bool, error) {
-		return u.Homes.ExpectGuest(ctx, d, id, guest, adds, wait)
+		return u.Homes.HoldRing(ctx, d, id, guest, adds, wait, ring)
 	})
+}
+
+// SeeksCaller implements apihandlers.Users.
+func (u *Users) SeeksCaller(ctx context.Context, callee invitation.User, id invitation.ID) (bool, error) {
+	response, err := u.Remote.DoAtOwner(ctx, invitation.ShardOf(callee), rpc.SeeksCaller, &peerpb.DeviceCallsRequest{
+		Device: &peerpb.DeviceName{User: string(callee)}, InvitationId: id[:],
+	})
+	seeks, _ := response.(*wrapperspb.BoolValue)
+	return seeks.GetValue(), err
+}
+
+// seeksCaller handles [rpc.SeeksCaller].
+func (u *Users) seeksCaller(ctx context.Context, r *peerpb.DeviceCallsRequest) (*wrapperspb.BoolValue, error) {
+	responses, err := u.askDevices(ctx, rpc.SeeksCallerHere, deviceOf(r.GetDevice()).User, "", r)
+	for _, response := range responses {
+		if seeks, _ := response.(*wrapperspb.BoolValue); seeks.GetValue() {
+			return seeks, nil
+		}
+	}
+	return wrapperspb.Bool(false), err
+}
+
+// seeksCallerHere handles [rpc.SeeksCallerHere].
+func (u *Users) seeksCallerHere(ctx context.Context, r *peerpb.DeviceCallsRequest) (*wrapperspb.BoolValue, error) {
+	var id invitation.ID
+	copy(id[:], r.GetInvitationId())
+	seeks, err := u.Homes.SeeksCaller(ctx, deviceOf(r.GetDevice()), id)
+	return wrapperspb.Bool(seeks), err
 }
 
 // EndCallOfTwo implements apihandlers.Users.

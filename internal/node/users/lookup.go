@@ -64,6 +64,8 @@ func (u *Users) Register() {
 	rpc.Handle(u.Remote, rpc.FindClaim, u.findClaim, rpc.ReadOnly)
 	rpc.Handle(u.Remote, rpc.ExpectGuest, u.expectGuest)
 	rpc.Handle(u.Remote, rpc.ExpectGuestHere, u.expectGuestHere)
+	rpc.Handle(u.Remote, rpc.SeeksCaller, u.seeksCaller, rpc.ReadOnly)
+	rpc.Handle(u.Remote, rpc.SeeksCallerHere, u.seeksCallerHere, rpc.ReadOnly)
 }
 
 // Now implements apihandlers.Users.

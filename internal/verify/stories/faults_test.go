@@ -2,7 +2,6 @@ package stories_test
 
 import (
 	"slices"
-	"strings"
 	"testing"
 
 	"github.com/ringfleet/ringfleet/internal/verify/stories/judge"
@@ -31,28 +30,5 @@ func TestASlowNodeKeepsItsDevices(t *testing.T) {
 		if slices.ContainsFunc(a.Absences, func(away judge.Absence) bool { return away.To > 0 }) {
 			t.Errorf("%s was away: %v", a.User, a.Absences)
 		}
-	}
-}
-
-// When this test fails, delete its row here and the fault in judge/known.go.
-func TestKnownFaultsAreStillFound(t *testing.T) {
-	for name, story := range map[string]string{
-		"E2": annTalksToBen + "5s ann adds cat \n 7s a restarts \n 40s cat answers ann",
-		"E4": `
-			 0s ann opens ben cat dan
-			 1s ben answers ann
-			 2s cat answers ann
-			 5s ann disconnects
-			10s dan answers ann
-			50s ann reconnects
-		`,
-	} {
-		t.Run(name, func(t *testing.T) {
-			p := script(t, "nodes=1"+story)
-			isSkip := func(r judge.Ruling) bool { return r.Fault != "" && strings.HasPrefix(string(r.Skipped), name) }
-			if !slices.ContainsFunc(judge.Judge(p.Chronicle).Rulings, isSkip) {
-				t.Error("the judge has not skipped this fault")
-			}
-		})
 	}
 }

@@ -69,7 +69,6 @@ func (t *trial) checkLasts(r *Ring) {
 		t.leaveOpen(s, why)
 		return
 	}
-	s.known = t.knownRingFault(r, r.Stopped)
 	t.expect(s, !early, "%s: it stops at %v, although nobody has stopped it", s.call, round(r.Stopped))
 }
 
@@ -96,7 +95,6 @@ func (t *trial) checkAwaited(r *Ring) {
 			t.leaveOpen(s, why)
 			continue
 		}
-		s.known = t.knownRingFault(r, l.Ended)
 		t.expect(s, false, "%s: %s's call ends at %v, before the answer", s.call, l.user(), round(l.Ended))
 	}
 }
@@ -129,23 +127,10 @@ func (c *Chronicle) whyRingMayStop(r *Ring, at Time) Allowance {
 	waits := func(l *Leg) bool {
 		return l.From <= at && l.until()+patience >= at && len(c.reportable(l, Event{At: at})) == 0
 	}
-	losesReplicas := func(f *Fault) bool { return f.Kind == Kill && f.touches(rings) && c.allStoppedAt(f.From) }
 	return cmp.Or(
 		why,
 		when(!c.mustRingOn(r, rings.To), "the adder may have stopped the ring"),
 		when(!slices.ContainsFunc(c.legsIn(r.Call), waits), "all members may have left"),
 		when(c.wouldMeet(r.Callee, r.Call, rings.To), refusable),
-		when(!r.Open && slices.ContainsFunc(c.Faults, losesReplicas), "all nodes were killed"),
 	)
-}
-
-// allStoppedAt reports whether no node ran at a given time.
-func (c *Chronicle) allStoppedAt(at Time) bool {
-	stopped := 0
-	for _, f := range c.Faults {
-		if f.stopsNode() && f.has(at) {
-			stopped++
-		}
-	}
-	return stopped >= c.Nodes
 }

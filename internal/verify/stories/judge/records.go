@@ -214,7 +214,7 @@ func (t *trial) checkMemberEvents(legs []*Leg) {
 		return // a call of two has no member events
 	}
 	s := aboutLeg(MemberLeft, legs[0])
-	s.known = cmp.Or(t.knownGuestFault(legs[len(legs)-1]), t.knownAddFault(call))
+	s.known = t.knownAddFault(call)
 	t.checkStayCount(s, legs, joined, left)
 	t.checkMemberReasons(s, legs)
 	t.checkComebacks(s, legs)

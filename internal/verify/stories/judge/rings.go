@@ -228,7 +228,6 @@ func (t *trial) checkAnswer(r *Ring) {
 		t.leaveOpen(s, why)
 		return
 	}
-	s.known = t.knownAcceptFault(r, soon)
 	guest := t.enteredBy(r, r.Callee)
 	ok := guest != nil && soon.has(guest.From)
 	if r.Call == "" {

@@ -42,6 +42,5 @@ func (t *trial) checkTransferToBusy(r *Ring) {
 		t.leaveOpen(s, nodeFault)
 		return
 	}
-	s.known = when(t.slowness().touches(moment), busyComesLate)
 	t.expect(s, !r.HandedOver, "%s: the transfer succeeds, although %s is busy", s.call, r.Callee)
 }
