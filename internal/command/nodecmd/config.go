@@ -28,7 +28,7 @@ const envPrefix = "RINGFLEET"
 // listSettings are the settings whose value is a comma-separated list.
 var listSettings = []string{
 	"ice-servers", "join", "nats-url", "origins", "relay-allowed-peers", "relay-public-ip", "trusted-proxies",
-	"webhook-events",
+	"webhook-events", "history-confirm",
 }
 
 // settings are the settings of the command. A setting has the same name on the command line, in the environment and in
@@ -208,6 +208,7 @@ func parse(args, environ []string) (*settings, error) {
 	s := &settings{}
 	f := flag.NewFlagSet("node", flag.ContinueOnError)
 	s.register(f)
+	s.cluster.zone = podZone(environ)
 	return s, s.read(f, args, environ, s.resolve)
 }
 
