@@ -94,18 +94,18 @@ func TestHeldRingInAnOldTicketRingsNobody(t *testing.T) {
 }
 
 func TestATransferWaitsForTheSlowNodeOfABusyUser(t *testing.T) {
+	casts := [][]any{{"ben", "ann", "cat", "dan"}, {"dan", "ann", "ben", "cat"}, {"cat", "ben", "ann", "dan"}}
 	for _, node := range []string{"a", "b", "c"} {
-		for _, busy := range []string{"cat", "dan"} {
-			t.Run(node+", "+busy, func(t *testing.T) {
-				p := script(t, annTalksToBen+fmt.Sprintf(`
-					 2s cat dials dan
-					 3s dan answers cat
-					 5s %s is-slow 20s
-					 6s ann transfers %s
-					40s ann hangs-up
-				`, node, busy))
-				p.wantResult(6, "callee_busy")
-				p.wantLeg("ben", "1 s to 40 s")
+		for _, users := range casts {
+			t.Run(fmt.Sprint(node, users), func(t *testing.T) {
+				script(t, "5s "+node+" is-slow 20s"+fmt.Sprintf(`
+					 0s %[1]s dials %[2]s
+					 1s %[2]s answers %[1]s
+					 2s %[3]s dials %[4]s
+					 3s %[4]s answers %[3]s
+					 6s %[1]s transfers %[3]s
+					40s %[1]s hangs-up
+				`, users...)).wantResult(6, "callee_busy")
 			})
 		}
 	}

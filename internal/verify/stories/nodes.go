@@ -150,21 +150,8 @@ func (n *node) beginFault(kind judge.FaultKind) bool {
 		return false
 	}
 	n.fault = &judge.Fault{Span: judge.Span{From: n.world.now(), To: judge.Never}, Kind: kind, Node: n.name}
-	n.fault.Apps = n.apps()
 	n.world.chronicle.Faults = append(n.world.chronicle.Faults, n.fault)
 	return true
-}
-
-// apps returns the apps whose latest connection leads to this node.
-func (n *node) apps() (apps []*judge.App) {
-	n.world.mu.Lock()
-	defer n.world.mu.Unlock()
-	for _, a := range n.world.apps {
-		if len(a.wires) > 0 && a.wires[len(a.wires)-1].process == n.process {
-			apps = append(apps, a.facts)
-		}
-	}
-	return apps
 }
 
 func (n *node) endFault() {

@@ -207,7 +207,6 @@ type Fault struct {
 	Kind   FaultKind
 	Node   string
 	Offset time.Duration // of a wrong clock
-	Apps   []*App        // their latest connection led to the node when the fault began
 }
 
 // Look is what an app showed about its call at one moment.
