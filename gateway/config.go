@@ -88,6 +88,9 @@ type Config struct {
 	// MarkSeen, if set, marks the missed calls of a user that ended up to a time as seen. The time is unchecked. It needs
 	// Missed, and must return soon after ctx is done. The client receives UNAVAILABLE for an error.
 	MarkSeen func(ctx context.Context, user invitation.User, until time.Time) error
+	// DeleteCalls, if set, deletes calls from a user's missed and recent calls. The ids and the time are unchecked. It
+	// needs Missed, and must return soon after ctx is done. The client receives UNAVAILABLE for an error.
+	DeleteCalls func(ctx context.Context, user invitation.User, device invitation.Device, d invitation.Deletion) error
 	// History, if set, returns a page of a user's calls, at most [invitation.MaxPastCalls]. token is unchecked, and "" for
 	// the first page. It must return soon after ctx is done. The client receives INVALID_ARGUMENT for an error that wraps
 	// [invitation.InvalidArgument], and UNAVAILABLE for any other. A node with a history sets it.

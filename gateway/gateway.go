@@ -193,6 +193,7 @@ func (c *conn) welcomeInfo() *wire.Info {
 
 		TokenRemaining: left,
 		MissedSeen:     g.config.Missed != nil && g.config.MarkSeen != nil,
+		DeletesCalls:   g.config.DeleteCalls != nil,
 		MaxPresence:    maxPresence,
 		Heartbeat:      heartbeat,
 		Busy:           true,

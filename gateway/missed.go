@@ -33,6 +33,27 @@ func (l *Local) MarkMissedSeen(ctx context.Context, until time.Time) error {
 	return err
 }
 
+// DeleteCalls deletes calls from the missed and recent calls, for all devices of the user. It takes 3 s at most. The
+// errors are as for [Local.Missed], and InvalidArgument for too many ids or a zero id.
+func (l *Local) DeleteCalls(ctx context.Context, d invitation.Deletion) error {
+	_, err := requestLocal[wire.Missed](ctx, l, wire.MissedQuery{Delete: &d})
+	return err
+}
+
+func (g *Gateway) deleteTask(user invitation.User, device invitation.Device, q wire.MissedQuery) task {
+	badIDs := len(q.Delete.IDs) > invitation.MaxDeletedCalls || slices.Contains(q.Delete.IDs, invitation.ID{})
+	return task{
+		name: "deleting calls", empty: wire.Missed{}, enabled: g.config.DeleteCalls != nil,
+		invalid: badIDs || !q.MarkSeen.IsZero(), timeout: changeTimeout,
+		run: func(ctx context.Context) wire.Reply {
+			if g.config.DeleteCalls(ctx, user, device, *q.Delete) != nil {
+				return wire.Reply{Error: invitation.Unavailable}
+			}
+			return wire.Reply{Body: wire.Missed{}}
+		},
+	}
+}
+
 func (g *Gateway) missed(
 	ctx context.Context, user invitation.User, device invitation.Device, q wire.MissedQuery,
 ) wire.Reply {

@@ -71,14 +71,17 @@ func (g *Gateway) task(user invitation.User, device invitation.Device, body wire
 			run: func(ctx context.Context) wire.Reply { return wire.Reply{Body: g.presence(ctx, user, q.Users)} },
 		}
 	case wire.MissedQuery:
+		if q.Delete != nil {
+			return g.deleteTask(user, device, q)
+		}
 		if !q.MarkSeen.IsZero() {
 			return task{
 				name: "marking missed calls", empty: wire.Missed{}, enabled: g.config.Missed != nil && g.config.MarkSeen != nil,
 				timeout: changeTimeout, run: func(ctx context.Context) wire.Reply { return g.missed(ctx, user, device, q) },
 			}
 		}
-		return task{
-			name: "missed calls", empty: wire.Missed{}, enabled: g.config.Missed != nil, anySize: true, timeout: queryTimeout,
+		return task{ // without anySize, because the outline of a deletion looks like this query
+			name: "missed calls", empty: wire.Missed{}, enabled: g.config.Missed != nil, timeout: queryTimeout,
 			run: func(ctx context.Context) wire.Reply { return g.missed(ctx, user, device, q) },
 		}
 	case wire.HistoryQuery:

@@ -28,6 +28,40 @@ func testSeen(t *testing.T, d database) {
 	same(t, "marks after the erasure", d.count(t, "ringfleet_seen"), 0)
 }
 
+func ownLog(t *testing.T, s *store.Store, q store.Query) (ids []invitation.ID) {
+	t.Helper()
+	q.WithoutDeleted = true
+	records, err := s.History(t.Context(), q)
+	must(t, err)
+	for _, r := range records {
+		ids = append(ids, r.ID)
+	}
+	return ids
+}
+
+func testDeleted(t *testing.T, d database) {
+	s, ctx := d.open(t), t.Context()
+	cleared, kept := ended("a", "alice", "bob", invitation.Canceled, 1), ended("b", "alice", "bob", invitation.Canceled, 8)
+	deleted := ended("c", "alice", "bob", invitation.Canceled, 9)
+	foreign := ended("d", "alice", "carol", invitation.Canceled, 9)
+	add(t, s, cleared, kept, deleted, foreign)
+	found, err := s.FindCalls(ctx, "bob", []invitation.ID{deleted.ID, foreign.ID, {0, 9}})
+	must(t, err)
+	must(t, s.MarkDeleted(ctx, "bob", append(found, found...), after(1)))
+	must(t, s.MarkDeleted(ctx, "bob", nil, after(0)))
+	same(t, "marks", d.count(t, "ringfleet_deleted"), 2)
+	for _, q := range []store.Query{{User: "bob"}, {User: "bob", Unanswered: true}, {User: "bob", MissedBy: "tab"}} {
+		same(t, "bob's log", ownLog(t, s, q), []invitation.ID{kept.ID})
+	}
+	same(t, "alice's calls", len(ownLog(t, s, store.Query{User: "alice"})), 4)
+
+	must(t, s.Expire(ctx, after(10), 3*time.Second))
+	same(t, "marks after the retention", d.count(t, "ringfleet_deleted"), 1)
+	_, err = s.EraseUser(ctx, "bob", after(10))
+	must(t, err)
+	same(t, "marks after the erasure", d.count(t, "ringfleet_deleted"), 0)
+}
+
 func elsewhere(name string, caller, callee invitation.User, at int) *invitation.Event {
 	e := ended(name, caller, callee, invitation.Canceled, at)
 	e.Reason = invitation.AnsweredElsewhere

@@ -62,11 +62,10 @@ func (s *Store) EraseUser(ctx context.Context, user invitation.User, now time.Ti
 				return err
 			}
 		}
-		if _, err = tx.ExecContext(ctx, `DELETE FROM ringfleet_seen WHERE user_hash = $1`, hashOf(user)); err != nil {
-			return err
-		}
-		if _, err = tx.ExecContext(ctx, `DELETE FROM ringfleet_stays WHERE user_hash = $1`, hashOf(user)); err != nil {
-			return err
+		for _, table := range []string{"ringfleet_seen", "ringfleet_deleted", "ringfleet_stays"} {
+			if _, err = affected(ctx, tx, `DELETE FROM `+table+` WHERE user_hash = $1`, hashOf(user)); err != nil {
+				return err
+			}
 		}
 		erased.Registrations, err = affected(ctx, tx, `DELETE FROM ringfleet_registrations WHERE user_id = $1`, string(user))
 		if err != nil {

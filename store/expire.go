@@ -55,6 +55,7 @@ func (s *Store) Expire(ctx context.Context, now time.Time, retention time.Durati
 		rules = append(rules, rule{"ringfleet_history", historyKey, "ended_at < $1", oldest},
 			rule{"ringfleet_stays", stayKey, "ended_at < $1", oldest},
 			rule{"ringfleet_seen", "user_hash", "until_at < $1", oldest},
+			rule{"ringfleet_deleted", "user_hash, entry", expiredDeletion, oldest},
 			rule{"ringfleet_backlog", backlogKey, "event_at < $1", []any{now.Add(-retention - trimLead).UnixMilli()}},
 			rule{"ringfleet_drafts", draftKey, expiredDraft, oldestDraft},
 			rule{"ringfleet_runs", "cluster_name, run", "seen_at < $1", oldestDraft})

@@ -100,6 +100,8 @@ type Query struct {
 	UserPrefix string
 	// ID selects the records of one invitation.
 	ID invitation.ID
+	// WithoutDeleted leaves out the calls that User has deleted; see [Store.MarkDeleted].
+	WithoutDeleted bool
 }
 
 const defaultLimit = 100
@@ -146,12 +148,13 @@ func (q Query) periodCondition(args *arguments) string {
 	if !q.After.Ended.IsZero() && q.After.Ended.UnixMilli() < ended {
 		ended, id = q.After.Ended.UnixMilli(), q.After.ID.String()
 	}
+	since := q.lowerBound(args.add(toMillis(q.Since)), args)
 	if !q.ID.IsZero() { // each "+ 0" makes the planner use the primary key instead of an index by time
 		return fmt.Sprintf("invitation = %s AND ended_at + 0 >= %s AND (ended_at + 0, invitation) < (%s)",
-			args.add(q.ID.String()), args.add(toMillis(q.Since)), args.add(ended, id))
+			args.add(q.ID.String()), since, args.add(ended, id))
 	}
 	return fmt.Sprintf("ended_at >= %s AND (ended_at, invitation) < (%s)",
-		args.add(toMillis(q.Since)), args.add(ended, id))
+		since, args.add(ended, id))
 }
 
 // includesOutgoing reports whether the selected users may be the callers.
@@ -172,7 +175,7 @@ func (q Query) sql(d Dialect, exceptCallers []string) (query string, args argume
 	if q.UserPrefix != "" {
 		where += " AND " + q.prefixCondition(&args)
 	}
-	where += " AND " + notErased
+	where += " AND " + notErased + q.andNotDeleted(&args)
 	if q.Unanswered {
 		where += " AND unanswered"
 	}

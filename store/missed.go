@@ -82,6 +82,7 @@ func (q Query) missedSQL(d Dialect, exceptCallers []string) (string, []any) {
 		candidates = append(candidates, `SELECT * FROM (`+times+source+` DESC
 			LIMIT (SELECT CASE WHEN count(*) < $4 THEN $4 ELSE 0 END FROM recent)) AS older`)
 	}
+	visible := "ended_at + 0 >= " + q.lowerBound("$3", &args) + q.andNotDeleted(&args)
 	return d.expand(`WITH recent AS (
 			SELECT ended_at FROM (
 				SELECT ended_at, outcome, caller, callee_device, unanswered FROM ringfleet_history
@@ -89,6 +90,6 @@ func (q Query) missedSQL(d Dialect, exceptCallers []string) (string, []any) {
 			) AS latest WHERE ` + missed + ` ORDER BY ended_at DESC LIMIT $4)
 		SELECT ` + historyColumns + ` FROM ringfleet_history
 		WHERE callee = $1 AND ended_at ` + d.in(strings.Join(candidates, " UNION ALL ")) + `
-			AND ended_at + 0 >= $3 AND ` + missed + ` AND ` + notErased + `
+			AND ` + visible + ` AND ` + missed + ` AND ` + notErased + `
 		ORDER BY ended_at + 0 DESC, invitation DESC LIMIT $4`), args
 }

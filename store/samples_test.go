@@ -98,6 +98,7 @@ func fillSample(t *testing.T, s *store.Store) {
 	}
 	must(t, s.PutDoNotDisturb(ctx, []store.DoNotDisturb{sampleOn, sampleOff}))
 	must(t, s.MarkSeen(ctx, "erin", sampleNamed.Ended))
+	must(t, s.MarkDeleted(ctx, "bob", []store.Position{sampleRecords[0].Position()}, sampleTime(100))) // from format 9 on
 	must(t, s.PutOrders(ctx, []store.Order{sampleOrder}))
 	must(t, s.PutCallLimits(ctx, []store.CallLimit{sampleLimit}))
 	must(t, s.PutLogouts(ctx, []store.Logout{sampleLogout}))
@@ -257,6 +258,7 @@ func testSamples(t *testing.T, fresh database) {
 		}
 		checkSample(t, d.open(t))
 		if format >= 9 {
+			same(t, "calls after a deletion", len(ownLog(t, d.open(t), store.Query{User: "bob"})), 0)
 			checkGuards(t, d)
 		}
 		if format >= 8 {

@@ -293,6 +293,14 @@ var migrations = []migration{{
 			taken_at     BIGINT NOT NULL,
 			PRIMARY KEY (cluster_name, sink)
 		)`,
+		// A row hides calls from one user's devices; see deleted.go.
+		`CREATE TABLE IF NOT EXISTS ringfleet_deleted (
+			user_hash {key} NOT NULL,
+			entry     {key} NOT NULL,
+			until_at  BIGINT NOT NULL,
+			PRIMARY KEY (user_hash, entry)
+		)`,
+		`CREATE INDEX IF NOT EXISTS ringfleet_deleted_time ON ringfleet_deleted (until_at)`,
 	},
 }}
 
@@ -312,6 +320,7 @@ var probes = []string{
 	`SELECT cluster_name, ` + boundsColumns + ` FROM ringfleet_bounds LIMIT 0`,
 	`SELECT cluster_name, sink, run, taken_at FROM ringfleet_turns LIMIT 0`,
 	`SELECT user_hash, until_at FROM ringfleet_seen LIMIT 0`,
+	`SELECT user_hash, entry, until_at FROM ringfleet_deleted LIMIT 0`,
 	`SELECT user_hash, erased_at FROM ringfleet_erasures LIMIT 0`,
 	`SELECT id, ` + retentionColumns + ` FROM ringfleet_retention LIMIT 0`,
 	`SELECT user_id, until_at FROM ringfleet_unfinished_erasures LIMIT 0`,

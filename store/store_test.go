@@ -86,6 +86,7 @@ var tests = []struct {
 	{"GuessedCallEnds", testGuessedCallEnds},
 	{"ClaimedCalls", testClaimedCalls},
 	{"Seen", testSeen},
+	{"Deleted", testDeleted},
 	{"FailedTeam", testFailedTeam},
 	{"Merged", testMerged},
 	{"GroupCall", testGroupCall},

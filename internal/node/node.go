@@ -167,6 +167,10 @@ func (n *Node) open() (err error) {
 		if c.Gateway.MarkSeen == nil {
 			c.Gateway.MarkSeen = n.callLog.MarkSeen
 		}
+		ownLists := c.Gateway.Missed != nil && c.Gateway.Unanswered == nil && c.Gateway.History == nil
+		if c.Gateway.DeleteCalls == nil && ownLists {
+			c.Gateway.DeleteCalls = n.callLog.Delete
+		}
 		if c.Gateway.Unanswered == nil {
 			c.Gateway.Unanswered = n.missed(true)
 		}

@@ -106,6 +106,11 @@ const (
 	// peerpb.SeenMark.
 	RaiseSeen = "RaiseSeen"
 
+	// MarkDeleted records that a user has deleted calls from the call log. FindDeleted returns which of some calls the
+	// user has deleted. Their requests are a peerpb.DeletedCalls.
+	MarkDeleted = "MarkDeleted"
+	FindDeleted = "FindDeleted"
+
 	// NoteEntry tells a user's owner that the user has entered a group call, and so has not missed it. Its request is a
 	// peerpb.CallEntry.
 	NoteEntry = "NoteEntry"

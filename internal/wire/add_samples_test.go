@@ -14,6 +14,16 @@ func init() {
 		To: id, User: "carol", Key: "k", Content: "hello", Timers: invitation.Timers{Expire: time.Minute},
 		Transfer: true, Consulted: true, Cancel: true,
 	}}}}
+	clientSamples["client_add_returns"] = wire.ClientFrame{Request: &wire.Request{ID: 7, Body: wire.Add{
+		Add: invitation.Add{To: id, User: "carol", Key: "k", Transfer: true, Returns: true},
+	}}}
+	serverSamples["server_remote_returned"] = wire.ServerFrame{Down: invitation.Down{Notice: &invitation.Notice{
+		ID: id, Side: invitation.Callee, Peer: "zoe", Remote: invitation.RemoteInvitationReceived,
+		Roster: &invitation.Roster{
+			ID: id, Members: []invitation.Member{{User: "zoe", State: invitation.MemberConnected}},
+			Returned: invitation.Return{From: "carol", Reason: invitation.ReturnDeclined},
+		},
+	}}}
 	maps.Copy(serverSamples, map[string]wire.ServerFrame{
 		"server_welcome_adds": {
 			Down: invitation.Down{Welcome: &invitation.Welcome{Stamp: 1, MaxMembers: 16, Adds: true}},

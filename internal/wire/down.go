@@ -82,6 +82,7 @@ func welcomeMessage(f ServerFrame) *clientpb.Welcome {
 	m.Busy = f.Info.Busy
 	m.MaxMissedCalls = f.Info.MaxMissed
 	m.MissedSeen = f.Info.MissedSeen
+	m.DeletesCalls = f.Info.DeletesCalls
 	m.Ice = f.Info.ICE
 	m.History = f.Info.History
 	m.DoNotDisturb = f.Info.DoNotDisturb
@@ -206,6 +207,7 @@ func welcomeFrame(m *clientpb.Welcome) ServerFrame {
 			Busy:           m.GetBusy(),
 			MaxMissed:      m.GetMaxMissedCalls(),
 			MissedSeen:     m.GetMissedSeen(),
+			DeletesCalls:   m.GetDeletesCalls(),
 			History:        m.GetHistory(),
 			OngoingCalls:   m.GetMaxAbsenceMs() != 0,
 			Adds:           m.GetAdds(),

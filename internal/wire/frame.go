@@ -73,6 +73,8 @@ type Info struct {
 	MaxMissed uint32
 	// MissedSeen means that the node knows [MissedQuery.MarkSeen].
 	MissedSeen bool
+	// DeletesCalls means that the node knows [MissedQuery.Delete].
+	DeletesCalls bool
 	// History means that the node answers a [HistoryQuery].
 	History bool
 	// OngoingCalls means that the node answers a [CallsQuery]. The decoder derives it from the Welcome's MaxAbsence.

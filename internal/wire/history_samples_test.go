@@ -16,6 +16,9 @@ func init() {
 	members := &[]invitation.Member{{User: "zoe", Profile: zoe}, {User: "bob"}}
 	maps.Copy(clientSamples, map[string]wire.ClientFrame{
 		"client_query_missed_mark_seen": {Request: &wire.Request{ID: 7, Body: wire.MissedQuery{MarkSeen: missed.Ended}}},
+		"client_query_missed_delete": {Request: &wire.Request{ID: 7, Body: wire.MissedQuery{
+			Delete: &invitation.Deletion{IDs: []invitation.ID{missed.ID}, Until: missed.Ended},
+		}}},
 		"client_query_history": {Request: &wire.Request{
 			ID: number, Body: wire.HistoryQuery{Token: "AwAAAZ"},
 		}},
@@ -28,6 +31,10 @@ func init() {
 		"server_welcome_missed_seen": {
 			Down: invitation.Down{Welcome: &invitation.Welcome{}},
 			Info: &wire.Info{Version: 1, User: "alice", MissedSeen: true},
+		},
+		"server_welcome_deletes_calls": {
+			Down: invitation.Down{Welcome: &invitation.Welcome{}},
+			Info: &wire.Info{Version: 1, User: "alice", DeletesCalls: true},
 		},
 		"server_missed_profile": {Reply: &wire.Reply{ID: 7, Body: wire.Missed{Calls: []invitation.MissedCall{
 			{ID: missed.ID, Caller: "zoe", CallerProfile: zoe, Video: true, Seen: true},

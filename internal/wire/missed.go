@@ -13,6 +13,8 @@ type MissedQuery struct {
 	ByUser bool // only the calls that the user did not answer on any device
 	// MarkSeen, unless it is zero, first marks the calls that ended up to this time as seen.
 	MarkSeen time.Time
+	// Delete, if set, deletes calls instead of listing them. A malformed id is decoded as the zero id.
+	Delete *invitation.Deletion
 }
 
 // Missed answers a [MissedQuery].
@@ -22,16 +24,33 @@ type Missed struct {
 
 // Announced implements [RequestBody].
 func (q MissedQuery) Announced(info *Info) bool {
+	if q.Delete != nil {
+		return info.DeletesCalls
+	}
 	return info.MaxMissed > 0 && (q.MarkSeen.IsZero() || info.MissedSeen)
 }
 
 func (q MissedQuery) encode(id uint64) *clientpb.ClientFrame {
 	m := &clientpb.QueryMissed{RequestId: id, ByUser: q.ByUser, MarkSeenMs: unixMilliseconds(q.MarkSeen)}
+	if q.Delete != nil {
+		m.ClearUntilMs = unixMilliseconds(q.Delete.Until)
+		for _, id := range q.Delete.IDs {
+			m.DeleteIds = append(m.DeleteIds, id.String())
+		}
+	}
 	return &clientpb.ClientFrame{Frame: &clientpb.ClientFrame_QueryMissed{QueryMissed: m}}
 }
 
 func missedQueryFrame(m *clientpb.QueryMissed) (ClientFrame, error) {
 	q := MissedQuery{ByUser: m.GetByUser(), MarkSeen: wallClock(m.GetMarkSeenMs())}
+	if until := wallClock(m.GetClearUntilMs()); len(m.GetDeleteIds()) > 0 || !until.IsZero() {
+		q.Delete = &invitation.Deletion{Until: until, IDs: make([]invitation.ID, len(m.GetDeleteIds()))}
+		for i, text := range m.GetDeleteIds() {
+			if id, err := invitation.ParseID(text); err == nil { // an app's mistake must not close the connection
+				q.Delete.IDs[i] = id
+			}
+		}
+	}
 	return requestFrame("query for missed calls", m.GetRequestId(), q)
 }
 

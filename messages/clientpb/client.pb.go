@@ -1971,7 +1971,9 @@ type Welcome struct {
 	// open, because it may ignore them.
 	MaxMembers uint32 `protobuf:"varint,25,opt,name=max_members,json=maxMembers,proto3" json:"max_members,omitempty"`
 	// The node knows Add. It is set only with max_members.
-	Adds          bool `protobuf:"varint,26,opt,name=adds,proto3" json:"adds,omitempty"`
+	Adds bool `protobuf:"varint,26,opt,name=adds,proto3" json:"adds,omitempty"`
+	// The node knows delete_ids and clear_until_ms in QueryMissed. Other nodes ignore these fields.
+	DeletesCalls  bool `protobuf:"varint,27,opt,name=deletes_calls,json=deletesCalls,proto3" json:"deletes_calls,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2177,6 +2179,13 @@ func (x *Welcome) GetMaxMembers() uint32 {
 func (x *Welcome) GetAdds() bool {
 	if x != nil {
 		return x.Adds
+	}
+	return false
+}
+
+func (x *Welcome) GetDeletesCalls() bool {
+	if x != nil {
+		return x.DeletesCalls
 	}
 	return false
 }
@@ -2458,7 +2467,12 @@ type QueryMissed struct {
 	// user, accepted or declined, and calls that were canceled with answered_elsewhere. Older nodes ignore it.
 	ByUser bool `protobuf:"varint,2,opt,name=by_user,json=byUser,proto3" json:"by_user,omitempty"`
 	// If not 0, the node first marks the calls that ended up to this ended_time_ms as seen, for all devices of the user.
-	MarkSeenMs    uint64 `protobuf:"varint,3,opt,name=mark_seen_ms,json=markSeenMs,proto3" json:"mark_seen_ms,omitempty"`
+	MarkSeenMs uint64 `protobuf:"varint,3,opt,name=mark_seen_ms,json=markSeenMs,proto3" json:"mark_seen_ms,omitempty"`
+	// Deletes these invitations from the user's missed and recent calls, for all devices. The answer has no calls. It is
+	// INVALID_ARGUMENT for more than 100 ids, for a malformed id, and together with mark_seen_ms.
+	DeleteIds []string `protobuf:"bytes,4,rep,name=delete_ids,json=deleteIds,proto3" json:"delete_ids,omitempty"`
+	// If not 0: like delete_ids, for all calls that ended up to this ended_time_ms.
+	ClearUntilMs  uint64 `protobuf:"varint,5,opt,name=clear_until_ms,json=clearUntilMs,proto3" json:"clear_until_ms,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2510,6 +2524,20 @@ func (x *QueryMissed) GetByUser() bool {
 func (x *QueryMissed) GetMarkSeenMs() uint64 {
 	if x != nil {
 		return x.MarkSeenMs
+	}
+	return 0
+}
+
+func (x *QueryMissed) GetDeleteIds() []string {
+	if x != nil {
+		return x.DeleteIds
+	}
+	return nil
+}
+
+func (x *QueryMissed) GetClearUntilMs() uint64 {
+	if x != nil {
+		return x.ClearUntilMs
 	}
 	return 0
 }
@@ -7281,7 +7309,7 @@ const file_ringfleet_client_v1_client_proto_rawDesc = "" +
 	"\x05error\x18\x02 \x01(\x0e2+.ringfleet.client.v1.InvitationApiCallErrorR\x05error\x12$\n" +
 	"\x0eretry_after_ms\x18\x03 \x01(\rR\fretryAfterMs\x12!\n" +
 	"\fremaining_ms\x18\x04 \x01(\rR\vremainingMs\x12\x1a\n" +
-	"\bresponse\x18\x05 \x01(\tR\bresponse\"\xdb\x06\n" +
+	"\bresponse\x18\x05 \x01(\tR\bresponse\"\x80\a\n" +
 	"\aWelcome\x12\x18\n" +
 	"\aversion\x18\x01 \x01(\rR\aversion\x12\x12\n" +
 	"\x04user\x18\x02 \x01(\tR\x04user\x12\x14\n" +
@@ -7310,7 +7338,8 @@ const file_ringfleet_client_v1_client_proto_rawDesc = "" +
 	"\x03ice\x18\x18 \x01(\bR\x03ice\x12\x1f\n" +
 	"\vmax_members\x18\x19 \x01(\rR\n" +
 	"maxMembers\x12\x12\n" +
-	"\x04adds\x18\x1a \x01(\bR\x04adds\"\x1d\n" +
+	"\x04adds\x18\x1a \x01(\bR\x04adds\x12#\n" +
+	"\rdeletes_calls\x18\x1b \x01(\bR\fdeletesCalls\"\x1d\n" +
 	"\x05Renew\x12\x14\n" +
 	"\x05token\x18\x01 \x01(\tR\x05token\"\x85\x01\n" +
 	"\n" +
@@ -7330,13 +7359,16 @@ const file_ringfleet_client_v1_client_proto_rawDesc = "" +
 	"\x0eretry_after_ms\x18\x03 \x01(\rR\fretryAfterMs\x12\x16\n" +
 	"\x06online\x18\x04 \x03(\tR\x06online\x12\x18\n" +
 	"\aoffline\x18\x05 \x03(\tR\aoffline\x12\x18\n" +
-	"\aunknown\x18\x06 \x03(\tR\aunknown\"g\n" +
+	"\aunknown\x18\x06 \x03(\tR\aunknown\"\xac\x01\n" +
 	"\vQueryMissed\x12\x1d\n" +
 	"\n" +
 	"request_id\x18\x01 \x01(\x04R\trequestId\x12\x17\n" +
 	"\aby_user\x18\x02 \x01(\bR\x06byUser\x12 \n" +
 	"\fmark_seen_ms\x18\x03 \x01(\x04R\n" +
-	"markSeenMs\"\xc7\x01\n" +
+	"markSeenMs\x12\x1d\n" +
+	"\n" +
+	"delete_ids\x18\x04 \x03(\tR\tdeleteIds\x12$\n" +
+	"\x0eclear_until_ms\x18\x05 \x01(\x04R\fclearUntilMs\"\xc7\x01\n" +
 	"\x06Missed\x12\x1d\n" +
 	"\n" +
 	"request_id\x18\x01 \x01(\x04R\trequestId\x12A\n" +

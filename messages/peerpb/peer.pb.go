@@ -3125,6 +3125,69 @@ func (x *SeenMark) GetUntilMs() int64 {
 	return 0
 }
 
+// DeletedCalls names calls that a user has deleted from the call log.
+type DeletedCalls struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	User  string                 `protobuf:"bytes,1,opt,name=user,proto3" json:"user,omitempty"`
+	// Invitations, in their text form.
+	Ids []string `protobuf:"bytes,2,rep,name=ids,proto3" json:"ids,omitempty"`
+	// All calls that ended up to this time. Wall clock, since 1970.
+	UntilMs       int64 `protobuf:"varint,3,opt,name=until_ms,json=untilMs,proto3" json:"until_ms,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *DeletedCalls) Reset() {
+	*x = DeletedCalls{}
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[30]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *DeletedCalls) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*DeletedCalls) ProtoMessage() {}
+
+func (x *DeletedCalls) ProtoReflect() protoreflect.Message {
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[30]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use DeletedCalls.ProtoReflect.Descriptor instead.
+func (*DeletedCalls) Descriptor() ([]byte, []int) {
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{30}
+}
+
+func (x *DeletedCalls) GetUser() string {
+	if x != nil {
+		return x.User
+	}
+	return ""
+}
+
+func (x *DeletedCalls) GetIds() []string {
+	if x != nil {
+		return x.Ids
+	}
+	return nil
+}
+
+func (x *DeletedCalls) GetUntilMs() int64 {
+	if x != nil {
+		return x.UntilMs
+	}
+	return 0
+}
+
 // RememberedOutcome is how an invitation ended, for one of its sides.
 type RememberedOutcome struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -3172,7 +3235,7 @@ type RememberedOutcome struct {
 
 func (x *RememberedOutcome) Reset() {
 	*x = RememberedOutcome{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[30]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3184,7 +3247,7 @@ func (x *RememberedOutcome) String() string {
 func (*RememberedOutcome) ProtoMessage() {}
 
 func (x *RememberedOutcome) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[30]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3197,7 +3260,7 @@ func (x *RememberedOutcome) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RememberedOutcome.ProtoReflect.Descriptor instead.
 func (*RememberedOutcome) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{30}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *RememberedOutcome) GetInvitationId() []byte {
@@ -3393,7 +3456,7 @@ type RememberedMember struct {
 
 func (x *RememberedMember) Reset() {
 	*x = RememberedMember{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[31]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3405,7 +3468,7 @@ func (x *RememberedMember) String() string {
 func (*RememberedMember) ProtoMessage() {}
 
 func (x *RememberedMember) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[31]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3418,7 +3481,7 @@ func (x *RememberedMember) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RememberedMember.ProtoReflect.Descriptor instead.
 func (*RememberedMember) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{31}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *RememberedMember) GetUser() string {
@@ -3449,7 +3512,7 @@ type CallEntry struct {
 
 func (x *CallEntry) Reset() {
 	*x = CallEntry{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[32]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3461,7 +3524,7 @@ func (x *CallEntry) String() string {
 func (*CallEntry) ProtoMessage() {}
 
 func (x *CallEntry) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[32]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3474,7 +3537,7 @@ func (x *CallEntry) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallEntry.ProtoReflect.Descriptor instead.
 func (*CallEntry) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{32}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *CallEntry) GetUser() string {
@@ -3507,7 +3570,7 @@ type CallEntryHeard struct {
 
 func (x *CallEntryHeard) Reset() {
 	*x = CallEntryHeard{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[33]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3519,7 +3582,7 @@ func (x *CallEntryHeard) String() string {
 func (*CallEntryHeard) ProtoMessage() {}
 
 func (x *CallEntryHeard) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[33]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3532,7 +3595,7 @@ func (x *CallEntryHeard) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallEntryHeard.ProtoReflect.Descriptor instead.
 func (*CallEntryHeard) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{33}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{34}
 }
 
 // Events is a message between two nodes about events that await delivery to the back end.
@@ -3554,7 +3617,7 @@ type Events struct {
 
 func (x *Events) Reset() {
 	*x = Events{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[34]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3566,7 +3629,7 @@ func (x *Events) String() string {
 func (*Events) ProtoMessage() {}
 
 func (x *Events) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[34]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3579,7 +3642,7 @@ func (x *Events) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Events.ProtoReflect.Descriptor instead.
 func (*Events) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{34}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *Events) GetFrom() string {
@@ -3658,7 +3721,7 @@ type InvitationIds struct {
 
 func (x *InvitationIds) Reset() {
 	*x = InvitationIds{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[35]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3670,7 +3733,7 @@ func (x *InvitationIds) String() string {
 func (*InvitationIds) ProtoMessage() {}
 
 func (x *InvitationIds) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[35]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3683,7 +3746,7 @@ func (x *InvitationIds) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InvitationIds.ProtoReflect.Descriptor instead.
 func (*InvitationIds) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{35}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *InvitationIds) GetIds() [][]byte {
@@ -3768,7 +3831,7 @@ type Event struct {
 
 func (x *Event) Reset() {
 	*x = Event{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[36]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3780,7 +3843,7 @@ func (x *Event) String() string {
 func (*Event) ProtoMessage() {}
 
 func (x *Event) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[36]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3793,7 +3856,7 @@ func (x *Event) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Event.ProtoReflect.Descriptor instead.
 func (*Event) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{36}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *Event) GetKind() EventKind {
@@ -4157,7 +4220,7 @@ type EventCallee struct {
 
 func (x *EventCallee) Reset() {
 	*x = EventCallee{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[37]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4169,7 +4232,7 @@ func (x *EventCallee) String() string {
 func (*EventCallee) ProtoMessage() {}
 
 func (x *EventCallee) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[37]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4182,7 +4245,7 @@ func (x *EventCallee) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EventCallee.ProtoReflect.Descriptor instead.
 func (*EventCallee) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{37}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *EventCallee) GetInvitationId() []byte {
@@ -4253,7 +4316,7 @@ type EventCall struct {
 
 func (x *EventCall) Reset() {
 	*x = EventCall{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[38]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4265,7 +4328,7 @@ func (x *EventCall) String() string {
 func (*EventCall) ProtoMessage() {}
 
 func (x *EventCall) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[38]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4278,7 +4341,7 @@ func (x *EventCall) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EventCall.ProtoReflect.Descriptor instead.
 func (*EventCall) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{38}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *EventCall) GetId() []byte {
@@ -4324,7 +4387,7 @@ type EventMember struct {
 
 func (x *EventMember) Reset() {
 	*x = EventMember{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[39]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4336,7 +4399,7 @@ func (x *EventMember) String() string {
 func (*EventMember) ProtoMessage() {}
 
 func (x *EventMember) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[39]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4349,7 +4412,7 @@ func (x *EventMember) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EventMember.ProtoReflect.Descriptor instead.
 func (*EventMember) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{39}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *EventMember) GetUser() string {
@@ -4439,7 +4502,7 @@ type Replicas struct {
 
 func (x *Replicas) Reset() {
 	*x = Replicas{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[40]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4451,7 +4514,7 @@ func (x *Replicas) String() string {
 func (*Replicas) ProtoMessage() {}
 
 func (x *Replicas) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[40]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4464,7 +4527,7 @@ func (x *Replicas) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Replicas.ProtoReflect.Descriptor instead.
 func (*Replicas) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{40}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *Replicas) GetFrom() string {
@@ -4513,7 +4576,7 @@ type ReplicaEntry struct {
 
 func (x *ReplicaEntry) Reset() {
 	*x = ReplicaEntry{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[41]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4525,7 +4588,7 @@ func (x *ReplicaEntry) String() string {
 func (*ReplicaEntry) ProtoMessage() {}
 
 func (x *ReplicaEntry) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[41]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4538,7 +4601,7 @@ func (x *ReplicaEntry) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReplicaEntry.ProtoReflect.Descriptor instead.
 func (*ReplicaEntry) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{41}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *ReplicaEntry) GetKey() []byte {
@@ -4594,7 +4657,7 @@ type ReplicaAck struct {
 
 func (x *ReplicaAck) Reset() {
 	*x = ReplicaAck{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[42]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4606,7 +4669,7 @@ func (x *ReplicaAck) String() string {
 func (*ReplicaAck) ProtoMessage() {}
 
 func (x *ReplicaAck) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[42]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4619,7 +4682,7 @@ func (x *ReplicaAck) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReplicaAck.ProtoReflect.Descriptor instead.
 func (*ReplicaAck) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{42}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *ReplicaAck) GetKey() []byte {
@@ -4670,7 +4733,7 @@ type NodeMeta struct {
 
 func (x *NodeMeta) Reset() {
 	*x = NodeMeta{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[43]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4682,7 +4745,7 @@ func (x *NodeMeta) String() string {
 func (*NodeMeta) ProtoMessage() {}
 
 func (x *NodeMeta) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[43]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4695,7 +4758,7 @@ func (x *NodeMeta) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NodeMeta.ProtoReflect.Descriptor instead.
 func (*NodeMeta) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{43}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *NodeMeta) GetCluster() string {
@@ -4808,7 +4871,7 @@ type GossipMessage struct {
 
 func (x *GossipMessage) Reset() {
 	*x = GossipMessage{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[44]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4820,7 +4883,7 @@ func (x *GossipMessage) String() string {
 func (*GossipMessage) ProtoMessage() {}
 
 func (x *GossipMessage) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[44]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4833,7 +4896,7 @@ func (x *GossipMessage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GossipMessage.ProtoReflect.Descriptor instead.
 func (*GossipMessage) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{44}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *GossipMessage) GetMessage() isGossipMessage_Message {
@@ -4938,7 +5001,7 @@ type Ping struct {
 
 func (x *Ping) Reset() {
 	*x = Ping{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[45]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4950,7 +5013,7 @@ func (x *Ping) String() string {
 func (*Ping) ProtoMessage() {}
 
 func (x *Ping) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[45]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4963,7 +5026,7 @@ func (x *Ping) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Ping.ProtoReflect.Descriptor instead.
 func (*Ping) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{45}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *Ping) GetToName() string {
@@ -5010,7 +5073,7 @@ type Pong struct {
 
 func (x *Pong) Reset() {
 	*x = Pong{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[46]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5022,7 +5085,7 @@ func (x *Pong) String() string {
 func (*Pong) ProtoMessage() {}
 
 func (x *Pong) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[46]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5035,7 +5098,7 @@ func (x *Pong) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Pong.ProtoReflect.Descriptor instead.
 func (*Pong) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{46}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *Pong) GetFromName() string {
@@ -5078,7 +5141,7 @@ type Connections struct {
 
 func (x *Connections) Reset() {
 	*x = Connections{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[47]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5090,7 +5153,7 @@ func (x *Connections) String() string {
 func (*Connections) ProtoMessage() {}
 
 func (x *Connections) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[47]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5103,7 +5166,7 @@ func (x *Connections) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Connections.ProtoReflect.Descriptor instead.
 func (*Connections) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{47}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *Connections) GetFromName() string {
@@ -5137,7 +5200,7 @@ type Probe struct {
 
 func (x *Probe) Reset() {
 	*x = Probe{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[48]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5149,7 +5212,7 @@ func (x *Probe) String() string {
 func (*Probe) ProtoMessage() {}
 
 func (x *Probe) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[48]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5162,7 +5225,7 @@ func (x *Probe) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Probe.ProtoReflect.Descriptor instead.
 func (*Probe) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{48}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *Probe) GetNumber() uint64 {
@@ -5211,7 +5274,7 @@ type ProbeAnswer struct {
 
 func (x *ProbeAnswer) Reset() {
 	*x = ProbeAnswer{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[49]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5223,7 +5286,7 @@ func (x *ProbeAnswer) String() string {
 func (*ProbeAnswer) ProtoMessage() {}
 
 func (x *ProbeAnswer) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[49]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5236,7 +5299,7 @@ func (x *ProbeAnswer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ProbeAnswer.ProtoReflect.Descriptor instead.
 func (*ProbeAnswer) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{49}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *ProbeAnswer) GetNumber() uint64 {
@@ -5275,7 +5338,7 @@ type Hello struct {
 
 func (x *Hello) Reset() {
 	*x = Hello{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[50]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5287,7 +5350,7 @@ func (x *Hello) String() string {
 func (*Hello) ProtoMessage() {}
 
 func (x *Hello) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[50]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5300,7 +5363,7 @@ func (x *Hello) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Hello.ProtoReflect.Descriptor instead.
 func (*Hello) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{50}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *Hello) GetCluster() string {
@@ -5385,7 +5448,7 @@ type HelloAnswer struct {
 
 func (x *HelloAnswer) Reset() {
 	*x = HelloAnswer{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[51]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5397,7 +5460,7 @@ func (x *HelloAnswer) String() string {
 func (*HelloAnswer) ProtoMessage() {}
 
 func (x *HelloAnswer) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[51]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5410,7 +5473,7 @@ func (x *HelloAnswer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HelloAnswer.ProtoReflect.Descriptor instead.
 func (*HelloAnswer) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{51}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *HelloAnswer) GetRefusal() Refusal {
@@ -5478,7 +5541,7 @@ type HomeMessage struct {
 
 func (x *HomeMessage) Reset() {
 	*x = HomeMessage{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[52]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5490,7 +5553,7 @@ func (x *HomeMessage) String() string {
 func (*HomeMessage) ProtoMessage() {}
 
 func (x *HomeMessage) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[52]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5503,7 +5566,7 @@ func (x *HomeMessage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HomeMessage.ProtoReflect.Descriptor instead.
 func (*HomeMessage) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{52}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *HomeMessage) GetFrom() *HomeAddress {
@@ -5601,7 +5664,7 @@ type HomeAddress struct {
 
 func (x *HomeAddress) Reset() {
 	*x = HomeAddress{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[53]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5613,7 +5676,7 @@ func (x *HomeAddress) String() string {
 func (*HomeAddress) ProtoMessage() {}
 
 func (x *HomeAddress) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[53]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5626,7 +5689,7 @@ func (x *HomeAddress) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HomeAddress.ProtoReflect.Descriptor instead.
 func (*HomeAddress) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{53}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *HomeAddress) GetNode() *Member {
@@ -5654,7 +5717,7 @@ type Member struct {
 
 func (x *Member) Reset() {
 	*x = Member{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[54]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5666,7 +5729,7 @@ func (x *Member) String() string {
 func (*Member) ProtoMessage() {}
 
 func (x *Member) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[54]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5679,7 +5742,7 @@ func (x *Member) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Member.ProtoReflect.Descriptor instead.
 func (*Member) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{54}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{55}
 }
 
 func (x *Member) GetName() string {
@@ -5707,7 +5770,7 @@ type DeviceName struct {
 
 func (x *DeviceName) Reset() {
 	*x = DeviceName{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[55]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5719,7 +5782,7 @@ func (x *DeviceName) String() string {
 func (*DeviceName) ProtoMessage() {}
 
 func (x *DeviceName) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[55]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5732,7 +5795,7 @@ func (x *DeviceName) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeviceName.ProtoReflect.Descriptor instead.
 func (*DeviceName) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{55}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{56}
 }
 
 func (x *DeviceName) GetUser() string {
@@ -5762,7 +5825,7 @@ type Place struct {
 
 func (x *Place) Reset() {
 	*x = Place{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[56]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5774,7 +5837,7 @@ func (x *Place) String() string {
 func (*Place) ProtoMessage() {}
 
 func (x *Place) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[56]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5787,7 +5850,7 @@ func (x *Place) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Place.ProtoReflect.Descriptor instead.
 func (*Place) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{56}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{57}
 }
 
 func (x *Place) GetNumber() uint64 {
@@ -5846,7 +5909,7 @@ type Register struct {
 
 func (x *Register) Reset() {
 	*x = Register{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[57]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5858,7 +5921,7 @@ func (x *Register) String() string {
 func (*Register) ProtoMessage() {}
 
 func (x *Register) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[57]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5871,7 +5934,7 @@ func (x *Register) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Register.ProtoReflect.Descriptor instead.
 func (*Register) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{57}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{58}
 }
 
 func (x *Register) GetPlace() *Place {
@@ -5982,7 +6045,7 @@ type Registered struct {
 
 func (x *Registered) Reset() {
 	*x = Registered{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[58]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[59]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5994,7 +6057,7 @@ func (x *Registered) String() string {
 func (*Registered) ProtoMessage() {}
 
 func (x *Registered) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[58]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[59]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6007,7 +6070,7 @@ func (x *Registered) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Registered.ProtoReflect.Descriptor instead.
 func (*Registered) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{58}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{59}
 }
 
 func (x *Registered) GetNumber() uint64 {
@@ -6100,7 +6163,7 @@ type Sync struct {
 
 func (x *Sync) Reset() {
 	*x = Sync{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[59]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[60]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6112,7 +6175,7 @@ func (x *Sync) String() string {
 func (*Sync) ProtoMessage() {}
 
 func (x *Sync) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[59]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[60]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6125,7 +6188,7 @@ func (x *Sync) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Sync.ProtoReflect.Descriptor instead.
 func (*Sync) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{59}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{60}
 }
 
 func (x *Sync) GetInvitationId() []byte {
@@ -6213,7 +6276,7 @@ type Facts struct {
 
 func (x *Facts) Reset() {
 	*x = Facts{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[60]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[61]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6225,7 +6288,7 @@ func (x *Facts) String() string {
 func (*Facts) ProtoMessage() {}
 
 func (x *Facts) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[60]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[61]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6238,7 +6301,7 @@ func (x *Facts) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Facts.ProtoReflect.Descriptor instead.
 func (*Facts) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{60}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{61}
 }
 
 func (x *Facts) GetInvite() *Terms {
@@ -6336,7 +6399,7 @@ type Recipient struct {
 
 func (x *Recipient) Reset() {
 	*x = Recipient{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[61]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[62]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6348,7 +6411,7 @@ func (x *Recipient) String() string {
 func (*Recipient) ProtoMessage() {}
 
 func (x *Recipient) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[61]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[62]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6361,7 +6424,7 @@ func (x *Recipient) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Recipient.ProtoReflect.Descriptor instead.
 func (*Recipient) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{61}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{62}
 }
 
 func (x *Recipient) GetName() string {
@@ -6462,7 +6525,7 @@ type Decision struct {
 
 func (x *Decision) Reset() {
 	*x = Decision{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[62]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[63]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6474,7 +6537,7 @@ func (x *Decision) String() string {
 func (*Decision) ProtoMessage() {}
 
 func (x *Decision) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[62]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[63]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6487,7 +6550,7 @@ func (x *Decision) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Decision.ProtoReflect.Descriptor instead.
 func (*Decision) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{62}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{63}
 }
 
 func (x *Decision) GetNumber() uint64 {
@@ -6551,7 +6614,7 @@ type CallEnvelope struct {
 
 func (x *CallEnvelope) Reset() {
 	*x = CallEnvelope{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[63]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[64]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6563,7 +6626,7 @@ func (x *CallEnvelope) String() string {
 func (*CallEnvelope) ProtoMessage() {}
 
 func (x *CallEnvelope) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[63]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[64]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6576,7 +6639,7 @@ func (x *CallEnvelope) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallEnvelope.ProtoReflect.Descriptor instead.
 func (*CallEnvelope) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{63}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{64}
 }
 
 func (x *CallEnvelope) GetFrom() *HomeAddress {
@@ -6798,7 +6861,7 @@ type LegSync struct {
 
 func (x *LegSync) Reset() {
 	*x = LegSync{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[64]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[65]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6810,7 +6873,7 @@ func (x *LegSync) String() string {
 func (*LegSync) ProtoMessage() {}
 
 func (x *LegSync) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[64]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[65]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6823,7 +6886,7 @@ func (x *LegSync) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LegSync.ProtoReflect.Descriptor instead.
 func (*LegSync) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{64}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{65}
 }
 
 func (x *LegSync) GetInvitationId() []byte {
@@ -7052,7 +7115,7 @@ type LegEnd struct {
 
 func (x *LegEnd) Reset() {
 	*x = LegEnd{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[65]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[66]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7064,7 +7127,7 @@ func (x *LegEnd) String() string {
 func (*LegEnd) ProtoMessage() {}
 
 func (x *LegEnd) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[65]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[66]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7077,7 +7140,7 @@ func (x *LegEnd) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LegEnd.ProtoReflect.Descriptor instead.
 func (*LegEnd) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{65}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{66}
 }
 
 func (x *LegEnd) GetReason() uint32 {
@@ -7132,7 +7195,7 @@ type CallText struct {
 
 func (x *CallText) Reset() {
 	*x = CallText{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[66]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[67]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7144,7 +7207,7 @@ func (x *CallText) String() string {
 func (*CallText) ProtoMessage() {}
 
 func (x *CallText) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[66]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[67]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7157,7 +7220,7 @@ func (x *CallText) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallText.ProtoReflect.Descriptor instead.
 func (*CallText) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{66}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{67}
 }
 
 func (x *CallText) GetInvitationId() []byte {
@@ -7228,7 +7291,7 @@ type PeerText struct {
 
 func (x *PeerText) Reset() {
 	*x = PeerText{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[67]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[68]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7240,7 +7303,7 @@ func (x *PeerText) String() string {
 func (*PeerText) ProtoMessage() {}
 
 func (x *PeerText) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[67]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[68]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7253,7 +7316,7 @@ func (x *PeerText) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PeerText.ProtoReflect.Descriptor instead.
 func (*PeerText) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{67}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{68}
 }
 
 func (x *PeerText) GetStream() uint32 {
@@ -7289,7 +7352,7 @@ type PeerTextReceipt struct {
 
 func (x *PeerTextReceipt) Reset() {
 	*x = PeerTextReceipt{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[68]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[69]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7301,7 +7364,7 @@ func (x *PeerTextReceipt) String() string {
 func (*PeerTextReceipt) ProtoMessage() {}
 
 func (x *PeerTextReceipt) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[68]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[69]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7314,7 +7377,7 @@ func (x *PeerTextReceipt) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PeerTextReceipt.ProtoReflect.Descriptor instead.
 func (*PeerTextReceipt) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{68}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{69}
 }
 
 func (x *PeerTextReceipt) GetStream() uint32 {
@@ -7374,7 +7437,7 @@ type DeviceCallsRequest struct {
 
 func (x *DeviceCallsRequest) Reset() {
 	*x = DeviceCallsRequest{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[69]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[70]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7386,7 +7449,7 @@ func (x *DeviceCallsRequest) String() string {
 func (*DeviceCallsRequest) ProtoMessage() {}
 
 func (x *DeviceCallsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[69]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[70]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7399,7 +7462,7 @@ func (x *DeviceCallsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeviceCallsRequest.ProtoReflect.Descriptor instead.
 func (*DeviceCallsRequest) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{69}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{70}
 }
 
 func (x *DeviceCallsRequest) GetDevice() *DeviceName {
@@ -7524,7 +7587,7 @@ type RingReminder struct {
 
 func (x *RingReminder) Reset() {
 	*x = RingReminder{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[70]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[71]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7536,7 +7599,7 @@ func (x *RingReminder) String() string {
 func (*RingReminder) ProtoMessage() {}
 
 func (x *RingReminder) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[70]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[71]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7549,7 +7612,7 @@ func (x *RingReminder) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RingReminder.ProtoReflect.Descriptor instead.
 func (*RingReminder) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{70}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{71}
 }
 
 func (x *RingReminder) GetRing() []byte {
@@ -7613,7 +7676,7 @@ type DeviceAdd struct {
 
 func (x *DeviceAdd) Reset() {
 	*x = DeviceAdd{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[71]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[72]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7625,7 +7688,7 @@ func (x *DeviceAdd) String() string {
 func (*DeviceAdd) ProtoMessage() {}
 
 func (x *DeviceAdd) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[71]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[72]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7638,7 +7701,7 @@ func (x *DeviceAdd) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeviceAdd.ProtoReflect.Descriptor instead.
 func (*DeviceAdd) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{71}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{72}
 }
 
 func (x *DeviceAdd) GetUser() string {
@@ -7787,7 +7850,7 @@ type PreparedAdd struct {
 
 func (x *PreparedAdd) Reset() {
 	*x = PreparedAdd{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[72]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[73]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7799,7 +7862,7 @@ func (x *PreparedAdd) String() string {
 func (*PreparedAdd) ProtoMessage() {}
 
 func (x *PreparedAdd) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[72]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[73]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7812,7 +7875,7 @@ func (x *PreparedAdd) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PreparedAdd.ProtoReflect.Descriptor instead.
 func (*PreparedAdd) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{72}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{73}
 }
 
 func (x *PreparedAdd) GetCallGroup() []byte {
@@ -7848,7 +7911,7 @@ type StandingOrder struct {
 
 func (x *StandingOrder) Reset() {
 	*x = StandingOrder{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[73]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[74]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7860,7 +7923,7 @@ func (x *StandingOrder) String() string {
 func (*StandingOrder) ProtoMessage() {}
 
 func (x *StandingOrder) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[73]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[74]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7873,7 +7936,7 @@ func (x *StandingOrder) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StandingOrder.ProtoReflect.Descriptor instead.
 func (*StandingOrder) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{73}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{74}
 }
 
 func (x *StandingOrder) GetUser() string {
@@ -7955,7 +8018,7 @@ type CallSeat struct {
 
 func (x *CallSeat) Reset() {
 	*x = CallSeat{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[74]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[75]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7967,7 +8030,7 @@ func (x *CallSeat) String() string {
 func (*CallSeat) ProtoMessage() {}
 
 func (x *CallSeat) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[74]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[75]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7980,7 +8043,7 @@ func (x *CallSeat) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallSeat.ProtoReflect.Descriptor instead.
 func (*CallSeat) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{74}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{75}
 }
 
 func (x *CallSeat) GetDevice() string {
@@ -8158,7 +8221,7 @@ type StandingLimit struct {
 
 func (x *StandingLimit) Reset() {
 	*x = StandingLimit{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[75]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[76]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8170,7 +8233,7 @@ func (x *StandingLimit) String() string {
 func (*StandingLimit) ProtoMessage() {}
 
 func (x *StandingLimit) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[75]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[76]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8183,7 +8246,7 @@ func (x *StandingLimit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StandingLimit.ProtoReflect.Descriptor instead.
 func (*StandingLimit) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{75}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{76}
 }
 
 func (x *StandingLimit) GetUser() string {
@@ -8223,7 +8286,7 @@ type StandingLogout struct {
 
 func (x *StandingLogout) Reset() {
 	*x = StandingLogout{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[76]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[77]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8235,7 +8298,7 @@ func (x *StandingLogout) String() string {
 func (*StandingLogout) ProtoMessage() {}
 
 func (x *StandingLogout) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[76]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[77]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8248,7 +8311,7 @@ func (x *StandingLogout) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StandingLogout.ProtoReflect.Descriptor instead.
 func (*StandingLogout) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{76}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{77}
 }
 
 func (x *StandingLogout) GetUser() string {
@@ -8294,7 +8357,7 @@ type CallLimit struct {
 
 func (x *CallLimit) Reset() {
 	*x = CallLimit{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[77]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[78]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8306,7 +8369,7 @@ func (x *CallLimit) String() string {
 func (*CallLimit) ProtoMessage() {}
 
 func (x *CallLimit) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[77]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[78]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8319,7 +8382,7 @@ func (x *CallLimit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallLimit.ProtoReflect.Descriptor instead.
 func (*CallLimit) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{77}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{78}
 }
 
 func (x *CallLimit) GetCallId() []byte {
@@ -8357,7 +8420,7 @@ type CallOrder struct {
 
 func (x *CallOrder) Reset() {
 	*x = CallOrder{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[78]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[79]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8369,7 +8432,7 @@ func (x *CallOrder) String() string {
 func (*CallOrder) ProtoMessage() {}
 
 func (x *CallOrder) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[78]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[79]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8382,7 +8445,7 @@ func (x *CallOrder) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallOrder.ProtoReflect.Descriptor instead.
 func (*CallOrder) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{78}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{79}
 }
 
 func (x *CallOrder) GetInvitationId() []byte {
@@ -8438,7 +8501,7 @@ type CallGroup struct {
 
 func (x *CallGroup) Reset() {
 	*x = CallGroup{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[79]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[80]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8450,7 +8513,7 @@ func (x *CallGroup) String() string {
 func (*CallGroup) ProtoMessage() {}
 
 func (x *CallGroup) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[79]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[80]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8463,7 +8526,7 @@ func (x *CallGroup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallGroup.ProtoReflect.Descriptor instead.
 func (*CallGroup) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{79}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{80}
 }
 
 func (x *CallGroup) GetCallId() []byte {
@@ -8577,7 +8640,7 @@ type CallMember struct {
 
 func (x *CallMember) Reset() {
 	*x = CallMember{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[80]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[81]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8589,7 +8652,7 @@ func (x *CallMember) String() string {
 func (*CallMember) ProtoMessage() {}
 
 func (x *CallMember) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[80]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[81]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8602,7 +8665,7 @@ func (x *CallMember) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallMember.ProtoReflect.Descriptor instead.
 func (*CallMember) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{80}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{81}
 }
 
 func (x *CallMember) GetUser() string {
@@ -8785,7 +8848,7 @@ type CallTally struct {
 
 func (x *CallTally) Reset() {
 	*x = CallTally{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[81]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[82]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8797,7 +8860,7 @@ func (x *CallTally) String() string {
 func (*CallTally) ProtoMessage() {}
 
 func (x *CallTally) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[81]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[82]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8810,7 +8873,7 @@ func (x *CallTally) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallTally.ProtoReflect.Descriptor instead.
 func (*CallTally) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{81}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{82}
 }
 
 func (x *CallTally) GetUntilUs() int64 {
@@ -8850,7 +8913,7 @@ type CallGuest struct {
 
 func (x *CallGuest) Reset() {
 	*x = CallGuest{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[82]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[83]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8862,7 +8925,7 @@ func (x *CallGuest) String() string {
 func (*CallGuest) ProtoMessage() {}
 
 func (x *CallGuest) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[82]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[83]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8875,7 +8938,7 @@ func (x *CallGuest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallGuest.ProtoReflect.Descriptor instead.
 func (*CallGuest) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{82}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{83}
 }
 
 func (x *CallGuest) GetUser() string {
@@ -8918,7 +8981,7 @@ type CallClaim struct {
 
 func (x *CallClaim) Reset() {
 	*x = CallClaim{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[83]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[84]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8930,7 +8993,7 @@ func (x *CallClaim) String() string {
 func (*CallClaim) ProtoMessage() {}
 
 func (x *CallClaim) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[83]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[84]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8943,7 +9006,7 @@ func (x *CallClaim) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallClaim.ProtoReflect.Descriptor instead.
 func (*CallClaim) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{83}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{84}
 }
 
 func (x *CallClaim) GetGroup() *CallGroup {
@@ -8973,7 +9036,7 @@ type ClaimQuery struct {
 
 func (x *ClaimQuery) Reset() {
 	*x = ClaimQuery{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[84]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[85]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8985,7 +9048,7 @@ func (x *ClaimQuery) String() string {
 func (*ClaimQuery) ProtoMessage() {}
 
 func (x *ClaimQuery) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[84]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[85]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8998,7 +9061,7 @@ func (x *ClaimQuery) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClaimQuery.ProtoReflect.Descriptor instead.
 func (*ClaimQuery) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{84}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{85}
 }
 
 func (x *ClaimQuery) GetCallId() []byte {
@@ -9036,7 +9099,7 @@ type CallListing struct {
 
 func (x *CallListing) Reset() {
 	*x = CallListing{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[85]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[86]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9048,7 +9111,7 @@ func (x *CallListing) String() string {
 func (*CallListing) ProtoMessage() {}
 
 func (x *CallListing) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[85]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[86]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9061,7 +9124,7 @@ func (x *CallListing) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallListing.ProtoReflect.Descriptor instead.
 func (*CallListing) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{85}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{86}
 }
 
 func (x *CallListing) GetGroup() *CallGroup {
@@ -9298,7 +9361,11 @@ const file_ringfleet_peer_v1_peer_proto_rawDesc = "" +
 	"\x0eAnswerResponse\"9\n" +
 	"\bSeenMark\x12\x12\n" +
 	"\x04user\x18\x01 \x01(\tR\x04user\x12\x19\n" +
-	"\buntil_ms\x18\x02 \x01(\x03R\auntilMs\"\xf1\x06\n" +
+	"\buntil_ms\x18\x02 \x01(\x03R\auntilMs\"O\n" +
+	"\fDeletedCalls\x12\x12\n" +
+	"\x04user\x18\x01 \x01(\tR\x04user\x12\x10\n" +
+	"\x03ids\x18\x02 \x03(\tR\x03ids\x12\x19\n" +
+	"\buntil_ms\x18\x03 \x01(\x03R\auntilMs\"\xf1\x06\n" +
 	"\x11RememberedOutcome\x12#\n" +
 	"\rinvitation_id\x18\x01 \x01(\fR\finvitationId\x12+\n" +
 	"\x04side\x18\x02 \x01(\x0e2\x17.ringfleet.peer.v1.SideR\x04side\x12\x16\n" +
@@ -9986,7 +10053,7 @@ func file_ringfleet_peer_v1_peer_proto_rawDescGZIP() []byte {
 }
 
 var file_ringfleet_peer_v1_peer_proto_enumTypes = make([]protoimpl.EnumInfo, 11)
-var file_ringfleet_peer_v1_peer_proto_msgTypes = make([]protoimpl.MessageInfo, 86)
+var file_ringfleet_peer_v1_peer_proto_msgTypes = make([]protoimpl.MessageInfo, 87)
 var file_ringfleet_peer_v1_peer_proto_goTypes = []any{
 	(Kind)(0),                  // 0: ringfleet.peer.v1.Kind
 	(LocalState)(0),            // 1: ringfleet.peer.v1.LocalState
@@ -10029,158 +10096,159 @@ var file_ringfleet_peer_v1_peer_proto_goTypes = []any{
 	(*AnswerRequest)(nil),      // 38: ringfleet.peer.v1.AnswerRequest
 	(*AnswerResponse)(nil),     // 39: ringfleet.peer.v1.AnswerResponse
 	(*SeenMark)(nil),           // 40: ringfleet.peer.v1.SeenMark
-	(*RememberedOutcome)(nil),  // 41: ringfleet.peer.v1.RememberedOutcome
-	(*RememberedMember)(nil),   // 42: ringfleet.peer.v1.RememberedMember
-	(*CallEntry)(nil),          // 43: ringfleet.peer.v1.CallEntry
-	(*CallEntryHeard)(nil),     // 44: ringfleet.peer.v1.CallEntryHeard
-	(*Events)(nil),             // 45: ringfleet.peer.v1.Events
-	(*InvitationIds)(nil),      // 46: ringfleet.peer.v1.InvitationIds
-	(*Event)(nil),              // 47: ringfleet.peer.v1.Event
-	(*EventCallee)(nil),        // 48: ringfleet.peer.v1.EventCallee
-	(*EventCall)(nil),          // 49: ringfleet.peer.v1.EventCall
-	(*EventMember)(nil),        // 50: ringfleet.peer.v1.EventMember
-	(*Replicas)(nil),           // 51: ringfleet.peer.v1.Replicas
-	(*ReplicaEntry)(nil),       // 52: ringfleet.peer.v1.ReplicaEntry
-	(*ReplicaAck)(nil),         // 53: ringfleet.peer.v1.ReplicaAck
-	(*NodeMeta)(nil),           // 54: ringfleet.peer.v1.NodeMeta
-	(*GossipMessage)(nil),      // 55: ringfleet.peer.v1.GossipMessage
-	(*Ping)(nil),               // 56: ringfleet.peer.v1.Ping
-	(*Pong)(nil),               // 57: ringfleet.peer.v1.Pong
-	(*Connections)(nil),        // 58: ringfleet.peer.v1.Connections
-	(*Probe)(nil),              // 59: ringfleet.peer.v1.Probe
-	(*ProbeAnswer)(nil),        // 60: ringfleet.peer.v1.ProbeAnswer
-	(*Hello)(nil),              // 61: ringfleet.peer.v1.Hello
-	(*HelloAnswer)(nil),        // 62: ringfleet.peer.v1.HelloAnswer
-	(*HomeMessage)(nil),        // 63: ringfleet.peer.v1.HomeMessage
-	(*HomeAddress)(nil),        // 64: ringfleet.peer.v1.HomeAddress
-	(*Member)(nil),             // 65: ringfleet.peer.v1.Member
-	(*DeviceName)(nil),         // 66: ringfleet.peer.v1.DeviceName
-	(*Place)(nil),              // 67: ringfleet.peer.v1.Place
-	(*Register)(nil),           // 68: ringfleet.peer.v1.Register
-	(*Registered)(nil),         // 69: ringfleet.peer.v1.Registered
-	(*Sync)(nil),               // 70: ringfleet.peer.v1.Sync
-	(*Facts)(nil),              // 71: ringfleet.peer.v1.Facts
-	(*Recipient)(nil),          // 72: ringfleet.peer.v1.Recipient
-	(*Decision)(nil),           // 73: ringfleet.peer.v1.Decision
-	(*CallEnvelope)(nil),       // 74: ringfleet.peer.v1.CallEnvelope
-	(*LegSync)(nil),            // 75: ringfleet.peer.v1.LegSync
-	(*LegEnd)(nil),             // 76: ringfleet.peer.v1.LegEnd
-	(*CallText)(nil),           // 77: ringfleet.peer.v1.CallText
-	(*PeerText)(nil),           // 78: ringfleet.peer.v1.PeerText
-	(*PeerTextReceipt)(nil),    // 79: ringfleet.peer.v1.PeerTextReceipt
-	(*DeviceCallsRequest)(nil), // 80: ringfleet.peer.v1.DeviceCallsRequest
-	(*RingReminder)(nil),       // 81: ringfleet.peer.v1.RingReminder
-	(*DeviceAdd)(nil),          // 82: ringfleet.peer.v1.DeviceAdd
-	(*PreparedAdd)(nil),        // 83: ringfleet.peer.v1.PreparedAdd
-	(*StandingOrder)(nil),      // 84: ringfleet.peer.v1.StandingOrder
-	(*CallSeat)(nil),           // 85: ringfleet.peer.v1.CallSeat
-	(*StandingLimit)(nil),      // 86: ringfleet.peer.v1.StandingLimit
-	(*StandingLogout)(nil),     // 87: ringfleet.peer.v1.StandingLogout
-	(*CallLimit)(nil),          // 88: ringfleet.peer.v1.CallLimit
-	(*CallOrder)(nil),          // 89: ringfleet.peer.v1.CallOrder
-	(*CallGroup)(nil),          // 90: ringfleet.peer.v1.CallGroup
-	(*CallMember)(nil),         // 91: ringfleet.peer.v1.CallMember
-	(*CallTally)(nil),          // 92: ringfleet.peer.v1.CallTally
-	(*CallGuest)(nil),          // 93: ringfleet.peer.v1.CallGuest
-	(*CallClaim)(nil),          // 94: ringfleet.peer.v1.CallClaim
-	(*ClaimQuery)(nil),         // 95: ringfleet.peer.v1.ClaimQuery
-	(*CallListing)(nil),        // 96: ringfleet.peer.v1.CallListing
+	(*DeletedCalls)(nil),       // 41: ringfleet.peer.v1.DeletedCalls
+	(*RememberedOutcome)(nil),  // 42: ringfleet.peer.v1.RememberedOutcome
+	(*RememberedMember)(nil),   // 43: ringfleet.peer.v1.RememberedMember
+	(*CallEntry)(nil),          // 44: ringfleet.peer.v1.CallEntry
+	(*CallEntryHeard)(nil),     // 45: ringfleet.peer.v1.CallEntryHeard
+	(*Events)(nil),             // 46: ringfleet.peer.v1.Events
+	(*InvitationIds)(nil),      // 47: ringfleet.peer.v1.InvitationIds
+	(*Event)(nil),              // 48: ringfleet.peer.v1.Event
+	(*EventCallee)(nil),        // 49: ringfleet.peer.v1.EventCallee
+	(*EventCall)(nil),          // 50: ringfleet.peer.v1.EventCall
+	(*EventMember)(nil),        // 51: ringfleet.peer.v1.EventMember
+	(*Replicas)(nil),           // 52: ringfleet.peer.v1.Replicas
+	(*ReplicaEntry)(nil),       // 53: ringfleet.peer.v1.ReplicaEntry
+	(*ReplicaAck)(nil),         // 54: ringfleet.peer.v1.ReplicaAck
+	(*NodeMeta)(nil),           // 55: ringfleet.peer.v1.NodeMeta
+	(*GossipMessage)(nil),      // 56: ringfleet.peer.v1.GossipMessage
+	(*Ping)(nil),               // 57: ringfleet.peer.v1.Ping
+	(*Pong)(nil),               // 58: ringfleet.peer.v1.Pong
+	(*Connections)(nil),        // 59: ringfleet.peer.v1.Connections
+	(*Probe)(nil),              // 60: ringfleet.peer.v1.Probe
+	(*ProbeAnswer)(nil),        // 61: ringfleet.peer.v1.ProbeAnswer
+	(*Hello)(nil),              // 62: ringfleet.peer.v1.Hello
+	(*HelloAnswer)(nil),        // 63: ringfleet.peer.v1.HelloAnswer
+	(*HomeMessage)(nil),        // 64: ringfleet.peer.v1.HomeMessage
+	(*HomeAddress)(nil),        // 65: ringfleet.peer.v1.HomeAddress
+	(*Member)(nil),             // 66: ringfleet.peer.v1.Member
+	(*DeviceName)(nil),         // 67: ringfleet.peer.v1.DeviceName
+	(*Place)(nil),              // 68: ringfleet.peer.v1.Place
+	(*Register)(nil),           // 69: ringfleet.peer.v1.Register
+	(*Registered)(nil),         // 70: ringfleet.peer.v1.Registered
+	(*Sync)(nil),               // 71: ringfleet.peer.v1.Sync
+	(*Facts)(nil),              // 72: ringfleet.peer.v1.Facts
+	(*Recipient)(nil),          // 73: ringfleet.peer.v1.Recipient
+	(*Decision)(nil),           // 74: ringfleet.peer.v1.Decision
+	(*CallEnvelope)(nil),       // 75: ringfleet.peer.v1.CallEnvelope
+	(*LegSync)(nil),            // 76: ringfleet.peer.v1.LegSync
+	(*LegEnd)(nil),             // 77: ringfleet.peer.v1.LegEnd
+	(*CallText)(nil),           // 78: ringfleet.peer.v1.CallText
+	(*PeerText)(nil),           // 79: ringfleet.peer.v1.PeerText
+	(*PeerTextReceipt)(nil),    // 80: ringfleet.peer.v1.PeerTextReceipt
+	(*DeviceCallsRequest)(nil), // 81: ringfleet.peer.v1.DeviceCallsRequest
+	(*RingReminder)(nil),       // 82: ringfleet.peer.v1.RingReminder
+	(*DeviceAdd)(nil),          // 83: ringfleet.peer.v1.DeviceAdd
+	(*PreparedAdd)(nil),        // 84: ringfleet.peer.v1.PreparedAdd
+	(*StandingOrder)(nil),      // 85: ringfleet.peer.v1.StandingOrder
+	(*CallSeat)(nil),           // 86: ringfleet.peer.v1.CallSeat
+	(*StandingLimit)(nil),      // 87: ringfleet.peer.v1.StandingLimit
+	(*StandingLogout)(nil),     // 88: ringfleet.peer.v1.StandingLogout
+	(*CallLimit)(nil),          // 89: ringfleet.peer.v1.CallLimit
+	(*CallOrder)(nil),          // 90: ringfleet.peer.v1.CallOrder
+	(*CallGroup)(nil),          // 91: ringfleet.peer.v1.CallGroup
+	(*CallMember)(nil),         // 92: ringfleet.peer.v1.CallMember
+	(*CallTally)(nil),          // 93: ringfleet.peer.v1.CallTally
+	(*CallGuest)(nil),          // 94: ringfleet.peer.v1.CallGuest
+	(*CallClaim)(nil),          // 95: ringfleet.peer.v1.CallClaim
+	(*ClaimQuery)(nil),         // 96: ringfleet.peer.v1.ClaimQuery
+	(*CallListing)(nil),        // 97: ringfleet.peer.v1.CallListing
 }
 var file_ringfleet_peer_v1_peer_proto_depIdxs = []int32{
 	0,  // 0: ringfleet.peer.v1.Envelope.kind:type_name -> ringfleet.peer.v1.Kind
-	65, // 1: ringfleet.peer.v1.Mark.from:type_name -> ringfleet.peer.v1.Member
-	65, // 2: ringfleet.peer.v1.Lease.from:type_name -> ringfleet.peer.v1.Member
+	66, // 1: ringfleet.peer.v1.Mark.from:type_name -> ringfleet.peer.v1.Member
+	66, // 2: ringfleet.peer.v1.Lease.from:type_name -> ringfleet.peer.v1.Member
 	14, // 3: ringfleet.peer.v1.Lease.revocations:type_name -> ringfleet.peer.v1.Revocation
 	19, // 4: ringfleet.peer.v1.Terms.timers:type_name -> ringfleet.peer.v1.Timers
 	21, // 5: ringfleet.peer.v1.Terms.adder:type_name -> ringfleet.peer.v1.Adder
-	41, // 6: ringfleet.peer.v1.Outcomes.outcomes:type_name -> ringfleet.peer.v1.RememberedOutcome
-	47, // 7: ringfleet.peer.v1.TakeEventsRequest.events:type_name -> ringfleet.peer.v1.Event
-	66, // 8: ringfleet.peer.v1.HomeLookRequest.device:type_name -> ringfleet.peer.v1.DeviceName
+	42, // 6: ringfleet.peer.v1.Outcomes.outcomes:type_name -> ringfleet.peer.v1.RememberedOutcome
+	48, // 7: ringfleet.peer.v1.TakeEventsRequest.events:type_name -> ringfleet.peer.v1.Event
+	67, // 8: ringfleet.peer.v1.HomeLookRequest.device:type_name -> ringfleet.peer.v1.DeviceName
 	32, // 9: ringfleet.peer.v1.HomeLookResponse.devices:type_name -> ringfleet.peer.v1.KnownDevice
 	33, // 10: ringfleet.peer.v1.HomeLookResponse.invitations:type_name -> ringfleet.peer.v1.KnownInvitation
 	20, // 11: ringfleet.peer.v1.KnownInvitation.terms:type_name -> ringfleet.peer.v1.Terms
 	4,  // 12: ringfleet.peer.v1.KnownInvitation.stage:type_name -> ringfleet.peer.v1.Stage
 	5,  // 13: ringfleet.peer.v1.KnownInvitation.outcome:type_name -> ringfleet.peer.v1.Outcome
-	66, // 14: ringfleet.peer.v1.SayForRequest.device:type_name -> ringfleet.peer.v1.DeviceName
+	67, // 14: ringfleet.peer.v1.SayForRequest.device:type_name -> ringfleet.peer.v1.DeviceName
 	37, // 15: ringfleet.peer.v1.AgentCall.invitations:type_name -> ringfleet.peer.v1.AgentInvitation
 	21, // 16: ringfleet.peer.v1.AgentCall.adder:type_name -> ringfleet.peer.v1.Adder
 	6,  // 17: ringfleet.peer.v1.RememberedOutcome.side:type_name -> ringfleet.peer.v1.Side
 	5,  // 18: ringfleet.peer.v1.RememberedOutcome.outcome:type_name -> ringfleet.peer.v1.Outcome
 	1,  // 19: ringfleet.peer.v1.RememberedOutcome.local:type_name -> ringfleet.peer.v1.LocalState
-	42, // 20: ringfleet.peer.v1.RememberedOutcome.members:type_name -> ringfleet.peer.v1.RememberedMember
-	47, // 21: ringfleet.peer.v1.Events.copy:type_name -> ringfleet.peer.v1.Event
-	46, // 22: ringfleet.peer.v1.Events.held:type_name -> ringfleet.peer.v1.InvitationIds
-	46, // 23: ringfleet.peer.v1.Events.delivered:type_name -> ringfleet.peer.v1.InvitationIds
+	43, // 20: ringfleet.peer.v1.RememberedOutcome.members:type_name -> ringfleet.peer.v1.RememberedMember
+	48, // 21: ringfleet.peer.v1.Events.copy:type_name -> ringfleet.peer.v1.Event
+	47, // 22: ringfleet.peer.v1.Events.held:type_name -> ringfleet.peer.v1.InvitationIds
+	47, // 23: ringfleet.peer.v1.Events.delivered:type_name -> ringfleet.peer.v1.InvitationIds
 	7,  // 24: ringfleet.peer.v1.Event.kind:type_name -> ringfleet.peer.v1.EventKind
 	2,  // 25: ringfleet.peer.v1.Event.remote:type_name -> ringfleet.peer.v1.RemoteState
 	5,  // 26: ringfleet.peer.v1.Event.outcome:type_name -> ringfleet.peer.v1.Outcome
 	1,  // 27: ringfleet.peer.v1.Event.local:type_name -> ringfleet.peer.v1.LocalState
-	76, // 28: ringfleet.peer.v1.Event.call_end:type_name -> ringfleet.peer.v1.LegEnd
-	49, // 29: ringfleet.peer.v1.Event.group_call:type_name -> ringfleet.peer.v1.EventCall
-	50, // 30: ringfleet.peer.v1.Event.member:type_name -> ringfleet.peer.v1.EventMember
-	48, // 31: ringfleet.peer.v1.Event.callees:type_name -> ringfleet.peer.v1.EventCallee
+	77, // 28: ringfleet.peer.v1.Event.call_end:type_name -> ringfleet.peer.v1.LegEnd
+	50, // 29: ringfleet.peer.v1.Event.group_call:type_name -> ringfleet.peer.v1.EventCall
+	51, // 30: ringfleet.peer.v1.Event.member:type_name -> ringfleet.peer.v1.EventMember
+	49, // 31: ringfleet.peer.v1.Event.callees:type_name -> ringfleet.peer.v1.EventCallee
 	5,  // 32: ringfleet.peer.v1.EventCallee.outcome:type_name -> ringfleet.peer.v1.Outcome
 	1,  // 33: ringfleet.peer.v1.EventCallee.local:type_name -> ringfleet.peer.v1.LocalState
-	52, // 34: ringfleet.peer.v1.Replicas.entries:type_name -> ringfleet.peer.v1.ReplicaEntry
-	53, // 35: ringfleet.peer.v1.Replicas.acks:type_name -> ringfleet.peer.v1.ReplicaAck
+	53, // 34: ringfleet.peer.v1.Replicas.entries:type_name -> ringfleet.peer.v1.ReplicaEntry
+	54, // 35: ringfleet.peer.v1.Replicas.acks:type_name -> ringfleet.peer.v1.ReplicaAck
 	8,  // 36: ringfleet.peer.v1.NodeMeta.lifecycle:type_name -> ringfleet.peer.v1.Lifecycle
-	59, // 37: ringfleet.peer.v1.GossipMessage.probe:type_name -> ringfleet.peer.v1.Probe
-	60, // 38: ringfleet.peer.v1.GossipMessage.probe_answer:type_name -> ringfleet.peer.v1.ProbeAnswer
-	58, // 39: ringfleet.peer.v1.GossipMessage.connections:type_name -> ringfleet.peer.v1.Connections
-	56, // 40: ringfleet.peer.v1.GossipMessage.ping:type_name -> ringfleet.peer.v1.Ping
-	57, // 41: ringfleet.peer.v1.GossipMessage.pong:type_name -> ringfleet.peer.v1.Pong
+	60, // 37: ringfleet.peer.v1.GossipMessage.probe:type_name -> ringfleet.peer.v1.Probe
+	61, // 38: ringfleet.peer.v1.GossipMessage.probe_answer:type_name -> ringfleet.peer.v1.ProbeAnswer
+	59, // 39: ringfleet.peer.v1.GossipMessage.connections:type_name -> ringfleet.peer.v1.Connections
+	57, // 40: ringfleet.peer.v1.GossipMessage.ping:type_name -> ringfleet.peer.v1.Ping
+	58, // 41: ringfleet.peer.v1.GossipMessage.pong:type_name -> ringfleet.peer.v1.Pong
 	9,  // 42: ringfleet.peer.v1.HelloAnswer.refusal:type_name -> ringfleet.peer.v1.Refusal
-	64, // 43: ringfleet.peer.v1.HomeMessage.from:type_name -> ringfleet.peer.v1.HomeAddress
-	64, // 44: ringfleet.peer.v1.HomeMessage.to:type_name -> ringfleet.peer.v1.HomeAddress
+	65, // 43: ringfleet.peer.v1.HomeMessage.from:type_name -> ringfleet.peer.v1.HomeAddress
+	65, // 44: ringfleet.peer.v1.HomeMessage.to:type_name -> ringfleet.peer.v1.HomeAddress
 	10, // 45: ringfleet.peer.v1.HomeMessage.route:type_name -> ringfleet.peer.v1.HomeRoute
-	68, // 46: ringfleet.peer.v1.HomeMessage.register:type_name -> ringfleet.peer.v1.Register
-	69, // 47: ringfleet.peer.v1.HomeMessage.registered:type_name -> ringfleet.peer.v1.Registered
-	70, // 48: ringfleet.peer.v1.HomeMessage.sync:type_name -> ringfleet.peer.v1.Sync
-	65, // 49: ringfleet.peer.v1.HomeAddress.node:type_name -> ringfleet.peer.v1.Member
-	66, // 50: ringfleet.peer.v1.HomeAddress.device:type_name -> ringfleet.peer.v1.DeviceName
-	65, // 51: ringfleet.peer.v1.Place.node:type_name -> ringfleet.peer.v1.Member
-	67, // 52: ringfleet.peer.v1.Register.place:type_name -> ringfleet.peer.v1.Place
-	67, // 53: ringfleet.peer.v1.Registered.place:type_name -> ringfleet.peer.v1.Place
+	69, // 46: ringfleet.peer.v1.HomeMessage.register:type_name -> ringfleet.peer.v1.Register
+	70, // 47: ringfleet.peer.v1.HomeMessage.registered:type_name -> ringfleet.peer.v1.Registered
+	71, // 48: ringfleet.peer.v1.HomeMessage.sync:type_name -> ringfleet.peer.v1.Sync
+	66, // 49: ringfleet.peer.v1.HomeAddress.node:type_name -> ringfleet.peer.v1.Member
+	67, // 50: ringfleet.peer.v1.HomeAddress.device:type_name -> ringfleet.peer.v1.DeviceName
+	66, // 51: ringfleet.peer.v1.Place.node:type_name -> ringfleet.peer.v1.Member
+	68, // 52: ringfleet.peer.v1.Register.place:type_name -> ringfleet.peer.v1.Place
+	68, // 53: ringfleet.peer.v1.Registered.place:type_name -> ringfleet.peer.v1.Place
 	6,  // 54: ringfleet.peer.v1.Sync.side:type_name -> ringfleet.peer.v1.Side
-	71, // 55: ringfleet.peer.v1.Sync.facts:type_name -> ringfleet.peer.v1.Facts
+	72, // 55: ringfleet.peer.v1.Sync.facts:type_name -> ringfleet.peer.v1.Facts
 	20, // 56: ringfleet.peer.v1.Facts.invite:type_name -> ringfleet.peer.v1.Terms
-	67, // 57: ringfleet.peer.v1.Facts.caller:type_name -> ringfleet.peer.v1.Place
+	68, // 57: ringfleet.peer.v1.Facts.caller:type_name -> ringfleet.peer.v1.Place
 	1,  // 58: ringfleet.peer.v1.Facts.caller_end:type_name -> ringfleet.peer.v1.LocalState
-	72, // 59: ringfleet.peer.v1.Facts.recipients:type_name -> ringfleet.peer.v1.Recipient
-	73, // 60: ringfleet.peer.v1.Facts.decision:type_name -> ringfleet.peer.v1.Decision
-	67, // 61: ringfleet.peer.v1.Recipient.place:type_name -> ringfleet.peer.v1.Place
+	73, // 59: ringfleet.peer.v1.Facts.recipients:type_name -> ringfleet.peer.v1.Recipient
+	74, // 60: ringfleet.peer.v1.Facts.decision:type_name -> ringfleet.peer.v1.Decision
+	68, // 61: ringfleet.peer.v1.Recipient.place:type_name -> ringfleet.peer.v1.Place
 	3,  // 62: ringfleet.peer.v1.Recipient.reply:type_name -> ringfleet.peer.v1.Request
 	2,  // 63: ringfleet.peer.v1.Recipient.end:type_name -> ringfleet.peer.v1.RemoteState
 	5,  // 64: ringfleet.peer.v1.Decision.outcome:type_name -> ringfleet.peer.v1.Outcome
-	64, // 65: ringfleet.peer.v1.CallEnvelope.from:type_name -> ringfleet.peer.v1.HomeAddress
-	64, // 66: ringfleet.peer.v1.CallEnvelope.to:type_name -> ringfleet.peer.v1.HomeAddress
+	65, // 65: ringfleet.peer.v1.CallEnvelope.from:type_name -> ringfleet.peer.v1.HomeAddress
+	65, // 66: ringfleet.peer.v1.CallEnvelope.to:type_name -> ringfleet.peer.v1.HomeAddress
 	10, // 67: ringfleet.peer.v1.CallEnvelope.route:type_name -> ringfleet.peer.v1.HomeRoute
-	75, // 68: ringfleet.peer.v1.CallEnvelope.sync:type_name -> ringfleet.peer.v1.LegSync
-	77, // 69: ringfleet.peer.v1.CallEnvelope.text:type_name -> ringfleet.peer.v1.CallText
-	78, // 70: ringfleet.peer.v1.CallEnvelope.peer_text:type_name -> ringfleet.peer.v1.PeerText
-	79, // 71: ringfleet.peer.v1.CallEnvelope.peer_receipt:type_name -> ringfleet.peer.v1.PeerTextReceipt
-	89, // 72: ringfleet.peer.v1.CallEnvelope.order:type_name -> ringfleet.peer.v1.CallOrder
-	96, // 73: ringfleet.peer.v1.CallEnvelope.listing:type_name -> ringfleet.peer.v1.CallListing
-	94, // 74: ringfleet.peer.v1.CallEnvelope.claim:type_name -> ringfleet.peer.v1.CallClaim
-	88, // 75: ringfleet.peer.v1.CallEnvelope.limit:type_name -> ringfleet.peer.v1.CallLimit
+	76, // 68: ringfleet.peer.v1.CallEnvelope.sync:type_name -> ringfleet.peer.v1.LegSync
+	78, // 69: ringfleet.peer.v1.CallEnvelope.text:type_name -> ringfleet.peer.v1.CallText
+	79, // 70: ringfleet.peer.v1.CallEnvelope.peer_text:type_name -> ringfleet.peer.v1.PeerText
+	80, // 71: ringfleet.peer.v1.CallEnvelope.peer_receipt:type_name -> ringfleet.peer.v1.PeerTextReceipt
+	90, // 72: ringfleet.peer.v1.CallEnvelope.order:type_name -> ringfleet.peer.v1.CallOrder
+	97, // 73: ringfleet.peer.v1.CallEnvelope.listing:type_name -> ringfleet.peer.v1.CallListing
+	95, // 74: ringfleet.peer.v1.CallEnvelope.claim:type_name -> ringfleet.peer.v1.CallClaim
+	89, // 75: ringfleet.peer.v1.CallEnvelope.limit:type_name -> ringfleet.peer.v1.CallLimit
 	6,  // 76: ringfleet.peer.v1.LegSync.side:type_name -> ringfleet.peer.v1.Side
-	76, // 77: ringfleet.peer.v1.LegSync.end:type_name -> ringfleet.peer.v1.LegEnd
-	85, // 78: ringfleet.peer.v1.LegSync.own:type_name -> ringfleet.peer.v1.CallSeat
-	85, // 79: ringfleet.peer.v1.LegSync.yours:type_name -> ringfleet.peer.v1.CallSeat
-	90, // 80: ringfleet.peer.v1.LegSync.group:type_name -> ringfleet.peer.v1.CallGroup
-	93, // 81: ringfleet.peer.v1.LegSync.guests:type_name -> ringfleet.peer.v1.CallGuest
-	76, // 82: ringfleet.peer.v1.LegSync.your_end:type_name -> ringfleet.peer.v1.LegEnd
+	77, // 77: ringfleet.peer.v1.LegSync.end:type_name -> ringfleet.peer.v1.LegEnd
+	86, // 78: ringfleet.peer.v1.LegSync.own:type_name -> ringfleet.peer.v1.CallSeat
+	86, // 79: ringfleet.peer.v1.LegSync.yours:type_name -> ringfleet.peer.v1.CallSeat
+	91, // 80: ringfleet.peer.v1.LegSync.group:type_name -> ringfleet.peer.v1.CallGroup
+	94, // 81: ringfleet.peer.v1.LegSync.guests:type_name -> ringfleet.peer.v1.CallGuest
+	77, // 82: ringfleet.peer.v1.LegSync.your_end:type_name -> ringfleet.peer.v1.LegEnd
 	6,  // 83: ringfleet.peer.v1.LegEnd.by:type_name -> ringfleet.peer.v1.Side
-	66, // 84: ringfleet.peer.v1.DeviceCallsRequest.device:type_name -> ringfleet.peer.v1.DeviceName
+	67, // 84: ringfleet.peer.v1.DeviceCallsRequest.device:type_name -> ringfleet.peer.v1.DeviceName
 	21, // 85: ringfleet.peer.v1.DeviceCallsRequest.adder:type_name -> ringfleet.peer.v1.Adder
 	21, // 86: ringfleet.peer.v1.DeviceAdd.adder:type_name -> ringfleet.peer.v1.Adder
-	88, // 87: ringfleet.peer.v1.StandingLimit.limit:type_name -> ringfleet.peer.v1.CallLimit
-	76, // 88: ringfleet.peer.v1.CallOrder.end:type_name -> ringfleet.peer.v1.LegEnd
-	91, // 89: ringfleet.peer.v1.CallGroup.members:type_name -> ringfleet.peer.v1.CallMember
-	92, // 90: ringfleet.peer.v1.CallGroup.earlier:type_name -> ringfleet.peer.v1.CallTally
-	92, // 91: ringfleet.peer.v1.CallMember.earlier:type_name -> ringfleet.peer.v1.CallTally
-	90, // 92: ringfleet.peer.v1.CallClaim.group:type_name -> ringfleet.peer.v1.CallGroup
-	90, // 93: ringfleet.peer.v1.CallListing.group:type_name -> ringfleet.peer.v1.CallGroup
+	89, // 87: ringfleet.peer.v1.StandingLimit.limit:type_name -> ringfleet.peer.v1.CallLimit
+	77, // 88: ringfleet.peer.v1.CallOrder.end:type_name -> ringfleet.peer.v1.LegEnd
+	92, // 89: ringfleet.peer.v1.CallGroup.members:type_name -> ringfleet.peer.v1.CallMember
+	93, // 90: ringfleet.peer.v1.CallGroup.earlier:type_name -> ringfleet.peer.v1.CallTally
+	93, // 91: ringfleet.peer.v1.CallMember.earlier:type_name -> ringfleet.peer.v1.CallTally
+	91, // 92: ringfleet.peer.v1.CallClaim.group:type_name -> ringfleet.peer.v1.CallGroup
+	91, // 93: ringfleet.peer.v1.CallListing.group:type_name -> ringfleet.peer.v1.CallGroup
 	94, // [94:94] is the sub-list for method output_type
 	94, // [94:94] is the sub-list for method input_type
 	94, // [94:94] is the sub-list for extension type_name
@@ -10194,29 +10262,29 @@ func file_ringfleet_peer_v1_peer_proto_init() {
 		return
 	}
 	file_ringfleet_peer_v1_peer_proto_msgTypes[22].OneofWrappers = []any{}
-	file_ringfleet_peer_v1_peer_proto_msgTypes[30].OneofWrappers = []any{}
-	file_ringfleet_peer_v1_peer_proto_msgTypes[34].OneofWrappers = []any{
+	file_ringfleet_peer_v1_peer_proto_msgTypes[31].OneofWrappers = []any{}
+	file_ringfleet_peer_v1_peer_proto_msgTypes[35].OneofWrappers = []any{
 		(*Events_Copy)(nil),
 		(*Events_Held)(nil),
 		(*Events_Delivered)(nil),
 	}
-	file_ringfleet_peer_v1_peer_proto_msgTypes[39].OneofWrappers = []any{}
-	file_ringfleet_peer_v1_peer_proto_msgTypes[44].OneofWrappers = []any{
+	file_ringfleet_peer_v1_peer_proto_msgTypes[40].OneofWrappers = []any{}
+	file_ringfleet_peer_v1_peer_proto_msgTypes[45].OneofWrappers = []any{
 		(*GossipMessage_Probe)(nil),
 		(*GossipMessage_ProbeAnswer)(nil),
 		(*GossipMessage_Connections)(nil),
 		(*GossipMessage_Ping)(nil),
 		(*GossipMessage_Pong)(nil),
 	}
-	file_ringfleet_peer_v1_peer_proto_msgTypes[52].OneofWrappers = []any{
+	file_ringfleet_peer_v1_peer_proto_msgTypes[53].OneofWrappers = []any{
 		(*HomeMessage_Register)(nil),
 		(*HomeMessage_Registered)(nil),
 		(*HomeMessage_Sync)(nil),
 	}
-	file_ringfleet_peer_v1_peer_proto_msgTypes[57].OneofWrappers = []any{}
 	file_ringfleet_peer_v1_peer_proto_msgTypes[58].OneofWrappers = []any{}
-	file_ringfleet_peer_v1_peer_proto_msgTypes[60].OneofWrappers = []any{}
-	file_ringfleet_peer_v1_peer_proto_msgTypes[63].OneofWrappers = []any{
+	file_ringfleet_peer_v1_peer_proto_msgTypes[59].OneofWrappers = []any{}
+	file_ringfleet_peer_v1_peer_proto_msgTypes[61].OneofWrappers = []any{}
+	file_ringfleet_peer_v1_peer_proto_msgTypes[64].OneofWrappers = []any{
 		(*CallEnvelope_Sync)(nil),
 		(*CallEnvelope_Text)(nil),
 		(*CallEnvelope_PeerText)(nil),
@@ -10226,14 +10294,14 @@ func file_ringfleet_peer_v1_peer_proto_init() {
 		(*CallEnvelope_Claim)(nil),
 		(*CallEnvelope_Limit)(nil),
 	}
-	file_ringfleet_peer_v1_peer_proto_msgTypes[64].OneofWrappers = []any{}
+	file_ringfleet_peer_v1_peer_proto_msgTypes[65].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_ringfleet_peer_v1_peer_proto_rawDesc), len(file_ringfleet_peer_v1_peer_proto_rawDesc)),
 			NumEnums:      11,
-			NumMessages:   86,
+			NumMessages:   87,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -1,5 +1,5 @@
 // Package calllog answers a device's queries for missed and recent calls (docs/backends/call-log.md). It joins the
-// outcomes in the nodes' memory, the stored history, and the marks of the calls that users have seen.
+// outcomes in the nodes' memory, the stored history, and the marks of the calls that users have seen or deleted.
 package calllog
 
 import (
@@ -42,6 +42,8 @@ type Log struct {
 	nodes    *rpc.Nodes
 	outcomes *outcomes.Store
 	marks    *replica.Table[int64] // by user, in Unix milliseconds
+	deleted  *replica.Table[int64] // see deleted.go
+	inMemory []storage.MissedFunc  // the arguments of [Log.Missed]
 	ends     ends
 	waiting  chan struct{} // has an element for each query that waits
 }
@@ -52,14 +54,18 @@ func New(config Config) *Log { return &Log{config: config, waiting: make(chan st
 // Erase removes a user from this node's memory.
 func (l *Log) Erase(user invitation.User) {
 	l.marks.Remove(string(user))
+	for _, e := range l.deleted.Select(func(e *replica.Entry[int64]) bool { return userOf(e.Key) == user }) {
+		l.deleted.Remove(e.Key)
+	}
 	l.ends.forget(user)
 }
 
 // Missed returns gateway.Config.Missed or Unanswered. inMemory queries the outcomes, and is nil if the nodes keep none.
-// The result is nil if the node has no history either.
+// The result is nil if the node has no history either. Call it before the node serves devices.
 func (l *Log) Missed(inMemory storage.MissedFunc, unanswered bool) storage.MissedFunc {
 	if inMemory != nil {
-		inMemory = l.withLatest(inMemory)
+		l.inMemory = append(l.inMemory, inMemory)
+		inMemory = l.withoutDeleted(l.withLatest(inMemory))
 	}
 	if list := l.config.Storage.WithMissed(inMemory, unanswered); list != nil {
 		return l.withSeen(list)

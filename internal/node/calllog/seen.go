@@ -31,16 +31,23 @@ const (
 // Connect replicates the marks, and registers the handlers. inMemory has this node's outcomes.
 func (l *Log) Connect(g *replication.Group, nodes *rpc.Nodes, inMemory *outcomes.Store) {
 	l.group, l.nodes, l.outcomes = g, nodes, inMemory
-	l.marks = replication.NewTable(g, replication.Spec[int64]{
-		Name:   "seen",
+	l.marks, l.deleted = l.newMarks("seen"), l.newMarks("deleted")
+	rpc.Handle(nodes, rpc.MarkDeleted, l.markDeletedHere, rpc.Idempotent)
+	rpc.Handle(nodes, rpc.FindDeleted, l.findDeletedHere, rpc.Idempotent)
+	rpc.Handle(nodes, rpc.RaiseSeen, l.raiseHere, rpc.Idempotent)
+	rpc.Handle(nodes, rpc.NoteEntry, l.noteEntry, rpc.Idempotent)
+}
+
+// newMarks returns a table whose values only grow.
+func (l *Log) newMarks(name string) *replica.Table[int64] {
+	return replication.NewTable(l.group, replication.Spec[int64]{
+		Name:   name,
 		Encode: func(ms int64) ([]byte, error) { return strconv.AppendInt(nil, ms, 10), nil },
 		Decode: func(data []byte, _ time.Duration) (int64, error) { return strconv.ParseInt(string(data), 10, 64) },
 	}, replica.Config[int64]{
 		Max: maxMarks, Interval: markInterval, Order: cmp.Compare[int64],
-		Holders: func(e *replica.Entry[int64]) []string { return l.holders(invitation.User(e.Key)) },
+		Holders: func(e *replica.Entry[int64]) []string { return l.holders(userOf(e.Key)) },
 	})
-	rpc.Handle(nodes, rpc.RaiseSeen, l.raiseHere, rpc.Idempotent)
-	rpc.Handle(nodes, rpc.NoteEntry, l.noteEntry, rpc.Idempotent)
 }
 
 // holders returns the nodes that keep a user's mark, the owner first.

@@ -108,7 +108,9 @@ func (s *Storage) missed(
 ) ([]invitation.MissedCall, error) {
 	ctx, cancel := context.WithTimeout(ctx, missedTimeout)
 	defer cancel()
-	q, err := s.admit(store.Query{User: user, MissedBy: device, Unanswered: unanswered, Limit: invitation.MaxMissedCalls})
+	q, err := s.admit(store.Query{
+		User: user, MissedBy: device, Unanswered: unanswered, Limit: invitation.MaxMissedCalls, WithoutDeleted: true,
+	})
 	if err != nil {
 		return nil, err
 	}

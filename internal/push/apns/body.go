@@ -28,8 +28,17 @@ func reactNativeBody(p push.Payload) []byte {
 	id, caller := cmp.Or(p.Invitation, string(p.Kind)), cmp.Or(string(p.Caller), string(p.Kind))
 	return provider.Marshal(map[string]any{"aps": aps{}, "incomingCall": map[string]any{
 		"eventId": cmp.Or(p.CallUUID, id), "serverCallId": id, "hasVideo": p.Video, "metadata": p,
-		"caller": map[string]string{"id": caller, "displayName": cmp.Or(p.CallerName, caller)},
+		"caller": map[string]string{"id": caller, "displayName": cmp.Or(titleOf(p), caller)},
 	}})
+}
+
+// titleOf names the caller. As in the SDKs, the title of a transfer begins with the user who waits.
+func titleOf(p push.Payload) string {
+	caller := cmp.Or(p.CallerName, string(p.Caller))
+	if p.Transferred == "" {
+		return caller
+	}
+	return cmp.Or(p.TransferredName, string(p.Transferred)) + " (" + caller + ")"
 }
 
 type aps struct {
@@ -60,7 +69,7 @@ func alertOf(p push.Payload) aps {
 	}
 	a.Category = a.Alert.Key
 	if p.Caller != "" {
-		a.Alert.Args = []string{cmp.Or(p.CallerName, string(p.Caller))}
+		a.Alert.Args = []string{titleOf(p)}
 	}
 	return a
 }

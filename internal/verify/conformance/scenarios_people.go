@@ -13,6 +13,7 @@ var peopleScenarios = underBothPolicies(
 	scenario{name: "person/push-while-it-rings-elsewhere", play: pushWhileRingingElsewhere},
 	scenario{name: "person/conference-crosses-a-call", play: conferenceCrossesCall, both: true},
 	scenario{name: "person/missed-call-is-seen", play: missedCallIsSeen},
+	scenario{name: "person/deletes-calls", play: deletesCalls},
 	scenario{name: "person/recent-call-at-once", play: recentCallAtOnce, both: true},
 )
 
@@ -99,6 +100,31 @@ func missedCallIsSeen(s *scene) {
 	bob.do(command{Do: "markMissedCallsSeen"})
 	s.require(bob.only("missedCalls").Seen, "the call is not marked as seen")
 	s.require(s.computer().only("missedCalls").Seen, "the call is not marked as seen on another device")
+}
+
+func deletesCalls(s *scene) {
+	bob, carol := s.login(s.tested, "bob", calls), s.login(s.reference, "carol", calls)
+	miss := func(ref string) string {
+		carol.do(command{Do: "call", Ref: ref, Callees: []string{bob.user}})
+		in := bob.shown(carol.rings(ref))
+		carol.do(command{Do: "hangUp", Ref: ref})
+		bob.outcome(in.Ref, canceled)
+		return in.ID
+	}
+	first, second := miss("a"), miss("b")
+	s.until("both records", func() bool { return len(carol.do(command{Do: "recentCalls"}).Calls) == 2 })
+	bob.fails("INVALID_ARGUMENT", command{Do: "deleteCalls", ID: "no id"})
+	bob.do(command{Do: "deleteCalls", ID: second})
+	lists := []string{"missedCalls", "recentCalls"}
+	for _, list := range lists {
+		s.require(bob.only(list).ID == first, "%s has the deleted call", list)
+	}
+	bob.do(command{Do: "clearCallLog"})
+	computer := s.computer()
+	for _, list := range lists {
+		s.require(len(computer.do(command{Do: list}).Calls) == 0, "%s is not empty on another device", list)
+	}
+	s.require(len(carol.do(command{Do: "recentCalls"}).Calls) == 2, "the caller's log has lost a call")
 }
 
 // recentCallAtOnce reads the call log directly after two crossing calls have ended.

@@ -56,6 +56,23 @@ func transferIsUnanswered(s *scene) {
 	alice.ended("a", event{Reason: "HUNG_UP", By: "peer", NobodyCame: true})
 }
 
+func transferReturns(s *scene) {
+	alice, bob := s.login(s.tested, "alice", groups), s.login(s.tested, "bob", groups)
+	carol := s.login(s.reference, "carol", groups)
+	l := dial(alice, "a", bob).accept()
+	s.require(bob.do(command{Do: "returned", Ref: l.callee.ref}).From == "", "a plain call counts as returned")
+	mark := bob.mark()
+	bob.do(command{Do: "transfer", Ref: l.callee.ref, Callee: carol.user, Content: "for you", Returns: true})
+	l.caller.sees("left", l.callee)
+	carol.do(command{Do: "hangUp", Ref: carol.awaitFrom(0, event{Event: "incoming"}).Ref})
+
+	back := bob.same(bob.awaitFrom(mark, event{Event: "incoming"}), event{Peer: alice.user, Content: "for you"})
+	why := event{From: carol.user, Reason: "declined"}
+	bob.same(bob.do(command{Do: "returned", Ref: back.Ref}), why)
+	allTalk("hello again", l.caller, lineEnd{bob, back.Ref}.answer())
+	bob.same(bob.do(command{Do: "returned", Ref: back.Ref}), why)
+}
+
 // ringOutlastsMove lets the adder's next device cancel the ring.
 func ringOutlastsMove(s *scene) {
 	alice, bob, carol := s.login(

@@ -705,6 +705,10 @@ func (e *encoder) writeWelcome(m *clientpb.Welcome) {
 		e.name(`"adds":`)
 		e.bool(v)
 	}
+	if v := m.GetDeletesCalls(); v {
+		e.name(`"deletesCalls":`)
+		e.bool(v)
+	}
 	e.end('}')
 }
 
@@ -789,6 +793,9 @@ func (d *decoder) readWelcome(m *clientpb.Welcome) *clientpb.Welcome {
 		case "adds":
 			d.once(&seen, 24)
 			m.Adds = d.bool()
+		case "deletesCalls", "deletes_calls":
+			d.once(&seen, 25)
+			m.DeletesCalls = d.bool()
 		default:
 			d.fail()
 		}
@@ -989,6 +996,18 @@ func (e *encoder) writeQueryMissed(m *clientpb.QueryMissed) {
 		e.name(`"markSeenMs":`)
 		e.uint64(v)
 	}
+	if list := m.GetDeleteIds(); len(list) > 0 {
+		e.name(`"deleteIds":`)
+		e.begin('[')
+		for _, v := range list {
+			e.string(v)
+		}
+		e.end(']')
+	}
+	if v := m.GetClearUntilMs(); v != 0 {
+		e.name(`"clearUntilMs":`)
+		e.uint64(v)
+	}
 	e.end('}')
 }
 
@@ -1005,6 +1024,14 @@ func (d *decoder) readQueryMissed(m *clientpb.QueryMissed) *clientpb.QueryMissed
 		case "markSeenMs", "mark_seen_ms":
 			d.once(&seen, 2)
 			m.MarkSeenMs = d.uint64()
+		case "deleteIds", "delete_ids":
+			d.once(&seen, 3)
+			for d.begin('['); d.more(']'); {
+				m.DeleteIds = append(m.DeleteIds, d.string())
+			}
+		case "clearUntilMs", "clear_until_ms":
+			d.once(&seen, 4)
+			m.ClearUntilMs = d.uint64()
 		default:
 			d.fail()
 		}

@@ -90,6 +90,16 @@ func init() {
 			},
 		}},
 	}}
+	back := group.Addition("bob")
+	back.For = invitation.Adder{
+		Device: "phone", Returns: true, Returned: invitation.Return{From: "carol", Reason: invitation.ReturnDeclined},
+	}
+	samples["home_return"] = sample{peerwire.KindHome, &facts.Message{
+		From: aliceHome, To: bobHome, SentAt: now,
+		Sync: &facts.Sync{ID: sampleID, Side: invitation.Callee, Facts: facts.Facts{
+			Invite: &invitation.Terms{ID: sampleID, Caller: "alice", Device: invitation.Agent, Callee: "bob", Adds: back},
+		}},
+	}}
 	transfer := group.Addition("bob")
 	transfer.For = invitation.Adder{Device: "phone", Transfer: true, Consulted: true}
 	samples["home_transfer"] = sample{peerwire.KindHome, &facts.Message{

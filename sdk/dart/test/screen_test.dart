@@ -69,6 +69,13 @@ void _titleTests() {
     expect(phone.system.log, ['incoming alice +2', 'ended unanswered', 'missed alice +2']);
   });
 
+  _test('title: the push of a transfer names the user who waits', (phone) async {
+    await phone.logIn();
+    await phone.coordinator.handlePush(push({'others': '1', 'transferred': 'p', 'transferred_name': 'Pat'}));
+    await phone.settle();
+    expect(phone.system.log, ['incoming Pat (alice)']);
+  });
+
   for (final (others, title) in [('2', 'alice +2'), ('-1', 'alice'), ('many', 'alice')]) {
     _test('title: a close with $others others in the background', (phone) async {
       await phone.background.handlePush(push({'kind': 'close', 'missed': 'true', 'others': others}));

@@ -34,6 +34,7 @@ export type {
   OutgoingCall,
   PeerState,
   QualityReason,
+  Returned,
   TransferOptions,
 } from "./calls/call.js";
 export type { OngoingCall } from "./calls/joins.js";

@@ -86,7 +86,7 @@ test("a desk transfers a patient at once and after asking, and the patient calls
   await choose(desk, "Cancel the call to doctor");
   await shows(doctor, "Missed call");
 
-  // A failed transfer keeps the call. The doctor declines the next transfer.
+  // A failed transfer keeps the call. The doctor declines the next transfer, and the desk has the patient again.
   await doctor.evaluate(() => element.client!.setDoNotDisturb(600_000));
   await transfer(desk, "doctor", "Transfer now");
   await shows(desk, "doctor is busy.");
@@ -96,6 +96,15 @@ test("a desk transfers a patient at once and after asking, and the patient calls
   await inspect(patient, "connecting", "Ringing…", "transfer-waiting");
   assert.equal(await part(patient, "name").textContent(), "doctor");
   await choose(doctor, "Decline");
+  await inspect(desk, "incoming", "Still waiting: doctor declined", "transfer-returned");
+  assert.equal(await part(desk, "name").first().textContent(), "patient");
+  await choose(desk, "Accept");
+  await Promise.all([talksTo(desk, "patient"), talksTo(patient, "desk")]);
+
+  // The patient's call ends if the desk declines, too.
+  await transfer(desk, "doctor", "Transfer now");
+  await choose(doctor, "Decline");
+  await choose(desk, "Decline");
   await shows(patient, "Nobody came");
 
   // The doctor accepts a transfer to the user whom the app's picker has chosen.

@@ -112,17 +112,18 @@ function ringInPage(id: string) {
 const ring: Push = { kind: "ring", invitation: "id" };
 const missedCall: Push = { kind: "close", missed: "true", invitation: "id" };
 
-test("the title of a group counts the others", async () => {
+test("the title of a group counts the others, and names who waits in a transfer", async () => {
   const notifications = chromium();
   const shown = mock.method(notifications, "showNotification");
   const { push } = browser(notifications);
   handlePushes();
   push({ ...ring, caller_name: "Alice", others: "2" });
   push({ ...missedCall, caller_name: "Alice" });
+  push({ ...ring, invitation: "next", caller_name: "Desk", others: "1", transferred: "p", transferred_name: "Pat" });
   await pass(2_000);
   assert.deepEqual(
     shown.mock.calls.map((call) => call.arguments[0]),
-    ["Alice +2", "Alice"],
+    ["Alice +2", "Alice", "Pat (Desk)"],
   );
 });
 

@@ -87,7 +87,11 @@ final class Device {
             return try await adding.result(in: call).fields
         case "transfer":
             let call = try find(ref, in: calls)
-            try await call.beginTransfer(command["callee"], content: command["content"]).result(in: call)
+            let (callee, returns) = (command["callee"], command.flag("returns"))
+            try await call.beginTransfer(callee, content: command["content"], returns: returns).result(in: call)
+        case "returned":
+            let returned = try find(ref, in: calls).returned
+            return ["from": returned?.from, "reason": returned?.reason]
         case "cancelAdd": try find(ref, in: calls).cancelAdd(command["callee"])
         case "send" where !command["user"].isEmpty:
             return ["delivered": try await find(ref, in: calls).send(command["text"], to: command["user"]).isDelivered]
@@ -133,6 +137,8 @@ final class Device {
             missed = try await client.missedCalls()
             return ["calls": missed.map(\.fields)]
         case "markMissedCallsSeen": try await client.markMissedCallsSeen(missed)
+        case "deleteCalls": try await client.deleteCalls([command["id"]])
+        case "clearCallLog": try await client.clearCallLog(until: missed[0].endedAt)
         case "recentCalls":
             let page = try await client.recentCalls(next: command["next"].isEmpty ? nil : command["next"])
             return ["calls": page.calls.map(\.fields), "next": page.next]

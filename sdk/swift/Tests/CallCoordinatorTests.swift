@@ -161,6 +161,11 @@ struct CallCoordinatorTests {
         #expect((system.descriptions + system.missed).map(\.displayName) == ["Dr. Zoë Müller +2", "Dr. Zoë Müller +2"])
     }
 
+    @Test func thePushOfATransferNamesTheUserWhoWaits() async throws {
+        await push(Push(FakeNode.payload.merging(["others": "1", "transferred": "pat"]) { $1 }))
+        try await until("the title") { system.descriptions.map(\.displayName) == ["pat (Dr. Zoë Müller)"] }
+    }
+
     @Test func anAnswerThatLosesAgainstACancelEndsTheCall() async throws {
         await push()
         system.userAnswers(id, coordinator)

@@ -23,6 +23,7 @@ type Command struct {
 	Listen       string   `json:"listen,omitempty"` // "call" or "invitation"; also of listen
 	Messages     bool     `json:"messages,omitempty"`
 	Consulted    bool     `json:"consulted,omitempty"`
+	Returns      bool     `json:"returns,omitempty"`
 	CallWaiting  bool     `json:"callWaiting,omitempty"`
 	JoinCrossing bool     `json:"joinCrossing,omitempty"`
 	Joinable     bool     `json:"joinable,omitempty"`

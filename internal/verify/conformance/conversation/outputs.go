@@ -26,6 +26,7 @@ var (
 	significantResults = []string{
 		"login", "logout", "send", "sendMessage", "online", "setDoNotDisturb", "doNotDisturb", "missedCalls",
 		"recentCalls", "registerPush", "unregisterPush", "ongoingCalls", "join", "add", "transfer",
+		"deleteCalls",
 	}
 )
 

@@ -193,6 +193,8 @@ func (a *app) run(c command) {
 		err = a.setMedia(c)
 	case "cancelAdd":
 		err = a.cancelAdd(c)
+	case "returned":
+		result.From, result.Reason, err = a.returned(c)
 	case "members":
 		result.Members, err = a.members(c)
 	case "accept", "refuse", "cancel", "hangUp":
@@ -246,6 +248,12 @@ func (a *app) request(ctx context.Context, c command, result *event) (err error)
 	case "markMissedCallsSeen":
 		calls, _ := a.missed.Load().([]invitation.MissedCall)
 		err = a.client.MarkMissedCallsSeen(ctx, calls)
+	case "deleteCalls":
+		id, _ := invitation.ParseID(c.ID) // the node rejects the zero id
+		err = a.client.DeleteCalls(ctx, id)
+	case "clearCallLog":
+		calls, _ := a.missed.Load().([]invitation.MissedCall)
+		err = a.client.ClearCallLog(ctx, calls[0].Ended)
 	case "recentCalls":
 		var page invitation.HistoryPage
 		page, err = a.client.RecentCalls(ctx, c.Next)

@@ -63,7 +63,7 @@ func (a *app) transfer(ctx context.Context, c command) error {
 	if !ok {
 		return fmt.Errorf("%w: there is no call %q", errCommand, c.Ref)
 	}
-	return call.Transfer(ctx, invitation.User(c.Callee), client.CallOptions{Content: c.Content})
+	return call.Transfer(ctx, invitation.User(c.Callee), client.CallOptions{Content: c.Content, Returns: c.Returns})
 }
 
 func (a *app) cancelAdd(c command) error {
@@ -84,4 +84,13 @@ func listedMembers(members *[]invitation.Member) *[]adapter.ListedMember {
 		listed = append(listed, adapter.ListedMember{User: string(m.User), Name: m.Profile.Name})
 	}
 	return &listed
+}
+
+func (a *app) returned(c command) (from, reason string, err error) {
+	call, ok := a.find(c.Ref).(*client.Call)
+	if !ok {
+		return "", "", fmt.Errorf("%w: there is no call %q", errCommand, c.Ref)
+	}
+	why, _ := call.Returned()
+	return string(why.From), string(why.Reason), nil
 }

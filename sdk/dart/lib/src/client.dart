@@ -401,3 +401,21 @@ extension ClientExtensions on Client {
   /// `SEND_RATE`, `CALL_FULL` or `MEMBER_REMOVED`.
   Future<Call> join(String id) => _joins.join(id);
 }
+
+/// Deletes calls from the missed and recent calls, for all devices of the user. The methods fail with
+/// [ErrorCode.unavailable] if the node is too old for that.
+///
+/// They are an extension, so that an app's own implementation of [Client] need not have them.
+extension CallLogDeletion on Client {
+  /// Deletes up to 100 calls.
+  Future<void> deleteCalls(Iterable<String> ids) async {
+    final list = ids.toList();
+    if (list.isNotEmpty) await _queries.ask(QueryKind.delete, () => {'deleteIds': list});
+  }
+
+  /// Deletes all calls up to a time. Pass the [PastCall.endedAt] of the newest call that you show.
+  Future<void> clearCallLog(DateTime until) async {
+    final ms = until.millisecondsSinceEpoch;
+    if (ms > 0) await _queries.ask(QueryKind.delete, () => {'clearUntilMs': '$ms'});
+  }
+}

@@ -126,8 +126,25 @@ extension GroupCall on Call {
   ///
   /// If it fails, this user stays in the call. Besides the errors of [add] it has the causes `MEMBER_BUSY` and
   /// `NOT_RINGING`, and the code [ErrorCode.timeout] after 15 seconds.
-  Future<void> transfer(String user, {String content = '', Duration? expire, Duration? noResponse}) async =>
-      _membership.transfer(user, _terms(content, expire, noResponse));
+  ///
+  /// With [returns], this user rings again if nobody takes the call. That call has [returned].
+  Future<void> transfer(
+    String user, {
+    String content = '',
+    Duration? expire,
+    Duration? noResponse,
+    bool returns = false,
+  }) async => _membership.transfer(user, _terms(content, expire, noResponse), returns: returns);
+
+  /// Set if this call is a transfer of this user that has come back. [Call.peer] waits in it.
+  ///
+  /// `from` is the user who has not taken the call. `reason` is `declined`, `busy`, `unanswered` or `unreachable`, and
+  /// a newer node may name other reasons.
+  ({String from, String reason})? get returned {
+    final roster = _live?.record.roster;
+    if (roster == null || roster.string('returnedFrom').isEmpty) return null;
+    return (from: roster.string('returnedFrom'), reason: roster.string('returnReason'));
+  }
 
   Membership get _membership => _live?.membership ?? (throw callError('GROUPS_UNSUPPORTED'));
 

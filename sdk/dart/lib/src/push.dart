@@ -68,6 +68,10 @@ final class Push {
   /// How many users a group call has besides its caller and this callee. It is 0 in a call of two.
   int get others => Json(data).integer('others');
 
+  /// In the ring of a transfer: the user who waits, and that user's name. Otherwise they are empty.
+  String get transferred => data['transferred'] ?? '';
+  String get transferredName => data['transferred_name'] ?? '';
+
   /// Empty unless the nodes are set to push the content.
   String get content => data['content'] ?? '';
 
@@ -132,3 +136,6 @@ extension PushLinks on Push {
     return link != null && await _request('POST', '$link${link.contains('?') ? '&' : '?'}busy=true') != null;
   }
 }
+
+/// Returns how a call screen names the user who waits in a transfer.
+String waitingIn(Push push) => push.transferredName.isEmpty ? push.transferred : push.transferredName;

@@ -96,7 +96,11 @@ final class Device {
           await call.add(command.text('callee'), content: content, consulted: command.flag('consulted')),
         );
       case 'transfer':
-        await (_refs[ref] as Call).transfer(command.text('callee'), content: command.text('content'));
+        final (call, content) = (_refs[ref] as Call, command.text('content'));
+        await call.transfer(command.text('callee'), content: content, returns: command.flag('returns'));
+      case 'returned':
+        final returned = (_refs[ref] as Call).returned;
+        return {'from': returned?.from, 'reason': returned?.reason};
       case 'cancelAdd':
         (_refs[ref] as Call).cancelAdd(command.text('callee'));
       case 'reportMedia':
@@ -147,6 +151,10 @@ final class Device {
         };
       case 'markMissedCallsSeen':
         await _client.markMissedCallsSeen(_missed);
+      case 'deleteCalls':
+        await _client.deleteCalls([command.text('id')]);
+      case 'clearCallLog':
+        await _client.clearCallLog(_missed.first.endedAt);
       case 'recentCalls':
         final (:calls, :next) = await _client.recentCalls(next: command.optionalText('next'));
         return {

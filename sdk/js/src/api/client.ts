@@ -17,7 +17,7 @@ import type {
   InviteOptions,
   OutgoingInvitation,
 } from "../invitations/invitation.js";
-import { markSeen, queryMissed } from "./missed-calls.js";
+import { clearCallLog, deleteCalls, markSeen, queryMissed } from "./missed-calls.js";
 import type { MissedCall } from "./missed-calls.js";
 import { queryHistory } from "./recent-calls.js";
 import type { RecentCalls } from "./recent-calls.js";
@@ -215,6 +215,13 @@ export interface Client {
   missedCalls(): Promise<MissedCall[]>;
   /** Marks these calls and all earlier missed calls as `seen`, for all devices of the user. */
   markMissedCallsSeen(calls: readonly Pick<MissedCall, "endedAt">[]): Promise<void>;
+  /**
+   * Deletes up to 100 calls from the missed and recent calls, for all devices of the user. It rejects with UNAVAILABLE
+   * if the node is too old for that.
+   */
+  deleteCalls(ids: readonly string[]): Promise<void>;
+  /** Like `deleteCalls`, for all calls up to a time. Pass the `endedAt` of the newest call that you show. */
+  clearCallLog(until: Date): Promise<void>;
   /**
    * Returns a page of the calls from and to the user, on all devices: the newest calls, or the page that an earlier
    * page's `next` refers to. It rejects with UNAVAILABLE if the node keeps no history.
@@ -543,6 +550,8 @@ const newClient = (url: string | readonly string[], options: ClientOptions = {})
     doNotDisturb: () => doNotDisturb(),
     missedCalls: () => queryMissed(asker("missedCalls()"), { byUser: true, timeoutMs: missedTimeoutMs }),
     markMissedCallsSeen: (calls) => markSeen(asker("markMissedCallsSeen()"), calls, missedTimeoutMs),
+    deleteCalls: (ids) => deleteCalls(asker("deleteCalls()"), ids, missedTimeoutMs),
+    clearCallLog: (until) => clearCallLog(asker("clearCallLog()"), until, missedTimeoutMs),
     recentCalls: (next) => queryHistory(asker("recentCalls()"), next, missedTimeoutMs),
     async online(...users) {
       users.forEach((id) => {

@@ -71,3 +71,33 @@ export async function markSeen(
     patient: true,
   });
 }
+
+const deletion = (fields: { deleteIds?: string[]; clearUntilMs?: string }, timeoutMs: number): Query => ({
+  frame: (requestId) => ({ queryMissed: { requestId, ...fields } }),
+  unsupported: (welcome) => !welcome.deletesCalls && "this node is too old to delete calls, or keeps none",
+  timeoutMs,
+  patient: true,
+});
+
+/** Deletes calls from the user's missed and recent calls. */
+export async function deleteCalls(
+  ask: (query: Query) => Promise<MissedAnswer>,
+  ids: readonly string[],
+  timeoutMs: number,
+): Promise<void> {
+  const given: unknown = ids;
+  const valid = Array.isArray(given) && given.length <= 100 && given.every((id) => typeof id === "string");
+  if (!valid) throw invalid("deleteCalls() needs an array of up to 100 ids");
+  if (ids.length) await ask(deletion({ deleteIds: [...ids] }, timeoutMs));
+}
+
+/** Deletes the calls that ended up to a time. */
+export async function clearCallLog(
+  ask: (query: Query) => Promise<MissedAnswer>,
+  until: Date,
+  timeoutMs: number,
+): Promise<void> {
+  const ms = Number(until);
+  if (!Number.isSafeInteger(ms)) throw invalid("clearCallLog() needs a Date, such as the endedAt of the newest call");
+  if (ms > 0) await ask(deletion({ clearUntilMs: `${ms}` }, timeoutMs));
+}

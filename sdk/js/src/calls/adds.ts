@@ -74,7 +74,12 @@ export function newAdds(host: AddsHost) {
     return invitation.ended;
   };
 
-  const ring = async (call: Call, user: string, options: AddOptions, transfer?: true): Promise<Outcome> => {
+  const ring = async (
+    call: Call,
+    user: string,
+    options: AddOptions & TransferOptions,
+    transfer?: true,
+  ): Promise<Outcome> => {
     const { content, expireMs, noResponseMs, signal } = options;
     checkTerms(session.user(), user, { content, expireMs, noResponseMs });
     const frame = {
@@ -84,6 +89,7 @@ export function newAdds(host: AddsHost) {
       content: content || undefined,
       timers: { expireMs, noResponseMs },
       transfer,
+      returns: options.returns ? transfer : undefined,
       consulted: !!options.consulted || undefined,
     };
     const timeoutMs = transfer ? transferMs : session.sendTime(noResponseMs);

@@ -15,9 +15,22 @@ export interface CallOptions extends Omit<InviteOptions, keyof DeprecatedInviteO
   open?: boolean;
 }
 
-export type TransferOptions = Pick<InviteOptions, "content" | "expireMs" | "noResponseMs" | "signal">;
+type RingOptions = Pick<InviteOptions, "content" | "expireMs" | "noResponseMs" | "signal">;
 
-export type AddOptions = TransferOptions & {
+export type TransferOptions = RingOptions & {
+  /** This user rings again if nobody takes the call. That call has `returned`. */
+  returns?: boolean;
+};
+
+/** Why a transfer has come back to the user who made it. */
+export interface Returned {
+  /** The user who has not taken the call. */
+  readonly from: string;
+  /** "declined", "busy", "unanswered" or "unreachable". A newer node may name other reasons. */
+  readonly reason: string;
+}
+
+export type AddOptions = RingOptions & {
   /** The ring also reaches a user who is busy only with a second call of this user. The accept ends that call. */
   consulted?: boolean;
 };
@@ -213,6 +226,8 @@ export interface CallBase {
   readonly groupId: string;
   /** Whether everybody who was invited may join, leave and return. */
   readonly open: boolean;
+  /** Set if this call is a transfer of this user that has come back. `peer` waits in it. */
+  readonly returned?: Returned;
   /** It arrives with the answer if the nodes have a LiveKit server. Read it at each use, because the token changes. */
   readonly room: CallRoom | undefined;
   /**

@@ -529,6 +529,9 @@ export function newLiveCall(host: CallHost, first: readonly Invitation[]): LiveC
     get open() {
       return !!main.leg.roster?.open;
     },
+    get returned() {
+      return main.record.returned;
+    },
     get room() {
       return main.leg.room;
     },

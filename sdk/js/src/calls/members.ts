@@ -6,6 +6,7 @@
 
 import type { Call, Member, MemberState } from "./call.js";
 import type { Invitation } from "../invitations/invitation.js";
+import type { Push } from "../push/links.js";
 import { microphoneField, microphoneStates } from "./quality.js";
 import type { InputFields, RosterFrame } from "../wire/frames.js";
 import { withOthers } from "../wire/profile.js";
@@ -22,9 +23,10 @@ export const memberRings = (call: Call, user: string): boolean =>
   call.members.some((member) => member.user === user && member.state === "ringing");
 
 /** Returns the title of an incoming call. Until the offer has brought a roster, only a push can count the others. */
-export function ringTitle(call: Call, caller: string, pushedOthers = 0): string {
+export function ringTitle(call: Call, caller: string, push?: Push): string {
   const others = call.members.filter(({ user, state }) => user !== call.peer && state !== "left");
-  return withOthers(caller, call.groupId ? others.length : pushedOthers);
+  const waiting = push?.transferred_name || push?.transferred;
+  return withOthers(caller, call.groupId ? others.length : Number(push?.others), waiting);
 }
 
 /** The fields that a PeerLeg and a CallMember have about another user's leg. */

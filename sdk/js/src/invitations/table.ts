@@ -59,6 +59,7 @@ export interface InvitationRecord extends Machine {
   interrupts: boolean;
   /** Callee: the members of the group call into which the invitation leads. */
   roster?: View["roster"];
+  returned?: { from: string; reason: string };
   /** Callee: the client has refused by itself, because the user is in a call. */
   busy?: true;
   /** A property other than the state has changed since the last change event. */
@@ -191,6 +192,8 @@ export const outcomeOf = (c: Machine, answer?: Answer): Outcome => {
 /** Copies the names and flags of a view. A view that lacks one of them does not clear it. */
 const learnDetails = (c: InvitationRecord, view: View) => {
   c.roster ??= view.roster;
+  if (view.roster?.returnedFrom)
+    c.returned ??= { from: view.roster.returnedFrom, reason: view.roster.returnReason ?? "" };
   const details = {
     peerName: c.caller ? view.calleeName : view.callerName,
     peerPicture: c.caller ? view.calleePicture : view.callerPicture,

@@ -27,6 +27,9 @@ export interface Push {
   readonly interrupts?: string;
   /** For a group: how many users are in the call besides the caller and the callee, as a decimal number. */
   readonly others?: string;
+  /** In the ring of a transfer: the user who waits, and that user's name. */
+  readonly transferred?: string;
+  readonly transferred_name?: string;
   readonly callee?: string;
   readonly channel_id?: string;
   /** Present only if the nodes are configured to send the content, and it fits into the push. */
@@ -42,8 +45,8 @@ export interface Push {
   readonly missed?: string;
 }
 
-export const pushTitle = ({ caller = "", caller_name, others }: Push): string =>
-  withOthers(caller_name || caller, Number(others));
+export const pushTitle = ({ caller = "", caller_name, others, transferred, transferred_name }: Push): string =>
+  withOthers(caller_name || caller, Number(others), transferred_name || transferred);
 
 /** The response of a link. */
 export interface Validity {

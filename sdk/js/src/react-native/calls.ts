@@ -11,17 +11,17 @@ import { ringTitle } from "../calls/members.js";
 import type { Push } from "../push/links.js";
 import type { EndReason } from "./modules.js";
 
-/** The field `others` of the push that has announced a call. */
-const pushedOthers = new WeakMap<Call, number>();
+/** The push that has announced a call. */
+const pushes = new WeakMap<Call, Push>();
 
 export function expectCall(client: Client, push: Push): Call {
   const call = client.expect(push);
-  pushedOthers.set(call, Number(push.others));
+  pushes.set(call, push);
   return call;
 }
 
 /** Returns the title of a call that rings or was missed. */
-export const titleOf = (call: Call): string => ringTitle(call, call.peerName || call.peer, pushedOthers.get(call));
+export const titleOf = (call: Call): string => ringTitle(call, call.peerName || call.peer, pushes.get(call));
 
 export const rings = (call: Call): boolean => call.direction === "incoming" && call.state === "ringing";
 

@@ -8,7 +8,7 @@ import type { Call } from "../calls/call.js";
 import { ringTitle } from "../calls/members.js";
 import type { WorkerMessage } from "../push/worker-messages.js";
 import type { Line } from "./line.js";
-import { statusOf, summaryOf, titleOf } from "./status.js";
+import { statusText, summaryOf, titleOf } from "./status.js";
 import type { Translate } from "./texts.js";
 
 /** All elements of a page share its title. */
@@ -75,8 +75,7 @@ export function newAttention(changed: () => void) {
       notifications.delete(line);
     }
     for (const line of wanted)
-      if (!notifications.has(line))
-        notifications.set(line, notify(line.call, t(statusOf(line)[1], titleOf(line.call))));
+      if (!notifications.has(line)) notifications.set(line, notify(line.call, statusText(line, t)));
     if (unseen[0]) titles.set(notifications, summaryOf(unseen[0], t));
     else titles.delete(notifications);
     showTitle();

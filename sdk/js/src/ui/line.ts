@@ -120,7 +120,7 @@ export class Line {
     this.transferTo = { name };
     front.show(undefined);
     try {
-      await this.call.transfer(user);
+      await this.call.transfer(user, { returns: true });
       this.transferTo.done = true;
     } catch (error) {
       this.transferTo = undefined;

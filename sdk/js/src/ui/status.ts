@@ -113,11 +113,19 @@ function endText(call: Call, { reason, by, moved, timeLimit, nobodyCame }: CallE
   return reason === "HUNG_UP" ? "peerHungUp" : "lost"; // a page that does not come back has logged out
 }
 
+/** The texts for a transfer that has come back, by its reason. */
+const returnTexts: Partial<Record<string, TextKey>> = {
+  declined: "returnedDeclined",
+  busy: "returnedBusy",
+  unreachable: "returnedUnreachable",
+};
+
 export function statusOf(line: Line): [ScreenState, TextKey] {
   const { call } = line;
   if (line.displaced) return ["ended", "displaced"];
   if (line.transferTo?.done) return ["ended", "transferred"];
   if (line.over) return ["ended", line.failed ? "mediaFailed" : call.end ? endText(call, call.end) : "ended"];
+  if (line.rings && call.returned) return ["incoming", returnTexts[call.returned.reason] ?? "returned"];
   if (line.rings) return ["incoming", call.video ? "incomingVideo" : "incomingAudio"];
   if (call.state === "ringing") return ["calling", "ringing"];
   if (call.state === "sending") {
@@ -135,6 +143,7 @@ export function statusOf(line: Line): [ScreenState, TextKey] {
 
 export function statusText(line: Line, t: Translate): string {
   const [, key] = statusOf(line);
+  if (key.startsWith("returned")) return t(key, line.call.returned!.from);
   return t(key, key === "transferred" ? line.transferTo!.name : titleOf(line.call));
 }
 

@@ -112,6 +112,10 @@ const transferTexts = {
   transferred: "Transferred to {name}",
   transferUnsupported: "This call cannot be transferred to {name}, because an app or the server does not support that.",
   transferFailed: "The call could not be transferred to {name}.",
+  returned: "Still waiting: {name} did not answer",
+  returnedDeclined: "Still waiting: {name} declined",
+  returnedBusy: "Still waiting: {name} is busy",
+  returnedUnreachable: "Still waiting: {name} cannot be reached",
   nobodyCame: "Nobody came to the call",
 };
 

@@ -124,6 +124,7 @@ export interface Welcome {
   doNotDisturb?: boolean;
   maxMissedCalls?: number;
   missedSeen?: boolean;
+  deletesCalls?: boolean;
   ice?: boolean;
   history?: boolean;
   callGraceMs?: number;
@@ -165,6 +166,7 @@ export interface AddFrame {
   content?: string;
   timers?: Timers;
   transfer?: boolean;
+  returns?: boolean;
   consulted?: boolean;
   cancel?: boolean;
 }
@@ -300,6 +302,8 @@ export interface LegGroup {
 /** The message Roster: the other users of a group call (docs/clients/protocol-groups.md). */
 export interface RosterFrame {
   callId?: string;
+  returnedFrom?: string;
+  returnReason?: string;
   open?: boolean;
   members?: (InputFields &
     PersonFields & {
@@ -417,7 +421,13 @@ export interface ClientFrame extends Partial<Record<RequestKind, Request>> {
   add?: AddFrame & { requestId: string };
   queryIce?: { requestId: string };
   queryHistory?: { requestId: string; pageToken?: string };
-  queryMissed?: { requestId: string; byUser?: boolean; markSeenMs?: string };
+  queryMissed?: {
+    requestId: string;
+    byUser?: boolean;
+    markSeenMs?: string;
+    deleteIds?: string[];
+    clearUntilMs?: string;
+  };
   busy?: BusyFrame;
   doNotDisturb?: { requestId: string; set?: BusyFrame };
   leg?: LegFrame;

@@ -45,8 +45,14 @@ export function membersOf(frames: readonly PersonFields[] = []): { members?: Pas
   return members.length ? { members } : {};
 }
 
-/** Returns the title of a ring or a missed call. `others` counts the users besides the caller and the callee. */
-export const withOthers = (caller: string, others: number): string => (others > 0 ? `${caller} +${others}` : caller);
+/**
+ * Returns the title of a ring or a missed call. `others` counts the users besides the caller and the callee. In a
+ * transfer, `waiting` names one of them.
+ */
+export function withOthers(caller: string, others: number, waiting?: string): string {
+  if (waiting && others > 0) return withOthers(`${waiting} (${caller})`, others - 1);
+  return others > 0 ? `${caller} +${others}` : caller;
+}
 
 export const detailsOf = (peerName?: string, peerPicture?: string, video?: boolean): CallDetails => ({
   ...(peerName && { peerName }),

@@ -109,8 +109,10 @@ export class Device {
           ...(await refs.get(ref, "send").add(command.callee ?? "", { ...options, consulted: command.consulted })),
         };
       case "transfer":
-        await refs.get(ref, "transfer").transfer(command.callee ?? "", options);
+        await refs.get(ref, "transfer").transfer(command.callee ?? "", { ...options, returns: command.returns });
         break;
+      case "returned":
+        return { ...refs.get(ref, "transfer").returned };
       case "cancelAdd":
         refs.get(ref, "cancelAdd").cancelAdd(command.callee ?? "");
         break;
@@ -156,6 +158,12 @@ export class Device {
         return { calls: this.missed.map((call) => ({ ...call, caller: call.peer })) };
       case "markMissedCallsSeen":
         await client.markMissedCallsSeen(this.missed);
+        break;
+      case "deleteCalls":
+        await client.deleteCalls([command.id ?? ""]);
+        break;
+      case "clearCallLog":
+        await client.clearCallLog(this.missed[0]!.endedAt);
         break;
       case "recentCalls": {
         const { calls, next } = await client.recentCalls(command.next || undefined);

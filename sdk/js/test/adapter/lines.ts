@@ -33,6 +33,7 @@ export interface Command extends MediaStats {
   callees?: string[];
   open?: boolean;
   consulted?: boolean;
+  returns?: boolean;
   content?: string;
   channelId?: string;
   expireMs?: number;

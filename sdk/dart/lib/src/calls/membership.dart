@@ -52,10 +52,10 @@ final class Membership {
     return outcome;
   }
 
-  Future<void> transfer(String user, Terms terms) async {
+  Future<void> transfer(String user, Terms terms, {required bool returns}) async {
     _checkAdd(user);
     if (!_nodeRings) throw callError('GROUPS_UNSUPPORTED');
-    final outcome = await _begin(user, terms, isTransfer: true).ended;
+    final outcome = await _begin(user, terms, isTransfer: true, returns: returns).ended;
     if (outcome is Accepted) return;
     if (outcome case Failed(:final error?)) throw error;
     throw callError(_call.state == CallState.active ? 'NOT_RINGING' : 'NO_SUCH_CALL');
@@ -67,8 +67,8 @@ final class Membership {
     _call.record.owner.checkCallee(user);
   }
 
-  Add _begin(String user, Terms terms, {bool consulted = false, bool isTransfer = false}) {
-    final add = Add(_call, _phone, user, terms, consulted: consulted, isTransfer: isTransfer);
+  Add _begin(String user, Terms terms, {bool consulted = false, bool isTransfer = false, bool returns = false}) {
+    final add = Add(_call, _phone, user, terms, consulted: consulted, isTransfer: isTransfer, returns: returns);
     _adds.add(add);
     return add;
   }

@@ -53,6 +53,7 @@ final class _Pushed {
       ..peerPicture = _push.callerPicture
       ..video = _push.video
       ..others = _push.others
+      ..waiting = waitingIn(_push)
       ..isSeparate = _push.data['separate'] == 'true'
       ..onEarlyAccept = _accepted
       ..declineByLink = _decline;

@@ -269,6 +269,9 @@ final class Incoming extends InvitationRecord implements IncomingInvitation {
   /// How many users the call has besides the caller and this user, according to the push or the offer.
   int others = 0;
 
+  /// The name or the id of the user who waits in a transfer, according to the push.
+  String waiting = '';
+
   /// Whether the client has refused the invitation because the user is in a call.
   bool refusedAsBusy = false;
 

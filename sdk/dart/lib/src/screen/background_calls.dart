@@ -74,6 +74,7 @@ final class BackgroundCalls {
     peerPicture: push.callerPicture,
     video: push.video,
     others: push.others,
+    waiting: waitingIn(push),
     push: push.data,
     ringTime: ringTime,
   );

@@ -295,6 +295,10 @@ final class _Entry {
     peerPicture: call.peerPicture,
     video: call.video,
     others: _othersOf(call),
+    waiting: switch (call.invitation) {
+      Incoming(:final waiting) => waiting,
+      _ => '',
+    },
     push: push,
     ringTime: ringTime,
   );

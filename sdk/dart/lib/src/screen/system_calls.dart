@@ -10,6 +10,7 @@ final class SystemCall {
     this.peerPicture = '',
     this.video = false,
     this.others = 0,
+    this.waiting = '',
   });
 
   /// In lower case.
@@ -24,6 +25,9 @@ final class SystemCall {
   /// How many users a ringing or missed group call has besides [peer] and this user. Otherwise it is 0.
   final int others;
 
+  /// After the push of a transfer: the name or the id of the user who waits. That user is one of the [others].
+  final String waiting;
+
   /// The data of the push that has announced the call, if any. The system must store it with the call, because the
   /// isolate that handles the user's response may be another one.
   final Map<Object?, Object?> push;
@@ -35,9 +39,11 @@ final class SystemCall {
   final Duration? ringTime;
 
   /// The name to show on the screen. For a group it is followed by [others], as in "Alice +2".
+  /// A transfer begins with the user who is [waiting], as in "Bob (Alice)".
   String get displayName {
     final name = peerName.isEmpty ? peer : peerName;
-    return others > 0 ? '$name +$others' : name;
+    final (named, rest) = waiting.isNotEmpty && others > 0 ? ('$waiting ($name)', others - 1) : (name, others);
+    return rest > 0 ? '$named +$rest' : named;
   }
 }
 

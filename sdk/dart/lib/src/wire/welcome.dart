@@ -26,6 +26,7 @@ extension type const Welcome(Json _json) {
   bool get hasPresence => _json.integer('maxPresenceUsers') > 0;
   bool get hasMissedCalls => _json.integer('maxMissedCalls') > 0;
   bool get hasMissedSeen => _json.flag('missedSeen');
+  bool get deletesCalls => _json.flag('deletesCalls');
   bool get hasHistory => _json.flag('history');
   bool get hasGroups => _json.integer('maxMembers') > 0;
   bool get hasAdds => _json.flag('adds');

@@ -3,6 +3,14 @@ import Foundation
 // Calls with more than two users (docs/apps/groups.md).
 
 extension Call {
+    /// Why a transfer has come back to the user who made it.
+    public struct Returned: Sendable, Hashable {
+        /// The user who has not taken the call.
+        public let from: String
+        /// `declined`, `busy`, `unanswered` or `unreachable`. A newer node may name other reasons.
+        public let reason: String
+    }
+
     /// Another user of a call.
     public struct Member: Identifiable, Sendable, Hashable {
         public enum State: String, Sendable {
@@ -76,7 +84,15 @@ extension Call {
     public func transfer(
         _ user: String, content: String = "", expire: Duration? = nil, noResponse: Duration? = nil
     ) async throws {
-        try await beginTransfer(user, content: content, expire: expire, noResponse: noResponse).result(in: self)
+        try await transfer(user, content: content, expire: expire, noResponse: noResponse, returns: false)
+    }
+
+    /// With `returns`, this user rings again if nobody takes the call. That call has ``Status/returned``.
+    public func transfer(
+        _ user: String, content: String = "", expire: Duration? = nil, noResponse: Duration? = nil, returns: Bool
+    ) async throws {
+        try await beginTransfer(user, content: content, expire: expire, noResponse: noResponse, returns: returns)
+            .result(in: self)
     }
 
     /// Sends the request before it returns, so it keeps its order with the other methods.
@@ -87,9 +103,9 @@ extension Call {
     }
 
     package func beginTransfer(
-        _ user: String, content: String, expire: Duration? = nil, noResponse: Duration? = nil
+        _ user: String, content: String, expire: Duration? = nil, noResponse: Duration? = nil, returns: Bool
     ) throws -> Adding {
-        try core.run { try record.membership.transfer(to: user, terms(content, expire, noResponse)) }
+        try core.run { try record.membership.transfer(to: user, terms(content, expire, noResponse), returns: returns) }
     }
 
     private func terms(_ content: String, _ expire: Duration?, _ noResponse: Duration?) throws -> InvitationTerms {

@@ -90,6 +90,8 @@ public struct Call: Identifiable, Hashable, @unchecked Sendable {
         public var peerName: String? { appearance.name }
         public var peerPicture: URL? { appearance.picture }
         public var isVideo: Bool { appearance.isVideo }
+        /// Set if this call is a transfer of this user that has come back. ``peer`` waits in it.
+        public var returned: Returned? { appearance.returned }
         /// It is poor while an answered call has a ``qualityReason``. ``media`` says whether there is any media.
         public var quality: Quality { qualityReason == nil ? .good : .poor }
 

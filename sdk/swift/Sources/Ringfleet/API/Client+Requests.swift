@@ -1,3 +1,5 @@
+import Foundation
+
 extension Client {
     // MARK: Availability
 
@@ -84,6 +86,21 @@ extension Client {
     public func markMissedCallsSeen(_ calls: [MissedCall]) async throws {
         guard let newest = calls.map(\.endedTimeMs).max() else { return }
         try await ask(Query(kind: .queryMissed, frame: QueryFrame(byUser: true, markSeenMs: String(newest))))
+    }
+
+    /// Deletes up to 100 calls from the missed and recent calls, for all devices of the user.
+    ///
+    /// - Throws: ``RingfleetError`` with the code `unavailable` if the node is too old for that.
+    public func deleteCalls(_ ids: [String]) async throws {
+        guard !ids.isEmpty else { return }
+        try await ask(Query(kind: .queryMissed, frame: QueryFrame(deleteIds: ids)))
+    }
+
+    /// Like ``deleteCalls(_:)``, for all calls up to a time. Pass the `endedAt` of the newest call that you show.
+    public func clearCallLog(until: Date) async throws {
+        guard until.timeIntervalSince1970 > 0 else { return }
+        let ms = UInt64((min(until, .distantFuture).timeIntervalSince1970 * 1000).rounded())
+        try await ask(Query(kind: .queryMissed, frame: QueryFrame(clearUntilMs: String(ms))))
     }
 
     /// Returns a page of the calls from and to the user, on all devices. It needs nodes that keep a history.

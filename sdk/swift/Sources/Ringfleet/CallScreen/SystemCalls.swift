@@ -67,10 +67,15 @@ public struct SystemCall: Identifiable, Sendable, Hashable {
     public var peerPicture: URL? { appearance.picture }
     public var isVideo: Bool { appearance.isVideo }
     /// ``peerName``, or else ``peer``. For a ringing or missed group it also counts the other users, as in "Alice +2".
+    /// After the push of a transfer it begins with the user who waits, as in "Bob (Alice)".
     public var displayName: String {
-        let name = peerName ?? peer
-        guard let others = appearance.others, others > 0 else { return name }
-        return "\(name) +\(others)"
+        var name = peerName ?? peer
+        var others = appearance.others ?? 0
+        if let waiting = appearance.waiting, others > 0 {
+            name = "\(waiting) (\(name))"
+            others -= 1
+        }
+        return others > 0 ? "\(name) +\(others)" : name
     }
 }
 

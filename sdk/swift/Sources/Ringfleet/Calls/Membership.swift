@@ -70,10 +70,10 @@ final class Membership {
         return adding
     }
 
-    func transfer(to user: String, _ terms: InvitationTerms) throws -> Adding {
+    func transfer(to user: String, _ terms: InvitationTerms, returns: Bool) throws -> Adding {
         try checkAdd(user)
         guard nodeRings else { throw RingfleetError(callCause: "GROUPS_UNSUPPORTED") }
-        return begin(user, terms, QueryFrame(transfer: true))
+        return begin(user, terms, QueryFrame(transfer: true, returns: returns.ifSet))
     }
 
     func cancelAdd(of user: String) {

@@ -7,6 +7,9 @@ struct Appearance: Hashable {
     var isVideo = false
     /// How many users a group call has besides its caller and this user, according to the push or the offer.
     var others: Int?
+    /// The name or the id of the user who waits in a transfer, according to the push.
+    var waiting: String?
+    var returned: Call.Returned?
 }
 
 extension Appearance {
@@ -20,5 +23,7 @@ extension Appearance {
         picture = newer.picture ?? picture
         isVideo = isVideo || newer.isVideo
         others = newer.others ?? others
+        waiting = newer.waiting ?? waiting
+        returned = newer.returned ?? returned
     }
 }

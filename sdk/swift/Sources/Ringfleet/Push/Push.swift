@@ -38,6 +38,9 @@ public struct Push: Sendable, Hashable {
     public var channelID: String? { fields["channel_id"] }
     /// How many users a group call has besides its caller and this callee. It is 0 in a call of two.
     public var others: Int { appearance.others ?? 0 }
+    /// In the ring of a transfer: the user who waits.
+    public var transferred: String? { fields["transferred"] }
+    public var transferredName: String? { fields["transferred_name"] }
     /// Only if the nodes are set to send it, and it fits into the push.
     public var content: String? { fields["content"] }
     /// In a close: why the call is over.
@@ -67,6 +70,7 @@ public struct Push: Sendable, Hashable {
         var appearance = Appearance(
             name: fields["caller_name"], link: fields["caller_picture"], video: fields["video"] == "true")
         appearance.others = fields["others"].flatMap { UInt16($0) }.map(Int.init)
+        appearance.waiting = transferredName?.nonEmpty ?? transferred?.nonEmpty
         return appearance
     }
 

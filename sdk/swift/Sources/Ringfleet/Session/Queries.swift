@@ -24,6 +24,8 @@ struct Query {
         (kind == .queryCalls && welcome.maxAbsence == nil) || (kind == .queryIce && welcome.ice != true)
     }
 
+    private var deletes: Bool { frame.deleteIds != nil || frame.clearUntilMs != nil }
+
     /// Why the node that has sent this Welcome cannot answer.
     func obstacle(in welcome: Welcome) -> String? {
         switch kind {
@@ -31,6 +33,7 @@ struct Query {
         case .queryMissed where welcome.maxMissedCalls ?? 0 == 0: "this node keeps no calls"
         case .queryMissed where frame.markSeenMs != nil && welcome.missedSeen != true:
             "this node is too old to mark missed calls as seen"
+        case .queryMissed where deletes && welcome.deletesCalls != true: "this node is too old to delete calls"
         case .queryHistory where welcome.history != true: "this node keeps no history: it needs --history-retention"
         case .doNotDisturb where welcome.doNotDisturb != true: "this node is too old for do not disturb"
         case .add where welcome.adds != true: "this node is too old to ring a user for a call"

@@ -113,6 +113,8 @@ struct QueryFrame: Encodable {
     var users: [String]?
     var byUser: Bool?
     var markSeenMs: String?
+    var deleteIds: [String]?
+    var clearUntilMs: String?
     var pageToken: String?
     var set: BusyFrame?
     var app: String?
@@ -124,6 +126,7 @@ struct QueryFrame: Encodable {
     var content: String?
     var timers: Timers?
     var transfer: Bool?
+    var returns: Bool?
     var consulted: Bool?
     var cancel: Bool?
 }

@@ -73,6 +73,7 @@ struct Welcome: Decodable {
     var doNotDisturb: Bool?
     var maxMissedCalls: UInt32?
     var missedSeen: Bool?
+    var deletesCalls: Bool?
     var history: Bool?
     var ice: Bool?
     var callGraceMs: UInt32?
@@ -138,6 +139,7 @@ struct View: Decodable {
     var appearance: Appearance {
         var appearance = Appearance(name: callerName ?? calleeName, link: callerPicture ?? calleePicture, video: video)
         appearance.others = roster?.members?.filter { $0.user != caller && $0.member.state != .left }.count
+        appearance.returned = roster?.returned
         return appearance
     }
 }
@@ -254,6 +256,10 @@ struct RosterView: Decodable, Hashable {
     var callId: String?
     var open: Bool?
     var members: [Entry]?
+    var returnedFrom: String?
+    var returnReason: String?
+
+    var returned: Call.Returned? { returnedFrom?.nonEmpty.map { Call.Returned(from: $0, reason: returnReason ?? "") } }
 }
 
 struct LegView: Decodable {

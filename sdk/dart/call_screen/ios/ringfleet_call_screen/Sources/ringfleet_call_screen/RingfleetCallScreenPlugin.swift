@@ -169,8 +169,12 @@ public final class RingfleetCallScreenPlugin: NSObject, FlutterPlugin, PKPushReg
   private func describe(_ push: [String: String]) -> CallData {
     let uuid = UUID(uuidString: push["call_uuid"] ?? "") ?? UUID()
     let caller = push["caller"] ?? "unknown"
-    let name = push["caller_name"] ?? caller
-    let others = Int(push["others"] ?? "") ?? 0
+    var name = push["caller_name"] ?? caller
+    var others = Int(push["others"] ?? "") ?? 0
+    if let waiting = push["transferred_name"] ?? push["transferred"], others > 0 {
+      name = "\(waiting) (\(name))"
+      others -= 1
+    }
     let call = CallData(
       id: uuid.uuidString.lowercased(), nameCaller: others > 0 ? "\(name) +\(others)" : name, handle: caller,
       type: push["video"] == "true" ? 1 : 0)

@@ -70,8 +70,15 @@ public class Call internal constructor(internal val live: LiveCall) {
     /** The other user's name as plain text, or empty. A caller learns it when the call rings. */
     public val peerName: String get() = invitation.peerName
 
-    /** [peerName], or else [peer]. For a ringing or missed group it also counts the other users, as in "Alice +2". */
-    public val displayName: String get() = loop.read { titleOf(peer, peerName, others) }
+    /** Set if this call is a transfer of this user that has come back. [peer] waits in it. */
+    public val returned: Returned? get() = loop.read { live.main.record.appearance.returned }
+
+    /**
+     * [peerName], or else [peer]. For a ringing or missed group it also counts the other users, as in "Alice +2". After
+     * the push of a transfer it begins with the user who waits, as in "Bob (Alice)".
+     */
+    public val displayName: String
+        get() = loop.read { titleOf(peer, peerName, others, live.main.record.appearance.waiting) }
     internal val others: Int get() = loop.read { live.main.record.others }
 
     /** The URL of the other user's picture, or empty. */
@@ -317,7 +324,19 @@ public class Call internal constructor(internal val live: LiveCall) {
      */
     @JvmSynthetic
     public suspend fun transfer(user: String, content: String = "", expireMs: Long = 0, noResponseMs: Long = 0) {
-        loop.call { live.membership.transfer(user, content, expireMs, noResponseMs) }.await()
+        transfer(user, content, expireMs, noResponseMs, returns = false)
+    }
+
+    /** With [returns], this user rings again if nobody takes the call. That call has [returned]. */
+    @JvmSynthetic
+    public suspend fun transfer(
+        user: String,
+        content: String = "",
+        expireMs: Long = 0,
+        noResponseMs: Long = 0,
+        returns: Boolean,
+    ) {
+        loop.call { live.membership.transfer(user, content, expireMs, noResponseMs, returns) }.await()
     }
 
     /** [transfer] for Java. */
@@ -328,6 +347,14 @@ public class Call internal constructor(internal val live: LiveCall) {
         expireMs: Long = 0,
         noResponseMs: Long = 0,
     ): CompletableFuture<Unit> = loop.future { transfer(user, content, expireMs, noResponseMs) }
+
+    public fun transferAsync(
+        user: String,
+        content: String,
+        expireMs: Long,
+        noResponseMs: Long,
+        returns: Boolean,
+    ): CompletableFuture<Unit> = loop.future { transfer(user, content, expireMs, noResponseMs, returns) }
 
     /** Stops ringing a user whom this user has added, or has invited to an open call. It does nothing after the end. */
     public fun cancelAdd(user: String): Unit = loop.call { live.membership.cancelAdd(user) }

@@ -434,6 +434,25 @@ public class Client(
     public fun markMissedCallsSeenAsync(calls: Collection<MissedCall>): CompletableFuture<Unit> =
         loop.future { markMissedCallsSeen(calls) }
 
+    /**
+     * Deletes up to 100 calls from the missed and recent calls, for all devices of the user. It fails with UNAVAILABLE
+     * if the node is too old for that.
+     */
+    @JvmSynthetic
+    public suspend fun deleteCalls(ids: Collection<String>) {
+        if (ids.isNotEmpty()) queries.delete(ids = ids.toList())
+    }
+
+    public fun deleteCallsAsync(ids: Collection<String>): CompletableFuture<Unit> = loop.future { deleteCalls(ids) }
+
+    /** Like [deleteCalls], for all calls up to a time. Pass the `endedAtMs` of the newest call that you show. */
+    @JvmSynthetic
+    public suspend fun clearCallLog(untilMs: Long) {
+        if (untilMs > 0) queries.delete(untilMs = untilMs)
+    }
+
+    public fun clearCallLogAsync(untilMs: Long): CompletableFuture<Unit> = loop.future { clearCallLog(untilMs) }
+
     /** Returns a page of the calls from and to the user. It fails with UNAVAILABLE if the nodes keep no history. */
     @JvmSynthetic
     public suspend fun recentCalls(next: String? = null): RecentCalls = queries.recentCalls(next)

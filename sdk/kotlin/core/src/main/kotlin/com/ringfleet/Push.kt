@@ -49,6 +49,10 @@ public class Push private constructor(data: Map<String, String>) {
     /** How many users a group call has besides its caller and this callee. It is 0 in a call of two. */
     public val others: Int = data["others"]?.toIntOrNull()?.coerceAtLeast(0) ?: 0
 
+    /** In the ring of a transfer: the user who waits. Otherwise it is empty. */
+    public val transferred: String = data["transferred"].orEmpty()
+    public val transferredName: String = data["transferred_name"].orEmpty()
+
     /** Empty unless the nodes send the content, and it fits into the push. */
     public val content: String = data["content"].orEmpty()
 
@@ -68,7 +72,8 @@ public class Push private constructor(data: Map<String, String>) {
         else -> Kind.UNKNOWN
     }
 
-    internal val appearance = Appearance(callerName, callerPicture, isVideo, others)
+    internal val appearance =
+        Appearance(callerName, callerPicture, isVideo, others, waiting = transferredName.ifEmpty { transferred })
     internal val isSeparate = data["separate"] == "true"
     internal val interrupts = data["interrupts"] == "true"
     internal val validUrl = data["valid_url"]?.ifEmpty { null }

@@ -296,3 +296,11 @@ public class PushRegistration @JvmOverloads constructor(
     public val isFid: Boolean = false,
     public val isSandbox: Boolean = false,
 )
+
+/**
+ * Why a transfer has come back to the user who made it.
+ *
+ * @property from the user who has not taken the call.
+ * @property reason `declined`, `busy`, `unanswered` or `unreachable`. A newer node may name other reasons.
+ */
+public data class Returned(val from: String, val reason: String)

@@ -87,6 +87,8 @@ class Device(options: Json, private val output: Output, platform: Platform, scop
             "members" -> return Json.of("members" to membersOf(refs[ref] as Call))
             "join" -> refs.add(ref, client.join(command.string("id")))
             "markMissedCallsSeen" -> client.markMissedCallsSeen(missed)
+            "deleteCalls" -> client.deleteCalls(listOf(command.string("id")))
+            "clearCallLog" -> client.clearCallLog(missed.first().endedAtMs)
             "setBusy" -> client.setBusy(command.long("ms"), response)
             "setDoNotDisturb" -> client.setDoNotDisturb(command.long("ms"), response)
             "registerPush" -> client.registerPush(registration(command))
@@ -95,7 +97,9 @@ class Device(options: Json, private val output: Output, platform: Platform, scop
                 val consulted = command.boolean("consulted")
                 return fieldsOf(add(command.string("callee"), command.string("content"), consulted = consulted))
             }
-            "transfer" -> (refs[ref] as Call).transfer(command.string("callee"), command.string("content"))
+            "transfer" -> with(refs[ref] as Call) {
+                transfer(command.string("callee"), command.string("content"), returns = command.boolean("returns"))
+            }
             "cancelAdd" -> (refs[ref] as Call).cancelAdd(command.string("callee"))
             "send" -> return send(refs[ref] as Call, command.string("text"), command.string("user"))
             "invite", "inviteGroup", "call" -> return start(command)
@@ -122,6 +126,9 @@ class Device(options: Json, private val output: Output, platform: Platform, scop
                 "remainingMs" to it?.remainingMs,
                 "response" to it?.response,
             )
+        }
+        "returned" -> with(refs[command.string("ref")] as Call) {
+            Json.of("from" to returned?.from, "reason" to returned?.reason)
         }
         "missedCalls" -> {
             missed = client.missedCalls()

@@ -2,6 +2,7 @@ package com.ringfleet.internal
 
 import com.ringfleet.PushApp
 import com.ringfleet.Reason
+import com.ringfleet.Returned
 
 /** Returns the name of an enumeration's value without its prefix. A value that the node cannot name is a number. */
 internal fun Json.enumName(name: String): String {
@@ -89,6 +90,7 @@ internal data class View(
                     json.string(if (forCaller) "calleePicture" else "callerPicture"),
                     json.boolean("video"),
                     json.child("roster")?.let { countOthers(it, json.string("caller")) },
+                    returned = json.child("roster")?.let(::returnedOf),
                 ),
                 separate = json.boolean("separate"),
                 interrupts = json.boolean("interrupts"),
@@ -97,6 +99,9 @@ internal data class View(
         }
     }
 }
+
+private fun returnedOf(roster: Json) =
+    Returned(roster.string("returnedFrom"), roster.string("returnReason")).takeIf { it.from.isNotEmpty() }
 
 private fun countOthers(roster: Json, caller: String) =
     roster.children("members").count { it.string("user") != caller && it.enumName("state") != "LEFT" }
@@ -126,6 +131,7 @@ internal class Welcome(json: Json = Json.EMPTY) {
     val hasPresence = json.uint32("maxPresenceUsers") > 0
     val hasMissedCalls = json.uint32("maxMissedCalls") > 0
     val hasMissedSeen = json.boolean("missedSeen")
+    val deletesCalls = json.boolean("deletesCalls")
     val hasBusy = json.boolean("busy")
     val hasDoNotDisturb = json.boolean("doNotDisturb")
     val hasHistory = json.boolean("history")

@@ -57,17 +57,17 @@ internal class Membership(private val live: LiveCall, private val queries: Queri
 
     fun add(user: String, content: String, expireMs: Long, noResponseMs: Long, consulted: Boolean): Promise<Outcome> {
         val terms = checkAdd(user, content, expireMs, noResponseMs)
-        if (nodeRings) return resultOf(user, begin(user, terms, "consulted" to consulted).ended)
+        if (nodeRings) return resultOf(user, begin(user, terms, Json.of("consulted" to consulted)).ended)
         val record = session.invitations.invite(user, terms, group = null, after = loop.whenAll(emptyList()))
         sent += record
         record.ended.then { sent -= record }
         return resultOf(user, record.ended)
     }
 
-    fun transfer(user: String, content: String, expireMs: Long, noResponseMs: Long): Transfer {
+    fun transfer(user: String, content: String, expireMs: Long, noResponseMs: Long, returns: Boolean): Transfer {
         val terms = checkAdd(user, content, expireMs, noResponseMs)
         if (!nodeRings) throw callError("GROUPS_UNSUPPORTED")
-        val add = begin(user, terms, "transfer" to true)
+        val add = begin(user, terms, Json.of("transfer" to true, "returns" to returns))
         val result = Promise<Outcome>(loop)
         add.ended.then {
             val rule = if (live.state == CallState.ACTIVE) "NOT_RINGING" else "NO_SUCH_CALL"
@@ -133,8 +133,8 @@ internal class Membership(private val live: LiveCall, private val queries: Queri
         return terms
     }
 
-    private fun begin(user: String, terms: Terms, option: Pair<String, Boolean>) =
-        Add(live, queries, user, terms.body() + Json.of(option)).also {
+    private fun begin(user: String, terms: Terms, options: Json) =
+        Add(live, queries, user, terms.body() + options).also {
             adds += it
             it.start(terms.noResponseMs)
         }

@@ -75,6 +75,10 @@ internal class Queries(private val session: Session) : SessionPart {
         ask("queryMissed", seen) { Json.of("byUser" to true, "markSeenMs" to newest.toString()) }
     }
 
+    suspend fun delete(ids: List<String> = emptyList(), untilMs: Long? = null) {
+        ask("queryMissed", deletion) { Json.of("deleteIds" to ids, "clearUntilMs" to untilMs?.toString()) }
+    }
+
     suspend fun ongoingCalls(): List<Json> = ask("queryCalls", ongoing) { Json.EMPTY }.children("calls")
 
     suspend fun recentCalls(next: String?): RecentCalls {
@@ -192,6 +196,7 @@ internal class Queries(private val session: Session) : SessionPart {
         val presence = Kind("the online status", Welcome::hasPresence, timeoutMs = 10_000, outlasts = { false })
         val missed = Kind("the list of missed calls", Welcome::hasMissedCalls)
         val seen = Kind("marking missed calls as seen", Welcome::hasMissedSeen)
+        val deletion = Kind("deleting calls", Welcome::deletesCalls)
         val ongoing = Kind("the list of ongoing calls", Welcome::hasLongCalls, optional = true)
         val ice = Kind("ICE servers", Welcome::hasIce, optional = true)
         val adds = Kind("adding users", Welcome::hasAdds, outlasts = { it.code == RingfleetException.UNAVAILABLE })
