@@ -365,6 +365,8 @@ func (c *call) save(state recordState) {
 		return
 	case c.saved != nil && c.saved.state != running:
 		return
+	case state != ended && c.saved != nil && c.guest.mustReturn(): // the next agent must learn the outcome, and return
+		r.call.Invitations = c.saved.at(time.Until(c.until)).Invitations
 	case state == released && !r.call.Live():
 		r.state = ended
 	}

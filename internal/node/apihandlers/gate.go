@@ -27,6 +27,9 @@ func (g *gate) Dial(ctx context.Context, login invitation.Login, receiver client
 		calls := of.allCalls()
 		for _, c := range calls {
 			c.save(running)
+			// An earlier holder may have connected with the same stamp, and lost the call before it could save its new
+			// stamp. This connection must outrank that one, and no directory corrects the number of an agent.
+			login.MissedWelcomes = max(login.MissedWelcomes, uint32(max(c.claim.epoch, 1)-1))
 		}
 		for _, c := range calls {
 			if !c.copied(ctx) {

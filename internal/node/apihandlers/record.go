@@ -52,6 +52,11 @@ func (c claim) compare(o claim) int {
 	return cmp.Or(cmp.Compare(c.epoch, o.epoch), cmp.Compare(o.since, c.since), c.holder.Compare(o.holder))
 }
 
+// isFresh reports whether the holder has only just taken the call over from another node.
+func (c claim) isFresh(now time.Time) bool {
+	return c.epoch > 1 && now.Sub(time.Unix(0, c.since)).Abs() < settleRetry
+}
+
 // Caller returns the user on whose behalf the call is made.
 func (r *Record) Caller() invitation.User { return r.key.caller }
 

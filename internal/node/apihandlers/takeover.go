@@ -123,6 +123,9 @@ func (a *agents) mayResume(r *Record, owns bool) bool {
 		return true
 	case cluster.Has(r.claim.holder):
 		return false
+	case r.claim.isFresh(a.config.WallClock()): // two nodes that miss each other would pass the call back and forth
+		a.records.markLater(r.key.caller)
+		return false
 	case cluster.MayBeSplit(): // the holder may still run, and can confirm an accept without a replica on this side
 		a.records.markLater(r.key.caller)
 		return false

@@ -92,6 +92,11 @@ func TestAFleetInThreeZones(t *testing.T) {
 		{"roll", true, (*fleet).roll},
 		{"kill", true, kill},
 		{"kill-without-store", false, kill},
+		{"brief-cut", false, func(f *fleet) { // afterwards the nodes disagree about the members for a moment
+			f.cut(1)
+			pass(6 * time.Second)
+			f.restore()
+		}},
 		{"cut", true, func(f *fleet) { f.lose(1, func() { f.cut(1) }) }},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
