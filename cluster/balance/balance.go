@@ -37,12 +37,16 @@ const (
 	// rolloutLoad is how many connections a node keeps during a rollout, relative to the mean. Without a limit, the last
 	// node to be replaced would collect 2.7 times the mean. A lower limit costs more reconnects.
 	rolloutLoad = 1.35
+	limitLoad   = 0.8 // the same, relative to Balancer.Limit
 	// countAge is how old the counts of other nodes can be, in seconds. It is countValid of package membership.
 	countAge = 35
 )
 
 // Balancer decides how many devices one node sends away. The zero value is ready.
 type Balancer struct {
+	// Limit is the most connections that the node takes, or 0. It lowers the surplus that a rollout may leave here.
+	Limit int
+
 	moving   bool
 	due      float64 // devices to send away, including fractions
 	moved    int     // devices of the current sample
@@ -72,7 +76,11 @@ func (b *Balancer) NextAmong(now time.Time, connections int, others []int) int {
 		b.filler = filler{}
 	}
 	if b.changes.rolling(now) {
-		return b.Next(now, connections, rolloutLoad*mean)
+		tolerated := rolloutLoad * mean
+		if b.Limit > 0 {
+			tolerated = max(min(tolerated, limitLoad*float64(b.Limit)), mean)
+		}
+		return b.Next(now, connections, tolerated)
 	}
 	rate := b.surplusRate(now, connections, mean)
 	if b.changes.replacing(now) || now.Before(b.resumeAt) {

@@ -6,10 +6,10 @@ const (
 	// rolloutGap is how long a rollout is expected to continue after a change of members. If nodes leave at longer
 	// intervals, the wait is two such intervals, up to maxRolloutGap.
 	rolloutGap    = 90 * time.Second
-	maxRolloutGap = 30 * time.Minute
+	maxRolloutGap = 10 * time.Minute
 	// replacementGap is how long after a node has left a new node counts as its replacement. Filling each replacement
 	// would move most devices of the cluster once for each node.
-	replacementGap = time.Hour
+	replacementGap = maxRolloutGap
 )
 
 // changes tells the replacement of nodes from growth, by the number of nodes that serve.

@@ -230,3 +230,33 @@ func TestNodeOutsideTheLoadBalancer(t *testing.T) {
 		t.Errorf("the new node has %.2f of the mean", load)
 	}
 }
+
+func TestNodesFillAfterOthersHaveLeft(t *testing.T) {
+	f := newFleet(54, atRandom)
+	for range 4 {
+		f.remove(1)
+		f.run(600)
+	}
+	f.add(4)
+	f.run(7 * 60)
+	if emptiest := slices.Min(f.loads()); emptiest < 0.74 {
+		t.Errorf("the emptiest node has %.2f of the mean", emptiest)
+	}
+}
+
+func TestARolloutStaysBelowTheLimit(t *testing.T) {
+	const limit = 42_000
+	f := newFleet(50, atRandom)
+	for range 50 {
+		for _, m := range f.nodes {
+			m.Limit = limit
+		}
+		f.remove(1)
+		f.run(15)
+		f.add(1)
+		f.run(15)
+	}
+	if f.highest > limit {
+		t.Errorf("a node has had %d connections", f.highest)
+	}
+}

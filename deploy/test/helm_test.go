@@ -181,6 +181,9 @@ func TestChartMatchesManifests(t *testing.T) {
 				}
 			}
 			for _, line := range fields(t, renderBase(t, components)) {
+				if slices.Contains(components, "tls") { // the manual tells the users of overlays to change this
+					line = strings.Replace(line, "averageValue: 300Mi", "averageValue: 640Mi", 1)
+				}
 				surplus[newNames.Replace(settingsHash.ReplaceAllString(line, "$1"))]--
 			}
 			for _, line := range slices.Sorted(maps.Keys(surplus)) {

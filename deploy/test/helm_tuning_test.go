@@ -1,7 +1,6 @@
 package deploy
 
 import (
-	"os"
 	"path/filepath"
 	"regexp"
 	"slices"
@@ -27,12 +26,13 @@ func TestChartTuning(t *testing.T) {
 		{spread + "}]", "0.labelSelector.matchLabels.app.kubernetes.io/instance: ringfleet", "ScheduleAnyway"},
 		{spread + ", labelSelector: {matchLabels: {team: a}}}]", "matchLabels.team: a", "labelSelector.matchLabels.app"},
 		{"topologySpreadConstraints: []", "", "topologySpreadConstraints"},
-		{"updateStrategy: {type: OnDelete}", "updateStrategy.type: OnDelete", "rollingUpdate"},
+		{"updateStrategy: {type: OnDelete, rollingUpdate: {partition: 1}}", "updateStrategy.type: OnDelete", "rollingUpdate"},
 		{"updateStrategy: {rollingUpdate: {maxUnavailable: 5}}", "rollingUpdate.maxUnavailable: 5", ""},
 		{"minReadySeconds: 0", "", "minReadySeconds"},
 		{"podDisruptionBudget: {maxUnavailable: 0}", "spec.maxUnavailable: 0", ""},
 		{"podDisruptionBudget: {minAvailable: 90%}", "spec.minAvailable: 90%", "maxUnavailable"},
 		{"podDisruptionBudget: {enabled: false}", "", "PodDisruptionBudget"},
+		{hpa + "}}\nsettings: {max-connections: 25000}", "averageValue: 150Mi", ""},
 		{hpa + "averageMemory: 640Mi}}", "averageValue: 640Mi", ""},
 		{hpa + "behavior: {scaleUp: {stabilizationWindowSeconds: 0}}}}", "scaleUp.stabilizationWindowSeconds: 0", ""},
 		{hpa + "behavior: {scaleDown: {selectPolicy: Max}}}}", "scaleDown.policies.0.value: 1", "Disabled"},
@@ -40,7 +40,7 @@ func TestChartTuning(t *testing.T) {
 		// Values are missing after "helm upgrade --reuse-values" from a chart that lacked them.
 		{"minReadySeconds: null", "minReadySeconds: 10", ""},
 		{"podDisruptionBudget: null", "spec.maxUnavailable: 1", ""},
-		{hpa + "averageMemory: null, averageConnections: null, behavior: null}}", "selectPolicy: Disabled", ""},
+		{hpa + "averageConnections: null, behavior: null}}", "selectPolicy: Disabled", ""},
 	} {
 		t.Run(c.values, func(t *testing.T) {
 			got := strings.Join(fields(t, renderChart(t, "ringfleet", c.values)), "\n") + "\n"
@@ -57,37 +57,15 @@ func TestChartTuning(t *testing.T) {
 func TestChartZone(t *testing.T) {
 	for values, want := range map[string]string{
 		"": podZone,
-		"zoneFieldPath: metadata.annotations['zone']":  "annotated",
-		"settings: {zone: a}":                          "a",
-		"extraEnv: [{name: RINGFLEET_ZONE, value: b}]": "b",
-		"zoneFieldPath: ''":                            "", // older images reject even an empty variable
+		"zoneFieldPath: metadata.annotations['zone']": "annotated",
+		"zoneFieldPath: null":                         podZone,
+		"zoneFieldPath: ''":                           "",
 	} {
 		p := chartPod(t, renderChart(t, "ringfleet", values))
-		if got, set := p.env["RINGFLEET_ZONE"]; got != want || set != (want != "") {
+		if got, set := p.env["POD_ZONE"]; got != want || set != (want != "") {
 			t.Errorf("%s: the zone is %q (set: %t), want %q", values, got, set, want)
 		}
 		p.checkSettings(t)
-	}
-}
-
-// TestOverlayWithoutZone applies the manual's patch for older images.
-func TestOverlayWithoutZone(t *testing.T) {
-	dir, err := os.MkdirTemp(overlayPath(t, ".."), "no-zone")
-	if err != nil {
-		t.Fatal(err)
-	}
-	for file, text := range map[string]string{
-		"kustomization.yaml": "resources: [../default]\npatches: [{path: no-zone.yaml}]\n",
-		"no-zone.yaml":       documented(t, "no-zone.yaml"),
-	} {
-		if err := os.WriteFile(filepath.Join(dir, file), []byte(text), 0o600); err != nil {
-			t.Fatal(err)
-		}
-	}
-	isZone := func(line string) bool { return strings.Contains(line, "RINGFLEET_ZONE") }
-	want := slices.DeleteFunc(fields(t, render(t, production)), isZone)
-	if !slices.Equal(fields(t, render(t, filepath.Base(dir))), want) {
-		t.Error("the patch must remove RINGFLEET_ZONE, and nothing else")
 	}
 }
 

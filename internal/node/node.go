@@ -300,6 +300,7 @@ func (n *Node) connect() {
 		gateway: n.gateway, homes: n.homes, peers: n.peers, ready: n.Ready, logger: c.Logger, enabled: c.Balance,
 		renewer: renewer{node: n},
 	}
+	n.balancer.decide.Limit = c.Gateway.MaxConnections
 }
 
 // Attach connects a device whose frames the program carries.

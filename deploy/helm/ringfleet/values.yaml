@@ -59,8 +59,8 @@ affinity: {}
 # that is possible, and [] sets no constraints.
 topologySpreadConstraints: null
 
-# The field of the pod that holds the node's zone. Kubernetes sets this label from 1.35 on. Write "" for an image that
-# lacks the setting zone. See "Zones" in docs/operators/deployment.md.
+# The field of the pod that holds the node's zone. Kubernetes sets this label from 1.35 on. "" sets no zone.
+# See "Zones" in docs/operators/deployment.md.
 zoneFieldPath: metadata.labels['topology.kubernetes.io/zone']
 
 # By default, rollouts and evictions stop one pod at a time. See "Several pods at a time" in
@@ -100,7 +100,7 @@ components:
     minReplicas: 3
     maxReplicas: 9
     averageCPU: 600m
-    averageMemory: 300Mi # about 30,000 connections; write 640Mi if the nodes terminate TLS
+    # Set averageMemory to replace the default, which is the memory for 60 % of settings.max-connections.
     # The connections per pod, such as 30000. This target replaces averageMemory, and needs a metrics adapter. Without it
     # the autoscaler removes no pods, because it cannot tell whether their connections fit on the other pods.
     averageConnections: 0

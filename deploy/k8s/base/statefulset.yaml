@@ -73,9 +73,8 @@ spec:
               valueFrom:
                 fieldRef:
                   fieldPath: metadata.namespace
-            # Kubernetes copies this label from the machine from 1.35 on. Without the label the node has no zone. Older
-            # images reject the variable; see "Zones" in docs/operators/deployment.md.
-            - name: RINGFLEET_ZONE
+            # Kubernetes copies this label from the machine from 1.35 on. Without the label the node has no zone.
+            - name: POD_ZONE
               valueFrom:
                 fieldRef:
                   fieldPath: metadata.labels['topology.kubernetes.io/zone']

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"net"
 	"net/netip"
+	"strings"
 	"time"
 
 	"github.com/ringfleet/ringfleet"
@@ -43,7 +44,7 @@ func (c *clusterSettings) register(f *flag.FlagSet) {
 	f.StringVar(&c.namespace, "cluster-namespace", "",
 		"Kubernetes `namespace` of the cluster; nodes of other namespaces are rejected, nodes without one are not")
 	f.StringVar(&c.zone, "zone", "",
-		"availability `zone` of this node; copies of its state go to another zone; default: none")
+		"availability `zone` of this node; copies of its state go to another zone; default: the variable POD_ZONE")
 	flagset.Text(f, &c.gossip, "gossip-address", "127.0.0.1:7946",
 		"`IP:port` where nodes find each other (UDP and TCP); off: a single node", off)
 	f.StringVar(&c.gossipAdvertise, "gossip-advertise", "",
@@ -70,6 +71,17 @@ func (c *clusterSettings) register(f *flag.FlagSet) {
 		"move devices without a call to other nodes while this one has more than its share of connections")
 	f.BoolVar(&c.insecure, "insecure-cluster", false,
 		"allow gossip and peer addresses beyond loopback without gossip keys or peer certificates")
+}
+
+// podZone returns the zone that the Kubernetes manifests pass. Its variable lacks the usual prefix, because older
+// versions reject a setting that they do not know.
+func podZone(environ []string) string {
+	for _, variable := range environ {
+		if zone, ok := strings.CutPrefix(variable, "POD_ZONE="); ok {
+			return zone
+		}
+	}
+	return ""
 }
 
 // resolve returns the configuration of the cluster, nil for a single node. The error lists all mistakes. node is the

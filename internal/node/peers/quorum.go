@@ -101,6 +101,7 @@ func (p *Peers) acceptView(epoch uint64) {
 	defer p.mu.Unlock()
 	if p.last.Epoch == epoch && !p.cutOff.Load() {
 		p.quorum.accept(p.last, p.unlinked)
+		p.warnAboutZones(p.last)
 	}
 }
 

@@ -69,14 +69,6 @@ They are not in the ConfigMap, because Kubernetes does not expand $(POD_IP) ther
     "peer-tls-key-file" (dict "value" "/etc/ringfleet/peers/tls.key")
     "peer-tls-ca-file" (dict "value" "/etc/ringfleet/peers/ca.crt")
     "admin-tokens-file" (dict "value" "/etc/ringfleet/admin/tokens") -}}
-  {{- with .Values.zoneFieldPath -}}
-    {{- $_ := set $all "zone" (dict "valueFrom" (dict "fieldRef" (dict "fieldPath" .))) -}}
-  {{- end -}}
-  {{- range .Values.extraEnv -}}
-    {{- if eq .name "RINGFLEET_ZONE" -}}
-      {{- $_ := unset $all "zone" -}}
-    {{- end -}}
-  {{- end -}}
   {{- if .Values.secrets.tokens -}}
     {{- $_ := set $all "token-public-keys-file" (dict "value" "/etc/ringfleet/tokens/public-keys.pem") -}}
   {{- end -}}

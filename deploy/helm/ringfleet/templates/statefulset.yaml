@@ -33,7 +33,7 @@ spec:
   {{- end }}
   podManagementPolicy: Parallel
   {{- with .Values.updateStrategy }}
-  updateStrategy: {{- toYaml . | nindent 4 }}
+  updateStrategy: {{- eq (toString .type) "OnDelete" | ternary (pick . "type") . | toYaml | nindent 4 }}
   {{- end }}
   {{- /* The value is missing after "helm upgrade --reuse-values" from a chart that lacked it. */}}
   minReadySeconds: {{ hasKey .Values "minReadySeconds" | ternary .Values.minReadySeconds 10 }}
@@ -98,6 +98,13 @@ spec:
               valueFrom:
                 resourceFieldRef:
                   resource: requests.memory
+            {{- $zoneLabel := "metadata.labels['topology.kubernetes.io/zone']" }}
+            {{- with hasKey .Values "zoneFieldPath" | ternary .Values.zoneFieldPath $zoneLabel }}
+            - name: POD_ZONE
+              valueFrom:
+                fieldRef:
+                  fieldPath: {{ quote . }}
+            {{- end }}
             {{- with .Values.extraEnv }}
             {{- toYaml . | nindent 12 }}
             {{- end }}
