@@ -64,6 +64,14 @@ func firstBounds(ctx context.Context, tx *sql.Tx, want saved.BoundsRequest) (b s
 	return b, err
 }
 
+// extendBacklogs postpones the expiry of the events that were saved with a lower age than their cluster has now. It is
+// not part of RequestBounds, because a node that has not yet seen the new age still saves such events.
+func (s *Store) extendBacklogs(ctx context.Context) error {
+	_, err := s.execute(ctx, opExpire, "", `UPDATE ringfleet_backlog AS e SET expires_at = e.event_at + b.age_ms
+		FROM ringfleet_bounds AS b WHERE b.cluster_name = e.cluster_name AND e.expires_at < e.event_at + b.age_ms`)
+	return err
+}
+
 // Backlogs is for package ringfleet. It returns the names of the backlogs that have events.
 func (s *Store) Backlogs(ctx context.Context) (lines []saved.Line, err error) {
 	scan := func(rows *sql.Rows) (l saved.Line, err error) {

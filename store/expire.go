@@ -32,6 +32,9 @@ func (s *Store) Expire(ctx context.Context, now time.Time, retention time.Durati
 	if err := s.finishErasures(ctx); err != nil {
 		return err
 	}
+	if err := s.extendBacklogs(ctx); err != nil {
+		return err
+	}
 	type rule struct {
 		table, key, where string
 		args              []any

@@ -70,9 +70,9 @@ func (q Query) isMissedList() bool {
 // device. Each "+ 0" keeps the planner from reading all calls of the user in the order of their times.
 func (q Query) missedSQL(d Dialect, exceptCallers []string) (string, []any) {
 	args := arguments{string(q.User), string(q.MissedBy), toMillis(q.Since), q.Limit}
-	fromOthers := andNotFrom(exceptCallers, &args)
-	times := `SELECT ended_at FROM ringfleet_history WHERE callee = $1` + fromOthers + ` AND `
-	missed := "outcome <> 0 AND " + notAnsweredBy("$2") + fromOthers
+	andListed := andNotFrom(exceptCallers, &args) + q.andNotDeleted(&args)
+	times := `SELECT ended_at FROM ringfleet_history WHERE callee = $1` + andListed + ` AND `
+	missed := "outcome <> 0 AND " + notAnsweredBy("$2") + andListed
 	candidates := []string{`SELECT ended_at FROM recent`}
 	for _, source := range []string{
 		`unanswered ORDER BY ended_at`,
@@ -82,10 +82,10 @@ func (q Query) missedSQL(d Dialect, exceptCallers []string) (string, []any) {
 		candidates = append(candidates, `SELECT * FROM (`+times+source+` DESC
 			LIMIT (SELECT CASE WHEN count(*) < $4 THEN $4 ELSE 0 END FROM recent)) AS older`)
 	}
-	visible := "ended_at + 0 >= " + q.lowerBound("$3", &args) + q.andNotDeleted(&args)
+	visible := "ended_at + 0 >= " + q.lowerBound("$3", &args)
 	return d.expand(`WITH recent AS (
 			SELECT ended_at FROM (
-				SELECT ended_at, outcome, caller, callee_device, unanswered FROM ringfleet_history
+				SELECT invitation, ended_at, outcome, caller, callee_device, unanswered FROM ringfleet_history
 				WHERE callee = $1 ORDER BY ended_at DESC LIMIT 1000
 			) AS latest WHERE ` + missed + ` ORDER BY ended_at DESC LIMIT $4)
 		SELECT ` + historyColumns + ` FROM ringfleet_history

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"regexp"
 	"testing"
+	"time"
 
 	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/store"
@@ -57,6 +58,22 @@ func testMissedCandidates(t *testing.T, d database) {
 		same(t, "candidates", len(all), 201)
 		same(t, "the oldest", all[len(all)-1].ChannelID, "friend")
 	}
+}
+
+func testMissedBehindDeleted(t *testing.T, d database) {
+	s := d.open(t)
+	var calls []*invitation.Event
+	var positions []store.Position
+	for i := range 150 {
+		calls = append(calls, ended(fmt.Sprint(i), "alice", "bob", invitation.Canceled, i-200))
+		positions = append(positions, store.Position{Ended: after(i - 200), ID: calls[i].ID})
+	}
+	add(t, s, calls...)
+	must(t, s.MarkDeleted(t.Context(), "bob", positions[50:], time.Time{}))
+	q := store.Query{User: "bob", MissedBy: "phone", WithoutDeleted: true}
+	same(t, "among the latest calls", len(ownLog(t, s, q)), 50)
+	fillAnswered(t, d, s)
+	same(t, "behind many answered calls", len(ownLog(t, s, q)), 55)
 }
 
 // checkPlan checks that a query does not read all answered calls.

@@ -65,9 +65,9 @@ func isUnused(ctx context.Context, q querier) (unused bool, err error) {
 
 // settleOwner is like checkOwner, but also records the new owner.
 func (s *Store) settleOwner(ctx context.Context) error {
-	ctx, cancel := context.WithTimeout(ctx, inspectTimeout)
+	inspecting, cancel := context.WithTimeout(ctx, inspectTimeout) // renaming a long backlog may take longer
 	defer cancel()
-	if take, err := s.checkOwner(ctx, s.config.DB); !take {
+	if take, err := s.checkOwner(inspecting, s.config.DB); !take {
 		return err
 	}
 	return s.transact(ctx, func(tx *sql.Tx) error {
@@ -78,8 +78,43 @@ func (s *Store) settleOwner(ctx context.Context) error {
 			return err
 		}
 		owner := s.claim.Load().Owner
+		if err := renameCluster(ctx, tx, owner); err != nil {
+			return err
+		}
 		_, err := tx.ExecContext(ctx, `INSERT INTO ringfleet_owner (id, deployment, cluster_name) VALUES (1, $1, $2)
 			ON CONFLICT (id) DO UPDATE SET deployment = $1, cluster_name = $2`, owner.ID, owner.Cluster)
 		return err
 	})
+}
+
+// renameCluster moves the recorded owner's rows to the cluster of the next owner, if both have the same id.
+func renameCluster(ctx context.Context, tx *sql.Tx, next saved.Owner) error {
+	var previous string
+	err := tx.QueryRowContext(ctx, `SELECT cluster_name FROM ringfleet_owner WHERE deployment = $1 AND cluster_name <> $2`,
+		next.ID, next.Cluster).Scan(&previous)
+	if errors.Is(err, sql.ErrNoRows) {
+		return nil
+	}
+	if err != nil {
+		return err
+	}
+	for _, statement := range []string{
+		// The new name may have been used before. If both names have a row with the same key, the owner's row wins.
+		`DELETE FROM ringfleet_backlog WHERE cluster_name = $2
+			AND (sink, event_at, hash) IN (SELECT sink, event_at, hash FROM ringfleet_backlog WHERE cluster_name = $1)`,
+		`DELETE FROM ringfleet_runs WHERE cluster_name = $2
+			AND run IN (SELECT run FROM ringfleet_runs WHERE cluster_name = $1)`,
+		`DELETE FROM ringfleet_bounds WHERE cluster_name = $2
+			AND EXISTS (SELECT 1 FROM ringfleet_bounds WHERE cluster_name = $1)`,
+		`UPDATE ringfleet_backlog SET cluster_name = $2 WHERE cluster_name = $1`,
+		`UPDATE ringfleet_drafts SET cluster_name = $2 WHERE cluster_name = $1`,
+		`UPDATE ringfleet_runs SET cluster_name = $2 WHERE cluster_name = $1`,
+		`UPDATE ringfleet_bounds SET cluster_name = $2 WHERE cluster_name = $1`,
+		`UPDATE ringfleet_retention SET cluster_name = $2 WHERE cluster_name = $1`,
+	} {
+		if _, err := tx.ExecContext(ctx, statement, previous, next.Cluster); err != nil {
+			return err
+		}
+	}
+	return nil
 }

@@ -2,6 +2,8 @@ package store_test
 
 import (
 	"errors"
+	"os"
+	"regexp"
 	"testing"
 	"time"
 
@@ -70,6 +72,51 @@ func testFirstBounds(t *testing.T, d database) {
 	lines, err := s.Backlogs(t.Context())
 	must(t, err)
 	same(t, "backlogs", lines, []saved.Line{sampleLine})
+}
+
+func testRaisedAge(t *testing.T, d database) {
+	s, now := d.open(t), time.Now()
+	requestBounds(t, s, now, 10, 3*day)
+	for _, line := range []saved.Line{sampleLine, {Cluster: "other", Sink: "hook"}} {
+		must(t, s.Backlog(line).Add(t.Context(), []saved.Event{waiting("ann", now.Add(-5*day))}, "", 3*day))
+	}
+	requestBounds(t, s, now, 10, 14*day)
+	must(t, s.Expire(t.Context(), now, 30*day))
+	same(t, "within the new age", dueCallers(t, s.Backlog(sampleLine), now, "a.1"), "ann")
+	same(t, "events of all clusters", d.count(t, "ringfleet_backlog"), 1)
+	must(t, s.Expire(t.Context(), now.Add(11*day), 30*day))
+	same(t, "beyond the new age", d.count(t, "ringfleet_backlog"), 0)
+}
+
+func testRenamedCluster(t *testing.T, d database) {
+	s, ctx, now := d.openAs(t, "old", "live", ""), t.Context(), time.Now()
+	request(t, s, now, "old", 30*day)
+	for _, cluster := range []string{"old", "new"} { // the keys collide
+		line := saved.Line{Cluster: cluster, Sink: "hook"}
+		must(t, s.Backlog(line).Add(ctx, []saved.Event{waiting("ann", now)}, "", day))
+		must(t, s.Drafts(saved.Run{Cluster: cluster, Node: "a.1"}).Heartbeat(ctx, now))
+		_, err := s.RequestBounds(ctx, now, saved.BoundsRequest{Cluster: cluster, Bounds: saved.Bounds{Events: 9, Age: day}})
+		must(t, err)
+	}
+	must(t, s.Drafts(saved.Run{Cluster: "old", Node: "a.1"}).Put(ctx, []saved.Draft{draft("ben")}))
+	must(t, d.openAs(t, "new", "live", "old/live:owner=new/live").Check(ctx))
+	must(t, d.openAs(t, "staging", "test", "new/live:owner=staging/test").Check(ctx)) // another id renames nothing
+	for _, table := range []string{"backlog", "drafts", "runs", "bounds", "retention"} {
+		same(t, table, d.count(t, "ringfleet_"+table), 1)
+		same(t, "renamed "+table, d.count(t, "ringfleet_"+table+" WHERE cluster_name = 'new'"), 1)
+	}
+}
+
+func testStagingCopy(t *testing.T, d database) {
+	manual, err := os.ReadFile("../docs/operators/store.md")
+	must(t, err)
+	statements := regexp.MustCompile("DELETE FROM ringfleet_registrations;[^`]+").Find(manual)
+	request(t, d.open(t), time.Now(), "c", day)
+	for range 2 { // without an owner, and then with one
+		d.exec(t, string(statements))
+		wantForeign(t, d.openAs(t, "c", "live", ""))
+		must(t, d.openAs(t, "c", "live", "staging/ID:owner=c/live").Check(t.Context()))
+	}
 }
 
 func takesTurn(t *testing.T, s *store.Store, second int64, self string, others ...string) bool {

@@ -58,6 +58,13 @@ func (s *Store) RequestRetention(ctx context.Context, now time.Time, want Retent
 	return r, err
 }
 
+// HistoryCluster is for package ringfleet. It returns the cluster that the history belongs to, or "".
+func (s *Store) HistoryCluster(ctx context.Context) (cluster string, err error) {
+	const query = `SELECT coalesce(max(cluster_name), '') FROM ringfleet_retention`
+	err = s.do(ctx, opCheck, "", func() error { return s.config.DB.QueryRowContext(ctx, query).Scan(&cluster) })
+	return cluster, err
+}
+
 // after returns the state that follows a request.
 func (r Retention) after(want RetentionRequest, now time.Time) Retention {
 	if want.Cluster != r.Cluster && !want.Confirmed {

@@ -26,7 +26,7 @@ func (c *apiClient) why(ctx context.Context, about, when string) error {
 		}
 		return response.Msg, nil
 	})
-	return show(c, connect.NewResponse(found), err, c.explanation)
+	return show(c, connect.NewResponse(found), err, func(e *apipb.ExplainResponse) { c.explanation(e, when) })
 }
 
 // setPeriod limits a request to a local day, or to the hour around a local time. when may be "".
@@ -41,7 +41,7 @@ func setPeriod(r *apipb.ExplainRequest, when string) error {
 	return nil
 }
 
-func (c *apiClient) explanation(e *apipb.ExplainResponse) {
+func (c *apiClient) explanation(e *apipb.ExplainResponse, when string) {
 	fmt.Fprintf(c.out, "%s now:\n", printable.Text(e.GetUser().GetUser()))
 	for _, finding := range e.GetFindings() {
 		fmt.Fprintf(c.out, "  %s\n", printable.Text(finding))
@@ -58,7 +58,11 @@ func (c *apiClient) explanation(e *apipb.ExplainResponse) {
 		}
 		c.table(lines...)
 	}
-	if len(e.GetCalls()) == 0 {
+	switch {
+	case len(e.GetCalls()) > 0:
+	case when != "":
+		fmt.Fprintln(c.out, "\nThere is no record of a call to this user in that period.")
+	default:
 		fmt.Fprintln(c.out, "\nThere is no record of a call to this user.")
 	}
 	c.printCalls(e.GetCalls())

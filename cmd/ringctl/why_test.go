@@ -32,6 +32,10 @@ func TestWhyNamesTheProvidersAnswer(t *testing.T) {
 		t.Errorf("without a registration: status %d, %s", status, out)
 	}
 
+	if _, out := ringctl("why", "bob", "2020-01-31"); !strings.Contains(out, "to this user in that period.") {
+		t.Errorf("for a day without calls: %s", out)
+	}
+
 	r := mock.NewRegistration(pushmock.Alert)
 	r.User, r.Device, r.Registered = "bob", "iphone", time.Now()
 	if err := store.PutRegistration(t.Context(), r); err != nil {

@@ -29,7 +29,7 @@ x-settings: &settings
   RINGFLEET_STORE: postgres://ringfleet@postgres:5432/ringfleet?sslmode=disable
   PGPASSFILE: /run/secrets/pgpass
   RINGFLEET_HISTORY_RETENTION: 720h
-  RINGFLEET_DEPLOYMENT_ID_FILE: /run/secrets/deployment-id
+  RINGFLEET_DEPLOYMENT_ID: # optional; make-secrets writes it to .env
 
 x-node: &node
   image: ringfleet
@@ -38,7 +38,7 @@ x-node: &node
   stop_grace_period: 40s # longer than --shutdown-timeout
   read_only: true
   cap_drop: [ALL]
-  secrets: [tokens.pem, api-tokens, admin-tokens, gossip-keys, node.pem, node-key.pem, ca.pem, pgpass, deployment-id]
+  secrets: [tokens.pem, api-tokens, admin-tokens, gossip-keys, node.pem, node-key.pem, ca.pem, pgpass]
   depends_on:
     postgres: {condition: service_healthy}
 
@@ -87,6 +87,5 @@ secrets:
   node.pem: {file: secrets/node.pem}
   node-key.pem: {file: secrets/node-key.pem}
   ca.pem: {file: secrets/ca.pem}
-  deployment-id: {file: secrets/deployment-id}
   pgpass: {file: secrets/pgpass}
   postgres-password: {file: secrets/postgres-password}

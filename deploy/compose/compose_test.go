@@ -79,6 +79,21 @@ func TestCallThroughTheBalancer(t *testing.T) {
 	})
 }
 
+func TestTheDeploymentIDIsOptional(t *testing.T) {
+	if !*enabled {
+		t.Skip("run `make compose-test`")
+	}
+	p := loadProject(t)
+	id := p.read("secrets/deployment-id")
+	if got := p.Services["node-1"].Environment["RINGFLEET_DEPLOYMENT_ID"]; got != id {
+		t.Errorf("a new installation has the id %q, want %q", got, id)
+	}
+	p.output("rm", "-f", ".env", "secrets/deployment-id")
+	if config := p.output("docker-compose", "config"); strings.Contains(config, "deployment-id") {
+		t.Errorf("an installation without an id needs its file:\n%s", config)
+	}
+}
+
 func bearer(token string) connect.UnaryInterceptorFunc {
 	return func(next connect.UnaryFunc) connect.UnaryFunc {
 		return func(ctx context.Context, request connect.AnyRequest) (connect.AnyResponse, error) {

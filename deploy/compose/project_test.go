@@ -47,6 +47,7 @@ func loadProject(t *testing.T) *project {
 	p := &project{t: t, dir: filepath.Join(deploy, "compose"), addresses: map[string]netip.Addr{}}
 	p.check(os.CopyFS(deploy, os.DirFS("..")))
 	p.check(os.RemoveAll(filepath.Join(p.dir, "secrets")))
+	p.check(os.RemoveAll(filepath.Join(p.dir, ".env")))
 	p.output("./make-secrets")
 	p.check(json.Unmarshal([]byte(p.output("docker-compose", "config", "--format", "json")), p))
 

@@ -17,14 +17,25 @@ import (
 
 func (c *Config) owner() saved.Owner { return saved.Owner{ID: c.Deployment, Cluster: c.Cluster} }
 
-func (s *Storage) warnWithoutOwner() {
+func (s *Storage) warnWithoutOwner(ctx context.Context) {
 	c := &s.config
 	if c.Store.HasOwner() {
 		return
 	}
-	hint := "set --deployment-id on all nodes"
-	if c.Deployment != "" {
-		hint = "when all nodes have this --deployment-id, add --history-confirm " + c.owner().TakeoverFrom(saved.Owner{})
+	ctx, cancel := context.WithTimeout(ctx, retentionTimeout)
+	defer cancel()
+	var hint string
+	switch cluster, err := c.Store.HistoryCluster(ctx); {
+	case err != nil:
+		return // the next check reports a store that is down
+	case cluster != "" && cluster != c.Cluster:
+		hint = "its history belongs to the cluster " + cluster + ": correct --store or --cluster-name"
+	case c.Deployment == "":
+		hint = "set --deployment-id on all nodes"
+	default:
+		hint = "a confirmation locks out all nodes without this --deployment-id, even if they are production; " +
+			"if the database is this deployment's own and all its nodes have the id, add --history-confirm " +
+			c.owner().TakeoverFrom(saved.Owner{})
 	}
 	c.Logger.Warn("store has no owner: another deployment could use it by mistake", "store", c.Store.Name(), "hint", hint)
 }

@@ -116,5 +116,11 @@ func TestAStoreWithoutAnOwnerGetsAWarning(t *testing.T) {
 		wantLogged(t, log, "set --deployment-id")
 		log, _ = runDeployment(t, path, "", "live", nil)
 		wantLogged(t, log, "--history-confirm none:owner=ringfleet/live")
+		wantLogged(t, log, "locks out all nodes without this --deployment-id")
+		log, _ = runDeployment(t, path, "staging", "test", nil)
+		wantLogged(t, log, "its history belongs to the cluster ringfleet")
+		if strings.Contains(log.String(), ":owner=") {
+			t.Errorf("staging is offered the ownership:\n%s", log.String())
+		}
 	})
 }

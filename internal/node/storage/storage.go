@@ -128,7 +128,7 @@ func (s *Storage) watch(ctx context.Context) {
 			return
 		case err == nil && !wasUp:
 			log.Info("store available", "history", days.Words(s.config.Retention))
-			s.warnWithoutOwner()
+			s.warnWithoutOwner(ctx)
 			s.expireSoon()
 		case err == nil, !wasUp && time.Since(logged) < remindInterval:
 		case errors.Is(err, store.ErrDamaged), errors.Is(err, store.ErrNewer), errors.Is(err, store.ErrForeign):

@@ -263,7 +263,7 @@ const time = (ms) => (Number(ms) ? new Date(Number(ms)).toLocaleString() : "");
 const list = (title, items) =>
   items.length ? [element("h3", {}, title), element("ul", {}, ...items.map((item) => element("li", {}, item)))] : [];
 
-function showExplanation({ user, findings, registrations, calls, outgoingCalls, failedOutgoingCalls }) {
+function showExplanation({ user, findings, registrations, calls, outgoingCalls, failedOutgoingCalls }, at) {
   const report = ({ invitation, summary, steps }) => {
     const first = Number(steps[0]?.timeMs);
     const offset = (ms) => (first && Number(ms) ? `+${((ms - first) / 1000).toFixed(2)} s` : "");
@@ -278,7 +278,7 @@ function showExplanation({ user, findings, registrations, calls, outgoingCalls, 
     ...list("Devices", user.devices.map((d) => `${d.device}: ${d.connected ? "connected to" : "offline, last on"} ${d.node}`)),
     ...list("Registered for pushes", registrations.map((r) =>
       `${r.device}: ${r.app} (${r.provider}), since ${time(r.registeredTimeMs)}${r.error && `; rejected with ${r.error}`}`)),
-    element("h3", {}, calls.length ? "Calls" : "There is no record of a call to this user"),
+    element("h3", {}, calls.length ? "Calls" : `There is no record of a call to this user${at && " in that period"}`),
     ...calls.map(report),
     ...(outgoingCalls.length ? [element("h3", {}, "Answered calls from this user")] : []),
     ...outgoingCalls.map(report),
@@ -296,7 +296,7 @@ id("why").addEventListener("submit", async (event) => {
     const body = await answer.text();
     if (about !== id("about").value) return;
     if (!answer.ok) throw new Error(body);
-    showExplanation(JSON.parse(body));
+    showExplanation(JSON.parse(body), at);
   } catch (error) {
     id("explanation").replaceChildren(element("p", { className: "bad", role: "alert" }, error.message));
   }
