@@ -27,6 +27,7 @@ type group struct {
 	shown    *invitation.Roster // in the device's last view
 	hears    []invitation.User  // as in the device's last report
 	briefing *ticket.Group      // the last listing for this guest, until greetBriefed has used it
+	ended    []endedRing        // the oldest is first
 	unproven *unproven          // nil: the device has shown no ticket, or a valid one
 
 	notifiedAt Time // when the other homes were last told of the hold or the media

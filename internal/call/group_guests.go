@@ -212,14 +212,19 @@ func (h *Home) Expect(s *Step, id invitation.ID, user invitation.User, a *invita
 	return h.HoldRing(s, id, user, a, d, Ring{})
 }
 
-// HoldRing is like Expect, and also makes the member hold the ring.
+// HoldRing is like Expect, and also makes the member hold the ring. It cancels a ring that it knows to have ended.
 func (h *Home) HoldRing(
 	s *Step, id invitation.ID, user invitation.User, a *invitation.Addition, d time.Duration, r Ring,
 ) bool {
 	if g := h.guestOf(id); g != nil && d == 0 {
 		g.until = s.Now // updateGuest tells the other homes
+		h.noteEnded(g)
 	}
 	return h.atCall(s, a.Roster.ID, func(l *leg) {
+		if r.For > 0 && l.knowsEnded(id) {
+			s.Effects = append(s.Effects, Effect{CancelRing: id})
+			return
+		}
 		if g := h.guestOf(id); g != nil {
 			g.until, g.canceled = s.Now.Add(d), false
 			l.hold(s.Now, g, r)

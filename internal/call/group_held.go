@@ -16,12 +16,15 @@ const (
 	// renewalOverdue is the time from a renewal to the first reminder. The agent renews a ring every 3 s.
 	renewalOverdue = 5 * time.Second
 	remindAgain    = time.Second
+
+	maxEndedRings = 32
 )
 
 // Ring is an invitation of the agent, as the members hold it.
 type Ring struct {
 	Record string        // only the agent reads it; "": the agent runs an earlier release
-	For    time.Duration // until the invitation expires; 0: it has ended
+	Short  string        // Record without the content
+	For    time.Duration // how long the members hold it; 0: it has ended
 }
 
 // Reminder tells the owner of an invitation that a member waits for its callee.
@@ -36,6 +39,7 @@ type Reminder struct {
 // heldRing is a [Ring] on the clock of this node.
 type heldRing struct {
 	record    string
+	short     string
 	expiresAt Time
 	remindAt  Time
 	members   []invitation.User // as of the last renewal or reminder
@@ -49,8 +53,31 @@ func (l *leg) hold(now Time, g *guest, r Ring) {
 	if r.Record != g.ring.record {
 		l.link.viewDue = true // for its ticket
 	}
-	g.ring.record, g.ring.expiresAt = r.Record, now.Add(r.For)
+	g.ring.record, g.ring.short, g.ring.expiresAt = r.Record, r.Short, now.Add(r.For)
 	g.ring.remindAt, g.ring.members = now.Add(renewalOverdue), l.seatedUsers()
+}
+
+// endedRing is a ring that has ended early. The old ticket of another member could still resume it.
+type endedRing struct {
+	id        invitation.ID
+	expiresAt Time
+}
+
+// noteEnded keeps the id of a guest's ring until its deadline.
+func (h *Home) noteEnded(g *guest) {
+	l := h.groups.legs[g.charter.ID]
+	if l == nil || !g.held() || l.knowsEnded(g.invitation) {
+		return
+	}
+	if len(l.group.ended) >= maxEndedRings {
+		l.group.ended = l.group.ended[1:]
+	}
+	l.group.ended = append(l.group.ended, endedRing{g.invitation, g.ring.expiresAt})
+	l.link.viewDue = true // for its ticket
+}
+
+func (l *leg) knowsEnded(id invitation.ID) bool {
+	return l.group != nil && slices.ContainsFunc(l.group.ended, func(r endedRing) bool { return r.id == id })
 }
 
 func (l *leg) seatedUsers() []invitation.User {
@@ -88,7 +115,8 @@ func (l *leg) remind(s *Step, g *guest) Time {
 	r.remindAt, r.members = s.Now.Add(remindAgain), l.seatedUsers()
 	g.until = max(g.until, min(s.Now.Add(arrivalTime), r.expiresAt))
 	s.Effects = append(s.Effects, Effect{Remind: &Reminder{
-		Ring: Ring{r.record, r.expiresAt.Sub(s.Now)}, ID: g.invitation, Members: r.members, Cancel: cancel,
+		Ring: Ring{Record: r.record, For: r.expiresAt.Sub(s.Now)},
+		ID:   g.invitation, Members: r.members, Cancel: cancel,
 	}})
 	return r.remindAt
 }
@@ -104,19 +132,25 @@ func (h *Home) Withdraw(add *invitation.Add) {
 		named := add.Key == "" || g.invitation == invitation.NewID(d.User, d.Name, add.Key)
 		if named && g.user == add.User && g.inviter == d.User && g.charter.ID == l.callID() {
 			g.ring.withdrawn = true
+			h.noteEnded(g)
 		}
 	}
 }
 
 // heldRings returns the rings for the leg's ticket.
 func (l *leg) heldRings(now Time) (rings []ticket.Ring) {
+	for _, r := range l.group.ended {
+		if now < r.expiresAt {
+			rings = append(rings, ticket.Ring{ID: r.id, For: r.expiresAt.Sub(now)})
+		}
+	}
 	for i := range l.home.guests() {
 		g := &l.home.groups.guests[i]
 		waits := g.charter.ID == l.group.ID && g.live(now) && !l.hasArrived(g.awaited)
 		if waits && g.held() && !g.ring.withdrawn && !l.rejectsRing(g) {
 			rings = append(rings, ticket.Ring{
 				ID: g.invitation, Guest: g.user, After: g.after, Inviter: g.inviter, Transfer: g.transfer,
-				For: g.ring.expiresAt.Sub(now), Record: g.ring.record,
+				For: g.ring.expiresAt.Sub(now), Record: g.ring.record, Short: g.ring.short,
 			})
 		}
 	}
@@ -128,6 +162,10 @@ func (l *leg) redeemRings(now Time, rings []ticket.Ring, age time.Duration) {
 	for _, r := range rings {
 		left := r.For - max(age, 0)
 		if left <= 0 || l.home.guestOf(r.ID) != nil {
+			continue
+		}
+		if r.Ended() {
+			l.group.ended = append(l.group.ended, endedRing{r.ID, now.Add(left)})
 			continue
 		}
 		all := l.home.useGroups()

@@ -38,16 +38,21 @@ func (l *leg) lacksAdder(g *guest) bool {
 }
 
 // standInFor makes one of the first invitations of an open call independent of the host's connection, for as long as
-// another member is connected. l may be nil.
+// two other members are connected. With only one, the offline host may have ended the call. l may be nil.
 func (h *Home) standInFor(s *Step, l *leg, g *guest) {
 	if !g.rings || !g.charter.Open() {
 		return
 	}
-	goesOn := l != nil && l.anyConnected(s.Now) && !l.rejectsRing(g)
+	goesOn := l != nil && l.twoConnected(s.Now) && !l.rejectsRing(g)
 	if goesOn != g.standsIn {
 		g.standsIn = goesOn
 		s.Home.StandIn(s.Step, g.invitation, goesOn)
 	}
+}
+
+func (l *leg) twoConnected(now Time) bool {
+	first := l.findPeer(func(p *peer) bool { return p.connected(now) })
+	return l.anyPeer(func(p *peer) bool { return p != first && p.connected(now) })
 }
 
 // outdatesRing reports whether a guest has joined during the ring, and the back end may have ended that stay. An accept

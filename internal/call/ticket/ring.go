@@ -1,11 +1,11 @@
 package ticket
 
 import (
+	"cmp"
 	"crypto/aes"
 	"crypto/cipher"
 	"crypto/hmac"
 	"crypto/sha256"
-	"encoding/binary"
 	"time"
 
 	"github.com/ringfleet/ringfleet/invitation"
@@ -19,21 +19,50 @@ type Ring struct {
 	After    uint64          // the guest has arrived once a later stay is known
 	Inviter  invitation.User // "": the back end
 	Transfer bool
-	For      time.Duration // until the invitation expires
+	For      time.Duration // how long the holder keeps the ring
 	Record   string        // from which a node can resume the invitation
+	Short    string        // replaces Record if room is scarce; "": there is no shorter form
+}
+
+// Ended reports whether the ring must not be resumed. Such a ring has only ID and For.
+func (r *Ring) Ended() bool { return r.Record == "" }
+
+// These sizes are in bytes before base64. They keep rings from pushing a frame over 16 KiB, the lowest max-frame.
+const (
+	ringBudget   = 6 << 10
+	maxWithRings = 9 << 10 // for the whole ticket
+)
+
+func (r *Ring) encode(record string) []byte {
+	b := appendTexts(nil, string(r.ID[:]), string(r.Guest), string(r.Inviter), record)
+	if r.Ended() { // the time is in the place of After, so that an older node takes the ring for expired
+		return appendNumbers(b, milliseconds(r.For), 0, 0)
+	}
+	return appendNumbers(b, r.After, bit(r.Transfer), milliseconds(r.For))
+}
+
+// packRings encodes as many rings as fit in their short form, and uses the remaining room for full records.
+func packRings(rings []Ring, room int) (plain []byte) {
+	packed := make([][]byte, len(rings))
+	for i, r := range rings {
+		if short := r.encode(cmp.Or(r.Short, r.Record)); len(short) <= room {
+			packed[i] = short
+			room -= len(short)
+		}
+	}
+	for i, r := range rings {
+		if full := r.encode(r.Record); len(full)-len(packed[i]) <= room {
+			room -= len(full) - len(packed[i])
+			packed[i] = full
+		}
+		plain = append(plain, packed[i]...)
+	}
+	return plain
 }
 
 // appendRings appends the rings for which the ticket has room. It must follow appendObservations.
 func (t *Ticket) appendRings(b, key []byte) []byte {
-	const overhead = 1 + binary.MaxVarintLen32 + aes.BlockSize
-	var plain []byte
-	for _, r := range t.Rings {
-		longer := appendTexts(plain, string(r.ID[:]), string(r.Guest), string(r.Inviter), r.Record)
-		longer = appendNumbers(longer, r.After, bit(r.Transfer), milliseconds(r.For))
-		if fits(len(b) + overhead + len(longer)) {
-			plain = longer
-		}
-	}
+	plain := packRings(t.Rings, min(ringBudget, maxWithRings-len(b)))
 	if len(plain) == 0 || !t.Group.Detailed {
 		return b
 	}
@@ -62,6 +91,9 @@ func (r *reader) rings(key []byte) (all []Ring) {
 		ring.After, ring.Transfer, ring.For = plain.number(), plain.number() != 0, plain.duration()
 		if plain.failed {
 			return nil
+		}
+		if ring.Ended() {
+			ring = Ring{ID: ring.ID, For: time.Duration(ring.After) * time.Millisecond}
 		}
 		all = append(all, ring)
 	}

@@ -31,3 +31,16 @@ func TestOnlyNodesReadTheRingsThatFit(t *testing.T) {
 		}
 	}
 }
+
+func TestRingsLoseTheirContentFirst(t *testing.T) {
+	ended, short := ticket.Ring{ID: invitation.ID{1}, For: time.Minute}, ticket.Ring{Record: "short"}
+	large := ticket.Ring{Record: strings.Repeat("x", 8000), Short: short.Record}
+	medium := ticket.Ring{Record: strings.Repeat("x", 4000), Short: short.Record}
+	group := &ticket.Group{Members: []ticket.Member{{User: "alice"}}, Detailed: true}
+	rings := []ticket.Ring{ended, large, large, large, medium, medium}
+	text := keys.Seal(holder, &ticket.Ticket{Group: group, Rings: rings})
+	want := []ticket.Ring{ended, short, short, short, {Record: medium.Record}, short}
+	if got := keys.Open(holder, text).Rings; !slices.Equal(got, want) {
+		t.Errorf("a ticket of %d bytes has the rings %.20v", len(text), got)
+	}
+}

@@ -71,6 +71,7 @@ type guest struct {
 	legID atomic.Value     // the id by which the adder's devices know the call, as a string
 
 	leaving leaving
+	found   atomic.Pointer[[]invitation.User] // a copy of members, as of the last renewal that found the call
 
 	began time.Time
 	saved invitation.LocalState // as of the last noteState
@@ -201,6 +202,7 @@ func (g *guest) renew(ctx context.Context) {
 		needsAdder := how.Device != "" && !how.Transfer
 		over = needsAdder && !slices.Contains(seated, g.terms.Caller)
 		g.members, g.searchUntil = include(seated, unsure...), time.Now().Add(renewGuest+time.Second)
+		g.found.Store(new(slices.Clone(g.members)))
 	} else {
 		over = len(unsure) == 0 && !time.Now().Before(g.searchUntil)
 		g.members = asked

@@ -26,13 +26,34 @@ func (g *guest) ring() homecall.Ring {
 	}
 	left := r.call.Invitations[0].Remaining
 	r.call.Invitations[0].Remaining = 0
+	if left > 0 || g.failed() {
+		left += r.overtime()
+	}
 	data, _ := EncodeRecord(r) // without a copy the members only wait
 	return homecall.Ring{Record: string(data), For: left}
 }
 
-// outlastsNodes reports whether a reminder can resume the call after all nodes have stopped.
+// overtime returns how long the members hold a ring past its deadline.
+func (r *Record) overtime() time.Duration {
+	if adds := r.call.Addition; adds != nil && adds.For.Returns {
+		return returnTime
+	}
+	return 0
+}
+
+func (r *Record) ringTerms() *invitation.Terms {
+	callee := r.call.Invitations[0].Callee
+	return &invitation.Terms{ID: r.key.id(), Caller: r.key.caller, Callee: callee, Adds: r.call.Addition}
+}
+
+// outlastsNodes reports whether a reminder can resume or return the call after all nodes have stopped.
 func (c *call) outlastsNodes() bool {
-	return c.guest != nil && c.local.State() == invitation.LocalReceivedByRemote
+	if c.guest == nil {
+		return false
+	}
+	state := c.local.State()
+	mayReturn := c.guest.terms.Adds.For.Returns && state == invitation.LocalSentToRemote
+	return mayReturn || state == invitation.LocalReceivedByRemote
 }
 
 // remindOfRing handles [rpc.RemindOfRing].
@@ -53,6 +74,7 @@ func (h *Handlers) remindOfRing(ctx context.Context, m *peerpb.RingReminder) (*e
 }
 
 // remindWithoutAgent ends the member's wait if the invitation is over, and resumes the invitation if it was lost.
+// A lost transfer returns at its deadline.
 func (h *Handlers) remindWithoutAgent(ctx context.Context, r *Record, m *peerpb.RingReminder) error {
 	id := r.key.id()
 	if h.agents.records.has(id) { // an agent is about to resume it
@@ -70,28 +92,33 @@ func (h *Handlers) remindWithoutAgent(ctx context.Context, r *Record, m *peerpb.
 		over = true
 	}
 	if !over {
-		return h.resumeRing(ctx, r, m)
+		if cluster := h.config.Cluster; !cluster.Serves() || cluster.MayBeSplit() {
+			return nil
+		}
+		left := time.Duration(max(m.GetRingMs(), 1))*time.Millisecond - r.overtime()
+		if left > 0 {
+			return h.resumeRing(ctx, r, left, m.GetCancel())
+		}
+		if !m.GetCancel() && !h.agents.returnLost(ctx, r, m.GetMembers()) {
+			return nil // the member repeats its reminder
+		}
 	}
 	var wait time.Duration
 	if invitation.LocalState(found.GetLocalState()) == invitation.LocalAcceptedByRemote {
 		wait = guestLease
 	}
-	terms := &invitation.Terms{ID: id, Callee: r.call.Invitations[0].Callee, Adds: r.call.Addition}
-	_, err = h.config.Users.ExpectGuest(ctx, invitation.User(m.GetMembers()[0]), terms, wait, homecall.Ring{})
+	_, err = h.config.Users.ExpectGuest(ctx, invitation.User(m.GetMembers()[0]), r.ringTerms(), wait, homecall.Ring{})
 	return err
 }
 
 // resumeRing puts a member's copy into the table of records, from where an agent resumes it.
-func (h *Handlers) resumeRing(ctx context.Context, r *Record, m *peerpb.RingReminder) error {
-	a, cluster, saved := &h.agents, h.config.Cluster, &r.call.Invitations[0]
-	if !cluster.Serves() || cluster.MayBeSplit() {
-		return nil
-	}
+func (h *Handlers) resumeRing(ctx context.Context, r *Record, left time.Duration, cancel bool) error {
+	a, saved := &h.agents, &r.call.Invitations[0]
 	if seeks, err := h.config.Users.SeeksCaller(ctx, saved.Callee, r.key.id()); !seeks {
 		return err
 	}
-	saved.Remaining = time.Duration(max(m.GetRingMs(), 1)) * time.Millisecond
-	if m.GetCancel() {
+	saved.Remaining = left
+	if cancel {
 		saved.Cancel = invitation.CallerCanceled
 	}
 	r.claim = a.nextClaim(nil)

@@ -69,21 +69,55 @@ func (g *guest) giveBack(ofAgent context.Context) bool {
 func (g *guest) tryReturn(ctx context.Context) (done bool) {
 	t, l := &g.terms, g.call.local
 	returned := invitation.Return{From: t.Callee, Reason: returnReason(l.State(), l.Reason())}
-	for _, m := range t.Adds.Roster.Members {
-		if m.User == t.Caller {
-			continue
-		}
-		_, _ = g.tell(ctx, m.User, guestLease) // the member must wait while the attempts go on
-		_, err := g.call.agent.agents.config.Nodes.Follow(ctx, invitation.ShardOf(m.User), rpc.ReturnTransfer,
-			&peerpb.DeviceAdd{
-				User: string(m.User), CallId: t.Adds.Roster.ID[:], Member: string(t.Caller), Key: t.ID.String(),
-				Content: l.Content(), Adder: peerwire.AdderMessage(invitation.Adder{Returned: returned}),
-			})
+	var found []invitation.User
+	if last := g.found.Load(); last != nil {
+		found = *last
+	}
+	for _, member := range mayWait(t, found) {
+		_, _ = g.tell(ctx, member, guestLease) // the member must wait while the attempts go on
+		err := g.call.agent.agents.requestReturn(ctx, member, t, l.Content(), returned)
 		if connect.CodeOf(err) != connect.CodeNotFound {
 			return !mayPass(err)
 		}
 	}
 	return false // a member may be between two nodes
+}
+
+// returnLost is tryReturn for a transfer of which only a member's copy is left.
+func (a *agents) returnLost(ctx context.Context, r *Record, members []string) (done bool) {
+	t := r.ringTerms()
+	returned := invitation.Return{From: t.Callee, Reason: invitation.ReturnUnreachable}
+	found := make([]invitation.User, len(members))
+	for i, member := range members {
+		found[i] = invitation.User(member)
+	}
+	for _, member := range mayWait(t, found) {
+		err := a.requestReturn(ctx, member, t, r.call.Content, returned)
+		if connect.CodeOf(err) != connect.CodeNotFound {
+			return !mayPass(err)
+		}
+	}
+	return false
+}
+
+// mayWait returns the users in whose name a transfer may return. The order is fixed, because the id of the return
+// depends on the user.
+func mayWait(t *invitation.Terms, found []invitation.User) (users []invitation.User) {
+	for _, m := range t.Adds.Roster.Members {
+		users = append(users, m.User)
+	}
+	users = include(users, slices.Sorted(slices.Values(found))...)
+	return slices.DeleteFunc(users, func(u invitation.User) bool { return u == t.Caller })
+}
+
+func (a *agents) requestReturn(
+	ctx context.Context, member invitation.User, t *invitation.Terms, content string, returned invitation.Return,
+) error {
+	_, err := a.config.Nodes.Follow(ctx, invitation.ShardOf(member), rpc.ReturnTransfer, &peerpb.DeviceAdd{
+		User: string(member), CallId: t.Adds.Roster.ID[:], Member: string(t.Caller), Key: t.ID.String(),
+		Content: content, Adder: peerwire.AdderMessage(invitation.Adder{Returned: returned}),
+	})
+	return err
 }
 
 // mayPass reports whether the error of a return may be gone at the next attempt.

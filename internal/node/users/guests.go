@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/types/known/wrapperspb"
 
 	"github.com/ringfleet/ringfleet/cluster"
@@ -114,9 +115,21 @@ func (u *Users) expectGuestHere(ctx context.Context, r *peerpb.DeviceCallsReques
 		return new(apipb.HangUpResponse), err
 	}
 	ring := call.Ring{Record: string(r.GetRing()), For: time.Duration(r.GetRingMs()) * time.Millisecond}
+	ring.Short = withoutContent(r.GetRing())
 	return u.changeCalls(ctx, r, func(d facts.Device, _ *call.Summary) (bool, error) {
 		return u.Homes.HoldRing(ctx, d, id, guest, adds, wait, ring)
 	})
+}
+
+// withoutContent returns the short form of a ring's record, or "" if it has none.
+func withoutContent(record []byte) string {
+	var m peerpb.AgentCall
+	if proto.Unmarshal(record, &m) != nil || m.GetContent() == "" {
+		return ""
+	}
+	m.Content = ""
+	short, _ := proto.Marshal(&m) // it has just been decoded
+	return string(short)
 }
 
 // SeeksCaller implements apihandlers.Users.

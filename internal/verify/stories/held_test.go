@@ -93,6 +93,72 @@ func TestHeldRingInAnOldTicketRingsNobody(t *testing.T) {
 	}
 }
 
+func (p played) wantNoTalk(user string) {
+	p.t.Helper()
+	for _, l := range p.Legs {
+		if l.App.User == user {
+			p.t.Errorf("%s enters at %v", user, l.From)
+		}
+	}
+}
+
+// Ben and cat both miss the cancel, so only ann's ticket has it.
+func TestHeldRingStaysCanceled(t *testing.T) {
+	script(t, "nodes=1"+annTalksToBen+`
+		 5s ann adds cat
+		 6s ben disconnects
+		 6s cat disconnects
+		 7s ann cancels cat
+		 9s a dies
+		10s a recovers
+		11s cat reconnects
+		12s ben reconnects
+		40s cat answers ann
+		80s ann hangs-up
+	`).wantNoTalk("cat")
+}
+
+func TestHeldRingReturns(t *testing.T) {
+	for name, steps := range map[string]string{
+		"the guest is lost":           "7s a dies \n 8s cat crashes \n 9s a recovers",
+		"it expires in the outage":    "63s a dies \n 66s a recovers",
+		"the guest sleeps":            "2s cat crashes \n 15s a restarts",
+		"a restart during the return": "40s cat declines ann \n 45s a restarts",
+	} {
+		t.Run(name, func(t *testing.T) {
+			script(t, "nodes=1"+annTalksToBen+steps+`
+				 5s ann transfers-returning cat
+				85s ann answers ben
+				99s ann hangs-up
+			`).wantTogether("ann", "ben", 87)
+		})
+	}
+}
+
+func TestHeldRingReturnsFromAMemberWhoCameLater(t *testing.T) {
+	script(t, annTalksToBen+`
+		 5s ann transfers-returning cat
+		 7s backend adds ben dan
+		 9s dan answers ben
+		11s ben hangs-up
+		15s cat declines ann
+		20s ann answers dan
+		30s ann hangs-up
+	`).wantTogether("ann", "dan", 22)
+}
+
+func TestAGuestStaysOutOfACallThatItsOfflineHostHasEnded(t *testing.T) {
+	script(t, `
+		 0s ann opens ben dan
+		 1s ben answers ann
+		 5s ann disconnects
+		 6s ann hangs-up
+		10s dan answers ann
+		20s ann reconnects
+		60s ben hangs-up
+	`).wantNoTalk("dan")
+}
+
 func TestATransferWaitsForTheSlowNodeOfABusyUser(t *testing.T) {
 	casts := [][]any{{"ben", "ann", "cat", "dan"}, {"dan", "ann", "ben", "cat"}, {"cat", "ben", "ann", "dan"}}
 	for _, node := range []string{"a", "b", "c"} {

@@ -14,6 +14,8 @@ type ring struct {
 	*judge.Ring
 	from *call // the caller's call; nil until a node has taken the dial
 	adds bool
+
+	mayReturn bool // it is a returning transfer that has not returned yet
 }
 
 func (w *world) newRing(caller, callee string) *ring {
@@ -142,7 +144,26 @@ func (a *app) callWithout(user string) *call {
 	return a.activeCall()
 }
 
-func (a *app) transfer(s Step) {
+func (a *app) transfer(s Step) { a.transferWith(s, client.CallOptions{}) }
+
+// transferReturning is only for scripted stories, because the judge does not know when a return is due.
+func (a *app) transferReturning(s Step) { a.transferWith(s, client.CallOptions{Returns: true}) }
+
+// noteReturn records the return of a transfer, if the user has asked for one. It is judged as an add by the back end.
+func (a *app) noteReturn(sdk *client.Call, from string) {
+	w := a.world
+	for _, transfer := range w.rings {
+		if transfer.mayReturn && transfer.Caller == a.person.user && transfer.Callee == from {
+			transfer.mayReturn = false
+			r := w.newRing(string(sdk.Peer()), a.person.user)
+			r.from, r.Invitation = w.people[r.Caller].lastCall, sdk.ID().String()
+			r.adds, r.ByBackEnd = true, true
+			return
+		}
+	}
+}
+
+func (a *app) transferWith(s Step, options client.CallOptions) {
 	c := a.callWithout(s.Args[0])
 	if reaches, _ := a.reach(); !reaches || c == nil {
 		return
@@ -150,13 +171,14 @@ func (a *app) transfer(s Step) {
 	w := a.world
 	r := w.newRing(a.person.user, s.Args[0])
 	r.from, r.adds, r.Transfer = c, true, true
+	r.mayReturn = options.Returns
 	for _, asking := range w.rings { // a transfer cancels its user's own call to the guest
 		if !asking.adds && asking.Caller == r.Caller && asking.Callee == r.Callee && asking.Over == judge.Never {
 			asking.Canceled = min(asking.Canceled, w.now())
 		}
 	}
 	w.background.Go(func() {
-		switch err := c.Transfer(w.ctx, invitation.User(r.Callee), client.CallOptions{}); resultOf(client.Answer{}, err) {
+		switch err := c.Transfer(w.ctx, invitation.User(r.Callee), options); resultOf(client.Answer{}, err) {
 		case string(invitation.MemberBusy):
 			w.endRing(r, invitation.CalleeBusy.String())
 		case invitation.NoOutcome.String():
@@ -199,6 +221,9 @@ func (a *app) rings(sdk *client.Call) {
 	c := a.watch(sdk)
 	id := sdk.ID().String()
 	a.trace("rings with %s from %s", id, sdk.Peer())
+	if why, ok := sdk.Returned(); ok {
+		a.noteReturn(sdk, string(why.From))
+	}
 	c.ring = a.world.ringOf(id, string(sdk.Peer()), a.person.user, !sdk.GroupID().IsZero())
 	if c.ring == nil {
 		a.world.t.Errorf("%s rings at %v with a call that %s has not made", a.person.user, a.world.now(), sdk.Peer())

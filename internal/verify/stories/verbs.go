@@ -42,6 +42,8 @@ var userVerbs = map[string]verb{
 	"crashes":   {"", withApp((*app).crash)},
 	"starts":    {"", withPerson((*person).start)},
 
+	"transfers-returning": {"user", withApp((*app).transferReturning)},
+
 	"dials-team":  {"users", withApp((*app).dialTeam)},
 	"wants-quiet": {"duration", withApp((*app).wantQuiet)},
 

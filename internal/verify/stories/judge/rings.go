@@ -243,13 +243,16 @@ func (c *Chronicle) whyAcceptMayFail(r *Ring, soon Span) Allowance {
 	}
 	namesGuest := func(o *Order) bool { return o.User == r.Callee && o.Call == r.Call }
 	isConnected := func(l *Leg) bool { return l.covers(soon) && l.App.works(soon) }
+	connected := slices.DeleteFunc(slices.Clone(c.legsIn(r.Call)), func(l *Leg) bool { return !isConnected(l) })
+	hostIsAway := r.Open && c.workingApp(r.Caller, soon) == nil
 	return cmp.Or(
 		when(c.troubles().touches(Span{r.At, soon.To}), nodeFault),
 		when(c.workingApp(r.Callee, soon) == nil, calleeAway),
 		when(c.wouldMeet(r.Callee, r.Call, soon.To), refusable),
 		when(slices.ContainsFunc(c.Orders, namesGuest), "an order names the guest"),
 		when(!c.mustRingOn(r, soon.To), "the adder may have stopped the ring"),
-		when(!slices.ContainsFunc(c.legsIn(r.Call), isConnected), "no member is connected"),
+		when(len(connected) == 0, "no member is connected"),
+		when(hostIsAway && len(connected) < 2, callerAway),
 	)
 }
 
