@@ -10,9 +10,9 @@ import (
 // dan begin on node a, ben and eve on node b, and cat on node c.
 
 // wantTogether checks that two users show each other as connected at a given second.
-func (p played) wantTogether(one, other string, second time.Duration) {
+func (p played) wantTogether(one, other string, second int) {
 	p.t.Helper()
-	sees := func(a, b string) string { return p.lookOf(a, second*time.Second).Members[b].State }
+	sees := func(a, b string) string { return p.lookOf(a, time.Duration(second)*time.Second).Members[b].State }
 	p.want(one+" and "+other, []string{sees(one, other), sees(other, one)}, "connected", "connected")
 }
 
@@ -179,8 +179,8 @@ func TestATransferWaitsForTheSlowNodeOfABusyUser(t *testing.T) {
 
 func TestAGuestEntersAnOpenCallWhoseHostIsOffline(t *testing.T) {
 	for _, absence := range []string{"disconnects", "falls-silent"} {
-		for _, at := range []time.Duration{10, 45} {
-			t.Run(fmt.Sprint(absence, ", ", at*time.Second), func(t *testing.T) {
+		for _, at := range []int{10, 45} {
+			t.Run(fmt.Sprint(absence, ", ", at, "s"), func(t *testing.T) {
 				p := script(t, fmt.Sprintf(`
 					 0s ann opens ben cat dan
 					 1s ben answers ann
