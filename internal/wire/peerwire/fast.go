@@ -108,7 +108,8 @@ func factsAreUTF8(f *peerpb.Facts) bool {
 	}
 	if t := f.GetInvite(); t != nil &&
 		!allUTF8(t.GetCaller(), t.GetCallerDevice(), t.GetCallee(), t.GetContent(), t.GetChannelId(), t.GetGroup(),
-			t.GetCallerName(), t.GetCallerPicture(), t.GetAdder().GetDevice()) {
+			t.GetCallerName(), t.GetCallerPicture(), t.GetAdder().GetDevice(), t.GetAdder().GetReturnedFrom(),
+			t.GetAdder().GetReturnReason()) {
 		return false
 	}
 	return allUTF8(f.GetCaller().GetNode().GetName(), f.GetConfirmed(), f.GetDecision().GetAnswerer())
