@@ -18,7 +18,7 @@ var (
 		"Failed deliveries of events. They are retried.", []string{"sink"}, nil)
 	droppedDesc = prometheus.NewDesc("ringfleet_events_dropped_total",
 		"Events that were not delivered, by cause: the queue is full (full), too old (age), too many at once (burst), "+
-			"another node delivers them (stale), the node has stopped (shutdown).",
+			"another node delivers them or their ring is over (stale), the node has stopped (shutdown).",
 		[]string{"sink", "cause"}, nil)
 	backlogDesc = prometheus.NewDesc("ringfleet_events_backlog",
 		"Final events that wait for a sink in the store. One node reports them for the cluster.", []string{"sink"}, nil)

@@ -188,8 +188,12 @@ func (q *queue) nextBatch(now time.Time, limit int) (batch []*entry) {
 		c := q.ready[0]
 		if len(c.entries) > 0 && q.isTooOld(c.entries[0], now) {
 			e := c.entries[0]
+			cause := causeAge
+			if e.isExpiredOrder(now) { // nothing is lost, so no alert is due
+				cause = causeStale
+			}
 			q.remove(e)
-			q.drop(e, causeAge)
+			q.drop(e, cause)
 			continue
 		}
 		if len(c.entries) > 0 && c.single && len(batch) > 0 {

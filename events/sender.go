@@ -21,7 +21,7 @@ const (
 	causeFull     dropCause = 0 // the queue was full
 	causeAge      dropCause = 1 // it was too old
 	causeBurst    dropCause = 2 // events were emitted faster than they could be queued
-	causeStale    dropCause = 3 // another node has taken over the invitation
+	causeStale    dropCause = 3 // another node has taken over the invitation, or a wake order has outlasted its call
 	causeShutdown dropCause = 4 // the node has stopped
 	causes                  = 5
 )

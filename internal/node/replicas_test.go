@@ -228,7 +228,7 @@ func TestQueuedEventsMoveInTime(t *testing.T) {
 				}
 			})
 			time.Sleep(time.Minute)
-			queued := a.Sinks()[0].Queued
+			queued := a.Sinks()[0].Queued - c.calls // each callee_offline has outlasted its call
 			f.stop("a")
 			b.down.Store(false)
 			time.Sleep(5 * time.Minute)
