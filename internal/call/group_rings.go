@@ -34,7 +34,7 @@ func (l *leg) rejectsRing(g *guest) bool {
 // lacksAdder reports whether another member has added a guest, and has left the call without transferring it.
 func (l *leg) lacksAdder(g *guest) bool {
 	p := l.member(g.inviter)
-	return p != nil && p.status >= ticket.Left && !g.transfer
+	return !g.transfer && p != nil && p.status >= ticket.Left
 }
 
 // standInFor makes one of the first invitations of an open call independent of the host's connection, for as long as

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"slices"
 	"testing"
 	"time"
 
@@ -66,7 +67,8 @@ func (m *meeting) eventCount() (n int) {
 	return n
 }
 
-// ann's first send goes to dan, so its roster names nobody else. She leaves without canceling it.
+// ann's first send goes to dan, so its roster names nobody else. She leaves without canceling it. His accept
+// leads into the call that is in progress.
 func TestAnEarlyInvitationBeginsNoSecondCall(t *testing.T) {
 	for _, talk := range []time.Duration{10 * time.Millisecond, 2 * time.Second, 20 * time.Second} {
 		runMeeting(t, fmt.Sprint("the guest hangs up after ", talk), func(m *meeting) {
@@ -95,15 +97,18 @@ func TestAnEarlyInvitationBeginsNoSecondCall(t *testing.T) {
 			leg.ID, leg.LegID, leg.Peer = early.ID, 6, "dan"
 			ann.report(leg)
 			m.wait(talk)
-			if in.Room() != nil {
-				m.t.Error("dan has a token for the room")
+			for _, user := range []invitation.User{"ben", "cat"} {
+				meets := func(o invitation.Member) bool { return o.User == user && o.State == invitation.MemberConnected }
+				if !slices.ContainsFunc(in.Members(), meets) {
+					m.t.Errorf("dan is in a call without %s: %v", user, in.Members())
+				}
 			}
 			in.HangUp("")
 			m.joined(room, "dan", "")
 			m.same("the room", m.inRoom(room), "ben cat")
 			m.expectUndisturbed("ben", "cat")
-			if more := m.eventCount() - events; more != 0 {
-				m.t.Errorf("the second call has caused %d events", more)
+			if more := m.eventCount() - events; more != 2 {
+				m.t.Errorf("there are %d more events, want only that dan has joined and left", more)
 			}
 		})
 	}

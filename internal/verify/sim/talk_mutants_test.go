@@ -171,7 +171,7 @@ var callMutants = []callMutant{
 	},
 	{
 		"an earlier key is accepted", longCalls, 30, Broken,
-		edit{"ticket/ticket.go", `ContainsFunc(k,`, `ContainsFunc(k[:1],`},
+		edit{"ticket/ticket.go", `IndexFunc(k,`, `IndexFunc(k[:1],`},
 	},
 	{
 		"a ticket expires", longCalls, 11, Broken,
