@@ -153,6 +153,23 @@ func uninstall(t *testing.T) {
 	runKubectl(t, "delete", "namespace", "ringfleet", "--ignore-not-found", "--timeout=3m")
 }
 
+// deleteAllPods waits until the deleted pods are gone. It compares their ids, because kubectl's own wait can hang if
+// new pods have already taken the same names.
+func deleteAllPods(t *testing.T) {
+	t.Helper()
+	ids := func() string { return runKubectl(t, "get", "pods", "-o", "jsonpath={.items[*].metadata.uid}") }
+	old, deadline := strings.Fields(ids()), time.Now().Add(3*time.Minute)
+	runKubectl(t, "delete", "pods", "--all", "--wait=false")
+	for _, id := range old {
+		for strings.Contains(ids(), id) {
+			if time.Now().After(deadline) {
+				t.Fatalf("the pod %s has not ended", id)
+			}
+			time.Sleep(time.Second)
+		}
+	}
+}
+
 // delayStop keeps the kubelet from stopping a pod's process until the returned function is called. It does so by
 // pausing the parent of that process, which is the shim through which containerd sends signals.
 func delayStop(t *testing.T, pod string) (resume func()) {

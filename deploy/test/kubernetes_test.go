@@ -72,10 +72,10 @@ var scenarios = []scenario{
 		runKubectl(t, "drain", "machine", "--pod-selector=statefulset.kubernetes.io/pod-name=ringfleet-0", "--timeout=2m")
 	}},
 	{name: "all-deleted", outage: true, act: func(t *testing.T) {
-		runKubectl(t, "delete", "pods", "--all")
+		deleteAllPods(t)
 	}},
 	{name: "all-killed", outage: true, act: func(t *testing.T) {
-		runKubectl(t, "delete", "pods", "--all", "--force")
+		runKubectl(t, "delete", "pods", "--all", "--force", "--wait=false")
 	}},
 	{name: "helm", install: installChart, act: upgradeChart}, // must be last, because its release stays
 }
