@@ -34,6 +34,7 @@ const (
 // catchUp delivers the backlog until ctx is done.
 func (n *sender) catchUp(ctx context.Context) {
 	c := catcher{sender: n, pageSize: 1}
+	c.turns, _ = n.backlog.(saved.Turns)
 	failing := false
 	for wait := saveInterval; sleep(ctx, wait); {
 		var err error
@@ -51,6 +52,7 @@ type catcher struct {
 	failedPages int       // since the last success
 	retryAt     time.Time // no page is delivered before this time
 	tidyAt      time.Time
+	turns       saved.Turns // may be nil
 	hasTurn     bool
 }
 
@@ -76,7 +78,7 @@ func (c *catcher) step(ctx context.Context) (time.Duration, error) {
 
 // tidy hands events over to other nodes, and applies the backlog's bounds if this node leads.
 func (c *catcher) tidy(ctx context.Context) error {
-	if c.backlog.Nodes() > 1 {
+	if c.turns != nil && c.turns.Nodes() > 1 {
 		c.handOver()
 	}
 	if !c.backlog.Leads() {
@@ -93,26 +95,30 @@ func (c *catcher) tidy(ctx context.Context) error {
 
 // takeTurn sets hasTurn. It writes nothing while the backlog is idle.
 func (c *catcher) takeTurn(ctx context.Context) (err error) {
+	if c.turns == nil {
+		c.hasTurn = c.backlog.Leads()
+		return nil
+	}
 	if !c.hasTurn {
-		if !c.backlog.Leads() && rand.N(c.backlog.Nodes()) >= pollingNodes {
+		if !c.backlog.Leads() && rand.N(c.turns.Nodes()) >= pollingNodes {
 			return nil
 		}
 		if due, err := c.backlog.Due(ctx, 1); len(due) == 0 {
 			return err
 		}
 	}
-	c.hasTurn, err = c.backlog.TakeTurn(ctx)
+	c.hasTurn, err = c.turns.TakeTurn(ctx)
 	return err
 }
 
 func (c *catcher) endTurn(ctx context.Context) error {
-	if !c.hasTurn {
+	if !c.hasTurn || c.turns == nil {
 		return nil
 	}
 	c.hasTurn = false
 	ctx, cancel := context.WithTimeout(ctx, storeTimeout)
 	defer cancel()
-	return c.backlog.EndTurn(ctx)
+	return c.turns.EndTurn(ctx)
 }
 
 func (c *catcher) nextPage(ctx context.Context) ([]saved.Event, error) {

@@ -43,17 +43,20 @@ type Backlog interface {
 	// Due returns the first events of the line that no running node holds.
 	Due(ctx context.Context, limit int) ([]Event, error)
 
+	// Leads reports whether this node trims and measures the backlog.
+	Leads() bool
+	// Trim drops the events that are beyond the backlog's bounds.
+	Trim(ctx context.Context) (Size, error)
+}
+
+// Turns lets any node deliver a [Backlog]. If a backlog lacks these methods, only the node that leads delivers it.
+type Turns interface {
 	// Nodes returns the number of running nodes.
 	Nodes() int
 	// TakeTurn takes or renews the turn to deliver the due events, and reports whether this node has it.
 	TakeTurn(ctx context.Context) (bool, error)
 	// EndTurn lets another node take the turn.
 	EndTurn(ctx context.Context) error
-
-	// Leads reports whether this node trims and measures the backlog.
-	Leads() bool
-	// Trim drops the events that are beyond the backlog's bounds.
-	Trim(ctx context.Context) (Size, error)
 }
 
 // The default bounds of a backlog.

@@ -16,6 +16,8 @@ type Members interface {
 	Steady() bool
 }
 
+var _ saved.Turns = backlog{}
+
 // backlog implements saved.Backlog.
 type backlog struct {
 	store.Backlog
@@ -65,15 +67,15 @@ func (b backlog) Due(ctx context.Context, limit int) ([]saved.Event, error) {
 	return b.Backlog.Due(ctx, now, now.Add(-b.bounds().Age), b.Running(), limit)
 }
 
-// Nodes implements saved.Backlog.
+// Nodes implements saved.Turns.
 func (b backlog) Nodes() int { return len(b.Running()) }
 
-// TakeTurn implements saved.Backlog.
+// TakeTurn implements saved.Turns.
 func (b backlog) TakeTurn(ctx context.Context) (bool, error) {
 	return b.Backlog.TakeTurn(ctx, time.Now(), b.Self(), b.Running())
 }
 
-// EndTurn implements saved.Backlog.
+// EndTurn implements saved.Turns.
 func (b backlog) EndTurn(ctx context.Context) error { return b.Backlog.EndTurn(ctx, b.Self()) }
 
 // Trim implements saved.Backlog.
