@@ -61,7 +61,8 @@ func (c *Config) encodeLate(e *invitation.Event, spent time.Duration) Encoded {
 		remaining := e.Remaining - spent
 		d.RemainingMs, d.ExpiresAt = remaining.Milliseconds(), &expires
 		// A call that has ended at once, for example because the callee is busy, must not wake a phone.
-		wakes := e.Kind == invitation.EventCalleeOffline || e.Kind == invitation.EventSent && c.LinkSent && remaining > 0
+		sentWithLinks := e.Kind == invitation.EventSent && c.LinkSent && remaining > 0
+		wakes := e.Kind == invitation.EventCalleeOffline || sentWithLinks
 		if c.Links != nil && wakes {
 			d.ValidURL, d.DeclineURL = c.Links.URL(e.ID, expires), c.Links.DeclineURL(e.ID, expires)
 			d.RingingURL = c.Links.RingingURL(e.ID, expires)

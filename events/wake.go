@@ -16,7 +16,8 @@ func isWakeOrder(e *invitation.Event) bool {
 
 // wakes reports whether a back end may wake a phone because of an event.
 func (c *Config) wakes(e *invitation.Event) bool {
-	return isWakeOrder(e) || e.Kind == invitation.EventSent && c.LinkSent
+	sentWithLinks := e.Kind == invitation.EventSent && c.LinkSent
+	return isWakeOrder(e) || sentWithLinks
 }
 
 // spent returns how much of an event's remaining time has passed in the queue. That is all of it if the ring has

@@ -53,7 +53,8 @@ func (l *leg) hold(now Time, g *guest, r Ring) {
 	if r.Record != g.ring.record {
 		l.link.viewDue = true // for its ticket
 	}
-	g.ring.record, g.ring.short, g.ring.expiresAt = r.Record, r.Short, now.Add(r.For)
+	g.ring.record, g.ring.short = r.Record, r.Short
+	g.ring.expiresAt = now.Add(r.For)
 	g.ring.remindAt, g.ring.members = now.Add(renewalOverdue), l.seatedUsers()
 }
 

@@ -81,7 +81,8 @@ func parse(text string) ([]Account, error) {
 
 func newReader(text string, separator rune) *csv.Reader {
 	r := csv.NewReader(strings.NewReader(text))
-	r.Comma, r.Comment, r.FieldsPerRecord = separator, '#', -1
+	r.Comma, r.Comment = separator, '#'
+	r.FieldsPerRecord = -1
 	r.TrimLeadingSpace = separator != '\t' // it would drop the empty cells between tabs
 	return r
 }
