@@ -16,6 +16,7 @@ import (
 
 // The members of a call hold a copy of the record of each ring into that call. A copy may come from an old ticket, so
 // all that the nodes know outranks it, and it resumes only an invitation that a device of the callee still shows.
+// The one exception is a return that has not reached the adder yet, because nothing else would end the members' wait.
 
 // ring returns the copy for the members. Its record changes only with the state, because each change costs a ticket.
 func (g *guest) ring() homecall.Ring {
@@ -46,14 +47,21 @@ func (r *Record) ringTerms() *invitation.Terms {
 	return &invitation.Terms{ID: r.key.id(), Caller: r.key.caller, Callee: callee, Adds: r.call.Addition}
 }
 
+// isUndeliveredReturn reports whether the ring is the return of a transfer that no device has received.
+func (r *Record) isUndeliveredReturn() bool {
+	return r.call.Addition.For.Returned.From != "" && r.call.Invitations[0].State == invitation.LocalSentToRemote
+}
+
 // outlastsNodes reports whether a reminder can resume or return the call after all nodes have stopped.
 func (c *call) outlastsNodes() bool {
 	if c.guest == nil {
 		return false
 	}
-	state := c.local.State()
-	mayReturn := c.guest.terms.Adds.For.Returns && state == invitation.LocalSentToRemote
-	return mayReturn || state == invitation.LocalReceivedByRemote
+	state, how := c.local.State(), c.guest.terms.Adds.For
+	if state == invitation.LocalSentToRemote {
+		return how.Returns || how.Returned.From != ""
+	}
+	return state == invitation.LocalReceivedByRemote
 }
 
 // remindOfRing handles [rpc.RemindOfRing].
@@ -114,8 +122,10 @@ func (h *Handlers) remindWithoutAgent(ctx context.Context, r *Record, m *peerpb.
 // resumeRing puts a member's copy into the table of records, from where an agent resumes it.
 func (h *Handlers) resumeRing(ctx context.Context, r *Record, left time.Duration, cancel bool) error {
 	a, saved := &h.agents, &r.call.Invitations[0]
-	if seeks, err := h.config.Users.SeeksCaller(ctx, saved.Callee, r.key.id()); !seeks {
-		return err
+	if !r.isUndeliveredReturn() {
+		if seeks, err := h.config.Users.SeeksCaller(ctx, saved.Callee, r.key.id()); !seeks {
+			return err
+		}
 	}
 	saved.Remaining = left
 	if cancel {

@@ -135,6 +135,21 @@ func TestHeldRingReturns(t *testing.T) {
 	}
 }
 
+func TestAReturnOutlastsANodeThatHasNotDeliveredIt(t *testing.T) {
+	for _, fault := range []string{"12s a dies \n 13s a recovers", "12s a restarts"} {
+		t.Run(fault, func(t *testing.T) {
+			script(t, "nodes=1"+annTalksToBen+fault+`
+				 5s ann transfers-returning cat
+				 8s ann disconnects
+				10s cat declines ann
+				20s ann reconnects
+				35s ann answers ben
+				50s ann hangs-up
+			`).wantTogether("ann", "ben", 37)
+		})
+	}
+}
+
 func TestHeldRingReturnsFromAMemberWhoCameLater(t *testing.T) {
 	script(t, annTalksToBen+`
 		 5s ann transfers-returning cat

@@ -224,8 +224,15 @@ func (s *scene) transferReturns(ctx context.Context) error {
 		return err
 	}
 	s.afterwards()
-	if err = desk.Send("sorry"); err == nil {
-		_, err = patient.Receive(ctx)
+	if err := desk.Send("sorry"); err != nil {
+		return err
 	}
-	return err
+	if _, err := patient.Receive(ctx); err != nil {
+		return err
+	}
+	<-s.restored
+	if len(s.ofCallee) > 0 {
+		return errors.New("the transfer has returned twice")
+	}
+	return s.wasAccepted(ctx, desk.ID())
 }
