@@ -11,6 +11,7 @@ import (
 
 	"github.com/ringfleet/ringfleet/cluster"
 	"github.com/ringfleet/ringfleet/cluster/link"
+	"github.com/ringfleet/ringfleet/internal/verify/testport"
 )
 
 // TestStreamCarries: envelopes arrive in order in both directions, including envelopes that were sent before the
@@ -96,7 +97,8 @@ func TestStreamIsBounded(t *testing.T) {
 // TestStreamBreaks: when a peer dies, both connections to it report evidence of that at once. Sends fail, and work
 // again when the peer is back, even with a new boot.
 func TestStreamBreaks(t *testing.T) {
-	a, b := open(t, "a", 1, nil), open(t, "b", 2, nil)
+	a := open(t, "a", 1, nil)
+	b := open(t, "b", 2, func(c *link.StreamConfig) { c.Listen = testport.Address(t).String() })
 	meet(a, b)
 	eventually(t, "connected", connected(a, 1))
 	eventually(t, "connected", connected(b, 1))

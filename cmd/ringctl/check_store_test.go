@@ -6,8 +6,6 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"net/http"
-	"net/http/httptest"
 	"path/filepath"
 	"regexp"
 	"strings"
@@ -20,6 +18,7 @@ import (
 	"github.com/ringfleet/ringfleet/gateway"
 	"github.com/ringfleet/ringfleet/gateway/auth"
 	"github.com/ringfleet/ringfleet/internal/verify/testdb"
+	"github.com/ringfleet/ringfleet/internal/verify/testport"
 	"github.com/ringfleet/ringfleet/store"
 )
 
@@ -98,9 +97,7 @@ func TestOnlyOperatorsSeeAStoreThatCannotWrite(t *testing.T) {
 }
 
 func TestStoreErrorHasNoPassword(t *testing.T) {
-	gone := httptest.NewServer(http.NotFoundHandler())
-	gone.Close()
-	database := testdb.Open(t, fmt.Sprintf("postgres://user:sesame@%s/db", gone.Listener.Addr()))
+	database := testdb.Open(t, fmt.Sprintf("postgres://user:sesame@%s/db", testport.Address(t)))
 	s := startStoreServer(t, ringfleet.Config{Store: database})
 	out := wantOutput(t, s.check+s.admin+s.operator, exitError, `FAIL +store +on one`)
 	if why := wantOutput(t, "why bob"+s.api+s.backend, exitOK, ""); strings.Contains(why, "127.0.0.1") {

@@ -18,6 +18,7 @@ import (
 	"github.com/pion/stun/v4"
 
 	"github.com/ringfleet/ringfleet/ice"
+	"github.com/ringfleet/ringfleet/internal/verify/testport"
 	"github.com/ringfleet/ringfleet/relay"
 )
 
@@ -131,10 +132,8 @@ func TestCoturn(t *testing.T) {
 	if _, err := exec.LookPath("turnserver"); err != nil {
 		t.Skip("coturn is not installed")
 	}
-	placeholder := startRelay(t, "127.0.0.2") // finds a port that is free for UDP and TCP
-	placeholder.Close()
-	address, dir := placeholder.Address().String(), t.TempDir()
-	_, port, _ := net.SplitHostPort(address)
+	port := fmt.Sprint(testport.Address(t).Port())
+	address, dir := "127.0.0.2:"+port, t.TempDir()
 	cmd := exec.CommandContext(t.Context(), "turnserver", "-n", "--listening-ip=127.0.0.2", "--relay-ip=127.0.0.2",
 		"--listening-port="+port, "--realm=test", "--use-auth-secret", "--static-auth-secret="+secret, "--no-cli",
 		"--no-tls", "--no-dtls", "--allow-loopback-peers", "--log-file=stdout",

@@ -7,7 +7,6 @@ import (
 	"encoding/base64"
 	"encoding/json"
 	"io"
-	"net"
 	"net/http"
 	"net/http/httptest"
 	"os"
@@ -19,6 +18,7 @@ import (
 
 	"github.com/ringfleet/ringfleet/internal/push/provider"
 	"github.com/ringfleet/ringfleet/internal/verify/pushmock"
+	"github.com/ringfleet/ringfleet/internal/verify/testport"
 	"github.com/ringfleet/ringfleet/push"
 )
 
@@ -116,9 +116,7 @@ func TestNtfyRelaysTheLargestRing(t *testing.T) {
 }
 
 func startNtfy(t *testing.T) (origin string) {
-	listener := must(net.Listen("tcp", "127.0.0.1:0"))
-	address := listener.Addr().String()
-	listener.Close()
+	address := testport.Address(t).String()
 	config := filepath.Join(t.TempDir(), "server.yml") // it replaces the machine's configuration
 	if err := os.WriteFile(config, []byte("listen-http: "+address+"\nlog-level: warn\n"), 0o600); err != nil {
 		t.Fatal(err)

@@ -14,11 +14,13 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/ringfleet/ringfleet/internal/verify/fleet"
+	"github.com/ringfleet/ringfleet/internal/verify/testport"
 )
 
 // A cluster is the running nodes of one server. It may consist of a single node.
 type cluster struct {
 	places    []place
+	releases  []func() // of the ports
 	processes []*fleet.Process
 	ctx       context.Context // ends when a process ends, at the latest
 	cancel    context.CancelCauseFunc
@@ -31,7 +33,8 @@ func start(ctx context.Context, dir string, s server, nodes int, k kind) (*clust
 		return nil, err
 	}
 	c := new(cluster)
-	if c.places, err = freePlaces(nodes); err != nil {
+	if err := c.reservePlaces(nodes); err != nil {
+		c.stop()
 		return nil, err
 	}
 	c.ctx, c.cancel = context.WithCancelCause(ctx)
@@ -85,25 +88,30 @@ func (c *cluster) await(p *fleet.Process, s server, at place) error {
 	})
 }
 
-// freePlaces returns addresses that nobody listens on, and that differ from each other.
-func freePlaces(nodes int) ([]place, error) {
+// reservePlaces reserves the addresses of the nodes until the cluster stops.
+func (c *cluster) reservePlaces(nodes int) error {
 	const perNode = 5
-	free, release, err := fleet.FreePorts("127.0.0.1", perNode*nodes)
-	if err != nil {
-		return nil, err
+	var free []string
+	for range perNode * nodes {
+		address, release, err := testport.Reserve()
+		if err != nil {
+			return err
+		}
+		free, c.releases = append(free, address.String()), append(c.releases, release)
 	}
-	release()
-	var places []place
 	for a := range slices.Chunk(free, perNode) {
-		places = append(places, place{client: a[0], admin: a[1], gossip: a[2], peer: a[3], webSocket: a[4]})
+		c.places = append(c.places, place{client: a[0], admin: a[1], gossip: a[2], peer: a[3], webSocket: a[4]})
 	}
-	return places, nil
+	return nil
 }
 
 // stop kills the nodes, and waits for their end.
 func (c *cluster) stop() {
 	for _, p := range c.processes {
 		_ = p.Kill() // fails if it has ended
+	}
+	for _, release := range c.releases {
+		release()
 	}
 }
 

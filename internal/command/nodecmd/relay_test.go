@@ -26,7 +26,7 @@ import (
 	"github.com/ringfleet/ringfleet/ice"
 	"github.com/ringfleet/ringfleet/internal/relayprobe"
 	"github.com/ringfleet/ringfleet/internal/telemetry/renamed"
-	"github.com/ringfleet/ringfleet/internal/verify/fleet"
+	"github.com/ringfleet/ringfleet/internal/verify/testport"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -139,12 +139,7 @@ func TestRelayInTheNode(t *testing.T) {
 
 func TestRelaySharesThePortForClients(t *testing.T) {
 	t.Parallel()
-	ports, release, err := fleet.FreePorts("127.0.0.1", 1)
-	if err != nil {
-		t.Fatal(err)
-	}
-	release()
-	address := ports[0]
+	address := testport.Address(t).String()
 	flags, trust := relayFlags(t)
 	shared := []string{"--client-address", address, "--relay-tls-address", address, "--ice-servers=turn:a.invalid"}
 	p := startRelayProcess(t, slices.Concat(freePorts, flags, shared)...)

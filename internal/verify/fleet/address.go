@@ -36,16 +36,16 @@ func (n *Node) newAddresses() (a addresses, release func(), err error) {
 // newAddresses returns free ports on an IP address for one node. They stay taken until release is called, so that the
 // proxy's listeners on that address get other ports.
 func newAddresses() (a addresses, release func(), err error) {
-	found, release, err := FreePorts(loopback(), 4)
+	found, release, err := freePorts(loopback(), 4)
 	if err != nil {
 		return addresses{}, nil, err
 	}
 	return addresses{client: found[0], admin: found[1], gossip: found[2], peer: found[3]}, release, nil
 }
 
-// FreePorts returns n addresses on an IP address, with ports that are free for both TCP and UDP. They stay taken until
-// release is called.
-func FreePorts(ip string, n int) (found []string, release func(), err error) {
+// freePorts returns n addresses on an IP address, with ports that are free for both TCP and UDP. They stay taken until
+// release is called. The ports are ephemeral, so the IP address must not be shared; see package testport.
+func freePorts(ip string, n int) (found []string, release func(), err error) {
 	var held []io.Closer
 	release = func() {
 		for _, c := range held {

@@ -4,7 +4,6 @@ import (
 	"context"
 	"database/sql"
 	"fmt"
-	"net"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -13,6 +12,8 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	"github.com/ringfleet/ringfleet/internal/verify/testport"
 )
 
 const startTimeout = 2 * time.Minute
@@ -70,25 +71,20 @@ func newPostgres(t testing.TB, bin string) *Postgres {
 	if err != nil {
 		t.Fatal(err)
 	}
-	p := &Postgres{t: t, bin: bin, dir: dir}
+	p := &Postgres{t: t, bin: bin, dir: dir, port: freePort(t)}
 	t.Cleanup(func() {
 		p.Stop()
 		if err := os.RemoveAll(dir); err != nil {
 			t.Error(err)
 		}
 	})
-	p.attributes, p.port = processAttributes(t, dir), freePort(t)
+	p.attributes = processAttributes(t, dir)
 	return p
 }
 
 func freePort(t testing.TB) int {
 	t.Helper()
-	l, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer l.Close()
-	return l.Addr().(*net.TCPAddr).Port
+	return int(testport.Address(t).Port())
 }
 
 // Command prepares one of PostgreSQL's programs, such as pg_dump.

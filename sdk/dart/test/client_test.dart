@@ -8,6 +8,7 @@ import 'dart:math';
 import 'package:ringfleet/ringfleet.dart';
 
 import 'support/harness.dart';
+import 'support/ports.dart';
 import 'support/scripted.dart';
 
 Future<(Client, ScriptedNode)> _bob([Fields welcome = const {}]) async {
@@ -195,7 +196,8 @@ void clientTests() {
 
   test('a login to a wrong address says what to correct', () async {
     // This server answers anything with 404, also the first bytes of TLS.
-    final server = await ServerSocket.bind(InternetAddress.loopbackIPv4, 0);
+    final locks = <ServerSocket>[];
+    final server = await ServerSocket.bind(InternetAddress.loopbackIPv4, await reservePort(locks));
     server.listen((socket) {
       socket.done.ignore();
       socket.listen(
@@ -217,6 +219,6 @@ void clientTests() {
     } finally {
       await server.close();
     }
-    await check('ws://$address', 'that the node runs');
+    await check('ws://$address', 'that the node runs').whenComplete(() => releasePorts(locks));
   });
 }

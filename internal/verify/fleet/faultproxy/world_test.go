@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/ringfleet/ringfleet/internal/verify/fleet/faultproxy"
+	"github.com/ringfleet/ringfleet/internal/verify/testport"
 )
 
 // limit is how long anything may take in these tests; quiet is how long a test waits to see that nothing arrives.
@@ -101,7 +102,7 @@ type server struct {
 
 func (w *world) server(node string, framing *faultproxy.Framing) *server {
 	w.Helper()
-	listener, err := net.Listen("tcp", "127.0.0.1:0")
+	listener, err := net.Listen("tcp", testport.Address(w.T).String()) // a test may close it, and dial again
 	if err != nil {
 		w.Fatal(err)
 	}

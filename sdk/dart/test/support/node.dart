@@ -1,6 +1,7 @@
 import 'dart:io';
 
 import 'harness.dart';
+import 'ports.dart';
 
 /// A real node in development mode on loopback. `TEST_NODE` names its binary.
 final class TestNode {
@@ -9,9 +10,8 @@ final class TestNode {
   /// [flags] gets the address for clients, and returns further flags.
   static Future<TestNode> start({List<String> Function(String address)? flags}) async {
     final binary = Platform.environment['TEST_NODE'] ?? (throw StateError('set TEST_NODE, or run "make dart"'));
-    final servers = [for (var i = 0; i < 3; i++) await ServerSocket.bind(InternetAddress.loopbackIPv4, 0)];
-    final [client, admin, peer] = [for (final server in servers) '127.0.0.1:${server.port}'];
-    await Future.wait(servers.map((server) => server.close()));
+    final locks = <ServerSocket>[];
+    final [client, admin, peer] = [for (var i = 0; i < 3; i++) '127.0.0.1:${await reservePort(locks)}'];
     final process = await Process.start(binary, [
       ...['--client-address', client, '--admin-address', admin, '--peer-address', peer],
       ...['--gossip-address', 'off', '--api-address', 'off'],
@@ -26,6 +26,8 @@ final class TestNode {
     } on StateError {
       process.kill(ProcessSignal.sigkill);
       rethrow;
+    } finally {
+      await releasePorts(locks);
     }
     return TestNode._(process, 'ws://$client');
   }

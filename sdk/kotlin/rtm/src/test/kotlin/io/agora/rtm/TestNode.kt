@@ -16,10 +16,9 @@ import org.junit.rules.ExternalResource
 class TestNode(private vararg val flags: String) : ExternalResource() {
     private val folder = Files.createTempDirectory("ringfleet-kotlin").toFile()
 
-    // Chosen only after the node is built, because another program could take them during the build.
+    // These ports are below the ephemeral range, so the kernel gives them to no other socket while the node is down.
     private val ports by lazy {
-        List(3) { ServerSocket(0, 1, InetAddress.getLoopbackAddress()) }.onEach { it.close() }
-            .map { "127.0.0.1:${it.localPort}" }
+        (31_200..31_999).shuffled().asSequence().filter(::isFree).take(3).map { "127.0.0.1:$it" }.toList()
     }
     private lateinit var process: Process
     private var key = "0123456789abcdef0123456789abcdef"
@@ -59,6 +58,9 @@ class TestNode(private vararg val flags: String) : ExternalResource() {
         process.destroyForcibly().waitFor()
         folder.deleteRecursively()
     }
+
+    private fun isFree(port: Int) =
+        runCatching { ServerSocket(port, 1, InetAddress.getLoopbackAddress()).close() }.isSuccess
 
     private fun isReady() = try {
         URI("http://${ports[1]}/readyz").toURL().readText()
