@@ -14,6 +14,8 @@ import (
 const (
 	// arrivalTime is how long members wait for a guest whose accept was confirmed.
 	arrivalTime = 15 * time.Second
+	// addingTime is how long a slow agent may need to send an add, to find that its call is over, and to cancel it.
+	addingTime = 30 * time.Second
 	// briefGuests is the interval at which a guest is told who is in the call. A push may wake its phone at any time.
 	briefGuests = 3 * time.Second
 )
@@ -100,7 +102,7 @@ func (h *Home) guests() []guest {
 	return h.groups.guests
 }
 
-// PrepareAdd returns what the invitation of a send with Adds has to carry, or why it cannot be sent. It changes nothing.
+// PrepareAdd returns what the invitation of a send with Adds has to carry, or why it cannot be sent.
 // After the cause NodeRecovering the sender should try again soon.
 func (h *Home) PrepareAdd(s *Step, send *invitation.Call) (*invitation.Addition, invitation.Cause) {
 	h.Update(s)
@@ -117,7 +119,11 @@ func (h *Home) PrepareAdd(s *Step, send *invitation.Call) (*invitation.Addition,
 	case present(m), m.Rings && send.Resumed == nil:
 		return nil, invitation.AlreadyMember
 	}
-	return additionFor(known, send.Callee)
+	a, why := additionFor(known, send.Callee)
+	if l := h.inCall(known.ID); l != nil && a != nil && !repeats {
+		l.addingUntil = s.Now.Add(addingTime)
+	}
+	return a, why
 }
 
 // additionFor returns what an invitation to a call has to carry, or why the callee cannot enter the call.
@@ -275,6 +281,7 @@ func (h *Home) expect(s *Step, g guest, a *invitation.Addition) {
 		detail := ticket.Detail{Inviter: known.Members[0].User, MaxStay: g.maxStay}
 		l.learnMember(s, &ticket.Member{User: g.user, Detail: detail})
 		l.group.coverAll(g.user, a.Roster)
+		l.addingUntil = 0
 		l.changed()
 		h.update(s, l)
 	}
@@ -370,7 +377,8 @@ func (l *leg) hasArrived(a awaited) bool {
 	if p := l.member(a.user); p != nil {
 		return p.Stay > a.after || p.status == ticket.Removed
 	}
-	return a.user == l.user()
+	calledBack := l.stage.over() && a.after >= l.own.Stay // for example by the return of a transfer
+	return a.user == l.user() && !calledBack
 }
 
 // ownGuests returns the users who have not arrived although this leg has invited them, or has answered their question

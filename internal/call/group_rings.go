@@ -66,7 +66,7 @@ func (l *leg) outdatesRing(g *guest) bool {
 // awaitsCancel reports whether a user whom the agent has invited may still arrive. That user's accept can cross the
 // cancel of the ring. The ended leg must then still exist, because no other leg can say that the call is over.
 func (l *leg) awaitsCancel(now Time) bool {
-	return slices.ContainsFunc(l.home.guests(), func(g guest) bool {
+	return now < l.addingUntil || slices.ContainsFunc(l.home.guests(), func(g guest) bool {
 		return !g.rings && g.charter.ID == l.callID() && g.live(now) && !l.hasArrived(g.awaited)
 	})
 }

@@ -24,6 +24,8 @@ type leg struct {
 	peers []peer
 	limit Limit
 	group *group // nil: the call has two users
+	// addingUntil is how long a guest may come whose add this leg has prepared, and whose ring it does not know yet.
+	addingUntil Time
 
 	link   link   // the device's connection
 	trust  trust  // whether the call is permitted, and who pays for it
@@ -231,6 +233,9 @@ func (l *leg) deadlines(s *Step) (urgent, upkeep Time) {
 		return urgent, 0
 	}
 	consider(l.abandonedAt(s), l.payAt(), l.limitAt(), l.busyEndsAt(s))
+	if l.stage.over() {
+		consider(l.addingUntil)
+	}
 	consider(l.checkAt(), l.searchEndsAt(), l.eventAt(s.Now), l.ownSeatLostAt(s), l.switchViewAt())
 	for i := range l.peers {
 		p := &l.peers[i]

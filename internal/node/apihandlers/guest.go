@@ -241,7 +241,11 @@ func (g *guest) failed() bool {
 }
 
 func (g *guest) tell(ctx context.Context, member invitation.User, wait time.Duration) (*apipb.Call, error) {
-	ctx, cancel := context.WithTimeout(ctx, renewGuest)
+	timeout := renewGuest
+	if wait > 0 && g.found.Load() == nil && time.Since(g.began) >= renewGuest {
+		timeout = rpc.Timeout // the call may be over, and only a slow node can confirm that
+	}
+	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	return g.call.agent.agents.config.Users.ExpectGuest(ctx, member, &g.terms, wait, g.ring())
 }

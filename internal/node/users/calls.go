@@ -13,6 +13,7 @@ import (
 	"github.com/ringfleet/ringfleet/internal/rpc"
 	"github.com/ringfleet/ringfleet/internal/rpc/apierror"
 	"github.com/ringfleet/ringfleet/internal/wire"
+	"github.com/ringfleet/ringfleet/internal/wire/peerwire"
 	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/invitation/facts"
 	"github.com/ringfleet/ringfleet/messages/apipb"
@@ -179,7 +180,7 @@ func (u *Users) atDevices(
 func (u *Users) askDevices(
 	ctx context.Context, method string, user invitation.User, only invitation.Device, r *peerpb.DeviceCallsRequest,
 ) (responses []proto.Message, err error) {
-	known, err := u.User(ctx, user)
+	devices, err := u.devicesToAsk(ctx, method, user)
 	if err != nil {
 		return nil, err
 	}
@@ -187,7 +188,7 @@ func (u *Users) askDevices(
 	if r.GetLoggedOut() { // on an older member the logout itself ends the calls
 		needs = cluster.FeatureSeats
 	}
-	for _, d := range known.Devices {
+	for _, d := range devices {
 		node := cmp.Or(d.Node, u.Self)
 		if only != "" && only != d.Name || !u.Peers.Supports(node, needs) {
 			continue
@@ -200,6 +201,25 @@ func (u *Users) askDevices(
 		responses = append(responses, response)
 	}
 	return responses, nil
+}
+
+// devicesToAsk returns the names and nodes of a user's devices. The renewal of a ring takes them from the directory if
+// it can, because a second round trip to a slow node would exceed its timeout.
+func (u *Users) devicesToAsk(
+	ctx context.Context, method string, user invitation.User,
+) (devices []peerwire.KnownDevice, err error) {
+	renews := method == rpc.ExpectGuestHere
+	if renews && u.Homes.Presence(user) != invitation.PresenceUnknown && u.Homes.AwaitDevices(ctx, user) {
+		for _, p := range u.Homes.Places(user) {
+			devices = append(devices, peerwire.KnownDevice{Name: p.Name, Node: p.Place.Node.Name()})
+		}
+		return devices, nil
+	}
+	known, err := u.User(ctx, user)
+	if err != nil {
+		return nil, err
+	}
+	return known.Devices, nil
 }
 
 // listCallsHere handles [rpc.ListCallsHere].

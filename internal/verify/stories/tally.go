@@ -70,8 +70,6 @@ func (c *count) add(rulings []judge.Ruling) {
 	lines := map[string]bool{}
 	for _, r := range rulings {
 		switch {
-		case r.Skipped != "" && r.Fault != "":
-			lines["known fault "+string(r.Skipped)] = true
 		case r.Skipped != "":
 			lines["left open: "+string(r.Skipped)] = true
 		case r.Widened != "":

@@ -72,6 +72,25 @@ func TestARingIsCanceledAfterAReloadOrAMove(t *testing.T) {
 	}
 }
 
+func TestAnAddCrossesTheEndOfItsCallOnASlowNode(t *testing.T) {
+	const crossing = `
+		 0s ben dials cat
+		 2s cat answers ben
+		 5s b is-slow 78s
+		13s ben adds dan
+		14s cat hangs-up
+	`
+	t.Run("the ring stops", func(t *testing.T) {
+		script(t, crossing).wantStopped("dan", "18 s")
+	})
+	t.Run("a guest who has accepted by then learns the end", func(t *testing.T) {
+		p := script(t, crossing+"16s dan answers ben")
+		p.wantLeg("dan", "18 s to 21 s")
+		p.wantEnds("dan", "HUNG_UP by peer after 0 s")
+		p.wantCallEnded("HUNG_UP 12 s")
+	})
+}
+
 func TestWhatStopsARing(t *testing.T) {
 	for _, stop := range []string{
 		"ann hangs-up", "ann logs-out", "backend removes ben cat", "backend removes ben ann", "backend logs-out ann",

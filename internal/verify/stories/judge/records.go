@@ -214,7 +214,6 @@ func (t *trial) checkMemberEvents(legs []*Leg) {
 		return // a call of two has no member events
 	}
 	s := aboutLeg(MemberLeft, legs[0])
-	s.known = t.knownAddFault(call)
 	t.checkStayCount(s, legs, joined, left)
 	t.checkMemberReasons(s, legs)
 	t.checkComebacks(s, legs)

@@ -46,7 +46,7 @@ type Ruling struct {
 	Call  string
 	// Fault says what is wrong. It is "" if nothing is.
 	Fault string
-	// Skipped says why the check has no result. Together with Fault it names a known fault of the product.
+	// Skipped says why the check has no result.
 	Skipped Allowance
 	// Widened says why the check has accepted further results.
 	Widened Allowance
@@ -81,7 +81,7 @@ func (v *Verdict) Add(prefix string, other Verdict) {
 // Faults returns the rulings by which the story fails.
 func (v Verdict) Faults() (faults []Ruling) {
 	for _, r := range v.Rulings {
-		if r.Fault != "" && r.Skipped == "" {
+		if r.Fault != "" {
 			faults = append(faults, r)
 		}
 	}
@@ -135,8 +135,6 @@ type subject struct {
 	leg   *Leg  // may be nil
 	ring  *Ring // may be nil
 	app   *App  // may be nil
-
-	known Allowance // the known fault of the product that explains a failure; see known.go
 }
 
 func aboutLeg(check Check, l *Leg) subject {
@@ -151,7 +149,6 @@ func aboutRing(check Check, r *Ring) subject {
 func (t *trial) expect(s subject, ok bool, format string, args ...any) {
 	ruling := Ruling{Check: s.check, Call: s.call}
 	if !ok {
-		ruling.Skipped = s.known
 		ruling.Fault = fmt.Sprintf(format, args...)
 	}
 	t.Rulings = append(t.Rulings, ruling)
