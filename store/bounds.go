@@ -65,11 +65,18 @@ func firstBounds(ctx context.Context, tx *sql.Tx, want saved.BoundsRequest) (b s
 }
 
 // extendBacklogs postpones the expiry of the events that were saved with a lower age than their cluster has now. It is
-// not part of RequestBounds, because a node that has not yet seen the new age still saves such events.
-func (s *Store) extendBacklogs(ctx context.Context) error {
-	_, err := s.execute(ctx, opExpire, "", `UPDATE ringfleet_backlog AS e SET expires_at = e.event_at + b.age_ms
-		FROM ringfleet_bounds AS b WHERE b.cluster_name = e.cluster_name AND e.expires_at < e.event_at + b.age_ms`)
-	return err
+// not part of RequestBounds, because a node that has not yet seen the new age still saves such events. It changes only
+// the rows that expire within an hour, and in batches, so that other writers wait only briefly.
+func (s *Store) extendBacklogs(ctx context.Context, now time.Time) error {
+	const expiry = `event_at + (SELECT age_ms FROM ringfleet_bounds AS b WHERE b.cluster_name = e.cluster_name)`
+	const statement = `UPDATE ringfleet_backlog AS e SET expires_at = ` + expiry + ` WHERE (` + backlogKey + `) IN (
+		SELECT ` + backlogKey + ` FROM ringfleet_backlog AS e WHERE expires_at < $1 AND expires_at < ` + expiry + ` LIMIT $2)`
+	for {
+		n, err := s.execute(ctx, opExpire, "", statement, now.Add(time.Hour).UnixMilli(), deleteBatch)
+		if n == 0 || err != nil {
+			return err
+		}
+	}
 }
 
 // Backlogs is for package ringfleet. It returns the names of the backlogs that have events.

@@ -32,7 +32,7 @@ func (s *Store) Expire(ctx context.Context, now time.Time, retention time.Durati
 	if err := s.finishErasures(ctx); err != nil {
 		return err
 	}
-	if err := s.extendBacklogs(ctx); err != nil {
+	if err := s.extendBacklogs(ctx, now); err != nil {
 		return err
 	}
 	type rule struct {
