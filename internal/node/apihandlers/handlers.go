@@ -25,6 +25,8 @@ type Config struct {
 	Linger    time.Duration // how long devices keep an invitation that has ended
 	Outcomes  *outcomes.Store
 	WallClock func() time.Time
+	// Recorded returns the caller's final state of an invitation in the history, or LocalIdle.
+	Recorded func(context.Context, invitation.ID) (invitation.LocalState, invitation.Reason)
 	// Carrier logs devices in on this node.
 	Carrier client.Carrier
 }

@@ -15,8 +15,12 @@ import (
 )
 
 // The members of a call hold a copy of the record of each ring into that call. A copy may come from an old ticket, so
-// all that the nodes know outranks it, and it resumes only an invitation that a device of the callee still shows.
-// The one exception is a return that has not reached the adder yet, because nothing else would end the members' wait.
+// all that the nodes and the history know outranks it. A copy resumes an invitation only if a device of the callee still
+// shows it, or if it is the return of a transfer, which its callee has asked for.
+
+// returnOvertime is how long the members hold a returning transfer, or its return, past the deadline. It is longer than
+// the default grace of a call, so the copy is still there after an outage that the waiting user's call has survived.
+const returnOvertime = 2 * time.Minute
 
 // ring returns the copy for the members. Its record changes only with the state, because each change costs a ticket.
 func (g *guest) ring() homecall.Ring {
@@ -36,20 +40,20 @@ func (g *guest) ring() homecall.Ring {
 
 // overtime returns how long the members hold a ring past its deadline.
 func (r *Record) overtime() time.Duration {
-	if adds := r.call.Addition; adds != nil && adds.For.Returns {
-		return returnTime
+	if adds := r.call.Addition; adds != nil && concernsReturn(adds.For) {
+		return returnOvertime
 	}
 	return 0
 }
 
+func isReturn(how invitation.Adder) bool { return how.Returned.From != "" }
+
+// concernsReturn reports whether a ring is a transfer that may return, or the return of such a transfer.
+func concernsReturn(how invitation.Adder) bool { return how.Returns || isReturn(how) }
+
 func (r *Record) ringTerms() *invitation.Terms {
 	callee := r.call.Invitations[0].Callee
 	return &invitation.Terms{ID: r.key.id(), Caller: r.key.caller, Callee: callee, Adds: r.call.Addition}
-}
-
-// isUndeliveredReturn reports whether the ring is the return of a transfer that no device has received.
-func (r *Record) isUndeliveredReturn() bool {
-	return r.call.Addition.For.Returned.From != "" && r.call.Invitations[0].State == invitation.LocalSentToRemote
 }
 
 // outlastsNodes reports whether a reminder can resume or return the call after all nodes have stopped.
@@ -57,9 +61,9 @@ func (c *call) outlastsNodes() bool {
 	if c.guest == nil {
 		return false
 	}
-	state, how := c.local.State(), c.guest.terms.Adds.For
+	state := c.local.State()
 	if state == invitation.LocalSentToRemote {
-		return how.Returns || how.Returned.From != ""
+		return concernsReturn(c.guest.terms.Adds.For)
 	}
 	return state == invitation.LocalReceivedByRemote
 }
@@ -81,8 +85,7 @@ func (h *Handlers) remindOfRing(ctx context.Context, m *peerpb.RingReminder) (*e
 	return new(emptypb.Empty), err
 }
 
-// remindWithoutAgent ends the member's wait if the invitation is over, and resumes the invitation if it was lost.
-// A lost transfer returns at its deadline.
+// remindWithoutAgent ends the member's wait if the invitation is over, and recovers the invitation if it was lost.
 func (h *Handlers) remindWithoutAgent(ctx context.Context, r *Record, m *peerpb.RingReminder) error {
 	id := r.key.id()
 	if h.agents.records.has(id) { // an agent is about to resume it
@@ -99,45 +102,12 @@ func (h *Handlers) remindWithoutAgent(ctx context.Context, r *Record, m *peerpb.
 	if known := h.agents.records.get(r.key); known != nil && known.state == ended {
 		over = true
 	}
-	if !over {
-		if cluster := h.config.Cluster; !cluster.Serves() || cluster.MayBeSplit() {
-			return nil
-		}
-		left := time.Duration(max(m.GetRingMs(), 1))*time.Millisecond - r.overtime()
-		if left > 0 {
-			return h.resumeRing(ctx, r, left, m.GetCancel())
-		}
-		if !m.GetCancel() && !h.agents.returnLost(ctx, r, m.GetMembers()) {
-			return nil // the member repeats its reminder
-		}
+	held := h.newHeldRing(r, m)
+	if over {
+		return held.release(ctx, invitation.LocalState(found.GetLocalState()))
 	}
-	var wait time.Duration
-	if invitation.LocalState(found.GetLocalState()) == invitation.LocalAcceptedByRemote {
-		wait = guestLease
+	if cluster := h.config.Cluster; !cluster.Serves() || cluster.MayBeSplit() {
+		return nil
 	}
-	_, err = h.config.Users.ExpectGuest(ctx, invitation.User(m.GetMembers()[0]), r.ringTerms(), wait, homecall.Ring{})
-	return err
-}
-
-// resumeRing puts a member's copy into the table of records, from where an agent resumes it.
-func (h *Handlers) resumeRing(ctx context.Context, r *Record, left time.Duration, cancel bool) error {
-	a, saved := &h.agents, &r.call.Invitations[0]
-	if !r.isUndeliveredReturn() {
-		if seeks, err := h.config.Users.SeeksCaller(ctx, saved.Callee, r.key.id()); !seeks {
-			return err
-		}
-	}
-	saved.Remaining = left
-	if cancel {
-		saved.Cancel = invitation.CallerCanceled
-	}
-	r.claim = a.nextClaim(nil)
-	r.claim.epoch = 0 // the original record wins, if a node still has it
-	a.mu.Lock()
-	defer a.mu.Unlock()
-	if a.records.get(r.key) == nil {
-		a.records.put(r, time.Time{})
-		a.records.mark(r.key.caller)
-	}
-	return nil
+	return held.recover(ctx)
 }

@@ -48,7 +48,12 @@ func (g *guest) mustReturn() bool {
 	}
 	g.leaving.mu.Lock()
 	defer g.leaving.mu.Unlock()
-	return g.leaving.reported && g.call.local.Reason() != invitation.CallerCanceled
+	return g.leaving.reported && nobodyTook(g.call.local.State(), g.call.local.Reason())
+}
+
+// nobodyTook reports whether a transfer that has ended was neither accepted nor canceled.
+func nobodyTook(state invitation.LocalState, why invitation.Reason) bool {
+	return state != invitation.LocalAcceptedByRemote && why != invitation.CallerCanceled
 }
 
 // giveBack rings the adder if the transfer must return. Call it before the call is saved as ended, so that the next
@@ -65,39 +70,20 @@ func (g *guest) giveBack(ofAgent context.Context) bool {
 	return ofAgent.Err() == nil
 }
 
-// tryReturn reports whether the return has begun, or cannot begin at all.
+// tryReturn makes one attempt. Its result is that of beginReturn.
 func (g *guest) tryReturn(ctx context.Context) (done bool) {
-	t, l := &g.terms, g.call.local
-	returned := invitation.Return{From: t.Callee, Reason: returnReason(l.State(), l.Reason())}
 	var found []invitation.User
 	if last := g.found.Load(); last != nil {
 		found = *last
 	}
-	for _, member := range mayWait(t, found) {
-		_, _ = g.tell(ctx, member, guestLease) // the member must wait while the attempts go on
-		err := g.call.agent.agents.requestReturn(ctx, member, t, l.Content(), returned)
-		if connect.CodeOf(err) != connect.CodeNotFound {
-			return !mayPass(err)
-		}
+	waiting := mayWait(&g.terms, found)
+	var all sync.WaitGroup
+	for _, member := range waiting { // they must wait while the attempts go on
+		all.Go(func() { _, _ = g.tell(ctx, member, guestLease) })
 	}
-	return false // a member may be between two nodes
-}
-
-// returnLost is tryReturn for a transfer of which only a member's copy is left.
-func (a *agents) returnLost(ctx context.Context, r *Record, members []string) (done bool) {
-	t := r.ringTerms()
-	returned := invitation.Return{From: t.Callee, Reason: invitation.ReturnUnreachable}
-	found := make([]invitation.User, len(members))
-	for i, member := range members {
-		found[i] = invitation.User(member)
-	}
-	for _, member := range mayWait(t, found) {
-		err := a.requestReturn(ctx, member, t, r.call.Content, returned)
-		if connect.CodeOf(err) != connect.CodeNotFound {
-			return !mayPass(err)
-		}
-	}
-	return false
+	all.Wait()
+	l := g.call.local
+	return g.call.agent.agents.beginReturn(ctx, waiting, &g.terms, l.Content(), returnReason(l.State(), l.Reason()))
 }
 
 // mayWait returns the users in whose name a transfer may return. The order is fixed, because the id of the return
@@ -110,14 +96,28 @@ func mayWait(t *invitation.Terms, found []invitation.User) (users []invitation.U
 	return slices.DeleteFunc(users, func(u invitation.User) bool { return u == t.Caller })
 }
 
-func (a *agents) requestReturn(
-	ctx context.Context, member invitation.User, t *invitation.Terms, content string, returned invitation.Return,
-) error {
-	_, err := a.config.Nodes.Follow(ctx, invitation.ShardOf(member), rpc.ReturnTransfer, &peerpb.DeviceAdd{
-		User: string(member), CallId: t.Adds.Roster.ID[:], Member: string(t.Caller), Key: t.ID.String(),
-		Content: content, Adder: peerwire.AdderMessage(invitation.Adder{Returned: returned}),
-	})
-	return err
+// beginReturn rings the adder in the name of the first waiting user who is in the call. It reports whether the return
+// has begun, or cannot begin at all.
+func (a *agents) beginReturn(
+	ctx context.Context, waiting []invitation.User, t *invitation.Terms, content string, why invitation.ReturnReason,
+) (done bool) {
+	how := invitation.Adder{Returned: invitation.Return{From: t.Callee, Reason: why}}
+	for _, member := range waiting {
+		_, err := a.config.Nodes.Follow(ctx, invitation.ShardOf(member), rpc.ReturnTransfer, &peerpb.DeviceAdd{
+			User: string(member), CallId: t.Adds.Roster.ID[:], Member: string(t.Caller), Key: t.ID.String(),
+			Content: content, Adder: peerwire.AdderMessage(how),
+		})
+		if connect.CodeOf(err) != connect.CodeNotFound {
+			return !mayPass(err)
+		}
+	}
+	return false // a member may be between two nodes
+}
+
+// returnID returns the id of the invitation with which a transfer returns in the name of a member.
+func returnID(t *invitation.Terms, member invitation.User) invitation.ID {
+	key := rpc.KeyOf(&apipb.AddMemberRequest{CallId: t.Adds.Roster.ID.String(), Key: t.ID.String()})
+	return invitation.NewID(member, invitation.Agent, key)
 }
 
 // mayPass reports whether the error of a return may be gone at the next attempt.

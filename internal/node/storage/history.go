@@ -58,6 +58,24 @@ func (s *Storage) admit(q store.Query) (store.Query, error) {
 	return q, nil
 }
 
+// outcomeTimeout is short, because a ring waits for the answer.
+const outcomeTimeout = 500 * time.Millisecond
+
+// Outcome returns the caller's final state of an invitation. It returns LocalIdle if the history does not have the
+// invitation or is unavailable, because calls must work during an outage of the database.
+func (s *Storage) Outcome(ctx context.Context, id invitation.ID) (invitation.LocalState, invitation.Reason) {
+	if !s.KeepsHistory() || s.failure.Load() != nil {
+		return invitation.LocalIdle, invitation.NoReason
+	}
+	ctx, cancel := context.WithTimeout(ctx, outcomeTimeout)
+	defer cancel()
+	records, err := s.config.Store.History(ctx, store.Query{ID: id, Limit: 1})
+	if err != nil || len(records) == 0 {
+		return invitation.LocalIdle, invitation.NoReason
+	}
+	return records[0].Local, records[0].Reason
+}
+
 // missedTimeout is how long a query for missed calls waits for the database. The gateway allows a second in total.
 const missedTimeout = 900 * time.Millisecond
 

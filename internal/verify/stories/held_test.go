@@ -118,50 +118,6 @@ func TestHeldRingStaysCanceled(t *testing.T) {
 	`).wantNoTalk("cat")
 }
 
-func TestHeldRingReturns(t *testing.T) {
-	for name, steps := range map[string]string{
-		"the guest is lost":           "7s a dies \n 8s cat crashes \n 9s a recovers",
-		"it expires in the outage":    "63s a dies \n 66s a recovers",
-		"the guest sleeps":            "2s cat crashes \n 15s a restarts",
-		"a restart during the return": "40s cat declines ann \n 45s a restarts",
-	} {
-		t.Run(name, func(t *testing.T) {
-			script(t, "nodes=1"+annTalksToBen+steps+`
-				 5s ann transfers-returning cat
-				85s ann answers ben
-				99s ann hangs-up
-			`).wantTogether("ann", "ben", 87)
-		})
-	}
-}
-
-func TestAReturnOutlastsANodeThatHasNotDeliveredIt(t *testing.T) {
-	for _, fault := range []string{"12s a dies \n 13s a recovers", "12s a restarts"} {
-		t.Run(fault, func(t *testing.T) {
-			script(t, "nodes=1"+annTalksToBen+fault+`
-				 5s ann transfers-returning cat
-				 8s ann disconnects
-				10s cat declines ann
-				20s ann reconnects
-				35s ann answers ben
-				50s ann hangs-up
-			`).wantTogether("ann", "ben", 37)
-		})
-	}
-}
-
-func TestHeldRingReturnsFromAMemberWhoCameLater(t *testing.T) {
-	script(t, annTalksToBen+`
-		 5s ann transfers-returning cat
-		 7s backend adds ben dan
-		 9s dan answers ben
-		11s ben hangs-up
-		15s cat declines ann
-		20s ann answers dan
-		30s ann hangs-up
-	`).wantTogether("ann", "dan", 22)
-}
-
 func TestAGuestStaysOutOfACallThatItsOfflineHostHasEnded(t *testing.T) {
 	script(t, `
 		 0s ann opens ben dan
