@@ -1,130 +1,113 @@
 package stories_test
 
 import (
-	"slices"
+	"fmt"
+	"strings"
 	"testing"
-	"time"
 
 	"github.com/ringfleet/ringfleet/internal/verify/stories"
-	"github.com/ringfleet/ringfleet/internal/verify/stories/judge"
 )
 
-// In these stories ann transfers ben to cat, and has asked to get the call back if cat does not take it.
+// The judge checks the events and the records of these stories.
 
-const annTransfersBen = "nodes=1" + annTalksToBen + "5s ann transfers-returning cat \n 170s ben hangs-up \n"
+const threeTalk = `
+	0s ann opens ben cat
+	1s ben answers ann
+	2s cat answers ann
+`
 
-func TestHeldRingReturns(t *testing.T) {
-	for name, steps := range map[string]string{
-		"the guest is lost":           "7s a dies \n 8s cat crashes \n 9s a recovers",
-		"it expires in the outage":    "63s a dies \n 66s a recovers",
-		"the guest sleeps":            "2s cat crashes \n 15s a restarts",
-		"a restart during the return": "40s cat declines ann \n 45s a restarts",
-	} {
-		t.Run(name, func(t *testing.T) {
-			script(t, "nodes=1"+annTalksToBen+steps+`
-				 5s ann transfers-returning cat
-				85s ann answers ben
-				99s ann hangs-up
-			`).wantTogether("ann", "ben", 87)
-		})
+func TestAMemberWithoutMediaDoesNotEndTheCallOfTwoOthers(t *testing.T) {
+	for _, verb := range []string{"disconnects", "falls-silent"} {
+		p := script(t, threeTalk+`
+			 60s cat loses-media
+			 60s ann disconnects
+			 60s ben disconnects
+			 60s cat `+verb+`
+			240s ann reconnects
+			240s ben reconnects
+			240s cat reconnects
+			251s ann hangs-up
+		`)
+		p.wantCorrectedCall("250 s")
 	}
 }
 
-func TestAReturnOutlastsANodeThatHasNotDeliveredIt(t *testing.T) {
-	for _, fault := range []string{"12s a dies \n 13s a recovers", "12s a restarts"} {
-		t.Run(fault, func(t *testing.T) {
-			script(t, "nodes=1"+annTalksToBen+fault+`
-				 5s ann transfers-returning cat
-				 8s ann disconnects
-				10s cat declines ann
-				20s ann reconnects
-				35s ann answers ben
-				50s ann hangs-up
-			`).wantTogether("ann", "ben", 37)
-		})
+func TestMembersWhoWereAllGivenUpJoinAgain(t *testing.T) {
+	p := script(t, "media=unreported"+threeTalk+`
+		 60s ann disconnects
+		 60s ben disconnects
+		 60s cat falls-silent
+		157s ann reconnects
+		157s ben reconnects
+		158s cat reconnects
+		201s ann hangs-up
+		201s ben hangs-up
+	`)
+	p.wantCorrectedCall("200 s")
+}
+
+func TestManyReturnsWhileAMemberIsMissing(t *testing.T) {
+	var story strings.Builder
+	story.WriteString(threeTalk + "5s ben hangs-up\n55s ben joins\n58s ben disconnects\n")
+	for at := 60; at < 460; at += 10 {
+		fmt.Fprintf(&story, "%ds cat hangs-up\n%ds cat joins\n", at, at+4)
 	}
+	p := script(t, story.String()+"470s ben reconnects\n481s ann hangs-up\n481s cat hangs-up")
+	p.wantCorrectedCall("480 s")
 }
 
-func TestHeldRingReturnsFromAMemberWhoCameLater(t *testing.T) {
-	script(t, annTalksToBen+`
-		 5s ann transfers-returning cat
-		 7s backend adds ben dan
-		 9s dan answers ben
-		11s ben hangs-up
-		15s cat declines ann
-		20s ann answers dan
-		30s ann hangs-up
-	`).wantTogether("ann", "dan", 22)
-}
-
-func TestAReturnOutlastsAnAbsence(t *testing.T) {
-	for name, steps := range map[string]string{
-		"of the adder's app":       "11s ann crashes \n 12s a restarts \n 25s ann starts",
-		"of the one who waits":     "8s ben disconnects \n 17s ben reconnects",
-		"of that user, and a node": "8s ben disconnects \n 15s a restarts \n 17s ben reconnects",
+func TestRareStories(t *testing.T) {
+	for name, seed := range map[string]uint64{
+		"an add does not hide a team's call from the call log":    721,
+		"a member who has never heard another does not judge her": 992,
+		"an app at its limit does not count a long silence":       963,
+		"a new leg does not wait again for a vacant seat":         1090,
+		"an end that devices repeat much later is not reported":   1123,
+		"a stay does not outlast a call that was lost":            1256,
+		"a device has missed the extension of its limit":          1332,
+		"a slow handshake gives an exact record":                  1391,
+		"two members talk on after their nodes have restarted":    1538,
+		"a device that was logged out brings no call back":        1572,
+		"a paused node does not end a call that was transferred":  1712,
 	} {
 		t.Run(name, func(t *testing.T) {
-			p := script(t, annTransfersBen+steps+"\n 10s cat declines ann \n 35s ann answers ben")
-			p.wantTogether("ann", "ben", 37)
-			for _, e := range p.Events {
-				if e.Type == "call_ended" && e.At < time.Minute {
-					t.Errorf("the back end hears at %v that the call has ended", e.At)
-				}
+			for _, f := range stories.Try(t, stories.Draw(seed), *trace).Faults() {
+				t.Errorf("%s: %s", f.Check, f.Fault)
 			}
 		})
 	}
 }
 
-// The story is not judged, because the record of the decline is lost with the store and the node.
-func TestAReturnIsFoundOnTheDeviceThatShowsIt(t *testing.T) {
-	c := stories.Play(t, parse(t, annTransfersBen+`
-		 8s ben disconnects
-		 9s store goes-down
-		10s cat declines ann
-		15s a dies
-		16s a recovers
-		17s ben reconnects
-		35s ann answers ben
-	`), *trace)
-	played{Chronicle: c, t: t}.wantTogether("ann", "ben", 37)
+func TestALimitThatHasPassedKeepsTheTalkTime(t *testing.T) {
+	scriptOnOneAndThreeNodes(t, "a call of two", `
+		 0s ann dials ben
+		 1s ben answers ann
+		61s backend limits ann 10s
+	`, func(p played) {
+		p.wantEnds("ann", "HUNG_UP by server after 60 s")
+		p.wantEnds("ben", "HUNG_UP by server after 60 s")
+	})
 }
 
-func TestATransferReturnsAfterALongOutage(t *testing.T) {
-	script(t, annTransfersBen+"60s a dies \n 97s a recovers \n 125s ann answers ben").wantTogether("ann", "ben", 127)
-}
-
-func TestAReturnThatExpiresInARestartIsMissed(t *testing.T) {
-	p := script(t, annTransfersBen+"10s cat declines ann \n 68s a restarts")
-	isReturn := func(r judge.Record) bool { return r.Invitation == p.Rings[2].Invitation }
-	if !slices.ContainsFunc(p.MissedCalls["ann"], isReturn) {
-		t.Error("ann has no missed call from ben")
+func TestAHangUpIsNotPassedToMembersWhoAreLostLater(t *testing.T) {
+	p := script(t, `nodes=3
+		   0s ann opens ben cat
+		   1s ben answers ann
+		   2s cat answers ann
+		  60s ann crashes
+		  60s ben crashes
+		  60s a dies
+		  60s b dies
+		  61s a recovers
+		  61s b recovers
+		  70s cat hangs-up
+		2000s zoe holds
+	`)
+	var reasons []string
+	for _, e := range p.Kept("member_left", p.Calls()[0]) {
+		if e.Member != "cat" {
+			reasons = append(reasons, e.Reason)
+		}
 	}
-}
-
-// Ben is offline when the transfer or its return is stopped, so his ticket still has the ring.
-func TestAnOldTicketDoesNotRepeatAReturn(t *testing.T) {
-	for name, steps := range map[string]string{
-		"declined":             "10s cat declines ann \n 11s ben disconnects \n 12s ann declines ben",
-		"declined unseen":      "8s ben disconnects \n 10s cat declines ann \n 12s ann declines ben",
-		"the adder is removed": "10s cat declines ann \n 11s ben disconnects \n 12s backend removes ben ann",
-		"the guest is removed": "7s ben disconnects \n 8s backend removes ben cat",
-		"the call is ended":    "7s ben disconnects \n 8s backend ends ben",
-	} {
-		t.Run(name, func(t *testing.T) {
-			p := script(t, annTransfersBen+steps+`
-				20s ann crashes
-				20s a dies
-				21s a recovers
-				22s ann starts
-				22s ben reconnects
-				38s ann answers ben
-				75s ann answers ben
-			`)
-			for _, r := range p.Rings {
-				if r.Caller == "ben" && r.Accepted < 2*time.Minute {
-					t.Errorf("ann rings again, and answers at %v", r.Accepted)
-				}
-			}
-		})
-	}
+	p.want("the ends of ann and ben", reasons, "LOST", "LOST")
 }

@@ -1,0 +1,130 @@
+package stories_test
+
+import (
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/ringfleet/ringfleet/internal/verify/stories"
+	"github.com/ringfleet/ringfleet/internal/verify/stories/judge"
+)
+
+// In these stories ann transfers ben to cat, and has asked to get the call back if cat does not take it.
+
+const annTransfersBen = "nodes=1" + annTalksToBen + "5s ann transfers-returning cat \n 170s ben hangs-up \n"
+
+func TestHeldRingReturns(t *testing.T) {
+	for name, steps := range map[string]string{
+		"the guest is lost":           "7s a dies \n 8s cat crashes \n 9s a recovers",
+		"it expires in the outage":    "63s a dies \n 66s a recovers",
+		"the guest sleeps":            "2s cat crashes \n 15s a restarts",
+		"a restart during the return": "40s cat declines ann \n 45s a restarts",
+	} {
+		t.Run(name, func(t *testing.T) {
+			script(t, "nodes=1"+annTalksToBen+steps+`
+				 5s ann transfers-returning cat
+				85s ann answers ben
+				99s ann hangs-up
+			`).wantTogether("ann", "ben", 87)
+		})
+	}
+}
+
+func TestAReturnOutlastsANodeThatHasNotDeliveredIt(t *testing.T) {
+	for _, fault := range []string{"12s a dies \n 13s a recovers", "12s a restarts"} {
+		t.Run(fault, func(t *testing.T) {
+			script(t, "nodes=1"+annTalksToBen+fault+`
+				 5s ann transfers-returning cat
+				 8s ann disconnects
+				10s cat declines ann
+				20s ann reconnects
+				35s ann answers ben
+				50s ann hangs-up
+			`).wantTogether("ann", "ben", 37)
+		})
+	}
+}
+
+func TestHeldRingReturnsFromAMemberWhoCameLater(t *testing.T) {
+	script(t, annTalksToBen+`
+		 5s ann transfers-returning cat
+		 7s backend adds ben dan
+		 9s dan answers ben
+		11s ben hangs-up
+		15s cat declines ann
+		20s ann answers dan
+		30s ann hangs-up
+	`).wantTogether("ann", "dan", 22)
+}
+
+func TestAReturnOutlastsAnAbsence(t *testing.T) {
+	for name, steps := range map[string]string{
+		"of the adder's app":       "11s ann crashes \n 12s a restarts \n 25s ann starts",
+		"of the one who waits":     "8s ben disconnects \n 17s ben reconnects",
+		"of that user, and a node": "8s ben disconnects \n 15s a restarts \n 17s ben reconnects",
+	} {
+		t.Run(name, func(t *testing.T) {
+			p := script(t, annTransfersBen+steps+"\n 10s cat declines ann \n 35s ann answers ben")
+			p.wantTogether("ann", "ben", 37)
+			for _, e := range p.Events {
+				if e.Type == "call_ended" && e.At < time.Minute {
+					t.Errorf("the back end hears at %v that the call has ended", e.At)
+				}
+			}
+		})
+	}
+}
+
+// The story is not judged, because the record of the decline is lost with the store and the node.
+func TestAReturnIsFoundOnTheDeviceThatShowsIt(t *testing.T) {
+	c := stories.Play(t, parse(t, annTransfersBen+`
+		 8s ben disconnects
+		 9s store goes-down
+		10s cat declines ann
+		15s a dies
+		16s a recovers
+		17s ben reconnects
+		35s ann answers ben
+	`), *trace)
+	played{Chronicle: c, t: t}.wantTogether("ann", "ben", 37)
+}
+
+func TestATransferReturnsAfterALongOutage(t *testing.T) {
+	script(t, annTransfersBen+"60s a dies \n 97s a recovers \n 125s ann answers ben").wantTogether("ann", "ben", 127)
+}
+
+func TestAReturnThatExpiresInARestartIsMissed(t *testing.T) {
+	p := script(t, annTransfersBen+"10s cat declines ann \n 68s a restarts")
+	isReturn := func(r judge.Record) bool { return r.Invitation == p.Rings[2].Invitation }
+	if !slices.ContainsFunc(p.MissedCalls["ann"], isReturn) {
+		t.Error("ann has no missed call from ben")
+	}
+}
+
+// Ben is offline when the transfer or its return is stopped, so his ticket still has the ring.
+func TestAnOldTicketDoesNotRepeatAReturn(t *testing.T) {
+	for name, steps := range map[string]string{
+		"declined":             "10s cat declines ann \n 11s ben disconnects \n 12s ann declines ben",
+		"declined unseen":      "8s ben disconnects \n 10s cat declines ann \n 12s ann declines ben",
+		"the adder is removed": "10s cat declines ann \n 11s ben disconnects \n 12s backend removes ben ann",
+		"the guest is removed": "7s ben disconnects \n 8s backend removes ben cat",
+		"the call is ended":    "7s ben disconnects \n 8s backend ends ben",
+	} {
+		t.Run(name, func(t *testing.T) {
+			p := script(t, annTransfersBen+steps+`
+				20s ann crashes
+				20s a dies
+				21s a recovers
+				22s ann starts
+				22s ben reconnects
+				38s ann answers ben
+				75s ann answers ben
+			`)
+			for _, r := range p.Rings {
+				if r.Caller == "ben" && r.Accepted < 2*time.Minute {
+					t.Errorf("ann rings again, and answers at %v", r.Accepted)
+				}
+			}
+		})
+	}
+}
