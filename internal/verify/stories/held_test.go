@@ -148,6 +148,22 @@ func TestATransferWaitsForTheSlowNodeOfABusyUser(t *testing.T) {
 	}
 }
 
+func TestATransferThatCrossesTheEndOfABusyCallKeepsItsCall(t *testing.T) {
+	p := script(t, `latency=20ms devices=multi
+		10s cat starts
+		13s dan dials cat
+		14s cat answers dan
+		30s eve dials ann
+		32s ann answers eve
+		37s a is-slow 10s
+		39s dan transfers ann
+		44s eve hangs-up
+		70s dan hangs-up
+	`)
+	p.wantResult(39, "callee_busy")
+	p.wantTogether("dan", "cat", 60)
+}
+
 func TestAGuestEntersAnOpenCallWhoseHostIsOffline(t *testing.T) {
 	for _, absence := range []string{"disconnects", "falls-silent"} {
 		for _, at := range []int{10, 45} {

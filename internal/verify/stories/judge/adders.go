@@ -72,9 +72,20 @@ func (t *trial) checkLasts(r *Ring) {
 	t.expect(s, !early, "%s: it stops at %v, although nobody has stopped it", s.call, round(r.Stopped))
 }
 
-// dueAt returns when a ring is answered, is canceled or expires.
+// dueAt returns when a ring is answered, is canceled, is refused as busy or expires.
 func (c *Chronicle) dueAt(r *Ring) Time {
-	return min(r.Accepted, r.Declined, r.Canceled, c.colleagueTalked(r), r.At+ringTime)
+	return min(r.Accepted, r.Declined, r.Canceled, c.colleagueTalked(r), c.refusedAsBusy(r), r.At+ringTime)
+}
+
+// refusedAsBusy returns when a ring has stopped because its callee was in a call at the send, or Never. On a slow node
+// a repeated delivery can ring just before that refusal arrives.
+func (c *Chronicle) refusedAsBusy(r *Ring) Time {
+	talks := func(l *Leg) bool { return l.user() == r.Callee && l.covers(Span{r.At, r.At}) }
+	brief := r.Stopped != 0 && r.Stopped-r.Rang <= atOnce
+	if brief && r.Result == "CALLEE_BUSY" && slices.ContainsFunc(c.Legs, talks) {
+		return r.Stopped
+	}
+	return Never
 }
 
 // stopsWaiting reports whether a leg has ended while a guest rang for its call, without a cause of its own.
