@@ -213,7 +213,7 @@ func (h *Home) Overhear(s *Step, up *invitation.Up) {
 
 // Expect makes the members wait for a user whom the agent has invited, with the result of PrepareAdd. The agent renews the
 // wait while its invitation rings, and ends it with the duration 0, even after this device has left. Expect reports
-// whether the device is still in the call.
+// whether the device is still in the call. The zero id says that a prepared add has failed.
 func (h *Home) Expect(s *Step, id invitation.ID, user invitation.User, a *invitation.Addition, d time.Duration) bool {
 	return h.HoldRing(s, id, user, a, d, Ring{})
 }
@@ -222,6 +222,10 @@ func (h *Home) Expect(s *Step, id invitation.ID, user invitation.User, a *invita
 func (h *Home) HoldRing(
 	s *Step, id invitation.ID, user invitation.User, a *invitation.Addition, d time.Duration, r Ring,
 ) bool {
+	if l := h.inCall(a.Roster.ID); l != nil && id.IsZero() {
+		l.addingUntil = min(l.addingUntil, s.Now)
+		h.update(s, l)
+	}
 	if g := h.guestOf(id); g != nil && d == 0 {
 		g.until = s.Now // updateGuest tells the other homes
 		h.noteEnded(g)

@@ -3,10 +3,12 @@ package apihandlers
 import (
 	"context"
 	"sync"
+	"slices"
 	"time"
 
 	"connectrpc.com/connect"
 
+	homecall "github.com/ringfleet/ringfleet/internal/call"
 	"github.com/ringfleet/ringfleet/internal/call/ticket"
 	"github.com/ringfleet/ringfleet/internal/rpc"
 	"github.com/ringfleet/ringfleet/internal/rpc/apierror"
@@ -50,10 +52,36 @@ func (h *Handlers) addForDevice(ctx context.Context, r *peerpb.DeviceAdd) (*apip
 	case found.GetCallee() != r.GetMember():
 		err = keyUsed()
 	}
+	if addHasFailed(found, err) {
+		h.abandonAdd(ctx, ticket.ParseGroup(string(r.GetCallGroup())), user, invitation.User(r.GetMember()))
+	}
 	if why := failedTransfer(found); err == nil && adder.Transfer && why != "" {
 		err = apierror.Refused(why.CallError(), 0, why.Refusal(), "the transfer")
 	}
 	return &apipb.AddMemberResponse{Invitation: found}, err
+}
+
+// addHasFailed reports whether the answer to an add shows that no guest will come.
+func addHasFailed(found *apipb.Invitation, err error) bool {
+	if err != nil {
+		rejections := []connect.Code{connect.CodePermissionDenied, connect.CodeResourceExhausted, connect.CodeInvalidArgument}
+		return slices.Contains(rejections, connect.CodeOf(err))
+	}
+	return failedTransfer(found) != ""
+}
+
+// abandonAdd tells the home that has prepared an add that it need not keep its leg for a late guest. If the request is
+// lost, that wait expires. prepared may be nil.
+func (h *Handlers) abandonAdd(ctx context.Context, prepared *ticket.Group, adder, callee invitation.User) {
+	if prepared == nil || len(prepared.Members) == 0 {
+		return
+	}
+	terms := &invitation.Terms{Callee: callee, Adds: prepared.Addition(callee)}
+	go func() { // a slow home must not delay the answer
+		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), rpc.Timeout)
+		defer cancel()
+		_, _ = h.config.Users.ExpectGuest(ctx, adder, terms, 0, homecall.Ring{})
+	}()
 }
 
 // failedTransfer returns why the adder must stay in the call, or "" if the invitation rings or was accepted.

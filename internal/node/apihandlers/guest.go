@@ -29,13 +29,18 @@ func (h *Handlers) addMember(ctx context.Context, r *apipb.AddMemberRequest) (*a
 // ringMember is addMember, also for the return of a transfer.
 func (h *Handlers) ringMember(
 	ctx context.Context, r *apipb.AddMemberRequest, returned invitation.Return,
-) (*apipb.AddMemberResponse, error) {
+) (response *apipb.AddMemberResponse, err error) {
 	send := rpc.SendOf(r)
 	if returned.From != "" { // a receptionist has usually taken the next call by now
 		send.Important = true
 	}
 	send.Key = rpc.KeyOf(r)
 	g, refusal := h.config.Users.PrepareAdd(ctx, r)
+	defer func() {
+		if addHasFailed(response.GetInvitation(), err) {
+			h.abandonAdd(ctx, g, invitation.User(r.GetUser()), invitation.User(r.GetMember()))
+		}
+	}()
 
 	// A repeated request is refused because of its own guest, so the refusal applies only if the key is new.
 	terms, _ := rpc.Terms(send) // sendAdding checks them

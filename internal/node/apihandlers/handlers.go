@@ -26,7 +26,7 @@ type Config struct {
 	Outcomes  *outcomes.Store
 	WallClock func() time.Time
 	// Recorded returns the caller's final state of an invitation in the history, or LocalIdle.
-	Recorded func(context.Context, invitation.ID) (invitation.LocalState, invitation.Reason)
+	Recorded func(context.Context, invitation.ID) (invitation.LocalState, invitation.Reason, error)
 	// Carrier logs devices in on this node.
 	Carrier client.Carrier
 }

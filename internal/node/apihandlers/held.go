@@ -30,25 +30,32 @@ func (h *Handlers) newHeldRing(r *Record, m *peerpb.RingReminder) *heldRing {
 	return held
 }
 
-// recover continues a ring that all nodes have lost.
+// recover continues a ring that all nodes have lost. While the history is unavailable, it continues only a ring that a
+// device still shows, because the back end may have stopped any other.
 func (r *heldRing) recover(ctx context.Context) error {
 	how := r.terms.Adds.For
-	returns := how.Returns && !r.cancel
-	if state, why := r.config.Recorded(ctx, r.terms.ID); state.Terminal() {
-		if returns && nobodyTook(state, why) {
-			return r.giveBack(ctx, returnReason(state, why))
-		}
-		return r.release(ctx, state)
-	}
+	returns, expired := how.Returns && !r.cancel, r.left <= 0
+	state, why, err := r.config.Recorded(ctx, r.terms.ID)
+	mayRingAnew := err == nil
 	switch {
-	case isReturn(how): // also after the deadline, so that it ends as a missed call
+	case state.Terminal() && returns && nobodyTook(state, why):
+		return r.giveBack(ctx, returnReason(state, why))
+	case state.Terminal():
+		return r.release(ctx, state)
+	case isReturn(how) && mayRingAnew: // also after the deadline, so that it ends as a missed call
 		r.resume()
 		return nil
-	case returns && r.returnIsDue(ctx):
+	case returns && expired && mayRingAnew, returns && r.adderShowsReturn(ctx):
 		return r.giveBack(ctx, invitation.ReturnUnreachable)
-	case r.left <= 0:
+	case expired && r.cancel:
 		return r.release(ctx, invitation.LocalFailure)
+	case expired:
+		return err
 	}
+	return r.resumeIfShown(ctx)
+}
+
+func (r *heldRing) resumeIfShown(ctx context.Context) error {
 	seeks, err := r.config.Users.SeeksCaller(ctx, r.terms.Callee, r.terms.ID)
 	if seeks {
 		r.resume()
@@ -56,12 +63,8 @@ func (r *heldRing) recover(ctx context.Context) error {
 	return err
 }
 
-// returnIsDue reports whether a transfer has expired, or whether its adder still shows a return that the member has
-// missed.
-func (r *heldRing) returnIsDue(ctx context.Context) bool {
-	if r.left <= 0 {
-		return true
-	}
+// adderShowsReturn reports whether a transfer has returned while the member was offline, and that return still rings.
+func (r *heldRing) adderShowsReturn(ctx context.Context) bool {
 	for _, member := range mayWait(r.terms, r.members) {
 		if seeks, _ := r.config.Users.SeeksCaller(ctx, r.terms.Caller, returnID(r.terms, member)); seeks {
 			return true
@@ -74,7 +77,7 @@ func (r *heldRing) returnIsDue(ctx context.Context) bool {
 func (r *heldRing) giveBack(ctx context.Context, why invitation.ReturnReason) error {
 	waiting := mayWait(r.terms, r.members)
 	for _, member := range waiting {
-		if state, _ := r.config.Recorded(ctx, returnID(r.terms, member)); state.Terminal() {
+		if state, _, _ := r.config.Recorded(ctx, returnID(r.terms, member)); state.Terminal() {
 			return r.release(ctx, state)
 		}
 	}

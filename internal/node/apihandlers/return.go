@@ -140,11 +140,21 @@ func returnReason(state invitation.LocalState, why invitation.Reason) invitation
 	return invitation.ReturnUnreachable
 }
 
-// returnTransfer handles [rpc.ReturnTransfer].
+// returnTransfer handles [rpc.ReturnTransfer]. It succeeds only once a member waits for the return, because the sender
+// then ends the wait for the transfer.
 func (h *Handlers) returnTransfer(ctx context.Context, r *peerpb.DeviceAdd) (*apipb.AddMemberResponse, error) {
 	var callID invitation.ID
 	copy(callID[:], r.GetCallId())
-	return h.ringMember(ctx, &apipb.AddMemberRequest{
+	add := &apipb.AddMemberRequest{
 		User: r.GetUser(), CallId: callID.String(), Member: r.GetMember(), Key: r.GetKey(), Content: r.GetContent(),
-	}, peerwire.AdderOf(r.GetAdder()).Returned)
+	}
+	response, err := h.ringMember(ctx, add, peerwire.AdderOf(r.GetAdder()).Returned)
+	if err != nil || response.GetInvitation().GetStage() == apipb.Stage_STAGE_ENDED {
+		return response, err
+	}
+	key := callKey{caller: invitation.User(r.GetUser()), key: rpc.KeyOf(add)}
+	if c := h.agents.agentOf(key.caller).find(key); c == nil || c.guest == nil || c.guest.found.Load() == nil {
+		return nil, apierror.Unavailable("no member of the call knows the return yet: retry")
+	}
+	return response, nil
 }

@@ -155,6 +155,10 @@ func (a *agents) claim(user invitation.User) (claimed []replica.Entry[*Record]) 
 		if known.claim.holder != a.config.Self {
 			next.claim = a.nextClaim(known)
 		}
+		if a.sendIsOutdated(known) {
+			a.records.put(&Record{key: known.key, claim: next.claim, state: ended, admitted: true}, e.Expires)
+			continue
+		}
 		unchanged := e.Value == known
 		if e.Value = &next; unchanged && a.records.table.Replace(e) {
 			claimed = append(claimed, e)
@@ -163,6 +167,16 @@ func (a *agents) claim(user invitation.User) (claimed []replica.Entry[*Record]) 
 		}
 	}
 	return claimed
+}
+
+// sendIsOutdated reports whether a record has an unanswered send of an invitation that has ended. A node that was cut
+// off keeps such a record, while the other nodes carry out a repetition of the request.
+func (a *agents) sendIsOutdated(r *Record) bool {
+	if r.key.group || len(r.call.Invitations) == 0 || r.call.Invitations[0].State != invitation.LocalIdle {
+		return false
+	}
+	_, hasOutcome := a.config.Outcomes.Find(r.key.id())
+	return hasOutcome || a.config.Users.Forgotten(r.key.id())
 }
 
 // resume gives calls to an agent that has not logged in yet. The caller holds agents.mu.

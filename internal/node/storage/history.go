@@ -61,19 +61,21 @@ func (s *Storage) admit(q store.Query) (store.Query, error) {
 // outcomeTimeout is short, because a ring waits for the answer.
 const outcomeTimeout = 500 * time.Millisecond
 
-// Outcome returns the caller's final state of an invitation. It returns LocalIdle if the history does not have the
-// invitation or is unavailable, because calls must work during an outage of the database.
-func (s *Storage) Outcome(ctx context.Context, id invitation.ID) (invitation.LocalState, invitation.Reason) {
-	if !s.KeepsHistory() || s.failure.Load() != nil {
-		return invitation.LocalIdle, invitation.NoReason
+// Outcome returns the caller's final state of an invitation, or LocalIdle if the history does not have it.
+func (s *Storage) Outcome(ctx context.Context, id invitation.ID) (invitation.LocalState, invitation.Reason, error) {
+	if !s.KeepsHistory() {
+		return invitation.LocalIdle, invitation.NoReason, nil
+	}
+	if err := s.failure.Load(); err != nil {
+		return invitation.LocalIdle, invitation.NoReason, *err
 	}
 	ctx, cancel := context.WithTimeout(ctx, outcomeTimeout)
 	defer cancel()
 	records, err := s.config.Store.History(ctx, store.Query{ID: id, Limit: 1})
 	if err != nil || len(records) == 0 {
-		return invitation.LocalIdle, invitation.NoReason
+		return invitation.LocalIdle, invitation.NoReason, err
 	}
-	return records[0].Local, records[0].Reason
+	return records[0].Local, records[0].Reason, nil
 }
 
 // missedTimeout is how long a query for missed calls waits for the database. The gateway allows a second in total.

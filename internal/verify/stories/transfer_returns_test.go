@@ -107,6 +107,11 @@ func TestAnOldTicketDoesNotRepeatAReturn(t *testing.T) {
 		"declined":             "10s cat declines ann \n 11s ben disconnects \n 12s ann declines ben",
 		"declined unseen":      "8s ben disconnects \n 10s cat declines ann \n 12s ann declines ben",
 		"the adder is removed": "10s cat declines ann \n 11s ben disconnects \n 12s backend removes ben ann",
+		"the store is down": `10s cat declines ann
+			11s ben disconnects
+			12s backend removes ben ann
+			15s store goes-down
+			50s store comes-up`,
 		"the guest is removed": "7s ben disconnects \n 8s backend removes ben cat",
 		"the call is ended":    "7s ben disconnects \n 8s backend ends ben",
 	} {

@@ -72,6 +72,24 @@ func TestARingIsCanceledAfterAReloadOrAMove(t *testing.T) {
 	}
 }
 
+func TestAFailedAddDoesNotKeepAnEndedCall(t *testing.T) {
+	for name, add := range map[string]string{
+		"denied":                  "50s ben adds eve",
+		"denied to the back end":  "50s backend adds ben eve",
+		"declined":                "50s ben adds cat \n 52s cat declines ben",
+		"refused by a busy guest": "40s cat dials dan \n 41s dan answers cat \n 50s ben adds cat",
+	} {
+		t.Run(name, func(t *testing.T) {
+			p := script(t, annTalksToBen+add+"\n 55s ben hangs-up \n 58s b restarts")
+			for _, e := range p.Events {
+				if e.Type == "call_ended" && e.Estimated {
+					t.Errorf("an estimate follows the exact event at %v", e.At)
+				}
+			}
+		})
+	}
+}
+
 func TestAnAddCrossesTheEndOfItsCallOnASlowNode(t *testing.T) {
 	const crossing = `
 		 0s ben dials cat
