@@ -334,11 +334,7 @@ func (c *call) awaitCopy(ctx context.Context, messages []heldMessage) bool {
 		defer cancel()
 		_ = c.agent.agents.records.await(ctx, c.key) // see copyWait
 	}
-	if a := c.agent.agents; c.resuming.Load() {
-		if r := a.records.get(c.key); r != nil && a.sendIsOutdated(r) { // the outcome has arrived since the claim
-			return false
-		}
-	}
+	c.dropOutdatedSend(ctx)
 	return !c.superseded()
 }
 

@@ -155,10 +155,6 @@ func (a *agents) claim(user invitation.User) (claimed []replica.Entry[*Record]) 
 		if known.claim.holder != a.config.Self {
 			next.claim = a.nextClaim(known)
 		}
-		if a.sendIsOutdated(known) {
-			a.records.put(&Record{key: known.key, claim: next.claim, state: ended, admitted: true}, e.Expires)
-			continue
-		}
 		unchanged := e.Value == known
 		if e.Value = &next; unchanged && a.records.table.Replace(e) {
 			claimed = append(claimed, e)
@@ -169,14 +165,19 @@ func (a *agents) claim(user invitation.User) (claimed []replica.Entry[*Record]) 
 	return claimed
 }
 
-// sendIsOutdated reports whether a record has an unanswered send of an invitation that has ended. A node that was cut
-// off keeps such a record, while the other nodes carry out a repetition of the request.
-func (a *agents) sendIsOutdated(r *Record) bool {
-	if r.key.group || len(r.call.Invitations) == 0 || r.call.Invitations[0].State != invitation.LocalIdle {
-		return false
+// dropOutdatedSend ends a resumed call whose send was never answered, if that invitation has an outcome. A node that
+// was cut off keeps such a call, while the other nodes carry out a repetition of the request.
+func (c *call) dropOutdatedSend(ctx context.Context) {
+	if !c.resuming.Load() || c.key.group || c.local.State() != invitation.LocalIdle {
+		return
 	}
-	_, hasOutcome := a.config.Outcomes.Find(r.key.id())
-	return hasOutcome || a.config.Users.Forgotten(r.key.id())
+	a, id := c.agent.agents, c.key.id()
+	recorded, _, _ := a.config.Recorded(ctx, id) // after an error the memory decides
+	_, remembered := a.config.Outcomes.Find(id)
+	if recorded.Terminal() || remembered || a.config.Users.Forgotten(id) {
+		winning := a.nextClaim(a.records.get(c.key))
+		a.records.put(&Record{key: c.key, claim: winning, state: ended, admitted: true}, time.Time{})
+	}
 }
 
 // resume gives calls to an agent that has not logged in yet. The caller holds agents.mu.
