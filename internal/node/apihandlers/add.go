@@ -2,8 +2,8 @@ package apihandlers
 
 import (
 	"context"
-	"sync"
 	"slices"
+	"sync"
 	"time"
 
 	"connectrpc.com/connect"
