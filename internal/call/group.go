@@ -241,7 +241,7 @@ func (l *leg) becomeGroup(s *Step, c ticket.Charter) {
 	if p.heard() {
 		l.accept(s)
 	}
-	guestIsLate := l.stage.over() && s.Now < l.addingUntil
+	guestIsLate := l.stage.over() && s.Now < l.addingUntil()
 	if guestIsLate && p.hasEnded { // the other side's home may have forgotten the call
 		s.Effects = append(s.Effects, Effect{Member: &MemberEvent{
 			Call: c, Member: p.address().Device, Name: p.profile().Name, Stay: p.Stay, Invitation: l.id,

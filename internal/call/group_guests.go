@@ -121,7 +121,7 @@ func (h *Home) PrepareAdd(s *Step, send *invitation.Call) (*invitation.Addition,
 	}
 	a, why := additionFor(known, send.Callee)
 	if l := h.inCall(known.ID); l != nil && a != nil && !repeats {
-		l.addingUntil = s.Now.Add(addingTime)
+		l.noteAdding(s.Now, send.Callee)
 	}
 	return a, why
 }
@@ -223,7 +223,7 @@ func (h *Home) HoldRing(
 	s *Step, id invitation.ID, user invitation.User, a *invitation.Addition, d time.Duration, r Ring,
 ) bool {
 	if l := h.inCall(a.Roster.ID); l != nil && id.IsZero() {
-		l.addingUntil = min(l.addingUntil, s.Now)
+		delete(l.adding, user)
 		h.update(s, l)
 	}
 	if g := h.guestOf(id); g != nil && d == 0 {
@@ -285,7 +285,7 @@ func (h *Home) expect(s *Step, g guest, a *invitation.Addition) {
 		detail := ticket.Detail{Inviter: known.Members[0].User, MaxStay: g.maxStay}
 		l.learnMember(s, &ticket.Member{User: g.user, Detail: detail})
 		l.group.coverAll(g.user, a.Roster)
-		l.addingUntil = 0
+		delete(l.adding, g.user)
 		l.changed()
 		h.update(s, l)
 	}

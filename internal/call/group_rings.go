@@ -1,6 +1,7 @@
 package call
 
 import (
+	"maps"
 	"slices"
 
 	"github.com/ringfleet/ringfleet/internal/call/ticket"
@@ -66,9 +67,27 @@ func (l *leg) outdatesRing(g *guest) bool {
 // awaitsCancel reports whether a user whom the agent has invited may still arrive. That user's accept can cross the
 // cancel of the ring. The ended leg must then still exist, because no other leg can say that the call is over.
 func (l *leg) awaitsCancel(now Time) bool {
-	return now < l.addingUntil || slices.ContainsFunc(l.home.guests(), func(g guest) bool {
+	return now < l.addingUntil() || slices.ContainsFunc(l.home.guests(), func(g guest) bool {
 		return !g.rings && g.charter.ID == l.callID() && g.live(now) && !l.hasArrived(g.awaited)
 	})
+}
+
+func (l *leg) noteAdding(now Time, user invitation.User) {
+	if l.adding == nil {
+		l.adding = map[invitation.User]Time{}
+	}
+	maps.DeleteFunc(l.adding, func(_ invitation.User, until Time) bool { return until <= now })
+	if len(l.adding) < invitation.MaxMembers {
+		l.adding[user] = now.Add(addingTime)
+	}
+}
+
+// addingUntil returns how long the guest of any prepared add may still come; 0: there is none.
+func (l *leg) addingUntil() (latest Time) {
+	for _, until := range l.adding {
+		latest = max(latest, until)
+	}
+	return latest
 }
 
 func (l *leg) wasRemoved(user invitation.User) bool {

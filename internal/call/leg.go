@@ -24,8 +24,8 @@ type leg struct {
 	peers []peer
 	limit Limit
 	group *group // nil: the call has two users
-	// addingUntil is how long a guest may come whose add this leg has prepared, and whose ring it does not know yet.
-	addingUntil Time
+	// adding says how long each guest may come whose add this leg has prepared, and whose ring it does not know yet.
+	adding map[invitation.User]Time
 
 	link   link   // the device's connection
 	trust  trust  // whether the call is permitted, and who pays for it
@@ -234,7 +234,7 @@ func (l *leg) deadlines(s *Step) (urgent, upkeep Time) {
 	}
 	consider(l.abandonedAt(s), l.payAt(), l.limitAt(), l.busyEndsAt(s))
 	if l.stage.over() {
-		consider(l.addingUntil)
+		consider(l.addingUntil())
 	}
 	consider(l.checkAt(), l.searchEndsAt(), l.eventAt(s.Now), l.ownSeatLostAt(s), l.switchViewAt())
 	for i := range l.peers {

@@ -77,7 +77,11 @@ func (r *heldRing) adderShowsReturn(ctx context.Context) bool {
 func (r *heldRing) giveBack(ctx context.Context, why invitation.ReturnReason) error {
 	waiting := mayWait(r.terms, r.members)
 	for _, member := range waiting {
-		if state, _, _ := r.config.Recorded(ctx, returnID(r.terms, member)); state.Terminal() {
+		state, _, err := r.config.Recorded(ctx, returnID(r.terms, member))
+		if err != nil && !r.adderShowsReturn(ctx) {
+			return err
+		}
+		if state.Terminal() {
 			return r.release(ctx, state)
 		}
 	}
@@ -102,6 +106,9 @@ func (r *heldRing) resume() {
 	a, record := r.agents, r.record
 	saved := &record.call.Invitations[0]
 	saved.Remaining = max(r.left, time.Millisecond)
+	if isReturn(r.terms.Adds.For) && saved.State == invitation.LocalSentToRemote {
+		saved.Remaining = max(r.left, returnTime) // the outage has used up the time to reach the adder
+	}
 	if r.cancel {
 		saved.Cancel = invitation.CallerCanceled
 	}

@@ -89,6 +89,19 @@ func TestAReturnIsFoundOnTheDeviceThatShowsIt(t *testing.T) {
 	played{Chronicle: c, t: t}.wantTogether("ann", "ben", 37)
 }
 
+func TestAReturnRingsWhenTheStoreIsBack(t *testing.T) {
+	c := stories.Play(t, parse(t, annTransfersBen+`
+		  8s ann disconnects
+		 10s cat declines ann
+		 11s store goes-down
+		 12s a restarts
+		 20s ann reconnects
+		 80s store comes-up
+		105s ann answers ben
+	`), *trace) // the judge would object to ben's wait without a ring
+	played{Chronicle: c, t: t}.wantTogether("ann", "ben", 107)
+}
+
 func TestATransferReturnsAfterALongOutage(t *testing.T) {
 	script(t, annTransfersBen+"60s a dies \n 97s a recovers \n 125s ann answers ben").wantTogether("ann", "ben", 127)
 }

@@ -101,6 +101,9 @@ func TestAnAddCrossesTheEndOfItsCallOnASlowNode(t *testing.T) {
 	t.Run("the ring stops", func(t *testing.T) {
 		script(t, crossing).wantStopped("dan", "18 s")
 	})
+	t.Run("the failure of another add changes nothing", func(t *testing.T) {
+		script(t, crossing+"12s ben adds eve \n 18s dan answers ben").wantEnds("dan", "HUNG_UP by peer after 0 s")
+	})
 	t.Run("a guest who has accepted by then learns the end", func(t *testing.T) {
 		p := script(t, crossing+"16s dan answers ben")
 		p.wantLeg("dan", "18 s to 21 s")
