@@ -62,6 +62,12 @@ func (b *testCluster) transferDuring(name string, transfers int, fault func()) {
 			if m.id = m.calls[m.first].GroupID(); m.id.IsZero() || len(m.rings[m.third]) == 0 {
 				return errors.New("the patient or the doctor does not know of the transfer")
 			}
+			// The desk's app is closed, so after a kill nobody could tell the patient that it has left.
+			for _, member := range m.calls[m.first].Members() {
+				if member.User == m.second && member.State != invitation.MemberLeft {
+					return errors.New("the patient does not know that the desk has left")
+				}
+			}
 			return nil
 		}))
 		meetings[i] = m
