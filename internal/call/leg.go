@@ -24,7 +24,7 @@ type leg struct {
 	peers []peer
 	limit Limit
 	group *group // nil: the call has two users
-	// adding says how long each guest may come whose add this leg has prepared, and whose ring it does not know yet.
+	// adding has a deadline for each add that this leg has prepared. The entry goes when the add rings or fails.
 	adding map[invitation.User]Time
 
 	link   link   // the device's connection

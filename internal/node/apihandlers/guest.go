@@ -255,14 +255,19 @@ func (g *guest) tell(ctx context.Context, member invitation.User, wait time.Dura
 	return g.call.agent.agents.config.Users.ExpectGuest(ctx, member, &g.terms, wait, g.ring())
 }
 
+// setWait tells several members at once how long to wait for the guest, and ignores their answers.
+func (g *guest) setWait(ctx context.Context, members []invitation.User, wait time.Duration) {
+	var all sync.WaitGroup
+	for _, member := range members {
+		all.Go(func() { _, _ = g.tell(ctx, member, wait) })
+	}
+	all.Wait()
+}
+
 // conclude acts on the outcome. A lost request only makes the members wait until their lease is over.
 func (g *guest) conclude(ctx context.Context) {
 	if g.call.local.State() != invitation.LocalAcceptedByRemote {
-		var all sync.WaitGroup
-		for _, member := range g.told {
-			all.Go(func() { _, _ = g.tell(ctx, member, 0) })
-		}
-		all.Wait()
+		g.setWait(ctx, g.told, 0)
 		return
 	}
 	if t := &g.terms; t.Adds.For.Consulted {

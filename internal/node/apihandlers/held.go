@@ -42,7 +42,7 @@ func (r *heldRing) recover(ctx context.Context) error {
 		return r.giveBack(ctx, returnReason(state, why))
 	case state.Terminal():
 		return r.release(ctx, state)
-	case isReturn(how) && mayRingAnew: // also after the deadline, so that it ends as a missed call
+	case isReturn(how) && mayRingAnew: // also after the deadline, so that the adder at least has a missed call
 		r.resume()
 		return nil
 	case returns && expired && mayRingAnew, returns && r.adderShowsReturn(ctx):

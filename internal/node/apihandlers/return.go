@@ -70,18 +70,14 @@ func (g *guest) giveBack(ofAgent context.Context) bool {
 	return ofAgent.Err() == nil
 }
 
-// tryReturn makes one attempt. Its result is that of beginReturn.
+// tryReturn makes one attempt. It reports whether the return has begun, or cannot begin at all.
 func (g *guest) tryReturn(ctx context.Context) (done bool) {
 	var found []invitation.User
 	if last := g.found.Load(); last != nil {
 		found = *last
 	}
 	waiting := mayWait(&g.terms, found)
-	var all sync.WaitGroup
-	for _, member := range waiting { // they must wait while the attempts go on
-		all.Go(func() { _, _ = g.tell(ctx, member, guestLease) })
-	}
-	all.Wait()
+	g.setWait(ctx, waiting, guestLease) // they must wait while the attempts go on
 	l := g.call.local
 	return g.call.agent.agents.beginReturn(ctx, waiting, &g.terms, l.Content(), returnReason(l.State(), l.Reason()))
 }

@@ -15,7 +15,7 @@ import (
 	"testing"
 )
 
-// The locks follow the ports. The JavaScript tests use the ports below first, and the ephemeral range begins at 32768.
+// The lock of port p is p+count. The JavaScript tests use lower ports, and the ephemeral range begins at 32768.
 const (
 	first = 29200
 	count = 1000
