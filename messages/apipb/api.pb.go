@@ -1962,10 +1962,13 @@ type Call struct {
 	CameraOff     bool `protobuf:"varint,20,opt,name=camera_off,json=cameraOff,proto3" json:"camera_off,omitempty"`
 	PeerCameraOff bool `protobuf:"varint,21,opt,name=peer_camera_off,json=peerCameraOff,proto3" json:"peer_camera_off,omitempty"`
 	// The last summaries that the two apps have reported about their media.
-	Quality       *clientpb.Quality `protobuf:"bytes,22,opt,name=quality,proto3" json:"quality,omitempty"`
-	PeerQuality   *clientpb.Quality `protobuf:"bytes,23,opt,name=peer_quality,json=peerQuality,proto3" json:"peer_quality,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	Quality     *clientpb.Quality `protobuf:"bytes,22,opt,name=quality,proto3" json:"quality,omitempty"`
+	PeerQuality *clientpb.Quality `protobuf:"bytes,23,opt,name=peer_quality,json=peerQuality,proto3" json:"peer_quality,omitempty"`
+	// Why the microphones of this user and of the peer give no sound now.
+	MicrophoneSilence     clientpb.MicrophoneSilence `protobuf:"varint,24,opt,name=microphone_silence,json=microphoneSilence,proto3,enum=ringfleet.client.v1.MicrophoneSilence" json:"microphone_silence,omitempty"`
+	PeerMicrophoneSilence clientpb.MicrophoneSilence `protobuf:"varint,25,opt,name=peer_microphone_silence,json=peerMicrophoneSilence,proto3,enum=ringfleet.client.v1.MicrophoneSilence" json:"peer_microphone_silence,omitempty"`
+	unknownFields         protoimpl.UnknownFields
+	sizeCache             protoimpl.SizeCache
 }
 
 func (x *Call) Reset() {
@@ -2157,6 +2160,20 @@ func (x *Call) GetPeerQuality() *clientpb.Quality {
 		return x.PeerQuality
 	}
 	return nil
+}
+
+func (x *Call) GetMicrophoneSilence() clientpb.MicrophoneSilence {
+	if x != nil {
+		return x.MicrophoneSilence
+	}
+	return clientpb.MicrophoneSilence(0)
+}
+
+func (x *Call) GetPeerMicrophoneSilence() clientpb.MicrophoneSilence {
+	if x != nil {
+		return x.PeerMicrophoneSilence
+	}
+	return clientpb.MicrophoneSilence(0)
 }
 
 // ListUserCallsRequest names a user.
@@ -2625,9 +2642,11 @@ type MemberStatus struct {
 	// The user has turned the microphone off.
 	Muted bool `protobuf:"varint,4,opt,name=muted,proto3" json:"muted,omitempty"`
 	// The user has turned the camera off.
-	CameraOff     bool `protobuf:"varint,5,opt,name=camera_off,json=cameraOff,proto3" json:"camera_off,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	CameraOff bool `protobuf:"varint,5,opt,name=camera_off,json=cameraOff,proto3" json:"camera_off,omitempty"`
+	// Why the user's microphone gives no sound now.
+	MicrophoneSilence clientpb.MicrophoneSilence `protobuf:"varint,6,opt,name=microphone_silence,json=microphoneSilence,proto3,enum=ringfleet.client.v1.MicrophoneSilence" json:"microphone_silence,omitempty"`
+	unknownFields     protoimpl.UnknownFields
+	sizeCache         protoimpl.SizeCache
 }
 
 func (x *MemberStatus) Reset() {
@@ -2693,6 +2712,13 @@ func (x *MemberStatus) GetCameraOff() bool {
 		return x.CameraOff
 	}
 	return false
+}
+
+func (x *MemberStatus) GetMicrophoneSilence() clientpb.MicrophoneSilence {
+	if x != nil {
+		return x.MicrophoneSilence
+	}
+	return clientpb.MicrophoneSilence(0)
 }
 
 // AddMemberRequest names a call, and a user to invite.
@@ -6275,7 +6301,7 @@ const file_ringfleet_api_v1_api_proto_rawDesc = "" +
 	"\x06caller\x18\x01 \x01(\tR\x06caller\x12\x10\n" +
 	"\x03key\x18\x02 \x01(\tR\x03key\"D\n" +
 	"\x13CancelGroupResponse\x12-\n" +
-	"\x05group\x18\x01 \x01(\v2\x17.ringfleet.api.v1.GroupR\x05group\"\xe8\x06\n" +
+	"\x05group\x18\x01 \x01(\v2\x17.ringfleet.api.v1.GroupR\x05group\"\x9f\b\n" +
 	"\x04Call\x12#\n" +
 	"\rinvitation_id\x18\x01 \x01(\tR\finvitationId\x12-\n" +
 	"\x04side\x18\x02 \x01(\x0e2\x19.ringfleet.client.v1.SideR\x04side\x12\x16\n" +
@@ -6304,7 +6330,9 @@ const file_ringfleet_api_v1_api_proto_rawDesc = "" +
 	"camera_off\x18\x14 \x01(\bR\tcameraOff\x12&\n" +
 	"\x0fpeer_camera_off\x18\x15 \x01(\bR\rpeerCameraOff\x126\n" +
 	"\aquality\x18\x16 \x01(\v2\x1c.ringfleet.client.v1.QualityR\aquality\x12?\n" +
-	"\fpeer_quality\x18\x17 \x01(\v2\x1c.ringfleet.client.v1.QualityR\vpeerQuality\"*\n" +
+	"\fpeer_quality\x18\x17 \x01(\v2\x1c.ringfleet.client.v1.QualityR\vpeerQuality\x12U\n" +
+	"\x12microphone_silence\x18\x18 \x01(\x0e2&.ringfleet.client.v1.MicrophoneSilenceR\x11microphoneSilence\x12^\n" +
+	"\x17peer_microphone_silence\x18\x19 \x01(\x0e2&.ringfleet.client.v1.MicrophoneSilenceR\x15peerMicrophoneSilence\"*\n" +
 	"\x14ListUserCallsRequest\x12\x12\n" +
 	"\x04user\x18\x01 \x01(\tR\x04user\"\x83\x01\n" +
 	"\x15ListUserCallsResponse\x12,\n" +
@@ -6331,14 +6359,15 @@ const file_ringfleet_api_v1_api_proto_rawDesc = "" +
 	"\acall_id\x18\x01 \x01(\tR\x06callId\x12\x12\n" +
 	"\x04open\x18\x02 \x01(\bR\x04open\x12\x12\n" +
 	"\x04room\x18\x03 \x01(\tR\x04room\x128\n" +
-	"\amembers\x18\x04 \x03(\v2\x1e.ringfleet.api.v1.MemberStatusR\amembers\"\xa3\x01\n" +
+	"\amembers\x18\x04 \x03(\v2\x1e.ringfleet.api.v1.MemberStatusR\amembers\"\xfa\x01\n" +
 	"\fMemberStatus\x12\x12\n" +
 	"\x04user\x18\x01 \x01(\tR\x04user\x126\n" +
 	"\x05state\x18\x02 \x01(\x0e2 .ringfleet.client.v1.MemberStateR\x05state\x12\x12\n" +
 	"\x04hold\x18\x03 \x01(\bR\x04hold\x12\x14\n" +
 	"\x05muted\x18\x04 \x01(\bR\x05muted\x12\x1d\n" +
 	"\n" +
-	"camera_off\x18\x05 \x01(\bR\tcameraOff\"\xd6\x01\n" +
+	"camera_off\x18\x05 \x01(\bR\tcameraOff\x12U\n" +
+	"\x12microphone_silence\x18\x06 \x01(\x0e2&.ringfleet.client.v1.MicrophoneSilenceR\x11microphoneSilence\"\xd6\x01\n" +
 	"\x10AddMemberRequest\x12\x12\n" +
 	"\x04user\x18\x01 \x01(\tR\x04user\x12\x17\n" +
 	"\acall_id\x18\x02 \x01(\tR\x06callId\x12\x16\n" +
@@ -6794,8 +6823,9 @@ var file_ringfleet_api_v1_api_proto_goTypes = []any{
 	(*clientpb.OngoingCall)(nil),         // 98: ringfleet.client.v1.OngoingCall
 	(*clientpb.Roster)(nil),              // 99: ringfleet.client.v1.Roster
 	(*clientpb.Quality)(nil),             // 100: ringfleet.client.v1.Quality
-	(clientpb.MemberState)(0),            // 101: ringfleet.client.v1.MemberState
-	(clientpb.CallEndReason)(0),          // 102: ringfleet.client.v1.CallEndReason
+	(clientpb.MicrophoneSilence)(0),      // 101: ringfleet.client.v1.MicrophoneSilence
+	(clientpb.MemberState)(0),            // 102: ringfleet.client.v1.MemberState
+	(clientpb.CallEndReason)(0),          // 103: ringfleet.client.v1.CallEndReason
 }
 var file_ringfleet_api_v1_api_proto_depIdxs = []int32{
 	90,  // 0: ringfleet.api.v1.ErrorDetail.code:type_name -> ringfleet.client.v1.InvitationApiCallError
@@ -6830,119 +6860,122 @@ var file_ringfleet_api_v1_api_proto_depIdxs = []int32{
 	99,  // 29: ringfleet.api.v1.Call.roster:type_name -> ringfleet.client.v1.Roster
 	100, // 30: ringfleet.api.v1.Call.quality:type_name -> ringfleet.client.v1.Quality
 	100, // 31: ringfleet.api.v1.Call.peer_quality:type_name -> ringfleet.client.v1.Quality
-	27,  // 32: ringfleet.api.v1.ListUserCallsResponse.calls:type_name -> ringfleet.api.v1.Call
-	98,  // 33: ringfleet.api.v1.ListUserCallsResponse.joinable:type_name -> ringfleet.client.v1.OngoingCall
-	27,  // 34: ringfleet.api.v1.HangUpResponse.calls:type_name -> ringfleet.api.v1.Call
-	27,  // 35: ringfleet.api.v1.SetCallLimitResponse.call:type_name -> ringfleet.api.v1.Call
-	36,  // 36: ringfleet.api.v1.ListMembersResponse.members:type_name -> ringfleet.api.v1.MemberStatus
-	101, // 37: ringfleet.api.v1.MemberStatus.state:type_name -> ringfleet.client.v1.MemberState
-	96,  // 38: ringfleet.api.v1.AddMemberRequest.timers:type_name -> ringfleet.client.v1.Timers
-	5,   // 39: ringfleet.api.v1.AddMemberResponse.invitation:type_name -> ringfleet.api.v1.Invitation
-	41,  // 40: ringfleet.api.v1.PutRegistrationResponse.registration:type_name -> ringfleet.api.v1.Registration
-	41,  // 41: ringfleet.api.v1.ListRegistrationsResponse.registrations:type_name -> ringfleet.api.v1.Registration
-	52,  // 42: ringfleet.api.v1.TestPushResponse.pushes:type_name -> ringfleet.api.v1.PushRecord
-	52,  // 43: ringfleet.api.v1.ListPushesResponse.pushes:type_name -> ringfleet.api.v1.PushRecord
-	2,   // 44: ringfleet.api.v1.PushRecord.result:type_name -> ringfleet.api.v1.PushResult
-	61,  // 45: ringfleet.api.v1.ExplainResponse.user:type_name -> ringfleet.api.v1.User
-	41,  // 46: ringfleet.api.v1.ExplainResponse.registrations:type_name -> ringfleet.api.v1.Registration
-	57,  // 47: ringfleet.api.v1.ExplainResponse.calls:type_name -> ringfleet.api.v1.CallReport
-	57,  // 48: ringfleet.api.v1.ExplainResponse.outgoing_calls:type_name -> ringfleet.api.v1.CallReport
-	57,  // 49: ringfleet.api.v1.ExplainResponse.failed_outgoing_calls:type_name -> ringfleet.api.v1.CallReport
-	5,   // 50: ringfleet.api.v1.CallReport.invitation:type_name -> ringfleet.api.v1.Invitation
-	58,  // 51: ringfleet.api.v1.CallReport.steps:type_name -> ringfleet.api.v1.CallStep
-	61,  // 52: ringfleet.api.v1.GetUserResponse.user:type_name -> ringfleet.api.v1.User
-	63,  // 53: ringfleet.api.v1.User.devices:type_name -> ringfleet.api.v1.Device
-	62,  // 54: ringfleet.api.v1.User.do_not_disturb:type_name -> ringfleet.api.v1.BusyState
-	62,  // 55: ringfleet.api.v1.User.busy_devices:type_name -> ringfleet.api.v1.BusyState
-	6,   // 56: ringfleet.api.v1.ListUserInvitationsResponse.invitations:type_name -> ringfleet.api.v1.UserInvitation
-	6,   // 57: ringfleet.api.v1.ListUserOutcomesResponse.outcomes:type_name -> ringfleet.api.v1.UserInvitation
-	95,  // 58: ringfleet.api.v1.ListHistoryRequest.side:type_name -> ringfleet.client.v1.Side
-	74,  // 59: ringfleet.api.v1.ListHistoryResponse.records:type_name -> ringfleet.api.v1.HistoryRecord
-	95,  // 60: ringfleet.api.v1.HistoryRecord.side:type_name -> ringfleet.client.v1.Side
-	5,   // 61: ringfleet.api.v1.HistoryRecord.invitation:type_name -> ringfleet.api.v1.Invitation
-	75,  // 62: ringfleet.api.v1.HistoryRecord.call:type_name -> ringfleet.api.v1.EndedCall
-	100, // 63: ringfleet.api.v1.HistoryRecord.caller_quality:type_name -> ringfleet.client.v1.Quality
-	100, // 64: ringfleet.api.v1.HistoryRecord.callee_quality:type_name -> ringfleet.client.v1.Quality
-	94,  // 65: ringfleet.api.v1.HistoryRecord.members:type_name -> ringfleet.client.v1.CallMember
-	102, // 66: ringfleet.api.v1.EndedCall.reason:type_name -> ringfleet.client.v1.CallEndReason
-	95,  // 67: ringfleet.api.v1.EndedCall.ended_by:type_name -> ringfleet.client.v1.Side
-	82,  // 68: ringfleet.api.v1.GetClusterResponse.cluster:type_name -> ringfleet.api.v1.Cluster
-	82,  // 69: ringfleet.api.v1.WatchClusterResponse.cluster:type_name -> ringfleet.api.v1.Cluster
-	83,  // 70: ringfleet.api.v1.Cluster.members:type_name -> ringfleet.api.v1.Member
-	3,   // 71: ringfleet.api.v1.Member.lifecycle:type_name -> ringfleet.api.v1.Lifecycle
-	86,  // 72: ringfleet.api.v1.GetNodeResponse.node:type_name -> ringfleet.api.v1.Node
-	89,  // 73: ringfleet.api.v1.Node.invitations:type_name -> ringfleet.api.v1.Node.InvitationsEntry
-	7,   // 74: ringfleet.api.v1.InvitationService.GetInvitation:input_type -> ringfleet.api.v1.GetInvitationRequest
-	9,   // 75: ringfleet.api.v1.InvitationService.SendInvitation:input_type -> ringfleet.api.v1.SendInvitationRequest
-	11,  // 76: ringfleet.api.v1.InvitationService.CancelInvitation:input_type -> ringfleet.api.v1.CancelInvitationRequest
-	13,  // 77: ringfleet.api.v1.AnswerService.AcceptInvitation:input_type -> ringfleet.api.v1.AcceptInvitationRequest
-	15,  // 78: ringfleet.api.v1.AnswerService.RefuseInvitation:input_type -> ringfleet.api.v1.RefuseInvitationRequest
-	19,  // 79: ringfleet.api.v1.GroupService.SendGroup:input_type -> ringfleet.api.v1.SendGroupRequest
-	21,  // 80: ringfleet.api.v1.GroupService.GetGroup:input_type -> ringfleet.api.v1.GetGroupRequest
-	23,  // 81: ringfleet.api.v1.GroupService.ChangeGroup:input_type -> ringfleet.api.v1.ChangeGroupRequest
-	25,  // 82: ringfleet.api.v1.GroupService.CancelGroup:input_type -> ringfleet.api.v1.CancelGroupRequest
-	28,  // 83: ringfleet.api.v1.CallService.ListUserCalls:input_type -> ringfleet.api.v1.ListUserCallsRequest
-	30,  // 84: ringfleet.api.v1.CallService.HangUp:input_type -> ringfleet.api.v1.HangUpRequest
-	32,  // 85: ringfleet.api.v1.CallLimitService.SetCallLimit:input_type -> ringfleet.api.v1.SetCallLimitRequest
-	34,  // 86: ringfleet.api.v1.MemberService.ListMembers:input_type -> ringfleet.api.v1.ListMembersRequest
-	37,  // 87: ringfleet.api.v1.MemberService.AddMember:input_type -> ringfleet.api.v1.AddMemberRequest
-	39,  // 88: ringfleet.api.v1.MemberService.RemoveMember:input_type -> ringfleet.api.v1.RemoveMemberRequest
-	42,  // 89: ringfleet.api.v1.PushService.PutRegistration:input_type -> ringfleet.api.v1.PutRegistrationRequest
-	44,  // 90: ringfleet.api.v1.PushService.ListRegistrations:input_type -> ringfleet.api.v1.ListRegistrationsRequest
-	46,  // 91: ringfleet.api.v1.PushService.DeleteRegistrations:input_type -> ringfleet.api.v1.DeleteRegistrationsRequest
-	48,  // 92: ringfleet.api.v1.PushService.TestPush:input_type -> ringfleet.api.v1.TestPushRequest
-	50,  // 93: ringfleet.api.v1.PushService.ListPushes:input_type -> ringfleet.api.v1.ListPushesRequest
-	53,  // 94: ringfleet.api.v1.BusyService.SetUserBusy:input_type -> ringfleet.api.v1.SetUserBusyRequest
-	55,  // 95: ringfleet.api.v1.DiagnosisService.Explain:input_type -> ringfleet.api.v1.ExplainRequest
-	59,  // 96: ringfleet.api.v1.UserService.GetUser:input_type -> ringfleet.api.v1.GetUserRequest
-	64,  // 97: ringfleet.api.v1.UserService.ListUserInvitations:input_type -> ringfleet.api.v1.ListUserInvitationsRequest
-	66,  // 98: ringfleet.api.v1.UserService.ListUserOutcomes:input_type -> ringfleet.api.v1.ListUserOutcomesRequest
-	68,  // 99: ringfleet.api.v1.UserService.EndSession:input_type -> ringfleet.api.v1.EndSessionRequest
-	70,  // 100: ringfleet.api.v1.UserService.EndDevice:input_type -> ringfleet.api.v1.EndDeviceRequest
-	72,  // 101: ringfleet.api.v1.HistoryService.ListHistory:input_type -> ringfleet.api.v1.ListHistoryRequest
-	76,  // 102: ringfleet.api.v1.HistoryService.EraseUser:input_type -> ringfleet.api.v1.EraseUserRequest
-	78,  // 103: ringfleet.api.v1.ClusterService.GetCluster:input_type -> ringfleet.api.v1.GetClusterRequest
-	80,  // 104: ringfleet.api.v1.ClusterService.WatchCluster:input_type -> ringfleet.api.v1.WatchClusterRequest
-	84,  // 105: ringfleet.api.v1.ClusterService.GetNode:input_type -> ringfleet.api.v1.GetNodeRequest
-	87,  // 106: ringfleet.api.v1.ClusterService.DrainNode:input_type -> ringfleet.api.v1.DrainNodeRequest
-	8,   // 107: ringfleet.api.v1.InvitationService.GetInvitation:output_type -> ringfleet.api.v1.GetInvitationResponse
-	10,  // 108: ringfleet.api.v1.InvitationService.SendInvitation:output_type -> ringfleet.api.v1.SendInvitationResponse
-	12,  // 109: ringfleet.api.v1.InvitationService.CancelInvitation:output_type -> ringfleet.api.v1.CancelInvitationResponse
-	14,  // 110: ringfleet.api.v1.AnswerService.AcceptInvitation:output_type -> ringfleet.api.v1.AcceptInvitationResponse
-	16,  // 111: ringfleet.api.v1.AnswerService.RefuseInvitation:output_type -> ringfleet.api.v1.RefuseInvitationResponse
-	20,  // 112: ringfleet.api.v1.GroupService.SendGroup:output_type -> ringfleet.api.v1.SendGroupResponse
-	22,  // 113: ringfleet.api.v1.GroupService.GetGroup:output_type -> ringfleet.api.v1.GetGroupResponse
-	24,  // 114: ringfleet.api.v1.GroupService.ChangeGroup:output_type -> ringfleet.api.v1.ChangeGroupResponse
-	26,  // 115: ringfleet.api.v1.GroupService.CancelGroup:output_type -> ringfleet.api.v1.CancelGroupResponse
-	29,  // 116: ringfleet.api.v1.CallService.ListUserCalls:output_type -> ringfleet.api.v1.ListUserCallsResponse
-	31,  // 117: ringfleet.api.v1.CallService.HangUp:output_type -> ringfleet.api.v1.HangUpResponse
-	33,  // 118: ringfleet.api.v1.CallLimitService.SetCallLimit:output_type -> ringfleet.api.v1.SetCallLimitResponse
-	35,  // 119: ringfleet.api.v1.MemberService.ListMembers:output_type -> ringfleet.api.v1.ListMembersResponse
-	38,  // 120: ringfleet.api.v1.MemberService.AddMember:output_type -> ringfleet.api.v1.AddMemberResponse
-	40,  // 121: ringfleet.api.v1.MemberService.RemoveMember:output_type -> ringfleet.api.v1.RemoveMemberResponse
-	43,  // 122: ringfleet.api.v1.PushService.PutRegistration:output_type -> ringfleet.api.v1.PutRegistrationResponse
-	45,  // 123: ringfleet.api.v1.PushService.ListRegistrations:output_type -> ringfleet.api.v1.ListRegistrationsResponse
-	47,  // 124: ringfleet.api.v1.PushService.DeleteRegistrations:output_type -> ringfleet.api.v1.DeleteRegistrationsResponse
-	49,  // 125: ringfleet.api.v1.PushService.TestPush:output_type -> ringfleet.api.v1.TestPushResponse
-	51,  // 126: ringfleet.api.v1.PushService.ListPushes:output_type -> ringfleet.api.v1.ListPushesResponse
-	54,  // 127: ringfleet.api.v1.BusyService.SetUserBusy:output_type -> ringfleet.api.v1.SetUserBusyResponse
-	56,  // 128: ringfleet.api.v1.DiagnosisService.Explain:output_type -> ringfleet.api.v1.ExplainResponse
-	60,  // 129: ringfleet.api.v1.UserService.GetUser:output_type -> ringfleet.api.v1.GetUserResponse
-	65,  // 130: ringfleet.api.v1.UserService.ListUserInvitations:output_type -> ringfleet.api.v1.ListUserInvitationsResponse
-	67,  // 131: ringfleet.api.v1.UserService.ListUserOutcomes:output_type -> ringfleet.api.v1.ListUserOutcomesResponse
-	69,  // 132: ringfleet.api.v1.UserService.EndSession:output_type -> ringfleet.api.v1.EndSessionResponse
-	71,  // 133: ringfleet.api.v1.UserService.EndDevice:output_type -> ringfleet.api.v1.EndDeviceResponse
-	73,  // 134: ringfleet.api.v1.HistoryService.ListHistory:output_type -> ringfleet.api.v1.ListHistoryResponse
-	77,  // 135: ringfleet.api.v1.HistoryService.EraseUser:output_type -> ringfleet.api.v1.EraseUserResponse
-	79,  // 136: ringfleet.api.v1.ClusterService.GetCluster:output_type -> ringfleet.api.v1.GetClusterResponse
-	81,  // 137: ringfleet.api.v1.ClusterService.WatchCluster:output_type -> ringfleet.api.v1.WatchClusterResponse
-	85,  // 138: ringfleet.api.v1.ClusterService.GetNode:output_type -> ringfleet.api.v1.GetNodeResponse
-	88,  // 139: ringfleet.api.v1.ClusterService.DrainNode:output_type -> ringfleet.api.v1.DrainNodeResponse
-	107, // [107:140] is the sub-list for method output_type
-	74,  // [74:107] is the sub-list for method input_type
-	74,  // [74:74] is the sub-list for extension type_name
-	74,  // [74:74] is the sub-list for extension extendee
-	0,   // [0:74] is the sub-list for field type_name
+	101, // 32: ringfleet.api.v1.Call.microphone_silence:type_name -> ringfleet.client.v1.MicrophoneSilence
+	101, // 33: ringfleet.api.v1.Call.peer_microphone_silence:type_name -> ringfleet.client.v1.MicrophoneSilence
+	27,  // 34: ringfleet.api.v1.ListUserCallsResponse.calls:type_name -> ringfleet.api.v1.Call
+	98,  // 35: ringfleet.api.v1.ListUserCallsResponse.joinable:type_name -> ringfleet.client.v1.OngoingCall
+	27,  // 36: ringfleet.api.v1.HangUpResponse.calls:type_name -> ringfleet.api.v1.Call
+	27,  // 37: ringfleet.api.v1.SetCallLimitResponse.call:type_name -> ringfleet.api.v1.Call
+	36,  // 38: ringfleet.api.v1.ListMembersResponse.members:type_name -> ringfleet.api.v1.MemberStatus
+	102, // 39: ringfleet.api.v1.MemberStatus.state:type_name -> ringfleet.client.v1.MemberState
+	101, // 40: ringfleet.api.v1.MemberStatus.microphone_silence:type_name -> ringfleet.client.v1.MicrophoneSilence
+	96,  // 41: ringfleet.api.v1.AddMemberRequest.timers:type_name -> ringfleet.client.v1.Timers
+	5,   // 42: ringfleet.api.v1.AddMemberResponse.invitation:type_name -> ringfleet.api.v1.Invitation
+	41,  // 43: ringfleet.api.v1.PutRegistrationResponse.registration:type_name -> ringfleet.api.v1.Registration
+	41,  // 44: ringfleet.api.v1.ListRegistrationsResponse.registrations:type_name -> ringfleet.api.v1.Registration
+	52,  // 45: ringfleet.api.v1.TestPushResponse.pushes:type_name -> ringfleet.api.v1.PushRecord
+	52,  // 46: ringfleet.api.v1.ListPushesResponse.pushes:type_name -> ringfleet.api.v1.PushRecord
+	2,   // 47: ringfleet.api.v1.PushRecord.result:type_name -> ringfleet.api.v1.PushResult
+	61,  // 48: ringfleet.api.v1.ExplainResponse.user:type_name -> ringfleet.api.v1.User
+	41,  // 49: ringfleet.api.v1.ExplainResponse.registrations:type_name -> ringfleet.api.v1.Registration
+	57,  // 50: ringfleet.api.v1.ExplainResponse.calls:type_name -> ringfleet.api.v1.CallReport
+	57,  // 51: ringfleet.api.v1.ExplainResponse.outgoing_calls:type_name -> ringfleet.api.v1.CallReport
+	57,  // 52: ringfleet.api.v1.ExplainResponse.failed_outgoing_calls:type_name -> ringfleet.api.v1.CallReport
+	5,   // 53: ringfleet.api.v1.CallReport.invitation:type_name -> ringfleet.api.v1.Invitation
+	58,  // 54: ringfleet.api.v1.CallReport.steps:type_name -> ringfleet.api.v1.CallStep
+	61,  // 55: ringfleet.api.v1.GetUserResponse.user:type_name -> ringfleet.api.v1.User
+	63,  // 56: ringfleet.api.v1.User.devices:type_name -> ringfleet.api.v1.Device
+	62,  // 57: ringfleet.api.v1.User.do_not_disturb:type_name -> ringfleet.api.v1.BusyState
+	62,  // 58: ringfleet.api.v1.User.busy_devices:type_name -> ringfleet.api.v1.BusyState
+	6,   // 59: ringfleet.api.v1.ListUserInvitationsResponse.invitations:type_name -> ringfleet.api.v1.UserInvitation
+	6,   // 60: ringfleet.api.v1.ListUserOutcomesResponse.outcomes:type_name -> ringfleet.api.v1.UserInvitation
+	95,  // 61: ringfleet.api.v1.ListHistoryRequest.side:type_name -> ringfleet.client.v1.Side
+	74,  // 62: ringfleet.api.v1.ListHistoryResponse.records:type_name -> ringfleet.api.v1.HistoryRecord
+	95,  // 63: ringfleet.api.v1.HistoryRecord.side:type_name -> ringfleet.client.v1.Side
+	5,   // 64: ringfleet.api.v1.HistoryRecord.invitation:type_name -> ringfleet.api.v1.Invitation
+	75,  // 65: ringfleet.api.v1.HistoryRecord.call:type_name -> ringfleet.api.v1.EndedCall
+	100, // 66: ringfleet.api.v1.HistoryRecord.caller_quality:type_name -> ringfleet.client.v1.Quality
+	100, // 67: ringfleet.api.v1.HistoryRecord.callee_quality:type_name -> ringfleet.client.v1.Quality
+	94,  // 68: ringfleet.api.v1.HistoryRecord.members:type_name -> ringfleet.client.v1.CallMember
+	103, // 69: ringfleet.api.v1.EndedCall.reason:type_name -> ringfleet.client.v1.CallEndReason
+	95,  // 70: ringfleet.api.v1.EndedCall.ended_by:type_name -> ringfleet.client.v1.Side
+	82,  // 71: ringfleet.api.v1.GetClusterResponse.cluster:type_name -> ringfleet.api.v1.Cluster
+	82,  // 72: ringfleet.api.v1.WatchClusterResponse.cluster:type_name -> ringfleet.api.v1.Cluster
+	83,  // 73: ringfleet.api.v1.Cluster.members:type_name -> ringfleet.api.v1.Member
+	3,   // 74: ringfleet.api.v1.Member.lifecycle:type_name -> ringfleet.api.v1.Lifecycle
+	86,  // 75: ringfleet.api.v1.GetNodeResponse.node:type_name -> ringfleet.api.v1.Node
+	89,  // 76: ringfleet.api.v1.Node.invitations:type_name -> ringfleet.api.v1.Node.InvitationsEntry
+	7,   // 77: ringfleet.api.v1.InvitationService.GetInvitation:input_type -> ringfleet.api.v1.GetInvitationRequest
+	9,   // 78: ringfleet.api.v1.InvitationService.SendInvitation:input_type -> ringfleet.api.v1.SendInvitationRequest
+	11,  // 79: ringfleet.api.v1.InvitationService.CancelInvitation:input_type -> ringfleet.api.v1.CancelInvitationRequest
+	13,  // 80: ringfleet.api.v1.AnswerService.AcceptInvitation:input_type -> ringfleet.api.v1.AcceptInvitationRequest
+	15,  // 81: ringfleet.api.v1.AnswerService.RefuseInvitation:input_type -> ringfleet.api.v1.RefuseInvitationRequest
+	19,  // 82: ringfleet.api.v1.GroupService.SendGroup:input_type -> ringfleet.api.v1.SendGroupRequest
+	21,  // 83: ringfleet.api.v1.GroupService.GetGroup:input_type -> ringfleet.api.v1.GetGroupRequest
+	23,  // 84: ringfleet.api.v1.GroupService.ChangeGroup:input_type -> ringfleet.api.v1.ChangeGroupRequest
+	25,  // 85: ringfleet.api.v1.GroupService.CancelGroup:input_type -> ringfleet.api.v1.CancelGroupRequest
+	28,  // 86: ringfleet.api.v1.CallService.ListUserCalls:input_type -> ringfleet.api.v1.ListUserCallsRequest
+	30,  // 87: ringfleet.api.v1.CallService.HangUp:input_type -> ringfleet.api.v1.HangUpRequest
+	32,  // 88: ringfleet.api.v1.CallLimitService.SetCallLimit:input_type -> ringfleet.api.v1.SetCallLimitRequest
+	34,  // 89: ringfleet.api.v1.MemberService.ListMembers:input_type -> ringfleet.api.v1.ListMembersRequest
+	37,  // 90: ringfleet.api.v1.MemberService.AddMember:input_type -> ringfleet.api.v1.AddMemberRequest
+	39,  // 91: ringfleet.api.v1.MemberService.RemoveMember:input_type -> ringfleet.api.v1.RemoveMemberRequest
+	42,  // 92: ringfleet.api.v1.PushService.PutRegistration:input_type -> ringfleet.api.v1.PutRegistrationRequest
+	44,  // 93: ringfleet.api.v1.PushService.ListRegistrations:input_type -> ringfleet.api.v1.ListRegistrationsRequest
+	46,  // 94: ringfleet.api.v1.PushService.DeleteRegistrations:input_type -> ringfleet.api.v1.DeleteRegistrationsRequest
+	48,  // 95: ringfleet.api.v1.PushService.TestPush:input_type -> ringfleet.api.v1.TestPushRequest
+	50,  // 96: ringfleet.api.v1.PushService.ListPushes:input_type -> ringfleet.api.v1.ListPushesRequest
+	53,  // 97: ringfleet.api.v1.BusyService.SetUserBusy:input_type -> ringfleet.api.v1.SetUserBusyRequest
+	55,  // 98: ringfleet.api.v1.DiagnosisService.Explain:input_type -> ringfleet.api.v1.ExplainRequest
+	59,  // 99: ringfleet.api.v1.UserService.GetUser:input_type -> ringfleet.api.v1.GetUserRequest
+	64,  // 100: ringfleet.api.v1.UserService.ListUserInvitations:input_type -> ringfleet.api.v1.ListUserInvitationsRequest
+	66,  // 101: ringfleet.api.v1.UserService.ListUserOutcomes:input_type -> ringfleet.api.v1.ListUserOutcomesRequest
+	68,  // 102: ringfleet.api.v1.UserService.EndSession:input_type -> ringfleet.api.v1.EndSessionRequest
+	70,  // 103: ringfleet.api.v1.UserService.EndDevice:input_type -> ringfleet.api.v1.EndDeviceRequest
+	72,  // 104: ringfleet.api.v1.HistoryService.ListHistory:input_type -> ringfleet.api.v1.ListHistoryRequest
+	76,  // 105: ringfleet.api.v1.HistoryService.EraseUser:input_type -> ringfleet.api.v1.EraseUserRequest
+	78,  // 106: ringfleet.api.v1.ClusterService.GetCluster:input_type -> ringfleet.api.v1.GetClusterRequest
+	80,  // 107: ringfleet.api.v1.ClusterService.WatchCluster:input_type -> ringfleet.api.v1.WatchClusterRequest
+	84,  // 108: ringfleet.api.v1.ClusterService.GetNode:input_type -> ringfleet.api.v1.GetNodeRequest
+	87,  // 109: ringfleet.api.v1.ClusterService.DrainNode:input_type -> ringfleet.api.v1.DrainNodeRequest
+	8,   // 110: ringfleet.api.v1.InvitationService.GetInvitation:output_type -> ringfleet.api.v1.GetInvitationResponse
+	10,  // 111: ringfleet.api.v1.InvitationService.SendInvitation:output_type -> ringfleet.api.v1.SendInvitationResponse
+	12,  // 112: ringfleet.api.v1.InvitationService.CancelInvitation:output_type -> ringfleet.api.v1.CancelInvitationResponse
+	14,  // 113: ringfleet.api.v1.AnswerService.AcceptInvitation:output_type -> ringfleet.api.v1.AcceptInvitationResponse
+	16,  // 114: ringfleet.api.v1.AnswerService.RefuseInvitation:output_type -> ringfleet.api.v1.RefuseInvitationResponse
+	20,  // 115: ringfleet.api.v1.GroupService.SendGroup:output_type -> ringfleet.api.v1.SendGroupResponse
+	22,  // 116: ringfleet.api.v1.GroupService.GetGroup:output_type -> ringfleet.api.v1.GetGroupResponse
+	24,  // 117: ringfleet.api.v1.GroupService.ChangeGroup:output_type -> ringfleet.api.v1.ChangeGroupResponse
+	26,  // 118: ringfleet.api.v1.GroupService.CancelGroup:output_type -> ringfleet.api.v1.CancelGroupResponse
+	29,  // 119: ringfleet.api.v1.CallService.ListUserCalls:output_type -> ringfleet.api.v1.ListUserCallsResponse
+	31,  // 120: ringfleet.api.v1.CallService.HangUp:output_type -> ringfleet.api.v1.HangUpResponse
+	33,  // 121: ringfleet.api.v1.CallLimitService.SetCallLimit:output_type -> ringfleet.api.v1.SetCallLimitResponse
+	35,  // 122: ringfleet.api.v1.MemberService.ListMembers:output_type -> ringfleet.api.v1.ListMembersResponse
+	38,  // 123: ringfleet.api.v1.MemberService.AddMember:output_type -> ringfleet.api.v1.AddMemberResponse
+	40,  // 124: ringfleet.api.v1.MemberService.RemoveMember:output_type -> ringfleet.api.v1.RemoveMemberResponse
+	43,  // 125: ringfleet.api.v1.PushService.PutRegistration:output_type -> ringfleet.api.v1.PutRegistrationResponse
+	45,  // 126: ringfleet.api.v1.PushService.ListRegistrations:output_type -> ringfleet.api.v1.ListRegistrationsResponse
+	47,  // 127: ringfleet.api.v1.PushService.DeleteRegistrations:output_type -> ringfleet.api.v1.DeleteRegistrationsResponse
+	49,  // 128: ringfleet.api.v1.PushService.TestPush:output_type -> ringfleet.api.v1.TestPushResponse
+	51,  // 129: ringfleet.api.v1.PushService.ListPushes:output_type -> ringfleet.api.v1.ListPushesResponse
+	54,  // 130: ringfleet.api.v1.BusyService.SetUserBusy:output_type -> ringfleet.api.v1.SetUserBusyResponse
+	56,  // 131: ringfleet.api.v1.DiagnosisService.Explain:output_type -> ringfleet.api.v1.ExplainResponse
+	60,  // 132: ringfleet.api.v1.UserService.GetUser:output_type -> ringfleet.api.v1.GetUserResponse
+	65,  // 133: ringfleet.api.v1.UserService.ListUserInvitations:output_type -> ringfleet.api.v1.ListUserInvitationsResponse
+	67,  // 134: ringfleet.api.v1.UserService.ListUserOutcomes:output_type -> ringfleet.api.v1.ListUserOutcomesResponse
+	69,  // 135: ringfleet.api.v1.UserService.EndSession:output_type -> ringfleet.api.v1.EndSessionResponse
+	71,  // 136: ringfleet.api.v1.UserService.EndDevice:output_type -> ringfleet.api.v1.EndDeviceResponse
+	73,  // 137: ringfleet.api.v1.HistoryService.ListHistory:output_type -> ringfleet.api.v1.ListHistoryResponse
+	77,  // 138: ringfleet.api.v1.HistoryService.EraseUser:output_type -> ringfleet.api.v1.EraseUserResponse
+	79,  // 139: ringfleet.api.v1.ClusterService.GetCluster:output_type -> ringfleet.api.v1.GetClusterResponse
+	81,  // 140: ringfleet.api.v1.ClusterService.WatchCluster:output_type -> ringfleet.api.v1.WatchClusterResponse
+	85,  // 141: ringfleet.api.v1.ClusterService.GetNode:output_type -> ringfleet.api.v1.GetNodeResponse
+	88,  // 142: ringfleet.api.v1.ClusterService.DrainNode:output_type -> ringfleet.api.v1.DrainNodeResponse
+	110, // [110:143] is the sub-list for method output_type
+	77,  // [77:110] is the sub-list for method input_type
+	77,  // [77:77] is the sub-list for extension type_name
+	77,  // [77:77] is the sub-list for extension extendee
+	0,   // [0:77] is the sub-list for field type_name
 }
 
 func init() { file_ringfleet_api_v1_api_proto_init() }

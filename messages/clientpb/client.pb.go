@@ -698,6 +698,59 @@ func (Microphone) EnumDescriptor() ([]byte, []int) {
 	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{10}
 }
 
+// MicrophoneSilence says why an open microphone gives no sound. Read an unknown value as NO_SIGNAL.
+type MicrophoneSilence int32
+
+const (
+	// It gives sound, or the app reports nothing.
+	MicrophoneSilence_MICROPHONE_SILENCE_UNSPECIFIED MicrophoneSilence = 0
+	// It delivers not even the noise of a quiet room.
+	MicrophoneSilence_MICROPHONE_SILENCE_NO_SIGNAL MicrophoneSilence = 1
+	// The operating system or the browser has muted it.
+	MicrophoneSilence_MICROPHONE_SILENCE_SYSTEM_MUTED MicrophoneSilence = 2
+)
+
+// Enum value maps for MicrophoneSilence.
+var (
+	MicrophoneSilence_name = map[int32]string{
+		0: "MICROPHONE_SILENCE_UNSPECIFIED",
+		1: "MICROPHONE_SILENCE_NO_SIGNAL",
+		2: "MICROPHONE_SILENCE_SYSTEM_MUTED",
+	}
+	MicrophoneSilence_value = map[string]int32{
+		"MICROPHONE_SILENCE_UNSPECIFIED":  0,
+		"MICROPHONE_SILENCE_NO_SIGNAL":    1,
+		"MICROPHONE_SILENCE_SYSTEM_MUTED": 2,
+	}
+)
+
+func (x MicrophoneSilence) Enum() *MicrophoneSilence {
+	p := new(MicrophoneSilence)
+	*p = x
+	return p
+}
+
+func (x MicrophoneSilence) String() string {
+	return protoimpl.X.EnumStringOf(x.Descriptor(), protoreflect.EnumNumber(x))
+}
+
+func (MicrophoneSilence) Descriptor() protoreflect.EnumDescriptor {
+	return file_ringfleet_client_v1_client_proto_enumTypes[11].Descriptor()
+}
+
+func (MicrophoneSilence) Type() protoreflect.EnumType {
+	return &file_ringfleet_client_v1_client_proto_enumTypes[11]
+}
+
+func (x MicrophoneSilence) Number() protoreflect.EnumNumber {
+	return protoreflect.EnumNumber(x)
+}
+
+// Deprecated: Use MicrophoneSilence.Descriptor instead.
+func (MicrophoneSilence) EnumDescriptor() ([]byte, []int) {
+	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{11}
+}
+
 // ClientFrame is a frame from a device. The first frame is a Login, which is sent once per connection.
 type ClientFrame struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -4809,8 +4862,10 @@ type Leg struct {
 	Inherits bool `protobuf:"varint,25,opt,name=inherits,proto3" json:"inherits,omitempty"`
 	// The callee's device takes a CallMessage with early_offer while the invitation rings.
 	TakesEarlyOffer bool `protobuf:"varint,26,opt,name=takes_early_offer,json=takesEarlyOffer,proto3" json:"takes_early_offer,omitempty"`
-	unknownFields   protoimpl.UnknownFields
-	sizeCache       protoimpl.SizeCache
+	// Why the open microphone gives no sound now. Never set together with muted, hold or microphone.
+	MicrophoneSilence MicrophoneSilence `protobuf:"varint,27,opt,name=microphone_silence,json=microphoneSilence,proto3,enum=ringfleet.client.v1.MicrophoneSilence" json:"microphone_silence,omitempty"`
+	unknownFields     protoimpl.UnknownFields
+	sizeCache         protoimpl.SizeCache
 }
 
 func (x *Leg) Reset() {
@@ -5023,6 +5078,13 @@ func (x *Leg) GetTakesEarlyOffer() bool {
 		return x.TakesEarlyOffer
 	}
 	return false
+}
+
+func (x *Leg) GetMicrophoneSilence() MicrophoneSilence {
+	if x != nil {
+		return x.MicrophoneSilence
+	}
+	return MicrophoneSilence_MICROPHONE_SILENCE_UNSPECIFIED
 }
 
 // CallEnd is how a call has ended.
@@ -5308,11 +5370,12 @@ type PeerLeg struct {
 	// This leg has taken over the call from another leg of its user.
 	Joined bool `protobuf:"varint,5,opt,name=joined,proto3" json:"joined,omitempty"`
 	// As in the other user's Leg.
-	Muted         bool       `protobuf:"varint,6,opt,name=muted,proto3" json:"muted,omitempty"`
-	CameraOff     bool       `protobuf:"varint,7,opt,name=camera_off,json=cameraOff,proto3" json:"camera_off,omitempty"`
-	Microphone    Microphone `protobuf:"varint,8,opt,name=microphone,proto3,enum=ringfleet.client.v1.Microphone" json:"microphone,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	Muted             bool              `protobuf:"varint,6,opt,name=muted,proto3" json:"muted,omitempty"`
+	CameraOff         bool              `protobuf:"varint,7,opt,name=camera_off,json=cameraOff,proto3" json:"camera_off,omitempty"`
+	Microphone        Microphone        `protobuf:"varint,8,opt,name=microphone,proto3,enum=ringfleet.client.v1.Microphone" json:"microphone,omitempty"`
+	MicrophoneSilence MicrophoneSilence `protobuf:"varint,9,opt,name=microphone_silence,json=microphoneSilence,proto3,enum=ringfleet.client.v1.MicrophoneSilence" json:"microphone_silence,omitempty"`
+	unknownFields     protoimpl.UnknownFields
+	sizeCache         protoimpl.SizeCache
 }
 
 func (x *PeerLeg) Reset() {
@@ -5399,6 +5462,13 @@ func (x *PeerLeg) GetMicrophone() Microphone {
 		return x.Microphone
 	}
 	return Microphone_MICROPHONE_UNSPECIFIED
+}
+
+func (x *PeerLeg) GetMicrophoneSilence() MicrophoneSilence {
+	if x != nil {
+		return x.MicrophoneSilence
+	}
+	return MicrophoneSilence_MICROPHONE_SILENCE_UNSPECIFIED
 }
 
 // CallMessage carries a text between two legs, or acknowledges texts. Nodes keep nothing of it and may drop it, so
@@ -6637,9 +6707,11 @@ type CallMember struct {
 	CameraOff  bool       `protobuf:"varint,9,opt,name=camera_off,json=cameraOff,proto3" json:"camera_off,omitempty"`
 	Microphone Microphone `protobuf:"varint,10,opt,name=microphone,proto3,enum=ringfleet.client.v1.Microphone" json:"microphone,omitempty"`
 	// With RINGING: this device's user has added the member, and can cancel that.
-	Cancelable    bool `protobuf:"varint,11,opt,name=cancelable,proto3" json:"cancelable,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	Cancelable bool `protobuf:"varint,11,opt,name=cancelable,proto3" json:"cancelable,omitempty"`
+	// As in the member's Leg.
+	MicrophoneSilence MicrophoneSilence `protobuf:"varint,12,opt,name=microphone_silence,json=microphoneSilence,proto3,enum=ringfleet.client.v1.MicrophoneSilence" json:"microphone_silence,omitempty"`
+	unknownFields     protoimpl.UnknownFields
+	sizeCache         protoimpl.SizeCache
 }
 
 func (x *CallMember) Reset() {
@@ -6747,6 +6819,13 @@ func (x *CallMember) GetCancelable() bool {
 		return x.Cancelable
 	}
 	return false
+}
+
+func (x *CallMember) GetMicrophoneSilence() MicrophoneSilence {
+	if x != nil {
+		return x.MicrophoneSilence
+	}
+	return MicrophoneSilence_MICROPHONE_SILENCE_UNSPECIFIED
 }
 
 // Add asks the node to ring a user for the device's call, or to stop that. The node sends the invitation itself, so the
@@ -7106,14 +7185,16 @@ type Quality struct {
 	PoorMs uint32 `protobuf:"varint,6,opt,name=poor_ms,json=poorMs,proto3" json:"poor_ms,omitempty"`
 	// The worst state of the microphone since the answer.
 	Microphone Microphone `protobuf:"varint,7,opt,name=microphone,proto3,enum=ringfleet.client.v1.Microphone" json:"microphone,omitempty"`
-	// The highest loss of packets to this user, in percent. 0: it has never made the quality poor.
+	// The highest percentage of the sound to this user that was lost or late. 0: it has never made the quality poor.
 	PeakIncomingLoss uint32 `protobuf:"varint,8,opt,name=peak_incoming_loss,json=peakIncomingLoss,proto3" json:"peak_incoming_loss,omitempty"`
 	// The same for the packets from this user.
 	PeakOutgoingLoss uint32 `protobuf:"varint,9,opt,name=peak_outgoing_loss,json=peakOutgoingLoss,proto3" json:"peak_outgoing_loss,omitempty"`
 	// The longest round trip. 0: it has never made the quality poor.
 	PeakRoundTripMs uint32 `protobuf:"varint,10,opt,name=peak_round_trip_ms,json=peakRoundTripMs,proto3" json:"peak_round_trip_ms,omitempty"`
-	unknownFields   protoimpl.UnknownFields
-	sizeCache       protoimpl.SizeCache
+	// The highest value that the Leg's microphone_silence has had since the answer.
+	MicrophoneSilence MicrophoneSilence `protobuf:"varint,11,opt,name=microphone_silence,json=microphoneSilence,proto3,enum=ringfleet.client.v1.MicrophoneSilence" json:"microphone_silence,omitempty"`
+	unknownFields     protoimpl.UnknownFields
+	sizeCache         protoimpl.SizeCache
 }
 
 func (x *Quality) Reset() {
@@ -7214,6 +7295,13 @@ func (x *Quality) GetPeakRoundTripMs() uint32 {
 		return x.PeakRoundTripMs
 	}
 	return 0
+}
+
+func (x *Quality) GetMicrophoneSilence() MicrophoneSilence {
+	if x != nil {
+		return x.MicrophoneSilence
+	}
+	return MicrophoneSilence_MICROPHONE_SILENCE_UNSPECIFIED
 }
 
 var File_ringfleet_client_v1_client_proto protoreflect.FileDescriptor
@@ -7555,7 +7643,7 @@ const file_ringfleet_client_v1_client_proto_rawDesc = "" +
 	"\x04code\x18\x01 \x01(\rR\x04code\x12$\n" +
 	"\x0eretry_after_ms\x18\x02 \x01(\rR\fretryAfterMs\x12\x18\n" +
 	"\amessage\x18\x03 \x01(\tR\amessage\x12\x14\n" +
-	"\x05cause\x18\x04 \x01(\tR\x05cause\"\xfa\x06\n" +
+	"\x05cause\x18\x04 \x01(\tR\x05cause\"\xd1\a\n" +
 	"\x03Leg\x12#\n" +
 	"\rinvitation_id\x18\x01 \x01(\tR\finvitationId\x12\x15\n" +
 	"\x06leg_id\x18\x02 \x01(\rR\x05legId\x12-\n" +
@@ -7588,7 +7676,8 @@ const file_ringfleet_client_v1_client_proto_rawDesc = "" +
 	"microphone\x126\n" +
 	"\aquality\x18\x18 \x01(\v2\x1c.ringfleet.client.v1.QualityR\aquality\x12\x1a\n" +
 	"\binherits\x18\x19 \x01(\bR\binherits\x12*\n" +
-	"\x11takes_early_offer\x18\x1a \x01(\bR\x0ftakesEarlyOffer\"\xf3\x01\n" +
+	"\x11takes_early_offer\x18\x1a \x01(\bR\x0ftakesEarlyOffer\x12U\n" +
+	"\x12microphone_silence\x18\x1b \x01(\x0e2&.ringfleet.client.v1.MicrophoneSilenceR\x11microphoneSilence\"\xf3\x01\n" +
 	"\aCallEnd\x12:\n" +
 	"\x06reason\x18\x01 \x01(\x0e2\".ringfleet.client.v1.CallEndReasonR\x06reason\x12)\n" +
 	"\x02by\x18\x02 \x01(\x0e2\x19.ringfleet.client.v1.SideR\x02by\x12\x12\n" +
@@ -7617,7 +7706,7 @@ const file_ringfleet_client_v1_client_proto_rawDesc = "" +
 	"\acan_add\x18\r \x01(\bR\x06canAdd\x12-\n" +
 	"\x04room\x18\x0e \x01(\v2\x19.ringfleet.client.v1.RoomR\x04room\x12\x1d\n" +
 	"\n" +
-	"same_paths\x18\x0f \x01(\bR\tsamePaths\"\xf8\x01\n" +
+	"same_paths\x18\x0f \x01(\bR\tsamePaths\"\xcf\x02\n" +
 	"\aPeerLeg\x12\x15\n" +
 	"\x06leg_id\x18\x01 \x01(\rR\x05legId\x12\x16\n" +
 	"\x06device\x18\x02 \x01(\tR\x06device\x12\x1c\n" +
@@ -7629,7 +7718,8 @@ const file_ringfleet_client_v1_client_proto_rawDesc = "" +
 	"camera_off\x18\a \x01(\bR\tcameraOff\x12?\n" +
 	"\n" +
 	"microphone\x18\b \x01(\x0e2\x1f.ringfleet.client.v1.MicrophoneR\n" +
-	"microphone\"\xe1\x01\n" +
+	"microphone\x12U\n" +
+	"\x12microphone_silence\x18\t \x01(\x0e2&.ringfleet.client.v1.MicrophoneSilenceR\x11microphoneSilence\"\xe1\x01\n" +
 	"\vCallMessage\x12#\n" +
 	"\rinvitation_id\x18\x01 \x01(\tR\finvitationId\x12\x1e\n" +
 	"\vpeer_leg_id\x18\x02 \x01(\rR\tpeerLegId\x12\x10\n" +
@@ -7736,7 +7826,7 @@ const file_ringfleet_client_v1_client_proto_rawDesc = "" +
 	"\x04open\x18\x02 \x01(\bR\x04open\x129\n" +
 	"\amembers\x18\x03 \x03(\v2\x1f.ringfleet.client.v1.CallMemberR\amembers\x12#\n" +
 	"\rreturned_from\x18\x04 \x01(\tR\freturnedFrom\x12#\n" +
-	"\rreturn_reason\x18\x05 \x01(\tR\freturnReason\"\xdd\x02\n" +
+	"\rreturn_reason\x18\x05 \x01(\tR\freturnReason\"\xb4\x03\n" +
 	"\n" +
 	"CallMember\x12\x12\n" +
 	"\x04user\x18\x01 \x01(\tR\x04user\x12\x12\n" +
@@ -7755,7 +7845,8 @@ const file_ringfleet_client_v1_client_proto_rawDesc = "" +
 	"microphone\x12\x1e\n" +
 	"\n" +
 	"cancelable\x18\v \x01(\bR\n" +
-	"cancelable\"\xaa\x02\n" +
+	"cancelable\x12U\n" +
+	"\x12microphone_silence\x18\f \x01(\x0e2&.ringfleet.client.v1.MicrophoneSilenceR\x11microphoneSilence\"\xaa\x02\n" +
 	"\x03Add\x12\x1d\n" +
 	"\n" +
 	"request_id\x18\x01 \x01(\x04R\trequestId\x12#\n" +
@@ -7784,7 +7875,7 @@ const file_ringfleet_client_v1_client_proto_rawDesc = "" +
 	"\x05hears\x18\x04 \x03(\tR\x05hears\".\n" +
 	"\x04Room\x12\x10\n" +
 	"\x03url\x18\x01 \x01(\tR\x03url\x12\x14\n" +
-	"\x05token\x18\x02 \x01(\tR\x05token\"\x97\x03\n" +
+	"\x05token\x18\x02 \x01(\tR\x05token\"\xee\x03\n" +
 	"\aQuality\x12\x1d\n" +
 	"\n" +
 	"connect_ms\x18\x01 \x01(\rR\tconnectMs\x12)\n" +
@@ -7799,7 +7890,8 @@ const file_ringfleet_client_v1_client_proto_rawDesc = "" +
 	"\x12peak_incoming_loss\x18\b \x01(\rR\x10peakIncomingLoss\x12,\n" +
 	"\x12peak_outgoing_loss\x18\t \x01(\rR\x10peakOutgoingLoss\x12+\n" +
 	"\x12peak_round_trip_ms\x18\n" +
-	" \x01(\rR\x0fpeakRoundTripMs*\xc3\x02\n" +
+	" \x01(\rR\x0fpeakRoundTripMs\x12U\n" +
+	"\x12microphone_silence\x18\v \x01(\x0e2&.ringfleet.client.v1.MicrophoneSilenceR\x11microphoneSilence*\xc3\x02\n" +
 	"\x14LocalInvitationState\x12+\n" +
 	"'LOCAL_INVITATION_STATE_IDLE_UNSPECIFIED\x10\x00\x12)\n" +
 	"%LOCAL_INVITATION_STATE_SENT_TO_REMOTE\x10\x01\x12-\n" +
@@ -7881,7 +7973,11 @@ const file_ringfleet_client_v1_client_proto_rawDesc = "" +
 	"\x16MICROPHONE_UNSPECIFIED\x10\x00\x12\x16\n" +
 	"\x12MICROPHONE_WAITING\x10\x01\x12\x16\n" +
 	"\x12MICROPHONE_MISSING\x10\x02\x12\x16\n" +
-	"\x12MICROPHONE_BLOCKED\x10\x03B;Z9github.com/ringfleet/ringfleet/messages/clientpb;clientpbb\x06proto3"
+	"\x12MICROPHONE_BLOCKED\x10\x03*~\n" +
+	"\x11MicrophoneSilence\x12\"\n" +
+	"\x1eMICROPHONE_SILENCE_UNSPECIFIED\x10\x00\x12 \n" +
+	"\x1cMICROPHONE_SILENCE_NO_SIGNAL\x10\x01\x12#\n" +
+	"\x1fMICROPHONE_SILENCE_SYSTEM_MUTED\x10\x02B;Z9github.com/ringfleet/ringfleet/messages/clientpb;clientpbb\x06proto3"
 
 var (
 	file_ringfleet_client_v1_client_proto_rawDescOnce sync.Once
@@ -7895,7 +7991,7 @@ func file_ringfleet_client_v1_client_proto_rawDescGZIP() []byte {
 	return file_ringfleet_client_v1_client_proto_rawDescData
 }
 
-var file_ringfleet_client_v1_client_proto_enumTypes = make([]protoimpl.EnumInfo, 11)
+var file_ringfleet_client_v1_client_proto_enumTypes = make([]protoimpl.EnumInfo, 12)
 var file_ringfleet_client_v1_client_proto_msgTypes = make([]protoimpl.MessageInfo, 65)
 var file_ringfleet_client_v1_client_proto_goTypes = []any{
 	(LocalInvitationState)(0),   // 0: ringfleet.client.v1.LocalInvitationState
@@ -7909,191 +8005,196 @@ var file_ringfleet_client_v1_client_proto_goTypes = []any{
 	(Media)(0),                  // 8: ringfleet.client.v1.Media
 	(MemberState)(0),            // 9: ringfleet.client.v1.MemberState
 	(Microphone)(0),             // 10: ringfleet.client.v1.Microphone
-	(*ClientFrame)(nil),         // 11: ringfleet.client.v1.ClientFrame
-	(*ServerFrame)(nil),         // 12: ringfleet.client.v1.ServerFrame
-	(*Login)(nil),               // 13: ringfleet.client.v1.Login
-	(*Busy)(nil),                // 14: ringfleet.client.v1.Busy
-	(*DoNotDisturb)(nil),        // 15: ringfleet.client.v1.DoNotDisturb
-	(*DoNotDisturbState)(nil),   // 16: ringfleet.client.v1.DoNotDisturbState
-	(*Welcome)(nil),             // 17: ringfleet.client.v1.Welcome
-	(*Renew)(nil),               // 18: ringfleet.client.v1.Renew
-	(*TokenState)(nil),          // 19: ringfleet.client.v1.TokenState
-	(*QueryPresence)(nil),       // 20: ringfleet.client.v1.QueryPresence
-	(*Presence)(nil),            // 21: ringfleet.client.v1.Presence
-	(*QueryMissed)(nil),         // 22: ringfleet.client.v1.QueryMissed
-	(*Missed)(nil),              // 23: ringfleet.client.v1.Missed
-	(*MissedCall)(nil),          // 24: ringfleet.client.v1.MissedCall
-	(*QueryHistory)(nil),        // 25: ringfleet.client.v1.QueryHistory
-	(*History)(nil),             // 26: ringfleet.client.v1.History
-	(*PastCall)(nil),            // 27: ringfleet.client.v1.PastCall
-	(*Heartbeat)(nil),           // 28: ringfleet.client.v1.Heartbeat
-	(*Retell)(nil),              // 29: ringfleet.client.v1.Retell
-	(*Timers)(nil),              // 30: ringfleet.client.v1.Timers
-	(*Send)(nil),                // 31: ringfleet.client.v1.Send
-	(*Resumed)(nil),             // 32: ringfleet.client.v1.Resumed
-	(*Cancel)(nil),              // 33: ringfleet.client.v1.Cancel
-	(*Accept)(nil),              // 34: ringfleet.client.v1.Accept
-	(*Refuse)(nil),              // 35: ringfleet.client.v1.Refuse
-	(*Query)(nil),               // 36: ringfleet.client.v1.Query
-	(*Word)(nil),                // 37: ringfleet.client.v1.Word
-	(*Sent)(nil),                // 38: ringfleet.client.v1.Sent
-	(*Seen)(nil),                // 39: ringfleet.client.v1.Seen
-	(*Accepting)(nil),           // 40: ringfleet.client.v1.Accepting
-	(*Confirmed)(nil),           // 41: ringfleet.client.v1.Confirmed
-	(*LocalDone)(nil),           // 42: ringfleet.client.v1.LocalDone
-	(*RemoteDone)(nil),          // 43: ringfleet.client.v1.RemoteDone
-	(*Logout)(nil),              // 44: ringfleet.client.v1.Logout
-	(*Ping)(nil),                // 45: ringfleet.client.v1.Ping
-	(*Pong)(nil),                // 46: ringfleet.client.v1.Pong
-	(*Answer)(nil),              // 47: ringfleet.client.v1.Answer
-	(*LocalView)(nil),           // 48: ringfleet.client.v1.LocalView
-	(*RemoteView)(nil),          // 49: ringfleet.client.v1.RemoteView
-	(*Ending)(nil),              // 50: ringfleet.client.v1.Ending
-	(*Leg)(nil),                 // 51: ringfleet.client.v1.Leg
-	(*CallEnd)(nil),             // 52: ringfleet.client.v1.CallEnd
-	(*LegView)(nil),             // 53: ringfleet.client.v1.LegView
-	(*PeerLeg)(nil),             // 54: ringfleet.client.v1.PeerLeg
-	(*CallMessage)(nil),         // 55: ringfleet.client.v1.CallMessage
-	(*PeerMessage)(nil),         // 56: ringfleet.client.v1.PeerMessage
-	(*PeerReceipt)(nil),         // 57: ringfleet.client.v1.PeerReceipt
-	(*MessageError)(nil),        // 58: ringfleet.client.v1.MessageError
-	(*PushApp)(nil),             // 59: ringfleet.client.v1.PushApp
-	(*RegisterPush)(nil),        // 60: ringfleet.client.v1.RegisterPush
-	(*UnregisterPush)(nil),      // 61: ringfleet.client.v1.UnregisterPush
-	(*PushAnswer)(nil),          // 62: ringfleet.client.v1.PushAnswer
-	(*QueryCalls)(nil),          // 63: ringfleet.client.v1.QueryCalls
-	(*OngoingCalls)(nil),        // 64: ringfleet.client.v1.OngoingCalls
-	(*OngoingCall)(nil),         // 65: ringfleet.client.v1.OngoingCall
-	(*QueryIce)(nil),            // 66: ringfleet.client.v1.QueryIce
-	(*Ice)(nil),                 // 67: ringfleet.client.v1.Ice
-	(*IceServer)(nil),           // 68: ringfleet.client.v1.IceServer
-	(*Roster)(nil),              // 69: ringfleet.client.v1.Roster
-	(*CallMember)(nil),          // 70: ringfleet.client.v1.CallMember
-	(*Add)(nil),                 // 71: ringfleet.client.v1.Add
-	(*AddState)(nil),            // 72: ringfleet.client.v1.AddState
-	(*LegGroup)(nil),            // 73: ringfleet.client.v1.LegGroup
-	(*Room)(nil),                // 74: ringfleet.client.v1.Room
-	(*Quality)(nil),             // 75: ringfleet.client.v1.Quality
+	(MicrophoneSilence)(0),      // 11: ringfleet.client.v1.MicrophoneSilence
+	(*ClientFrame)(nil),         // 12: ringfleet.client.v1.ClientFrame
+	(*ServerFrame)(nil),         // 13: ringfleet.client.v1.ServerFrame
+	(*Login)(nil),               // 14: ringfleet.client.v1.Login
+	(*Busy)(nil),                // 15: ringfleet.client.v1.Busy
+	(*DoNotDisturb)(nil),        // 16: ringfleet.client.v1.DoNotDisturb
+	(*DoNotDisturbState)(nil),   // 17: ringfleet.client.v1.DoNotDisturbState
+	(*Welcome)(nil),             // 18: ringfleet.client.v1.Welcome
+	(*Renew)(nil),               // 19: ringfleet.client.v1.Renew
+	(*TokenState)(nil),          // 20: ringfleet.client.v1.TokenState
+	(*QueryPresence)(nil),       // 21: ringfleet.client.v1.QueryPresence
+	(*Presence)(nil),            // 22: ringfleet.client.v1.Presence
+	(*QueryMissed)(nil),         // 23: ringfleet.client.v1.QueryMissed
+	(*Missed)(nil),              // 24: ringfleet.client.v1.Missed
+	(*MissedCall)(nil),          // 25: ringfleet.client.v1.MissedCall
+	(*QueryHistory)(nil),        // 26: ringfleet.client.v1.QueryHistory
+	(*History)(nil),             // 27: ringfleet.client.v1.History
+	(*PastCall)(nil),            // 28: ringfleet.client.v1.PastCall
+	(*Heartbeat)(nil),           // 29: ringfleet.client.v1.Heartbeat
+	(*Retell)(nil),              // 30: ringfleet.client.v1.Retell
+	(*Timers)(nil),              // 31: ringfleet.client.v1.Timers
+	(*Send)(nil),                // 32: ringfleet.client.v1.Send
+	(*Resumed)(nil),             // 33: ringfleet.client.v1.Resumed
+	(*Cancel)(nil),              // 34: ringfleet.client.v1.Cancel
+	(*Accept)(nil),              // 35: ringfleet.client.v1.Accept
+	(*Refuse)(nil),              // 36: ringfleet.client.v1.Refuse
+	(*Query)(nil),               // 37: ringfleet.client.v1.Query
+	(*Word)(nil),                // 38: ringfleet.client.v1.Word
+	(*Sent)(nil),                // 39: ringfleet.client.v1.Sent
+	(*Seen)(nil),                // 40: ringfleet.client.v1.Seen
+	(*Accepting)(nil),           // 41: ringfleet.client.v1.Accepting
+	(*Confirmed)(nil),           // 42: ringfleet.client.v1.Confirmed
+	(*LocalDone)(nil),           // 43: ringfleet.client.v1.LocalDone
+	(*RemoteDone)(nil),          // 44: ringfleet.client.v1.RemoteDone
+	(*Logout)(nil),              // 45: ringfleet.client.v1.Logout
+	(*Ping)(nil),                // 46: ringfleet.client.v1.Ping
+	(*Pong)(nil),                // 47: ringfleet.client.v1.Pong
+	(*Answer)(nil),              // 48: ringfleet.client.v1.Answer
+	(*LocalView)(nil),           // 49: ringfleet.client.v1.LocalView
+	(*RemoteView)(nil),          // 50: ringfleet.client.v1.RemoteView
+	(*Ending)(nil),              // 51: ringfleet.client.v1.Ending
+	(*Leg)(nil),                 // 52: ringfleet.client.v1.Leg
+	(*CallEnd)(nil),             // 53: ringfleet.client.v1.CallEnd
+	(*LegView)(nil),             // 54: ringfleet.client.v1.LegView
+	(*PeerLeg)(nil),             // 55: ringfleet.client.v1.PeerLeg
+	(*CallMessage)(nil),         // 56: ringfleet.client.v1.CallMessage
+	(*PeerMessage)(nil),         // 57: ringfleet.client.v1.PeerMessage
+	(*PeerReceipt)(nil),         // 58: ringfleet.client.v1.PeerReceipt
+	(*MessageError)(nil),        // 59: ringfleet.client.v1.MessageError
+	(*PushApp)(nil),             // 60: ringfleet.client.v1.PushApp
+	(*RegisterPush)(nil),        // 61: ringfleet.client.v1.RegisterPush
+	(*UnregisterPush)(nil),      // 62: ringfleet.client.v1.UnregisterPush
+	(*PushAnswer)(nil),          // 63: ringfleet.client.v1.PushAnswer
+	(*QueryCalls)(nil),          // 64: ringfleet.client.v1.QueryCalls
+	(*OngoingCalls)(nil),        // 65: ringfleet.client.v1.OngoingCalls
+	(*OngoingCall)(nil),         // 66: ringfleet.client.v1.OngoingCall
+	(*QueryIce)(nil),            // 67: ringfleet.client.v1.QueryIce
+	(*Ice)(nil),                 // 68: ringfleet.client.v1.Ice
+	(*IceServer)(nil),           // 69: ringfleet.client.v1.IceServer
+	(*Roster)(nil),              // 70: ringfleet.client.v1.Roster
+	(*CallMember)(nil),          // 71: ringfleet.client.v1.CallMember
+	(*Add)(nil),                 // 72: ringfleet.client.v1.Add
+	(*AddState)(nil),            // 73: ringfleet.client.v1.AddState
+	(*LegGroup)(nil),            // 74: ringfleet.client.v1.LegGroup
+	(*Room)(nil),                // 75: ringfleet.client.v1.Room
+	(*Quality)(nil),             // 76: ringfleet.client.v1.Quality
 }
 var file_ringfleet_client_v1_client_proto_depIdxs = []int32{
-	13,  // 0: ringfleet.client.v1.ClientFrame.login:type_name -> ringfleet.client.v1.Login
-	31,  // 1: ringfleet.client.v1.ClientFrame.send:type_name -> ringfleet.client.v1.Send
-	33,  // 2: ringfleet.client.v1.ClientFrame.cancel:type_name -> ringfleet.client.v1.Cancel
-	34,  // 3: ringfleet.client.v1.ClientFrame.accept:type_name -> ringfleet.client.v1.Accept
-	35,  // 4: ringfleet.client.v1.ClientFrame.refuse:type_name -> ringfleet.client.v1.Refuse
-	36,  // 5: ringfleet.client.v1.ClientFrame.query:type_name -> ringfleet.client.v1.Query
-	37,  // 6: ringfleet.client.v1.ClientFrame.word:type_name -> ringfleet.client.v1.Word
-	44,  // 7: ringfleet.client.v1.ClientFrame.logout:type_name -> ringfleet.client.v1.Logout
-	45,  // 8: ringfleet.client.v1.ClientFrame.ping:type_name -> ringfleet.client.v1.Ping
-	18,  // 9: ringfleet.client.v1.ClientFrame.renew:type_name -> ringfleet.client.v1.Renew
-	20,  // 10: ringfleet.client.v1.ClientFrame.query_presence:type_name -> ringfleet.client.v1.QueryPresence
-	14,  // 11: ringfleet.client.v1.ClientFrame.busy:type_name -> ringfleet.client.v1.Busy
-	22,  // 12: ringfleet.client.v1.ClientFrame.query_missed:type_name -> ringfleet.client.v1.QueryMissed
-	15,  // 13: ringfleet.client.v1.ClientFrame.do_not_disturb:type_name -> ringfleet.client.v1.DoNotDisturb
-	51,  // 14: ringfleet.client.v1.ClientFrame.leg:type_name -> ringfleet.client.v1.Leg
-	55,  // 15: ringfleet.client.v1.ClientFrame.call_message:type_name -> ringfleet.client.v1.CallMessage
-	56,  // 16: ringfleet.client.v1.ClientFrame.peer_message:type_name -> ringfleet.client.v1.PeerMessage
-	57,  // 17: ringfleet.client.v1.ClientFrame.peer_receipt:type_name -> ringfleet.client.v1.PeerReceipt
-	60,  // 18: ringfleet.client.v1.ClientFrame.register_push:type_name -> ringfleet.client.v1.RegisterPush
-	61,  // 19: ringfleet.client.v1.ClientFrame.unregister_push:type_name -> ringfleet.client.v1.UnregisterPush
-	25,  // 20: ringfleet.client.v1.ClientFrame.query_history:type_name -> ringfleet.client.v1.QueryHistory
-	63,  // 21: ringfleet.client.v1.ClientFrame.query_calls:type_name -> ringfleet.client.v1.QueryCalls
-	66,  // 22: ringfleet.client.v1.ClientFrame.query_ice:type_name -> ringfleet.client.v1.QueryIce
-	71,  // 23: ringfleet.client.v1.ClientFrame.add:type_name -> ringfleet.client.v1.Add
-	17,  // 24: ringfleet.client.v1.ServerFrame.welcome:type_name -> ringfleet.client.v1.Welcome
-	47,  // 25: ringfleet.client.v1.ServerFrame.answer:type_name -> ringfleet.client.v1.Answer
-	48,  // 26: ringfleet.client.v1.ServerFrame.local:type_name -> ringfleet.client.v1.LocalView
-	49,  // 27: ringfleet.client.v1.ServerFrame.remote:type_name -> ringfleet.client.v1.RemoteView
-	50,  // 28: ringfleet.client.v1.ServerFrame.ending:type_name -> ringfleet.client.v1.Ending
-	46,  // 29: ringfleet.client.v1.ServerFrame.pong:type_name -> ringfleet.client.v1.Pong
-	29,  // 30: ringfleet.client.v1.ServerFrame.retell:type_name -> ringfleet.client.v1.Retell
-	19,  // 31: ringfleet.client.v1.ServerFrame.token:type_name -> ringfleet.client.v1.TokenState
-	21,  // 32: ringfleet.client.v1.ServerFrame.presence:type_name -> ringfleet.client.v1.Presence
-	28,  // 33: ringfleet.client.v1.ServerFrame.heartbeat:type_name -> ringfleet.client.v1.Heartbeat
-	23,  // 34: ringfleet.client.v1.ServerFrame.missed:type_name -> ringfleet.client.v1.Missed
-	16,  // 35: ringfleet.client.v1.ServerFrame.do_not_disturb:type_name -> ringfleet.client.v1.DoNotDisturbState
-	53,  // 36: ringfleet.client.v1.ServerFrame.leg:type_name -> ringfleet.client.v1.LegView
-	55,  // 37: ringfleet.client.v1.ServerFrame.call_message:type_name -> ringfleet.client.v1.CallMessage
-	56,  // 38: ringfleet.client.v1.ServerFrame.peer_message:type_name -> ringfleet.client.v1.PeerMessage
-	57,  // 39: ringfleet.client.v1.ServerFrame.peer_receipt:type_name -> ringfleet.client.v1.PeerReceipt
-	58,  // 40: ringfleet.client.v1.ServerFrame.message_error:type_name -> ringfleet.client.v1.MessageError
-	62,  // 41: ringfleet.client.v1.ServerFrame.push_answer:type_name -> ringfleet.client.v1.PushAnswer
-	26,  // 42: ringfleet.client.v1.ServerFrame.history:type_name -> ringfleet.client.v1.History
-	64,  // 43: ringfleet.client.v1.ServerFrame.ongoing_calls:type_name -> ringfleet.client.v1.OngoingCalls
-	67,  // 44: ringfleet.client.v1.ServerFrame.ice:type_name -> ringfleet.client.v1.Ice
-	72,  // 45: ringfleet.client.v1.ServerFrame.add_state:type_name -> ringfleet.client.v1.AddState
-	37,  // 46: ringfleet.client.v1.Login.words:type_name -> ringfleet.client.v1.Word
-	14,  // 47: ringfleet.client.v1.Login.busy:type_name -> ringfleet.client.v1.Busy
-	14,  // 48: ringfleet.client.v1.DoNotDisturb.set:type_name -> ringfleet.client.v1.Busy
+	14,  // 0: ringfleet.client.v1.ClientFrame.login:type_name -> ringfleet.client.v1.Login
+	32,  // 1: ringfleet.client.v1.ClientFrame.send:type_name -> ringfleet.client.v1.Send
+	34,  // 2: ringfleet.client.v1.ClientFrame.cancel:type_name -> ringfleet.client.v1.Cancel
+	35,  // 3: ringfleet.client.v1.ClientFrame.accept:type_name -> ringfleet.client.v1.Accept
+	36,  // 4: ringfleet.client.v1.ClientFrame.refuse:type_name -> ringfleet.client.v1.Refuse
+	37,  // 5: ringfleet.client.v1.ClientFrame.query:type_name -> ringfleet.client.v1.Query
+	38,  // 6: ringfleet.client.v1.ClientFrame.word:type_name -> ringfleet.client.v1.Word
+	45,  // 7: ringfleet.client.v1.ClientFrame.logout:type_name -> ringfleet.client.v1.Logout
+	46,  // 8: ringfleet.client.v1.ClientFrame.ping:type_name -> ringfleet.client.v1.Ping
+	19,  // 9: ringfleet.client.v1.ClientFrame.renew:type_name -> ringfleet.client.v1.Renew
+	21,  // 10: ringfleet.client.v1.ClientFrame.query_presence:type_name -> ringfleet.client.v1.QueryPresence
+	15,  // 11: ringfleet.client.v1.ClientFrame.busy:type_name -> ringfleet.client.v1.Busy
+	23,  // 12: ringfleet.client.v1.ClientFrame.query_missed:type_name -> ringfleet.client.v1.QueryMissed
+	16,  // 13: ringfleet.client.v1.ClientFrame.do_not_disturb:type_name -> ringfleet.client.v1.DoNotDisturb
+	52,  // 14: ringfleet.client.v1.ClientFrame.leg:type_name -> ringfleet.client.v1.Leg
+	56,  // 15: ringfleet.client.v1.ClientFrame.call_message:type_name -> ringfleet.client.v1.CallMessage
+	57,  // 16: ringfleet.client.v1.ClientFrame.peer_message:type_name -> ringfleet.client.v1.PeerMessage
+	58,  // 17: ringfleet.client.v1.ClientFrame.peer_receipt:type_name -> ringfleet.client.v1.PeerReceipt
+	61,  // 18: ringfleet.client.v1.ClientFrame.register_push:type_name -> ringfleet.client.v1.RegisterPush
+	62,  // 19: ringfleet.client.v1.ClientFrame.unregister_push:type_name -> ringfleet.client.v1.UnregisterPush
+	26,  // 20: ringfleet.client.v1.ClientFrame.query_history:type_name -> ringfleet.client.v1.QueryHistory
+	64,  // 21: ringfleet.client.v1.ClientFrame.query_calls:type_name -> ringfleet.client.v1.QueryCalls
+	67,  // 22: ringfleet.client.v1.ClientFrame.query_ice:type_name -> ringfleet.client.v1.QueryIce
+	72,  // 23: ringfleet.client.v1.ClientFrame.add:type_name -> ringfleet.client.v1.Add
+	18,  // 24: ringfleet.client.v1.ServerFrame.welcome:type_name -> ringfleet.client.v1.Welcome
+	48,  // 25: ringfleet.client.v1.ServerFrame.answer:type_name -> ringfleet.client.v1.Answer
+	49,  // 26: ringfleet.client.v1.ServerFrame.local:type_name -> ringfleet.client.v1.LocalView
+	50,  // 27: ringfleet.client.v1.ServerFrame.remote:type_name -> ringfleet.client.v1.RemoteView
+	51,  // 28: ringfleet.client.v1.ServerFrame.ending:type_name -> ringfleet.client.v1.Ending
+	47,  // 29: ringfleet.client.v1.ServerFrame.pong:type_name -> ringfleet.client.v1.Pong
+	30,  // 30: ringfleet.client.v1.ServerFrame.retell:type_name -> ringfleet.client.v1.Retell
+	20,  // 31: ringfleet.client.v1.ServerFrame.token:type_name -> ringfleet.client.v1.TokenState
+	22,  // 32: ringfleet.client.v1.ServerFrame.presence:type_name -> ringfleet.client.v1.Presence
+	29,  // 33: ringfleet.client.v1.ServerFrame.heartbeat:type_name -> ringfleet.client.v1.Heartbeat
+	24,  // 34: ringfleet.client.v1.ServerFrame.missed:type_name -> ringfleet.client.v1.Missed
+	17,  // 35: ringfleet.client.v1.ServerFrame.do_not_disturb:type_name -> ringfleet.client.v1.DoNotDisturbState
+	54,  // 36: ringfleet.client.v1.ServerFrame.leg:type_name -> ringfleet.client.v1.LegView
+	56,  // 37: ringfleet.client.v1.ServerFrame.call_message:type_name -> ringfleet.client.v1.CallMessage
+	57,  // 38: ringfleet.client.v1.ServerFrame.peer_message:type_name -> ringfleet.client.v1.PeerMessage
+	58,  // 39: ringfleet.client.v1.ServerFrame.peer_receipt:type_name -> ringfleet.client.v1.PeerReceipt
+	59,  // 40: ringfleet.client.v1.ServerFrame.message_error:type_name -> ringfleet.client.v1.MessageError
+	63,  // 41: ringfleet.client.v1.ServerFrame.push_answer:type_name -> ringfleet.client.v1.PushAnswer
+	27,  // 42: ringfleet.client.v1.ServerFrame.history:type_name -> ringfleet.client.v1.History
+	65,  // 43: ringfleet.client.v1.ServerFrame.ongoing_calls:type_name -> ringfleet.client.v1.OngoingCalls
+	68,  // 44: ringfleet.client.v1.ServerFrame.ice:type_name -> ringfleet.client.v1.Ice
+	73,  // 45: ringfleet.client.v1.ServerFrame.add_state:type_name -> ringfleet.client.v1.AddState
+	38,  // 46: ringfleet.client.v1.Login.words:type_name -> ringfleet.client.v1.Word
+	15,  // 47: ringfleet.client.v1.Login.busy:type_name -> ringfleet.client.v1.Busy
+	15,  // 48: ringfleet.client.v1.DoNotDisturb.set:type_name -> ringfleet.client.v1.Busy
 	4,   // 49: ringfleet.client.v1.DoNotDisturbState.error:type_name -> ringfleet.client.v1.InvitationApiCallError
-	30,  // 50: ringfleet.client.v1.Welcome.timers:type_name -> ringfleet.client.v1.Timers
-	59,  // 51: ringfleet.client.v1.Welcome.push_apps:type_name -> ringfleet.client.v1.PushApp
+	31,  // 50: ringfleet.client.v1.Welcome.timers:type_name -> ringfleet.client.v1.Timers
+	60,  // 51: ringfleet.client.v1.Welcome.push_apps:type_name -> ringfleet.client.v1.PushApp
 	4,   // 52: ringfleet.client.v1.Presence.error:type_name -> ringfleet.client.v1.InvitationApiCallError
 	4,   // 53: ringfleet.client.v1.Missed.error:type_name -> ringfleet.client.v1.InvitationApiCallError
-	24,  // 54: ringfleet.client.v1.Missed.calls:type_name -> ringfleet.client.v1.MissedCall
+	25,  // 54: ringfleet.client.v1.Missed.calls:type_name -> ringfleet.client.v1.MissedCall
 	5,   // 55: ringfleet.client.v1.MissedCall.reason:type_name -> ringfleet.client.v1.Reason
-	70,  // 56: ringfleet.client.v1.MissedCall.members:type_name -> ringfleet.client.v1.CallMember
+	71,  // 56: ringfleet.client.v1.MissedCall.members:type_name -> ringfleet.client.v1.CallMember
 	4,   // 57: ringfleet.client.v1.History.error:type_name -> ringfleet.client.v1.InvitationApiCallError
-	27,  // 58: ringfleet.client.v1.History.calls:type_name -> ringfleet.client.v1.PastCall
+	28,  // 58: ringfleet.client.v1.History.calls:type_name -> ringfleet.client.v1.PastCall
 	6,   // 59: ringfleet.client.v1.PastCall.side:type_name -> ringfleet.client.v1.Side
 	5,   // 60: ringfleet.client.v1.PastCall.reason:type_name -> ringfleet.client.v1.Reason
-	70,  // 61: ringfleet.client.v1.PastCall.members:type_name -> ringfleet.client.v1.CallMember
+	71,  // 61: ringfleet.client.v1.PastCall.members:type_name -> ringfleet.client.v1.CallMember
 	6,   // 62: ringfleet.client.v1.Retell.side:type_name -> ringfleet.client.v1.Side
-	30,  // 63: ringfleet.client.v1.Send.timers:type_name -> ringfleet.client.v1.Timers
-	32,  // 64: ringfleet.client.v1.Send.resumed:type_name -> ringfleet.client.v1.Resumed
+	31,  // 63: ringfleet.client.v1.Send.timers:type_name -> ringfleet.client.v1.Timers
+	33,  // 64: ringfleet.client.v1.Send.resumed:type_name -> ringfleet.client.v1.Resumed
 	0,   // 65: ringfleet.client.v1.Resumed.state:type_name -> ringfleet.client.v1.LocalInvitationState
-	39,  // 66: ringfleet.client.v1.Word.seen:type_name -> ringfleet.client.v1.Seen
-	41,  // 67: ringfleet.client.v1.Word.confirmed:type_name -> ringfleet.client.v1.Confirmed
-	42,  // 68: ringfleet.client.v1.Word.local_done:type_name -> ringfleet.client.v1.LocalDone
-	43,  // 69: ringfleet.client.v1.Word.remote_done:type_name -> ringfleet.client.v1.RemoteDone
-	38,  // 70: ringfleet.client.v1.Word.sent:type_name -> ringfleet.client.v1.Sent
-	40,  // 71: ringfleet.client.v1.Seen.accepting:type_name -> ringfleet.client.v1.Accepting
+	40,  // 66: ringfleet.client.v1.Word.seen:type_name -> ringfleet.client.v1.Seen
+	42,  // 67: ringfleet.client.v1.Word.confirmed:type_name -> ringfleet.client.v1.Confirmed
+	43,  // 68: ringfleet.client.v1.Word.local_done:type_name -> ringfleet.client.v1.LocalDone
+	44,  // 69: ringfleet.client.v1.Word.remote_done:type_name -> ringfleet.client.v1.RemoteDone
+	39,  // 70: ringfleet.client.v1.Word.sent:type_name -> ringfleet.client.v1.Sent
+	41,  // 71: ringfleet.client.v1.Seen.accepting:type_name -> ringfleet.client.v1.Accepting
 	0,   // 72: ringfleet.client.v1.LocalDone.state:type_name -> ringfleet.client.v1.LocalInvitationState
 	1,   // 73: ringfleet.client.v1.RemoteDone.state:type_name -> ringfleet.client.v1.RemoteInvitationState
 	4,   // 74: ringfleet.client.v1.Answer.error:type_name -> ringfleet.client.v1.InvitationApiCallError
-	48,  // 75: ringfleet.client.v1.Answer.local:type_name -> ringfleet.client.v1.LocalView
-	49,  // 76: ringfleet.client.v1.Answer.remote:type_name -> ringfleet.client.v1.RemoteView
+	49,  // 75: ringfleet.client.v1.Answer.local:type_name -> ringfleet.client.v1.LocalView
+	50,  // 76: ringfleet.client.v1.Answer.remote:type_name -> ringfleet.client.v1.RemoteView
 	0,   // 77: ringfleet.client.v1.LocalView.state:type_name -> ringfleet.client.v1.LocalInvitationState
 	2,   // 78: ringfleet.client.v1.LocalView.code:type_name -> ringfleet.client.v1.LocalInvitationError
 	5,   // 79: ringfleet.client.v1.LocalView.reason:type_name -> ringfleet.client.v1.Reason
 	1,   // 80: ringfleet.client.v1.RemoteView.state:type_name -> ringfleet.client.v1.RemoteInvitationState
 	3,   // 81: ringfleet.client.v1.RemoteView.code:type_name -> ringfleet.client.v1.RemoteInvitationError
 	5,   // 82: ringfleet.client.v1.RemoteView.reason:type_name -> ringfleet.client.v1.Reason
-	69,  // 83: ringfleet.client.v1.RemoteView.roster:type_name -> ringfleet.client.v1.Roster
+	70,  // 83: ringfleet.client.v1.RemoteView.roster:type_name -> ringfleet.client.v1.Roster
 	6,   // 84: ringfleet.client.v1.Leg.side:type_name -> ringfleet.client.v1.Side
-	52,  // 85: ringfleet.client.v1.Leg.end:type_name -> ringfleet.client.v1.CallEnd
+	53,  // 85: ringfleet.client.v1.Leg.end:type_name -> ringfleet.client.v1.CallEnd
 	8,   // 86: ringfleet.client.v1.Leg.media:type_name -> ringfleet.client.v1.Media
-	73,  // 87: ringfleet.client.v1.Leg.group:type_name -> ringfleet.client.v1.LegGroup
+	74,  // 87: ringfleet.client.v1.Leg.group:type_name -> ringfleet.client.v1.LegGroup
 	10,  // 88: ringfleet.client.v1.Leg.microphone:type_name -> ringfleet.client.v1.Microphone
-	75,  // 89: ringfleet.client.v1.Leg.quality:type_name -> ringfleet.client.v1.Quality
-	7,   // 90: ringfleet.client.v1.CallEnd.reason:type_name -> ringfleet.client.v1.CallEndReason
-	6,   // 91: ringfleet.client.v1.CallEnd.by:type_name -> ringfleet.client.v1.Side
-	54,  // 92: ringfleet.client.v1.LegView.peers:type_name -> ringfleet.client.v1.PeerLeg
-	52,  // 93: ringfleet.client.v1.LegView.end:type_name -> ringfleet.client.v1.CallEnd
-	65,  // 94: ringfleet.client.v1.LegView.joined:type_name -> ringfleet.client.v1.OngoingCall
-	69,  // 95: ringfleet.client.v1.LegView.roster:type_name -> ringfleet.client.v1.Roster
-	74,  // 96: ringfleet.client.v1.LegView.room:type_name -> ringfleet.client.v1.Room
-	10,  // 97: ringfleet.client.v1.PeerLeg.microphone:type_name -> ringfleet.client.v1.Microphone
-	4,   // 98: ringfleet.client.v1.MessageError.error:type_name -> ringfleet.client.v1.InvitationApiCallError
-	4,   // 99: ringfleet.client.v1.PushAnswer.error:type_name -> ringfleet.client.v1.InvitationApiCallError
-	4,   // 100: ringfleet.client.v1.OngoingCalls.error:type_name -> ringfleet.client.v1.InvitationApiCallError
-	65,  // 101: ringfleet.client.v1.OngoingCalls.calls:type_name -> ringfleet.client.v1.OngoingCall
-	6,   // 102: ringfleet.client.v1.OngoingCall.side:type_name -> ringfleet.client.v1.Side
-	69,  // 103: ringfleet.client.v1.OngoingCall.roster:type_name -> ringfleet.client.v1.Roster
-	4,   // 104: ringfleet.client.v1.Ice.error:type_name -> ringfleet.client.v1.InvitationApiCallError
-	68,  // 105: ringfleet.client.v1.Ice.servers:type_name -> ringfleet.client.v1.IceServer
-	70,  // 106: ringfleet.client.v1.Roster.members:type_name -> ringfleet.client.v1.CallMember
-	9,   // 107: ringfleet.client.v1.CallMember.state:type_name -> ringfleet.client.v1.MemberState
-	10,  // 108: ringfleet.client.v1.CallMember.microphone:type_name -> ringfleet.client.v1.Microphone
-	30,  // 109: ringfleet.client.v1.Add.timers:type_name -> ringfleet.client.v1.Timers
-	4,   // 110: ringfleet.client.v1.AddState.error:type_name -> ringfleet.client.v1.InvitationApiCallError
-	48,  // 111: ringfleet.client.v1.AddState.local:type_name -> ringfleet.client.v1.LocalView
-	10,  // 112: ringfleet.client.v1.Quality.microphone:type_name -> ringfleet.client.v1.Microphone
-	113, // [113:113] is the sub-list for method output_type
-	113, // [113:113] is the sub-list for method input_type
-	113, // [113:113] is the sub-list for extension type_name
-	113, // [113:113] is the sub-list for extension extendee
-	0,   // [0:113] is the sub-list for field type_name
+	76,  // 89: ringfleet.client.v1.Leg.quality:type_name -> ringfleet.client.v1.Quality
+	11,  // 90: ringfleet.client.v1.Leg.microphone_silence:type_name -> ringfleet.client.v1.MicrophoneSilence
+	7,   // 91: ringfleet.client.v1.CallEnd.reason:type_name -> ringfleet.client.v1.CallEndReason
+	6,   // 92: ringfleet.client.v1.CallEnd.by:type_name -> ringfleet.client.v1.Side
+	55,  // 93: ringfleet.client.v1.LegView.peers:type_name -> ringfleet.client.v1.PeerLeg
+	53,  // 94: ringfleet.client.v1.LegView.end:type_name -> ringfleet.client.v1.CallEnd
+	66,  // 95: ringfleet.client.v1.LegView.joined:type_name -> ringfleet.client.v1.OngoingCall
+	70,  // 96: ringfleet.client.v1.LegView.roster:type_name -> ringfleet.client.v1.Roster
+	75,  // 97: ringfleet.client.v1.LegView.room:type_name -> ringfleet.client.v1.Room
+	10,  // 98: ringfleet.client.v1.PeerLeg.microphone:type_name -> ringfleet.client.v1.Microphone
+	11,  // 99: ringfleet.client.v1.PeerLeg.microphone_silence:type_name -> ringfleet.client.v1.MicrophoneSilence
+	4,   // 100: ringfleet.client.v1.MessageError.error:type_name -> ringfleet.client.v1.InvitationApiCallError
+	4,   // 101: ringfleet.client.v1.PushAnswer.error:type_name -> ringfleet.client.v1.InvitationApiCallError
+	4,   // 102: ringfleet.client.v1.OngoingCalls.error:type_name -> ringfleet.client.v1.InvitationApiCallError
+	66,  // 103: ringfleet.client.v1.OngoingCalls.calls:type_name -> ringfleet.client.v1.OngoingCall
+	6,   // 104: ringfleet.client.v1.OngoingCall.side:type_name -> ringfleet.client.v1.Side
+	70,  // 105: ringfleet.client.v1.OngoingCall.roster:type_name -> ringfleet.client.v1.Roster
+	4,   // 106: ringfleet.client.v1.Ice.error:type_name -> ringfleet.client.v1.InvitationApiCallError
+	69,  // 107: ringfleet.client.v1.Ice.servers:type_name -> ringfleet.client.v1.IceServer
+	71,  // 108: ringfleet.client.v1.Roster.members:type_name -> ringfleet.client.v1.CallMember
+	9,   // 109: ringfleet.client.v1.CallMember.state:type_name -> ringfleet.client.v1.MemberState
+	10,  // 110: ringfleet.client.v1.CallMember.microphone:type_name -> ringfleet.client.v1.Microphone
+	11,  // 111: ringfleet.client.v1.CallMember.microphone_silence:type_name -> ringfleet.client.v1.MicrophoneSilence
+	31,  // 112: ringfleet.client.v1.Add.timers:type_name -> ringfleet.client.v1.Timers
+	4,   // 113: ringfleet.client.v1.AddState.error:type_name -> ringfleet.client.v1.InvitationApiCallError
+	49,  // 114: ringfleet.client.v1.AddState.local:type_name -> ringfleet.client.v1.LocalView
+	10,  // 115: ringfleet.client.v1.Quality.microphone:type_name -> ringfleet.client.v1.Microphone
+	11,  // 116: ringfleet.client.v1.Quality.microphone_silence:type_name -> ringfleet.client.v1.MicrophoneSilence
+	117, // [117:117] is the sub-list for method output_type
+	117, // [117:117] is the sub-list for method input_type
+	117, // [117:117] is the sub-list for extension type_name
+	117, // [117:117] is the sub-list for extension extendee
+	0,   // [0:117] is the sub-list for field type_name
 }
 
 func init() { file_ringfleet_client_v1_client_proto_init() }
@@ -8163,7 +8264,7 @@ func file_ringfleet_client_v1_client_proto_init() {
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_ringfleet_client_v1_client_proto_rawDesc), len(file_ringfleet_client_v1_client_proto_rawDesc)),
-			NumEnums:      11,
+			NumEnums:      12,
 			NumMessages:   65,
 			NumExtensions: 0,
 			NumServices:   0,

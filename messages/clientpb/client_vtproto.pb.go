@@ -1286,6 +1286,11 @@ func (m *CallMember) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
 	}
+	if m.MicrophoneSilence != 0 {
+		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.MicrophoneSilence))
+		i--
+		dAtA[i] = 0x60
+	}
 	if m.Cancelable {
 		i--
 		if m.Cancelable {
@@ -1404,6 +1409,11 @@ func (m *Quality) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 	if m.unknownFields != nil {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
+	}
+	if m.MicrophoneSilence != 0 {
+		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.MicrophoneSilence))
+		i--
+		dAtA[i] = 0x58
 	}
 	if m.PeakRoundTripMs != 0 {
 		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.PeakRoundTripMs))
@@ -2031,6 +2041,9 @@ func (m *CallMember) SizeVT() (n int) {
 	if m.Cancelable {
 		n += 2
 	}
+	if m.MicrophoneSilence != 0 {
+		n += 1 + protohelpers.SizeOfVarint(uint64(m.MicrophoneSilence))
+	}
 	n += len(m.unknownFields)
 	return n
 }
@@ -2070,6 +2083,9 @@ func (m *Quality) SizeVT() (n int) {
 	}
 	if m.PeakRoundTripMs != 0 {
 		n += 1 + protohelpers.SizeOfVarint(uint64(m.PeakRoundTripMs))
+	}
+	if m.MicrophoneSilence != 0 {
+		n += 1 + protohelpers.SizeOfVarint(uint64(m.MicrophoneSilence))
 	}
 	n += len(m.unknownFields)
 	return n
@@ -5539,6 +5555,25 @@ func (m *CallMember) UnmarshalVT(dAtA []byte) error {
 				}
 			}
 			m.Cancelable = bool(v != 0)
+		case 12:
+			if wireType != 0 {
+				return fmt.Errorf("proto: wrong wireType = %d for field MicrophoneSilence", wireType)
+			}
+			m.MicrophoneSilence = 0
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				m.MicrophoneSilence |= MicrophoneSilence(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
 		default:
 			iNdEx = preIndex
 			skippy, err := protohelpers.Skip(dAtA[iNdEx:])
@@ -5777,6 +5812,25 @@ func (m *Quality) UnmarshalVT(dAtA []byte) error {
 				b := dAtA[iNdEx]
 				iNdEx++
 				m.PeakRoundTripMs |= uint32(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
+		case 11:
+			if wireType != 0 {
+				return fmt.Errorf("proto: wrong wireType = %d for field MicrophoneSilence", wireType)
+			}
+			m.MicrophoneSilence = 0
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				m.MicrophoneSilence |= MicrophoneSilence(b&0x7F) << shift
 				if b < 0x80 {
 					break
 				}

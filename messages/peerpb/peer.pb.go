@@ -8011,9 +8011,11 @@ type CallSeat struct {
 	CameraOff  bool   `protobuf:"varint,21,opt,name=camera_off,json=cameraOff,proto3" json:"camera_off,omitempty"`
 	Microphone uint32 `protobuf:"varint,22,opt,name=microphone,proto3" json:"microphone,omitempty"`
 	// An encoded Quality of the client protocol.
-	Quality       []byte `protobuf:"bytes,23,opt,name=quality,proto3" json:"quality,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	Quality []byte `protobuf:"bytes,23,opt,name=quality,proto3" json:"quality,omitempty"`
+	// As in the device's Leg.
+	MicrophoneSilence uint32 `protobuf:"varint,24,opt,name=microphone_silence,json=microphoneSilence,proto3" json:"microphone_silence,omitempty"`
+	unknownFields     protoimpl.UnknownFields
+	sizeCache         protoimpl.SizeCache
 }
 
 func (x *CallSeat) Reset() {
@@ -8205,6 +8207,13 @@ func (x *CallSeat) GetQuality() []byte {
 		return x.Quality
 	}
 	return nil
+}
+
+func (x *CallSeat) GetMicrophoneSilence() uint32 {
+	if x != nil {
+		return x.MicrophoneSilence
+	}
+	return 0
 }
 
 // StandingLimit is an entry of the replicated table "limits": a time limit that the back end has set.
@@ -9841,7 +9850,7 @@ const file_ringfleet_peer_v1_peer_proto_rawDesc = "" +
 	"\n" +
 	"logged_out\x18\x04 \x01(\bR\tloggedOut\x12\x12\n" +
 	"\x04text\x18\x05 \x01(\tR\x04text\x12\x15\n" +
-	"\x06age_us\x18\x06 \x01(\x03R\x05ageUs\"\xc8\x04\n" +
+	"\x06age_us\x18\x06 \x01(\x03R\x05ageUs\"\xf7\x04\n" +
 	"\bCallSeat\x12\x16\n" +
 	"\x06device\x18\x01 \x01(\tR\x06device\x12\x15\n" +
 	"\x06leg_id\x18\x02 \x01(\rR\x05legId\x12\x12\n" +
@@ -9870,7 +9879,8 @@ const file_ringfleet_peer_v1_peer_proto_rawDesc = "" +
 	"\n" +
 	"microphone\x18\x16 \x01(\rR\n" +
 	"microphone\x12\x18\n" +
-	"\aquality\x18\x17 \x01(\fR\aquality\"n\n" +
+	"\aquality\x18\x17 \x01(\fR\aquality\x12-\n" +
+	"\x12microphone_silence\x18\x18 \x01(\rR\x11microphoneSilence\"n\n" +
 	"\rStandingLimit\x12\x12\n" +
 	"\x04user\x18\x01 \x01(\tR\x04user\x122\n" +
 	"\x05limit\x18\x02 \x01(\v2\x1c.ringfleet.peer.v1.CallLimitR\x05limit\x12\x15\n" +

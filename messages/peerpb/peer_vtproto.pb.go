@@ -2315,6 +2315,13 @@ func (m *CallSeat) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
 	}
+	if m.MicrophoneSilence != 0 {
+		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.MicrophoneSilence))
+		i--
+		dAtA[i] = 0x1
+		i--
+		dAtA[i] = 0xc0
+	}
 	if len(m.Quality) > 0 {
 		i -= len(m.Quality)
 		copy(dAtA[i:], m.Quality)
@@ -4226,6 +4233,9 @@ func (m *CallSeat) SizeVT() (n int) {
 	l = len(m.Quality)
 	if l > 0 {
 		n += 2 + l + protohelpers.SizeOfVarint(uint64(l))
+	}
+	if m.MicrophoneSilence != 0 {
+		n += 2 + protohelpers.SizeOfVarint(uint64(m.MicrophoneSilence))
 	}
 	n += len(m.unknownFields)
 	return n
@@ -10705,6 +10715,25 @@ func (m *CallSeat) UnmarshalVT(dAtA []byte) error {
 				m.Quality = []byte{}
 			}
 			iNdEx = postIndex
+		case 24:
+			if wireType != 0 {
+				return fmt.Errorf("proto: wrong wireType = %d for field MicrophoneSilence", wireType)
+			}
+			m.MicrophoneSilence = 0
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				m.MicrophoneSilence |= uint32(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
 		default:
 			iNdEx = preIndex
 			skippy, err := protohelpers.Skip(dAtA[iNdEx:])

@@ -2504,6 +2504,10 @@ func (e *encoder) writeLeg(m *clientpb.Leg) {
 		e.name(`"takesEarlyOffer":`)
 		e.bool(v)
 	}
+	if v := m.GetMicrophoneSilence(); v != 0 {
+		e.name(`"microphoneSilence":`)
+		e.enum(int32(v), clientpb.MicrophoneSilence_name)
+	}
 	e.end('}')
 }
 
@@ -2589,6 +2593,9 @@ func (d *decoder) readLeg(m *clientpb.Leg) *clientpb.Leg {
 		case "takesEarlyOffer", "takes_early_offer":
 			d.once(&seen, 25)
 			m.TakesEarlyOffer = d.bool()
+		case "microphoneSilence", "microphone_silence":
+			d.once(&seen, 26)
+			m.MicrophoneSilence = clientpb.MicrophoneSilence(d.enum(clientpb.MicrophoneSilence_value))
 		default:
 			d.fail()
 		}
@@ -2822,6 +2829,10 @@ func (e *encoder) writePeerLeg(m *clientpb.PeerLeg) {
 		e.name(`"microphone":`)
 		e.enum(int32(v), clientpb.Microphone_name)
 	}
+	if v := m.GetMicrophoneSilence(); v != 0 {
+		e.name(`"microphoneSilence":`)
+		e.enum(int32(v), clientpb.MicrophoneSilence_name)
+	}
 	e.end('}')
 }
 
@@ -2853,6 +2864,9 @@ func (d *decoder) readPeerLeg(m *clientpb.PeerLeg) *clientpb.PeerLeg {
 		case "microphone":
 			d.once(&seen, 7)
 			m.Microphone = clientpb.Microphone(d.enum(clientpb.Microphone_value))
+		case "microphoneSilence", "microphone_silence":
+			d.once(&seen, 8)
+			m.MicrophoneSilence = clientpb.MicrophoneSilence(d.enum(clientpb.MicrophoneSilence_value))
 		default:
 			d.fail()
 		}
@@ -3695,6 +3709,10 @@ func (e *encoder) writeCallMember(m *clientpb.CallMember) {
 		e.name(`"cancelable":`)
 		e.bool(v)
 	}
+	if v := m.GetMicrophoneSilence(); v != 0 {
+		e.name(`"microphoneSilence":`)
+		e.enum(int32(v), clientpb.MicrophoneSilence_name)
+	}
 	e.end('}')
 }
 
@@ -3735,6 +3753,9 @@ func (d *decoder) readCallMember(m *clientpb.CallMember) *clientpb.CallMember {
 		case "cancelable":
 			d.once(&seen, 10)
 			m.Cancelable = d.bool()
+		case "microphoneSilence", "microphone_silence":
+			d.once(&seen, 11)
+			m.MicrophoneSilence = clientpb.MicrophoneSilence(d.enum(clientpb.MicrophoneSilence_value))
 		default:
 			d.fail()
 		}
@@ -4014,6 +4035,10 @@ func (e *encoder) writeQuality(m *clientpb.Quality) {
 		e.name(`"peakRoundTripMs":`)
 		e.uint32(v)
 	}
+	if v := m.GetMicrophoneSilence(); v != 0 {
+		e.name(`"microphoneSilence":`)
+		e.enum(int32(v), clientpb.MicrophoneSilence_name)
+	}
 	e.end('}')
 }
 
@@ -4051,6 +4076,9 @@ func (d *decoder) readQuality(m *clientpb.Quality) *clientpb.Quality {
 		case "peakRoundTripMs", "peak_round_trip_ms":
 			d.once(&seen, 9)
 			m.PeakRoundTripMs = d.uint32()
+		case "microphoneSilence", "microphone_silence":
+			d.once(&seen, 10)
+			m.MicrophoneSilence = clientpb.MicrophoneSilence(d.enum(clientpb.MicrophoneSilence_value))
 		default:
 			d.fail()
 		}

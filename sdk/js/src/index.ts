@@ -30,6 +30,7 @@ export type {
   MediaStats,
   Member,
   MemberState,
+  MicrophoneSilence,
   MicrophoneState,
   OutgoingCall,
   PeerState,

@@ -42,7 +42,7 @@ export type CallSnapshot = Pick<Call, "state" | "peer" | "peerState" | "outcome"
   Partial<
     Pick<Call, "media" | "held" | "peerHeld" | "endsAt" | "joinable" | "members" | "canAdd" | "groupId" | "room">
   > &
-  Partial<Pick<Call, "muted" | "cameraOff" | "microphone" | "qualityReason">> &
+  Partial<Pick<Call, "muted" | "cameraOff" | "microphone" | "microphoneSilence" | "qualityReason">> &
   CallDetails;
 
 /** The fields of an invitation that change. */
@@ -103,6 +103,7 @@ export function useCall(call: Call): CallSnapshot {
   const muted = useValue(subscribe, () => call.muted);
   const cameraOff = useValue(subscribe, () => call.cameraOff);
   const microphone = useValue(subscribe, () => call.microphone !== "ok" && call.microphone);
+  const microphoneSilence = useValue(subscribe, () => call.microphoneSilence);
   const qualityReason = useValue(subscribe, () => call.qualityReason);
   const members = useValue(subscribe, () => hasNotableMembers(call) && call.members);
   const canAdd = useValue(subscribe, () => call.canAdd);
@@ -110,9 +111,8 @@ export function useCall(call: Call): CallSnapshot {
   const room = useValue(subscribe, () => call.room);
   return useMemo(() => {
     const optional = { media, held, peerHeld, endsAt, joinable, members, canAdd, groupId, room };
-    const present = Object.entries({ ...optional, muted, cameraOff, microphone, qualityReason }).filter(
-      ([, value]) => value,
-    );
+    const inputs = { muted, cameraOff, microphone, microphoneSilence };
+    const present = Object.entries({ ...optional, ...inputs, qualityReason }).filter(([, value]) => value);
     return { state, peer, peerState, outcome, end, ...details, ...Object.fromEntries(present) };
   }, [
     state,
@@ -133,6 +133,7 @@ export function useCall(call: Call): CallSnapshot {
     muted,
     cameraOff,
     microphone,
+    microphoneSilence,
     qualityReason,
   ]);
 }
@@ -174,7 +175,8 @@ export function useInvitation(invitation: Invitation): InvitationSnapshot {
 
 function hasNotableMembers(call: Call) {
   const hasSomethingOff = call.members.some(
-    ({ muted, cameraOff, microphone }) => muted || cameraOff || microphone !== "ok",
+    ({ muted, cameraOff, microphone, microphoneSilence }) =>
+      muted || cameraOff || microphone !== "ok" || microphoneSilence,
   );
   return isGroup(call) || call.canAdd || hasSomethingOff;
 }

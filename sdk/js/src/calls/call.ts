@@ -43,6 +43,12 @@ export type MemberState = "ringing" | "connected" | "reconnecting" | "left";
  */
 export type MicrophoneState = "ok" | "waiting" | "missing" | "blocked";
 
+/**
+ * Why an open microphone gives no sound. It is `system-muted` if the operating system or the browser has muted it, and
+ * has `no-signal` if it delivers not even the noise of a quiet room.
+ */
+export type MicrophoneSilence = "system-muted" | "no-signal";
+
 /** Why the quality of a call is poor. With `incoming-loss` this user hears badly, and with `outgoing-loss` another. */
 export type QualityReason = "microphone" | "incoming-loss" | "outgoing-loss" | "delay";
 
@@ -51,8 +57,13 @@ export interface MediaStats {
   /** How many audio packets have arrived from that user, and how many were lost. */
   received?: number;
   lost?: number;
+  /** The percentage of the played sound that the decoder had to make up, because packets were lost or late. */
+  concealed?: number;
   /** The percentage of this side's packets that the user has last reported as lost. */
   outgoingLoss?: number;
+  /** True if the user has reported no new `outgoingLoss` since the last report, so that it does not count again. */
+  outgoingLossRepeated?: boolean;
+  /** Absent or 0 if the round trip was not measured since the last report. */
   roundTripMs?: number;
   /** Whether the media passes through a TURN server. */
   relayed?: boolean;
@@ -76,6 +87,8 @@ export interface Member {
   /** Whether the member has turned the camera off. Hide the video then, because it is black or frozen. */
   readonly cameraOff?: boolean;
   readonly microphone?: MicrophoneState;
+  /** Why the member's microphone gives no sound. Absent while there is no such trouble. */
+  readonly microphoneSilence?: MicrophoneSilence;
   /** It is 0 until media can be negotiated with the member, and changes when the member reloads, moves or returns. */
   readonly legId: number;
   /** Whether the member has the caller's part toward this device. With a `legId`, exactly one of the two has it. */
@@ -211,6 +224,11 @@ export interface CallBase {
   readonly cameraOff: boolean;
   /** The last state that `reportMicrophone` has got. */
   readonly microphone: MicrophoneState;
+  /**
+   * The last value that `reportMicrophoneSilence` has got. It is undefined while the call is `muted` or `held`, and
+   * while `microphone` is not `ok`.
+   */
+  readonly microphoneSilence: MicrophoneSilence | undefined;
   /** It is `poor` while an answered call has a `qualityReason`. `media` says whether there is any media. */
   readonly quality: "good" | "poor";
   readonly qualityReason: QualityReason | undefined;
@@ -264,6 +282,11 @@ export interface CallBase {
   setCameraOff(off: boolean): void;
   /** Tells the others and the call's record whether the app can use a microphone. */
   reportMicrophone(state: MicrophoneState): void;
+  /**
+   * Tells the others and the call's record why the open microphone gives no sound, or with undefined that it works.
+   * `connect` and `connectRoom` report this by themselves.
+   */
+  reportMicrophoneSilence(silence: MicrophoneSilence | undefined): void;
   /**
    * Reports the connection to `user`, who is `peer` by default. Call it about every 2 s while that user's media is
    * reported as connected. The reports decide `quality`. `connect` from ringfleet/webrtc reports by itself.

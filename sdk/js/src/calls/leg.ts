@@ -8,7 +8,7 @@
  */
 
 import type { CallRoom, PeerState } from "./call.js";
-import { advanceMedia, hasConnected, mediaFields } from "./media.js";
+import { advanceMedia, hasConnected, mediaFields, silenceOf } from "./media.js";
 import type { Media } from "./media.js";
 import type { SeatFields } from "./members.js";
 import { newQuality, qualityField, updateQuality } from "./quality.js";
@@ -284,7 +284,7 @@ export function followQuality(leg: Leg, now: number): void {
   if (!leg.answeredAt || leg.end) return;
   const quality = (leg.quality ??= newQuality(now));
   const before = quality.reason;
-  updateQuality(quality, heard(leg), leg.media.microphone, now);
+  updateQuality(quality, heard(leg), leg.media.microphone, silenceOf(leg.media), now);
   if (quality.reason !== before && leg.maxAbsenceMs) leg.changed = true;
 }
 

@@ -18,10 +18,10 @@ import type { IncomingInvitation, Invitation } from "../invitations/invitation.j
 import { iceRequests } from "./ice.js";
 import * as legs from "./leg.js";
 import type { Leg } from "./leg.js";
-import { hasConnected, newMedia, reportMedia } from "./media.js";
+import { hasConnected, newMedia, reportMedia, silenceOf } from "./media.js";
 import { giveUp, newMail, post, resolveReceipts } from "./mail.js";
 import { invitedMembers, isSeated, readSeat } from "./members.js";
-import { addStats, microphoneStates } from "./quality.js";
+import { addStats, microphoneStates, silences } from "./quality.js";
 import { applyRoster, heardUsers, newRoster, setMembers } from "./roster.js";
 import type { Link } from "./roster.js";
 import { plain } from "../invitations/machine.js";
@@ -252,7 +252,7 @@ export function newLiveCall(host: CallHost, first: readonly Invitation[]): LiveC
 
   const updateEarly = () => {
     const confirmed = confirmedBranch();
-    if (confirmed) early.channel.confirmedLeg = confirmed.leg.streams.get(confirmed.record.confirmed)?.legId ?? 0;
+    if (confirmed) early.channel.confirmedLeg = confirmed.leg.streams.get(confirmed.record.confirmed);
     if (!outcome) early.update();
   };
 
@@ -397,7 +397,7 @@ export function newLiveCall(host: CallHost, first: readonly Invitation[]): LiveC
     void Promise.resolve().then(() => {
       while (inbox.length && events.has("message")) {
         const { text, from, stream } = inbox.shift()!;
-        early.channel.senderLeg = main.leg.caller && !main.leg.roster && !outcome ? stream.legId : 0;
+        early.channel.senderLeg = main.leg.caller && !main.leg.roster && !outcome ? stream : undefined;
         events.emitNow("message", text, from);
       }
     });
@@ -414,7 +414,7 @@ export function newLiveCall(host: CallHost, first: readonly Invitation[]): LiveC
   const changeMedia = (change: () => unknown) => {
     if (hungUp || end) return;
     const { leg } = main;
-    const reported = () => JSON.stringify([media, legs.heard(leg)]);
+    const reported = () => JSON.stringify([{ ...media, silence: silenceOf(media) }, legs.heard(leg)]);
     const before = reported();
     change();
     if (reported() !== before && outcome && leg.maxAbsenceMs) leg.changed = true;
@@ -505,6 +505,9 @@ export function newLiveCall(host: CallHost, first: readonly Invitation[]): LiveC
     get microphone() {
       return media.microphone;
     },
+    get microphoneSilence() {
+      return silenceOf(media);
+    },
     get quality() {
       return main.leg.quality?.reason ? "poor" : "good";
     },
@@ -548,9 +551,18 @@ export function newLiveCall(host: CallHost, first: readonly Invitation[]): LiveC
         throw invalid(`the state of a microphone is one of: ${microphoneStates.join(", ")}`);
       changeMedia(() => (media.microphone = microphone));
     },
+    reportMicrophoneSilence(silence) {
+      if (!silences.includes(silence))
+        throw invalid("the silence of a microphone is system-muted, no-signal or undefined");
+      changeMedia(() => (media.silence = silence));
+    },
     reportStats(stats, user = main.leg.peer) {
       const { quality } = main.leg;
-      if (quality && legs.heard(main.leg).includes(user)) changeMedia(() => addStats(quality, user, stats));
+      if (!quality || !legs.heard(main.leg).includes(user)) return;
+      // A decoder also makes up sound when the sender pauses on purpose.
+      const member = call.members.find((each) => each.user === user);
+      const paused = media.held || member?.held || member?.muted;
+      changeMedia(() => addStats(quality, user, paused ? { ...stats, concealed: 0 } : stats));
     },
     async accept(response?: string) {
       if (main.invitation.direction === "incoming") await main.invitation.accept(response);

@@ -4,8 +4,8 @@
  * @module
  */
 
-import type { MediaState, MicrophoneState } from "./call.js";
-import { microphoneField } from "./quality.js";
+import type { MediaState, MicrophoneSilence, MicrophoneState } from "./call.js";
+import { microphoneField, silenceField } from "./quality.js";
 import type { LegFrame } from "../wire/frames.js";
 
 const connectMs = 15_000;
@@ -18,9 +18,15 @@ export interface Media {
   muted: boolean;
   cameraOff: boolean;
   microphone: MicrophoneState;
+  /** The reported value. `silenceOf` says whether it applies. */
+  silence?: MicrophoneSilence;
 }
 
 export const newMedia = (): Media => ({ since: 0, held: false, muted: false, cameraOff: false, microphone: "ok" });
+
+/** A silent microphone is no trouble while the user does not want to be heard, or while it has a worse trouble. */
+export const silenceOf = ({ muted, held, microphone, silence }: Omit<Media, "since">): MicrophoneSilence | undefined =>
+  muted || held || microphone !== "ok" ? undefined : silence;
 
 export const hasConnected = ({ state }: Media): boolean => state === "connected" || state === "stopped";
 
@@ -42,6 +48,7 @@ export const mediaFields = ({ state, since, ...media }: Media, answeredAt: numbe
   muted: media.muted || undefined,
   cameraOff: media.cameraOff || undefined,
   microphone: microphoneField(media.microphone),
+  microphoneSilence: silenceField(silenceOf(media)),
   media: state && `MEDIA_${state === "failed" ? "CONNECTING" : state.toUpperCase()}`,
   mediaUntilMs: state === "stopped" ? Math.max(Math.round(since - answeredAt), 0) : undefined,
 });

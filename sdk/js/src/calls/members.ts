@@ -7,7 +7,7 @@
 import type { Call, Member, MemberState } from "./call.js";
 import type { Invitation } from "../invitations/invitation.js";
 import type { Push } from "../push/links.js";
-import { microphoneField, microphoneStates } from "./quality.js";
+import { microphoneField, microphoneStates, readSilence } from "./quality.js";
 import type { InputFields, RosterFrame } from "../wire/frames.js";
 import { withOthers } from "../wire/profile.js";
 
@@ -41,6 +41,7 @@ export const readSeat = (frame: SeatFields): Omit<Member, "user" | "name" | "pic
   muted: !!frame.muted,
   cameraOff: !!frame.cameraOff,
   microphone: microphoneStates.find((state) => microphoneField(state) === frame.microphone) ?? "missing",
+  ...(frame.microphoneSilence && { microphoneSilence: readSilence(frame.microphoneSilence) }),
   legId: frame.legId ?? 0,
   leads: !!frame.leads,
 });

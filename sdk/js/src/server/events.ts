@@ -147,7 +147,9 @@ export interface QualityData {
   poor_ms?: number;
   /** "waiting", "missing" or "blocked". */
   microphone?: string;
-  /** In percent of the packets to this user. */
+  /** "no_signal" or "system_muted". */
+  microphone_silence?: string;
+  /** The percentage of the sound to this user that was lost or late. */
   peak_incoming_loss?: number;
   /** In percent of the packets from this user. */
   peak_outgoing_loss?: number;

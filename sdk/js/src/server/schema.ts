@@ -240,6 +240,8 @@ export interface CallMember {
   microphone?: Microphone;
   /** With RINGING: this device's user has added the member, and can cancel that. */
   cancelable?: boolean;
+  /** As in the member's Leg. */
+  microphoneSilence?: MicrophoneSilence;
 }
 
 /** SendInvitationRequest says who calls whom. */
@@ -472,6 +474,9 @@ export interface Call {
   /** The last summaries that the two apps have reported about their media. */
   quality?: Quality;
   peerQuality?: Quality;
+  /** Why the microphones of this user and of the peer give no sound now. */
+  microphoneSilence?: MicrophoneSilence;
+  peerMicrophoneSilence?: MicrophoneSilence;
 }
 
 /** OngoingCall is an answered call of the user in which both sides are joinable. */
@@ -528,12 +533,14 @@ export interface Quality {
   poorMs?: number;
   /** The worst state of the microphone since the answer. */
   microphone?: Microphone;
-  /** The highest loss of packets to this user, in percent. 0: it has never made the quality poor. */
+  /** The highest percentage of the sound to this user that was lost or late. 0: it has never made the quality poor. */
   peakIncomingLoss?: number;
   /** The same for the packets from this user. */
   peakOutgoingLoss?: number;
   /** The longest round trip. 0: it has never made the quality poor. */
   peakRoundTripMs?: number;
+  /** The highest value that the Leg's microphoneSilence has had since the answer. */
+  microphoneSilence?: MicrophoneSilence;
 }
 
 /** HangUpRequest names a user, and one of the user's calls. */
@@ -604,6 +611,8 @@ export interface MemberStatus {
   muted?: boolean;
   /** The user has turned the camera off. */
   cameraOff?: boolean;
+  /** Why the user's microphone gives no sound now. */
+  microphoneSilence?: MicrophoneSilence;
 }
 
 /** AddMemberRequest names a call, and a user to invite. */
@@ -1212,6 +1221,15 @@ export type Microphone =
   | "MICROPHONE_MISSING"
   /** The user or the system has denied the permission. */
   | "MICROPHONE_BLOCKED";
+
+/** MicrophoneSilence says why an open microphone gives no sound. Read an unknown value as NO_SIGNAL. */
+export type MicrophoneSilence =
+  /** It gives sound, or the app reports nothing. */
+  | "MICROPHONE_SILENCE_UNSPECIFIED"
+  /** It delivers not even the noise of a quiet room. */
+  | "MICROPHONE_SILENCE_NO_SIGNAL"
+  /** The operating system or the browser has muted it. */
+  | "MICROPHONE_SILENCE_SYSTEM_MUTED";
 
 /** InvitationApiCallError answers a request that breaks a rule. Such a request changed nothing. */
 export type InvitationApiCallError =

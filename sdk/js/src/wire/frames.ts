@@ -249,6 +249,7 @@ export interface InputFields {
   muted?: boolean;
   cameraOff?: boolean;
   microphone?: string;
+  microphoneSilence?: string;
 }
 
 /** The message Quality: the summary of a leg's media. */
@@ -260,6 +261,7 @@ export interface QualityFrame {
   relayed?: boolean;
   poorMs?: number;
   microphone?: string;
+  microphoneSilence?: string;
   peakIncomingLoss?: number;
   peakOutgoingLoss?: number;
   peakRoundTripMs?: number;

@@ -129,6 +129,9 @@ export class Device {
       case "reportMicrophone":
         refs.get(ref, "reportMicrophone").reportMicrophone(command.state ?? "ok");
         break;
+      case "reportMicrophoneSilence":
+        refs.get(ref, "reportMicrophoneSilence").reportMicrophoneSilence(command.silence);
+        break;
       case "reportStats":
         refs.get(ref, "reportStats").reportStats(command, command.user || undefined);
         break;

@@ -1,6 +1,6 @@
 /** The lines that the adapter reads and writes (sdk/conformance/README.md). */
 
-import type { MediaStats, MicrophoneState, Push } from "../../src/index.js";
+import type { MediaStats, MicrophoneSilence, MicrophoneState, Push } from "../../src/index.js";
 
 /** A command of the runner. An absent field is zero or empty. */
 export interface Command extends MediaStats {
@@ -21,6 +21,7 @@ export interface Command extends MediaStats {
   groups?: boolean;
   retryLogin?: boolean;
   state?: MicrophoneState;
+  silence?: MicrophoneSilence;
   id?: string;
   on?: boolean;
   joinCrossing?: boolean;

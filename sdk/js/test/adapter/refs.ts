@@ -50,8 +50,8 @@ export class Refs {
     call.on("change", () => {
       const { media, held, peerHeld, joinable, endsAt, canAdd, room } = call;
       const more = { roomUrl: room?.url, roomToken: room?.token, remainingMs: endsAt && +endsAt - Date.now() };
-      const { muted, cameraOff, microphone, quality, qualityReason } = call;
-      const sound = { muted, cameraOff, microphone, quality, qualityReason };
+      const { muted, cameraOff, microphone, microphoneSilence, quality, qualityReason } = call;
+      const sound = { muted, cameraOff, microphone, microphoneSilence, quality, qualityReason };
       this.emit("changed", { ref, media, held, peerHeld, joinable, canAdd, ...more, ...sound });
     });
     const showMembers = (members: Call["members"]) => {
