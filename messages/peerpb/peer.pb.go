@@ -2613,8 +2613,10 @@ type AgentCall struct {
 	CallerPicture  string             `protobuf:"bytes,24,opt,name=caller_picture,json=callerPicture,proto3" json:"caller_picture,omitempty"`
 	Video          bool               `protobuf:"varint,25,opt,name=video,proto3" json:"video,omitempty"`
 	// As in Terms. A live call with this field also has ended, so that an older node does not resume it as a call of two.
-	CallGroup     []byte `protobuf:"bytes,26,opt,name=call_group,json=callGroup,proto3" json:"call_group,omitempty"`
-	Adder         *Adder `protobuf:"bytes,27,opt,name=adder,proto3" json:"adder,omitempty"`
+	CallGroup []byte `protobuf:"bytes,26,opt,name=call_group,json=callGroup,proto3" json:"call_group,omitempty"`
+	Adder     *Adder `protobuf:"bytes,27,opt,name=adder,proto3" json:"adder,omitempty"`
+	// How often the epoch has risen since the API's device was last connected for this call.
+	UnusedEpochs  uint64 `protobuf:"varint,28,opt,name=unused_epochs,json=unusedEpochs,proto3" json:"unused_epochs,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2836,6 +2838,13 @@ func (x *AgentCall) GetAdder() *Adder {
 		return x.Adder
 	}
 	return nil
+}
+
+func (x *AgentCall) GetUnusedEpochs() uint64 {
+	if x != nil {
+		return x.UnusedEpochs
+	}
+	return 0
 }
 
 // AgentInvitation is one invitation of an AgentCall.
@@ -9317,7 +9326,7 @@ const file_ringfleet_peer_v1_peer_proto_rawDesc = "" +
 	"\x06device\x18\x01 \x01(\v2\x1d.ringfleet.peer.v1.DeviceNameR\x06device\x12\x12\n" +
 	"\x04conn\x18\x02 \x01(\x04R\x04conn\x12\x1b\n" +
 	"\tcancel_id\x18\x03 \x01(\fR\bcancelId\"\x10\n" +
-	"\x0eSayForResponse\"\xb7\x06\n" +
+	"\x0eSayForResponse\"\xdc\x06\n" +
 	"\tAgentCall\x12\x16\n" +
 	"\x06caller\x18\x01 \x01(\tR\x06caller\x12\x10\n" +
 	"\x03key\x18\x02 \x01(\tR\x03key\x12\x14\n" +
@@ -9350,7 +9359,8 @@ const file_ringfleet_peer_v1_peer_proto_rawDesc = "" +
 	"\x05video\x18\x19 \x01(\bR\x05video\x12\x1d\n" +
 	"\n" +
 	"call_group\x18\x1a \x01(\fR\tcallGroup\x12.\n" +
-	"\x05adder\x18\x1b \x01(\v2\x18.ringfleet.peer.v1.AdderR\x05adder\"\x82\x02\n" +
+	"\x05adder\x18\x1b \x01(\v2\x18.ringfleet.peer.v1.AdderR\x05adder\x12#\n" +
+	"\runused_epochs\x18\x1c \x01(\x04R\funusedEpochs\"\x82\x02\n" +
 	"\x0fAgentInvitation\x12\x16\n" +
 	"\x06callee\x18\x01 \x01(\tR\x06callee\x12\x14\n" +
 	"\x05round\x18\x02 \x01(\rR\x05round\x12\x14\n" +

@@ -371,6 +371,9 @@ func (c *call) save(state recordState) {
 	case state == released && !r.call.Live():
 		r.state = ended
 	}
+	if c.saved != nil && !c.agent.gate.hasConnected.Load() {
+		r.unusedEpochs = c.saved.unusedEpochs
+	}
 	if r.state == ended {
 		r.call, r.admitted = client.Saved{}, c.admitted()
 	}

@@ -3,6 +3,7 @@ package apihandlers
 import (
 	"context"
 	"sync"
+	"sync/atomic"
 
 	"github.com/ringfleet/ringfleet/client"
 	"github.com/ringfleet/ringfleet/invitation"
@@ -14,6 +15,8 @@ type gate struct {
 	agent *agent
 	// missed has the id of each invitation that the agent is answering, if the call must count as missed.
 	missed sync.Map
+
+	hasConnected atomic.Bool
 
 	mu   sync.Mutex
 	link client.Link // the latest connection to the node, or nil before the first
@@ -48,6 +51,7 @@ func (g *gate) Dial(ctx context.Context, login invitation.Login, receiver client
 		return nil, err //nolint:wrapcheck // the wrapped carrier's error
 	}
 	g.link = link
+	g.hasConnected.Store(true)
 	return gatedLink{link, g}, nil
 }
 

@@ -23,6 +23,10 @@ type Record struct {
 	claim    claim
 	state    recordState
 	admitted bool // for an ended call: the node had accepted its send, so the key is taken
+	// unusedEpochs is how often the epoch has risen since an agent was last connected for the call.
+	unusedEpochs uint64
+	// expires is known only for a record that this node has put into the table.
+	expires time.Time
 
 	// The remaining times in `call` are measured from one moment: the record's expiry minus the duration `lasts`. Nodes
 	// agree on that moment without wall clocks, because each replica is sent with the time until its expiry.
@@ -75,7 +79,8 @@ func (r *Record) size() int {
 
 // sameState reports whether two records of a call differ only by the time that has passed.
 func (r *Record) sameState(o *Record) bool {
-	return r.state == o.state && r.call.Stamp == o.call.Stamp && maps.Equal(r.limits, o.limits) &&
+	return r.state == o.state && r.unusedEpochs == o.unusedEpochs &&
+		r.call.Stamp == o.call.Stamp && maps.Equal(r.limits, o.limits) &&
 		slices.EqualFunc(r.call.Invitations, o.call.Invitations, func(a, b client.SavedInvitation) bool {
 			a.Remaining, b.Remaining = min(a.Remaining, 1), min(b.Remaining, 1)
 			return a == b
@@ -109,7 +114,7 @@ func EncodeRecord(r *Record) ([]byte, error) {
 		Caller: string(r.key.caller), Key: r.key.key, Group: r.key.group,
 		Epoch: r.claim.epoch, SinceNs: r.claim.since, Holder: r.claim.holder.Name(), HolderBoot: r.claim.holder.Start(),
 		Released: r.state == released, Ended: r.state == ended, Admitted: r.admitted, LastsUs: r.lasts.Microseconds(),
-		Adder: peerwire.AdderMessage(invitation.Adder{Device: r.key.device}),
+		Adder: peerwire.AdderMessage(invitation.Adder{Device: r.key.device}), UnusedEpochs: r.unusedEpochs,
 		Stamp: call.Stamp, Content: call.Content, ChannelId: call.ChannelID, Important: call.Important, Open: call.Open,
 		Video: call.Video, CallerName: call.Profile.Name, CallerPicture: call.Profile.Picture,
 		NoResponseUs: t.NoResponse.Microseconds(), ExpireUs: t.Expire.Microseconds(),
@@ -144,7 +149,7 @@ func DecodeRecord(data []byte) (*Record, error) {
 	r := &Record{
 		key:      callKey{invitation.User(m.GetCaller()), adder.Device, m.GetKey(), m.GetGroup()},
 		claim:    claim{m.GetEpoch(), m.GetSinceNs(), facts.NewMember(m.GetHolder(), m.GetHolderBoot())},
-		admitted: m.GetAdmitted(), lasts: span(m.GetLastsUs()),
+		admitted: m.GetAdmitted(), lasts: span(m.GetLastsUs()), unusedEpochs: min(m.GetUnusedEpochs(), m.GetEpoch()),
 	}
 	switch {
 	case m.GetEnded() && len(m.GetCallGroup()) == 0:

@@ -31,7 +31,7 @@ func sampleRecords() []*Record {
 				},
 			},
 		}},
-		{key: callKey{"alice", "", "k", false}, claim: held, call: client.Saved{
+		{key: callKey{"alice", "", "k", false}, claim: held, unusedEpochs: 1, call: client.Saved{
 			Key: "k", Invitations: []client.SavedInvitation{{Callee: "carol"}},
 			Addition: (&ticket.Group{Members: []ticket.Member{{User: "alice", Status: ticket.Seated}}}).Addition("carol"),
 		}},

@@ -33,11 +33,14 @@ type records struct {
 	due      map[invitation.User]struct{} // users to settle
 	later    map[invitation.User]struct{} // users to settle after settleRetry
 	settling bool                         // a goroutine works on due
+
+	overwritten overwritten // guarded by mu
 }
 
 func (s *records) init(config *Config, settle func(invitation.User)) {
 	s.settle, s.live = settle, map[invitation.User]map[callKey]*Record{}
 	s.due, s.later = map[invitation.User]struct{}{}, map[invitation.User]struct{}{}
+	s.overwritten = overwritten{self: config.Self, by: map[*Record]*Record{}}
 	s.table = config.Cluster.Replicate(replica.Config[*Record]{
 		Max: maxRecords, Size: (*Record).size, Order: func(a, b *Record) int { return a.claim.compare(b.claim) },
 		Added: func(r *Record) { s.added(r, r.claim.holder != config.Self) }, Removed: s.removed,
@@ -72,8 +75,9 @@ func (s *records) put(r *Record, until time.Time) time.Time {
 	}
 	now := time.Now()
 	r.lasts = max(r.lasts+r.call.Timers.Grace+recordMargin, until.Sub(now))
-	s.table.PutNow(replica.Entry[*Record]{Key: r.key.tableKey(), Value: r, Expires: now.Add(r.lasts)})
-	return now.Add(r.lasts)
+	r.expires = now.Add(r.lasts)
+	s.table.PutNow(replica.Entry[*Record]{Key: r.key.tableKey(), Value: r, Expires: r.expires})
+	return r.expires
 }
 
 // await waits until another node has the record of a call, or no node needs it.
@@ -88,10 +92,18 @@ func (s *records) of(user invitation.User) []*Record {
 	return slices.Collect(maps.Values(s.live[user]))
 }
 
+// overwrittenBy returns the record with a later state that r has replaced, or nil.
+func (s *records) overwrittenBy(r *Record) *Record {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.overwritten.by[r]
+}
+
 func (s *records) added(r *Record, foreign bool) {
 	user := r.key.caller
 	s.mu.Lock()
 	defer s.mu.Unlock()
+	s.overwritten.added(r)
 	if r.state != ended {
 		if s.live[user] == nil {
 			s.live[user] = map[callKey]*Record{}
@@ -106,6 +118,7 @@ func (s *records) added(r *Record, foreign bool) {
 func (s *records) removed(r *Record, _ replica.Cause) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+	s.overwritten.removed(r)
 	delete(s.live[r.key.caller], r.key)
 	if len(s.live[r.key.caller]) == 0 {
 		delete(s.live, r.key.caller)

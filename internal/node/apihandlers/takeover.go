@@ -86,6 +86,7 @@ func (a *agents) movesAway(user invitation.User) bool {
 func (a *agents) settle(user invitation.User) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
+	a.restoreEnded(user)
 	switch of := a.byUser[user]; {
 	case of == nil:
 		if claimed := a.claim(user); len(claimed) > 0 {
@@ -145,6 +146,9 @@ func (a *agents) nextClaim(known *Record) claim {
 // claim takes the resumable calls of a user over, and returns their new records. The caller holds mu.
 func (a *agents) claim(user invitation.User) (claimed []replica.Entry[*Record]) {
 	for _, known := range a.resumable(user) {
+		a.restore(known)
+	}
+	for _, known := range a.resumable(user) {
 		e, ok := a.records.table.Get(known.key.tableKey())
 		if !ok { // it has just expired
 			continue
@@ -154,6 +158,7 @@ func (a *agents) claim(user invitation.User) (claimed []replica.Entry[*Record]) 
 		// If a node resumes its own call, its claim must lose against a node that has taken the call over meanwhile.
 		if known.claim.holder != a.config.Self {
 			next.claim = a.nextClaim(known)
+			next.unusedEpochs++
 		}
 		unchanged := e.Value == known
 		if e.Value = &next; unchanged && a.records.table.Replace(e) {
