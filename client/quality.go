@@ -28,8 +28,13 @@ func (r QualityReason) String() string {
 type Stats struct {
 	Received, Lost uint32        // audio packets from that user
 	OutgoingLoss   uint8         // the percentage of this side's packets that the user has last reported as lost
-	RoundTrip      time.Duration // 0: unknown
+	RoundTrip      time.Duration // 0: not measured since the last report
 	Relayed        bool          // the media passes through a TURN server
+
+	// Concealed is the percentage of the played sound that the decoder had to make up, because packets were lost or late.
+	Concealed uint8
+	// OutgoingLossRepeated says that the user has reported no new OutgoingLoss, so that it does not count again.
+	OutgoingLossRepeated bool
 }
 
 // Mute tells the others whether the user has turned the microphone off. The application silences its media itself.
@@ -45,6 +50,12 @@ func (call *Call) SetCameraOff(off bool) {
 // ReportMicrophone tells the others and the call's record whether the application can use a microphone.
 func (call *Call) ReportMicrophone(state invitation.Microphone) {
 	call.changeInputs(func(in *invitation.Inputs) { in.Microphone = state })
+}
+
+// ReportMicrophoneSilence tells the others and the call's record why the open microphone gives no sound. The cause does
+// not apply during this user's mute or hold, or while [Call.ReportMicrophone] has reported a trouble.
+func (call *Call) ReportMicrophoneSilence(cause invitation.MicrophoneSilence) {
+	call.changeInputs(func(in *invitation.Inputs) { in.MicrophoneSilence = cause })
 }
 
 // Inputs returns the state of this user's microphone and camera. [Call.Members] has the same for the other users. A call
@@ -68,9 +79,5 @@ func (call *Call) Quality() QualityReason {
 }
 
 func (call *Call) changeInputs(change func(*invitation.Inputs)) {
-	call.changeLegs(func(l *side.Leg, s *side.Step) {
-		in, _ := l.Inputs()
-		change(&in)
-		l.SetInputs(s, in)
-	})
+	call.changeLegs(func(l *side.Leg, s *side.Step) { l.ChangeInputs(s, change) })
 }

@@ -11,10 +11,11 @@ type QualityData struct {
 	Relayed         bool   `json:"relayed,omitempty"`
 	PoorMs          int64  `json:"poor_ms,omitempty"`
 
-	Microphone       string `json:"microphone,omitempty"` // "waiting", "missing" or "blocked"
-	PeakIncomingLoss uint8  `json:"peak_incoming_loss,omitempty"`
-	PeakOutgoingLoss uint8  `json:"peak_outgoing_loss,omitempty"`
-	PeakRoundTripMs  int64  `json:"peak_round_trip_ms,omitempty"`
+	Microphone        string `json:"microphone,omitempty"`         // "waiting", "missing" or "blocked"
+	MicrophoneSilence string `json:"microphone_silence,omitempty"` // "no_signal" or "system_muted"
+	PeakIncomingLoss  uint8  `json:"peak_incoming_loss,omitempty"`
+	PeakOutgoingLoss  uint8  `json:"peak_outgoing_loss,omitempty"`
+	PeakRoundTripMs   int64  `json:"peak_round_trip_ms,omitempty"`
 }
 
 // qualityData returns nil for nil.
@@ -35,6 +36,9 @@ func qualityData(q *invitation.Quality) *QualityData {
 	}
 	if q.Microphone != invitation.MicrophoneOK {
 		d.Microphone = q.Microphone.String()
+	}
+	if q.MicrophoneSilence != invitation.SilenceNone {
+		d.MicrophoneSilence = q.MicrophoneSilence.String()
 	}
 	return d
 }

@@ -12,6 +12,8 @@ type Inputs struct {
 	Muted      bool // the user has turned the microphone off
 	CameraOff  bool // the user sends no picture
 	Microphone Microphone
+
+	MicrophoneSilence MicrophoneSilence
 }
 
 // Microphone says whether an app can use a microphone.
@@ -30,6 +32,21 @@ func (m Microphone) String() string {
 	return name([]string{"ok", "waiting", "missing", "blocked"}, int(m))
 }
 
+// MicrophoneSilence says why an open microphone gives no sound.
+type MicrophoneSilence uint8
+
+// The causes of silence. A summary keeps the highest.
+const (
+	SilenceNone        MicrophoneSilence = iota
+	SilenceNoSignal                      // the microphone delivers not even the noise of a quiet room
+	SilenceSystemMuted                   // the operating system or the browser has muted the microphone
+)
+
+// String returns the cause's name in events.
+func (s MicrophoneSilence) String() string {
+	return name([]string{"none", "no_signal", "system_muted"}, int(s))
+}
+
 // Quality is one user's summary of the media of a call. Nodes cannot verify it, and it never changes a talk time. It is
 // shared by pointer, so a change needs a copy. Its methods accept nil, which stands for no report.
 type Quality struct {
@@ -43,10 +60,11 @@ type Quality struct {
 
 	// The remaining fields are the worst values that have made the quality poor, or 0 if there was no such trouble.
 
-	Microphone       Microphone
-	PeakIncomingLoss uint8 // in percent of the packets to this user
-	PeakOutgoingLoss uint8 // in percent of the packets from this user
-	PeakRoundTrip    time.Duration
+	Microphone        Microphone
+	MicrophoneSilence MicrophoneSilence
+	PeakIncomingLoss  uint8 // the percentage of the sound to this user that was lost or late
+	PeakOutgoingLoss  uint8 // in percent of the packets from this user
+	PeakRoundTrip     time.Duration
 }
 
 func (q *Quality) packets() uint64 { return uint64(q.PacketsReceived) + uint64(q.PacketsLost) }
@@ -72,13 +90,16 @@ func (q *Quality) Path() string {
 }
 
 // Troubles returns the reasons for which the quality was poor: "microphone_waiting", "microphone_missing",
-// "microphone_blocked", "incoming_loss", "outgoing_loss" and "delay".
+// "microphone_blocked", "microphone_no_signal", "microphone_system_muted", "incoming_loss", "outgoing_loss" and "delay".
 func (q *Quality) Troubles() (names []string) {
 	if q == nil {
 		return nil
 	}
 	if q.Microphone != MicrophoneOK {
 		names = append(names, "microphone_"+q.Microphone.String())
+	}
+	if q.MicrophoneSilence != SilenceNone {
+		names = append(names, "microphone_"+q.MicrophoneSilence.String())
 	}
 	if q.PeakIncomingLoss != 0 {
 		names = append(names, "incoming_loss")
@@ -106,6 +127,7 @@ func (q *Quality) Merge(later *Quality) *Quality {
 	m.Poor = max(q.Poor, later.Poor)
 	m.Relayed = q.Relayed || later.Relayed
 	m.Microphone = max(q.Microphone, later.Microphone)
+	m.MicrophoneSilence = max(q.MicrophoneSilence, later.MicrophoneSilence)
 	m.PeakIncomingLoss = max(q.PeakIncomingLoss, later.PeakIncomingLoss)
 	m.PeakOutgoingLoss = max(q.PeakOutgoingLoss, later.PeakOutgoingLoss)
 	m.PeakRoundTrip = max(q.PeakRoundTrip, later.PeakRoundTrip)

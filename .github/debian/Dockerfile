@@ -8,8 +8,10 @@ COPY --from=node /usr/local/ /usr/local/
 COPY --from=micromamba /bin/micromamba /usr/local/bin/
 ENV LANG=C.UTF-8
 COPY run /opt/.ci/run
-# The last packages are for `make k8s-test`. .ci/run leaves them out, because containerd would start a service.
+# The last packages are for `make k8s-test` and `make js-sound`. .ci/run leaves them out, because containerd and
+# PulseAudio would start services.
 RUN bash /opt/.ci/run install \
-  && apt-get install -q -y --no-install-recommends containerd runc containernetworking-plugins iptables
+  && apt-get install -q -y --no-install-recommends containerd runc containernetworking-plugins iptables \
+    pulseaudio espeak-ng
 # The tests run as root, but the checkout belongs to the runner's user.
 RUN git config --system safe.directory '*'

@@ -46,6 +46,7 @@ func (l *leg) takeSeat(now Time, legID uint32) {
 	}
 	o.stopMedia(o.clock(l.link.signAt))
 	o.Vacated, o.Inputs.Microphone = 0, invitation.MicrophoneOK
+	o.Inputs.MicrophoneSilence = invitation.SilenceNone
 	if !l.link.inherits {
 		o.Hold, o.Inputs = false, invitation.Inputs{}
 	}

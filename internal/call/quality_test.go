@@ -43,6 +43,7 @@ func TestOnlyALegThatInheritsKeepsTheSwitches(t *testing.T) {
 			alice.leg.Joinable, bob.leg.Joinable = true, true
 			bob.leg.Hold = true
 			bob.leg.Inputs = invitation.Inputs{Muted: true, CameraOff: true, Microphone: invitation.MicrophoneBlocked}
+			bob.leg.Inputs.MicrophoneSilence = invitation.SilenceNoSignal
 			bob.answer()
 			alice.answer()
 			c.wait(10 * time.Second)

@@ -47,7 +47,7 @@ func whySummaries(t *testing.T, node *ringfleet.Node, user invitation.User) (tex
 }
 
 func TestQualityOfACall(t *testing.T) {
-	const brokeUp = "to bob broke up: up to 30 % of its packets were lost."
+	const brokeUp = "to bob broke up: up to 30 % of it was lost or late."
 	runLasting(t, "a clean call", nil, func(w *lasting) {
 		w.talk(true)
 		w.measure(cleanStats, cleanStats)
@@ -66,7 +66,7 @@ func TestQualityOfACall(t *testing.T) {
 		e := w.expectRecord(1, 20*time.Second, false)
 		want := events.QualityData{
 			ConnectMs: 1, PacketsReceived: 350, PacketsLost: 150, RoundTripMs: 40, Relayed: true, PeakIncomingLoss: 30,
-			PoorMs: 8_000,
+			PoorMs: 6_000,
 		}
 		if *e.CalleeQuality != want || e.CallerQuality.PacketsReceived != 500 || e.CallerQuality.PoorMs != 0 {
 			w.t.Errorf("the event has %+v and %+v", e.CallerQuality, e.CalleeQuality)
@@ -111,6 +111,33 @@ func TestQualityOfACall(t *testing.T) {
 		w.expectRecord(1, 21*time.Second, false)
 		w.expectWhy("Nobody heard bob while the microphone was blocked.")
 	})
+	runLasting(t, "a silent microphone outlasts a restart of all nodes", nil, func(w *lasting) {
+		w.talk(true)
+		w.in.ReportMicrophoneSilence(invitation.SilenceSystemMuted)
+		w.wait(time.Second)
+		w.restartAll()
+		w.wait(30 * time.Second)
+		if got := w.out.Members()[0].Inputs.MicrophoneSilence; got != invitation.SilenceSystemMuted {
+			w.t.Errorf("the caller sees %v", got)
+		}
+		w.expectWhy("The microphone of bob is muted by the system now.")
+		w.in.ReportMicrophoneSilence(invitation.SilenceNone)
+		w.out.HangUp("")
+		w.wait(10 * time.Second)
+		w.expectWhy("Nobody heard bob while the system had muted the microphone.")
+	})
+	runLasting(t, "no signal, and late sound", nil, func(w *lasting) {
+		w.talk(true)
+		w.in.ReportMicrophoneSilence(invitation.SilenceNoSignal)
+		w.measure(cleanStats, client.Stats{Received: 100, Concealed: 30})
+		w.out.HangUp("")
+		if q := w.expectRecord(1, 20*time.Second, false).CalleeQuality; q.MicrophoneSilence != "no_signal" {
+			w.t.Errorf("the event has %+v", q)
+		}
+		w.expectWhy("Nobody heard bob while the microphone gave no signal.")
+		w.expectWhy(brokeUp)
+		w.expectMetric(`ringfleet_media_troubles_total{trouble="microphone_no_signal"}`, 1)
+	})
 	runLasting(t, "a phone that dies with its node", nil, func(w *lasting) {
 		w.talk(true)
 		w.measure(cleanStats, lossyStats)
@@ -144,14 +171,24 @@ func TestQualityOfACall(t *testing.T) {
 }
 
 func TestQualityOfAGroup(t *testing.T) {
+	runMeeting(t, "a silent microphone", func(m *meeting) {
+		m.add("ann", "cat", "k", "")
+		m.accept("cat")
+		m.legs["cat"].ReportMicrophoneSilence(invitation.SilenceNoSignal)
+		m.wait(5 * time.Second)
+		if got := whySummaries(m.t, m.nodes[0], "ben"); !strings.Contains(got, "microphone of cat gives no signal now") {
+			m.t.Errorf("the summary is %q", got)
+		}
+	})
 	runMeeting(t, "a guest", func(m *meeting) {
 		m.add("ann", "cat", "k", "")
 		m.accept("cat")
 		cat := m.legs["cat"]
 		cat.Mute(true)
 		cat.ReportMemberMedia("ben", true)
-		cat.ReportStats("ben", lossyStats)
-		cat.ReportStats("ben", lossyStats)
+		for range 3 {
+			cat.ReportStats("ben", lossyStats)
+		}
 		m.legs["ann"].ReportMicrophone(invitation.MicrophoneMissing)
 		m.wait(time.Second)
 		joined, err := m.restart("cat").Join(m.t.Context(), cat.GroupID())

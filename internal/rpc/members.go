@@ -14,11 +14,13 @@ func Others(c *apipb.Call) (members []*apipb.MemberStatus) {
 		state := SeatState(c.GetPeerConnected() || c.GetPeerUnsupported())
 		return []*apipb.MemberStatus{{
 			User: c.GetPeer(), State: state, Hold: c.GetPeerHold(), Muted: c.GetPeerMuted(), CameraOff: c.GetPeerCameraOff(),
+			MicrophoneSilence: c.GetPeerMicrophoneSilence(),
 		}}
 	}
 	for _, m := range c.GetRoster().GetMembers() {
 		members = append(members, &apipb.MemberStatus{
 			User: m.GetUser(), State: m.GetState(), Hold: m.GetHold(), Muted: m.GetMuted(), CameraOff: m.GetCameraOff(),
+			MicrophoneSilence: m.GetMicrophoneSilence(),
 		})
 	}
 	return members

@@ -19,12 +19,14 @@ type hasInputs interface {
 	GetMuted() bool
 	GetCameraOff() bool
 	GetMicrophone() clientpb.Microphone
+	GetMicrophoneSilence() clientpb.MicrophoneSilence
 }
 
 // parseInputs decodes the state of a microphone and a camera.
 func parseInputs(m hasInputs) invitation.Inputs {
 	return invitation.Inputs{
 		Muted: m.GetMuted(), CameraOff: m.GetCameraOff(), Microphone: parseMicrophone(m.GetMicrophone()),
+		MicrophoneSilence: parseSilence(m.GetMicrophoneSilence()),
 	}
 }
 
@@ -36,22 +38,31 @@ func parseMicrophone(m clientpb.Microphone) invitation.Microphone {
 	return invitation.Microphone(m)
 }
 
+// parseSilence reads a cause that this version does not know as no signal.
+func parseSilence(s clientpb.MicrophoneSilence) invitation.MicrophoneSilence {
+	if s < 0 || s > clientpb.MicrophoneSilence_MICROPHONE_SILENCE_SYSTEM_MUTED {
+		return invitation.SilenceNoSignal
+	}
+	return invitation.MicrophoneSilence(s)
+}
+
 // QualityMessage encodes a summary. It returns nil for nil.
 func QualityMessage(q *invitation.Quality) *clientpb.Quality {
 	if q == nil {
 		return nil
 	}
 	return &clientpb.Quality{
-		ConnectMs:        milliseconds(q.Connect),
-		PacketsReceived:  q.PacketsReceived,
-		PacketsLost:      q.PacketsLost,
-		RoundTripMs:      milliseconds(q.RoundTrip),
-		Relayed:          q.Relayed,
-		PoorMs:           milliseconds(q.Poor),
-		Microphone:       clientpb.Microphone(q.Microphone),
-		PeakIncomingLoss: uint32(q.PeakIncomingLoss),
-		PeakOutgoingLoss: uint32(q.PeakOutgoingLoss),
-		PeakRoundTripMs:  milliseconds(q.PeakRoundTrip),
+		ConnectMs:         milliseconds(q.Connect),
+		PacketsReceived:   q.PacketsReceived,
+		PacketsLost:       q.PacketsLost,
+		RoundTripMs:       milliseconds(q.RoundTrip),
+		Relayed:           q.Relayed,
+		PoorMs:            milliseconds(q.Poor),
+		Microphone:        clientpb.Microphone(q.Microphone),
+		MicrophoneSilence: clientpb.MicrophoneSilence(q.MicrophoneSilence),
+		PeakIncomingLoss:  uint32(q.PeakIncomingLoss),
+		PeakOutgoingLoss:  uint32(q.PeakOutgoingLoss),
+		PeakRoundTripMs:   milliseconds(q.PeakRoundTrip),
 	}
 }
 
@@ -61,16 +72,17 @@ func ParseQuality(m *clientpb.Quality) *invitation.Quality {
 		return nil
 	}
 	return &invitation.Quality{
-		Connect:          min(duration(m.GetConnectMs()), maxPeriod),
-		PacketsReceived:  m.GetPacketsReceived(),
-		PacketsLost:      m.GetPacketsLost(),
-		RoundTrip:        min(duration(m.GetRoundTripMs()), maxRoundTrip),
-		Relayed:          m.GetRelayed(),
-		Poor:             min(duration(m.GetPoorMs()), maxPeriod),
-		Microphone:       parseMicrophone(m.GetMicrophone()),
-		PeakIncomingLoss: uint8(min(m.GetPeakIncomingLoss(), maxPercent)),
-		PeakOutgoingLoss: uint8(min(m.GetPeakOutgoingLoss(), maxPercent)),
-		PeakRoundTrip:    min(duration(m.GetPeakRoundTripMs()), maxRoundTrip),
+		Connect:           min(duration(m.GetConnectMs()), maxPeriod),
+		PacketsReceived:   m.GetPacketsReceived(),
+		PacketsLost:       m.GetPacketsLost(),
+		RoundTrip:         min(duration(m.GetRoundTripMs()), maxRoundTrip),
+		Relayed:           m.GetRelayed(),
+		Poor:              min(duration(m.GetPoorMs()), maxPeriod),
+		Microphone:        parseMicrophone(m.GetMicrophone()),
+		MicrophoneSilence: parseSilence(m.GetMicrophoneSilence()),
+		PeakIncomingLoss:  uint8(min(m.GetPeakIncomingLoss(), maxPercent)),
+		PeakOutgoingLoss:  uint8(min(m.GetPeakOutgoingLoss(), maxPercent)),
+		PeakRoundTrip:     min(duration(m.GetPeakRoundTripMs()), maxRoundTrip),
 	}
 }
 

@@ -21,6 +21,7 @@ func RosterMessage(r *invitation.Roster) *clientpb.Roster {
 			User: string(m.User), Name: m.Profile.Name, Picture: m.Profile.Picture, State: clientpb.MemberState(m.State),
 			LegId: m.LegID, Hold: m.Hold, Leads: m.Leads, Cancelable: m.Cancelable,
 			Muted: m.Inputs.Muted, CameraOff: m.Inputs.CameraOff, Microphone: clientpb.Microphone(m.Inputs.Microphone),
+			MicrophoneSilence: clientpb.MicrophoneSilence(m.Inputs.MicrophoneSilence),
 		})
 	}
 	return out

@@ -40,6 +40,19 @@ func init() {
 			},
 		},
 	}}}
+	silent := invitation.Inputs{MicrophoneSilence: invitation.SilenceNoSignal}
+	clientSamples["client_leg_silence"] = wire.ClientFrame{Up: invitation.Up{Talk: &invitation.Talk{Leg: &invitation.Leg{
+		ID: sampleID, LegID: 8, Side: invitation.Callee, Peer: "zoe", Inputs: silent,
+		Quality: &invitation.Quality{MicrophoneSilence: invitation.SilenceSystemMuted},
+	}}}}
+	serverSamples["server_leg_silence"] = wire.ServerFrame{Down: invitation.Down{Talk: &invitation.Talk{
+		View: &invitation.LegView{
+			ID: sampleID, LegID: 8, Peers: []invitation.PeerLeg{{LegID: 7, Inputs: silent}},
+			Roster: &invitation.Roster{
+				ID: sampleID, Members: []invitation.Member{{User: "zoe", State: invitation.MemberConnected, Inputs: silent}},
+			},
+		},
+	}}}
 	maps.Copy(serverSamples, map[string]wire.ServerFrame{
 		"server_welcome_absence": {
 			Down: invitation.Down{Welcome: &invitation.Welcome{Stamp: 1, MaxAbsence: invitation.MaxAbsence}},

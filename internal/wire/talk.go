@@ -109,7 +109,8 @@ func legMessage(l *invitation.Leg) *clientpb.Leg {
 		Media: clientpb.Media(l.Media), MediaUntilMs: milliseconds(l.MediaUntil), Hold: l.Hold, Joinable: l.Joinable,
 		Video: l.Video, ChannelId: l.ChannelID, Replaces: l.Replaces, Group: legGroupMessage(l.Group),
 		Muted: l.Inputs.Muted, CameraOff: l.Inputs.CameraOff, Microphone: clientpb.Microphone(l.Inputs.Microphone),
-		Quality: QualityMessage(l.Quality), Inherits: l.Inherits, TakesEarlyOffer: l.TakesEarlyOffer,
+		MicrophoneSilence: clientpb.MicrophoneSilence(l.Inputs.MicrophoneSilence),
+		Quality:           QualityMessage(l.Quality), Inherits: l.Inherits, TakesEarlyOffer: l.TakesEarlyOffer,
 	}
 }
 
@@ -189,6 +190,7 @@ func legViewMessage(v *invitation.LegView) *clientpb.LegView {
 		m.Peers = append(m.Peers, &clientpb.PeerLeg{
 			LegId: p.LegID, Device: string(p.Device), Connected: p.Connected, Hold: p.Hold, Joined: p.Joined,
 			Muted: p.Inputs.Muted, CameraOff: p.Inputs.CameraOff, Microphone: clientpb.Microphone(p.Inputs.Microphone),
+			MicrophoneSilence: clientpb.MicrophoneSilence(p.Inputs.MicrophoneSilence),
 		})
 	}
 	return m

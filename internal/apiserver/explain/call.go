@@ -56,9 +56,10 @@ func AddEnded(r *apipb.CallReport, record *apipb.HistoryRecord) {
 func AddOngoing(r *apipb.CallReport, user string, c *apipb.Call) {
 	r.Summary += fmt.Sprintf(" The call has been in progress for %v.", seconds(c.GetTalkMs())) +
 		media(c.GetPeer(), c.GetPeerMedia()) + media(user, c.GetMedia())
-	r.Summary += silence(c.GetPeer(), c.GetPeerHold(), c.GetPeerMuted()) + silence(user, c.GetHold(), c.GetMuted())
+	r.Summary += silence(c.GetPeer(), c.GetPeerHold(), c.GetPeerMuted(), c.GetPeerMicrophoneSilence()) +
+		silence(user, c.GetHold(), c.GetMuted(), c.GetMicrophoneSilence())
 	for _, m := range c.GetRoster().GetMembers() {
-		r.Summary += silence(m.GetUser(), m.GetHold(), m.GetMuted())
+		r.Summary += silence(m.GetUser(), m.GetHold(), m.GetMuted(), m.GetMicrophoneSilence())
 	}
 	addQuality(r, newSide(c.GetPeer(), c.GetPeerQuality()), newSide(user, c.GetQuality()), c.GetRoster() != nil, 0)
 }

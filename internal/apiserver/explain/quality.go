@@ -26,7 +26,7 @@ func newSide(user string, m *clientpb.Quality) side {
 // addQuality adds the troubles of two users to the summary of a report, and their measurements to its steps. In a
 // group, a summary does not say which of the user's connections had the trouble.
 func addQuality(r *apipb.CallReport, a, b side, group bool, timeMs uint64) {
-	troubles := a.microphone() + b.microphone()
+	troubles := a.microphone() + a.microphoneSilence() + b.microphone() + b.microphoneSilence()
 	if group {
 		other := side{user: "another member"}
 		troubles += between(a, other) + between(b, other)
@@ -56,7 +56,7 @@ func loss(from, to side) string {
 	if percent == 0 {
 		return ""
 	}
-	return fmt.Sprintf(" The sound from %s to %s broke up: up to %d %% of its packets were lost.",
+	return fmt.Sprintf(" The sound from %s to %s broke up: up to %d %% of it was lost or late.",
 		from.user, to.user, percent)
 }
 
@@ -68,6 +68,17 @@ func (s side) microphone() string {
 		return " Nobody heard " + s.user + " while the device had no working microphone."
 	case invitation.MicrophoneBlocked:
 		return " Nobody heard " + s.user + " while the microphone was blocked."
+	default:
+		return ""
+	}
+}
+
+func (s side) microphoneSilence() string {
+	switch s.MicrophoneSilence {
+	case invitation.SilenceNoSignal:
+		return " Nobody heard " + s.user + " while the microphone gave no signal."
+	case invitation.SilenceSystemMuted:
+		return " Nobody heard " + s.user + " while the system had muted the microphone."
 	default:
 		return ""
 	}
@@ -96,13 +107,17 @@ func (s side) measurements() string {
 	return "The app of " + s.user + " reported: " + strings.Join(parts, ", ") + "."
 }
 
-// silence says why a user in a call sends no sound on purpose.
-func silence(user string, hold, muted bool) string {
+// silence says why a user in a call sends no sound now.
+func silence(user string, hold, muted bool, cause clientpb.MicrophoneSilence) string {
 	switch {
 	case hold:
 		return " " + user + " has put the call on hold."
 	case muted:
 		return " " + user + " is muted."
+	case cause == clientpb.MicrophoneSilence_MICROPHONE_SILENCE_SYSTEM_MUTED:
+		return " The microphone of " + user + " is muted by the system now."
+	case cause != clientpb.MicrophoneSilence_MICROPHONE_SILENCE_UNSPECIFIED:
+		return " The microphone of " + user + " gives no signal now."
 	}
 	return ""
 }

@@ -202,7 +202,7 @@ func (l *Leg) frame(now Time) *invitation.Leg {
 	}
 	r.KeepsTicket, r.Ticket, r.Hold, r.Replaces = true, l.ticket, l.media.hold, l.seat.replaces
 	r.Joinable, r.Video, r.ChannelID = l.seat.allowed, l.seat.video, l.seat.channelID
-	r.Inputs, r.Inherits = l.media.inputs, l.stage == joining
+	r.Inputs, r.Inherits = l.media.shownInputs(), l.stage == joining
 	r.Quality = l.media.quality.report(cmp.Or(l.endedAt, now))
 	if r.Media = l.media.state.report(); r.Media == invitation.MediaStopped {
 		r.MediaUntil = max(l.media.since.Sub(l.answeredAt), 0)

@@ -16,9 +16,10 @@ const (
 
 	maxPackets = 1<<32 - 1
 
-	// How many reports in a row change the quality of a connection.
-	reportsUntilPoor = 2
+	reportsUntilPoor = 3 // one short gap can spoil two reports
 	reportsUntilGood = 3
+	// A bad value expires if nothing is measured for this many reports. RTCP reports are up to 7.5 s apart.
+	reportsUntilExpired = 5
 )
 
 // Trouble is why the quality of a call is poor. Of several troubles the highest is shown.
@@ -39,12 +40,47 @@ type Stats struct {
 	OutgoingLoss   uint8  // in percent
 	RoundTrip      time.Duration
 	Relayed        bool
+
+	Concealed            uint8 // in percent
+	OutgoingLossRepeated bool
+}
+
+// streak is a run of bad values of one trouble on one connection.
+type streak struct {
+	bad, reportsSinceBad int
+	improved             bool // a good value has followed the last bad value
+}
+
+func (s *streak) poor() bool { return s.bad >= reportsUntilPoor }
+
+// extend applies the value of one report, and returns whether that value may raise the trouble's peak.
+func (s *streak) extend(measured, bad bool) bool {
+	if measured && bad {
+		*s = streak{bad: s.bad + 1}
+		return s.poor()
+	}
+	s.improved = s.improved || measured
+	s.reportsSinceBad++
+	recovered := s.improved && s.reportsSinceBad >= reportsUntilGood
+	if recovered || s.reportsSinceBad >= reportsUntilExpired {
+		*s = streak{}
+	}
+	return false
 }
 
 // path is the quality of the connection to one user.
-type path struct {
-	trouble Trouble
-	against int // how many reports in a row have contradicted whether it is poor
+type path struct{ incoming, outgoing, delay streak }
+
+func (p *path) trouble() Trouble {
+	switch {
+	case p.incoming.poor():
+		return IncomingLoss
+	case p.outgoing.poor():
+		return OutgoingLoss
+	case p.delay.poor():
+		return Delay
+	}
+	return NoTrouble
 }
 
 // quality is what a leg has measured.
@@ -57,13 +93,24 @@ type quality struct {
 	measured   int           // their number
 }
 
-// SetInputs tells the others the state of the user's microphone and camera.
-func (l *Leg) SetInputs(s *Step, in invitation.Inputs) {
-	if in == l.media.inputs || l.Over() {
+// ChangeInputs changes the state of the user's microphone and camera, and tells the others.
+func (l *Leg) ChangeInputs(s *Step, change func(*invitation.Inputs)) {
+	if l.Over() {
 		return
 	}
-	l.media.inputs = in
-	l.reportChange(s)
+	before := l.media.shownInputs()
+	if change(&l.media.inputs); l.media.shownInputs() != before {
+		l.reportChange(s)
+	}
+}
+
+// shownInputs leaves out a silence while the user does not want to be heard, or the microphone has a worse trouble.
+func (m *media) shownInputs() invitation.Inputs {
+	in := m.inputs
+	if in.Muted || m.hold || in.Microphone != invitation.MicrophoneOK {
+		in.MicrophoneSilence = invitation.SilenceNone
+	}
+	return in
 }
 
 func (l *Leg) setPeerInputs(s *Step, in invitation.Inputs) {
@@ -74,7 +121,9 @@ func (l *Leg) setPeerInputs(s *Step, in invitation.Inputs) {
 }
 
 // Inputs returns the state of the microphone and the camera of this user and, in a call of two, of the other user.
-func (l *Leg) Inputs() (own, peer invitation.Inputs) { return l.media.inputs, l.media.peerInputs }
+func (l *Leg) Inputs() (own, peer invitation.Inputs) {
+	return l.media.shownInputs(), l.media.peerInputs
+}
 
 // Trouble returns why the quality is poor.
 func (l *Leg) Trouble() Trouble {
@@ -93,12 +142,23 @@ func (l *Leg) ReportStats(s *Step, user invitation.User, stats Stats) {
 	if l.stage != talking || !l.hears(user) {
 		return
 	}
+	if l.pauses(user) {
+		stats.Concealed = 0 // a decoder also makes up sound when the sender pauses on purpose
+	}
 	q, before := l.media.quality, l.Trouble()
 	q.addUp(stats)
 	q.judge(user, stats)
 	if l.updateQuality(s.Now); l.Trouble() != before {
 		l.reportChange(s)
 	}
+}
+
+// pauses reports whether a hold or a mute stops the sound from a user.
+func (l *Leg) pauses(user invitation.User) bool {
+	if m := l.member(user); m != nil {
+		return l.media.hold || m.Hold || m.Inputs.Muted
+	}
+	return l.media.hold || l.media.peerHold || l.media.peerInputs.Muted
 }
 
 func (l *Leg) hears(user invitation.User) bool {
@@ -111,7 +171,9 @@ func (l *Leg) hears(user invitation.User) bool {
 // updateQuality follows a change of the stage, the media, the microphone or a path.
 func (l *Leg) updateQuality(now Time) {
 	m := &l.media
-	hasNews := m.quality != nil || m.state == MediaConnected || m.inputs.Microphone != invitation.MicrophoneOK
+	in := m.shownInputs()
+	unheard := in.Microphone != invitation.MicrophoneOK || in.MicrophoneSilence != invitation.SilenceNone
+	hasNews := m.quality != nil || m.state == MediaConnected || unheard
 	if l.stage != talking || !hasNews {
 		return
 	}
@@ -122,15 +184,16 @@ func (l *Leg) updateQuality(now Time) {
 	if m.state == MediaConnected && q.summary.Connect == 0 {
 		q.summary.Connect = max(now.Sub(l.seatedAt()), time.Millisecond)
 	}
-	q.summary.Microphone = max(q.summary.Microphone, m.inputs.Microphone)
+	q.summary.Microphone = max(q.summary.Microphone, in.Microphone)
+	q.summary.MicrophoneSilence = max(q.summary.MicrophoneSilence, in.MicrophoneSilence)
 	q.summary.Poor, q.poorSince = q.poorUntil(now), now
 
 	maps.DeleteFunc(q.paths, func(user invitation.User, _ path) bool { return !l.hears(user) })
 	q.trouble = NoTrouble
 	for _, p := range q.paths {
-		q.trouble = max(q.trouble, p.trouble)
+		q.trouble = max(q.trouble, p.trouble())
 	}
-	if m.inputs.Microphone != invitation.MicrophoneOK {
+	if unheard {
 		q.trouble = NoMicrophone
 	}
 }
@@ -158,38 +221,29 @@ func (q *quality) addUp(stats Stats) {
 
 // judge applies a report to the quality of its path.
 func (q *quality) judge(user invitation.User, stats Stats) {
-	p := q.paths[user]
-	trouble, peaks := stats.excess()
-	wasPoor, needed := p.trouble != NoTrouble, reportsUntilPoor
-	if wasPoor {
-		needed = reportsUntilGood
+	p, sum := q.paths[user], &q.summary
+	if loss := stats.incomingLoss(); p.incoming.extend(true, loss >= poorLoss) {
+		sum.PeakIncomingLoss = max(sum.PeakIncomingLoss, loss)
 	}
-	agrees := wasPoor == (trouble != NoTrouble)
-	if p.against++; agrees || p.against >= needed {
-		p = path{trouble: trouble}
+	if p.outgoing.extend(!stats.OutgoingLossRepeated, stats.OutgoingLoss >= poorLoss) {
+		sum.PeakOutgoingLoss = max(sum.PeakOutgoingLoss, min(stats.OutgoingLoss, 100))
+	}
+	if p.delay.extend(stats.RoundTrip > 0, stats.RoundTrip >= poorRoundTrip) {
+		sum.PeakRoundTrip = max(sum.PeakRoundTrip, stats.RoundTrip)
 	}
 	if q.paths == nil {
 		q.paths = map[invitation.User]path{}
 	}
-	if q.paths[user] = p; p.trouble != NoTrouble {
-		q.summary = *peaks.Merge(&q.summary)
-	}
+	q.paths[user] = p
 }
 
-// excess returns the worst trouble in a report, and each of its values that has reached its limit.
-func (s Stats) excess() (worst Trouble, peaks invitation.Quality) {
-	if s.RoundTrip >= poorRoundTrip {
-		worst, peaks.PeakRoundTrip = Delay, s.RoundTrip
-	}
-	if s.OutgoingLoss >= poorLoss {
-		worst, peaks.PeakOutgoingLoss = OutgoingLoss, min(s.OutgoingLoss, 100)
-	}
+// incomingLoss returns a percentage. A lost packet is concealed too, so a sum would count it twice.
+func (s Stats) incomingLoss() uint8 {
+	percent := min(s.Concealed, 100)
 	if lost := uint64(s.Lost); lost >= minLost {
-		if percent := 100 * lost / (lost + uint64(s.Received)); percent >= poorLoss {
-			worst, peaks.PeakIncomingLoss = IncomingLoss, uint8(percent)
-		}
+		percent = max(percent, uint8(100*lost/(lost+uint64(s.Received))))
 	}
-	return worst, peaks
+	return percent
 }
 
 func (q *quality) poorUntil(at Time) time.Duration {

@@ -287,7 +287,9 @@ func (u *Users) callMessage(device invitation.Device, c call.Summary) *apipb.Cal
 		Hold: c.Hold, PeerHold: c.PeerHold, Media: clientpb.Media(c.Media), PeerMedia: clientpb.Media(c.PeerMedia),
 		Muted: c.Inputs.Muted, PeerMuted: c.PeerInputs.Muted,
 		CameraOff: c.Inputs.CameraOff, PeerCameraOff: c.PeerInputs.CameraOff,
-		Quality: wire.QualityMessage(c.Quality), PeerQuality: wire.QualityMessage(c.PeerQuality),
+		MicrophoneSilence:     clientpb.MicrophoneSilence(c.Inputs.MicrophoneSilence),
+		PeerMicrophoneSilence: clientpb.MicrophoneSilence(c.PeerInputs.MicrophoneSilence),
+		Quality:               wire.QualityMessage(c.Quality), PeerQuality: wire.QualityMessage(c.PeerQuality),
 		Roster: wire.RosterMessage(c.Roster),
 	}
 	if u.HasRooms {

@@ -74,7 +74,7 @@ func (u *Users) listMembers(ctx context.Context, r *apipb.ListMembersRequest) (*
 	}
 	members := append(rpc.Others(c), &apipb.MemberStatus{
 		User: r.GetUser(), State: rpc.SeatState(c.GetConnected()),
-		Hold: c.GetHold(), Muted: c.GetMuted(), CameraOff: c.GetCameraOff(),
+		Hold: c.GetHold(), Muted: c.GetMuted(), CameraOff: c.GetCameraOff(), MicrophoneSilence: c.GetMicrophoneSilence(),
 	})
 	slices.SortFunc(members, func(a, b *apipb.MemberStatus) int { return cmp.Compare(a.GetUser(), b.GetUser()) })
 	return &apipb.ListMembersResponse{

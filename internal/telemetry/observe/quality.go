@@ -48,7 +48,8 @@ func newMediaMetrics() *mediaMetrics {
 		m.reports.WithLabelValues(path)
 	}
 	for _, trouble := range []string{
-		"microphone_waiting", "microphone_missing", "microphone_blocked", "incoming_loss", "outgoing_loss", "delay",
+		"microphone_waiting", "microphone_missing", "microphone_blocked", "microphone_no_signal", "microphone_system_muted",
+		"incoming_loss", "outgoing_loss", "delay",
 	} {
 		m.troubles.WithLabelValues(trouble)
 	}

@@ -127,4 +127,11 @@ func addQualitySamples() {
 		ID: sampleID, Side: invitation.Callee,
 		Own: call.Seat{Occupant: call.Occupant{LegID: 7, Inputs: inputs, Quality: quality}},
 	}}}
+	silent := call.Occupant{
+		LegID: 7, Inputs: invitation.Inputs{MicrophoneSilence: invitation.SilenceNoSignal},
+		Quality: &invitation.Quality{MicrophoneSilence: invitation.SilenceSystemMuted},
+	}
+	samples["call_sync_silence"] = sample{peerwire.KindCall, &call.Envelope{From: address, To: address, Sync: &call.Sync{
+		ID: sampleID, Side: invitation.Callee, Own: call.Seat{Occupant: silent},
+	}}}
 }

@@ -95,7 +95,7 @@ func seatMessage(s *call.Seat) *peerpb.CallSeat {
 		HeldUs: microseconds(s.Held), Witness: uint32(s.Witness), Media: uint32(s.Media), HeardUs: microseconds(s.Heard),
 		Hold: s.Hold, Vacated: uint32(s.Vacated), Stay: s.Stay, Comebacks: s.Comebacks,
 		Muted: s.Inputs.Muted, CameraOff: s.Inputs.CameraOff, Microphone: uint32(s.Inputs.Microphone),
-		Quality: wire.EncodeQuality(s.Quality),
+		MicrophoneSilence: uint32(s.Inputs.MicrophoneSilence), Quality: wire.EncodeQuality(s.Quality),
 	}
 	if d := s.Details; d != nil {
 		p.Joinable, p.Name, p.Picture, p.Video, p.ChannelId = true, d.Profile.Name, d.Profile.Picture, d.Video, d.ChannelID
@@ -117,11 +117,12 @@ func seatOf(p *peerpb.CallSeat) (call.Seat, error) {
 			ChannelID: p.GetChannelId(), Groups: p.GetGroups(),
 		}
 	}
-	var errs [5]error
+	var errs [6]error
 	s.Source, errs[0] = code[call.Source](p.GetSource(), "source")
 	s.Witness, errs[1] = code[call.Witness](p.GetWitness(), "witness")
 	s.Media, errs[2] = code[invitation.Media](p.GetMedia(), "media")
 	s.Vacated, errs[3] = code[invitation.CallEndReason](p.GetVacated(), "reason")
 	s.Inputs.Microphone, errs[4] = code[invitation.Microphone](p.GetMicrophone(), "microphone")
+	s.Inputs.MicrophoneSilence, errs[5] = code[invitation.MicrophoneSilence](p.GetMicrophoneSilence(), "silence")
 	return s, errors.Join(errs[:]...)
 }

@@ -10,9 +10,10 @@ import { isSeated } from "./calls/members.js";
 import { roomEvents } from "./livekit/room.js";
 import type { LiveKitRoom, LocalPublication, RemotePublication } from "./livekit/room.js";
 import { sourcesOf } from "./livekit/sources.js";
-import { statsReporter } from "./livekit/stats.js";
+import { soundsOf, statsReporter } from "./livekit/stats.js";
 import { afterWith } from "./platform/clock.js";
 import type { TimerFunctions } from "./platform/clock.js";
+import { watchMicrophone } from "./webrtc/microphone.js";
 
 export type { LiveKitRoom };
 
@@ -218,6 +219,7 @@ export function connectRoom<R extends LiveKitRoom>(call: Call, room: R, options:
     check();
     if (!isOver(call)) return;
     unlisten();
+    unwatch();
     cancelStats?.();
     roomEvents.forEach((event) => room.off(event, checkSoon));
     if (started) room.disconnect().catch(onError);
@@ -227,6 +229,7 @@ export function connectRoom<R extends LiveKitRoom>(call: Call, room: R, options:
   call.on("media", (state) => {
     if (state === "failed" && !call.room) onError(new Error("the call has no room: the nodes need --livekit-url"));
   });
+  const unwatch = watchMicrophone(call, soundsOf(room), after);
   const unlisten = call.on("change", follow);
   follow();
   return room;

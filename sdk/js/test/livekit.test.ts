@@ -228,8 +228,17 @@ test("the loss of a member's sound makes the quality poor", async () => {
     return Promise.resolve(new Map([["a", { ...entry }]]));
   };
   Object.assign(room.enter("bob"), { source: "microphone", track: { getRTCStatsReport } });
-  await pass(5_000);
+  await pass(7_000);
   assert.equal(call.qualityReason, "incoming-loss");
+});
+
+test("a microphone that the system has muted is reported", async () => {
+  const { call, room, grant } = await talking();
+  await grant("t");
+  room.enter("bob");
+  Object.assign(room.microphone, { track: { mediaStreamTrack: { enabled: true, muted: true } } });
+  await pass(3_000);
+  assert.equal(call.microphoneSilence, "system-muted");
 });
 
 test("a node without LiveKit is named as the cause", async () => {

@@ -59,13 +59,16 @@ type Command struct {
 	Ms       int64           `json:"ms,omitempty"`
 	Next     string          `json:"next,omitempty"`
 
-	// The fields of reportMicrophone and reportStats.
-	State        string `json:"state,omitempty"`
-	Received     uint32 `json:"received,omitempty"`
-	Lost         uint32 `json:"lost,omitempty"`
-	OutgoingLoss uint8  `json:"outgoingLoss,omitempty"`
-	RoundTripMs  int64  `json:"roundTripMs,omitempty"`
-	Relayed      bool   `json:"relayed,omitempty"`
+	// The fields of reportMicrophone, reportMicrophoneSilence and reportStats.
+	State                string `json:"state,omitempty"`
+	Received             uint32 `json:"received,omitempty"`
+	Lost                 uint32 `json:"lost,omitempty"`
+	OutgoingLoss         uint8  `json:"outgoingLoss,omitempty"`
+	RoundTripMs          int64  `json:"roundTripMs,omitempty"`
+	Relayed              bool   `json:"relayed,omitempty"`
+	Silence              string `json:"silence,omitempty"`
+	Concealed            uint8  `json:"concealed,omitempty"`
+	OutgoingLossRepeated bool   `json:"outgoingLossRepeated,omitempty"`
 
 	// The fields of the commands that play the network for scripted clients.
 	Socket       int    `json:"socket,omitempty"`
@@ -127,11 +130,12 @@ type Event struct {
 	TimeLimit   bool    `json:"timeLimit,omitempty"`
 
 	// The fields of changed that are about the sound and the picture.
-	Muted         bool   `json:"muted,omitempty"`
-	CameraOff     bool   `json:"cameraOff,omitempty"`
-	Microphone    string `json:"microphone,omitempty"`
-	Quality       string `json:"quality,omitempty"`
-	QualityReason string `json:"qualityReason,omitempty"`
+	Muted             bool   `json:"muted,omitempty"`
+	CameraOff         bool   `json:"cameraOff,omitempty"`
+	Microphone        string `json:"microphone,omitempty"`
+	MicrophoneSilence string `json:"microphoneSilence,omitempty"`
+	Quality           string `json:"quality,omitempty"`
+	QualityReason     string `json:"qualityReason,omitempty"`
 
 	// The fields of group calls.
 	GroupID   string   `json:"groupId,omitempty"`
@@ -159,10 +163,11 @@ type Member struct {
 	State string `json:"state"`
 	Held  bool   `json:"held,omitempty"`
 
-	Muted      bool   `json:"muted,omitempty"`
-	CameraOff  bool   `json:"cameraOff,omitempty"`
-	Microphone string `json:"microphone,omitempty"`
-	Cancelable bool   `json:"cancelable,omitempty"`
+	Muted             bool   `json:"muted,omitempty"`
+	CameraOff         bool   `json:"cameraOff,omitempty"`
+	Microphone        string `json:"microphone,omitempty"`
+	MicrophoneSilence string `json:"microphoneSilence,omitempty"`
+	Cancelable        bool   `json:"cancelable,omitempty"`
 }
 
 // An Error is what an SDK has thrown or returned.

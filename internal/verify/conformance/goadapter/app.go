@@ -189,7 +189,7 @@ func (a *app) run(c command) {
 		return
 	case "expect":
 		result.Ref, err = a.expect(c)
-	case "reportMedia", "reportStats", "reportMicrophone", "hold", "mute", "setCameraOff":
+	case "reportMedia", "reportStats", "reportMicrophone", "reportMicrophoneSilence", "hold", "mute", "setCameraOff":
 		err = a.setMedia(c)
 	case "cancelAdd":
 		err = a.cancelAdd(c)

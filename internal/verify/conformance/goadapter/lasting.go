@@ -11,6 +11,9 @@ import (
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
+// silences has the adapter's name for each [invitation.MicrophoneSilence].
+var silences = []string{"", "no-signal", "system-muted"}
+
 // setMedia runs the commands that report something about a call's media.
 func (a *app) setMedia(c command) error {
 	switch call, ok := a.find(c.Ref).(*client.Call); {
@@ -24,10 +27,13 @@ func (a *app) setMedia(c command) error {
 		call.SetCameraOff(c.On)
 	case c.Do == "reportMicrophone":
 		call.ReportMicrophone(invitation.Microphone(slices.Index([]string{"ok", "waiting", "missing", "blocked"}, c.State)))
+	case c.Do == "reportMicrophoneSilence":
+		call.ReportMicrophoneSilence(invitation.MicrophoneSilence(slices.Index(silences, c.Silence)))
 	case c.Do == "reportStats":
 		call.ReportStats(invitation.User(c.User), client.Stats{
 			Received: c.Received, Lost: c.Lost, OutgoingLoss: c.OutgoingLoss, Relayed: c.Relayed,
 			RoundTrip: time.Duration(c.RoundTripMs) * time.Millisecond,
+			Concealed: c.Concealed, OutgoingLossRepeated: c.OutgoingLossRepeated,
 		})
 	case c.User != "":
 		call.ReportMemberMedia(invitation.User(c.User), c.On)
@@ -52,6 +58,7 @@ func (a *app) followChanges(call *client.Call, ref string) {
 		in := call.Inputs()
 		e.Muted, e.CameraOff = in.Muted, in.CameraOff
 		e.Microphone = in.Microphone.String()
+		e.MicrophoneSilence = silences[in.MicrophoneSilence]
 		e.Quality = "good"
 		if reason := call.Quality(); reason != client.QualityGood {
 			e.Quality, e.QualityReason = "poor", reason.String()

@@ -34,7 +34,8 @@ func memberLines(members []invitation.Member) (lines []adapter.Member) {
 		lines = append(lines, adapter.Member{
 			User: string(m.User), Name: m.Profile.Name, State: m.State.String(), Held: m.Hold,
 			Muted: m.Inputs.Muted, CameraOff: m.Inputs.CameraOff, Microphone: m.Inputs.Microphone.String(),
-			Cancelable: m.Cancelable,
+			MicrophoneSilence: silences[m.Inputs.MicrophoneSilence],
+			Cancelable:        m.Cancelable,
 		})
 	}
 	return lines

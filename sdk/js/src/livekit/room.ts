@@ -18,7 +18,9 @@ export const roomEvents = [
 
 export interface Publication {
   readonly source?: string;
-  readonly track?: { readonly kind?: string; getRTCStatsReport?(): Promise<Report | undefined> } | undefined;
+  readonly track?:
+    | { readonly kind?: string; readonly mediaStreamTrack?: unknown; getRTCStatsReport?(): Promise<Report | undefined> }
+    | undefined;
 }
 
 export interface LocalPublication extends Publication {

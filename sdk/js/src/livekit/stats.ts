@@ -5,6 +5,7 @@
  */
 
 import type { Call } from "../calls/call.js";
+import type { Sounds } from "../webrtc/microphone.js";
 import { statsReader } from "../webrtc/stats.js";
 import type { LiveKitRoom, Publication } from "./room.js";
 
@@ -15,6 +16,17 @@ async function microphoneStats(publications: ReadonlyMap<string, Publication>) {
   (await microphone?.track?.getRTCStatsReport?.())?.forEach((entry) => entries.push(entry));
   return entries;
 }
+
+export const soundsOf = (room: LiveKitRoom): Sounds => ({
+  own() {
+    const { trackPublications } = room.localParticipant;
+    const own = Array.from(trackPublications.values()).find(({ source }) => source === "microphone");
+    const track = own?.track?.mediaStreamTrack as MediaStreamTrack | undefined;
+    return track && { track, getStats: () => microphoneStats(trackPublications) };
+  },
+  others: () =>
+    Promise.all(Array.from(room.remoteParticipants.values(), (other) => microphoneStats(other.trackPublications))),
+});
 
 /**
  * Returns a function that makes one report for each member. The incoming loss is that member's. The outgoing loss and

@@ -5,6 +5,7 @@
  */
 
 import type { Call, MicrophoneState } from "../calls/call.js";
+import type { Sounds } from "./microphone.js";
 import { trackOf } from "./silence.js";
 
 /** The tracks that any call has disabled. A track that the app has disabled stays that way after an unmute. */
@@ -43,6 +44,21 @@ async function whyNoMicrophone(hadOne: boolean): Promise<MicrophoneState> {
 }
 
 const isCamera = (track: MediaStreamTrack) => track.kind === "video" && !track.getSettings().displaySurface;
+
+/** Takes the first audio track that is sent for the microphone, unless `mixed` returns a microphone within a mix. */
+export function soundsOf(connections: () => RTCPeerConnection[], mixed?: () => MediaStreamTrack | undefined): Sounds {
+  const open = () => connections().filter(({ connectionState }) => connectionState === "connected");
+  return {
+    own() {
+      const track = mixed?.();
+      if (track) return { track, getStats: () => Promise.resolve([]) }; // the statistics describe the whole mix
+      const senders = open().flatMap((connection) => connection.getSenders());
+      const sender = senders.find((each) => trackOf(each)?.kind === "audio");
+      return sender && { track: trackOf(sender)!, getStats: () => sender.getStats() };
+    },
+    others: () => Promise.all(open().map((connection) => connection.getStats())),
+  };
+}
 
 /** Returns the function to call whenever the call, its connections or their tracks may have changed. */
 export function followInputs(call: Call, connections: () => RTCPeerConnection[]): () => void {

@@ -6,14 +6,23 @@
 
 import type { MediaStats } from "../calls/call.js";
 
+type Counter =
+  | "packetsReceived"
+  | "packetsLost"
+  | "packetsSent"
+  | "totalSamplesReceived"
+  | "concealedSamples"
+  | "silentConcealedSamples"
+  | "jitterBufferDelay"
+  | "jitterBufferEmittedCount"
+  | "responsesReceived"
+  | "roundTripTimeMeasurements";
+
 /** The fields of https://www.w3.org/TR/webrtc-stats/ that a report needs. */
-interface Entry {
+interface Entry extends Partial<Record<Counter, number>> {
   id: string;
   type: string;
   kind?: string;
-  packetsReceived?: number;
-  packetsLost?: number;
-  packetsSent?: number;
   fractionLost?: number;
   roundTripTime?: number;
   currentRoundTripTime?: number;
@@ -26,8 +35,29 @@ interface Entry {
   relayProtocol?: string;
 }
 
-/** While this side sends fewer packets between two reports, the other side's figure for them is old or rough. */
+/** While a side sends fewer packets between two reports, the figures for them are old or rough. */
 const minSent = 25;
+
+/** A sender without pauses sends 100 packets between two reports. */
+const minSteady = 90;
+
+/** A shorter wait in the jitter buffer may be left over from one short gap. */
+const minLateMs = 1_000;
+
+/** Returns which percentage of the played sound was made up, and how long the sound has waited if that was too long. */
+function playout(growth: (counter: Counter) => number) {
+  const samples = growth("totalSamplesReceived");
+  const packets = growth("packetsReceived") + growth("packetsLost");
+  if (samples <= 0 || packets < minSent) return { concealed: 0, lateMs: 0 };
+  // Concealment soon fades to silence. But a decoder may count the pauses of a sender with DTX in the same way.
+  const pauses = packets < minSteady ? growth("silentConcealedSamples") : 0;
+  const emitted = growth("jitterBufferEmittedCount");
+  const waitMs = emitted > 0 ? (1000 * growth("jitterBufferDelay")) / emitted : 0;
+  return {
+    concealed: (100 * (growth("concealedSamples") - pauses)) / samples,
+    lateMs: waitMs >= minLateMs ? waitMs : 0,
+  };
+}
 
 /** An `RTCStatsReport`, or a list of its entries. */
 export interface Report {
@@ -50,19 +80,31 @@ export function statsReader(connection: { getStats(): Promise<Report> }): () => 
       const audio = all.filter(({ kind }) => kind === "audio");
       return audio.length ? audio : all;
     };
-    const growth = (type: string, counter: "packetsReceived" | "packetsLost" | "packetsSent") =>
+    const growth = (type: string, counter: Counter) =>
       streams(type).reduce((sum, entry) => sum + (entry[counter] ?? 0) - (before.get(entry.id)?.[counter] ?? 0), 0);
 
     const pairId = entries.find((entry) => entry.selectedCandidatePairId)?.selectedCandidatePairId;
     const pair = byId.get(pairId) ?? entries.find(({ selected }) => selected);
     const ends = [byId.get(pair?.localCandidateId), byId.get(pair?.remoteCandidateId)];
     const [remote] = growth("outbound-rtp", "packetsSent") >= minSent ? streams("remote-inbound-rtp") : [];
-    const roundTrip = pair?.currentRoundTripTime ?? remote?.roundTripTime;
+
+    // The browser shows a measurement until it has the next one, which takes several polls.
+    const isRepeated = (entry: Entry | undefined, counter: Counter) =>
+      entry?.[counter] !== undefined && entry[counter] === before.get(entry.id)?.[counter];
+    const [roundTrip, roundTripRepeated] =
+      pair?.currentRoundTripTime === undefined
+        ? [remote?.roundTripTime, isRepeated(remote, "roundTripTimeMeasurements")]
+        : [pair.currentRoundTripTime, isRepeated(pair, "responsesReceived")];
+    const networkMs = roundTrip === undefined ? 0 : Math.max(1000 * roundTrip, 1);
+    const { concealed, lateMs } = playout((counter) => growth("inbound-rtp", counter));
+    const outgoingLoss = 100 * (remote?.fractionLost ?? 0);
     return {
       received: growth("inbound-rtp", "packetsReceived"),
       lost: growth("inbound-rtp", "packetsLost"),
-      outgoingLoss: 100 * (remote?.fractionLost ?? 0),
-      roundTripMs: roundTrip === undefined ? 0 : Math.max(1000 * roundTrip, 1),
+      concealed,
+      outgoingLoss,
+      outgoingLossRepeated: outgoingLoss ? isRepeated(remote, "packetsLost") : !remote,
+      roundTripMs: roundTripRepeated && !lateMs ? 0 : networkMs + lateMs,
       relayed: ends.some((end) => end?.candidateType === "relay" || end?.relayProtocol),
     };
   };
