@@ -92,7 +92,8 @@ export function installProbe({ node, width }: { node: string; width: number }): 
       present(kind).map((label) => ({ kind: `${kind}input`, label, deviceId: label }) as MediaDeviceInfo),
     ),
   ];
-  devices.getUserMedia = devices.getDisplayMedia = async ({ audio, video }: MediaStreamConstraints = {}) => {
+  devices.getDisplayMedia = () => devices.getUserMedia({ video: true });
+  devices.getUserMedia = async ({ audio, video }: MediaStreamConstraints = {}) => {
     probe.requests.push({ audio, video });
     await probe.prompt;
     const [microphone, camera] = [audio && choose("audio", audio), video && choose("video", video)];
@@ -115,7 +116,13 @@ export function installProbe({ node, width }: { node: string; width: number }): 
   Object.assign(window, {
     probe,
     RTCPeerConnection: recorded(RTCPeerConnection, probe.connections),
-    AudioContext: recorded(AudioContext, probe.tones),
+    AudioContext: class extends AudioContext {
+      constructor(options?: AudioContextOptions) {
+        super(options);
+        // `connect` watches the microphone with such a context, which may stay open for the whole call.
+        if (options?.latencyHint !== "playback") probe.tones.push(this);
+      }
+    },
     WebSocket: class extends WebSocket {
       constructor(url: string, protocol: string) {
         // With this item, the next connection goes to the site, which answers as a proxy without a node does.

@@ -4,7 +4,6 @@
  * @module
  */
 
-import type { Call } from "../calls/call.js";
 import { ringTitle } from "../calls/members.js";
 import type { WorkerMessage } from "../push/worker-messages.js";
 import type { Line } from "./line.js";
@@ -41,7 +40,7 @@ function serviceWorkers(): ServiceWorkerContainer | undefined {
 }
 
 /** It never asks for the permission, because the app knows the right moment for that. */
-function notify(call: Call, body: string) {
+function notify({ call, silenced }: Line, body: string) {
   try {
     if (Notification.permission !== "granted") return undefined;
     // With a tag, several tabs show one notification.
@@ -50,6 +49,7 @@ function notify(call: Call, body: string) {
       icon: call.peerPicture || undefined,
       tag: `ringfleet:${call.id}`,
       requireInteraction: true,
+      silent: silenced || undefined,
     };
     const notification = new Notification(ringTitle(call, titleOf(call)), options);
     notification.onclick = () => window.focus();
@@ -74,8 +74,7 @@ export function newAttention(changed: () => void) {
       notification?.close();
       notifications.delete(line);
     }
-    for (const line of wanted)
-      if (!notifications.has(line)) notifications.set(line, notify(line.call, statusText(line, t)));
+    for (const line of wanted) if (!notifications.has(line)) notifications.set(line, notify(line, statusText(line, t)));
     if (unseen[0]) titles.set(notifications, summaryOf(unseen[0], t));
     else titles.delete(notifications);
     showTitle();

@@ -56,3 +56,27 @@ export async function capture(media: MediaSources, wanted: InputIds, facingMode 
     }
   }
 }
+
+/** With this constraint, the browser removes the page's own sound from the sound of the system. */
+interface OwnAudio {
+  restrictOwnAudio?: boolean;
+}
+
+/** Asks for a screen. The browser's picker offers only sound that does not contain the voices of the call. */
+export function captureScreen(media: MediaSources): Promise<MediaStream> {
+  const system = navigator.mediaDevices as Partial<MediaDevices> | undefined;
+  const supported = system?.getSupportedConstraints?.() as OwnAudio | undefined;
+  const options = {
+    video: true,
+    // The filters for a voice would damage music.
+    audio: { restrictOwnAudio: true, echoCancellation: false, noiseSuppression: false, autoGainControl: false },
+    systemAudio: supported?.restrictOwnAudio ? "include" : "exclude",
+    selfBrowserSurface: "exclude",
+  };
+  return media.getDisplayMedia!(options);
+}
+
+/** Whether the sound of a screen may contain the call's voices. A browser may ignore the options of the request. */
+export function mayEcho(screen: MediaStreamTrack, sound: MediaStreamTrack): boolean {
+  return screen.getSettings().displaySurface !== "browser" && !(sound.getSettings() as OwnAudio).restrictOwnAudio;
+}

@@ -5,10 +5,11 @@
  */
 
 import type { MicrophoneState } from "../calls/call.js";
-import { capture, failureOf, inputs, permissionOf } from "./capture.js";
+import { capture, captureScreen, failureOf, inputs, mayEcho, permissionOf } from "./capture.js";
 import type { Failure, Input, InputIds, MediaSources } from "./capture.js";
 import { deviceKinds, savedDevice, saveDevice } from "./choices.js";
 import type { CameraChoice, DeviceKind } from "./choices.js";
+import { Mixer } from "./mixer.js";
 import type { TextKey } from "./texts.js";
 
 export const sources = [...inputs, "screen"] as const;
@@ -32,6 +33,10 @@ export class Devices {
   readonly problems = new Map<Source | DeviceKind, TextKey>();
   microphone: MicrophoneState = "ok";
   facingMode: string | undefined;
+  /** Present while a screen is shared with its sound. */
+  mixer: Mixer | undefined;
+  /** The speaker that the browser has last rejected. */
+  private rejectedSpeaker = "";
   private readonly chosen: Partial<Record<DeviceKind, string>> = {};
   /** The ids with which the tracks were opened. A track that an app has processed does not know its device. */
   private readonly opened: InputIds = {};
@@ -55,6 +60,11 @@ export class Devices {
 
   get canShare(): boolean {
     return !!this.media?.getDisplayMedia;
+  }
+
+  /** The tracks for the connections. */
+  get outgoing(): Tracks {
+    return { ...this.tracks, microphone: this.mixer?.track ?? this.tracks.microphone };
   }
 
   /** The direction of the camera, if the device reports one. */
@@ -106,11 +116,26 @@ export class Devices {
     saveDevice(kind, (this.chosen[kind] = id));
     this.problems.delete(kind);
     if (kind === "camera") this.facingMode = undefined;
-    if (kind === "speaker") await new Audio().setSinkId(id).catch(() => (this.chosen.speaker = ""));
-    else if (kind === "microphone" || this.on.camera) await this.reopen(kind);
-    const superseded = kind !== "speaker" && this.chosen[kind] !== id;
+    // Nothing is awaited for a speaker, because Safari lets the players change it only during the user's gesture.
+    if (kind === "microphone") await this.reopen(kind);
+    else if (kind === "camera" && this.on.camera) await this.reopen(kind);
+    const superseded = this.chosen[kind] !== id;
     if (!superseded && this.current(kind) !== id) this.problems.set(kind, "deviceFailed");
     this.changed();
+  }
+
+  /** Moves all voices to the default speaker if one player cannot use the chosen speaker, so that the menu is right. */
+  speakerFailed(id: string, error: unknown): void {
+    if (!id || id !== this.chosen.speaker) return;
+    this.rejectedSpeaker = id;
+    this.chosen.speaker = "";
+    this.problems.set("speaker", failureOf(error) === "Denied" ? "speakerReset" : "deviceFailed");
+    this.changed();
+  }
+
+  /** Call it during a click. */
+  restoreSpeaker(): Promise<void> {
+    return this.choose("speaker", this.rejectedSpeaker);
   }
 
   flip(): Promise<void> {
@@ -144,6 +169,10 @@ export class Devices {
   private release(source: Source) {
     this.tracks[source]?.stop();
     this.tracks[source] = undefined;
+    if (source !== "screen") return;
+    this.mixer?.close();
+    this.mixer = undefined;
+    this.problems.delete("screen");
   }
 
   private reopen(input: Input) {
@@ -174,7 +203,7 @@ export class Devices {
   }
 
   private async request(wanted: Source[]): Promise<{ stream: MediaStream; ids: InputIds }> {
-    if (wanted.includes("screen")) return { stream: await this.media!.getDisplayMedia!({ video: true }), ids: {} };
+    if (wanted.includes("screen")) return { stream: await captureScreen(this.media!), ids: {} };
     const ids: InputIds = {};
     if (wanted.includes("microphone")) ids.microphone = this.chosen.microphone ?? "";
     if (wanted.includes("camera")) ids.camera = this.facingMode ? "" : (this.chosen.camera ?? "");
@@ -190,12 +219,15 @@ export class Devices {
     }, promptMs);
     try {
       const { stream, ids } = await this.request(wanted);
+      const [screenSound] = wanted.includes("screen") ? stream.getAudioTracks() : [];
       for (const track of stream.getTracks()) {
+        if (track === screenSound) continue;
         const source = wanted.find((s) => (s === "microphone") === (track.kind === "audio"));
         // During the browser's prompt the call may have ended, or the user may have turned the device off.
         if (source && isNewest(source) && this.on[source] && !this.closed) this.use(source, track, ids);
         else track.stop();
       }
+      if (screenSound) this.useScreenSound(screenSound);
       this.changed();
       void this.refresh(); // a browser names its devices only after the permission
       return undefined;
@@ -213,6 +245,16 @@ export class Devices {
     if (source !== "screen") this.opened[source] = ids[source];
     if (source === "microphone") this.microphone = "ok";
     track.addEventListener("ended", () => this.tracks[source] === track && this.lose(source));
+  }
+
+  private useScreenSound(sound: MediaStreamTrack) {
+    const { screen } = this.tracks;
+    if (screen && !mayEcho(screen, sound)) {
+      this.mixer = new Mixer(sound, this.changed);
+      return;
+    }
+    sound.stop();
+    if (screen) this.problems.set("screen", "soundNotShared");
   }
 
   /** No other camera takes over, because it may show what the user did not choose to show. */

@@ -15,6 +15,7 @@ import { Devices } from "./devices.js";
 import type { Source } from "./devices.js";
 import { Link } from "./link.js";
 import type { PeerMedia } from "./link.js";
+import { MuteReminder } from "./reminder.js";
 
 /** After this time without media, "reconnecting" would promise too much. */
 export const stalledMs = 15_000;
@@ -33,6 +34,9 @@ export class Line {
   transferTo: { name: string; done?: boolean } | undefined;
   /** Whether the user has made the call's screen small. */
   small = false;
+  /** Whether the user has stopped the tone of this ring. */
+  silenced = false;
+  readonly reminder = new MuteReminder(() => this.changed());
   /** Whether a login elsewhere has ended the call here. */
   displaced = false;
   /** The last add or transfer that has failed, until the message about it is dismissed. */
@@ -173,7 +177,8 @@ export class Line {
       // An earlier listener would consume the messages that wait for connect.
       this.cleanups.push(call.on("message", (text, from) => this.links.get(from)?.receive(text)));
       const options = { keepTracks: true, ownDevices: true, answerWithAccept: true, onError, onMemberError };
-      this.cleanups.push(startConnections(call, newConnection, options));
+      const mixedMicrophone = () => this.devices?.mixer && this.devices.tracks.microphone;
+      this.cleanups.push(startConnections(call, newConnection, options, mixedMicrophone));
     } catch (error) {
       onError(error);
     }
@@ -203,6 +208,9 @@ export class Line {
       if (devices) this.updateDevices(devices);
       for (const [user, link] of links) this.updateLink(user, link);
     }
+    const { muted, state, held, peerHeld } = this.call;
+    const inConversation = state === "active" && !held && !peerHeld;
+    this.reminder.follow(muted && inConversation ? devices?.tracks.microphone : undefined);
     this.changed();
   }
 
@@ -211,7 +219,10 @@ export class Line {
     const { call } = this;
     // In Firefox, connect would silence a microphone that opens during a hold or an accept only at its next check.
     const { microphone } = devices.tracks;
-    if (microphone) microphone.enabled = !call.muted && !call.held && !call.peerHeld && call.state !== "accepting";
+    const paused = call.held || call.peerHeld || call.state === "accepting";
+    if (microphone) microphone.enabled = !call.muted && !paused;
+    devices.mixer?.setMicrophone(microphone);
+    if (devices.mixer?.track) devices.mixer.track.enabled = !paused;
     if (call.microphone !== devices.microphone) call.reportMicrophone(devices.microphone);
     // The screen may show something else by the time that the user resumes the call.
     if (call.held && devices.on.screen) void devices.set("screen", false);
@@ -231,7 +242,7 @@ export class Line {
     const { call, devices } = this;
     const member = this.member(user);
     if (link.connection.signalingState === "closed") return;
-    link.sendTracks(devices?.tracks ?? {}, call.held || !!member?.held);
+    link.sendTracks(devices?.outgoing ?? {}, call.held || !!member?.held);
     if (call.state === "active") link.receiveAudio(!member?.leads);
     if (link.connected) this.report(user, link); // connected media proves that the peer has its listener
   }

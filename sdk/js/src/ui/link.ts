@@ -12,7 +12,7 @@ import type { Source, Tracks } from "./devices.js";
 /** What a peer sends now. */
 export interface PeerMedia extends Tracks {
   /** Why the peer sends no sound. */
-  silence?: "muted" | Exclude<MicrophoneState, "ok">;
+  silence?: "muted" | Exclude<MicrophoneState, "ok"> | Member["microphoneSilence"];
 }
 
 /**
@@ -78,6 +78,7 @@ export class Link {
     const media: PeerMedia = {};
     if (member.microphone !== "ok") media.silence = member.microphone;
     else if (member.muted || microphone === false) media.silence = "muted";
+    else media.silence = member.microphoneSilence;
     for (const [{ currentDirection, receiver }, stream] of this.received) {
       if (!currentDirection?.includes("recv")) continue; // the peer has removed the track
       const { track } = receiver;

@@ -22,16 +22,24 @@ const qualityTexts: Record<QualityReason, TextKey> = {
   delay: "delay",
 };
 
-function problemOf({ call, devices, failedAdd }: Line, t: Translate) {
-  if (failedAdd) return t(failedAddText(failedAdd), failedAdd.name);
+const silenceTexts = { "system-muted": "microphoneSystemMuted", "no-signal": "microphoneNoSignal" } as const;
+
+function worstProblem({ devices }: Line) {
   const ranked = ["microphone", "speaker", "screen", "camera"] as const;
-  const worst = ranked.map((source) => devices?.problems.get(source)).find(Boolean);
+  return ranked.map((source) => devices?.problems.get(source)).find(Boolean);
+}
+
+function problemOf(line: Line, t: Translate) {
+  const { call, failedAdd } = line;
+  if (failedAdd) return t(failedAddText(failedAdd), failedAdd.name);
+  const worst = worstProblem(line);
   return worst ? t(worst, titleOf(call)) : "";
 }
 
 function qualityOf({ call, devices }: Line, t: Translate) {
   const explained = call.microphone === "waiting" || devices?.problems.has("microphone");
   if (call.qualityReason === "microphone" && explained) return "";
+  if (call.qualityReason === "microphone" && call.microphoneSilence) return t(silenceTexts[call.microphoneSilence]);
   return call.qualityReason ? t(qualityTexts[call.qualityReason], titleOf(call)) : "";
 }
 
@@ -45,6 +53,7 @@ function noticesOf({ call, devices, transferTo }: Line, online: boolean, t: Tran
   const keys: TextKey[] = [];
   if (call.microphone === "waiting") keys.push("permission");
   if (devices?.tracks.screen) keys.push("sharing");
+  if (devices?.mixer?.track) keys.push("sharingSound");
   if (!online) keys.push("serverAway");
   else if (call.peerState === "reconnecting") keys.push("peerAway");
   const microphone = devices?.microphoneChanged && devices.tracks.microphone;
@@ -68,24 +77,31 @@ function newNotice(name: string, symbol: Icon, ...buttons: Node[]) {
 export function newNotices() {
   let line: Line | undefined;
   const retry = newAction(() => line?.devices?.set("microphone", true));
+  const restore = newAction(() => line?.devices?.restoreSpeaker());
   const dismiss = newButton("dismiss", () => line?.dismissProblem());
-  const problem = newNotice("problem", "warning", retry, dismiss.element);
+  const problem = newNotice("problem", "warning", retry, restore, dismiss.element);
+  const dismissReminder = newButton("dismiss", () => line?.reminder.dismiss());
+  const reminder = newNotice("reminder", "microphoneOff", dismissReminder.element);
   const [quality, countdown] = [newNotice("quality", "warning"), newNotice("countdown", "clock")];
   const others = h("div", { class: "notice", part: "notice" });
   return {
-    elements: [problem.element, quality.element, countdown.element, others],
-    /** Returns the texts for a screen reader, which hears of the countdown only once. */
+    elements: [reminder.element, problem.element, quality.element, countdown.element, others],
+    /** Returns the texts for a screen reader, which hears of the countdown and of each mute only once. */
     update(front: Line | undefined, online: boolean, t: Translate): string[] {
       line = front?.devices && !front.over ? front : undefined;
       const texts = line ? noticesOf(line, online, t) : [];
       setParagraphs(others, texts);
-      retry.hidden = !!line?.failedAdd || !!line?.devices?.on.microphone;
+      restore.hidden = !line || !!line.failedAdd || worstProblem(line) !== "speakerReset";
+      setText(restore, t("restoreSpeaker"));
+      retry.hidden = !!line?.failedAdd || !restore.hidden || !!line?.devices?.on.microphone;
       setText(retry, t("retry"));
-      dismiss.update(true, t("dismiss"), "close");
+      for (const button of [dismiss, dismissReminder]) button.update(true, t("dismiss"), "close");
+      reminder.update(line?.reminder.visible ? t("speakingMuted") : "");
       return [
         problem.update(line && problemOf(line, t)),
         quality.update(line && qualityOf(line, t)),
         countdown.update(line && countdownOf(line, t)) && t("endsSoon"),
+        line?.reminder.appeared ? t("speakingMuted") : "",
         ...texts,
       ];
     },

@@ -10,6 +10,8 @@ import { h } from "./dom.js";
 export interface Output {
   silent: boolean;
   speaker: string;
+  /** Called if the browser rejects the speaker. */
+  failed: (speaker: string, error: unknown) => void;
 }
 
 export class Player {
@@ -50,11 +52,11 @@ export class Player {
     return !element.hidden;
   }
 
-  setOutput({ silent, speaker }: Output): void {
+  setOutput({ silent, speaker, failed }: Output): void {
     this.element.muted = silent;
     if (speaker === this.speaker) return;
     this.speaker = speaker;
-    this.element.setSinkId(speaker).catch(() => undefined); // the previous speaker stays in use
+    this.element.setSinkId(speaker).catch((error: unknown) => failed(speaker, error));
   }
 
   play(): void {

@@ -197,6 +197,10 @@ button:focus-visible:not(.allow-sound) .face, .allow-sound:focus-visible {
 .warning p { text-wrap: balance; }
 .warning > svg { color: var(--_warning); font-size: .85em; }
 .problem { padding-inline-end: .4em; border: 1px solid var(--_warning); }
+.reminder { padding-block: .25em; padding-inline-end: .4em; border: 1px solid var(--_warning); font-weight: 600; }
+.reminder p { flex: 1; }
+.silenced { margin-bottom: .5em; }
+.tools .silence > .face { background: var(--_surface); }
 .countdown { font-variant-numeric: tabular-nums; }
 .problem .action { flex: none; padding: .4em .8em; font-size: .93em; }
 .dismiss { font-size: .8em; }

@@ -133,6 +133,15 @@ const deviceTexts = {
   peerMicrophoneWaiting: "Has not allowed the microphone yet",
   peerMicrophoneMissing: "Has no working microphone",
   peerMicrophoneBlocked: "Has a blocked microphone",
+  peerMicrophoneSystemMuted: "Microphone muted by their device",
+  peerMicrophoneNoSignal: "Microphone gives no sound",
+  microphoneSystemMuted: "Your device has muted the microphone. Check its mute key or sound settings.",
+  microphoneNoSignal: "Your microphone gives no sound. Check its mute switch, or choose another one.",
+  speakingMuted: "You are muted.",
+  speakerReset: "Your browser has switched to the default speaker.",
+  restoreSpeaker: "Switch back",
+  sharingSound: "Its sound is shared, even if you mute.",
+  soundNotShared: "The sound is not shared, because it would echo. Share a tab instead.",
   unheard: "Nobody can hear you. Check your microphone.",
   incomingLoss: "Poor connection. The sound may break up.",
   outgoingLoss: "Poor connection. You may be hard to hear.",
@@ -140,6 +149,8 @@ const deviceTexts = {
 };
 
 const pageTexts = {
+  silence: "Silence the ring",
+  silenced: "Silenced. You can still answer.",
   minimize: "Minimize",
   restore: "Show the call",
   endsIn: "The call ends in {name}",

@@ -21,6 +21,8 @@ const silenceTexts = {
   waiting: "peerMicrophoneWaiting",
   missing: "peerMicrophoneMissing",
   blocked: "peerMicrophoneBlocked",
+  "system-muted": "peerMicrophoneSystemMuted",
+  "no-signal": "peerMicrophoneNoSignal",
 } as const;
 
 /** `details` are shown below the name. */

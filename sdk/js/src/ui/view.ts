@@ -18,7 +18,9 @@ import { newMenu } from "./menu.js";
 import { newNotices } from "./notices.js";
 import { newOverlay } from "./overlay.js";
 import { Player } from "./player.js";
+import type { Output } from "./player.js";
 import { newPrompt } from "./prompt.js";
+import { newSilencer } from "./silencer.js";
 import {
   groupOf,
   memberName,
@@ -59,9 +61,8 @@ function presenceOf({ call, rings, over }: Line, t: Translate) {
 }
 
 function patternOf({ front, lines }: Switchboard): Pattern | undefined {
-  if (front?.rings) return "incoming";
-  if (lines.some((line) => line.rings)) return "waiting";
-  if (!front) return undefined;
+  if (lines.some((line) => line.rings && !line.silenced)) return front?.rings ? "incoming" : "waiting";
+  if (!front || front.rings) return undefined;
   return front.call.state === "ringing" || waitsForRing(front.call) ? "outgoing" : undefined;
 }
 
@@ -85,6 +86,7 @@ export function newView(host: HTMLElement & { pickUser?: UserPicker }, changed: 
   const isFullScreen = (): boolean => !!(panel.getRootNode() as ShadowRoot).fullscreenElement;
   const showAttention = newAttention(changed);
   const tone = new Tone();
+  const silencer = newSilencer(changed);
 
   const [status, time] = [h("span", { id: "status", part: "status" }), h("span", { class: "time", part: "time" })];
   const team = h("div", { class: "team" });
@@ -138,6 +140,7 @@ export function newView(host: HTMLElement & { pickUser?: UserPicker }, changed: 
   const tools = h(
     "div",
     { class: "tools" },
+    silencer.button,
     ...[resize, fullScreen, flip, add, transfer].map(({ element }) => element),
   );
   const stage = h("div", { class: "stage" }, tile.element, preview.element, gallery.element, tools);
@@ -149,6 +152,7 @@ export function newView(host: HTMLElement & { pickUser?: UserPicker }, changed: 
     menu,
     adder,
     ...notices.elements,
+    silencer.notice,
     allowSound.element,
     footer,
   );
@@ -178,7 +182,11 @@ export function newView(host: HTMLElement & { pickUser?: UserPicker }, changed: 
 
   const drawMedia = (state: ScreenState, small: boolean, t: Translate) => {
     const { call, devices } = front ?? {};
-    const output = { silent: host.hasAttribute("muted"), speaker: devices?.current("speaker") ?? "" };
+    const output: Output = {
+      silent: host.hasAttribute("muted"),
+      speaker: devices?.current("speaker") ?? "",
+      failed: (speaker, error) => devices?.speakerFailed(speaker, error),
+    };
     const live = state !== "ended" && state !== "idle";
     const group = call ? groupOf(call) : [];
     // The only other member fills the screen, as in a call of two. With more members that tile is just the heading.
@@ -240,6 +248,12 @@ export function newView(host: HTMLElement & { pickUser?: UserPicker }, changed: 
     return [...noticed, ...prompted, blocked ? t("allowSound") : ""];
   };
 
+  /** Returns the text for a screen reader. */
+  const drawTone = (board: Switchboard | undefined, t: Translate) => {
+    tone.play(board && patternOf(board));
+    return silencer.update(board, t);
+  };
+
   let wasPicking = false;
   /** Returns whether the content has moved. */
   const drawLayer = (needsUser: boolean) => {
@@ -264,11 +278,11 @@ export function newView(host: HTMLElement & { pickUser?: UserPicker }, changed: 
     if (front) drawDetails(front, t);
     drawMedia(state, drawSize(ringing.length > 0, t), t);
     showControls(front ? [front] : [], board, t);
+    const silenced = drawTone(host.matches("[muted], [no-tone]") ? undefined : board, t);
     drawForms(board, t);
     showBanners(lines.filter((line) => line !== front).slice(0, maxBanners), board, t);
-    tone.play(board && !host.matches("[muted], [no-tone]") ? patternOf(board) : undefined);
     showAttention(host.hasAttribute("no-notification") ? [] : ringing, t);
-    const noticed = drawNotices(board, t);
+    const noticed = [...drawNotices(board, t), silenced];
     const moved = drawLayer(front ? isNew || ringing.length > 0 : !!board?.handover.offer);
 
     // A live region that has just moved is new to a screen reader, so it gets its text at the next redraw.

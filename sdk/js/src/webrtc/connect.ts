@@ -10,14 +10,15 @@ import { isGroup, isSeated } from "../calls/members.js";
 import { afterWith } from "../platform/clock.js";
 import type { TimerFunctions } from "../platform/clock.js";
 import { attach } from "./attach.js";
-import { followInputs } from "./inputs.js";
+import { followInputs, soundsOf } from "./inputs.js";
+import { watchMicrophone } from "./microphone.js";
 import type { Settings } from "./negotiation.js";
 
 export interface ConnectOptions {
   /** Leaves the tracks of this side running after the call. By default they are stopped, which frees the camera. */
   keepTracks?: boolean;
   /**
-   * Says that the app applies `call.muted` and `call.cameraOff` to its tracks, and reports its microphone. By default
+   * Says that the app applies `call.muted` and `call.cameraOff` to its tracks, and calls `reportMicrophone`. By default
    * `connect` does both. It takes the first video track that is not a screen for the camera.
    */
   ownDevices?: boolean;
@@ -96,6 +97,7 @@ export function startConnections(
   call: Call,
   connection: PeerConnection | ((user: string) => PeerConnection),
   options: ConnectOptions,
+  mixedMicrophone?: () => MediaStreamTrack | undefined,
 ): () => void {
   const { keepTracks = false, onError = hangUp, onMemberError = logFailure, nodeServers } = options;
   const after = afterWith(options.timers);
@@ -191,7 +193,9 @@ export function startConnections(
   // The event fires after `members`, so the app knows of a member before any media goes there.
   const unlistenChanges = call.on("change", follow);
   follow();
+  const unwatch = watchMicrophone(call, soundsOf(connections, mixedMicrophone), after);
   return () => {
+    unwatch();
     unlistenJoins();
     unlistenChanges();
     links.forEach(drop);
