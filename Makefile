@@ -139,15 +139,23 @@ js-browser: sdk/js/node_modules/.package-lock.json ## Test the TypeScript client
 
 .PHONY: js-firefox
 js-firefox: sdk/js/node_modules/.package-lock.json ## Also test the node's pages, the element and video calls in Firefox (needs coturn)
-	cd sdk/js && npm run build && npm run test:firefox -- pages video early ui-troubles
+	cd sdk/js && npm run build && npm run test:firefox -- pages video microphone early ui-troubles ui-sound
 
 .PHONY: js-webkit
 js-webkit: sdk/js/node_modules/.package-lock.json ## Test the client and the element's ring in WebKitGTK (needs Debian's webkit2gtk-driver, xvfb and xauth)
 	cd sdk/js && npm run build && xvfb-run --auto-servernum npm run test:webkit
 
+.PHONY: js-hidden-tab
+js-hidden-tab: sdk/js/node_modules/.package-lock.json ## Keep a throttled tab of Chromium hidden for ten minutes while its node restarts
+	cd sdk/js && npm run build && npm run test:hidden-tab
+
 .PHONY: js-long-call
 js-long-call: sdk/js/node_modules/.package-lock.json ## Let Chromium and Firefox talk through an outage of three minutes, reloads and a move (needs HAProxy)
 	cd sdk/js && npm run build && npm run test:long-call
+
+.PHONY: js-sound
+js-sound: sdk/js/node_modules/.package-lock.json ## Check the quality warnings with speech in Chromium and Firefox (needs pulseaudio and espeak-ng; MINUTES=10)
+	cd sdk/js && npm run test:sound && TEST_BROWSER=firefox npm run test:sound
 
 .PHONY: livekit-test
 livekit-test: sdk/js/node_modules/.package-lock.json ## Let three browsers talk through a real LiveKit server, and evict a removed user (builds that server once)
@@ -466,7 +474,7 @@ ci: ## Run everything that CI runs
 NIGHTLY := test platforms install-check deploy-test js-node22 js-load bench-smoke race explore-smoke sim stories fuzz cluster-test compat \
 	network-test rolling-test k8s-test overload-smoke overload largest hold chaos-broken chaos swift-sanitize js-install \
 	dist-test js-firefox js-random js-long-call livekit-test media-test server-test swift kotlin conformance-mixed \
-	conformance-attach zones \
+	conformance-attach zones js-sound js-hidden-tab \
 	crowd-changes crowd-overload crowd-loss million million-history million-ringing
 
 .PHONY: nightly

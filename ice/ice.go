@@ -34,8 +34,8 @@ const (
 	maxTTL = 48 * time.Hour
 	// maxURLs is the number of TURN servers that libwebrtc accepts.
 	maxURLs = 32
-	// fallbackTTL is the TTL of a configuration that lacks the hook's servers. A device that got it during the ring asks
-	// again at the accept.
+	// fallbackTTL is the TTL of a configuration that lacks the hook's servers. It is short, because a device that finds
+	// no path must ask again, and restart ICE with the relay.
 	fallbackTTL = time.Second
 )
 

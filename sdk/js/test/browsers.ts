@@ -11,21 +11,61 @@ export const inFirefox = process.env.TEST_BROWSER === "firefox";
 
 export const launchBrowser: typeof launchChromium = inFirefox ? launchFirefox : launchChromium;
 
-function pathOf(program: string) {
+export function pathOf(program: string): string {
   const { stdout } = spawnSync("sh", ["-c", `command -v ${program}`], { encoding: "utf8" });
   if (!stdout) throw new Error(`these tests need a browser: apt-get install ${program}`);
   return stdout.trim();
 }
 
-/** Starts the system's Chromium, which reaches this machine only. With `camera` it has fake devices. */
-export function launchChromium({ backForwardCache = false, camera = false, autoplay = true } = {}): Promise<Browser> {
-  return chromium.launch({
+/** Runs in a page before its scripts. */
+function delayDevices(ms: number) {
+  if (!isSecureContext) return;
+  const { prototype } = MediaDevices;
+  const after = setTimeout.bind(window); // a test may replace the page's timers
+  for (const name of ["getUserMedia", "getDisplayMedia"] as const) {
+    const open = Reflect.get(prototype, name);
+    prototype[name] = async function (constraints) {
+      const [stream] = await Promise.all([open.call(this, constraints), new Promise((done) => after(done, ms))]);
+      return stream;
+    };
+  }
+}
+
+/** Lets the devices of all pages take at least `ms` to open, like real devices. Fake devices open at once. */
+export function withSlowDevices(browser: Browser, ms = 300): Browser {
+  const newContext = browser.newContext.bind(browser); // newPage calls it, too
+  browser.newContext = async (options) => {
+    const context = await newContext(options);
+    await context.addInitScript(delayDevices, ms);
+    return context;
+  };
+  return browser;
+}
+
+interface LaunchOptions {
+  backForwardCache?: boolean;
+  /** Whether the browser has fake devices. */
+  camera?: boolean;
+  /** How long these devices take to open. */
+  openMs?: number;
+  autoplay?: boolean;
+}
+
+/** With these flags Chromium reaches this machine only. */
+export const localOnly = [
+  "--disable-background-networking",
+  "--disable-component-update",
+  "--host-resolver-rules=MAP stranger.test 127.0.0.1 , MAP * ~NOTFOUND , EXCLUDE 127.0.0.1",
+];
+
+/** Starts the system's Chromium. */
+export async function launchChromium(options: LaunchOptions = {}): Promise<Browser> {
+  const { backForwardCache, camera, openMs, autoplay = true } = options;
+  const browser = await chromium.launch({
     executablePath: pathOf("chromium"),
     chromiumSandbox: false, // root cannot have it, nor can most containers
     args: [
-      "--disable-background-networking",
-      "--disable-component-update",
-      "--host-resolver-rules=MAP stranger.test 127.0.0.1 , MAP * ~NOTFOUND , EXCLUDE 127.0.0.1",
+      ...localOnly,
       "--allow-loopback-in-peer-connection",
       `--autoplay-policy=${autoplay ? "no-user-gesture-required" : "document-user-activation-required"}`,
       "--disable-features=WebRtcHideLocalIpsWithMdns", // mDNS would send multicast packets
@@ -34,13 +74,14 @@ export function launchChromium({ backForwardCache = false, camera = false, autop
     ignoreDefaultArgs: backForwardCache ? ["--disable-back-forward-cache"] : [], // Playwright turns it off
     timeout: 120_000,
   });
+  return withSlowDevices(browser, openMs);
 }
 
 /**
  * Starts the system's Firefox, and controls it through WebDriver BiDi. Firefox has many services of its own, so every
  * request for another machine goes to a proxy that refuses it, and no name is looked up.
  */
-export async function launchFirefox({ camera = false } = {}): Promise<Browser> {
+export async function launchFirefox({ camera = false, openMs }: LaunchOptions = {}): Promise<Browser> {
   const proxy = createServer((_, response) => response.writeHead(403).end()).unref();
   await once(proxy.listen(0, "127.0.0.1"), "listening");
   const { port } = proxy.address() as AddressInfo;
@@ -76,5 +117,5 @@ export async function launchFirefox({ camera = false } = {}): Promise<Browser> {
     },
     timeout: 120_000,
   });
-  return browser.on("disconnected", () => proxy.close());
+  return withSlowDevices(browser, openMs).on("disconnected", () => proxy.close());
 }

@@ -1,4 +1,4 @@
-/** What `connect` does before the answer, between real browsers: docs/clients/protocol-media.md. */
+/** What `connect` does before the answer and with new tracks, between real browsers: docs/clients/protocol-media.md. */
 
 import assert from "node:assert/strict";
 import { createSocket } from "node:dgram";
@@ -21,7 +21,14 @@ declare const element: RingfleetCallElement;
 declare const probe: Probe;
 declare const ringfleet: { Client: new (url: string, options: ClientOptions) => Client };
 declare const ringfleetWebRTC: { connect: typeof connect };
-declare const tab: { client: Client; call: Call; camera: MediaStream; connection: RTCPeerConnection };
+declare const tab: {
+  client: Client;
+  call: Call;
+  camera: MediaStream;
+  connection: RTCPeerConnection;
+  /** The next timer of `connect` with this delay never fires. */
+  dropsTimerMs?: number;
+};
 
 const patient = { expireMs: 300_000, noResponseMs: 300_000 };
 let browser: Browser;
@@ -31,7 +38,7 @@ before(async () => {
   const files = new Map<string, string>();
   [browser, far, site] = await Promise.all([
     launchBrowser({ camera: true }),
-    Far.start(0, false, "--accept-window", "5m", "--device-policy", "multi"),
+    Far.start(0, "none", "--accept-window", "5m", "--device-policy", "multi"),
     startSite(files),
   ]);
   const scripts = ["ringfleet", "webrtc"].map(
@@ -75,11 +82,16 @@ async function withConnect(t: TestContext, device: string, user: string, answerW
       const connection = new RTCPeerConnection();
       connection.addTrack(camera.getTracks()[0]!, camera);
       Object.assign(window, { tab: { client, camera, connection } });
+      const timers = {
+        setTimeout: (callback: () => void, ms: number) =>
+          ms === tab.dropsTimerMs ? (tab.dropsTimerMs = undefined) : setTimeout(callback, ms),
+        clearTimeout: (timer: number) => clearTimeout(timer),
+      };
       client.on("call", () => undefined);
       client.on("change", () => {
         const [call] = client.calls;
         if (call && !(tab.call as Call | undefined))
-          ringfleetWebRTC.connect((tab.call = call), connection, { answerWithAccept });
+          ringfleetWebRTC.connect((tab.call = call), connection, { answerWithAccept, timers });
       });
       await client.login();
     },
@@ -122,6 +134,8 @@ const sentBy = (device: string) => Array.from(new Set(signals(device, true)));
 const hasAddress = (device: string, up: boolean) =>
   far.frames.some((frame) => frame.device === device && frame.up === up && JSON.stringify(frame).includes(" typ "));
 
+const withDeadHosts = (signal: string, port = 9) => signal.replace(/\S+ \d+ typ host/g, `127.0.0.1 ${port} typ host`);
+
 /** Holds back the frames that match, and all that follow them. Returns the function that lets them pass. */
 function holdBack(matches: (frame: Frame) => unknown) {
   let release!: () => void;
@@ -133,7 +147,93 @@ function holdBack(matches: (frame: Frame) => unknown) {
 /** Resolves when all that the sender has sent so far in its call has arrived. */
 const flush = (sender: Page) => sender.evaluate(() => tab.call.send("flush"));
 
+/** Lets a page answer the early offer from a connection of its own. Resolves to whether the answer has arrived. */
+function answerWithoutAccept(page: Page) {
+  const answer = async (sdp: string) => {
+    const own = new RTCPeerConnection();
+    await own.setRemoteDescription({ type: "offer", sdp });
+    return tab.call.send(JSON.stringify({ webrtc: "answer", sdp: (await own.createAnswer()).sdp }));
+  };
+  const [offer] = far.frames.flatMap(({ body }) => body.callMessage?.earlyOffer ?? []);
+  return page.evaluate(answer, offer!);
+}
+
+/** Gives one test a node with a TURN hook. */
+async function useTurnHook(t: TestContext) {
+  const usual = far;
+  far = await Far.start(0, "optional", "--accept-window", "5m");
+  t.after(async () => {
+    await Promise.all(browser.contexts().map((context) => context.close()));
+    await far.close();
+    far = usual;
+  });
+}
+
 describe("early offers", { timeout: 600_000 }, () => {
+  test("a caller whose microphone opens long after the ring has begun sends an early offer", async (t) => {
+    await useTurnHook(t);
+    const [alice, bob] = await Promise.all([withElement(t, "caller", "w-alice"), withElement(t, "callee", "w-bob")]);
+    await alice.evaluate((limits) => {
+      probe.prompt = new Promise((resolve) => (probe.allow = resolve));
+      element.dial("w-bob", limits);
+    }, patient);
+    await holds(alice, () => probe.connections[0]?.getConfiguration().iceServers?.length);
+    await alice.evaluate(() => element.client!.calls[0]!.send("flush"));
+    await alice.evaluate(() => probe.allow!());
+    await isPrepared(bob, "callee");
+    await pickUp(bob);
+    await talk(alice, bob);
+    assert.ok(!sentBy("caller").includes("offer"), "the early offer is used");
+  });
+
+  test("a callee that needs a relay uses one that the TURN hook names after the negotiation", async (t) => {
+    await useTurnHook(t);
+    let answerHook!: () => void;
+    const answered = new Promise<void>((resolve) => (answerHook = resolve));
+    far.delayHook = () => answered;
+    const [alice, bob] = await Promise.all([withConnect(t, "caller", "h-alice"), withConnect(t, "callee", "h-bob")]);
+    const firewall = createSocket("udp4").bind(0, "127.0.0.1");
+    await once(firewall, "listening");
+    firewall.unref();
+    far.intercept = ({ up, body: { callMessage: m } }) => {
+      if (up && m?.text) m.text = withDeadHosts(m.text, firewall.address().port);
+    };
+    // Without any candidate Chromium's ICE never fails, which would restart it. Firefox's would fail at once.
+    if (!inFirefox) await bob.evaluate(() => tab.connection.setConfiguration({ iceTransportPolicy: "relay" }));
+    // The first timer of 5 s would restart ICE anyway. Dropping it lets the test do without a time limit.
+    for (const page of [alice, bob]) await page.evaluate(() => (tab.dropsTimerMs = 5_000));
+    await call(alice, "h-bob");
+    await until(() => signals("callee", false).includes("early"));
+    await accept(bob);
+    await holds(alice, () => tab.call.state === "active" && !!tab.connection.remoteDescription);
+    answerHook();
+    const answeredAt = Date.now();
+    await talk(alice, bob);
+    t.diagnostic(`media flows ${Date.now() - answeredAt} ms after the hook's answer`);
+  });
+
+  test("the answer of a team member who has the leg id of a colleague is not taken for the colleague's", async (t) => {
+    const [alice, bob, cat] = await Promise.all([
+      withConnect(t, "caller", "i-alice"),
+      withConnect(t, "loser", "i-bob"),
+      withConnect(t, "winner", "i-cat"),
+    ]);
+    for (const page of [bob, cat])
+      await page.evaluate(() => void Object.assign(crypto, { getRandomValues: (bytes: Uint8Array) => bytes.fill(7) }));
+    await call(alice, ["i-bob", "i-cat"]);
+    await until(() => sentBy("caller").includes("early"));
+    for (const page of [bob, cat]) await holds(page, () => "call" in tab);
+    assert.equal(await answerWithoutAccept(bob), true);
+    await accept(cat);
+    await holds(alice, () => !!tab.connection.remoteDescription);
+    const applied = await alice.evaluate(() => /ice-ufrag:\S+/.exec(tab.connection.remoteDescription!.sdp)![0]);
+    assert.ok(
+      (await cat.evaluate(() => tab.connection.localDescription?.sdp))?.includes(applied),
+      "it is cat's answer",
+    );
+    await talk(alice, cat);
+  });
+
   test("two elements prepare while it rings, without addresses and without a microphone", async (t) => {
     const [alice, bob] = await Promise.all([withElement(t, "caller", "e-alice"), withElement(t, "callee", "e-bob")]);
     await alice.evaluate((limits) => void element.dial("e-bob", { ...limits, video: true }), patient);
@@ -190,7 +290,7 @@ describe("early offers", { timeout: 600_000 }, () => {
     const [alice, bob] = await Promise.all([withElement(t, "caller", "n-alice"), withElement(t, "callee", "n-bob")]);
     far.intercept = ({ up, body: { callMessage: m } }) => {
       const restarted = [...sentBy("caller"), ...sentBy("callee")].includes("offer");
-      if (up && m?.text && !restarted) m.text = m.text.replace(/\S+ \d+ typ host/g, "127.0.0.1 9 typ host");
+      if (up && m?.text && !restarted) m.text = withDeadHosts(m.text);
     };
     await alice.evaluate((limits) => void element.dial("n-bob", limits), patient);
     await isPrepared(bob, "callee");
@@ -237,13 +337,7 @@ describe("early offers", { timeout: 600_000 }, () => {
     const [alice, bob] = await Promise.all([withConnect(t, "caller", "m-alice"), withConnect(t, "callee", "m-bob")]);
     await call(alice, "m-bob");
     await Promise.all([hasGathered(alice), isPrepared(bob, "callee")]);
-    const answer = async (sdp: string) => {
-      const own = new RTCPeerConnection();
-      await own.setRemoteDescription({ type: "offer", sdp });
-      return tab.call.send(JSON.stringify({ webrtc: "answer", sdp: (await own.createAnswer()).sdp }));
-    };
-    const [offer] = far.frames.flatMap(({ body }) => body.callMessage?.earlyOffer ?? []);
-    assert.equal(await bob.evaluate(answer, offer!), true);
+    assert.equal(await answerWithoutAccept(bob), true);
     await flush(alice);
     assert.equal(hasAddress("caller", true), false);
     assert.equal(await alice.evaluate(() => tab.connection.remoteDescription), null);
@@ -315,4 +409,37 @@ describe("early offers", { timeout: 600_000 }, () => {
     await talk(alice, bob);
     assert.equal(await bob.evaluate(() => tab.call.direction), "incoming");
   });
+});
+
+test("a new track is silent from the start during a mute, camera-off or a hold", { timeout: 600_000 }, async (t) => {
+  const [alice, bob] = await Promise.all([withConnect(t, "caller", "q-alice"), withConnect(t, "callee", "q-bob")]);
+  await call(alice, "q-bob");
+  await isPrepared(bob, "callee");
+  await accept(bob);
+  await talk(alice, bob);
+  const seen = await alice.evaluate(async () => {
+    const { call, connection } = tab;
+    const added = (await navigator.mediaDevices.getUserMedia({ audio: true })).getTracks()[0]!;
+    const [replaced, held, camera] = [added.clone(), added.clone(), tab.camera.getTracks()[0]!.clone()];
+    const listenersRun = () => new Promise((resolve) => setTimeout(resolve));
+    call.mute(true);
+    call.setCameraOff(true);
+    await listenersRun();
+    const sender = connection.addTrack(added);
+    const replacing = [sender.replaceTrack(replaced), connection.getSenders()[0]!.replaceTrack(camera)];
+    const whileOff = [added, replaced, camera].map(({ enabled }) => enabled);
+    await Promise.all(replacing);
+    call.mute(false);
+    call.setCameraOff(false);
+    await listenersRun();
+    const whileOn = [replaced, camera].map(({ enabled }) => enabled);
+    call.hold(true);
+    await listenersRun();
+    await sender.replaceTrack(held);
+    const holdsWithCopy = sender.track !== held;
+    call.hold(false);
+    while (sender.track !== held) await listenersRun();
+    return { whileOff, whileOn, holdsWithCopy };
+  });
+  assert.deepEqual(seen, { whileOff: [false, false, false], whileOn: [true, true], holdsWithCopy: inFirefox });
 });

@@ -3,10 +3,12 @@
  * proxies that delay it and record it.
  */
 
+import { createHmac } from "node:crypto";
 import { createSocket } from "node:dgram";
 import type { Socket } from "node:dgram";
 import { once } from "node:events";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -27,33 +29,56 @@ export interface Frame {
 /** Matches a host candidate in a description or a message, up to its address, its address, and its port. */
 const hostCandidate = /(candidate:\S+ \d+ \w+ \d+) (\S+) (\d+)(?= typ host)/gi;
 
+const turnSecret = "0123456789abcdef".repeat(4);
+
+const asFlags = (settings: object) => Object.entries(settings).map(([name, value]) => `--${name}=${value}`);
+
 export class Far {
   readonly frames: Frame[] = [];
   /** It may change a frame, or return a promise for which the frame and all later ones of its direction wait. */
   intercept: (frame: Frame) => unknown = () => undefined;
+  /** It may return a promise for which the TURN hook's answer waits. */
+  delayHook: () => unknown = () => undefined;
+  private readonly hook = createServer((_, response) => void this.credential().then((text) => response.end(text)));
   private readonly server = new WebSocketServer({ host: "127.0.0.1", port: 0 });
   private readonly sockets: Socket[] = [];
   private readonly folder = mkdtempSync(join(tmpdir(), "ringfleet-far-"));
   private node!: TestNode;
+  /** A second node, whose relay plays the hosted TURN service. */
+  private service?: TestNode;
+  private relayUrl = "";
 
   private constructor(private readonly oneWayMs: number) {}
 
   /** Each device has the given round trip to the node, to the relay, and directly to another device. */
-  static async start(roundTripMs: number, relayed: boolean, ...flags: string[]): Promise<Far> {
+  static async start(roundTripMs: number, relay: "none" | "optional" | "only", ...flags: string[]): Promise<Far> {
     const far = new Far(roundTripMs / 2);
     await once(far.server, "listening");
+    await once(far.hook.listen(0, "127.0.0.1"), "listening");
     const relayPort = await freePort();
     const secret = join(far.folder, "secret");
-    writeFileSync(secret, "0123456789abcdef".repeat(4));
-    const relay = {
+    writeFileSync(secret, turnSecret);
+    const hookSecret = join(far.folder, "hook-secret");
+    writeFileSync(hookSecret, `whsec_${Buffer.from(turnSecret).toString("base64")}`);
+    far.relayUrl = roundTripMs
+      ? `turn:127.0.0.1:${await far.delayPackets(relayPort)}`
+      : `turn:127.0.0.1:${relayPort}?transport=tcp`;
+    const service = {
       "relay-address": `127.0.0.1:${relayPort}`,
       "relay-public-ip": "127.0.0.1",
       "relay-allowed-peers": "127.0.0.1",
       "turn-secret-file": secret,
-      "ice-servers": `turn:127.0.0.1:${await far.delayPackets(relayPort)}`,
-      "ice-relay-only": true,
+      "ice-servers": far.relayUrl,
     };
-    if (relayed) flags.push(...Object.entries(relay).map(([name, value]) => `--${name}=${value}`));
+    const hook = {
+      "turn-hook-url": `http://127.0.0.1:${(far.hook.address() as AddressInfo).port}`,
+      "turn-hook-secret-file": hookSecret,
+      "ice-relay-only": relay === "only",
+    };
+    if (relay !== "none") {
+      far.service = await TestNode.start("--log-level", "error", ...asFlags(service));
+      flags.push(...asFlags(hook));
+    }
     far.node = await TestNode.start("--log-level", "error", ...flags);
     far.server.on("connection", (socket, request) => far.connect(socket, request.url!));
     return far;
@@ -67,8 +92,16 @@ export class Far {
     for (const client of this.server.clients) client.terminate();
     this.server.close();
     for (const socket of this.sockets.splice(0)) socket.close();
-    await this.node.kill();
+    await Promise.all([this.node.kill(), this.service?.kill()]);
+    this.hook.close();
     rmSync(this.folder, { recursive: true });
+  }
+
+  private async credential(): Promise<string> {
+    await this.delayHook();
+    const username = `${Math.floor(Date.now() / 1_000) + 600}:0123456789abcdef`;
+    const credential = createHmac("sha1", turnSecret).update(username).digest("base64");
+    return JSON.stringify({ iceServers: [{ urls: this.relayUrl, username, credential }] });
   }
 
   /** Returns a port from which packets reach the target port later, and their replies, too. */

@@ -25,6 +25,8 @@ const { values: options } = parseArgs({
 const root = fileURLToPath(new URL("../..", import.meta.url));
 /** A person needs some time to answer. */
 const ringMs = 2_000;
+const microphoneMs = 500;
+const turnHookMs = 300;
 const sleep = (ms: number) => new Promise((resolve) => setTimeout(resolve, ms));
 const median = (values: number[]) => [...values].sort((a, b) => a - b)[values.length >> 1]!;
 
@@ -56,7 +58,7 @@ const hears = (page: Page) =>
     return Date.now();
   });
 
-const browser = await launchChromium({ camera: true });
+const browser = await launchChromium({ camera: true, openMs: microphoneMs });
 let users = 0;
 
 async function measure(far: Far, site: string) {
@@ -107,7 +109,8 @@ for (const [path, roundTripMs] of [
   ["direct", 100],
   ["direct", 0],
 ] as const) {
-  const far = await Far.start(roundTripMs, path === "relayed");
+  const far = await Far.start(roundTripMs, path === "relayed" ? "only" : "optional");
+  far.delayHook = () => sleep(turnHookMs);
   const rows = Array.from(sdks, ([name, site]) => ({ name, site, times: [] as number[], frames: [] as number[] }));
   try {
     for (let run = 0; run < Number(options.runs); run++)

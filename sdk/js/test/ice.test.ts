@@ -54,6 +54,31 @@ test("a credential is kept for half of its lifetime, including sleep", async () 
   }
 });
 
+/** Connects a call whose node has answered without the servers of its TURN hook. */
+async function withoutRelay() {
+  const { connection, answer } = await offered(true);
+  const restarts = mock.method(connection, "restartIce").mock;
+  await answer({ ttlMs: 1_000 });
+  connection.localDescription = { sdp: "a=ice-ufrag:first" };
+  return { connection, answer, restarts };
+}
+
+test("a side without a path asks again, and restarts ICE as soon as it has a relay", async () => {
+  const { answer, restarts } = await withoutRelay();
+  await pass(500);
+  assert.deepEqual([await answer({ ttlMs: 1_000 }), restarts.callCount()], [true, 0]);
+  await pass(750);
+  assert.deepEqual([await answer(), restarts.callCount()], [true, 1]);
+});
+
+test("a side with a path, or with all servers, does not ask again", async () => {
+  const [direct, complete] = [await withoutRelay(), await offered(true)];
+  Object.assign(direct.connection, { iceConnectionState: "connected" });
+  await complete.answer();
+  await pass(5_000);
+  assert.deepEqual([await direct.answer(), await complete.answer()], [false, false]);
+});
+
 test("nothing is asked if the node has no servers, or if the app has its own", async () => {
   for (const { connection, answer } of [await offered(false), await offered(true, { iceServers: servers })])
     assert.deepEqual([await answer(), !!connection.localDescription], [false, true]);

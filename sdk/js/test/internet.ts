@@ -6,6 +6,7 @@ import { once } from "node:events";
 import { writeFileSync } from "node:fs";
 import { chromium } from "playwright-core";
 import type { Page } from "playwright-core";
+import { withSlowDevices } from "./browsers.js";
 import { until } from "./phone.js";
 
 /** The address of the test itself, of the DNS server and of the certificate authority. */
@@ -107,7 +108,7 @@ export async function openBrowser(host: string, { trustedKey = "" } = {}) {
   writeFileSync(executablePath, `#!/bin/sh\nexec ip netns exec ${host} chromium "$@"\n`, { mode: 0o755 });
   const args = ["--use-fake-device-for-media-stream=fps=5", "--use-fake-ui-for-media-stream"];
   if (trustedKey) args.push(`--ignore-certificate-errors-spki-list=${trustedKey}`); // it also applies to TURN
-  const browser = await chromium.launch({ executablePath, args, timeout: 120_000 });
+  const browser = withSlowDevices(await chromium.launch({ executablePath, args, timeout: 120_000 }));
   const page = await browser.newPage({ permissions: ["camera", "microphone"] });
   page.setDefaultTimeout(60_000);
   return page;

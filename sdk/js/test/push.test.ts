@@ -67,6 +67,19 @@ test("an accept before the login waits for the offer, and the call is announced 
   assert.deepEqual([call.state, call.content, announced, requests], ["active", "video", 1, []]);
 });
 
+for (const listens of [true, false])
+  test(`a push finds an offer that was kept, ${listens ? "just after the first" : "without a"} listener`, async () => {
+    const w = world();
+    const socket = await w.login(welcome);
+    await socket.say(offer(id));
+    if (listens) w.client.on("call", () => undefined);
+    const answered = w.client.expect(ring()).accept();
+    await settled();
+    assert.ok(kinds(socket.take()).includes("accept"));
+    await socket.say(remote("ACCEPTED"));
+    assert.equal((await answered).outcome, "accepted");
+  });
+
 test("a push after the offer returns the call that rings", async () => {
   const w = world();
   const calls: unknown[] = [];

@@ -448,8 +448,8 @@ export function newInvitationTable(host: Host) {
     if (c.shown === "ringing") c.offered?.();
   };
 
-  /** The node sent the state of an invitation. */
-  const receiveView = (view: View, caller: boolean) => {
+  /** The node sent the state of an invitation. An offer that is `wanted` is shown even if nobody listens. */
+  const receiveView = (view: View, caller: boolean, wanted = false) => {
     const u = readView(view, caller);
     let c = known.get(u.id);
     if (u.state < 0 || !u.id || (c && c.caller !== caller)) return; // of a newer or faulty node
@@ -464,7 +464,7 @@ export function newInvitationTable(host: Host) {
         if (now() - p.sentAt >= Time.MinResend) resend(p);
       });
       if (!sends.length && ended(u) && !u.settled) sendReport(reportOf({ ...newMachine(true), ...u }));
-    } else if (u.state <= State.Offered && !u.settled && !host.listening()) {
+    } else if (u.state <= State.Offered && !u.settled && !wanted && !host.listening()) {
       if (kept.size < maxLive) kept.set(u.id, { view, at: now() });
     } else if (u.state > State.Offered || live.size < maxLive) {
       kept.delete(u.id);
@@ -484,6 +484,16 @@ export function newInvitationTable(host: Host) {
         applyUpdate(c, u, view);
       }
     }
+  };
+
+  /** Shows the offer with this id, if it is kept and has not expired. */
+  const showKeptOffer = (id: string) => {
+    const offer = kept.get(id);
+    if (!offer) return;
+    kept.delete(id);
+    const { view, at } = offer;
+    const remainingMs = view.remainingMs && view.remainingMs - (now() - at);
+    if (!view.remainingMs || remainingMs! > 0) receiveView({ ...view, remainingMs }, false, true);
   };
 
   const receiveAnswer = (a: Answer) => {
@@ -613,8 +623,10 @@ export function newInvitationTable(host: Host) {
 
     has: (id = "") => known.has(id),
 
-    /** Returns the invitation with this id, if it is known. */
+    /** Returns the invitation with this id, if it is known. A kept offer is shown now, because the app wants it. */
     find(id: string) {
+      if (kept.has(id)) host.checkSleep();
+      showKeptOffer(id);
       const c = known.get(id);
       if (c && ended(c) && !c.outcome) {
         c.outcome = outcomeOf(c); // it had ended before it could ring
@@ -626,7 +638,6 @@ export function newInvitationTable(host: Host) {
     /** Shows an incoming invitation that a push has announced; see {@link InvitationRecord.expected}. */
     expect(id: string, view: View, expected: InvitationRecord["expected"]) {
       host.checkSleep(); // a sleep that came before the push must not count for it
-      kept.delete(id); // the node repeats that offer
       const c = { ...newCall(false, view.caller, view.content, view.channelId), id, state: State.Offered, expected };
       learnDetails(c, view);
       live.add(c);
@@ -700,12 +711,7 @@ export function newInvitationTable(host: Host) {
     /** Shows the waiting offers that have not expired, if offers can be shown now. */
     showKept() {
       if (kept.size) host.checkSleep();
-      if (!host.listening()) return;
-      kept.forEach(({ view, at }, id) => {
-        kept.delete(id);
-        const remainingMs = view.remainingMs && view.remainingMs - (now() - at);
-        if (!view.remainingMs || remainingMs! > 0) receiveView({ ...view, remainingMs }, false);
-      });
+      if (host.listening()) kept.forEach((_, id) => showKeptOffer(id));
     },
 
     /** Records that the device may have slept for `ms` while the monotonic clock was paused. */

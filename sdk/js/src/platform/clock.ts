@@ -21,11 +21,38 @@ export interface TimerFunctions {
 /** Calls a function after some milliseconds. Returns a function that cancels the timer. */
 export type After = (ms: number, callback: () => void) => () => void;
 
+const isHidden = () => !!(globalThis as { document?: { hidden?: boolean } }).document?.hidden;
+
+/** Calls a function in a task that does not belong to a timer. Returns a function that cancels the call. */
+function inNewTask(callback: () => void) {
+  const { port1, port2 } = new MessageChannel();
+  const cancel = () => {
+    port1.onmessage = null;
+    port1.close();
+  };
+  port1.onmessage = () => {
+    cancel();
+    callback();
+  };
+  port2.postMessage(0);
+  return cancel;
+}
+
+/**
+ * In a hidden tab, Chromium fires a timer only once a minute if it continues a chain of timers that have set each other.
+ * Other timers are at most a second late. So a hidden tab sets each timer in a new task, which ends the chain.
+ */
 export const afterWith =
   (timers: TimerFunctions = globalThis): After =>
   (ms, callback) => {
-    const timer = timers.setTimeout(callback, ms);
-    return () => timers.clearTimeout(timer);
+    let cancel: () => void;
+    const start = () => {
+      const timer = timers.setTimeout(callback, ms);
+      cancel = () => timers.clearTimeout(timer);
+    };
+    if (isHidden() && typeof MessageChannel === "function") cancel = inNewTask(start);
+    else start();
+    return () => cancel();
   };
 
 /** Resolves when the promise does, or after a time. */
@@ -60,6 +87,7 @@ export function newClock(tick: () => void, timers?: TimerFunctions): Clock {
   const after = afterWith(timers);
   let cancel: (() => void) | undefined;
   let timerAt = Infinity;
+  let setWhileHidden = false;
 
   const now = () => monotonic.now() + 1;
   let offset = Date.now() - now();
@@ -70,10 +98,13 @@ export function newClock(tick: () => void, timers?: TimerFunctions): Clock {
   };
 
   const wakeAt = (time: number) => {
-    if (time >= timerAt) return time;
-    stop();
-    timerAt = time;
-    cancel = after(Math.min(Math.max(Math.ceil(time - now()), 0), maxTimerMs), () => {
+    // A timer that was set while the tab was visible may be part of a chain; see afterWith.
+    const mayBeThrottled = isHidden() && !setWhileHidden;
+    if (time >= timerAt && !mayBeThrottled) return time;
+    cancel?.();
+    timerAt = Math.min(time, timerAt);
+    setWhileHidden = isHidden();
+    cancel = after(Math.min(Math.max(Math.ceil(timerAt - now()), 0), maxTimerMs), () => {
       timerAt = Infinity;
       tick();
     });

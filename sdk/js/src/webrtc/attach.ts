@@ -7,7 +7,8 @@
 import type { Call } from "../calls/call.js";
 import { negotiate } from "./negotiation.js";
 import type { Settings } from "./negotiation.js";
-import { setSilent } from "./silence.js";
+import { watchAdditions, watchReplacements } from "./senders.js";
+import { setSilent, trackToSend } from "./silence.js";
 import { statsReader } from "./stats.js";
 
 /** How often the statistics and the state of a connection are read. Closing it fires no event. */
@@ -64,10 +65,21 @@ export function attach(
 
   const connected = () => connection.signalingState !== "closed" && connection.connectionState === "connected";
 
-  const check = () => {
-    call.reportMedia(connected(), settings.user());
+  const watched = new Set<RTCRtpSender>();
+  const checkSenders = () => {
+    const senders = connection.signalingState === "closed" ? [] : connection.getSenders();
+    for (const sender of senders.filter((each) => !watched.has(each))) {
+      watched.add(sender);
+      watchReplacements(sender, (track) => trackToSend(track, onHold()), settings.checkInputs);
+    }
     followHold();
     settings.checkInputs();
+  };
+  watchAdditions(connection, checkSenders);
+
+  const check = () => {
+    call.reportMedia(connected(), settings.user());
+    checkSenders();
   };
 
   const readStats = statsReader(connection);

@@ -9,7 +9,8 @@
  */
 
 import type { Call } from "../calls/call.js";
-import type { EarlyChannel } from "../calls/early.js";
+import type { EarlyChannel, PeerLeg } from "../calls/early.js";
+import { watchAdditions } from "./senders.js";
 import type { Signal } from "./signals.js";
 import { inFirefox } from "./silence.js";
 
@@ -50,7 +51,7 @@ export function headStart(call: Call, connection: RTCPeerConnection, channel: Ea
   /** The candidates that nobody may get yet. Undefined while candidates are sent as usual. */
   let kept: RTCIceCandidateInit[] | undefined;
   /** The first answer that each leg has sent to this caller. */
-  const answers = new Map<number, string>();
+  const answers = new Map<PeerLeg | undefined, string>();
   /** Whether the connection may have something to offer. The app may add its tracks later. */
   let mayOffer = true;
   let gathered = false;
@@ -134,15 +135,13 @@ export function headStart(call: Call, connection: RTCPeerConnection, channel: Ea
   };
 
   const listeners = [channel.onChange(enqueue), call.on("change", enqueue)];
-  const onNegotiationNeeded = () => {
+  watchAdditions(connection, () => {
     mayOffer = true;
     enqueue();
-  };
-  connection.addEventListener("negotiationneeded", onNegotiationNeeded);
+  });
   const stop = () => {
     finished = true;
     listeners.forEach((unlisten) => unlisten());
-    connection.removeEventListener("negotiationneeded", onNegotiationNeeded);
   };
   enqueue();
 
@@ -173,8 +172,8 @@ export function headStart(call: Call, connection: RTCPeerConnection, channel: Ea
     },
 
     /** Notes that a leg has sent an answer before the call was answered. */
-    noteAnswer(legId: number, sdp: string) {
-      if (!answers.has(legId)) answers.set(legId, sdp);
+    noteAnswer(leg: PeerLeg, sdp: string) {
+      if (!answers.has(leg)) answers.set(leg, sdp);
       enqueue();
     },
   };

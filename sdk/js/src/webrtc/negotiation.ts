@@ -26,6 +26,9 @@ const enum Time {
   /** The network may have changed since a side has gathered its candidates during the ring. */
   FirstPath = 5_000,
   NextRestart = 10_000,
+  /** The first and the longest pause after which a side without a path looks for a relay that has arrived late. */
+  FirstRelayCheck = 500,
+  MaxRelayCheck = 5_000,
   SendAgain = 250,
   AskAgain = 1_000,
 }
@@ -55,7 +58,7 @@ export function negotiate(
   settings: Settings & { readonly pause: () => Promise<boolean> },
 ): () => void {
   const { onError, after, user } = settings;
-  const updateServers = serverUpdates(call, connection, settings.nodeServers);
+  const servers = serverUpdates(call, connection, settings.nodeServers);
   let hasTurn = false;
   /** Whether this side has asked for the turn and waits for it. */
   let asked = false;
@@ -75,6 +78,9 @@ export function negotiate(
   const waiting = new Map<string, Message[]>();
   let stopped = false;
   let cancelRestart: (() => void) | undefined;
+  let cancelRelayCheck: (() => void) | undefined;
+
+  const hasPath = () => ["connected", "completed"].includes(connection.iceConnectionState);
 
   const active = () => !stopped && connection.signalingState !== "closed";
 
@@ -115,7 +121,7 @@ export function negotiate(
 
   /** Any offer may restart ICE, which needs a valid credential on both sides. Resolves to false after the end. */
   const prepare = async () => {
-    while (active() && !(await updateServers())) await sleep(Time.AskAgain);
+    while (active() && !(await servers.update())) await sleep(Time.AskAgain);
     return active();
   };
 
@@ -181,6 +187,7 @@ export function negotiate(
         needsOffer = false; // the browser fires negotiationneeded again if the answer does not cover everything
         await connection.setRemoteDescription({ type: "offer", sdp: signal.sdp });
         await describe("answer");
+        awaitRelay();
         break;
       case "answer":
         if (appliedEarly) {
@@ -215,15 +222,35 @@ export function negotiate(
    */
   const watchPath = () => {
     const state = connection.iceConnectionState;
-    if (state === "connected" || state === "completed") {
+    if (hasPath()) {
       cancelRestart?.();
       cancelRestart = undefined;
     } else if (!cancelRestart && (state === "disconnected" || state === "failed"))
       restartAfter(state === "failed" ? 0 : Time.FirstRestart);
   };
 
+  /**
+   * A node whose TURN hook is slow first answers without that relay. Such an answer expires at once. The call caches a
+   * complete answer, so these checks usually send nothing. They run outside of the queue, so no candidate waits for them.
+   */
+  const awaitRelay = (ms: number = Time.FirstRelayCheck) => {
+    const needsPath = () => active() && !hasPath();
+    const check = async () => {
+      if (needsPath()) await servers.update();
+      if (!needsPath()) return;
+      if (servers.hasUnusedRelay()) {
+        cancelRestart?.();
+        restartAfter(0);
+      } else awaitRelay(Math.min(ms * 1.5, Time.MaxRelayCheck));
+    };
+    cancelRelayCheck?.();
+    // If the connection rejects the servers, the next ICE restart reports that error.
+    cancelRelayCheck = after(ms, () => void check().catch(() => undefined));
+  };
+
   /** Call it when both descriptions are set. */
   const expectPath = () => {
+    awaitRelay();
     if (!gatheredEarly || cancelRestart || !active()) return;
     gatheredEarly = false;
     restartAfter(Time.FirstPath);
@@ -265,6 +292,7 @@ export function negotiate(
     unlisten();
     early?.stop();
     cancelRestart?.();
+    cancelRelayCheck?.();
     connection.close();
   };
 }
