@@ -115,6 +115,7 @@ func (c *Client) expect(id invitation.ID, p *push.Payload) (*Call, error) {
 	}
 	c.checkClock()
 	phone := c.usePhone()
+	c.showKeptOffer(id)
 	for _, call := range phone.calls {
 		if call.main.inv.id() == id || call.crossing != nil && call.crossing.inv.id() == id {
 			return call, nil
@@ -132,7 +133,6 @@ func (c *Client) expect(id invitation.ID, p *push.Payload) (*Call, error) {
 		return nil, fmt.Errorf("client: more than Options.MaxInvitations: %w", invitation.LimitExceeded)
 	}
 
-	c.dropKeptOffer(id) // the node repeats that offer
 	offer := &invitation.Notice{
 		ID: id, Side: invitation.Callee, Peer: p.Caller, Content: p.Content, ChannelID: p.ChannelID,
 		Remote: invitation.RemoteInvitationReceived, Remaining: invitation.DefaultTimers.NoResponse,

@@ -20,6 +20,13 @@ func (o *keptOffer) over(now time.Duration) bool {
 	return o.notice.Remaining > 0 && now-o.at >= o.notice.Remaining
 }
 
+// noticeAt returns the offer with the time that remains.
+func (o *keptOffer) noticeAt(now time.Duration) *invitation.Notice {
+	n := o.notice
+	n.Remaining = max(n.Remaining-(now-o.at), 0)
+	return &n
+}
+
 // mustKeepOffers reports whether offers have to wait.
 func (c *Client) mustKeepOffers() bool {
 	r := c.readLazy()
@@ -45,7 +52,7 @@ func (c *Client) findKeptOffer(id invitation.ID) int {
 	return slices.IndexFunc(c.readLazy().kept, func(o keptOffer) bool { return o.notice.ID == id })
 }
 
-// dropKeptOffer drops an offer that has ended, and reports whether it was kept.
+// dropKeptOffer drops an offer, and reports whether it was kept.
 func (c *Client) dropKeptOffer(id invitation.ID) bool {
 	i := c.findKeptOffer(id)
 	if i < 0 {
@@ -71,9 +78,21 @@ func (c *Client) showKeptOffers() {
 	c.freeLazy()
 	for i := range kept {
 		if o := &kept[i]; !o.over(now) {
-			o.notice.Remaining = max(o.notice.Remaining-(now-o.at), 0)
-			c.receiveOffer(&o.notice)
+			c.receiveOffer(o.noticeAt(now))
 		}
+	}
+}
+
+// showKeptOffer shows a kept offer for which the application has asked, even if other offers still have to wait.
+func (c *Client) showKeptOffer(id invitation.ID) {
+	i := c.findKeptOffer(id)
+	if i < 0 {
+		return
+	}
+	offer, now := c.lazy.kept[i], c.now()
+	c.dropKeptOffer(id)
+	if !offer.over(now) {
+		c.admitOffer(offer.noticeAt(now), false)
 	}
 }
 

@@ -144,7 +144,12 @@ func (c *Client) receiveOffer(n *invitation.Notice) {
 		c.sendReport(nil, report)
 		return
 	}
-	if keep := c.mustKeepOffers(); keep || c.loggingOut || n.ID.IsZero() || !c.hasRoom() {
+	c.admitOffer(n, c.mustKeepOffers())
+}
+
+// admitOffer shows a new offer if the client can take it. With keep, it keeps the offer for later instead.
+func (c *Client) admitOffer(n *invitation.Notice, keep bool) {
+	if keep || c.loggingOut || n.ID.IsZero() || !c.hasRoom() {
 		if keep {
 			c.keepOffer(n)
 		}

@@ -116,6 +116,17 @@ func TestExpect(t *testing.T) {
 			t.Errorf("%d rings", a.rings.Load())
 		}
 	})
+	testWoken(t, "the offer is kept, because the app has no handler", func(t *testing.T, a *wokenApp) {
+		a.OnCall(nil)
+		a.login(t)
+		time.Sleep(time.Second)
+		a.expect(t)
+		began := time.Now()
+		if err := a.call.Accept(t.Context(), ""); err != nil || time.Since(began) > 100*time.Millisecond {
+			t.Errorf("Accept returned %v after %v", err, time.Since(began))
+		}
+		a.wantEnd(t, client.Answer{Outcome: invitation.Accepted}, invitation.LocalAcceptedByRemote)
+	})
 	testWoken(t, "a hang-up withdraws a waiting accept, and needs no login", func(t *testing.T, a *wokenApp) {
 		a.expect(t)
 		accepted := make(chan error, 1)
