@@ -139,7 +139,7 @@ js-browser: sdk/js/node_modules/.package-lock.json ## Test the TypeScript client
 
 .PHONY: js-firefox
 js-firefox: sdk/js/node_modules/.package-lock.json ## Also test the node's pages, the element and video calls in Firefox (needs coturn)
-	cd sdk/js && npm run build && npm run test:firefox -- pages video microphone early ui-troubles ui-sound
+	cd sdk/js && npm run build && npm run test:firefox -- pages video early ui-troubles ui-sound
 
 .PHONY: js-webkit
 js-webkit: sdk/js/node_modules/.package-lock.json ## Test the client and the element's ring in WebKitGTK (needs Debian's webkit2gtk-driver, xvfb and xauth)
@@ -155,7 +155,7 @@ js-long-call: sdk/js/node_modules/.package-lock.json ## Let Chromium and Firefox
 
 .PHONY: js-sound
 js-sound: sdk/js/node_modules/.package-lock.json ## Check the quality warnings with speech in Chromium and Firefox (needs pulseaudio and espeak-ng; MINUTES=10)
-	cd sdk/js && npm run test:sound && TEST_BROWSER=firefox npm run test:sound
+	cd sdk/js && npm run test:sound && TEST_BROWSER=firefox npm run test:sound -- microphone
 
 .PHONY: livekit-test
 livekit-test: sdk/js/node_modules/.package-lock.json ## Let three browsers talk through a real LiveKit server, and evict a removed user (builds that server once)

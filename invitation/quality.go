@@ -90,7 +90,8 @@ func (q *Quality) Path() string {
 }
 
 // Troubles returns the reasons for which the quality was poor: "microphone_waiting", "microphone_missing",
-// "microphone_blocked", "microphone_no_signal", "microphone_system_muted", "incoming_loss", "outgoing_loss" and "delay".
+// "microphone_blocked", "microphone_no_signal", "microphone_system_muted", "incoming_loss", "outgoing_loss" and
+// "delay".
 func (q *Quality) Troubles() (names []string) {
 	if q == nil {
 		return nil

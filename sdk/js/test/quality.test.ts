@@ -68,7 +68,7 @@ for (const [name, readings, results, groupId] of [
 ] as const)
   test(name, async () => {
     let [now, seconds, ownEnergy, othersEnergy, shown, seen] = ["", 0, 0, 0, ".", ""];
-    let changed = () => {};
+    let changed!: () => void;
     let timer: (() => void) | undefined;
     const call = {
       groupId,

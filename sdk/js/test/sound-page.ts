@@ -15,6 +15,8 @@ declare global {
     /** Returns the port that leads to a port through the test's link. */
     detour(port: number): Promise<number>;
     warnings: Set<string>;
+    /** The reports with some trouble, which explain a warning. */
+    troubles: string[];
   }
 }
 
@@ -59,6 +61,12 @@ async function talk(url: string, id: number, { tone }: TalkOptions) {
       document.body.append(Object.assign(new Audio(), { srcObject: streams[0], autoplay: true, volume: 0.001 }));
     };
     call.on("change", () => call.qualityReason && window.warnings.add(call.qualityReason));
+    const reportStats = call.reportStats.bind(call);
+    call.reportStats = (stats, user) => {
+      if (stats.concealed || stats.outgoingLoss || stats.roundTripMs! > 300)
+        window.troubles.push(`${Math.round(performance.now() / 1000)} s, ${name}: ${JSON.stringify(stats)}`);
+      reportStats(stats, user);
+    };
     connect(call, connection);
     Object.assign(window, { [name]: call, microphone });
   };
@@ -71,5 +79,6 @@ async function talk(url: string, id: number, { tone }: TalkOptions) {
   start("caller", ann.call(`ben-${id}`), microphone);
 }
 
+window.troubles = [];
 window.talk = talk;
 window.warnings = new Set();

@@ -16,7 +16,10 @@ import type { TalkOptions } from "./sound-page.js";
 function startLink(t: TestContext) {
   let waiting: (() => void)[] | undefined;
   let closed = false;
-  const pass = (send: () => void) => void (waiting ? waiting.push(send) : closed || send());
+  const pass = (send: () => void) => {
+    if (waiting) waiting.push(send);
+    else if (!closed) send();
+  };
   const open = async () => {
     const socket = createSocket("udp4").on("error", () => undefined);
     t.after(() => {

@@ -46,6 +46,15 @@ for (const [name, samples, noise] of [
     assert.ok(!(await warnings()).includes("microphone"));
   });
 
+test("the RTCP report about one gap gives no warning", async (t) => {
+  pulse.play(words, roomNoise);
+  const { gap, warnings } = await startTalk(t, browser, node);
+  await sleep(5_000);
+  await gap(700, "lost");
+  await sleep(15_000);
+  assert.ok(!(await warnings()).includes("outgoing-loss"));
+});
+
 test(`${minutes} min of speech and pauses give no warning, with or without a short gap each minute`, async (t) => {
   pulse.play(conversation, roomNoise);
   const [clean, gappy] = [await startTalk(t, browser, node), await startTalk(t, browser, node)];
@@ -54,10 +63,11 @@ test(`${minutes} min of speech and pauses give no warning, with or without a sho
     await sleep(30_000);
     await gappy.gap(700, minute % 2 ? "late" : "lost");
     await sleep(30_000);
-    assert.deepEqual(
-      { minute, clean: await clean.warnings(), gappy: await gappy.warnings() },
-      { minute, clean: [], gappy: [] },
-    );
+    for (const [name, { page, warnings }] of Object.entries({ clean, gappy })) {
+      const troubles = await page.evaluate(() => window.troubles.join("\n"));
+      const reasons = await warnings();
+      assert.deepEqual(reasons, [], `the ${name} link has warned of ${reasons.join()}:\n${troubles}`);
+    }
   }
   for (const { until } of [clean, gappy]) await until('caller.media === "connected"');
 });

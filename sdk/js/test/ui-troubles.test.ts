@@ -148,7 +148,8 @@ describe("the element in trouble", { concurrency: inFirefox ? 1 : 2, timeout: 60
     await click(dave, "Minimize");
     await inspect(dave, "connected", "carol", "small-warning");
     await hears(dave);
-    await dave.evaluate(() => Reflect.deleteProperty(probe.connections[0]!, "getStats"));
+    // The real statistics would keep the warning on a busy machine, which plays late.
+    await dave.evaluate(() => void (probe.connections[0]!.getStats = () => Promise.resolve(new Map())));
     await dave.locator(".quality").waitFor({ state: "hidden" });
   });
 

@@ -53,7 +53,7 @@ class Signal {
     return this.zeroReadings >= readingsUntilSilent;
   }
 
-  /** Firefox's statistics have no level, and Chromium's round a very quiet room to zero. Only then is Web Audio used. */
+  /** Firefox's statistics have no level, and Chromium's round a very quiet room to zero. Web Audio decides then. */
   measure(report: Report) {
     const level = this.readLevel([report]);
     if (level) return level;
@@ -109,8 +109,11 @@ export function watchMicrophone(call: Call, sounds: Sounds, after: (ms: number, 
 
   const check = async () => {
     const own = sounds.own();
-    if (!own?.track.enabled || own.track.readyState === "ended") return reset();
-    if (own.track.muted) return reset("system-muted");
+    const open = own?.track.enabled && own.track.readyState !== "ended";
+    if (!open || own.track.muted) {
+      reset(open ? "system-muted" : undefined);
+      return;
+    }
     if (signal?.track !== own.track) {
       reset();
       signal = new Signal(own.track, !signal);
