@@ -119,10 +119,15 @@ func TestExpect(t *testing.T) {
 	testWoken(t, "the offer is kept, because the app has no handler", func(t *testing.T, a *wokenApp) {
 		a.OnCall(nil)
 		a.login(t)
-		time.Sleep(time.Second)
+		time.Sleep(1370 * time.Millisecond) // between two repetitions of the offer
+		a.linksDown.Store(true)
+		a.payload.Content = "only the push has this"
 		a.expect(t)
+		if a.call.Content() != "" {
+			t.Error("the call was made from the push, not from the kept offer")
+		}
 		began := time.Now()
-		if err := a.call.Accept(t.Context(), ""); err != nil || time.Since(began) > 100*time.Millisecond {
+		if err := a.call.Accept(t.Context(), ""); err != nil || time.Since(began) > 50*time.Millisecond {
 			t.Errorf("Accept returned %v after %v", err, time.Since(began))
 		}
 		a.wantEnd(t, client.Answer{Outcome: invitation.Accepted}, invitation.LocalAcceptedByRemote)
