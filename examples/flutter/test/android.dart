@@ -4,6 +4,7 @@ import 'package:firebase_messaging/firebase_messaging.dart';
 import 'package:flutter/foundation.dart';
 import 'package:flutter/widgets.dart';
 import 'package:ringfleet/ringfleet.dart';
+import 'package:ringfleet/webrtc.dart';
 
 import 'phone.dart';
 
@@ -41,6 +42,33 @@ void androidScenarios() {
     await caller.calls.single.hangUp();
     await until(() => bob.android.missed.isNotEmpty);
   });
+
+  for (final getsWindow in [false, true]) {
+    final result = getsWindow ? 'is requested in the next window, and stays muted' : 'ends the call';
+    _scenario('without a window a microphone that lacks its permission $result', (bob) async {
+      await bob.open();
+      final call = await bob.calledBy('Alice');
+      final shown = await bob.rings(call);
+      final own = bob.client.calls.single;
+      bob.media.denied.add('audio');
+      bob.app.enter(AppLifecycleState.detached);
+      bob.screen.answer(shown.id);
+      await until(() => own.microphone != MicrophoneState.ok);
+      if (getsWindow) {
+        own.mute(on: true);
+        bob.media.denied.clear();
+        bob.app.enter(AppLifecycleState.resumed);
+        await until(() => own.microphone == MicrophoneState.ok);
+        expect(bob.media.track('audio')?.enabled, false);
+        own.mute(on: false);
+        await bob.talksWith(call);
+      } else {
+        await until(() => call.end != null);
+        expect(own.microphone, MicrophoneState.blocked);
+        expect(bob.app.log.removeLast().contains('no window'), true);
+      }
+    });
+  }
 
   _scenario('without a window a video call has audio, and the camera starts with the window', (bob) async {
     await bob.open();

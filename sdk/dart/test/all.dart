@@ -4,6 +4,7 @@ import 'connect_test.dart';
 import 'early_offer_test.dart';
 import 'machine_test.dart';
 import 'screen_test.dart';
+import 'stats_test.dart';
 import 'support/harness.dart';
 
 Future<void> main(List<String> filters) {
@@ -13,5 +14,6 @@ Future<void> main(List<String> filters) {
   connectTests();
   earlyOfferTests();
   screenTests();
+  statsTests();
   return runTests(filters);
 }

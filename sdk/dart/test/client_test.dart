@@ -186,6 +186,17 @@ void clientTests() {
     expect(await Push.parse(push({'decline_url': 'no link'})).decline(), false);
   });
 
+  test('a push takes the offer that waits for a listener', () async {
+    final node = ScriptedNode();
+    final client = Client('ws://node.test', user: 'bob', network: node, clock: node.clock);
+    client.login().ignore();
+    await node.welcome({});
+    await node.remote('INVITATION_RECEIVED');
+    client.expect({'kind': 'ring', 'invitation': invitationId, 'caller': 'alice'}).accept().ignore();
+    await node.clock.advance();
+    expect(node.sent('accept').length, 1);
+  });
+
   test('a rejected login prints its code once', () async {
     final node = ScriptedNode();
     final error = failure<RingfleetException>(Client('ws://node.test', network: node, clock: node.clock).login);

@@ -160,6 +160,59 @@ void connectTests() {
     expect(bob.node.sent('queryIce').length, 2);
   });
 
+  // Each character is a reading: S speech, n the room's noise, 0 zeros, L zeros while the peer speaks, M a mute.
+  for (final (readings, expected, isGroup) in [
+    ('nnnnnnnnnn', '..........', false),
+    ('LL0LL00S', '....!!!.', false),
+    ('SnnnSLLLLLLn', '.........!!.', false),
+    ('0SSSSnLLLLLLSn000000', '....................', false),
+    ('nnn0SLLLLLL', '...........', false),
+    ('LLLLL00LLLLL', '............', true),
+    ('LL00000LS', '......!!.', true),
+    ('00000MMMMMM0n', '....!........', false),
+  ]) {
+    _test('microphone: the readings $readings give $expected', (bob) async {
+      bob.startMesh();
+      await bob.accept();
+      if (isGroup) await bob.roster();
+      for (final observer in bob.observers.values) {
+        observer.onPathState(PathState.connected);
+      }
+      var (own, peer) = (0.0, 0.0);
+      final seen = StringBuffer();
+      for (final (i, reading) in readings.split('').indexed) {
+        own += {'S': 0.3, 'n': 0.000002}[reading] ?? 0;
+        if (reading == 'L') peer += 0.3;
+        for (final connection in bob.byUser.values) {
+          connection.entries = [
+            for (final (type, energy) in [
+              ('media-source', own),
+              ('inbound-rtp', connection == bob.byUser['alice'] ? peer : 0),
+            ])
+              {'id': type, 'type': type, 'totalAudioEnergy': energy, 'totalSamplesDuration': 2 * (i + 1)},
+          ];
+        }
+        bob.call.mute(on: reading == 'M');
+        await bob.wait(2);
+        seen.write(bob.call.microphoneSilence == MicrophoneSilence.noSignal ? '!' : '.');
+      }
+      expect('$seen', expected);
+    });
+  }
+
+  for (final hasPath in [false, true]) {
+    _test('connect: a late relay ${hasPath ? 'leaves a path alone' : 'restarts ICE'}', ice: true, (bob) async {
+      await bob.talk();
+      bob.connections.single.sdp = 'a=ice-ufrag:one';
+      await bob.node.say('ice', {...bob.node.sent('queryIce').last, 'ttlMs': 1000});
+      await bob.wait(1);
+      if (hasPath) bob.observer.onPathState(PathState.connected);
+      await bob.grant('late');
+      await bob.signal('turn');
+      expect(bob.log.join(', '), hasPath ? 'answer first' : 'answer first, restart, late, offer');
+    });
+  }
+
   _test('connect: nothing is opened or sent before the accept', (bob) async {
     bob.start();
     await bob.signal('offer', {'sdp': 'early'});

@@ -245,6 +245,18 @@ void _callerTests() {
     expect(bob.connections.single.log, ['offer', 'apply of 2']);
   });
 
+  _test('a member with the leg id of the confirmed member is not heard', (bob) async {
+    await bob.dial(['alice', 'carol']);
+    await bob.start();
+    for (final id in [invitationId, _secondId]) {
+      await bob.view([1], id: id);
+      await bob.say(1, id: id, {'seq': 1, 'text': '{"webrtc":"answer","sdp":"in $id"}'});
+    }
+    await bob.confirm(1, id: _secondId);
+    await bob.answered(id: _secondId);
+    expect(bob.log, ['offer', 'apply in $_secondId']);
+  });
+
   _test('connectMembers waits until it knows the user of a team', (bob) async {
     final users = <String>[];
     await bob.dial(['alice', 'carol']);

@@ -103,11 +103,15 @@ final class Device {
         case "setCameraOff": try find(ref, in: calls).setCameraOff(command.flag("on"))
         case "reportMicrophone":
             try find(ref, in: calls).reportMicrophone(Call.MicrophoneState(rawValue: command["state"]) ?? .ok)
+        case "reportMicrophoneSilence":
+            try find(ref, in: calls).reportMicrophoneSilence(Call.MicrophoneSilence(rawValue: command["silence"]))
         case "reportStats":
-            let stats = Call.Stats(
+            var stats = Call.Stats(
                 received: command.number("received"), lost: command.number("lost"),
                 outgoingLoss: command.number("outgoingLoss"), roundTrip: command.time("roundTripMs"),
                 isRelayed: command.flag("relayed"))
+            stats.concealed = command.number("concealed")
+            stats.isOutgoingLossRepeated = command.flag("outgoingLossRepeated")
             try find(ref, in: calls).reportStats(stats, from: command["user"].isEmpty ? nil : command["user"])
         case "members": return ["members": try find(ref, in: calls).members.map(\.fields)]
         case "join": follow(try await client.join(command["id"]), as: ref)
@@ -294,6 +298,7 @@ final class Device {
         let flags: Fields = [
             "held": status.isHeld, "peerHeld": status.isPeerHeld, "joinable": status.isJoinable,
             "muted": status.isMuted, "cameraOff": status.isCameraOff, "microphone": status.microphone.rawValue,
+            "microphoneSilence": status.microphoneSilence?.rawValue,
             "quality": status.quality.rawValue, "qualityReason": status.qualityReason?.rawValue,
         ]
         let group: Fields = ["canAdd": status.canAdd, "roomUrl": status.room?.url, "roomToken": status.room?.token]

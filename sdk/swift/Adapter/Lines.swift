@@ -97,7 +97,9 @@ extension OngoingCall: Named {
 extension Call.Member {
     var fields: Fields {
         let inputs: Fields = ["muted": isMuted, "cameraOff": isCameraOff, "microphone": microphone.rawValue]
-        let flags: Fields = ["held": isHeld, "cancelable": isCancelable]
+        let flags: Fields = [
+            "held": isHeld, "cancelable": isCancelable, "microphoneSilence": microphoneSilence?.rawValue,
+        ]
         return inputs + flags + ["user": user, "name": name ?? "", "state": state.rawValue]
     }
 }

@@ -9,6 +9,8 @@ private final class RecordingConnection: PeerConnection {
     private(set) var isPaused = false
     private(set) var rounds = 0
     var sentPerRound = 100
+    var entries: [WebRTCStatsEntry]?
+    var answer = "own answer"
 
     var events: AsyncStream<PeerConnectionEvent> { channel.stream }
 
@@ -21,6 +23,7 @@ private final class RecordingConnection: PeerConnection {
 
     func statsEntries() async -> [WebRTCStatsEntry] {
         rounds += 1
+        if let entries { return entries }
         let entry = WebRTCStatsEntry.init
         return [
             entry("in", "inbound-rtp", ["kind": "audio", "packetsReceived": 70 * rounds, "packetsLost": 30 * rounds]),
@@ -42,7 +45,7 @@ private final class RecordingConnection: PeerConnection {
     func makeAnswer(to offer: String) throws -> String {
         if offer.isEmpty { throw TestFailure(description: "the offer is empty") }
         log.append(offer)
-        return "own answer"
+        return answer
     }
 }
 
@@ -155,6 +158,61 @@ final class ConnectTests {
         let expected: [Int?] = [90, 40, 30, sent == 100 ? 25 : nil]
         #expect(values == expected)
         #expect(summary["relayed"] as? Bool == true)
+    }
+
+    /// Each character is a reading: S speech, n the room's noise, 0 zeros, L zeros while the peer speaks, M a mute.
+    @Test(arguments: [
+        ("nnnnnnnnnn", "..........", false),
+        ("LL0LL00S", "....!!!.", false),
+        ("SnnnSLLLLLLn", ".........!!.", false),
+        ("0SSSSnLLLLLLSn000000", "....................", false),
+        ("nnn0SLLLLLL", "...........", false),
+        ("LLLLL00LLLLL", "............", true),
+        ("LL00000LS", "......!!.", true),
+        ("00000MMMMMM0n", "....!........", false),
+    ])
+    func zerosCountUnlessTheyMayComeFromANoiseGate(readings: String, expected: String, isGroup: Bool) async throws {
+        let connection = RecordingConnection()
+        call.connectMembers(nodeServers: false) { $0 == "alice" ? connection : RecordingConnection() }
+        accept()
+        if isGroup { showRoster() }
+        connection.channel.continuation.yield(.connected)
+        let energies: [Character: Double] = ["S": 0.3, "n": 0.000002]
+        var totals = ["media-source": 0.0, "inbound-rtp": 0.0]
+        var seen = ""
+        for (round, reading) in zip(1..., readings) {
+            totals["media-source"]? += energies[reading] ?? 0
+            if reading == "L" { totals["inbound-rtp"]? += 0.3 }
+            connection.entries = totals.map {
+                WebRTCStatsEntry(id: $0, type: $0, values: ["totalAudioEnergy": $1, "totalSamplesDuration": 2 * round])
+            }
+            call.mute(reading == "M")
+            try await until("a reading") {
+                if connection.rounds >= round { return true }
+                node.write(#"{"heartbeat":{}}"#)
+                node.advance(by: .milliseconds(500))
+                return false
+            }
+            seen += call.microphoneSilence == .noSignal ? "!" : "."
+        }
+        #expect(seen == expected)
+    }
+
+    @Test func aRelayThatArrivesLateRestartsIce() async throws {
+        let asking = Task { try await call.iceConfiguration() }
+        try await answerQuery(#""ttlMs":1000"#)
+        _ = try await asking.value
+        connect(nodeServers: true)
+        connections[0].answer = "v=0\r\na=ice-ufrag:one\r\n"
+        accept()
+        signal("offer", "first")
+        try await expect("turn", "answer")
+        try await node.fireTimer(after: .milliseconds(500))
+        try await grant("late")
+        try await until("a restart") { connections[0].log.last == "restart" }
+        signal("turn")
+        connections[0].channel.continuation.yield(.negotiationNeeded)
+        try await until("an offer with the relay") { connections[0].log == ["first", "restart", "late", "own offer"] }
     }
 
     @Test func serversAreKeptForHalfTheirLifeAndRenewedBeforeEachOffer() async throws {

@@ -247,6 +247,20 @@ final class EarlyOfferTests {
         #expect(log == ["early offer", "of carol"] && sent(to: 7) == ["early offer"])
     }
 
+    @Test func aMemberWithTheLegIDOfTheConfirmedMemberDoesNotCount() async throws {
+        connect(try await dial(["alice", "carol"]))
+        show([7])
+        show([7], in: Self.secondID)
+        try await expect("early offer", "early offer")
+        signal("answer", "of alice")
+        written = [:]
+        signal("answer", "of carol", in: Self.secondID)
+        confirm(in: Self.secondID)
+        activateCaller(in: Self.secondID)
+        try await until("an answer") { log.count > 1 }
+        #expect(log == ["early offer", "of carol"])
+    }
+
     @Test func aCalleeThatAnswersWithoutAcceptingGetsNoCandidate() async throws {
         try await dialAndOffer()
         signal("answer", "their answer")

@@ -22,6 +22,7 @@ final class Member {
     this.muted = false,
     this.cameraOff = false,
     this.microphone = MicrophoneState.ok,
+    this.microphoneSilence,
     this.cancelable = false,
   });
 
@@ -42,13 +43,16 @@ final class Member {
   final bool cameraOff;
   final MicrophoneState microphone;
 
+  /// Set while the member's open microphone gives no sound.
+  final MicrophoneSilence? microphoneSilence;
+
   /// Whether the member rings, and [GroupCall.cancelAdd] can stop that.
   final bool cancelable;
 
   /// Whether the member is connected or reconnecting.
   bool get isInCall => state == MemberState.connected || state == MemberState.reconnecting;
 
-  Object get _fields => (user, state, name, picture, held, muted, cameraOff, microphone, cancelable);
+  Object get _fields => (user, state, name, picture, held, muted, cameraOff, microphone, microphoneSilence, cancelable);
 
   @override
   bool operator ==(Object other) => other is Member && _fields == other._fields;

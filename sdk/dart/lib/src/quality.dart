@@ -16,6 +16,9 @@ enum MicrophoneState {
   blocked,
 }
 
+/// Why an open microphone gives no sound. With [noSignal] it delivers only zeros.
+enum MicrophoneSilence { noSignal, systemMuted }
+
 /// Whether the sound of a call is good.
 enum MediaQuality { good, poor }
 
@@ -33,7 +36,15 @@ enum QualityReason {
 
 /// The statistics of the connection to one user since the last report.
 final class MediaStats {
-  const MediaStats({this.received = 0, this.lost = 0, this.outgoingLoss = 0, this.roundTrip, this.relayed = false});
+  const MediaStats({
+    this.received = 0,
+    this.lost = 0,
+    this.outgoingLoss = 0,
+    this.roundTrip,
+    this.relayed = false,
+    this.concealed = 0,
+    this.outgoingLossRepeated = false,
+  });
 
   /// How many audio packets have arrived from that user, and how many were lost.
   final int received;
@@ -41,6 +52,14 @@ final class MediaStats {
 
   /// The percentage of this side's packets that the user has last reported as lost.
   final int outgoingLoss;
+
+  /// Whether [outgoingLoss] is no new measurement. It is then ignored.
+  final bool outgoingLossRepeated;
+
+  /// The percentage of the played sound that the decoder has made up, because packets were lost or late.
+  final int concealed;
+
+  /// Null unless it was measured since the last report.
   final Duration? roundTrip;
 
   /// Whether the media passes through a TURN server.
@@ -66,6 +85,16 @@ extension MeasuredCall on Call {
 
   /// Tells the others and the call's record whether the app can use a microphone.
   void reportMicrophone(MicrophoneState state) => _live?.changeMedia((media, _) => media.microphone = state);
+
+  /// The last value that [reportMicrophoneSilence] has got. It is null during this user's mute or hold, and while
+  /// [microphone] is not ok.
+  MicrophoneSilence? get microphoneSilence => _live?.leg.media.silence;
+
+  /// Tells the others and the call's record that the open microphone gives no sound, or with null that it works again.
+  ///
+  /// `connect` reports [MicrophoneSilence.noSignal] by itself.
+  void reportMicrophoneSilence(MicrophoneSilence? silence) =>
+      _live?.changeMedia((media, _) => media.reportedSilence = silence);
 
   /// [LastingCall.media] says whether there is any media.
   MediaQuality get quality => qualityReason == null ? MediaQuality.good : MediaQuality.poor;

@@ -113,6 +113,9 @@ final class Device {
         (_refs[ref] as Call).setCameraOff(off: command.flag('on'));
       case 'reportMicrophone':
         (_refs[ref] as Call).reportMicrophone(MicrophoneState.values.byName(command.text('state')));
+      case 'reportMicrophoneSilence':
+        final silence = MicrophoneSilence.values.where((value) => silenceWords[value] == command.text('silence'));
+        (_refs[ref] as Call).reportMicrophoneSilence(silence.firstOrNull);
       case 'reportStats':
         final stats = MediaStats(
           received: command.number('received'),
@@ -120,6 +123,8 @@ final class Device {
           outgoingLoss: command.number('outgoingLoss'),
           roundTrip: command.duration('roundTripMs'),
           relayed: command.flag('relayed'),
+          concealed: command.number('concealed'),
+          outgoingLossRepeated: command.flag('outgoingLossRepeated'),
         );
         (_refs[ref] as Call).reportStats(stats, user: command.optionalText('user'));
       case 'members':

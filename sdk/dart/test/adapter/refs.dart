@@ -80,6 +80,7 @@ final class Refs {
     'muted': call.muted,
     'cameraOff': call.cameraOff,
     'microphone': call.microphone.name,
+    'microphoneSilence': silenceWords[call.microphoneSilence],
     'quality': call.quality.name,
     'qualityReason': call.qualityReason?.name.replaceFirst('Loss', '-loss'),
     'joinable': call.joinable,
@@ -137,9 +138,15 @@ List<Fields> memberFields(Call call) => [
       'muted': m.muted,
       'cameraOff': m.cameraOff,
       'microphone': m.microphone.name,
+      'microphoneSilence': silenceWords[m.microphoneSilence],
       'cancelable': m.cancelable,
     },
 ];
+
+const silenceWords = <MicrophoneSilence, String>{
+  MicrophoneSilence.noSignal: 'no-signal',
+  MicrophoneSilence.systemMuted: 'system-muted',
+};
 
 Fields outcomeFields(Outcome outcome) => {
   'reason': outcome.reason?.name,

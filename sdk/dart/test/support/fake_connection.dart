@@ -2,13 +2,14 @@ import 'package:ringfleet/ringfleet.dart';
 import 'package:ringfleet/webrtc.dart';
 
 /// Logs each call of a method. A call fails if its entry contains "broken", or is in [failing].
-final class FakeConnection implements PeerConnection {
+final class FakeConnection implements PeerConnection, StatsSource {
   final log = <String>[];
   final failing = <String>{};
 
   /// The calls with these entries wait for these futures.
   final delays = <String, Future<void>>{};
   String sdp = 'sdp';
+  List<StatsEntry> entries = [];
 
   Future<String> _note(String text) async {
     log.add(text);
@@ -31,6 +32,8 @@ final class FakeConnection implements PeerConnection {
   Future<void> restartIce() => _note('restart');
   @override
   Future<void> setPaused({required bool paused}) => _note(paused ? 'pause' : 'resume');
+  @override
+  Future<List<StatsEntry>> stats() async => entries;
   @override
   Future<void> close() => _note('close');
 }

@@ -221,7 +221,8 @@ final class Leg {
   }
 
   void reportStats(String user, MediaStats stats) {
-    if (_heard.contains(user)) quality?.add(user, stats);
+    final sender = roster?.seats[user]?.member ?? withSwitches(record.asMember(MemberState.connected), peerSwitches);
+    if (_heard.contains(user)) quality?.add(user, stats, paused: media.held || sender.held || sender.muted);
   }
 
   /// Brings the quality of an answered leg up to date. The node learns each change of its reason.
@@ -229,7 +230,7 @@ final class Leg {
     if (answeredAt == null || end != null) return;
     final meter = quality ??= QualityMeter(now);
     final before = meter.reason;
-    meter.update(_heard, media.microphone, now);
+    meter.update(_heard, media.microphone, media.silence, now);
     changed |= meter.reason != before && _node?.maxAbsence != null;
   }
 

@@ -14,6 +14,7 @@ final class Media {
   bool muted = false;
   bool cameraOff = false;
   MicrophoneState microphone = MicrophoneState.ok;
+  MicrophoneSilence? reportedSilence;
 
   /// Null until the user chooses.
   bool? speaker;
@@ -22,7 +23,10 @@ final class Media {
   int since = 0;
 
   /// The values whose changes the node must learn.
-  Object get reported => (state, held, muted, cameraOff, microphone);
+  Object get reported => (state, held, muted, cameraOff, microphone, silence);
+
+  /// A silent microphone is no trouble while the user does not want to be heard, or while it has a worse trouble.
+  MicrophoneSilence? get silence => muted || held || microphone != MicrophoneState.ok ? null : reportedSilence;
 
   bool get hasConnected => state == CallMedia.connected || state == CallMedia.stopped;
 
@@ -51,6 +55,7 @@ final class Media {
     'muted': muted,
     'cameraOff': cameraOff,
     'microphone': microphoneField(microphone),
+    'microphoneSilence': silenceField(silence),
     ...switch (state) {
       null => {},
       CallMedia.connecting || CallMedia.failed => {'media': 'MEDIA_CONNECTING'},

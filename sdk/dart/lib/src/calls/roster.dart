@@ -19,6 +19,11 @@ Member withSwitches(Member member, Json json) => Member(
     (state) => microphoneField(state) == json.enumeration('microphone'),
     orElse: () => MicrophoneState.missing,
   ),
+  microphoneSilence: switch (json.enumeration('microphoneSilence')) {
+    null || 'MICROPHONE_SILENCE_UNSPECIFIED' => null,
+    'MICROPHONE_SILENCE_SYSTEM_MUTED' => MicrophoneSilence.systemMuted,
+    _ => MicrophoneSilence.noSignal,
+  },
 );
 
 /// The path of messages to the other side of a call, or to one member. A new leg of that user gets a new link, and

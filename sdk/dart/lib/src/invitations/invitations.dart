@@ -109,10 +109,7 @@ final class Invitations extends SessionPart {
   }
 
   /// Shows an invitation that a push has announced.
-  void expect(Incoming record) {
-    _kept.remove(record.id); // The node repeats that offer.
-    _ring(record, () => _apply(record, Step.none));
-  }
+  void expect(Incoming record) => _ring(record, () => _apply(record, Step.none));
 
   /// Ends an invitation unless the node has offered it meanwhile.
   void endExpected(Incoming record, Stage stage, [Reason? reason, ErrorCode? code]) {
@@ -124,10 +121,13 @@ final class Invitations extends SessionPart {
   /// Shows the offers that have waited, if that is possible now and their time is not over.
   void showKept() {
     if (_kept.isNotEmpty) session.checkSleep();
-    if (!_mayRing) return;
-    for (final (:view, :at) in [..._kept.values]) {
-      _kept.remove(view.id);
-      if ((view.remainingMs ?? maxTimerMs) > now - at) _receiveUnknown(view, age: now - at);
+    if (_mayRing) [..._kept.keys].forEach(showKeptOffer);
+  }
+
+  /// Shows the offer with this id even if nobody listens, if it is kept and has not expired.
+  void showKeptOffer(String id) {
+    if (_kept.remove(id) case (:final view, :final at) when (view.remainingMs ?? maxTimerMs) > now - at) {
+      _receiveUnknown(view, age: now - at, isWanted: true);
     }
   }
 
@@ -211,7 +211,7 @@ final class Invitations extends SessionPart {
     if (!view.settled) _report(record.machine.report);
   }
 
-  void _receiveUnknown(View view, {int age = 0}) {
+  void _receiveUnknown(View view, {int age = 0, bool isWanted = false}) {
     if (view.side == Side.caller) {
       // An unanswered Send may have created this invitation. If there is no such Send, an earlier run of the app sent
       // it.
@@ -233,7 +233,8 @@ final class Invitations extends SessionPart {
       _ledger.retire(record..finish());
       record.publish();
     } else if (live.length + _kept.length < _maxLive) {
-      _mayRing ? _ring(record, () => _update(record, view, age: age)) : _kept[view.id] = (view: view, at: now);
+      if (isWanted || _mayRing) return _ring(record, () => _update(record, view, age: age));
+      _kept[view.id] = (view: view, at: now);
     }
   }
 

@@ -13,6 +13,8 @@ import 'record.dart';
 /// Returns the invitation of a push. It is a new invitation unless the client knows the id.
 Incoming expectPush(Invitations invitations, Push push) {
   if (push.kind != PushKind.ring) throw invalid('expect() needs a push of the kind "ring", with invitation and caller');
+  invitations.session.checkSleep(); // A sleep before the push must not count for it.
+  invitations.showKeptOffer(push.id);
   switch (invitations[push.id]) {
     case Outgoing():
       throw invalid('this client has sent the invitation of the push');
@@ -44,7 +46,6 @@ final class _Pushed {
   int get _remainingMs => (_record.deadline ?? 0) - _invitations.now;
 
   Incoming start() {
-    _session.checkSleep(); // A sleep before the push must not count for it.
     _record
       ..machine.id = _push.id
       ..machine.stage = Stage.ringing

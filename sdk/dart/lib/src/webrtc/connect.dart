@@ -9,6 +9,7 @@ import '../ice.dart';
 import '../lasting.dart';
 import '../members.dart';
 import '../platform/clock.dart';
+import 'microphone_watcher.dart';
 import 'negotiation.dart';
 import 'peer_connection.dart';
 
@@ -68,6 +69,7 @@ final class _Connector {
   final void Function(String user, Object error, StackTrace stack)? _onError;
   final bool pairOnly;
   final bool openEarly;
+  late final _microphone = MicrophoneWatcher(_call);
   final _negotiations = <Link, Negotiation>{};
   final _subscriptions = <StreamSubscription<void>>[];
 
@@ -110,6 +112,7 @@ final class _Connector {
     for (final negotiation in _negotiations.values) {
       negotiation.followHold();
     }
+    _microphone.followCall();
     if (_isOver) {
       for (final subscription in _subscriptions) {
         subscription.cancel();
@@ -134,7 +137,7 @@ final class _Connector {
 
   Negotiation _begin(Link link) {
     final clock = _call is LiveCall ? _call.clock : Clock.system();
-    return Negotiation(_call, link, clock, _open, _fail)..start(openEarly: openEarly);
+    return Negotiation(_call, link, clock, _microphone, _open, _fail)..start(openEarly: openEarly);
   }
 
   void _fail(String user, Object error, StackTrace stack) {

@@ -13,7 +13,9 @@ import '../outcome.dart';
 import '../platform/clock.dart';
 import '../quality.dart';
 import 'hold.dart';
+import 'microphone_watcher.dart';
 import 'peer_connection.dart';
+import 'relay_watcher.dart';
 import 'signal.dart';
 import 'stats_poller.dart';
 
@@ -22,7 +24,7 @@ import 'stats_poller.dart';
 /// Only the side that has the turn makes an offer, so offers never collide. This is safe because a call delivers its
 /// messages in order and exactly once.
 final class Negotiation implements PeerObserver {
-  Negotiation(this._call, this._link, this._clock, this._open, this._onError);
+  Negotiation(this._call, this._link, this._clock, this._microphone, this._open, this._onError);
 
   /// A path that is only disconnected often recovers by itself within this time.
   static const _firstRestart = Duration(seconds: 3);
@@ -34,6 +36,8 @@ final class Negotiation implements PeerObserver {
   final Call _call;
   final Link _link;
   final Clock _clock;
+  final MicrophoneWatcher _microphone;
+  late final _relays = RelayWatcher(_call, _clock, needsPath: () => !_stopped && !_hasPath, onRelay: _restartNow);
   final FutureOr<PeerConnection> Function(String user, PeerObserver observer) _open;
   final void Function(String user, Object error, StackTrace stack) _onError;
   Future<void> _queue = Future.value();
@@ -48,6 +52,7 @@ final class Negotiation implements PeerObserver {
   StatsPoller? _stats;
   IceConfiguration? _applied;
   Timer? _restartTimer;
+  var _hasPath = false;
   var _hasTurn = false;
   var _awaitsTurn = false;
   var _owesTurn = false;
@@ -81,7 +86,18 @@ final class Negotiation implements PeerObserver {
 
   String get user => _link.seat?.member.user ?? _call.peer;
 
-  void _report({required bool connected}) => _call.reportMedia(connected: connected, user: user);
+  bool get _isHeld => _call.held || (_link.seat?.member.held ?? _call.peerHeld);
+
+  void _report({required bool connected}) {
+    _hasPath = connected;
+    _call.reportMedia(connected: connected, user: user);
+    if (!connected) _microphone.note(_link, null);
+  }
+
+  void _reportStats(MediaStats stats, SoundLevels levels) {
+    _call.reportStats(stats, user: user);
+    _microphone.note(_link, _hasPath && !_isHeld ? levels : null);
+  }
 
   /// Whether a crossing call has made this device the callee after it has begun its early offer.
   bool get isCrossed => _hasBegunOffer && _call.direction == CallDirection.incoming;
@@ -130,6 +146,7 @@ final class Negotiation implements PeerObserver {
   Future<void> _offerEarly() async {
     if (_call.state != CallState.sending && _call.state != CallState.ringing) return;
     final sdp = await _connection.offer();
+    _relays.note(sdp, _applied);
     _hasOfferedEarly = _hasDescribed = true;
     if (!_stopped) _pairCall?.offerEarly(sdp);
   }
@@ -160,7 +177,8 @@ final class Negotiation implements PeerObserver {
     _kept = [];
     _hasDescribed = true;
     try {
-      _keptAnswer = await _connection.answer(offer);
+      final sdp = _keptAnswer = await _connection.answer(offer);
+      _relays.note(sdp, _applied);
       _hasAnsweredEarly = true;
     } on Object {
       _discardConnection(); // The caller makes a new offer when it gets the turn.
@@ -206,7 +224,7 @@ final class Negotiation implements PeerObserver {
     if (_opened == null) await _openConnection(); // The early offer was of no use.
     if (_stopped) return;
     if (_opened case final StatsSource source) {
-      _stats = StatsPoller(source, _clock, (stats) => _call.reportStats(stats, user: user));
+      _stats = StatsPoller(source, _clock, _reportStats);
     }
     followHold();
     if (_hasOfferedEarly) {
@@ -218,7 +236,7 @@ final class Negotiation implements PeerObserver {
     }
     await _sendKeptAnswer();
     await _releaseKept();
-    if (_hasAnsweredEarly) return;
+    if (_hasAnsweredEarly) return _relays.start();
     // The caller asks for the turn, and the callee gives it unasked. Either message starts the negotiation, in case
     // an app's own listener has consumed the other message.
     _owesTurn = _link.seat?.leads ?? _call.direction == CallDirection.incoming;
@@ -259,14 +277,12 @@ final class Negotiation implements PeerObserver {
     _step = null;
   }
 
-  void followHold() {
-    final isHeld = _call.held || (_link.seat?.member.held ?? _call.peerHeld);
-    _hold?.set(paused: isHeld || _isPausedUntilActive);
-  }
+  void followHold() => _hold?.set(paused: _isHeld || _isPausedUntilActive);
 
   void close() {
     _stopped = _closed = true;
     _stats?.close();
+    _relays.stop();
     _discardConnection();
     followCall();
     _report(connected: false);
@@ -302,9 +318,11 @@ final class Negotiation implements PeerObserver {
         _hasOfferedEarly = _hasAnsweredEarly = false;
       case 'offer':
         await _describe('answer', () => _connection.answer(signal.sdp));
+        _relays.start();
       case 'answer':
         await _releaseKept();
         await _connection.applyAnswer(signal.sdp);
+        _relays.start();
         _awaitsAnswer = false;
         followHold();
         if (_hasOfferedEarly) {
@@ -356,6 +374,11 @@ final class Negotiation implements PeerObserver {
     }
   }
 
+  void _restartNow() {
+    _restartTimer?.cancel();
+    _restartAfter(Duration.zero);
+  }
+
   /// Restarts continue until there is a path, because a restart that finds no network causes no further event.
   void _restartAfter(Duration delay) => _restartTimer = _clock.timer(delay, () {
     if (_stopped) return;
@@ -400,6 +423,7 @@ final class Negotiation implements PeerObserver {
     _needsOffer = false; // WebRTC asks for a negotiation again if an answer does not cover everything.
     _hasDescribed = true;
     final sdp = await create();
+    _relays.note(sdp, _applied);
     followHold();
     await _send(kind, {'sdp': sdp});
     await _releaseKept(sdp);

@@ -3,6 +3,7 @@ import 'dart:math';
 
 import '../platform/clock.dart';
 import '../quality.dart';
+import 'microphone_watcher.dart';
 import 'peer_connection.dart';
 
 /// Reads the statistics of a connection every 2 s, and reports what has happened since the last time.
@@ -13,12 +14,18 @@ final class StatsPoller {
 
   static const _interval = Duration(seconds: 2);
 
-  /// While this side sends fewer packets between two reports, the other side's figure for them is old or rough.
+  /// While a side sends fewer packets between two reports, the figures for them are old or rough.
   static const _minSent = 25;
+
+  /// A sender without pauses sends 100 packets between two reports.
+  static const _minSteady = 90;
+
+  /// A shorter wait in the jitter buffer may be left over from one short gap.
+  static const _minLateMs = 1000;
 
   final StatsSource _source;
   final Clock _clock;
-  final void Function(MediaStats stats) _report;
+  final void Function(MediaStats stats, SoundLevels levels) _report;
   var _entries = <Object?, StatsEntry>{};
   var _earlier = <Object?, StatsEntry>{};
 
@@ -37,7 +44,7 @@ final class StatsPoller {
       final entries = await _source.stats();
       _earlier = _entries;
       _entries = {for (final entry in entries) entry['id']: entry};
-      if (_timer != null) _report(_summarize());
+      if (_timer != null) _report(_summarize(), _levels());
     } on Object {
       // A call works without statistics.
     }
@@ -50,14 +57,61 @@ final class StatsPoller {
     final ends = [?_entries[pair?['localCandidateId']], ?_entries[pair?['remoteCandidateId']]];
     final sendsEnough = _growth('outbound-rtp', 'packetsSent') >= _minSent;
     final remote = sendsEnough ? _streams('remote-inbound-rtp').firstOrNull : null;
-    final seconds = _number(pair, 'currentRoundTripTime') ?? _number(remote, 'roundTripTime');
+    final fractionLost = _number(remote, 'fractionLost') ?? 0;
+    final (:concealed, :lateMs) = _playout();
     return MediaStats(
-      received: _growth('inbound-rtp', 'packetsReceived'),
-      lost: _growth('inbound-rtp', 'packetsLost'),
-      outgoingLoss: (100 * (_number(remote, 'fractionLost') ?? 0)).round(),
-      roundTrip: seconds == null ? null : Duration(milliseconds: max((1000 * seconds).round(), 1)),
+      received: _inbound('packetsReceived').toInt(),
+      lost: _inbound('packetsLost').toInt(),
+      concealed: concealed,
+      outgoingLoss: (100 * fractionLost).round(),
+      outgoingLossRepeated: fractionLost > 0 ? _isRepeated(remote, 'packetsLost') : remote == null,
+      roundTrip: _roundTrip(pair, remote, lateMs),
       relayed: ends.any((end) => end['candidateType'] == 'relay' || end['relayProtocol'] != null),
     );
+  }
+
+  /// Returns which percentage of the played sound was made up, and how long the sound has waited if that was too long.
+  ({int concealed, int lateMs}) _playout() {
+    final samples = _inbound('totalSamplesReceived');
+    final packets = _inbound('packetsReceived') + _inbound('packetsLost');
+    if (samples <= 0 || packets < _minSent) return (concealed: 0, lateMs: 0);
+    // Concealment soon fades to silence. But a decoder may count the pauses of a sender with DTX in the same way.
+    final pauses = packets < _minSteady ? _inbound('silentConcealedSamples') : 0;
+    final concealed = 100 * (_inbound('concealedSamples') - pauses) / samples;
+    final emitted = _inbound('jitterBufferEmittedCount');
+    final waitMs = emitted > 0 ? (1000 * _inbound('jitterBufferDelay') / emitted).round() : 0;
+    return (concealed: concealed.round(), lateMs: waitMs >= _minLateMs ? waitMs : 0);
+  }
+
+  Duration? _roundTrip(StatsEntry? pair, StatsEntry? remote, int lateMs) {
+    final (seconds, isRepeated) = switch (_number(pair, 'currentRoundTripTime')) {
+      null => (_number(remote, 'roundTripTime'), _isRepeated(remote, 'roundTripTimeMeasurements')),
+      final time => (time, _isRepeated(pair, 'responsesReceived')),
+    };
+    final isNew = seconds != null && !isRepeated;
+    final networkMs = seconds == null ? 0 : max((1000 * seconds).round(), 1);
+    return isNew || lateMs > 0 ? Duration(milliseconds: networkMs + lateMs) : null;
+  }
+
+  /// WebRTC shows a measurement until it has the next one, which takes several polls.
+  bool _isRepeated(StatsEntry? entry, String counter) {
+    final count = _number(entry, counter);
+    return count != null && count == _number(_earlier[entry?['id']], counter);
+  }
+
+  SoundLevels _levels() {
+    final source = _streams('media-source').firstOrNull;
+    return (
+      track: source?['trackIdentifier'],
+      own: _level(source),
+      peer: [..._streams('inbound-rtp').map(_level).nonNulls],
+    );
+  }
+
+  double? _level(StatsEntry? stream) {
+    final energy = _growthOf(stream, 'totalAudioEnergy');
+    final seconds = _growthOf(stream, 'totalSamplesDuration') ?? 0;
+    return energy != null && energy >= 0 && seconds > 0 ? sqrt(energy / seconds) : null;
   }
 
   /// Video repeats its lost packets, which blurs its counters. So it counts only if there is no audio.
@@ -67,9 +121,14 @@ final class StatsPoller {
     return audio.isEmpty ? all : audio;
   }
 
-  int _growth(String type, String counter) {
-    int count(StatsEntry? entry) => _number(entry, counter)?.toInt() ?? 0;
-    return _streams(type).fold(0, (sum, entry) => sum + count(entry) - count(_earlier[entry['id']]));
+  num _inbound(String counter) => _growth('inbound-rtp', counter);
+
+  num _growth(String type, String counter) =>
+      _streams(type).fold(0, (sum, entry) => sum + (_growthOf(entry, counter) ?? 0));
+
+  num? _growthOf(StatsEntry? entry, String counter) {
+    final count = _number(entry, counter);
+    return count == null ? null : count - (_number(_earlier[entry?['id']], counter) ?? 0);
   }
 
   static num? _number(StatsEntry? entry, String name) => num.tryParse('${entry?[name]}');

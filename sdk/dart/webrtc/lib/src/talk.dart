@@ -125,12 +125,6 @@ final class Talk {
   bool get _isCameraInterrupted =>
       _lifecycle != null && WidgetsBinding.instance.lifecycleState == AppLifecycleState.paused;
 
-  /// Without an activity, the plugin never answers a request for a device whose permission is missing.
-  static bool get _lacksWindow {
-    if (kIsWeb || defaultTargetPlatform != TargetPlatform.android) return false;
-    return WidgetsBinding.instance.lifecycleState == AppLifecycleState.detached;
-  }
-
   static bool get _isPhone =>
       !kIsWeb && const {TargetPlatform.android, TargetPlatform.iOS}.contains(defaultTargetPlatform);
 
@@ -175,7 +169,7 @@ final class Talk {
   /// Waits for [_promptTime] at most, so that the audio does not depend on the camera. A slower camera is added later.
   Future<void> _startCamera() async {
     if (_isOver || !cameraOn || _camera != null || _isOpeningCamera) return;
-    if (_lacksWindow) return _awaitWindow();
+    if (lacksWindow) return _awaitWindow();
     _isOpeningCamera = true;
     final opening = _openCamera();
     final isInTime = await opening.then((_) => true).timeout(_promptTime, onTimeout: () => false);

@@ -36,6 +36,8 @@ extension Call {
         /// The member's camera is off or has stopped. Hide its video then, because it is black or frozen.
         public var isCameraOff: Bool { inputs.isCameraOff }
         public var microphone: MicrophoneState { inputs.microphone }
+        /// Set while the member's open microphone gives no sound.
+        public var microphoneSilence: MicrophoneSilence? { inputs.silence }
         /// The user's name, as plain text.
         public var name: String? { appearance.name }
         public var picture: URL? { appearance.picture }

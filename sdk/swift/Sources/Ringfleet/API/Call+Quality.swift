@@ -12,6 +12,13 @@ extension Call {
         case blocked
     }
 
+    /// Why an open microphone gives no sound.
+    public enum MicrophoneSilence: String, Sendable, CaseIterable {
+        /// The microphone delivers only zeros.
+        case noSignal = "no-signal"
+        case systemMuted = "system-muted"
+    }
+
     public enum Quality: String, Sendable {
         case good, poor
     }
@@ -34,6 +41,11 @@ extension Call {
         public var lost: Int
         /// The percentage of this side's packets that the user has last reported as lost.
         public var outgoingLoss: Int
+        /// Whether `outgoingLoss` is no new measurement. It is then ignored.
+        public var isOutgoingLossRepeated = false
+        /// The percentage of the played sound that the decoder has made up, because packets were lost or late.
+        public var concealed = 0
+        /// Nil unless it was measured since the last report.
         public var roundTrip: Duration?
         /// Whether the media passes through a TURN server.
         public var isRelayed: Bool
@@ -68,6 +80,12 @@ extension Call {
     /// Tells the others and the call's record whether the app can use a microphone.
     public func reportMicrophone(_ state: MicrophoneState) {
         core.run { record.changeMedia { $0.inputs.microphone = state } }
+    }
+
+    /// Tells the others and the call's record that the open microphone gives no sound, or with nil that it works again.
+    /// `connect` reports ``MicrophoneSilence/noSignal`` by itself.
+    public func reportMicrophoneSilence(_ silence: MicrophoneSilence?) {
+        core.run { record.changeMedia { $0.reportedSilence = silence } }
     }
 
     /// Reports the connection to a user, who is the peer by default. Call it about every 2 seconds while that user's

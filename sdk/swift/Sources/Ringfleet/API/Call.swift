@@ -63,6 +63,9 @@ public struct Call: Identifiable, Hashable, @unchecked Sendable {
         public internal(set) var isCameraOff = false
         /// The last state that ``Call/reportMicrophone(_:)`` has got.
         public internal(set) var microphone = MicrophoneState.ok
+        /// The last value that ``Call/reportMicrophoneSilence(_:)`` has got. It is nil during this user's mute or hold,
+        /// and while ``microphone`` is not `ok`.
+        public internal(set) var microphoneSilence: MicrophoneSilence?
         public internal(set) var qualityReason: QualityReason?
         /// When the call reaches its time limit. Nil without a limit, and until the answer.
         public internal(set) var endsAt: Date?

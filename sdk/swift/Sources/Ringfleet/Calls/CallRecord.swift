@@ -149,7 +149,7 @@ final class CallRecord {
         let signals = inbox.split { Call.isSignal($0.text) }
         for link in links {
             link.signals = signals.split { link.user == nil || link.user == $0.sender }
-            if outcome != nil { link.signals.keepOnly(legID: stream(of: link)?.legID) }
+            if outcome != nil { link.signals.keepOnly(streamID: stream(of: link)?.id) }
         }
         return true
     }
@@ -179,7 +179,7 @@ final class CallRecord {
             let isNext = leg.end == nil && number - 1 == stream.received && mailbox.hasRoom(for: text)
             if isNext {
                 stream.received = number
-                mailbox.add(text, from: sender, legID: stream.legID, on: core.scheduler)
+                mailbox.add(text, from: sender, streamID: stream.id, on: core.scheduler)
                 if mailbox !== inbox { earlyOffer.note(signal: text, from: stream.legID, on: leg) }
             }
             if isNext && message.ackMayWait == true {
@@ -271,7 +271,7 @@ final class CallRecord {
         } else if let taken {
             outcome = taken.invitation.outcome
             if taken.invitation.direction == .outgoing { pair.outbox.keepThrough = pair.outbox.lastNumber }
-            for mailbox in [inbox, pair.signals] { mailbox.keepOnly(legID: taken.peerStream?.legID) }
+            for mailbox in [inbox, pair.signals] { mailbox.keepOnly(streamID: taken.peerStream?.id) }
         } else if pendingJoins == 0 && legs.allSatisfy({ $0.end != nil }) {
             outcome = legs.max { $0.endedAt < $1.endedAt }?.invitation.outcome
         }
@@ -295,6 +295,7 @@ final class CallRecord {
         new.isMuted = media.inputs.isMuted
         new.isCameraOff = media.inputs.isCameraOff
         new.microphone = media.inputs.microphone
+        new.microphoneSilence = media.silence
         new.qualityReason = main.quality?.reason
         new.isPeerHeld = main.isPeerHeld
         new.isJoinable = main.areBothJoinable

@@ -4,6 +4,7 @@ struct Inputs: Hashable {
     var isMuted = false
     var isCameraOff = false
     var microphone = Call.MicrophoneState.ok
+    var silence: Call.MicrophoneSilence?
 }
 
 /// A message of the node that describes a user's seat.
@@ -12,13 +13,15 @@ protocol InputFields {
     var muted: Bool? { get }
     var cameraOff: Bool? { get }
     var microphone: Scalar? { get }
+    var microphoneSilence: Scalar? { get }
 }
 
 extension InputFields {
     var inputs: Inputs {
         Inputs(
             isHeld: hold ?? false, isMuted: muted ?? false, isCameraOff: cameraOff ?? false,
-            microphone: Call.MicrophoneState(wire: microphone))
+            microphone: Call.MicrophoneState(wire: microphone), silence: Call.MicrophoneSilence(wire: microphoneSilence)
+        )
     }
 }
 
@@ -30,4 +33,14 @@ extension Call.MicrophoneState {
     }
 
     var wire: String? { self == .ok ? nil : "MICROPHONE_" + rawValue.uppercased() }
+}
+
+extension Call.MicrophoneSilence {
+    /// A value of a newer version counts as no signal.
+    init?(wire: Scalar?) {
+        guard let name = wire?.name, name != "MICROPHONE_SILENCE_UNSPECIFIED" else { return nil }
+        self = name == Self.systemMuted.wire ? .systemMuted : .noSignal
+    }
+
+    var wire: String { self == .systemMuted ? "MICROPHONE_SILENCE_SYSTEM_MUTED" : "MICROPHONE_SILENCE_NO_SIGNAL" }
 }

@@ -234,14 +234,19 @@ final class Leg {
     }
 
     func report(_ stats: Call.Stats, from user: String) {
-        if heard.contains(user) { quality?.add(stats, from: user) }
+        guard heard.contains(user) else { return }
+        var stats = stats
+        // A decoder also makes up sound when the sender pauses on purpose.
+        let sender = roster?[user]?.member.inputs ?? peerInputs
+        if media.inputs.isHeld || sender.isHeld || sender.isMuted { stats.concealed = 0 }
+        quality?.add(stats, from: user)
     }
 
     /// The node learns each change of the quality's reason.
     private func followQuality(at now: Duration) {
         let before = quality?.reason
         quality = quality ?? QualityMeter(at: now)
-        quality?.update(heard: heard, microphone: media.inputs.microphone, at: now)
+        quality?.update(heard: heard, microphone: media.inputs.microphone, silence: media.silence, at: now)
         if quality?.reason != before && maxAbsence != nil { needsReport = true }
     }
 
@@ -280,6 +285,7 @@ final class Leg {
         frame.muted = inputs.isMuted.ifSet
         frame.cameraOff = inputs.isCameraOff.ifSet
         frame.microphone = inputs.microphone.wire
+        frame.microphoneSilence = inputs.silence?.wire
         frame.quality = quality?.frame(until: self.end == nil ? now : endedAt)
         guard isJoinable else { return frame }
         frame.joinable = true

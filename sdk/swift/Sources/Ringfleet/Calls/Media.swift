@@ -4,6 +4,7 @@ final class Media {
 
     var inputs = Inputs()
     var isCameraStopped = false
+    var reportedSilence: Call.MicrophoneSilence?
     private(set) var state: Call.MediaState?
     /// When the app reported the state.
     private(set) var since = Duration.zero
@@ -11,10 +12,16 @@ final class Media {
     var hasConnected: Bool { state == .connected || state == .stopped }
     var wire: String? { state.map { hasConnected ? "MEDIA_" + $0.rawValue.uppercased() : "MEDIA_CONNECTING" } }
 
+    /// A silent microphone is no trouble while the user does not want to be heard, or while it has a worse trouble.
+    var silence: Call.MicrophoneSilence? {
+        inputs.isMuted || inputs.isHeld || inputs.microphone != .ok ? nil : reportedSilence
+    }
+
     /// The inputs that the others see.
     var sentInputs: Inputs {
         var sent = inputs
         if isCameraStopped { sent.isCameraOff = true }
+        sent.silence = silence
         return sent
     }
 

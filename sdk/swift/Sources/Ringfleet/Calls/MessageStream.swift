@@ -1,3 +1,5 @@
+import Foundation
+
 /// The messages that the app has sent over one link. A message has the same sequence number in all its streams.
 /// The numbers start at 1.
 struct Outbox {
@@ -54,6 +56,8 @@ struct MessageStream {
     private static let maxUnacknowledged = 32
     private static let maxUnacknowledgedBytes = 65_536
 
+    /// Identifies the other leg. `legID` does not, because a device may choose the leg id of another device.
+    let id = UUID()
     let legID: UInt32
     /// The sequence number of the last message that was handed to the app.
     var received: UInt32 = 0

@@ -4,6 +4,7 @@ final class Connector {
     var onError: (@MainActor (String, any Error) -> Void)?
 
     private let call: Call
+    private let microphone: MicrophoneWatcher
     private let usesNodeServers: Bool
     private let isPairOnly: Bool
     private let makeConnection: @MainActor (String) throws -> any PeerConnection
@@ -16,6 +17,7 @@ final class Connector {
         makeConnection: @escaping @MainActor (String) throws -> any PeerConnection
     ) {
         self.call = call
+        microphone = MicrophoneWatcher(call)
         usesNodeServers = nodeServers
         self.isPairOnly = isPairOnly
         self.makeConnection = makeConnection
@@ -52,6 +54,7 @@ final class Connector {
         }
         keep(links)
         for entry in entries { entry.negotiation?.followHold() }
+        microphone.followCall()
         guard isPairOnly, isGroup, !hasRejectedGroup else { return }
         hasRejectedGroup = true
         let message = "connect makes one connection, but this call is a group: use connectMembers"
@@ -68,7 +71,8 @@ final class Connector {
     private func negotiate(over link: Link) -> Negotiation? {
         let user = call.core.read { link.user ?? call.record.status.peer }
         do {
-            return Negotiation(call, try makeConnection(user), link: link, nodeServers: usesNodeServers) {
+            let connection = try makeConnection(user)
+            return Negotiation(call, connection, link: link, microphone: microphone, nodeServers: usesNodeServers) {
                 self.fail(user, $0)
             }
         } catch {

@@ -12,6 +12,8 @@ final class Negotiation {
     private static let nextRestart = Duration.seconds(10)
     /// The network may have changed since a caller has gathered its candidates during the ring.
     private static let earlyRestart = Duration.seconds(5)
+    private static let firstRelayCheck = Duration.milliseconds(500)
+    private static let maxRelayCheck = Duration.seconds(5)
     private static let sendAgain = Duration.milliseconds(250)
     private static let askAgain = Duration.seconds(1)
     private static let statsInterval = Duration.seconds(2)
@@ -22,6 +24,7 @@ final class Negotiation {
     private let connection: any PeerConnection
     /// It is used only under the client's lock.
     private let link: Link
+    private let microphone: MicrophoneWatcher
     private let usesNodeServers: Bool
     /// The steps run one after the other.
     private let steps = AsyncStream.makeStream(of: Step.self)
@@ -29,6 +32,9 @@ final class Negotiation {
     private var reading: Task<Void, Never>?
     private var restarts: Task<Void, any Error>?
     private var measuring: Task<Void, any Error>?
+    private var relayChecks: Task<Void, any Error>?
+    private var gathering = Gathering()
+    private var hasPath = false
     private var stats = StatsReader()
     private var appliedServers: IceConfiguration?
 
@@ -56,12 +62,13 @@ final class Negotiation {
     private var keptCandidates: [IceCandidate]? = []
 
     init(
-        _ call: Call, _ connection: any PeerConnection, link: Link, nodeServers: Bool,
+        _ call: Call, _ connection: any PeerConnection, link: Link, microphone: MicrophoneWatcher, nodeServers: Bool,
         onError: @escaping @MainActor (any Error) -> Void
     ) {
         self.call = call
         self.connection = connection
         self.link = link
+        self.microphone = microphone
         usesNodeServers = nodeServers
         report(isConnected: false)
         let watching = Task {
@@ -83,9 +90,12 @@ final class Negotiation {
     /// A crossing call has made this side the callee, so the connection with its early offer must be replaced.
     var isCrossed: Bool { hasTriedEarlyOffer && call.direction == .incoming }
 
-    func followHold() {
+    private var isHeld: Bool {
         let isMemberHeld = call.core.read { seat?.member.isHeld }
-        let isHeld = call.isHeld || isMemberHeld ?? call.isPeerHeld
+        return call.isHeld || isMemberHeld ?? call.isPeerHeld
+    }
+
+    func followHold() {
         connection.setPaused(isHeld || isPausedUntilActive)
     }
 
@@ -93,6 +103,7 @@ final class Negotiation {
         isClosed = true
         for task in tasks { task.cancel() }
         restarts?.cancel()
+        relayChecks?.cancel()
         connection.close()
         report(isConnected: false)
     }
@@ -108,6 +119,8 @@ final class Negotiation {
 
     private func report(isConnected: Bool) {
         call.core.run { call.record.reportMedia(isConnected: isConnected, from: link.user) }
+        hasPath = isConnected
+        microphone.note(nil, of: link)
         measuring.takeValue()?.cancel()
         if isConnected { measuring = Task { try await measure() } }
     }
@@ -118,7 +131,9 @@ final class Negotiation {
             try Task.checkCancellation()
             let entries = await connection.statsEntries()
             try Task.checkCancellation()
-            if !entries.isEmpty { call.reportStats(stats.read(entries), from: call.core.read { link.user }) }
+            if entries.isEmpty { continue }
+            call.reportStats(stats.read(entries), from: call.core.read { link.user })
+            microphone.note(isHeld ? nil : stats.levels, of: link)
         }
     }
 
@@ -164,7 +179,7 @@ final class Negotiation {
         hasTriedEarlyOffer = true
         do {
             try await beginDescription()
-            let offer = try await connection.makeOffer()
+            let offer = try await describe()
             try Task.checkCancellation()
             hasOpenEarlyOffer = true
             call.core.run { call.record.earlyOffer.send(offer) }
@@ -181,7 +196,7 @@ final class Negotiation {
         }
         do {
             try await beginDescription()
-            keptAnswer = try await connection.makeAnswer(to: offer)
+            keptAnswer = try await describe(answering: offer)
         } catch {
             hasBegun = false
             return
@@ -210,6 +225,7 @@ final class Negotiation {
             isPausedUntilActive = false
             if ignoresAsk { followHold() }
             try await sendKeptAnswer()
+            if ignoresAsk { awaitRelay(after: Self.firstRelayCheck) }
             // Both sides send a first message, because an app that has not called `connect` yet may consume one.
             owesTurn = isCallee && !ignoresAsk
             if !isCallee { needsOffer = true }
@@ -261,13 +277,15 @@ final class Negotiation {
             hasOpenEarlyOffer = false
         case .offer:
             try await beginDescription()
-            let answer = try await connection.makeAnswer(to: signal.sdp ?? "")
+            let answer = try await describe(answering: signal.sdp ?? "")
             try await send(Signal(webrtc: .answer, sdp: answer))
             followHold()
+            awaitRelay(after: Self.firstRelayCheck)
             try await sendKeptCandidates(exceptIn: answer)
         case .answer:
             try await connection.setAnswer(signal.sdp ?? "")
             awaitsAnswer = false
+            awaitRelay(after: Self.firstRelayCheck)
             followHold()
             if hasOpenEarlyOffer { hasTurn = true }
             hasOpenEarlyOffer = false
@@ -293,7 +311,7 @@ final class Negotiation {
         }
         try await beginDescription()
         awaitsAnswer = true
-        let offer = try await connection.makeOffer()
+        let offer = try await describe()
         try await send(Signal(webrtc: .offer, sdp: offer))
         try await sendKeptCandidates(exceptIn: offer)
     }
@@ -310,6 +328,18 @@ final class Negotiation {
         }
         hasBegun = true
         needsOffer = false  // The connection asks again if an answer does not cover everything.
+    }
+
+    /// Sets and returns the local description, which is an offer unless it answers one.
+    private func describe(answering offer: String? = nil) async throws -> String {
+        let sdp: String
+        if let offer {
+            sdp = try await connection.makeAnswer(to: offer)
+        } else {
+            sdp = try await connection.makeOffer()
+        }
+        gathering.note(sdp, with: appliedServers)
+        return sdp
     }
 
     private func fetchServers() async throws -> IceConfiguration {
@@ -358,6 +388,24 @@ final class Negotiation {
     private func losePath(restartingAfter delay: Duration) {
         report(isConnected: false)
         restartIce(after: delay)
+    }
+
+    /// A node whose TURN hook is slow first answers without that relay. The call caches a complete answer, so these
+    /// checks usually send nothing. They are no steps, so that no candidate waits for them.
+    private func awaitRelay(after pause: Duration) {
+        relayChecks?.cancel()
+        guard usesNodeServers, gathering.hasBegun, !isClosed else { return }
+        relayChecks = Task {
+            try await clock.sleep(for: pause)
+            if Task.isCancelled || hasPath { return }
+            let servers = try? await call.iceConfiguration()
+            if Task.isCancelled || hasPath { return }
+            guard let servers, gathering.lacksRelay(of: servers) else {
+                return awaitRelay(after: min(pause * 1.5, Self.maxRelayCheck))
+            }
+            restarts.takeValue()?.cancel()
+            restartIce(after: .zero)
+        }
     }
 
     /// Restarts continue until there is a path, because a restart that finds no network causes no further event.

@@ -18,8 +18,12 @@ public struct WebRTCStatsEntry: Sendable {
 
 /// Turns the statistics of one WebRTC connection into reports for `Call.reportStats`.
 struct StatsReader {
-    /// While this side sends fewer packets between two reports, the other side's figure for them is unreliable.
-    private static let minSent = 25
+    /// While a side sends fewer packets between two reports, the figures for them are unreliable.
+    private static let minSent = 25.0
+    /// A sender without pauses sends 100 packets between two reports.
+    private static let minSteady = 90.0
+    /// A shorter wait in the jitter buffer may be left over from one short gap.
+    private static let minLateMs = 1000
 
     private var earlier: [WebRTCStatsEntry] = []
     private var current: [WebRTCStatsEntry] = []
@@ -31,15 +35,61 @@ struct StatsReader {
         let ends = ["localCandidateId", "remoteCandidateId"].compactMap { entry(pair?.texts[$0]) }
         let sends = growth(of: "packetsSent", in: "outbound-rtp") >= Self.minSent
         let remote = sends ? streams("remote-inbound-rtp").first : nil
-        let roundTrip = pair?.numbers["currentRoundTripTime"] ?? remote?.numbers["roundTripTime"]
+        let fractionLost = remote?.numbers["fractionLost"] ?? 0
+        let (concealed, lateMs) = playout
 
         var stats = Call.Stats()
-        stats.received = growth(of: "packetsReceived", in: "inbound-rtp")
-        stats.lost = growth(of: "packetsLost", in: "inbound-rtp")
-        stats.outgoingLoss = whole(100 * (remote?.numbers["fractionLost"] ?? 0))
-        if let roundTrip { stats.roundTrip = .milliseconds(max(whole(1000 * roundTrip), 1)) }
+        stats.received = whole(growth(of: "packetsReceived"))
+        stats.lost = whole(growth(of: "packetsLost"))
+        stats.concealed = concealed
+        stats.outgoingLoss = whole(100 * fractionLost)
+        stats.isOutgoingLossRepeated = fractionLost > 0 ? isRepeated("packetsLost", in: remote) : remote == nil
+        stats.roundTrip = roundTrip(pair: pair, remote: remote, lateMs: lateMs)
         stats.isRelayed = ends.contains { $0.texts["candidateType"] == "relay" || $0.texts["relayProtocol"] != nil }
         return stats
+    }
+
+    /// How loud both sides were between the last two entries.
+    var levels: SoundLevels {
+        let source = streams("media-source").first
+        let peer = streams("inbound-rtp").compactMap(level).max()
+        return SoundLevels(track: source?.texts["trackIdentifier"], own: source.flatMap(level), peer: peer)
+    }
+
+    private func level(of stream: WebRTCStatsEntry) -> Double? {
+        let energy = growth(of: "totalAudioEnergy", in: stream)
+        let seconds = growth(of: "totalSamplesDuration", in: stream)
+        guard stream.numbers["totalAudioEnergy"] != nil, seconds > 0, energy >= 0 else { return nil }
+        return (energy / seconds).squareRoot()
+    }
+
+    /// Which percentage of the played sound was made up, and how long the sound has waited if that was too long.
+    private var playout: (concealed: Int, lateMs: Int) {
+        let samples = growth(of: "totalSamplesReceived")
+        let packets = growth(of: "packetsReceived") + growth(of: "packetsLost")
+        guard samples > 0, packets >= Self.minSent else { return (0, 0) }
+        // Concealment soon fades to silence. But a decoder may count the pauses of a sender with DTX in the same way.
+        let pauses = packets < Self.minSteady ? growth(of: "silentConcealedSamples") : 0
+        let concealed = growth(of: "concealedSamples") - pauses
+        let emitted = growth(of: "jitterBufferEmittedCount")
+        let waitMs = emitted > 0 ? whole(1000 * growth(of: "jitterBufferDelay") / emitted) : 0
+        return (whole(100 * concealed / samples), waitMs >= Self.minLateMs ? waitMs : 0)
+    }
+
+    private func roundTrip(pair: WebRTCStatsEntry?, remote: WebRTCStatsEntry?, lateMs: Int) -> Duration? {
+        let ofPair = pair?.numbers["currentRoundTripTime"]
+        let (source, counter) = ofPair == nil ? (remote, "roundTripTimeMeasurements") : (pair, "responsesReceived")
+        let seconds = ofPair ?? remote?.numbers["roundTripTime"]
+        let isNew = seconds != nil && !isRepeated(counter, in: source)
+        guard isNew || lateMs > 0 else { return nil }
+        let networkMs = seconds.map { max(whole(1000 * $0), 1) } ?? 0
+        return .milliseconds(networkMs) + .milliseconds(lateMs)
+    }
+
+    /// WebRTC shows a measurement until it has the next one, which takes several reports.
+    private func isRepeated(_ counter: String, in entry: WebRTCStatsEntry?) -> Bool {
+        guard let entry, let count = entry.numbers[counter] else { return false }
+        return count == earlierValue(of: counter, in: entry)
     }
 
     private func entry(_ id: String?) -> WebRTCStatsEntry? { current.first { $0.id == id } }
@@ -51,13 +101,16 @@ struct StatsReader {
         return audio.isEmpty ? all : audio
     }
 
-    private func growth(of counter: String, in type: String) -> Int {
-        var sum = 0.0
-        for stream in streams(type) {
-            let before = earlier.first { $0.id == stream.id }?.numbers[counter] ?? 0
-            sum += stream.numbers[counter, default: 0] - before
-        }
-        return whole(sum)
+    private func growth(of counter: String, in type: String = "inbound-rtp") -> Double {
+        streams(type).map { growth(of: counter, in: $0) }.reduce(0, +)
+    }
+
+    private func growth(of counter: String, in entry: WebRTCStatsEntry) -> Double {
+        entry.numbers[counter, default: 0] - (earlierValue(of: counter, in: entry) ?? 0)
+    }
+
+    private func earlierValue(of counter: String, in entry: WebRTCStatsEntry) -> Double? {
+        earlier.first { $0.id == entry.id }?.numbers[counter]
     }
 
     private func whole(_ value: Double) -> Int { Int(exactly: value.rounded()) ?? 0 }

@@ -16,21 +16,25 @@ extension Invitations {
 
     func showKeptOffers() {
         guard !keptOffers.isEmpty, mayShowOffers else { return }
-        let offers = keptOffers
-        keptOffers = []
-        for (var view, arrival) in offers {
-            if let remaining = Duration(wire: view.remainingMs) {
-                guard arrival + remaining > now else { continue }
-                view.remainingMs = (arrival + remaining - now).wire
-            }
-            receive(view, .incoming)
-        }
+        for offer in keptOffers { showKeptOffer(offer.view.invitationId) }
     }
 
-    private func receive(_ view: View, _ direction: Direction) {
+    /// Shows the offer with this id even if nobody listens, if it is kept and has not expired.
+    func showKeptOffer(_ id: String?) {
+        guard let index = keptOffers.firstIndex(where: { $0.view.invitationId == id }) else { return }
+        var (view, arrival) = keptOffers.remove(at: index)
+        if let remaining = Duration(wire: view.remainingMs) {
+            guard arrival + remaining > now else { return }
+            view.remainingMs = (arrival + remaining - now).wire
+        }
+        receive(view, .incoming, isWanted: true)
+    }
+
+    private func receive(_ view: View, _ direction: Direction, isWanted: Bool = false) {
         guard let update = Update(view, direction) else { return }
         guard let record = known[update.id] else {
-            return direction == .outgoing ? receiveUnknownOutgoing(update) : receiveUnknownIncoming(update, view)
+            return direction == .outgoing
+                ? receiveUnknownOutgoing(update) : receiveUnknownIncoming(update, view, isWanted: isWanted)
         }
         guard record.direction == direction else { return }
         if record.isExpected {
@@ -70,7 +74,7 @@ extension Invitations {
         }
     }
 
-    private func receiveUnknownIncoming(_ update: Update, _ view: View) {
+    private func receiveUnknownIncoming(_ update: Update, _ view: View, isWanted: Bool) {
         keptOffers.removeAll { $0.view.invitationId == update.id }
         if update.isSettled { return }
         let record = InvitationRecord(
@@ -83,7 +87,7 @@ extension Invitations {
             endUnshown(record, by: update)
         } else if live.count + keptOffers.count >= Self.maxLive {
             return
-        } else if mayShowOffers {
+        } else if isWanted || mayShowOffers {
             live.append(record)
             apply(update, view, to: record)
         } else {

@@ -94,7 +94,6 @@ final class Invitations: SessionPart {
     // MARK: Invitations of pushes
 
     func expect(_ push: Push, id: String, caller: String) -> InvitationRecord {
-        keptOffers.removeAll { $0.view.invitationId == id }  // The node repeats that offer.
         let record = InvitationRecord(
             .incoming, id: id, peer: caller, content: push.content ?? "", channelID: push.channelID ?? "", now: now)
         record.appearance = push.appearance

@@ -50,6 +50,7 @@ final class PushedInvitations: SessionPart {
         }
         let caller = push.caller ?? ""
         try Check.user(caller, named: "caller")
+        invitations.showKeptOffer(id)
         if let known = invitations.known[id] {
             guard known.direction == .incoming else { throw Check.invalid("this client has sent that invitation") }
             if known.outcome == nil { session.reconnect() }

@@ -1,8 +1,10 @@
+import Foundation
+
 /// Received messages that wait for the app. A message leaves only when a reader takes it, so a slow reader loses
 /// nothing: when the mailbox is full, the client stops acknowledging, and the sender repeats.
 final class Mailbox: Sendable {
     private struct State {
-        var letters: [(message: Message, text: Text, legID: UInt32)] = []
+        var letters: [(message: Message, text: Text, streamID: UUID?)] = []
         var isClosed = false
         var readers: [Promise<Void>] = []
     }
@@ -17,13 +19,13 @@ final class Mailbox: Sendable {
         state.withLock { text.fits(behind: $0.letters.map(\.text)) }
     }
 
-    func add(_ text: Text, from sender: String, legID: UInt32 = 0, on scheduler: Scheduler) {
-        change(on: scheduler) { $0.letters.append((Message(text: text.value, sender: sender), text, legID)) }
+    func add(_ text: Text, from sender: String, streamID: UUID? = nil, on scheduler: Scheduler) {
+        change(on: scheduler) { $0.letters.append((Message(text: text.value, sender: sender), text, streamID)) }
     }
 
     /// Drops the unread messages of devices that have not taken the call.
-    func keepOnly(legID: UInt32?) {
-        state.withLock { $0.letters.removeAll { $0.legID != legID } }
+    func keepOnly(streamID: UUID?) {
+        state.withLock { $0.letters.removeAll { $0.streamID != streamID } }
     }
 
     /// Moves the unread messages that match into a new mailbox.

@@ -152,6 +152,7 @@ struct LegFrame: Encodable {
         var relayed: Bool?
         var poorMs: UInt32?
         var microphone: String?
+        var microphoneSilence: String?
         var peakIncomingLoss: UInt32?
         var peakOutgoingLoss: UInt32?
         var peakRoundTripMs: UInt32?
@@ -175,6 +176,7 @@ struct LegFrame: Encodable {
     var muted: Bool?
     var cameraOff: Bool?
     var microphone: String?
+    var microphoneSilence: String?
     var quality: Quality?
     var joinable: Bool?
     var video: Bool?

@@ -189,6 +189,7 @@ struct QueryAnswer: Decodable {
         var muted: Bool?
         var cameraOff: Bool?
         var microphone: Scalar?
+        var microphoneSilence: Scalar?
 
         var pastMembers: [Call.Member] { members?.map(\.member) ?? [] }
         var endMs: UInt64 { endedTimeMs.flatMap { UInt64($0.text) } ?? 0 }
@@ -241,6 +242,7 @@ struct RosterView: Decodable, Hashable {
         var muted: Bool?
         var cameraOff: Bool?
         var microphone: Scalar?
+        var microphoneSilence: Scalar?
         var leads: Bool?
         var cancelable: Bool?
 
@@ -276,6 +278,7 @@ struct LegView: Decodable {
         var muted: Bool?
         var cameraOff: Bool?
         var microphone: Scalar?
+        var microphoneSilence: Scalar?
         var joined: Bool?
     }
 

@@ -127,6 +127,12 @@ public class Call internal constructor(internal val live: LiveCall) {
     /** The last state that [reportMicrophone] has got. */
     public val microphone: MicrophoneState get() = loop.read { live.media.inputs.microphone }
 
+    /**
+     * The last value that [reportMicrophoneSilence] has got. It is null during this user's mute or hold, and while
+     * [microphone] is not OK.
+     */
+    public val microphoneSilence: MicrophoneSilence? get() = loop.read { live.media.silence }
+
     /** It is poor while an answered call has a [qualityReason]. [media] says whether there is any media. */
     public val quality: Quality get() = if (qualityReason == null) Quality.GOOD else Quality.POOR
     public val qualityReason: QualityReason? get() = loop.read { live.main.quality?.reason }
@@ -198,6 +204,13 @@ public class Call internal constructor(internal val live: LiveCall) {
 
     /** Tells the others and the call's record whether the app can use a microphone. */
     public fun reportMicrophone(state: MicrophoneState): Unit = changeInputs { it.copy(microphone = state) }
+
+    /**
+     * Tells the others and the call's record that the open microphone gives no sound, or with null that it works again.
+     * [connect] reports [MicrophoneSilence.NO_SIGNAL] by itself.
+     */
+    public fun reportMicrophoneSilence(silence: MicrophoneSilence?): Unit =
+        loop.call { live.changeMedia { it.reportedSilence = silence } }
 
     /**
      * Reports the connection to a user, which decides [quality]. Call it about every 2 s while that user's media is

@@ -331,6 +331,7 @@ public class Client(
      */
     public fun expect(push: Push): Call = loop.call {
         checkArgument(push.kind == Push.Kind.RING) { "expect() needs a push of the kind RING, not ${push.kind}" }
+        session.invitations.showWaitingOffers(wantedId = push.invitationId)
         val known = session.invitations.records[push.invitationId]
         checkArgument(known?.isCaller != true) { "this client has sent the invitation of the push" }
         val record = known ?: session.invitations.expect(push)

@@ -12,6 +12,7 @@ public enum class MemberState { RINGING, CONNECTED, RECONNECTING, LEFT }
  * @property isMuted whether the member has turned the microphone off.
  * @property isCameraOff whether the member's camera is off or has stopped. Its video is then black or frozen.
  * @property isCancelable whether the member rings, and [Call.cancelAdd] can stop that.
+ * @property microphoneSilence is set while the member's open microphone gives no sound.
  */
 public data class Member(
     val user: String,
@@ -23,7 +24,20 @@ public data class Member(
     val isCameraOff: Boolean = false,
     val microphone: MicrophoneState = MicrophoneState.OK,
     val isCancelable: Boolean = false,
+    val microphoneSilence: MicrophoneSilence? = null,
 ) {
+    public constructor(
+        user: String,
+        state: MemberState,
+        name: String = "",
+        picture: String = "",
+        isHeld: Boolean = false,
+        isMuted: Boolean = false,
+        isCameraOff: Boolean = false,
+        microphone: MicrophoneState = MicrophoneState.OK,
+        isCancelable: Boolean = false,
+    ) : this(user, state, name, picture, isHeld, isMuted, isCameraOff, microphone, isCancelable, null)
+
     public constructor(
         user: String,
         state: MemberState,
@@ -54,7 +68,8 @@ public data class Member(
         name: String = this.name,
         picture: String = this.picture,
         isHeld: Boolean = this.isHeld,
-    ): Member = Member(user, state, name, picture, isHeld, isMuted, isCameraOff, microphone, isCancelable)
+    ): Member =
+        Member(user, state, name, picture, isHeld, isMuted, isCameraOff, microphone, isCancelable, microphoneSilence)
 
     /** Programs that were compiled before this class had [isCancelable] call this method. */
     public fun copy(
@@ -66,7 +81,22 @@ public data class Member(
         isMuted: Boolean = this.isMuted,
         isCameraOff: Boolean = this.isCameraOff,
         microphone: MicrophoneState = this.microphone,
-    ): Member = Member(user, state, name, picture, isHeld, isMuted, isCameraOff, microphone, isCancelable)
+    ): Member =
+        Member(user, state, name, picture, isHeld, isMuted, isCameraOff, microphone, isCancelable, microphoneSilence)
+
+    /** Programs that were compiled before this class had [microphoneSilence] call this method. */
+    public fun copy(
+        user: String = this.user,
+        state: MemberState = this.state,
+        name: String = this.name,
+        picture: String = this.picture,
+        isHeld: Boolean = this.isHeld,
+        isMuted: Boolean = this.isMuted,
+        isCameraOff: Boolean = this.isCameraOff,
+        microphone: MicrophoneState = this.microphone,
+        isCancelable: Boolean = this.isCancelable,
+    ): Member =
+        Member(user, state, name, picture, isHeld, isMuted, isCameraOff, microphone, isCancelable, microphoneSilence)
 }
 
 /** What a LiveKit client needs to join the room of a call. */

@@ -14,6 +14,9 @@ public enum class MicrophoneState {
     BLOCKED,
 }
 
+/** Why an open microphone gives no sound. With [NO_SIGNAL] it delivers only zeros. */
+public enum class MicrophoneSilence { NO_SIGNAL, SYSTEM_MUTED }
+
 /** Whether the sound of a call has a trouble (docs/apps/quality.md). */
 public enum class Quality { GOOD, POOR }
 
@@ -26,13 +29,26 @@ public enum class QualityReason { MICROPHONE, INCOMING_LOSS, OUTGOING_LOSS, DELA
  * @property received how many audio packets have arrived from that user.
  * @property lost how many audio packets from that user were lost.
  * @property outgoingLoss the percentage of this side's packets that the user has last reported as lost.
- * @property roundTripMs is 0 if it is not known.
+ * @property roundTripMs is 0 unless it was measured since the last report.
  * @property isRelayed whether the media passes through a TURN server.
+ * @property concealed the percentage of the played sound that the decoder has made up for lost or late packets.
+ * @property isOutgoingLossRepeated whether [outgoingLoss] is no new measurement. It is then ignored.
  */
-public class MediaStats @JvmOverloads constructor(
+public class MediaStats(
     public val received: Long = 0,
     public val lost: Long = 0,
     public val outgoingLoss: Int = 0,
     public val roundTripMs: Long = 0,
     public val isRelayed: Boolean = false,
-)
+    public val concealed: Int = 0,
+    public val isOutgoingLossRepeated: Boolean = false,
+) {
+    @JvmOverloads
+    public constructor(
+        received: Long = 0,
+        lost: Long = 0,
+        outgoingLoss: Int = 0,
+        roundTripMs: Long = 0,
+        isRelayed: Boolean = false,
+    ) : this(received, lost, outgoingLoss, roundTripMs, isRelayed, concealed = 0)
+}

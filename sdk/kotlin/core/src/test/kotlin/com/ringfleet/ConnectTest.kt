@@ -22,6 +22,7 @@ class ConnectTest {
     private lateinit var connection: FakeConnection
     private var peerLeg = 7
     private var seq = 0
+    private var answerSdp = "mine"
     private var usesMesh = false
     private val byUser = mutableMapOf<String, FakeConnection>()
 
@@ -40,7 +41,7 @@ class ConnectTest {
         override fun offer() = CompletableFuture.completedFuture("mine").also { note("offer") }
 
         /** libwebrtc may report a candidate before the description is complete. */
-        override fun answer() = CompletableFuture.completedFuture("mine").also {
+        override fun answer() = CompletableFuture.completedFuture(answerSdp).also {
             listener.onCandidate(MediaConnection.Candidate("host", "", 0))
         }
 
@@ -157,13 +158,13 @@ class ConnectTest {
         world.advance(2_000)
         var round = 0
         connection.entries = { entries(++round, sent = 100) }
-        world.advance(4_000)
+        world.advance(6_000)
         assertEquals(QualityReason.INCOMING_LOSS, call.qualityReason)
-        assertEquals(listOf(140L, 60L, 40L), summary("packetsReceived", "packetsLost", "roundTripMs"))
+        assertEquals(listOf(210L, 90L, 40L), summary("packetsReceived", "packetsLost", "roundTripMs"))
         assertEquals(listOf<Any>(30L, 25L, true), summary("peakIncomingLoss", "peakOutgoingLoss", "relayed"))
         report(State.CONNECTING)
         world.advance(4_000)
-        assertEquals(2, round)
+        assertEquals(3, round)
     }
 
     @Test
@@ -175,6 +176,82 @@ class ConnectTest {
         world.advance(6_000)
         client.logoutAsync()
         assertEquals(listOf(210L, null), summary("packetsReceived", "peakOutgoingLoss"))
+    }
+
+    /** Each character is a reading: S speech, n the room's noise, 0 zeros, L zeros while the peer speaks, M a mute. */
+    private fun assertSilence(readings: String, expected: String, isGroup: Boolean = false) {
+        talk()
+        if (isGroup) roster()
+        val seen = (1..readings.length).map(readings::take).joinToString("") { past ->
+            val own = 0.3 * past.count { it == 'S' } + 0.000002 * past.count { it == 'n' }
+            val totals = mapOf("media-source" to own, "inbound-rtp" to 0.3 * past.count { it == 'L' })
+            val duration = "totalSamplesDuration" to 2 * past.length
+            connection.entries = { totals.map { entry(it.key, it.key, "totalAudioEnergy" to it.value, duration) } }
+            call.mute(past.last() == 'M')
+            world.advance(2_000)
+            if (call.microphoneSilence == MicrophoneSilence.NO_SIGNAL) "!" else "."
+        }
+        assertEquals(expected, seen)
+    }
+
+    @Test
+    fun `a quiet room is no fault`() = assertSilence("nnnnnnnnnn", "..........")
+
+    @Test
+    fun `a dead microphone is reported`() = assertSilence("LL0LL00S", "....!!!.")
+
+    @Test
+    fun `a microphone that dies is reported`() = assertSilence("SnnnSLLLLLLn", ".........!!.")
+
+    @Test
+    fun `a noise gate is no fault`() = assertSilence("0SSSSnLLLLLLSn000000", "....................")
+
+    @Test
+    fun `a noise gate that was open at first is no fault`() = assertSilence("nnn0SLLLLLL", "...........")
+
+    @Test
+    fun `a listener in a group is no fault`() = assertSilence("LLLLL00LLLLL", "............", isGroup = true)
+
+    @Test
+    fun `a dead microphone in a group is reported`() = assertSilence("LL00000LS", "......!!.", isGroup = true)
+
+    @Test
+    fun `the zeros of a mute do not count`() = assertSilence("00000MMMMMM0n", "....!........")
+
+    private fun answerWithoutRelay() {
+        answerSdp = "v=0\r\na=ice-ufrag:one\r\n"
+        ring(ice = true)
+        world.receive("""{"ice":{"requestId":"${iceRequests().last()}","ttlMs":1000}}""")
+        accept()
+        say(OFFER)
+        world.advance(500)
+        assertLog("open", "remote")
+    }
+
+    @Test
+    fun `a relay that arrives late restarts ICE`() {
+        answerWithoutRelay()
+        giveIce("late")
+        say(TURN)
+        assertLog("restart", "ice late", "offer")
+    }
+
+    @Test
+    fun `a late relay does not restart a connection with a path`() {
+        answerWithoutRelay()
+        report(State.CONNECTED)
+        giveIce("late")
+        assertLog()
+    }
+
+    @Test
+    fun `a push takes the offer that waits for a listener`() {
+        client.loginAsync()
+        world.welcome()
+        world.remote()
+        client.expect(ringPush()).accept()
+        world.advance()
+        assertEquals(ID, world.last("accept")?.string("invitationId"))
     }
 
     @Test

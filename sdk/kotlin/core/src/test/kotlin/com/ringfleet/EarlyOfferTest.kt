@@ -230,6 +230,19 @@ class EarlyOfferTest {
     }
 
     @Test
+    fun `a member with the leg id of the confirmed member does not count`() {
+        invite("alice", "carol")
+        connectFake()
+        for (id in listOf(OWN, SECOND)) {
+            view(id, 7)
+            message(id, 7, "seq" to 1, "text" to """{"webrtc":"answer","sdp":"in $id"}""")
+        }
+        confirm(7, SECOND)
+        answered(SECOND)
+        assertLog("open", "pause", "offer", "resume", "remote in $SECOND")
+    }
+
+    @Test
     fun `connectMembers opens nothing for a team until it knows the user`() {
         invite("alice", "carol")
         connectMembers(call, opensEarly = true) { user, listener -> FakeConnection(listener).also { note(user) } }

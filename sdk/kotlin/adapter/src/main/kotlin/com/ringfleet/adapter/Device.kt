@@ -6,6 +6,7 @@ import com.ringfleet.GroupInvitation
 import com.ringfleet.IncomingInvitation
 import com.ringfleet.Invitation
 import com.ringfleet.MediaStats
+import com.ringfleet.MicrophoneSilence
 import com.ringfleet.MissedCall
 import com.ringfleet.OutgoingInvitation
 import com.ringfleet.Platform
@@ -81,6 +82,7 @@ class Device(options: Json, private val output: Output, platform: Platform, scop
             "mute" -> (refs[ref] as Call).mute(command.boolean("on"))
             "setCameraOff" -> (refs[ref] as Call).setCameraOff(command.boolean("on"))
             "reportMicrophone" -> (refs[ref] as Call).reportMicrophone(enumValueOf(command.string("state").uppercase()))
+            "reportMicrophoneSilence" -> (refs[ref] as Call).reportMicrophoneSilence(silenceOf(command))
             "reportStats" -> with(refs[ref] as Call) {
                 reportStats(statsOf(command), command.string("user").ifEmpty { peer })
             }
@@ -187,10 +189,18 @@ class Device(options: Json, private val output: Output, platform: Platform, scop
         return Json.EMPTY
     }
 
-    private fun statsOf(command: Json) = with(command) {
-        val outgoingLoss = long("outgoingLoss").toInt()
-        MediaStats(long("received"), long("lost"), outgoingLoss, long("roundTripMs"), boolean("relayed"))
-    }
+    private fun silenceOf(command: Json) =
+        enumValues<MicrophoneSilence>().find { it.name == command.string("silence").uppercase().replace('-', '_') }
+
+    private fun statsOf(command: Json) = MediaStats(
+        command.long("received"),
+        command.long("lost"),
+        command.long("outgoingLoss").toInt(),
+        command.long("roundTripMs"),
+        command.boolean("relayed"),
+        command.long("concealed").toInt(),
+        command.boolean("outgoingLossRepeated"),
+    )
 
     private fun registration(command: Json) =
         PushRegistration(command.string("app"), command.string("token"), isSandbox = command.boolean("sandbox"))

@@ -98,6 +98,7 @@ class Refs(private val output: Output, private val scope: CoroutineScope, privat
         "muted" to call.isMuted,
         "cameraOff" to call.isCameraOff,
         "microphone" to call.microphone.word,
+        "microphoneSilence" to call.microphoneSilence?.word?.replace('_', '-'),
         "quality" to call.quality.word,
         "qualityReason" to call.qualityReason?.word?.replace('_', '-'),
         "joinable" to call.isJoinable,
@@ -128,7 +129,8 @@ fun membersOf(call: Call) = call.members.value.map(::fieldsOf)
 
 fun fieldsOf(member: Member) = with(member) {
     Json.of("user" to user, "name" to name, "state" to state.word, "held" to isHeld, "cancelable" to isCancelable) +
-        Json.of("muted" to isMuted, "cameraOff" to isCameraOff, "microphone" to microphone.word)
+        Json.of("muted" to isMuted, "cameraOff" to isCameraOff, "microphone" to microphone.word) +
+        Json.of("microphoneSilence" to microphoneSilence?.word?.replace('_', '-'))
 }
 
 fun fieldsOf(outcome: Outcome) = when (outcome) {

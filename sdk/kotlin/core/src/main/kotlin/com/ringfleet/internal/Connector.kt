@@ -18,6 +18,7 @@ internal class Connector(
 ) {
     private val call = live.call
     private val loop = live.session.loop
+    private val microphone = MicrophoneWatcher(call)
     private val negotiations = LinkedHashMap<Link, Negotiation>()
     private var hasRejectedGroup = false
 
@@ -41,7 +42,9 @@ internal class Connector(
 
     private fun keep(links: List<Link>) {
         (negotiations.keys - links.toSet()).forEach { negotiations.remove(it)?.close() }
-        links.forEach { negotiations.getOrPut(it) { Negotiation(live, it, factory, opensEarly && it.isPair, ::fail) } }
+        links.forEach {
+            negotiations.getOrPut(it) { Negotiation(live, it, factory, microphone, opensEarly && it.isPair, ::fail) }
+        }
     }
 
     private fun update() {
@@ -49,6 +52,7 @@ internal class Connector(
         // After a hang-up the end may wait for the node, but the microphone must go off at once.
         if (state >= CallState.ENDING) return keep(emptyList())
         negotiations.values.forEach(Negotiation::update)
+        microphone.followCall()
         if (pairOnly && isGroup && !hasRejectedGroup) {
             hasRejectedGroup = true
             val message = "connect makes one connection, but this call is a group: use connectMembers"

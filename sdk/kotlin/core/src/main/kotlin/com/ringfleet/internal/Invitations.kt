@@ -60,7 +60,6 @@ internal class Invitations(private val session: Session) {
     /** Returns the record for a push, which rings until [ExpectedInvitation] or the first view ends it. */
     fun expect(push: Push): Record {
         session.checkSleep() // a sleep before the push must not count for it
-        waitingOffers.remove(push.invitationId) // the node repeats that offer
         val machine = Machine(isCaller = false, id = push.invitationId, phase = Phase.RINGING)
         val record = Record(session, machine, push.caller, push.content, push.channelId)
         record.describe(push.appearance, push.isSeparate, push.interrupts)
@@ -99,16 +98,16 @@ internal class Invitations(private val session: Session) {
         return true
     }
 
-    fun showWaitingOffers() {
+    /** Shows the offers that have waited and not expired. With [wantedId] it shows that offer, even to no listener. */
+    fun showWaitingOffers(wantedId: String? = null) {
         if (waitingOffers.isNotEmpty()) session.checkSleep()
-        if (!mayShowOffers) return
-        val offers = waitingOffers.values.toList()
-        waitingOffers.clear()
-        for (offer in offers) {
+        if (wantedId == null && !mayShowOffers) return
+        for (offer in waitingOffers.values.filter { wantedId == null || it.view.id == wantedId }) {
+            waitingOffers.remove(offer.view.id)
             val remainingMs = offer.view.remainingMs - (timers.now - offer.arrivedAt)
             when {
-                offer.view.remainingMs == 0L -> receiveView(offer.view)
-                remainingMs > 0 -> receiveView(offer.view.copy(remainingMs = remainingMs))
+                offer.view.remainingMs == 0L -> receiveUnknownRemote(offer.view, mayShow = true)
+                remainingMs > 0 -> receiveUnknownRemote(offer.view.copy(remainingMs = remainingMs), mayShow = true)
             }
         }
     }
@@ -251,10 +250,10 @@ internal class Invitations(private val session: Session) {
         }
     }
 
-    private fun receiveUnknownRemote(view: View) {
+    private fun receiveUnknownRemote(view: View, mayShow: Boolean = mayShowOffers) {
         val waited = waitingOffers.remove(view.id) != null
         if (view.settled) return
-        if (view.isOffer && !mayShowOffers) {
+        if (view.isOffer && !mayShow) {
             if (waited || waitingOffers.size < Records.MAX_LIVE) waitingOffers[view.id] = WaitingOffer(view, timers.now)
             return
         }

@@ -212,7 +212,9 @@ internal class Leg(
     }
 
     fun reportStats(user: String, stats: MediaStats) {
-        if (user in heard) quality?.add(user, stats)
+        val member = roster?.seats?.get(user)?.member
+        val senderPauses = member?.run { isHeld || isMuted } ?: peerInputs.run { held || muted }
+        if (user in heard) quality?.add(user, stats, paused = media.inputs.held || senderPauses)
     }
 
     /** If the invitation has not ended, the caller of this method also cancels or refuses it. */
@@ -291,7 +293,7 @@ internal class Leg(
     private fun followQuality() {
         val meter = quality ?: QualityMeter(now).also { quality = it }
         val before = meter.reason
-        meter.update(heard, media.inputs.microphone, now)
+        meter.update(heard, media.inputs.microphone, media.silence, now)
         if (meter.reason != before && maxAbsenceMs > 0) changed = true
     }
 

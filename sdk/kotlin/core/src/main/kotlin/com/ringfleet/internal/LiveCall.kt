@@ -198,7 +198,7 @@ internal class LiveCall(private val phone: Phone, records: List<Record>) {
         val properties =
             listOf(next, peerState, main, main.record.id, main.record.content, main.record.appearance, outcome) +
                 listOf(media.state, media.inputs, main.quality?.reason, main.peerHeld, main.bothJoinable, main.endsAt) +
-                listOf(membership.members.value, main.roster?.id, main.canAdd, main.room)
+                listOf(membership.members.value, main.roster?.id, main.canAdd, main.room, media.silence)
         if (properties == shownProperties) return
         shownProperties = properties
         val wasEngaged = isEngaged

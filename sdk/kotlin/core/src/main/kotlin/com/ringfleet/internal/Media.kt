@@ -1,6 +1,8 @@
 package com.ringfleet.internal
 
 import com.ringfleet.MediaState
+import com.ringfleet.MicrophoneSilence
+import com.ringfleet.MicrophoneState
 
 /** What the app has reported about the media of a call. All legs of the call share it. */
 internal class Media {
@@ -15,9 +17,14 @@ internal class Media {
     var sleptMs = 0L
     var inputs = Inputs()
     var cameraStopped = false
+    var reportedSilence: MicrophoneSilence? = null
+
+    /** A silent microphone is no trouble while the user does not want to be heard, or while it has a worse trouble. */
+    val silence: MicrophoneSilence?
+        get() = reportedSilence.takeUnless { inputs.muted || inputs.held || inputs.microphone != MicrophoneState.OK }
 
     /** The inputs that the others see. */
-    val sentInputs: Inputs get() = if (cameraStopped) inputs.copy(cameraOff = true) else inputs
+    val sentInputs: Inputs get() = inputs.copy(cameraOff = inputs.cameraOff || cameraStopped, silence = silence)
 
     val hasConnected: Boolean get() = state == MediaState.CONNECTED || state == MediaState.STOPPED
     val wireName: String? get() = state?.let { "MEDIA_${if (hasConnected) it else MediaState.CONNECTING}" }

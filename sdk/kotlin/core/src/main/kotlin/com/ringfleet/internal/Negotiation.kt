@@ -29,6 +29,7 @@ internal class Negotiation(
     private val live: LiveCall,
     private val link: Link,
     private val factory: MediaConnection.MemberFactory,
+    private val microphone: MicrophoneWatcher,
     private val opensEarly: Boolean,
     private val onError: (String, Exception) -> Unit,
 ) {
@@ -46,6 +47,9 @@ internal class Negotiation(
     private var worker: Job? = null
     private var restarts: Job? = null
     private var measuring: Job? = null
+    private var relayChecks: Job? = null
+    private var hasPath = false
+    private val gathering = Gathering()
     private val stats = StatsReader()
     private var applied = IceConfiguration()
     private var paused = false
@@ -138,9 +142,11 @@ internal class Negotiation(
     }
 
     private fun followState(state: State) {
-        call.reportMedia(state == State.CONNECTED, user)
+        hasPath = state == State.CONNECTED
+        call.reportMedia(hasPath, user)
+        microphone.note(link, null)
         measuring?.cancel()
-        if (state == State.CONNECTED) {
+        if (hasPath) {
             restarts?.cancel()
             measuring = launch { measure() }
         } else if (state != State.CONNECTING && restarts?.isActive != true) {
@@ -154,6 +160,29 @@ internal class Negotiation(
             // A call works without statistics. After a cancellation, the next sleep ends the loop.
             val entries = runCatching { connection?.statsEntries()?.await() }.getOrNull()
             if (!entries.isNullOrEmpty()) call.reportStats(stats.read(entries), user)
+            microphone.note(link, if (entries.isNullOrEmpty() || isOnHold) null else stats.levels())
+        }
+    }
+
+    /**
+     * A node whose TURN hook is slow first answers without that relay. The call caches a complete answer, so these
+     * checks usually send nothing. They are no [tasks], so that no candidate waits for them.
+     */
+    private fun awaitRelay(pauseMs: Long = FIRST_RELAY_CHECK_MS) {
+        relayChecks?.cancel()
+        if (failed || !gathering.hasBegun) return
+        relayChecks = launch {
+            sleep(pauseMs)
+            if (hasPath) return@launch
+            val servers = runCatching { call.iceConfiguration() }.getOrDefault(IceConfiguration())
+            currentCoroutineContext().ensureActive()
+            if (hasPath) return@launch
+            if (gathering.lacksRelayOf(servers)) {
+                restarts?.cancel()
+                restarts = launch { restartAfter(0) }
+            } else {
+                awaitRelay(minOf(pauseMs * 3 / 2, MAX_RELAY_CHECK_MS))
+            }
         }
     }
 
@@ -191,6 +220,7 @@ internal class Negotiation(
         tryEarly {
             prepareDescription()
             val sdp = offer().await()
+            gathering.note(sdp, applied)
             loop.call { live.earlyOffer.send(sdp) }
             awaitsEarlyAnswer = true
         }
@@ -241,6 +271,8 @@ internal class Negotiation(
         events = null
         restarts?.cancel()
         measuring?.cancel()
+        microphone.note(link, null)
+        hasPath = false
         candidates.clear()
         applied = IceConfiguration()
         hasDescription = false
@@ -258,7 +290,8 @@ internal class Negotiation(
                 restarts = launch { restartAfter(EARLY_RESTART_MS) }
                 if (!hasAnswer) send("ask")
             }
-            !ignoresAsk -> {
+            ignoresAsk -> awaitRelay()
+            else -> {
                 owesTurn = loop.read { link.seat?.leads ?: !isCaller }
                 needsOffer = !owesTurn
             }
@@ -276,6 +309,7 @@ internal class Negotiation(
         prepareDescription()
         setRemoteDescription(offer, isOffer = true).await()
         val sdp = answer().await()
+        gathering.note(sdp, applied)
         applyHold()
         send("answer", "sdp" to sdp)
         sharesCandidates = true
@@ -303,6 +337,7 @@ internal class Negotiation(
             prepareDescription()
             awaitsAnswer = true
             val sdp = offer().await()
+            gathering.note(sdp, applied)
             send("offer", "sdp" to sdp)
             candidates.removeAll { it.isIn(sdp) }
             sharesCandidates = true
@@ -316,7 +351,10 @@ internal class Negotiation(
         when (signal.string("webrtc")) {
             "ask" -> if (!ignoresAsk) owesTurn = true
             "turn" -> takeTurn()
-            "offer" -> answerOffer(signal.string("sdp"))
+            "offer" -> {
+                answerOffer(signal.string("sdp"))
+                awaitRelay()
+            }
             "answer" -> applyAnswer(signal.string("sdp"))
             "candidate" -> logFailure("MediaConnection.addCandidate") { candidateOf(signal)?.let(::addCandidate) }
             "devices" -> loop.call { live.changeMedia { link.devices = signal } }
@@ -341,6 +379,7 @@ internal class Negotiation(
         awaitsAnswer = false
         sharesCandidates = true
         applyHold()
+        awaitRelay()
     }
 
     /** Each offer may restart ICE, for which both sides need valid credentials. */
@@ -402,6 +441,8 @@ internal class Negotiation(
         const val FIRST_RESTART_MS = 3_000L
         const val EARLY_RESTART_MS = 5_000L
         const val NEXT_RESTART_MS = 10_000L
+        const val FIRST_RELAY_CHECK_MS = 500L
+        const val MAX_RELAY_CHECK_MS = 5_000L
         const val SEND_AGAIN_MS = 250L
         const val STATS_MS = 2_000L
     }

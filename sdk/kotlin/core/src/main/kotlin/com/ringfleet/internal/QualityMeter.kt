@@ -1,6 +1,7 @@
 package com.ringfleet.internal
 
 import com.ringfleet.MediaStats
+import com.ringfleet.MicrophoneSilence
 import com.ringfleet.MicrophoneState
 import com.ringfleet.QualityReason
 
@@ -11,27 +12,32 @@ import com.ringfleet.QualityReason
  * @param seatedAt when the leg answered or joined the call.
  */
 internal class QualityMeter(private val seatedAt: Long) {
-    /** The quality of the connection to one user. */
-    private class Path {
-        var reason: QualityReason? = null
+    /** A run of bad values of one trouble on one connection. */
+    private class Streak {
+        private var bad = 0
+        private var reportsSinceBad = 0
 
-        /** How many reports in a row have contradicted whether the path is poor. */
-        private var against = 0
+        /** Whether a good value has followed the last bad value. */
+        private var improved = false
 
-        fun follow(trouble: QualityReason?) {
-            val agrees = (reason == null) == (trouble == null)
-            val needed = if (reason == null) REPORTS_UNTIL_POOR else REPORTS_UNTIL_GOOD
-            against++
-            if (agrees || against >= needed) {
-                reason = trouble
-                against = 0
+        val isPoor: Boolean get() = bad >= REPORTS_UNTIL_POOR
+
+        /** Applies a value of [troublesOf]. */
+        fun follow(value: Long?) {
+            if (value != null) improved = value == 0L
+            if (value != null && value > 0) {
+                bad++
+                reportsSinceBad = 0
+            } else {
+                val needed = if (improved) REPORTS_UNTIL_GOOD else REPORTS_UNTIL_EXPIRED
+                if (++reportsSinceBad >= needed) bad = 0
             }
         }
     }
 
     var reason: QualityReason? = null
         private set
-    private val paths = mutableMapOf<String, Path>()
+    private val paths = mutableMapOf<String, MutableMap<QualityReason, Streak>>()
     private val peaks = mutableMapOf<QualityReason, Long>()
     private var connectMs = 0L
     private var received = 0L
@@ -40,42 +46,43 @@ internal class QualityMeter(private val seatedAt: Long) {
     private var roundTrips = 0L
     private var relayed = false
     private var worstMicrophone = MicrophoneState.OK
+    private var worstSilence: MicrophoneSilence? = null
     private var poorMs = 0L
 
     /** The time up to which [poorMs] is counted. */
     private var updatedAt = seatedAt
 
     /** Follows a change of the microphone, of a path, or of the users whose media is connected. */
-    fun update(heard: Set<String>, microphone: MicrophoneState, now: Long) {
+    fun update(heard: Set<String>, microphone: MicrophoneState, silence: MicrophoneSilence?, now: Long) {
         if (heard.isNotEmpty() && connectMs == 0L) connectMs = (now - seatedAt).coerceIn(1, MAX_UINT32)
         poorMs = poorMsUntil(now)
         updatedAt = now
         worstMicrophone = maxOf(worstMicrophone, microphone)
+        worstSilence = listOfNotNull(worstSilence, silence).maxOrNull()
         paths.keys.retainAll(heard)
-        reason = when (microphone) {
-            MicrophoneState.OK -> paths.values.mapNotNull { it.reason }.minOrNull()
-            else -> QualityReason.MICROPHONE
-        }
+        val worst = paths.values.flatMap { path -> path.filterValues { it.isPoor }.keys }.minOrNull()
+        reason = if (microphone == MicrophoneState.OK && silence == null) worst else QualityReason.MICROPHONE
     }
 
     /** Applies a report about the connection to a user. [update] follows. */
-    fun add(user: String, stats: MediaStats) {
+    fun add(user: String, stats: MediaStats, paused: Boolean) {
         received = fit(received + fit(stats.received))
         lost = fit(lost + fit(stats.lost))
         if (stats.isRelayed) relayed = true
         if (stats.roundTripMs > 0) roundTrips++
         roundTripSum += fit(stats.roundTripMs)
 
-        val troubles = troublesOf(stats)
-        val path = paths.getOrPut(user, ::Path)
-        path.follow(troubles.keys.minOrNull())
-        if (path.reason == null) return
-        for ((trouble, value) in troubles) peaks[trouble] = maxOf(peaks[trouble] ?: 0, value)
+        val path = paths.getOrPut(user) { mutableMapOf() }
+        for ((trouble, value) in troublesOf(stats, paused)) {
+            val streak = path.getOrPut(trouble, ::Streak)
+            streak.follow(value)
+            if (streak.isPoor) peaks[trouble] = maxOf(peaks[trouble] ?: 0, value ?: 0)
+        }
     }
 
     /** Returns the field `quality` of a Leg, for the call up to a time. */
     fun toJson(until: Long): Json? {
-        if (connectMs == 0L && worstMicrophone == MicrophoneState.OK) return null
+        if (connectMs == 0L && worstMicrophone == MicrophoneState.OK && worstSilence == null) return null
         return Json.of(
             "connectMs" to connectMs,
             "packetsReceived" to received,
@@ -84,6 +91,7 @@ internal class QualityMeter(private val seatedAt: Long) {
             "relayed" to relayed,
             "poorMs" to poorMsUntil(until),
             "microphone" to worstMicrophone.wireName,
+            "microphoneSilence" to worstSilence?.wireName,
             "peakIncomingLoss" to peaks[QualityReason.INCOMING_LOSS],
             "peakOutgoingLoss" to peaks[QualityReason.OUTGOING_LOSS],
             "peakRoundTripMs" to peaks[QualityReason.DELAY],
@@ -92,15 +100,23 @@ internal class QualityMeter(private val seatedAt: Long) {
 
     private fun poorMsUntil(time: Long) = if (reason == null) poorMs else fit(poorMs + time - updatedAt)
 
-    /** Returns the values of a report that have reached their limits. */
-    private fun troublesOf(stats: MediaStats): Map<QualityReason, Long> = buildMap {
+    /** Returns each value of a report that has reached its limit, 0 for a good value, and null for no new value. */
+    private fun troublesOf(stats: MediaStats, paused: Boolean): Map<QualityReason, Long?> {
         val missing = fit(stats.lost)
-        val incomingLoss = if (missing < MIN_LOST_PACKETS) 0 else 100 * missing / (missing + fit(stats.received))
-        val outgoingLoss = minOf(stats.outgoingLoss, 100).toLong()
-        if (incomingLoss >= LOSS_PERCENT) put(QualityReason.INCOMING_LOSS, incomingLoss)
-        if (outgoingLoss >= LOSS_PERCENT) put(QualityReason.OUTGOING_LOSS, outgoingLoss)
-        if (stats.roundTripMs >= ROUND_TRIP_MS) put(QualityReason.DELAY, fit(stats.roundTripMs))
+        val lostPercent = if (missing < MIN_LOST_PACKETS) 0 else 100 * missing / (missing + fit(stats.received))
+        // A decoder also makes up sound when the sender pauses on purpose.
+        val concealed = if (paused) 0 else stats.concealed.toLong()
+        val outgoingLoss = badLoss(stats.outgoingLoss.toLong())
+        val delay = if (stats.roundTripMs >= ROUND_TRIP_MS) fit(stats.roundTripMs) else 0
+        return mapOf(
+            // A lost packet is concealed too, so a sum would count it twice.
+            QualityReason.INCOMING_LOSS to badLoss(maxOf(lostPercent, concealed)),
+            QualityReason.OUTGOING_LOSS to outgoingLoss.takeUnless { stats.isOutgoingLossRepeated },
+            QualityReason.DELAY to delay.takeIf { stats.roundTripMs > 0 },
+        )
     }
+
+    private fun badLoss(percent: Long): Long = if (percent >= LOSS_PERCENT) minOf(percent, 100) else 0
 
     /** A node closes the connection for a number that does not fit into its field. */
     private fun fit(value: Long) = value.coerceIn(0, MAX_UINT32)
@@ -111,7 +127,12 @@ internal class QualityMeter(private val seatedAt: Long) {
         /** Fewer lost packets in one report prove nothing. */
         const val MIN_LOST_PACKETS = 3
         const val ROUND_TRIP_MS = 600
-        const val REPORTS_UNTIL_POOR = 2
+
+        /** One short gap can spoil two reports, so it takes three. */
+        const val REPORTS_UNTIL_POOR = 3
         const val REPORTS_UNTIL_GOOD = 3
+
+        /** A bad value expires if nothing is measured for this many reports. RTCP reports are up to 7.5 s apart. */
+        const val REPORTS_UNTIL_EXPIRED = 5
     }
 }

@@ -2,6 +2,7 @@ package com.ringfleet.internal
 
 import com.ringfleet.MediaConnection.StatsEntry
 import com.ringfleet.MediaStats
+import kotlin.math.sqrt
 
 /** Turns the statistics of one WebRTC connection into reports for `Call.reportStats`. */
 internal class StatsReader {
@@ -16,14 +17,60 @@ internal class StatsReader {
         val ends = listOfNotNull(pair?.linked("localCandidateId"), pair?.linked("remoteCandidateId"))
         val sends = growth("outbound-rtp", "packetsSent") >= MIN_SENT
         val remote = streams("remote-inbound-rtp").firstOrNull().takeIf { sends }
-        val roundTrip = pair?.number("currentRoundTripTime") ?: remote?.number("roundTripTime")
+        val fractionLost = remote?.number("fractionLost") ?: 0.0
+        val packets = inbound("packetsReceived") + inbound("packetsLost")
+        val plays = packets >= MIN_SENT && inbound("totalSamplesReceived") > 0
         return MediaStats(
-            received = growth("inbound-rtp", "packetsReceived"),
-            lost = growth("inbound-rtp", "packetsLost"),
-            outgoingLoss = Math.round(100 * (remote?.number("fractionLost") ?: 0.0)).toInt(),
-            roundTripMs = roundTrip?.let { maxOf(Math.round(SECOND_MS * it), 1) } ?: 0,
+            received = inbound("packetsReceived").toLong(),
+            lost = inbound("packetsLost").toLong(),
+            concealed = if (plays) concealedPercent(packets) else 0,
+            outgoingLoss = Math.round(100 * fractionLost).toInt(),
+            isOutgoingLossRepeated = if (fractionLost > 0) isRepeated(remote, "packetsLost") else remote == null,
+            roundTripMs = roundTripMs(pair, remote, lateMs = if (plays) lateMs() else 0),
             isRelayed = ends.any { it.values["candidateType"] == "relay" || it.values["relayProtocol"] != null },
         )
+    }
+
+    /** Returns how loud both sides were between the last two entries. */
+    fun levels(): SoundLevels {
+        val source = streams("media-source").firstOrNull()
+        val peer = streams("inbound-rtp").mapNotNull(::levelOf).maxOrNull()
+        return SoundLevels(source?.values?.get("trackIdentifier"), source?.let(::levelOf), peer)
+    }
+
+    private fun levelOf(stream: StatsEntry): Double? {
+        val energy = stream.growth("totalAudioEnergy") ?: return null
+        val seconds = stream.growth("totalSamplesDuration") ?: return null
+        return if (seconds > 0 && energy >= 0) sqrt(energy / seconds) else null
+    }
+
+    private fun concealedPercent(packets: Double): Int {
+        // Concealment soon fades to silence. But a decoder may count the pauses of a sender with DTX in the same way.
+        val pauses = if (packets < MIN_STEADY) inbound("silentConcealedSamples") else 0.0
+        return Math.round(100 * (inbound("concealedSamples") - pauses) / inbound("totalSamplesReceived")).toInt()
+    }
+
+    /** Returns how long the sound has waited in the jitter buffer if that was too long, and otherwise 0. */
+    private fun lateMs(): Long {
+        val emitted = inbound("jitterBufferEmittedCount")
+        val waitMs = if (emitted > 0) Math.round(SECOND_MS * inbound("jitterBufferDelay") / emitted) else 0
+        return if (waitMs >= MIN_LATE_MS) waitMs else 0
+    }
+
+    private fun roundTripMs(pair: StatsEntry?, remote: StatsEntry?, lateMs: Long): Long {
+        val ofPair = pair?.number("currentRoundTripTime")
+        val seconds = ofPair ?: remote?.number("roundTripTime") ?: return lateMs
+        val repeated = when (ofPair) {
+            null -> isRepeated(remote, "roundTripTimeMeasurements")
+            else -> isRepeated(pair, "responsesReceived")
+        }
+        return if (repeated && lateMs == 0L) 0 else maxOf(Math.round(SECOND_MS * seconds), 1) + lateMs
+    }
+
+    /** WebRTC shows a measurement until it has the next one, which takes several reports. */
+    private fun isRepeated(entry: StatsEntry?, counter: String): Boolean {
+        val count = entry?.number(counter) ?: return false
+        return count == earlier[entry.id]?.number(counter)
     }
 
     /** Video repeats its lost packets, which blurs its counters. So it counts only if there is no audio. */
@@ -32,15 +79,24 @@ internal class StatsReader {
         return all.filter { it.values["kind"] == "audio" }.ifEmpty { all }
     }
 
-    private fun growth(type: String, counter: String) =
-        streams(type).sumOf { (it.number(counter) ?: 0.0) - (earlier[it.id]?.number(counter) ?: 0.0) }.toLong()
+    private fun inbound(counter: String) = growth("inbound-rtp", counter)
+
+    private fun growth(type: String, counter: String): Double = streams(type).sumOf { it.growth(counter) ?: 0.0 }
+
+    private fun StatsEntry.growth(counter: String) = number(counter)?.minus(earlier[id]?.number(counter) ?: 0.0)
 
     private fun StatsEntry.number(name: String) = (values[name] as? Number)?.toDouble()
 
     private fun StatsEntry.linked(name: String) = (values[name] as? String)?.let(current::get)
 
     private companion object {
-        /** While this side sends fewer packets between two reports, the other side's figure for them is unreliable. */
+        /** While a side sends fewer packets between two reports, the figures for them are unreliable. */
         const val MIN_SENT = 25
+
+        /** A sender without pauses sends 100 packets between two reports. */
+        const val MIN_STEADY = 90
+
+        /** A shorter wait in the jitter buffer may be left over from one short gap. */
+        const val MIN_LATE_MS = 1_000
     }
 }

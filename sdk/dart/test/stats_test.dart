@@ -1,0 +1,47 @@
+import 'package:ringfleet/ringfleet.dart';
+import 'package:ringfleet/src/webrtc/stats_poller.dart';
+import 'package:ringfleet/webrtc.dart';
+
+import 'support/fake_connection.dart';
+import 'support/harness.dart';
+import 'support/scripted.dart';
+
+Future<List<MediaStats>> _read(List<List<StatsEntry>> polls) async {
+  final clock = ScriptedNode().clock;
+  final connection = FakeConnection();
+  final reports = <MediaStats>[];
+  StatsPoller(connection, clock, (stats, _) => reports.add(stats));
+  for (final entries in polls) {
+    connection.entries = entries;
+    await clock.advance(const Duration(seconds: 2));
+  }
+  return reports;
+}
+
+void statsTests() {
+  test('stats: a measurement counts once', () async {
+    final reports = await _read([
+      for (final (sent, count) in [(100, 1), (200, 1), (300, 2)])
+        [
+          {'id': 'out', 'type': 'outbound-rtp', 'packetsSent': sent},
+          {'id': 'theirs', 'type': 'remote-inbound-rtp', 'fractionLost': 0.22, 'packetsLost': count},
+          {'id': 'pair', 'selected': true, 'currentRoundTripTime': 0.7, 'responsesReceived': count},
+        ],
+    ]);
+    final seen = [for (final stats in reports) (stats.outgoingLossRepeated, stats.roundTrip?.inMilliseconds)];
+    expect(seen, [(false, 700), (true, null), (false, 700)]);
+  });
+
+  test('stats: late sound counts, but a pause does not', () async {
+    const samples = {'totalSamplesReceived': 1000, 'concealedSamples': 250, 'silentConcealedSamples': 200};
+    const buffer = {'jitterBufferEmittedCount': 1000, 'jitterBufferDelay': 1500};
+    final reports = await _read([
+      for (final packets in [100, 60, 10])
+        [
+          {'id': packets, 'type': 'inbound-rtp', 'packetsReceived': packets, ...samples, ...buffer},
+        ],
+    ]);
+    final seen = [for (final stats in reports) (stats.concealed, stats.roundTrip?.inMilliseconds)];
+    expect(seen, [(25, 1500), (5, 1500), (0, null)]);
+  });
+}
