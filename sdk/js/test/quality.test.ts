@@ -44,18 +44,16 @@ test("late sound counts without any loss, but a pause of the sender does not", a
   const next = connection();
   assert.equal((await next({ concealedSamples: 24_000, silentConcealedSamples: 22_000 })).concealed, 25);
   assert.equal((await next({})).concealed, 0);
-  for (const packetsReceived of [60, 10, 0])
-    assert.equal(
-      (await next({ packetsReceived, concealedSamples: 40_000, silentConcealedSamples: 40_000 })).concealed,
-      0,
-    );
+  const gap = { concealedSamples: 72_000, silentConcealedSamples: 70_000 };
+  assert.equal((await next({ ...gap, packetsReceived: 20 })).concealed, 75);
+  assert.equal((await next({ ...gap, packetsReceived: 0 })).concealed, 0);
   assert.equal((await next({ jitterBufferEmittedCount: 96_000, jitterBufferDelay: 0.75 * 96_000 })).roundTripMs, 0);
   assert.equal((await next({ jitterBufferEmittedCount: 96_000, jitterBufferDelay: 1.5 * 96_000 })).roundTripMs, 1_500);
 });
 
 // Each character is a reading: S speech, n the room's noise, 0 zeros, L zeros while another user speaks, K the system's
 // mute, M the user's mute, H a hold by the peer, D a disabled track. In the results ! is no-signal and K system-muted.
-for (const [name, readings, results, groupId] of [
+for (const [name, readings, results, kind] of [
   ["a quiet room", "nnnnnnnnnn", ".........."],
   ["a dead microphone", "LL0LL00S", "....!!!."],
   ["a microphone that dies", "SnnnSLLLLLLn", ".........!!."],
@@ -63,6 +61,7 @@ for (const [name, readings, results, groupId] of [
   ["a noise gate that was open at first", "nnn0SLLLLLL", "..........."],
   ["a listener in a group", "LLLLL00LLLLL", "............", "group"],
   ["a dead microphone in a group", "LL00000LS", "......!!.", "group"],
+  ["a listener after a reload", "LLLLLLL", ".......", "reloaded"],
   ["the system's mute", "SKKS", ".KK."],
   ["silence on purpose", "nnnMMMMMMHHHHHHDDDDDD0n", "......................."],
 ] as const)
@@ -71,7 +70,8 @@ for (const [name, readings, results, groupId] of [
     let changed!: () => void;
     let timer: (() => void) | undefined;
     const call = {
-      groupId,
+      groupId: kind === "group" ? "g" : undefined,
+      talkMs: kind === "reloaded" ? 60_000 : 0,
       media: "connected",
       on: (_: string, listener: () => void) => (changed = listener),
       reportMicrophoneSilence: (silence?: "no-signal" | "system-muted") =>

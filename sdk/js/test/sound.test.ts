@@ -43,7 +43,7 @@ for (const [name, samples, noise] of [
     await sleep(6_000);
     pulse.play(pause(5), noise);
     await sleep(18_000);
-    assert.ok(!(await warnings()).includes("microphone"));
+    assert.deepEqual(await warnings(), []);
   });
 
 test("the RTCP report about one gap gives no warning", async (t) => {
@@ -75,9 +75,10 @@ test(`${minutes} min of speech and pauses give no warning, with or without a sho
 // The browser's buffer grows until it bridges regular stalls, so late packets end as a delay.
 for (const [packets, gapMs, reason] of [
   ["lost", 300, "incoming-loss"],
+  ["lost", 4_000, "incoming-loss"], // Chromium counts no lost packets for such a gap
   ["late", 1_500, "delay"],
 ] as const)
-  test(`packets that are often ${packets} give a warning`, async (t) => {
+  test(`packets that are often ${packets} for ${gapMs} ms give a warning`, async (t) => {
     pulse.play(words, roomNoise);
     const { gap, warnings } = await startTalk(t, browser, node);
     for (let gaps = 0; !(await warnings()).includes(reason); gaps++) {

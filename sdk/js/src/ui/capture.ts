@@ -73,7 +73,11 @@ export function captureScreen(media: MediaSources): Promise<MediaStream> {
     systemAudio: supported?.restrictOwnAudio ? "include" : "exclude",
     selfBrowserSurface: "exclude",
   };
-  return media.getDisplayMedia!(options);
+  return media.getDisplayMedia!(options).catch((error: unknown) => {
+    // An app's wrapper may add options that contradict these, such as preferCurrentTab.
+    if (error instanceof TypeError) return media.getDisplayMedia!({ video: true });
+    throw error;
+  });
 }
 
 /** Whether the sound of a screen may contain the call's voices. A browser may ignore the options of the request. */

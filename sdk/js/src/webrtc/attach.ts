@@ -19,7 +19,7 @@ export function attach(
   call: Call,
   connection: RTCPeerConnection,
   tracks: Set<MediaStreamTrack | null>,
-  settings: Settings & { readonly checkInputs: () => void },
+  settings: Settings & { readonly checkInputs: (changing: boolean) => void },
 ) {
   /** Which encodings of each sender were active before the hold. A track's `enabled` stays the app's mute. */
   const paused = new Map<RTCRtpSender, boolean[]>();
@@ -66,20 +66,24 @@ export function attach(
   const connected = () => connection.signalingState !== "closed" && connection.connectionState === "connected";
 
   const watched = new Set<RTCRtpSender>();
-  const checkSenders = () => {
+  const checkSenders = (changing: boolean) => {
     const senders = connection.signalingState === "closed" ? [] : connection.getSenders();
     for (const sender of senders.filter((each) => !watched.has(each))) {
       watched.add(sender);
-      watchReplacements(sender, (track) => trackToSend(track, onHold()), settings.checkInputs);
+      watchReplacements(
+        sender,
+        (track) => trackToSend(track, onHold()),
+        () => settings.checkInputs(true),
+      );
     }
     followHold();
-    settings.checkInputs();
+    settings.checkInputs(changing);
   };
-  watchAdditions(connection, checkSenders);
+  watchAdditions(connection, () => checkSenders(true));
 
   const check = () => {
     call.reportMedia(connected(), settings.user());
-    checkSenders();
+    checkSenders(false);
   };
 
   const readStats = statsReader(connection);

@@ -14,23 +14,41 @@ const switched = new WeakSet<MediaStreamTrack>();
 /**
  * Returns a function that keeps tracks disabled while a switch is off. If the app enables such a track itself, the
  * switch follows, so that the others never see "muted" while they hear the user.
+ *
+ * An app may also set `enabled` as a part of changing its device. That neither turns the switch on, nor keeps the new
+ * track disabled for good.
  */
 function trackSwitch(turnOn: () => void) {
   const disabled = new Set<MediaStreamTrack>();
-  return (off: boolean, tracks: MediaStreamTrack[]) => {
-    if (!off) {
-      for (const track of disabled) {
-        track.enabled = true;
-        switched.delete(track);
-      }
-      disabled.clear();
-    } else if (tracks.some((track) => track.enabled && disabled.has(track))) turnOn();
-    else
-      for (const track of tracks.filter((each) => each.enabled || switched.has(each))) {
-        track.enabled = false;
-        switched.add(track);
-        disabled.add(track);
-      }
+  /** The tracks of the last check that was no part of a change of tracks. */
+  let settled: MediaStreamTrack[] = [];
+
+  const enableAll = () => {
+    for (const track of disabled) {
+      track.enabled = true;
+      switched.delete(track);
+    }
+    disabled.clear();
+  };
+
+  const disable = (tracks: MediaStreamTrack[]) => {
+    const oneWasReplaced = Array.from(disabled).some((track) => !tracks.includes(track));
+    for (const track of tracks) {
+      const isReplacement = oneWasReplaced && !settled.includes(track);
+      if (!track.enabled && !switched.has(track) && !isReplacement) continue;
+      track.enabled = false;
+      switched.add(track);
+      disabled.add(track);
+    }
+  };
+
+  const wasEnabledByApp = (track: MediaStreamTrack) => track.enabled && disabled.has(track) && settled.includes(track);
+
+  return (off: boolean, tracks: MediaStreamTrack[], changing: boolean) => {
+    if (!off) enableAll();
+    else if (tracks.some(wasEnabledByApp)) turnOn();
+    else disable(tracks);
+    if (!changing) settled = tracks;
   };
 }
 
@@ -60,8 +78,11 @@ export function soundsOf(connections: () => RTCPeerConnection[], mixed?: () => M
   };
 }
 
-/** Returns the function to call whenever the call, its connections or their tracks may have changed. */
-export function followInputs(call: Call, connections: () => RTCPeerConnection[]): () => void {
+/**
+ * Returns the function to call whenever the call, its connections or their tracks may have changed. Its argument says
+ * that the app is adding or replacing a track just now.
+ */
+export function followInputs(call: Call, connections: () => RTCPeerConnection[]): (changing?: boolean) => void {
   const applyMute = trackSwitch(() => call.mute(false));
   const applyCameraOff = trackSwitch(() => call.setCameraOff(false));
   /** Only a change is reported, so that the app's own reports stay. */
@@ -80,12 +101,13 @@ export function followInputs(call: Call, connections: () => RTCPeerConnection[])
       });
   };
 
-  return () => {
+  return (changing = false) => {
     const open = connections().filter(({ signalingState }) => signalingState !== "closed");
     const sent = open.map((connection) => connection.getSenders().flatMap((sender) => trackOf(sender) ?? []));
     const audio = sent.flat().filter(({ kind }) => kind === "audio");
-    applyMute(call.muted, audio);
-    applyCameraOff(call.cameraOff, call.cameraOff ? sent.flatMap((tracks) => tracks.find(isCamera) ?? []) : []);
+    applyMute(call.muted, audio, changing);
+    const cameras = call.cameraOff ? sent.flatMap((tracks) => tracks.find(isCamera) ?? []) : [];
+    applyCameraOff(call.cameraOff, cameras, changing);
     if (!call.muted) checkMicrophone(open, audio);
   };
 }

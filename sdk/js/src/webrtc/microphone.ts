@@ -13,6 +13,8 @@ import type { Report } from "./stats.js";
 const readingMs = 2_000;
 const readingsUntilSilent = 5;
 const readingsUntilUngated = 3;
+/** A user whose sound begins later in the call, for example after a reload, may have said hello already. */
+const greetingMs = 30_000;
 
 /** The browser's filters ring below this level after their input has become zero. */
 const minSignal = 1e-7;
@@ -116,7 +118,7 @@ export function watchMicrophone(call: Call, sounds: Sounds, after: (ms: number, 
     }
     if (signal?.track !== own.track) {
       reset();
-      signal = new Signal(own.track, !signal);
+      signal = new Signal(own.track, !signal && call.talkMs < greetingMs);
     }
     const [current, poll] = [signal, cancelPoll];
     const stats = await own.getStats();

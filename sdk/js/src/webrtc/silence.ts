@@ -35,13 +35,9 @@ export function trackToSend(track: MediaStreamTrack, silent: boolean): MediaStre
   return next;
 }
 
-/** Only a stopped sender rejects a track. Each attempt causes a check of the hold, so another one would never end. */
-const stopped = new WeakSet<RTCRtpSender>();
-
 /** Replaces a sender's audio track with a silent copy, or puts the original back. */
 export async function setSilent(sender: RTCRtpSender, silent: boolean): Promise<void> {
-  if (stopped.has(sender)) return;
   const track = newestTrack(sender);
   const next = track && trackToSend(track, silent);
-  if (next !== track) await sender.replaceTrack(next).catch(() => stopped.add(sender));
+  if (next !== track) await sender.replaceTrack(next).catch(() => undefined); // it fails only if the sender has stopped
 }

@@ -12,7 +12,6 @@ type Counter =
   | "packetsSent"
   | "totalSamplesReceived"
   | "concealedSamples"
-  | "silentConcealedSamples"
   | "jitterBufferDelay"
   | "jitterBufferEmittedCount"
   | "responsesReceived"
@@ -38,9 +37,6 @@ interface Entry extends Partial<Record<Counter, number>> {
 /** While a side sends fewer packets between two reports, the figures for them are old or rough. */
 const minSent = 25;
 
-/** A sender without pauses sends 100 packets between two reports. */
-const minSteady = 90;
-
 /** A shorter wait in the jitter buffer may be left over from one short gap. */
 const minLateMs = 1_000;
 
@@ -48,13 +44,12 @@ const minLateMs = 1_000;
 function playout(growth: (counter: Counter) => number) {
   const samples = growth("totalSamplesReceived");
   const packets = growth("packetsReceived") + growth("packetsLost");
-  if (samples <= 0 || packets < minSent) return { concealed: 0, lateMs: 0 };
-  // Concealment soon fades to silence. But a decoder may count the pauses of a sender with DTX in the same way.
-  const pauses = packets < minSteady ? growth("silentConcealedSamples") : 0;
+  // Without any packet the sender may have removed its track. A sender with DTX sends a few, and conceals nothing.
+  if (samples <= 0 || packets <= 0) return { concealed: 0, lateMs: 0 };
   const emitted = growth("jitterBufferEmittedCount");
-  const waitMs = emitted > 0 ? (1000 * growth("jitterBufferDelay")) / emitted : 0;
+  const waitMs = emitted > 0 && packets >= minSent ? (1000 * growth("jitterBufferDelay")) / emitted : 0;
   return {
-    concealed: (100 * (growth("concealedSamples") - pauses)) / samples,
+    concealed: (100 * growth("concealedSamples")) / samples,
     lateMs: waitMs >= minLateMs ? waitMs : 0,
   };
 }
