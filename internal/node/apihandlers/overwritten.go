@@ -44,7 +44,7 @@ func (o *overwritten) knowsMore(old, next *Record) bool {
 	case old.state == ended:
 		return old.admitted
 	}
-	return old.claim.holder == o.self // a replica may be behind
+	return !old.expires.IsZero() // this node has written it, whereas a replica may be behind
 }
 
 // restoreEnded ends the calls of a user again whose end was overwritten. It does not wait until they are released,
