@@ -36,12 +36,12 @@ void statsTests() {
     const samples = {'totalSamplesReceived': 1000, 'concealedSamples': 250, 'silentConcealedSamples': 200};
     const buffer = {'jitterBufferEmittedCount': 1000, 'jitterBufferDelay': 1500};
     final reports = await _read([
-      for (final packets in [100, 60, 10])
+      for (final packets in [100, 10, 0])
         [
           {'id': packets, 'type': 'inbound-rtp', 'packetsReceived': packets, ...samples, ...buffer},
         ],
     ]);
     final seen = [for (final stats in reports) (stats.concealed, stats.roundTrip?.inMilliseconds)];
-    expect(seen, [(25, 1500), (5, 1500), (0, null)]);
+    expect(seen, [(25, 1500), (25, null), (0, null)]);
   });
 }

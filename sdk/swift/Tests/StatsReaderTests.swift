@@ -19,7 +19,7 @@ struct StatsReaderTests {
         }
     }
 
-    @Test(arguments: [(100, 25, 1500), (60, 5, 1500), (10, 0, 0)])
+    @Test(arguments: [(100, 25, 1500), (10, 25, 0), (0, 0, 0)])
     func lateSoundCountsButAPauseDoesNot(packets: Int, concealed: Int, lateMs: Int) {
         let values: [String: Any] = [
             "packetsReceived": packets, "totalSamplesReceived": 1000, "concealedSamples": 250,

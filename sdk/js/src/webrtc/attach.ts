@@ -65,25 +65,32 @@ export function attach(
 
   const connected = () => connection.signalingState !== "closed" && connection.connectionState === "connected";
 
+  let cancelSecondLook: (() => void) | undefined;
+  /** An app may enable its new track right after the change, so the inputs are checked once more. */
+  const followChange = () => {
+    settings.checkInputs(true);
+    cancelSecondLook?.();
+    cancelSecondLook = settings.after(0, () => settings.checkInputs(true));
+  };
+
   const watched = new Set<RTCRtpSender>();
-  const checkSenders = (changing: boolean) => {
+  const checkSenders = () => {
     const senders = connection.signalingState === "closed" ? [] : connection.getSenders();
     for (const sender of senders.filter((each) => !watched.has(each))) {
       watched.add(sender);
-      watchReplacements(
-        sender,
-        (track) => trackToSend(track, onHold()),
-        () => settings.checkInputs(true),
-      );
+      watchReplacements(sender, (track) => trackToSend(track, onHold()), followChange);
     }
     followHold();
-    settings.checkInputs(changing);
   };
-  watchAdditions(connection, () => checkSenders(true));
+  watchAdditions(connection, () => {
+    checkSenders();
+    followChange();
+  });
 
   const check = () => {
     call.reportMedia(connected(), settings.user());
-    checkSenders(false);
+    checkSenders();
+    settings.checkInputs(false);
   };
 
   const readStats = statsReader(connection);
@@ -106,6 +113,7 @@ export function attach(
   return () => {
     unlisten();
     cancelPoll();
+    cancelSecondLook?.();
     events.forEach((event) => connection.removeEventListener(event, check));
     connection.getSenders().forEach(({ track }) => tracks.add(track));
     stop();

@@ -6,6 +6,7 @@
 
 import type { Call, MicrophoneState } from "../calls/call.js";
 import type { Sounds } from "./microphone.js";
+import { isReplacing } from "./senders.js";
 import { trackOf } from "./silence.js";
 
 /** The tracks that any call has disabled. A track that the app has disabled stays that way after an unmute. */
@@ -32,7 +33,7 @@ function trackSwitch(turnOn: () => void) {
   };
 
   const disable = (tracks: MediaStreamTrack[]) => {
-    const oneWasReplaced = Array.from(disabled).some((track) => !tracks.includes(track));
+    const oneWasReplaced = settled.some((track) => disabled.has(track) && !tracks.includes(track));
     for (const track of tracks) {
       const isReplacement = oneWasReplaced && !settled.includes(track);
       if (!track.enabled && !switched.has(track) && !isReplacement) continue;
@@ -105,6 +106,7 @@ export function followInputs(call: Call, connections: () => RTCPeerConnection[])
     const open = connections().filter(({ signalingState }) => signalingState !== "closed");
     const sent = open.map((connection) => connection.getSenders().flatMap((sender) => trackOf(sender) ?? []));
     const audio = sent.flat().filter(({ kind }) => kind === "audio");
+    changing ||= open.some((connection) => connection.getSenders().some(isReplacing));
     applyMute(call.muted, audio, changing);
     const cameras = call.cameraOff ? sent.flatMap((tracks) => tracks.find(isCamera) ?? []) : [];
     applyCameraOff(call.cameraOff, cameras, changing);

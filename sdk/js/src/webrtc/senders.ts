@@ -24,6 +24,8 @@ export function watchAdditions(connection: RTCPeerConnection, added: () => void)
 /** The last `replaceTrack` of each sender, while it is in progress. */
 const replacements = new WeakMap<RTCRtpSender, { track: MediaStreamTrack | null }>();
 
+export const isReplacing = (sender: RTCRtpSender): boolean => replacements.has(sender);
+
 /** Returns the track that a sender has, or is about to get. */
 export const newestTrack = (sender: RTCRtpSender): MediaStreamTrack | null =>
   (replacements.get(sender) ?? sender).track;

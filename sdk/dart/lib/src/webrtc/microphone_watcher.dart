@@ -42,8 +42,11 @@ final class MicrophoneWatcher {
   }
 
   void _add(Object? track, double level) {
-    if (_signal == null || _signal?.track != track) _signal = _TrackSignal(track, isFirst: _signal == null);
-    _signal?.add(level, _levels.values.expand((levels) => levels.peer), isGroup: _call.groupId.isNotEmpty);
+    // A user whose sound begins later, for example after a move, may have said hello already.
+    final isFirst = _signal == null && _call.talkTime < const Duration(seconds: 30);
+    if (_signal == null || _signal?.track != track) _signal = _TrackSignal(track, isFirst: isFirst);
+    final isGroup = _call.groupId.isNotEmpty || _call.isOpen;
+    _signal?.add(level, _levels.values.expand((levels) => levels.peer), isGroup: isGroup);
   }
 }
 

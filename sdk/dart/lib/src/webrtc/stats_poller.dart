@@ -17,9 +17,6 @@ final class StatsPoller {
   /// While a side sends fewer packets between two reports, the figures for them are old or rough.
   static const _minSent = 25;
 
-  /// A sender without pauses sends 100 packets between two reports.
-  static const _minSteady = 90;
-
   /// A shorter wait in the jitter buffer may be left over from one short gap.
   static const _minLateMs = 1000;
 
@@ -74,12 +71,11 @@ final class StatsPoller {
   ({int concealed, int lateMs}) _playout() {
     final samples = _inbound('totalSamplesReceived');
     final packets = _inbound('packetsReceived') + _inbound('packetsLost');
-    if (samples <= 0 || packets < _minSent) return (concealed: 0, lateMs: 0);
-    // Concealment soon fades to silence. But a decoder may count the pauses of a sender with DTX in the same way.
-    final pauses = packets < _minSteady ? _inbound('silentConcealedSamples') : 0;
-    final concealed = 100 * (_inbound('concealedSamples') - pauses) / samples;
+    // Without any packet the sender may have removed its track. A sender with DTX sends a few.
+    if (samples <= 0 || packets <= 0) return (concealed: 0, lateMs: 0);
+    final concealed = 100 * _inbound('concealedSamples') / samples;
     final emitted = _inbound('jitterBufferEmittedCount');
-    final waitMs = emitted > 0 ? (1000 * _inbound('jitterBufferDelay') / emitted).round() : 0;
+    final waitMs = emitted > 0 && packets >= _minSent ? (1000 * _inbound('jitterBufferDelay') / emitted).round() : 0;
     return (concealed: concealed.round(), lateMs: waitMs >= _minLateMs ? waitMs : 0);
   }
 

@@ -46,7 +46,9 @@ final class MicrophoneWatcher {
     }
 
     private func add(_ level: Double, of track: String?) {
-        if signal == nil || signal?.track != track { signal = TrackSignal(track: track, isFirst: signal == nil) }
+        // A user whose sound begins later, for example after a move, may have said hello already.
+        let isFirst = signal == nil && call.talkTime < .seconds(30)
+        if signal == nil || signal?.track != track { signal = TrackSignal(track: track, isFirst: isFirst) }
         let isGroup = call.groupID != nil || call.isOpen
         signal?.add(level, others: levels.values.compactMap(\.peer).max(), isGroup: isGroup)
     }

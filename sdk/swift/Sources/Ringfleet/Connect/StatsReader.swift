@@ -20,8 +20,6 @@ public struct WebRTCStatsEntry: Sendable {
 struct StatsReader {
     /// While a side sends fewer packets between two reports, the figures for them are unreliable.
     private static let minSent = 25.0
-    /// A sender without pauses sends 100 packets between two reports.
-    private static let minSteady = 90.0
     /// A shorter wait in the jitter buffer may be left over from one short gap.
     private static let minLateMs = 1000
 
@@ -67,12 +65,12 @@ struct StatsReader {
     private var playout: (concealed: Int, lateMs: Int) {
         let samples = growth(of: "totalSamplesReceived")
         let packets = growth(of: "packetsReceived") + growth(of: "packetsLost")
-        guard samples > 0, packets >= Self.minSent else { return (0, 0) }
-        // Concealment soon fades to silence. But a decoder may count the pauses of a sender with DTX in the same way.
-        let pauses = packets < Self.minSteady ? growth(of: "silentConcealedSamples") : 0
-        let concealed = growth(of: "concealedSamples") - pauses
+        // Without any packet the sender may have removed its track. A sender with DTX sends a few.
+        guard samples > 0, packets > 0 else { return (0, 0) }
+        let concealed = growth(of: "concealedSamples")
         let emitted = growth(of: "jitterBufferEmittedCount")
-        let waitMs = emitted > 0 ? whole(1000 * growth(of: "jitterBufferDelay") / emitted) : 0
+        let flows = emitted > 0 && packets >= Self.minSent
+        let waitMs = flows ? whole(1000 * growth(of: "jitterBufferDelay") / emitted) : 0
         return (whole(100 * concealed / samples), waitMs >= Self.minLateMs ? waitMs : 0)
     }
 

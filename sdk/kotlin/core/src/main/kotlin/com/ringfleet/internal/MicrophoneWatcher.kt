@@ -48,7 +48,8 @@ internal class MicrophoneWatcher(private val call: Call) {
     }
 
     private fun add(track: Any?, level: Double) {
-        signal = signal?.takeIf { it.track == track } ?: TrackSignal(track, isFirst = signal == null)
+        val isFirst = signal == null && call.talkMs < GREETING_MS
+        signal = signal?.takeIf { it.track == track } ?: TrackSignal(track, isFirst)
         val others = levels.values.mapNotNull { it.peer }.maxOrNull()
         signal?.add(level, others, isGroup = call.groupId.isNotEmpty() || call.isOpen)
     }
@@ -95,3 +96,6 @@ private class TrackSignal(val track: Any?, private val isFirst: Boolean) {
         const val MIN_SPEECH = 0.03
     }
 }
+
+/** A user whose sound begins later, for example after a move, may have said hello already. */
+private const val GREETING_MS = 30_000

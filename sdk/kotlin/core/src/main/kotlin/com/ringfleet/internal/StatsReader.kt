@@ -19,14 +19,15 @@ internal class StatsReader {
         val remote = streams("remote-inbound-rtp").firstOrNull().takeIf { sends }
         val fractionLost = remote?.number("fractionLost") ?: 0.0
         val packets = inbound("packetsReceived") + inbound("packetsLost")
-        val plays = packets >= MIN_SENT && inbound("totalSamplesReceived") > 0
+        // Without any packet the sender may have removed its track. A sender with DTX sends a few.
+        val plays = packets > 0 && inbound("totalSamplesReceived") > 0
         return MediaStats(
             received = inbound("packetsReceived").toLong(),
             lost = inbound("packetsLost").toLong(),
-            concealed = if (plays) concealedPercent(packets) else 0,
+            concealed = if (plays) concealedPercent() else 0,
             outgoingLoss = Math.round(100 * fractionLost).toInt(),
             isOutgoingLossRepeated = if (fractionLost > 0) isRepeated(remote, "packetsLost") else remote == null,
-            roundTripMs = roundTripMs(pair, remote, lateMs = if (plays) lateMs() else 0),
+            roundTripMs = roundTripMs(pair, remote, lateMs = if (plays && packets >= MIN_SENT) lateMs() else 0),
             isRelayed = ends.any { it.values["candidateType"] == "relay" || it.values["relayProtocol"] != null },
         )
     }
@@ -44,10 +45,9 @@ internal class StatsReader {
         return if (seconds > 0 && energy >= 0) sqrt(energy / seconds) else null
     }
 
-    private fun concealedPercent(packets: Double): Int {
-        // Concealment soon fades to silence. But a decoder may count the pauses of a sender with DTX in the same way.
-        val pauses = if (packets < MIN_STEADY) inbound("silentConcealedSamples") else 0.0
-        return Math.round(100 * (inbound("concealedSamples") - pauses) / inbound("totalSamplesReceived")).toInt()
+    private fun concealedPercent(): Int {
+        val share = inbound("concealedSamples") / inbound("totalSamplesReceived")
+        return Math.round(100 * share).toInt()
     }
 
     /** Returns how long the sound has waited in the jitter buffer if that was too long, and otherwise 0. */
@@ -92,9 +92,6 @@ internal class StatsReader {
     private companion object {
         /** While a side sends fewer packets between two reports, the figures for them are unreliable. */
         const val MIN_SENT = 25
-
-        /** A sender without pauses sends 100 packets between two reports. */
-        const val MIN_STEADY = 90
 
         /** A shorter wait in the jitter buffer may be left over from one short gap. */
         const val MIN_LATE_MS = 1_000

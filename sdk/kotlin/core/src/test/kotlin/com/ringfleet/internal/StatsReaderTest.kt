@@ -22,7 +22,7 @@ class StatsReaderTest {
 
     @Test
     fun `late sound counts, but a pause does not`() {
-        val seen = listOf(100, 60, 10).map { packets ->
+        val seen = listOf(100, 10, 0).map { packets ->
             val values = mapOf(
                 "packetsReceived" to packets,
                 "totalSamplesReceived" to 1_000,
@@ -33,6 +33,6 @@ class StatsReaderTest {
             )
             StatsReader().read(listOf(StatsEntry("in", "inbound-rtp", values))).run { concealed to roundTripMs }
         }
-        assertEquals(listOf(25 to 1_500L, 5 to 1_500L, 0 to 0L), seen)
+        assertEquals(listOf(25 to 1_500L, 25 to 0L, 0 to 0L), seen)
     }
 }
