@@ -24,11 +24,12 @@ export function nodeBinary(): string {
 }
 
 // Each test process uses its own 64 ports, below the kernel's ephemeral ones.
+// They lie above 10080, the highest of the ports that browsers and fetch refuse.
 let lastPort = 0;
 
 export async function freePort(): Promise<number> {
   for (;;) {
-    const port = 10_000 + (process.pid % 300) * 64 + (lastPort++ % 64);
+    const port = 10_100 + (process.pid % 300) * 64 + (lastPort++ % 64);
     const server = createServer().listen(port, "127.0.0.1");
     const free = await once(server, "listening").then(
       () => true,
