@@ -15,7 +15,7 @@ type activity struct {
 	restsWith          facts.Member // see call.Home.RestsWith
 }
 
-func (a *homeActor) activity() activity {
+func (a *sessionActor) activity() activity {
 	switch {
 	case a.machine.Invitations() > 0:
 		return activity{invitations: true}
@@ -26,7 +26,7 @@ func (a *homeActor) activity() activity {
 }
 
 // trackActivity keeps the table of active homes current after a step. Both arguments are from before that step.
-func (a *homeActor) trackActivity(before activity, view *home.View) {
+func (a *sessionActor) trackActivity(before activity, view *home.View) {
 	h, now := a.host, a.activity()
 	if now == before {
 		return

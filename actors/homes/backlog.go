@@ -95,7 +95,7 @@ type backlog struct {
 type backlogTurn struct{}
 
 // putOff adds an input to the backlog if the home is behind, and reports whether it did.
-func (a *homeActor) putOff(c *engine.Context, msg any) bool {
+func (a *sessionActor) putOff(c *engine.Context, msg any) bool {
 	if a.backlog == nil && c.Waiting() < behindAt {
 		return false
 	}
@@ -120,7 +120,7 @@ func (a *homeActor) putOff(c *engine.Context, msg any) bool {
 }
 
 // takeTurn handles a backlogTurn.
-func (a *homeActor) takeTurn(c *engine.Context) {
+func (a *sessionActor) takeTurn(c *engine.Context) {
 	a.handleBacklog(c)
 	if a.backlog == nil || len(a.backlog.inputs) == 0 {
 		a.backlog = nil
@@ -130,7 +130,7 @@ func (a *homeActor) takeTurn(c *engine.Context) {
 }
 
 // handleBacklog handles each lane's share of the backlog.
-func (a *homeActor) handleBacklog(c *engine.Context) {
+func (a *sessionActor) handleBacklog(c *engine.Context) {
 	for l, share := range laneShares {
 		for b := a.backlog; share > 0 && a.backlog != nil && len(b.queues[l]) > 0; share-- {
 			key := b.queues[l][0]
@@ -143,7 +143,7 @@ func (a *homeActor) handleBacklog(c *engine.Context) {
 }
 
 // returnBacklog moves the backlog of a home that is about to leave back to its mailbox, which the engine passes on.
-func (a *homeActor) returnBacklog(c *engine.Context) {
+func (a *sessionActor) returnBacklog(c *engine.Context) {
 	if b := a.backlog; b != nil {
 		for _, key := range slices.Concat(b.queues[:]...) {
 			c.Tell(b.inputs[key])

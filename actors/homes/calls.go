@@ -99,7 +99,7 @@ func (h *Host) Calls(ctx context.Context, d facts.Device) ([]call.Summary, error
 	if h.options.Calls == nil || !h.homes.TellLive(d, l) {
 		return nil, nil
 	}
-	found, err := l.wait(ctx)
+	found, err := awaitReply(ctx, h, l.reply)
 	if found == nil {
 		return nil, err
 	}
@@ -143,7 +143,7 @@ func (h *Host) changeCall(ctx context.Context, d facts.Device, change func(*call
 	if h.options.Calls == nil || !h.homes.TellLive(d, m) {
 		return false, nil
 	}
-	found, err := m.wait(ctx)
+	found, err := awaitReply(ctx, h, m.reply)
 	return found != nil && *found, err
 }
 
@@ -212,7 +212,7 @@ func (h *Host) sendCall(e *call.Envelope) {
 
 // step passes an input to the home. It then passes the input to the device's calls, if the device has calls or if msg
 // is about a call. hasTurn lets the calls do their upkeep.
-func (a *homeActor) step(now invitation.Time, input func(*home.Step), msg any, hasTurn bool) {
+func (a *sessionActor) step(now invitation.Time, input func(*home.Step), msg any, hasTurn bool) {
 	defer a.trackActivity(a.activity(), a.host.view.Load())
 	options := a.host.options.Calls
 	if a.calls == nil && (options == nil || !aboutCalls(msg) && !addsMember(msg)) {
@@ -265,7 +265,7 @@ func aboutCalls(msg any) bool {
 	return false
 }
 
-func (a *homeActor) receiveCall(s *call.Step, msg any) {
+func (a *sessionActor) receiveCall(s *call.Step, msg any) {
 	if m, ok := msg.(*deviceInput); ok && m.up.Talk == nil {
 		a.calls.Overhear(s, &m.up)
 		return
@@ -316,7 +316,7 @@ func (h *Host) carryOutCall(d facts.Device, e call.Effect) {
 }
 
 // deadline returns when the home or its calls need an update; 0: never.
-func (a *homeActor) deadline() invitation.Time {
+func (a *sessionActor) deadline() invitation.Time {
 	if a.calls == nil {
 		return a.machine.Deadline()
 	}
@@ -324,7 +324,7 @@ func (a *homeActor) deadline() invitation.Time {
 }
 
 // dropCalls forgets the calls of a home that is removed. The device reports them to its next home.
-func (a *homeActor) dropCalls() {
+func (a *sessionActor) dropCalls() {
 	a.host.updates.activeHomes.set(a.machine.Session().Device, activity{})
 	a.machine.RevokeBusy(a.host.leases)
 	if a.calls != nil {

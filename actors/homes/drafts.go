@@ -16,7 +16,7 @@ type Drafts struct {
 }
 
 // Drafts returns the drafts of each of some devices on this node. An actor must not call it. It fails only when ctx is
-// done.
+// done or the host is closed.
 func (h *Host) Drafts(ctx context.Context, devices []facts.Device) ([]Drafts, error) {
 	all := make([]Drafts, len(devices))
 	replies := inspect[bool]{make(chan *bool, len(devices))}
@@ -32,7 +32,7 @@ func (h *Host) Drafts(ctx context.Context, devices []facts.Device) ([]Drafts, er
 		}
 	}
 	for range asked {
-		if _, err := replies.wait(ctx); err != nil {
+		if _, err := awaitReply(ctx, h, replies.reply); err != nil {
 			return nil, err
 		}
 	}

@@ -334,5 +334,5 @@ func (h *Host) Stats() Stats {
 	}
 }
 
-// Close stops the host's own goroutine. The actors stop with Options.System.
+// Close stops the host's own goroutine, and ends all waits for its actors. The actors stop with Options.System.
 func (h *Host) Close() { h.halt.Do(func() { close(h.halted) }) }

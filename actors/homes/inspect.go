@@ -2,6 +2,7 @@ package homes
 
 import (
 	"context"
+	"fmt"
 
 	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/invitation/facts"
@@ -11,12 +12,19 @@ import (
 // inspect requests the state of an actor, without creating one.
 type inspect[T any] struct{ reply chan *T } // buffered; nil: there is no actor
 
-func (l inspect[T]) wait(ctx context.Context) (*T, error) {
+var errClosed = fmt.Errorf("homes: the node is stopping: %w", invitation.Unavailable)
+
+// awaitReply waits for the reply of an actor. It gives up when the host is closed, because an actor that stops drops
+// its waiting messages.
+func awaitReply[T any](ctx context.Context, h *Host, reply <-chan T) (T, error) {
+	var none T
 	select {
-	case state := <-l.reply:
-		return state, nil
+	case value := <-reply:
+		return value, nil
 	case <-ctx.Done():
-		return nil, context.Cause(ctx)
+		return none, context.Cause(ctx)
+	case <-h.halted:
+		return none, errClosed
 	}
 }
 
@@ -28,23 +36,23 @@ type Invitation struct {
 }
 
 // Device returns the state of the home of a device on this node, or nil if there is none. An actor must not call it.
-// The error comes from ctx.
+// It fails if ctx is done or the host is closed.
 func (h *Host) Device(ctx context.Context, d facts.Device) (*home.Device, error) {
 	l := inspect[home.Device]{make(chan *home.Device, 1)}
 	if !h.homes.TellLive(d, l) {
 		return nil, nil //nolint:nilnil // a missing home is no error
 	}
-	return l.wait(ctx)
+	return awaitReply(ctx, h, l.reply)
 }
 
 // Invitation returns an invitation that a device on this node has sent, or nil if there is none. An actor must not call
-// it. The error comes from ctx.
+// it. It fails if ctx is done or the host is closed.
 func (h *Host) Invitation(ctx context.Context, id invitation.ID) (*Invitation, error) {
 	l := inspect[Invitation]{make(chan *Invitation, 1)}
 	if !h.invitations.TellLive(id, l) {
 		return nil, nil //nolint:nilnil // a missing invitation is no error
 	}
-	return l.wait(ctx)
+	return awaitReply(ctx, h, l.reply)
 }
 
 // Places returns the last known locations of the devices of a user in this node's part of the directory.

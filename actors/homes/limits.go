@@ -11,7 +11,7 @@ import (
 )
 
 // setLimits gives the home the limits of a login, and a mailbox that fits them.
-func (a *homeActor) setLimits(c *engine.Context, login *invitation.Login) {
+func (a *sessionActor) setLimits(c *engine.Context, login *invitation.Login) {
 	config := &a.host.config
 	if login.Limits != nil {
 		config = new(config.WithLimits(*login.Limits))
@@ -25,13 +25,13 @@ func (a *homeActor) setLimits(c *engine.Context, login *invitation.Login) {
 }
 
 // furtherInvitations returns how many more invitations this home's user may have than other users.
-func (a *homeActor) furtherInvitations() int {
+func (a *sessionActor) furtherInvitations() int {
 	own, usual := a.machine.Config(), &a.host.config
 	return max(own.MaxIncoming+own.MaxOutgoing-usual.MaxIncoming-usual.MaxOutgoing, 0)
 }
 
 // callConfig returns the settings for the home's calls. Their limit grows with the user's limit of invitations.
-func (a *homeActor) callConfig() *call.Config {
+func (a *sessionActor) callConfig() *call.Config {
 	h := a.host
 	config := cmp.Or(h.rekeyed.Load(), &h.options.Calls.Config)
 	if further := a.furtherInvitations(); further > 0 {
@@ -65,10 +65,7 @@ type trySend struct {
 func (h *Host) TrySend(ctx context.Context, d facts.Device, send *invitation.Call) (a invitation.Answer) {
 	reply := make(chan invitation.Answer, 1)
 	if h.homes.Tell(d, trySend{send, reply}) == nil {
-		select {
-		case a = <-reply:
-		case <-ctx.Done():
-		}
+		a, _ = awaitReply(ctx, h, reply)
 	}
 	return a
 }

@@ -15,7 +15,7 @@ type move struct {
 }
 
 // leaveIfCutOff sends the device to another node if this node is cut off, and the device needs the cluster now.
-func (a *homeActor) leaveIfCutOff(msg any) {
+func (a *sessionActor) leaveIfCutOff(msg any) {
 	m, sendAway := &a.machine, a.host.options.SendAway
 	if sendAway == nil || !a.host.view.Load().CutOff || !m.Connected() {
 		return
@@ -42,10 +42,6 @@ func (h *Host) Move(ctx context.Context, d facts.Device, may func(conn uint64) b
 	if !h.homes.TellLive(d, m) {
 		return false
 	}
-	select {
-	case moves := <-m.reply:
-		return moves
-	case <-ctx.Done():
-		return false
-	}
+	moves, _ := awaitReply(ctx, h, m.reply)
+	return moves
 }

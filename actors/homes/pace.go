@@ -111,7 +111,7 @@ func (h *Host) AwaitDevices(ctx context.Context, user invitation.User) bool {
 }
 
 // urgentDeadline is deadline without the upkeep.
-func (a *homeActor) urgentDeadline() invitation.Time {
+func (a *sessionActor) urgentDeadline() invitation.Time {
 	if a.calls == nil {
 		return a.machine.UrgentDeadline()
 	}
@@ -123,7 +123,7 @@ func (a *homeActor) urgentDeadline() invitation.Time {
 const onTime = 100 * time.Millisecond
 
 // takeUpkeepTurn reports whether the home may do its upkeep now. Otherwise it gets an update when its turn has come.
-func (a *homeActor) takeUpkeepTurn(now invitation.Time) bool {
+func (a *sessionActor) takeUpkeepTurn(now invitation.Time) bool {
 	view, device := a.host.view.Load(), a.machine.Session().Device
 	owner := view.Owner(device.User)
 	onlyTicket := a.calls != nil && a.calls.UpkeepIsLocal(now, view, a.host.leases) && now < a.machine.Deadline()
