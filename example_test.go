@@ -11,13 +11,12 @@ import (
 
 func ExampleStart() {
 	ctx := context.Background()
-	node, err := ringfleet.Start(ringfleet.Config{Authenticator: auth.Development{}, MultiDevice: true})
+	node, err := ringfleet.Start(ringfleet.Config{Authenticator: auth.Development{}})
 	if err != nil {
-		fmt.Println(err)
-		return
+		panic(err)
 	}
-	mux := http.NewServeMux() // of your server
-	mux.Handle("/v1/connect", node.Handler())
+	mux := http.NewServeMux()
+	mux.Handle("/v1/connect", node.Handler()) // apps connect to your server
 	fmt.Println("ready:", node.WaitReady(ctx) == nil)
 	fmt.Println("stopped:", node.Shutdown(ctx) == nil)
 	// Output:

@@ -3,6 +3,8 @@
 // locks. It contains no part of the protocol: it passes inputs to the machines and carries out their effects. Design:
 // docs/contributors/adr/0015-homes.md.
 //
+// A home is the actor of a device's session, and is in session.go. The actor of an invitation is in invitation.go.
+//
 //	host := homes.New(homes.Options{Self: self, Network: network, System: system})
 //	host.SetView(view)                              // whenever the members change
 //	err := host.Connect(conn, age, &login)          // from the gateway

@@ -11,8 +11,8 @@ import (
 )
 
 // sessionActor is the actor of a device's session. It runs on the node to which the device is connected, and outlives
-// the connection for a while. Its state is called the device's home: the login, the invitations that ring on the
-// device, and the device's side of each call.
+// the connection for a while. It is also called the device's home. It holds the login, the invitations that ring on
+// the device, and the device's side of each call.
 type sessionActor struct {
 	host    *Host
 	machine home.Home

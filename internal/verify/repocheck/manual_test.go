@@ -15,6 +15,7 @@ var goBlock = regexp.MustCompile("(?s)```go\n(.*?)```")
 // TestGoBlocks: the lines of each block of Go code in these pages appear in an example that runs, in the same order.
 func TestGoBlocks(t *testing.T) {
 	for page, example := range map[string]string{
+		"README.md":                  "example_test.go",
 		"docs/backends/embedding.md": "examples/platform/calls.go examples/platform/load_test.go",
 		"docs/apps/go.md":            "internal/verify/e2e/manual_test.go",
 		"docs/apps/invitations.md":   "internal/verify/e2e/manual_invitations_test.go",
@@ -43,10 +44,11 @@ func TestGoBlocks(t *testing.T) {
 var blockLanguage = regexp.MustCompile("(?m)^```(\\w+)$")
 
 // TestReadmeSnippets checks that some test runs each snippet of the README: scripts/first-hour runs the commands,
-// sdk/js/test/docs.test.ts runs the TypeScript, and sdk/js/test/ui.test.ts runs the page.
+// sdk/js/test/docs.test.ts runs the TypeScript, and sdk/js/test/first-page.test.ts runs the page. TestGoBlocks covers
+// the Go code, and `make site-test` draws the picture.
 func TestReadmeSnippets(t *testing.T) {
 	for _, block := range blockLanguage.FindAllStringSubmatch(read(t, "README.md"), -1) {
-		if language := block[1]; language != "sh" && language != "ts" && language != "html" {
+		if language := block[1]; !slices.Contains([]string{"sh", "ts", "html", "go", "mermaid"}, language) {
 			t.Errorf("README.md has a snippet in %s, which no test runs", language)
 		}
 	}
