@@ -165,6 +165,17 @@ livekit-test: sdk/js/node_modules/.package-lock.json ## Let three browsers talk 
 js-random: sdk/js/node_modules/.package-lock.json ## Let random users dial, answer and crash, and check their calls and call logs (SEED=1 WORLDS=100)
 	cd sdk/js && WORLDS=$${WORLDS:-100} npm run test:random
 
+site/node_modules/.package-lock.json: site/package-lock.json
+	cd site && npm ci
+
+.PHONY: site
+site: site/node_modules/.package-lock.json sdk/js/node_modules/.package-lock.json ## Build the manual's site into site/.vitepress/dist (needs Node.js 20; SITE_BASE=/ringfleet/)
+	cd site && npm run build
+
+.PHONY: site-test
+site-test: site ## Lint the site's code, and test its links, pictures, search and width on a phone (needs Chromium)
+	cd site && npm run check && npm test
+
 .PHONY: conformance
 conformance: $(if $(SDK)$(ONLY),,conformance-broken) ## Test the SDKs against the protocol and real nodes (SDK=go,dart and ONLY=push/ select)
 	go run ./sdk/conformance --sdk '$(SDK)' --only '$(ONLY)'

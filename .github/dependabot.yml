@@ -13,7 +13,7 @@ updates:
 
   # The package.json in the root is generated from sdk/js. The test in sdk/js/test/consumer needs its old webpack.
   - package-ecosystem: npm
-    directories: [/sdk/js, /examples/video, /push/check/testdata]
+    directories: [/sdk/js, /examples/video, /push/check/testdata, /site]
     schedule: {interval: monthly}
     cooldown: {default-days: 7}
     groups:

@@ -1,0 +1,33 @@
+/** Fills `pagesDir` with unchanged copies of the repository's Markdown and images, and with the API references. */
+
+import { execFileSync } from "node:child_process";
+import { cpSync, existsSync, readdirSync, rmSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { writeBackendReference } from "./backend-reference.js";
+import { pageOf, pagesDir, readFile, readPage, root } from "./pages.js";
+import { writeSdkReference } from "./sdk-reference.js";
+
+function listFiles(...patterns: string[]): string[] {
+  const args = ["ls-files", "-z", "--cached", "--others", "--exclude-standard", ...patterns];
+  const files = execFileSync("git", args, { cwd: root, encoding: "utf8" }).split("\0");
+  return files.filter((file) => file !== "" && existsSync(join(root, file)));
+}
+
+/** Such a file only keeps an address in the repository valid, so the site does not need it. */
+const isForwarding = (file: string) => /^This page is at \[/m.test(readFile(file));
+
+rmSync(pagesDir, { recursive: true, force: true });
+for (const file of listFiles("*.md", "docs")) {
+  if (!isForwarding(file)) cpSync(join(root, file), join(pagesDir, pageOf(file)));
+}
+cpSync(join(root, "internal/web/pages/phones/icon.svg"), join(pagesDir, "public/icon.svg"));
+
+await writeSdkReference(join(pagesDir, "reference/sdk"));
+writeBackendReference(join(pagesDir, "reference/backend"));
+
+// Comments in the code name pages of the manual by their paths, which become links here.
+for (const name of readdirSync(join(pagesDir, "reference"), { recursive: true, encoding: "utf8" })) {
+  if (!name.endsWith(".md")) continue;
+  const page = join("reference", name);
+  writeFileSync(join(pagesDir, page), readPage(page).replace(/(?<=[\s(])docs\/[\w/-]+\.md(#[\w-]+)?/g, "[$&](/$&)"));
+}
