@@ -1,6 +1,8 @@
 /**
  * The entry for back ends: sign a token, verify a webhook, call the API. It needs only Web Crypto and fetch, which
  * Node.js has from version 20. Never use it in a page, because it holds your keys.
+ *
+ * @module
  */
 
 export { RingfleetError } from "./wire/outcome.js";
