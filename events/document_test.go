@@ -15,7 +15,7 @@ import (
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
-var write = flag.Bool("write", false, "rewrite the samples in docs/backends/events.md")
+var update = flag.Bool("update", false, "write docs/backends/event-fields.md, and the samples in events.md")
 
 // samples are the events of one invitation.
 func samples() []*invitation.Event {
@@ -101,8 +101,8 @@ func TestDocument(t *testing.T) {
 		if strings.Contains(text, want) {
 			continue
 		}
-		if !*write {
-			t.Errorf("%s has another sample of %v: rewrite it with -write", name, e.Kind)
+		if !*update {
+			t.Errorf("%s has another sample of %v: rewrite it with -update", name, e.Kind)
 			continue
 		}
 		block := regexp.MustCompile("(?s)" + regexp.QuoteMeta(marker) + "(\n```json\n.*?\n```\n)?")
@@ -111,7 +111,7 @@ func TestDocument(t *testing.T) {
 	if shown != 2 {
 		t.Errorf("%s shows %d samples, want 2", name, shown)
 	}
-	if *write {
+	if *update {
 		if err := os.WriteFile(name, []byte(text), 0o644); err != nil {
 			t.Fatal(err)
 		}

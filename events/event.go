@@ -11,137 +11,317 @@ const typePrefix = "com.ringfleet.invitation."
 
 // Message is an event as it is delivered: a CloudEvent 1.0 in the JSON format.
 type Message struct {
-	SpecVersion     string    `json:"specversion"` // "1.0"
-	ID              string    `json:"id"`          // ID(kind, invitation), with a suffix in events about a member
-	Source          string    `json:"source"`      // the same for all nodes of a deployment
-	Type            string    `json:"type"`        // Type(kind)
-	Subject         string    `json:"subject"`     // the invitation's id
-	Time            time.Time `json:"time"`
-	DataContentType string    `json:"datacontenttype"` // "application/json"
-	Data            Data      `json:"data"`
+	// SpecVersion is the version of CloudEvents, which is `1.0`.
+	SpecVersion string `json:"specversion"`
+	// ID is the invitation's id, a dot and the kind of the event. An event about a member also has a suffix that
+	// depends on the call, the user and `stay`. A repeated or corrected event has the same id.
+	ID string `json:"id"` // see [ID]
+	// Source is the value of `--events-source`, which is the same for all nodes of a deployment.
+	Source string `json:"source"`
+	// Type is `com.ringfleet.invitation.` followed by the kind of the event.
+	Type string `json:"type"` // see [Type]
+	// Subject is the invitation's id.
+	Subject string `json:"subject"`
+	// Time is the time of the event.
+	Time time.Time `json:"time"`
+	// DataContentType is always `application/json`.
+	DataContentType string `json:"datacontenttype"`
+	// Data describes the invitation or the call.
+	Data Data `json:"data"`
 }
 
-// Data describes the invitation of an event. Fields that end in Ms are in milliseconds.
+// Data describes the invitation of an event. Fields that end in Ms are in milliseconds. Video, Separate,
+// Interrupts, Missed and Others are encoded as strings, like the fields of a push, because apps pass the data of an
+// event to their SDK as a push.
+//
+// docs/backends/event-fields.md is generated from the comments of the fields. A line that begins with "In" lists the
+// kinds of event that can have the field, and its text after a colon applies only to those kinds. The events of an
+// invitation are sent, callee_offline, ringing, close, caller_offline and ended.
 type Data struct {
-	// Rank is set in ended, group_ended, call_ended and the events about a member. Of two events with one id, keep the
-	// event with the higher rank. It is below 2^53, and 0 in the events of nodes up to commit e6f81b6a.
+	// Rank decides between two events with one id: keep the event with the higher rank. It is positive and below 2^53.
+	// The events of nodes up to commit `e6f81b6a` have no rank. See docs/backends/events.md#which-event-to-keep.
+	// In ended, group_ended, call_ended, member_joined, member_left.
 	Rank int64 `json:"rank,omitempty"`
 
-	Invitation   string `json:"invitation"`
-	UUID         string `json:"uuid"`      // invitation.ID.UUID; UUID validators reject most of its values
-	CallUUID     string `json:"call_uuid"` // invitation.ID.CallUUID, for CallKit; "" from nodes of commit 8a54bfb
-	Caller       string `json:"caller"`
-	CallerDevice string `json:"caller_device"`
-	Callee       string `json:"callee"`
-	CalleeDevice string `json:"callee_device,omitempty"` // that answered; "" in the events sent, callee_offline, ringing
-	Group        string `json:"group,omitempty"`         // the same in all invitations of one call to several users
-	ChannelID    string `json:"channel_id,omitempty"`
-	Content      string `json:"content,omitempty"`  // with Config.Content only
-	Response     string `json:"response,omitempty"` // with Config.Content only
+	// Invitation is the id of the invitation. For the events of a group call itself, it is the call's id.
+	// In every event.
+	Invitation string `json:"invitation"`
 
-	// The names, and the URLs of pictures, as far as they are known. A call_ended event has none.
-	CallerName    string `json:"caller_name,omitempty"`
+	// UUID is the invitation's id in the form of a UUID. UUID validators reject most of its values. See
+	// docs/clients/protocol.md#the-uuid-of-an-invitation.
+	// In every event.
+	UUID string `json:"uuid"`
+
+	// CallUUID is the invitation's UUID for CallKit and other call screens. It cannot be converted back to the id.
+	// Nodes of commit `8a54bfb` do not send it.
+	// In every event.
+	CallUUID string `json:"call_uuid"`
+
+	// Caller is the user who calls. For the events of a group call itself, it is the user who began the call.
+	// In every event.
+	Caller string `json:"caller"`
+
+	// CallerDevice is the caller's device. It is empty in the events of a group call itself.
+	// In every event.
+	CallerDevice string `json:"caller_device"`
+
+	// Callee is the user who is called. For the events of a group call itself, it is the call's second user, or empty
+	// for an open call.
+	// In every event.
+	Callee string `json:"callee"`
+
+	// CalleeDevice is the callee's device that has answered, if any.
+	// In close: This device has accepted, so it needs no push that removes the notification.
+	// In caller_offline, ended, group_ended, call_ended.
+	CalleeDevice string `json:"callee_device,omitempty"`
+
+	// Group is the same in all invitations of one call to several users. It is absent in other calls. See
+	// docs/clients/protocol.md#a-call-to-several-users.
+	// In the events of an invitation, group_ended.
+	Group string `json:"group,omitempty"`
+
+	// ChannelID is the channel id, if the caller has set one.
+	// In the events of an invitation, group_ended, member_joined, member_left.
+	ChannelID string `json:"channel_id,omitempty"`
+
+	// Content is the text that the caller has sent with the invitation. It is included only with `--events-content`.
+	// In the events of an invitation.
+	Content string `json:"content,omitempty"` // see [Config.Content]
+
+	// Response is the text that the callee has sent with the answer. It is included only with `--events-content`.
+	// In ended.
+	Response string `json:"response,omitempty"`
+
+	// CallerName is the caller's display name, if it is known.
+	// In the events of an invitation, group_ended.
+	CallerName string `json:"caller_name,omitempty"`
+
+	// CallerPicture is the URL of the caller's picture, if it is known.
+	// In the events of an invitation, group_ended.
 	CallerPicture string `json:"caller_picture,omitempty"`
-	CalleeName    string `json:"callee_name,omitempty"`
+
+	// CalleeName is the callee's display name, if it is known.
+	// In the events of an invitation, group_ended.
+	CalleeName string `json:"callee_name,omitempty"`
+
+	// CalleePicture is the URL of the callee's picture, if it is known.
+	// In the events of an invitation, group_ended.
 	CalleePicture string `json:"callee_picture,omitempty"`
-	// These flags are encoded as strings, like the flags of a push, because apps pass the data of an event to their SDK as
-	// a push. The first three are as in [invitation.Notice]. Missed is set in close, ended and group_ended events.
-	Video      bool `json:"video,omitempty,string"`
-	Separate   bool `json:"separate,omitempty,string"`
+
+	// Video is set for a video call.
+	// In the events of an invitation, group_ended, member_joined, member_left.
+	Video bool `json:"video,omitempty,string"`
+
+	// Separate is set if the call never merges with a call in the opposite direction.
+	// In the events of an invitation.
+	Separate bool `json:"separate,omitempty,string"`
+
+	// Interrupts is set if the call rings even during another call.
+	// In the events of an invitation.
 	Interrupts bool `json:"interrupts,omitempty,string"`
-	Missed     bool `json:"missed,omitempty,string"`
-	// Others is the number of users who are in a group call or ring for it, besides the caller and the callee. It is set in
-	// the events of an invitation that leads into such a call, and is encoded as a string, too.
+
+	// Missed is set if the callee has missed the call. See docs/backends/call-log.md.
+	// In close, ended, group_ended.
+	Missed bool `json:"missed,omitempty,string"`
+
+	// Others is the number of users who are in a group call or ring for it, besides the caller and the callee. Only an
+	// invitation into a group call has it.
+	// In the events of an invitation.
 	Others int `json:"others,omitempty,string"`
 
-	// RemainingMs is the time until the state times out. It is set in sent, callee_offline, ringing and caller_offline
-	// events.
-	RemainingMs int64      `json:"remaining_ms,omitempty"`
-	ExpiresAt   *time.Time `json:"expires_at,omitempty"`
-	// ValidURL is set in callee_offline events, and in sent events if users may have several devices. A GET returns
-	// whether the invitation still waits for an answer, without authentication. See [Links].
-	ValidURL string `json:"valid_url,omitempty"`
-	// DeclineURL is set together with ValidURL. A POST refuses the invitation, without authentication.
+	// RemainingMs is the time left until the invitation's current state times out.
+	// In sent, callee_offline, ringing, caller_offline.
+	RemainingMs int64 `json:"remaining_ms,omitempty"`
+
+	// ExpiresAt is the time at which the invitation's current state times out.
+	// In sent, callee_offline, ringing, caller_offline.
+	ExpiresAt *time.Time `json:"expires_at,omitempty"`
+
+	// ValidURL is a signed link that needs no login. A GET returns whether the invitation still waits for an answer.
+	// See docs/backends/events.md#waking-phones.
+	// In callee_offline.
+	// In sent: It is present only with `--device-policy multi`, and not if the call has already ended.
+	ValidURL string `json:"valid_url,omitempty"` // see [Links]
+
+	// DeclineURL is a signed link that needs no login. A POST refuses the invitation.
+	// In callee_offline.
+	// In sent: It is present only with `--device-policy multi`, and not if the call has already ended.
 	DeclineURL string `json:"decline_url,omitempty"`
-	// RingingURL is set together with ValidURL. A POST reports that a device shows the call, which counts as the callee's
-	// acknowledgement.
+
+	// RingingURL is a signed link that needs no login. A POST reports that a device shows the call, which counts as the
+	// callee's acknowledgement.
+	// In callee_offline.
+	// In sent: It is present only with `--device-policy multi`, and not if the call has already ended.
 	RingingURL string `json:"ringing_url,omitempty"`
 
-	// In a close event, these fields have the state that the callee's other devices receive, CANCELED or FAILURE, and its
-	// reason. In an ended event they have the caller's outcome. In callee_offline and caller_offline events only Reason is
-	// set, and says why the device does not answer. docs/codes.md lists the names.
+	// Outcome says how the invitation ended: `accepted`, `refused`, `canceled`, `undelivered`, `expired`,
+	// `unconfirmed`, `callee_lost` or `forgotten`.
+	// In ended, group_ended.
 	Outcome string `json:"outcome,omitempty"`
-	State   string `json:"state,omitempty"`
-	Code    string `json:"code,omitempty"`
-	Reason  string `json:"reason,omitempty"`
 
-	// An ended event has three durations: from the send to the first acknowledgement, from then to the answer (or to the
-	// outcome if nobody answered), and from the send to the outcome. A duration is missing if its step did not happen. All
-	// three are missing if the node that received the send was lost.
-	SetUpMs    *int64 `json:"setup_ms,omitempty"`
-	RingMs     *int64 `json:"ring_ms,omitempty"`
+	// State is one of the states in docs/codes.md.
+	// In close: It is the state that the callee's other devices receive, `CANCELED` or `FAILURE`.
+	// In ended, group_ended: It is the caller's final state.
+	State string `json:"state,omitempty"`
+
+	// Code is the caller's error code, or `OK`. See docs/codes.md.
+	// In ended, group_ended.
+	Code string `json:"code,omitempty"`
+
+	// Reason is one of the reasons in docs/codes.md.
+	// In callee_offline: It is `CALLEE_OFFLINE` if no device is connected, or `NO_RESPONSE` if a connected device does
+	// not acknowledge.
+	// In caller_offline: It says why the caller's device does not respond.
+	// In close, ended, group_ended: It explains `state`.
+	// In call_ended, member_left: It is `HUNG_UP`, `LOGGED_OUT` or `LOST`.
+	Reason string `json:"reason,omitempty"`
+
+	// SetUpMs is the time from the send until the first device rang, if a device did ring. It is absent if it was lost
+	// with a node, or if the caller changed nodes during the accept.
+	// In ended.
+	SetUpMs *int64 `json:"setup_ms,omitempty"`
+
+	// RingMs is the time from the first ring to the answer, or to the outcome if nobody answered. An invitation that
+	// never rang has no such time. It is absent if it was lost with a node, or if the caller changed nodes during the
+	// accept.
+	// In ended.
+	RingMs *int64 `json:"ring_ms,omitempty"`
+
+	// DurationMs is the total time from the send to the outcome, and is not a talk time. It is absent if it was lost
+	// with a node, or if the caller changed nodes during the accept.
+	// In ended.
 	DurationMs *int64 `json:"duration_ms,omitempty"`
 
-	// A call_ended event has the Reason HUNG_UP, LOGGED_OUT or LOST. These fields have the time from the accept to the
-	// end, who ended the call ("caller", "callee" or "backend"), and the text of the hang-up. The text is included only
-	// with Config.Content.
-	TalkMs  *int64 `json:"talk_ms,omitempty"`
+	// TalkMs is the time spent in the call.
+	// In call_ended: It runs from the accept to the end. For a group call, it is the time in which at
+	// least two members were in the call.
+	// In member_left: It runs from entering to leaving, and includes any time that the member has waited alone. Bill by
+	// `together_ms` instead.
+	TalkMs *int64 `json:"talk_ms,omitempty"`
+
+	// EndedBy names the side that hung up or was lost.
+	// In call_ended: It is `caller`, `callee` or `backend`. For a group call it is `member` or `backend`.
+	// In member_left: It is `member` or `backend`.
 	EndedBy string `json:"ended_by,omitempty"`
-	Text    string `json:"text,omitempty"`
-	// OneSided is set in a call_ended event if only one device has reported that the call was answered. Either the other
-	// device uses only invitations, it was lost with its node, or the first device made the call up.
+
+	// Text is the text of the hang-up. It is included only with `--events-content`.
+	// In call_ended, member_left.
+	Text string `json:"text,omitempty"`
+
+	// OneSided is set if only one device has reported that the call was answered. Either the other side is the API or
+	// uses only invitations, or it was lost with its node, or the first device made the call up. Before you bill such a
+	// call, see docs/backends/events.md#records-of-calls.
+	// In call_ended.
 	OneSided bool `json:"one_sided,omitempty"`
-	// Estimated is set unless the call was ended on purpose, and both devices have confirmed TalkMs.
+
+	// Estimated is set if `talk_ms` is an estimate.
+	// In call_ended: That happens if the call was lost, or if a device has not confirmed the time.
+	// In member_left: That happens if no node has seen the member both enter and leave.
 	Estimated bool `json:"estimated,omitempty"`
-	// Correction is set if the event replaces an estimate with the same id.
+
+	// Correction is set if a missing device has returned, and this event replaces an estimate with the same id.
+	// In call_ended.
+	// In member_left: It refers to `together_ms`.
 	Correction bool `json:"correction,omitempty"`
-	// UnconfirmedMs is the time beyond TalkMs that only one side has reported.
+
+	// UnconfirmedMs is further talk time that only one side claims.
+	// In call_ended: It is not included in `talk_ms`.
+	// In member_left: It is not included in `together_ms`.
 	UnconfirmedMs int64 `json:"unconfirmed_ms,omitempty"`
-	// Media says whether media has ever connected: "connected", "never", or "one_sided" if the apps disagree. It is "" if
-	// no app has reported its media.
+
+	// Media says whether media has ever connected: `connected`, `never`, or `one_sided` if the apps disagree. It is
+	// absent if no app reports its media.
+	// In call_ended.
+	// In member_left: It refers to the time in `together_ms`.
 	Media string `json:"media,omitempty"`
-	// TimeLimit is set if the call has reached its time limit.
+
+	// TimeLimit is set if a time limit was reached. Then `reason` is `HUNG_UP`, and `ended_by` is `backend`.
+	// In call_ended, member_left.
 	TimeLimit bool `json:"time_limit,omitempty"`
-	// CallerQuality and CalleeQuality are set in a call_ended event if these users' apps have reported about their media.
+
+	// CallerQuality is the summary of the media that the caller's app has reported, if any: loss, delay and trouble
+	// with the microphone.
+	// In call_ended.
 	CallerQuality *QualityData `json:"caller_quality,omitempty"`
+
+	// CalleeQuality is the summary of the media that the callee's app has reported, if any: loss, delay and trouble
+	// with the microphone.
+	// In call_ended.
 	CalleeQuality *QualityData `json:"callee_quality,omitempty"`
 
-	// CallID is the id of a group call, in its own events and in the events of an invitation that leads into it. In a
-	// group call EndedBy is "member" or "backend".
+	// CallID is the id of a group call.
+	// In the events of an invitation: Only an invitation into a group call has it.
+	// In call_ended: It is absent unless the call has become a group call.
+	// In member_joined, member_left.
 	CallID string `json:"call_id,omitempty"`
-	// These fields are set in member_joined and member_left events; see [invitation.MemberChange]. A member_left event
-	// also has Reason, TalkMs, EndedBy, Text, Estimated and TimeLimit, for this stay of the member. Its TalkMs is the
-	// length of the stay.
-	Member           string  `json:"member,omitempty"`
-	MemberDevice     string  `json:"member_device,omitempty"`
-	MemberName       string  `json:"member_name,omitempty"`
-	MemberInvitation string  `json:"member_invitation,omitempty"`
-	Stay             *uint64 `json:"stay,omitempty"`
-	Removed          bool    `json:"removed,omitempty"`
-	Last             bool    `json:"last,omitempty"`
-	// TogetherMs is the talk time in a member_left event: the part of the stay in which at least one other user was in the
-	// call. TogetherEstimated, Correction, UnconfirmedMs and Media describe it, as for TalkMs in a call_ended event.
-	TogetherMs        *int64 `json:"together_ms,omitempty"`
-	TogetherEstimated bool   `json:"together_estimated,omitempty"`
-	// MemberQuality is like CallerQuality, in a member_left event.
+
+	// Member is the user who has entered or left the call.
+	// In member_joined, member_left.
+	Member string `json:"member,omitempty"`
+
+	// MemberDevice is the member's device.
+	// In member_joined, member_left.
+	MemberDevice string `json:"member_device,omitempty"`
+
+	// MemberName is the member's display name, if it is known.
+	// In member_joined, member_left.
+	MemberName string `json:"member_name,omitempty"`
+
+	// MemberInvitation is the id of the call in the member's app.
+	// In member_joined, member_left.
+	MemberInvitation string `json:"member_invitation,omitempty"`
+
+	// Stay is a 64-bit number that is higher each time that the same user enters the call.
+	// In member_joined, member_left.
+	Stay *uint64 `json:"stay,omitempty"`
+
+	// Removed is set if the back end has removed the member, and keeps that user out of the call.
+	// In member_left.
+	Removed bool `json:"removed,omitempty"`
+
+	// Last is set if the member's call has ended because all others had left.
+	// In member_left.
+	Last bool `json:"last,omitempty"`
+
+	// TogetherMs is the member's talk time: the time in which this member and at least one other were in the call. Bill
+	// by this field.
+	// In member_left.
+	TogetherMs *int64 `json:"together_ms,omitempty"`
+
+	// TogetherEstimated is set if `together_ms` is an estimate. See
+	// docs/apps/long-calls.md#records-that-you-can-bill-by.
+	// In member_left.
+	TogetherEstimated bool `json:"together_estimated,omitempty"`
+
+	// MemberQuality is the summary of the media that the member's app has reported, if any: loss, delay and trouble
+	// with the microphone.
+	// In member_left.
 	MemberQuality *QualityData `json:"member_quality,omitempty"`
 
-	// Callees has the outcome for each callee of a group_ended event, and is nil for other events. The fields above
-	// describe the invitation that was accepted or, if none was, the last one to end. It is a pointer, so that Data stays
-	// comparable.
-	Callees *[]CalleeData `json:"callees,omitempty"`
+	// Callees has the outcome for each callee. The other fields of the event describe the callee who accepted or, if
+	// nobody accepted, the invitation that ended last.
+	// In group_ended.
+	Callees *[]CalleeData `json:"callees,omitempty"` // a pointer, so that Data stays comparable
 }
 
 // CalleeData is the outcome of a call to several users for one of them. Its fields have the same meaning as in [Data].
 type CalleeData struct {
-	Invitation   string `json:"invitation"`
-	Callee       string `json:"callee"`
+	// Invitation is the id of this callee's invitation.
+	Invitation string `json:"invitation"`
+	// Callee is the user who was called.
+	Callee string `json:"callee"`
+	// CalleeDevice is this callee's device that has answered, if any.
 	CalleeDevice string `json:"callee_device,omitempty"`
-	Outcome      string `json:"outcome,omitempty"`
-	State        string `json:"state,omitempty"`
-	Code         string `json:"code,omitempty"`
-	Reason       string `json:"reason,omitempty"`
-	Missed       bool   `json:"missed,omitempty,string"`
+	// Outcome says how this invitation ended, with the same values as in an `ended` event.
+	Outcome string `json:"outcome,omitempty"`
+	// State is the caller's final state for this invitation.
+	State string `json:"state,omitempty"`
+	// Code is the caller's error code for this invitation, or `OK`.
+	Code string `json:"code,omitempty"`
+	// Reason explains `state`. See docs/codes.md.
+	Reason string `json:"reason,omitempty"`
+	// Missed is set if this callee has missed the call.
+	Missed bool `json:"missed,omitempty,string"`
 }
 
 // ID returns the id of an invitation's event. It is the same on all nodes.

@@ -21,7 +21,7 @@ export interface WebhookEvent {
   data: EventData;
 }
 
-/** The invitation that an event is about. docs/backends/events.md lists the fields that each kind of event has. */
+/** The invitation that an event is about. docs/backends/event-fields.md lists the fields of each kind of event. */
 export interface EventData {
   /** In final events. Of two events with one id, keep the event with the higher rank. */
   rank?: number;
