@@ -29,7 +29,8 @@ export default defineConfig({
   vite: { build: { chunkSizeWarningLimit: 2000 } }, // the search index and Mermaid load only on demand
   themeConfig: {
     logo: "/icon.svg",
-    nav: [...nav, { text: "GitHub", link: repository }],
+    nav,
+    socialLinks: [{ icon: "github", link: repository }],
     sidebar,
     outline: [2, 3],
     search: {
@@ -40,6 +41,7 @@ export default defineConfig({
         miniSearch: {
           options: { processTerm },
           searchOptions: {
+            combineWith: "AND",
             boostDocument,
             boost: { title: 6, titles: 2, text: 1 },
             fuzzy: (term) => (term.length > 6 ? 1 : false), // or "zone" would find "one" and "none"

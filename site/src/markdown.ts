@@ -36,10 +36,19 @@ function renderBlocks(md: MarkdownRenderer) {
   };
 }
 
+/** Marks the cells that hold sentences, so that the style sheet can keep their columns wide enough. */
+function markLongCells(md: MarkdownRenderer) {
+  md.renderer.rules.td_open = (tokens, i, options, _env, renderer) => {
+    const text = tokens[i + 1]!.children!.map(({ content }) => content).join("");
+    if (text.length > 80) tokens[i]!.attrSet("class", "long");
+    return renderer.renderToken(tokens, i, options);
+  };
+}
+
 export const markdown: MarkdownOptions = {
   anchor: { slugify: slug },
   attrs: { disable: true }, // it would remove {braces} at the end of a paragraph
   config(md) {
-    md.use(resolveLinks).use(keepText).use(renderBlocks);
+    md.use(resolveLinks).use(keepText).use(renderBlocks).use(markLongCells);
   },
 };

@@ -26,10 +26,10 @@ function itemOf(page: string): Item {
   return { text: title.replace(/[`\\]/g, ""), link: page };
 }
 
-/** Returns the pages that a text links to, each once. A link to a folder stands for the folder's README. */
+/** Returns the pages that a text links to, each once. A link to a top-level folder stands for its README. */
 function linkedPages(from: string, text = readPage(from)): string[] {
   const paths = [...text.matchAll(/\]\(([^)#]+)/g)].map((match) => match[1]!);
-  const pages = paths.map((path) => resolveLink(from.slice(1), path.endsWith(".md") ? path : `${path}/README.md`));
+  const pages = paths.map((path) => resolveLink(from.slice(1), path.replace(/^\w+$/, "$&/README.md")));
   return [...new Set(pages.filter(isPage))];
 }
 

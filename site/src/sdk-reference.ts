@@ -21,7 +21,7 @@ export async function writeSdkReference(out: string): Promise<void> {
     disableSources: true,
     excludeExternals: true,
     excludeInternal: true,
-    groupOrder: ["Classes", "Functions", "Variables", "Interfaces", "Constructors", "Properties", "*"],
+    groupOrder: ["Variables", "Functions", "Classes", "Interfaces", "Constructors", "Properties", "*"],
     hideBreadcrumbs: true,
     hidePageHeader: true,
     // TypeDoc numbers equal names differently from GitHub, so its links need anchors of their own.
@@ -31,10 +31,12 @@ export async function writeSdkReference(out: string): Promise<void> {
     expandParameters: true,
     indexFormat: "table",
     parametersFormat: "table",
-    propertiesFormat: "table",
+    classPropertiesFormat: "table",
+    interfacePropertiesFormat: "table",
+    typeAliasPropertiesFormat: "table",
     enumMembersFormat: "table",
     typeDeclarationFormat: "table",
-    tableColumnSettings: { hideInherited: true, hideOverrides: true },
+    tableColumnSettings: { hideInherited: true, hideModifiers: true, hideOverrides: true },
   };
   const app = await Application.bootstrapWithPlugins(options);
   const project = await app.convert();

@@ -5,15 +5,38 @@ import { defineComponent, h, onMounted, ref, watch } from "vue";
 const minScale = 0.6;
 let drawings = 0;
 
+function colours(dark: boolean) {
+  const [page, panel, border, box, text] = dark
+    ? ["#1b1b1f", "#26262c", "#4a4a54", "#29325c", "#ececf1"]
+    : ["#ffffff", "#f6f6f7", "#d0d0d6", "#e6ebff", "#2c2c33"];
+  return {
+    darkMode: dark,
+    background: page,
+    edgeLabelBackground: page,
+    primaryColor: box,
+    primaryBorderColor: "#7085e8",
+    primaryTextColor: text,
+    lineColor: text,
+    actorLineColor: border,
+    clusterBkg: panel,
+    clusterBorder: border,
+    titleColor: text,
+    noteBkgColor: panel,
+    noteBorderColor: border,
+    noteTextColor: text,
+  };
+}
+
 async function draw(figure: HTMLElement, source: string, dark: boolean) {
   const { default: mermaid } = await import("mermaid");
   mermaid.initialize({
     startOnLoad: false,
     suppressErrorRendering: true,
-    theme: dark ? "dark" : "default",
+    theme: "base",
+    themeVariables: colours(dark),
     fontFamily: "system-ui, sans-serif",
     sequence: { mirrorActors: false, width: 100, actorMargin: 20, diagramMarginX: 8 },
-    flowchart: { nodeSpacing: 25, rankSpacing: 40 },
+    flowchart: { nodeSpacing: 25, rankSpacing: 60 },
   });
   figure.innerHTML = (await mermaid.render(`diagram-${drawings++}`, source)).svg;
   const svg = figure.querySelector("svg")!;
