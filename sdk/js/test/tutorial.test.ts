@@ -1,7 +1,6 @@
 /**
  * Follows docs/tutorial.md in a temporary folder: saves its files, runs its commands, and makes its call in Chromium.
- * The ports are replaced, and a link to this checkout takes the place of `git clone`. npm builds the SDK from the last
- * commit, in a folder of its own.
+ * The ports are replaced, and a link to this checkout takes the place of `git clone`. It needs `npm run build` first.
  */
 
 import assert from "node:assert/strict";
@@ -133,7 +132,10 @@ test("the tutorial leads from the clone to a billed video call", async (t) => {
   // 1. Build ringfleet
   symlinkSync(root, join(parent, "ringfleet"));
   const enterClone = replaced(next("sh"), "git clone https://github.com/ringfleet/ringfleet.git\n", "");
-  const built = await run(enterClone + next("sh"), parent);
+  // Other tests use the checkout's node_modules and dist meanwhile, so this test must not write them again.
+  const build = replaced(replaced(next("sh"), "npm ci\n", ""), "npm pack", "npm pack --ignore-scripts");
+  // Go's build cache knows the checkout by its real path.
+  const built = await run(enterClone + replaced(build, "go build", "cd -P . && go build"), parent);
   assert.ok(built.endsWith(next("text")), built);
 
   // 2. Make the keys
