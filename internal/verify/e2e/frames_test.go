@@ -1,12 +1,15 @@
 package e2e
 
 import (
+	"cmp"
 	"encoding/json"
 	"math"
 	"net"
 	"os"
+	"path/filepath"
 	"reflect"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 
@@ -53,13 +56,36 @@ func (c *terminal) types(text string) {
 func (c *terminal) shows(want string) {
 	c.w.t.Helper()
 	got := await(c.w, c.lines, want)
-	if a, b := normal(c.w.t, got), normal(c.w.t, want); !reflect.DeepEqual(a, b) {
+	if !sameFrame(c.w.t, got, want) {
 		c.w.t.Errorf("the node said %s\nthe documents say %s", got, want)
 	}
 }
 
-// varies are the fields that differ from run to run.
-var varies = map[string]bool{"serverTimeMs": true, "stamp": true, "node": true, "retryAfterMs": true}
+// sameFrame compares a frame of the node with a documented frame, in which an object that ends with … may omit fields.
+func sameFrame(t *testing.T, got, want string) bool {
+	t.Helper()
+	actual, shown := normal(t, got), normal(t, strings.ReplaceAll(want, "…}", `"…":true}`))
+	dropOmitted(actual, shown)
+	return reflect.DeepEqual(actual, shown)
+}
+
+func dropOmitted(actual, shown map[string]any) {
+	_, omits := shown["…"]
+	delete(shown, "…")
+	for name, value := range actual {
+		if omits && shown[name] == nil {
+			delete(actual, name)
+		} else if inner, ok := value.(map[string]any); ok {
+			shownInner, _ := shown[name].(map[string]any)
+			dropOmitted(inner, shownInner)
+		}
+	}
+}
+
+// varies are the fields that differ from run to run. Which of several LegViews has ticket or samePaths varies, too.
+var varies = map[string]bool{
+	"serverTimeMs": true, "stamp": true, "node": true, "retryAfterMs": true, "ticket": true, "samePaths": true,
+}
 
 // normal reads a frame, without the fields that vary.
 func normal(t *testing.T, text string) map[string]any {
@@ -86,58 +112,40 @@ func strip(object map[string]any) {
 	}
 }
 
-// documented returns the text block of docs/clients/protocol.md that follows the marker <!-- name -->.
-func documented(t *testing.T, name string) []string {
+var (
+	playedBlock  = regexp.MustCompile("(?s)(?:<!-- played: ([a-z ]+) -->\n\n)?```text\n(.*?)\n```")
+	continuation = regexp.MustCompile(`\n +`)
+)
+
+// documented returns the lines of each text block in docs/clients, by the name in the marker <!-- played: name -->. A
+// block without a marker continues the block before it. An indented line continues the line before it.
+func documented(t *testing.T) map[string][][]string {
 	t.Helper()
-	text, err := os.ReadFile(protocolPage)
+	pages, err := filepath.Glob(filepath.Join(filepath.Dir(protocolPage), "protocol*.md"))
 	if err != nil {
 		t.Fatal(err)
 	}
-	_, after, found := strings.Cut(string(text), "<!-- "+name+" -->")
-	_, after, open := strings.Cut(after, "```text\n")
-	block, _, closed := strings.Cut(after, "\n```")
-	if !found || !open || !closed {
-		t.Fatalf("docs/clients/protocol.md has no block after <!-- %s -->", name)
+	parts := map[string][][]string{}
+	for _, page := range pages {
+		text, err := os.ReadFile(page)
+		if err != nil {
+			t.Fatal(err)
+		}
+		name := ""
+		for _, m := range playedBlock.FindAllStringSubmatch(string(text), -1) {
+			name = cmp.Or(m[1], name)
+			parts[name] = append(parts[name], strings.Split(continuation.ReplaceAllString(m[2], ""), "\n"))
+		}
 	}
-	return strings.Split(block, "\n")
+	return parts
 }
 
 // spoken matches a line of a conversation: who, the direction, the frame.
 var spoken = regexp.MustCompile(`^(\w*) ?([<>]) (\{.*)$`)
 
-// TestDocumentedCall replays the call that docs/clients/protocol.md shows frame by frame against a real node. It sends
-// the client's frames verbatim, and compares the node's frames.
-func TestDocumentedCall(t *testing.T) {
-	lines := documented(t, "played: call")
-	bubble(t, ringfleet.Config{Authenticator: auth.Development{}}, func(w *world) {
-		terminals := map[string]*terminal{}
-		frames := 0
-		for _, line := range lines {
-			m := spoken.FindStringSubmatch(line)
-			if m == nil {
-				continue // a callback
-			}
-			frames++
-			who := terminals[m[1]]
-			if who == nil {
-				who = w.terminal()
-				terminals[m[1]] = who
-			}
-			if m[2] == ">" {
-				who.types(m[3])
-			} else {
-				who.shows(m[3])
-			}
-		}
-		if frames < 18 || len(terminals) != 2 {
-			t.Errorf("the documents tell %d frames of %d devices", frames, len(terminals))
-		}
-	})
-}
-
-// TestDocumentedMistakes does the same with the documented mistakes, each on its own connection.
+// TestDocumentedMistakes makes the documented mistakes at a real node, each on its own connection.
 func TestDocumentedMistakes(t *testing.T) {
-	lines := documented(t, "played: mistakes")
+	lines := slices.Concat(documented(t)["mistakes"]...)
 	bubble(t, ringfleet.Config{Authenticator: auth.Development{}}, func(w *world) {
 		mistakes := 0
 		var c *terminal

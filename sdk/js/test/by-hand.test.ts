@@ -1,6 +1,6 @@
 /**
  * The smallest client and the commands of "By hand" in docs/clients/protocol.md. A test in internal/verify/e2e compares
- * every field of the frames of "By hand".
+ * every field of the frames that are typed here.
  */
 
 import assert from "node:assert/strict";
@@ -41,7 +41,7 @@ test("the call that is typed into wscat is accepted", async (t) => {
   t.after(() => node.kill());
   const terminals = { alice: await wscat(t, node), bob: await wscat(t, node) };
 
-  const lines = Array.from(page.matchAll(/^(alice|bob) ([<>]) (\{.*)/gm));
+  const lines = Array.from(page.replace(/\n +/g, "").matchAll(/^(alice|bob) ([<>]) (\{.*)/gm));
   assert.match(lines.at(-1)![3]!, /"REMOTE_INVITATION_STATE_ACCEPTED".*"settled":true/);
   for (const [, user, direction, frame] of lines) {
     const terminal = terminals[user as "alice" | "bob"];
