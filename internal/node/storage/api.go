@@ -52,10 +52,8 @@ func (s *Storage) listHistory(ctx context.Context, r *apipb.ListHistoryRequest) 
 // unavailable logs an error of the store, and returns the API's error for it, which names no host or file.
 func (s *Storage) unavailable(err error) error {
 	s.config.Logger.Warn("API request failed in the store", "error", err)
-	for _, refusal := range []error{store.ErrDamaged, store.ErrNewer} {
-		if errors.Is(err, refusal) {
-			return apierror.Unavailable("%v", refusal)
-		}
+	if refusal := refusalIn(err); refusal != nil {
+		return apierror.Unavailable("%v", refusal)
 	}
 	return apierror.Unavailable("the database did not answer: retry")
 }

@@ -107,6 +107,16 @@ func statusAfter(err error) *Status {
 	return &Status{Error: strings.Join(strings.Fields(text), " ")}
 }
 
+// refusalIn returns why the store refuses its database, without the details in err. It returns nil for other errors.
+func refusalIn(err error) error {
+	for _, refusal := range []error{store.ErrDamaged, store.ErrNewer, store.ErrForeign} {
+		if errors.Is(err, refusal) {
+			return refusal
+		}
+	}
+	return nil
+}
+
 // watch checks the database, and logs each change of its state.
 func (s *Storage) watch(ctx context.Context) {
 	log := s.config.Logger.With("store", s.config.Store.Name())
@@ -131,7 +141,7 @@ func (s *Storage) watch(ctx context.Context) {
 			s.warnWithoutOwner(ctx)
 			s.expireSoon()
 		case err == nil, !wasUp && time.Since(logged) < remindInterval:
-		case errors.Is(err, store.ErrDamaged), errors.Is(err, store.ErrNewer), errors.Is(err, store.ErrForeign):
+		case refusalIn(err) != nil:
 			log.Error("store refused: calls go on without it", "error", err)
 			logged = time.Now()
 		default:

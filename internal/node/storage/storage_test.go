@@ -409,6 +409,24 @@ func TestDamagedDatabase(t *testing.T) {
 	}
 }
 
+func TestTheAPINamesTheDatabaseOfAnotherDeployment(t *testing.T) {
+	t.Parallel()
+	path := filepath.Join(t.TempDir(), "store.db")
+	list := func(deployment string) error {
+		config := configWith(testdb.Open(t, path))
+		config.DeploymentID = deployment
+		n := start(t, config)
+		defer testnode.Shutdown(t, n.Node)
+		_, err := n.history.ListHistory(t.Context(), connect.NewRequest(&apipb.ListHistoryRequest{}))
+		return err
+	}
+	eventually(t, "the owner is served", true, func() bool { return list("live") == nil })
+	eventually(t, "the cause is named", true, func() bool {
+		err := list("staging")
+		return err != nil && strings.HasSuffix(err.Error(), store.ErrForeign.Error())
+	})
+}
+
 func TestEraseWithOwnPushStore(t *testing.T) {
 	t.Parallel()
 	own := testdb.SQLite(t)

@@ -63,6 +63,7 @@ test("with an own certificate, the server passes the check and its API has TLS",
   assert.match(output, /^ok +relay +turns:.*:443/m);
   await run("backend", `ringctl cluster --api https://${domain}:9190 --token /run/own/operator-token`);
   assert.equal(await server.stop(), 0, server.output);
+  sh("rm /var/lib/ringfleet/ringfleet.db*"); // the next server is another deployment
 });
 
 test("init notices nginx", async () => {
@@ -94,7 +95,10 @@ test("the API works through nginx", async () => {
   assert.match(await run("backend", `ringctl cluster ${flags}`), /node/);
   writeFileSync("/run/header", `Authorization: Bearer ${readFileSync(`${folder}/backend/api-token`, "utf8").trim()}`);
   const request = `--http1.1 -H @/run/header --json {} https://${domain}:9190/ringfleet.api.v1.HistoryService/ListHistory`;
-  assert.match(await curl("backend", request), /ringctl-check-/);
+  let history = await curl("backend", request);
+  const deadline = Date.now() + 60_000; // the node writes the record after the call
+  while (!history.includes("ringctl-check-") && Date.now() < deadline) history = await curl("backend", request);
+  assert.match(history, /ringctl-check-/);
 });
 
 test("on the server, the check names the missing hairpinning", async () => {
