@@ -10,7 +10,7 @@ const { browser, home, close } = await startBrowser();
 after(close);
 
 const page = await browser.newPage({ viewport: { width: 390, height: 844 } });
-page.setDefaultTimeout(300_000); // CI runs this test at the lowest priority
+page.setDefaultTimeout(300_000); // a slow machine must not fail the test
 const requests = new Set<string>();
 const errors: string[] = [];
 page.on("request", (request) => requests.add(request.url()));

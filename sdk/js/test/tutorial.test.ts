@@ -128,12 +128,14 @@ async function deliver(event: WebhookEvent, changes: Partial<EventData> = {}) {
   assert.equal(await post({ ...event, id: replaced(event.id, event.data.invitation, data.invitation), data }), 204);
 }
 
-test("the tutorial leads from the clone to a billed video call", async (t) => {
+test("the tutorial leads from the clone to a billed video call", { timeout: 900_000 }, async (t) => {
   // 1. Build ringfleet
   symlinkSync(root, join(parent, "ringfleet"));
   const enterClone = replaced(next("sh"), "git clone https://github.com/ringfleet/ringfleet.git\n", "");
   // Other tests use the checkout's node_modules and dist meanwhile, so this test must not write them again.
-  const build = replaced(replaced(next("sh"), "npm ci\n", ""), "npm pack", "npm pack --ignore-scripts");
+  let build = replaced(replaced(next("sh"), "npm ci\n", ""), "npm pack", "npm pack --ignore-scripts");
+  // The locked version keeps the test independent of new releases.
+  build = replaced(build, "express@5", "../ringfleet/sdk/js/node_modules/express");
   // Go's build cache knows the checkout by its real path.
   const built = await run(enterClone + replaced(build, "go build", "cd -P . && go build"), parent);
   assert.ok(built.endsWith(next("text")), built);
