@@ -63,7 +63,7 @@ var jsonTypes = map[string]string{
 	"[]CalleeData": "[list of objects](#an-entry-of-callees)",
 }
 
-// documentedField is a field of an event, as its comment describes it. The comment of [events.Data] has the format.
+// documentedField is the parsed comment of one field of an event. The comment of [events.Data] explains the format.
 type documentedField struct {
 	name, jsonType, meaning string
 	// in has a key for each kind or group of events that can have the field. The value is added to the meaning.
