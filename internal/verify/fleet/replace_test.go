@@ -97,13 +97,29 @@ func TestReplaceCluster(t *testing.T) {
 		t.Fatal(err)
 	}
 
+	// No call of this mix ends by a timer. When all nodes of that commit stop, they may report a second outcome for a
+	// call whose timer runs out just then. TestReplaceWhileCallsExpire checks that today's nodes do not.
+	replaceUnderLoad(t, full, before, after, "accept=50,refuse=15,cancel=10,cancel-before=5,race=10,late=2")
+}
+
+// TestReplaceWhileCallsExpire: a call whose timer runs out while all nodes of its cluster stop has one outcome.
+func TestReplaceWhileCallsExpire(t *testing.T) {
+	full := requireSize(t)
+	before := startCluster(t, fleet.Config{}, numbered("node-", 3)...)
+	after := startCluster(t, fleet.Config{}, numbered("node-", 3)...)
+	replaceUnderLoad(t, full, before, after, "offline=70,expire=30")
+}
+
+// replaceUnderLoad moves a load with the given mix from the first three nodes of one cluster to another cluster, and
+// stops the first cluster.
+func replaceUnderLoad(t *testing.T, full bool, before, after *testCluster, mix string) {
+	t.Helper()
 	b := newBalancer(t, before.Nodes()[:3])
 	l := startLoad(t, nil, "--target", "ws://"+b.Addr().String(), "--users", pick(full, "600", "150"), "--rate",
 		pick(full, "200", "60"),
 		// The new cluster does not know the callees who are still connected to the old cluster.
 		"--duration", fleet.LongestLoad.String(), "--allow-reconnects", "--takeover", "5s",
-		// When all older nodes stop, they report the outcome twice for some calls that expire just then.
-		"--mix", "accept=50,refuse=15,cancel=10,cancel-before=5,race=10,late=2,offline=3")
+		"--mix", mix)
 	l.AwaitCalls()
 	l.Phase("older cluster")
 	l.Lasts(5 * time.Second)
