@@ -162,7 +162,30 @@ func (v *Invitation) notice(now Time) invitation.Notice {
 			n.Reason = invitation.CalleeLost
 		}
 	}
+	v.keepSentOutcome(&n)
 	return n
+}
+
+// keepSentOutcome makes a notice repeat the outcome that the device has taken on this connection. Late facts can still
+// change the state of an ended invitation, but a device keeps its first outcome.
+func (v *Invitation) keepSentOutcome(n *invitation.Notice) {
+	sent := &v.exchange.last
+	if !sent.local.Terminal() || sent.local == n.Local {
+		return
+	}
+	if reported := v.facts.CallerEnd; reported != invitation.LocalIdle && reported != sent.local {
+		return // the device has another outcome from an earlier connection
+	}
+	confirmed := v.facts.Confirmed != "" || v.readClaims().confirmed != ""
+	if confirmed && !sent.verdict {
+		return // a device that has confirmed an accept takes only a verdict
+	}
+	n.Local = sent.local
+	n.Code = sent.code
+	n.Reason = sent.reason
+	n.Verdict = sent.verdict
+	n.Confirm = ""
+	n.Remaining = 0
 }
 
 // show sends the current state and the answers to its requests to the device.

@@ -98,7 +98,7 @@ func TestReplaceCluster(t *testing.T) {
 	}
 
 	// No call of this mix ends by a timer. When all nodes of that commit stop, they may report a second outcome for a
-	// call whose timer runs out just then. TestReplaceWhileCallsExpire checks that today's nodes do not.
+	// call whose timer runs out just then. TestReplaceWhileCallsExpire makes such calls on today's nodes.
 	replaceUnderLoad(t, full, before, after, "accept=50,refuse=15,cancel=10,cancel-before=5,race=10,late=2")
 }
 

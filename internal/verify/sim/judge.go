@@ -299,8 +299,8 @@ func (w *World) judgeNotice(p *handset, n *invitation.Notice) {
 	}
 }
 
-// judgeEnding finds an outcome that contradicts an earlier one on the same connection. The notice may be nil.
-func (w *World) judgeEnding(p *handset, n *invitation.Notice) {
+// judgeCalleeEnding finds an outcome that contradicts the callee's on the same connection. The notice may be nil.
+func (w *World) judgeCalleeEnding(p *handset, n *invitation.Notice) {
 	if n == nil || !n.Remote.Terminal() || n.Reason == invitation.OutcomeForgotten {
 		return
 	}
@@ -315,6 +315,22 @@ func (w *World) judgeEnding(p *handset, n *invitation.Notice) {
 			w.allow(GivenUp)
 		default:
 			w.failFor(c, p, TwoEndings, "%s/%s: %s: %v after %v", p.User, p.Device, shortID(c.id), n.Remote, l.Remote.State())
+		}
+	}
+}
+
+// judgeCallerEnding finds a state that contradicts the caller's outcome on the same connection. The notice may be nil.
+func (w *World) judgeCallerEnding(p *handset, n *invitation.Notice) {
+	if n == nil || n.Side != invitation.Caller || n.Reason == invitation.OutcomeForgotten {
+		return
+	}
+	l := p.Line(n.ID, invitation.Caller)
+	if l == nil || !l.Local.State().Terminal() || l.Local.State() == n.Local {
+		return
+	}
+	for _, c := range w.calls {
+		if c.id == n.ID && c.endedAt[p] > p.since {
+			w.failFor(c, p, TwoEndings, "%s/%s: %s: %v after %v", p.User, p.Device, shortID(c.id), n.Local, l.Local.State())
 		}
 	}
 }

@@ -100,6 +100,7 @@ func TestRepeatedCancelKeepsItsReason(t *testing.T) {
 func TestWorldsThatShowedBugs(t *testing.T) {
 	for symptom, r := range map[string]Result{
 		"a restarted app never rings":                           Run(1000473234, Mutant{}, nil),
+		"a caller is asked to confirm after its failure":        Run(343, Mutant{}, nil),
 		"a waking node ends an answered call as expired":        Run(1239, Mutant{}, nil),
 		"a phone that has missed two raises logs the other out": RunWithSleep(4806, Mutant{}, nil),
 	} {
@@ -110,6 +111,11 @@ func TestWorldsThatShowedBugs(t *testing.T) {
 	for _, f := range RunWithSleep(156, Mutant{}, nil).Findings {
 		if f.Cause != Separated { // a second phone of the callee sleeps through the call, and wakes with EXPIRED
 			t.Errorf("the caller learns the outcome a grace after it: %+v", f.Failure)
+		}
+	}
+	for _, f := range Run(12484, Mutant{}, nil).Findings {
+		if f.Kind == TwoEndings { // two homes of the caller end the call differently
+			t.Errorf("the caller is sent the outcome of its previous home, too: %+v", f.Failure)
 		}
 	}
 }

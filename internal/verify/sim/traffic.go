@@ -121,7 +121,8 @@ func (a downArrives) arrive(w *World) {
 	if p := a.to; p.Conn == a.conn && !p.missesWelcome(a.down) {
 		p.Now = p.clock()
 		w.judgeNotice(p, a.down.Notice)
-		w.judgeEnding(p, a.down.Notice)
+		w.judgeCalleeEnding(p, a.down.Notice)
+		w.judgeCallerEnding(p, a.down.Notice)
 		if w.mutant.Phone != nil {
 			p.handle(w.mutant.Phone(p, a.down))
 			return
