@@ -186,6 +186,9 @@ func (v *Invitation) keepSentOutcome(n *invitation.Notice) {
 	n.Verdict = sent.verdict
 	n.Confirm = ""
 	n.Remaining = 0
+	if !sent.hasResponse {
+		n.Response = ""
+	}
 }
 
 // show sends the current state and the answers to its requests to the device.
@@ -204,7 +207,7 @@ func (v *Invitation) show(s *Step) {
 			return invitation.OK, v.admitted
 		case request == invitation.Query:
 			return invitation.OK, true
-		case v.state.Outcome == invitation.Canceled: // the request is a cancel, and it was in time
+		case n.Local == invitation.LocalCanceled: // the request is a cancel, and it was in time
 			return invitation.OK, true
 		}
 		return invitation.AlreadyEnd, v.state.Stage >= invitation.Confirmed

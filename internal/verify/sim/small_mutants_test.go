@@ -234,7 +234,7 @@ var smallMutants = []struct {
 		}),
 	},
 	{
-		"an accept is taken for one that was confirmed", OneSided, one,
+		"an accept is taken for one that was confirmed", TwoEndings, one,
 		synced(func(_ *node, m *facts.Message, f *facts.Facts) {
 			if r, callee := sender(m, f); callee && r.Reply == invitation.Accept {
 				f.Confirmed = r.Name
