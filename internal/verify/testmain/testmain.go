@@ -45,11 +45,17 @@ func setDefault(name string, value int) {
 	}
 }
 
-// Size returns the size of a random workload, such as its number of users. `make test FULL=1` sets TEST_FULL, and gets
-// the full size. Every other run gets a quarter.
-func Size[N ~int | ~int64](full N) N {
-	if os.Getenv("TEST_FULL") != "" {
+// Full reports whether scale tests and random searches run at their full size. `make test FULL=1`, which is part of
+// `make nightly`, asks for that. Every other run has one small case of each.
+func Full() bool { return os.Getenv("TEST_FULL") != "" }
+
+// Pick returns full if the tests run at their [Full] size, and otherwise small.
+func Pick[T any](small, full T) T {
+	if Full() {
 		return full
 	}
-	return full / 4
+	return small
 }
+
+// Size returns the size of a random workload, such as its number of users: the [Full] size, or a quarter of it.
+func Size[N ~int | ~int64](full N) N { return Pick(full/4, full) }
