@@ -79,7 +79,8 @@ type ClusterConfig struct {
 	// TCP, at PeerAddress.
 	Link Link
 	// Members are the names of all members, including Config.Name, for a cluster whose members never change. If one of
-	// them is lost, so are its invitations. It needs a Link. The default is none: members find each other by gossip.
+	// them is lost, so are its invitations. It needs a Link. All members must run the same release, so restart them
+	// together to upgrade. The default is none: members find each other by gossip.
 	Members []string
 }
 

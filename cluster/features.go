@@ -1,8 +1,8 @@
 package cluster
 
-// Features is a set of additions to the peer protocol, one bit each. Each member announces its set, so that builds with
-// the same [ProtocolVersion] can work together: a node sends a member only the messages that the member understands.
-// Builds that are older than the first feature announce the empty set.
+// Features is a set of additions to the peer protocol, one bit each. Each member announces its set, so that a release
+// can share a cluster with the previous release: a node sends a member only the messages that the member understands.
+// A node refuses a member that lacks a feature of the previous release (docs/upgrading.md).
 type Features uint64
 
 // The features. The bits are part of the peer protocol: add a new feature directly above endOfFeatures, and never
@@ -39,8 +39,10 @@ const (
 	FeatureMarks
 	// FeatureLeases says that the member vouches for its quiet calls and busy users, and relies on such leases.
 	FeatureLeases
-	// FeatureZones says that the member keeps a copy of each entry outside its owner's zone, once all members do.
+	// FeatureZones says that the member keeps a copy of each entry outside its owner's zone.
 	FeatureZones
+	// FeatureRefusesOld says that the member refuses nodes that are older than the release before its own.
+	FeatureRefusesOld
 
 	endOfFeatures
 )

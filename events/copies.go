@@ -25,10 +25,10 @@ const (
 // copyBatch is the form in which entries travel between nodes.
 type copyBatch = []replica.Entry[*Undelivered]
 
-// replicator is implemented by the [Peers] of package ringfleet, which send versioned batches. They call toPeers for a
-// member that knows only the messages of Peers.
+// replicator is implemented by the [Peers] of package ringfleet, which send versioned batches.
+// The stream then calls only the method Backup of Peers.
 type replicator interface {
-	Replicate(table replica.Endpoint[*Undelivered], toPeers func(string, copyBatch)) (send func(string, copyBatch))
+	Replicate(table replica.Endpoint[*Undelivered]) (send func(string, copyBatch))
 }
 
 // copies are the copies of this node's undelivered outcomes on other nodes, and the copies that it keeps for other
@@ -100,7 +100,7 @@ func newCopies(config *Config) *copies {
 	}
 	send := c.sendToPeers
 	if r, ok := config.Peers.(replicator); ok {
-		send = r.Replicate(c, c.sendToPeers)
+		send = r.Replicate(c)
 	}
 	c.own = replica.New(replica.Config[*ownCopy]{
 		Max:      2 * config.Queue, // the queued outcomes, and as many early outcomes and tombstones

@@ -235,12 +235,12 @@ var Causes = []CauseRow{
 		"make a new call, with a new name if it is an open call",
 	},
 	{
-		NotJoinable, "FORBIDDEN", "an app in the call is not joinable, or a node is too old for that",
+		NotJoinable, "FORBIDDEN", "an app in the call is not joinable",
 		"set the option `joinable` in the apps of both users",
 	},
 	{CallMoved, "NOT_FOUND", "another device of the user has just taken over the call", "join it again"},
 	{
-		GroupsUnsupported, "FORBIDDEN", "an app in the call does not know group calls, or a node is too old for them",
+		GroupsUnsupported, "FORBIDDEN", "an app in the call does not know group calls",
 		"set the option `groups` in the apps of all users",
 	},
 	{

@@ -190,8 +190,9 @@ func (h *Host) enforceOrders(e *call.Envelope) {
 	}
 }
 
-// BroadcastCall sends an envelope for a device to every member. It is used when the node cannot ask the directory where
-// the device is.
+// BroadcastCall sends an envelope for a device to every member.
+//
+// Deprecated: a node finds each device through the directory.
 func (h *Host) BroadcastCall(e *call.Envelope) {
 	for _, member := range h.view.Load().Members {
 		next := *e

@@ -32,9 +32,6 @@ func (a *acks) NotifyPingComplete(other *memberlist.Node, _ time.Duration, check
 
 // compareChecksum starts a comparison of lists with the node at an address if its checksum differs from this node's.
 func (m *Membership) compareChecksum(gossip, address string, checksum []byte) {
-	if len(checksum) == 0 { // earlier releases send no checksum
-		return
-	}
 	m.mu.Lock()
 	same := bytes.Equal(checksum, m.roster.checksum())
 	if e := m.roster.others[gossip]; e != nil && same {

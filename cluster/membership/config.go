@@ -83,6 +83,11 @@ type Config struct {
 	Zone string
 	// Features are announced to the other members. The default is none.
 	Features cluster.Features
+	// TooOld returns an error for a node whose release cannot be a member. The node is rejected, and the error is logged.
+	// TooOld is called like Spare. By default no node is too old that speaks this version of the peer protocol.
+	TooOld func(cluster.Member) error
+	// OnOlder is called with the result of [Membership.Older] when that may have changed. It should return quickly.
+	OnOlder func([]cluster.Member)
 	// Lifecycle is the first lifecycle of this node. The default is cluster.Joining.
 	Lifecycle cluster.Lifecycle
 	// Seeds are addresses of other members. A seed is IP:port, name:port or file:PATH. A name may resolve to several
@@ -135,6 +140,12 @@ func (c Config) withDefaults() (Config, error) {
 	setDefault(&c.Timing.Rejoin, 10*time.Second)
 	if c.OnView == nil {
 		c.OnView = func(cluster.View) {}
+	}
+	if c.TooOld == nil {
+		c.TooOld = func(cluster.Member) error { return nil }
+	}
+	if c.OnOlder == nil {
+		c.OnOlder = func([]cluster.Member) {}
 	}
 	if c.Late == nil {
 		c.Late = func(cluster.Member) bool { return false }

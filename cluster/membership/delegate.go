@@ -108,6 +108,9 @@ func (m *Membership) admit(n *memberlist.Node) (cause string, err error) {
 	}
 	member, err := decodeMeta(m.config.place(), n.Name, n.Address(), n.Meta)
 	if err == nil {
+		err = m.checkRelease(n.Name, member)
+	}
+	if err == nil {
 		return "", nil
 	}
 	r := new(refusal)

@@ -25,7 +25,8 @@
 // A view has each name once. It includes this node, unless its name is contested. Nodes that can reach each other get
 // the same members and lifecycles; their epochs are unrelated. A node that has missed the gossip about a change finds
 // that out with its next probe. A node of another cluster, with another number of shards, or without a common protocol
-// version is in no view; both sides log the cause once.
+// version is in no view; both sides log the cause once. A node that [Config].TooOld rejects is in no view either, and
+// [Membership.Older] reports whether such nodes still serve.
 //
 // # Failure detection
 //

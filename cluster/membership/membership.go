@@ -31,13 +31,14 @@ type Membership struct {
 	started time.Time   // the origin of the times in pings
 	opened  atomic.Bool // list is set; memberlist delivers messages before that
 
-	ctx     context.Context // canceled by Stop
-	cancel  context.CancelFunc
-	running sync.WaitGroup // the loops and the probes
-	changed chan struct{}  // signals that roster has changed
-	alone   chan struct{}  // signals that no other member is left
-	joinNow chan struct{}  // signals that the keys have changed, or that a member was lost
-	differs chan string    // the gossip address of a node whose member list differs
+	ctx      context.Context // canceled by Stop
+	cancel   context.CancelFunc
+	running  sync.WaitGroup // the loops and the probes
+	changed  chan struct{}  // signals that roster has changed
+	alone    chan struct{}  // signals that no other member is left
+	joinNow  chan struct{}  // signals that the keys have changed, or that a member was lost
+	metOlder chan struct{}  // signals that a node was added to older
+	differs  chan string    // the gossip address of a node whose member list differs
 
 	mu          sync.Mutex
 	roster      *roster
@@ -49,7 +50,8 @@ type Membership struct {
 	conflict    bool                 // OnConflict was called
 	nameTakenAt time.Time            // when an older node with this node's name first answered a probe
 	seeds       Seeds
-	gone        map[string]uint64 // by name: the boot of each member that has dropped out of the view
+	gone        map[string]uint64     // by name: the boot of each member that has dropped out of the view
+	older       map[string]*olderNode // by their names in the gossip
 	left        bool
 	stats       Stats
 }
@@ -81,8 +83,9 @@ func Start(config Config) (*Membership, error) {
 		config: config, once: logsample.New(config.Logger), gossip: gossipName(config.Name, config.Boot),
 		started: time.Now(),
 		changed: make(chan struct{}, 1), alone: make(chan struct{}, 1), joinNow: make(chan struct{}, 1),
-		gone:    map[string]uint64{},
-		differs: make(chan string), probing: map[string]bool{}, waiting: map[uint64]chan bool{},
+		gone: map[string]uint64{}, older: map[string]*olderNode{},
+		metOlder: make(chan struct{}, 1),
+		differs:  make(chan string), probing: map[string]bool{}, waiting: map[uint64]chan bool{},
 		roster: newRoster(cluster.Member{
 			Name: config.Name, Boot: config.Boot, Peer: config.Peer, Gateway: config.Gateway, Build: config.Build,
 			Zone:      config.Zone,
@@ -101,6 +104,7 @@ func Start(config Config) (*Membership, error) {
 	m.running.Go(m.follow)
 	m.running.Go(m.join)
 	m.running.Go(m.catchUp)
+	m.running.Go(m.watchOlder)
 	return m, nil
 }
 

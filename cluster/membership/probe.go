@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"log/slog"
 	"math/rand/v2"
-	"net"
 	"time"
 
 	"github.com/hashicorp/memberlist"
@@ -117,11 +116,7 @@ func (m *Membership) ping(gossip, address string, pong <-chan struct{}) bool {
 	m.stats.Probes++
 	m.mu.Unlock()
 	if pong == nil {
-		udp, err := net.ResolveUDPAddr("udp", address) // an IP:port, so nothing is looked up
-		if err == nil {
-			_, err = m.list.Ping(gossip, udp)
-		}
-		return err == nil
+		return m.answersPing(gossip, address)
 	}
 	m.sendPing(memberlist.Address{Addr: address, Name: gossip})
 	late := time.NewTimer(m.config.Timing.ProbeTimeout + m.roundTripTo(gossip))

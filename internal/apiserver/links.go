@@ -186,8 +186,7 @@ func (l *Links) serveDecline(w http.ResponseWriter, r *http.Request) {
 	l.ServeStatus(w, r, id)
 }
 
-// serveRinging acknowledges the invitation of a signed link, and answers with the resulting status. The status is still
-// SENT if an older member has the invitation or owns its shard.
+// serveRinging acknowledges the invitation of a signed link, and answers with the resulting status.
 func (l *Links) serveRinging(w http.ResponseWriter, r *http.Request) {
 	if r.Method != http.MethodPost {
 		w.Header().Set("Allow", http.MethodPost)
@@ -203,7 +202,7 @@ func (l *Links) serveRinging(w http.ResponseWriter, r *http.Request) {
 	v, err := l.status(ctx, id, true) // this also waits until the shard's owner knows where the invitation is
 	if err == nil && v.State == stateNames[apipb.Stage_STAGE_OFFERING] {
 		_, err = l.Do(ctx, id.Shard(), rpc.Acknowledge, &apipb.GetInvitationRequest{InvitationId: id.String()})
-		if err == nil || connect.CodeOf(err) == connect.CodeUnimplemented {
+		if err == nil {
 			v, err = l.status(ctx, id, true)
 		}
 	}

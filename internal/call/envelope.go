@@ -44,7 +44,7 @@ type Sync struct {
 	// Side and Version.Number.
 	Gone bool
 
-	// Older is set if the sender is a member that does not know seats. Package peerwire derives them from its message.
+	// Deprecated: Older is never set, because all members know seats.
 	Older bool
 
 	Own      Seat   // the sender's seat

@@ -168,12 +168,11 @@ func (l *leg) awaitsConfirmation(now Time, subject record.Key) bool {
 		concerned := !l.former(p) || l.thereAtEnd(p) // at a time limit the members leave a moment apart
 		return concerned && !p.done && p.Vacated == 0 && !l.staysOn(now, p)
 	}
-	answersSoon := func(p *peer) bool { return pending(p) && p.missingSince(now) == 0 && !p.older }
+	answersSoon := func(p *peer) bool { return pending(p) && p.missingSince(now) == 0 }
 	if l.anyPeer(answersSoon) {
 		return ownPending || len(l.peers) == 1 || !l.measure(now, subject).Exact
 	}
-	last := l.last()
-	if inVain := last.older || pending(last); inVain { // an older home does not wait
+	if pending(l.last()) {
 		return ownPending && l.othersGoOn(now)
 	}
 	return ownPending

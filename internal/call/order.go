@@ -59,7 +59,7 @@ func Enforce(orders []Order, e *Envelope) *Envelope {
 		return keepOut(orders, e)
 	}
 	in := e.Sync
-	if in == nil || in.Older || in.End != nil || !in.Own.answered() {
+	if in == nil || in.End != nil || !in.Own.answered() {
 		return nil
 	}
 	for i := range orders {

@@ -29,7 +29,7 @@ type StandingLimit struct {
 // one of the limits for the user e.To, and otherwise nil.
 func EnforceLimit(limits []StandingLimit, e *Envelope) *Envelope {
 	in := e.Sync
-	if in == nil || in.Older || in.End != nil || !in.Own.answered() {
+	if in == nil || in.End != nil || !in.Own.answered() {
 		return nil
 	}
 	talk := max(in.Own.Talk, in.Yours.Talk)

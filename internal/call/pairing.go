@@ -20,7 +20,7 @@ func (l *leg) forOtherDevice(e *Envelope) bool {
 		return false
 	}
 	hasAnswered := l.own.answered() && l.own.Rank == 0
-	otherHasSeat := !in.Older && in.Yours.answered() && in.Yours.Device != l.own.Device
+	otherHasSeat := in.Yours.answered() && in.Yours.Device != l.own.Device
 	if hasAnswered && otherHasSeat { // the Sync is a search for that device
 		return true
 	}

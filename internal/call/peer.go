@@ -45,7 +45,6 @@ type peer struct {
 	sharesEnd bool     // its seat was freed with this leg's end or after it, so the two homes settle the record
 	done      bool     // its device no longer has to learn of this side's end
 	follows   bool     // see Sync.Follows
-	older     bool     // see Sync.Older
 	lacksLog  bool     // its last Sync has added no observations to the log; see retell.go
 	acked     bool     // its home has the current version of this leg
 	// ackComing is set while the current version of this leg is on its way to a home that has the other leg, or the
@@ -88,7 +87,7 @@ func (p *peer) inCall() bool { return p.seatKept() && p.end == nil && p.standing
 func (p *peer) connected(now Time) bool { return p.inCall() && p.missingSince(now) == 0 }
 
 // confirmedEnd reports whether the user's home has sent its last word on the seat's time.
-func (p *peer) confirmedEnd() bool { return p.done && p.end != nil && p.answered() && !p.older }
+func (p *peer) confirmedEnd() bool { return p.done && p.end != nil && p.answered() }
 
 func (p *peer) address() facts.Address {
 	return facts.Address{Node: p.node, Device: facts.Device{User: p.user, Name: p.Device}}
@@ -160,7 +159,7 @@ func (p *peer) merge(s *Step, e *Envelope, end *invitation.CallEnd) {
 		p.nodeLostAt = 0
 	}
 	p.Device, p.node = e.From.Device.Name, e.From.Node
-	p.version, p.older = in.Version, in.Older
+	p.version = in.Version
 	p.heardAt, p.lapsedAt = s.Now, 0
 	p.askedAt, p.tries = 0, 0
 	p.awayAt = 0
@@ -197,7 +196,7 @@ func (p *peer) mergeSeat(s *Step, in *Sync) {
 	}
 	p.Held = held
 	before.stopMedia(before.Held)
-	if before.hadMedia() && !p.hadMedia() && !in.Older {
+	if before.hadMedia() && !p.hadMedia() {
 		p.Media, p.Heard = before.Media, before.Heard
 	}
 	if before.Vacated == 0 || before.LegID != p.LegID {

@@ -86,13 +86,10 @@ const (
 func (p *peer) ageOf(e *Envelope) age {
 	in := e.Sync.Version
 	sameHome := in.Number == p.version.Number && e.From.Node == p.node
-	lacksSeats := e.Sync.Older && !p.older // a directory that does not know seats has passed it on
 	switch {
 	case in.Number < p.version.Number:
 		return earlierHome
 	case sameHome && in.Round < p.version.Round:
-		return overtaken
-	case in == p.version && lacksSeats:
 		return overtaken
 	}
 	return current

@@ -6,7 +6,6 @@ import (
 
 	"github.com/ringfleet/ringfleet/internal/call"
 	"github.com/ringfleet/ringfleet/invitation"
-	"github.com/ringfleet/ringfleet/invitation/facts"
 )
 
 // Package sim tests most rules of docs/contributors/adr/0020-seats.md. These tests need exact times or faulty
@@ -166,31 +165,6 @@ func TestBackdatedHangUpIsAnEstimate(t *testing.T) {
 	if e := c.events[0]; !e.Estimated || e.Unconfirmed != 20*time.Minute {
 		t.Errorf("the event is %+v", e)
 	}
-}
-
-// forwardWithoutSeats changes an envelope as a directory does that does not know seats.
-func forwardWithoutSeats(e *call.Envelope) (lost bool) {
-	if e.Route == facts.Forwarded && e.Sync != nil {
-		in := *e.Sync
-		in.Own.Occupant = call.Occupant{LegID: in.Own.LegID, Source: in.Own.Source, Held: in.Own.Talk - in.AwayFor}
-		in.Older, in.Yours, in.Limit, in.Replaces = true, call.Seat{}, call.Limit{}, 0
-		e.Sync = &in
-	}
-	return false
-}
-
-func TestOlderDirectoryDoesNotEraseSeats(t *testing.T) {
-	c := newCluster(t)
-	c.lose = forwardWithoutSeats
-	alice, bob := c.lasting()
-	bob.connect(2)
-	bob.report()
-	if c.wait(time.Second); !alice.view().Joinable {
-		t.Error("the call is not joinable after a change of nodes")
-	}
-	bob.disconnect()
-	c.wait(10 * time.Minute)
-	alice.wantNoEnd()
 }
 
 func TestJoinAfterAPauseDoesNotReviveACall(t *testing.T) {

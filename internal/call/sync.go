@@ -111,7 +111,7 @@ func (l *leg) merge(s *Step, p *peer, e *Envelope) {
 	}
 	l.setLimit(in.Limit)
 
-	complete := in.Older || !in.Yours.lacks(&l.own.Occupant)
+	complete := !in.Yours.lacks(&l.own.Occupant)
 	p.acked = seen == l.version && complete
 	if seen == l.version && l.deviceAbsent() {
 		p.confirmsCall = !in.Doubted
@@ -130,7 +130,7 @@ func (l *leg) merge(s *Step, p *peer, e *Envelope) {
 // acknowledged returns the version of this leg that the sender of a Sync has seen; zero if it has seen only an earlier
 // leg of this user.
 func (l *leg) acknowledged(in *Sync) Version {
-	sameDevice := in.Older || in.Yours.Device == l.own.Device
+	sameDevice := in.Yours.Device == l.own.Device
 	if sameDevice && in.Yours.Stay == l.own.Stay {
 		return in.Seen
 	}

@@ -54,7 +54,7 @@ func (n *Node) newHomes() *homes.Host {
 func (n *Node) markOptions() *homes.MarkOptions {
 	return &homes.MarkOptions{
 		Send:      func(to facts.Member, m *pace.Mark) { _ = n.peers.Send(to.Name(), peerwire.KindMark, m) },
-		Supported: func(m facts.Member) bool { return n.peers.Supports(m.Name(), cluster.FeatureMarks) },
+		Supported: func(m facts.Member) bool { return n.peers.Has(m.Name()) },
 		Silence:   func(m facts.Member) (time.Duration, bool) { return n.peers.Silence(m) },
 	}
 }
@@ -62,7 +62,7 @@ func (n *Node) markOptions() *homes.MarkOptions {
 func (n *Node) leaseOptions() *homes.LeaseOptions {
 	return &homes.LeaseOptions{
 		Send:      func(to facts.Member, m *lease.Message) { _ = n.peers.Send(to.Name(), peerwire.KindLease, m) },
-		Supported: func(m facts.Member) bool { return n.peers.Supports(m.Name(), cluster.FeatureLeases) },
+		Supported: func(m facts.Member) bool { return n.peers.Has(m.Name()) },
 	}
 }
 
@@ -151,7 +151,7 @@ func (n network) Send(m *facts.Message) {
 // Device implements homes.Network.
 func (n network) Device(conn uint64, down *invitation.Down) {
 	if w := down.Welcome; w != nil {
-		n.node.balancer.renewer.announce(conn, w)
+		w.Adds = w.MaxMembers > 0
 	}
 	n.node.tracer.ToDevice(conn, down)
 	n.node.callLog.ToDevice(conn, down)
@@ -169,8 +169,6 @@ func (n *Node) receive(e cluster.Envelope) error {
 		n.homes.ReceiveMark(p)
 	case *lease.Message:
 		n.homes.ReceiveLease(p)
-	case *peerwire.Events:
-		n.events.Receive(p)
 	case *peerwire.Replicas:
 		n.replicas.Receive(p)
 	case *ask.Request:

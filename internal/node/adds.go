@@ -5,11 +5,7 @@ import (
 	"strings"
 	"time"
 
-	"connectrpc.com/connect"
-
-	"github.com/ringfleet/ringfleet/cluster"
 	"github.com/ringfleet/ringfleet/internal/call"
-	"github.com/ringfleet/ringfleet/internal/call/ticket"
 	"github.com/ringfleet/ringfleet/internal/rpc"
 	"github.com/ringfleet/ringfleet/internal/rpc/apierror"
 	"github.com/ringfleet/ringfleet/invitation"
@@ -19,10 +15,6 @@ import (
 )
 
 // This file passes a device's Add to the node that sends invitations on behalf of its user.
-
-// takesAdds reports whether the node announces the frame Add. It needs all nodes, because any of them may resume the
-// invitation, or have the home of its callee.
-func (n *Node) takesAdds() bool { return n.peers.AllSupport(cluster.FeatureAdds) }
 
 // Add is the optional method of gateway.Backend for adds.
 func (b backend) Add(
@@ -34,10 +26,6 @@ func (b backend) Add(
 		if err := n.homes.WithdrawAdd(ctx, facts.Device{User: user, Name: device}, add); err != nil {
 			return nil, err
 		}
-	}
-	mixed := !n.takesAdds() // an older node has joined since the Welcome
-	if mixed {
-		why = invitation.GroupsUnsupported
 	}
 	r := &peerpb.DeviceAdd{
 		User: string(user), Member: string(add.User), Key: add.Key, Content: add.Content, Cancel: add.Cancel,
@@ -57,81 +45,10 @@ func (b backend) Add(
 	}
 	response, err := n.remote.Follow(ctx, invitation.ShardOf(user), rpc.AddForDevice, r)
 	answer, _ := response.(*apipb.AddMemberResponse)
-	found := answer.GetInvitation()
-	detail, _ := apierror.Detail(err)
-	olderOwner := connect.CodeOf(err) == connect.CodeUnimplemented
-	notBegun := detail.GetCause() == string(invitation.GroupsUnsupported)
-	nothingCanceled := err == nil && found == nil
-	unknownToOwner := olderOwner || notBegun || nothingCanceled
-	if mixed && unknownToOwner {
-		if err = n.mayAddAsBackEnd(ctx, user, device, add, prepared); err == nil {
-			found, err = n.addAsBackEnd(ctx, user, device, add, r)
-		}
-	}
 	if detail, ok := apierror.Detail(err); ok && detail.GetCode() != 0 {
 		return nil, addError{detail, err}
 	}
-	return callerNotice(found), err
-}
-
-// mayAddAsBackEnd asks the hook about a device's add. The question of addAsBackEnd is not enough, because it says that
-// the back end has placed the call.
-func (n *Node) mayAddAsBackEnd(
-	ctx context.Context, user invitation.User, device invitation.Device, add *invitation.Add,
-	prepared *invitation.Addition,
-) error {
-	if n.config.Gateway.Decide == nil || add.Cancel {
-		return nil
-	}
-	q := invitation.Question{Caller: user, Callee: add.User, Device: device, ID: invitation.NewID(user, device, add.Key)}
-	if prepared != nil {
-		q.Call = prepared.Roster
-		if g := ticket.ParseGroup(prepared.Seats); g != nil {
-			q.ChannelID, q.Video = g.ChannelID, g.Video
-		}
-	}
-	allowed := make(chan bool, 1)
-	n.gateway.DecideCall(q, func(d invitation.Decision) { allowed <- d.Allow })
-	select {
-	case allow := <-allowed:
-		if allow {
-			return nil
-		}
-		return apierror.Refused(invitation.Forbidden, 0, nil, "the add")
-	case <-ctx.Done():
-		return apierror.Refused(invitation.Unavailable, 0, invitation.HookUndecided.Refusal(), "the add")
-	}
-}
-
-// addAsBackEnd carries out an Add with the API's procedures, which older nodes know. A rollback needs that until the
-// device has connected again. Such a ring has the id of an AddMember, and outlasts its adder's hang-up.
-func (n *Node) addAsBackEnd(
-	ctx context.Context, user invitation.User, device invitation.Device, add *invitation.Add, r *peerpb.DeviceAdd,
-) (*apipb.Invitation, error) {
-	// AddMember cannot make a transfer, and a node without groups does not have that procedure at all.
-	unsupported := add.Transfer || !n.peers.AllSupport(cluster.FeatureGroups)
-	if why := invitation.GroupsUnsupported; unsupported && !add.Cancel {
-		return nil, apierror.Refused(why.CallError(), 0, why.Refusal(), "the add")
-	}
-	request := &apipb.AddMemberRequest{
-		User: string(user), CallId: add.To.String(), Member: string(add.User), Content: add.Content,
-		Key: invitation.NewID(user, device, add.Key).String(), Timers: rpc.TimersOf(r),
-	}
-	if !add.Cancel {
-		response, err := n.remote.Follow(ctx, invitation.ShardOf(user), rpc.AddMember, request)
-		answer, _ := response.(*apipb.AddMemberResponse)
-		return answer.GetInvitation(), err
-	}
-	id := invitation.NewID(user, invitation.Agent, rpc.KeyOf(request))
-	cancel := &apipb.CancelInvitationRequest{InvitationId: id.String()}
-	_, _ = n.remote.Follow(ctx, id.Shard(), rpc.CancelInvitation, cancel) // if it fails, the query shows the outcome
-	query := &apipb.GetInvitationRequest{InvitationId: id.String()}
-	response, err := n.remote.Follow(ctx, id.Shard(), rpc.GetInvitation, query)
-	if connect.CodeOf(err) == connect.CodeNotFound {
-		err = nil
-	}
-	answer, _ := response.(*apipb.GetInvitationResponse)
-	return answer.GetInvitation(), err
+	return callerNotice(answer.GetInvitation()), err
 }
 
 // callerNotice returns what an AddState says about an invitation, or nil for nil.

@@ -1,10 +1,8 @@
 package node
 
 import (
-	"slices"
 	"time"
 
-	"github.com/ringfleet/ringfleet/cluster"
 	"github.com/ringfleet/ringfleet/internal/node/apihandlers"
 	"github.com/ringfleet/ringfleet/internal/node/replication"
 	"github.com/ringfleet/ringfleet/internal/replica"
@@ -34,24 +32,13 @@ func (c agentCluster) holders(e *replica.Entry[*apihandlers.Record]) []string {
 	if e.Value == nil { // the record had already expired when it was sent
 		return nil
 	}
-	holders := c.node.replicas.Holders(invitation.ShardOf(e.Value.Caller()), 2)
-	return slices.DeleteFunc(slices.Clone(holders), func(node string) bool {
-		return !c.Resumes(node)
-	})
+	return c.node.replicas.Holders(invitation.ShardOf(e.Value.Caller()), 2)
 }
 
 // Owner implements apihandlers.Cluster.
 func (c agentCluster) Owner(user invitation.User) (node string, self bool) {
 	return c.node.peers.Owner(user)
 }
-
-// Resumes implements apihandlers.Cluster.
-func (c agentCluster) Resumes(node string) bool {
-	return c.node.peers.Supports(node, cluster.FeatureResumeCalls)
-}
-
-// AllResume implements apihandlers.Cluster.
-func (c agentCluster) AllResume() bool { return c.node.peers.AllSupport(cluster.FeatureResumeCalls) }
 
 // Has implements apihandlers.Cluster.
 func (c agentCluster) Has(member facts.Member) bool {

@@ -37,7 +37,6 @@ func (n *Node) openAPI() error {
 	}
 	n.api, err = apiserver.New(apiserver.Config{
 		Backend: apiBackend{n}, Ready: n.Ready, Tokens: tokens, Rate: c.Rate, Logger: n.config.Logger,
-		EndsForAll: n.takesAdds,
 	})
 	if err != nil {
 		return err

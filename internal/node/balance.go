@@ -30,15 +30,11 @@ type balancer struct {
 	ready   func() error
 	logger  *slog.Logger
 	enabled bool // if false, it moves no device because of load
-	renewer renewer
 
 	moved atomic.Uint64
 
 	mu     sync.Mutex
 	decide balance.Balancer
-	// renewals counts the renewer's moves that are in progress. Such a device may well return to a node that has no
-	// surplus, which says nothing about the load balancer.
-	renewals int
 
 	next func() (facts.Device, bool) // iterates over the devices; nil restarts the iteration
 	stop func()
@@ -66,27 +62,10 @@ func (b *balancer) run(ctx context.Context) {
 		if b.ready() != nil {
 			continue
 		}
-		renewed := b.renewer.renew(b.moveOutdated)
 		if b.enabled {
-			b.move(b.excess(gossip.Connections()) - renewed)
+			b.move(b.excess(gossip.Connections()))
 		}
 	}
-}
-
-// moveOutdated moves a device for the renewer.
-func (b *balancer) moveOutdated(ctx context.Context, d facts.Device, outdated func(conn uint64) bool) bool {
-	b.countRenewals(1) // first, because the device may return before Move does
-	moved := b.homes.Move(ctx, d, outdated)
-	if !moved {
-		b.countRenewals(-1)
-	}
-	return moved
-}
-
-func (b *balancer) countRenewals(n int) {
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	b.renewals = max(b.renewals+n, 0)
 }
 
 // excess returns how many devices to move now. others holds the connection counts of the other members, if known.
@@ -129,10 +108,6 @@ func (b *balancer) device() (d facts.Device, ok bool) {
 func (b *balancer) onMoved(returned bool) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	if b.renewals > 0 {
-		b.renewals--
-		return
-	}
 	if b.decide.Moved(time.Now(), returned) {
 		b.logger.Warn("moved devices reconnect to this node: the load balancer pins clients to nodes, so the "+
 			"connections stay "+

@@ -4,7 +4,6 @@ import (
 	"context"
 
 	"github.com/ringfleet/ringfleet/actors/homes"
-	"github.com/ringfleet/ringfleet/cluster"
 	"github.com/ringfleet/ringfleet/internal/call"
 	"github.com/ringfleet/ringfleet/internal/wire/peerwire"
 	"github.com/ringfleet/ringfleet/invitation"
@@ -49,25 +48,10 @@ func (n *Node) decideCall(c *call.Check, done func(call.Verdict)) {
 	})
 }
 
-// sendCall sends an envelope to another node, if that node supports calls. The homes and devices resend lost messages.
+// sendCall sends an envelope to another node, unless that node has left. The homes and devices resend lost messages.
 func (n *Node) sendCall(e *call.Envelope) {
-	needs := cluster.FeatureCalls
-	if e.Order != nil {
-		needs = cluster.FeatureSeats
-	}
-	if e.Listing != nil || e.Sync != nil && e.Sync.Group != nil {
-		needs = cluster.FeatureGroups
-	}
-	if e.Limit != nil {
-		needs = cluster.FeatureLimitOrders
-	}
-	if e.Claim != nil {
-		needs = cluster.FeatureClaims
-	}
-	if node := e.To.Node.Name(); n.peers.Supports(node, needs) {
+	if node := e.To.Node.Name(); n.peers.Has(node) {
 		_ = n.peers.Send(node, peerwire.KindCall, e)
-	} else if e.Route == facts.Lookup && e.To.Device.Name != "" {
-		n.homes.BroadcastCall(e) // an older node has this user in its part of the directory
 	}
 }
 
@@ -105,14 +89,10 @@ func (b backend) Talk(conn uint64, user invitation.User, device invitation.Devic
 	return b.node.homes.FromDevice(facts.Device{User: user, Name: device}, conn, invitation.Up{Talk: t})
 }
 
-// PrepareAdd is the optional method of gateway.Backend for group calls. It needs all nodes to know them, because an older
-// node would offer the invitation as a call of two.
+// PrepareAdd is the optional method of gateway.Backend for group calls.
 func (b backend) PrepareAdd(
 	ctx context.Context, user invitation.User, device invitation.Device, send *invitation.Call,
 ) (*invitation.Addition, invitation.Cause) {
-	if !b.node.peers.AllSupport(cluster.FeatureGroups) {
-		return nil, invitation.GroupsUnsupported
-	}
 	a, why, err := b.node.users.PrepareDeviceAdd(ctx, facts.Device{User: user, Name: device}, send)
 	if err != nil {
 		return nil, invitation.NodeBusy

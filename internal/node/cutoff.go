@@ -19,7 +19,6 @@ const (
 func (n *Node) setCutOff(off bool) {
 	defer n.handlers.MembersChanged() // an operator can lift the cut-off without a change of members
 	if off {
-		n.doNotDisturb.CutOff()
 		n.gateway.StopAccepting()
 		var ctx context.Context
 		ctx, n.stopIsolating = context.WithCancel(n.running)

@@ -4,14 +4,9 @@ import (
 	"fmt"
 	"testing"
 	"testing/synctest"
-	"time"
-
-	"google.golang.org/protobuf/proto"
 
 	"github.com/ringfleet/ringfleet"
-	peers "github.com/ringfleet/ringfleet/cluster/link"
 	"github.com/ringfleet/ringfleet/invitation"
-	"github.com/ringfleet/ringfleet/messages/peerpb"
 )
 
 // rawLeg is a device that reports one leg of an answered call.
@@ -76,46 +71,6 @@ func TestLegsOnDifferentNodes(t *testing.T) {
 		for n := range 20 {
 			caller, callee := rawCall(t, n, a, f.nodes[1])
 			wantCall(t, caller, callee)
-		}
-	})
-}
-
-// TestOlderMembersGetNoCallMessages: node a believes that b and c are older members. These two nodes have most of the
-// directory.
-func TestOlderMembersGetNoCallMessages(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		network := peers.NewNetwork(peers.NetworkOptions{Fault: func(_, _ string, envelope []byte) peers.Fate {
-			if m := new(peerpb.Envelope); proto.Unmarshal(envelope, m) != nil || m.GetKind() == peerpb.Kind_KIND_CALL {
-				t.Errorf("an older member is sent %v", m)
-			}
-			return peers.Fate{}
-		}})
-		members := []string{"a", "b", "c"}
-		var nodes []*ringfleet.Node
-		for _, name := range members {
-			memory, err := network.Join(name)
-			if err != nil {
-				t.Fatal(err)
-			}
-			nodes = append(nodes, start(t, ringfleet.Config{
-				Name: name, PeerMessages: true, Cluster: &ringfleet.ClusterConfig{Link: opaqueLink{memory}, Members: members},
-			}))
-		}
-		for n := range 20 {
-			caller, callee := rawCall(t, n, nodes[0], nodes[0])
-			wantCall(t, caller, callee)
-		}
-		for n := range 20 {
-			caller, callee := rawCall(t, 100+n, nodes[0], nodes[1])
-			caller.say(invitation.Up{Talk: &invitation.Talk{
-				Peer: &invitation.PeerMessage{Peer: caller.leg.Peer, Stream: 1, Seq: 1, Text: "hello"},
-			}})
-			time.Sleep(time.Minute)
-			for _, d := range []*rawLeg{caller, callee} {
-				if got := d.talk(); got.View == nil || !got.View.Unsupported || got.View.End != nil {
-					t.Fatalf("the peer of %s got %+v, want a view with Unsupported", d.leg.Peer, got)
-				}
-			}
 		}
 	})
 }

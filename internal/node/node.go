@@ -261,9 +261,9 @@ func (n *Node) connect() {
 	n.storage.Register(n.remote, n.peers.Names)
 	var store *outcomes.Store
 	if c.MaxOutcomes < 0 {
-		store = replication.DiscardOutcomes(n.remote)
+		store = outcomes.New(outcomes.Config{Max: 1}) // it stays empty
 	} else {
-		store = replication.NewOutcomes(n.replicas, n.remote, outcomes.Config{
+		store = replication.NewOutcomes(n.replicas, outcomes.Config{
 			Linger: c.Session.Timers.Linger, Max: c.MaxOutcomes, WallClock: c.WallClock, TeamAnswered: n.teamAnswered,
 		})
 		n.outcomes = store
@@ -298,7 +298,6 @@ func (n *Node) connect() {
 	}
 	n.balancer = balancer{
 		gateway: n.gateway, homes: n.homes, peers: n.peers, ready: n.Ready, logger: c.Logger, enabled: c.Balance,
-		renewer: renewer{node: n},
 	}
 	n.balancer.decide.Limit = c.Gateway.MaxConnections
 }

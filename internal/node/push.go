@@ -66,7 +66,7 @@ func (c consumers) Happened(kind invitation.EventKind, s homes.Stage, final bool
 
 // forgetEnded completes the API's EndSession and EndDevice: it removes the push registrations, so that a device which
 // was logged out no longer rings. It returns the result of any other request unchanged. The node that has received the
-// request does this, because the user's owner may be an older member.
+// request does this.
 func (n *Node) forgetEnded(ctx context.Context, request, response proto.Message, err error) (proto.Message, error) {
 	switch r := request.(type) {
 	case *apipb.EndSessionRequest:

@@ -12,15 +12,11 @@ import (
 	"testing/synctest"
 	"time"
 
-	"google.golang.org/protobuf/proto"
-
 	"github.com/ringfleet/ringfleet"
 	"github.com/ringfleet/ringfleet/client"
 	peers "github.com/ringfleet/ringfleet/cluster/link"
 	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/messages/apipb"
-	"github.com/ringfleet/ringfleet/messages/clientpb"
-	"github.com/ringfleet/ringfleet/messages/peerpb"
 )
 
 // forUsers calls do for the users "busy0" to "busy<n-1>", 100 at a time.
@@ -238,63 +234,4 @@ func TestQueuedEventsMoveInTime(t *testing.T) {
 			f.end()
 		})
 	}
-}
-
-// opaqueLink hides that a link is in memory. Fixed members that use it treat each other as members of an older build.
-type opaqueLink struct{ ringfleet.Link }
-
-// TestOlderMembersGetTheirMessages: busy users, outcomes and copies of events reach members without features.
-func TestOlderMembersGetTheirMessages(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		network := peers.NewNetwork(peers.NetworkOptions{Fault: func(_, _ string, envelope []byte) peers.Fate {
-			if m := new(peerpb.Envelope); proto.Unmarshal(envelope, m) != nil || m.GetKind() == peerpb.Kind_KIND_REPLICAS {
-				t.Errorf("an older member is sent %v", m)
-			}
-			return peers.Fate{}
-		}})
-		b, members := &backEnd{}, []string{"a", "b", "c"}
-		b.down.Store(true)
-		var nodes []*ringfleet.Node
-		for _, name := range members {
-			memory, err := network.Join(name)
-			if err != nil {
-				t.Fatal(err)
-			}
-			nodes = append(nodes, start(t, ringfleet.Config{
-				Name: name, API: &ringfleet.APIConfig{}, Events: b.config(),
-				Cluster: &ringfleet.ClusterConfig{Link: opaqueLink{memory}, Members: members},
-			}))
-		}
-		const users, freed = 200, 50
-		setBusy(t, nodes[0], users, time.Hour)
-		setBusy(t, nodes[1], freed, 0)
-		if busy := countBusy(t, nodes[2], users); busy != users-freed {
-			t.Errorf("%d users are busy, want %d", busy, users-freed)
-		}
-		time.Sleep(time.Minute)
-		forUsers(users, func(user string) {
-			for _, side := range []string{user, "caller of " + user} {
-				out := new(apipb.ListUserOutcomesResponse)
-				callUntilDone(t, func() failure {
-					return call(t, nodes[0], "UserService/ListUserOutcomes", &apipb.ListUserOutcomesRequest{User: side}, out)
-				})
-				if len(out.GetOutcomes()) != 1 ||
-					out.GetOutcomes()[0].GetInvitation().GetReason() == clientpb.Reason_REASON_UNSPECIFIED {
-					t.Errorf("%s has the outcomes %v", side, out)
-				}
-			}
-		})
-		copies := func() (n int) {
-			for _, node := range nodes {
-				n += metricOf(t, node, "ringfleet_event_copies")
-			}
-			return n
-		}
-		undelivered := copies()
-		b.down.Store(false)
-		time.Sleep(5 * time.Minute)
-		if left := copies(); undelivered != users || left != 0 {
-			t.Errorf("%d copies of undelivered outcomes, and %d after the delivery; want %d and 0", undelivered, left, users)
-		}
-	})
 }

@@ -10,7 +10,6 @@ import (
 	"github.com/ringfleet/ringfleet/internal/verify/testnode"
 )
 
-// A member of an earlier version announces as little as a member without a history.
 func TestNoCallIsSavedWhileAMemberCannotSave(t *testing.T) {
 	for without, wantEnds := range map[string]int{"": 1, "c": 0} {
 		var log testnode.Log

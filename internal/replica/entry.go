@@ -20,9 +20,6 @@ type Entry[V any] struct {
 	// table raises Keep to at least Expires. It also raises Keep to the Keep of every other entry with this key, unless
 	// the table has a [Config.ShortMemory] or a [Config.Order].
 	Keep time.Time
-	// Written is set in the entries for [Config.Send] that this node has just written. It is not set when an entry is
-	// sent because the members have changed.
-	Written bool
 }
 
 // AnyVersion acknowledges an entry whatever its version is. It is for nodes that do not know versions.

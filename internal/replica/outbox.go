@@ -47,7 +47,7 @@ type transfer[V any] struct {
 	element *list.Element
 	size    int       // its share of outbox.sentBytes while it is in flight
 	sentAt  time.Time // zero: it is in outbox.waiting
-	written bool      // see Entry.Written
+	written bool      // this node has just written the entry, and does not hand it over
 }
 
 // cancel takes a transfer out of its outbox.
@@ -251,11 +251,7 @@ func (b *outbox[V]) requeueOverdue(now time.Time) {
 
 // takeBatch returns the waiting entries that fit into the window, and marks them as sent.
 func (t *Table[V]) takeBatch(box *outbox[V], now time.Time) (batch []Entry[V]) {
-	window := 0
-	if t.config.Window != nil {
-		window = t.config.Window(box.node)
-	}
-	for box.waiting.Len() > 0 && box.sentBytes < windowBytes && (window == 0 || box.sent.Len() < window) {
+	for box.waiting.Len() > 0 && box.sentBytes < windowBytes {
 		p := box.waiting.Front().Value.(*transfer[V])
 		if !p.written && box.handingOver >= max(handOverEntries, int(box.roundTrip/handOverPace)) {
 			break
@@ -266,7 +262,6 @@ func (t *Table[V]) takeBatch(box *outbox[V], now time.Time) (batch []Entry[V]) {
 		}
 		p.markSent(size, now)
 		batch = append(batch, p.record.Entry)
-		batch[len(batch)-1].Written = p.written
 	}
 	box.full, box.nextBatch = box.waiting.Len() > 0, now.Add(t.config.Interval)
 	return batch

@@ -26,9 +26,6 @@ type Config[V any] struct {
 	Send func(node string, entries []Entry[V])
 	// Interval is the minimum time between two batches to one node, unless a backlog waits.
 	Interval time.Duration
-	// Window returns how many entries a node may have unacknowledged. If Window is nil or returns 0, only the limit in
-	// bytes applies.
-	Window func(node string) int
 	// Size returns the approximate size of a value in bytes. It may be nil if values are small.
 	Size func(V) int
 	// Order returns a positive number if a wins over b whatever their versions are, and a negative number if b wins. If
@@ -108,7 +105,6 @@ func (t *Table[V]) PutNow(e Entry[V]) bool {
 		}
 	}
 	t.mu.Unlock()
-	e.Written = true
 	for _, node := range nodes {
 		t.config.Send(node, []Entry[V]{e})
 	}
@@ -167,15 +163,14 @@ func (t *Table[V]) Receive(from string, entries []Entry[V]) {
 	}
 }
 
-// Import merges an entry that does not come from a table, for example from a member of an older build. If the entry
-// wins, the table sends it to the holders for which the function has returns false. An entry with version 0 is stored
-// only if the table has no entry for its key.
-func (t *Table[V]) Import(e Entry[V], has func(node string) bool) {
+// Import merges an entry that does not come from a table, for example from a store. If the entry wins, the table sends
+// it to the holders. An entry with version 0 is stored only if the table has no entry for its key.
+func (t *Table[V]) Import(e Entry[V]) {
 	now := time.Now()
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if r := t.merge(e, now); r != nil {
-		t.enqueueExcept(r, has, now)
+		t.enqueueExcept(r, func(string) bool { return false }, now)
 		t.reschedule(r, now)
 	}
 }
@@ -185,7 +180,7 @@ func (t *Table[V]) Import(e Entry[V], has func(node string) bool) {
 func (t *Table[V]) merge(e Entry[V], now time.Time) *record[V] {
 	t.expire(now)
 	t.clock = max(t.clock, e.Version)
-	e.Keep, e.Written = later(e.Keep, e.Expires), false
+	e.Keep = later(e.Keep, e.Expires)
 	e.Deleted = e.Deleted || !e.Expires.After(now)
 	known := t.byKey[e.Key]
 	if known != nil {

@@ -124,22 +124,3 @@ const (
 	// GetStatus returns a node's status for the operators' page. Its request is a peerpb.StatusRequest.
 	GetStatus = "GetStatus"
 )
-
-// These methods serve clusters with older members.
-const (
-	// These do the same as the methods without "Here", but with the API's device that is logged in on that node. An
-	// older member does not hand that device over to the user's new owner.
-	SendHere        = "SendHere"
-	CancelHere      = "CancelHere"
-	AnswerHere      = "AnswerHere"
-	SendGroupHere   = "SendGroupHere"
-	ChangeGroupHere = "ChangeGroupHere"
-	CancelGroupHere = "CancelGroupHere"
-
-	// Remember sends outcomes to the node that has their users. Its request is a peerpb.Outcomes.
-	Remember = "Remember"
-
-	// KeepBusy and CopyBusy set a user busy on one node. Their requests are an apipb.SetUserBusyRequest.
-	KeepBusy = "KeepBusy"
-	CopyBusy = "CopyBusy"
-)

@@ -108,7 +108,7 @@ type Registered struct {
 	// resumes with the old number, but is still the same program.
 	RaisedFrom uint64
 	Callers    []invitation.ID // invitations that wait for the user. The home asks again for those that do not arrive
-	// NoCallers is set if the directory is sure that no invitation to the user is in progress. Older nodes never set it.
+	// NoCallers is set if the directory is sure that no invitation to the user is in progress.
 	NoCallers bool
 	// EndedThrough is the highest login number of the device that the back end has ended; 0: it has ended none.
 	EndedThrough uint64

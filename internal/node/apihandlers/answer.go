@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"github.com/ringfleet/ringfleet/client"
-	"github.com/ringfleet/ringfleet/internal/rpc"
 	"github.com/ringfleet/ringfleet/internal/rpc/apierror"
 	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/messages/peerpb"
@@ -23,14 +22,6 @@ type answer struct {
 
 // answer answers an invitation for a user in this node's part of the directory.
 func (h *Handlers) answer(ctx context.Context, r *peerpb.AnswerRequest) (*peerpb.AnswerResponse, error) {
-	if out, err := h.atOlderAgent(ctx, invitation.User(r.GetCallee()), rpc.AnswerHere, r); out != nil || err != nil {
-		return &peerpb.AnswerResponse{}, err
-	}
-	return h.answerHere(ctx, r)
-}
-
-// answerHere answers the invitation through the user's agent on this node.
-func (h *Handlers) answerHere(ctx context.Context, r *peerpb.AnswerRequest) (*peerpb.AnswerResponse, error) {
 	if len(r.GetInvitationId()) != len(invitation.ID{}) {
 		return nil, apierror.Call(invitation.InvalidArgument, "an invitation id of %d bytes", len(r.GetInvitationId()))
 	}

@@ -23,11 +23,7 @@ func (h *Handlers) sendGroup(ctx context.Context, r *apipb.SendGroupRequest) (*a
 	if found != nil || err != nil { // it was sent before
 		return &apipb.SendGroupResponse{Group: found}, err
 	}
-	out, err := h.atOlderAgent(ctx, caller, rpc.SendGroupHere, r)
-	sent, _ := out.(*apipb.SendGroupResponse)
-	if err == nil && sent == nil {
-		sent, err = h.sendGroupHere(ctx, r)
-	}
+	sent, err := h.sendGroupHere(ctx, r)
 	if err != nil {
 		return nil, err
 	}
@@ -126,10 +122,8 @@ func (h *Handlers) findGroup(
 		return nil, err
 	}
 	if len(callees) > 0 && record == nil {
-		lost, err := h.config.Users.Lost(ctx, caller, key, usersOf(callees))
-		if err != nil && !h.config.Cluster.AllResume() { // otherwise a call is lost only if two nodes are lost
-			return nil, err
-		}
+		// An error is ignored, because a call is lost only together with two nodes.
+		lost, _ := h.config.Users.Lost(ctx, caller, key, usersOf(callees))
 		known.Add(lost)
 	}
 	out := &apipb.Group{Caller: string(caller), Key: key}
@@ -206,11 +200,7 @@ func groupState(invitations []*apipb.Invitation) clientpb.LocalInvitationState {
 // changeGroup adds and removes callees of a call that sendGroup has made.
 func (h *Handlers) changeGroup(ctx context.Context, r *apipb.ChangeGroupRequest) (*apipb.ChangeGroupResponse, error) {
 	caller := invitation.User(r.GetCaller())
-	out, err := h.atOlderAgent(ctx, caller, rpc.ChangeGroupHere, r)
-	changed, _ := out.(*apipb.ChangeGroupResponse)
-	if err == nil && changed == nil {
-		changed, err = h.changeGroupHere(ctx, r)
-	}
+	changed, err := h.changeGroupHere(ctx, r)
 	if err != nil {
 		return nil, err
 	}
@@ -279,9 +269,9 @@ func (h *Handlers) groupHere(ctx context.Context, caller, key string) (*call, er
 // cancelGroup withdraws a call that sendGroup has made.
 func (h *Handlers) cancelGroup(ctx context.Context, r *apipb.CancelGroupRequest) (*apipb.CancelGroupResponse, error) {
 	caller := invitation.User(r.GetCaller())
-	out, err := h.atOlderAgent(ctx, caller, rpc.CancelGroupHere, r)
-	if err == nil && out == nil {
-		_, err = h.cancelGroupHere(ctx, r)
+	c, err := h.groupHere(ctx, r.GetCaller(), r.GetKey())
+	if err == nil {
+		err = canceled(c.group.Cancel(ctx))
 	}
 	found, findErr := h.findGroup(ctx, h.config.Users.Agent, caller, r.GetKey())
 	// An earlier request may have canceled the group.
@@ -289,14 +279,4 @@ func (h *Handlers) cancelGroup(ctx context.Context, r *apipb.CancelGroupRequest)
 		err = findErr
 	}
 	return &apipb.CancelGroupResponse{Group: found}, err
-}
-
-func (h *Handlers) cancelGroupHere(
-	ctx context.Context, r *apipb.CancelGroupRequest,
-) (*apipb.CancelGroupResponse, error) {
-	c, err := h.groupHere(ctx, r.GetCaller(), r.GetKey())
-	if err != nil {
-		return nil, err
-	}
-	return &apipb.CancelGroupResponse{}, canceled(c.group.Cancel(ctx))
 }

@@ -113,12 +113,5 @@ func New(config Config) *Handlers {
 	rpc.Handle(n, rpc.ListMissed, h.listMissed, rpc.ReadOnly)
 	rpc.Handle(n, rpc.EndSession, h.endSession)
 	rpc.Handle(n, rpc.EndDevice, h.endDevice)
-
-	rpc.Handle(n, rpc.SendHere, h.sendHere)
-	rpc.Handle(n, rpc.CancelHere, h.cancelHere)
-	rpc.Handle(n, rpc.AnswerHere, h.answerHere)
-	rpc.Handle(n, rpc.SendGroupHere, h.sendGroupHere)
-	rpc.Handle(n, rpc.ChangeGroupHere, h.changeGroupHere)
-	rpc.Handle(n, rpc.CancelGroupHere, h.cancelGroupHere)
 	return h
 }

@@ -120,7 +120,7 @@ func EncodeRecord(r *Record) ([]byte, error) {
 		NoResponseUs: t.NoResponse.Microseconds(), ExpireUs: t.Expire.Microseconds(),
 		AcceptWindowUs: t.AcceptWindow.Microseconds(), GraceUs: t.Grace.Microseconds(), LingerUs: t.Linger.Microseconds(),
 	}
-	if call.Addition != nil { // an older node must take it for ended, because it would resume it as a call of two
+	if call.Addition != nil { // the peer protocol marks such a call as ended; DecodeRecord undoes that
 		m.CallGroup, m.Ended, m.Admitted = []byte(call.Addition.Seats), true, true
 		m.Adder = peerwire.AdderMessage(call.Addition.For)
 	}

@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"connectrpc.com/connect"
-	"google.golang.org/protobuf/proto"
 
 	"github.com/ringfleet/ringfleet/client"
 	"github.com/ringfleet/ringfleet/internal/rpc"
@@ -25,11 +24,7 @@ func (h *Handlers) send(ctx context.Context, r *apipb.SendInvitationRequest) (*a
 	if found, err := h.known(ctx, &terms); found != nil || err != nil {
 		return &apipb.SendInvitationResponse{Invitation: found}, err
 	}
-	if out, err := h.atOlderAgent(ctx, terms.Caller, rpc.SendHere, r); out != nil || err != nil {
-		sent, _ := out.(*apipb.SendInvitationResponse)
-		return sent, err
-	}
-	out, err := h.sendHere(ctx, r)
+	out, err := h.sendAdding(ctx, r, nil)
 	if err != nil {
 		return nil, err
 	}
@@ -73,35 +68,7 @@ func keyUsed() error {
 		"this key was used for an invitation to another callee, or with another content or channel id: use another key")
 }
 
-// atOlderAgent calls a method on the node of a user's agent, if that node runs a version that is too old to hand its
-// calls over to this node. Otherwise it returns nil, nil.
-func (h *Handlers) atOlderAgent(
-	ctx context.Context, user invitation.User, method string, request proto.Message,
-) (proto.Message, error) {
-	if h.config.Cluster.AllResume() || h.agents.agentOf(user) != nil {
-		return nil, nil //nolint:nilnil // there is no such agent
-	}
-	known, err := h.config.Users.Agent(ctx, user)
-	if err != nil {
-		return nil, err
-	}
-	for _, device := range known.Devices {
-		older := device.Node != h.config.Self.Name() && !h.config.Cluster.Resumes(device.Node)
-		if older && device.Name == Device && device.Connected && !device.LoggedOut {
-			return h.config.Nodes.DoAt(ctx, device.Node, method, request)
-		}
-	}
-	return nil, nil //nolint:nilnil // there is no such agent
-}
-
-// sendHere sends from the user's device on this node.
-func (h *Handlers) sendHere(
-	ctx context.Context, r *apipb.SendInvitationRequest,
-) (*apipb.SendInvitationResponse, error) {
-	return h.sendAdding(ctx, r, nil)
-}
-
-// sendAdding is sendHere for an invitation that leads into a group call, unless adds is nil.
+// sendAdding sends from the user's device on this node. The invitation leads into a group call, unless adds is nil.
 func (h *Handlers) sendAdding(
 	ctx context.Context, r *apipb.SendInvitationRequest, adds *invitation.Addition,
 ) (*apipb.SendInvitationResponse, error) {
@@ -215,11 +182,7 @@ func (h *Handlers) cancel(
 		found, err = h.cancelOfDevice(ctx, id, found)
 		return &apipb.CancelInvitationResponse{Invitation: found}, err
 	}
-	there, err := h.atOlderAgent(ctx, invitation.User(found.GetCaller()), rpc.CancelHere, r)
-	if there == nil && err == nil {
-		err = h.agents.agentOf(invitation.User(found.GetCaller())).cancelInvitation(ctx, id)
-	}
-	if err != nil {
+	if err := h.agents.agentOf(invitation.User(found.GetCaller())).cancelInvitation(ctx, id); err != nil {
 		return nil, err
 	}
 	if again, err := h.find(ctx, id); err == nil {
@@ -242,22 +205,6 @@ func (of *agent) cancelInvitation(ctx context.Context, id invitation.ID) error {
 		}
 	}
 	return apierror.Moved() // the call is on its way to this node, or has just ended
-}
-
-// cancelHere cancels the invitation through the user's agent on this node.
-func (h *Handlers) cancelHere(
-	ctx context.Context, r *apipb.CancelInvitationRequest,
-) (*apipb.CancelInvitationResponse, error) {
-	id, err := rpc.InvitationID(r)
-	if err != nil {
-		return nil, err
-	}
-	found, err := h.findHere(ctx, id)
-	if err != nil {
-		return nil, apierror.Moved()
-	}
-	return &apipb.CancelInvitationResponse{}, h.agents.agentOf(invitation.User(found.GetCaller())).cancelInvitation(ctx,
-		id)
 }
 
 func canceled(err error) error {

@@ -22,9 +22,6 @@ type Cluster interface {
 	Replicate(replica.Config[*Record]) *replica.Table[*Record]
 	// Owner returns the node that has a user in its part of the directory, and whether that is this node.
 	Owner(user invitation.User) (node string, self bool)
-	// Resumes reports whether a node resumes the calls of other nodes. AllResume reports whether all do.
-	Resumes(node string) bool
-	AllResume() bool
 	// Has reports whether this run of a node is a member.
 	Has(facts.Member) bool
 	// Serves reports whether devices can log in on this node.
@@ -79,7 +76,7 @@ func (h *Handlers) Suspended(pause time.Duration) {
 // movesAway reports whether another node makes the calls of a user from now on.
 func (a *agents) movesAway(user invitation.User) bool {
 	owner, self := a.config.Cluster.Owner(user)
-	return !self && a.config.Cluster.Resumes(owner)
+	return !self && owner != ""
 }
 
 // settle stops or starts the agent of a user, so that each call is on the node where it belongs.
@@ -112,8 +109,7 @@ func (a *agents) resumable(user invitation.User) []*Record {
 	return slices.DeleteFunc(a.records.of(user), func(r *Record) bool { return !a.mayResume(r, owns) })
 }
 
-// mayResume reports whether this node may resume a call, which requires that no other agent can still have it. If the
-// user's owner is too old to resume calls, the calls stay on their node.
+// mayResume reports whether this node may resume a call, which requires that no other agent can still have it.
 func (a *agents) mayResume(r *Record, owns bool) bool {
 	switch cluster := a.config.Cluster; {
 	case r.claim.holder == a.config.Self:

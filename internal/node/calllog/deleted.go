@@ -2,12 +2,9 @@ package calllog
 
 import (
 	"context"
-	"errors"
 	"slices"
 	"strings"
 	"time"
-
-	"connectrpc.com/connect"
 
 	"github.com/ringfleet/ringfleet/internal/node/storage"
 	"github.com/ringfleet/ringfleet/internal/replica"
@@ -29,8 +26,6 @@ func userOf(key string) invitation.User {
 	user, _, _ := strings.Cut(key, keySeparator)
 	return invitation.User(user)
 }
-
-var errOlderHolders = errors.New("calllog: the user's nodes are too old to delete calls")
 
 // deletionKept outlasts an outcome in memory, even if a correction has renewed that outcome.
 func (l *Log) deletionKept() time.Duration { return 2*l.config.Linger + clockSlack }
@@ -55,7 +50,7 @@ func (l *Log) Delete(ctx context.Context, user invitation.User, device invitatio
 			request.Ids = append(request.Ids, c.ID.String())
 		}
 	}
-	_, err = l.askHolder(ctx, rpc.MarkDeleted, request)
+	_, err = l.askOwner(ctx, rpc.MarkDeleted, request)
 	return err
 }
 
@@ -80,22 +75,11 @@ func (l *Log) findInMemory(
 	return found, nil
 }
 
-// askHolder sends a request to the first holder whose version knows deletions.
-func (l *Log) askHolder(ctx context.Context, method string, r *peerpb.DeletedCalls) (*peerpb.DeletedCalls, error) {
-	holders := l.holders(invitation.User(r.GetUser()))
-	if len(holders) == 0 && !l.group.Mixed() { // a node without a cluster
-		holders = []string{l.config.Self}
-	}
-	for _, node := range holders {
-		response, err := l.nodes.DoAt(ctx, node, method, r)
-		if deleted, ok := response.(*peerpb.DeletedCalls); ok {
-			return deleted, err
-		}
-		if err != nil && connect.CodeOf(err) != connect.CodeUnimplemented {
-			return nil, err
-		}
-	}
-	return nil, errOlderHolders
+// askOwner sends a request to the owner of its user.
+func (l *Log) askOwner(ctx context.Context, method string, r *peerpb.DeletedCalls) (*peerpb.DeletedCalls, error) {
+	response, err := l.nodes.DoAt(ctx, l.owner(invitation.User(r.GetUser())), method, r)
+	deleted, _ := response.(*peerpb.DeletedCalls)
+	return deleted, err
 }
 
 // markDeletedHere handles [rpc.MarkDeleted].
@@ -133,8 +117,8 @@ func (l *Log) withoutDeleted(list storage.MissedFunc) storage.MissedFunc {
 		for _, c := range calls {
 			request.Ids = append(request.Ids, c.ID.String())
 		}
-		deleted, err := l.askHolder(ctx, rpc.FindDeleted, request)
-		if err != nil && !errors.Is(err, errOlderHolders) {
+		deleted, err := l.askOwner(ctx, rpc.FindDeleted, request)
+		if err != nil {
 			return nil, err
 		}
 		return slices.DeleteFunc(calls, func(c invitation.MissedCall) bool {

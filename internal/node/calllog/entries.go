@@ -26,7 +26,7 @@ func (l *Log) Entered(user invitation.User, call invitation.ID, stay uint64) {
 		ctx, cancel := context.WithTimeout(context.Background(), entryTimeout)
 		defer cancel()
 		entry := &peerpb.CallEntry{User: string(user), CallId: call[:], Stay: stay}
-		// If the owner is older or does not answer, its memory lists the call as missed until the linger is over.
+		// If the owner does not answer, its memory lists the call as missed until the linger is over.
 		_, _ = l.nodes.DoAtOwner(ctx, invitation.ShardOf(user), rpc.NoteEntry, entry)
 	})
 }

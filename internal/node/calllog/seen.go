@@ -3,11 +3,8 @@ package calllog
 import (
 	"cmp"
 	"context"
-	"slices"
 	"strconv"
 	"time"
-
-	"connectrpc.com/connect"
 
 	"github.com/ringfleet/ringfleet/internal/node/replication"
 	"github.com/ringfleet/ringfleet/internal/node/storage"
@@ -52,7 +49,15 @@ func (l *Log) newMarks(name string) *replica.Table[int64] {
 
 // holders returns the nodes that keep a user's mark, the owner first.
 func (l *Log) holders(user invitation.User) []string {
-	return slices.DeleteFunc(slices.Clone(l.group.Holders(invitation.ShardOf(user), replication.Copies)), l.group.Older)
+	return l.group.Holders(invitation.ShardOf(user), replication.Copies)
+}
+
+// owner returns the first of the holders, or this node if it is in no cluster.
+func (l *Log) owner(user invitation.User) string {
+	if holders := l.holders(user); len(holders) > 0 {
+		return holders[0]
+	}
+	return l.config.Self
 }
 
 // raiseHere handles [rpc.RaiseSeen].
@@ -65,18 +70,11 @@ func (l *Log) raiseHere(_ context.Context, r *peerpb.SeenMark) (*peerpb.SeenMark
 	return &peerpb.SeenMark{UntilMs: max(known.Value, r.GetUntilMs())}, nil
 }
 
-// raise raises a user's mark in memory, and returns it. It skips the holders whose version does not know marks.
+// raise raises a user's mark in memory, and returns it.
 func (l *Log) raise(ctx context.Context, user invitation.User, untilMs int64) (time.Time, error) {
-	for _, node := range append(l.holders(user), l.config.Self) {
-		response, err := l.nodes.DoAt(ctx, node, rpc.RaiseSeen, &peerpb.SeenMark{User: string(user), UntilMs: untilMs})
-		if mark, ok := response.(*peerpb.SeenMark); ok {
-			return time.UnixMilli(mark.GetUntilMs()), nil
-		}
-		if err != nil && connect.CodeOf(err) != connect.CodeUnimplemented {
-			return time.Time{}, err
-		}
-	}
-	return time.Time{}, nil
+	response, err := l.nodes.DoAt(ctx, l.owner(user), rpc.RaiseSeen, &peerpb.SeenMark{User: string(user), UntilMs: untilMs})
+	mark, _ := response.(*peerpb.SeenMark)
+	return time.UnixMilli(mark.GetUntilMs()), err
 }
 
 // MarkSeen implements gateway.Config.MarkSeen.

@@ -34,12 +34,8 @@ func (u *Users) DoNotDisturb(ctx context.Context, user invitation.User, set *inv
 
 // read returns a user's do-not-disturb from the node that writes it.
 func (u *Users) read(ctx context.Context, user invitation.User) (invitation.Busy, error) {
-	shard := invitation.ShardOf(user)
-	if ranked := u.group.Ranked(shard); len(ranked) > 0 && u.group.Older(ranked[0]) {
-		state := u.State(user) // an older owner does not know the request, but it sends each change to all members
-		return busyOf(state.GetRemainingMs(), state.GetResponse()), nil
-	}
-	response, err := u.nodes.DoAtOwner(ctx, shard, rpc.GetBusy, &apipb.GetUserRequest{User: string(user)})
+	request := &apipb.GetUserRequest{User: string(user)}
+	response, err := u.nodes.DoAtOwner(ctx, invitation.ShardOf(user), rpc.GetBusy, request)
 	state, _ := response.(*apipb.BusyState)
 	return busyOf(state.GetRemainingMs(), state.GetResponse()), err
 }

@@ -68,7 +68,7 @@ func (s *saver) reconcile(ctx context.Context) error {
 				s.Saver.Save(&known)
 			}
 			if !s.loaded || slices.Contains(s.holders(&e), s.self) {
-				s.table.Import(e, func(string) bool { return false })
+				s.table.Import(e)
 			}
 			saved[e.Key], after = e.Version, row.User
 		}

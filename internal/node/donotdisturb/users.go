@@ -36,34 +36,27 @@ type Users struct {
 	group *replication.Group
 	nodes *rpc.Nodes
 	homes *homes.Host
-	older older
 	Saver *replication.Saver[string] // nil: there is no store
 }
 
 // New returns the busy users of a node, and registers their handlers with nodes.
 func New(g *replication.Group, nodes *rpc.Nodes, host *homes.Host) *Users {
-	u := &Users{group: g, nodes: nodes, homes: host, older: older{inFlight: map[request]bool{}}}
+	u := &Users{group: g, nodes: nodes, homes: host}
 	u.table = replication.NewTable(g, replication.Spec[string]{
 		Name:   "busy",
 		Encode: func(response string) ([]byte, error) { return []byte(response), nil },
 		Decode: func(data []byte, _ time.Duration) (string, error) { return string(data), nil },
-		Older:  u.sendToOlder,
 	}, replica.Config[string]{
-		Max: 2 * maxUsers, Holders: u.holders, Interval: batchInterval, Window: u.window,
+		Max: 2 * maxUsers, Holders: u.holders, Interval: batchInterval,
 		Size: func(response string) int { return len(response) },
 	})
 	rpc.Handle(nodes, rpc.SetUserBusy, u.setUserBusy)
 	rpc.Handle(nodes, rpc.GetBusy, u.getBusy, rpc.ReadOnly)
-	rpc.Handle(nodes, rpc.KeepBusy, u.keepBusy)
-	rpc.Handle(nodes, rpc.CopyBusy, u.copyBusy)
 	return u
 }
 
-// holders implements replica.Config.Holders. Older members expect that every member has all busy users.
+// holders implements replica.Config.Holders.
 func (u *Users) holders(e *replica.Entry[string]) []string {
-	if u.group.Mixed() {
-		return u.group.Members()
-	}
 	return u.group.Holders(invitation.ShardOf(invitation.User(e.Key)), replication.Copies)
 }
 
@@ -86,7 +79,9 @@ func (u *Users) setUserBusy(ctx context.Context, r *apipb.SetUserBusyRequest) (*
 		return nil, apierror.Call(invitation.LimitExceeded, "%d users have do-not-disturb, which is the limit", maxUsers)
 	}
 	u.table.Put(e)
-	u.changed(e.Key)
+	if saved, ok := u.table.Lookup(e.Key); ok {
+		u.Saver.Save(&saved)
+	}
 	if e.Deleted {
 		u.homes.ReleaseBusy(invitation.User(e.Key), func(invitation.Device) bool { return true })
 	}
@@ -96,13 +91,6 @@ func (u *Users) setUserBusy(ctx context.Context, r *apipb.SetUserBusyRequest) (*
 		return nil, apierror.Unavailable("no other node has acknowledged the change: retry")
 	}
 	return &apipb.SetUserBusyResponse{}, nil
-}
-
-// changed saves a user's entry.
-func (u *Users) changed(user string) {
-	if e, ok := u.table.Lookup(user); ok {
-		u.Saver.Save(&e)
-	}
 }
 
 func entryOf(r *apipb.SetUserBusyRequest) replica.Entry[string] {

@@ -108,7 +108,7 @@ func (s *Saver) noteSuspension() {
 	suspended := len(others) > 0
 	switch {
 	case suspended && !s.suspended:
-		s.config.Logger.Warn("calls in progress are not saved, because some members are older or keep no history",
+		s.config.Logger.Warn("calls in progress are not saved, because some members keep no history",
 			"members", others)
 	case !suspended && s.suspended:
 		s.config.Logger.Info("calls in progress are saved again")

@@ -4,7 +4,6 @@ import (
 	"encoding/binary"
 	"time"
 
-	"github.com/ringfleet/ringfleet/cluster"
 	"github.com/ringfleet/ringfleet/events"
 	"github.com/ringfleet/ringfleet/internal/node/replication"
 	"github.com/ringfleet/ringfleet/internal/replica"
@@ -15,29 +14,26 @@ import (
 // ackDelay is how long acknowledgements of copies are collected, because each copy comes in a message of its own.
 const ackDelay = 100 * time.Millisecond
 
-// copies connects the stream's copies of outcomes to the other nodes. It implements events.Peers with the messages that
-// older members understand.
+// copies connects the stream's copies of outcomes to the other nodes. It implements events.Peers.
 type copies struct {
 	*Source
-	group   *replication.Group
-	table   replica.Endpoint[*events.Undelivered]
-	toOlder func(node string, entries []replica.Entry[*events.Undelivered])
-	link    *replication.Link[*events.Undelivered]
+	group *replication.Group
+	table replica.Endpoint[*events.Undelivered]
+	link  *replication.Link[*events.Undelivered]
 }
 
-// Replicate is called by events.New with the stream's table, and with its adapter for older members. It returns the
-// function that sends entries.
+// Replicate is called by events.New with the stream's table. It returns the function that sends entries.
 func (c *copies) Replicate(
-	table replica.Endpoint[*events.Undelivered], toOlder func(string, []replica.Entry[*events.Undelivered]),
+	table replica.Endpoint[*events.Undelivered],
 ) func(string, []replica.Entry[*events.Undelivered]) {
-	c.table, c.toOlder = table, toOlder
+	c.table = table
 	return func(node string, entries []replica.Entry[*events.Undelivered]) { c.link.Send(node, entries) }
 }
 
 func (c *copies) connect(g *replication.Group) {
 	c.group = g
 	c.link = replication.NewLink(g, replication.Spec[*events.Undelivered]{
-		Name: "events", Encode: peerwire.EncodeEvent, Decode: decodeEvent, AckDelay: ackDelay, Older: c.toOlder,
+		Name: "events", Encode: peerwire.EncodeEvent, Decode: decodeEvent, AckDelay: ackDelay,
 	})
 	c.link.Attach(c.table)
 }
@@ -50,20 +46,14 @@ func decodeEvent(data []byte, age time.Duration) (*events.Undelivered, error) {
 	return e, err
 }
 
-// Backup implements events.Peers. It prefers a node in another zone. Older members cannot decode the end of a call, or
-// the events of a group call.
+// Backup implements events.Peers. It prefers a node in another zone.
 func (c *copies) Backup(e *invitation.Event) string {
-	suits := func(name string) bool {
-		return name != "" && name != c.config.Self &&
-			(e.GroupCall == nil || c.peers.Supports(name, cluster.FeatureGroups)) &&
-			(e.Kind != invitation.EventCallEnded || c.peers.Supports(name, cluster.FeatureCalls))
-	}
 	if c.group.HasZone() {
 		if name := c.choose(e, func(name string) bool { return c.group.Apart(c.config.Self, name) }); name != "" {
 			return name
 		}
 	}
-	return c.choose(e, suits)
+	return c.choose(e, func(name string) bool { return name != "" && name != c.config.Self })
 }
 
 // choose returns a node that suits, or "". It prefers the callee's owner, which receives the outcome anyway.
@@ -81,32 +71,8 @@ func (c *copies) choose(e *invitation.Event, suits func(name string) bool) strin
 	return ""
 }
 
-// Copy implements events.Peers.
-func (c *copies) Copy(node string, e *events.Undelivered) { c.send(node, &peerwire.Events{Copy: e}) }
+// The stream does not call the other methods of events.Peers, because it sends its entries through Replicate.
 
-// Held implements events.Peers.
-func (c *copies) Held(node string, ids []invitation.ID) { c.send(node, &peerwire.Events{Held: ids}) }
-
-// Delivered implements events.Peers.
-func (c *copies) Delivered(node string, ids []invitation.ID) {
-	c.send(node, &peerwire.Events{Delivered: ids})
-}
-
-// send sends a message about copies to a node. If it is lost, package events retries.
-func (c *copies) send(node string, msg *peerwire.Events) {
-	msg.From = c.config.Self
-	_ = c.peers.Send(node, peerwire.KindEvents, msg) // Peers counts the errors
-}
-
-// Receive handles a message from an older member about copies.
-func (s *Source) Receive(msg *peerwire.Events) {
-	switch {
-	case s == nil: // this node was started without sinks
-	case msg.Copy != nil:
-		s.stream.Keep(msg.From, msg.Copy)
-	case msg.Held != nil:
-		s.stream.Held(msg.From, msg.Held)
-	case msg.Delivered != nil:
-		s.stream.Delivered(msg.From, msg.Delivered)
-	}
-}
+func (*copies) Copy(string, *events.Undelivered)  {}
+func (*copies) Held(string, []invitation.ID)      {}
+func (*copies) Delivered(string, []invitation.ID) {}

@@ -45,7 +45,7 @@ func (s saver[T]) reconcile(ctx context.Context) error {
 			continue
 		}
 		e.Version = t.replicas.NextVersion()
-		t.replicas.Import(e, func(string) bool { return false })
+		t.replicas.Import(e)
 	}
 	for _, e := range t.replicas.Select(func(e *replica.Entry[*T]) bool { return t.unsaved(e.Value, saved[e.Key]) }) {
 		t.saver.Save(&e)

@@ -107,14 +107,21 @@ func (p *Peers) setWaitReason(reason string, since time.Duration) {
 	if old := p.waitReason.Swap(&reason); old != nil && *old == reason {
 		return
 	}
-	if reason == waitsForSeeds || reason == waitsForLinks && since >= p.cluster.JoinTimeout {
+	linksOverdue := reason == waitsForLinks && since >= p.cluster.JoinTimeout
+	if reason == waitsForOlder {
+		p.config.Logger.Error("cannot join the cluster", "reason", reason, "older_nodes", namesOf(p.gossip.Load().Older()))
+	} else if reason == waitsForSeeds || linksOverdue {
 		p.config.Logger.Error("cannot join the cluster", "reason", reason, "rejected", p.gossip.Load().Seeds().Rejected)
 	}
 }
 
 // obstacle returns the reason why this node cannot own shards yet, "" if it can.
 func (p *Peers) obstacle(waited time.Duration) string {
-	seeds := p.gossip.Load().Seeds()
+	// The older nodes are read last, because the gossip notes them before it changes the view or ends a round of joining.
+	seeds, view := p.gossip.Load().Seeds(), p.router.View()
+	if len(p.gossip.Load().Older()) > 0 && !hasUpgraded(view) {
+		return waitsForOlder
+	}
 	late := waited >= p.cluster.JoinTimeout || seeds.OnlySelf && waited >= maxWaitAsOnlySeed
 	if p.acceptAlone.Load() || len(p.cluster.Gossip.Seeds) == 0 {
 		seeds.Rejected, late = nil, true
@@ -123,7 +130,7 @@ func (p *Peers) obstacle(waited time.Duration) string {
 	if p.stream != nil {
 		connected = p.stream.Connected
 	}
-	return obstacle(p.config.Self.Name(), p.router.View(), seeds, connected, late)
+	return obstacle(p.config.Self.Name(), view, seeds, connected, late)
 }
 
 // obstacle is [Peers.obstacle] for a node called self. The argument late says that the node has waited long enough to
@@ -166,6 +173,8 @@ func (p *Peers) Joined() bool { return p.Alone() || p.joined.Load() }
 // [ErrCutOff].
 func (p *Peers) Ready() error {
 	switch reason := p.waitReason.Load(); {
+	case p.yields.Load():
+		return errBesideOlder
 	case p.Joined() && p.cutOff.Load():
 		return ErrCutOff
 	case p.Joined():

@@ -99,6 +99,7 @@ type Peers struct {
 	joinDone    chan struct{}          // closed when join has returned
 	seenOthers  atomic.Bool            // another member has served
 	cutOff      atomic.Bool
+	yields      atomic.Bool // this node is cut off because it is alone beside an older cluster
 	lateness    lateness
 	// hearsMinority is set while fewer than half of the quorum's members answer this node.
 	hearsMinority atomic.Bool
@@ -109,6 +110,7 @@ type Peers struct {
 
 	mu       sync.Mutex // guards the following
 	last     cluster.View
+	older    []cluster.Member // nodes that are too old, and that serve
 	quorum   quorum
 	unlinked unlinked
 	moves    taskQueue // calls of Config.Changed
@@ -154,11 +156,14 @@ func (p *Peers) Start() error {
 	return err
 }
 
-// fixedView is the one view of a cluster whose members never change.
+// fixedView is the one view of a cluster whose members never change. Such members announce nothing, so all of them must
+// run the same release.
 func (p *Peers) fixedView() cluster.View {
 	members := make([]cluster.Member, 0, len(p.cluster.Members))
 	for _, name := range p.cluster.Members {
-		members = append(members, cluster.Member{Name: name, Lifecycle: cluster.Serving, Features: p.fixedFeatures(name)})
+		members = append(members, cluster.Member{
+			Name: name, Lifecycle: cluster.Serving, Features: cluster.SupportedFeatures(),
+		})
 	}
 	return cluster.NewView(1, members...)
 }
@@ -206,6 +211,8 @@ func (p *Peers) Announce(client net.Addr) error {
 	config.OnView, config.OnConflict, config.Logger = p.setView, p.config.Conflict, p.config.Logger
 	config.Spare = p.spare
 	config.Late = p.late
+	config.TooOld = tooOld
+	config.OnOlder = p.setOlder
 	config.Features = cluster.SupportedFeatures() &^ p.config.Unused
 	config.NameTimeout = min(p.cluster.JoinTimeout, maxWaitForName)
 	gossip, err := membership.Start(config)
@@ -323,12 +330,7 @@ func (p *Peers) Names() []string {
 	if p.Alone() {
 		return []string{p.config.Self.Name()}
 	}
-	members := p.router.View().Members
-	names := make([]string, 0, len(members))
-	for _, m := range members {
-		names = append(names, m.Name)
-	}
-	return names
+	return namesOf(p.router.View().Members)
 }
 
 // Has reports whether a node of this name is in the cluster.

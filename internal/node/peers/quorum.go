@@ -58,12 +58,25 @@ func (q *quorum) accept(now cluster.View, links unlinked) {
 	}
 }
 
+// updateCutOff updates the quorum for the latest view, and decides whether this node is cut off. The caller holds p.mu.
+func (p *Peers) updateCutOff(before cluster.View) {
+	lost := p.quorum.update(before, p.last, p.unlinked)
+	yields := p.aloneBesideOlder()
+	yielded := p.yields.Swap(yields)
+	if yields && !yielded {
+		p.config.Logger.Error("cannot join the cluster", "reason", waitsForOlder, "older_nodes", namesOf(p.older))
+	}
+	p.setCutOff(lost || yields)
+}
+
 // setCutOff changes whether this node is cut off, and calls Config.CutOff. The caller holds p.mu.
 func (p *Peers) setCutOff(off bool) {
 	if off == p.cutOff.Swap(off) {
 		return
 	}
-	if off {
+	switch {
+	case p.yields.Load(): // updateCutOff has logged the reason
+	case off:
 		members := renamed.WithOldKeys(slog.Int("visible_members", len(p.last.Members)),
 			slog.Int("expected_members", len(p.quorum.names)))
 		p.config.Logger.LogAttrs(context.Background(), slog.LevelWarn,
@@ -71,7 +84,7 @@ func (p *Peers) setCutOff(off bool) {
 			append(members, slog.Any("unlinked_members", p.unlinked.names()),
 				slog.String("hint",
 					"the node serves again when it sees more members; if they are gone for good: ringctl accept-members"))...)
-	} else {
+	default:
 		p.config.Logger.Info("quorum regained: serving again")
 	}
 	p.config.CutOff(off)
@@ -106,7 +119,7 @@ func (p *Peers) acceptView(epoch uint64) {
 }
 
 // AcceptMembers makes the members that the node sees now the quorum. The node then serves, even if it was cut off or
-// has not joined any other node yet.
+// has not joined any other node yet. It still does not serve beside a cluster that is too old.
 func (p *Peers) AcceptMembers() error {
 	if !p.Changeable() {
 		return ErrNotClustered
@@ -114,7 +127,7 @@ func (p *Peers) AcceptMembers() error {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.quorum.accept(p.last, p.unlinked)
-	p.setCutOff(false)
+	p.setCutOff(p.yields.Load())
 	p.updateHomes()
 	p.acceptAlone.Store(true)
 	return nil

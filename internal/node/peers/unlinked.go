@@ -93,7 +93,7 @@ func (p *Peers) checkLinks(l contacts) {
 	before := p.unlinked.names()
 	p.unlinked = p.unlinked.check(p.config.Self.Name(), p.last, l.Connected, p.lateness.patience())
 	if !slices.Equal(before, p.unlinked.names()) {
-		p.setCutOff(p.quorum.update(p.last, p.last, p.unlinked))
+		p.updateCutOff(p.last)
 		p.updateHomes()
 	}
 }

@@ -31,7 +31,7 @@ func (p *Peers) setView(v cluster.View) {
 	p.last = v
 	p.reunions.setMembers(v)
 	p.membersChanged(before, v)
-	p.setCutOff(p.quorum.update(before, v, p.unlinked))
+	p.updateCutOff(before)
 	p.updateHomes()
 	time.AfterFunc(acceptAfter, func() { p.acceptView(v.Epoch) })
 }

@@ -210,7 +210,7 @@ func listPushes(
 	group.Wait()
 	out := &apipb.ListPushesResponse{Pushes: slices.Concat(lists...)}
 	for i, err := range errs {
-		if err != nil && connect.CodeOf(err) != connect.CodeUnimplemented { // an older member sends no pushes
+		if err != nil {
 			out.UnreachedNodes = append(out.UnreachedNodes, names[i])
 		}
 	}

@@ -1,6 +1,5 @@
 // Package replication connects the tables of package replica to the other members: it encodes entries, sends and
-// acknowledges batches, and ranks the holders of a shard. A member that has not announced cluster.FeatureReplicas gets
-// its messages from the adapter in [Spec.Older].
+// acknowledges batches, and ranks the holders of a shard.
 package replication
 
 import (
@@ -28,10 +27,6 @@ type Group struct {
 
 	layout  atomic.Pointer[layout]
 	leaving atomic.Bool // this node accepts no more entries
-
-	mu       sync.Mutex
-	mixed    bool      // the last view had an older member
-	mixedEnd time.Time // when the last older member left the view
 }
 
 // table is a [Link] of any type.
@@ -84,31 +79,9 @@ func (g *Group) send(node string, m *peerwire.Replicas) {
 
 // Rebalance implements peers.Config.Changed.
 func (g *Group) Rebalance(lost []string) {
-	mixed := g.Mixed()
-	g.mu.Lock()
-	if g.mixed && !mixed {
-		g.mixedEnd = time.Now()
-	}
-	g.mixed = mixed
-	g.mu.Unlock()
 	for _, t := range g.tables {
 		t.endpoint().Rebalance(lost)
 	}
-}
-
-// Older reports whether a node is a member that does not support replicated tables.
-func (g *Group) Older(node string) bool {
-	return g.peers.Has(node) && !g.peers.Supports(node, cluster.FeatureReplicas)
-}
-
-// Mixed reports whether the cluster has an older member.
-func (g *Group) Mixed() bool { return g.current().mixed }
-
-// MixedWithin reports whether the cluster has had an older member in the last d.
-func (g *Group) MixedWithin(d time.Duration) bool {
-	g.mu.Lock()
-	defer g.mu.Unlock()
-	return g.mixed || !g.mixedEnd.IsZero() && time.Since(g.mixedEnd) < d
 }
 
 // Flush waits until the serving members have acknowledged the entries that this node must send to them. If that takes

@@ -15,8 +15,7 @@ const Copies = 3
 // layout caches the data that is derived from one view of the members.
 type layout struct {
 	epoch   uint64
-	members []string
-	mixed   bool
+	members int
 	zones   zones
 	owners  *placement.Table
 	others  *placement.Table                           // of the other members that serve or drain
@@ -40,10 +39,9 @@ func (g *Group) current() *layout {
 }
 
 func newLayout(self string, view cluster.View) *layout {
-	l := &layout{epoch: view.Epoch, mixed: !view.AllSupport(cluster.FeatureReplicas), zones: zonesOf(view)}
+	l := &layout{epoch: view.Epoch, members: len(view.Members), zones: zonesOf(view)}
 	var others []string
 	for _, m := range view.Members {
-		l.members = append(l.members, m.Name)
 		if m.Name != self && m.Lifecycle != cluster.Joining {
 			others = append(others, m.Name)
 		}
@@ -61,7 +59,7 @@ func (l *layout) ranking(shard invitation.Shard) *ranking {
 	if r := l.ranked[shard].Load(); r != nil {
 		return r
 	}
-	all := l.owners.Ranked(shard, len(l.members))
+	all := l.owners.Ranked(shard, l.members)
 	r := &ranking{first: slices.Clone(all[:min(len(all), Copies)]), heir: l.zones.heir(all)}
 	l.ranked[shard].Store(r)
 	return r
@@ -72,6 +70,3 @@ func (l *layout) ranking(shard invitation.Shard) *ranking {
 func (g *Group) FormerOwners(shard invitation.Shard) []string {
 	return g.current().others.Ranked(shard, 2)
 }
-
-// Members returns the names of all members. The caller must not change the slice.
-func (g *Group) Members() []string { return g.current().members }

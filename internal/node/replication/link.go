@@ -27,9 +27,6 @@ type Spec[V any] struct {
 	// Fenced changes what an acknowledgement means. A holder acknowledges an entry only if it has no better value,
 	// according to replica.Config.Order. Otherwise it answers with its better value. Fenced works only with [NewTable].
 	Fenced bool
-	// Older sends entries to an older member, in the messages that it knows, and acknowledges them to the table. It must
-	// not block. If it is nil, older members do not need the entries.
-	Older func(node string, entries []replica.Entry[V])
 }
 
 // Link carries the entries of one table.
@@ -75,12 +72,7 @@ func (l *Link[V]) endpoint() replica.Sender { return l.table }
 
 // Send implements replica.Config.Send.
 func (l *Link[V]) Send(node string, entries []replica.Entry[V]) {
-	switch older := l.group.Older(node); {
-	case older && l.spec.Older != nil:
-		l.spec.Older(node, entries)
-	case older:
-		l.table.Acknowledge(node, replica.Acks(entries))
-	case l.group.peers.Has(node): // the table retries a node that is missing, in case it comes back
+	if l.group.peers.Has(node) { // the table retries a node that is missing, in case it comes back
 		l.sendBatches(node, entries)
 	}
 }

@@ -10,11 +10,7 @@ import (
 // zones has the zone of each member that has one.
 type zones map[string]string
 
-// zonesOf returns nil unless all members follow zones, because all must agree on the holders of an entry.
 func zonesOf(view cluster.View) zones {
-	if !view.AllSupport(cluster.FeatureZones) {
-		return nil
-	}
 	z := zones{}
 	for _, m := range view.Members {
 		if m.Zone != "" {
@@ -38,10 +34,10 @@ func (z zones) heir(ranked []string) string {
 	return ""
 }
 
-// HasZone reports whether copies follow zones, and this node has one.
+// HasZone reports whether this node has a zone.
 func (g *Group) HasZone() bool { return g.current().zones[g.self] != "" }
 
-// Apart reports whether copies follow zones, and two members are in different zones.
+// Apart reports whether two members are known to be in different zones.
 func (g *Group) Apart(a, b string) bool { return g.current().zones.apart(a, b) }
 
 // Holders returns the first n of [Group.Ranked], and the node that takes the shard over if its owner's zone is lost.

@@ -16,7 +16,6 @@ func withoutCopy(change func(i int, m *cluster.Member)) (shards int) {
 	for i := range 50 {
 		m := cluster.Member{
 			Name: fmt.Sprint("ringfleet-", i), Zone: fmt.Sprint(i % 3), Lifecycle: cluster.Serving,
-			Features: cluster.SupportedFeatures(),
 		}
 		change(i, &m)
 		if all = append(all, m); i%3 != 0 {
@@ -39,13 +38,7 @@ func TestTheOwnerAfterTheLossOfAZoneHasACopy(t *testing.T) {
 		t.Errorf("%d shards have no copy", n)
 	}
 	withoutZones := withoutCopy(func(_ int, m *cluster.Member) { m.Zone = "" })
-	withOlder := withoutCopy(func(i int, m *cluster.Member) {
-		if i == 7 {
-			m.Features &^= cluster.FeatureZones
-		}
-	})
-	t.Logf("without zones, %d of %d shards have no copy", withoutZones, invitation.Shards)
-	if withoutZones == 0 || withOlder != withoutZones {
-		t.Errorf("%d shards have no copy without zones, and %d with an older member", withoutZones, withOlder)
+	if withoutZones == 0 {
+		t.Error("all shards have a copy without zones, so this test cannot fail")
 	}
 }

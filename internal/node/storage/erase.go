@@ -7,8 +7,6 @@ import (
 	"sync"
 	"time"
 
-	"connectrpc.com/connect"
-
 	"github.com/ringfleet/ringfleet/internal/rpc"
 	"github.com/ringfleet/ringfleet/internal/rpc/apierror"
 	"github.com/ringfleet/ringfleet/invitation"
@@ -56,7 +54,7 @@ func (s *Storage) eraseInStore(ctx context.Context, user invitation.User) (*apip
 	return out, err
 }
 
-// eraseInMemories asks all nodes to forget a user. An older member cannot do that.
+// eraseInMemories asks all nodes to forget a user.
 func (s *Storage) eraseInMemories(ctx context.Context, r *apipb.EraseUserRequest) error {
 	names := s.members()
 	errs := make([]error, len(names))
@@ -64,7 +62,7 @@ func (s *Storage) eraseInMemories(ctx context.Context, r *apipb.EraseUserRequest
 	for i, name := range names {
 		asking.Go(func() {
 			_, err := s.nodes.DoAt(ctx, name, rpc.EraseUserHere, r)
-			if err != nil && connect.CodeOf(err) != connect.CodeUnimplemented {
+			if err != nil {
 				errs[i] = apierror.Unavailable("the node %s did not answer, and may still remember the user: retry", name)
 			}
 		})

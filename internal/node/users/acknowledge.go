@@ -10,8 +10,8 @@ import (
 	"github.com/ringfleet/ringfleet/messages/apipb"
 )
 
-// acknowledge handles [rpc.Acknowledge]: it passes the request to the nodes that have the invitation. Older members
-// announce no locations, so their invitations stay unchanged.
+// acknowledge handles [rpc.Acknowledge]: it passes the request to the nodes that have the invitation.
+// A member without the API and without links in events announces no locations, so its invitations stay unchanged.
 func (u *Users) acknowledge(ctx context.Context, r *apipb.GetInvitationRequest) (*emptypb.Empty, error) {
 	id, err := rpc.InvitationID(r)
 	if err != nil {

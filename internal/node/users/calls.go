@@ -8,7 +8,6 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
-	"github.com/ringfleet/ringfleet/cluster"
 	"github.com/ringfleet/ringfleet/internal/call"
 	"github.com/ringfleet/ringfleet/internal/rpc"
 	"github.com/ringfleet/ringfleet/internal/rpc/apierror"
@@ -176,7 +175,7 @@ func (u *Users) atDevices(
 }
 
 // askDevices sends a request about calls to the homes of a user in this node's part of the directory. If only is not
-// "", it asks only the home of that device. An older member answers a method that it lacks with UNIMPLEMENTED.
+// "", it asks only the home of that device.
 func (u *Users) askDevices(
 	ctx context.Context, method string, user invitation.User, only invitation.Device, r *peerpb.DeviceCallsRequest,
 ) (responses []proto.Message, err error) {
@@ -184,13 +183,11 @@ func (u *Users) askDevices(
 	if err != nil {
 		return nil, err
 	}
-	needs := cluster.FeatureCalls
-	if r.GetLoggedOut() { // on an older member the logout itself ends the calls
-		needs = cluster.FeatureSeats
-	}
 	for _, d := range devices {
 		node := cmp.Or(d.Node, u.Self)
-		if only != "" && only != d.Name || !u.Peers.Supports(node, needs) {
+		otherDevice := only != "" && only != d.Name
+		lost := node != u.Self && !u.Peers.Has(node)
+		if otherDevice || lost {
 			continue
 		}
 		r.Device = &peerpb.DeviceName{User: string(user), Device: string(d.Name)}

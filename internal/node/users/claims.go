@@ -5,7 +5,6 @@ import (
 	"sync"
 	"time"
 
-	"github.com/ringfleet/ringfleet/cluster"
 	"github.com/ringfleet/ringfleet/internal/call"
 	"github.com/ringfleet/ringfleet/internal/call/ticket"
 	"github.com/ringfleet/ringfleet/internal/rpc"
@@ -47,7 +46,7 @@ func (u *Users) PrepareDeviceAdd(
 		return nil, why, err
 	}
 	charter := call.BeginsCall(a)
-	if charter == nil || !u.Peers.AllSupport(cluster.FeatureClaims) {
+	if charter == nil {
 		return a, "", nil
 	}
 	a, why = u.checkClaim(ctx, charter, send.Callee, a)

@@ -9,7 +9,6 @@ import (
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/types/known/wrapperspb"
 
-	"github.com/ringfleet/ringfleet/cluster"
 	"github.com/ringfleet/ringfleet/internal/call"
 	"github.com/ringfleet/ringfleet/internal/call/ticket"
 	"github.com/ringfleet/ringfleet/internal/rpc"
@@ -28,9 +27,6 @@ const prepareTime = 2 * time.Second
 
 // PrepareAdd implements apihandlers.Users.
 func (u *Users) PrepareAdd(ctx context.Context, r *apipb.AddMemberRequest) (*ticket.Group, error) {
-	if !u.Peers.AllSupport(cluster.FeatureGroups) {
-		return nil, refusedAdd(invitation.GroupsUnsupported)
-	}
 	c, err := u.findCall(ctx, r.GetUser(), r.GetCallId(), false)
 	if err != nil {
 		return nil, err

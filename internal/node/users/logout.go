@@ -53,7 +53,7 @@ func (u *Users) sayHere(ctx context.Context, r *peerpb.SayForRequest) (*peerpb.S
 	if len(r.GetCancelId()) == len(invitation.ID{}) {
 		up = invitation.Up{Call: &invitation.Call{Request: invitation.Cancel, ID: invitation.ID(r.GetCancelId())}}
 	}
-	if up.Logout { // a joinable call outlasts a logout, and an owner of an older version has not ended it
+	if up.Logout { // a joinable call outlasts a logout
 		if _, err := u.hangUpHere(ctx, &peerpb.DeviceCallsRequest{Device: r.GetDevice(), LoggedOut: true}); err != nil {
 			return nil, err
 		}

@@ -203,9 +203,6 @@ func (u *Users) wasOffline(ctx context.Context, user invitation.User) bool {
 	return ok && err == nil && len(answer.GetOffline()) > 0
 }
 
-// longestCall bounds the time from the send of an invitation to its end, unless it is confirmed.
-const longestCall = 4 * invitation.MaxTimer
-
 const (
 	// agentTimeout bounds the queries of Agent.
 	agentTimeout = time.Second
@@ -215,22 +212,17 @@ const (
 
 // Agent implements apihandlers.Users. The API logs in the device on the node that has the user in its part of the
 // directory, and the device moves with the user. So it is on this node, or on the former owner shortly after a change
-// of members. On an older member it stays until its last call has ended.
+// of members.
 func (u *Users) Agent(ctx context.Context, user invitation.User) (*peerwire.Known, error) {
 	ctx, cancel := context.WithTimeout(ctx, agentTimeout)
 	defer cancel()
 	r := &peerpb.HomeLookRequest{Device: &peerpb.DeviceName{User: string(user), Device: string(invitation.Agent)}}
 	found, err := u.known(ctx, r)
-	if !found.Empty() || err != nil || !u.Peers.ChangedWithin(longestCall) {
+	if !found.Empty() || err != nil || !u.Peers.ChangedWithin(agentMoveTime) {
 		return found, err
 	}
-	nodes := u.Peers.Lacking(cluster.FeatureResumeCalls)
-	if u.Peers.ChangedWithin(agentMoveTime) {
-		nodes = append(nodes, u.Replicas.FormerOwners(invitation.ShardOf(user))...)
-	}
-	slices.Sort(nodes)
 	// A node that does not answer is most likely lost, together with its devices.
-	found, _ = u.queryNodes(ctx, slices.Compact(nodes), r)
+	found, _ = u.queryNodes(ctx, u.Replicas.FormerOwners(invitation.ShardOf(user)), r)
 	return found, nil
 }
 

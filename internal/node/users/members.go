@@ -6,8 +6,6 @@ import (
 	"slices"
 	"sync"
 
-	"connectrpc.com/connect"
-
 	"github.com/ringfleet/ringfleet/internal/call"
 	"github.com/ringfleet/ringfleet/internal/rpc"
 	"github.com/ringfleet/ringfleet/internal/rpc/apierror"
@@ -25,9 +23,6 @@ func (u *Users) Seats(ctx context.Context, user invitation.User, room string) (a
 	request := &apipb.ListUserCallsRequest{User: string(user)}
 	response, err := u.Remote.DoAtOwner(ctx, invitation.ShardOf(user), rpc.ListSeats, request)
 	list, _ := response.(*apipb.ListUserCallsResponse)
-	if connect.CodeOf(err) == connect.CodeUnimplemented { // the owner is an older node
-		list, err = u.Calls(ctx, user)
-	}
 	for _, c := range list.GetCalls() {
 		if c.GetRoom() == room {
 			all = append(all, rpc.Seated(user, c)...)

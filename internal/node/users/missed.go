@@ -4,12 +4,9 @@ import (
 	"context"
 	"time"
 
-	"connectrpc.com/connect"
-
 	"github.com/ringfleet/ringfleet/internal/rpc"
 	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/messages/apipb"
-	"github.com/ringfleet/ringfleet/messages/clientpb"
 )
 
 // outcomesMove is how long it may take to move the outcomes of a lost node's users to other nodes.
@@ -23,8 +20,7 @@ func (u *Users) Missed(
 	return u.missed(ctx, user, device, false)
 }
 
-// Unanswered implements gateway.Config.Unanswered. An older owner ignores the flag and returns the calls that the
-// device has missed, so this node filters them, too.
+// Unanswered implements gateway.Config.Unanswered.
 func (u *Users) Unanswered(
 	ctx context.Context, user invitation.User, device invitation.Device,
 ) ([]invitation.MissedCall, error) {
@@ -38,9 +34,6 @@ func (u *Users) missed(
 		User: string(user), PageSize: invitation.MaxMissedCalls, MissedBy: string(device), Unanswered: unanswered,
 	}
 	response, err := u.Remote.DoAtOwner(ctx, invitation.ShardOf(user), rpc.ListMissed, request)
-	if connect.CodeOf(err) == connect.CodeUnimplemented { // the owner runs an older version
-		response, err = u.Remote.DoAtOwner(ctx, invitation.ShardOf(user), rpc.ListUserOutcomes, request)
-	}
 	if err != nil {
 		return nil, err
 	}
@@ -50,9 +43,6 @@ func (u *Users) missed(
 	list, _ := response.(*apipb.ListUserOutcomesResponse)
 	calls := make([]invitation.MissedCall, 0, len(list.GetOutcomes()))
 	for _, o := range list.GetOutcomes() {
-		if o.GetSide() != clientpb.Side_SIDE_CALLEE {
-			continue // the other node runs an older version
-		}
 		if found := rpc.Outcome(o.GetInvitation()); !found.ID.IsZero() && (!unanswered || found.Missed()) {
 			calls = append(calls, found.MissedCall(device))
 		}

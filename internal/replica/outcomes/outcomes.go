@@ -10,9 +10,6 @@ import (
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
-// MaxPerMessage is the greatest number of outcomes in a message between nodes.
-const MaxPerMessage = 1_024
-
 // Outcome is the outcome of an invitation for one of its sides.
 type Outcome struct {
 	ID           invitation.ID

@@ -12,13 +12,13 @@ import (
 
 // callSamples are what homes send each other about calls: each kind, and each field set at least once.
 var callSamples = map[string]*call.Envelope{
-	"sync": {From: aliceHome, To: bobEntry, Route: facts.Lookup, Sync: &call.Sync{
+	"sync_first": {From: aliceHome, To: bobEntry, Route: facts.Lookup, Sync: &call.Sync{
 		ID: sampleID, Side: invitation.Caller, Version: call.Version{Number: 1 << 61, Round: 1},
-		WantReply: true, Permitted: true, Older: true, Own: call.Seat{Occupant: call.Occupant{LegID: 7}},
+		WantReply: true, Permitted: true, Own: call.Seat{Occupant: call.Occupant{LegID: 7}},
 	}},
-	"sync_ended": {From: bobHome, To: aliceHome, Sync: &call.Sync{
+	"sync_done": {From: bobHome, To: aliceHome, Sync: &call.Sync{
 		ID: sampleID, Side: invitation.Callee, Version: call.Version{Number: 5, Round: 3},
-		Seen: call.Version{Number: 1 << 61, Round: 2}, Older: true, Away: true,
+		Seen: call.Version{Number: 1 << 61, Round: 2}, Away: true,
 		AwayFor: 5 * time.Second, Done: true, Event: call.Event{Grade: call.Final, Talk: time.Hour},
 		Own: call.Seat{Talk: time.Hour, Occupant: call.Occupant{
 			LegID: 4_000_000_000, Source: call.Measured, Held: time.Hour,
@@ -75,11 +75,11 @@ func init() {
 	for name, e := range callSamples {
 		samples["call_"+name] = sample{peerwire.KindCall, e}
 	}
-	samples["events_call_ended"] = sample{peerwire.KindEvents, &peerwire.Events{From: "node-1", Copy: &events.Undelivered{
+	eventSamples["call_ended"] = &events.Undelivered{
 		Event: invitation.Event{
 			Kind: invitation.EventCallEnded, ID: sampleID, At: 1_763_884_800_000_001, Caller: "alice", Callee: "bob",
 			CallEnd:  &invitation.CallEnd{Reason: invitation.CallLost, By: invitation.Caller, Talk: time.Minute},
 			OneSided: true,
 		},
-	}}}
+	}
 }

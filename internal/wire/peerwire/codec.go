@@ -20,7 +20,6 @@ import (
 // The kinds of payload of an envelope.
 const (
 	KindHome     = cluster.Kind(peerpb.Kind_KIND_HOME)
-	KindEvents   = cluster.Kind(peerpb.Kind_KIND_EVENTS)
 	KindReplicas = cluster.Kind(peerpb.Kind_KIND_REPLICAS)
 	KindCall     = cluster.Kind(peerpb.Kind_KIND_CALL)
 	KindMark     = cluster.Kind(peerpb.Kind_KIND_MARK)
@@ -85,10 +84,6 @@ func (c Codec) message(kind cluster.Kind, payload any) (proto.Message, error) {
 		if kind == KindCall {
 			return new(callScratch).envelopeMessage(p)
 		}
-	case *Events:
-		if kind == KindEvents {
-			return eventsMessage(p)
-		}
 	case *Replicas:
 		if kind == KindReplicas {
 			return replicasMessage(p), nil
@@ -113,7 +108,7 @@ func (c Codec) message(kind cluster.Kind, payload any) (proto.Message, error) {
 	return nil, fmt.Errorf("kind %d does not carry it", kind)
 }
 
-// Decode reads the payload of an envelope: a *[facts.Message], *[Events], *[Replicas], *[call.Envelope], *[pace.Mark],
+// Decode reads the payload of an envelope: a *[facts.Message], *[Replicas], *[call.Envelope], *[pace.Mark],
 // *[lease.Message], *[ask.Request] or *[ask.Response], by kind. Its error wraps [ErrMalformed], or [cluster.ErrUnknown]
 // for what a newer version may have sent.
 func (c Codec) Decode(kind cluster.Kind, data []byte) (any, error) {
@@ -132,12 +127,6 @@ func (c Codec) parse(kind cluster.Kind, data []byte) (any, error) {
 			return nil, malformed("not a message to a home")
 		}
 		return homeOf(m, c.Now(), c.Pool)
-	case KindEvents:
-		m := new(peerpb.Events)
-		if err := unmarshal.Unmarshal(data, m); err != nil {
-			return nil, malformed("not a message about events")
-		}
-		return eventsOf(m)
 	case KindCall:
 		m := new(peerpb.CallEnvelope)
 		if err := unmarshal.Unmarshal(data, m); err != nil {
@@ -170,10 +159,6 @@ func (c Codec) DecodeAged(kind cluster.Kind, data []byte, age time.Duration) (an
 		return nil, err
 	}
 	switch p := payload.(type) {
-	case *Events:
-		if p.Copy != nil {
-			p.Copy.Age += age
-		}
 	case *Replicas:
 		p.Age = age
 	case *ask.Request:

@@ -58,8 +58,8 @@ func TestHeldBack(t *testing.T) {
 		left func(any) time.Duration
 		want time.Duration
 	}{
-		"events_copy":  {func(p any) time.Duration { return p.(*peerwire.Events).Copy.Age }, sampleEvent.Age + age},
-		"node_request": {func(p any) time.Duration { return p.(*ask.Request).Remaining }, 0}, // of 2.5 s
+		"replicas_entries": {func(p any) time.Duration { return p.(*peerwire.Replicas).Age }, age},
+		"node_request":     {func(p any) time.Duration { return p.(*ask.Request).Remaining }, 0}, // of 2.5 s
 	} {
 		s := samples[name]
 		got, err := codecAt(now).DecodeAged(s.kind, s.golden(t, name), age)
@@ -75,12 +75,11 @@ func TestHeldBack(t *testing.T) {
 // TestNotForPeers checks the errors for payloads that a program must not send to peers.
 func TestNotForPeers(t *testing.T) {
 	for name, s := range map[string]sample{
-		"nothing":        {peerwire.KindHome, &facts.Message{From: aliceHome, To: bobEntry}},
-		"nothing at all": {peerwire.KindEvents, new(peerwire.Events)},
-		"wrong kind":     {peerwire.KindHome, new(ask.Request)},
-		"another":        {peerwire.KindResponse, new(ask.Request)},
-		"no kind":        {0, homes["seen"]},
-		"stranger":       {peerwire.KindHome, "text"},
+		"nothing":    {peerwire.KindHome, &facts.Message{From: aliceHome, To: bobEntry}},
+		"wrong kind": {peerwire.KindHome, new(ask.Request)},
+		"another":    {peerwire.KindResponse, new(ask.Request)},
+		"no kind":    {0, homes["seen"]},
+		"stranger":   {peerwire.KindHome, "text"},
 		"not UTF-8": {peerwire.KindHome, &facts.Message{From: aliceHome, To: bobEntry, Sync: &facts.Sync{
 			ID: sampleID, Side: invitation.Callee, Facts: facts.Facts{Invite: &invitation.Terms{ID: sampleID, Content: "\xff"}},
 		}}},
@@ -94,10 +93,8 @@ func TestNotForPeers(t *testing.T) {
 // TestNewerVersions: messages of newer nodes and malformed ones have different errors, and unknown fields are ignored.
 func TestNewerVersions(t *testing.T) {
 	newer := protowire.AppendBytes(protowire.AppendTag(nil, 999, protowire.BytesType), []byte("new"))
-	for _, kind := range []cluster.Kind{99, peerwire.KindEvents} {
-		if got, err := codecAt(now).Decode(kind, newer); !errors.Is(err, cluster.ErrUnknown) {
-			t.Errorf("kind %d: got %+v, %v", kind, got, err)
-		}
+	if got, err := codecAt(now).Decode(99, newer); !errors.Is(err, cluster.ErrUnknown) {
+		t.Errorf("kind 99: got %+v, %v", got, err)
 	}
 	for name, s := range samples {
 		got, err := codecAt(now).Decode(s.kind, append(s.golden(t, name), newer...))
@@ -108,40 +105,15 @@ func TestNewerVersions(t *testing.T) {
 }
 
 func TestMalformed(t *testing.T) {
-	random, id := []byte("\xff\xff\xff"), sampleID[:]
-	events := func(e *peerpb.Events) []byte {
-		e.From = "n"
-		return encoded(t, e)
-	}
-	held := func(ids ...[]byte) []byte {
-		return events(&peerpb.Events{Message: &peerpb.Events_Held{Held: &peerpb.InvitationIds{Ids: ids}}})
-	}
-	event := func(e *peerpb.Event) []byte { return events(&peerpb.Events{Message: &peerpb.Events_Copy{Copy: e}}) }
 	for name, c := range map[string]struct {
 		kind cluster.Kind
 		data []byte
 	}{
-		"random home":   {peerwire.KindHome, random},
-		"random events": {peerwire.KindEvents, random},
-		"from nobody": {
-			peerwire.KindEvents,
-			encoded(t, &peerpb.Events{Message: &peerpb.Events_Held{Held: &peerpb.InvitationIds{Ids: [][]byte{id}}}}),
-		},
+		"random home":        {peerwire.KindHome, []byte("\xff\xff\xff")},
 		"replicas of nobody": {peerwire.KindReplicas, encoded(t, &peerpb.Replicas{Table: "busy"})},
 		"the last version": {
 			peerwire.KindReplicas, encoded(t, &peerpb.Replicas{From: "a", Entries: []*peerpb.ReplicaEntry{{Version: 1 << 63}}}),
 		},
-		"no ids":        {peerwire.KindEvents, held()},
-		"short id":      {peerwire.KindEvents, held(id[:15])},
-		"no such shard": {peerwire.KindEvents, held(append([]byte{0xff}, id[1:]...))},
-		"zero id":       {peerwire.KindEvents, held(make([]byte, 16))},
-		"many ids":      {peerwire.KindEvents, held(make([][]byte, peerwire.MaxEventIDs+1)...)},
-		"no event":      {peerwire.KindEvents, event(&peerpb.Event{InvitationId: id})},
-		"of the future": {peerwire.KindEvents, event(&peerpb.Event{Kind: 1, InvitationId: id, AgeUs: -1})},
-		"many sinks": {
-			peerwire.KindEvents, event(&peerpb.Event{Kind: 1, InvitationId: id, Sinks: make([]string, 65)}),
-		},
-		"a reason of 256": {peerwire.KindEvents, event(&peerpb.Event{Kind: 1, InvitationId: id, Reason: 256})},
 	} {
 		if got, err := codecAt(now).Decode(c.kind, c.data); !errors.Is(err, peerwire.ErrMalformed) ||
 			got != nil && !reflect.ValueOf(got).IsNil() {
@@ -150,22 +122,36 @@ func TestMalformed(t *testing.T) {
 	}
 }
 
-// TestOutcomesRefuse: outcomes that only a newer version can have written are left out of a list.
-func TestOutcomesRefuse(t *testing.T) {
-	ok := func() *peerpb.RememberedOutcome {
-		return &peerpb.RememberedOutcome{InvitationId: sampleID[:], Side: 1, Caller: "alice", Callee: "bob"}
-	}
-	newer, wrong, nobodys := ok(), ok(), ok()
-	newer.Outcome, wrong.Side, nobodys.Callee = 99, 0, ""
-	if got, err := peerwire.Outcomes(&peerpb.Outcomes{Outcomes: []*peerpb.RememberedOutcome{newer, ok()}}); err != nil ||
-		len(got) != 1 {
-		t.Errorf("with a newer one: %+v, %v", got, err)
-	}
-	for name, list := range map[string][]*peerpb.RememberedOutcome{
-		"none": nil, "too many": make([]*peerpb.RememberedOutcome, outcomes.MaxPerMessage+1), "no side": {wrong},
-		"nobody's": {nobodys}, "no id": {{Side: 1}},
+func TestMalformedEvents(t *testing.T) {
+	id := sampleID[:]
+	for name, e := range map[string]*peerpb.Event{
+		"short id":        {Kind: 1, InvitationId: id[:15]},
+		"no such shard":   {Kind: 1, InvitationId: append([]byte{0xff}, id[1:]...)},
+		"zero id":         {Kind: 1, InvitationId: make([]byte, 16)},
+		"no event":        {InvitationId: id},
+		"of the future":   {Kind: 1, InvitationId: id, AgeUs: -1},
+		"many sinks":      {Kind: 1, InvitationId: id, Sinks: make([]string, 65)},
+		"a reason of 256": {Kind: 1, InvitationId: id, Reason: 256},
 	} {
-		if got, err := peerwire.Outcomes(&peerpb.Outcomes{Outcomes: list}); !errors.Is(err, peerwire.ErrMalformed) {
+		if got, err := peerwire.DecodeEvent(encoded(t, e)); !errors.Is(err, peerwire.ErrMalformed) {
+			t.Errorf("%s: got %+v, %v", name, got, err)
+		}
+	}
+}
+
+// TestOutcomesRefuse: outcomes of newer nodes and malformed ones have different errors.
+func TestOutcomesRefuse(t *testing.T) {
+	id := sampleID[:]
+	newer := &peerpb.RememberedOutcome{InvitationId: id, Side: 1, Caller: "alice", Callee: "bob", Outcome: 99}
+	if got, err := peerwire.DecodeOutcome(encoded(t, newer)); !errors.Is(err, cluster.ErrUnknown) {
+		t.Errorf("a newer one: %+v, %v", got, err)
+	}
+	for name, o := range map[string]*peerpb.RememberedOutcome{
+		"no side":  {InvitationId: id, Caller: "alice", Callee: "bob"},
+		"nobody's": {InvitationId: id, Side: 1, Caller: "alice"},
+		"no id":    {Side: 1},
+	} {
+		if got, err := peerwire.DecodeOutcome(encoded(t, o)); !errors.Is(err, peerwire.ErrMalformed) {
 			t.Errorf("%s: got %+v, %v", name, got, err)
 		}
 	}
@@ -180,7 +166,7 @@ func TestBodiesAreComplete(t *testing.T) {
 	event.Remaining, event.SetUp, event.Ring, event.Total, event.Age =
 		time.Second, time.Minute, time.Hour, 2*time.Hour, 3*time.Hour
 	event.Unconfirmed = 4 * time.Hour
-	if got, err := peerwire.Outcomes(peerwire.OutcomesMessage([]outcomes.Outcome{outcome})); err != nil ||
+	if got, err := decodeOutcomeList(outcomeList([]outcomes.Outcome{outcome})); err != nil ||
 		!reflect.DeepEqual(got, []outcomes.Outcome{outcome}) {
 		t.Errorf("%+v arrives as %+v, %v", outcome, got, err)
 	}

@@ -8,12 +8,11 @@
 //
 //	KindHome       *facts.Message    between homes, invitations and the directory
 //	KindCall       *call.Envelope    between homes, about calls and messages
-//	KindEvents     *Events           about copies of events, with older members
 //	KindReplicas   *Replicas         entries of a replicated table
 //	KindRequest    *ask.Request      a request to a node or to the owner of a shard
 //	KindResponse   *ask.Response     its response
 //
-// Known, Outcomes and MovedEvents are decoded from the bodies of requests and responses.
+// Known and MovedEvents are decoded from the bodies of requests and responses.
 //
 // # Guarantees
 //

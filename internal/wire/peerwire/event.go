@@ -9,34 +9,8 @@ import (
 	"github.com/ringfleet/ringfleet/messages/peerpb"
 )
 
-// The limits of a message about events.
-const (
-	MaxEventIDs = 4_096
-	maxSinks    = 64
-)
-
-// Events is a message between two nodes about replicas of events. Exactly one field is set, in addition to From.
-type Events struct {
-	From      string // the sending node
-	Copy      *events.Undelivered
-	Held      []invitation.ID // at most MaxEventIDs
-	Delivered []invitation.ID // at most MaxEventIDs
-}
-
-func eventsMessage(e *Events) (*peerpb.Events, error) {
-	m := &peerpb.Events{From: e.From}
-	switch {
-	case e.Copy != nil:
-		m.Message = &peerpb.Events_Copy{Copy: eventMessage(e.Copy)}
-	case e.Held != nil:
-		m.Message = &peerpb.Events_Held{Held: idsMessage(e.Held)}
-	case e.Delivered != nil:
-		m.Message = &peerpb.Events_Delivered{Delivered: idsMessage(e.Delivered)}
-	default:
-		return nil, errors.New("an empty message about events")
-	}
-	return m, nil
-}
+// maxSinks is the largest number of sinks in an event.
+const maxSinks = 64
 
 // MaxMovedEvents is how many events one message transfers to another node at most.
 const MaxMovedEvents = 32
@@ -64,50 +38,6 @@ func MovedEvents(m *peerpb.TakeEventsRequest) ([]*events.Undelivered, error) {
 		list = append(list, e)
 	}
 	return list, nil
-}
-
-func idsMessage(ids []invitation.ID) *peerpb.InvitationIds {
-	m := &peerpb.InvitationIds{Ids: make([][]byte, len(ids))}
-	for i := range ids {
-		m.Ids[i] = ids[i][:]
-	}
-	return m
-}
-
-func idsOf(p *peerpb.InvitationIds) ([]invitation.ID, error) {
-	if n := len(p.GetIds()); n == 0 || n > MaxEventIDs {
-		return nil, malformed("the ids of %d events", n)
-	}
-	ids := make([]invitation.ID, len(p.GetIds()))
-	for i, b := range p.GetIds() {
-		var err error
-		if ids[i], err = parseID(b); err != nil {
-			return nil, err
-		}
-	}
-	return ids, nil
-}
-
-func eventsOf(m *peerpb.Events) (*Events, error) {
-	e := &Events{From: m.GetFrom()}
-	var err error
-	switch p := m.GetMessage().(type) {
-	case *peerpb.Events_Copy:
-		e.Copy, err = event(p.Copy)
-	case *peerpb.Events_Held:
-		e.Held, err = idsOf(p.Held)
-	case *peerpb.Events_Delivered:
-		e.Delivered, err = idsOf(p.Delivered)
-	default:
-		err = unknown("message about events")
-	}
-	if err == nil && e.From == "" {
-		err = malformed("a message about events without a sender")
-	}
-	if err != nil {
-		return nil, err
-	}
-	return e, nil
 }
 
 func eventMessage(e *events.Undelivered) *peerpb.Event {

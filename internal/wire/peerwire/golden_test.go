@@ -7,6 +7,7 @@ import (
 	"os"
 	"path/filepath"
 	"reflect"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -55,8 +56,6 @@ func (s sample) proto() proto.Message {
 		return new(peerpb.HomeMessage)
 	case peerwire.KindCall:
 		return new(peerpb.CallEnvelope)
-	case peerwire.KindEvents:
-		return new(peerpb.Events)
 	case peerwire.KindLease:
 		return new(peerpb.Lease)
 	case peerwire.KindMark:
@@ -93,12 +92,26 @@ func TestGolden(t *testing.T) {
 	}
 }
 
+// retired are the fields that golden files have, and that neither this release nor the previous one reads.
+var retired = []protoreflect.FullName{
+	"ringfleet.peer.v1.LegSync.leg_id", "ringfleet.peer.v1.LegSync.talk_us", "ringfleet.peer.v1.LegSync.measured",
+	"ringfleet.peer.v1.LegSync.event_emitted",
+}
+
 func checkSame(t *testing.T, name string, data, again []byte, one, other proto.Message) {
 	t.Helper()
 	if err := errors.Join(proto.Unmarshal(data, one), proto.Unmarshal(again, other)); err != nil {
 		t.Fatal(err)
 	}
-	if !proto.Equal(one, other) || len(data) != len(again) {
+	size := len(data)
+	if e, ok := one.(*peerpb.CallEnvelope); ok && e.GetSync() != nil {
+		s := e.GetSync().ProtoReflect()
+		for _, name := range retired {
+			s.Clear(s.Descriptor().Fields().ByName(name.Name()))
+		}
+		size = proto.Size(one)
+	}
+	if !proto.Equal(one, other) || size != len(again) {
 		t.Errorf("%s is encoded as\n%x; the golden file is\n%x", name, again, data)
 	}
 }
@@ -173,12 +186,12 @@ func bodies() map[string]body {
 	}}}
 	named := known()
 	named.Invitations[0].View.CalleeProfile, named.Invitations[0].View.Unattended = bob, true
-	return map[string]body{
+	all := map[string]body{
 		"events_members": {peerwire.TakeEventsRequest(members), members, func(m proto.Message) (any, error) {
 			return peerwire.MovedEvents(m.(*peerpb.TakeEventsRequest))
 		}},
-		"outcomes_members": {peerwire.OutcomesMessage(groupOutcomes), groupOutcomes, func(m proto.Message) (any, error) {
-			return peerwire.Outcomes(m.(*peerpb.Outcomes))
+		"outcomes_members": {outcomeList(groupOutcomes), groupOutcomes, func(m proto.Message) (any, error) {
+			return decodeOutcomeList(m.(*peerpb.Outcomes))
 		}},
 		"take_events_others": {peerwire.TakeEventsRequest(listings), listings, func(m proto.Message) (any, error) {
 			return peerwire.MovedEvents(m.(*peerpb.TakeEventsRequest))
@@ -186,8 +199,8 @@ func bodies() map[string]body {
 		"known_named": {peerwire.KnownMessage(named, now), named, func(m proto.Message) (any, error) {
 			return peerwire.KnownOf(m.(*peerpb.HomeLookResponse), now)
 		}},
-		"outcomes_named": {peerwire.OutcomesMessage(namedOutcomes), namedOutcomes, func(m proto.Message) (any, error) {
-			return peerwire.Outcomes(m.(*peerpb.Outcomes))
+		"outcomes_named": {outcomeList(namedOutcomes), namedOutcomes, func(m proto.Message) (any, error) {
+			return decodeOutcomeList(m.(*peerpb.Outcomes))
 		}},
 		"take_events_estimated": {peerwire.TakeEventsRequest(estimates), estimates, func(m proto.Message) (any, error) {
 			return peerwire.MovedEvents(m.(*peerpb.TakeEventsRequest))
@@ -198,14 +211,14 @@ func bodies() map[string]body {
 		"known": {peerwire.KnownMessage(known(), now), known(), func(m proto.Message) (any, error) {
 			return peerwire.KnownOf(m.(*peerpb.HomeLookResponse), now)
 		}},
-		"outcomes_replied": {peerwire.OutcomesMessage(repliedOutcomes), repliedOutcomes, func(m proto.Message) (any, error) {
-			return peerwire.Outcomes(m.(*peerpb.Outcomes))
+		"outcomes_replied": {outcomeList(repliedOutcomes), repliedOutcomes, func(m proto.Message) (any, error) {
+			return decodeOutcomeList(m.(*peerpb.Outcomes))
 		}},
-		"outcomes_rung": {peerwire.OutcomesMessage(rungOutcomes), rungOutcomes, func(m proto.Message) (any, error) {
-			return peerwire.Outcomes(m.(*peerpb.Outcomes))
+		"outcomes_rung": {outcomeList(rungOutcomes), rungOutcomes, func(m proto.Message) (any, error) {
+			return decodeOutcomeList(m.(*peerpb.Outcomes))
 		}},
-		"outcomes": {peerwire.OutcomesMessage(sampleOutcomes), sampleOutcomes, func(m proto.Message) (any, error) {
-			return peerwire.Outcomes(m.(*peerpb.Outcomes))
+		"outcomes": {outcomeList(sampleOutcomes), sampleOutcomes, func(m proto.Message) (any, error) {
+			return decodeOutcomeList(m.(*peerpb.Outcomes))
 		}},
 		"take_events_replied": {peerwire.TakeEventsRequest(repliedEvents), repliedEvents, func(m proto.Message) (any, error) {
 			return peerwire.MovedEvents(m.(*peerpb.TakeEventsRequest))
@@ -218,6 +231,40 @@ func bodies() map[string]body {
 			},
 		},
 	}
+	for name, e := range eventSamples {
+		list := []*events.Undelivered{e}
+		all["take_events_"+name] = body{peerwire.TakeEventsRequest(list), list, all["take_events"].read}
+	}
+	return all
+}
+
+// outcomeList encodes outcomes one by one, like a replicated table. The list only keeps them in one golden file.
+func outcomeList(list []outcomes.Outcome) *peerpb.Outcomes {
+	m := new(peerpb.Outcomes)
+	for i := range list {
+		one := new(peerpb.RememberedOutcome)
+		data, err := peerwire.EncodeOutcome(&list[i])
+		if err := errors.Join(err, proto.Unmarshal(data, one)); err != nil {
+			panic(err)
+		}
+		m.Outcomes = append(m.Outcomes, one)
+	}
+	return m
+}
+
+func decodeOutcomeList(m *peerpb.Outcomes) (list []outcomes.Outcome, err error) {
+	for _, one := range m.GetOutcomes() {
+		data, err := proto.Marshal(one)
+		if err != nil {
+			return nil, err
+		}
+		o, err := peerwire.DecodeOutcome(data)
+		if err != nil {
+			return nil, err
+		}
+		list = append(list, *o)
+	}
+	return list, nil
 }
 
 func (b *body) golden(t *testing.T, name string) (data []byte, m proto.Message) {
@@ -297,7 +344,7 @@ func unseen(t *testing.T, m protoreflect.MessageDescriptor, seen map[protoreflec
 	t.Helper()
 	for i := range m.Fields().Len() {
 		field := m.Fields().Get(i)
-		if !seen[field.FullName()] {
+		if !seen[field.FullName()] && !slices.Contains(retired, field.FullName()) {
 			t.Errorf("no golden file sets %s: add a sample that does, then go test ./internal/wire/peerwire -run Golden "+
 				"-write-golden", field.FullName())
 			seen[field.FullName()] = true

@@ -66,7 +66,7 @@ func init() {
 		Kind: invitation.EventMemberLeft, ID: sampleID, Caller: "alice", Callee: "bob", CallEnd: &end,
 		Member: &invitation.MemberChange{User: "zoe", Together: &invitation.Together{Talk: time.Minute, Estimated: true}},
 	}}
-	samples["events_member_together"] = sample{peerwire.KindEvents, &peerwire.Events{From: "node-1", Copy: left}}
+	eventSamples["member_together"] = left
 	addQualitySamples()
 	team := &events.Undelivered{Event: invitation.Event{
 		Kind: invitation.EventGroupEnded, ID: sampleID, Caller: "alice", Callee: "bob",
@@ -75,7 +75,7 @@ func init() {
 			Code: 1, Reason: invitation.CallerCanceled, Missed: true,
 		}}},
 	}}
-	samples["events_group_ended"] = sample{peerwire.KindEvents, &peerwire.Events{From: "node-1", Copy: team}}
+	eventSamples["group_ended"] = team
 	samples["home_add"] = sample{peerwire.KindHome, &facts.Message{
 		From:   aliceHome,
 		To:     bobHome,
@@ -121,7 +121,7 @@ func addQualitySamples() {
 		Kind: invitation.EventMemberLeft, ID: sampleID, Caller: "alice", CallerQuality: quality, CalleeQuality: quality,
 		Member: &invitation.MemberChange{User: "bob", Quality: quality},
 	}}
-	samples["events_quality"] = sample{peerwire.KindEvents, &peerwire.Events{From: "node-1", Copy: measured}}
+	eventSamples["quality"] = measured
 	address := facts.Address{Node: facts.NewMember("node-1", 1), Device: facts.Device{User: "bob", Name: "phone"}}
 	samples["call_sync_quality"] = sample{peerwire.KindCall, &call.Envelope{From: address, To: address, Sync: &call.Sync{
 		ID: sampleID, Side: invitation.Callee,

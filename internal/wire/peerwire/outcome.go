@@ -8,15 +8,6 @@ import (
 	"github.com/ringfleet/ringfleet/messages/peerpb"
 )
 
-// OutcomesMessage returns the message that sends outcomes to another node, at most [outcomes.MaxPerMessage].
-func OutcomesMessage(list []outcomes.Outcome) *peerpb.Outcomes {
-	m := &peerpb.Outcomes{Outcomes: make([]*peerpb.RememberedOutcome, len(list))}
-	for i := range list {
-		m.Outcomes[i] = outcomeMessage(&list[i])
-	}
-	return m
-}
-
 func outcomeMessage(o *outcomes.Outcome) *peerpb.RememberedOutcome {
 	m := &peerpb.RememberedOutcome{
 		InvitationId: idBytes(o.ID), Side: peerpb.Side(o.Side), Caller: string(o.Caller),
@@ -37,25 +28,6 @@ func outcomeMessage(o *outcomes.Outcome) *peerpb.RememberedOutcome {
 		}
 	}
 	return m
-}
-
-// Outcomes decodes the result of [OutcomesMessage]. Outcomes that only a newer version can have written are skipped.
-// The error wraps [ErrMalformed].
-func Outcomes(m *peerpb.Outcomes) ([]outcomes.Outcome, error) {
-	if n := len(m.GetOutcomes()); n == 0 || n > outcomes.MaxPerMessage {
-		return nil, malformed("a list of %d outcomes", n)
-	}
-	list := make([]outcomes.Outcome, 0, len(m.GetOutcomes()))
-	for _, p := range m.GetOutcomes() {
-		o, err := outcome(p)
-		switch {
-		case errors.Is(err, ErrMalformed):
-			return nil, err
-		case err == nil:
-			list = append(list, o)
-		}
-	}
-	return list, nil
 }
 
 func outcome(p *peerpb.RememberedOutcome) (outcomes.Outcome, error) {

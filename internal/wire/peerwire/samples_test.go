@@ -175,12 +175,11 @@ var homes = map[string]*facts.Message{
 	},
 }
 
+// eventSamples are further events for [bodies].
+var eventSamples = map[string]*events.Undelivered{}
+
 // samples has each kind of message at least once, and each field set at least once.
 var samples = map[string]sample{
-	"events_copy":      {peerwire.KindEvents, &peerwire.Events{From: "node-1", Copy: sampleEvent}},
-	"events_held":      {peerwire.KindEvents, &peerwire.Events{From: "node-1", Held: []invitation.ID{sampleID, otherID}}},
-	"events_delivered": {peerwire.KindEvents, &peerwire.Events{From: "node-1", Delivered: []invitation.ID{sampleID}}},
-
 	"replicas_entries": {
 		peerwire.KindReplicas, &peerwire.Replicas{From: "node-1", Table: "busy", Entries: []peerwire.Replica{
 			{Key: "alice", Version: 1 << 60, Value: []byte("later"), Remaining: 49 * 24 * time.Hour, Keep: 50 * 24 * time.Hour},

@@ -9,23 +9,18 @@ import (
 	"github.com/ringfleet/ringfleet/messages/peerpb"
 )
 
-// This file encodes the state of a leg. Each message also has the fields that members without seats read, and their
-// messages are translated to seats here, so that package call has one machine for both.
+// This file encodes the state of a leg.
 
 func legSyncMessage(s *call.Sync) *peerpb.LegSync {
 	p := &peerpb.LegSync{
-		InvitationId: idBytes(s.ID), Side: peerpb.Side(s.Side), LegId: s.Own.LegID, Number: s.Version.Number,
-		Round: s.Version.Round, SeenNumber: s.Seen.Number, SeenRound: s.Seen.Round, WantReply: s.WantReply,
-		Permitted: s.Permitted, Gone: s.Gone, Measured: s.Own.Source == call.Measured, End: legEndMessage(s.End),
-		Done: s.Done, EventEmitted: s.Event.Grade != call.NotEmitted,
-	}
-	if s.Own.Source != call.Unanswered {
-		p.TalkUs = new(microseconds(s.Own.Talk))
+		InvitationId: idBytes(s.ID), Side: peerpb.Side(s.Side), Number: s.Version.Number, Round: s.Version.Round,
+		SeenNumber: s.Seen.Number, SeenRound: s.Seen.Round, WantReply: s.WantReply, Permitted: s.Permitted, Gone: s.Gone,
+		End: legEndMessage(s.End), Done: s.Done,
 	}
 	if s.Away {
 		p.AwayUs = new(microseconds(s.AwayFor))
 	}
-	if !s.Older && !s.Gone {
+	if !s.Gone {
 		p.Own, p.Yours, p.Replaces, p.Follows = seatMessage(&s.Own), seatMessage(&s.Yours), s.Replaces, s.Follows
 		p.Doubted, p.Observations = s.Doubted, []byte(s.Observations)
 		p.LeaseTerm = s.LeaseTerm
@@ -49,11 +44,7 @@ func legSyncOf(p *peerpb.LegSync) (*call.Sync, error) {
 	s.ID, errs[0] = parseID(p.GetInvitationId())
 	s.Side, errs[1] = enum[invitation.Side](p.GetSide(), int(invitation.Callee)+1, "side")
 	s.End, errs[2] = legEndOf(p.GetEnd())
-	switch {
-	case s.Gone:
-	case p.GetOwn() == nil:
-		deriveSeats(s, p)
-	default:
+	if !s.Gone {
 		s.Replaces, s.Follows, s.Event.Talk = p.GetReplaces(), p.GetFollows(), duration(p.GetEventTalkUs())
 		s.Doubted, s.Observations = p.GetDoubted(), string(p.GetObservations())
 		s.LeaseTerm = p.GetLeaseTerm()
@@ -69,24 +60,6 @@ func legSyncOf(p *peerpb.LegSync) (*call.Sync, error) {
 		errs[6] = malformed("a leg without a side or an id")
 	}
 	return s, errors.Join(errs[:]...)
-}
-
-// deriveSeats completes the Sync of a member without seats. Such a member has one clock for both sides.
-func deriveSeats(s *call.Sync, p *peerpb.LegSync) {
-	s.Older, s.Own.LegID = true, p.GetLegId()
-	if p.TalkUs != nil {
-		s.Own.Source, s.Own.Talk = call.Reported, duration(p.GetTalkUs())
-		s.Own.Held = max(s.Own.Talk-s.AwayFor, 0)
-		if p.GetMeasured() {
-			s.Own.Source, s.Yours.Source, s.Yours.Talk = call.Measured, call.Measured, s.Own.Talk
-		}
-	}
-	if s.End != nil {
-		s.Own.Held = s.End.Talk
-	}
-	if p.GetEventEmitted() {
-		s.Event = call.Event{Grade: call.Final, Talk: s.Own.Held}
-	}
 }
 
 func seatMessage(s *call.Seat) *peerpb.CallSeat {
