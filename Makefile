@@ -48,8 +48,8 @@ build: ## Build everything; the commands go to bin/
 	go build -o bin/ ./cmd/... ./loadtest
 
 .PHONY: test
-test: ## Run every test (what CI and the README run; FULL=1: with four times the random calls)
-	TEST_FULL=$(FULL) go test $(PKG)
+test: ## Run every test (what CI and the README run; FULL=1: scale tests and random searches at full size)
+	TEST_FULL=$(FULL) go test $(if $(FULL),-timeout 1h) $(PKG)
 
 .PHONY: race
 # These packages have no goroutines, or their tests only start other processes.
@@ -255,8 +255,8 @@ stories: ## Judge the whole product in 2,000 random stories (minutes); STORYFLAG
 
 # The tests in internal/verify/fleet that belong to `make compat`.
 COMPAT = TestOlder|TestReplaceCluster$$
-# The tests among them that concern only commits before e6f81b6a.
-COMPAT_FULL = TestOlderLoadtestModes|TestOlderPartsStayOutOfGroups|TestReplaceCluster
+# The tests among them that concern only commits before the previous release.
+COMPAT_FULL = TestOlderLoadtestModes|TestOlderAppsStayOutOfGroups|TestOlderNodeIsRefused|TestReplaceCluster
 
 .PHONY: cluster-test
 cluster-test: ## Test clusters of real processes: restarts, partitions, bad peers, upgrades (FULL=1: for longer)
@@ -268,7 +268,7 @@ network-test: ## Test real nodes behind nginx and HAProxy in network namespaces 
 		-fleet.network -fleet.commit '$(COMMIT)' $(NETWORKFLAGS)
 
 .PHONY: compat
-compat: sdk/js/node_modules/.package-lock.json ## Check that programs, settings, clients, tickets and stores of commit 049df3c5 work with this one (FULL=1: also of e6f81b6a, 5032a43, 8a54bfb and 1337613)
+compat: sdk/js/node_modules/.package-lock.json ## Check that programs, settings, clients, tickets and stores of commit d28f956b work with this one (FULL=1: also of 049df3c5, e6f81b6a, 5032a43, 8a54bfb and 1337613)
 	cd compat && go vet ./... && go test -count=1 . $(if $(FULL),-full)
 	go test ./internal/call -run TestPromisedTickets
 	TEST_POSTGRES=1 go test ./internal/verify/fleet -count=1 $(VERBOSE) -timeout 1h -run '$(COMPAT)' \
@@ -277,7 +277,7 @@ compat: sdk/js/node_modules/.package-lock.json ## Check that programs, settings,
 	cd compat/sdks && go test -count=1 -timeout 30m . $(if $(FULL),-full -breaks)
 
 .PHONY: upgrade-test
-upgrade-test: ## Upgrade a cluster of commit 049df3c5 and roll it back, under load and with group calls (needs PostgreSQL; FULL=1: for longer, and also of e6f81b6a, 5032a43 and 8a54bfb)
+upgrade-test: ## Upgrade a cluster of commit d28f956b and roll it back, under load and with group calls (needs PostgreSQL; FULL=1: for longer)
 	TEST_POSTGRES=1 go test ./internal/verify/fleet -count=1 $(VERBOSE) -timeout 30m -run 'TestUpgradeAndBack$$' -fleet.size $(if $(FULL),full,short)
 
 .PHONY: trace-demo

@@ -36,6 +36,15 @@ func TestAPICheckFindsBreaks(t *testing.T) {
 		return dir
 	}
 	before := load(t, write(t, nil))
+	t.Run("further internal type", func(t *testing.T) {
+		const limits = inner + "type Burst int\ntype Limits struct{ Rate int; "
+		for field, want := range map[string]string{"Burst Burst }": "example.com/m/internal/i.Burst", "burst Burst }": ""} {
+			now := load(t, write(t, map[string]string{"internal/i/i.go": limits + field}))
+			if got := strings.Join(newlyExposed(before, now), " "); got != want {
+				t.Errorf("with the field %s: got %q, want %q", field, got, want)
+			}
+		}
+	})
 	for _, c := range []struct{ name, file, text, want string }{
 		{"new function", "q/q.go", "package q\nfunc New() {}", ""},
 		{"internal function removed", "internal/i/i.go", inner + "type Limits struct{ Rate int }", ""},

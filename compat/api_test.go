@@ -47,7 +47,7 @@ func forPromised(t *testing.T, test func(t *testing.T, source string)) {
 	t.Helper()
 	commits := []string{fleet.Promised}
 	if *full {
-		commits = append(commits, fleet.BeforeTransfers, fleet.BeforeGroups, fleet.BeforeCalls)
+		commits = append(commits, fleet.BeforeLeases, fleet.BeforeTransfers, fleet.BeforeGroups, fleet.BeforeCalls)
 	}
 	for _, commit := range commits {
 		t.Run(commit, func(t *testing.T) {

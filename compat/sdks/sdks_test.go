@@ -46,7 +46,7 @@ var all = []sdk{kotlin, dart, swift}
 func TestAPI(t *testing.T) {
 	commits := []string{fleet.Promised}
 	if *full {
-		commits = append(commits, fleet.BeforeTransfers, fleet.BeforeGroups)
+		commits = append(commits, fleet.BeforeLeases, fleet.BeforeTransfers, fleet.BeforeGroups)
 	}
 	for _, k := range all {
 		for _, commit := range commits {

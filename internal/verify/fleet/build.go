@@ -120,32 +120,6 @@ func extract(name string, r io.Reader) error {
 	return os.WriteFile(name, text, 0o644)
 }
 
-// FirstWith returns the first commit in which a file below `folder` contains `text`. It searches the history of the
-// module around the working directory, and returns an error if there is no history or no such commit.
-func FirstWith(ctx context.Context, text, folder string) (string, error) {
-	top, err := output(ctx, "", "git", "rev-parse", "--show-toplevel")
-	if err != nil {
-		return "", err
-	}
-	root := strings.TrimSpace(string(top))
-	shallow, err := output(ctx, root, "git", "rev-parse", "--is-shallow-repository")
-	if err != nil {
-		return "", err
-	}
-	if strings.TrimSpace(string(shallow)) == "true" {
-		return "", errors.New("fleet: this clone has no history (git fetch --unshallow gets it)")
-	}
-	list, err := output(ctx, root, "git", "log", "--reverse", "--format=%H", "-S"+text, "--", folder)
-	if err != nil {
-		return "", err
-	}
-	first, _, _ := strings.Cut(string(list), "\n")
-	if first == "" {
-		return "", fmt.Errorf("fleet: no commit has %q in %s", text, folder)
-	}
-	return first, nil
-}
-
 // output runs a command and returns its standard output. The error has its standard error.
 func output(ctx context.Context, dir, name string, args ...string) ([]byte, error) {
 	command := exec.CommandContext(ctx, name, args...)

@@ -53,7 +53,7 @@ func TestBuild(t *testing.T) {
 	}
 	run(t, dir, "git", "init", "-q")
 	first := commit("first")
-	second := commit("second")
+	commit("second")
 	program("changed")
 	for _, c := range []struct{ commit, want string }{{"", "changed"}, {first, "first"}, {"HEAD", "second"}} {
 		b, err := fleet.Build(t.Context(), fleet.BuildOptions{Module: filepath.Join(dir, "cmd"), Commit: c.commit})
@@ -70,13 +70,6 @@ func TestBuild(t *testing.T) {
 	}
 	if text := run(t, dir, "git", "status", "--short"); text != "M cmd/node/main.go" {
 		t.Errorf("the checkout was changed: %s", text)
-	}
-	t.Chdir(dir)
-	if got, err := fleet.FirstWith(t.Context(), `"second"`, "cmd"); err != nil || got != second {
-		t.Errorf("the first commit with it is %s, %v; want %s", got, err, second)
-	}
-	if _, err := fleet.FirstWith(t.Context(), "nowhere", "cmd"); err == nil {
-		t.Error("a commit has what no commit has")
 	}
 	program("\"")
 	if _, err := fleet.Build(t.Context(), fleet.BuildOptions{Module: dir}); err == nil ||

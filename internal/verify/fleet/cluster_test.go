@@ -17,8 +17,6 @@ import (
 // The tests of real nodes take long. They run only with -fleet.size: see make cluster-test.
 var (
 	size = flag.String("fleet.size", "", "test real nodes: short, full or cost")
-	old  = flag.String("fleet.old", "",
-		"the commit of the older nodes in the test of upgrades; default: the first that has a cluster")
 	logs = flag.String("fleet.logs", "", "folder for the nodes' logs; default: none are kept")
 	rate = flag.Int("fleet.rate", 300, "calls per second of the cost")
 	race = flag.Bool("fleet.race", false, "build the nodes with the race detector")

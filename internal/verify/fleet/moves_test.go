@@ -9,7 +9,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/ringfleet/ringfleet/cluster"
 	"github.com/ringfleet/ringfleet/internal/verify/fleet"
 	"github.com/ringfleet/ringfleet/internal/verify/fleet/faultproxy"
 )
@@ -17,12 +16,7 @@ import (
 // steady starts a constant load, which continues until it is stopped, and waits a while.
 func (b *testCluster) steady(full bool, calm time.Duration) *fleet.Load {
 	b.Helper()
-	return b.steadyWithin(full, calm, time.Second) // docs/spec.md P2: events may be 1 s later while shards move
-}
-
-// steadyWithin is steady with another limit for how late events may be.
-func (b *testCluster) steadyWithin(full bool, calm, late time.Duration) *fleet.Load {
-	b.Helper()
+	const late = time.Second // docs/spec.md P2: events may be 1 s later while shards move
 	l := startLoad(b.T, b.Nodes(), "--users", pick(full, "600", "150"), "--rate", pick(full, "200", "60"),
 		"--duration", fleet.LongestLoad.String(), "--allow-reconnects", "--takeover", late.String())
 	l.AwaitCalls()
@@ -156,42 +150,4 @@ func (b *testCluster) sameViews(ctx context.Context) bool {
 		}
 	}
 	return true
-}
-
-// TestUpgrade: nodes of an older commit and of this one form one cluster, and each old node is replaced by a new one,
-// under load.
-func TestUpgrade(t *testing.T) {
-	full := requireSize(t)
-	commit := *old
-	if commit == "" {
-		var err error
-		// Find the first commit with the current protocol between nodes. Nodes of older commits form separate clusters.
-		if commit, err = fleet.FirstWith(t.Context(), fmt.Sprint("ProtocolVersion = ", cluster.ProtocolVersion),
-			"cluster/view.go"); err != nil {
-			t.Skipf("an older commit cannot be had: %v", err)
-		}
-	}
-	before, err := fleet.Build(t.Context(), fleet.BuildOptions{Commit: commit})
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(before.Remove)
-	b := startCluster(t, fleet.Config{})
-	for _, name := range numbered("node-", 3) {
-		if _, err := b.Add(within(t, limit), fleet.NodeOptions{Name: name, Binary: before.Path("node")}); err != nil {
-			t.Fatal(err)
-		}
-	}
-	b.settled()
-	t.Logf("the older nodes are of commit %s", commit)
-	// The first nodes of this protocol let a repeated Send wait 5 s for the callee's side, even past its deadline.
-	l := b.steadyWithin(full, 3*time.Second, 5*time.Second)
-	for i, n := range b.Nodes() {
-		l.Phase(fmt.Sprintf("%d of 3 is new", i+1))
-		b.drain(n)
-		b.start(n, fleet.StartOptions{Binary: built(t).Path("node")})
-		l.Lasts(pick(full, 10*time.Second, 2*time.Second))
-	}
-	flawless(t, l.Finish())
-	b.quiet()
 }

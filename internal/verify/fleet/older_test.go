@@ -79,7 +79,7 @@ func removeOlderPrograms() {
 // TestOlderPrograms runs the programs of each promised commit against a node of this commit, and the clients of this
 // commit against a node of the promised commit. The load generators check every call.
 func TestOlderPrograms(t *testing.T) {
-	forPromised(t, testOlderPrograms, fleet.BeforeTransfers, fleet.BeforeGroups, fleet.BeforeCalls, promised)
+	forPromised(t, testOlderPrograms, fleet.BeforeLeases, fleet.BeforeTransfers, fleet.BeforeGroups, fleet.BeforeCalls, promised)
 }
 
 func testOlderPrograms(t *testing.T, commit string) {
@@ -185,7 +185,7 @@ func TestOlderLoadtestModes(t *testing.T) {
 // TestOlderNpmPackage compares the npm package with the package of the promised commit, and runs each of the two
 // against the node of the other commit. It needs the tools that `make compat` installs in sdk/js/.
 func TestOlderNpmPackage(t *testing.T) {
-	forPromised(t, testOlderNpmPackage, fleet.BeforeTransfers, fleet.BeforeGroups, fleet.BeforeCalls)
+	forPromised(t, testOlderNpmPackage, fleet.BeforeLeases, fleet.BeforeTransfers, fleet.BeforeGroups, fleet.BeforeCalls)
 }
 
 func testOlderNpmPackage(t *testing.T, commit string) {

@@ -3,7 +3,6 @@ package fleet_test
 import (
 	"bufio"
 	"cmp"
-	"errors"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -17,9 +16,8 @@ import (
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
-// TestOlderPartsStayOutOfGroups adds a phone of a commit without groups to a call, and then tries an add while the
-// cluster has a node of that commit.
-func TestOlderPartsStayOutOfGroups(t *testing.T) {
+// TestOlderAppsStayOutOfGroups adds a phone of a commit without groups to a call.
+func TestOlderAppsStayOutOfGroups(t *testing.T) {
 	requireSize(t)
 	before, b := builtAt(t, fleet.BeforeGroups), startCluster(t, fleet.Config{}, "node")
 	ctx, target := within(t, limit), b.Nodes()[0].ClientURL()
@@ -50,18 +48,11 @@ func TestOlderPartsStayOutOfGroups(t *testing.T) {
 		strings.Contains(screen.String(), "alice calls") {
 		t.Errorf("the answer is %+v, and the older phone shows:\n%s", answer, &screen)
 	}
-
-	_, err = b.Add(ctx, fleet.NodeOptions{Name: "older", Binary: before.Path("node")})
-	must(cmp.Or(err, b.Settled(ctx)))
-	_, err = talk.Add(ctx, "dave", client.CallOptions{})
-	if why, ok := errors.AsType[*invitation.Refusal](err); !ok || why.Cause != invitation.GroupsUnsupported {
-		t.Errorf("with an older node the error is %v", err)
-	}
 }
 
 // TestOlderAppsAreTransferred lets a desk ask a doctor first, and then connect a patient. Only the desk has today's SDK.
 func TestOlderAppsAreTransferred(t *testing.T) {
-	forPromised(t, testOlderAppsAreTransferred, fleet.BeforeTransfers)
+	forPromised(t, testOlderAppsAreTransferred, fleet.BeforeLeases, fleet.BeforeTransfers)
 }
 
 func testOlderAppsAreTransferred(t *testing.T, commit string) {

@@ -21,15 +21,20 @@ import (
 )
 
 // TestOlderStore lets a node of the promised commit create a store, uses it with a node of this commit, and then with
-// the older node again. With PostgreSQL a second older node runs all the time. At each step every node writes a
-// registration, a do-not-disturb and a call, and must read what all nodes have written so far.
+// the older node again. At each step every node writes a registration, a do-not-disturb and a call, and must read what
+// all nodes have written so far. With PostgreSQL a second node of the previous release runs all the time. A cluster of
+// an earlier commit has one node, so it is stopped as a whole.
 //
 // If the commit has group calls, each node also records one, and every member's record must keep its talk time.
 func TestOlderStore(t *testing.T) {
 	forPromised(t, func(t *testing.T, commit string) {
+		nodes := 1
+		if commit == fleet.Promised {
+			nodes = 2
+		}
 		t.Run("SQLite", func(t *testing.T) { testOlderStore(t, commit, filepath.Join(t.TempDir(), "store.db"), 1) })
-		t.Run("PostgreSQL", func(t *testing.T) { testOlderStore(t, commit, testdb.StartPostgres(t).URL(), 2) })
-	}, fleet.BeforeTransfers, fleet.BeforeGroups)
+		t.Run("PostgreSQL", func(t *testing.T) { testOlderStore(t, commit, testdb.StartPostgres(t).URL(), nodes) })
+	}, fleet.BeforeLeases, fleet.BeforeTransfers, fleet.BeforeGroups)
 }
 
 func testOlderStore(t *testing.T, commit, location string, nodes int) {
@@ -180,7 +185,7 @@ func readGroup(ctx context.Context, n *fleet.Node, user invitation.User) error {
 	return nil
 }
 
-// markSeen marks a user's missed call as seen, if the device's node can do that. The user's owner may be older.
+// markSeen marks a user's missed call as seen, if the device's node can do that.
 func (s *sharedStore) markSeen(ctx context.Context, device *client.Client) error {
 	calls, err := device.UnansweredCalls(ctx)
 	if err == nil {

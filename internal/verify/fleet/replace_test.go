@@ -1,8 +1,6 @@
 package fleet_test
 
 import (
-	"context"
-	"errors"
 	"io"
 	"math/rand/v2"
 	"net"
@@ -80,15 +78,7 @@ func TestReplaceCluster(t *testing.T) {
 
 	stray := start(before, "stray", newer, true)
 	for _, n := range []*fleet.Node{stray, before.Node("node-1")} {
-		err := fleet.Until(within(t, limit), func(context.Context) error {
-			if lines, err := n.Log().Lines("of the peer protocol, this node speaks"); err != nil || len(lines) == 0 {
-				return errors.New("it says nothing")
-			}
-			return nil
-		})
-		if err != nil {
-			t.Errorf("%s does not say why it refuses the other: %v\n%s", n.Name(), err, n.Log().Tail(10))
-		}
+		awaitLogged(t, n, "of the peer protocol, this node speaks")
 	}
 	if stray.Ready(t.Context()) == nil {
 		t.Error("a node that is refused is ready")

@@ -47,7 +47,7 @@ type httpAnswer struct {
 // calls. Each answer of the new node must have the same status and content type as the old node's answer, and all of
 // its JSON fields and metrics.
 func TestOlderRoutes(t *testing.T) {
-	forPromised(t, testOlderRoutes, fleet.BeforeTransfers, fleet.BeforeGroups, fleet.BeforeCalls)
+	forPromised(t, testOlderRoutes, fleet.BeforeLeases, fleet.BeforeTransfers, fleet.BeforeGroups, fleet.BeforeCalls)
 }
 
 func testOlderRoutes(t *testing.T, commit string) {

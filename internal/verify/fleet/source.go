@@ -6,14 +6,19 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+
+	"github.com/ringfleet/ringfleet/internal/node/peers"
 )
 
-// Promised is the latest commit whose programs, clients and settings work with every later commit. Its nodes form one
-// cluster with the nodes of every later commit. `make compat` checks both.
-const Promised = "049df3c5"
+// Promised is the previous release. Its programs, clients and settings work with every later commit, and its nodes form
+// one cluster with the nodes of this commit. `make compat` checks both.
+const Promised = peers.PreviousRelease
 
-// These earlier commits have the same promise. `make compat FULL=1` checks it.
+// The programs, clients, settings and stores of these earlier commits work with every later commit, too, which
+// `make compat FULL=1` checks. Their nodes cannot share a cluster with the nodes of this commit.
 const (
+	// BeforeLeases has transfers and saved events, but neither leases nor zones.
+	BeforeLeases = "049df3c5"
 	// BeforeTransfers has tickets and group calls, but neither transfers nor saved events.
 	BeforeTransfers = "e6f81b6a"
 	// BeforeGroups has calls of two users and a store, but neither tickets nor group calls.

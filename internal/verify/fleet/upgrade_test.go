@@ -32,44 +32,25 @@ import (
 // at a time and under load. In each mix of versions it makes calls, and sets users busy and free. After each step every
 // node must know all of that. The webhook is down until the end, and must then get the outcome of every call.
 //
-// From [fleet.BeforeGroups] on, the nodes share a store, the load has calls in progress, and one call lasts throughout.
-// From [fleet.BeforeTransfers] on, two group calls last throughout, too, and their members change in each mix.
-// The nodes of [fleet.BeforeCalls] copy busy users one by one, and lose the calls of the API in a restart. So this
-// test has few busy users, and only phones make calls.
+// The nodes share a store, and the load has calls in progress. A call of two and two group calls last throughout, and
+// the members of the groups change in each mix.
 func TestUpgradeAndBack(t *testing.T) {
-	forPromised(t, testUpgradeAndBack, fleet.BeforeTransfers, fleet.BeforeGroups, fleet.BeforeCalls)
-}
-
-func testUpgradeAndBack(t *testing.T, commit string) {
-	full := *size == "full"
-	older, newer := builtAt(t, commit).Path("node"), built(t).Path("node")
-	mix := "accept=30,refuse=10,cancel=10,cancel-before=5,race=10,late=2,long-accept=15,long-refuse=5,long-cancel=5"
-	var store []string
-	if hasCalls(commit) {
-		mix += ",talk=5,long-talk=5"
-		store = storeArgs(pushmock.Start(t), testdb.StartPostgres(t).URL())
-	}
-	kinds := "ended"
-	var keys []string
-	if hasGroups(commit) {
-		kinds += ",call_ended"
-		keys = ticketArgs(t)
-	}
+	full := requireSize(t)
+	older, newer := builtAt(t, fleet.Promised).Path("node"), built(t).Path("node")
+	const mix = "accept=30,refuse=10,cancel=10,cancel-before=5,race=10,late=2,long-accept=15,long-refuse=5," +
+		"long-cancel=5,talk=5,long-talk=5"
+	store, keys := storeArgs(pushmock.Start(t), testdb.StartPostgres(t).URL()), ticketArgs(t)
 	u := &upgrade{
 		outcomes: map[invitation.User]invitation.Outcome{}, busy: map[invitation.User]bool{},
 		webhook: &lateWebhook{outcomes: map[string]events.Message{}},
 	}
 	u.testCluster = startCluster(t, fleet.Config{Args: slices.Concat(webhookArgs(t, u.webhook), store, keys, []string{
 		"--api-address", "127.0.0.1:0", "--api-rate", "10000", "--send-rate", "1000", "--send-burst", "1000",
-		"--frame-rate", "5000", "--linger", "10m", "--webhook-events", kinds, "--events-content",
+		"--frame-rate", "5000", "--linger", "10m", "--webhook-events", "ended,call_ended", "--events-content",
 	})})
 	u.addAll(older, numbered("node-", 3))
-	if hasCalls(commit) {
-		u.startLongCall()
-	}
-	if hasGroups(commit) {
-		u.startGroups()
-	}
+	u.startLongCall()
+	u.startGroups()
 	// The long calls ring through a restart. No call has a short timer, which a busy machine would make late.
 	l := startLoad(t, u.Nodes(), "--users", pick(full, "600", "100"), "--rate", pick(full, "200", "30"),
 		"--duration", fleet.LongestLoad.String(), "--allow-reconnects", "--takeover", "5s", "--mix", mix)
@@ -84,9 +65,7 @@ func testUpgradeAndBack(t *testing.T, commit string) {
 			l.Lasts(pick(full, 10*time.Second, time.Second))
 			u.checkState(step)
 			u.checkLongCall(step)
-			if hasGroups(commit) {
-				u.checkGroups(step)
-			}
+			u.checkGroups(step)
 		}
 	}
 	u.webhook.start()
@@ -105,7 +84,7 @@ type upgrade struct {
 	busy     map[invitation.User]bool               // false: set free again
 	freeNext []invitation.User                      // busy users whom the next addState sets free
 	users    int
-	longCall []*client.Call // both sides; nil: there is none
+	longCall []*client.Call // both sides
 	groups   []*meeting     // the group calls that last throughout
 }
 
@@ -273,7 +252,7 @@ func (u *upgrade) checkEvents(loadCalls int64) {
 type lateWebhook struct {
 	mu       sync.Mutex
 	up       bool
-	outcomes map[string]events.Message // for each id the highest rank, or the last event of an older node
+	outcomes map[string]events.Message // for each id the highest rank
 	// hadContent has the ids of which any event had a content. The event with the highest rank may lack it, because the
 	// store keeps no texts.
 	hadContent map[string]bool
@@ -301,7 +280,7 @@ func (h *lateWebhook) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		if e.Data.Content != "" {
 			h.hadContent[e.ID] = true
 		}
-		if e.Data.Rank == 0 || e.Data.Rank > h.outcomes[e.ID].Data.Rank {
+		if e.Data.Rank > h.outcomes[e.ID].Data.Rank {
 			h.outcomes[e.ID] = *e
 		}
 	}
