@@ -103,7 +103,7 @@ func (r *request) refuseIfBusy(f, places *facts.Facts) bool {
 	// the Agent stands in for a user without devices
 	p := facts.Recipient{Name: invitation.Agent, Place: facts.Place{Lost: true, Empty: true}}
 	if len(places.Recipients) > 0 {
-		// A home of an older node informs only this device of the call, so a connected device is preferred.
+		// A connected device is preferred, because its home can be reached.
 		connected := slices.IndexFunc(places.Recipients, func(d facts.Recipient) bool { return r.members.Reach(d.Place) })
 		p = places.Recipients[max(connected, 0)]
 	}

@@ -47,8 +47,7 @@ func (s *Stream) Contact(member cluster.Member) (c Contact, ok bool) {
 // maxPeerPatience limits how long a member can make this node wait, because a member that was late may have died since.
 const maxPeerPatience = 20 * time.Second
 
-// pongFrame returns a pong. Its body is empty, or the sender's patience as two bytes of milliseconds. Older nodes
-// ignore the body.
+// pongFrame returns a pong. Its body is empty, or the sender's patience as two bytes of milliseconds.
 func pongFrame(patience time.Duration) []byte {
 	if patience <= 0 {
 		return appendHeader(nil, framePong, 0)

@@ -12,8 +12,8 @@ import (
 	"github.com/ringfleet/ringfleet/messages/apipb"
 )
 
-// addCallUUIDs sets call_uuid in all invitations of a response. The node that received the request does this, because
-// the node that has the invitation may run an older version that lacks the field.
+// addCallUUIDs sets call_uuid in all invitations of a response. The node that received the request does this, so
+// that no handler has to.
 func addCallUUIDs(response any) {
 	switch m := response.(type) {
 	case *apipb.Invitation:

@@ -66,8 +66,7 @@ func parseIDField(text string) (invitation.ID, error) {
 	return id, nil
 }
 
-// targetOfInvitation returns the owner of an invitation. It replaces a UUID by the id, because older nodes do not
-// accept UUIDs.
+// targetOfInvitation returns the owner of an invitation. It replaces a UUID by the id, so that handlers get only ids.
 func targetOfInvitation(id *string) (Target, error) {
 	parsed, err := parseIDField(*id)
 	if err != nil {

@@ -204,8 +204,8 @@ func (l *leg) readmit(s *Step, e *Envelope, v Verdict) {
 	l.changed()
 }
 
-// meetsOtherVersion reports whether only one of this leg and the sender of a Sync is in a rebuilt call. An older node
-// drops the mark together with the details.
+// meetsOtherVersion reports whether only one of this leg and the sender of a Sync is in a rebuilt call. A roster
+// without details lacks the mark.
 func (l *leg) meetsOtherVersion(in *Sync) bool {
 	return in.Group != nil && in.Group.Detailed && in.Group.Rebuilt != l.rebuilt()
 }

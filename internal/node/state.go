@@ -165,7 +165,7 @@ func (n *Node) statusOf(ctx context.Context, name string) (json.RawMessage, erro
 	}
 	status, ok := response.(*peerpb.StatusResponse)
 	if !ok || !json.Valid(status.GetStatus()) {
-		return nil, errors.New("the node has left, or is of an older version without this status")
+		return nil, errors.New("the node has left, or has sent no valid status")
 	}
 	return status.GetStatus(), nil
 }

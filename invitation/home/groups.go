@@ -51,7 +51,7 @@ func (h *Home) SeeksCaller(id invitation.ID) bool {
 func (c *incoming) cannotJoin() bool { return c.facts.Invite.Adds != nil && !c.home.groups }
 
 // refusesGroup reports whether the home refuses for a device that cannot join. If the user can have other devices, the
-// home refuses only after an accept, which can come from the API or from a device that rang at an older node.
+// home refuses only after an accept, which can come from the API.
 func (c *incoming) refusesGroup() bool {
 	if !c.cannotJoin() {
 		return false

@@ -3,8 +3,7 @@
 // two nodes that would take the shard over hold replicas. Orders travel with their age, so the wall clocks of nodes
 // need not agree.
 //
-// Each kind of order has its own table. So an order never replaces or evicts an order of another kind, and an older
-// node, which knows only the table of hang-ups, ignores the other kinds.
+// Each kind of order has its own table. So an order never replaces or evicts an order of another kind.
 //
 // The store has the orders of an erased user under a pseudonym. The tables hold and replicate them under that name.
 package orders

@@ -82,7 +82,7 @@ func Ended(i *apipb.Invitation) *connect.Error {
 	return Call(invitation.AlreadyEnd, "it has ended: %s", outcome)
 }
 
-// movedText is the text of [Moved]. Nodes recognize the error by this text, also when it comes from an older node, so
+// movedText is the text of [Moved]. Nodes recognize the error by this text, also when it comes from another release, so
 // the text must not change.
 const movedText = "another node has just taken over from this one: try again"
 
