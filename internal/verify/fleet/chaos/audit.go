@@ -46,7 +46,7 @@ type auditResult struct {
 func (c *chaosRun) keep(call generator.Seen) {
 	c.seen.mu.Lock()
 	defer c.seen.mu.Unlock()
-	if (c.backend != nil || len(call.Excuses) > 0) && len(c.seen.all) < maxAudited {
+	if (c.services != nil || len(call.Excuses) > 0) && len(c.seen.all) < maxAudited {
 		c.seen.all = append(c.seen.all, call)
 	}
 }
@@ -56,8 +56,8 @@ func (c *chaosRun) keep(call generator.Seen) {
 func (c *chaosRun) audit(ctx context.Context, r *generator.Run) *auditResult {
 	var res *auditResult
 	for deadline := time.Now().Add(auditTime); ; {
-		if c.backend != nil {
-			if err := c.backend.readHistory(ctx); err != nil {
+		if c.services != nil {
+			if err := c.services.backend.ReadHistory(ctx); err != nil {
 				r.Fail(fmt.Errorf("chaos: read the history: %w", err))
 			}
 		}
@@ -72,13 +72,13 @@ func (c *chaosRun) audit(ctx context.Context, r *generator.Run) *auditResult {
 	for what, n := range res.Failed {
 		r.Fail(fmt.Errorf("chaos: in %d calls %s, which no published limit excuses", n, what))
 	}
-	if b := c.backend; b != nil {
-		b.mu.Lock()
-		defer b.mu.Unlock()
-		if b.err != nil {
-			r.Fail(fmt.Errorf("chaos: %w", b.err))
+	if s := c.services; s != nil {
+		s.mu.Lock()
+		defer s.mu.Unlock()
+		if s.err != nil {
+			r.Fail(fmt.Errorf("chaos: %w", s.err))
 		}
-		if len(b.registered) == 0 {
+		if len(s.registered) == 0 {
 			r.Fail(errors.New("chaos: no user could be registered for pushes"))
 		}
 	}
@@ -92,13 +92,13 @@ func (c *chaosRun) judgeCalls(r *generator.Run) *auditResult {
 	groups := map[string]groupTrace{}
 	for i := range c.seen.all {
 		call, t := &c.seen.all[i], trace{}
-		if c.backend != nil {
-			t = c.backend.traceOf(call)
+		if c.services != nil {
+			t = c.services.traceOf(call)
 		}
 		e := c.topology.expose(call, t.lastActivity(call.Ended), all, r.Lag())
 		found := judgeExcuses(e)
 		// A call has no id if its group was answered before a node accepted its send.
-		if c.backend != nil && call.ID != (invitation.ID{}) {
+		if c.services != nil && call.ID != (invitation.ID{}) {
 			found = append(found, t.judge(e)...)
 			if call.Group != "" {
 				groups[call.Group] = groups[call.Group].with(&t, e)
@@ -107,7 +107,7 @@ func (c *chaosRun) judgeCalls(r *generator.Run) *auditResult {
 			res.Pushes += len(t.pushes)
 			if call.HungUp {
 				res.HangUps++
-				found = append(found, res.talk.judge(call.Talk, t.record)...)
+				res.talk.add(call.Talk, &t.Record.Account)
 			}
 		}
 		res.count(found, func() string { return e.describe(r.Began()) + t.describe(r.Began()) })
@@ -139,15 +139,6 @@ func judgeExcuses(e exposure) (found []finding) {
 		})})
 	}
 	return found
-}
-
-// traceOf returns what the back end knows of a call so far.
-func (b *backend) traceOf(call *generator.Seen) trace {
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	t := *b.call(call.ID.String())
-	t.asked, t.registered = b.asked[[2]invitation.User{call.Caller, call.Callee}], b.registered[call.Callee]
-	return t
 }
 
 // describe returns the call and its faults for people, with times in seconds since begin.

@@ -30,7 +30,7 @@ type chaosRun struct {
 	setups   setups
 	topology topology
 	seen     seenCalls
-	backend  *backend // with --chaos-backend
+	services *services // with --chaos-backend
 	out      io.Writer
 	targets  map[string]int // index in the load's targets, by the name of the node
 	before   []resources    // each node's usage before the first user connected
@@ -98,11 +98,11 @@ func (c *chaosRun) start(ctx context.Context) error {
 	var err error
 	args := nodeFlags(c.load.Timers)
 	if c.options.backend {
-		if c.backend, err = startBackend(ctx); err != nil {
+		if c.services, err = startServices(ctx); err != nil {
 			return err
 		}
-		args = append(args, c.backend.flags...)
-		c.load.Chaos.Token, c.load.Chaos.Sleeper = c.backend.token, c.backend.sleeper
+		args = append(args, c.services.flags...)
+		c.load.Chaos.Token, c.load.Chaos.Sleeper = c.services.token, c.services.sleeper
 	}
 	c.fleet, err = fleet.New(fleet.Config{
 		Binary: binary, Dir: c.options.dir, Proxied: c.options.proxied(), Seed: c.options.seed,
@@ -147,8 +147,8 @@ func (c *chaosRun) close() {
 	if c.fleet != nil {
 		c.fleet.Close()
 	}
-	if c.backend != nil {
-		c.backend.close()
+	if c.services != nil {
+		c.services.close()
 	}
 	if c.binaries != nil {
 		c.binaries.Remove()

@@ -3,8 +3,8 @@
 //
 // Package faults injects the faults, and package loadtest/generator makes the calls. This package connects the two. The
 // files chaos.go and hold.go have the two kinds of run. setups.go finds when set-up times are normal again after a
-// fault, and usage.go finds what nodes have not freed. audit.go compares the phones with the trace that each call has
-// left at the back end (backend.go, trace.go), and limits.go decides what a fault excuses.
+// fault, and usage.go finds what nodes have not freed. audit.go runs the audit of package backend on each call.
+// services.go and trace.go add tokens and pushes to that back end, and limits.go decides what a fault excuses.
 package chaos
 
 import (

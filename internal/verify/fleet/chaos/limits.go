@@ -5,6 +5,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/ringfleet/ringfleet/internal/verify/fleet/backend"
 	"github.com/ringfleet/ringfleet/internal/verify/fleet/faults"
 	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/loadtest/generator"
@@ -106,6 +107,18 @@ func (e exposure) excuse(l limit, meets func(*faults.Record) bool) limit {
 		return l
 	}
 	return ""
+}
+
+// excuseFinding returns the limit that excuses a finding of the back end's audit, or "".
+func (e exposure) excuseFinding(kind backend.Kind) limit {
+	switch kind {
+	case backend.Missing:
+		return e.excuse(lostQueue, e.killsAll)
+	case backend.OtherGuess:
+		return e.excuse(secondEnded, (*faults.Record).Separates)
+	default:
+		return ""
+	}
 }
 
 // killsAll is met by the death of all nodes after the call was sent.

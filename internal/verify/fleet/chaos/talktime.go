@@ -6,29 +6,21 @@ import (
 	"slices"
 	"time"
 
-	"github.com/ringfleet/ringfleet/store"
+	"github.com/ringfleet/ringfleet/internal/verify/fleet/backend"
 )
-
-// maxTalkError is the published bound for a talk time that is not marked as an estimate.
-const maxTalkError = 2 * time.Second
 
 // talkErrors has the recorded talk times minus the times that the phones have measured.
 type talkErrors struct{ exact, estimated []time.Duration }
 
-// judge adds the error of a record. judgeHistory reports a missing record.
-func (e *talkErrors) judge(talked time.Duration, r *store.Record) []finding {
-	if r == nil || r.Call == nil {
-		return nil
+// add adds the error of a record, if the record has a talk time.
+func (e *talkErrors) add(talked time.Duration, record *backend.Account) {
+	switch {
+	case !record.HasTalk:
+	case record.Estimated:
+		e.estimated = append(e.estimated, record.Talk-talked)
+	default:
+		e.exact = append(e.exact, record.Talk-talked)
 	}
-	off := r.Call.Talk - talked
-	if r.Estimated {
-		e.estimated = append(e.estimated, off)
-		return nil
-	}
-	if e.exact = append(e.exact, off); off.Abs() > maxTalkError {
-		return []finding{{what: fmt.Sprintf("an exact talk time is more than %v off", maxTalkError)}}
-	}
-	return nil
 }
 
 func (e *talkErrors) print(w io.Writer) {

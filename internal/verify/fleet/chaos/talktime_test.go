@@ -5,21 +5,16 @@ import (
 	"testing"
 	"time"
 
-	"github.com/ringfleet/ringfleet/invitation"
-	"github.com/ringfleet/ringfleet/store"
+	"github.com/ringfleet/ringfleet/internal/verify/fleet/backend"
 )
 
 func TestTalkErrors(t *testing.T) {
 	var e talkErrors
-	for _, c := range []struct {
-		seconds          int
-		estimated, wrong bool
-	}{{12, false, false}, {13, false, true}, {7, false, true}, {1, true, false}} {
-		r := &store.Record{Call: &invitation.CallEnd{Talk: time.Duration(c.seconds) * time.Second}, Estimated: c.estimated}
-		if found := e.judge(10*time.Second, r); (found != nil) != c.wrong {
-			t.Errorf("%+v: found %v", c, found)
-		}
+	for _, seconds := range []int{12, 13, 7} {
+		e.add(10*time.Second, &backend.Account{Talk: time.Duration(seconds) * time.Second, HasTalk: true})
 	}
+	e.add(10*time.Second, &backend.Account{Talk: time.Second, HasTalk: true, Estimated: true})
+	e.add(10*time.Second, &backend.Account{})
 	var out strings.Builder
 	if e.print(&out); !strings.Contains(out.String(), "3 exact records: min -3000, p5 -3000, median +2000") {
 		t.Errorf("printed %s", &out)

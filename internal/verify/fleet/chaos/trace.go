@@ -6,21 +6,17 @@ import (
 	"slices"
 	"time"
 
+	"github.com/ringfleet/ringfleet/internal/verify/fleet/backend"
 	"github.com/ringfleet/ringfleet/internal/verify/fleet/faults"
 	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/push"
-	"github.com/ringfleet/ringfleet/store"
 )
 
-// A trace is what the back end has learned about one invitation, each list in the order of arrival.
+// A trace is what the back end and the push providers have learned about one invitation.
 type trace struct {
-	asked      bool // the may-invite hook was asked about the two users
-	registered bool // the callee has a device for pushes
-	ended      []report
-	callEnded  []report
-	groupEnded bool
-	record     *store.Record
-	pushes     []pushed
+	backend.Trace
+	registered bool     // the callee has a device for pushes
+	pushes     []pushed // in the order of arrival
 }
 
 // pushed is a request to a push provider.
@@ -54,50 +50,26 @@ func (t *trace) lastActivity(ended time.Time) time.Time {
 	return ended
 }
 
-// report is an event ended or call_ended. A call_ended has no outcome.
-type report struct {
-	outcome, reason string
-	oneSided        bool
-}
+// maxTalkError is the published bound for a talk time that is not marked as an estimate.
+const maxTalkError = 2 * time.Second
 
-// strength ranks events of one kind as a back end does that follows "Which event to keep" in docs/backends/events.md.
-func (r report) strength() int {
-	switch {
-	case r.oneSided:
-		return report{reason: r.reason}.strength() - 10
-	case r.outcome == "accepted", r.reason == "HUNG_UP":
-		return 4
-	case r.outcome == "refused" && r.reason != "CALLEE_BUSY", r.reason == "CALLER_CANCELED",
-		r.reason == "ANSWERED_ELSEWHERE":
-		return 3
-	case r.reason == "CALLER_LOGGED_OUT", r.reason == "LOGGED_OUT":
-		return 2
-	case r.outcome == "forgotten":
-		return 0
+// judge returns the findings of the back end's audit and the findings about pushes, each with its excuse.
+func (t *trace) judge(e exposure) (found []finding) {
+	seen, stored := e.call, e.untilStored()
+	call := backend.Call{
+		Caller: seen.Caller, Callee: seen.Callee, Outcome: seen.Outcome, Agreed: seen.Agreed, Rang: seen.Rang,
+		HungUp: seen.HungUp, MinTalk: seen.Talk, MaxTalk: seen.Talk, Tolerance: maxTalkError,
+		MustAsk:   seen.Rang || len(t.pushes) > 0,
+		Disturbed: len(e.faults) > 0 || slices.ContainsFunc(stored.faults, stored.killsAll),
 	}
-	return 1
-}
-
-// strongest returns the event that a back end keeps, or the zero report if there is none.
-func strongest(all []report) (kept report) {
-	for i, r := range all {
-		if i == 0 || r.strength() >= kept.strength() {
-			kept = r
+	for _, f := range backend.Audit(&call, &t.Trace) {
+		exposed := e
+		if f.InHistory {
+			exposed = stored
 		}
+		found = append(found, finding{f.What, exposed.excuseFinding(f.Kind)})
 	}
-	return kept
-}
-
-func (t *trace) judge(e exposure) []finding {
-	var found []finding
-	if !t.asked && (e.call.Rang || len(t.pushes) > 0) {
-		found = append(found, finding{what: "it rang without a request to the may-invite hook"})
-	}
-	return slices.Concat(found, t.judgeEvents(e), t.judgeHistory(e.untilStored()), t.judgePushes(e))
-}
-
-func (t *trace) judgeEvents(e exposure) []finding {
-	return judgeEnds("the events have", strongest(t.ended).outcome, strongest(t.callEnded).reason, e)
+	return append(found, t.judgePushes(e)...)
 }
 
 // groupTrace combines the parts of a call to several users.
@@ -108,7 +80,7 @@ type groupTrace struct {
 }
 
 func (g groupTrace) with(t *trace, e exposure) groupTrace {
-	return groupTrace{g.ended || t.groupEnded, cmp.Or(g.excuse, e.excuse(lostGroup, e.endsGroupLookup)), e}
+	return groupTrace{g.ended || t.GroupEnded, cmp.Or(g.excuse, e.excuse(lostGroup, e.endsGroupLookup)), e}
 }
 
 func (g groupTrace) judge() []finding {
@@ -116,47 +88,6 @@ func (g groupTrace) judge() []finding {
 		return nil
 	}
 	return []finding{{"the events have no group_ended", g.excuse}}
-}
-
-func (t *trace) judgeHistory(e exposure) []finding {
-	r, hangUp := t.record, ""
-	switch {
-	case r == nil:
-		return judgeEnds("the history has", "", "", e)
-	case r.Caller != e.call.Caller || r.Callee != e.call.Callee:
-		return []finding{{what: "the history has other users"}}
-	case r.Unanswered && e.call.Outcome == invitation.Accepted:
-		return []finding{{what: "the history lists an accepted call as missed"}}
-	case r.Call != nil:
-		hangUp = r.Call.Reason.String()
-	}
-	return judgeEnds("the history has", r.Outcome.String(), hangUp, e)
-}
-
-// judgeEnds compares the outcome of an invitation, and the reason for which its call ended, with the phones.
-func judgeEnds(subject, outcome, hangUp string, e exposure) (found []finding) {
-	want := e.call.Outcome
-	// An outcome that a device has caused, and on which the phones agree, is a fact that no node may replace.
-	chosen := want == invitation.Canceled || want == invitation.Refused && e.call.Rang
-	fact := want == invitation.Accepted || e.call.Agreed && chosen
-	wrong := fmt.Sprintf("%s %s instead of %v", subject, outcome, want)
-	switch {
-	case outcome == want.String():
-	case outcome == "":
-		return []finding{{subject + " no outcome", e.excuse(lostQueue, e.killsAll)}}
-	case fact || outcome == invitation.Accepted.String():
-		found = append(found, finding{what: wrong})
-	default:
-		found = append(found, finding{wrong, e.excuse(secondEnded, (*faults.Record).Separates)})
-	}
-	switch {
-	case !e.call.HungUp || hangUp == invitation.CallHungUp.String():
-	case hangUp == "":
-		found = append(found, finding{subject + " no hang-up", e.excuse(lostQueue, e.killsAll)})
-	default:
-		found = append(found, finding{what: fmt.Sprintf("%s %s instead of the hang-up", subject, hangUp)})
-	}
-	return found
 }
 
 func (t *trace) judgePushes(e exposure) (found []finding) {
@@ -209,10 +140,7 @@ func (t *trace) judgePushes(e exposure) (found []finding) {
 
 // describe returns the trace for people, with times in seconds since begin.
 func (t *trace) describe(begin time.Time) string {
-	text := fmt.Sprintf("  events: ended %v, call_ended %v\n", t.ended, t.callEnded)
-	if r := t.record; r != nil {
-		text += fmt.Sprintf("  history: %v %v at %.3f s, call %v\n", r.Outcome, r.Reason, span(begin, r.Ended), r.Call)
-	}
+	text := t.Describe(begin)
 	for _, p := range t.pushes {
 		text += fmt.Sprintf("  push at %.3f s: %s, missed %v, accepted %v\n", p.at.Sub(begin).Seconds(), p.kind, p.missed,
 			p.accepted)

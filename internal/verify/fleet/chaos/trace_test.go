@@ -8,11 +8,11 @@ import (
 	"testing"
 	"time"
 
+	"github.com/ringfleet/ringfleet/internal/verify/fleet/backend"
 	"github.com/ringfleet/ringfleet/internal/verify/fleet/faults"
 	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/loadtest/generator"
 	"github.com/ringfleet/ringfleet/push"
-	"github.com/ringfleet/ringfleet/store"
 )
 
 func TestEachLimitIsPublished(t *testing.T) {
@@ -57,7 +57,13 @@ func TestAuditBites(t *testing.T) {
 		c.pushes = append(c.pushes, pushed{at(122), push.Close, true, false})
 	}
 	noClose := func(c *call) { c.pushes = c.pushes[:1] }
-	noRecord := func(c *call) { c.record = nil }
+	noRecord := func(c *call) { c.Record = backend.Record{} }
+	noSent := func(c *call) { c.Seen.Rang, c.Trace.Sent = true, false }
+	otherGuess := func(c *call) { c.Agreed, c.Events.Outcome = false, "expired" }
+	longTalk := func(c *call) {
+		c.HungUp, c.Record.CallReason = true, "HUNG_UP"
+		c.Record.Talk, c.Record.HasTalk = 3*time.Second, true
+	}
 	excused := func(c *call) { c.Excuses = []string{"its time was over before a fault was taken over"} }
 	for i, test := range []struct {
 		spoil  func(*call)
@@ -67,13 +73,17 @@ func TestAuditBites(t *testing.T) {
 		want   string // a part of the findings without an excuse
 	}{
 		{func(*call) {}, faults.Kill, "other", 0, ""},
-		{func(c *call) { c.asked = false }, faults.All, "", 100, "may-invite"},
-		{func(c *call) { c.ended = nil }, faults.Kill, "caller", 110, "events have no outcome"},
-		{func(c *call) { c.ended[0].outcome = "expired" }, faults.Pause, "caller", 119, "expired instead of canceled"},
-		{func(c *call) { c.ended = append(c.ended, report{outcome: "expired"}) }, faults.Pause, "caller", 119, ""},
-		{func(c *call) { c.HungUp, c.callEnded = true, []report{{reason: "LOST"}} }, faults.All, "", 119, "LOST instead"},
-		{func(c *call) { c.groupEnded = false }, faults.Kill, "other", 120, "no group_ended"},
-		{func(c *call) { c.record.Outcome = invitation.Refused }, faults.All, "", 119, "history has refused"},
+		{func(c *call) { c.Asked = false }, faults.All, "", 100, "may-invite"},
+		{func(c *call) { c.Events.Outcome = "" }, faults.Kill, "caller", 110, "events have no outcome"},
+		{func(c *call) { c.Events.Outcome = "expired" }, faults.Pause, "caller", 119, "expired instead of canceled"},
+		{otherGuess, faults.Pause, "caller", 119, ""},
+		{otherGuess, faults.Pause, "other", 119, "expired instead of canceled"},
+		{noSent, faults.Kill, "caller", 100, ""},
+		{noSent, faults.Kill, "other", 100, "no sent"},
+		{longTalk, faults.All, "", 119, "more than 2s off"},
+		{func(c *call) { c.HungUp, c.Events.CallReason = true, "LOST" }, faults.All, "", 119, "LOST instead"},
+		{func(c *call) { c.GroupEnded = false }, faults.Kill, "other", 120, "no group_ended"},
+		{func(c *call) { c.Record.Outcome = "refused" }, faults.All, "", 119, "history has refused"},
 		{func(c *call) { c.pushes[1].missed = false }, faults.All, "", 119, "missed=false"},
 		{func(c *call) { c.Scenario, c.pushes = "long-offline", nil }, faults.Kill, "caller", 100, "no push"},
 		{noRecord, faults.All, "", 120, ""},
@@ -102,9 +112,12 @@ func TestAuditBites(t *testing.T) {
 				Sent:  at(100), Taken: at(100), Ended: at(120), Outcome: invitation.Canceled, Agreed: true,
 			},
 			trace{
-				asked: true, registered: true, groupEnded: true, ended: []report{{outcome: "canceled", reason: "CALLER_CANCELED"}},
-				record: &store.Record{Caller: "alice", Callee: "bob", Outcome: invitation.Canceled},
-				pushes: []pushed{{at(100), push.Ring, false, true}, {at(120), push.Close, true, true}},
+				Trace: backend.Trace{
+					Asked: true, GroupEnded: true, Events: backend.Account{Outcome: "canceled"},
+					Record: backend.Record{Caller: "alice", Callee: "bob", Account: backend.Account{Outcome: "canceled"}},
+				},
+				registered: true,
+				pushes:     []pushed{{at(100), push.Ring, false, true}, {at(120), push.Close, true, true}},
 			},
 		}
 		test.spoil(&c)

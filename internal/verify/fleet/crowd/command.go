@@ -4,7 +4,7 @@
 // The command starts itself once for each node (member.go). Each of these processes holds phones without sockets
 // (package host). The parent process sets up the held calls (setup.go), makes new calls (beside.go, call.go), plays the
 // steps (run.go, steps.go), and judges what the phones report (verdict.go, ledger.go). With --ring the held calls
-// are never answered (ringing.go). With --history the parent is also the back end (backend.go, history.go).
+// are never answered (ringing.go). With --history the parent is also the back end (history.go).
 package crowd
 
 import (

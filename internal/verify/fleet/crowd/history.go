@@ -3,13 +3,14 @@ package crowd
 import (
 	"context"
 	"fmt"
+	"os"
 	"time"
 
 	"github.com/ringfleet/ringfleet/internal/judge"
+	"github.com/ringfleet/ringfleet/internal/verify/fleet/backend"
 	"github.com/ringfleet/ringfleet/internal/verify/fleet/crowd/host"
 	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/loadtest/generator"
-	"github.com/ringfleet/ringfleet/store"
 )
 
 const promiseRecorded judge.Promise = "events and records match the call"
@@ -19,6 +20,34 @@ type timeline struct {
 	id               invitation.ID
 	dialed, accepted time.Time // the accept lies between these times
 	sampled, hungUp  time.Time // the hang-up lies between these times; zero: the run has not hung up
+}
+
+// call returns what the phones of a pair saw. Even a run with faults must have exact records of the calls that it
+// judges, so the call never counts as disturbed.
+func (l *timeline) call(p pair) backend.Call {
+	hungUp := !l.hungUp.IsZero()
+	return backend.Call{
+		Caller: p.caller().User(), Callee: p.callee().User(), Outcome: invitation.Accepted, Agreed: true, Rang: true,
+		InProgress: !hungUp, HungUp: hungUp,
+		MinTalk: l.sampled.Sub(l.accepted), MaxTalk: l.hungUp.Sub(l.dialed), Tolerance: generator.Slack,
+	}
+}
+
+// flaw is the first finding of a held call.
+type flaw struct {
+	pair pair
+	what string
+}
+
+// startBackend starts the webhook and the store of --history.
+func (r *run) startBackend() error {
+	dir, err := os.MkdirTemp(r.dir, "store-") // r.dir may have the store of an earlier run
+	if err != nil {
+		return err
+	}
+	r.timelines = make([]timeline, r.calls)
+	r.backend, err = backend.Start(dir)
+	return err
 }
 
 // judgeHistory judges the events and the records of the calls that are held or were hung up.
@@ -38,8 +67,8 @@ func (r *run) judgeHistory(ctx context.Context) error {
 		if len(flaws) == 0 || began.After(deadline) {
 			t := r.tally.Load()
 			t.add("held calls: with the right events and record", judged-len(flaws))
-			for _, flaw := range flaws {
-				r.violate(t, promiseRecorded, "%s", flaw)
+			for _, f := range flaws {
+				r.violate(t, promiseRecorded, "%s", r.describe(f))
 			}
 			return nil
 		}
@@ -49,8 +78,8 @@ func (r *run) judgeHistory(ctx context.Context) error {
 	}
 }
 
-func (r *run) findFlaws(ctx context.Context) (judged int, flaws []string, err error) {
-	records, err := r.backend.records(ctx)
+func (r *run) findFlaws(ctx context.Context) (judged int, flaws []flaw, err error) {
+	err = r.backend.ReadHistory(ctx)
 	if err != nil {
 		return 0, nil, err
 	}
@@ -60,68 +89,23 @@ func (r *run) findFlaws(ctx context.Context) (judged int, flaws []string, err er
 			continue
 		}
 		judged++
-		flaw := line.flaw(p, r.backend.trace(line.id), records[line.id])
-		if flaw != "" {
-			flaws = append(flaws, fmt.Sprintf("the call %v of %s: %s", line.id, p.caller().User(), flaw))
+		call := line.call(p)
+		trace := r.backend.Trace(line.id, call.Caller, call.Callee)
+		if found := backend.Audit(&call, &trace); len(found) > 0 {
+			flaws = append(flaws, flaw{p, found[0].What})
 		}
 	}
 	return judged, flaws, nil
 }
 
-// records returns the whole history.
-func (b *backend) records(ctx context.Context) (map[invitation.ID]*store.Record, error) {
-	records := map[invitation.ID]*store.Record{}
-	query := store.Query{Limit: 1000}
-	for {
-		page, err := b.store.History(ctx, query)
-		if err != nil || len(page) == 0 {
-			return records, err
-		}
-		for i := range page {
-			records[page[i].ID] = &page[i]
-		}
-		query.After = page[len(page)-1].Position()
+// describe returns a flaw for people, with the call's trace.
+func (r *run) describe(f flaw) string {
+	line := &r.timelines[f.pair]
+	call := line.call(f.pair)
+	trace := r.backend.Trace(line.id, call.Caller, call.Callee)
+	text := fmt.Sprintf("the call %v of %s: %s\n", line.id, call.Caller, f.what)
+	if call.HungUp {
+		text += fmt.Sprintf("  phones: talk %v to %v\n", call.MinTalk, call.MaxTalk)
 	}
-}
-
-// flaw returns what is wrong with a call's events or its record, or "".
-func (l *timeline) flaw(p pair, t trace, record *store.Record) string {
-	switch {
-	case !t.sent || !t.rang:
-		return "the sent event or the ringing event is missing"
-	case t.outcome != invitation.Accepted.String():
-		return fmt.Sprintf("the events have the outcome %q", t.outcome)
-	case record == nil:
-		return "the record is missing"
-	case record.Outcome != invitation.Accepted:
-		return fmt.Sprint("the record has the outcome ", record.Outcome)
-	case record.Caller != p.caller().User() || record.Callee != p.callee().User():
-		return "the record names other users"
-	case !l.hungUp.IsZero():
-		return l.flawOfHangUp(t, record)
-	case t.callEnded != nil || record.Call != nil:
-		return "it is in progress, but was reported as ended"
-	}
-	return ""
-}
-
-func (l *timeline) flawOfHangUp(t trace, record *store.Record) string {
-	event, end := t.callEnded, record.Call
-	shortest := l.sampled.Sub(l.accepted) - generator.Slack
-	longest := l.hungUp.Sub(l.dialed) + generator.Slack
-	switch {
-	case event == nil || event.TalkMs == nil:
-		return "the call_ended event or its talk time is missing"
-	case end == nil:
-		return "the record lacks the hang-up"
-	case event.Reason != invitation.CallHungUp.String() || end.Reason != invitation.CallHungUp:
-		return fmt.Sprintf("the reason is %s in the event, and %v in the record", event.Reason, end.Reason)
-	case event.OneSided || event.Estimated || record.Estimated:
-		return "the talk time is not confirmed by both sides"
-	case *event.TalkMs != end.Talk.Milliseconds():
-		return fmt.Sprintf("the talk time is %d ms in the event, and %v in the record", *event.TalkMs, end.Talk)
-	case end.Talk < shortest || end.Talk > longest:
-		return fmt.Sprintf("the talk time is %v, want %v to %v", end.Talk, shortest, longest)
-	}
-	return ""
+	return text + trace.Describe(r.began)
 }

@@ -39,7 +39,7 @@ func (r *run) start(ctx context.Context) (*member, error) {
 		config.Unanswered = pair(r.calls).caller()
 	}
 	if r.history {
-		config.Backend = &r.backend.config
+		config.Backend = &host.Backend{Store: r.backend.StoreFile, Webhook: r.backend.WebhookURL, Secret: r.backend.Secret}
 	}
 	if r.profiles {
 		config.Profiles = r.dir

@@ -12,6 +12,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/ringfleet/ringfleet/internal/verify/fleet/backend"
 	"github.com/ringfleet/ringfleet/internal/verify/fleet/crowd/host"
 	"github.com/ringfleet/ringfleet/loadtest/stats"
 )
@@ -25,8 +26,8 @@ type run struct {
 	hosts     []*member // the nodes with phones; the slice does not change once they have started
 	ledger    *ledger
 	changes   changes
-	backend   *backend   // nil without --history
-	timelines []timeline // by pair; nil without --history
+	backend   *backend.Backend // nil without --history
+	timelines []timeline       // by pair; nil without --history
 
 	tally    atomic.Pointer[tally] // of the current step
 	online   atomic.Int64          // phones that have logged in
@@ -66,8 +67,7 @@ func (r *run) perform(ctx context.Context) (err error) {
 	}
 	r.say("the nodes' logs are in %s", r.dir)
 	if r.history {
-		r.timelines = make([]timeline, r.calls)
-		r.backend, err = startBackend(r.dir)
+		err = r.startBackend()
 		if err != nil {
 			return err
 		}
@@ -80,7 +80,7 @@ func (r *run) perform(ctx context.Context) (err error) {
 		err = errors.Join(err, m.kill())
 	}
 	if r.history {
-		err = errors.Join(err, r.backend.close())
+		err = errors.Join(err, r.backend.Close())
 	}
 	r.report()
 	if n := r.ledger.count(wanted); n > 0 && r.requireAll {
