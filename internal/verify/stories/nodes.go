@@ -2,7 +2,6 @@ package stories
 
 import (
 	"bytes"
-	"context"
 	"slices"
 	"sync/atomic"
 	"time"
@@ -32,11 +31,9 @@ type node struct {
 
 // process is one run of a node.
 type process struct {
-	*ringfleet.Node
+	*testnode.Process
 	machine  *node
-	server   *testnode.Server
-	dead     atomic.Bool // it was killed, so its requests to the back end go nowhere
-	draining bool        // the world's mutex guards it
+	draining bool // the world's mutex guards it
 }
 
 const (
@@ -48,7 +45,7 @@ const (
 )
 
 func (w *world) startNodes() {
-	w.network = testnode.NewNetwork(link.NetworkOptions{Fault: w.delay}, membership.NewNetwork())
+	w.cluster = testnode.NewCluster(w.t, link.NetworkOptions{Fault: w.delay})
 	for _, name := range nodeNames[:w.story.Nodes] {
 		n := &node{world: w, name: name}
 		w.nodes = append(w.nodes, n)
@@ -65,7 +62,6 @@ func (w *world) stopNodes() {
 	for _, n := range w.nodes {
 		n.killProcess()
 	}
-	time.Sleep(time.Minute) // in the bubble, which cannot end before the last probe has timed out
 }
 
 // delay keeps the messages between two nodes in order, and holds them while one of the two is paused.
@@ -93,33 +89,30 @@ func later(a, b time.Time) time.Time {
 	return b
 }
 
-func (n *node) config(p *process) ringfleet.Config {
-	w := n.world
-	config := ringfleet.Config{
-		Name:             n.name,
-		API:              &ringfleet.APIConfig{},
-		MultiDevice:      w.story.Devices == "multi",
-		Store:            w.store,
-		HistoryRetention: 24 * time.Hour,
-		TicketKeys:       [][]byte{bytes.Repeat([]byte{w.ticketKey}, 32)},
-		WallClock:        func() time.Time { return time.Now().Add(time.Duration(n.clock.Load())) },
-	}
+func (p *process) configure(config *ringfleet.Config) {
+	n, w := p.machine, p.machine.world
+	p.Process = w.cluster.Process(n.name)
+	config.API = &ringfleet.APIConfig{}
+	config.MultiDevice = w.story.Devices == "multi"
+	config.Store, config.HistoryRetention = w.store, 24*time.Hour
+	config.TicketKeys = [][]byte{bytes.Repeat([]byte{w.ticketKey}, 32)}
+	config.WallClock = func() time.Time { return time.Now().Add(time.Duration(n.clock.Load())) }
 	config.Events.MaxAge = n.slips.eventsAge
 	config.Gateway.DrainTime = drainTime
 	// Steps are at whole seconds. A timeout at the moment of a step would make the result depend on the scheduler.
 	config.Gateway.IdleTimeout = time.Minute - 500*time.Millisecond
-	w.connectBackEnd(&config, p)
-	w.connectPushes(&config, p)
-	if w.story.Nodes > 1 {
-		config.Cluster = w.network.Join(w.t, n.name)
-		if w.story.hasNodeFault() {
-			config.Cluster.Link = testnode.WithPongs(config.Cluster.Link, n.patience)
-		} else {
-			// Pings and a fast gossip would have nothing to find out, and would be most of the cost of idle time.
-			config.Cluster.Gossip.Timing = idleGossip
-		}
+	w.connectBackEnd(config, p)
+	w.connectPushes(config, p)
+	switch {
+	case w.story.Nodes == 1:
+		config.Cluster.Link.Close()
+		config.Cluster = nil
+	case w.story.hasNodeFault():
+		config.Cluster.Link = testnode.WithPongs(config.Cluster.Link, n.patience)
+	default:
+		// Pings and a fast gossip would have nothing to find out, and would be most of the cost of idle time.
+		config.Cluster.Gossip.Timing = idleGossip
 	}
-	return config
 }
 
 var idleGossip = membership.Timing{Probe: 10 * time.Second, Gossip: time.Second, Sync: 5 * time.Minute}
@@ -133,8 +126,7 @@ func (s Story) hasNodeFault() bool {
 func (n *node) start() {
 	w := n.world
 	p := &process{machine: n}
-	p.Node = testnode.StartWithoutCleanup(w.t, n.config(p))
-	p.server = testnode.Serve(w.t, p.Node)
+	w.cluster.Launch(n.name, p.configure)
 	w.background.Go(func() {
 		_ = p.WaitReady(w.ctx) // it fails only when the world is closed
 		w.post(func() {
@@ -169,11 +161,7 @@ func (n *node) restart(Step) {
 	w, p := n.world, n.process
 	w.change(func() { p.draining = true })
 	w.background.Go(func() {
-		ctx, cancel := context.WithTimeout(w.ctx, 30*time.Second)
-		defer cancel()
-		if err := p.Shutdown(ctx); err != nil {
-			w.t.Errorf("shutdown of node %s: %v", n.name, err)
-		}
+		w.cluster.Stop(n.name)
 		w.post(n.killProcess)
 		time.Sleep(restartTime) // in the bubble
 		w.post(n.start)
@@ -192,14 +180,11 @@ func (n *node) killProcess() {
 	if p == nil {
 		return
 	}
-	p.dead.Store(true)
 	w.change(func() { n.process = nil })
-	w.network.Kill(p.Node, func() {
-		p.server.Close()
-		for _, a := range w.apps {
-			a.breakWires(func(c *wire) bool { return c.process == p })
-		}
-	})
+	w.cluster.Kill(n.name)
+	for _, a := range w.apps { // a wire would hold the news while its network is silent
+		a.breakWires(func(c *wire) bool { return c.process == p })
+	}
 }
 
 // pause holds all that the node sends and receives. Unlike in a real pause its timers go on, because a bubble has one
@@ -210,8 +195,7 @@ func (n *node) pause(s Step) {
 	}
 	w := n.world
 	w.change(func() { n.pausedUntil = time.Now().Add(s.duration(0)) })
-	w.network.Cut(n.name, true, true)
-	w.network.MendLinks(n.name) // their messages are delayed instead
+	w.cluster.CutGossip(n.name) // the messages of its links are delayed instead
 	time.AfterFunc(s.duration(0), func() { w.post(n.reconnect) })
 }
 
@@ -227,8 +211,7 @@ func (n *node) slowDown(s Step) {
 	w.change(func() { n.slowUntil = time.Now().Add(s.duration(0)) })
 	loseGossip := func() {
 		if n.isSlow() {
-			w.network.Cut(n.name, true, true)
-			w.network.MendLinks(n.name)
+			w.cluster.CutGossip(n.name)
 		}
 	}
 	// The other nodes must first learn from a pong that the node is late. Otherwise they may rightly take it for dead.
@@ -252,13 +235,13 @@ func (n *node) patience() time.Duration {
 func (n *node) cut(Step) {
 	if n.beginFault(judge.Cut) {
 		n.world.change(func() { n.isCut = true })
-		n.world.network.Cut(n.name, true, true)
+		n.world.cluster.Cut(n.name)
 	}
 }
 
 func (n *node) reconnect() {
 	n.world.change(func() { n.isCut = false })
-	n.world.network.Mend(n.name)
+	n.world.cluster.Mend(n.name)
 	n.endFault()
 }
 

@@ -32,7 +32,7 @@ func (w *world) request(procedure string, request, response proto.Message, done 
 		if r := testnode.CallAPI(w.t, p.Node, procedure, request, response); r.Code != http.StatusOK {
 			failure = fmt.Sprintf("%d %.200s", r.Code, r.Body)
 		}
-		if p.dead.Load() {
+		if p.Killed() {
 			failure = "the node has died"
 		}
 		w.post(func() { done(failure) })

@@ -48,7 +48,7 @@ func (pushService) Close() {}
 func (s pushService) Send(ctx context.Context, _ push.Registration, p push.Payload) provider.Verdict {
 	machine := s.process.machine
 	w := machine.world
-	if !w.await(ctx.Done(), func() bool { return !machine.isPaused() }) || s.process.dead.Load() {
+	if !w.await(ctx.Done(), func() bool { return !machine.isPaused() }) || s.process.Killed() {
 		return provider.Verdict{Action: provider.Dropped}
 	}
 	w.post(func() {

@@ -42,7 +42,7 @@ func (a *app) connect(ctx context.Context, _, _ string) (net.Conn, error) {
 	if p == nil {
 		return nil, errNoNetwork
 	}
-	nodeEnd, err := p.server.Dial()
+	nodeEnd, err := p.NetDial(ctx, "", "")
 	if err != nil {
 		return nil, err
 	}

@@ -26,7 +26,7 @@ type world struct {
 	began     time.Time
 	chronicle *judge.Chronicle
 
-	network   *testnode.Network
+	cluster   *testnode.Cluster
 	store     *store.Store
 	storePath string
 	ticketKey byte

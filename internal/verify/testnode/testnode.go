@@ -2,6 +2,8 @@
 // package, as an embedder does. Every function works in real time and in a testing/synctest bubble, and fails the test
 // instead of returning an error.
 //
+// [Start] starts one node. [Cluster] starts, stops, kills and cuts several nodes, and is their load balancer.
+//
 // Tests that need real processes use package fleet.
 package testnode
 
@@ -24,12 +26,16 @@ const shutdownTimeout = 10 * time.Second
 // on the load of the machine.
 func Start(t testing.TB, config ringfleet.Config) *ringfleet.Node {
 	t.Helper()
+	node := StartWithoutCleanup(t, withoutMaxDelay(config))
+	t.Cleanup(func() { Shutdown(t, node) })
+	return node
+}
+
+func withoutMaxDelay(config ringfleet.Config) ringfleet.Config {
 	if config.Gateway.MaxDelay == 0 {
 		config.Gateway.MaxDelay = -1
 	}
-	node := StartWithoutCleanup(t, config)
-	t.Cleanup(func() { Shutdown(t, node) })
-	return node
+	return config
 }
 
 // StartWithoutCleanup is [Start] for a test that stops or kills the node itself.
@@ -55,24 +61,19 @@ func Shutdown(t testing.TB, node *ringfleet.Node) {
 	}
 }
 
-// StartCluster starts one node for each name, as [Start] does. The nodes have fixed members instead of gossip, and
-// their links are in memory.
+// StartCluster starts a [Cluster] with fixed members, for a test that needs only its nodes. The settings and the shutdown
+// of each node are as in [Start].
 func StartCluster(
 	t testing.TB, options link.NetworkOptions, config ringfleet.Config, names ...string,
 ) []*ringfleet.Node {
 	t.Helper()
-	network := link.NewNetwork(options)
-	var nodes []*ringfleet.Node
+	c := NewCluster(t, options)
+	c.Config, c.Members = withoutMaxDelay(config), names
 	for _, name := range names {
-		memory, err := network.Join(name)
-		if err != nil {
-			t.Fatal(err)
-		}
-		config.Name = name
-		config.Cluster = &ringfleet.ClusterConfig{Link: memory, Members: names}
-		nodes = append(nodes, Start(t, config))
+		node := c.Launch(name).Node
+		t.Cleanup(func() { Shutdown(t, node) })
 	}
-	return nodes
+	return c.Nodes()
 }
 
 // Dial logs a user in with the Go SDK. The client is closed at the end of the test.
