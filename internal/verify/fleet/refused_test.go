@@ -6,8 +6,15 @@ import (
 	"testing"
 	"time"
 
+	"github.com/ringfleet/ringfleet/internal/node/peers"
 	"github.com/ringfleet/ringfleet/internal/verify/fleet"
 )
+
+func TestNodesAcceptThePromisedCommit(t *testing.T) {
+	if peers.PreviousRelease != fleet.Promised {
+		t.Errorf("nodes accept the release %s, but the upgrade is tested from %s", peers.PreviousRelease, fleet.Promised)
+	}
+}
 
 // TestOlderNodeIsRefused starts a node of the release before the previous one beside today's nodes, and one of today's
 // nodes beside a cluster of that release. The node must stay unready, and the cluster must lose no call. Then the older

@@ -6,13 +6,11 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
-
-	"github.com/ringfleet/ringfleet/internal/node/peers"
 )
 
 // Promised is the previous release. Its programs, clients and settings work with every later commit, and its nodes form
 // one cluster with the nodes of this commit. `make compat` checks both.
-const Promised = peers.PreviousRelease
+const Promised = "d28f956b"
 
 // The programs, clients, settings and stores of these earlier commits work with every later commit, too, which
 // `make compat FULL=1` checks. Their nodes cannot share a cluster with the nodes of this commit.
