@@ -59,6 +59,7 @@ func (p played) wantPushes(user string, want ...string) {
 }
 
 func TestAfterATransferTheLogsNameEachOther(t *testing.T) {
+	t.Parallel()
 	p := script(t, `
 		 0s ann dials ben
 		 1s ben answers ann
@@ -73,6 +74,7 @@ func TestAfterATransferTheLogsNameEachOther(t *testing.T) {
 }
 
 func TestNobodyLearnsOfLaterMembers(t *testing.T) {
+	t.Parallel()
 	p := script(t, `
 		 0s ann dials ben
 		 1s ben answers ann
@@ -92,6 +94,7 @@ func TestNobodyLearnsOfLaterMembers(t *testing.T) {
 }
 
 func TestASleepingPhoneLearnsThatItIsAGroup(t *testing.T) {
+	t.Parallel()
 	p := script(t, `
 		 0s cat crashes
 		 0s ann dials ben
@@ -111,6 +114,7 @@ func TestASleepingPhoneLearnsThatItIsAGroup(t *testing.T) {
 }
 
 func TestTheFirstCalleeOfAnOpenCallLearnsOfTheLaterOnes(t *testing.T) {
+	t.Parallel()
 	p := script(t, `
 		 0s cat crashes
 		 1s ann opens cat ben dan
@@ -124,6 +128,7 @@ func TestTheFirstCalleeOfAnOpenCallLearnsOfTheLaterOnes(t *testing.T) {
 }
 
 func TestAColleagueTalksDuringDoNotDisturb(t *testing.T) {
+	t.Parallel()
 	p := script(t, `
 		 0s cat wants-quiet 20s
 		 1s ann dials-team ben cat
@@ -138,6 +143,7 @@ func TestAColleagueTalksDuringDoNotDisturb(t *testing.T) {
 }
 
 func TestWhoEntersLaterHasNotMissedTheCall(t *testing.T) {
+	t.Parallel()
 	t.Run("by a join", func(t *testing.T) {
 		p := script(t, `
 			 0s cat wants-quiet 4s
@@ -167,6 +173,7 @@ func TestWhoEntersLaterHasNotMissedTheCall(t *testing.T) {
 }
 
 func TestAMissedCallThatNoAppHasShownIsPushed(t *testing.T) {
+	t.Parallel()
 	const answeredCall = "\n20s dan dials cat\n21s cat answers dan"
 	for name, story := range map[string]string{
 		"suspended":   "0s ben falls-silent\n1s ann dials ben\n1.9s ann hangs-up",
@@ -183,6 +190,7 @@ func TestAMissedCallThatNoAppHasShownIsPushed(t *testing.T) {
 }
 
 func TestThePushOfATransferNamesWhoWaits(t *testing.T) {
+	t.Parallel()
 	for verb, want := range map[string]string{"transfers": "ann" + judge.NameOf("ann"), "adds": ""} {
 		p := script(t, `
 			 0s cat crashes

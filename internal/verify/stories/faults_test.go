@@ -8,6 +8,7 @@ import (
 )
 
 func TestARecordOutlastsAnOutageOfTheStore(t *testing.T) {
+	t.Parallel()
 	p := script(t, annTalksToBen+`
 		nodes=1
 		 5s store goes-down
@@ -24,6 +25,7 @@ func TestARecordOutlastsAnOutageOfTheStore(t *testing.T) {
 
 // Without pongs the node would be cut off, and would send its devices away.
 func TestASlowNodeKeepsItsDevices(t *testing.T) {
+	t.Parallel()
 	p := script(t, annTalksToBen+"5s a is-slow 60s \n 81s ann hangs-up")
 	p.wantCallEnded("HUNG_UP 80 s")
 	for _, a := range p.Apps {

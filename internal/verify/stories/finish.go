@@ -8,6 +8,7 @@ import (
 
 	"github.com/ringfleet/ringfleet/client"
 	"github.com/ringfleet/ringfleet/internal/verify/stories/judge"
+	"github.com/ringfleet/ringfleet/internal/verify/testmain"
 	frames "github.com/ringfleet/ringfleet/internal/wire"
 	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/messages/apipb"
@@ -22,6 +23,8 @@ const (
 	longestSilence = 33 * time.Minute
 	// longestReturn is enough for the nodes to record a call that only their store knows.
 	longestReturn = 39 * time.Minute
+	// saveTime is enough for a node to save all its calls in the store.
+	saveTime = 65 * time.Second
 	// recoveryTime is how long after a node's fault the judge expects the cluster to work as before.
 	recoveryTime = 71 * time.Second
 )
@@ -128,9 +131,7 @@ func (w *world) awaitRecords() {
 		w.runWhile(limit, func() bool { return len(c.Kept("call_ended", id)) == 0 })
 	}
 	quiet := max(w.now()+8*time.Second, w.caughtUpAt)
-	if c.AwaitsStore() {
-		quiet = w.now() + longestReturn
-	}
+	awaitsStore, returned := c.AwaitsStore(), w.now()+longestReturn
 	for _, f := range c.Faults {
 		if f.Kind != judge.WrongClock {
 			quiet = max(quiet, f.To+recoveryTime)
@@ -142,6 +143,22 @@ func (w *world) awaitRecords() {
 		}
 	}
 	w.runUntil(quiet)
+	if awaitsStore {
+		w.awaitStore(returned)
+	}
+}
+
+// awaitStore waits until a given time for the ends that come from the store. A node makes such an end from a draft, so
+// the wait stops early if the store stays empty while each node saves all its calls once more. At full size it never
+// stops early.
+func (w *world) awaitStore(end judge.Time) {
+	for emptyBefore := false; w.now() < end; w.runUntil(min(end, w.now()+saveTime)) {
+		empty := !testmain.Full() && !w.chronicle.LacksAnEnd() && w.countDrafts() == 0 && w.countBacklog() == 0
+		if empty && emptyBefore {
+			return
+		}
+		emptyBefore = empty
+	}
 }
 
 // probeEverybody starts the apps that do not run, and lets zoe ring each user.

@@ -2,8 +2,11 @@ package stories_test
 
 import (
 	"fmt"
+	"slices"
 	"testing"
 	"time"
+
+	"github.com/ringfleet/ringfleet/internal/verify/testmain"
 )
 
 // In these stories a ring into a call outlasts nodes, and the members who were there when it began. The users ann and
@@ -17,8 +20,9 @@ func (p played) wantTogether(one, other string, second int) {
 }
 
 func TestHeldRingOutlastsTheNodeOfTheOneWhoWaits(t *testing.T) {
+	t.Parallel()
 	for _, fault := range []string{"restarts", "dies"} {
-		for _, at := range []int{6, 25} {
+		for _, at := range sweep([]int{6, 25}, 6) {
 			t.Run(fmt.Sprint(fault, " at ", at), func(t *testing.T) {
 				script(t, fmt.Sprintf(`
 					 0s dan dials ann
@@ -34,6 +38,11 @@ func TestHeldRingOutlastsTheNodeOfTheOneWhoWaits(t *testing.T) {
 }
 
 func TestHeldRingOutlastsAllNodes(t *testing.T) {
+	t.Parallel()
+	// These cases have each fault, each kind of ring and each size of a cluster.
+	chosen := []string{
+		"restart, ann adds cat, nodes=1", "kill, ann transfers cat, nodes=3", "twice, backend adds ann cat, nodes=1",
+	}
 	for name, fault := range map[string]string{
 		"restart": "7s cluster restarts",
 		"kill":    "7s cluster dies \n 9s cluster recovers",
@@ -41,7 +50,11 @@ func TestHeldRingOutlastsAllNodes(t *testing.T) {
 	} {
 		for _, ring := range []string{"ann transfers cat", "ann adds cat", "backend adds ann cat"} {
 			for _, nodes := range []string{"nodes=1", "nodes=3"} {
-				t.Run(name+", "+ring+", "+nodes, func(t *testing.T) {
+				title := name + ", " + ring + ", " + nodes
+				if !testmain.Full() && !slices.Contains(chosen, title) {
+					continue
+				}
+				t.Run(title, func(t *testing.T) {
 					p := script(t, nodes+annTalksToBen+"5s "+ring+"\n"+fault+"\n 55s cat answers ann \n 70s cat hangs-up")
 					p.wantTogether("ben", "cat", 57)
 				})
@@ -51,6 +64,7 @@ func TestHeldRingOutlastsAllNodes(t *testing.T) {
 }
 
 func TestHeldRingEndsAfterARestart(t *testing.T) {
+	t.Parallel()
 	const restart = "nodes=1" + annTalksToBen + "7s a dies \n 9s a recovers \n 100s ann holds \n"
 	t.Run("by its timer", func(t *testing.T) {
 		script(t, restart+"5s ann transfers cat").wantLeg("ben", "1 s to 65 s nobody came")
@@ -73,6 +87,7 @@ func TestHeldRingEndsAfterARestart(t *testing.T) {
 
 // Ben misses the end of the ring, so his ticket still has it. Cat's new app would show the invitation again.
 func TestHeldRingInAnOldTicketRingsNobody(t *testing.T) {
+	t.Parallel()
 	for _, stop := range []string{"ann cancels cat", "cat declines ann", "backend removes ann cat"} {
 		t.Run(stop, func(t *testing.T) {
 			p := script(t, "nodes=1"+annTalksToBen+"7s "+stop+`
@@ -104,6 +119,7 @@ func (p played) wantNoTalk(user string) {
 
 // Ben and cat both miss the cancel, so only ann's ticket has it.
 func TestHeldRingStaysCanceled(t *testing.T) {
+	t.Parallel()
 	script(t, "nodes=1"+annTalksToBen+`
 		 5s ann adds cat
 		 6s ben disconnects
@@ -119,6 +135,7 @@ func TestHeldRingStaysCanceled(t *testing.T) {
 }
 
 func TestAGuestStaysOutOfACallThatItsOfflineHostHasEnded(t *testing.T) {
+	t.Parallel()
 	script(t, `
 		 0s ann opens ben dan
 		 1s ben answers ann
@@ -131,9 +148,10 @@ func TestAGuestStaysOutOfACallThatItsOfflineHostHasEnded(t *testing.T) {
 }
 
 func TestATransferWaitsForTheSlowNodeOfABusyUser(t *testing.T) {
+	t.Parallel()
 	casts := [][]any{{"ben", "ann", "cat", "dan"}, {"dan", "ann", "ben", "cat"}, {"cat", "ben", "ann", "dan"}}
 	for _, node := range []string{"a", "b", "c"} {
-		for _, users := range casts {
+		for _, users := range sweep(casts, casts[0]) {
 			t.Run(fmt.Sprint(node, users), func(t *testing.T) {
 				script(t, "5s "+node+" is-slow 20s"+fmt.Sprintf(`
 					 0s %[1]s dials %[2]s
@@ -149,6 +167,7 @@ func TestATransferWaitsForTheSlowNodeOfABusyUser(t *testing.T) {
 }
 
 func TestATransferThatCrossesTheEndOfABusyCallKeepsItsCall(t *testing.T) {
+	t.Parallel()
 	p := script(t, `latency=20ms devices=multi
 		10s cat starts
 		13s dan dials cat
@@ -165,8 +184,9 @@ func TestATransferThatCrossesTheEndOfABusyCallKeepsItsCall(t *testing.T) {
 }
 
 func TestAGuestEntersAnOpenCallWhoseHostIsOffline(t *testing.T) {
+	t.Parallel()
 	for _, absence := range []string{"disconnects", "falls-silent"} {
-		for _, at := range []int{10, 45} {
+		for _, at := range sweep([]int{10, 45}, 45) {
 			t.Run(fmt.Sprint(absence, ", ", at, "s"), func(t *testing.T) {
 				p := script(t, fmt.Sprintf(`
 					 0s ann opens ben cat dan
@@ -185,6 +205,7 @@ func TestAGuestEntersAnOpenCallWhoseHostIsOffline(t *testing.T) {
 }
 
 func TestAGuestFindsAMemberWhoCameLater(t *testing.T) {
+	t.Parallel()
 	for name, steps := range map[string]string{
 		"the others leave later":   "15s ann hangs-up \n 16s ben hangs-up",
 		"the others leave at once": "9.3s ann hangs-up \n 9.6s ben hangs-up",

@@ -108,17 +108,64 @@ func fails(v judge.Verdict, check judge.Check) bool {
 }
 
 func TestEachCheckCanFail(t *testing.T) {
+	t.Parallel()
+	original := script(t, everything).Chronicle
+	if faults := judge.Judge(clone(original)).Faults(); len(faults) > 0 {
+		t.Fatalf("a copy without a forgery has the faults %v", faults)
+	}
 	for _, f := range forgeries {
 		t.Run(string(f.check)+": "+f.name, func(t *testing.T) {
-			p := script(t, everything)
-			if f.change(p.Chronicle); !fails(judge.Judge(p.Chronicle), f.check) {
+			forged := clone(original)
+			if f.change(forged); !fails(judge.Judge(forged), f.check) {
 				t.Error("the judge does not notice it")
 			}
 		})
 	}
 }
 
+// clone returns a deep copy of a chronicle. Equal pointers stay equal, because the judge compares them.
+func clone(c *judge.Chronicle) *judge.Chronicle {
+	copies := map[any]reflect.Value{} // by the original pointer
+	var copyOf func(reflect.Value) reflect.Value
+	copyOf = func(v reflect.Value) reflect.Value {
+		if v.IsZero() {
+			return v
+		}
+		result := reflect.New(v.Type()).Elem()
+		switch v.Kind() {
+		case reflect.Pointer:
+			if known, ok := copies[v.Interface()]; ok {
+				return known
+			}
+			result.Set(reflect.New(v.Type().Elem()))
+			copies[v.Interface()] = result
+			result.Elem().Set(copyOf(v.Elem()))
+		case reflect.Struct:
+			for i := range v.NumField() {
+				result.Field(i).Set(copyOf(v.Field(i)))
+			}
+		case reflect.Slice, reflect.Array:
+			if v.Kind() == reflect.Slice {
+				result.Set(reflect.MakeSlice(v.Type(), v.Len(), v.Len()))
+			}
+			for i := range v.Len() {
+				result.Index(i).Set(copyOf(v.Index(i)))
+			}
+		case reflect.Map:
+			result.Set(reflect.MakeMap(v.Type()))
+			for key, value := range v.Seq2() {
+				result.SetMapIndex(key, copyOf(value))
+			}
+		default:
+			return v
+		}
+		return result
+	}
+	return copyOf(reflect.ValueOf(c)).Interface().(*judge.Chronicle)
+}
+
 func TestEventsAreJudgedAfterAnAbsenceAndAFault(t *testing.T) {
+	t.Parallel()
 	p := script(t, annTalksToBen+`
 		nodes=1
 		  2s ann adds cat
@@ -150,6 +197,7 @@ func TestEventsAreJudgedAfterAnAbsenceAndAFault(t *testing.T) {
 }
 
 func TestTheComparisonCanFail(t *testing.T) {
+	t.Parallel()
 	const story = "nodes=1\n0s ann dials ben\n1s ben answers ann\n15s zoe dials ann\n21s ann hangs-up"
 	pair := stories.Play(t, parse(t, story), false)
 	for _, change := range [][2]string{{"", ""}, {"21s ann", "25s ann"}, {"21s ann", "21s ben"}, {"21s", "14s"}} {
@@ -161,6 +209,7 @@ func TestTheComparisonCanFail(t *testing.T) {
 }
 
 func TestAPrintedStoryCanBeRead(t *testing.T) {
+	t.Parallel()
 	for seed := range uint64(2000) {
 		story := stories.Draw(seed)
 		read := parse(t, story.String())
@@ -176,6 +225,7 @@ func TestAPrintedStoryCanBeRead(t *testing.T) {
 }
 
 func TestAMistakeInAStoryIsReported(t *testing.T) {
+	t.Parallel()
 	for _, text := range []string{
 		"nodes=4", "color=red", "1s ann", "soon ann crashes", "1s bob crashes", "1s ann sings", "1s ann dials",
 		"1s ann dials bob", "1s ann opens", "1s a pauses long", "nodes=1\n1s b dies",

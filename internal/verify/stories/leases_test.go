@@ -69,6 +69,7 @@ var leaseRules = []leaseRule{
 }
 
 func TestLeaseRules(t *testing.T) {
+	t.Parallel()
 	for _, r := range leaseRules {
 		t.Run(r.name, func(t *testing.T) {
 			if got := r.result(script(t, r.story).Chronicle); got != r.want {
@@ -79,6 +80,7 @@ func TestLeaseRules(t *testing.T) {
 }
 
 func TestARingSearchesForItsCallerWhenTheNodeIsLost(t *testing.T) {
+	t.Parallel()
 	c := stories.Play(t, parse(t, `nodes=3
 		  0s ann dials ben
 		 15s ann falls-silent

@@ -3,6 +3,7 @@ package stories_test
 import "testing"
 
 func TestALimitForAbsentPhonesOutlastsARollingRestart(t *testing.T) {
+	t.Parallel()
 	scriptOfTwo(t, `
 		  0s ann dials ben
 		  1s ben answers ann
@@ -19,6 +20,7 @@ func TestALimitForAbsentPhonesOutlastsARollingRestart(t *testing.T) {
 }
 
 func TestALimitOutlastsTheGuestWhomItNames(t *testing.T) {
+	t.Parallel()
 	script(t, `
 		nodes=1
 		  0s ann dials ben
@@ -38,6 +40,7 @@ func TestALimitOutlastsTheGuestWhomItNames(t *testing.T) {
 }
 
 func TestAPhoneThatMissedEndSessionIsLoggedOut(t *testing.T) {
+	t.Parallel()
 	script(t, `
 		 0s ann dials ben
 		 1s ben answers ann
@@ -51,6 +54,7 @@ func TestAPhoneThatMissedEndSessionIsLoggedOut(t *testing.T) {
 }
 
 func TestARemovalOfAnAbsentMemberOutlastsARestart(t *testing.T) {
+	t.Parallel()
 	script(t, `
 		nodes=1
 		  0s ann dials ben
@@ -71,6 +75,7 @@ func TestARemovalOfAnAbsentMemberOutlastsARestart(t *testing.T) {
 }
 
 func TestAHangUpKeepsAFormerMemberOutOfALongCall(t *testing.T) {
+	t.Parallel()
 	script(t, `
 		nodes=1
 		   0s ann opens ben cat
@@ -84,6 +89,7 @@ func TestAHangUpKeepsAFormerMemberOutOfALongCall(t *testing.T) {
 }
 
 func TestALogoutHoldsForAMemberWhoseTicketIsOld(t *testing.T) {
+	t.Parallel()
 	p := script(t, `
 		nodes=1
 		 0s cat opens ann ben
@@ -102,6 +108,7 @@ func TestALogoutHoldsForAMemberWhoseTicketIsOld(t *testing.T) {
 }
 
 func TestAnAppShowsItsTalkTimeIfAnOrderEndsTheCallOnItsReturn(t *testing.T) {
+	t.Parallel()
 	script(t, `
 		nodes=1
 		  0s ann dials ben

@@ -43,10 +43,11 @@ func (p played) wantOnlyCallEnded(reason string) {
 	}
 }
 
-// scriptOnOneAndThreeNodes plays a story in two subtests, whose names begin with the given name.
+// scriptOnOneAndThreeNodes plays a story on three nodes, and at full size also on one node. The names of the subtests
+// begin with the given name.
 func scriptOnOneAndThreeNodes(t *testing.T, name, text string, check func(played)) {
 	t.Helper()
-	for _, nodes := range []string{"nodes=1", "nodes=3"} {
+	for _, nodes := range sweep([]string{"nodes=1", "nodes=3"}, "nodes=3") {
 		t.Run(name+", "+nodes, func(t *testing.T) { check(script(t, nodes+" "+text)) })
 	}
 }
@@ -59,6 +60,7 @@ const catHasNoMediaInAnOutage = annTalksToBenAndCat + `
 `
 
 func TestAHomeThatHearsNobodyReportsOnlyItsOwnUser(t *testing.T) {
+	t.Parallel()
 	const annAndBenReturn = "190s ann reconnects \n 190s ben reconnects \n"
 	for name, steps := range map[string]string{
 		"all return":                 catHasNoMediaInAnOutage + annAndBenReturn + "190s cat reconnects",
@@ -80,6 +82,7 @@ func TestAHomeThatHearsNobodyReportsOnlyItsOwnUser(t *testing.T) {
 }
 
 func TestAConnectedMemberWhoHearsNobodyDoesNotEndTheCall(t *testing.T) {
+	t.Parallel()
 	scriptOnOneAndThreeNodes(t, "the others return", annTalksToBenAndCat+`
 		  5s cat loses-media
 		 10s ann disconnects
@@ -95,7 +98,8 @@ func TestAConnectedMemberWhoHearsNobodyDoesNotEndTheCall(t *testing.T) {
 }
 
 func TestTwoMembersTalkOnWithoutTheirHomes(t *testing.T) {
-	for _, nodes := range []string{"a", "c", "ab"} {
+	t.Parallel()
+	for _, nodes := range sweep([]string{"a", "c", "ab"}, "c", "ab") {
 		t.Run(nodes, func(t *testing.T) {
 			p := script(t, "nodes=3"+catHasNoMediaInAnOutage+killInTurn(nodes)+`
 				190s ann reconnects
@@ -118,6 +122,7 @@ func killInTurn(nodes string) (steps string) {
 }
 
 func TestAGroupWhoseAppsHaveAllDiedEnds(t *testing.T) {
+	t.Parallel()
 	const allCrash = "11s ann crashes \n 11s ben crashes \n 11s cat crashes \n"
 	const crashInTurn = "10s cat crashes \n 40s ann crashes \n 60s ben crashes \n"
 	for name, story := range map[string]struct {
@@ -137,6 +142,7 @@ func TestAGroupWhoseAppsHaveAllDiedEnds(t *testing.T) {
 }
 
 func TestACallEndsOnceWithTheReasonOfTheUserWhoWaits(t *testing.T) {
+	t.Parallel()
 	const transfer = "5s ann transfers cat \n"
 	const add = "4s ben adds cat \n 5s ann hangs-up \n"
 	for name, story := range map[string]struct{ steps, reason string }{

@@ -6,6 +6,7 @@ import (
 )
 
 func TestACallThatEndsDuringARestartHasARecord(t *testing.T) {
+	t.Parallel()
 	scriptOfTwo(t, `
 		nodes=1
 		  0s ann dials ben
@@ -27,6 +28,7 @@ func TestACallThatEndsDuringARestartHasARecord(t *testing.T) {
 }
 
 func TestAGroupThatDiesBeforeARollingRestartHasRecords(t *testing.T) {
+	t.Parallel()
 	p := script(t, `
 		nodes=3
 		  0s ann dials ben
@@ -47,6 +49,7 @@ func TestAGroupThatDiesBeforeARollingRestartHasRecords(t *testing.T) {
 }
 
 func TestAKillLosesAtMostAMinuteOfTalk(t *testing.T) {
+	t.Parallel()
 	scriptOfTwo(t, `
 		nodes=1
 		  0s ann dials ben
@@ -58,6 +61,7 @@ func TestAKillLosesAtMostAMinuteOfTalk(t *testing.T) {
 }
 
 func TestACallThatOutlastsARestartHasOneEnd(t *testing.T) {
+	t.Parallel()
 	scriptOfTwo(t, `
 		nodes=1
 		   0s ann dials ben
@@ -76,7 +80,8 @@ func TestACallThatOutlastsARestartHasOneEnd(t *testing.T) {
 }
 
 func TestEventsOutlastAllNodes(t *testing.T) {
-	for _, nodes := range []string{"1", "3"} {
+	t.Parallel()
+	for _, nodes := range sweep([]string{"1", "3"}, "3") {
 		for _, stop := range []string{"restarts", "dies"} {
 			t.Run(nodes+" "+stop, func(t *testing.T) {
 				script(t, `
@@ -94,6 +99,7 @@ func TestEventsOutlastAllNodes(t *testing.T) {
 }
 
 func TestASavedCallCorrectsTheEndFromAnOldTicket(t *testing.T) {
+	t.Parallel()
 	script(t, `
 		nodes=1
 		  0s ann dials ben
@@ -108,6 +114,7 @@ func TestASavedCallCorrectsTheEndFromAnOldTicket(t *testing.T) {
 }
 
 func TestASavedCallKeepsWhatOneDeviceHasReportedLater(t *testing.T) {
+	t.Parallel()
 	for limit, want := range map[string]string{"3600s": "890 s by caller", "600s": "591 s by backend"} {
 		p := script(t, `
 			nodes=1
@@ -128,6 +135,7 @@ func TestASavedCallKeepsWhatOneDeviceHasReportedLater(t *testing.T) {
 }
 
 func TestAKillJustAfterAHangUpLosesNoEndWhileTheReceiverIsDown(t *testing.T) {
+	t.Parallel()
 	for _, down := range []string{"1.5s", "600s"} {
 		script(t, `
 			nodes=1

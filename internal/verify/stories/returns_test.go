@@ -17,6 +17,7 @@ const threeTalk = `
 `
 
 func TestAMemberWithoutMediaDoesNotEndTheCallOfTwoOthers(t *testing.T) {
+	t.Parallel()
 	for _, verb := range []string{"disconnects", "falls-silent"} {
 		p := script(t, threeTalk+`
 			 60s cat loses-media
@@ -33,6 +34,7 @@ func TestAMemberWithoutMediaDoesNotEndTheCallOfTwoOthers(t *testing.T) {
 }
 
 func TestMembersWhoWereAllGivenUpJoinAgain(t *testing.T) {
+	t.Parallel()
 	p := script(t, "media=unreported"+threeTalk+`
 		 60s ann disconnects
 		 60s ben disconnects
@@ -47,6 +49,7 @@ func TestMembersWhoWereAllGivenUpJoinAgain(t *testing.T) {
 }
 
 func TestManyReturnsWhileAMemberIsMissing(t *testing.T) {
+	t.Parallel()
 	var story strings.Builder
 	story.WriteString(threeTalk + "5s ben hangs-up\n55s ben joins\n58s ben disconnects\n")
 	for at := 60; at < 460; at += 10 {
@@ -57,6 +60,7 @@ func TestManyReturnsWhileAMemberIsMissing(t *testing.T) {
 }
 
 func TestRareStories(t *testing.T) {
+	t.Parallel()
 	for name, seed := range map[string]uint64{
 		"an add does not hide a team's call from the call log":    721,
 		"a member who has never heard another does not judge her": 992,
@@ -79,6 +83,7 @@ func TestRareStories(t *testing.T) {
 }
 
 func TestALimitThatHasPassedKeepsTheTalkTime(t *testing.T) {
+	t.Parallel()
 	scriptOnOneAndThreeNodes(t, "a call of two", `
 		 0s ann dials ben
 		 1s ben answers ann
@@ -90,6 +95,7 @@ func TestALimitThatHasPassedKeepsTheTalkTime(t *testing.T) {
 }
 
 func TestAHangUpIsNotPassedToMembersWhoAreLostLater(t *testing.T) {
+	t.Parallel()
 	p := script(t, `nodes=3
 		   0s ann opens ben cat
 		   1s ben answers ann

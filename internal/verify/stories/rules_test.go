@@ -10,6 +10,7 @@ import (
 )
 
 func TestTheTimeAfterACrashIsNoTalk(t *testing.T) {
+	t.Parallel()
 	scriptOfTwo(t, `
 		 0s ann dials ben
 		 1s ben answers ann
@@ -24,6 +25,7 @@ func TestTheTimeAfterACrashIsNoTalk(t *testing.T) {
 }
 
 func TestTalkWithoutSignallingCountsWhenTheDeviceReturns(t *testing.T) {
+	t.Parallel()
 	scriptOfTwo(t, `
 		   0s ann dials ben
 		   1s ben answers ann
@@ -44,6 +46,7 @@ func TestTalkWithoutSignallingCountsWhenTheDeviceReturns(t *testing.T) {
 }
 
 func TestWaitingAloneIsNoTalk(t *testing.T) {
+	t.Parallel()
 	p := script(t, `
 		 0s ann dials ben
 		 1s ben answers ann
@@ -61,6 +64,7 @@ func TestWaitingAloneIsNoTalk(t *testing.T) {
 }
 
 func TestACallBackAfterACrashRings(t *testing.T) {
+	t.Parallel()
 	for _, users := range [][]any{{"ben", "ann"}, {"ann", "ben"}} {
 		t.Run(fmt.Sprint("from ", users[0]), func(t *testing.T) {
 			scriptOfTwo(t, fmt.Sprintf(`
@@ -79,6 +83,7 @@ func TestACallBackAfterACrashRings(t *testing.T) {
 }
 
 func TestAMemberWhoHasCrashedCanBeAddedAgain(t *testing.T) {
+	t.Parallel()
 	p := script(t, `
 		 0s ann dials ben
 		 1s ben answers ann
@@ -95,6 +100,7 @@ func TestAMemberWhoHasCrashedCanBeAddedAgain(t *testing.T) {
 }
 
 func TestACallBackCutsNoThirdMemberOff(t *testing.T) {
+	t.Parallel()
 	p := script(t, `
 		 0s ann dials ben
 		 1s ben answers ann
@@ -111,6 +117,7 @@ func TestACallBackCutsNoThirdMemberOff(t *testing.T) {
 }
 
 func TestMediaThatNeverConnectsIsRecorded(t *testing.T) {
+	t.Parallel()
 	scriptOfTwo(t, `
 		media=blocked
 		 0s ann dials ben
@@ -127,6 +134,7 @@ func TestMediaThatNeverConnectsIsRecorded(t *testing.T) {
 }
 
 func TestACallOutlastsItsTicketKey(t *testing.T) {
+	t.Parallel()
 	scriptOfTwo(t, `
 		  0s ann dials ben
 		  1s ben answers ann
@@ -143,6 +151,7 @@ func TestACallOutlastsItsTicketKey(t *testing.T) {
 }
 
 func TestALateHangUpChangesNothingForTheOthers(t *testing.T) {
+	t.Parallel()
 	p := script(t, `
 		   0s ann dials ben
 		   1s ben answers ann
@@ -165,6 +174,7 @@ func TestALateHangUpChangesNothingForTheOthers(t *testing.T) {
 }
 
 func TestAJoinIsAskedAboutWhoCameMeanwhile(t *testing.T) {
+	t.Parallel()
 	p := script(t, `
 		 0s ann opens cat eve
 		 1s cat answers ann
@@ -181,8 +191,9 @@ func TestAJoinIsAskedAboutWhoCameMeanwhile(t *testing.T) {
 
 // TestAJoinAsTheLastButOneLeavesTalksOrFails moves a hang-up through the 120 ms that cat's join takes.
 func TestAJoinAsTheLastButOneLeavesTalksOrFails(t *testing.T) {
+	t.Parallel()
 	for leaver, last := range map[string]string{"ann": "ben", "ben": "ann"} {
-		for _, at := range []string{"11.03s", "11.07s", "11.09s", "11.11s", "11.13s"} {
+		for _, at := range sweep([]string{"11.03s", "11.07s", "11.09s", "11.11s", "11.13s"}, "11.07s", "11.09s") {
 			t.Run(leaver+" at "+at, func(t *testing.T) {
 				p := script(t, fmt.Sprintf(`
 					latency=20ms

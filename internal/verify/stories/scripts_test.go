@@ -9,6 +9,7 @@ import (
 
 	"github.com/ringfleet/ringfleet/internal/verify/stories"
 	"github.com/ringfleet/ringfleet/internal/verify/stories/judge"
+	"github.com/ringfleet/ringfleet/internal/verify/testmain"
 )
 
 // This file has the helpers of scripted stories. The judge checks each of them, and the test adds exact values.
@@ -18,6 +19,10 @@ type played struct {
 	*judge.Chronicle
 	t *testing.T
 }
+
+// sweep returns the values of a parameter that a test tries: all of them at full size, and otherwise only the chosen
+// values.
+func sweep[T any](all []T, chosen ...T) []T { return testmain.Pick(chosen, all) }
 
 // script plays a story, which the judge must find right.
 func script(t *testing.T, text string) played {

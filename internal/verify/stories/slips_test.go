@@ -15,7 +15,8 @@ func (p played) wantRecordBefore(limit time.Duration) {
 }
 
 func TestATypoInTheAgeOfEventsLosesNoRecord(t *testing.T) {
-	for _, nodes := range []string{"nodes=1", "nodes=3"} {
+	t.Parallel()
+	for _, nodes := range sweep([]string{"nodes=1", "nodes=3"}, "nodes=3") {
 		t.Run(nodes, func(t *testing.T) {
 			script(t, nodes+annTalksToBen+`
 				 5s backend goes-down
@@ -29,6 +30,7 @@ func TestATypoInTheAgeOfEventsLosesNoRecord(t *testing.T) {
 }
 
 func TestARecordOutlastsARollingRestartInALongOutageOfTheStore(t *testing.T) {
+	t.Parallel()
 	script(t, "nodes=3"+annTalksToBen+`
 		   5s store goes-down
 		  11s ann hangs-up
@@ -40,6 +42,7 @@ func TestARecordOutlastsARollingRestartInALongOutageOfTheStore(t *testing.T) {
 }
 
 func TestOtherNodesDeliverTheRecordsOfANodeThatGot410(t *testing.T) {
+	t.Parallel()
 	for _, name := range []string{"a", "b", "c"} {
 		t.Run(name, func(t *testing.T) {
 			script(t, "nodes=3"+annTalksToBen+fmt.Sprintf(`
@@ -52,6 +55,7 @@ func TestOtherNodesDeliverTheRecordsOfANodeThatGot410(t *testing.T) {
 }
 
 func TestAnyNodeDeliversTheBacklog(t *testing.T) {
+	t.Parallel()
 	for _, slip := range []string{"gets-410", "loses-webhook"} {
 		t.Run(slip, func(t *testing.T) {
 			script(t, "nodes=3"+annTalksToBen+fmt.Sprintf(`
@@ -69,6 +73,7 @@ func TestAnyNodeDeliversTheBacklog(t *testing.T) {
 }
 
 func TestALateBackEndWakesNoPhone(t *testing.T) {
+	t.Parallel()
 	p := script(t, "nodes=1"+annTalksToBen+`
 		 2s dan crashes
 		 5s backend goes-down

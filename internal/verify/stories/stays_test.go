@@ -10,6 +10,7 @@ import (
 // These stories have several stays of one user, or members who leave while another has no connection.
 
 func TestReturnsAddUp(t *testing.T) {
+	t.Parallel()
 	p := script(t, `
 		 0s ann dials ben
 		 1s ben answers ann
@@ -35,6 +36,7 @@ func TestReturnsAddUp(t *testing.T) {
 }
 
 func TestAMemberWhoHasLeftGetsACorrectionWhileTheCallGoesOn(t *testing.T) {
+	t.Parallel()
 	p := script(t, `
 		  0s ann opens ben cat
 		  1s ben answers ann
@@ -50,6 +52,7 @@ func TestAMemberWhoHasLeftGetsACorrectionWhileTheCallGoesOn(t *testing.T) {
 }
 
 func TestAReturnDuringAnotherMembersOutageLosesNoTime(t *testing.T) {
+	t.Parallel()
 	p := script(t, `
 		  0s ann opens ben cat
 		  1s ben answers ann
@@ -66,6 +69,7 @@ func TestAReturnDuringAnotherMembersOutageLosesNoTime(t *testing.T) {
 }
 
 func TestTwoMembersWithoutSignallingAreCorrected(t *testing.T) {
+	t.Parallel()
 	p := script(t, `
 		  0s ann dials ben
 		  1s ben answers ann
@@ -85,6 +89,7 @@ func TestTwoMembersWithoutSignallingAreCorrected(t *testing.T) {
 }
 
 func TestMembersWhoLeaveAtOnceEndTheCallOnce(t *testing.T) {
+	t.Parallel()
 	p := script(t, `
 		latency=20ms
 		 0s ann opens ben cat dan
@@ -104,6 +109,7 @@ func TestMembersWhoLeaveAtOnceEndTheCallOnce(t *testing.T) {
 }
 
 func TestAMemberWhoWasAddedAgainReportsTheWholeCall(t *testing.T) {
+	t.Parallel()
 	p := script(t, `
 		 0s ann dials ben
 		 4s ben answers ann
@@ -122,6 +128,7 @@ func TestAMemberWhoWasAddedAgainReportsTheWholeCall(t *testing.T) {
 // The network returns before the app gives up the connection, which it does 5 s after its hang-up. A new connection
 // would race with the old one, and its report needs no estimate.
 func TestAHangUpThatWaitsInAConnectionCountsFromWhenItWasSent(t *testing.T) {
+	t.Parallel()
 	scriptOfTwo(t, `
 		nodes=1
 		 0s ann dials ben
@@ -134,6 +141,7 @@ func TestAHangUpThatWaitsInAConnectionCountsFromWhenItWasSent(t *testing.T) {
 
 // The judge does not know that the records of a rebuilt group are estimates, so this story is played without it.
 func TestTheRingOfAGuestIsNoTimeAfterAllNodesWereLost(t *testing.T) {
+	t.Parallel()
 	p := played{t: t, Chronicle: stories.Play(t, parse(t, `
 		  0s ann dials ben
 		  1s ben answers ann
@@ -178,6 +186,7 @@ func (p played) wantCorrectedCall(want string) {
 }
 
 func TestALostMemberWhoReturnsCorrectsAStayWhoseUserHasEnteredAgain(t *testing.T) {
+	t.Parallel()
 	p := script(t, benIsSilentWhileAnnLeaves+`
 		 99s ann answers cat
 		236s ben reconnects
@@ -189,6 +198,7 @@ func TestALostMemberWhoReturnsCorrectsAStayWhoseUserHasEnteredAgain(t *testing.T
 }
 
 func TestALostMemberWhoHasHungUpOfflineGetsACorrection(t *testing.T) {
+	t.Parallel()
 	p := script(t, benIsSilentWhileAnnLeaves+`
 		 92s ben hangs-up
 		 99s ann answers cat
@@ -202,6 +212,7 @@ func TestALostMemberWhoHasHungUpOfflineGetsACorrection(t *testing.T) {
 }
 
 func TestAStayIsCorrectedAfterTwoFurtherStays(t *testing.T) {
+	t.Parallel()
 	p := script(t, benIsSilentWhileAnnLeaves+`
 		 99s ann answers cat
 		100s cat adds dan
@@ -218,6 +229,7 @@ func TestAStayIsCorrectedAfterTwoFurtherStays(t *testing.T) {
 }
 
 func TestAStayIsCorrectedAfterItsUserHasJoinedAnOpenCallAgain(t *testing.T) {
+	t.Parallel()
 	p := script(t, `
 		  0s ann opens ben cat dan
 		  1s ben answers ann
@@ -238,6 +250,7 @@ func TestAStayIsCorrectedAfterItsUserHasJoinedAnOpenCallAgain(t *testing.T) {
 
 // Ben has talked only in Ann's first stay, which his home knows only from a tally when he returns.
 func TestAMemberWhoseTalkIsOnlyInATallyGetsACorrection(t *testing.T) {
+	t.Parallel()
 	p := script(t, `
 		  6s ben dials ann
 		  9s ann answers ben
@@ -266,6 +279,7 @@ func (p played) wantUnconfirmed(want string) {
 }
 
 func TestTheTimeWithALostMemberIsUnconfirmed(t *testing.T) {
+	t.Parallel()
 	t.Run("in a tally", func(t *testing.T) {
 		p := script(t, benIsSilentWhileAnnLeaves+"99s ann answers cat \n 200s ben crashes \n 206s ann hangs-up")
 		p.wantCallEnded("HUNG_UP 133 s estimated")
@@ -288,7 +302,8 @@ func TestTheTimeWithALostMemberIsUnconfirmed(t *testing.T) {
 
 // Ben's home has not called him missing yet when Ann enters again.
 func TestAStayIsCorrectedAfterAQuickReturn(t *testing.T) {
-	for _, nodes := range []string{"nodes=1", "nodes=3"} {
+	t.Parallel()
+	for _, nodes := range sweep([]string{"nodes=1", "nodes=3"}, "nodes=3") {
 		t.Run(nodes+", ben reconnects", func(t *testing.T) {
 			p := script(t, nodes+benIsSilentWhileAnnLeaves+`
 				 92s ann answers cat
@@ -312,6 +327,7 @@ func TestAStayIsCorrectedAfterAQuickReturn(t *testing.T) {
 
 // Ann's second stay has never had media from Ben, so the end of her media says nothing about him.
 func TestTheEndOfMediaKeepsNoSeatOfAMemberWhoWasNeverHeard(t *testing.T) {
+	t.Parallel()
 	p := script(t, `
 		  6s ben dials ann
 		  9s ann answers ben
@@ -329,6 +345,7 @@ func TestTheEndOfMediaKeepsNoSeatOfAMemberWhoWasNeverHeard(t *testing.T) {
 }
 
 func TestACallIsAnEstimateIfALostMemberIsOnlyInATally(t *testing.T) {
+	t.Parallel()
 	p := script(t, `
 		media=unreported
 		  6s ben dials ann
@@ -346,6 +363,7 @@ func TestACallIsAnEstimateIfALostMemberIsOnlyInATally(t *testing.T) {
 }
 
 func TestALostMemberWhoReturnsAfterTheEndCorrectsTheCall(t *testing.T) {
+	t.Parallel()
 	p := script(t, benIsSilentWhileAnnLeaves+"99s ann answers cat \n 200s cat hangs-up \n 236s ben reconnects")
 	p.wantMemberLeft("ann", "80 s of 80 s", "101 s of 101 s")
 	p.wantMemberLeft("ben", "80 s of 80 s")
@@ -354,7 +372,8 @@ func TestALostMemberWhoReturnsAfterTheEndCorrectsTheCall(t *testing.T) {
 
 // The judge fails a story in which the guest stays alone.
 func TestAGuestWhoAcceptsAsTheCallEndsLearnsThat(t *testing.T) {
-	for early := 0; early <= 60; early += 10 {
+	t.Parallel()
+	for _, early := range sweep([]int{0, 10, 20, 30, 40, 50, 60}, 0, 30) {
 		answer := fmt.Sprintf("%dms ben answers cat \n", 23_000-early)
 		const begin = "\n 0s cat dials ann \n 3s ann answers cat \n 15s cat adds ben \n"
 		t.Run(fmt.Sprint("time limit ", early), func(t *testing.T) {

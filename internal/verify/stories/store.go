@@ -7,11 +7,44 @@ import (
 
 	"github.com/ringfleet/ringfleet/internal/verify/stories/judge"
 	"github.com/ringfleet/ringfleet/internal/verify/testdb"
+	"github.com/ringfleet/ringfleet/internal/verify/testmain"
+	"github.com/ringfleet/ringfleet/store"
 )
 
+// openStore opens a new store. At full size it is the store of production, and otherwise it has cheaper connections.
 func (w *world) openStore() {
 	w.storePath = filepath.Join(w.t.TempDir(), "ringfleet.db")
-	w.store = testdb.Open(w.t, w.storePath)
+	if testmain.Full() {
+		w.store = testdb.Open(w.t, w.storePath)
+		return
+	}
+	if err := os.WriteFile(w.storePath, nil, 0o600); err != nil {
+		w.t.Fatal(err)
+	}
+	plain := w.openFile()
+	defer plain.Close()
+	db := sql.OpenDB(cachingConnector{plain.Driver(), w.storePath})
+	const connections = 8 // see store.Config
+	db.SetMaxOpenConns(connections)
+	db.SetMaxIdleConns(connections)
+	var err error
+	if w.store, err = store.New(store.Config{DB: db, Dialect: store.SQLite, Name: w.storePath}); err != nil {
+		w.t.Fatal(err)
+	}
+	w.t.Cleanup(func() {
+		if err := w.store.Close(); err != nil {
+			w.t.Error(err)
+		}
+	})
+}
+
+// openFile opens the store's file without the store. The caller closes the result.
+func (w *world) openFile() *sql.DB {
+	db, err := sql.Open("sqlite", w.storePath)
+	if err != nil {
+		w.t.Fatal(err)
+	}
+	return db
 }
 
 // failStore makes each operation of the store fail, because the store looks for its file before each operation.
@@ -38,16 +71,18 @@ func (w *world) restoreStore(Step) {
 	w.caughtUpAt = w.now() + retryTime
 }
 
-// countBacklog returns how many events wait in the store. It reads the table, so that a fault of the store's own
-// queries cannot hide a row.
-func (w *world) countBacklog() (events int) {
-	db, err := sql.Open("sqlite", w.storePath)
-	if err != nil {
-		w.t.Fatal(err)
-	}
+// countBacklog returns how many events wait in the store.
+func (w *world) countBacklog() int { return w.countRows("SELECT count(*) FROM ringfleet_backlog") }
+
+// countDrafts returns how many records of calls in progress the store has.
+func (w *world) countDrafts() int { return w.countRows("SELECT count(*) FROM ringfleet_drafts") }
+
+// countRows reads the file itself, so that a fault of the store's own queries cannot hide a row.
+func (w *world) countRows(query string) (rows int) {
+	db := w.openFile()
 	defer db.Close()
-	if err := db.QueryRowContext(w.ctx, "SELECT count(*) FROM ringfleet_backlog").Scan(&events); err != nil {
+	if err := db.QueryRowContext(w.ctx, query).Scan(&rows); err != nil {
 		w.t.Fatal(err)
 	}
-	return events
+	return rows
 }

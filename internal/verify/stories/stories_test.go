@@ -14,11 +14,12 @@ import (
 
 	"github.com/ringfleet/ringfleet/internal/verify/stories"
 	"github.com/ringfleet/ringfleet/internal/verify/stories/judge"
+	"github.com/ringfleet/ringfleet/internal/verify/testmain"
 )
 
 var (
 	from    = flag.Uint64("stories.from", 1, "the first seed")
-	count   = flag.Uint64("stories.count", 100, "the number of random stories")
+	count   = flag.Uint64("stories.count", testmain.Pick[uint64](8, 100), "the number of random stories")
 	file    = flag.String("stories.file", "", "play the story in this file instead of random stories")
 	trace   = flag.Bool("stories.trace", false, "print each step, and all that the apps and the back end see")
 	shorten = flag.Int64("stories.shorten", 3, "remove the needless steps of this many stories that fail")
@@ -26,11 +27,13 @@ var (
 
 var tally *stories.Tally // nil unless TestStories has run
 
-// TestMain prints the tally last, after the output of the tests.
+// TestMain prints the tally last, after the output of the tests. A story keeps one core busy and never waits for the
+// wall clock, so the default of -parallel is right.
 func TestMain(m *testing.M) {
 	flag.Parse()
 	if *trace {
 		_ = flag.Set("test.v", "true") // otherwise only stories that fail would show their trace
+		_ = flag.Set("test.parallel", "1")
 	}
 	debug.SetGCPercent(400)
 	code := m.Run()

@@ -14,6 +14,7 @@ import (
 const annTransfersBen = "nodes=1" + annTalksToBen + "5s ann transfers-returning cat \n 170s ben hangs-up \n"
 
 func TestHeldRingReturns(t *testing.T) {
+	t.Parallel()
 	for name, steps := range map[string]string{
 		"the guest is lost":           "7s a dies \n 8s cat crashes \n 9s a recovers",
 		"it expires in the outage":    "63s a dies \n 66s a recovers",
@@ -31,6 +32,7 @@ func TestHeldRingReturns(t *testing.T) {
 }
 
 func TestAReturnOutlastsANodeThatHasNotDeliveredIt(t *testing.T) {
+	t.Parallel()
 	for _, fault := range []string{"12s a dies \n 13s a recovers", "12s a restarts"} {
 		t.Run(fault, func(t *testing.T) {
 			script(t, "nodes=1"+annTalksToBen+fault+`
@@ -46,6 +48,7 @@ func TestAReturnOutlastsANodeThatHasNotDeliveredIt(t *testing.T) {
 }
 
 func TestHeldRingReturnsFromAMemberWhoCameLater(t *testing.T) {
+	t.Parallel()
 	script(t, annTalksToBen+`
 		 5s ann transfers-returning cat
 		 7s backend adds ben dan
@@ -58,6 +61,7 @@ func TestHeldRingReturnsFromAMemberWhoCameLater(t *testing.T) {
 }
 
 func TestAReturnOutlastsAnAbsence(t *testing.T) {
+	t.Parallel()
 	for name, steps := range map[string]string{
 		"of the adder's app":       "11s ann crashes \n 12s a restarts \n 25s ann starts",
 		"of the one who waits":     "8s ben disconnects \n 17s ben reconnects",
@@ -77,6 +81,7 @@ func TestAReturnOutlastsAnAbsence(t *testing.T) {
 
 // The story is not judged, because the record of the decline is lost with the store and the node.
 func TestAReturnIsFoundOnTheDeviceThatShowsIt(t *testing.T) {
+	t.Parallel()
 	c := stories.Play(t, parse(t, annTransfersBen+`
 		 8s ben disconnects
 		 9s store goes-down
@@ -90,6 +95,7 @@ func TestAReturnIsFoundOnTheDeviceThatShowsIt(t *testing.T) {
 }
 
 func TestAReturnRingsWhenTheStoreIsBack(t *testing.T) {
+	t.Parallel()
 	c := stories.Play(t, parse(t, annTransfersBen+`
 		  8s ann disconnects
 		 10s cat declines ann
@@ -103,10 +109,12 @@ func TestAReturnRingsWhenTheStoreIsBack(t *testing.T) {
 }
 
 func TestATransferReturnsAfterALongOutage(t *testing.T) {
+	t.Parallel()
 	script(t, annTransfersBen+"60s a dies \n 97s a recovers \n 125s ann answers ben").wantTogether("ann", "ben", 127)
 }
 
 func TestAReturnThatExpiresInARestartIsMissed(t *testing.T) {
+	t.Parallel()
 	p := script(t, annTransfersBen+"10s cat declines ann \n 68s a restarts")
 	isReturn := func(r judge.Record) bool { return r.Invitation == p.Rings[2].Invitation }
 	if !slices.ContainsFunc(p.MissedCalls["ann"], isReturn) {
@@ -116,6 +124,7 @@ func TestAReturnThatExpiresInARestartIsMissed(t *testing.T) {
 
 // Ben is offline when the transfer or its return is stopped, so his ticket still has the ring.
 func TestAnOldTicketDoesNotRepeatAReturn(t *testing.T) {
+	t.Parallel()
 	for name, steps := range map[string]string{
 		"declined":             "10s cat declines ann \n 11s ben disconnects \n 12s ann declines ben",
 		"declined unseen":      "8s ben disconnects \n 10s cat declines ann \n 12s ann declines ben",

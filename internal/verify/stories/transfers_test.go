@@ -41,6 +41,7 @@ func (p played) wantLeg(user, want string) {
 }
 
 func TestARingOutlastsTheAppOfItsAdder(t *testing.T) {
+	t.Parallel()
 	for name, steps := range map[string]string{
 		"a reload":              "6s ann crashes \n 7s ann starts \n 9s ann joins",
 		"a move":                "6s ann moves",
@@ -59,6 +60,7 @@ func TestARingOutlastsTheAppOfItsAdder(t *testing.T) {
 }
 
 func TestARingIsCanceledAfterAReloadOrAMove(t *testing.T) {
+	t.Parallel()
 	for name, steps := range map[string]string{
 		"a reload": "6s ann crashes \n 7s ann starts \n 9s ann joins",
 		"a move":   "6s ann moves",
@@ -73,6 +75,7 @@ func TestARingIsCanceledAfterAReloadOrAMove(t *testing.T) {
 }
 
 func TestAFailedAddDoesNotKeepAnEndedCall(t *testing.T) {
+	t.Parallel()
 	for name, add := range map[string]string{
 		"denied":                  "50s ben adds eve",
 		"denied to the back end":  "50s backend adds ben eve",
@@ -91,6 +94,7 @@ func TestAFailedAddDoesNotKeepAnEndedCall(t *testing.T) {
 }
 
 func TestAnAddCrossesTheEndOfItsCallOnASlowNode(t *testing.T) {
+	t.Parallel()
 	const crossing = `
 		 0s ben dials cat
 		 2s cat answers ben
@@ -113,6 +117,7 @@ func TestAnAddCrossesTheEndOfItsCallOnASlowNode(t *testing.T) {
 }
 
 func TestWhatStopsARing(t *testing.T) {
+	t.Parallel()
 	for _, stop := range []string{
 		"ann hangs-up", "ann logs-out", "backend removes ben cat", "backend removes ben ann", "backend logs-out ann",
 		"backend ends ben",
@@ -133,6 +138,7 @@ func TestWhatStopsARing(t *testing.T) {
 }
 
 func TestTheBackEndsRingOutlastsTheRemovalOfItsUser(t *testing.T) {
+	t.Parallel()
 	p := script(t, annTalksToBen+`
 		 5s backend adds ann cat
 		 6s backend removes ben ann
@@ -143,6 +149,7 @@ func TestTheBackEndsRingOutlastsTheRemovalOfItsUser(t *testing.T) {
 }
 
 func TestATransferOutlastsItsSender(t *testing.T) {
+	t.Parallel()
 	for _, step := range []string{"ann holds", "ann crashes", "ann logs-out", "a dies"} {
 		t.Run(step, func(t *testing.T) {
 			p := script(t, annTalksToBen+"5s ann transfers cat \n 6s "+step+"\n 40s cat answers ann \n 50s cat hangs-up")
@@ -157,6 +164,7 @@ func TestATransferOutlastsItsSender(t *testing.T) {
 }
 
 func TestAGuestWhoIsRemovedWhileRingingMakesNoRecordAnEstimate(t *testing.T) {
+	t.Parallel()
 	p := script(t, annTalksToBen+`
 		10s ann transfers cat
 		22s cat answers ann
@@ -178,7 +186,8 @@ func (p played) lookOf(user string, from time.Duration) judge.Look {
 }
 
 func TestTheOneWhoWaitsLearnsThatNobodyCame(t *testing.T) {
-	for _, at := range []int{6, 10, 30} {
+	t.Parallel()
+	for _, at := range sweep([]int{6, 10, 30}, 6, 30) {
 		t.Run(fmt.Sprint("declined at ", at), func(t *testing.T) {
 			p := script(t, annTalksToBen+fmt.Sprintf("5s ann transfers cat \n %ds cat declines ann \n 60s ann holds", at))
 			p.wantLeg("ben", fmt.Sprintf("1 s to %d s nobody came", at))
@@ -192,14 +201,17 @@ func TestTheOneWhoWaitsLearnsThatNobodyCame(t *testing.T) {
 }
 
 func TestATransferStopsWhenTheOneWhoWaitsHangsUp(t *testing.T) {
+	t.Parallel()
 	script(t, annTalksToBen+"5s ann transfers cat \n 6s ben hangs-up \n 20s ann holds").wantStopped("cat", "6 s")
 }
 
 func TestNobodyWaitsForAnAddWhoseSenderHangsUp(t *testing.T) {
+	t.Parallel()
 	script(t, annTalksToBen+"5s ann adds cat \n 10s ann hangs-up").wantLeg("ben", "1 s to 10 s")
 }
 
 func TestAMemberReturnsWhileAGuestRings(t *testing.T) {
+	t.Parallel()
 	p := script(t, annTalksToBen+`
 		30s ann adds cat
 		39s ben hangs-up
@@ -212,6 +224,7 @@ func TestAMemberReturnsWhileAGuestRings(t *testing.T) {
 }
 
 func TestTheEndForEverybodyIsExact(t *testing.T) {
+	t.Parallel()
 	p := script(t, `
 		latency=20ms
 		 0s cat opens dan ben
@@ -224,6 +237,7 @@ func TestTheEndForEverybodyIsExact(t *testing.T) {
 }
 
 func TestATransferToABusyUserFails(t *testing.T) {
+	t.Parallel()
 	p := script(t, annTalksToBen+`
 		 2s cat dials dan
 		 3s dan answers cat
@@ -235,6 +249,7 @@ func TestATransferToABusyUserFails(t *testing.T) {
 }
 
 func TestTheAcceptOfATransferEndsTheCallThatAskedFirst(t *testing.T) {
+	t.Parallel()
 	p := script(t, annTalksToBen+`
 		desk=ann
 		 5s ann dials cat
@@ -252,6 +267,7 @@ func TestTheAcceptOfATransferEndsTheCallThatAskedFirst(t *testing.T) {
 }
 
 func TestAnOpenCallRingsOnWithoutItsHost(t *testing.T) {
+	t.Parallel()
 	const begin = `
 		0s ann opens ben cat dan
 		1s ben answers ann
@@ -270,6 +286,7 @@ func TestAnOpenCallRingsOnWithoutItsHost(t *testing.T) {
 }
 
 func TestTheBackEndEndsACallForEverybody(t *testing.T) {
+	t.Parallel()
 	p := script(t, `
 		 0s ann opens ben cat dan
 		 1s ben answers ann
@@ -287,6 +304,7 @@ func TestTheBackEndEndsACallForEverybody(t *testing.T) {
 
 // The home of the user who has left must not report the end of a call that it no longer follows.
 func TestATransferredCallEndsOnce(t *testing.T) {
+	t.Parallel()
 	for name, story := range map[string]struct{ steps, want string }{
 		"after a long ring": {"40s cat answers ann \n 50s cat hangs-up", "HUNG_UP 14 s"},
 		"declined late":     {"40s cat declines ann \n 60s ann holds", "HUNG_UP 4 s"},
@@ -294,7 +312,7 @@ func TestATransferredCallEndsOnce(t *testing.T) {
 			"9.9s ben falls-silent \n 10s cat declines ann \n 10.5s ben reconnects \n 60s ann holds", "HUNG_UP 4 s",
 		},
 	} {
-		for _, nodes := range []string{"nodes=1", "nodes=3"} {
+		for _, nodes := range sweep([]string{"nodes=1", "nodes=3"}, "nodes=3") {
 			t.Run(name+", "+nodes, func(t *testing.T) {
 				p := script(t, nodes+annTalksToBen+"5s ann transfers cat \n"+story.steps)
 				p.wantCallEnded(story.want)

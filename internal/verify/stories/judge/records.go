@@ -116,9 +116,11 @@ func (c *Chronicle) mayLackRecords(call string) bool {
 }
 
 // AwaitsStore reports whether an end may still be known only to the store, or may wrongly come from there.
-func (c *Chronicle) AwaitsStore() bool {
-	lacksEnd := func(call string) bool { return len(c.Kept("call_ended", call)) == 0 }
-	return slices.ContainsFunc(c.Calls(), lacksEnd) || c.AllNodesStopped()
+func (c *Chronicle) AwaitsStore() bool { return c.LacksAnEnd() || c.AllNodesStopped() }
+
+// LacksAnEnd reports whether some call has no call_ended.
+func (c *Chronicle) LacksAnEnd() bool {
+	return slices.ContainsFunc(c.Calls(), func(call string) bool { return len(c.Kept("call_ended", call)) == 0 })
 }
 
 // AllNodesStopped reports whether each node was restarted or killed.
