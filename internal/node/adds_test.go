@@ -34,7 +34,7 @@ type extension struct {
 func runOffice(t *testing.T, name string, adjust func(*ringfleet.Config), test func(*office)) {
 	runLasting(t, name, adjust, func(w *lasting) {
 		o := &office{lasting: w}
-		desk := userOn(w.t, w.nodes[0], "c", w.alice.User())
+		desk := userOn(w.t, w.Nodes()[0], "c", w.alice.User())
 		o.desk = o.plugIn(0, client.Options{User: desk, Device: "desk", CallWaiting: true})
 		o.patient = o.plugIn(1, client.Options{User: "patient", Device: "phone"})
 		o.doctor = o.plugIn(1, client.Options{User: "doctor", Device: "phone"})
@@ -52,7 +52,7 @@ func (o *office) plugIn(node int, options client.Options) *extension {
 			close(e.dismissed)
 		}
 	}
-	e.Client = testnode.Dial(o.t, o.nodes[node], options)
+	e.Client = testnode.Dial(o.t, o.Nodes()[node], options)
 	return e
 }
 
@@ -188,10 +188,10 @@ func TestTheNodeRingsForAnAdd(t *testing.T) {
 		id := o.ringing(o.doctor).ID().String()
 		cancel := &apipb.CancelInvitationRequest{InvitationId: id}
 		var canceled apipb.CancelInvitationResponse
-		o.same("a cancel", call(o.t, o.nodes[0], "InvitationService/CancelInvitation", cancel, &canceled).Code,
+		o.same("a cancel", call(o.t, o.Nodes()[0], "InvitationService/CancelInvitation", cancel, &canceled).Code,
 			"permission_denied")
 		cancel.AnyDevice = true
-		must(o.t, o.nodes[0], "InvitationService/CancelInvitation", cancel, &canceled)
+		must(o.t, o.Nodes()[0], "InvitationService/CancelInvitation", cancel, &canceled)
 		o.same("the API's caller_device", canceled.GetInvitation().GetCallerDevice(), "desk")
 		o.same("the add", result(), `canceled CALLER_CANCELED "" `)
 		o.wait(5 * time.Second)
@@ -204,7 +204,7 @@ func TestTheNodeRingsForAnAdd(t *testing.T) {
 		result := o.add("doctor", client.CallOptions{})
 		atDoctor := o.ringing(o.doctor)
 		o.wait(time.Second)
-		o.kill("c")
+		o.Kill("c")
 		o.wait(25 * time.Second)
 		o.must(atDoctor.Accept(o.t.Context(), "coming"))
 		o.same("the add", result(), `accepted  "coming" `)

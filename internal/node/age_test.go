@@ -10,6 +10,7 @@ import (
 	"github.com/ringfleet/ringfleet"
 	"github.com/ringfleet/ringfleet/client"
 	peers "github.com/ringfleet/ringfleet/cluster/link"
+	"github.com/ringfleet/ringfleet/internal/verify/testnode"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -19,27 +20,17 @@ func TestDeadlinesHoldOnTheWay(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		const held = 3 * time.Second
 		var slow atomic.Bool
-		network := peers.NewNetwork(peers.NetworkOptions{Fault: func(from, _ string, _ []byte) (f peers.Fate) {
+		network := peers.NetworkOptions{Fault: func(from, _ string, _ []byte) (f peers.Fate) {
 			if slow.Load() && from == "b" {
 				f.Delay = held
 			}
 			return f
-		}})
-		members := []string{"a", "b"}
-		nodes := map[string]*ringfleet.Node{}
-		for _, name := range members {
-			memory, err := network.Join(name)
-			if err != nil {
-				t.Fatal(err)
-			}
-			nodes[name] = start(t, ringfleet.Config{
-				Name: name, Cluster: &ringfleet.ClusterConfig{Link: memory, Members: members},
-			})
-		}
+		}}
+		nodes := testnode.StartCluster(t, network, ringfleet.Config{}, "a", "b")
 		time.Sleep(time.Minute) // until the shards have finished their takeover
 		callers := make([]*client.Client, 8)
 		for i := range callers {
-			callers[i] = dial(t, nodes["a"], client.Options{User: invitation.User(fmt.Sprint("caller", i)), Device: "d"})
+			callers[i] = dial(t, nodes[0], client.Options{User: invitation.User(fmt.Sprint("caller", i)), Device: "d"})
 		}
 		synctest.Wait()
 		slow.Store(true)

@@ -71,11 +71,11 @@ func (b *backEnd) callEnds() string {
 func callCluster(t *testing.T, test func(t *testing.T, f *fleet, b *backEnd, nodes []*ringfleet.Node)) {
 	synctest.Test(t, func(t *testing.T) {
 		f, b := newFleet(t, peers.NetworkOptions{}), &backEnd{}
-		f.events = b.config()
-		nodes := []*ringfleet.Node{f.start("a"), f.start("b"), f.start("c")}
+		f.Config.Events = b.config()
+		nodes := []*ringfleet.Node{f.Start("a"), f.Start("b"), f.Start("c")}
 		time.Sleep(10 * time.Second)
 		test(t, f, b, nodes)
-		f.end()
+		f.StopAll()
 	})
 }
 
@@ -164,7 +164,7 @@ func TestCallEndedOutlivesItsNode(t *testing.T) {
 		c.in.HangUp("bye") // the home that receives a hang-up emits the event
 		time.Sleep(5 * time.Second)
 		c.close()
-		f.kill("a")
+		f.Kill("a")
 		b.down.Store(false)
 		time.Sleep(2 * time.Minute)
 		const event = `alice/phone to bob/tablet: HUNG_UP by callee after 7 s, "bye", one-sided false`

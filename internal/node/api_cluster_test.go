@@ -89,7 +89,7 @@ func TestAPIWhileANodeDies(t *testing.T) {
 			t.Fatal(err)
 		}
 		<-ringing
-		f.kill("b")
+		f.Kill("b")
 		unavailable := 0
 		for range 60 {
 			out, user := new(apipb.GetInvitationResponse), new(apipb.GetUserResponse)
@@ -116,7 +116,7 @@ func TestAPIWhileANodeDies(t *testing.T) {
 		}
 		t.Logf("unavailable: %d of 60 answers", unavailable)
 		_, _ = caller.Close(), callee.Close()
-		f.end()
+		f.StopAll()
 	})
 }
 
@@ -126,8 +126,8 @@ func TestAPIWhileANodeDies(t *testing.T) {
 func TestAPIWhileAnInvitationIsRecovered(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := newFleet(t, peers.NetworkOptions{})
-		a, b := f.start("a"), f.start("b")
-		f.start("c")
+		a, b := f.Start("a"), f.Start("b")
+		f.Start("c")
 		time.Sleep(10 * time.Second)
 		alice, bob := userOn(t, a, "b"), userOn(t, a, "c")
 		ringing := make(chan *client.RemoteInvitation, 1)
@@ -139,7 +139,7 @@ func TestAPIWhileAnInvitationIsRecovered(t *testing.T) {
 			t.Fatal(err)
 		}
 		<-ringing
-		f.kill("b")
+		f.Kill("b")
 		time.Sleep(10 * time.Second) // until the others have taken over from b
 		ask := &apipb.GetInvitationRequest{InvitationId: local.ID().String()}
 		if fail := call(t, a, "InvitationService/GetInvitation", ask,
@@ -181,7 +181,7 @@ func TestAPIWhileAnInvitationIsRecovered(t *testing.T) {
 			t.Errorf("in the end it stands as %+v, %v", v, err)
 		}
 		_ = callee.Close()
-		f.end()
+		f.StopAll()
 	})
 }
 
@@ -202,8 +202,8 @@ func outcomesOf(t *testing.T, node *ringfleet.Node, user invitation.User) []stri
 func TestHistoryMoves(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := newFleet(t, peers.NetworkOptions{})
-		a := f.start("a")
-		f.start("b")
+		a := f.Start("a")
+		f.Start("b")
 		time.Sleep(10 * time.Second)
 		users := []invitation.User{"u1", "u2", "u3", "u4", "u5", "u6", "u7", "u8"}
 		clients := map[invitation.User]*client.Client{}
@@ -237,42 +237,42 @@ func TestHistoryMoves(t *testing.T) {
 		check := func(when string) {
 			t.Helper()
 			for _, user := range users {
-				if got := outcomesOf(t, f.nodes[0], user); !slices.Equal(got, want[user]) {
+				if got := outcomesOf(t, f.Nodes()[0], user); !slices.Equal(got, want[user]) {
 					t.Errorf("%s: %s has %d outcomes, or another order", when, user, len(got))
 				}
-				if got := lookUp(t, f.nodes[0], want[user][0]); got.GetOutcome() != apipb.Outcome_OUTCOME_REFUSED ||
+				if got := lookUp(t, f.Nodes()[0], want[user][0]); got.GetOutcome() != apipb.Outcome_OUTCOME_REFUSED ||
 					got.GetEndedTimeMs() == 0 {
 					t.Errorf("%s: the last of %s is %v", when, user, got)
 				}
 			}
 		}
-		f.start("c")
+		f.Start("c")
 		time.Sleep(10 * time.Second)
 		check("after c has joined")
 		for _, name := range []string{"a", "b"} {
-			f.stop(name)
+			f.Stop(name)
 			time.Sleep(10 * time.Second)
 			check("after " + name + " was drained")
-			f.start(name)
+			f.Start(name)
 			time.Sleep(10 * time.Second)
 		}
 		check("after they have come back")
 		onKilled := 0
 		for _, user := range users {
-			if userNow(t, f.nodes[0], user).GetNode() == "c" {
+			if userNow(t, f.Nodes()[0], user).GetNode() == "c" {
 				onKilled++
 			}
 		}
 		if onKilled < 2 {
 			t.Error("no call has both of its users on the node that is killed")
 		}
-		f.kill("c")
+		f.Kill("c")
 		time.Sleep(20 * time.Second)
 		check("after c was lost")
 		for _, c := range clients {
 			_ = c.Close()
 		}
-		f.end()
+		f.StopAll()
 	})
 }
 
@@ -344,7 +344,7 @@ func TestAPIDrains(t *testing.T) {
 			t.Errorf("drained the last node: %+v", fail)
 		}
 		_ = callee.Close()
-		f.end()
+		f.StopAll()
 	})
 }
 
@@ -365,7 +365,7 @@ func TestAPISendsFromANodeThatDies(t *testing.T) {
 			t.Fatal(fail)
 		}
 		remote, began := <-ringing, time.Now()
-		f.kill("b")
+		f.Kill("b")
 		var again *apipb.Invitation
 		for {
 			if again, fail = send(t, a, request); fail.Code == "" {
@@ -411,7 +411,7 @@ func TestAPISendsFromANodeThatDies(t *testing.T) {
 			t.Errorf("another call ended as %v", next.State())
 		}
 		_ = callee.Close()
-		f.end()
+		f.StopAll()
 	})
 }
 
@@ -480,10 +480,10 @@ func TestOutcomesOfManyCallsGoTogether(t *testing.T) {
 func TestAPIFindsACallToASleepingPhone(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := newFleet(t, peers.NetworkOptions{})
-		f.events = (&backEnd{}).config()
-		a := f.start("a")
-		f.start("b")
-		c := f.start("c")
+		f.Config.Events = (&backEnd{}).config()
+		a := f.Start("a")
+		f.Start("b")
+		c := f.Start("c")
 		time.Sleep(10 * time.Second)
 		caller := dial(t, a, client.Options{User: userOn(t, a, "b")})
 		local := caller.NewLocalInvitation(userOn(t, a, "b", "user0"))
@@ -500,7 +500,7 @@ func TestAPIFindsACallToASleepingPhone(t *testing.T) {
 			t.Errorf("the third node had %d messages, and then %d", before, after)
 		}
 		_ = caller.Close()
-		f.end()
+		f.StopAll()
 	})
 }
 
@@ -509,8 +509,8 @@ func TestAPIFindsACallToASleepingPhone(t *testing.T) {
 func TestAPISendsBeforeANodeJoins(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := newFleet(t, peers.NetworkOptions{})
-		a := f.start("a")
-		f.start("b")
+		a := f.Start("a")
+		f.Start("b")
 		ringing := make(chan *client.RemoteInvitation, 100)
 		callee := dial(t, f, client.Options{User: "bob", OnRemoteInvitation: func(r *client.RemoteInvitation) {
 			ringing <- r
@@ -528,7 +528,7 @@ func TestAPISendsBeforeANodeJoins(t *testing.T) {
 			}
 			ids[sent.GetCaller()] = sent.GetId()
 		}
-		c := f.start("c")
+		c := f.Start("c")
 		time.Sleep(time.Second)
 		moved := 0
 		for i := range users {
@@ -560,7 +560,7 @@ func TestAPISendsBeforeANodeJoins(t *testing.T) {
 			t.Errorf("%d users have moved, and %d calls of %d rang", moved, len(ringing), users)
 		}
 		_ = callee.Close()
-		f.end()
+		f.StopAll()
 	})
 }
 
@@ -579,9 +579,9 @@ func TestAPIOfAClusterThatStarts(t *testing.T) {
 				}
 			}
 		}
-		a := f.start("a")
+		a := f.Start("a")
 		users(a)
-		b := f.start("b")
+		b := f.Start("b")
 		users(a, b)
 		if took := time.Since(began); took > 3*time.Second {
 			t.Fatalf("they were ready after %v: this test shows nothing", took)
@@ -597,7 +597,7 @@ func TestAPIOfAClusterThatStarts(t *testing.T) {
 		if one, other := ask(a), ask(b); one != "not_found" || other != "not_found" {
 			t.Errorf("5 s later: %s and %s, want not_found", one, other)
 		}
-		f.stop("a")
-		f.stop("b")
+		f.Stop("a")
+		f.Stop("b")
 	})
 }

@@ -158,9 +158,9 @@ func TestAPIGroupFromANodeThatDies(t *testing.T) {
 		t.Run(what, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				f := newFleet(t, peers.NetworkOptions{})
-				a := f.start("a")
-				f.start("b")
-				f.start("c")
+				a := f.Start("a")
+				f.Start("b")
+				f.Start("c")
 				time.Sleep(10 * time.Second)
 				alice := userOn(t, a, "b")
 				team := newTeam(t, a, 3)
@@ -178,7 +178,7 @@ func TestAPIGroupFromANodeThatDies(t *testing.T) {
 					time.Sleep(time.Second) // another node has a copy of the outcome
 					want = clientpb.LocalInvitationState_LOCAL_INVITATION_STATE_ACCEPTED_BY_REMOTE
 				}
-				f.kill("b")
+				f.Kill("b")
 				out := new(apipb.SendGroupResponse)
 				for {
 					failed := call(t, a, "GroupService/SendGroup", request, out)
@@ -207,7 +207,7 @@ func TestAPIGroupFromANodeThatDies(t *testing.T) {
 					}
 				}
 				_ = team.alice.Close()
-				f.end()
+				f.StopAll()
 			})
 		})
 	}

@@ -3,7 +3,6 @@ package node_test
 import (
 	"context"
 	"fmt"
-	"slices"
 	"sync"
 	"testing"
 	"testing/synctest"
@@ -15,6 +14,7 @@ import (
 	"github.com/ringfleet/ringfleet/client"
 	peers "github.com/ringfleet/ringfleet/cluster/link"
 	"github.com/ringfleet/ringfleet/events"
+	"github.com/ringfleet/ringfleet/internal/verify/testmain"
 	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/messages/apipb"
 	"github.com/ringfleet/ringfleet/messages/clientpb"
@@ -40,9 +40,9 @@ func withDispatch(t *testing.T, test func(*testing.T, *dispatch)) {
 			return peers.Fate{Delay: 5 * time.Millisecond}
 		}})
 		d := &dispatch{t: t, f: f, events: new(backEnd), rings: map[invitation.User][]*client.RemoteInvitation{}}
-		f.events = d.events.config()
+		f.Config.Events = d.events.config()
 		for _, name := range []string{"a", "b", "c"} {
-			f.start(name)
+			f.Start(name)
 		}
 		time.Sleep(10 * time.Second)
 		d.caller = string(userOn(t, d.node(), "b"))
@@ -50,17 +50,18 @@ func withDispatch(t *testing.T, test func(*testing.T, *dispatch)) {
 			for _, c := range d.phones {
 				_ = c.Close()
 			}
-			f.end()
+			f.StopAll()
 		}()
 		test(t, d)
 	})
 }
 
-// node returns the node that has served for longest.
+// node returns the node that the back end asks: the node "api" if there is one, and otherwise the oldest node.
 func (d *dispatch) node() *ringfleet.Node {
-	d.f.mu.Lock()
-	defer d.f.mu.Unlock()
-	return d.f.nodes[0]
+	if p := d.f.Process("api"); p != nil {
+		return p.Node
+	}
+	return d.f.Nodes()[0]
 }
 
 // connect logs in a phone of each user.
@@ -131,9 +132,9 @@ func (d *dispatch) wantEnds(want map[string]string) {
 
 func (d *dispatch) rollingRestart() {
 	for _, name := range []string{"b", "a", "c"} {
-		d.f.stop(name)
+		d.f.Stop(name)
 		time.Sleep(time.Second)
-		d.f.start(name)
+		d.f.Start(name)
 		time.Sleep(2 * time.Second)
 	}
 }
@@ -143,20 +144,20 @@ func (d *dispatch) rollingRestart() {
 func TestAPICallsSurviveTheirNode(t *testing.T) {
 	for name, fault := range map[string]func(*dispatch){
 		"a rolling restart": (*dispatch).rollingRestart,
-		"a kill":            func(d *dispatch) { d.f.kill("b") },
+		"a kill":            func(d *dispatch) { d.f.Kill("b") },
 		"two kills, one after the other": func(d *dispatch) {
-			d.f.kill("b")
+			d.f.Kill("b")
 			time.Sleep(15 * time.Second)
 			next := userNow(d.t, d.node(), invitation.User(d.caller)).GetNode()
-			d.f.start("d")
-			d.f.start("e")
+			d.f.Start("d")
+			d.f.Start("e")
 			time.Sleep(5 * time.Second)
-			d.f.kill(next)
+			d.f.Kill(next)
 		},
 		"a cut that heals": func(d *dispatch) {
-			d.f.cut("b", true, true)
+			d.f.Cut("b")
 			time.Sleep(25 * time.Second)
-			d.f.mend("b")
+			d.f.Mend("b")
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -249,8 +250,7 @@ func TestAPISendsDuringARollingRestart(t *testing.T) {
 				t.Errorf("%s %s: %s", cancel, callee, fail.Message)
 			}
 		}
-		d.f.start("api") // the node that the back end asks is not restarted
-		d.f.nodes = slices.Insert(d.f.nodes[:3:3], 0, d.f.nodes[3])
+		d.f.Start("api") // the node that the back end asks is not restarted
 		requests.Go(func() {
 			for i := 0; ; i++ {
 				select {
@@ -278,14 +278,15 @@ func TestAPISendsDuringARollingRestart(t *testing.T) {
 func TestAPIGroupIsAcceptedOnce(t *testing.T) {
 	t.Parallel()
 	for _, fault := range []string{"kill", "cut"} {
-		for after := time.Duration(0); after <= 40*time.Millisecond; after += 4 * time.Millisecond {
+		step := testmain.Pick(12*time.Millisecond, 4*time.Millisecond)
+		for after := time.Duration(0); after <= 40*time.Millisecond; after += step {
 			t.Run(fmt.Sprint(fault, " after ", after), func(t *testing.T) {
 				withDispatch(t, func(t *testing.T, d *dispatch) {
-					d.connect(d.f.nodes[0], "second")
+					d.connect(d.f.Nodes()[0], "second")
 					if fault == "cut" {
-						d.connect(&firstAt{d.f.nodes[1], d.f.nodes[0]}, "first") // its accept reaches the node that is cut off
+						d.connect(&firstAt{d.f.Nodes()[1], d.f.Nodes()[0]}, "first") // its accept reaches the node that is cut off
 					} else {
-						d.connect(d.f.nodes[2], "first")
+						d.connect(d.f.Nodes()[2], "first")
 					}
 					d.callGroup("k", "first", "second")
 					time.Sleep(time.Second)
@@ -293,13 +294,13 @@ func TestAPIGroupIsAcceptedOnce(t *testing.T) {
 					go func() { _ = first.Accept(t.Context(), "") }()
 					time.Sleep(after)
 					if fault == "cut" {
-						d.f.cut("b", true, true)
+						d.f.Cut("b")
 					} else {
-						d.f.kill("b")
+						d.f.Kill("b")
 					}
 					time.Sleep(20 * time.Second)
 					_ = second.Accept(t.Context(), "") // it may be too late
-					d.f.mend("b")
+					d.f.Mend("b")
 					time.Sleep(time.Minute)
 					if (first.State() == invitation.RemoteAccepted) == (second.State() == invitation.RemoteAccepted) {
 						t.Errorf("the phones show %v and %v, want one that is accepted", first.State(), second.State())
@@ -323,7 +324,7 @@ func TestAPIManyCallsMove(t *testing.T) {
 			d.call(string(callees[i]))
 			time.Sleep(100 * time.Millisecond)
 		}
-		d.f.stop("b")
+		d.f.Stop("b")
 		d.call("one more")
 		d.connect(d.f, callees...)
 		time.Sleep(2 * time.Second)
@@ -338,7 +339,9 @@ func TestAPIManyCallsMove(t *testing.T) {
 func TestAPIResumedCallIsNotCheckedAgain(t *testing.T) {
 	withDispatch(t, func(_ *testing.T, d *dispatch) {
 		d.call("waits")
-		d.f.mayInvite = func(context.Context, invitation.User, invitation.User) (bool, error) { return false, nil }
+		d.f.Config.Gateway.MayInvite = func(context.Context, invitation.User, invitation.User) (bool, error) {
+			return false, nil
+		}
 		d.rollingRestart()
 		time.Sleep(2 * time.Minute)
 		d.wantEnds(map[string]string{"waits": "undelivered"})
@@ -356,7 +359,7 @@ func TestAPICallsEndWhenAllNodesStop(t *testing.T) {
 				d.call("waits")
 				var stops sync.WaitGroup
 				for _, name := range []string{"b", "a", "c"} {
-					stops.Go(func() { d.f.stop(name) })
+					stops.Go(func() { d.f.Stop(name) })
 					time.Sleep(apart)
 				}
 				stops.Wait()
@@ -372,24 +375,24 @@ func TestAPICallsInAClusterOfTwo(t *testing.T) {
 	for _, fault := range []string{"kill", "cut"} {
 		t.Run(fault, func(t *testing.T) {
 			withDispatch(t, func(t *testing.T, d *dispatch) {
-				d.f.stop("c")
+				d.f.Stop("c")
 				time.Sleep(10 * time.Second)
-				d.connect(d.f.nodes[0], "second")
-				d.connect(&firstAt{d.f.nodes[1], d.f.nodes[0]}, "first")
+				d.connect(d.f.Nodes()[0], "second")
+				d.connect(&firstAt{d.f.Nodes()[1], d.f.Nodes()[0]}, "first")
 				d.call("waits")
 				d.callGroup("k", "first", "second")
 				time.Sleep(time.Second)
 				if fault == "kill" {
-					d.f.kill("b")
+					d.f.Kill("b")
 				} else {
-					d.f.cut("b", true, true)
+					d.f.Cut("b")
 				}
 				time.Sleep(20 * time.Second)
 				for _, user := range []invitation.User{"first", "second"} {
 					go func() { _ = d.rang(user).Accept(t.Context(), "") }()
 				}
 				time.Sleep(5 * time.Second)
-				d.f.mend("b")
+				d.f.Mend("b")
 				time.Sleep(2 * time.Minute)
 				if first, second := d.rang("first").State(), d.rang("second").State(); first == second &&
 					first == invitation.RemoteAccepted {
@@ -420,7 +423,7 @@ func TestAPIAnswersWhileItsNodeStops(t *testing.T) {
 			answered <- call(t, d.node(), "AnswerService/AcceptInvitation", request, new(apipb.AcceptInvitationResponse))
 		}()
 		time.Sleep(100 * time.Millisecond)
-		d.f.stop("b")
+		d.f.Stop("b")
 		if fail := <-answered; fail.Code != "" || l.State() != invitation.LocalAcceptedByRemote {
 			t.Errorf("the accept returns %+v, and the caller has %v", fail, l.State())
 		}
@@ -466,9 +469,9 @@ func (c *firstAt) Dial(ctx context.Context, login invitation.Login, receiver cli
 // send back to that node until the send is dropped. The send is repeated and answered.
 func TestAPISendWhileNodesDisagree(t *testing.T) {
 	withDispatch(t, func(t *testing.T, d *dispatch) {
-		b := d.f.nodes[1]
+		b := d.f.Nodes()[1]
 		for _, other := range []string{"a", "c"} {
-			d.f.gossip.Cut(d.f.gossips["b"], d.f.gossips[other])
+			d.f.Gossip.Cut(d.f.Address("b"), d.f.Address(other))
 		}
 		var drain sync.WaitGroup
 		defer drain.Wait()
@@ -477,7 +480,7 @@ func TestAPISendWhileNodesDisagree(t *testing.T) {
 				t.Error(err)
 			}
 		})
-		time.AfterFunc(200*time.Millisecond, func() { d.f.mend("b") })
+		time.AfterFunc(200*time.Millisecond, func() { d.f.Mend("b") })
 		time.Sleep(20 * time.Millisecond)
 		request := &apipb.SendInvitationRequest{Caller: d.caller, Key: "k", Callee: "bob"}
 		if fail := call(t, b, "InvitationService/SendInvitation", request,

@@ -14,6 +14,7 @@ import (
 	"github.com/ringfleet/ringfleet"
 	"github.com/ringfleet/ringfleet/client"
 	peers "github.com/ringfleet/ringfleet/cluster/link"
+	"github.com/ringfleet/ringfleet/internal/verify/testmain"
 	"github.com/ringfleet/ringfleet/internal/verify/testnode"
 	"github.com/ringfleet/ringfleet/invitation"
 )
@@ -90,14 +91,14 @@ func TestBalance(t *testing.T) {
 		f := newFleet(t, peers.NetworkOptions{})
 		b := &loadBalancer{pinned: true}
 		for _, name := range []string{"a", "b", "c"} {
-			b.serve(t, f.start(name))
+			b.serve(t, f.Start(name))
 		}
 		var rang atomic.Int32
 		names, devices := b.phones(t, users, func() { rang.Add(1) })
-		watcher := dial(t, f.nodes[1], client.Options{User: "watcher"}) // in process: it cannot go elsewhere
+		watcher := dial(t, f.Nodes()[1], client.Options{User: "watcher"}) // in process: it cannot go elsewhere
 		b.pin(false)
 		time.Sleep(25 * time.Second)
-		if n := f.nodes[0].Status().Devices; n != users {
+		if n := f.Nodes()[0].Status().Devices; n != users {
 			t.Errorf("of %d devices that have just come %d are left", users, n)
 		}
 		offline := map[invitation.User]int{}
@@ -113,7 +114,7 @@ func TestBalance(t *testing.T) {
 				}
 			}
 		}
-		for _, n := range f.nodes {
+		for _, n := range f.Nodes() {
 			if devices := n.Status().Devices; devices > users/3+12 {
 				t.Errorf("%s has %d of %d devices", n.Name(), devices, users)
 			}
@@ -133,19 +134,20 @@ func TestBalance(t *testing.T) {
 		for _, c := range slices.Concat(devices, []*client.Client{watcher}) {
 			_ = c.Close()
 		}
-		f.end()
+		f.StopAll()
 	})
 }
 
-// TestBalanceAtAPeak: one of three nodes has all 600 phones, and each phone is in a call for nine tenths of the time.
+// TestBalanceAtAPeak: one of three nodes has all phones, and each phone is in a call for nine tenths of the time.
 // The connections are evenly spread within five minutes, and both sides of every call see it accepted.
 func TestBalanceAtAPeak(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		const users, rings, rests = 600, 18 * time.Second, 2 * time.Second
+		const rings, rests = 18 * time.Second, 2 * time.Second
+		users := testmain.Pick(240, 600)
 		f := newFleet(t, peers.NetworkOptions{})
 		b := &loadBalancer{pinned: true}
 		for _, name := range []string{"a", "b", "c"} {
-			b.serve(t, f.start(name))
+			b.serve(t, f.Start(name))
 		}
 		names, devices := b.phones(t, users, nil)
 		b.pin(false)
@@ -162,7 +164,8 @@ func TestBalanceAtAPeak(t *testing.T) {
 				})
 			})
 			calls.Go(func() {
-				for time.Sleep((rings + rests) * time.Duration(i) / users); time.Now().Before(end); time.Sleep(rests) {
+				offset := (rings + rests) * time.Duration(i) / time.Duration(users)
+				for time.Sleep(offset); time.Now().Before(end); time.Sleep(rests) {
 					made.Add(1)
 					call := devices[i].NewLocalInvitation(names[i+1])
 					if call.Send(t.Context()) == nil && call.Wait(t.Context()) == nil &&
@@ -173,7 +176,7 @@ func TestBalanceAtAPeak(t *testing.T) {
 			})
 		}
 		time.Sleep(time.Until(end))
-		for _, n := range f.nodes {
+		for _, n := range f.Nodes() {
 			if devices := n.Status().Devices; devices > users/3*115/100 {
 				t.Errorf("%s has %d of %d devices", n.Name(), devices, users)
 			}
@@ -186,7 +189,7 @@ func TestBalanceAtAPeak(t *testing.T) {
 		for _, c := range devices {
 			_ = c.Close()
 		}
-		f.end()
+		f.StopAll()
 	})
 }
 
@@ -197,11 +200,11 @@ func TestBalanceGivesUp(t *testing.T) {
 		f := newFleet(t, peers.NetworkOptions{})
 		b := &loadBalancer{pinned: true}
 		for _, name := range []string{"a", "b", "c"} {
-			b.serve(t, f.start(name))
+			b.serve(t, f.Start(name))
 		}
 		_, devices := b.phones(t, 150, func() {})
 		moved := func() float64 {
-			families, err := f.nodes[0].Registry().Gather()
+			families, err := f.Nodes()[0].Registry().Gather()
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -220,13 +223,13 @@ func TestBalanceGivesUp(t *testing.T) {
 		}
 		b.pin(false)
 		time.Sleep(15 * time.Minute)
-		if n := f.nodes[0].Status().Devices; n > 65 {
+		if n := f.Nodes()[0].Status().Devices; n > 65 {
 			t.Errorf("the first node still has %d of 150 devices", n)
 		}
 		for _, c := range devices {
 			_ = c.Close()
 		}
-		f.end()
+		f.StopAll()
 	})
 }
 
@@ -235,7 +238,7 @@ func TestAFourthNodeGetsItsShareOfAttachedDevices(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		const users = 240
 		f := newFleet(t, peers.NetworkOptions{})
-		nodes := []*ringfleet.Node{f.start("a"), f.start("b"), f.start("c"), nil}
+		nodes := []*ringfleet.Node{f.Start("a"), f.Start("b"), f.Start("c"), nil}
 		var turn, serving atomic.Int32
 		serving.Store(3)
 		carrier := &client.Tunneled{Open: func(context.Context) (client.Tunnel, error) {
@@ -245,7 +248,7 @@ func TestAFourthNodeGetsItsShareOfAttachedDevices(t *testing.T) {
 		for i := range devices {
 			devices[i] = dial(t, carrier, client.Options{User: invitation.User("user" + strconv.Itoa(i))})
 		}
-		nodes[3] = f.start("d")
+		nodes[3] = f.Start("d")
 		serving.Store(4)
 		time.Sleep(10 * time.Minute)
 		if got := nodes[3].Status().Devices; got < users/8 {
@@ -254,6 +257,6 @@ func TestAFourthNodeGetsItsShareOfAttachedDevices(t *testing.T) {
 		for _, c := range devices {
 			_ = c.Close()
 		}
-		f.end()
+		f.StopAll()
 	})
 }

@@ -45,14 +45,14 @@ func TestNewCallsDoNotWaitForAChangeOfMembers(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newBounded(t)
 		defer w.close()
-		others := w.connect(30)
-		w.hold(3_000)
-		w.capacity.Store(1_000)
-		w.start("c")
+		others := w.connect(scaled(30))
+		w.hold(scaled(3_000))
+		w.capacity.Store(scaled[int64](1_000))
+		w.Start("c")
 		w.expectPrompt("after a join", others, 700*time.Millisecond)
-		w.stop("c")
+		w.Stop("c")
 		w.expectPrompt("after a stop", others, 700*time.Millisecond)
-		w.start("c")
+		w.Start("c")
 		time.Sleep(10 * time.Second)
 		w.killUntilNoticed("c")
 		w.expectPrompt("after a kill", others, 700*time.Millisecond)
@@ -74,7 +74,7 @@ func TestATicketDoesNotMakeItsHomeRegisterOutOfTurn(t *testing.T) {
 		}
 		time.Sleep(time.Until(began.Add(59 * time.Second)))
 		w.capacity.Store(100)
-		w.start("c")
+		w.Start("c")
 		time.Sleep(time.Until(began.Add(63 * time.Second)))
 		queued := w.sent.Load() - w.handled.Load()
 		t.Logf("%d messages wait on the links", queued)
@@ -172,7 +172,7 @@ func TestALongTakeoverCallsNobodyOfflineOrFree(t *testing.T) {
 		}
 		synctest.Wait() // otherwise the registrations of these logins may still be on the link
 		w.capacity.Store(500)
-		w.start("c")
+		w.Start("c")
 		for i, p := range w.held {
 			asker, user := idle[i].caller, idle[i].callee.User()
 			go asker.Call(t.Context(), p.callee.User(), client.CallOptions{}) //nolint:errcheck // only the ring counts
@@ -194,9 +194,9 @@ func TestTheGraceBeginsWhenTheNodeIsLost(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newBounded(t)
 		defer w.close()
-		w.start("c")
-		w.hold(1_500)
-		w.capacity.Store(80)
+		w.Start("c")
+		w.hold(scaled(1_500))
+		w.capacity.Store(scaled[int64](80))
 		w.killUntilNoticed("b")
 		time.Sleep(invitation.DefaultCallGrace + time.Second)
 		left := 0
@@ -227,8 +227,8 @@ func TestTheQueueOfALostNodeIsNotBilled(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		slowFrom := time.Now().Add(3 * time.Minute)
 		w := &bounded{t: t, fleet: newFleet(t, fallsBehind("b", slowFrom))}
-		w.a, w.b = w.start("a"), w.start("b")
-		w.start("c")
+		w.a, w.b = w.Start("a"), w.Start("b")
+		w.Start("c")
 		defer w.close()
 		time.Sleep(10 * time.Second)
 		began := time.Now()

@@ -12,6 +12,7 @@ import (
 	"github.com/ringfleet/ringfleet"
 	"github.com/ringfleet/ringfleet/client"
 	peers "github.com/ringfleet/ringfleet/cluster/link"
+	"github.com/ringfleet/ringfleet/internal/verify/testmain"
 	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/invitation/session"
 )
@@ -30,6 +31,11 @@ type bounded struct {
 	pairs    []*callPair
 	held     []*callPair
 }
+
+// scaled returns a number of calls or a capacity: at full size the given number, and otherwise a third of it. A test
+// scales both, so that its queues take as long at each size. Most tests cannot be scaled, because a node's own windows
+// and upkeep do not shrink with the capacity.
+func scaled[N int | int64](full N) N { return testmain.Pick(full/3, full) }
 
 // boundedLink takes its time for each message that it receives.
 type boundedLink struct {
@@ -65,12 +71,12 @@ func newBounded(t *testing.T) *bounded {
 		return peers.Fate{}
 	}
 	w.fleet = newFleet(t, peers.NetworkOptions{Fault: count, Queue: 40_000}) // the 4 MiB of a link over TCP
-	w.logins = 1_000_000
-	w.adjust = func(c *ringfleet.Config) {
+	w.Config.Gateway.LoginRate = 1_000_000
+	w.Adjust = func(c *ringfleet.Config) {
 		c.Cluster.Link = boundedLink{c.Cluster.Link.(*peers.Memory), w}
 		c.Session.Policy = session.Multi
 	}
-	w.a, w.b = w.start("a"), w.start("b")
+	w.a, w.b = w.Start("a"), w.Start("b")
 	time.Sleep(10 * time.Second)
 	return w
 }
@@ -80,7 +86,7 @@ func (w *bounded) close() {
 	for _, p := range w.pairs {
 		_, _ = p.caller.Close(), p.callee.Close()
 	}
-	w.end()
+	w.StopAll()
 }
 
 func (w *bounded) connect(count int) []*callPair {
@@ -189,9 +195,9 @@ func (w *bounded) expectPrompt(when string, pairs []*callPair, most time.Duratio
 
 // killUntilNoticed kills a node, and waits until the gossip has removed it on all other nodes.
 func (w *bounded) killUntilNoticed(name string) {
-	w.kill(name)
-	for _, n := range w.nodes {
-		for len(n.Status().Cluster.Members) > len(w.nodes) {
+	w.Kill(name)
+	for _, n := range w.Nodes() {
+		for len(n.Status().Cluster.Members) > len(w.Nodes()) {
 			time.Sleep(10 * time.Millisecond)
 		}
 	}

@@ -1,6 +1,8 @@
 package node_test
 
 import (
+	"context"
+	"net"
 	"sync/atomic"
 	"testing"
 	"testing/synctest"
@@ -9,6 +11,7 @@ import (
 	"github.com/ringfleet/ringfleet"
 	"github.com/ringfleet/ringfleet/client"
 	peers "github.com/ringfleet/ringfleet/cluster/link"
+	"github.com/ringfleet/ringfleet/internal/verify/testmain"
 	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/invitation/session"
 )
@@ -23,6 +26,9 @@ func TestBotRecoversOnABusyNode(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) { testBotRecovers(t, false, time.Millisecond) })
 	})
 	t.Run("caller", func(t *testing.T) { // the callers' actors share the work, so it takes a slower node
+		if !testmain.Full() {
+			t.Skip("runs only at full size")
+		}
 		synctest.Test(t, func(t *testing.T) { testBotRecovers(t, true, 2*time.Millisecond) })
 	})
 }
@@ -31,8 +37,8 @@ func testBotRecovers(t *testing.T, outgoing bool, perFrame time.Duration) {
 	const calls = 2_000
 	var busy atomic.Bool
 	var frames, lost atomic.Int32
-	f, b := newFleet(t, peers.NetworkOptions{Queue: 100_000}), &loadBalancer{pinned: true}
-	f.adjust = func(c *ringfleet.Config) {
+	f := newFleet(t, peers.NetworkOptions{Queue: 100_000})
+	f.Adjust = func(c *ringfleet.Config) {
 		c.API, c.Session = nil, session.Config{MaxIncoming: calls, MaxOutgoing: calls, SendBurst: calls}
 		c.WallClock = func() time.Time { // an actor reads this clock for each frame to a WebSocket
 			if busy.Load() && c.Name == "b" && frames.Add(1)%100 == 0 {
@@ -41,13 +47,18 @@ func testBotRecovers(t *testing.T, outgoing bool, perFrame time.Duration) {
 			return time.Now()
 		}
 	}
-	defer f.end()
-	first, next, other := f.start("a"), f.start("b"), f.start("c")
-	b.serve(t, first)
-	b.serve(t, next)
+	defer f.StopAll()
+	f.Start("a")
+	next, other := f.Start("b"), f.Start("c")
+	toAOrB := func(ctx context.Context, network, address string) (net.Conn, error) {
+		if a := f.Process("a"); !a.Killed() {
+			return a.NetDial(ctx, network, address)
+		}
+		return f.Process("b").NetDial(ctx, network, address)
+	}
 	time.Sleep(10 * time.Second)
 	h := &helpline{}
-	h.Client = dial(t, &client.WebSocket{URLs: []string{"ws://ring.example"}, NetDial: b.dial}, client.Options{
+	h.Client = dial(t, &client.WebSocket{URLs: []string{"ws://ring.example"}, NetDial: toAOrB}, client.Options{
 		User: "helpline", OnRemoteInvitation: h.rings, OnEvent: func(e client.Event) {
 			if e.Kind == client.SessionReconnecting {
 				lost.Add(1)
@@ -56,12 +67,7 @@ func testBotRecovers(t *testing.T, outgoing bool, perFrame time.Duration) {
 	})
 	h.ring(t, other, calls, outgoing)
 
-	b.mu.Lock()
-	b.nodes = b.nodes[1:]
-	b.mu.Unlock()
-	f.cut("a", true, true)
-	b.cut()
-	f.kill("a")
+	f.Kill("a")
 	busy.Store(true)
 	time.Sleep(3 * time.Second)
 	for _, r := range h.callees {

@@ -179,7 +179,7 @@ func TestImportantCall(t *testing.T) {
 // user without a device, and survives the loss of nodes.
 func TestBackEndSetsBusy(t *testing.T) {
 	inBubble(t, func() peers.NetworkOptions { return peers.NetworkOptions{} }, func(t *testing.T, f *fleet) {
-		a, _, c := f.start("a"), f.start("b"), f.start("c")
+		a, _, c := f.Start("a"), f.Start("b"), f.Start("c")
 		time.Sleep(10 * time.Second)
 		bob, offline := userOn(t, a, "b"), userOn(t, a, "c")
 		var turned, rung atomic.Int32
@@ -226,12 +226,12 @@ func TestBackEndSetsBusy(t *testing.T) {
 		if n := out.GetNode().GetInvitations()["ENDED"]; n > 0 {
 			t.Errorf("the caller's node waits for a last report about %d invitations", n)
 		}
-		f.kill("b") // which has bob in its part of the directory
+		f.Kill("b") // which has bob in its part of the directory
 		time.Sleep(10 * time.Second)
 		call(bob, true)
-		d := f.start("d")
+		d := f.Start("d")
 		time.Sleep(10 * time.Second)
-		f.kill("a")
+		f.Kill("a")
 		time.Sleep(10 * time.Second)
 		call(bob, true)
 		call(offline, true)
@@ -244,7 +244,7 @@ func TestBackEndSetsBusy(t *testing.T) {
 		call(offline, false)
 		_, _ = alice.Close(), phone.Close()
 		synctest.Wait()
-		f.end()
+		f.StopAll()
 	})
 }
 

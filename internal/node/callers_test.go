@@ -9,15 +9,17 @@ import (
 	"github.com/ringfleet/ringfleet"
 	"github.com/ringfleet/ringfleet/client"
 	"github.com/ringfleet/ringfleet/gateway"
+	"github.com/ringfleet/ringfleet/internal/verify/testmain"
 	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/invitation/session"
 )
 
-// TestManyCallers: a user logs in while 10,000 others are calling. The node offers the calls over some seconds, the
-// oldest first, because all at once would fill the queue of the connection.
+// TestManyCallers: a user logs in while thousands of others are calling. The node offers the calls over some seconds,
+// the oldest first, because all at once would fill the queue of the connection.
 func TestManyCallers(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		const callers, perSecond = 10_000, 1_000
+		const perSecond = 1_000
+		callers := testmain.Pick(5_000, 10_000)
 		node := start(t, ringfleet.Config{
 			Session: session.Config{MaxIncoming: callers},
 			Gateway: gateway.Config{FrameRate: 3 * perSecond, FrameBurst: perSecond},

@@ -119,8 +119,8 @@ func TestFirstAnswerOfAnOpenCallGetsTheRoom(t *testing.T) {
 		runMeeting(t, fmt.Sprint("directory lost ", lost), func(m *meeting) {
 			caller, callee := m.callerWithDirectoryOnC()
 			if lost {
-				m.cut("c", true, true)
-				defer m.mend("c")
+				m.Cut("c")
+				defer m.Mend("c")
 			}
 			go func() { _, _ = m.apps[caller].CallOpen(m.t.Context(), []invitation.User{callee}, client.CallOptions{}) }()
 			in := m.ringing(callee)
@@ -159,7 +159,7 @@ func TestSecondCallDuringTheLossOfTheDirectoryEnds(t *testing.T) {
 // callerWithDirectoryOnC connects a caller and a callee, who need node c only for the caller's part of the directory.
 func (m *meeting) callerWithDirectoryOnC() (caller, callee invitation.User) {
 	m.hangUp("ann")
-	caller, callee = userOn(m.t, m.nodes[0], "c"), userOn(m.t, m.nodes[0], "b")
+	caller, callee = userOn(m.t, m.Nodes()[0], "c"), userOn(m.t, m.Nodes()[0], "b")
 	m.must(m.alice.Close())
 	m.open(caller, "a")
 	m.open(callee, "b")
@@ -171,8 +171,8 @@ func TestOpenCallRingsWhileTheCallersDirectoryIsLost(t *testing.T) {
 	for _, open := range []bool{false, true} {
 		runMeeting(t, fmt.Sprint("open ", open), func(m *meeting) {
 			caller, callee := m.callerWithDirectoryOnC()
-			m.cut("c", true, true)
-			defer m.mend("c")
+			m.Cut("c")
+			defer m.Mend("c")
 			start, send := time.Now(), m.apps[caller].CallTeam
 			if open {
 				send = m.apps[caller].CallOpen

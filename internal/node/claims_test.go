@@ -25,7 +25,7 @@ type modifiedApp struct {
 func (m *meeting) modify(user invitation.User, device invitation.Device, node int) *modifiedApp {
 	m.t.Helper()
 	d := &rawDevice{t: m.t, received: make(chan invitation.Down, 1024)}
-	link, err := m.nodes[node].Dial(m.t.Context(), invitation.Login{User: user, Device: device, Groups: true}, d)
+	link, err := m.Nodes()[node].Dial(m.t.Context(), invitation.Login{User: user, Device: device, Groups: true}, d)
 	m.must(err)
 	d.link = link
 	m.t.Cleanup(func() { _ = link.Close() })
@@ -254,12 +254,7 @@ func TestForgedTicketDoesNotBuildACallInProgressAgain(t *testing.T) {
 // disconnect cuts the connections to a node, and keeps a user's app from connecting again.
 func (m *meeting) disconnect(user invitation.User, node string) {
 	m.apps[user].reconnectTo("")
-	m.mu.Lock()
-	lines := slices.Clone(m.lines[node])
-	m.mu.Unlock()
-	for _, l := range lines {
-		l.die()
-	}
+	m.Process(node).Disconnect()
 }
 
 // moveAllFrom kills a node, whose apps connect to another one.
@@ -270,7 +265,7 @@ func (m *meeting) moveAllFrom(lost string) {
 			m.apps[user].reconnectTo(next)
 		}
 	}
-	m.kill(lost)
+	m.Kill(lost)
 }
 
 // The founder's new home has no leg yet, so only the directory knows the call.

@@ -19,7 +19,7 @@ func (m *meeting) beginOpen(others ...invitation.User) {
 	m.hangUp("ann")
 	for _, user := range others {
 		r := &roamer{fleet: m.fleet, rings: make(chan *client.Call, 1)} // this app can list calls, but never moves
-		r.Client = testnode.Dial(m.t, m.nodes[1], client.Options{
+		r.Client = testnode.Dial(m.t, m.Nodes()[1], client.Options{
 			User: user, Device: "phone", Groups: true, OnCall: func(c *client.Call) { r.rings <- c },
 		})
 		m.apps[user] = r
@@ -138,7 +138,7 @@ func TestMayInviteIsAskedAboutUsersWhoMeet(t *testing.T) {
 		m.accept("cat")
 		m.legs["ben"].ReportMedia(false)
 		m.apps["ben"].reconnectTo("")
-		m.kill("b")
+		m.Kill("b")
 		m.wait(80 * time.Second) // ben is lost, but his app has not given up
 		m.add("ann", "eve", "2", "")
 		m.accept("eve")
@@ -162,7 +162,7 @@ func TestMayInviteIsAskedAboutUsersWhoMeet(t *testing.T) {
 		room := m.enter("ann", "ben", "cat")
 		m.legs["ben"].ReportMedia(false)
 		m.apps["ben"].reconnectTo("")
-		m.kill("b")
+		m.Kill("b")
 		m.wait(80 * time.Second)
 		m.add("ann", "eve", "2", "")
 		m.accept("eve")
@@ -195,13 +195,13 @@ func (m *meeting) refuse(callee invitation.User) {
 func (m *meeting) hangUpByAPI(user string) {
 	m.t.Helper()
 	r := &apipb.HangUpRequest{User: user, Text: "your credit is used up"}
-	must(m.t, m.nodes[0], "CallService/HangUp", r, new(apipb.HangUpResponse))
+	must(m.t, m.Nodes()[0], "CallService/HangUp", r, new(apipb.HangUpResponse))
 	m.wait(10 * time.Second)
 }
 
 // switchTo gives a user a new app that can join calls, on the first node.
 func (m *meeting) switchTo(user invitation.User, device invitation.Device) {
-	app := testnode.Dial(m.t, m.nodes[0], client.Options{User: user, Device: device, Groups: true})
+	app := testnode.Dial(m.t, m.Nodes()[0], client.Options{User: user, Device: device, Groups: true})
 	m.apps[user] = &roamer{fleet: m.fleet, Client: app}
 }
 
@@ -223,20 +223,20 @@ func TestMayInviteIsAskedAfterTheBackEndHasEndedAStay(t *testing.T) {
 			m.switchTo("fay", "phone")
 		},
 		"HangUp while her node is lost": func(m *meeting) {
-			m.kill("b")
+			m.Kill("b")
 			m.wait(20 * time.Second)
 			m.hangUpByAPI("fay")
 			m.wait(20 * time.Second)
 			m.switchTo("fay", "phone")
 		},
 		"HangUp after her seat was lost": func(m *meeting) {
-			m.kill("b")
+			m.Kill("b")
 			m.wait(2 * time.Minute)
 			m.hangUpByAPI("fay")
 			m.switchTo("fay", "phone")
 		},
 		"EndSession": func(m *meeting) {
-			must(m.t, m.nodes[0], "UserService/EndSession", &apipb.EndSessionRequest{User: "fay"}, new(apipb.EndSessionResponse))
+			m.endSession("fay")
 			m.wait(10 * time.Second)
 			m.switchTo("fay", "phone")
 		},
@@ -267,10 +267,10 @@ func TestMayInviteIsAskedAfterTheBackEndHasEndedAStay(t *testing.T) {
 	runMeeting(t, "another device takes the seat right after the HangUp", func(m *meeting) {
 		m.beginOpen("fay")
 		m.accept("fay")
-		m.kill("b")
+		m.Kill("b")
 		m.wait(30 * time.Second)
 		m.refuse("fay")
-		must(m.t, m.nodes[0], "CallService/HangUp", &apipb.HangUpRequest{User: "fay"}, new(apipb.HangUpResponse))
+		must(m.t, m.Nodes()[0], "CallService/HangUp", &apipb.HangUpRequest{User: "fay"}, new(apipb.HangUpResponse))
 		m.switchTo("fay", "tablet")
 		_ = m.join("fay") // it succeeds for a moment if the members have not learned of the order yet
 		m.expectMembers("ann", "ann cat fay:left")
@@ -317,7 +317,7 @@ func TestARingFromBeforeAHangUpIsNoWayBack(t *testing.T) {
 func TestTheBackEndLimitsOneStay(t *testing.T) {
 	runMeeting(t, "the others talk on, whatever the limit of the call is", func(m *meeting) {
 		r := &apipb.SetCallLimitRequest{User: "ann", InvitationId: m.id, MaxTalkMs: new(uint32(3_600_000))}
-		must(m.t, m.nodes[0], "CallLimitService/SetCallLimit", r, new(apipb.SetCallLimitResponse))
+		must(m.t, m.Nodes()[0], "CallLimitService/SetCallLimit", r, new(apipb.SetCallLimitResponse))
 		m.limit("cat", invitation.Decision{MaxStay: 5 * time.Minute})
 		go m.legs["ann"].Add(m.t.Context(), "cat", client.CallOptions{}) //nolint:errcheck // cat's accept shows the result
 		m.accept("cat")

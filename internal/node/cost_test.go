@@ -2,6 +2,7 @@ package node_test
 
 import (
 	"fmt"
+	"slices"
 	"sync/atomic"
 	"testing"
 	"testing/synctest"
@@ -11,6 +12,7 @@ import (
 
 	"github.com/ringfleet/ringfleet/client"
 	peers "github.com/ringfleet/ringfleet/cluster/link"
+	"github.com/ringfleet/ringfleet/internal/verify/testmain"
 	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/messages/apipb"
 	"github.com/ringfleet/ringfleet/messages/peerpb"
@@ -38,10 +40,10 @@ func requestCosts(t *testing.T, size int) (costs []cost) {
 		return peers.Fate{}
 	}})
 	for i := range size {
-		f.start(fmt.Sprint("n", i))
+		f.Start(fmt.Sprint("n", i))
 	}
 	time.Sleep(10 * time.Second)
-	asked := f.nodes[0]
+	asked := f.Nodes()[0]
 	alice, bob := userOn(t, asked, "n1"), userOn(t, asked, "n2")
 	callee := dial(t, asked, client.Options{User: bob, OnRemoteInvitation: func(*client.RemoteInvitation) {}})
 	caller := dial(t, asked, client.Options{User: alice})
@@ -94,24 +96,28 @@ func requestCosts(t *testing.T, size int) (costs []cost) {
 		must(t, asked, "UserService/EndSession", &apipb.EndSessionRequest{User: string(bob)}, new(apipb.EndSessionResponse))
 	})
 	_, _ = caller.Close(), callee.Close()
-	f.end()
+	f.StopAll()
 	return costs
 }
 
-// TestRequestsCostTheSameOnLargerClusters counts the messages of requests on 3, 10 and 20 nodes, after a change of
-// members.
+// TestRequestsCostTheSameOnLargerClusters counts the messages of requests on clusters of several sizes, after a
+// change of members.
 func TestRequestsCostTheSameOnLargerClusters(t *testing.T) {
 	var bySize [][]cost
-	for _, size := range []int{3, 10, 20} {
+	sizes := testmain.Pick([]int{3, 10}, []int{3, 10, 20})
+	for _, size := range sizes {
 		synctest.Test(t, func(t *testing.T) { bySize = append(bySize, requestCosts(t, size)) })
 	}
 	const retries = 3 // of a call that rings meanwhile; asking each node would add at least 7 messages
 	for i, small := range bySize[0] {
-		medium, large := bySize[1][i].messages, bySize[2][i].messages
+		var counts []int64
+		for _, costs := range bySize {
+			counts = append(counts, costs[i].messages)
+		}
 		report := t.Logf
-		if small.messages == 0 || max(medium, large) > small.messages+retries {
+		if small.messages == 0 || slices.Max(counts) > small.messages+retries {
 			report = t.Errorf
 		}
-		report("%s: %d, %d and %d messages on 3, 10 and 20 nodes", small.request, small.messages, medium, large)
+		report("%s: %v messages on %v nodes", small.request, counts, sizes)
 	}
 }

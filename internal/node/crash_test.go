@@ -6,33 +6,34 @@ import (
 	"time"
 
 	peers "github.com/ringfleet/ringfleet/cluster/link"
+	"github.com/ringfleet/ringfleet/internal/verify/testmain"
 )
 
 // TestCrashUnderLoad kills nodes, one after the other, while users call each other. Every call is still accepted.
 func TestCrashUnderLoad(t *testing.T) {
 	inBubble(t, func() peers.NetworkOptions { return peers.NetworkOptions{} }, func(t *testing.T, f *fleet) {
 		for _, name := range []string{"a", "b", "c"} {
-			f.start(name)
+			f.Start(name)
 		}
 		c := f.calls(40)
 		time.Sleep(5 * time.Second)
-		for _, name := range []string{"b", "a", "c", "b"} {
+		for _, name := range testmain.Pick([]string{"b", "a"}, []string{"b", "a", "c", "b"}) {
 			before, start := c.done.Load(), time.Now()
-			f.kill(name)
+			f.Kill(name)
 			time.Sleep(10 * time.Second)
-			f.start(name)
+			f.Start(name)
 			time.Sleep(10 * time.Second)
 			t.Logf("kill %s: %5d calls in %v", name, c.done.Load()-before, time.Since(start).Round(time.Millisecond))
 		}
 		c.end()
 		time.Sleep(10 * time.Minute) // until all state has expired
-		for _, n := range f.nodes {
+		for _, n := range f.Nodes() {
 			s := n.Status()
 			if s.Sessions != 0 || s.Invitations["RINGING"]+s.Invitations["ENDED"] != 0 {
 				t.Errorf("%s is left with %+v", s.Node, s)
 			}
 		}
-		f.end()
+		f.StopAll()
 	})
 }
 
@@ -41,23 +42,23 @@ func TestShortCutsUnderLoad(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := newFleet(t, peers.NetworkOptions{})
 		for _, name := range []string{"a", "b", "c"} {
-			f.start(name)
+			f.Start(name)
 		}
 		f.cuts = true
 		c := f.calls(60)
 		time.Sleep(5 * time.Second)
-		for i := range 8 {
+		for _, i := range testmain.Pick([]int{0, 5}, []int{0, 1, 2, 3, 4, 5, 6, 7}) {
 			lasts := 3200*time.Millisecond + time.Duration(i)*400*time.Millisecond
 			before, name := c.done.Load(), []string{"a", "b", "c"}[i%3]
-			f.cut(name, true, true)
+			f.Cut(name)
 			time.Sleep(lasts)
-			f.mend(name)
+			f.Mend(name)
 			time.Sleep(20 * time.Second)
 			t.Logf("cut %s for %v: %5d calls", name, lasts, c.done.Load()-before)
 		}
 		c.end()
 		time.Sleep(10 * time.Minute) // until all state has expired
-		f.end()
+		f.StopAll()
 	})
 }
 
@@ -69,22 +70,29 @@ func TestPartitionUnderLoad(t *testing.T) {
 		from, to bool
 	}{{"both ways", true, true}, {"from it", true, false}, {"to it", false, true}} {
 		t.Run(way.name, func(t *testing.T) {
-			if testing.Short() && way.name != "from it" {
-				t.Skip("takes long under the race detector")
+			if !testmain.Full() && way.name != "from it" {
+				t.Skip("runs only at full size")
 			}
 			synctest.Test(t, func(t *testing.T) {
 				f := newFleet(t, peers.NetworkOptions{})
 				for _, name := range []string{"a", "b", "c"} {
-					f.start(name)
+					f.Start(name)
 				}
 				f.cuts = true
 				c := f.calls(40)
 				time.Sleep(5 * time.Second)
 				for _, name := range []string{"b", "a", "c"} {
 					before, start := c.done.Load(), time.Now()
-					f.cut(name, way.from, way.to)
+					for _, other := range f.Nodes() {
+						if way.from && other.Name() != name {
+							f.CutOneWay(name, other.Name())
+						}
+						if way.to && other.Name() != name {
+							f.CutOneWay(other.Name(), name)
+						}
+					}
 					time.Sleep(20 * time.Second)
-					f.mend(name)
+					f.Mend(name)
 					time.Sleep(20 * time.Second)
 					t.Logf("cut %s: %5d calls in %v", name, c.done.Load()-before, time.Since(start).Round(time.Millisecond))
 				}
@@ -93,13 +101,13 @@ func TestPartitionUnderLoad(t *testing.T) {
 					t.Errorf("of %d accepts, %d were not confirmed in time", c.done.Load(), late)
 				}
 				time.Sleep(10 * time.Minute) // until all state has expired
-				for _, n := range f.nodes {
+				for _, n := range f.Nodes() {
 					s := n.Status()
 					if s.Sessions != 0 || s.Invitations["RINGING"]+s.Invitations["ENDED"] != 0 || !s.Ready {
 						t.Errorf("%s is left with %+v", s.Node, s)
 					}
 				}
-				f.end()
+				f.StopAll()
 			})
 		})
 	}

@@ -107,14 +107,14 @@ func TestDoNotDisturb(t *testing.T) {
 // TestDoNotDisturbAfterLoss: the state survives the loss of the node that has written it, and expires in time.
 func TestDoNotDisturbAfterLoss(t *testing.T) {
 	inBubble(t, func() peers.NetworkOptions { return peers.NetworkOptions{} }, func(t *testing.T, f *fleet) {
-		a, _, c := f.start("a"), f.start("b"), f.start("c")
+		a, _, c := f.Start("a"), f.Start("b"), f.Start("c")
 		time.Sleep(10 * time.Second)
 		bob := userOn(t, a, "b")
 		alice, phone := dial(t, a, client.Options{User: "alice"}), dial(t, c, client.Options{User: bob})
 		if err := phone.SetDoNotDisturb(t.Context(), time.Hour, "later"); err != nil {
 			t.Fatal(err)
 		}
-		f.kill("b")
+		f.Kill("b")
 		wantDoNotDisturb(t, phone, "later")
 		time.Sleep(10 * time.Second)
 		if got := busyResponse(t, alice, bob); got != "later" {
@@ -127,7 +127,7 @@ func TestDoNotDisturbAfterLoss(t *testing.T) {
 		wantDoNotDisturb(t, phone, "")
 		_, _ = alice.Close(), phone.Close()
 		synctest.Wait()
-		f.end()
+		f.StopAll()
 	})
 }
 

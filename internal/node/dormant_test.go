@@ -13,16 +13,16 @@ import (
 // whether the call goes on, so they must still control it.
 
 func (w *lasting) cutOffBriefly() {
-	w.cut("a", true, true)
-	w.cut("b", true, true)
+	w.Cut("a")
+	w.Cut("b")
 	w.wait(15 * time.Second)
-	for _, n := range w.nodes[:2] {
+	for _, n := range w.Nodes()[:2] {
 		if err := n.Ready(); !errors.Is(err, ringfleet.ErrCutOff) {
 			w.t.Fatalf("a node is not cut off: %v", err)
 		}
 	}
-	w.mend("a")
-	w.mend("b")
+	w.Mend("a")
+	w.Mend("b")
 	w.wait(40 * time.Second)
 }
 
@@ -44,7 +44,7 @@ func TestDormantCall(t *testing.T) {
 		w.goOffline(w.bob)
 		w.cutOffBriefly()
 		list := new(apipb.ListUserCallsResponse)
-		must(w.t, w.nodes[0], "CallService/ListUserCalls", &apipb.ListUserCallsRequest{User: "bob"}, list)
+		must(w.t, w.Nodes()[0], "CallService/ListUserCalls", &apipb.ListUserCallsRequest{User: "bob"}, list)
 		if len(list.GetCalls()) != 0 {
 			w.t.Errorf("the API lists %v", list)
 		}
@@ -58,7 +58,7 @@ func TestDormantCall(t *testing.T) {
 	})
 	runMeeting(t, "loses its room when the back end hangs up", func(m *meeting) {
 		room := m.dormantRoom()
-		must(m.t, m.nodes[0], "CallService/HangUp", &apipb.HangUpRequest{User: "ben"}, new(apipb.HangUpResponse))
+		must(m.t, m.Nodes()[0], "CallService/HangUp", &apipb.HangUpRequest{User: "ben"}, new(apipb.HangUpResponse))
 		m.wait(time.Minute)
 		m.same("room", m.inRoom(room), "no room")
 	})

@@ -29,8 +29,8 @@ func (s slowly) Dial(ctx context.Context, login invitation.Login, receiver clien
 func TestDrainWhileCallsEnd(t *testing.T) {
 	inBubble(t, func() peers.NetworkOptions { return peers.NetworkOptions{} }, func(t *testing.T, f *fleet) {
 		const pairs, expire = 60, 30 * time.Second
-		f.drain = time.Second
-		f.start("a")
+		f.Config.Gateway.DrainTime = time.Second
+		f.Start("a")
 		var ends sync.WaitGroup
 		var all []*client.Client
 		dial := func(user string, called func(*client.RemoteInvitation)) *client.Client {
@@ -58,7 +58,7 @@ func TestDrainWhileCallsEnd(t *testing.T) {
 				awaitEnd(fmt.Sprint("callee ", i), func() error { return r.Wait(t.Context()) }, r.Reason)
 			})
 		}
-		f.start("b")
+		f.Start("b")
 		for i, cl := range callers {
 			call := cl.NewLocalInvitation(invitation.User(fmt.Sprint("callee", i)))
 			if err := call.SetTimers(invitation.Timers{Expire: expire}); err != nil {
@@ -70,13 +70,13 @@ func TestDrainWhileCallsEnd(t *testing.T) {
 			awaitEnd(fmt.Sprint("caller ", i), func() error { return call.Wait(t.Context()) }, call.Reason)
 		}
 		time.Sleep(expire - time.Second)
-		f.stop("a")
+		f.Stop("a")
 		ends.Wait()
 		time.Sleep(time.Second) // until all are connected again
 		for _, cl := range all {
 			_ = cl.Close()
 		}
-		f.end()
+		f.StopAll()
 	})
 }
 
@@ -88,8 +88,8 @@ func TestNobodyIsOfflineInADrain(t *testing.T) {
 		t.Run(late+" learns late", func(t *testing.T) {
 			inBubble(t, func() peers.NetworkOptions { return peers.NetworkOptions{} }, func(t *testing.T, f *fleet) {
 				back := &backEnd{}
-				f.events = back.config()
-				a, b, c := f.start("a"), f.start("b"), f.start("c")
+				f.Config.Events = back.config()
+				a, b, c := f.Start("a"), f.Start("b"), f.Start("c")
 				watcher := dial(t, b, client.Options{User: "watcher"})
 				clients := []*client.Client{watcher}
 				var users []invitation.User
@@ -99,8 +99,8 @@ func TestNobodyIsOfflineInADrain(t *testing.T) {
 					clients = append(clients, callee, dial(t, b, client.Options{User: "caller of " + users[i]}))
 				}
 				time.Sleep(time.Minute)
-				for _, from := range f.gossips {
-					f.gossip.Cut(from, f.gossips[late])
+				for _, from := range f.Nodes() {
+					f.Gossip.Cut(f.Address(from.Name()), f.Address(late))
 				}
 				var running sync.WaitGroup
 				running.Go(func() {
@@ -116,7 +116,7 @@ func TestNobodyIsOfflineInADrain(t *testing.T) {
 						}
 					})
 				}
-				time.AfterFunc(100*time.Millisecond, func() { f.mend(late) })
+				time.AfterFunc(100*time.Millisecond, func() { f.Mend(late) })
 				got, err := watcher.Presence(t.Context(), users...)
 				if err != nil {
 					t.Error(err)
@@ -137,7 +137,7 @@ func TestNobodyIsOfflineInADrain(t *testing.T) {
 				for _, cl := range clients {
 					_ = cl.Close()
 				}
-				f.end()
+				f.StopAll()
 			})
 		})
 	}

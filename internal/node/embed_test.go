@@ -14,44 +14,25 @@ import (
 
 	"github.com/ringfleet/ringfleet"
 	peers "github.com/ringfleet/ringfleet/cluster/link"
-	"github.com/ringfleet/ringfleet/cluster/membership"
 	"github.com/ringfleet/ringfleet/gateway"
 	"github.com/ringfleet/ringfleet/gateway/auth"
+	"github.com/ringfleet/ringfleet/internal/verify/testnode"
 	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/invitation/session"
 )
 
-// members starts nodes of one process that find each other at their default addresses, in memory.
-type members struct {
-	t      *testing.T
-	links  *peers.Network
-	gossip *membership.Network
-	config ringfleet.Config // further settings of all nodes
-}
-
-func newMembers(t *testing.T) members {
-	return members{t: t, links: peers.NewNetwork(peers.NetworkOptions{}), gossip: newGossip(t)}
-}
-
-func (m members) start(name string, join ...string) *ringfleet.Node {
-	m.t.Helper()
-	memory, err := m.links.Join(name)
-	if err != nil {
-		m.t.Fatal(err)
-	}
-	config := m.config
-	config.Name, config.Authenticator = name, auth.Development{}
-	config.Cluster = &ringfleet.ClusterConfig{
-		Join: join, JoinTimeout: time.Hour, Link: memory, Gossip: ringfleet.GossipConfig{Network: m.gossip},
-	}
-	return start(m.t, config)
-}
-
 // TestWaitReady: WaitReady waits until a node serves, or returns the reason why the node does not serve.
 func TestWaitReady(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		cluster := newMembers(t)
-		first := cluster.start("first", "127.0.0.1:7947") // where the second one is going to be
+		cluster := testnode.NewCluster(t, peers.NetworkOptions{})
+		launch := func(name, join string) *ringfleet.Node {
+			return cluster.Launch(name, func(c *ringfleet.Config) {
+				c.Cluster.GossipAddress = "" // the first free default address
+				c.Cluster.Join, c.Cluster.JoinTimeout = []string{join}, time.Hour
+			}).Node
+		}
+		defer cluster.StopAll()
+		first := launch("first", "127.0.0.1:7947") // where the second one is going to be
 		short, cancel := context.WithTimeout(t.Context(), time.Minute)
 		defer cancel()
 		err := first.WaitReady(short)
@@ -59,7 +40,7 @@ func TestWaitReady(t *testing.T) {
 			!strings.Contains(err.Error(), "has answered") {
 			t.Errorf("alone: %v", err)
 		}
-		second := cluster.start("second", "127.0.0.1:7946")
+		second := launch("second", "127.0.0.1:7946")
 		for _, node := range []*ringfleet.Node{first, second} {
 			if err := node.WaitReady(t.Context()); err != nil || node.Ready() != nil || node.Err() != nil {
 				t.Errorf("%s: %v, %v, %v", node.Name(), err, node.Ready(), node.Err())

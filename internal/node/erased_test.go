@@ -12,23 +12,23 @@ import (
 
 func (w *lasting) erase(user invitation.User) {
 	w.t.Helper()
-	must(w.t, w.nodes[0], "HistoryService/EraseUser", &apipb.EraseUserRequest{User: string(user)},
+	must(w.t, w.Nodes()[0], "HistoryService/EraseUser", &apipb.EraseUserRequest{User: string(user)},
 		new(apipb.EraseUserResponse))
 	w.wait(time.Second)
 }
 
 // restartAlone kills all nodes, and starts only the node a.
 func (w *lasting) restartAlone() {
-	for len(w.nodes) > 0 {
-		w.kill(w.nodes[0].Name())
+	for len(w.Nodes()) > 0 {
+		w.Kill(w.Nodes()[0].Name())
 	}
-	adjust := w.adjust
-	w.adjust = func(c *ringfleet.Config) {
+	adjust := w.Adjust
+	w.Adjust = func(c *ringfleet.Config) {
 		adjust(c)
 		c.Cluster.Join = nil
 	}
-	w.start("a")
-	w.adjust = adjust
+	w.Start("a")
+	w.Adjust = adjust
 	w.wait(20 * time.Second)
 }
 
@@ -61,7 +61,7 @@ func TestOrdersOutlastAnErasure(t *testing.T) {
 		runLasting(t, size+"/HangUp", nil, func(w *lasting) {
 			whileAway(w, func() {
 				request := &apipb.HangUpRequest{User: string(w.alice.User())}
-				must(w.t, w.nodes[0], "CallService/HangUp", request, new(apipb.HangUpResponse))
+				must(w.t, w.Nodes()[0], "CallService/HangUp", request, new(apipb.HangUpResponse))
 			})
 			w.comeBack(w.alice, "a")
 			w.expectEnd(w.out, 25*time.Second, invitation.CallHungUp)
@@ -85,7 +85,7 @@ func TestErasedUserConnectsBeforeTheLogoutIsLoaded(t *testing.T) {
 		w.must(db.PutLogouts(w.t.Context(), []store.Logout{logout}))
 		w.erase(w.alice.User())
 		w.expectLoggedIn(w.alice)
-		w.kill("b") // the other nodes then read the rows again
+		w.Kill("b") // the other nodes then read the rows again
 		w.wait(20 * time.Second)
 		w.expectLoggedOut(w.alice)
 	})

@@ -256,17 +256,17 @@ func TestEventsOutliveTheirNode(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := newFleet(t, peers.NetworkOptions{})
 		b := &backEnd{}
-		f.events = b.config()
+		f.Config.Events = b.config()
 		for _, name := range []string{"a", "b", "c"} {
-			f.start(name)
+			f.Start(name)
 		}
 		b.down.Store(true)
 		c := f.calls(20)
 		time.Sleep(5 * time.Second)
 		for _, name := range []string{"b", "a", "c"} {
-			f.kill(name)
+			f.Kill(name)
 			time.Sleep(10 * time.Second)
-			f.start(name)
+			f.Start(name)
 			time.Sleep(5 * time.Second)
 		}
 		c.end()
@@ -276,12 +276,12 @@ func TestEventsOutliveTheirNode(t *testing.T) {
 		b.down.Store(false)
 		time.Sleep(2 * time.Minute)
 		b.judge(t, c)
-		for _, n := range f.nodes {
+		for _, n := range f.Nodes() {
 			if s := n.Sinks()[0]; s.Queued != 0 || s.Dropped["full"]+s.Dropped["age"]+s.Dropped["burst"] != 0 {
 				t.Errorf("%s is left with %+v", n.Name(), s)
 			}
 		}
-		f.end()
+		f.StopAll()
 	})
 }
 
@@ -301,8 +301,8 @@ func TestTimesOfACallerWhoMoves(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := newFleet(t, peers.NetworkOptions{})
 		b := &backEnd{}
-		f.events = b.config()
-		a, other := f.start("a"), f.start("b")
+		f.Config.Events = b.config()
+		a, other := f.Start("a"), f.Start("b")
 		time.Sleep(10 * time.Second)
 		ringing := make(chan *client.RemoteInvitation, 1)
 		dial(t, a, client.Options{User: "bob", OnRemoteInvitation: func(r *client.RemoteInvitation) { ringing <- r }})
@@ -316,7 +316,7 @@ func TestTimesOfACallerWhoMoves(t *testing.T) {
 		r := <-ringing
 		time.Sleep(5 * time.Second)
 		carrier.to.Store(a)
-		f.stop("b")
+		f.Stop("b")
 		time.Sleep(20*time.Second - time.Since(began))
 		if err := r.Accept(t.Context(), ""); err != nil {
 			t.Fatal(err)
@@ -331,7 +331,7 @@ func TestTimesOfACallerWhoMoves(t *testing.T) {
 		if sent := lookUp(t, a, call.ID().String()).GetSentTimeMs(); (int64(sent)-began.UnixMilli())/100 != 0 {
 			t.Errorf("the API says that it was sent at %d, want %d", sent, began.UnixMilli())
 		}
-		f.end()
+		f.StopAll()
 	})
 }
 
@@ -341,9 +341,9 @@ func TestEventsOfANodeThatIsCutOff(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := newFleet(t, peers.NetworkOptions{})
 		b := &backEnd{}
-		f.events = b.config()
-		a, other := f.start("a"), f.start("b")
-		f.start("c")
+		f.Config.Events = b.config()
+		a, other := f.Start("a"), f.Start("b")
+		f.Start("c")
 		time.Sleep(10 * time.Second)
 		const calls = 8
 		ringing := make(chan *client.RemoteInvitation, calls)
@@ -358,7 +358,7 @@ func TestEventsOfANodeThatIsCutOff(t *testing.T) {
 			}
 		}
 		carrier.to.Store(a)
-		f.cut("b", true, true)
+		f.Cut("b")
 		time.Sleep(20 * time.Second)
 		for range calls {
 			if err := (<-ringing).Accept(t.Context(), ""); err != nil {
@@ -366,7 +366,7 @@ func TestEventsOfANodeThatIsCutOff(t *testing.T) {
 			}
 		}
 		time.Sleep(time.Minute)
-		f.mend("b")
+		f.Mend("b")
 		time.Sleep(6 * time.Minute)
 		ends := 0
 		for _, m := range b.taken {
@@ -380,7 +380,7 @@ func TestEventsOfANodeThatIsCutOff(t *testing.T) {
 		if ends < calls {
 			t.Errorf("%d outcomes were received for %d calls", ends, calls)
 		}
-		f.end()
+		f.StopAll()
 	})
 }
 
@@ -390,8 +390,8 @@ func TestEndsOfLostCallers(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := newFleet(t, peers.NetworkOptions{})
 		b := &backEnd{}
-		f.events = b.config()
-		nodes := []*ringfleet.Node{f.start("a"), f.start("b"), f.start("c")}
+		f.Config.Events = b.config()
+		nodes := []*ringfleet.Node{f.Start("a"), f.Start("b"), f.Start("c")}
 		time.Sleep(10 * time.Second)
 		const calls = 12
 		ringing := make(chan struct{}, calls)
@@ -406,7 +406,7 @@ func TestEndsOfLostCallers(t *testing.T) {
 			}
 			<-ringing
 		}
-		f.kill("b")
+		f.Kill("b")
 		time.Sleep(6 * time.Minute)
 		synctest.Wait()
 		told := 0
@@ -420,7 +420,7 @@ func TestEndsOfLostCallers(t *testing.T) {
 		if d := b.last(t, invitation.EventEnded).Data; told < calls || d.Outcome != "canceled" || d.Reason != "CALLER_GONE" {
 			t.Errorf("%d outcomes of %d calls were received, the last is %+v", told, calls, d)
 		}
-		f.end()
+		f.StopAll()
 	})
 }
 
@@ -430,17 +430,17 @@ func TestEventsOfNodesThatDrain(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := newFleet(t, peers.NetworkOptions{})
 		b := &backEnd{}
-		f.events = b.config()
+		f.Config.Events = b.config()
 		for _, name := range []string{"a", "b", "c"} {
-			f.start(name)
+			f.Start(name)
 		}
 		c := f.calls(20)
 		for _, name := range []string{"b", "a", "c"} {
 			b.down.Store(true)
 			time.Sleep(2 * time.Second)
-			f.stop(name)
+			f.Stop(name)
 			time.Sleep(2 * time.Second)
-			f.start(name)
+			f.Start(name)
 			b.down.Store(false)
 			time.Sleep(5 * time.Second)
 		}
@@ -460,7 +460,7 @@ func TestEventsOfNodesThatDrain(t *testing.T) {
 			}
 			return true
 		})
-		f.end()
+		f.StopAll()
 	})
 }
 
@@ -469,10 +469,10 @@ func callOffline(t *testing.T) (*fleet, *backEnd, *client.Client, *client.LocalI
 	t.Helper()
 	f := newFleet(t, peers.NetworkOptions{})
 	b := &backEnd{}
-	f.events = b.config()
-	f.events.Links = &events.Links{Base: "https://ring.example", Key: []byte("0123456789abcdef0123456789abcdef")}
+	f.Config.Events = b.config()
+	f.Config.Events.Links = &events.Links{Base: "https://ring.example", Key: []byte("0123456789abcdef0123456789abcdef")}
 	for _, name := range []string{"a", "b", "c"} {
-		f.start(name)
+		f.Start(name)
 	}
 	// For its first minute a node assumes that it may be replacing a lost node, and keeps ended calls for returning
 	// devices.
@@ -493,7 +493,7 @@ func TestValid(t *testing.T) {
 		link := b.last(t, invitation.EventCalleeOffline).Data.ValidURL
 		ask := func(want string) {
 			t.Helper()
-			for _, n := range f.nodes {
+			for _, n := range f.Nodes() {
 				for at, h := range map[string]http.Handler{
 					link: n.Handler(), "/events/valid/" + call.ID().String(): n.AdminHandler(),
 					"/events/valid/" + call.ID().UUID(): n.AdminHandler(),
@@ -508,7 +508,7 @@ func TestValid(t *testing.T) {
 		}
 		ask(`{"valid":true,"state":"SENT","remaining_ms":25000}`)
 		byCallUUID := httptest.NewRecorder()
-		f.nodes[0].AdminHandler().ServeHTTP(byCallUUID,
+		f.Nodes()[0].AdminHandler().ServeHTTP(byCallUUID,
 			httptest.NewRequest(http.MethodGet, "/events/valid/"+call.ID().CallUUID(), nil))
 		if !strings.Contains(byCallUUID.Header().Get("Ringfleet-Warning"), "looks like a call_uuid") {
 			t.Errorf("by the call_uuid: %v %s", byCallUUID.Header(), byCallUUID.Body)
@@ -523,7 +523,7 @@ func TestValid(t *testing.T) {
 			link[:len(link)-2] + "AA", events.ValidPath + call.ID().String(),
 		} {
 			w := httptest.NewRecorder()
-			f.nodes[0].Handler().ServeHTTP(w, httptest.NewRequest(http.MethodGet, bad, nil))
+			f.Nodes()[0].Handler().ServeHTTP(w, httptest.NewRequest(http.MethodGet, bad, nil))
 			if w.Code != http.StatusForbidden {
 				t.Errorf("%s: %d %s", bad, w.Code, w.Body)
 			}
@@ -531,7 +531,7 @@ func TestValid(t *testing.T) {
 		time.Sleep(time.Hour)
 		ask(`{"valid":false,"state":"UNKNOWN","remaining_ms":0}`)
 		_ = alice.Close()
-		f.end()
+		f.StopAll()
 	})
 }
 
@@ -561,7 +561,7 @@ func TestLinksFromPages(t *testing.T) {
 			r.Header.Set("Origin", c.origin)
 			r.Header.Set("Access-Control-Request-Headers", "content-type")
 			w := httptest.NewRecorder()
-			f.nodes[2].Handler().ServeHTTP(w, r)
+			f.Nodes()[2].Handler().ServeHTTP(w, r)
 			h, wantOrigin := w.Header(), map[string]string{page: page}[c.origin]
 			if w.Code != c.code || h.Get("Access-Control-Allow-Origin") != wantOrigin || h.Get("Vary") != "Origin" {
 				t.Errorf("%+v: got %d %v", c, w.Code, h)
@@ -576,7 +576,7 @@ func TestLinksFromPages(t *testing.T) {
 			t.Errorf("the call is %v with %q", call.State(), call.Response())
 		}
 		_ = alice.Close()
-		f.end()
+		f.StopAll()
 	})
 }
 
@@ -610,7 +610,7 @@ func TestDecline(t *testing.T) {
 			},
 		} {
 			w := httptest.NewRecorder()
-			f.nodes[2].Handler().ServeHTTP(w,
+			f.Nodes()[2].Handler().ServeHTTP(w,
 				httptest.NewRequest(c.method, c.link, strings.NewReader(c.body)).WithContext(t.Context()))
 			if got := strings.TrimSpace(w.Body.String()); w.Code != c.code || c.want != "" && got != c.want {
 				t.Errorf("%s: %d %s, want %d %s", c.what, w.Code, got, c.code, c.want)
@@ -621,6 +621,6 @@ func TestDecline(t *testing.T) {
 			t.Errorf("the caller's is %v with %q", call.State(), call.Response())
 		}
 		_ = alice.Close()
-		f.end()
+		f.StopAll()
 	})
 }

@@ -35,7 +35,7 @@ func (a *wokenApp) RoundTrip(r *http.Request) (*http.Response, error) {
 		return nil, errors.New("no network")
 	}
 	w := httptest.NewRecorder()
-	a.fleet.nodes[2].Handler().ServeHTTP(w, r)
+	a.fleet.Nodes()[2].Handler().ServeHTTP(w, r)
 	return w.Result(), nil
 }
 
@@ -81,7 +81,7 @@ func testWoken(t *testing.T, name string, test func(*testing.T, *wokenApp)) {
 			})
 			test(t, a)
 			_, _ = alice.Close(), a.Close()
-			f.end()
+			f.StopAll()
 		})
 	})
 }

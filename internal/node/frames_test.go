@@ -64,16 +64,16 @@ func TestLookupsOfUnknownIDsAreBounded(t *testing.T) {
 		f, a := fleetOfThree(t)
 		eve := userOn(t, a, "b")
 		query := invitation.Call{Request: invitation.Query, ID: invitation.NewID("x", "y", "z")}
-		answers := flood(t, a, eve, 1_000, query, func() { f.links.Cut("a", "b") })
+		answers := flood(t, a, eve, 1_000, query, func() { f.Links.Cut("a", "b") })
 		if got := answers.count(invitation.Unavailable); got != 1_000-256 {
 			t.Errorf("%d of 1,000 queries were rejected at once, want all above 256", got)
 		}
-		f.links.Mend("a", "b")
+		f.Links.Mend("a", "b")
 		time.Sleep(time.Second)
 		if got := answers.count(invitation.NotFound); got != 256 {
 			t.Errorf("%d queries were looked up, want 256", got)
 		}
-		f.end()
+		f.StopAll()
 	})
 }
 

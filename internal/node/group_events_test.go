@@ -83,10 +83,10 @@ func TestGroupEnded(t *testing.T) {
 func TestGroupEndedWithoutCaller(t *testing.T) {
 	inBubble(t, func() peers.NetworkOptions { return peers.NetworkOptions{} }, func(t *testing.T, f *fleet) {
 		b := &backEnd{}
-		f.events = b.config()
-		f.adjust = func(c *ringfleet.Config) { c.API = nil }
-		a, lost := f.start("a"), f.start("b")
-		f.start("c")
+		f.Config.Events = b.config()
+		f.Adjust = func(c *ringfleet.Config) { c.API = nil }
+		a, lost := f.Start("a"), f.Start("b")
+		f.Start("c")
 		time.Sleep(10 * time.Second)
 		team := newTeam(t, a, 2)
 		caller := dial(t, lost, client.Options{User: "caller"})
@@ -96,7 +96,7 @@ func TestGroupEndedWithoutCaller(t *testing.T) {
 		}
 		time.Sleep(time.Second)
 		_ = caller.Close()
-		f.kill("b")
+		f.Kill("b")
 		time.Sleep(2 * time.Minute)
 		got := b.groupEnds()
 		if len(got) == 0 ||
@@ -106,7 +106,7 @@ func TestGroupEndedWithoutCaller(t *testing.T) {
 		}
 		_ = team.alice.Close()
 		synctest.Wait()
-		f.end()
+		f.StopAll()
 	})
 }
 
@@ -115,11 +115,11 @@ func TestGroupEndedJustBeforeShutdown(t *testing.T) {
 	for _, names := range [][]string{{"a"}, {"a", "b", "c"}, {"b", "c", "a"}, {"c", "a", "b"}} {
 		inBubble(t, func() peers.NetworkOptions { return peers.NetworkOptions{} }, func(t *testing.T, f *fleet) {
 			b := &backEnd{}
-			f.events = b.config()
-			f.adjust = func(c *ringfleet.Config) { c.API = nil }
-			stops := f.start(names[0])
+			f.Config.Events = b.config()
+			f.Adjust = func(c *ringfleet.Config) { c.API = nil }
+			stops := f.Start(names[0])
 			for _, name := range names[1:] {
-				f.start(name)
+				f.Start(name)
 			}
 			time.Sleep(time.Minute)
 			team := newTeam(t, stops, 2)
@@ -133,13 +133,13 @@ func TestGroupEndedJustBeforeShutdown(t *testing.T) {
 			}
 			time.Sleep(100 * time.Millisecond)
 			_ = team.alice.Logout(t.Context()) // so that the node does not wait for the caller to reconnect
-			f.stop(names[0])
+			f.Stop(names[0])
 			time.Sleep(2 * time.Minute)
 			want := []string{"last: member 1 accepted, member 0 canceled ANSWERED_ELSEWHERE, member 1 accepted "}
 			if got := b.groupEnds(); !slices.Equal(got, want) {
 				t.Errorf("nodes %v: got %q, want %q", names, got, want)
 			}
-			f.end()
+			f.StopAll()
 		})
 	}
 }

@@ -11,11 +11,12 @@ import (
 
 	"github.com/ringfleet/ringfleet"
 	"github.com/ringfleet/ringfleet/client"
+	"github.com/ringfleet/ringfleet/internal/verify/testmain"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
 // groupCalls is how often a team is called over WebSockets.
-var groupCalls = flag.Int("group-calls", 5, "how often TestGroupOverWebSockets calls its team")
+var groupCalls = flag.Int("group-calls", testmain.Pick(2, 5), "how often TestGroupOverWebSockets calls its team")
 
 // team is a caller with the phones of some users, of whom some accept as soon as all ring.
 type team struct {
@@ -105,7 +106,7 @@ func TestGroupOverWebSockets(t *testing.T) {
 	often.Gateway.FrameBurst, often.Session.SendBurst = 1e6, 1e6 // enough for all calls, however fast the machine is
 	large.Session.MaxOutgoing = 1_000
 	t.Run("100 callees", func(t *testing.T) { callTeam(t, 100, *groupCalls, often) })
-	t.Run("1000 callees", func(t *testing.T) { callTeam(t, 1_000, 1, large) })
+	t.Run("a large team", func(t *testing.T) { callTeam(t, testmain.Pick(300, 1_000), 1, large) })
 }
 
 func callTeam(t *testing.T, size, times int, config ringfleet.Config) {

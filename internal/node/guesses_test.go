@@ -119,10 +119,10 @@ func TestGuessIsSentOnlyWithoutABetterOutcome(t *testing.T) {
 			}
 		}
 		time.Sleep(time.Second)
-		f.links.Cut("a", "b")
+		f.Links.Cut("a", "b")
 		caller.request(invitation.Call{Request: invitation.Cancel, ID: id})
 		time.Sleep(500 * time.Millisecond)
-		f.kill("a")
+		f.Kill("a")
 		time.Sleep(2 * time.Minute)
 		synctest.Wait()
 		got := map[string]int{}

@@ -22,24 +22,17 @@ func TestHalves(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := newFleet(t, peers.NetworkOptions{})
 		for _, name := range []string{"a", "b", "c", "d"} {
-			f.start(name)
+			f.Start(name)
 		}
 		calls := dialCallers(f, 100)
 		time.Sleep(10 * time.Second)
-		for _, left := range []string{"a", "b"} {
-			for _, right := range []string{"c", "d"} {
-				f.links.Cut(left, right)
-				f.links.Cut(right, left)
-				f.gossip.Cut(f.gossips[left], f.gossips[right])
-				f.gossip.Cut(f.gossips[right], f.gossips[left])
-			}
-		}
+		f.Cut("a", "b")
 		during := calls.makeFor(20 * time.Second)
-		for _, n := range f.nodes {
+		for _, n := range f.Nodes() {
 			if err := n.Ready(); err != nil {
 				t.Errorf("%s does not serve during the cut: %v", n.Name(), err)
 			}
-			f.mend(n.Name())
+			f.Mend(n.Name())
 		}
 		mended := time.Now()
 		after := calls.makeFor(30 * time.Second)
@@ -73,7 +66,7 @@ func TestHalves(t *testing.T) {
 		t.Logf("of %d calls during the cut, %d were accepted within a second and %d in all; %v after the cut all are again",
 			len(during), prompt, accepted, lastSlow.Sub(mended))
 		time.Sleep(10 * time.Minute) // until all state has expired
-		f.end()
+		f.StopAll()
 	})
 }
 

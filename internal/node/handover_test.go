@@ -21,8 +21,8 @@ func TestJoinBeforeTheSeatIsHandedOver(t *testing.T) {
 				}
 				return fate
 			}})
-			defer f.end()
-			a, b, c := f.start("a"), f.start("b"), f.start("c")
+			defer f.StopAll()
+			a, b, c := f.Start("a"), f.Start("b"), f.Start("c")
 			time.Sleep(2 * time.Minute) // until queries no longer go to the former owner of a user
 
 			phone := client.Options{User: userOn(t, a, owner), Device: "phone", Joinable: true}

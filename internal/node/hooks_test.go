@@ -12,6 +12,7 @@ import (
 
 	"github.com/ringfleet/ringfleet"
 	"github.com/ringfleet/ringfleet/client"
+	peers "github.com/ringfleet/ringfleet/cluster/link"
 	"github.com/ringfleet/ringfleet/internal/verify/testnode"
 	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/messages/apipb"
@@ -33,10 +34,11 @@ func TestAResumedRingKeepsItsTimeLimit(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
-		m := newMembers(t)
-		m.config = ringfleet.Config{API: new(ringfleet.APIConfig), Decide: decide}
-		stays := m.start("a")
-		leaves := m.start("b", stays.GossipAddress())
+		m := testnode.NewCluster(t, peers.NetworkOptions{})
+		t.Cleanup(m.StopAll)
+		m.Config = ringfleet.Config{API: new(ringfleet.APIConfig), Decide: decide}
+		stays := m.Start("a")
+		leaves := m.Start("b")
 		time.Sleep(10 * time.Second)
 		rings := make(chan *client.Call, 1)
 		login := func(role string, i int) *client.Client {

@@ -18,8 +18,8 @@ func TestCallGetsICEServers(t *testing.T) {
 		}
 	}, func(w *lasting) {
 		for node, servers := range []int{0, 1} {
-			user := invitation.User("user-" + w.nodes[node].Name())
-			c, err := testnode.Dial(w.t, w.nodes[node], client.Options{User: user}).
+			user := invitation.User("user-" + w.Nodes()[node].Name())
+			c, err := testnode.Dial(w.t, w.Nodes()[node], client.Options{User: user}).
 				Call(w.t.Context(), "nobody", client.CallOptions{})
 			w.must(err)
 			got, err := c.ICEConfiguration(w.t.Context())

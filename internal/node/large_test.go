@@ -14,6 +14,7 @@ import (
 	"github.com/ringfleet/ringfleet"
 	"github.com/ringfleet/ringfleet/client"
 	peers "github.com/ringfleet/ringfleet/cluster/link"
+	"github.com/ringfleet/ringfleet/internal/verify/testmain"
 	"github.com/ringfleet/ringfleet/internal/verify/testnode"
 	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/invitation/session"
@@ -143,8 +144,8 @@ func TestMoreCallsThanALoginHolds(t *testing.T) {
 		{"caller whom most accept", 4_000, 3_900, true, true},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			if testing.Short() && c.calls > 2_000 {
-				t.Skip("too slow with the race detector")
+			if !testmain.Full() && c.calls > 2_000 {
+				t.Skip("runs only at full size")
 			}
 			synctest.Test(t, func(t *testing.T) {
 				h := newHelpline(t, c.calls, c.outgoing, c.json)
@@ -181,11 +182,11 @@ func TestRecoveryOfManyCalls(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		const ringing, waiting = 90, 30
 		f, b := newFleet(t, peers.NetworkOptions{}), &backEnd{}
-		f.events = b.config()
-		f.start("a")
+		f.Config.Events = b.config()
+		f.Start("a")
 		caller := dial(t, f, client.Options{User: "dialer"})
-		f.start("b")
-		other := f.start("c")
+		f.Start("b")
+		other := f.Start("c")
 		time.Sleep(10 * time.Second)
 		var calls []*client.LocalInvitation
 		var phones []*ringer
@@ -200,7 +201,7 @@ func TestRecoveryOfManyCalls(t *testing.T) {
 			}
 			time.Sleep(100 * time.Millisecond)
 		}
-		f.kill("a")
+		f.Kill("a")
 		time.Sleep(8 * time.Second)
 		for i := ringing; i < ringing+waiting; i++ {
 			phones = append(phones, newRinger(t, other, invitation.User(fmt.Sprint("user", i))))
@@ -223,6 +224,6 @@ func TestRecoveryOfManyCalls(t *testing.T) {
 		if ended := strings.Count(b.kinds(), "ended"); ended != len(calls) {
 			t.Errorf("the back end receives %d outcomes of %d calls", ended, len(calls))
 		}
-		f.end()
+		f.StopAll()
 	})
 }

@@ -41,7 +41,7 @@ func TestCallOutlastsAllNodes(t *testing.T) {
 	runLasting(t, "rotated gossip keys", func(c *ringfleet.Config) { c.TicketKeys, c.Cluster.GossipKeys = nil, keys },
 		outlast(func(w *lasting) {
 			keys = keysOf("n")
-			for _, n := range w.nodes {
+			for _, n := range w.Nodes() {
 				w.must(n.SetGossipKeys(keys))
 			}
 			w.wait(2 * time.Minute)
@@ -62,7 +62,7 @@ func TestCallLimits(t *testing.T) {
 	limit := func(w *lasting, ms *uint32, want string) {
 		w.t.Helper()
 		r := &apipb.SetCallLimitRequest{User: string(w.alice.User()), InvitationId: w.in.ID().UUID(), MaxTalkMs: ms}
-		if f := call(w.t, w.nodes[1], "CallLimitService/SetCallLimit", r, new(apipb.SetCallLimitResponse)); f.Code != want {
+		if f := call(w.t, w.Nodes()[1], "CallLimitService/SetCallLimit", r, new(apipb.SetCallLimitResponse)); f.Code != want {
 			w.t.Fatalf("got %+v, want %q", f, want)
 		}
 	}
@@ -99,10 +99,10 @@ func TestCallLimits(t *testing.T) {
 	})
 	runLasting(t, "a call of the API that another node resumes", nil, func(w *lasting) {
 		w.answerWith(minute)
-		must(w.t, w.nodes[0], "InvitationService/SendInvitation", &apipb.SendInvitationRequest{
+		must(w.t, w.Nodes()[0], "InvitationService/SendInvitation", &apipb.SendInvitationRequest{
 			Caller: string(w.alice.User()), Callee: "carol", Key: "k",
 		}, new(apipb.SendInvitationResponse))
-		w.kill("c")
+		w.Kill("c")
 		w.wait(20 * time.Second)
 		in := <-w.login("carol", "b").rings
 		w.must(in.Accept(w.t.Context(), ""))
@@ -116,7 +116,7 @@ func TestEstimateIsCorrected(t *testing.T) {
 	for name, disputed := range map[string]bool{"her media stops": false, "her media goes on": true} {
 		runLasting(t, name, nil, func(w *lasting) {
 			w.talk(true)
-			w.kill("a")
+			w.Kill("a")
 			w.wait(2 * time.Minute)
 			w.in.HangUp("")
 			if e := w.expectRecord(1, 10*time.Second, true); e.UnconfirmedMs < 100_000 {
@@ -138,13 +138,13 @@ func TestBackEndEndsCalls(t *testing.T) {
 	t.Parallel()
 	type order func(*lasting) invitation.CallEndReason
 	hangUp := func(w *lasting, id string) invitation.CallEndReason {
-		must(w.t, w.nodes[0], "CallService/HangUp", &apipb.HangUpRequest{User: string(w.alice.User()), InvitationId: id},
+		must(w.t, w.Nodes()[0], "CallService/HangUp", &apipb.HangUpRequest{User: string(w.alice.User()), InvitationId: id},
 			new(apipb.HangUpResponse))
 		return invitation.CallHungUp
 	}
 	endDevice := func(w *lasting, device string) invitation.CallEndReason {
 		r := &apipb.EndDeviceRequest{User: string(w.alice.User()), Device: device}
-		f := call(w.t, w.nodes[0], "UserService/EndDevice", r, new(apipb.EndDeviceResponse))
+		f := call(w.t, w.Nodes()[0], "UserService/EndDevice", r, new(apipb.EndDeviceResponse))
 		if f.Code != "" && f.Code != "not_found" {
 			w.t.Fatal(f)
 		}
@@ -155,7 +155,7 @@ func TestBackEndEndsCalls(t *testing.T) {
 		"HangUp of one": func(w *lasting) invitation.CallEndReason { return hangUp(w, w.in.ID().String()) },
 		"EndDevice":     func(w *lasting) invitation.CallEndReason { return endDevice(w, "phone") },
 		"EndSession": func(w *lasting) invitation.CallEndReason {
-			must(w.t, w.nodes[0], "UserService/EndSession", &apipb.EndSessionRequest{User: string(w.alice.User())},
+			must(w.t, w.Nodes()[0], "UserService/EndSession", &apipb.EndSessionRequest{User: string(w.alice.User())},
 				new(apipb.EndSessionResponse))
 			return invitation.CallLoggedOut
 		},
@@ -175,7 +175,7 @@ func TestBackEndEndsCalls(t *testing.T) {
 		})
 		runLasting(t, name+"/vacant seat", nil, func(w *lasting) {
 			w.talk(true)
-			testnode.Dial(w.t, w.nodes[1], client.Options{User: w.alice.User(), Device: "desk"})
+			testnode.Dial(w.t, w.Nodes()[1], client.Options{User: w.alice.User(), Device: "desk"})
 			w.wait(time.Second)
 			if w.in.State() != client.CallActive {
 				w.t.Fatal("the new login has ended the call")
@@ -184,7 +184,7 @@ func TestBackEndEndsCalls(t *testing.T) {
 		})
 		runLasting(t, name+"/lost home", nil, func(w *lasting) {
 			w.talk(true)
-			w.kill("a")
+			w.Kill("a")
 			w.wait(30 * time.Second)
 			w.expectActive()
 			w.expectEnd(w.in, 11*time.Second, give(w))
@@ -207,6 +207,6 @@ func TestBackEndEndsCalls(t *testing.T) {
 		}
 		runLasting(t, name+"/from the store", nil, unreachable((*lasting).restartAll))
 		runLasting(t, name+"/from a replica", func(c *ringfleet.Config) { c.Store, c.HistoryRetention = nil, 0 },
-			unreachable(func(w *lasting) { w.kill("c") }))
+			unreachable(func(w *lasting) { w.Kill("c") }))
 	}
 }

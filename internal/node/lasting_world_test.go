@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"path/filepath"
 	"slices"
 	"strings"
 	"sync"
@@ -28,6 +29,7 @@ type lasting struct {
 	*fleet
 	t          *testing.T
 	backEnd    backEnd
+	starts     int // of nodes
 	alice, bob *roamer
 	out, in    *client.Call
 
@@ -43,30 +45,27 @@ type roamer struct {
 	*client.Client
 	fleet *fleet
 	rings chan *client.Call
-	node  string // "": no network; fleet.mu guards it
+
+	mu   sync.Mutex
+	node string // "": no network
 
 	loggedOut atomic.Bool // its session has ended as LOGGED_OUT
 }
 
 // Dial implements client.Carrier.
-func (r *roamer) Dial(ctx context.Context, login invitation.Login, to client.Receiver) (_ client.Link, err error) {
-	f, l := r.fleet, &line{receiver: to}
-	f.mu.Lock()
-	i := slices.IndexFunc(f.nodes, func(n *ringfleet.Node) bool { return n.Name() == r.node })
-	if i < 0 {
-		f.mu.Unlock()
+func (r *roamer) Dial(ctx context.Context, login invitation.Login, to client.Receiver) (client.Link, error) {
+	r.mu.Lock()
+	name := r.node
+	r.mu.Unlock()
+	if !slices.ContainsFunc(r.fleet.Nodes(), func(n *ringfleet.Node) bool { return n.Name() == name }) {
 		return nil, errors.New("no network")
 	}
-	node := f.nodes[i]
-	f.lines[r.node] = append(f.lines[r.node], l)
-	f.mu.Unlock()
-	l.Link, err = node.Dial(ctx, login, l)
-	return l, err
+	return r.fleet.Process(name).Dial(ctx, login, to)
 }
 
 func (r *roamer) reconnectTo(node string) {
-	r.fleet.mu.Lock()
-	defer r.fleet.mu.Unlock()
+	r.mu.Lock()
+	defer r.mu.Unlock()
 	r.node = node
 }
 
@@ -82,8 +81,9 @@ func runLasting(t *testing.T, name string, adjust func(*ringfleet.Config), test 
 	t.Run(name, func(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			w := &lasting{fleet: newFleet(t, peers.NetworkOptions{}), t: t, decision: invitation.Decision{Allow: true}}
-			db := testdb.SQLite(t)
-			w.events, w.adjust = w.backEnd.config(), func(c *ringfleet.Config) {
+			db := testdb.Quick(t, filepath.Join(t.TempDir(), "ringfleet.db"))
+			w.Config.Events, w.Adjust = w.backEnd.config(), func(c *ringfleet.Config) {
+				w.starts++
 				skew := time.Duration(w.starts%4) * 30 * time.Second
 				c.WallClock = func() time.Time { return time.Now().Add(skew) }
 				c.Store, c.HistoryRetention, c.TicketKeys, c.Decide = db, 24*time.Hour, keysOf("t"), w.decide
@@ -92,8 +92,8 @@ func runLasting(t *testing.T, name string, adjust func(*ringfleet.Config), test 
 				}
 			}
 			w.startAll()
-			defer w.end()
-			w.alice, w.bob = w.login(userOn(t, w.nodes[0], "c"), "a"), w.login("bob", "b")
+			defer w.StopAll()
+			w.alice, w.bob = w.login(userOn(t, w.Nodes()[0], "c"), "a"), w.login("bob", "b")
 			test(w)
 		})
 	})
@@ -121,23 +121,21 @@ func (w *lasting) answerWith(d invitation.Decision) int {
 }
 
 func (w *lasting) startAll() {
-	adjust, first := w.adjust, w.starts
-	w.adjust = func(c *ringfleet.Config) {
+	adjust, first := w.Adjust, w.starts
+	w.Adjust = func(c *ringfleet.Config) {
 		adjust(c)
 		c.Cluster.Join = c.Cluster.Join[first:] // the earlier nodes are gone
 	}
 	for _, name := range []string{"a", "b", "c"} {
-		w.start(name)
+		w.Start(name)
 	}
-	w.adjust = adjust
+	w.Adjust = adjust
 	time.Sleep(20 * time.Second)
 }
 
 // restartAll kills all nodes, and starts them three minutes later.
 func (w *lasting) restartAll() {
-	for len(w.nodes) > 0 {
-		w.kill(w.nodes[0].Name())
-	}
+	w.KillAll()
 	time.Sleep(3 * time.Minute)
 	w.startAll()
 }
@@ -203,7 +201,7 @@ func (w *lasting) expectRecord(count int, talk time.Duration, estimated bool) (l
 	w.t.Helper()
 	time.Sleep(5 * time.Second)
 	var history apipb.ListHistoryResponse
-	must(w.t, w.nodes[0], "HistoryService/ListHistory", &apipb.ListHistoryRequest{}, &history)
+	must(w.t, w.Nodes()[0], "HistoryService/ListHistory", &apipb.ListHistoryRequest{}, &history)
 	all := w.backEnd.callEnds()
 	if len(history.GetRecords()) != 1 || strings.Count(all, "one-sided") != count {
 		w.t.Fatalf("the history is %v, and the events are %s", &history, all)
@@ -233,7 +231,7 @@ func (w *lasting) expectWhy(text string) {
 	w.t.Helper()
 	for _, r := range []*apipb.ExplainRequest{{User: "bob"}, {InvitationId: w.in.ID().String()}} {
 		var why apipb.ExplainResponse
-		if must(w.t, w.nodes[0], "DiagnosisService/Explain", r, &why); !strings.Contains(why.String(), text) {
+		if must(w.t, w.Nodes()[0], "DiagnosisService/Explain", r, &why); !strings.Contains(why.String(), text) {
 			w.t.Errorf("%v lacks %q: %v", r, text, &why)
 		}
 	}

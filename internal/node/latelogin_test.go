@@ -60,9 +60,9 @@ func TestLateLogin(t *testing.T) {
 // connection lags.
 func laggingCarrier(t *testing.T, nodes int, halfOpen bool) (f *fleet, carrier client.Carrier, lag *atomic.Bool) {
 	f, b, lag := newFleet(t, peers.NetworkOptions{}), &loadBalancer{}, new(atomic.Bool)
-	t.Cleanup(f.end)
+	t.Cleanup(f.StopAll)
 	for i := range nodes {
-		b.serve(t, f.start(fmt.Sprint("n", i)))
+		b.serve(t, f.Start(fmt.Sprint("n", i)))
 	}
 	time.Sleep(time.Minute)
 	return f, &client.WebSocket{
@@ -106,7 +106,7 @@ func lateLogin(t *testing.T, nodes int, resume, halfOpen bool) {
 	}
 
 	rings := make(chan *client.RemoteInvitation, 1)
-	dial(t, f.nodes[0], client.Options{User: "bob", OnRemoteInvitation: func(r *client.RemoteInvitation) { rings <- r }})
+	dial(t, f.Nodes()[0], client.Options{User: "bob", OnRemoteInvitation: func(r *client.RemoteInvitation) { rings <- r }})
 	call := alice.NewLocalInvitation("bob")
 	if err := call.Send(t.Context()); err != nil {
 		t.Fatal(err)

@@ -67,9 +67,9 @@ func wantCall(t *testing.T, caller, callee *rawLeg) {
 func TestLegsOnDifferentNodes(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f, a := fleetOfThree(t)
-		defer f.end()
+		defer f.StopAll()
 		for n := range 20 {
-			caller, callee := rawCall(t, n, a, f.nodes[1])
+			caller, callee := rawCall(t, n, a, f.Nodes()[1])
 			wantCall(t, caller, callee)
 		}
 	})

@@ -170,8 +170,8 @@ func TestCallerAloneCannotAccept(t *testing.T) {
 func TestCallerCannotHideAnAccept(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f, b := newFleet(t, peers.NetworkOptions{}), &backEnd{}
-		f.events = b.config()
-		first, second := f.start("a"), f.start("b")
+		f.Config.Events = b.config()
+		first, second := f.Start("a"), f.Start("b")
 		time.Sleep(10 * time.Second)
 		slow := &muted{Carrier: first}
 		bob, eve := newRinger(t, slow, "bob"), newLiar(t, first)
@@ -192,7 +192,7 @@ func TestCallerCannotHideAnAccept(t *testing.T) {
 		if d := b.last(t, invitation.EventEnded).Data; call.State() != invitation.RemoteAccepted || d.Outcome != "accepted" {
 			t.Errorf("bob gets %v, and the back end %+v", call.State(), d)
 		}
-		f.end()
+		f.StopAll()
 	})
 }
 

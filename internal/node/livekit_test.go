@@ -137,7 +137,7 @@ func (m *meeting) postWebhook(token, body string, want int) {
 	m.t.Helper()
 	w, r := httptest.NewRecorder(), httptest.NewRequest(http.MethodPost, "/v1/livekit", strings.NewReader(body))
 	r.Header.Set("Authorization", token)
-	if m.nodes[0].Handler().ServeHTTP(w, r); w.Code != want {
+	if m.Nodes()[0].Handler().ServeHTTP(w, r); w.Code != want {
 		m.t.Errorf("the webhook has the status %d, want %d", w.Code, want)
 	}
 }
@@ -193,7 +193,7 @@ func TestLiveKitRoom(t *testing.T) {
 		m.legs["cat"].ReportMedia(true)
 		m.legs["ann"].ReportMemberMedia("cat", true)
 		m.wait(time.Second)
-		m.kill("c")
+		m.Kill("c")
 		m.enter("cat")
 		m.wait(3 * time.Minute)
 		m.same("while the seat is kept", m.inRoom(room), "ann ben cat")

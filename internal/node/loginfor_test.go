@@ -6,6 +6,7 @@ import (
 	"net/http/httptest"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -58,10 +59,10 @@ func TestLoginDisplacesADisconnectedCall(t *testing.T) {
 	for _, fault := range []string{"no network", "lost node"} {
 		synctest.Test(t, func(t *testing.T) {
 			f := newFleet(t, peers.NetworkOptions{})
-			f.events.Links = &events.Links{Base: "https://ring.example", Key: make([]byte, 32)}
-			a, b := f.start("a"), f.start("b")
-			f.start("c")
-			defer f.end()
+			f.Config.Events.Links = &events.Links{Base: "https://ring.example", Key: make([]byte, 32)}
+			a, b := f.Start("a"), f.Start("b")
+			f.Start("c")
+			defer f.StopAll()
 			time.Sleep(10 * time.Second)
 			bob, bobs := userOn(t, a, "c"), &onceCarrier{node: b}
 			testnode.Dial(t, bobs, client.Options{User: bob, OnCall: func(in *client.Call) { _ = in.Accept(t.Context(), "") }})
@@ -70,8 +71,8 @@ func TestLoginDisplacesADisconnectedCall(t *testing.T) {
 				t.Fatal(err)
 			}
 			time.Sleep(time.Second)
-			if bobs.line.die(); fault == "lost node" {
-				f.kill("b")
+			if bobs.line.Load().Break(); fault == "lost node" {
+				f.Kill("b")
 			}
 			time.Sleep(20 * time.Second)
 			l := testnode.Dial(t, a, client.Options{User: "carol"}).NewLocalInvitation(bob)
@@ -79,7 +80,7 @@ func TestLoginDisplacesADisconnectedCall(t *testing.T) {
 			if err := l.Send(t.Context()); err != nil {
 				t.Fatal(err)
 			}
-			w, link := httptest.NewRecorder(), f.events.Links.URL(l.ID(), time.Now())
+			w, link := httptest.NewRecorder(), f.Config.Events.Links.URL(l.ID(), time.Now())
 			a.Handler().ServeHTTP(w, httptest.NewRequestWithContext(t.Context(), http.MethodGet, link, nil))
 			if !strings.Contains(w.Body.String(), `"login_displaces":true`) {
 				t.Errorf("%s: the link answers %s", fault, w.Body)
@@ -91,14 +92,13 @@ func TestLoginDisplacesADisconnectedCall(t *testing.T) {
 // onceCarrier has no network after its first connection.
 type onceCarrier struct {
 	node *ringfleet.Node
-	line line
+	line atomic.Pointer[testnode.Line]
 }
 
-func (c *onceCarrier) Dial(ctx context.Context, login invitation.Login, r client.Receiver) (_ client.Link, err error) {
-	if c.line.isDead() {
+func (c *onceCarrier) Dial(ctx context.Context, login invitation.Login, r client.Receiver) (client.Link, error) {
+	line := testnode.NewLine(r)
+	if !c.line.CompareAndSwap(nil, line) {
 		return nil, context.DeadlineExceeded
 	}
-	c.line.receiver = r
-	c.line.Link, err = c.node.Dial(ctx, login, &c.line)
-	return &c.line, err
+	return line.Dial(ctx, c.node, login)
 }

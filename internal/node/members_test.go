@@ -39,11 +39,11 @@ func TestBackEndAddsMembers(t *testing.T) {
 		m.expectEnd(m.ringing("cat"), time.Second, invitation.CallNotAccepted)
 	})
 	runMeeting(t, "another node takes the invitation over", func(m *meeting) {
-		host := userOn(m.t, m.nodes[0], "c", m.alice.User())
+		host := userOn(m.t, m.Nodes()[0], "c", m.alice.User())
 		m.open(host, "a")
 		m.begin(host, "dan")
 		m.add(host, "fay", "1", "")
-		m.kill("c")
+		m.Kill("c")
 		m.wait(20 * time.Second)
 		m.open("fay", "b")
 		m.wait(20 * time.Second)
@@ -59,7 +59,7 @@ func TestBackEndRemovesMembers(t *testing.T) {
 		m.accept("cat")
 		m.remove("ann", "nobody", "not_found")
 		m.legs["cat"].ReportMedia(true)
-		m.kill("c")
+		m.Kill("c")
 		m.wait(15 * time.Second)
 		m.remove("ann", "cat", "")
 		m.apps["cat"].reconnectTo("b")
@@ -72,10 +72,10 @@ func TestBackEndRemovesMembers(t *testing.T) {
 			m.add("ann", "cat", strings.Repeat("k", key+1), "")
 			m.accept("cat")
 			var limited apipb.SetCallLimitResponse
-			must(m.t, m.nodes[0], "CallLimitService/SetCallLimit",
+			must(m.t, m.Nodes()[0], "CallLimitService/SetCallLimit",
 				&apipb.SetCallLimitRequest{User: "cat", InvitationId: m.id, MaxTalkMs: new(uint32(900_000))}, &limited)
 			m.same("the roster", limited.GetCall().GetRoster().GetCallId(), m.id)
-			must(m.t, m.nodes[0], "CallService/HangUp", &apipb.HangUpRequest{User: "cat", InvitationId: id},
+			must(m.t, m.Nodes()[0], "CallService/HangUp", &apipb.HangUpRequest{User: "cat", InvitationId: id},
 				new(apipb.HangUpResponse))
 			m.expectEnd(m.legs["cat"], time.Second, invitation.CallHungUp)
 			m.wait(5 * time.Second)
@@ -98,10 +98,10 @@ func TestEventsAndRecordsOfMembers(t *testing.T) {
 		for user, want := range map[invitation.User]string{"ann": "[40s]", "ben": "[50s]", "cat": "[30s]"} {
 			m.expectRecords(user, want)
 		}
-		if n := metricOfAll(m.t, m.nodes, `ringfleet_call_member_changes_total{change="removed"}`); n != 1 {
+		if n := metricOfAll(m.t, m.Nodes(), `ringfleet_call_member_changes_total{change="removed"}`); n != 1 {
 			m.t.Errorf("the metric counts %d removals", n)
 		}
-		m.kill("c")
+		m.Kill("c")
 		m.backEnd.down.Store(false)
 		m.wait(time.Minute)
 		m.expectEvents("ann member_joined", "ann member_left 40 by backend", "ben member_joined",

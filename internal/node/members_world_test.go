@@ -77,7 +77,7 @@ func (m *meeting) open(user invitation.User, node string) {
 
 // restart replaces a user's app with one that can make queries, which the link of a roamer cannot.
 func (m *meeting) restart(user invitation.User) *client.Client {
-	return testnode.Dial(m.t, m.nodes[0], client.Options{User: user, Device: "phone", Groups: true})
+	return testnode.Dial(m.t, m.Nodes()[0], client.Options{User: user, Device: "phone", Groups: true})
 }
 
 func (m *meeting) begin(caller, callee invitation.User) {
@@ -115,7 +115,7 @@ func (m *meeting) add(user, member invitation.User, key, want string) string {
 	m.t.Helper()
 	var out apipb.AddMemberResponse
 	r := &apipb.AddMemberRequest{User: string(user), CallId: m.id, Member: string(member), Key: key}
-	if f := call(m.t, m.nodes[0], "MemberService/AddMember", r, &out); f.Code != want {
+	if f := call(m.t, m.Nodes()[0], "MemberService/AddMember", r, &out); f.Code != want {
 		m.t.Fatalf("adding %s: got %+v, want %q", member, f, want)
 	}
 	return out.GetInvitation().GetId()
@@ -124,7 +124,7 @@ func (m *meeting) add(user, member invitation.User, key, want string) string {
 func (m *meeting) remove(user, member, want string) {
 	m.t.Helper()
 	r := &apipb.RemoveMemberRequest{User: user, CallId: m.id, Member: member, Text: "out"}
-	if f := call(m.t, m.nodes[0], "MemberService/RemoveMember", r, new(apipb.RemoveMemberResponse)); f.Code != want {
+	if f := call(m.t, m.Nodes()[0], "MemberService/RemoveMember", r, new(apipb.RemoveMemberResponse)); f.Code != want {
 		m.t.Fatalf("removing %s: got %+v, want %q", member, f, want)
 	}
 }
@@ -141,7 +141,7 @@ func (m *meeting) expectMembers(user invitation.User, want string) string {
 	m.t.Helper()
 	var out apipb.ListMembersResponse
 	r := &apipb.ListMembersRequest{User: string(user), CallId: m.legs[user].ID().UUID()}
-	must(m.t, m.nodes[0], "MemberService/ListMembers", r, &out)
+	must(m.t, m.Nodes()[0], "MemberService/ListMembers", r, &out)
 	var list []string
 	for _, o := range out.GetMembers() {
 		text := fmt.Sprint(o.GetUser(), ":", invitation.MemberState(o.GetState()))
@@ -176,7 +176,7 @@ func (m *meeting) expectRecords(user invitation.User, want string) {
 	page, err := m.restart(user).RecentCalls(m.t.Context(), "")
 	m.must(err)
 	var history apipb.ListHistoryResponse
-	must(m.t, m.nodes[0], "HistoryService/ListHistory", &apipb.ListHistoryRequest{User: string(user)}, &history)
+	must(m.t, m.Nodes()[0], "HistoryService/ListHistory", &apipb.ListHistoryRequest{User: string(user)}, &history)
 	var recent, listed []time.Duration
 	for _, c := range page.Calls {
 		recent = append(recent, c.Talk.Round(time.Second))

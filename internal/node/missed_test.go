@@ -244,8 +244,8 @@ func TestUnansweredCalls(t *testing.T) {
 func TestMissedCallsAfterLoss(t *testing.T) {
 	for _, lost := range []string{"b", "c"} {
 		inBubble(t, func() peers.NetworkOptions { return peers.NetworkOptions{} }, func(t *testing.T, f *fleet) {
-			a := f.start("a")
-			nodes := map[string]*ringfleet.Node{"b": f.start("b"), "c": f.start("c")}
+			a := f.Start("a")
+			nodes := map[string]*ringfleet.Node{"b": f.Start("b"), "c": f.Start("c")}
 			time.Sleep(10 * time.Second)
 			alice, bob := userOn(t, a, "b"), userOn(t, a, "c") // in the directory
 			caller := dial(t, nodes["b"], client.Options{User: alice})
@@ -255,14 +255,14 @@ func TestMissedCallsAfterLoss(t *testing.T) {
 				t.Fatal(err)
 			}
 			time.Sleep(time.Second)
-			f.kill(lost)
+			f.Kill(lost)
 			phone := dial(t, a, client.Options{User: bob})
 			if got, want := missedCalls(t, phone), []string{fmt.Sprint(alice, " CALLER_CANCELED")}; !slices.Equal(got, want) {
 				t.Errorf("node %s is lost: got %q, want %q", lost, got, want)
 			}
 			_, _ = caller.Close(), phone.Close()
 			synctest.Wait()
-			f.end()
+			f.StopAll()
 		})
 	}
 }
@@ -281,7 +281,7 @@ func TestFrequentCallerDoesNotDisplaceOthers(t *testing.T) {
 		}
 		w.wait(5 * time.Second)
 		restart()
-		carol := testnode.Dial(w.t, w.nodes[0], client.Options{User: "carol"})
+		carol := testnode.Dial(w.t, w.Nodes()[0], client.Options{User: "carol"})
 		missed, err := carol.MissedCalls(w.t.Context())
 		w.must(err)
 		unanswered, err := carol.UnansweredCalls(w.t.Context())

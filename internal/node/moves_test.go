@@ -2,10 +2,8 @@ package node_test
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"math/rand/v2"
-	"slices"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -15,105 +13,31 @@ import (
 	"github.com/ringfleet/ringfleet"
 	"github.com/ringfleet/ringfleet/client"
 	peers "github.com/ringfleet/ringfleet/cluster/link"
-	"github.com/ringfleet/ringfleet/cluster/membership"
-	"github.com/ringfleet/ringfleet/events"
-	"github.com/ringfleet/ringfleet/gateway"
 	"github.com/ringfleet/ringfleet/internal/verify/testmain"
 	"github.com/ringfleet/ringfleet/internal/verify/testnode"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
-// fleet has nodes of one process that find each other by gossip in memory. As a client.Carrier it is a load balancer in
-// front of them.
+// fleet is a cluster with an API, on which the tests of this package run their workloads.
 type fleet struct {
-	t       testing.TB
-	network *testnode.Network
-	links   *peers.Network
-	gossip  *membership.Network
-
-	mu      sync.Mutex
-	rand    *rand.Rand
-	nodes   []*ringfleet.Node
-	starts  int
-	cuts    bool          // nodes will be cut off
-	drain   time.Duration // the time over which a stopping node disconnects its clients
-	logins  int           // the limit of each node per second; 0: the default
-	events  events.Config
-	gossips map[string]string  // by node name, the gossip address of its latest start
-	lines   map[string][]*line // the clients' connections to each node
-
-	mayInvite func(ctx context.Context, caller, callee invitation.User) (bool, error) // nil: everybody may
-
-	adjust func(*ringfleet.Config) // changes the settings of each node; may be nil
-}
-
-// line is a client's connection, which breaks when its node is killed.
-type line struct {
-	client.Link
-	receiver client.Receiver
-	mu       sync.Mutex
-	dead     bool
-}
-
-func (l *line) isDead() bool {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	return l.dead
-}
-
-// Receive implements client.Receiver.
-func (l *line) Receive(down invitation.Down) {
-	if !l.isDead() {
-		l.receiver.Receive(down)
-	}
-}
-
-// Lost implements client.Receiver.
-func (l *line) Lost(err error) {
-	if !l.isDead() {
-		l.receiver.Lost(err)
-	}
-}
-
-// Say implements client.Link.
-func (l *line) Say(up invitation.Up) error {
-	if l.isDead() {
-		return errors.New("the node is dead")
-	}
-	return l.Link.Say(up)
-}
-
-func (l *line) die() {
-	l.mu.Lock()
-	l.dead = true
-	l.mu.Unlock()
-	l.receiver.Lost(errors.New("the node is dead"))
+	*testnode.Cluster
+	t    testing.TB
+	cuts bool // nodes will be cut off
 }
 
 func newFleet(t testing.TB, options peers.NetworkOptions) *fleet {
-	return fleetOn(t, testnode.NewNetwork(options, newGossip(t)))
-}
-
-func fleetOn(t testing.TB, network *testnode.Network) *fleet {
-	return &fleet{
-		t: t, network: network, links: network.Links, gossip: network.Gossip, gossips: network.Addresses,
-		rand: rand.New(rand.NewPCG(1, 2)), lines: map[string][]*line{},
-	}
-}
-
-// newGossip returns a network for gossip in a bubble. The bubble cannot end before the last probe has timed out.
-func newGossip(t testing.TB) *membership.Network {
-	t.Cleanup(func() { time.Sleep(10 * time.Second) }) // in the bubble
-	return membership.NewNetwork()
+	f := &fleet{Cluster: testnode.NewCluster(t, options), t: t}
+	f.Config.API = &ringfleet.APIConfig{}
+	return f
 }
 
 // fleetOfThree starts nodes a, b and c, and waits until devices have registered on all of them. It returns node a.
 func fleetOfThree(t *testing.T) (*fleet, *ringfleet.Node) {
 	t.Helper()
 	f := newFleet(t, peers.NetworkOptions{})
-	a := f.start("a")
-	f.start("b")
-	f.start("c")
+	a := f.Start("a")
+	f.Start("b")
+	f.Start("c")
 	time.Sleep(10 * time.Second)
 	return f, a
 }
@@ -123,85 +47,6 @@ func inBubble(t *testing.T, options func() peers.NetworkOptions, test func(*test
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) { test(t, newFleet(t, options())) })
 }
-
-// start starts a node, at an address of its own, and waits until it serves.
-func (f *fleet) start(name string) *ringfleet.Node {
-	f.t.Helper()
-	f.starts++
-	config := ringfleet.Config{
-		Name: name, API: &ringfleet.APIConfig{},
-		Cluster: f.network.Join(f.t, name),
-		Gateway: gateway.Config{DrainTime: f.drain, LoginRate: f.logins, MayInvite: f.mayInvite},
-		Events:  f.events,
-	}
-	if f.adjust != nil {
-		f.adjust(&config)
-	}
-	n := testnode.StartWithoutCleanup(f.t, config)
-	for n.Ready() != nil {
-		time.Sleep(10 * time.Millisecond) // in the bubble
-	}
-	f.mu.Lock()
-	f.nodes = append(f.nodes, n)
-	f.mu.Unlock()
-	return n
-}
-
-// stop shuts a node down.
-func (f *fleet) stop(name string) {
-	f.t.Helper()
-	node, _ := f.take(name)
-	ctx, cancel := context.WithTimeout(context.Background(), 30*time.Second)
-	defer cancel()
-	if err := node.Shutdown(ctx); err != nil {
-		f.t.Errorf("%s: %v", name, err)
-	}
-}
-
-// end stops all nodes.
-func (f *fleet) end() {
-	for len(f.nodes) > 0 {
-		f.stop(f.nodes[0].Name())
-	}
-}
-
-// Dial implements client.Carrier.
-func (f *fleet) Dial(ctx context.Context, login invitation.Login, receiver client.Receiver) (client.Link, error) {
-	f.mu.Lock()
-	n := f.nodes[f.rand.IntN(len(f.nodes))]
-	l := &line{receiver: receiver}
-	f.lines[n.Name()] = append(f.lines[n.Name()], l)
-	f.mu.Unlock()
-	link, err := n.Dial(ctx, login, l)
-	l.Link = link
-	return l, err
-}
-
-// take removes a node from the load balancer, and returns it.
-func (f *fleet) take(name string) (node *ringfleet.Node, lines []*line) {
-	f.mu.Lock()
-	defer f.mu.Unlock()
-	i := slices.IndexFunc(f.nodes, func(n *ringfleet.Node) bool { return n.Name() == name })
-	node, lines = f.nodes[i], f.lines[name]
-	f.nodes, f.lines[name] = slices.Delete(f.nodes, i, i+1), nil
-	return node, lines
-}
-
-// kill drops all messages of a node, and breaks the connections of its clients.
-func (f *fleet) kill(name string) {
-	node, lines := f.take(name)
-	f.network.Kill(node, func() {
-		for _, l := range lines {
-			l.die()
-		}
-	})
-}
-
-// cut drops the messages from a node to the others, or from the others to that node, or both.
-func (f *fleet) cut(name string, from, to bool) { f.network.Cut(name, from, to) }
-
-// mend ends the cuts of a node.
-func (f *fleet) mend(name string) { f.network.Mend(name) }
 
 // calls are clients that call each other until they are stopped. Each call must be accepted.
 type calls struct {
@@ -295,9 +140,12 @@ func TestMovesUnderLoad(t *testing.T) {
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
+			if !testmain.Full() && name != "a bad link" {
+				t.Skip("runs only at full size")
+			}
 			inBubble(t, options, func(t *testing.T, f *fleet) {
 				for _, name := range []string{"a", "b", "c"} {
-					f.start(name)
+					f.Start(name)
 				}
 				c := f.calls(40)
 				phase := func(what string, move func()) {
@@ -307,24 +155,24 @@ func TestMovesUnderLoad(t *testing.T) {
 					t.Logf("%-10s %5d calls in %v", what, c.done.Load()-before, time.Since(start).Round(time.Millisecond))
 				}
 				phase("steady", func() {})
-				phase("join d", func() { f.start("d") })
-				phase("drain b", func() { f.stop("b") })
-				phase("b is back", func() { f.start("b") })
+				phase("join d", func() { f.Start("d") })
+				phase("drain b", func() { f.Stop("b") })
+				phase("b is back", func() { f.Start("b") })
 				for _, name := range []string{"a", "b", "c", "d"} {
 					phase("roll "+name, func() {
-						f.stop(name)
-						f.start(name)
+						f.Stop(name)
+						f.Start(name)
 					})
 				}
 				c.end()
 				time.Sleep(10 * time.Minute) // until all state has expired
-				for _, n := range f.nodes {
+				for _, n := range f.Nodes() {
 					s := n.Status()
 					if s.Sessions != 0 || s.Invitations["RINGING"]+s.Invitations["ENDED"] != 0 {
 						t.Errorf("%s is left with %+v", s.Node, s)
 					}
 				}
-				f.end()
+				f.StopAll()
 			})
 		})
 	}

@@ -1,7 +1,6 @@
 package node_test
 
 import (
-	"context"
 	"errors"
 	"net"
 	"net/http"
@@ -15,7 +14,6 @@ import (
 	"github.com/ringfleet/ringfleet"
 	peers "github.com/ringfleet/ringfleet/cluster/link"
 	"github.com/ringfleet/ringfleet/gateway"
-	"github.com/ringfleet/ringfleet/internal/verify/testnode"
 	"github.com/ringfleet/ringfleet/internal/wire"
 )
 
@@ -60,14 +58,14 @@ func wantForProxies(t *testing.T, state string, n *ringfleet.Node, ready bool) {
 func TestProxiesSeeWhoIsNotReady(t *testing.T) {
 	inBubble(t, func() peers.NetworkOptions { return peers.NetworkOptions{} }, func(t *testing.T, f *fleet) {
 		f.cuts = true
-		a, _, c := f.start("a"), f.start("b"), f.start("c")
+		a, _, c := f.Start("a"), f.Start("b"), f.Start("c")
 		time.Sleep(time.Minute)
 		wantForProxies(t, "serving", a, true)
 
-		f.cut("c", true, true)
+		f.Cut("c")
 		time.Sleep(20 * time.Second)
 		wantForProxies(t, "cut off", c, false)
-		f.mend("c")
+		f.Mend("c")
 		time.Sleep(time.Minute)
 		wantForProxies(t, "back", c, true)
 
@@ -76,22 +74,12 @@ func TestProxiesSeeWhoIsNotReady(t *testing.T) {
 		}
 		wantForProxies(t, "drained", a, false)
 
-		link, err := f.links.Join("d")
-		if err != nil {
-			t.Fatal(err)
-		}
-		joining := testnode.StartWithoutCleanup(t, ringfleet.Config{
-			Name: "d",
-			Cluster: &ringfleet.ClusterConfig{
-				Link: link, Gossip: ringfleet.GossipConfig{Network: f.gossip}, GossipAddress: "10.0.0.9:7946",
-				Join: []string{"10.0.0.10:7946"}, JoinTimeout: time.Hour,
-			},
+		joining := f.Launch("d", func(c *ringfleet.Config) {
+			c.Cluster.Join, c.Cluster.JoinTimeout = []string{"10.0.0.10:7946"}, time.Hour
 		})
-		wantForProxies(t, "joining", joining, false)
-		ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
-		defer cancel()
-		_ = joining.Shutdown(ctx) // a node that has not joined may be late
-		f.end()
+		wantForProxies(t, "joining", joining.Node, false)
+		f.Kill("d") // a node that has not joined may be late to stop
+		f.StopAll()
 	})
 }
 

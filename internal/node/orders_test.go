@@ -11,16 +11,9 @@ import (
 
 // goOffline takes the network from an app until comeBack. The other apps on its node reconnect at once.
 func (w *lasting) goOffline(r *roamer) {
-	f := r.fleet
-	f.mu.Lock()
-	lines := f.lines[r.node]
-	delete(f.lines, r.node)
-	r.node = ""
-	f.mu.Unlock()
-	for _, l := range lines {
-		l.die()
-		_ = l.Close()
-	}
+	node := r.node
+	r.reconnectTo("")
+	w.Process(node).Disconnect()
 	w.wait(time.Second)
 }
 
@@ -33,9 +26,9 @@ func (w *lasting) comeBack(r *roamer, node string) {
 
 func (w *lasting) restartInTurn() {
 	for _, name := range []string{"a", "b", "c"} {
-		w.kill(name)
+		w.Kill(name)
 		w.wait(20 * time.Second)
-		w.start(name)
+		w.Start(name)
 		w.wait(20 * time.Second)
 	}
 }
@@ -49,7 +42,7 @@ func runRestarts(t *testing.T, name string, test func(w *lasting, restart func()
 
 func (w *lasting) orderLimit(user invitation.User, limit time.Duration) {
 	w.t.Helper()
-	must(w.t, w.nodes[0], "CallLimitService/SetCallLimit", &apipb.SetCallLimitRequest{
+	must(w.t, w.Nodes()[0], "CallLimitService/SetCallLimit", &apipb.SetCallLimitRequest{
 		User: string(user), InvitationId: w.in.ID().String(), MaxTalkMs: new(uint32(limit.Milliseconds())),
 	}, new(apipb.SetCallLimitResponse))
 }
@@ -57,7 +50,7 @@ func (w *lasting) orderLimit(user invitation.User, limit time.Duration) {
 func (w *lasting) expectLimit(user invitation.User, want time.Duration) {
 	w.t.Helper()
 	var list apipb.ListUserCallsResponse
-	must(w.t, w.nodes[0], "CallService/ListUserCalls", &apipb.ListUserCallsRequest{User: string(user)}, &list)
+	must(w.t, w.Nodes()[0], "CallService/ListUserCalls", &apipb.ListUserCallsRequest{User: string(user)}, &list)
 	if len(list.GetCalls()) != 1 || int64(list.GetCalls()[0].GetMaxTalkMs()) != want.Milliseconds() {
 		w.t.Fatalf("%s has the calls {%v}, want one with the limit %v", user, &list, want)
 	}
@@ -65,7 +58,7 @@ func (w *lasting) expectLimit(user invitation.User, want time.Duration) {
 
 func (w *lasting) endSession(user invitation.User) {
 	w.t.Helper()
-	must(w.t, w.nodes[0], "UserService/EndSession", &apipb.EndSessionRequest{User: string(user)},
+	must(w.t, w.Nodes()[0], "UserService/EndSession", &apipb.EndSessionRequest{User: string(user)},
 		new(apipb.EndSessionResponse))
 }
 
@@ -73,7 +66,7 @@ func (w *lasting) endSession(user invitation.User) {
 func (w *lasting) endDevice(user invitation.User, device string) {
 	w.t.Helper()
 	request := &apipb.EndDeviceRequest{User: string(user), Device: device}
-	f := call(w.t, w.nodes[0], "UserService/EndDevice", request, new(apipb.EndDeviceResponse))
+	f := call(w.t, w.Nodes()[0], "UserService/EndDevice", request, new(apipb.EndDeviceResponse))
 	if f.Code != "" && f.Code != "not_found" {
 		w.t.Fatal(f)
 	}
@@ -122,7 +115,7 @@ func TestOfflinePhoneLearnsOfItsLogout(t *testing.T) {
 			w.goOffline(w.alice)
 			order(w)
 			hangUp := &apipb.HangUpRequest{User: string(w.alice.User())}
-			must(w.t, w.nodes[0], "CallService/HangUp", hangUp, new(apipb.HangUpResponse))
+			must(w.t, w.Nodes()[0], "CallService/HangUp", hangUp, new(apipb.HangUpResponse))
 			w.wait(time.Second)
 			restart()
 			w.comeBack(w.alice, "a")
@@ -140,9 +133,7 @@ func TestLogoutOutlastsTheHangUps(t *testing.T) {
 		w.goOffline(w.alice)
 		w.endSession(w.alice.User())
 		w.wait(time.Second)
-		for len(w.nodes) > 0 { // because idle nodes make the wait expensive
-			w.kill(w.nodes[0].Name())
-		}
+		w.KillAll() // because idle nodes make the wait expensive
 		w.wait(48 * time.Hour)
 		w.startAll()
 		w.comeBack(w.alice, "a")

@@ -10,7 +10,7 @@ import (
 	"github.com/ringfleet/ringfleet"
 	"github.com/ringfleet/ringfleet/client"
 	peers "github.com/ringfleet/ringfleet/cluster/link"
-	"github.com/ringfleet/ringfleet/gateway"
+	"github.com/ringfleet/ringfleet/internal/verify/testnode"
 	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/invitation/session"
 )
@@ -19,20 +19,16 @@ import (
 // nanosecond makes a node overloaded.
 func TestBusyElsewhere(t *testing.T) {
 	t.Parallel()
-	network, members := peers.NewNetwork(peers.NetworkOptions{}), []string{"calm", "busy"}
+	cluster := testnode.NewCluster(t, peers.NetworkOptions{})
+	t.Cleanup(cluster.StopAll)
+	cluster.Members = []string{"calm", "busy"}
+	cluster.Config.Session = session.Config{
+		MaxOutgoing: 1_000, MaxIncoming: 100_000, MaxPerCaller: 1_000, SendRate: 1_000, SendBurst: 1_000,
+	}
 	nodes := map[string]*ringfleet.Node{}
 	for name, bound := range map[string]time.Duration{"calm": -1, "busy": 1} {
-		memory, err := network.Join(name)
-		if err != nil {
-			t.Fatal(err)
-		}
-		nodes[name] = start(t, ringfleet.Config{
-			Name: name, Gateway: gateway.Config{MaxDelay: bound},
-			Session: session.Config{
-				MaxOutgoing: 1_000, MaxIncoming: 100_000, MaxPerCaller: 1_000, SendRate: 1_000, SendBurst: 1_000,
-			},
-			Cluster: &ringfleet.ClusterConfig{Link: memory, Members: members},
-		})
+		cluster.Config.Gateway.MaxDelay = bound
+		nodes[name] = cluster.Launch(name).Node
 	}
 	clients := make([]*client.Client, 20)
 	for i := range clients {

@@ -7,6 +7,7 @@ import (
 
 	"github.com/ringfleet/ringfleet"
 	peers "github.com/ringfleet/ringfleet/cluster/link"
+	"github.com/ringfleet/ringfleet/internal/verify/testnode"
 	"github.com/ringfleet/ringfleet/messages/apipb"
 	"github.com/ringfleet/ringfleet/messages/clientpb"
 )
@@ -15,19 +16,16 @@ import (
 type ownLink struct{ ringfleet.Link }
 
 // startOnOwnLinks starts three fixed members.
-func startOnOwnLinks(t *testing.T, config ringfleet.Config) (nodes []*ringfleet.Node) {
+func startOnOwnLinks(t *testing.T, config ringfleet.Config) []*ringfleet.Node {
 	t.Helper()
-	network, members := peers.NewNetwork(peers.NetworkOptions{}), []string{"a", "b", "c"}
-	for _, name := range members {
-		memory, err := network.Join(name)
-		if err != nil {
-			t.Fatal(err)
-		}
-		config.Name = name
-		config.Cluster = &ringfleet.ClusterConfig{Link: ownLink{memory}, Members: members}
-		nodes = append(nodes, start(t, config))
+	c := testnode.NewCluster(t, peers.NetworkOptions{})
+	t.Cleanup(c.StopAll)
+	c.Config, c.Members = config, []string{"a", "b", "c"}
+	c.Adjust = func(config *ringfleet.Config) { config.Cluster.Link = ownLink{config.Cluster.Link} }
+	for _, name := range c.Members {
+		c.Launch(name)
 	}
-	return nodes
+	return c.Nodes()
 }
 
 func TestOwnLinkCarriesMessagesAndHangUps(t *testing.T) {

@@ -95,7 +95,7 @@ func TestPresenceInACluster(t *testing.T) {
 		if got := ask(); !maps.Equal(got, want) {
 			t.Errorf("got %v, want %v", got, want)
 		}
-		f.kill("b")
+		f.Kill("b")
 		got := ask()
 		for user, presence := range got {
 			switch {
@@ -115,7 +115,7 @@ func TestPresenceInACluster(t *testing.T) {
 		for _, c := range clients {
 			_ = c.Close()
 		}
-		f.end()
+		f.StopAll()
 	})
 }
 
@@ -124,8 +124,8 @@ func TestPresenceInACluster(t *testing.T) {
 func TestPresenceAfterLossAndJoin(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := newFleet(t, peers.NetworkOptions{})
-		a := f.start("a")
-		f.start("b")
+		a := f.Start("a")
+		f.Start("b")
 		time.Sleep(10 * time.Second)
 		watcher := dial(t, a, client.Options{User: "watcher"})
 		clients := []*client.Client{watcher}
@@ -134,8 +134,8 @@ func TestPresenceAfterLossAndJoin(t *testing.T) {
 			users = append(users, invitation.User(fmt.Sprint("user", i)))
 			clients = append(clients, dial(t, a, client.Options{User: users[i]}))
 		}
-		f.kill("b")
-		f.start("c")
+		f.Kill("b")
+		f.Start("c")
 		online := 0
 		for range 200 {
 			time.Sleep(100 * time.Millisecond)
@@ -160,6 +160,6 @@ func TestPresenceAfterLossAndJoin(t *testing.T) {
 		for _, c := range clients {
 			_ = c.Close()
 		}
-		f.end()
+		f.StopAll()
 	})
 }

@@ -11,7 +11,6 @@ import (
 	"github.com/ringfleet/ringfleet"
 	"github.com/ringfleet/ringfleet/client"
 	peers "github.com/ringfleet/ringfleet/cluster/link"
-	"github.com/ringfleet/ringfleet/cluster/membership"
 	"github.com/ringfleet/ringfleet/events"
 	"github.com/ringfleet/ringfleet/internal/verify/pushmock"
 	"github.com/ringfleet/ringfleet/internal/verify/testnode"
@@ -25,17 +24,15 @@ import (
 type roaming struct {
 	mu   sync.Mutex
 	node *ringfleet.Node
-	line *line
+	line *testnode.Line
 }
 
 // Dial implements client.Carrier.
 func (r *roaming) Dial(ctx context.Context, login invitation.Login, receiver client.Receiver) (client.Link, error) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	var err error
-	r.line = &line{receiver: receiver}
-	r.line.Link, err = r.node.Dial(ctx, login, r.line)
-	return r.line, err
+	r.line = testnode.NewLine(receiver)
+	return r.line.Dial(ctx, r.node, login)
 }
 
 // moveTo breaks the connection, so that the phone connects to the given node.
@@ -44,21 +41,16 @@ func (r *roaming) moveTo(node *ringfleet.Node) {
 	old := r.line
 	r.node = node
 	r.mu.Unlock()
-	old.die()
+	old.Break()
 }
 
 // newPushFleet is [newPushCluster] with gossip, so that nodes can stop and die.
 func newPushFleet(t *testing.T) (*pushCluster, *fleet) {
 	c := &pushCluster{t: t, mock: pushmock.Start(t), store: new(pushmock.Store)}
-	f := fleetOn(t, testnode.NewNetwork(peers.NetworkOptions{}, membership.NewNetwork()))
-	f.events = events.Config{Links: &events.Links{Base: "https://ring.example", Key: make([]byte, 32)}}
-	f.adjust = func(config *ringfleet.Config) { config.Push = push.Config{Apps: c.mock.Apps(), Store: c.store} }
-	c.nodes = []*ringfleet.Node{f.start("a"), f.start("b"), f.start("c")}
-	t.Cleanup(func() {
-		for len(f.nodes) > 0 {
-			f.kill(f.nodes[0].Name())
-		}
-	})
+	f := newFleet(t, peers.NetworkOptions{})
+	f.Config.Events = events.Config{Links: &events.Links{Base: "https://ring.example", Key: make([]byte, 32)}}
+	f.Adjust = func(config *ringfleet.Config) { config.Push = push.Config{Apps: c.mock.Apps(), Store: c.store} }
+	c.nodes = []*ringfleet.Node{f.Start("a"), f.Start("b"), f.Start("c")}
 	for _, n := range c.nodes {
 		until(t, "all nodes serve", func() bool { return serving(n) == "a b c" })
 	}
@@ -148,8 +140,8 @@ func TestNoRingAfterTheCloseOfACallThatHasMoved(t *testing.T) {
 
 func TestCloseNeedsNoDatabase(t *testing.T) {
 	t.Parallel()
-	for name, lose := range map[string]func(*fleet, string){
-		"same node": nil, "drain": (*fleet).stop, "kill": (*fleet).kill,
+	for name, lose := range map[string]func(*fleet, ...string){
+		"same node": nil, "drain": (*fleet).Stop, "kill": (*fleet).Kill,
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -171,7 +163,7 @@ func TestCloseNeedsNoDatabase(t *testing.T) {
 
 func TestCloseOutlivesItsNode(t *testing.T) {
 	t.Parallel()
-	for name, lose := range map[string]func(*fleet, string){"drain": (*fleet).stop, "kill": (*fleet).kill} {
+	for name, lose := range map[string]func(*fleet, ...string){"drain": (*fleet).Stop, "kill": (*fleet).Kill} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			c, f := newPushFleet(t)

@@ -30,7 +30,7 @@ func (w *lasting) measure(caller, callee client.Stats) {
 
 func (w *lasting) expectMetric(name string, want int) {
 	w.t.Helper()
-	if got := metricOfAll(w.t, w.nodes, name); got != want {
+	if got := metricOfAll(w.t, w.Nodes(), name); got != want {
 		w.t.Errorf("%s is %d, want %d", name, got, want)
 	}
 }
@@ -54,7 +54,7 @@ func TestQualityOfACall(t *testing.T) {
 		w.in.HangUp("")
 		w.expectRecord(1, 20*time.Second, false)
 		w.expectWhy("a direct path, a round trip of 40ms, 0.0 % of the incoming packets lost.")
-		if got := whySummaries(w.t, w.nodes[0], "bob"); !strings.HasSuffix(got, "The media connected.") {
+		if got := whySummaries(w.t, w.Nodes()[0], "bob"); !strings.HasSuffix(got, "The media connected.") {
 			w.t.Errorf("the summary is %q", got)
 		}
 	})
@@ -71,7 +71,7 @@ func TestQualityOfACall(t *testing.T) {
 		if *e.CalleeQuality != want || e.CallerQuality.PacketsReceived != 500 || e.CallerQuality.PoorMs != 0 {
 			w.t.Errorf("the event has %+v and %+v", e.CallerQuality, e.CalleeQuality)
 		}
-		got := whySummaries(w.t, w.nodes[0], w.alice.User())
+		got := whySummaries(w.t, w.Nodes()[0], w.alice.User())
 		if !strings.HasSuffix(got, fmt.Sprint("The media connected. The sound from ", w.alice.User(), " ", brokeUp)) {
 			w.t.Errorf("the caller's summary is %q", got)
 		}
@@ -90,7 +90,7 @@ func TestQualityOfACall(t *testing.T) {
 			(<-w.bob.rings).HangUp("")
 		}
 		w.wait(10 * time.Second)
-		if got := whySummaries(w.t, w.nodes[0], w.alice.User()); !strings.Contains(got, brokeUp) {
+		if got := whySummaries(w.t, w.Nodes()[0], w.alice.User()); !strings.Contains(got, brokeUp) {
 			w.t.Errorf("the caller's summary is %q", got)
 		}
 	})
@@ -101,7 +101,7 @@ func TestQualityOfACall(t *testing.T) {
 		w.wait(time.Second)
 		w.must(w.bob.Close())
 		var err error
-		restarted := testnode.Dial(w.t, w.nodes[2], client.Options{User: "bob", Device: "phone", Joinable: true})
+		restarted := testnode.Dial(w.t, w.Nodes()[2], client.Options{User: "bob", Device: "phone", Joinable: true})
 		w.in, err = restarted.Join(w.t.Context(), w.in.ID())
 		w.must(err)
 		w.in.ReportMedia(true)
@@ -141,7 +141,7 @@ func TestQualityOfACall(t *testing.T) {
 	runLasting(t, "a phone that dies with its node", nil, func(w *lasting) {
 		w.talk(true)
 		w.measure(cleanStats, lossyStats)
-		w.kill("b")
+		w.Kill("b")
 		w.out.ReportMedia(false)
 		w.expectEnd(w.out, 2*time.Minute, invitation.CallLost)
 		w.wait(5 * time.Second)
@@ -156,7 +156,7 @@ func TestQualityOfACall(t *testing.T) {
 		w.bob.reconnectTo("")
 		w.restartAll()
 		w.wait(40 * time.Minute)
-		if got := whySummaries(w.t, w.nodes[0], "bob"); !strings.Contains(got, brokeUp) {
+		if got := whySummaries(w.t, w.Nodes()[0], "bob"); !strings.Contains(got, brokeUp) {
 			w.t.Errorf("the summary is %q", got)
 		}
 	})
@@ -176,7 +176,7 @@ func TestQualityOfAGroup(t *testing.T) {
 		m.accept("cat")
 		m.legs["cat"].ReportMicrophoneSilence(invitation.SilenceNoSignal)
 		m.wait(5 * time.Second)
-		if got := whySummaries(m.t, m.nodes[0], "ben"); !strings.Contains(got, "microphone of cat gives no signal now") {
+		if got := whySummaries(m.t, m.Nodes()[0], "ben"); !strings.Contains(got, "microphone of cat gives no signal now") {
 			m.t.Errorf("the summary is %q", got)
 		}
 	})
@@ -206,7 +206,7 @@ func TestQualityOfAGroup(t *testing.T) {
 			"cat": "The sound from another member to cat broke up",
 			"ben": "Nobody heard ann while the device had no working microphone.",
 		} {
-			if got := whySummaries(m.t, m.nodes[0], user); !strings.Contains(got, want) {
+			if got := whySummaries(m.t, m.Nodes()[0], user); !strings.Contains(got, want) {
 				m.t.Errorf("the summary for %s is %q", user, got)
 			}
 		}

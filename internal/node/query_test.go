@@ -15,7 +15,7 @@ import (
 // caller's phone may bring the call back.
 func TestNotFoundWhereItWasLost(t *testing.T) {
 	inBubble(t, func() peers.NetworkOptions { return peers.NetworkOptions{} }, func(t *testing.T, f *fleet) {
-		a, b, _ := f.start("a"), f.start("b"), f.start("c")
+		a, b, _ := f.Start("a"), f.Start("b"), f.Start("c")
 		time.Sleep(10 * time.Second)
 		alice, callee := dial(t, b, client.Options{User: "alice"}), userOn(t, a, "b")
 		l := alice.NewLocalInvitation(callee)
@@ -23,7 +23,7 @@ func TestNotFoundWhereItWasLost(t *testing.T) {
 			t.Fatal(err)
 		}
 		lost := time.Now()
-		f.kill("b")
+		f.Kill("b")
 		time.Sleep(5 * time.Second)
 		bob := dial(t, a, client.Options{User: callee})
 		if _, err := bob.Query(t.Context(), l.ID()); errors.Is(err, invitation.NotFound) &&
@@ -32,6 +32,6 @@ func TestNotFoundWhereItWasLost(t *testing.T) {
 		}
 		_, _ = alice.Close(), bob.Close()
 		synctest.Wait()
-		f.end()
+		f.StopAll()
 	})
 }

@@ -69,7 +69,7 @@ func (f *fates) options(t *testing.T) peers.NetworkOptions {
 }
 
 func (f *fleet) sessions() (n int) {
-	for _, node := range f.nodes {
+	for _, node := range f.Nodes() {
 		n += node.Status().Sessions
 	}
 	return n
@@ -111,7 +111,7 @@ func (f *fleet) areForgotten(t *testing.T, gone presences) {
 	if n := f.sessions(); n != 0 {
 		t.Errorf("%d sessions are left", n)
 	}
-	watcher := dial(t, f.nodes[0], client.Options{User: "watcher"})
+	watcher := dial(t, f.Nodes()[0], client.Options{User: "watcher"})
 	if got, err := watcher.Presence(t.Context(), slices.Collect(maps.Keys(gone))...); err != nil ||
 		!maps.Equal(got, gone) {
 		t.Errorf("users who have gone are %v, %v", got, err)
@@ -131,7 +131,7 @@ func TestDisconnectsAreLost(t *testing.T) {
 		return fates.options(t)
 	}, func(t *testing.T, f *fleet) {
 		for _, name := range []string{"a", "b", "c"} {
-			f.start(name)
+			f.Start(name)
 		}
 		gone := f.comeAndGo(24)
 		time.Sleep(70 * time.Second) // the grace, and two turns
@@ -139,7 +139,7 @@ func TestDisconnectsAreLost(t *testing.T) {
 		if fates.hurt < 12 {
 			t.Errorf("%d messages were lost", fates.hurt)
 		}
-		f.end()
+		f.StopAll()
 	})
 }
 
@@ -164,7 +164,7 @@ func TestLoginsAreLate(t *testing.T) {
 		return fates.options(t)
 	}, func(t *testing.T, f *fleet) {
 		for _, name := range []string{"a", "b", "c"} {
-			f.start(name)
+			f.Start(name)
 		}
 		gone := f.comeAndGo(24)
 		time.Sleep(late - time.Minute)
@@ -174,7 +174,7 @@ func TestLoginsAreLate(t *testing.T) {
 		if fates.hurt < 12 {
 			t.Errorf("%d messages were lost or late", fates.hurt)
 		}
-		f.end()
+		f.StopAll()
 	})
 }
 
@@ -191,7 +191,7 @@ func TestEndingsAreLost(t *testing.T) {
 		return fates.options(t)
 	}, func(t *testing.T, f *fleet) {
 		for _, name := range []string{"a", "b", "c"} {
-			f.start(name)
+			f.Start(name)
 		}
 		older, newer := f.dial(24, "d1"), f.dial(24, "d2")
 		time.Sleep(40 * time.Second)
@@ -207,6 +207,6 @@ func TestEndingsAreLost(t *testing.T) {
 		for _, cl := range slices.Concat(older, newer) {
 			_ = cl.Close()
 		}
-		f.end()
+		f.StopAll()
 	})
 }

@@ -25,23 +25,24 @@ const (
 // releases is a network with today's nodes, and with the gossip of nodes of other releases.
 type releases struct {
 	*testing.T
-	*testnode.Network
-	log testnode.Log
+	cluster *testnode.Cluster
+	log     testnode.Log
 }
 
 func runReleases(t *testing.T, test func(*releases)) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
-		test(&releases{T: t, Network: testnode.NewNetwork(link.NetworkOptions{}, newGossip(t))})
+		r := &releases{T: t, cluster: testnode.NewCluster(t, link.NetworkOptions{})}
+		r.cluster.Config.Logger = slog.New(slog.NewTextHandler(&r.log, nil))
+		defer r.cluster.StopAll()
+		test(r)
 	})
 }
 
 // startNode starts one of today's nodes, and waits for much longer than its JoinTimeout.
 func (r *releases) startNode(name string) *ringfleet.Node {
 	r.Helper()
-	node := testnode.Start(r.T, ringfleet.Config{
-		Name: name, Cluster: r.Join(r.T, name), Logger: slog.New(slog.NewTextHandler(&r.log, nil)),
-	})
+	node := r.cluster.Launch(name).Node
 	time.Sleep(time.Minute)
 	return node
 }
@@ -49,9 +50,10 @@ func (r *releases) startNode(name string) *ringfleet.Node {
 // startOther starts the gossip of a node of another release, which accepts nodes of all releases.
 func (r *releases) startOther(name string, features cluster.Features, l cluster.Lifecycle) *membership.Membership {
 	r.Helper()
-	joins := r.Join(r.T, name)
+	joins := r.cluster.Join(name)
 	other, err := membership.Start(membership.Config{
-		Name: name, Network: r.Gossip, Bind: joins.GossipAddress, Seeds: joins.Join, Features: features, Lifecycle: l,
+		Name: name, Network: r.cluster.Gossip, Bind: joins.GossipAddress, Seeds: joins.Join,
+		Features: features, Lifecycle: l,
 	})
 	if err != nil {
 		r.Fatal(err)

@@ -83,9 +83,9 @@ func countBusy(t *testing.T, node *ringfleet.Node, users int) int {
 func (f *fleet) restartAll(names ...string) (longest time.Duration) {
 	for _, name := range names {
 		began := time.Now()
-		f.stop(name)
+		f.Stop(name)
 		longest = max(longest, time.Since(began))
-		f.start(name)
+		f.Start(name)
 	}
 	time.Sleep(10 * time.Second)
 	return longest
@@ -100,17 +100,17 @@ func TestBusyUsersSurviveARollingRestart(t *testing.T) {
 	}
 	inBubble(t, distant, func(t *testing.T, f *fleet) {
 		const users = 3_000
-		a, _, _ := f.start("a"), f.start("b"), f.start("c")
+		a, _, _ := f.Start("a"), f.Start("b"), f.Start("c")
 		time.Sleep(10 * time.Second)
 		setBusy(t, a, users, time.Hour)
 		time.Sleep(time.Minute)
 		longest := f.restartAll("a", "b", "c")
-		busy := countBusy(t, f.nodes[0], users)
+		busy := countBusy(t, f.Nodes()[0], users)
 		t.Logf("%d of %d users are busy; the longest stop took %v", busy, users, longest)
 		if busy != users || longest > 3*time.Second {
 			t.Errorf("%d of %d users are busy, and a node took %v to stop; want all, and at most 3 s", busy, users, longest)
 		}
-		f.end()
+		f.StopAll()
 	})
 }
 
@@ -122,23 +122,23 @@ func TestFreedUsersStayFree(t *testing.T) {
 			const users = 60
 			f := newFleet(t, peers.NetworkOptions{})
 			for _, name := range names {
-				f.start(name)
+				f.Start(name)
 			}
 			time.Sleep(10 * time.Second)
-			setBusy(t, f.nodes[0], users, time.Hour)
-			f.cut("b", true, true)
+			setBusy(t, f.Nodes()[0], users, time.Hour)
+			f.Cut("b")
 			away := time.After(10 * time.Second)
-			setBusy(t, f.nodes[0], users, 0)
+			setBusy(t, f.Nodes()[0], users, 0)
 			<-away
-			f.mend("b")
+			f.Mend("b")
 			time.Sleep(20 * time.Second)
-			back := countBusy(t, f.nodes[0], users)
+			back := countBusy(t, f.Nodes()[0], users)
 			f.restartAll(names...)
-			if restarted := countBusy(t, f.nodes[0], users); back+restarted > 0 {
+			if restarted := countBusy(t, f.Nodes()[0], users); back+restarted > 0 {
 				t.Errorf("%d nodes: %d users are busy when the node is back, and %d after a rolling restart", len(names), back,
 					restarted)
 			}
-			f.end()
+			f.StopAll()
 		})
 	}
 }
@@ -154,29 +154,29 @@ func TestBusyUsersSurviveScalingAndCrashes(t *testing.T) {
 	}
 	inBubble(t, bad, func(t *testing.T, f *fleet) {
 		const users, freed = 200, 50
-		a := f.start("a")
+		a := f.Start("a")
 		setBusy(t, a, users, time.Hour)
 		for _, name := range []string{"b", "c", "d", "e", "f", "g"} {
-			f.start(name)
+			f.Start(name)
 		}
 		setBusy(t, a, freed, 0)
 		time.Sleep(time.Minute) // nodes drop the entries that they no longer hold
-		f.kill("a")
-		f.kill("b")
+		f.Kill("a")
+		f.Kill("b")
 		time.Sleep(15 * time.Second)
 		var stopping sync.WaitGroup
 		for _, name := range []string{"c", "d", "e", "f"} {
-			stopping.Go(func() { f.stop(name) })
+			stopping.Go(func() { f.Stop(name) })
 		}
 		stopping.Wait()
 		time.Sleep(10 * time.Second)
-		if err := f.nodes[0].AcceptMembers(); err != nil { // the lost nodes still count for its quorum
+		if err := f.Nodes()[0].AcceptMembers(); err != nil { // the lost nodes still count for its quorum
 			t.Fatal(err)
 		}
-		if busy := countBusy(t, f.nodes[0], users); busy != users-freed {
+		if busy := countBusy(t, f.Nodes()[0], users); busy != users-freed {
 			t.Errorf("%d users are busy, want %d", busy, users-freed)
 		}
-		f.end()
+		f.StopAll()
 	})
 }
 
@@ -185,9 +185,9 @@ func TestBusyUsersSurviveScalingAndCrashes(t *testing.T) {
 func TestEventsSurviveARollingRestartOfTwo(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f, b := newFleet(t, peers.NetworkOptions{}), &backEnd{}
-		f.events = b.config()
-		f.start("a")
-		f.start("b")
+		f.Config.Events = b.config()
+		f.Start("a")
+		f.Start("b")
 		b.down.Store(true)
 		c := f.calls(8)
 		time.Sleep(5 * time.Second)
@@ -196,7 +196,7 @@ func TestEventsSurviveARollingRestartOfTwo(t *testing.T) {
 		b.down.Store(false)
 		time.Sleep(2 * time.Minute)
 		b.judge(t, c)
-		f.end()
+		f.StopAll()
 	})
 }
 
@@ -210,8 +210,8 @@ func TestQueuedEventsMoveInTime(t *testing.T) {
 	for _, c := range []struct{ calls, content int }{{1_000, 0}, {100, invitation.MaxContent}} {
 		inBubble(t, distant, func(t *testing.T, f *fleet) {
 			b := &backEnd{}
-			f.events = b.config()
-			a, _ := f.start("a"), f.start("b")
+			f.Config.Events = b.config()
+			a, _ := f.Start("a"), f.Start("b")
 			time.Sleep(10 * time.Second)
 			b.down.Store(true)
 			forUsers(c.calls, func(user string) {
@@ -225,13 +225,13 @@ func TestQueuedEventsMoveInTime(t *testing.T) {
 			})
 			time.Sleep(time.Minute)
 			queued := a.Sinks()[0].Queued - c.calls // each callee_offline has outlasted its call
-			f.stop("a")
+			f.Stop("a")
 			b.down.Store(false)
 			time.Sleep(5 * time.Minute)
-			if delivered := int(f.nodes[0].Sinks()[0].Delivered); delivered != queued || queued < 3*c.calls {
+			if delivered := int(f.Nodes()[0].Sinks()[0].Delivered); delivered != queued || queued < 3*c.calls {
 				t.Errorf("%d of %d events with %d bytes of content were delivered", delivered, queued, c.content)
 			}
-			f.end()
+			f.StopAll()
 		})
 	}
 }

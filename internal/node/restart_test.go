@@ -11,7 +11,7 @@ import (
 
 	"github.com/ringfleet/ringfleet"
 	links "github.com/ringfleet/ringfleet/cluster/link"
-	"github.com/ringfleet/ringfleet/gateway/auth"
+	"github.com/ringfleet/ringfleet/internal/verify/testnode"
 )
 
 // TestOnlySeed: a node waits while the addresses to join may be out of date. Once the only address left is its own, it
@@ -25,14 +25,12 @@ func TestOnlySeed(t *testing.T) {
 			}
 		}
 		write("127.0.0.1:7999") // a node that is gone
-		memory, err := links.NewNetwork(links.NetworkOptions{}).Join("a")
-		if err != nil {
-			t.Fatal(err)
-		}
-		node := start(t, ringfleet.Config{Name: "a", Authenticator: auth.Development{}, Cluster: &ringfleet.ClusterConfig{
-			Join: []string{"file:" + seeds}, JoinTimeout: time.Minute, Link: memory,
-			Gossip: ringfleet.GossipConfig{Network: newGossip(t)},
-		}})
+		cluster := testnode.NewCluster(t, links.NetworkOptions{})
+		defer cluster.StopAll()
+		node := cluster.Launch("a", func(c *ringfleet.Config) {
+			c.Cluster.GossipAddress = "" // the default address
+			c.Cluster.Join, c.Cluster.JoinTimeout = []string{"file:" + seeds}, time.Minute
+		})
 		time.Sleep(30 * time.Second)
 		if node.Ready() == nil {
 			t.Fatal("the node serves alone although the addresses to join do not include it")

@@ -36,7 +36,7 @@ func TestLateAnswerToPush(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				f, b, alice, call := callOffline(t) // 5 s have passed
 				if want == invitation.LocalAcceptedByRemote {
-					requestLink(t, f.nodes[1], http.MethodPost, b.last(t, invitation.EventCalleeOffline).Data.RingingURL)
+					requestLink(t, f.Nodes()[1], http.MethodPost, b.last(t, invitation.EventCalleeOffline).Data.RingingURL)
 				}
 				time.Sleep((24 - 5 + 8) * time.Second)
 				bob := dial(t, f, client.Options{User: "bob", OnRemoteInvitation: acceptAtOnce})
@@ -45,7 +45,7 @@ func TestLateAnswerToPush(t *testing.T) {
 					t.Errorf("the call is %v, want %v", call.State(), want)
 				}
 				_, _ = alice.Close(), bob.Close()
-				f.end()
+				f.StopAll()
 			})
 		})
 	}
@@ -59,7 +59,7 @@ func TestRingingLink(t *testing.T) {
 			d := b.last(t, invitation.EventCalleeOffline).Data
 			expect := func(node int, method, link, want string) {
 				t.Helper()
-				if got := requestLink(t, f.nodes[node%3], method, link); !strings.HasPrefix(got, want) {
+				if got := requestLink(t, f.Nodes()[node%3], method, link); !strings.HasPrefix(got, want) {
 					t.Errorf("%s %s: %s, want %s", method, link, got, want)
 				}
 			}
@@ -80,7 +80,7 @@ func TestRingingLink(t *testing.T) {
 			}
 			expect(first+2, http.MethodPost, d.RingingURL, `200 {"valid":false,"state":"ENDED"`)
 			_ = alice.Close()
-			f.end()
+			f.StopAll()
 		})
 	}
 }

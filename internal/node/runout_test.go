@@ -59,7 +59,7 @@ func runOut(t *testing.T, longest time.Duration) {
 		return peers.Fate{Delay: time.Duration(delays.Int64N(int64(longest)))}
 	}})}
 	for _, name := range []string{"a", "b", "c"} {
-		f.start(name)
+		f.Start(name)
 	}
 	ends := endings{counts: map[string]int{}}
 	const pairs, each = 200, 3
@@ -97,7 +97,7 @@ func runOut(t *testing.T, longest time.Duration) {
 	time.Sleep(time.Second)
 	slow.Store(true)
 	f.until = time.Now().Add(9 * time.Second)
-	f.kill("b")
+	f.Kill("b")
 	time.Sleep(15 * time.Second)
 	slow.Store(false)
 	calls.Wait()
@@ -109,7 +109,7 @@ func runOut(t *testing.T, longest time.Duration) {
 	for _, cl := range clients {
 		_ = cl.Close()
 	}
-	f.end()
+	f.StopAll()
 }
 
 // endings counts the outcomes of invitations.

@@ -42,13 +42,13 @@ func (l answering) Contact(cluster.Member) (peers.Contact, bool) {
 // answeringFleet starts the nodes a, b and c. The links of the named nodes report pongs.
 func answeringFleet(t *testing.T, names ...string) (f *fleet, links *answers) {
 	f, links = newFleet(t, peers.NetworkOptions{}), new(answers)
-	f.adjust = func(c *ringfleet.Config) {
+	f.Adjust = func(c *ringfleet.Config) {
 		if slices.Contains(names, c.Name) {
 			c.Cluster.Link = answering{c.Cluster.Link.(*peers.Memory), links}
 		}
 	}
 	for _, name := range []string{"a", "b", "c"} {
-		f.start(name)
+		f.Start(name)
 	}
 	time.Sleep(10 * time.Second)
 	return f, links
@@ -56,7 +56,7 @@ func answeringFleet(t *testing.T, names ...string) (f *fleet, links *answers) {
 
 func (f *fleet) epochs() string {
 	var all []uint64
-	for _, n := range f.nodes {
+	for _, n := range f.Nodes() {
 		all = append(all, n.Status().Cluster.Epoch)
 	}
 	return fmt.Sprint(all)
@@ -65,11 +65,11 @@ func (f *fleet) epochs() string {
 func TestLateNodesStayMembers(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f, _ := answeringFleet(t, "a", "b", "c")
-		defer f.end()
+		defer f.StopAll()
 		before := f.epochs()
-		f.gossip.Delay(func(_, _ string) time.Duration { return 3 * time.Second }) // each packet waits for the CPU
+		f.Gossip.Delay(func(_, _ string) time.Duration { return 3 * time.Second }) // each packet waits for the CPU
 		time.Sleep(50 * time.Second)
-		f.gossip.Delay(nil)
+		f.Gossip.Delay(nil)
 		time.Sleep(3 * time.Minute) // longer than a member can stay without the gossip
 		if after := f.epochs(); after != before {
 			t.Errorf("the epochs have changed from %s to %s", before, after)
@@ -80,11 +80,11 @@ func TestLateNodesStayMembers(t *testing.T) {
 func TestASilentNodeIsNoticedAsFastAsWithoutPongs(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f, links := answeringFleet(t, "a", "b", "c")
-		defer f.end()
+		defer f.StopAll()
 		links.silentSince.Store(new(time.Now()))
-		f.cut("c", true, true)
+		f.Cut("c")
 		time.Sleep(6 * time.Second)
-		if members := f.nodes[0].Status().Cluster.Members; len(members) != 2 {
+		if members := f.Nodes()[0].Status().Cluster.Members; len(members) != 2 {
 			t.Errorf("the members are %+v", members)
 		}
 	})
@@ -93,14 +93,14 @@ func TestASilentNodeIsNoticedAsFastAsWithoutPongs(t *testing.T) {
 func TestAMemberWithoutGossipGoesAfterTwoMinutes(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f, _ := answeringFleet(t, "a", "b", "c")
-		defer f.end()
-		f.gossip.Lose(func(from, to string) bool { return from == f.gossips["c"] || to == f.gossips["c"] })
+		defer f.StopAll()
+		f.Gossip.Lose(func(from, to string) bool { return from == f.Address("c") || to == f.Address("c") })
 		for _, other := range []string{"a", "b"} {
-			f.gossip.Cut(f.gossips["c"], f.gossips[other])
+			f.Gossip.Cut(f.Address("c"), f.Address(other))
 		}
 		for _, want := range []int{3, 2} {
 			time.Sleep(70 * time.Second)
-			if members := f.nodes[0].Status().Cluster.Members; len(members) != want {
+			if members := f.Nodes()[0].Status().Cluster.Members; len(members) != want {
 				t.Errorf("want %d members, got %+v", want, members)
 			}
 		}
@@ -111,25 +111,25 @@ func TestAMemberWithoutGossipGoesAfterTwoMinutes(t *testing.T) {
 func TestLogoutsApplyOnANodeThatOnlyTheOthersHadRemoved(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f, links := answeringFleet(t, "c")
-		defer f.end()
+		defer f.StopAll()
 		var users []*client.Client
 		for i := range 20 {
 			options := client.Options{User: invitation.User(fmt.Sprint("user-", i)), Device: "old"}
-			users = append(users, testnode.Dial(t, f.nodes[2], options))
+			users = append(users, testnode.Dial(t, f.Nodes()[2], options))
 		}
 		time.Sleep(time.Second)
-		f.cut("c", true, true)
+		f.Cut("c")
 		time.Sleep(12 * time.Second)
 		for _, u := range users[:10] {
-			testnode.Dial(t, f.nodes[0], client.Options{User: u.User(), Device: "new"})
+			testnode.Dial(t, f.Nodes()[0], client.Options{User: u.User(), Device: "new"})
 		}
 		for _, u := range users[10:] {
 			r := &apipb.EndSessionRequest{User: string(u.User())}
-			must(t, f.nodes[0], "UserService/EndSession", r, new(apipb.EndSessionResponse))
+			must(t, f.Nodes()[0], "UserService/EndSession", r, new(apipb.EndSessionResponse))
 		}
 		time.Sleep(2 * time.Second)
-		f.mend("c")
-		for len(f.nodes[0].Status().Cluster.Members)+len(f.nodes[1].Status().Cluster.Members) < 6 {
+		f.Mend("c")
+		for len(f.Nodes()[0].Status().Cluster.Members)+len(f.Nodes()[1].Status().Cluster.Members) < 6 {
 			time.Sleep(10 * time.Millisecond)
 		}
 		links.reconnects.Add(1)
@@ -145,7 +145,7 @@ func TestLogoutsApplyOnANodeThatOnlyTheOthersHadRemoved(t *testing.T) {
 // cutOffCrowd connects idle users and a call to node c. It returns 20 ms after that node has found itself cut off.
 func cutOffCrowd(t *testing.T, idle int) (f *fleet, c *ringfleet.Node, users []*client.Client) {
 	f, _ = fleetOfThree(t)
-	c = f.nodes[2]
+	c = f.Nodes()[2]
 	rings := make(chan *client.Call, 1)
 	for i := range 2 + idle {
 		users = append(users, testnode.Dial(t, c, client.Options{
@@ -159,7 +159,7 @@ func cutOffCrowd(t *testing.T, idle int) (f *fleet, c *ringfleet.Node, users []*
 		t.Fatal(err)
 	}
 	time.Sleep(time.Second)
-	f.cut("c", true, true)
+	f.Cut("c")
 	for !errors.Is(c.Ready(), ringfleet.ErrCutOff) {
 		time.Sleep(10 * time.Millisecond)
 	}
@@ -171,7 +171,7 @@ func TestANodeThatIsCutOffSendsItsDevicesAwayInTurn(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		const idle = 500
 		f, c, users := cutOffCrowd(t, idle)
-		defer f.end()
+		defer f.StopAll()
 		if users[0].Connected() || users[1].Connected() {
 			t.Error("a device with a call is still connected")
 		}
@@ -195,8 +195,8 @@ func TestIdleDevicesStayIfTheQuorumIsBackSoon(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		const idle = 500
 		f, c, users := cutOffCrowd(t, idle)
-		defer f.end()
-		f.mend("c")
+		defer f.StopAll()
+		f.Mend("c")
 		for c.Ready() != nil {
 			time.Sleep(10 * time.Millisecond)
 		}
@@ -210,7 +210,7 @@ func TestIdleDevicesStayIfTheQuorumIsBackSoon(t *testing.T) {
 				t.Fatal("a device was sent away after the quorum was back")
 			}
 		}
-		asker := testnode.Dial(t, f.nodes[0], client.Options{User: "asker"})
+		asker := testnode.Dial(t, f.Nodes()[0], client.Options{User: "asker"})
 		var names []invitation.User
 		for _, u := range stayed[:20] {
 			names = append(names, u.User())

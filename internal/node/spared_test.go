@@ -71,11 +71,11 @@ func (l boardLink) Contact(m cluster.Member) (peers.Contact, bool) {
 func boardFleet(t *testing.T, patienceOfC time.Duration) (*fleet, *pongBoard) {
 	f := newFleet(t, peers.NetworkOptions{})
 	board := &pongBoard{patienceOfC: patienceOfC, views: map[string]cluster.View{}}
-	f.adjust = func(c *ringfleet.Config) {
+	f.Adjust = func(c *ringfleet.Config) {
 		c.Cluster.Link = boardLink{c.Cluster.Link.(*peers.Memory), board, c.Name}
 	}
 	for _, name := range []string{"a", "b", "c"} {
-		f.start(name)
+		f.Start(name)
 	}
 	time.Sleep(10 * time.Second)
 	return f, board
@@ -86,7 +86,7 @@ func boardFleet(t *testing.T, patienceOfC time.Duration) (*fleet, *pongBoard) {
 func TestNoAcceptIsLostWithANodeThatWasLate(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f, board := boardFleet(t, 20*time.Second)
-		defer f.end()
+		defer f.StopAll()
 		var stranded []*roaming
 		unplugged := make(chan struct{})
 		connect := func(user string, node *ringfleet.Node) *client.Client {
@@ -106,8 +106,8 @@ func TestNoAcceptIsLostWithANodeThatWasLate(t *testing.T) {
 		}
 		var sent []*client.LocalInvitation
 		for i := range 180 {
-			callee := connect(fmt.Sprint("callee-", i), f.nodes[i%3])
-			call := connect(fmt.Sprint("caller-", i), f.nodes[i/3%3]).NewLocalInvitation(callee.User())
+			callee := connect(fmt.Sprint("callee-", i), f.Nodes()[i%3])
+			call := connect(fmt.Sprint("caller-", i), f.Nodes()[i/3%3]).NewLocalInvitation(callee.User())
 			if err := call.Send(t.Context()); err != nil {
 				t.Fatal(err)
 			}
@@ -118,11 +118,11 @@ func TestNoAcceptIsLostWithANodeThatWasLate(t *testing.T) {
 			phone.fallSilent()
 		}
 		board.setSilentAt(time.Now())
-		f.kill("c")
+		f.Kill("c")
 		close(unplugged)
 		time.Sleep(5 * time.Second) // a phone needs that long to give up a silent connection
 		for i, phone := range stranded {
-			phone.moveTo(f.nodes[i%2])
+			phone.moveTo(f.Nodes()[i%2])
 		}
 		time.Sleep(time.Minute)
 		lost := map[invitation.Reason]int{}
@@ -141,27 +141,25 @@ func TestNoAcceptIsLostWithANodeThatWasLate(t *testing.T) {
 func (r *roaming) fallSilent() {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	r.line.mu.Lock()
-	defer r.line.mu.Unlock()
-	r.line.dead = true
+	r.line.Silence()
 }
 
 // setGossipOfC opens or closes the gossip port of node c for the nodes a and b, and for the next node that starts.
 func (f *fleet) setGossipOfC(open bool) {
-	set := f.gossip.Cut
+	set := f.Gossip.Cut
 	if open {
-		set = f.gossip.Mend
+		set = f.Gossip.Mend
 	}
-	for _, other := range []string{f.gossips["a"], f.gossips["b"], "10.0.0.4:7946"} {
-		set(f.gossips["c"], other)
-		set(other, f.gossips["c"])
+	for _, other := range []string{f.Address("a"), f.Address("b"), "10.0.0.4:7946"} {
+		set(f.Address("c"), other)
+		set(other, f.Address("c"))
 	}
 }
 
 // expectOneList checks the serving members of each node that is ready.
 func (f *fleet) expectOneList(want string) {
 	f.t.Helper()
-	for _, n := range f.nodes {
+	for _, n := range f.Nodes() {
 		if got := serving(n); n.Ready() == nil && got != want {
 			f.t.Errorf("%s is ready with the members %q, want %q", n.Name(), got, want)
 		}
@@ -169,10 +167,10 @@ func (f *fleet) expectOneList(want string) {
 }
 
 func TestOneListAfterAChangeThatASparedMemberMisses(t *testing.T) {
-	join := func(f *fleet) { f.start("d") }
+	join := func(f *fleet) { f.Start("d") }
 	drain := func(node int) func(*fleet) {
 		return func(f *fleet) {
-			if err := f.nodes[node].Drain(f.t.Context()); err != nil {
+			if err := f.Nodes()[node].Drain(f.t.Context()); err != nil {
 				f.t.Error(err)
 			}
 		}
@@ -190,13 +188,13 @@ func TestOneListAfterAChangeThatASparedMemberMisses(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				f, _ := boardFleet(t, 0)
-				defer f.end()
+				defer f.StopAll()
 				f.setGossipOfC(false)
 				time.Sleep(c.after)
 				c.change(f)
 				time.Sleep(max(6*time.Second, 20*time.Second-c.after))
 				f.expectOneList(c.closed)
-				if err := f.nodes[0].Ready(); errors.Is(err, ringfleet.ErrCutOff) {
+				if err := f.Nodes()[0].Ready(); errors.Is(err, ringfleet.ErrCutOff) {
 					t.Error("a is cut off")
 				}
 				f.setGossipOfC(true)
@@ -211,12 +209,12 @@ func TestOneListAfterAChangeThatASparedMemberMisses(t *testing.T) {
 func TestAJoinDoesNotRemoveALateMember(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f, _ := boardFleet(t, 10*time.Second)
-		defer f.end()
+		defer f.StopAll()
 		f.setGossipOfC(false)
 		time.Sleep(20 * time.Second)
-		f.start("d")
+		f.Start("d")
 		time.Sleep(40 * time.Second)
-		if got := serving(f.nodes[0]); got != "a b c d" {
+		if got := serving(f.Nodes()[0]); got != "a b c d" {
 			t.Errorf("a has the members %q", got)
 		}
 		f.setGossipOfC(true)

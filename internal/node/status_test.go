@@ -71,12 +71,12 @@ func TestStatusOfAllNodes(t *testing.T) {
 			recent.Failures[0].Reason != "CALLEE_OFFLINE" {
 			t.Errorf("alice's node tells of %+v", recent)
 		}
-		f.cut("c", true, true) // the others take half a second to miss it
+		f.Cut("c") // the others take half a second to miss it
 		if got := ask(); got.Nodes[2].Status != nil || got.Nodes[2].Error == "" || got.Nodes[1].Status == nil {
 			t.Errorf("with a node that does not answer: %+v", got)
 		}
-		f.kill("c")
+		f.Kill("c")
 		_, _ = caller.Close(), callee.Close()
-		f.end()
+		f.StopAll()
 	})
 }

@@ -10,7 +10,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/ringfleet/ringfleet"
 	"github.com/ringfleet/ringfleet/client"
 	peers "github.com/ringfleet/ringfleet/cluster/link"
 	"github.com/ringfleet/ringfleet/internal/sys/osproc"
@@ -45,26 +44,27 @@ func BenchmarkRecoveryStorm(b *testing.B) {
 
 func storm(b *testing.B, users int) {
 	f := newFleet(b, peers.NetworkOptions{})
-	f.logins, _ = strconv.Atoi(os.Getenv("LOGIN_RATE"))
+	f.Config.Gateway.LoginRate, _ = strconv.Atoi(os.Getenv("LOGIN_RATE"))
 	for _, name := range []string{"a", "b", "c"} {
-		f.start(name)
+		f.Start(name)
 	}
-	defer f.end()
+	defer f.StopAll()
 	empty := residentMemory(os.Getpid())
 	clients := f.crowd(users)
 	defer closeAll(clients)
 	before := residentMemory(os.Getpid())
 	b.ReportMetric(float64(before-empty)/float64(users), "B/user")
-	lost := f.sessionsOn("b") + len(f.lines["b"])
+	status := f.Process("b").Status()
+	lost := status.Sessions + status.Devices
 
 	beside := callBeside(b, clients)
 	atKill, start := osproc.CPUTime(), time.Now()
-	f.kill("b")
+	f.Kill("b")
 	peak := before
 	var noticed, sessions time.Duration
 	for back := 0; back < users || sessions == 0; {
 		peak = max(peak, residentMemory(os.Getpid()))
-		if noticed == 0 && len(f.nodes[0].Status().Cluster.Members) < 3 {
+		if noticed == 0 && len(f.Nodes()[0].Status().Cluster.Members) < 3 {
 			noticed = time.Since(start)
 		}
 		if sessions == 0 && f.sessions() >= users {
@@ -122,12 +122,6 @@ func closeAll(clients []*client.Client) {
 	for _, c := range clients {
 		_ = c.Close()
 	}
-}
-
-// sessionsOn counts the sessions of one node.
-func (f *fleet) sessionsOn(name string) int {
-	i := slices.IndexFunc(f.nodes, func(n *ringfleet.Node) bool { return n.Name() == name })
-	return f.nodes[i].Status().Sessions
 }
 
 // callBeside makes some pairs of clients call each other, one call after the other for each pair, until the returned

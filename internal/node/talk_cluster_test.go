@@ -19,7 +19,7 @@ import (
 func TestCallsGoOnWhenNodesAreKilled(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f, _ := fleetOfThree(t)
-		defer f.end()
+		defer f.StopAll()
 		ctx, cancel := context.WithTimeout(t.Context(), 10*time.Minute)
 		defer cancel()
 		var calls sync.WaitGroup
@@ -31,11 +31,11 @@ func TestCallsGoOnWhenNodesAreKilled(t *testing.T) {
 			})
 		}
 		time.Sleep(10 * time.Second)
-		f.kill("a")
+		f.Kill("a")
 		time.Sleep(20 * time.Second)
-		f.start("d")
+		f.Start("d")
 		time.Sleep(10 * time.Second)
-		f.kill("b")
+		f.Kill("b")
 		calls.Wait()
 	})
 }
@@ -108,7 +108,7 @@ func talkThrough(ctx context.Context, carrier client.Carrier, number, texts int)
 func TestACallDoesNotRefuseItself(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f, a := fleetOfThree(t)
-		defer f.end()
+		defer f.StopAll()
 		ctx := t.Context()
 		dial := func(carrier client.Carrier, user string) *client.Client {
 			c, err := client.Dial(ctx, carrier, client.Options{
@@ -123,12 +123,12 @@ func TestACallDoesNotRefuseItself(t *testing.T) {
 		var callers, others, callees []*client.Client
 		for i := range 12 { // so that the directory has some of the callees on each node
 			n := strconv.Itoa(i)
-			callers, others = append(callers, dial(a, "caller"+n)), append(others, dial(f.nodes[2], "other"+n))
-			callees = append(callees, dial(f.nodes[1], "callee"+n))
+			callers, others = append(callers, dial(a, "caller"+n)), append(others, dial(f.Nodes()[2], "other"+n))
+			callees = append(callees, dial(f.Nodes()[1], "callee"+n))
 		}
 		time.Sleep(time.Second)
-		f.links.Cut("b", "a")
-		time.AfterFunc(3*time.Second, func() { f.links.Mend("b", "a") })
+		f.Links.Cut("b", "a")
+		time.AfterFunc(3*time.Second, func() { f.Links.Mend("b", "a") })
 		var calls sync.WaitGroup
 		expect := func(from, to *client.Client, outcome invitation.Outcome, reason invitation.Reason) {
 			var answer client.Answer

@@ -18,6 +18,7 @@ import (
 
 	"github.com/ringfleet/ringfleet"
 	"github.com/ringfleet/ringfleet/client"
+	peers "github.com/ringfleet/ringfleet/cluster/link"
 	"github.com/ringfleet/ringfleet/internal/verify/testnode"
 	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/messages/apipb"
@@ -36,13 +37,13 @@ func runTracedHosts(t *testing.T, test func(*testing.T, *tracedHosts)) {
 		recorder := tracetest.NewSpanRecorder()
 		provider := sdk.NewTracerProvider(sdk.WithSpanProcessor(recorder),
 			sdk.WithSampler(sdk.ParentBased(sdk.NeverSample())))
-		m := newMembers(t)
-		m.config = ringfleet.Config{
+		m := testnode.NewCluster(t, peers.NetworkOptions{})
+		t.Cleanup(m.StopAll)
+		m.Config = ringfleet.Config{
 			API: new(ringfleet.APIConfig), Trace: ringfleet.TraceConfig{TracerProvider: provider, Ratio: 1},
 		}
-		first := m.start("a")
-		nodes := []*ringfleet.Node{first, m.start("b", first.GossipAddress())}
-		testnode.Shutdown(t, m.start("c", first.GossipAddress())) // this must not shut the provider down
+		nodes := []*ringfleet.Node{m.Start("a"), m.Start("b")}
+		m.Stop(m.Start("c").Name()) // this must not shut the provider down
 		time.Sleep(10 * time.Second)
 		test(t, &tracedHosts{t, nodes, recorder, provider.Tracer("host")})
 	})

@@ -77,15 +77,15 @@ func (f *vanishingFleet) startAll(t *testing.T) {
 	f.machines = map[string]*machine{}
 	for _, name := range []string{"a", "b", "c"} {
 		f.machines[name] = new(machine)
-		f.machines[name].serve(t, f.start(name))
+		f.machines[name].serve(t, f.Start(name))
 	}
-	t.Cleanup(f.end)
+	t.Cleanup(f.StopAll)
 	time.Sleep(10 * time.Second)
 }
 
 func (f *vanishingFleet) vanish() {
 	f.machines["a"].vanished.Store(true)
-	f.kill("a")
+	f.Kill("a")
 }
 
 // phone connects a user to a node with the default settings. After the loss of node a, its first attempt to reconnect
@@ -178,7 +178,7 @@ func TestIdlePhoneOfAVanishedMachine(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				b := &backEnd{}
 				f := &vanishingFleet{fleet: newFleet(t, peers.NetworkOptions{})}
-				f.events = b.config()
+				f.Config.Events = b.config()
 				f.startAll(t)
 				alice := f.phone(t, "b", client.Options{User: "alice"})
 				const users = 12 // so that each node has some of them in its part of the directory

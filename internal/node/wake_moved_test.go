@@ -14,9 +14,9 @@ import (
 // node wakes the phone after 1 s of that silence.
 func TestACallThatHasMovedWakesThePhoneInTime(t *testing.T) {
 	for name, change := range map[string]func(*fleet){
-		"a drain": func(f *fleet) { f.stop("c") },
-		"a join":  func(f *fleet) { f.start("d") },
-		"a kill":  func(f *fleet) { f.kill("c") },
+		"a drain": func(f *fleet) { f.Stop("c") },
+		"a join":  func(f *fleet) { f.Start("d") },
+		"a kill":  func(f *fleet) { f.Kill("c") },
 	} {
 		t.Run(name, func(t *testing.T) {
 			withDispatch(t, func(t *testing.T, d *dispatch) {
@@ -26,12 +26,12 @@ func TestACallThatHasMovedWakesThePhoneInTime(t *testing.T) {
 				if name == "a join" {
 					callee = userOn(t, d.node(), "d")
 				}
-				phone := &roaming{node: d.f.nodes[0]}
+				phone := &roaming{node: d.f.Nodes()[0]}
 				call := testnode.Dial(t, phone, client.Options{User: "alice"}).NewLocalInvitation(callee)
 				if err := call.Send(t.Context()); err != nil {
 					t.Fatal(err)
 				}
-				phone.moveTo(d.f.nodes[1])
+				phone.moveTo(d.f.Nodes()[1])
 				time.Sleep(10 * time.Second)
 				arrival := d.events.last(t, invitation.EventSent)
 				within(t, d.events.last(t, invitation.EventCalleeOffline), arrival, 1100*time.Millisecond)
@@ -42,14 +42,14 @@ func TestACallThatHasMovedWakesThePhoneInTime(t *testing.T) {
 
 func TestACallThatIsCanceledAfterItsMoveWakesNoPhone(t *testing.T) {
 	withDispatch(t, func(t *testing.T, d *dispatch) {
-		phone := &roaming{node: d.f.nodes[1]}
+		phone := &roaming{node: d.f.Nodes()[1]}
 		call := testnode.Dial(t, phone, client.Options{User: "alice"}).NewLocalInvitation(userOn(t, d.node(), "c"))
-		d.f.stop("c")
+		d.f.Stop("c")
 		if err := call.Send(t.Context()); err != nil {
 			t.Fatal(err)
 		}
 		phone.fallSilent()
-		d.f.kill("b")
+		d.f.Kill("b")
 		phone.moveTo(d.node())
 		if err := call.Cancel(t.Context()); err != nil {
 			t.Fatal(err)
@@ -67,15 +67,15 @@ func TestARingingCallThatHasMovedWakesNoPhone(t *testing.T) {
 		callee := userOn(t, d.node(), "c")
 		d.connect(d.node(), callee)
 		time.Sleep(time.Second)
-		phone := &roaming{node: d.f.nodes[2]}
+		phone := &roaming{node: d.f.Nodes()[2]}
 		call := testnode.Dial(t, phone, client.Options{User: "alice"}).NewLocalInvitation(callee)
 		if err := call.Send(t.Context()); err != nil {
 			t.Fatal(err)
 		}
 		time.Sleep(time.Second)
 		phone.fallSilent()
-		d.f.kill("c")
-		phone.moveTo(d.f.nodes[1])
+		d.f.Kill("c")
+		phone.moveTo(d.f.Nodes()[1])
 		time.Sleep(15 * time.Second)
 		if got := d.events.kinds(); strings.Contains(got, "callee_offline") {
 			t.Errorf("the events are %q", got)
@@ -86,13 +86,13 @@ func TestARingingCallThatHasMovedWakesNoPhone(t *testing.T) {
 // The callee's shard leaves node b just before the call begins there, and the caller follows soon after.
 func TestACallOnADrainingNodeWakesThePhoneInTime(t *testing.T) {
 	withDispatch(t, func(t *testing.T, d *dispatch) {
-		b := d.f.nodes[1]
+		b := d.f.Nodes()[1]
 		phone := &roaming{node: b}
 		call := testnode.Dial(t, phone, client.Options{User: "alice"}).NewLocalInvitation(userOn(t, b, "b"))
 		phone.mu.Lock()
 		phone.node = d.node()
 		phone.mu.Unlock()
-		go d.f.stop("b")
+		go d.f.Stop("b")
 		for serving(d.node()) != "a c" {
 			time.Sleep(10 * time.Millisecond)
 		}
@@ -108,9 +108,9 @@ func TestACallOnADrainingNodeWakesThePhoneInTime(t *testing.T) {
 func TestACallOfTheBackEndThatHasMovedWakesThePhoneInTime(t *testing.T) {
 	withDispatch(t, func(t *testing.T, d *dispatch) {
 		callee := userOn(t, d.node(), "c")
-		d.f.stop("c")
+		d.f.Stop("c")
 		d.call(string(callee))
-		d.f.stop("b")
+		d.f.Stop("b")
 		time.Sleep(10 * time.Second)
 		arrival := d.events.last(t, invitation.EventSent)
 		within(t, d.events.last(t, invitation.EventCalleeOffline), arrival, 1100*time.Millisecond)

@@ -2,20 +2,18 @@ package generator
 
 import (
 	"bytes"
-	"context"
 	"encoding/json"
 	"io"
 	"os"
 	"path/filepath"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/ringfleet/ringfleet"
 	"github.com/ringfleet/ringfleet/client"
 	peers "github.com/ringfleet/ringfleet/cluster/link"
 	"github.com/ringfleet/ringfleet/gateway"
-	"github.com/ringfleet/ringfleet/gateway/auth"
+	"github.com/ringfleet/ringfleet/internal/verify/testnode"
 	"github.com/ringfleet/ringfleet/invitation/session"
 	"github.com/ringfleet/ringfleet/loadtest/figures"
 )
@@ -24,34 +22,13 @@ import (
 // for clients and for operators. If address is "", the nodes do not listen.
 func startNodes(t *testing.T, names []string, address string) []*ringfleet.Node {
 	t.Helper()
-	network := peers.NewNetwork(peers.NetworkOptions{})
-	var nodes []*ringfleet.Node
-	for _, name := range names {
-		memory, err := network.Join(name)
-		if err != nil {
-			t.Fatal(err)
-		}
-		node, err := ringfleet.Start(ringfleet.Config{
-			Name: name, ClientAddress: address, AdminAddress: address,
-			Gateway: gateway.Config{Authenticator: auth.Development{}, FrameRate: 100_000, FrameBurst: 100_000},
-			Session: session.Config{
-				SendRate: 10_000, SendBurst: 10_000, MaxOutgoing: 4_096, MaxIncoming: 4_096, MaxPerCaller: 4_096,
-			},
-			Cluster: &ringfleet.ClusterConfig{Link: memory, Members: names},
-		})
-		if err != nil {
-			t.Fatal(err)
-		}
-		t.Cleanup(func() {
-			ctx, cancel := context.WithTimeout(context.Background(), 10*time.Second)
-			defer cancel()
-			if err := node.Shutdown(ctx); err != nil {
-				t.Error(err)
-			}
-		})
-		nodes = append(nodes, node)
-	}
-	return nodes
+	return testnode.StartCluster(t, peers.NetworkOptions{}, ringfleet.Config{
+		ClientAddress: address, AdminAddress: address,
+		Gateway: gateway.Config{FrameRate: 100_000, FrameBurst: 100_000},
+		Session: session.Config{
+			SendRate: 10_000, SendBurst: 10_000, MaxOutgoing: 4_096, MaxIncoming: 4_096, MaxPerCaller: 4_096,
+		},
+	}, names...)
 }
 
 func parseOptions(args []string, help io.Writer) (*Options, error) {

@@ -8,6 +8,7 @@ import (
 
 	"github.com/ringfleet/ringfleet/actors/engine"
 	"github.com/ringfleet/ringfleet/internal/replica"
+	"github.com/ringfleet/ringfleet/internal/verify/testmain"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -82,7 +83,8 @@ func unsentClose(t *testing.T, cut partition, test func(a, b, c *Pushes)) {
 
 func TestCloseIsSentOnceWheneverAPartitionHeals(t *testing.T) {
 	const length = 2800 * time.Millisecond
-	for heal := 7 * time.Second; heal < 13*time.Second; heal += 390 * time.Millisecond {
+	step := testmain.Pick(4*390*time.Millisecond, 390*time.Millisecond)
+	for heal := 7 * time.Second; heal < 13*time.Second; heal += step {
 		for _, latency := range []time.Duration{time.Millisecond, 100 * time.Millisecond} {
 			for _, lostFor := range []time.Duration{10 * time.Millisecond, time.Second} {
 				for _, drops := range []bool{false, true} {

@@ -50,7 +50,7 @@ func inOutage(t *testing.T, change func(*outage), test func(*outage)) {
 		o := &outage{t: t, path: filepath.Join(t.TempDir(), "store.db")}
 		o.answerWith(func([]events.Data) error { return errors.New("down") })
 		o.config = ringfleet.Config{
-			Store: testdb.Open(t, o.path), HistoryRetention: 30 * 24 * time.Hour,
+			Store: testdb.Quick(t, o.path), HistoryRetention: 30 * 24 * time.Hour,
 			Events:    events.Config{Sinks: []events.SinkConfig{{Name: "hook", Sink: o}}, Content: true},
 			WallClock: func() time.Time { return time.Now().Add(time.Duration(o.ahead.Load())) },
 		}

@@ -13,6 +13,7 @@ import (
 	"strings"
 	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/ringfleet/ringfleet"
@@ -187,25 +188,19 @@ func (c *countingSink) Deliver(_ context.Context, batch []events.Encoded) error 
 	return nil
 }
 
-func TestRestartDuringOutageRepeatsNoEvents(t *testing.T) {
-	t.Parallel()
+func TestRestartDuringOutageRepeatsNoEvents(t *testing.T) { synctest.Test(t, restartDuringOutage) }
+
+func restartDuringOutage(t *testing.T) {
 	s, h := openHanging(t, filepath.Join(t.TempDir(), "store.db"))
 	h.down.Store(true)
 	var webhook countingSink
-	member := func(name string, join ...string) node {
-		config := configWith(s)
-		config.Name = name
-		config.Cluster = &ringfleet.ClusterConfig{PeerAddress: "127.0.0.1:0", GossipAddress: "127.0.0.1:0", Join: join}
-		config.Events.Sinks = []events.SinkConfig{
-			{Name: "webhook", Sink: &webhook, Kinds: []invitation.EventKind{invitation.EventEnded}},
-		}
-		n := start(t, config)
-		must(t, n.WaitReady(t.Context()))
-		return n
+	cluster := testnode.NewCluster(t, link.NetworkOptions{})
+	cluster.Config = configWith(s)
+	cluster.Config.Events.Sinks = []events.SinkConfig{
+		{Name: "webhook", Sink: &webhook, Kinds: []invitation.EventKind{invitation.EventEnded}},
 	}
 	const calls = 100
-	a := member("a")
-	b := member("b", a.GossipAddress())
+	a, b := cluster.Start("a"), cluster.Start("b")
 	for i := range calls {
 		l := testnode.Dial(t, a, client.Options{User: invitation.User(fmt.Sprint("caller", i))}).
 			NewLocalInvitation(invitation.User(fmt.Sprint("callee", i)))
@@ -213,7 +208,7 @@ func TestRestartDuringOutageRepeatsNoEvents(t *testing.T) {
 	}
 	eventually(t, "events", calls, webhook.Load)
 	must(t, a.Shutdown(t.Context()))
-	c := member("c", b.GossipAddress())
+	c := cluster.Start("c")
 	must(t, b.Shutdown(t.Context()))
 	h.down.Store(false)
 	eventually(t, "records", calls, func() int {

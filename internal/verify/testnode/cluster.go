@@ -178,9 +178,9 @@ func (c *Cluster) StopAll() {
 	}
 }
 
-// Kill ends nodes at the same moment, like a power cut. The other nodes hear nothing more from them, and the connections
-// of their devices break without a goodbye. A node may be killed while it stops. If it has stopped already, its gossip
-// address becomes silent instead of refusing connections.
+// Kill ends nodes at the same moment, like a power cut. The other nodes hear nothing more from them, and the
+// connections of their devices break without a goodbye. A node may be killed while it stops. If it has stopped already,
+// its gossip address becomes silent instead of refusing connections.
 func (c *Cluster) Kill(names ...string) {
 	processes := c.take(names)
 	for _, name := range names {

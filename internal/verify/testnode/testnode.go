@@ -61,8 +61,8 @@ func Shutdown(t testing.TB, node *ringfleet.Node) {
 	}
 }
 
-// StartCluster starts a [Cluster] with fixed members, for a test that needs only its nodes. The settings and the shutdown
-// of each node are as in [Start].
+// StartCluster starts a [Cluster] with fixed members, for a test that needs only its nodes. The settings and the
+// shutdown of each node are as in [Start].
 func StartCluster(
 	t testing.TB, options link.NetworkOptions, config ringfleet.Config, names ...string,
 ) []*ringfleet.Node {

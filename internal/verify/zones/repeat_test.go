@@ -11,6 +11,7 @@ import (
 	"connectrpc.com/connect"
 
 	"github.com/ringfleet/ringfleet/client"
+	"github.com/ringfleet/ringfleet/internal/verify/testmain"
 	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/messages/apipb"
 )
@@ -24,9 +25,10 @@ func TestARepeatedSendKeepsItsOutcomeAfterACut(t *testing.T) {
 		pass(15 * time.Second)
 		f.cut(1)
 		var playing sync.WaitGroup
-		for i := range 400 {
+		sends := testmain.Pick(100, 400)
+		for i := range sends {
 			playing.Go(func() {
-				pass(time.Duration(i) * 25 * time.Millisecond)
+				pass(10 * time.Second * time.Duration(i) / time.Duration(sends))
 				s := &scene{fleet: f, name: fmt.Sprint("caller-", i)}
 				if err := s.repeatsSend(t.Context()); err != nil {
 					t.Errorf("%s: %v", s.name, err)
@@ -43,7 +45,7 @@ func (s *scene) repeatsSend(ctx context.Context) error {
 	send := &apipb.SendInvitationRequest{Caller: s.name, Callee: string(s.callee()), Key: "k"}
 	first, cancel := context.WithTimeout(ctx, 20*time.Second)
 	defer cancel()
-	_, err := s.fleet.nodes[1].API().SendInvitation(first, connect.NewRequest(send))
+	_, err := s.fleet.Process(nodeName(1)).API().SendInvitation(first, connect.NewRequest(send))
 	if err == nil {
 		return nil // the back end has no reason to repeat it
 	}
@@ -55,7 +57,7 @@ func (s *scene) repeatsSend(ctx context.Context) error {
 		return err
 	}
 	defer callee.Close()
-	if _, err := s.fleet.nodes[0].API().SendInvitation(ctx, connect.NewRequest(send)); err != nil {
+	if _, err := s.fleet.Process(nodeName(0)).API().SendInvitation(ctx, connect.NewRequest(send)); err != nil {
 		return err
 	}
 	if err := (<-rings).Accept(ctx, ""); err != nil {

@@ -58,7 +58,8 @@ func (s *scene) callee() invitation.User { return invitation.User(s.name + "-cal
 
 func (s *scene) login(ctx context.Context, options client.Options) (*client.Client, error) {
 	options.Groups = options.OnRemoteInvitation == nil
-	c, err := client.Dial(ctx, &client.WebSocket{URLs: []string{"ws://ring.example"}, NetDial: s.fleet.dial}, options)
+	carrier := &client.WebSocket{URLs: []string{"ws://ring.example"}, NetDial: s.fleet.NetDial}
+	c, err := client.Dial(ctx, carrier, options)
 	if err == nil {
 		s.clients = append(s.clients, c)
 	}
@@ -124,7 +125,7 @@ func (s *scene) wasAccepted(ctx context.Context, id invitation.ID) error {
 		return fmt.Errorf("ended has the outcome %q", e.Outcome)
 	}
 	request := connect.NewRequest(&apipb.GetInvitationRequest{InvitationId: id.String()})
-	found, err := s.fleet.pick().API().GetInvitation(ctx, request)
+	found, err := s.fleet.Pick().API().GetInvitation(ctx, request)
 	if err == nil && found.Msg.GetInvitation().GetOutcome() != apipb.Outcome_OUTCOME_ACCEPTED {
 		return fmt.Errorf("the API has %v", found.Msg)
 	}
@@ -160,7 +161,7 @@ func (s *scene) apiRings(ctx context.Context, wait func()) error {
 	if _, err := s.login(ctx, client.Options{User: s.callee(), OnRemoteInvitation: onRing}); err != nil {
 		return err
 	}
-	if _, err := s.fleet.pick().API().SendInvitation(ctx, connect.NewRequest(&apipb.SendInvitationRequest{
+	if _, err := s.fleet.Pick().API().SendInvitation(ctx, connect.NewRequest(&apipb.SendInvitationRequest{
 		Caller: s.name, Callee: string(s.callee()), Key: "k",
 		Timers: &clientpb.Timers{ExpireMs: uint32(longRing.Milliseconds())},
 	})); err != nil {
@@ -181,7 +182,7 @@ func (s *scene) apiRings(ctx context.Context, wait func()) error {
 
 func (s *scene) isNotDisturbed(ctx context.Context) error {
 	busy := &apipb.SetUserBusyRequest{User: string(s.callee()), RemainingMs: 3_600_000}
-	if _, err := s.fleet.pick().API().SetUserBusy(ctx, connect.NewRequest(busy)); err != nil {
+	if _, err := s.fleet.Pick().API().SetUserBusy(ctx, connect.NewRequest(busy)); err != nil {
 		return err
 	}
 	<-s.changed

@@ -8,11 +8,14 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"github.com/ringfleet/ringfleet/internal/verify/testmain"
 )
 
+// Nine nodes are the smallest fleet in which one zone could hold all three copies of a state.
 var (
-	size         = flag.Int("nodes", 12, "nodes of the fleet")
-	copies       = flag.Int("scenes", 30, "how often each scene is played during each change")
+	size         = flag.Int("nodes", testmain.Pick(9, 12), "nodes of the fleet")
+	copies       = flag.Int("scenes", testmain.Pick(8, 30), "how often each scene is played during each change")
 	withoutZones = flag.Bool("without-zones", false, "give the nodes no zones, to see what is then lost")
 )
 
@@ -65,9 +68,10 @@ func (f *fleet) during(name string, change func()) {
 
 // lose begins the loss of a zone, and checks that the other nodes remove exactly that zone.
 func (f *fleet) lose(z int, begin func()) {
-	start, want := time.Now(), len(f.nodes)-len(f.zone(z))
+	start, want := time.Now(), len(f.names)-len(f.zone(z))
 	begin()
-	for i, n := range f.nodes {
+	for i, name := range f.names {
+		n := f.Process(name)
 		for i%3 != z && len(n.Status().Cluster.Members) != want {
 			if pass(100 * time.Millisecond); time.Since(start) > time.Minute {
 				f.t.Errorf("%s has %d members, want %d", n.Name(), len(n.Status().Cluster.Members), want)
@@ -82,7 +86,7 @@ func TestAFleetInThreeZones(t *testing.T) {
 	if testing.Short() {
 		t.Skip("too slow with the race detector")
 	}
-	kill := func(f *fleet) { f.lose(0, func() { f.kill(f.zone(0)...) }) }
+	kill := func(f *fleet) { f.lose(0, func() { f.Kill(f.zone(0)...) }) }
 	for _, tt := range []struct {
 		name   string
 		store  bool
