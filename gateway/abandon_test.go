@@ -12,6 +12,7 @@ import (
 
 	"github.com/ringfleet/ringfleet/gateway"
 	"github.com/ringfleet/ringfleet/internal/sys/osproc"
+	"github.com/ringfleet/ringfleet/internal/verify/testmain"
 )
 
 const (
@@ -19,14 +20,14 @@ const (
 	abandonCount    = "RINGFLEET_ABANDON_COUNT"
 )
 
-// TestAbandonedByASecondProcess: a process opens 9,000 connections, logs in on two thirds of them, and exits. The
-// gateway removes all of them with their goroutines, and keeps serving.
+// TestAbandonedByASecondProcess: a process opens up to 9,000 connections, logs in on two thirds of them, and exits.
+// The gateway removes all of them with their goroutines, and keeps serving.
 func TestAbandonedByASecondProcess(t *testing.T) {
 	if testing.Short() {
-		t.Skip("opens 9,000 connections")
+		t.Skip("opens up to 9,000 connections")
 	}
 	const reserve = 1_000
-	conns := 9_000
+	conns := testmain.Pick(900, 9_000)
 	if limit := osproc.OpenFiles(); limit > 0 {
 		conns = min(conns, limit-reserve)
 	}

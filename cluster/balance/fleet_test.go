@@ -5,6 +5,8 @@ import (
 	"slices"
 	"testing"
 	"time"
+
+	"github.com/ringfleet/ringfleet/internal/verify/testmain"
 )
 
 const phonesPerNode = 30_000
@@ -147,7 +149,8 @@ func outage(nodes int) func(*fleet) {
 	}
 }
 
-// TestFleet prints, with -v, the figures in docs/operators/balancing.md.
+// TestFleet prints, with -v and at full size, the figures in docs/operators/balancing.md. Otherwise it has only one
+// change of a fleet of 50 nodes.
 func TestFleet(t *testing.T) {
 	for _, c := range []struct {
 		name          string
@@ -168,6 +171,9 @@ func TestFleet(t *testing.T) {
 		{"rollout of 50, 5 minutes each", 50, roll(1, 300), 2.9, 1.1, 1.6},
 		{"17 of 50 return", 50, outage(17), 1.3, 0.7, 1.55},
 	} {
+		if c.size == 50 && c.name != "17 of 50 return" && !testmain.Full() {
+			continue
+		}
 		measure := func(t *testing.T, route route, most float64) *fleet {
 			f := newFleet(c.size, route)
 			c.change(f)

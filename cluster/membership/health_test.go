@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/ringfleet/ringfleet/cluster"
+	"github.com/ringfleet/ringfleet/internal/verify/testmain"
 )
 
 // loss is the reaction of the other nodes to the death of one node, without evidence from connections.
@@ -74,7 +75,7 @@ func TestTheDeadDoNotMakeTheLivingIll(t *testing.T) {
 	} {
 		n := tt.n
 		var times []time.Duration
-		for range 20 {
+		for range testmain.Pick(3, 20) {
 			l := lose(t, n, tt.timing)
 			if l.health > 0 {
 				t.Errorf("of %d nodes one dies, and the health score of another rises to %d", n, l.health)

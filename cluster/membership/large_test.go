@@ -5,10 +5,13 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"github.com/ringfleet/ringfleet/internal/verify/testmain"
 )
 
 // TestFifty: fifty nodes converge after their start, after ten are lost at once, and after a split into halves heals.
-// It prints how long that takes and what it costs, in total and per node per second.
+// It prints how long that takes and what it costs, in total and per node per second. The small case has 20 nodes, and
+// loses the same shares of them.
 func TestFifty(t *testing.T) {
 	t.Parallel()
 	if testing.Short() {
@@ -17,47 +20,50 @@ func TestFifty(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
 		meter := meter{world: w, at: time.Now()}
-		all := w.startAll(50)
+		n := testmain.Pick(20, 50)
+		tenth := n / 10
+		first := 4 * tenth // of the nodes that are lost
+		all := w.startAll(n)
 		w.await("converged", time.Minute, see(all, namesOf(all)...))
-		meter.report("50 nodes have found each other", 50)
-		meter.rest("50 nodes at rest", 50)
+		meter.report(fmt.Sprint(n, " nodes have found each other"), n)
+		meter.rest(fmt.Sprint(n, " nodes at rest"), n)
 
-		for _, m := range all[20:30] {
+		for _, m := range all[first : 6*tenth] {
 			w.crash(m)
 		}
-		rest := append(all[:20:20], all[30:]...)
-		w.await("converged without ten", time.Minute, see(rest, namesOf(rest)...))
-		meter.report("10 lost at once, without evidence", 40)
-		meter.rest("the minute after that", 40)
+		rest := append(all[:first:first], all[6*tenth:]...)
+		w.await("converged without a fifth", time.Minute, see(rest, namesOf(rest)...))
+		meter.report(fmt.Sprint(2*tenth, " lost at once, without evidence"), len(rest))
+		meter.rest("the minute after that", len(rest))
 
-		for _, m := range all[30:35] {
+		for _, m := range all[6*tenth : 7*tenth] {
 			w.crash(m)
 		}
-		rest = append(all[:20:20], all[35:]...)
+		rest = append(all[:first:first], all[7*tenth:]...)
 		for _, m := range rest {
-			for i := 30; i < 35; i++ {
+			for i := 6 * tenth; i < 7*tenth; i++ {
 				m.Evidence(all[i].Self().Name, 0, errBroken)
 			}
 		}
-		w.await("converged without five", 3*time.Second, see(rest, namesOf(rest)...))
-		meter.report("5 lost at once, with evidence", 35)
+		w.await("converged without another tenth", 3*time.Second, see(rest, namesOf(rest)...))
+		meter.report(fmt.Sprint(tenth, " lost at once, with evidence"), len(rest))
 
-		for i := 20; i < 35; i++ {
+		for i := first; i < 7*tenth; i++ {
 			all[i] = w.start(all[i].Self().Name, i, nil)
 		}
 		w.await("converged again", time.Minute, see(all, namesOf(all)...))
-		meter.report("15 are back", 50)
+		meter.report(fmt.Sprint(3*tenth, " are back"), n)
 
-		one, other := all[:25], all[25:]
+		one, other := all[:n/2], all[n/2:]
 		w.cutAll(one, other, true)
 		w.await("split", 2*time.Minute, func() bool { return see(one, namesOf(one)...)() && see(other, namesOf(other)...)() })
-		meter.report("split 25/25, both halves agree", 50)
-		meter.rest("a minute in halves", 50)
-		meter.rest("another minute in halves", 50)
+		meter.report("split, both halves agree", n)
+		meter.rest("a minute in halves", n)
+		meter.rest("another minute in halves", n)
 		w.cutAll(one, other, false)
 		w.await("healed", 2*time.Minute, see(all, namesOf(all)...))
-		meter.report("the split has healed", 50)
-		meter.rest("the minute after that", 50)
+		meter.report("the split has healed", n)
+		meter.rest("the minute after that", n)
 		for _, m := range all[1:] {
 			for i, member := range m.View().Members {
 				if member != all[0].View().Members[i] {
@@ -76,7 +82,7 @@ func TestTraffic(t *testing.T) {
 		t.Skip("some seconds under the race detector")
 	}
 	synctest.Test(t, func(t *testing.T) {
-		for _, n := range []int{3, 10, 50} {
+		for _, n := range testmain.Pick([]int{3, 20}, []int{3, 10, 50}) {
 			w := newWorld(t)
 			all := w.startAll(n)
 			w.await("converged", time.Minute, see(all, namesOf(all)...))

@@ -9,13 +9,14 @@ import (
 
 	"github.com/ringfleet/ringfleet/internal/call"
 	"github.com/ringfleet/ringfleet/internal/call/ticket"
+	"github.com/ringfleet/ringfleet/internal/verify/testmain"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
 // Devices report nonsense. No home may panic, flood the others, or keep a leg after the devices have gone.
 func TestDevicesThatReportNonsense(t *testing.T) {
 	failed := 0
-	for seed := uint64(0); seed < 300 && failed < 3; seed++ {
+	for seed := uint64(0); seed < testmain.Pick[uint64](20, 300) && failed < 3; seed++ {
 		if why := randomReports(t, seed); why != "" {
 			failed++
 			t.Errorf("seed %d: %.1800s", seed, why)

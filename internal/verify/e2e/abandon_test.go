@@ -120,9 +120,9 @@ func abandonOne(url string, i int) (net.Conn, error) {
 	return conn, err
 }
 
-// TestAbandonedConnections: a second process opens thousands of connections and is killed.
+// TestAbandonedConnections: a second process opens many connections and is killed.
 func TestAbandonedConnections(t *testing.T) {
-	n := 9_000
+	n := testmain.Pick(900, 9_000)
 	if testing.Short() {
 		n = 900
 	}

@@ -140,7 +140,7 @@ func liars(t *testing.T, seed uint64, policy session.Policy) {
 		Logger:  slog.New(slog.NewTextHandler(&errorLog, &slog.HandlerOptions{Level: slog.LevelError})),
 	})
 	known := &sharedIDs{}
-	lasts := testmain.Size(5 * time.Minute)
+	lasts := testmain.Pick(30*time.Second, 5*time.Minute)
 	if testing.Short() { // it runs with the race detector
 		lasts = 30 * time.Second
 	}

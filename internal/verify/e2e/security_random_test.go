@@ -12,13 +12,14 @@ import (
 
 	"github.com/ringfleet/ringfleet"
 	"github.com/ringfleet/ringfleet/client"
+	"github.com/ringfleet/ringfleet/internal/verify/testmain"
 	"github.com/ringfleet/ringfleet/internal/verify/testnode"
 	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/invitation/session"
 )
 
 var (
-	chaosSeeds = flag.Int("chaos.seeds", 2, "how many seeds TestChaos runs")
+	chaosSeeds = flag.Int("chaos.seeds", testmain.Pick(1, 2), "how many seeds TestChaos runs")
 	chaosFrom  = flag.Int("chaos.from", 0, "the first seed of TestChaos")
 	chaosTrace = flag.Bool("chaos.trace", false, "list every step of an invitation that fails in TestChaos")
 )
@@ -184,7 +185,7 @@ func chaos(t *testing.T, seed uint64, policy session.Policy) {
 		}
 	}
 	var wg sync.WaitGroup
-	stop := time.Now().Add(10 * time.Minute)
+	stop := time.Now().Add(testmain.Size(10 * time.Minute))
 	for i, p := range phones {
 		rng := rand.New(rand.NewPCG(seed+1000, uint64(i)))
 		wg.Go(func() { p.live(ctx, b, rng, stop) })

@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/ringfleet/ringfleet/internal/verify/testmain"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -94,12 +95,12 @@ var secondPhone = Small{
 	Phones: []SmallPhone{alice, bob, {User: "bob", Name: "other", Node: 2, Late: true}},
 }
 
-// smallWorlds lists small worlds with the faults to explore in each. Some faults are always explored, and others only
-// with -homes.large.
+// smallWorlds lists small worlds with the faults to explore in each. The faults in `large` are explored only with
+// -homes.large.
 var smallWorlds = []struct {
-	name          string
-	world         Small
-	always, large []fault
+	name         string
+	world        Small
+	usual, large []fault
 }{
 	{"one", one, []fault{nothing, loss, double, thirdLost}, []fault{three, callerLost, calleeLost}},
 	{
@@ -136,17 +137,31 @@ var smallWorlds = []struct {
 	},
 }
 
+// slowWorlds are the worlds and faults of the lists `usual` that take about a second or more. TestExplore explores
+// them only at full size, or with -homes.large.
+var slowWorlds = []string{
+	"accepted/callee's node", "late/loss", "late/double", "late device/nothing", "two callers/nothing",
+	"two of a group answer at once, on one node/callee's node", "crossing/nothing",
+}
+
 // TestExplore visits every state of small worlds (make explore-smoke explores the larger ones, too).
 func TestExplore(t *testing.T) {
 	t.Parallel()
 	for _, w := range smallWorlds {
 		for _, f := range []fault{nothing, loss, double, three, callerLost, calleeLost, thirdLost, callerMoves, calleeMoves} {
 			is := func(o fault) bool { return o.name == f.name }
-			if name := w.name + "/" + f.name; *small != name &&
-				(*small != "" || !slices.ContainsFunc(w.always, is) && !(*large && slices.ContainsFunc(w.large, is))) {
+			name, usual := w.name+"/"+f.name, slices.ContainsFunc(w.usual, is)
+			chosen := usual && (testmain.Full() || !slices.Contains(slowWorlds, name))
+			switch {
+			case *small != "":
+				chosen = name == *small
+			case *large:
+				chosen = usual || slices.ContainsFunc(w.large, is)
+			}
+			if !chosen {
 				continue
 			}
-			t.Run(w.name+"/"+f.name, func(t *testing.T) {
+			t.Run(name, func(t *testing.T) {
 				start, world := time.Now(), w.world.with(f)
 				r := Explore(&world, *most)
 				t.Logf("%d states, %d moves, %v", r.States, r.Moves, time.Since(start).Round(time.Millisecond))

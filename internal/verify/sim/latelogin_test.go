@@ -6,6 +6,8 @@ import (
 	"os"
 	"testing"
 	"time"
+
+	"github.com/ringfleet/ringfleet/internal/verify/testmain"
 )
 
 // lateLogin is a phone that moves: it gives up its login on one node and connects to another. Then that login arrives.
@@ -52,13 +54,22 @@ func everyLateLogin() (all []lateLogin) {
 }
 
 // TestLateLoginAtAnyMoment: at each message of a call, the caller or the callee gives up a login, which arrives after
-// the next one.
+// the next one. The small case tries every 23rd kind of late login, and begins with another kind at each message.
 func TestLateLoginAtAnyMoment(t *testing.T) {
 	t.Parallel()
+	stride := testmain.Pick(23, 1)
+	if *only != "" {
+		stride = 1
+	}
+	tried := 0 // messages
 	for _, way := range everyWay {
 		messages, _ := callWith(&way, nil, nil)
 		for at := 1; at <= messages; at++ {
-			for _, l := range everyLateLogin() {
+			tried++
+			for i, l := range everyLateLogin() {
+				if i%stride != tried%stride {
+					continue
+				}
 				name := fmt.Sprintf("%s,%v@%d", way.what, l, at)
 				var trace io.Writer
 				if *only == name {

@@ -204,7 +204,9 @@ func runScene(seed uint64, scene func(*World), m Mutant) []Finding {
 // firstSeeds are the seeds at which the search starts for failures that random worlds rarely find. If these seeds no
 // longer produce the failure, the search continues as usual.
 var firstSeeds = map[string]uint64{
-	"only a fresh offer makes a phone ring": 1128,
+	"only a fresh offer makes a phone ring":               1202,
+	"a late offer is confirmed before a phone rings":      595,
+	"a home remembers how its device's invitations ended": 940,
 }
 
 // TestMutants shows that the simulator detects the absence of each rule, and that no known cause hides the failure.

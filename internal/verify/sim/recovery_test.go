@@ -204,7 +204,7 @@ func TestPromptEndAfterAKill(t *testing.T) {
 	)
 	ways := slices.DeleteFunc(slices.Clone(everyWay), func(w way) bool { return w.late || w.second })
 	exceptions := 0
-	for seed := range uint64(5000) {
+	for seed := range pick(1000, 5000) {
 		w := newWorld(seed, 3, Mutant{}, nil)
 		alice, bob := w.phone("alice"+w.anyUser(), "a"), w.phone(w.anyUser(), "b")
 		alice.connectTo(w.nodes[0])

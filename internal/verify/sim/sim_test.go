@@ -15,18 +15,23 @@ import (
 	"sync/atomic"
 	"testing"
 	"time"
+
+	"github.com/ringfleet/ringfleet/internal/verify/testmain"
 )
 
 var (
 	worlds      = flag.Uint64("homes.worlds", 300, "how many worlds")
 	sleeps      = flag.Uint64("homes.sleeps", 300, "how many worlds with a device that sleeps")
-	callWorlds  = flag.Uint64("homes.calls", 200, "how many worlds with short calls that go on after the accept")
-	longWorlds  = flag.Uint64("homes.long", 400, "how many worlds with one long call")
-	groupWorlds = flag.Uint64("homes.groups", 150, "how many worlds with a group call")
-	crowdWorlds = flag.Uint64("homes.crowds", 3, "how many worlds with many calls and too little capacity")
+	callWorlds  = flag.Uint64("homes.calls", pick(40, 200), "how many worlds with short calls that go on after the accept")
+	longWorlds  = flag.Uint64("homes.long", pick(40, 400), "how many worlds with one long call")
+	groupWorlds = flag.Uint64("homes.groups", pick(12, 150), "how many worlds with a group call")
+	crowdWorlds = flag.Uint64("homes.crowds", pick(1, 3), "how many worlds with many calls and too little capacity")
 	from        = flag.Uint64("homes.from", 0, "the first seed")
 	trace       = flag.Bool("homes.trace", false, "print what happens in the first one, and run no other")
 )
+
+// pick chooses a number of worlds. The searches for mutants have their own seeds, and do not depend on it.
+func pick(small, full uint64) uint64 { return testmain.Pick(small, full) }
 
 // TestWorlds runs many worlds and lists their failures by kind and cause (make sim). It fails for each failure without
 // the evidence of a published cause.

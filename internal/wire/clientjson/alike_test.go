@@ -16,6 +16,7 @@ import (
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/reflect/protoreflect"
 
+	"github.com/ringfleet/ringfleet/internal/verify/testmain"
 	"github.com/ringfleet/ringfleet/internal/wire/clientjson"
 	"github.com/ringfleet/ringfleet/messages/clientpb"
 )
@@ -82,7 +83,7 @@ func TestEncodesAlike(t *testing.T) {
 	for _, frame := range frames {
 		encodesAlike(t, frame)
 		eachField(frame.ProtoReflect().Descriptor(), nil, func(p path) {
-			for range 50 {
+			for range testmain.Pick(5, 50) {
 				m := frame.ProtoReflect().New()
 				r.fill(m, p)
 				if encodesAlike(t, m.Interface()) {
@@ -110,9 +111,11 @@ func TestEncodesNilAsEmpty(t *testing.T) {
 // that always fails would pass the comparisons.
 func TestUsualFramesTakeFastPath(t *testing.T) {
 	r := random{rand.New(rand.NewPCG(2, 2))}
+	// Each bit is an option. The small case has each option both set and not set.
+	styles := testmain.Pick([]int{0, 5, 10, 15}, []int{0, 1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15})
 	for _, frame := range frames {
 		eachField(frame.ProtoReflect().Descriptor(), nil, func(p path) {
-			for style := range 16 {
+			for _, style := range styles {
 				m := frame.ProtoReflect().New()
 				r.fill(m, p)
 				data, err := protojson.MarshalOptions{

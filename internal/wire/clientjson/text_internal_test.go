@@ -6,11 +6,14 @@ import (
 	"testing"
 
 	"github.com/go-json-experiment/json/jsontext"
+
+	"github.com/ringfleet/ringfleet/internal/verify/testmain"
 )
 
-// TestTextsAlike compares the fast functions with jsontext, for each pair of bytes at each position of a word.
+// TestTextsAlike compares the fast functions with jsontext, for each pair of bytes at each position of a word. The
+// small case has only the start of a word, and the position at which the pair spans two words.
 func TestTextsAlike(t *testing.T) {
-	for at := range 10 {
+	for _, at := range testmain.Pick([]int{0, 7}, []int{0, 1, 2, 3, 4, 5, 6, 7, 8, 9}) {
 		for pair := range 1 << 16 {
 			text := strings.Repeat("a", at) + string([]byte{byte(pair >> 8), byte(pair)}) + "\"z\\\r\n\t12"
 			want, wantErr := jsontext.AppendQuote([]byte("before"), text)
