@@ -35,7 +35,7 @@ const (
 	Kind_KIND_UNSPECIFIED Kind = 0
 	// A HomeMessage, for the node.
 	Kind_KIND_HOME Kind = 5
-	// An Events, for the node.
+	// Retired: copies of events travel as Replicas.
 	Kind_KIND_EVENTS Kind = 8
 	// A Replicas, for a node with the feature Replicas.
 	Kind_KIND_REPLICAS Kind = 9
@@ -1774,8 +1774,7 @@ func (x *Adder) GetReturnReason() string {
 	return ""
 }
 
-// Outcomes carries records of ended invitations. A node sends them when their users move to another node. It also sends
-// the records that it has from the other side of a call, after the node that kept them was lost.
+// Outcomes is retired: outcomes travel as Replicas.
 type Outcomes struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// At most 1,024.
@@ -1821,7 +1820,7 @@ func (x *Outcomes) GetOutcomes() []*RememberedOutcome {
 	return nil
 }
 
-// OutcomesHeard acknowledges Outcomes.
+// OutcomesHeard is retired, like Outcomes.
 type OutcomesHeard struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields
@@ -2612,7 +2611,7 @@ type AgentCall struct {
 	CallerName     string             `protobuf:"bytes,23,opt,name=caller_name,json=callerName,proto3" json:"caller_name,omitempty"`
 	CallerPicture  string             `protobuf:"bytes,24,opt,name=caller_picture,json=callerPicture,proto3" json:"caller_picture,omitempty"`
 	Video          bool               `protobuf:"varint,25,opt,name=video,proto3" json:"video,omitempty"`
-	// As in Terms. A live call with this field also has ended, so that an older node does not resume it as a call of two.
+	// As in Terms. A call with this field is in progress, although its field ended is set.
 	CallGroup []byte `protobuf:"bytes,26,opt,name=call_group,json=callGroup,proto3" json:"call_group,omitempty"`
 	Adder     *Adder `protobuf:"bytes,27,opt,name=adder,proto3" json:"adder,omitempty"`
 	// How often the epoch has risen since the API's device was last connected for this call.
@@ -3607,7 +3606,7 @@ func (*CallEntryHeard) Descriptor() ([]byte, []int) {
 	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{34}
 }
 
-// Events is a message between two nodes about events that await delivery to the back end.
+// Events is retired: copies of events travel as Replicas.
 type Events struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The sending node.
@@ -6044,7 +6043,7 @@ type Registered struct {
 	Callers [][]byte `protobuf:"bytes,7,rep,name=callers,proto3" json:"callers,omitempty"`
 	// As in Register, of the place in this message.
 	RaisedFrom uint64 `protobuf:"varint,8,opt,name=raised_from,json=raisedFrom,proto3" json:"raised_from,omitempty"`
-	// The directory is sure that no invitation to the user is under way. Older nodes never set it.
+	// The directory is sure that no invitation to the user is under way.
 	NoCallers bool `protobuf:"varint,9,opt,name=no_callers,json=noCallers,proto3" json:"no_callers,omitempty"`
 	// The back end has ended the device's logins up to this login number. 0: it has ended none.
 	EndedThrough  uint64 `protobuf:"varint,10,opt,name=ended_through,json=endedThrough,proto3" json:"ended_through,omitempty"`
@@ -6810,8 +6809,9 @@ func (*CallEnvelope_Limit) isCallEnvelope_Message() {}
 type LegSync struct {
 	state        protoimpl.MessageState `protogen:"open.v1"`
 	InvitationId []byte                 `protobuf:"bytes,1,opt,name=invitation_id,json=invitationId,proto3" json:"invitation_id,omitempty"`
-	// The side and the id of the sender's leg.
-	Side  Side   `protobuf:"varint,2,opt,name=side,proto3,enum=ringfleet.peer.v1.Side" json:"side,omitempty"`
+	// The side of the sender's leg.
+	Side Side `protobuf:"varint,2,opt,name=side,proto3,enum=ringfleet.peer.v1.Side" json:"side,omitempty"`
+	// Retired: own has the id.
 	LegId uint32 `protobuf:"varint,3,opt,name=leg_id,json=legId,proto3" json:"leg_id,omitempty"`
 	// The epoch of the sender's location, and a count of the changes of its leg. Together they order these messages.
 	Number uint64 `protobuf:"varint,4,opt,name=number,proto3" json:"number,omitempty"`
@@ -6825,20 +6825,18 @@ type LegSync struct {
 	Permitted bool `protobuf:"varint,9,opt,name=permitted,proto3" json:"permitted,omitempty"`
 	// The sender's device has no such leg. Only invitation_id, side and number are set with it.
 	Gone bool `protobuf:"varint,10,opt,name=gone,proto3" json:"gone,omitempty"`
-	// Present if the call was answered on the sender's side: for how long.
-	TalkUs *int64 `protobuf:"varint,11,opt,name=talk_us,json=talkUs,proto3,oneof" json:"talk_us,omitempty"`
-	// A home has measured talk_us; otherwise a device has reported it.
-	Measured bool `protobuf:"varint,12,opt,name=measured,proto3" json:"measured,omitempty"`
+	// Retired: own has the talk time and its source.
+	TalkUs   *int64 `protobuf:"varint,11,opt,name=talk_us,json=talkUs,proto3,oneof" json:"talk_us,omitempty"`
+	Measured bool   `protobuf:"varint,12,opt,name=measured,proto3" json:"measured,omitempty"`
 	// Present if the sender's device is not connected: for how long.
 	AwayUs *int64 `protobuf:"varint,13,opt,name=away_us,json=awayUs,proto3,oneof" json:"away_us,omitempty"`
 	// Absent: the leg goes on.
 	End *LegEnd `protobuf:"bytes,14,opt,name=end,proto3" json:"end,omitempty"`
 	// The sender's device knows the end, or its login is over.
 	Done bool `protobuf:"varint,15,opt,name=done,proto3" json:"done,omitempty"`
-	// A home of either side has emitted the event of the end.
+	// Retired: event_grade says whether the event was emitted.
 	EventEmitted bool `protobuf:"varint,17,opt,name=event_emitted,json=eventEmitted,proto3" json:"event_emitted,omitempty"`
-	// The sender's seat. Members without the feature "seats" send only leg_id, talk_us and measured, and none of the
-	// fields below.
+	// The sender's seat.
 	Own *CallSeat `protobuf:"bytes,18,opt,name=own,proto3" json:"own,omitempty"`
 	// What the sender knows about the seat of the receiver's user.
 	Yours *CallSeat `protobuf:"bytes,19,opt,name=yours,proto3" json:"yours,omitempty"`
@@ -6849,7 +6847,7 @@ type LegSync struct {
 	LimitVersion uint64 `protobuf:"varint,22,opt,name=limit_version,json=limitVersion,proto3" json:"limit_version,omitempty"`
 	// The sender has its end from the receiver.
 	Follows bool `protobuf:"varint,23,opt,name=follows,proto3" json:"follows,omitempty"`
-	// With event_emitted: how far that event can still be corrected (call.Grade), and its talk time.
+	// If a home has emitted the event of the end: how far it can still be corrected (call.Grade), and its talk time.
 	EventGrade  uint32 `protobuf:"varint,24,opt,name=event_grade,json=eventGrade,proto3" json:"event_grade,omitempty"`
 	EventTalkUs int64  `protobuf:"varint,25,opt,name=event_talk_us,json=eventTalkUs,proto3" json:"event_talk_us,omitempty"`
 	// The call may have ended elsewhere while the sender's node was paused or cut off.
