@@ -249,9 +249,9 @@ sim: ## Simulate 100,000 random clusters (minutes); SIMFLAGS='-homes.from N -hom
 # mutants, because it usually replays one story.
 .PHONY: stories
 stories: ## Judge the whole product in 2,000 random stories (minutes); STORYFLAGS='-stories.from N -stories.count 1 -stories.trace'
-	$(if $(STORYFLAGS),,go test ./internal/verify/stories -run '^TestMutants$$' -v -timeout 1h -stories.edits)
+	$(if $(STORYFLAGS),,TEST_FULL=1 go test ./internal/verify/stories -run '^TestMutants$$' -v -timeout 1h -stories.edits)
 	go test -c -o bin/stories.test ./internal/verify/stories
-	@bin/stories.test -test.run '^TestStories$$' -stories.count 2000 $(STORYFLAGS)
+	@TEST_FULL=1 bin/stories.test -test.run '^TestStories$$' -stories.count 2000 $(STORYFLAGS)
 
 # The tests in internal/verify/fleet that belong to `make compat`.
 COMPAT = TestOlder|TestReplaceCluster$$
