@@ -15,7 +15,7 @@ var (
 	// ErrJoining means that the node is joining its cluster. The error that wraps it says what the node waits for.
 	ErrJoining = peers.ErrJoining
 	// ErrCutOff means that the node sees less than half of its cluster. It serves again when it sees more, or after
-	// [Node.AcceptMembers]. The error is wrapped if the node is alone beside a cluster whose release is too old.
+	// [Node.AcceptMembers].
 	ErrCutOff = peers.ErrCutOff
 	// ErrDrained means that the node was drained. Restart it to serve again.
 	ErrDrained = node.ErrDrained

@@ -14,7 +14,7 @@ const ProtocolVersion = 3
 // Lifecycle is the state of a member. Each member sets its own.
 type Lifecycle uint8
 
-// The lifecycle of a member, in order.
+// The lifecycle of a member, in order. Only a member that has served alone can return to Joining.
 const (
 	Joining  Lifecycle = 0 // started, owns no shards yet
 	Serving  Lifecycle = 1 // owns shards

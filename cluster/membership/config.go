@@ -86,8 +86,6 @@ type Config struct {
 	// TooOld returns an error for a node whose release cannot be a member. The node is rejected, and the error is logged.
 	// TooOld is called like Spare. By default no node is too old that speaks this version of the peer protocol.
 	TooOld func(cluster.Member) error
-	// OnOlder is called with the result of [Membership.Older] when that may have changed. It should return quickly.
-	OnOlder func([]cluster.Member)
 	// Lifecycle is the first lifecycle of this node. The default is cluster.Joining.
 	Lifecycle cluster.Lifecycle
 	// Seeds are addresses of other members. A seed is IP:port, name:port or file:PATH. A name may resolve to several
@@ -143,9 +141,6 @@ func (c Config) withDefaults() (Config, error) {
 	}
 	if c.TooOld == nil {
 		c.TooOld = func(cluster.Member) error { return nil }
-	}
-	if c.OnOlder == nil {
-		c.OnOlder = func([]cluster.Member) {}
 	}
 	if c.Late == nil {
 		c.Late = func(cluster.Member) bool { return false }

@@ -59,20 +59,18 @@ func (m *Membership) checkRelease(gossip string, member cluster.Member) error {
 
 // watchOlder pings the older nodes for as long as there are any.
 func (m *Membership) watchOlder() {
-	var again <-chan time.Time
 	for {
+		var again <-chan time.Time
+		met := m.metOlder
+		if len(m.Older()) > 0 {
+			again, met = time.After(reprobeInterval), nil
+		}
 		select {
 		case <-m.ctx.Done():
 			return
-		case <-m.metOlder:
+		case <-met:
 		case <-again:
-			again = nil
 			m.pingOlder()
-		}
-		older := m.Older()
-		m.config.OnOlder(older)
-		if again == nil && len(older) > 0 {
-			again = time.After(reprobeInterval)
 		}
 	}
 }

@@ -22,7 +22,7 @@ const (
 
 // Ring is an invitation of the agent, as the members hold it.
 type Ring struct {
-	Record string        // only the agent reads it; "": the agent runs an earlier release
+	Record string        // only the agent reads it
 	Short  string        // Record without the content
 	For    time.Duration // how long the members hold it; 0: it has ended
 }

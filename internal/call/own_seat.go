@@ -63,7 +63,7 @@ func (l *leg) ownEndIn(in *Sync) invitation.CallEnd {
 	end := *cmp.Or(in.Group.YourEnd, &invitation.CallEnd{Reason: invitation.CallHungUp})
 	switch {
 	case end.By == 0:
-	case end.By == in.Side && in.Group.Detailed: // older nodes do not convert the sides
+	case end.By == in.Side && in.Group.Detailed: // the sides are converted only in a roster with details
 		end.By = opposite(l.side)
 	default:
 		end.By = l.side

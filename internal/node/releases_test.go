@@ -3,6 +3,7 @@ package node_test
 import (
 	"errors"
 	"log/slog"
+	"slices"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -65,7 +66,7 @@ func (r *releases) startOther(name string, features cluster.Features, l cluster.
 }
 
 // wantWaiting checks that nodes are not ready, even if an operator accepts their members, and that they say why.
-func (r *releases) wantWaiting(want error, nodes ...*ringfleet.Node) {
+func (r *releases) wantWaiting(nodes ...*ringfleet.Node) {
 	r.Helper()
 	for _, node := range nodes {
 		if err := node.AcceptMembers(); err != nil {
@@ -73,8 +74,9 @@ func (r *releases) wantWaiting(want error, nodes ...*ringfleet.Node) {
 		}
 		for range 300 {
 			time.Sleep(200 * time.Millisecond)
-			if err := node.Ready(); !errors.Is(err, want) || !strings.Contains(err.Error(), peers.PreviousRelease) {
-				r.Fatalf("%s says %v, want %v with the previous release", node.Name(), err, want)
+			err := node.Ready()
+			if !errors.Is(err, ringfleet.ErrJoining) || !strings.Contains(err.Error(), peers.PreviousRelease) {
+				r.Fatalf("%s says %v, want that it waits for the previous release", node.Name(), err)
 			}
 		}
 	}
@@ -112,12 +114,16 @@ func TestOlderNodeIsRefused(t *testing.T) {
 	})
 }
 
-func TestClusterGrowsBesideAnOlderNodeThatServes(t *testing.T) {
+func TestClusterGrowsAndShrinksBesideAnOlderNodeThatServes(t *testing.T) {
 	runReleases(t, func(r *releases) {
 		a, b := r.startNode("a"), r.startNode("b")
 		r.startOther("old", olderRelease, cluster.Serving)
 		r.wantServing(a, b)
-		r.wantServing(a, b, r.startNode("c"))
+		c := r.startNode("c")
+		r.wantServing(a, b, c)
+		r.cluster.Stop("a")
+		r.cluster.Stop("b")
+		r.wantServing(c)
 	})
 }
 
@@ -127,7 +133,7 @@ func TestNewNodesWaitUntilAnOlderClusterHasStopped(t *testing.T) {
 		runReleases(t, func(r *releases) {
 			old := r.startOther("old", features, cluster.Serving)
 			a, b := r.startNode("a"), r.startNode("b")
-			r.wantWaiting(ringfleet.ErrJoining, a, b)
+			r.wantWaiting(a, b)
 			old.Stop()
 			r.wantServing(a, b)
 		})
@@ -139,7 +145,7 @@ func TestNewNodeWaitsUntilTheEarlierUpgradeIsComplete(t *testing.T) {
 		r.startOther("previous", previousRelease, cluster.Serving)
 		old := r.startOther("old", olderRelease, cluster.Serving)
 		a := r.startNode("a")
-		r.wantWaiting(ringfleet.ErrJoining, a)
+		r.wantWaiting(a)
 		old.Stop()
 		time.Sleep(time.Minute)
 		if err := a.Ready(); err != nil {
@@ -153,8 +159,13 @@ func TestNodeStopsServingAloneWhenItMeetsAnOlderCluster(t *testing.T) {
 	runReleases(t, func(r *releases) {
 		a := r.startNode("a")
 		old := r.startOther("old", olderRelease, cluster.Serving)
-		r.wantWaiting(ringfleet.ErrCutOff, a)
+		r.wantWaiting(a)
+		if owners := old.View().Owners(); !slices.Equal(owners, []string{"old"}) {
+			r.Errorf("the older cluster gives its shards to %v", owners)
+		}
 		old.Stop()
 		r.wantServing(a)
+		caller, callee := rawCall(r.T, 0, a, a)
+		wantCall(r.T, caller, callee)
 	})
 }

@@ -11,7 +11,7 @@ import (
 // state at each node that it has told, including the user's former owners, which may become owners again.
 
 // leasedBusyTime is how long the "busy" of a registration lasts even without a lease, if the home has not been renewing
-// it. The owner may be too new to hold a lease yet, or too old to know leases.
+// it. The owner may be too new to hold a lease yet.
 const leasedBusyTime = time.Minute
 
 // busyLease is what a home has registered under leases.

@@ -43,9 +43,22 @@ const (
 	waitsForView = "the other nodes do not see it as serving yet"
 )
 
-// join makes this node an owner of shards, as soon as it can serve them.
+// join makes this node an owner of shards, as soon as it can serve them. If the node serves alone and then meets an older
+// cluster, it gives its shards up and joins again. The older nodes accept it, and would send it a share of their users.
 func (p *Peers) join(ctx context.Context) {
 	defer close(p.joinDone)
+	for p.beginServing(ctx) && p.awaitOlderCluster(ctx) {
+		p.setWaitReason(waitsForOlder, 0)
+		p.joined.Store(false)
+		p.setYielding(true)
+		if err := p.gossip.Load().SetLifecycle(cluster.Joining); err != nil {
+			return // the node is already leaving
+		}
+	}
+}
+
+// beginServing waits until this node can serve, and makes it an owner of shards. It returns false if the node stops.
+func (p *Peers) beginServing(ctx context.Context) bool {
 	ticker := time.NewTicker(pollInterval)
 	defer ticker.Stop()
 	began := time.Now()
@@ -54,15 +67,17 @@ func (p *Peers) join(ctx context.Context) {
 		reason := p.obstacle(time.Since(began))
 		switch {
 		case isServing && p.isAccepted():
+			p.waitReason.Store(nil)
+			p.setYielding(false)
 			p.joined.Store(true)
-			return
+			return true
 		case isServing:
 			reason = waitsForView
 		case reason == "":
 			p.logAlone(time.Since(began))
 			p.startDirectory()
 			if err := p.gossip.Load().SetLifecycle(cluster.Serving); err != nil {
-				return // the node is already leaving
+				return false // the node is already leaving
 			}
 			isServing = true
 			continue
@@ -70,7 +85,7 @@ func (p *Peers) join(ctx context.Context) {
 		p.setWaitReason(reason, time.Since(began))
 		select {
 		case <-ctx.Done():
-			return
+			return false
 		case <-ticker.C:
 		}
 	}
@@ -119,7 +134,7 @@ func (p *Peers) setWaitReason(reason string, since time.Duration) {
 func (p *Peers) obstacle(waited time.Duration) string {
 	// The older nodes are read last, because the gossip notes them before it changes the view or ends a round of joining.
 	seeds, view := p.gossip.Load().Seeds(), p.router.View()
-	if len(p.gossip.Load().Older()) > 0 && !hasUpgraded(view) {
+	if len(p.gossip.Load().Older()) > 0 && !p.hasUpgraded(view) {
 		return waitsForOlder
 	}
 	late := waited >= p.cluster.JoinTimeout || seeds.OnlySelf && waited >= maxWaitAsOnlySeed
@@ -173,8 +188,6 @@ func (p *Peers) Joined() bool { return p.Alone() || p.joined.Load() }
 // [ErrCutOff].
 func (p *Peers) Ready() error {
 	switch reason := p.waitReason.Load(); {
-	case p.yields.Load():
-		return errBesideOlder
 	case p.Joined() && p.cutOff.Load():
 		return ErrCutOff
 	case p.Joined():

@@ -99,7 +99,6 @@ type Peers struct {
 	joinDone    chan struct{}          // closed when join has returned
 	seenOthers  atomic.Bool            // another member has served
 	cutOff      atomic.Bool
-	yields      atomic.Bool // this node is cut off because it is alone beside an older cluster
 	lateness    lateness
 	// hearsMinority is set while fewer than half of the quorum's members answer this node.
 	hearsMinority atomic.Bool
@@ -110,7 +109,7 @@ type Peers struct {
 
 	mu       sync.Mutex // guards the following
 	last     cluster.View
-	older    []cluster.Member // nodes that are too old, and that serve
+	yields   bool // see setYielding
 	quorum   quorum
 	unlinked unlinked
 	moves    taskQueue // calls of Config.Changed
@@ -212,7 +211,6 @@ func (p *Peers) Announce(client net.Addr) error {
 	config.Spare = p.spare
 	config.Late = p.late
 	config.TooOld = tooOld
-	config.OnOlder = p.setOlder
 	config.Features = cluster.SupportedFeatures() &^ p.config.Unused
 	config.NameTimeout = min(p.cluster.JoinTimeout, maxWaitForName)
 	gossip, err := membership.Start(config)

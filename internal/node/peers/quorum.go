@@ -61,12 +61,7 @@ func (q *quorum) accept(now cluster.View, links unlinked) {
 // updateCutOff updates the quorum for the latest view, and decides whether this node is cut off. The caller holds p.mu.
 func (p *Peers) updateCutOff(before cluster.View) {
 	lost := p.quorum.update(before, p.last, p.unlinked)
-	yields := p.aloneBesideOlder()
-	yielded := p.yields.Swap(yields)
-	if yields && !yielded {
-		p.config.Logger.Error("cannot join the cluster", "reason", waitsForOlder, "older_nodes", namesOf(p.older))
-	}
-	p.setCutOff(lost || yields)
+	p.setCutOff(lost || p.yields)
 }
 
 // setCutOff changes whether this node is cut off, and calls Config.CutOff. The caller holds p.mu.
@@ -75,7 +70,7 @@ func (p *Peers) setCutOff(off bool) {
 		return
 	}
 	switch {
-	case p.yields.Load(): // updateCutOff has logged the reason
+	case p.yields: // join logs the reason
 	case off:
 		members := renamed.WithOldKeys(slog.Int("visible_members", len(p.last.Members)),
 			slog.Int("expected_members", len(p.quorum.names)))
@@ -127,7 +122,7 @@ func (p *Peers) AcceptMembers() error {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.quorum.accept(p.last, p.unlinked)
-	p.setCutOff(p.yields.Load())
+	p.setCutOff(p.yields)
 	p.updateHomes()
 	p.acceptAlone.Store(true)
 	return nil

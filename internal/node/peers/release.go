@@ -1,10 +1,13 @@
 package peers
 
 import (
+	"context"
 	"fmt"
 	"slices"
+	"time"
 
 	"github.com/ringfleet/ringfleet/cluster"
+	"github.com/ringfleet/ringfleet/internal/sys/alignedtick"
 )
 
 // A node shares a cluster only with its own release, the previous release and the next release. So the node needs no
@@ -21,19 +24,14 @@ const (
 	requiredFeatures = (lastRequired<<1 - 1) &^ optionalFeatures
 )
 
+// olderCheckInterval is how often a node that serves alone checks whether it has met an older cluster.
+const olderCheckInterval = time.Second
+
 const upgradeHint = "upgrade the older nodes to the release " + PreviousRelease + " first, or stop all of them " +
 	"(docs/upgrading.md)"
 
 // waitsForOlder is the reason why a node does not serve beside an older cluster.
 const waitsForOlder = "the cluster has nodes that are too old for this node: " + upgradeHint
-
-// errBesideOlder is the form of [ErrCutOff] for a node that was serving alone when it met an older cluster.
-var errBesideOlder error = besideOlder{}
-
-type besideOlder struct{}
-
-func (besideOlder) Error() string { return "ringfleet: " + waitsForOlder }
-func (besideOlder) Unwrap() error { return ErrCutOff }
 
 // tooOld implements membership.Config.TooOld.
 func tooOld(m cluster.Member) error {
@@ -43,30 +41,42 @@ func tooOld(m cluster.Member) error {
 	return fmt.Errorf("its release is too old for this node: %s", upgradeHint)
 }
 
-// hasUpgraded reports whether a member serves that refuses older nodes, too. An older node is then a stray that must not
-// keep new nodes from joining. Otherwise the older node is a part of the cluster, because the previous release accepts it.
-func hasUpgraded(view cluster.View) bool {
+// hasUpgraded reports whether another member serves that refuses older nodes, too. An older node is then a stray that
+// must not keep new nodes from joining. Otherwise the older node is a part of the cluster, because the previous release
+// accepts it.
+func (p *Peers) hasUpgraded(view cluster.View) bool {
 	return slices.ContainsFunc(view.Members, func(m cluster.Member) bool {
-		return m.Lifecycle == cluster.Serving && m.Features.Has(cluster.FeatureRefusesOld)
+		return p.isOther(m) && m.Features.Has(cluster.FeatureRefusesOld)
 	})
 }
 
-// setOlder implements membership.Config.OnOlder.
-func (p *Peers) setOlder(older []cluster.Member) {
+// awaitOlderCluster waits until this node, which serves alone, meets older nodes that serve, too. That happens to a node
+// that has no addresses to join, or that has reached none of them in time. It returns false if ctx is done, or as soon
+// as this node has had another member: it is then a part of a running cluster, which older nodes must not affect.
+func (p *Peers) awaitOlderCluster(ctx context.Context) bool {
+	for !p.seenOthers.Load() {
+		if len(p.gossip.Load().Older()) > 0 {
+			return true
+		}
+		select {
+		case <-ctx.Done():
+			return false
+		case <-time.After(alignedtick.Next(olderCheckInterval)):
+		}
+	}
+	return false
+}
+
+// setYielding changes whether this node has stopped serving because of an older cluster. Such a node counts as cut off,
+// so that it sends its devices away.
+func (p *Peers) setYielding(yields bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	p.older = older
-	if p.aloneBesideOlder() != p.yields.Load() {
+	if p.yields != yields {
+		p.yields = yields
 		p.updateCutOff(p.last)
 		p.updateHomes()
 	}
-}
-
-// aloneBesideOlder reports whether this node serves as the only member while older nodes serve, too. That happens to a
-// node that has no addresses to join, or that has reached none of them in time. The caller holds p.mu.
-func (p *Peers) aloneBesideOlder() bool {
-	members := p.last.Members
-	return len(p.older) > 0 && len(members) == 1 && members[0].Lifecycle == cluster.Serving
 }
 
 func namesOf(members []cluster.Member) []string {

@@ -8,7 +8,6 @@ import (
 	"github.com/ringfleet/ringfleet/internal/verify/stories/judge"
 	"github.com/ringfleet/ringfleet/internal/verify/testdb"
 	"github.com/ringfleet/ringfleet/internal/verify/testmain"
-	"github.com/ringfleet/ringfleet/store"
 )
 
 // openStore opens a new store. At full size it is the store of production, and otherwise it has cheaper connections.
@@ -16,26 +15,9 @@ func (w *world) openStore() {
 	w.storePath = filepath.Join(w.t.TempDir(), "ringfleet.db")
 	if testmain.Full() {
 		w.store = testdb.Open(w.t, w.storePath)
-		return
+	} else {
+		w.store = testdb.Quick(w.t, w.storePath)
 	}
-	if err := os.WriteFile(w.storePath, nil, 0o600); err != nil {
-		w.t.Fatal(err)
-	}
-	plain := w.openFile()
-	defer plain.Close()
-	db := sql.OpenDB(cachingConnector{plain.Driver(), w.storePath})
-	const connections = 8 // see store.Config
-	db.SetMaxOpenConns(connections)
-	db.SetMaxIdleConns(connections)
-	var err error
-	if w.store, err = store.New(store.Config{DB: db, Dialect: store.SQLite, Name: w.storePath}); err != nil {
-		w.t.Fatal(err)
-	}
-	w.t.Cleanup(func() {
-		if err := w.store.Close(); err != nil {
-			w.t.Error(err)
-		}
-	})
 }
 
 // openFile opens the store's file without the store. The caller closes the result.
