@@ -72,7 +72,8 @@ func (l *Log) raiseHere(_ context.Context, r *peerpb.SeenMark) (*peerpb.SeenMark
 
 // raise raises a user's mark in memory, and returns it.
 func (l *Log) raise(ctx context.Context, user invitation.User, untilMs int64) (time.Time, error) {
-	response, err := l.nodes.DoAt(ctx, l.owner(user), rpc.RaiseSeen, &peerpb.SeenMark{User: string(user), UntilMs: untilMs})
+	request := &peerpb.SeenMark{User: string(user), UntilMs: untilMs}
+	response, err := l.nodes.DoAt(ctx, l.owner(user), rpc.RaiseSeen, request)
 	mark, _ := response.(*peerpb.SeenMark)
 	return time.UnixMilli(mark.GetUntilMs()), err
 }

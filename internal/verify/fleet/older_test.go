@@ -79,7 +79,8 @@ func removeOlderPrograms() {
 // TestOlderPrograms runs the programs of each promised commit against a node of this commit, and the clients of this
 // commit against a node of the promised commit. The load generators check every call.
 func TestOlderPrograms(t *testing.T) {
-	forPromised(t, testOlderPrograms, fleet.BeforeLeases, fleet.BeforeTransfers, fleet.BeforeGroups, fleet.BeforeCalls, promised)
+	forPromised(t, testOlderPrograms,
+		fleet.BeforeLeases, fleet.BeforeTransfers, fleet.BeforeGroups, fleet.BeforeCalls, promised)
 }
 
 func testOlderPrograms(t *testing.T, commit string) {
