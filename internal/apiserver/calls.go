@@ -6,6 +6,7 @@ import (
 	"connectrpc.com/connect"
 
 	"github.com/ringfleet/ringfleet/internal/rpc"
+	"github.com/ringfleet/ringfleet/internal/rpc/apierror"
 	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/messages/apipb"
 	"github.com/ringfleet/ringfleet/messages/apipb/apipbconnect"
@@ -45,8 +46,12 @@ func (s calls) HangUp(
 	if !invitation.ValidText(r.Msg.GetText(), invitation.MaxEndText) {
 		return nil, invalid("text: want at most %d bytes of UTF-8", invitation.MaxEndText)
 	}
-	if r.Msg.GetEverybody() && r.Msg.GetInvitationId() == "" {
+	switch {
+	case !r.Msg.GetEverybody():
+	case r.Msg.GetInvitationId() == "":
 		return nil, invalid("invitation_id: is required with everybody")
+	case !s.config.EndsForAll():
+		return nil, apierror.New(connect.CodeFailedPrecondition, "everybody: not all nodes of the cluster are upgraded")
 	}
 	return do[apipb.HangUpResponse](ctx, s.Server, to, rpc.HangUp, r)
 }

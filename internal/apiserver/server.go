@@ -63,6 +63,9 @@ type Config struct {
 	Backend Backend
 	// Ready returns an error while the node does not serve, for health checks. The default always returns nil.
 	Ready func() error
+	// EndsForAll reports whether all nodes can end a call for everybody. The default always returns true.
+	// A node leaves it unset, because all members can.
+	EndsForAll func() bool
 	// Tokens authenticates the callers. If it is nil, anybody may call every procedure, which is only suitable for
 	// development on loopback.
 	Tokens *tokenfile.Tokens
@@ -96,6 +99,9 @@ func New(config Config) (*Server, error) {
 	}
 	if config.Timeout == 0 {
 		config.Timeout = DefaultTimeout
+	}
+	if config.EndsForAll == nil {
+		config.EndsForAll = func() bool { return true }
 	}
 	if config.Logger == nil {
 		config.Logger = slog.New(slog.DiscardHandler)
