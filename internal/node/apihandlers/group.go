@@ -122,7 +122,7 @@ func (h *Handlers) findGroup(
 		return nil, err
 	}
 	if len(callees) > 0 && record == nil {
-		// An error is ignored, because a call is lost only together with two nodes.
+		// An error is ignored, because a call is lost only if two nodes are lost.
 		lost, _ := h.config.Users.Lost(ctx, caller, key, usersOf(callees))
 		known.Add(lost)
 	}

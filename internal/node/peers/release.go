@@ -41,9 +41,9 @@ func tooOld(m cluster.Member) error {
 	return fmt.Errorf("its release is too old for this node: %s", upgradeHint)
 }
 
-// hasUpgraded reports whether another member serves that refuses older nodes, too. An older node is then a stray that
-// must not keep new nodes from joining. Otherwise the older node is a part of the cluster, because the previous release
-// accepts it.
+// hasUpgraded reports whether another serving member also refuses nodes that are too old. If so, such a node is outside
+// the cluster, and must not keep this node from joining. If not, it may be a member of the cluster, because nodes of the
+// previous release accept it.
 func (p *Peers) hasUpgraded(view cluster.View) bool {
 	return slices.ContainsFunc(view.Members, func(m cluster.Member) bool {
 		return p.isOther(m) && m.Features.Has(cluster.FeatureRefusesOld)

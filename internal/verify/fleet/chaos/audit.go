@@ -46,7 +46,8 @@ type auditResult struct {
 func (c *chaosRun) keep(call generator.Seen) {
 	c.seen.mu.Lock()
 	defer c.seen.mu.Unlock()
-	if (c.services != nil || len(call.Excuses) > 0) && len(c.seen.all) < maxAudited {
+	needsAudit := c.services != nil || len(call.Excuses) > 0
+	if needsAudit && len(c.seen.all) < maxAudited {
 		c.seen.all = append(c.seen.all, call)
 	}
 }
