@@ -42,8 +42,8 @@ func tooOld(m cluster.Member) error {
 }
 
 // hasUpgraded reports whether another serving member also refuses nodes that are too old. If so, such a node is outside
-// the cluster, and must not keep this node from joining. If not, it may be a member of the cluster, because nodes of the
-// previous release accept it.
+// the cluster, and must not keep this node from joining. If not, it may be a member of the cluster, because nodes of
+// the previous release accept it.
 func (p *Peers) hasUpgraded(view cluster.View) bool {
 	return slices.ContainsFunc(view.Members, func(m cluster.Member) bool {
 		return p.isOther(m) && m.Features.Has(cluster.FeatureRefusesOld)
