@@ -302,6 +302,12 @@ var migrations = []migration{{
 		)`,
 		`CREATE INDEX IF NOT EXISTS ringfleet_deleted_time ON ringfleet_deleted (until_at)`,
 	},
+}, {
+	minReader: 1,
+	statements: []string{
+		// The number of failed deliveries for which the event itself may be the cause; see backlog.go.
+		`ALTER TABLE ringfleet_backlog ADD COLUMN {unless present} failures INTEGER NOT NULL DEFAULT 0`,
+	},
 }}
 
 // probes name the columns that this version uses. They fail if one is missing.
@@ -313,7 +319,7 @@ var probes = []string{
 	`SELECT ` + callLimitColumns + `, user_hash FROM ringfleet_call_limits LIMIT 0`,
 	`SELECT ` + logoutColumns + `, user_hash FROM ringfleet_logouts LIMIT 0`,
 	`SELECT ` + stayColumns + ` FROM ringfleet_stays LIMIT 0`,
-	`SELECT ` + backlogColumns + ` FROM ringfleet_backlog LIMIT 0`,
+	`SELECT ` + backlogColumns + `, failures FROM ringfleet_backlog LIMIT 0`,
 	`SELECT ` + draftColumns + ` FROM ringfleet_drafts LIMIT 0`,
 	`SELECT cluster_name, run, seen_at FROM ringfleet_runs LIMIT 0`,
 	`SELECT id, deployment, cluster_name FROM ringfleet_owner LIMIT 0`,
