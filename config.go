@@ -114,6 +114,10 @@ type Config struct {
 	// HistoryOwner is the name by which the store tells this deployment from others. The default is the name of Cluster
 	// with its namespace, or "ringfleet" for a single node.
 	HistoryOwner string
+	// SpoolDir is an existing directory in which records and final events wait while Store fails or rejects the node. It
+	// needs HistoryRetention. Its disk must outlast the node, and the next start needs the same Name and ClientAddress.
+	// The default is the directory of an SQLite store. With PostgreSQL the default is none, so they wait in memory.
+	SpoolDir string
 	// Push wakes the devices of a callee with push notifications; see package [push]. It needs Events.Links, and a store
 	// for the registrations. The default is to send none. All nodes of a cluster need the same settings.
 	Push push.Config

@@ -72,7 +72,7 @@ func (c Config) node() node.Config {
 	}
 	out.Store, out.HistoryRetention, out.Push = c.Store, c.HistoryRetention, c.Push
 	out.HistoryOwner, out.HistoryConfirm = c.historyOwner(), c.HistoryConfirm
-	out.DeploymentID = c.DeploymentID
+	out.DeploymentID, out.SpoolDir = c.DeploymentID, c.SpoolDir
 	out.TicketKeys, out.LiveKit = c.TicketKeys, c.LiveKit.settings()
 	if c.Cluster != nil {
 		out.GossipKeys = c.Cluster.GossipKeys

@@ -5,6 +5,7 @@ import (
 	"database/sql"
 	"errors"
 	"fmt"
+	"strings"
 
 	"github.com/ringfleet/ringfleet/internal/saved"
 )
@@ -49,9 +50,24 @@ func (s *Store) checkOwner(ctx context.Context, q querier) (take bool, err error
 		// A database in use needs a confirmation. Otherwise a staging node could lock out a production without an id.
 		return isUnused(ctx, q)
 	}
-	return false, fmt.Errorf("%w: its owner has --deployment-id %s and the cluster %s. Correct --store, or use these "+
-		"values if this node is part of that deployment. To lock the owner out, add --history-confirm %s",
-		ErrForeign, owner.ID, owner.Cluster, confirmation)
+	return false, fmt.Errorf("%w: its owner has --deployment-id %s and the cluster %s, but this node has %s. "+
+		"Correct --store, or use the owner's values if this node is part of that deployment. "+
+		"To lock the owner out, add --history-confirm %s",
+		ErrForeign, owner.ID, owner.Cluster, difference(claim.Owner, owner), confirmation)
+}
+
+// difference names the settings in which a node differs from the owner.
+func difference(node, owner saved.Owner) string {
+	var settings []string
+	if node.ID == "" {
+		settings = append(settings, "no --deployment-id")
+	} else if node.ID != owner.ID {
+		settings = append(settings, "--deployment-id "+node.ID)
+	}
+	if node.Cluster != owner.Cluster {
+		settings = append(settings, "the cluster "+node.Cluster+" (--cluster-name and --cluster-namespace)")
+	}
+	return strings.Join(settings, " and ")
 }
 
 func isUnused(ctx context.Context, q querier) (unused bool, err error) {

@@ -47,6 +47,7 @@ type Config struct {
 	HistoryOwner     string // the cluster's name in the store
 	HistoryConfirm   string
 	DeploymentID     string
+	SpoolDir         string
 
 	CallGrace              time.Duration
 	TicketKeys, GossipKeys [][]byte

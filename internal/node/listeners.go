@@ -174,6 +174,7 @@ func (n *Node) AdminHandler() http.Handler {
 		Gatherer: n.metrics.all(), Ready: n.Ready, Status: func() any { return n.config.Status(n.State()) },
 		StatusOfAll: n.statusOfAll, AcceptMembers: n.peers.AcceptMembers, Events: n.eventsHandler(), Tokens: n.tokens,
 		OpenMetrics: n.config.Admin.OpenMetrics, NoPage: n.config.Admin.NoPage, Explain: n.explainHandler(),
+		Warning: n.storage.Rejection,
 	}.Handler()
 }
 

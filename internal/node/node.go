@@ -157,7 +157,7 @@ func (n *Node) open() (err error) {
 	n.storage = storage.New(storage.Config{
 		Store: c.Store, Retention: c.HistoryRetention, PushStore: c.Push.Store, WallClock: c.WallClock, Logger: c.Logger,
 		Cluster: c.HistoryOwner, Confirm: saved.Confirmations(c.HistoryConfirm), Forget: n.forgetErased,
-		Deployment: c.DeploymentID, Events: c.Events,
+		Deployment: c.DeploymentID, Events: c.Events, Node: c.Name, Address: c.ClientAddress, SpoolDir: c.SpoolDir,
 	})
 	n.callLog = calllog.New(calllog.Config{
 		Self: c.Name, Storage: n.storage, Linger: c.Session.WithDefaults().Timers.Linger, WallClock: c.WallClock,

@@ -36,6 +36,7 @@ type State struct {
 	Cluster      *observe.ClusterState // nil for a node that is alone
 	GossipKeys   []string              // short names of the keys
 	Store        *storage.Status       // nil for a node without a store
+	Unrecorded   []string              // warnings about records that do not reach the history
 	Sinks        []events.SinkStatus
 }
 
@@ -57,7 +58,7 @@ func (n *Node) State() State {
 	if g := n.peers.Gossip(); g != nil {
 		s.GossipKeys = g.KeyIDs()
 	}
-	s.Store = n.storage.Status()
+	s.Store, s.Unrecorded = n.storage.Status(), n.storage.Warnings()
 	if stream := n.Events(); stream != nil {
 		s.Sinks = stream.Status()
 	}
@@ -73,8 +74,9 @@ func (s State) Warnings() []string {
 	warnings := []string{}
 	warn := func(format string, args ...any) { warnings = append(warnings, fmt.Sprintf(format, args...)) }
 	if s.Store != nil && s.Store.Error != "" {
-		warn("The store fails, so calls and push registrations are not saved: %s.", s.Store.Error)
+		warn("The store fails, so it gets no calls and no push registrations: %s.", s.Store.Error)
 	}
+	warnings = append(warnings, s.Unrecorded...)
 	for _, sink := range s.Sinks {
 		if sink.Disabled {
 			warn("The sink %q gets no events, because its receiver has answered that it is gone (410).", sink.Sink)

@@ -215,7 +215,7 @@ func parse(args, environ []string) (*settings, error) {
 // read sets the flags of f, and then calls resolve. Its errors are the errors of parse.
 func (s *settings) read(f *flag.FlagSet, args, environ []string, resolve func(failed bool) error) error {
 	f.SetOutput(io.Discard)
-	s.flags = f
+	s.flags, s.store.stateDirectory = f, stateDirectoryIn(environ)
 	synonyms := maps.Clone(renamed.Settings) // a relay lacks most of these settings
 	maps.DeleteFunc(synonyms, func(_, name string) bool { return f.Lookup(name) == nil })
 	var err error
@@ -268,7 +268,7 @@ func (s *settings) resolve(failed bool) error {
 	errs = append(errs, s.trace.resolve(&s.node), s.resolveAuth(), s.edge.resolve(&s.node), s.invite.resolve(&s.node),
 		s.resolveICE(), s.liveKit.resolve(&s.node), s.checkNodes(), s.checkAdmin())
 	errs = append(errs, s.push.resolve(&s.node), s.store.resolve(&s.node, s.push.file != ""))
-	errs = append(errs, s.store.resolveDeployment(&s.node))
+	errs = append(errs, s.store.resolveDeployment(&s.node), s.store.resolveSpool(&s.node))
 	failed = failed || errors.Join(errs...) != nil
 	s.node.Events, err = s.events.resolve(failed || s.check || s.nodes > 0)
 	if s.events.setsBacklog() && s.node.HistoryRetention == 0 {

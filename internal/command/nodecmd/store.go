@@ -15,6 +15,7 @@ import (
 	"github.com/ringfleet/ringfleet/internal/files/redact"
 	"github.com/ringfleet/ringfleet/internal/files/textfile"
 	"github.com/ringfleet/ringfleet/internal/sys/days"
+	"github.com/ringfleet/ringfleet/store"
 	"github.com/ringfleet/ringfleet/store/postgres"
 	"github.com/ringfleet/ringfleet/store/sqlite"
 )
@@ -26,6 +27,8 @@ const defaultStore = "ringfleet.db"
 type storeSettings struct {
 	location                   string
 	deployment, deploymentFile string
+	spoolDir                   string
+	stateDirectory             string   // from systemd
 	warnings                   []string // about settings that are valid, but probably mistakes
 }
 
@@ -54,10 +57,47 @@ func (s *storeSettings) register(f *flag.FlagSet, node *ringfleet.Config) {
 		"`duration` for which the store keeps the history of calls, such as 30d or 1y (m is minutes); 0: no history")
 	f.StringVar(&node.HistoryConfirm, "history-confirm", "",
 		"comma-separated `changes` from the node's warnings, to apply a lower history-retention, events-age or "+
-			"events-backlog at once, or to take over the store of another cluster or deployment")
+			"events-backlog at once, or to take over the store or a spool file of another cluster or deployment")
 	f.StringVar(&s.deployment, "deployment-id", "",
 		"`id` of this deployment, the same on all nodes; a store that remembers it rejects other deployments; default: none")
 	f.StringVar(&s.deploymentFile, "deployment-id-file", "", "`file` with the value of deployment-id")
+	flagset.Text(f, &s.spoolDir, "spool-dir", auto,
+		"`directory` in which records wait while the store fails, on a disk that outlasts the node; auto: none in a "+
+			"cluster of several machines, otherwise systemd's state directory, the directory of the SQLite file, or the "+
+			"working directory", auto)
+}
+
+// stateDirectoryIn returns the first directory of StateDirectory= in a systemd unit, or "".
+func stateDirectoryIn(environ []string) string {
+	for _, variable := range environ {
+		if list, ok := strings.CutPrefix(variable, "STATE_DIRECTORY="); ok {
+			first, _, _ := strings.Cut(list, ":")
+			return first
+		}
+	}
+	return ""
+}
+
+// resolveSpool runs after resolve. The default prefers a directory that does not depend on the setting store, because
+// that setting may be the mistake.
+func (s *storeSettings) resolveSpool(node *ringfleet.Config) (err error) {
+	switch {
+	case s.spoolDir != auto && s.spoolDir != "":
+		node.SpoolDir, err = filepath.Abs(s.spoolDir)
+		if node.HistoryRetention == 0 {
+			s.warnings = append(s.warnings, "spool-dir has no effect: records wait there only with history-retention")
+		}
+	case node.Cluster != nil && !isLoopback(node.Cluster.GossipAddress):
+		// Other machines have replicas, and this disk may vanish with the node.
+	case s.stateDirectory != "":
+		node.SpoolDir = s.stateDirectory
+	case node.Store != nil && node.Store.Dialect() == store.PostgreSQL:
+		node.SpoolDir, err = os.Getwd()
+	}
+	if err != nil {
+		return fmt.Errorf("spool-dir: %w", err)
+	}
+	return nil
 }
 
 func (s *storeSettings) resolveDeployment(node *ringfleet.Config) error {

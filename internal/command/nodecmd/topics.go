@@ -20,7 +20,7 @@ var topics = []struct{ title, patterns string }{
 	{"Calls", "no-response expire accept-window grace call-grace linger peer-messages ticket-keys-file may-invite-*"},
 	{"Push notifications", "push-* links-*"},
 	{"Media", "ice-* relay-* turn-* livekit-*"},
-	{"The API, the history and events", "api-* history-* deployment-* webhook* nats-* events-*"},
+	{"The API, the history and events", "api-* history-* deployment-* spool-dir webhook* nats-* events-*"},
 	{"The cluster", "name nodes zone join* cluster-* gossip-* peer-* client-advertise balance insecure-cluster"},
 	{"Monitoring", "admin-* insecure-admin pages log-* trace-*"},
 	{"Limits", "max-* send-* pair-rate login-* frame-* presence-rate ping-interval idle-timeout"},

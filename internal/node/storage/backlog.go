@@ -27,7 +27,8 @@ type backlog struct {
 
 // Backlog returns the backlog of a sink. The node must keep a history.
 func (s *Storage) Backlog(sink string, members Members) saved.Backlog {
-	return backlog{s.config.Store.Backlog(saved.Line{Cluster: s.config.Cluster, Sink: sink}), members, s}
+	b := backlog{s.config.Store.Backlog(saved.Line{Cluster: s.config.Cluster, Sink: sink}), members, s}
+	return s.withSpool(b, sink)
 }
 
 // BacklogAge returns how long a saved event may wait. Until the store has answered, that is at least the default,

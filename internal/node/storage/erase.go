@@ -73,5 +73,11 @@ func (s *Storage) eraseInMemories(ctx context.Context, r *apipb.EraseUserRequest
 
 func (s *Storage) eraseUserHere(_ context.Context, r *apipb.EraseUserRequest) (*apipb.EraseUserResponse, error) {
 	s.config.Forget(invitation.User(r.GetUser()))
+	if s.spool != nil {
+		if err := s.spool.Erase(invitation.User(r.GetUser())); err != nil {
+			s.config.Logger.Warn("failed to erase a user from the spool", "error", err)
+			return nil, apierror.Unavailable("the node cannot change its spool: retry")
+		}
+	}
 	return new(apipb.EraseUserResponse), nil
 }

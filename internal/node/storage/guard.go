@@ -104,6 +104,7 @@ func (s *Storage) settleRetention(ctx context.Context) (now time.Time, keep time
 	if now, err = c.Store.CapTime(ctx, c.WallClock()); err != nil || !s.KeepsHistory() {
 		return now, 0, err
 	}
+	s.noteNewHistory(ctx)
 	confirmation := c.Cluster + ":" + days.Format(c.Retention)
 	stored, err := c.Store.RequestRetention(ctx, now, store.RetentionRequest{
 		Cluster: c.Cluster, Retention: c.Retention, Confirmed: c.confirmsDuration(c.Cluster+":", c.Retention),

@@ -13,6 +13,9 @@ import (
 	"github.com/ringfleet/ringfleet/store"
 )
 
+// historySink is the name of the sink that writes the history.
+const historySink = "store"
+
 // sink writes the history. It is a sink of the node's events, so it gets their queue, their retries and their replicas
 // on a second node.
 type sink struct{ store *store.Store }
@@ -35,7 +38,7 @@ func (s *Storage) WithSink(config events.Config) events.Config {
 	if s.KeepsHistory() {
 		config.MaxAge = min(config.MaxAge, s.config.Retention)
 		config.Sinks = append(slices.Clip(config.Sinks), events.SinkConfig{
-			Name: "store", Sink: sink{s.config.Store},
+			Name: historySink, Sink: sink{s.config.Store},
 			Kinds: []invitation.EventKind{
 				invitation.EventEnded, invitation.EventCallEnded, invitation.EventMemberJoined, invitation.EventMemberLeft,
 			},

@@ -16,6 +16,7 @@ import (
 	"github.com/ringfleet/ringfleet/events"
 	"github.com/ringfleet/ringfleet/internal/rpc"
 	"github.com/ringfleet/ringfleet/internal/saved"
+	"github.com/ringfleet/ringfleet/internal/spool"
 	"github.com/ringfleet/ringfleet/internal/sys/days"
 	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/push"
@@ -35,6 +36,9 @@ type Config struct {
 	Retention  time.Duration         // how long the history is kept; 0 if the node keeps none
 	Cluster    string                // the name under which the store remembers the retention
 	Deployment string                // see ringfleet.Config.DeploymentID
+	Node       string                // the node's name
+	Address    string                // the configured address for clients; with Node it identifies the spool's files
+	SpoolDir   string                // see ringfleet.Config.SpoolDir
 	Events     events.Config         // for the names and the bounds of the backlogs
 	Confirm    saved.Confirmations   // see ringfleet.Config.HistoryConfirm
 	Forget     func(invitation.User) // removes an erased user from this node's memory
@@ -60,6 +64,10 @@ type Storage struct {
 	unconfirmed atomic.Bool   // the store remembers a higher limit or another cluster
 
 	bounds atomic.Pointer[saved.Bounds] // of the backlogs; nil: not known yet. It is set after keep
+
+	spool        *spool.Spool           // nil: there is none
+	self         atomic.Pointer[string] // this process as the holder of events; nil until a backlog is opened
+	historyIsOff atomic.Bool            // the store has a history, but the node has no retention
 }
 
 // New returns the storage of a node. It does not use the database before [Storage.Start].
@@ -70,11 +78,13 @@ func New(config Config) *Storage {
 		s.status.Store(&Status{})
 		config.Store.UseAs(saved.Claim{Owner: config.owner(), Confirmed: config.Confirm})
 	}
+	s.openSpool()
 	return s
 }
 
 // Start starts the background work, which runs until [Storage.Close].
 func (s *Storage) Start() {
+	s.logSpool()
 	if s.config.Store == nil {
 		return
 	}
@@ -82,12 +92,16 @@ func (s *Storage) Start() {
 	s.stop = stop
 	s.running.Go(func() { s.watch(ctx) })
 	s.running.Go(func() { s.expire(ctx) })
+	if s.spool != nil && s.KeepsHistory() {
+		s.running.Go(func() { s.keepReplaying(ctx) })
+	}
 }
 
 // Close stops the background work. It leaves the store open.
 func (s *Storage) Close() {
 	s.stop()
 	s.running.Wait()
+	s.closeSpool()
 }
 
 // Status is the result of the last check of the store. It is zero until the first check has ended.
@@ -99,11 +113,17 @@ type Status struct {
 // Status returns the state of the store, or nil if there is no store. The caller must not change it.
 func (s *Storage) Status() *Status { return s.status.Load() }
 
-func statusAfter(err error) *Status {
+func (s *Storage) statusAfter(err error) *Status {
 	if err == nil {
 		return &Status{Up: true}
 	}
 	text := strings.TrimPrefix(err.Error(), "store: ")
+	if settings := suspectSettings(err); settings != "" && refusalIn(err) == nil {
+		text += ". Check " + settings
+	}
+	if where := s.whereRecordsWait(); where != "" {
+		text += ". " + where
+	}
 	return &Status{Error: strings.Join(strings.Fields(text), " ")}
 }
 
@@ -126,7 +146,7 @@ func (s *Storage) watch(ctx context.Context) {
 		err := s.config.Store.Check(checking)
 		cancel()
 		if ctx.Err() == nil {
-			s.status.Store(statusAfter(err))
+			s.status.Store(s.statusAfter(err))
 		}
 		if err != nil && !errors.Is(err, store.ErrNotWritable) {
 			s.failure.Store(&err)
@@ -139,13 +159,14 @@ func (s *Storage) watch(ctx context.Context) {
 		case err == nil && !wasUp:
 			log.Info("store available", "history", days.Words(s.config.Retention))
 			s.warnWithoutOwner(ctx)
+			s.warnIfHistoryIsOff(ctx)
 			s.expireSoon()
 		case err == nil, !wasUp && time.Since(logged) < remindInterval:
-		case refusalIn(err) != nil:
-			log.Error("store refused: calls go on without it", "error", err)
+		case refusalIn(err) != nil, suspectSettings(err) != "":
+			log.Error("store refused: calls go on without it", "error", s.Status().Error)
 			logged = time.Now()
 		default:
-			log.Warn("store unavailable: calls go on without it, retrying", "error", err)
+			log.Warn("store unavailable: calls go on without it, retrying", "error", s.Status().Error)
 			logged = time.Now()
 		}
 		if !sleep(ctx, checkInterval) {

@@ -41,6 +41,8 @@ type Admin struct {
 	OpenMetrics bool
 	// NoPage disables the operators' page.
 	NoPage bool
+	// Warning returns a second line for the body of /readyz, or "". Anybody can read it. It may be nil.
+	Warning func() string
 }
 
 // Handler returns the handler of the operator address:
@@ -65,7 +67,13 @@ func (a Admin) Handler() http.Handler {
 			writeText(w, http.StatusServiceUnavailable, err.Error())
 			return
 		}
-		writeText(w, http.StatusOK, "ready")
+		text := "ready"
+		if a.Warning != nil {
+			if warning := a.Warning(); warning != "" {
+				text += "\nwarning: " + warning
+			}
+		}
+		writeText(w, http.StatusOK, text)
 	})
 	if a.Events != nil {
 		mux.Handle("/events/", a.require(ScopeOperate, a.Events.ServeHTTP))

@@ -1,0 +1,184 @@
+package storage_test
+
+import (
+	"errors"
+	"fmt"
+	"log/slog"
+	"net/http"
+	"net/http/httptest"
+	"path/filepath"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/ringfleet/ringfleet"
+	"github.com/ringfleet/ringfleet/events"
+	"github.com/ringfleet/ringfleet/internal/verify/testdb"
+	"github.com/ringfleet/ringfleet/internal/verify/testnode"
+	"github.com/ringfleet/ringfleet/invitation"
+	"github.com/ringfleet/ringfleet/store"
+)
+
+// server is a single node with an SQLite file, which is started several times.
+type server struct {
+	t      *testing.T
+	path   string
+	log    *testnode.Log // of the last start
+	readyz string        // its last status code and body
+}
+
+func onServer(t *testing.T, test func(*server)) {
+	t.Helper()
+	synctest.Test(t, func(t *testing.T) {
+		s := &server{t: t, path: filepath.Join(t.TempDir(), "ringfleet.db")}
+		s.run(2, nil)
+		test(s)
+	})
+}
+
+// run starts the node with changed settings, makes some calls, and stops it. It returns the node's last status.
+func (s *server) run(calls int, change func(*ringfleet.Config)) ringfleet.Status {
+	s.log = new(testnode.Log)
+	config := ringfleet.Config{
+		Name: "node", Store: testdb.Open(s.t, s.path), HistoryRetention: 30 * 24 * time.Hour, DeploymentID: "production",
+		Logger: slog.New(slog.NewTextHandler(s.log, nil)),
+	}
+	if change != nil {
+		change(&config)
+	}
+	n := testnode.Start(s.t, config)
+	for _, call := range beginCalls(s.t, n, calls) {
+		pass(time.Second)
+		call.HangUp("")
+	}
+	pass(30 * time.Second)
+	status, answer := n.Status(), httptest.NewRecorder()
+	n.AdminHandler().ServeHTTP(answer, httptest.NewRequestWithContext(s.t.Context(), http.MethodGet, "/readyz", nil))
+	s.readyz = fmt.Sprint(answer.Code, " ", answer.Body)
+	testnode.Shutdown(s.t, n)
+	must(s.t, config.Store.Close())
+	return status
+}
+
+func (s *server) wantCalls(want int) {
+	s.t.Helper()
+	records, err := testdb.Open(s.t, s.path).History(s.t.Context(), store.Query{Limit: 100})
+	must(s.t, err)
+	if len(records) != want {
+		s.t.Errorf("the history has %d of %d calls; the log is\n%s", len(records), want, s.log)
+	}
+}
+
+func (s *server) spoolFiles() []string {
+	files, err := filepath.Glob(filepath.Join(filepath.Dir(s.path), "*.spool"))
+	must(s.t, err)
+	return files
+}
+
+func wantTexts(t *testing.T, in any, texts ...string) {
+	t.Helper()
+	for _, text := range texts {
+		if !strings.Contains(fmt.Sprint(in), text) {
+			t.Errorf("%q is missing in %v", text, in)
+		}
+	}
+}
+
+func withoutID(c *ringfleet.Config) { c.DeploymentID = "" }
+
+func TestASlipInASettingLosesNoRecord(t *testing.T) {
+	for named, slip := range map[string]func(*ringfleet.Config){
+		"has no --deployment-id":               withoutID,
+		"has --deployment-id prod.":            func(c *ringfleet.Config) { c.DeploymentID = "prod" },
+		"has the cluster ring (--cluster-name": func(c *ringfleet.Config) { c.HistoryOwner = "ring" },
+	} {
+		onServer(t, func(s *server) {
+			status := s.run(5, slip)
+			where := "wait in the spool in " + filepath.Dir(s.path)
+			wantTexts(t, status.Warnings, named, where)
+			wantTexts(t, s.log, named, where, "events wait in the spool at shutdown")
+			wantTexts(t, s.readyz, "200 ready\nwarning: the store rejects this node: check --deployment-id")
+			if status = s.run(0, nil); len(status.Warnings)+len(s.spoolFiles()) > 0 || s.readyz != "200 ready\n" {
+				t.Errorf("got the warnings %q, the files %q, and %q", status.Warnings, s.spoolFiles(), s.readyz)
+			}
+			s.wantCalls(7)
+		})
+	}
+}
+
+func TestRecordsOutlastSeveralSlipsAndTheAgeOfEvents(t *testing.T) {
+	onServer(t, func(s *server) {
+		s.run(2, withoutID)
+		s.run(3, withoutID)
+		status := s.run(0, func(c *ringfleet.Config) { c.HistoryRetention = 0 })
+		wantTexts(t, status.Warnings, "records no calls", "--history-confirm ringfleet:0", "To save them, set --store")
+		pass(5 * 24 * time.Hour)
+		s.run(0, nil)
+		s.wantCalls(7)
+		status = s.run(0, func(c *ringfleet.Config) { c.HistoryRetention, c.HistoryConfirm = 0, "ringfleet:0" })
+		if len(status.Warnings) > 0 {
+			t.Errorf("the warnings are %q", status.Warnings)
+		}
+	})
+}
+
+func TestProductionLeavesTheRecordsOfStaging(t *testing.T) {
+	onServer(t, func(s *server) {
+		staging := func(c *ringfleet.Config) { c.Name, c.DeploymentID = "staging", "staging" }
+		s.run(3, staging)
+		wantTexts(t, s.run(0, nil).Warnings, "does not take the records in "+s.spoolFiles()[0], `--name "staging"`)
+		wantTexts(t, s.log, "spool file not taken")
+		s.wantCalls(2)
+		s.path = filepath.Join(filepath.Dir(s.path), "staging.db")
+		s.run(0, staging)
+		wantTexts(t, s.log, "store has no history yet")
+		s.wantCalls(3)
+	})
+}
+
+func TestAUserWhoIsErasedMeanwhileStaysErased(t *testing.T) {
+	onServer(t, func(s *server) {
+		s.run(3, withoutID)
+		_, err := testdb.Open(s.t, s.path).EraseUser(s.t.Context(), "callee-2", time.Now())
+		must(s.t, err)
+		s.run(0, nil)
+		s.wantCalls(4)
+	})
+}
+
+func TestAnUnusableSpoolIsReported(t *testing.T) {
+	onServer(t, func(s *server) {
+		missing := func(c *ringfleet.Config) { c.SpoolDir = s.path + ".missing" }
+		wantTexts(t, s.run(1, missing).Warnings, "The spool (--spool-dir) takes no records")
+		s.wantCalls(3)
+		status := s.run(1, func(c *ringfleet.Config) { missing(c); withoutID(c) })
+		wantTexts(t, status.Warnings, "wait only in memory")
+		wantTexts(t, s.log, "spool unavailable", "events were dropped at shutdown")
+	})
+}
+
+// TestAWebhookGetsEachSpooledEventOnce has a receiver that is down during a slip, and may return before the restart.
+func TestAWebhookGetsEachSpooledEventOnce(t *testing.T) {
+	for _, returnsAfter := range []time.Duration{15 * time.Second, time.Hour} {
+		onServer(t, func(s *server) {
+			returns := time.Now().Add(returnsAfter)
+			receiver := &outage{answer: func([]events.Data) error {
+				if time.Now().Before(returns) {
+					return errors.New("down")
+				}
+				return nil
+			}}
+			hook := func(c *ringfleet.Config) {
+				c.Events.Sinks = []events.SinkConfig{{
+					Name: "hook", Sink: receiver, Kinds: []invitation.EventKind{invitation.EventCallEnded}, Longest: time.Second,
+				}}
+			}
+			s.run(3, func(c *ringfleet.Config) { hook(c); withoutID(c) })
+			pass(time.Hour)
+			if s.run(0, hook); len(receiver.received) != 3 {
+				t.Errorf("after %v: the receiver has %d of 3 events", returnsAfter, len(receiver.received))
+			}
+		})
+	}
+}

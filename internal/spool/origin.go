@@ -1,0 +1,35 @@
+package spool
+
+import "fmt"
+
+// Origin has the settings of the process that writes a file. They decide which later process takes the file.
+type Origin struct {
+	Node       string `json:"node"`
+	Address    string `json:"address"` // for clients, as it is configured
+	Deployment string `json:"deployment"`
+	Cluster    string `json:"cluster"`
+	Store      string `json:"store"` // without a password
+}
+
+// whyNot returns why a process with the settings o must not take a file, or nil if it may.
+//
+// A mistyped deployment id looks exactly like the id of a staging node, so the id cannot decide. The address tells the
+// nodes of one machine apart, even if they all have the default name. A node whose store and owner have both changed
+// has become part of another deployment.
+func (o Origin) whyNot(writer Origin) error {
+	sameOwner := o.Deployment == writer.Deployment && o.Cluster == writer.Cluster
+	sameStore := o.Store == writer.Store
+	switch {
+	case o.Node != writer.Node:
+		return fmt.Errorf("a node with --name %q has written it", writer.Node)
+	case sameOwner && sameStore:
+		return nil
+	case o.Address != writer.Address:
+		return fmt.Errorf("a node with --client-address %q, --deployment-id %q and the store %s has written it",
+			writer.Address, writer.Deployment, writer.Store)
+	case !sameOwner && !sameStore:
+		return fmt.Errorf("a node with --deployment-id %q, the cluster %q and the store %s has written it",
+			writer.Deployment, writer.Cluster, writer.Store)
+	}
+	return nil
+}
