@@ -67,7 +67,7 @@ func (s *Stream) EraseOverdue(user invitation.User) {
 		n.mu.Lock()
 		overdue := map[*invitation.Event]bool{}
 		firstFresh := n.queue.unsaved
-		if n.failures > 0 { // all events are overdue
+		if n.failing { // all events are overdue
 			firstFresh = nil
 		}
 		for e := n.queue.oldest; e != firstFresh; e = e.next {
@@ -135,23 +135,36 @@ func (n *sender) release(e *entry) bool {
 }
 
 // handOver releases the saved events that this node fails to deliver, because another node may reach the receiver.
-// While the sink is enabled, it keeps the events that would lose their texts, and the order of a short outage.
 func (n *sender) handOver() {
 	n.mu.Lock()
 	defer n.unlock()
+	now := time.Now()
 	var next *entry
 	for e := n.queue.oldest; e != n.queue.unsaved; e = next {
 		next = e.next
-		if !n.disabled && time.Since(e.since) < defaultMaxAge {
-			return
-		}
 		isSaved := e.row != nil && e.row.written
-		mayLeave := n.disabled || !n.stream.config.losesTexts(e.event)
-		if isSaved && mayLeave && !e.inFlight {
-			n.queue.remove(e)
+		if isSaved && !e.inFlight && n.mayHandOver(e, now) {
+			n.queue.remove(e, now)
 			n.release(e)
 		}
 	}
+}
+
+// mayHandOver keeps the events that would lose their texts, and the order of a short outage, unless the sink is
+// disabled. The caller holds mu.
+func (n *sender) mayHandOver(e *entry, now time.Time) bool {
+	switch {
+	case n.health.disabled:
+		return true
+	case n.stream.config.losesTexts(e.event):
+		return false
+	case now.Sub(e.since) >= defaultMaxAge:
+		return true
+	}
+	keepsOrder := isUnordered(e.event) || e == e.chain.entries[0]
+	failsHere := e.failures >= firstSolo && now.Sub(e.since) >= n.config.Longest
+	shouldLeave := failsHere || n.health.isOutOfReach(now)
+	return keepsOrder && shouldLeave
 }
 
 // markWritten notes that the store has an event. The caller holds mu.
@@ -239,11 +252,11 @@ func (n *sender) takeChanges() (rows []*row, states []row) {
 
 // holdOverdue fills a batch with the final events that have waited for too long. The caller holds mu.
 func (n *sender) holdOverdue() {
-	if n.config.isHistory() {
+	if n.config.isHistory() && !n.outlastsStore() {
 		return // its events are overdue because the store is down or overloaded
 	}
 	patience := n.config.Timeout
-	if n.failures > 0 || n.disabled {
+	if n.failing || n.health.disabled {
 		patience = 0
 	}
 	for q := n.queue; q.unsaved != nil && len(n.changed) < storeBatch; q.unsaved = q.unsaved.next {
@@ -254,6 +267,11 @@ func (n *sender) holdOverdue() {
 			n.setRow(q.unsaved, rowHeld)
 		}
 	}
+}
+
+func (n *sender) outlastsStore() bool {
+	durable, ok := n.backlog.(saved.Durable)
+	return ok && durable.OutlastsStore()
 }
 
 func (n *sender) write(ctx context.Context, rows []row) error {

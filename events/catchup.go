@@ -4,37 +4,31 @@ import (
 	"context"
 	"errors"
 	"math/rand/v2"
-	"slices"
-	"sync"
 	"time"
 
 	"github.com/ringfleet/ringfleet/internal/saved"
-	"github.com/ringfleet/ringfleet/invitation"
 )
 
-// The node that has the turn delivers a sink's backlog, page by page. Any node takes the turn when events are due, and
-// gives it up after a failure, so the turn ends up at a node that reaches the receiver.
-//
-// That node uses at most half of the sink's parallel deliveries. Its failures do not pause the queue, and the queue's
-// failures do not pause the backlog, but both obey a Retry-After. A page has one event after a failure, and doubles
-// with each success. So a receiver that is down gets few requests, and an event that it never accepts ends up alone.
+// The node that has the turn reads a sink's backlog page by page, and its sender delivers each page beside the queue.
+// Any node takes the turn when events are due, and gives it up if the receiver does not answer. So the turn ends up at a
+// node that reaches the receiver.
 
 const (
 	// backlogPoll is how often the node looks at a backlog that has no events due, and applies its bounds.
 	backlogPoll = 5 * time.Second
 	// pollingNodes is about how many nodes besides the leader look for due events in that time, in a cluster of any size.
 	pollingNodes = 3
-	// rejectedDelay is the time until an event is tried again that the receiver has rejected by itself, or that this
-	// version cannot read.
-	rejectedDelay = 5 * time.Minute
-	// skipAfter is the number of failed pages after which the node tries events from further back in the line.
-	skipAfter = 6
+	// probePage is the size of a page while the receiver gets only probes.
+	probePage = 3
+	// lastRecordTime bounds how long a stream that stops waits for the store to learn the result of its last page.
+	lastRecordTime = time.Second
 )
 
 // catchUp delivers the backlog until ctx is done.
 func (n *sender) catchUp(ctx context.Context) {
-	c := catcher{sender: n, pageSize: 1}
+	c := catcher{sender: n}
 	c.turns, _ = n.backlog.(saved.Turns)
+	c.attempts, _ = n.backlog.(saved.Attempts)
 	failing := false
 	for wait := saveInterval; sleep(ctx, wait); {
 		var err error
@@ -48,37 +42,39 @@ func (n *sender) catchUp(ctx context.Context) {
 // catcher is the state of catchUp.
 type catcher struct {
 	*sender
-	pageSize    int
-	failedPages int       // since the last success
-	retryAt     time.Time // no page is delivered before this time
-	tidyAt      time.Time
-	turns       saved.Turns // may be nil
-	hasTurn     bool
+	turns     saved.Turns    // may be nil
+	attempts  saved.Attempts // may be nil
+	hasTurn   bool
+	yieldTill time.Time // other nodes get the turn until this time, unless the receiver answers this node
+	tidyAt    time.Time
+	probedEnd bool // the last page of probes had the newest events
 }
 
 // step delivers a page if it can, and returns the time until the next step. The error comes from the store.
 func (c *catcher) step(ctx context.Context) (time.Duration, error) {
-	page, err := c.nextPage(ctx)
+	events, err := c.nextPage(ctx)
 	if err != nil {
 		return backlogPoll, err
 	}
-	if len(page) == 0 {
+	if len(events) == 0 {
 		return backlogPoll, c.endTurn(ctx)
 	}
-	result := c.deliverPage(ctx, page)
-	c.adapt(result)
-	if err = c.record(ctx, result); err == nil && result.err != nil {
-		err = c.endTurn(ctx)
-	}
-	if err != nil {
+	result, answered := c.deliverPage(ctx, events)
+	if err := c.record(ctx, result); err != nil {
 		return backlogPoll, err
 	}
-	return min(time.Until(c.retryAt), backlogPoll), nil
+	if answered || !c.hasOthers() {
+		return 0, nil
+	}
+	c.yieldTill = time.Now().Add(backlogPoll + rand.N(2*backlogPoll))
+	return backlogPoll, c.endTurn(ctx)
 }
+
+func (c *catcher) hasOthers() bool { return c.turns != nil && c.turns.Nodes() > 1 }
 
 // tidy hands events over to other nodes, and applies the backlog's bounds if this node leads.
 func (c *catcher) tidy(ctx context.Context) error {
-	if c.turns != nil && c.turns.Nodes() > 1 {
+	if c.hasOthers() {
 		c.handOver()
 	}
 	if !c.backlog.Leads() {
@@ -130,38 +126,33 @@ func (c *catcher) nextPage(ctx context.Context) ([]saved.Event, error) {
 		}
 		c.tidyAt = time.Now().Add(backlogPoll)
 	}
-	if c.paused() || time.Now().Before(c.retryAt) {
+	now := time.Now()
+	c.mu.Lock()
+	refuses := c.health.refuses(now.Add(backlogPoll)) // a page outlasts a short pause
+	isUp, failsAll := c.health.isUp(now), !c.health.failingSince.IsZero()
+	c.mu.Unlock()
+	yields := !isUp && now.Before(c.yieldTill)
+	if refuses || yields {
 		return nil, nil
 	}
 	if err := c.takeTurn(ctx); !c.hasTurn {
 		return nil, err
 	}
-	if c.failedPages >= skipAfter {
-		if err := c.skipSome(ctx); err != nil {
-			return nil, err
+	if isUp || !failsAll {
+		return c.backlog.Due(ctx, storeBatch)
+	}
+	return c.probes(ctx)
+}
+
+// probes reads from both ends of the line in turns, so that a run of bad events does not hide all others.
+func (c *catcher) probes(ctx context.Context) ([]saved.Event, error) {
+	c.probedEnd = !c.probedEnd
+	if c.probedEnd && c.attempts != nil {
+		if events, err := c.attempts.Newest(ctx, probePage); len(events) > 0 || err != nil {
+			return events, err
 		}
 	}
-	return c.backlog.Due(ctx, c.pageSize)
-}
-
-// skipSome moves a random number of events to the end of the line. Otherwise a long run of events on which the receiver
-// fails would delay the others by one retry each.
-func (c *catcher) skipSome(ctx context.Context) error {
-	first, err := c.backlog.Due(ctx, storeBatch)
-	if err != nil {
-		return err
-	}
-	var keys []saved.Key
-	for _, e := range first[:rand.N(len(first)/4+1)] {
-		keys = append(keys, e.Key)
-	}
-	return c.backlog.Release(ctx, keys, 0)
-}
-
-func (c *catcher) paused() bool {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	return c.refuses(time.Now())
+	return c.backlog.Due(ctx, probePage)
 }
 
 func (c *catcher) setSize(size saved.Size) {
@@ -181,119 +172,22 @@ func (c *catcher) countTrimmed(size saved.Size) {
 	c.counts.dropped[causeFull] += uint64(size.TooMany)
 }
 
-// pageResult says what has become of a page. The events that were not tried are in none of the lists.
-type pageResult struct {
-	mu                          sync.Mutex
-	delivered, failed, rejected []saved.Key
-	err                         error
-}
-
-// deliverPage delivers the events in several lanes. The events of an invitation share a lane.
-func (c *catcher) deliverPage(ctx context.Context, page []saved.Event) *pageResult {
-	result := new(pageResult)
-	fullBatches := len(page) / c.config.Batch
-	lanes := make([][]saved.Event, max(min(c.config.Parallel/2, fullBatches), 1))
-	for _, e := range page {
-		if e.Event == nil {
-			result.rejected = append(result.rejected, e.Key)
-			continue
-		}
-		lane := &lanes[int(e.Event.ID[idBytes-1])%len(lanes)]
-		*lane = append(*lane, e)
+// record writes the result of a page to the backlog. It does so even while the stream stops, because the next process
+// would otherwise send the delivered events again.
+func (c *catcher) record(ctx context.Context, result pageResult) error {
+	timeout := storeTimeout
+	if ctx.Err() != nil {
+		ctx, timeout = context.WithoutCancel(ctx), lastRecordTime
 	}
-	until := time.Now().Add(backlogPoll) // the rest is read again, because a user may have been erased meanwhile
-	var running sync.WaitGroup
-	for _, lane := range lanes {
-		running.Go(func() {
-			for len(lane) > 0 && time.Now().Before(until) && !c.paused() {
-				var batch []saved.Event
-				batch, lane = cutBatch(lane, c.config.Batch)
-				if !c.deliverBatch(ctx, batch, result) {
-					return
-				}
-			}
-		})
-	}
-	running.Wait()
-	return result
-}
-
-// cutBatch takes up to limit events of different invitations out of a lane.
-func cutBatch(lane []saved.Event, limit int) (batch, rest []saved.Event) {
-	taken, size := map[invitation.ID]bool{}, 0
-	rest = slices.DeleteFunc(lane, func(e saved.Event) bool {
-		if len(batch) == limit || size >= maxBatchBytes || taken[e.Event.ID] {
-			return false
-		}
-		taken[e.Event.ID] = true
-		size += sizeOf(e.Event)
-		batch = append(batch, e)
-		return true
-	})
-	return batch, rest
-}
-
-// deliverBatch makes one delivery, and reports whether the page has had no failure so far.
-func (c *catcher) deliverBatch(ctx context.Context, batch []saved.Event, result *pageResult) bool {
-	events, keys := make([]outgoing, len(batch)), make([]saved.Key, len(batch))
-	for i, e := range batch {
-		events[i].event, keys[i] = e.Event, e.Key
-		if !c.stream.config.Content { // the event may have been saved with other settings
-			events[i].event = withoutTexts(e.Event)
-		}
-	}
-	err := c.callSink(ctx, events)
-	result.mu.Lock()
-	defer result.mu.Unlock()
-	switch {
-	case err == nil:
-		result.delivered = append(result.delivered, keys...)
-	case errors.Is(err, ErrRejected) && len(batch) == 1:
-		result.rejected = append(result.rejected, keys...)
-	default:
-		result.failed = append(result.failed, keys...)
-	}
-	result.err = errors.Join(result.err, err)
-	return result.err == nil
-}
-
-// adapt counts the result of a page, and sets the size and the time of the next page.
-func (c *catcher) adapt(result *pageResult) {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	c.counts.delivered += uint64(len(result.delivered))
-	c.counts.retried += uint64(len(result.failed) + len(result.rejected))
-	if result.err == nil {
-		c.pageSize, c.failedPages = min(2*c.pageSize, storeBatch), 0
-		return
-	}
-	c.failedPages++
-	if c.failedPages == 1 && !errors.Is(result.err, context.Canceled) {
-		c.log.Warn("delivery of saved events failed, retrying", "error", result.err)
-	}
-	var wait time.Duration
-	switch {
-	case c.obeyRetryAfter(result.err): // a receiver that limits the rate of requests needs full batches
-		c.pageSize = max(c.pageSize/2, 1)
-		wait = max(time.Until(c.retryAfter), c.config.First)
-	case errors.Is(result.err, ErrRejected): // the receiver is up
-		c.pageSize = 1
-		wait = c.wait(1)
-	default:
-		c.pageSize = 1
-		wait = c.wait(c.failedPages)
-	}
-	c.retryAt = time.Now().Add(wait)
-	c.disableIfGone(result.err)
-}
-
-// record writes the result of a page to the backlog.
-func (c *catcher) record(ctx context.Context, result *pageResult) error {
-	ctx, cancel := context.WithTimeout(ctx, storeTimeout)
+	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
-	return errors.Join(
-		c.backlog.Remove(ctx, result.delivered),
-		c.backlog.Release(ctx, result.failed, 0),
-		c.backlog.Release(ctx, result.rejected, rejectedDelay),
-	)
+	err := c.backlog.Remove(ctx, result.delivered)
+	if c.attempts != nil {
+		return errors.Join(err, c.attempts.Postpone(ctx, result.postponed))
+	}
+	var keys []saved.Key
+	for _, r := range result.postponed {
+		keys = append(keys, r.Key)
+	}
+	return errors.Join(err, c.backlog.Release(ctx, keys, c.config.Longest))
 }

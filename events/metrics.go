@@ -93,7 +93,7 @@ func (s *Stream) Status() []SinkStatus {
 		n.mu.Lock()
 		status := SinkStatus{
 			Sink: n.config.Name, Queued: n.queue.count, Delivered: n.counts.delivered, Retried: n.counts.retried,
-			Dropped: map[string]uint64{}, Disabled: n.disabled,
+			Dropped: map[string]uint64{}, Disabled: n.health.disabled,
 			Backlog: n.backlogSize.Events, BacklogAge: n.backlogSize.Oldest,
 		}
 		for cause := range dropCause(causes) {

@@ -1,11 +1,11 @@
 package events
 
 import (
-	"container/heap"
 	"slices"
 	"sync/atomic"
 	"time"
 
+	"github.com/ringfleet/ringfleet/internal/saved"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -23,21 +23,31 @@ type queued struct {
 type entry struct {
 	*queued
 	chain      *chain
-	prev, next *entry // in the order in which they were queued
-	row        *row   // nil: the event was not passed to the backlog
-	inFlight   bool   // a delivery is under way
-	moved      bool   // another node took the event over while it was in flight, so it is not retried here
+	prev, next *entry       // in the order in which they were queued
+	row        *row         // nil: the event was not passed to the backlog
+	saved      *saved.Event // set if the event comes from the backlog
+
+	retryAt  time.Time // no attempt starts before this time
+	attempts int       // failed deliveries
+	// failures counts only the deliveries that may have failed because of this event. See tryInPart.
+	failures    int
+	failedAlone bool // a delivery of only this event has failed, if only as a probe
+
+	wakes    bool // a back end may wake a phone because of it
+	inFlight bool // a delivery is under way
+	moved    bool // another node took the event over while it was in flight, so it is not retried here
 }
 
-// chain is the queued events of one invitation for a sink, in order. Only the first may be in flight.
+// chain is the queued events of one invitation for a sink, in order. Only one of them may be in flight.
 type chain struct {
 	id       invitation.ID
 	entries  []*entry
-	attempts int       // failed deliveries of the first event
-	single   bool      // deliver the first event alone, because the receiver rejected it in a batch
-	at       time.Time // while in queue.waiting: when to retry the first event
-	index    int       // in queue.waiting; -1: not there
-	ready    bool      // it is in queue.ready
+	head     *entry // the event that is delivered next; nil while an event is in flight
+	inFlight bool
+
+	line       *line // nil: it stands in none
+	prev, next *chain
+	index      int // in queue.later; -1: not there
 }
 
 // queue has the undelivered events of one sink. It is not safe for concurrent use.
@@ -50,9 +60,8 @@ type queue struct {
 	oldest, newest *entry // both ends of a list of all entries
 	unsaved        *entry // the first entry that was not considered for the backlog; nil: none
 	count          int
-	ready          []*chain // may have empty chains
-	emptyChains    int      // how many chains of ready are empty
-	waiting        waiting
+	lines          [lineNames]line
+	later          later
 }
 
 func newQueue(limit int, maxAge time.Duration, drop func(*entry, dropCause)) *queue {
@@ -60,16 +69,16 @@ func newQueue(limit int, maxAge time.Duration, drop func(*entry, dropCause)) *qu
 }
 
 // add queues an event. Over the limit it drops the oldest one that is not in flight.
-func (q *queue) add(e *queued, now time.Time) {
-	n := &entry{queued: e, prev: q.newest}
+func (q *queue) add(e *entry, now time.Time) {
+	e.prev = q.newest
 	if q.newest == nil {
-		q.oldest = n
+		q.oldest = e
 	} else {
-		q.newest.next = n
+		q.newest.next = e
 	}
-	q.newest = n
+	q.newest = e
 	if q.unsaved == nil {
-		q.unsaved = n
+		q.unsaved = e
 	}
 	q.count++
 	c := q.chains[e.event.ID]
@@ -77,40 +86,29 @@ func (q *queue) add(e *queued, now time.Time) {
 		c = &chain{id: e.event.ID, index: -1}
 		q.chains[c.id] = c
 	}
-	n.chain = c
-	c.insert(n)
-	if len(c.entries) == 1 {
-		q.makeReady(c)
-	}
-	for q.count > q.limit && q.dropOldest(causeFull) {
+	e.chain = c
+	c.insert(e)
+	q.schedule(c, now)
+	for q.count > q.limit && q.dropOldest(causeFull, now) {
 	}
 	q.expire(now)
 }
 
 // insert inserts an entry in the order of the events' times, because an event from another node may be older than the
 // queued events.
-func (c *chain) insert(n *entry) {
+func (c *chain) insert(e *entry) {
 	i := len(c.entries)
-	for i > 0 && n.event.At < c.entries[i-1].event.At && !c.entries[i-1].inFlight {
+	for i > 0 && e.event.At < c.entries[i-1].event.At && !c.entries[i-1].inFlight {
 		i--
 	}
-	c.entries = append(c.entries, nil)
-	copy(c.entries[i+1:], c.entries[i:])
-	c.entries[i] = n
-}
-
-func (q *queue) makeReady(c *chain) {
-	if !c.ready {
-		c.ready = true
-		q.ready = append(q.ready, c)
-	}
+	c.entries = slices.Insert(c.entries, i, e)
 }
 
 // dropOldest drops the oldest event that is not in flight, and reports whether there was one.
-func (q *queue) dropOldest(cause dropCause) bool {
+func (q *queue) dropOldest(cause dropCause, now time.Time) bool {
 	for e := q.oldest; e != nil; e = e.next {
 		if !e.inFlight {
-			q.remove(e)
+			q.remove(e, now)
 			q.drop(e, cause)
 			return true
 		}
@@ -121,12 +119,12 @@ func (q *queue) dropOldest(cause dropCause) bool {
 // expire drops events that are too old.
 func (q *queue) expire(now time.Time) {
 	for q.oldest != nil && !q.oldest.inFlight && now.Sub(q.oldest.since) >= q.maxAge {
-		q.dropOldest(causeAge)
+		q.dropOldest(causeAge, now)
 	}
 }
 
 // remove removes an entry.
-func (q *queue) remove(e *entry) {
+func (q *queue) remove(e *entry, now time.Time) {
 	if q.unsaved == e {
 		q.unsaved = e.next
 	}
@@ -143,82 +141,35 @@ func (q *queue) remove(e *entry) {
 	q.count--
 	e.prev, e.next = nil, nil // else a reference to e would keep all later entries in memory
 	c := e.chain
-	for i, other := range c.entries {
-		if other == e {
-			c.entries = slices.Delete(c.entries, i, i+1)
-			if i == 0 {
-				c.attempts, c.single = 0, false
-			}
-			break
-		}
+	i := slices.Index(c.entries, e)
+	c.entries = slices.Delete(c.entries, i, i+1)
+	if e.inFlight {
+		c.inFlight = false
 	}
 	if len(c.entries) == 0 {
 		delete(q.chains, c.id)
-		if c.index >= 0 {
-			heap.Remove(&q.waiting, c.index)
-		}
-		if c.ready {
-			q.emptyChains++
-			q.compact()
-		}
 	}
+	q.schedule(c, now)
 }
 
-// minEmpty is the number of empty chains at which compact removes them.
-const minEmpty = 1_024
-
-// compact removes the empty chains from ready when they are the majority. nextBatch removes them as well, but does not
-// run while a sink is disabled or paused.
-func (q *queue) compact() {
-	if q.emptyChains < minEmpty || 2*q.emptyChains < len(q.ready) {
-		return
-	}
-	q.ready = slices.DeleteFunc(q.ready, func(c *chain) bool { return len(c.entries) == 0 })
-	q.emptyChains = 0
+// retry ends the flight of an event, and sets the time of its next attempt.
+func (q *queue) retry(e *entry, at, now time.Time) {
+	e.inFlight, e.chain.inFlight, e.retryAt = false, false, at
+	q.schedule(e.chain, now)
 }
 
-// nextBatch returns up to limit events to deliver, one for each invitation, and marks them as in flight.
-func (q *queue) nextBatch(now time.Time, limit int) (batch []*entry) {
-	q.expire(now)
-	for len(q.waiting) > 0 && !q.waiting[0].at.After(now) {
-		q.makeReady(heap.Pop(&q.waiting).(*chain))
+// dropIfTooOld reports whether it has dropped an event.
+func (q *queue) dropIfTooOld(e *entry, now time.Time) bool {
+	cause := causeAge
+	switch {
+	case e.isExpiredOrder(now): // nothing is lost, so no alert is due
+		cause = causeStale
+	case now.Sub(e.since) < q.maxAge:
+		return false
 	}
-	size := 0
-	for len(batch) < limit && len(q.ready) > 0 && size < maxBatchBytes {
-		c := q.ready[0]
-		if len(c.entries) > 0 && q.isTooOld(c.entries[0], now) {
-			e := c.entries[0]
-			cause := causeAge
-			if e.isExpiredOrder(now) { // nothing is lost, so no alert is due
-				cause = causeStale
-			}
-			q.remove(e)
-			q.drop(e, cause)
-			continue
-		}
-		if len(c.entries) > 0 && c.single && len(batch) > 0 {
-			break
-		}
-		q.ready[0] = nil
-		q.ready = q.ready[1:]
-		c.ready = false
-		if len(c.entries) == 0 {
-			q.emptyChains--
-			continue
-		}
-		e := c.entries[0]
-		e.inFlight = true
-		batch = append(batch, e)
-		size += sizeOf(e.event)
-		if c.single {
-			break
-		}
-	}
-	return batch
-}
-
-func (q *queue) isTooOld(e *entry, now time.Time) bool {
-	return now.Sub(e.since) >= q.maxAge || e.isExpiredOrder(now)
+	q.remove(e, now)
+	q.drop(e, cause)
+	return true
 }
 
 // sizeOf estimates the size of an encoded event.
@@ -230,39 +181,9 @@ func sizeOf(e *invitation.Event) int {
 	return size
 }
 
-// delivered removes acknowledged events, and makes the next one of each invitation ready.
-func (q *queue) delivered(batch []*entry) {
-	for _, e := range batch {
-		c := e.chain
-		q.remove(e)
-		if len(c.entries) > 0 {
-			q.makeReady(c)
-		}
-	}
-}
-
-// failed schedules the retry of a batch. The function wait returns the delay of each event from its number of attempts.
-// If single is set, the events are retried one by one.
-func (q *queue) failed(batch []*entry, now time.Time, single bool, wait func(attempts int) time.Duration) {
-	for _, e := range batch {
-		c := e.chain
-		if e.moved {
-			q.remove(e)
-			if len(c.entries) > 0 {
-				q.makeReady(c)
-			}
-			continue
-		}
-		e.inFlight = false
-		c.attempts++
-		c.single = c.single || single
-		c.at = now.Add(wait(c.attempts))
-		heap.Push(&q.waiting, c)
-	}
-}
-
 // export passes some events to add, and removes them. Those that are in flight stay until their delivery has ended.
 func (q *queue) export(match func(*invitation.Event) bool, add func(*queued)) {
+	now := time.Now()
 	var next *entry
 	for e := q.oldest; e != nil; e = next {
 		next = e.next
@@ -273,20 +194,9 @@ func (q *queue) export(match func(*invitation.Event) bool, add func(*queued)) {
 		if e.inFlight {
 			e.moved = true
 		} else {
-			q.remove(e)
+			q.remove(e, now)
 		}
 	}
-}
-
-// nextTime returns when nextBatch will return events. The zero time means that it will return none before the next add.
-func (q *queue) nextTime(now time.Time) time.Time {
-	switch {
-	case len(q.ready) > 0:
-		return now
-	case len(q.waiting) > 0:
-		return q.waiting[0].at
-	}
-	return time.Time{}
 }
 
 // nextExpiry returns when the oldest event expires; the zero time if there is none, or if it is in flight.
@@ -295,28 +205,4 @@ func (q *queue) nextExpiry() time.Time {
 		return e.since.Add(q.maxAge)
 	}
 	return time.Time{}
-}
-
-// waiting is a heap of chains by the time of their retry.
-type waiting []*chain
-
-func (w waiting) Len() int           { return len(w) }
-func (w waiting) Less(i, j int) bool { return w[i].at.Before(w[j].at) }
-func (w waiting) Swap(i, j int) {
-	w[i], w[j] = w[j], w[i]
-	w[i].index, w[j].index = i, j
-}
-
-func (w *waiting) Push(x any) {
-	c := x.(*chain)
-	c.index = len(*w)
-	*w = append(*w, c)
-}
-
-func (w *waiting) Pop() any {
-	c := (*w)[len(*w)-1]
-	(*w)[len(*w)-1] = nil
-	*w = (*w)[:len(*w)-1]
-	c.index = -1
-	return c
 }

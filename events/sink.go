@@ -14,9 +14,9 @@ type Sink interface {
 	// Deliver delivers events of different invitations, and returns nil when the receiver has acknowledged all of them. It
 	// must return when ctx is done. Up to SinkConfig.Parallel goroutines call it at once. It may keep the bodies.
 	//
-	// After an error the stream retries all events of the batch. A [RetryError] sets the time of the retry. After
-	// [ErrRejected] each event is retried by itself. [ErrGone] disables the sink. A panic is logged, and counts as an
-	// error.
+	// After an error the stream retries all events of the batch, in shorter batches and then alone. A [RetryError]
+	// pauses all deliveries instead. [ErrRejected] and [ErrGone] have a special meaning. A panic is logged, and counts
+	// as an error.
 	Deliver(ctx context.Context, batch []Encoded) error
 }
 
@@ -28,9 +28,11 @@ type eventSink interface {
 
 // Errors of [Sink.Deliver] with a special meaning.
 var (
-	// ErrGone means that the receiver wants no more events. The sink is disabled until [Stream.Enable].
+	// ErrGone means that the receiver wants no more events. If it says so for the new events of three invitations,
+	// and then accepts nothing for 10 s, the sink is disabled until [Stream.Enable]. Otherwise it is like ErrRejected.
 	ErrGone = errors.New("events: the receiver is gone")
-	// ErrRejected means that the receiver rejects one of the events, or the whole request.
+	// ErrRejected means that the receiver rejects one of the events, or the whole request. It shows that the
+	// receiver is up, so the search for the rejected events runs at full speed.
 	ErrRejected = errors.New("events: rejected by the receiver")
 )
 
@@ -61,7 +63,8 @@ type SinkConfig struct {
 	// Timeout is the greatest duration of a delivery. The default is 10 s.
 	Timeout time.Duration
 	// First is the time until the first retry of a failed delivery. It doubles with each retry, up to Longest, and is
-	// randomized between 50% and 100% of that time. The defaults are 500 ms and 30 s.
+	// randomized between 50% and 100% of that time. The defaults are 500 ms and 30 s. The time between the probes
+	// to a receiver that is down is a multiple of First, and an event in the store waits up to ten times Longest.
 	First, Longest time.Duration
 }
 

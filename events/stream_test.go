@@ -110,7 +110,8 @@ func TestSlowSink(t *testing.T) {
 	})
 }
 
-// TestGone: after a 410 the sink receives nothing until it is enabled again. Then it receives all queued events.
+// TestGone: a sink that answers 410 to new events receives nothing until it is enabled again. Then it receives all
+// queued events.
 func TestGone(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		gone := true
@@ -124,10 +125,10 @@ func TestGone(t *testing.T) {
 			return 200, "", 0
 		}
 		s := stream(t, events.Config{Sinks: []events.SinkConfig{r.sink("crm")}})
-		calls(s, 0, 1)
-		time.Sleep(time.Second)
+		calls(s, 0, 3)
+		time.Sleep(30 * time.Second)
 		before := r.asked()
-		calls(s, 1, 100)
+		calls(s, 3, 100)
 		time.Sleep(5 * time.Minute)
 		if status := s.Status()[0]; !status.Disabled || r.asked() != before || status.Queued != 300 {
 			t.Errorf("%d requests after the 410, %+v", r.asked()-before, status)

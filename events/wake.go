@@ -48,12 +48,12 @@ type outgoing struct {
 	spent time.Duration // is subtracted from its remaining time
 }
 
-// outgoingOf returns the events of a batch. The caller holds mu.
-func (n *sender) outgoingOf(batch []*entry, now time.Time) []outgoing {
+// outgoingOf returns the events of a batch. The caller holds sender.mu.
+func outgoingOf(batch []*entry, now time.Time) []outgoing {
 	events := make([]outgoing, len(batch))
 	for i, e := range batch {
 		events[i].event = e.event
-		if n.stream.config.wakes(e.event) {
+		if e.wakes {
 			events[i].spent = e.spent(now)
 		}
 	}

@@ -104,6 +104,9 @@ func checkAnswer(answer *http.Response, now time.Time) error {
 		if after, ok := retryAfter(answer.Header.Get("Retry-After"), now); ok {
 			return &RetryError{After: after, Err: err}
 		}
+		if status == http.StatusTooManyRequests {
+			return &RetryError{After: time.Second, Err: err}
+		}
 	case status == http.StatusBadRequest, status == http.StatusRequestEntityTooLarge,
 		status == http.StatusUnprocessableEntity:
 		return fmt.Errorf("%w: %w", ErrRejected, err)

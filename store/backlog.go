@@ -75,6 +75,13 @@ func (b Backlog) Release(ctx context.Context, keys []saved.Key, due time.Time) e
 	return b.change(ctx, fmt.Sprintf(`UPDATE ringfleet_backlog SET holder = '', due_at = %d`, due.UnixMilli()), keys)
 }
 
+// Postpone sets when some events are due, and their number of failures. It leaves them with their holder, because a
+// process may have adopted them since they were read.
+func (b Backlog) Postpone(ctx context.Context, keys []saved.Key, due time.Time, failures int) error {
+	statement := fmt.Sprintf(`UPDATE ringfleet_backlog SET due_at = %d, failures = %d`, due.UnixMilli(), failures)
+	return b.change(ctx, statement, keys)
+}
+
 // Remove deletes events.
 func (b Backlog) Remove(ctx context.Context, keys []saved.Key) error {
 	return b.change(ctx, `DELETE FROM ringfleet_backlog`, keys)
@@ -97,11 +104,22 @@ func (b Backlog) change(ctx context.Context, statement string, keys []saved.Key)
 }
 
 // Due returns at most limit events from the time `since` on, which are due and held by none of the running processes.
-// The events that were never released come first, and of these the oldest.
+// The events that have never been given a later time come first, and of these the oldest.
 func (b Backlog) Due(ctx context.Context, now, since time.Time, running []string, limit int) ([]saved.Event, error) {
-	args := arguments{b.line.Cluster, b.line.Sink, now.UnixMilli(), since.UnixMilli(), limit}
-	query := `SELECT event_at, hash, event FROM ringfleet_backlog WHERE ` + inLine + ` AND due_at <= $3 AND +event_at >= $4
-		AND holder NOT IN (` + args.addTexts(running) + `) ORDER BY due_at, event_at LIMIT $5`
+	return b.read(ctx, "due_at, event_at", now, since, running, limit)
+}
+
+// Newest is like Due, but returns the newest of the events that have never been given a later time.
+func (b Backlog) Newest(ctx context.Context, since time.Time, running []string, limit int) ([]saved.Event, error) {
+	return b.read(ctx, "due_at DESC, event_at DESC", time.UnixMilli(0), since, running, limit)
+}
+
+func (b Backlog) read(
+	ctx context.Context, order string, due, since time.Time, running []string, limit int,
+) ([]saved.Event, error) {
+	args := arguments{b.line.Cluster, b.line.Sink, due.UnixMilli(), since.UnixMilli(), limit}
+	query := `SELECT event_at, hash, failures, event FROM ringfleet_backlog WHERE ` + inLine + ` AND due_at <= $3
+		AND +event_at >= $4 AND holder NOT IN (` + args.addTexts(running) + `) ORDER BY ` + order + ` LIMIT $5`
 	var page []saved.Event
 	err := b.store.do(ctx, opBacklog, "", func() (err error) {
 		page, err = collect(ctx, b.store.config.DB, scanBacklog, query, args...)
@@ -115,7 +133,7 @@ func (b Backlog) Due(ctx context.Context, now, since time.Time, running []string
 
 func scanBacklog(rows *sql.Rows) (e saved.Event, err error) {
 	var data []byte
-	err = rows.Scan(&e.Key.At, &e.Key.Hash, &data)
+	err = rows.Scan(&e.Key.At, &e.Key.Hash, &e.Failures, &data)
 	e.Event = decodeEvent(data)
 	return e, err
 }

@@ -22,6 +22,15 @@ type Event struct {
 	Event *invitation.Event // nil if this version cannot read the event
 	// Held means that the node which saves the event still has it in memory, and delivers it from there.
 	Held bool
+	// Failures is the value of the event's last [Retry]. Add ignores it.
+	Failures int
+}
+
+// Retry says when and how an event is tried again.
+type Retry struct {
+	Key      Key
+	Failures int           // the store only keeps it
+	Delay    time.Duration // 0: the event stands among the events that were never tried
 }
 
 // Size describes a backlog after its bounds were applied.
@@ -35,7 +44,7 @@ type Size struct {
 type Backlog interface {
 	// Add saves events. Saving an event again changes only who holds it.
 	Add(ctx context.Context, events []Event) error
-	// Release moves events to the end of the line, where no node holds them. They are due after the delay.
+	// Release notes that no node holds some events. They are due after the delay, as for a [Retry].
 	Release(ctx context.Context, keys []Key, delay time.Duration) error
 	// Remove deletes events.
 	Remove(ctx context.Context, keys []Key) error
@@ -47,6 +56,14 @@ type Backlog interface {
 	Leads() bool
 	// Trim drops the events that are beyond the backlog's bounds.
 	Trim(ctx context.Context) (Size, error)
+}
+
+// Attempts lets each event of a [Backlog] have its own next attempt.
+type Attempts interface {
+	// Postpone notes failed deliveries.
+	Postpone(ctx context.Context, retries []Retry) error
+	// Newest is like Backlog.Due, but returns the last of the events that have not been postponed with a delay.
+	Newest(ctx context.Context, limit int) ([]Event, error)
 }
 
 // Turns lets any node deliver a [Backlog]. If a backlog lacks these methods, only the node that leads delivers it.

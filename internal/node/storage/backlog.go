@@ -16,7 +16,10 @@ type Members interface {
 	Steady() bool
 }
 
-var _ saved.Turns = backlog{}
+var (
+	_ saved.Turns    = backlog{}
+	_ saved.Attempts = backlog{}
+)
 
 // backlog implements saved.Backlog.
 type backlog struct {
@@ -47,7 +50,29 @@ func (b backlog) Add(ctx context.Context, events []saved.Event) error {
 
 // Release implements saved.Backlog.
 func (b backlog) Release(ctx context.Context, keys []saved.Key, delay time.Duration) error {
-	return b.Backlog.Release(ctx, keys, b.storage.config.WallClock().Add(delay))
+	return b.Backlog.Release(ctx, keys, b.dueAfter(delay))
+}
+
+func (b backlog) dueAfter(delay time.Duration) time.Time {
+	if delay == 0 {
+		return time.UnixMilli(0)
+	}
+	return b.storage.config.WallClock().Add(delay)
+}
+
+// Postpone implements saved.Attempts. It needs one statement for all events with the same failures and delay.
+func (b backlog) Postpone(ctx context.Context, retries []saved.Retry) error {
+	groups := map[saved.Retry][]saved.Key{}
+	for _, r := range retries {
+		group := saved.Retry{Failures: r.Failures, Delay: r.Delay}
+		groups[group] = append(groups[group], r.Key)
+	}
+	for group, keys := range groups {
+		if err := b.Backlog.Postpone(ctx, keys, b.dueAfter(group.Delay), group.Failures); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // bounds returns the bounds that apply, with the retention. They drop nothing until the store has answered.
@@ -66,6 +91,14 @@ func (b backlog) Due(ctx context.Context, limit int) ([]saved.Event, error) {
 	}
 	now := b.storage.config.WallClock()
 	return b.Backlog.Due(ctx, now, now.Add(-b.bounds().Age), b.Running(), limit)
+}
+
+// Newest implements saved.Attempts.
+func (b backlog) Newest(ctx context.Context, limit int) ([]saved.Event, error) {
+	if !b.Steady() {
+		return nil, nil
+	}
+	return b.Backlog.Newest(ctx, b.storage.config.WallClock().Add(-b.bounds().Age), b.Running(), limit)
 }
 
 // Nodes implements saved.Turns.

@@ -329,10 +329,8 @@ func TestARunOfBadEventsDoesNotBlockTheBacklog(t *testing.T) {
 			}
 			return nil
 		})
-		pass(15 * time.Minute)
-		if len(o.received) < 450 { // the events that were skipped are now among the bad events
-			t.Errorf("%d of 900 events have arrived", len(o.received))
-		}
+		pass(time.Minute)
+		o.want("received [good:900], backlog 300, dropped []")
 	})
 }
 

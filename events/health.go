@@ -1,0 +1,166 @@
+package events
+
+import (
+	"slices"
+	"time"
+
+	"github.com/ringfleet/ringfleet/invitation"
+)
+
+// This file has what a sender believes about its receiver. A failed request has two possible causes: the receiver is
+// down, or it fails on one of the events. Only new events can show that it is down, because the events that it fails on
+// pile up among the waiting events.
+
+const (
+	// downAfter is the number of requests with new events that must fail in a row.
+	downAfter = 4
+	// creditOfSuccess is the number of requests with waiting events that may fail after a success. Without that limit a
+	// receiver that dies while no new events come would get a request for each waiting event.
+	creditOfSuccess = 100
+	// goneAfter is the number of invitations whose new events must get ErrGone before the sink is disabled.
+	goneAfter = 3
+)
+
+// These times are multiples of SinkConfig.First. Their comments give the defaults.
+const (
+	urgentProbeGap  = 2  // 1 s
+	waitingProbeGap = 5  // 2.5 s
+	newProbeGap     = 10 // 5 s
+	mergePause      = 2  // 1 s
+	mergeBreak      = 10 // 5 s
+	goneTime        = 20 // 10 s; for so long no request must succeed before the sink is disabled
+)
+
+// health is guarded by sender.mu. An answer is a success or a rejection, because both show that the receiver works.
+type health struct {
+	first, longest time.Duration // as in SinkConfig
+
+	answers      uint64
+	answeredAt   time.Time
+	failingSince time.Time // the first failure since the last answer; zero: there was none
+	newFailures  int       // failed requests with new events that began after the last answer
+	credit       int
+
+	// A probe is a request with one event, and is sent while other requests are held back.
+	urgentProbeAt, newProbeAt, waitingProbeAt time.Time
+
+	retryAfter time.Time // the receiver has asked for no request before this time
+	disabled   bool
+	gone       []invitation.ID // whose new events have got ErrGone since the last success
+	goneSince  time.Time
+}
+
+// refuses reports whether the receiver has said that it wants no request now.
+func (h *health) refuses(now time.Time) bool { return h.disabled || now.Before(h.retryAfter) }
+
+// isDown reports whether new events are sent only as probes.
+func (h *health) isDown() bool { return h.newFailures >= downAfter }
+
+// isUp reports whether waiting events may be sent at full speed. Otherwise they are sent only as probes.
+func (h *health) isUp(now time.Time) bool { return h.credit > 0 && now.Sub(h.answeredAt) < h.longest }
+
+// isOutOfReach reports whether all requests have failed for so long that other nodes should try.
+func (h *health) isOutOfReach(now time.Time) bool {
+	return !h.failingSince.IsZero() && now.Sub(h.failingSince) >= h.longest
+}
+
+func (h *health) after(now time.Time, gap time.Duration) time.Time {
+	return now.Add(min(gap*h.first, h.longest))
+}
+
+// probed notes a probe from a line. A new event takes the place of a waiting event, so that probes stay few.
+func (h *health) probed(name lineName, now time.Time) {
+	switch name {
+	case lineUrgent:
+		h.urgentProbeAt = h.after(now, urgentProbeGap)
+	case lineNew:
+		h.newProbeAt = h.after(now, newProbeGap)
+		h.waitingProbeAt = h.after(now, waitingProbeGap)
+	default:
+		h.waitingProbeAt = h.after(now, waitingProbeGap)
+	}
+}
+
+func (h *health) succeeded(now time.Time) {
+	h.answered(now)
+	h.credit, h.gone = creditOfSuccess, nil
+}
+
+// answered notes a success or a rejection.
+func (h *health) answered(now time.Time) {
+	h.answers++
+	h.answeredAt, h.failingSince = now, time.Time{}
+	h.newFailures, h.credit = 0, min(h.credit+1, creditOfSuccess)
+	h.urgentProbeAt, h.newProbeAt, h.waitingProbeAt = time.Time{}, time.Time{}, time.Time{}
+}
+
+// failed notes a failure that is no rejection.
+func (h *health) failed(d *delivery, now time.Time) {
+	if h.failingSince.IsZero() {
+		h.failingSince = now
+	}
+	switch {
+	case !d.isNew:
+		h.credit = max(h.credit-1, 0)
+	case d.answers == h.answers: // a request that has hung says nothing if later requests were answered
+		h.newFailures++
+	}
+	if h.isDown() {
+		h.credit = 0
+	}
+}
+
+// gotGone notes ErrGone for a delivery, and reports whether that disables the sink.
+func (h *health) gotGone(d *delivery, now time.Time) bool {
+	e := d.batch[0]
+	isNews := len(d.batch) == 1 && e.isNew(now) && !slices.Contains(h.gone, e.event.ID)
+	if isNews && len(h.gone) < goneAfter {
+		h.gone, h.goneSince = append(h.gone, e.event.ID), now
+	}
+	if h.disabled || len(h.gone) < goneAfter || now.Before(h.after(h.goneSince, goneTime)) {
+		return false
+	}
+	h.disabled = true
+	return true
+}
+
+// enable forgets all failures.
+func (h *health) enable(now time.Time) {
+	h.disabled, h.retryAfter = false, time.Time{}
+	h.succeeded(now)
+}
+
+const (
+	mergeTries = 3   // the number of merged lists that may fail in a row
+	mergeFrom  = 100 // see merging.succeeded
+)
+
+// merging decides whether the events of failed lists are sent in full lists again. If an event succeeds that has failed
+// alone, the receiver was mended or is only overloaded. It would otherwise get one request for each of the other events.
+type merging struct {
+	tries     int       // lists are merged while it is positive
+	pauseTill time.Time // a merged list has failed, so no waiting event is sent before this time or the next success
+	offTill   time.Time // merging has not helped, so it does not start again before this time
+}
+
+// succeeded also starts merging if many events are due again, because none of them may get through by itself.
+func (m *merging) succeeded(d *delivery, now time.Time) {
+	m.pauseTill = time.Time{}
+	mayHelp := d.isAgain || d.queue.lines[lineAgain].length >= mergeFrom
+	isRunning := m.tries > 0 && !d.isMerged // only a merged list renews the tries
+	if mayHelp && !isRunning && !now.Before(m.offTill) {
+		m.tries = mergeTries
+	}
+}
+
+// failed stops merging at once if a list was rejected or has timed out, because a limit on requests does neither.
+func (m *merging) failed(h *health, f failure, now time.Time) {
+	switch m.tries--; {
+	case f.timedOut:
+		m.tries, m.offTill = 0, now.Add(h.longest)
+	case f.rejected, m.tries <= 0:
+		m.tries, m.offTill = 0, h.after(now, mergeBreak)
+	default:
+		m.pauseTill = h.after(now, mergePause)
+	}
+}

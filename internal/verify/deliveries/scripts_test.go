@@ -1,0 +1,111 @@
+package deliveries_test
+
+import (
+	"fmt"
+	"net/http"
+	"testing"
+	"time"
+
+	"github.com/ringfleet/ringfleet/invitation"
+)
+
+const callEnded = invitation.EventCallEnded
+
+// wantWithin waits for a time, and then expects an event at the receiver.
+func (w *world) wantWithin(d time.Duration, e *emitted) {
+	w.t.Helper()
+	time.Sleep(d)
+	if _, arrived := w.receiver.arrivalOf(e.id); !arrived {
+		w.t.Errorf("%v has not arrived within %v", e.event.Kind, d)
+	}
+}
+
+func TestAGoodEventAmongThousandsOfRejectedEvents(t *testing.T) {
+	t.Parallel()
+	for _, restarts := range []bool{false, true} {
+		t.Run(fmt.Sprint("restarts=", restarts), func(t *testing.T) {
+			inWorld(t, 1, 100, 20*time.Millisecond, func(w *world) {
+				node := w.nodes()[0]
+				w.setOutage(refuses)
+				var good *emitted
+				for i := range 5_000 {
+					w.emit(node, http.StatusUnprocessableEntity, callEnded)
+					if time.Sleep(time.Millisecond); i == 4_000 {
+						good = w.emit(node, accepts, callEnded)
+					}
+				}
+				if time.Sleep(time.Minute); restarts {
+					w.restart(node, false, noSlip)
+				}
+				w.setOutage(accepts)
+				w.wantWithin(time.Minute, good)
+			})
+		})
+	}
+}
+
+func TestANewCallWakesAPhoneAtOnceAfterAnOutage(t *testing.T) {
+	t.Parallel()
+	inWorld(t, 1, 100, 20*time.Millisecond, func(w *world) {
+		node := w.nodes()[0]
+		w.setOutage(http.StatusBadGateway)
+		for range 25 {
+			w.emit(node, accepts, wholeCall...)
+			time.Sleep(3 * time.Second)
+		}
+		w.setOutage(accepts)
+		w.wantWithin(100*time.Millisecond, w.emit(node, accepts, pushedCall...))
+	})
+}
+
+func TestOneEventThatIsGoneDisablesNoNode(t *testing.T) {
+	t.Parallel()
+	inWorld(t, 3, 100, time.Millisecond, func(w *world) {
+		w.emit(w.nodes()[0], http.StatusGone, callEnded)
+		time.Sleep(10 * time.Minute)
+		for _, node := range w.nodes() {
+			w.wantWithin(100*time.Millisecond, w.emit(node, accepts, wholeCall...))
+		}
+	})
+}
+
+func TestABillDoesNotWaitForABadEventOfItsCall(t *testing.T) {
+	t.Parallel()
+	for _, bad := range []answer{http.StatusUnprocessableEntity, http.StatusInternalServerError} {
+		inWorld(t, 1, 100, time.Millisecond, func(w *world) {
+			bill := w.emit(w.nodes()[0], accepts, wholeCall...)
+			w.receiver.set(func() { w.receiver.byEvent[w.emitted[0].id] = bad })
+			w.wantWithin(newBound, bill)
+			if _, arrived := w.receiver.arrivalOf(w.emitted[1].id); arrived {
+				t.Error("ended has overtaken sent")
+			}
+		})
+	}
+}
+
+func TestAReceiverThatDiesDuringTheBacklogGetsFewRequests(t *testing.T) {
+	t.Parallel()
+	inWorld(t, 1, 1, 20*time.Millisecond, func(w *world) {
+		w.setOutage(refuses)
+		for range 3_000 {
+			w.emit(w.nodes()[0], accepts, callEnded)
+		}
+		node := w.restart(w.nodes()[0], false, noSlip)
+		w.setOutage(accepts)
+		time.Sleep(3 * time.Second)
+		requestsIn := func(d time.Duration) (n int) {
+			w.receiver.set(func() { node.requests = nil })
+			time.Sleep(d)
+			w.receiver.set(func() { n = len(node.requests) })
+			return n
+		}
+		w.setOutage(refuses)
+		const credit = 104 // and four requests in progress
+		if first, second := requestsIn(time.Minute), requestsIn(time.Minute); first > credit+probesPerMinute ||
+			second > probesPerMinute || second == 0 {
+			t.Errorf("%d requests in the first minute, and %d in the second", first, second)
+		}
+		w.setOutage(accepts)
+		w.wantWithin(mendedBound, w.emitted[len(w.emitted)-1])
+	})
+}
