@@ -25,6 +25,7 @@ RUN go build -trimpath -buildvcs=true -ldflags "-s -w" -o /out/ ./cmd/ringfleet 
 RUN mkdir /out/licenses && cp LICENSE /out/licenses/ && scripts/notices >/out/licenses/THIRD-PARTY-NOTICES.txt
 # The link keeps /node working, which was the binary's name in earlier images. COPY preserves links only inside folders.
 RUN mkdir /out/node-image && mv /out/ringfleet /out/node-image/ && ln -s ringfleet /out/node-image/node
+RUN mkdir -p /out/state/ringfleet
 
 FROM ${RUN_IMAGE} AS loadtest
 COPY --from=build /out/loadtest /loadtest
@@ -35,11 +36,13 @@ ENTRYPOINT ["/loadtest"]
 # Docker builds the last stage by default.
 FROM ${RUN_IMAGE} AS node
 COPY --from=build /out/node-image/ /
+# A new volume at /var/lib/ringfleet gets the owner of this directory, so the node can write to it.
+COPY --from=build --chown=65532:65532 /out/state/ /var/lib/
 COPY --from=build /out/licenses/ /licenses/
 USER 65532:65532
 # The ports for clients, operators, gossip and peers. A node listens on loopback only until its settings say otherwise.
 EXPOSE 8080/tcp 9090/tcp 7946/tcp 7946/udp 7947/tcp
-# A node writes no files except an SQLite store. It shuts down gracefully on SIGTERM, so give it more time to stop than
-# --shutdown-timeout.
+# A node writes no files except an SQLite store and its spool. It shuts down gracefully on SIGTERM, so give it more time
+# to stop than --shutdown-timeout.
 STOPSIGNAL SIGTERM
 ENTRYPOINT ["/ringfleet"]

@@ -30,6 +30,7 @@ x-settings: &settings
   RINGFLEET_STORE: postgres://ringfleet@postgres:5432/ringfleet?sslmode=disable
   PGPASSFILE: /run/secrets/pgpass
   RINGFLEET_HISTORY_RETENTION: 720h
+  RINGFLEET_SPOOL_DIR: /var/lib/ringfleet # records wait here while the store fails
   RINGFLEET_DEPLOYMENT_ID: # optional; make-secrets writes it to .env
 
 x-node: &node
@@ -48,13 +49,16 @@ services:
     <<: *node
     build: ../..
     environment: {<<: *settings, RINGFLEET_NAME: node-1}
+    volumes: ["spool-1:/var/lib/ringfleet"]
     ports: ["127.0.0.1:9090:9090"] # the operator's page, which shows all nodes
   node-2:
     <<: *node
     environment: {<<: *settings, RINGFLEET_NAME: node-2}
+    volumes: ["spool-2:/var/lib/ringfleet"]
   node-3:
     <<: *node
     environment: {<<: *settings, RINGFLEET_NAME: node-3}
+    volumes: ["spool-3:/var/lib/ringfleet"]
 
   balancer:
     image: haproxy:3.2
@@ -79,6 +83,9 @@ services:
 
 volumes:
   database:
+  spool-1:
+  spool-2:
+  spool-3:
 
 secrets:
   tokens.pem: {file: secrets/tokens.pem}

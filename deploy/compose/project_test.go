@@ -35,7 +35,7 @@ type service struct {
 	StopGrace   string `json:"stop_grace_period"`
 	Environment map[string]string
 	Secrets     []struct{ Source string }
-	Volumes     []struct{ Source string }
+	Volumes     []struct{ Source, Target string }
 	Ports       []struct {
 		Published string
 		Target    int
@@ -176,8 +176,13 @@ func (p *project) nodeEnvironment(name, database string) []string {
 	return environment
 }
 
-// mounted returns the file of the secret that a service has at a path.
+// mounted returns the file of the secret that a service has at a path, or a new directory for a volume.
 func (p *project) mounted(name, path string) string {
+	for _, volume := range p.Services[name].Volumes {
+		if volume.Target == path {
+			return p.t.TempDir()
+		}
+	}
 	for _, secret := range p.Services[name].Secrets {
 		if path != "/run/secrets/"+secret.Source {
 			continue

@@ -74,7 +74,7 @@ func (s State) Warnings() []string {
 	warnings := []string{}
 	warn := func(format string, args ...any) { warnings = append(warnings, fmt.Sprintf(format, args...)) }
 	if s.Store != nil && s.Store.Error != "" {
-		warn("The store fails, so it gets no calls and no push registrations: %s.", s.Store.Error)
+		warn("The store fails, so it saves no calls or push registrations: %s.", s.Store.Error)
 	}
 	warnings = append(warnings, s.Unrecorded...)
 	for _, sink := range s.Sinks {

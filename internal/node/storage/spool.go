@@ -92,9 +92,27 @@ func (b spooledBacklog) Remove(ctx context.Context, keys []saved.Key) error {
 	return divert(ctx, b, keys, itself, b.backlog.Remove, b.storage.spool.Remove)
 }
 
-// Due implements saved.Backlog. It omits the events whose rows are out of date, because they may have been delivered.
+// Due implements saved.Backlog.
 func (b spooledBacklog) Due(ctx context.Context, limit int) ([]saved.Event, error) {
-	page, err := b.backlog.Due(ctx, limit)
+	return b.current(b.backlog.Due(ctx, limit))
+}
+
+// Newest implements saved.Attempts.
+func (b spooledBacklog) Newest(ctx context.Context, limit int) ([]saved.Event, error) {
+	return b.current(b.backlog.Newest(ctx, limit))
+}
+
+// Nodes implements saved.Turns. No other node can read the spool, so while the store fails this node must keep its
+// events in the queue instead of handing them over.
+func (b spooledBacklog) Nodes() int {
+	if !b.storage.up.Load() {
+		return 1
+	}
+	return b.backlog.Nodes()
+}
+
+// current omits the events whose rows are out of date, because they may have been delivered.
+func (b spooledBacklog) current(page []saved.Event, err error) ([]saved.Event, error) {
 	return slices.DeleteFunc(page, func(e saved.Event) bool { return b.storage.spool.Has(b.sink, e.Key) }), err
 }
 

@@ -6,6 +6,8 @@ import (
 	"log/slog"
 	"net/http"
 	"net/http/httptest"
+	"net/url"
+	"os"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -13,6 +15,7 @@ import (
 	"time"
 
 	"github.com/ringfleet/ringfleet"
+	"github.com/ringfleet/ringfleet/cluster/link"
 	"github.com/ringfleet/ringfleet/events"
 	"github.com/ringfleet/ringfleet/internal/verify/testdb"
 	"github.com/ringfleet/ringfleet/internal/verify/testnode"
@@ -26,6 +29,8 @@ type server struct {
 	path   string
 	log    *testnode.Log // of the last start
 	readyz string        // its last status code and body
+
+	beforeStop func() // may be nil
 }
 
 func onServer(t *testing.T, test func(*server)) {
@@ -56,6 +61,9 @@ func (s *server) run(calls int, change func(*ringfleet.Config)) ringfleet.Status
 	status, answer := n.Status(), httptest.NewRecorder()
 	n.AdminHandler().ServeHTTP(answer, httptest.NewRequestWithContext(s.t.Context(), http.MethodGet, "/readyz", nil))
 	s.readyz = fmt.Sprint(answer.Code, " ", answer.Body)
+	if s.beforeStop != nil {
+		s.beforeStop()
+	}
 	testnode.Shutdown(s.t, n)
 	must(s.t, config.Store.Close())
 	return status
@@ -181,4 +189,94 @@ func TestAWebhookGetsEachSpooledEventOnce(t *testing.T) {
 			}
 		})
 	}
+}
+
+func TestRecordsOutlastAKillDuringASlip(t *testing.T) {
+	onServer(t, func(s *server) {
+		disk := s.t.TempDir() // what a kill would leave
+		s.beforeStop = func() { must(s.t, os.CopyFS(disk, os.DirFS(filepath.Dir(s.path)))) }
+		s.run(5, withoutID)
+		s.beforeStop = nil
+		s.run(0, func(c *ringfleet.Config) { c.SpoolDir = disk })
+		s.wantCalls(7)
+	})
+}
+
+func TestASlipInTheURLOfPostgreSQLLosesNoRecord(t *testing.T) {
+	right, directory := testdb.StartPostgres(t).URL(), t.TempDir()
+	configAt := func(location string) ringfleet.Config {
+		config := configWith(testdb.Open(t, location))
+		config.SpoolDir = directory
+		return config
+	}
+	for named, slip := range map[string]func(*url.URL){
+		"the user and the password in --store": func(u *url.URL) { u.User = url.User("mistyped") },
+		"the name of the database in --store":  func(u *url.URL) { u.Path = "/mistyped" },
+	} {
+		wrong, err := url.Parse(right)
+		must(t, err)
+		slip(wrong)
+		n := start(t, configAt(wrong.String()))
+		n.talk(n)
+		eventually(t, named, true, func() bool { return strings.Contains(n.Status().Store.Error, named) })
+		must(t, n.Ready())
+		testnode.Shutdown(t, n.Node)
+	}
+	config := configAt(right)
+	start(t, config)
+	eventually(t, "the records", 2, func() int {
+		records, _ := config.Store.History(t.Context(), store.Query{Limit: 10})
+		return len(records)
+	})
+}
+
+// rejectedCluster starts two nodes whose store belongs to another deployment id, and ends three calls on them.
+func rejectedCluster(t *testing.T, change func(*ringfleet.Config)) *testnode.Cluster {
+	s := &server{t: t, path: filepath.Join(t.TempDir(), "ringfleet.db")}
+	s.run(0, nil)
+	cluster := testnode.NewCluster(t, link.NetworkOptions{})
+	cluster.Config = ringfleet.Config{Store: testdb.Open(t, s.path), HistoryRetention: 30 * 24 * time.Hour}
+	change(&cluster.Config)
+	first := cluster.Start("a")
+	cluster.Start("b")
+	for _, call := range beginCalls(t, first, 3) {
+		pass(time.Second)
+		call.HangUp("")
+	}
+	return cluster
+}
+
+func TestARollingRestartLosesNoRecordWithoutASpool(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		cluster := rejectedCluster(t, func(c *ringfleet.Config) { c.SpoolDir = filepath.Join(t.TempDir(), "missing") })
+		pass(20 * time.Minute)
+		mended := testdb.Open(t, cluster.Config.Store.Name())
+		cluster.Config.Store, cluster.Config.DeploymentID, cluster.Config.HistoryOwner = mended, "production", "ringfleet"
+		for _, name := range []string{"a", "b"} {
+			cluster.Stop(name)
+			cluster.Start(name)
+		}
+		pass(time.Minute)
+		if records, err := mended.History(t.Context(), store.Query{Limit: 10}); len(records) != 3 {
+			t.Errorf("the history has %d of 3 calls: %v", len(records), err)
+		}
+		cluster.StopAll()
+	})
+}
+
+func TestAnEventInTheSpoolDoesNotWaitForTheStore(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		receiver := &outage{answer: func([]events.Data) error { return errors.New("down") }}
+		cluster := rejectedCluster(t, func(c *ringfleet.Config) {
+			c.Events.Sinks = []events.SinkConfig{
+				{Name: "hook", Sink: receiver, Kinds: []invitation.EventKind{invitation.EventCallEnded}},
+			}
+		})
+		pass(5 * time.Minute)
+		receiver.end()
+		if len(receiver.received) != 3 {
+			t.Errorf("the receiver has %d of 3 events", len(receiver.received))
+		}
+		cluster.StopAll()
+	})
 }
