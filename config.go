@@ -49,6 +49,10 @@ type Config struct {
 	// CallGrace is how long an answered call waits for a disconnected device before it ends as lost: 1 s to 10 min. The
 	// default is [invitation.DefaultCallGrace]. All nodes of a cluster need the same value.
 	CallGrace time.Duration
+	// NoMediaTimeout ends a call if all its members are connected, and have reported stopped media for this long: 1 s to
+	// 24 h. A member who holds, is away or reports no media keeps the call alive, and so does a guest who rings. The
+	// default is 0, which ends no call. Give all nodes of a cluster the same value, because the shortest one applies.
+	NoMediaTimeout time.Duration
 	// TicketKeys sign the tickets with which devices prove their calls to another node, or after a restart: 16 bytes or
 	// more each. The first one signs, and all are accepted. All nodes of a cluster need the same keys. By default they
 	// are derived from Cluster.GossipKeys, or else from the key of Events.Links; without those the key is random.
@@ -253,6 +257,9 @@ func (c Config) Check() error {
 	}
 	want(c.CallGrace >= invitation.MinTimer && c.CallGrace <= invitation.MaxTimer, "CallGrace is %v: want %v to %v",
 		c.CallGrace, invitation.MinTimer, invitation.MaxTimer)
+	if d := c.NoMediaTimeout; d != 0 {
+		want(d >= time.Second && d <= 24*time.Hour, "NoMediaTimeout is %v: want 1s to 24h, or 0 for none", d)
+	}
 	for i, key := range c.TicketKeys {
 		want(len(key) >= minTicketKey, "TicketKeys[%d] has %d bytes: want %d or more", i, len(key), minTicketKey)
 	}

@@ -70,6 +70,7 @@ func (c Config) node() node.Config {
 		MaxHomes: c.MaxSessions, MaxInvitations: c.MaxInvitations, MaxOutcomes: c.MaxOutcomes, Logger: c.Logger,
 		CallGrace: c.CallGrace, WallClock: c.WallClock, Status: func(s node.State) any { return statusOf(c.Name, s) },
 	}
+	out.NoMediaTimeout = c.NoMediaTimeout
 	out.Store, out.HistoryRetention, out.Push = c.Store, c.HistoryRetention, c.Push
 	out.HistoryOwner, out.HistoryConfirm = c.historyOwner(), c.HistoryConfirm
 	out.DeploymentID, out.SpoolDir = c.DeploymentID, c.SpoolDir

@@ -335,7 +335,7 @@ func (b *branch) answer() Answer {
 func (b *branch) end() CallEnd {
 	e, a := b.leg.End(), b.answer()
 	end, by := CallEnd{Reason: e.Reason, Text: e.Text, Talk: e.Talk, Moved: e.Moved, TimeLimit: e.TimeLimit}, e.By
-	end.NobodyCame = e.NobodyCame
+	end.NobodyCame, end.NoMedia = e.NobodyCame, e.NoMedia
 	elsewhere := a.Reason == invitation.AnsweredElsewhere || a.Reason == invitation.RejectedElsewhere
 	switch {
 	case a.Accepted():

@@ -98,6 +98,8 @@ func (d *Data) setCallEnd(e *invitation.Event) {
 	d.Text, d.OneSided = e.CallEnd.Text, e.OneSided
 	d.Estimated, d.Correction, d.TimeLimit = e.Estimated, e.Correction, e.CallEnd.TimeLimit
 	d.UnconfirmedMs = e.Unconfirmed.Milliseconds()
+	d.NoMedia = e.CallEnd.NoMedia
+	d.CallerMediaMs, d.CalleeMediaMs = optionalMs(e.CallerMediaTime), optionalMs(e.CalleeMediaTime)
 	d.CallerQuality, d.CalleeQuality = qualityData(e.CallerQuality), qualityData(e.CalleeQuality)
 	if e.Media != invitation.MediaResultUnknown {
 		d.Media = e.Media.String()
@@ -112,6 +114,13 @@ func (d *Data) setCallEnd(e *invitation.Event) {
 	default:
 		d.EndedBy = "backend"
 	}
+}
+
+func optionalMs(d *time.Duration) *int64 {
+	if d == nil {
+		return nil
+	}
+	return new(d.Milliseconds())
 }
 
 // setCallees sets how a call to several users ended for each of them.

@@ -235,9 +235,24 @@ type Data struct {
 	// In member_left: It refers to the time in `together_ms`.
 	Media string `json:"media,omitempty"`
 
+	// CallerMediaMs is the part of `talk_ms` in which the caller's app has reported connected media. Hold counts as
+	// connected. It is absent if that app reports no media, and for a group call.
+	// In call_ended.
+	CallerMediaMs *int64 `json:"caller_media_ms,omitempty"`
+
+	// CalleeMediaMs is the part of `talk_ms` in which the callee's app has reported connected media. Hold counts as
+	// connected. It is absent if that app reports no media, and for a group call.
+	// In call_ended.
+	CalleeMediaMs *int64 `json:"callee_media_ms,omitempty"`
+
 	// TimeLimit is set if a time limit was reached. Then `reason` is `HUNG_UP`, and `ended_by` is `backend`.
 	// In call_ended, member_left.
 	TimeLimit bool `json:"time_limit,omitempty"`
+
+	// NoMedia is set if the nodes have ended the call, because the media of all members had stopped for
+	// `--no-media-timeout`. Then `reason` is `HUNG_UP`, and `ended_by` is `backend`.
+	// In call_ended, member_left.
+	NoMedia bool `json:"no_media,omitempty"`
 
 	// CallerQuality is the summary of the media that the caller's app has reported, if any: loss, delay and trouble
 	// with the microphone.
@@ -292,6 +307,11 @@ type Data struct {
 	// docs/apps/long-calls.md#records-that-you-can-bill-by.
 	// In member_left.
 	TogetherEstimated bool `json:"together_estimated,omitempty"`
+
+	// MemberMediaMs is the part of `together_ms` in which the member's app has reported connected media from at least
+	// one other member. Hold counts as connected. It is absent if that app reports no media.
+	// In member_left.
+	MemberMediaMs *int64 `json:"member_media_ms,omitempty"`
 
 	// MemberQuality is the summary of the media that the member's app has reported, if any: loss, delay and trouble
 	// with the microphone.

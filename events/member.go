@@ -25,7 +25,7 @@ func (m *Message) setMember(e *invitation.Event) {
 	m.ID += "." + hex.EncodeToString(stay[:])
 	d.Member, d.MemberDevice, d.MemberName = string(member.User), string(member.Device), member.Name
 	d.Stay, d.Removed, d.Last = &member.Stay, member.Removed, member.Last
-	d.MemberQuality = qualityData(member.Quality)
+	d.MemberQuality, d.MemberMediaMs = qualityData(member.Quality), optionalMs(member.MediaTime)
 	if !member.Invitation.IsZero() {
 		d.MemberInvitation = member.Invitation.String()
 	}

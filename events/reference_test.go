@@ -215,9 +215,11 @@ func TestReferenceHasDeliveredFields(t *testing.T) {
 		Links: &events.Links{Base: "https://ring.example", Key: secret}, LinkSent: true,
 	})
 	id := invitation.NewID("alice", "phone", "group")
-	end := &invitation.CallEnd{Talk: time.Minute, Text: "bye", TimeLimit: true}
+	end := &invitation.CallEnd{Talk: time.Minute, Text: "bye", TimeLimit: true, NoMedia: true}
 	left := &invitation.MemberChange{User: "bob", Last: true, Together: &invitation.Together{Estimated: true}}
+	left.MediaTime = new(time.Second)
 	for _, e := range append(samples(), []*invitation.Event{
+		{Kind: invitation.EventCallEnded, ID: id, CallEnd: end, CallerMediaTime: &end.Talk, CalleeMediaTime: &end.Talk},
 		{Kind: invitation.EventMemberJoined, ID: id, Member: &invitation.MemberChange{User: "bob", Invitation: id}},
 		{Kind: invitation.EventMemberLeft, ID: id, Member: left, CallEnd: end},
 		{Kind: invitation.EventCallEnded, ID: id, CallEnd: end, Estimated: true, OneSided: true},

@@ -103,6 +103,9 @@ type Event struct {
 	Unconfirmed time.Duration
 	// CallerQuality and CalleeQuality are set for a call_ended if these users' apps have reported about their media.
 	CallerQuality, CalleeQuality *Quality
+	// CallerMediaTime and CalleeMediaTime are the parts of CallEnd.Talk in which these users' apps have reported
+	// connected media, in the call_ended of a call of two. Each is nil if its app has reported no media.
+	CallerMediaTime, CalleeMediaTime *time.Duration
 
 	// GroupCall is set for the events of a group call, and for the events of an invitation that leads into one.
 	GroupCall *GroupCall
@@ -145,6 +148,9 @@ type MemberChange struct {
 	Together *Together
 	// Quality is set in a member_left if the user's app has reported about its media.
 	Quality *Quality
+	// MediaTime is the part of Together in which the user's app has reported connected media. It is nil if the app has
+	// reported no media.
+	MediaTime *time.Duration
 }
 
 // Together is a member's talk time: the part of a stay in which at least one other user was in the call.

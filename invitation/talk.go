@@ -145,6 +145,8 @@ type CallEnd struct {
 	TimeLimit bool // with CallHungUp by the back end: the call has reached its time limit
 	// NobodyCame is set in a view if the user has waited alone for somebody who rang, and nobody came.
 	NobodyCame bool
+	// NoMedia is set with CallHungUp by the back end if the media of all members had stopped for the no-media timeout.
+	NoMedia bool
 }
 
 // LegView is what the node knows of the other side of a leg. It describes a state, so it may arrive any number of

@@ -17,11 +17,12 @@ import (
 
 const (
 	draftKey     = "subject, writer"
-	draftColumns = draftKey + ", cluster_name, run, taken_at, closed_at, talking, staying, users, event"
+	draftColumns = draftKey + ", cluster_name, run, taken_at, closed_at, talking, staying, hearing, users, event"
 
 	upsertDraft = `INSERT INTO ringfleet_drafts (` + draftColumns + `) VALUES {rows}
 		ON CONFLICT (` + draftKey + `) DO UPDATE SET taken_at = excluded.taken_at, closed_at = 0,
-			talking = excluded.talking, staying = excluded.staying, users = excluded.users, event = excluded.event`
+			talking = excluded.talking, staying = excluded.staying, hearing = excluded.hearing,
+			users = excluded.users, event = excluded.event`
 
 	// closeDrafts stops the times of drafts at the last heartbeat of their run. A further condition follows.
 	closeDrafts = `UPDATE ringfleet_drafts AS d SET closed_at = coalesce((SELECT seen_at FROM ringfleet_runs AS r
@@ -67,7 +68,7 @@ func (d Drafts) Put(ctx context.Context, drafts []saved.Draft) error {
 		for _, draft := range drafts {
 			if !erased.coversEvent(draft.Event) {
 				rows.add(draft.Key, draft.Key.Subject, draft.Key.Writer, d.run.Cluster, d.run.Node, toColumn(draft.Taken), 0,
-					draft.Talking, draft.Staying, usersColumn(draft.Event), encodeEvent(draft.Event))
+					draft.Talking, draft.Staying, int(draft.Hearing), usersColumn(draft.Event), encodeEvent(draft.Event))
 			}
 		}
 		_, err = tx.ExecContext(ctx, insertRun+"NOTHING", d.run.Cluster, d.run.Node, toColumn(drafts[0].Taken))

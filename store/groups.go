@@ -19,7 +19,7 @@ import (
 const (
 	stayKey     = "call_id, call_hash, user_hash, stay"
 	stayColumns = stayKey + `, ended_at, talk_ms, reason, by_backend, was_last, time_limit, estimated, corrected,
-		unconfirmed_ms, media, quality, met`
+		unconfirmed_ms, media, quality, met, no_media, media_ms`
 )
 
 // callHash identifies a group call, which its id alone does not.
@@ -76,6 +76,7 @@ const upsertStay = `INSERT INTO ringfleet_stays AS s (` + stayColumns + `) VALUE
 		reason = excluded.reason, by_backend = excluded.by_backend, was_last = excluded.was_last,
 		time_limit = excluded.time_limit, estimated = excluded.estimated, corrected = excluded.corrected,
 		unconfirmed_ms = excluded.unconfirmed_ms, media = excluded.media,
+		no_media = excluded.no_media, media_ms = excluded.media_ms,
 		quality = coalesce(nullif(excluded.quality, ''), s.quality), met = coalesce(nullif(excluded.met, ''), s.met)
 	WHERE (NOT excluded.estimated, excluded.estimated AND excluded.corrected, excluded.talk_ms) >
 		(NOT s.estimated, s.estimated AND s.corrected, s.talk_ms)`
@@ -96,7 +97,7 @@ func stayRows(events []*invitation.Event, erased erasures) *batch[callUser] {
 		t := cmp.Or(m.Together, &invitation.Together{Talk: end.Talk, Estimated: e.Estimated})
 		rows.add(key, e.GroupCall.ID.String(), key.call, key.user, int64(m.Stay), millisOf(e), t.Talk.Milliseconds(),
 			int(end.Reason), end.By == 0, m.Last, end.TimeLimit, t.Estimated, e.Correction, e.Unconfirmed.Milliseconds(),
-			int(e.Media), qualityText(m.Quality), storable(erased.memberHashes(e)))
+			int(e.Media), qualityText(m.Quality), storable(erased.memberHashes(e)), end.NoMedia, mediaColumn(m.MediaTime))
 	}
 	return rows
 }
@@ -110,6 +111,7 @@ type attendance struct {
 	endedAt                    int64
 	unconfirmed                time.Duration
 	media                      invitation.MediaResult
+	mediaTime                  *time.Duration
 	qualities                  string // for parseQuality
 	met                        string // the MemberHashes of all stays
 	byBackend, last, estimated bool
@@ -118,12 +120,12 @@ type attendance struct {
 // selectAttendances has a placeholder for the ids. The media has connected if it did in any stay.
 var selectAttendances = fmt.Sprintf(`SELECT call_hash, user_hash, ended_at, total_ms, reason, by_backend, was_last,
 		time_limit, estimates > 0, total_unconfirmed_ms, CASE WHEN connected > 0 THEN %[1]d ELSE media END, qualities,
-		all_met
+		all_met, no_media, total_media_ms
 	FROM (SELECT *, CAST(sum(talk_ms) OVER w AS BIGINT) AS total_ms, max(stay) OVER w AS latest,
 			count(*) FILTER (WHERE estimated) OVER w AS estimates,
 			CAST(sum(unconfirmed_ms) OVER w AS BIGINT) AS total_unconfirmed_ms,
 			count(*) FILTER (WHERE media = %[1]d) OVER w AS connected, string_agg(quality, ' ') OVER w AS qualities,
-			string_agg(met, ' ') OVER w AS all_met
+			string_agg(met, ' ') OVER w AS all_met, CAST(sum(media_ms) OVER w AS BIGINT) AS total_media_ms
 		FROM ringfleet_stays WHERE call_id IN (%%s) WINDOW w AS (PARTITION BY call_hash, user_hash)) AS s
 	WHERE stay = latest`, invitation.MediaResultConnected)
 
@@ -153,10 +155,12 @@ func (s *Store) attendances(ctx context.Context, page []historyRow) (map[callUse
 	scan := func(rows *sql.Rows) (key callUser, err error) {
 		var a attendance
 		var talk, unconfirmed int64
+		var mediaTime sql.NullInt64
 		err = rows.Scan(&key.call, &key.user, &a.endedAt, &talk, &a.end.Reason, &a.byBackend, &a.last, &a.end.TimeLimit,
-			&a.estimated, &unconfirmed, &a.media, &a.qualities, &a.met)
+			&a.estimated, &unconfirmed, &a.media, &a.qualities, &a.met, &a.end.NoMedia, &mediaTime)
 		a.unconfirmed = time.Duration(unconfirmed) * time.Millisecond
 		a.end.Talk = time.Duration(talk) * time.Millisecond
+		a.mediaTime = mediaTimeOf(mediaTime, a.end.Talk)
 		found[key] = a
 		return key, err
 	}
@@ -180,10 +184,10 @@ func (r *historyRow) groupHash() string {
 
 func (r *historyRow) addStays(found map[callUser]attendance, viewer invitation.User) {
 	call := r.groupHash()
-	add := func(user invitation.User, main bool, own, other invitation.Side) time.Duration {
+	add := func(user invitation.User, main bool, own, other invitation.Side) (talk time.Duration, media *time.Duration) {
 		a, ok := found[callUser{call, hashOf(user)}]
 		if !ok || !main {
-			return 0
+			return 0, nil
 		}
 		switch {
 		case a.byBackend:
@@ -197,10 +201,10 @@ func (r *historyRow) addStays(found map[callUser]attendance, viewer invitation.U
 			r.Estimated, r.Unconfirmed = a.estimated, a.unconfirmed
 			r.Media = a.media
 		}
-		return a.end.Talk
+		return a.end.Talk, a.mediaTime
 	}
-	r.CallerTalk = add(r.Caller, r.callerMain, invitation.Caller, invitation.Callee)
-	r.CalleeTalk = add(r.Callee, r.calleeMain, invitation.Callee, invitation.Caller)
+	r.CallerTalk, r.CallerMediaTime = add(r.Caller, r.callerMain, invitation.Caller, invitation.Callee)
+	r.CalleeTalk, r.CalleeMediaTime = add(r.Callee, r.calleeMain, invitation.Callee, invitation.Caller)
 	if r.Outcome == invitation.Accepted || r.Call != nil {
 		r.CallerQuality = r.CallerQuality.Merge(parseQuality(found[callUser{call, hashOf(r.Caller)}].qualities))
 		r.CalleeQuality = r.CalleeQuality.Merge(parseQuality(found[callUser{call, hashOf(r.Callee)}].qualities))

@@ -61,6 +61,9 @@ type Record struct {
 
 	// CallerQuality and CalleeQuality are what the two apps have reported about their media, or nil.
 	CallerQuality, CalleeQuality *invitation.Quality
+	// CallerMediaTime and CalleeMediaTime are the parts of the two users' talk times in which their apps have reported
+	// connected media. Each is nil if its app has reported no media.
+	CallerMediaTime, CalleeMediaTime *time.Duration
 
 	// Team means that the invitation belongs to a call to several users that only one of them could take.
 	Team bool
@@ -110,6 +113,7 @@ var historyColumns = `invitation, caller, callee, ended_at, caller_device, calle
 	outcome, local_state, local_error, reason, unanswered, sent_at, ring_ms,
 	call_ended_at, call_reason, call_ended_by, call_one_sided, talk_ms,
 	call_estimated, call_time_limit, unconfirmed_ms, call_media, caller_quality, callee_quality,
+	call_no_media, caller_media_ms, callee_media_ms,
 	caller_name, caller_picture, callee_name, callee_picture, video, team, ` + isMerged + ` AS merged, ` + groupColumns
 
 // History returns the records that q selects, the newest first.
@@ -208,10 +212,11 @@ func scanRecord(rows *sql.Rows) (r historyRow, err error) {
 	var call invitation.CallEnd
 	var oneSided, estimated bool
 	var media invitation.MediaResult
+	var callerMedia, calleeMedia sql.NullInt64
 	err = rows.Scan(&id, &r.Caller, &r.Callee, &ended, &r.CallerDevice, &r.CalleeDevice, &r.ChannelID, &r.Group,
 		&r.Outcome, &r.Local, &r.LocalCode, &r.Reason, &r.Unanswered, &sent, &ring,
 		&callEnded, &call.Reason, &call.By, &oneSided, &talk, &estimated, &call.TimeLimit, &unconfirmed, &media,
-		&callerQuality, &calleeQuality,
+		&callerQuality, &calleeQuality, &call.NoMedia, &callerMedia, &calleeMedia,
 		&r.CallerProfile.Name, &r.CallerProfile.Picture, &r.CalleeProfile.Name, &r.CalleeProfile.Picture,
 		&r.Video, &r.Team, &r.Merged, &callID, &r.callHash, &r.members, &r.callerMain, &r.calleeMain, &r.hasStays)
 	if err == nil && callID != "" {
@@ -226,6 +231,7 @@ func scanRecord(rows *sql.Rows) (r historyRow, err error) {
 		r.Call, r.CallEnded = &call, fromMillis(callEnded)
 		r.Estimated, r.Unconfirmed, r.Media = estimated, time.Duration(unconfirmed)*time.Millisecond, media
 		r.CallerQuality, r.CalleeQuality = parseQuality(callerQuality), parseQuality(calleeQuality)
+		r.CallerMediaTime, r.CalleeMediaTime = mediaTimeOf(callerMedia, call.Talk), mediaTimeOf(calleeMedia, call.Talk)
 	}
 	r.ID, err = invitation.ParseID(id)
 	return r, err
@@ -366,13 +372,16 @@ func callOrder(row string) string {
 
 var upsertCall = `INSERT INTO ringfleet_history AS h (invitation, caller, callee, ended_at,
 		call_ended_at, call_reason, call_ended_by, call_one_sided, talk_ms,
-		call_estimated, call_corrected, call_time_limit, unconfirmed_ms, call_media, caller_quality, callee_quality)
+		call_estimated, call_corrected, call_time_limit, unconfirmed_ms, call_media, caller_quality, callee_quality,
+		call_no_media, caller_media_ms, callee_media_ms)
 	VALUES {rows}
 	ON CONFLICT (invitation, caller, callee) DO UPDATE SET call_ended_at = excluded.call_ended_at,
 		call_reason = excluded.call_reason, call_ended_by = excluded.call_ended_by,
 		call_one_sided = excluded.call_one_sided, talk_ms = excluded.talk_ms, call_estimated = excluded.call_estimated,
 		call_corrected = excluded.call_corrected, call_time_limit = excluded.call_time_limit,
 		unconfirmed_ms = excluded.unconfirmed_ms, call_media = excluded.call_media,
+		call_no_media = excluded.call_no_media,
+		caller_media_ms = excluded.caller_media_ms, callee_media_ms = excluded.callee_media_ms,
 		caller_quality = coalesce(nullif(excluded.caller_quality, ''), h.caller_quality),
 		callee_quality = coalesce(nullif(excluded.callee_quality, ''), h.callee_quality)
 	WHERE h.call_ended_at = 0 OR ` + callOrder("excluded") + ` > ` + callOrder("h")
@@ -383,6 +392,7 @@ func callRow(e *invitation.Event) []any {
 		int(e.CallEnd.By), e.OneSided, e.CallEnd.Talk.Milliseconds(),
 		e.Estimated, e.Correction, e.CallEnd.TimeLimit, e.Unconfirmed.Milliseconds(), int(e.Media),
 		qualityText(e.CallerQuality), qualityText(e.CalleeQuality),
+		e.CallEnd.NoMedia, mediaColumn(e.CallerMediaTime), mediaColumn(e.CalleeMediaTime),
 	}
 }
 
@@ -395,12 +405,14 @@ const claimSlackMs = 5_000
 var updateClaim = fmt.Sprintf(`UPDATE ringfleet_history AS h SET call_ended_at = c.call_ended_at,
 		call_reason = c.call_reason, call_ended_by = c.call_ended_by, call_one_sided = TRUE, talk_ms = c.talk_ms,
 		call_estimated = TRUE, call_time_limit = c.time_limit, unconfirmed_ms = c.unconfirmed_ms, call_media = c.media,
+		call_no_media = FALSE, caller_media_ms = c.caller_media_ms, callee_media_ms = c.callee_media_ms,
 		caller_quality = coalesce(nullif(c.caller_quality, ''), h.caller_quality),
 		callee_quality = coalesce(nullif(c.callee_quality, ''), h.callee_quality)
 	FROM (SELECT column1 AS invitation, column2 AS caller, column3 AS callee, CAST(column4 AS BIGINT) AS call_ended_at,
 		CAST(column5 AS INTEGER) AS call_reason, CAST(column6 AS INTEGER) AS call_ended_by,
 		CAST(column7 AS BIGINT) AS talk_ms, CAST(column8 AS BIGINT) AS unconfirmed_ms, CAST(column9 AS INTEGER) AS media,
 		column10 = 'true' AS time_limit, column11 AS caller_quality, column12 AS callee_quality,
+		CAST(nullif(column13, '') AS BIGINT) AS caller_media_ms, CAST(nullif(column14, '') AS BIGINT) AS callee_media_ms,
 		TRUE AS call_one_sided FROM (VALUES {rows}) AS v) AS c
 	WHERE h.invitation = c.invitation AND h.caller = c.caller AND h.callee = c.callee
 		AND c.talk_ms <= c.call_ended_at - CASE h.sent_at WHEN 0 THEN h.ended_at - %d ELSE h.sent_at END + %d
@@ -415,5 +427,6 @@ func claimRow(e *invitation.Event) []any {
 	} {
 		row = append(row, strconv.FormatInt(n, 10))
 	}
-	return append(row, strconv.FormatBool(e.CallEnd.TimeLimit), qualityText(e.CallerQuality), qualityText(e.CalleeQuality))
+	return append(row, strconv.FormatBool(e.CallEnd.TimeLimit), qualityText(e.CallerQuality), qualityText(e.CalleeQuality),
+		mediaText(e.CallerMediaTime), mediaText(e.CalleeMediaTime))
 }

@@ -82,6 +82,12 @@ var (
 			PeakIncomingLoss: 30, PeakOutgoingLoss: 9, PeakRoundTrip: 700 * time.Millisecond,
 		},
 	}
+	// sampleWithoutMedia is in the samples from format 10 on.
+	sampleWithoutMedia = store.Record{
+		ID: invitation.ID{0, 10, 10}, Caller: "max", Callee: "ned", CalleeDevice: "phone", Outcome: 1, Ended: sampleTime(262),
+		Call: &invitation.CallEnd{Reason: 1, Talk: 25 * time.Second, NoMedia: true}, CallEnded: sampleTime(287),
+		Media: 2, CallerMediaTime: new(15 * time.Second), CalleeMediaTime: new(time.Duration(0)),
+	}
 	// sampleEarlyCall has arrived before the event of its invitation.
 	sampleEarlyCall = &invitation.Event{
 		Kind: invitation.EventCallEnded, ID: invitation.ID{0, 3, 3}, At: sampleTime(330).UnixMicro(), Caller: "alice",
@@ -102,7 +108,7 @@ func fillSample(t *testing.T, s *store.Store) {
 	must(t, s.PutOrders(ctx, []store.Order{sampleOrder}))
 	must(t, s.PutCallLimits(ctx, []store.CallLimit{sampleLimit}))
 	must(t, s.PutLogouts(ctx, []store.Logout{sampleLogout}))
-	for _, r := range append([]store.Record{sampleNamed, sampleLimited, sampleMeasured}, sampleRecords...) {
+	for _, r := range append([]store.Record{sampleNamed, sampleLimited, sampleMeasured, sampleWithoutMedia}, sampleRecords...) {
 		add(t, s, &invitation.Event{
 			Kind: invitation.EventEnded, ID: r.ID, At: r.Ended.UnixMicro(), Caller: r.Caller, CallerDevice: r.CallerDevice,
 			Callee: r.Callee, CalleeDevice: r.CalleeDevice, ChannelID: r.ChannelID, Group: r.Group, Outcome: r.Outcome,
@@ -112,6 +118,7 @@ func fillSample(t *testing.T, s *store.Store) {
 			Kind: invitation.EventCallEnded, ID: r.ID, At: r.CallEnded.UnixMicro(), Caller: r.Caller, Callee: r.Callee,
 			CallEnd: r.Call, Estimated: r.Estimated, Unconfirmed: r.Unconfirmed, Media: r.Media,
 			CallerQuality: r.CallerQuality, CalleeQuality: r.CalleeQuality,
+			CallerMediaTime: r.CallerMediaTime, CalleeMediaTime: r.CalleeMediaTime,
 		})
 	}
 	add(t, s, sampleEarlyCall)
@@ -126,7 +133,8 @@ func fillSample(t *testing.T, s *store.Store) {
 	corrected.Member.Together = &invitation.Together{Talk: 30 * time.Second, Estimated: true}
 	corrected.Correction, corrected.Unconfirmed = true, 5*time.Second
 	corrected.Media = invitation.MediaResultNever
-	corrected.Member.Quality = sampleMeasured.CalleeQuality // from format 7 on
+	corrected.Member.Quality = sampleMeasured.CalleeQuality                           // from format 7 on
+	corrected.Member.MediaTime, corrected.CallEnd.NoMedia = new(20*time.Second), true // from format 10 on
 	for _, e := range []*invitation.Event{into(group, ended("late", "gina", "jon", invitation.Accepted, 0)), corrected} {
 		e.At = sampleTime(351).UnixMicro()
 		add(t, s, e)
@@ -203,6 +211,17 @@ func checkSampleQuality(t *testing.T, s *store.Store) {
 	same(t, "the quality of a stay", records[0].CalleeQuality, sampleMeasured.CalleeQuality)
 }
 
+func checkSampleMediaTimes(t *testing.T, s *store.Store) {
+	t.Helper()
+	records, err := s.History(t.Context(), store.Query{User: "ned"})
+	must(t, err)
+	same(t, "a call that has lost its media", records, []store.Record{sampleWithoutMedia})
+	records, err = s.History(t.Context(), store.Query{User: "jon"})
+	must(t, err)
+	same(t, "the media of a stay", records[0].CalleeMediaTime, new(20*time.Second))
+	same(t, "a stay that has lost its media", records[0].Call.NoMedia, true)
+}
+
 func (d database) sampleFile(format int) string {
 	if d.server != nil {
 		return fmt.Sprintf("testdata/%d.postgres.sql", format)
@@ -257,6 +276,9 @@ func testSamples(t *testing.T, fresh database) {
 			must(t, os.WriteFile(d.location, data, 0o600))
 		}
 		checkSample(t, d.open(t))
+		if format >= 10 {
+			checkSampleMediaTimes(t, d.open(t))
+		}
 		if format >= 9 {
 			same(t, "calls after a deletion", len(ownLog(t, d.open(t), store.Query{User: "bob"})), 0)
 			checkGuards(t, d)

@@ -307,6 +307,15 @@ var migrations = []migration{{
 	statements: []string{
 		// The number of failed deliveries for which the event itself may be the cause; see backlog.go.
 		`ALTER TABLE ringfleet_backlog ADD COLUMN {unless present} failures INTEGER NOT NULL DEFAULT 0`,
+
+		// A time with media is NULL if the user's app has reported no media.
+		`ALTER TABLE ringfleet_history ADD COLUMN caller_media_ms BIGINT`,
+		`ALTER TABLE ringfleet_history ADD COLUMN callee_media_ms BIGINT`,
+		`ALTER TABLE ringfleet_history ADD COLUMN call_no_media BOOLEAN NOT NULL DEFAULT FALSE`,
+		`ALTER TABLE ringfleet_stays ADD COLUMN {unless present} media_ms BIGINT`,
+		`ALTER TABLE ringfleet_stays ADD COLUMN {unless present} no_media BOOLEAN NOT NULL DEFAULT FALSE`,
+		// The bits of saved.Hearing.
+		`ALTER TABLE ringfleet_drafts ADD COLUMN {unless present} hearing INTEGER NOT NULL DEFAULT 0`,
 	},
 }}
 

@@ -23,7 +23,7 @@ const (
 
 	// takeAbandoned deletes all drafts of subjects that no node has had since the time $2.
 	takeAbandoned = `DELETE FROM ringfleet_drafts WHERE cluster_name = $1 AND subject %s
-		RETURNING subject, closed_at - taken_at, talking, staying, event`
+		RETURNING subject, closed_at - taken_at, talking, staying, hearing, event`
 	abandonedSubjects = `SELECT subject FROM ringfleet_drafts AS d
 		WHERE cluster_name = $1 AND closed_at <> 0 AND closed_at < $2 AND NOT EXISTS (
 			SELECT 1 FROM ringfleet_drafts AS o WHERE o.subject = d.subject AND o.closed_at NOT BETWEEN 1 AND $2 - 1
@@ -88,7 +88,7 @@ func (d Drafts) take(ctx context.Context, tx *sql.Tx, before int64) (events []*i
 		var draft saved.Draft
 		var elapsed int64
 		var data []byte
-		err = rows.Scan(&subject, &elapsed, &draft.Talking, &draft.Staying, &data)
+		err = rows.Scan(&subject, &elapsed, &draft.Talking, &draft.Staying, &draft.Hearing, &data)
 		if draft.Event = decodeEvent(data); draft.Valid() {
 			best[subject] = better(best[subject], draft.After(time.Duration(elapsed)*time.Millisecond))
 		}
@@ -196,7 +196,7 @@ func (all ends) complete(draft *invitation.Event) {
 	if end := draft.CallEnd; end.Reason == invitation.CallLost && recorded.end.Reason != invitation.CallLost {
 		end.Reason = recorded.end.Reason
 		end.By = recorded.end.By
-		end.TimeLimit = recorded.end.TimeLimit
+		end.TimeLimit, end.NoMedia = recorded.end.TimeLimit, recorded.end.NoMedia
 	}
 }
 
@@ -213,9 +213,10 @@ func recordedEnds(ctx context.Context, tx *sql.Tx, events []*invitation.Event) (
 	var args arguments
 	query := fmt.Sprintf(`
 		SELECT invitation, caller, callee, '', '', 0,
-				call_reason, call_ended_by, call_time_limit, call_one_sided, talk_ms, unconfirmed_ms
+				call_reason, call_ended_by, call_time_limit, call_no_media, call_one_sided, talk_ms, unconfirmed_ms
 			FROM ringfleet_history WHERE invitation IN (%[1]s) AND call_ended_at <> 0
-		UNION ALL SELECT call_id, '', '', call_hash, user_hash, stay, reason, 0, time_limit, FALSE, talk_ms, unconfirmed_ms
+		UNION ALL SELECT call_id, '', '', call_hash, user_hash, stay,
+				reason, 0, time_limit, no_media, FALSE, talk_ms, unconfirmed_ms
 			FROM ringfleet_stays WHERE call_id IN (%[1]s)`, args.addTexts(ids))
 	_, err := collect(ctx, tx, func(rows *sql.Rows) (key endKey, err error) {
 		var id string
@@ -224,7 +225,7 @@ func recordedEnds(ctx context.Context, tx *sql.Tx, events []*invitation.Event) (
 		var oneSided bool
 		var talk, unconfirmed int64
 		err = rows.Scan(&id, &call.Caller, &call.Callee, &key.call, &key.user, &key.stay,
-			&end.Reason, &end.By, &end.TimeLimit, &oneSided, &talk, &unconfirmed)
+			&end.Reason, &end.By, &end.TimeLimit, &end.NoMedia, &oneSided, &talk, &unconfirmed)
 		if err == nil && key.call == "" {
 			call.ID, err = invitation.ParseID(id)
 			key.call = callHash(&call)

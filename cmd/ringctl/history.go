@@ -47,7 +47,7 @@ func (c *apiClient) printHistory(h storedHistory) {
 		return
 	}
 	fmt.Fprintln(c.out)
-	lines := []string{"HISTORY\tPEER\tSTATE\tENDED\tTALK"}
+	lines := []string{"HISTORY\tPEER\tSTATE\tENDED\tTALK\tMEDIA"}
 	for _, r := range h.records {
 		i := r.GetInvitation()
 		peer := "to " + i.GetCallee()
@@ -72,7 +72,21 @@ func historyLine(r *apipb.HistoryRecord, users string) string {
 		}
 	}
 	ended := time.UnixMilli(int64(i.GetEndedTimeMs())).Format(time.DateTime)
-	return strings.Join([]string{i.GetId(), users, stateOf(i), ended, talk}, "\t")
+	return strings.Join([]string{i.GetId(), users, stateOf(i), ended, talk, mediaTimes(r)}, "\t")
+}
+
+// mediaTimes returns the times with media of the caller and the callee, with "-" for a time that is not known.
+func mediaTimes(r *apipb.HistoryRecord) string {
+	if r.CallerMediaMs == nil && r.CalleeMediaMs == nil {
+		return "-"
+	}
+	text := func(ms *uint32) string {
+		if ms == nil {
+			return "-"
+		}
+		return (time.Duration(*ms) * time.Millisecond).Round(time.Second).String()
+	}
+	return text(r.CallerMediaMs) + "/" + text(r.CalleeMediaMs)
 }
 
 // getHistory prints the newest calls of the users with a prefix. It joins pages, because they may be short.
@@ -97,7 +111,7 @@ func (c *apiClient) getHistory(ctx context.Context, prefix string) error {
 	if c.options.output == "json" {
 		return c.json(all)
 	}
-	lines := []string{"HISTORY\tCALLER\tCALLEE\tSTATE\tENDED\tTALK"}
+	lines := []string{"HISTORY\tCALLER\tCALLEE\tSTATE\tENDED\tTALK\tMEDIA"}
 	for _, r := range all.GetRecords() {
 		i := r.GetInvitation()
 		lines = append(lines, historyLine(r, printable.Text(i.GetCaller())+"\t"+printable.Text(i.GetCallee())))

@@ -18,6 +18,7 @@ func TestGetUserShowsHistory(t *testing.T) {
 	}
 	hungUp := ended
 	hungUp.Kind, hungUp.CallEnd = invitation.EventCallEnded, &invitation.CallEnd{Talk: 83 * time.Second}
+	hungUp.CallerMediaTime = new(time.Minute)
 	if err := s.AddEvents(t.Context(), []*invitation.Event{&ended, &hungUp}); err != nil {
 		t.Fatal(err)
 	}
@@ -28,10 +29,10 @@ func TestGetUserShowsHistory(t *testing.T) {
 			t.Errorf("ringctl %v: status %d, printed %q and %q, want %s", args, status, out, errs, pattern)
 		}
 	}
-	prints(`HISTORY .* TALK\n`+ended.ID.String()+` +from alice .* 1m23s\n`, "get", "user", "bob")
+	prints(`HISTORY .* TALK +MEDIA\n`+ended.ID.String()+` +from alice .* 1m23s +1m0s/-\n`, "get", "user", "bob")
 	prints(`"history":\[.*"talkMs":83000`, "--output", "json", "get", "user", "bob")
-	prints(ended.ID.String()+` +alice +bob .* 1m23s\n$`, "get", "history", "ali")
-	prints(`TALK\n$`, "get", "history", "acme:")
+	prints(ended.ID.String()+` +alice +bob .* 1m23s +1m0s/-\n$`, "get", "history", "ali")
+	prints(`TALK +MEDIA\n$`, "get", "history", "acme:")
 	prints(`"records":\[.*"talkMs":83000`, "--output", "json", "get", "history", "b")
 	if err := s.Close(); err != nil {
 		t.Fatal(err)

@@ -26,6 +26,9 @@ var (
 	noRoom = invitation.CallEnd{Reason: invitation.CallLimitExceeded, Text: string(invitation.CallFull)}
 )
 
+// byLimit reports whether the homes have ended a call by their own timers, and not on anybody's request.
+func byLimit(end *invitation.CallEnd) bool { return end.TimeLimit || end.NoMedia }
+
 // decide frees the seats that were left or lost. It ends the leg if no other seat is held, if its time is up, or if its
 // own device is gone.
 func (l *leg) decide(s *Step) {
@@ -34,12 +37,15 @@ func (l *leg) decide(s *Step) {
 		return
 	}
 	l.noteWaiting(s.Now)
+	l.noteNoMedia(s)
 	alone := l.alone(s.Now)
 	switch {
 	case alone && l.last().status >= ticket.Left:
 		l.endAfter(s, l.last())
 	case s.reached(l.limitAt()):
 		l.endCall(s, timeIsUp, endedHere)
+	case s.reached(l.noMediaAt(s)):
+		l.endCall(s, mediaIsGone, endedHere)
 	case l.surplus(s.Now):
 		l.endCall(s, noRoom, endedHere)
 	case alone:

@@ -31,6 +31,8 @@ type link struct {
 
 	statedTalk time.Duration // the longest time that the device has reported here without an end
 
+	interruptions uint32 // of the media, as of the last ticket; see [record.Log.Interruptions]
+
 	replaces    uint32 // as in the device's last report
 	inherits    bool   // the device is joining, and will take the seat's hold and inputs from its view
 	busy        bool

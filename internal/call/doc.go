@@ -16,8 +16,10 @@
 //	absence.go     when a missing device loses its seat
 //	returns.go     how a planned move and long queues delay that
 //	decide.go      when a leg ends, and when its home forgets it
+//	no_media.go    when a call ends because nobody can talk
 //	observe.go     what the home writes down for the record; clocks.go puts the stays on one clock
 //	record.go      how the home reads a record, which package record computes
+//	media_time.go  how it writes and reads the times with media
 //	retell.go      the records of calls with nodes and tickets of earlier releases
 //	event.go       which home tells the back end, and when
 //	draft.go       what the back end is told if no home is left

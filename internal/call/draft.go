@@ -19,6 +19,8 @@ type Draft struct {
 	Idle time.Duration // since two members last showed signs of life
 	// Talking means that the talk time is growing, and Staying that the length of the member's stay is.
 	Talking, Staying bool
+	// These fields say whose times with media grow together with the talk time.
+	CallerHears, CalleeHears, MemberHears bool
 }
 
 // Drafts returns the drafts that this home is responsible for. open reports whether it has an answered leg, and so may
@@ -65,6 +67,7 @@ func (l *leg) draftsCall(now Time) bool {
 func (l *leg) draftCall(now Time) Draft {
 	d, talk, q := l.draft(now, record.Call)
 	d.Ended = l.aboutEnd(l.draftEnd(), talk, q)
+	d.CallerHears, d.CalleeHears = l.addMediaTimes(d.Ended)
 	return d
 }
 
@@ -75,6 +78,7 @@ func (l *leg) draftStay(now Time) Draft {
 	e.End.Talk, e.Estimated = l.presence(now, l.stayKey()).Until, true
 	e.Removed, e.Last = l.group.removed, l.finale.alone
 	e.Together, e.Quality = talk, q
+	e.MediaTime, d.MemberHears = l.mediaTime(l.stayKey(), talk)
 	e.Met = new(l.company(now, l.stayKey()).Met)
 	d.Member = e
 	d.Staying = l.stage.seated() && l.link.awayAt == 0 && !l.link.silent(now)

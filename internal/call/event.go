@@ -231,6 +231,7 @@ func (l *leg) emitEnd(s *Step) {
 	end := l.endOfCall()
 	talk, q := l.nextEvent(s.Now, record.Call, &f.event)
 	e := l.aboutEnd(end, talk, q)
+	l.addMediaTimes(e)
 	if e.OneSided && !e.Correction {
 		f.event.Grade = OneSided
 	}

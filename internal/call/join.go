@@ -44,7 +44,7 @@ func (l *leg) takeSeat(now Time, legID uint32) {
 		o.Rank = o.nextRank(o.Device == device)
 		o.LegID, o.Device = legID, device
 	}
-	o.stopMedia(o.clock(l.link.signAt))
+	l.dropMedia(now)
 	o.Vacated, o.Inputs.Microphone = 0, invitation.MicrophoneOK
 	o.Inputs.MicrophoneSilence = invitation.SilenceNone
 	if !l.link.inherits {

@@ -26,6 +26,8 @@ type leg struct {
 	group *group // nil: the call has two users
 	// adding has a deadline for each add that this leg has prepared. The entry goes when the add rings or fails.
 	adding map[invitation.User]Time
+	// noMediaSince is since when nobody can talk, as far as this home knows (no_media.go); 0: somebody may.
+	noMediaSince Time
 
 	link   link   // the device's connection
 	trust  trust  // whether the call is permitted, and who pays for it
@@ -234,7 +236,7 @@ func (l *leg) deadlines(s *Step) (urgent, upkeep Time) {
 	if l.stage == moved {
 		return urgent, 0
 	}
-	consider(l.abandonedAt(s), l.payAt(), l.limitAt(), l.busyEndsAt(s))
+	consider(l.abandonedAt(s), l.payAt(), l.limitAt(), l.noMediaAt(s), l.busyEndsAt(s))
 	if l.stage.over() {
 		consider(l.addingUntil())
 	}

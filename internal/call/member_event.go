@@ -35,6 +35,8 @@ type MemberEvent struct {
 	// Together is the talk time: the part of the stay in which at least one other user was in the call.
 	Together time.Duration
 	Quality  Quality // of Together
+	// MediaTime is the part of Together with connected media; nil: it is not known.
+	MediaTime *time.Duration
 
 	// Met has the users who were in the call during this stay. It may lack those who left before the stay ended, because
 	// their own events name this member.
@@ -193,6 +195,7 @@ func (l *leg) emitOwnLeft(s *Step) {
 	sawEnd := believed.Witness == record.Left || wasThere
 	e.Estimated = !sawAnswer || !sawEnd || e.End.Reason == invitation.CallLost
 	e.Together, e.Quality = l.nextEvent(s.Now, l.stayKey(), &g.event)
+	e.MediaTime, _ = l.mediaTime(l.stayKey(), e.Together)
 	e.Met = &company.Met
 	l.noteOwnLeft(s, e)
 	s.Effects = append(s.Effects, Effect{Member: e})
@@ -211,6 +214,7 @@ func (l *leg) emitOtherLeft(s *Step, p *peer) {
 	}
 	e.End.Talk = l.presence(s.Now, p.stayKey()).Until
 	e.Together, e.Quality = l.nextEvent(s.Now, p.stayKey(), &p.event)
+	e.MediaTime, _ = l.mediaTime(p.stayKey(), e.Together)
 	e.Quality.Estimated, p.event.Grade = true, Estimate // the user's own home knows more
 	e.Met = new(l.company(s.Now, p.stayKey()).Met)
 	s.Effects = append(s.Effects, Effect{Member: e})

@@ -18,6 +18,9 @@ type sighting struct {
 	statement record.Statement
 	statedAt  Time
 	storedAs  record.Connection // zero: it is not in the log yet
+
+	reportedMedia bool        // the device has reported the state of its media on this connection
+	mediaChange   mediaChange // zero: the log has the last change
 }
 
 func (l *leg) stayKey() record.Key { return record.Key{User: l.user(), Number: l.own.Stay} }
@@ -62,6 +65,7 @@ func (l *leg) observe(now Time) {
 	}
 	l.sighting.storedAs = own.Connection
 	stay.Write(&own)
+	l.markMedia()
 
 	origin := l.own.answeredAt.Add(ahead - stay.Start)
 	for i := range l.peers {

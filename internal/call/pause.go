@@ -105,6 +105,6 @@ func (l *leg) deviceStayed() bool {
 
 // guessed reports whether the leg's end is a conclusion that another node may know to be wrong.
 func (l *leg) guessed() bool {
-	onPurpose := l.finale.end.Reason == invitation.CallHungUp && !l.finale.end.TimeLimit
+	onPurpose := l.finale.end.Reason == invitation.CallHungUp && !byLimit(l.finale.end)
 	return l.link.doubtedSince != 0 && !onPurpose
 }

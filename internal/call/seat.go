@@ -33,6 +33,9 @@ type Occupant struct {
 	Vacated invitation.CallEndReason // how the call ends unless a new leg takes the seat; 0: it is not vacant
 	Hold    bool
 	Inputs  invitation.Inputs
+	// ReportsStop is set if the media has stopped, and the app that has the seat now reports its media. Media alone does
+	// not show that, because the media also stops when another app takes the seat. Nodes of earlier releases never set it.
+	ReportsStop bool
 
 	// Held is the seat's clock at its device's last sign of life, or at its end. It says since when a device is missing.
 	// A leg does not keep Held and Witness for its own seat; see [leg.ownSeat].

@@ -12,7 +12,7 @@ import (
 // Time is a point on the clock of the node that runs the machine.
 type Time = invitation.Time
 
-// Config has the deployment's limits and policies. None of the numbers may be 0.
+// Config has the deployment's limits and policies. None of the numbers may be 0, except NoMediaTimeout.
 type Config struct {
 	Grace      time.Duration // how long a call waits for a device that is not connected
 	MaxAbsence time.Duration // the same while its media is connected
@@ -23,6 +23,8 @@ type Config struct {
 	// effect.
 	Restricted bool
 	Keys       *ticket.Keys // nil: devices get no tickets
+	// NoMediaTimeout is how long a call lasts after the media of all members has stopped (no_media.go); 0: for ever.
+	NoMediaTimeout time.Duration
 }
 
 // Step is the context of one input. Messages to the device are appended to the effects of the embedded step.
@@ -104,6 +106,9 @@ type Ended struct {
 	Group bool
 
 	CallerQuality, CalleeQuality *invitation.Quality // of their media
+	// CallerMediaTime and CalleeMediaTime are the parts of End.Talk with connected media, in a call of two. Each is nil
+	// if it is not known.
+	CallerMediaTime, CalleeMediaTime *time.Duration
 }
 
 // Quality says how far a talk time can be trusted.

@@ -18,6 +18,9 @@ const (
 	renewTicket = askIdle + silentAfter + time.Second
 	// renewAtRest is the same age for a leg that rests, and so gets no Syncs.
 	renewAtRest = time.Minute
+	// renewInterrupted is the same age after media has stopped or resumed. If all homes are lost, only the tickets have
+	// these moments. It is not 0, because another user could otherwise flood the device with views.
+	renewInterrupted = time.Second
 	// ticketMargin is how much longer than the longest absence a ticket is valid. It covers the time to the next renewal,
 	// the time that a device needs to notice a lost connection, and three minutes between the wall clocks of two nodes.
 	ticketMargin = 5 * time.Minute
@@ -45,12 +48,17 @@ func (l *leg) needsTicket(s *Step) bool {
 	return l.earnsTicket(s) && l.anyPeer(func(p *peer) bool { return p.heardAt > due })
 }
 
-// renewTicketAt returns when the other node's lease renews the ticket; 0: only a Sync does.
+// renewTicketAt returns when an interruption of the media or the other node's lease renews the ticket; 0: only a Sync
+// does.
 func (l *leg) renewTicketAt(s *Step) Time {
-	if !l.rest.resting || !l.earnsTicket(s) {
-		return 0
+	interrupted := l.link.awayAt == 0 && l.log.Interruptions() != l.link.interruptions
+	switch {
+	case interrupted && l.earnsTicket(s):
+		return l.link.ticketAt.Add(renewInterrupted)
+	case l.rest.resting && l.earnsTicket(s):
+		return l.link.ticketAt.Add(renewAtRest)
 	}
-	return l.link.ticketAt.Add(renewAtRest)
+	return 0
 }
 
 func (l *leg) holder() ticket.Holder {
@@ -68,6 +76,7 @@ func (l *leg) ticket(s *Step) string {
 		t.Rings = l.heldRings(s.Now)
 		return s.Sealer.Seal(*s.Config.Keys, l.holder(), &t)
 	}
+	t.Marks = l.log.EncodeMarks(l.stayKey(), l.peers[0].stayKey())
 	t.Others = make([]ticket.Seat, len(l.peers))
 	for i := range l.peers {
 		p, o := &l.peers[i], &t.Others[i]
@@ -135,6 +144,7 @@ func (l *leg) redeem(s *Step, text string) {
 		l.recall(&ticket.Member{User: other.User, Rank: other.Rank, LegID: other.LegID, Held: other.Held})
 	}
 	l.recall(&ticket.Member{User: l.user(), Rank: o.Rank, LegID: o.LegID, Held: t.Talk})
+	l.log.MergeMarks(t.Marks, l.stayKey(), l.peers[0].stayKey())
 }
 
 // fits reports whether a ticket has the form and the other side that the device reports.

@@ -24,7 +24,7 @@ func (l *leg) waitsForJoin(s *Step) bool {
 
 // vacate makes the seat wait for a new leg.
 func (l *leg) vacate(now Time, why invitation.CallEndReason) {
-	l.own.stopMedia(l.own.clock(l.link.signAt))
+	l.dropMedia(now)
 	l.own.Vacated, l.own.vacatedAt = why, now
 	l.link.awayAt = cmp.Or(l.link.awayAt, now)
 	l.fire(onVacated)

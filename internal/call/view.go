@@ -90,6 +90,7 @@ func (l *leg) show(s *Step, settled bool) {
 	}
 	if l.earnsTicket(s) {
 		v.Ticket, k.ticketAt = l.ticket(s), s.Now
+		k.interruptions = l.log.Interruptions()
 		if s.Room != nil {
 			v.Room = s.Room(l.charter().Room(), l.user(), s.Home.Profile())
 		}
@@ -118,7 +119,7 @@ func (l *leg) showsEnd(now Time, settled bool) bool {
 // already passed. A device must get such a limit together with the end, or it would report the limit as its talk time.
 func (l *leg) endedAtLimit() bool {
 	overdue := l.maxTalk() != 0 && l.own.clock(l.finale.at) > l.maxTalk()+tolerance
-	return l.finale.end.TimeLimit && !overdue
+	return byLimit(l.finale.end) && !overdue
 }
 
 func (l *leg) view(now Time) *invitation.LegView {

@@ -21,7 +21,7 @@ func (n *Node) callOptions() *homes.CallOptions {
 		Config: call.Config{
 			Grace: n.config.CallGrace, MaxAbsence: invitation.MaxAbsence, Linger: limits.Timers.Linger,
 			MaxLegs: legsPerInvitation * (limits.MaxIncoming + limits.MaxOutgoing), MaxPeers: limits.MaxDevices,
-			Restricted: n.gateway.Restricted(), Keys: new(n.config.ticketKeys()),
+			Restricted: n.gateway.Restricted(), Keys: new(n.config.ticketKeys()), NoMediaTimeout: n.config.NoMediaTimeout,
 		},
 		Send: n.sendCall, Decide: n.decideCall, Ended: n.callEnded, Silence: n.gateway.Silence, Ping: n.gateway.Ping,
 		Orders: func(user invitation.User) []call.Order { return n.orders.Of(user) }, Member: n.memberChanged,

@@ -50,6 +50,7 @@ type Config struct {
 	SpoolDir         string
 
 	CallGrace              time.Duration
+	NoMediaTimeout         time.Duration
 	TicketKeys, GossipKeys [][]byte
 
 	MaxHomes, MaxInvitations int

@@ -38,7 +38,18 @@ type Draft struct {
 	Taken time.Time // when Event was true, by the clock of this process
 	// Talking means that the talk time is growing, and Staying that the length of a member's stay is.
 	Talking, Staying bool
+	Hearing          Hearing
 }
+
+// Hearing is the set of users whose times with media are growing.
+type Hearing uint8
+
+// The users of a draft. Their numbers are part of the store's format.
+const (
+	CallerHears Hearing = 1 << iota
+	CalleeHears
+	MemberHears
+)
 
 // Valid reports whether a draft from the store has all that its methods need.
 func (d *Draft) Valid() bool {
@@ -57,7 +68,10 @@ func (d *Draft) After(elapsed time.Duration) *invitation.Event {
 		e.Member = new(*e.Member)
 		e.Member.Together = new(*e.Member.Together)
 		talk = &e.Member.Together.Talk
+		e.Member.MediaTime = d.mediaAfter(MemberHears, e.Member.MediaTime, elapsed)
 	}
+	e.CallerMediaTime = d.mediaAfter(CallerHears, e.CallerMediaTime, elapsed)
+	e.CalleeMediaTime = d.mediaAfter(CalleeHears, e.CalleeMediaTime, elapsed)
 	if d.Talking {
 		*talk += elapsed
 		e.Decided += elapsed.Microseconds()
@@ -66,6 +80,14 @@ func (d *Draft) After(elapsed time.Duration) *invitation.Event {
 		e.CallEnd.Talk += elapsed
 	}
 	return &e
+}
+
+// mediaAfter returns a user's time with media after some time. That time grows only together with the talk time.
+func (d *Draft) mediaAfter(user Hearing, media *time.Duration, elapsed time.Duration) *time.Duration {
+	if media == nil || !d.Talking || d.Hearing&user == 0 {
+		return media
+	}
+	return new(*media + elapsed)
 }
 
 // TalkOf returns the talk time in the event of a draft.

@@ -36,6 +36,9 @@ func init() {
 			ID: 7, Error: invitation.LimitExceeded, RetryAfter: time.Second, Cause: invitation.SendRate, Message: "too fast",
 			Body: wire.AddState{},
 		}},
+		"server_leg_no_media": {Down: invitation.Down{Talk: &invitation.Talk{View: &invitation.LegView{
+			ID: id, LegID: 1, End: &invitation.CallEnd{Reason: invitation.CallHungUp, NoMedia: true},
+		}}}},
 		"server_leg_nobody_came": {Down: invitation.Down{Talk: &invitation.Talk{View: &invitation.LegView{
 			ID: id, LegID: 1, End: &invitation.CallEnd{Reason: invitation.CallHungUp, NobodyCame: true},
 			Roster: &invitation.Roster{ID: id, Members: []invitation.Member{

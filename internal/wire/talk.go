@@ -155,7 +155,7 @@ func callEndMessage(e *invitation.CallEnd) *clientpb.CallEnd {
 	}
 	return &clientpb.CallEnd{
 		Reason: clientpb.CallEndReason(e.Reason), By: clientpb.Side(e.By), Text: e.Text, TalkMs: milliseconds(e.Talk),
-		Moved: e.Moved, TimeLimit: e.TimeLimit, NobodyCame: e.NobodyCame,
+		Moved: e.Moved, TimeLimit: e.TimeLimit, NobodyCame: e.NobodyCame, NoMedia: e.NoMedia,
 	}
 }
 
@@ -170,7 +170,7 @@ func parseCallEnd(m *clientpb.CallEnd) (*invitation.CallEnd, error) {
 	}
 	return &invitation.CallEnd{
 		Reason: invitation.CallEndReason(reason), By: invitation.Side(by), Text: m.GetText(), Talk: duration(m.GetTalkMs()),
-		Moved: m.GetMoved(), TimeLimit: m.GetTimeLimit(), NobodyCame: m.GetNobodyCame(),
+		Moved: m.GetMoved(), TimeLimit: m.GetTimeLimit(), NobodyCame: m.GetNobodyCame(), NoMedia: m.GetNoMedia(),
 	}, nil
 }
 

@@ -4315,8 +4315,8 @@ type User struct {
 	AgentNode string `protobuf:"bytes,6,opt,name=agent_node,json=agentNode,proto3" json:"agent_node,omitempty"`
 	// The user's do-not-disturb, which SetUserBusy or a device has set. Absent: it is off.
 	DoNotDisturb *BusyState `protobuf:"bytes,7,opt,name=do_not_disturb,json=doNotDisturb,proto3" json:"do_not_disturb,omitempty"`
-	// The devices that have said Busy, by name, including those that are no longer connected. Calls are refused while
-	// there is one, or while do_not_disturb is set.
+	// The devices that are in a call or have said Busy, by name, including those that are no longer connected. Calls are
+	// refused while there is one, or while do_not_disturb is set.
 	BusyDevices   []*BusyState `protobuf:"bytes,8,rep,name=busy_devices,json=busyDevices,proto3" json:"busy_devices,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -4415,8 +4415,15 @@ type BusyState struct {
 	RemainingMs uint32 `protobuf:"varint,1,opt,name=remaining_ms,json=remainingMs,proto3" json:"remaining_ms,omitempty"`
 	// The response that callers receive.
 	Response string `protobuf:"bytes,2,opt,name=response,proto3" json:"response,omitempty"`
-	// The device that has said Busy. Empty for the user's do-not-disturb.
-	Device        string `protobuf:"bytes,3,opt,name=device,proto3" json:"device,omitempty"`
+	// The device that is busy. Empty for the user's do-not-disturb.
+	Device string `protobuf:"bytes,3,opt,name=device,proto3" json:"device,omitempty"`
+	// "call": the device is in a call. "setting": its app has said Busy. "do_not_disturb": the user's do-not-disturb, from
+	// SetUserBusy or from a device. Later versions may add values. The list may be incomplete or empty if the device's
+	// node is lost or has an older version.
+	Causes []string `protobuf:"bytes,4,rep,name=causes,proto3" json:"causes,omitempty"`
+	// With "call": the ids of the calls, if they are known, as HangUp takes them. The time left is then renewed until the
+	// calls end.
+	CallIds       []string `protobuf:"bytes,5,rep,name=call_ids,json=callIds,proto3" json:"call_ids,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -4470,6 +4477,20 @@ func (x *BusyState) GetDevice() string {
 		return x.Device
 	}
 	return ""
+}
+
+func (x *BusyState) GetCauses() []string {
+	if x != nil {
+		return x.Causes
+	}
+	return nil
+}
+
+func (x *BusyState) GetCallIds() []string {
+	if x != nil {
+		return x.CallIds
+	}
+	return nil
 }
 
 // Device is a device that is logged in.
@@ -5175,7 +5196,12 @@ type HistoryRecord struct {
 	CallerQuality *clientpb.Quality `protobuf:"bytes,10,opt,name=caller_quality,json=callerQuality,proto3" json:"caller_quality,omitempty"`
 	CalleeQuality *clientpb.Quality `protobuf:"bytes,11,opt,name=callee_quality,json=calleeQuality,proto3" json:"callee_quality,omitempty"`
 	// For a group call: the members as in the call log of the request's user. Without a user they are the callee's.
-	Members       []*clientpb.CallMember `protobuf:"bytes,12,rep,name=members,proto3" json:"members,omitempty"`
+	Members []*clientpb.CallMember `protobuf:"bytes,12,rep,name=members,proto3" json:"members,omitempty"`
+	// The part of the caller's talk time in which the caller's app has reported connected media. Hold counts as
+	// connected. Absent if that app has reported no media. In a group call it is in the same record as caller_talk_ms.
+	CallerMediaMs *uint32 `protobuf:"varint,13,opt,name=caller_media_ms,json=callerMediaMs,proto3,oneof" json:"caller_media_ms,omitempty"`
+	// The same for the callee.
+	CalleeMediaMs *uint32 `protobuf:"varint,14,opt,name=callee_media_ms,json=calleeMediaMs,proto3,oneof" json:"callee_media_ms,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -5294,6 +5320,20 @@ func (x *HistoryRecord) GetMembers() []*clientpb.CallMember {
 	return nil
 }
 
+func (x *HistoryRecord) GetCallerMediaMs() uint32 {
+	if x != nil && x.CallerMediaMs != nil {
+		return *x.CallerMediaMs
+	}
+	return 0
+}
+
+func (x *HistoryRecord) GetCalleeMediaMs() uint32 {
+	if x != nil && x.CalleeMediaMs != nil {
+		return *x.CalleeMediaMs
+	}
+	return 0
+}
+
 // EndedCall is the call that followed an accept.
 type EndedCall struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -5312,7 +5352,9 @@ type EndedCall struct {
 	// reported its media.
 	Media string `protobuf:"bytes,7,opt,name=media,proto3" json:"media,omitempty"`
 	// The call has reached its time limit.
-	TimeLimit     bool `protobuf:"varint,8,opt,name=time_limit,json=timeLimit,proto3" json:"time_limit,omitempty"`
+	TimeLimit bool `protobuf:"varint,8,opt,name=time_limit,json=timeLimit,proto3" json:"time_limit,omitempty"`
+	// The nodes have ended the call, because the media of all members had stopped for --no-media-timeout.
+	NoMedia       bool `protobuf:"varint,9,opt,name=no_media,json=noMedia,proto3" json:"no_media,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -5399,6 +5441,13 @@ func (x *EndedCall) GetMedia() string {
 func (x *EndedCall) GetTimeLimit() bool {
 	if x != nil {
 		return x.TimeLimit
+	}
+	return false
+}
+
+func (x *EndedCall) GetNoMedia() bool {
+	if x != nil {
+		return x.NoMedia
 	}
 	return false
 }
@@ -6490,11 +6539,13 @@ const file_ringfleet_api_v1_api_proto_rawDesc = "" +
 	"\n" +
 	"agent_node\x18\x06 \x01(\tR\tagentNode\x12A\n" +
 	"\x0edo_not_disturb\x18\a \x01(\v2\x1b.ringfleet.api.v1.BusyStateR\fdoNotDisturb\x12>\n" +
-	"\fbusy_devices\x18\b \x03(\v2\x1b.ringfleet.api.v1.BusyStateR\vbusyDevices\"b\n" +
+	"\fbusy_devices\x18\b \x03(\v2\x1b.ringfleet.api.v1.BusyStateR\vbusyDevices\"\x95\x01\n" +
 	"\tBusyState\x12!\n" +
 	"\fremaining_ms\x18\x01 \x01(\rR\vremainingMs\x12\x1a\n" +
 	"\bresponse\x18\x02 \x01(\tR\bresponse\x12\x16\n" +
-	"\x06device\x18\x03 \x01(\tR\x06device\"R\n" +
+	"\x06device\x18\x03 \x01(\tR\x06device\x12\x16\n" +
+	"\x06causes\x18\x04 \x03(\tR\x06causes\x12\x19\n" +
+	"\bcall_ids\x18\x05 \x03(\tR\acallIds\"R\n" +
 	"\x06Device\x12\x16\n" +
 	"\x06device\x18\x01 \x01(\tR\x06device\x12\x1c\n" +
 	"\tconnected\x18\x02 \x01(\bR\tconnected\x12\x12\n" +
@@ -6545,7 +6596,7 @@ const file_ringfleet_api_v1_api_proto_rawDesc = "" +
 	"\arecords\x18\x01 \x03(\v2\x1f.ringfleet.api.v1.HistoryRecordR\arecords\x12&\n" +
 	"\x0fnext_page_token\x18\x02 \x01(\tR\rnextPageToken\x12\x1f\n" +
 	"\vuser_prefix\x18\x03 \x01(\tR\n" +
-	"userPrefix\"\xa8\x04\n" +
+	"userPrefix\"\xaa\x05\n" +
 	"\rHistoryRecord\x12-\n" +
 	"\x04side\x18\x01 \x01(\x0e2\x19.ringfleet.client.v1.SideR\x04side\x12<\n" +
 	"\n" +
@@ -6563,7 +6614,11 @@ const file_ringfleet_api_v1_api_proto_rawDesc = "" +
 	"\x0ecaller_quality\x18\n" +
 	" \x01(\v2\x1c.ringfleet.client.v1.QualityR\rcallerQuality\x12C\n" +
 	"\x0ecallee_quality\x18\v \x01(\v2\x1c.ringfleet.client.v1.QualityR\rcalleeQuality\x129\n" +
-	"\amembers\x18\f \x03(\v2\x1f.ringfleet.client.v1.CallMemberR\amembers\"\xb4\x02\n" +
+	"\amembers\x18\f \x03(\v2\x1f.ringfleet.client.v1.CallMemberR\amembers\x12+\n" +
+	"\x0fcaller_media_ms\x18\r \x01(\rH\x00R\rcallerMediaMs\x88\x01\x01\x12+\n" +
+	"\x0fcallee_media_ms\x18\x0e \x01(\rH\x01R\rcalleeMediaMs\x88\x01\x01B\x12\n" +
+	"\x10_caller_media_msB\x12\n" +
+	"\x10_callee_media_ms\"\xcf\x02\n" +
 	"\tEndedCall\x12\x17\n" +
 	"\atalk_ms\x18\x01 \x01(\rR\x06talkMs\x12:\n" +
 	"\x06reason\x18\x02 \x01(\x0e2\".ringfleet.client.v1.CallEndReasonR\x06reason\x124\n" +
@@ -6573,7 +6628,8 @@ const file_ringfleet_api_v1_api_proto_rawDesc = "" +
 	"\x0eunconfirmed_ms\x18\x06 \x01(\rR\runconfirmedMs\x12\x14\n" +
 	"\x05media\x18\a \x01(\tR\x05media\x12\x1d\n" +
 	"\n" +
-	"time_limit\x18\b \x01(\bR\ttimeLimit\"&\n" +
+	"time_limit\x18\b \x01(\bR\ttimeLimit\x12\x19\n" +
+	"\bno_media\x18\t \x01(\bR\anoMedia\"&\n" +
 	"\x10EraseUserRequest\x12\x12\n" +
 	"\x04user\x18\x01 \x01(\tR\x04user\"s\n" +
 	"\x11EraseUserResponse\x12\x18\n" +
@@ -6984,6 +7040,7 @@ func file_ringfleet_api_v1_api_proto_init() {
 		return
 	}
 	file_ringfleet_api_v1_api_proto_msgTypes[28].OneofWrappers = []any{}
+	file_ringfleet_api_v1_api_proto_msgTypes[70].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{

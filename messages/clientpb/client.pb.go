@@ -5102,7 +5102,9 @@ type CallEnd struct {
 	// With HUNG_UP by the back end: the call has reached its time limit.
 	TimeLimit bool `protobuf:"varint,6,opt,name=time_limit,json=timeLimit,proto3" json:"time_limit,omitempty"`
 	// In a LegView: the user has waited alone for somebody who rang, and nobody came.
-	NobodyCame    bool `protobuf:"varint,7,opt,name=nobody_came,json=nobodyCame,proto3" json:"nobody_came,omitempty"`
+	NobodyCame bool `protobuf:"varint,7,opt,name=nobody_came,json=nobodyCame,proto3" json:"nobody_came,omitempty"`
+	// In a LegView, with HUNG_UP by the back end: the media of all members had stopped for the node's no-media timeout.
+	NoMedia       bool `protobuf:"varint,8,opt,name=no_media,json=noMedia,proto3" json:"no_media,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -5182,6 +5184,13 @@ func (x *CallEnd) GetTimeLimit() bool {
 func (x *CallEnd) GetNobodyCame() bool {
 	if x != nil {
 		return x.NobodyCame
+	}
+	return false
+}
+
+func (x *CallEnd) GetNoMedia() bool {
+	if x != nil {
+		return x.NoMedia
 	}
 	return false
 }
@@ -7677,7 +7686,7 @@ const file_ringfleet_client_v1_client_proto_rawDesc = "" +
 	"\aquality\x18\x18 \x01(\v2\x1c.ringfleet.client.v1.QualityR\aquality\x12\x1a\n" +
 	"\binherits\x18\x19 \x01(\bR\binherits\x12*\n" +
 	"\x11takes_early_offer\x18\x1a \x01(\bR\x0ftakesEarlyOffer\x12U\n" +
-	"\x12microphone_silence\x18\x1b \x01(\x0e2&.ringfleet.client.v1.MicrophoneSilenceR\x11microphoneSilence\"\xf3\x01\n" +
+	"\x12microphone_silence\x18\x1b \x01(\x0e2&.ringfleet.client.v1.MicrophoneSilenceR\x11microphoneSilence\"\x8e\x02\n" +
 	"\aCallEnd\x12:\n" +
 	"\x06reason\x18\x01 \x01(\x0e2\".ringfleet.client.v1.CallEndReasonR\x06reason\x12)\n" +
 	"\x02by\x18\x02 \x01(\x0e2\x19.ringfleet.client.v1.SideR\x02by\x12\x12\n" +
@@ -7687,7 +7696,8 @@ const file_ringfleet_client_v1_client_proto_rawDesc = "" +
 	"\n" +
 	"time_limit\x18\x06 \x01(\bR\ttimeLimit\x12\x1f\n" +
 	"\vnobody_came\x18\a \x01(\bR\n" +
-	"nobodyCame\"\xae\x04\n" +
+	"nobodyCame\x12\x19\n" +
+	"\bno_media\x18\b \x01(\bR\anoMedia\"\xae\x04\n" +
 	"\aLegView\x12#\n" +
 	"\rinvitation_id\x18\x01 \x01(\tR\finvitationId\x12\x15\n" +
 	"\x06leg_id\x18\x02 \x01(\rR\x05legId\x122\n" +

@@ -2257,10 +2257,13 @@ type KnownDevice struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	Name  string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
 	// The node that has, or had, the connection, and the connection's number there.
-	Node          string `protobuf:"bytes,2,opt,name=node,proto3" json:"node,omitempty"`
-	Conn          uint64 `protobuf:"varint,3,opt,name=conn,proto3" json:"conn,omitempty"`
-	Connected     bool   `protobuf:"varint,4,opt,name=connected,proto3" json:"connected,omitempty"`
-	LoggedOut     bool   `protobuf:"varint,5,opt,name=logged_out,json=loggedOut,proto3" json:"logged_out,omitempty"`
+	Node      string `protobuf:"bytes,2,opt,name=node,proto3" json:"node,omitempty"`
+	Conn      uint64 `protobuf:"varint,3,opt,name=conn,proto3" json:"conn,omitempty"`
+	Connected bool   `protobuf:"varint,4,opt,name=connected,proto3" json:"connected,omitempty"`
+	LoggedOut bool   `protobuf:"varint,5,opt,name=logged_out,json=loggedOut,proto3" json:"logged_out,omitempty"`
+	// The device's own Busy applies, and the ids of its calls that make the user busy. An older node sets neither.
+	SaysBusy      bool     `protobuf:"varint,6,opt,name=says_busy,json=saysBusy,proto3" json:"says_busy,omitempty"`
+	BusyCalls     [][]byte `protobuf:"bytes,7,rep,name=busy_calls,json=busyCalls,proto3" json:"busy_calls,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2328,6 +2331,20 @@ func (x *KnownDevice) GetLoggedOut() bool {
 		return x.LoggedOut
 	}
 	return false
+}
+
+func (x *KnownDevice) GetSaysBusy() bool {
+	if x != nil {
+		return x.SaysBusy
+	}
+	return false
+}
+
+func (x *KnownDevice) GetBusyCalls() [][]byte {
+	if x != nil {
+		return x.BusyCalls
+	}
+	return nil
 }
 
 // KnownInvitation is the state of an invitation.
@@ -3839,9 +3856,12 @@ type Event struct {
 	CallerQuality []byte `protobuf:"bytes,45,opt,name=caller_quality,json=callerQuality,proto3" json:"caller_quality,omitempty"`
 	CalleeQuality []byte `protobuf:"bytes,46,opt,name=callee_quality,json=calleeQuality,proto3" json:"callee_quality,omitempty"`
 	// The Go type invitation.Event describes these fields.
-	Team          bool   `protobuf:"varint,47,opt,name=team,proto3" json:"team,omitempty"`
-	Others        uint32 `protobuf:"varint,48,opt,name=others,proto3" json:"others,omitempty"`
-	MemberHashes  string `protobuf:"bytes,49,opt,name=member_hashes,json=memberHashes,proto3" json:"member_hashes,omitempty"`
+	Team         bool   `protobuf:"varint,47,opt,name=team,proto3" json:"team,omitempty"`
+	Others       uint32 `protobuf:"varint,48,opt,name=others,proto3" json:"others,omitempty"`
+	MemberHashes string `protobuf:"bytes,49,opt,name=member_hashes,json=memberHashes,proto3" json:"member_hashes,omitempty"`
+	// In a call_ended event: the two users' times with media. Each is absent if it is not known.
+	CallerMediaUs *int64 `protobuf:"varint,50,opt,name=caller_media_us,json=callerMediaUs,proto3,oneof" json:"caller_media_us,omitempty"`
+	CalleeMediaUs *int64 `protobuf:"varint,51,opt,name=callee_media_us,json=calleeMediaUs,proto3,oneof" json:"callee_media_us,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -4219,6 +4239,20 @@ func (x *Event) GetMemberHashes() string {
 	return ""
 }
 
+func (x *Event) GetCallerMediaUs() int64 {
+	if x != nil && x.CallerMediaUs != nil {
+		return *x.CallerMediaUs
+	}
+	return 0
+}
+
+func (x *Event) GetCalleeMediaUs() int64 {
+	if x != nil && x.CalleeMediaUs != nil {
+		return *x.CalleeMediaUs
+	}
+	return 0
+}
+
 // EventCallee is the Go type invitation.CalleeResult.
 type EventCallee struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -4397,7 +4431,9 @@ type EventMember struct {
 	TogetherUs        *int64 `protobuf:"varint,8,opt,name=together_us,json=togetherUs,proto3,oneof" json:"together_us,omitempty"`
 	TogetherEstimated bool   `protobuf:"varint,9,opt,name=together_estimated,json=togetherEstimated,proto3" json:"together_estimated,omitempty"`
 	// As in CallSeat.
-	Quality       []byte `protobuf:"bytes,10,opt,name=quality,proto3" json:"quality,omitempty"`
+	Quality []byte `protobuf:"bytes,10,opt,name=quality,proto3" json:"quality,omitempty"`
+	// In a member_left event: the member's time with media. Absent if it is not known.
+	MediaUs       *int64 `protobuf:"varint,11,opt,name=media_us,json=mediaUs,proto3,oneof" json:"media_us,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -4500,6 +4536,13 @@ func (x *EventMember) GetQuality() []byte {
 		return x.Quality
 	}
 	return nil
+}
+
+func (x *EventMember) GetMediaUs() int64 {
+	if x != nil && x.MediaUs != nil {
+		return *x.MediaUs
+	}
+	return 0
 }
 
 // Replicas carries entries of a replicated table to one of their holders, or acknowledges entries. A node acknowledges
@@ -7151,7 +7194,9 @@ type LegEnd struct {
 	Text   string `protobuf:"bytes,3,opt,name=text,proto3" json:"text,omitempty"`
 	TalkUs int64  `protobuf:"varint,4,opt,name=talk_us,json=talkUs,proto3" json:"talk_us,omitempty"`
 	// The call has reached its time limit.
-	TimeLimit     bool `protobuf:"varint,5,opt,name=time_limit,json=timeLimit,proto3" json:"time_limit,omitempty"`
+	TimeLimit bool `protobuf:"varint,5,opt,name=time_limit,json=timeLimit,proto3" json:"time_limit,omitempty"`
+	// The media of all members had stopped for the no-media timeout.
+	NoMedia       bool `protobuf:"varint,6,opt,name=no_media,json=noMedia,proto3" json:"no_media,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -7217,6 +7262,13 @@ func (x *LegEnd) GetTalkUs() int64 {
 func (x *LegEnd) GetTimeLimit() bool {
 	if x != nil {
 		return x.TimeLimit
+	}
+	return false
+}
+
+func (x *LegEnd) GetNoMedia() bool {
+	if x != nil {
+		return x.NoMedia
 	}
 	return false
 }
@@ -8057,8 +8109,10 @@ type CallSeat struct {
 	Quality []byte `protobuf:"bytes,23,opt,name=quality,proto3" json:"quality,omitempty"`
 	// As in the device's Leg.
 	MicrophoneSilence uint32 `protobuf:"varint,24,opt,name=microphone_silence,json=microphoneSilence,proto3" json:"microphone_silence,omitempty"`
-	unknownFields     protoimpl.UnknownFields
-	sizeCache         protoimpl.SizeCache
+	// The media has stopped, and the app that has the seat now reports its media. An older node never sets this field.
+	ReportsStop   bool `protobuf:"varint,25,opt,name=reports_stop,json=reportsStop,proto3" json:"reports_stop,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *CallSeat) Reset() {
@@ -8257,6 +8311,13 @@ func (x *CallSeat) GetMicrophoneSilence() uint32 {
 		return x.MicrophoneSilence
 	}
 	return 0
+}
+
+func (x *CallSeat) GetReportsStop() bool {
+	if x != nil {
+		return x.ReportsStop
+	}
+	return false
 }
 
 // StandingLimit is an entry of the replicated table "limits": a time limit that the back end has set.
@@ -9324,14 +9385,17 @@ const file_ringfleet_peer_v1_peer_proto_rawDesc = "" +
 	"\rinvitation_id\x18\x02 \x01(\fR\finvitationId\"\x92\x01\n" +
 	"\x10HomeLookResponse\x128\n" +
 	"\adevices\x18\x01 \x03(\v2\x1e.ringfleet.peer.v1.KnownDeviceR\adevices\x12D\n" +
-	"\vinvitations\x18\x02 \x03(\v2\".ringfleet.peer.v1.KnownInvitationR\vinvitations\"\x86\x01\n" +
+	"\vinvitations\x18\x02 \x03(\v2\".ringfleet.peer.v1.KnownInvitationR\vinvitations\"\xc2\x01\n" +
 	"\vKnownDevice\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x12\n" +
 	"\x04node\x18\x02 \x01(\tR\x04node\x12\x12\n" +
 	"\x04conn\x18\x03 \x01(\x04R\x04conn\x12\x1c\n" +
 	"\tconnected\x18\x04 \x01(\bR\tconnected\x12\x1d\n" +
 	"\n" +
-	"logged_out\x18\x05 \x01(\bR\tloggedOut\"\xb3\x04\n" +
+	"logged_out\x18\x05 \x01(\bR\tloggedOut\x12\x1b\n" +
+	"\tsays_busy\x18\x06 \x01(\bR\bsaysBusy\x12\x1d\n" +
+	"\n" +
+	"busy_calls\x18\a \x03(\fR\tbusyCalls\"\xb3\x04\n" +
 	"\x0fKnownInvitation\x12.\n" +
 	"\x05terms\x18\x01 \x01(\v2\x18.ringfleet.peer.v1.TermsR\x05terms\x12.\n" +
 	"\x05stage\x18\x02 \x01(\x0e2\x18.ringfleet.peer.v1.StageR\x05stage\x12\x1a\n" +
@@ -9470,7 +9534,7 @@ const file_ringfleet_peer_v1_peer_proto_rawDesc = "" +
 	"\tdelivered\x18\x03 \x01(\v2 .ringfleet.peer.v1.InvitationIdsH\x00R\tdeliveredB\t\n" +
 	"\amessage\"!\n" +
 	"\rInvitationIds\x12\x10\n" +
-	"\x03ids\x18\x01 \x03(\fR\x03ids\"\xf1\f\n" +
+	"\x03ids\x18\x01 \x03(\fR\x03ids\"\xf3\r\n" +
 	"\x05Event\x120\n" +
 	"\x04kind\x18\x01 \x01(\x0e2\x1c.ringfleet.peer.v1.EventKindR\x04kind\x12#\n" +
 	"\rinvitation_id\x18\x02 \x01(\fR\finvitationId\x12\x13\n" +
@@ -9532,7 +9596,11 @@ const file_ringfleet_peer_v1_peer_proto_rawDesc = "" +
 	"\x0ecallee_quality\x18. \x01(\fR\rcalleeQuality\x12\x12\n" +
 	"\x04team\x18/ \x01(\bR\x04team\x12\x16\n" +
 	"\x06others\x180 \x01(\rR\x06others\x12#\n" +
-	"\rmember_hashes\x181 \x01(\tR\fmemberHashes\"\x9e\x02\n" +
+	"\rmember_hashes\x181 \x01(\tR\fmemberHashes\x12+\n" +
+	"\x0fcaller_media_us\x182 \x01(\x03H\x00R\rcallerMediaUs\x88\x01\x01\x12+\n" +
+	"\x0fcallee_media_us\x183 \x01(\x03H\x01R\rcalleeMediaUs\x88\x01\x01B\x12\n" +
+	"\x10_caller_media_usB\x12\n" +
+	"\x10_callee_media_us\"\x9e\x02\n" +
 	"\vEventCallee\x12#\n" +
 	"\rinvitation_id\x18\x01 \x01(\fR\finvitationId\x12\x16\n" +
 	"\x06callee\x18\x02 \x01(\tR\x06callee\x12#\n" +
@@ -9545,7 +9613,7 @@ const file_ringfleet_peer_v1_peer_proto_rawDesc = "" +
 	"\tEventCall\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\fR\x02id\x12\x16\n" +
 	"\x06caller\x18\x02 \x01(\tR\x06caller\x12\x16\n" +
-	"\x06callee\x18\x03 \x01(\tR\x06callee\"\xb3\x02\n" +
+	"\x06callee\x18\x03 \x01(\tR\x06callee\"\xe0\x02\n" +
 	"\vEventMember\x12\x12\n" +
 	"\x04user\x18\x01 \x01(\tR\x04user\x12\x16\n" +
 	"\x06device\x18\x02 \x01(\tR\x06device\x12\x12\n" +
@@ -9558,8 +9626,10 @@ const file_ringfleet_peer_v1_peer_proto_rawDesc = "" +
 	"togetherUs\x88\x01\x01\x12-\n" +
 	"\x12together_estimated\x18\t \x01(\bR\x11togetherEstimated\x12\x18\n" +
 	"\aquality\x18\n" +
-	" \x01(\fR\aqualityB\x0e\n" +
-	"\f_together_us\"\xa2\x01\n" +
+	" \x01(\fR\aquality\x12\x1e\n" +
+	"\bmedia_us\x18\v \x01(\x03H\x01R\amediaUs\x88\x01\x01B\x0e\n" +
+	"\f_together_usB\v\n" +
+	"\t_media_us\"\xa2\x01\n" +
 	"\bReplicas\x12\x12\n" +
 	"\x04from\x18\x01 \x01(\tR\x04from\x12\x14\n" +
 	"\x05table\x18\x02 \x01(\tR\x05table\x129\n" +
@@ -9813,14 +9883,15 @@ const file_ringfleet_peer_v1_peer_proto_rawDesc = "" +
 	"\n" +
 	"\b_talk_usB\n" +
 	"\n" +
-	"\b_away_us\"\x95\x01\n" +
+	"\b_away_us\"\xb0\x01\n" +
 	"\x06LegEnd\x12\x16\n" +
 	"\x06reason\x18\x01 \x01(\rR\x06reason\x12'\n" +
 	"\x02by\x18\x02 \x01(\x0e2\x17.ringfleet.peer.v1.SideR\x02by\x12\x12\n" +
 	"\x04text\x18\x03 \x01(\tR\x04text\x12\x17\n" +
 	"\atalk_us\x18\x04 \x01(\x03R\x06talkUs\x12\x1d\n" +
 	"\n" +
-	"time_limit\x18\x05 \x01(\bR\ttimeLimit\"\xe6\x01\n" +
+	"time_limit\x18\x05 \x01(\bR\ttimeLimit\x12\x19\n" +
+	"\bno_media\x18\x06 \x01(\bR\anoMedia\"\xe6\x01\n" +
 	"\bCallText\x12#\n" +
 	"\rinvitation_id\x18\x01 \x01(\fR\finvitationId\x12\x1e\n" +
 	"\vfrom_leg_id\x18\x02 \x01(\rR\tfromLegId\x12\x1a\n" +
@@ -9898,7 +9969,7 @@ const file_ringfleet_peer_v1_peer_proto_rawDesc = "" +
 	"\n" +
 	"logged_out\x18\x04 \x01(\bR\tloggedOut\x12\x12\n" +
 	"\x04text\x18\x05 \x01(\tR\x04text\x12\x15\n" +
-	"\x06age_us\x18\x06 \x01(\x03R\x05ageUs\"\xf7\x04\n" +
+	"\x06age_us\x18\x06 \x01(\x03R\x05ageUs\"\x9a\x05\n" +
 	"\bCallSeat\x12\x16\n" +
 	"\x06device\x18\x01 \x01(\tR\x06device\x12\x15\n" +
 	"\x06leg_id\x18\x02 \x01(\rR\x05legId\x12\x12\n" +
@@ -9928,7 +9999,8 @@ const file_ringfleet_peer_v1_peer_proto_rawDesc = "" +
 	"microphone\x18\x16 \x01(\rR\n" +
 	"microphone\x12\x18\n" +
 	"\aquality\x18\x17 \x01(\fR\aquality\x12-\n" +
-	"\x12microphone_silence\x18\x18 \x01(\rR\x11microphoneSilence\"n\n" +
+	"\x12microphone_silence\x18\x18 \x01(\rR\x11microphoneSilence\x12!\n" +
+	"\freports_stop\x18\x19 \x01(\bR\vreportsStop\"n\n" +
 	"\rStandingLimit\x12\x12\n" +
 	"\x04user\x18\x01 \x01(\tR\x04user\x122\n" +
 	"\x05limit\x18\x02 \x01(\v2\x1c.ringfleet.peer.v1.CallLimitR\x05limit\x12\x15\n" +
@@ -10326,6 +10398,7 @@ func file_ringfleet_peer_v1_peer_proto_init() {
 		(*Events_Held)(nil),
 		(*Events_Delivered)(nil),
 	}
+	file_ringfleet_peer_v1_peer_proto_msgTypes[37].OneofWrappers = []any{}
 	file_ringfleet_peer_v1_peer_proto_msgTypes[40].OneofWrappers = []any{}
 	file_ringfleet_peer_v1_peer_proto_msgTypes[45].OneofWrappers = []any{
 		(*GossipMessage_Probe)(nil),

@@ -2097,6 +2097,16 @@ func (m *LegEnd) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
 	}
+	if m.NoMedia {
+		i--
+		if m.NoMedia {
+			dAtA[i] = 1
+		} else {
+			dAtA[i] = 0
+		}
+		i--
+		dAtA[i] = 0x30
+	}
 	if m.TimeLimit {
 		i--
 		if m.TimeLimit {
@@ -2348,6 +2358,18 @@ func (m *CallSeat) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 	if m.unknownFields != nil {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
+	}
+	if m.ReportsStop {
+		i--
+		if m.ReportsStop {
+			dAtA[i] = 1
+		} else {
+			dAtA[i] = 0
+		}
+		i--
+		dAtA[i] = 0x1
+		i--
+		dAtA[i] = 0xc8
 	}
 	if m.MicrophoneSilence != 0 {
 		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.MicrophoneSilence))
@@ -4117,6 +4139,9 @@ func (m *LegEnd) SizeVT() (n int) {
 	if m.TimeLimit {
 		n += 2
 	}
+	if m.NoMedia {
+		n += 2
+	}
 	n += len(m.unknownFields)
 	return n
 }
@@ -4279,6 +4304,9 @@ func (m *CallSeat) SizeVT() (n int) {
 	}
 	if m.MicrophoneSilence != 0 {
 		n += 2 + protohelpers.SizeOfVarint(uint64(m.MicrophoneSilence))
+	}
+	if m.ReportsStop {
+		n += 3
 	}
 	n += len(m.unknownFields)
 	return n
@@ -9782,6 +9810,26 @@ func (m *LegEnd) UnmarshalVT(dAtA []byte) error {
 				}
 			}
 			m.TimeLimit = bool(v != 0)
+		case 6:
+			if wireType != 0 {
+				return fmt.Errorf("proto: wrong wireType = %d for field NoMedia", wireType)
+			}
+			var v int
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				v |= int(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
+			m.NoMedia = bool(v != 0)
 		default:
 			iNdEx = preIndex
 			skippy, err := protohelpers.Skip(dAtA[iNdEx:])
@@ -10837,6 +10885,26 @@ func (m *CallSeat) UnmarshalVT(dAtA []byte) error {
 					break
 				}
 			}
+		case 25:
+			if wireType != 0 {
+				return fmt.Errorf("proto: wrong wireType = %d for field ReportsStop", wireType)
+			}
+			var v int
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				v |= int(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
+			m.ReportsStop = bool(v != 0)
 		default:
 			iNdEx = preIndex
 			skippy, err := protohelpers.Skip(dAtA[iNdEx:])

@@ -23,6 +23,8 @@ func AddEnded(r *apipb.CallReport, record *apipb.HistoryRecord) {
 	switch {
 	case c.GetTimeLimit():
 		text = "The call reached its time limit"
+	case c.GetNoMedia():
+		text = "The media of all members had stopped, so the nodes ended the call"
 	case c.GetReason() == clientpb.CallEndReason_CALL_END_REASON_LOGGED_OUT:
 		text = who + " was logged out"
 	case c.GetReason() == clientpb.CallEndReason_CALL_END_REASON_LOST:
@@ -35,6 +37,8 @@ func AddEnded(r *apipb.CallReport, record *apipb.HistoryRecord) {
 	if ms := c.GetUnconfirmedMs(); ms != 0 {
 		text += fmt.Sprintf(" One side has reported another %v.", seconds(ms))
 	}
+	text += mediaTime(r.GetInvitation().GetCaller(), record.CallerMediaMs) +
+		mediaTime(r.GetInvitation().GetCallee(), record.CalleeMediaMs)
 	switch c.GetMedia() {
 	case "connected":
 		r.Summary += " The media connected."
@@ -62,6 +66,13 @@ func AddOngoing(r *apipb.CallReport, user string, c *apipb.Call) {
 		r.Summary += silence(m.GetUser(), m.GetHold(), m.GetMuted(), m.GetMicrophoneSilence())
 	}
 	addQuality(r, newSide(c.GetPeer(), c.GetPeerQuality()), newSide(user, c.GetQuality()), c.GetRoster() != nil, 0)
+}
+
+func mediaTime(user string, ms *uint32) string {
+	if ms == nil || user == "" { // an erased user has no id
+		return ""
+	}
+	return fmt.Sprintf(" %s had media for %v.", user, seconds(*ms))
 }
 
 func media(user string, m clientpb.Media) string {

@@ -2,6 +2,7 @@ package record
 
 import (
 	"encoding/binary"
+	"slices"
 	"strings"
 	"time"
 
@@ -9,8 +10,8 @@ import (
 )
 
 // A log travels in Syncs, tickets and invitations in one form: a sequence of varints, with its durations in whole
-// milliseconds. Nodes of different releases read each other's logs, so a later release may only append after the last
-// stay.
+// milliseconds. Nodes of different releases read each other's logs, so a later release may only append to the end. The
+// marks of the media follow the last stay, in the order of the stays. Earlier releases neither write nor read them.
 
 // maxDuration bounds a decoded duration, so that sums of durations stay within a timeline.
 const maxDuration = 10 * 365 * 24 * time.Hour
@@ -21,6 +22,11 @@ func (g *Log) Encode() string {
 	b = appendNumbers(b, uint64(len(g.Stays)))
 	for i := range g.Stays {
 		b = g.Stays[i].appendTo(b)
+	}
+	if slices.ContainsFunc(g.Stays, func(s Stay) bool { return len(s.Marks.List) > 0 }) {
+		for i := range g.Stays {
+			b = g.Stays[i].Marks.appendTo(b)
+		}
 	}
 	return string(b)
 }
@@ -33,10 +39,59 @@ func (g *Log) Merge(text string) bool {
 	if !r.failed {
 		g.Earlier.Merge(earlier)
 	}
+	keys := make([]Key, 0, invitation.MaxMembers)
 	for ; stays > 0 && !r.failed; stays-- {
-		r.mergeStay(g)
+		keys = append(keys, r.mergeStay(g))
+	}
+	if r.rest != "" {
+		for _, key := range keys {
+			r.mergeMarks(&g.Find(key).Marks)
+		}
 	}
 	return !r.failed
+}
+
+// EncodeMarks returns only the marks of some stays, for the ticket of a call of two. It returns "" if there are none.
+func (g *Log) EncodeMarks(keys ...Key) string {
+	b, marked := make([]byte, 0, 64), false
+	for _, key := range keys {
+		var marks Marks
+		if stay := g.Find(key); stay != nil {
+			marks = stay.Marks
+		}
+		b = marks.appendTo(b)
+		marked = marked || len(marks.List) > 0
+	}
+	if !marked {
+		return ""
+	}
+	return string(b)
+}
+
+// MergeMarks adds the result of [Log.EncodeMarks] for the same keys.
+func (g *Log) MergeMarks(text string, keys ...Key) {
+	r := reader{rest: text}
+	for _, key := range keys {
+		r.mergeMarks(&g.Enter(key).Marks)
+	}
+}
+
+func (m *Marks) appendTo(b []byte) []byte {
+	b = appendNumbers(appendDurations(b, m.Summed), uint64(len(m.List)))
+	for _, mark := range m.List {
+		b = appendNumbers(appendDurations(b, mark.At), bit(mark.Connected))
+	}
+	return b
+}
+
+func (r *reader) mergeMarks(into *Marks) {
+	in := Marks{Summed: max(r.duration(), 0), List: make([]Mark, 0, maxMarks)}
+	for n := r.number(); n > 0 && !r.failed; n-- {
+		in.List = append(in.List, Mark{At: r.duration(), Connected: r.number() != 0})
+	}
+	if !r.failed {
+		into.merge(in)
+	}
 }
 
 func (s Sum) appendTo(b []byte) []byte {
@@ -63,12 +118,12 @@ func (s *Stay) appendTo(b []byte) []byte {
 	return b
 }
 
-func (r *reader) mergeStay(g *Log) {
+func (r *reader) mergeStay(g *Log) Key {
 	key := Key{r.user(), r.number()}
 	basis, start := Basis(r.number()), r.duration()
 	earlier, periods := r.sum(), r.number()
 	if r.failed {
-		return
+		return key
 	}
 	stay := g.Find(key)
 	if stay == nil {
@@ -80,6 +135,7 @@ func (r *reader) mergeStay(g *Log) {
 	for ; periods > 0 && !r.failed; periods-- {
 		r.mergePeriod(stay)
 	}
+	return key
 }
 
 func (r *reader) mergePeriod(stay *Stay) {

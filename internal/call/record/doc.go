@@ -7,6 +7,7 @@
 //	timeline.go     where these times overlap
 //	fold.go         the record, and how far it can be trusted
 //	company.go      who was in the call with a user
+//	media.go        for how long the media of a user was connected
 //	sum.go          what stands in for the stays that a log no longer has
 //	trim.go         the bounds of a log
 //	codec.go        the form of a log in Syncs and tickets, and how two copies merge

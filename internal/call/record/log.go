@@ -31,6 +31,7 @@ type Stay struct {
 
 	Periods []Period // ordered by Since; never empty
 	Earlier Sum      // of this stay
+	Marks   Marks
 }
 
 // Basis says where the start of a stay comes from.

@@ -17,6 +17,7 @@ var users = []invitation.User{"ann", "ben", "cat", "dan"}
 // fill gives each field one of a few values, so that copies often collide.
 func fill(r *rand.Rand, v reflect.Value) {
 	switch {
+	case v.Type() == reflect.TypeFor[record.Marks](): // earlier releases have none; see media_test.go
 	case v.Kind() == reflect.Struct:
 		for i := range v.NumField() {
 			fill(r, v.Field(i))
@@ -98,12 +99,14 @@ func TestEachFieldIsEncoded(t *testing.T) {
 		stay.Number, stay.Basis, stay.Periods = 7, record.Retold, stay.Periods[:1]
 		period.Since, period.Observations = 0, period.Observations[:1]
 		text := g.Encode()
+		stay.Marks = record.Marks{Summed: time.Second, List: []record.Mark{{At: time.Minute, Connected: true}}}
+		withoutMarks, text := len(text), g.Encode()
 		if ok := got.Merge(text + "from a later release"); !ok || !reflect.DeepEqual(got, g) {
 			t.Fatalf("got %+v, %t; want %+v", got, ok, g)
 		}
 		for size := range len(text) {
-			if new(record.Log).Merge(text[:size]) {
-				t.Fatalf("%d of %d bytes are taken for a log", size, len(text))
+			if new(record.Log).Merge(text[:size]) != (size == withoutMarks) {
+				t.Fatalf("%d of %d bytes are wrongly taken or rejected as a log", size, len(text))
 			}
 		}
 	}
@@ -123,7 +126,10 @@ func TestTheEncodingStays(t *testing.T) {
 
 func FuzzMerge(f *testing.F) {
 	for seed := range uint64(50) {
-		f.Add(randomLog(rand.New(rand.NewPCG(seed, 0))).Encode())
+		r := rand.New(rand.NewPCG(seed, 0))
+		g := randomLog(r)
+		g.Stays[0].Marks = randomMarks(r)
+		f.Add(g.Encode())
 	}
 	f.Fuzz(func(t *testing.T, text string) {
 		g := new(record.Log)
@@ -133,6 +139,9 @@ func FuzzMerge(f *testing.F) {
 			if r := fold(g, subject); r.Talk < 0 || r.WithMedia > r.Talk || r.Reported < r.Talk {
 				t.Errorf("the record of %v is %+v", subject, r)
 			}
+		}
+		if m := mediaOf(g, ann); m.Time < 0 || m.Time > fold(g, ann).Talk {
+			t.Errorf("the time with media is %+v", m)
 		}
 	})
 }

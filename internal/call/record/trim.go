@@ -35,6 +35,7 @@ func (g *Log) isReplaced(i int) bool {
 // missing device could have changed makes its record an estimate.
 func (g *Log) Trim(grace time.Duration) {
 	for i := range g.Stays {
+		g.Stays[i].Marks.trim()
 		for j := range g.Stays[i].Periods {
 			g.Stays[i].Periods[j].trim()
 		}

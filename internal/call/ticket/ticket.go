@@ -35,6 +35,7 @@ type Ticket struct {
 	MaxTalk      time.Duration
 	LimitVersion uint64
 	Others       []Seat // the other seat of a call of two
+	Marks        string // with Others: when the media of the two seats has connected and stopped; "": it never has
 	Group        *Group // in a group call it replaces Others
 	Arrived      bool   // with Group: another member knows the holder's seat
 	Rings        []Ring // with Group
@@ -65,6 +66,9 @@ func (t *Ticket) appendTo(b, key []byte) []byte {
 		b = appendTexts(b, string(o.User), string(o.Device), o.ChannelID)
 		b = appendNumbers(b, uint64(o.LegID), o.Rank, milliseconds(o.Talk), milliseconds(o.Held), bit(o.Joinable),
 			bit(o.Video))
+	}
+	if t.Marks != "" {
+		b = appendTexts(b, t.Marks)
 	}
 	if t.Group != nil {
 		b = appendNumbers(t.Group.appendTo(b), bit(t.Arrived))
@@ -130,6 +134,8 @@ func parse(content, key []byte) *Ticket {
 		t.Group, t.Arrived = r.group(), r.number() != 0
 		r.details(t.Group)
 		t.Rings = r.rings(key)
+	} else if len(r.rest) > 0 {
+		t.Marks = r.text()
 	}
 	if r.failed {
 		return nil

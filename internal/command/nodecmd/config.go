@@ -144,6 +144,8 @@ func (s *settings) register(f *flag.FlagSet) {
 		"time for which the outcome of an invitation is kept for disconnected devices; 0: the default")
 	f.DurationVar(&n.CallGrace, "call-grace", invitation.DefaultCallGrace,
 		"time for a device in a call to reconnect, before the call ends as lost; 0: the default")
+	f.DurationVar(&n.NoMediaTimeout, "no-media-timeout", 0,
+		"time after which a call ends if all members are connected and report that their media has stopped; 0: never")
 	f.StringVar(&s.ticketKeysFile, "ticket-keys-file", "",
 		"`file` with the keys that let calls outlast their nodes, in base64, one a line; the first one signs; default: "+
 			"derived from gossip-keys-file or links-key-file")

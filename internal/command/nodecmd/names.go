@@ -9,6 +9,7 @@ import (
 // fieldSettings maps the fields in errors about a configuration to their settings.
 var fieldSettings = map[string]string{
 	"CallGrace":                         "call-grace",
+	"NoMediaTimeout":                    "no-media-timeout",
 	"DeploymentID":                      "deployment-id",
 	"HistoryRetention":                  "history-retention",
 	"LiveKit.APIURL":                    "livekit-api-url",

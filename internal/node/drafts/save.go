@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/ringfleet/ringfleet/actors/homes"
+	"github.com/ringfleet/ringfleet/internal/call"
 	"github.com/ringfleet/ringfleet/internal/saved"
 	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/invitation/facts"
@@ -31,6 +32,8 @@ type written struct {
 	shape shape // zero: the store may have any version of the draft, or none
 	// A time that is growing is kept as the value that it would have had at the epoch, so that it does not change.
 	talk, stay, unconfirmed time.Duration
+	// media has the times with media of the caller and the callee, or first the member's. An unknown time is 0.
+	media [2]time.Duration
 }
 
 // shape has the values of a draft that can change, apart from its times.
@@ -39,22 +42,35 @@ type shape struct {
 	media                             invitation.MediaResult
 	oneSided, group, talking, staying bool
 	troubles                          uint8 // how many the apps have reported; their other figures are not worth a write
+	hearing                           saved.Hearing
+	knowsMedia                        [2]bool
 }
 
 func (s *Saver) summarize(d *saved.Draft) written {
 	e := d.After(s.epoch.Sub(d.Taken))
 	troubles := len(e.CallerQuality.Troubles()) + len(e.CalleeQuality.Troubles())
+	media := [2]*time.Duration{e.CallerMediaTime, e.CalleeMediaTime}
 	if e.Member != nil {
-		troubles = len(e.Member.Quality.Troubles())
+		troubles, media[0] = len(e.Member.Quality.Troubles()), e.Member.MediaTime
 	}
-	return written{
+	w := written{
 		key: d.Key, talk: saved.TalkOf(e), stay: e.CallEnd.Talk, unconfirmed: e.Unconfirmed,
-		shape: shape{e.CallEnd.Reason, e.Media, e.OneSided, e.GroupCall != nil, d.Talking, d.Staying, uint8(troubles)},
+		shape: shape{
+			reason: e.CallEnd.Reason, media: e.Media, oneSided: e.OneSided, group: e.GroupCall != nil,
+			talking: d.Talking, staying: d.Staying, troubles: uint8(troubles), hearing: d.Hearing,
+		},
 	}
+	for i, known := range media {
+		if known != nil {
+			w.media[i], w.shape.knowsMedia[i] = *known, true
+		}
+	}
+	return w
 }
 
 func (w *written) matches(o *written) bool {
 	off := max((w.talk - o.talk).Abs(), (w.stay - o.stay).Abs())
+	off = max(off, (w.media[0] - o.media[0]).Abs(), (w.media[1] - o.media[1]).Abs())
 	return w.shape == o.shape && off <= tolerance && (w.unconfirmed-o.unconfirmed).Abs() <= unconfirmedTolerance
 }
 
@@ -175,6 +191,7 @@ func (s *Saver) compare(
 	known := s.watched[device]
 	for _, from := range found.Drafts {
 		d := saved.Draft{Event: s.config.Event(&from), Taken: found.Taken, Talking: from.Talking, Staying: from.Staying}
+		d.Hearing = hearingOf(&from)
 		subject := saved.SubjectOf(d.Event)
 		i := indexOf(known, subject)
 		if i < 0 {
@@ -200,6 +217,19 @@ func (s *Saver) compare(
 	}
 	s.watched[device] = known
 	return after
+}
+
+func hearingOf(d *call.Draft) (h saved.Hearing) {
+	if d.CallerHears {
+		h |= saved.CallerHears
+	}
+	if d.CalleeHears {
+		h |= saved.CalleeHears
+	}
+	if d.MemberHears {
+		h |= saved.MemberHears
+	}
+	return h
 }
 
 func indexOf(list []written, subject string) int {

@@ -171,6 +171,7 @@ func (s *Source) callEvent(c *call.Ended) *invitation.Event {
 		CallEnd: s.shownEnd(c.End), OneSided: c.OneSided, Recovered: c.Recovered,
 		Estimated: c.Estimated, Correction: c.Correction, Unconfirmed: c.Unconfirmed, Media: c.Media,
 		CallerQuality: c.CallerQuality, CalleeQuality: c.CalleeQuality,
+		CallerMediaTime: c.CallerMediaTime, CalleeMediaTime: c.CalleeMediaTime,
 	}
 	if c.Group {
 		e.GroupCall = &invitation.GroupCall{ID: e.ID, Caller: e.Caller, Callee: e.Callee}
@@ -201,7 +202,7 @@ func (s *Source) memberEvent(m *call.MemberEvent) *invitation.Event {
 		e.CallEnd, e.Estimated = s.shownEnd(*m.End), m.Estimated
 		e.Correction, e.Unconfirmed = m.Quality.Correction, m.Quality.Unconfirmed
 		e.Member.Together = &invitation.Together{Talk: m.Together, Estimated: m.Quality.Estimated}
-		e.Member.Quality = m.MediaQuality
+		e.Member.Quality, e.Member.MediaTime = m.MediaQuality, m.MediaTime
 		if m.Met != nil {
 			e.MemberHashes = outcomes.MemberHashes(c.ID, *m.Met)
 		}

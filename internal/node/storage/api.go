@@ -72,6 +72,7 @@ func recordMessage(r *store.Record, user invitation.User) *apipb.HistoryRecord {
 		},
 		Unanswered: r.Unanswered, RingMs: rpc.DurationMs(r.Ring), Merged: r.Merged, Members: wire.MemberMessages(r.Members),
 		CallerQuality: wire.QualityMessage(r.CallerQuality), CalleeQuality: wire.QualityMessage(r.CalleeQuality),
+		CallerMediaMs: optionalMs(r.CallerMediaTime), CalleeMediaMs: optionalMs(r.CalleeMediaTime),
 	}
 	if !r.CallID.IsZero() {
 		out.CallId = r.CallID.String()
@@ -89,12 +90,20 @@ func recordMessage(r *store.Record, user invitation.User) *apipb.HistoryRecord {
 			TalkMs: rpc.DurationMs(c.Talk), Reason: clientpb.CallEndReason(c.Reason), EndedBy: clientpb.Side(c.By),
 			EndedTimeMs: rpc.TimeMs(r.CallEnded), UnconfirmedMs: rpc.DurationMs(r.Unconfirmed), TimeLimit: c.TimeLimit,
 			Estimated: r.Estimated || c.Reason == invitation.CallLost, // older nodes have not marked a loss
+			NoMedia:   c.NoMedia,
 		}
 		if r.Media != invitation.MediaResultUnknown {
 			out.Call.Media = r.Media.String()
 		}
 	}
 	return out
+}
+
+func optionalMs(d *time.Duration) *uint32 {
+	if d == nil {
+		return nil
+	}
+	return new(rpc.DurationMs(*d))
 }
 
 // timeOf converts milliseconds since 1970. 0 is the zero time.

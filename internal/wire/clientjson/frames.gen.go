@@ -2633,6 +2633,10 @@ func (e *encoder) writeCallEnd(m *clientpb.CallEnd) {
 		e.name(`"nobodyCame":`)
 		e.bool(v)
 	}
+	if v := m.GetNoMedia(); v {
+		e.name(`"noMedia":`)
+		e.bool(v)
+	}
 	e.end('}')
 }
 
@@ -2661,6 +2665,9 @@ func (d *decoder) readCallEnd(m *clientpb.CallEnd) *clientpb.CallEnd {
 		case "nobodyCame", "nobody_came":
 			d.once(&seen, 6)
 			m.NobodyCame = d.bool()
+		case "noMedia", "no_media":
+			d.once(&seen, 7)
+			m.NoMedia = d.bool()
 		default:
 			d.fail()
 		}

@@ -60,6 +60,7 @@ func legEndMessage(e *invitation.CallEnd) *peerpb.LegEnd {
 	}
 	return &peerpb.LegEnd{
 		Reason: uint32(e.Reason), By: peerpb.Side(e.By), Text: e.Text, TalkUs: microseconds(e.Talk), TimeLimit: e.TimeLimit,
+		NoMedia: e.NoMedia,
 	}
 }
 
@@ -68,7 +69,9 @@ func legEndOf(p *peerpb.LegEnd) (*invitation.CallEnd, error) {
 	if p == nil {
 		return nil, nil //nolint:nilnil // there is no end
 	}
-	end := &invitation.CallEnd{Text: p.GetText(), Talk: duration(p.GetTalkUs()), TimeLimit: p.GetTimeLimit()}
+	end := &invitation.CallEnd{
+		Text: p.GetText(), Talk: duration(p.GetTalkUs()), TimeLimit: p.GetTimeLimit(), NoMedia: p.GetNoMedia(),
+	}
 	var errs [2]error
 	end.Reason, errs[0] = code[invitation.CallEndReason](p.GetReason(), "reason")
 	end.By, errs[1] = enum[invitation.Side](p.GetBy(), int(invitation.Callee)+1, "side")

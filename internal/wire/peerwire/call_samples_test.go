@@ -39,6 +39,11 @@ var callSamples = map[string]*call.Envelope{
 		End:   &invitation.CallEnd{Reason: invitation.CallHungUp, TimeLimit: true},
 		Event: call.Event{Grade: call.Estimate, Talk: time.Minute},
 	}},
+	"sync_no_media": {From: bobHome, To: aliceHome, Sync: &call.Sync{
+		ID: sampleID, Side: invitation.Callee, Version: call.Version{Number: 5, Round: 3},
+		Own: call.Seat{Occupant: call.Occupant{LegID: 8, Media: invitation.MediaStopped, ReportsStop: true}},
+		End: &invitation.CallEnd{Reason: invitation.CallHungUp, NoMedia: true},
+	}},
 	"sync_leased": {From: bobHome, To: aliceHome, Sync: &call.Sync{
 		ID: sampleID, Side: invitation.Callee, Version: call.Version{Number: 5, Round: 3}, LeaseTerm: 1 << 31,
 		Own: call.Seat{Occupant: call.Occupant{LegID: 8}},

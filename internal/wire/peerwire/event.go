@@ -2,6 +2,7 @@ package peerwire
 
 import (
 	"errors"
+	"time"
 
 	"github.com/ringfleet/ringfleet/events"
 	"github.com/ringfleet/ringfleet/internal/wire"
@@ -77,6 +78,7 @@ func eventMessage(e *events.Undelivered) *peerpb.Event {
 		Estimated: e.Estimated, Correction: e.Correction, UnconfirmedUs: microseconds(e.Unconfirmed), Media: uint32(e.Media),
 		CallerQuality: wire.EncodeQuality(e.CallerQuality), CalleeQuality: wire.EncodeQuality(e.CalleeQuality),
 		Team: e.Team, Others: uint32(e.Others), MemberHashes: e.MemberHashes,
+		CallerMediaUs: optionalMicroseconds(e.CallerMediaTime), CalleeMediaUs: optionalMicroseconds(e.CalleeMediaTime),
 	}
 	if c := e.GroupCall; c != nil {
 		p.GroupCall = &peerpb.EventCall{Id: c.ID[:], Caller: string(c.Caller), Callee: string(c.Callee)}
@@ -84,7 +86,7 @@ func eventMessage(e *events.Undelivered) *peerpb.Event {
 	if m := e.Member; m != nil {
 		p.Member = &peerpb.EventMember{
 			User: string(m.User), Device: string(m.Device), Name: m.Name, Stay: m.Stay, InvitationId: idBytes(m.Invitation),
-			Removed: m.Removed, Last: m.Last, Quality: wire.EncodeQuality(m.Quality),
+			Removed: m.Removed, Last: m.Last, Quality: wire.EncodeQuality(m.Quality), MediaUs: optionalMicroseconds(m.MediaTime),
 		}
 		if t := m.Together; t != nil {
 			p.Member.TogetherUs, p.Member.TogetherEstimated = new(microseconds(t.Talk)), t.Estimated
@@ -100,6 +102,20 @@ func eventMessage(e *events.Undelivered) *peerpb.Event {
 		}
 	}
 	return p
+}
+
+func optionalMicroseconds(d *time.Duration) *int64 {
+	if d == nil {
+		return nil
+	}
+	return new(microseconds(*d))
+}
+
+func optionalDuration(us *int64) *time.Duration {
+	if us == nil {
+		return nil
+	}
+	return new(duration(*us))
 }
 
 func groupResultOf(callees []*peerpb.EventCallee) (*invitation.GroupResult, error) {
@@ -137,6 +153,7 @@ func event(p *peerpb.Event) (*events.Undelivered, error) {
 	e.Unattended, e.Missed, e.Decided = p.GetUnattended(), p.GetMissed(), p.GetDecidedUs()
 	e.Estimated, e.Correction, e.Unconfirmed = p.GetEstimated(), p.GetCorrection(), duration(p.GetUnconfirmedUs())
 	e.CallerQuality, e.CalleeQuality = wire.DecodeQuality(p.GetCallerQuality()), wire.DecodeQuality(p.GetCalleeQuality())
+	e.CallerMediaTime, e.CalleeMediaTime = optionalDuration(p.CallerMediaUs), optionalDuration(p.CalleeMediaUs)
 	e.Team, e.MemberHashes = p.GetTeam(), p.GetMemberHashes()
 	e.Others = int(min(p.GetOthers(), invitation.MaxRoster))
 	var errs [11]error
@@ -160,6 +177,7 @@ func event(p *peerpb.Event) (*events.Undelivered, error) {
 		e.Member = &invitation.MemberChange{
 			User: invitation.User(m.GetUser()), Device: invitation.Device(m.GetDevice()), Name: m.GetName(), Stay: m.GetStay(),
 			Removed: m.GetRemoved(), Last: m.GetLast(), Quality: wire.DecodeQuality(m.GetQuality()),
+			MediaTime: optionalDuration(m.MediaUs),
 		}
 		copy(e.Member.Invitation[:], m.GetInvitationId())
 		if m.TogetherUs != nil {

@@ -122,6 +122,11 @@ func addQualitySamples() {
 		Member: &invitation.MemberChange{User: "bob", Quality: quality},
 	}}
 	eventSamples["quality"] = measured
+	eventSamples["media_times"] = &events.Undelivered{Event: invitation.Event{
+		Kind: invitation.EventMemberLeft, ID: sampleID, Caller: "alice",
+		CallerMediaTime: new(time.Minute), CalleeMediaTime: new(time.Duration(0)),
+		Member: &invitation.MemberChange{User: "bob", MediaTime: new(time.Second)},
+	}}
 	address := facts.Address{Node: facts.NewMember("node-1", 1), Device: facts.Device{User: "bob", Name: "phone"}}
 	samples["call_sync_quality"] = sample{peerwire.KindCall, &call.Envelope{From: address, To: address, Sync: &call.Sync{
 		ID: sampleID, Side: invitation.Callee,

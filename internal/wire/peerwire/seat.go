@@ -71,6 +71,7 @@ func seatMessage(s *call.Seat) *peerpb.CallSeat {
 		Hold: s.Hold, Vacated: uint32(s.Vacated), Stay: s.Stay, Comebacks: s.Comebacks,
 		Muted: s.Inputs.Muted, CameraOff: s.Inputs.CameraOff, Microphone: uint32(s.Inputs.Microphone),
 		MicrophoneSilence: uint32(s.Inputs.MicrophoneSilence), Quality: wire.EncodeQuality(s.Quality),
+		ReportsStop: s.ReportsStop,
 	}
 	if d := s.Details; d != nil {
 		p.Joinable, p.Name, p.Picture, p.Video, p.ChannelId = true, d.Profile.Name, d.Profile.Picture, d.Video, d.ChannelID
@@ -84,7 +85,7 @@ func seatOf(p *peerpb.CallSeat) (call.Seat, error) {
 		Device: invitation.Device(p.GetDevice()), LegID: p.GetLegId(), Rank: p.GetRank(), Hold: p.GetHold(),
 		Held: duration(p.GetHeldUs()), Heard: duration(p.GetHeardUs()), Stay: p.GetStay(), Comebacks: p.GetComebacks(),
 		Inputs:  invitation.Inputs{Muted: p.GetMuted(), CameraOff: p.GetCameraOff()},
-		Quality: wire.DecodeQuality(p.GetQuality()),
+		Quality: wire.DecodeQuality(p.GetQuality()), ReportsStop: p.GetReportsStop(),
 	}}
 	if p.GetJoinable() {
 		s.Details = &call.Details{

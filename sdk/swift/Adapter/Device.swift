@@ -272,7 +272,10 @@ final class Device {
             guard let end = status.end else { return }
             await messages.value
             let cause: Fields = ["reason": end.reason.rawValue, "by": end.by.rawValue, "text": end.text]
-            let flags: Fields = ["moved": end.isMoved, "timeLimit": end.isTimeLimit, "nobodyCame": end.nobodyCame]
+            let flags: Fields = [
+                "moved": end.isMoved, "timeLimit": end.isTimeLimit, "nobodyCame": end.nobodyCame,
+                "noMedia": end.noMedia,
+            ]
             device.tell("ended", cause + flags + ["ref": ref, "talkMs": end.talkTime.milliseconds])
         }
     }

@@ -127,6 +127,7 @@ type Event struct {
 	Joinable    bool    `json:"joinable,omitempty"`
 	Moved       bool    `json:"moved,omitempty"`
 	NobodyCame  bool    `json:"nobodyCame,omitempty"`
+	NoMedia     bool    `json:"noMedia,omitempty"`
 	TimeLimit   bool    `json:"timeLimit,omitempty"`
 
 	// The fields of changed that are about the sound and the picture.

@@ -99,7 +99,7 @@ func (a *app) followCall(call *client.Call, sent *task) {
 		if end, err := call.Ended(a.ctx); err == nil {
 			a.conclude("ended", ref, event{
 				Reason: end.Reason.String(), By: end.By.String(), Text: end.Text, TalkMs: float64(end.Talk.Milliseconds()),
-				Moved: end.Moved, TimeLimit: end.TimeLimit, NobodyCame: end.NobodyCame,
+				Moved: end.Moved, TimeLimit: end.TimeLimit, NobodyCame: end.NobodyCame, NoMedia: end.NoMedia,
 			})
 		}
 	}()

@@ -58,6 +58,7 @@ final class CallEnd {
     this.moved = false,
     this.timeLimit = false,
     this.nobodyCame = false,
+    this.noMedia = false,
   });
 
   final CallEndReason reason;
@@ -77,6 +78,9 @@ final class CallEnd {
 
   /// Whether the user has waited alone for somebody who rang, for example after a transfer, and nobody came.
   final bool nobodyCame;
+
+  /// Whether the server has ended the call, because the media of all members had stopped for its no-media timeout.
+  final bool noMedia;
 
   @override
   String toString() => 'CallEnd(${reason.name} by ${by.name} after $talkTime)';

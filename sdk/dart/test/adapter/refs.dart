@@ -68,6 +68,7 @@ final class Refs {
         'moved': end.moved,
         'timeLimit': end.timeLimit,
         'nobodyCame': end.nobodyCame,
+        'noMedia': end.noMedia,
       });
     });
   }

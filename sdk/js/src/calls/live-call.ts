@@ -104,7 +104,7 @@ function publicEnd(leg: Leg, end: LegEnd, outcome: CallOutcome): CallEnd {
   if (outcome.outcome !== "accepted")
     return { reason, by: endedBy(outcome, leg.caller), text: "response" in outcome ? outcome.response : "", talkMs: 0 };
   const by = end.by === legs.sideOf(leg) ? "self" : end.by ? "peer" : "server";
-  const { text = "", talkMs = 0, moved, timeLimit, nobodyCame } = end;
+  const { text = "", talkMs = 0, moved, timeLimit, nobodyCame, noMedia } = end;
   return {
     reason,
     by,
@@ -113,6 +113,7 @@ function publicEnd(leg: Leg, end: LegEnd, outcome: CallOutcome): CallEnd {
     ...(moved && { moved }),
     ...(timeLimit && { timeLimit }),
     ...(nobodyCame && { nobodyCame }),
+    ...(noMedia && { noMedia }),
   };
 }
 

@@ -91,6 +91,14 @@ export interface EventData {
   media?: string;
   /** The call has reached its time limit. */
   time_limit?: boolean;
+  /** The nodes have ended the call, because the media of all members had stopped for `--no-media-timeout`. */
+  no_media?: boolean;
+  /**
+   * In the `call_ended` of a call of two: the parts of `talk_ms` in which these users' apps have reported connected
+   * media. Each is absent if its app reports no media.
+   */
+  caller_media_ms?: number;
+  callee_media_ms?: number;
   /** In `call_ended`: what these users' apps have reported about their media. */
   caller_quality?: QualityData;
   callee_quality?: QualityData;
@@ -115,6 +123,8 @@ export interface EventData {
   together_ms?: number;
   /** Like `estimated`, for `together_ms`. */
   together_estimated?: boolean;
+  /** Like `caller_media_ms`, in `member_left`. It is a part of `together_ms`. */
+  member_media_ms?: number;
   /** Like `caller_quality`, in `member_left`. */
   member_quality?: QualityData;
   /** The outcome for each callee of a call to several users. */

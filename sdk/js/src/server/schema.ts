@@ -834,8 +834,8 @@ export interface User {
   /** The user's do-not-disturb, which SetUserBusy or a device has set. Absent: it is off. */
   doNotDisturb?: BusyState;
   /**
-   * The devices that have said Busy, by name, including those that are no longer connected. Calls are refused while
-   * there is one, or while doNotDisturb is set.
+   * The devices that are in a call or have said Busy, by name, including those that are no longer connected. Calls are
+   * refused while there is one, or while doNotDisturb is set.
    */
   busyDevices?: BusyState[];
 }
@@ -855,8 +855,19 @@ export interface BusyState {
   remainingMs?: number;
   /** The response that callers receive. */
   response?: string;
-  /** The device that has said Busy. Empty for the user's do-not-disturb. */
+  /** The device that is busy. Empty for the user's do-not-disturb. */
   device?: string;
+  /**
+   * "call": the device is in a call. "setting": its app has said Busy. "doNotDisturb": the user's do-not-disturb, from
+   * SetUserBusy or from a device. Later versions may add values. The list may be incomplete or empty if the device's
+   * node is lost or has an older version.
+   */
+  causes?: string[];
+  /**
+   * With "call": the ids of the calls, if they are known, as HangUp takes them. The time left is then renewed until the
+   * calls end.
+   */
+  callIds?: string[];
 }
 
 /** CallReport explains one invitation. */
@@ -1008,6 +1019,13 @@ export interface HistoryRecord {
   calleeQuality?: Quality;
   /** For a group call: the members as in the call log of the request's user. Without a user they are the callee's. */
   members?: CallMember[];
+  /**
+   * The part of the caller's talk time in which the caller's app has reported connected media. Hold counts as
+   * connected. Absent if that app has reported no media. In a group call it is in the same record as callerTalkMs.
+   */
+  callerMediaMs?: number;
+  /** The same for the callee. */
+  calleeMediaMs?: number;
 }
 
 /** EndedCall is the call that followed an accept. */
@@ -1030,6 +1048,8 @@ export interface EndedCall {
   media?: string;
   /** The call has reached its time limit. */
   timeLimit?: boolean;
+  /** The nodes have ended the call, because the media of all members had stopped for --no-media-timeout. */
+  noMedia?: boolean;
 }
 
 /** EraseUserRequest names a user. */

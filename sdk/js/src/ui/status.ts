@@ -100,13 +100,13 @@ function outcomeText(outcome: Outcome, outgoing: boolean): TextKey {
 export const memberText = ({ outcome, state }: Invitation): TextKey =>
   outcome ? outcomeText(outcome, true) : state === "ringing" ? "ringing" : "calling";
 
-function endText(call: Call, { reason, by, moved, timeLimit, nobodyCame }: CallEnd): TextKey {
+function endText(call: Call, { reason, by, moved, timeLimit, nobodyCame, noMedia }: CallEnd): TextKey {
   if (teamOf(call).length) return by === "self" ? "canceled" : "noAnswer";
   if (call.outcome!.outcome !== "accepted") return outcomeText(call.outcome!, call.direction === "outgoing");
   if (moved) return "moved";
   if (timeLimit) return "timeLimit";
   if (nobodyCame) return "nobodyCame";
-  if (reason === "LOST") return "lost";
+  if (reason === "LOST" || noMedia) return "lost";
   if (reason === "LIMIT_EXCEEDED") return "tooManyCalls";
   if (by === "self") return reason === "LOGGED_OUT" ? "loggedOut" : "hungUp";
   if (by === "server") return "ended";

@@ -242,6 +242,7 @@ export interface LegEnd {
   moved?: boolean;
   timeLimit?: boolean;
   nobodyCame?: boolean;
+  noMedia?: boolean;
 }
 
 /** The fields about a user's microphone and camera. */

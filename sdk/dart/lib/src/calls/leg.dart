@@ -28,6 +28,7 @@ typedef LegEnd = ({
   bool moved,
   bool timeLimit,
   bool nobodyCame,
+  bool noMedia,
 });
 
 /// This device's part in a call for one invitation (docs/clients/protocol-calls.md, "Legs"). It has no clock and no
@@ -268,6 +269,7 @@ final class Leg {
         moved: false,
         timeLimit: false,
         nobodyCame: false,
+        noMedia: false,
       );
     }
     _waitUntil = null;
@@ -281,6 +283,7 @@ final class Leg {
       moved: json.flag('moved'),
       timeLimit: json.flag('timeLimit'),
       nobodyCame: json.flag('nobodyCame'),
+      noMedia: json.flag('noMedia'),
     ), now);
   }
 
@@ -359,6 +362,7 @@ final class Leg {
         moved: false,
         timeLimit: true,
         nobodyCame: false,
+        noMedia: false,
       ), now);
     } else if (loss != null && loss.at <= now) {
       _setEnd(_ownEnd(CallEndReason.lost, loss.contact), now);
@@ -416,6 +420,7 @@ final class Leg {
     moved: false,
     timeLimit: false,
     nobodyCame: false,
+    noMedia: false,
   );
 
   /// A leg ends only after its invitation, so that both sides agree on whether the call was answered.

@@ -502,6 +502,7 @@ final class LiveCall implements Call {
         moved: end.moved,
         timeLimit: end.timeLimit,
         nobodyCame: end.nobodyCame,
+        noMedia: end.noMedia,
       ),
       Refused(:final response) => CallEnd(end.reason, by: callee, text: response),
       Canceled(reason: Reason(isElsewhere: true)) when record is Incoming => CallEnd(end.reason, by: EndedBy.server),

@@ -354,6 +354,6 @@ extension Call.End {
             reason: Reason(rawValue: end.reason?.name ?? ""), by: by,
             text: (outcome.isAccepted ? end.text : outcome.response) ?? "",
             talkTime: outcome.isAccepted ? .milliseconds(end.talkMs ?? 0) : .zero, isMoved: end.moved ?? false,
-            isTimeLimit: end.timeLimit ?? false, nobodyCame: end.nobodyCame ?? false)
+            isTimeLimit: end.timeLimit ?? false, nobodyCame: end.nobodyCame ?? false, noMedia: end.noMedia ?? false)
     }
 }

@@ -229,6 +229,7 @@ struct LegEnd: Codable {
     var moved: Bool?
     var timeLimit: Bool?
     var nobodyCame: Bool?
+    var noMedia: Bool?
 }
 
 struct RosterView: Decodable, Hashable {

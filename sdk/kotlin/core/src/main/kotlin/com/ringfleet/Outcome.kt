@@ -71,6 +71,7 @@ public enum class FailureCode {
  * @property isMoved the call continues on another device of this user.
  * @property isTimeLimit the call has reached [Call.endsAtMs].
  * @property nobodyCame the user has waited alone for somebody who rang, for example after a transfer, and nobody came.
+ * @property noMedia the server has ended the call, because the media of all members had stopped for too long.
  */
 public data class CallEnd(
     val reason: Reason,
@@ -80,7 +81,18 @@ public data class CallEnd(
     val isMoved: Boolean,
     val isTimeLimit: Boolean,
     val nobodyCame: Boolean,
+    val noMedia: Boolean,
 ) {
+    public constructor(
+        reason: Reason,
+        by: By,
+        text: String,
+        talkMs: Long,
+        isMoved: Boolean,
+        isTimeLimit: Boolean,
+        nobodyCame: Boolean,
+    ) : this(reason, by, text, talkMs, isMoved, isTimeLimit, nobodyCame, noMedia = false)
+
     public constructor(reason: Reason, by: By, text: String, talkMs: Long, isMoved: Boolean, isTimeLimit: Boolean) :
         this(reason, by, text, talkMs, isMoved, isTimeLimit, nobodyCame = false)
 
@@ -103,7 +115,18 @@ public data class CallEnd(
         talkMs: Long = this.talkMs,
         isMoved: Boolean = this.isMoved,
         isTimeLimit: Boolean = this.isTimeLimit,
-    ): CallEnd = CallEnd(reason, by, text, talkMs, isMoved, isTimeLimit, nobodyCame)
+    ): CallEnd = CallEnd(reason, by, text, talkMs, isMoved, isTimeLimit, nobodyCame, noMedia)
+
+    /** Programs that were compiled before this class had [noMedia] call this method. */
+    public fun copy(
+        reason: Reason = this.reason,
+        by: By = this.by,
+        text: String = this.text,
+        talkMs: Long = this.talkMs,
+        isMoved: Boolean = this.isMoved,
+        isTimeLimit: Boolean = this.isTimeLimit,
+        nobodyCame: Boolean = this.nobodyCame,
+    ): CallEnd = CallEnd(reason, by, text, talkMs, isMoved, isTimeLimit, nobodyCame, noMedia)
 
     /** With [NOT_ACCEPTED], [Call.outcome] has the details. [UNKNOWN] is a reason of a newer node. */
     public enum class Reason { HUNG_UP, LOGGED_OUT, LOST, NOT_ACCEPTED, LIMIT_EXCEEDED, UNKNOWN }

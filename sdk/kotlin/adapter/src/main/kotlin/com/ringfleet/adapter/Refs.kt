@@ -74,6 +74,7 @@ class Refs(private val output: Output, private val scope: CoroutineScope, privat
                     "moved" to isMoved,
                     "timeLimit" to isTimeLimit,
                     "nobodyCame" to nobodyCame,
+                    "noMedia" to noMedia,
                 )
             }
         }

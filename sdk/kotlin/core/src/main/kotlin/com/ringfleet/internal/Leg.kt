@@ -19,6 +19,7 @@ internal data class LegEnd(
     val moved: Boolean = false,
     val timeLimit: Boolean = false,
     val nobodyCame: Boolean = false,
+    val noMedia: Boolean = false,
 ) {
     constructor(json: Json) : this(
         json.enumName("reason"),
@@ -28,6 +29,7 @@ internal data class LegEnd(
         json.boolean("moved"),
         json.boolean("timeLimit"),
         json.boolean("nobodyCame"),
+        json.boolean("noMedia"),
     )
 
     fun toJson() = Json.of(

@@ -245,7 +245,7 @@ internal class LiveCall(private val phone: Phone, records: List<Record>) {
                     sideName(!isCaller) -> CallEnd.By.PEER
                     else -> CallEnd.By.SERVER
                 }
-                CallEnd(reason, by, end.text, end.talkMs, end.moved, end.timeLimit, end.nobodyCame)
+                CallEnd(reason, by, end.text, end.talkMs, end.moved, end.timeLimit, end.nobodyCame, end.noMedia)
             }
             is Outcome.Refused -> CallEnd(reason, if (isCaller) CallEnd.By.PEER else CallEnd.By.SELF, outcome.response)
             is Outcome.Canceled -> when {

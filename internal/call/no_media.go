@@ -1,0 +1,57 @@
+package call
+
+import (
+	"github.com/ringfleet/ringfleet/invitation"
+)
+
+// A call in which nobody can talk has a further time limit, [Config.NoMediaTimeout]. Each home times it by itself from
+// the Syncs that it gets anyway, so the rule needs no message, and no timer while any media is connected. The wait
+// begins when a home learns that the last media has stopped. So no device can shorten it with an invented time, and a
+// new home waits for the whole timeout again.
+
+// mediaIsGone is the end of a call that has reached that limit.
+var mediaIsGone = invitation.CallEnd{Reason: invitation.CallHungUp, NoMedia: true}
+
+// noteNoMedia begins or ends the wait.
+func (l *leg) noteNoMedia(s *Step) {
+	if s.Config.NoMediaTimeout != 0 && l.nobodyCanTalk(s) {
+		l.noMediaSince = invitation.Earliest(l.noMediaSince, s.Now)
+	} else {
+		l.noMediaSince = 0
+	}
+}
+
+// nobodyCanTalk reports whether all members are connected, have reported that their media has stopped, and wait for
+// nothing.
+func (l *leg) nobodyCanTalk(s *Step) bool {
+	if l.stage != talking || !l.own.cannotTalk() {
+		return false
+	}
+	here := !l.deviceAbsent() && !l.link.silent(s.Now)
+	knowsAll := l.link.doubtedSince == 0 && s.informed() && !l.lacksMembers
+	if !here || !knowsAll || l.awaitsGuests(s.Now) {
+		return false
+	}
+	keepsAlive := func(p *peer) bool {
+		present := p.heard() && p.missingSince(s.Now) == 0 && p.aliveAt(s.Now) == s.Now
+		idle := present && p.cannotTalk()
+		return p.inCall() && !idle
+	}
+	return l.anyPeer((*peer).inCall) && !l.anyPeer(keepsAlive)
+}
+
+// cannotTalk reports whether the seat's media has stopped, and its user has not put the call on hold.
+func (o *Occupant) cannotTalk() bool { return o.ReportsStop && !o.Hold }
+
+// noMediaAt returns when the wait is over; 0: there is none. It is over at once if the wait of another member's home
+// is, so that a group ends as a whole.
+func (l *leg) noMediaAt(s *Step) Time {
+	if l.noMediaSince == 0 || !l.stage.seated() {
+		return 0
+	}
+	timedOut := func(p *peer) bool { return p.end != nil && p.end.NoMedia && p.goneAt >= l.noMediaSince }
+	if l.anyPeer(timedOut) {
+		return s.Now
+	}
+	return l.noMediaSince.Add(s.Config.NoMediaTimeout)
+}
