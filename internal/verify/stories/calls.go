@@ -69,6 +69,7 @@ func (c *call) observe() {
 		return
 	}
 	c.leg.Call = c.id
+	c.observeHold()
 	c.leg.Group = c.leg.Group || !c.GroupID().IsZero()
 	if members := c.Members(); !slices.Equal(members, c.members) {
 		c.members = members
@@ -78,9 +79,20 @@ func (c *call) observe() {
 		c.leg.Ended = w.now()
 		c.leg.End = judge.End{
 			Reason: end.Reason.String(), By: end.By.String(), Talk: end.Talk,
-			Moved: end.Moved, TimeLimit: end.TimeLimit, NobodyCame: end.NobodyCame,
+			Moved: end.Moved, TimeLimit: end.TimeLimit, NobodyCame: end.NobodyCame, NoMedia: end.NoMedia,
 		}
 		c.app.trace("has the end %+v", c.leg.End)
+	}
+}
+
+func (c *call) observeHold() {
+	holds, _ := c.Held()
+	all, now := c.leg.Holds, c.app.world.now()
+	switch held := len(all) > 0 && all[len(all)-1].To == judge.Never; {
+	case holds && !held:
+		c.leg.Holds = append(all, judge.Span{From: now, To: judge.Never})
+	case held && !holds:
+		all[len(all)-1].To = now
 	}
 }
 
@@ -145,6 +157,7 @@ func (w *world) lookAtRosters() {
 func (a *app) hold(s Step) {
 	if c := a.activeCall(); c != nil {
 		c.Hold(s.Verb == "holds")
+		c.observeHold()
 	}
 }
 

@@ -100,6 +100,9 @@ func Draw(seed uint64) Story {
 			a.choose(scenes).write(a)
 		}
 	}
+	if seed%4 == 2 {
+		a.loseAllMedia()
+	}
 	abandoned := 20
 	if a.story.Nodes > 1 {
 		abandoned = 1 // the gossip makes the long wait for the records expensive

@@ -12,6 +12,7 @@ import (
 	frames "github.com/ringfleet/ringfleet/internal/wire"
 	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/messages/apipb"
+	"github.com/ringfleet/ringfleet/messages/clientpb"
 )
 
 // This file has what follows the last step of every story.
@@ -233,6 +234,14 @@ func (w *world) readRecords() {
 func recordsOfHistory(history *apipb.ListHistoryResponse) (records []judge.Record) {
 	for _, r := range history.GetRecords() {
 		id, ended := r.GetInvitation().GetId(), r.GetCall()
+		ms := r.CallerMediaMs
+		if r.GetSide() == clientpb.Side_SIDE_CALLEE {
+			ms = r.CalleeMediaMs
+		}
+		var mediaTime *time.Duration
+		if ms != nil {
+			mediaTime = new(time.Duration(*ms) * time.Millisecond)
+		}
 		records = append(records, judge.Record{
 			Invitation:  id,
 			Call:        cmp.Or(r.GetCallId(), id),
@@ -242,6 +251,8 @@ func recordsOfHistory(history *apipb.ListHistoryResponse) (records []judge.Recor
 			Unconfirmed: time.Duration(ended.GetUnconfirmedMs()) * time.Millisecond,
 			Estimated:   ended.GetEstimated(),
 			Media:       ended.GetMedia(),
+			MediaTime:   mediaTime,
+			NoMedia:     ended.GetNoMedia(),
 			Members:     namesOf(frames.ParseMembers(r.GetMembers())),
 		})
 	}

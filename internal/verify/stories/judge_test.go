@@ -101,6 +101,22 @@ var forgeries = []forgery{
 	{judge.Estimate, "needless", inRecords(func(r *judge.Record) { r.Estimated = true })},
 	{judge.Unconfirmed, "longer than the call", inRecords(func(r *judge.Record) { r.Unconfirmed = time.Minute })},
 	{judge.Media, "never", inRecords(func(r *judge.Record) { r.Media = "never" })},
+	{judge.MediaTime, "absent", inRecords(func(r *judge.Record) { r.MediaTime = nil })},
+	{judge.MediaTime, "too short", inRecords(func(r *judge.Record) { r.MediaTime = new(r.Talk - 3*time.Second) })},
+	{judge.MediaTime, "above the talk time", inRecords(func(r *judge.Record) { r.MediaTime = new(r.Talk + 1) })},
+	{judge.MediaTime, "in an event", inEvents("member_left", func(e *judge.Event) { e.MemberMediaMs = new(int64(0)) })},
+	{judge.MediaTime, "not reported", func(c *judge.Chronicle) { c.ReportsMedia = false }},
+	{judge.NoMedia, "while people talk", func(c *judge.Chronicle) {
+		c.NoMedia = 5 * time.Second
+		legOf(c, "ben").End.NoMedia = true
+	}},
+	{judge.NoMedia, "a call goes on", func(c *judge.Chronicle) {
+		c.NoMedia = 5 * time.Second
+		for _, f := range c.Flows {
+			f.To = f.From + time.Second
+		}
+	}},
+	{judge.NoMedia, "only in the history", inRecords(func(r *judge.Record) { r.NoMedia = true })},
 }
 
 func fails(v judge.Verdict, check judge.Check) bool {

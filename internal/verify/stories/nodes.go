@@ -94,6 +94,7 @@ func (p *process) configure(config *ringfleet.Config) {
 	p.Process = w.cluster.Process(n.name)
 	config.API = &ringfleet.APIConfig{}
 	config.MultiDevice = w.story.Devices == "multi"
+	config.NoMediaTimeout = w.story.NoMedia
 	config.Store, config.HistoryRetention = w.store, 24*time.Hour
 	config.TicketKeys = [][]byte{bytes.Repeat([]byte{w.ticketKey}, 32)}
 	config.WallClock = func() time.Time { return time.Now().Add(time.Duration(n.clock.Load())) }

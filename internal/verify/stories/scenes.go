@@ -394,6 +394,26 @@ func (a *author) loseMedia() {
 	a.sayAfter(a.seconds(2, 80), user, "regains-media")
 }
 
+// loseAllMedia sets a no-media timeout, and stops the media of all members. Another scene may come during the timeout.
+func (a *author) loseAllMedia() {
+	// Steps are at whole seconds. A timeout at the moment of a step would make the result depend on the scheduler.
+	a.story.NoMedia = a.seconds(15, 40) + 500*time.Millisecond
+	a.pass(a.seconds(2, 12))
+	if len(a.members) < 2 {
+		a.begin()
+	}
+	a.talk()
+	a.pass(3 * time.Second)
+	length := a.seconds(30, 120)
+	for _, user := range a.members[1:] {
+		a.say(user, "loses-media")
+		a.sayAfter(length, user, "regains-media")
+	}
+	if a.pass(a.seconds(2, 12)); a.chance(60) {
+		pick(a, (*author).hold, (*author).move, (*author).loseSignalling)(a)
+	}
+}
+
 func (a *author) orderHangUp() {
 	user := a.member()
 	a.say(backEndActor, "hangs-up", user)

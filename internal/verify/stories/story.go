@@ -35,6 +35,7 @@ type Story struct {
 	Devices  string        // the device policy: "single" or "multi"
 	Media    string        // "reported", "unreported", or "blocked" if it is reported and never connects
 	Limit    time.Duration // the time limit in may-invite's answer to a call of two; 0: none
+	NoMedia  time.Duration // the nodes' no-media timeout; 0: none
 	Desk     string        // the user whose apps have call waiting; "": nobody
 	Steps    []Step        // the earliest first
 	WithTwin bool          // it is a story of two, which also runs after a declined add
@@ -59,6 +60,9 @@ func (s Story) String() string {
 	var text strings.Builder
 	fmt.Fprintf(&text, "nodes=%d latency=%v devices=%s media=%s limit=%v twin=%t",
 		s.Nodes, s.Latency, s.Devices, s.Media, s.Limit, s.WithTwin)
+	if s.NoMedia != 0 {
+		fmt.Fprintf(&text, " no-media=%v", s.NoMedia)
+	}
 	if s.Desk != "" {
 		text.WriteString(" desk=" + s.Desk)
 	}
@@ -109,6 +113,8 @@ func (s *Story) parseSettings(words []string) (err error) {
 			s.Media, err = value, oneOf(value, "reported", "unreported", "blocked")
 		case "limit":
 			s.Limit, err = time.ParseDuration(value)
+		case "no-media":
+			s.NoMedia, err = time.ParseDuration(value)
 		case "desk":
 			s.Desk, err = value, oneOf(value, users...)
 		case "twin":

@@ -60,6 +60,7 @@ func Play(t *testing.T, story Story, trace bool) *judge.Chronicle {
 		Nodes:        story.Nodes,
 		ReportsMedia: story.Media != "unreported",
 		Limit:        story.Limit,
+		NoMedia:      story.NoMedia,
 		Desk:         story.Desk,
 		Apart:        [2]string{ben, eve},
 	}

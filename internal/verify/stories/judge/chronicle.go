@@ -49,6 +49,7 @@ type Chronicle struct {
 	Nodes        int
 	ReportsMedia bool          // the apps report their media
 	Limit        time.Duration // the time limit that may-invite gives to each call that begins with two users
+	NoMedia      time.Duration // the nodes' no-media timeout; 0: none
 	Apart        [2]string     // the users whom may-invite keeps apart
 	Desk         string        // the user whose apps have call waiting
 	LastStep     Time          // of the story; what follows only ends the calls
@@ -105,6 +106,7 @@ type Leg struct {
 	HungUp     Time // when the user hung up
 	Ended      Time // when the app showed End
 	End        End
+	Holds      []Span // the times in which the user had put the call on hold
 }
 
 // End is what an app shows at the end of a call.
@@ -116,6 +118,7 @@ type End struct {
 	TimeLimit bool
 
 	NobodyCame bool
+	NoMedia    bool
 }
 
 // Flow is a time in which two people could hear each other.
@@ -251,6 +254,10 @@ type Event struct {
 	TogetherMs        int64    `json:"together_ms"`
 	UnconfirmedMs     int64    `json:"unconfirmed_ms"`
 	Media             string   `json:"media"`
+	CallerMediaMs     *int64   `json:"caller_media_ms"`
+	CalleeMediaMs     *int64   `json:"callee_media_ms"`
+	MemberMediaMs     *int64   `json:"member_media_ms"`
+	NoMedia           bool     `json:"no_media"`
 	Estimated         bool     `json:"estimated"`
 	TogetherEstimated bool     `json:"together_estimated"`
 	Correction        bool     `json:"correction"`
@@ -276,5 +283,7 @@ type Record struct {
 	Unconfirmed time.Duration
 	Estimated   bool
 	Media       string
+	MediaTime   *time.Duration // of the user; nil: the record has none
+	NoMedia     bool
 	Members     map[string]string // their names, by user
 }

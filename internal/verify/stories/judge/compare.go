@@ -67,6 +67,7 @@ func (t *trial) compareLeg(pair *Chronicle, l *Leg) {
 	near := func(a, b time.Duration) bool { return (a - b).Abs() <= bound }
 
 	sameEnd := l.End.Reason == twin.End.Reason && l.End.By == twin.End.By && l.End.TimeLimit == twin.End.TimeLimit
+	sameEnd = sameEnd && l.End.NoMedia == twin.End.NoMedia
 	sameTalk := near(l.End.Talk, twin.End.Talk) || pair.endedUnproven(l)
 	t.widenIf(s, pair.endedUnproven(l), "the back end has ended the call of an absent app without media")
 	sameTimes := near(l.Ended, twin.Ended) && sameTalk

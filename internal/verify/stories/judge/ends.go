@@ -170,7 +170,7 @@ func (t *trial) checkEndCause(l *Leg) {
 
 func (c *Chronicle) endHasCause(l *Leg) bool {
 	switch {
-	case l.End.TimeLimit:
+	case l.End.TimeLimit, l.End.NoMedia:
 		return c.earliestLimit(l) <= l.Ended+atOnce
 	case l.End.Moved:
 		return c.nextLeg(l) != nil
@@ -304,7 +304,7 @@ func (t *trial) checkJoin(l *Leg) {
 	if !l.Joined {
 		return
 	}
-	endsAtOnce := l.Ended < l.From+patience && len(t.causesOf(l, l.Ended)) == 0 && !l.End.TimeLimit
+	endsAtOnce := l.Ended < l.From+patience && len(t.causesOf(l, l.Ended)) == 0 && !l.End.TimeLimit && !l.End.NoMedia
 	wantedToStay := slices.ContainsFunc(t.othersOf(l), func(other *Leg) bool {
 		return around(l.From, atOnce).has(other.Ended) && len(t.causesOf(other, other.Ended)) == 0
 	})

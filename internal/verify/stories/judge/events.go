@@ -45,8 +45,8 @@ func (e Event) String() string {
 		text += fmt.Sprintf(" by=%s talk=%v together=%v unconfirmed=%v media=%q",
 			e.EndedBy, ms(e.TalkMs), ms(e.TogetherMs), ms(e.UnconfirmedMs), e.Media)
 	}
-	names := []string{"estimated", "together_estimated", "correction", "one_sided"}
-	for i, set := range []bool{e.Estimated, e.TogetherEstimated, e.Correction, e.OneSided} {
+	names := []string{"estimated", "together_estimated", "correction", "one_sided", "no_media"}
+	for i, set := range []bool{e.Estimated, e.TogetherEstimated, e.Correction, e.OneSided, e.NoMedia} {
 		if set {
 			text += " " + names[i]
 		}

@@ -50,13 +50,13 @@ func (c *Chronicle) limitSkew(call string) time.Duration {
 }
 
 // earliestLimit returns the earliest time at which a time limit may end a leg's call. A device that is away ends the
-// call at the last limit that it has learned.
+// call at the last limit that it has learned. The no-media timeout is such a limit, too, if it has ended the call.
 func (c *Chronicle) earliestLimit(l *Leg) Time {
 	unaware := c.troubles()
 	for _, other := range c.legsIn(l.Call) {
 		unaware = append(unaware, other.App.away()...)
 	}
-	earliest := Never
+	earliest := c.endedForNoMediaAt(l.Call)
 	for _, limit := range c.limits(l.Call) {
 		knownUntil := limit.To
 		for _, s := range unaware.merged() {

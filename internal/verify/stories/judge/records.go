@@ -80,7 +80,7 @@ func (t *trial) checkAppTalk(l *Leg) {
 }
 
 func (t *trial) checkRecords(call string) {
-	ofUsers := []Check{History, CallLog, MemberLeft, Members, Estimate, Unconfirmed, Media}
+	ofUsers := []Check{History, CallLog, MemberLeft, Members, Estimate, Unconfirmed, Media, MediaTime}
 	why := cmp.Or(
 		when(len(t.usersIn(call)) < 2, "only one app has shown the call"),
 		when(t.mayLackRecords(call), "a node was killed before it had saved the call"),
@@ -157,6 +157,7 @@ func (t *trial) checkCallEnded(call string) {
 	t.checkNotEarly(s)
 	record := Record{Talk: ms(e.TalkMs), Unconfirmed: ms(e.UnconfirmedMs), Estimated: e.Estimated, Media: e.Media}
 	t.checkDetails("call_ended", legs, record)
+	t.checkMediaTimesOfCall(e)
 }
 
 // RecordsOf returns the records in a user's history that have a time for a call.
@@ -199,6 +200,7 @@ func (t *trial) checkHistory(legs []*Leg) {
 	t.expect(s, off <= bound,
 		"%s's history has a talk time of %v (estimated: %t), not %v", user, round(r.Talk), r.Estimated, right)
 	t.checkDetails(user+"'s history", legs, r)
+	t.checkMediaTime(user+"'s history", legs, r)
 
 	logged := slices.ContainsFunc(t.Logs[user], func(o Record) bool {
 		return o.Invitation == r.Invitation && o.Talk == r.Talk
@@ -228,6 +230,7 @@ func (t *trial) checkMemberEvents(legs []*Leg) {
 		talkBound += t.allowError(s, e.TogetherEstimated)
 		sum.Talk += ms(e.TogetherMs)
 		sum.Unconfirmed += ms(e.UnconfirmedMs)
+		sum.addMediaTime(e.MemberMediaMs)
 		sum.Estimated = sum.Estimated || e.TogetherEstimated
 		if sum.Media != "connected" {
 			sum.Media = e.Media
@@ -248,6 +251,7 @@ func (t *trial) checkMemberEvents(legs []*Leg) {
 		user, len(left), round(sum.Talk), sum.Estimated, together.recorded())
 	if len(left) > 0 {
 		t.checkDetails(user+"'s member_left", legs, sum)
+		t.checkMediaTime(user+"'s member_left", legs, sum)
 	}
 }
 

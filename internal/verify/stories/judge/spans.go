@@ -65,6 +65,9 @@ func (all spans) without(holes spans) (out spans) {
 	return out.merged()
 }
 
+// common returns the moments that are in both sets.
+func (all spans) common(other spans) spans { return all.without(all.without(other)) }
+
 // longest returns the longest stretch without a gap.
 func (all spans) longest() (longest Span) {
 	for _, s := range all.merged() {

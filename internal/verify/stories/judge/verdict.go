@@ -31,13 +31,15 @@ const (
 	Estimate    Check = "estimated"
 	Unconfirmed Check = "unconfirmed_ms"
 	Media       Check = "media"
+	MediaTime   Check = "time with media"
+	NoMedia     Check = "no_media"
 	SameAsPair  Check = "declined add"
 )
 
 // Checks lists all checks.
 var Checks = []Check{
 	Busy, Answer, RingLasts, Consent, Join, Roster, EndCause, NotAlone, Obeyed, Released, AppTalk, History, CallLog,
-	Missed, Members, Pushed, CallEnded, MemberLeft, Estimate, Unconfirmed, Media, SameAsPair,
+	Missed, Members, Pushed, CallEnded, MemberLeft, Estimate, Unconfirmed, Media, MediaTime, NoMedia, SameAsPair,
 }
 
 // Ruling is the result of one check for one call. For the checks of rings, each ring is a call.
@@ -122,6 +124,7 @@ func Judge(c *Chronicle) Verdict {
 		t.checkRosters(call)
 		t.checkReleased(call)
 		t.checkRecords(call)
+		t.checkNoMedia(call)
 	}
 	t.checkInventedCalls()
 	t.checkBacklog()

@@ -1,0 +1,94 @@
+package judge
+
+import (
+	"slices"
+	"time"
+)
+
+// This file checks the time with media in the events and in the history.
+
+func (r *Record) addMediaTime(milliseconds *int64) {
+	switch {
+	case milliseconds == nil:
+	case r.MediaTime == nil:
+		r.MediaTime = new(ms(*milliseconds))
+	default:
+		r.MediaTime = new(*r.MediaTime + ms(*milliseconds))
+	}
+}
+
+// mediaOf returns the times in which the nodes must, and may, take the media of some legs to be connected. They differ
+// only in an absence of an app, because the nodes go by its last report until it returns.
+func (c *Chronicle) mediaOf(legs []*Leg) (certain, possible spans) {
+	for _, l := range legs {
+		replacedAt := Never
+		if next := c.nextLeg(l); next != nil {
+			replacedAt = next.From
+		}
+		for _, heard := range c.heard(l) {
+			var unreported spans
+			possible = append(possible, heard)
+			for _, gap := range l.App.gaps() {
+				withLatency := Span{gap.From - atOnce, gap.To}
+				if withLatency.has(heard.To) {
+					possible = append(possible, Span{heard.To, min(gap.To, replacedAt)})
+				}
+				// The media of an app that another app replaces ends with its last sign of life.
+				replaced := replacedAt != Never && gap.To >= min(replacedAt, l.until())
+				if replaced || withLatency.has(heard.From) {
+					unreported = append(unreported, gap.Span)
+				}
+			}
+			certain = append(certain, spans{heard}.without(unreported)...)
+		}
+	}
+	return certain, possible
+}
+
+// checkMediaTime checks the time with media in a record of the user who has the given legs.
+func (t *trial) checkMediaTime(name string, legs []*Leg, r Record) {
+	call := legs[0].Call
+	s := aboutLeg(MediaTime, legs[0])
+	if !t.ReportsMedia {
+		t.expect(s, r.MediaTime == nil, "%s has a time with media, although the apps report none", name)
+		return
+	}
+	together := t.together(legs)
+	var got time.Duration
+	if r.MediaTime != nil {
+		got = *r.MediaTime
+	} else if t.calm(call) && together.certain.length() > atOnce {
+		t.expect(s, false, "%s has no time with media", name)
+	}
+	if slices.ContainsFunc(t.Kept("call_ended", call), func(e Event) bool { return e.OneSided }) {
+		t.widenIf(s, true, oneSided)
+		together.possible = spans{t.spanOf(call)}
+	}
+	certain, possible := t.mediaOf(legs)
+	right := Range{certain.common(together.certain).length(), possible.common(together.possible).length()}
+	stays := t.countStays(legs)
+	t.noteRange(s, right)
+	t.widenIf(s, stays > 1, severalStays)
+	bound := t.allowError(s, r.Estimated) * time.Duration(stays)
+	t.expect(s, right.errorOf(got) <= bound,
+		"%s has %v with media (estimated: %t), not %v", name, round(got), r.Estimated, right)
+	t.expect(s, got <= r.Talk, "%s has %v with media, but only %v of talk", name, got, r.Talk)
+}
+
+// checkMediaTimesOfCall checks the two times in a call_ended. The event of a group has none.
+func (t *trial) checkMediaTimesOfCall(e Event) {
+	if e.CallID != "" {
+		none := e.CallerMediaMs == nil && e.CalleeMediaMs == nil
+		t.expect(subject{check: MediaTime, call: e.Invitation}, none, "the call_ended of a group has a time with media")
+		return
+	}
+	for _, user := range t.usersIn(e.Invitation) {
+		r := Record{Talk: ms(e.TalkMs), Estimated: e.Estimated}
+		if user == e.Caller {
+			r.addMediaTime(e.CallerMediaMs)
+		} else {
+			r.addMediaTime(e.CalleeMediaMs)
+		}
+		t.checkMediaTime("call_ended for "+user, t.legsOf(user, e.Invitation), r)
+	}
+}

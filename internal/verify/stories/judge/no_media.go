@@ -1,0 +1,129 @@
+package judge
+
+import "slices"
+
+// This file checks that the no-media timeout ends a call in which nobody can talk, and no other call.
+
+// idle returns the times in which a connected app has certainly reported stopped media, and no hold.
+func (c *Chronicle) idle(l *Leg) spans {
+	heard := c.heard(l)
+	if len(heard) == 0 {
+		return nil
+	}
+	active := slices.Concat(heard, l.Holds)
+	for _, a := range l.App.Absences {
+		if a.Silent { // the other nodes learn with their next routine question that the silence is over
+			a.To += idleTimeout
+		}
+		active = append(active, a.Span)
+	}
+	return spans{{heard[0].From, min(l.until(), c.End)}}.without(active)
+}
+
+// mustCountAsNoMedia returns the times in which the no-media timeout of a call must run.
+func (c *Chronicle) mustCountAsNoMedia(call string) (all spans) {
+	alive := c.troubles()
+	for _, r := range c.ringing(call) {
+		alive = append(alive, Span{r.From, r.To + arrivalTime})
+	}
+	for _, l := range c.legsIn(call) {
+		alive = append(alive, c.mayBeIn(l).without(c.idle(l))...)
+		for _, other := range c.othersOf(l) {
+			all = append(all, c.idle(l).common(c.idle(other))...)
+		}
+	}
+	return all.without(alive)
+}
+
+// mayCountAsNoMedia returns the times in which the no-media timeout of a call may run.
+func (c *Chronicle) mayCountAsNoMedia(call string) spans {
+	if !c.ReportsMedia {
+		return nil
+	}
+	var alive spans // as far as the nodes must have known
+	for _, l := range c.legsIn(call) {
+		firstMedia := Never
+		for _, own := range c.legsOf(l.user(), call) {
+			if heard := c.heard(own); len(heard) > 0 {
+				firstMedia = min(firstMedia, heard[0].From)
+			}
+		}
+		active := slices.Concat(c.heard(l), l.Holds, spans{{l.From, firstMedia}})
+		alive = append(alive, active.within(l.span()).without(l.App.away())...)
+		for _, a := range l.App.Absences {
+			if a.Silent {
+				a.From += idleTimeout
+			}
+			alive = append(alive, Span{a.From + atOnce, min(a.To, a.From+callGrace)}.within(l.span()))
+		}
+	}
+	for _, r := range c.Rings {
+		if r.Call == call {
+			alive = append(alive, Span{r.Rang, min(r.span().To, r.Accepted, r.Declined, r.Canceled)})
+		}
+	}
+	return spans{c.spanOf(call)}.without(alive.without(c.troubles()))
+}
+
+// noMediaShownAt returns when an app or an event has first said that a call has ended for lack of media.
+func (c *Chronicle) noMediaShownAt(call string) Time {
+	first := Never
+	for _, l := range c.legsIn(call) {
+		if l.End.NoMedia {
+			first = min(first, l.Ended)
+		}
+	}
+	for _, e := range c.Events {
+		if e.NoMedia && e.Invitation == call {
+			first = min(first, e.At)
+		}
+	}
+	return first
+}
+
+// endedForNoMediaAt returns the earliest time at which the no-media timeout may have ended a call. It returns Never if
+// nobody has shown such an end, or if that end had no cause.
+func (c *Chronicle) endedForNoMediaAt(call string) Time {
+	shown := c.noMediaShownAt(call)
+	if shown == Never || c.NoMedia == 0 {
+		return Never
+	}
+	for _, s := range slices.Backward(c.mayCountAsNoMedia(call).within(Span{0, shown})) {
+		if s.length() >= c.NoMedia-atOnce {
+			return min(s.From+c.NoMedia, s.To)
+		}
+	}
+	return Never
+}
+
+func (t *trial) checkNoMedia(call string) {
+	s := subject{check: NoMedia, call: call}
+	shown := t.noMediaShownAt(call)
+	t.expect(s, shown == Never || t.endedForNoMediaAt(call) != Never,
+		"the call ends for lack of media at %v, although the timeout cannot have run out", round(shown))
+	if t.NoMedia != 0 {
+		idle := t.mustCountAsNoMedia(call).longest()
+		t.expect(s, idle.length() <= t.NoMedia+patience,
+			"nobody can talk from %v to %v, and the call goes on", round(idle.From), round(idle.To))
+	}
+	if t.calm(call) {
+		t.checkNoMediaIsTold(s, shown)
+	}
+}
+
+// checkNoMediaIsTold checks that the apps, the back end and the history all have such an end, or that none has it.
+func (t *trial) checkNoMediaIsTold(s subject, shown Time) {
+	for _, e := range t.Kept("call_ended", s.call) {
+		t.expect(s, e.NoMedia == (shown != Never), "call_ended lacks no_media")
+	}
+	for _, l := range t.legsIn(s.call) {
+		if t.nextLeg(l) != nil {
+			continue
+		}
+		want := l.until() >= shown
+		t.expect(s, l.End.NoMedia == want, "%s's app lacks noMedia", l.user())
+		for _, r := range t.RecordsOf(l.user(), s.call) {
+			t.expect(s, r.NoMedia == want, "%s's history has no_media: %t", l.user(), r.NoMedia)
+		}
+	}
+}
