@@ -57,7 +57,7 @@ RACELESS = /(invitation(/.*)?|internal/verify/sim|deploy/test$(if $(FULL),,|$(TO
 # These packages are slow under the detector, and FULL=1 adds them. The tools serve no calls. The tests
 # of the others compile and run SQLite, or overload whole nodes. internal/verify/e2e runs whole nodes without either.
 TOOLS = (loadtest|cmd|deploy|examples|internal/command|internal/verify/(conformance|fleet|repocheck))(/.*)?
-WITH_SQLITE = store(/.*)?|internal/node(/calllog|/storage)?|internal/verify/(stories|testdb)
+WITH_SQLITE = store(/.*)?|internal/node(/calllog|/storage)?|internal/verify/(deliveries|stories|testdb)
 
 # -cpu 1: in Go 1.26 the timers of a synctest bubble share one state of the race detector, which crashes when two threads
 # fire them at once (compare go.dev/issue/78156). The detector finds races between goroutines of one thread, too.
@@ -322,6 +322,10 @@ zones: ## Let fifty nodes on a fake clock grow, restart in waves and lose a zone
 moves: ## Let devices move between bounded nodes in 300 random plans (minutes); MOVESFLAGS='-moves.from N -moves.count 1 -moves.trace'
 	go test -count=1 -timeout 1h ./internal/verify/moves -run '^TestSearch$$' $(if $(MOVESFLAGS),-v) -moves.count 300 $(MOVESFLAGS)
 
+.PHONY: deliveries
+deliveries: ## Deliver events to a receiver with faults in 500 random plans (minutes); DELIVERIESFLAGS='-deliveries.from N -deliveries.count 1'
+	go test -count=1 -timeout 1h ./internal/verify/deliveries -run '^TestSearch$$' -deliveries.count 500 $(DELIVERIESFLAGS)
+
 # GOGC=200 is the default of the node's command.
 .PHONY: million
 million: ## Hold a million calls for ten minutes, then add and kill a node (22 GB; CROWD sets the calls)
@@ -510,7 +514,7 @@ ci: ## Run everything that CI runs
 NIGHTLY := test platforms install-check deploy-test js-node22 js-load bench-smoke race explore-smoke sim stories fuzz cluster-test compat \
 	network-test rolling-test k8s-test overload-smoke overload largest hold chaos-broken chaos swift-sanitize js-install \
 	dist-test js-firefox js-random js-long-call livekit-test media-test server-test swift kotlin conformance-mixed \
-	conformance-attach zones moves js-sound js-hidden-tab \
+	conformance-attach zones moves deliveries js-sound js-hidden-tab \
 	crowd-changes crowd-overload crowd-loss million million-history million-ringing million-rollout crowd-upgrade
 
 .PHONY: nightly

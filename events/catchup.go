@@ -10,14 +10,16 @@ import (
 )
 
 // The node that has the turn reads a sink's backlog page by page, and its sender delivers each page beside the queue.
-// Any node takes the turn when events are due, and gives it up if the receiver does not answer. So the turn ends up at a
-// node that reaches the receiver.
+// Any node takes the turn when events are due. A node whose own requests fail lets the other nodes go first, and gives
+// the turn up soon. So the turn ends up at a node that the receiver accepts.
 
 const (
 	// backlogPoll is how often the node looks at a backlog that has no events due, and applies its bounds.
 	backlogPoll = 5 * time.Second
 	// pollingNodes is about how many nodes besides the leader look for due events in that time, in a cluster of any size.
 	pollingNodes = 3
+	// shortTurn is how long a node whose requests fail keeps the turn at most.
+	shortTurn = 2 * backlogPoll
 	// probePage is the size of a page while the receiver gets only probes.
 	probePage = 3
 	// lastRecordTime bounds how long a stream that stops waits for the store to learn the result of its last page.
@@ -45,7 +47,8 @@ type catcher struct {
 	turns     saved.Turns    // may be nil
 	attempts  saved.Attempts // may be nil
 	hasTurn   bool
-	yieldTill time.Time // other nodes get the turn until this time, unless the receiver answers this node
+	turnAt    time.Time // when this node has taken the turn
+	dueSince  time.Time // since when it has left due events to other nodes; zero: it does not
 	tidyAt    time.Time
 	probedEnd bool // the last page of probes had the newest events
 }
@@ -63,11 +66,20 @@ func (c *catcher) step(ctx context.Context) (time.Duration, error) {
 	if err := c.record(ctx, result); err != nil {
 		return backlogPoll, err
 	}
-	if answered || !c.hasOthers() {
-		return 0, nil
+	if hadItsTime := !answered || time.Since(c.turnAt) >= shortTurn; hadItsTime && c.courtesy() > 0 {
+		return 0, c.endTurn(ctx)
 	}
-	c.yieldTill = time.Now().Add(backlogPoll + rand.N(2*backlogPoll))
-	return backlogPoll, c.endTurn(ctx)
+	return 0, nil
+}
+
+// courtesy returns how long this node leaves due events to the nodes that are more likely to deliver them.
+func (c *catcher) courtesy() time.Duration {
+	if !c.hasOthers() {
+		return 0
+	}
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return time.Duration(c.health.doubt(time.Now())) * backlogPoll
 }
 
 func (c *catcher) hasOthers() bool { return c.turns != nil && c.turns.Nodes() > 1 }
@@ -96,15 +108,28 @@ func (c *catcher) takeTurn(ctx context.Context) (err error) {
 		return nil
 	}
 	if !c.hasTurn {
-		if !c.backlog.Leads() && rand.N(c.turns.Nodes()) >= pollingNodes {
-			return nil
-		}
-		if due, err := c.backlog.Due(ctx, 1); len(due) == 0 {
+		if wants, err := c.wantsTurn(ctx); !wants {
 			return err
 		}
+		c.turnAt, c.dueSince = time.Now(), time.Time{}
 	}
 	c.hasTurn, err = c.turns.TakeTurn(ctx)
 	return err
+}
+
+func (c *catcher) wantsTurn(ctx context.Context) (bool, error) {
+	mustLook := c.backlog.Leads() || !c.dueSince.IsZero()
+	if !mustLook && rand.N(c.turns.Nodes()) >= pollingNodes {
+		return false, nil
+	}
+	if due, err := c.backlog.Due(ctx, 1); len(due) == 0 {
+		c.dueSince = time.Time{}
+		return false, err
+	}
+	if c.dueSince.IsZero() {
+		c.dueSince = time.Now()
+	}
+	return time.Since(c.dueSince) >= c.courtesy(), nil
 }
 
 func (c *catcher) endTurn(ctx context.Context) error {
@@ -131,8 +156,7 @@ func (c *catcher) nextPage(ctx context.Context) ([]saved.Event, error) {
 	refuses := c.health.refuses(now.Add(backlogPoll)) // a page outlasts a short pause
 	isUp, failsAll := c.health.isUp(now), !c.health.failingSince.IsZero()
 	c.mu.Unlock()
-	yields := !isUp && now.Before(c.yieldTill)
-	if refuses || yields {
+	if refuses {
 		return nil, nil
 	}
 	if err := c.takeTurn(ctx); !c.hasTurn {

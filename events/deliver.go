@@ -122,6 +122,7 @@ func (n *sender) fail(d *delivery, err error, now time.Time) {
 // noteFailure updates what is believed about the receiver.
 func (n *sender) noteFailure(d *delivery, err error, now time.Time) (f failure) {
 	h := &n.health
+	h.missed(d)
 	if retry, ok := errors.AsType[*RetryError](err); ok {
 		f.busy = true
 		if at := now.Add(min(retry.After, n.queue.maxAge)); at.After(h.retryAfter) {

@@ -41,6 +41,10 @@ type health struct {
 	newFailures  int       // failed requests with new events that began after the last answer
 	credit       int
 
+	succeededAt time.Time
+	hasFailed   bool // a request has failed or was rejected since the last success
+	newMisses   int  // such requests with new events
+
 	// A probe is a request with one event, and is sent while other requests are held back.
 	urgentProbeAt, newProbeAt, waitingProbeAt time.Time
 
@@ -64,6 +68,22 @@ func (h *health) isOutOfReach(now time.Time) bool {
 	return !h.failingSince.IsZero() && now.Sub(h.failingSince) >= h.longest
 }
 
+// doubt says how likely it is that the receiver fails on all requests of this node, for example because of its secret.
+// The result is between 0 and 3.
+func (h *health) doubt(now time.Time) int {
+	switch {
+	case !h.hasFailed:
+		return 0
+	case h.newMisses > 1:
+		return 3
+	case h.succeededAt.IsZero():
+		return 2
+	case now.Sub(h.succeededAt) >= h.longest:
+		return 1
+	}
+	return 0
+}
+
 func (h *health) after(now time.Time, gap time.Duration) time.Time {
 	return now.Add(min(gap*h.first, h.longest))
 }
@@ -84,6 +104,15 @@ func (h *health) probed(name lineName, now time.Time) {
 func (h *health) succeeded(now time.Time) {
 	h.answered(now)
 	h.credit, h.gone = creditOfSuccess, nil
+	h.succeededAt, h.hasFailed, h.newMisses = now, false, 0
+}
+
+// missed notes a failure or a rejection.
+func (h *health) missed(d *delivery) {
+	h.hasFailed = true
+	if d.isNew {
+		h.newMisses++
+	}
 }
 
 // answered notes a success or a rejection.

@@ -14,7 +14,7 @@ import (
 
 var (
 	from  = flag.Uint64("deliveries.from", 1, "the first seed")
-	count = flag.Uint64("deliveries.count", testmain.Pick[uint64](12, 100), "the number of random plans")
+	count = flag.Uint64("deliveries.count", testmain.Pick[uint64](8, 50), "the number of random plans")
 )
 
 // TestSearch plays random plans. A seed fixes the plan. The scheduler and the nodes' random waits still vary, so a rare
