@@ -101,6 +101,9 @@ func (a *sessionActor) Receive(c *engine.Context, msg any) {
 func (a *sessionActor) handle(c *engine.Context, msg any) {
 	if l, ok := msg.(inspect[home.Device]); ok {
 		found := a.machine.Inspect()
+		if a.calls != nil {
+			found.BusyCalls = a.calls.BusyCalls()
+		}
 		l.reply <- &found
 		return
 	}

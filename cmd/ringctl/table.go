@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -122,10 +123,14 @@ func (c *apiClient) devices(devices []*apipb.Device) {
 
 // busy prints why calls to a user are refused. It prints nothing if the user takes calls.
 func (c *apiClient) busy(u *apipb.User) {
-	lines := []string{"BUSY\tREMAINING\tRESPONSE"}
+	lines := []string{"BUSY\tREMAINING\tRESPONSE\tCAUSE"}
 	add := func(by string, b *apipb.BusyState) {
 		left := (time.Duration(b.GetRemainingMs()) * time.Millisecond).Round(time.Second)
-		lines = append(lines, fmt.Sprintf("%s\t%v\t%s", by, left, printable.Text(b.GetResponse())))
+		cause := cmp.Or(strings.Join(b.GetCauses(), ", "), "unknown")
+		if ids := b.GetCallIds(); len(ids) > 0 {
+			cause += " (" + strings.Join(ids, ", ") + ")"
+		}
+		lines = append(lines, fmt.Sprintf("%s\t%v\t%s\t%s", by, left, printable.Text(b.GetResponse()), printable.Text(cause)))
 	}
 	if b := u.GetDoNotDisturb(); b != nil {
 		add("do not disturb", b)

@@ -179,6 +179,7 @@ func explainRequest(ctx context.Context, backend Backend, r *apipb.ExplainReques
 		})
 		out.Calls = append(out.Calls, explain.Report(i, own))
 	}
+	q.addBusyCauses(ctx, owner, user, out.GetCalls())
 	if named == nil && q.hasHistory {
 		out.OutgoingCalls, out.FailedOutgoingCalls = q.callsFrom(ctx, user)
 	}
@@ -310,6 +311,29 @@ func (q *inquiry) readHistory(
 		calls = append(calls, i)
 	}
 	return calls
+}
+
+// addBusyCauses looks for the calls that the user was in when invitations were refused as busy. It reads the history
+// only for the latest of these invitations, because each needs a query.
+func (q *inquiry) addBusyCauses(ctx context.Context, owner Target, user string, reports []*apipb.CallReport) {
+	var records []*apipb.HistoryRecord
+	var ongoing *apipb.ListUserCallsResponse
+	refused := 0
+	for _, r := range reports {
+		if r.GetInvitation().GetReason() != clientpb.Reason_REASON_CALLEE_BUSY {
+			continue
+		}
+		if refused++; refused == 1 {
+			ongoing = ask[apipb.ListUserCallsResponse](ctx, q, "the call that made the user busy", owner, rpc.ListUserCalls,
+				&apipb.ListUserCallsRequest{User: user})
+		}
+		if refused <= maxReports && len(q.missing) == 0 {
+			page := ask[apipb.ListHistoryResponse](ctx, q, "the earlier calls", Target{Here: true}, rpc.ListHistory,
+				&apipb.ListHistoryRequest{User: user, PageSize: rpc.MaxPage, UntilTimeMs: r.GetInvitation().GetEndedTimeMs() + 1})
+			records = append(records, page.GetRecords()...)
+		}
+		explain.AddBusyCause(r, records, ongoing.GetCalls(), time.Now())
+	}
 }
 
 // addTalk adds what followed the accept to the reports.

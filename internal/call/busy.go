@@ -78,6 +78,16 @@ func (h *Home) onlyBusyLeg() *leg {
 	return h.legs[slices.IndexFunc(h.legs, func(l *leg) bool { return l.counted.Busy > 0 })]
 }
 
+// BusyCalls returns the ids of the calls that make the user busy.
+func (h *Home) BusyCalls() (ids []invitation.ID) {
+	for _, l := range h.legs {
+		if l.counted.Busy > 0 && !slices.Contains(ids, l.callID()) {
+			ids = append(ids, l.callID())
+		}
+	}
+	return ids
+}
+
 // hasOnly reports whether p is the only other user who is in the call or about to enter it.
 func (l *leg) hasOnly(now Time, p *peer) bool {
 	only := p.seatKept() && l.countPeers((*peer).inCall) <= 1

@@ -10,11 +10,14 @@ type Device struct {
 	Since     Time              // when the device connected or disconnected
 	Incoming  []invitation.View // by id; without invitations that only the device has reported
 	Outgoing  []invitation.ID   // ascending
+	BusyUntil Time              // the end of the Busy that the device itself has said; 0: it has said none
+	BusyCalls []invitation.ID   // the calls that make the user busy; the host sets it, because a home does not know them
 }
 
 // Inspect returns the state of the home.
 func (h *Home) Inspect() Device {
 	d := Device{Conn: h.conn, Connected: !h.place.Lost, LoggedOut: h.logout != 0, Since: h.since}
+	d.BusyUntil = h.readLazy().busy.Until
 	for _, c := range h.incoming {
 		if c.facts.Invite == nil {
 			continue

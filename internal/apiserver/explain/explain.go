@@ -16,15 +16,7 @@ import (
 
 // Findings says whether a call to a user would ring now.
 func Findings(user *apipb.User, registrations []*apipb.Registration, pushOn bool, now time.Time) []string {
-	var found []string
-	if b := user.GetDoNotDisturb(); b != nil {
-		left := (time.Duration(b.GetRemainingMs()) * time.Millisecond).Round(time.Second)
-		found = append(found, fmt.Sprintf("Do not disturb is on for another %v, so only important calls ring.", left))
-	}
-	for _, b := range user.GetBusyDevices() {
-		found = append(found, fmt.Sprintf("The device %s is in a call or has set busy, so only important calls ring.",
-			b.GetDevice()))
-	}
+	found := busyFindings(user)
 	usable := func(r *apipb.Registration) bool {
 		return r.GetProvider() != "" && int64(r.GetSkipUntilTimeMs()) <= now.UnixMilli()
 	}
@@ -121,7 +113,7 @@ var endings = map[clientpb.Reason]string{
 	clientpb.Reason_REASON_ANSWERED_ELSEWHERE:   "Somebody else took the call.",
 	clientpb.Reason_REASON_REJECTED_ELSEWHERE:   "Another device refused it.",
 	clientpb.Reason_REASON_OUTCOME_FORGOTTEN:    "The nodes that knew the outcome were lost.",
-	clientpb.Reason_REASON_CALLEE_BUSY:          "The user was in a call, had set busy, or had do not disturb on.",
+	clientpb.Reason_REASON_CALLEE_BUSY:          busyEnding,
 }
 
 func ending(i *apipb.Invitation) string {

@@ -11,6 +11,7 @@ import (
 	"github.com/ringfleet/ringfleet/internal/replica/outcomes"
 	"github.com/ringfleet/ringfleet/internal/rpc"
 	"github.com/ringfleet/ringfleet/internal/rpc/apierror"
+	"github.com/ringfleet/ringfleet/internal/rpc/busycause"
 	"github.com/ringfleet/ringfleet/internal/wire"
 	"github.com/ringfleet/ringfleet/internal/wire/peerwire"
 	"github.com/ringfleet/ringfleet/invitation"
@@ -142,6 +143,7 @@ func (h *Handlers) getUser(ctx context.Context, r *apipb.GetUserRequest) (*apipb
 	}
 	user.DoNotDisturb = h.config.Busy.State(invitation.User(r.GetUser()))
 	user.BusyDevices = h.config.Busy.Devices(invitation.User(r.GetUser()))
+	addBusyCauses(user, known.Devices)
 	for _, device := range known.Devices {
 		switch {
 		case device.LoggedOut:
@@ -166,6 +168,30 @@ func (h *Handlers) getUser(ctx context.Context, r *apipb.GetUserRequest) (*apipb
 		}
 	}
 	return &apipb.GetUserResponse{User: user}, nil
+}
+
+// addBusyCauses names the causes that the homes of the busy devices report. If a home is gone or reports none, the
+// causes that the directory can tell stay.
+func addBusyCauses(user *apipb.User, devices []peerwire.KnownDevice) {
+	if b := user.GetDoNotDisturb(); b != nil {
+		b.Causes = []string{busycause.DoNotDisturb}
+	}
+	for _, b := range user.GetBusyDevices() {
+		i := slices.IndexFunc(devices, func(d peerwire.KnownDevice) bool { return string(d.Name) == b.GetDevice() })
+		if i < 0 {
+			continue
+		}
+		var causes []string
+		for _, id := range devices[i].BusyCalls {
+			causes, b.CallIds = []string{busycause.Call}, append(b.CallIds, id.String())
+		}
+		if devices[i].SaysBusy {
+			causes = append(causes, busycause.Setting)
+		}
+		if causes != nil {
+			b.Causes = causes
+		}
+	}
 }
 
 func (h *Handlers) listInvitations(

@@ -12,7 +12,9 @@ import (
 
 	"github.com/ringfleet/ringfleet/internal/rpc"
 	"github.com/ringfleet/ringfleet/internal/rpc/apierror"
+	"github.com/ringfleet/ringfleet/internal/rpc/busycause"
 	"github.com/ringfleet/ringfleet/invitation"
+	"github.com/ringfleet/ringfleet/invitation/facts"
 	"github.com/ringfleet/ringfleet/messages/apipb"
 )
 
@@ -67,9 +69,25 @@ func (u *Users) Devices(user invitation.User) (states []*apipb.BusyState) {
 		b := found[name]
 		states = append(states, &apipb.BusyState{
 			Device: string(name), RemainingMs: milliseconds(b.Until.Sub(now)), Response: b.Response,
+			Causes: causesOf(b, now),
 		})
 	}
 	return states
+}
+
+// maxCallBusy is more than the time for which a call keeps a user busy without a renewal.
+const maxCallBusy = 70 * time.Second
+
+// causesOf returns what the directory can tell without the device's home. Only a call lets some callers through, and
+// only the device's own Busy has a response or lasts long.
+func causesOf(b facts.Busy, now invitation.Time) []string {
+	switch {
+	case b.Except != "", b.With != "":
+		return []string{busycause.Call}
+	case b.Response != "", b.Until.Sub(now) > maxCallBusy:
+		return []string{busycause.Setting}
+	}
+	return nil
 }
 
 // Release implements apihandlers.Busy.

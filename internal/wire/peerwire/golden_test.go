@@ -186,6 +186,9 @@ func bodies() map[string]body {
 	}}}
 	named := known()
 	named.Invitations[0].View.CalleeProfile, named.Invitations[0].View.Unattended = bob, true
+	busy := &peerwire.Known{Devices: []peerwire.KnownDevice{
+		{Name: "phone", Node: "node-2", SaysBusy: true, BusyCalls: []invitation.ID{{1: 9}}},
+	}}
 	all := map[string]body{
 		"events_members": {peerwire.TakeEventsRequest(members), members, func(m proto.Message) (any, error) {
 			return peerwire.MovedEvents(m.(*peerpb.TakeEventsRequest))
@@ -195,6 +198,9 @@ func bodies() map[string]body {
 		}},
 		"take_events_others": {peerwire.TakeEventsRequest(listings), listings, func(m proto.Message) (any, error) {
 			return peerwire.MovedEvents(m.(*peerpb.TakeEventsRequest))
+		}},
+		"known_busy": {peerwire.KnownMessage(busy, now), busy, func(m proto.Message) (any, error) {
+			return peerwire.KnownOf(m.(*peerpb.HomeLookResponse), now)
 		}},
 		"known_named": {peerwire.KnownMessage(named, now), named, func(m proto.Message) (any, error) {
 			return peerwire.KnownOf(m.(*peerpb.HomeLookResponse), now)

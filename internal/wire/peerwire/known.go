@@ -21,6 +21,9 @@ type KnownDevice struct {
 	Conn      uint64 // the connection's number there
 	Connected bool
 	LoggedOut bool // the connection stays open for the last reports
+
+	SaysBusy  bool            // the device's own Busy applies
+	BusyCalls []invitation.ID // the device's calls that make the user busy
 }
 
 // KnownInvitation is the state of an invitation.
@@ -51,8 +54,13 @@ func (k *Known) Empty() bool { return len(k.Devices)+len(k.Invitations) == 0 }
 func KnownMessage(k *Known, now invitation.Time) *peerpb.HomeLookResponse {
 	m := new(peerpb.HomeLookResponse)
 	for _, d := range k.Devices {
+		var calls [][]byte
+		for _, id := range d.BusyCalls {
+			calls = append(calls, idBytes(id))
+		}
 		m.Devices = append(m.Devices, &peerpb.KnownDevice{
 			Name: string(d.Name), Node: d.Node, Conn: d.Conn, Connected: d.Connected, LoggedOut: d.LoggedOut,
+			SaysBusy: d.SaysBusy, BusyCalls: calls,
 		})
 	}
 	for i := range k.Invitations {
@@ -75,7 +83,13 @@ func KnownOf(m *peerpb.HomeLookResponse, now invitation.Time) (*Known, error) {
 	for _, p := range m.GetDevices() {
 		d := KnownDevice{
 			Name: invitation.Device(p.GetName()), Node: p.GetNode(), Conn: p.GetConn(), Connected: p.GetConnected(),
-			LoggedOut: p.GetLoggedOut(),
+			LoggedOut: p.GetLoggedOut(), SaysBusy: p.GetSaysBusy(),
+		}
+		for _, call := range p.GetBusyCalls() {
+			if len(call) != len(invitation.ID{}) {
+				return nil, malformed("the id of a call has the wrong length")
+			}
+			d.BusyCalls = append(d.BusyCalls, invitation.ID(call))
 		}
 		if !d.Name.Valid() || d.Node == "" {
 			return nil, malformed("a device without a name or a node")
