@@ -84,8 +84,8 @@ func (h *health) doubt(now time.Time) int {
 	return 0
 }
 
-func (h *health) after(now time.Time, gap time.Duration) time.Time {
-	return now.Add(min(gap*h.first, h.longest))
+func (h *health) after(now time.Time, gap int) time.Time {
+	return now.Add(min(time.Duration(gap)*h.first, h.longest))
 }
 
 // probed notes a probe from a line. A new event takes the place of a waiting event, so that probes stay few.

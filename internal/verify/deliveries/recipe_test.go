@@ -5,7 +5,6 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
-	"slices"
 	"testing"
 
 	"github.com/ringfleet/ringfleet/internal/verify/testdb"
@@ -36,20 +35,20 @@ func TestTheManualsSQLKeepsTextsAndTimes(t *testing.T) {
 			if _, err := db.ExecContext(t.Context(), string(blocks[0][1])); err != nil {
 				t.Fatal(err)
 			}
-			first := []any{1 << 50, "first", "content", "response", "text", 1, 2, 3}
-			repeat := []any{1<<50 + 1, "repeat", nil, nil, nil, nil, nil, nil}
-			for id, rows := range map[string][][]any{"in order": {first, repeat}, "reversed": {repeat, first, first}} {
-				for _, row := range rows {
-					if _, err := db.ExecContext(t.Context(), string(blocks[1][1]), slices.Concat([]any{id}, row)...); err != nil {
-						t.Fatal(err)
-					}
+			for _, row := range [][]any{
+				{"id", 1 << 50, "first", "content", "response", "text", 1, 2, 3},
+				{"id", 1<<50 + 1, "repeat", nil, nil, nil, nil, nil, nil},
+				{"id", 5, "guess", "", "", "", 7, 8, 9},
+			} {
+				if _, err := db.ExecContext(t.Context(), string(blocks[1][1]), row...); err != nil {
+					t.Fatal(err)
 				}
-				var got string
-				err := db.QueryRowContext(t.Context(), `SELECT body || content || response || text || setup_ms || ring_ms ||
-					duration_ms || ' ' || rank FROM events WHERE id = $1`, id).Scan(&got)
-				if want := "repeatcontentresponsetext123 1125899906842625"; err != nil || got != want {
-					t.Errorf("%s: got %q, %v; want %q", id, got, err, want)
-				}
+			}
+			var got string
+			err = db.QueryRowContext(t.Context(), `SELECT body || content || response || text || setup_ms || ring_ms ||
+				duration_ms || ' ' || rank FROM events`).Scan(&got)
+			if want := "repeatcontentresponsetext123 1125899906842625"; err != nil || got != want {
+				t.Errorf("got %q, %v; want %q", got, err, want)
 			}
 		})
 	}
