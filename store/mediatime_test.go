@@ -30,7 +30,8 @@ func testMediaTimes(t *testing.T, d database) {
 	claim, estimate, correction := end, end, end
 	claim.OneSided, claim.Recovered, claim.CalleeMediaTime = true, true, new(5*time.Second)
 	estimate.CallerMediaTime = new(time.Duration(0))
-	correction.Correction, correction.CallerMediaTime, correction.CalleeMediaTime = true, new(time.Second), new(time.Minute)
+	correction.Correction = true
+	correction.CallerMediaTime, correction.CalleeMediaTime = new(time.Second), new(time.Minute)
 
 	add(t, s, outcome, &claim)
 	same(t, "one device's word", mediaTimes(t, s, "ann"), "<nil> 5s")

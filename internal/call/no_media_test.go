@@ -47,7 +47,7 @@ func TestOneMemberKeepsACallWithoutMediaAlive(t *testing.T) {
 		"has media":       func(_ *cluster, bob *device) { bob.leg.Media = invitation.MediaConnected },
 		"holds":           func(_ *cluster, bob *device) { bob.leg.Hold = true },
 		"reports nothing": func(_ *cluster, bob *device) { bob.leg.Media = invitation.MediaUnreported },
-		"is on an older node": func(c *cluster, bob *device) {
+		"is on an older node": func(c *cluster, _ *device) {
 			c.lose = func(e *call.Envelope) bool {
 				if e.Sync != nil { // the previous release neither writes nor reads this field
 					e.Sync.Own.ReportsStop = false

@@ -36,12 +36,12 @@ var mutants = []mutant{
 		Old:  `n.backlog.Remove(ctx, delivered)`,
 		New:  `n.backlog.Remove(ctx, delivered[:0])`,
 	}},
-	{"a gap in the media counts", 2, judge.MediaTime, edits.Edit{
+	{"a gap in the media counts", 9, judge.MediaTime, edits.Edit{
 		File: root + "internal/call/record/media.go",
 		Old:  `case !mark.Connected:`,
 		New:  `case !mark.Connected && i+1 == len(marks):`,
 	}},
-	{"a hold keeps no call alive", 2, judge.NoMedia, edits.Edit{
+	{"a hold keeps no call alive", 70, judge.NoMedia, edits.Edit{
 		File: root + "internal/call/no_media.go",
 		Old:  ` && !o.Hold`,
 	}},
