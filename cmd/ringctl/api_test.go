@@ -132,7 +132,8 @@ func TestGetBusyUser(t *testing.T) {
 	}
 	_, _ = bob.Query(t.Context(), invitation.NewID("bob", "desk", "none")) // waits until the node has handled the Busy
 	_, out, errs := ringctl("get", "user", "bob")
-	if !regexp.MustCompile(`do not disturb +[12]h\w+ +later\ndevice desk +\w+ +in a call`).MatchString(out) {
+	const want = `do not disturb +[12]h\w+ +later +do_not_disturb\ndevice desk +\w+ +in a call +setting`
+	if !regexp.MustCompile(want).MatchString(out) {
 		t.Errorf("a busy user:\n%s%s", out, errs)
 	}
 }
