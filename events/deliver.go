@@ -16,11 +16,12 @@ import (
 // parts is the number of shorter lists into which a failed list is cut.
 const parts = 10
 
-// The values of entry.failures. The store keeps them, so their numbers must not change.
+// The values of entry.failures. Below tryInPart it counts the failures of whole lists. The store keeps the values, so
+// they must not change.
 const (
-	tryInPart = 1
-	tryAlone  = 2
-	firstSolo = 3 // the event has failed alone once; each further failure adds 1
+	tryInPart = 20
+	tryAlone  = 21
+	firstSolo = 22 // the event has failed alone once; each further failure adds 1
 )
 
 func (n *sender) deliver(ctx context.Context, d *delivery) {
@@ -66,7 +67,11 @@ func (n *sender) callSink(ctx context.Context, batch []outgoing) (err error) {
 
 // succeed removes the events of a delivery. The caller holds mu, as for all functions below.
 func (n *sender) succeed(d *delivery, now time.Time) {
+	if n.health.isOutOfReach(now) { // the events have waited for the receiver, and not because of their own failures
+		n.queue.retryAll(now)
+	}
 	n.health.succeeded(now)
+	n.overload.succeeded(&n.health, d, now)
 	n.merging.succeeded(d, now)
 	n.counts.delivered += uint64(len(d.batch))
 	if d.queue == n.queue {
@@ -94,16 +99,17 @@ type failure struct {
 	timedOut bool
 }
 
+// isPlain reports whether a rate limit without Retry-After may be the cause.
+func (f failure) isPlain() bool { return !f.rejected && !f.busy && !f.timedOut }
+
 func (n *sender) fail(d *delivery, err error, now time.Time) {
 	n.counts.retried += uint64(len(d.batch))
-	if !now.Before(n.warnAt) {
-		n.warnAt = now.Add(n.config.Longest)
-		n.log.Warn("delivery of events failed, retrying", "events", len(d.batch), "error", err)
-	}
 	f := n.noteFailure(d, err, now)
-	leavesPage := f.busy || len(d.batch) == 1
+	n.warn(d, f, err, now)
 	for _, e := range d.batch {
-		delay := n.blame(e, d, f)
+		delay := n.blame(e, d, f, now)
+		hasOwnRetry := len(d.batch) == 1 && e.failedAlone
+		leavesPage := f.busy || hasOwnRetry
 		switch {
 		case e.moved:
 			d.queue.remove(e, now)
@@ -117,6 +123,26 @@ func (n *sender) fail(d *delivery, err error, now time.Time) {
 		n.failing = true
 		n.saveSoon()
 	}
+}
+
+// warn logs each kind of failure at most once in the time Longest, so that rejected events do not hide an outage.
+func (n *sender) warn(d *delivery, f failure, err error, now time.Time) {
+	kind := warning{f, d.isAgain}
+	if now.Before(n.warnAt[kind]) {
+		return
+	}
+	n.warnAt[kind] = now.Add(n.config.Longest)
+	log := n.log
+	if e := d.batch[0].event; len(d.batch) == 1 {
+		log = log.With("event", ID(e.Kind, e.ID))
+	}
+	log.Warn("delivery of events failed, retrying", "events", len(d.batch), "error", err)
+}
+
+// warning is a kind of failure in the log.
+type warning struct {
+	failure
+	isAgain bool
 }
 
 // noteFailure updates what is believed about the receiver.
@@ -135,36 +161,41 @@ func (n *sender) noteFailure(d *delivery, err error, now time.Time) (f failure) 
 	if f.rejected {
 		h.answered(now)
 	} else {
-		h.failed(d, now)
+		h.failed(d, n.overload.isActive(now), now)
 	}
 	if isGone && h.gotGone(d, now) {
 		n.log.Error("sink disabled: its receiver is gone. Events stay queued until they are too old. "+
 			"To resume, POST /events/enable?sink=NAME to the admin address of each node", "error", err)
 	}
 	if d.isMerged {
-		n.merging.failed(h, f, now)
+		n.merging.failed(h, f, n.overload.isActive(now), now)
 	}
-	if d.isNew && !f.rejected && !f.timedOut { // the receiver may be overloaded, so it gets fewer and longer lists
-		n.slowUntil = h.after(now, 1)
+	if f.isPlain() {
+		n.overload.failed(d, n.wait(2), now)
 	}
 	return f
 }
 
 // blame notes a failure in one of the events of a delivery, and returns the time until its next attempt.
-func (n *sender) blame(e *entry, d *delivery, f failure) time.Duration {
-	if d.isMerged && len(d.batch) > 1 {
-		return 0 // the event still waits for an attempt of its own
-	}
-	e.attempts++
+func (n *sender) blame(e *entry, d *delivery, f failure, now time.Time) time.Duration {
+	h := &n.health
 	switch {
 	case f.busy:
-	case len(d.batch) == 1:
-		e.failedAlone = true
-		if f.rejected || !d.isBlameless {
-			e.failures = max(e.failures+1, firstSolo)
-		}
-	default:
-		e.failures = min(e.failures+1, tryAlone)
+		return n.config.First
+	case d.isMerged && len(d.batch) > 1:
+		return 0 // the event still waits for an attempt of its own
+	}
+	othersGetThrough := e.answers != h.answers
+	e.attempts++
+	e.answers, e.chain.hasNews = h.answers, false
+	e.failedBesideSuccess = f.isPlain() && now.Before(h.after(h.succeededAt, blipTime))
+	staysWhole := f.isPlain() && !d.isBlameless && e.failures+1 < n.overload.wholeTries(now)
+	switch {
+	case staysWhole:
+		e.failures++
+		return n.wait(1)
+	case len(d.batch) > 1:
+		e.failures = min(max(e.failures+1, tryInPart), tryAlone)
 		if len(d.batch) <= parts {
 			e.failures = tryAlone
 		}
@@ -172,6 +203,12 @@ func (n *sender) blame(e *entry, d *delivery, f failure) time.Duration {
 			return 0
 		}
 		return n.wait(1)
+	}
+	e.failedAlone = true
+	isUnexplained := e.failures < tryInPart && !othersGetThrough
+	mayBeOutage := d.isBlameless || isUnexplained
+	if f.rejected || !mayBeOutage {
+		e.failures = max(e.failures+1, firstSolo)
 	}
 	return n.wait(e.attempts)
 }
@@ -185,7 +222,7 @@ func (n *sender) wait(attempts int) time.Duration {
 // storeDelay returns the time until the next attempt of an event in the backlog.
 func (n *sender) storeDelay(e *entry, d *delivery, f failure) time.Duration {
 	mayBeOutage := d.isBlameless && !f.rejected
-	if f.busy || mayBeOutage {
+	if f.busy || mayBeOutage || e.failures < firstSolo {
 		return n.config.First // it only goes to the end of the line, because another node may reach the receiver
 	}
 	return min(n.config.Longest<<min(e.failures-firstSolo, 20), n.longestInStore())

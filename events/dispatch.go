@@ -2,6 +2,7 @@ package events
 
 import (
 	"context"
+	"math/rand/v2"
 	"sync"
 	"time"
 )
@@ -84,7 +85,7 @@ func (n *sender) nextDelivery(now time.Time) (d *delivery) {
 	if n.load.all >= n.config.Parallel || n.health.refuses(now) {
 		return nil
 	}
-	if n.last.new && !n.health.isDown() {
+	if n.last.new && !n.health.isDown {
 		d = n.nextWaiting(now)
 	}
 	if d == nil {
@@ -93,14 +94,17 @@ func (n *sender) nextDelivery(now time.Time) (d *delivery) {
 	if d == nil {
 		d = n.nextWaiting(now)
 	}
-	if d != nil {
-		n.last.new = d.isNew
+	if d == nil {
+		return nil
+	}
+	if n.last.new = d.isNew; d.isNew {
+		n.newAt = now
 	}
 	return d
 }
 
 func (n *sender) nextNew(now time.Time) *delivery {
-	if n.health.isDown() {
+	if n.health.isDown {
 		return n.nextNewProbe(now)
 	}
 	q := n.queue
@@ -120,8 +124,8 @@ func (n *sender) nextNew(now time.Time) *delivery {
 
 // nextBatchAt returns the earliest time for a batch of new events that is not full.
 func (n *sender) nextBatchAt() time.Time {
-	if n.queue.lines[lineUrgent].length == 0 && n.slowUntil.After(n.fullBatchesUntil) {
-		return n.slowUntil
+	if n.queue.lines[lineUrgent].length == 0 && n.overload.slowTill.After(n.fullBatchesUntil) {
+		return n.overload.slowTill
 	}
 	return n.fullBatchesUntil
 }
@@ -139,9 +143,21 @@ func (n *sender) nextNewProbe(now time.Time) *delivery {
 	return nil
 }
 
+// maxWaiting returns how many deliveries of waiting events may be in progress. It leaves half of the deliveries to new
+// events, or one while there are none.
+func (n *sender) maxWaiting(now time.Time) int {
+	if n.overload.isActive(now) && n.overload.waitingFails {
+		return 1
+	}
+	if now.Sub(n.newAt) < n.config.Longest {
+		return max(n.config.Parallel/2, 1)
+	}
+	return max(n.config.Parallel-1, 1)
+}
+
 // nextWaiting serves the queue and the page in turns.
 func (n *sender) nextWaiting(now time.Time) *delivery {
-	if n.load.waiting >= max(n.config.Parallel-1, 1) || now.Before(n.merging.pauseTill) {
+	if n.load.waiting >= n.maxWaiting(now) || now.Before(n.overload.pauseTill) {
 		return nil
 	}
 	if !n.health.isUp(now) && now.Before(n.health.waitingProbeAt) {
@@ -173,6 +189,12 @@ func (n *sender) takeWaiting(q *queue, now time.Time) *delivery {
 	// The events that have failed alone get few deliveries, because each of them may hang.
 	mayRetry := n.load.again < max(n.config.Parallel/4, 1)
 	whole := pick{lines: []lineName{lineWaiting}, limit: n.config.Batch}
+	// In an overload, full lists make the most of the few requests that succeed. But they must not get all of them.
+	if n.overload.isActive(now) && rand.N(3) > 0 {
+		if d := takeFirst(q, now, whole); d != nil {
+			return d
+		}
+	}
 	if n.merging.tries > 0 {
 		if mayRetry {
 			merged := pick{lines: []lineName{lineSingles, lineParts, lineAgain}, limit: n.config.Batch}
@@ -193,10 +215,14 @@ func (n *sender) takeWaiting(q *queue, now time.Time) *delivery {
 
 // takeProbe uses both ends of the waiting events in turns, so that a run of bad events does not hide all others.
 func (n *sender) takeProbe(q *queue, now time.Time) *delivery {
-	d := takeFirst(q, now,
-		pick{lines: []lineName{lineSingles, lineParts, lineWaiting}, limit: 1, newest: !n.last.newest},
-		pick{lines: []lineName{lineAgain}, limit: 1},
-	)
+	picks := []pick{
+		{lines: []lineName{lineSingles, lineParts, lineWaiting}, limit: 1, newest: !n.last.newest},
+		{lines: []lineName{lineAgain}, limit: 1},
+	}
+	if c := q.lines[lineAgain].first; c != nil && c.head.attempts == 1 && c.head.failedBesideSuccess {
+		picks = picks[1:] // its success would reveal an overload
+	}
+	d := takeFirst(q, now, picks...)
 	if d != nil {
 		d.isBlameless, n.last.newest = true, !n.last.newest
 		n.health.probed(lineWaiting, now)
@@ -225,7 +251,7 @@ func (n *sender) next(now time.Time) (at time.Time) {
 		}
 	}
 	if h := &n.health; n.queue.count+n.page.queue.count > 0 && !h.disabled {
-		consider(h.retryAfter, h.urgentProbeAt, h.newProbeAt, h.waitingProbeAt, n.merging.pauseTill)
+		consider(h.retryAfter, h.urgentProbeAt, h.newProbeAt, h.waitingProbeAt, n.overload.pauseTill)
 		consider(n.nextBatchAt(), n.queue.nextRetry(), n.page.queue.nextRetry())
 	}
 	consider(n.queue.nextExpiry())

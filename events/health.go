@@ -13,7 +13,8 @@ import (
 
 const (
 	// downAfter is the number of requests with new events that must fail in a row.
-	downAfter = 4
+	downAfter           = 4
+	downAfterInOverload = 12
 	// creditOfSuccess is the number of requests with waiting events that may fail after a success. Without that limit a
 	// receiver that dies while no new events come would get a request for each waiting event.
 	creditOfSuccess = 100
@@ -26,8 +27,8 @@ const (
 	urgentProbeGap  = 2  // 1 s
 	waitingProbeGap = 5  // 2.5 s
 	newProbeGap     = 10 // 5 s
-	mergePause      = 2  // 1 s
-	mergeBreak      = 10 // 5 s
+	mergeBreak      = 10 // 5 s; see merging
+	blipTime        = 10 // 5 s; see overload
 	goneTime        = 20 // 10 s; for so long no request must succeed before the sink is disabled
 )
 
@@ -39,6 +40,7 @@ type health struct {
 	answeredAt   time.Time
 	failingSince time.Time // the first failure since the last answer; zero: there was none
 	newFailures  int       // failed requests with new events that began after the last answer
+	isDown       bool      // new events are sent only as probes
 	credit       int
 
 	succeededAt time.Time
@@ -56,9 +58,6 @@ type health struct {
 
 // refuses reports whether the receiver has said that it wants no request now.
 func (h *health) refuses(now time.Time) bool { return h.disabled || now.Before(h.retryAfter) }
-
-// isDown reports whether new events are sent only as probes.
-func (h *health) isDown() bool { return h.newFailures >= downAfter }
 
 // isUp reports whether waiting events may be sent at full speed. Otherwise they are sent only as probes.
 func (h *health) isUp(now time.Time) bool { return h.credit > 0 && now.Sub(h.answeredAt) < h.longest }
@@ -95,10 +94,17 @@ func (h *health) probed(name lineName, now time.Time) {
 		h.urgentProbeAt = h.after(now, urgentProbeGap)
 	case lineNew:
 		h.newProbeAt = h.after(now, newProbeGap)
-		h.waitingProbeAt = h.after(now, waitingProbeGap)
+		h.waitingProbeAt = h.after(latest(now, h.waitingProbeAt), waitingProbeGap)
 	default:
 		h.waitingProbeAt = h.after(now, waitingProbeGap)
 	}
+}
+
+func latest(a, b time.Time) time.Time {
+	if a.After(b) {
+		return a
+	}
+	return b
 }
 
 func (h *health) succeeded(now time.Time) {
@@ -119,12 +125,12 @@ func (h *health) missed(d *delivery) {
 func (h *health) answered(now time.Time) {
 	h.answers++
 	h.answeredAt, h.failingSince = now, time.Time{}
-	h.newFailures, h.credit = 0, min(h.credit+1, creditOfSuccess)
+	h.newFailures, h.isDown, h.credit = 0, false, min(h.credit+1, creditOfSuccess)
 	h.urgentProbeAt, h.newProbeAt, h.waitingProbeAt = time.Time{}, time.Time{}, time.Time{}
 }
 
 // failed notes a failure that is no rejection.
-func (h *health) failed(d *delivery, now time.Time) {
+func (h *health) failed(d *delivery, isOverloaded bool, now time.Time) {
 	if h.failingSince.IsZero() {
 		h.failingSince = now
 	}
@@ -134,8 +140,12 @@ func (h *health) failed(d *delivery, now time.Time) {
 	case d.answers == h.answers: // a request that has hung says nothing if later requests were answered
 		h.newFailures++
 	}
-	if h.isDown() {
-		h.credit = 0
+	limit := downAfter
+	if isOverloaded {
+		limit = downAfterInOverload
+	}
+	if h.newFailures >= limit {
+		h.isDown, h.credit = true, 0
 	}
 }
 
@@ -157,39 +167,4 @@ func (h *health) gotGone(d *delivery, now time.Time) bool {
 func (h *health) enable(now time.Time) {
 	h.disabled, h.retryAfter = false, time.Time{}
 	h.succeeded(now)
-}
-
-const (
-	mergeTries = 3   // the number of merged lists that may fail in a row
-	mergeFrom  = 100 // see merging.succeeded
-)
-
-// merging decides whether the events of failed lists are sent in full lists again. If an event succeeds that has failed
-// alone, the receiver was mended or is only overloaded. It would otherwise get one request for each of the other events.
-type merging struct {
-	tries     int       // lists are merged while it is positive
-	pauseTill time.Time // a merged list has failed, so no waiting event is sent before this time or the next success
-	offTill   time.Time // merging has not helped, so it does not start again before this time
-}
-
-// succeeded also starts merging if many events are due again, because none of them may get through by itself.
-func (m *merging) succeeded(d *delivery, now time.Time) {
-	m.pauseTill = time.Time{}
-	mayHelp := d.isAgain || d.queue.lines[lineAgain].length >= mergeFrom
-	isRunning := m.tries > 0 && !d.isMerged // only a merged list renews the tries
-	if mayHelp && !isRunning && !now.Before(m.offTill) {
-		m.tries = mergeTries
-	}
-}
-
-// failed stops merging at once if a list was rejected or has timed out, because a limit on requests does neither.
-func (m *merging) failed(h *health, f failure, now time.Time) {
-	switch m.tries--; {
-	case f.timedOut:
-		m.tries, m.offTill = 0, now.Add(h.longest)
-	case f.rejected, m.tries <= 0:
-		m.tries, m.offTill = 0, h.after(now, mergeBreak)
-	default:
-		m.pauseTill = h.after(now, mergePause)
-	}
 }

@@ -15,7 +15,7 @@ type lineName uint8
 
 const (
 	lineUrgent  lineName = iota // the chain has an order to wake a phone, which expires
-	lineNew                     // the event is new, and was never tried
+	lineNew                     // the chain has a new event, and has not failed since that came
 	lineSingles                 // its list has failed, and it will be tried alone
 	lineParts                   // its list has failed, and it will be tried in a shorter list
 	lineWaiting                 // it has waited, but nothing suggests that the receiver fails on it
@@ -86,7 +86,9 @@ func (q *queue) schedule(c *chain, now time.Time) {
 	}
 	switch {
 	case l == nil:
-	case l == &q.lines[lineUrgent] && c.head.attempts > 0: // a probe takes the last chain, which should be untried
+	case l == &q.lines[lineUrgent] && !c.hasNews: // a probe takes the last chain, which should be untried
+		l.insert(c, nil)
+	case l == &q.lines[lineAgain] && c.isNew(now): // its failure may be a single mishap
 		l.insert(c, nil)
 	default:
 		l.insert(c, l.last)
@@ -105,8 +107,8 @@ func (c *chain) choose() *entry {
 	if !head.failedAlone || head.attempts < overtakeAfter {
 		return head
 	}
-	for _, e := range c.entries[1:] {
-		if isUnordered(e.event) && e.retryAt.Before(head.retryAt) {
+	for _, e := range slices.Backward(c.entries[1:]) { // of events with the same time, the first one wins
+		if isUnordered(e.event) && !e.retryAt.After(head.retryAt) {
 			head = e
 		}
 	}
@@ -121,20 +123,24 @@ func isUnordered(e *invitation.Event) bool {
 func (c *chain) lineName(now time.Time) lineName {
 	e := c.head
 	wakesNow := func(e *entry) bool { return e.wakes && e.spent(now) < e.event.Remaining }
+	isSuspect := e.failures >= tryInPart
+	isUntried := c.hasNews || e.attempts == 0
 	switch {
-	case e.failures == 0 && slices.ContainsFunc(c.entries, wakesNow):
+	case !isSuspect && slices.ContainsFunc(c.entries, wakesNow):
 		return lineUrgent
+	case !isSuspect && isUntried && c.isNew(now):
+		return lineNew
 	case e.failedAlone:
 		return lineAgain
 	case e.failures == tryInPart:
 		return lineParts
 	case e.failures == tryAlone:
 		return lineSingles
-	case e.attempts == 0 && e.isNew(now):
-		return lineNew
 	}
 	return lineWaiting
 }
+
+func (c *chain) isNew(now time.Time) bool { return c.entries[len(c.entries)-1].isNew(now) }
 
 func (e *entry) isNew(now time.Time) bool { return e.saved == nil && now.Sub(e.since) < newTime }
 

@@ -32,6 +32,9 @@ type entry struct {
 	// failures counts only the deliveries that may have failed because of this event. See tryInPart.
 	failures    int
 	failedAlone bool // a delivery of only this event has failed, if only as a probe
+	// failedBesideSuccess means that another delivery has succeeded shortly before the last failure.
+	failedBesideSuccess bool
+	answers             uint64 // health.answers at the last failure
 
 	wakes    bool // a back end may wake a phone because of it
 	inFlight bool // a delivery is under way
@@ -44,6 +47,7 @@ type chain struct {
 	entries  []*entry
 	head     *entry // the event that is delivered next; nil while an event is in flight
 	inFlight bool
+	hasNews  bool // an event has come since the last failure
 
 	line       *line // nil: it stands in none
 	prev, next *chain
@@ -88,6 +92,8 @@ func (q *queue) add(e *entry, now time.Time) {
 	}
 	e.chain = c
 	c.insert(e)
+	// The new event may show that an outage is over, so it does not wait for the next attempt of the event before it.
+	c.hasNews, c.entries[0].retryAt = true, time.Time{}
 	q.schedule(c, now)
 	for q.count > q.limit && q.dropOldest(causeFull, now) {
 	}

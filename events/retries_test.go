@@ -14,28 +14,31 @@ import (
 // TestARateLimitWithoutRetryAfter: a proxy that fails requests above its limit looks like bad events. The sender must
 // keep sending lists, because single events would never catch up.
 func TestARateLimitWithoutRetryAfter(t *testing.T) {
+	const eventsPerSecond, seconds = 50, 90
 	for _, status := range []int{http.StatusTooManyRequests, http.StatusServiceUnavailable} {
-		synctest.Test(t, func(t *testing.T) {
-			const requestsPerSecond, eventsPerSecond, seconds = 5, 100, 120
-			r, requests := &receiver{t: t}, map[int64]int{}
-			r.answer = func([]events.Message) (int, string, time.Duration) {
-				r.mu.Lock()
-				defer r.mu.Unlock()
-				second := time.Now().Unix()
-				if requests[second]++; requests[second] > requestsPerSecond {
-					return status, "", time.Millisecond
+		for _, limit := range []struct{ rate, burst float64 }{{2, 4}, {5, 1}, {2, 1}} {
+			synctest.Test(t, func(t *testing.T) {
+				r, tokens, filled := &receiver{t: t}, limit.burst, time.Now()
+				r.answer = func([]events.Message) (int, string, time.Duration) {
+					r.mu.Lock()
+					defer r.mu.Unlock()
+					tokens, filled = min(tokens+time.Since(filled).Seconds()*limit.rate, limit.burst), time.Now()
+					if tokens < 1 {
+						return status, "", time.Millisecond
+					}
+					tokens--
+					return http.StatusOK, "", 10 * time.Millisecond
 				}
-				return http.StatusOK, "", 10 * time.Millisecond
-			}
-			s := stream(t, events.Config{Sinks: []events.SinkConfig{r.sink("crm")}})
-			for call := range eventsPerSecond * seconds {
-				s.Emit(event(call, invitation.EventEnded))
-				time.Sleep(time.Second / eventsPerSecond)
-			}
-			if queued := s.Status()[0].Queued; queued > 10*eventsPerSecond {
-				t.Errorf("with the status %d, %d events wait", status, queued)
-			}
-		})
+				s := stream(t, events.Config{Sinks: []events.SinkConfig{r.sink("crm")}})
+				for call := range eventsPerSecond * seconds {
+					s.Emit(event(call, invitation.EventEnded))
+					time.Sleep(time.Second / eventsPerSecond)
+				}
+				if queued := s.Status()[0].Queued; queued > 20*eventsPerSecond {
+					t.Errorf("with the status %d and the limit %v, %d events wait", status, limit, queued)
+				}
+			})
+		}
 	}
 }
 

@@ -43,13 +43,14 @@ type sender struct {
 	page             page
 	finished         []*queued // delivered or dropped; unlock passes them to Stream.finish
 	health           health
+	overload         overload
 	merging          merging
 	load             load
 	last             turns
 	failing          bool      // the last delivery from the queue has failed
 	fullBatchesUntil time.Time // before this time only full batches of new events are delivered
-	slowUntil        time.Time // the same after a failure, but not for orders to wake a phone
-	warnAt           time.Time // no failed delivery is logged before this time
+	newAt            time.Time // when the last delivery of new events has started
+	warnAt           map[warning]time.Time
 	counts           counts
 	burst            burst
 
@@ -76,7 +77,7 @@ const burstEnds = 10 * time.Second
 func newSender(s *Stream, config SinkConfig) *sender {
 	n := &sender{config: config, stream: s, log: s.config.Logger.With("sink", config.Name), wake: make(chan struct{}, 1)}
 	n.health = health{first: config.First, longest: config.Longest}
-	n.page = newPage()
+	n.page, n.warnAt = newPage(), map[warning]time.Time{}
 	n.overdue = make(chan struct{}, 1)
 	for _, k := range config.Kinds {
 		n.kinds |= 1 << k

@@ -98,9 +98,8 @@ func (j *judge) deadline(e *emitted) (time.Time, string) {
 	isCutOff := e.by.node == "b" && j.plan.FailsOnB != accepts
 	isWake := e.event.Kind == invitation.EventCalleeOffline
 	isNew := !e.at.Before(j.backAt()) && !isCutOff
-	hasExpired := !e.isFinal() && j.upAt.Sub(e.at) > 2*time.Minute // the slip of a short age allows for 3 min
 	staysOnB := isCutOff && e.event.Kind != invitation.EventCallEnded
-	if e.answer != accepts || hasExpired || staysOnB || isWake && !isNew {
+	if e.answer != accepts || staysOnB {
 		return time.Time{}, ""
 	}
 	waiting, asNew := j.costs(e)
@@ -109,7 +108,9 @@ func (j *judge) deadline(e *emitted) (time.Time, string) {
 		if isWake {
 			bound, kind = wakeBound, "an order to wake a phone"
 		}
-		if at := e.at.Add(bound + asNew); e.by.ended.IsZero() || e.by.ended.After(at) {
+		at := e.at.Add(bound + asNew)
+		nodeLasts := e.by.ended.IsZero() || e.by.ended.After(at)
+		if nodeLasts && at.Before(e.expiry()) {
 			return at, kind
 		}
 	}
@@ -126,7 +127,23 @@ func (j *judge) deadline(e *emitted) (time.Time, string) {
 			start = latest(start, p.began)
 		}
 	}
+	if start.Add(bound).After(e.expiry()) {
+		return time.Time{}, ""
+	}
 	return start.Add(bound), kind
+}
+
+// expiry returns when a node may drop an event.
+func (e *emitted) expiry() time.Time {
+	switch {
+	case e.isFinal():
+		return e.at.Add(72 * time.Hour)
+	case e.event.Kind == invitation.EventCalleeOffline:
+		return e.at.Add(e.event.Remaining)
+	case e.by.slip == shortAge:
+		return e.at.Add(3 * time.Minute)
+	}
+	return e.at.Add(15 * time.Minute)
 }
 
 func latest(a, b time.Time) time.Time {
@@ -207,6 +224,15 @@ func (j *judge) checkRequestsInOutage() {
 					break
 				}
 			}
+		}
+	})
+}
+
+// checkRepeats allows a repeat only if a node has stopped, because the receiver's answers are never lost.
+func (j *judge) checkRepeats() {
+	j.receiver.set(func() {
+		if j.plan.Restarts == 0 && j.receiver.repeats > 0 {
+			j.t.Errorf("%d events were accepted twice", j.receiver.repeats)
 		}
 	})
 }

@@ -42,7 +42,9 @@ type receiver struct {
 	outage  answer            // to all requests
 	byNode  map[string]answer // to all requests of a node
 	byEvent map[string]answer // to each request that has the event with an id
+	once    map[string]answer // to the next request that has the event with an id
 	arrived map[string]arrival
+	repeats int
 }
 
 type arrival struct {
@@ -75,7 +77,8 @@ func (p *process) RoundTrip(request *http.Request) (*http.Response, error) {
 	p.requests = append(p.requests, time.Now())
 	a := firstFailure(r.outage, r.byNode[p.node])
 	for _, e := range batch {
-		a = firstFailure(a, r.byEvent[e.ID])
+		a = firstFailure(a, firstFailure(r.byEvent[e.ID], r.once[e.ID]))
+		delete(r.once, e.ID)
 	}
 	r.mu.Unlock()
 
@@ -103,6 +106,8 @@ func (p *process) RoundTrip(request *http.Request) (*http.Response, error) {
 		for _, e := range batch {
 			if _, repeated := r.arrived[e.ID]; !repeated {
 				r.arrived[e.ID] = arrival{time.Now(), len(r.arrived)}
+			} else {
+				r.repeats++
 			}
 		}
 	default:

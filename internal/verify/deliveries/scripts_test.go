@@ -53,8 +53,39 @@ func TestANewCallWakesAPhoneAtOnceAfterAnOutage(t *testing.T) {
 			w.emit(node, accepts, wholeCall...)
 			time.Sleep(3 * time.Second)
 		}
+		time.Sleep(5 * time.Second)
+		w.emit(node, accepts, callEnded) // it uses up the probe for new events
+		time.Sleep(time.Second)
 		w.setOutage(accepts)
 		w.wantWithin(100*time.Millisecond, w.emit(node, accepts, pushedCall...))
+	})
+}
+
+func TestAnEventDoesNotInheritTheWaitOfItsCall(t *testing.T) {
+	t.Parallel()
+	for _, kind := range []invitation.EventKind{invitation.EventCalleeOffline, invitation.EventEnded} {
+		inWorld(t, 1, 100, 20*time.Millisecond, func(w *world) {
+			w.setOutage(refuses)
+			w.emit(w.nodes()[0], accepts, invitation.EventSent)
+			time.Sleep(70 * time.Second)
+			w.setOutage(accepts)
+			w.calls-- // the same call
+			w.wantWithin(wakeBound, w.emit(w.nodes()[0], accepts, kind))
+		})
+	}
+}
+
+func TestOneFailureOfAPushBesideRejectedEvents(t *testing.T) {
+	t.Parallel()
+	inWorld(t, 1, 100, 50*time.Millisecond, func(w *world) {
+		node := w.nodes()[0]
+		for range 2_000 {
+			w.emit(node, http.StatusUnprocessableEntity, callEnded)
+		}
+		time.Sleep(time.Minute)
+		order := w.emit(node, accepts, pushedCall...)
+		w.receiver.set(func() { w.receiver.once = map[string]answer{order.after.id: http.StatusBadGateway} })
+		w.wantWithin(wakeBound, order)
 	})
 }
 

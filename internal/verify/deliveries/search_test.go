@@ -132,6 +132,7 @@ func (p plan) play(w *world) {
 		node.stream.Enable("hook")
 	}
 	j.checkNothingIsLost()
+	j.checkRepeats()
 }
 
 func (p plan) fillBacklog(w *world, r *rand.Rand) {
