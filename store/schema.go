@@ -314,7 +314,7 @@ var migrations = []migration{{
 		`ALTER TABLE ringfleet_history ADD COLUMN call_no_media BOOLEAN NOT NULL DEFAULT FALSE`,
 		`ALTER TABLE ringfleet_stays ADD COLUMN {unless present} media_ms BIGINT`,
 		`ALTER TABLE ringfleet_stays ADD COLUMN {unless present} no_media BOOLEAN NOT NULL DEFAULT FALSE`,
-		// The bits of saved.Hearing.
+		// The bits of saved.Draft.Hearing.
 		`ALTER TABLE ringfleet_drafts ADD COLUMN {unless present} hearing INTEGER NOT NULL DEFAULT 0`,
 	},
 }}

@@ -38,15 +38,13 @@ type Draft struct {
 	Taken time.Time // when Event was true, by the clock of this process
 	// Talking means that the talk time is growing, and Staying that the length of a member's stay is.
 	Talking, Staying bool
-	Hearing          Hearing
+	// Hearing has a bit for each user whose time with media is growing.
+	Hearing uint8
 }
 
-// Hearing is the set of users whose times with media are growing.
-type Hearing uint8
-
-// The users of a draft. Their numbers are part of the store's format.
+// The bits of [Draft.Hearing]. Their numbers are part of the store's format.
 const (
-	CallerHears Hearing = 1 << iota
+	CallerHears = 1 << iota
 	CalleeHears
 	MemberHears
 )
@@ -83,7 +81,7 @@ func (d *Draft) After(elapsed time.Duration) *invitation.Event {
 }
 
 // mediaAfter returns a user's time with media after some time. That time grows only together with the talk time.
-func (d *Draft) mediaAfter(user Hearing, media *time.Duration, elapsed time.Duration) *time.Duration {
+func (d *Draft) mediaAfter(user uint8, media *time.Duration, elapsed time.Duration) *time.Duration {
 	if media == nil || !d.Talking || d.Hearing&user == 0 {
 		return media
 	}

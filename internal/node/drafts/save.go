@@ -42,7 +42,7 @@ type shape struct {
 	media                             invitation.MediaResult
 	oneSided, group, talking, staying bool
 	troubles                          uint8 // how many the apps have reported; their other figures are not worth a write
-	hearing                           saved.Hearing
+	hearing                           uint8
 	knowsMedia                        [2]bool
 }
 
@@ -219,7 +219,7 @@ func (s *Saver) compare(
 	return after
 }
 
-func hearingOf(d *call.Draft) (h saved.Hearing) {
+func hearingOf(d *call.Draft) (h uint8) {
 	if d.CallerHears {
 		h |= saved.CallerHears
 	}
