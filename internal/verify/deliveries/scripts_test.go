@@ -24,7 +24,7 @@ func TestAGoodEventAmongThousandsOfRejectedEvents(t *testing.T) {
 	t.Parallel()
 	for _, restarts := range []bool{false, true} {
 		t.Run(fmt.Sprint("restarts=", restarts), func(t *testing.T) {
-			inWorld(t, 1, 100, 20*time.Millisecond, func(w *world) {
+			inBubble(t, 1, 100, 20*time.Millisecond, func(w *world) {
 				node := w.nodes()[0]
 				w.setOutage(refuses)
 				var good *emitted
@@ -46,7 +46,7 @@ func TestAGoodEventAmongThousandsOfRejectedEvents(t *testing.T) {
 
 func TestANewCallWakesAPhoneAtOnceAfterAnOutage(t *testing.T) {
 	t.Parallel()
-	inWorld(t, 1, 100, 20*time.Millisecond, func(w *world) {
+	inBubble(t, 1, 100, 20*time.Millisecond, func(w *world) {
 		node := w.nodes()[0]
 		w.setOutage(http.StatusBadGateway)
 		for range 25 {
@@ -64,7 +64,7 @@ func TestANewCallWakesAPhoneAtOnceAfterAnOutage(t *testing.T) {
 func TestAnEventDoesNotInheritTheWaitOfItsCall(t *testing.T) {
 	t.Parallel()
 	for _, kind := range []invitation.EventKind{invitation.EventCalleeOffline, invitation.EventEnded} {
-		inWorld(t, 1, 100, 20*time.Millisecond, func(w *world) {
+		inBubble(t, 1, 100, 20*time.Millisecond, func(w *world) {
 			w.setOutage(refuses)
 			w.emit(w.nodes()[0], accepts, invitation.EventSent)
 			time.Sleep(70 * time.Second)
@@ -77,7 +77,7 @@ func TestAnEventDoesNotInheritTheWaitOfItsCall(t *testing.T) {
 
 func TestOneFailureOfAPushBesideRejectedEvents(t *testing.T) {
 	t.Parallel()
-	inWorld(t, 1, 100, 50*time.Millisecond, func(w *world) {
+	inBubble(t, 1, 100, 50*time.Millisecond, func(w *world) {
 		node := w.nodes()[0]
 		for range 2_000 {
 			w.emit(node, http.StatusUnprocessableEntity, callEnded)
@@ -91,7 +91,7 @@ func TestOneFailureOfAPushBesideRejectedEvents(t *testing.T) {
 
 func TestOneEventThatIsGoneDisablesNoNode(t *testing.T) {
 	t.Parallel()
-	inWorld(t, 3, 100, time.Millisecond, func(w *world) {
+	inBubble(t, 3, 100, time.Millisecond, func(w *world) {
 		w.emit(w.nodes()[0], http.StatusGone, callEnded)
 		time.Sleep(10 * time.Minute)
 		for _, node := range w.nodes() {
@@ -103,7 +103,7 @@ func TestOneEventThatIsGoneDisablesNoNode(t *testing.T) {
 func TestABillDoesNotWaitForABadEventOfItsCall(t *testing.T) {
 	t.Parallel()
 	for _, bad := range []answer{http.StatusUnprocessableEntity, http.StatusInternalServerError} {
-		inWorld(t, 1, 100, time.Millisecond, func(w *world) {
+		inBubble(t, 1, 100, time.Millisecond, func(w *world) {
 			bill := w.emit(w.nodes()[0], accepts, wholeCall...)
 			w.receiver.set(func() { w.receiver.byEvent[w.emitted[0].id] = bad })
 			w.wantWithin(newBound, bill)
@@ -116,7 +116,7 @@ func TestABillDoesNotWaitForABadEventOfItsCall(t *testing.T) {
 
 func TestAReceiverThatDiesDuringTheBacklogGetsFewRequests(t *testing.T) {
 	t.Parallel()
-	inWorld(t, 1, 1, 20*time.Millisecond, func(w *world) {
+	inBubble(t, 1, 1, 20*time.Millisecond, func(w *world) {
 		w.setOutage(refuses)
 		for range 3_000 {
 			w.emit(w.nodes()[0], accepts, callEnded)

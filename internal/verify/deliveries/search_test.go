@@ -29,7 +29,7 @@ func TestSearch(t *testing.T) {
 					t.Logf("%v\nto replay it: make deliveries DELIVERIESFLAGS='-deliveries.from %d -deliveries.count 1'", p, seed)
 				}
 			}()
-			inWorld(t, p.Nodes, p.Batch, p.Takes, p.play)
+			inBubble(t, p.Nodes, p.Batch, p.Takes, p.play)
 		})
 	}
 }

@@ -74,7 +74,7 @@ type process struct {
 	pausedTill time.Time
 }
 
-func inWorld(t *testing.T, nodes, batch int, takes time.Duration, play func(*world)) {
+func inBubble(t *testing.T, nodes, batch int, takes time.Duration, play func(*world)) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
 		w := &world{t: t, path: filepath.Join(t.TempDir(), "store.db"), batch: batch, began: time.Now()}
