@@ -246,6 +246,7 @@ type Event struct {
 	Invitation        string   `json:"invitation"`
 	CallID            string   `json:"call_id"`
 	Caller            string   `json:"caller"`
+	Callee            string   `json:"callee"`
 	Outcome           string   `json:"outcome"`
 	Member            string   `json:"member"`
 	Reason            string   `json:"reason"`

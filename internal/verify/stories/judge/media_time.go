@@ -84,10 +84,13 @@ func (t *trial) checkMediaTimesOfCall(e Event) {
 	}
 	for _, user := range t.usersIn(e.Invitation) {
 		r := Record{Talk: ms(e.TalkMs), Estimated: e.Estimated}
-		if user == e.Caller {
+		switch user {
+		case e.Caller:
 			r.addMediaTime(e.CallerMediaMs)
-		} else {
+		case e.Callee:
 			r.addMediaTime(e.CalleeMediaMs)
+		default: // a guest whose add has crossed the end of the call
+			continue
 		}
 		t.checkMediaTime("call_ended for "+user, t.legsOf(user, e.Invitation), r)
 	}
