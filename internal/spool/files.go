@@ -12,8 +12,8 @@ import (
 	"strconv"
 )
 
-// This file finds, writes and deletes the files of a spool. A process appends only to a file that it has created, so
-// two processes never mix their lines.
+// This file finds, writes and deletes the files of a spool. A process locks the file that it appends to, and no other
+// process takes a locked file.
 
 // fileName matches the name of a file. The number orders the files of a node.
 var fileName = regexp.MustCompile(`^ringfleet-(\d{6,})-\w+\.spool$`)
@@ -22,8 +22,28 @@ var fileName = regexp.MustCompile(`^ringfleet-(\d{6,})-\w+\.spool$`)
 type Stranded struct {
 	Path   string
 	Reason error
-	// Confirmation makes a process take the file. It is "" if this version cannot read the file.
+	// Confirmation makes a process take the file. It is "" if this version cannot read the file, or if it is in use.
 	Confirmation string
+}
+
+// ErrInUse is the [Stranded.Reason] of a file that a running process appends to.
+var ErrInUse = errors.New("another process still writes it")
+
+// openUnused opens and locks a file for appending.
+func openUnused(path string) (*os.File, error) {
+	f, err := os.OpenFile(path, os.O_RDWR|os.O_APPEND, 0)
+	if err == nil && !tryLock(f) {
+		return nil, errors.Join(ErrInUse, f.Close())
+	}
+	return f, err
+}
+
+func isInUse(path string) bool {
+	f, err := openUnused(path)
+	if err == nil {
+		_ = f.Close() // nothing was written
+	}
+	return errors.Is(err, ErrInUse)
 }
 
 // load takes the files that earlier processes of this node have left.
@@ -44,6 +64,8 @@ func (s *Spool) load() error {
 		switch {
 		case errors.Is(err, errNewer):
 			file.Confirmation = ""
+		case isInUse(file.Path):
+			file.Confirmation, err = "", ErrInUse
 		case s.config.Confirmed.Has(file.Confirmation):
 			err = nil
 		case err == nil:
@@ -112,10 +134,11 @@ func (s *Spool) write(lines []byte) error {
 
 func (s *Spool) create() error {
 	path := filepath.Join(s.config.Directory, fmt.Sprintf("ringfleet-%06d-%s.spool", s.lastNumber+1, rand.Text()[:8]))
-	f, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_EXCL|os.O_APPEND, 0o600)
+	f, err := os.OpenFile(path, os.O_RDWR|os.O_CREATE|os.O_EXCL|os.O_APPEND, 0o600)
 	if err != nil {
 		return fmt.Errorf("cannot create a file in %s: %w", s.config.Directory, errors.Unwrap(err))
 	}
+	tryLock(f) // other processes ignore the file while it is empty
 	if _, err := f.Write(headerOf(s.config.Origin)); err != nil {
 		return errors.Join(err, f.Close(), os.Remove(path))
 	}

@@ -1,6 +1,9 @@
 package spool
 
-import "fmt"
+import (
+	"fmt"
+	"os"
+)
 
 // Origin has the settings of the process that writes a file. They decide which later process takes the file.
 type Origin struct {
@@ -15,7 +18,8 @@ type Origin struct {
 //
 // A mistyped deployment id looks exactly like the id of a staging node, so the id cannot decide. The address tells the
 // nodes of one machine apart, even if they all have the default name. A node whose store and owner have both changed
-// has become part of another deployment.
+// has become part of another deployment. A mistyped name of an SQLite file gives a new store that accepts any node, so
+// the records for an SQLite file that exists go only to that file.
 func (o Origin) whyNot(writer Origin) error {
 	sameOwner := o.Deployment == writer.Deployment && o.Cluster == writer.Cluster
 	sameStore := o.Store == writer.Store
@@ -27,9 +31,16 @@ func (o Origin) whyNot(writer Origin) error {
 	case o.Address != writer.Address:
 		return fmt.Errorf("a node with --client-address %q, --deployment-id %q and the store %s has written it",
 			writer.Address, writer.Deployment, writer.Store)
+	case !sameStore && exists(writer.Store):
+		return fmt.Errorf("it was written for the store %s", writer.Store)
 	case !sameOwner && !sameStore:
 		return fmt.Errorf("a node with --deployment-id %q, the cluster %q and the store %s has written it",
 			writer.Deployment, writer.Cluster, writer.Store)
 	}
 	return nil
+}
+
+func exists(path string) bool {
+	_, err := os.Stat(path)
+	return err == nil
 }

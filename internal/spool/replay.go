@@ -7,7 +7,6 @@ import (
 	"slices"
 
 	"github.com/ringfleet/ringfleet/internal/saved"
-	"github.com/ringfleet/ringfleet/invitation"
 )
 
 // batchSize is the number of changes in one request to the store.
@@ -171,7 +170,7 @@ func (s *Spool) clearIfDone() error {
 		}
 	}
 	clear(s.lines)
-	if len(s.paths) == 0 {
+	if len(s.paths) == 0 && s.failure == nil {
 		return nil
 	}
 	if err := s.deleteFiles(); err != nil {
@@ -179,22 +178,4 @@ func (s *Spool) clearIfDone() error {
 	}
 	s.failure = s.probe()
 	return nil
-}
-
-// Erase removes the waiting events that name a user. Their bytes stay in the files until those are deleted.
-func (s *Spool) Erase(user invitation.User) error {
-	s.mu.Lock()
-	paths := slices.Clone(s.paths)
-	s.mu.Unlock()
-	found := map[string][]saved.Key{}
-	err := readEvents(paths, func(r record) error {
-		if e := decodeEvent(r.event); e != nil && slices.Contains(saved.UsersOf(e), user) {
-			found[r.sink] = append(found[r.sink], r.key)
-		}
-		return nil
-	})
-	for sink, keys := range found {
-		err = errors.Join(err, s.Remove(sink, keys))
-	}
-	return err
 }

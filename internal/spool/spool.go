@@ -195,10 +195,7 @@ type Status struct {
 
 // Status returns the state of the spool.
 func (s *Spool) Status() Status {
-	isGone := func(file Stranded) bool { // its own node may have taken it meanwhile
-		_, err := os.Stat(file.Path)
-		return err != nil
-	}
+	isGone := func(file Stranded) bool { return !exists(file.Path) } // its own node may have taken it meanwhile
 	status := Status{Stranded: slices.DeleteFunc(slices.Clone(s.stranded), isGone)}
 	s.mu.Lock()
 	defer s.mu.Unlock()

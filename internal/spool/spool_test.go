@@ -29,8 +29,18 @@ func must(t *testing.T, err error) {
 	}
 }
 
-// open opens a spool. Opening it again without closing it is a kill.
+var lastOpened = map[string]*spool.Spool{} // by directory
+
+// open kills the last spool in the directory, and opens another one. Close is like a kill, because it writes nothing.
 func open(t *testing.T, config spool.Config) *spool.Spool {
+	if last := lastOpened[config.Directory]; last != nil {
+		last.Close()
+	}
+	lastOpened[config.Directory] = openBeside(t, config)
+	return lastOpened[config.Directory]
+}
+
+func openBeside(t *testing.T, config spool.Config) *spool.Spool {
 	config.Origin, config.Limit = cmp.Or(config.Origin, origin), cmp.Or(config.Limit, 10_000)
 	config.Logger = slog.New(slog.DiscardHandler)
 	s := spool.Open(config)
@@ -248,4 +258,41 @@ func TestAFileOfANewerVersionStays(t *testing.T) {
 	if status := s.Status(); len(status.Stranded) != 1 {
 		t.Errorf("the status is %+v", status)
 	}
+}
+
+func TestTheFileOfARunningProcessIsNotTaken(t *testing.T) {
+	config := spool.Config{Directory: t.TempDir()}
+	running := open(t, config)
+	must(t, running.Add(sink, eventsOf(true, 1)))
+	backlog{}.wantAfterReplay(t, openBeside(t, config), backlog{})
+	must(t, running.Add(sink, eventsOf(true, 2)))
+	backlog{}.wantAfterReplay(t, open(t, config), backlog{1: false, 2: false})
+}
+
+func TestAMistypedSQLiteFileGetsNoRecords(t *testing.T) {
+	config := spool.Config{Directory: t.TempDir(), Origin: origin}
+	config.Origin.Store = filepath.Join(t.TempDir(), "calls.db")
+	must(t, os.WriteFile(config.Origin.Store, nil, 0o600))
+	must(t, open(t, config).Add(sink, eventsOf(true, 1)))
+	mistyped := config
+	mistyped.Origin.Store += "x"
+	backlog{}.wantAfterReplay(t, open(t, mistyped), backlog{})
+	backlog{}.wantAfterReplay(t, open(t, config), backlog{1: false})
+}
+
+func TestAnErasureReachesAFileThatWasNotTaken(t *testing.T) {
+	config := spool.Config{Directory: t.TempDir(), Origin: origin}
+	must(t, open(t, config).Add(sink, eventsOf(true, 1, 2)))
+	other := config
+	other.Origin.Node = "other"
+	must(t, open(t, other).Erase("caller-1"))
+	backlog{}.wantAfterReplay(t, open(t, config), backlog{2: false})
+}
+
+func TestTheFailureEndsWhenTheDirectoryExists(t *testing.T) {
+	config := spool.Config{Directory: filepath.Join(t.TempDir(), "later")}
+	s := open(t, config)
+	must(t, os.Mkdir(config.Directory, 0o700))
+	backlog{}.wantAfterReplay(t, s, backlog{})
+	must(t, s.Status().Failure)
 }

@@ -50,7 +50,7 @@ func (s *Storage) whereRecordsWait() string {
 	case s.spool.Status().Failure != nil:
 		return inMemory + "the spool fails"
 	}
-	return "New records wait in the spool in " + s.config.spoolDirectory() + ", and outlast a restart"
+	return "New records wait in the spool in " + s.config.spoolDirectory() + ", and outlast a restart that keeps that directory"
 }
 
 // Warnings returns sentences about records that do not reach the history, apart from those in [Status.Error].
@@ -81,6 +81,9 @@ func (s *Storage) Warnings() (warnings []string) {
 }
 
 func strandedHint(file spool.Stranded) string {
+	if errors.Is(file.Reason, spool.ErrInUse) {
+		return "leave the file to that process, or stop it and restart this node"
+	}
 	if file.Confirmation == "" {
 		return "upgrade this node"
 	}
