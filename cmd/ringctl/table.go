@@ -125,7 +125,10 @@ func (c *apiClient) devices(devices []*apipb.Device) {
 func (c *apiClient) busy(u *apipb.User) {
 	lines := []string{"BUSY\tREMAINING\tRESPONSE\tCAUSE"}
 	add := func(by string, b *apipb.BusyState) {
-		left := (time.Duration(b.GetRemainingMs()) * time.Millisecond).Round(time.Second)
+		left := (time.Duration(b.GetRemainingMs()) * time.Millisecond).Round(time.Second).String()
+		if len(b.GetCallIds()) > 0 { // nobody knows when a call will end
+			left = "-"
+		}
 		cause := cmp.Or(strings.Join(b.GetCauses(), ", "), "unknown")
 		if ids := b.GetCallIds(); len(ids) > 0 {
 			cause += " (" + strings.Join(ids, ", ") + ")"

@@ -47,7 +47,7 @@ func TestExplain(t *testing.T) {
 			}
 			want := []string{
 				"Do not disturb is on for another 1m0s, so only important calls ring.", "A device is connected.",
-				"It did not ring. The user was busy. The cause is not recorded: do not disturb, " +
+				"It did not ring. The user was busy. The cause is not recorded. It may have been do not disturb, " +
 					"a device that had set busy or refused as busy, or a call that was not found.",
 				"It rang. Nobody answered in time.", "It did not ring. No device connected in time.",
 			}

@@ -62,8 +62,8 @@ func AddBusyCause(r *apipb.CallReport, records []*apipb.HistoryRecord, ongoing [
 		r.Summary += " At that time the user was in the call " + id + "."
 		return
 	}
-	r.Summary += " The cause is not recorded: do not disturb, a device that had set busy or refused as busy, " +
-		"or a call that was not found."
+	r.Summary += " The cause is not recorded. It may have been do not disturb, " +
+		"a device that had set busy or refused as busy, or a call that was not found."
 }
 
 // callAt returns the id of a call that was in progress at a time in ms since 1970, or "".
