@@ -50,8 +50,9 @@ type Config struct {
 	// default is [invitation.DefaultCallGrace]. All nodes of a cluster need the same value.
 	CallGrace time.Duration
 	// NoMediaTimeout ends a call if all its members are connected, and have reported stopped media for this long: 1 s to
-	// 24 h. A member who holds, is away or reports no media keeps the call alive, and so does a guest who rings. The
-	// default is 0, which ends no call. Give all nodes of a cluster the same value, because the shortest one applies.
+	// 24 h. A member who holds, is away or does not report the media keeps the call alive, and so does a guest who
+	// rings. The default is 0, which ends no call. Give all nodes of a cluster the same value, because the
+	// shortest one applies.
 	NoMediaTimeout time.Duration
 	// TicketKeys sign the tickets with which devices prove their calls to another node, or after a restart: 16 bytes or
 	// more each. The first one signs, and all are accepted. All nodes of a cluster need the same keys. By default they

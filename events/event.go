@@ -236,12 +236,12 @@ type Data struct {
 	Media string `json:"media,omitempty"`
 
 	// CallerMediaMs is the part of `talk_ms` in which the caller's app has reported connected media. Hold counts as
-	// connected. It is absent if that app reports no media, and for a group call.
+	// connected. It is absent if that app does not report its media, and for a group call.
 	// In call_ended.
 	CallerMediaMs *int64 `json:"caller_media_ms,omitempty"`
 
 	// CalleeMediaMs is the part of `talk_ms` in which the callee's app has reported connected media. Hold counts as
-	// connected. It is absent if that app reports no media, and for a group call.
+	// connected. It is absent if that app does not report its media, and for a group call.
 	// In call_ended.
 	CalleeMediaMs *int64 `json:"callee_media_ms,omitempty"`
 
@@ -309,7 +309,7 @@ type Data struct {
 	TogetherEstimated bool `json:"together_estimated,omitempty"`
 
 	// MemberMediaMs is the part of `together_ms` in which the member's app has reported connected media from at least
-	// one other member. Hold counts as connected. It is absent if that app reports no media.
+	// one other member. Hold counts as connected. It is absent if that app does not report its media.
 	// In member_left.
 	MemberMediaMs *int64 `json:"member_media_ms,omitempty"`
 

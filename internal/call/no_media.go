@@ -1,6 +1,8 @@
 package call
 
 import (
+	"time"
+
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -29,7 +31,7 @@ func (l *leg) nobodyCanTalk(s *Step) bool {
 	}
 	here := !l.deviceAbsent() && !l.link.silent(s.Now)
 	knowsAll := l.link.doubtedSince == 0 && s.informed() && !l.lacksMembers
-	if !here || !knowsAll || l.awaitsGuests(s.Now) {
+	if !here || !knowsAll || l.awaitsGuests(s.Now) || l.anyPeer(l.hasTakenMediaAlong) {
 		return false
 	}
 	keepsAlive := func(p *peer) bool {
@@ -40,6 +42,19 @@ func (l *leg) nobodyCanTalk(s *Step) bool {
 	return l.anyPeer((*peer).inCall) && !l.anyPeer(keepsAlive)
 }
 
+// departureTime is how far apart a member's departure and the resulting stop of another member's media can be.
+const departureTime = 5 * time.Second
+
+// hasTakenMediaAlong reports whether this device's media has stopped when another member left. The SDK reports such a
+// stop by itself. An app that reports only the media of its first peer may still talk to the remaining members.
+func (l *leg) hasTakenMediaAlong(p *peer) bool {
+	stoppedAt := l.own.answeredAt.Add(l.own.Heard)
+	wasMember := p.goneAt != 0 && p.answered()
+	return wasMember && p.goneAt.Sub(stoppedAt).Abs() <= departureTime && !p.hasTimedOut()
+}
+
+func (p *peer) hasTimedOut() bool { return p.end != nil && p.end.NoMedia }
+
 // cannotTalk reports whether the seat's media has stopped, and its user has not put the call on hold.
 func (o *Occupant) cannotTalk() bool { return o.ReportsStop && !o.Hold }
 
@@ -49,7 +64,7 @@ func (l *leg) noMediaAt(s *Step) Time {
 	if l.noMediaSince == 0 || !l.stage.seated() {
 		return 0
 	}
-	timedOut := func(p *peer) bool { return p.end != nil && p.end.NoMedia && p.goneAt >= l.noMediaSince }
+	timedOut := func(p *peer) bool { return p.hasTimedOut() && p.goneAt >= l.noMediaSince }
 	if l.anyPeer(timedOut) {
 		return s.Now
 	}

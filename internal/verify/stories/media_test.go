@@ -99,6 +99,18 @@ func TestAGroupWithoutMediaEndsAsAWhole(t *testing.T) {
 	p.wantMediaTime("cat", "47 s of 77 s no_media")
 }
 
+// The SDK reports this stop by itself, so the two may still talk if their apps report only the media of the first peer.
+func TestMediaThatStopsWithADepartureEndsNoCall(t *testing.T) {
+	t.Parallel()
+	p := script(t, "no-media=30s"+annAndBenLoseMedia+`
+		  2s ann adds cat
+		  3s cat answers ann
+		 20s ann hangs-up
+		101s ben hangs-up
+	`)
+	p.wantCallEnded("HUNG_UP 100 s")
+}
+
 func TestAGapInTheMediaIsNotCounted(t *testing.T) {
 	t.Parallel()
 	for name, steps := range map[string]string{

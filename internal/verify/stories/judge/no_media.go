@@ -1,6 +1,9 @@
 package judge
 
-import "slices"
+import (
+	"slices"
+	"time"
+)
 
 // This file checks that the no-media timeout ends a call in which nobody can talk, and no other call.
 
@@ -17,7 +20,23 @@ func (c *Chronicle) idle(l *Leg) spans {
 		}
 		active = append(active, a.Span)
 	}
+	stopped := spans{{heard[0].From, Never}}.without(heard)
+	for _, s := range stopped {
+		if c.isNearDeparture(l, s.From) {
+			active = append(active, s)
+		}
+	}
 	return spans{{heard[0].From, min(l.until(), c.End)}}.without(active)
+}
+
+// isNearDeparture reports whether another member may have left a leg's call within 5 s of a time. The manual says that
+// media which stops then keeps the call alive.
+func (c *Chronicle) isNearDeparture(l *Leg, at Time) bool {
+	const near = 5*time.Second + atOnce
+	return slices.ContainsFunc(c.othersOf(l), func(other *Leg) bool {
+		in := c.mayBeIn(other).merged()
+		return len(in) > 0 && other.until()-near <= at && at-near <= in[len(in)-1].To
+	})
 }
 
 // mustCountAsNoMedia returns the times in which the no-media timeout of a call must run.

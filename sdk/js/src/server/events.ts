@@ -95,7 +95,7 @@ export interface EventData {
   no_media?: boolean;
   /**
    * In the `call_ended` of a call of two: the parts of `talk_ms` in which these users' apps have reported connected
-   * media. Each is absent if its app reports no media.
+   * media. Each is absent if its app does not report its media.
    */
   caller_media_ms?: number;
   callee_media_ms?: number;
