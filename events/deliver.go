@@ -72,7 +72,7 @@ func (n *sender) succeed(d *delivery, now time.Time) {
 	}
 	n.health.succeeded(now)
 	n.overload.succeeded(&n.health, d, now)
-	n.merging.succeeded(d, now)
+	n.merging.succeeded(&n.health, d, n.overload.isActive(now), now)
 	n.counts.delivered += uint64(len(d.batch))
 	if d.queue == n.queue {
 		n.failing = false
@@ -106,6 +106,10 @@ func (n *sender) fail(d *delivery, err error, now time.Time) {
 	n.counts.retried += uint64(len(d.batch))
 	f := n.noteFailure(d, err, now)
 	n.warn(d, f, err, now)
+	d.listDelay = n.wait(1)
+	if h := &n.health; f.isPlain() && now.Before(h.after(h.succeededAt, blipTime)) {
+		d.blip = &blip{events: len(d.batch), at: now}
+	}
 	for _, e := range d.batch {
 		delay := n.blame(e, d, f, now)
 		hasOwnRetry := len(d.batch) == 1 && e.failedAlone
@@ -188,12 +192,12 @@ func (n *sender) blame(e *entry, d *delivery, f failure, now time.Time) time.Dur
 	othersGetThrough := e.answers != h.answers
 	e.attempts++
 	e.answers, e.chain.hasNews = h.answers, false
-	e.failedBesideSuccess = f.isPlain() && now.Before(h.after(h.succeededAt, blipTime))
+	e.blip = d.blip
 	staysWhole := f.isPlain() && !d.isBlameless && e.failures+1 < n.overload.wholeTries(now)
 	switch {
 	case staysWhole:
 		e.failures++
-		return n.wait(1)
+		return d.listDelay
 	case len(d.batch) > 1:
 		e.failures = min(max(e.failures+1, tryInPart), tryAlone)
 		if len(d.batch) <= parts {
@@ -202,7 +206,7 @@ func (n *sender) blame(e *entry, d *delivery, f failure, now time.Time) time.Dur
 		if f.rejected {
 			return 0
 		}
-		return n.wait(1)
+		return d.listDelay
 	}
 	e.failedAlone = true
 	isUnexplained := e.failures < tryInPart && !othersGetThrough

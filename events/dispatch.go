@@ -26,6 +26,10 @@ type delivery struct {
 	isBlameless bool
 	isMerged    bool   // see merging
 	answers     uint64 // health.answers at its start
+
+	// These fields are set by a failure.
+	listDelay time.Duration // until the next attempt. It is the same for all events, so that they stay together
+	blip      *blip
 }
 
 // load counts the deliveries in progress. Each field after the first counts a part of them.
@@ -195,7 +199,7 @@ func (n *sender) takeWaiting(q *queue, now time.Time) *delivery {
 			return d
 		}
 	}
-	if n.merging.tries > 0 {
+	if n.merging.isActive(now) {
 		if mayRetry {
 			merged := pick{lines: []lineName{lineSingles, lineParts, lineAgain}, limit: n.config.Batch}
 			if batch := q.take(merged, now); len(batch) > 0 {
@@ -219,7 +223,7 @@ func (n *sender) takeProbe(q *queue, now time.Time) *delivery {
 		{lines: []lineName{lineSingles, lineParts, lineWaiting}, limit: 1, newest: !n.last.newest},
 		{lines: []lineName{lineAgain}, limit: 1},
 	}
-	if c := q.lines[lineAgain].first; c != nil && c.head.attempts == 1 && c.head.failedBesideSuccess {
+	if c := q.lines[lineAgain].first; c != nil && c.head.attempts == 1 && c.head.blip != nil {
 		picks = picks[1:] // its success would reveal an overload
 	}
 	d := takeFirst(q, now, picks...)

@@ -27,7 +27,8 @@ const (
 	urgentProbeGap  = 2  // 1 s
 	waitingProbeGap = 5  // 2.5 s
 	newProbeGap     = 10 // 5 s
-	mergeBreak      = 10 // 5 s; see merging
+	mergeTime       = 10 // 5 s; see merging
+	mergeBreak      = 10 // 5 s
 	blipTime        = 10 // 5 s; see overload
 	goneTime        = 20 // 10 s; for so long no request must succeed before the sink is disabled
 )

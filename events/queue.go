@@ -31,10 +31,9 @@ type entry struct {
 	attempts int       // failed deliveries
 	// failures counts only the deliveries that may have failed because of this event. See tryInPart.
 	failures    int
-	failedAlone bool // a delivery of only this event has failed, if only as a probe
-	// failedBesideSuccess means that another delivery has succeeded shortly before the last failure.
-	failedBesideSuccess bool
-	answers             uint64 // health.answers at the last failure
+	failedAlone bool   // a delivery of only this event has failed, if only as a probe
+	blip        *blip  // its last failure, if an overload may be the cause
+	answers     uint64 // health.answers at the last failure
 
 	wakes    bool // a back end may wake a phone because of it
 	inFlight bool // a delivery is under way

@@ -2,6 +2,8 @@ package events_test
 
 import (
 	"net/http"
+	"slices"
+	"strings"
 	"sync/atomic"
 	"testing"
 	"testing/synctest"
@@ -59,6 +61,35 @@ func TestAMendedReceiverGetsListsAgain(t *testing.T) {
 		time.Sleep(31 * time.Second) // one by one they would need 150 s
 		if queued := s.Status()[0].Queued; queued > 0 {
 			t.Errorf("%d events wait", queued)
+		}
+	})
+}
+
+// TestBadEventsAmongManyNewEvents: neither they nor one stray failure may look like an overload.
+func TestBadEventsAmongManyNewEvents(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		const bound = 16 * time.Second // of a new event beside one that fails
+		r, strayAt := &receiver{t: t}, time.Now().Add(5*time.Second)
+		r.answer = func(batch []events.Message) (int, string, time.Duration) {
+			r.mu.Lock()
+			defer r.mu.Unlock()
+			if slices.ContainsFunc(batch, func(m events.Message) bool { return strings.HasSuffix(m.Data.Caller, "00") }) {
+				return http.StatusInternalServerError, "", 20 * time.Millisecond
+			}
+			if time.Now().After(strayAt) {
+				strayAt = strayAt.Add(time.Hour)
+				return http.StatusBadGateway, "", 20 * time.Millisecond
+			}
+			return http.StatusOK, "", 20 * time.Millisecond
+		}
+		s := stream(t, events.Config{Sinks: []events.SinkConfig{r.sink("crm")}})
+		for call := range 8_000 {
+			s.Emit(event(call+1, invitation.EventEnded))
+			time.Sleep(5 * time.Millisecond)
+		}
+		time.Sleep(bound)
+		if queued := s.Status()[0].Queued; queued != 80 {
+			t.Errorf("%d events wait, want only the 80 bad events", queued)
 		}
 	})
 }

@@ -45,12 +45,19 @@ func (l *leg) nobodyCanTalk(s *Step) bool {
 // departureTime is how far apart a member's departure and the resulting stop of another member's media can be.
 const departureTime = 5 * time.Second
 
-// hasTakenMediaAlong reports whether this device's media has stopped when another member left. The SDK reports such a
-// stop by itself. An app that reports only the media of its first peer may still talk to the remaining members.
-func (l *leg) hasTakenMediaAlong(p *peer) bool {
-	stoppedAt := l.own.answeredAt.Add(l.own.Heard)
-	wasMember := p.goneAt != 0 && p.answered()
-	return wasMember && p.goneAt.Sub(stoppedAt).Abs() <= departureTime && !p.hasTimedOut()
+// hasTakenMediaAlong reports whether the media of all remaining members has stopped when another member left. The SDK
+// reports such a stop by itself. An app that reports only the media of its first peer may still talk to the others.
+func (l *leg) hasTakenMediaAlong(gone *peer) bool {
+	if gone.goneAt == 0 || !gone.answered() || gone.hasTimedOut() {
+		return false
+	}
+	lastSign := min(gone.answeredAt.Add(gone.Held), gone.goneAt) // a lost member keeps its seat for a while
+	stoppedThen := func(s *seat) bool {
+		at := s.answeredAt.Add(s.Heard)
+		return lastSign.Add(-departureTime) <= at && at <= gone.goneAt.Add(departureTime)
+	}
+	stoppedApart := func(p *peer) bool { return p.inCall() && !stoppedThen(&p.seat) }
+	return stoppedThen(&l.own) && !l.anyPeer(stoppedApart)
 }
 
 func (p *peer) hasTimedOut() bool { return p.end != nil && p.end.NoMedia }

@@ -19,7 +19,7 @@ func (s *Spool) Erase(user invitation.User) error {
 		err = errors.Join(err, s.Remove(sink, keys))
 	}
 	for _, file := range s.stranded {
-		if !errors.Is(file.Reason, errNewer) {
+		if writer, unread := readOrigin(file.Path); unread == nil && s.config.Origin.mayShareUsers(writer) {
 			err = errors.Join(err, eraseInStranded(file.Path, user))
 		}
 	}

@@ -40,6 +40,12 @@ func (o Origin) whyNot(writer Origin) error {
 	return nil
 }
 
+// mayShareUsers reports whether two processes may belong to one deployment, although one setting is wrong.
+func (o Origin) mayShareUsers(writer Origin) bool {
+	sameOwner := o.Deployment == writer.Deployment && o.Cluster == writer.Cluster
+	return sameOwner || o.Store == writer.Store
+}
+
 func exists(path string) bool {
 	_, err := os.Stat(path)
 	return err == nil

@@ -283,6 +283,9 @@ func TestAMistypedSQLiteFileGetsNoRecords(t *testing.T) {
 func TestAnErasureReachesAFileThatWasNotTaken(t *testing.T) {
 	config := spool.Config{Directory: t.TempDir(), Origin: origin}
 	must(t, open(t, config).Add(sink, eventsOf(true, 1, 2)))
+	staging := config
+	staging.Origin.Deployment, staging.Origin.Store = "staging", "/b.db"
+	must(t, open(t, staging).Erase("caller-2"))
 	other := config
 	other.Origin.Node = "other"
 	must(t, open(t, other).Erase("caller-1"))

@@ -102,10 +102,13 @@ func TestAGroupWithoutMediaEndsAsAWhole(t *testing.T) {
 // The SDK reports this stop by itself, so the two may still talk if their apps report only the media of the first peer.
 func TestMediaThatStopsWithADepartureEndsNoCall(t *testing.T) {
 	t.Parallel()
-	p := script(t, "no-media=30s"+annAndBenLoseMedia+`
+	p := script(t, `no-media=30s
+		  0s ann dials ben
+		  1s ben answers ann
 		  2s ann adds cat
 		  3s cat answers ann
 		 20s ann hangs-up
+		 20s ben loses-media
 		101s ben hangs-up
 	`)
 	p.wantCallEnded("HUNG_UP 100 s")

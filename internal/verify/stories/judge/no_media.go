@@ -20,17 +20,15 @@ func (c *Chronicle) idle(l *Leg) spans {
 		}
 		active = append(active, a.Span)
 	}
-	stopped := spans{{heard[0].From, Never}}.without(heard)
-	for _, s := range stopped {
-		if c.isNearDeparture(l, s.From) {
-			active = append(active, s)
-		}
-	}
 	return spans{{heard[0].From, min(l.until(), c.End)}}.without(active)
 }
 
-// isNearDeparture reports whether another member may have left a leg's call within 5 s of a time. The manual says that
-// media which stops then keeps the call alive.
+// stoppedByDeparture returns the times without media that have begun when another member may have left.
+func (c *Chronicle) stoppedByDeparture(l *Leg) spans {
+	stopped := spans{{l.From, Never}}.without(c.heard(l))
+	return slices.DeleteFunc(stopped, func(s Span) bool { return !c.isNearDeparture(l, s.From) })
+}
+
 func (c *Chronicle) isNearDeparture(l *Leg, at Time) bool {
 	const near = 5*time.Second + atOnce
 	return slices.ContainsFunc(c.othersOf(l), func(other *Leg) bool {
@@ -48,7 +46,7 @@ func (c *Chronicle) mustCountAsNoMedia(call string) (all spans) {
 	for _, l := range c.legsIn(call) {
 		alive = append(alive, c.mayBeIn(l).without(c.idle(l))...)
 		for _, other := range c.othersOf(l) {
-			all = append(all, c.idle(l).common(c.idle(other))...)
+			all = append(all, c.idle(l).without(c.stoppedByDeparture(l)).common(c.idle(other))...)
 		}
 	}
 	return all.without(alive)
