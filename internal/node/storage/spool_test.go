@@ -139,8 +139,12 @@ func TestProductionLeavesTheRecordsOfStaging(t *testing.T) {
 		wantTexts(t, s.log, "spool file not taken")
 		s.wantCalls(2)
 		s.path = filepath.Join(filepath.Dir(s.path), "staging.db")
-		s.run(0, staging)
+		// The node cannot tell which of the two files is the mistyped one, so it asks.
+		confirmation := "spool=" + filepath.Base(s.spoolFiles()[0])
+		wantTexts(t, s.run(0, staging).Warnings, "it was written for the store", "--history-confirm "+confirmation)
 		wantTexts(t, s.log, "store has no history yet")
+		s.wantCalls(0)
+		s.run(0, func(c *ringfleet.Config) { staging(c); c.HistoryConfirm = confirmation })
 		s.wantCalls(3)
 	})
 }
