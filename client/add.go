@@ -78,6 +78,9 @@ func (call *Call) Transfer(ctx context.Context, user invitation.User, options Ca
 	add.Transfer, add.Returns = true, options.Returns
 	switch _, err = call.c.sendAdd(limited, add); {
 	case err == nil:
+		call.c.mu.Lock()
+		call.transfer = add
+		call.c.mu.Unlock()
 		call.HangUp("")
 	case errors.Is(err, errors.ErrUnsupported):
 		err = causeError(invitation.GroupsUnsupported)
@@ -87,6 +90,30 @@ func (call *Call) Transfer(ctx context.Context, user invitation.User, options Ca
 		go call.c.cancelAdd(*add)
 	}
 	return err
+}
+
+// TakeBack stops the ring of a [Call.Transfer] that has succeeded. The call then rings this user again, as a new [Call]
+// that is [Call.Returned]. The transfer does not need the option Returns. TakeBack gives up after 15 s.
+//
+// The error is [invitation.AlreadyAccept] if the other user has taken the call, [invitation.AlreadyEnd] if nobody waits
+// any more, and [invitation.NotStarted] if this call was not transferred. Further errors are as for [Call.Add].
+func (call *Call) TakeBack(ctx context.Context) error {
+	transfer := read(call, func() *invitation.Add { return call.transfer })
+	if transfer == nil {
+		return invitation.NotStarted
+	}
+	ctx, cancel := context.WithTimeout(ctx, addTimeout)
+	defer cancel()
+	add := *transfer
+	add.TakeBack = true
+	n, err := call.c.sendAdd(ctx, &add)
+	if err != nil && !errors.Is(err, errors.ErrUnsupported) {
+		return err
+	}
+	if n == nil || !n.Local.Terminal() || n.Local == invitation.LocalAcceptedByRemote { // the node is too old
+		return causeError(invitation.GroupsUnsupported)
+	}
+	return nil
 }
 
 // Returned reports whether this call is a transfer of this user that has come back, and why. [Call.Peer] waits in it.

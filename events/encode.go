@@ -30,6 +30,7 @@ func (c *Config) encodeLate(e *invitation.Event, spent time.Duration) Encoded {
 			Reason: e.Reason.String(), Video: e.Video, Separate: e.Separate, Interrupts: e.Interrupts, Missed: e.Missed,
 			CallerName: e.CallerProfile.Name, CallerPicture: e.CallerProfile.Picture,
 			CalleeName: e.CalleeProfile.Name, CalleePicture: e.CalleeProfile.Picture, Others: e.Others,
+			ReturnReason: string(e.ReturnReason),
 		},
 	}
 	d := &m.Data

@@ -129,6 +129,11 @@ type Data struct {
 	// In the events of an invitation.
 	Others int `json:"others,omitempty,string"`
 
+	// ReturnReason is set if the invitation brings a transfer back to the user who has made it. It is `declined`, `busy`,
+	// `unanswered`, `unreachable` or `taken_back`. See docs/apps/groups.md#a-transfer-that-returns.
+	// In the events of an invitation.
+	ReturnReason string `json:"return_reason,omitempty"`
+
 	// RemainingMs is the time left until the invitation's current state times out.
 	// In sent, callee_offline, ringing, caller_offline.
 	RemainingMs int64 `json:"remaining_ms,omitempty"`

@@ -53,7 +53,7 @@ func (g *Gateway) add(
 	}
 	var prepared *invitation.Addition
 	var why invitation.Cause
-	if !add.Cancel {
+	if !add.Cancel && !add.TakeBack {
 		prepared, why = g.addition(ctx, user, device, send)
 	}
 	notice, err := backend.Add(ctx, user, device, add, prepared, why)

@@ -12,6 +12,7 @@ type Add struct {
 	Transfer, Consulted bool // as in [Adder]
 	Cancel              bool
 	Returns             bool // as in [Adder]
+	TakeBack            bool // with the Key of a transfer: the ring stops, and the call returns at once
 }
 
 // Adder describes an [Add] in the invitation that the [Agent] sends for it. The zero value means that the invitation does
@@ -40,6 +41,7 @@ const (
 	ReturnBusy        ReturnReason = "busy"
 	ReturnUnanswered  ReturnReason = "unanswered"  // the call has rung until its time was over
 	ReturnUnreachable ReturnReason = "unreachable" // the user is offline, does not exist, or has lost the connection
+	ReturnTakenBack   ReturnReason = "taken_back"  // the user who has made the transfer has taken it back
 )
 
 // shownRoster returns the roster for the callee's devices.

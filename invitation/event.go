@@ -118,6 +118,8 @@ type Event struct {
 	Team bool
 	// Others is the number of users who are in the group call or ring for it, besides the caller and the callee.
 	Others int
+	// ReturnReason is set if the invitation brings a transfer back to the user who has made it.
+	ReturnReason ReturnReason
 	// MemberHashes is for the history, and its format is private. In an ended event it identifies the users who were in
 	// the group call or rang for it. In a member_left it identifies the users whom the member has met in this stay.
 	MemberHashes string

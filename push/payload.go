@@ -62,4 +62,6 @@ type Payload struct {
 	// Transferred is the user whom the caller hands over with a transfer, and TransferredName is that user's name.
 	Transferred     invitation.User `json:"transferred,omitempty"`
 	TransferredName string          `json:"transferred_name,omitempty"`
+	// ReturnReason is set if the call is a transfer that comes back to the user who has made it.
+	ReturnReason invitation.ReturnReason `json:"return_reason,omitempty"`
 }

@@ -42,6 +42,11 @@ func answerAnywhere(
 			return found, apierror.Ended(found)
 		case found.GetStage() == apipb.Stage_STAGE_ENDED:
 			return found, nil
+		case how.accept && found.GetCallId() != "":
+			return nil, apierror.Refused(invitation.Forbidden, 0, &invitation.Refusal{
+				Cause:   invitation.GroupsUnsupported,
+				Message: "the invitation leads into a group call, which only an app can enter. It goes on ringing",
+			}, "the accept")
 		case answered || found.GetCalleeDevice() == string(invitation.Agent): // the caller's device is about to confirm
 			if err := rpc.WaitToPoll(ctx); err != nil {
 				return nil, err

@@ -35,6 +35,7 @@ func (b backend) Add(
 		LingerMs: rpc.DurationMs(add.Timers.Linger), Cause: string(why), CallId: add.To[:],
 	}
 	r.Adder.Returns = add.Transfer && add.Returns
+	r.TakeBack = add.TakeBack
 	if why == "" && prepared != nil {
 		r.CallGroup = []byte(prepared.Seats)
 		adder := facts.Device{User: user, Name: device}

@@ -20,7 +20,7 @@ func (a Add) encode(id uint64) *clientpb.ClientFrame {
 	return &clientpb.ClientFrame{Frame: &clientpb.ClientFrame_Add{Add: &clientpb.Add{
 		RequestId: id, InvitationId: a.To.String(), User: string(a.User), Key: a.Key, Content: a.Content,
 		Timers: requestTimers(a.Timers), Transfer: a.Transfer, Consulted: a.Consulted, Cancel: a.Cancel,
-		Returns: a.Returns,
+		Returns: a.Returns, TakeBack: a.TakeBack,
 	}}}
 }
 
@@ -28,7 +28,7 @@ func addFrame(m *clientpb.Add) (ClientFrame, error) {
 	return requestFrame("add", m.GetRequestId(), Add{invitation.Add{
 		To: callID(m.GetInvitationId()), User: invitation.User(m.GetUser()), Key: m.GetKey(), Content: m.GetContent(),
 		Timers: parseTimers(m.GetTimers()), Transfer: m.GetTransfer(), Consulted: m.GetConsulted(), Cancel: m.GetCancel(),
-		Returns: m.GetReturns(),
+		Returns: m.GetReturns(), TakeBack: m.GetTakeBack(),
 	}})
 }
 

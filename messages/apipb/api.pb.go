@@ -421,7 +421,10 @@ type Invitation struct {
 	Team bool `protobuf:"varint,28,opt,name=team,proto3" json:"team,omitempty"`
 	// For an invitation into a group call, in ListUserOutcomes: the other users who were in the call or rang for it when
 	// the callee was called. Only user and name are set.
-	Members       []*clientpb.CallMember `protobuf:"bytes,29,rep,name=members,proto3" json:"members,omitempty"`
+	Members []*clientpb.CallMember `protobuf:"bytes,29,rep,name=members,proto3" json:"members,omitempty"`
+	// While an invitation into a group call has no outcome: the id of that call. AcceptInvitation cannot take such an
+	// invitation.
+	CallId        string `protobuf:"bytes,30,opt,name=call_id,json=callId,proto3" json:"call_id,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -657,6 +660,13 @@ func (x *Invitation) GetMembers() []*clientpb.CallMember {
 		return x.Members
 	}
 	return nil
+}
+
+func (x *Invitation) GetCallId() string {
+	if x != nil {
+		return x.CallId
+	}
+	return ""
 }
 
 // UserInvitation is an invitation of a user, from the user's side.
@@ -6212,7 +6222,7 @@ const file_ringfleet_api_v1_api_proto_rawDesc = "" +
 	"\x04code\x18\x01 \x01(\x0e2+.ringfleet.client.v1.InvitationApiCallErrorR\x04code\x12\x1c\n" +
 	"\tretryable\x18\x02 \x01(\bR\tretryable\x12$\n" +
 	"\x0eretry_after_ms\x18\x03 \x01(\rR\fretryAfterMs\x12\x14\n" +
-	"\x05cause\x18\x04 \x01(\tR\x05cause\"\xa2\b\n" +
+	"\x05cause\x18\x04 \x01(\tR\x05cause\"\xbb\b\n" +
 	"\n" +
 	"Invitation\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x16\n" +
@@ -6251,7 +6261,8 @@ const file_ringfleet_api_v1_api_proto_rawDesc = "" +
 	"\x05video\x18\x1a \x01(\bR\x05video\x12\x16\n" +
 	"\x06missed\x18\x1b \x01(\bR\x06missed\x12\x12\n" +
 	"\x04team\x18\x1c \x01(\bR\x04team\x129\n" +
-	"\amembers\x18\x1d \x03(\v2\x1f.ringfleet.client.v1.CallMemberR\amembers\"}\n" +
+	"\amembers\x18\x1d \x03(\v2\x1f.ringfleet.client.v1.CallMemberR\amembers\x12\x17\n" +
+	"\acall_id\x18\x1e \x01(\tR\x06callId\"}\n" +
 	"\x0eUserInvitation\x12-\n" +
 	"\x04side\x18\x01 \x01(\x0e2\x19.ringfleet.client.v1.SideR\x04side\x12<\n" +
 	"\n" +

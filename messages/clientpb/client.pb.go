@@ -6625,7 +6625,8 @@ type Roster struct {
 	Members []*CallMember `protobuf:"bytes,3,rep,name=members,proto3" json:"members,omitempty"`
 	// Only in a RemoteView: the invitation brings back a call that this device's user has transferred to this user.
 	ReturnedFrom string `protobuf:"bytes,4,opt,name=returned_from,json=returnedFrom,proto3" json:"returned_from,omitempty"`
-	// With returned_from: "declined", "busy", "unanswered" or "unreachable". Later versions may add reasons.
+	// With returned_from: "declined", "busy", "unanswered", "unreachable" or "taken_back". Later versions may add
+	// reasons.
 	ReturnReason  string `protobuf:"bytes,5,opt,name=return_reason,json=returnReason,proto3" json:"return_reason,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -6858,7 +6859,10 @@ type Add struct {
 	// Cancels this user's ring of that user. It is not an error if there is none.
 	Cancel bool `protobuf:"varint,9,opt,name=cancel,proto3" json:"cancel,omitempty"`
 	// With transfer: if nobody takes the call, this device's user rings again. Older nodes ignore it.
-	Returns       bool `protobuf:"varint,10,opt,name=returns,proto3" json:"returns,omitempty"`
+	Returns bool `protobuf:"varint,10,opt,name=returns,proto3" json:"returns,omitempty"`
+	// With the key of a transfer: the user stops ringing, and the call returns to this device's user at once. Older nodes
+	// ignore it, and answer with the state of the ring.
+	TakeBack      bool `protobuf:"varint,11,opt,name=take_back,json=takeBack,proto3" json:"take_back,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -6959,6 +6963,13 @@ func (x *Add) GetCancel() bool {
 func (x *Add) GetReturns() bool {
 	if x != nil {
 		return x.Returns
+	}
+	return false
+}
+
+func (x *Add) GetTakeBack() bool {
+	if x != nil {
+		return x.TakeBack
 	}
 	return false
 }
@@ -7856,7 +7867,7 @@ const file_ringfleet_client_v1_client_proto_rawDesc = "" +
 	"\n" +
 	"cancelable\x18\v \x01(\bR\n" +
 	"cancelable\x12U\n" +
-	"\x12microphone_silence\x18\f \x01(\x0e2&.ringfleet.client.v1.MicrophoneSilenceR\x11microphoneSilence\"\xaa\x02\n" +
+	"\x12microphone_silence\x18\f \x01(\x0e2&.ringfleet.client.v1.MicrophoneSilenceR\x11microphoneSilence\"\xc7\x02\n" +
 	"\x03Add\x12\x1d\n" +
 	"\n" +
 	"request_id\x18\x01 \x01(\x04R\trequestId\x12#\n" +
@@ -7869,7 +7880,8 @@ const file_ringfleet_client_v1_client_proto_rawDesc = "" +
 	"\tconsulted\x18\b \x01(\bR\tconsulted\x12\x16\n" +
 	"\x06cancel\x18\t \x01(\bR\x06cancel\x12\x18\n" +
 	"\areturns\x18\n" +
-	" \x01(\bR\areturns\"\xf8\x01\n" +
+	" \x01(\bR\areturns\x12\x1b\n" +
+	"\ttake_back\x18\v \x01(\bR\btakeBack\"\xf8\x01\n" +
 	"\bAddState\x12\x1d\n" +
 	"\n" +
 	"request_id\x18\x01 \x01(\x04R\trequestId\x12A\n" +

@@ -3862,6 +3862,8 @@ type Event struct {
 	// In a call_ended event: the two users' times with media. Each is absent if it is not known.
 	CallerMediaUs *int64 `protobuf:"varint,50,opt,name=caller_media_us,json=callerMediaUs,proto3,oneof" json:"caller_media_us,omitempty"`
 	CalleeMediaUs *int64 `protobuf:"varint,51,opt,name=callee_media_us,json=calleeMediaUs,proto3,oneof" json:"callee_media_us,omitempty"`
+	// As in Adder.
+	ReturnReason  string `protobuf:"bytes,52,opt,name=return_reason,json=returnReason,proto3" json:"return_reason,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -4251,6 +4253,13 @@ func (x *Event) GetCalleeMediaUs() int64 {
 		return *x.CalleeMediaUs
 	}
 	return 0
+}
+
+func (x *Event) GetReturnReason() string {
+	if x != nil {
+		return x.ReturnReason
+	}
+	return ""
 }
 
 // EventCallee is the Go type invitation.CalleeResult.
@@ -7761,10 +7770,12 @@ type DeviceAdd struct {
 	// The URL of the user's picture.
 	Picture string `protobuf:"bytes,15,opt,name=picture,proto3" json:"picture,omitempty"`
 	// The limits of the device. 0 stands for the limit of the node that receives the request.
-	MaxOutgoing   uint32  `protobuf:"varint,16,opt,name=max_outgoing,json=maxOutgoing,proto3" json:"max_outgoing,omitempty"`
-	SendRate      float64 `protobuf:"fixed64,17,opt,name=send_rate,json=sendRate,proto3" json:"send_rate,omitempty"`
-	SendBurst     uint32  `protobuf:"varint,18,opt,name=send_burst,json=sendBurst,proto3" json:"send_burst,omitempty"`
-	PairRate      uint32  `protobuf:"varint,19,opt,name=pair_rate,json=pairRate,proto3" json:"pair_rate,omitempty"`
+	MaxOutgoing uint32  `protobuf:"varint,16,opt,name=max_outgoing,json=maxOutgoing,proto3" json:"max_outgoing,omitempty"`
+	SendRate    float64 `protobuf:"fixed64,17,opt,name=send_rate,json=sendRate,proto3" json:"send_rate,omitempty"`
+	SendBurst   uint32  `protobuf:"varint,18,opt,name=send_burst,json=sendBurst,proto3" json:"send_burst,omitempty"`
+	PairRate    uint32  `protobuf:"varint,19,opt,name=pair_rate,json=pairRate,proto3" json:"pair_rate,omitempty"`
+	// As in ringfleet.client.v1.Add.
+	TakeBack      bool `protobuf:"varint,20,opt,name=take_back,json=takeBack,proto3" json:"take_back,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -7930,6 +7941,13 @@ func (x *DeviceAdd) GetPairRate() uint32 {
 		return x.PairRate
 	}
 	return 0
+}
+
+func (x *DeviceAdd) GetTakeBack() bool {
+	if x != nil {
+		return x.TakeBack
+	}
+	return false
 }
 
 // PreparedAdd is the response of the methods PrepareAddHere and FindClaim. At most one field is set.
@@ -9534,7 +9552,7 @@ const file_ringfleet_peer_v1_peer_proto_rawDesc = "" +
 	"\tdelivered\x18\x03 \x01(\v2 .ringfleet.peer.v1.InvitationIdsH\x00R\tdeliveredB\t\n" +
 	"\amessage\"!\n" +
 	"\rInvitationIds\x12\x10\n" +
-	"\x03ids\x18\x01 \x03(\fR\x03ids\"\xf3\r\n" +
+	"\x03ids\x18\x01 \x03(\fR\x03ids\"\x98\x0e\n" +
 	"\x05Event\x120\n" +
 	"\x04kind\x18\x01 \x01(\x0e2\x1c.ringfleet.peer.v1.EventKindR\x04kind\x12#\n" +
 	"\rinvitation_id\x18\x02 \x01(\fR\finvitationId\x12\x13\n" +
@@ -9598,7 +9616,8 @@ const file_ringfleet_peer_v1_peer_proto_rawDesc = "" +
 	"\x06others\x180 \x01(\rR\x06others\x12#\n" +
 	"\rmember_hashes\x181 \x01(\tR\fmemberHashes\x12+\n" +
 	"\x0fcaller_media_us\x182 \x01(\x03H\x00R\rcallerMediaUs\x88\x01\x01\x12+\n" +
-	"\x0fcallee_media_us\x183 \x01(\x03H\x01R\rcalleeMediaUs\x88\x01\x01B\x12\n" +
+	"\x0fcallee_media_us\x183 \x01(\x03H\x01R\rcalleeMediaUs\x88\x01\x01\x12#\n" +
+	"\rreturn_reason\x184 \x01(\tR\freturnReasonB\x12\n" +
 	"\x10_caller_media_usB\x12\n" +
 	"\x10_callee_media_us\"\x9e\x02\n" +
 	"\vEventCallee\x12#\n" +
@@ -9934,7 +9953,7 @@ const file_ringfleet_peer_v1_peer_proto_rawDesc = "" +
 	"\x04ring\x18\x01 \x01(\fR\x04ring\x12\x17\n" +
 	"\aring_ms\x18\x02 \x01(\rR\x06ringMs\x12\x18\n" +
 	"\amembers\x18\x03 \x03(\tR\amembers\x12\x16\n" +
-	"\x06cancel\x18\x04 \x01(\bR\x06cancel\"\xb4\x04\n" +
+	"\x06cancel\x18\x04 \x01(\bR\x06cancel\"\xd1\x04\n" +
 	"\tDeviceAdd\x12\x12\n" +
 	"\x04user\x18\x01 \x01(\tR\x04user\x12.\n" +
 	"\x05adder\x18\x02 \x01(\v2\x18.ringfleet.peer.v1.AdderR\x05adder\x12\x17\n" +
@@ -9957,7 +9976,8 @@ const file_ringfleet_peer_v1_peer_proto_rawDesc = "" +
 	"\tsend_rate\x18\x11 \x01(\x01R\bsendRate\x12\x1d\n" +
 	"\n" +
 	"send_burst\x18\x12 \x01(\rR\tsendBurst\x12\x1b\n" +
-	"\tpair_rate\x18\x13 \x01(\rR\bpairRate\"B\n" +
+	"\tpair_rate\x18\x13 \x01(\rR\bpairRate\x12\x1b\n" +
+	"\ttake_back\x18\x14 \x01(\bR\btakeBack\"B\n" +
 	"\vPreparedAdd\x12\x1d\n" +
 	"\n" +
 	"call_group\x18\x01 \x01(\fR\tcallGroup\x12\x14\n" +

@@ -44,6 +44,10 @@ func (h *Handlers) addForDevice(ctx context.Context, r *peerpb.DeviceAdd) (*apip
 		found, err := h.cancelAdd(ctx, key, r)
 		return &apipb.AddMemberResponse{Invitation: found}, err
 	}
+	if r.GetTakeBack() {
+		found, err := h.takeBack(ctx, key)
+		return &apipb.AddMemberResponse{Invitation: found}, err
+	}
 	found, err := h.stateOfAdd(ctx, key)
 	switch {
 	case err != nil:
@@ -183,9 +187,15 @@ func (g *guest) knowsCallee() bool {
 	return !g.terms.Adds.For.Transfer || !silent || time.Since(g.began) >= calleeWait
 }
 
+// hasConfirmed reports whether the agent has confirmed an accept of a single invitation.
+func (c *call) hasConfirmed() bool {
+	saved := c.local.Save().Invitations
+	return len(saved) > 0 && saved[0].Confirmed != ""
+}
+
 // awaitVerdict waits briefly for the outcome if the agent has confirmed an accept.
 func (c *call) awaitVerdict(ctx context.Context) {
-	if saved := c.local.Save().Invitations; len(saved) > 0 && saved[0].Confirmed != "" {
+	if c.hasConfirmed() {
 		ctx, cancel := context.WithTimeout(ctx, verdictWait)
 		defer cancel()
 		_ = c.local.Wait(ctx) // after a timeout the device asks again
@@ -240,6 +250,7 @@ type endedAdds struct {
 type endedAdd struct {
 	result    *apipb.Invitation
 	concluded <-chan struct{} // closed when the members know the result
+	back      *returnNote
 }
 
 func (e *endedAdds) put(id invitation.ID, add endedAdd) {

@@ -56,6 +56,9 @@ func (h *Handlers) ringMember(
 		return nil, refusal
 	}
 	send.Video, send.ChannelId, send.CallerName = g.Video, g.ChannelID, g.Members[0].Name
+	if m := g.Find(returned.From); m != nil {
+		m.Rings = false // the members wait for that user only until the return has begun
+	}
 	adds := g.Addition(terms.Callee)
 	adds.For.Returned = returned
 	sent, err := h.sendAdding(ctx, send, adds)
@@ -76,6 +79,7 @@ type guest struct {
 	legID atomic.Value     // the id by which the adder's devices know the call, as a string
 
 	leaving leaving
+	back    *returnNote
 	found   atomic.Pointer[[]invitation.User] // a copy of members, as of the last renewal that found the call
 
 	began time.Time
@@ -103,7 +107,7 @@ func startGuest(c *call) *guest {
 	g := &guest{call: c, announced: make(chan struct{}), ended: make(chan struct{}), stopped: make(chan struct{})}
 	g.terms = invitation.Terms{ID: c.key.id(), Caller: c.key.caller, Device: Device, Callee: c.local.Callee(), Adds: adds}
 	g.began, g.reminders = time.Now(), make(chan []string, invitation.MaxMembers)
-	g.told = []invitation.User{c.key.caller}
+	g.told, g.back = []invitation.User{c.key.caller}, new(returnNote)
 	if c.resuming.Load() {
 		g.searchUntil = g.began.Add(guestLease)
 	}
@@ -309,7 +313,7 @@ func (g *guest) ringsFor(member invitation.User, legID []byte) bool {
 func (g *guest) keepResult() {
 	if g != nil && g.terms.Adds.For.Device != "" && g.call.admitted() {
 		a := g.call.agent.agents
-		a.endedAdds.put(g.terms.ID, endedAdd{fromClient(&g.terms, g.call.local), g.stopped})
+		a.endedAdds.put(g.terms.ID, endedAdd{fromClient(&g.terms, g.call.local), g.stopped, g.back})
 		a.config.Outcomes.KeepID(g.terms.ID)
 	}
 }

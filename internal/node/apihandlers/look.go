@@ -112,6 +112,9 @@ func invitationOf(v *invitation.View, now invitation.Time) *apipb.Invitation {
 		CalleeName: v.CalleeProfile.Name, CalleePicture: v.CalleeProfile.Picture,
 		Video: v.Terms.Video, Missed: v.Stage == invitation.Ended && outcomes.MissedView(v), Team: outcomes.IsTeam(v.Terms),
 	}
+	if r := outcomes.RosterOf(v.Terms); r != nil && v.Stage != invitation.Ended {
+		out.CallId = r.ID.String()
+	}
 	if v.Stage != invitation.Ended && v.Deadline > now {
 		out.RemainingMs = rpc.DurationMs(v.Deadline.Sub(now))
 	}

@@ -4,6 +4,7 @@ import (
 	"context"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"connectrpc.com/connect"
@@ -72,14 +73,38 @@ func (g *guest) giveBack(ofAgent context.Context) bool {
 
 // tryReturn makes one attempt. It reports whether the return has begun, or cannot begin at all.
 func (g *guest) tryReturn(ctx context.Context) (done bool) {
+	g.setWait(ctx, g.waiting(), guestLease) // they must wait while the attempts go on
+	_, err := g.beginReturn(ctx, returnReason(g.call.local.State(), g.call.local.Reason()))
+	return !mayPass(err)
+}
+
+// beginReturn is [agents.beginReturn] for this transfer. It notes the id of the return.
+func (g *guest) beginReturn(ctx context.Context, why invitation.ReturnReason) (*apipb.Invitation, error) {
+	ring, err := g.call.agent.agents.beginReturn(ctx, g.waiting(), &g.terms, g.call.local.Content(), why)
+	if id, invalid := invitation.ParseID(ring.GetId()); invalid == nil {
+		g.back.known.Store(&id)
+	}
+	return ring, err
+}
+
+// returnNote has the id of a transfer's return. It outlasts the transfer, because the adder may ask later.
+type returnNote struct{ known atomic.Pointer[invitation.ID] }
+
+// id returns the zero id if no return has begun. n may be nil.
+func (n *returnNote) id() invitation.ID {
+	if n == nil || n.known.Load() == nil {
+		return invitation.ID{}
+	}
+	return *n.known.Load()
+}
+
+// waiting returns the users in whose name the transfer may return.
+func (g *guest) waiting() []invitation.User {
 	var found []invitation.User
 	if last := g.found.Load(); last != nil {
 		found = *last
 	}
-	waiting := mayWait(&g.terms, found)
-	g.setWait(ctx, waiting, guestLease) // they must wait while the attempts go on
-	l := g.call.local
-	return g.call.agent.agents.beginReturn(ctx, waiting, &g.terms, l.Content(), returnReason(l.State(), l.Reason()))
+	return mayWait(&g.terms, found)
 }
 
 // mayWait returns the users in whose name a transfer may return. The order is fixed, because the id of the return
@@ -92,22 +117,23 @@ func mayWait(t *invitation.Terms, found []invitation.User) (users []invitation.U
 	return slices.DeleteFunc(users, func(u invitation.User) bool { return u == t.Caller })
 }
 
-// beginReturn rings the adder in the name of the first waiting user who is in the call. It reports whether the return
-// has begun, or cannot begin at all.
+// beginReturn rings the adder in the name of the first waiting user who is in the call. It returns that ring. If the
+// transfer has returned before, it returns the earlier ring, and rings nobody again.
 func (a *agents) beginReturn(
 	ctx context.Context, waiting []invitation.User, t *invitation.Terms, content string, why invitation.ReturnReason,
-) (done bool) {
+) (*apipb.Invitation, error) {
 	how := invitation.Adder{Returned: invitation.Return{From: t.Callee, Reason: why}}
 	for _, member := range waiting {
-		_, err := a.config.Nodes.Follow(ctx, invitation.ShardOf(member), rpc.ReturnTransfer, &peerpb.DeviceAdd{
+		response, err := a.config.Nodes.Follow(ctx, invitation.ShardOf(member), rpc.ReturnTransfer, &peerpb.DeviceAdd{
 			User: string(member), CallId: t.Adds.Roster.ID[:], Member: string(t.Caller), Key: t.ID.String(),
 			Content: content, Adder: peerwire.AdderMessage(how),
 		})
 		if connect.CodeOf(err) != connect.CodeNotFound {
-			return !mayPass(err)
+			ring, _ := response.(*apipb.AddMemberResponse)
+			return ring.GetInvitation(), err
 		}
 	}
-	return false // a member may be between two nodes
+	return nil, apierror.Unavailable("no member of the call was found, but one may be between two nodes: retry")
 }
 
 // returnID returns the id of the invitation with which a transfer returns in the name of a member.

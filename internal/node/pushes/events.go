@@ -104,7 +104,7 @@ func newPayload(kind push.Kind, t *invitation.Terms) push.Payload {
 	return push.Payload{
 		Kind: kind, Invitation: t.ID.String(), CallUUID: t.ID.CallUUID(), Caller: t.Caller, Callee: t.Callee,
 		ChannelID: t.ChannelID, CallerName: t.Profile.Name, CallerPicture: t.Profile.Picture, Video: t.Video,
-		Others: outcomes.Others(outcomes.RosterOf(t), t.Caller),
+		Others: outcomes.Others(outcomes.RosterOf(t), t.Caller), ReturnReason: t.Adds.Adder().Returned.Reason,
 	}
 }
 

@@ -3812,6 +3812,10 @@ func (e *encoder) writeAdd(m *clientpb.Add) {
 		e.name(`"returns":`)
 		e.bool(v)
 	}
+	if v := m.GetTakeBack(); v {
+		e.name(`"takeBack":`)
+		e.bool(v)
+	}
 	e.end('}')
 }
 
@@ -3849,6 +3853,9 @@ func (d *decoder) readAdd(m *clientpb.Add) *clientpb.Add {
 		case "returns":
 			d.once(&seen, 9)
 			m.Returns = d.bool()
+		case "takeBack", "take_back":
+			d.once(&seen, 10)
+			m.TakeBack = d.bool()
 		default:
 			d.fail()
 		}

@@ -77,7 +77,7 @@ func eventMessage(e *events.Undelivered) *peerpb.Event {
 		Unattended: e.Unattended, Missed: e.Missed, DecidedUs: e.Decided,
 		Estimated: e.Estimated, Correction: e.Correction, UnconfirmedUs: microseconds(e.Unconfirmed), Media: uint32(e.Media),
 		CallerQuality: wire.EncodeQuality(e.CallerQuality), CalleeQuality: wire.EncodeQuality(e.CalleeQuality),
-		Team: e.Team, Others: uint32(e.Others), MemberHashes: e.MemberHashes,
+		Team: e.Team, Others: uint32(e.Others), MemberHashes: e.MemberHashes, ReturnReason: string(e.ReturnReason),
 		CallerMediaUs: optionalMicroseconds(e.CallerMediaTime), CalleeMediaUs: optionalMicroseconds(e.CalleeMediaTime),
 	}
 	if c := e.GroupCall; c != nil {
@@ -156,6 +156,7 @@ func event(p *peerpb.Event) (*events.Undelivered, error) {
 	e.CallerMediaTime, e.CalleeMediaTime = optionalDuration(p.CallerMediaUs), optionalDuration(p.CalleeMediaUs)
 	e.Team, e.MemberHashes = p.GetTeam(), p.GetMemberHashes()
 	e.Others = int(min(p.GetOthers(), invitation.MaxRoster))
+	e.ReturnReason = invitation.ReturnReason(p.GetReturnReason())
 	var errs [11]error
 	e.Kind, errs[0] = enum[invitation.EventKind](p.GetKind(), invitation.EventKinds, "event")
 	e.ID, errs[1] = parseID(p.GetInvitationId())
