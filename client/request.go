@@ -23,6 +23,7 @@ type pending struct {
 	call        invitation.Call  // not changed once sent
 	resumedCall *invitation.Call // for a send that the node may have received: call plus the invitation's state
 	sent        bool             // it was sent, on any connection
+	unanswered  int32            // the transmissions that no node has answered with "try again"
 	inv         *common          // nil for a query
 	waiters     *waiter
 	retryAt     time.Duration        // when it is repeated, on the client's clock
@@ -131,7 +132,7 @@ func (c *Client) dropCanceledSend(p *pending) bool {
 		return false
 	}
 	l := p.inv.local
-	mayExist := !l.id().IsZero() || l.hasOwnKey() || p.sent && p.maybeReceived() != nil
+	mayExist := !l.id().IsZero() || l.hasOwnKey() || p.call.Resumed != nil || p.unanswered > 0
 	if l.cancel == nil || mayExist {
 		return false
 	}
@@ -158,7 +159,10 @@ func (c *Client) sendRequest(p *pending) {
 		call = &p.call
 	}
 	if p.inv == nil || !p.inv.expected() && !c.unsupported(p) {
-		p.sent = c.send(invitation.Up{Call: call}) || p.sent
+		if c.send(invitation.Up{Call: call}) {
+			p.sent = true
+			p.unanswered++
+		}
 	}
 	c.armTimer(p.retryAt)
 }
@@ -167,6 +171,7 @@ func (c *Client) sendRequest(p *pending) {
 // about as soon as an unanswered request would be, because the node may learn of the invitation at any moment.
 func (c *Client) retryLater(p *pending, a *invitation.Answer) {
 	p.retryCode, p.refusal = a.Error, a.Refusal
+	p.unanswered = max(p.unanswered-1, 0)
 	wait := p.interval
 	if p.call.Request != invitation.Send {
 		wait /= 2 // sendRequest doubled it

@@ -124,8 +124,10 @@ interface Pending {
   readonly recovery: boolean;
   /** It was sent, on any connection. */
   sent: boolean;
-  /** The node answered "try again", and the request was not repeated since. */
-  busy: boolean;
+  /** The number of transmissions that no node has answered with "try again". */
+  unanswered: number;
+  /** The client has canceled this Send, because its time was over. */
+  timedOut?: true;
   sentAt: number;
   next: number;
   /** The interval between `next` and the following retry. */
@@ -148,6 +150,8 @@ const enum Time {
   Refusal = 4_000,
   /** The default of the node's grace. */
   Grace = 30_000,
+  /** For this long after its time is over, a Send that may ring is repeated although the node rejects it. */
+  Abandon = 30_000,
   /** How long NOT_FOUND is not final after the node asked for the invitation. */
   Recovery = 5_000,
   /**
@@ -188,6 +192,10 @@ export const outcomeOf = (c: Machine, answer?: Answer): Outcome => {
   const accepted = c.state === (c.caller ? State.CallerAccepted : State.CalleeAccepted);
   return { outcome: accepted ? "accepted" : "refused", response: c.response, ...(c.reason && { reason }) } as Outcome;
 };
+
+/** Cancels an invitation that no node has. */
+const withdraw = (c: InvitationRecord): Output =>
+  update(c, readView({ state: localStates[State.Canceled], reason: "CALLER_CANCELED", settled: true }, true));
 
 /** Copies the names and flags of a view. A view that lacks one of them does not clear it. */
 const learnDetails = (c: InvitationRecord, view: View) => {
@@ -267,7 +275,7 @@ export function newInvitationTable(host: Host) {
       body: { requestId: `${++lastRequestId}`, ...fields },
       recovery,
       sent: false,
-      busy: false,
+      unanswered: 0,
       sentAt: 0,
       next: 0,
       wait: Time.MinRetry,
@@ -282,16 +290,18 @@ export function newInvitationTable(host: Host) {
       if (!ended(p.call)) applyOutput(p.call, fail(p.call, "FORBIDDEN", ""), { cause: "GROUPS_UNSUPPORTED", message });
       return;
     }
-    p.busy = false;
     p.sentAt = now();
     p.next = p.sentAt + p.wait;
     if (p.sentAt >= fastRetryUntil) p.wait = Math.min(2 * p.wait, Time.MaxRetry);
-    if (host.send({ [p.kind]: p.body })) p.sent = true;
+    if (host.send({ [p.kind]: p.body })) {
+      p.sent = true;
+      p.unanswered++;
+    }
     host.wakeAt(p.next);
   };
 
   /** Whether a node may have received the Send p, although it has not answered OK. */
-  const maybeReceived = (p: Pending) => !!p.body.resumed || (p.sent && !p.busy);
+  const maybeReceived = (p: Pending) => p.recovery || p.unanswered > 0;
 
   /**
    * If a Send has no state, a node restarts its full time limit. So an overdue Send states that its time has run out.
@@ -496,6 +506,13 @@ export function newInvitationTable(host: Host) {
     if (!view.remainingMs || remainingMs! > 0) receiveView({ ...view, remainingMs }, false, true);
   };
 
+  /** Ends a canceled invitation whose Send was just answered with "try again", unless it may still ring. */
+  const abandon = (p: Pending) => {
+    const c = p.call;
+    if (!maybeReceived(p)) applyOutput(c, p.timedOut ? fail(c, "UNAVAILABLE", "") : withdraw(c));
+    else if (now() >= c.sendUntil! + Time.Abandon) applyOutput(c, forget(c));
+  };
+
   const receiveAnswer = (a: Answer) => {
     const p = pending.find(({ body }) => body.requestId === a.requestId);
     if (!p) return;
@@ -509,10 +526,11 @@ export function newInvitationTable(host: Host) {
     const busy = error === "UNAVAILABLE" || (error === "LIMIT_EXCEEDED" && !first);
     const unknownYet = lost && kind === "query" && ignoreNotFound(c);
     if (busy || (error === "NOT_FOUND" && !unknownYet && kind !== "send" && recovering(c))) {
-      p.busy = true;
+      p.unanswered = Math.max(p.unanswered - 1, 0);
       const wait = kind === "send" ? p.wait : p.wait / 2; // it was doubled when p was sent
       p.next = now() + Math.max(a.retryAfterMs || 0, wait / 2) + (Math.random() * wait) / 2;
       host.wakeAt(p.next);
+      if (first && c.ending) abandon(p);
       return;
     }
     pending = pending.filter((other) => other !== p);
@@ -650,9 +668,7 @@ export function newInvitationTable(host: Host) {
     cancel(c: InvitationRecord, late?: boolean) {
       c.late = c.late || late;
       const out = cancel(c);
-      const canceled = () =>
-        update(c, readView({ state: localStates[State.Canceled], reason: "CALLER_CANCELED", settled: true }, true));
-      if (!out.error && !endUnsent(c, canceled)) applyOutput(c, out);
+      if (!out.error && !endUnsent(c, () => withdraw(c))) applyOutput(c, out);
       return out.error;
     },
 
@@ -773,7 +789,9 @@ export function newInvitationTable(host: Host) {
     tick(connected: boolean) {
       unansweredSends().forEach((p) => {
         const c = p.call;
-        if (!c.ending && due(c.sendUntil!) && !endUnsent(c, () => fail(c, "UNAVAILABLE", ""))) invitations.cancel(c);
+        if (c.ending || !due(c.sendUntil!)) return;
+        p.timedOut = true;
+        if (!endUnsent(c, () => fail(c, "UNAVAILABLE", ""))) invitations.cancel(c);
       });
       if (!connected) return;
       pending.forEach((p) => {

@@ -44,6 +44,9 @@ final class Invitations extends SessionPart {
   /// The answer NOT_FOUND is not final for this long after a Retell.
   static const _recoveryMs = 5000;
 
+  /// For this long after its time is over, a Send that may ring is repeated although the node rejects it.
+  static const _abandonMs = 30000;
+
   /// If the client received nothing for this long before it gave up its connection, it assumes that the system had
   /// paused the app.
   static const _pausedMs = 60000;
@@ -266,12 +269,26 @@ final class Invitations extends SessionPart {
       ErrorCode.notFound => kind != RequestKind.send && now < (record.retoldAt ?? -_recoveryMs) + _recoveryMs,
       _ => false,
     };
-    if (retry) return _requests.postpone(request, error?.retryAfter);
+    if (retry) {
+      _requests.postpone(request, error?.retryAfter);
+      if (record is Outgoing && isFirstSend && record.machine.ending) _abandon(record, request);
+      return;
+    }
     _requests.remove(request);
     final view = View.within(answer);
     if (isFirstSend) return _sendAnswered(record, answer, view?.side == Side.caller ? view : null);
     if (view != null && view.id == record.id) _receiveView(view);
     if (error != null && !request.isRecovery) _apply(record, record.machine.rejected(error.code));
+  }
+
+  /// Ends a canceled invitation whose Send was just answered with "try again", unless it may still ring.
+  void _abandon(Outgoing record, Request send) {
+    final machine = record.machine;
+    if (!send.maybeReceived) {
+      _apply(record, send.timedOut ? machine.fail(ErrorCode.unavailable) : machine.withdraw(Reason.callerCanceled));
+    } else if (now >= record.sendUntil + _abandonMs) {
+      _apply(record, machine.forget());
+    }
   }
 
   void _sendAnswered(InvitationRecord record, Json answer, View? view) {
@@ -342,6 +359,7 @@ final class Invitations extends SessionPart {
     for (final record in _requests.firstSends.map((request) => request.record).whereType<Outgoing>()) {
       _failIfUnsupported(record);
       if (record.machine.ended || record.machine.ending || !session.scheduler.isDue(record.sendUntil)) continue;
+      _requests.find(record, RequestKind.send)?.timedOut = true;
       _isUnsent(record) ? _apply(record, record.machine.fail(ErrorCode.unavailable)) : cancel(record);
     }
     if (session.welcome == null) return;

@@ -24,8 +24,11 @@ final class Request {
   /// Whether it was written to any connection.
   bool _sent = false;
 
-  /// Whether the node has answered "try again", and the request was not repeated since.
-  bool _postponed = false;
+  /// Whether the client has canceled this Send, because its time was over.
+  bool timedOut = false;
+
+  /// The number of transmissions that no node has answered with "try again".
+  int _unanswered = 0;
   int? _triedAt;
   int? _next;
 
@@ -35,7 +38,7 @@ final class Request {
   bool get isFirstSend => kind == RequestKind.send && !isRecovery;
 
   /// Whether a node may have acted on the request, although it has not answered OK.
-  bool get maybeReceived => _fields.containsKey('resumed') || (_sent && !_postponed);
+  bool get maybeReceived => isRecovery || _unanswered > 0;
 }
 
 /// Repeats requests until they are answered (docs/clients/protocol.md, "Requests").
@@ -77,16 +80,17 @@ final class Requests {
     if (resetWait) request._wait = _minWaitMs;
     if (request.record case final Outgoing outgoing when request.kind == RequestKind.send) {
       if (outgoing.isUnsupported) return;
-      if (request.maybeReceived || request.isRecovery) request._fields['resumed'] = outgoing.resumed;
+      if (request.maybeReceived) request._fields['resumed'] = outgoing.resumed;
     }
     request
-      .._postponed = false
       .._triedAt = now
       .._next = _session.scheduler.wakeIn(request._wait);
     if (now >= _fastUntil) request._wait = min(2 * request._wait, _maxWaitMs);
-    request._sent |= _session.send({
+    final isSent = _session.send({
       request.kind.name: {'requestId': request.id, ...request._fields},
     });
+    request._sent |= isSent;
+    if (isSent) request._unanswered++;
   }
 
   /// Transmits a request for the first time, unless it was removed or was already transmitted after a Welcome.
@@ -98,7 +102,7 @@ final class Requests {
   void postpone(Request request, Duration? retryAfter) {
     final wait = request.kind == RequestKind.send ? request._wait : request._wait ~/ 2;
     request
-      .._postponed = true
+      .._unanswered = max(request._unanswered - 1, 0)
       .._next = _session.scheduler.wakeIn(max<int>(retryAfter?.inMilliseconds ?? 0, wait ~/ 2) + jitter(wait ~/ 2));
   }
 

@@ -4,6 +4,8 @@ extension Invitations {
     private static let minResend = Duration.milliseconds(250)
     /// For this long after a Retell the answer NOT_FOUND is not final.
     private static let recovery = Duration.seconds(5)
+    /// For this long after its time is over, a Send that may ring is repeated although the node rejects it.
+    private static let abandonTime = Duration.seconds(30)
 
     func receive(_ frame: ServerFrame) {
         if let answer = frame.answer { receive(answer) }
@@ -125,7 +127,9 @@ extension Invitations {
         let record = request.record
         let error = RingfleetError.Code(wire: answer.error)
         if isTemporary(error, for: request) {
-            return requests.postpone(request, for: Duration(wire: answer.retryAfterMs))
+            requests.postpone(request, for: Duration(wire: answer.retryAfterMs))
+            if request.isFirstSend && record.machine.isEnding { abandon(request) }
+            return
         }
         requests.remove { $0 === request }
         if request.isFirstSend { return receiveAnswerToSend(answer, error, for: record) }
@@ -134,6 +138,15 @@ extension Invitations {
             receive(view, record.direction)
         }
         if let error, !request.isRecovery { step(record) { $0.rejected(error) } }
+    }
+
+    /// Ends a canceled invitation whose Send was just answered with "try again", unless it may still ring.
+    private func abandon(_ send: Requests.Pending) {
+        if !send.mayHaveArrived {
+            step(send.record) { send.hasTimedOut ? $0.fail(.unavailable) : $0.withdraw(.callerCanceled) }
+        } else if let deadline = send.record.sendDeadline, now >= deadline + Self.abandonTime {
+            step(send.record) { $0.forget() }
+        }
     }
 
     private func isTemporary(_ error: RingfleetError.Code?, for request: Requests.Pending) -> Bool {

@@ -257,6 +257,7 @@ final class Invitations: SessionPart {
         }
         for send in requests.firstSends where !send.record.machine.isEnding {
             guard scheduler.isDue(send.record.sendDeadline) else { continue }
+            send.hasTimedOut = true
             if send.mayHaveArrived { cancel(send.record) } else { step(send.record) { $0.fail(.unavailable) } }
         }
         requests.tick(holdingSends: holdsSends())

@@ -9,8 +9,10 @@ final class Requests {
         fileprivate var body: Request
         /// When it was last sent, on any connection.
         fileprivate(set) var sentAt: Duration?
-        /// The node has answered "try again", and the request was not repeated since.
-        fileprivate var isPostponed = false
+        /// The client has canceled this Send, because its time was over.
+        var hasTimedOut = false
+        /// The number of transmissions that no node has answered with "try again".
+        fileprivate var unanswered = 0
         fileprivate var next: Duration?
         fileprivate var interval = Requests.firstInterval
 
@@ -24,7 +26,7 @@ final class Requests {
         var isFirstSend: Bool { kind == .send && !isRecovery }
 
         /// Whether a node may have taken this Send, although none has said so.
-        var mayHaveArrived: Bool { body.resumed != nil || (sentAt != nil && !isPostponed) }
+        var mayHaveArrived: Bool { isRecovery || unanswered > 0 }
     }
 
     private static let firstInterval = Duration.seconds(1)
@@ -70,10 +72,10 @@ final class Requests {
         guard session.welcome != nil else { return }
         if request.kind == .send && request.record.isUnsupported(by: session.welcome) { return }
         if resetInterval { request.interval = Self.firstInterval }
-        if request.kind == .send && (request.mayHaveArrived || request.isRecovery) {
+        if request.kind == .send && request.mayHaveArrived {
             request.body.resumed = request.record.resumed(at: now)
         }
-        request.isPostponed = false
+        request.unanswered += 1
         request.sentAt = now
         request.next = now + request.interval
         if now >= fastUntil { request.interval = min(request.interval * 2, Self.maxInterval) }
@@ -85,7 +87,7 @@ final class Requests {
     func postpone(_ request: Pending, for retryAfter: Duration?) {
         // The interval was doubled when the request was sent. Only a Send backs off that fast.
         let half = request.interval / (request.kind == .send ? 2 : 4)
-        request.isPostponed = true
+        request.unanswered = max(request.unanswered - 1, 0)
         request.next = now + max(retryAfter ?? .zero, half) + half.jittered
     }
 

@@ -133,7 +133,10 @@ internal class Invitations(private val session: Session) {
             when {
                 record.isUnsupported -> failUnsupported(record)
                 record.machine.ending || !timers.isDue(record.sendUntil) -> Unit
-                send.maybeReceived -> cancel(record)
+                send.maybeReceived -> {
+                    send.timedOut = true
+                    cancel(record)
+                }
                 else -> apply(record, record.machine.endHere(Phase.FAILED, "UNAVAILABLE"))
             }
         }
@@ -303,12 +306,28 @@ internal class Invitations(private val session: Session) {
             "NOT_FOUND" -> request.kind != RequestKind.SEND && timers.now < record.recoveringUntil
             else -> false
         }
-        if (tryAgain) return request.postpone(answer.uint32("retryAfterMs"))
+        if (tryAgain) {
+            request.postpone(answer.uint32("retryAfterMs"))
+            if (request.isFirstSend && record.machine.ending) abandon(request)
+            return
+        }
         requests.removeAll { it === request }
         val view = View.find(answer)?.takeIf { it.forCaller == record.isCaller }
         if (request.isFirstSend) return receiveSendAnswer(record, answer, view)
         if (view?.id == record.id) applyView(record, view)
         if (error.isNotEmpty() && !request.recovery) apply(record, record.machine.rejected(error))
+    }
+
+    /** Ends a canceled invitation whose Send was just answered with "try again", unless it may still ring. */
+    private fun abandon(send: Requests.Request) {
+        val record = send.record
+        val output = when {
+            send.maybeReceived && timers.now - ABANDON_MS < record.sendUntil -> return
+            send.maybeReceived -> record.machine.forget()
+            send.timedOut -> record.machine.endHere(Phase.FAILED, "UNAVAILABLE")
+            else -> record.machine.endHere(Phase.CANCELED, reason = "CALLER_CANCELED")
+        }
+        apply(record, output)
     }
 
     private fun receiveSendAnswer(record: Record, answer: Json, view: View?) {
@@ -349,6 +368,9 @@ internal class Invitations(private val session: Session) {
     private companion object {
         const val MIN_RESEND_MS = 250L
         const val RECOVERY_MS = 5_000
+
+        /** For this long after its time is over, a Send that may ring is repeated although the node rejects it. */
+        const val ABANDON_MS = 30_000
 
         /**
          * If the client received nothing for this long before it gave up its connection, it assumes that the system had

@@ -42,11 +42,11 @@ internal class Requests(private val session: Session) {
         /** A Send that answers a Retell. The app does not wait for it. */
         val recovery: Boolean,
     ) {
-        /** It was sent, on any connection. */
-        private var sent = false
+        /** The number of transmissions that no node has answered with "try again". */
+        private var unanswered = 0
 
-        /** The node has answered "try again", and the request was not repeated since. */
-        private var postponed = false
+        /** The client has canceled this Send, because its time was over. */
+        var timedOut = false
 
         /** The interval after the next transmission. */
         private var waitMs = MIN_RETRY_MS
@@ -59,16 +59,15 @@ internal class Requests(private val session: Session) {
         val isFirstSend: Boolean get() = kind == RequestKind.SEND && !recovery
 
         /** Whether a node may have this Send, although it has not answered OK. */
-        val maybeReceived: Boolean get() = "resumed" in fields.fields || (sent && !postponed)
+        val maybeReceived: Boolean get() = recovery || unanswered > 0
 
         fun transmit() {
             if (kind == RequestKind.SEND && record.isUnsupported) return
             val now = timers.now
-            postponed = false
             sentAt = now
             nextAt = timers.wakeAfter(waitMs)
             if (now >= fastRetryUntil) waitMs = minOf(2 * waitMs, MAX_RETRY_MS)
-            if (session.send(kind.frameName, Json.of("requestId" to id) + fields)) sent = true
+            if (session.send(kind.frameName, Json.of("requestId" to id) + fields)) unanswered++
         }
 
         /** Does nothing before the first [transmit], or if that was less than [minGapMs] ago. */
@@ -80,7 +79,7 @@ internal class Requests(private val session: Session) {
         }
 
         fun postpone(retryAfterMs: Long) {
-            postponed = true
+            unanswered = maxOf(unanswered - 1, 0)
             val interval = if (kind == RequestKind.SEND) waitMs else waitMs / 2 // the transmission has doubled it
             nextAt = timers.wakeAfter(maxOf(retryAfterMs, interval / 2) + jitter(interval / 2))
         }
