@@ -52,6 +52,24 @@ func (l *leg) cannotTell(now Time, p *peer) bool {
 	}
 }
 
+// mayTalkOn reports whether a missing member may still be talking to another one, although this device has lost all
+// media. It heard both after their connections had failed, so the fault can be its own.
+func (l *leg) mayTalkOn(s *Step, p *peer) bool {
+	heardToTheEnd := func(o *peer) bool {
+		heardWhileMissing := l.mutedAt(o) > o.lastTrace(s.Now).Add(tolerance)
+		return heardWhileMissing && s.Now < l.mayReturnUntil(s, o)
+	}
+	lostAllMedia := l.stage == talking && l.own.Media == invitation.MediaStopped
+	return lostAllMedia && !l.anyConnected(s.Now) && heardToTheEnd(p) && l.countPeers(heardToTheEnd) > 1
+}
+
+// cutOff reports whether this leg's user has lost all members, and two of them may go on without that user.
+func (l *leg) cutOff(s *Step) bool {
+	keptForOthers := func(p *peer) bool { return s.reached(l.seatLostAt(s, p)) && l.mayTalkOn(s, p) }
+	mayReturn := func(p *peer) bool { return p.seatKept() && !keptForOthers(p) }
+	return l.anyPeer(keptForOthers) && !l.anyPeer(mayReturn) && !l.awaitsGuests(s.Now)
+}
+
 // judgesOthers reports whether this home may decide that another seat is lost.
 //
 // A home whose own device is missing does not, because the device may have a newer home. The home of a user who has

@@ -52,6 +52,7 @@ type claiming struct {
 
 	askedAt Time // when the leg has asked for the claim; see unclaimed and askForNews
 	taken   bool // the directory has answered with a claim
+	closed  bool // the directory has answered that the call is over; see givenUpAt
 }
 
 // renewClaim sends the claim of the leg's call if that is due.
@@ -73,9 +74,13 @@ func (l *leg) renewClaim(s *Step) {
 	l.sendToFirstUsers(s, &Claim{Group: l.describeGroup(s.Now)})
 }
 
-// closeClaim tells the directory that an open call is over, so that no send of its founder leads into it any more.
+// closeClaim tells the directory that a call is over. Then no send of its founder leads into an open call any more, and
+// a lost member who returns learns of the end (claim_news.go).
 func (l *leg) closeClaim(s *Step) {
-	if l.group != nil && l.group.Open() {
+	if l.group == nil {
+		return
+	}
+	if l.group.Open() || l.anyPeer(func(p *peer) bool { return p.status == ticket.Lost }) {
 		l.sendToFirstUsers(s, &Claim{Group: withoutSeats(l.describeGroup(s.Now))})
 	}
 }
@@ -163,6 +168,7 @@ func (h *Home) receiveClaim(s *Step, c *Claim) {
 			l.disown(s, c)
 		}
 	case !c.Rejects:
+		l.noteClosed(c)
 		if c.grants(user, own) {
 			l.stopWaiting(s)
 		}

@@ -4,11 +4,14 @@ import (
 	"slices"
 
 	"github.com/ringfleet/ringfleet/internal/call/ticket"
+	"github.com/ringfleet/ringfleet/invitation"
 )
 
 // A leg that is new to its home knows only the members in its ticket. They may all have left since, after they had
 // added others. Then no home answers the leg, and only the claim shows that the call goes on. A leg of a group asks for
 // the claim. A leg of a call of two gets it when its end passes the directory.
+//
+// The claim also shows that the call is over, if all members were lost and their homes have forgotten it.
 //
 // The leg needs no wait for the answer, because a home that has heard nobody delays its events by eventDelay.
 
@@ -35,5 +38,36 @@ func (l *leg) noteNews(c *Claim) {
 	}
 	if !l.anyPeer((*peer).heard) && slices.ContainsFunc(c.Group.Members, unexpected) {
 		l.lacksMembers = true
+	}
+}
+
+// noteClosed notes an answer that a home has reported the end of the call.
+func (l *leg) noteClosed(c *Claim) {
+	isAnswer := l.group.claiming.askedAt != 0 && len(c.Group.Members) > 1
+	seats := slices.ContainsFunc(c.Group.Members, func(m ticket.Member) bool { return seatedOrLost(&m) })
+	if isAnswer && !seats {
+		l.group.claiming.closed = true
+	}
+}
+
+// givenUpAt returns when a leg ends because the other homes have given up the call while its device was away; 0: never.
+// They may have been wrong. So the leg goes on if another home answers, or if its device has media.
+func (l *leg) givenUpAt() Time {
+	g := l.group
+	awayForLong := g.mayBeReported && l.stage == talking
+	showsLife := l.own.Media == invitation.MediaConnected || g.ringRenewed || l.anyPeer((*peer).heard)
+	if !g.claiming.closed || !awayForLong || showsLife {
+		return 0
+	}
+	return g.claiming.askedAt.Add(matchTime)
+}
+
+// endIfGivenUp drops the leg without an event, because the back end has all of them. It closes the claim, which the
+// leg's own claim has opened again, because a further member may return.
+func (l *leg) endIfGivenUp(s *Step) {
+	if s.reached(l.givenUpAt()) {
+		l.endCall(s, invitation.CallEnd{Reason: invitation.CallLost, By: l.side}, endedBefore)
+		l.sendToFirstUsers(s, &Claim{Group: withoutSeats(l.describeGroup(s.Now))})
+		l.dismiss(s)
 	}
 }

@@ -49,7 +49,7 @@ type claimEntry struct {
 	since Time // when the first claim with this key has arrived
 	until Time
 	// closed is set if a home has said that the call is over. That home may be wrong, so this only stops the founder's
-	// sends, and only until a member renews the claim.
+	// sends and the members who return too late, and only until a member renews the claim.
 	closed bool
 }
 
@@ -64,13 +64,18 @@ func (t *Claims) ClusterStarted() { t.completeAt = 0 }
 func (t *Claims) Find(now Time, c *ticket.Charter) *Claim {
 	t.sweep(now)
 	known := t.all[keyOf(c.Caller, c)]
-	switch {
-	case now >= known.until:
+	if now >= known.until {
 		return nil
-	case known.closed:
-		return &Claim{Group: withoutSeats(known.Group)}
 	}
-	return &Claim{Group: known.Group}
+	return known.answer()
+}
+
+// answer returns the claim for somebody who asks for it.
+func (c *claimEntry) answer() *Claim {
+	if c.closed {
+		return &Claim{Group: withoutSeats(c.Group)}
+	}
+	return &Claim{Group: c.Group}
 }
 
 // Receive handles an envelope with the route Lookup. It returns a claim for the sender's home, and a claim for the
@@ -93,7 +98,7 @@ func (t *Claims) receiveClaim(now Time, e *Envelope) (forSender, forReceiver *Cl
 	live := now < known.until
 	if len(g.Members) == 0 {
 		if live {
-			return &Claim{Group: known.Group}, nil
+			return known.answer(), nil
 		}
 		return nil, nil
 	}
@@ -107,6 +112,7 @@ func (t *Claims) receiveClaim(now Time, e *Envelope) (forSender, forReceiver *Cl
 	known.closed = g.Count(ticket.Seated)+g.Count(ticket.Lost) == 0
 	switch {
 	case live && known.closed:
+		known.until = now.Add(claimTime) // a device notices the loss of its connection later than its home
 		t.all[key] = known
 		return forSender, nil
 	case noRoom, !seatedOrLost(&g.Members[0]): // a leg that has ended claims nothing

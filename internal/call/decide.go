@@ -50,6 +50,8 @@ func (l *leg) decide(s *Step) {
 		l.endCall(s, noRoom, endedHere)
 	case alone:
 		l.endWithout(s, l.last())
+	case l.cutOff(s):
+		l.endCall(s, invitation.CallEnd{Reason: invitation.CallLost, By: l.side}, endedHere)
 	case s.reached(l.ownSeatLostAt(s)):
 		l.giveUp(s)
 	}
@@ -63,7 +65,7 @@ func (l *leg) freeSeats(s *Step) {
 		case s.reached(l.stayEndsAt(p)):
 			l.depart(s.Now, p, ticket.Left, new(timeIsUp))
 			l.changed()
-		case s.reached(l.seatLostAt(s, p)):
+		case s.reached(l.seatLostAt(s, p)) && !l.mayTalkOn(s, p):
 			l.depart(s.Now, p, ticket.Lost, nil)
 			p.sendNow = true
 		}

@@ -45,6 +45,8 @@ type link struct {
 	cameBack bool // the device has brought the answered leg on a new connection
 	orders   orderState
 
+	ownQuestion ownQuestion
+
 	inRoster bool // another home of a group has listed this leg as seated
 
 	viewDue  bool

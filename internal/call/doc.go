@@ -13,6 +13,7 @@
 //
 //	stage.go       the life of a leg, as a table
 //	join.go        how a new leg takes a seat; vacancy.go keeps the seat for it
+//	lone_seat.go   who vouches for the seat of a user who waits alone
 //	absence.go     when a missing device loses its seat
 //	returns.go     how a planned move and long queues delay that
 //	decide.go      when a leg ends, and when its home forgets it

@@ -256,6 +256,7 @@ func (l *leg) endOfCall() invitation.CallEnd {
 
 func (l *leg) aboutEnd(end invitation.CallEnd, talk time.Duration, q Quality) *Ended {
 	twoSided := l.anyPeer(func(p *peer) bool { return p.heard() && p.answered() })
+	twoSided = twoSided || l.inheritsConfirmation()
 	end.Talk = talk
 	e := &Ended{
 		End: end, Recovered: l.trust.proof != invited, Measured: l.own.Source == Measured,

@@ -20,6 +20,10 @@ type group struct {
 	ledger // of this leg's stay
 	consent
 
+	succession  succession
+	promise     promise
+	unheldRings []invitation.User // see noteUnheldRings
+
 	claiming  claiming
 	estimates []estimate
 	disproved Event // the last end of this stay that another home has reported while the stay went on
@@ -38,6 +42,7 @@ type group struct {
 	arrived       bool // another member has known this stay, perhaps before the leg came to this home
 	accepted      bool // another member has answered this home, and has not denied the seat
 	namesHeard    bool // the device knows of the group, so that hears is valid
+	ringRenewed   bool // the agent has renewed a ring at this home, so the call was not over then
 	removed       bool
 	mayBeReported bool // another home may have reported the end of this stay, and no join has followed
 	cameLate      bool // the leg's ticket was so old that the other homes may have finished the call and forgotten it
@@ -260,6 +265,8 @@ func (l *leg) advanceGroup(s *Step) {
 		l.sendSync(s, p, true)
 	}
 	l.greetBriefed(s)
+	l.tellEarlierLeg(s)
+	l.endIfGivenUp(s)
 	if s.reached(g.notifyAt) {
 		g.notifyAt, g.notifiedAt = 0, s.Now
 		l.changed()
@@ -290,7 +297,10 @@ func (l *leg) vouchFor(now Time, p *peer, lastSign Time) {
 func (l *leg) groupDeadlines(s *Step, consider func(...Time)) {
 	g := l.group
 	consider(g.notifyAt, g.listAt, l.entryFailsAt(s), l.looksForOthersUntil(), l.consentAt(), g.claiming.renewAt)
-	consider(l.awaitsLostUntil(s), g.claiming.waitUntil, l.awakeAt())
+	consider(l.awaitsLostUntil(s), g.claiming.waitUntil, l.awakeAt(), g.succession.tellAt, l.givenUpAt())
+	for _, guest := range g.succession.guests {
+		consider(guest.until)
+	}
 	l.eachStayEventAt(s.Now, func(at Time) { consider(at) })
 	for i := range l.peers {
 		p := &l.peers[i]

@@ -169,6 +169,9 @@ func (h *Home) groupOf(s *Step, send *invitation.Call) (*ticket.Group, invitatio
 		l.anyPeer(func(p *peer) bool { return p.seatKept() && !p.heard() && p.missingSince(s.Now) == 0 }):
 		return nil, invitation.NodeRecovering
 	}
+	if why := l.barsAdd(s.Now, send); why != "" {
+		return nil, why
+	}
 	return l.shareRoster(s.Now), ""
 }
 
@@ -230,10 +233,14 @@ func (h *Home) HoldRing(
 		g.until = s.Now // updateGuest tells the other homes
 		h.noteEnded(g)
 	}
+	h.cancelInherited(s, id, user, a.Roster.ID)
 	return h.atCall(s, a.Roster.ID, func(l *leg) {
 		if r.For > 0 && l.knowsEnded(id) {
 			s.Effects = append(s.Effects, Effect{CancelRing: id})
 			return
+		}
+		if l.group != nil && !id.IsZero() {
+			l.hearOfRing(user, r)
 		}
 		if g := h.guestOf(id); g != nil {
 			g.until, g.canceled = s.Now.Add(d), false
@@ -340,10 +347,8 @@ func (h *Home) updateGuest(s *Step, g *guest) {
 		}
 	}
 	g.overtaken = g.overtaken && s.Home.Rings(g.invitation)
-	mayRing := g.live(s.Now) || g.overtaken
-	if l != nil && mayRing && !g.canceled && l.rejectsRing(g) {
-		g.canceled = true
-		s.Effects = append(s.Effects, Effect{CancelRing: g.invitation})
+	if l != nil {
+		l.cancelIfRejected(s, g)
 	}
 	switch {
 	case l == nil:
@@ -406,7 +411,7 @@ func (l *leg) ownGuests(now Time) (out []Guest) {
 			out = append(out, Guest{User: p.user, After: p.Stay, For: p.joinsUntil.Sub(now), Joins: true})
 		}
 	}
-	return out
+	return append(out, l.inheritedGuests(now)...)
 }
 
 // eachAwaited passes the guests of all members that have not arrived.

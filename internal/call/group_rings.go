@@ -32,6 +32,29 @@ func (l *leg) rejectsRing(g *guest) bool {
 	return l.leftOnPurpose() && (needsUser || !l.anyPeer((*peer).seatKept))
 }
 
+// cancelIfRejected stops the ring of a guest, once, if it must stop.
+func (l *leg) cancelIfRejected(s *Step, g *guest) {
+	mayRing := g.live(s.Now) || g.overtaken
+	if mayRing && !g.canceled && l.rejectsRing(g) {
+		g.canceled = true
+		s.Effects = append(s.Effects, Effect{CancelRing: g.invitation})
+	}
+}
+
+// cancelLastRings stops the rings that a leg rejects, before the home forgets that leg. One input can both end the call
+// and settle the leg, and a guest without a leg would ring on.
+func (l *leg) cancelLastRings(s *Step) {
+	all := l.home.groups
+	if all == nil || all.legs[l.callID()] != l {
+		return
+	}
+	for i := range all.guests {
+		if g := &all.guests[i]; g.charter.ID == l.callID() {
+			l.cancelIfRejected(s, g)
+		}
+	}
+}
+
 // lacksAdder reports whether another member has added a guest, and has left the call without transferring it.
 func (l *leg) lacksAdder(g *guest) bool {
 	p := l.member(g.inviter)

@@ -176,7 +176,7 @@ func (h *Home) admit(s *Step, known *leg, r *invitation.Leg) *leg {
 	switch joins := r.Replaces != 0; {
 	case joins && !r.Joinable:
 		why = invitation.NotJoinable
-	case joins && !s.Home.AllowSend(s.Now):
+	case joins && !allowJoin(s):
 		why = invitation.SendRate
 	case known == nil:
 		return h.open(s, r)

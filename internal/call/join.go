@@ -2,6 +2,7 @@ package call
 
 import (
 	"cmp"
+	"slices"
 	"time"
 
 	"github.com/ringfleet/ringfleet/internal/call/ticket"
@@ -11,7 +12,8 @@ import (
 // A reload, a restart of the app and a move to another device are one operation: a new leg takes its user's seat with a
 // higher rank. If the device's home has the seat, the leg gets it at once. Otherwise the leg first asks the other
 // homes, and publishes its rank only after an answer. So a leg can enter only a call in which its user has a seat, or
-// an open call to which its user was invited.
+// an open call to which its user was invited. If the user is alone in the call, the home of the earlier leg answers
+// (lone_seat.go).
 
 // joinTime is how long a leg waits for an answer from the other homes.
 const joinTime = 15 * time.Second
@@ -209,7 +211,9 @@ func (m *Sync) knowsWhomToAsk(mine *ticket.Member) bool {
 	if m.Group.Open() && mine.Status != ticket.Seated && mine.Status != ticket.Removed {
 		seats++
 	}
-	return seats > 1
+	rings := slices.ContainsFunc(m.Group.Members, func(o ticket.Member) bool { return o.Rings })
+	waitsAlone := mine.Status == ticket.Seated && rings // the home of the user's earlier leg will answer
+	return seats > 1 || waitsAlone
 }
 
 // joinError returns why a joining leg cannot have a seat, or "". mine is what the sender of in knows of its user.
@@ -292,6 +296,7 @@ func (l *leg) inherit(s *Step, e *Envelope) {
 	if in.Group != nil {
 		l.group.arrived = true
 		l.enter(s, withDetails(&in.Group.Group, in.Own.Talk))
+		l.succeed(s, e)
 		return
 	}
 	l.adoptDetails(s)
@@ -320,6 +325,7 @@ func (l *leg) advanceJoining(s *Step) {
 		l.refuse(s, invitation.NoSuchCall)
 	case l.group == nil || l.register(s):
 		l.inform(s, false)
+		l.askOwnDevices(s)
 	}
 }
 

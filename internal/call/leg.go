@@ -219,6 +219,7 @@ func (l *leg) advanceCall(s *Step) {
 		l.list(s)
 	}
 	if settled {
+		l.cancelLastRings(s)
 		l.fire(onDropped)
 	}
 }
@@ -232,7 +233,7 @@ func (l *leg) deadlines(s *Step) (urgent, upkeep Time) {
 			}
 		}
 	}
-	consider(l.forgetAt(s))
+	consider(l.forgetAt(s), l.ownQuestionAt())
 	if l.stage == moved {
 		return urgent, 0
 	}

@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"github.com/ringfleet/ringfleet/internal/call/record"
+	"github.com/ringfleet/ringfleet/internal/call/ticket"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -36,7 +37,8 @@ func (l *leg) presence(now Time, stay record.Key) record.Presence {
 func (l *leg) talkIfPresent(now, until Time) time.Duration {
 	l.observe(now)
 	last := l.last()
-	lastIsMissing := last.end == nil || l.endedUnheard() // even if it is lost
+	hasLeft := last.end != nil || last.status >= ticket.Left
+	lastIsMissing := !hasLeft || l.endedUnheard() // even if it is lost
 	return l.log.TalkIfPresent(l.question(l.stayKey()), l.callClock(until), func(k record.Key) time.Duration {
 		p := l.member(k.User)
 		if k == record.Call {

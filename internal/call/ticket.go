@@ -135,6 +135,7 @@ func (l *leg) redeem(s *Step, text string) {
 		l.group.mayBeReported = max(age, talk-t.Talk) > s.Config.Grace+ownExtraGrace
 		l.enter(s, withDetails(t.Group, t.Talk))
 		l.redeemRings(s.Now, t.Rings, age)
+		l.noteUnheldRings(t)
 		return
 	}
 	elapsed := max(min(age, talk-t.Talk), 0) // neither a clock nor the device alone can make it longer

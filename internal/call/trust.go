@@ -173,6 +173,12 @@ func (l *leg) pay(s *Step) {
 	}
 }
 
+// allowJoin counts a request to join a call. A join rings nobody, so it counts like a call that has changed nodes, and
+// the user's limit for new calls does not end a call in progress.
+func allowJoin(s *Step) bool {
+	return s.Home.AllowRecovery(s.Now, s.Config.MaxLegs) || s.Home.AllowSend(s.Now)
+}
+
 // payAt returns when a leg over the limit tries again; 0: never.
 func (l *leg) payAt() Time {
 	if l.trust.paid {

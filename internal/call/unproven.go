@@ -91,7 +91,7 @@ func (l *leg) learnFromExpired(s *Step) {
 // the devices name each other, and may-invite allows it.
 func (l *leg) meet(s *Step, e *Envelope) {
 	u, user := l.group.unproven, e.From.Device.User
-	if u == nil || !e.Sync.Own.answered() || !slices.Contains(u.named, user) {
+	if u == nil || user == l.user() || !e.Sync.Own.answered() || !slices.Contains(u.named, user) {
 		return
 	}
 	v, answered := u.answers[user]

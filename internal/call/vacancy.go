@@ -39,9 +39,7 @@ func (l *leg) handOver(s *Step) {
 	}
 	self, own := l.home.address(s), l.ownSeat(s.Now)
 	if l.group != nil {
-		s.send(lookup(s.View, Envelope{From: self, To: self, Sync: &Sync{
-			ID: l.group.ID, Side: l.side, Limit: l.limit, Own: own, Yours: own, Group: &GroupSync{Group: *l.shareRoster(s.Now)},
-		}}))
+		s.send(lookup(s.View, Envelope{From: self, To: self, Sync: l.syncForOwnUser(s.Now)}))
 	} else if p := l.partner(); p.heard() {
 		since := p.missingSince(s.Now)
 		s.send(lookup(s.View, Envelope{From: p.address(), To: self, Sync: &Sync{

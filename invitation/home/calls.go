@@ -91,8 +91,8 @@ func (h *Home) AllowSend(now Time) bool {
 	return why == ""
 }
 
-// AllowRecovery is like AllowSend, but for a call that the device has brought from another node. These calls are
-// counted separately, with the same rate and the given burst.
+// AllowRecovery is like AllowSend, but for a call that the device joins, or has brought from another node. These calls
+// are counted separately, with the same rate and the given burst.
 func (h *Home) AllowRecovery(now Time, burst int) bool {
 	return h.senders.allowRecovery(account{user: h.device.User}, now, h.config.SendRate, burst)
 }

@@ -62,9 +62,8 @@ func refusedAdd(why invitation.Cause) error {
 
 // prepareAddHere handles [rpc.PrepareAddHere].
 func (u *Users) prepareAddHere(ctx context.Context, r *peerpb.DeviceCallsRequest) (*peerpb.PreparedAdd, error) {
-	send := &invitation.Call{
-		Request: invitation.Send, Callee: invitation.User(r.GetMember()), Adds: new(invitation.Addition),
-	}
+	byAgent := &invitation.Addition{For: invitation.Adder{Device: invitation.Agent}}
+	send := &invitation.Call{Request: invitation.Send, Callee: invitation.User(r.GetMember()), Adds: byAgent}
 	copy(send.Adds.To[:], r.GetInvitationId())
 	a, why, err := u.PrepareDeviceAdd(ctx, deviceOf(r.GetDevice()), send)
 	if a == nil {

@@ -136,7 +136,9 @@ func (c *Chronicle) whyRingMayStop(r *Ring, at Time) Allowance {
 	}
 	// The call of a user who waits alone ends with the ring, so that end does not explain why the ring has stopped.
 	waits := func(l *Leg) bool {
-		return l.From <= at && l.until()+patience >= at && len(c.reportable(l, Event{At: at})) == 0
+		next := c.nextLeg(l)
+		replaced := next != nil && next.From <= at
+		return !replaced && l.From <= at && l.until()+patience >= at && len(c.reportable(l, Event{At: at})) == 0
 	}
 	return cmp.Or(
 		why,

@@ -45,7 +45,7 @@ func (c *Chronicle) causesOf(l *Leg, at Time) (causes []cause) {
 	if c.nextLogin(l.App)+joinWait <= at {
 		causes = append(causes, cause{reason: LoggedOut}, cause{reason: Lost})
 	}
-	if c.mayBeLost(l) <= at {
+	if c.mayBeLost(l) <= at || c.cutOffAt(l) <= at {
 		causes = append(causes, cause{reason: Lost})
 	}
 	return causes
@@ -88,6 +88,24 @@ func (c *Chronicle) mayBeLost(l *Leg) Time {
 		}
 	}
 	return first
+}
+
+// cutOffAt returns when a leg had been without media for the call grace, after it had heard two or more members who
+// all have no signaling. That leg leaves the call, and the others go on.
+func (c *Chronicle) cutOffAt(l *Leg) Time {
+	heard := c.heard(l)
+	for _, media := range heard {
+		silence := Span{media.To, media.To + callGrace - atOnce}
+		if media.To == Never || heard.within(silence).length() > 0 {
+			continue
+		}
+		others := slices.DeleteFunc(c.othersOf(l), func(o *Leg) bool { return !o.span().has(media.To) })
+		hasSignaling := func(o *Leg) bool { return (spans{silence}).without(o.App.away()).length() > 0 }
+		if len(others) > 1 && !slices.ContainsFunc(others, hasSignaling) {
+			return media.To + callGrace
+		}
+	}
+	return Never
 }
 
 // reportedMedia returns the leg's media, if the nodes knew at a given time that it had media.

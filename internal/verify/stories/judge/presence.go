@@ -113,6 +113,10 @@ func (c *Chronicle) pieces(l *Leg) (all []piece) {
 	if orders := c.ordersFor(l); len(orders) > 0 {
 		allowed.To = min(allowed.To, orders[0].At)
 	}
+	// As in a call of two, the talk of a member who is cut off ends with the media.
+	if cutOff := c.cutOffAt(l); cutOff != Never && l.End.Reason == Lost {
+		allowed.To = min(allowed.To, cutOff-callGrace)
+	}
 	inTouch := Span{l.From, min(l.lastSign(), c.End)}
 	all = append(all, piece{Span: inTouch, provenAt: Never})
 	for _, s := range (spans{allowed.within(inTouch)}).without(l.App.away()) {

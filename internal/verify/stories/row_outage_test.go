@@ -1,0 +1,63 @@
+package stories_test
+
+import (
+	"fmt"
+	"testing"
+)
+
+// In these stories several members of a group lose their signaling.
+
+func TestAMemberWhoLosesMediaEndsNoCallOfOthers(t *testing.T) {
+	t.Parallel()
+	for _, outage := range []string{"disconnects", "falls-silent"} {
+		for _, at := range sweep([]int{15, 40, 110, 200}, 15, 110) {
+			t.Run(fmt.Sprint(outage, ", no media at ", at), func(t *testing.T) {
+				p := script(t, annTalksToBen+fmt.Sprintf(`
+					  3s ann adds cat
+					  4s cat answers ann
+					 10s ann %[1]s
+					 10s ben %[1]s
+					%[2]ds cat loses-media
+					400s ann reconnects
+					400s ben reconnects
+					420s ann hangs-up
+				`, outage, at))
+				p.wantTogether("ann", "ben", 410)
+				p.wantCallEnded("HUNG_UP 419 s")
+				if all := p.sent("call_ended"); len(all) != 1 {
+					t.Errorf("the back end gets %d call_ended", len(all))
+				}
+			})
+		}
+	}
+}
+
+// A silent device notices the outage later than its home, so it can return after the homes have given up the call.
+func TestAMemberWhoReturnsTooLateLearnsOfTheEnd(t *testing.T) {
+	t.Parallel()
+	for name, begin := range map[string]string{
+		"an open call": "0s ann opens ben cat \n 3s ben answers ann",
+		"an add":       "0s ann dials ben \n 3s ben answers ann \n 10s ann adds cat",
+	} {
+		for _, nodes := range []string{"nodes=1", "nodes=3"} {
+			t.Run(name+", "+nodes, func(t *testing.T) {
+				p := script(t, nodes+" media=unreported \n"+begin+`
+					 13s cat answers ann
+					 74s ben falls-silent
+					 74s cat falls-silent
+					 74s ann disconnects
+					209s ben reconnects
+					213s cat reconnects
+					300s ben holds
+				`)
+				p.wantLeg("ben", "3 s to 210 s")
+				p.wantLeg("cat", "13 s to 214 s")
+				for _, e := range p.sent("call_ended") {
+					if e.At.Seconds() > 209 {
+						t.Errorf("the return causes a call_ended at %v", e.At)
+					}
+				}
+			})
+		}
+	}
+}

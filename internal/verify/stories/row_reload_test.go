@@ -1,0 +1,55 @@
+package stories_test
+
+import "testing"
+
+// In these stories ben waits alone for a transfer's ring, so no other home knows his seat.
+
+func TestTheOneWhoWaitsGetsANewLeg(t *testing.T) {
+	t.Parallel()
+	for _, settings := range []string{"nodes=1", "nodes=3", "nodes=3 devices=multi"} {
+		for name, steps := range map[string]string{
+			"a restart":               "10s ben crashes \n 11s ben starts \n 12s ben joins",
+			"a move":                  "10s ben moves",
+			"two moves":               "10s ben moves \n 11s ben moves",
+			"a move just before":      "31.5s ben moves",
+			"a move after an outage":  "7s cluster restarts \n 15s ben moves",
+			"a move before an outage": "10s ben moves \n 12s cluster restarts",
+		} {
+			t.Run(settings+", "+name, func(t *testing.T) {
+				script(t, settings+annTalksToBen+steps+`
+					 5s ann transfers cat
+					32s cat answers ann
+					50s cat hangs-up
+				`).wantTogether("ben", "cat", 34)
+			})
+		}
+	}
+}
+
+func TestTheWaitEndsOnTheNewLeg(t *testing.T) {
+	t.Parallel()
+	const moved = annTalksToBen + "5s ann transfers cat \n 10s ben moves \n 60s ann holds \n"
+	t.Run("the guest declines", func(t *testing.T) {
+		p := script(t, moved+"11s cat declines ann")
+		p.wantCallEnded("HUNG_UP 4 s")
+		last := p.Legs[len(p.Legs)-1]
+		p.want("ben's new leg ends", []string{seconds(last.Ended) + flagged(last.End.NobodyCame, "alone")}, "11 s alone")
+	})
+	t.Run("he hangs up", func(t *testing.T) {
+		script(t, moved+"11s ben hangs-up").wantStopped("cat", "11 s")
+	})
+}
+
+func TestATransferReturnsToTheNewLeg(t *testing.T) {
+	t.Parallel()
+	for _, at := range []string{"8s", "12s"} {
+		t.Run("a move at "+at, func(t *testing.T) {
+			script(t, annTalksToBen+at+` ben moves
+				 5s ann transfers-returning cat
+				10s cat declines ann
+				30s ann answers ben
+				40s ann hangs-up
+			`).wantTogether("ann", "ben", 32)
+		})
+	}
+}
