@@ -16,6 +16,7 @@ var memberScenarios = []scenario{
 	{name: "members/transfer-after-asking", play: transferAfterAsking, both: true},
 	{name: "members/transfer-unanswered", play: transferIsUnanswered, both: true},
 	{name: "members/transfer-returns", play: transferReturns},
+	{name: "members/transfer-taken-back", play: transferIsTakenBack},
 	{name: "members/ring-after-move", play: ringOutlastsMove},
 	{name: "members/errors", play: addFails},
 	{name: "members/open", play: openCallIsJoined, both: true},

@@ -73,6 +73,25 @@ func transferReturns(s *scene) {
 	bob.same(bob.do(command{Do: "returned", Ref: back.Ref}), why)
 }
 
+// transferIsTakenBack takes one transfer back while it rings, and is too late for the next.
+func transferIsTakenBack(s *scene) {
+	alice, bob := s.login(s.reference, "alice", groups), s.login(s.tested, "bob", groups)
+	carol := s.login(s.reference, "carol", groups)
+	l := dial(alice, "a", bob).accept()
+	c := l.callee.transfer(carol)
+	mark := bob.mark()
+	bob.do(command{Do: "takeBack", Ref: l.callee.ref})
+	c.outcome(c.ref, event{Outcome: "canceled"})
+
+	back := bob.same(bob.awaitFrom(mark, event{Event: "incoming"}), event{Peer: alice.user, Content: "for you"})
+	bob.same(bob.do(command{Do: "returned", Ref: back.Ref}), event{From: carol.user, Reason: "taken_back"})
+	b := lineEnd{bob, back.Ref}.answer()
+	allTalk("hello again", l.caller, b)
+
+	allTalk("hello", l.caller, b.transfer(carol).answer())
+	bob.fails("ALREADY_ACCEPT", command{Do: "takeBack", Ref: b.ref})
+}
+
 // ringOutlastsMove lets the adder's next device cancel the ring.
 func ringOutlastsMove(s *scene) {
 	alice, bob, carol := s.login(

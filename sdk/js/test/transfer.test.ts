@@ -45,7 +45,7 @@ test("a desk transfers a patient at once and after asking, and the patient calls
   const history = ["--store", join(folder, "store.db"), "--history-retention", "1h"];
   const [browser, node, site] = await Promise.all([
     launchChromium({ camera: true }),
-    TestNode.start("--grace", "5m", "--accept-window", "5m", "--expire", "10m", ...history),
+    TestNode.start("--grace", "5m", "--accept-window", "5m", "--expire", "10m", "--no-response", "5m", ...history),
     startSite(new Map()),
   ]);
   t.after(async () => {
@@ -101,6 +101,20 @@ test("a desk transfers a patient at once and after asking, and the patient calls
   await choose(desk, "Accept");
   await Promise.all([talksTo(desk, "patient"), talksTo(patient, "desk")]);
 
+  // The desk takes a mistyped transfer back, and talks to the patient again without a ring.
+  await desk.evaluate(() => void (element.endedMs = 0));
+  await transfer(desk, "docter", "Transfer now");
+  await inspect(desk, "ended", "Transferred to docter", "transfer-take-back");
+  await keepEnds(desk);
+  const states = await desk.evaluateHandle(() => {
+    const seen: string[] = [];
+    element.addEventListener("statechange", () => seen.push(element.state));
+    return seen;
+  });
+  await choose(desk, "Take back");
+  await Promise.all([talksTo(desk, "patient"), talksTo(patient, "desk")]);
+  assert.ok(!(await states.jsonValue()).includes("incoming"));
+
   // The patient's call ends if the desk declines, too.
   await transfer(desk, "doctor", "Transfer now");
   await choose(doctor, "Decline");
@@ -115,6 +129,9 @@ test("a desk transfers a patient at once and after asking, and the patient calls
   await choose(desk, "Transfer now");
   await choose(doctor, "Accept");
   await Promise.all([talksTo(patient, "doctor"), talksTo(doctor, "patient")]);
+  await choose(desk, "Take back");
+  await inspect(desk, "ended", "Too late: doctor has taken the call", "transfer-too-late");
+  assert.equal(await button(desk, "Take back").count(), 0);
   await choose(doctor, "Hang up");
   await reaches(patient, "ended");
 
@@ -135,6 +152,19 @@ test("a desk transfers a patient at once and after asking, and the patient calls
   await desk.evaluate(() => element.client!.calls.forEach((call) => void call.hangUp()));
   await Promise.all([patient, desk, doctor].map((page) => callsOf(page, 0)));
   await desk.evaluate(() => void (element.pickUser = () => "doctor"));
+
+  // A call that is taken back during another call rings, and that other call goes on.
+  await callDesk();
+  await choose(desk, "Transfer");
+  await choose(desk, "Ask first");
+  await choose(doctor, "Accept");
+  await choose(desk, "Connect with doctor");
+  await inspect(desk, "connected", "Transferred to doctor", "transfer-banner");
+  await choose(desk, "Take back the call with patient");
+  await shows(desk, "Still waiting: you took the call back from doctor");
+  assert.deepEqual(await activePeers(), ["doctor"]);
+  await desk.evaluate(() => element.client!.calls.forEach((call) => void call.hangUp()));
+  await Promise.all([patient, desk, doctor].map((page) => callsOf(page, 0)));
 
   // The desk asks first, returns to the patient, and connects the two after a reload.
   await callDesk();

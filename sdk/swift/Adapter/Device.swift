@@ -89,6 +89,9 @@ final class Device {
             let call = try find(ref, in: calls)
             let (callee, returns) = (command["callee"], command.flag("returns"))
             try await call.beginTransfer(callee, content: command["content"], returns: returns).result(in: call)
+        case "takeBack":
+            let call = try find(ref, in: calls)
+            try await call.beginTakeBack().result(in: call)
         case "returned":
             let returned = try find(ref, in: calls).returned
             return ["from": returned?.from, "reason": returned?.reason]

@@ -26,7 +26,7 @@ var (
 	significantResults = []string{
 		"login", "logout", "send", "sendMessage", "online", "setDoNotDisturb", "doNotDisturb", "missedCalls",
 		"recentCalls", "registerPush", "unregisterPush", "ongoingCalls", "join", "add", "transfer",
-		"deleteCalls",
+		"takeBack", "deleteCalls",
 	}
 )
 

@@ -222,6 +222,8 @@ func (a *app) request(ctx context.Context, c command, result *event) (err error)
 		*result, err = a.add(ctx, c)
 	case "transfer":
 		err = a.transfer(ctx, c)
+	case "takeBack":
+		err = a.takeBack(ctx, c)
 	case "send":
 		result.Delivered, err = a.send(ctx, c)
 	case "sendMessage":

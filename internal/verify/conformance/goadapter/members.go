@@ -67,6 +67,14 @@ func (a *app) transfer(ctx context.Context, c command) error {
 	return call.Transfer(ctx, invitation.User(c.Callee), client.CallOptions{Content: c.Content, Returns: c.Returns})
 }
 
+func (a *app) takeBack(ctx context.Context, c command) error {
+	call, ok := a.find(c.Ref).(*client.Call)
+	if !ok {
+		return fmt.Errorf("%w: there is no call %q", errCommand, c.Ref)
+	}
+	return call.TakeBack(ctx)
+}
+
 func (a *app) cancelAdd(c command) error {
 	call, ok := a.find(c.Ref).(*client.Call)
 	if !ok {

@@ -140,10 +140,17 @@ extension GroupCall on Call {
     bool returns = false,
   }) async => _membership.transfer(user, _terms(content, expire, noResponse), returns: returns);
 
+  /// Stops the ring of this call's [transfer]. The call then rings here as a new call with [returned].
+  ///
+  /// Fails with [ErrorCode.alreadyAccept] if the other user has taken the call, [ErrorCode.alreadyEnd] if nobody waits,
+  /// and [ErrorCode.timeout] after 15 seconds. The cause is `NO_SUCH_CALL` if no transfer has succeeded, and
+  /// `GROUPS_UNSUPPORTED` on an older node.
+  Future<void> takeBack() async => _membership.takeBack();
+
   /// Set if this call is a transfer of this user that has come back. [Call.peer] waits in it.
   ///
-  /// `from` is the user who has not taken the call. `reason` is `declined`, `busy`, `unanswered` or `unreachable`, and
-  /// a newer node may name other reasons.
+  /// `from` is the user who has not taken the call. `reason` is `declined`, `busy`, `unanswered`, `unreachable` or
+  /// `taken_back`, and a newer node may name other reasons.
   ({String from, String reason})? get returned {
     final roster = _live?.record.roster;
     if (roster == null || roster.string('returnedFrom').isEmpty) return null;

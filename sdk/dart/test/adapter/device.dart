@@ -98,6 +98,8 @@ final class Device {
       case 'transfer':
         final (call, content) = (_refs[ref] as Call, command.text('content'));
         await call.transfer(command.text('callee'), content: content, returns: command.flag('returns'));
+      case 'takeBack':
+        await (_refs[ref] as Call).takeBack();
       case 'returned':
         final returned = (_refs[ref] as Call).returned;
         return {'from': returned?.from, 'reason': returned?.reason};

@@ -9,11 +9,13 @@ import type { AddOptions, Call, CallOutcome, TransferOptions } from "./call.js";
 import { memberRings } from "./members.js";
 import { newNodeAdd, stopRing } from "./node-add.js";
 import type { NodeAdd } from "./node-add.js";
+import { takeBack } from "./take-back.js";
 import { checkTerms } from "../invitations/invitation.js";
 import type { Invitation, InviteOptions, OutgoingInvitation } from "../invitations/invitation.js";
 import { randomKey } from "../invitations/table.js";
 import type { Session } from "../session/session.js";
 import { checkId } from "../wire/check.js";
+import type { AddFrame } from "../wire/frames.js";
 import { RingfleetError } from "../wire/outcome.js";
 import type { Failed, Outcome, Reason } from "../wire/outcome.js";
 
@@ -58,6 +60,8 @@ export function newAdds(host: AddsHost) {
   const { session } = host;
   const invitations = new Set<OutgoingInvitation>();
   const nodeAdds = new Set<NodeAdd>();
+  /** The Add of the transfer with which this device has left the call. */
+  let transferred: AddFrame | undefined;
 
   const adopt = (invitation: Invitation) => {
     if (invitation.direction !== "outgoing") return;
@@ -101,6 +105,7 @@ export function newAdds(host: AddsHost) {
     const outcome = await add.ended;
     signal?.removeEventListener("abort", cancel);
     nodeAdds.delete(add);
+    if (transfer && outcome.outcome === "accepted") transferred = frame;
     return outcome;
   };
 
@@ -145,6 +150,8 @@ export function newAdds(host: AddsHost) {
       needActive(call, "transfer");
       throw new RingfleetError("CANCELED", "the transfer was canceled");
     },
+
+    takeBack: (): Promise<void> => takeBack(session, transferred, transferMs),
 
     cancel(call: Call, user: string) {
       checkId("user", user);

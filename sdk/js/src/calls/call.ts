@@ -26,7 +26,7 @@ export type TransferOptions = RingOptions & {
 export interface Returned {
   /** The user who has not taken the call. */
   readonly from: string;
-  /** "declined", "busy", "unanswered" or "unreachable". A newer node may name other reasons. */
+  /** "declined", "busy", "unanswered", "unreachable" or "taken_back". A newer node may name other reasons. */
   readonly reason: string;
 }
 
@@ -262,6 +262,12 @@ export interface CallBase {
    * and `MEMBER_BUSY` and `NOT_RINGING`. The `code` is `TIMEOUT` after 15 s, and `CANCELED` if the signal is aborted.
    */
   transfer(user: string, options?: TransferOptions): Promise<void>;
+  /**
+   * Stops the ring of this call's transfer. The call then rings here as a new call with `returned`. Rejects with the
+   * `code` `ALREADY_ACCEPT` if the other user has taken the call, `ALREADY_END` if nobody waits, and `TIMEOUT` after
+   * 15 s. The `cause` is `NO_SUCH_CALL` if `transfer` has not succeeded, and `GROUPS_UNSUPPORTED` on an older node.
+   */
+  takeBack(): Promise<void>;
   /** Stops the ring of a member who is `cancelable`. It does nothing for other users, and after the end. */
   cancelAdd(user: string): void;
   /**

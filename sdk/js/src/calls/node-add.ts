@@ -29,7 +29,13 @@ export interface NodeAdd {
   abandon(reason: Reason): void;
 }
 
-const sendAdd = (session: Session, frame: () => AddFrame, timeoutMs: number, withdrawn: () => boolean) =>
+/** Repeats an Add until it is answered. */
+export const sendAdd = (
+  session: Session,
+  frame: () => AddFrame,
+  timeoutMs: number,
+  withdrawn: () => boolean,
+): Promise<AddState> =>
   session.queries.ask<AddState>({
     frame: (requestId) => ({ add: { requestId, ...frame() } }),
     unsupported: ({ adds }) => !adds && "this node is too old to ring for a call",

@@ -54,6 +54,8 @@ export interface EventData {
   missed?: "true";
   /** In a group call: the number of users who are in it or ring for it, besides the caller and the callee. */
   others?: string;
+  /** The call is a transfer that comes back to the user who has made it, for example as `"declined"`. */
+  return_reason?: string;
   /** The time left until the timeout. */
   remaining_ms?: number;
   expires_at?: string;

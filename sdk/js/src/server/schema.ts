@@ -216,6 +216,11 @@ export interface Invitation {
    * the callee was called. Only user and name are set.
    */
   members?: CallMember[];
+  /**
+   * While an invitation into a group call has no outcome: the id of that call. AcceptInvitation cannot take such an
+   * invitation.
+   */
+  callId?: string;
 }
 
 /** CallMember is another user of a group call. */
@@ -514,7 +519,9 @@ export interface Roster {
   members?: CallMember[];
   /** Only in a RemoteView: the invitation brings back a call that this device's user has transferred to this user. */
   returnedFrom?: string;
-  /** With returnedFrom: "declined", "busy", "unanswered" or "unreachable". Later versions may add reasons. */
+  /**
+   * With returnedFrom: "declined", "busy", "unanswered", "unreachable" or "taken_back". Later versions may add reasons.
+   */
   returnReason?: string;
 }
 

@@ -44,7 +44,7 @@ export function newAdder(line: Line): Controls {
   };
 }
 
-/** Enter asks first, because a transfer cannot be undone. */
+/** Enter asks first, because a transfer cannot be undone once it is answered. */
 export function newTransferForm(line: Line, board: Switchboard): Controls {
   const consult = (user: string) => board.consult(line, user);
   const { element, input, cancel, withUser } = newForm(line, "adder transfer-form", consult);

@@ -42,8 +42,9 @@ export function newControls(line: Line, board: Switchboard): Controls {
   const [camera, screen] = [toggle("camera"), toggle("screen")];
   const hold = newButton("hold", () => call.hold(!call.held));
   const hangUp = newButton("hang-up", () => call.hangUp());
+  const takeBack = newButton("take-back", () => board.takeBack(line));
   const close = newButton("close", () => board.dismiss());
-  const buttons = [microphone, camera, screen, hold, menu, hangUp, close].map((button) => button.element);
+  const buttons = [microphone, camera, screen, hold, menu, hangUp, takeBack, close].map((button) => button.element);
   const element = h("div", { class: "controls", part: "controls" }, ...answer.elements, ...buttons);
   return {
     line,
@@ -69,6 +70,7 @@ export function newControls(line: Line, board: Switchboard): Controls {
       menu.update(taken, t("devices"), "sliders", line.form === "menu");
       menu.element.setAttribute("aria-expanded", `${line.form === "menu"}`);
       hangUp.update(taken, t("hangUp"), "hangUp");
+      takeBack.update(!!line.takeBack?.offered, t("takeBack"), "takeBack");
       close.update(over, t("close"), "close");
     },
   };
@@ -112,9 +114,10 @@ export function newBanner(line: Line, board: Switchboard, mayAdd: () => boolean)
   const [name, status] = [h("bdi"), h("span")];
   const answer = answerButtons(line);
   const connect = newConnect(line, board, mayAdd);
+  const takeBack = newAction(() => board.takeBack(line));
   const resume = newButton("hold", () => board.resume(line));
   const element = h("div", { class: "banner", part: "banner", role: "group" }, h("p", {}, name, status));
-  element.append(...answer.elements, connect.element, resume.element);
+  element.append(...answer.elements, connect.element, takeBack, resume.element);
   return {
     line,
     element,
@@ -126,6 +129,9 @@ export function newBanner(line: Line, board: Switchboard, mayAdd: () => boolean)
       setText(status, statusText(line, t));
       answer.update(t);
       connect.update(t);
+      takeBack.hidden = !line.takeBack?.offered;
+      takeBack.setAttribute("aria-label", t("takeBackFrom", title));
+      setText(takeBack, t("takeBack"));
       resume.update(!line.rings && !line.over, t("resume"), "play");
     },
   };

@@ -16,6 +16,7 @@ import type { Source } from "./devices.js";
 import { Link } from "./link.js";
 import type { PeerMedia } from "./link.js";
 import { MuteReminder } from "./reminder.js";
+import { TakeBack } from "./take-back.js";
 
 /** After this time without media, "reconnecting" would promise too much. */
 export const stalledMs = 15_000;
@@ -30,8 +31,10 @@ export class Line {
   form: "adder" | "transfer" | "picker" | "menu" | undefined;
   /** The user whom the app's picker has chosen for the open form. */
   picked = "";
-  /** The user to whom the call is being transferred. `done` says that this side has left for that reason. */
-  transferTo: { name: string; done?: boolean } | undefined;
+  /** The user to whom the call is being transferred. */
+  transferTo: { name: string } | undefined;
+  /** Set when this side has left the call with a transfer. */
+  takeBack: TakeBack | undefined;
   /** Whether the user has made the call's screen small. */
   small = false;
   /** Whether the user has stopped the tone of this ring. */
@@ -125,7 +128,7 @@ export class Line {
     front.show(undefined);
     try {
       await this.call.transfer(user, { returns: true });
-      this.transferTo.done = true;
+      this.takeBack = new TakeBack(this.call, user);
     } catch (error) {
       this.transferTo = undefined;
       front.failedAdd = { name, error, transfer: true };

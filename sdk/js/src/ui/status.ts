@@ -118,12 +118,13 @@ const returnTexts: Partial<Record<string, TextKey>> = {
   declined: "returnedDeclined",
   busy: "returnedBusy",
   unreachable: "returnedUnreachable",
+  taken_back: "returnedTakenBack",
 };
 
 export function statusOf(line: Line): [ScreenState, TextKey] {
   const { call } = line;
   if (line.displaced) return ["ended", "displaced"];
-  if (line.transferTo?.done) return ["ended", "transferred"];
+  if (line.takeBack) return ["ended", line.takeBack.text];
   if (line.over) return ["ended", line.failed ? "mediaFailed" : call.end ? endText(call, call.end) : "ended"];
   if (line.rings && call.returned) return ["incoming", returnTexts[call.returned.reason] ?? "returned"];
   if (line.rings) return ["incoming", call.video ? "incomingVideo" : "incomingAudio"];
@@ -144,7 +145,7 @@ export function statusOf(line: Line): [ScreenState, TextKey] {
 export function statusText(line: Line, t: Translate): string {
   const [, key] = statusOf(line);
   if (key.startsWith("returned")) return t(key, line.call.returned!.from);
-  return t(key, key === "transferred" ? line.transferTo!.name : titleOf(line.call));
+  return t(key, key === line.takeBack?.text ? line.transferTo!.name : titleOf(line.call));
 }
 
 export const summaryOf = (line: Line, t: Translate): string => `${embed(titleOf(line.call))}: ${statusText(line, t)}`;

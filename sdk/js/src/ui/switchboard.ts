@@ -122,6 +122,17 @@ export class Switchboard {
     return first.call.canAdd && isAsked ? { first, second } : undefined;
   }
 
+  /** Takes back the transfer of the call whose end is shown. It never rejects. */
+  async takeBack(line: Line): Promise<void> {
+    if (!line.takeBack?.offered) return;
+    const finished = line.takeBack.start();
+    this.update();
+    await finished;
+    const [screen] = this.screens;
+    if (screen && this.ended === line) this.showEnd(line, screen.endedMs());
+    this.update();
+  }
+
   dismiss(): void {
     this.ended = undefined;
     this.update();
@@ -134,8 +145,7 @@ export class Switchboard {
     for (const call of [...this.client.calls, ...more]) {
       if (this.known.has(call)) continue;
       this.known.add(call);
-      this.lines.push(new Line(call, () => this.update()));
-      this.ended = undefined;
+      this.addLine(call);
     }
     for (const line of this.lines) {
       if (line.over) this.showEnd(line, screen.endedMs());
@@ -154,9 +164,25 @@ export class Switchboard {
     for (const each of this.screens) each.changed();
   }
 
+  /** A call that the user has taken back is accepted at once, unless that would end or hold another call. */
+  private addLine(call: Call): void {
+    const { ended } = this;
+    const line = new Line(call, () => this.update());
+    const isAlone = this.lines.every(({ over }) => over);
+    this.lines.push(line);
+    this.ended = undefined;
+    if (isAlone && ended?.takeBack?.expects(call)) line.accept(!ended.call.cameraOff && call.video);
+  }
+
+  /** A transfer stays on the screen for longer than `ms`, so that the user can take it back. */
   private showEnd(line: Line, ms: number) {
     this.ended = line;
     clearTimeout(this.endedTimer);
-    this.endedTimer = setTimeout(() => this.dismiss(), Math.min(ms, maxTimerMs));
+    const expire = (): void => {
+      const remainingMs = this.ended?.takeBack?.remainingMs;
+      if (remainingMs) this.endedTimer = setTimeout(expire, remainingMs);
+      else this.dismiss();
+    };
+    this.endedTimer = setTimeout(expire, Math.min(ms, maxTimerMs));
   }
 }

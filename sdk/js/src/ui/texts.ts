@@ -112,10 +112,18 @@ const transferTexts = {
   transferred: "Transferred to {name}",
   transferUnsupported: "This call cannot be transferred to {name}, because an app or the server does not support that.",
   transferFailed: "The call could not be transferred to {name}.",
+  takeBack: "Take back",
+  takeBackFrom: "Take back the call with {name}",
+  takingBack: "Taking the call back…",
+  takeBackAccepted: "Too late: {name} has taken the call",
+  takeBackEnded: "Too late: nobody is waiting any more",
+  takeBackUnsupported: "This server cannot take a transfer back",
+  takeBackFailed: "The call could not be taken back",
   returned: "Still waiting: {name} did not answer",
   returnedDeclined: "Still waiting: {name} declined",
   returnedBusy: "Still waiting: {name} is busy",
   returnedUnreachable: "Still waiting: {name} cannot be reached",
+  returnedTakenBack: "Still waiting: you took the call back from {name}",
   nobodyCame: "Nobody came to the call",
 };
 

@@ -169,6 +169,7 @@ export interface AddFrame {
   returns?: boolean;
   consulted?: boolean;
   cancel?: boolean;
+  takeBack?: boolean;
 }
 
 export interface AddState extends QueryAnswer {

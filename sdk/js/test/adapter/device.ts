@@ -111,6 +111,9 @@ export class Device {
       case "transfer":
         await refs.get(ref, "transfer").transfer(command.callee ?? "", { ...options, returns: command.returns });
         break;
+      case "takeBack":
+        await refs.get(ref, "takeBack").takeBack();
+        break;
       case "returned":
         return { ...refs.get(ref, "transfer").returned };
       case "cancelAdd":

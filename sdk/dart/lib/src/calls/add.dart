@@ -63,6 +63,9 @@ final class Add {
   /// A transfer is [Accepted] as soon as its ring has begun.
   Future<Outcome> get ended => _ended.future;
 
+  /// The fields that all frames of this add share.
+  Frame get frame => {'invitationId': _call.id, 'user': user, ..._fields};
+
   Session get _session => _phone.session;
 
   void cancel() {
@@ -89,8 +92,8 @@ final class Add {
 
   void _ask({int? timeoutMs}) {
     _withdraw();
-    final frame = {'invitationId': _call.id, 'user': user, ..._fields, 'cancel': _isCanceling};
-    final query = _query = _phone.queries.start(QueryKind.add, () => frame, timeoutMs: timeoutMs);
+    final fields = {...frame, 'cancel': _isCanceling};
+    final query = _query = _phone.queries.start(QueryKind.add, () => fields, timeoutMs: timeoutMs);
     void handle(void Function() step) {
       if (_query != query) return;
       _query = null;

@@ -5,11 +5,13 @@ import '../events.dart';
 import '../invitations/record.dart';
 import '../members.dart';
 import '../outcome.dart';
+import '../wire/json.dart';
 import 'add.dart';
 import 'causes.dart';
 import 'live_call.dart';
 import 'phone.dart';
 import 'roster.dart';
+import 'take_back.dart';
 
 /// The members of one call as the app sees them, and the invitations with which this device adds members.
 final class Membership {
@@ -20,6 +22,9 @@ final class Membership {
   final LiveCall _call;
   final Phone _phone;
   final _adds = <Add>{};
+
+  /// The frame of the transfer with which this device has left the call.
+  Frame? _transferred;
 
   /// The adds on a node that does not know the frame Add.
   final _sent = <Outgoing>{};
@@ -55,11 +60,17 @@ final class Membership {
   Future<void> transfer(String user, Terms terms, {required bool returns}) async {
     _checkAdd(user);
     if (!_nodeRings) throw callError('GROUPS_UNSUPPORTED');
-    final outcome = await _begin(user, terms, isTransfer: true, returns: returns).ended;
-    if (outcome is Accepted) return;
+    final add = _begin(user, terms, isTransfer: true, returns: returns);
+    final outcome = await add.ended;
+    if (outcome is Accepted) {
+      _transferred = add.frame;
+      return;
+    }
     if (outcome case Failed(:final error?)) throw error;
     throw callError(_call.state == CallState.active ? 'NOT_RINGING' : 'NO_SUCH_CALL');
   }
+
+  Future<void> takeBack() => takeTransferBack(_phone, _transferred ?? (throw callError('NO_SUCH_CALL')));
 
   void _checkAdd(String user) {
     if (!_phone.groups) throw callError('GROUPS_UNSUPPORTED');

@@ -18,6 +18,7 @@ enum QueryKind {
   calls('queryCalls', 'list ongoing calls'),
   ice('queryIce', 'name ICE servers'),
   add('add', 'ring a user for a call'),
+  takeBack('add', 'take a transfer back', timeoutMs: 15000),
   doNotDisturb('doNotDisturb', 'keep do not disturb', lane: #doNotDisturb),
   registerPush('registerPush', 'send pushes', lane: #push),
   unregisterPush('unregisterPush', 'send pushes', lane: #push);
@@ -37,7 +38,7 @@ enum QueryKind {
   /// Whether the query is repeated after this error. An add is not repeated after a limit.
   bool outlasts(ErrorCode code) => switch (code) {
     ErrorCode.unavailable => isPatient,
-    ErrorCode.limitExceeded => isPatient && this != add,
+    ErrorCode.limitExceeded => isPatient && field != add.field,
     _ => false,
   };
 
@@ -49,7 +50,7 @@ enum QueryKind {
     history => node.hasHistory,
     calls => node.maxAbsence != null,
     ice => node.hasIce,
-    add => node.hasAdds,
+    add || takeBack => node.hasAdds,
     doNotDisturb => node.hasDoNotDisturb,
     registerPush || unregisterPush => node.pushApps.isNotEmpty,
   };

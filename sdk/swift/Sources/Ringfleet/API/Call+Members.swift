@@ -7,7 +7,7 @@ extension Call {
     public struct Returned: Sendable, Hashable {
         /// The user who has not taken the call.
         public let from: String
-        /// `declined`, `busy`, `unanswered` or `unreachable`. A newer node may name other reasons.
+        /// `declined`, `busy`, `unanswered`, `unreachable` or `taken_back`. A newer node may name other reasons.
         public let reason: String
     }
 
@@ -97,6 +97,16 @@ extension Call {
             .result(in: self)
     }
 
+    /// Stops the ring of this call's transfer. The call then rings here as a new call with ``Status/returned``.
+    /// Canceling the task ends only the wait.
+    ///
+    /// - Throws: ``RingfleetError`` with the code `alreadyAccept` if the other user has taken the call, `alreadyEnd` if
+    ///   nobody waits, and `timeout` after 15 seconds. The cause is `NO_SUCH_CALL` if no transfer has succeeded, and
+    ///   `GROUPS_UNSUPPORTED` on an older node.
+    public func takeBack() async throws {
+        try await beginTakeBack().result(in: self)
+    }
+
     /// Sends the request before it returns, so it keeps its order with the other methods.
     package func beginAdd(
         _ user: String, content: String, expire: Duration? = nil, noResponse: Duration? = nil, consulted: Bool
@@ -108,6 +118,10 @@ extension Call {
         _ user: String, content: String, expire: Duration? = nil, noResponse: Duration? = nil, returns: Bool
     ) throws -> Adding {
         try core.run { try record.membership.transfer(to: user, terms(content, expire, noResponse), returns: returns) }
+    }
+
+    package func beginTakeBack() throws -> TakeBack {
+        try core.run { try record.membership.takeBack() }
     }
 
     private func terms(_ content: String, _ expire: Duration?, _ noResponse: Duration?) throws -> InvitationTerms {

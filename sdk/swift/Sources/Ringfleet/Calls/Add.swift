@@ -1,6 +1,6 @@
 /// An invitation that the node sends for this device's call (docs/clients/protocol-groups.md, "Adding a user").
 final class Add {
-    private static let transferTime = Duration.seconds(15)
+    static let transferTime = Duration.seconds(15)
     private static let pollTime = Duration.seconds(1)
 
     let user: String
@@ -11,7 +11,7 @@ final class Add {
 
     private unowned let call: CallRecord
     private unowned let core: Core
-    private var frame: QueryFrame
+    private(set) var frame: QueryFrame
     private var requestID: String?
     private var answer: Result<QueryAnswer, RingfleetError>?
     private var hasBegun = false

@@ -39,6 +39,8 @@ final class Membership {
     /// The adds on a node that does not know the frame Add.
     private var sent: [InvitationRecord] = []
     private var waits: [Adding] = []
+    /// The frame of the transfer with which this device has left the call.
+    private var transferred: QueryFrame?
     /// The host has left an open call that goes on, so its first invitations keep ringing.
     private(set) var ringsOn = false
 
@@ -76,6 +78,11 @@ final class Membership {
         return begin(user, terms, QueryFrame(transfer: true, returns: returns.ifSet))
     }
 
+    func takeBack() throws -> TakeBack {
+        guard let transferred else { throw RingfleetError(callCause: "NO_SUCH_CALL") }
+        return TakeBack(transferred, core: core)
+    }
+
     func cancelAdd(of user: String) {
         if call.hasHungUp || call.status.end != nil { return }
         let invitations = cancelable.filter { $0.peer == user }
@@ -105,6 +112,7 @@ final class Membership {
         sent.removeAll { $0.outcome != nil }
         waits.removeAll { adding in
             guard let result = result(of: adding) else { return false }
+            if case .success = result, let transfer = adding.transfer { transferred = transfer.frame }
             adding.attempt.resolve(result, on: core.scheduler)
             return true
         }

@@ -129,6 +129,7 @@ struct QueryFrame: Encodable {
     var returns: Bool?
     var consulted: Bool?
     var cancel: Bool?
+    var takeBack: Bool?
 }
 
 struct BusyFrame: Encodable {

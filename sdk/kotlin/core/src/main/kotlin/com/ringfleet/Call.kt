@@ -369,6 +369,22 @@ public class Call internal constructor(internal val live: LiveCall) {
         returns: Boolean,
     ): CompletableFuture<Unit> = loop.future { transfer(user, content, expireMs, noResponseMs, returns) }
 
+    /**
+     * Stops the ring of this call's [transfer]. The call then rings here as a new call with [returned]. Canceling the
+     * coroutine ends only the wait.
+     *
+     * @throws RingfleetException with the code `ALREADY_ACCEPT` if the other user has taken the call, `ALREADY_END` if
+     * nobody waits, and `TIMEOUT` after 15 s. The rule is `NO_SUCH_CALL` if no transfer has succeeded, and
+     * `GROUPS_UNSUPPORTED` on an older node.
+     */
+    @JvmSynthetic
+    public suspend fun takeBack() {
+        loop.call { live.membership.takeBack() }.await()
+    }
+
+    /** [takeBack] for Java. */
+    public fun takeBackAsync(): CompletableFuture<Unit> = loop.future { takeBack() }
+
     /** Stops ringing a user whom this user has added, or has invited to an open call. It does nothing after the end. */
     public fun cancelAdd(user: String): Unit = loop.call { live.membership.cancelAdd(user) }
 

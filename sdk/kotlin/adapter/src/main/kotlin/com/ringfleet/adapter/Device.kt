@@ -102,6 +102,7 @@ class Device(options: Json, private val output: Output, platform: Platform, scop
             "transfer" -> with(refs[ref] as Call) {
                 transfer(command.string("callee"), command.string("content"), returns = command.boolean("returns"))
             }
+            "takeBack" -> (refs[ref] as Call).takeBack()
             "cancelAdd" -> (refs[ref] as Call).cancelAdd(command.string("callee"))
             "send" -> return send(refs[ref] as Call, command.string("text"), command.string("user"))
             "invite", "inviteGroup", "call" -> return start(command)

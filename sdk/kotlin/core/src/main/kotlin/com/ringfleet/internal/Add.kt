@@ -8,6 +8,9 @@ import com.ringfleet.Outcome
 import com.ringfleet.Reason
 import com.ringfleet.RingfleetException
 
+/** The time limit for beginning a transfer, and for taking it back. */
+internal const val TRANSFER_MS = 15_000L
+
 /**
  * An invitation that the node sends for this device's call (docs/clients/protocol-groups.md, "Adding a user").
  *
@@ -30,6 +33,10 @@ internal class Add(private val live: LiveCall, private val queries: Queries, val
     /** Nothing more is sent. */
     var isOver = false
         private set
+
+    /** The frame that takes this transfer back. It is null unless the transfer has succeeded. */
+    val takeBackFrame: Json?
+        get() = frame("takeBack" to true).takeIf { isTransfer && ended.value is Outcome.Accepted }
 
     fun start(noResponseMs: Long) =
         ask(if (isTransfer) TRANSFER_MS else noResponseMs.ifZero(session.lastWelcome.noResponseMs))
@@ -54,10 +61,12 @@ internal class Add(private val live: LiveCall, private val queries: Queries, val
         }
     }
 
+    private fun frame(flag: Pair<String, Boolean>): Json =
+        Json.of("invitationId" to live.main.id, "user" to user, flag) + body
+
     private fun ask(timeoutMs: Long? = null) {
         withdraw()
-        val frame = Json.of("invitationId" to live.main.id, "user" to user, "cancel" to isCanceling) + body
-        val answer = queries.askForAdd(frame, timeoutMs).also { query = it }
+        val answer = queries.askForAdd(frame("cancel" to isCanceling), timeoutMs).also { query = it }
         answer.then {
             if (query !== answer) return@then
             query = null
@@ -120,7 +129,6 @@ internal class Add(private val live: LiveCall, private val queries: Queries, val
     }
 
     private companion object {
-        const val TRANSFER_MS = 15_000L
         const val POLL_MS = 1_000L
     }
 }

@@ -34,6 +34,9 @@ internal class Membership(private val live: LiveCall, private val queries: Queri
     /** The adds whose results the app has not got. */
     private val waits = mutableListOf<Wait>()
 
+    /** Set when this device has left the call with a transfer. */
+    private var takeBack: TakeBack? = null
+
     /** The current links of which [joined] has told. */
     private var announced = emptyList<Link>()
 
@@ -70,11 +73,14 @@ internal class Membership(private val live: LiveCall, private val queries: Queri
         val add = begin(user, terms, Json.of("transfer" to true, "returns" to returns))
         val result = Promise<Outcome>(loop)
         add.ended.then {
+            add.takeBackFrame?.let { takeBack = TakeBack(session, queries, it) }
             val rule = if (live.state == CallState.ACTIVE) "NOT_RINGING" else "NO_SUCH_CALL"
             if (add.ended.value is Outcome.Canceled) result.reject(callError(rule)) else result.follow(add.ended)
         }
         return Transfer(loop, result, add)
     }
+
+    fun takeBack(): Promise<Unit> = takeBack?.start() ?: throw callError("NO_SUCH_CALL")
 
     fun cancelAdd(user: String) {
         if (live.state == CallState.ENDING || live.state == CallState.ENDED) return

@@ -1,0 +1,71 @@
+/**
+ * The offer to take a transfer back, and what becomes of it.
+ *
+ * @module
+ */
+
+import type { Call } from "../calls/call.js";
+import type { RingfleetError } from "../wire/outcome.js";
+import type { TextKey } from "./texts.js";
+
+/** How long a ring lasts by default. The device is not told when the other user answers. */
+const ringMs = 60_000;
+/** The time limit of `takeBack`, and the time for which its return is then accepted without a ring. */
+const waitMs = 15_000;
+/** How long the reason is shown if it is too late. */
+const readMs = 5_000;
+
+/** The texts for the failures that another attempt cannot mend, by their cause or code. */
+const finalFailures: Partial<Record<string, TextKey>> = {
+  ALREADY_ACCEPT: "takeBackAccepted",
+  ALREADY_END: "takeBackEnded",
+  GROUPS_UNSUPPORTED: "takeBackUnsupported",
+};
+
+export class TakeBack {
+  /** The status of the transferred call. */
+  text: TextKey = "transferred";
+  /** Until when the transferred call stays on the screen. */
+  private until = performance.now() + ringMs;
+
+  /** `call` has been transferred to `user`. */
+  constructor(
+    private readonly call: Call,
+    private readonly user: string,
+  ) {}
+
+  get remainingMs(): number {
+    return Math.max(this.until - performance.now(), 0);
+  }
+
+  get offered(): boolean {
+    const mayTry = this.text === "transferred" || this.text === "takeBackFailed";
+    return mayTry && this.remainingMs > 0;
+  }
+
+  /** Takes the transfer back. It never rejects. */
+  async start(): Promise<void> {
+    const offeredUntil = this.until;
+    this.show("takingBack", waitMs);
+    try {
+      await this.call.takeBack();
+      this.show("takingBack", waitMs);
+    } catch (error) {
+      const { cause = "", code } = error as RingfleetError;
+      const final = finalFailures[code] ?? finalFailures[cause];
+      if (final) this.show(final, readMs);
+      else this.show("takeBackFailed", Math.max(offeredUntil - performance.now(), readMs));
+    }
+  }
+
+  /** Whether a new call is the return that the user has just asked for. It may come before the node's answer. */
+  expects({ returned, peer }: Call): boolean {
+    if (this.text !== "takingBack" || !this.remainingMs) return false;
+    return returned?.from === this.user && this.call.members.some(({ user }) => user === peer);
+  }
+
+  private show(text: TextKey, ms: number): void {
+    this.text = text;
+    this.until = performance.now() + ms;
+  }
+}
