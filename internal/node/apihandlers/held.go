@@ -51,6 +51,9 @@ func (r *heldRing) recover(ctx context.Context) error {
 		return r.release(ctx, invitation.LocalFailure)
 	case expired:
 		return err
+	case mayRingAnew: // a locked phone shows the ring without a connection
+		r.resume()
+		return nil
 	}
 	return r.resumeIfShown(ctx)
 }

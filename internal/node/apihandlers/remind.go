@@ -15,8 +15,8 @@ import (
 )
 
 // The members of a call hold a copy of the record of each ring into that call. A copy may come from an old ticket, so
-// all that the nodes and the history know outranks it. A copy resumes an invitation only if a device of the callee still
-// shows it, or if it is the return of a transfer, which its callee has asked for.
+// all that the nodes and the history know outranks it. While the history is unavailable, a copy resumes an invitation
+// only if a device of the callee still shows it.
 
 // returnOvertime is how long the members hold a returning transfer, or its return, past the deadline. It is longer than
 // the default grace of a call, so the copy is still there after an outage that the waiting user's call has survived.
@@ -62,10 +62,7 @@ func (c *call) outlastsNodes() bool {
 		return false
 	}
 	state := c.local.State()
-	if state == invitation.LocalSentToRemote {
-		return concernsReturn(c.guest.terms.Adds.For)
-	}
-	return state == invitation.LocalReceivedByRemote
+	return state == invitation.LocalSentToRemote || state == invitation.LocalReceivedByRemote
 }
 
 // remindOfRing handles [rpc.RemindOfRing].

@@ -21,8 +21,7 @@ import (
 // user who waits. So the adder sees who waits, and has a missed call from that user if the return is not answered.
 
 const (
-	// returnTime bounds the attempts to begin a return. They can fail while a node is lost, and until the adder's hang-up
-	// has arrived.
+	// returnTime is the least time that a resumed return has to reach the adder.
 	returnTime  = 30 * time.Second
 	returnRetry = 250 * time.Millisecond
 )
@@ -59,11 +58,13 @@ func nobodyTook(state invitation.LocalState, why invitation.Reason) bool {
 
 // giveBack rings the adder if the transfer must return. Call it before the call is saved as ended, so that the next
 // agent repeats it if this agent stops. It returns false in that case.
+//
+// An attempt can fail while a node is lost, while may-invite is down, and until the adder's hang-up has arrived.
 func (g *guest) giveBack(ofAgent context.Context) bool {
 	if !g.mustReturn() {
 		return true
 	}
-	ctx, cancel := context.WithTimeout(ofAgent, returnTime)
+	ctx, cancel := context.WithTimeout(ofAgent, returnOvertime)
 	defer cancel()
 	for !g.tryReturn(ctx) && ctx.Err() == nil {
 		time.Sleep(returnRetry)
