@@ -1,0 +1,77 @@
+package node_test
+
+import (
+	"context"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/ringfleet/ringfleet"
+	"github.com/ringfleet/ringfleet/client"
+	"github.com/ringfleet/ringfleet/internal/verify/testnode"
+	"github.com/ringfleet/ringfleet/invitation"
+)
+
+// ticketKeeper is a carrier that keeps the last view with a ticket.
+type ticketKeeper struct {
+	client.Receiver
+
+	node *ringfleet.Node
+	view atomic.Pointer[invitation.LegView]
+}
+
+// Dial implements client.Carrier.
+func (k *ticketKeeper) Dial(ctx context.Context, login invitation.Login, to client.Receiver) (client.Link, error) {
+	k.Receiver = to
+	return k.node.Dial(ctx, login, k)
+}
+
+// Receive implements client.Receiver.
+func (k *ticketKeeper) Receive(down invitation.Down) {
+	if t := down.Talk; t != nil && t.View != nil && t.View.Ticket != "" {
+		k.view.Store(t.View)
+	}
+	k.Receiver.Receive(down)
+}
+
+func TestAWaitingTicketAndAnAddReviveNoCall(t *testing.T) {
+	for name, returns := range map[string]bool{"a transfer": false, "a returning transfer": true} {
+		runOffice(t, name, nil, func(o *office) {
+			ctx, keeper := o.t.Context(), &ticketKeeper{node: o.Nodes()[1]}
+			eve := &extension{Client: testnode.Dial(o.t, keeper, client.Options{User: "eve", Device: "d", Groups: true})}
+			atEve, atDesk := o.connect(eve, o.desk)
+			o.must(atDesk.Transfer(ctx, "doctor", client.CallOptions{Returns: returns}))
+			o.ringing(o.doctor)
+			o.wait(5 * time.Second)
+			kept := keeper.view.Load()
+			atEve.HangUp("")
+			o.wait(15 * time.Second)
+
+			raw := loginRaw(o.t, o.Nodes()[2], invitation.Login{User: "eve", Device: "d", Groups: true})
+			o.wait(time.Second)
+			raw.say(invitation.Up{Talk: &invitation.Talk{Leg: &invitation.Leg{
+				ID: kept.ID, LegID: kept.LegID, Side: invitation.Caller, Peer: o.desk.User(), Answered: true,
+				Joinable: true, KeepsTicket: true, Ticket: kept.Ticket, Group: &invitation.LegGroup{ID: kept.Roster.ID},
+			}}})
+			_, err := raw.link.(client.AddLink).Add(ctx, &invitation.Add{To: kept.ID, User: "doctor", Key: "again"})
+			o.same("the cause", causeOf(err), invitation.NoSuchCall)
+			o.wait(time.Minute)
+			o.same("further rings", len(o.doctor.rings)+len(o.desk.rings), 0)
+		})
+	}
+}
+
+func TestAUserWithLowLimitsRestartsInACall(t *testing.T) {
+	oneCallAMinute := func(c *ringfleet.Config) { c.Session.SendRate, c.Session.SendBurst = 1.0/60, 2 }
+	runOffice(t, "three restarts", oneCallAMinute, func(o *office) {
+		for range 3 {
+			o.must(o.patient.Close())
+			o.patient = o.plugIn(1, client.Options{User: "patient", Device: "phone"})
+			o.wait(time.Second)
+			joined, err := o.patient.Join(o.t.Context(), o.atPatient.ID())
+			o.must(err)
+			o.wait(time.Second)
+			o.expectTalk(joined, o.atDesk, "patient", o.desk.User())
+		}
+	})
+}
