@@ -37,6 +37,7 @@ type group struct {
 	notifiedAt Time // when the other homes were last told of the hold or the media
 	notifyAt   Time // when they are told of a further change; 0: there is none
 	listAt     Time // when to renew the listings
+	rollCallAt Time // see callRoll; 0: never
 
 	admitted      bool // an invitation, a ticket or a member has shown that the leg has a seat
 	arrived       bool // another member has known this stay, perhaps before the leg came to this home
@@ -266,6 +267,7 @@ func (l *leg) advanceGroup(s *Step) {
 	}
 	l.greetBriefed(s)
 	l.tellEarlierLeg(s)
+	l.callRoll(s)
 	l.endIfGivenUp(s)
 	if s.reached(g.notifyAt) {
 		g.notifyAt, g.notifiedAt = 0, s.Now
@@ -297,7 +299,8 @@ func (l *leg) vouchFor(now Time, p *peer, lastSign Time) {
 func (l *leg) groupDeadlines(s *Step, consider func(...Time)) {
 	g := l.group
 	consider(g.notifyAt, g.listAt, l.entryFailsAt(s), l.looksForOthersUntil(), l.consentAt(), g.claiming.renewAt)
-	consider(l.awaitsLostUntil(s), g.claiming.waitUntil, l.awakeAt(), g.succession.tellAt, l.givenUpAt())
+	consider(l.awaitsLostUntil(s), g.claiming.waitUntil, l.awakeAt())
+	consider(g.succession.tellAt, g.rollCallAt, l.givenUpAt())
 	for _, guest := range g.succession.guests {
 		consider(guest.until)
 	}

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/ringfleet/ringfleet/internal/call/ticket"
+	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/invitation/facts"
 )
 
@@ -133,6 +134,9 @@ func (l *leg) redeem(s *Step, text string) {
 		l.resume(&t.Group.Members[0])
 		l.group.arrived, l.group.cameLate = t.Arrived, age > s.Config.Linger
 		l.group.mayBeReported = max(age, talk-t.Talk) > s.Config.Grace+ownExtraGrace
+		if l.group.mayBeReported {
+			l.group.rollCallAt = s.Now.Add(matchTime)
+		}
 		l.enter(s, withDetails(t.Group, t.Talk))
 		l.redeemRings(s.Now, t.Rings, age)
 		l.noteUnheldRings(t)
@@ -146,6 +150,20 @@ func (l *leg) redeem(s *Step, text string) {
 	}
 	l.recall(&ticket.Member{User: l.user(), Rank: o.Rank, LegID: o.LegID, Held: t.Talk})
 	l.log.MergeMarks(t.Marks, l.stayKey(), l.peers[0].stayKey())
+}
+
+// callRoll makes the members count as missing whose homes have not answered a leg with an old ticket. Such a ticket is
+// no reason to show them as connected until silentAfter is over.
+func (l *leg) callRoll(s *Step) {
+	if !s.reached(l.group.rollCallAt) {
+		return
+	}
+	l.group.rollCallAt = 0
+	for i := range l.peers {
+		if p := &l.peers[i]; p.seatKept() && !p.heard() {
+			p.awayAt = invitation.Earliest(p.awayAt, s.Now)
+		}
+	}
 }
 
 // fits reports whether a ticket has the form and the other side that the device reports.

@@ -3,6 +3,7 @@ package stories_test
 import (
 	"fmt"
 	"testing"
+	"time"
 )
 
 // In these stories several members of a group lose their signaling.
@@ -60,4 +61,21 @@ func TestAMemberWhoReturnsTooLateLearnsOfTheEnd(t *testing.T) {
 			})
 		}
 	}
+}
+
+func TestTwoMembersWhoReturnLateSeeThatAThirdIsMissing(t *testing.T) {
+	t.Parallel()
+	p := script(t, `nodes=1 media=unreported
+		  0s ann opens ben cat
+		  3s ben answers ann
+		 13s cat answers ann
+		 74s ben falls-silent
+		 74s cat falls-silent
+		 74s ann disconnects
+		209s ben reconnects
+		209s cat reconnects
+		211s ben holds
+	`)
+	p.wantTogether("ben", "cat", 211)
+	p.want("ben sees ann", []string{p.lookOf("ben", 211*time.Second).Members["ann"].State}, "reconnecting")
 }
