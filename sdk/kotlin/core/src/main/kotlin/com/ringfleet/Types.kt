@@ -301,6 +301,7 @@ public class PushRegistration @JvmOverloads constructor(
  * Why a transfer has come back to the user who made it.
  *
  * @property from the user who has not taken the call.
- * @property reason `declined`, `busy`, `unanswered`, `unreachable` or `taken_back`. A newer node may name other reasons.
+ * @property reason `declined`, `busy`, `unanswered`, `unreachable` or `taken_back`. A newer node may name other
+ * reasons.
  */
 public data class Returned(val from: String, val reason: String)
