@@ -24,6 +24,7 @@ type Gateway struct {
 	backend    Backend
 	talks      talkBackend // the same as backend; nil: it does not know calls
 	adds       addQueues
+	agentSends sync.Map // has each agentSend that waits for the hook
 	log        *slog.Logger
 	sampledLog *logsample.Logger // for records that clients can cause at any rate
 	originLog  *logsample.Logger // rejected pages, sampled by origin

@@ -129,14 +129,33 @@ func (l *Local) sendAfterHook(up invitation.Up) {
 		l.answer(up.Call, l.g.unavailable(nil))
 		return
 	}
+	if l.repeatsQuestion(up.Call) {
+		l.hooks.Add(-1)
+		return
+	}
 	// If the connection has ended, the client repeats the Send.
 	send := l.g.adds.inTurn(l.id, up.Call, func() { _ = l.send(up) })
 	go func() {
 		defer l.hooks.Add(-1)
+		defer l.g.agentSends.Delete(agentSend{l.id, up.Call.RequestID})
 		if !l.g.contain("panic while handling a frame", send) {
 			l.deliver(invitation.Down{Ending: &invitation.Ending{End: invitation.EndInternal}})
 		}
 	}()
+}
+
+// agentSend identifies a Send of an agent, in all of its transmissions.
+type agentSend struct{ conn, request uint64 }
+
+// repeatsQuestion reports whether an earlier transmission of the agent's Send still waits for the hook, and otherwise
+// notes the Send. The agent may give up at the first rejection. If the hook then allowed a repetition, the invitation
+// would end at once, and its key could not be used for a retry.
+func (l *Local) repeatsQuestion(send *invitation.Call) bool {
+	if l.device != invitation.Agent {
+		return false
+	}
+	_, waits := l.g.agentSends.LoadOrStore(agentSend{l.id, send.RequestID}, struct{}{})
+	return waits
 }
 
 func (l *Local) send(up invitation.Up) error {
