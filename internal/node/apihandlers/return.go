@@ -2,6 +2,7 @@ package apihandlers
 
 import (
 	"context"
+	"errors"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -21,10 +22,14 @@ import (
 // user who waits. So the adder sees who waits, and has a missed call from that user if the return is not answered.
 
 const (
-	// returnTime is the least time that a resumed return has to reach the adder.
+	// returnTime bounds the attempts to begin a return. They can fail while a node is lost, and until the adder's hang-up
+	// has arrived. While may-invite or a node does not answer, they go on for returnOvertime.
 	returnTime  = 30 * time.Second
 	returnRetry = 250 * time.Millisecond
 )
+
+// errNoMember means that no waiting user was found in the call. Such a user may be between two nodes.
+var errNoMember = errors.New("no member of the call was found")
 
 // leaving notes whether the adder's device may have learned that its transfer rings, and so hangs up.
 type leaving struct {
@@ -58,25 +63,29 @@ func nobodyTook(state invitation.LocalState, why invitation.Reason) bool {
 
 // giveBack rings the adder if the transfer must return. Call it before the call is saved as ended, so that the next
 // agent repeats it if this agent stops. It returns false in that case.
-//
-// An attempt can fail while a node is lost, while may-invite is down, and until the adder's hang-up has arrived.
 func (g *guest) giveBack(ofAgent context.Context) bool {
 	if !g.mustReturn() {
 		return true
 	}
 	ctx, cancel := context.WithTimeout(ofAgent, returnOvertime)
 	defer cancel()
-	for !g.tryReturn(ctx) && ctx.Err() == nil {
-		time.Sleep(returnRetry)
+	for began := time.Now(); ctx.Err() == nil; time.Sleep(returnRetry) {
+		err := g.tryReturn(ctx)
+		if !mayPass(err) {
+			break
+		}
+		if time.Since(began) >= returnTime && !isOutage(err) {
+			break
+		}
 	}
 	return ofAgent.Err() == nil
 }
 
-// tryReturn makes one attempt. It reports whether the return has begun, or cannot begin at all.
-func (g *guest) tryReturn(ctx context.Context) (done bool) {
+// tryReturn makes one attempt.
+func (g *guest) tryReturn(ctx context.Context) error {
 	g.setWait(ctx, g.waiting(), guestLease) // they must wait while the attempts go on
 	_, err := g.beginReturn(ctx, returnReason(g.call.local.State(), g.call.local.Reason()))
-	return !mayPass(err)
+	return err
 }
 
 // beginReturn is [agents.beginReturn] for this transfer. It notes the id of the return.
@@ -134,7 +143,7 @@ func (a *agents) beginReturn(
 			return ring.GetInvitation(), err
 		}
 	}
-	return nil, apierror.Unavailable("no member of the call was found, but one may be between two nodes: retry")
+	return nil, errNoMember
 }
 
 // returnID returns the id of the invitation with which a transfer returns in the name of a member.
@@ -147,8 +156,14 @@ func returnID(t *invitation.Terms, member invitation.User) invitation.ID {
 func mayPass(err error) bool {
 	detail, _ := apierror.Detail(err)
 	adderIsStillThere := detail.GetCause() == string(invitation.AlreadyMember)
-	passing := []connect.Code{connect.CodeUnavailable, connect.CodeDeadlineExceeded, connect.CodeResourceExhausted}
-	return adderIsStillThere || slices.Contains(passing, connect.CodeOf(err))
+	isLimited := connect.CodeOf(err) == connect.CodeResourceExhausted
+	return adderIsStillThere || isLimited || isOutage(err) || errors.Is(err, errNoMember)
+}
+
+// isOutage reports whether a return has failed because may-invite or a node has not answered.
+func isOutage(err error) bool {
+	code := connect.CodeOf(err)
+	return code == connect.CodeUnavailable || code == connect.CodeDeadlineExceeded
 }
 
 func returnReason(state invitation.LocalState, why invitation.Reason) invitation.ReturnReason {
