@@ -147,7 +147,8 @@ func TestAReturnSaysThatItIsOne(t *testing.T) {
 				got = append(got, fmt.Sprint(path.Ext(e.Type), " ", e.Data.Caller, " ", e.Data.ReturnReason, " ", e.Data.Others))
 			}
 		}
-		o.same("the events", fmt.Sprint(got), "[.sent patient declined 0 .ringing patient declined 0 .ended patient declined 0]")
+		const want = "[.sent patient declined 0 .ringing patient declined 0 .ended patient declined 0]"
+		o.same("the events", fmt.Sprint(got), want)
 	})
 }
 
