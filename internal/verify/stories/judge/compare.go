@@ -18,6 +18,12 @@ func Compare(pair, added *Chronicle) Verdict {
 		}
 		return t.Verdict
 	}
+	if pair.timedOutDuringSilence() != added.timedOutDuringSilence() {
+		for _, call := range added.Calls() {
+			t.leaveAllOpen(call, "only one run has noticed a silent network before the no-media timeout", SameAsPair)
+		}
+		return t.Verdict
+	}
 	for _, r := range pair.Rings {
 		t.compareRing(pair, r)
 	}

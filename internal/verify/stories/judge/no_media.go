@@ -82,6 +82,17 @@ func (c *Chronicle) mayCountAsNoMedia(call string) spans {
 	return spans{c.spanOf(call)}.without(alive.without(c.troubles()))
 }
 
+// timedOutDuringSilence reports whether a call has ended for lack of media before the nodes had to notice that a member's
+// network was silent. When they notice that depends on the app's last frame.
+func (c *Chronicle) timedOutDuringSilence() bool {
+	return slices.ContainsFunc(c.Legs, func(l *Leg) bool {
+		at := c.noMediaShownAt(l.Call)
+		return slices.ContainsFunc(l.App.Absences, func(a Absence) bool {
+			return a.Silent && a.From <= at && at <= min(a.To, a.From+idleTimeout)
+		})
+	})
+}
+
 // noMediaShownAt returns when an app or an event has first said that a call has ended for lack of media.
 func (c *Chronicle) noMediaShownAt(call string) Time {
 	first := Never
