@@ -95,12 +95,12 @@ func (call *Call) Transfer(ctx context.Context, user invitation.User, options Ca
 // TakeBack stops the ring of a [Call.Transfer] that has succeeded. The call then rings this user again, as a new [Call]
 // that is [Call.Returned]. The transfer does not need the option Returns. TakeBack gives up after 15 s.
 //
-// The error is [invitation.AlreadyAccept] if the other user has taken the call, [invitation.AlreadyEnd] if nobody waits
-// any more, and [invitation.NotStarted] if this call was not transferred. Further errors are as for [Call.Add].
+// The error is [invitation.AlreadyAccept] if the other user has taken the call, and [invitation.AlreadyEnd] if nobody
+// waits any more. It has the cause NO_SUCH_CALL if this call was not transferred. Further errors are as for [Call.Add].
 func (call *Call) TakeBack(ctx context.Context) error {
 	transfer := read(call, func() *invitation.Add { return call.transfer })
 	if transfer == nil {
-		return invitation.NotStarted
+		return causeError(invitation.NoSuchCall)
 	}
 	ctx, cancel := context.WithTimeout(ctx, addTimeout)
 	defer cancel()

@@ -93,7 +93,7 @@ func TestTakeBack(t *testing.T) {
 }
 
 func TestTakeBackFails(t *testing.T) {
-	runOffice(t, "without a transfer", nil, func(o *office) { o.takeBackFails(invitation.NotStarted) })
+	runOffice(t, "without a transfer", nil, func(o *office) { o.takeBackFails(invitation.NotFound) })
 	runOffice(t, "the doctor has answered", nil, func(o *office) {
 		o.must(o.atDesk.Transfer(o.t.Context(), "doctor", client.CallOptions{Returns: true}))
 		atDoctor := o.ringing(o.doctor)
