@@ -16,8 +16,7 @@ import (
 	"github.com/ringfleet/ringfleet/permission"
 )
 
-// This file has the two endpoints of the back end: the webhook, and may-invite. They read JSON by the names in the
-// manual.
+// This file connects the nodes to the back end, and is its webhook. The back end reads JSON by the names in the manual.
 
 const (
 	eventsPath    = "/events"
@@ -56,7 +55,7 @@ func (p *process) RoundTrip(r *http.Request) (*http.Response, error) {
 	response := httptest.NewRecorder()
 	switch {
 	case r.URL.Path == mayInvitePath:
-		err = w.answerQuestion(body, response)
+		err = w.serveQuestion(r.Context(), body, response)
 	case p.machine.slips.gone.Swap(false):
 		response.WriteHeader(http.StatusGone)
 	case w.webhookDown.Load(), p.machine.slips.blocked.Load():
@@ -100,31 +99,4 @@ func (w *world) receiveEvents(from *process, body []byte) error {
 		}
 	})
 	return nil
-}
-
-// answerQuestion keeps two users apart, and gives the story's time limit to each call that begins with two users.
-func (w *world) answerQuestion(body []byte, response io.Writer) error {
-	var q judge.Question
-	if err := json.Unmarshal(body, &q); err != nil {
-		return err
-	}
-	company := []string{q.Caller}
-	if q.Call != nil {
-		company = append(company, q.Call.Members...)
-	}
-	allow := true
-	for i, user := range w.chronicle.Apart {
-		if q.Callee == user && slices.Contains(company, w.chronicle.Apart[1-i]) {
-			allow = false
-		}
-	}
-	answer := map[string]any{"allow": allow}
-	if q.Call == nil && w.story.Limit > 0 {
-		answer["max_talk_ms"] = w.story.Limit / time.Millisecond
-	}
-	w.post(func() {
-		w.trace("may-invite answers %s with %v", body, answer)
-		w.chronicle.Questions = append(w.chronicle.Questions, q)
-	})
-	return json.NewEncoder(response).Encode(answer)
 }

@@ -154,6 +154,24 @@ func (w *world) lookAtRosters() {
 	}
 }
 
+// lookAtRings writes down whom each ring into a call shows.
+func (w *world) lookAtRings() {
+	for _, a := range w.apps {
+		for _, c := range a.calls {
+			w.lookAtRing(c)
+		}
+	}
+}
+
+// lookAtRing skips a ring that only a push has announced, because a push lists no members.
+func (w *world) lookAtRing(c *call) {
+	if c.app.stopped || c.ring == nil || c.State() != client.CallRinging || c.GroupID().IsZero() {
+		return
+	}
+	c.members = c.Members()
+	c.ring.Looks = append(c.ring.Looks, judge.RingLook{At: w.now(), Members: c.roster()})
+}
+
 func (a *app) hold(s Step) {
 	if c := a.activeCall(); c != nil {
 		c.Hold(s.Verb == "holds")
@@ -198,12 +216,15 @@ func (a *app) join(Step) {
 func (a *app) joinThen(done func()) {
 	w := a.world
 	askedAt := w.now().Truncate(time.Second)
+	attempt := &judge.JoinAttempt{App: a.facts, At: w.now()}
+	w.chronicle.Joins = append(w.chronicle.Joins, attempt)
 	w.background.Go(func() {
 		sdk, err := a.joinListedCall()
 		w.post(func() {
 			defer done()
 			if err != nil {
 				a.trace("cannot join: %v", err)
+				attempt.Failure = err.Error()
 				w.chronicle.Unable = append(w.chronicle.Unable, askedAt)
 			} else if !a.stopped {
 				c := a.watch(sdk)

@@ -66,6 +66,7 @@ func (w *world) repair() {
 		n.recover(Step{})
 	}
 	w.restoreWebhook()
+	w.setHook(hookAnswers)
 	w.restoreStore(Step{})
 	for _, user := range users {
 		w.people[user].setNetwork(working)

@@ -228,6 +228,9 @@ func TestAPrintedStoryCanBeRead(t *testing.T) {
 	t.Parallel()
 	for seed := range uint64(2000) {
 		story := stories.Draw(seed)
+		if seed%2 == 1 {
+			story = stories.DrawRings(seed)
+		}
 		read := parse(t, story.String())
 		for i := range read.Steps {
 			if len(read.Steps[i].Args) == 0 {

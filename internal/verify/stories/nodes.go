@@ -11,6 +11,7 @@ import (
 	"github.com/ringfleet/ringfleet/cluster/membership"
 	"github.com/ringfleet/ringfleet/internal/verify/stories/judge"
 	"github.com/ringfleet/ringfleet/internal/verify/testnode"
+	"github.com/ringfleet/ringfleet/invitation"
 )
 
 // node is a machine of the cluster.
@@ -102,6 +103,9 @@ func (p *process) configure(config *ringfleet.Config) {
 	config.Gateway.DrainTime = drainTime
 	// Steps are at whole seconds. A timeout at the moment of a step would make the result depend on the scheduler.
 	config.Gateway.IdleTimeout = time.Minute - 500*time.Millisecond
+	if w.story.LowLimits {
+		config.Limits = lowLimits
+	}
 	w.connectBackEnd(config, p)
 	w.connectPushes(config, p)
 	switch {
@@ -114,6 +118,14 @@ func (p *process) configure(config *ringfleet.Config) {
 		// Pings and a fast gossip would have nothing to find out, and would be most of the cost of idle time.
 		config.Cluster.Gossip.Timing = idleGossip
 	}
+}
+
+// lowLimits leaves zoe's limits as they are, because she rings everybody at the end of a story.
+func lowLimits(user invitation.User) invitation.Limits {
+	if user == zoe {
+		return invitation.Limits{}
+	}
+	return invitation.Limits{SendBurst: judge.LowBurst, SendRate: 1 / judge.LowInterval.Seconds()}
 }
 
 var idleGossip = membership.Timing{Probe: 10 * time.Second, Gossip: time.Second, Sync: 5 * time.Minute}

@@ -3,6 +3,7 @@ package stories
 import (
 	"fmt"
 	"net/http"
+	"slices"
 	"time"
 
 	"google.golang.org/protobuf/proto"
@@ -128,6 +129,40 @@ func (w *world) orderAdd(s Step) {
 	if !sent {
 		w.endRing(r, "no node")
 	}
+}
+
+// orderAnswer accepts or refuses the latest ring into a call for a user. If the API agrees, the user's phones stop
+// ringing as after a decline. The step needs working nodes, because only then does a failure mean that the API has
+// rejected the request.
+func (w *world) orderAnswer(s Step) {
+	r := w.latestRingInto(s.Args[0])
+	if r == nil || slices.ContainsFunc(w.nodes, func(n *node) bool { return n.fault != nil }) {
+		return
+	}
+	at := w.now()
+	done := func(failure string) {
+		w.trace("the answer for %s is answered: %q", r.Callee, failure)
+		if failure == "" {
+			r.Declined = min(r.Declined, at)
+		}
+	}
+	if s.Verb == "accepts" {
+		request := &apipb.AcceptInvitationRequest{InvitationId: r.asked, Missed: true}
+		w.request("AnswerService/AcceptInvitation", request, &apipb.AcceptInvitationResponse{}, done)
+	} else {
+		request := &apipb.RefuseInvitationRequest{InvitationId: r.asked}
+		w.request("AnswerService/RefuseInvitation", request, &apipb.RefuseInvitationResponse{}, done)
+	}
+}
+
+// latestRingInto returns the latest ring into a call that may-invite has seen for a callee, or nil.
+func (w *world) latestRingInto(callee string) *ring {
+	for _, r := range slices.Backward(w.rings) {
+		if r.adds && r.decided && r.Callee == callee {
+			return r
+		}
+	}
+	return nil
 }
 
 // endRingsOfBackEnd takes the results of the adds that no app has learned from the events.

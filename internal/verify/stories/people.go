@@ -3,12 +3,15 @@ package stories
 import (
 	"context"
 	"fmt"
+	"net/http"
 	"sync/atomic"
 	"time"
 
 	"github.com/ringfleet/ringfleet/client"
 	"github.com/ringfleet/ringfleet/internal/verify/stories/judge"
+	frames "github.com/ringfleet/ringfleet/internal/wire"
 	"github.com/ringfleet/ringfleet/invitation"
+	"github.com/ringfleet/ringfleet/push"
 )
 
 // person is a user with a network and a device.
@@ -19,6 +22,8 @@ type person struct {
 	app       *app  // nil: none runs
 	lastCall  *call // the call that one of the user's apps has entered last
 	mediaLost bool
+	pushed    *push.Payload // the ring that would wake the app
+	kept      *keptLeg
 
 	// The world's mutex guards changes of these fields.
 	network   networkState
@@ -44,12 +49,12 @@ type app struct {
 // start starts the app, unless it runs.
 func (p *person) start() {
 	if p.app == nil {
-		p.app = p.newApp(p.device)
+		p.app = p.newApp(p.device, nil)
 	}
 }
 
-// newApp starts an app, which tries to log in until it succeeds.
-func (p *person) newApp(device string) *app {
+// newApp starts an app, which tries to log in until it succeeds. pushed is the ring that has started it, or nil.
+func (p *person) newApp(device string, pushed *push.Payload) *app {
 	w := p.world
 	a := &app{world: w, person: p}
 	a.facts = &judge.App{
@@ -65,11 +70,13 @@ func (p *person) newApp(device string) *app {
 		OnEvent: a.onEvent,
 
 		CallWaiting: p.user == w.story.Desk,
+		HTTPClient:  &http.Client{Transport: a},
 	})
 	w.apps = append(w.apps, a)
 	w.chronicle.Apps = append(w.chronicle.Apps, a.facts)
 	w.background.Go(func() {
-		for a.client.Login(w.ctx) != nil && a.runs() {
+		loggedIn := pushed != nil && a.logInFor(pushed)
+		for !loggedIn && a.client.Login(w.ctx) != nil && a.runs() {
 			time.Sleep(time.Second) // in the bubble
 		}
 		a.registerPush()
@@ -129,6 +136,23 @@ func (a *app) crash(Step) {
 	a.stop()
 }
 
+// reload replaces the app as a browser replaces a page: the old page logs out without a hang-up, and the new page logs
+// in as a new device. The judge takes that for a crash and a start.
+func (a *app) reload(Step) {
+	if !a.canAct() {
+		return
+	}
+	w := a.world
+	a.facts.Crashed, a.facts.Reloaded = w.now(), true
+	a.person.app = nil
+	w.change(func() { a.stopped, a.vanished = true, true }) // the old page learns nothing more
+	a.sendFrames(frames.ClientFrame{Up: invitation.Up{Logout: true}})
+	a.breakWires(anyWire)
+	a.stop()
+	a.person.device = fmt.Sprint("page", len(w.apps))
+	a.person.start()
+}
+
 // stop ends the app's process without a word to its node.
 func (a *app) stop() {
 	a.world.change(func() { a.stopped = true })
@@ -172,7 +196,7 @@ func (a *app) move(s Step) {
 	}
 	w.change(func() { p.firstNode++ })
 	device := fmt.Sprint("device", len(w.apps))
-	next := p.newApp(device)
+	next := p.newApp(device, nil)
 	w.runWhile(time.Second/10, func() bool { return !next.client.Connected() })
 	p.app, p.device = next, device
 	next.joinThen(func() {

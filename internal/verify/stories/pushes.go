@@ -15,7 +15,8 @@ import (
 	"github.com/ringfleet/ringfleet/push"
 )
 
-// Each user has one push token, which the user's latest app registers. A push is written down, and wakes no app.
+// Each user has one push token, which the user's latest app registers. A push is written down. It wakes an
+// app only at the step "wakes".
 
 const pushApp = "web"
 
@@ -56,10 +57,12 @@ func (s pushService) Send(ctx context.Context, _ push.Registration, p push.Paylo
 			At: w.now(), Kind: string(p.Kind), Invitation: p.Invitation, Missed: p.Missed, Others: p.Others,
 			Caller: string(p.Caller), Callee: string(p.Callee),
 			Transferred: string(p.Transferred), TransferredName: p.TransferredName,
+			ReturnReason: string(p.ReturnReason),
 		}
 		w.trace("node %s pushes %+v", machine.name, sent)
 		w.chronicle.Pushes = append(w.chronicle.Pushes, sent)
 		w.nameAdd(sent)
+		w.people[sent.Callee].receivePush(p)
 	})
 	return provider.Verdict{Action: provider.Delivered, Status: http.StatusOK}
 }

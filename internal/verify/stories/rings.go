@@ -15,12 +15,13 @@ type ring struct {
 	from *call // the caller's call; nil until a node has taken the dial
 	adds bool
 
-	mayReturn bool // it is a returning transfer that has not returned yet
+	asked   string // the invitation in the question to may-invite; "": there was none yet
+	decided bool   // may-invite has answered that question
 }
 
 func (w *world) newRing(caller, callee string) *ring {
 	r := &ring{Ring: &judge.Ring{
-		Caller: caller, Callee: callee, At: w.now(),
+		Caller: caller, Callee: callee, Requested: w.now(), At: w.now(),
 		Rang: judge.Never, Accepted: judge.Never, Declined: judge.Never, Canceled: judge.Never, Over: judge.Never,
 	}}
 	w.rings = append(w.rings, r)
@@ -134,64 +135,6 @@ func (a *app) add(s Step) {
 	})
 }
 
-// callWithout returns the latest active call in which a user is not a member, or else the latest active call.
-func (a *app) callWithout(user string) *call {
-	for _, c := range slices.Backward(a.calls) {
-		if c.isActive() && !c.seats(user) {
-			return c
-		}
-	}
-	return a.activeCall()
-}
-
-func (a *app) transfer(s Step) { a.transferWith(s, client.CallOptions{}) }
-
-// transferReturning is only for scripted stories, because the judge does not know when a return is due.
-func (a *app) transferReturning(s Step) { a.transferWith(s, client.CallOptions{Returns: true}) }
-
-// noteReturn records the return of a transfer, if the user has asked for one. It is judged as an add by the back end.
-func (a *app) noteReturn(sdk *client.Call, from string) {
-	w := a.world
-	for _, transfer := range w.rings {
-		if transfer.mayReturn && transfer.Caller == a.person.user && transfer.Callee == from {
-			transfer.mayReturn = false
-			r := w.newRing(string(sdk.Peer()), a.person.user)
-			r.from, r.Invitation = w.people[r.Caller].lastCall, sdk.ID().String()
-			r.adds, r.ByBackEnd = true, true
-			return
-		}
-	}
-}
-
-func (a *app) transferWith(s Step, options client.CallOptions) {
-	c := a.callWithout(s.Args[0])
-	if reaches, _ := a.reach(); !reaches || c == nil {
-		return
-	}
-	w := a.world
-	r := w.newRing(a.person.user, s.Args[0])
-	r.from, r.adds, r.Transfer = c, true, true
-	r.mayReturn = options.Returns
-	for _, asking := range w.rings { // a transfer cancels its user's own call to the guest
-		if !asking.adds && asking.Caller == r.Caller && asking.Callee == r.Callee && asking.Over == judge.Never {
-			asking.Canceled = min(asking.Canceled, w.now())
-		}
-	}
-	w.background.Go(func() {
-		switch err := c.Transfer(w.ctx, invitation.User(r.Callee), options); resultOf(client.Answer{}, err) {
-		case string(invitation.MemberBusy):
-			w.endRing(r, invitation.CalleeBusy.String())
-		case invitation.NoOutcome.String():
-			w.post(func() {
-				r.HandedOver = true
-				c.noteHangUp()
-			})
-		default:
-			w.endRing(r, resultOf(client.Answer{}, err))
-		}
-	})
-}
-
 // cancelAdd cancels a ring if the app shows that it can.
 func (a *app) cancelAdd(s Step) {
 	c, guest := a.activeCall(), invitation.User(s.Args[0])
@@ -221,8 +164,8 @@ func (a *app) rings(sdk *client.Call) {
 	c := a.watch(sdk)
 	id := sdk.ID().String()
 	a.trace("rings with %s from %s", id, sdk.Peer())
-	if why, ok := sdk.Returned(); ok {
-		a.noteReturn(sdk, string(why.From))
+	if _, ok := sdk.Returned(); ok {
+		a.world.noteReturn(id, string(sdk.Peer()), a.person.user)
 	}
 	c.ring = a.world.ringOf(id, string(sdk.Peer()), a.person.user, !sdk.GroupID().IsZero())
 	if c.ring == nil {
@@ -231,16 +174,22 @@ func (a *app) rings(sdk *client.Call) {
 	}
 	c.ring.Invitation = id
 	c.ring.Rang = min(c.ring.Rang, a.world.now())
-	if c.ring.Open && c.ring.from != nil {
+	a.world.lookAtRing(c)
+	if c.ring.Open && c.ring.from != nil && !sdk.GroupID().IsZero() {
 		c.ring.from.id = sdk.GroupID().String() // the caller's app learns it only with the answer
 	}
 }
 
-// ringOf returns the ring to which an invitation belongs. The SDK does not tell the id of an add to its sender, so the
-// result is the latest ring of that kind which may still be live.
+// ringOf returns the ring to which an invitation belongs. The SDK does not tell the id of an add to its sender. If
+// may-invite has not seen the id either, the result is the latest ring of that kind which may still be live.
 func (w *world) ringOf(id, caller, callee string, adds bool) (found *ring) {
 	for _, r := range w.rings {
 		if r.Invitation == id {
+			return r
+		}
+	}
+	for _, r := range w.rings {
+		if r.Invitation == "" && r.asked == id {
 			return r
 		}
 		if r.Invitation != "" || r.Caller != caller || r.Callee != callee || r.adds != adds {

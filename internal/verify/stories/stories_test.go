@@ -19,10 +19,12 @@ import (
 
 var (
 	from    = flag.Uint64("stories.from", 1, "the first seed")
-	count   = flag.Uint64("stories.count", testmain.Pick[uint64](8, 100), "the number of random stories")
+	count   = flag.Uint64("stories.count", testmain.Pick[uint64](8, 100), "the number of seeds")
+	draw    = flag.String("stories.draw", "", "play only the random stories about \"calls\" or about \"rings\"")
 	file    = flag.String("stories.file", "", "play the story in this file instead of random stories")
 	trace   = flag.Bool("stories.trace", false, "print each step, and all that the apps and the back end see")
 	shorten = flag.Int64("stories.shorten", 3, "remove the needless steps of this many stories that fail")
+	keep    = flag.String("stories.keep", "", "shorten a story so that it keeps the fault with this text")
 )
 
 var tally *stories.Tally // nil unless TestStories has run
@@ -58,12 +60,20 @@ func TestStories(t *testing.T) {
 	for range runtime.GOMAXPROCS(0) {
 		workers.Go(func() {
 			for i := next.Add(1); i <= *count; i = next.Add(1) {
-				seed := *from + i - 1
-				run(t, fmt.Sprint(seed), stories.Draw(seed), fmt.Sprintf("-stories.from %d -stories.count 1", seed))
+				runSeed(t, "calls", stories.Draw, *from+i-1)
+				runSeed(t, "rings", stories.DrawRings, *from+i-1)
 			}
 		})
 	}
 	workers.Wait()
+}
+
+// runSeed plays the story that one of the two draws has for a seed, unless the flags select the other draw.
+func runSeed(t *testing.T, name string, storyOf func(uint64) stories.Story, seed uint64) {
+	if *draw == "" || *draw == name {
+		flags := fmt.Sprintf("-stories.draw %s -stories.from %d -stories.count 1", name, seed)
+		run(t, fmt.Sprint(name, "-", seed), storyOf(seed), flags)
+	}
 }
 
 func parse(t *testing.T, text string) stories.Story {
@@ -103,10 +113,15 @@ func run(t *testing.T, name string, story stories.Story, flags string) {
 
 // shortest returns a shorter story that fails the same check, and its faults.
 func shortest(t *testing.T, story stories.Story, faults []judge.Ruling) (stories.Story, []judge.Ruling) {
-	check := faults[0].Check
+	hasText := func(r judge.Ruling) bool { return strings.Contains(r.Fault, *keep) }
+	first := slices.IndexFunc(faults, hasText)
+	if first < 0 {
+		return story, faults
+	}
+	check := faults[first].Check
 	story = stories.Shorten(story, func(shorter stories.Story) bool {
 		found := stories.Try(t, shorter, false).Faults()
-		fails := slices.ContainsFunc(found, func(r judge.Ruling) bool { return r.Check == check })
+		fails := slices.ContainsFunc(found, func(r judge.Ruling) bool { return r.Check == check && hasText(r) })
 		if fails {
 			faults = found
 		}

@@ -21,6 +21,8 @@ const (
 	backEndActor = "backend"
 	storeActor   = "store"
 	clusterActor = "cluster"
+	hookActor    = "may-invite"
+	networkActor = "network"
 )
 
 var (
@@ -39,12 +41,14 @@ type Story struct {
 	Desk     string        // the user whose apps have call waiting; "": nobody
 	Steps    []Step        // the earliest first
 	WithTwin bool          // it is a story of two, which also runs after a declined add
+
+	LowLimits bool // each user but zoe may begin two calls at once, and one a minute
 }
 
 // Step is one thing that somebody does. A step that is impossible at its time does nothing.
 type Step struct {
 	At    time.Duration
-	Actor string // a user, a node, "backend", "store" or "cluster"
+	Actor string // a user, a node, "backend", "may-invite", "store", "network" or "cluster"
 	Verb  string
 	Args  []string
 }
@@ -65,6 +69,9 @@ func (s Story) String() string {
 	}
 	if s.Desk != "" {
 		text.WriteString(" desk=" + s.Desk)
+	}
+	if s.LowLimits {
+		text.WriteString(" low-limits=true")
 	}
 	text.WriteString("\n")
 	for _, step := range s.Steps {
@@ -117,6 +124,8 @@ func (s *Story) parseSettings(words []string) (err error) {
 			s.NoMedia, err = time.ParseDuration(value)
 		case "desk":
 			s.Desk, err = value, oneOf(value, users...)
+		case "low-limits":
+			s.LowLimits, err = strconv.ParseBool(value)
 		case "twin":
 			s.WithTwin, err = strconv.ParseBool(value)
 		default:

@@ -21,6 +21,10 @@ func verbsOf(actor string) map[string]verb {
 		return storeVerbs
 	case actor == clusterActor:
 		return clusterVerbs
+	case actor == hookActor:
+		return hookVerbs
+	case actor == networkActor:
+		return networkVerbs
 	}
 	return nil
 }
@@ -40,9 +44,15 @@ var userVerbs = map[string]verb{
 	"moves":     {"", withApp((*app).move)},
 	"logs-out":  {"", withApp((*app).logOut)},
 	"crashes":   {"", withApp((*app).crash)},
+	"reloads":   {"", withApp((*app).reload)},
 	"starts":    {"", withPerson((*person).start)},
+	"wakes":     {"", withPerson((*person).wake)},
 
 	"transfers-returning": {"user", withApp((*app).transferReturning)},
+	"takes-back":          {"", withApp((*app).takeBack)},
+
+	"keeps-ticket": {"", withApp((*app).keepTicket)},
+	"replays":      {"user", withApp((*app).replay)},
 
 	"dials-team":  {"users", withApp((*app).dialTeam)},
 	"wants-quiet": {"duration", withApp((*app).wantQuiet)},
@@ -62,10 +72,20 @@ var backEndVerbs = map[string]verb{
 	"limits":   {"user duration", (*world).orderLimit},
 	"logs-out": {"user", (*world).orderLogOut},
 	"explains": {"user", (*world).explain},
+	"accepts":  {"user", (*world).orderAnswer},
+	"refuses":  {"user", (*world).orderAnswer},
 
 	"goes-down": {"", func(w *world, _ Step) { w.webhookDown.Store(true) }},
 	"comes-up":  {"", func(w *world, _ Step) { w.restoreWebhook() }},
 }
+
+var hookVerbs = map[string]verb{
+	"goes-down": {"", func(w *world, _ Step) { w.setHook(hookFails) }},
+	"hangs":     {"", func(w *world, _ Step) { w.setHook(hookHangs) }},
+	"comes-up":  {"", func(w *world, _ Step) { w.setHook(hookAnswers) }},
+}
+
+var networkVerbs = map[string]verb{"lags": {"duration", (*world).lag}}
 
 var storeVerbs = map[string]verb{
 	"goes-down": {"", (*world).failStore},

@@ -6,6 +6,7 @@ import (
 	"net"
 	"slices"
 	"sync"
+	"time"
 )
 
 // networkState is the state of a person's connection to the nodes. Media takes another path.
@@ -27,18 +28,13 @@ type wire struct {
 	appEnd, nodeEnd net.Conn
 	closed          chan struct{}
 	closeOnce       sync.Once
+	sent, received  []byte // by the app; the world's mutex guards them
 }
 
 // connect implements client.WebSocket.NetDial.
 func (a *app) connect(ctx context.Context, _, _ string) (net.Conn, error) {
 	w := a.world
-	var p *process
-	w.await(ctx.Done(), func() bool {
-		if a.person.network == working && !a.stopped {
-			p = w.route(a.person.firstNode)
-		}
-		return a.person.network != silent
-	})
+	p := a.findNode(ctx)
 	if p == nil {
 		return nil, errNoNetwork
 	}
@@ -51,9 +47,46 @@ func (a *app) connect(ctx context.Context, _, _ string) (net.Conn, error) {
 	w.mu.Lock()
 	a.wires = append(a.wires, c)
 	w.mu.Unlock()
-	go c.carry(appEnd, nodeEnd)
-	go c.carry(nodeEnd, appEnd)
+	go c.carry(appEnd, nodeEnd, &c.sent)
+	go c.carry(nodeEnd, appEnd, &c.received)
 	return conn, nil
+}
+
+// findNode returns the process that a new connection of the app reaches, or nil. It waits while the network is silent.
+func (a *app) findNode(ctx context.Context) (p *process) {
+	a.world.await(ctx.Done(), func() bool {
+		if a.person.network == working && !a.stopped {
+			p = a.world.route(a.person.firstNode)
+		}
+		return a.person.network != silent
+	})
+	return p
+}
+
+// lag holds the bytes of all connections for a moment. So the nodes get the frames of several steps at once, and no app
+// learns of one of these steps before its own.
+func (w *world) lag(s Step) { w.change(func() { w.lagUntil = time.Now().Add(s.duration(0)) }) }
+
+// record keeps the bytes that pass a wire, and returns how long they must wait.
+func (c *wire) record(stream *[]byte, bytes []byte) time.Duration {
+	w := c.app.world
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	*stream = append(*stream, bytes...)
+	return time.Until(w.lagUntil)
+}
+
+func (c *wire) recorded() (sent, received []byte) {
+	c.app.world.mu.Lock()
+	defer c.app.world.mu.Unlock()
+	return c.sent, c.received
+}
+
+// lastWire needs an app that has had a connection.
+func (a *app) lastWire() *wire {
+	a.world.mu.Lock()
+	defer a.world.mu.Unlock()
+	return a.wires[len(a.wires)-1]
 }
 
 // isOpen reports whether bytes pass. The caller holds the world's mutex.
@@ -62,7 +95,7 @@ func (c *wire) isOpen() bool {
 }
 
 // carry copies one direction until the wire is closed.
-func (c *wire) carry(from, to net.Conn) {
+func (c *wire) carry(from, to net.Conn, stream *[]byte) {
 	defer c.close()
 	inFlight := make(chan []byte, 256)
 	go func() {
@@ -85,6 +118,7 @@ func (c *wire) carry(from, to net.Conn) {
 		if !c.app.world.await(c.closed, c.isOpen) || !more {
 			return
 		}
+		time.Sleep(c.record(stream, bytes)) // in the bubble
 		if _, err := to.Write(bytes); err != nil {
 			return
 		}

@@ -48,6 +48,8 @@ type world struct {
 
 	mu       sync.Mutex
 	posted   []func()
+	hook     hookState               // only the goroutine of Play changes it
+	lagUntil time.Time               // until then the bytes between the apps and the nodes wait
 	changed  chan struct{}           // closed and replaced when a network or a node changes
 	arrivals map[[2]string]time.Time // of the last message from one node to another
 }
@@ -62,6 +64,7 @@ func Play(t *testing.T, story Story, trace bool) *judge.Chronicle {
 		Limit:        story.Limit,
 		NoMedia:      story.NoMedia,
 		Desk:         story.Desk,
+		LowLimits:    story.LowLimits,
 		Apart:        [2]string{ben, eve},
 	}
 	synctest.Test(t, func(t *testing.T) {
@@ -125,6 +128,7 @@ func (w *world) trace(format string, args ...any) {
 
 func (w *world) do(s Step) {
 	w.lookAtRosters()
+	w.lookAtRings()
 	w.lastStep = w.now()
 	w.trace("STEP %s %s %v", s.Actor, s.Verb, s.Args)
 	verbsOf(s.Actor)[s.Verb].do(w, s)

@@ -74,7 +74,7 @@ func (t *trial) checkLasts(r *Ring) {
 
 // dueAt returns when a ring is answered, is canceled, is refused as busy or expires.
 func (c *Chronicle) dueAt(r *Ring) Time {
-	return min(r.Accepted, r.Declined, r.Canceled, c.colleagueTalked(r), c.refusedAsBusy(r), r.At+ringTime)
+	return min(r.Accepted, r.Declined, r.Canceled, c.colleagueTalked(r), c.refusedAsBusy(r), c.expiry(r))
 }
 
 // refusedAsBusy returns when a ring has stopped because its callee was in a call at the send, or Never. On a slow node
@@ -123,7 +123,7 @@ func (c *Chronicle) whyRingMayStop(r *Ring, at Time) Allowance {
 		return (o.User == r.Callee || o.User == r.Caller) && o.Kind != SetCallLimit && o.At <= rings.To && applies
 	}
 	why := cmp.Or(
-		when(!c.keepsSession(r.Callee, rings), calleeAway),
+		when(!c.keepsSession(r.Callee, Span{c.awakeAt(r), rings.To}), calleeAway),
 		when(takesAnother(r.Callee), "the callee has entered a call"),
 		when(slices.ContainsFunc(c.Orders, namesUser), "an order names the caller or the callee"),
 	)
@@ -138,7 +138,8 @@ func (c *Chronicle) whyRingMayStop(r *Ring, at Time) Allowance {
 	waits := func(l *Leg) bool {
 		next := c.nextLeg(l)
 		replaced := next != nil && next.From <= at
-		return !replaced && l.From <= at && l.until()+patience >= at && len(c.reportable(l, Event{At: at})) == 0
+		present := l.From <= at && l.until()+patience >= at && l.Ended >= r.At
+		return !replaced && present && len(c.reportable(l, Event{At: at})) == 0
 	}
 	return cmp.Or(
 		why,

@@ -165,8 +165,9 @@ func (c *Chronicle) company(r *Ring, until Time) (certain, possible []string) {
 		if together && until > r.At+atOnce/4 && o.Rang != Never {
 			note(&certain, o.Callee)
 		}
-		// Members wait for a guest for a while after the ring.
-		if together || o.Call == r.Call && (Span{o.At, o.span().To + callGrace}).touches(moment) {
+		// Members wait for a guest for a while after the ring, but a transfer is over when it returns.
+		awaited := o.Call == r.Call && o != r.ReturnOf && (Span{o.At, o.span().To + callGrace}).touches(moment)
+		if together || awaited {
 			note(&possible, o.Callee)
 		}
 	}

@@ -30,7 +30,15 @@ const (
 	ringGrace      = 30 * time.Second // for which an invitation waits for a device that is away
 	ringTime       = 60 * time.Second // from the first ring until the invitation expires
 	slowTime       = 10 * time.Second // for which a node still counts as slow
+	briefTime      = 3 * time.Second  // until a ring shows a change of its call, or stops after the call's end
+	requestTime    = 30 * time.Second // for which an SDK repeats a send that is answered with UNAVAILABLE
 	longestRing    = 95 * time.Second
+)
+
+// The limits of the users in a story with low limits.
+const (
+	LowBurst    = 2           // the calls that a user may begin at once
+	LowInterval = time.Minute // after which the user may begin one more
 )
 
 // The reasons for which a call ends, and the parties that end it.
@@ -52,12 +60,14 @@ type Chronicle struct {
 	NoMedia      time.Duration // the nodes' no-media timeout; 0: none
 	Apart        [2]string     // the users whom may-invite keeps apart
 	Desk         string        // the user whose apps have call waiting
+	LowLimits    bool          // the users have [LowBurst] and [LowInterval]
 	LastStep     Time          // of the story; what follows only ends the calls
 	End          Time
 
 	Unable    []Time // the steps that were left out for lack of a connection, and the joins that have failed
 	Apps      []*App
 	Legs      []*Leg
+	Joins     []*JoinAttempt
 	Flows     []*Flow
 	Rings     []*Ring
 	Quiets    []*Quiet
@@ -68,6 +78,7 @@ type Chronicle struct {
 	Questions []Question
 
 	StoreOutages []*Span
+	HookOutages  []Span // the times in which may-invite has failed or hung
 
 	Explanation string // the last one that the back end has asked for
 	Events      []Event
@@ -83,6 +94,7 @@ type App struct {
 	User       string
 	Started    Time
 	Crashed    Time
+	Reloaded   bool // at Crashed it was a page that has logged out without a hang-up
 	LoggedOut  Time // by its user
 	Dismissed  Time // when it learned that its session is over
 	Registered Time // for pushes
@@ -107,6 +119,13 @@ type Leg struct {
 	Ended      Time // when the app showed End
 	End        End
 	Holds      []Span // the times in which the user had put the call on hold
+}
+
+// JoinAttempt is the attempt of an app to join the first call that it lists.
+type JoinAttempt struct {
+	App     *App
+	At      Time
+	Failure string // "": it has not failed
 }
 
 // End is what an app shows at the end of a call.
@@ -147,6 +166,22 @@ type Ring struct {
 	Over           Time // for the caller
 	// Result is what the caller was told: "accepted", a reason such as CALLEE_BUSY, or a cause such as ALREADY_MEMBER.
 	Result string
+
+	Returns   bool  // it is a transfer that must return if nobody takes it
+	TakenBack Time  // when the caller has asked to get the transfer back at once; 0: never
+	ReturnOf  *Ring // the transfer that returns with this ring; nil: it is no return
+	Replayed  bool  // a modified app has sent it with an old ticket
+	// Undecided is set if may-invite was asked, but has never answered. If it has answered late, At is the time of that
+	// answer.
+	Undecided bool
+	Requested Time // when the caller has asked for the ring
+	Looks     []RingLook
+}
+
+// RingLook is whom the callee's app showed as the members of a call while it rang.
+type RingLook struct {
+	At      Time
+	Members map[string]Member
 }
 
 // Quiet is a time in which a user has do-not-disturb.
@@ -165,6 +200,7 @@ type Push struct {
 	Others         int
 
 	Transferred, TransferredName string
+	ReturnReason                 string
 }
 
 // NameOf returns the name with which a user logs in.
@@ -230,6 +266,8 @@ type Member struct {
 type Question struct {
 	Caller     string `json:"caller"`
 	Callee     string `json:"callee"`
+	Invitation string `json:"invitation"`
+	Returned   bool   `json:"returned"`
 	InProgress bool   `json:"in_progress"`
 	Entering   bool   `json:"entering"`
 	Call       *struct {
@@ -265,6 +303,7 @@ type Event struct {
 	OneSided          bool     `json:"one_sided"`
 	Rank              int64    `json:"rank"`
 	Others            string   `json:"others"`
+	ReturnReason      string   `json:"return_reason"`
 	Callees           []Callee `json:"callees"`
 }
 

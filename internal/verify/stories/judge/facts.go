@@ -228,8 +228,9 @@ func (c *Chronicle) calm(call string) bool {
 // ringing returns the times in which a guest may have been ringing for a call.
 func (c *Chronicle) ringing(call string) (all spans) {
 	for _, r := range c.Rings {
-		if r.Call == call {
+		if r.Call == call && !r.Undecided && !r.Replayed {
 			all = append(all, r.span())
+			all = append(all, c.returnDelays(r)...)
 		}
 	}
 	return all

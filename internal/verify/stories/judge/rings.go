@@ -49,6 +49,9 @@ func (c *Chronicle) expectationOf(r *Ring) expectation {
 			return e
 		}
 	}
+	if r.ReturnOf != nil {
+		return mustRing // also during another call, and with do-not-disturb
+	}
 	if quiet, sure := c.isQuiet(r); !sure {
 		return either("do-not-disturb may just have begun or expired")
 	} else if quiet {
@@ -89,7 +92,7 @@ func (c *Chronicle) interference(r *Ring, s Span) Allowance {
 // one of them was just accepting.
 func (c *Chronicle) crossesAnother(r *Ring) bool {
 	for _, o := range c.Rings {
-		if o == r || !o.span().touches(around(r.At, atOnce/4)) {
+		if o == r || o == r.ReturnOf || o.ReturnOf == r || !o.span().touches(around(r.At, atOnce/4)) {
 			continue
 		}
 		users := []string{o.Caller, o.Callee}

@@ -13,6 +13,9 @@ const (
 	Busy        Check = "busy"
 	Answer      Check = "answer"
 	RingLasts   Check = "a ring lasts"
+	RingShows   Check = "a ring shows"
+	RingEnds    Check = "a ring ends"
+	Return      Check = "return"
 	Consent     Check = "consent"
 	Join        Check = "join"
 	Roster      Check = "roster"
@@ -38,8 +41,9 @@ const (
 
 // Checks lists all checks.
 var Checks = []Check{
-	Busy, Answer, RingLasts, Consent, Join, Roster, EndCause, NotAlone, Obeyed, Released, AppTalk, History, CallLog,
-	Missed, Members, Pushed, CallEnded, MemberLeft, Estimate, Unconfirmed, Media, MediaTime, NoMedia, SameAsPair,
+	Busy, Answer, RingLasts, RingShows, RingEnds, Return, Consent, Join, Roster, EndCause, NotAlone, Obeyed, Released,
+	AppTalk, History, CallLog, Missed, Members, Pushed, CallEnded, MemberLeft, Estimate, Unconfirmed, Media, MediaTime,
+	NoMedia, SameAsPair,
 }
 
 // Ruling is the result of one check for one call. For the checks of rings, each ring is a call.
@@ -100,14 +104,10 @@ type trial struct {
 func Judge(c *Chronicle) Verdict {
 	t := &trial{Chronicle: c}
 	for _, r := range c.Rings {
-		t.checkBusy(r)
-		t.checkTransferToBusy(r)
-		t.checkAnswer(r)
-		t.checkLasts(r)
-		t.checkAwaited(r)
-		t.checkStopped(r)
-		t.checkMissed(r)
-		t.checkPushes(r)
+		t.checkRing(r)
+	}
+	for _, j := range c.Joins {
+		t.checkReload(j)
 	}
 	for _, l := range c.Legs {
 		t.checkJoin(l)
@@ -129,6 +129,33 @@ func Judge(c *Chronicle) Verdict {
 	t.checkInventedCalls()
 	t.checkBacklog()
 	return t.Verdict
+}
+
+func (t *trial) checkRing(r *Ring) {
+	switch {
+	case r.Replayed:
+		t.checkReplay(r)
+	case r.Undecided:
+		t.checkUndecided(r)
+	case r.Result == sendRate:
+		t.checkRate(r)
+	default:
+		t.checkBusy(r)
+		t.checkTransferToBusy(r)
+		t.checkAnswer(r)
+		t.checkLateAnswer(r)
+		t.checkReaches(r)
+		t.checkLasts(r)
+		t.checkAwaited(r)
+		t.checkStopped(r)
+		t.checkEndsWithCall(r)
+		t.checkShown(r)
+		t.checkReturn(r)
+		t.checkTakenBack(r)
+		t.checkMarked(r)
+		t.checkMissed(r)
+		t.checkPushes(r)
+	}
 }
 
 // subject is what a check is about.

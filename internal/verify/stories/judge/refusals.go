@@ -1,0 +1,59 @@
+package judge
+
+import (
+	"cmp"
+	"time"
+)
+
+// This file checks the rings that must not begin.
+
+// sendRate is the result of a ring whose caller has begun too many calls.
+const sendRate = "SEND_RATE"
+
+// checkReplay checks that an old ticket rings nobody for a call that the nodes have seen end.
+func (t *trial) checkReplay(r *Ring) {
+	s := aboutRing(RingEnds, r)
+	over := t.emptyAt(r.Call)
+	why := cmp.Or(
+		when(over+atOnce > r.At, "the nodes may still wait for a missing member"),
+		when(t.troubles().touches(Span{over, r.At + atOnce}), nodeFault),
+	)
+	if why != "" {
+		t.leaveOpen(s, why)
+		return
+	}
+	t.expect(s, r.Rang == Never, "%s: an old ticket rings for a call that has been over since %v", s.call, round(over))
+}
+
+// checkUndecided checks that nobody rings without may-invite's consent, and that the caller of a new call is told so.
+func (t *trial) checkUndecided(r *Ring) {
+	s := aboutRing(Busy, r)
+	t.expect(s, r.Rang == Never, "%s: it rings although may-invite has not answered", s.call)
+	if r.Call != "" {
+		return // the Go SDK repeats an add for as long as the app asks it to
+	}
+	tries := Span{r.At, r.At + requestTime + atOnce}
+	why := cmp.Or(
+		when(t.troubles().touches(tries), nodeFault),
+		when(t.workingApp(r.Caller, tries) == nil, callerAway),
+	)
+	if why != "" {
+		t.leaveOpen(s, why)
+		return
+	}
+	t.expect(s, r.Over <= tries.To, "%s: it has no result by %v", s.call, round(tries.To))
+}
+
+// checkRate checks that only a user who has begun too many calls is refused for that.
+func (t *trial) checkRate(r *Ring) {
+	var refilledAt Time // when the caller may begin a whole burst again
+	for _, o := range t.Rings {
+		if o != r && o.Caller == r.Caller && o.At <= r.Over && o.Result != sendRate {
+			refilledAt = max(refilledAt, o.At) + LowInterval
+		}
+	}
+	const spare = time.Duration(LowBurst-1) * LowInterval
+	s := aboutRing(Busy, r)
+	exceeded := t.LowLimits && refilledAt-spare+atOnce > r.At
+	t.expect(s, exceeded && r.Rang == Never, "%s: it fails as %s within the user's limits", s.call, r.Result)
+}

@@ -1,0 +1,125 @@
+package stories
+
+import (
+	"context"
+	"encoding/json"
+	"net/http"
+	"slices"
+	"time"
+
+	"github.com/ringfleet/ringfleet/internal/verify/stories/judge"
+)
+
+// This file is the back end's may-invite endpoint.
+
+// hookState says what may-invite does with a question.
+type hookState int
+
+const (
+	hookAnswers hookState = iota
+	hookFails             // it answers 503
+	hookHangs             // it answers only after it has come up again
+)
+
+func (w *world) setHook(state hookState) {
+	switch outages := w.chronicle.HookOutages; {
+	case w.hook == hookAnswers && state != hookAnswers:
+		w.chronicle.HookOutages = append(outages, judge.Span{From: w.now(), To: judge.Never})
+	case w.hook != hookAnswers && state == hookAnswers:
+		outages[len(outages)-1].To = w.now()
+	}
+	w.change(func() { w.hook = state })
+}
+
+// serveQuestion answers a question, unless may-invite is down. It returns when ctx is done, if may-invite hangs.
+func (w *world) serveQuestion(ctx context.Context, body []byte, response http.ResponseWriter) error {
+	var q judge.Question
+	if err := json.Unmarshal(body, &q); err != nil {
+		return err
+	}
+	w.mu.Lock()
+	state := w.hook
+	w.mu.Unlock()
+	if state != hookAnswers {
+		w.post(func() { w.noteUnanswered(q) })
+	}
+	w.await(ctx.Done(), func() bool {
+		state = w.hook
+		return state != hookHangs
+	})
+	if state != hookAnswers {
+		response.WriteHeader(http.StatusServiceUnavailable)
+		return nil
+	}
+	answer := w.decide(q)
+	w.post(func() {
+		w.trace("may-invite answers %s with %v", body, answer)
+		w.noteAnswered(q)
+	})
+	return json.NewEncoder(response).Encode(answer)
+}
+
+// decide keeps two users apart, and gives the story's time limit to each call that begins with two users.
+func (w *world) decide(q judge.Question) map[string]any {
+	company := []string{q.Caller}
+	if q.Call != nil {
+		company = append(company, q.Call.Members...)
+	}
+	allow := true
+	for i, user := range w.chronicle.Apart {
+		if q.Callee == user && slices.Contains(company, w.chronicle.Apart[1-i]) {
+			allow = false
+		}
+	}
+	answer := map[string]any{"allow": allow}
+	if q.Call == nil && w.story.Limit > 0 {
+		answer["max_talk_ms"] = w.story.Limit / time.Millisecond
+	}
+	return answer
+}
+
+func (w *world) noteUnanswered(q judge.Question) {
+	w.trace("may-invite does not answer about a ring from %s to %s", q.Caller, q.Callee)
+	if r := w.ringAskedAbout(q); r != nil {
+		r.asked, r.Undecided = q.Invitation, true
+	}
+}
+
+// noteAnswered records a question. A ring that has waited for this answer begins now.
+func (w *world) noteAnswered(q judge.Question) {
+	w.chronicle.Questions = append(w.chronicle.Questions, q)
+	if q.Returned {
+		w.noteReturn(q.Invitation, q.Caller, q.Callee)
+	}
+	r := w.ringAskedAbout(q)
+	if r == nil {
+		return
+	}
+	r.asked, r.decided = q.Invitation, true
+	if r.Undecided {
+		r.At, r.Undecided = w.now(), false
+	}
+}
+
+// ringAskedAbout returns the ring that cannot begin without the answer to a question, or nil.
+func (w *world) ringAskedAbout(q judge.Question) *ring {
+	if q.Entering || q.InProgress {
+		return nil
+	}
+	isNamed := func(r *ring) bool { return r.asked == q.Invitation }
+	i := slices.IndexFunc(w.rings, isNamed)
+	switch {
+	case i >= 0 && w.rings[i].decided:
+		return nil
+	case i >= 0:
+		return w.rings[i]
+	}
+	for _, r := range slices.Backward(w.rings) {
+		sameUsers := r.Caller == q.Caller && r.Callee == q.Callee
+		sameKind := q.Returned == (r.ReturnOf != nil)
+		if sameUsers && sameKind && r.asked == "" && r.Over == judge.Never {
+			return r
+		}
+	}
+	return nil
+}

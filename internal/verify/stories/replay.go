@@ -1,0 +1,80 @@
+package stories
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	frames "github.com/ringfleet/ringfleet/internal/wire"
+	"github.com/ringfleet/ringfleet/invitation"
+)
+
+// This file is a modified app. It keeps a Leg with its ticket, and sends it again after the call is over.
+
+// replayTime is how long a modified app says that it is in the call.
+const replayTime = 6500 * time.Millisecond
+
+// keptLeg is a Leg that an app could have sent at an earlier time.
+type keptLeg struct {
+	invitation.Leg
+	call *call
+}
+
+// keepTicket keeps the Leg that the app has sent last for its call, with the ticket that it has received last.
+func (a *app) keepTicket(Step) {
+	c := a.activeCall()
+	if c == nil || !a.canAct() {
+		return
+	}
+	sent, received := a.lastWire().recorded()
+	var leg *invitation.Leg
+	for data := range messages(sent) {
+		f, err := frames.DecodeUp(frames.Binary, data)
+		if talk := f.Up.Talk; err == nil && talk != nil && talk.Leg != nil && talk.Leg.ID == c.ID() {
+			leg = talk.Leg
+		}
+	}
+	if leg == nil {
+		return
+	}
+	for data := range messages(received) {
+		f, err := frames.DecodeDown(frames.Binary, data)
+		if err != nil || f.Down.Talk == nil {
+			continue
+		}
+		if view := f.Down.Talk.View; view != nil && view.ID == leg.ID && view.Ticket != "" {
+			leg.Ticket = view.Ticket
+		}
+	}
+	leg.Talk = c.Talk()
+	a.person.kept = &keptLeg{Leg: *leg, call: c}
+}
+
+// replay sends the kept Leg and an Add on the app's connection, if no app is in that call any more. The SDK knows
+// nothing of the two frames.
+func (a *app) replay(s Step) {
+	w, kept := a.world, a.person.kept
+	if kept == nil || a.activeCall() != nil || !a.canAct() {
+		return
+	}
+	if slices.ContainsFunc(w.activeCalls(), func(c *call) bool { return c.id == kept.call.id }) {
+		return
+	}
+	r := w.newRing(a.person.user, s.Args[0])
+	r.from, r.adds, r.Replayed = kept.call, true, true
+	const unusedID = 1 << 40 // the SDK counts its requests from 1
+	add := invitation.Add{To: kept.ID, User: invitation.User(r.Callee), Key: fmt.Sprint("replay", len(w.rings))}
+	a.sendFrames(
+		frames.ClientFrame{Up: invitation.Up{Talk: &invitation.Talk{Leg: &kept.Leg}}},
+		frames.ClientFrame{Request: &frames.Request{ID: unusedID + uint64(len(w.rings)), Body: frames.Add{Add: add}}},
+	)
+	time.AfterFunc(replayTime, func() { w.post(func() { a.endReplay(kept.Leg) }) })
+}
+
+// endReplay hangs a replayed Leg up. Until then its user is busy, as after any Leg that a device makes up.
+func (a *app) endReplay(leg invitation.Leg) {
+	if reaches, _ := a.reach(); reaches && !a.stopped {
+		leg.End = &invitation.CallEnd{Reason: invitation.CallHungUp, By: leg.Side}
+		a.sendFrames(frames.ClientFrame{Up: invitation.Up{Talk: &invitation.Talk{Leg: &leg}}})
+	}
+}

@@ -1,0 +1,104 @@
+package stories
+
+import (
+	"context"
+	"errors"
+	"slices"
+
+	"github.com/ringfleet/ringfleet/client"
+	"github.com/ringfleet/ringfleet/internal/verify/stories/judge"
+	"github.com/ringfleet/ringfleet/invitation"
+)
+
+// This file has the steps of a transfer, and its return.
+
+// callWithout returns the latest active call in which a user is not a member, or else the latest active call.
+func (a *app) callWithout(user string) *call {
+	for _, c := range slices.Backward(a.calls) {
+		if c.isActive() && !c.seats(user) {
+			return c
+		}
+	}
+	return a.activeCall()
+}
+
+func (a *app) transfer(s Step) { a.transferWith(s, client.CallOptions{}) }
+
+func (a *app) transferReturning(s Step) { a.transferWith(s, client.CallOptions{Returns: true}) }
+
+// noteReturn records the return of the desk's latest returning transfer, unless that transfer has rung the desk before.
+// The judge takes a return for an add by the back end.
+func (w *world) noteReturn(id, waiting, desk string) {
+	var transfer *judge.Ring
+	for _, r := range w.rings {
+		switch {
+		case r.ReturnOf != nil && r.asked == id:
+			return
+		case r.MayReturn() && r.Caller == desk && r.Over == judge.Never:
+			transfer = r.Ring
+		case r.ReturnOf == transfer && r.Rang != judge.Never:
+			transfer = nil
+		}
+	}
+	if transfer == nil {
+		return
+	}
+	if transfer.TakenBack != 0 && transfer.Declined > w.now() {
+		transfer.Canceled = min(transfer.Canceled, w.now())
+	}
+	r := w.newRing(waiting, desk)
+	r.from, r.ReturnOf = w.people[waiting].lastCall, transfer
+	r.Invitation, r.asked = id, id
+	r.adds, r.ByBackEnd = true, true
+}
+
+func (a *app) transferWith(s Step, options client.CallOptions) {
+	c := a.callWithout(s.Args[0])
+	if reaches, _ := a.reach(); !reaches || c == nil {
+		return
+	}
+	w := a.world
+	r := w.newRing(a.person.user, s.Args[0])
+	r.from, r.adds, r.Transfer = c, true, true
+	r.Returns = options.Returns
+	for _, asking := range w.rings { // a transfer cancels its user's own call to the guest
+		if !asking.adds && asking.Caller == r.Caller && asking.Callee == r.Callee && asking.Over == judge.Never {
+			asking.Canceled = min(asking.Canceled, w.now())
+		}
+	}
+	w.background.Go(func() {
+		switch err := c.Transfer(w.ctx, invitation.User(r.Callee), options); resultOf(client.Answer{}, err) {
+		case string(invitation.MemberBusy):
+			w.endRing(r, invitation.CalleeBusy.String())
+		case invitation.NoOutcome.String():
+			w.post(func() {
+				r.HandedOver = true
+				c.noteHangUp()
+			})
+		default:
+			if errors.Is(err, context.DeadlineExceeded) { // the SDK has given up, and cancels the ring
+				w.post(func() { r.Canceled = min(r.Canceled, w.now()) })
+			}
+			w.endRing(r, resultOf(client.Answer{}, err))
+		}
+	})
+}
+
+// takeBack takes back the app's latest transfer, if its guest has not answered. The ring stops when the return begins.
+func (a *app) takeBack(Step) {
+	w := a.world
+	var transfer *ring
+	for _, r := range w.rings {
+		if r.HandedOver && r.from.app == a {
+			transfer = r
+		}
+	}
+	if transfer == nil || min(transfer.Accepted, transfer.Declined, transfer.Canceled) < w.now() || !a.canAct() {
+		return
+	}
+	transfer.TakenBack = w.now()
+	w.background.Go(func() {
+		err := transfer.from.TakeBack(w.ctx) // the judge notices a transfer that does not return
+		w.post(func() { a.trace("has taken the transfer back: %v", err) })
+	})
+}
