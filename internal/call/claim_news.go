@@ -51,11 +51,12 @@ func (l *leg) noteClosed(c *Claim) {
 }
 
 // givenUpAt returns when a leg ends because the other homes have given up the call while its device was away; 0: never.
-// They may have been wrong. So the leg goes on if another home answers, or if its device has media.
+// They may have been wrong. So the leg goes on if the home of a seated member answers, or if its device has media.
 func (l *leg) givenUpAt() Time {
 	g := l.group
 	awayForLong := g.mayBeReported && l.stage == talking
-	showsLife := l.own.Media == invitation.MediaConnected || g.ringRenewed || l.anyPeer((*peer).heard)
+	answers := func(p *peer) bool { return p.heard() && p.seatKept() }
+	showsLife := l.own.Media == invitation.MediaConnected || g.ringRenewed || l.anyPeer(answers)
 	if !g.claiming.closed || !awayForLong || showsLife {
 		return 0
 	}

@@ -39,6 +39,7 @@ func (h *Home) sendListing(s *Step, to invitation.User, m *Listing) {
 func (h *Home) brief(s *Step, l *leg, g *guest) {
 	switch {
 	case l != nil && !l.speaksFor(s.Now, g):
+	case l != nil && l.stage.over() && g.held(): // the members hold the ring, too, and know who has come since
 	case l != nil && l.group.admitted:
 		h.sendListing(s, g.user, &Listing{Group: l.describeGroup(s.Now), Invitation: g.invitation})
 	case g.charter.Started == 0:
