@@ -1,4 +1,4 @@
-/** Transfers between three pages with <ringfleet-call>. The calls have no video, because that saves processor time. */
+/** Transfers between three pages with <ringfleet-call>. Most calls have no video, to save processor time. */
 
 import assert from "node:assert/strict";
 import { mkdtempSync, rmSync } from "node:fs";
@@ -9,10 +9,12 @@ import type { Page } from "playwright-core";
 import type { RingfleetCallElement } from "../src/ui.js";
 import { launchChromium } from "./browsers.js";
 import { inspect, installProbe, part, phoneSize, press, reaches, shows, startSite } from "./element-page.js";
+import type { Probe } from "./element-page.js";
 import { TestNode } from "./node.js";
 import { until } from "./phone.js";
 
 declare const element: RingfleetCallElement;
+declare const probe: Probe;
 
 const button = (page: Page, name: string) => page.getByRole("button", { name, exact: true });
 
@@ -55,7 +57,7 @@ test("a desk transfers a patient at once and after asking, and the patient calls
   const errors: string[] = [];
   const keepEnds = (page: Page) => page.evaluate(() => void (element.endedMs = Infinity));
   const open = async (user: string) => {
-    const page = await browser.newPage({ viewport: phoneSize, reducedMotion: "reduce" });
+    const page = await browser.newPage({ viewport: phoneSize, reducedMotion: "reduce", hasTouch: true });
     page.setDefaultTimeout(60_000);
     page.on("pageerror", (error) => errors.push(String(error)));
     await page.addInitScript(installProbe, { node: node.url, width: 160 });
@@ -95,6 +97,12 @@ test("a desk transfers a patient at once and after asking, and the patient calls
   await shows(desk, "Transferred to doctor");
   await inspect(patient, "connecting", "Ringing…", "transfer-waiting");
   assert.equal(await part(patient, "name").textContent(), "doctor");
+  // A click that was aimed at "Take back" does not decline the return.
+  await desk.evaluate(() => {
+    const click = () =>
+      element.shadowRoot!.querySelector(".decline")!.dispatchEvent(new MouseEvent("click", { detail: 1 }));
+    element.addEventListener("statechange", click, { once: true });
+  });
   await choose(doctor, "Decline");
   await inspect(desk, "incoming", "Still waiting: doctor declined", "transfer-returned");
   assert.equal(await part(desk, "name").first().textContent(), "patient");
@@ -120,6 +128,45 @@ test("a desk transfers a patient at once and after asking, and the patient calls
   await choose(doctor, "Decline");
   await choose(desk, "Decline");
   await shows(patient, "Nobody came");
+
+  // The return waits for the node's answer, because the doctor could still accept. It keeps the mute and the camera.
+  await patient.evaluate(() => void element.dial("desk", { video: true }));
+  await choose(desk, "Accept");
+  await choose(desk, "Switch camera");
+  await choose(desk, "Mute");
+  const slowAnswer = await desk.evaluateHandle(() => {
+    const call = element.call!;
+    const takeBack = call.takeBack.bind(call);
+    const answer = { deliver: (): void => undefined };
+    const delivered = new Promise<void>((resolve) => (answer.deliver = resolve));
+    call.takeBack = () => takeBack().then(() => delivered);
+    return answer;
+  });
+  await transfer(desk, "docter", "Transfer now");
+  await choose(desk, "Take back");
+  await until(() => desk.evaluate(() => !!element.client!.calls[0]?.returned), "the return has come");
+  assert.deepEqual(await desk.evaluate(() => [element.state, element.client!.calls[0]!.state]), ["ended", "ringing"]);
+  await slowAnswer.evaluate((answer) => answer.deliver());
+  await talksTo(desk, "patient");
+  const sentTracks = () =>
+    desk.evaluate(() => probe.tracks.filter((t) => t.enabled && t.readyState === "live").map(({ label }) => label));
+  await until(async () => (await sentTracks()).length > 0, "the camera is open");
+  assert.deepEqual(await sentTracks(), ["Back camera"]);
+  await choose(desk, "Hang up");
+  await callsOf(patient, 0);
+
+  // The patient reloads while the doctor rings, and they talk.
+  await callDesk();
+  await transfer(desk, "doctor", "Transfer now");
+  await reaches(doctor, "incoming");
+  await shows(desk, "Transferred to doctor");
+  await patient.reload();
+  await keepEnds(patient);
+  await shows(patient, "Ringing…");
+  await choose(doctor, "Accept");
+  await Promise.all([talksTo(patient, "doctor"), talksTo(doctor, "patient")]);
+  await choose(doctor, "Hang up");
+  await callsOf(patient, 0);
 
   // The doctor accepts a transfer to the user whom the app's picker has chosen.
   await callDesk();

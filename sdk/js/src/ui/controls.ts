@@ -19,10 +19,23 @@ export interface Controls {
   update(t: Translate): void;
 }
 
+/**
+ * The buttons of a returning call appear in the place of "Take back" and "Close". They ignore the pointer for this
+ * time, because such an early click was aimed at one of those two.
+ */
+const reactionMs = 500;
+
 function answerButtons(line: Line) {
-  const decline = newButton("decline", () => line.call.hangUp());
-  const audioOnly = newButton("audio-only", () => line.accept(false));
-  const accept = newButton("accept", () => line.accept(line.call.video));
+  const shownAt = performance.now();
+  const newAnswer = (part: string, answer: () => unknown) =>
+    newButton(part, ({ detail: clicks }) => {
+      const isEarlyClick = clicks > 0 && performance.now() - shownAt < reactionMs;
+      if (line.call.returned && isEarlyClick) return;
+      answer();
+    });
+  const decline = newAnswer("decline", () => line.call.hangUp());
+  const audioOnly = newAnswer("audio-only", () => line.accept(false));
+  const accept = newAnswer("accept", () => line.accept(line.call.video));
   return {
     elements: [decline.element, audioOnly.element, accept.element],
     update(t: Translate) {

@@ -50,7 +50,8 @@ export class Line {
   reloaded = false;
   /** Whether the call was answered before the element saw it. */
   private readonly takenOver: boolean;
-  private allowsCamera = true;
+  /** The camera with which a video call begins. */
+  private firstCamera: CameraChoice = { camera: true };
   /** The last value of `call.cameraOff`, to notice a change by the app. Undefined until the devices are opened. */
   private cameraOff: boolean | undefined;
   /** Whether the others expect a picture. In an audio call the camera counts as off only after it has been on. */
@@ -85,9 +86,15 @@ export class Line {
     return performance.now() - this.stoppedAt > stalledMs;
   }
 
-  accept(camera: boolean): void {
-    this.allowsCamera = camera;
+  accept(camera: boolean, facingMode?: string): void {
+    this.firstCamera = { camera, facingMode };
     if (this.call.direction === "incoming") void this.call.accept();
+  }
+
+  /** Accepts with the mute and the camera that the user had chosen when `earlier` ended. */
+  acceptLike({ call, devices }: Line): void {
+    if (call.muted) this.call.mute(true);
+    this.accept(!!devices?.on.camera, devices?.facingMode);
   }
 
   /** Unmuting also tries a microphone again that has failed. */
@@ -145,7 +152,8 @@ export class Line {
   async openDevices(media: MediaSources | undefined): Promise<void> {
     const { call } = this;
     this.devices = new Devices(media, () => this.update());
-    const choice = this.takenOver ? await this.earlierChoice() : { camera: call.video && this.allowsCamera };
+    const first = call.video ? this.firstCamera : { camera: false };
+    const choice = this.takenOver ? await this.earlierChoice() : first;
     this.cameraOff = call.cameraOff;
     await this.devices.start({ ...choice, camera: choice.camera && !call.cameraOff });
   }

@@ -143,7 +143,7 @@ export class Switchboard {
     const [screen] = this.screens;
     if (!screen) return;
     for (const call of [...this.client.calls, ...more]) {
-      if (this.known.has(call)) continue;
+      if (this.known.has(call) || this.ended?.takeBack?.defers(call)) continue;
       this.known.add(call);
       this.addLine(call);
     }
@@ -171,7 +171,7 @@ export class Switchboard {
     const isAlone = this.lines.every(({ over }) => over);
     this.lines.push(line);
     this.ended = undefined;
-    if (isAlone && ended?.takeBack?.expects(call)) line.accept(!ended.call.cameraOff && call.video);
+    if (isAlone && ended?.takeBack?.expects(call)) line.acceptLike(ended);
   }
 
   /** A transfer stays on the screen for longer than `ms`, so that the user can take it back. */

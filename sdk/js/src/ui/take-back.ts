@@ -27,6 +27,8 @@ export class TakeBack {
   text: TextKey = "transferred";
   /** Until when the transferred call stays on the screen. */
   private until = performance.now() + ringMs;
+  /** Whether the node has answered that the other user's ring has stopped without an accept. */
+  private succeeded = false;
 
   /** `call` has been transferred to `user`. */
   constructor(
@@ -49,6 +51,7 @@ export class TakeBack {
     this.show("takingBack", waitMs);
     try {
       await this.call.takeBack();
+      this.succeeded = true;
       this.show("takingBack", waitMs);
     } catch (error) {
       const { cause = "", code } = error as RingfleetError;
@@ -58,9 +61,23 @@ export class TakeBack {
     }
   }
 
-  /** Whether a new call is the return that the user has just asked for. It may come before the node's answer. */
-  expects({ returned, peer }: Call): boolean {
-    if (this.text !== "takingBack" || !this.remainingMs) return false;
+  /** Whether a new call is the return that the user has just asked for, and the other user has not taken the call. */
+  expects(call: Call): boolean {
+    return this.succeeded && this.isReturn(call);
+  }
+
+  /**
+   * Whether a new call must neither ring nor be accepted yet. The return can come before the node's answer, while the
+   * other user can still accept. If that user does, the node cancels the return.
+   */
+  defers(call: Call): boolean {
+    const isPending = this.text === "takingBack" && !this.succeeded;
+    const isUnwanted = isPending || this.text === "takeBackAccepted";
+    return isUnwanted && this.isReturn(call);
+  }
+
+  private isReturn({ returned, peer }: Call): boolean {
+    if (!this.remainingMs) return false;
     return returned?.from === this.user && this.call.members.some(({ user }) => user === peer);
   }
 
