@@ -68,6 +68,9 @@ func (l *leg) givenUpAt() Time {
 func (l *leg) endIfGivenUp(s *Step) {
 	if s.reached(l.givenUpAt()) {
 		l.endCall(s, invitation.CallEnd{Reason: invitation.CallLost, By: l.side}, endedBefore)
+		if end := l.finale.end; end != nil && l.own.Media == invitation.MediaUnreported {
+			end.Talk = max(end.Talk, l.own.clock(l.link.openedAt)) // the ticket knows the others only until it was issued
+		}
 		l.sendToFirstUsers(s, &Claim{Group: withoutSeats(l.describeGroup(s.Now))})
 		l.dismiss(s)
 	}

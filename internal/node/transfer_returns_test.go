@@ -125,6 +125,30 @@ func TestTakeBackFails(t *testing.T) {
 	})
 }
 
+// The doctor accepts while may-invite is asked about the return.
+func TestATakeBackCrossesAnAccept(t *testing.T) {
+	for _, takes := range []time.Duration{200 * time.Millisecond, 1500 * time.Millisecond, 2500 * time.Millisecond} {
+		slow := deciding(func(_ context.Context, q invitation.Question) (bool, error) {
+			if q.Returned {
+				time.Sleep(takes)
+			}
+			return true, nil
+		})
+		runOffice(t, takes.String(), slow, func(o *office) {
+			o.must(o.atDesk.Transfer(o.t.Context(), "doctor", client.CallOptions{Returns: true}))
+			atDoctor := o.ringing(o.doctor)
+			o.wait(time.Second)
+			time.AfterFunc(takes-150*time.Millisecond, func() { _ = atDoctor.Accept(o.t.Context(), "") })
+			o.takeBackFails(invitation.AlreadyAccept)
+			o.wait(5 * time.Second)
+			o.expectTalk(o.atPatient, atDoctor, "patient", "doctor")
+			for len(o.desk.rings) > 0 {
+				o.same("the return", (<-o.desk.rings).State(), client.CallEnded)
+			}
+		})
+	}
+}
+
 func (o *office) expectDoctorTakesOver() {
 	o.t.Helper()
 	atDoctor := o.ringing(o.doctor)

@@ -53,11 +53,13 @@ func (c *call) turnAround(ctx context.Context) error {
 	if err := c.awaitSent(ctx); err != nil {
 		return err
 	}
-	if c.local.State().Terminal() || c.hasConfirmed() {
+	if c.isDecided() {
 		return nil
 	}
 	back, err := c.guest.beginReturn(ctx, invitation.ReturnTakenBack)
 	switch {
+	case c.isDecided(): // the callee has answered meanwhile
+		return nil
 	case mayPass(err):
 		return apierror.Unavailable("the return has not begun yet: retry with the same key")
 	case err != nil:
@@ -68,6 +70,9 @@ func (c *call) turnAround(ctx context.Context) error {
 	_ = c.local.Cancel(ctx) // the caller reads the result from the invitation
 	return nil
 }
+
+// isDecided reports whether a cancel can no longer change the outcome of a single invitation.
+func (c *call) isDecided() bool { return c.local.State().Terminal() || c.hasConfirmed() }
 
 // checkReturn returns nil if a return rings, or was accepted. The zero id means that no return is known.
 func (h *Handlers) checkReturn(ctx context.Context, id invitation.ID) error {

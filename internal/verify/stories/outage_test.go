@@ -63,6 +63,20 @@ func TestAMemberWhoReturnsTooLateLearnsOfTheEnd(t *testing.T) {
 	}
 }
 
+// Ben's ticket is from the first seconds of the call. The judge checks the talk time in his app.
+func TestAMemberWhoReturnsTooLateKeepsTheTalkTime(t *testing.T) {
+	t.Parallel()
+	script(t, "nodes=1 media=unreported"+annTalksToBen+`
+		  3s ann adds cat
+		  4s cat answers ann
+		 40s ann falls-silent
+		 40s ben falls-silent
+		 40s cat falls-silent
+		160s ben reconnects
+		300s dan holds
+	`).wantLeg("ben", "1 s to 161 s")
+}
+
 func TestTwoMembersWhoReturnLateSeeThatAThirdIsMissing(t *testing.T) {
 	t.Parallel()
 	p := script(t, `nodes=1 media=unreported
