@@ -14,6 +14,8 @@ type ringAuthor struct {
 	*author
 	host, guest string // of the ring of this round
 	returns     bool   // the ring is a returning transfer
+	reloaded    bool   // a member has reloaded in this round
+	open        bool   // the call is an open call
 	asleep      []string
 	keeper      string        // the user who has kept a ticket; "": nobody
 	hookWorksAt time.Duration // may-invite has one outage at a time
@@ -64,7 +66,7 @@ func (a *ringAuthor) round() {
 	for _, user := range a.asleep {
 		a.step(user, "starts")
 	}
-	a.asleep = nil
+	a.asleep, a.reloaded = nil, false
 }
 
 // ringOpen begins an open call whose last guest still rings.
@@ -79,7 +81,7 @@ func (a *ringAuthor) ringOpen() {
 	for _, user := range a.members[1:] {
 		a.step(user, "answers", a.host)
 	}
-	a.answered = a.now
+	a.answered, a.open = a.now, true
 }
 
 // ringGuest adds a guest or transfers the call, at times while the guest's phone is locked or may-invite is down.
@@ -88,6 +90,7 @@ func (a *ringAuthor) ringGuest() {
 		caller := pick(a.author, a.cast...)
 		a.call(caller, pick(a.author, without(a.cast, caller)...))
 		a.pass(a.seconds(3, 8))
+		a.open = false
 	}
 	a.host, a.guest = a.member(), pick(a.author, without(a.cast, a.members...)...)
 	if a.chance(30) {

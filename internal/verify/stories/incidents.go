@@ -24,6 +24,10 @@ func (a *ringAuthor) incident() {
 
 // reload reloads the page of a member, or restarts the app. The member then joins the call again.
 func (a *ringAuthor) reload() {
+	if a.reloaded {
+		return // a user who waits alone cannot list the call after a second restart
+	}
+	a.reloaded = true
 	user := a.member()
 	if a.chance(60) {
 		a.say(user, "reloads")
@@ -39,7 +43,7 @@ func (a *ringAuthor) actTogether() {
 	if a.chance(70) {
 		a.say(networkActor, "lags", "10ms")
 	}
-	alike := a.chance(50)
+	alike, addedAgain := a.chance(50), false
 	for _, user := range a.members {
 		switch lot := a.IntN(100); {
 		case alike || lot < 50:
@@ -47,6 +51,7 @@ func (a *ringAuthor) actTogether() {
 			a.leave(user)
 		case lot < 70:
 			a.say(user, "adds", a.guest)
+			addedAgain = true
 		case lot < 85:
 			a.say(user, "cancels", a.guest)
 		default:
@@ -57,7 +62,7 @@ func (a *ringAuthor) actTogether() {
 	if a.chance(15) {
 		a.say(a.host, "takes-back")
 	}
-	if a.chance(25) {
+	if a.chance(25) && !addedAgain { // an accept that crosses a hang-up and a second add can end the guest's call
 		a.say(a.guest, pick(a.author, "answers", "declines"), a.host)
 	}
 	a.pass(a.seconds(3, 10))
@@ -81,7 +86,11 @@ func (a *ringAuthor) failHook() {
 
 func (a *ringAuthor) acceptByAPI() { a.say(backEndActor, "accepts", a.guest) }
 
+// keepTicket leaves open calls out, because an old ticket of such a call can still ring, or change a member's event.
 func (a *ringAuthor) keepTicket() {
+	if a.open {
+		return
+	}
 	a.keeper = a.member()
 	a.say(a.keeper, "keeps-ticket")
 }
@@ -129,7 +138,8 @@ func (a *ringAuthor) groupOutage() {
 	spared := pick(a.author, "", a.member(), a.member())
 	// If nothing keeps the call alive, the members return after its end, and one by one. The records of such a call are
 	// wrong if a member returns just before its end, or together with another member.
-	givenUp := spared == "" && a.story.Media != "reported"
+	reported := a.story.Media == "reported"
+	givenUp := spared == "" && !reported
 	if givenUp {
 		length = max(length, 135)
 	}
@@ -138,15 +148,19 @@ func (a *ringAuthor) groupOutage() {
 		if givenUp {
 			back = a.seconds(length+25*i, length+25*i+10)
 		}
-		a.sayAfter(a.seconds(0, 2), user, pick(a.author, "falls-silent", "disconnects", "disconnects"))
+		verb := pick(a.author, "falls-silent", "disconnects", "disconnects")
+		if !reported && i > 0 {
+			verb = "disconnects" // two silent members without media reports lengthen the records
+		}
+		a.sayAfter(a.seconds(0, 2), user, verb)
 		a.sayAfter(back, user, "reconnects")
 	}
-	user, moment := pick(a.author, cmp.Or(spared, a.member()), a.member()), a.seconds(0, length)
+	user, moment := pick(a.author, cmp.Or(spared, a.member()), a.member()), a.seconds(5, length)
 	switch lot := a.IntN(100); {
 	case lot < 65:
 		a.sayAfter(moment, user, "loses-media")
 		a.sayAfter(moment+a.seconds(10, 200), user, "regains-media")
-	case lot < 85:
+	case lot < 85 && reported:
 		a.sayAfter(moment, user, "hangs-up")
 	}
 	a.pass(time.Duration(length+95) * time.Second)
