@@ -47,6 +47,8 @@ type Links struct {
 	AllowsOrigin func(*http.Request) bool
 	// SingleDevice means that a login ends the login of the user's other device.
 	SingleDevice bool
+	// MayReturn reports whether a device may still bring back an invitation that no node knows. It may be nil.
+	MayReturn func(context.Context, invitation.ID) bool
 
 	pending atomic.Int32 // status requests in progress
 }
@@ -66,7 +68,7 @@ func (l *Links) InvitationStatus(ctx context.Context, id invitation.ID) (events.
 	return l.status(ctx, id, false)
 }
 
-// status is [Links.InvitationStatus]. forDevice adds the field LoginDisplaces.
+// status is [Links.InvitationStatus]. forDevice is set for a signed link, and adds the field LoginDisplaces.
 func (l *Links) status(ctx context.Context, id invitation.ID, forDevice bool) (events.Validity, error) {
 	defer l.pending.Add(-1)
 	if l.pending.Add(1) > maxStatusRequests {
@@ -82,6 +84,7 @@ func (l *Links) status(ctx context.Context, id invitation.ID, forDevice bool) (e
 				v.LoginDisplaces = l.mayBeInUse(ctx, found.GetInvitation().GetCallee())
 			}
 			return v, nil
+		case forDevice && l.awaits(ctx, id, err):
 		case connect.CodeOf(err) == connect.CodeNotFound:
 			return events.Validity{State: "UNKNOWN"}, nil
 		}
@@ -91,6 +94,12 @@ func (l *Links) status(ctx context.Context, id invitation.ID, forDevice bool) (e
 		case <-time.After(retryInterval): // the nodes are recovering the invitation
 		}
 	}
+}
+
+// awaits reports whether err says that no node knows the invitation of a signed link, although it may come back. The
+// link proves that the invitation has existed, and a phone that hears "unknown" stops ringing.
+func (l *Links) awaits(ctx context.Context, id invitation.ID, err error) bool {
+	return connect.CodeOf(err) == connect.CodeNotFound && l.MayReturn != nil && l.MayReturn(ctx, id)
 }
 
 // mayBeInUse reports whether a device of the user is connected or in a call, or whether that is unknown.
@@ -178,7 +187,9 @@ func (l *Links) serveDecline(w http.ResponseWriter, r *http.Request) {
 	ctx, cancel := context.WithTimeout(r.Context(), declineTimeout)
 	defer cancel()
 	_, err = answerAnywhere(ctx, l.Do, id, reply{response: string(response), missed: r.URL.Query().Get("busy") == "true"})
-	if code := connect.CodeOf(err); err != nil && code != connect.CodeFailedPrecondition && code != connect.CodeNotFound {
+	code := connect.CodeOf(err)
+	isOver := err == nil || code == connect.CodeFailedPrecondition || code == connect.CodeNotFound
+	if !isOver || l.awaits(ctx, id, err) {
 		w.Header().Set("Retry-After", "1")
 		http.Error(w, "the call could not be declined: retry", http.StatusServiceUnavailable)
 		return

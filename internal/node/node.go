@@ -295,12 +295,24 @@ func (n *Node) connect() {
 	rpc.Handle(n.remote, rpc.DrainNode, n.drainNode)
 	n.links = &apiserver.Links{
 		Do: n.remote.DoAtOwner, Signed: c.Events.Links, WallClock: c.WallClock, AllowsOrigin: n.gateway.AllowsOrigin,
-		SingleDevice: c.Session.Policy != session.Multi,
+		SingleDevice: c.Session.Policy != session.Multi, MayReturn: n.mayReturnSince(time.Now()),
 	}
 	n.balancer = balancer{
 		gateway: n.gateway, homes: n.homes, peers: n.peers, ready: n.Ready, logger: c.Logger, enabled: c.Balance,
 	}
 	n.balancer.decide.Limit = c.Gateway.MaxConnections
+}
+
+// mayReturnSince returns apiserver.Links.MayReturn for a node that has started at the given time. After a restart of all
+// nodes, callers have the grace to bring their invitations back.
+func (n *Node) mayReturnSince(start time.Time) func(context.Context, invitation.ID) bool {
+	return func(ctx context.Context, id invitation.ID) bool {
+		if time.Since(start) >= n.config.Session.Timers.Grace {
+			return false
+		}
+		recorded, _, _ := n.storage.Outcome(ctx, id) // after an error the invitation may still come
+		return !recorded.Terminal()
+	}
 }
 
 // Attach connects a device whose frames the program carries.

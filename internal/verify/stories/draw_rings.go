@@ -120,11 +120,7 @@ func (a *ringAuthor) lock(user string) {
 // unlock lets a push start the app of a locked phone, or lets its user start it.
 func (a *ringAuthor) unlock(user string) {
 	if slices.Contains(a.asleep, user) {
-		verb := pick(a.author, "wakes", "wakes", "starts")
-		if a.story.Nodes == 1 && a.now < a.nodesWorkAt {
-			verb = "starts" // the link of a push ends a ring that no member has brought back to the node yet
-		}
-		a.say(user, verb)
+		a.say(user, pick(a.author, "wakes", "wakes", "starts"))
 		a.pass(a.seconds(1, 4))
 	}
 }

@@ -2,6 +2,7 @@ package stories_test
 
 import (
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -32,6 +33,29 @@ func TestAPushedRingOutlastsAllNodes(t *testing.T) {
 				})
 			}
 		}
+	}
+}
+
+// The push starts cat's app, which asks the restarted node about the ring before a member has brought it back.
+func TestAPhoneWakesBeforeItsRingIsBack(t *testing.T) {
+	t.Parallel()
+	for name, steps := range map[string]string{
+		"a transfer":               "8s ann transfers cat \n 9s ben disconnects \n 20s ben reconnects",
+		"may-invite hangs":         "8s ann transfers cat \n 11s may-invite hangs \n 25s may-invite comes-up",
+		"a call of another caller": "8s dan dials cat \n 9s dan disconnects \n 20s dan reconnects",
+	} {
+		t.Run(name, func(t *testing.T) {
+			caller := map[bool]string{false: "ann", true: "dan"}[strings.Contains(steps, "dan")]
+			p := script(t, "nodes=1"+catSleeps+steps+`
+				12s a dies
+				13s a recovers
+				14s cat wakes
+				50s cat hangs-up
+				32s cat answers `+caller)
+			if accepted := p.Rings[1].Accepted; accepted > 35*time.Second {
+				t.Errorf("cat's accept is at %v", accepted)
+			}
+		})
 	}
 }
 
