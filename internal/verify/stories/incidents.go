@@ -16,7 +16,7 @@ func (a *ringAuthor) incident() {
 		a.reload, a.reload, a.reload, a.actTogether, a.actTogether, a.actTogether, a.failHook, a.failHook,
 		a.acceptByAPI, a.keepTicket, a.keepTicket, a.hangUp, a.blink, a.lockDesk,
 	}
-	if a.nodesFail && a.now >= max(a.nodesWorkAt, a.hookWorksAt) {
+	if a.nodesFail && a.now >= a.nodesWorkAt {
 		incidents = append(incidents, slices.Repeat([]func(){a.restartNodes}, 12)...)
 	}
 	pick(a.author, incidents...)()
@@ -68,10 +68,9 @@ func (a *ringAuthor) actTogether() {
 	a.pass(a.seconds(3, 10))
 }
 
-// failHook takes may-invite down, or lets it hang. At times somebody outside the call dials meanwhile. The nodes work
-// during the outage, because they need may-invite to resume a pushed ring.
+// failHook takes may-invite down, or lets it hang. At times somebody outside the call dials meanwhile.
 func (a *ringAuthor) failHook() {
-	if a.now < max(a.hookWorksAt, a.nodesWorkAt) {
+	if a.now < a.hookWorksAt {
 		return
 	}
 	length := pick(a.author, a.seconds(3, 20), a.seconds(20, 70))
