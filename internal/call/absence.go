@@ -47,20 +47,34 @@ func (l *leg) cannotTell(now Time, p *peer) bool {
 		return true
 	case o.Media == invitation.MediaConnected: // it hears another missing member, who may hear this one
 		return p.known().unheard
-	default: // its media had failed before the member's last sign of life
-		return o.answeredAt.Add(o.Heard+tolerance) < p.aliveAt(now) && p.heard()
+	default:
+		return l.lostMediaBefore(now, p)
 	}
 }
 
+// lostMediaBefore reports whether this device's media had stopped before the last sign of life of another member.
+func (l *leg) lostMediaBefore(now Time, p *peer) bool {
+	return l.own.answeredAt.Add(l.own.Heard+tolerance) < p.aliveAt(now) && p.heard()
+}
+
 // mayTalkOn reports whether a missing member may still be talking to another one, although this device has lost all
-// media. It heard both after their connections had failed, so the fault can be its own.
+// media. The fault can be its own if it heard both after their connections had failed, or if the other member still had
+// media after this device had lost it.
 func (l *leg) mayTalkOn(s *Step, p *peer) bool {
+	mayReturn := func(o *peer) bool { return s.Now < l.mayReturnUntil(s, o) }
+	lostAllMedia := l.stage == talking && l.own.Media == invitation.MediaStopped
+	if !lostAllMedia || l.anyConnected(s.Now) || !mayReturn(p) {
+		return false
+	}
 	heardToTheEnd := func(o *peer) bool {
 		heardWhileMissing := l.mutedAt(o) > o.lastTrace(s.Now).Add(tolerance)
-		return heardWhileMissing && s.Now < l.mayReturnUntil(s, o)
+		return heardWhileMissing && mayReturn(o)
 	}
-	lostAllMedia := l.stage == talking && l.own.Media == invitation.MediaStopped
-	return lostAllMedia && !l.anyConnected(s.Now) && heardToTheEnd(p) && l.countPeers(heardToTheEnd) > 1
+	keptMedia := func(o *peer) bool {
+		return o != p && o.Media == invitation.MediaConnected && l.lostMediaBefore(s.Now, o) && mayReturn(o)
+	}
+	bothHeard := heardToTheEnd(p) && l.countPeers(heardToTheEnd) > 1
+	return bothHeard || l.anyPeer(keptMedia)
 }
 
 // cutOff reports whether this leg's user has lost all members, and two of them may go on without that user.
@@ -117,6 +131,10 @@ func (l *leg) ownSeatLostAt(s *Step) Time {
 		return max(l.own.vacatedAt.Add(vacancy+ownExtraGrace), l.home.holdUntil, l.lastHomeUntil(s))
 	}
 	at, longest := l.link.awayAt.Add(s.Config.Grace), l.link.awayAt.Add(s.Config.MaxAbsence)
+	// The member who has last had media from the device may have left since.
+	if vouched := l.ownLedger().vouchedFor; vouched > 0 && l.own.Media != invitation.MediaUnreported {
+		at = min(max(at, l.own.answeredAt.Add(vouched+s.Config.Grace)), longest)
+	}
 	for i := range l.peers {
 		switch p := &l.peers[i]; {
 		case !p.seatKept(), l.own.Media == invitation.MediaUnreported:

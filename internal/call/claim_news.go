@@ -67,6 +67,7 @@ func (l *leg) givenUpAt() Time {
 // leg's own claim has opened again, because a further member may return.
 func (l *leg) endIfGivenUp(s *Step) {
 	if s.reached(l.givenUpAt()) {
+		l.group.cameLate = true // a home that has answered knows only the ticket of another late device
 		l.endCall(s, invitation.CallEnd{Reason: invitation.CallLost, By: l.side}, endedBefore)
 		if end := l.finale.end; end != nil && l.own.Media == invitation.MediaUnreported {
 			end.Talk = max(end.Talk, l.own.clock(l.link.openedAt)) // the ticket knows the others only until it was issued

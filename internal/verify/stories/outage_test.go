@@ -93,3 +93,57 @@ func TestTwoMembersWhoReturnLateSeeThatAThirdIsMissing(t *testing.T) {
 	p.wantTogether("ben", "cat", 211)
 	p.want("ben sees ann", []string{p.lookOf("ben", 211*time.Second).Members["ann"].State}, "reconnecting")
 }
+
+// Ann loses her media between the outages of ben and cat. Cat's last report shows that cat still has media.
+func TestAMemberWhoLosesMediaBetweenTwoOutagesEndsNoCallOfOthers(t *testing.T) {
+	t.Parallel()
+	for _, at := range [][2]int{{20, 22}, {23, 26}, {23, 100}} {
+		t.Run(fmt.Sprint("no media at ", at[0], ", second outage at ", at[1]), func(t *testing.T) {
+			p := script(t, "nodes=1"+annTalksToBenAndCat+fmt.Sprintf(`
+				 20s ben disconnects
+				%ds ann loses-media
+				%ds cat disconnects
+				200s cat reconnects
+				210s ben reconnects
+				220s ben hangs-up
+				220s cat hangs-up
+			`, at[0], at[1]))
+			p.wantTogether("ben", "cat", 215)
+			p.wantCallEnded("HUNG_UP 219 s")
+		})
+	}
+}
+
+func TestAMissingMemberHasTheGraceAfterTheLastListenerLeaves(t *testing.T) {
+	t.Parallel()
+	for _, outage := range []string{"disconnects", "falls-silent"} {
+		t.Run(outage, func(t *testing.T) {
+			script(t, "nodes=1"+annTalksToBenAndCat+fmt.Sprintf(`
+				 20s cat %s
+				 20s ann loses-media
+				200s ben hangs-up
+				230s cat reconnects
+				240s ann hangs-up
+			`, outage)).wantTogether("ann", "cat", 235)
+		})
+	}
+}
+
+// Ann's app has given up. Her ended leg answers ben's new home, but knows no more than her ticket.
+func TestAMemberWhoReturnsTooLateAndMeetsAnEndedLegGetsNoFurtherEvent(t *testing.T) {
+	t.Parallel()
+	p := script(t, "nodes=1 media=unreported"+annTalksToBenAndCat+`
+		 59s cat disconnects
+		 60s ben falls-silent
+		 61s ann disconnects
+		205s ann reconnects
+		206s ben reconnects
+		300s dan holds
+	`)
+	p.wantLeg("ben", "1 s to 207 s")
+	for _, e := range p.sent("member_left") {
+		if e.Member == "ben" && e.At.Seconds() > 206 {
+			t.Errorf("ben's return causes a member_left with a talk_ms of %d", e.TalkMs)
+		}
+	}
+}
