@@ -18,6 +18,8 @@ const (
 	returnHops = 2
 	// usualLag is the lag that the grace has room for, because the device gives up a little earlier than the homes.
 	usualLag = 150 * time.Millisecond
+	// lagRecheck is the interval at which a home that keeps a seat because of a long lag looks at the lag again.
+	lagRecheck = time.Second
 	// maxExcuse is how much longer than the grace the queues can keep a seat.
 	maxExcuse = 10 * time.Minute
 )
@@ -97,7 +99,7 @@ func (l *leg) excuseLag(s *Step) {
 	var until Time
 	switch lag := s.Lag(l.newsPath(s)...); {
 	case lag >= home.LongLag && s.reached(at):
-		until = min(s.Now.Add(settleTime), since.Add(s.Config.Grace+maxExcuse))
+		until = min(s.Now.Add(lagRecheck), since.Add(s.Config.Grace+maxExcuse))
 	case lag >= usualLag && lag < home.LongLag:
 		until = since.Add(s.Config.Grace + returnHops*lag)
 	}
