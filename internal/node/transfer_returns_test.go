@@ -130,7 +130,7 @@ func TestATakeBackCrossesAnAccept(t *testing.T) {
 	for _, takes := range []time.Duration{200 * time.Millisecond, 1500 * time.Millisecond, 2500 * time.Millisecond} {
 		slow := deciding(func(_ context.Context, q invitation.Question) (bool, error) {
 			if q.Returned {
-				time.Sleep(takes)
+				<-time.After(takes) // on the fake clock of runOffice
 			}
 			return true, nil
 		})

@@ -17,6 +17,9 @@ func init() {
 	clientSamples["client_add_returns"] = wire.ClientFrame{Request: &wire.Request{ID: 7, Body: wire.Add{
 		Add: invitation.Add{To: id, User: "carol", Key: "k", Transfer: true, Returns: true},
 	}}}
+	clientSamples["client_add_take_back"] = wire.ClientFrame{Request: &wire.Request{ID: 7, Body: wire.Add{
+		Add: invitation.Add{To: id, User: "carol", Key: "k", Transfer: true, TakeBack: true},
+	}}}
 	serverSamples["server_remote_returned"] = wire.ServerFrame{Down: invitation.Down{Notice: &invitation.Notice{
 		ID: id, Side: invitation.Callee, Peer: "zoe", Remote: invitation.RemoteInvitationReceived,
 		Roster: &invitation.Roster{

@@ -122,6 +122,9 @@ func addQualitySamples() {
 		Member: &invitation.MemberChange{User: "bob", Quality: quality},
 	}}
 	eventSamples["quality"] = measured
+	eventSamples["returned"] = &events.Undelivered{Event: invitation.Event{
+		Kind: invitation.EventEnded, ID: sampleID, Caller: "alice", ReturnReason: invitation.ReturnTakenBack,
+	}}
 	eventSamples["media_times"] = &events.Undelivered{Event: invitation.Event{
 		Kind: invitation.EventMemberLeft, ID: sampleID, Caller: "alice",
 		CallerMediaTime: new(time.Minute), CalleeMediaTime: new(time.Duration(0)),
