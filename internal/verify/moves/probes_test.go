@@ -103,7 +103,7 @@ func (p *probes) call(pair [2]*device) {
 		return
 	}
 	idle := w.wasIdleSince(began.Add(-10 * time.Second))
-	newsTime := w.newsTime()
+	newsTime, hadShortQueues := w.newsTime(), w.LongestWait() < promptCall
 	answer, err := dial(w.ctx, caller, callee)
 	a := attempt{
 		began: began, took: time.Since(began), drain: w.drainAt(began),
@@ -126,7 +126,9 @@ func (p *probes) call(pair [2]*device) {
 		w.faultf(idleAccepts, "node %s has refused a call, at a round trip of %v", caller.node(), w.distance())
 	}
 	late := !a.answered || a.took > slowestCall
-	judged := known && p.timed && !w.hadSince(began, overload, blockage)
+	// A node cannot reject a call for the queues that the devices of a lost node are about to cause.
+	overtaken := hadShortQueues && w.LongestWait() > slowestCall && w.hadSince(began, loss)
+	judged := known && p.timed && !overtaken && !w.hadSince(began, overload, blockage)
 	if !a.refused && late && judged {
 		w.faultf(boundedWait, "the call of %v to %v has ended as %v %v after %v, with the error %v", caller, callee,
 			answer.Outcome, answer.Reason, a.took.Round(time.Millisecond), err)
