@@ -53,12 +53,20 @@ func (h *Home) mayCallBack(s *Step) invitation.User {
 		return ""
 	}
 	switch onlyTwo := l.hasOnly(s.Now, p); {
+	case away && l.isAddedAgain(s.Now): // the adder may have left, and the directory checks the ring at each repeat
+		return facts.MembersOf(l.callID())
 	case onlyTwo && away, onlyTwo && l.toShow(s, p) == shownAway:
 		return p.user
 	case away:
 		return facts.MembersOf(l.callID())
 	}
 	return ""
+}
+
+// isAddedAgain reports whether another member waits for a ring of this leg's own user.
+func (l *leg) isAddedAgain(now Time) bool {
+	ownRing := func(a awaited) bool { return a.user == l.user() && a.after >= l.own.Stay && now < a.until && !a.joins }
+	return l.anyPeer(func(p *peer) bool { return p.seatKept() && slices.ContainsFunc(p.known().guests, ownRing) })
 }
 
 // mayTransfer returns whose transfers ring although a call makes the user busy, or "". That is the other user of a call

@@ -75,12 +75,9 @@ func (l *leg) renewClaim(s *Step) {
 }
 
 // closeClaim tells the directory that a call is over. Then no send of its founder leads into an open call any more, and
-// a lost member who returns learns of the end (claim_news.go).
+// a leg that comes from a ticket learns of the end (claim_news.go).
 func (l *leg) closeClaim(s *Step) {
-	if l.group == nil {
-		return
-	}
-	if l.group.Open() || l.anyPeer(func(p *peer) bool { return p.status == ticket.Lost }) {
+	if l.group != nil {
 		l.sendToFirstUsers(s, &Claim{Group: withoutSeats(l.describeGroup(s.Now))})
 	}
 }

@@ -51,6 +51,16 @@ type claimEntry struct {
 	// closed is set if a home has said that the call is over. That home may be wrong, so this only stops the founder's
 	// sends and the members who return too late, and only until a member renews the claim.
 	closed bool
+	// answersUntil is until when a closed claim answers questions. It stops no send and no claim after its own time.
+	answersUntil Time
+}
+
+// answers reports whether a leg that asks for the claim gets it.
+func (c *claimEntry) answers(now Time) bool {
+	if c.closed && now < c.answersUntil {
+		return true
+	}
+	return now < c.until
 }
 
 // MembersChanged must be called when this part of the directory may have got more users.
@@ -97,7 +107,7 @@ func (t *Claims) receiveClaim(now Time, e *Envelope) (forSender, forReceiver *Cl
 	known, exists := t.all[key]
 	live := now < known.until
 	if len(g.Members) == 0 {
-		if live {
+		if known.answers(now) {
 			return known.answer(), nil
 		}
 		return nil, nil
@@ -113,6 +123,7 @@ func (t *Claims) receiveClaim(now Time, e *Envelope) (forSender, forReceiver *Cl
 	switch {
 	case live && known.closed:
 		known.until = now.Add(claimTime) // a device notices the loss of its connection later than its home
+		known.answersUntil = now.Add(t.closedTime())
 		t.all[key] = known
 		return forSender, nil
 	case noRoom, !seatedOrLost(&g.Members[0]): // a leg that has ended claims nothing
@@ -130,6 +141,15 @@ func (t *Claims) receiveClaim(now Time, e *Envelope) (forSender, forReceiver *Cl
 		forReceiver = &Claim{Group: g}
 	}
 	return forSender, forReceiver
+}
+
+// closedTime returns how long a claim that is closed now answers questions. After the linger a leg can tell from the
+// age of its ticket that the call may be over. Closed claims must leave room for the claims of calls in progress.
+func (t *Claims) closedTime() time.Duration {
+	if len(t.all) >= maxClaims/2 {
+		return claimTime
+	}
+	return invitation.DefaultTimers.Linger
 }
 
 // rejects reports whether a group may not replace the claim. Of two calls the one that has the claim wins, because an
@@ -230,7 +250,7 @@ func (t *Claims) sweep(now Time) {
 		return
 	}
 	for key, c := range t.all {
-		if c.until <= now {
+		if !c.answers(now) {
 			delete(t.all, key)
 		}
 	}

@@ -160,3 +160,26 @@ func TestCallOfTwoSendsNoClaim(t *testing.T) {
 		t.Error("a home has sent a claim")
 	}
 }
+
+func TestAClosedClaimFreesTheNameBeforeItStopsAnswering(t *testing.T) {
+	var table call.Claims
+	charter := ticket.Charter{ID: callID, Caller: "alice", Started: 1000}
+	send := func(at time.Duration, members ...ticket.Member) *call.Claim {
+		answer, _ := table.Receive(call.Time(1).Add(at), &call.Envelope{
+			To:    facts.Address{Device: facts.Device{User: "alice"}},
+			Claim: &call.Claim{Group: &ticket.Group{Charter: charter, Members: members}},
+		})
+		return answer
+	}
+	send(0, ticket.Member{User: "alice", LegID: 1, Status: ticket.Seated})
+	send(0, ticket.Member{User: "alice", LegID: 1, Status: ticket.Left})
+	if c := table.Find(call.Time(1).Add(61*time.Second), &charter); c != nil {
+		t.Errorf("after a minute a send finds %+v", c)
+	}
+	if c := send(4 * time.Minute); c == nil || c.Group.Count(ticket.Seated) > 0 {
+		t.Errorf("after four minutes a leg is told %+v", c)
+	}
+	if c := send(6 * time.Minute); c != nil {
+		t.Errorf("after six minutes a leg is told %+v", c)
+	}
+}

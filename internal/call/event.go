@@ -79,6 +79,9 @@ func (l *leg) mayReport() bool {
 	if !l.own.answered() || l.trust.permission == denied || !l.arrived() || l.awaitsGrant() {
 		return false
 	}
+	if l.hasStaleWait() {
+		return false
+	}
 	if l.stage.over() {
 		return !l.guessed()
 	}

@@ -46,7 +46,8 @@ type group struct {
 	ringRenewed   bool // the agent has renewed a ring at this home, so the call was not over then
 	removed       bool
 	mayBeReported bool // another home may have reported the end of this stay, and no join has followed
-	cameLate      bool // the leg's ticket was so old that the other homes may have finished the call and forgotten it
+	cameLate      bool // the leg has come so late that the other homes may have finished the call and forgotten it
+	cameAlone     bool // no other user had a seat in the leg's ticket
 	rebuilt       bool // see [ticket.Group]
 	// outlastsHost is set if at least two others had a seat when this leg ended.
 	outlastsHost bool
@@ -303,6 +304,9 @@ func (l *leg) groupDeadlines(s *Step, consider func(...Time)) {
 	consider(g.succession.tellAt, g.rollCallAt, l.givenUpAt())
 	for _, guest := range g.succession.guests {
 		consider(guest.until)
+	}
+	for i := range l.home.guests() {
+		consider(l.crossingUntil(&l.home.groups.guests[i]))
 	}
 	l.eachStayEventAt(s.Now, func(at Time) { consider(at) })
 	for i := range l.peers {

@@ -16,6 +16,8 @@ const (
 	arrivalTime = 15 * time.Second
 	// addingTime is how long a slow agent may need to send an add, to find that its call is over, and to cancel it.
 	addingTime = 30 * time.Second
+	// crossingTime is how long members wait for a guest whose accept may have crossed the adder's hang-up.
+	crossingTime = 500 * time.Millisecond
 	// briefGuests is the interval at which a guest is told who is in the call. A push may wake its phone at any time.
 	briefGuests = 3 * time.Second
 )
@@ -28,7 +30,7 @@ type Guest struct {
 	User  invitation.User
 	After uint64 // the user has arrived once a later stay is known
 	For   time.Duration
-	Joins bool // the user does not ring, but has asked to join an open call
+	Joins bool // the user does not ring, but has asked to join an open call, or may just have accepted
 }
 
 // awaited is a [Guest] on the clock of this node.
@@ -402,8 +404,12 @@ func (l *leg) ownGuests(now Time) (out []Guest) {
 		if g.rings && !canceled {
 			g.until = now.Add(wordTime)
 		}
-		if g.charter.ID == l.group.ID && now < g.until && !l.hasArrived(g.awaited) && !l.rejectsRing(&g) {
+		switch {
+		case g.charter.ID != l.group.ID, now >= g.until, l.hasArrived(g.awaited):
+		case !l.rejectsRing(&g):
 			out = append(out, Guest{User: g.user, After: g.after, For: g.until.Sub(now)})
+		case now < l.crossingUntil(&g):
+			out = append(out, Guest{User: g.user, After: g.after, For: l.crossingUntil(&g).Sub(now), Joins: true})
 		}
 	}
 	for i := range l.peers {

@@ -61,6 +61,16 @@ func (l *leg) lacksAdder(g *guest) bool {
 	return !g.transfer && p != nil && p.status >= ticket.Left
 }
 
+// crossingUntil returns until when the members wait for a guest whose adder has hung up; 0: they do not. The agent may
+// have confirmed an accept just before the cancel. Otherwise it ends this wait as soon as it has canceled the ring.
+func (l *leg) crossingUntil(g *guest) Time {
+	p := l.member(g.inviter)
+	if p == nil || p.status != ticket.Left || g.transfer || !l.stage.seated() {
+		return 0
+	}
+	return min(after(p.goneAt, crossingTime), g.until)
+}
+
 // standInFor makes one of the first invitations of an open call independent of the host's connection, for as long as
 // two other members are connected. With only one, the offline host may have ended the call. l may be nil.
 func (h *Home) standInFor(s *Step, l *leg, g *guest) {

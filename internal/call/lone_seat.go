@@ -14,6 +14,7 @@ import (
 //
 //   - A new leg of the user gets the seat from the home of the earlier leg, and then tells that home that it has it.
 //   - A leg that comes from a ticket adds nobody until the agent has renewed a ring, because the call may be over.
+//     If the ticket is very old, the leg reports no event until then either.
 
 // succession is what a leg keeps after it has taken a lone seat from an earlier leg of its user.
 type succession struct {
@@ -132,6 +133,24 @@ func (l *leg) succeed(s *Step, e *Envelope) {
 // inheritsConfirmation reports whether the home of an earlier leg has heard the members who have left.
 func (l *leg) inheritsConfirmation() bool { return l.group != nil && l.group.succession.confirmed }
 
+// waitIsConfirmed reports whether more than a ticket shows that the call goes on, even if the leg has heard no member.
+func (l *leg) waitIsConfirmed() bool {
+	if l.group == nil {
+		return false
+	}
+	return l.group.succession.confirmed || l.group.ringRenewed
+}
+
+// hasStaleWait reports whether the leg knows only a very old ticket in which its user waits alone. That ticket does not
+// say whether a guest has come since, so the leg's events could replace a longer talk time.
+func (l *leg) hasStaleWait() bool {
+	if l.group == nil {
+		return false
+	}
+	g := l.group
+	return g.cameLate && g.cameAlone && !g.accepted && !g.ringRenewed
+}
+
 // tellEarlierLeg tells the home of the earlier leg that this leg has the seat. That home does not answer, so the Sync
 // is repeated for as long as a vacant seat is kept.
 func (l *leg) tellEarlierLeg(s *Step) {
@@ -194,8 +213,12 @@ func (l *leg) barsAdd(now Time, send *invitation.Call) invitation.Cause {
 	g := l.group
 	returns := func(o guest) bool { return o.charter.ID == g.ID && o.transfer && o.inviter == send.Callee }
 	switch {
-	case !g.arrived, g.accepted, g.ringRenewed:
+	case g.accepted, g.ringRenewed:
 		return ""
+	case !g.arrived && send.Adds.Open: // the device could send this invitation without a leg, too
+		return ""
+	case !g.arrived: // only the device says that somebody has answered
+		return invitation.NodeRecovering
 	case send.Resumed != nil && slices.Contains(g.unheldRings, send.Callee): // the device brings its own ring along
 		return ""
 	case send.Adds.For.Device == invitation.Agent && slices.ContainsFunc(l.home.guests(), returns):

@@ -146,7 +146,9 @@ func (l *leg) otherLeftAt(now Time, p *peer) Time {
 	if p.status == ticket.Invited || p.LegID == 0 || p.event.Grade != NotEmitted || !l.mayReportStays() {
 		return 0
 	}
-	if hasNoLeg := p.done && !p.heard(); hasNoLeg && l.group.cameLate { // its own home has reported it
+	hasNoLeg := p.done && !p.heard()
+	mayHaveFinished := l.group.cameLate || l.group.claiming.closed
+	if hasNoLeg && mayHaveFinished { // its own home has reported it
 		return 0
 	}
 	since := p.goneAt

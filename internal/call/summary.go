@@ -45,7 +45,7 @@ func (h *Home) Calls(s *Step) []Summary {
 			Hold: l.own.Hold, Media: l.own.Media, Inputs: l.own.Inputs, Quality: l.own.Quality, Dormant: l.dormant(s.Now),
 		}
 		// A device whose login was ended while it was away brings back a call that only its ticket knows.
-		onlyTicket := l.stage == vacant && !l.anyPeer((*peer).heard)
+		onlyTicket := l.stage == vacant && !l.anyPeer((*peer).heard) && !l.waitIsConfirmed()
 		if onlyTicket && s.reached(l.link.openedAt.Add(settleTime)) {
 			c.Dormant = true
 		}

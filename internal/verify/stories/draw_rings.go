@@ -14,8 +14,6 @@ type ringAuthor struct {
 	*author
 	host, guest string // of the ring of this round
 	returns     bool   // the ring is a returning transfer
-	reloaded    bool   // a member has reloaded in this round
-	open        bool   // the call is an open call
 	asleep      []string
 	keeper      string        // the user who has kept a ticket; "": nobody
 	hookWorksAt time.Duration // may-invite has one outage at a time
@@ -66,7 +64,7 @@ func (a *ringAuthor) round() {
 	for _, user := range a.asleep {
 		a.step(user, "starts")
 	}
-	a.asleep, a.reloaded = nil, false
+	a.asleep = nil
 }
 
 // ringOpen begins an open call whose last guest still rings.
@@ -81,7 +79,7 @@ func (a *ringAuthor) ringOpen() {
 	for _, user := range a.members[1:] {
 		a.step(user, "answers", a.host)
 	}
-	a.answered, a.open = a.now, true
+	a.answered = a.now
 }
 
 // ringGuest adds a guest or transfers the call, at times while the guest's phone is locked or may-invite is down.
@@ -90,10 +88,14 @@ func (a *ringAuthor) ringGuest() {
 		caller := pick(a.author, a.cast...)
 		a.call(caller, pick(a.author, without(a.cast, caller)...))
 		a.pass(a.seconds(3, 8))
-		a.open = false
 	}
 	a.host, a.guest = a.member(), pick(a.author, without(a.cast, a.members...)...)
-	if a.chance(30) {
+	switch {
+	case len(a.members) > 2 && a.chance(20): // the guest is a member whose app has just crashed
+		a.guest = pick(a.author, without(a.members, a.host)...)
+		a.lock(a.guest)
+		a.leave(a.guest)
+	case a.chance(30):
 		a.lock(a.guest)
 	}
 	if a.chance(8) {

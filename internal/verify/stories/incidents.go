@@ -24,10 +24,6 @@ func (a *ringAuthor) incident() {
 
 // reload reloads the page of a member, or restarts the app. The member then joins the call again.
 func (a *ringAuthor) reload() {
-	if a.reloaded {
-		return // a user who waits alone cannot list the call after a second restart
-	}
-	a.reloaded = true
 	user := a.member()
 	if a.chance(60) {
 		a.say(user, "reloads")
@@ -43,7 +39,7 @@ func (a *ringAuthor) actTogether() {
 	if a.chance(70) {
 		a.say(networkActor, "lags", "10ms")
 	}
-	alike, addedAgain := a.chance(50), false
+	alike := a.chance(50)
 	for _, user := range a.members {
 		switch lot := a.IntN(100); {
 		case alike || lot < 50:
@@ -51,7 +47,6 @@ func (a *ringAuthor) actTogether() {
 			a.leave(user)
 		case lot < 70:
 			a.say(user, "adds", a.guest)
-			addedAgain = true
 		case lot < 85:
 			a.say(user, "cancels", a.guest)
 		default:
@@ -62,7 +57,7 @@ func (a *ringAuthor) actTogether() {
 	if a.chance(15) {
 		a.say(a.host, "takes-back")
 	}
-	if a.chance(25) && !addedAgain { // an accept that crosses a hang-up and a second add can end the guest's call
+	if a.chance(25) {
 		a.say(a.guest, pick(a.author, "answers", "declines"), a.host)
 	}
 	a.pass(a.seconds(3, 10))
@@ -85,11 +80,7 @@ func (a *ringAuthor) failHook() {
 
 func (a *ringAuthor) acceptByAPI() { a.say(backEndActor, "accepts", a.guest) }
 
-// keepTicket leaves open calls out, because an old ticket of such a call can still ring, or change a member's event.
 func (a *ringAuthor) keepTicket() {
-	if a.open {
-		return
-	}
 	a.keeper = a.member()
 	a.say(a.keeper, "keeps-ticket")
 }
@@ -142,6 +133,7 @@ func (a *ringAuthor) groupOutage() {
 	if givenUp {
 		length = max(length, 135)
 	}
+	var lastOutage time.Duration
 	for i, user := range without(a.members, spared) {
 		back := a.seconds(length, length+pick(a.author, 2, 90))
 		if givenUp {
@@ -151,10 +143,13 @@ func (a *ringAuthor) groupOutage() {
 		if !reported && i > 0 {
 			verb = "disconnects" // two silent members without media reports lengthen the records
 		}
-		a.sayAfter(a.seconds(0, 2), user, verb)
+		outage := a.seconds(0, 2)
+		lastOutage = max(lastOutage, outage)
+		a.sayAfter(outage, user, verb)
 		a.sayAfter(back, user, "reconnects")
 	}
-	user, moment := pick(a.author, cmp.Or(spared, a.member()), a.member()), a.seconds(5, length)
+	user, moment := pick(a.author, cmp.Or(spared, a.member()), a.member()), a.seconds(0, length)
+	moment = max(moment, lastOutage+2*time.Second) // to the nodes, an earlier loss of media can look like a crash
 	switch lot := a.IntN(100); {
 	case lot < 65:
 		a.sayAfter(moment, user, "loses-media")

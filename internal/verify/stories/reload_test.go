@@ -53,3 +53,32 @@ func TestATransferReturnsToTheNewLeg(t *testing.T) {
 		})
 	}
 }
+
+// The second leg has heard no other member, because all of them had left before it began.
+func TestTheOneWhoWaitsRestartsAfterAReload(t *testing.T) {
+	t.Parallel()
+	const restarted = annTalksToBen + `
+		 5s ann transfers-returning cat
+		 8s ben reloads
+		 9s ben joins
+		13s ben crashes
+		14s ben starts
+	`
+	for _, nodes := range []string{"nodes=1", "nodes=3"} {
+		t.Run(nodes+", the guest answers", func(t *testing.T) {
+			script(t, nodes+restarted+`
+				22s ben joins
+				32s cat answers ann
+				50s cat hangs-up
+			`).wantTogether("ben", "cat", 34)
+		})
+		t.Run(nodes+", the transfer returns", func(t *testing.T) {
+			script(t, nodes+restarted+`
+				22s ben joins
+				24s cat declines ann
+				30s ann answers ben
+				40s ann hangs-up
+			`).wantTogether("ann", "ben", 32)
+		})
+	}
+}
