@@ -232,7 +232,10 @@ func (h *Home) HoldRing(
 		h.update(s, l)
 	}
 	if g := h.guestOf(id); g != nil && d == 0 {
-		g.until = s.Now // updateGuest tells the other homes
+		g.until = s.Now
+		if l := h.inCall(g.charter.ID); l != nil {
+			l.changed() // an ended leg that is due now is forgotten before updateGuest can tell the other homes
+		}
 		h.noteEnded(g)
 	}
 	h.cancelInherited(s, id, user, a.Roster.ID)

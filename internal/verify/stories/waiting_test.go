@@ -1,0 +1,30 @@
+package stories_test
+
+import "testing"
+
+// In these stories a user is left alone, and the call must end as soon as nobody can come.
+
+// The decline reaches ben's home in the instant in which a timer of his ended leg is due.
+func TestADeclinedTransferEndsTheCallAtOnce(t *testing.T) {
+	t.Parallel()
+	script(t, `nodes=1 latency=1ms
+		 0s dan dials ben
+		 1s ben answers dan
+		 6s ben transfers-returning cat
+		11s cat declines ben
+		18s ben answers dan
+		28s ben transfers cat
+		33s cat declines ben
+	`).wantLeg("dan", "1 s to 33 s nobody came")
+}
+
+// Ann's new device cannot join, because a node is slow. Her seat is kept for as long as the nodes remember that lag.
+func TestAVacantSeatIsFreedWhenTheLagIsOver(t *testing.T) {
+	t.Parallel()
+	script(t, `nodes=3 latency=1ms devices=single
+		 7s cat dials ann
+		10s ann answers cat
+		27s a is-slow 48s
+		61s ann moves
+	`).wantLeg("cat", "10 s to 84 s")
+}
