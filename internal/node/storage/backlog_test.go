@@ -183,6 +183,8 @@ func TestFinalEventsWaitForThreeDays(t *testing.T) {
 		pass(20 * time.Minute)
 		o.want("received [], backlog 4, dropped [age:2]")
 		o.ahead.Store(int64(72 * time.Hour))
+		pass(time.Minute) // the bounds are applied every few seconds, and not at each delivery
+		o.want("received [], backlog 3, dropped [age:3]")
 		o.end()
 		o.want("received [team:3], backlog 0, dropped [age:3]")
 		if callees := *o.received[0].Callees; callees[0].Callee != "cat" || !callees[0].Missed {
