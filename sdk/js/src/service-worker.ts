@@ -6,8 +6,8 @@
 
 import { newClicks } from "./push/clicks.js";
 import type { Page } from "./push/clicks.js";
-import { pushTitle, reportRinging, requestLink } from "./push/links.js";
-import type { Push } from "./push/links.js";
+import { Time, pushTitle, reportRinging, requestLink, ringTime } from "./push/links.js";
+import type { Push, Validity } from "./push/links.js";
 import { pushOf } from "./push/worker-messages.js";
 import type { Dismiss, WorkerMessage } from "./push/worker-messages.js";
 
@@ -100,6 +100,19 @@ function newQueue() {
   return <T>(task: () => Promise<T>): Promise<T> => (last = last.then(task, task));
 }
 
+const sleep = (ms: number) => new Promise((resolve) => setTimeout(resolve, ms));
+
+/** Repeats a request for a link until a node answers, the push expires, or the answer is no longer needed. */
+async function repeat(push: Push, request: () => Promise<Validity | undefined>, isNeeded?: () => Promise<boolean>) {
+  const deadline = Date.now() + ringTime(push);
+  for (;;) {
+    const answer = await request();
+    if (answer || Date.now() >= deadline) return answer;
+    await sleep(Time.Poll);
+    if (isNeeded && !(await isNeeded())) return undefined;
+  }
+}
+
 /**
  * Shows a notification for each push of ringfleet, and handles the clicks. Call it when the worker's script starts.
  * Other pushes and notifications are left to the worker's other listeners.
@@ -171,7 +184,7 @@ export function handlePushes({ url, look, resubscribed }: WorkerOptions = {}): v
         return false;
       });
       if (done) return;
-      await new Promise((resolve) => setTimeout(resolve, closeRetryMs));
+      await sleep(closeRetryMs);
     }
   };
 
@@ -192,16 +205,29 @@ export function handlePushes({ url, look, resubscribed }: WorkerOptions = {}): v
     if (subscription) await resubscribed?.(subscription);
   };
 
+  /** Reports whether a ring is still shown, and nobody has dealt with it. */
+  const stillRings = async ({ invitation: tag = "" }: Push) => {
+    const shown = await enqueue(() => registration.getNotifications({ tag }));
+    const isOver = shown.some((notification) => pushOf(notification)?.kind === "close");
+    return shown.length > 0 && !isOver && !closedTags.has(tag);
+  };
+
   const receive = async (push: Push) => {
     const { kind = "ring" } = await showNext(push);
-    if (kind !== "ring") return;
-    const { valid, reason = "" } = (await reportRinging(push)) ?? {};
+    const hasLink = push.ringing_url || push.valid_url;
+    if (kind !== "ring" || !hasLink) return;
+    const report = () => reportRinging(push);
+    const { valid, reason = "" } = (await repeat(push, report, () => stillRings(push))) ?? {};
     const missed = reason.endsWith("_ELSEWHERE") ? undefined : "true";
     if (valid === false) await showNext({ ...push, kind: "close", reason, missed });
   };
 
+  const decline = async (push: Push) => {
+    if (push.decline_url) await repeat(push, () => requestLink("POST", push.decline_url));
+  };
+
   const click = async (push: Push, action: string) => {
-    if (action === "decline") await requestLink("POST", push.decline_url);
+    if (action === "decline") await decline(push);
     else if ((push.kind ?? "ring") === "ring")
       await clicks.show({ ringfleet: "push", push, accept: action === "accept" });
     else await clicks.show({ ringfleet: push.kind === "close" && !push.missed ? "opened" : "none" });

@@ -151,6 +151,51 @@ test("Chromium keeps a ring that is being shown when the node answers about anot
   assert.deepEqual(bodies(), ["Incoming call", "Incoming call"]);
 });
 
+/** Answers the first requests for links with 503, and then says that the call is over. Returns the requested URLs. */
+function restartingNode(failures: number) {
+  const urls: string[] = [];
+  mock.method(globalThis, "fetch", (url: string) =>
+    Promise.resolve({ ok: urls.push(url) > failures, json: () => ({ valid: false, state: "UNKNOWN" }) }),
+  );
+  return urls;
+}
+
+test("a ring that a restarted node does not get back becomes a missed call", async () => {
+  const { push, bodies } = browser(chromium());
+  const urls = restartingNode(3);
+  handlePushes();
+  push({ ...ring, ringing_url: "ringing" });
+  await pass(3_000);
+  assert.deepEqual(bodies(), ["Incoming call"]);
+  await pass(10_000);
+  assert.deepEqual(bodies(), ["Missed call"]);
+  assert.equal(urls.length, 4);
+});
+
+for (const [name, model] of Object.entries({ webKit, chromium }))
+  test(`${name}: a decline is repeated until a node takes it, and is no missed call`, async () => {
+    const notifications = model();
+    const { push, emit, bodies } = browser(notifications);
+    const urls = restartingNode(4);
+    handlePushes();
+    push({ ...ring, ringing_url: "ringing", decline_url: "decline" });
+    await pass(1_000);
+    const [[notification]] = await Promise.all([notifications.getNotifications({ tag: "id" }), pass(200)]);
+    emit("notificationclick", { action: "decline", notification });
+    await pass(40_000);
+    assert.deepEqual(urls, ["ringing", "decline", "decline", "decline", "decline"]);
+    assert.ok(!bodies().includes("Missed call"));
+  });
+
+test("the worker gives a link up when its push expires", async () => {
+  const { push } = browser(chromium());
+  const urls = restartingNode(Infinity);
+  handlePushes();
+  push({ ...ring, ringing_url: "ringing", expires_at: new Date(Date.now() + 10_000).toISOString() });
+  await pass(60_000);
+  assert.equal(urls.length, 6);
+});
+
 for (const delay of [0, 50, 150])
   test(`Chromium keeps a missed call if the page stops ringing ${delay} ms after the push`, async () => {
     const { push, bodies } = browser(chromium());

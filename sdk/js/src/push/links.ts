@@ -48,6 +48,22 @@ export interface Push {
 export const pushTitle = ({ caller = "", caller_name, others, transferred, transferred_name }: Push): string =>
   withOthers(caller_name || caller, Number(others), transferred_name || transferred);
 
+/** Times in milliseconds. */
+export const enum Time {
+  Poll = 2_000,
+  /** A push rings for at least this long unless its link says otherwise, because the device's clock may be wrong. */
+  MinRing = 5_000,
+  /** The node's default, for a push without an expiry time. */
+  DefaultRing = 30_000,
+  MaxRing = 600_000,
+}
+
+/** Returns how long a push rings. */
+export function ringTime({ expires_at = "" }: Push): number {
+  const left = Date.parse(expires_at) - Date.now();
+  return isNaN(left) ? Time.DefaultRing : Math.min(Math.max(left, Time.MinRing), Time.MaxRing);
+}
+
 /** The response of a link. */
 export interface Validity {
   valid?: boolean;

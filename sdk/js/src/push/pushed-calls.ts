@@ -8,26 +8,10 @@
 import type { InvitationRecord } from "../invitations/table.js";
 import { checkId, invalid } from "../wire/check.js";
 import { State } from "../invitations/machine.js";
-import { reportRinging, requestLink } from "./links.js";
+import { Time, reportRinging, requestLink, ringTime } from "./links.js";
 import type { Push } from "./links.js";
 import type { Session } from "../session/session.js";
 import type { View } from "../wire/frames.js";
-
-/** Times in milliseconds. */
-const enum Time {
-  Poll = 2_000,
-  /** A push rings for at least this long unless its link says otherwise, because the device's clock may be wrong. */
-  MinRing = 5_000,
-  /** The node's default, for a push without an expiry time. */
-  DefaultRing = 30_000,
-  MaxRing = 600_000,
-}
-
-/** Returns how long a push rings. */
-function ringTime({ expires_at = "" }: Push) {
-  const left = Date.parse(expires_at) - Date.now();
-  return isNaN(left) ? Time.DefaultRing : Math.min(Math.max(left, Time.MinRing), Time.MaxRing);
-}
 
 const viewOf = (push: Push): View => ({
   caller: push.caller,
