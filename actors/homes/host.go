@@ -119,6 +119,7 @@ func New(options Options) *Host {
 		senders: home.NewSenders(new(sync.Mutex)), scheduling: make(chan struct{}, 1),
 	}
 	h.senders.Overloaded = options.Overloaded
+	h.claims.table.Linger = h.config.Timers.Linger
 	if h.options.WallClock == nil {
 		h.options.WallClock = time.Now
 	}

@@ -27,6 +27,8 @@ const (
 // Claims are the group calls in progress that the users in one part of the directory have begun. The zero value is
 // empty.
 type Claims struct {
+	Linger time.Duration // see [Config.Linger]
+
 	all        map[claimKey]claimEntry
 	sweepAt    Time
 	completeAt Time // before this time, claims may be missing
@@ -149,7 +151,7 @@ func (t *Claims) closedTime() time.Duration {
 	if len(t.all) >= maxClaims/2 {
 		return claimTime
 	}
-	return invitation.DefaultTimers.Linger
+	return t.Linger
 }
 
 // rejects reports whether a group may not replace the claim. Of two calls the one that has the claim wins, because an

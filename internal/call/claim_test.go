@@ -162,7 +162,7 @@ func TestCallOfTwoSendsNoClaim(t *testing.T) {
 }
 
 func TestAClosedClaimFreesTheNameBeforeItStopsAnswering(t *testing.T) {
-	var table call.Claims
+	table := call.Claims{Linger: 10 * time.Minute}
 	charter := ticket.Charter{ID: callID, Caller: "alice", Started: 1000}
 	send := func(at time.Duration, members ...ticket.Member) *call.Claim {
 		answer, _ := table.Receive(call.Time(1).Add(at), &call.Envelope{
@@ -176,10 +176,10 @@ func TestAClosedClaimFreesTheNameBeforeItStopsAnswering(t *testing.T) {
 	if c := table.Find(call.Time(1).Add(61*time.Second), &charter); c != nil {
 		t.Errorf("after a minute a send finds %+v", c)
 	}
-	if c := send(4 * time.Minute); c == nil || c.Group.Count(ticket.Seated) > 0 {
-		t.Errorf("after four minutes a leg is told %+v", c)
+	if c := send(9 * time.Minute); c == nil || c.Group.Count(ticket.Seated) > 0 {
+		t.Errorf("after nine minutes a leg is told %+v", c)
 	}
-	if c := send(6 * time.Minute); c != nil {
-		t.Errorf("after six minutes a leg is told %+v", c)
+	if c := send(11 * time.Minute); c != nil {
+		t.Errorf("after eleven minutes a leg is told %+v", c)
 	}
 }

@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"github.com/ringfleet/ringfleet/internal/call/record"
+	"github.com/ringfleet/ringfleet/internal/call/ticket"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -77,9 +78,6 @@ func (l *leg) nextEventAt(now Time) Time {
 // mayReport reports whether the home knows enough for any event. A doubted leg may have gone on elsewhere.
 func (l *leg) mayReport() bool {
 	if !l.own.answered() || l.trust.permission == denied || !l.arrived() || l.awaitsGrant() {
-		return false
-	}
-	if l.hasStaleWait() {
 		return false
 	}
 	if l.stage.over() {
@@ -169,7 +167,8 @@ func (l *leg) awaitsConfirmation(now Time, subject record.Key) bool {
 	}
 	pending := func(p *peer) bool {
 		concerned := !l.former(p) || l.thereAtEnd(p) // at a time limit the members leave a moment apart
-		return concerned && !p.done && p.Vacated == 0 && !l.staysOn(now, p)
+		leftBeforeThisLeg := p.status == ticket.Left && !p.heard() // an earlier leg's log has that end
+		return concerned && !p.done && !leftBeforeThisLeg && p.Vacated == 0 && !l.staysOn(now, p)
 	}
 	answersSoon := func(p *peer) bool { return pending(p) && p.missingSince(now) == 0 }
 	if l.anyPeer(answersSoon) {

@@ -47,7 +47,6 @@ type group struct {
 	removed       bool
 	mayBeReported bool // another home may have reported the end of this stay, and no join has followed
 	cameLate      bool // the leg has come so late that the other homes may have finished the call and forgotten it
-	cameAlone     bool // no other user had a seat in the leg's ticket
 	rebuilt       bool // see [ticket.Group]
 	// outlastsHost is set if at least two others had a seat when this leg ended.
 	outlastsHost bool

@@ -141,16 +141,6 @@ func (l *leg) waitIsConfirmed() bool {
 	return l.group.succession.confirmed || l.group.ringRenewed
 }
 
-// hasStaleWait reports whether the leg knows only a very old ticket in which its user waits alone. That ticket does not
-// say whether a guest has come since, so the leg's events could replace a longer talk time.
-func (l *leg) hasStaleWait() bool {
-	if l.group == nil {
-		return false
-	}
-	g := l.group
-	return g.cameLate && g.cameAlone && !g.accepted && !g.ringRenewed
-}
-
 // tellEarlierLeg tells the home of the earlier leg that this leg has the seat. That home does not answer, so the Sync
 // is repeated for as long as a vacant seat is kept.
 func (l *leg) tellEarlierLeg(s *Step) {
@@ -197,8 +187,12 @@ func (h *Home) cancelInherited(s *Step, ring invitation.ID, user invitation.User
 	}
 }
 
-// noteUnheldRings keeps the users who ring according to a ticket, although no agent has sent their invitations.
+// noteUnheldRings keeps the users who ring according to a ticket, although no agent has sent their invitations. Only the
+// host of an open call sends such invitations.
 func (l *leg) noteUnheldRings(t *ticket.Ticket) {
+	if l.group.Caller != l.user() {
+		return
+	}
 	for _, m := range t.Group.Members {
 		held := slices.ContainsFunc(t.Rings, func(r ticket.Ring) bool { return r.Guest == m.User })
 		if m.Rings && !held {

@@ -26,6 +26,21 @@ func TestAHostWhoseTicketIsNotValidRingsNobody(t *testing.T) {
 	}
 }
 
+// Dan still rings in ben's ticket, but ann has invited him. The judge checks that he does not ring again.
+func TestOnlyTheHostBringsBackTheRingsOfAnOpenCall(t *testing.T) {
+	t.Parallel()
+	script(t, `nodes=1
+		  0s ann opens ben cat dan
+		  1s ben answers ann
+		  2s cat answers ann
+		  3s ann hangs-up
+		  5s cat hangs-up
+		  7s ben keeps-ticket
+		  9s ben hangs-up
+		100s ben resends dan
+	`)
+}
+
 // Ben's device of the ticket is gone, so no home says that he has no leg.
 func TestAnOldTicketReportsNoMemberAsLostWhoHasHungUp(t *testing.T) {
 	t.Parallel()
@@ -59,7 +74,7 @@ func TestAnOldTicketReportsNoMemberAsLostWhoHasHungUp(t *testing.T) {
 // The ticket does not know that ben has answered, and the directory has forgotten the call.
 func TestTheOldTicketOfAWaitChangesNoRecord(t *testing.T) {
 	t.Parallel()
-	script(t, `nodes=1 media=unreported
+	p := script(t, `nodes=1 media=unreported
 		  0s ann opens cat dan
 		  1s cat answers ann
 		  2s dan declines ann
@@ -68,5 +83,8 @@ func TestTheOldTicketOfAWaitChangesNoRecord(t *testing.T) {
 		 30s ben answers cat
 		 60s ben crashes
 		500s ann replays ben
-	`).wantHistory("ann", "50 s estimated")
+	`)
+	p.wantHistory("ann", "50 s estimated")
+	p.wantCallEnded("LOST 50 s estimated")
+	p.wantMemberLeft("ann", "50 s of 59 s")
 }

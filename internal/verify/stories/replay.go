@@ -50,9 +50,26 @@ func (a *app) keepTicket(Step) {
 	a.person.kept = &keptLeg{Leg: *leg, call: c}
 }
 
-// replay sends the kept Leg and an Add on the app's connection, if no app is in that call any more. The SDK knows
-// nothing of the two frames.
-func (a *app) replay(s Step) {
+// replayAdd asks the node to add a user to the call of the kept Leg.
+func (a *app) replayAdd(s Step) {
+	a.replay(s, func(id uint64, add invitation.Add) frames.ClientFrame {
+		return frames.ClientFrame{Request: &frames.Request{ID: id, Body: frames.Add{Add: add}}}
+	})
+}
+
+// replaySend pretends that the app had rung a user itself, and brings that invitation back.
+func (a *app) replaySend(s Step) {
+	a.replay(s, func(id uint64, add invitation.Add) frames.ClientFrame {
+		return frames.ClientFrame{Up: invitation.Up{Call: &invitation.Call{
+			Request: invitation.Send, RequestID: id, Key: add.Key, Callee: add.User,
+			Adds: &invitation.Addition{To: add.To}, Resumed: &invitation.Resumed{Local: invitation.LocalIdle},
+		}}}
+	})
+}
+
+// replay sends the kept Leg and a frame that rings a user, if no app is in that call any more. The SDK knows nothing
+// of the two frames.
+func (a *app) replay(s Step, ring func(request uint64, add invitation.Add) frames.ClientFrame) {
 	w, kept := a.world, a.person.kept
 	if kept == nil || a.activeCall() != nil || !a.canAct() {
 		return
@@ -66,7 +83,7 @@ func (a *app) replay(s Step) {
 	add := invitation.Add{To: kept.ID, User: invitation.User(r.Callee), Key: fmt.Sprint("replay", len(w.rings))}
 	a.sendFrames(
 		frames.ClientFrame{Up: invitation.Up{Talk: &invitation.Talk{Leg: &kept.Leg}}},
-		frames.ClientFrame{Request: &frames.Request{ID: unusedID + uint64(len(w.rings)), Body: frames.Add{Add: add}}},
+		ring(unusedID+uint64(len(w.rings)), add),
 	)
 	time.AfterFunc(replayTime, func() { w.post(func() { a.endReplay(kept.Leg) }) })
 }

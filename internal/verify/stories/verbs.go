@@ -52,7 +52,8 @@ var userVerbs = map[string]verb{
 	"takes-back":          {"", withApp((*app).takeBack)},
 
 	"keeps-ticket": {"", withApp((*app).keepTicket)},
-	"replays":      {"user", withApp((*app).replay)},
+	"replays":      {"user", withApp((*app).replayAdd)},
+	"resends":      {"user", withApp((*app).replaySend)},
 
 	"dials-team":  {"users", withApp((*app).dialTeam)},
 	"wants-quiet": {"duration", withApp((*app).wantQuiet)},

@@ -28,3 +28,30 @@ func TestAVacantSeatIsFreedWhenTheLagIsOver(t *testing.T) {
 		61s ann moves
 	`).wantLeg("cat", "10 s to 84 s")
 }
+
+// Only ben's app knows of the call when the node is back. Without a history, no other event would ever come.
+func TestTheOneWhoWaitsReportsTheEndAfterALongOutage(t *testing.T) {
+	t.Parallel()
+	p := script(t, "nodes=1"+annTalksToBen+`
+		100s ann transfers cat
+		105s ann crashes
+		110s a dies
+		410s a recovers
+		500s dan holds
+	`)
+	p.wantCallEnded("LOST 99 s estimated")
+	if at := p.sent("call_ended")[0].At; at.Seconds() > 430 {
+		t.Errorf("call_ended comes at %v", at)
+	}
+}
+
+// The leg of ben's new page has never heard ann's home.
+func TestAWaitWithAReloadHasAnExactRecord(t *testing.T) {
+	t.Parallel()
+	script(t, annTalksToBen+`
+		12s ann transfers cat
+		20s ben reloads
+		21s ben joins
+		35s cat declines ann
+	`).wantCallEnded("HUNG_UP 11 s")
+}

@@ -32,6 +32,7 @@ func (n *Node) ReceiveCall(e *call.Envelope) {
 		return
 	}
 	if user := e.To.Device.User; e.Route == facts.Lookup {
+		n.Claims.Linger = n.CallConfig.Linger
 		forSender, forReceiver := n.Claims.Receive(n.Env.Now(), e)
 		for _, next := range call.ClaimEnvelopes(n.View, n.Directory.Places(user), e, forSender, forReceiver) {
 			n.CallEnv.SendCall(next)

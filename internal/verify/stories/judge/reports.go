@@ -142,7 +142,10 @@ func (t *trial) checkMemberReasons(s subject, legs []*Leg) {
 		if e.Member != user {
 			continue
 		}
-		if separated && t.comesOutranked(e) {
+		// The nodes cannot tell an old ticket from the return of an app that was absent for that long.
+		replayed := slices.ContainsFunc(t.Rings, func(r *Ring) bool { return r.Replayed && r.Caller == user && r.At <= e.At })
+		mayRepeat := separated || replayed
+		if mayRepeat && t.comesOutranked(e) {
 			t.leaveOpen(s, "after an absence or a fault, a repeat that a back end drops may have other values")
 			continue
 		}
