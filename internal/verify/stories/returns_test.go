@@ -73,6 +73,11 @@ func TestRareStories(t *testing.T) {
 		"two members talk on after their nodes have restarted":    1538,
 		"a device that was logged out brings no call back":        1572,
 		"a paused node does not end a call that was transferred":  1712,
+		"media that has stopped at once begins the timeout":       10046,
+		"a slow transfer reaches a user who has just hung up":     10060,
+		"an app that is logged out confirms no absence":           10109,
+		"the media had stopped before a move":                     10237,
+		"the media of a silent app ends with its last ping":       10339,
 	} {
 		t.Run(name, func(t *testing.T) {
 			for _, f := range stories.Try(t, stories.Draw(seed), *trace).Faults() {

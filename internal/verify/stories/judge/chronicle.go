@@ -22,6 +22,7 @@ const (
 	callGrace      = 60 * time.Second
 	idleTimeout    = 60 * time.Second // until a node notices that a device is silent
 	joinWait       = 15 * time.Second // from a new login until the old app's call ends
+	pingTime       = 30 * time.Second // the longest time between two signs of life of a device
 	arrivalTime    = 15 * time.Second // for which members wait for a guest who has accepted
 	busyWhenAbsent = 75 * time.Second
 	maxAbsence     = 30 * time.Minute // of a device whose media is connected

@@ -35,6 +35,9 @@ func (c *Chronicle) mediaOf(legs []*Leg) (certain, possible spans) {
 				}
 				// The media of an app that another app replaces ends with its last sign of life.
 				replaced := replacedAt != Never && gap.To >= min(replacedAt, l.until())
+				if replaced && gap.Silent {
+					gap.From -= pingTime
+				}
 				if replaced || withLatency.has(heard.From) {
 					unreported = append(unreported, gap.Span)
 				}

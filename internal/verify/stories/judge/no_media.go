@@ -60,9 +60,9 @@ func (c *Chronicle) mayCountAsNoMedia(call string) spans {
 	var alive spans // as far as the nodes must have known
 	for _, l := range c.legsIn(call) {
 		firstMedia := Never
-		for _, own := range c.legsOf(l.user(), call) {
-			if heard := c.heard(own); len(heard) > 0 {
-				firstMedia = min(firstMedia, heard[0].From)
+		for _, f := range c.Flows { // even media that has lasted for no time was reported
+			if slices.ContainsFunc(f.Legs[:], func(own *Leg) bool { return own.user() == l.user() && own.Call == call }) {
+				firstMedia = min(firstMedia, f.From)
 			}
 		}
 		active := slices.Concat(c.heard(l), l.Holds, spans{{l.From, firstMedia}})

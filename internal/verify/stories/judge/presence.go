@@ -124,6 +124,11 @@ func (c *Chronicle) pieces(l *Leg) (all []piece) {
 	}
 	for _, a := range l.App.Absences {
 		heard := Span{a.From, min(a.To, c.heardUntil(l, a.From))}.within(allowed)
+		endsSession := func(o *Order) bool { return o.Kind == EndSession && o.User == l.user() && a.has(o.At) }
+		if slices.ContainsFunc(c.Orders, endsSession) { // no node takes the report of this app any more
+			all = append(all, piece{Span: heard, provenAt: Never, heard: true})
+			continue
+		}
 		all = append(all, piece{Span: heard, provenAt: a.To, heard: true})
 		if a.To <= inTouch.To && a.length() < callGrace-atOnce {
 			all = append(all, piece{Span: a.within(allowed), provenAt: a.To})

@@ -300,7 +300,10 @@ func (c *Chronicle) endsUnseen(l *Leg) bool {
 		return true
 	}
 	// Nobody confirms that a member leaves a call which goes on, so only the media shows that the others were there.
-	mediaFailed := len(c.heard(l)) > 0 && !c.heard(l).touches(moment)
+	hadMedia := slices.ContainsFunc(c.legsOf(l.user(), l.Call), func(own *Leg) bool {
+		return own.From >= c.stayOf(l).earliest && own.From <= l.From && len(c.heard(own)) > 0
+	})
+	mediaFailed := hadMedia && !c.heard(l).touches(moment)
 	stayOn := slices.DeleteFunc(c.othersOf(l), func(other *Leg) bool { return !other.covers(moment) })
 	goesOn := len(stayOn) > 1 || c.ringing(l.Call).touches(moment)
 	if mediaFailed && goesOn {

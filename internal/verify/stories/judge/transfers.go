@@ -30,6 +30,9 @@ func (c *Chronicle) consultationEndsAt(l *Leg) Time {
 // checkTransferToBusy checks that a user stays in the call after a transfer to a user who talks to somebody else.
 func (t *trial) checkTransferToBusy(r *Ring) {
 	moment := around(r.At, atOnce)
+	if r.Rang != Never { // a slow node may deliver the ring after the other call has ended
+		moment.To = max(moment.To, r.Rang)
+	}
 	isBusy := func(l *Leg) bool {
 		elsewhere := l.user() == r.Callee && len(t.legsOf(r.Caller, l.Call)) == 0
 		return elsewhere && l.covers(moment) && l.App.works(moment)
