@@ -69,7 +69,7 @@ func (l *leg) endIfGivenUp(s *Step) {
 	if s.reached(l.givenUpAt()) {
 		l.group.cameLate = true // a home that has answered knows only the ticket of another late device
 		l.endCall(s, invitation.CallEnd{Reason: invitation.CallLost, By: l.side}, endedBefore)
-		if end := l.finale.end; end != nil && l.own.Media == invitation.MediaUnreported {
+		if end := l.finale.end; end != nil && !l.own.hadMedia() {
 			end.Talk = max(end.Talk, l.own.clock(l.link.openedAt)) // the ticket knows the others only until it was issued
 		}
 		l.sendToFirstUsers(s, &Claim{Group: withoutSeats(l.describeGroup(s.Now))})

@@ -166,9 +166,11 @@ func (l *leg) awaitsConfirmation(now Time, subject record.Key) bool {
 		return false
 	}
 	pending := func(p *peer) bool {
+		if p.status == ticket.Left && !p.heard() { // that user has left before this leg began
+			return false
+		}
 		concerned := !l.former(p) || l.thereAtEnd(p) // at a time limit the members leave a moment apart
-		leftBeforeThisLeg := p.status == ticket.Left && !p.heard() // an earlier leg's log has that end
-		return concerned && !p.done && !leftBeforeThisLeg && p.Vacated == 0 && !l.staysOn(now, p)
+		return concerned && !p.done && p.Vacated == 0 && !l.staysOn(now, p)
 	}
 	answersSoon := func(p *peer) bool { return pending(p) && p.missingSince(now) == 0 }
 	if l.anyPeer(answersSoon) {

@@ -98,13 +98,15 @@ func (g *Log) allowForMissing(r *Record, t timeline, subject Key, until time.Dur
 // rough reports whether a subject's talk time between two moments depends on when exactly a device has died.
 func (t timeline) rough(subject Key, from, until time.Duration) bool {
 	unsure := func(s span) bool { return !s.alive && s.witness == Presumed }
-	if !slices.ContainsFunc(t, unsure) {
+	if !slices.ContainsFunc(t, func(s span) bool { return unsure(s) || s.openEnded }) {
 		return false
 	}
 	talk := func(shift time.Duration) time.Duration {
 		var room [2]span
 		shifted := t.withEnds(room[:0], func(s span) time.Duration {
 			switch {
+			case s.openEnded:
+				return s.until + max(shift, 0)
 			case !unsure(s):
 				return s.until
 			case s.open && shift > 0: // the device may return, and prove any later time

@@ -29,6 +29,7 @@ type Presence struct {
 	mediaUntil time.Duration // only valid with MediaStopped
 	timed      bool          // the clock of Until is agreed
 	sawLoss    bool          // a home has seen the end of the last connection that had signs of life
+	openEnded  bool          // the device has given up, and nothing shows how long it was there after Until
 }
 
 // Presence returns what is believed of the period. grace is how long a call waits for a device that is not connected.
@@ -81,7 +82,7 @@ func (b *Presence) readSigns(o *Observation) {
 		b.timed = o.Clock == ClockAgreed
 	}
 	if o.Live {
-		b.Until, b.Witness = o.LastSign-o.Ahead, Presumed
+		b.Until, b.Witness, b.openEnded = o.LastSign-o.Ahead, Presumed, false
 		b.sawLoss = !o.Open
 	}
 	if o.Open {
@@ -114,6 +115,7 @@ func (b *Presence) readStatement(o *Observation, grace time.Duration) {
 		if b.sawLoss || b.media >= invitation.MediaConnected && b.Until > 0 {
 			stated = b.heardBefore(stated)
 		}
+		b.openEnded = stated < b.Until
 		b.Until, b.Witness = max(b.Until, stated), Present
 	case Repeated:
 		b.Until, b.Witness = max(b.Until, stated), Present

@@ -43,6 +43,8 @@ type span struct {
 	open     bool // the user still has the seat
 	alive    bool // it is open, and its device is neither missing nor silent
 	replaced bool // its user has a later span
+
+	openEnded bool // see [Presence]
 }
 
 // timeline has the spans of a call, by their start.
@@ -85,6 +87,7 @@ func newSpan(stay *Stay, period *Period, grace time.Duration) span {
 		timed:      b.timed && stay.Basis > Guessed,
 		done:       o.End.Done,
 		wentOn:     o.End.WentOn,
+		openEnded:  b.openEnded,
 	}
 	s.deaf = o.Media == invitation.MediaStopped && s.heardUntil < s.until-Tolerance
 	s.open = o.End.Cause == NotEnded && o.Note.FreedAt == 0

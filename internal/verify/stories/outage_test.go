@@ -147,3 +147,18 @@ func TestAMemberWhoReturnsTooLateAndMeetsAnEndedLegGetsNoFurtherEvent(t *testing
 		}
 	}
 }
+
+// The judge checks the talk time in ben's app.
+func TestAMemberWithoutMediaWhoReturnsTooLateKeepsTheTalkTime(t *testing.T) {
+	t.Parallel()
+	script(t, `nodes=1 media=blocked
+		 78s ben dials cat
+		 81s cat answers ben
+		 89s cat adds ann
+		 93s ann answers cat
+		128s ben falls-silent
+		128s cat disconnects
+		128s ann disconnects
+		251s ben reconnects
+	`).wantLeg("ben", "81 s to 252 s")
+}

@@ -78,6 +78,10 @@ func TestRareStories(t *testing.T) {
 		"an app that is logged out confirms no absence":           10109,
 		"the media had stopped before a move":                     10237,
 		"the media of a silent app ends with its last ping":       10339,
+		"a call is moved just after a silence":                    11145,
+		"all media stops just before a member is lost":            11474,
+		"all media stops while a member is missing":               11506,
+		"a member without media has given up in a gap of talk":    11615,
 	} {
 		t.Run(name, func(t *testing.T) {
 			for _, f := range stories.Try(t, stories.Draw(seed), *trace).Faults() {

@@ -34,9 +34,13 @@ func (c *Chronicle) mediaOf(legs []*Leg) (certain, possible spans) {
 					possible = append(possible, Span{heard.To, min(gap.To, replacedAt)})
 				}
 				// The media of an app that another app replaces ends with its last sign of life.
-				replaced := replacedAt != Never && gap.To >= min(replacedAt, l.until())
+				knownBack := gap.To
+				if gap.Silent { // the other nodes learn with their next routine question that the silence is over
+					knownBack += idleTimeout
+				}
+				replaced := replacedAt != Never && knownBack >= min(replacedAt, l.until())
 				if replaced && gap.Silent {
-					gap.From -= pingTime
+					gap.Span = Span{gap.From - pingTime, knownBack}
 				}
 				if replaced || withLatency.has(heard.From) {
 					unreported = append(unreported, gap.Span)

@@ -33,7 +33,7 @@ func (c *Chronicle) isNearDeparture(l *Leg, at Time) bool {
 	const near = 5*time.Second + atOnce
 	return slices.ContainsFunc(c.othersOf(l), func(other *Leg) bool {
 		in := c.mayBeIn(other).merged()
-		return len(in) > 0 && other.until()-near <= at && at-near <= in[len(in)-1].To
+		return len(in) > 0 && other.lastSign()-near <= at && at-near <= in[len(in)-1].To
 	})
 }
 

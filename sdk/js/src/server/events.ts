@@ -91,16 +91,16 @@ export interface EventData {
   unconfirmed_ms?: number;
   /** Whether media has ever connected: "connected", "never" or "one_sided". Absent if no app has reported it. */
   media?: string;
-  /** The call has reached its time limit. */
-  time_limit?: boolean;
-  /** The nodes have ended the call, because the media of all members had stopped for `--no-media-timeout`. */
-  no_media?: boolean;
   /**
    * In the `call_ended` of a call of two: the parts of `talk_ms` in which these users' apps have reported connected
    * media. Each is absent if its app does not report its media.
    */
   caller_media_ms?: number;
   callee_media_ms?: number;
+  /** The call has reached its time limit. */
+  time_limit?: boolean;
+  /** The nodes have ended the call, because the media of all members had stopped for `--no-media-timeout`. */
+  no_media?: boolean;
   /** In `call_ended`: what these users' apps have reported about their media. */
   caller_quality?: QualityData;
   callee_quality?: QualityData;
