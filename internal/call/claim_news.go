@@ -68,6 +68,7 @@ func (l *leg) givenUpAt() Time {
 func (l *leg) endIfGivenUp(s *Step) {
 	if s.reached(l.givenUpAt()) {
 		l.group.cameLate = true // a home that has answered knows only the ticket of another late device
+		l.sighting.live = false // that home must not count the time until this return
 		l.endCall(s, invitation.CallEnd{Reason: invitation.CallLost, By: l.side}, endedBefore)
 		if end := l.finale.end; end != nil && !l.own.hadMedia() {
 			end.Talk = max(end.Talk, l.own.clock(l.link.openedAt)) // the ticket knows the others only until it was issued

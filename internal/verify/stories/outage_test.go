@@ -162,3 +162,19 @@ func TestAMemberWithoutMediaWhoReturnsTooLateKeepsTheTalkTime(t *testing.T) {
 		251s ben reconnects
 	`).wantLeg("ben", "81 s to 252 s")
 }
+
+// Cat's new home meets ben's leg in the instant in which that leg learns that the call is over.
+func TestALateReturnLengthensNoRecordAtAnotherLateHome(t *testing.T) {
+	t.Parallel()
+	script(t, `nodes=1 devices=multi media=blocked
+		 78s ben dials cat
+		 81s cat answers ben
+		 89s cat adds ann
+		 93s ann answers cat
+		128s ben falls-silent
+		128s cat disconnects
+		128s ann disconnects
+		251s ben reconnects
+		252s cat reconnects
+	`).wantCallEnded("LOST 47 s estimated")
+}
