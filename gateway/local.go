@@ -198,14 +198,17 @@ func (l *Local) check(up *invitation.Up) invitation.Answer {
 	if l.g.Busy(call) {
 		return l.g.unavailable(nil)
 	}
-	// The API resumes only calls that another node has permitted. A rejection would leave such a call without an outcome.
-	permitted := l.device == invitation.Agent && call.Resumed != nil && call.Resumed.Local != invitation.LocalIdle
-	if l.g.waits(call) {
-		if a := l.g.maySend(l.user, l.device, up); !permitted { // a permitted call still needs its time limit
-			return a
-		}
+	if !l.g.waits(call) {
+		return invitation.Answer{}
 	}
-	return invitation.Answer{}
+	// The API resumes only calls that the hook has permitted, and their sends have the time limits from that answer. A
+	// rejection would leave such a call without an outcome, and a hook that hangs would delay its ring.
+	permitted := l.device == invitation.Agent && call.Resumed != nil && call.Resumed.Local != invitation.LocalIdle
+	if permitted {
+		l.g.prepareAdd(l.user, l.device, up)
+		return invitation.Answer{}
+	}
+	return l.g.maySend(l.user, l.device, up)
 }
 
 // countCall counts a request, and returns by how much it exceeds the rate limit.

@@ -9,8 +9,8 @@ import (
 	"github.com/ringfleet/ringfleet/messages/peerpb"
 )
 
-// A call that rings goes on when another node resumes it, whatever the hook says there. So its record has the time
-// limits that the hook has given first.
+// A node that resumes a ringing call does not ask the hook again. So the record of the call has the time limits that
+// the hook has given.
 
 // timeLimits has the limits of each callee who has any. It is not changed after it was made.
 type timeLimits map[invitation.User]timeLimit

@@ -59,6 +59,22 @@ func TestAPhoneWakesBeforeItsRingIsBack(t *testing.T) {
 	}
 }
 
+// May-invite has allowed the ring before the restart, so the ring does not wait for it again.
+func TestAPushedRingIsResumedWhileMayInviteHangs(t *testing.T) {
+	t.Parallel()
+	p := script(t, "nodes=1"+catSleeps+`
+		 8s ann transfers cat
+		 9s ben disconnects
+		11s may-invite hangs
+		12s a dies
+		13s a recovers
+		20s cat starts
+		22s ben reconnects
+		30s may-invite comes-up
+	`)
+	p.want("cat's app rings at", []string{seconds(p.Rings[1].Rang)}, "22 s")
+}
+
 // Ben is offline when the ring is stopped, so his ticket still has it.
 func TestAnOldTicketDoesNotRepeatAPushedRing(t *testing.T) {
 	t.Parallel()
