@@ -169,7 +169,8 @@ func (w *world) lookAtRing(c *call) {
 		return
 	}
 	c.members = c.Members()
-	c.ring.Looks = append(c.ring.Looks, judge.RingLook{At: w.now(), Members: c.roster()})
+	look := judge.RingLook{At: w.now(), AfterStep: w.lastStep == w.now(), Members: c.roster()}
+	c.ring.Looks = append(c.ring.Looks, look)
 }
 
 func (a *app) hold(s Step) {

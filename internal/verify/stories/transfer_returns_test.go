@@ -155,3 +155,18 @@ func TestAnOldTicketDoesNotRepeatAReturn(t *testing.T) {
 		})
 	}
 }
+
+// The return rings in the instant in which dan has left, so it need not show him.
+func TestATakeBackFollowsAHangUpInTheSameInstant(t *testing.T) {
+	t.Parallel()
+	p := script(t, "nodes=1"+annTalksToBen+`
+		 3s ann adds dan
+		 4s dan answers ann
+		10s ann transfers cat
+		20s dan hangs-up
+		20s ann takes-back
+		22s ann answers ben
+		30s ann hangs-up
+	`)
+	p.wantMemberLeft("ann", "9 s of 9 s", "8 s of 8 s")
+}

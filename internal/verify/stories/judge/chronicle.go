@@ -33,6 +33,7 @@ const (
 	slowTime       = 10 * time.Second // for which a node still counts as slow
 	briefTime      = 3 * time.Second  // until a ring shows a change of its call, or stops after the call's end
 	requestTime    = 30 * time.Second // for which an SDK repeats a send that is answered with UNAVAILABLE
+	hangUpWait     = time.Second      // for which an app waits for a node's view of its own hang-up
 	longestRing    = 95 * time.Second
 )
 
@@ -181,8 +182,9 @@ type Ring struct {
 
 // RingLook is whom the callee's app showed as the members of a call while it rang.
 type RingLook struct {
-	At      Time
-	Members map[string]Member
+	At        Time
+	AfterStep bool // a step of the same instant has come before the look
+	Members   map[string]Member
 }
 
 // Quiet is a time in which a user has do-not-disturb.

@@ -168,7 +168,8 @@ func (t *trial) checkShown(r *Ring) {
 			continue
 		}
 		for _, l := range t.legsIn(r.Call) {
-			if l.user() != r.Callee && l.covers(lately) && l.App.works(lately) && !t.mayBeRefused(l) {
+			justLeft := look.AfterStep && l.until() == look.At
+			if l.user() != r.Callee && l.covers(lately) && !justLeft && l.App.works(lately) && !t.mayBeRefused(l) {
 				state := look.Members[l.user()].State
 				ok := state == "connected"
 				t.expect(s, ok, "%s: at %v it shows %s as %q", s.call, round(look.At), l.user(), state)

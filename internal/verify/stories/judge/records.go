@@ -37,7 +37,13 @@ func (l *Leg) hungUpWithoutNode() bool {
 	if l.End.Reason != HungUp || l.End.By != Self || l.End.Moved || l.HungUp > l.Ended {
 		return false
 	}
-	return slices.ContainsFunc(l.App.away(), func(s Span) bool { return s.From < l.HungUp && l.Ended < s.To })
+	waitedInVain := l.Ended >= l.HungUp+hangUpWait
+	return slices.ContainsFunc(l.App.away(), func(s Span) bool {
+		// An end in the instant of the reconnection comes from a node, unless the app's wait has run out.
+		justBefore := l.Ended == s.To && waitedInVain
+		endedAway := l.Ended < s.To || justBefore
+		return s.From < l.HungUp && endedAway
+	})
 }
 
 func (t *trial) checkAppTalk(l *Leg) {
