@@ -111,7 +111,11 @@ func (l *leg) showsEnd(now Time, settled bool) bool {
 	if l.stage != ended {
 		return l.stage == ending
 	}
-	unaware := func(p *peer) bool { return !p.acked && !p.done && !l.former(p) }
+	unaware := func(p *peer) bool {
+		// A user who had gone before the end is not busy, and after a restart no home may have that user's leg.
+		goneBefore := !p.seatKept() && p.goneAt < l.finale.at && p.missingSince(now) != 0
+		return !p.acked && !p.done && !l.former(p) && !goneBefore
+	}
 	return l.link.endShown || settled || !l.anyPeer(unaware)
 }
 

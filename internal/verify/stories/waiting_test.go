@@ -55,3 +55,26 @@ func TestAWaitWithAReloadHasAnExactRecord(t *testing.T) {
 		35s cat declines ann
 	`).wantCallEnded("HUNG_UP 11 s")
 }
+
+// After the restart no home has ann's leg, so none can acknowledge ben's hang-up.
+func TestTheOneWhoWaitsGetsTheTalkTimeAfterARestart(t *testing.T) {
+	t.Parallel()
+	script(t, "nodes=1"+annTalksToBen+`
+		  8s ann transfers-returning cat
+		 83s a restarts
+		100s ben hangs-up
+	`).wantEnds("ben", "HUNG_UP by self after 7 s")
+}
+
+// The app stops waiting for a view in the instant in which it gets a connection, so it shows its own time.
+func TestTheOneWhoWaitsHangsUpASecondBeforeTheNetworkReturns(t *testing.T) {
+	t.Parallel()
+	p := script(t, annTalksToBen+`
+		 8s ann transfers cat
+		50s ben falls-silent
+		59s ben hangs-up
+		60s ben reconnects
+	`)
+	p.wantEnds("ben", "HUNG_UP by self after 58 s")
+	p.wantHistory("ben", "7 s media connected")
+}
