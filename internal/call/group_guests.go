@@ -167,14 +167,23 @@ func (h *Home) groupOf(s *Step, send *invitation.Call) (*ticket.Group, invitatio
 		return nil, invitation.NoSuchCall
 	case l.group == nil:
 		return l.pairAsGroup(s)
-	case !l.group.admitted, !l.group.accepted && l.anyPeer((*peer).seatKept),
-		l.anyPeer(func(p *peer) bool { return p.seatKept() && !p.heard() && p.missingSince(s.Now) == 0 }):
+	case !l.group.admitted, l.awaitsMembers(s.Now, send):
 		return nil, invitation.NodeRecovering
 	}
 	if why := l.barsAdd(s.Now, send); why != "" {
 		return nil, why
 	}
 	return l.shareRoster(s.Now), ""
+}
+
+// awaitsMembers reports whether a send must wait for the homes of the other members. A ring that the host brings along
+// has begun already. It waits only for the first member who confirms the seat, and not for members who are missing.
+func (l *leg) awaitsMembers(now Time, send *invitation.Call) bool {
+	if l.bringsOwnRing(send) {
+		return !l.group.accepted && l.anyConnected(now)
+	}
+	unconfirmed := !l.group.accepted && l.anyPeer((*peer).seatKept)
+	return unconfirmed || l.anyPeer(func(p *peer) bool { return p.seatKept() && !p.heard() && p.missingSince(now) == 0 })
 }
 
 // pairAsGroup returns the group that a call of two would become.

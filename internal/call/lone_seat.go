@@ -201,6 +201,11 @@ func (l *leg) noteUnheldRings(t *ticket.Ticket) {
 	}
 }
 
+// bringsOwnRing reports whether a send resumes one of the first rings of an open call, as the host's ticket has them.
+func (l *leg) bringsOwnRing(send *invitation.Call) bool {
+	return send.Resumed != nil && slices.Contains(l.group.unheldRings, send.Callee)
+}
+
 // barsAdd returns why a leg without other members may not ring the callee of a send, or "". A ticket shows only that
 // the call once existed.
 func (l *leg) barsAdd(now Time, send *invitation.Call) invitation.Cause {
@@ -213,7 +218,7 @@ func (l *leg) barsAdd(now Time, send *invitation.Call) invitation.Cause {
 		return ""
 	case !g.arrived: // only the device says that somebody has answered
 		return invitation.NodeRecovering
-	case send.Resumed != nil && slices.Contains(g.unheldRings, send.Callee): // the device brings its own ring along
+	case l.bringsOwnRing(send):
 		return ""
 	case send.Adds.For.Device == invitation.Agent && slices.ContainsFunc(l.home.guests(), returns):
 		return "" // the agent has checked that the transfer must return

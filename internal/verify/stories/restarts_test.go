@@ -148,3 +148,38 @@ func TestAKillJustAfterAHangUpLosesNoEndWhileTheReceiverIsDown(t *testing.T) {
 		`).wantCallEnded("HUNG_UP 600 s")
 	}
 }
+
+// Only cat could confirm ann's seat after the restart, but cat's app has crashed.
+func TestAFirstRingOutlastsARestartWithoutTheOtherMember(t *testing.T) {
+	t.Parallel()
+	p := script(t, `nodes=1
+		 0s ann opens cat ben
+		 1s cat answers ann
+		 3s a dies
+		 8s cat crashes
+		10s a recovers
+		30s ben answers ann
+		50s ben hangs-up
+	`)
+	p.wantEnds("ben", "HUNG_UP by self after 20 s")
+}
+
+// Ben confirms ann's seat, so her ring need not wait for cat. It could not come back after her hang-up.
+func TestAFirstRingComesBackBeforeAllMembersHave(t *testing.T) {
+	t.Parallel()
+	p := script(t, `nodes=1
+		 0s ann opens ben cat dan
+		 1s ben answers ann
+		 2s cat answers ann
+		 3s cat disconnects
+		 3s ann disconnects
+		 4s a dies
+		 5s a recovers
+		15s ann reconnects
+		17s ann hangs-up
+		18s cat reconnects
+		22s dan answers ann
+		40s dan hangs-up
+	`)
+	p.wantEnds("dan", "HUNG_UP by self after 18 s")
+}
