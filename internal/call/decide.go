@@ -121,7 +121,8 @@ func (l *leg) alone(now Time) bool {
 // othersGoOn reports whether the call can continue without this leg's user, because two others are in it or on their
 // way. Once the call has gone on, one connected member is enough: this home no longer learns who rings or enters.
 func (l *leg) othersGoOn(now Time) bool {
-	if l.finale.wentOn && l.anyConnected(now) {
+	mayGoOn := func(p *peer) bool { return p.connected(now) || l.mayWaitElsewhere(p) }
+	if l.finale.wentOn && l.anyPeer(mayGoOn) {
 		return true
 	}
 	users := l.countPeers((*peer).inCall)
@@ -135,6 +136,13 @@ func (l *leg) othersGoOn(now Time) bool {
 		}
 	})
 	return users > 1
+}
+
+// mayWaitElsewhere reports whether a member was waiting for a guest when its node was lost. The member's next home
+// goes on waiting, but does not tell the home of a user who has left.
+func (l *leg) mayWaitElsewhere(p *peer) bool {
+	awaits := func(a awaited) bool { return !l.hasArrived(a) }
+	return p.inCall() && p.nodeLostAt != 0 && slices.ContainsFunc(p.known().guests, awaits)
 }
 
 // noteWentOn notes that the call goes on after this leg has ended.

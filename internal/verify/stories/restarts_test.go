@@ -183,3 +183,21 @@ func TestAFirstRingComesBackBeforeAllMembersHave(t *testing.T) {
 	`)
 	p.wantEnds("dan", "HUNG_UP by self after 18 s")
 }
+
+// Dan's home learns nothing of the ring after his hang-up, and cat's home changes while she waits.
+func TestTheHomeOfAFormerMemberDoesNotEndAWaitThatHasMoved(t *testing.T) {
+	t.Parallel()
+	p := script(t, `nodes=3 latency=1ms media=unreported
+		 0s cat dials dan
+		 2s dan answers cat
+		 6s backend adds dan ann
+		 7s dan hangs-up
+		10s c restarts
+		24s ann answers dan
+		44s cat hangs-up
+	`)
+	p.wantCallEnded("HUNG_UP 25 s")
+	if n := len(p.sent("call_ended")); n != 1 {
+		t.Errorf("call_ended is sent %d times", n)
+	}
+}
