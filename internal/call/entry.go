@@ -167,6 +167,17 @@ func (l *leg) looksForOthersUntil() Time {
 	return l.link.reportedAt.Add(arrivalTime)
 }
 
+// mayArriveUntil returns until when the ended leg of a guest waits for a reply to its first Syncs; 0: it does not.
+// A Sync that has crossed them can end the leg. The homes that learn of its stay report the end of that stay, but only
+// this home reports the join.
+func (l *leg) mayArriveUntil() Time {
+	unanswered := func(p *peer) bool { return p.heard() && !p.acked }
+	if l.arrived() || l.trust.proof != invited || !l.anyPeer(unanswered) {
+		return 0
+	}
+	return after(l.finale.at, eventDelay)
+}
+
 // dismiss drops a leg without ending its call, and makes its device forget it.
 func (l *leg) dismiss(s *Step) {
 	l.emit(s)

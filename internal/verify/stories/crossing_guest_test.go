@@ -47,3 +47,20 @@ func TestAnAcceptCrossesTheAddersHangUp(t *testing.T) {
 		}
 	}
 }
+
+// A Sync about cat's first stay tells her new leg that everybody has left, before any home has answered that leg.
+func TestAGuestWhoLearnsTheEndEarlyHasJoinedBeforeLeaving(t *testing.T) {
+	t.Parallel()
+	p := script(t, `nodes=3 latency=2ms devices=single
+		 0s ben opens cat ann dan
+		 1s cat answers ben
+		 6s dan declines ben
+		14s cat transfers dan
+		15s a dies
+		23s dan answers cat
+		31s dan transfers-returning cat
+		33s ben hangs-up
+		33s cat answers dan
+	`)
+	p.wantMemberLeft("cat", "13 s of 13 s", "0 s of 0 s")
+}
