@@ -78,3 +78,16 @@ func TestTheOneWhoWaitsHangsUpASecondBeforeTheNetworkReturns(t *testing.T) {
 	p.wantEnds("ben", "HUNG_UP by self after 58 s")
 	p.wantHistory("ben", "7 s media connected")
 }
+
+// Cat's home ends no call for 5 s after her return, and ben could still come back meanwhile.
+func TestAMemberReturnsAfterTheGraceOfTheOtherOne(t *testing.T) {
+	t.Parallel()
+	script(t, "nodes=1 media=unreported"+annTalksToBen+`
+		  5s ann transfers cat
+		  7s cat answers ann
+		 20s cat disconnects
+		 20s ben disconnects
+		 86s cat reconnects
+		126s ben reconnects
+	`).wantLeg("cat", "7 s to 91 s")
+}

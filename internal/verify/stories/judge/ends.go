@@ -247,6 +247,20 @@ func (c *Chronicle) mustBeLost(l *Leg, gap Absence) Time {
 	return since + callGrace
 }
 
+// keptAfterReturn returns the times in which the home of a leg keeps the seat of a missing member, because its own
+// device has just returned. A seat that was lost before the device went away is not kept.
+func (c *Chronicle) keptAfterReturn(l, other *Leg) (kept spans) {
+	for _, away := range l.App.away() {
+		for _, gap := range other.App.gaps() {
+			stillMissing := away.To != Never && gap.From <= other.until() && gap.has(away.To)
+			if stillMissing && c.mustBeLost(other, gap) >= away.From {
+				kept = append(kept, Span{away.To, away.To + settleTime})
+			}
+		}
+	}
+	return kept
+}
+
 // patience is how long a call may outlast the cause of its end: a round trip, and the wait for the confirmation.
 const patience = atOnce + time.Second
 
@@ -257,6 +271,7 @@ func (t *trial) checkNotAlone(l *Leg) {
 	for _, other := range t.othersOf(l) {
 		company = append(company, t.seated(other).within(other.span())...)
 		seated = append(seated, t.seated(other)...)
+		seated = append(seated, t.keptAfterReturn(l, other)...)
 	}
 	for _, r := range t.Rings {
 		// A guest who has accepted may be lost before the guest's app shows the call.
