@@ -170,3 +170,17 @@ func TestATakeBackFollowsAHangUpInTheSameInstant(t *testing.T) {
 	`)
 	p.wantMemberLeft("ann", "9 s of 9 s", "8 s of 8 s")
 }
+
+// The return rings for a moment, and stops because the take-back has failed.
+func TestAnAcceptOvertakesATakeBack(t *testing.T) {
+	t.Parallel()
+	script(t, `nodes=3 latency=1ms devices=multi
+		 0s ann dials ben
+		 4s ben answers ann
+		 9s ben transfers-returning dan
+		11s network lags 10ms
+		11s ben takes-back
+		11s dan answers ben
+		21s dan hangs-up
+	`)
+}

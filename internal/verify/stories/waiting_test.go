@@ -91,3 +91,16 @@ func TestAMemberReturnsAfterTheGraceOfTheOtherOne(t *testing.T) {
 		126s ben reconnects
 	`).wantLeg("cat", "7 s to 91 s")
 }
+
+// Dan's second leg has the cause of the end, although it has lasted for only a second.
+func TestTheLastRingIsDeclinedAsAMemberHangsUpAfterAJoin(t *testing.T) {
+	t.Parallel()
+	script(t, `nodes=1
+		 0s cat opens dan ann
+		 2s dan answers cat
+		 6s dan reloads
+		 9s dan joins
+		10s dan hangs-up
+		10s ann declines cat
+	`).wantEnds("cat", "HUNG_UP by peer after 8 s")
+}

@@ -72,9 +72,22 @@ func (t *trial) checkLasts(r *Ring) {
 	t.expect(s, !early, "%s: it stops at %v, although nobody has stopped it", s.call, round(r.Stopped))
 }
 
-// dueAt returns when a ring is answered, is canceled, is refused as busy or expires.
+// dueAt returns when a ring is answered, is canceled, is refused as busy, is overtaken or expires.
 func (c *Chronicle) dueAt(r *Ring) Time {
-	return min(r.Accepted, r.Declined, r.Canceled, c.colleagueTalked(r), c.refusedAsBusy(r), c.expiry(r))
+	return min(r.Accepted, r.Declined, r.Canceled, c.colleagueTalked(r), c.refusedAsBusy(r), c.overtakenAt(r), c.expiry(r))
+}
+
+// overtakenAt returns when the guest of a transfer has entered the call, if a ring is the return of a take-back that
+// has crossed the guest's accept. Otherwise it returns Never.
+func (c *Chronicle) overtakenAt(r *Ring) Time {
+	transfer := r.ReturnOf
+	if transfer == nil || transfer.TakenBack == 0 {
+		return Never
+	}
+	if guest := c.enteredBy(transfer, transfer.Callee); guest != nil {
+		return guest.From
+	}
+	return Never
 }
 
 // refusedAsBusy returns when a ring has stopped because its callee was in a call at the send, or Never. On a slow node
