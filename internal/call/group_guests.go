@@ -163,6 +163,8 @@ func (h *Home) groupOf(s *Step, send *invitation.Call) (*ticket.Group, invitatio
 		return nil, invitation.NodeRecovering
 	case l != nil && l.stage == ringing: // an add can overtake the device's report of the answer
 		return nil, invitation.NodeRecovering
+	case l != nil && l.leftRingsBehind() && l.bringsOwnRing(send):
+		return l.groupWithoutHost(s.Now)
 	case l == nil || !l.stage.seated():
 		return nil, invitation.NoSuchCall
 	case l.group == nil:

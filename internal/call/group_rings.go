@@ -139,8 +139,36 @@ func (l *leg) leftOnPurpose() bool {
 
 // ringsOn reports whether a guest has one of the first invitations of an open call that goes on without its host.
 func (l *leg) ringsOn(g *guest) bool {
-	firstInvitation := g.rings && g.charter.Started == 0
-	return firstInvitation && l.stage.over() && l.group.outlastsHost && l.anyPeer((*peer).seatKept)
+	firstInvitation := g.charter.Started == 0 || slices.Contains(l.group.unheldRings, g.user)
+	return g.rings && firstInvitation && l.stage.over() && l.group.outlastsHost && l.anyPeer((*peer).seatKept)
+}
+
+// leftRingsBehind reports whether the host of an open call has left two others in it, and the host's ticket has first
+// invitations that may still ring.
+func (l *leg) leftRingsBehind() bool {
+	g := l.group
+	return g != nil && l.stage.over() && g.outlastsHost && !g.removed && len(g.unheldRings) > 0
+}
+
+// groupWithoutHost returns the call for a ring that its host resumes after leaving. Another member must confirm that
+// the call goes on.
+func (l *leg) groupWithoutHost(now Time) (*ticket.Group, invitation.Cause) {
+	switch {
+	case !l.anyPeer((*peer).seatKept):
+		return nil, invitation.NoSuchCall
+	case !l.anyPeer(func(p *peer) bool { return p.heard() && p.connected(now) }):
+		return nil, invitation.NodeRecovering
+	}
+	return l.shareRoster(now), ""
+}
+
+// awaitsRingsUntil returns until when the ended leg of a host waits for its device to resume the first rings; 0: it
+// does not. Without the leg, such a ring would lead into a call that has only the host.
+func (l *leg) awaitsRingsUntil() Time {
+	if !l.leftRingsBehind() || !l.cameEnded() {
+		return 0
+	}
+	return l.link.openedAt.Add(arrivalTime)
 }
 
 // hasAdded reports whether a user rings because this leg's user has invited that user.

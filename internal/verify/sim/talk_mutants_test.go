@@ -319,8 +319,7 @@ var callMutants = []callMutant{
 	},
 	{
 		"a new leg adds nobody before it has heard the others", groupCalls, 58, Broken,
-		edit{"group_guests.go", `!l.group.admitted, !l.group.accepted && l.anyPeer((*peer).seatKept),
-		l.any`, `!l.group.admitted, false && l.any`},
+		edit{"group_guests.go", `!l.group.admitted, l.awaitsMembers(s.Now, send):`, `!l.group.admitted:`},
 	},
 	{
 		"others report a lost member", groupCalls, 284, Broken,

@@ -201,3 +201,43 @@ func TestTheHomeOfAFormerMemberDoesNotEndAWaitThatHasMoved(t *testing.T) {
 		t.Errorf("call_ended is sent %d times", n)
 	}
 }
+
+// Ann's app brings her ended leg and the ring to the next node, where ben or cat confirms that the call goes on.
+func TestAFirstRingOutlastsTheNodeOfAHostWhoHasLeft(t *testing.T) {
+	t.Parallel()
+	for name, fault := range map[string]string{
+		"her node dies":          "nodes=3 \n 8s a dies",
+		"the only node restarts": "nodes=1 \n 8s a restarts",
+	} {
+		t.Run(name, func(t *testing.T) {
+			p := script(t, fault+`
+				 0s ann opens cat ben dan
+				 2s cat answers ann
+				 3s ben answers ann
+				 5s ann hangs-up
+				30s dan answers ann
+				50s dan hangs-up
+			`)
+			p.wantMemberLeft("dan", "20 s of 20 s")
+		})
+	}
+}
+
+// Ann's app cannot know that the call has ended during her absence.
+func TestAHostWhoHasLeftBringsNoRingBackAfterTheEnd(t *testing.T) {
+	t.Parallel()
+	p := script(t, `nodes=1
+		 0s ann opens cat ben dan
+		 2s cat answers ann
+		 3s ben answers ann
+		 5s ann hangs-up
+		 6s ann disconnects
+		 7s a dies
+		 8s a recovers
+		18s ben hangs-up
+		18s cat hangs-up
+		22s ann reconnects
+		25s dan answers ann
+	`)
+	p.wantEnds("dan")
+}
