@@ -323,3 +323,16 @@ func TestATransferredCallEndsOnce(t *testing.T) {
 		}
 	}
 }
+
+// The transfer has waited for may-invite, and ends ann's call in the instant of her crash.
+func TestADeskThatCrashesAfterItsTransferHasAnExactRecord(t *testing.T) {
+	t.Parallel()
+	script(t, `nodes=1 latency=1ms
+		   0s cat opens ann dan
+		   2s ann answers cat
+		   9s may-invite hangs
+		  23s ann transfers ben
+		36.5s may-invite comes-up
+		  37s ann crashes
+	`).wantHistory("ann", "35 s media connected")
+}

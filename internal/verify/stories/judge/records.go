@@ -323,7 +323,8 @@ func (c *Chronicle) endsUnseen(l *Leg) bool {
 
 // endsByCrash reports whether an app has crashed for good while another user was still in the call.
 func (c *Chronicle) endsByCrash(l *Leg) bool {
-	if l.App.Crashed != l.until() || l.App.Reloaded || c.nextLeg(l) != nil {
+	hasShownEnd := l.Ended <= l.App.Crashed
+	if l.App.Crashed != l.until() || hasShownEnd || l.App.Reloaded || c.nextLeg(l) != nil {
 		return false
 	}
 	after := Span{l.until(), l.until() + atOnce}
