@@ -241,3 +241,18 @@ func TestAHostWhoHasLeftBringsNoRingBackAfterTheEnd(t *testing.T) {
 	`)
 	p.wantEnds("dan")
 }
+
+// The ring has come back after the restart, and is still one of the first rings when its host leaves.
+func TestAResumedFirstRingIsAwaitedAfterItsHostHasLeft(t *testing.T) {
+	t.Parallel()
+	script(t, `nodes=1
+		 0s ben opens ann dan cat
+		 1s ann answers ben
+		 3s dan answers ben
+		 5s a restarts
+		29s ben hangs-up
+		48s ann hangs-up
+		52s cat answers ben
+		58s cat hangs-up
+	`).wantMemberLeft("cat", "6 s of 6 s")
+}

@@ -58,7 +58,10 @@ func (a *app) canDial(callees []string) bool {
 			return false
 		}
 	}
-	return a.canAct()
+	waitsForNode := func(r *ring) bool {
+		return r.Caller == a.person.user && slices.Contains(callees, r.Callee) && r.from == nil && r.Over == judge.Never
+	}
+	return !slices.ContainsFunc(a.world.rings, waitsForNode) && a.canAct()
 }
 
 func (a *app) dial(s Step) {

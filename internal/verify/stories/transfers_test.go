@@ -336,3 +336,28 @@ func TestADeskThatCrashesAfterItsTransferHasAnExactRecord(t *testing.T) {
 		  37s ann crashes
 	`).wantHistory("ann", "35 s media connected")
 }
+
+// The add has the members about whom may-invite was asked, although their call has ended before the answer.
+func TestAnAddThatWaitsForMayInviteHasTheMembersOfItsRequest(t *testing.T) {
+	t.Parallel()
+	script(t, annTalksToBen+`
+		5s may-invite hangs
+		6s ann adds cat
+		8s ann hangs-up
+	`)
+}
+
+// The Go SDK would return the first call again, so the second step does nothing.
+func TestADialThatWaitsForMayInviteIsNotRepeated(t *testing.T) {
+	t.Parallel()
+	p := script(t, `nodes=1
+		 0s may-invite goes-down
+		 1s ann dials ben
+		 5s ann dials ben
+		10s may-invite comes-up
+		25s ben answers ann
+	`)
+	if p.Rings[1].Caller == "ann" {
+		t.Error("ann dials twice")
+	}
+}

@@ -147,6 +147,8 @@ func (c *Chronicle) company(r *Ring, until Time) (certain, possible []string) {
 		return nil, nil
 	}
 	moment := around(r.At, atOnce/2)
+	// A ring has the members from its question to may-invite, which may have waited for the answer.
+	asked := Span{max(r.Requested, r.At-hookTimeout) - atOnce/2, moment.To}
 	note := func(list *[]string, user string) {
 		if user != r.Caller && user != r.Callee && !slices.Contains(*list, user) {
 			*list = append(*list, user)
@@ -156,7 +158,7 @@ func (c *Chronicle) company(r *Ring, until Time) (certain, possible []string) {
 		if l.covers(moment) && l.App.works(moment) && !c.mayBeRefused(l) {
 			note(&certain, l.user())
 		}
-		if c.mayBeIn(l).touches(moment) {
+		if c.mayBeIn(l).touches(asked) {
 			note(&possible, l.user())
 		}
 	}
