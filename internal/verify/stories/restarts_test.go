@@ -234,6 +234,7 @@ func TestAHostWhoHasLeftBringsNoRingBackAfterTheEnd(t *testing.T) {
 		 6s ann disconnects
 		 7s a dies
 		 8s a recovers
+		18s network lags 10ms
 		18s ben hangs-up
 		18s cat hangs-up
 		22s ann reconnects
