@@ -123,6 +123,9 @@ func (n *sender) fail(d *delivery, err error, now time.Time) {
 			d.queue.retry(e, now.Add(delay), now)
 		}
 	}
+	if d.isMerged && !n.overload.isActive(now) {
+		d.queue.putFirst(d.batch) // otherwise each success would send the next good events behind all bad ones
+	}
 	if d.queue == n.queue {
 		n.failing = true
 		n.saveSoon()

@@ -166,6 +166,17 @@ func (q *queue) retryAll(now time.Time) {
 	}
 }
 
+// putFirst moves the chains of some events to the front of their lines, in the given order.
+func (q *queue) putFirst(batch []*entry) {
+	for _, e := range slices.Backward(batch) {
+		if c := e.chain; c.line != nil && c.head == e {
+			l := c.line
+			l.remove(c)
+			l.insert(c, nil)
+		}
+	}
+}
+
 // pick describes the events of a delivery.
 type pick struct {
 	lines  []lineName // in the order in which they are used

@@ -44,6 +44,16 @@ func TestAGoodEventAmongThousandsOfRejectedEvents(t *testing.T) {
 	}
 }
 
+// Good events have failed alone as probes. The success of one makes the node merge the others with rejected events.
+func TestFormerProbesDoNotGoBehindRejectedEvents(t *testing.T) {
+	t.Parallel()
+	p := plan{
+		seed: 440, Nodes: 1, Batch: 100, Takes: 20 * time.Millisecond, Busy: true, Outage: hangs,
+		OutageTime: 75 * time.Second, Backlog: 10_000, Bad: []answer{http.StatusBadRequest}, BadCount: 9_999,
+	}
+	inBubble(t, p.Nodes, p.Batch, p.Takes, p.play)
+}
+
 func TestANewCallWakesAPhoneAtOnceAfterAnOutage(t *testing.T) {
 	t.Parallel()
 	inBubble(t, 1, 100, 20*time.Millisecond, func(w *world) {
