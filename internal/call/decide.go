@@ -328,7 +328,7 @@ func (l *leg) settled(s *Step) bool {
 		return false
 	case !l.own.answered() && l.finale.end.Reason == invitation.CallNotAccepted:
 		return true // the other side learns the end from the invitation
-	case l.awaitsOutcome(), s.Now < l.mayArriveUntil(), s.Now < l.awaitsRingsUntil():
+	case l.awaitsOutcome(), s.Now < l.mayArriveUntil(), l.awaitsRings():
 		return false
 	case l.guessed() && l.home.probe.running(): // the home owes the event if the device is still here
 		return false

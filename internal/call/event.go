@@ -248,6 +248,8 @@ func (l *leg) endOfCall() invitation.CallEnd {
 	f, p := &l.finale, l.last()
 	waitedAlone := p.goneAt != 0 && p.goneAt < f.at && !f.alone
 	switch {
+	case l.hasStaleWait(): // any other reason could outrank the event of a longer call
+		return invitation.CallEnd{Reason: invitation.CallLost, By: l.side}
 	case waitedAlone, !p.answered():
 		return *f.end
 	case f.wentOn && !p.seatKept() && p.goneAt > f.at:

@@ -47,6 +47,7 @@ type group struct {
 	removed       bool
 	mayBeReported bool // another home may have reported the end of this stay, and no join has followed
 	cameLate      bool // the leg has come so late that the other homes may have finished the call and forgotten it
+	cameAlone     bool // no other user had a seat in the leg's ticket
 	rebuilt       bool // see [ticket.Group]
 	// outlastsHost is set if at least two others had a seat when this leg ended.
 	outlastsHost bool
@@ -300,7 +301,7 @@ func (l *leg) groupDeadlines(s *Step, consider func(...Time)) {
 	g := l.group
 	consider(g.notifyAt, g.listAt, l.entryFailsAt(s), l.looksForOthersUntil(), l.consentAt(), g.claiming.renewAt)
 	consider(l.awaitsLostUntil(s), g.claiming.waitUntil, l.awakeAt())
-	consider(g.succession.tellAt, g.rollCallAt, l.givenUpAt(), l.mayArriveUntil(), l.awaitsRingsUntil())
+	consider(g.succession.tellAt, g.rollCallAt, l.givenUpAt(), l.mayArriveUntil())
 	for _, guest := range g.succession.guests {
 		consider(guest.until)
 	}

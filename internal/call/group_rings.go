@@ -162,14 +162,9 @@ func (l *leg) groupWithoutHost(now Time) (*ticket.Group, invitation.Cause) {
 	return l.shareRoster(now), ""
 }
 
-// awaitsRingsUntil returns until when the ended leg of a host waits for its device to resume the first rings; 0: it
-// does not. Without the leg, such a ring would lead into a call that has only the host.
-func (l *leg) awaitsRingsUntil() Time {
-	if !l.leftRingsBehind() || !l.cameEnded() {
-		return 0
-	}
-	return l.link.openedAt.Add(arrivalTime)
-}
+// awaitsRings reports whether the ended leg of a host must stay for the linger, because its device may resume the first
+// rings. Without the leg, such a ring would lead into a call that has only the host.
+func (l *leg) awaitsRings() bool { return l.leftRingsBehind() && l.cameEnded() }
 
 // hasAdded reports whether a user rings because this leg's user has invited that user.
 func (l *leg) hasAdded(now Time, user invitation.User) bool {

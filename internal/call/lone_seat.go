@@ -141,6 +141,16 @@ func (l *leg) waitIsConfirmed() bool {
 	return l.group.succession.confirmed || l.group.ringRenewed
 }
 
+// hasStaleWait reports whether the leg knows only a very old ticket in which its user waits alone. That ticket does not
+// say whether a guest has come since.
+func (l *leg) hasStaleWait() bool {
+	if l.group == nil {
+		return false
+	}
+	g := l.group
+	return g.cameLate && g.cameAlone && !g.accepted && !g.ringRenewed
+}
+
 // tellEarlierLeg tells the home of the earlier leg that this leg has the seat. That home does not answer, so the Sync
 // is repeated for as long as a vacant seat is kept.
 func (l *leg) tellEarlierLeg(s *Step) {
@@ -188,9 +198,9 @@ func (h *Home) cancelInherited(s *Step, ring invitation.ID, user invitation.User
 }
 
 // noteUnheldRings keeps the users who ring according to a ticket, although no agent has sent their invitations. Only the
-// host of an open call sends such invitations.
+// host of an open call sends such invitations, and they are over if the ticket is older than the linger.
 func (l *leg) noteUnheldRings(t *ticket.Ticket) {
-	if l.group.Caller != l.user() {
+	if l.group.Caller != l.user() || l.group.cameLate {
 		return
 	}
 	for _, m := range t.Group.Members {

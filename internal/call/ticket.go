@@ -138,6 +138,7 @@ func (l *leg) redeem(s *Step, text string) {
 			l.group.rollCallAt = s.Now.Add(matchTime)
 		}
 		l.enter(s, withDetails(t.Group, t.Talk))
+		l.group.cameAlone = l.lone()
 		l.redeemRings(s.Now, t.Rings, age)
 		l.noteUnheldRings(t)
 		return

@@ -88,3 +88,20 @@ func TestTheOldTicketOfAWaitChangesNoRecord(t *testing.T) {
 	p.wantCallEnded("LOST 50 s estimated")
 	p.wantMemberLeft("ann", "50 s of 59 s")
 }
+
+// The true end is one-sided, too, so only its reason and its time rank it.
+func TestTheOldTicketOfAWaitShortensNoBill(t *testing.T) {
+	t.Parallel()
+	script(t, `nodes=1 media=unreported
+		  0s ann opens cat dan
+		  1s cat answers ann
+		  2s dan declines ann
+		 10s cat transfers ben
+		 20s ann keeps-ticket
+		 30s ben answers cat
+		300s ben crashes
+		300s a dies
+		305s a recovers
+		900s ann replays ben
+	`).wantCallEnded("LOST 279 s estimated")
+}

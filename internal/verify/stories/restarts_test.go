@@ -149,19 +149,43 @@ func TestAKillJustAfterAHangUpLosesNoEndWhileTheReceiverIsDown(t *testing.T) {
 	}
 }
 
-// Only cat could confirm ann's seat after the restart, but cat's app has crashed.
-func TestAFirstRingOutlastsARestartWithoutTheOtherMember(t *testing.T) {
+// Only ben and cat know of the removal after the restart, and they return late.
+func TestTheFirstRingOfARemovedHostDoesNotComeBack(t *testing.T) {
 	t.Parallel()
-	p := script(t, `nodes=1
-		 0s ann opens cat ben
-		 1s cat answers ann
-		 3s a dies
-		 8s cat crashes
-		10s a recovers
-		30s ben answers ann
-		50s ben hangs-up
-	`)
-	p.wantEnds("ben", "HUNG_UP by self after 20 s")
+	script(t, `nodes=1
+		 0s ann opens cat ben dan
+		 2s cat answers ann
+		 3s ben answers ann
+		 6s ann disconnects
+		 7s backend removes ben ann
+		 8s ben disconnects
+		 8s cat disconnects
+		 9s a restarts
+		15s ann reconnects
+		30s dan answers ann
+		40s ben reconnects
+		40s cat reconnects
+		70s dan hangs-up
+	`).wantEnds("dan")
+}
+
+// The call has ended before the restart, so no home tells ann's ended leg of that.
+func TestAFirstRingLeadsIntoNoCallThatHasEndedBeforeARestart(t *testing.T) {
+	t.Parallel()
+	script(t, `nodes=1
+		 0s ann opens cat ben dan
+		 2s cat answers ann
+		 3s ben answers ann
+		 5s ann hangs-up
+		 6s ann disconnects
+		 7s network lags 10ms
+		 7s ben hangs-up
+		 7s cat hangs-up
+		 9s a restarts
+		15s ann reconnects
+		33s dan answers ann
+		70s dan hangs-up
+	`).wantEnds("dan")
 }
 
 // Ben confirms ann's seat, so her ring need not wait for cat. It could not come back after her hang-up.

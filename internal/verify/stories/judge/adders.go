@@ -139,6 +139,7 @@ func (c *Chronicle) whyRingMayStop(r *Ring, at Time) Allowance {
 		when(!c.keepsSession(r.Callee, Span{c.awakeAt(r), rings.To}), calleeAway),
 		when(takesAnother(r.Callee), "the callee has entered a call"),
 		when(slices.ContainsFunc(c.Orders, namesUser), "an order names the caller or the callee"),
+		c.whyRingMayNotReturn(r, rings),
 	)
 	if r.Call == "" || c.spanOf(r.Call).From > at {
 		return cmp.Or(
@@ -159,5 +160,24 @@ func (c *Chronicle) whyRingMayStop(r *Ring, at Time) Allowance {
 		when(!c.mustRingOn(r, rings.To), "the adder may have stopped the ring"),
 		when(!slices.ContainsFunc(c.legsIn(r.Call), waits), "all members may have left"),
 		when(c.wouldMeet(r.Callee, r.Call, rings.To), refusable),
+	)
+}
+
+// whyRingMayNotReturn says why a restarted node may refuse a ring that only the caller's app can bring back.
+func (c *Chronicle) whyRingMayNotReturn(r *Ring, rings Span) Allowance {
+	i := slices.IndexFunc(c.Faults, func(f *Fault) bool { return f.stopsNode() && f.touches(rings) })
+	byAgent := r.Call != "" && !r.Open
+	if i < 0 || byAgent || r.ByBackEnd {
+		return ""
+	}
+	afterwards := Span{c.Faults[i].To, max(c.Faults[i].To, rings.To)}
+	members := slices.DeleteFunc(slices.Clone(c.legsIn(r.Call)), func(l *Leg) bool {
+		return l.user() == r.Caller || l.From > c.Faults[i].From
+	})
+	confirms := func(l *Leg) bool { return l.App.runs(afterwards) && l.until() > afterwards.From }
+	unconfirmed := len(members) > 0 && !slices.ContainsFunc(members, confirms)
+	return cmp.Or(
+		when(spans(c.HookOutages).touches(afterwards), "may-invite is down when a restarted node asks again"),
+		when(unconfirmed, "no member is left to confirm the host's seat after a restart"),
 	)
 }
