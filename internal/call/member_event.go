@@ -197,6 +197,9 @@ func (l *leg) emitOwnLeft(s *Step) {
 	sawEnd := believed.Witness == record.Left || wasThere
 	e.Estimated = !sawAnswer || !sawEnd || e.End.Reason == invitation.CallLost
 	e.Together, e.Quality = l.nextEvent(s.Now, l.stayKey(), &g.event)
+	if !g.accepted { // an old ticket must not outrank the estimate of a longer stay
+		e.Quality.Estimated = true
+	}
 	e.MediaTime, _ = l.mediaTime(l.stayKey(), e.Together)
 	e.Met = &company.Met
 	l.noteOwnLeft(s, e)

@@ -105,3 +105,21 @@ func TestTheOldTicketOfAWaitShortensNoBill(t *testing.T) {
 		900s ann replays ben
 	`).wantCallEnded("LOST 279 s estimated")
 }
+
+// Ben's true record is an estimate, because ann has crashed in the middle of his stay.
+func TestAnOldTicketReplacesNoEstimateByAShorterStay(t *testing.T) {
+	t.Parallel()
+	script(t, `latency=20ms
+		  0s ann opens cat dan ben
+		  3s dan answers ann
+		  8s ben answers ann
+		 12s cat hangs-up
+		 14s ann crashes
+		 15s dan transfers ann
+		 16s ben keeps-ticket
+		 18s ann wakes
+		 22s ann answers dan
+		 71s ann hangs-up
+		119s ben replays dan
+	`).wantMemberLeft("ben", "56 s of 63 s")
+}
