@@ -318,8 +318,11 @@ var callMutants = []callMutant{
 		edit{"vacancy.go", `|| !l.admitted() {`, `|| l.group != nil {`},
 	},
 	{
-		"a new leg adds nobody before it has heard the others", groupCalls, 58, Broken,
-		edit{"group_guests.go", `!l.group.admitted, l.awaitsMembers(s.Now, send):`, `!l.group.admitted:`},
+		"a new leg adds nobody before it has heard the others", groupCalls, 75, Broken,
+		edit{ // barsAdd refuses such a leg, too, so the edit skips both checks
+			"group_guests.go", `case !l.group.admitted, l.awaitsMembers(s.Now, send):`,
+			"case l.group.admitted:\nreturn l.shareRoster(s.Now), \"\"\ndefault:",
+		},
 	},
 	{
 		"others report a lost member", groupCalls, 284, Broken,
