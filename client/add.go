@@ -92,11 +92,12 @@ func (call *Call) Transfer(ctx context.Context, user invitation.User, options Ca
 	return err
 }
 
-// TakeBack stops the ring of a [Call.Transfer] that has succeeded. The call then rings this user again, as a new [Call]
-// that is [Call.Returned]. The transfer does not need the option Returns. TakeBack gives up after 15 s.
+// TakeBack stops the ring of a [Call.Transfer] that has succeeded. This user then gets a new incoming [Call], for which
+// [Call.Returned] reports true. The transfer does not need the option Returns. TakeBack gives up after 15 s.
 //
 // The error is [invitation.AlreadyAccept] if the other user has taken the call, and [invitation.AlreadyEnd] if nobody
-// waits any more. It has the cause NO_SUCH_CALL if this call was not transferred. Further errors are as for [Call.Add].
+// is still waiting. It has the cause NO_SUCH_CALL if this call was not transferred. The errors of [Call.Add] are
+// possible, too.
 func (call *Call) TakeBack(ctx context.Context) error {
 	transfer := read(call, func() *invitation.Add { return call.transfer })
 	if transfer == nil {

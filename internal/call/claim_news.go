@@ -67,13 +67,13 @@ func (l *leg) givenUpAt() Time {
 // leg's own claim has opened again, because a further member may return.
 func (l *leg) endIfGivenUp(s *Step) {
 	if s.reached(l.givenUpAt()) {
-		l.group.cameLate = true // a home that has answered knows only the ticket of another late device
-		l.sighting.live = false // that home must not count the time until this return
+		l.group.cameLate = true // any home that has answered knows only the ticket of another late device
+		l.sighting.live = false // so that such a home does not count the absence as talk time
 		l.endCall(s, invitation.CallEnd{Reason: invitation.CallLost, By: l.side}, endedBefore)
 		if end := l.finale.end; end != nil && !l.own.hadMedia() {
 			end.Talk = max(end.Talk, l.own.clock(l.link.openedAt)) // the ticket knows the others only until it was issued
 		}
-		l.sendToFirstUsers(s, &Claim{Group: withoutSeats(l.describeGroup(s.Now))})
+		l.closeClaim(s)
 		l.dismiss(s)
 	}
 }

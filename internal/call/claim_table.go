@@ -53,7 +53,8 @@ type claimEntry struct {
 	// closed is set if a home has said that the call is over. That home may be wrong, so this only stops the founder's
 	// sends and the members who return too late, and only until a member renews the claim.
 	closed bool
-	// answersUntil is until when a closed claim answers questions. It stops no send and no claim after its own time.
+	// answersUntil is until when a closed claim tells returning legs that the call is over. That can be later than the
+	// field until, after which the entry no longer blocks a send or a new claim.
 	answersUntil Time
 }
 

@@ -177,9 +177,9 @@ func TestAClosedClaimFreesTheNameBeforeItStopsAnswering(t *testing.T) {
 		t.Errorf("after a minute a send finds %+v", c)
 	}
 	if c := send(9 * time.Minute); c == nil || c.Group.Count(ticket.Seated) > 0 {
-		t.Errorf("after nine minutes a leg is told %+v", c)
+		t.Errorf("after nine minutes the directory answers %+v", c)
 	}
 	if c := send(11 * time.Minute); c != nil {
-		t.Errorf("after eleven minutes a leg is told %+v", c)
+		t.Errorf("after eleven minutes the directory answers %+v", c)
 	}
 }

@@ -181,11 +181,12 @@ func (h *Home) groupOf(s *Step, send *invitation.Call) (*ticket.Group, invitatio
 // awaitsMembers reports whether a send must wait for the homes of the other members. A ring that the host brings along
 // has begun already. It waits only for the first member who confirms the seat, and not for all of them.
 func (l *leg) awaitsMembers(now Time, send *invitation.Call) bool {
-	unconfirmed := !l.group.accepted && l.anyPeer((*peer).seatKept) // the back end may have removed this user
+	unconfirmed := !l.group.accepted && !l.lone() // the back end may have removed this user
 	if l.bringsOwnRing(send) {
 		return unconfirmed
 	}
-	return unconfirmed || l.anyPeer(func(p *peer) bool { return p.seatKept() && !p.heard() && p.missingSince(now) == 0 })
+	mayStillAnswer := func(p *peer) bool { return p.seatKept() && !p.heard() && p.missingSince(now) == 0 }
+	return unconfirmed || l.anyPeer(mayStillAnswer)
 }
 
 // pairAsGroup returns the group that a call of two would become.

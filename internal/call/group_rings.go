@@ -154,7 +154,7 @@ func (l *leg) leftRingsBehind() bool {
 // the call goes on.
 func (l *leg) groupWithoutHost(now Time) (*ticket.Group, invitation.Cause) {
 	switch {
-	case !l.anyPeer((*peer).seatKept):
+	case l.lone():
 		return nil, invitation.NoSuchCall
 	case !l.anyPeer(func(p *peer) bool { return p.heard() && p.connected(now) }):
 		return nil, invitation.NodeRecovering

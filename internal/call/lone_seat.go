@@ -14,7 +14,7 @@ import (
 //
 //   - A new leg of the user gets the seat from the home of the earlier leg, and then tells that home that it has it.
 //   - A leg that comes from a ticket adds nobody until the agent has renewed a ring, because the call may be over.
-//     If the ticket is very old, the leg reports no event until then either.
+//     If the ticket is very old, the leg reports the end of the call as LOST until then.
 
 // succession is what a leg keeps after it has taken a lone seat from an earlier leg of its user.
 type succession struct {
@@ -39,6 +39,7 @@ type promise struct {
 	until Time
 }
 
+// lone reports whether no other user has a seat. Unlike alone, it ignores the guests for whom the leg waits.
 func (l *leg) lone() bool { return !l.anyPeer((*peer).seatKept) }
 
 // askOwnDevices asks the homes of this user's devices for the seat. If the device has named other members, they get a
@@ -211,7 +212,7 @@ func (l *leg) noteUnheldRings(t *ticket.Ticket) {
 	}
 }
 
-// bringsOwnRing reports whether a send resumes one of the first rings of an open call, as the host's ticket has them.
+// bringsOwnRing reports whether a send resumes a first ring of an open call that is listed in the host's ticket.
 func (l *leg) bringsOwnRing(send *invitation.Call) bool {
 	return send.Resumed != nil && slices.Contains(l.group.unheldRings, send.Callee)
 }

@@ -23,7 +23,7 @@ func (o *office) expectReturn(want invitation.Return) {
 	back := o.ringing(o.desk)
 	why, _ := back.Returned()
 	o.same("the return", why, want)
-	for range 2 { // the roster of the invitation, and a later one
+	for range 2 { // the invitation's roster, and a later roster
 		members := back.Members()
 		if len(members) != 1 || members[0].User != "patient" {
 			o.t.Errorf("the return shows %v", members)
@@ -180,7 +180,7 @@ func TestAReturnWaitsForMayInvite(t *testing.T) {
 	for _, outage := range []time.Duration{40 * time.Second, 100 * time.Second} {
 		for _, hangs := range []bool{false, true} {
 			var down atomic.Bool
-			flaky := deciding(func(ctx context.Context, _ invitation.Question) (bool, error) {
+			failsWhileDown := deciding(func(ctx context.Context, _ invitation.Question) (bool, error) {
 				if !down.Load() {
 					return true, nil
 				}
@@ -189,7 +189,7 @@ func TestAReturnWaitsForMayInvite(t *testing.T) {
 				}
 				return false, errors.New("down")
 			})
-			runOffice(t, fmt.Sprint(outage, ", hangs ", hangs), flaky, func(o *office) {
+			runOffice(t, fmt.Sprint(outage, ", hangs ", hangs), failsWhileDown, func(o *office) {
 				o.must(o.atDesk.Transfer(o.t.Context(), "doctor", client.CallOptions{Returns: true}))
 				down.Store(true)
 				o.ringing(o.doctor).HangUp("")

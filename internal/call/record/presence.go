@@ -82,7 +82,8 @@ func (b *Presence) readSigns(o *Observation) {
 		b.timed = o.Clock == ClockAgreed
 	}
 	if o.Live {
-		b.Until, b.Witness, b.openEnded = o.LastSign-o.Ahead, Presumed, false
+		b.Until, b.Witness = o.LastSign-o.Ahead, Presumed
+		b.openEnded = false
 		b.sawLoss = !o.Open
 	}
 	if o.Open {

@@ -73,7 +73,8 @@ func (a *ringAuthor) ringOpen() {
 	order := slices.Clone(a.cast)
 	a.Shuffle(len(order), func(i, j int) { order[i], order[j] = order[j], order[i] })
 	order = order[:pick(a.author, 3, 4, 4)]
-	a.host, a.guest, a.returns = order[0], order[len(order)-1], false
+	a.host, a.guest = order[0], order[len(order)-1]
+	a.returns = false
 	a.say(a.host, "opens", order[1:]...)
 	a.members = without(order, a.guest)
 	for _, user := range a.members[1:] {

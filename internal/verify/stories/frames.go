@@ -24,7 +24,7 @@ func (a *app) sendFrames(all ...frames.ClientFrame) {
 	}
 	conn := a.lastWire().nodeEnd
 	a.world.background.Go(func() {
-		_, _ = conn.Write(written.Bytes()) // a connection that breaks now loses them, as a real one would
+		_, _ = conn.Write(written.Bytes()) // if the connection breaks now, the frames are lost
 	})
 	synctest.Wait()
 }

@@ -67,7 +67,7 @@ func (a *app) replaySend(s Step) {
 	})
 }
 
-// replay sends the kept Leg and a frame that rings a user, if no app is in that call any more. The SDK knows nothing
+// replay sends the kept Leg and a frame that rings a user, if all apps have left that call. The SDK knows nothing
 // of the two frames.
 func (a *app) replay(s Step, ring func(request uint64, add invitation.Add) frames.ClientFrame) {
 	w, kept := a.world, a.person.kept
@@ -78,7 +78,8 @@ func (a *app) replay(s Step, ring func(request uint64, add invitation.Add) frame
 		return
 	}
 	r := w.newRing(a.person.user, s.Args[0])
-	r.from, r.adds, r.Replayed = kept.call, true, true
+	r.from, r.adds = kept.call, true
+	r.Replayed = true
 	const unusedID = 1 << 40 // the SDK counts its requests from 1
 	add := invitation.Add{To: kept.ID, User: invitation.User(r.Callee), Key: fmt.Sprint("replay", len(w.rings))}
 	a.sendFrames(

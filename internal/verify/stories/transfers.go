@@ -59,7 +59,8 @@ func (a *app) transferWith(s Step, options client.CallOptions) {
 	}
 	w := a.world
 	r := w.newRing(a.person.user, s.Args[0])
-	r.from, r.adds, r.Transfer = c, true, true
+	r.from, r.adds = c, true
+	r.Transfer = true
 	r.Returns = options.Returns
 	for _, asking := range w.rings { // a transfer cancels its user's own call to the guest
 		if !asking.adds && asking.Caller == r.Caller && asking.Callee == r.Callee && asking.Over == judge.Never {

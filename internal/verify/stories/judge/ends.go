@@ -124,7 +124,8 @@ func (c *Chronicle) causesFromOthers(l *Leg) (causes []cause) {
 		return anyCause // checkAnswer judges an accept on one side only
 	}
 	for _, other := range others {
-		if next := c.nextLeg(other); next != nil && (next.From < l.Ended-atOnce || next.until() <= l.Ended) {
+		cameFirst := func(next *Leg) bool { return next.From < l.Ended-atOnce || next.until() <= l.Ended }
+		if next := c.nextLeg(other); next != nil && cameFirst(next) {
 			continue // that user's next leg decides
 		}
 		if c.leftBeforeAnother(other, others) {

@@ -125,7 +125,7 @@ func (c *Chronicle) pieces(l *Leg) (all []piece) {
 	for _, a := range l.App.Absences {
 		heard := Span{a.From, min(a.To, c.heardUntil(l, a.From))}.within(allowed)
 		endsSession := func(o *Order) bool { return o.Kind == EndSession && o.User == l.user() && a.has(o.At) }
-		if slices.ContainsFunc(c.Orders, endsSession) { // no node takes the report of this app any more
+		if slices.ContainsFunc(c.Orders, endsSession) { // the nodes refuse its login, so it reports nothing
 			all = append(all, piece{Span: heard, provenAt: Never, heard: true})
 			continue
 		}

@@ -25,7 +25,7 @@ func (t *trial) checkReplay(r *Ring) {
 	t.expect(s, r.Rang == Never, "%s: an old ticket rings for a call that has been over since %v", s.call, round(over))
 }
 
-// checkUndecided checks that nobody rings without may-invite's consent, and that the caller of a new call is told so.
+// checkUndecided checks that nobody rings without may-invite's consent, and that a new call fails for its caller.
 func (t *trial) checkUndecided(r *Ring) {
 	s := aboutRing(Busy, r)
 	t.expect(s, r.Rang == Never, "%s: it rings although may-invite has not answered", s.call)

@@ -134,7 +134,7 @@ func (c *Chronicle) whyNoReturn(r *Ring, by Time) Allowance {
 	)
 }
 
-// checkMarked checks that the pushes and the events of a return say that it is one, and those of no other ring.
+// checkMarked checks that a ring's pushes and events have return_reason if and only if the ring is a return.
 func (t *trial) checkMarked(r *Ring) {
 	if r.id() == "" || r.Call == "" {
 		return
