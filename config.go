@@ -72,6 +72,14 @@ type Config struct {
 	// connection has ended. It runs on its own goroutine, so no device waits for it, and it may block until ctx is done.
 	// A process that is killed reports no ends.
 	OnConnection func(ctx context.Context, e ConnectionEvent)
+	// Refresh, if set, renews an identity that your program has given to a WebSocket or an attachment, so that the device
+	// need not reconnect when it expires. who has the User, Session, Limits and Expires that apply now. Return it with
+	// the new Expires, or return [auth.ErrSignedOut] to log the device out. After any other error the identity stays as
+	// it is. If the result has other Limits or another Session, the device reconnects.
+	//
+	// Refresh is called after a half to three quarters of the time that is left, again and again until Expires. It may
+	// block until ctx is done, and runs for up to 128 connections at once.
+	Refresh func(ctx context.Context, who auth.Identity) (auth.Identity, error)
 
 	// ClientAddress is the host:port that the node listens on for devices, like "127.0.0.1:8080". The default, "", means
 	// that the node does not listen. In that case, mount [Node.Handler] on your own server.

@@ -162,6 +162,16 @@ func (n *Node) Dial(ctx context.Context, login invitation.Login, receiver client
 	return n.node.Dial(ctx, login, receiver)
 }
 
+// EndSession logs out the devices of one session of a user, on all nodes; see auth.Identity.Session. Their calls end,
+// and their push registrations are removed. The user's other devices stay as they are. End the session in your own
+// store first, or its devices can log in again.
+//
+// It is the procedure EndSession of the API, and has the same errors, but does not need Config.API. An empty session
+// is an error.
+func (n *Node) EndSession(ctx context.Context, user invitation.User, session string) error {
+	return n.node.EndSession(ctx, user, session)
+}
+
 // InvitationStatus returns whether an invitation still waits for an answer, so that a late push does not ring. Any node
 // of the cluster can answer. InvitationStatus retries until ctx is done, so ctx should have a deadline. The error is
 // [ErrStatusUnknown], joined with the error of ctx.

@@ -25,6 +25,7 @@ func (c Config) resolve() (Config, error) {
 		same("Decide", &c.Decide, "Gateway.Decide", &c.Gateway.Decide),
 		same("Limits", &c.Limits, "Gateway.Limits", &c.Gateway.Limits),
 		same("OnConnection", &c.OnConnection, "Gateway.OnConnection", &c.Gateway.OnConnection),
+		same("Refresh", &c.Refresh, "Gateway.Refresh", &c.Gateway.Refresh),
 		same("PeerMessages", &c.PeerMessages, "Gateway.PeerMessages", &c.Gateway.PeerMessages),
 		same("Origins", &c.Origins, "Gateway.Origins", &c.Gateway.Origins),
 		same("Timers", &c.Timers, "Session.Timers", &c.Session.Timers),

@@ -56,7 +56,7 @@ func (g *Gateway) serveBeacon(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	login.User, login.Profile, login.Leaving = who.User, who.Profile, true
-	login.Limits = g.limitsOf(who.User, who.Limits)
+	login.Limits, login.Session = g.limitsOf(who.User, who.Limits), who.Session
 	if err := g.logOut(login.Login, reports); err != nil {
 		http.Error(w, err.Error(), http.StatusServiceUnavailable)
 		return

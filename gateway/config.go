@@ -29,6 +29,9 @@ type Authenticator = auth.Authenticator
 // A backend may have a method Silent(user invitation.User, device invitation.Device). It is called, maybe several
 // times, for a connection whose pong is 10 s overdue; see [Gateway.Silence].
 //
+// A backend may have a method SignOut(ctx context.Context, conn uint64, user invitation.User, device invitation.Device)
+// error, which may block. It logs a device out after Config.Refresh has said that its session is over.
+//
 // A backend that knows calls has a method Talk, which is like Say but takes an *[invitation.Talk]. Say never gets one.
 type Backend interface {
 	// Attach is called for each authenticated login. The backend answers with a Welcome or an Ending, through Deliver. If
@@ -64,6 +67,14 @@ type Config struct {
 	// connection has ended. It runs on its own goroutine, so no device waits for it, and it may block until ctx is done.
 	// A process that is killed reports no ends.
 	OnConnection func(ctx context.Context, e ConnectionEvent)
+	// Refresh, if set, renews an identity that your program has given to a WebSocket or an attachment, so that the device
+	// need not reconnect when it expires. who has the User, Session, Limits and Expires that apply now. Return it with
+	// the new Expires, or return [auth.ErrSignedOut] to log the device out. After any other error the identity stays as
+	// it is. If the result has other Limits or another Session, the device reconnects.
+	//
+	// Refresh is called after a half to three quarters of the time that is left, again and again until Expires. It may
+	// block until ctx is done, and runs for up to 128 connections at once.
+	Refresh func(ctx context.Context, who auth.Identity) (auth.Identity, error)
 	// AllowUndecided allows a Send for which MayInvite has failed. It does not apply to presence queries, nor to a
 	// question that has used up its time in the queue of package permission while the back end works.
 	AllowUndecided bool

@@ -10,6 +10,8 @@ import (
 type ConnectionEvent struct {
 	User   invitation.User
 	Device invitation.Device
+	// Session is the Session of the connection's auth.Identity.
+	Session string
 	// Connection is the same in both events of a connection, and unique on this node. A device that reconnects can have
 	// two connections for a while, and their events can come in any order.
 	Connection uint64
@@ -25,7 +27,9 @@ func (c *conn) reportLocked(connected bool) {
 	if g.config.OnConnection == nil || !c.welcomed {
 		return
 	}
-	e := ConnectionEvent{User: c.user, Device: c.device, Connection: c.id, Connected: connected, End: c.end}
+	e := ConnectionEvent{
+		User: c.user, Device: c.device, Session: c.token.sessionID(), Connection: c.id, Connected: connected, End: c.end,
+	}
 	g.reports.start(c.id, func() {
 		ctx, cancel := context.WithTimeout(context.Background(), g.config.HookTimeout)
 		defer cancel()

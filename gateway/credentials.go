@@ -48,6 +48,9 @@ func checkIdentity(who *auth.Identity) error {
 	if err := who.User.Check(); err != nil {
 		return fmt.Errorf("the platform's identity has an invalid User: %w", err)
 	}
+	if err := auth.CheckSession(who.Session); err != nil {
+		return fmt.Errorf("the platform's identity has an invalid Session: %w", err)
+	}
 	if who.Expires.IsZero() {
 		return errors.New("the platform's identity has no Expires: set it to the end of the user's session, or earlier")
 	}

@@ -44,6 +44,7 @@ type Gateway struct {
 	inOrder    requestOrder // orders do-not-disturb requests
 	reports    requestOrder // orders the calls of Config.OnConnection
 	closings   requestOrder // runs the calls of Transport.Close
+	refreshes  refreshQueue // connections that wait for Config.Refresh
 	refusals   atomic.Int64 // connections that only carry a rejection; see refuseByEnding
 	buffered   atomic.Int64 // bytes of unfinished frames and stalled queues
 

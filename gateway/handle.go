@@ -204,7 +204,7 @@ const maxPendingHooks = 32
 // goroutine, and returns the check as a function for the reader to call.
 func (c *conn) checkPermission(up invitation.Up) func() {
 	judge := c.g.adds.inTurn(c.id, up.Call, func() {
-		if a := c.g.maySend(c.user, c.device, &up); a.Error != invitation.OK {
+		if a := c.g.maySend(c.user, c.device, c.session(), &up); a.Error != invitation.OK {
 			c.answer(up.Call, a)
 			return
 		}

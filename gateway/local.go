@@ -208,7 +208,7 @@ func (l *Local) check(up *invitation.Up) invitation.Answer {
 		l.g.prepareAdd(l.user, l.device, up)
 		return invitation.Answer{}
 	}
-	return l.g.maySend(l.user, l.device, up)
+	return l.g.maySend(l.user, l.device, "", up)
 }
 
 // countCall counts a request, and returns by how much it exceeds the rate limit.

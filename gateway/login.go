@@ -58,13 +58,14 @@ func (c *conn) authenticate(l *wire.Login) *rejection {
 		return rejected
 	}
 	c.user, c.device, l.Profile = who.User, l.Device, who.Profile
-	l.Limits = c.g.limitsOf(who.User, who.Limits)
+	l.Limits, l.Session = c.g.limitsOf(who.User, who.Limits), who.Session
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.limits = l.Limits
-	if !who.Expires.IsZero() {
-		c.setTokenExpiryLocked(c.g.now().Add(time.Until(who.Expires)))
+	if who.Session != "" {
+		c.token = &tokenExpiry{session: who.Session}
 	}
+	c.setTokenExpiryLocked(who.Expires)
 	return nil
 }
 
@@ -104,6 +105,11 @@ func (g *Gateway) identify(l *wire.Login, r credentials, opened invitation.Time)
 	}
 	if !who.User.Valid() {
 		return auth.Identity{}, badUser(who.User)
+	}
+	if err := auth.CheckSession(who.Session); err != nil {
+		return auth.Identity{}, g.unauthenticated(&invitation.Refusal{
+			Message: "the authenticator has returned an invalid Session: " + err.Error(),
+		})
 	}
 	if wait := g.admission.countUserLogin(g.now(), who.User); wait > 0 {
 		return auth.Identity{}, overloaded(wait, invitation.UserLoginRate)

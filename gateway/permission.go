@@ -27,7 +27,9 @@ type sendTrier interface {
 
 // maySend returns the answer to a Send; its Error is OK if the Send may go on. It adds the call's time limit and its
 // members to up.
-func (g *Gateway) maySend(caller invitation.User, device invitation.Device, up *invitation.Up) invitation.Answer {
+func (g *Gateway) maySend(
+	caller invitation.User, device invitation.Device, session string, up *invitation.Up,
+) invitation.Answer {
 	if a := g.prepareAdd(caller, device, up); a.Error != invitation.OK || !g.Restricted() {
 		return a
 	}
@@ -37,6 +39,10 @@ func (g *Gateway) maySend(caller invitation.User, device invitation.Device, up *
 		}
 	}
 	q := questionAbout(caller, device, up.Call)
+	q.Session = session
+	if adds := up.Call.Adds; adds != nil && device == invitation.Agent {
+		q.Session = adds.Session
+	}
 	a, limits := g.mayCall(q)
 	if limits.MaxTalk == 0 && limits.MaxStay == 0 {
 		return a

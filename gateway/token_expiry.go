@@ -14,27 +14,54 @@ import (
 // renewInterval is the minimum time between two new tokens of a connection.
 const renewInterval = time.Second
 
-// tokenExpiry is when a connection's token expires. It is nil for a token that never does. Its methods need conn.mu.
+// maxLifetime replaces a longer lifetime of a token, because the gateway's clock ends after 292 years.
+const maxLifetime = 100 * 365 * 24 * time.Hour
+
+// tokenExpiry is when a connection's token expires. It is nil for a token that has neither an expiry nor a session. Its
+// methods need conn.mu.
 type tokenExpiry struct {
+	session  string          // see auth.Identity; constant
 	expires  invitation.Time // 0: never
-	warn     invitation.Time // when to warn the client; 0: the warning was sent
+	warn     invitation.Time // when to warn the client, or to call Config.Refresh; 0: that is done
 	renewed  invitation.Time // when the last new token was received
 	renewing bool            // the authenticator is checking a new token
 }
 
-// setTokenExpiryLocked sets when the token expires; 0: never.
-func (c *conn) setTokenExpiryLocked(expires invitation.Time) {
+// setTokenExpiryLocked sets when the token expires. The zero time stands for never.
+func (c *conn) setTokenExpiryLocked(expires time.Time) {
 	if c.token == nil {
-		if expires == 0 {
+		if expires.IsZero() {
 			return
 		}
 		c.token = new(tokenExpiry)
 	}
-	c.token.expires, c.token.warn = expires, 0
-	if expires != 0 {
-		left := expires.Sub(c.g.now())
-		c.token.warn = expires.Add(-min(c.g.config.ExpiryWarning, left/2))
+	l := c.token
+	if expires.IsZero() {
+		l.expires, l.warn = 0, 0
+		return
 	}
+	now, left := c.g.now(), min(max(time.Until(expires), 0), maxLifetime)
+	l.expires = now.Add(left)
+	if c.refreshed() {
+		l.scheduleRefresh(now)
+	} else {
+		l.warn = l.expires.Add(-min(c.g.config.ExpiryWarning, left/2))
+	}
+}
+
+// sessionID returns the session of the connection's identity.
+func (l *tokenExpiry) sessionID() string {
+	if l == nil {
+		return ""
+	}
+	return l.session
+}
+
+// session is [tokenExpiry.sessionID] for a caller that does not hold mu.
+func (c *conn) session() string {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.token.sessionID()
 }
 
 // nextCheck returns when the next warning or the expiry is due; 0: never.
@@ -61,13 +88,18 @@ func (l *tokenExpiry) remaining(now invitation.Time) time.Duration {
 	return max(l.expires.Sub(now), time.Millisecond)
 }
 
-// warnTokenExpiryLocked sends the client one warning, when it is due.
+// warnTokenExpiryLocked sends one warning to the client, when it is due. If the program renews the identity, it asks
+// the program instead.
 func (c *conn) warnTokenExpiryLocked(now invitation.Time) {
 	l := c.token
 	if l == nil || l.warn == 0 || now < l.warn {
 		return
 	}
 	l.warn = 0
+	if c.refreshed() {
+		c.g.refreshes.add(c)
+		return
+	}
 	if err := c.appendFrame(wire.ServerFrame{Token: &wire.TokenState{Remaining: l.remaining(now)}}); err != nil {
 		c.g.sampledLog.Log(slog.LevelError, "encode", "cannot encode a frame", slog.Uint64("conn", c.id),
 			slog.Any("error", err))
@@ -150,14 +182,8 @@ func (c *conn) endRenewal(who auth.Identity, state wire.TokenState) {
 	c.mu.Lock()
 	c.token.renewing = false
 	if accepted {
-		expires := invitation.Time(0)
-		if !who.Expires.IsZero() {
-			expires = now.Add(time.Until(who.Expires))
-		}
-		c.setTokenExpiryLocked(expires)
-		if !c.closing && !c.dead {
-			c.g.wheel.Arm(&c.timer, invitation.Earliest(now.Add(c.g.config.PingInterval), c.token.nextCheck()))
-		}
+		c.setTokenExpiryLocked(who.Expires)
+		c.checkSoonLocked()
 	}
 	state.Remaining = c.token.remaining(now)
 	c.mu.Unlock()
@@ -167,7 +193,22 @@ func (c *conn) endRenewal(who auth.Identity, state wire.TokenState) {
 		c.g.stats.renewals[1].Add(1)
 	}
 	c.send(wire.ServerFrame{Token: &state})
-	if accepted && !c.hasLimits(c.g.limitsOf(who.User, who.Limits)) { // the next login applies the new limits
+	if accepted {
+		c.reconnectIfChanged(who)
+	}
+}
+
+// checkSoonLocked lets checkTimeouts plan the connection's timer again, after the expiry has changed.
+func (c *conn) checkSoonLocked() {
+	if !c.closing && !c.dead {
+		c.g.wheel.Arm(&c.timer, c.g.now())
+	}
+}
+
+// reconnectIfChanged makes the device reconnect if its renewed identity has other limits or another session, because
+// only a login applies them.
+func (c *conn) reconnectIfChanged(who auth.Identity) {
+	if who.Session != c.session() || !c.hasLimits(c.g.limitsOf(who.User, who.Limits)) {
 		c.finish(invitation.Ending{End: invitation.EndShutdown}, "")
 	}
 }

@@ -40,6 +40,9 @@ type Question struct {
 	// Device is the device that sends the invitation. It is "" if the node has met the call without an invitation, as with
 	// InProgress and Entering. Then ChannelID and Video may be missing.
 	Device Device
+	// Session is the session in the identity of Device. It is "" if that has none, and may be "" if the node asks again
+	// about an add to a call.
+	Session string
 	// ChannelID and Video are what a device says, unless a request to the API has named them.
 	ChannelID string
 	Video     bool

@@ -36,6 +36,8 @@ type Login struct {
 	Groups bool
 	// Limits are the user's own limits, or nil. The gateway sets them.
 	Limits *Limits
+	// Session is the user's session on the platform, or "". The gateway sets it.
+	Session string
 }
 
 // Busy is sent for a user who wants no calls for a while. New invitations to the user are refused at once. The zero

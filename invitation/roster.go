@@ -60,6 +60,8 @@ type Addition struct {
 	For    Adder
 	// Limits are the limits of the device in For, or nil. Only the node that sends the invitation has them.
 	Limits *Limits
+	// Session is the [Login.Session] of the device in For. Only the node that sends the invitation has it.
+	Session string
 }
 
 // LegGroup is what a device knows of its group call. A node uses the first three fields only without a valid ticket.

@@ -72,6 +72,7 @@ type question struct {
 	Reply      bool               `json:"reply,omitempty"`
 	Invitation string             `json:"invitation,omitempty"`
 	Device     invitation.Device  `json:"caller_device,omitempty"`
+	Session    string             `json:"caller_session,omitempty"`
 	ChannelID  string             `json:"channel_id,omitempty"`
 	Video      bool               `json:"video,omitempty"`
 	Group      string             `json:"group,omitempty"`
@@ -90,7 +91,7 @@ func questionOf(about invitation.Question) question {
 	q := question{
 		Caller: about.Caller, Callee: about.Callee, InProgress: about.InProgress, Entering: about.Entering,
 		Purpose: about.Purpose, Device: about.Device, ChannelID: about.ChannelID, Video: about.Video, ByAPI: about.ByAPI,
-		Reply: about.Reply, Returned: about.Returned, Group: about.Group,
+		Reply: about.Reply, Returned: about.Returned, Group: about.Group, Session: about.Session,
 	}
 	if !about.ID.IsZero() {
 		q.Invitation = about.ID.String()

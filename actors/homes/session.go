@@ -18,6 +18,7 @@ type sessionActor struct {
 	machine  home.Home
 	calls    *calls   // nil: the device has no calls
 	backlog  *backlog // nil: the home is not behind
+	session  string   // the Session of the login that the home has accepted last
 	timer    invitation.Time
 	balanced bool // the device is moving because of [Host.Move]
 }
@@ -101,6 +102,7 @@ func (a *sessionActor) Receive(c *engine.Context, msg any) {
 func (a *sessionActor) handle(c *engine.Context, msg any) {
 	if l, ok := msg.(inspect[home.Device]); ok {
 		found := a.machine.Inspect()
+		found.Session = a.session
 		if a.calls != nil {
 			found.BusyCalls = a.calls.BusyCalls()
 		}
@@ -145,7 +147,12 @@ func (a *sessionActor) handle(c *engine.Context, msg any) {
 		}
 		a.setLimits(c, &msg.login)
 		wallClock := uint64(max(a.host.options.WallClock().UnixMilli(), 1))
-		input = func(s *home.Step) { m.Connect(s, wallClock, msg.conn, now.Sub(msg.opened), &msg.login) }
+		input = func(s *home.Step) {
+			m.Connect(s, wallClock, msg.conn, now.Sub(msg.opened), &msg.login)
+			if m.Conn() == msg.conn {
+				a.session = msg.login.Session
+			}
+		}
 	case *deviceInput:
 		input = func(s *home.Step) { m.FromDevice(s, msg.conn, &msg.up) }
 	case revoked:

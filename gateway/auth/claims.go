@@ -49,6 +49,9 @@ func (j *JWT) identity(claims jwt.MapClaims, now time.Time) (Identity, error) {
 		return Identity{}, err
 	}
 	who := Identity{User: user, Expires: expires.Add(j.config.Leeway)}
+	if sid, _ := claims["sid"].(string); CheckSession(sid) == nil { // an issuer may use the claim for something else
+		who.Session = sid
+	}
 	if j.config.Profiles { // a claim that is not a string is ignored
 		who.Profile.Name, _ = claims["name"].(string)
 		who.Profile.Picture, _ = claims["picture"].(string)

@@ -24,6 +24,7 @@ import (
 	"fmt"
 	"net/netip"
 	"time"
+	"unicode/utf8"
 
 	"github.com/ringfleet/ringfleet/invitation"
 )
@@ -58,7 +59,25 @@ type Identity struct {
 	Profile invitation.Profile
 	// Limits replace the node's limits for this connection.
 	Limits invitation.Limits
+	// Session names the user's session on your platform, so that you can end its connections and keep the others. It is
+	// optional; see [CheckSession]. It must stay the same when a cookie or a token is renewed. Do not use a secret such as
+	// the cookie, because hooks and other nodes receive it.
+	Session string
 }
+
+// MaxSession is the greatest length of [Identity.Session], in bytes.
+const MaxSession = 256
+
+// CheckSession returns an error if id has more than [MaxSession] bytes, or is not UTF-8.
+func CheckSession(id string) error {
+	if len(id) > MaxSession || !utf8.ValidString(id) {
+		return fmt.Errorf("want at most %d bytes of UTF-8", MaxSession)
+	}
+	return nil
+}
+
+// ErrSignedOut says that a session is over. Return it from ringfleet.Config.Refresh. It rejects a login, too.
+var ErrSignedOut = errors.New("the user has signed out")
 
 // The errors that reject a login. The more specific errors wrap ErrBadToken; ErrNoExpiry and ErrSubject wrap ErrClaims.
 var (
@@ -95,6 +114,7 @@ var refusals = []struct {
 	{ErrClaims, invitation.TokenMalformed},
 	{ErrBadToken, invitation.TokenMalformed},
 	{ErrExpired, invitation.TokenExpired},
+	{ErrSignedOut, invitation.TokenExpired},
 	{ErrOtherUser, invitation.TokenOtherUser},
 	{ErrNotLocal, invitation.NotLocal},
 }

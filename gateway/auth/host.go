@@ -11,7 +11,8 @@ type identityKey struct{}
 // WithIdentity returns the context of an HTTP request whose user the program has authenticated itself, for example by a
 // session cookie. The node's handler logs that request in without a token, and does not call the [Authenticator].
 //
-// who.Expires is required. The device reconnects at that time, so that the program checks its session again.
+// who.Expires is required. The device reconnects at that time, so that the program checks its session again, unless
+// ringfleet.Config.Refresh has extended it.
 //
 // A browser sends cookies from the pages of any website. So the origins "*" and "null" do not apply to such a request,
 // and a page of the same host needs https or an entry in the origins.

@@ -15,6 +15,7 @@ var (
 		`u|usr|user|caller|callee|peer|account|participant|call|invitation|channel|group|device|` +
 			`.*prefix(es)?|brand|tenant`)
 	callFilter         = filterNames(`call|invitation|uuid|channel|peer|caller|callee|device`)
+	sessionFilter      = regexp.MustCompile(`(?i)^(sid|session[_-]?(id|name)?)s?$`)
 	registrationFilter = filterNames(
 		`reg|registration|device|(push|device|registration|fcm|apns|voip)?[_-]?token|endpoint|app|provider|platform`)
 )
@@ -38,6 +39,9 @@ func mistakenFilter(m proto.Message, ignored []string) string {
 		filter, advice = r.GetRegistrationId(), `"registration_id", or no filter for all devices`
 	case *apipb.HangUpRequest:
 		filter, advice, names = r.GetInvitationId(), `"invitation_id", or no filter for all calls of the user`, callFilter
+	case *apipb.EndSessionRequest:
+		filter, names = r.GetSession().GetId(), sessionFilter
+		advice = `"session": {"user": ..., "id": ...}, or only "user" for all sessions`
 	default:
 		return ""
 	}

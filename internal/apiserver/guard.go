@@ -269,6 +269,8 @@ func subjectOf(request any) string {
 		return strings.TrimSpace(truncated(r.GetUser()) + " " + truncated(r.GetInvitationId()))
 	case *apipb.HangUpRequest:
 		return strings.TrimSpace(truncated(r.GetUser()) + " " + truncated(r.GetInvitationId()))
+	case *apipb.EndSessionRequest:
+		return truncated(r.GetUser() + r.GetSession().GetUser())
 	case *apipb.ExplainRequest:
 		return truncated(r.GetUser() + r.GetInvitationId())
 	case interface {

@@ -7,6 +7,7 @@ import (
 	"connectrpc.com/connect"
 	"google.golang.org/protobuf/proto"
 
+	"github.com/ringfleet/ringfleet/gateway/auth"
 	"github.com/ringfleet/ringfleet/internal/rpc"
 	"github.com/ringfleet/ringfleet/internal/rpc/apierror"
 	"github.com/ringfleet/ringfleet/invitation"
@@ -190,11 +191,27 @@ func (s users) ListUserOutcomes(
 func (s users) EndSession(
 	ctx context.Context, r *connect.Request[apipb.EndSessionRequest],
 ) (*connect.Response[apipb.EndSessionResponse], error) {
-	to, err := targetOfUser("user", r.Msg.GetUser())
+	to, method, err := RouteEndSession(r.Msg)
 	if err != nil {
 		return nil, err
 	}
-	return do[apipb.EndSessionResponse](ctx, s.Server, to, rpc.EndSession, r)
+	return do[apipb.EndSessionResponse](ctx, s.Server, to, method, r)
+}
+
+// RouteEndSession checks a request, and returns the node and the method that handle it.
+func RouteEndSession(r *apipb.EndSessionRequest) (to Target, method string, err error) {
+	session := r.GetSession()
+	switch {
+	case session == nil:
+		to, err = targetOfUser("user", r.GetUser())
+		return to, rpc.EndSession, err
+	case r.GetUser() != "":
+		return to, "", invalid("user and session are both set: for one session, name the user only in session.user")
+	case session.GetId() == "" || auth.CheckSession(session.GetId()) != nil:
+		return to, "", invalid("session.id: want 1 to %d bytes of UTF-8", auth.MaxSession)
+	}
+	to, err = targetOfUser("session.user", session.GetUser())
+	return to, rpc.EndOneSession, err
 }
 
 // EndDevice implements apipbconnect.UserServiceHandler.

@@ -40,6 +40,9 @@ func (b backend) Add(
 		r.CallGroup = []byte(prepared.Seats)
 		adder := facts.Device{User: user, Name: device}
 		r.Picture = n.homes.Profile(ctx, adder).Picture
+		if found, _ := n.homes.Device(ctx, adder); found != nil {
+			r.Session = found.Session
+		}
 		limits := n.homes.Limits(ctx, adder)
 		r.SendRate, r.SendBurst = limits.SendRate, uint32(limits.SendBurst)
 		r.MaxOutgoing, r.PairRate = uint32(limits.MaxOutgoing), uint32(limits.PairRate)

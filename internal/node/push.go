@@ -70,7 +70,7 @@ func (c consumers) Happened(kind invitation.EventKind, s homes.Stage, final bool
 func (n *Node) forgetEnded(ctx context.Context, request, response proto.Message, err error) (proto.Message, error) {
 	switch r := request.(type) {
 	case *apipb.EndSessionRequest:
-		if err == nil {
+		if err == nil && r.GetSession() == nil { // only the user's owner knows the devices of a session
 			_, err = n.pushes.Forget(ctx, invitation.User(r.GetUser()), "")
 		}
 	case *apipb.EndDeviceRequest:

@@ -40,6 +40,10 @@ const (
 	// peerpb.AnswerRequest.
 	Answer = "Answer"
 
+	// EndOneSession is EndSession for a request that names a session. It has a name of its own, so that an older node
+	// answers UNIMPLEMENTED.
+	EndOneSession = "EndOneSession"
+
 	// Acknowledge reports that a device of the callee shows a pushed invitation, to the owner of the invitation's shard.
 	// AcknowledgeHere does so on the node that has the invitation. Their requests are an apipb.GetInvitationRequest.
 	Acknowledge     = "Acknowledge"

@@ -4,6 +4,8 @@ import "github.com/ringfleet/ringfleet/invitation"
 
 // Device is the state of a home, for the API.
 type Device struct {
+	Session string // see invitation.Login; the host sets it
+
 	Conn      uint64
 	Connected bool
 	LoggedOut bool              // the connection stays open for the last reports

@@ -4818,10 +4818,14 @@ func (x *ListUserOutcomesResponse) GetNextPageToken() string {
 	return ""
 }
 
-// EndSessionRequest names a user.
+// EndSessionRequest names a user, or one session of a user. Set exactly one field.
 type EndSessionRequest struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	User          string                 `protobuf:"bytes,1,opt,name=user,proto3" json:"user,omitempty"`
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Logs out all devices of this user.
+	User string `protobuf:"bytes,1,opt,name=user,proto3" json:"user,omitempty"`
+	// Logs out only the devices of this session. A node that does not know this field rejects the request, because
+	// `user` is empty.
+	Session       *UserSession `protobuf:"bytes,2,opt,name=session,proto3" json:"session,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -4863,6 +4867,67 @@ func (x *EndSessionRequest) GetUser() string {
 	return ""
 }
 
+func (x *EndSessionRequest) GetSession() *UserSession {
+	if x != nil {
+		return x.Session
+	}
+	return nil
+}
+
+// UserSession is a session on your platform, such as the sign-in of one browser.
+type UserSession struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	User  string                 `protobuf:"bytes,1,opt,name=user,proto3" json:"user,omitempty"`
+	// The claim `sid` of the devices' tokens, or the Session of their identities. 1 to 256 bytes.
+	Id            string `protobuf:"bytes,2,opt,name=id,proto3" json:"id,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *UserSession) Reset() {
+	*x = UserSession{}
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[65]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *UserSession) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*UserSession) ProtoMessage() {}
+
+func (x *UserSession) ProtoReflect() protoreflect.Message {
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[65]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use UserSession.ProtoReflect.Descriptor instead.
+func (*UserSession) Descriptor() ([]byte, []int) {
+	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{65}
+}
+
+func (x *UserSession) GetUser() string {
+	if x != nil {
+		return x.User
+	}
+	return ""
+}
+
+func (x *UserSession) GetId() string {
+	if x != nil {
+		return x.Id
+	}
+	return ""
+}
+
 // EndSessionResponse tells what was ended.
 type EndSessionResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -4874,7 +4939,7 @@ type EndSessionResponse struct {
 
 func (x *EndSessionResponse) Reset() {
 	*x = EndSessionResponse{}
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[65]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[66]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4886,7 +4951,7 @@ func (x *EndSessionResponse) String() string {
 func (*EndSessionResponse) ProtoMessage() {}
 
 func (x *EndSessionResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[65]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[66]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4899,7 +4964,7 @@ func (x *EndSessionResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EndSessionResponse.ProtoReflect.Descriptor instead.
 func (*EndSessionResponse) Descriptor() ([]byte, []int) {
-	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{65}
+	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{66}
 }
 
 func (x *EndSessionResponse) GetDevices() []string {
@@ -4920,7 +4985,7 @@ type EndDeviceRequest struct {
 
 func (x *EndDeviceRequest) Reset() {
 	*x = EndDeviceRequest{}
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[66]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[67]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4932,7 +4997,7 @@ func (x *EndDeviceRequest) String() string {
 func (*EndDeviceRequest) ProtoMessage() {}
 
 func (x *EndDeviceRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[66]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[67]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4945,7 +5010,7 @@ func (x *EndDeviceRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EndDeviceRequest.ProtoReflect.Descriptor instead.
 func (*EndDeviceRequest) Descriptor() ([]byte, []int) {
-	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{66}
+	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{67}
 }
 
 func (x *EndDeviceRequest) GetUser() string {
@@ -4971,7 +5036,7 @@ type EndDeviceResponse struct {
 
 func (x *EndDeviceResponse) Reset() {
 	*x = EndDeviceResponse{}
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[67]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[68]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4983,7 +5048,7 @@ func (x *EndDeviceResponse) String() string {
 func (*EndDeviceResponse) ProtoMessage() {}
 
 func (x *EndDeviceResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[67]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[68]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4996,7 +5061,7 @@ func (x *EndDeviceResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EndDeviceResponse.ProtoReflect.Descriptor instead.
 func (*EndDeviceResponse) Descriptor() ([]byte, []int) {
-	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{67}
+	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{68}
 }
 
 // ListHistoryRequest selects records, and a page of them.
@@ -5028,7 +5093,7 @@ type ListHistoryRequest struct {
 
 func (x *ListHistoryRequest) Reset() {
 	*x = ListHistoryRequest{}
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[68]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[69]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5040,7 +5105,7 @@ func (x *ListHistoryRequest) String() string {
 func (*ListHistoryRequest) ProtoMessage() {}
 
 func (x *ListHistoryRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[68]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[69]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5053,7 +5118,7 @@ func (x *ListHistoryRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListHistoryRequest.ProtoReflect.Descriptor instead.
 func (*ListHistoryRequest) Descriptor() ([]byte, []int) {
-	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{68}
+	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{69}
 }
 
 func (x *ListHistoryRequest) GetUser() string {
@@ -5133,7 +5198,7 @@ type ListHistoryResponse struct {
 
 func (x *ListHistoryResponse) Reset() {
 	*x = ListHistoryResponse{}
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[69]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[70]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5145,7 +5210,7 @@ func (x *ListHistoryResponse) String() string {
 func (*ListHistoryResponse) ProtoMessage() {}
 
 func (x *ListHistoryResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[69]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[70]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5158,7 +5223,7 @@ func (x *ListHistoryResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListHistoryResponse.ProtoReflect.Descriptor instead.
 func (*ListHistoryResponse) Descriptor() ([]byte, []int) {
-	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{69}
+	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{70}
 }
 
 func (x *ListHistoryResponse) GetRecords() []*HistoryRecord {
@@ -5218,7 +5283,7 @@ type HistoryRecord struct {
 
 func (x *HistoryRecord) Reset() {
 	*x = HistoryRecord{}
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[70]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[71]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5230,7 +5295,7 @@ func (x *HistoryRecord) String() string {
 func (*HistoryRecord) ProtoMessage() {}
 
 func (x *HistoryRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[70]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[71]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5243,7 +5308,7 @@ func (x *HistoryRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HistoryRecord.ProtoReflect.Descriptor instead.
 func (*HistoryRecord) Descriptor() ([]byte, []int) {
-	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{70}
+	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{71}
 }
 
 func (x *HistoryRecord) GetSide() clientpb.Side {
@@ -5371,7 +5436,7 @@ type EndedCall struct {
 
 func (x *EndedCall) Reset() {
 	*x = EndedCall{}
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[71]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[72]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5383,7 +5448,7 @@ func (x *EndedCall) String() string {
 func (*EndedCall) ProtoMessage() {}
 
 func (x *EndedCall) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[71]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[72]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5396,7 +5461,7 @@ func (x *EndedCall) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EndedCall.ProtoReflect.Descriptor instead.
 func (*EndedCall) Descriptor() ([]byte, []int) {
-	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{71}
+	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{72}
 }
 
 func (x *EndedCall) GetTalkMs() uint32 {
@@ -5472,7 +5537,7 @@ type EraseUserRequest struct {
 
 func (x *EraseUserRequest) Reset() {
 	*x = EraseUserRequest{}
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[72]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[73]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5484,7 +5549,7 @@ func (x *EraseUserRequest) String() string {
 func (*EraseUserRequest) ProtoMessage() {}
 
 func (x *EraseUserRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[72]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[73]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5497,7 +5562,7 @@ func (x *EraseUserRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EraseUserRequest.ProtoReflect.Descriptor instead.
 func (*EraseUserRequest) Descriptor() ([]byte, []int) {
-	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{72}
+	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{73}
 }
 
 func (x *EraseUserRequest) GetUser() string {
@@ -5520,7 +5585,7 @@ type EraseUserResponse struct {
 
 func (x *EraseUserResponse) Reset() {
 	*x = EraseUserResponse{}
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[73]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[74]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5532,7 +5597,7 @@ func (x *EraseUserResponse) String() string {
 func (*EraseUserResponse) ProtoMessage() {}
 
 func (x *EraseUserResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[73]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[74]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5545,7 +5610,7 @@ func (x *EraseUserResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EraseUserResponse.ProtoReflect.Descriptor instead.
 func (*EraseUserResponse) Descriptor() ([]byte, []int) {
-	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{73}
+	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{74}
 }
 
 func (x *EraseUserResponse) GetRecords() uint32 {
@@ -5578,7 +5643,7 @@ type GetClusterRequest struct {
 
 func (x *GetClusterRequest) Reset() {
 	*x = GetClusterRequest{}
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[74]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[75]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5590,7 +5655,7 @@ func (x *GetClusterRequest) String() string {
 func (*GetClusterRequest) ProtoMessage() {}
 
 func (x *GetClusterRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[74]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[75]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5603,7 +5668,7 @@ func (x *GetClusterRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetClusterRequest.ProtoReflect.Descriptor instead.
 func (*GetClusterRequest) Descriptor() ([]byte, []int) {
-	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{74}
+	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{75}
 }
 
 // GetClusterResponse has the cluster.
@@ -5616,7 +5681,7 @@ type GetClusterResponse struct {
 
 func (x *GetClusterResponse) Reset() {
 	*x = GetClusterResponse{}
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[75]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[76]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5628,7 +5693,7 @@ func (x *GetClusterResponse) String() string {
 func (*GetClusterResponse) ProtoMessage() {}
 
 func (x *GetClusterResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[75]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[76]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5641,7 +5706,7 @@ func (x *GetClusterResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetClusterResponse.ProtoReflect.Descriptor instead.
 func (*GetClusterResponse) Descriptor() ([]byte, []int) {
-	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{75}
+	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{76}
 }
 
 func (x *GetClusterResponse) GetCluster() *Cluster {
@@ -5660,7 +5725,7 @@ type WatchClusterRequest struct {
 
 func (x *WatchClusterRequest) Reset() {
 	*x = WatchClusterRequest{}
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[76]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[77]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5672,7 +5737,7 @@ func (x *WatchClusterRequest) String() string {
 func (*WatchClusterRequest) ProtoMessage() {}
 
 func (x *WatchClusterRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[76]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[77]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5685,7 +5750,7 @@ func (x *WatchClusterRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WatchClusterRequest.ProtoReflect.Descriptor instead.
 func (*WatchClusterRequest) Descriptor() ([]byte, []int) {
-	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{76}
+	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{77}
 }
 
 // WatchClusterResponse has the cluster in its current state.
@@ -5698,7 +5763,7 @@ type WatchClusterResponse struct {
 
 func (x *WatchClusterResponse) Reset() {
 	*x = WatchClusterResponse{}
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[77]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[78]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5710,7 +5775,7 @@ func (x *WatchClusterResponse) String() string {
 func (*WatchClusterResponse) ProtoMessage() {}
 
 func (x *WatchClusterResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[77]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[78]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5723,7 +5788,7 @@ func (x *WatchClusterResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WatchClusterResponse.ProtoReflect.Descriptor instead.
 func (*WatchClusterResponse) Descriptor() ([]byte, []int) {
-	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{77}
+	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{78}
 }
 
 func (x *WatchClusterResponse) GetCluster() *Cluster {
@@ -5749,7 +5814,7 @@ type Cluster struct {
 
 func (x *Cluster) Reset() {
 	*x = Cluster{}
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[78]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[79]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5761,7 +5826,7 @@ func (x *Cluster) String() string {
 func (*Cluster) ProtoMessage() {}
 
 func (x *Cluster) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[78]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[79]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5774,7 +5839,7 @@ func (x *Cluster) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Cluster.ProtoReflect.Descriptor instead.
 func (*Cluster) Descriptor() ([]byte, []int) {
-	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{78}
+	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{79}
 }
 
 func (x *Cluster) GetName() string {
@@ -5827,7 +5892,7 @@ type Member struct {
 
 func (x *Member) Reset() {
 	*x = Member{}
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[79]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[80]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5839,7 +5904,7 @@ func (x *Member) String() string {
 func (*Member) ProtoMessage() {}
 
 func (x *Member) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[79]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[80]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5852,7 +5917,7 @@ func (x *Member) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Member.ProtoReflect.Descriptor instead.
 func (*Member) Descriptor() ([]byte, []int) {
-	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{79}
+	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{80}
 }
 
 func (x *Member) GetName() string {
@@ -5928,7 +5993,7 @@ type GetNodeRequest struct {
 
 func (x *GetNodeRequest) Reset() {
 	*x = GetNodeRequest{}
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[80]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[81]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5940,7 +6005,7 @@ func (x *GetNodeRequest) String() string {
 func (*GetNodeRequest) ProtoMessage() {}
 
 func (x *GetNodeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[80]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[81]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5953,7 +6018,7 @@ func (x *GetNodeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetNodeRequest.ProtoReflect.Descriptor instead.
 func (*GetNodeRequest) Descriptor() ([]byte, []int) {
-	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{80}
+	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{81}
 }
 
 func (x *GetNodeRequest) GetNode() string {
@@ -5973,7 +6038,7 @@ type GetNodeResponse struct {
 
 func (x *GetNodeResponse) Reset() {
 	*x = GetNodeResponse{}
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[81]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[82]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5985,7 +6050,7 @@ func (x *GetNodeResponse) String() string {
 func (*GetNodeResponse) ProtoMessage() {}
 
 func (x *GetNodeResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[81]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[82]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5998,7 +6063,7 @@ func (x *GetNodeResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetNodeResponse.ProtoReflect.Descriptor instead.
 func (*GetNodeResponse) Descriptor() ([]byte, []int) {
-	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{81}
+	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{82}
 }
 
 func (x *GetNodeResponse) GetNode() *Node {
@@ -6033,7 +6098,7 @@ type Node struct {
 
 func (x *Node) Reset() {
 	*x = Node{}
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[82]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[83]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6045,7 +6110,7 @@ func (x *Node) String() string {
 func (*Node) ProtoMessage() {}
 
 func (x *Node) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[82]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[83]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6058,7 +6123,7 @@ func (x *Node) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Node.ProtoReflect.Descriptor instead.
 func (*Node) Descriptor() ([]byte, []int) {
-	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{82}
+	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{83}
 }
 
 func (x *Node) GetName() string {
@@ -6141,7 +6206,7 @@ type DrainNodeRequest struct {
 
 func (x *DrainNodeRequest) Reset() {
 	*x = DrainNodeRequest{}
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[83]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[84]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6153,7 +6218,7 @@ func (x *DrainNodeRequest) String() string {
 func (*DrainNodeRequest) ProtoMessage() {}
 
 func (x *DrainNodeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[83]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[84]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6166,7 +6231,7 @@ func (x *DrainNodeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DrainNodeRequest.ProtoReflect.Descriptor instead.
 func (*DrainNodeRequest) Descriptor() ([]byte, []int) {
-	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{83}
+	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{84}
 }
 
 func (x *DrainNodeRequest) GetNode() string {
@@ -6185,7 +6250,7 @@ type DrainNodeResponse struct {
 
 func (x *DrainNodeResponse) Reset() {
 	*x = DrainNodeResponse{}
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[84]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[85]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6197,7 +6262,7 @@ func (x *DrainNodeResponse) String() string {
 func (*DrainNodeResponse) ProtoMessage() {}
 
 func (x *DrainNodeResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[84]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[85]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6210,7 +6275,7 @@ func (x *DrainNodeResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DrainNodeResponse.ProtoReflect.Descriptor instead.
 func (*DrainNodeResponse) Descriptor() ([]byte, []int) {
-	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{84}
+	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{85}
 }
 
 var File_ringfleet_api_v1_api_proto protoreflect.FileDescriptor
@@ -6580,9 +6645,13 @@ const file_ringfleet_api_v1_api_proto_rawDesc = "" +
 	"unanswered\"\x80\x01\n" +
 	"\x18ListUserOutcomesResponse\x12<\n" +
 	"\boutcomes\x18\x01 \x03(\v2 .ringfleet.api.v1.UserInvitationR\boutcomes\x12&\n" +
-	"\x0fnext_page_token\x18\x02 \x01(\tR\rnextPageToken\"'\n" +
+	"\x0fnext_page_token\x18\x02 \x01(\tR\rnextPageToken\"`\n" +
 	"\x11EndSessionRequest\x12\x12\n" +
-	"\x04user\x18\x01 \x01(\tR\x04user\".\n" +
+	"\x04user\x18\x01 \x01(\tR\x04user\x127\n" +
+	"\asession\x18\x02 \x01(\v2\x1d.ringfleet.api.v1.UserSessionR\asession\"1\n" +
+	"\vUserSession\x12\x12\n" +
+	"\x04user\x18\x01 \x01(\tR\x04user\x12\x0e\n" +
+	"\x02id\x18\x02 \x01(\tR\x02id\".\n" +
 	"\x12EndSessionResponse\x12\x18\n" +
 	"\adevices\x18\x01 \x03(\tR\adevices\">\n" +
 	"\x10EndDeviceRequest\x12\x12\n" +
@@ -6787,7 +6856,7 @@ func file_ringfleet_api_v1_api_proto_rawDescGZIP() []byte {
 }
 
 var file_ringfleet_api_v1_api_proto_enumTypes = make([]protoimpl.EnumInfo, 4)
-var file_ringfleet_api_v1_api_proto_msgTypes = make([]protoimpl.MessageInfo, 86)
+var file_ringfleet_api_v1_api_proto_msgTypes = make([]protoimpl.MessageInfo, 87)
 var file_ringfleet_api_v1_api_proto_goTypes = []any{
 	(Stage)(0),                           // 0: ringfleet.api.v1.Stage
 	(Outcome)(0),                         // 1: ringfleet.api.v1.Outcome
@@ -6858,85 +6927,86 @@ var file_ringfleet_api_v1_api_proto_goTypes = []any{
 	(*ListUserOutcomesRequest)(nil),      // 66: ringfleet.api.v1.ListUserOutcomesRequest
 	(*ListUserOutcomesResponse)(nil),     // 67: ringfleet.api.v1.ListUserOutcomesResponse
 	(*EndSessionRequest)(nil),            // 68: ringfleet.api.v1.EndSessionRequest
-	(*EndSessionResponse)(nil),           // 69: ringfleet.api.v1.EndSessionResponse
-	(*EndDeviceRequest)(nil),             // 70: ringfleet.api.v1.EndDeviceRequest
-	(*EndDeviceResponse)(nil),            // 71: ringfleet.api.v1.EndDeviceResponse
-	(*ListHistoryRequest)(nil),           // 72: ringfleet.api.v1.ListHistoryRequest
-	(*ListHistoryResponse)(nil),          // 73: ringfleet.api.v1.ListHistoryResponse
-	(*HistoryRecord)(nil),                // 74: ringfleet.api.v1.HistoryRecord
-	(*EndedCall)(nil),                    // 75: ringfleet.api.v1.EndedCall
-	(*EraseUserRequest)(nil),             // 76: ringfleet.api.v1.EraseUserRequest
-	(*EraseUserResponse)(nil),            // 77: ringfleet.api.v1.EraseUserResponse
-	(*GetClusterRequest)(nil),            // 78: ringfleet.api.v1.GetClusterRequest
-	(*GetClusterResponse)(nil),           // 79: ringfleet.api.v1.GetClusterResponse
-	(*WatchClusterRequest)(nil),          // 80: ringfleet.api.v1.WatchClusterRequest
-	(*WatchClusterResponse)(nil),         // 81: ringfleet.api.v1.WatchClusterResponse
-	(*Cluster)(nil),                      // 82: ringfleet.api.v1.Cluster
-	(*Member)(nil),                       // 83: ringfleet.api.v1.Member
-	(*GetNodeRequest)(nil),               // 84: ringfleet.api.v1.GetNodeRequest
-	(*GetNodeResponse)(nil),              // 85: ringfleet.api.v1.GetNodeResponse
-	(*Node)(nil),                         // 86: ringfleet.api.v1.Node
-	(*DrainNodeRequest)(nil),             // 87: ringfleet.api.v1.DrainNodeRequest
-	(*DrainNodeResponse)(nil),            // 88: ringfleet.api.v1.DrainNodeResponse
-	nil,                                  // 89: ringfleet.api.v1.Node.InvitationsEntry
-	(clientpb.InvitationApiCallError)(0), // 90: ringfleet.client.v1.InvitationApiCallError
-	(clientpb.LocalInvitationState)(0),   // 91: ringfleet.client.v1.LocalInvitationState
-	(clientpb.LocalInvitationError)(0),   // 92: ringfleet.client.v1.LocalInvitationError
-	(clientpb.Reason)(0),                 // 93: ringfleet.client.v1.Reason
-	(*clientpb.CallMember)(nil),          // 94: ringfleet.client.v1.CallMember
-	(clientpb.Side)(0),                   // 95: ringfleet.client.v1.Side
-	(*clientpb.Timers)(nil),              // 96: ringfleet.client.v1.Timers
-	(clientpb.Media)(0),                  // 97: ringfleet.client.v1.Media
-	(*clientpb.OngoingCall)(nil),         // 98: ringfleet.client.v1.OngoingCall
-	(*clientpb.Roster)(nil),              // 99: ringfleet.client.v1.Roster
-	(*clientpb.Quality)(nil),             // 100: ringfleet.client.v1.Quality
-	(clientpb.MicrophoneSilence)(0),      // 101: ringfleet.client.v1.MicrophoneSilence
-	(clientpb.MemberState)(0),            // 102: ringfleet.client.v1.MemberState
-	(clientpb.CallEndReason)(0),          // 103: ringfleet.client.v1.CallEndReason
+	(*UserSession)(nil),                  // 69: ringfleet.api.v1.UserSession
+	(*EndSessionResponse)(nil),           // 70: ringfleet.api.v1.EndSessionResponse
+	(*EndDeviceRequest)(nil),             // 71: ringfleet.api.v1.EndDeviceRequest
+	(*EndDeviceResponse)(nil),            // 72: ringfleet.api.v1.EndDeviceResponse
+	(*ListHistoryRequest)(nil),           // 73: ringfleet.api.v1.ListHistoryRequest
+	(*ListHistoryResponse)(nil),          // 74: ringfleet.api.v1.ListHistoryResponse
+	(*HistoryRecord)(nil),                // 75: ringfleet.api.v1.HistoryRecord
+	(*EndedCall)(nil),                    // 76: ringfleet.api.v1.EndedCall
+	(*EraseUserRequest)(nil),             // 77: ringfleet.api.v1.EraseUserRequest
+	(*EraseUserResponse)(nil),            // 78: ringfleet.api.v1.EraseUserResponse
+	(*GetClusterRequest)(nil),            // 79: ringfleet.api.v1.GetClusterRequest
+	(*GetClusterResponse)(nil),           // 80: ringfleet.api.v1.GetClusterResponse
+	(*WatchClusterRequest)(nil),          // 81: ringfleet.api.v1.WatchClusterRequest
+	(*WatchClusterResponse)(nil),         // 82: ringfleet.api.v1.WatchClusterResponse
+	(*Cluster)(nil),                      // 83: ringfleet.api.v1.Cluster
+	(*Member)(nil),                       // 84: ringfleet.api.v1.Member
+	(*GetNodeRequest)(nil),               // 85: ringfleet.api.v1.GetNodeRequest
+	(*GetNodeResponse)(nil),              // 86: ringfleet.api.v1.GetNodeResponse
+	(*Node)(nil),                         // 87: ringfleet.api.v1.Node
+	(*DrainNodeRequest)(nil),             // 88: ringfleet.api.v1.DrainNodeRequest
+	(*DrainNodeResponse)(nil),            // 89: ringfleet.api.v1.DrainNodeResponse
+	nil,                                  // 90: ringfleet.api.v1.Node.InvitationsEntry
+	(clientpb.InvitationApiCallError)(0), // 91: ringfleet.client.v1.InvitationApiCallError
+	(clientpb.LocalInvitationState)(0),   // 92: ringfleet.client.v1.LocalInvitationState
+	(clientpb.LocalInvitationError)(0),   // 93: ringfleet.client.v1.LocalInvitationError
+	(clientpb.Reason)(0),                 // 94: ringfleet.client.v1.Reason
+	(*clientpb.CallMember)(nil),          // 95: ringfleet.client.v1.CallMember
+	(clientpb.Side)(0),                   // 96: ringfleet.client.v1.Side
+	(*clientpb.Timers)(nil),              // 97: ringfleet.client.v1.Timers
+	(clientpb.Media)(0),                  // 98: ringfleet.client.v1.Media
+	(*clientpb.OngoingCall)(nil),         // 99: ringfleet.client.v1.OngoingCall
+	(*clientpb.Roster)(nil),              // 100: ringfleet.client.v1.Roster
+	(*clientpb.Quality)(nil),             // 101: ringfleet.client.v1.Quality
+	(clientpb.MicrophoneSilence)(0),      // 102: ringfleet.client.v1.MicrophoneSilence
+	(clientpb.MemberState)(0),            // 103: ringfleet.client.v1.MemberState
+	(clientpb.CallEndReason)(0),          // 104: ringfleet.client.v1.CallEndReason
 }
 var file_ringfleet_api_v1_api_proto_depIdxs = []int32{
-	90,  // 0: ringfleet.api.v1.ErrorDetail.code:type_name -> ringfleet.client.v1.InvitationApiCallError
+	91,  // 0: ringfleet.api.v1.ErrorDetail.code:type_name -> ringfleet.client.v1.InvitationApiCallError
 	0,   // 1: ringfleet.api.v1.Invitation.stage:type_name -> ringfleet.api.v1.Stage
-	91,  // 2: ringfleet.api.v1.Invitation.local_state:type_name -> ringfleet.client.v1.LocalInvitationState
-	92,  // 3: ringfleet.api.v1.Invitation.local_error:type_name -> ringfleet.client.v1.LocalInvitationError
-	93,  // 4: ringfleet.api.v1.Invitation.reason:type_name -> ringfleet.client.v1.Reason
+	92,  // 2: ringfleet.api.v1.Invitation.local_state:type_name -> ringfleet.client.v1.LocalInvitationState
+	93,  // 3: ringfleet.api.v1.Invitation.local_error:type_name -> ringfleet.client.v1.LocalInvitationError
+	94,  // 4: ringfleet.api.v1.Invitation.reason:type_name -> ringfleet.client.v1.Reason
 	1,   // 5: ringfleet.api.v1.Invitation.outcome:type_name -> ringfleet.api.v1.Outcome
-	94,  // 6: ringfleet.api.v1.Invitation.members:type_name -> ringfleet.client.v1.CallMember
-	95,  // 7: ringfleet.api.v1.UserInvitation.side:type_name -> ringfleet.client.v1.Side
+	95,  // 6: ringfleet.api.v1.Invitation.members:type_name -> ringfleet.client.v1.CallMember
+	96,  // 7: ringfleet.api.v1.UserInvitation.side:type_name -> ringfleet.client.v1.Side
 	5,   // 8: ringfleet.api.v1.UserInvitation.invitation:type_name -> ringfleet.api.v1.Invitation
 	5,   // 9: ringfleet.api.v1.GetInvitationResponse.invitation:type_name -> ringfleet.api.v1.Invitation
-	96,  // 10: ringfleet.api.v1.SendInvitationRequest.timers:type_name -> ringfleet.client.v1.Timers
+	97,  // 10: ringfleet.api.v1.SendInvitationRequest.timers:type_name -> ringfleet.client.v1.Timers
 	5,   // 11: ringfleet.api.v1.SendInvitationResponse.invitation:type_name -> ringfleet.api.v1.Invitation
 	5,   // 12: ringfleet.api.v1.CancelInvitationResponse.invitation:type_name -> ringfleet.api.v1.Invitation
 	5,   // 13: ringfleet.api.v1.AcceptInvitationResponse.invitation:type_name -> ringfleet.api.v1.Invitation
 	5,   // 14: ringfleet.api.v1.RefuseInvitationResponse.invitation:type_name -> ringfleet.api.v1.Invitation
-	91,  // 15: ringfleet.api.v1.Group.local_state:type_name -> ringfleet.client.v1.LocalInvitationState
+	92,  // 15: ringfleet.api.v1.Group.local_state:type_name -> ringfleet.client.v1.LocalInvitationState
 	5,   // 16: ringfleet.api.v1.Group.invitations:type_name -> ringfleet.api.v1.Invitation
-	90,  // 17: ringfleet.api.v1.NotCalled.error:type_name -> ringfleet.client.v1.InvitationApiCallError
-	96,  // 18: ringfleet.api.v1.SendGroupRequest.timers:type_name -> ringfleet.client.v1.Timers
+	91,  // 17: ringfleet.api.v1.NotCalled.error:type_name -> ringfleet.client.v1.InvitationApiCallError
+	97,  // 18: ringfleet.api.v1.SendGroupRequest.timers:type_name -> ringfleet.client.v1.Timers
 	17,  // 19: ringfleet.api.v1.SendGroupResponse.group:type_name -> ringfleet.api.v1.Group
 	18,  // 20: ringfleet.api.v1.SendGroupResponse.not_called:type_name -> ringfleet.api.v1.NotCalled
 	17,  // 21: ringfleet.api.v1.GetGroupResponse.group:type_name -> ringfleet.api.v1.Group
 	17,  // 22: ringfleet.api.v1.ChangeGroupResponse.group:type_name -> ringfleet.api.v1.Group
 	18,  // 23: ringfleet.api.v1.ChangeGroupResponse.not_called:type_name -> ringfleet.api.v1.NotCalled
 	17,  // 24: ringfleet.api.v1.CancelGroupResponse.group:type_name -> ringfleet.api.v1.Group
-	95,  // 25: ringfleet.api.v1.Call.side:type_name -> ringfleet.client.v1.Side
-	97,  // 26: ringfleet.api.v1.Call.media:type_name -> ringfleet.client.v1.Media
-	97,  // 27: ringfleet.api.v1.Call.peer_media:type_name -> ringfleet.client.v1.Media
-	98,  // 28: ringfleet.api.v1.Call.ongoing:type_name -> ringfleet.client.v1.OngoingCall
-	99,  // 29: ringfleet.api.v1.Call.roster:type_name -> ringfleet.client.v1.Roster
-	100, // 30: ringfleet.api.v1.Call.quality:type_name -> ringfleet.client.v1.Quality
-	100, // 31: ringfleet.api.v1.Call.peer_quality:type_name -> ringfleet.client.v1.Quality
-	101, // 32: ringfleet.api.v1.Call.microphone_silence:type_name -> ringfleet.client.v1.MicrophoneSilence
-	101, // 33: ringfleet.api.v1.Call.peer_microphone_silence:type_name -> ringfleet.client.v1.MicrophoneSilence
+	96,  // 25: ringfleet.api.v1.Call.side:type_name -> ringfleet.client.v1.Side
+	98,  // 26: ringfleet.api.v1.Call.media:type_name -> ringfleet.client.v1.Media
+	98,  // 27: ringfleet.api.v1.Call.peer_media:type_name -> ringfleet.client.v1.Media
+	99,  // 28: ringfleet.api.v1.Call.ongoing:type_name -> ringfleet.client.v1.OngoingCall
+	100, // 29: ringfleet.api.v1.Call.roster:type_name -> ringfleet.client.v1.Roster
+	101, // 30: ringfleet.api.v1.Call.quality:type_name -> ringfleet.client.v1.Quality
+	101, // 31: ringfleet.api.v1.Call.peer_quality:type_name -> ringfleet.client.v1.Quality
+	102, // 32: ringfleet.api.v1.Call.microphone_silence:type_name -> ringfleet.client.v1.MicrophoneSilence
+	102, // 33: ringfleet.api.v1.Call.peer_microphone_silence:type_name -> ringfleet.client.v1.MicrophoneSilence
 	27,  // 34: ringfleet.api.v1.ListUserCallsResponse.calls:type_name -> ringfleet.api.v1.Call
-	98,  // 35: ringfleet.api.v1.ListUserCallsResponse.joinable:type_name -> ringfleet.client.v1.OngoingCall
+	99,  // 35: ringfleet.api.v1.ListUserCallsResponse.joinable:type_name -> ringfleet.client.v1.OngoingCall
 	27,  // 36: ringfleet.api.v1.HangUpResponse.calls:type_name -> ringfleet.api.v1.Call
 	27,  // 37: ringfleet.api.v1.SetCallLimitResponse.call:type_name -> ringfleet.api.v1.Call
 	36,  // 38: ringfleet.api.v1.ListMembersResponse.members:type_name -> ringfleet.api.v1.MemberStatus
-	102, // 39: ringfleet.api.v1.MemberStatus.state:type_name -> ringfleet.client.v1.MemberState
-	101, // 40: ringfleet.api.v1.MemberStatus.microphone_silence:type_name -> ringfleet.client.v1.MicrophoneSilence
-	96,  // 41: ringfleet.api.v1.AddMemberRequest.timers:type_name -> ringfleet.client.v1.Timers
+	103, // 39: ringfleet.api.v1.MemberStatus.state:type_name -> ringfleet.client.v1.MemberState
+	102, // 40: ringfleet.api.v1.MemberStatus.microphone_silence:type_name -> ringfleet.client.v1.MicrophoneSilence
+	97,  // 41: ringfleet.api.v1.AddMemberRequest.timers:type_name -> ringfleet.client.v1.Timers
 	5,   // 42: ringfleet.api.v1.AddMemberResponse.invitation:type_name -> ringfleet.api.v1.Invitation
 	41,  // 43: ringfleet.api.v1.PutRegistrationResponse.registration:type_name -> ringfleet.api.v1.Registration
 	41,  // 44: ringfleet.api.v1.ListRegistrationsResponse.registrations:type_name -> ringfleet.api.v1.Registration
@@ -6956,93 +7026,94 @@ var file_ringfleet_api_v1_api_proto_depIdxs = []int32{
 	62,  // 58: ringfleet.api.v1.User.busy_devices:type_name -> ringfleet.api.v1.BusyState
 	6,   // 59: ringfleet.api.v1.ListUserInvitationsResponse.invitations:type_name -> ringfleet.api.v1.UserInvitation
 	6,   // 60: ringfleet.api.v1.ListUserOutcomesResponse.outcomes:type_name -> ringfleet.api.v1.UserInvitation
-	95,  // 61: ringfleet.api.v1.ListHistoryRequest.side:type_name -> ringfleet.client.v1.Side
-	74,  // 62: ringfleet.api.v1.ListHistoryResponse.records:type_name -> ringfleet.api.v1.HistoryRecord
-	95,  // 63: ringfleet.api.v1.HistoryRecord.side:type_name -> ringfleet.client.v1.Side
-	5,   // 64: ringfleet.api.v1.HistoryRecord.invitation:type_name -> ringfleet.api.v1.Invitation
-	75,  // 65: ringfleet.api.v1.HistoryRecord.call:type_name -> ringfleet.api.v1.EndedCall
-	100, // 66: ringfleet.api.v1.HistoryRecord.caller_quality:type_name -> ringfleet.client.v1.Quality
-	100, // 67: ringfleet.api.v1.HistoryRecord.callee_quality:type_name -> ringfleet.client.v1.Quality
-	94,  // 68: ringfleet.api.v1.HistoryRecord.members:type_name -> ringfleet.client.v1.CallMember
-	103, // 69: ringfleet.api.v1.EndedCall.reason:type_name -> ringfleet.client.v1.CallEndReason
-	95,  // 70: ringfleet.api.v1.EndedCall.ended_by:type_name -> ringfleet.client.v1.Side
-	82,  // 71: ringfleet.api.v1.GetClusterResponse.cluster:type_name -> ringfleet.api.v1.Cluster
-	82,  // 72: ringfleet.api.v1.WatchClusterResponse.cluster:type_name -> ringfleet.api.v1.Cluster
-	83,  // 73: ringfleet.api.v1.Cluster.members:type_name -> ringfleet.api.v1.Member
-	3,   // 74: ringfleet.api.v1.Member.lifecycle:type_name -> ringfleet.api.v1.Lifecycle
-	86,  // 75: ringfleet.api.v1.GetNodeResponse.node:type_name -> ringfleet.api.v1.Node
-	89,  // 76: ringfleet.api.v1.Node.invitations:type_name -> ringfleet.api.v1.Node.InvitationsEntry
-	7,   // 77: ringfleet.api.v1.InvitationService.GetInvitation:input_type -> ringfleet.api.v1.GetInvitationRequest
-	9,   // 78: ringfleet.api.v1.InvitationService.SendInvitation:input_type -> ringfleet.api.v1.SendInvitationRequest
-	11,  // 79: ringfleet.api.v1.InvitationService.CancelInvitation:input_type -> ringfleet.api.v1.CancelInvitationRequest
-	13,  // 80: ringfleet.api.v1.AnswerService.AcceptInvitation:input_type -> ringfleet.api.v1.AcceptInvitationRequest
-	15,  // 81: ringfleet.api.v1.AnswerService.RefuseInvitation:input_type -> ringfleet.api.v1.RefuseInvitationRequest
-	19,  // 82: ringfleet.api.v1.GroupService.SendGroup:input_type -> ringfleet.api.v1.SendGroupRequest
-	21,  // 83: ringfleet.api.v1.GroupService.GetGroup:input_type -> ringfleet.api.v1.GetGroupRequest
-	23,  // 84: ringfleet.api.v1.GroupService.ChangeGroup:input_type -> ringfleet.api.v1.ChangeGroupRequest
-	25,  // 85: ringfleet.api.v1.GroupService.CancelGroup:input_type -> ringfleet.api.v1.CancelGroupRequest
-	28,  // 86: ringfleet.api.v1.CallService.ListUserCalls:input_type -> ringfleet.api.v1.ListUserCallsRequest
-	30,  // 87: ringfleet.api.v1.CallService.HangUp:input_type -> ringfleet.api.v1.HangUpRequest
-	32,  // 88: ringfleet.api.v1.CallLimitService.SetCallLimit:input_type -> ringfleet.api.v1.SetCallLimitRequest
-	34,  // 89: ringfleet.api.v1.MemberService.ListMembers:input_type -> ringfleet.api.v1.ListMembersRequest
-	37,  // 90: ringfleet.api.v1.MemberService.AddMember:input_type -> ringfleet.api.v1.AddMemberRequest
-	39,  // 91: ringfleet.api.v1.MemberService.RemoveMember:input_type -> ringfleet.api.v1.RemoveMemberRequest
-	42,  // 92: ringfleet.api.v1.PushService.PutRegistration:input_type -> ringfleet.api.v1.PutRegistrationRequest
-	44,  // 93: ringfleet.api.v1.PushService.ListRegistrations:input_type -> ringfleet.api.v1.ListRegistrationsRequest
-	46,  // 94: ringfleet.api.v1.PushService.DeleteRegistrations:input_type -> ringfleet.api.v1.DeleteRegistrationsRequest
-	48,  // 95: ringfleet.api.v1.PushService.TestPush:input_type -> ringfleet.api.v1.TestPushRequest
-	50,  // 96: ringfleet.api.v1.PushService.ListPushes:input_type -> ringfleet.api.v1.ListPushesRequest
-	53,  // 97: ringfleet.api.v1.BusyService.SetUserBusy:input_type -> ringfleet.api.v1.SetUserBusyRequest
-	55,  // 98: ringfleet.api.v1.DiagnosisService.Explain:input_type -> ringfleet.api.v1.ExplainRequest
-	59,  // 99: ringfleet.api.v1.UserService.GetUser:input_type -> ringfleet.api.v1.GetUserRequest
-	64,  // 100: ringfleet.api.v1.UserService.ListUserInvitations:input_type -> ringfleet.api.v1.ListUserInvitationsRequest
-	66,  // 101: ringfleet.api.v1.UserService.ListUserOutcomes:input_type -> ringfleet.api.v1.ListUserOutcomesRequest
-	68,  // 102: ringfleet.api.v1.UserService.EndSession:input_type -> ringfleet.api.v1.EndSessionRequest
-	70,  // 103: ringfleet.api.v1.UserService.EndDevice:input_type -> ringfleet.api.v1.EndDeviceRequest
-	72,  // 104: ringfleet.api.v1.HistoryService.ListHistory:input_type -> ringfleet.api.v1.ListHistoryRequest
-	76,  // 105: ringfleet.api.v1.HistoryService.EraseUser:input_type -> ringfleet.api.v1.EraseUserRequest
-	78,  // 106: ringfleet.api.v1.ClusterService.GetCluster:input_type -> ringfleet.api.v1.GetClusterRequest
-	80,  // 107: ringfleet.api.v1.ClusterService.WatchCluster:input_type -> ringfleet.api.v1.WatchClusterRequest
-	84,  // 108: ringfleet.api.v1.ClusterService.GetNode:input_type -> ringfleet.api.v1.GetNodeRequest
-	87,  // 109: ringfleet.api.v1.ClusterService.DrainNode:input_type -> ringfleet.api.v1.DrainNodeRequest
-	8,   // 110: ringfleet.api.v1.InvitationService.GetInvitation:output_type -> ringfleet.api.v1.GetInvitationResponse
-	10,  // 111: ringfleet.api.v1.InvitationService.SendInvitation:output_type -> ringfleet.api.v1.SendInvitationResponse
-	12,  // 112: ringfleet.api.v1.InvitationService.CancelInvitation:output_type -> ringfleet.api.v1.CancelInvitationResponse
-	14,  // 113: ringfleet.api.v1.AnswerService.AcceptInvitation:output_type -> ringfleet.api.v1.AcceptInvitationResponse
-	16,  // 114: ringfleet.api.v1.AnswerService.RefuseInvitation:output_type -> ringfleet.api.v1.RefuseInvitationResponse
-	20,  // 115: ringfleet.api.v1.GroupService.SendGroup:output_type -> ringfleet.api.v1.SendGroupResponse
-	22,  // 116: ringfleet.api.v1.GroupService.GetGroup:output_type -> ringfleet.api.v1.GetGroupResponse
-	24,  // 117: ringfleet.api.v1.GroupService.ChangeGroup:output_type -> ringfleet.api.v1.ChangeGroupResponse
-	26,  // 118: ringfleet.api.v1.GroupService.CancelGroup:output_type -> ringfleet.api.v1.CancelGroupResponse
-	29,  // 119: ringfleet.api.v1.CallService.ListUserCalls:output_type -> ringfleet.api.v1.ListUserCallsResponse
-	31,  // 120: ringfleet.api.v1.CallService.HangUp:output_type -> ringfleet.api.v1.HangUpResponse
-	33,  // 121: ringfleet.api.v1.CallLimitService.SetCallLimit:output_type -> ringfleet.api.v1.SetCallLimitResponse
-	35,  // 122: ringfleet.api.v1.MemberService.ListMembers:output_type -> ringfleet.api.v1.ListMembersResponse
-	38,  // 123: ringfleet.api.v1.MemberService.AddMember:output_type -> ringfleet.api.v1.AddMemberResponse
-	40,  // 124: ringfleet.api.v1.MemberService.RemoveMember:output_type -> ringfleet.api.v1.RemoveMemberResponse
-	43,  // 125: ringfleet.api.v1.PushService.PutRegistration:output_type -> ringfleet.api.v1.PutRegistrationResponse
-	45,  // 126: ringfleet.api.v1.PushService.ListRegistrations:output_type -> ringfleet.api.v1.ListRegistrationsResponse
-	47,  // 127: ringfleet.api.v1.PushService.DeleteRegistrations:output_type -> ringfleet.api.v1.DeleteRegistrationsResponse
-	49,  // 128: ringfleet.api.v1.PushService.TestPush:output_type -> ringfleet.api.v1.TestPushResponse
-	51,  // 129: ringfleet.api.v1.PushService.ListPushes:output_type -> ringfleet.api.v1.ListPushesResponse
-	54,  // 130: ringfleet.api.v1.BusyService.SetUserBusy:output_type -> ringfleet.api.v1.SetUserBusyResponse
-	56,  // 131: ringfleet.api.v1.DiagnosisService.Explain:output_type -> ringfleet.api.v1.ExplainResponse
-	60,  // 132: ringfleet.api.v1.UserService.GetUser:output_type -> ringfleet.api.v1.GetUserResponse
-	65,  // 133: ringfleet.api.v1.UserService.ListUserInvitations:output_type -> ringfleet.api.v1.ListUserInvitationsResponse
-	67,  // 134: ringfleet.api.v1.UserService.ListUserOutcomes:output_type -> ringfleet.api.v1.ListUserOutcomesResponse
-	69,  // 135: ringfleet.api.v1.UserService.EndSession:output_type -> ringfleet.api.v1.EndSessionResponse
-	71,  // 136: ringfleet.api.v1.UserService.EndDevice:output_type -> ringfleet.api.v1.EndDeviceResponse
-	73,  // 137: ringfleet.api.v1.HistoryService.ListHistory:output_type -> ringfleet.api.v1.ListHistoryResponse
-	77,  // 138: ringfleet.api.v1.HistoryService.EraseUser:output_type -> ringfleet.api.v1.EraseUserResponse
-	79,  // 139: ringfleet.api.v1.ClusterService.GetCluster:output_type -> ringfleet.api.v1.GetClusterResponse
-	81,  // 140: ringfleet.api.v1.ClusterService.WatchCluster:output_type -> ringfleet.api.v1.WatchClusterResponse
-	85,  // 141: ringfleet.api.v1.ClusterService.GetNode:output_type -> ringfleet.api.v1.GetNodeResponse
-	88,  // 142: ringfleet.api.v1.ClusterService.DrainNode:output_type -> ringfleet.api.v1.DrainNodeResponse
-	110, // [110:143] is the sub-list for method output_type
-	77,  // [77:110] is the sub-list for method input_type
-	77,  // [77:77] is the sub-list for extension type_name
-	77,  // [77:77] is the sub-list for extension extendee
-	0,   // [0:77] is the sub-list for field type_name
+	69,  // 61: ringfleet.api.v1.EndSessionRequest.session:type_name -> ringfleet.api.v1.UserSession
+	96,  // 62: ringfleet.api.v1.ListHistoryRequest.side:type_name -> ringfleet.client.v1.Side
+	75,  // 63: ringfleet.api.v1.ListHistoryResponse.records:type_name -> ringfleet.api.v1.HistoryRecord
+	96,  // 64: ringfleet.api.v1.HistoryRecord.side:type_name -> ringfleet.client.v1.Side
+	5,   // 65: ringfleet.api.v1.HistoryRecord.invitation:type_name -> ringfleet.api.v1.Invitation
+	76,  // 66: ringfleet.api.v1.HistoryRecord.call:type_name -> ringfleet.api.v1.EndedCall
+	101, // 67: ringfleet.api.v1.HistoryRecord.caller_quality:type_name -> ringfleet.client.v1.Quality
+	101, // 68: ringfleet.api.v1.HistoryRecord.callee_quality:type_name -> ringfleet.client.v1.Quality
+	95,  // 69: ringfleet.api.v1.HistoryRecord.members:type_name -> ringfleet.client.v1.CallMember
+	104, // 70: ringfleet.api.v1.EndedCall.reason:type_name -> ringfleet.client.v1.CallEndReason
+	96,  // 71: ringfleet.api.v1.EndedCall.ended_by:type_name -> ringfleet.client.v1.Side
+	83,  // 72: ringfleet.api.v1.GetClusterResponse.cluster:type_name -> ringfleet.api.v1.Cluster
+	83,  // 73: ringfleet.api.v1.WatchClusterResponse.cluster:type_name -> ringfleet.api.v1.Cluster
+	84,  // 74: ringfleet.api.v1.Cluster.members:type_name -> ringfleet.api.v1.Member
+	3,   // 75: ringfleet.api.v1.Member.lifecycle:type_name -> ringfleet.api.v1.Lifecycle
+	87,  // 76: ringfleet.api.v1.GetNodeResponse.node:type_name -> ringfleet.api.v1.Node
+	90,  // 77: ringfleet.api.v1.Node.invitations:type_name -> ringfleet.api.v1.Node.InvitationsEntry
+	7,   // 78: ringfleet.api.v1.InvitationService.GetInvitation:input_type -> ringfleet.api.v1.GetInvitationRequest
+	9,   // 79: ringfleet.api.v1.InvitationService.SendInvitation:input_type -> ringfleet.api.v1.SendInvitationRequest
+	11,  // 80: ringfleet.api.v1.InvitationService.CancelInvitation:input_type -> ringfleet.api.v1.CancelInvitationRequest
+	13,  // 81: ringfleet.api.v1.AnswerService.AcceptInvitation:input_type -> ringfleet.api.v1.AcceptInvitationRequest
+	15,  // 82: ringfleet.api.v1.AnswerService.RefuseInvitation:input_type -> ringfleet.api.v1.RefuseInvitationRequest
+	19,  // 83: ringfleet.api.v1.GroupService.SendGroup:input_type -> ringfleet.api.v1.SendGroupRequest
+	21,  // 84: ringfleet.api.v1.GroupService.GetGroup:input_type -> ringfleet.api.v1.GetGroupRequest
+	23,  // 85: ringfleet.api.v1.GroupService.ChangeGroup:input_type -> ringfleet.api.v1.ChangeGroupRequest
+	25,  // 86: ringfleet.api.v1.GroupService.CancelGroup:input_type -> ringfleet.api.v1.CancelGroupRequest
+	28,  // 87: ringfleet.api.v1.CallService.ListUserCalls:input_type -> ringfleet.api.v1.ListUserCallsRequest
+	30,  // 88: ringfleet.api.v1.CallService.HangUp:input_type -> ringfleet.api.v1.HangUpRequest
+	32,  // 89: ringfleet.api.v1.CallLimitService.SetCallLimit:input_type -> ringfleet.api.v1.SetCallLimitRequest
+	34,  // 90: ringfleet.api.v1.MemberService.ListMembers:input_type -> ringfleet.api.v1.ListMembersRequest
+	37,  // 91: ringfleet.api.v1.MemberService.AddMember:input_type -> ringfleet.api.v1.AddMemberRequest
+	39,  // 92: ringfleet.api.v1.MemberService.RemoveMember:input_type -> ringfleet.api.v1.RemoveMemberRequest
+	42,  // 93: ringfleet.api.v1.PushService.PutRegistration:input_type -> ringfleet.api.v1.PutRegistrationRequest
+	44,  // 94: ringfleet.api.v1.PushService.ListRegistrations:input_type -> ringfleet.api.v1.ListRegistrationsRequest
+	46,  // 95: ringfleet.api.v1.PushService.DeleteRegistrations:input_type -> ringfleet.api.v1.DeleteRegistrationsRequest
+	48,  // 96: ringfleet.api.v1.PushService.TestPush:input_type -> ringfleet.api.v1.TestPushRequest
+	50,  // 97: ringfleet.api.v1.PushService.ListPushes:input_type -> ringfleet.api.v1.ListPushesRequest
+	53,  // 98: ringfleet.api.v1.BusyService.SetUserBusy:input_type -> ringfleet.api.v1.SetUserBusyRequest
+	55,  // 99: ringfleet.api.v1.DiagnosisService.Explain:input_type -> ringfleet.api.v1.ExplainRequest
+	59,  // 100: ringfleet.api.v1.UserService.GetUser:input_type -> ringfleet.api.v1.GetUserRequest
+	64,  // 101: ringfleet.api.v1.UserService.ListUserInvitations:input_type -> ringfleet.api.v1.ListUserInvitationsRequest
+	66,  // 102: ringfleet.api.v1.UserService.ListUserOutcomes:input_type -> ringfleet.api.v1.ListUserOutcomesRequest
+	68,  // 103: ringfleet.api.v1.UserService.EndSession:input_type -> ringfleet.api.v1.EndSessionRequest
+	71,  // 104: ringfleet.api.v1.UserService.EndDevice:input_type -> ringfleet.api.v1.EndDeviceRequest
+	73,  // 105: ringfleet.api.v1.HistoryService.ListHistory:input_type -> ringfleet.api.v1.ListHistoryRequest
+	77,  // 106: ringfleet.api.v1.HistoryService.EraseUser:input_type -> ringfleet.api.v1.EraseUserRequest
+	79,  // 107: ringfleet.api.v1.ClusterService.GetCluster:input_type -> ringfleet.api.v1.GetClusterRequest
+	81,  // 108: ringfleet.api.v1.ClusterService.WatchCluster:input_type -> ringfleet.api.v1.WatchClusterRequest
+	85,  // 109: ringfleet.api.v1.ClusterService.GetNode:input_type -> ringfleet.api.v1.GetNodeRequest
+	88,  // 110: ringfleet.api.v1.ClusterService.DrainNode:input_type -> ringfleet.api.v1.DrainNodeRequest
+	8,   // 111: ringfleet.api.v1.InvitationService.GetInvitation:output_type -> ringfleet.api.v1.GetInvitationResponse
+	10,  // 112: ringfleet.api.v1.InvitationService.SendInvitation:output_type -> ringfleet.api.v1.SendInvitationResponse
+	12,  // 113: ringfleet.api.v1.InvitationService.CancelInvitation:output_type -> ringfleet.api.v1.CancelInvitationResponse
+	14,  // 114: ringfleet.api.v1.AnswerService.AcceptInvitation:output_type -> ringfleet.api.v1.AcceptInvitationResponse
+	16,  // 115: ringfleet.api.v1.AnswerService.RefuseInvitation:output_type -> ringfleet.api.v1.RefuseInvitationResponse
+	20,  // 116: ringfleet.api.v1.GroupService.SendGroup:output_type -> ringfleet.api.v1.SendGroupResponse
+	22,  // 117: ringfleet.api.v1.GroupService.GetGroup:output_type -> ringfleet.api.v1.GetGroupResponse
+	24,  // 118: ringfleet.api.v1.GroupService.ChangeGroup:output_type -> ringfleet.api.v1.ChangeGroupResponse
+	26,  // 119: ringfleet.api.v1.GroupService.CancelGroup:output_type -> ringfleet.api.v1.CancelGroupResponse
+	29,  // 120: ringfleet.api.v1.CallService.ListUserCalls:output_type -> ringfleet.api.v1.ListUserCallsResponse
+	31,  // 121: ringfleet.api.v1.CallService.HangUp:output_type -> ringfleet.api.v1.HangUpResponse
+	33,  // 122: ringfleet.api.v1.CallLimitService.SetCallLimit:output_type -> ringfleet.api.v1.SetCallLimitResponse
+	35,  // 123: ringfleet.api.v1.MemberService.ListMembers:output_type -> ringfleet.api.v1.ListMembersResponse
+	38,  // 124: ringfleet.api.v1.MemberService.AddMember:output_type -> ringfleet.api.v1.AddMemberResponse
+	40,  // 125: ringfleet.api.v1.MemberService.RemoveMember:output_type -> ringfleet.api.v1.RemoveMemberResponse
+	43,  // 126: ringfleet.api.v1.PushService.PutRegistration:output_type -> ringfleet.api.v1.PutRegistrationResponse
+	45,  // 127: ringfleet.api.v1.PushService.ListRegistrations:output_type -> ringfleet.api.v1.ListRegistrationsResponse
+	47,  // 128: ringfleet.api.v1.PushService.DeleteRegistrations:output_type -> ringfleet.api.v1.DeleteRegistrationsResponse
+	49,  // 129: ringfleet.api.v1.PushService.TestPush:output_type -> ringfleet.api.v1.TestPushResponse
+	51,  // 130: ringfleet.api.v1.PushService.ListPushes:output_type -> ringfleet.api.v1.ListPushesResponse
+	54,  // 131: ringfleet.api.v1.BusyService.SetUserBusy:output_type -> ringfleet.api.v1.SetUserBusyResponse
+	56,  // 132: ringfleet.api.v1.DiagnosisService.Explain:output_type -> ringfleet.api.v1.ExplainResponse
+	60,  // 133: ringfleet.api.v1.UserService.GetUser:output_type -> ringfleet.api.v1.GetUserResponse
+	65,  // 134: ringfleet.api.v1.UserService.ListUserInvitations:output_type -> ringfleet.api.v1.ListUserInvitationsResponse
+	67,  // 135: ringfleet.api.v1.UserService.ListUserOutcomes:output_type -> ringfleet.api.v1.ListUserOutcomesResponse
+	70,  // 136: ringfleet.api.v1.UserService.EndSession:output_type -> ringfleet.api.v1.EndSessionResponse
+	72,  // 137: ringfleet.api.v1.UserService.EndDevice:output_type -> ringfleet.api.v1.EndDeviceResponse
+	74,  // 138: ringfleet.api.v1.HistoryService.ListHistory:output_type -> ringfleet.api.v1.ListHistoryResponse
+	78,  // 139: ringfleet.api.v1.HistoryService.EraseUser:output_type -> ringfleet.api.v1.EraseUserResponse
+	80,  // 140: ringfleet.api.v1.ClusterService.GetCluster:output_type -> ringfleet.api.v1.GetClusterResponse
+	82,  // 141: ringfleet.api.v1.ClusterService.WatchCluster:output_type -> ringfleet.api.v1.WatchClusterResponse
+	86,  // 142: ringfleet.api.v1.ClusterService.GetNode:output_type -> ringfleet.api.v1.GetNodeResponse
+	89,  // 143: ringfleet.api.v1.ClusterService.DrainNode:output_type -> ringfleet.api.v1.DrainNodeResponse
+	111, // [111:144] is the sub-list for method output_type
+	78,  // [78:111] is the sub-list for method input_type
+	78,  // [78:78] is the sub-list for extension type_name
+	78,  // [78:78] is the sub-list for extension extendee
+	0,   // [0:78] is the sub-list for field type_name
 }
 
 func init() { file_ringfleet_api_v1_api_proto_init() }
@@ -7051,14 +7122,14 @@ func file_ringfleet_api_v1_api_proto_init() {
 		return
 	}
 	file_ringfleet_api_v1_api_proto_msgTypes[28].OneofWrappers = []any{}
-	file_ringfleet_api_v1_api_proto_msgTypes[70].OneofWrappers = []any{}
+	file_ringfleet_api_v1_api_proto_msgTypes[71].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_ringfleet_api_v1_api_proto_rawDesc), len(file_ringfleet_api_v1_api_proto_rawDesc)),
 			NumEnums:      4,
-			NumMessages:   86,
+			NumMessages:   87,
 			NumExtensions: 0,
 			NumServices:   12,
 		},

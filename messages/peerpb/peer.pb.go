@@ -2262,8 +2262,10 @@ type KnownDevice struct {
 	Connected bool   `protobuf:"varint,4,opt,name=connected,proto3" json:"connected,omitempty"`
 	LoggedOut bool   `protobuf:"varint,5,opt,name=logged_out,json=loggedOut,proto3" json:"logged_out,omitempty"`
 	// The device's own Busy applies, and the ids of its calls that make the user busy. An older node sets neither.
-	SaysBusy      bool     `protobuf:"varint,6,opt,name=says_busy,json=saysBusy,proto3" json:"says_busy,omitempty"`
-	BusyCalls     [][]byte `protobuf:"bytes,7,rep,name=busy_calls,json=busyCalls,proto3" json:"busy_calls,omitempty"`
+	SaysBusy  bool     `protobuf:"varint,6,opt,name=says_busy,json=saysBusy,proto3" json:"says_busy,omitempty"`
+	BusyCalls [][]byte `protobuf:"bytes,7,rep,name=busy_calls,json=busyCalls,proto3" json:"busy_calls,omitempty"`
+	// The platform's session of the last connection, which may be empty. An older node does not set it.
+	Session       *string `protobuf:"bytes,8,opt,name=session,proto3,oneof" json:"session,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2345,6 +2347,13 @@ func (x *KnownDevice) GetBusyCalls() [][]byte {
 		return x.BusyCalls
 	}
 	return nil
+}
+
+func (x *KnownDevice) GetSession() string {
+	if x != nil && x.Session != nil {
+		return *x.Session
+	}
+	return ""
 }
 
 // KnownInvitation is the state of an invitation.
@@ -7775,7 +7784,9 @@ type DeviceAdd struct {
 	SendBurst   uint32  `protobuf:"varint,18,opt,name=send_burst,json=sendBurst,proto3" json:"send_burst,omitempty"`
 	PairRate    uint32  `protobuf:"varint,19,opt,name=pair_rate,json=pairRate,proto3" json:"pair_rate,omitempty"`
 	// As in ringfleet.client.v1.Add.
-	TakeBack      bool `protobuf:"varint,20,opt,name=take_back,json=takeBack,proto3" json:"take_back,omitempty"`
+	TakeBack bool `protobuf:"varint,20,opt,name=take_back,json=takeBack,proto3" json:"take_back,omitempty"`
+	// The platform's session of the device, for may-invite.
+	Session       string `protobuf:"bytes,21,opt,name=session,proto3" json:"session,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -7948,6 +7959,13 @@ func (x *DeviceAdd) GetTakeBack() bool {
 		return x.TakeBack
 	}
 	return false
+}
+
+func (x *DeviceAdd) GetSession() string {
+	if x != nil {
+		return x.Session
+	}
+	return ""
 }
 
 // PreparedAdd is the response of the methods PrepareAddHere and FindClaim. At most one field is set.
@@ -9403,7 +9421,7 @@ const file_ringfleet_peer_v1_peer_proto_rawDesc = "" +
 	"\rinvitation_id\x18\x02 \x01(\fR\finvitationId\"\x92\x01\n" +
 	"\x10HomeLookResponse\x128\n" +
 	"\adevices\x18\x01 \x03(\v2\x1e.ringfleet.peer.v1.KnownDeviceR\adevices\x12D\n" +
-	"\vinvitations\x18\x02 \x03(\v2\".ringfleet.peer.v1.KnownInvitationR\vinvitations\"\xc2\x01\n" +
+	"\vinvitations\x18\x02 \x03(\v2\".ringfleet.peer.v1.KnownInvitationR\vinvitations\"\xed\x01\n" +
 	"\vKnownDevice\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x12\n" +
 	"\x04node\x18\x02 \x01(\tR\x04node\x12\x12\n" +
@@ -9413,7 +9431,10 @@ const file_ringfleet_peer_v1_peer_proto_rawDesc = "" +
 	"logged_out\x18\x05 \x01(\bR\tloggedOut\x12\x1b\n" +
 	"\tsays_busy\x18\x06 \x01(\bR\bsaysBusy\x12\x1d\n" +
 	"\n" +
-	"busy_calls\x18\a \x03(\fR\tbusyCalls\"\xb3\x04\n" +
+	"busy_calls\x18\a \x03(\fR\tbusyCalls\x12\x1d\n" +
+	"\asession\x18\b \x01(\tH\x00R\asession\x88\x01\x01B\n" +
+	"\n" +
+	"\b_session\"\xb3\x04\n" +
 	"\x0fKnownInvitation\x12.\n" +
 	"\x05terms\x18\x01 \x01(\v2\x18.ringfleet.peer.v1.TermsR\x05terms\x12.\n" +
 	"\x05stage\x18\x02 \x01(\x0e2\x18.ringfleet.peer.v1.StageR\x05stage\x12\x1a\n" +
@@ -9953,7 +9974,7 @@ const file_ringfleet_peer_v1_peer_proto_rawDesc = "" +
 	"\x04ring\x18\x01 \x01(\fR\x04ring\x12\x17\n" +
 	"\aring_ms\x18\x02 \x01(\rR\x06ringMs\x12\x18\n" +
 	"\amembers\x18\x03 \x03(\tR\amembers\x12\x16\n" +
-	"\x06cancel\x18\x04 \x01(\bR\x06cancel\"\xd1\x04\n" +
+	"\x06cancel\x18\x04 \x01(\bR\x06cancel\"\xeb\x04\n" +
 	"\tDeviceAdd\x12\x12\n" +
 	"\x04user\x18\x01 \x01(\tR\x04user\x12.\n" +
 	"\x05adder\x18\x02 \x01(\v2\x18.ringfleet.peer.v1.AdderR\x05adder\x12\x17\n" +
@@ -9977,7 +9998,8 @@ const file_ringfleet_peer_v1_peer_proto_rawDesc = "" +
 	"\n" +
 	"send_burst\x18\x12 \x01(\rR\tsendBurst\x12\x1b\n" +
 	"\tpair_rate\x18\x13 \x01(\rR\bpairRate\x12\x1b\n" +
-	"\ttake_back\x18\x14 \x01(\bR\btakeBack\"B\n" +
+	"\ttake_back\x18\x14 \x01(\bR\btakeBack\x12\x18\n" +
+	"\asession\x18\x15 \x01(\tR\asession\"B\n" +
 	"\vPreparedAdd\x12\x1d\n" +
 	"\n" +
 	"call_group\x18\x01 \x01(\fR\tcallGroup\x12\x14\n" +
@@ -10411,6 +10433,7 @@ func file_ringfleet_peer_v1_peer_proto_init() {
 	if File_ringfleet_peer_v1_peer_proto != nil {
 		return
 	}
+	file_ringfleet_peer_v1_peer_proto_msgTypes[21].OneofWrappers = []any{}
 	file_ringfleet_peer_v1_peer_proto_msgTypes[22].OneofWrappers = []any{}
 	file_ringfleet_peer_v1_peer_proto_msgTypes[31].OneofWrappers = []any{}
 	file_ringfleet_peer_v1_peer_proto_msgTypes[35].OneofWrappers = []any{

@@ -117,7 +117,7 @@ func (h *Handlers) beginAdd(
 		MaxOutgoing: int(r.GetMaxOutgoing()), SendRate: r.GetSendRate(), SendBurst: int(r.GetSendBurst()),
 		PairRate: int(r.GetPairRate()),
 	}
-	adds.For = adder
+	adds.For, adds.Session = adder, r.GetSession()
 	sending, cancel := context.WithTimeout(ctx, sendWait)
 	defer cancel()
 	_, err := h.sendAdding(sending, &apipb.SendInvitationRequest{

@@ -1,8 +1,11 @@
 package apihandlers
 
 import (
+	"cmp"
 	"context"
 	"slices"
+
+	"connectrpc.com/connect"
 
 	"github.com/ringfleet/ringfleet/internal/rpc/apierror"
 	"github.com/ringfleet/ringfleet/invitation"
@@ -12,6 +15,32 @@ import (
 func (h *Handlers) endSession(ctx context.Context, r *apipb.EndSessionRequest) (*apipb.EndSessionResponse, error) {
 	ended, err := h.end(ctx, invitation.User(r.GetUser()), "")
 	return &apipb.EndSessionResponse{Devices: ended}, err
+}
+
+// endOneSession logs out the devices whose last connection was in a session, and removes their push registrations.
+func (h *Handlers) endOneSession(ctx context.Context, r *apipb.EndSessionRequest) (*apipb.EndSessionResponse, error) {
+	user := invitation.User(r.GetSession().GetUser())
+	known, err := h.config.Users.User(ctx, user)
+	if err != nil {
+		return nil, err
+	}
+	response := new(apipb.EndSessionResponse)
+	var incomplete error
+	for _, device := range known.Devices {
+		if device.Session == nil && device.Name != invitation.Agent {
+			incomplete = apierror.New(connect.CodeUnimplemented,
+				"a device of the user is on a node whose version does not know sessions: finish the upgrade, or use EndDevice")
+		}
+		if device.Session == nil || *device.Session != r.GetSession().GetId() {
+			continue
+		}
+		ended, err := h.end(ctx, user, device.Name)
+		_, notRemoved := h.config.Unregister(ctx, user, device.Name)
+		incomplete = cmp.Or(incomplete, err, notRemoved)
+		response.Devices = append(response.Devices, ended...)
+	}
+	slices.Sort(response.Devices)
+	return response, incomplete
 }
 
 func (h *Handlers) endDevice(ctx context.Context, r *apipb.EndDeviceRequest) (*apipb.EndDeviceResponse, error) {

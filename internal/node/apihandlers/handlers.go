@@ -27,6 +27,8 @@ type Config struct {
 	WallClock func() time.Time
 	// Recorded returns the caller's final state of an invitation in the history, or LocalIdle.
 	Recorded func(context.Context, invitation.ID) (invitation.LocalState, invitation.Reason, error)
+	// Unregister removes the push registrations of a device.
+	Unregister func(context.Context, invitation.User, invitation.Device) (removed int, err error)
 	// Carrier logs devices in on this node.
 	Carrier client.Carrier
 }
@@ -112,6 +114,7 @@ func New(config Config) *Handlers {
 	rpc.Handle(n, rpc.ListUserOutcomes, h.listOutcomes, rpc.ReadOnly)
 	rpc.Handle(n, rpc.ListMissed, h.listMissed, rpc.ReadOnly)
 	rpc.Handle(n, rpc.EndSession, h.endSession)
+	rpc.Handle(n, rpc.EndOneSession, h.endOneSession)
 	rpc.Handle(n, rpc.EndDevice, h.endDevice)
 	return h
 }

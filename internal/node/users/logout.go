@@ -21,6 +21,14 @@ func (u *Users) LogOut(ctx context.Context, user invitation.User, d *peerwire.Kn
 	})
 }
 
+// LogOutHere logs out the device of a connection of this node, and ends its calls.
+func (u *Users) LogOutHere(ctx context.Context, user invitation.User, device invitation.Device, conn uint64) error {
+	_, err := u.sayHere(ctx, &peerpb.SayForRequest{
+		Device: &peerpb.DeviceName{User: string(user), Device: string(device)}, Conn: conn,
+	})
+	return err
+}
+
 // EndLogins implements apihandlers.Users.
 func (u *Users) EndLogins(user invitation.User, device invitation.Device) (awaitCopy func(context.Context)) {
 	var lastLogin uint64

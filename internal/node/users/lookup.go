@@ -332,7 +332,7 @@ func (u *Users) knownDevice(ctx context.Context, d facts.Device) (*peerwire.Know
 	}
 	known.Devices = []peerwire.KnownDevice{{
 		Name: d.Name, Node: u.Self, Conn: found.Conn, Connected: found.Connected, LoggedOut: found.LoggedOut,
-		SaysBusy: u.Homes.Now() < found.BusyUntil, BusyCalls: found.BusyCalls,
+		SaysBusy: u.Homes.Now() < found.BusyUntil, BusyCalls: found.BusyCalls, Session: &found.Session,
 	}}
 	for i := range found.Incoming {
 		known.Add(&peerwire.Known{Invitations: []peerwire.KnownInvitation{{View: found.Incoming[i]}}})

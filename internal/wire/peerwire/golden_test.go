@@ -189,7 +189,13 @@ func bodies() map[string]body {
 	busy := &peerwire.Known{Devices: []peerwire.KnownDevice{
 		{Name: "phone", Node: "node-2", SaysBusy: true, BusyCalls: []invitation.ID{{1: 9}}},
 	}}
+	signedIn := &peerwire.Known{Devices: []peerwire.KnownDevice{
+		{Name: "phone", Node: "node-2", Session: new("s1")}, {Name: "tablet", Node: "node-2", Session: new("")},
+	}}
 	all := map[string]body{
+		"known_sessions": {peerwire.KnownMessage(signedIn, now), signedIn, func(m proto.Message) (any, error) {
+			return peerwire.KnownOf(m.(*peerpb.HomeLookResponse), now)
+		}},
 		"events_members": {peerwire.TakeEventsRequest(members), members, func(m proto.Message) (any, error) {
 			return peerwire.MovedEvents(m.(*peerpb.TakeEventsRequest))
 		}},

@@ -20,7 +20,8 @@ type KnownDevice struct {
 	Node      string // the node of the connection
 	Conn      uint64 // the connection's number there
 	Connected bool
-	LoggedOut bool // the connection stays open for the last reports
+	LoggedOut bool    // the connection stays open for the last reports
+	Session   *string // see invitation.Login; nil if Node is too old to know it
 
 	SaysBusy  bool            // the device's own Busy applies
 	BusyCalls []invitation.ID // the device's calls that make the user busy
@@ -60,7 +61,7 @@ func KnownMessage(k *Known, now invitation.Time) *peerpb.HomeLookResponse {
 		}
 		m.Devices = append(m.Devices, &peerpb.KnownDevice{
 			Name: string(d.Name), Node: d.Node, Conn: d.Conn, Connected: d.Connected, LoggedOut: d.LoggedOut,
-			SaysBusy: d.SaysBusy, BusyCalls: calls,
+			SaysBusy: d.SaysBusy, BusyCalls: calls, Session: d.Session,
 		})
 	}
 	for i := range k.Invitations {
@@ -83,7 +84,7 @@ func KnownOf(m *peerpb.HomeLookResponse, now invitation.Time) (*Known, error) {
 	for _, p := range m.GetDevices() {
 		d := KnownDevice{
 			Name: invitation.Device(p.GetName()), Node: p.GetNode(), Conn: p.GetConn(), Connected: p.GetConnected(),
-			LoggedOut: p.GetLoggedOut(), SaysBusy: p.GetSaysBusy(),
+			LoggedOut: p.GetLoggedOut(), SaysBusy: p.GetSaysBusy(), Session: p.Session,
 		}
 		for _, call := range p.GetBusyCalls() {
 			if len(call) != len(invitation.ID{}) {

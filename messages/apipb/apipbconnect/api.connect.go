@@ -1251,8 +1251,8 @@ type UserServiceClient interface {
 	// ListUserOutcomes returns a user's invitations that ended within the linger time, the newest first. They come from
 	// the memory of the user's node. Scope read.
 	ListUserOutcomes(context.Context, *connect.Request[apipb.ListUserOutcomesRequest]) (*connect.Response[apipb.ListUserOutcomesResponse], error)
-	// EndSession logs all devices of a user out, and cancels their outgoing invitations that are not confirmed.
-	// Scope admin.
+	// EndSession logs all devices of a user out, or the devices of one session. It cancels their outgoing invitations
+	// that are not confirmed. Scope admin.
 	EndSession(context.Context, *connect.Request[apipb.EndSessionRequest]) (*connect.Response[apipb.EndSessionResponse], error)
 	// EndDevice logs one device of a user out. NOT_FOUND: no node has the device now. A device that is offline is
 	// logged out when it returns, even after NOT_FOUND. Scope admin.
@@ -1352,8 +1352,8 @@ type UserServiceHandler interface {
 	// ListUserOutcomes returns a user's invitations that ended within the linger time, the newest first. They come from
 	// the memory of the user's node. Scope read.
 	ListUserOutcomes(context.Context, *connect.Request[apipb.ListUserOutcomesRequest]) (*connect.Response[apipb.ListUserOutcomesResponse], error)
-	// EndSession logs all devices of a user out, and cancels their outgoing invitations that are not confirmed.
-	// Scope admin.
+	// EndSession logs all devices of a user out, or the devices of one session. It cancels their outgoing invitations
+	// that are not confirmed. Scope admin.
 	EndSession(context.Context, *connect.Request[apipb.EndSessionRequest]) (*connect.Response[apipb.EndSessionResponse], error)
 	// EndDevice logs one device of a user out. NOT_FOUND: no node has the device now. A device that is offline is
 	// logged out when it returns, even after NOT_FOUND. Scope admin.

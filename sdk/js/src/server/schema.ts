@@ -97,8 +97,8 @@ export interface Api {
    */
   listUserOutcomes(request: ListUserOutcomesRequest, options?: RequestOptions): Promise<ListUserOutcomesResponse>;
   /**
-   * EndSession logs all devices of a user out, and cancels their outgoing invitations that are not confirmed. Scope
-   * admin.
+   * EndSession logs all devices of a user out, or the devices of one session. It cancels their outgoing invitations
+   * that are not confirmed. Scope admin.
    */
   endSession(request: EndSessionRequest, options?: RequestOptions): Promise<EndSessionResponse>;
   /**
@@ -947,9 +947,22 @@ export interface ListUserOutcomesResponse {
   nextPageToken?: string;
 }
 
-/** EndSessionRequest names a user. */
+/** EndSessionRequest names a user, or one session of a user. Set exactly one field. */
 export interface EndSessionRequest {
+  /** Logs out all devices of this user. */
   user?: string;
+  /**
+   * Logs out only the devices of this session. A node that does not know this field rejects the request, because `user`
+   * is empty.
+   */
+  session?: UserSession;
+}
+
+/** UserSession is a session on your platform, such as the sign-in of one browser. */
+export interface UserSession {
+  user?: string;
+  /** The claim `sid` of the devices' tokens, or the Session of their identities. 1 to 256 bytes. */
+  id?: string;
 }
 
 /** EndSessionResponse tells what was ended. */

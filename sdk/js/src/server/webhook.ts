@@ -41,6 +41,8 @@ export interface MayInviteQuestion {
   invitation?: string;
   /** It is missing if the node has met the call without an invitation. Then `channel_id` and `video` may be, too. */
   caller_device?: string;
+  /** The claim `sid` of that device's token, if it has one. */
+  caller_session?: string;
   channel_id?: string;
   video?: boolean;
   /** The back end has placed the call. */
