@@ -5,20 +5,18 @@ import (
 	"errors"
 	"log/slog"
 	"net/http"
-	"time"
-
-	"connectrpc.com/connect"
 
 	"github.com/ringfleet/ringfleet"
 	"github.com/ringfleet/ringfleet/gateway/auth"
 	"github.com/ringfleet/ringfleet/invitation"
-	"github.com/ringfleet/ringfleet/messages/apipb"
 )
 
-func startNode(s settings) (*ringfleet.Node, error) {
+func (p *platform) startNode(s settings) (*ringfleet.Node, error) {
 	return ringfleet.Start(ringfleet.Config{
 		Name:          s.name,
 		Authenticator: auth.HostOnly{},
+		Refresh:       p.refresh,
+		MultiDevice:   true,
 		Decide: func(_ context.Context, q invitation.Question) (invitation.Decision, error) {
 			blocked := hasBlocked(string(q.Callee), string(q.Caller))
 			return invitation.Decision{Allow: !blocked, Final: blocked}, nil
@@ -29,19 +27,37 @@ func startNode(s settings) (*ringfleet.Node, error) {
 	})
 }
 
-func identityOf(r *http.Request) *auth.Identity {
-	user, loggedIn := userOf(r)
-	if !loggedIn {
-		return nil // the node rejects the login
-	}
-	return &auth.Identity{User: invitation.User(user), Expires: time.Now().Add(time.Hour)}
+func identityOf(s session) auth.Identity {
+	return auth.Identity{User: invitation.User(s.user), Session: s.id, Expires: s.expires}
 }
 
-func (p *platform) serveNode(w http.ResponseWriter, r *http.Request) {
-	if who := identityOf(r); who != nil {
-		r = r.WithContext(auth.WithIdentity(r.Context(), *who))
+func (p *platform) serveNode(w http.ResponseWriter, r *http.Request, s session) {
+	p.node.Handler().ServeHTTP(w, r.WithContext(auth.WithIdentity(r.Context(), identityOf(s))))
+}
+
+func (p *platform) refresh(_ context.Context, who auth.Identity) (auth.Identity, error) {
+	s, err := p.sessions.byID(who.Session)
+	if errors.Is(err, errSignedOut) {
+		err = auth.ErrSignedOut
 	}
-	p.node.Handler().ServeHTTP(w, r)
+	return identityOf(s), err
+}
+
+func (p *platform) endCalls(ctx context.Context, s session) {
+	if err := p.node.EndSession(ctx, invitation.User(s.user), s.id); err != nil {
+		slog.Default().Warn("the session's devices stay connected until their next refresh", "error", err)
+	}
+}
+
+// attach connects a tunnel of a socket. It looks the session up by its id, because the socket outlives its cookie.
+func (p *platform) attach(t ringfleet.Transport, sessionID string) (*ringfleet.Attachment, error) {
+	s, err := p.sessions.byID(sessionID)
+	if errors.Is(err, errSignedOut) {
+		return p.node.Attach(t, ringfleet.AttachOptions{}) // the node rejects the login, which tells the app
+	} else if err != nil {
+		return nil, err
+	}
+	return p.node.Attach(t, ringfleet.AttachOptions{Identity: new(identityOf(s))})
 }
 
 // carry passes a message of an app's tunnel to the node. A higher number begins a new tunnel.
@@ -61,7 +77,7 @@ func (p *platform) carry(s *socket, m message) {
 func (p *platform) openTunnel(s *socket, number int) {
 	s.closeTunnel()
 	t := tunnel{s, number}
-	attachment, err := p.node.Attach(t, ringfleet.AttachOptions{Identity: identityOf(s.request)})
+	attachment, err := p.attach(t, s.sessionID)
 	s.tunnel, s.attachment = number, attachment
 	if err != nil {
 		slog.Default().Warn("no calls for this socket", "error", err)
@@ -95,10 +111,4 @@ func (t tunnel) Close(end invitation.End) {
 		return
 	}
 	_ = t.socket.write(context.Background(), message{Tunnel: t.number, Closed: true})
-}
-
-// endCalls logs all devices of a user out of ringfleet, in whichever process they are.
-func (p *platform) endCalls(ctx context.Context, user string) error {
-	_, err := p.node.API().EndSession(ctx, connect.NewRequest(&apipb.EndSessionRequest{User: user}))
-	return err
 }

@@ -21,9 +21,10 @@ const (
 )
 
 type platform struct {
-	origin  string // of your pages, such as "https://chat.example.com"
-	node    *ringfleet.Node
-	sockets sync.Map // the latest *socket of each user in this process
+	origin   string // of your pages, such as "https://chat.example.com"
+	sessions sessions
+	node     *ringfleet.Node
+	sockets  sync.Map // the latest *socket of each user in this process
 }
 
 // message is what apps and the server exchange: either a line of chat, or a part of a tunnel.
@@ -36,40 +37,26 @@ type message struct {
 	Closed bool   `json:"closed,omitempty"`
 }
 
-// userOf stands for your store of sessions. Here the cookie is just the user's name.
-func userOf(r *http.Request) (user string, loggedIn bool) {
-	cookie, err := r.Cookie("session")
-	if err != nil {
-		return "", false
-	}
-	return cookie.Value, cookie.Value != ""
-}
-
 // hasBlocked stands for your block list.
 func hasBlocked(user, other string) bool { return user == "bob" && other == "mallory" }
 
-func (p *platform) serveLogout(w http.ResponseWriter, r *http.Request) {
-	user, loggedIn := userOf(r)
-	if !loggedIn {
-		http.Error(w, "log in first", http.StatusUnauthorized)
-		return
-	}
-	// Delete the session here. Otherwise the app could log in again.
-	if err := p.endCalls(r.Context(), user); err != nil {
-		http.Error(w, err.Error(), http.StatusServiceUnavailable)
-	}
+func (p *platform) handler() http.Handler {
+	mux := http.NewServeMux()
+	mux.HandleFunc("POST /login", p.serveLogin)
+	mux.Handle("POST /renew", p.withSession(p.serveRenew))
+	mux.Handle("POST /logout", p.withSession(p.serveLogout))
+	mux.Handle("GET /chat", p.withSession(p.serveChat))
+	mux.Handle("/v1/connect", p.withSession(p.serveNode))
+	mux.Handle("GET /readyz", p.node.Handler())
+	return http.NewCrossOriginProtection().Handler(mux)
 }
 
-func (p *platform) serveChat(w http.ResponseWriter, r *http.Request) {
+func (p *platform) serveChat(w http.ResponseWriter, r *http.Request, signedIn session) {
 	if origin := r.Header.Get("Origin"); origin != "" && origin != p.origin {
 		http.Error(w, "only our own pages may connect", http.StatusForbidden)
 		return
 	}
-	user, loggedIn := userOf(r)
-	if !loggedIn {
-		http.Error(w, "log in first", http.StatusUnauthorized)
-		return
-	}
+	user := signedIn.user
 	conn, _, _, err := ws.UpgradeHTTP(r, w)
 	if conn != nil {
 		defer conn.Close()
@@ -77,7 +64,7 @@ func (p *platform) serveChat(w http.ResponseWriter, r *http.Request) {
 	if err != nil {
 		return
 	}
-	s := &socket{conn: conn, request: r}
+	s := &socket{conn: conn, sessionID: signedIn.id}
 	p.sockets.Store(user, s)
 	defer p.sockets.CompareAndDelete(user, s)
 	defer s.closeTunnel()
@@ -102,9 +89,9 @@ func (p *platform) chat(ctx context.Context, from string, m message) {
 
 // socket is the WebSocket of an app.
 type socket struct {
-	conn    net.Conn
-	request *http.Request
-	writing sync.Mutex
+	conn      net.Conn
+	sessionID string
+	writing   sync.Mutex
 
 	// Only the goroutine that reads the socket uses these fields.
 	tunnel     int

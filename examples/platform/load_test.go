@@ -32,13 +32,7 @@ func loadtest(ctx context.Context) {
 func TestLoadThroughTheChatSocket(t *testing.T) {
 	ctx, cancel := context.WithTimeout(t.Context(), 5*time.Minute)
 	defer cancel()
-	users := []byte("user,token\n")
-	for i := range 60 {
-		users = fmt.Appendf(users, "tester-%d,tester-%[1]d\n", i) // this chat's cookie is the user's name
-	}
 	file := filepath.Join(t.TempDir(), "users.csv")
-	check(t, os.WriteFile(file, users, 0o600))
-
 	load := exec.CommandContext(ctx, os.Args[0], "--users-file", file, "--workers", "2", "--calls", "100", "--seed", "1",
 		"--mix", "accept=5,refuse=1,offline=1,late=1,busy=1,talk=1", "--fail-if", "calls < 100")
 	d := new(deployment)
@@ -46,6 +40,12 @@ func TestLoadThroughTheChatSocket(t *testing.T) {
 		d.start(ctx, t, i)
 		load.Args = append(load.Args, "--target", "ws://"+d.processes[i].Load().address+"/chat")
 	}
+	users := []byte("user,token\n")
+	for i := range 60 {
+		user := fmt.Sprint("tester-", i)
+		users = fmt.Appendf(users, "%s,%s\n", user, d.signIn(ctx, t, user))
+	}
+	check(t, os.WriteFile(file, users, 0o600))
 	load.Args = append(load.Args, "--allow-reconnects") // the chat closes a socket to move its device
 	load.Env, load.Stdout, load.Stderr = append(os.Environ(), "TEST_LOAD=1"), t.Output(), t.Output()
 	check(t, load.Run())

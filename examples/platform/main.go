@@ -3,7 +3,7 @@
 //
 //	go run ./examples/platform
 //
-// chat.go stands for your own code, and calls.go is all that ringfleet adds to it.
+// chat.go and sessions.go stand for your own code, and calls.go is all that ringfleet adds to it.
 package main
 
 import (
@@ -15,6 +15,7 @@ import (
 	"net/http"
 	"os"
 	"os/signal"
+	"path/filepath"
 	"syscall"
 	"time"
 
@@ -28,6 +29,8 @@ const shutdownTimeout = 10 * time.Minute
 type settings struct {
 	name, address, gossip string
 	join                  []string
+	data                  string
+	cookieLifetime        time.Duration
 }
 
 func main() {
@@ -35,6 +38,8 @@ func main() {
 	flag.StringVar(&s.name, "name", "chat-0", "`name` of this process, unique in the cluster")
 	flag.StringVar(&s.address, "address", "127.0.0.1:8090", "`host:port` for apps")
 	flag.StringVar(&s.gossip, "gossip", "127.0.0.1:0", "`IP:port` at which other processes join this one")
+	flag.StringVar(&s.data, "data", "platform-data", "`directory` that all processes share; it is created if it is missing")
+	flag.DurationVar(&s.cookieLifetime, "cookie-lifetime", 15*time.Minute, "how long a cookie lasts without a renewal")
 	flag.Func("join", "gossip `address` of another process; may be repeated", func(address string) error {
 		s.join = append(s.join, address)
 		return nil
@@ -52,20 +57,24 @@ func run(s settings) error {
 	if auth.CheckLoopback(s.address) != nil {
 		return fmt.Errorf("--address %q: want 127.0.0.1 and a port, because this example has no passwords", s.address)
 	}
+	if s.cookieLifetime < time.Second {
+		return fmt.Errorf("--cookie-lifetime %v: want 1s or more", s.cookieLifetime)
+	}
+	if err := os.MkdirAll(s.data, 0o700); err != nil {
+		return fmt.Errorf("--data: %w", err)
+	}
 	listener, err := net.Listen("tcp", s.address)
 	if err != nil {
 		return err
 	}
-	p := &platform{origin: "http://" + listener.Addr().String()}
-	if p.node, err = startNode(s); err != nil {
+	p := &platform{
+		origin:   "http://" + listener.Addr().String(),
+		sessions: sessions{dir: filepath.Join(s.data, "sessions"), lifetime: s.cookieLifetime},
+	}
+	if p.node, err = p.startNode(s); err != nil {
 		return err
 	}
-	mux := http.NewServeMux()
-	mux.HandleFunc("GET /chat", p.serveChat)
-	mux.HandleFunc("POST /logout", p.serveLogout)
-	mux.HandleFunc("/v1/connect", p.serveNode)
-	mux.HandleFunc("GET /readyz", p.serveNode)
-	server := &http.Server{Handler: http.NewCrossOriginProtection().Handler(mux), ReadHeaderTimeout: 5 * time.Second}
+	server := &http.Server{Handler: p.handler(), ReadHeaderTimeout: 5 * time.Second}
 	served := make(chan error, 1)
 	go func() { served <- server.Serve(listener) }()
 	fmt.Printf("serving ws://%s/chat, gossip at %s\n", listener.Addr(), p.node.GossipAddress())

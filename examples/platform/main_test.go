@@ -54,11 +54,16 @@ type process struct {
 type deployment struct {
 	processes [3]atomic.Pointer[process]
 	turn      atomic.Uint32
+	data      string
 }
 
 func (d *deployment) start(ctx context.Context, t *testing.T, i int) {
 	t.Helper()
 	p := &process{Cmd: exec.CommandContext(ctx, os.Args[0], "--name", fmt.Sprint("chat-", i), "--address", "127.0.0.1:0")}
+	if d.data == "" {
+		d.data = t.TempDir()
+	}
+	p.Args = append(p.Args, "--data", d.data)
 	if other := d.processes[(i+2)%3].Load(); other != nil {
 		p.Args = append(p.Args, "--join", other.gossip)
 	}
@@ -69,21 +74,37 @@ func (d *deployment) start(ctx context.Context, t *testing.T, i int) {
 	line, err := bufio.NewReader(out).ReadString('\n')
 	check(t, err)
 	p.address, p.gossip, _ = strings.Cut(strings.TrimPrefix(strings.TrimSpace(line), "serving ws://"), "/chat, gossip at ")
-	for p.request(ctx, t, http.MethodGet, "/readyz", "") != http.StatusOK {
+	for p.request(ctx, t, http.MethodGet, "/readyz", "").status != http.StatusOK {
 		<-time.After(20 * time.Millisecond)
 	}
 	d.processes[i].Store(p)
 }
 
-func (p *process) request(ctx context.Context, t *testing.T, method, path, user string) (status int) {
+// answer is a response's status, and the value of the cookie that it sets.
+type answer struct {
+	status int
+	cookie string
+}
+
+func (p *process) request(ctx context.Context, t *testing.T, method, path, cookie string) answer {
 	t.Helper()
 	r, err := http.NewRequestWithContext(ctx, method, "http://"+p.address+path, http.NoBody)
 	check(t, err)
-	r.Header.Set("Cookie", "session="+user)
+	r.Header.Set("Cookie", "session="+cookie)
 	response, err := http.DefaultClient.Do(r)
 	check(t, err)
 	defer response.Body.Close()
-	return response.StatusCode
+	a := answer{status: response.StatusCode}
+	for _, set := range response.Cookies() {
+		a.cookie = set.Value
+	}
+	return a
+}
+
+// signIn returns the cookie of a new session.
+func (d *deployment) signIn(ctx context.Context, t *testing.T, user string) string {
+	t.Helper()
+	return d.processes[0].Load().request(ctx, t, http.MethodPost, "/login?user="+user, "").cookie
 }
 
 // app is a tunnel with a chat socket of its own.
@@ -105,14 +126,15 @@ func (a app) Receive() ([]byte, error) {
 type phone struct {
 	*client.Client
 
+	cookie  string
 	rings   chan *client.Call
 	process atomic.Pointer[process]
 }
 
 func (d *deployment) login(ctx context.Context, t *testing.T, user invitation.User) *phone {
 	t.Helper()
-	p := &phone{rings: make(chan *client.Call, 1)}
-	dialer := ws.Dialer{Header: ws.HandshakeHeaderHTTP{"Cookie": {"session=" + string(user)}}}
+	p := &phone{cookie: d.signIn(ctx, t, string(user)), rings: make(chan *client.Call, 1)}
+	dialer := ws.Dialer{Header: ws.HandshakeHeaderHTTP{"Cookie": {"session=" + p.cookie}}}
 	carrier := &client.Tunneled{Open: func(ctx context.Context) (client.Tunnel, error) {
 		p.process.Store(d.processes[d.turn.Add(1)%3].Load())
 		conn, _, _, err := dialer.Dial(ctx, "ws://"+p.process.Load().address+"/chat")
@@ -161,8 +183,8 @@ func TestACallOutlivesItsProcesses(t *testing.T) {
 	_ = killed.Wait()
 	talk("after a kill")
 
-	for alice.process.Load().request(ctx, t, http.MethodPost, "/logout", "bob") != http.StatusOK {
-		<-time.After(100 * time.Millisecond)
+	if got := alice.process.Load().request(ctx, t, http.MethodPost, "/logout", bob.cookie); got.status != http.StatusOK {
+		t.Fatalf("the logout has got %d", got.status)
 	}
 	if end, err := out.Ended(ctx); err != nil || end.Reason != invitation.CallLoggedOut {
 		t.Errorf("after bob's logout the call has ended with %+v, %v", end, err)
