@@ -119,6 +119,9 @@ func TestAnAttachedDeviceHarmsOnlyItself(t *testing.T) {
 				must(t, err)
 				for _, frame := range frames {
 					must(t, tunnel.Send([]byte(frame)))
+					if frame == loginFrame {
+						synctest.Wait()
+					}
 				}
 				c.check(t, 2)
 				for reads := want != invitation.EndSlowReader; reads; reads = err == nil {
@@ -274,4 +277,34 @@ func TestLoginsAtOneInstant(t *testing.T) {
 			t.Error("the call does not ring")
 		}
 	})
+}
+
+func TestReceiveNeverBlocks(t *testing.T) {
+	slow := func(context.Context, invitation.Question) (invitation.Decision, error) {
+		<-time.After(2 * time.Second)
+		return invitation.Decision{Allow: true}, nil
+	}
+	for calls, want := range map[int]invitation.End{60: invitation.EndLoggedOut, 600: invitation.EndOverloaded} {
+		embedded(t, ringfleet.Config{Decide: slow}, func(t *testing.T, node *ringfleet.Node) {
+			c := startTalk(t, node)
+			transport := faultyTransport{func() {}, make(chan invitation.End, 1)}
+			attachment, err := node.Attach(transport, as("mallory"))
+			must(t, err)
+			attachment.Receive([]byte(loginFrame))
+			synctest.Wait()
+			began := time.Now()
+			for i := range calls {
+				attachment.Receive(fmt.Appendf(nil, `{"send":{"requestId":%d,"key":"k%[1]d","callee":"u%[1]d"}}`, i+1))
+			}
+			attachment.Receive([]byte(`{"logout":{}}`))
+			if took := time.Since(began); took > 0 {
+				t.Errorf("%d calls have blocked Receive for %v", calls, took)
+			}
+			if end := <-transport.closed; end != want {
+				t.Errorf("after %d calls the transport was closed with %v, want %v", calls, end, want)
+			}
+			pass(10 * time.Second)
+			c.check(t, 2)
+		})
+	}
 }

@@ -43,6 +43,9 @@ type AttachOptions struct {
 	// Identity is the user whom the program has authenticated. Its Expires is required. If it is nil, the Authenticator
 	// checks the device's token instead.
 	Identity *auth.Identity
+	// Identify replaces Identity if the program has to look the user up. It is called once, at the device's login, and
+	// may block until ctx is done. [auth.ErrSignedOut] rejects the login. After any other error the device tries again.
+	Identify func(ctx context.Context) (auth.Identity, error)
 	// Binary selects protobuf's binary encoding. The default is JSON, which all SDKs support.
 	Binary bool
 	// Address is the device's address, for the limits of an address. By default those limits do not apply.
@@ -53,8 +56,13 @@ type AttachOptions struct {
 // for concurrent use.
 type Attachment struct {
 	conn    *conn
-	reader  sync.Mutex
-	hadTurn bool // it has passed the queue of logins; guarded by reader
+	hadTurn bool // it has passed the queue of logins; only the reader uses it
+
+	mu      sync.Mutex // lock it before the mutex of conn
+	reading bool       // a goroutine is the reader, and handles waiting before it stops
+	closed  bool       // the reader ends the attachment after the last waiting frame
+	waiting [][]byte   // frames that have arrived while the reader was busy
+	bytes   int        // of waiting; they are counted in Gateway.buffered
 }
 
 // Attach connects a device whose frames the program carries. The device's first frame is its login. The connection
@@ -66,7 +74,10 @@ func (g *Gateway) Attach(transport Transport, options AttachOptions) (*Attachmen
 	if transport == nil {
 		return nil, errors.New("gateway: attach: the transport is nil")
 	}
-	hello := credentials{Request: auth.Request{Address: options.Address}}
+	if options.Identity != nil && options.Identify != nil {
+		return nil, errors.New("gateway: attach: set either Identity or Identify, but not both")
+	}
+	hello := credentials{Request: auth.Request{Address: options.Address}, identify: options.Identify}
 	if who := options.Identity; who != nil {
 		if err := checkIdentity(who); err != nil {
 			return nil, fmt.Errorf("gateway: attach: %w", err)
@@ -93,23 +104,129 @@ func (g *Gateway) Attach(transport Transport, options AttachOptions) (*Attachmen
 }
 
 // Receive handles a frame from the device. It neither changes nor keeps the frame, and ignores it after the end of the
-// attachment. Like the reader of a WebSocket, it blocks during the login, which can take seconds in a flood of logins.
-// It also blocks while many of the device's calls wait for Config.MayInvite.
+// attachment.
+//
+// It never blocks. Frames wait in a queue during the login, and while many of the device's calls wait for
+// Config.MayInvite. If the queue exceeds Config.QueueFrames or Config.QueueBytes, the attachment ends with
+// [invitation.EndOverloaded], and the device connects again.
 func (a *Attachment) Receive(frame []byte) {
-	a.reader.Lock()
-	defer a.reader.Unlock()
-	c := a.conn
-	if !c.startReading(false) {
+	if !a.startReading(frame) {
 		return
 	}
-	defer c.stopReading()
 	if !a.hadTurn {
 		a.hadTurn = true
-		if !c.g.logins.await(nil) {
-			c.g.stats.countUpgradeRefusal(refusedBusy.name)
-			c.fail(invitation.EndOverloaded, refusedBusy.text)
-		}
+		first := slices.Clone(frame)
+		go a.readOnGoroutine(func() { a.readFirst(first) })
+		return
 	}
+	work := a.feed(frame)
+	if work != nil || !a.stopReading() {
+		go a.readOnGoroutine(work)
+	}
+}
+
+// Close ends the attachment like a lost connection: the device is not logged out, and its calls wait for it. A login
+// in progress is abandoned. The waiting frames of a device that has logged in are still handled. Close does not block,
+// and may be called more than once.
+func (a *Attachment) Close() {
+	c := a.conn
+	c.mu.Lock()
+	welcomed := c.welcomed
+	c.mu.Unlock()
+	a.mu.Lock()
+	a.closed = true
+	leftToReader := a.reading && welcomed
+	a.mu.Unlock()
+	if !leftToReader {
+		c.tearDown()
+	}
+}
+
+// startReading makes the caller the reader, and returns true. If there already is a reader, it queues the frame.
+func (a *Attachment) startReading(frame []byte) bool {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	c, config := a.conn, &a.conn.g.config
+	if a.closed {
+		return false
+	}
+	if !a.reading {
+		a.reading = c.startReading(false)
+		return a.reading
+	}
+	full := len(a.waiting) >= config.QueueFrames || a.bytes+len(frame) > config.QueueBytes ||
+		c.g.buffered.Load()+int64(len(frame)) > config.MaxBuffered
+	if full {
+		c.finish(invitation.Ending{End: invitation.EndOverloaded, RetryAfter: config.RetryAfter},
+			"too many frames of this device wait to be handled; reconnect after the given time")
+		return false
+	}
+	a.waiting = append(a.waiting, slices.Clone(frame))
+	a.countLocked(len(frame))
+	return false
+}
+
+// stopReading gives up the caller's role as the reader, and returns true. If a frame waits, it returns false instead.
+func (a *Attachment) stopReading() bool {
+	a.mu.Lock()
+	if len(a.waiting) > 0 {
+		a.mu.Unlock()
+		return false
+	}
+	a.reading, a.waiting = false, nil
+	a.conn.stopReading()
+	closed := a.closed
+	a.mu.Unlock()
+	if closed {
+		a.conn.tearDown()
+	}
+	return true
+}
+
+func (a *Attachment) countLocked(n int) {
+	a.bytes += n
+	a.conn.g.buffered.Add(int64(n))
+}
+
+// takeWaiting removes the oldest frame from the queue, which must not be empty.
+func (a *Attachment) takeWaiting() []byte {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	frame := a.waiting[0]
+	a.waiting[0] = nil
+	a.waiting = a.waiting[1:]
+	a.countLocked(-len(frame))
+	return frame
+}
+
+// readOnGoroutine does work that may block, and is the reader until the queue is empty. work may be nil.
+func (a *Attachment) readOnGoroutine(work func()) {
+	for {
+		if work != nil {
+			a.conn.workSafely(work)
+		}
+		if a.stopReading() {
+			return
+		}
+		work = a.feed(a.takeWaiting())
+	}
+}
+
+// readFirst waits for a turn in the queue of logins, and then handles the device's first frame.
+func (a *Attachment) readFirst(frame []byte) {
+	c := a.conn
+	if !c.g.logins.await(nil) {
+		c.g.stats.countUpgradeRefusal(refusedBusy.name)
+		c.fail(invitation.EndOverloaded, refusedBusy.text)
+	}
+	if work := a.feed(frame); work != nil {
+		work()
+	}
+}
+
+// feed is [conn.feed] for a whole frame without a header. Only the reader calls it.
+func (a *Attachment) feed(frame []byte) (work func()) {
+	c := a.conn
 	op := c.opcode()
 	if len(frame) == 0 {
 		op = ws.OpPong
@@ -120,13 +237,10 @@ func (a *Attachment) Receive(frame []byte) {
 	for ; header+len(frame) > 0 && !c.discarding; header = 0 {
 		n := copy(buf[header:], frame)
 		frame = frame[n:]
-		c.feedAll(buf[:header+n])
+		work = c.feedSafely(buf[:header+n]) // only the last part of a frame can return work
 	}
+	return work
 }
-
-// Close ends the attachment like a lost connection: the device is not logged out, and its calls wait for it. It may be
-// called more than once.
-func (a *Attachment) Close() { a.conn.tearDown() }
 
 // appendClientHeader is appendHeader for the frame of a client. Its mask is zero, which leaves the payload as it is.
 func appendClientHeader(b []byte, op ws.OpCode, n int) []byte {

@@ -44,7 +44,7 @@ func (g *Gateway) serveBeacon(w http.ResponseWriter, r *http.Request) {
 		http.Error(w, err.Error(), http.StatusBadRequest)
 		return
 	}
-	who, rejected := g.identify(login, credentialsOf(r, from), opened)
+	who, rejected := g.identify(login, new(credentialsOf(r, from)), opened)
 	if rejected != nil {
 		g.stats.countLogin(rejected.ending.End)
 		g.logRefusal("logout refused", 0, rejected.ending.End, rejected.ending.Refusal, rejected.detail)

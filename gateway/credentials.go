@@ -16,7 +16,8 @@ import (
 type credentials struct {
 	auth.Request
 
-	identity *auth.Identity // set if the program has authenticated the user itself
+	identity *auth.Identity                               // set if the program has authenticated the user itself
+	identify func(context.Context) (auth.Identity, error) // sets identity at the login; nil: it is not needed
 }
 
 func credentialsOf(r *http.Request, from netip.Addr) credentials {
@@ -34,6 +35,13 @@ func credentialsOf(r *http.Request, from netip.Addr) credentials {
 
 // verify returns the identity that the program has given, or else asks the authenticator.
 func (c *credentials) verify(ctx context.Context, authenticator Authenticator) (auth.Identity, error) {
+	if c.identify != nil {
+		who, err := c.identify(ctx)
+		if err != nil {
+			return auth.Identity{}, err
+		}
+		c.identity = &who
+	}
 	if c.identity == nil {
 		return authenticator.Authenticate(ctx, c.Request)
 	}

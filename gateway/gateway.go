@@ -229,7 +229,7 @@ func (g *Gateway) startConn(nc net.Conn, opened invitation.Time, first []byte, c
 func (g *Gateway) newConn(opened invitation.Time, codec wire.Codec, hello credentials) *conn {
 	c := &conn{
 		g: g, id: g.lastID.Add(1), fd: -1, codec: codec, credentials: &hello, addr: hello.Address,
-		opened: opened, pending: true, byHost: hello.identity != nil,
+		opened: opened, pending: true,
 	}
 	c.lastFrameAt.Store(int64(opened))
 	c.timer.Owner = c

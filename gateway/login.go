@@ -53,7 +53,7 @@ func (c *conn) login(l *wire.Login) {
 
 // authenticate checks a login. On success it sets user, device and token, and replaces the claimed profile in l.
 func (c *conn) authenticate(l *wire.Login) *rejection {
-	who, rejected := c.g.identify(l, *c.credentials, c.opened)
+	who, rejected := c.g.identify(l, c.credentials, c.opened)
 	if rejected != nil {
 		return rejected
 	}
@@ -62,6 +62,7 @@ func (c *conn) authenticate(l *wire.Login) *rejection {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.limits = l.Limits
+	c.byHost = c.credentials.identity != nil
 	if who.Session != "" {
 		c.token = &tokenExpiry{session: who.Session}
 	}
@@ -70,7 +71,7 @@ func (c *conn) authenticate(l *wire.Login) *rejection {
 }
 
 // identify counts a login towards the rate limits, and returns its user. opened is when its connection was admitted.
-func (g *Gateway) identify(l *wire.Login, r credentials, opened invitation.Time) (auth.Identity, *rejection) {
+func (g *Gateway) identify(l *wire.Login, r *credentials, opened invitation.Time) (auth.Identity, *rejection) {
 	if _, err := wire.Negotiate(l.MinVersion, l.MaxVersion); err != nil {
 		return auth.Identity{}, reject(invitation.EndBadVersion, "")
 	}

@@ -36,7 +36,12 @@ func (p *platform) serveNode(w http.ResponseWriter, r *http.Request, s session) 
 }
 
 func (p *platform) refresh(_ context.Context, who auth.Identity) (auth.Identity, error) {
-	s, err := p.sessions.byID(who.Session)
+	return p.lookUp(who.Session)
+}
+
+// lookUp finds a session by its id, because a connection outlives its cookie.
+func (p *platform) lookUp(sessionID string) (auth.Identity, error) {
+	s, err := p.sessions.byID(sessionID)
 	if errors.Is(err, errSignedOut) {
 		err = auth.ErrSignedOut
 	}
@@ -49,66 +54,11 @@ func (p *platform) endCalls(ctx context.Context, s session) {
 	}
 }
 
-// attach connects a tunnel of a socket. It looks the session up by its id, because the socket outlives its cookie.
-func (p *platform) attach(t ringfleet.Transport, sessionID string) (*ringfleet.Attachment, error) {
-	s, err := p.sessions.byID(sessionID)
-	if errors.Is(err, errSignedOut) {
-		return p.node.Attach(t, ringfleet.AttachOptions{}) // the node rejects the login, which tells the app
-	} else if err != nil {
-		return nil, err
-	}
-	return p.node.Attach(t, ringfleet.AttachOptions{Identity: new(identityOf(s))})
-}
-
-// carry passes a message of an app's tunnel to the node. A higher number begins a new tunnel.
-func (p *platform) carry(s *socket, m message) {
-	if m.Tunnel > s.tunnel {
-		p.openTunnel(s, m.Tunnel)
-	}
-	switch {
-	case m.Tunnel != s.tunnel || s.attachment == nil:
-	case m.Closed:
-		s.closeTunnel()
-	default:
-		s.attachment.Receive([]byte(m.Frame))
-	}
-}
-
-func (p *platform) openTunnel(s *socket, number int) {
-	s.closeTunnel()
-	t := tunnel{s, number}
-	attachment, err := p.attach(t, s.sessionID)
-	s.tunnel, s.attachment = number, attachment
-	if err != nil {
-		slog.Default().Warn("no calls for this socket", "error", err)
-		end, _ := errors.AsType[invitation.End](err)
-		t.Close(end)
-	}
-}
-
-func (s *socket) closeTunnel() {
-	if s.attachment != nil {
-		s.attachment.Close()
-		s.attachment = nil
-	}
-}
-
-// tunnel is the way from the node to an app.
-type tunnel struct {
-	socket *socket
-	number int
-}
-
-// Send implements [ringfleet.Transport].
-func (t tunnel) Send(ctx context.Context, frame []byte) error {
-	return t.socket.write(ctx, message{Tunnel: t.number, Frame: string(frame)})
-}
-
-// Close implements [ringfleet.Transport].
-func (t tunnel) Close(end invitation.End) {
-	if end == invitation.EndShutdown {
-		t.socket.close() // the app connects again, and the load balancer chooses another process
-		return
-	}
-	_ = t.socket.write(context.Background(), message{Tunnel: t.number, Closed: true})
+// serveTunnels returns the node's end of the calls in a socket.
+func (p *platform) serveTunnels(s *socket) *ringfleet.TunnelServer {
+	return p.node.NewTunnelServer(ringfleet.TunnelOptions{
+		Send:     func(ctx context.Context, m string) error { return s.write(ctx, message{Calls: m}) },
+		Identify: func(context.Context) (auth.Identity, error) { return p.lookUp(s.sessionID) },
+		Move:     s.close, // the app connects again, and the load balancer chooses another process
+	})
 }

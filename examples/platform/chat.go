@@ -27,14 +27,12 @@ type platform struct {
 	sockets  sync.Map // the latest *socket of each user in this process
 }
 
-// message is what apps and the server exchange: either a line of chat, or a part of a tunnel.
+// message is what apps and the server exchange: either a line of chat, or a message about calls.
 type message struct {
 	User string `json:"user,omitempty"` // the other user
 	Chat string `json:"chat,omitempty"`
 
-	Tunnel int    `json:"tunnel,omitempty"` // the app numbers its tunnels from 1
-	Frame  string `json:"frame"`
-	Closed bool   `json:"closed,omitempty"`
+	Calls string `json:"calls,omitempty"` // only ringfleet reads it
 }
 
 // hasBlocked stands for your block list.
@@ -67,14 +65,15 @@ func (p *platform) serveChat(w http.ResponseWriter, r *http.Request, signedIn se
 	s := &socket{conn: conn, sessionID: signedIn.id}
 	p.sockets.Store(user, s)
 	defer p.sockets.CompareAndDelete(user, s)
-	defer s.closeTunnel()
+	tunnels := p.serveTunnels(s)
+	defer tunnels.Close()
 	for {
 		m, err := s.read()
 		switch {
 		case err != nil:
 			return
-		case m.Tunnel != 0:
-			p.carry(s, m)
+		case m.Calls != "":
+			tunnels.Receive(m.Calls)
 		default:
 			p.chat(r.Context(), user, m)
 		}
@@ -92,10 +91,6 @@ type socket struct {
 	conn      net.Conn
 	sessionID string
 	writing   sync.Mutex
-
-	// Only the goroutine that reads the socket uses these fields.
-	tunnel     int
-	attachment *ringfleet.Attachment
 }
 
 func (s *socket) read() (m message, err error) {

@@ -11,8 +11,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/gobwas/ws"
-
 	"github.com/ringfleet/ringfleet/client"
 	"github.com/ringfleet/ringfleet/loadtest/generator"
 )
@@ -20,10 +18,8 @@ import (
 // loadtest is the main function of the platform's load generator.
 func loadtest(ctx context.Context) {
 	carrier := func(c generator.Connection) client.Carrier {
-		dialer := ws.Dialer{Header: ws.HandshakeHeaderHTTP{"Cookie": {"session=" + c.Token}}}
 		return &client.Tunneled{Open: func(ctx context.Context) (client.Tunnel, error) {
-			conn, _, _, err := dialer.Dial(ctx, c.Target)
-			return app{conn}, err
+			return openTunnel(ctx, c.Target, c.Token)
 		}}
 	}
 	os.Exit(generator.CommandWith(ctx, carrier, os.Args[1:], os.Stdout, os.Stderr))

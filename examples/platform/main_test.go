@@ -8,7 +8,6 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"io"
 	"net"
 	"net/http"
 	"os"
@@ -108,19 +107,40 @@ func (d *deployment) signIn(ctx context.Context, t *testing.T, user string) stri
 }
 
 // app is a tunnel with a chat socket of its own.
-type app struct{ net.Conn }
+type app struct {
+	client.Tunnel
 
-func (a app) Send(frame []byte) error {
-	data, err := json.Marshal(message{Tunnel: 1, Frame: string(frame)})
-	return errors.Join(err, wsutil.WriteClientText(a, data))
+	socket net.Conn
 }
 
-func (a app) Receive() ([]byte, error) {
-	var m message
-	if data, err := wsutil.ReadServerText(a); err != nil || json.Unmarshal(data, &m) != nil || m.Closed {
-		return nil, io.EOF
+func (a app) Close() error { return errors.Join(a.Tunnel.Close(), a.socket.Close()) }
+
+// openTunnel connects to the chat with a cookie, and opens a tunnel in that socket.
+func openTunnel(ctx context.Context, url, session string) (client.Tunnel, error) {
+	dialer := ws.Dialer{Header: ws.HandshakeHeaderHTTP{"Cookie": {"session=" + session}}}
+	socket, _, _, err := dialer.Dial(ctx, url)
+	if err != nil {
+		return nil, err
 	}
-	return []byte(m.Frame), nil
+	tunnels := client.NewTunnelClient(func(_ context.Context, m string) error {
+		data, err := json.Marshal(message{Calls: m})
+		return errors.Join(err, wsutil.WriteClientText(socket, data))
+	})
+	go func() {
+		defer tunnels.Disconnected()
+		for {
+			var m message
+			if data, err := wsutil.ReadServerText(socket); err != nil || json.Unmarshal(data, &m) != nil {
+				return
+			}
+			tunnels.Receive(m.Calls)
+		}
+	}()
+	tunnel, err := tunnels.Open(ctx)
+	if err != nil {
+		return nil, errors.Join(err, socket.Close())
+	}
+	return app{tunnel, socket}, nil
 }
 
 type phone struct {
@@ -134,11 +154,9 @@ type phone struct {
 func (d *deployment) login(ctx context.Context, t *testing.T, user invitation.User) *phone {
 	t.Helper()
 	p := &phone{cookie: d.signIn(ctx, t, string(user)), rings: make(chan *client.Call, 1)}
-	dialer := ws.Dialer{Header: ws.HandshakeHeaderHTTP{"Cookie": {"session=" + p.cookie}}}
 	carrier := &client.Tunneled{Open: func(ctx context.Context) (client.Tunnel, error) {
 		p.process.Store(d.processes[d.turn.Add(1)%3].Load())
-		conn, _, _, err := dialer.Dial(ctx, "ws://"+p.process.Load().address+"/chat")
-		return app{conn}, err
+		return openTunnel(ctx, "ws://"+p.process.Load().address+"/chat", p.cookie)
 	}}
 	var err error
 	p.Client, err = client.Dial(ctx, carrier, client.Options{User: user, OnCall: func(c *client.Call) { p.rings <- c }})

@@ -160,7 +160,7 @@ var rules = []rule{
 		in: []string{"./client/..."},
 		only: []string{
 			"std", "others", "./client/...", "./invitation", "./invitation/device", "./internal/call/side",
-			"./internal/wire", "./messages/clientpb", "./push",
+			"./internal/wire", "./internal/wire/envelope", "./messages/clientpb", "./push",
 		},
 		reason: "the SDK stands for every client: what it needs must be in the public protocol",
 		bites:  sample{"client/client.go", "github.com/ringfleet/ringfleet/internal/verify/sim"},

@@ -49,6 +49,7 @@ export { RingfleetError } from "./wire/outcome.js";
 export type { Accepted, Canceled, Failed, FailureCode, Outcome, Reason, Refused } from "./wire/outcome.js";
 export type { ConnectionState } from "./session/session.js";
 export type { Socket, SocketConstructor } from "./platform/socket.js";
+export { TunnelClient } from "./platform/tunnel-client.js";
 export { tunneled } from "./platform/tunnel.js";
 export type { Tunnel, TunnelEvents } from "./platform/tunnel.js";
 export type { TimerFunctions } from "./platform/clock.js";

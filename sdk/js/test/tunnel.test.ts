@@ -10,38 +10,61 @@ import { test } from "node:test";
 import { setImmediate } from "node:timers/promises";
 import { compileFunction } from "node:vm";
 import { WebSocket } from "ws";
-import { Client, tunneled } from "../src/index.js";
+import { Client, TunnelClient, tunneled } from "../src/index.js";
 import type { IncomingCall, TunnelEvents } from "../src/index.js";
 import { until } from "./phone.js";
 import { root } from "./programs.js";
 import { heard } from "./talker.js";
 
-/** Runs the snippet with a chat connection that is still down. */
+/**
+ * Runs the snippet with a chat connection that is still down. Like socket.io, the chat keeps what it cannot send, and
+ * sends it on its next socket.
+ */
 function app(url: string, user: string) {
   let socket: WebSocket | undefined;
+  const listeners = new Map<string, (message?: string) => void>();
+  const kept: string[] = [];
   const chat = {
-    onTunnelMessage: undefined as ((message: unknown) => void) | undefined,
-    onDisconnect: undefined as (() => void) | undefined,
-    send(message: unknown) {
-      if (socket?.readyState !== WebSocket.OPEN) throw new Error("the chat is down");
-      socket.send(JSON.stringify(message));
+    connected: false,
+    /** The next message that matches is lost, in either direction. */
+    loses: undefined as RegExp | undefined,
+    on: (event: string, listener: (message?: string) => void) => listeners.set(event, listener),
+    emit(_event: string, calls: string) {
+      if (socket?.readyState !== WebSocket.OPEN) kept.push(calls);
+      else if (passes(calls)) socket.send(JSON.stringify({ calls }));
     },
   };
+  const passes = (message: string) => {
+    if (!chat.loses?.test(message)) return true;
+    chat.loses = undefined;
+    return false;
+  };
   const page = readFileSync(join(root, "docs/backends/embedding.md"), "utf8");
-  const code = /```ts\nimport .*\n([^`]*)```/.exec(page)![1]!;
-  const run = compileFunction(`${code}return client;`, ["Client", "tunneled", "chat", "user"]);
-  const client = (run as (...args: unknown[]) => Client)(Client, tunneled, chat, user);
+  const code = /```ts\nimport .*TunnelClient.*\n([^`]*)```/.exec(page)![1]!;
+  const run = compileFunction(`${code}return client;`, ["Client", "TunnelClient", "chat", "user"]);
+  const client = (run as (...args: unknown[]) => Client)(Client, TunnelClient, chat, user);
   return {
     client,
+    chat,
     async connect() {
       socket = new WebSocket(url, { headers: { cookie: `session=${user}` } });
-      socket.on("message", (data: Buffer) => chat.onTunnelMessage?.(JSON.parse(data.toString())));
-      socket.on("close", () => chat.onDisconnect?.());
+      socket.on("message", (data: Buffer) => {
+        const { calls } = JSON.parse(data.toString()) as { calls: string };
+        if (passes(calls)) listeners.get("calls")!(calls);
+      });
       await once(socket, "open");
+      chat.connected = true;
+      listeners.get("connect")!();
+      for (const message of kept.splice(0)) chat.emit("calls", message);
     },
+    /** Breaks the socket. The chat notices that only when the returned function is called. */
     async cut() {
       socket!.terminate();
       await once(socket!, "close");
+      return () => {
+        chat.connected = false;
+        listeners.get("disconnect")!();
+      };
     },
   };
 }
@@ -59,18 +82,25 @@ test("a call runs on the platform's socket, and outlives it", async (t) => {
 
   const [alice, bob] = [app(url, "alice"), app(url, "bob")];
   const rings = new Promise<IncomingCall>((resolve) => bob.client.on("call", resolve));
-  await Promise.all([alice, bob].map((a) => a.connect().then(() => a.client.login())));
+  const logins = [alice.client.login(), bob.client.login()];
+  await setImmediate();
+  await Promise.all([alice.connect(), bob.connect(), ...logins]);
   const call = alice.client.call("bob");
   const incoming = await rings;
   const texts = heard(incoming);
   await incoming.accept();
 
-  await alice.cut();
+  const notice = await alice.cut();
   const sent = call.send("while the chat was down");
-  alice.client.reconnect();
+  await setImmediate();
+  notice();
   await alice.connect();
-  alice.client.reconnect();
   assert.deepEqual([await sent, texts], [true, ["while the chat was down"]]);
+
+  alice.chat.loses = /^frame .*twice/;
+  bob.chat.loses = /^frame .*twice/;
+  assert.equal(await call.send("lost twice"), true);
+  assert.deepEqual([alice.chat.loses, bob.chat.loses, texts.slice(1)], [undefined, undefined, ["lost twice"]]);
 
   await alice.client.logout();
   assert.equal((await incoming.ended).by, "peer");
@@ -105,4 +135,87 @@ test("a tunnel answers pings, and is closed after a send has failed", async () =
   new Socket("", "").send("fails");
   await setImmediate();
   assert.deepEqual(log, ["close"]);
+});
+
+/** A tunnel client with a fake clock. Its log has the sent messages and the events of its sockets. */
+function scripted() {
+  const log: string[] = [];
+  const timers = new Set<() => void>();
+  const chat = { up: true };
+  const tunnels = new TunnelClient(
+    (message) => {
+      if (!chat.up) throw new Error("the chat is down");
+      log.push(message.trim());
+    },
+    {
+      timers: {
+        setTimeout: (callback) => (timers.add(callback), callback),
+        clearTimeout: (timer) => timers.delete(timer as () => void),
+      },
+    },
+  );
+  const socket = new tunnels.WebSocket("", "");
+  socket.onopen = () => log.push("opened");
+  socket.onmessage = ({ data }: { data: string }) => log.push(`message ${data}`);
+  socket.onclose = () => log.push("closed");
+  const open = log.pop()!;
+  const take = async () => {
+    await setImmediate();
+    return log.splice(0);
+  };
+  return {
+    chat,
+    tunnels,
+    socket,
+    open,
+    opened: `opened ${open.split(" ")[1]} 0 0 T`,
+    receive(...messages: string[]) {
+      for (const message of messages) tunnels.receive(message);
+      return take();
+    },
+    second() {
+      for (const fire of [...timers]) if (timers.delete(fire)) fire();
+      return take();
+    },
+  };
+}
+
+test("a tunnel opens only after the answer to its own request, which it repeats", async () => {
+  const s = scripted();
+  assert.deepEqual(await s.receive("opened other 0 0 S", "", "frame", "later T 0 0 ", "frame T x 0 "), []);
+  s.chat.up = false;
+  assert.deepEqual(await s.second(), []);
+  s.chat.up = true;
+  assert.deepEqual(await s.second(), [s.open]);
+  assert.deepEqual(await s.receive(s.opened, `${s.opened}2`), ["opened"]);
+  assert.deepEqual(await s.second(), []);
+  assert.deepEqual(await s.receive("frame T 1 0 a b", "frame T 1 0 a b"), ["message a b"]);
+  assert.deepEqual(await s.receive("check T 1 0 ", "frame S 2 0 old"), ["ack T 0 1", "close S 0 0"]);
+});
+
+test("a tunnel asks for its last frame until the node has confirmed it", async () => {
+  const s = scripted();
+  await s.receive(s.opened);
+  s.socket.send("hang up");
+  assert.deepEqual(await s.second(), ["frame T 1 0 hang up", "check T 1 0"]);
+  assert.deepEqual(await s.second(), ["check T 1 0"]);
+  await s.receive("ack T 0 1 ", "ack T 0 0 ");
+  assert.deepEqual(await s.second(), []);
+});
+
+for (const message of ["frame T 2 0 second", "check T 1 0 ", "ack T 1 0 ", "close T 0 0 "])
+  test(`a tunnel ends at "${message}"`, async () => {
+    const s = scripted();
+    await s.receive(s.opened);
+    assert.deepEqual(await s.receive(message), ["close T 0 0", "closed"]);
+    assert.deepEqual(await s.receive("frame T 1 0 late"), ["close T 0 0"]);
+  });
+
+test("a tunnel ends with its socket, and when the socket refuses a frame", async () => {
+  const [ended, refusing] = [scripted(), scripted()];
+  for (const s of [ended, refusing]) await s.receive(s.opened);
+  ended.tunnels.disconnected();
+  refusing.chat.up = false;
+  refusing.socket.send("refused");
+  for (const s of [ended, refusing]) assert.deepEqual(await s.second(), ["closed"]);
 });

@@ -19,6 +19,9 @@ export interface TunnelEvents {
  * Returns a value for the client's option `WebSocket` that sends all frames over your own connection. The client calls
  * `open` for its login and for each reconnect, and uses one tunnel at a time. While your connection is down, `open` or
  * `send` should throw.
+ *
+ * It suits a server that calls `Node.Attach`, and a connection that neither loses nor keeps a frame. For any other
+ * connection use a `TunnelClient`.
  */
 export function tunneled(open: (events: TunnelEvents) => Tunnel): SocketConstructor {
   return class implements Socket {
@@ -81,6 +84,6 @@ export function tunneled(open: (events: TunnelEvents) => Tunnel): SocketConstruc
 }
 
 /** The client expects no event of a socket while it calls that socket. */
-function later(report: () => void): void {
+export function later(report: () => void): void {
   void Promise.resolve().then(report);
 }
