@@ -47,7 +47,8 @@ function app(url: string, user: string) {
     client,
     chat,
     async connect() {
-      socket = new WebSocket(url, { headers: { cookie: `session=${user}` } });
+      const signIn = await fetch(new URL(`/login?user=${user}`, url.replace("ws", "http")), { method: "POST" });
+      socket = new WebSocket(url, { headers: { cookie: signIn.headers.get("set-cookie")!.split(";")[0] } });
       socket.on("message", (data: Buffer) => {
         const { calls } = JSON.parse(data.toString()) as { calls: string };
         if (passes(calls)) listeners.get("calls")!(calls);
