@@ -62,7 +62,7 @@ var (
 // The defaults of [Config].
 const (
 	DefaultMaxWaiting = 4_096
-	DefaultMaxServing = 256
+	DefaultMaxServing = DefaultMaxWaiting // so a node can serve all requests that one other node may send
 )
 
 // Config configures an [Asker].
@@ -75,7 +75,7 @@ type Config struct {
 	Reply func(node string, r *Response) error
 	// MaxWaiting limits the requests that wait for responses; the default is 4,096.
 	MaxWaiting int
-	// MaxServing limits the requests of other nodes that are served at once; the default is 256.
+	// MaxServing limits the requests of other nodes that are served at once; the default is 4,096.
 	MaxServing int
 	// SlowMethod has a limit of MaxServing for itself, so that its requests do not keep other requests out.
 	SlowMethod string
@@ -94,8 +94,8 @@ type Asker struct {
 	mu          sync.Mutex
 	last        uint64
 	waiting     map[uint64]chan *Response
-	serving     int
-	servingSlow int
+	serving     load
+	servingSlow load
 }
 
 // New returns an Asker. It has no goroutines of its own.
@@ -206,23 +206,21 @@ func (a *Asker) HandleRequest(r *Request, serve Handler) {
 		serving = &a.servingSlow
 	}
 	a.mu.Lock()
-	full := *serving >= a.config.MaxServing
-	if !full {
-		*serving++
-	}
+	verdict := serving.admit(r, a.config.MaxServing)
 	a.mu.Unlock()
-	if full {
+	switch verdict {
+	case ignored:
+	case rejected:
 		a.Reject(r, &Error{Code: Unavailable, Message: "the node is too busy with the requests of others: try again"})
-		return
-	}
-	go func() {
-		defer func() {
+	case admitted:
+		go func() {
+			answer := a.serve(r, serve)
 			a.mu.Lock()
-			*serving--
+			serving.release(r)
 			a.mu.Unlock()
+			a.reply(r, answer)
 		}()
-		a.reply(r, a.serve(r, serve))
-	}()
+	}
 }
 
 // Reject answers a request with an error, without serving it.

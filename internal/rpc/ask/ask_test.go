@@ -117,6 +117,37 @@ func TestAskBounds(t *testing.T) {
 	})
 }
 
+func TestAFullNodeDoesNotRejectTheRepetitionOfARequestThatItServes(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		a, send := pair(ask.Config{MaxServing: 1}, func(context.Context, string, []byte) ([]byte, error) {
+			<-time.After(3 * time.Second)
+			return []byte("done"), nil
+		})
+		if got, err := a.AskRepeatedly(t.Context(), 700*time.Millisecond, send, "m", nil); string(got) != "done" {
+			t.Errorf("got %q, %v", got, err)
+		}
+	})
+}
+
+func TestTheBodiesOfServedRequestsAreBounded(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		a, send := pair(ask.Config{}, func(context.Context, string, []byte) ([]byte, error) {
+			<-time.After(time.Second)
+			return nil, nil
+		})
+		body := make([]byte, 40<<20)
+		go func() { _, _ = a.Ask(t.Context(), send, "m", body) }()
+		synctest.Wait()
+		if _, err := a.Ask(t.Context(), send, "m", body); err == nil {
+			t.Error("the node serves 80 MiB at once")
+		}
+		<-time.After(2 * time.Second)
+		if _, err := a.Ask(t.Context(), send, "m", body); err != nil {
+			t.Errorf("after the first request: %v", err)
+		}
+	})
+}
+
 // TestAskIsServedNoLongerThanItIsWaitedFor: serving ends at the sender's deadline, even if the sender has died.
 func TestAskIsServedNoLongerThanItIsWaitedFor(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {

@@ -16,5 +16,5 @@
 //
 // Ask, HandleRequest and what they call are safe for concurrent use. HandleRequest never blocks. The requests that wait
 // for a response, and the requests that are served at once for other nodes, are limited. Above the limit a request is
-// rejected with [Unavailable].
+// rejected with [Unavailable], unless it repeats a request that is being served.
 package ask
