@@ -25,13 +25,16 @@ func (s *Source) schedule(delay time.Duration, lookUp func()) {
 func (s *Source) awaitLookups(ctx context.Context) {
 	ctx, cancel := limited(ctx, lookupDrainTime)
 	defer cancel()
-	for s.lookups.Load() > 0 {
+	for s.pendingLookups() > 0 {
 		select {
 		case <-ctx.Done():
-			s.config.Logger.Warn("group_ended may be missing: lookups left at shutdown", "lookups", s.lookups.Load(),
+			s.config.Logger.Warn("group_ended may be missing: lookups left at shutdown", "lookups", s.pendingLookups(),
 				"also_for_unsent_calls", s.config.Events.Unsent)
 			return
 		case <-time.After(lookupPoll):
 		}
 	}
 }
+
+// pendingLookups counts the questions first, because a lookup is counted before it removes its question.
+func (s *Source) pendingLookups() int { return s.questions.count() + int(s.lookups.Load()) }

@@ -47,7 +47,12 @@ func (s *Source) Asking(q *invitation.Question) (done func(refused bool)) {
 			all.take(latest)
 			return
 		}
-		s.schedule(unsentDelay, func() { s.lookUpUnsent(latest, groupRetries) })
+		// A shutdown waits for the question, and not for this timer, because most questions are settled long before it.
+		time.AfterFunc(unsentDelay, func() {
+			s.lookups.Add(1)
+			defer s.lookups.Add(-1)
+			s.lookUpUnsent(latest, groupRetries)
+		})
 	}
 }
 
@@ -56,6 +61,12 @@ func (all *questions) begun(id invitation.ID) {
 	all.mu.Lock()
 	defer all.mu.Unlock()
 	delete(all.waiting, id)
+}
+
+func (all *questions) count() int {
+	all.mu.Lock()
+	defer all.mu.Unlock()
+	return len(all.waiting)
 }
 
 func (all *questions) has(q *question) bool {
