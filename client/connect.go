@@ -440,7 +440,14 @@ func (c *Client) survivesRefusal(ctx context.Context, a *attempt, err error) boo
 	}
 	end, _ := endOf(err)
 	otherUser := end.Refusal != nil && end.Refusal.Cause == invitation.TokenOtherUser
-	if r := c.writeLazy(); end.End == invitation.EndUnauthorized && a.newToken && !otherUser {
+	// An HTTP status may come from a proxy's passing fault.
+	_, mayPass := errors.AsType[upgradeError](err)
+	retryMayHelp := mayPass || a.newToken && !otherUser
+	if r := c.writeLazy(); end.End == invitation.EndUnauthorized && retryMayHelp {
+		inCall := c.invitationGraceLeft() > 0 || r.phone.graceLeft() > 0
+		if mayPass && inCall {
+			return true
+		}
 		if r.phone != nil && r.phone.device.HasMedia() { // the token server may be down, and the people still talk
 			return true
 		}

@@ -84,10 +84,15 @@ func (r *refusal) err(address string, err error) error {
 		err = fmt.Errorf("%w: %q", err, r.reason)
 	}
 	if end, ok := r.end(); ok {
-		return fmt.Errorf("client: connect to %s: %w: %w", address, err, end)
+		return fmt.Errorf("client: connect to %s: %w: %w", address, upgradeError{err}, end)
 	}
 	return fmt.Errorf("client: connect to %s: %w", address, err)
 }
+
+// upgradeError marks an error that comes from an HTTP status, and not from a node's Ending.
+type upgradeError struct{ error }
+
+func (e upgradeError) Unwrap() error { return e.error }
 
 // earlierRetry returns the more useful of the errors of two nodes: the error that names a time to retry or, if both do,
 // the error with the earlier time.

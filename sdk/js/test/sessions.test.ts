@@ -1,6 +1,9 @@
 /** Logins through a real node: calls that wait, tokens that change, and addresses that are wrong. */
 
 import assert from "node:assert/strict";
+import { once } from "node:events";
+import { createServer } from "node:http";
+import type { AddressInfo } from "node:net";
 import { after, before, test } from "node:test";
 import { WebSocket } from "ws";
 import { Client } from "../src/index.js";
@@ -107,4 +110,12 @@ test("the platform's own WebSocket reports a closed port at once, and a wrong pa
   const client = new Client(`${node.url}?tenant=7`, { token: valid("frank"), ...platform });
   await client.login();
   await client.logout();
+});
+
+test("a 401 in front of the node fails a login as UNAUTHORIZED, where the WebSocket names the status", async (t) => {
+  const server = createServer((_, response) => response.writeHead(401).end()).listen(0, "127.0.0.1");
+  t.after(() => server.close());
+  await once(server, "listening");
+  const client = new Client(`ws://127.0.0.1:${(server.address() as AddressInfo).port}`, { user: "gus", WebSocket });
+  await assert.rejects(client.login(), { code: "UNAUTHORIZED", cause: "HTTP_401" });
 });

@@ -21,6 +21,7 @@ import { newLiveness } from "./liveness.js";
 import { newMessageLimits } from "../wire/message-limits.js";
 import { RingfleetError } from "../wire/outcome.js";
 import { sendLogoutBeacon, watchPage } from "../platform/page-events.js";
+import { answers401, http401, names401 } from "../platform/upgrade-status.js";
 import { newQueries, timeout } from "./queries.js";
 import type { Socket, SocketConstructor } from "../platform/socket.js";
 
@@ -110,6 +111,8 @@ const enum Time {
 
 /** The session ends when this many tokens in a row are rejected. */
 const maxRefusals = 8;
+/** One in this many failed attempts asks for the HTTP status that the platform's WebSocket hides. */
+const attemptsPerProbe = 4;
 
 const defaultMaxFrame = 131_072;
 /** The maximum size of a Login without its token and its reports. */
@@ -310,6 +313,19 @@ export function newSession(host: SessionHost) {
       (event: T) => {
         if (attempt === attempts) f(event);
       };
+    const notOpened = (url: string, token: string | undefined, detail = "") => {
+      const report = ifCurrent((is401: boolean) => {
+        connectionLost(is401 ? End.Unauthorized : 0, is401 ? http401(url) : unreachable(url, false, detail));
+      });
+      const usesCookie = !token && webSocket() === globalThis.WebSocket;
+      // In an outage most attempts go without the further request. In a call it would only delay the next attempt.
+      const isTime = refusals > 0 || failures % attemptsPerProbe === (login ? 0 : attemptsPerProbe - 1);
+      if (names401(detail) || !usesCookie || !isTime || timesLeft().length) report(names401(detail));
+      else {
+        openAnotherAt = 0;
+        void answers401(url).then(report);
+      }
+    };
     const open = (token: string | undefined) => {
       const url = host.urls[urlIndex++ % host.urls.length]!;
       const [nextIndex, began] = [urlIndex, now()];
@@ -349,7 +365,8 @@ export function newSession(host: SessionHost) {
         if (socket ? socket !== s : opening.length) return;
         if (isEndCode(code))
           connectionLost(code, new RingfleetError(endName(code), `the node ended the connection: ${reason}`));
-        else connectionLost(0, unreachable(url, socket === s, message || reason));
+        else if (socket === s) connectionLost(0, unreachable(url, true, message || reason));
+        else notOpened(url, token, message || reason);
       });
       s.onclose = closed;
       s.onerror = (event?: SocketEnd) => {
@@ -454,13 +471,14 @@ export function newSession(host: SessionHost) {
     host.retriesLogin?.() && code !== "INVALID_ARGUMENT" && loginIsWanted();
 
   /** Whether the session continues after this disconnect, because the application's next token may be valid. */
-  const triesAnotherToken = (code: End | 0, error: RingfleetError) =>
-    code === End.Unauthorized &&
-    error.cause !== "TOKEN_OTHER_USER" &&
-    !login &&
-    !logout &&
-    (extensions.some((e) => e.hasMedia?.()) || ++refusals < maxRefusals) &&
-    host.refused(error);
+  const triesAnotherToken = (code: End | 0, error: RingfleetError) => {
+    if (code !== End.Unauthorized || error.cause === "TOKEN_OTHER_USER" || login || logout) return false;
+    // A 401 may come from a proxy's passing fault, or from a cookie that the application is about to renew.
+    const mayPass = error.cause === "HTTP_401";
+    const sparesCall = mayPass && timesLeft().length > 0;
+    const isSpared = sparesCall || extensions.some((e) => e.hasMedia?.());
+    return (isSpared || ++refusals < maxRefusals) && (mayPass || host.refused(error));
+  };
 
   /** Ends the session for good. */
   const endSession = (code: End | 0, error: RingfleetError) => {

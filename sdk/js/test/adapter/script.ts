@@ -64,7 +64,8 @@ export class Script {
 
   /** Carries out a command of the clock or the network. Returns false for any other command. */
   async handle(command: Command): Promise<boolean> {
-    const { ms = 0, socket = 0, request = 0, text = "", code } = command;
+    const { ms = 0, socket = 0, request = 0, text = "", code, status } = command;
+    const message = status && `Unexpected server response: ${status}`; // the text of the package ws
     const fire = (name: "onopen" | "onmessage" | "onclose", event: object) => {
       (this.sockets[socket - 1]?.[name] as Handler)?.(event);
     };
@@ -72,7 +73,7 @@ export class Script {
     else if (command.do === "sleep") this.slept += ms;
     else if (command.do === "opened") fire("onopen", {});
     else if (command.do === "received") fire("onmessage", { data: text });
-    else if (command.do === "closed") fire("onclose", { code: code || 1006 });
+    else if (command.do === "closed") fire("onclose", { code: code || 1006, message });
     else if (command.do === "responded") this.requests[request - 1]?.(command);
     else return false;
     return true;

@@ -31,6 +31,9 @@ final class Dialer {
     required this.onLost,
   }) : startedAt = _scheduler.now;
 
+  /// The cause of the error for an upgrade that the server in front of the node has answered with 401.
+  static const http401 = 'HTTP_401';
+
   static const _protocol = 'ringfleet.v1.json';
   static const _openAnotherMs = 2000;
 
@@ -108,6 +111,10 @@ final class Dialer {
     if (event.retryAfter case final wait? when wait > (_retryAfter ?? Duration.zero)) _retryAfter = wait;
     if (_hasUntried && (isFirstLogin || _temporary.contains(event.status))) return dial();
     if (_sockets.isNotEmpty) return;
+    if (event.status == 401) {
+      final error = RingfleetException(ErrorCode.unauthorized, '$url answers with HTTP status 401', cause: http401);
+      return onLost(error, Ending.unauthorized);
+    }
     final detail = switch (event.status) {
       404 when url.path == connectPath => 'the server there answers 404; use the client port of a node',
       404 => 'the path of a node is $connectPath',

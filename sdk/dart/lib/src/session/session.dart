@@ -339,8 +339,12 @@ final class Session {
     lastError = error;
     _disconnect();
     tokens.wasRefused |= error.code == ErrorCode.unauthorized || error.code == ErrorCode.tokenExpired;
-    final hasOtherToken = tokens.exist && _login == null && _logout == null;
-    if (parts.any((part) => part.hasMedia)) _backoff.forgetRefusals();
+    // A 401 may come from a proxy's passing fault, or from a cookie that the app is about to renew.
+    final mayPass = error.cause == Dialer.http401;
+    final retryMayHelp = tokens.exist || mayPass;
+    final hasOtherToken = retryMayHelp && _login == null && _logout == null;
+    final sparesCall = mayPass && parts.any((part) => part.graceMs != null);
+    if (sparesCall || parts.any((part) => part.hasMedia)) _backoff.forgetRefusals();
     final retries = retryLogin && (_isWanted?.call() ?? true);
     final refused = ending == null
         ? _login != null && !retries

@@ -5,6 +5,14 @@ struct Loss {
     let error: RingfleetError
     /// The code of the node's Ending, if there was one.
     var ending: Int?
+
+    /// The server in front of the node has answered 401. That counts like the Ending UNAUTHORIZED.
+    static func http401(at url: URL) -> Loss {
+        let error = RingfleetError(.unauthorized, "\(url) answers with HTTP status 401", cause: "HTTP_401")
+        return Loss(error: error, ending: 4502)
+    }
+
+    var isHTTP401: Bool { error.cause == "HTTP_401" }
 }
 
 /// The addresses of the nodes, which are tried in turn.
@@ -145,6 +153,8 @@ final class Connection {
             let error = RingfleetError(.unreachable, reason.isEmpty ? what : "\(what): \(reason)")
             // A first login may not be repeated after a failure, so it tries all addresses before it fails.
             lose(link, Loss(error: error), triesNext: session.state == .connecting)
+        case .refused(401, _):
+            lose(link, .http401(at: link.url), triesNext: true)
         case .refused(let status, let retryAfter):
             if let retryAfter {
                 session.addresses.block(link.url, until: scheduler.now + min(retryAfter, .seconds(600)))

@@ -32,16 +32,17 @@ struct Retries {
         failures = 0
     }
 
-    /// Whether the node has ended the session. `hasOtherToken` is asked after a refused token.
+    /// Whether the node has ended the session. `hasOtherToken` is asked after a refused token. With `isSpared` a
+    /// refusal does not count toward the limit.
     mutating func isFinal(
-        _ loss: Loss, wasWelcomed: Bool, hasMedia: Bool, at now: Duration, hasOtherToken: () -> Bool
+        _ loss: Loss, wasWelcomed: Bool, isSpared: Bool, at now: Duration, hasOtherToken: () -> Bool
     ) -> Bool {
         guard let ending = loss.ending else { return false }
         switch loss.error.code {
         case .replaced:
             return !(wasWelcomed && abandonedLoginAt.map { now < $0 + Self.lateLogin } ?? false)
         case .unauthorized:
-            if !hasMedia { refusals += 1 }  // The token server may be down while the people still talk.
+            if !isSpared { refusals += 1 }  // The token server may be down while the people still talk.
             return loss.error.cause == "TOKEN_OTHER_USER" || refusals >= Self.maxRefusals || !hasOtherToken()
         default:
             return ending >= 4500

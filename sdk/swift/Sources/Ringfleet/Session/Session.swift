@@ -305,9 +305,11 @@ final class Session {
         if loss.error.code == .tokenExpired || loss.error.code == .unauthorized { wasTokenRefused = true }
         if loss.error.code == .tokenExpired { _ = tokens.refused(loss.error) }
         let mayFetch = isOpen
-        let hasMedia = parts.contains(where: \.hasMedia)
-        let isFinal = retries.isFinal(loss, wasWelcomed: wasWelcomed, hasMedia: hasMedia, at: now) { [tokens] in
-            mayFetch && tokens.refused(loss.error)
+        // A 401 may come from a proxy's passing fault, or from a cookie that the app is about to renew.
+        let sparesCall = loss.isHTTP401 && parts.contains { $0.grace != nil }
+        let isSpared = sparesCall || parts.contains(where: \.hasMedia)
+        let isFinal = retries.isFinal(loss, wasWelcomed: wasWelcomed, isSpared: isSpared, at: now) { [tokens] in
+            mayFetch && (tokens.refused(loss.error) || loss.isHTTP401)
         }
         let hasLoggedOut = wasWelcomed && logout?.isSent == true && logoutReadiness == .ready
         let isRetried = isFirstLogin && retriesLogin && isLoginWanted

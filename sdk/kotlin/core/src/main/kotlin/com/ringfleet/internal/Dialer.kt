@@ -89,20 +89,30 @@ internal class Dialer(private val session: Session, urls: List<String>) {
 
         override fun onRefused(status: Int, retryAfterMs: Long) = session.loop.handle {
             address.notBefore = timers.now + retryAfterMs.coerceIn(0, MAX_TIMER_MS)
-            val hint = if (CONNECT_PATH in address.url) "" else "; the path of a node is $CONNECT_PATH"
-            unreachable("${address.url} has refused the connection with the status $status$hint", tryNext = true)
+            val message = "${address.url} has refused the connection with the status $status"
+            if (status == 401) {
+                tryNextAddress()
+                lost(Ending.UNAUTHORIZED, RingfleetException.UNAUTHORIZED, message, HTTP_401)
+            } else {
+                val hint = if (CONNECT_PATH in address.url) "" else "; the path of a node is $CONNECT_PATH"
+                unreachable(message + hint, tryNext = true)
+            }
         }
 
         /** The first login may not be repeated, so it tries all addresses before it fails. */
         private fun unreachable(message: String, tryNext: Boolean = session.isLoggingIn) {
-            val hasNext = tried < addresses.size && retryAfterMs == 0L
-            if (tryNext && hasNext && this in opening) openAnother()
+            if (tryNext) tryNextAddress()
             lost(Ending.NONE, RingfleetException.UNREACHABLE, message)
         }
 
-        private fun lost(code: Int, name: String, message: String) {
+        private fun tryNextAddress() {
+            val hasNext = tried < addresses.size && retryAfterMs == 0L
+            if (hasNext && this in opening) openAnother()
+        }
+
+        private fun lost(code: Int, name: String, message: String, rule: String? = null) {
             val wasLast = connection === this || (opening.remove(this) && opening.isEmpty())
-            if (wasLast) session.connectionLost(code, RingfleetException(name, message, retryAfterMs))
+            if (wasLast) session.connectionLost(code, RingfleetException(name, message, retryAfterMs, rule))
         }
     }
 

@@ -124,7 +124,7 @@ internal class Session(
     val isUrgent: Boolean get() = isActive || gracesMs.isNotEmpty()
 
     /** How long the nodes keep the calls and the invitations of this device without a connection. */
-    private val gracesMs: List<Long>
+    val gracesMs: List<Long>
         get() {
             val hasInvitation = invitations.records.live.any { it.id.isNotEmpty() }
             return parts.mapNotNull { it.graceMs } + listOfNotNull(lastWelcome.graceMs.takeIf { hasInvitation })

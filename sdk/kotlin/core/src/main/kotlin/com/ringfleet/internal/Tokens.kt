@@ -6,6 +6,9 @@ import com.ringfleet.TokenRequest
 import kotlinx.coroutines.Job
 import kotlinx.coroutines.launch
 
+/** The rule of the error for an upgrade that the server in front of the node has answered with 401. */
+internal const val HTTP_401 = "HTTP_401"
+
 /** Asks the app for tokens, and renews the token of a connection (docs/clients/protocol.md, "Login"). */
 internal class Tokens(private val session: Session, private val provider: TokenProvider?) {
     private val loop = session.loop
@@ -26,8 +29,12 @@ internal class Tokens(private val session: Session, private val provider: TokenP
         if (code == Ending.TOKEN_EXPIRED) nextRequest = TokenRequest.EXPIRED
         if (code != Ending.UNAUTHORIZED) return false
         nextRequest = if (error.rule == "TOKEN_EXPIRED") TokenRequest.EXPIRED else TokenRequest.REFUSED
-        if (session.parts.none { it.hasMedia }) refusals++
-        return provider != null && error.rule != "TOKEN_OTHER_USER" && refusals < MAX_REFUSALS
+        // A 401 may come from a proxy's passing fault, or from a cookie that the app is about to renew.
+        val mayPass = error.rule == HTTP_401
+        val sparesCall = mayPass && session.gracesMs.isNotEmpty()
+        if (!sparesCall && session.parts.none { it.hasMedia }) refusals++
+        val retryMayHelp = provider != null || mayPass
+        return retryMayHelp && error.rule != "TOKEN_OTHER_USER" && refusals < MAX_REFUSALS
     }
 
     /** A later login still tells the provider about a refusal, because the provider's cache outlasts the session. */
