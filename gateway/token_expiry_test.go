@@ -323,3 +323,26 @@ func TestARenewalWithOtherLimitsReconnects(t *testing.T) {
 		c.checkEnd(invitation.EndShutdown)
 	})
 }
+
+// bySession takes each token as the name of a session of alice, which lasts until the year 9999.
+type bySession struct{}
+
+func (bySession) Authenticate(_ context.Context, r auth.Request) (auth.Identity, error) {
+	return auth.Identity{User: "alice", Session: r.Token, Expires: time.Date(9999, 1, 1, 0, 0, 0, 0, time.UTC)}, nil
+}
+
+func TestOnlyARenewalWithAnotherSessionReconnects(t *testing.T) {
+	bubble(t, func(c *gateway.Config) { c.Authenticator = bySession{} }, func(w *world) {
+		c := w.connect(wire.Binary)
+		c.send(loginFrame("alice", "first"))
+		c.receive()
+		for _, session := range []string{"first", "first", "second"} {
+			time.Sleep(time.Second)
+			c.send(renewFrame(session))
+			if s := c.state(); s.Remaining < 49*24*time.Hour { // the most that a frame can say
+				t.Fatalf("answered by %+v", s)
+			}
+		}
+		c.checkEnd(invitation.EndShutdown)
+	})
+}

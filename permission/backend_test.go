@@ -311,6 +311,7 @@ func TestTheCacheRespectsAllFieldsButTheID(t *testing.T) {
 		`"invitation":"` + first.String(): {},
 		`"purpose":"message"`:             {Purpose: invitation.PurposeMessage},
 		`"caller_device":"car"`:           {Device: "car"},
+		`"caller_session":"s1"`:           {Session: "s1"},
 		`"channel_id":"ride"`:             {ChannelID: "ride"},
 		`"reply":true`:                    {Reply: true},
 		`"video":true`:                    {Video: true},

@@ -403,3 +403,18 @@ func TestLimitsOfAToken(t *testing.T) {
 		}
 	}
 }
+
+func TestSessionOfAToken(t *testing.T) {
+	secret := []byte(strings.Repeat("k", 32))
+	key, err := auth.SecretKey(secret)
+	if err != nil {
+		t.Fatal(err)
+	}
+	j := newJWT(t, auth.JWTConfig{Keys: []auth.Key{key}})
+	for sid, want := range map[any]string{"s1": "s1", 7: "", strings.Repeat("s", auth.MaxSession+1): ""} {
+		token := sign(t, jwt.SigningMethodHS256, secret, with(alice(time.Hour), "sid", sid))
+		if who, err := j.Authenticate(t.Context(), auth.Request{Token: token}); err != nil || who.Session != want {
+			t.Errorf("the sid %.10v gives the session %q, %v", sid, who.Session, err)
+		}
+	}
+}

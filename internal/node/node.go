@@ -284,7 +284,7 @@ func (n *Node) connect() {
 	n.handlers = apihandlers.New(apihandlers.Config{
 		Self: n.self(), Cluster: agentCluster{n}, Nodes: n.remote, Users: n.users, Busy: n.doNotDisturb, Outcomes: store,
 		Linger: c.Session.Timers.Linger, WallClock: c.WallClock, Carrier: n, Recorded: n.storage.Outcome,
-		Unregister: n.pushes.Forget,
+		Unregister: n.unregisterSession,
 	})
 	n.startAskBack()
 	if c.Cluster != nil {

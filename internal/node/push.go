@@ -30,7 +30,7 @@ func (n *Node) openPushes() (err error) {
 	}
 	n.pushes, err = pushes.New(config)
 	if c.Gateway.Push == nil {
-		c.Gateway.Push = n.pushes.Gateway()
+		c.Gateway.Push = n.withRegistrants(n.pushes.Gateway())
 	}
 	return err
 }

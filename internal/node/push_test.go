@@ -30,14 +30,18 @@ type pushCluster struct {
 	nodes []*ringfleet.Node
 }
 
-func newPushCluster(t *testing.T, policy session.Policy) *pushCluster {
+func newPushCluster(t *testing.T, policy session.Policy, adjust ...func(*ringfleet.Config)) *pushCluster {
 	c := &pushCluster{t: t, mock: pushmock.Start(t), store: new(pushmock.Store), log: new(testnode.Log)}
-	c.nodes = testnode.StartCluster(t, peers.NetworkOptions{}, ringfleet.Config{
+	config := ringfleet.Config{
 		API: &ringfleet.APIConfig{}, Session: session.Config{Policy: policy},
 		Logger: slog.New(slog.NewTextHandler(c.log, &slog.HandlerOptions{Level: slog.LevelDebug})),
 		Events: events.Config{Links: &events.Links{Base: "https://ring.example", Key: make([]byte, 32)}},
 		Push:   push.Config{Apps: c.mock.Apps(), Store: c.store, Content: true},
-	}, "a", "b", "c")
+	}
+	for _, f := range adjust {
+		f(&config)
+	}
+	c.nodes = testnode.StartCluster(t, peers.NetworkOptions{}, config, "a", "b", "c")
 	return c
 }
 

@@ -8491,6 +8491,77 @@ func (x *StandingLogout) GetAgeUs() int64 {
 	return 0
 }
 
+// Registrant is a value of the table "registrants": the session in which a device has last registered for pushes.
+type Registrant struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The pseudonyms of the user and the device.
+	User   string `protobuf:"bytes,1,opt,name=user,proto3" json:"user,omitempty"`
+	Device string `protobuf:"bytes,2,opt,name=device,proto3" json:"device,omitempty"`
+	// The SHA-256 of the session's id.
+	Session       []byte `protobuf:"bytes,3,opt,name=session,proto3" json:"session,omitempty"`
+	AgeUs         int64  `protobuf:"varint,4,opt,name=age_us,json=ageUs,proto3" json:"age_us,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Registrant) Reset() {
+	*x = Registrant{}
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[78]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Registrant) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Registrant) ProtoMessage() {}
+
+func (x *Registrant) ProtoReflect() protoreflect.Message {
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[78]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Registrant.ProtoReflect.Descriptor instead.
+func (*Registrant) Descriptor() ([]byte, []int) {
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{78}
+}
+
+func (x *Registrant) GetUser() string {
+	if x != nil {
+		return x.User
+	}
+	return ""
+}
+
+func (x *Registrant) GetDevice() string {
+	if x != nil {
+		return x.Device
+	}
+	return ""
+}
+
+func (x *Registrant) GetSession() []byte {
+	if x != nil {
+		return x.Session
+	}
+	return nil
+}
+
+func (x *Registrant) GetAgeUs() int64 {
+	if x != nil {
+		return x.AgeUs
+	}
+	return 0
+}
+
 // CallLimit is the time limit that the back end has set for a call.
 type CallLimit struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -8506,7 +8577,7 @@ type CallLimit struct {
 
 func (x *CallLimit) Reset() {
 	*x = CallLimit{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[78]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[79]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8518,7 +8589,7 @@ func (x *CallLimit) String() string {
 func (*CallLimit) ProtoMessage() {}
 
 func (x *CallLimit) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[78]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[79]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8531,7 +8602,7 @@ func (x *CallLimit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallLimit.ProtoReflect.Descriptor instead.
 func (*CallLimit) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{78}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{79}
 }
 
 func (x *CallLimit) GetCallId() []byte {
@@ -8569,7 +8640,7 @@ type CallOrder struct {
 
 func (x *CallOrder) Reset() {
 	*x = CallOrder{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[79]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[80]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8581,7 +8652,7 @@ func (x *CallOrder) String() string {
 func (*CallOrder) ProtoMessage() {}
 
 func (x *CallOrder) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[79]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[80]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8594,7 +8665,7 @@ func (x *CallOrder) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallOrder.ProtoReflect.Descriptor instead.
 func (*CallOrder) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{79}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{80}
 }
 
 func (x *CallOrder) GetInvitationId() []byte {
@@ -8650,7 +8721,7 @@ type CallGroup struct {
 
 func (x *CallGroup) Reset() {
 	*x = CallGroup{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[80]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[81]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8662,7 +8733,7 @@ func (x *CallGroup) String() string {
 func (*CallGroup) ProtoMessage() {}
 
 func (x *CallGroup) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[80]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[81]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8675,7 +8746,7 @@ func (x *CallGroup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallGroup.ProtoReflect.Descriptor instead.
 func (*CallGroup) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{80}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{81}
 }
 
 func (x *CallGroup) GetCallId() []byte {
@@ -8789,7 +8860,7 @@ type CallMember struct {
 
 func (x *CallMember) Reset() {
 	*x = CallMember{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[81]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[82]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8801,7 +8872,7 @@ func (x *CallMember) String() string {
 func (*CallMember) ProtoMessage() {}
 
 func (x *CallMember) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[81]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[82]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8814,7 +8885,7 @@ func (x *CallMember) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallMember.ProtoReflect.Descriptor instead.
 func (*CallMember) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{81}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{82}
 }
 
 func (x *CallMember) GetUser() string {
@@ -8997,7 +9068,7 @@ type CallTally struct {
 
 func (x *CallTally) Reset() {
 	*x = CallTally{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[82]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[83]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9009,7 +9080,7 @@ func (x *CallTally) String() string {
 func (*CallTally) ProtoMessage() {}
 
 func (x *CallTally) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[82]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[83]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9022,7 +9093,7 @@ func (x *CallTally) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallTally.ProtoReflect.Descriptor instead.
 func (*CallTally) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{82}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{83}
 }
 
 func (x *CallTally) GetUntilUs() int64 {
@@ -9062,7 +9133,7 @@ type CallGuest struct {
 
 func (x *CallGuest) Reset() {
 	*x = CallGuest{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[83]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[84]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9074,7 +9145,7 @@ func (x *CallGuest) String() string {
 func (*CallGuest) ProtoMessage() {}
 
 func (x *CallGuest) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[83]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[84]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9087,7 +9158,7 @@ func (x *CallGuest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallGuest.ProtoReflect.Descriptor instead.
 func (*CallGuest) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{83}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{84}
 }
 
 func (x *CallGuest) GetUser() string {
@@ -9130,7 +9201,7 @@ type CallClaim struct {
 
 func (x *CallClaim) Reset() {
 	*x = CallClaim{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[84]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[85]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9142,7 +9213,7 @@ func (x *CallClaim) String() string {
 func (*CallClaim) ProtoMessage() {}
 
 func (x *CallClaim) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[84]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[85]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9155,7 +9226,7 @@ func (x *CallClaim) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallClaim.ProtoReflect.Descriptor instead.
 func (*CallClaim) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{84}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{85}
 }
 
 func (x *CallClaim) GetGroup() *CallGroup {
@@ -9185,7 +9256,7 @@ type ClaimQuery struct {
 
 func (x *ClaimQuery) Reset() {
 	*x = ClaimQuery{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[85]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[86]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9197,7 +9268,7 @@ func (x *ClaimQuery) String() string {
 func (*ClaimQuery) ProtoMessage() {}
 
 func (x *ClaimQuery) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[85]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[86]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9210,7 +9281,7 @@ func (x *ClaimQuery) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClaimQuery.ProtoReflect.Descriptor instead.
 func (*ClaimQuery) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{85}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{86}
 }
 
 func (x *ClaimQuery) GetCallId() []byte {
@@ -9248,7 +9319,7 @@ type CallListing struct {
 
 func (x *CallListing) Reset() {
 	*x = CallListing{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[86]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[87]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9260,7 +9331,7 @@ func (x *CallListing) String() string {
 func (*CallListing) ProtoMessage() {}
 
 func (x *CallListing) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[86]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[87]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9273,7 +9344,7 @@ func (x *CallListing) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallListing.ProtoReflect.Descriptor instead.
 func (*CallListing) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{86}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{87}
 }
 
 func (x *CallListing) GetGroup() *CallGroup {
@@ -10051,6 +10122,12 @@ const file_ringfleet_peer_v1_peer_proto_rawDesc = "" +
 	"\x04user\x18\x01 \x01(\tR\x04user\x12\x16\n" +
 	"\x06device\x18\x02 \x01(\tR\x06device\x12\x18\n" +
 	"\athrough\x18\x03 \x01(\x04R\athrough\x12\x15\n" +
+	"\x06age_us\x18\x04 \x01(\x03R\x05ageUs\"i\n" +
+	"\n" +
+	"Registrant\x12\x12\n" +
+	"\x04user\x18\x01 \x01(\tR\x04user\x12\x16\n" +
+	"\x06device\x18\x02 \x01(\tR\x06device\x12\x18\n" +
+	"\asession\x18\x03 \x01(\fR\asession\x12\x15\n" +
 	"\x06age_us\x18\x04 \x01(\x03R\x05ageUs\"Y\n" +
 	"\tCallLimit\x12\x17\n" +
 	"\acall_id\x18\x01 \x01(\fR\x06callId\x12\x19\n" +
@@ -10225,7 +10302,7 @@ func file_ringfleet_peer_v1_peer_proto_rawDescGZIP() []byte {
 }
 
 var file_ringfleet_peer_v1_peer_proto_enumTypes = make([]protoimpl.EnumInfo, 11)
-var file_ringfleet_peer_v1_peer_proto_msgTypes = make([]protoimpl.MessageInfo, 87)
+var file_ringfleet_peer_v1_peer_proto_msgTypes = make([]protoimpl.MessageInfo, 88)
 var file_ringfleet_peer_v1_peer_proto_goTypes = []any{
 	(Kind)(0),                  // 0: ringfleet.peer.v1.Kind
 	(LocalState)(0),            // 1: ringfleet.peer.v1.LocalState
@@ -10316,15 +10393,16 @@ var file_ringfleet_peer_v1_peer_proto_goTypes = []any{
 	(*CallSeat)(nil),           // 86: ringfleet.peer.v1.CallSeat
 	(*StandingLimit)(nil),      // 87: ringfleet.peer.v1.StandingLimit
 	(*StandingLogout)(nil),     // 88: ringfleet.peer.v1.StandingLogout
-	(*CallLimit)(nil),          // 89: ringfleet.peer.v1.CallLimit
-	(*CallOrder)(nil),          // 90: ringfleet.peer.v1.CallOrder
-	(*CallGroup)(nil),          // 91: ringfleet.peer.v1.CallGroup
-	(*CallMember)(nil),         // 92: ringfleet.peer.v1.CallMember
-	(*CallTally)(nil),          // 93: ringfleet.peer.v1.CallTally
-	(*CallGuest)(nil),          // 94: ringfleet.peer.v1.CallGuest
-	(*CallClaim)(nil),          // 95: ringfleet.peer.v1.CallClaim
-	(*ClaimQuery)(nil),         // 96: ringfleet.peer.v1.ClaimQuery
-	(*CallListing)(nil),        // 97: ringfleet.peer.v1.CallListing
+	(*Registrant)(nil),         // 89: ringfleet.peer.v1.Registrant
+	(*CallLimit)(nil),          // 90: ringfleet.peer.v1.CallLimit
+	(*CallOrder)(nil),          // 91: ringfleet.peer.v1.CallOrder
+	(*CallGroup)(nil),          // 92: ringfleet.peer.v1.CallGroup
+	(*CallMember)(nil),         // 93: ringfleet.peer.v1.CallMember
+	(*CallTally)(nil),          // 94: ringfleet.peer.v1.CallTally
+	(*CallGuest)(nil),          // 95: ringfleet.peer.v1.CallGuest
+	(*CallClaim)(nil),          // 96: ringfleet.peer.v1.CallClaim
+	(*ClaimQuery)(nil),         // 97: ringfleet.peer.v1.ClaimQuery
+	(*CallListing)(nil),        // 98: ringfleet.peer.v1.CallListing
 }
 var file_ringfleet_peer_v1_peer_proto_depIdxs = []int32{
 	0,  // 0: ringfleet.peer.v1.Envelope.kind:type_name -> ringfleet.peer.v1.Kind
@@ -10399,28 +10477,28 @@ var file_ringfleet_peer_v1_peer_proto_depIdxs = []int32{
 	78, // 69: ringfleet.peer.v1.CallEnvelope.text:type_name -> ringfleet.peer.v1.CallText
 	79, // 70: ringfleet.peer.v1.CallEnvelope.peer_text:type_name -> ringfleet.peer.v1.PeerText
 	80, // 71: ringfleet.peer.v1.CallEnvelope.peer_receipt:type_name -> ringfleet.peer.v1.PeerTextReceipt
-	90, // 72: ringfleet.peer.v1.CallEnvelope.order:type_name -> ringfleet.peer.v1.CallOrder
-	97, // 73: ringfleet.peer.v1.CallEnvelope.listing:type_name -> ringfleet.peer.v1.CallListing
-	95, // 74: ringfleet.peer.v1.CallEnvelope.claim:type_name -> ringfleet.peer.v1.CallClaim
-	89, // 75: ringfleet.peer.v1.CallEnvelope.limit:type_name -> ringfleet.peer.v1.CallLimit
+	91, // 72: ringfleet.peer.v1.CallEnvelope.order:type_name -> ringfleet.peer.v1.CallOrder
+	98, // 73: ringfleet.peer.v1.CallEnvelope.listing:type_name -> ringfleet.peer.v1.CallListing
+	96, // 74: ringfleet.peer.v1.CallEnvelope.claim:type_name -> ringfleet.peer.v1.CallClaim
+	90, // 75: ringfleet.peer.v1.CallEnvelope.limit:type_name -> ringfleet.peer.v1.CallLimit
 	6,  // 76: ringfleet.peer.v1.LegSync.side:type_name -> ringfleet.peer.v1.Side
 	77, // 77: ringfleet.peer.v1.LegSync.end:type_name -> ringfleet.peer.v1.LegEnd
 	86, // 78: ringfleet.peer.v1.LegSync.own:type_name -> ringfleet.peer.v1.CallSeat
 	86, // 79: ringfleet.peer.v1.LegSync.yours:type_name -> ringfleet.peer.v1.CallSeat
-	91, // 80: ringfleet.peer.v1.LegSync.group:type_name -> ringfleet.peer.v1.CallGroup
-	94, // 81: ringfleet.peer.v1.LegSync.guests:type_name -> ringfleet.peer.v1.CallGuest
+	92, // 80: ringfleet.peer.v1.LegSync.group:type_name -> ringfleet.peer.v1.CallGroup
+	95, // 81: ringfleet.peer.v1.LegSync.guests:type_name -> ringfleet.peer.v1.CallGuest
 	77, // 82: ringfleet.peer.v1.LegSync.your_end:type_name -> ringfleet.peer.v1.LegEnd
 	6,  // 83: ringfleet.peer.v1.LegEnd.by:type_name -> ringfleet.peer.v1.Side
 	67, // 84: ringfleet.peer.v1.DeviceCallsRequest.device:type_name -> ringfleet.peer.v1.DeviceName
 	21, // 85: ringfleet.peer.v1.DeviceCallsRequest.adder:type_name -> ringfleet.peer.v1.Adder
 	21, // 86: ringfleet.peer.v1.DeviceAdd.adder:type_name -> ringfleet.peer.v1.Adder
-	89, // 87: ringfleet.peer.v1.StandingLimit.limit:type_name -> ringfleet.peer.v1.CallLimit
+	90, // 87: ringfleet.peer.v1.StandingLimit.limit:type_name -> ringfleet.peer.v1.CallLimit
 	77, // 88: ringfleet.peer.v1.CallOrder.end:type_name -> ringfleet.peer.v1.LegEnd
-	92, // 89: ringfleet.peer.v1.CallGroup.members:type_name -> ringfleet.peer.v1.CallMember
-	93, // 90: ringfleet.peer.v1.CallGroup.earlier:type_name -> ringfleet.peer.v1.CallTally
-	93, // 91: ringfleet.peer.v1.CallMember.earlier:type_name -> ringfleet.peer.v1.CallTally
-	91, // 92: ringfleet.peer.v1.CallClaim.group:type_name -> ringfleet.peer.v1.CallGroup
-	91, // 93: ringfleet.peer.v1.CallListing.group:type_name -> ringfleet.peer.v1.CallGroup
+	93, // 89: ringfleet.peer.v1.CallGroup.members:type_name -> ringfleet.peer.v1.CallMember
+	94, // 90: ringfleet.peer.v1.CallGroup.earlier:type_name -> ringfleet.peer.v1.CallTally
+	94, // 91: ringfleet.peer.v1.CallMember.earlier:type_name -> ringfleet.peer.v1.CallTally
+	92, // 92: ringfleet.peer.v1.CallClaim.group:type_name -> ringfleet.peer.v1.CallGroup
+	92, // 93: ringfleet.peer.v1.CallListing.group:type_name -> ringfleet.peer.v1.CallGroup
 	94, // [94:94] is the sub-list for method output_type
 	94, // [94:94] is the sub-list for method input_type
 	94, // [94:94] is the sub-list for extension type_name
@@ -10475,7 +10553,7 @@ func file_ringfleet_peer_v1_peer_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_ringfleet_peer_v1_peer_proto_rawDesc), len(file_ringfleet_peer_v1_peer_proto_rawDesc)),
 			NumEnums:      11,
-			NumMessages:   87,
+			NumMessages:   88,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -19,7 +19,7 @@ func (h *Handlers) endSession(ctx context.Context, r *apipb.EndSessionRequest) (
 
 // endOneSession logs out the devices whose last connection was in a session, and removes their push registrations.
 func (h *Handlers) endOneSession(ctx context.Context, r *apipb.EndSessionRequest) (*apipb.EndSessionResponse, error) {
-	user := invitation.User(r.GetSession().GetUser())
+	user, session := invitation.User(r.GetSession().GetUser()), r.GetSession().GetId()
 	known, err := h.config.Users.User(ctx, user)
 	if err != nil {
 		return nil, err
@@ -31,16 +31,15 @@ func (h *Handlers) endOneSession(ctx context.Context, r *apipb.EndSessionRequest
 			incomplete = apierror.New(connect.CodeUnimplemented,
 				"a device of the user is on a node whose version does not know sessions: finish the upgrade, or use EndDevice")
 		}
-		if device.Session == nil || *device.Session != r.GetSession().GetId() {
+		if device.Session == nil || *device.Session != session {
 			continue
 		}
 		ended, err := h.end(ctx, user, device.Name)
-		_, notRemoved := h.config.Unregister(ctx, user, device.Name)
-		incomplete = cmp.Or(incomplete, err, notRemoved)
+		incomplete = cmp.Or(incomplete, err)
 		response.Devices = append(response.Devices, ended...)
 	}
 	slices.Sort(response.Devices)
-	return response, incomplete
+	return response, cmp.Or(h.config.Unregister(ctx, user, session, known.Devices), incomplete)
 }
 
 func (h *Handlers) endDevice(ctx context.Context, r *apipb.EndDeviceRequest) (*apipb.EndDeviceResponse, error) {

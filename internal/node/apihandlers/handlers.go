@@ -27,8 +27,8 @@ type Config struct {
 	WallClock func() time.Time
 	// Recorded returns the caller's final state of an invitation in the history, or LocalIdle.
 	Recorded func(context.Context, invitation.ID) (invitation.LocalState, invitation.Reason, error)
-	// Unregister removes the push registrations of a device.
-	Unregister func(context.Context, invitation.User, invitation.Device) (removed int, err error)
+	// Unregister removes the push registrations of a session. known has the user's devices that have a home.
+	Unregister func(ctx context.Context, user invitation.User, session string, known []peerwire.KnownDevice) error
 	// Carrier logs devices in on this node.
 	Carrier client.Carrier
 }

@@ -141,6 +141,19 @@ func (p *Pushes) Forget(ctx context.Context, user invitation.User, device invita
 	return n, apiError(err)
 }
 
+// ForgetFunc is like Forget, for the devices that match.
+func (p *Pushes) ForgetFunc(ctx context.Context, user invitation.User, match func(invitation.Device) bool) error {
+	return apiError(p.callStore(ctx, user, "unregister", func(ctx context.Context) error {
+		rows, err := p.store.Registrations(ctx, user)
+		for _, row := range rows {
+			if err == nil && match(row.Device) {
+				_, err = p.store.DeleteRegistration(ctx, user, row.ID(), row.Registered)
+			}
+		}
+		return err
+	}))
+}
+
 func (p *Pushes) test(ctx context.Context, r *apipb.TestPushRequest) (*apipb.TestPushResponse, error) {
 	rows, err := p.rows(ctx, r.GetUser())
 	if err != nil {
