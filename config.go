@@ -17,6 +17,7 @@ import (
 	"github.com/ringfleet/ringfleet/events"
 	"github.com/ringfleet/ringfleet/gateway"
 	"github.com/ringfleet/ringfleet/gateway/auth"
+	"github.com/ringfleet/ringfleet/ice"
 	"github.com/ringfleet/ringfleet/internal/telemetry/logsample"
 	"github.com/ringfleet/ringfleet/internal/telemetry/observe"
 	"github.com/ringfleet/ringfleet/internal/tokenfile"
@@ -39,8 +40,14 @@ type Config struct {
 	// [*invitation.Refusal] with a reason for the caller. For any other error the caller receives UNAVAILABLE. By default
 	// every user may invite every other user.
 	MayInvite func(ctx context.Context, caller, callee invitation.User) (bool, error)
-	// Decide replaces MayInvite. It also learns what the question is about, and can give a call a time limit.
+	// Decide replaces MayInvite. It also learns what the question is about, and who would meet in a group call. It can
+	// give a call a time limit, and bound the number of calls of a brand.
 	Decide func(context.Context, invitation.Question) (invitation.Decision, error)
+	// HookTimeout is how long MayInvite, Decide and OnConnection may take. The default is 5 s.
+	HookTimeout time.Duration
+	// AllowUndecided lets a call ring if MayInvite or Decide fails or is too late. By default the caller receives
+	// UNAVAILABLE.
+	AllowUndecided bool
 	// MultiDevice allows a user several devices: all of them ring, and the first one to accept gets the call. By default a
 	// new login logs the user's other device out.
 	MultiDevice bool
@@ -109,8 +116,8 @@ type Config struct {
 	// cluster need the same settings.
 	Events events.Config
 	// Store keeps push registrations, do-not-disturb and history across restarts; see package [store]. All nodes of a
-	// cluster need the same database. No call, login or readiness waits for it, and the node does not close it. The
-	// default is none.
+	// cluster need the same database. Only a call with [invitation.Places] waits for it, and the node does not close
+	// it. The default is none.
 	Store *store.Store
 	// HistoryRetention enables the history of calls in Store, and is how long a call stays there: a minute or more. All
 	// nodes of a cluster need the same value. The default, 0, is no history. If the store remembers a longer retention,
@@ -134,6 +141,9 @@ type Config struct {
 	// Push wakes the devices of a callee with push notifications; see package [push]. It needs Events.Links, and a store
 	// for the registrations. The default is to send none. All nodes of a cluster need the same settings.
 	Push push.Config
+	// TURN names the STUN and TURN servers that apps get for their media, and signs short-lived credentials for them.
+	// Without a TURN server, calls between some networks have no sound. The default is no servers.
+	TURN ice.Config
 	// LiveKit gives each answered call a room on a LiveKit server, and each member a token for it. The default is none.
 	// All nodes of a cluster need the same settings.
 	LiveKit *LiveKitConfig

@@ -19,7 +19,7 @@ import (
 	"github.com/ringfleet/ringfleet/store"
 )
 
-// brand is a back end that allows two calls at a time.
+// brand is a back end that reserves one of two places in may-invite, and releases it at an event.
 type brand struct {
 	mu     sync.Mutex
 	places map[string]bool

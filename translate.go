@@ -8,6 +8,7 @@ import (
 
 	"github.com/ringfleet/ringfleet/actors/homes"
 	"github.com/ringfleet/ringfleet/gateway"
+	"github.com/ringfleet/ringfleet/ice"
 	"github.com/ringfleet/ringfleet/internal/node"
 	"github.com/ringfleet/ringfleet/internal/telemetry/tracing"
 	"github.com/ringfleet/ringfleet/invitation/session"
@@ -23,12 +24,15 @@ func (c Config) resolve() (Config, error) {
 		same("Authenticator", &c.Authenticator, "Gateway.Authenticator", &c.Gateway.Authenticator),
 		same("MayInvite", &c.MayInvite, "Gateway.MayInvite", &c.Gateway.MayInvite),
 		same("Decide", &c.Decide, "Gateway.Decide", &c.Gateway.Decide),
+		same("HookTimeout", &c.HookTimeout, "Gateway.HookTimeout", &c.Gateway.HookTimeout),
+		same("AllowUndecided", &c.AllowUndecided, "Gateway.AllowUndecided", &c.Gateway.AllowUndecided),
 		same("Limits", &c.Limits, "Gateway.Limits", &c.Gateway.Limits),
 		same("OnConnection", &c.OnConnection, "Gateway.OnConnection", &c.Gateway.OnConnection),
 		same("Refresh", &c.Refresh, "Gateway.Refresh", &c.Gateway.Refresh),
 		same("PeerMessages", &c.PeerMessages, "Gateway.PeerMessages", &c.Gateway.PeerMessages),
 		same("Origins", &c.Origins, "Gateway.Origins", &c.Gateway.Origins),
 		same("Timers", &c.Timers, "Session.Timers", &c.Session.Timers),
+		c.resolveTURN(),
 	}
 	if c.API != nil {
 		api := *c.API // the caller's struct must not change
@@ -43,6 +47,25 @@ func (c Config) resolve() (Config, error) {
 		c.Cluster, errs = &cluster, append(errs, err)
 	}
 	return c, errors.Join(errs...)
+}
+
+// resolveTURN makes the gateway hand out the servers of c.TURN.
+func (c *Config) resolveTURN() error {
+	if reflect.ValueOf(c.TURN).IsZero() {
+		return nil
+	}
+	if c.Gateway.ICE != nil || c.Gateway.FetchICE != nil {
+		return errors.New("ringfleet: TURN and Gateway.ICE or Gateway.FetchICE are both set: set only TURN")
+	}
+	servers, err := ice.New(c.TURN)
+	if err != nil {
+		return fmt.Errorf("ringfleet: TURN: %w", err)
+	}
+	c.Gateway.ICE = servers.Configuration
+	if c.TURN.Hook != nil {
+		c.Gateway.FetchICE = servers.Fetch
+	}
+	return nil
 }
 
 // same sets two equivalent fields to the value of the one that is set.

@@ -6,8 +6,7 @@
 // A hosted service issues its own credentials. They come from [Config.Fixed], or from a back end:
 //
 //	hook, err := ice.NewHook(ice.HookConfig{URL: "https://api.example.com/turn", Secrets: secrets})
-//	servers, err := ice.New(ice.Config{Hook: hook})
-//	config.Gateway.FetchICE = servers.Fetch
+//	node, err := ringfleet.Start(ringfleet.Config{TURN: ice.Config{Hook: hook}, …})
 package ice
 
 import (

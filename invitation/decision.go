@@ -1,6 +1,9 @@
 package invitation
 
-import "time"
+import (
+	"iter"
+	"time"
+)
 
 // MaxTimeLimit is the longest time limit of a call.
 const MaxTimeLimit = 30 * 24 * time.Hour
@@ -54,6 +57,37 @@ type Question struct {
 	ByAPI bool
 }
 
+// Pairs returns the users who would meet if the question is allowed: Callee with Caller, and with each other member of
+// Call. It has each pair in both orders, so a block list needs one lookup for each. With Entering it has Caller only if
+// Caller is still a member.
+func (q Question) Pairs() iter.Seq2[User, User] {
+	return func(yield func(User, User) bool) {
+		meet := func(other User) bool { return yield(q.Callee, other) && yield(other, q.Callee) }
+		meetsCaller := q.Call == nil || !q.Entering
+		if meetsCaller && !meet(q.Caller) {
+			return
+		}
+		if q.Call == nil {
+			return
+		}
+		for _, m := range q.Call.Members {
+			met := meetsCaller && m.User == q.Caller
+			if !met && m.User != q.Callee && !meet(m.User) {
+				return
+			}
+		}
+	}
+}
+
+// Places is the number of calls that a key may have at a time, on all nodes together. A call takes its place when it
+// begins to ring, and keeps it through transfers and adds. It needs a node with a history; see docs/backends/limits.md.
+type Places struct {
+	// Key names whose calls are counted together, for example a brand or a user. It must not be empty.
+	Key string
+	// Max is the number of places. With 0 no call is allowed.
+	Max int
+}
+
 // Decision is the answer to a [Question].
 type Decision struct {
 	Allow bool
@@ -65,4 +99,7 @@ type Decision struct {
 	// Final marks a refusal that also stops Caller's texts to Callee. Use it for a block list. After any other refusal
 	// the node asks again; see [Question.Reply]. Final applies also if the hook returns a [*Refusal].
 	Final bool
+	// Places, if set, refuses the call with the cause [PlacesTaken] unless the key has a place left. It applies only to
+	// PurposeCall.
+	Places Places
 }

@@ -109,6 +109,7 @@ const (
 const (
 	NodeBusy       Cause = "NODE_BUSY"
 	HookUndecided  Cause = "HOOK_UNDECIDED"
+	PlacesTaken    Cause = "PLACES_TAKEN"
 	NodeRecovering Cause = "NODE_RECOVERING"
 )
 
@@ -262,6 +263,10 @@ var Causes = []CauseRow{
 	{
 		NotRinging, "FORBIDDEN", "the user to whom the call was transferred has declined it already, or has an app " +
 			"without groups", "stay in the call, or transfer it to another user",
+	},
+	{
+		PlacesTaken, "FORBIDDEN", "the deployment allows only a number of such calls at a time, and has reached it",
+		"call again when another call has ended",
 	},
 	{NodeBusy, "OVERLOADED or UNAVAILABLE", "the node is overloaded", "retry after the given time"},
 	{HookUndecided, "UNAVAILABLE", "the deployment's check of who may invite whom failed", "retry after the given time"},

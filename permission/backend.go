@@ -67,6 +67,8 @@ type question struct {
 	InProgress bool            `json:"in_progress,omitempty"`
 	Entering   bool            `json:"entering,omitempty"`
 	Call       *group          `json:"call,omitempty"`
+	// Pairs is a pointer, so that a question can be the key of a map.
+	Pairs *[][2]invitation.User `json:"pairs,omitempty"`
 
 	Purpose    invitation.Purpose `json:"purpose,omitempty"`
 	Reply      bool               `json:"reply,omitempty"`
@@ -93,6 +95,12 @@ func questionOf(about invitation.Question) question {
 		Purpose: about.Purpose, Device: about.Device, ChannelID: about.ChannelID, Video: about.Video, ByAPI: about.ByAPI,
 		Reply: about.Reply, Returned: about.Returned, Group: about.Group, Session: about.Session,
 	}
+	if about.Purpose != "" { // the questions of MayInvite have only the two users
+		q.Pairs = new([][2]invitation.User{})
+		for user, other := range about.Pairs() {
+			*q.Pairs = append(*q.Pairs, [2]invitation.User{user, other})
+		}
+	}
 	if !about.ID.IsZero() {
 		q.Invitation = about.ID.String()
 	}
@@ -105,12 +113,15 @@ func questionOf(about invitation.Question) question {
 	return q
 }
 
-// MayInvite is [Backend.Decide] for gateway.Config.MayInvite. It cannot pass a time limit on, so it refuses a call that
-// has one. Its questions have only the two users, and its refusals are never final.
+// MayInvite is [Backend.Decide] for gateway.Config.MayInvite. It cannot pass a time limit or places on, so it refuses a
+// call that has them. Its questions have only the two users, and its refusals are never final.
 func (b *Backend) MayInvite(ctx context.Context, caller, callee invitation.User) (bool, error) {
 	d, err := b.Decide(ctx, invitation.Question{Caller: caller, Callee: callee})
 	if d.MaxTalk != 0 {
 		return false, &invitation.Refusal{Message: "max_talk_ms needs a node with Config.Decide instead of MayInvite"}
+	}
+	if d.Places != (invitation.Places{}) {
+		return false, &invitation.Refusal{Message: "call_places needs a node with Config.Decide instead of MayInvite"}
 	}
 	return d.Allow, err
 }
@@ -122,6 +133,7 @@ func (b *Backend) Decide(ctx context.Context, about invitation.Question) (invita
 	q := questionOf(about)
 	key := q
 	key.Invitation, key.Group = "", "" // otherwise no answer could serve a second call
+	key.Pairs = nil
 	if a, ok := b.answers.get(key, time.Now()); ok {
 		return a.verdict()
 	}

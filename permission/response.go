@@ -24,6 +24,7 @@ type answer struct {
 	message string
 	maxTalk time.Duration
 	maxStay time.Duration
+	places  invitation.Places
 }
 
 // verdict converts an answer to the results of Decide.
@@ -31,7 +32,9 @@ func (a answer) verdict() (invitation.Decision, error) {
 	if !a.allow && (a.cause != "" || a.message != "") {
 		return invitation.Decision{Final: a.final}, &invitation.Refusal{Cause: a.cause, Message: a.message}
 	}
-	return invitation.Decision{Allow: a.allow, MaxTalk: a.maxTalk, MaxStay: a.maxStay, Final: a.final}, nil
+	return invitation.Decision{
+		Allow: a.allow, MaxTalk: a.maxTalk, MaxStay: a.maxStay, Final: a.final, Places: a.places,
+	}, nil
 }
 
 // read reads and parses a response. A response that allows the call must be well-formed and have a 2xx status. A
@@ -59,7 +62,7 @@ func read(response *http.Response) (answer, error) {
 	case !b.yes || !json.Valid(text):
 		return answer{}, errors.New(`the answer: want {"allow": true} or {"allow": false}`)
 	}
-	return answer{allow: true, maxTalk: b.maxTalk, maxStay: b.maxStay}, nil
+	return answer{allow: true, maxTalk: b.maxTalk, maxStay: b.maxStay, places: b.places}, nil
 }
 
 // body has what [scan] has found in a response.
@@ -68,6 +71,7 @@ type body struct {
 	cause, message string
 	maxTalk        time.Duration
 	maxStay        time.Duration
+	places         invitation.Places
 }
 
 // scan reads the fields of a JSON object up to the first error. It skips a cause or a message that is not a string.
@@ -96,6 +100,8 @@ func scan(text []byte) (b body) {
 			b.maxTalk = limitOf(value)
 		case "max_stay_ms", "maxstayms":
 			b.maxStay = limitOf(value)
+		case "call_places", "callplaces":
+			b.places = placesOf(value)
 		default:
 			if talkName.MatchString(name) {
 				b.maxTalk = invalidLimit
@@ -127,6 +133,20 @@ func limitOf(value any) time.Duration {
 		return invalidLimit
 	}
 	return time.Duration(min(math.Ceil(ms), float64(invitation.MaxTimeLimit.Milliseconds()))) * time.Millisecond
+}
+
+// placesOf converts the value of call_places. A malformed value has a negative Max, which refuses the call.
+func placesOf(value any) invitation.Places {
+	if value == nil {
+		return invitation.Places{}
+	}
+	fields, _ := value.(map[string]any)
+	key, _ := fields["key"].(string)
+	limit, isNumber := fields["max"].(float64)
+	if key == "" || !isNumber || limit != math.Floor(limit) {
+		return invitation.Places{Max: -1}
+	}
+	return invitation.Places{Key: key, Max: int(min(max(limit, -1), math.MaxInt32))}
 }
 
 // isNo reports whether a JSON value is false, or a value that databases and scripting languages write for false.

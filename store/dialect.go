@@ -89,6 +89,9 @@ func userLock(user invitation.User) lock { return namedLock(lockClass+2, string(
 // subjectLock is the lock of a team or a group call.
 func subjectLock(name string) lock { return namedLock(lockClass+5, name) }
 
+// placesLock is the lock of a key's places.
+func placesLock(key string) lock { return namedLock(lockClass+6, key) }
+
 func namedLock(class int32, name string) lock {
 	h := fnv.New32a()
 	_, _ = h.Write([]byte(name)) // never fails

@@ -49,6 +49,8 @@ func (s *Store) Expire(ctx context.Context, now time.Time, retention time.Durati
 		{"ringfleet_logouts", "user_id, device", "ordered_at < $1", []any{now.Add(-LogoutLifetime).UnixMilli()}},
 		{"ringfleet_logouts", "user_id, device", orderedBeforeErasure("ringfleet_logouts"), nil},
 		{"ringfleet_erasures", "user_hash", "erased_at < $1", []any{settled.UnixMilli()}},
+		{"ringfleet_places", placeKey, expiredPlace, []any{nowMs}},
+		{"ringfleet_place_keys", "key_hash", expiredPlaceKey, []any{now.Add(-placeKeep).UnixMilli()}},
 		// Nodes trim and count their own backlogs long before. This rule is for a receiver that no node has any longer.
 		{"ringfleet_backlog", backlogKey, "expires_at < $1", []any{settled.UnixMilli()}},
 	}

@@ -25,6 +25,7 @@ func newLimits() limits {
 		opMarkSeen:          {fair.New(2), bulk, limited},
 		opBacklog:           {fair.New(3), bulk, limited},
 		opDrafts:            {bulk, limited},
+		opPlaces:            {fair.New(4), limited},
 		opErase:             {deletes, bulk, limited},
 		opExpire:            {deletes, bulk, limited},
 	}

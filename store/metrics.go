@@ -22,6 +22,7 @@ const (
 	opMarkSeen          operation = "mark_seen"
 	opBacklog           operation = "backlog"
 	opDrafts            operation = "drafts"
+	opPlaces            operation = "places"
 	opErase             operation = "erase"
 	opExpire            operation = "expire"
 )
@@ -45,7 +46,7 @@ func newMetrics() *metrics {
 	}
 	for _, op := range []operation{
 		opCheck, opReadRegistrations, opWriteRegistration, opReadHistory, opWriteHistory, opDoNotDisturb, opErase, opExpire,
-		opOrders, opMarkSeen, opBacklog, opDrafts,
+		opOrders, opMarkSeen, opBacklog, opDrafts, opPlaces,
 	} {
 		m.duration.WithLabelValues(string(op))
 		m.errors.WithLabelValues(string(op))

@@ -122,6 +122,7 @@ func fillSample(t *testing.T, s *store.Store) {
 		})
 	}
 	add(t, s, sampleEarlyCall)
+	takesPlace(t, s, ring("sample"), 1, sampleTime(0))                                        // from format 11 on
 	group := &invitation.GroupCall{ID: invitation.ID{0, 6, 6}, Caller: "gina", Callee: "hal"} // from format 4 on
 	for _, e := range []*invitation.Event{
 		into(group, ended("added", "gina", "ivy", invitation.Accepted, 0)), memberLeft(group, "ivy", 1, 40, true),
@@ -275,29 +276,34 @@ func testSamples(t *testing.T, fresh database) {
 		} else {
 			must(t, os.WriteFile(d.location, data, 0o600))
 		}
-		checkSample(t, d.open(t))
+		s := d.open(t)
+		checkSample(t, s)
+		if format >= 11 {
+			same(t, "a second call with one place", takesPlace(t, s, ring("other"), 1, sampleTime(1)), false)
+			same(t, "the call that has the place", takesPlace(t, s, ring("sample"), 1, sampleTime(1)), true)
+		}
 		if format >= 10 {
-			checkSampleMediaTimes(t, d.open(t))
+			checkSampleMediaTimes(t, s)
 		}
 		if format >= 9 {
-			same(t, "calls after a deletion", len(ownLog(t, d.open(t), store.Query{User: "bob"})), 0)
+			same(t, "calls after a deletion", len(ownLog(t, s, store.Query{User: "bob"})), 0)
 			checkGuards(t, d)
 		}
 		if format >= 8 {
-			same(t, "members", members(t, d.open(t), "patient"), "patient/Pat>desk/Desk Desk Doc")
+			same(t, "members", members(t, s, "patient"), "patient/Pat>desk/Desk Desk Doc")
 		}
 		if format >= 7 {
-			checkSampleQuality(t, d.open(t))
+			checkSampleQuality(t, s)
 		}
 		if format >= 6 {
-			checkSampleLimitAndLogout(t, d.open(t))
+			checkSampleLimitAndLogout(t, s)
 		}
 		if format >= 4 {
-			same(t, "a stay", talks(t, d.open(t), "ivy"), "added=40~")
-			same(t, "an add", talks(t, d.open(t), "gina"), "")
+			same(t, "a stay", talks(t, s, "ivy"), "added=40~")
+			same(t, "an add", talks(t, s, "gina"), "")
 		}
 		if format >= 5 {
-			records, err := d.open(t).History(t.Context(), store.Query{User: "jon"})
+			records, err := s.History(t.Context(), store.Query{User: "jon"})
 			if err != nil || len(records) != 1 {
 				t.Fatalf("a corrected stay: %+v, %v", records, err)
 			}
@@ -305,14 +311,14 @@ func testSamples(t *testing.T, fresh database) {
 			same(t, "a corrected stay", fmt.Sprint(r.Call.Talk, r.Estimated, r.Unconfirmed, r.Media), "30s true 5s never")
 		}
 		if format >= 3 {
-			records, err := d.open(t).History(t.Context(), store.Query{User: "erin"})
+			records, err := s.History(t.Context(), store.Query{User: "erin"})
 			must(t, err)
 			same(t, "names", records, []store.Record{sampleNamed})
-			same(t, "seen", seenUntil(t, d.open(t), "erin"), sampleNamed.Ended)
-			records, err = d.open(t).History(t.Context(), store.Query{User: "fred"})
+			same(t, "seen", seenUntil(t, s, "erin"), sampleNamed.Ended)
+			records, err = s.History(t.Context(), store.Query{User: "fred"})
 			must(t, err)
 			same(t, "an estimate", records, []store.Record{sampleLimited})
-			orders, err := d.open(t).Orders(t.Context(), 10)
+			orders, err := s.Orders(t.Context(), 10)
 			if err != nil || len(orders) != 1 || orders[0].At.After(time.Now()) {
 				t.Fatalf("an order from the future: %+v, %v", orders, err)
 			}
@@ -320,10 +326,10 @@ func testSamples(t *testing.T, fresh database) {
 			same(t, "the order", orders[0], sampleOrder)
 		}
 		if format >= 6 {
-			checkUnsent(t, d.open(t))
+			checkUnsent(t, s)
 		}
 		if format >= 2 {
-			same(t, "retention", request(t, d.open(t), sampleTime(9), "other", day),
+			same(t, "retention", request(t, s, sampleTime(9), "other", day),
 				store.Retention{Cluster: "sample", Keep: 30 * day, Shorter: 7 * day, ShorterAt: sampleTime(0).Add(day)})
 		}
 		same(t, fmt.Sprint("a migration was edited: the schema of sample ", format), d.schema(t), fresh.schema(t))

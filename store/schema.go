@@ -317,6 +317,30 @@ var migrations = []migration{{
 		// The bits of saved.Draft.Hearing.
 		`ALTER TABLE ringfleet_drafts ADD COLUMN {unless present} hearing INTEGER NOT NULL DEFAULT 0`,
 	},
+}, {
+	minReader: 1,
+	statements: []string{
+		// These tables count the calls of a key; see places.go.
+		`CREATE TABLE IF NOT EXISTS ringfleet_places (
+			key_hash   {key} NOT NULL,
+			invitation {key} NOT NULL,
+			place      {key} NOT NULL,
+			subject    {key} NOT NULL,
+			hold_ms    BIGINT NOT NULL,
+			checked_at BIGINT NOT NULL,
+			expires_at BIGINT NOT NULL,
+			PRIMARY KEY (key_hash, invitation)
+		)`,
+		`CREATE INDEX IF NOT EXISTS ringfleet_places_place ON ringfleet_places (key_hash, place)`,
+		`CREATE INDEX IF NOT EXISTS ringfleet_places_time ON ringfleet_places (expires_at)`,
+		`CREATE TABLE IF NOT EXISTS ringfleet_place_keys (
+			key_hash   {key} NOT NULL PRIMARY KEY,
+			taken      BIGINT NOT NULL,
+			counted_at BIGINT NOT NULL,
+			taken_at   BIGINT NOT NULL
+		)`,
+		`CREATE INDEX IF NOT EXISTS ringfleet_place_keys_time ON ringfleet_place_keys (taken_at)`,
+	},
 }}
 
 // probes name the columns that this version uses. They fail if one is missing.
@@ -334,6 +358,8 @@ var probes = []string{
 	`SELECT id, deployment, cluster_name FROM ringfleet_owner LIMIT 0`,
 	`SELECT cluster_name, ` + boundsColumns + ` FROM ringfleet_bounds LIMIT 0`,
 	`SELECT cluster_name, sink, run, taken_at FROM ringfleet_turns LIMIT 0`,
+	`SELECT ` + placeColumns + ` FROM ringfleet_places LIMIT 0`,
+	`SELECT ` + placeKeyColumns + ` FROM ringfleet_place_keys LIMIT 0`,
 	`SELECT user_hash, until_at FROM ringfleet_seen LIMIT 0`,
 	`SELECT user_hash, entry, until_at FROM ringfleet_deleted LIMIT 0`,
 	`SELECT user_hash, erased_at FROM ringfleet_erasures LIMIT 0`,

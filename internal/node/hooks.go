@@ -7,6 +7,7 @@ import (
 
 	"github.com/ringfleet/ringfleet/gateway"
 	"github.com/ringfleet/ringfleet/internal/node/askback"
+	"github.com/ringfleet/ringfleet/internal/node/places"
 	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/invitation/facts"
 )
@@ -37,8 +38,8 @@ func (n *Node) decide(ctx context.Context, q invitation.Question) (invitation.De
 	d, err := n.hooks.Decide(ctx, q)
 	if err == nil {
 		refused = !d.Allow
-	} else {
-		refused = errors.As(err, new(*invitation.Refusal))
+	} else if refusal, ok := errors.AsType[*invitation.Refusal](err); ok {
+		refused = refusal.Cause != invitation.PlacesTaken // the hook itself has allowed such a call
 	}
 	return d, err
 }
@@ -47,17 +48,29 @@ func (n *Node) decide(ctx context.Context, q invitation.Question) (invitation.De
 func (n *Node) startAskBack() {
 	c := &n.config
 	if hook := hookOf(&c.Gateway); hook != nil {
+		n.places = n.newPlaces()
 		n.hooks = askback.New(askback.Config{
-			Self: c.Name, Boot: c.Boot, Hook: hook, Nodes: n.remote, OriginOf: n.handlers.OriginOf,
+			Self: c.Name, Boot: c.Boot, Hook: n.places.Enforce(hook), Nodes: n.remote, OriginOf: n.handlers.OriginOf,
 			Decided: n.handlers.Decided,
 		})
 	}
 }
 
-// TrySend is the optional method of gateway.Backend. It costs a message to the home, which is worthwhile only if the
-// back end reserves something for each question.
+func (n *Node) newPlaces() *places.Places {
+	c := &n.config
+	config := places.Config{
+		Nodes: n.remote, AllowUndecided: c.Gateway.AllowUndecided, WallClock: c.WallClock, Logger: c.Logger,
+	}
+	if n.storage.KeepsHistory() {
+		config.Store = c.Store
+	}
+	return places.New(config)
+}
+
+// TrySend is the optional method of gateway.Backend. It costs a message to the home, which is worthwhile only if each
+// question takes a place, or if the back end reserves something for it.
 func (b backend) TrySend(user invitation.User, device invitation.Device, send *invitation.Call) invitation.Answer {
-	if !b.node.config.Events.Unsent {
+	if !b.node.config.Events.Unsent && !b.node.places.Used() {
 		return invitation.Answer{}
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), time.Second)

@@ -6,11 +6,13 @@
 //	internal/rpc   requests to other nodes, and theirs to this one
 //	users          looks up a user's devices and invitations on the nodes that have them
 //	apihandlers    the API's requests about this node's users, and the calls that it makes on their behalf
+//	askback        calls may-invite on the node whose program has made a request
+//	places         the number of calls that may-invite allows for a key
 //	eventsource    events for back ends
-//	history        how invitations ended, for missed calls and the API
-//	busy           the users' do-not-disturb
+//	calllog        the users' missed and recent calls
+//	donotdisturb   the users' do-not-disturb
 //	orders         the back end's hang-ups, time limits and logouts
-//	replication    copies the state of the last four to other nodes
+//	replication    copies outcomes, do-not-disturb, orders and undelivered events to other nodes
 //	pushes         push notifications, and the registrations of devices
 //	livekit        the rooms of calls on a LiveKit server
 //	storage        the database, with the history of calls that outlasts the nodes
@@ -44,6 +46,7 @@ import (
 	"github.com/ringfleet/ringfleet/internal/node/livekit"
 	"github.com/ringfleet/ringfleet/internal/node/orders"
 	"github.com/ringfleet/ringfleet/internal/node/peers"
+	"github.com/ringfleet/ringfleet/internal/node/places"
 	"github.com/ringfleet/ringfleet/internal/node/pushes"
 	"github.com/ringfleet/ringfleet/internal/node/replication"
 	"github.com/ringfleet/ringfleet/internal/node/storage"
@@ -86,6 +89,7 @@ type Node struct {
 	callLog      *calllog.Log
 	handlers     *apihandlers.Handlers
 	hooks        *askback.Hooks    // nil if everybody may invite everybody
+	places       *places.Places    // nil like hooks
 	api          *apiserver.Server // nil: there is no API
 	links        *apiserver.Links
 	balancer     balancer

@@ -1,5 +1,5 @@
 // Package storage connects a node to its store. It watches the database, removes expired rows, and writes and reads the
-// history of calls. All of that runs in the background. No call, login or readiness check waits for it.
+// history of calls. All of that runs in the background. No call, login or readiness check waits for that.
 package storage
 
 import (

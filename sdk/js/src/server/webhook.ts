@@ -33,6 +33,8 @@ export async function verifyWebhook(
 export interface MayInviteQuestion {
   caller: string;
   callee: string;
+  /** All users who would meet, with each pair in both orders. A block list is one loop over them. */
+  pairs?: [string, string][];
   /** `call`, `presence` or `message`. Treat any other value like `call`. */
   purpose?: string;
   /** The callee writes the text, and the node asks again with the two users swapped. */
