@@ -1,21 +1,50 @@
-// Package ringfleet is a self-hosted call-invitation service: the part of a calling product that makes a phone ring. A
-// caller sends an invitation; the callee's devices ring; the callee accepts or refuses, the caller cancels, or the
-// invitation times out; both sides agree on whether it was accepted. ringfleet does not carry the call's media.
-//
-// This package starts a node inside another Go program. The command cmd/ringfleet does the same from flags.
+// Package ringfleet adds calls to a Go program. It makes phones ring, gives both sides the same outcome, and carries a
+// call's signalling until the hang-up. It does not carry the call's media. The command cmd/node starts the same node
+// from flags.
 //
 //	node, err := ringfleet.Start(ringfleet.Config{
-//		Authenticator: auth.Development{}, // on loopback; in production auth.NewJWT, or your own
+//		Authenticator: auth.Development{}, // on loopback; in production auth.NewJWT, auth.HostOnly, or your own
 //		MultiDevice:   true,
 //	})
 //	...
-//	mux.Handle("/v1/connect", node.Handler())                           // devices over WebSockets
-//	alice, err := client.Dial(ctx, node, client.Options{User: "alice"}) // devices in this process
-//	err = node.WaitReady(ctx)
+//	mux.Handle("/v1/connect", node.Handler()) // apps connect to your server
 //	...
 //	err = node.Shutdown(ctx)
 //
-// In a cluster each node needs its own Name, and addresses that the others reach: see [ClusterConfig].
+// docs/backends/embedding.md is the guide, and examples/platform is a whole chat server with calls.
+//
+// # Devices
+//
+// An app can reach the node in three ways:
+//
+//   - It opens a WebSocket to [Node.Handler]. Config.Authenticator checks its token, or your middleware passes its
+//     user with [auth.WithIdentity].
+//   - It uses a socket that it already has to your server. See [Node.Attach].
+//   - It runs in this process, like a bot or a test, and passes the node to [client.Dial].
+//
+// Config.Refresh renews an identity without a reconnect, and [Node.EndSession] signs one session out on all nodes.
+//
+// # Rules
+//
+// Config.Decide says who may ring whom. [invitation.Question.Pairs] has the users for a block list, and
+// [invitation.Decision] can limit the time of a call and the number of calls of a brand. Config.Limits has a user's own
+// rates.
+//
+// # Media and push
+//
+// Config.TURN names the servers through which media travels if two apps find no direct path. Config.Push wakes an app
+// that is closed. It needs Config.Store and Config.Events.Links.
+//
+// # Your back end
+//
+// [Node.API] places, lists and ends calls, for the users of the whole cluster. Config.Events sends each step of a call
+// to your code. With Config.Store and Config.HistoryRetention the nodes keep a history, and final events outlast all
+// nodes.
+//
+// # Clusters
+//
+// Each node needs its own Name, and addresses that the other nodes reach. See [ClusterConfig]. [Node.Ready] is for the
+// readiness probe, and [Node.Shutdown] moves the devices to other nodes without ending their calls.
 //
 // # Guarantees
 //
@@ -25,6 +54,5 @@
 //
 // # Concurrency
 //
-// All methods of [Node] are safe for concurrent use. Several nodes may live in one process; they
-// share nothing.
+// All methods of [Node] are safe for concurrent use. Several nodes may live in one process, and they share nothing.
 package ringfleet

@@ -5,26 +5,38 @@ import (
 	"errors"
 	"log/slog"
 	"net/http"
+	"time"
 
 	"github.com/ringfleet/ringfleet"
 	"github.com/ringfleet/ringfleet/gateway/auth"
 	"github.com/ringfleet/ringfleet/invitation"
+	"github.com/ringfleet/ringfleet/store"
 )
 
-func (p *platform) startNode(s settings) (*ringfleet.Node, error) {
-	return ringfleet.Start(ringfleet.Config{
-		Name:          s.name,
-		Authenticator: auth.HostOnly{},
-		Refresh:       p.refresh,
-		MultiDevice:   true,
-		Decide: func(_ context.Context, q invitation.Question) (invitation.Decision, error) {
-			blocked := hasBlocked(string(q.Callee), string(q.Caller))
-			return invitation.Decision{Allow: !blocked, Final: blocked}, nil
-		},
-		API:     &ringfleet.APIConfig{},
-		Cluster: &ringfleet.ClusterConfig{GossipAddress: s.gossip, PeerAddress: "127.0.0.1:0", Join: s.join},
-		Logger:  slog.Default(),
-	})
+func (p *platform) nodeConfig(s settings, db *store.Store) ringfleet.Config {
+	return ringfleet.Config{
+		Name:             s.name,
+		Authenticator:    auth.HostOnly{},
+		Refresh:          p.refresh,
+		MultiDevice:      true,
+		Decide:           decide,
+		TURN:             s.turn,
+		Store:            db,
+		HistoryRetention: 30 * 24 * time.Hour,
+		API:              &ringfleet.APIConfig{},
+		Cluster:          &ringfleet.ClusterConfig{GossipAddress: s.gossip, PeerAddress: "127.0.0.1:0", Join: s.join},
+		Logger:           slog.Default(),
+	}
+}
+
+func decide(_ context.Context, q invitation.Question) (invitation.Decision, error) {
+	for user, other := range q.Pairs() {
+		if hasBlocked(string(user), string(other)) {
+			return invitation.Decision{Final: true}, nil
+		}
+	}
+	brand, calls := brandOf(string(q.Caller))
+	return invitation.Decision{Allow: true, Places: invitation.Places{Key: brand, Max: calls}}, nil
 }
 
 func identityOf(s session) auth.Identity {

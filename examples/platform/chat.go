@@ -6,6 +6,7 @@ import (
 	"io"
 	"net"
 	"net/http"
+	"strings"
 	"sync"
 	"time"
 
@@ -36,7 +37,18 @@ type message struct {
 }
 
 // hasBlocked stands for your block list.
-func hasBlocked(user, other string) bool { return user == "bob" && other == "mallory" }
+func hasBlocked(user, other string) bool {
+	return strings.HasSuffix(user, "bob") && strings.HasSuffix(other, "mallory")
+}
+
+// brandOf stands for your accounts. It returns a user's brand, and the number of calls that this brand may have at a time.
+// The user "acme.alice" belongs to the brand "acme".
+func brandOf(user string) (brand string, calls int) {
+	if brand, _, ok := strings.Cut(user, "."); ok && brand != "" {
+		return "brand " + brand, 2
+	}
+	return "no brand", 10_000
+}
 
 func (p *platform) handler() http.Handler {
 	mux := http.NewServeMux()

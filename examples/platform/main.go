@@ -19,7 +19,10 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/ringfleet/ringfleet"
 	"github.com/ringfleet/ringfleet/gateway/auth"
+	"github.com/ringfleet/ringfleet/ice"
+	"github.com/ringfleet/ringfleet/store/sqlite"
 )
 
 // shutdownTimeout lets a node with many devices wait for their calls to end. A node with few devices stops within
@@ -31,6 +34,7 @@ type settings struct {
 	join                  []string
 	data                  string
 	cookieLifetime        time.Duration
+	turn                  ice.Config
 }
 
 func main() {
@@ -42,6 +46,14 @@ func main() {
 	flag.DurationVar(&s.cookieLifetime, "cookie-lifetime", 15*time.Minute, "how long a cookie lasts without a renewal")
 	flag.Func("join", "gossip `address` of another process; may be repeated", func(address string) error {
 		s.join = append(s.join, address)
+		return nil
+	})
+	flag.Func("turn", "`URL` of a TURN server, whose secret is in TURN_SECRET; may be repeated", func(url string) error {
+		secret := os.Getenv("TURN_SECRET")
+		if secret == "" {
+			return errors.New("set TURN_SECRET to the server's secret")
+		}
+		s.turn = ice.Config{URLs: append(s.turn.URLs, url), Secret: func() []byte { return []byte(secret) }}
 		return nil
 	})
 	flag.Parse()
@@ -63,6 +75,11 @@ func run(s settings) error {
 	if err := os.MkdirAll(s.data, 0o700); err != nil {
 		return fmt.Errorf("--data: %w", err)
 	}
+	db, err := sqlite.Open(filepath.Join(s.data, "ringfleet.db")) // for several machines use package postgres
+	if err != nil {
+		return err
+	}
+	defer db.Close()
 	listener, err := net.Listen("tcp", s.address)
 	if err != nil {
 		return err
@@ -71,7 +88,7 @@ func run(s settings) error {
 		origin:   "http://" + listener.Addr().String(),
 		sessions: sessions{dir: filepath.Join(s.data, "sessions"), lifetime: s.cookieLifetime},
 	}
-	if p.node, err = p.startNode(s); err != nil {
+	if p.node, err = ringfleet.Start(p.nodeConfig(s, db)); err != nil {
 		return err
 	}
 	server := &http.Server{Handler: p.handler(), ReadHeaderTimeout: 5 * time.Second}

@@ -16,7 +16,7 @@ var goBlock = regexp.MustCompile("(?s)```go\n(.*?)```")
 func TestGoBlocks(t *testing.T) {
 	for page, example := range map[string]string{
 		"README.md":                  "example_test.go",
-		"docs/backends/embedding.md": "examples/platform/calls.go examples/platform/load_test.go",
+		"docs/backends/embedding.md": "examples/platform/calls.go examples/platform/load_test.go example_test.go",
 		"docs/apps/go.md":            "internal/verify/e2e/manual_test.go",
 		"docs/apps/invitations.md":   "internal/verify/e2e/manual_invitations_test.go",
 	} {
