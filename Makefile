@@ -326,6 +326,10 @@ moves: ## Let devices move between bounded nodes in 300 random plans (minutes); 
 deliveries: ## Deliver events to a receiver with faults in 500 random plans (minutes); DELIVERIESFLAGS='-deliveries.from N -deliveries.count 1'
 	go test -count=1 -timeout 1h ./internal/verify/deliveries -run '^TestSearch$$' -deliveries.count 500 $(DELIVERIESFLAGS)
 
+.PHONY: platform-search
+platform-search: ## Play 300 random days of the example platform (minutes); PLATFORMFLAGS='-search.from N -search.count 1'
+	go test -count=1 -timeout 1h ./examples/platform -run '^TestSearch$$' -search.count 300 $(PLATFORMFLAGS)
+
 # GOGC=200 is the default of the node's command.
 .PHONY: million
 million: ## Hold a million calls for ten minutes, then add and kill a node (22 GB; CROWD sets the calls)
@@ -514,7 +518,7 @@ ci: ## Run everything that CI runs
 NIGHTLY := test platforms install-check deploy-test js-node22 js-load bench-smoke race explore-smoke sim stories fuzz cluster-test compat \
 	network-test rolling-test k8s-test overload-smoke overload largest hold chaos-broken chaos swift-sanitize js-install \
 	dist-test js-firefox js-random js-long-call livekit-test media-test server-test swift kotlin conformance-mixed \
-	conformance-attach zones moves deliveries js-sound js-hidden-tab \
+	conformance-attach zones moves deliveries platform-search js-sound js-hidden-tab \
 	crowd-changes crowd-overload crowd-loss million million-history million-ringing million-rollout crowd-upgrade
 
 .PHONY: nightly

@@ -241,7 +241,7 @@ var rules = []rule{
 		in: []string{"./..."},
 		except: []string{
 			"./store/sqlite", "./store/postgres", "./internal/command/nodecmd", "./cmd/node", "./cmd/ringfleet",
-			"./internal/verify/...", "./loadtest",
+			"./internal/verify/...", "./loadtest", "./examples/platform",
 		},
 		never:  []string{"modernc.org/...", "github.com/jackc/..."},
 		reason: "a program that embeds a node links a database driver only if it imports one itself",
@@ -270,7 +270,7 @@ var rules = []rule{
 		in: []string{"./examples/..."},
 		only: []string{
 			"std", "others", ".", "./client/...", "./events", "./gateway/auth", "./invitation", "./examples/...",
-			"./messages/apipb",
+			"./messages/apipb", "./ice", "./store", "./store/sqlite",
 		},
 		reason: "an example shows an embedder what an embedder can import",
 		bites:  sample{"examples/embed/main.go", "github.com/ringfleet/ringfleet/gateway"},

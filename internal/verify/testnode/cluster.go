@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"maps"
 	"math/rand/v2"
+	"net/http"
 	"slices"
 	"sync"
 	"testing"
@@ -29,6 +30,8 @@ type Cluster struct {
 	Config ringfleet.Config
 	// Adjust, if set, changes the settings of each start. For example, it may wrap Cluster.Link.
 	Adjust func(*ringfleet.Config)
+	// Handler, if set, returns what a node's process serves in place of the node's own handler.
+	Handler func(*ringfleet.Node) http.Handler
 	// Members, if set, are the fixed members. Otherwise the nodes find each other by gossip.
 	Members []string
 
@@ -103,7 +106,11 @@ func (c *Cluster) Launch(name string, adjust ...func(*ringfleet.Config)) *Proces
 		f(&config)
 	}
 	p.Node = StartWithoutCleanup(c.t, config)
-	p.server = Serve(c.t, p.Node)
+	handler := p.Handler()
+	if c.Handler != nil {
+		handler = c.Handler(p.Node)
+	}
+	p.server = serve(c.t, handler)
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.running = append(c.running, p)

@@ -21,10 +21,12 @@ type Server struct {
 }
 
 // Serve starts a server for a node. The caller must close it.
-func Serve(t testing.TB, node *ringfleet.Node) *Server {
+func Serve(t testing.TB, node *ringfleet.Node) *Server { return serve(t, node.Handler()) }
+
+func serve(t testing.TB, handler http.Handler) *Server {
 	s := &Server{
 		t:        t,
-		http:     gateway.NewServer("", node.Handler()),
+		http:     gateway.NewServer("", handler),
 		listener: &pipeListener{conns: make(chan net.Conn), closed: make(chan struct{})},
 		served:   make(chan error, 1),
 	}
