@@ -64,6 +64,7 @@ func TestUpgradeAndBack(t *testing.T) {
 			u.start(n, fleet.StartOptions{Binary: to.binary})
 			l.Lasts(pick(full, 10*time.Second, time.Second))
 			u.checkState(step)
+			u.endAnotherSession()
 			u.checkLongCall(step)
 			u.checkGroups(step)
 		}
@@ -100,6 +101,19 @@ func (u *upgrade) startLongCall() {
 	_, calls := site.login("listener")
 	out := site.callFrom("talker", "listener")
 	u.longCall = []*client.Call{out, site.accept(out, calls)}
+}
+
+// endAnotherSession asks each node to end a session that the users of the long call are not in. An older node may
+// fail, but it must not take that for the end of all sessions.
+func (u *upgrade) endAnotherSession() {
+	for _, n := range u.Nodes() {
+		api := apipbconnect.NewUserServiceClient(http.DefaultClient, apiAddress(u.T, n))
+		for _, user := range []string{"talker", "listener"} {
+			request := &apipb.EndSessionRequest{Session: &apipb.UserSession{User: user, Id: "another"}}
+			_, err := api.EndSession(within(u.T, limit), connect.NewRequest(request))
+			u.Logf("EndSession of another session of %s at %s: %v", user, n.Name(), err)
+		}
+	}
 }
 
 // checkLongCall sends a text in each direction.

@@ -73,7 +73,8 @@ function app(url: string, user: string) {
 test("a call runs on the platform's socket, and outlives it", async (t) => {
   const folder = mkdtempSync(join(tmpdir(), "ringfleet-platform-"));
   execFileSync("go", ["build", "-o", folder, "./examples/platform"], { cwd: root, stdio: "inherit" });
-  const server = spawn(join(folder, "platform"), ["--address", "127.0.0.1:0"], { stdio: ["ignore", "pipe", "ignore"] });
+  const flags = ["--address", "127.0.0.1:0", "--data", folder];
+  const server = spawn(join(folder, "platform"), flags, { stdio: ["ignore", "pipe", "ignore"] });
   t.after(() => {
     server.kill("SIGKILL");
     rmSync(folder, { recursive: true });
