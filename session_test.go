@@ -296,7 +296,8 @@ func TestHooksGetTheSession(t *testing.T) {
 	}
 	synctest.Test(t, func(t *testing.T) {
 		nodes := testnode.StartCluster(t, link.NetworkOptions{}, config, "a", "b")
-		ann, bob := signIn(t, nodes[0], inSession("ann", "s1", time.Hour)), signIn(t, nodes[1], inSession("bob", "s2", time.Hour))
+		ann := signIn(t, nodes[0], inSession("ann", "s1", time.Hour))
+		bob := signIn(t, nodes[1], inSession("bob", "s2", time.Hour))
 		signIn(t, nodes[0], inSession("eve", "", time.Hour))
 		_, in := ann.calls(t, bob)
 		pass(time.Second)

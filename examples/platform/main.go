@@ -42,7 +42,7 @@ func main() {
 	flag.StringVar(&s.name, "name", "chat-0", "`name` of this process, unique in the cluster")
 	flag.StringVar(&s.address, "address", "127.0.0.1:8090", "`host:port` for apps")
 	flag.StringVar(&s.gossip, "gossip", "127.0.0.1:0", "`IP:port` at which other processes join this one")
-	flag.StringVar(&s.data, "data", "platform-data", "`directory` that all processes share; it is created if it is missing")
+	flag.StringVar(&s.data, "data", "platform-data", "`directory` that all processes share")
 	flag.DurationVar(&s.cookieLifetime, "cookie-lifetime", 15*time.Minute, "how long a cookie lasts without a renewal")
 	flag.Func("join", "gossip `address` of another process; may be repeated", func(address string) error {
 		s.join = append(s.join, address)
