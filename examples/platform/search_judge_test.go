@@ -1,0 +1,145 @@
+//go:build unix
+
+package main
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/ringfleet/ringfleet/client"
+	"github.com/ringfleet/ringfleet/invitation"
+)
+
+// idOf returns the id that all members have for a call.
+func idOf(c *client.Call) invitation.ID {
+	if id := c.GroupID(); !id.IsZero() {
+		return id
+	}
+	return c.ID()
+}
+
+// judge checks the platform's rules in a calm moment.
+func (w *world) judge() {
+	w.note("the judge looks")
+	w.judgeSessions()
+	w.judgeEnds()
+	w.judgeTalk()
+	if w.t.Failed() {
+		w.t.FailNow()
+	}
+}
+
+func (w *world) judgeSessions() {
+	for _, b := range w.browsers {
+		switch {
+		case b.signedOut && b.Connected():
+			w.t.Errorf("sessions: %s is connected after its sign-out", b.name)
+		case b.signedOut && !b.told.Load():
+			w.t.Errorf("sessions: %s was not told of its sign-out", b.name)
+		case !b.signedOut && !b.Connected():
+			w.t.Errorf("sessions: %s has not signed out, but is not connected (told: %t)", b.name, b.told.Load())
+		}
+	}
+}
+
+// judgeEnds checks that only a user's own step has ended an answered call.
+func (w *world) judgeEnds() {
+	abandoned := map[invitation.ID]bool{} // by a browser that has signed out
+	for _, b := range w.browsers {
+		for _, c := range b.allCalls() {
+			abandoned[idOf(c)] = abandoned[idOf(c)] || b.signedOut
+		}
+	}
+	for _, l := range w.legs(client.CallEnded) {
+		end, _ := l.Ended(w.ctx())
+		unwanted := end.Reason == invitation.CallLost || end.Reason == invitation.CallLoggedOut
+		if unwanted && !abandoned[idOf(l.Call)] {
+			w.t.Errorf("ends: the call %s of %s has ended with %+v", idOf(l.Call), l.in.name, end)
+		}
+	}
+}
+
+// judgeTalk lets each user in a call send a text, and checks who receives it.
+func (w *world) judgeTalk() {
+	w.probes++
+	probe := fmt.Sprint("probe ", w.probes)
+	active := w.legs(client.CallActive)
+	for _, l := range active {
+		_ = l.Send(probe) // it fails if the call has just ended
+	}
+	w.wait(2 * time.Second)
+	talking := map[invitation.ID]bool{}
+	for _, l := range active {
+		heard := heardIn(w.ctx(), l.Call, probe)
+		for _, from := range heard {
+			talking[idOf(l.Call)] = true
+			if hasBlocked(string(l.in.User()), string(from)) {
+				w.t.Errorf("block list: %s talks to %s in %s", from, l.in.name, idOf(l.Call))
+			}
+		}
+		for _, m := range l.Members() {
+			silent := m.State == invitation.MemberConnected && !slices.Contains(heard, m.User)
+			if silent && l.State() == client.CallActive {
+				w.t.Errorf("talk: %s shows %s as connected in %s, but hears nothing", l.in.name, m.User, idOf(l.Call))
+			}
+		}
+	}
+	w.judgePlaces(talking)
+}
+
+// heardIn returns the users whose probe has arrived.
+func heardIn(ctx context.Context, c *client.Call, probe string) (from []invitation.User) {
+	ctx, cancel := context.WithTimeout(ctx, time.Millisecond)
+	defer cancel()
+	for m := range c.Messages(ctx) {
+		if m.Text == probe {
+			from = append(from, m.From)
+		}
+	}
+	return from
+}
+
+// judgePlaces counts the calls with talk for the brand of the user who has begun them.
+func (w *world) judgePlaces(talking map[invitation.ID]bool) {
+	calls := map[string][]invitation.ID{}
+	for _, b := range w.browsers {
+		brand, places := brandOf(string(b.User()))
+		for _, c := range b.allCalls() {
+			if id := idOf(c); len(c.Invitations()) > 0 && talking[id] && !slices.Contains(calls[brand], id) {
+				calls[brand] = append(calls[brand], id)
+			}
+		}
+		if len(calls[brand]) > places {
+			w.t.Fatalf("places: %s has the calls %v", brand, calls[brand])
+		}
+	}
+}
+
+// judgeIdleBrands ends all calls, and checks that each brand can use all its places, and no more.
+func (w *world) judgeIdleBrands() {
+	for range 2 { // a hang-up can make a transfer return
+		w.note("everybody hangs up")
+		for _, b := range w.signedIn() {
+			for _, c := range b.allCalls() {
+				c.HangUp("")
+			}
+		}
+		w.wait(40 * time.Second)
+	}
+	for _, brand := range brands {
+		i := slices.IndexFunc(w.signedIn(), func(b *browser) bool { return strings.HasPrefix(b.name, brand+".ann") })
+		b := w.signedIn()[i]
+		_, places := brandOf(string(b.User()))
+		for n := range places + 1 {
+			ctx, cancel := context.WithTimeout(w.ctx(), 10*time.Second)
+			err := b.NewLocalInvitation(invitation.User(fmt.Sprint("customer-", n))).Send(ctx)
+			cancel()
+			if (err == nil) != (n < places) {
+				w.t.Fatalf("idle brand: call %d of %s: %v", n+1, brand, err)
+			}
+		}
+	}
+}

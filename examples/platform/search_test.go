@@ -1,0 +1,270 @@
+//go:build unix
+
+package main
+
+import (
+	"context"
+	"flag"
+	"fmt"
+	"math/rand/v2"
+	"net/http"
+	"path/filepath"
+	"slices"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/ringfleet/ringfleet"
+	"github.com/ringfleet/ringfleet/client"
+	"github.com/ringfleet/ringfleet/cluster/link"
+	"github.com/ringfleet/ringfleet/internal/verify/testdb"
+	"github.com/ringfleet/ringfleet/internal/verify/testnode"
+	"github.com/ringfleet/ringfleet/invitation"
+)
+
+// The search plays random days of the example; see docs/contributors/verification.md.
+
+var (
+	firstSeed = flag.Int("search.from", 1, "the first seed of TestSearch")
+	seeds     = flag.Int("search.count", 6, "the number of seeds of TestSearch")
+)
+
+var (
+	brands = []string{"acme", "zeta"}
+	names  = []string{"bob", "mallory", "ann", "cy", "dee", "eve", "fay", "gus"}
+)
+
+func TestSearch(t *testing.T) {
+	for seed := *firstSeed; seed < *firstSeed+*seeds; seed++ {
+		t.Run(fmt.Sprint(seed), func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) { newWorld(t, uint64(seed)).play() })
+		})
+	}
+}
+
+// world is three processes of the example, and the browsers of its users.
+type world struct {
+	*testnode.Cluster
+
+	t          *testing.T
+	rand       *rand.Rand
+	ctx        func() context.Context // is done at the end of the test
+	running    sync.WaitGroup
+	stormUntil atomic.Int64
+	browsers   []*browser
+	steps      []string
+	probes     int
+}
+
+func newWorld(t *testing.T, seed uint64) *world {
+	t.Helper()
+	dir := t.TempDir()
+	db := testdb.Quick(t, filepath.Join(dir, "ringfleet.db"))
+	w := &world{
+		Cluster: testnode.NewCluster(t, link.NetworkOptions{}), t: t, rand: rand.New(rand.NewPCG(seed, 0)), ctx: t.Context,
+	}
+	var p *platform
+	w.Adjust = func(c *ringfleet.Config) {
+		p = &platform{sessions: sessions{dir: dir, lifetime: cookieLifetime}}
+		cluster := c.Cluster
+		*c = p.nodeConfig(settings{name: c.Name}, db)
+		c.Cluster, c.Logger, c.TicketKeys = cluster, nil, [][]byte{[]byte("the same key on all nodes")}
+	}
+	w.Handler = func(node *ringfleet.Node) http.Handler {
+		p.node = node
+		return p.handler()
+	}
+	for _, name := range []string{"a", "b", "c"} {
+		w.Start(name)
+	}
+	t.Cleanup(func() {
+		for _, b := range w.browsers {
+			_ = b.Close()
+		}
+		w.running.Wait()
+		if t.Failed() {
+			t.Log("the steps:\n" + strings.Join(w.steps, "\n"))
+		}
+	})
+	return w
+}
+
+// wait returns false if the test ends first.
+func (w *world) wait(d time.Duration) bool {
+	select {
+	case <-time.After(d):
+		return true
+	case <-w.ctx().Done():
+		return false
+	}
+}
+
+func (w *world) note(format string, args ...any) {
+	w.steps = append(w.steps, time.Now().Format("15:04:05.000 ")+fmt.Sprintf(format, args...))
+}
+
+func pick[T any](w *world, list []T) T { return list[w.rand.IntN(len(list))] }
+
+func (w *world) play() {
+	for _, brand := range brands {
+		for _, name := range names {
+			for range 1 + w.rand.IntN(2) {
+				w.signIn(brand + "." + name)
+			}
+		}
+	}
+	w.wait(15 * time.Second)
+	for range 6 {
+		w.round()
+		w.wait(45 * time.Second) // all devices return, and an outage does not add to the next round's
+		w.judge()
+	}
+	w.judgeIdleBrands()
+}
+
+// round plays some seconds of the users' steps, with at most one fault of a process.
+func (w *world) round() {
+	if w.rand.IntN(2) == 0 {
+		w.note("a storm begins")
+		w.stormUntil.Store(time.Now().Add(15 * time.Second).UnixNano())
+	}
+	const steps = 20
+	faultAt := w.rand.IntN(2 * steps)
+	for step := range steps {
+		if step == faultAt {
+			w.replaceProcess()
+		}
+		w.step()
+		w.wait(pick(w, []time.Duration{0, 20 * time.Millisecond, time.Second, 2 * time.Second}))
+	}
+}
+
+func (w *world) replaceProcess() {
+	name := pick(w, w.Nodes()).Name()
+	if w.rand.IntN(2) == 0 {
+		w.note("%s is killed", name)
+		w.Kill(name)
+	} else {
+		w.note("%s stops", name)
+		w.Stop(name)
+	}
+	w.Launch(name)
+}
+
+func (w *world) signedIn() []*browser {
+	return slices.DeleteFunc(slices.Clone(w.browsers), func(b *browser) bool { return b.signedOut })
+}
+
+// leg is a call in one browser.
+type leg struct {
+	*client.Call
+
+	in *browser
+}
+
+func (w *world) legs(state client.CallState) (found []leg) {
+	for _, b := range w.signedIn() {
+		for _, c := range b.allCalls() {
+			if c.State() == state {
+				found = append(found, leg{c, b})
+			}
+		}
+	}
+	return found
+}
+
+// somebodyFor returns another user, usually of the same brand, and often one with an entry in the block list.
+func (w *world) somebodyFor(b *browser) invitation.User {
+	brand, _, _ := strings.Cut(b.name, ".")
+	if w.rand.IntN(8) == 0 {
+		brand = pick(w, brands)
+	}
+	for {
+		user := invitation.User(brand + "." + pick(w, pick(w, [][]string{names, names, names[:2]})))
+		if user != b.User() {
+			return user
+		}
+	}
+}
+
+func (w *world) step() {
+	b, active := pick(w, w.signedIn()), w.legs(client.CallActive)
+	ringing := slices.DeleteFunc(w.legs(client.CallRinging), func(l leg) bool { return l.Side() == invitation.Caller })
+	switch n := w.rand.IntN(100); {
+	case n < 30 && len(ringing) > 0:
+		l := pick(w, ringing)
+		w.note("%s accepts %s", l.in.name, l.ID())
+		w.running.Go(func() { _ = l.Accept(w.ctx(), "") })
+	case n >= 30 && n < 65 && len(active) > 0:
+		w.stepInCall(pick(w, active))
+	case n < 86:
+		w.call(b)
+	case n < 88:
+		for range 10 {
+			w.call(pick(w, w.signedIn()))
+		}
+	case n < 91:
+		w.note("%s joins what it can", b.name)
+		w.running.Go(func() {
+			if calls, _ := b.OngoingCalls(w.ctx()); len(calls) > 0 && calls[0].Open {
+				b.keepUnless(b.Join(w.ctx(), calls[0].ID))
+			}
+		})
+	case n < 97:
+		w.note("the socket of %s breaks", b.name)
+		b.breakSocket()
+	default:
+		w.signOut(b)
+	}
+}
+
+func (b *browser) keepUnless(c *client.Call, err error) {
+	if err == nil {
+		b.keep(c)
+	}
+}
+
+func (w *world) call(b *browser) {
+	users := []invitation.User{w.somebodyFor(b), w.somebodyFor(b), w.somebodyFor(b)}
+	first := users[0]
+	slices.Sort(users)
+	users = slices.Compact(users)
+	switch w.rand.IntN(4) {
+	case 0:
+		w.note("%s calls the team %v", b.name, users)
+		w.running.Go(func() { b.keepUnless(b.CallTeam(w.ctx(), users, client.CallOptions{})) })
+	case 1:
+		w.note("%s opens a call with %v", b.name, users)
+		w.running.Go(func() { b.keepUnless(b.CallOpen(w.ctx(), users, client.CallOptions{})) })
+	default:
+		w.note("%s calls %s", b.name, first)
+		w.running.Go(func() { b.keepUnless(b.Call(w.ctx(), first, client.CallOptions{})) })
+	}
+}
+
+func (w *world) stepInCall(l leg) {
+	user, options := w.somebodyFor(l.in), client.CallOptions{Returns: w.rand.IntN(2) == 0}
+	switch w.rand.IntN(3) {
+	case 0:
+		w.note("%s adds %s to %s", l.in.name, user, l.ID())
+		w.running.Go(func() { _, _ = l.Add(w.ctx(), user, client.CallOptions{}) })
+	case 1:
+		w.note("%s transfers %s to %s", l.in.name, l.ID(), user)
+		w.running.Go(func() { _ = l.Transfer(w.ctx(), user, options) })
+	default:
+		w.note("%s hangs up %s", l.in.name, l.ID())
+		l.HangUp("")
+	}
+}
+
+func (w *world) signOut(b *browser) {
+	w.note("%s signs out", b.name)
+	b.signedOut = true
+	for status := 0; status != http.StatusOK && status != http.StatusUnauthorized; w.wait(time.Second) {
+		status = b.post("/logout")
+	}
+	w.signIn(string(b.User()))
+}
