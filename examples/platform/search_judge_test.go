@@ -13,6 +13,10 @@ import (
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
+// moveTime is how long a device may be away in a calm moment, because a node has moved it to share the load. It covers
+// the new socket and the SDK's longest backoff.
+const moveTime = 15 * time.Second
+
 // idOf returns the id that all members have for a call.
 func idOf(c *client.Call) invitation.ID {
 	if id := c.GroupID(); !id.IsZero() {
@@ -33,7 +37,11 @@ func (w *world) judge() {
 }
 
 func (w *world) judgeSessions() {
+	deadline := time.Now().Add(moveTime)
 	for _, b := range w.browsers {
+		for !b.signedOut && !b.Connected() && time.Now().Before(deadline) {
+			w.wait(time.Second)
+		}
 		switch {
 		case b.signedOut && b.Connected():
 			w.t.Errorf("sessions: %s is connected after its sign-out", b.name)
@@ -70,7 +78,7 @@ func (w *world) judgeTalk() {
 	for _, l := range active {
 		_ = l.Send(probe) // it fails if the call has just ended
 	}
-	w.wait(2 * time.Second)
+	w.wait(moveTime)
 	talking := map[invitation.ID]bool{}
 	for _, l := range active {
 		heard := heardIn(w.ctx(), l.Call, probe)

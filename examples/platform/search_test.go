@@ -209,7 +209,7 @@ func (w *world) step() {
 	case n < 91:
 		w.note("%s joins what it can", b.name)
 		w.running.Go(func() {
-			if calls, _ := b.OngoingCalls(w.ctx()); len(calls) > 0 && calls[0].Open {
+			if calls, _ := b.OngoingCalls(w.ctx()); len(calls) > 0 && calls[0].Roster != nil && calls[0].Roster.Open {
 				b.keepUnless(b.Join(w.ctx(), calls[0].ID))
 			}
 		})
