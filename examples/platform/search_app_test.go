@@ -77,7 +77,9 @@ func (w *world) signIn(user string) *browser {
 func (b *browser) keep(c *client.Call) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	b.calls = append(b.calls, c)
+	if !slices.Contains(b.calls, c) { // a join or a crossing call can return a call that the browser has
+		b.calls = append(b.calls, c)
+	}
 }
 
 func (b *browser) allCalls() []*client.Call {

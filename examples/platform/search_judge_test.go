@@ -92,10 +92,22 @@ func (w *world) judgeTalk() {
 			silent := m.State == invitation.MemberConnected && !slices.Contains(heard, m.User)
 			if silent && l.State() == client.CallActive {
 				w.t.Errorf("talk: %s shows %s as connected in %s, but hears nothing", l.in.name, m.User, idOf(l.Call))
+				w.noteLegs(idOf(l.Call))
 			}
 		}
 	}
 	w.judgePlaces(talking)
+}
+
+// noteLegs adds each browser's view of a call to the steps.
+func (w *world) noteLegs(id invitation.ID) {
+	for _, b := range w.browsers {
+		for _, c := range b.allCalls() {
+			if idOf(c) == id {
+				w.note("%s has %s in the state %v, with %v", b.name, c.ID(), c.State(), c.Members())
+			}
+		}
+	}
 }
 
 // heardIn returns the users whose probe has arrived.
