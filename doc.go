@@ -1,5 +1,5 @@
 // Package ringfleet adds calls to a Go program. It makes phones ring, gives both sides the same outcome, and carries a
-// call's signalling until the hang-up. It does not carry the call's media. The command cmd/node starts the same node
+// call's signaling until the hang-up. It does not carry the call's media. The command cmd/node starts the same node
 // from flags.
 //
 //	node, err := ringfleet.Start(ringfleet.Config{

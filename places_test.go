@@ -112,9 +112,8 @@ func TestATransferKeepsOnePlaceAndFreesIt(t *testing.T) {
 }
 
 func TestACallToSeveralUsersTakesOnePlace(t *testing.T) {
-	for _, call := range []func(*client.Client, context.Context, []invitation.User, client.CallOptions) (*client.Call, error){
-		(*client.Client).CallOpen, (*client.Client).CallTeam,
-	} {
+	type method = func(*client.Client, context.Context, []invitation.User, client.CallOptions) (*client.Call, error)
+	for _, call := range []method{(*client.Client).CallOpen, (*client.Client).CallTeam} {
 		withPlaces(t, 2, ringfleet.Config{}, func(t *testing.T, o *office) {
 			host, err := call(o.user(), t.Context(), []invitation.User{o.user().User(), "away", "gone"}, client.CallOptions{})
 			must(t, err)
@@ -211,13 +210,16 @@ func TestPlacesOverHTTP(t *testing.T) {
 		config.Decide = backend.Decide
 		return config
 	}
-	withPlaces(t, 0, answering(regexp.MustCompile(`.*"call_places".*`).FindString(string(manual))), func(t *testing.T, o *office) {
+	recipe := regexp.MustCompile(`.*"call_places".*`).FindString(string(manual))
+	withPlaces(t, 0, answering(recipe), func(_ *testing.T, o *office) {
 		out, _ := o.talk()
 		o.wantFree("during a call", 1)
 		out.HangUp("")
 		o.wantFree("after it", 2)
 	})
-	for _, places := range []string{`2`, `{"key": "acme"}`, `{"max": 2}`, `{"key": "a", "max": "2"}`, `{"key": "a", "max": 1.5}`} {
+	for _, places := range []string{
+		`2`, `{"key": "acme"}`, `{"max": 2}`, `{"key": "a", "max": "2"}`, `{"key": "a", "max": 1.5}`,
+	} {
 		withPlaces(t, 0, answering(`{"allow": true, "call_places": `+places+`}`), func(t *testing.T, o *office) {
 			_, err := o.user().Call(t.Context(), "bob", client.CallOptions{})
 			if !errors.Is(err, invitation.Forbidden) || !strings.Contains(err.Error(), "want a key") {

@@ -41,7 +41,7 @@ func hasBlocked(user, other string) bool {
 	return strings.HasSuffix(user, "bob") && strings.HasSuffix(other, "mallory")
 }
 
-// brandOf stands for your accounts. It returns a user's brand, and the number of calls that this brand may have at a time.
+// brandOf stands for your accounts. It returns a user's brand, and how many calls that brand may have at a time.
 // The user "acme.alice" belongs to the brand "acme".
 func brandOf(user string) (brand string, calls int) {
 	if brand, _, ok := strings.Cut(user, "."); ok && brand != "" {
