@@ -43,6 +43,10 @@ type Config struct {
 	// Decide replaces MayInvite. It also learns what the question is about, and who would meet in a group call. It can
 	// give a call a time limit, and bound the number of calls of a brand.
 	Decide func(context.Context, invitation.Question) (invitation.Decision, error)
+	// MaySee, if set, replaces MayInvite and Decide for presence queries. It returns which of up to 256 other users the
+	// user may see, in one call. Apply the same rule as for a call. It may block until ctx is done. After an error the
+	// presence of these users is unknown.
+	MaySee func(ctx context.Context, user invitation.User, others []invitation.User) (invitation.Visibility, error)
 	// HookTimeout is how long MayInvite, Decide and OnConnection may take. The default is 5 s.
 	HookTimeout time.Duration
 	// AllowUndecided lets a call ring if MayInvite or Decide fails or is too late. By default the caller receives
@@ -68,6 +72,9 @@ type Config struct {
 	// PeerMessages lets users send each other texts without a call, if one of them may invite the other. By default only
 	// the two sides of a call can exchange texts.
 	PeerMessages bool
+	// PresenceActivity lets presence queries say who is in a call or has do-not-disturb. A user learns that only about
+	// users whom they may invite. By default presence says only who is online.
+	PresenceActivity bool
 	// OnOutcome, if set, is called on the caller's node when an invitation ends, by several goroutines at once. It must
 	// not block, because other invitations wait for it. If the caller's node is lost, the call of OnOutcome may be
 	// skipped, or repeated on another node. Use Events for reliable records.

@@ -26,6 +26,7 @@ func (c Config) resolve() (Config, error) {
 		same("Decide", &c.Decide, "Gateway.Decide", &c.Gateway.Decide),
 		same("HookTimeout", &c.HookTimeout, "Gateway.HookTimeout", &c.Gateway.HookTimeout),
 		same("AllowUndecided", &c.AllowUndecided, "Gateway.AllowUndecided", &c.Gateway.AllowUndecided),
+		same("MaySee", &c.MaySee, "Gateway.MaySee", &c.Gateway.MaySee),
 		same("Limits", &c.Limits, "Gateway.Limits", &c.Gateway.Limits),
 		same("OnConnection", &c.OnConnection, "Gateway.OnConnection", &c.Gateway.OnConnection),
 		same("Refresh", &c.Refresh, "Gateway.Refresh", &c.Gateway.Refresh),
@@ -94,7 +95,7 @@ func (c Config) node() node.Config {
 		MaxHomes: c.MaxSessions, MaxInvitations: c.MaxInvitations, MaxOutcomes: c.MaxOutcomes, Logger: c.Logger,
 		CallGrace: c.CallGrace, WallClock: c.WallClock, Status: func(s node.State) any { return statusOf(c.Name, s) },
 	}
-	out.NoMediaTimeout = c.NoMediaTimeout
+	out.NoMediaTimeout, out.PresenceActivity = c.NoMediaTimeout, c.PresenceActivity
 	out.Store, out.HistoryRetention, out.Push = c.Store, c.HistoryRetention, c.Push
 	out.HistoryOwner, out.HistoryConfirm = c.historyOwner(), c.HistoryConfirm
 	out.DeploymentID, out.SpoolDir = c.DeploymentID, c.SpoolDir

@@ -18,6 +18,13 @@ type PresenceLink interface {
 	Presence(ctx context.Context, users []invitation.User) (map[invitation.User]invitation.Presence, error)
 }
 
+// PresenceDetailsLink is a [PresenceLink] that can also query the activity of users.
+type PresenceDetailsLink interface {
+	PresenceLink
+	// PresenceDetails is like Presence, with the activity of each user.
+	PresenceDetails(ctx context.Context, users []invitation.User) (map[invitation.User]invitation.PresenceDetails, error)
+}
+
 // Presence asks which of the users are online, which means that they have a connected device now. It takes at most
 // [invitation.MaxPresenceUsers] users.
 //
@@ -35,24 +42,63 @@ type PresenceLink interface {
 func (c *Client) Presence(
 	ctx context.Context, users ...invitation.User,
 ) (map[invitation.User]invitation.Presence, error) {
-	if !invitation.ValidPresenceQuery(users) {
-		return nil, fmt.Errorf("client: presence of %d users: want 1 to %d valid ids: %w",
-			len(users), invitation.MaxPresenceUsers, invitation.InvalidArgument)
+	if err := checkPresenceQuery(users); err != nil {
+		return nil, err
 	}
 	return queryNode(ctx, c, func(link PresenceLink) (map[invitation.User]invitation.Presence, error) {
 		return link.Presence(ctx, users)
 	})
 }
 
+// PresenceDetails is like [Client.Presence], and also says who is in a call or has do-not-disturb. The activity of a
+// user is nil unless the nodes run with --presence-activity.
+//
+//	details, err := c.PresenceDetails(ctx, "bob")
+//	if a := details["bob"].Activity; a != nil && a.InCall { … }
+func (c *Client) PresenceDetails(
+	ctx context.Context, users ...invitation.User,
+) (map[invitation.User]invitation.PresenceDetails, error) {
+	if err := checkPresenceQuery(users); err != nil {
+		return nil, err
+	}
+	return queryNode(ctx, c, func(link PresenceLink) (map[invitation.User]invitation.PresenceDetails, error) {
+		if link, ok := link.(PresenceDetailsLink); ok {
+			return link.PresenceDetails(ctx, users)
+		}
+		found, err := link.Presence(ctx, users)
+		return wire.Presence{Users: found}.Details(), err
+	})
+}
+
+func checkPresenceQuery(users []invitation.User) error {
+	if !invitation.ValidPresenceQuery(users) {
+		return fmt.Errorf("client: presence of %d users: want 1 to %d valid ids: %w",
+			len(users), invitation.MaxPresenceUsers, invitation.InvalidArgument)
+	}
+	return nil
+}
+
 // Presence implements [PresenceLink].
 func (l *socket) Presence(
 	ctx context.Context, users []invitation.User,
 ) (map[invitation.User]invitation.Presence, error) {
+	answer, err := l.queryPresence(ctx, wire.PresenceQuery{Users: users})
+	return answer.Users, err
+}
+
+// PresenceDetails implements [PresenceDetailsLink].
+func (l *socket) PresenceDetails(
+	ctx context.Context, users []invitation.User,
+) (map[invitation.User]invitation.PresenceDetails, error) {
+	answer, err := l.queryPresence(ctx, wire.PresenceQuery{Users: users, WithActivity: true})
+	return answer.Details(), err
+}
+
+func (l *socket) queryPresence(ctx context.Context, q wire.PresenceQuery) (wire.Presence, error) {
 	limit := int(l.nodeInfo().MaxPresence)
-	if len(users) > limit && limit > 0 {
-		return nil, fmt.Errorf("client: presence of %d users: the node accepts %d: %w", len(users), limit,
+	if len(q.Users) > limit && limit > 0 {
+		return wire.Presence{}, fmt.Errorf("client: presence of %d users: the node accepts %d: %w", len(q.Users), limit,
 			invitation.InvalidArgument)
 	}
-	answer, err := requestSocket[wire.Presence](ctx, l, wire.PresenceQuery{Users: users})
-	return answer.Users, err
+	return requestSocket[wire.Presence](ctx, l, q)
 }

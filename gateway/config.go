@@ -51,15 +51,21 @@ type Config struct {
 	// Authenticator decides which user a connection belongs to. Required.
 	Authenticator Authenticator
 	// MayInvite, if set, decides whether caller may invite callee. It is called for every Send, including repeated ones.
-	// If it returns false, the caller receives FORBIDDEN. It is also called for each user of a presence query, by up to 32
-	// goroutines at once, because a caller may only see the presence of users that it may invite. It may block until ctx
-	// is done, which happens after HookTimeout. The device's other requests do not wait for it. An error that is or wraps
-	// an [*invitation.Refusal] also rejects the Send, and the caller receives its cause and message. For any other error
-	// the caller receives UNAVAILABLE, unless AllowUndecided is set.
+	// If it returns false, the caller receives FORBIDDEN. It may block until ctx is done, which happens after HookTimeout.
+	// The device's other requests do not wait for it. An error that is or wraps an [*invitation.Refusal] also rejects the
+	// Send, and the caller receives its cause and message. For any other error the caller receives UNAVAILABLE, unless
+	// AllowUndecided is set.
+	//
+	// Without MaySee it is also called for each user of a presence query, because a caller may only see the presence of
+	// users that it may invite. Then ctx is done after 30 s, and fewer calls run at once the slower they return.
 	MayInvite func(ctx context.Context, caller, callee invitation.User) (bool, error)
 	// Decide replaces MayInvite, and all that is said about MayInvite applies to it. It also learns what the question
 	// is about, and can give a call a time limit.
 	Decide func(context.Context, invitation.Question) (invitation.Decision, error)
+	// MaySee, if set, replaces MayInvite and Decide for presence queries. It returns which of up to 256 other users the
+	// user may see, in one call. Apply the same rule as for a call. It may block until ctx is done. After an error the
+	// presence of these users is unknown.
+	MaySee func(ctx context.Context, user invitation.User, others []invitation.User) (invitation.Visibility, error)
 	// Limits, if set, returns a user's own limits, for example for a dispatcher, a bot or a brand. It is called for each
 	// connection, and must not block. The limits of an [auth.Identity] win over its answer.
 	Limits func(invitation.User) invitation.Limits
@@ -87,6 +93,9 @@ type Config struct {
 	//
 	// [ringfleet.Node]: https://pkg.go.dev/github.com/ringfleet/ringfleet#Node
 	Presence func(ctx context.Context, users []invitation.User) map[invitation.User]invitation.Presence
+	// Activity, if set, returns who is in a call or has do-not-disturb, for a presence query that asks for it. It has
+	// the same time as Presence, and leaves out users whose activity is unknown. A node with PresenceActivity sets it.
+	Activity func(ctx context.Context, users []invitation.User) map[invitation.User]invitation.Activity
 	// Missed, if set, returns the calls that a device has missed, the newest first, at most [invitation.MaxMissedCalls].
 	// It must return soon after ctx is done, which happens after at most a second. For an error the client receives
 	// UNAVAILABLE, and retries. Without it clients cannot query missed calls; a [ringfleet.Node] sets it.

@@ -14,6 +14,7 @@ import (
 	"github.com/ringfleet/ringfleet/internal/ratelimit"
 	"github.com/ringfleet/ringfleet/internal/sys/timingwheel"
 	"github.com/ringfleet/ringfleet/internal/telemetry/logsample"
+	"github.com/ringfleet/ringfleet/internal/visibility"
 	"github.com/ringfleet/ringfleet/internal/wire"
 	"github.com/ringfleet/ringfleet/invitation"
 )
@@ -37,7 +38,7 @@ type Gateway struct {
 	postponed  postponed
 	stats      stats
 	timing     timing
-	queries    atomic.Int64 // queries in progress, for presence, missed calls and do-not-disturb
+	queries    atomic.Int64 // requests in progress, except for presence queries
 	lookups    atomic.Int64 // lookups in progress; see LookUp
 	callChecks atomic.Int64 // checks that wait for MayInvite; see CheckCall
 	heldBusy   heldBusy
@@ -52,7 +53,8 @@ type Gateway struct {
 	anyOrigin bool
 	loopback  bool // pages of this machine may connect, because the authenticator is auth.Development
 
-	presenceHooks chan struct{} // has an element for each running call of MayInvite for a presence query
+	presenceQueries atomic.Int64        // presence queries in progress, except while they wait for visibility
+	visibility      *visibility.Checker // nil: everybody may see everybody
 
 	admission admission
 	draining  atomic.Bool
@@ -103,7 +105,7 @@ func New(config Config, backend Backend) (*Gateway, error) {
 	case auth.Development, *auth.Development:
 		g.loopback = true
 	}
-	g.presenceHooks = make(chan struct{}, maxPresenceHooks)
+	g.visibility = g.newVisibility()
 	g.lastID.Store(config.FirstConnection)
 	g.wheel = timingwheel.New(timingwheel.Config[conn]{
 		Now: g.now, Tick: timeoutTick, Expire: func(c *conn) { g.due = append(g.due, c) }, Between: g.checkDue,

@@ -125,7 +125,7 @@ func (g *Gateway) askHook(
 		d.Allow, err = g.config.MayInvite(ctx, q.Caller, q.Callee)
 	}
 	if refusal, ok := errors.AsType[*invitation.Refusal](err); ok {
-		return invitation.Decision{Final: d.Final}, truncated(refusal), nil
+		return invitation.Decision{Final: d.Final, MaxAge: d.MaxAge}, truncated(refusal), nil
 	}
 	return d, nil, err
 }

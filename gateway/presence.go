@@ -1,25 +1,23 @@
 package gateway
 
 import (
-	"cmp"
 	"context"
+	"errors"
 	"log/slog"
+	"maps"
+	"slices"
 	"sync"
 	"time"
 
+	"github.com/ringfleet/ringfleet/internal/visibility"
 	"github.com/ringfleet/ringfleet/internal/wire"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
-// Limits for the calls of MayInvite that precede the lookup.
+// Limits for the questions to the back end that precede the lookup.
 const (
-	hookTimeout  = time.Second     // for one call, unless Config.HookTimeout is shorter
-	hooksTimeout = 5 * time.Second // for all calls of one query; SDKs wait 10 s for the answer
-	maxHooks     = 32              // concurrent calls for one query
-	// maxPresenceHooks bounds the concurrent calls for all queries. Package permission allows twice as many connections,
-	// so the call of MayInvite for a Send never waits behind queries. If that call timed out, Config.AllowUndecided would
-	// let the invitation ring.
-	maxPresenceHooks = 128
+	hookPatience = time.Second     // for the next answer, unless Config.HookTimeout is shorter
+	hooksTimeout = 5 * time.Second // for all answers of one query; SDKs wait 10 s for the reply
 )
 
 // Presence returns which users are online. Users that the connection's user may not invite are missing. It takes about
@@ -36,109 +34,116 @@ func (l *Local) Presence(
 	return answer.Users, err
 }
 
+// PresenceDetails is like [Local.Presence], and also returns the activity of the users if Config.Activity is set.
+func (l *Local) PresenceDetails(
+	ctx context.Context, users []invitation.User,
+) (map[invitation.User]invitation.PresenceDetails, error) {
+	answer, err := requestLocal[wire.Presence](ctx, l, wire.PresenceQuery{Users: users, WithActivity: true})
+	return answer.Details(), err
+}
+
 // presence returns the presence of those users that user may invite. It takes at most hooksTimeout plus
 // queryTimeout, if the hooks honor their context.
-func (g *Gateway) presence(ctx context.Context, user invitation.User, users []invitation.User) wire.Presence {
-	answer := make(map[invitation.User]invitation.Presence, len(users))
-	for _, u := range users {
-		answer[u] = invitation.PresenceUnknown
+func (g *Gateway) presence(ctx context.Context, user invitation.User, q wire.PresenceQuery) wire.Presence {
+	answer := wire.Presence{Users: make(map[invitation.User]invitation.Presence, len(q.Users))}
+	for _, u := range q.Users {
+		answer.Users[u] = invitation.PresenceUnknown
 	}
-	ask := g.invitable(ctx, user, answer)
-	if len(ask) == 0 {
-		return wire.Presence{Users: answer}
+	visible := g.visible(ctx, user, answer.Users)
+	if len(visible) == 0 {
+		return answer
 	}
 	ctx, cancel := context.WithTimeout(ctx, queryTimeout)
 	defer cancel()
+	var activities sync.WaitGroup
+	if q.WithActivity && g.config.Activity != nil {
+		activities.Go(func() { answer.Activities = lookUpUsers(ctx, g, g.config.Activity, visible) })
+	}
+	maps.Copy(answer.Users, lookUpUsers(ctx, g, g.config.Presence, visible))
+	activities.Wait()
+	return answer
+}
+
+// lookUpUsers calls a hook, and returns its results for the given users only.
+func lookUpUsers[V any](
+	ctx context.Context, g *Gateway, hook func(context.Context, []invitation.User) map[invitation.User]V,
+	users []invitation.User,
+) map[invitation.User]V {
+	found := make(map[invitation.User]V, len(users))
 	g.recoverHooks(func() {
-		for u, presence := range g.config.Presence(ctx, ask) {
-			if _, asked := answer[u]; asked {
-				answer[u] = presence
+		all := hook(ctx, slices.Clone(users))
+		for _, u := range users {
+			if v, ok := all[u]; ok {
+				found[u] = v
 			}
 		}
 	})
-	return wire.Presence{Users: answer}
+	return found
 }
 
-// invitable returns the users that user may invite, and deletes the other users from answer. Users for which MayInvite
-// fails or is too late stay in answer, as PresenceUnknown.
-func (g *Gateway) invitable(
+// visible returns the users whose presence user may see, and deletes the refused users from answer. Users for which the
+// hook fails or is too late stay in answer, as PresenceUnknown.
+func (g *Gateway) visible(
 	ctx context.Context, user invitation.User, answer map[invitation.User]invitation.Presence,
-) []invitation.User {
-	may := make([]invitation.User, 0, len(answer))
-	pending := make(chan invitation.User, len(answer))
-	for u := range answer {
-		if u == user || !g.Restricted() {
-			may = append(may, u)
-		} else {
-			pending <- u
-		}
+) (may []invitation.User) {
+	others := slices.Collect(maps.Keys(answer))
+	if g.visibility == nil {
+		return others
 	}
-	close(pending)
+	if i := slices.Index(others, user); i >= 0 {
+		may = append(may, user)
+		others = slices.Delete(others, i, i+1)
+	}
 	ctx, cancel := context.WithTimeout(ctx, hooksTimeout)
 	defer cancel()
-	var mu sync.Mutex
-	var group sync.WaitGroup
-	for range min(len(pending), maxHooks) {
-		group.Go(func() {
-			for u := range pending {
-				decision := g.maySee(ctx, user, u)
-				mu.Lock()
-				switch decision {
-				case hookAllowed:
-					may = append(may, u)
-				case hookRefused:
-					delete(answer, u)
-				case hookFailed, hookTimedOut:
-				}
-				mu.Unlock()
-				if decision == hookTimedOut {
-					return // so that a hanging back end costs one timeout, not one for each round
-				}
-			}
-		})
+	// The checker has its own bound. So queries that wait for the back end do not displace queries with cached answers.
+	g.presenceQueries.Add(-1)
+	defer g.presenceQueries.Add(1)
+	decided := g.visibility.Check(ctx, user, others)
+	g.stats.presenceUndecided.Add(uint64(len(others) - len(decided)))
+	for other, allowed := range decided {
+		if allowed {
+			may = append(may, other)
+		} else {
+			delete(answer, other)
+		}
 	}
-	group.Wait()
-	g.stats.hookErrors.Add(uint64(len(pending)))
 	return may
 }
 
-// hookResult is the result of one call of MayInvite for a presence query.
-type hookResult int
-
-const (
-	hookFailed hookResult = iota
-	hookTimedOut
-	hookRefused
-	hookAllowed
-)
-
-// maySee asks MayInvite whether user may see the presence of other. It waits while maxPresenceHooks calls are running.
-func (g *Gateway) maySee(ctx context.Context, user, other invitation.User) (result hookResult) {
-	select {
-	case g.presenceHooks <- struct{}{}:
-		defer func() { <-g.presenceHooks }()
-	case <-ctx.Done():
-		g.stats.hookErrors.Add(1)
-		return hookTimedOut
-	}
-	ctx, cancel := context.WithTimeout(ctx, min(g.config.HookTimeout, hookTimeout))
-	defer cancel()
-	g.recoverHooks(func() {
-		d, _, err := g.askHook(ctx, invitation.Question{Caller: user, Callee: other, Purpose: invitation.PurposePresence})
-		may := d.Allow
-		switch {
-		case err == nil && !may:
-			result = hookRefused
-		case err == nil && ctx.Err() == nil:
-			result = hookAllowed
-		default:
-			if ctx.Err() != nil {
-				result = hookTimedOut
-			}
-			g.stats.hookErrors.Add(1)
-			g.sampledLog.Log(slog.LevelWarn, "may_see", "MayInvite failed for a presence query",
-				slog.Any("error", cmp.Or(err, ctx.Err())))
+// newVisibility returns the checker for the configured hook, or nil if there is no hook.
+func (g *Gateway) newVisibility() *visibility.Checker {
+	hook, perQuestion := g.config.MaySee, invitation.MaxPresenceUsers
+	if hook == nil {
+		if !g.Restricted() {
+			return nil
 		}
+		hook, perQuestion = g.maySeeOne, 1
+	}
+	ask := func(ctx context.Context, user invitation.User, others []invitation.User) (v invitation.Visibility, err error) {
+		err = errors.New("the hook has panicked")
+		g.recoverHooks(func() { v, err = hook(ctx, user, others) })
+		if errors.As(err, new(*invitation.Refusal)) {
+			return invitation.Visibility{MaxAge: v.MaxAge}, nil
+		}
+		if err != nil && !errors.Is(ctx.Err(), context.Canceled) { // Shutdown cancels the questions
+			g.stats.hookErrors.Add(1)
+			g.sampledLog.Log(slog.LevelWarn, "may_see", "MayInvite failed for a presence query", slog.Any("error", err))
+		}
+		return v, err
+	}
+	return visibility.New(visibility.Config{
+		Ask: ask, PerQuestion: perQuestion, Patience: min(g.config.HookTimeout, hookPatience),
 	})
-	return result
+}
+
+// maySeeOne is Config.MaySee for one other user, by way of MayInvite or Decide.
+func (g *Gateway) maySeeOne(
+	ctx context.Context, user invitation.User, others []invitation.User,
+) (invitation.Visibility, error) {
+	d, _, err := g.askHook(ctx, invitation.Question{Caller: user, Callee: others[0], Purpose: invitation.PurposePresence})
+	if !d.Allow {
+		others = nil
+	}
+	return invitation.Visibility{Allowed: others, MaxAge: d.MaxAge}, err
 }

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -189,8 +190,8 @@ func contacts() []invitation.User {
 	return users
 }
 
-// TestPresenceWithASlowBackEnd: a full query is answered completely, and a back end that hangs does not delay it for
-// long.
+// TestPresenceWithASlowBackEnd: once the node has seen that a slow back end has enough workers, a full query is
+// answered completely. A back end that hangs does not delay a query for long.
 func TestPresenceWithASlowBackEnd(t *testing.T) {
 	for delay, want := range map[time.Duration]struct {
 		online int
@@ -203,6 +204,10 @@ func TestPresenceWithASlowBackEnd(t *testing.T) {
 	} {
 		bubble(t, slowBackEnd(delay), func(w *world) {
 			c := w.online("alice")
+			for id := range uint64(10) {
+				c.presence(id+2, contacts()...)
+				time.Sleep(time.Second)
+			}
 			start, online := time.Now(), 0
 			p := c.presence(1, contacts()...)
 			for _, presence := range p.Users {
@@ -377,4 +382,56 @@ func TestHeartbeatOfALostClient(t *testing.T) {
 type presenceReply struct {
 	*wire.Reply
 	wire.Presence
+}
+
+// TestPresenceLeavesRoomForOtherRequests: queries that wait for the back end displace neither other kinds of requests,
+// nor a query that needs no answer from the back end.
+func TestPresenceLeavesRoomForOtherRequests(t *testing.T) {
+	bubble(t, func(c *gateway.Config) {
+		slowBackEnd(time.Hour)(c)
+		c.OngoingCalls = func(context.Context, invitation.User) ([]invitation.OngoingCall, error) { return nil, nil }
+	}, func(w *world) {
+		l, _ := w.open("bob")
+		var queries sync.WaitGroup
+		defer queries.Wait()
+		for range 300 {
+			queries.Go(func() { _, _ = l.Presence(context.Background(), contacts()) })
+			synctest.Wait()
+		}
+		if _, err := l.OngoingCalls(w.t.Context()); err != nil {
+			t.Errorf("another request: %v", err)
+		}
+		if _, err := l.Presence(w.t.Context(), []invitation.User{"bob"}); err != nil {
+			t.Errorf("the user's own presence: %v", err)
+		}
+	})
+}
+
+// TestMaySee: one call covers the whole query, and a later query asks only about new users.
+func TestMaySee(t *testing.T) {
+	var asked [][]invitation.User
+	bubble(t, func(c *gateway.Config) {
+		slowBackEnd(time.Hour)(c)
+		c.MaySee = func(_ context.Context, _ invitation.User, others []invitation.User) (invitation.Visibility, error) {
+			asked = append(asked, slices.Sorted(slices.Values(others)))
+			if others[0] == "broken" {
+				return invitation.Visibility{Allowed: others}, errors.New("no database")
+			}
+			allowed := slices.DeleteFunc(others, func(u invitation.User) bool { return u == "secret" })
+			return invitation.Visibility{Allowed: append(allowed, "broken"), MaxAge: time.Minute}, nil
+		}
+	}, func(w *world) {
+		c := w.online("alice")
+		want := presences{"alice": invitation.PresenceOnline, "bob": invitation.PresenceOnline}
+		if p := c.presence(1, "alice", "bob", "secret"); !maps.Equal(p.Users, want) {
+			t.Errorf("got %v", p.Users)
+		}
+		want["broken"] = invitation.PresenceUnknown
+		if p := c.presence(2, "alice", "bob", "secret", "broken"); !maps.Equal(p.Users, want) {
+			t.Errorf("got %v", p.Users)
+		}
+		if got := fmt.Sprint(asked); got != "[[bob secret] [broken]]" {
+			t.Errorf("asked about %s", got)
+		}
+	})
 }

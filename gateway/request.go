@@ -10,6 +10,7 @@ import (
 	"runtime/debug"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/ringfleet/ringfleet/internal/wire"
@@ -17,7 +18,7 @@ import (
 )
 
 const (
-	maxQueries = 256 // concurrent requests of all connections
+	maxQueries = 256 // concurrent requests of all connections; presence queries have the same limit of their own
 	// queryTimeout bounds the hook of a request that only reads.
 	queryTimeout = time.Second
 	// historyTimeout is longer, because the hook waits for the record of a call that has just ended.
@@ -54,6 +55,8 @@ type task struct {
 	// urgent means that the media of a call waits for the request, which costs almost nothing. Only the rate of frames
 	// limits it, so that neither other queries nor an overload delay it.
 	urgent bool
+	// isPresence means that the request is counted apart from the others, so that polling apps cannot displace an add.
+	isPresence bool
 	// minAge is the age that the WebSocket must reach before the request runs.
 	minAge  time.Duration
 	timeout time.Duration
@@ -66,9 +69,9 @@ func (g *Gateway) task(user invitation.User, device invitation.Device, body wire
 	switch q := body.(type) {
 	case wire.PresenceQuery:
 		return task{
-			name: "presence", empty: wire.Presence{}, enabled: g.config.Presence != nil,
+			name: "presence", empty: wire.Presence{}, enabled: g.config.Presence != nil, isPresence: true,
 			invalid: !invitation.ValidPresenceQuery(q.Users), anySize: true, timeout: hooksTimeout + queryTimeout,
-			run: func(ctx context.Context) wire.Reply { return wire.Reply{Body: g.presence(ctx, user, q.Users)} },
+			run: func(ctx context.Context) wire.Reply { return wire.Reply{Body: g.presence(ctx, user, q)} },
 		}
 	case wire.MissedQuery:
 		if q.Delete != nil {
@@ -130,17 +133,25 @@ func (g *Gateway) admitTask(t task, over time.Duration) (rejection wire.Reply, a
 	case t.enabled && t.urgent: // admitted without the limits below
 	case !t.enabled || g.shed.rejects(g.now()):
 		return wire.Reply{Error: invitation.Unavailable}, false
-	case g.queries.Add(1) > maxQueries:
-		g.queries.Add(-1)
+	case g.running(t).Add(1) > maxQueries:
+		g.running(t).Add(-1)
 		return wire.Reply{Error: invitation.Unavailable}, false
 	}
 	return wire.Reply{}, true
 }
 
+// running returns the counter of the requests that share a limit with t.
+func (g *Gateway) running(t task) *atomic.Int64 {
+	if t.isPresence {
+		return &g.presenceQueries
+	}
+	return &g.queries
+}
+
 // runTask runs an admitted task. An ordered task does not begin after its time has run out.
 func (g *Gateway) runTask(ctx context.Context, t task) wire.Reply {
 	if !t.urgent {
-		defer g.queries.Add(-1)
+		defer g.running(t).Add(-1)
 	}
 	reply := wire.Reply{Error: invitation.Unavailable}
 	if !t.ordered || ctx.Err() == nil {
@@ -201,7 +212,7 @@ func requestLocal[A wire.ReplyBody](ctx context.Context, l *Local, body wire.Req
 	}
 	t := l.g.task(l.user, l.device, body)
 	// The errors of Local.Presence do not include ErrUnsupported.
-	if _, presence := body.(wire.PresenceQuery); !t.enabled && !presence {
+	if !t.enabled && !t.isPresence {
 		return answer, fmt.Errorf("gateway: %s: %w", t.name, errors.ErrUnsupported)
 	}
 	over := time.Duration(0)

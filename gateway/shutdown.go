@@ -48,6 +48,9 @@ func (g *Gateway) Shutdown(ctx context.Context) error {
 	for _, c := range g.conns.all() { // there are none left, unless ctx is done
 		c.abort()
 	}
+	if g.visibility != nil {
+		g.visibility.Close()
+	}
 	g.awaitReports(ctx)
 	g.pollMu.Lock()
 	defer g.pollMu.Unlock()

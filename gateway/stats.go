@@ -17,6 +17,7 @@ type stats struct {
 	overRate            atomic.Uint64
 	unavailable         atomic.Uint64
 	forbidden           atomic.Uint64
+	presenceUndecided   atomic.Uint64
 	hookErrors          atomic.Uint64
 	panics              atomic.Uint64
 	renewals            [2]atomic.Uint64 // new tokens: accepted, rejected
@@ -156,6 +157,9 @@ var metrics = []metricRow{
 		func(g *Gateway) uint64 { return g.stats.forbidden.Load() }),
 	newMetric(prometheus.CounterValue, "may_invite_errors_total", "Calls of MayInvite that failed.",
 		func(g *Gateway) uint64 { return g.stats.hookErrors.Load() }),
+	newMetric(prometheus.CounterValue, "presence_undecided_total",
+		"Users in presence queries who were reported as unknown because may-invite had not answered.",
+		func(g *Gateway) uint64 { return g.stats.presenceUndecided.Load() }),
 	newMetric(prometheus.CounterValue, "panics_total", "Connections closed because handling a frame panicked.",
 		func(g *Gateway) uint64 { return g.stats.panics.Load() }),
 }

@@ -102,4 +102,13 @@ type Decision struct {
 	// Places, if set, refuses the call with the cause [PlacesTaken] unless the key has a place left. It applies only to
 	// PurposeCall.
 	Places Places
+	// MaxAge is how long the node may reuse the answer to a question with PurposePresence; 0: not at all. It applies also
+	// if the hook returns a [*Refusal]. The node caches no other answers.
+	MaxAge time.Duration
+}
+
+// Visibility answers the question whose presence a user may see, for many other users at once.
+type Visibility struct {
+	Allowed []User        // the other users whose presence the user may see; the rest are refused
+	MaxAge  time.Duration // how long the node may reuse the answer for each of the other users; 0: not at all
 }

@@ -10,6 +10,18 @@ const (
 	PresenceOnline  Presence = 2
 )
 
+// Activity says whether it is a good time to call a user.
+type Activity struct {
+	InCall       bool // a device of the user is in an answered call, also on hold or with call waiting
+	DoNotDisturb bool // the user has do-not-disturb, or a device has said that the user is busy
+}
+
+// PresenceDetails are a user's presence and activity.
+type PresenceDetails struct {
+	Presence Presence
+	Activity *Activity // nil: the node could not find out, or its operator does not allow it to tell
+}
+
 // MaxPresenceUsers is the largest number of users that one presence query may name.
 const MaxPresenceUsers = 256
 

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/ringfleet/ringfleet/events"
+	"github.com/ringfleet/ringfleet/internal/sys/cache"
 	"github.com/ringfleet/ringfleet/internal/sys/fair"
 	"github.com/ringfleet/ringfleet/internal/web/hook"
 	"github.com/ringfleet/ringfleet/invitation"
@@ -33,7 +34,7 @@ const (
 // Backend sends the requests, and caches the answers. Its methods are safe for concurrent use.
 type Backend struct {
 	config  Config
-	answers answers
+	answers cache.Cache[question, answer]
 	// slots has a slot for each connection, so that slow questions about one caller or one callee cannot occupy them all.
 	slots   *fair.Pool
 	silence silence
@@ -57,7 +58,9 @@ func New(config Config) (*Backend, error) {
 	if config.Client == nil {
 		config.Client = hook.Client(maxParallel, maxParallel, maxAnswer)
 	}
-	return &Backend{config: config, answers: answers{limit: config.Remember}, slots: fair.New(maxParallel)}, nil
+	b := &Backend{config: config, slots: fair.New(maxParallel)}
+	b.answers.Limit = config.Remember
+	return b, nil
 }
 
 // question is the body of a request.
@@ -134,28 +137,37 @@ func (b *Backend) Decide(ctx context.Context, about invitation.Question) (invita
 	key := q
 	key.Invitation, key.Group = "", "" // otherwise no answer could serve a second call
 	key.Pairs = nil
-	if a, ok := b.answers.get(key, time.Now()); ok {
-		return a.verdict()
+	a, age := b.answers.Get(key)
+	if age == 0 {
+		var err error
+		if a, age, err = b.askInTurn(ctx, q); err != nil {
+			return invitation.Decision{}, fmt.Errorf("permission: %w", err)
+		}
+		if q.Call == nil { // the members change
+			b.answers.Put(key, a, age)
+		}
 	}
-	a, age, err := b.askInTurn(ctx, q)
-	if err != nil {
-		return invitation.Decision{}, fmt.Errorf("permission: %w", err)
+	d, refusal := a.verdict()
+	if q.Purpose == invitation.PurposePresence {
+		d.MaxAge = age
 	}
-	if age > 0 && q.Call == nil { // the members change
-		b.answers.put(key, a, time.Now().Add(age))
-	}
-	return a.verdict()
+	return d, refusal
 }
 
 // ask sends a request, and returns the answer and how long it is valid.
 func (b *Backend) ask(ctx context.Context, q question) (answer, time.Duration, error) {
-	response, err := hook.Ask(ctx, b.config.Client, b.config.URL, q, func(header http.Header, body []byte) {
-		events.Sign(header, b.config.Secrets, "ask_"+rand.Text(), time.Now(), body)
-	})
+	response, err := b.post(ctx, q)
 	if err != nil {
 		return answer{}, 0, err
 	}
 	defer response.Body.Close()
 	a, err := read(response)
 	return a, maxAge(response.Header), err
+}
+
+// post sends a signed question.
+func (b *Backend) post(ctx context.Context, q any) (*http.Response, error) {
+	return hook.Ask(ctx, b.config.Client, b.config.URL, q, func(header http.Header, body []byte) {
+		events.Sign(header, b.config.Secrets, "ask_"+rand.Text(), time.Now(), body)
+	})
 }

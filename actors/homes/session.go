@@ -105,6 +105,7 @@ func (a *sessionActor) handle(c *engine.Context, msg any) {
 		found.Session = a.session
 		if a.calls != nil {
 			found.BusyCalls = a.calls.BusyCalls()
+			found.InCall = a.calls.Counts().Seats() > 0
 		}
 		l.reply <- &found
 		return

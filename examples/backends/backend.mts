@@ -1,7 +1,7 @@
 // Needs the packages express and ringfleet.
 import { readFileSync } from "node:fs";
 import express from "express";
-import { createApi, signToken, verifyWebhook } from "ringfleet/server";
+import { createApi, signToken, verifyMayInvite, verifyWebhook } from "ringfleet/server";
 
 const privateKey = readFileSync("key.pem", "utf8");
 const webhookSecret = readFileSync("webhook-secret", "utf8");
@@ -29,6 +29,17 @@ app.post("/orders/:order/ring", async (request, response) => {
     content: "Your taxi is here",
   });
   return response.json({ id: invitation?.id });
+});
+
+// REPLACE THIS with one query of your database. Here ann has blocked bob.
+const mayRing = (caller: string, callees: string[]) => callees.filter((callee) => callee !== "ann" || caller !== "bob");
+
+app.post("/may-ring", express.raw({ type: () => true, limit: "1mb" }), async (request, response) => {
+  const question = await verifyMayInvite(request.body, request.headers, webhookSecret);
+  if (!question) return response.sendStatus(401);
+  const { caller, callee, callees } = question; // only a presence query has callees
+  if (callees) return response.set("Cache-Control", "max-age=60").json({ allowed: mayRing(caller, callees) });
+  return response.json({ allow: mayRing(caller, [callee]).length > 0 });
 });
 
 app.post("/events", express.raw({ type: () => true, limit: "4mb" }), async (request, response) => {

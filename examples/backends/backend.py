@@ -2,6 +2,7 @@
 import os
 import time
 from pathlib import Path
+from typing import Any
 
 import httpx
 import jwt
@@ -44,12 +45,30 @@ def ring(order: int) -> dict[str, str]:
     return {"id": response.raise_for_status().json()["invitation"]["id"]}
 
 
-@app.post("/events")
-def receive() -> tuple[str, int]:
+def verified_body() -> Any:
     try:
-        body = webhook.verify(request.get_data(), dict(request.headers))
+        return webhook.verify(request.get_data(), dict(request.headers))
     except (WebhookVerificationError, ValueError):
         abort(401)
+
+
+def may_ring(caller: str, callees: list[str]) -> list[str]:
+    # REPLACE THIS with one query of your database. Here ann has blocked bob.
+    return [callee for callee in callees if (callee, caller) != ("ann", "bob")]
+
+
+@app.post("/may-ring")
+def decide() -> tuple[dict[str, Any], dict[str, str]]:
+    question = verified_body()
+    if "callees" in question:  # a presence query
+        allowed = may_ring(question["caller"], question["callees"])
+        return {"allowed": allowed}, {"Cache-Control": "max-age=60"}
+    return {"allow": bool(may_ring(question["caller"], [question["callee"]]))}, {}
+
+
+@app.post("/events")
+def receive() -> tuple[str, int]:
+    body = verified_body()
     for event in body if isinstance(body, list) else [body]:
         if event["type"] == "com.ringfleet.invitation.ended":
             print(event["data"]["invitation"], event["data"]["outcome"], flush=True)

@@ -50,6 +50,7 @@ type Config struct {
 	SpoolDir         string
 
 	CallGrace              time.Duration
+	PresenceActivity       bool
 	NoMediaTimeout         time.Duration
 	TicketKeys, GossipKeys [][]byte
 

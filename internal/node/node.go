@@ -158,6 +158,11 @@ func (n *Node) open() (err error) {
 			return n.users.Presence(ctx, list)
 		}
 	}
+	if c.PresenceActivity && c.Gateway.Activity == nil {
+		c.Gateway.Activity = func(ctx context.Context, list []invitation.User) map[invitation.User]invitation.Activity {
+			return n.users.Activity(ctx, list)
+		}
+	}
 	n.storage = storage.New(storage.Config{
 		Store: c.Store, Retention: c.HistoryRetention, PushStore: c.Push.Store, WallClock: c.WallClock, Logger: c.Logger,
 		Cluster: c.HistoryOwner, Confirm: saved.Confirmations(c.HistoryConfirm), Forget: n.forgetErased,
@@ -280,6 +285,7 @@ func (n *Node) connect() {
 		Self: c.Name, Homes: n.homes, Peers: n.peers, Remote: n.remote, Outcomes: store, WallClock: c.WallClock,
 		Grace: c.Session.Timers.Grace, Linger: c.Session.Timers.Linger, Replicas: n.replicas,
 		Locations: users.NewLocations(c.Name, n.replicas), Orders: n.orders, HasRooms: c.LiveKit != nil,
+		DoNotDisturb: n.doNotDisturb.Busy,
 	}
 	n.users.Register()
 	n.rooms = livekit.Start(livekit.Config{

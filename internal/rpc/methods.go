@@ -99,6 +99,11 @@ const (
 	// peerpb.PresenceRequest.
 	GetPresence = "GetPresence"
 
+	// GetActivity returns the do-not-disturb and the devices of users in a node's part of the directory. GetActivityHere
+	// returns what the homes of such devices know. Their requests and responses are a peerpb.ActivityList.
+	GetActivity     = "GetActivity"
+	GetActivityHere = "GetActivityHere"
+
 	// GetBusy returns a user's do-not-disturb as an apipb.BusyState. Its request is an apipb.GetUserRequest.
 	GetBusy = "GetBusy"
 

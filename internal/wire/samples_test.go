@@ -151,6 +151,9 @@ var clientSamples = map[string]wire.ClientFrame{
 	"client_query_presence": {Request: &wire.Request{
 		ID: number, Body: wire.PresenceQuery{Users: []invitation.User{"bob", "carol"}},
 	}},
+	"client_query_activity": {Request: &wire.Request{
+		ID: number, Body: wire.PresenceQuery{Users: []invitation.User{"bob"}, WithActivity: true},
+	}},
 	"client_query_missed": {Request: &wire.Request{ID: number, Body: wire.MissedQuery{}}},
 
 	"client_query_missed_by_user": {Request: &wire.Request{ID: number, Body: wire.MissedQuery{ByUser: true}}},
@@ -231,6 +234,12 @@ var serverSamples = map[string]wire.ServerFrame{
 		"bob": invitation.PresenceOnline, "alice": invitation.PresenceOnline, "carol": invitation.PresenceOffline,
 		"dave": invitation.PresenceUnknown,
 	}}}},
+	"server_presence_activity": {Reply: &wire.Reply{ID: number, Body: wire.Presence{
+		Users: map[invitation.User]invitation.Presence{
+			"bob": invitation.PresenceOnline, "carol": invitation.PresenceOffline, "dave": invitation.PresenceOnline,
+		},
+		Activities: map[invitation.User]invitation.Activity{"bob": {InCall: true}, "carol": {DoNotDisturb: true}, "dave": {}},
+	}}},
 	"server_presence_refused": {Reply: &wire.Reply{
 		ID: 7, Error: invitation.LimitExceeded, RetryAfter: 400 * time.Millisecond, Body: wire.Presence{
 			Users: map[invitation.User]invitation.Presence{},

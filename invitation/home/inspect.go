@@ -14,6 +14,7 @@ type Device struct {
 	Outgoing  []invitation.ID   // ascending
 	BusyUntil Time              // the end of the Busy that the device itself has said; 0: it has said none
 	BusyCalls []invitation.ID   // the calls that make the user busy; the host sets it, because a home does not know them
+	InCall    bool              // the device is in an answered call; the host sets it, too
 }
 
 // Inspect returns the state of the home.

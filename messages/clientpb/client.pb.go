@@ -2371,7 +2371,9 @@ type QueryPresence struct {
 	// Not 0; chosen by the device.
 	RequestId uint64 `protobuf:"varint,1,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
 	// 1 to max_presence_users of the Welcome.
-	Users         []string `protobuf:"bytes,2,rep,name=users,proto3" json:"users,omitempty"`
+	Users []string `protobuf:"bytes,2,rep,name=users,proto3" json:"users,omitempty"`
+	// Also asks for Presence.activities. Any node may be sent this field.
+	WithActivity  bool `protobuf:"varint,3,opt,name=with_activity,json=withActivity,proto3" json:"with_activity,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2420,6 +2422,13 @@ func (x *QueryPresence) GetUsers() []string {
 	return nil
 }
 
+func (x *QueryPresence) GetWithActivity() bool {
+	if x != nil {
+		return x.WithActivity
+	}
+	return false
+}
+
 // Presence answers a QueryPresence. Each user that was asked for is in one of the lists, once, unless the asking user
 // may not invite it: then it is in none.
 type Presence struct {
@@ -2433,7 +2442,10 @@ type Presence struct {
 	Online       []string `protobuf:"bytes,4,rep,name=online,proto3" json:"online,omitempty"`
 	Offline      []string `protobuf:"bytes,5,rep,name=offline,proto3" json:"offline,omitempty"`
 	// The users whose node did not answer in time. An invitation may still reach them.
-	Unknown       []string `protobuf:"bytes,6,rep,name=unknown,proto3" json:"unknown,omitempty"`
+	Unknown []string `protobuf:"bytes,6,rep,name=unknown,proto3" json:"unknown,omitempty"`
+	// An entry for each user whose activity is known. There are none unless the query has with_activity and the operator
+	// allows it.
+	Activities    []*UserActivity `protobuf:"bytes,7,rep,name=activities,proto3" json:"activities,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2510,6 +2522,76 @@ func (x *Presence) GetUnknown() []string {
 	return nil
 }
 
+func (x *Presence) GetActivities() []*UserActivity {
+	if x != nil {
+		return x.Activities
+	}
+	return nil
+}
+
+// UserActivity says whether it is a good time to call a user.
+type UserActivity struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	User  string                 `protobuf:"bytes,1,opt,name=user,proto3" json:"user,omitempty"`
+	// A device of the user is in an answered call.
+	InCall bool `protobuf:"varint,2,opt,name=in_call,json=inCall,proto3" json:"in_call,omitempty"`
+	// The user has do-not-disturb, or a device of the user has sent Busy.
+	DoNotDisturb  bool `protobuf:"varint,3,opt,name=do_not_disturb,json=doNotDisturb,proto3" json:"do_not_disturb,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *UserActivity) Reset() {
+	*x = UserActivity{}
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[11]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *UserActivity) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*UserActivity) ProtoMessage() {}
+
+func (x *UserActivity) ProtoReflect() protoreflect.Message {
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[11]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use UserActivity.ProtoReflect.Descriptor instead.
+func (*UserActivity) Descriptor() ([]byte, []int) {
+	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{11}
+}
+
+func (x *UserActivity) GetUser() string {
+	if x != nil {
+		return x.User
+	}
+	return ""
+}
+
+func (x *UserActivity) GetInCall() bool {
+	if x != nil {
+		return x.InCall
+	}
+	return false
+}
+
+func (x *UserActivity) GetDoNotDisturb() bool {
+	if x != nil {
+		return x.DoNotDisturb
+	}
+	return false
+}
+
 // QueryMissed asks which calls to its user the device has missed. It is answered by a Missed with the same request_id,
 // within about a second. A client that gets no answer may send it again. It counts towards the rate of QueryPresence.
 type QueryMissed struct {
@@ -2532,7 +2614,7 @@ type QueryMissed struct {
 
 func (x *QueryMissed) Reset() {
 	*x = QueryMissed{}
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[11]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2544,7 +2626,7 @@ func (x *QueryMissed) String() string {
 func (*QueryMissed) ProtoMessage() {}
 
 func (x *QueryMissed) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[11]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2557,7 +2639,7 @@ func (x *QueryMissed) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use QueryMissed.ProtoReflect.Descriptor instead.
 func (*QueryMissed) Descriptor() ([]byte, []int) {
-	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{11}
+	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *QueryMissed) GetRequestId() uint64 {
@@ -2612,7 +2694,7 @@ type Missed struct {
 
 func (x *Missed) Reset() {
 	*x = Missed{}
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[12]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2624,7 +2706,7 @@ func (x *Missed) String() string {
 func (*Missed) ProtoMessage() {}
 
 func (x *Missed) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[12]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2637,7 +2719,7 @@ func (x *Missed) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Missed.ProtoReflect.Descriptor instead.
 func (*Missed) Descriptor() ([]byte, []int) {
-	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{12}
+	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *Missed) GetRequestId() uint64 {
@@ -2693,7 +2775,7 @@ type MissedCall struct {
 
 func (x *MissedCall) Reset() {
 	*x = MissedCall{}
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[13]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2705,7 +2787,7 @@ func (x *MissedCall) String() string {
 func (*MissedCall) ProtoMessage() {}
 
 func (x *MissedCall) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[13]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2718,7 +2800,7 @@ func (x *MissedCall) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MissedCall.ProtoReflect.Descriptor instead.
 func (*MissedCall) Descriptor() ([]byte, []int) {
-	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{13}
+	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *MissedCall) GetInvitationId() string {
@@ -2805,7 +2887,7 @@ type QueryHistory struct {
 
 func (x *QueryHistory) Reset() {
 	*x = QueryHistory{}
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[14]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2817,7 +2899,7 @@ func (x *QueryHistory) String() string {
 func (*QueryHistory) ProtoMessage() {}
 
 func (x *QueryHistory) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[14]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2830,7 +2912,7 @@ func (x *QueryHistory) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use QueryHistory.ProtoReflect.Descriptor instead.
 func (*QueryHistory) Descriptor() ([]byte, []int) {
-	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{14}
+	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *QueryHistory) GetRequestId() uint64 {
@@ -2866,7 +2948,7 @@ type History struct {
 
 func (x *History) Reset() {
 	*x = History{}
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[15]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2878,7 +2960,7 @@ func (x *History) String() string {
 func (*History) ProtoMessage() {}
 
 func (x *History) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[15]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2891,7 +2973,7 @@ func (x *History) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use History.ProtoReflect.Descriptor instead.
 func (*History) Descriptor() ([]byte, []int) {
-	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{15}
+	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *History) GetRequestId() uint64 {
@@ -2963,7 +3045,7 @@ type PastCall struct {
 
 func (x *PastCall) Reset() {
 	*x = PastCall{}
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[16]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2975,7 +3057,7 @@ func (x *PastCall) String() string {
 func (*PastCall) ProtoMessage() {}
 
 func (x *PastCall) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[16]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2988,7 +3070,7 @@ func (x *PastCall) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PastCall.ProtoReflect.Descriptor instead.
 func (*PastCall) Descriptor() ([]byte, []int) {
-	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{16}
+	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *PastCall) GetInvitationId() string {
@@ -3098,7 +3180,7 @@ type Heartbeat struct {
 
 func (x *Heartbeat) Reset() {
 	*x = Heartbeat{}
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[17]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3110,7 +3192,7 @@ func (x *Heartbeat) String() string {
 func (*Heartbeat) ProtoMessage() {}
 
 func (x *Heartbeat) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[17]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3123,7 +3205,7 @@ func (x *Heartbeat) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Heartbeat.ProtoReflect.Descriptor instead.
 func (*Heartbeat) Descriptor() ([]byte, []int) {
-	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{17}
+	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{18}
 }
 
 // Retell asks about one invitation that the node may have forgotten. If the invitation is live, the sending device
@@ -3139,7 +3221,7 @@ type Retell struct {
 
 func (x *Retell) Reset() {
 	*x = Retell{}
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[18]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3151,7 +3233,7 @@ func (x *Retell) String() string {
 func (*Retell) ProtoMessage() {}
 
 func (x *Retell) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[18]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3164,7 +3246,7 @@ func (x *Retell) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Retell.ProtoReflect.Descriptor instead.
 func (*Retell) Descriptor() ([]byte, []int) {
-	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{18}
+	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *Retell) GetInvitationId() string {
@@ -3195,7 +3277,7 @@ type Timers struct {
 
 func (x *Timers) Reset() {
 	*x = Timers{}
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[19]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3207,7 +3289,7 @@ func (x *Timers) String() string {
 func (*Timers) ProtoMessage() {}
 
 func (x *Timers) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[19]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3220,7 +3302,7 @@ func (x *Timers) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Timers.ProtoReflect.Descriptor instead.
 func (*Timers) Descriptor() ([]byte, []int) {
-	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{19}
+	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *Timers) GetNoResponseMs() uint32 {
@@ -3293,7 +3375,7 @@ type Send struct {
 
 func (x *Send) Reset() {
 	*x = Send{}
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[20]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3305,7 +3387,7 @@ func (x *Send) String() string {
 func (*Send) ProtoMessage() {}
 
 func (x *Send) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[20]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3318,7 +3400,7 @@ func (x *Send) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Send.ProtoReflect.Descriptor instead.
 func (*Send) Descriptor() ([]byte, []int) {
-	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{20}
+	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *Send) GetRequestId() uint64 {
@@ -3421,7 +3503,7 @@ type Resumed struct {
 
 func (x *Resumed) Reset() {
 	*x = Resumed{}
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[21]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3433,7 +3515,7 @@ func (x *Resumed) String() string {
 func (*Resumed) ProtoMessage() {}
 
 func (x *Resumed) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[21]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3446,7 +3528,7 @@ func (x *Resumed) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Resumed.ProtoReflect.Descriptor instead.
 func (*Resumed) Descriptor() ([]byte, []int) {
-	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{21}
+	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *Resumed) GetState() LocalInvitationState {
@@ -3484,7 +3566,7 @@ type Cancel struct {
 
 func (x *Cancel) Reset() {
 	*x = Cancel{}
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[22]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3496,7 +3578,7 @@ func (x *Cancel) String() string {
 func (*Cancel) ProtoMessage() {}
 
 func (x *Cancel) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[22]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3509,7 +3591,7 @@ func (x *Cancel) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Cancel.ProtoReflect.Descriptor instead.
 func (*Cancel) Descriptor() ([]byte, []int) {
-	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{22}
+	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *Cancel) GetRequestId() uint64 {
@@ -3546,7 +3628,7 @@ type Accept struct {
 
 func (x *Accept) Reset() {
 	*x = Accept{}
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[23]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3558,7 +3640,7 @@ func (x *Accept) String() string {
 func (*Accept) ProtoMessage() {}
 
 func (x *Accept) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[23]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3571,7 +3653,7 @@ func (x *Accept) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Accept.ProtoReflect.Descriptor instead.
 func (*Accept) Descriptor() ([]byte, []int) {
-	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{23}
+	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *Accept) GetRequestId() uint64 {
@@ -3610,7 +3692,7 @@ type Refuse struct {
 
 func (x *Refuse) Reset() {
 	*x = Refuse{}
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[24]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3622,7 +3704,7 @@ func (x *Refuse) String() string {
 func (*Refuse) ProtoMessage() {}
 
 func (x *Refuse) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[24]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3635,7 +3717,7 @@ func (x *Refuse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Refuse.ProtoReflect.Descriptor instead.
 func (*Refuse) Descriptor() ([]byte, []int) {
-	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{24}
+	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *Refuse) GetRequestId() uint64 {
@@ -3677,7 +3759,7 @@ type Query struct {
 
 func (x *Query) Reset() {
 	*x = Query{}
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[25]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3689,7 +3771,7 @@ func (x *Query) String() string {
 func (*Query) ProtoMessage() {}
 
 func (x *Query) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[25]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3702,7 +3784,7 @@ func (x *Query) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Query.ProtoReflect.Descriptor instead.
 func (*Query) Descriptor() ([]byte, []int) {
-	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{25}
+	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *Query) GetRequestId() uint64 {
@@ -3739,7 +3821,7 @@ type Word struct {
 
 func (x *Word) Reset() {
 	*x = Word{}
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[26]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3751,7 +3833,7 @@ func (x *Word) String() string {
 func (*Word) ProtoMessage() {}
 
 func (x *Word) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[26]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3764,7 +3846,7 @@ func (x *Word) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Word.ProtoReflect.Descriptor instead.
 func (*Word) Descriptor() ([]byte, []int) {
-	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{26}
+	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *Word) GetInvitationId() string {
@@ -3876,7 +3958,7 @@ type Sent struct {
 
 func (x *Sent) Reset() {
 	*x = Sent{}
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[27]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3888,7 +3970,7 @@ func (x *Sent) String() string {
 func (*Sent) ProtoMessage() {}
 
 func (x *Sent) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[27]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3901,7 +3983,7 @@ func (x *Sent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Sent.ProtoReflect.Descriptor instead.
 func (*Sent) Descriptor() ([]byte, []int) {
-	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{27}
+	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *Sent) GetRemainingMs() uint32 {
@@ -3925,7 +4007,7 @@ type Seen struct {
 
 func (x *Seen) Reset() {
 	*x = Seen{}
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[28]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3937,7 +4019,7 @@ func (x *Seen) String() string {
 func (*Seen) ProtoMessage() {}
 
 func (x *Seen) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[28]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3950,7 +4032,7 @@ func (x *Seen) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Seen.ProtoReflect.Descriptor instead.
 func (*Seen) Descriptor() ([]byte, []int) {
-	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{28}
+	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *Seen) GetAccepting() *Accepting {
@@ -3978,7 +4060,7 @@ type Accepting struct {
 
 func (x *Accepting) Reset() {
 	*x = Accepting{}
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[29]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3990,7 +4072,7 @@ func (x *Accepting) String() string {
 func (*Accepting) ProtoMessage() {}
 
 func (x *Accepting) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[29]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4003,7 +4085,7 @@ func (x *Accepting) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Accepting.ProtoReflect.Descriptor instead.
 func (*Accepting) Descriptor() ([]byte, []int) {
-	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{29}
+	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *Accepting) GetResponse() string {
@@ -4023,7 +4105,7 @@ type Confirmed struct {
 
 func (x *Confirmed) Reset() {
 	*x = Confirmed{}
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[30]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4035,7 +4117,7 @@ func (x *Confirmed) String() string {
 func (*Confirmed) ProtoMessage() {}
 
 func (x *Confirmed) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[30]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4048,7 +4130,7 @@ func (x *Confirmed) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Confirmed.ProtoReflect.Descriptor instead.
 func (*Confirmed) Descriptor() ([]byte, []int) {
-	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{30}
+	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *Confirmed) GetCalleeDevice() string {
@@ -4068,7 +4150,7 @@ type LocalDone struct {
 
 func (x *LocalDone) Reset() {
 	*x = LocalDone{}
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[31]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4080,7 +4162,7 @@ func (x *LocalDone) String() string {
 func (*LocalDone) ProtoMessage() {}
 
 func (x *LocalDone) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[31]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4093,7 +4175,7 @@ func (x *LocalDone) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LocalDone.ProtoReflect.Descriptor instead.
 func (*LocalDone) Descriptor() ([]byte, []int) {
-	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{31}
+	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *LocalDone) GetState() LocalInvitationState {
@@ -4114,7 +4196,7 @@ type RemoteDone struct {
 
 func (x *RemoteDone) Reset() {
 	*x = RemoteDone{}
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[32]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4126,7 +4208,7 @@ func (x *RemoteDone) String() string {
 func (*RemoteDone) ProtoMessage() {}
 
 func (x *RemoteDone) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[32]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4139,7 +4221,7 @@ func (x *RemoteDone) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoteDone.ProtoReflect.Descriptor instead.
 func (*RemoteDone) Descriptor() ([]byte, []int) {
-	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{32}
+	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *RemoteDone) GetState() RemoteInvitationState {
@@ -4158,7 +4240,7 @@ type Logout struct {
 
 func (x *Logout) Reset() {
 	*x = Logout{}
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[33]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4170,7 +4252,7 @@ func (x *Logout) String() string {
 func (*Logout) ProtoMessage() {}
 
 func (x *Logout) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[33]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4183,7 +4265,7 @@ func (x *Logout) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Logout.ProtoReflect.Descriptor instead.
 func (*Logout) Descriptor() ([]byte, []int) {
-	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{33}
+	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{34}
 }
 
 // Ping is for clients that cannot send WebSocket pings (browsers). It is answered by a Pong with
@@ -4197,7 +4279,7 @@ type Ping struct {
 
 func (x *Ping) Reset() {
 	*x = Ping{}
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[34]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4209,7 +4291,7 @@ func (x *Ping) String() string {
 func (*Ping) ProtoMessage() {}
 
 func (x *Ping) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[34]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4222,7 +4304,7 @@ func (x *Ping) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Ping.ProtoReflect.Descriptor instead.
 func (*Ping) Descriptor() ([]byte, []int) {
-	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{34}
+	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *Ping) GetNumber() uint64 {
@@ -4242,7 +4324,7 @@ type Pong struct {
 
 func (x *Pong) Reset() {
 	*x = Pong{}
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[35]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4254,7 +4336,7 @@ func (x *Pong) String() string {
 func (*Pong) ProtoMessage() {}
 
 func (x *Pong) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[35]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4267,7 +4349,7 @@ func (x *Pong) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Pong.ProtoReflect.Descriptor instead.
 func (*Pong) Descriptor() ([]byte, []int) {
-	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{35}
+	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *Pong) GetNumber() uint64 {
@@ -4301,7 +4383,7 @@ type Answer struct {
 
 func (x *Answer) Reset() {
 	*x = Answer{}
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[36]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4313,7 +4395,7 @@ func (x *Answer) String() string {
 func (*Answer) ProtoMessage() {}
 
 func (x *Answer) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[36]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4326,7 +4408,7 @@ func (x *Answer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Answer.ProtoReflect.Descriptor instead.
 func (*Answer) Descriptor() ([]byte, []int) {
-	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{36}
+	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *Answer) GetRequestId() uint64 {
@@ -4421,7 +4503,7 @@ type LocalView struct {
 
 func (x *LocalView) Reset() {
 	*x = LocalView{}
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[37]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4433,7 +4515,7 @@ func (x *LocalView) String() string {
 func (*LocalView) ProtoMessage() {}
 
 func (x *LocalView) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[37]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4446,7 +4528,7 @@ func (x *LocalView) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LocalView.ProtoReflect.Descriptor instead.
 func (*LocalView) Descriptor() ([]byte, []int) {
-	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{37}
+	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *LocalView) GetInvitationId() string {
@@ -4584,7 +4666,7 @@ type RemoteView struct {
 
 func (x *RemoteView) Reset() {
 	*x = RemoteView{}
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[38]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4596,7 +4678,7 @@ func (x *RemoteView) String() string {
 func (*RemoteView) ProtoMessage() {}
 
 func (x *RemoteView) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[38]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4609,7 +4691,7 @@ func (x *RemoteView) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoteView.ProtoReflect.Descriptor instead.
 func (*RemoteView) Descriptor() ([]byte, []int) {
-	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{38}
+	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *RemoteView) GetInvitationId() string {
@@ -4749,7 +4831,7 @@ type Ending struct {
 
 func (x *Ending) Reset() {
 	*x = Ending{}
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[39]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4761,7 +4843,7 @@ func (x *Ending) String() string {
 func (*Ending) ProtoMessage() {}
 
 func (x *Ending) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[39]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4774,7 +4856,7 @@ func (x *Ending) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Ending.ProtoReflect.Descriptor instead.
 func (*Ending) Descriptor() ([]byte, []int) {
-	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{39}
+	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *Ending) GetCode() uint32 {
@@ -4870,7 +4952,7 @@ type Leg struct {
 
 func (x *Leg) Reset() {
 	*x = Leg{}
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[40]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4882,7 +4964,7 @@ func (x *Leg) String() string {
 func (*Leg) ProtoMessage() {}
 
 func (x *Leg) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[40]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4895,7 +4977,7 @@ func (x *Leg) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Leg.ProtoReflect.Descriptor instead.
 func (*Leg) Descriptor() ([]byte, []int) {
-	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{40}
+	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *Leg) GetInvitationId() string {
@@ -5111,7 +5193,7 @@ type CallEnd struct {
 
 func (x *CallEnd) Reset() {
 	*x = CallEnd{}
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[41]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5123,7 +5205,7 @@ func (x *CallEnd) String() string {
 func (*CallEnd) ProtoMessage() {}
 
 func (x *CallEnd) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[41]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5136,7 +5218,7 @@ func (x *CallEnd) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallEnd.ProtoReflect.Descriptor instead.
 func (*CallEnd) Descriptor() ([]byte, []int) {
-	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{41}
+	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *CallEnd) GetReason() CallEndReason {
@@ -5234,7 +5316,7 @@ type LegView struct {
 
 func (x *LegView) Reset() {
 	*x = LegView{}
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[42]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5246,7 +5328,7 @@ func (x *LegView) String() string {
 func (*LegView) ProtoMessage() {}
 
 func (x *LegView) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[42]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5259,7 +5341,7 @@ func (x *LegView) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LegView.ProtoReflect.Descriptor instead.
 func (*LegView) Descriptor() ([]byte, []int) {
-	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{42}
+	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *LegView) GetInvitationId() string {
@@ -5389,7 +5471,7 @@ type PeerLeg struct {
 
 func (x *PeerLeg) Reset() {
 	*x = PeerLeg{}
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[43]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5401,7 +5483,7 @@ func (x *PeerLeg) String() string {
 func (*PeerLeg) ProtoMessage() {}
 
 func (x *PeerLeg) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[43]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5414,7 +5496,7 @@ func (x *PeerLeg) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PeerLeg.ProtoReflect.Descriptor instead.
 func (*PeerLeg) Descriptor() ([]byte, []int) {
-	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{43}
+	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *PeerLeg) GetLegId() uint32 {
@@ -5506,7 +5588,7 @@ type CallMessage struct {
 
 func (x *CallMessage) Reset() {
 	*x = CallMessage{}
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[44]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5518,7 +5600,7 @@ func (x *CallMessage) String() string {
 func (*CallMessage) ProtoMessage() {}
 
 func (x *CallMessage) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[44]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5531,7 +5613,7 @@ func (x *CallMessage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallMessage.ProtoReflect.Descriptor instead.
 func (*CallMessage) Descriptor() ([]byte, []int) {
-	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{44}
+	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *CallMessage) GetInvitationId() string {
@@ -5608,7 +5690,7 @@ type PeerMessage struct {
 
 func (x *PeerMessage) Reset() {
 	*x = PeerMessage{}
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[45]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5620,7 +5702,7 @@ func (x *PeerMessage) String() string {
 func (*PeerMessage) ProtoMessage() {}
 
 func (x *PeerMessage) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[45]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5633,7 +5715,7 @@ func (x *PeerMessage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PeerMessage.ProtoReflect.Descriptor instead.
 func (*PeerMessage) Descriptor() ([]byte, []int) {
-	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{45}
+	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *PeerMessage) GetPeer() string {
@@ -5680,7 +5762,7 @@ type PeerReceipt struct {
 
 func (x *PeerReceipt) Reset() {
 	*x = PeerReceipt{}
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[46]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5692,7 +5774,7 @@ func (x *PeerReceipt) String() string {
 func (*PeerReceipt) ProtoMessage() {}
 
 func (x *PeerReceipt) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[46]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5705,7 +5787,7 @@ func (x *PeerReceipt) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PeerReceipt.ProtoReflect.Descriptor instead.
 func (*PeerReceipt) Descriptor() ([]byte, []int) {
-	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{46}
+	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *PeerReceipt) GetPeer() string {
@@ -5757,7 +5839,7 @@ type MessageError struct {
 
 func (x *MessageError) Reset() {
 	*x = MessageError{}
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[47]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5769,7 +5851,7 @@ func (x *MessageError) String() string {
 func (*MessageError) ProtoMessage() {}
 
 func (x *MessageError) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[47]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5782,7 +5864,7 @@ func (x *MessageError) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MessageError.ProtoReflect.Descriptor instead.
 func (*MessageError) Descriptor() ([]byte, []int) {
-	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{47}
+	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *MessageError) GetInvitationId() string {
@@ -5848,7 +5930,7 @@ type PushApp struct {
 
 func (x *PushApp) Reset() {
 	*x = PushApp{}
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[48]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5860,7 +5942,7 @@ func (x *PushApp) String() string {
 func (*PushApp) ProtoMessage() {}
 
 func (x *PushApp) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[48]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5873,7 +5955,7 @@ func (x *PushApp) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PushApp.ProtoReflect.Descriptor instead.
 func (*PushApp) Descriptor() ([]byte, []int) {
-	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{48}
+	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *PushApp) GetName() string {
@@ -5925,7 +6007,7 @@ type RegisterPush struct {
 
 func (x *RegisterPush) Reset() {
 	*x = RegisterPush{}
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[49]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5937,7 +6019,7 @@ func (x *RegisterPush) String() string {
 func (*RegisterPush) ProtoMessage() {}
 
 func (x *RegisterPush) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[49]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5950,7 +6032,7 @@ func (x *RegisterPush) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RegisterPush.ProtoReflect.Descriptor instead.
 func (*RegisterPush) Descriptor() ([]byte, []int) {
-	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{49}
+	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *RegisterPush) GetRequestId() uint64 {
@@ -6018,7 +6100,7 @@ type UnregisterPush struct {
 
 func (x *UnregisterPush) Reset() {
 	*x = UnregisterPush{}
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[50]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6030,7 +6112,7 @@ func (x *UnregisterPush) String() string {
 func (*UnregisterPush) ProtoMessage() {}
 
 func (x *UnregisterPush) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[50]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6043,7 +6125,7 @@ func (x *UnregisterPush) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UnregisterPush.ProtoReflect.Descriptor instead.
 func (*UnregisterPush) Descriptor() ([]byte, []int) {
-	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{50}
+	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *UnregisterPush) GetRequestId() uint64 {
@@ -6085,7 +6167,7 @@ type PushAnswer struct {
 
 func (x *PushAnswer) Reset() {
 	*x = PushAnswer{}
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[51]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6097,7 +6179,7 @@ func (x *PushAnswer) String() string {
 func (*PushAnswer) ProtoMessage() {}
 
 func (x *PushAnswer) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[51]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6110,7 +6192,7 @@ func (x *PushAnswer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PushAnswer.ProtoReflect.Descriptor instead.
 func (*PushAnswer) Descriptor() ([]byte, []int) {
-	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{51}
+	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *PushAnswer) GetRequestId() uint64 {
@@ -6151,7 +6233,7 @@ type QueryCalls struct {
 
 func (x *QueryCalls) Reset() {
 	*x = QueryCalls{}
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[52]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6163,7 +6245,7 @@ func (x *QueryCalls) String() string {
 func (*QueryCalls) ProtoMessage() {}
 
 func (x *QueryCalls) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[52]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6176,7 +6258,7 @@ func (x *QueryCalls) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use QueryCalls.ProtoReflect.Descriptor instead.
 func (*QueryCalls) Descriptor() ([]byte, []int) {
-	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{52}
+	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *QueryCalls) GetRequestId() uint64 {
@@ -6200,7 +6282,7 @@ type OngoingCalls struct {
 
 func (x *OngoingCalls) Reset() {
 	*x = OngoingCalls{}
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[53]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6212,7 +6294,7 @@ func (x *OngoingCalls) String() string {
 func (*OngoingCalls) ProtoMessage() {}
 
 func (x *OngoingCalls) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[53]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6225,7 +6307,7 @@ func (x *OngoingCalls) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OngoingCalls.ProtoReflect.Descriptor instead.
 func (*OngoingCalls) Descriptor() ([]byte, []int) {
-	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{53}
+	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *OngoingCalls) GetRequestId() uint64 {
@@ -6287,7 +6369,7 @@ type OngoingCall struct {
 
 func (x *OngoingCall) Reset() {
 	*x = OngoingCall{}
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[54]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6299,7 +6381,7 @@ func (x *OngoingCall) String() string {
 func (*OngoingCall) ProtoMessage() {}
 
 func (x *OngoingCall) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[54]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6312,7 +6394,7 @@ func (x *OngoingCall) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OngoingCall.ProtoReflect.Descriptor instead.
 func (*OngoingCall) Descriptor() ([]byte, []int) {
-	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{54}
+	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{55}
 }
 
 func (x *OngoingCall) GetInvitationId() string {
@@ -6431,7 +6513,7 @@ type QueryIce struct {
 
 func (x *QueryIce) Reset() {
 	*x = QueryIce{}
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[55]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6443,7 +6525,7 @@ func (x *QueryIce) String() string {
 func (*QueryIce) ProtoMessage() {}
 
 func (x *QueryIce) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[55]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6456,7 +6538,7 @@ func (x *QueryIce) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use QueryIce.ProtoReflect.Descriptor instead.
 func (*QueryIce) Descriptor() ([]byte, []int) {
-	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{55}
+	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{56}
 }
 
 func (x *QueryIce) GetRequestId() uint64 {
@@ -6483,7 +6565,7 @@ type Ice struct {
 
 func (x *Ice) Reset() {
 	*x = Ice{}
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[56]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6495,7 +6577,7 @@ func (x *Ice) String() string {
 func (*Ice) ProtoMessage() {}
 
 func (x *Ice) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[56]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6508,7 +6590,7 @@ func (x *Ice) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Ice.ProtoReflect.Descriptor instead.
 func (*Ice) Descriptor() ([]byte, []int) {
-	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{56}
+	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{57}
 }
 
 func (x *Ice) GetRequestId() uint64 {
@@ -6566,7 +6648,7 @@ type IceServer struct {
 
 func (x *IceServer) Reset() {
 	*x = IceServer{}
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[57]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6578,7 +6660,7 @@ func (x *IceServer) String() string {
 func (*IceServer) ProtoMessage() {}
 
 func (x *IceServer) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[57]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6591,7 +6673,7 @@ func (x *IceServer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use IceServer.ProtoReflect.Descriptor instead.
 func (*IceServer) Descriptor() ([]byte, []int) {
-	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{57}
+	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{58}
 }
 
 func (x *IceServer) GetUrls() []string {
@@ -6634,7 +6716,7 @@ type Roster struct {
 
 func (x *Roster) Reset() {
 	*x = Roster{}
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[58]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[59]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6646,7 +6728,7 @@ func (x *Roster) String() string {
 func (*Roster) ProtoMessage() {}
 
 func (x *Roster) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[58]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[59]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6659,7 +6741,7 @@ func (x *Roster) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Roster.ProtoReflect.Descriptor instead.
 func (*Roster) Descriptor() ([]byte, []int) {
-	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{58}
+	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{59}
 }
 
 func (x *Roster) GetCallId() string {
@@ -6726,7 +6808,7 @@ type CallMember struct {
 
 func (x *CallMember) Reset() {
 	*x = CallMember{}
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[59]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[60]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6738,7 +6820,7 @@ func (x *CallMember) String() string {
 func (*CallMember) ProtoMessage() {}
 
 func (x *CallMember) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[59]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[60]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6751,7 +6833,7 @@ func (x *CallMember) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallMember.ProtoReflect.Descriptor instead.
 func (*CallMember) Descriptor() ([]byte, []int) {
-	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{59}
+	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{60}
 }
 
 func (x *CallMember) GetUser() string {
@@ -6869,7 +6951,7 @@ type Add struct {
 
 func (x *Add) Reset() {
 	*x = Add{}
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[60]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[61]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6881,7 +6963,7 @@ func (x *Add) String() string {
 func (*Add) ProtoMessage() {}
 
 func (x *Add) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[60]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[61]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6894,7 +6976,7 @@ func (x *Add) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Add.ProtoReflect.Descriptor instead.
 func (*Add) Descriptor() ([]byte, []int) {
-	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{60}
+	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{61}
 }
 
 func (x *Add) GetRequestId() uint64 {
@@ -6993,7 +7075,7 @@ type AddState struct {
 
 func (x *AddState) Reset() {
 	*x = AddState{}
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[61]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[62]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7005,7 +7087,7 @@ func (x *AddState) String() string {
 func (*AddState) ProtoMessage() {}
 
 func (x *AddState) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[61]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[62]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7018,7 +7100,7 @@ func (x *AddState) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AddState.ProtoReflect.Descriptor instead.
 func (*AddState) Descriptor() ([]byte, []int) {
-	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{61}
+	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{62}
 }
 
 func (x *AddState) GetRequestId() uint64 {
@@ -7080,7 +7162,7 @@ type LegGroup struct {
 
 func (x *LegGroup) Reset() {
 	*x = LegGroup{}
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[62]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[63]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7092,7 +7174,7 @@ func (x *LegGroup) String() string {
 func (*LegGroup) ProtoMessage() {}
 
 func (x *LegGroup) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[62]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[63]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7105,7 +7187,7 @@ func (x *LegGroup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LegGroup.ProtoReflect.Descriptor instead.
 func (*LegGroup) Descriptor() ([]byte, []int) {
-	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{62}
+	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{63}
 }
 
 func (x *LegGroup) GetCallId() string {
@@ -7147,7 +7229,7 @@ type Room struct {
 
 func (x *Room) Reset() {
 	*x = Room{}
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[63]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[64]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7159,7 +7241,7 @@ func (x *Room) String() string {
 func (*Room) ProtoMessage() {}
 
 func (x *Room) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[63]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[64]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7172,7 +7254,7 @@ func (x *Room) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Room.ProtoReflect.Descriptor instead.
 func (*Room) Descriptor() ([]byte, []int) {
-	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{63}
+	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{64}
 }
 
 func (x *Room) GetUrl() string {
@@ -7219,7 +7301,7 @@ type Quality struct {
 
 func (x *Quality) Reset() {
 	*x = Quality{}
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[64]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[65]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7231,7 +7313,7 @@ func (x *Quality) String() string {
 func (*Quality) ProtoMessage() {}
 
 func (x *Quality) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[64]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[65]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7244,7 +7326,7 @@ func (x *Quality) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Quality.ProtoReflect.Descriptor instead.
 func (*Quality) Descriptor() ([]byte, []int) {
-	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{64}
+	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{65}
 }
 
 func (x *Quality) GetConnectMs() uint32 {
@@ -7455,11 +7537,12 @@ const file_ringfleet_client_v1_client_proto_rawDesc = "" +
 	"\fremaining_ms\x18\x01 \x01(\rR\vremainingMs\x12\x18\n" +
 	"\arefused\x18\x02 \x01(\tR\arefused\x12$\n" +
 	"\x0eretry_after_ms\x18\x03 \x01(\rR\fretryAfterMs\x12\x14\n" +
-	"\x05cause\x18\x04 \x01(\tR\x05cause\"D\n" +
+	"\x05cause\x18\x04 \x01(\tR\x05cause\"i\n" +
 	"\rQueryPresence\x12\x1d\n" +
 	"\n" +
 	"request_id\x18\x01 \x01(\x04R\trequestId\x12\x14\n" +
-	"\x05users\x18\x02 \x03(\tR\x05users\"\xde\x01\n" +
+	"\x05users\x18\x02 \x03(\tR\x05users\x12#\n" +
+	"\rwith_activity\x18\x03 \x01(\bR\fwithActivity\"\xa1\x02\n" +
 	"\bPresence\x12\x1d\n" +
 	"\n" +
 	"request_id\x18\x01 \x01(\x04R\trequestId\x12A\n" +
@@ -7467,7 +7550,14 @@ const file_ringfleet_client_v1_client_proto_rawDesc = "" +
 	"\x0eretry_after_ms\x18\x03 \x01(\rR\fretryAfterMs\x12\x16\n" +
 	"\x06online\x18\x04 \x03(\tR\x06online\x12\x18\n" +
 	"\aoffline\x18\x05 \x03(\tR\aoffline\x12\x18\n" +
-	"\aunknown\x18\x06 \x03(\tR\aunknown\"\xac\x01\n" +
+	"\aunknown\x18\x06 \x03(\tR\aunknown\x12A\n" +
+	"\n" +
+	"activities\x18\a \x03(\v2!.ringfleet.client.v1.UserActivityR\n" +
+	"activities\"a\n" +
+	"\fUserActivity\x12\x12\n" +
+	"\x04user\x18\x01 \x01(\tR\x04user\x12\x17\n" +
+	"\ain_call\x18\x02 \x01(\bR\x06inCall\x12$\n" +
+	"\x0edo_not_disturb\x18\x03 \x01(\bR\fdoNotDisturb\"\xac\x01\n" +
 	"\vQueryMissed\x12\x1d\n" +
 	"\n" +
 	"request_id\x18\x01 \x01(\x04R\trequestId\x12\x17\n" +
@@ -8014,7 +8104,7 @@ func file_ringfleet_client_v1_client_proto_rawDescGZIP() []byte {
 }
 
 var file_ringfleet_client_v1_client_proto_enumTypes = make([]protoimpl.EnumInfo, 12)
-var file_ringfleet_client_v1_client_proto_msgTypes = make([]protoimpl.MessageInfo, 65)
+var file_ringfleet_client_v1_client_proto_msgTypes = make([]protoimpl.MessageInfo, 66)
 var file_ringfleet_client_v1_client_proto_goTypes = []any{
 	(LocalInvitationState)(0),   // 0: ringfleet.client.v1.LocalInvitationState
 	(RemoteInvitationState)(0),  // 1: ringfleet.client.v1.RemoteInvitationState
@@ -8039,184 +8129,186 @@ var file_ringfleet_client_v1_client_proto_goTypes = []any{
 	(*TokenState)(nil),          // 20: ringfleet.client.v1.TokenState
 	(*QueryPresence)(nil),       // 21: ringfleet.client.v1.QueryPresence
 	(*Presence)(nil),            // 22: ringfleet.client.v1.Presence
-	(*QueryMissed)(nil),         // 23: ringfleet.client.v1.QueryMissed
-	(*Missed)(nil),              // 24: ringfleet.client.v1.Missed
-	(*MissedCall)(nil),          // 25: ringfleet.client.v1.MissedCall
-	(*QueryHistory)(nil),        // 26: ringfleet.client.v1.QueryHistory
-	(*History)(nil),             // 27: ringfleet.client.v1.History
-	(*PastCall)(nil),            // 28: ringfleet.client.v1.PastCall
-	(*Heartbeat)(nil),           // 29: ringfleet.client.v1.Heartbeat
-	(*Retell)(nil),              // 30: ringfleet.client.v1.Retell
-	(*Timers)(nil),              // 31: ringfleet.client.v1.Timers
-	(*Send)(nil),                // 32: ringfleet.client.v1.Send
-	(*Resumed)(nil),             // 33: ringfleet.client.v1.Resumed
-	(*Cancel)(nil),              // 34: ringfleet.client.v1.Cancel
-	(*Accept)(nil),              // 35: ringfleet.client.v1.Accept
-	(*Refuse)(nil),              // 36: ringfleet.client.v1.Refuse
-	(*Query)(nil),               // 37: ringfleet.client.v1.Query
-	(*Word)(nil),                // 38: ringfleet.client.v1.Word
-	(*Sent)(nil),                // 39: ringfleet.client.v1.Sent
-	(*Seen)(nil),                // 40: ringfleet.client.v1.Seen
-	(*Accepting)(nil),           // 41: ringfleet.client.v1.Accepting
-	(*Confirmed)(nil),           // 42: ringfleet.client.v1.Confirmed
-	(*LocalDone)(nil),           // 43: ringfleet.client.v1.LocalDone
-	(*RemoteDone)(nil),          // 44: ringfleet.client.v1.RemoteDone
-	(*Logout)(nil),              // 45: ringfleet.client.v1.Logout
-	(*Ping)(nil),                // 46: ringfleet.client.v1.Ping
-	(*Pong)(nil),                // 47: ringfleet.client.v1.Pong
-	(*Answer)(nil),              // 48: ringfleet.client.v1.Answer
-	(*LocalView)(nil),           // 49: ringfleet.client.v1.LocalView
-	(*RemoteView)(nil),          // 50: ringfleet.client.v1.RemoteView
-	(*Ending)(nil),              // 51: ringfleet.client.v1.Ending
-	(*Leg)(nil),                 // 52: ringfleet.client.v1.Leg
-	(*CallEnd)(nil),             // 53: ringfleet.client.v1.CallEnd
-	(*LegView)(nil),             // 54: ringfleet.client.v1.LegView
-	(*PeerLeg)(nil),             // 55: ringfleet.client.v1.PeerLeg
-	(*CallMessage)(nil),         // 56: ringfleet.client.v1.CallMessage
-	(*PeerMessage)(nil),         // 57: ringfleet.client.v1.PeerMessage
-	(*PeerReceipt)(nil),         // 58: ringfleet.client.v1.PeerReceipt
-	(*MessageError)(nil),        // 59: ringfleet.client.v1.MessageError
-	(*PushApp)(nil),             // 60: ringfleet.client.v1.PushApp
-	(*RegisterPush)(nil),        // 61: ringfleet.client.v1.RegisterPush
-	(*UnregisterPush)(nil),      // 62: ringfleet.client.v1.UnregisterPush
-	(*PushAnswer)(nil),          // 63: ringfleet.client.v1.PushAnswer
-	(*QueryCalls)(nil),          // 64: ringfleet.client.v1.QueryCalls
-	(*OngoingCalls)(nil),        // 65: ringfleet.client.v1.OngoingCalls
-	(*OngoingCall)(nil),         // 66: ringfleet.client.v1.OngoingCall
-	(*QueryIce)(nil),            // 67: ringfleet.client.v1.QueryIce
-	(*Ice)(nil),                 // 68: ringfleet.client.v1.Ice
-	(*IceServer)(nil),           // 69: ringfleet.client.v1.IceServer
-	(*Roster)(nil),              // 70: ringfleet.client.v1.Roster
-	(*CallMember)(nil),          // 71: ringfleet.client.v1.CallMember
-	(*Add)(nil),                 // 72: ringfleet.client.v1.Add
-	(*AddState)(nil),            // 73: ringfleet.client.v1.AddState
-	(*LegGroup)(nil),            // 74: ringfleet.client.v1.LegGroup
-	(*Room)(nil),                // 75: ringfleet.client.v1.Room
-	(*Quality)(nil),             // 76: ringfleet.client.v1.Quality
+	(*UserActivity)(nil),        // 23: ringfleet.client.v1.UserActivity
+	(*QueryMissed)(nil),         // 24: ringfleet.client.v1.QueryMissed
+	(*Missed)(nil),              // 25: ringfleet.client.v1.Missed
+	(*MissedCall)(nil),          // 26: ringfleet.client.v1.MissedCall
+	(*QueryHistory)(nil),        // 27: ringfleet.client.v1.QueryHistory
+	(*History)(nil),             // 28: ringfleet.client.v1.History
+	(*PastCall)(nil),            // 29: ringfleet.client.v1.PastCall
+	(*Heartbeat)(nil),           // 30: ringfleet.client.v1.Heartbeat
+	(*Retell)(nil),              // 31: ringfleet.client.v1.Retell
+	(*Timers)(nil),              // 32: ringfleet.client.v1.Timers
+	(*Send)(nil),                // 33: ringfleet.client.v1.Send
+	(*Resumed)(nil),             // 34: ringfleet.client.v1.Resumed
+	(*Cancel)(nil),              // 35: ringfleet.client.v1.Cancel
+	(*Accept)(nil),              // 36: ringfleet.client.v1.Accept
+	(*Refuse)(nil),              // 37: ringfleet.client.v1.Refuse
+	(*Query)(nil),               // 38: ringfleet.client.v1.Query
+	(*Word)(nil),                // 39: ringfleet.client.v1.Word
+	(*Sent)(nil),                // 40: ringfleet.client.v1.Sent
+	(*Seen)(nil),                // 41: ringfleet.client.v1.Seen
+	(*Accepting)(nil),           // 42: ringfleet.client.v1.Accepting
+	(*Confirmed)(nil),           // 43: ringfleet.client.v1.Confirmed
+	(*LocalDone)(nil),           // 44: ringfleet.client.v1.LocalDone
+	(*RemoteDone)(nil),          // 45: ringfleet.client.v1.RemoteDone
+	(*Logout)(nil),              // 46: ringfleet.client.v1.Logout
+	(*Ping)(nil),                // 47: ringfleet.client.v1.Ping
+	(*Pong)(nil),                // 48: ringfleet.client.v1.Pong
+	(*Answer)(nil),              // 49: ringfleet.client.v1.Answer
+	(*LocalView)(nil),           // 50: ringfleet.client.v1.LocalView
+	(*RemoteView)(nil),          // 51: ringfleet.client.v1.RemoteView
+	(*Ending)(nil),              // 52: ringfleet.client.v1.Ending
+	(*Leg)(nil),                 // 53: ringfleet.client.v1.Leg
+	(*CallEnd)(nil),             // 54: ringfleet.client.v1.CallEnd
+	(*LegView)(nil),             // 55: ringfleet.client.v1.LegView
+	(*PeerLeg)(nil),             // 56: ringfleet.client.v1.PeerLeg
+	(*CallMessage)(nil),         // 57: ringfleet.client.v1.CallMessage
+	(*PeerMessage)(nil),         // 58: ringfleet.client.v1.PeerMessage
+	(*PeerReceipt)(nil),         // 59: ringfleet.client.v1.PeerReceipt
+	(*MessageError)(nil),        // 60: ringfleet.client.v1.MessageError
+	(*PushApp)(nil),             // 61: ringfleet.client.v1.PushApp
+	(*RegisterPush)(nil),        // 62: ringfleet.client.v1.RegisterPush
+	(*UnregisterPush)(nil),      // 63: ringfleet.client.v1.UnregisterPush
+	(*PushAnswer)(nil),          // 64: ringfleet.client.v1.PushAnswer
+	(*QueryCalls)(nil),          // 65: ringfleet.client.v1.QueryCalls
+	(*OngoingCalls)(nil),        // 66: ringfleet.client.v1.OngoingCalls
+	(*OngoingCall)(nil),         // 67: ringfleet.client.v1.OngoingCall
+	(*QueryIce)(nil),            // 68: ringfleet.client.v1.QueryIce
+	(*Ice)(nil),                 // 69: ringfleet.client.v1.Ice
+	(*IceServer)(nil),           // 70: ringfleet.client.v1.IceServer
+	(*Roster)(nil),              // 71: ringfleet.client.v1.Roster
+	(*CallMember)(nil),          // 72: ringfleet.client.v1.CallMember
+	(*Add)(nil),                 // 73: ringfleet.client.v1.Add
+	(*AddState)(nil),            // 74: ringfleet.client.v1.AddState
+	(*LegGroup)(nil),            // 75: ringfleet.client.v1.LegGroup
+	(*Room)(nil),                // 76: ringfleet.client.v1.Room
+	(*Quality)(nil),             // 77: ringfleet.client.v1.Quality
 }
 var file_ringfleet_client_v1_client_proto_depIdxs = []int32{
 	14,  // 0: ringfleet.client.v1.ClientFrame.login:type_name -> ringfleet.client.v1.Login
-	32,  // 1: ringfleet.client.v1.ClientFrame.send:type_name -> ringfleet.client.v1.Send
-	34,  // 2: ringfleet.client.v1.ClientFrame.cancel:type_name -> ringfleet.client.v1.Cancel
-	35,  // 3: ringfleet.client.v1.ClientFrame.accept:type_name -> ringfleet.client.v1.Accept
-	36,  // 4: ringfleet.client.v1.ClientFrame.refuse:type_name -> ringfleet.client.v1.Refuse
-	37,  // 5: ringfleet.client.v1.ClientFrame.query:type_name -> ringfleet.client.v1.Query
-	38,  // 6: ringfleet.client.v1.ClientFrame.word:type_name -> ringfleet.client.v1.Word
-	45,  // 7: ringfleet.client.v1.ClientFrame.logout:type_name -> ringfleet.client.v1.Logout
-	46,  // 8: ringfleet.client.v1.ClientFrame.ping:type_name -> ringfleet.client.v1.Ping
+	33,  // 1: ringfleet.client.v1.ClientFrame.send:type_name -> ringfleet.client.v1.Send
+	35,  // 2: ringfleet.client.v1.ClientFrame.cancel:type_name -> ringfleet.client.v1.Cancel
+	36,  // 3: ringfleet.client.v1.ClientFrame.accept:type_name -> ringfleet.client.v1.Accept
+	37,  // 4: ringfleet.client.v1.ClientFrame.refuse:type_name -> ringfleet.client.v1.Refuse
+	38,  // 5: ringfleet.client.v1.ClientFrame.query:type_name -> ringfleet.client.v1.Query
+	39,  // 6: ringfleet.client.v1.ClientFrame.word:type_name -> ringfleet.client.v1.Word
+	46,  // 7: ringfleet.client.v1.ClientFrame.logout:type_name -> ringfleet.client.v1.Logout
+	47,  // 8: ringfleet.client.v1.ClientFrame.ping:type_name -> ringfleet.client.v1.Ping
 	19,  // 9: ringfleet.client.v1.ClientFrame.renew:type_name -> ringfleet.client.v1.Renew
 	21,  // 10: ringfleet.client.v1.ClientFrame.query_presence:type_name -> ringfleet.client.v1.QueryPresence
 	15,  // 11: ringfleet.client.v1.ClientFrame.busy:type_name -> ringfleet.client.v1.Busy
-	23,  // 12: ringfleet.client.v1.ClientFrame.query_missed:type_name -> ringfleet.client.v1.QueryMissed
+	24,  // 12: ringfleet.client.v1.ClientFrame.query_missed:type_name -> ringfleet.client.v1.QueryMissed
 	16,  // 13: ringfleet.client.v1.ClientFrame.do_not_disturb:type_name -> ringfleet.client.v1.DoNotDisturb
-	52,  // 14: ringfleet.client.v1.ClientFrame.leg:type_name -> ringfleet.client.v1.Leg
-	56,  // 15: ringfleet.client.v1.ClientFrame.call_message:type_name -> ringfleet.client.v1.CallMessage
-	57,  // 16: ringfleet.client.v1.ClientFrame.peer_message:type_name -> ringfleet.client.v1.PeerMessage
-	58,  // 17: ringfleet.client.v1.ClientFrame.peer_receipt:type_name -> ringfleet.client.v1.PeerReceipt
-	61,  // 18: ringfleet.client.v1.ClientFrame.register_push:type_name -> ringfleet.client.v1.RegisterPush
-	62,  // 19: ringfleet.client.v1.ClientFrame.unregister_push:type_name -> ringfleet.client.v1.UnregisterPush
-	26,  // 20: ringfleet.client.v1.ClientFrame.query_history:type_name -> ringfleet.client.v1.QueryHistory
-	64,  // 21: ringfleet.client.v1.ClientFrame.query_calls:type_name -> ringfleet.client.v1.QueryCalls
-	67,  // 22: ringfleet.client.v1.ClientFrame.query_ice:type_name -> ringfleet.client.v1.QueryIce
-	72,  // 23: ringfleet.client.v1.ClientFrame.add:type_name -> ringfleet.client.v1.Add
+	53,  // 14: ringfleet.client.v1.ClientFrame.leg:type_name -> ringfleet.client.v1.Leg
+	57,  // 15: ringfleet.client.v1.ClientFrame.call_message:type_name -> ringfleet.client.v1.CallMessage
+	58,  // 16: ringfleet.client.v1.ClientFrame.peer_message:type_name -> ringfleet.client.v1.PeerMessage
+	59,  // 17: ringfleet.client.v1.ClientFrame.peer_receipt:type_name -> ringfleet.client.v1.PeerReceipt
+	62,  // 18: ringfleet.client.v1.ClientFrame.register_push:type_name -> ringfleet.client.v1.RegisterPush
+	63,  // 19: ringfleet.client.v1.ClientFrame.unregister_push:type_name -> ringfleet.client.v1.UnregisterPush
+	27,  // 20: ringfleet.client.v1.ClientFrame.query_history:type_name -> ringfleet.client.v1.QueryHistory
+	65,  // 21: ringfleet.client.v1.ClientFrame.query_calls:type_name -> ringfleet.client.v1.QueryCalls
+	68,  // 22: ringfleet.client.v1.ClientFrame.query_ice:type_name -> ringfleet.client.v1.QueryIce
+	73,  // 23: ringfleet.client.v1.ClientFrame.add:type_name -> ringfleet.client.v1.Add
 	18,  // 24: ringfleet.client.v1.ServerFrame.welcome:type_name -> ringfleet.client.v1.Welcome
-	48,  // 25: ringfleet.client.v1.ServerFrame.answer:type_name -> ringfleet.client.v1.Answer
-	49,  // 26: ringfleet.client.v1.ServerFrame.local:type_name -> ringfleet.client.v1.LocalView
-	50,  // 27: ringfleet.client.v1.ServerFrame.remote:type_name -> ringfleet.client.v1.RemoteView
-	51,  // 28: ringfleet.client.v1.ServerFrame.ending:type_name -> ringfleet.client.v1.Ending
-	47,  // 29: ringfleet.client.v1.ServerFrame.pong:type_name -> ringfleet.client.v1.Pong
-	30,  // 30: ringfleet.client.v1.ServerFrame.retell:type_name -> ringfleet.client.v1.Retell
+	49,  // 25: ringfleet.client.v1.ServerFrame.answer:type_name -> ringfleet.client.v1.Answer
+	50,  // 26: ringfleet.client.v1.ServerFrame.local:type_name -> ringfleet.client.v1.LocalView
+	51,  // 27: ringfleet.client.v1.ServerFrame.remote:type_name -> ringfleet.client.v1.RemoteView
+	52,  // 28: ringfleet.client.v1.ServerFrame.ending:type_name -> ringfleet.client.v1.Ending
+	48,  // 29: ringfleet.client.v1.ServerFrame.pong:type_name -> ringfleet.client.v1.Pong
+	31,  // 30: ringfleet.client.v1.ServerFrame.retell:type_name -> ringfleet.client.v1.Retell
 	20,  // 31: ringfleet.client.v1.ServerFrame.token:type_name -> ringfleet.client.v1.TokenState
 	22,  // 32: ringfleet.client.v1.ServerFrame.presence:type_name -> ringfleet.client.v1.Presence
-	29,  // 33: ringfleet.client.v1.ServerFrame.heartbeat:type_name -> ringfleet.client.v1.Heartbeat
-	24,  // 34: ringfleet.client.v1.ServerFrame.missed:type_name -> ringfleet.client.v1.Missed
+	30,  // 33: ringfleet.client.v1.ServerFrame.heartbeat:type_name -> ringfleet.client.v1.Heartbeat
+	25,  // 34: ringfleet.client.v1.ServerFrame.missed:type_name -> ringfleet.client.v1.Missed
 	17,  // 35: ringfleet.client.v1.ServerFrame.do_not_disturb:type_name -> ringfleet.client.v1.DoNotDisturbState
-	54,  // 36: ringfleet.client.v1.ServerFrame.leg:type_name -> ringfleet.client.v1.LegView
-	56,  // 37: ringfleet.client.v1.ServerFrame.call_message:type_name -> ringfleet.client.v1.CallMessage
-	57,  // 38: ringfleet.client.v1.ServerFrame.peer_message:type_name -> ringfleet.client.v1.PeerMessage
-	58,  // 39: ringfleet.client.v1.ServerFrame.peer_receipt:type_name -> ringfleet.client.v1.PeerReceipt
-	59,  // 40: ringfleet.client.v1.ServerFrame.message_error:type_name -> ringfleet.client.v1.MessageError
-	63,  // 41: ringfleet.client.v1.ServerFrame.push_answer:type_name -> ringfleet.client.v1.PushAnswer
-	27,  // 42: ringfleet.client.v1.ServerFrame.history:type_name -> ringfleet.client.v1.History
-	65,  // 43: ringfleet.client.v1.ServerFrame.ongoing_calls:type_name -> ringfleet.client.v1.OngoingCalls
-	68,  // 44: ringfleet.client.v1.ServerFrame.ice:type_name -> ringfleet.client.v1.Ice
-	73,  // 45: ringfleet.client.v1.ServerFrame.add_state:type_name -> ringfleet.client.v1.AddState
-	38,  // 46: ringfleet.client.v1.Login.words:type_name -> ringfleet.client.v1.Word
+	55,  // 36: ringfleet.client.v1.ServerFrame.leg:type_name -> ringfleet.client.v1.LegView
+	57,  // 37: ringfleet.client.v1.ServerFrame.call_message:type_name -> ringfleet.client.v1.CallMessage
+	58,  // 38: ringfleet.client.v1.ServerFrame.peer_message:type_name -> ringfleet.client.v1.PeerMessage
+	59,  // 39: ringfleet.client.v1.ServerFrame.peer_receipt:type_name -> ringfleet.client.v1.PeerReceipt
+	60,  // 40: ringfleet.client.v1.ServerFrame.message_error:type_name -> ringfleet.client.v1.MessageError
+	64,  // 41: ringfleet.client.v1.ServerFrame.push_answer:type_name -> ringfleet.client.v1.PushAnswer
+	28,  // 42: ringfleet.client.v1.ServerFrame.history:type_name -> ringfleet.client.v1.History
+	66,  // 43: ringfleet.client.v1.ServerFrame.ongoing_calls:type_name -> ringfleet.client.v1.OngoingCalls
+	69,  // 44: ringfleet.client.v1.ServerFrame.ice:type_name -> ringfleet.client.v1.Ice
+	74,  // 45: ringfleet.client.v1.ServerFrame.add_state:type_name -> ringfleet.client.v1.AddState
+	39,  // 46: ringfleet.client.v1.Login.words:type_name -> ringfleet.client.v1.Word
 	15,  // 47: ringfleet.client.v1.Login.busy:type_name -> ringfleet.client.v1.Busy
 	15,  // 48: ringfleet.client.v1.DoNotDisturb.set:type_name -> ringfleet.client.v1.Busy
 	4,   // 49: ringfleet.client.v1.DoNotDisturbState.error:type_name -> ringfleet.client.v1.InvitationApiCallError
-	31,  // 50: ringfleet.client.v1.Welcome.timers:type_name -> ringfleet.client.v1.Timers
-	60,  // 51: ringfleet.client.v1.Welcome.push_apps:type_name -> ringfleet.client.v1.PushApp
+	32,  // 50: ringfleet.client.v1.Welcome.timers:type_name -> ringfleet.client.v1.Timers
+	61,  // 51: ringfleet.client.v1.Welcome.push_apps:type_name -> ringfleet.client.v1.PushApp
 	4,   // 52: ringfleet.client.v1.Presence.error:type_name -> ringfleet.client.v1.InvitationApiCallError
-	4,   // 53: ringfleet.client.v1.Missed.error:type_name -> ringfleet.client.v1.InvitationApiCallError
-	25,  // 54: ringfleet.client.v1.Missed.calls:type_name -> ringfleet.client.v1.MissedCall
-	5,   // 55: ringfleet.client.v1.MissedCall.reason:type_name -> ringfleet.client.v1.Reason
-	71,  // 56: ringfleet.client.v1.MissedCall.members:type_name -> ringfleet.client.v1.CallMember
-	4,   // 57: ringfleet.client.v1.History.error:type_name -> ringfleet.client.v1.InvitationApiCallError
-	28,  // 58: ringfleet.client.v1.History.calls:type_name -> ringfleet.client.v1.PastCall
-	6,   // 59: ringfleet.client.v1.PastCall.side:type_name -> ringfleet.client.v1.Side
-	5,   // 60: ringfleet.client.v1.PastCall.reason:type_name -> ringfleet.client.v1.Reason
-	71,  // 61: ringfleet.client.v1.PastCall.members:type_name -> ringfleet.client.v1.CallMember
-	6,   // 62: ringfleet.client.v1.Retell.side:type_name -> ringfleet.client.v1.Side
-	31,  // 63: ringfleet.client.v1.Send.timers:type_name -> ringfleet.client.v1.Timers
-	33,  // 64: ringfleet.client.v1.Send.resumed:type_name -> ringfleet.client.v1.Resumed
-	0,   // 65: ringfleet.client.v1.Resumed.state:type_name -> ringfleet.client.v1.LocalInvitationState
-	40,  // 66: ringfleet.client.v1.Word.seen:type_name -> ringfleet.client.v1.Seen
-	42,  // 67: ringfleet.client.v1.Word.confirmed:type_name -> ringfleet.client.v1.Confirmed
-	43,  // 68: ringfleet.client.v1.Word.local_done:type_name -> ringfleet.client.v1.LocalDone
-	44,  // 69: ringfleet.client.v1.Word.remote_done:type_name -> ringfleet.client.v1.RemoteDone
-	39,  // 70: ringfleet.client.v1.Word.sent:type_name -> ringfleet.client.v1.Sent
-	41,  // 71: ringfleet.client.v1.Seen.accepting:type_name -> ringfleet.client.v1.Accepting
-	0,   // 72: ringfleet.client.v1.LocalDone.state:type_name -> ringfleet.client.v1.LocalInvitationState
-	1,   // 73: ringfleet.client.v1.RemoteDone.state:type_name -> ringfleet.client.v1.RemoteInvitationState
-	4,   // 74: ringfleet.client.v1.Answer.error:type_name -> ringfleet.client.v1.InvitationApiCallError
-	49,  // 75: ringfleet.client.v1.Answer.local:type_name -> ringfleet.client.v1.LocalView
-	50,  // 76: ringfleet.client.v1.Answer.remote:type_name -> ringfleet.client.v1.RemoteView
-	0,   // 77: ringfleet.client.v1.LocalView.state:type_name -> ringfleet.client.v1.LocalInvitationState
-	2,   // 78: ringfleet.client.v1.LocalView.code:type_name -> ringfleet.client.v1.LocalInvitationError
-	5,   // 79: ringfleet.client.v1.LocalView.reason:type_name -> ringfleet.client.v1.Reason
-	1,   // 80: ringfleet.client.v1.RemoteView.state:type_name -> ringfleet.client.v1.RemoteInvitationState
-	3,   // 81: ringfleet.client.v1.RemoteView.code:type_name -> ringfleet.client.v1.RemoteInvitationError
-	5,   // 82: ringfleet.client.v1.RemoteView.reason:type_name -> ringfleet.client.v1.Reason
-	70,  // 83: ringfleet.client.v1.RemoteView.roster:type_name -> ringfleet.client.v1.Roster
-	6,   // 84: ringfleet.client.v1.Leg.side:type_name -> ringfleet.client.v1.Side
-	53,  // 85: ringfleet.client.v1.Leg.end:type_name -> ringfleet.client.v1.CallEnd
-	8,   // 86: ringfleet.client.v1.Leg.media:type_name -> ringfleet.client.v1.Media
-	74,  // 87: ringfleet.client.v1.Leg.group:type_name -> ringfleet.client.v1.LegGroup
-	10,  // 88: ringfleet.client.v1.Leg.microphone:type_name -> ringfleet.client.v1.Microphone
-	76,  // 89: ringfleet.client.v1.Leg.quality:type_name -> ringfleet.client.v1.Quality
-	11,  // 90: ringfleet.client.v1.Leg.microphone_silence:type_name -> ringfleet.client.v1.MicrophoneSilence
-	7,   // 91: ringfleet.client.v1.CallEnd.reason:type_name -> ringfleet.client.v1.CallEndReason
-	6,   // 92: ringfleet.client.v1.CallEnd.by:type_name -> ringfleet.client.v1.Side
-	55,  // 93: ringfleet.client.v1.LegView.peers:type_name -> ringfleet.client.v1.PeerLeg
-	53,  // 94: ringfleet.client.v1.LegView.end:type_name -> ringfleet.client.v1.CallEnd
-	66,  // 95: ringfleet.client.v1.LegView.joined:type_name -> ringfleet.client.v1.OngoingCall
-	70,  // 96: ringfleet.client.v1.LegView.roster:type_name -> ringfleet.client.v1.Roster
-	75,  // 97: ringfleet.client.v1.LegView.room:type_name -> ringfleet.client.v1.Room
-	10,  // 98: ringfleet.client.v1.PeerLeg.microphone:type_name -> ringfleet.client.v1.Microphone
-	11,  // 99: ringfleet.client.v1.PeerLeg.microphone_silence:type_name -> ringfleet.client.v1.MicrophoneSilence
-	4,   // 100: ringfleet.client.v1.MessageError.error:type_name -> ringfleet.client.v1.InvitationApiCallError
-	4,   // 101: ringfleet.client.v1.PushAnswer.error:type_name -> ringfleet.client.v1.InvitationApiCallError
-	4,   // 102: ringfleet.client.v1.OngoingCalls.error:type_name -> ringfleet.client.v1.InvitationApiCallError
-	66,  // 103: ringfleet.client.v1.OngoingCalls.calls:type_name -> ringfleet.client.v1.OngoingCall
-	6,   // 104: ringfleet.client.v1.OngoingCall.side:type_name -> ringfleet.client.v1.Side
-	70,  // 105: ringfleet.client.v1.OngoingCall.roster:type_name -> ringfleet.client.v1.Roster
-	4,   // 106: ringfleet.client.v1.Ice.error:type_name -> ringfleet.client.v1.InvitationApiCallError
-	69,  // 107: ringfleet.client.v1.Ice.servers:type_name -> ringfleet.client.v1.IceServer
-	71,  // 108: ringfleet.client.v1.Roster.members:type_name -> ringfleet.client.v1.CallMember
-	9,   // 109: ringfleet.client.v1.CallMember.state:type_name -> ringfleet.client.v1.MemberState
-	10,  // 110: ringfleet.client.v1.CallMember.microphone:type_name -> ringfleet.client.v1.Microphone
-	11,  // 111: ringfleet.client.v1.CallMember.microphone_silence:type_name -> ringfleet.client.v1.MicrophoneSilence
-	31,  // 112: ringfleet.client.v1.Add.timers:type_name -> ringfleet.client.v1.Timers
-	4,   // 113: ringfleet.client.v1.AddState.error:type_name -> ringfleet.client.v1.InvitationApiCallError
-	49,  // 114: ringfleet.client.v1.AddState.local:type_name -> ringfleet.client.v1.LocalView
-	10,  // 115: ringfleet.client.v1.Quality.microphone:type_name -> ringfleet.client.v1.Microphone
-	11,  // 116: ringfleet.client.v1.Quality.microphone_silence:type_name -> ringfleet.client.v1.MicrophoneSilence
-	117, // [117:117] is the sub-list for method output_type
-	117, // [117:117] is the sub-list for method input_type
-	117, // [117:117] is the sub-list for extension type_name
-	117, // [117:117] is the sub-list for extension extendee
-	0,   // [0:117] is the sub-list for field type_name
+	23,  // 53: ringfleet.client.v1.Presence.activities:type_name -> ringfleet.client.v1.UserActivity
+	4,   // 54: ringfleet.client.v1.Missed.error:type_name -> ringfleet.client.v1.InvitationApiCallError
+	26,  // 55: ringfleet.client.v1.Missed.calls:type_name -> ringfleet.client.v1.MissedCall
+	5,   // 56: ringfleet.client.v1.MissedCall.reason:type_name -> ringfleet.client.v1.Reason
+	72,  // 57: ringfleet.client.v1.MissedCall.members:type_name -> ringfleet.client.v1.CallMember
+	4,   // 58: ringfleet.client.v1.History.error:type_name -> ringfleet.client.v1.InvitationApiCallError
+	29,  // 59: ringfleet.client.v1.History.calls:type_name -> ringfleet.client.v1.PastCall
+	6,   // 60: ringfleet.client.v1.PastCall.side:type_name -> ringfleet.client.v1.Side
+	5,   // 61: ringfleet.client.v1.PastCall.reason:type_name -> ringfleet.client.v1.Reason
+	72,  // 62: ringfleet.client.v1.PastCall.members:type_name -> ringfleet.client.v1.CallMember
+	6,   // 63: ringfleet.client.v1.Retell.side:type_name -> ringfleet.client.v1.Side
+	32,  // 64: ringfleet.client.v1.Send.timers:type_name -> ringfleet.client.v1.Timers
+	34,  // 65: ringfleet.client.v1.Send.resumed:type_name -> ringfleet.client.v1.Resumed
+	0,   // 66: ringfleet.client.v1.Resumed.state:type_name -> ringfleet.client.v1.LocalInvitationState
+	41,  // 67: ringfleet.client.v1.Word.seen:type_name -> ringfleet.client.v1.Seen
+	43,  // 68: ringfleet.client.v1.Word.confirmed:type_name -> ringfleet.client.v1.Confirmed
+	44,  // 69: ringfleet.client.v1.Word.local_done:type_name -> ringfleet.client.v1.LocalDone
+	45,  // 70: ringfleet.client.v1.Word.remote_done:type_name -> ringfleet.client.v1.RemoteDone
+	40,  // 71: ringfleet.client.v1.Word.sent:type_name -> ringfleet.client.v1.Sent
+	42,  // 72: ringfleet.client.v1.Seen.accepting:type_name -> ringfleet.client.v1.Accepting
+	0,   // 73: ringfleet.client.v1.LocalDone.state:type_name -> ringfleet.client.v1.LocalInvitationState
+	1,   // 74: ringfleet.client.v1.RemoteDone.state:type_name -> ringfleet.client.v1.RemoteInvitationState
+	4,   // 75: ringfleet.client.v1.Answer.error:type_name -> ringfleet.client.v1.InvitationApiCallError
+	50,  // 76: ringfleet.client.v1.Answer.local:type_name -> ringfleet.client.v1.LocalView
+	51,  // 77: ringfleet.client.v1.Answer.remote:type_name -> ringfleet.client.v1.RemoteView
+	0,   // 78: ringfleet.client.v1.LocalView.state:type_name -> ringfleet.client.v1.LocalInvitationState
+	2,   // 79: ringfleet.client.v1.LocalView.code:type_name -> ringfleet.client.v1.LocalInvitationError
+	5,   // 80: ringfleet.client.v1.LocalView.reason:type_name -> ringfleet.client.v1.Reason
+	1,   // 81: ringfleet.client.v1.RemoteView.state:type_name -> ringfleet.client.v1.RemoteInvitationState
+	3,   // 82: ringfleet.client.v1.RemoteView.code:type_name -> ringfleet.client.v1.RemoteInvitationError
+	5,   // 83: ringfleet.client.v1.RemoteView.reason:type_name -> ringfleet.client.v1.Reason
+	71,  // 84: ringfleet.client.v1.RemoteView.roster:type_name -> ringfleet.client.v1.Roster
+	6,   // 85: ringfleet.client.v1.Leg.side:type_name -> ringfleet.client.v1.Side
+	54,  // 86: ringfleet.client.v1.Leg.end:type_name -> ringfleet.client.v1.CallEnd
+	8,   // 87: ringfleet.client.v1.Leg.media:type_name -> ringfleet.client.v1.Media
+	75,  // 88: ringfleet.client.v1.Leg.group:type_name -> ringfleet.client.v1.LegGroup
+	10,  // 89: ringfleet.client.v1.Leg.microphone:type_name -> ringfleet.client.v1.Microphone
+	77,  // 90: ringfleet.client.v1.Leg.quality:type_name -> ringfleet.client.v1.Quality
+	11,  // 91: ringfleet.client.v1.Leg.microphone_silence:type_name -> ringfleet.client.v1.MicrophoneSilence
+	7,   // 92: ringfleet.client.v1.CallEnd.reason:type_name -> ringfleet.client.v1.CallEndReason
+	6,   // 93: ringfleet.client.v1.CallEnd.by:type_name -> ringfleet.client.v1.Side
+	56,  // 94: ringfleet.client.v1.LegView.peers:type_name -> ringfleet.client.v1.PeerLeg
+	54,  // 95: ringfleet.client.v1.LegView.end:type_name -> ringfleet.client.v1.CallEnd
+	67,  // 96: ringfleet.client.v1.LegView.joined:type_name -> ringfleet.client.v1.OngoingCall
+	71,  // 97: ringfleet.client.v1.LegView.roster:type_name -> ringfleet.client.v1.Roster
+	76,  // 98: ringfleet.client.v1.LegView.room:type_name -> ringfleet.client.v1.Room
+	10,  // 99: ringfleet.client.v1.PeerLeg.microphone:type_name -> ringfleet.client.v1.Microphone
+	11,  // 100: ringfleet.client.v1.PeerLeg.microphone_silence:type_name -> ringfleet.client.v1.MicrophoneSilence
+	4,   // 101: ringfleet.client.v1.MessageError.error:type_name -> ringfleet.client.v1.InvitationApiCallError
+	4,   // 102: ringfleet.client.v1.PushAnswer.error:type_name -> ringfleet.client.v1.InvitationApiCallError
+	4,   // 103: ringfleet.client.v1.OngoingCalls.error:type_name -> ringfleet.client.v1.InvitationApiCallError
+	67,  // 104: ringfleet.client.v1.OngoingCalls.calls:type_name -> ringfleet.client.v1.OngoingCall
+	6,   // 105: ringfleet.client.v1.OngoingCall.side:type_name -> ringfleet.client.v1.Side
+	71,  // 106: ringfleet.client.v1.OngoingCall.roster:type_name -> ringfleet.client.v1.Roster
+	4,   // 107: ringfleet.client.v1.Ice.error:type_name -> ringfleet.client.v1.InvitationApiCallError
+	70,  // 108: ringfleet.client.v1.Ice.servers:type_name -> ringfleet.client.v1.IceServer
+	72,  // 109: ringfleet.client.v1.Roster.members:type_name -> ringfleet.client.v1.CallMember
+	9,   // 110: ringfleet.client.v1.CallMember.state:type_name -> ringfleet.client.v1.MemberState
+	10,  // 111: ringfleet.client.v1.CallMember.microphone:type_name -> ringfleet.client.v1.Microphone
+	11,  // 112: ringfleet.client.v1.CallMember.microphone_silence:type_name -> ringfleet.client.v1.MicrophoneSilence
+	32,  // 113: ringfleet.client.v1.Add.timers:type_name -> ringfleet.client.v1.Timers
+	4,   // 114: ringfleet.client.v1.AddState.error:type_name -> ringfleet.client.v1.InvitationApiCallError
+	50,  // 115: ringfleet.client.v1.AddState.local:type_name -> ringfleet.client.v1.LocalView
+	10,  // 116: ringfleet.client.v1.Quality.microphone:type_name -> ringfleet.client.v1.Microphone
+	11,  // 117: ringfleet.client.v1.Quality.microphone_silence:type_name -> ringfleet.client.v1.MicrophoneSilence
+	118, // [118:118] is the sub-list for method output_type
+	118, // [118:118] is the sub-list for method input_type
+	118, // [118:118] is the sub-list for extension type_name
+	118, // [118:118] is the sub-list for extension extendee
+	0,   // [0:118] is the sub-list for field type_name
 }
 
 func init() { file_ringfleet_client_v1_client_proto_init() }
@@ -8274,7 +8366,7 @@ func file_ringfleet_client_v1_client_proto_init() {
 		(*ServerFrame_Ice)(nil),
 		(*ServerFrame_AddState)(nil),
 	}
-	file_ringfleet_client_v1_client_proto_msgTypes[26].OneofWrappers = []any{
+	file_ringfleet_client_v1_client_proto_msgTypes[27].OneofWrappers = []any{
 		(*Word_Seen)(nil),
 		(*Word_Confirmed)(nil),
 		(*Word_LocalDone)(nil),
@@ -8287,7 +8379,7 @@ func file_ringfleet_client_v1_client_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_ringfleet_client_v1_client_proto_rawDesc), len(file_ringfleet_client_v1_client_proto_rawDesc)),
 			NumEnums:      12,
-			NumMessages:   65,
+			NumMessages:   66,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -149,6 +149,8 @@ func (s *settings) register(f *flag.FlagSet) {
 	f.StringVar(&s.ticketKeysFile, "ticket-keys-file", "",
 		"`file` with the keys that let calls outlast their nodes, in base64, one a line; the first one signs; default: "+
 			"derived from gossip-keys-file or links-key-file")
+	f.BoolVar(&n.PresenceActivity, "presence-activity", false,
+		"let presence queries say who is in a call or has do-not-disturb, to the users who may invite that user")
 	f.BoolVar(&n.PeerMessages, "peer-messages", false,
 		"let users who may invite each other send texts without a call; on with auth development, unless it is set")
 	f.IntVar(&s.node.MaxOutcomes, "max-outcomes", 100_000,

@@ -18,6 +18,7 @@ type inviteSettings struct {
 	secretFile string
 	timeout    time.Duration
 	unanswered string
+	batch      bool
 }
 
 func (s *inviteSettings) register(f *flag.FlagSet) {
@@ -27,6 +28,8 @@ func (s *inviteSettings) register(f *flag.FlagSet) {
 		"`file` with the secret (whsec_…) that signs requests to may-invite-url; during a rotation, put the old secret "+
 			"on a second line")
 	f.DurationVar(&s.timeout, "may-invite-timeout", time.Second, "timeout of requests to may-invite-url; more than 0")
+	f.BoolVar(&s.batch, "may-invite-batch", false,
+		"ask may-invite-url about all users of a presence query in one request; the back end must know the field callees")
 	flagset.Choice(f, &s.unanswered, "may-invite-unanswered", "refuse",
 		"decision when may-invite-url does not answer: refuse (with UNAVAILABLE, so that the caller can retry) or allow",
 		"refuse", "allow")
@@ -43,10 +46,16 @@ func (s *inviteSettings) resolve(node *ringfleet.Config) error {
 		if err == nil {
 			node.Gateway.Decide, node.Gateway.HookTimeout = backend.Decide, s.timeout
 			node.Gateway.AllowUndecided = s.unanswered == "allow"
+			if s.batch {
+				node.Gateway.MaySee = backend.MaySee
+			}
 		}
 		errs = append(errs, err)
 	} else if s.secretFile != "" {
 		errs = append(errs, errors.New("may-invite-secret-file is for may-invite-url, which is missing"))
+	}
+	if s.batch && s.url == "" {
+		errs = append(errs, errors.New("may-invite-batch is for may-invite-url, which is missing"))
 	}
 	return errors.Join(errs...)
 }

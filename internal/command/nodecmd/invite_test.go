@@ -38,6 +38,9 @@ func TestMayInviteSettings(t *testing.T) {
 	if g.HookTimeout != 2*time.Second || !g.AllowUndecided {
 		t.Errorf("%v to answer, without an answer allowed: %v", g.HookTimeout, g.AllowUndecided)
 	}
+	if g.MaySee != nil {
+		t.Error("the node asks about lists without --may-invite-batch")
+	}
 	if d, err := g.Decide(t.Context(), invitation.Question{Caller: "alice", Callee: "bob"}); d.Allow || err != nil {
 		t.Errorf("alice may ring bob: %v, %v", d, err)
 	}
@@ -52,8 +55,9 @@ func TestWrongMayInviteSettings(t *testing.T) {
 		"whsec_": {
 			"--may-invite-url", "https://a.example", "--may-invite-secret-file", writeFile(t, "bad", "secret"),
 		},
-		"want more than 0":     {"--may-invite-timeout", "0"},
-		"want refuse or allow": {"--may-invite-unanswered", "ask"},
+		"may-invite-batch is for": {"--may-invite-batch"},
+		"want more than 0":        {"--may-invite-timeout", "0"},
+		"want refuse or allow":    {"--may-invite-unanswered", "ask"},
 		"may-invite-secret-file: open ": {
 			"--may-invite-url", "https://a.example", "--may-invite-secret-file", "no-such-file",
 		},

@@ -38,7 +38,8 @@ type Users struct {
 	Linger    time.Duration // how long the outcomes of invitations are remembered
 	HasRooms  bool          // calls have rooms on a LiveKit server
 
-	WallClock func() time.Time
+	WallClock    func() time.Time
+	DoNotDisturb func(invitation.User) facts.Busy // for a user in this node's part of the directory
 
 	silent silentShards // see checkClaim
 }
@@ -47,6 +48,8 @@ type Users struct {
 func (u *Users) Register() {
 	rpc.Handle(u.Remote, rpc.LookHome, u.lookHome, rpc.ReadOnly)
 	rpc.Handle(u.Remote, rpc.GetPresence, u.getPresence, rpc.ReadOnly)
+	rpc.Handle(u.Remote, rpc.GetActivity, u.getActivity, rpc.ReadOnly)
+	rpc.Handle(u.Remote, rpc.GetActivityHere, u.getActivityHere, rpc.ReadOnly)
 	rpc.Handle(u.Remote, rpc.SayFor, u.sayHere)
 	rpc.Handle(u.Remote, rpc.Acknowledge, u.acknowledge, rpc.Idempotent)
 	rpc.Handle(u.Remote, rpc.AcknowledgeHere, u.acknowledgeHere, rpc.Idempotent)

@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"github.com/ringfleet/ringfleet/internal/rpc"
-	"github.com/ringfleet/ringfleet/internal/rpc/apierror"
 	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/messages/peerpb"
 )
@@ -88,8 +87,8 @@ func (u *Users) byOwner(users []invitation.User) (here []string, elsewhere map[s
 
 // getPresence handles [rpc.GetPresence].
 func (u *Users) getPresence(_ context.Context, r *peerpb.PresenceRequest) (*peerpb.PresenceResponse, error) {
-	if n := len(r.GetUsers()); n > invitation.MaxPresenceUsers {
-		return nil, apierror.Call(invitation.InvalidArgument, "%d users: want at most %d", n, invitation.MaxPresenceUsers)
+	if err := checkUserCount(len(r.GetUsers())); err != nil {
+		return nil, err
 	}
 	online, offline := u.presenceHere(r.GetUsers(), r.GetTakenOver())
 	return &peerpb.PresenceResponse{Online: online, Offline: offline}, nil

@@ -11,6 +11,7 @@ import (
 
 var userScenarios = []scenario{
 	{name: "user/online", play: whoIsOnline},
+	{name: "user/activity", play: activity},
 	{name: "user/busy", play: setBusy},
 	{name: "user/do-not-disturb", play: doNotDisturb},
 	{name: "user/missed-calls", play: missedCalls},
@@ -23,6 +24,15 @@ func whoIsOnline(s *scene) {
 	s.until("bob to be online, and another user to be offline", func() bool {
 		online := alice.do(command{Do: "online", Users: []string{bob.user, nobody}}).Online
 		return online[bob.user] != nil && *online[bob.user] && online[nobody] != nil && !*online[nobody]
+	})
+}
+
+func activity(s *scene) {
+	alice, bob := s.login(s.tested, "alice", calls), s.login(s.reference, "bob", calls)
+	bob.do(command{Do: "setDoNotDisturb", Ms: time.Hour.Milliseconds()})
+	s.until("bob to have do-not-disturb and no call", func() bool {
+		p := alice.do(command{Do: "presence", Users: []string{bob.user}}).Presence[bob.user]
+		return p == adapter.Presence{Online: "yes", InCall: "no", DoNotDisturb: "yes"}
 	})
 }
 

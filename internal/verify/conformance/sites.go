@@ -42,6 +42,7 @@ var patientNode = []string{
 	"--no-response", "5m", "--expire", "5m", "--accept-window", "2m",
 	"--grace", longGrace.String(), "--call-grace", longGrace.String(),
 	"--login-timeout", "1m", "--max-queue-delay", "-1s", "--send-rate", "1000", "--send-burst", "1000",
+	"--presence-activity",
 	"--presence-rate", "1000", "--login-rate-per-user", "0", "--balance=false", "--peer-messages", "--api-address", "off",
 }
 

@@ -884,6 +884,10 @@ func (e *encoder) writeQueryPresence(m *clientpb.QueryPresence) {
 		}
 		e.end(']')
 	}
+	if v := m.GetWithActivity(); v {
+		e.name(`"withActivity":`)
+		e.bool(v)
+	}
 	e.end('}')
 }
 
@@ -899,6 +903,9 @@ func (d *decoder) readQueryPresence(m *clientpb.QueryPresence) *clientpb.QueryPr
 			for d.begin('['); d.more(']'); {
 				m.Users = append(m.Users, d.string())
 			}
+		case "withActivity", "with_activity":
+			d.once(&seen, 2)
+			m.WithActivity = d.bool()
 		default:
 			d.fail()
 		}
@@ -944,6 +951,14 @@ func (e *encoder) writePresence(m *clientpb.Presence) {
 		}
 		e.end(']')
 	}
+	if list := m.GetActivities(); len(list) > 0 {
+		e.name(`"activities":`)
+		e.begin('[')
+		for _, v := range list {
+			e.writeUserActivity(v)
+		}
+		e.end(']')
+	}
 	e.end('}')
 }
 
@@ -975,6 +990,48 @@ func (d *decoder) readPresence(m *clientpb.Presence) *clientpb.Presence {
 			for d.begin('['); d.more(']'); {
 				m.Unknown = append(m.Unknown, d.string())
 			}
+		case "activities":
+			d.once(&seen, 6)
+			for d.begin('['); d.more(']'); {
+				m.Activities = append(m.Activities, d.readUserActivity(new(clientpb.UserActivity)))
+			}
+		default:
+			d.fail()
+		}
+	}
+	return m
+}
+
+func (e *encoder) writeUserActivity(m *clientpb.UserActivity) {
+	e.begin('{')
+	if v := m.GetUser(); v != "" {
+		e.name(`"user":`)
+		e.string(v)
+	}
+	if v := m.GetInCall(); v {
+		e.name(`"inCall":`)
+		e.bool(v)
+	}
+	if v := m.GetDoNotDisturb(); v {
+		e.name(`"doNotDisturb":`)
+		e.bool(v)
+	}
+	e.end('}')
+}
+
+func (d *decoder) readUserActivity(m *clientpb.UserActivity) *clientpb.UserActivity {
+	var seen uint64
+	for d.begin('{'); d.more('}'); {
+		switch string(d.name()) {
+		case "user":
+			d.once(&seen, 0)
+			m.User = d.string()
+		case "inCall", "in_call":
+			d.once(&seen, 1)
+			m.InCall = d.bool()
+		case "doNotDisturb", "do_not_disturb":
+			d.once(&seen, 2)
+			m.DoNotDisturb = d.bool()
 		default:
 			d.fail()
 		}

@@ -17,6 +17,7 @@ export 'src/invitation.dart';
 export 'src/lasting.dart';
 export 'src/members.dart';
 export 'src/outcome.dart';
+export 'src/presence.dart';
 export 'src/push.dart' show Push, PushApp, PushKind, PushStatus;
 export 'src/quality.dart';
 export 'src/screen/background_calls.dart';

@@ -42,6 +42,7 @@ export type { OngoingCall } from "./calls/joins.js";
 export type { GroupInvitation, GroupOptions } from "./invitations/group.js";
 export type { DoNotDisturb, TurnedAway } from "./session/availability.js";
 export type { MissedCall } from "./api/missed-calls.js";
+export type { PresenceDetails } from "./api/presence.js";
 export type { PastCall, RecentCalls } from "./api/recent-calls.js";
 export type { Push } from "./push/links.js";
 export type { InvitationState } from "./invitations/table.js";

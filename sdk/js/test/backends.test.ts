@@ -31,12 +31,12 @@ async function shell(script: string, env = {}): Promise<string> {
 before(() => shell(commands("openssl")));
 
 /** Starts the page's node, with other ports. */
-async function startNode(t: TestContext, apiPort: number, backendPort: number): Promise<TestNode> {
+async function startNode(t: TestContext, apiPort: number, backendPort: number, ...more: string[]): Promise<TestNode> {
   const [, ...flags] = commands("--auth jwt")
-    .replace(":8000/", `:${backendPort}/`)
+    .replaceAll(":8000/", `:${backendPort}/`)
     .replace(/-file /g, `-file ${folder}/`)
     .match(/[^\s\\]+/g)!;
-  const node = await TestNode.start(...flags, "--api-address", `127.0.0.1:${apiPort}`, "--log-level", "error");
+  const node = await TestNode.start(...flags, ...more, "--api-address", `127.0.0.1:${apiPort}`, "--log-level", "error");
   t.after(() => node.kill());
   return node;
 }
@@ -67,7 +67,13 @@ for (const file of ["backend.mts", "backend.py"]) {
     await until(() => lines().includes(`${id} accepted`));
     assert.deepEqual(rang, ["taxi: Your taxi is here"]);
 
+    const bob = phone(node, "", { token: await shell(getToken!) });
+    await bob.client.login();
+    t.after(() => logout(bob));
+    assert.deepEqual([...(await bob.client.presence("ann", "carol")).keys()], ["carol"]);
+
     const url = `http://127.0.0.1:${port}`;
+    assert.equal((await fetch(`${url}/may-ring`, { method: "POST", body: "{}" })).status, 401);
     assert.equal((await fetch(`${url}/token`)).status, 401);
     assert.equal((await fetch(`${url}/events`, { method: "POST", body: "[]" })).status, 401);
   });
@@ -75,7 +81,7 @@ for (const file of ["backend.mts", "backend.py"]) {
 
 test("a client that is generated from the node's OpenAPI file places a call", async (t) => {
   const apiPort = await freePort();
-  const node = await startNode(t, apiPort, await freePort());
+  const node = await startNode(t, apiPort, await freePort(), "--may-invite-unanswered", "allow");
   const privateKey = readFileSync(join(folder, "key.pem"), "utf8");
   const rang = await answerCalls(t, node, await signToken("bob", { privateKey }));
 

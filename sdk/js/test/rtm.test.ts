@@ -257,11 +257,11 @@ test("who is online", async () => {
   await Promise.all([client.logout(), old.say({ ending: { code: 4501 } })]);
 
   const socket = await login(client, { maxPresenceUsers: 256 });
-  const query = client.queryPeersOnlineStatus(["2222", "3333", "4444"]);
+  const query = client.queryPeersOnlineStatus(["2222", "3333", "4444", "blocker"]);
   await settled();
   const { requestId } = socket.take()[0]!.queryPresence!;
   await socket.say({ presence: { requestId, online: ["2222"], offline: ["3333"], unknown: ["4444"] } });
-  assert.deepEqual(await query, { 2222: true, 3333: false, 4444: true });
+  assert.deepEqual(await query, { 2222: true, 3333: false, 4444: true, blocker: false });
 });
 
 test("a token is renewed, in time and too late", async () => {

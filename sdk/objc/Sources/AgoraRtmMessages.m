@@ -60,6 +60,8 @@
 
 @synthesize peerId = _peerId;
 @synthesize state = _state;
+@synthesize isInCall = _isInCall;
+@synthesize hasDoNotDisturb = _hasDoNotDisturb;
 
 + (NSArray<AgoraRtmPeerOnlineStatus *> *)statusesInAnswer:(NSDictionary *)answer {
     NSArray *list = [answer objectForKey:@"statuses"];
@@ -69,6 +71,8 @@
         AgoraRtmPeerOnlineStatus *status = [[AgoraRtmPeerOnlineStatus alloc] init];
         status->_peerId = [[fields objectForKey:@"user"] copy];
         status->_state = RingfleetNumber(fields, @"state");
+        status->_isInCall = RingfleetNumber(fields, @"inCall") != 0;
+        status->_hasDoNotDisturb = RingfleetNumber(fields, @"doNotDisturb") != 0;
         [statuses addObject:status];
     }
     return statuses;

@@ -276,6 +276,18 @@ static void theOnlineStatusIsQueried(void) {
     UNTIL(result == AgoraRtmPeerSubscriptionStatusErrorOk);
 }
 
+static void theOnlineStatusSaysDoNotDisturb(void) {
+    LogIn("NODE_ACTIVITY");
+    NSMutableArray *found = [NSMutableArray array];
+    AgoraRtmQueryPeersOnlineBlock note = ^(NSArray *statuses, AgoraRtmQueryPeersOnlineErrorCode code) {
+        [found addObjectsFromArray:statuses];
+    };
+    [alice->kit queryPeersOnlineStatus:@[ @"asleep", bob->user ] completion:note];
+    UNTIL([found count] > 0);
+    AgoraRtmPeerOnlineStatus *asleep = [found objectAtIndex:0], *awake = [found objectAtIndex:1];
+    CHECK(asleep.hasDoNotDisturb && !asleep.isInCall && !awake.hasDoNotDisturb);
+}
+
 #if __has_feature(objc_arc)
 static void theKitKeepsAnInvitationUntilItsLastCallback(void) {
     __weak AgoraRtmLocalInvitation *sent;
@@ -321,6 +333,7 @@ static const struct {
     TEST(aTokenExpiresAndIsRenewed),
     TEST(peersExchangeMessages),
     TEST(theOnlineStatusIsQueried),
+    TEST(theOnlineStatusSaysDoNotDisturb),
 #if __has_feature(objc_arc)
     TEST(theKitKeepsAnInvitationUntilItsLastCallback),
 #endif

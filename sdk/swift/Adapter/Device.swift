@@ -131,6 +131,14 @@ final class Device {
         switch command["do"] {
         case "sendMessage":
             return ["delivered": try await client.sendMessage(command["text"], to: command["user"])]
+        case "presence":
+            let details = try await client.presence(command.list("users"))
+            return [
+                "presence": details.mapValues {
+                    ["online": $0.isOnline, "inCall": $0.isInCall, "doNotDisturb": $0.hasDoNotDisturb]
+                        .mapValues { $0.map { $0 ? "yes" : "no" } ?? "unknown" }
+                }
+            ]
         case "online":
             let online = try await client.online(command.list("users"))
             return ["online": Dictionary(command.list("users").map { ($0, online[$0]) }) { $1 }]

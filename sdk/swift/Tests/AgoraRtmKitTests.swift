@@ -111,6 +111,18 @@ struct AgoraRtmKitTests {
         #expect(await alice.kit.queryPeersOnlineStatus([bob.user]).1 == .notLoggedIn)
     }
 
+    @Test func theOnlineStatusSaysDoNotDisturb() async throws {
+        let url = try await TestNode.url("--presence-activity")
+        let (alice, user) = (try await OldApp.loggedIn("alice", at: url), TestNode.newUser("bob"))
+        var configuration = Client.Configuration(urls: [url])
+        configuration.user = user
+        let bob = try Client(configuration)
+        try await bob.login()
+        try await bob.setDoNotDisturb(for: .seconds(3600))
+        let status = await alice.kit.queryPeersOnlineStatus([user]).0?.first
+        #expect(status?.hasDoNotDisturb == true && status?.isInCall == false)
+    }
+
     @Test func aSubscriptionReportsChanges() async throws {
         let (alice, bob) = (try await OldApp.loggedIn("alice"), try await OldApp.loggedIn("bob"))
         #expect(await alice.kit.subscribePeersOnlineStatus([bob.user]) == .ok)

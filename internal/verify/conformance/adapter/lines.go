@@ -89,14 +89,15 @@ type Event struct {
 	Lacks []string `json:"lacks,omitempty"` // of ready: the commands and features that the SDK does not have
 
 	// The fields of result.
-	Error       *Error           `json:"error,omitempty"`
-	User        string           `json:"user,omitempty"`
-	Same        string           `json:"same,omitempty"`
-	Delivered   bool             `json:"delivered,omitempty"`
-	Online      map[string]*bool `json:"online,omitempty"` // nil for a user whose state is unknown
-	RemainingMs float64          `json:"remainingMs,omitempty"`
-	Calls       []Listed         `json:"calls,omitempty"`
-	Next        string           `json:"next,omitempty"`
+	Error       *Error              `json:"error,omitempty"`
+	User        string              `json:"user,omitempty"`
+	Same        string              `json:"same,omitempty"`
+	Delivered   bool                `json:"delivered,omitempty"`
+	Online      map[string]*bool    `json:"online,omitempty"` // nil for a user whose state is unknown
+	Presence    map[string]Presence `json:"presence,omitempty"`
+	RemainingMs float64             `json:"remainingMs,omitempty"`
+	Calls       []Listed            `json:"calls,omitempty"`
+	Next        string              `json:"next,omitempty"`
 
 	// The fields of the events of clients, invitations and calls.
 	Ask         int     `json:"ask,omitempty"`
@@ -220,4 +221,11 @@ func encode(v any) string {
 		return fmt.Sprintf("(not JSON: %v)", err)
 	}
 	return string(line)
+}
+
+// Presence is what an SDK says about a user. Each field is "yes", "no" or "unknown".
+type Presence struct {
+	Online       string `json:"online"`
+	InCall       string `json:"inCall"`
+	DoNotDisturb string `json:"doNotDisturb"`
 }

@@ -24,7 +24,7 @@ var (
 	significantEvents = []string{"incoming", "outcome", "ended", "message", "turnedAway", "joined", "peerJoined"}
 	// These commands complete when the node has answered.
 	significantResults = []string{
-		"login", "logout", "send", "sendMessage", "online", "setDoNotDisturb", "doNotDisturb", "missedCalls",
+		"login", "logout", "send", "sendMessage", "online", "presence", "setDoNotDisturb", "doNotDisturb", "missedCalls",
 		"recentCalls", "registerPush", "unregisterPush", "ongoingCalls", "join", "add", "transfer",
 		"takeBack", "deleteCalls",
 	}

@@ -228,6 +228,8 @@ func (a *app) request(ctx context.Context, c command, result *event) (err error)
 		result.Delivered, err = a.send(ctx, c)
 	case "sendMessage":
 		result.Delivered, err = a.client.SendMessage(ctx, invitation.User(c.User), c.Text)
+	case "presence":
+		result.Presence, err = a.presence(ctx, c.Users)
 	case "online":
 		result.Online, err = a.online(ctx, c.Users)
 	case "setDoNotDisturb":
@@ -293,4 +295,21 @@ func (a *app) online(ctx context.Context, names []string) (map[string]*bool, err
 		}
 	}
 	return online, nil
+}
+
+func (a *app) presence(ctx context.Context, names []string) (map[string]adapter.Presence, error) {
+	details, err := a.client.PresenceDetails(ctx, users(names)...)
+	words := map[bool]string{true: "yes", false: "no"}
+	found := map[string]adapter.Presence{}
+	for user, d := range details {
+		p := adapter.Presence{Online: "unknown", InCall: "unknown", DoNotDisturb: "unknown"}
+		if d.Presence != invitation.PresenceUnknown {
+			p.Online = words[d.Presence == invitation.PresenceOnline]
+		}
+		if d.Activity != nil {
+			p.InCall, p.DoNotDisturb = words[d.Activity.InCall], words[d.Activity.DoNotDisturb]
+		}
+		found[string(user)] = p
+	}
+	return found, err
 }

@@ -246,6 +246,29 @@ void _scriptedTests() {
     expect(app.log, ['failure 6 1', 'received 1', 'failure 3 6']);
   });
 
+  scripted('a user whom this user may not ring is offline', (app, node) async {
+    Future<void> answer() async {
+      await node.clock.advance();
+      await node.say('presence', {
+        'requestId': node.sent('queryPresence').last['requestId'],
+        'unknown': ['carol'],
+      });
+    }
+
+    final states = app.client.queryPeersOnlineStatus(['blocker', 'carol']);
+    await answer();
+    expect(await states, {'blocker': RtmPeerOnlineState.offline, 'carol': RtmPeerOnlineState.online});
+
+    final reports = <Object?>[];
+    app.client.onPeersOnlineStatusChanged = reports.add;
+    await app.client.subscribePeersOnlineStatus(['blocker', 'carol']);
+    await answer();
+    await node.clock.advance();
+    expect(reports, [
+      {'blocker': RtmPeerOnlineState.offline},
+    ]);
+  });
+
   scripted('a subscription reports the first state, and then only changes', (app, node) async {
     final reports = <Object?>[];
     app.client.onPeersOnlineStatusChanged = reports.add;

@@ -19,6 +19,7 @@ import 'members.dart';
 import 'outcome.dart';
 import 'platform/clock.dart';
 import 'platform/network.dart';
+import 'presence.dart';
 import 'push.dart';
 import 'session/busy.dart';
 import 'session/queries.dart';
@@ -298,12 +299,29 @@ interface class Client {
   /// A call does not need this, because it waits for a callee who comes online.
   Future<Map<String, bool?>> online(Iterable<String> users) async {
     final ids = users.toList();
+    final details = await presence(ids, withActivity: false);
+    return {for (final id in ids) id: details[id]?.online};
+  }
+
+  /// Like [online], and also says who is in a call or has do-not-disturb, unless [withActivity] is false.
+  ///
+  /// A user whom this user may not invite is missing from the result.
+  Future<Map<String, PresenceDetails>> presence(Iterable<String> users, {bool withActivity = true}) async {
+    final ids = users.toList();
     for (final id in ids) {
       checkUser('user', id);
     }
-    final answer = await _queries.ask(QueryKind.presence, () => {'users': ids});
-    final (online, offline) = (answer.strings('online').toSet(), answer.strings('offline').toSet());
-    return {for (final id in ids) id: online.contains(id) ? true : (offline.contains(id) ? false : null)};
+    final answer = await _queries.ask(QueryKind.presence, () => {'users': ids, if (withActivity) 'withActivity': true});
+    final activities = {for (final activity in answer.objects('activities')) activity.string('user'): activity};
+    return {
+      for (final (list, online) in const [('online', true), ('offline', false), ('unknown', null)])
+        for (final user in answer.strings(list))
+          user: PresenceDetails(
+            online: online,
+            inCall: activities[user]?.flag('inCall'),
+            doNotDisturb: activities[user]?.flag('doNotDisturb'),
+          ),
+    };
   }
 
   /// Returns the last calls that the user has not answered on any device, the newest first.

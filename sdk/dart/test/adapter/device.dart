@@ -139,6 +139,19 @@ final class Device {
         };
       case 'sendMessage':
         return {'delivered': await _client.sendMessage(command.text('user'), text)};
+      case 'presence':
+        const words = {true: 'yes', false: 'no', null: 'unknown'};
+        final details = await _client.presence(command.texts('users'));
+        return {
+          'presence': {
+            for (final MapEntry(:key, :value) in details.entries)
+              key: {
+                'online': words[value.online],
+                'inCall': words[value.inCall],
+                'doNotDisturb': words[value.doNotDisturb],
+              },
+          },
+        };
       case 'online':
         return {'online': await _client.online(command.texts('users'))};
       case 'setBusy':

@@ -20,6 +20,8 @@ import type {
 import { clearCallLog, deleteCalls, markSeen, queryMissed } from "./missed-calls.js";
 import type { MissedCall } from "./missed-calls.js";
 import { queryHistory } from "./recent-calls.js";
+import type { PresenceDetails } from "./presence.js";
+import { presenceDetails } from "./presence.js";
 import type { RecentCalls } from "./recent-calls.js";
 import { RingfleetError } from "../wire/outcome.js";
 import { limitProfile } from "../wire/profile.js";
@@ -232,6 +234,11 @@ export interface Client {
    * tell. You need not check this before a call, because an invitation waits for a callee who comes online.
    */
   online(...users: string[]): Promise<Map<string, boolean | undefined>>;
+  /**
+   * Like `online`, and also says who is in a call or has do-not-disturb. A user whom this user may not invite is missing
+   * from the result.
+   */
+  presence(...users: string[]): Promise<Map<string, PresenceDetails>>;
   /**
    * Adds a listener; returns a function that removes it. While a client has no listener for `call`, `invitation` or
    * `change`, incoming calls wait for a listener, and callers are not told that the device rings.
@@ -565,6 +572,13 @@ const newClient = (url: string | readonly string[], options: ClientOptions = {})
           online.includes(id) || (offline.includes(id) ? false : undefined),
         ]),
       );
+    },
+    async presence(...users) {
+      users.forEach((id) => {
+        checkId("user", id);
+      });
+      needLogin("presence()");
+      return presenceDetails(await session.online(users, true));
     },
     on(event, listener) {
       const remove = (events.on as Client["on"])(event, listener);

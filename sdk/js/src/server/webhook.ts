@@ -32,7 +32,10 @@ export async function verifyWebhook(
 /** Asks whether `caller` may ring `callee`. */
 export interface MayInviteQuestion {
   caller: string;
+  /** It is missing if the question has `callees`. */
   callee: string;
+  /** The users of a presence query, with `--may-invite-batch`. Answer with those that you allow: `{ allowed: [...] }`. */
+  callees?: string[];
   /** All users who would meet, with each pair in both orders. A block list is one loop over them. */
   pairs?: [string, string][];
   /** `call`, `presence` or `message`. Treat any other value like `call`. */

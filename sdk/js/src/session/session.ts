@@ -840,9 +840,9 @@ export function newSession(host: SessionHost) {
     /** Sends a new token, if the current one expires. */
     renew: (token: string) => (welcome && welcome.tokenRemainingMs ? renew(token) : Promise.resolve<TokenState>({})),
 
-    online: (users: readonly string[]) =>
+    online: (users: readonly string[], withActivity?: true) =>
       queries.ask<Presence>({
-        frame: (requestId) => ({ queryPresence: { requestId, users } }),
+        frame: (requestId) => ({ queryPresence: { requestId, users, withActivity } }),
         unsupported: ({ maxPresenceUsers }) => !maxPresenceUsers && "this node cannot tell who is online",
         timeoutMs: Time.Presence,
         patient: false,

@@ -193,6 +193,7 @@ export interface Presence extends QueryAnswer {
   online?: string[];
   offline?: string[];
   unknown?: string[];
+  activities?: { user: string; inCall?: boolean; doNotDisturb?: boolean }[];
 }
 
 export interface HistoryAnswer extends QueryAnswer {
@@ -420,7 +421,7 @@ export interface ClientFrame extends Partial<Record<RequestKind, Request>> {
   logout?: object;
   ping?: { number: number };
   renew?: { token: string };
-  queryPresence?: { requestId: string; users: readonly string[] };
+  queryPresence?: { requestId: string; users: readonly string[]; withActivity?: boolean };
   queryCalls?: { requestId: string };
   add?: AddFrame & { requestId: string };
   queryIce?: { requestId: string };

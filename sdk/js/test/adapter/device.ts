@@ -147,6 +147,14 @@ export class Device {
         break;
       case "sendMessage":
         return { delivered: await client.sendMessage(command.user ?? "", text) };
+      case "presence": {
+        const word = (flag?: boolean) => (flag === undefined ? "unknown" : flag ? "yes" : "no");
+        const presence: Record<string, object> = {};
+        for (const [user, { online, inCall, doNotDisturb }] of await client.presence(...(command.users ?? []))) {
+          presence[user] = { online: word(online), inCall: word(inCall), doNotDisturb: word(doNotDisturb) };
+        }
+        return { presence };
+      }
       case "online": {
         const online = await client.online(...(command.users ?? []));
         return { online: Object.fromEntries(Array.from(online, ([user, is]) => [user, is ?? null])) };

@@ -8,10 +8,17 @@ public typealias AgoraRtmSubscriptionRequestBlock = (AgoraRtmPeerSubscriptionSta
 public final class AgoraRtmPeerOnlineStatus: NSObject, @unchecked Sendable {
     public let peerId: String
     public let isOnline: Bool
+    /// Agora's SDK lacks this property and the next. They are false in a subscription, and unless the nodes run with
+    /// `--presence-activity`.
+    public let isInCall: Bool
+    public let hasDoNotDisturb: Bool
 
-    init(peerId: String, isOnline: Bool) {
+    /// `details` is nil for a user whom this user may not ring.
+    init(peerId: String, details: PresenceDetails?) {
         self.peerId = peerId
-        self.isOnline = isOnline
+        isOnline = details != nil && details?.isOnline != false
+        isInCall = details?.isInCall == true
+        hasDoNotDisturb = details?.hasDoNotDisturb == true
         super.init()
     }
 
@@ -30,10 +37,8 @@ extension AgoraRtmKit {
             })
         Task { [client] in
             do {
-                let presence = try await client.presence(of: peerIds)
-                let statuses = peerIds.map {
-                    AgoraRtmPeerOnlineStatus(peerId: $0, isOnline: presence.known[$0] ?? presence.unknown.contains($0))
-                }
+                let presence = try await client.presence(peerIds)
+                let statuses = peerIds.map { AgoraRtmPeerOnlineStatus(peerId: $0, details: presence[$0]) }
                 completion((statuses, .ok))
             } catch {
                 let codes: [RingfleetError.Code?: AgoraRtmQueryPeersOnlineErrorCode] = [
@@ -123,13 +128,13 @@ final class Subscriptions: Sendable {
 
     /// A query that fails changes nothing, and the next round repeats it.
     private func ask(_ users: [String]) async {
-        guard let presence = try? await client.presence(of: users) else { return }
+        guard let presence = try? await client.presence(users, withActivity: false) else { return }
         let changes = state.withLock { state in
             users.compactMap { user -> AgoraRtmPeerOnlineStatus? in
-                guard state.users.contains(user), !presence.unknown.contains(user) else { return nil }
-                let isOnline = presence.known[user] ?? false
-                guard state.reported.updateValue(isOnline, forKey: user) != isOnline else { return nil }
-                return AgoraRtmPeerOnlineStatus(peerId: user, isOnline: isOnline)
+                let isUnknown = presence[user] != nil && presence[user]?.isOnline == nil
+                guard state.users.contains(user), !isUnknown else { return nil }
+                let status = AgoraRtmPeerOnlineStatus(peerId: user, details: presence[user])
+                return state.reported.updateValue(status.isOnline, forKey: user) != status.isOnline ? status : nil
             }
         }
         if !changes.isEmpty { report(changes) }

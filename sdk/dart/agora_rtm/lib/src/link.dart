@@ -110,9 +110,9 @@ final class Link {
 
   Future<Map<String, bool>> online(List<String> users) async {
     const codes = {'INVALID_ARGUMENT': 2, 'TIMEOUT': 4, 'LIMIT_EXCEEDED': 5};
-    final states = await translated(codes, () => client.online(users));
-    // An invitation may still reach a user whose state is unknown.
-    return {for (final user in users) user: states[user] ?? true};
+    final states = await translated(codes, () => client.presence(users, withActivity: false));
+    // An invitation may still reach a user whose state is unknown, but not a user who is missing from the answer.
+    return {for (final user in users) user: states.containsKey(user) && states[user]?.online != false};
   }
 
   Future<String> _nextToken() async {

@@ -69,8 +69,11 @@ final class Presence {
     final changes = <String, RtmPeerOnlineState>{};
     try {
       for (var i = 0; i < all.length; i += _usersPerQuery) {
-        final answer = await _link.client.online(all.skip(i).take(_usersPerQuery));
-        for (final MapEntry(key: user, value: online) in answer.entries) {
+        final asked = all.skip(i).take(_usersPerQuery);
+        final answer = await _link.client.presence(asked, withActivity: false);
+        for (final user in asked) {
+          // A user whom this user may not ring is missing from the answer.
+          final online = answer.containsKey(user) ? answer[user]?.online : false;
           if (online == null || !_states.containsKey(user) || _states[user] == online) continue;
           _states[user] = online;
           changes[user] = online ? RtmPeerOnlineState.online : RtmPeerOnlineState.offline;

@@ -48,12 +48,18 @@ NS_ASSUME_NONNULL_BEGIN
   @private
     NSString *_peerId;
     AgoraRtmPeerOnlineState _state;
+    BOOL _isInCall;
+    BOOL _hasDoNotDisturb;
 }
 
 @property (nonatomic, copy, readonly) NSString *peerId;
 @property (nonatomic, readonly) BOOL isOnline;
 /// It is never `AgoraRtmPeerOnlineStateUnreachable`.
 @property (nonatomic, readonly) AgoraRtmPeerOnlineState state;
+/// Agora's SDK lacks this property and the next. They are `NO` in a subscription, and unless the nodes run with
+/// `--presence-activity`.
+@property (nonatomic, readonly) BOOL isInCall;
+@property (nonatomic, readonly) BOOL hasDoNotDisturb;
 
 @end
 

@@ -29,6 +29,8 @@ struct Answer: Encodable {
     var event: String?
     var code: Int?
     var state: Int?
+    var inCall: Int?
+    var doNotDisturb: Int?
     var user: String?
     var text: String?
     var rawData: Data?
@@ -60,5 +62,7 @@ extension Answer {
 
     init(_ status: AgoraRtmPeerOnlineStatus) {
         self.init(state: status.state.rawValue, user: status.peerId)
+        inCall = status.isInCall ? 1 : 0
+        doNotDisturb = status.hasDoNotDisturb ? 1 : 0
     }
 }

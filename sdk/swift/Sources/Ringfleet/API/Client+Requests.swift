@@ -27,15 +27,25 @@ extension Client {
     ///
     /// A call does not need this, because it waits for a callee who comes online.
     public func online(_ users: [String]) async throws -> [String: Bool] {
-        try await presence(of: users).known
+        try await presence(users, withActivity: false).compactMapValues(\.isOnline)
     }
 
-    package func presence(of users: [String]) async throws -> (known: [String: Bool], unknown: Set<String>) {
+    /// Like ``online(_:)``, and also says who is in a call or has do-not-disturb, unless `withActivity` is false. A user
+    /// is missing only if this user may not invite that user.
+    public func presence(_ users: [String], withActivity: Bool = true) async throws -> [String: PresenceDetails] {
         for user in users { try Check.user(user, named: "user") }
-        let answer = try await ask(
-            Query(kind: .queryPresence, frame: QueryFrame(users: users), timeout: .seconds(10), isPatient: false))
-        let known = (answer.online ?? []).map { ($0, true) } + (answer.offline ?? []).map { ($0, false) }
-        return (Dictionary(known) { first, _ in first }, Set(answer.unknown ?? []))
+        let frame = QueryFrame(users: users, withActivity: withActivity ? true : nil)
+        let answer = try await ask(Query(kind: .queryPresence, frame: frame, timeout: .seconds(10), isPatient: false))
+        var details: [String: PresenceDetails] = [:]
+        for (list, isOnline) in [(answer.online, true), (answer.offline, false), (answer.unknown, nil)] {
+            for user in list ?? [] {
+                let activity = answer.activities?.first { $0.user == user }
+                details[user] = PresenceDetails(
+                    isOnline: isOnline, isInCall: activity.map { $0.inCall == true },
+                    hasDoNotDisturb: activity.map { $0.doNotDisturb == true })
+            }
+        }
+        return details
     }
 
     // MARK: Ongoing calls

@@ -47,6 +47,16 @@ public struct Crossing: Sendable, Hashable {
     public let own: Invitation
 }
 
+/// What the node tells about a user. A property is nil if the node could not find out. ``isInCall`` and
+/// ``hasDoNotDisturb`` are always nil unless the nodes run with `--presence-activity`.
+public struct PresenceDetails: Sendable, Hashable {
+    public let isOnline: Bool?
+    /// A device of the user is in an answered call, also on hold or with call waiting.
+    public let isInCall: Bool?
+    /// The user has do-not-disturb, or a device of the user has said that it is busy.
+    public let hasDoNotDisturb: Bool?
+}
+
 /// The user's do-not-disturb, while it is on.
 public struct DoNotDisturb: Sendable, Hashable {
     public let remaining: Duration

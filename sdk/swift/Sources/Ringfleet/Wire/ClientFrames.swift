@@ -111,6 +111,7 @@ struct Timers: Codable {
 struct QueryFrame: Encodable {
     var requestId = ""
     var users: [String]?
+    var withActivity: Bool?
     var byUser: Bool?
     var markSeenMs: String?
     var deleteIds: [String]?

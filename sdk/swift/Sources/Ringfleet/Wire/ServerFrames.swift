@@ -196,6 +196,12 @@ struct QueryAnswer: Decodable {
         var endDate: Date { Date(timeIntervalSince1970: Double(endMs) / 1000) }
     }
 
+    struct Activity: Decodable {
+        var user: String?
+        var inCall: Bool?
+        var doNotDisturb: Bool?
+    }
+
     struct Server: Decodable {
         var urls: [String]?
         var username: String?
@@ -211,6 +217,7 @@ struct QueryAnswer: Decodable {
     var online: [String]?
     var offline: [String]?
     var unknown: [String]?
+    var activities: [Activity]?
     var calls: [Entry]?
     var servers: [Server]?
     var ttlMs: UInt32?

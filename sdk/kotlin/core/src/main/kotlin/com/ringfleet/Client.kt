@@ -419,6 +419,17 @@ public class Client(
     public fun onlineAsync(users: Collection<String>): CompletableFuture<Map<String, Boolean?>> =
         loop.future { online(users) }
 
+    /**
+     * Like [online], and also says who is in a call or has do-not-disturb, unless [withActivity] is false. A user whom
+     * this user may not invite is missing from the result.
+     */
+    @JvmSynthetic
+    public suspend fun presence(users: Collection<String>, withActivity: Boolean = true): Map<String, PresenceDetails> =
+        queries.presence(users.toList(), withActivity)
+
+    public fun presenceAsync(users: Collection<String>): CompletableFuture<Map<String, PresenceDetails>> =
+        loop.future { presence(users) }
+
     /** Returns the last calls that the user has not answered on any device, the newest first. */
     @JvmSynthetic
     public suspend fun missedCalls(): List<MissedCall> = queries.missedCalls()

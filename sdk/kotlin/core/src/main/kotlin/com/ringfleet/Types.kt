@@ -113,6 +113,15 @@ public data class OngoingCall @JvmOverloads constructor(
 /** Two invitations have crossed. The client has canceled [own], and [incoming] is accepted. */
 public data class Joined(val incoming: IncomingInvitation, val own: OutgoingInvitation)
 
+/**
+ * What the node tells about a user. A property is null if the node could not find out. [isInCall] and [hasDoNotDisturb]
+ * are always null unless the nodes run with `--presence-activity`.
+ *
+ * @property isInCall says that a device of the user is in an answered call, also on hold or with call waiting.
+ * @property hasDoNotDisturb says that the user has do-not-disturb, or that a device has called [Client.setBusy].
+ */
+public data class PresenceDetails(val isOnline: Boolean?, val isInCall: Boolean?, val hasDoNotDisturb: Boolean?)
+
 /** The user's do-not-disturb, while it is on. Callers get the [response]. */
 public data class DoNotDisturb(val remainingMs: Long, val response: String)
 

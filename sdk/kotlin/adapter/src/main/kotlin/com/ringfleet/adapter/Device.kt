@@ -10,6 +10,7 @@ import com.ringfleet.MicrophoneSilence
 import com.ringfleet.MissedCall
 import com.ringfleet.OutgoingInvitation
 import com.ringfleet.Platform
+import com.ringfleet.PresenceDetails
 import com.ringfleet.Push
 import com.ringfleet.PushRegistration
 import com.ringfleet.TokenProvider
@@ -123,6 +124,8 @@ class Device(options: Json, private val output: Output, platform: Platform, scop
             Json.of("ref" to "in:${call.id}")
         }
         "sendMessage" -> Json.of("delivered" to client.sendMessage(command.string("user"), command.string("text")))
+        "presence" -> Json.of("presence" to Json(client.presence(command.strings("users")).mapValues(::detailsOf)))
+
         "online" -> Json.of("online" to Json(client.online(command.strings("users"))))
         "doNotDisturb" -> client.doNotDisturb().let {
             Json.of(
@@ -233,4 +236,9 @@ class Device(options: Json, private val output: Output, platform: Platform, scop
     private companion object {
         val lastAsk = AtomicLong()
     }
+}
+
+private fun detailsOf(entry: Map.Entry<String, PresenceDetails>) = with(entry.value) {
+    val words = mapOf(true to "yes", false to "no", null to "unknown")
+    Json.of("online" to words[isOnline], "inCall" to words[isInCall], "doNotDisturb" to words[hasDoNotDisturb])
 }

@@ -6,6 +6,7 @@ import com.ringfleet.Member
 import com.ringfleet.MemberState
 import com.ringfleet.MissedCall
 import com.ringfleet.PastCall
+import com.ringfleet.PresenceDetails
 import com.ringfleet.PushRegistration
 import com.ringfleet.Reason
 import com.ringfleet.RecentCalls
@@ -44,10 +45,18 @@ internal class Queries(private val session: Session) : SessionPart {
     override val isActive: Boolean get() = pending.isNotEmpty()
 
     suspend fun online(users: List<String>): Map<String, Boolean?> {
+        val details = presence(users, withActivity = false)
+        return users.associateWith { details[it]?.isOnline }
+    }
+
+    suspend fun presence(users: List<String>, withActivity: Boolean): Map<String, PresenceDetails> {
         users.forEach { checkUser("user", it) }
-        val answer = ask("queryPresence", presence) { Json.of("users" to users) }
-        val known = answer.strings("online").associateWith { true } + answer.strings("offline").associateWith { false }
-        return users.associateWith { known[it] }
+        val answer = ask("queryPresence", presence) { Json.of("users" to users, "withActivity" to withActivity) }
+        val activities = answer.children("activities").associateBy { it.string("user") }
+        fun listed(list: String, isOnline: Boolean?) = answer.strings(list).associateWith {
+            PresenceDetails(isOnline, activities[it]?.boolean("inCall"), activities[it]?.boolean("doNotDisturb"))
+        }
+        return listed("online", true) + listed("offline", false) + listed("unknown", null)
     }
 
     suspend fun missedCalls(): List<MissedCall> = ask("queryMissed", missed) { Json.of("byUser" to true) }

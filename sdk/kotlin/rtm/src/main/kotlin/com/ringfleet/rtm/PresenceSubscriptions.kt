@@ -51,12 +51,13 @@ internal class PresenceSubscriptions(private val callbacks: Callbacks, private v
     }
 
     private suspend fun ask(client: Client, users: List<String>) {
-        val online = try {
-            client.online(users)
+        val details = try {
+            client.presence(users, withActivity = false)
         } catch (_: RingfleetException) {
             return // the next round asks again
         }
-        val changes = online
+        // A user whom this user may not ring is missing from the answer.
+        val changes = users.associateWith { if (it in details) details[it]?.isOnline else false }
             .filter { (user, isOnline) -> user in states && isOnline != null }
             .mapValues { (_, isOnline) -> if (isOnline == true) PeerOnlineState.ONLINE else PeerOnlineState.OFFLINE }
             .filter { (user, state) -> states[user] != state }

@@ -81,7 +81,11 @@ internal class RtmClientImpl(private val url: String, @Volatile private var list
 
     override fun queryPeersOnlineStatus(peerIds: Set<String>?, callback: ResultCallback<Map<String, Boolean>>?) {
         val peers = peerIds.orEmpty().toList()
-        callbacks.request(callback, ::queryCode) { client.online(peers).mapValues { it.value != false } }
+        callbacks.request(callback, ::queryCode) {
+            val details = client.presence(peers, withActivity = false)
+            // An invitation may still reach a user whose state is unknown, but not a user who is missing.
+            peers.associateWith { it in details && details[it]?.isOnline != false }
+        }
     }
 
     override fun subscribePeersOnlineStatus(peerIds: Set<String>?, callback: ResultCallback<Void?>?) {

@@ -1,8 +1,12 @@
 package io.agora.rtm
 
 import com.ringfleet.rtm.RingfleetRtm
+import com.sun.net.httpserver.HttpServer
+import java.io.File
+import java.net.InetSocketAddress
 import java.util.UUID
 import org.junit.After
+import org.junit.AfterClass
 import org.junit.Assert.assertEquals
 import org.junit.Assert.assertThrows
 import org.junit.ClassRule
@@ -163,6 +167,16 @@ class RtmTest {
     }
 
     @Test
+    fun `a user whom this user may not ring is offline`() {
+        val (alice, bob) = List(2) { loggedIn(refusingNode) }
+        val status = Answer<Map<String, Boolean>>()
+        alice.client.queryPeersOnlineStatus(setOf(alice.user, bob.user), status)
+        assertEquals(mapOf(alice.user to true, bob.user to false), status.get())
+        alice.client.subscribePeersOnlineStatus(setOf(bob.user), null)
+        alice.expect("online [2]")
+    }
+
+    @Test
     fun `peer messages carry texts and bytes`() {
         val (alice, bob) = List(2) { loggedIn() }
         val message = alice.client.createMessage()
@@ -215,5 +229,30 @@ class RtmTest {
         @JvmField
         @ClassRule
         val hastyNode = TestNode("--no-response", "1s")
+
+        /** A back end that lets nobody ring anybody. */
+        private val backEnd = HttpServer.create(InetSocketAddress("127.0.0.1", 0), 0).apply {
+            createContext("/") {
+                it.sendResponseHeaders(403, -1)
+                it.close()
+            }
+            start()
+        }
+        private val secret = File.createTempFile("secret", null).apply {
+            writeText("whsec_" + "A".repeat(44))
+            deleteOnExit()
+        }
+
+        @JvmField
+        @ClassRule
+        val refusingNode = TestNode(
+            "--may-invite-url=http://127.0.0.1:${backEnd.address.port}",
+            "--may-invite-secret-file=$secret",
+            "--may-invite-timeout=30s",
+        )
+
+        @JvmStatic
+        @AfterClass
+        fun stopBackEnd() = backEnd.stop(0)
     }
 }
