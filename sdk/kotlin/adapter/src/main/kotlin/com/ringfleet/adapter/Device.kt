@@ -124,9 +124,7 @@ class Device(options: Json, private val output: Output, platform: Platform, scop
             Json.of("ref" to "in:${call.id}")
         }
         "sendMessage" -> Json.of("delivered" to client.sendMessage(command.string("user"), command.string("text")))
-        "presence" -> Json.of("presence" to Json(client.presence(command.strings("users")).mapValues(::detailsOf)))
-
-        "online" -> Json.of("online" to Json(client.online(command.strings("users"))))
+        "online", "presence" -> askPresence(name, command.strings("users"))
         "doNotDisturb" -> client.doNotDisturb().let {
             Json.of(
                 "remainingMs" to it?.remainingMs,
@@ -161,6 +159,10 @@ class Device(options: Json, private val output: Output, platform: Platform, scop
         }
         else -> error("the adapter has no command $name")
     }
+
+    private suspend fun askPresence(name: String, users: List<String>) = Json.of(
+        name to Json(if (name == "online") client.online(users) else client.presence(users).mapValues(::detailsOf)),
+    )
 
     private fun start(command: Json): Json {
         val ref = command.string("ref")
