@@ -181,9 +181,10 @@ conformance: $(if $(SDK)$(ONLY),,conformance-broken) ## Test the SDKs against th
 	go run ./sdk/conformance --sdk '$(SDK)' --only '$(ONLY)'
 
 .PHONY: conformance-attach
-conformance-attach: ## Run the conformance suite for Go and JavaScript against nodes that serve devices through Node.Attach
+conformance-attach: ## Run the conformance suite through Node.Attach (Go and JavaScript) and through tunnels (SDK and ONLY select)
 	go build -o bin/attachnode ./internal/verify/conformance/attachnode
-	go run ./sdk/conformance --sdk go,typescript --only '$(ONLY)' --node '$(CURDIR)/bin/attachnode'
+	$(if $(SDK)$(ONLY),,go run ./sdk/conformance --sdk go,typescript --node '$(CURDIR)/bin/attachnode')
+	go run ./sdk/conformance --sdk '$(SDK)' --only '$(ONLY)' --node '$(CURDIR)/bin/attachnode' --tunnel
 
 .PHONY: conformance-mixed
 conformance-mixed: ## Make 2,000 calls between SDKs of different languages, with cuts and a killed node

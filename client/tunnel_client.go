@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"net"
-	"slices"
 	"sync"
 	"time"
 
@@ -138,7 +137,7 @@ func (t *numberedTunnel) Receive() ([]byte, error) {
 		t.client.mu.Lock()
 	}
 	frame := t.unread[0]
-	t.unread = slices.Delete(t.unread, 0, 1)
+	t.unread[0], t.unread = "", t.unread[1:]
 	t.bytes -= len(frame)
 	return []byte(frame), nil
 }

@@ -25,6 +25,7 @@ type options struct {
 	parallel int
 	wait     time.Duration
 	node     string
+	tunnel   bool
 	noBuild  bool
 	verbose  bool
 }
@@ -52,6 +53,7 @@ func parse(args []string, stderr io.Writer) (options, error) {
 	flags.IntVar(&o.parallel, "parallel", 12, "`number` of scenarios that run at once")
 	flags.DurationVar(&o.wait, "wait", time.Minute, "how long a test waits for each event before it fails")
 	flags.StringVar(&o.node, "node", "", "`path` of the node's program; default: build it")
+	flags.BoolVar(&o.tunnel, "tunnel", false, "let the clients use a TunnelClient; --node must name an attachnode")
 	flags.BoolVar(&o.noBuild, "no-build", false, "do not build the adapters first")
 	flags.BoolVar(&o.verbose, "v", false, "also list the tests that pass")
 	if err := flags.Parse(args); err != nil {

@@ -96,7 +96,7 @@ func (s *scene) create(k *sdk, name string, o setup) *phone {
 	p.do(command{
 		Do: "create", URLs: urls, User: p.user, Device: p.device, Tokens: s.site.secret != nil, Listen: o.listen,
 		Messages: o.messages, CallWaiting: o.callWaiting, JoinCrossing: o.joinCrossing, Name: o.claimedName,
-		Joinable: o.joinable, Groups: o.groups,
+		Joinable: o.joinable, Groups: o.groups, Tunnel: s.tunnel,
 	})
 	return p
 }

@@ -123,9 +123,14 @@ func (r *runner) runPart(name string, tests func()) {
 // test runs the conversations and the scenarios with one SDK.
 func (r *runner) test(ctx context.Context, k *sdk) {
 	var running sync.WaitGroup
-	running.Go(func() { r.converse(ctx, k) })
+	all := scenarios()
+	if r.tunnel { // conversations have a fake network, and so no tunnel
+		all = slices.Concat(tunnelScenarios, all)
+	} else {
+		running.Go(func() { r.converse(ctx, k) })
+	}
 	slots := make(chan struct{}, r.parallel)
-	for _, sc := range scenarios() {
+	for _, sc := range all {
 		for _, part := range sc.roles() {
 			name := sc.nameIn(part)
 			if !r.only.MatchString(name) || ctx.Err() != nil {

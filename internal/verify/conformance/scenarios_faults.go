@@ -20,6 +20,9 @@ var faultScenarios = []scenario{
 	{name: "network/unknown-fields", play: unknownFields, both: true},
 }
 
+// tunnelScenarios run only with --tunnel.
+var tunnelScenarios = []scenario{{name: "tunnel/lose-each-frame", play: loseEachFrame, both: true}}
+
 // pairOnTwoNodes logs in a pair. The tested SDK has the URLs of both nodes, and the Go SDK uses the node that the
 // tested SDK has not chosen. It also returns the tested SDK's node.
 func pairOnTwoNodes(s *scene) (alice, bob *phone, used *fleet.Node) {
@@ -124,19 +127,23 @@ func messagesAcrossCuts(s *scene) {
 	l.callee.hangUp(l.caller, "bye")
 }
 
-// cutAfterEachFrame counts the frames of a whole call. It then repeats the call once for each frame, and cuts the
-// connection right after that frame.
-func cutAfterEachFrame(s *scene) {
-	call := func(s *scene, cutAfter int64) int {
+func cutAfterEachFrame(s *scene) { hitEachFrame(s, front.CutAfter, "is cut after") }
+
+func loseEachFrame(s *scene) { hitEachFrame(s, front.Drop, "loses") }
+
+// hitEachFrame counts the frames of a whole call. It then repeats the call once for each frame, and applies the action
+// to that frame.
+func hitEachFrame(s *scene, action front.Action, verb string) {
+	call := func(s *scene, hit int64) int {
 		alice, bob := s.pair(calls)
 		tested, _ := s.sides(alice, bob)
 		var frames atomic.Int64
 		tested.net().SetRule(func(front.Frame) front.Action {
-			if frames.Add(1) != cutAfter {
+			if frames.Add(1) != hit {
 				return front.Pass
 			}
-			s.note("the connection of %s is cut after frame %d", tested.name, cutAfter)
-			return front.CutAfter
+			s.note("the connection of %s %s frame %d", tested.name, verb, hit)
+			return action
 		})
 		dial(alice, "a", bob).accept().talk()
 		return int(frames.Load())

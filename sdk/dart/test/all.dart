@@ -6,6 +6,7 @@ import 'machine_test.dart';
 import 'screen_test.dart';
 import 'stats_test.dart';
 import 'support/harness.dart';
+import 'tunnel_test.dart';
 
 Future<void> main(List<String> filters) {
   machineTests();
@@ -15,5 +16,6 @@ Future<void> main(List<String> filters) {
   earlyOfferTests();
   screenTests();
   statsTests();
+  tunnelTests();
   return runTests(filters);
 }

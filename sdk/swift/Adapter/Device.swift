@@ -33,6 +33,7 @@ final class Device {
         configuration.joinable = command.flag("joinable")
         configuration.groups = command.flag("groups")
         configuration.retryLogin = command.flag("retryLogin")
+        if command.flag("tunnel") { configuration.transport = Tunneled() }
         if let script {
             configuration.clock = script
             configuration.transport = Script.Network(script: script, client: name)

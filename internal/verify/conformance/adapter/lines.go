@@ -32,6 +32,7 @@ type Command struct {
 	Name         string   `json:"name,omitempty"`
 	Picture      string   `json:"picture,omitempty"`
 	Scripted     bool     `json:"scripted,omitempty"`
+	Tunnel       bool     `json:"tunnel,omitempty"`
 
 	// The fields of token, registerPush and unregisterPush.
 	Ask     int    `json:"ask,omitempty"`

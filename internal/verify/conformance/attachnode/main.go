@@ -1,10 +1,10 @@
-// Command attachnode is the command node, except that every WebSocket reaches the node through Node.Attach. With it the
+// Command attachnode is the command node, except that every WebSocket stands for the socket of a platform. It reaches
+// the node through a TunnelServer if its first message opens a tunnel, and otherwise through Node.Attach. With it the
 // conformance suite tests attached devices.
 package main
 
 import (
 	"context"
-	"errors"
 	"io"
 	"net"
 	"net/http"
@@ -18,6 +18,7 @@ import (
 	"github.com/ringfleet/ringfleet/gateway"
 	"github.com/ringfleet/ringfleet/internal/command/nodecmd"
 	"github.com/ringfleet/ringfleet/internal/wire"
+	"github.com/ringfleet/ringfleet/internal/wire/envelope"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -49,35 +50,58 @@ func carry(node *ringfleet.Node, w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	defer conn.Close()
-	s := &socket{conn: conn, binary: handshake.Protocol == wire.SubprotocolBinary}
-	attachment, err := node.Attach(s, ringfleet.AttachOptions{Binary: s.binary})
-	if err != nil {
-		end, _ := errors.AsType[invitation.End](err)
-		s.Close(end)
+	s := &socket{conn: conn, reader: wsutil.NewServerSideReader(conn), binary: handshake.Protocol == wire.SubprotocolBinary}
+	first, ok := s.read()
+	if !ok {
 		return
 	}
-	defer attachment.Close()
-	reader := wsutil.NewServerSideReader(conn)
+	receive, end := s.connect(node, first)
+	defer end()
+	for message := first; ok; message, ok = s.read() {
+		receive(message)
+	}
+}
+
+// connect returns the function that takes the socket's messages, and the function that reports the socket's end.
+func (s *socket) connect(node *ringfleet.Node, first []byte) (receive func([]byte), end func()) {
+	if m, ok := envelope.Parse(string(first)); ok && m.Kind == envelope.Open {
+		tunnels := node.NewTunnelServer(ringfleet.TunnelOptions{
+			Send: func(ctx context.Context, m string) error { return s.Send(ctx, []byte(m)) },
+			Move: func() { s.Close(0) },
+		})
+		return func(message []byte) { tunnels.Receive(string(message)) }, tunnels.Close
+	}
+	attachment, err := node.Attach(s, ringfleet.AttachOptions{Binary: s.binary})
+	if err != nil {
+		s.Close(0)
+		return func([]byte) {}, func() {}
+	}
+	return attachment.Receive, attachment.Close
+}
+
+// read returns the next message. A pong is an empty message.
+func (s *socket) read() (message []byte, ok bool) {
 	for {
-		h, err := reader.NextFrame()
+		h, err := s.reader.NextFrame()
 		if err != nil {
-			return
+			return nil, false
 		}
-		payload, err := io.ReadAll(reader)
+		payload, err := io.ReadAll(s.reader)
 		switch {
 		case err != nil || h.OpCode == ws.OpClose:
 			s.Close(0)
-			return
+			return nil, false
 		case h.OpCode == ws.OpPing:
 			_ = s.write(ws.NewPongFrame(payload)) // if this fails, the next read fails too
 		default:
-			attachment.Receive(payload) // a pong is empty
+			return payload, true
 		}
 	}
 }
 
 type socket struct {
 	conn    net.Conn
+	reader  *wsutil.Reader
 	binary  bool
 	closing sync.Once
 }

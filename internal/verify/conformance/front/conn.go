@@ -2,6 +2,7 @@ package front
 
 import (
 	"bufio"
+	"bytes"
 	"fmt"
 	"io"
 	"net"
@@ -9,6 +10,8 @@ import (
 	"sync/atomic"
 
 	"github.com/gobwas/ws"
+
+	"github.com/ringfleet/ringfleet/internal/wire/envelope"
 )
 
 // maxMessage limits a WebSocket message. It is more than a node accepts or sends.
@@ -23,6 +26,7 @@ type conn struct {
 	silent       atomic.Bool
 	done         chan struct{} // closed by cut
 	cutOnce      sync.Once
+	lastDown     atomic.Pointer[envelope.Message] // the node's latest frame in a tunnel; nil: none
 }
 
 // relay passes frames in both directions until both have ended.
@@ -90,6 +94,21 @@ func (c *conn) passControl(frame ws.Frame, up bool) {
 }
 
 func (c *conn) pass(op ws.OpCode, payload []byte, up bool) {
+	wrap := func(frame []byte) []byte { return frame }
+	unknown := unknownFrame(c.binary)
+	if m, inTunnel := c.envelopeOf(payload); inTunnel {
+		if m.Kind != envelope.Frame {
+			if !c.silent.Load() {
+				c.write(op, payload, up)
+			}
+			return
+		}
+		if !up {
+			c.lastDown.Store(&m)
+		}
+		payload, unknown = []byte(m.Text), []byte(envelope.Message{Kind: "later", ID: m.ID, Sent: m.Sent + 1}.String())
+		wrap = func(frame []byte) []byte { return rewrap(m, frame) }
+	}
 	frame := decode(payload, up, c.binary)
 	frame.Conn, frame.Lost = c.number, c.silent.Load()
 	c.front.observe(frame)
@@ -99,16 +118,32 @@ func (c *conn) pass(op ws.OpCode, payload []byte, up bool) {
 	action := c.front.decide(frame)
 	switch action {
 	case Double:
-		c.write(op, payload, up)
+		c.write(op, wrap(payload), up)
 	case Extend:
-		c.write(op, unknownFrame(c.binary), up)
+		c.write(op, unknown, up)
 		payload = withUnknownFields(payload, c.binary)
+	case Drop:
+		return
 	case Pass, CutAfter:
 	}
-	c.write(op, payload, up)
+	c.write(op, wrap(payload), up)
 	if action == CutAfter {
 		c.cut()
 	}
+}
+
+// envelopeOf decodes a message of a tunnel. It returns false for a bare frame.
+func (c *conn) envelopeOf(payload []byte) (envelope.Message, bool) {
+	if c.binary || bytes.HasPrefix(payload, []byte("{")) {
+		return envelope.Message{}, false
+	}
+	return envelope.Parse(string(payload))
+}
+
+// rewrap puts another frame into a message of a tunnel.
+func rewrap(m envelope.Message, frame []byte) []byte {
+	m.Text = string(frame)
+	return []byte(m.String())
 }
 
 func (c *conn) receiver(up bool) net.Conn {
@@ -147,6 +182,11 @@ func (c *conn) end(code uint16) {
 	frame := decode(payload, false, c.binary)
 	frame.Conn = c.number
 	c.front.observe(frame)
+	if last := c.lastDown.Load(); last != nil {
+		next := *last
+		next.Sent++
+		payload = rewrap(next, payload)
+	}
 	c.write(op, payload, false)
 	c.write(ws.OpClose, ws.NewCloseFrameBody(ws.StatusCode(code), ""), false)
 	closeWrite(c.client)

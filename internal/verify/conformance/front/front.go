@@ -44,6 +44,7 @@ const (
 	Double          // the receiver gets the frame twice
 	CutAfter        // the connection breaks right behind the frame
 	Extend          // the frame gets unknown fields, and follows a frame of an unknown kind
+	Drop            // the frame is lost, and the connection goes on, which only a tunnel can survive
 )
 
 // Listen starts a proxy for the node at an address. observe is called from several goroutines.

@@ -61,7 +61,11 @@ func newApp(h *host, c command) *app {
 		fake := network{h.script, a.name}
 		carrier.JSON, carrier.NetDial, options.HTTPClient = true, fake.dial, &http.Client{Transport: fake}
 	}
-	a.client = client.New(carrier, options)
+	if c.Tunnel {
+		a.client = client.New(tunneled(carrier), options)
+	} else {
+		a.client = client.New(carrier, options)
+	}
 	a.listen(c.Listen)
 	if c.Messages {
 		a.client.OnMessage(func(m client.Message) { a.emit(event{Event: "message", From: string(m.From), Text: m.Text}) })

@@ -9,6 +9,7 @@ import 'package:ringfleet/ringfleet.dart';
 import 'device.dart';
 import 'lines.dart';
 import 'script.dart';
+import 'tunneled.dart';
 
 final _devices = <String, Device>{};
 
@@ -46,7 +47,8 @@ Future<Fields> _handle(Command command) async {
   try {
     if (command.name != 'create') return await _devices[client]!.handle(command) ?? {};
     void emitForClient(String event, Fields fields) => emit(event, {'client': client, ...fields});
-    _devices[client] = Device(command, emitForClient, _script?.network(emitForClient), _script?.clock);
+    final network = command.flag('tunnel') ? Tunneled() : _script?.network(emitForClient);
+    _devices[client] = Device(command, emitForClient, network, _script?.clock);
     return {};
   } on RingfleetException catch (error) {
     return {

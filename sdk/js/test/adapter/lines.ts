@@ -26,6 +26,7 @@ export interface Command extends MediaStats {
   on?: boolean;
   joinCrossing?: boolean;
   scripted?: boolean;
+  tunnel?: boolean;
   ask?: number;
   token?: string;
   error?: string;

@@ -7,6 +7,7 @@ import { Device } from "./device.js";
 import { emit } from "./lines.js";
 import type { Command, Emit, Fields } from "./lines.js";
 import { Script } from "./script.js";
+import { Tunneled } from "./tunneled.js";
 
 const devices = new Map<string | undefined, Device>();
 /** Undefined in a process with real clients. */
@@ -22,7 +23,8 @@ async function handle(command: Command): Promise<Fields | undefined> {
   const { client } = command;
   if (command.do === "create") {
     const emitForClient: Emit = (event, fields) => emit(event, { client, ...fields });
-    devices.set(client, new Device(command, emitForClient, script?.webSocket(emitForClient) ?? WebSocket));
+    const real = command.tunnel ? Tunneled : WebSocket;
+    devices.set(client, new Device(command, emitForClient, script?.webSocket(emitForClient) ?? real));
     return undefined;
   }
   const device = devices.get(client);

@@ -26,8 +26,8 @@ type trunk struct {
 	devices map[uint32]*device
 }
 
-// device is one stream. It has a goroutine only while it has frames for the node, because the node may block a frame,
-// for example in its queue of logins.
+// device is one stream. It has a goroutine only while it has frames for the node, so that the frames of one trunk are
+// decoded on all processors.
 type device struct {
 	trunk      *trunk
 	attachment *ringfleet.Attachment
@@ -110,7 +110,7 @@ func (t *trunk) handle(kind mux.Kind, stream uint32, payload []byte) {
 		d.closed = true
 	case kind == mux.Frame && len(payload) == 0 && !d.feeding:
 		t.mu.Unlock()
-		d.attachment.Receive(nil) // a pong never blocks, and is not worth a goroutine
+		d.attachment.Receive(nil) // a pong is not worth a goroutine
 		return
 	default:
 		d.inbox = append(d.inbox, slices.Clone(payload))

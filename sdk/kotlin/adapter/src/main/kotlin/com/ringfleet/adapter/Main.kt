@@ -48,7 +48,8 @@ private class App(executor: Executor, private val newPlatform: (Output) -> Platf
         val name = command.string("client")
         if (command.string("do") != "create") return devices.getValue(name).execute(command)
         val output = Output(name)
-        devices[name] = Device(command, output, newPlatform(output), scope)
+        val platform = newPlatform(output).let { if (command.boolean("tunnel")) it.tunneled() else it }
+        devices[name] = Device(command, output, platform, scope)
         return Json.EMPTY
     }
 

@@ -1,0 +1,94 @@
+import Foundation
+import Ringfleet
+import Testing
+
+/// The conformance suite runs calls through tunnels. These tests have the faults of a socket.
+@MainActor
+@Suite(.timeLimit(.minutes(3)))
+struct TunnelTests {
+    private struct Down: Error {}
+
+    private let clock = FakeNode()
+    /// The sent messages, and the events of the tunnel.
+    private let log = Locked([String]())
+    private let isUp = Locked(true)
+    private let tunnels: TunnelClient
+    private let socket: any Socket
+
+    init() throws {
+        tunnels = TunnelClient(clock: clock) { [log, isUp] message in
+            guard isUp.withLock({ $0 }) else { throw Down() }
+            log.withLock { $0.append(message.trimmingCharacters(in: .whitespaces)) }
+        }
+        socket = tunnels.connect(to: try #require(URL(string: "wss://chat.test")), subprotocol: "") { [log] event in
+            let line =
+                switch event {
+                case .opened: "opened"
+                case .received(let text): "message \(text)"
+                case .closed, .refused: "closed"
+                }
+            log.withLock { $0.append(line) }
+        }
+    }
+
+    /// Passes messages to the tunnel, and returns the log. The answer to an unknown tunnel marks the end of the log.
+    private func receive(_ messages: String...) async throws -> [String] {
+        for message in messages + ["check END 0 0"] { tunnels.receive(message) }
+        try await until("the end of the log") { log.withLock { $0.last == "close END 0 0" } }
+        return log.withLock { lines in
+            defer { lines = [] }
+            return lines.dropLast()
+        }
+    }
+
+    private func second() async throws -> [String] {
+        let before = try await receive()
+        clock.advance(by: .seconds(1))
+        return before + (try await receive())
+    }
+
+    private func open() async throws {
+        let request = try await receive()[0].split(separator: " ")[1]
+        #expect(try await receive("opened \(request) 0 0 T", "opened \(request) 0 0 U") == ["opened"])
+    }
+
+    @Test func itRepeatsItsRequestAndIgnoresOtherAnswers() async throws {
+        let first = try await receive("opened other 0 0 S", "", "frame", "later T 0 0 ", "frame T x 0 ")
+        #expect(first.count == 1)
+        #expect(try await second() == first)
+    }
+
+    @Test func itIgnoresDuplicatesAndAnswersChecks() async throws {
+        try await open()
+        #expect(try await second() == [])
+        #expect(try await receive("frame T 1 0 a b", "frame T 1 0 a b", "check T 1 0 ") == ["message a b", "ack T 0 1"])
+    }
+
+    @Test func itAsksForItsLastFrameUntilTheNodeHasConfirmedIt() async throws {
+        try await open()
+        socket.send("hang up")
+        #expect(try await second() == ["frame T 1 0 hang up", "check T 1 0"])
+        #expect(try await second() == ["check T 1 0"])
+        _ = try await receive("ack T 0 1 ", "ack T 0 0 ")
+        #expect(try await second() == [])
+    }
+
+    @Test(arguments: ["frame T 2 0 second", "check T 1 0 ", "ack T 1 0 ", "close T 0 0 "])
+    func itEndsAtALossAndAtAClose(message: String) async throws {
+        try await open()
+        #expect(try await receive(message, "frame T 1 0 late") == ["close T 0 0", "closed", "close T 0 0"])
+    }
+
+    @Test func itEndsWithItsSocket() async throws {
+        try await open()
+        tunnels.disconnected()
+        #expect(try await receive() == ["closed"])
+    }
+
+    @Test func itEndsWhenTheSocketRefusesAFrame() async throws {
+        try await open()
+        isUp.withLock { $0 = false }
+        socket.send("refused")
+        try await until("the end of the tunnel") { log.withLock { $0 == ["closed"] } }
+    }
+}
