@@ -143,40 +143,47 @@ func converse(t *testing.T, alice *client.Client, bob *bus, limit time.Duration)
 	}
 }
 
+// callWithMishap makes a call in which happen gets the message number n. It returns the numbers of messages and logins.
+func callWithMishap(t *testing.T, n int32, happen func(deliver func())) (messages, logins int32) {
+	t.Helper()
+	embedded(t, ringfleet.Config{}, func(t *testing.T, node *ringfleet.Node) {
+		a, b := newBus(t, node, "alice"), newBus(t, node, "bob")
+		alice := a.login(t, "alice")
+		b.login(t, "bob")
+		var count atomic.Int32
+		atN := func(_ string, deliver func()) {
+			if count.Add(1) == n {
+				happen(deliver)
+			} else {
+				deliver()
+			}
+		}
+		a.set(atN)
+		b.set(atN)
+		converse(t, alice, b, 3*time.Second)
+		pass(6 * time.Second)
+		messages, logins = count.Load(), a.logins.Load()+b.logins.Load()
+	})
+	return messages, logins
+}
+
 func TestACallOutlastsAMishapOfAnyMessage(t *testing.T) {
+	messages, logins := callWithMishap(t, 0, nil)
+	if logins != 2 {
+		t.Errorf("%d logins without a mishap", logins)
+	}
 	for name, happen := range map[string]func(deliver func()){
 		"lost":      func(func()) {},
 		"doubled":   func(deliver func()) { deliver(); deliver() },
 		"overtaken": func(deliver func()) { time.AfterFunc(time.Millisecond, deliver) },
 		"kept":      func(deliver func()) { time.AfterFunc(5*time.Second, deliver) },
 	} {
-		for n, happened := int32(1), true; happened && !t.Failed(); n++ {
-			t.Run(fmt.Sprint(name, "/", n), func(t *testing.T) {
-				embedded(t, ringfleet.Config{}, func(t *testing.T, node *ringfleet.Node) {
-					a, b := newBus(t, node, "alice"), newBus(t, node, "bob")
-					alice := a.login(t, "alice")
-					b.login(t, "bob")
-					var count atomic.Int32
-					atN := func(_ string, deliver func()) {
-						if count.Add(1) == n {
-							happen(deliver)
-						} else {
-							deliver()
-						}
-					}
-					a.set(atN)
-					b.set(atN)
-					converse(t, alice, b, 3*time.Second)
-					pass(6 * time.Second)
-					happened = count.Load() >= n
-					if logins := a.logins.Load() + b.logins.Load(); name == "doubled" && logins != 2 {
-						t.Errorf("a duplicate has ended a tunnel: %d logins", logins)
-					}
-				})
+		for n := range messages {
+			t.Run(fmt.Sprint(name, "/", n+1), func(t *testing.T) {
+				if _, logins := callWithMishap(t, n+1, happen); name == "doubled" && logins != 2 {
+					t.Errorf("a duplicate has ended a tunnel: %d logins", logins)
+				}
 			})
-			if n > 1000 {
-				break // the flag -run has skipped the subtests
-			}
 		}
 	}
 }

@@ -21,7 +21,7 @@ final class _Scripted {
 
   /// The sent messages, and the events of the tunnel.
   final _log = <String>[];
-  var isUp = true;
+  bool isUp = true;
   late final tunnels = TunnelClient(_send, clock: _clock);
   late final NodeSocket socket;
   late final String request;

@@ -61,7 +61,8 @@ struct TunnelTests {
     @Test func itIgnoresDuplicatesAndAnswersChecks() async throws {
         try await open()
         #expect(try await second() == [])
-        #expect(try await receive("frame T 1 0 a b", "frame T 1 0 a b", "check T 1 0 ") == ["message a b", "ack T 0 1"])
+        #expect(try await receive("frame T 1 0 a b", "frame T 1 0 a b") == ["message a b"])
+        #expect(try await receive("check T 1 0 ") == ["ack T 0 1"])
     }
 
     @Test func itAsksForItsLastFrameUntilTheNodeHasConfirmedIt() async throws {
