@@ -4,11 +4,6 @@
  * @module
  */
 
-import { RingfleetError } from "../wire/outcome.js";
-
-export const http401 = (url: string): RingfleetError =>
-  new RingfleetError("UNAUTHORIZED", `${url} answers with HTTP status 401`, undefined, "HTTP_401");
-
 /** The package ws and React Native name the status in the text of their error. */
 export const names401 = (detail: string): boolean => /response\b.*[ ']401\b/.test(detail);
 
@@ -16,6 +11,7 @@ const probeTimeoutMs = 2_000;
 
 /** Browsers hide the status, so this function repeats the request without an upgrade. It never rejects. */
 export async function answers401(socketUrl: string): Promise<boolean> {
+  if (typeof AbortController !== "function") return false;
   const request = new AbortController();
   const timer = setTimeout(() => request.abort(), probeTimeoutMs);
   try {

@@ -15,13 +15,13 @@ import type { Profile } from "../wire/profile.js";
 import { backoffLimit } from "./backoff.js";
 import { attach } from "./attach.js";
 import { emitter } from "../platform/emitter.js";
-import { cannotOpen, End, endName, isEndCode, unreachable } from "../wire/endings.js";
+import { cannotOpen, End, endName, http401, isEndCode, unreachable } from "../wire/endings.js";
 import type { ClientFrame, LegFrame, Login, Presence, ServerFrame, TokenState, Welcome } from "../wire/frames.js";
 import { newLiveness } from "./liveness.js";
 import { newMessageLimits } from "../wire/message-limits.js";
 import { RingfleetError } from "../wire/outcome.js";
 import { sendLogoutBeacon, watchPage } from "../platform/page-events.js";
-import { answers401, http401, names401 } from "../platform/upgrade-status.js";
+import { answers401, names401 } from "../platform/upgrade-status.js";
 import { newQueries, timeout } from "./queries.js";
 import type { Socket, SocketConstructor } from "../platform/socket.js";
 

@@ -39,6 +39,10 @@ export function unreachable(url: string, opened: boolean, detail = ""): Ringflee
   return new RingfleetError("UNREACHABLE", why ? `${what}: ${why}` : what);
 }
 
+/** The error for an upgrade that the server in front of the node has answered with 401. */
+export const http401 = (url: string): RingfleetError =>
+  new RingfleetError("UNAUTHORIZED", `${url} answers with HTTP status 401`, undefined, "HTTP_401");
+
 /** The error for a WebSocket that the platform refuses to create. */
 export function cannotOpen(url: string, error: unknown): RingfleetError {
   const insecure = url.startsWith("ws:") && (Object(error) as Partial<Error>).name === "SecurityError";
