@@ -216,6 +216,26 @@ func TestCallsOutlastASloppyBus(t *testing.T) {
 	}
 }
 
+// TestAKeptLoginDoesNotLogThePhoneOut plays socket.io, which sends on its next socket what a page has sent offline.
+func TestAKeptLoginDoesNotLogThePhoneOut(t *testing.T) {
+	embedded(t, ringfleet.Config{}, func(t *testing.T, node *ringfleet.Node) {
+		offline := newBus(t, node, "alice")
+		offline.set(func(string, func()) {})
+		if offline.tryLogin(t, "alice") == nil {
+			t.Fatal("the page has logged in without a socket")
+		}
+		pass(time.Minute)
+		c := startTalk(t, node)
+		kept, _ := offline.take()
+		next := newBus(t, node, "alice")
+		for _, m := range kept {
+			next.server.Receive(m)
+			pass(time.Second)
+		}
+		c.check(t, 2)
+	})
+}
+
 func TestKeptMessagesOfEarlierTunnelsAreHarmless(t *testing.T) {
 	embedded(t, ringfleet.Config{}, func(t *testing.T, node *ringfleet.Node) {
 		a, b := newBus(t, node, "alice"), newBus(t, node, "bob")

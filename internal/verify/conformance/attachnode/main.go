@@ -50,7 +50,8 @@ func carry(node *ringfleet.Node, w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	defer conn.Close()
-	s := &socket{conn: conn, reader: wsutil.NewServerSideReader(conn), binary: handshake.Protocol == wire.SubprotocolBinary}
+	binary := handshake.Protocol == wire.SubprotocolBinary
+	s := &socket{conn: conn, reader: wsutil.NewServerSideReader(conn), binary: binary}
 	first, ok := s.read()
 	if !ok {
 		return
