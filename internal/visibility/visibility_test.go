@@ -87,7 +87,7 @@ func TestSharedBackEnd(t *testing.T) {
 			return 5*ms + rand.N(100*ms)
 		}},
 		"becomes slower": {3, 16, func(elapsed time.Duration) time.Duration {
-			return 100*ms + min(elapsed/time.Second, 200)*ms
+			return 100*ms + min(elapsed/1000, 200*ms)
 		}},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -176,7 +176,9 @@ func TestOneUserDoesNotStarveAnother(t *testing.T) {
 	for _, hangs := range []bool{false, true} {
 		synctest.Test(t, func(t *testing.T) {
 			b := &backEnd{freeAt: make([]time.Time, 4), cost: func() time.Duration { return 50 * time.Millisecond }}
-			c := newChecker(t, func(ctx context.Context, u invitation.User, all []invitation.User) (invitation.Visibility, error) {
+			c := newChecker(t, func(
+				ctx context.Context, u invitation.User, all []invitation.User,
+			) (invitation.Visibility, error) {
 				if hangs && u == "mallory" {
 					return invitation.Visibility{}, sleep(ctx, time.Hour)
 				}
