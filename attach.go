@@ -39,5 +39,5 @@ type ConnectionEvent = gateway.ConnectionEvent
 //
 // [gateway.Gateway.Attach] lists the errors, and docs/backends/embedding.md has an example.
 func (n *Node) Attach(transport Transport, options AttachOptions) (*Attachment, error) {
-	return n.node.Attach(transport, options)
+	return n.node.Attach(transport, options, nil)
 }

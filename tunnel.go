@@ -40,7 +40,7 @@ func (n *Node) NewTunnelServer(options TunnelOptions) *TunnelServer {
 		panic("ringfleet: NewTunnelServer: TunnelOptions.Send is nil")
 	}
 	attach := func(transport Transport) (*Attachment, error) {
-		return n.Attach(transport, AttachOptions{Identify: options.Identify, Address: options.Address})
+		return n.node.Attach(transport, AttachOptions{Address: options.Address}, options.Identify)
 	}
 	config := tunnels.Config{Send: options.Send, Move: options.Move, Attach: attach, Log: n.config.Logger}
 	return &TunnelServer{tunnels.New(config)}

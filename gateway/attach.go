@@ -1,6 +1,7 @@
 package gateway
 
 import (
+	"container/list"
 	"context"
 	"errors"
 	"fmt"
@@ -43,9 +44,6 @@ type AttachOptions struct {
 	// Identity is the user whom the program has authenticated. Its Expires is required. If it is nil, the Authenticator
 	// checks the device's token instead.
 	Identity *auth.Identity
-	// Identify replaces Identity if the program has to look the user up. It is called once, at the device's login, and
-	// may block until ctx is done. [auth.ErrSignedOut] rejects the login. After any other error the device tries again.
-	Identify func(ctx context.Context) (auth.Identity, error)
 	// Binary selects protobuf's binary encoding. The default is JSON, which all SDKs support.
 	Binary bool
 	// Address is the device's address, for the limits of an address. By default those limits do not apply.
@@ -61,7 +59,7 @@ type Attachment struct {
 	mu      sync.Mutex // lock it before the mutex of conn
 	reading bool       // a goroutine is the reader, and handles waiting before it stops
 	closed  bool       // the reader ends the attachment after the last waiting frame
-	waiting [][]byte   // frames that have arrived while the reader was busy
+	waiting list.List  // of []byte: frames that have arrived while the reader was busy
 	bytes   int        // of waiting; they are counted in Gateway.buffered
 }
 
@@ -71,13 +69,19 @@ type Attachment struct {
 // The error wraps [invitation.EndShutdown] if the device should use another node, and [invitation.EndOverloaded] if it
 // should try again later. Other errors are mistakes in the arguments. After an error transport is never called.
 func (g *Gateway) Attach(transport Transport, options AttachOptions) (*Attachment, error) {
+	return g.AttachWith(transport, options, nil)
+}
+
+// AttachWith is [Gateway.Attach] for a program that has to look the user up. Unless identify is nil, its result
+// replaces options.Identity. It is called once, at the device's login, and may block until ctx is done.
+// [auth.ErrSignedOut] rejects the login. After any other error the device tries again.
+func (g *Gateway) AttachWith(
+	transport Transport, options AttachOptions, identify func(ctx context.Context) (auth.Identity, error),
+) (*Attachment, error) {
 	if transport == nil {
 		return nil, errors.New("gateway: attach: the transport is nil")
 	}
-	if options.Identity != nil && options.Identify != nil {
-		return nil, errors.New("gateway: attach: set either Identity or Identify, but not both")
-	}
-	hello := credentials{Request: auth.Request{Address: options.Address}, identify: options.Identify}
+	hello := credentials{Request: auth.Request{Address: options.Address}, identify: identify}
 	if who := options.Identity; who != nil {
 		if err := checkIdentity(who); err != nil {
 			return nil, fmt.Errorf("gateway: attach: %w", err)
@@ -154,14 +158,14 @@ func (a *Attachment) startReading(frame []byte) bool {
 		a.reading = c.startReading(false)
 		return a.reading
 	}
-	full := len(a.waiting) >= config.QueueFrames || a.bytes+len(frame) > config.QueueBytes ||
+	full := a.waiting.Len() >= config.QueueFrames || a.bytes+len(frame) > config.QueueBytes ||
 		c.g.buffered.Load()+int64(len(frame)) > config.MaxBuffered
 	if full {
 		c.finish(invitation.Ending{End: invitation.EndOverloaded, RetryAfter: config.RetryAfter},
 			"too many frames of this device wait to be handled; reconnect after the given time")
 		return false
 	}
-	a.waiting = append(a.waiting, slices.Clone(frame))
+	a.waiting.PushBack(slices.Clone(frame))
 	a.countLocked(len(frame))
 	return false
 }
@@ -169,11 +173,11 @@ func (a *Attachment) startReading(frame []byte) bool {
 // stopReading gives up the caller's role as the reader, and returns true. If a frame waits, it returns false instead.
 func (a *Attachment) stopReading() bool {
 	a.mu.Lock()
-	if len(a.waiting) > 0 {
+	if a.waiting.Len() > 0 {
 		a.mu.Unlock()
 		return false
 	}
-	a.reading, a.waiting = false, nil
+	a.reading = false
 	a.conn.stopReading()
 	closed := a.closed
 	a.mu.Unlock()
@@ -192,9 +196,7 @@ func (a *Attachment) countLocked(n int) {
 func (a *Attachment) takeWaiting() []byte {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	frame := a.waiting[0]
-	a.waiting[0] = nil
-	a.waiting = a.waiting[1:]
+	frame := a.waiting.Remove(a.waiting.Front()).([]byte)
 	a.countLocked(-len(frame))
 	return frame
 }

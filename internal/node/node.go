@@ -36,6 +36,7 @@ import (
 	"github.com/ringfleet/ringfleet/client"
 	"github.com/ringfleet/ringfleet/events"
 	"github.com/ringfleet/ringfleet/gateway"
+	"github.com/ringfleet/ringfleet/gateway/auth"
 	"github.com/ringfleet/ringfleet/internal/apiserver"
 	"github.com/ringfleet/ringfleet/internal/node/apihandlers"
 	"github.com/ringfleet/ringfleet/internal/node/askback"
@@ -327,8 +328,10 @@ func (n *Node) mayReturnSince(start time.Time) func(context.Context, invitation.
 }
 
 // Attach connects a device whose frames the program carries.
-func (n *Node) Attach(transport gateway.Transport, options gateway.AttachOptions) (*gateway.Attachment, error) {
-	return n.gateway.Attach(transport, options)
+func (n *Node) Attach(
+	transport gateway.Transport, options gateway.AttachOptions, identify func(context.Context) (auth.Identity, error),
+) (*gateway.Attachment, error) {
+	return n.gateway.AttachWith(transport, options, identify)
 }
 
 // Dial connects an in-process device. It implements [client.Carrier].
