@@ -19,7 +19,7 @@
 //
 //   - It opens a WebSocket to [Node.Handler]. Config.Authenticator checks its token, or your middleware passes its
 //     user with [auth.WithIdentity].
-//   - It uses a socket that it already has to your server. See [Node.Attach].
+//   - It uses a socket that it already has to your server. See [Node.NewTunnelServer].
 //   - It runs in this process, like a bot or a test, and passes the node to [client.Dial].
 //
 // Config.Refresh renews an identity without a reconnect, and [Node.EndSession] signs one session out on all nodes.

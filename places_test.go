@@ -9,6 +9,7 @@ import (
 	"os"
 	"regexp"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -184,6 +185,7 @@ func TestPlacesWhileTheStoreFails(t *testing.T) {
 		withPlaces(t, 1, ringfleet.Config{AllowUndecided: allow}, func(t *testing.T, o *office) {
 			out, in := o.talk()
 			must(t, o.Config.Store.Close())
+			pass(3 * time.Second)
 			ctx, cancel := context.WithTimeout(t.Context(), 10*time.Second)
 			defer cancel()
 			_, err := o.user().Call(ctx, "nobody", client.CallOptions{})
@@ -195,6 +197,61 @@ func TestPlacesWhileTheStoreFails(t *testing.T) {
 			must(t, err)
 		})
 	}
+}
+
+// TestPlacesEndNoCallInProgress restarts nodes without ticket keys, which then ask about each call again.
+func TestPlacesEndNoCallInProgress(t *testing.T) {
+	for _, storeFails := range []bool{false, true} {
+		var places atomic.Int32
+		config := ringfleet.Config{Decide: func(context.Context, invitation.Question) (invitation.Decision, error) {
+			d := invitation.Decision{Allow: true}
+			if n := int(places.Load()); n > 0 {
+				d.Places = invitation.Places{Key: "acme", Max: n}
+			}
+			return d, nil
+		}}
+		withPlaces(t, 0, config, func(t *testing.T, o *office) {
+			var calls [3][2]*client.Call
+			for i := range calls {
+				calls[i][0], calls[i][1] = o.talk()
+			}
+			places.Store(1)
+			if storeFails {
+				must(t, o.Config.Store.Close())
+			}
+			o.KillAll()
+			o.Start("a")
+			o.Start("b")
+			pass(2 * time.Minute)
+			ctx, cancel := context.WithTimeout(t.Context(), time.Second)
+			defer cancel()
+			for _, call := range calls {
+				must(t, call[0].Send("still there?"))
+				_, err := call[1].Receive(ctx)
+				must(t, err)
+			}
+			if !storeFails {
+				places.Store(4)
+				o.wantFree("beside the three calls", 1)
+			}
+		})
+	}
+}
+
+// TestAQueueForPlacesAllowsNoCall lets the question use up its time while the store works.
+func TestAQueueForPlacesAllowsNoCall(t *testing.T) {
+	config := ringfleet.Config{AllowUndecided: true}
+	config.Decide = func(ctx context.Context, _ invitation.Question) (invitation.Decision, error) {
+		<-ctx.Done()
+		return invitation.Decision{Allow: true, Places: invitation.Places{Key: "acme", Max: 0}}, nil
+	}
+	withPlaces(t, 0, config, func(t *testing.T, o *office) {
+		ctx, cancel := context.WithTimeout(t.Context(), 20*time.Second)
+		defer cancel()
+		if _, err := o.user().Call(ctx, "nobody", client.CallOptions{}); err == nil {
+			t.Error("the call rings")
+		}
+	})
 }
 
 // TestPlacesOverHTTP gives the manual's answer, and malformed ones, to a node.
@@ -216,6 +273,9 @@ func TestPlacesOverHTTP(t *testing.T) {
 		o.wantFree("during a call", 1)
 		out.HangUp("")
 		o.wantFree("after it", 2)
+	})
+	withPlaces(t, 0, answering(strings.Replace(recipe, "call_places", "places", 1)), func(_ *testing.T, o *office) {
+		o.wantFree("with the name of the field in Go", 2)
 	})
 	for _, places := range []string{
 		`2`, `{"key": "acme"}`, `{"max": 2}`, `{"key": "a", "max": "2"}`, `{"key": "a", "max": 1.5}`,

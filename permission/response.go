@@ -102,6 +102,10 @@ func scan(text []byte) (b body) {
 			b.maxStay = limitOf(value)
 		case "call_places", "callplaces":
 			b.places = placesOf(value)
+		case "places": // the name in Go, which an older back end may use for something else
+			if places := placesOf(value); places.Key != "" {
+				b.places = places
+			}
 		default:
 			if talkName.MatchString(name) {
 				b.maxTalk = invalidLimit

@@ -21,6 +21,8 @@ const (
 	draftTime = time.Minute
 	// placeKeep is how much longer Expire keeps a row without a draft. It exceeds the longest ring.
 	placeKeep = time.Hour
+	// groupTime is how long after its first invitation a call to several users can have further invitations.
+	groupTime = 30 * time.Second
 	// placeCheckInterval is the time from the question about an invitation to its first lookup, and between lookups.
 	placeCheckInterval = 5 * time.Second
 	// maxPlaceChecks bounds the lookups that one request causes.
@@ -124,18 +126,25 @@ type placeRequest struct {
 // find returns the name of a call's place, and whether the call has that place already.
 func (r placeRequest) find(ctx context.Context, q *invitation.Question) (place string, held bool, err error) {
 	first := q.ID
-	place = first.String()
-	switch {
-	case q.Call != nil:
+	if q.Call != nil {
 		first = q.Call.ID
-		place = first.String()
-	case q.Group != "":
-		place = hashOfKey(string(q.Caller) + "\n" + q.Group)
 	}
 	// A call that a team has answered keeps the team's place when it becomes a group call.
-	err = r.tx.QueryRowContext(ctx, `SELECT place FROM ringfleet_places WHERE key_hash = $1 AND invitation IN ($2, $3)
-		UNION ALL SELECT place FROM ringfleet_places WHERE key_hash = $1 AND place = $4 LIMIT 1`,
-		r.key, q.ID.String(), first.String(), place).Scan(&place)
+	query := `SELECT place FROM ringfleet_places WHERE key_hash = $1 AND invitation IN ($2, $3) UNION ALL `
+	args := arguments{r.key, q.ID.String(), first.String()}
+	if q.Call == nil && q.Group != "" {
+		// A caller may use the name of a group again, so its place also has the id of its first invitation. The slash
+		// sorts just before the zero.
+		group := hashOfKey(string(q.Caller) + "\n" + q.Group)
+		place = group + "/" + first.String()
+		query += fmt.Sprintf(`SELECT place FROM ringfleet_places WHERE key_hash = $1 AND place > %s AND place < %s
+			AND place LIKE '%%/' || invitation AND expires_at - hold_ms >= %s LIMIT 1`,
+			args.add(group+"/"), args.add(group+"0"), args.add(r.now.Add(placeKeep-groupTime).UnixMilli()))
+	} else {
+		place = first.String()
+		query += `SELECT place FROM ringfleet_places WHERE key_hash = $1 AND place = $3 LIMIT 1`
+	}
+	err = r.tx.QueryRowContext(ctx, query, args...).Scan(&place)
 	if errors.Is(err, sql.ErrNoRows) {
 		return place, false, nil
 	}

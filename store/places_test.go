@@ -57,6 +57,8 @@ func testPlacesOfCalls(t *testing.T, d database) {
 	} {
 		same(t, step.what, takesPlace(t, s, step.q, 2, after(0)), step.want)
 	}
+	same(t, "a slow ring of the team", takesPlace(t, s, team("t3"), 2, after(30)), true)
+	same(t, "a later call with the team's name", takesPlace(t, s, team("t4"), 2, after(31)), false)
 	other := &invitation.Decision{Places: invitation.Places{Key: "acme\x00'", Max: 1}}
 	ok, _, err := s.TakePlace(t.Context(), ring("third"), other, after(0))
 	must(t, err)

@@ -71,7 +71,10 @@ func newWorld(t *testing.T, seed uint64) *world {
 		p = &platform{sessions: sessions{dir: dir, lifetime: cookieLifetime}}
 		cluster := c.Cluster
 		*c = p.nodeConfig(settings{name: c.Name}, db)
-		c.Cluster, c.Logger, c.TicketKeys = cluster, nil, [][]byte{[]byte("the same key on all nodes")}
+		c.Cluster, c.Logger = cluster, nil
+		if seed%2 == 0 { // a deployment with gossip keys has ticket keys, too
+			c.TicketKeys = [][]byte{[]byte("the same key on all nodes")}
+		}
 	}
 	w.Handler = func(node *ringfleet.Node) http.Handler {
 		p.node = node

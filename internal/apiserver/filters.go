@@ -15,7 +15,7 @@ var (
 		`u|usr|user|caller|callee|peer|account|participant|call|invitation|channel|group|device|` +
 			`.*prefix(es)?|brand|tenant`)
 	callFilter         = filterNames(`call|invitation|uuid|channel|peer|caller|callee|device`)
-	sessionFilter      = regexp.MustCompile(`(?i)^(sid|session[_-]?(id|name)?)s?$`)
+	sessionFilter      = regexp.MustCompile(`(?i)^(s?ids?|.*session.*)$`)
 	registrationFilter = filterNames(
 		`reg|registration|device|(push|device|registration|fcm|apns|voip)?[_-]?token|endpoint|app|provider|platform`)
 )

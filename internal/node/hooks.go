@@ -60,6 +60,7 @@ func (n *Node) newPlaces() *places.Places {
 	c := &n.config
 	config := places.Config{
 		Nodes: n.remote, AllowUndecided: c.Gateway.AllowUndecided, WallClock: c.WallClock, Logger: c.Logger,
+		StoreIsDown: func() bool { return n.storage.Status().Error != "" },
 	}
 	if n.storage.KeepsHistory() {
 		config.Store = c.Store

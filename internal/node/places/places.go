@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"math"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -15,6 +16,7 @@ import (
 
 	"github.com/ringfleet/ringfleet/internal/node/askback"
 	"github.com/ringfleet/ringfleet/internal/rpc"
+	"github.com/ringfleet/ringfleet/internal/sys/fair"
 	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/messages/apipb"
 	"github.com/ringfleet/ringfleet/store"
@@ -26,13 +28,18 @@ const (
 	historyDelay = 250 * time.Millisecond
 	// lookupTimeout bounds the search for invitations. The nodes need over a second to tell that one does not exist.
 	lookupTimeout = 2500 * time.Millisecond
+	// countTimeout is how long a call in progress waits for the store.
+	countTimeout = 500 * time.Millisecond
 )
+
+var errStoreIsDown = errors.New("the store is down")
 
 // Config has the arguments of [New].
 type Config struct {
 	Store          *store.Store // nil if the node keeps no history
+	StoreIsDown    func() bool  // reports whether the last check of the store has failed
 	Nodes          *rpc.Nodes
-	AllowUndecided bool // a call rings without a place if the store fails
+	AllowUndecided bool // a call rings without a place while the store is down
 	WallClock      func() time.Time
 	Logger         *slog.Logger
 }
@@ -58,14 +65,27 @@ func (p *Places) Enforce(hook askback.Hook) askback.Hook {
 			return d, err
 		}
 		if err := p.check(d.Places); err != nil {
+			if q.InProgress || q.Entering {
+				return d, nil // a mistake in the places ends no call
+			}
 			p.config.Logger.Warn("call refused: the places from may-invite cannot be applied", "error", err)
 			return invitation.Decision{}, &invitation.Refusal{Message: "the places from may-invite: " + err.Error()}
 		}
 		p.used.Store(true)
+		if q.ID.IsZero() && q.Call != nil {
+			q.ID = q.Call.ID
+		}
+		if q.InProgress || q.Entering {
+			p.count(ctx, &q, d)
+			return d, nil
+		}
 		ok, err := p.take(ctx, &q, &d)
 		switch {
+		case err != nil && !p.config.StoreIsDown():
+			// The call has waited behind other calls, so it must not ring because of AllowUndecided.
+			return invitation.Decision{}, fmt.Errorf("taking a place: %w: %w", fair.ErrCrowded, err)
 		case err != nil && p.config.AllowUndecided:
-			p.config.Logger.Warn("call allowed without a place, because the store has failed", "error", err)
+			p.config.Logger.Warn("call allowed without a place, because the store is down", "error", err)
 		case err != nil:
 			return invitation.Decision{}, fmt.Errorf("taking a place: %w", err)
 		case !ok:
@@ -73,6 +93,18 @@ func (p *Places) Enforce(hook askback.Hook) askback.Hook {
 		}
 		return d, nil
 	}
+}
+
+// count gives a place to a call in progress, even if its key is full. Such a call goes on also if the store fails, and
+// it usually has its place already.
+func (p *Places) count(ctx context.Context, q *invitation.Question, d invitation.Decision) {
+	if p.config.StoreIsDown() {
+		return
+	}
+	ctx, cancel := context.WithTimeout(ctx, countTimeout)
+	defer cancel()
+	d.Places.Max = math.MaxInt32
+	_, _, _ = p.config.Store.TakePlace(ctx, q, &d, p.config.WallClock()) // the store's metrics count a failure
 }
 
 func (p *Places) check(places invitation.Places) error {
@@ -87,8 +119,8 @@ func (p *Places) check(places invitation.Places) error {
 
 // take reports whether the call has got a place. It repeats its attempt for as long as it finds places to release.
 func (p *Places) take(ctx context.Context, q *invitation.Question, d *invitation.Decision) (bool, error) {
-	if q.ID.IsZero() && q.Call != nil {
-		q.ID = q.Call.ID
+	if p.config.StoreIsDown() {
+		return false, errStoreIsDown
 	}
 	for waited := false; ; {
 		now := p.config.WallClock()
