@@ -138,6 +138,8 @@ func TestAMistakenRequestForOneSessionEndsNone(t *testing.T) {
 		for _, body := range []string{
 			`{"user": "ann", "session": "other"}`,
 			`{"user": "ann", "session_id": "other"}`,
+			`{"user": "ann", "id": "other"}`,
+			`{"user": "ann", "caller_session": "other"}`,
 			`{"user": "ann", "session": {"user": "ann", "id": "other"}}`,
 			`{"session": {"user": "ann"}}`,
 			`{"session": {"id": "s"}}`,
