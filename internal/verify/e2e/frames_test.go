@@ -127,6 +127,9 @@ func documented(t *testing.T) map[string][][]string {
 	}
 	parts := map[string][][]string{}
 	for _, page := range pages {
+		if filepath.Base(page) == "protocol-tunnels.md" {
+			continue // its blocks have envelopes with random ids, and no whole frames
+		}
 		text, err := os.ReadFile(page)
 		if err != nil {
 			t.Fatal(err)
