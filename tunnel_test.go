@@ -180,8 +180,9 @@ func TestACallOutlastsAMishapOfAnyMessage(t *testing.T) {
 	} {
 		for n := range messages {
 			t.Run(fmt.Sprint(name, "/", n+1), func(t *testing.T) {
-				if _, logins := callWithMishap(t, n+1, happen); name == "doubled" && logins != 2 {
-					t.Errorf("a duplicate has ended a tunnel: %d logins", logins)
+				isHarmless := name == "doubled" || name == "overtaken"
+				if _, logins := callWithMishap(t, n+1, happen); isHarmless && logins != 2 {
+					t.Errorf("the mishap has ended a tunnel: %d logins", logins)
 				}
 			})
 		}
@@ -214,6 +215,70 @@ func TestCallsOutlastASloppyBus(t *testing.T) {
 			})
 		})
 	}
+}
+
+// TestABurstOutlastsJitter plays a platform that has a goroutine for each message.
+func TestABurstOutlastsJitter(t *testing.T) {
+	for seed := range uint64(10) {
+		embedded(t, ringfleet.Config{}, func(t *testing.T, node *ringfleet.Node) {
+			a, b := newBus(t, node, "alice"), newBus(t, node, "bob")
+			for i, each := range []*bus{a, b} {
+				random := rand.New(rand.NewPCG(seed, uint64(i)))
+				each.set(func(_ string, deliver func()) {
+					time.AfterFunc(time.Duration(random.IntN(1000))*time.Microsecond, deliver)
+				})
+			}
+			alice := a.login(t, "alice")
+			b.login(t, "bob")
+			ctx, cancel := context.WithTimeout(t.Context(), 500*time.Millisecond)
+			defer cancel()
+			out, err := alice.Call(ctx, "bob", client.CallOptions{})
+			must(t, err)
+			in := <-b.rings
+			must(t, in.Accept(ctx, ""))
+			_, err = out.Answered(ctx)
+			must(t, err)
+			for i := range 12 {
+				must(t, out.Send(fmt.Sprint(i)))
+			}
+			for i := range 12 {
+				if m, err := in.Receive(ctx); err != nil || m.Text != fmt.Sprint(i) {
+					t.Fatalf("seed %d: want the text %d, received %q, %v", seed, i, m.Text, err)
+				}
+			}
+			pass(5 * time.Second)
+			if logins := a.logins.Load() + b.logins.Load(); logins != 2 {
+				t.Errorf("seed %d: %d logins, want 2", seed, logins)
+			}
+		})
+	}
+}
+
+func TestTheNodeWaitsForOvertakenFrames(t *testing.T) {
+	embedded(t, ringfleet.Config{}, func(t *testing.T, node *ringfleet.Node) {
+		b := newBus(t, node, "bob")
+		b.set(func(string, func()) {})
+		answers := func(messages ...string) string {
+			for _, m := range messages {
+				b.server.Receive(m)
+			}
+			pass(400 * time.Millisecond)
+			_, down := b.take()
+			return strings.Join(down, "\n")
+		}
+		id := strings.Fields(answers("open a 0 0"))[4]
+		answers("check " + id + " 1 0")
+		if got := answers("frame " + id + " 1 0 " + loginFrame); !strings.Contains(got, `"welcome"`) {
+			t.Fatalf("after a check has overtaken the Login: %s", got)
+		}
+		answers("close " + id + " 3 1")
+		if got := answers("frame " + id + ` 2 1 {"ping":{}}`); !strings.Contains(got, `"pong"`) {
+			t.Fatalf("after a close has overtaken a frame: %s", got)
+		}
+		if pass(time.Second); !strings.Contains(answers(), "close "+id) {
+			t.Error("the tunnel outlasts a lost frame")
+		}
+	})
 }
 
 // TestAKeptLoginDoesNotLogThePhoneOut plays socket.io, which sends on its next socket what a page has sent offline.

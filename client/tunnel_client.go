@@ -151,21 +151,28 @@ func (t *numberedTunnel) Close() error {
 }
 
 func (t *numberedTunnel) receive(m envelope.Message) {
-	isNext, lost := t.Count(m)
+	t.Count(m, t.queue)
 	switch {
-	case lost:
-		t.end(errTunnelLoss)
-	case m.Kind == envelope.Close:
+	case t.ctx.Err() != nil:
+		return
+	case t.Closed():
 		t.end(errTunnelClosed)
-	case isNext && t.bytes+len(m.Text) > maxUnread:
-		t.end(errTunnelUnread)
-	case isNext:
-		t.unread = append(t.unread, m.Text)
-		t.bytes += len(m.Text)
-		t.signal()
+		return
 	case m.Kind == envelope.Check:
 		t.client.sender.Post(t.Message(envelope.Ack, ""))
 	}
+	t.AwaitMissing(&t.client.mu, func() { t.end(errTunnelLoss) })
+}
+
+// queue keeps a frame for Receive.
+func (t *numberedTunnel) queue(frame string) {
+	if t.bytes+len(frame) > maxUnread {
+		t.end(errTunnelUnread)
+		return
+	}
+	t.unread = append(t.unread, frame)
+	t.bytes += len(frame)
+	t.signal()
 }
 
 func (t *numberedTunnel) signal() {
@@ -211,6 +218,7 @@ func (t *numberedTunnel) end(cause error) {
 func (t *numberedTunnel) forget(cause error) {
 	delete(t.client.tunnels, t.request)
 	t.cancel(cause)
+	t.Discard()
 	if t.timer != nil {
 		t.timer.Stop()
 	}

@@ -77,8 +77,12 @@ func (s *Server) Receive(text string) {
 		s.answerOpen(strings.Clone(m.ID))
 	case envelope.Close:
 		s.offers = slices.DeleteFunc(s.offers, func(o offer) bool { return o.tunnel == m.ID })
-		if s.current != nil && s.current.ID == m.ID {
+		switch t := s.current; {
+		case t == nil || t.ID != m.ID:
+		case t.ended:
 			s.dropCurrent()
+		default:
+			t.receive(m)
 		}
 	case envelope.Frame, envelope.Check, envelope.Ack:
 		s.deliver(m)
@@ -115,17 +119,16 @@ func (s *Server) expireOffers() {
 func (s *Server) deliver(m envelope.Message) {
 	s.expireOffers()
 	if i := slices.IndexFunc(s.offers, func(o offer) bool { return o.tunnel == m.ID }); i >= 0 {
-		if id := s.offers[i].tunnel; m.Kind == envelope.Frame && m.Sent == 1 {
-			s.begin(id)
-		} else {
-			s.offers = slices.Delete(s.offers, i, i+1) // the first frame is lost or late
-		}
+		s.begin(s.offers[i].tunnel) // m is the first frame, or has overtaken it
 	}
-	if t := s.current; t != nil && t.ID == m.ID && !t.ended {
+	switch t := s.current; {
+	case t == nil || t.ID != m.ID:
+		s.sender.Post(envelope.Message{Kind: envelope.Close, ID: strings.Clone(m.ID)})
+	case t.ended:
+		s.sender.Post(t.Message(envelope.Close, "")) // its numbers make the device wait for the last frames
+	default:
 		t.receive(m)
-		return
 	}
-	s.sender.Post(envelope.Message{Kind: envelope.Close, ID: strings.Clone(m.ID)})
 }
 
 // begin replaces the current tunnel. It withdraws all offers, so that a late Login cannot replace this tunnel.

@@ -29,24 +29,30 @@ type tunnel struct {
 }
 
 func (t *tunnel) receive(m envelope.Message) {
-	isNext, lost := t.Count(m)
+	t.Count(m, func(frame string) { t.attachment.Receive([]byte(frame)) })
 	switch {
-	case lost:
-		t.end()
-		t.server.sender.Post(t.Message(envelope.Close, ""))
-	case isNext:
-		t.attachment.Receive([]byte(m.Text))
+	case t.Closed():
+		t.server.dropCurrent()
+		return
 	case m.Kind == envelope.Check:
 		t.server.sender.Post(t.Message(envelope.Ack, ""))
 		t.attachment.Receive(nil) // it counts towards the rate of frames
 	case m.Kind == envelope.Ack:
 		t.attachment.Receive(nil) // a pong
 	}
+	t.AwaitMissing(&t.server.mu, t.lose)
+}
+
+// lose ends the tunnel because a frame of the device is lost.
+func (t *tunnel) lose() {
+	t.end()
+	t.server.sender.Post(t.Message(envelope.Close, ""))
 }
 
 func (t *tunnel) end() {
 	if !t.ended {
 		t.ended = true
+		t.Discard()
 		t.attachment.Close()
 	}
 }
@@ -82,6 +88,7 @@ func (t *tunnel) Close(end invitation.End) {
 	s := t.server
 	s.mu.Lock()
 	t.ended = true
+	t.Discard()
 	isCurrent := s.current == t
 	if isCurrent {
 		t.awaitAnswer()

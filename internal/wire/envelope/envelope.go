@@ -65,29 +65,3 @@ func Parse(text string) (m Message, ok bool) {
 	m.Received, err = strconv.ParseUint(received, 10, 64)
 	return m, err == nil
 }
-
-// Counts is what one end knows about a tunnel.
-type Counts struct {
-	ID             string
-	Sent, Received uint64 // frames
-	Confirmed      uint64 // the sent frames that the other end has received
-}
-
-// Message returns a message of the tunnel, and counts it if it is a frame.
-func (c *Counts) Message(kind Kind, text string) Message {
-	if kind == Frame {
-		c.Sent++
-	}
-	return Message{Kind: kind, ID: c.ID, Sent: c.Sent, Received: c.Received, Text: text}
-}
-
-// Count counts a Frame, Check or Ack of the other end. isNext reports that it is the frame that was due. lost reports
-// that an earlier frame is missing, so that the tunnel must end.
-func (c *Counts) Count(m Message) (isNext, lost bool) {
-	c.Confirmed = max(c.Confirmed, m.Received)
-	if m.Kind == Frame && m.Sent == c.Received+1 {
-		c.Received++
-		return true, false
-	}
-	return false, m.Sent > c.Received
-}

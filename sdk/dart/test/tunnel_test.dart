@@ -75,12 +75,36 @@ void tunnelTests() {
     expect(await s.after(1), nothing);
   });
 
-  test('tunnel: it ends at a loss, and at a close', () async {
-    for (final message in ['frame T 2 0 second', 'check T 1 0 ', 'ack T 1 0 ', 'close T 0 0 ']) {
+  test('tunnel: it puts frames in order, also behind a check or a close', () async {
+    final s = await _open();
+    expect(await s.receive(['frame T 3 0 c', 'check T 3 0 ', 'frame T 2 0 b']), ['ack T 0 0']);
+    expect(await s.receive(['frame T 1 0 a']), ['message a', 'message b', 'message c']);
+    expect(await s.after(1), nothing);
+    expect(await s.receive(['close T 4 0 ']), nothing);
+    expect(await s.receive(['frame T 4 0 d']), ['close T 0 4', 'message d', 'closed']);
+    expect(await s.after(1), nothing);
+  });
+
+  test('tunnel: it holds a limited number and size of early frames', () async {
+    for (final (length, held) in [(1, 1024), (1 << 18, 4)]) {
       final s = await _open();
-      expect(await s.receive([message]), ['close T 0 0', 'closed'], message);
+      await s.receive([for (var n = 2; n <= held + 2; n++) 'frame T $n 0 ${'x' * length}']);
+      expect((await s.receive(['frame T 1 0 a'])).length, held + 1);
+    }
+  });
+
+  test('tunnel: it ends a second after a loss', () async {
+    for (final message in ['frame T 2 0 second', 'check T 1 0 ', 'ack T 1 0 ', 'close T 1 0 ']) {
+      final s = await _open();
+      await s.receive([message]);
+      expect(await s.after(1), ['close T 0 0', 'closed'], message);
       expect(await s.receive(['frame T 1 0 late']), ['close T 0 0'], message);
     }
+  });
+
+  test('tunnel: it ends at a close', () async {
+    final s = await _open();
+    expect(await s.receive(['close T 0 0 ']), ['close T 0 0', 'closed']);
   });
 
   test('tunnel: it ends with its socket, and when the socket refuses a frame', () async {

@@ -205,13 +205,42 @@ test("a tunnel asks for its last frame until the node has confirmed it", async (
   assert.deepEqual(await s.second(), []);
 });
 
-for (const message of ["frame T 2 0 second", "check T 1 0 ", "ack T 1 0 ", "close T 0 0 "])
-  test(`a tunnel ends at "${message}"`, async () => {
+test("a tunnel puts frames in order, also behind a check or a close", async () => {
+  const s = scripted();
+  await s.receive(s.opened);
+  assert.deepEqual(await s.receive("frame T 3 0 c", "check T 3 0 ", "frame T 2 0 b"), ["ack T 0 0"]);
+  assert.deepEqual(await s.receive("frame T 1 0 a"), ["message a", "message b", "message c"]);
+  assert.deepEqual(await s.second(), []);
+  assert.deepEqual(await s.receive("close T 4 0 "), []);
+  assert.deepEqual(await s.receive("frame T 4 0 d"), ["close T 0 4", "message d", "closed"]);
+  assert.deepEqual(await s.second(), []);
+});
+
+test("a tunnel holds a limited number and size of early frames", async () => {
+  for (const [length, held] of [
+    [1, 1_024],
+    [262_144, 4],
+  ] as const) {
     const s = scripted();
-    await s.receive(s.opened);
-    assert.deepEqual(await s.receive(message), ["close T 0 0", "closed"]);
+    const early = Array.from({ length: held + 1 }, (_, i) => `frame T ${i + 2} 0 ${"x".repeat(length)}`);
+    await s.receive(s.opened, ...early);
+    assert.equal((await s.receive("frame T 1 0 a")).length, held + 1);
+  }
+});
+
+for (const message of ["frame T 2 0 second", "check T 1 0 ", "ack T 1 0 ", "close T 1 0 "])
+  test(`a tunnel ends a second after "${message}"`, async () => {
+    const s = scripted();
+    await s.receive(s.opened, message);
+    assert.deepEqual(await s.second(), ["close T 0 0", "closed"]);
     assert.deepEqual(await s.receive("frame T 1 0 late"), ["close T 0 0"]);
   });
+
+test("a tunnel ends at a close", async () => {
+  const s = scripted();
+  await s.receive(s.opened);
+  assert.deepEqual(await s.receive("close T 0 0 "), ["close T 0 0", "closed"]);
+});
 
 test("a tunnel ends with its socket, and when the socket refuses a frame", async () => {
   const [ended, refusing] = [scripted(), scripted()];

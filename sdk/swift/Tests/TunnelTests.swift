@@ -74,10 +74,36 @@ struct TunnelTests {
         #expect(try await second() == [])
     }
 
-    @Test(arguments: ["frame T 2 0 second", "check T 1 0 ", "ack T 1 0 ", "close T 0 0 "])
-    func itEndsAtALossAndAtAClose(message: String) async throws {
+    @Test func itPutsFramesInOrderAlsoBehindACheckOrAClose() async throws {
         try await open()
-        #expect(try await receive(message, "frame T 1 0 late") == ["close T 0 0", "closed", "close T 0 0"])
+        #expect(try await receive("frame T 3 0 c", "check T 3 0 ", "frame T 2 0 b") == ["ack T 0 0"])
+        #expect(try await receive("frame T 1 0 a") == ["message a", "message b", "message c"])
+        #expect(try await second() == [])
+        #expect(try await receive("close T 4 0 ") == [])
+        #expect(try await receive("frame T 4 0 d") == ["message d", "close T 0 4", "closed"])
+        #expect(try await second() == [])
+    }
+
+    @Test(arguments: [(1, 1024), (262_144, 4)])
+    func itHoldsALimitedNumberAndSizeOfEarlyFrames(length: Int, held: Int) async throws {
+        try await open()
+        let text = String(repeating: "x", count: length)
+        for number in 2...(held + 2) { tunnels.receive("frame T \(number) 0 \(text)") }
+        let passed = try await receive("frame T 1 0 a").count
+        #expect(passed == held + 1)
+    }
+
+    @Test(arguments: ["frame T 2 0 second", "check T 1 0 ", "ack T 1 0 ", "close T 1 0 "])
+    func itEndsASecondAfterALoss(message: String) async throws {
+        try await open()
+        _ = try await receive(message)
+        #expect(try await second() == ["close T 0 0", "closed"])
+        #expect(try await receive("frame T 1 0 late") == ["close T 0 0"])
+    }
+
+    @Test func itEndsAtAClose() async throws {
+        try await open()
+        #expect(try await receive("close T 0 0 ") == ["close T 0 0", "closed"])
     }
 
     @Test func itEndsWithItsSocket() async throws {

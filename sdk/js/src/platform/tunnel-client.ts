@@ -11,6 +11,11 @@ import { later } from "./tunnel.js";
 
 /** The time after which a tunnel asks again for an answer that is missing. */
 const repeatMs = 1_000;
+/** How long a tunnel waits for a frame that another message has overtaken. */
+const gapMs = 1_000;
+/** These limit the frames that wait for an earlier frame. A further one counts as lost. */
+const maxEarly = 1_024;
+const maxEarlyLength = 1_048_576;
 
 const header = /^(opened|frame|check|ack|close) (\S{1,32}) (\d+) (\d+)(?: |$)/;
 
@@ -91,6 +96,13 @@ class NumberedTunnel implements Socket {
   private sent = 0;
   private received = 0;
   private confirmed = 0;
+  /** The number of frames that the node has sent. */
+  private announced = 0;
+  private closing = false;
+  /** The frames that wait for an earlier frame, by their number. */
+  private readonly early = new Map<number, string>();
+  private earlyLength = 0;
+  private cancelGap: (() => void) | undefined;
   private cancelTimer: (() => void) | undefined;
   private readonly shared: Shared;
 
@@ -119,17 +131,44 @@ class NumberedTunnel implements Socket {
 
   receive(kind: string, sent: number, received: number, text: string): void {
     this.confirmed = Math.max(this.confirmed, received);
-    if (kind === "frame" && sent === this.received + 1) {
-      this.received++;
-      later(() => this.onmessage?.({ data: text }));
-    } else if (sent > this.received) this.end("a message of the tunnel was lost");
-    else if (kind === "close") this.end("the node has closed the tunnel");
-    else if (kind === "check") this.post("ack");
+    this.announced = Math.max(this.announced, sent);
+    if (kind === "close") this.closing = true;
+    else if (kind === "frame" && sent === this.received + 1) this.pass(text);
+    else if (kind === "frame" && sent > this.received) this.hold(sent, text);
+
+    if (this.received < this.announced) {
+      this.cancelGap ??= this.shared.after(gapMs, () => {
+        this.end("a message of the tunnel was lost");
+      });
+    } else if (this.closing) this.end("the node has closed the tunnel");
+    if (kind === "check") this.post("ack");
   }
 
   /** Ends the tunnel, and tells only the client. */
   lose(reason: string): void {
     if (this.forget()) later(() => this.onclose?.({ reason }));
+  }
+
+  /** Passes on the next frame, and those that have waited for it. */
+  private pass(next: string): void {
+    this.cancelGap?.();
+    this.cancelGap = undefined;
+    let frame: string | undefined = next;
+    while (frame !== undefined) {
+      const data = frame;
+      later(() => this.onmessage?.({ data }));
+      this.received++;
+      frame = this.early.get(this.received + 1);
+      this.early.delete(this.received + 1);
+      this.earlyLength -= frame?.length ?? 0;
+    }
+  }
+
+  private hold(number: number, frame: string): void {
+    const isFull = this.early.size === maxEarly || this.earlyLength + frame.length > maxEarlyLength;
+    if (isFull || this.early.has(number)) return;
+    this.early.set(number, frame);
+    this.earlyLength += frame.length;
   }
 
   /** Ends the tunnel, and tells both the client and the node. */
@@ -141,6 +180,7 @@ class NumberedTunnel implements Socket {
   /** Returns false if the tunnel had already ended. */
   private forget(): boolean {
     this.cancelTimer?.();
+    this.cancelGap?.();
     return this.shared.tunnels.delete(this);
   }
 

@@ -7,6 +7,13 @@ import 'network.dart';
 /// The time after which a tunnel asks again for an answer that is missing.
 const _repeatAfter = Duration(seconds: 1);
 
+/// How long a tunnel waits for a frame that another message has overtaken.
+const _gapTime = Duration(seconds: 1);
+
+/// These limit the frames that wait for an earlier frame. A further one counts as lost.
+const _maxEarly = 1024;
+const _maxEarlyLength = 1 << 20;
+
 final _header = RegExp(r'(opened|frame|check|ack|close) (\S{1,32}) (\d{1,15}) (\d{1,15})(?: |$)');
 
 /// Carries the connections of one client in a socket that belongs to your platform. Your server passes the messages to
@@ -88,6 +95,15 @@ final class _Tunnel implements NodeSocket {
   var _confirmed = 0;
   Timer? _timer;
 
+  /// The number of frames that the node has sent.
+  var _announced = 0;
+  var _isClosing = false;
+
+  /// The frames that wait for an earlier frame, by their number.
+  final _early = <int, String>{};
+  var _earlyLength = 0;
+  Timer? _gap;
+
   @override
   void send(String text) {
     if (!_client._tunnels.contains(this)) return;
@@ -109,16 +125,40 @@ final class _Tunnel implements NodeSocket {
 
   void receive(String kind, int sent, int received, String text) {
     _confirmed = max(_confirmed, received);
-    if (kind == 'frame' && sent == _received + 1) {
-      _received++;
-      _report(SocketReceived(text));
-    } else if (sent > _received) {
-      _end('a message of the tunnel was lost');
-    } else if (kind == 'close') {
-      _end('the node has closed the tunnel');
-    } else if (kind == 'check') {
-      _post('ack');
+    _announced = max(_announced, sent);
+    if (kind == 'close') {
+      _isClosing = true;
+    } else if (kind == 'frame' && sent == _received + 1) {
+      _pass(text);
+    } else if (kind == 'frame' && sent > _received) {
+      _hold(sent, text);
     }
+    if (_received < _announced) {
+      _gap ??= _client._clock.timer(_gapTime, () => _end('a message of the tunnel was lost'));
+    } else if (_isClosing) {
+      _end('the node has closed the tunnel');
+    }
+    if (kind == 'check') _post('ack');
+  }
+
+  /// Passes on the next frame, and those that have waited for it.
+  void _pass(String next) {
+    _gap?.cancel();
+    _gap = null;
+    String? frame = next;
+    while (frame != null) {
+      _received++;
+      _report(SocketReceived(frame));
+      frame = _early.remove(_received + 1);
+      _earlyLength -= frame?.length ?? 0;
+    }
+  }
+
+  void _hold(int number, String frame) {
+    final isFull = _early.length == _maxEarly || _earlyLength + frame.length > _maxEarlyLength;
+    if (isFull || _early.containsKey(number)) return;
+    _early[number] = frame;
+    _earlyLength += frame.length;
   }
 
   /// Asks the node for what is missing: the answer to the request, or the confirmation of the frames.
@@ -142,6 +182,7 @@ final class _Tunnel implements NodeSocket {
   /// Returns false if the tunnel had already ended.
   bool _forget() {
     _timer?.cancel();
+    _gap?.cancel();
     return _client._tunnels.remove(this);
   }
 

@@ -16,6 +16,13 @@ public final class TunnelClient: Transport, @unchecked Sendable {
         var received = 0
         var confirmed = 0
         var cancelTimer: (@Sendable () -> Void)?
+        /// The number of frames that the node has sent.
+        var announced = 0
+        var isClosing = false
+        /// The frames that wait for an earlier frame, by their number.
+        var early: [Int: String] = [:]
+        var earlyBytes = 0
+        var cancelGap: (@Sendable () -> Void)?
 
         init(events: @escaping @Sendable (SocketEvent) -> Void) {
             self.events = events
@@ -37,6 +44,11 @@ public final class TunnelClient: Transport, @unchecked Sendable {
 
     /// The time after which a tunnel asks again for an answer that is missing.
     private static let repeatAfter = Duration.seconds(1)
+    /// How long a tunnel waits for a frame that another message has overtaken.
+    private static let gapTime = Duration.seconds(1)
+    /// These limit the frames that wait for an earlier frame. A further one counts as lost.
+    private static let maxEarly = 1024
+    private static let maxEarlyBytes = 1 << 20
 
     private let sendMessage: @Sendable (String) throws -> Void
     private let links: any Transport
@@ -110,15 +122,48 @@ public final class TunnelClient: Transport, @unchecked Sendable {
     }
 
     private func handle(_ kind: String, sent: Int, text: String, in tunnel: Tunnel) {
-        if kind == "frame" && sent == tunnel.received + 1 {
-            tunnel.received += 1
-            tunnel.events(.received(text))
-        } else if sent > tunnel.received {
-            end(tunnel, reason: "a message of the tunnel was lost")
-        } else if kind == "close" {
+        tunnel.announced = max(tunnel.announced, sent)
+        switch kind {
+        case "close": tunnel.isClosing = true
+        case "check": try? post("ack", in: tunnel)
+        case "frame" where sent == tunnel.received + 1: pass(text, in: tunnel)
+        case "frame" where sent > tunnel.received: hold(text, number: sent, in: tunnel)
+        default: break
+        }
+        if tunnel.received < tunnel.announced {
+            awaitMissing(tunnel)
+        } else if tunnel.isClosing {
             end(tunnel, reason: "the node has closed the tunnel")
-        } else if kind == "check" {
-            try? post("ack", in: tunnel)
+        }
+    }
+
+    /// Passes on the next frame, and those that have waited for it.
+    private func pass(_ next: String, in tunnel: Tunnel) {
+        tunnel.cancelGap.takeValue()?()
+        var due: String? = next
+        while let frame = due {
+            tunnel.received += 1
+            tunnel.events(.received(frame))
+            due = tunnel.early.removeValue(forKey: tunnel.received + 1)
+            tunnel.earlyBytes -= due?.utf8.count ?? 0
+        }
+    }
+
+    private func hold(_ frame: String, number: Int, in tunnel: Tunnel) {
+        let bytes = tunnel.earlyBytes + frame.utf8.count
+        guard tunnel.early.count < Self.maxEarly, bytes <= Self.maxEarlyBytes else { return }
+        guard tunnel.early[number] == nil else { return }
+        tunnel.early[number] = frame
+        tunnel.earlyBytes = bytes
+    }
+
+    private func awaitMissing(_ tunnel: Tunnel) {
+        guard tunnel.cancelGap == nil else { return }
+        let missing = tunnel.received + 1
+        tunnel.cancelGap = clock.schedule(at: clock.now + Self.gapTime) { [self] in
+            queue.async { [self] in
+                if tunnel.received < missing { end(tunnel, reason: "a message of the tunnel was lost") }
+            }
         }
     }
 
@@ -170,5 +215,6 @@ public final class TunnelClient: Transport, @unchecked Sendable {
     private func forget(_ tunnel: Tunnel) {
         tunnels.removeAll { $0 === tunnel }
         tunnel.cancelTimer.takeValue()?()
+        tunnel.cancelGap.takeValue()?()
     }
 }

@@ -71,6 +71,15 @@ public class TunnelClient @JvmOverloads constructor(
         private var confirmed = 0L
         private var timer: Subscription? = null
 
+        /** The number of frames that the node has sent. */
+        private var announced = 0L
+        private var isClosing = false
+
+        /** The frames that wait for an earlier frame, by their number. */
+        private val early = mutableMapOf<Long, String>()
+        private var earlyLength = 0
+        private var gap: Subscription? = null
+
         override fun send(text: String) = queue.execute {
             if (this !in tunnels) return@execute
             sent++
@@ -80,6 +89,7 @@ public class TunnelClient @JvmOverloads constructor(
 
         override fun close() = queue.execute {
             timer?.close()
+            gap?.close()
             if (tunnels.remove(this) && id != null) post("close")
         }
 
@@ -91,17 +101,46 @@ public class TunnelClient @JvmOverloads constructor(
 
         fun receive(kind: String, nodeSent: Long, nodeReceived: Long, text: String) {
             confirmed = maxOf(confirmed, nodeReceived)
+            announced = maxOf(announced, nodeSent)
             when {
-                kind == "frame" && nodeSent == received + 1 -> {
-                    received++
-                    listener.onMessage(text)
-                }
-
-                nodeSent > received -> end("a message of the tunnel was lost")
-
-                kind == "close" -> end("the node has closed the tunnel")
-
+                kind == "close" -> isClosing = true
                 kind == "check" -> post("ack")
+                kind == "frame" && nodeSent == received + 1 -> pass(text)
+                kind == "frame" && nodeSent > received -> hold(nodeSent, text)
+            }
+            when {
+                received < announced -> awaitMissing()
+                isClosing -> end("the node has closed the tunnel")
+            }
+        }
+
+        /** Passes on the next frame, and those that have waited for it. */
+        private fun pass(next: String) {
+            gap?.close()
+            gap = null
+            var frame: String? = next
+            while (frame != null) {
+                received++
+                listener.onMessage(frame)
+                frame = early.remove(received + 1)
+                earlyLength -= frame?.length ?: 0
+            }
+        }
+
+        private fun hold(number: Long, frame: String) {
+            val isFull = early.size == MAX_EARLY || earlyLength + frame.length > MAX_EARLY_LENGTH
+            if (isFull || number in early) return
+            early[number] = frame
+            earlyLength += frame.length
+        }
+
+        private fun awaitMissing() {
+            if (gap != null) return
+            val missing = received + 1
+            gap = clock.schedule(GAP_MS) {
+                queue.execute {
+                    if (received < missing && this in tunnels) end("a message of the tunnel was lost")
+                }
             }
         }
 
@@ -116,6 +155,7 @@ public class TunnelClient @JvmOverloads constructor(
         /** Ends the tunnel, and tells only the client. */
         fun lose(reason: String) {
             timer?.close()
+            gap?.close()
             tunnels -= this
             listener.onClosed(0, reason)
         }
@@ -142,5 +182,12 @@ public class TunnelClient @JvmOverloads constructor(
 
 /** The time after which a tunnel asks again for an answer that is missing. */
 private const val REPEAT_MS = 1_000L
+
+/** How long a tunnel waits for a frame that another message has overtaken. */
+private const val GAP_MS = 1_000L
+
+/** These limit the frames that wait for an earlier frame. A further one counts as lost. */
+private const val MAX_EARLY = 1_024
+private const val MAX_EARLY_LENGTH = 1_048_576
 
 private val HEADER = Regex("""(opened|frame|check|ack|close) (\S{1,32}) ([0-9]{1,18} [0-9]{1,18})(?: |$)""")

@@ -74,11 +74,37 @@ class TunnelClientTest {
     }
 
     @Test
-    fun endsAtALossAndAtAClose() {
-        for (message in listOf("frame T 2 0 second", "check T 1 0 ", "ack T 1 0 ", "close T 0 0 ")) {
-            val log = Scripted().open().receive(message, "frame T 1 0 late")
-            assertEquals(message, listOf("close T 0 0", "closed", "close T 0 0"), log)
+    fun putsFramesInOrderAlsoBehindACheckOrAClose() = with(Scripted().open()) {
+        assertEquals(listOf("ack T 0 0"), receive("frame T 3 0 c", "check T 3 0 ", "frame T 2 0 b"))
+        assertEquals(listOf("message a", "message b", "message c"), receive("frame T 1 0 a"))
+        assertEquals(nothing, after(1_000))
+        assertEquals(nothing, receive("close T 4 0 "))
+        assertEquals(listOf("message d", "close T 0 4", "closed"), receive("frame T 4 0 d"))
+        assertEquals(nothing, after(1_000))
+    }
+
+    @Test
+    fun holdsALimitedNumberAndSizeOfEarlyFrames() {
+        for ((length, held) in listOf(1 to 1_024, 262_144 to 4)) {
+            val scripted = Scripted().open()
+            for (number in 2..held + 2) scripted.receive("frame T $number 0 ${"x".repeat(length)}")
+            assertEquals(held + 1, scripted.receive("frame T 1 0 a").size)
         }
+    }
+
+    @Test
+    fun endsASecondAfterALoss() {
+        for (message in listOf("frame T 2 0 second", "check T 1 0 ", "ack T 1 0 ", "close T 1 0 ")) {
+            val scripted = Scripted().open()
+            scripted.receive(message)
+            assertEquals(message, listOf("close T 0 0", "closed"), scripted.after(1_000))
+            assertEquals(message, listOf("close T 0 0"), scripted.receive("frame T 1 0 late"))
+        }
+    }
+
+    @Test
+    fun endsAtAClose() = with(Scripted().open()) {
+        assertEquals(listOf("close T 0 0", "closed"), receive("close T 0 0 "))
     }
 
     @Test
