@@ -21,6 +21,7 @@ const (
 	// QuestionTimeout is the time after which a question counts as lost, and frees its place in the window.
 	QuestionTimeout = 30 * time.Second
 	maxPerUser      = 32      // concurrent questions of one user
+	maxOverdue      = 8       // users with overdue questions at which nobody overtakes them
 	maxWaiting      = 4_096   // queries that wait for answers; a further query gets only cached answers
 	maxCached       = 400_000 // pairs of users
 )
@@ -202,9 +203,9 @@ func (c *Checker) dispatch() {
 }
 
 // overtaker returns a user who may ask one question although the window is full, or nil. That is allowed if all running
-// questions belong to one other user and are overdue, because they may hang for a reason that concerns only that user.
+// questions belong to a few other users and are overdue, because they may hang for reasons that concern only them.
 func (c *Checker) overtaker() *asker {
-	if len(c.asking) != 1 {
+	if len(c.asking) >= maxOverdue {
 		return nil
 	}
 	for _, since := range c.asking {
@@ -268,11 +269,11 @@ func (c *Checker) start(a *asker, others []invitation.User) {
 		}
 	}
 	c.turns.MoveToBack(a.turn)
-	go c.ask(a, others, c.window.round.number)
+	go c.ask(a, others, c.window.begin(time.Now()))
 }
 
 // ask asks one question, and passes the answer to the cache and to the waiting queries.
-func (c *Checker) ask(a *asker, others []invitation.User, round int) {
+func (c *Checker) ask(a *asker, others []invitation.User, m *measurement) {
 	ctx, cancel := context.WithTimeout(c.open, QuestionTimeout)
 	defer cancel()
 	start := time.Now()
@@ -289,7 +290,7 @@ func (c *Checker) ask(a *asker, others []invitation.User, round int) {
 
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.window.finished(time.Now(), round, latency, failed)
+	c.window.finish(time.Now(), m, latency, failed)
 	c.running--
 	c.asking[a] = time.Now()
 	if a.running--; a.running == 0 {
