@@ -77,6 +77,29 @@ for (const file of ["backend.mts", "backend.py"]) {
     assert.equal((await fetch(`${url}/token`)).status, 401);
     assert.equal((await fetch(`${url}/events`, { method: "POST", body: "[]" })).status, 401);
   });
+
+  test(`${file} keeps a blocked user out of an add and a transfer`, async (t) => {
+    const { port } = await startProgram(t, folder, `examples/backends/${file}`, {});
+    const node = await startNode(t, await freePort(), port);
+    const privateKey = readFileSync(join(folder, "key.pem"), "utf8");
+    async function login(user: string) {
+      const device = phone(node, "", { token: await signToken(user, { privateKey }), groups: true });
+      device.client.on("call", (call) => void call.accept());
+      await device.client.login();
+      t.after(() => logout(device));
+      return device.client;
+    }
+    const clients = await Promise.all([login("carol"), login("ann"), login("bob"), login("dave")]);
+    const [carol] = clients;
+
+    const call = carol.call("ann");
+    assert.equal((await call.answered).outcome, "accepted");
+    await until(() => call.canAdd);
+    assert.equal((await call.add("bob")).outcome, "failed");
+    await assert.rejects(call.transfer("bob"), { code: "FORBIDDEN" });
+    assert.equal((await call.add("dave")).outcome, "accepted");
+    await Promise.all(clients.map((client) => client.logout())); // while the node runs, so that the call ends at once
+  });
 }
 
 test("a client that is generated from the node's OpenAPI file places a call", async (t) => {
