@@ -433,6 +433,7 @@ test("the names in the documents exist", () => {
   const others =
     "npm allow-git npmrc ci alice bob carol toast init tokenFor localhost shallowRef JSON stringify script src _content _channelId appId areas ws http agora-rtm-sdk";
   for (const word of others.split(" ")) known.add(word);
+  for (const word of ["isInCall", "hasDoNotDisturb"]) known.add(word); // of the layer for Objective-C
   for (const page of ["docs/apps/javascript.md", "docs/apps/agora.md"]) {
     const prose = text(page)
       .replace(/^```.*?^```/gms, "")
