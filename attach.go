@@ -37,7 +37,8 @@ type ConnectionEvent = gateway.ConnectionEvent
 // frame of the device to Receive of the result, and call its Close when your connection ends. The node treats the
 // device like one with a WebSocket, but you have to check the origin of a web page yourself.
 //
-// [gateway.Gateway.Attach] lists the errors, and docs/backends/embedding.md has an example.
+// Your connection must lose no frame. For most sockets [Node.NewTunnelServer] is easier and safer.
+// [gateway.Gateway.Attach] lists the errors.
 func (n *Node) Attach(transport Transport, options AttachOptions) (*Attachment, error) {
 	return n.node.Attach(transport, options, nil)
 }

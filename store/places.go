@@ -34,32 +34,42 @@ const (
 	fewPlaces = 200
 )
 
+// exists returns the condition that a table has a matching row. The OFFSET has the same purpose as in notErased.
+func exists(table, condition string) string {
+	return "EXISTS (SELECT 1 FROM " + table + " WHERE " + condition + " LIMIT 1 OFFSET 0)"
+}
+
+// placeHasRecord returns the condition that the record h of a row's invitation meets a condition.
+func placeHasRecord(condition string) string {
+	return exists("ringfleet_history AS h", "h.invitation = ringfleet_places.invitation AND ("+condition+")")
+}
+
+func hasDraft(subject string) string { return exists("ringfleet_drafts AS d", "d.subject = "+subject) }
+
 var (
-	// recordOfPlace selects the record of a row's invitation. A further condition may follow.
-	recordOfPlace = `SELECT 1 FROM ringfleet_history AS h WHERE h.invitation = ringfleet_places.invitation`
+	isAccepted = fmt.Sprintf("h.outcome = %d", invitation.Accepted)
+	holdIsOver = "h.ended_at + ringfleet_places.hold_ms < $2"
 
 	// The call_hash of a group call is also the subject of its drafts.
-	placeHasDraft = fmt.Sprintf(`(EXISTS (SELECT 1 FROM ringfleet_drafts AS d WHERE d.subject = ringfleet_places.subject)
-		OR EXISTS (%s AND h.outcome = %d AND EXISTS (SELECT 1 FROM ringfleet_drafts AS d WHERE d.subject = h.call_hash)))`,
-		recordOfPlace, invitation.Accepted)
+	placeHasDraft = "(" + hasDraft("ringfleet_places.subject") + " OR " +
+		placeHasRecord(isAccepted+" AND "+hasDraft("h.call_hash")) + ")"
 
-	placeHasEnd = `EXISTS (` + recordOfPlace + ` AND (h.call_ended_at <> 0 OR EXISTS (
-		SELECT 1 FROM ringfleet_stays AS s WHERE s.call_id = coalesce(nullif(h.call_id, ''), h.invitation)
-			AND s.call_hash = coalesce(nullif(h.call_hash, ''), ringfleet_places.subject) AND s.user_hash = '')))`
+	placeHasEnd = placeHasRecord("h.call_ended_at <> 0 OR " + exists("ringfleet_stays AS s",
+		`s.call_id = coalesce(nullif(h.call_id, ''), h.invitation)
+		AND s.call_hash = coalesce(nullif(h.call_hash, ''), ringfleet_places.subject) AND s.user_hash = ''`))
 
 	// deleteFreePlaces has the key as $1 and the time as $2. An answered call can lack both an end and a draft, because
 	// its apps use invitations alone, or because all who knew of it were lost.
-	deleteFreePlaces = fmt.Sprintf(`DELETE FROM ringfleet_places WHERE key_hash = $1 AND CASE
-		WHEN %s THEN TRUE
-		WHEN %s THEN FALSE
-		ELSE EXISTS (%s AND h.outcome <> 0 AND (h.outcome <> %d OR h.ended_at + ringfleet_places.hold_ms < $2)) END`,
-		placeHasEnd, placeHasDraft, recordOfPlace, invitation.Accepted)
+	deleteFreePlaces = `DELETE FROM ringfleet_places WHERE key_hash = $1 AND CASE
+		WHEN ` + placeHasEnd + ` THEN TRUE
+		WHEN ` + placeHasDraft + ` THEN FALSE
+		ELSE ` + placeHasRecord("h.outcome <> 0 AND (NOT "+isAccepted+" OR "+holdIsOver+")") + ` END`
 
 	// markUnknownPlaces has the key as $1, the time as $2, and the latest time of the previous check as $3.
 	markUnknownPlaces = fmt.Sprintf(`UPDATE ringfleet_places SET checked_at = $2 WHERE key_hash = $1 AND invitation IN (
 		SELECT invitation FROM ringfleet_places WHERE key_hash = $1 AND checked_at <= $3
-			AND NOT EXISTS (%s AND h.outcome <> 0) AND NOT %s ORDER BY checked_at LIMIT %d
-		) RETURNING invitation`, recordOfPlace, placeHasDraft, maxPlaceChecks)
+			AND NOT %s AND NOT %s ORDER BY checked_at LIMIT %d
+		) RETURNING invitation`, placeHasRecord("h.outcome <> 0"), placeHasDraft, maxPlaceChecks)
 
 	expiredPlace    = `expires_at < $1 AND NOT ` + placeHasDraft
 	expiredPlaceKey = `taken_at < $1 AND NOT EXISTS (
@@ -78,7 +88,7 @@ func (s *Store) TakePlace(
 		if err := s.config.Dialect.acquire(ctx, tx, placesLock(key)); err != nil {
 			return err
 		}
-		r := placeRequest{tx: tx, key: key, now: now}
+		r := placeRequest{tx: tx, dialect: s.config.Dialect, key: key, now: now}
 		place, held, err := r.find(ctx, q)
 		if err == nil && !held {
 			held, unknown, err = r.reserve(ctx, d.Places.Max)
@@ -118,9 +128,10 @@ func hashOfKey(text string) string { return hashOf(invitation.User(text))[:32] }
 
 // placeRequest is a transaction of TakePlace. It holds the lock of its key.
 type placeRequest struct {
-	tx  *sql.Tx
-	key string
-	now time.Time
+	tx      *sql.Tx
+	dialect Dialect
+	key     string
+	now     time.Time
 }
 
 // find returns the name of a call's place, and whether the call has that place already.
@@ -184,6 +195,11 @@ func (r placeRequest) reserve(ctx context.Context, limit int) (ok bool, unknown 
 
 // recount deletes the rows of calls that are over, and returns the number of places that remain taken.
 func (r placeRequest) recount(ctx context.Context) (taken int, err error) {
+	if r.dialect == PostgreSQL { // compiling the statements would take longer than running them
+		if _, err := r.tx.ExecContext(ctx, `SET LOCAL jit = off`); err != nil {
+			return 0, err
+		}
+	}
 	if _, err := r.tx.ExecContext(ctx, deleteFreePlaces, r.key, r.now.UnixMilli()); err != nil {
 		return 0, err
 	}
