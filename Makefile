@@ -169,7 +169,7 @@ site/node_modules/.package-lock.json: site/package-lock.json
 	cd site && npm ci
 
 .PHONY: site
-site: site/node_modules/.package-lock.json sdk/js/node_modules/.package-lock.json ## Build the manual's site into site/.vitepress/dist (needs Node.js 20; SITE_BASE=/ringfleet/)
+site: site/node_modules/.package-lock.json sdk/js/node_modules/.package-lock.json ## Build the manual's site into site/.vitepress/dist (needs Go and Node.js 20; SITE_BASE=/ringfleet/)
 	cd site && npm run build
 
 .PHONY: site-test

@@ -2,20 +2,7 @@ import { defineConfig } from "vitepress";
 import { markdown } from "../src/markdown.js";
 import { nav, sidebar } from "../src/navigation.js";
 import { base, pagesDir, repository } from "../src/pages.js";
-
-/**
- * Ranks the guides above the pages for specialists. VitePress sends the source of this function and of `processTerm` to
- * the browser, so they cannot use anything else in this file.
- */
-function boostDocument(id: string): number {
-  if (/\/(reference|contributors)\/|CHANGELOG/.test(id)) return 0.3;
-  return /\/(clients|conformance)\//.test(id) ? 0.6 : 1;
-}
-
-/** Lets a singular and its plural find each other. */
-function processTerm(term: string): string {
-  return term.toLowerCase().replace(/(\w\w[^s])s$/, "$1");
-}
+import { miniSearch } from "../src/search.js";
 
 export default defineConfig({
   title: "ringfleet",
@@ -38,15 +25,7 @@ export default defineConfig({
       options: {
         detailedView: true,
         disableQueryPersistence: true,
-        miniSearch: {
-          options: { processTerm },
-          searchOptions: {
-            combineWith: "AND",
-            boostDocument,
-            boost: { title: 6, titles: 2, text: 1 },
-            fuzzy: (term) => (term.length > 6 ? 1 : false), // or "zone" would find "one" and "none"
-          },
-        },
+        miniSearch,
       },
     },
   },

@@ -45,7 +45,7 @@ const featured = [
   { text: "Overview", link: "/docs/overview.md" },
   { text: "Tutorial", link: "/docs/tutorial.md" },
 ];
-const start: Group = { text: "Start", items: [...featured] };
+const start: Group = { text: "Start", items: [...featured, { text: "README", link: "/README.md" }] };
 for (const page of [...linkedPages(manual, introduction), manual]) {
   if (!has(start, page)) start.items.push(itemOf(page));
 }
@@ -62,7 +62,7 @@ const contributors: Group = {
   items: [contributing, ...linkedPages(contributing).filter((page) => !isListed(page))].map(itemOf),
 };
 
-const references = ["/reference/sdk/index.md", "/reference/backend/index.md"].map(groupOf);
+const references = ["sdk", "go", "backend"].map((folder) => groupOf(`/reference/${folder}/index.md`));
 const menus: Group[] = [
   { text: "Guides", items: [...users, contributors].map(entryOf) },
   { text: "API reference", items: references.map(entryOf) },

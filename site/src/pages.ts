@@ -14,7 +14,8 @@ export const pagesDir = resolve(".pages");
 
 export const readFile = (file: string) => readFileSync(join(root, file), "utf8");
 export const readPage = (page: string) => readFileSync(join(pagesDir, page), "utf8");
-export const pageOf = (file: string) => file.replace(/(^|\/)README\.md$/, "$1index.md");
+/** The README of a folder is its index. The README at the root keeps its name, because the site has a home page. */
+export const pageOf = (file: string) => file.replace(/\/README\.md$/, "/index.md");
 export const isPage = (page: string) => page.endsWith(".md") && existsSync(join(pagesDir, page));
 
 /** Resolves a link in a page to a path on the site. The link leads to GitHub if its target is not a page. */

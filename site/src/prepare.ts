@@ -1,9 +1,10 @@
-/** Fills `pagesDir` with unchanged copies of the repository's Markdown and images, and with the API references. */
+/** Fills `pagesDir` with unchanged copies of the repository's Markdown and images, the home page and the API references. */
 
 import { execFileSync } from "node:child_process";
 import { cpSync, existsSync, readdirSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { writeBackendReference } from "./backend-reference.js";
+import { writeHome } from "./home.js";
 import { pageOf, pagesDir, readFile, readPage, root } from "./pages.js";
 import { writeSdkReference } from "./sdk-reference.js";
 
@@ -16,12 +17,18 @@ function listFiles(...patterns: string[]): string[] {
 /** Such a file only keeps an address in the repository valid, so the site does not need it. */
 const isForwarding = (file: string) => /^This page is at \[/m.test(readFile(file));
 
+function writeGoReference(out: string): void {
+  execFileSync("go", ["run", "./site/goreference", out], { cwd: root, stdio: "inherit" });
+}
+
 rmSync(pagesDir, { recursive: true, force: true });
 for (const file of listFiles("*.md", "docs")) {
   if (!isForwarding(file)) cpSync(join(root, file), join(pagesDir, pageOf(file)));
 }
 cpSync(join(root, "internal/web/pages/phones/icon.svg"), join(pagesDir, "public/icon.svg"));
 
+writeHome(join(pagesDir, "index.md"));
+writeGoReference(join(pagesDir, "reference/go"));
 await writeSdkReference(join(pagesDir, "reference/sdk"));
 writeBackendReference(join(pagesDir, "reference/backend"));
 

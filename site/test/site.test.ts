@@ -84,6 +84,21 @@ test("each reader has a sidebar", () => {
   }
 });
 
+test("the first screen of a phone has the picture and the way to the tutorial", async () => {
+  await open(page, home);
+  const button = page.locator(".VPHero").getByRole("link", { name: "Tutorial" });
+  for (const part of [button, page.locator(".vp-doc img")]) {
+    const { y, height } = (await part.boundingBox())!;
+    assert.ok(y + height <= 844, `it ends at ${y + height} px`);
+  }
+  await button.click();
+  await page.waitForURL(/docs\/tutorial\.html/);
+});
+
+test("the reference of Go has the methods of a node", () => {
+  assert.ok(pages.get("reference/go/ringfleet.html")?.ids.includes("Node.Shutdown"));
+});
+
 test("forwarding pages are left out", () => {
   assert.ok(!pages.has("docs/push.html"));
 });
@@ -102,6 +117,11 @@ for (const [query, expected] of Object.entries({
   "missed call": /docs\/(apps\/recipes|backends\/call-log)\.html/,
   "webhook signature": /docs\/backends\/events\.html/,
   zone: /docs\/operators\/(cluster|deployment)\.html#zones/,
+  "No audio": /docs\/operators\/support\.html/,
+  "conference call": /docs\/apps\/groups\.html/,
+  "concurrent calls limit": /docs\/backends\/limits\.html#a-number-of-calls/,
+  "record a call": /docs\/operators\/livekit\.html#recording/,
+  quickstart: /docs\/tutorial\.html/,
 })) {
   test(`the first result for "${query}" is the right page`, async () => {
     await open(page, `${home}docs/`);

@@ -8,6 +8,8 @@
 //
 //	KindHome       *facts.Message    between homes, invitations and the directory
 //	KindCall       *call.Envelope    between homes, about calls and messages
+//	KindMark       *pace.Mark        measures how far another node is behind
+//	KindLease      *lease.Message    renews or revokes a node's lease for its quiet calls and busy users
 //	KindReplicas   *Replicas         entries of a replicated table
 //	KindRequest    *ask.Request      a request to a node or to the owner of a shard
 //	KindResponse   *ask.Response     its response

@@ -1,7 +1,7 @@
 /** The documents for app developers: their snippets compile under strict and work, and the names in them exist. */
 
 import assert from "node:assert/strict";
-import { execFileSync, spawn } from "node:child_process";
+import { execFile, execFileSync, spawn } from "node:child_process";
 import { randomUUID } from "node:crypto";
 import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -10,6 +10,7 @@ import { createInterface } from "node:readline";
 import { after, before, test } from "node:test";
 import type { TestContext } from "node:test";
 import { fileURLToPath, pathToFileURL } from "node:url";
+import { promisify } from "node:util";
 import { build, transform } from "esbuild";
 import * as react from "react";
 import * as renderer from "react-test-renderer";
@@ -120,21 +121,13 @@ const run = async (code: string, names: Record<string, unknown>, result = "undef
   return snippet(...Object.values(names));
 };
 
-test("the call of README.md is accepted", async () => {
-  const clients: Client[] = [];
-  const printed: string[] = [];
-  for (const code of blocks("README.md", "ts")) {
-    await run(code, {
-      Client: function (url: string, options: ClientOptions) {
-        assert.equal(url, "ws://localhost:8080", "the address that a node prints");
-        clients.push(new Client(node.url, { ...options, WebSocket }));
-        return clients.at(-1);
-      },
-      console: { log: (line: string) => printed.push(line) },
-    });
-  }
-  assert.deepEqual(printed, ["accepted"]);
-  await Promise.all(clients.map((client) => client.logout()));
+test("the call of README.md is accepted, and the program ends", { timeout: 120_000 }, async (t) => {
+  const code = blocks("README.md", "ts")[0]!.replaceAll("ws://localhost:8080", node.url);
+  const sdk = new URL("../src/index.js", import.meta.url).href;
+  const file = join(folder, "call.mjs");
+  writeFileSync(file, replaced(code, '"ringfleet"', JSON.stringify(sdk)));
+  const { stdout } = await promisify(execFile)(process.execPath, [file], { signal: t.signal });
+  assert.equal(stdout, "accepted\n");
 });
 
 test("the call of docs/apps/agora.md rings, and answers", async () => {
