@@ -52,8 +52,8 @@ func (s *Store) checkOwner(ctx context.Context, q querier) (take bool, err error
 	}
 	return false, fmt.Errorf("%w: its owner has --deployment-id %s and the cluster %s, but this node has %s. "+
 		"Correct --store, or use the owner's values if this node is part of that deployment. "+
-		"To lock the owner out, add --history-confirm %s",
-		ErrForeign, owner.ID, owner.Cluster, difference(claim.Owner, owner), confirmation)
+		"To lock the owner out, add %s",
+		ErrForeign, owner.ID, owner.Cluster, difference(claim.Owner, owner), saved.Argument(confirmation))
 }
 
 // difference names the settings in which a node differs from the owner.

@@ -367,6 +367,28 @@ func TestProfileOfAToken(t *testing.T) {
 	}
 }
 
+func TestNestedClaims(t *testing.T) {
+	secret := []byte(strings.Repeat("s", 32))
+	key, err := auth.SecretKey(secret)
+	if err != nil {
+		t.Fatal(err)
+	}
+	type object = map[string]any
+	claims := with(alice(time.Hour), "app", object{"limits": object{"max_outgoing": 1}, "user": "ann", "plan": nil})
+	claims["https://example.com/app"] = object{"limits": object{"max_outgoing": 2}}
+	claims["app.plan"] = object{"max_outgoing": 3}
+	r := auth.Request{Token: sign(t, jwt.SigningMethodHS256, secret, claims)}
+	for name, want := range map[string]int{
+		"app.limits": 1, "https://example.com/app.limits": 2, "app.plan": 3, "app.none": 0, "sub.limits": 0,
+	} {
+		config := auth.JWTConfig{Keys: []auth.Key{key}, LimitsClaim: name, UserClaim: "app.user"}
+		who, err := newJWT(t, config).Authenticate(t.Context(), r)
+		if err != nil || who.User != "ann" || who.Limits.MaxOutgoing != want {
+			t.Errorf("%s: got %+v, %v", name, who, err)
+		}
+	}
+}
+
 func TestLimitsOfAToken(t *testing.T) {
 	secret := []byte(strings.Repeat("s", 32))
 	key, err := auth.SecretKey(secret)
@@ -383,6 +405,8 @@ func TestLimitsOfAToken(t *testing.T) {
 		says  string
 	}{
 		{claim: nil},
+		{claim: []any{}},
+		{claim: []any{1}, says: "want an object"},
 		{claim: object{"send_rate": 1e30, "send_burst": 5}, want: invitation.Limits{SendRate: 50, SendBurst: 5}},
 		{claim: object{"max-incoming": "500", "pair_rate": nil}, want: invitation.Limits{MaxIncoming: 500}},
 		{claim: object{"send_rat": 1}, says: `"send_rat" is not a limit`},

@@ -64,8 +64,11 @@ func (j *JWT) identity(claims jwt.MapClaims, now time.Time) (Identity, error) {
 
 // limits returns the limits in the claims. A mistake is an error, because the token may be meant to lower a limit.
 func (j *JWT) limits(claims jwt.MapClaims) (limits invitation.Limits, err error) {
-	claim := claims[j.config.LimitsClaim]
+	claim := claimAt(claims, j.config.LimitsClaim)
 	if j.config.LimitsClaim == "" || claim == nil {
+		return limits, nil
+	}
+	if list, ok := claim.([]any); ok && len(list) == 0 { // PHP and Lua write an empty object in this way
 		return limits, nil
 	}
 	fields, ok := claim.(map[string]any)
@@ -81,6 +84,20 @@ func (j *JWT) limits(claims jwt.MapClaims) (limits invitation.Limits, err error)
 		}
 	}
 	return limits.AtMost(j.config.MaxLimits), nil
+}
+
+// claimAt returns the claim with a name, or nil. If there is none, a dot in the name leads into an object. The name of
+// that object may have dots, too, because some issuers use URLs as names.
+func claimAt(claims map[string]any, name string) any {
+	if claim, ok := claims[name]; ok {
+		return claim
+	}
+	for dot := strings.LastIndex(name, "."); dot > 0; dot = strings.LastIndex(name[:dot], ".") {
+		if object, ok := claims[name[:dot]].(map[string]any); ok {
+			return claimAt(object, name[dot+1:])
+		}
+	}
+	return nil
 }
 
 // dateOf returns the time in a claim; zero without that claim.
@@ -148,7 +165,7 @@ func missing(sentinel error, why, detail string) error {
 func (j *JWT) user(claims jwt.MapClaims) (invitation.User, error) {
 	name := j.config.UserClaim
 	var user invitation.User
-	switch value := claims[name].(type) {
+	switch value := claimAt(claims, name).(type) {
 	case nil:
 		return "", refuse(ErrSubject, fmt.Sprintf("the token has no %s, which names the user", name), "")
 	case string:

@@ -1,6 +1,7 @@
 package saved
 
 import (
+	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -47,13 +48,38 @@ type GuardedBounds struct {
 // that it does not cover a different mistake if it stays in the settings.
 type Confirmations string
 
-// List returns the single confirmations.
-func (c Confirmations) List() []string {
-	return strings.Fields(strings.ReplaceAll(string(c), ",", " "))
+// delimiters separate the confirmations. The quotes are those of [Argument], which a file of settings may keep.
+const delimiters = ", \t\r\n'\""
+
+// After returns the rest of each confirmation that begins with a prefix. The prefix may have delimiters, because it
+// has the name of a cluster.
+func (c Confirmations) After(prefix string) (rests []string) {
+	isDelimiter := func(r rune) bool { return strings.ContainsRune(delimiters, r) }
+	for i := range c {
+		rest, found := strings.CutPrefix(string(c[i:]), prefix)
+		if !found || (i > 0 && !isDelimiter(rune(c[i-1]))) {
+			continue
+		}
+		if end := strings.IndexFunc(rest, isDelimiter); end >= 0 {
+			rest = rest[:end]
+		}
+		rests = append(rests, rest)
+	}
+	return rests
 }
 
 // Has reports whether a change is confirmed.
-func (c Confirmations) Has(change string) bool { return slices.Contains(c.List(), change) }
+func (c Confirmations) Has(change string) bool { return slices.Contains(c.After(change), "") }
+
+var plainArgument = regexp.MustCompile(`^[\w@%+=:./-]*$`)
+
+// Argument returns the flag that confirms a change, in a form that can be pasted into a shell.
+func Argument(change string) string {
+	if !plainArgument.MatchString(change) {
+		change = "'" + strings.ReplaceAll(change, "'", `'\''`) + "'"
+	}
+	return "--history-confirm " + change
+}
 
 // Owner identifies a deployment. The cluster is part of it, because staging often has a copy of production's settings.
 type Owner struct {

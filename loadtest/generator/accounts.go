@@ -39,8 +39,8 @@ func (a *accounts) read(o *Options) error {
 	case hasTokens:
 		o.tokens.listed = a.token
 	case !hasFlag && o.platform == nil:
-		return fmt.Errorf("%s: line %d has no token: add it after a comma, or give --jwt-key-file or --token-file",
-			a.file, all[0].Line)
+		return fmt.Errorf(`%s: line %d has no token: add it after a comma, in the column "token" if there is a header, `+
+			"or give --jwt-key-file or --token-file", a.file, all[0].Line)
 	}
 	a.byUser = make(map[invitation.User]userfile.Account, len(all))
 	hash := sha256.New()

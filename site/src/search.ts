@@ -20,7 +20,8 @@ function processTerm(term: string): string {
 function extractField(section: Record<string, string>, field: string): string {
   if (field !== "keywords") return section[field]!;
   const keywords: Record<string, string> = {
-    "tutorial.html#tutorial-from-the-clone-to-a-billed-video-call": "quickstart quick start getting started hello world",
+    "tutorial.html#tutorial-from-the-clone-to-a-billed-video-call":
+      "quickstart quick start getting started hello world",
     "operators/support.html#complaints-about-sound": "no audio no sound one-way audio cannot hear troubleshooting",
     "apps/groups.html#group-calls": "conference call three-way multi-party meeting",
     "apps/groups.html#transfer": "forward a call, blind cold warm attended transfer",

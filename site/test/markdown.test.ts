@@ -17,7 +17,7 @@ for (const [source, expected] of Object.entries({
   "GET /users/{id}": "/users/{id}",
   "a<!-- hidden -->b": "ab",
   "## 1. The caller's `--a_b`": 'id="1-the-callers---a_b"',
-  "[a](../README.md#top)": 'href="/base/#top"',
+  "[a](../README.md#top)": 'href="/base/README.html#top"',
   "[a](../go.mod#L3)": `href="${repository}/blob/main/go.mod#L3"`,
   "[a](../cmd)": `href="${repository}/tree/main/cmd"`,
 })) {

@@ -89,6 +89,10 @@ func (s *settings) resolveAuth() error {
 		return fmt.Errorf("token-limits-max: %w", err)
 	}
 	t.logger = s.node.Logger
+	for _, entry := range userlimits.Ambiguous(t.maxLimits) {
+		t.logger.Warn("token-limits-max has a dot, which is read as a decimal point", "entry", entry,
+			"hint", "write a thousand as 1000")
+	}
 	config := auth.JWTConfig{
 		Issuer: t.issuer, Audience: t.audience, UserClaim: t.claim, Profiles: t.profiles,
 		LimitsClaim: t.limitsClaim, MaxLimits: most.Or(s.node.Session.WithDefaults().Limits()),

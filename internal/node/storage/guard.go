@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"slices"
 	"strconv"
-	"strings"
 	"time"
 
 	"github.com/ringfleet/ringfleet/internal/saved"
@@ -34,18 +33,17 @@ func (s *Storage) warnWithoutOwner(ctx context.Context) {
 		hint = "set --deployment-id on all nodes"
 	default:
 		hint = "a confirmation locks out all nodes without this --deployment-id, even if they are production; " +
-			"if the database is this deployment's own and all its nodes have the id, add --history-confirm " +
-			c.owner().TakeoverFrom(saved.Owner{})
+			"if the database is this deployment's own and all its nodes have the id, add " +
+			saved.Argument(c.owner().TakeoverFrom(saved.Owner{}))
 	}
 	c.Logger.Warn("store has no owner: another deployment could use it by mistake", "store", c.Store.Name(), "hint", hint)
 }
 
 // confirmsDuration reports whether a confirmation consists of a prefix and a duration, in any unit.
 func (c *Config) confirmsDuration(prefix string, want time.Duration) bool {
-	return slices.ContainsFunc(c.Confirm.List(), func(confirmation string) bool {
-		text, found := strings.CutPrefix(confirmation, prefix)
+	return slices.ContainsFunc(c.Confirm.After(prefix), func(text string) bool {
 		d, err := days.Parse(text)
-		return found && err == nil && d == want
+		return err == nil && d == want
 	})
 }
 
@@ -74,8 +72,8 @@ func warnIfLowered[T int | time.Duration](c *Config, setting string, limit saved
 	from, to := format(limit.Keep), format(limit.Lower)
 	c.Logger.Warn("limit of waiting events was lowered: events beyond it will be deleted",
 		"setting", setting, "from", from, "to", to, "deletion", limit.LowerAt.UTC().Format(time.RFC3339),
-		"hint", fmt.Sprintf("to keep them, set --%s %s; to delete them now, add --history-confirm %s:%s=%s",
-			setting, from, c.Cluster, setting, to))
+		"hint", fmt.Sprintf("to keep them, set --%s %s; to delete them now, add %s",
+			setting, from, saved.Argument(c.Cluster+":"+setting+"="+to)))
 }
 
 // warnOfStrandedEvents names the backlogs that this node does not deliver.
@@ -124,7 +122,7 @@ func (s *Storage) settleRetention(ctx context.Context) (now time.Time, keep time
 		s.visible.Store(int64(keep))
 		c.Logger.Warn("store belongs to another cluster: its history retention stays as it is",
 			"store", c.Store.Name(), "owner", stored.Cluster, "retention", days.Words(stored.Keep),
-			"hint", "correct --store, or take the database over with --history-confirm "+confirmation)
+			"hint", "correct --store, or take the database over with "+saved.Argument(confirmation))
 		return now, keep, nil
 	}
 	s.visible.Store(int64(c.Retention))
@@ -132,8 +130,8 @@ func (s *Storage) settleRetention(ctx context.Context) (now time.Time, keep time
 		c.Logger.Warn("history retention was shortened: older calls are hidden, and will be deleted",
 			"from", days.Words(stored.Keep), "to", days.Words(c.Retention),
 			"deletion", stored.ShorterAt.UTC().Format(time.RFC3339),
-			"hint", fmt.Sprintf("to keep them, set --history-retention %s; to delete them now, add --history-confirm %s",
-				days.Format(stored.Keep), confirmation))
+			"hint", fmt.Sprintf("to keep them, set --history-retention %s; to delete them now, add %s",
+				days.Format(stored.Keep), saved.Argument(confirmation)))
 	}
 	return now, keep, nil
 }

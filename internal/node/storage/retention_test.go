@@ -32,6 +32,11 @@ func TestWrongRetentionDeletesNothing(t *testing.T) {
 		{name: "a day later", retention: 7 * day, later: day},
 		{name: "taken over", cluster: "new", confirm: "new:1d", retention: day},
 		{name: "another unit", confirm: "ringfleet:24h", retention: day},
+		{
+			name: "a space in the name", cluster: "Calls Prod", retention: 2 * day,
+			warning: "--history-confirm 'Calls Prod:2d'",
+		},
+		{name: "its confirmation", cluster: "Calls Prod", confirm: "old:1y, Calls Prod:2d", retention: 2 * day},
 	} {
 		t.Run(step.name, func(t *testing.T) {
 			addMissed(t, s, "carol", 30*day)

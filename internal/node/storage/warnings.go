@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 
+	"github.com/ringfleet/ringfleet/internal/saved"
 	"github.com/ringfleet/ringfleet/internal/spool"
 	"github.com/ringfleet/ringfleet/store"
 )
@@ -87,8 +88,8 @@ func strandedHint(file spool.Stranded) string {
 	if file.Confirmation == "" {
 		return "upgrade this node"
 	}
-	return "leave the file to its node, or delete it; if its records belong in this node's store, add --history-confirm " +
-		file.Confirmation
+	return "leave the file to its node, or delete it; if its records belong in this node's store, add " +
+		saved.Argument(file.Confirmation)
 }
 
 // logSpool logs what the node has found in the spool at its start.
@@ -116,7 +117,7 @@ func (s *Storage) logSpool() {
 }
 
 func (s *Storage) historyHint() string {
-	return "set --history-retention, or add --history-confirm " + s.config.Cluster + ":0 if that is intended"
+	return "set --history-retention, or add " + saved.Argument(s.config.Cluster+":0") + " if that is intended"
 }
 
 // warnIfHistoryIsOff notices a missing retention, if the store remembers one.

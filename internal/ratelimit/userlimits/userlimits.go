@@ -4,6 +4,7 @@ package userlimits
 import (
 	"fmt"
 	"math"
+	"regexp"
 	"strconv"
 	"strings"
 
@@ -39,6 +40,11 @@ func Set(l *invitation.Limits, name, number string) error {
 	}
 	return nil
 }
+
+var groupedDigits = regexp.MustCompile(`[\w-]+\s*=\s*[1-9]\d{0,2}\.\d{3}\b`)
+
+// Ambiguous returns the entries of a list whose dot may be meant to group thousands, such as "max_outgoing=1.000".
+func Ambiguous(list string) []string { return groupedDigits.FindAllString(list, -1) }
 
 // Parse reads a list like "send_rate=100, max_incoming=1000".
 func Parse(list string) (l invitation.Limits, err error) {

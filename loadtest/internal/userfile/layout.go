@@ -25,23 +25,17 @@ const (
 	maxTitle   = 10 // lines above the header
 )
 
-// The names of the columns, in lower case and without punctuation. A name of the second list is used only if the header
-// has no name of the first list.
 var (
-	userNames  = [][]string{{"user", "users", "userid"}, {"username", "uid", "id", "login", "name", "sub", "email"}}
-	tokenNames = [][]string{{"token", "tokens"}, {"accesstoken", "authtoken", "idtoken", "jwt", "cookie", "session"}}
-)
-
-var (
-	punctuation = strings.NewReplacer(" ", "", "\u00a0", "", "_", "", "-", "")
 	startOfJSON = regexp.MustCompile(`^[\[{\s]+("|$)`)
+	// decoration matches the lines that the programs of databases print around a table: rules, and the number of rows.
+	decoration = regexp.MustCompile(`^([+|]?-{3,}[-+| ]*|\(\d+( \pL+)+\)|\d+ rows? in set.*)$`)
 )
 
-// isIgnored reports whether a line is an empty row, a comment, or the line that tells Excel the separator.
+// isIgnored reports whether a line is an empty row, a comment, a decoration, or the line that tells Excel the separator.
 func isIgnored(line string) bool {
 	line = textfile.Trim(line)
 	content := strings.Trim(line, separators+`" `)
-	return content == "" || content == "sep=" || strings.HasPrefix(line, "#")
+	return content == "" || content == "sep=" || strings.HasPrefix(line, "#") || decoration.MatchString(line)
 }
 
 // split returns the cells of a line; none if its quotes do not fit the separator.
@@ -55,25 +49,17 @@ func split(line string, separator rune) []string {
 
 // findLayout takes the layout from the header, or else from the first row.
 func findLayout(lines []string) (layout, error) {
-	first := slices.IndexFunc(lines, func(line string) bool { return !isIgnored(line) })
+	first := nextRow(lines, 0)
 	if first == none {
 		return layout{}, errNoUsers
 	}
-	for i := first; i < min(len(lines), first+maxTitle+1); i++ {
-		l, err := layoutOfHeader(lines[i])
-		isRow := func(line string) bool { return !isIgnored(line) && len(split(line, l.separator)) > 1 }
-		switch {
-		case err != nil:
-			return l, fmt.Errorf("line %d: %w", i+1, err)
-		case l.header == nil:
-		case slices.ContainsFunc(lines[:i], isRow):
-			return l, fmt.Errorf("line %d: there are rows above this header: move it to the top", i+1)
-		default:
-			l.start = i + 1
-			return l, nil
-		}
+	if l, err := findHeader(lines[:min(len(lines), first+maxTitle+1)]); l.header != nil {
+		return l, err
 	}
 	l, err := layoutOfRow(lines[first])
+	if second := nextRow(lines, first+1); err == nil && second != none {
+		err = checkTitle(lines[first], lines[second])
+	}
 	if err != nil {
 		return l, fmt.Errorf("line %d: %w", first+1, err)
 	}
@@ -81,35 +67,23 @@ func findLayout(lines []string) (layout, error) {
 	return l, nil
 }
 
-// layoutOfHeader returns the zero layout if the line is not a header.
-func layoutOfHeader(line string) (layout, error) {
-	for _, separator := range separators + " " {
-		cells := split(line, separator)
-		users, tokens := columnsNamed(cells, userNames), columnsNamed(cells, tokenNames)
-		isSentence := separator == ' ' && len(cells) > 2 // a title such as "Users and tokens"
-		switch {
-		case len(users) == 0 || len(tokens) == 0 || isSentence:
-		case len(users) > 1 || len(tokens) > 1:
-			return layout{}, errors.New(`the header is ambiguous: name exactly one column "user", and one "token"`)
-		default:
-			return layout{separator: separator, header: cells, width: len(cells), user: users[0], token: tokens[0]}, nil
-		}
+// nextRow returns the index of the first line from a given line on that is not ignored.
+func nextRow(lines []string, from int) int {
+	if i := slices.IndexFunc(lines[from:], func(line string) bool { return !isIgnored(line) }); i >= 0 {
+		return from + i
 	}
-	return layout{}, nil
+	return none
 }
 
-func columnsNamed(cells []string, lists [][]string) (columns []int) {
-	for _, names := range lists {
-		for i, cell := range cells {
-			if slices.Contains(names, punctuation.Replace(strings.ToLower(cell))) {
-				columns = append(columns, i)
-			}
-		}
-		if len(columns) > 0 {
-			break
-		}
+// checkTitle rejects a first line that lacks the separator of the second line. Only a header could tell whether it is a
+// title, or a user without a token.
+func checkTitle(first, second string) error {
+	l, err := layoutOfRow(second)
+	hasColumns := err == nil && l.width > 1 && l.separator != ' '
+	if hasColumns && !strings.ContainsAny(first, separators) {
+		return fmt.Errorf("this line has no %q like the next one: if it is a title, begin it with #", l.separator)
 	}
-	return columns
+	return nil
 }
 
 // layoutOfRow returns the layout of a file whose first line does not name two columns.
@@ -131,13 +105,9 @@ func layoutOfRow(line string) (layout, error) {
 		}
 		fitting = filled
 	}
-	switch cells := split(line, ','); {
+	switch {
 	case len(fitting) == 1:
 		return layout{separator: fitting[0], width: 2, token: 1}, nil
-	case len(columnsNamed(cells, tokenNames)) == 1:
-		return layout{}, errors.New(`the header has no column "user"`)
-	case len(columnsNamed(cells, userNames)) == 1:
-		return layout{separator: ',', header: cells, width: 1, token: none}, nil
 	case len(split(line, ' ')) > 1:
 		return layout{separator: ' ', width: 2, token: 1}, nil
 	}

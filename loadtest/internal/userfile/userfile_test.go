@@ -3,6 +3,7 @@ package userfile
 import (
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 )
@@ -23,10 +24,11 @@ func TestForms(t *testing.T) {
 			"\ufeffUser ID;Access_Token;;\nann;A;;\n;;;\n007;B;;\n",
 			"\xff\xfe" + strings.Join(strings.Split("ann\tA\r\n007\tB\r\n", ""), "\x00") + "\x00",
 			"#TYPE Object\n\"user\",\"token\"\n\"ann\", \"A\"\n'007',Bearer B\n",
-			"sep=;\nann;A\n007;B", "Users and tokens,\n\nuser,token\nann,A\nuser,token\n007,B",
+			"Users\nuser,token\nann,A\n007,B", "sep=;\nann;A\n007;B", "Users and tokens,\n\nuser,token\nann,A\nuser,token\n007,B",
 			"id\ttoken\tnote\tuser\n\tA\t\"two\nlines\"\tann\n2\tB\t\t007\n",
 		},
 		"Lee, Ann=a=1; b=2": {`"Lee, Ann","a=1; b=2"`, "user\ttoken\nLee, Ann\ta=1; b=2"},
+		"ann=A|phone=B":     {"ann,A\nphone,B"},
 		"ann=|Bo Li=":       {"ann\nBo Li", "User\nann\nBo Li"},
 	} {
 		for _, text := range texts {
@@ -57,6 +59,8 @@ func TestErrorsNameTheLineAndNoToken(t *testing.T) {
 		{strings.Repeat("SECRET", 50) + ",a", "line 1: column 1 is not a user id"},
 		{"eyJa.b.SECRET,ann", "line 1: column 1 has a JWT"},
 		{"token\nSECRET", "line 1: the header has no column"},
+		{"Users of the load test\na,SECRET\nb,SECRET", "line 1: this line has no"},
+		{"SECRET\nuser\nbob", "line 2: there are rows above"},
 		{"4.91701E+12,SECRET", "line 1: a spreadsheet has rounded"},
 		{"a,SECRET\xe9", "line 1: column 2 is not a token"},
 		{`[{"user":"a","token":"SECRET"}]`, "line 1: this is JSON"},
@@ -66,4 +70,68 @@ func TestErrorsNameTheLineAndNoToken(t *testing.T) {
 			t.Errorf("%q: got %v, want %s", c.text, err, c.want)
 		}
 	}
+}
+
+// TestExports combines the headers, titles, footers and separators that exports have. Each file is either read with
+// exactly its two users, or rejected with the cause.
+func TestExports(t *testing.T) {
+	for header, want := range map[string]string{
+		"user,token": "", "token,user": "", "phone,token": "", "user,jwt_token": "", "User ID,Access Token,created_at": "",
+		"customerId,apiToken": "", "user,email,token": "", "Phone Number,Session Cookie": "",
+		"user": "no tokens", "user,name": "no tokens", "email,created_at": "no tokens",
+		"customer_id,email,token": "ambiguous", "user,access_token,refresh_token": "ambiguous", "id,name": "ambiguous",
+		"patient,token": `no column "user"`,
+	} {
+		for _, text := range exports(strings.Split(header, ",")) {
+			accounts, err := read(t, text)
+			var got []string
+			for _, a := range accounts {
+				got = append(got, string(a.User)+"="+a.Token)
+			}
+			switch users := strings.Join(got, " "); {
+			case want == "" && users == "ann=T-ann bob=T-bob":
+			case want == "no tokens" && users == "ann= bob=":
+			case want != "" && err != nil && strings.Contains(err.Error(), want):
+			default:
+				t.Errorf("%q: got %q, %v; want %q", text, users, err, want)
+			}
+		}
+	}
+}
+
+// exports returns the files of ann and bob with the given columns. The user is in the first column that has no token.
+func exports(columns []string) (files []string) {
+	table := [][]string{columns}
+	for _, user := range []string{"ann", "bob"} {
+		var row []string
+		for _, column := range columns {
+			switch lower := strings.ToLower(column); {
+			case strings.Contains(lower, "token") || strings.Contains(lower, "cookie"):
+				row = append(row, "T-"+user)
+			case slices.Contains(row, user):
+				row = append(row, "other-"+user)
+			default:
+				row = append(row, user)
+			}
+		}
+		table = append(table, row)
+	}
+	for _, form := range []struct{ left, separator, right, rule string }{
+		{"", ",", "", ""}, {"", ";", "\r", ""}, {"", "\t", "", ""}, {`"`, `","`, `"`, ""}, {"", "|", "", ""},
+		{" ", " | ", " ", "-----+------\n"}, {"| ", " | ", " |", "+-----+-----+\n"},
+	} {
+		var body string
+		for i, row := range table {
+			body += form.left + strings.Join(row, form.separator) + form.right + "\n"
+			if i == 0 {
+				body += form.rule
+			}
+		}
+		for _, title := range []string{"", "Our testers\n", "Users of the load test\n\n"} {
+			for _, footer := range []string{"", "(2 rows)\n\n", "\n(2 rows affected)\n", "2 rows in set (0.00 sec)\n"} {
+				files = append(files, title+body+footer)
+			}
+		}
+	}
+	return files
 }
