@@ -385,6 +385,14 @@ k8s-test: ## Make calls on a real Kubernetes while pods come and go (root; SCENA
 	cd deploy/test && $(WITH_HELM) go test -count=1 -v -timeout 50m -exec "$$PWD/kubernetes/run" \
 		-run '^TestKubernetes$$/^$(SCENARIO)' . -static
 
+.PHONY: helm-upgrades
+helm-upgrades: ## Upgrade a release of the chart to each documented value, with Helm 3 and 4 on a real API server (minutes)
+	cd deploy/test && for helm in 3 4; do \
+		PATH=$$(../../scripts/conda-folder kubernetes-helm=$$helm helm)/bin:$$PATH RINGFLEET_TEST_API_SERVER=1 \
+			../../scripts/with-program kube-apiserver:kubernetes-server=1.34.3 ../../scripts/with-program etcd=3 \
+			go test -count=1 -timeout 30m -run '^TestChartUpgrades$$/$(ONLY)' . || failed=1; \
+	done; [ -z "$${failed-}" ]
+
 .PHONY: deploy-test
 # -count=1: Go's test cache does not see changes outside of the module.
 # -vet=all: a separate go vet would analyze the packages of Kubernetes a second time.
@@ -517,7 +525,7 @@ ci: ## Run everything that CI runs
 	bash .ci/run
 
 NIGHTLY := test platforms install-check deploy-test js-node22 js-load bench-smoke race explore-smoke sim stories fuzz cluster-test compat \
-	network-test rolling-test k8s-test overload-smoke overload largest hold chaos-broken chaos swift-sanitize js-install \
+	network-test rolling-test k8s-test helm-upgrades overload-smoke overload largest hold chaos-broken chaos swift-sanitize js-install \
 	dist-test js-firefox js-random js-long-call livekit-test media-test server-test swift kotlin conformance-mixed \
 	conformance-attach zones moves deliveries platform-search js-sound js-hidden-tab \
 	crowd-changes crowd-overload crowd-loss million million-history million-ringing million-rollout crowd-upgrade

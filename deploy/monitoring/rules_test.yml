@@ -68,6 +68,33 @@ tests:
               summary: "nodes disagree on which members are serving; the highest count is 2"
               runbook: docs/operations.md#ringfleetviewsdiffer
 
+  - name: a zone that has stayed empty, an even cluster, and a cluster in one zone
+    interval: 1m
+    input_series:
+      - series: 'ringfleet_cluster_zone_members{job="ringfleet",namespace="n",instance="a",member_zone="a"}'
+        values: '7x60'
+      - series: 'ringfleet_cluster_zone_members{job="ringfleet",namespace="n",instance="a",member_zone="b"}'
+        values: '6x60'
+      - series: 'ringfleet_cluster_zone_members{job="ringfleet",namespace="even",instance="a",member_zone="a"}'
+        values: '5x60'
+      - series: 'ringfleet_cluster_zone_members{job="ringfleet",namespace="even",instance="a",member_zone="b"}'
+        values: '4x60'
+      - series: 'ringfleet_cluster_zone_members{job="ringfleet",namespace="even",instance="a",member_zone="c"}'
+        values: '4x60'
+      - series: 'ringfleet_cluster_zone_members{job="ringfleet",namespace="single",instance="a",member_zone="a"}'
+        values: '3x60'
+    alert_rule_test:
+      - eval_time: 40m
+        alertname: RingfleetZonesUneven
+        exp_alerts: []
+      - eval_time: 50m
+        alertname: RingfleetZonesUneven
+        exp_alerts:
+          - exp_labels: {job: ringfleet, namespace: n, severity: ticket}
+            exp_annotations:
+              summary: "one zone has 53.85% of the nodes, so its loss can stop the cluster"
+              runbook: docs/operations.md#ringfleetzonesuneven
+
   - name: a rolling restart
     interval: 15s
     input_series:

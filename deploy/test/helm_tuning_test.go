@@ -30,6 +30,7 @@ func TestChartTuning(t *testing.T) {
 		{"updateStrategy: {rollingUpdate: {maxUnavailable: 5}}", "rollingUpdate.maxUnavailable: 5", ""},
 		{"settings: {shutdown-timeout: 30s}", "terminationGracePeriodSeconds: 45", ""},
 		{"settings: {}", "terminationGracePeriodSeconds: 615", ""},
+		{"extraEnv: [{name: GOMEMLIMIT, value: 1GiB}]", "GOMEMLIMIT.value: 1GiB", "resourceFieldRef"},
 		{"minReadySeconds: 0", "", "minReadySeconds"},
 		{"podDisruptionBudget: {maxUnavailable: 0}", "spec.maxUnavailable: 0", ""},
 		{"podDisruptionBudget: {minAvailable: 90%}", "spec.minAvailable: 90%", "maxUnavailable"},

@@ -39,7 +39,8 @@ settings:
   max-connections: 50000 # the memory below is sized for this number
   log-format: json
 
-# More environment variables. Use them for a setting that contains a password, because settings are in a ConfigMap:
+# More environment variables. They replace the chart's variables of the same name, such as GOMEMLIMIT. Use them for a
+# setting that contains a password, because settings are in a ConfigMap:
 #   - {name: RINGFLEET_NATS_URL, valueFrom: {secretKeyRef: {name: nats, key: url}}}
 extraEnv: []
 

@@ -1,6 +1,8 @@
 package observe
 
 import (
+	"strings"
+
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/ringfleet/ringfleet/cluster"
@@ -29,7 +31,7 @@ func NewCluster(state func() (ClusterState, bool)) *Cluster { return &Cluster{st
 
 // Describe implements [prometheus.Collector].
 func (*Cluster) Describe(ch chan<- *prometheus.Desc) {
-	for _, d := range []*prometheus.Desc{membersDesc, epochDesc, shardsDesc, routedDesc} {
+	for _, d := range []*prometheus.Desc{membersDesc, zonesDesc, epochDesc, shardsDesc, routedDesc} {
 		ch <- d
 	}
 	for _, m := range routerMetrics {
@@ -52,9 +54,13 @@ func (c *Cluster) Collect(ch chan<- prometheus.Metric) {
 	gauge := func(desc *prometheus.Desc, v float64, labels ...string) {
 		ch <- prometheus.MustNewConstMetric(desc, prometheus.GaugeValue, v, labels...)
 	}
-	members := map[cluster.Lifecycle]int{}
+	members, zones := map[cluster.Lifecycle]int{}, map[string]int{}
 	for _, m := range s.View.Members {
 		members[m.Lifecycle]++
+		zones[strings.ToValidUTF8(m.Zone, "?")]++
+	}
+	for zone, n := range zones {
+		gauge(zonesDesc, float64(n), zone)
 	}
 	for _, l := range []cluster.Lifecycle{cluster.Joining, cluster.Serving, cluster.Draining} {
 		gauge(membersDesc, float64(members[l]), l.String())
@@ -76,6 +82,9 @@ func (c *Cluster) Collect(ch chan<- prometheus.Metric) {
 var (
 	membersDesc = prometheus.NewDesc("ringfleet_cluster_members", "Nodes in this node's list of members, by lifecycle.",
 		[]string{"lifecycle"}, nil)
+	zonesDesc = prometheus.NewDesc("ringfleet_cluster_zone_members",
+		"Nodes in this node's list of members, by zone. The label is empty for nodes without a zone.",
+		[]string{"member_zone"}, nil)
 	epochDesc = prometheus.NewDesc("ringfleet_cluster_view_epoch",
 		"Version of this node's list of members, counted since its start.", nil, nil)
 	shardsDesc = prometheus.NewDesc("ringfleet_shards",

@@ -1,6 +1,6 @@
 {{/*
-The settings that lack a component, as a JSON list of sentences. They are no errors, because a volume or a network policy
-from outside this chart may do the component's job.
+The settings that lack a component or memory, as a JSON list of sentences. They are no errors, because a volume or a
+network policy from outside this chart may do the component's job, and because the memory is an estimate.
 */}}
 {{- define "ringfleet.warnings" -}}
   {{- $given := include "ringfleet.settings" . | fromJson -}}
@@ -27,6 +27,19 @@ from outside this chart may do the component's job.
         {{- $warnings = printf "%s needs a database that all pods share: enable components.store" . | append $warnings -}}
       {{- end -}}
     {{- end -}}
+  {{- end -}}
+
+  {{- $request := include "ringfleet.mebibytes" .Values.resources.requests.memory | int -}}
+  {{- $full := div (mul (include "ringfleet.usualMemory" .) 100) 60 -}}
+  {{- if gt $full $request -}}
+    {{- $text := "max-connections needs %dMi, but a pod requests %dMi: raise resources, or lower the setting" -}}
+    {{- $warnings = printf $text $full $request | append $warnings -}}
+  {{- end -}}
+  {{- $hpa := .Values.components.hpa -}}
+  {{- $target := include "ringfleet.memoryTarget" . -}}
+  {{- if and $hpa.enabled (not $hpa.averageConnections) (ge (include "ringfleet.mebibytes" $target | int) $request) -}}
+    {{- $text := "the autoscaler's target of %s is not below a pod's memory request, so it adds pods too late" -}}
+    {{- $warnings = printf $text $target | append $warnings -}}
   {{- end -}}
   {{- toJson $warnings -}}
 {{- end -}}

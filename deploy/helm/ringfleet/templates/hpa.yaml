@@ -47,15 +47,12 @@ spec:
           type: AverageValue
           averageValue: {{ int $hpa.averageConnections | quote }}
     {{- else }}
-    {{- /* In MiB: what 30,000 connections need, which is 60 % of the default limit. */}}
-    {{- $usual := ternary 640 300 .Values.components.tls.enabled }}
-    {{- $memory := div (mul $usual (default 50000 $limit)) 50000 | max 100 | printf "%dMi" }}
     - type: Resource
       resource:
         name: memory
         target:
           type: AverageValue
-          averageValue: {{ default $memory $hpa.averageMemory | quote }}
+          averageValue: {{ include "ringfleet.memoryTarget" . | quote }}
     {{- end }}
     {{- with $hpa.extraMetrics }}
     {{- toYaml . | nindent 4 }}

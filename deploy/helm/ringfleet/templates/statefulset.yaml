@@ -9,6 +9,11 @@
   {{- end -}}
   {{- $_ := set $labels $label $value -}}
 {{- end -}}
+{{- /* The names of the variables in extraEnv, which replace the chart's own. Kubernetes rejects a duplicate. */ -}}
+{{- $replaced := list -}}
+{{- range .Values.extraEnv -}}
+  {{- $replaced = append $replaced .name -}}
+{{- end -}}
 {{- $spread := .Values.topologySpreadConstraints -}}
 {{- if not (kindIs "slice" $spread) -}}
   {{- $spread = list -}}
@@ -33,7 +38,13 @@ spec:
   {{- end }}
   podManagementPolicy: Parallel
   {{- with .Values.updateStrategy }}
-  updateStrategy: {{- eq (toString .type) "OnDelete" | ternary (pick . "type") . | toYaml | nindent 4 }}
+  {{- if eq (toString .type) "OnDelete" }}
+  updateStrategy:
+    type: OnDelete
+    rollingUpdate: null # removes the defaults that Kubernetes has added to a running release
+  {{- else }}
+  updateStrategy: {{- toYaml . | nindent 4 }}
+  {{- end }}
   {{- end }}
   {{- /* The value is missing after "helm upgrade --reuse-values" from a chart that lacked it. */}}
   minReadySeconds: {{ hasKey .Values "minReadySeconds" | ternary .Values.minReadySeconds 10 }}
@@ -44,11 +55,9 @@ spec:
     metadata:
       labels: {{ toJson $labels }}
       annotations:
-        kubectl.kubernetes.io/default-container: node
         checksum/settings: {{ include "ringfleet.settings" . | sha256sum | quote }}
-        {{- with .Values.podAnnotations }}
-        {{- toYaml . | nindent 8 }}
-        {{- end }}
+        {{- $annotations := dict "kubectl.kubernetes.io/default-container" "node" }}
+        {{- .Values.podAnnotations | default dict | mergeOverwrite $annotations | toYaml | nindent 8 }}
     spec:
       serviceAccountName: {{ quote $name }}
       automountServiceAccountToken: false
@@ -90,27 +99,35 @@ spec:
             - configMapRef:
                 name: {{ $name }}-settings
           env:
+            {{- if not (has "POD_IP" $replaced) }}
             - name: POD_IP
               valueFrom:
                 fieldRef:
                   fieldPath: status.podIP
+            {{- end }}
+            {{- if not (has "GOMEMLIMIT" $replaced) }}
             - name: GOMEMLIMIT
               valueFrom:
                 resourceFieldRef:
                   resource: requests.memory
+            {{- end }}
             {{- $zoneLabel := "metadata.labels['topology.kubernetes.io/zone']" }}
-            {{- with hasKey .Values "zoneFieldPath" | ternary .Values.zoneFieldPath $zoneLabel }}
+            {{- $zoneField := hasKey .Values "zoneFieldPath" | ternary .Values.zoneFieldPath $zoneLabel }}
+            {{- if and $zoneField (not (has "POD_ZONE" $replaced)) }}
             - name: POD_ZONE
               valueFrom:
                 fieldRef:
-                  fieldPath: {{ quote . }}
+                  fieldPath: {{ quote $zoneField }}
             {{- end }}
             {{- with .Values.extraEnv }}
             {{- toYaml . | nindent 12 }}
             {{- end }}
             {{- range $setting, $source := include "ringfleet.podSettings" . | fromJson }}
-            - name: {{ include "ringfleet.variable" $setting }}
+            {{- $variable := include "ringfleet.variable" $setting }}
+            {{- if not (has $variable $replaced) }}
+            - name: {{ $variable }}
               {{- toYaml $source | nindent 14 }}
+            {{- end }}
             {{- end }}
           resources: {{- toYaml .Values.resources | nindent 12 }}
           startupProbe:
