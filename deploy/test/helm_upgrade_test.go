@@ -85,6 +85,9 @@ func TestChartUpgrades(t *testing.T) {
 				mustRun(t, cmd)
 			}
 			release("install", old, "")
+			if strings.Contains(values, "OnDelete") {
+				release("upgrade", chart, "") // docs/upgrading.md has this step
+			}
 			for _, next := range []string{values, "", values} {
 				release("upgrade", chart, next)
 			}

@@ -37,14 +37,15 @@ spec:
   replicas: {{ .Values.replicas }}
   {{- end }}
   podManagementPolicy: Parallel
-  {{- with .Values.updateStrategy }}
-  {{- if eq (toString .type) "OnDelete" }}
-  updateStrategy:
-    type: OnDelete
-    rollingUpdate: null # removes the defaults that Kubernetes has added to a running release
+  {{- /*
+  Kubernetes adds defaults to rollingUpdate, and rejects them with OnDelete. Helm removes only a field that the chart
+  has written before, so the chart writes rollingUpdate even if it is empty.
+  */}}
+  {{- $strategy := .Values.updateStrategy | default dict }}
+  {{- if eq (toString $strategy.type) "OnDelete" }}
+  updateStrategy: {type: OnDelete}
   {{- else }}
-  updateStrategy: {{- toYaml . | nindent 4 }}
-  {{- end }}
+  updateStrategy: {{- merge (deepCopy $strategy) (dict "rollingUpdate" dict) | toYaml | nindent 4 }}
   {{- end }}
   {{- /* The value is missing after "helm upgrade --reuse-values" from a chart that lacked it. */}}
   minReadySeconds: {{ hasKey .Values "minReadySeconds" | ternary .Values.minReadySeconds 10 }}
