@@ -46,6 +46,19 @@ spec:
             summary: "nodes disagree on which members are serving; the highest count is {{ $value }}"
             runbook: docs/operations.md#ringfleetviewsdiffer
 
+        # A cluster in a single zone is not expected to outlast it. The wait covers a rollout of a small cluster.
+        - alert: RingfleetZonesUneven
+          expr: |
+            max by (job, namespace) (
+              max without (member_zone) (ringfleet_cluster_zone_members)
+                / sum without (member_zone) (ringfleet_cluster_zone_members) >= 0.5 < 1
+            )
+          for: 45m
+          labels: {severity: ticket}
+          annotations:
+            summary: "one zone has {{ $value | humanizePercentage }} of the nodes, so its loss can stop the cluster"
+            runbook: docs/operations.md#ringfleetzonesuneven
+
         - alert: RingfleetMembersFlapping
           expr: |
             max by (job, namespace) (changes(ringfleet_membership_returns_total[15m])) >= 3
