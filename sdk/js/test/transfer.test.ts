@@ -210,8 +210,23 @@ test("a desk transfers a patient at once and after asking, and the patient calls
   await choose(desk, "Take back the call with patient");
   await shows(desk, "Still waiting: you took the call back from doctor");
   assert.deepEqual(await activePeers(), ["doctor"]);
+  await choose(desk, "Accept");
+  await Promise.all([talksTo(desk, "patient"), shows(doctor, "desk put you on hold")]);
+  assert.deepEqual(await activePeers(), ["doctor", "patient"]);
   await desk.evaluate(() => element.client!.calls.forEach((call) => void call.hangUp()));
   await Promise.all([patient, desk, doctor].map((page) => callsOf(page, 0)));
+
+  // A return cannot be accepted without canceling the call that the desk is dialling, and the button says so.
+  await callDesk();
+  await choose(desk, "Transfer");
+  await choose(desk, "Transfer now");
+  await shows(desk, "Transferred to doctor");
+  await desk.evaluate(() => void element.dial("nurse"));
+  await choose(doctor, "Decline");
+  await choose(desk, "End and accept");
+  await Promise.all([talksTo(desk, "patient"), callsOf(desk, 1)]);
+  await choose(desk, "Hang up");
+  await callsOf(patient, 0);
 
   // The desk asks first, returns to the patient, and connects the two after a reload.
   await callDesk();
@@ -227,7 +242,7 @@ test("a desk transfers a patient at once and after asking, and the patient calls
   await callsOf(desk, 2);
   await choose(desk, "Connect with patient");
   await inspect(doctor, "held", "Incoming call", "transfer-interrupting");
-  await choose(doctor, "Accept");
+  await choose(doctor, "End and accept");
   await Promise.all([talksTo(patient, "doctor"), talksTo(doctor, "patient"), callsOf(desk, 0)]);
   const id = await patient.evaluate(() => element.call!.id);
   await choose(patient, "Hang up");

@@ -241,11 +241,14 @@ describe("the element", { concurrency: 2, timeout: 600_000 }, () => {
     await press(peggy, "Resume");
     await uses(peggy, "audio audio");
 
-    // Without callWaiting this answer ends the first call, perhaps in the middle of a sentence.
+    // The first call goes on, although the client has no callWaiting.
     await (await second).accept();
-    await holds(peggy, () => element.call!.peer === "rita");
-    assert.ok(await peggy.evaluate(() => element.call!.held));
     await until(async () => (await second).peerHeld);
+    const calls = () => element.client!.calls.map((call) => [call.peer, call.state, call.held, call === element.call]);
+    assert.deepEqual(await peggy.evaluate(calls), [
+      ["quinn", "active", false, true],
+      ["rita", "active", true, false],
+    ]);
   });
 
   test("a camera that opens during the prompt for the microphone is not shown as off", async (t) => {

@@ -6,8 +6,8 @@
  */
 
 import type { TurnedAway } from "../session/availability.js";
+import { isOver } from "./call.js";
 import type { Call, CallState, IncomingCall } from "./call.js";
-import { consultedBy } from "./consulting.js";
 import { atMost } from "../platform/clock.js";
 import { detailsOf } from "../wire/profile.js";
 import { newCrossing } from "../invitations/crossing.js";
@@ -17,6 +17,8 @@ import { endSession, hangUpWaitMs, logOut, markAway } from "./leg.js";
 import type { Leg } from "./leg.js";
 import { newLiveCall } from "./live-call.js";
 import type { CallHost, LiveCall } from "./live-call.js";
+import { isGroup } from "./members.js";
+import { rivalryOf } from "./rivals.js";
 import type { Session } from "../session/session.js";
 import type { LegView } from "../wire/frames.js";
 
@@ -71,13 +73,30 @@ export function newPhone(host: PhoneHost) {
       host.turnedAway({ id, peer, content, channelId, ...detailsOf(peerName, peerPicture, video) });
   };
 
-  const runTogether = (earlier: Call, later: Call) =>
-    consultedBy(earlier).has(later.peer) || [earlier, later].every(({ invitation }) => reloaded.has(invitation));
+  const runTogether = (earlier: Call, later: Call) => {
+    const isHeld = !!rivalryOf(earlier).holdable && isEngaged(earlier.state);
+    return isHeld || [earlier, later].every(({ invitation }) => reloaded.has(invitation));
+  };
+
+  /** Returns the calls that must end for `chosen` without call waiting. */
+  const rivalsOf = (chosen: Call) =>
+    calls
+      .filter((call) => call.direction === "outgoing" || isEngaged(call.state))
+      .filter((call) => call !== chosen && !runTogether(call, chosen));
+
+  /** Whether the caller of `ring` has asked this user first in `call`. The node ends that call at the accept. */
+  const hasAskedFor = (call: Call, ring: Call) => {
+    const isHandOver = isGroup(ring) && !ring.returned && host.recordOf(ring.invitation).interrupts;
+    return isHandOver && call.state === "active" && !isGroup(call) && call.peer === ring.peer;
+  };
+
+  const endedByAccept = (ring: Call) => {
+    const rivals = host.callWaiting ? [] : rivalsOf(ring);
+    return calls.filter((call) => !isOver(call) && (rivals.includes(call) || hasAskedFor(call, ring)));
+  };
 
   const endOthers = (chosen: Call) => {
-    for (const call of calls) {
-      if (call === chosen || (call.direction === "incoming" && !isEngaged(call.state))) continue;
-      if (runTogether(call, chosen)) continue;
+    for (const call of rivalsOf(chosen)) {
       const record = host.recordOf(call.invitation);
       if (record.expected) record.busy = true; // its accept was never sent, so the hang-up becomes a refusal
       void call.hangUp();
@@ -109,6 +128,7 @@ export function newPhone(host: PhoneHost) {
   const add = (invitations: readonly Invitation[], seat?: LegView) => {
     const live = newLiveCall(callHost, invitations);
     invitations.forEach((invitation) => owners.set(invitation, live));
+    rivalryOf(live.call).endedByAccept = () => endedByAccept(live.call);
     all.add(live);
     if (seat) live.takeSeat(seat);
     else live.update();

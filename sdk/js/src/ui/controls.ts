@@ -40,8 +40,9 @@ function answerButtons(line: Line) {
     elements: [decline.element, audioOnly.element, accept.element],
     update(t: Translate) {
       decline.update(line.rings, t("decline"), "hangUp");
-      audioOnly.update(line.rings && line.call.video, t("audioOnly"), "answer");
-      accept.update(line.rings, t("accept"), line.call.video ? "camera" : "answer");
+      const { endsAnother } = line;
+      audioOnly.update(line.rings && line.call.video, t(endsAnother ? "endAndAudioOnly" : "audioOnly"), "answer");
+      accept.update(line.rings, t(endsAnother ? "endAndAccept" : "accept"), line.call.video ? "camera" : "answer");
     },
   };
 }
@@ -140,6 +141,7 @@ export function newBanner(line: Line, board: Switchboard, mayAdd: () => boolean)
       // The person must know before the accept who else will see and hear them.
       setText(name, line.rings && line.call.groupId ? line.call.members.map(memberName).join(", ") : title);
       setText(status, statusText(line, t));
+      element.classList.toggle("ends-another", line.endsAnother);
       answer.update(t);
       connect.update(t);
       takeBack.hidden = !line.takeBack?.offered;

@@ -7,6 +7,7 @@
 import type { Call, CallOutcome } from "../calls/call.js";
 import { isOver } from "../calls/call.js";
 import { earlyChannel } from "../calls/early.js";
+import { rivalryOf } from "../calls/rivals.js";
 import { startConnections } from "../webrtc/connect.js";
 import type { MediaSources } from "./capture.js";
 import { savedChoice, saveChoice } from "./choices.js";
@@ -76,6 +77,11 @@ export class Line {
 
   get rings(): boolean {
     return this.call.direction === "incoming" && this.call.state === "ringing";
+  }
+
+  /** Whether accepting this ring ends another call of the user. */
+  get endsAnother(): boolean {
+    return this.rings && !!rivalryOf(this.call).endedByAccept?.().length;
   }
 
   get over(): boolean {

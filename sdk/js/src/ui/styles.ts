@@ -183,7 +183,7 @@ button:focus-visible:not(.allow-sound) .face, .allow-sound:focus-visible {
 .captioned { flex-wrap: nowrap; width: auto; max-width: 21em; padding: 0 0 3cqh; background: none; }
 .captioned button { flex: 0 1 7em; }
 .captioned .face { font-size: 1.25em; }
-.captioned .caption, .allow-sound .caption {
+.captioned .caption, .allow-sound .caption, .ends-another .caption {
   position: static; width: auto; height: auto; clip-path: none; font-size: .875em;
 }
 .tools { display: grid; gap: .5em; place-self: start end; font-size: .92em; }
@@ -217,6 +217,9 @@ button:focus-visible:not(.allow-sound) .face, .allow-sound:focus-visible {
 .banner p { display: grid; flex: 1; justify-items: start; min-width: 0; }
 .banner bdi { max-width: 100%; overflow: hidden; font-weight: 600; text-overflow: ellipsis; white-space: nowrap; }
 .banner :is(.audio-only, .hold) .face { background: var(--_background); }
+.ends-another { flex-wrap: wrap; align-items: start; justify-content: space-evenly; }
+.ends-another p { flex-basis: 100%; }
+.ends-another button { flex: 0 1 30%; }
 
 .anchor { z-index: 2; display: flex; align-items: end; justify-content: center; height: 0; margin-top: -.6em; }
 .menu {

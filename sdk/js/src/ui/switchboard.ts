@@ -6,8 +6,8 @@
 
 import type { Client } from "../api/client.js";
 import type { Call } from "../calls/call.js";
-import { consultedBy } from "../calls/consulting.js";
 import { isGroup } from "../calls/members.js";
+import { rivalryOf } from "../calls/rivals.js";
 import { RingfleetError } from "../wire/outcome.js";
 import type { MediaSources } from "./capture.js";
 import { Handover } from "./handover.js";
@@ -89,21 +89,14 @@ export class Switchboard {
     this.update();
   }
 
-  /** Holds a call, and asks a user in a second call. All active calls outlast that call's answer. */
+  /** Holds a call, and asks a user in a second call. */
   consult(line: Line, user: string): void {
     const { call } = line;
     line.show(undefined);
     const isPresent = call.members.some((member) => member.user === user && member.state !== "left");
     try {
       if (isPresent) throw new RingfleetError("FORBIDDEN", "the user is in the call", undefined, "ALREADY_MEMBER");
-      const kept = this.client.calls.filter(({ state }) => state === "active").map(consultedBy);
-      for (const users of kept) users.add(user);
-      const second = this.client.call(user, { video: call.video && !call.cameraOff });
-      void second.ended.then(() => {
-        if (this.client.calls.some(({ peer }) => peer === user)) return;
-        for (const users of kept) users.delete(user);
-      });
-      this.update(second);
+      this.update(this.client.call(user, { video: call.video && !call.cameraOff }));
     } catch (error) {
       line.failedAdd = { name: user, error, transfer: true };
     }
@@ -151,13 +144,14 @@ export class Switchboard {
       if (line.over) this.showEnd(line, screen.endedMs());
       else if (!line.rings && !line.devices) {
         if (!line.call.held) this.selected = line;
+        rivalryOf(line.call).holdable = true;
         this.handover.withdraw();
         void line.openDevices(screen.media());
         line.connect();
       }
     }
     this.lines = this.lines.filter((line) => !line.over);
-    // The hold comes before the next selection, because an answer in the background may have ended the selected call.
+    // The hold comes before the next selection, because an answer in the background can cancel the selected call.
     for (const { call } of this.lines)
       if (call !== this.selected?.call && ["accepting", "active"].includes(call.state) && !call.held) call.hold(true);
     if (!this.selected || this.selected.over) this.selected = this.lines.filter((line) => line.devices).pop();

@@ -108,6 +108,8 @@ const transferTexts = {
   askFirst: "Ask first",
   connect: "Connect",
   connectWith: "Connect with {name}",
+  endAndAccept: "End and accept",
+  endAndAudioOnly: "End and accept, audio only",
   transferring: "Transferring to {name}…",
   transferred: "Transferred to {name}",
   transferUnsupported: "This call cannot be transferred to {name}, because an app or the server does not support that.",
