@@ -34,6 +34,28 @@ for (const arrivesEnabled of [true, false])
     assert.deepEqual([next.enabled, music.enabled], [true, false]);
   });
 
+/** Returns a call whose connection sends the tracks, with its mute and camera-off applied. */
+function mutedCall(tracks: object[]) {
+  const call = { state: "active", muted: true, cameraOff: true, mute: (muted: boolean) => (call.muted = muted) };
+  const connection = { signalingState: "stable", getSenders: () => tracks.map((track) => ({ track })) };
+  const check = followInputs(call as never, () => [connection as never]);
+  check();
+  return { call, connection, check };
+}
+
+test("kept tracks are enabled when the last call that has muted them has closed its connection", () => {
+  const tracks = ["audio", "video"].map((kind) => ({ kind, enabled: true, getSettings: () => ({}) }));
+  const music = { kind: "audio", enabled: false };
+  for (const { call, connection, check } of [mutedCall([...tracks, music]), mutedCall(tracks)]) {
+    call.state = "ending";
+    check();
+    assert.deepEqual([call.muted, ...tracks.map(({ enabled }) => enabled)], [true, false, false]);
+    connection.signalingState = "closed";
+    check();
+  }
+  assert.deepEqual([music.enabled, ...tracks.map(({ enabled }) => enabled)], [false, true, true]);
+});
+
 test("a screen is shared without sound if the app's options contradict the element's", async (t) => {
   if (!("navigator" in globalThis)) Object.assign(globalThis, { navigator: {} });
   const getDisplayMedia = t.mock.fn((options: object) =>

@@ -15,7 +15,10 @@ import { watchMicrophone } from "./microphone.js";
 import type { Settings } from "./negotiation.js";
 
 export interface ConnectOptions {
-  /** Leaves the tracks of this side running after the call. By default they are stopped, which frees the camera. */
+  /**
+   * Leaves the tracks of this side running after the call, and enables those that the call's mute or camera-off has
+   * disabled. By default they are stopped, which frees the camera.
+   */
   keepTracks?: boolean;
   /**
    * Says that the app applies `call.muted` and `call.cameraOff` to its tracks, and calls `reportMicrophone`. By default
@@ -176,7 +179,8 @@ export function startConnections(
     checkInputs();
     if (isOver(call)) {
       links.forEach(drop);
-      if (!keepTracks) tracks.forEach(release);
+      if (keepTracks) checkInputs();
+      else tracks.forEach(release);
       tracks.clear();
     } else if (!make && isGroup(call)) giveUp("a group call needs a connection for each member");
     else if (call.state === "active" && !gaveUp) followMembers();

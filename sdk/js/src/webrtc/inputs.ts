@@ -4,16 +4,17 @@
  * @module
  */
 
+import { isOver } from "../calls/call.js";
 import type { Call, MicrophoneState } from "../calls/call.js";
 import type { Sounds } from "./microphone.js";
 import { isReplacing } from "./senders.js";
 import { trackOf } from "./silence.js";
 
-/** The tracks that any call has disabled. A track that the app has disabled stays that way after an unmute. */
-const switched = new WeakSet<MediaStreamTrack>();
+/** The switches that keep each track disabled. A track that the app has disabled has none, and outlasts an unmute. */
+const switchesOf = new WeakMap<MediaStreamTrack, Set<object>>();
 
 /**
- * Returns a function that keeps tracks disabled while a switch is off. If the app enables such a track itself, the
+ * Returns a switch, which keeps tracks disabled while it is off. If the app enables such a track itself, the
  * switch follows, so that the others never see "muted" while they hear the user.
  *
  * An app may also set `enabled` as a part of changing its device. That neither turns the switch on, nor keeps the new
@@ -27,30 +28,42 @@ function trackSwitch(turnOn: () => void) {
   const enableAll = () => {
     for (const track of disabled) {
       track.enabled = true;
-      switched.delete(track);
+      switchesOf.delete(track);
     }
     disabled.clear();
+  };
+
+  /** A track stays disabled if another call is muted, because that call would take it for the app's unmute. */
+  const release = () => {
+    for (const track of disabled) {
+      const switches = switchesOf.get(track);
+      switches?.delete(disabled);
+      if (switches?.size) disabled.delete(track);
+    }
+    enableAll();
   };
 
   const disable = (tracks: MediaStreamTrack[]) => {
     const oneWasReplaced = settled.some((track) => disabled.has(track) && !tracks.includes(track));
     for (const track of tracks) {
       const isReplacement = oneWasReplaced && !settled.includes(track);
-      if (!track.enabled && !switched.has(track) && !isReplacement) continue;
+      if (!track.enabled && !switchesOf.has(track) && !isReplacement) continue;
       track.enabled = false;
-      switched.add(track);
+      switchesOf.set(track, (switchesOf.get(track) ?? new Set<object>()).add(disabled));
       disabled.add(track);
     }
   };
 
   const wasEnabledByApp = (track: MediaStreamTrack) => track.enabled && disabled.has(track) && settled.includes(track);
 
-  return (off: boolean, tracks: MediaStreamTrack[], changing: boolean) => {
+  const apply = (off: boolean, tracks: MediaStreamTrack[], changing: boolean) => {
     if (!off) enableAll();
     else if (tracks.some(wasEnabledByApp)) turnOn();
     else disable(tracks);
     if (!changing) settled = tracks;
   };
+
+  return { apply, release };
 }
 
 /** Returns why there is no live microphone. A side that never had one may only want to listen, which is no trouble. */
@@ -81,11 +94,12 @@ export function soundsOf(connections: () => RTCPeerConnection[], mixed?: () => M
 
 /**
  * Returns the function to call whenever the call, its connections or their tracks may have changed. Its argument says
- * that the app is adding or replacing a track just now.
+ * that the app is adding or replacing a track just now. Once the call is over and its connections are closed, the
+ * function enables the tracks again, because the app may keep them for its next call.
  */
 export function followInputs(call: Call, connections: () => RTCPeerConnection[]): (changing?: boolean) => void {
-  const applyMute = trackSwitch(() => call.mute(false));
-  const applyCameraOff = trackSwitch(() => call.setCameraOff(false));
+  const microphoneSwitch = trackSwitch(() => call.mute(false));
+  const cameraSwitch = trackSwitch(() => call.setCameraOff(false));
   /** Only a change is reported, so that the app's own reports stay. */
   let hadMicrophone = true;
 
@@ -104,12 +118,17 @@ export function followInputs(call: Call, connections: () => RTCPeerConnection[])
 
   return (changing = false) => {
     const open = connections().filter(({ signalingState }) => signalingState !== "closed");
+    if (isOver(call) && !open.length) {
+      microphoneSwitch.release();
+      cameraSwitch.release();
+      return;
+    }
     const sent = open.map((connection) => connection.getSenders().flatMap((sender) => trackOf(sender) ?? []));
     const audio = sent.flat().filter(({ kind }) => kind === "audio");
     changing ||= open.some((connection) => connection.getSenders().some(isReplacing));
-    applyMute(call.muted, audio, changing);
+    microphoneSwitch.apply(call.muted, audio, changing);
     const cameras = call.cameraOff ? sent.flatMap((tracks) => tracks.find(isCamera) ?? []) : [];
-    applyCameraOff(call.cameraOff, cameras, changing);
+    cameraSwitch.apply(call.cameraOff, cameras, changing);
     if (!call.muted) checkMicrophone(open, audio);
   };
 }
