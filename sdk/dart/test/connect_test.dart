@@ -161,20 +161,22 @@ void connectTests() {
   });
 
   // Each character is a reading: S speech, n the room's noise, 0 zeros, L zeros while the peer speaks, M a mute.
-  for (final (readings, expected, isGroup) in [
-    ('nnnnnnnnnn', '..........', false),
-    ('LL0LL00S', '....!!!.', false),
-    ('SnnnSLLLLLLn', '.........!!.', false),
-    ('0SSSSnLLLLLLSn000000', '....................', false),
-    ('nnn0SLLLLLL', '...........', false),
-    ('LLLLL00LLLLL', '............', true),
-    ('LL00000LS', '......!!.', true),
-    ('00000MMMMMM0n', '....!........', false),
+  // The last value is the state of a third member. After a transfer that member has left.
+  for (final (readings, expected, carol) in [
+    ('nnnnnnnnnn', '..........', ''),
+    ('LL0LL00S', '....!!!.', ''),
+    ('SnnnSLLLLLLn', '.........!!.', ''),
+    ('0SSSSnLLLLLLSn000000', '....................', ''),
+    ('nnn0SLLLLLL', '...........', ''),
+    ('LLLLL00LLLLL', '............', 'CONNECTED'),
+    ('LL00000LS', '......!!.', 'CONNECTED'),
+    ('LLLLLLS', '....!!.', 'LEFT'),
+    ('00000MMMMMM0n', '....!........', ''),
   ]) {
     _test('microphone: the readings $readings give $expected', (bob) async {
       bob.startMesh();
       await bob.accept();
-      if (isGroup) await bob.roster();
+      if (carol.isNotEmpty) await bob.roster({'state': 'MEMBER_STATE_$carol'});
       for (final observer in bob.observers.values) {
         observer.onPathState(PathState.connected);
       }

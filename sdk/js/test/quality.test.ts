@@ -61,6 +61,8 @@ for (const [name, readings, results, kind] of [
   ["a noise gate that was open at first", "nnn0SLLLLLL", "..........."],
   ["a listener in a group", "LLLLL00LLLLL", "............", "group"],
   ["a dead microphone in a group", "LL00000LS", "......!!.", "group"],
+  ["a dead microphone after a transfer", "LLLLLLS", "....!!.", "transferred"],
+  ["the first listener in an open call", "LLLLLLL", ".......", "open"],
   ["a listener after a reload", "LLLLLLL", ".......", "reloaded"],
   ["the system's mute", "SKKS", ".KK."],
   ["silence on purpose", "nnnMMMMMMHHHHHHDDDDDD0n", "......................."],
@@ -70,7 +72,9 @@ for (const [name, readings, results, kind] of [
     let changed!: () => void;
     let timer: (() => void) | undefined;
     const call = {
-      groupId: kind === "group" ? "g" : undefined,
+      groupId: kind === "group" || kind === "transferred" ? "g" : undefined,
+      open: kind === "open",
+      members: [{ state: "connected" }, { state: kind === "group" ? "connected" : "left" }],
       talkMs: kind === "reloaded" ? 60_000 : 0,
       media: "connected",
       on: (_: string, listener: () => void) => (changed = listener),

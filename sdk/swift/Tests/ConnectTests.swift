@@ -161,21 +161,23 @@ final class ConnectTests {
     }
 
     /// Each character is a reading: S speech, n the room's noise, 0 zeros, L zeros while the peer speaks, M a mute.
+    /// The last value is the state of a third member. After a transfer that member has left.
     @Test(arguments: [
-        ("nnnnnnnnnn", "..........", false),
-        ("LL0LL00S", "....!!!.", false),
-        ("SnnnSLLLLLLn", ".........!!.", false),
-        ("0SSSSnLLLLLLSn000000", "....................", false),
-        ("nnn0SLLLLLL", "...........", false),
-        ("LLLLL00LLLLL", "............", true),
-        ("LL00000LS", "......!!.", true),
-        ("00000MMMMMM0n", "....!........", false),
+        ("nnnnnnnnnn", "..........", ""),
+        ("LL0LL00S", "....!!!.", ""),
+        ("SnnnSLLLLLLn", ".........!!.", ""),
+        ("0SSSSnLLLLLLSn000000", "....................", ""),
+        ("nnn0SLLLLLL", "...........", ""),
+        ("LLLLL00LLLLL", "............", "CONNECTED"),
+        ("LL00000LS", "......!!.", "CONNECTED"),
+        ("LLLLLLS", "....!!.", "LEFT"),
+        ("00000MMMMMM0n", "....!........", ""),
     ])
-    func zerosCountUnlessTheyMayComeFromANoiseGate(readings: String, expected: String, isGroup: Bool) async throws {
+    func zerosCountUnlessTheyMayComeFromANoiseGate(readings: String, expected: String, carol: String) async throws {
         let connection = RecordingConnection()
         call.connectMembers(nodeServers: false) { $0 == "alice" ? connection : RecordingConnection() }
         accept()
-        if isGroup { showRoster() }
+        if !carol.isEmpty { showRoster(state: carol) }
         connection.channel.continuation.yield(.connected)
         let energies: [Character: Double] = ["S": 0.3, "n": 0.000002]
         var totals = ["media-source": 0.0, "inbound-rtp": 0.0]

@@ -5,7 +5,7 @@
  */
 
 import type { Call, MicrophoneSilence } from "../calls/call.js";
-import { isGroup } from "../calls/members.js";
+import { isSeated } from "../calls/members.js";
 import { analyse, levelReader } from "./levels.js";
 import type { Analyser } from "./levels.js";
 import type { Report } from "./stats.js";
@@ -96,9 +96,13 @@ export function watchMicrophone(call: Call, sounds: Sounds, after: (ms: number, 
     if (silence !== reported) call.reportMicrophoneSilence((reported = silence));
   };
 
-  /** Everybody says hello in a call of two. Otherwise a user may only listen, for as long as another user speaks. */
+  /**
+   * Everybody says hello in a call of two, also after a transfer. Otherwise a user may only listen, for as long as
+   * another user speaks.
+   */
   const expectsSpeech = async ({ first }: Signal) => {
-    if (first && !isGroup(call)) return true;
+    const isGroup = call.open || call.members.filter(isSeated).length > 1;
+    if (first && !isGroup) return true;
     const level = readOthers(await sounds.others());
     return level !== undefined && level < minSpeech;
   };

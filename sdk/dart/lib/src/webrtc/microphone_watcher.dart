@@ -45,7 +45,8 @@ final class MicrophoneWatcher {
     // A user whose sound begins later, for example after a move, may have said hello already.
     final isFirst = _signal == null && _call.talkTime < const Duration(seconds: 30);
     if (_signal == null || _signal?.track != track) _signal = _TrackSignal(track, isFirst: isFirst);
-    final isGroup = _call.groupId.isNotEmpty || _call.isOpen;
+    // A transfer makes a call of two that has a group's id.
+    final isGroup = _call.isOpen || _call.members.where((member) => member.isInCall).length > 1;
     _signal?.add(level, _levels.values.expand((levels) => levels.peer), isGroup: isGroup);
   }
 }

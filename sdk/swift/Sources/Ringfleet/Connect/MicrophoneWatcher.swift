@@ -49,7 +49,8 @@ final class MicrophoneWatcher {
         // A user whose sound begins later, for example after a move, may have said hello already.
         let isFirst = signal == nil && call.talkTime < .seconds(30)
         if signal == nil || signal?.track != track { signal = TrackSignal(track: track, isFirst: isFirst) }
-        let isGroup = call.groupID != nil || call.isOpen
+        // A transfer makes a call of two that has a group's id.
+        let isGroup = call.isOpen || call.members.filter(\.isInCall).count > 1
         signal?.add(level, others: levels.values.compactMap(\.peer).max(), isGroup: isGroup)
     }
 }

@@ -179,9 +179,9 @@ class ConnectTest {
     }
 
     /** Each character is a reading: S speech, n the room's noise, 0 zeros, L zeros while the peer speaks, M a mute. */
-    private fun assertSilence(readings: String, expected: String, isGroup: Boolean = false) {
+    private fun assertSilence(readings: String, expected: String, carol: String? = null) {
         talk()
-        if (isGroup) roster()
+        if (carol != null) roster(state = carol)
         val seen = (1..readings.length).map(readings::take).joinToString("") { past ->
             val own = 0.3 * past.count { it == 'S' } + 0.000002 * past.count { it == 'n' }
             val totals = mapOf("media-source" to own, "inbound-rtp" to 0.3 * past.count { it == 'L' })
@@ -210,10 +210,13 @@ class ConnectTest {
     fun `a noise gate that was open at first is no fault`() = assertSilence("nnn0SLLLLLL", "...........")
 
     @Test
-    fun `a listener in a group is no fault`() = assertSilence("LLLLL00LLLLL", "............", isGroup = true)
+    fun `a listener in a group is no fault`() = assertSilence("LLLLL00LLLLL", "............", carol = "CONNECTED")
 
     @Test
-    fun `a dead microphone in a group is reported`() = assertSilence("LL00000LS", "......!!.", isGroup = true)
+    fun `a dead microphone in a group is reported`() = assertSilence("LL00000LS", "......!!.", carol = "CONNECTED")
+
+    @Test
+    fun `a dead microphone after a transfer is reported`() = assertSilence("LLLLLLS", "....!!.", carol = "LEFT")
 
     @Test
     fun `the zeros of a mute do not count`() = assertSilence("00000MMMMMM0n", "....!........")

@@ -51,7 +51,8 @@ internal class MicrophoneWatcher(private val call: Call) {
         val isFirst = signal == null && call.talkMs < GREETING_MS
         signal = signal?.takeIf { it.track == track } ?: TrackSignal(track, isFirst)
         val others = levels.values.mapNotNull { it.peer }.maxOrNull()
-        signal?.add(level, others, isGroup = call.groupId.isNotEmpty() || call.isOpen)
+        // A transfer makes a call of two that has a group's id.
+        signal?.add(level, others, isGroup = call.isOpen || call.members.value.count { it.isInCall } > 1)
     }
 }
 
