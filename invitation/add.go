@@ -22,8 +22,10 @@ type Adder struct {
 	Transfer  bool   // the ring goes on after the adder has left the call
 	Consulted bool   // the ring reaches a callee who is busy only with another call of the adder
 	Returns   bool   // with Transfer: the adder rings again if nobody takes the call
-	// Returned is set, without the other fields, in the invitation that rings the adder again.
+	// Returned is set, without the fields above, in the invitation that rings the adder again.
 	Returned Return
+	// ReturnedName is the name of the user Returned.From. It is empty unless a connected device of that user has rung.
+	ReturnedName string
 }
 
 // Return says why a transfer comes back to the user who has made it. The zero value means that a call is no return.
@@ -50,7 +52,7 @@ func (a *Addition) shownRoster() *Roster {
 		return a.Roster
 	}
 	r := *a.Roster
-	r.Returned = a.For.Returned
+	r.Returned, r.ReturnedName = a.For.Returned, a.For.ReturnedName
 	return &r
 }
 

@@ -15,6 +15,8 @@ type Roster struct {
 	Open     bool // everybody who was invited may join, leave and return
 	Members  []Member
 	Returned Return // set only in the [Notice] of an invitation
+	// ReturnedName is as in [Adder].
+	ReturnedName string
 }
 
 // Member is another user of a call.

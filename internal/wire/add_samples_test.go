@@ -27,6 +27,13 @@ func init() {
 			Returned: invitation.Return{From: "carol", Reason: invitation.ReturnDeclined},
 		},
 	}}}
+	serverSamples["server_remote_returned_name"] = wire.ServerFrame{Down: invitation.Down{Notice: &invitation.Notice{
+		ID: id, Side: invitation.Callee, Peer: "zoe", Remote: invitation.RemoteInvitationReceived,
+		Roster: &invitation.Roster{
+			ID: id, Members: []invitation.Member{{User: "zoe", State: invitation.MemberConnected}},
+			Returned: invitation.Return{From: "carol", Reason: invitation.ReturnDeclined}, ReturnedName: "Carol",
+		},
+	}}}
 	maps.Copy(serverSamples, map[string]wire.ServerFrame{
 		"server_welcome_adds": {
 			Down: invitation.Down{Welcome: &invitation.Welcome{Stamp: 1, MaxMembers: 16, Adds: true}},

@@ -144,7 +144,7 @@ func remoteIsUTF8(m *clientpb.RemoteView) bool {
 	}
 	return allUTF8(m.GetInvitationId(), m.GetCaller(), m.GetContent(), m.GetChannelId(), m.GetResponse()) &&
 		allUTF8(m.GetCallerName(), m.GetCallerPicture(), m.GetRoster().GetCallId()) &&
-		allUTF8(m.GetRoster().GetReturnedFrom(), m.GetRoster().GetReturnReason())
+		allUTF8(m.GetRoster().GetReturnedFrom(), m.GetRoster().GetReturnReason(), m.GetRoster().GetReturnedFromName())
 }
 
 func allUTF8(texts ...string) bool {

@@ -16,6 +16,7 @@ func RosterMessage(r *invitation.Roster) *clientpb.Roster {
 	}
 	out := &clientpb.Roster{CallId: r.ID.String(), Open: r.Open}
 	out.ReturnedFrom, out.ReturnReason = string(r.Returned.From), string(r.Returned.Reason)
+	out.ReturnedFromName = r.ReturnedName
 	for _, m := range r.Members {
 		out.Members = append(out.Members, &clientpb.CallMember{
 			User: string(m.User), Name: m.Profile.Name, Picture: m.Profile.Picture, State: clientpb.MemberState(m.State),
@@ -33,7 +34,7 @@ func parseRoster(r *clientpb.Roster) *invitation.Roster {
 		return nil
 	}
 	out := &invitation.Roster{ID: callID(r.GetCallId()), Open: r.GetOpen()}
-	out.Returned = ParseReturn(r)
+	out.Returned, out.ReturnedName = ParseReturn(r), r.GetReturnedFromName()
 	for _, m := range r.GetMembers() {
 		state := invitation.MemberLeft
 		if s := m.GetState(); s > 0 && s < clientpb.MemberState_MEMBER_STATE_LEFT {

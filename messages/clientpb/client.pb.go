@@ -6709,9 +6709,11 @@ type Roster struct {
 	ReturnedFrom string `protobuf:"bytes,4,opt,name=returned_from,json=returnedFrom,proto3" json:"returned_from,omitempty"`
 	// With returned_from: "declined", "busy", "unanswered", "unreachable" or "taken_back". Later versions may add
 	// reasons.
-	ReturnReason  string `protobuf:"bytes,5,opt,name=return_reason,json=returnReason,proto3" json:"return_reason,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	ReturnReason string `protobuf:"bytes,5,opt,name=return_reason,json=returnReason,proto3" json:"return_reason,omitempty"`
+	// With returned_from: that user's name. It is empty unless a connected device of that user has rung.
+	ReturnedFromName string `protobuf:"bytes,6,opt,name=returned_from_name,json=returnedFromName,proto3" json:"returned_from_name,omitempty"`
+	unknownFields    protoimpl.UnknownFields
+	sizeCache        protoimpl.SizeCache
 }
 
 func (x *Roster) Reset() {
@@ -6775,6 +6777,13 @@ func (x *Roster) GetReturnedFrom() string {
 func (x *Roster) GetReturnReason() string {
 	if x != nil {
 		return x.ReturnReason
+	}
+	return ""
+}
+
+func (x *Roster) GetReturnedFromName() string {
+	if x != nil {
+		return x.ReturnedFromName
 	}
 	return ""
 }
@@ -7931,13 +7940,14 @@ const file_ringfleet_client_v1_client_proto_rawDesc = "" +
 	"\busername\x18\x02 \x01(\tR\busername\x12\x1e\n" +
 	"\n" +
 	"credential\x18\x03 \x01(\tR\n" +
-	"credential\"\xba\x01\n" +
+	"credential\"\xe8\x01\n" +
 	"\x06Roster\x12\x17\n" +
 	"\acall_id\x18\x01 \x01(\tR\x06callId\x12\x12\n" +
 	"\x04open\x18\x02 \x01(\bR\x04open\x129\n" +
 	"\amembers\x18\x03 \x03(\v2\x1f.ringfleet.client.v1.CallMemberR\amembers\x12#\n" +
 	"\rreturned_from\x18\x04 \x01(\tR\freturnedFrom\x12#\n" +
-	"\rreturn_reason\x18\x05 \x01(\tR\freturnReason\"\xb4\x03\n" +
+	"\rreturn_reason\x18\x05 \x01(\tR\freturnReason\x12,\n" +
+	"\x12returned_from_name\x18\x06 \x01(\tR\x10returnedFromName\"\xb4\x03\n" +
 	"\n" +
 	"CallMember\x12\x12\n" +
 	"\x04user\x18\x01 \x01(\tR\x04user\x12\x12\n" +

@@ -1705,10 +1705,11 @@ type Adder struct {
 	Consulted bool                   `protobuf:"varint,3,opt,name=consulted,proto3" json:"consulted,omitempty"`
 	Returns   bool                   `protobuf:"varint,4,opt,name=returns,proto3" json:"returns,omitempty"`
 	// As in ringfleet.client.v1.Roster.
-	ReturnedFrom  string `protobuf:"bytes,5,opt,name=returned_from,json=returnedFrom,proto3" json:"returned_from,omitempty"`
-	ReturnReason  string `protobuf:"bytes,6,opt,name=return_reason,json=returnReason,proto3" json:"return_reason,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	ReturnedFrom     string `protobuf:"bytes,5,opt,name=returned_from,json=returnedFrom,proto3" json:"returned_from,omitempty"`
+	ReturnReason     string `protobuf:"bytes,6,opt,name=return_reason,json=returnReason,proto3" json:"return_reason,omitempty"`
+	ReturnedFromName string `protobuf:"bytes,7,opt,name=returned_from_name,json=returnedFromName,proto3" json:"returned_from_name,omitempty"`
+	unknownFields    protoimpl.UnknownFields
+	sizeCache        protoimpl.SizeCache
 }
 
 func (x *Adder) Reset() {
@@ -1779,6 +1780,13 @@ func (x *Adder) GetReturnedFrom() string {
 func (x *Adder) GetReturnReason() string {
 	if x != nil {
 		return x.ReturnReason
+	}
+	return ""
+}
+
+func (x *Adder) GetReturnedFromName() string {
+	if x != nil {
+		return x.ReturnedFromName
 	}
 	return ""
 }
@@ -9642,14 +9650,15 @@ const file_ringfleet_peer_v1_peer_proto_rawDesc = "" +
 	"\x10max_talk_seconds\x18\x0e \x01(\rR\x0emaxTalkSeconds\x12\x1d\n" +
 	"\n" +
 	"call_group\x18\x0f \x01(\fR\tcallGroup\x12.\n" +
-	"\x05adder\x18\x10 \x01(\v2\x18.ringfleet.peer.v1.AdderR\x05adder\"\xbd\x01\n" +
+	"\x05adder\x18\x10 \x01(\v2\x18.ringfleet.peer.v1.AdderR\x05adder\"\xeb\x01\n" +
 	"\x05Adder\x12\x16\n" +
 	"\x06device\x18\x01 \x01(\tR\x06device\x12\x1a\n" +
 	"\btransfer\x18\x02 \x01(\bR\btransfer\x12\x1c\n" +
 	"\tconsulted\x18\x03 \x01(\bR\tconsulted\x12\x18\n" +
 	"\areturns\x18\x04 \x01(\bR\areturns\x12#\n" +
 	"\rreturned_from\x18\x05 \x01(\tR\freturnedFrom\x12#\n" +
-	"\rreturn_reason\x18\x06 \x01(\tR\freturnReason\"L\n" +
+	"\rreturn_reason\x18\x06 \x01(\tR\freturnReason\x12,\n" +
+	"\x12returned_from_name\x18\a \x01(\tR\x10returnedFromName\"L\n" +
 	"\bOutcomes\x12@\n" +
 	"\boutcomes\x18\x01 \x03(\v2$.ringfleet.peer.v1.RememberedOutcomeR\boutcomes\"\x0f\n" +
 	"\rOutcomesHeard\"E\n" +

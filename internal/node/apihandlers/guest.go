@@ -23,15 +23,15 @@ const (
 
 // addMember invites a user into a call of a user in this node's part of the directory.
 func (h *Handlers) addMember(ctx context.Context, r *apipb.AddMemberRequest) (*apipb.AddMemberResponse, error) {
-	return h.ringMember(ctx, r, invitation.Return{})
+	return h.ringMember(ctx, r, invitation.Adder{})
 }
 
 // ringMember is addMember, also for the return of a transfer.
 func (h *Handlers) ringMember(
-	ctx context.Context, r *apipb.AddMemberRequest, returned invitation.Return,
+	ctx context.Context, r *apipb.AddMemberRequest, how invitation.Adder,
 ) (response *apipb.AddMemberResponse, err error) {
 	send := rpc.SendOf(r)
-	if returned.From != "" { // a receptionist has usually taken the next call by now
+	if isReturn(how) { // a receptionist has usually taken the next call by now
 		send.Important = true
 	}
 	send.Key = rpc.KeyOf(r)
@@ -56,11 +56,11 @@ func (h *Handlers) ringMember(
 		return nil, refusal
 	}
 	send.Video, send.ChannelId, send.CallerName = g.Video, g.ChannelID, g.Members[0].Name
-	if m := g.Find(returned.From); m != nil {
+	if m := g.Find(how.Returned.From); m != nil {
 		m.Rings = false // the members wait for that user only until the return has begun
 	}
 	adds := g.Addition(terms.Callee)
-	adds.For.Returned = returned
+	adds.For.Returned, adds.For.ReturnedName = how.Returned, how.ReturnedName
 	sent, err := h.sendAdding(ctx, send, adds)
 	if err != nil {
 		return nil, err

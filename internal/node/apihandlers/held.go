@@ -88,7 +88,7 @@ func (r *heldRing) giveBack(ctx context.Context, why invitation.ReturnReason) er
 			return r.release(ctx, state)
 		}
 	}
-	if _, err := r.agents.beginReturn(ctx, waiting, r.terms, r.record.call.Content, why); mayPass(err) {
+	if _, err := r.agents.beginReturn(ctx, waiting, r.terms, r.record.call.Content, "", why); mayPass(err) {
 		return nil
 	}
 	return r.release(ctx, invitation.LocalFailure)

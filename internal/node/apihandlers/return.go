@@ -90,7 +90,8 @@ func (g *guest) tryReturn(ctx context.Context) error {
 
 // beginReturn is [agents.beginReturn] for this transfer. It notes the id of the return.
 func (g *guest) beginReturn(ctx context.Context, why invitation.ReturnReason) (*apipb.Invitation, error) {
-	ring, err := g.call.agent.agents.beginReturn(ctx, g.waiting(), &g.terms, g.call.local.Content(), why)
+	content, name := g.call.local.Content(), g.call.local.PeerProfile().Name
+	ring, err := g.call.agent.agents.beginReturn(ctx, g.waiting(), &g.terms, content, name, why)
 	if id, invalid := invitation.ParseID(ring.GetId()); invalid == nil {
 		g.back.known.Store(&id)
 	}
@@ -128,11 +129,13 @@ func mayWait(t *invitation.Terms, found []invitation.User) (users []invitation.U
 }
 
 // beginReturn rings the adder in the name of the first waiting user who is in the call. It returns that ring. If the
-// transfer has returned before, it returns the earlier ring, and rings nobody again.
+// transfer has returned before, it returns the earlier ring, and rings nobody again. name is the name of the
+// transfer's callee, if it is known.
 func (a *agents) beginReturn(
-	ctx context.Context, waiting []invitation.User, t *invitation.Terms, content string, why invitation.ReturnReason,
+	ctx context.Context, waiting []invitation.User, t *invitation.Terms, content, name string,
+	why invitation.ReturnReason,
 ) (*apipb.Invitation, error) {
-	how := invitation.Adder{Returned: invitation.Return{From: t.Callee, Reason: why}}
+	how := invitation.Adder{Returned: invitation.Return{From: t.Callee, Reason: why}, ReturnedName: name}
 	for _, member := range waiting {
 		response, err := a.config.Nodes.Follow(ctx, invitation.ShardOf(member), rpc.ReturnTransfer, &peerpb.DeviceAdd{
 			User: string(member), CallId: t.Adds.Roster.ID[:], Member: string(t.Caller), Key: t.ID.String(),
@@ -186,7 +189,7 @@ func (h *Handlers) returnTransfer(ctx context.Context, r *peerpb.DeviceAdd) (*ap
 	add := &apipb.AddMemberRequest{
 		User: r.GetUser(), CallId: callID.String(), Member: r.GetMember(), Key: r.GetKey(), Content: r.GetContent(),
 	}
-	response, err := h.ringMember(ctx, add, peerwire.AdderOf(r.GetAdder()).Returned)
+	response, err := h.ringMember(ctx, add, peerwire.AdderOf(r.GetAdder()))
 	if err != nil || response.GetInvitation().GetStage() == apipb.Stage_STAGE_ENDED {
 		return response, err
 	}

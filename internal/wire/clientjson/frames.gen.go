@@ -3696,6 +3696,10 @@ func (e *encoder) writeRoster(m *clientpb.Roster) {
 		e.name(`"returnReason":`)
 		e.string(v)
 	}
+	if v := m.GetReturnedFromName(); v != "" {
+		e.name(`"returnedFromName":`)
+		e.string(v)
+	}
 	e.end('}')
 }
 
@@ -3720,6 +3724,9 @@ func (d *decoder) readRoster(m *clientpb.Roster) *clientpb.Roster {
 		case "returnReason", "return_reason":
 			d.once(&seen, 4)
 			m.ReturnReason = d.string()
+		case "returnedFromName", "returned_from_name":
+			d.once(&seen, 5)
+			m.ReturnedFromName = d.string()
 		default:
 			d.fail()
 		}

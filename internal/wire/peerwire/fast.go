@@ -109,7 +109,7 @@ func factsAreUTF8(f *peerpb.Facts) bool {
 	if t := f.GetInvite(); t != nil &&
 		!allUTF8(t.GetCaller(), t.GetCallerDevice(), t.GetCallee(), t.GetContent(), t.GetChannelId(), t.GetGroup(),
 			t.GetCallerName(), t.GetCallerPicture(), t.GetAdder().GetDevice(), t.GetAdder().GetReturnedFrom(),
-			t.GetAdder().GetReturnReason()) {
+			t.GetAdder().GetReturnReason(), t.GetAdder().GetReturnedFromName()) {
 		return false
 	}
 	return allUTF8(f.GetCaller().GetNode().GetName(), f.GetConfirmed(), f.GetDecision().GetAnswerer())

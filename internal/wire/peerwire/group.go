@@ -136,7 +136,7 @@ func AdderMessage(a invitation.Adder) *peerpb.Adder {
 	}
 	return &peerpb.Adder{
 		Device: string(a.Device), Transfer: a.Transfer, Consulted: a.Consulted, Returns: a.Returns,
-		ReturnedFrom: string(a.Returned.From), ReturnReason: string(a.Returned.Reason),
+		ReturnedFrom: string(a.Returned.From), ReturnReason: string(a.Returned.Reason), ReturnedFromName: a.ReturnedName,
 	}
 }
 
@@ -148,5 +148,7 @@ func AdderOf(p *peerpb.Adder) invitation.Adder {
 		Consulted: p.GetConsulted(),
 		Returns:   p.GetReturns(),
 		Returned:  wire.ParseReturn(p),
+
+		ReturnedName: p.GetReturnedFromName(),
 	}
 }

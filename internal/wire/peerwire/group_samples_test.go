@@ -100,6 +100,14 @@ func init() {
 			Invite: &invitation.Terms{ID: sampleID, Caller: "alice", Device: invitation.Agent, Callee: "bob", Adds: back},
 		}},
 	}}
+	named := group.Addition("bob")
+	named.For = invitation.Adder{Returned: back.For.Returned, ReturnedName: "Carol"}
+	samples["home_return_name"] = sample{peerwire.KindHome, &facts.Message{
+		From: aliceHome, To: bobHome, SentAt: now,
+		Sync: &facts.Sync{ID: sampleID, Side: invitation.Callee, Facts: facts.Facts{
+			Invite: &invitation.Terms{ID: sampleID, Caller: "alice", Device: invitation.Agent, Callee: "bob", Adds: named},
+		}},
+	}}
 	transfer := group.Addition("bob")
 	transfer.For = invitation.Adder{Device: "phone", Transfer: true, Consulted: true}
 	samples["home_transfer"] = sample{peerwire.KindHome, &facts.Message{

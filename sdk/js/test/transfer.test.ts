@@ -95,7 +95,7 @@ test("a desk transfers a patient at once and after asking, and the patient calls
   await doctor.evaluate(() => element.client!.setDoNotDisturb(0));
   await transfer(desk, "doctor", "Transfer now");
   await shows(desk, "Transferred to doctor");
-  await inspect(patient, "connecting", "Ringing…", "transfer-waiting");
+  await inspect(patient, "connecting", "You are being transferred…", "transfer-waiting");
   assert.equal(await part(patient, "name").textContent(), "doctor");
   // A click that was aimed at "Take back" does not decline the return.
   await desk.evaluate(() => {
@@ -162,7 +162,7 @@ test("a desk transfers a patient at once and after asking, and the patient calls
   await shows(desk, "Transferred to doctor");
   await patient.reload();
   await keepEnds(patient);
-  await shows(patient, "Ringing…");
+  await shows(patient, "You are being transferred…");
   await choose(doctor, "Accept");
   await Promise.all([talksTo(patient, "doctor"), talksTo(doctor, "patient")]);
   await choose(doctor, "Hang up");

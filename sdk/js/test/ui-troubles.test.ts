@@ -254,6 +254,36 @@ describe("the element in trouble", { concurrency: inFirefox ? 1 : 2, timeout: 60
     }
   });
 
+  test("a transfer shows names instead of ids, also if it returns to a page that has not seen the name", async (t) => {
+    const [desk, patient, doctor] = await Promise.all([
+      open(t, "desk", { user: "u_1", name: "Desk", groups: true }),
+      open(t, "patient", { user: "u_2", name: "Maria", groups: true }),
+      open(t, "doctor", { user: "u_3", name: "Dr. Lee", groups: true }),
+    ]);
+    await dial(patient, "u_1", false);
+    await reaches(desk, "incoming");
+    await press(desk, "Accept");
+    await reaches(desk, "connected");
+    await desk.evaluate(() => void (element.pickUser = () => ({ user: "u_3", name: "Cardiology" })));
+    await press(desk, "Transfer");
+    assert.equal(await desk.getByRole("textbox", { name: "Transfer to" }).inputValue(), "Cardiology");
+    await press(desk, "Transfer now");
+    await inspect(patient, "connecting", "You are being transferred", "being-transferred");
+    await desk
+      .getByText(/Transferred to (Cardiology|Dr. Lee)/)
+      .first()
+      .waitFor();
+    await desk.evaluate(async () => {
+      const { client } = element;
+      element.client = undefined; // the element forgets the names
+      await Promise.resolve();
+      element.client = client;
+    });
+    await shows(patient, "Dr. Lee");
+    await press(doctor, "Decline");
+    await inspect(desk, "incoming", "Still waiting: Dr. Lee declined", "returned-name");
+  });
+
   test("a call in a hidden tab is in the title, and in a notification if that is allowed", async (t) => {
     const [page, ken] = await Promise.all([open(t, "judy"), caller(t, "ken")]);
     // A headless browser hides no tab, and has nowhere to show a notification.

@@ -26,6 +26,8 @@ export type TransferOptions = RingOptions & {
 export interface Returned {
   /** The user who has not taken the call. */
   readonly from: string;
+  /** That user's name. It is absent unless a connected device of that user has rung. Never show it as HTML. */
+  readonly fromName?: string;
   /** "declined", "busy", "unanswered", "unreachable" or "taken_back". A newer node may name other reasons. */
   readonly reason: string;
 }

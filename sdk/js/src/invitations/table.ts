@@ -59,7 +59,7 @@ export interface InvitationRecord extends Machine {
   interrupts: boolean;
   /** Callee: the members of the group call into which the invitation leads. */
   roster?: View["roster"];
-  returned?: { from: string; reason: string };
+  returned?: { from: string; fromName?: string; reason: string };
   /** Callee: the client has refused by itself, because the user is in a call. */
   busy?: true;
   /** A property other than the state has changed since the last change event. */
@@ -200,8 +200,8 @@ const withdraw = (c: InvitationRecord): Output =>
 /** Copies the names and flags of a view. A view that lacks one of them does not clear it. */
 const learnDetails = (c: InvitationRecord, view: View) => {
   c.roster ??= view.roster;
-  if (view.roster?.returnedFrom)
-    c.returned ??= { from: view.roster.returnedFrom, reason: view.roster.returnReason ?? "" };
+  const { returnedFrom: from, returnedFromName: fromName, returnReason: reason = "" } = view.roster ?? {};
+  if (from) c.returned ??= { from, ...(fromName && { fromName }), reason };
   const details = {
     peerName: c.caller ? view.calleeName : view.callerName,
     peerPicture: c.caller ? view.calleePicture : view.callerPicture,

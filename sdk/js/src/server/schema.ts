@@ -523,6 +523,8 @@ export interface Roster {
    * With returnedFrom: "declined", "busy", "unanswered", "unreachable" or "taken_back". Later versions may add reasons.
    */
   returnReason?: string;
+  /** With returnedFrom: that user's name. It is empty unless a connected device of that user has rung. */
+  returnedFromName?: string;
 }
 
 /** Quality is one user's summary of the media of a call. Nodes cannot verify it, and it never changes a talk time. */

@@ -12,7 +12,11 @@ import type { Switchboard } from "./switchboard.js";
 /** Returns a form with a field for a user. `submit` is what Enter does in that field. */
 function newForm(line: Line, name: string, submit: (user: string) => unknown) {
   const input = h("input", { autocomplete: "off", autocapitalize: "none", spellcheck: "false", enterkeyhint: "go" });
-  const withUser = (action: typeof submit) => () => (input.value.trim() ? action(input.value.trim()) : input.focus());
+  const withUser = (action: typeof submit) => () => {
+    const user = line.picked || input.value.trim();
+    if (user) action(user);
+    else input.focus();
+  };
   const cancel = newButton("dismiss", () => line.show(undefined));
   const element = h("div", { class: name, part: name, role: "group" });
   element.addEventListener("keydown", (event) => {
@@ -50,7 +54,7 @@ export function newTransferForm(line: Line, board: Switchboard): Controls {
   const { element, input, cancel, withUser } = newForm(line, "adder transfer-form", consult);
   const ask = newAction(withUser(consult));
   const atOnce = newAction(withUser((user) => line.transfer(user)));
-  input.value = line.picked;
+  input.value = line.names.of(line.picked);
   input.readOnly = !!line.picked;
   element.append(input, cancel.element, h("div", { class: "choices" }, ask, atOnce));
   return {

@@ -40,7 +40,8 @@ function serviceWorkers(): ServiceWorkerContainer | undefined {
 }
 
 /** It never asks for the permission, because the app knows the right moment for that. */
-function notify({ call, silenced }: Line, body: string) {
+function notify(line: Line, body: string) {
+  const { call, silenced } = line;
   try {
     if (Notification.permission !== "granted") return undefined;
     // With a tag, several tabs show one notification.
@@ -51,7 +52,7 @@ function notify({ call, silenced }: Line, body: string) {
       requireInteraction: true,
       silent: silenced || undefined,
     };
-    const notification = new Notification(ringTitle(call, titleOf(call)), options);
+    const notification = new Notification(ringTitle(call, titleOf(line)), options);
     notification.onclick = () => window.focus();
     return notification;
   } catch {

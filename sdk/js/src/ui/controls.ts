@@ -8,7 +8,7 @@ import type { Member } from "../calls/call.js";
 import type { Source } from "./devices.js";
 import { h, newAction, newButton, setText } from "./dom.js";
 import type { Line } from "./line.js";
-import { memberName, nameOf, statusText, titleOf } from "./status.js";
+import { memberName, statusText, titleOf } from "./status.js";
 import type { Switchboard } from "./switchboard.js";
 import type { Translate } from "./texts.js";
 
@@ -101,7 +101,7 @@ export function newCancelAdd() {
       cancel = member && (() => line?.call.cancelAdd(member.user));
       element.hidden = !member?.cancelable;
       setText(element, t("addCancel"));
-      element.setAttribute("aria-label", t("cancelAdd", member && memberName(member)));
+      element.setAttribute("aria-label", t("cancelAdd", line && member && memberName(line.names, member)));
     },
   };
 }
@@ -110,7 +110,7 @@ export function newCancelAdd() {
 function newConnect(line: Line, board: Switchboard, mayAdd: () => boolean) {
   const element = newAction(() => {
     const pair = board.pairWith(line);
-    void pair?.first.transfer(pair.second.call.peer, nameOf(pair.second.call), board.front);
+    void pair?.first.transfer(pair.second.call.peer, board.front);
   });
   return {
     element,
@@ -118,7 +118,7 @@ function newConnect(line: Line, board: Switchboard, mayAdd: () => boolean) {
       const pair = mayAdd() ? board.pairWith(line) : undefined;
       element.hidden = !pair;
       element.setAttribute("aria-disabled", `${!!pair?.first.transferTo}`); // `disabled` would drop the focus
-      element.setAttribute("aria-label", t("connectWith", board.front && titleOf(board.front.call)));
+      element.setAttribute("aria-label", t("connectWith", board.front && titleOf(board.front)));
       setText(element, t("connect"));
     },
   };
@@ -136,10 +136,11 @@ export function newBanner(line: Line, board: Switchboard, mayAdd: () => boolean)
     line,
     element,
     update(t) {
-      const title = titleOf(line.call);
+      const title = titleOf(line);
       element.setAttribute("aria-label", t("call", title));
       // The person must know before the accept who else will see and hear them.
-      setText(name, line.rings && line.call.groupId ? line.call.members.map(memberName).join(", ") : title);
+      const members = line.call.members.map((member) => memberName(line.names, member));
+      setText(name, line.rings && line.call.groupId ? members.join(", ") : title);
       setText(status, statusText(line, t));
       element.classList.toggle("ends-another", line.endsAnother);
       answer.update(t);

@@ -46,7 +46,7 @@ export function newGallery(changed: () => void) {
       if (!line) return;
       for (const member of members) {
         const tile = tiles.get(member.user) ?? addTile(member.user);
-        const [name, status] = [memberName(member), memberStatus(line, member)];
+        const [name, status] = [memberName(line.names, member), memberStatus(line, member)];
         const media = status === "connected" && line.mediaOf(member.user);
         tile.element.setAttribute("aria-label", name);
         tile.update({ name, picture: member.picture, ...media }, output, t);

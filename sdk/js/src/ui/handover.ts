@@ -6,6 +6,7 @@
 
 import type { Client } from "../api/client.js";
 import type { OngoingCall } from "../calls/joins.js";
+import type { Names } from "./names.js";
 
 /** No event reports that a call has stopped waiting, so the node is asked again while there is an offer. */
 const askAgainMs = 3_000;
@@ -25,6 +26,7 @@ export class Handover {
 
   constructor(
     private readonly client: Client,
+    readonly names: Names,
     private readonly changed: () => void,
   ) {
     this.unlisten = client.on("connection", (state, error) => {

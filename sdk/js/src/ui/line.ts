@@ -16,6 +16,7 @@ import { Devices } from "./devices.js";
 import type { Source } from "./devices.js";
 import { Link } from "./link.js";
 import type { PeerMedia } from "./link.js";
+import type { Names } from "./names.js";
 import { MuteReminder } from "./reminder.js";
 import { TakeBack } from "./take-back.js";
 
@@ -33,7 +34,7 @@ export class Line {
   /** The user whom the app's picker has chosen for the open form. */
   picked = "";
   /** The user to whom the call is being transferred. */
-  transferTo: { name: string } | undefined;
+  transferTo: string | undefined;
   /** Set when this side has left the call with a transfer. */
   takeBack: TakeBack | undefined;
   /** Whether the user has made the call's screen small. */
@@ -44,7 +45,7 @@ export class Line {
   /** Whether a login elsewhere has ended the call here. */
   displaced = false;
   /** The last add or transfer that has failed, until the message about it is dismissed. */
-  failedAdd: { name: string; outcome?: CallOutcome; error?: unknown; transfer?: boolean } | undefined;
+  failedAdd: { user: string; outcome?: CallOutcome; error?: unknown; transfer?: boolean } | undefined;
   /** Whether this side has hung up because WebRTC has failed. */
   failed = false;
   /** Whether the call comes from the previous page in this tab. */
@@ -65,6 +66,7 @@ export class Line {
 
   constructor(
     readonly call: Call,
+    readonly names: Names,
     private readonly changed: () => void,
   ) {
     this.takenOver = call.state === "active";
@@ -127,24 +129,24 @@ export class Line {
     this.show(undefined);
     try {
       const outcome = await this.call.add(user);
-      if (outcome.outcome === "refused" || outcome.outcome === "failed") this.failedAdd = { name: user, outcome };
+      if (outcome.outcome === "refused" || outcome.outcome === "failed") this.failedAdd = { user, outcome };
     } catch (error) {
-      this.failedAdd = { name: user, error };
+      this.failedAdd = { user, error };
     }
     this.changed();
   }
 
   /** Transfers the call. `front` is the line on the screen, which shows a failure. It never rejects. */
-  async transfer(user: string, name = user, front: Line = this): Promise<void> {
+  async transfer(user: string, front: Line = this): Promise<void> {
     if (this.transferTo) return;
-    this.transferTo = { name };
+    this.transferTo = user;
     front.show(undefined);
     try {
       await this.call.transfer(user, { returns: true });
       this.takeBack = new TakeBack(this.call, user);
     } catch (error) {
       this.transferTo = undefined;
-      front.failedAdd = { name, error, transfer: true };
+      front.failedAdd = { user, error, transfer: true };
     }
     this.changed();
   }

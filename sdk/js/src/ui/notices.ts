@@ -30,17 +30,18 @@ function worstProblem({ devices }: Line) {
 }
 
 function problemOf(line: Line, t: Translate) {
-  const { call, failedAdd } = line;
-  if (failedAdd) return t(failedAddText(failedAdd), failedAdd.name);
+  const { names, failedAdd } = line;
+  if (failedAdd) return t(failedAddText(failedAdd), names.of(failedAdd.user));
   const worst = worstProblem(line);
-  return worst ? t(worst, titleOf(call)) : "";
+  return worst ? t(worst, titleOf(line)) : "";
 }
 
-function qualityOf({ call, devices }: Line, t: Translate) {
+function qualityOf(line: Line, t: Translate) {
+  const { call, devices } = line;
   const explained = call.microphone === "waiting" || devices?.problems.has("microphone");
   if (call.qualityReason === "microphone" && explained) return "";
   if (call.qualityReason === "microphone" && call.microphoneSilence) return t(silenceTexts[call.microphoneSilence]);
-  return call.qualityReason ? t(qualityTexts[call.qualityReason], titleOf(call)) : "";
+  return call.qualityReason ? t(qualityTexts[call.qualityReason], titleOf(line)) : "";
 }
 
 function countdownOf({ call }: Line, t: Translate) {
@@ -49,7 +50,8 @@ function countdownOf({ call }: Line, t: Translate) {
 }
 
 /** A lost server is only a notice, because media flows without it. */
-function noticesOf({ call, devices, transferTo }: Line, online: boolean, t: Translate) {
+function noticesOf(line: Line, online: boolean, t: Translate) {
+  const { call, devices, names, transferTo } = line;
   const keys: TextKey[] = [];
   if (call.microphone === "waiting") keys.push("permission");
   if (devices?.tracks.screen) keys.push("sharing");
@@ -58,7 +60,11 @@ function noticesOf({ call, devices, transferTo }: Line, online: boolean, t: Tran
   else if (call.peerState === "reconnecting") keys.push("peerAway");
   const microphone = devices?.microphoneChanged && devices.tracks.microphone;
   const change = microphone ? t("microphoneChanged", microphone.label || t("defaultDevice")) : "";
-  return [...keys.map((key) => t(key, titleOf(call))), change, transferTo ? t("transferring", transferTo.name) : ""];
+  return [
+    ...keys.map((key) => t(key, titleOf(line))),
+    change,
+    transferTo ? t("transferring", names.of(transferTo)) : "",
+  ];
 }
 
 function newNotice(name: string, symbol: Icon, ...buttons: Node[]) {

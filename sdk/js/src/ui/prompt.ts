@@ -10,8 +10,11 @@ import type { Handover } from "./handover.js";
 import { memberName, nameOf } from "./status.js";
 import type { Translate } from "./texts.js";
 
-function textOf({ offer, displaced, dismissed }: Handover, t: Translate) {
-  if (offer) return t("callWaits", offer.members?.filter(isSeated).map(memberName).join(", ") || nameOf(offer));
+function textOf({ offer, displaced, dismissed, names }: Handover, t: Translate) {
+  if (offer) {
+    const members = offer.members?.filter(isSeated).map((member) => memberName(names, member));
+    return t("callWaits", members?.join(", ") || nameOf(names, offer));
+  }
   return displaced && !dismissed ? t("ringsElsewhere") : "";
 }
 

@@ -10,6 +10,7 @@ import type { Invitation } from "../invitations/invitation.js";
 import type { FailureCode, Outcome, RingfleetError } from "../wire/outcome.js";
 import { stalledMs } from "./line.js";
 import type { Line } from "./line.js";
+import type { Names } from "./names.js";
 import { embed } from "./texts.js";
 import type { TextKey, Translate } from "./texts.js";
 
@@ -27,13 +28,14 @@ const failures: Partial<Record<FailureCode, TextKey>> = {
   LIMIT_EXCEEDED: "tooManyCalls",
 };
 
-export const nameOf = ({ peer, peerName }: Pick<Call, "peer" | "peerName">): string => peerName.trim() || peer;
+export const nameOf = (names: Names, { peer, peerName }: Pick<Call, "peer" | "peerName">): string =>
+  names.of(peer, peerName);
 
 /** Returns the invitations of a call to a team, until a member has accepted. */
 export const teamOf = (call: Call): readonly Invitation[] =>
   call.invitations.length > 1 && call.outcome?.outcome !== "accepted" ? call.invitations : [];
 
-export const memberName = ({ user, name }: Member): string => name.trim() || user;
+export const memberName = (names: Names, { user, name }: Member): string => names.of(user, name);
 
 /** Returns the members of an answered group who have not left. */
 export const groupOf = (call: Call): Member[] =>
@@ -43,10 +45,15 @@ export const groupOf = (call: Call): Member[] =>
 export const waitsForRing = ({ state, members }: Call): boolean =>
   state === "active" && !members.some(isSeated) && members.some((member) => member.state === "ringing");
 
-export function titleOf(call: Call): string {
+/** Whether somebody else has left the user to wait for a ring. The rings of an add stop when their adder leaves. */
+const isTransferred = (call: Call) =>
+  waitsForRing(call) && !call.open && !call.members.some(({ cancelable }) => cancelable);
+
+export function titleOf({ call, names }: Line): string {
   const group = groupOf(call);
-  const names = (group.some(isSeated) ? group.filter(isSeated) : group).map(memberName);
-  return names.concat(teamOf(call).map(nameOf)).join(", ") || nameOf(call);
+  const members = (group.some(isSeated) ? group.filter(isSeated) : group).map((member) => memberName(names, member));
+  const team = teamOf(call).map((invitation) => nameOf(names, invitation));
+  return members.concat(team).join(", ") || nameOf(names, call);
 }
 
 export const presenceText = ({ state }: Member): TextKey =>
@@ -133,7 +140,7 @@ export function statusOf(line: Line): [ScreenState, TextKey] {
     const offline = call.invitations.every((i) => i.direction === "outgoing" && i.calleeOffline);
     return ["calling", offline ? "calleeOffline" : "calling"];
   }
-  if (waitsForRing(call)) return ["connecting", "ringing"];
+  if (waitsForRing(call)) return ["connecting", isTransferred(call) ? "beingTransferred" : "ringing"];
   if (call.state === "active" && !call.members.some(isSeated)) return ["connecting", "waitingForOthers"];
   if (call.peerState === "unsupported") return ["no-media", "unsupported"];
   if (call.media === "failed" || line.stalled) return ["no-media", "noMedia"];
@@ -144,8 +151,8 @@ export function statusOf(line: Line): [ScreenState, TextKey] {
 
 export function statusText(line: Line, t: Translate): string {
   const [, key] = statusOf(line);
-  if (key.startsWith("returned")) return t(key, line.call.returned!.from);
-  return t(key, key === line.takeBack?.text ? line.transferTo!.name : titleOf(line.call));
+  if (key.startsWith("returned")) return t(key, line.names.of(line.call.returned!.from));
+  return t(key, key === line.takeBack?.text ? line.names.of(line.transferTo!) : titleOf(line));
 }
 
-export const summaryOf = (line: Line, t: Translate): string => `${embed(titleOf(line.call))}: ${statusText(line, t)}`;
+export const summaryOf = (line: Line, t: Translate): string => `${embed(titleOf(line))}: ${statusText(line, t)}`;

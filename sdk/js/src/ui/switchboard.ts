@@ -12,6 +12,7 @@ import { RingfleetError } from "../wire/outcome.js";
 import type { MediaSources } from "./capture.js";
 import { Handover } from "./handover.js";
 import { Line } from "./line.js";
+import { Names } from "./names.js";
 
 export interface Screen {
   changed(): void;
@@ -29,6 +30,7 @@ export class Switchboard {
   /** The call that has ended last, while the user is told why. */
   ended: Line | undefined;
   readonly handover: Handover;
+  readonly names = new Names();
   /** The only call that may get the user's media. All other answered calls are on hold. */
   private selected: Line | undefined;
   private endedTimer: ReturnType<typeof setTimeout> | undefined;
@@ -37,7 +39,7 @@ export class Switchboard {
   private readonly unlisten: (() => void)[];
 
   private constructor(readonly client: Client) {
-    this.handover = new Handover(client, () => this.update());
+    this.handover = new Handover(client, this.names, () => this.update());
     // Invitations become calls only while the event `call` has a listener.
     this.unlisten = [
       () => this.handover.close(),
@@ -98,7 +100,7 @@ export class Switchboard {
       if (isPresent) throw new RingfleetError("FORBIDDEN", "the user is in the call", undefined, "ALREADY_MEMBER");
       this.update(this.client.call(user, { video: call.video && !call.cameraOff }));
     } catch (error) {
-      line.failedAdd = { name: user, error, transfer: true };
+      line.failedAdd = { user, error, transfer: true };
     }
   }
 
@@ -141,6 +143,7 @@ export class Switchboard {
       this.addLine(call);
     }
     for (const line of this.lines) {
+      this.names.noteCall(line.call);
       if (line.over) this.showEnd(line, screen.endedMs());
       else if (!line.rings && !line.devices) {
         if (!line.call.held) this.selected = line;
@@ -161,7 +164,7 @@ export class Switchboard {
   /** A call that the user has taken back is accepted at once, unless that would end or hold another call. */
   private addLine(call: Call): void {
     const { ended } = this;
-    const line = new Line(call, () => this.update());
+    const line = new Line(call, this.names, () => this.update());
     const isAlone = this.lines.every(({ over }) => over);
     this.lines.push(line);
     this.ended = undefined;

@@ -111,6 +111,7 @@ const transferTexts = {
   endAndAccept: "End and accept",
   endAndAudioOnly: "End and accept, audio only",
   transferring: "Transferring to {name}…",
+  beingTransferred: "You are being transferred…",
   transferred: "Transferred to {name}",
   transferUnsupported: "This call cannot be transferred to {name}, because an app or the server does not support that.",
   transferFailed: "The call could not be transferred to {name}.",

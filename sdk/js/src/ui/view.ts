@@ -48,16 +48,16 @@ const maxBanners = 3;
 /** How many other members a ringing call names. */
 const maxListed = 4;
 
+/** A user's id, or the id with the name that the element shows until the node has told it a name. */
+type Picked = string | { user: string; name?: string } | null | undefined;
+
 /** Resolves to the user whom the person wants to add, or to nothing. `purpose` is "transfer" for a transfer. */
-export type UserPicker = (
-  call: Call,
-  purpose?: "transfer",
-) => string | null | undefined | Promise<string | null | undefined>;
+export type UserPicker = (call: Call, purpose?: "transfer") => Picked | Promise<Picked>;
 
 /** Returns a sentence about each member of a group. The caller of a ringing call is named elsewhere. */
-function presenceOf({ call, rings, over }: Line, t: Translate) {
+function presenceOf({ call, names, rings, over }: Line, t: Translate) {
   const members = isGroup(call) && !over ? call.members.filter(({ user }) => !rings || user !== call.peer) : [];
-  return members.map((member) => t(presenceText(member), memberName(member)));
+  return members.map((member) => t(presenceText(member), memberName(names, member)));
 }
 
 function patternOf({ front, lines }: Switchboard): Pattern | undefined {
@@ -101,8 +101,10 @@ export function newView(host: HTMLElement & { pickUser?: UserPicker }, changed: 
     if (isFullScreen()) void toggleFullScreen();
     line.show("picker");
     try {
-      const user = await host.pickUser?.(line.call, purpose);
-      if (!user) return;
+      const picked = await host.pickUser?.(line.call, purpose);
+      if (!picked) return;
+      const { user, name } = typeof picked === "string" ? { user: picked, name: "" } : picked;
+      line.names.note(user, name);
       if (purpose) line.show("transfer", user);
       else void line.add(user);
     } finally {
@@ -169,13 +171,17 @@ export function newView(host: HTMLElement & { pickUser?: UserPicker }, changed: 
 
   const drawDetails = (line: Line, t: Translate) => {
     const { call } = line;
-    panel.setAttribute("aria-label", t("call", titleOf(call)));
+    panel.setAttribute("aria-label", t("call", titleOf(line)));
     const [state] = statusOf(line);
     setText(status, statusText(line, t));
     setText(time, state === "connected" || call.end?.talkMs ? duration(call.talkMs) : "");
     const others = line.rings ? presenceOf(line, t) : [];
     if (others.length > maxListed + 1) others.push(t("moreMembers", `${others.splice(maxListed).length}`));
-    setParagraphs(team, others.concat(teamOf(call).map((i) => `${embed(nameOf(i))}: ${t(memberText(i), nameOf(i))}`)));
+    for (const invitation of teamOf(call)) {
+      const name = nameOf(line.names, invitation);
+      others.push(`${embed(name)}: ${t(memberText(invitation), name)}`);
+    }
+    setParagraphs(team, others);
     const said = call.end?.by === "peer" ? call.end.text : call.outcome ? "" : call.content;
     setText(message, said && `“${said}”`);
   };
@@ -197,7 +203,7 @@ export function newView(host: HTMLElement & { pickUser?: UserPicker }, changed: 
     // A frozen picture would pretend that the call works.
     const media = state === "connected" ? peer : { microphone: state === "held" ? undefined : peer?.microphone };
     const picture = call && !teamOf(call).length && group.length < 2 ? (group[0]?.picture ?? call.peerPicture) : "";
-    tile.update({ name: call ? titleOf(call) : "", picture, ...media }, output, t);
+    tile.update({ name: front ? titleOf(front) : "", picture, ...media }, output, t);
     // The preview stays while the peer holds the call, because the peer can resume at any moment.
     const cells = group.length + Number(preview.update(call?.held ? undefined : devices?.tracks.camera));
     stage.classList.toggle("tiled", tiled && !small);

@@ -308,6 +308,7 @@ export interface LegGroup {
 export interface RosterFrame {
   callId?: string;
   returnedFrom?: string;
+  returnedFromName?: string;
   returnReason?: string;
   open?: boolean;
   members?: (InputFields &

@@ -114,8 +114,10 @@ export class Device {
       case "takeBack":
         await refs.get(ref, "takeBack").takeBack();
         break;
-      case "returned":
-        return { ...refs.get(ref, "transfer").returned };
+      case "returned": {
+        const { from, reason } = refs.get(ref, "transfer").returned ?? {};
+        return { from, reason };
+      }
       case "cancelAdd":
         refs.get(ref, "cancelAdd").cancelAdd(command.callee ?? "");
         break;
