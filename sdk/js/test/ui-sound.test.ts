@@ -211,6 +211,47 @@ describe("the element's sound", { concurrency: inFirefox ? 1 : 2, timeout: 600_0
     await hasOpen(dave, 0);
   });
 
+  test("the mute reminder reaches a user whose tab is hidden, and can be turned off for good", { skip }, async (t) => {
+    const [ivan, judy] = await talking(t, "ivan", "judy");
+    // A headless browser hides no tab. So this slows the timers as for a hidden tab, and records the notifications.
+    const notifications = await ivan.evaluateHandle(() => {
+      const titles: string[] = [];
+      class Recorded {
+        static permission = "granted";
+        constructor(title: string) {
+          titles.push(title);
+        }
+        close() {
+          titles.push("closed");
+        }
+      }
+      const repeat = setInterval.bind(window);
+      Object.defineProperty(document, "hidden", { value: true });
+      Object.assign(window, { Notification: Recorded, setInterval: (run: () => void) => repeat(run, 1_000) });
+      return titles;
+    });
+    await click(ivan, "Mute");
+    await ivan.evaluate(() => studio.speak());
+    await holds(ivan, () => document.title === "You are muted.");
+    assert.equal((await notifications.jsonValue())[0], "You are muted.");
+
+    const checkbox = ivan.getByRole("checkbox", { name: "Tell me if I speak while muted" });
+    await click(ivan, "Devices");
+    await checkbox.uncheck();
+    await inspect(ivan, "connected", "Tell me if I speak", "reminder-off");
+    assert.deepEqual([await ivan.title(), (await notifications.jsonValue()).at(-1)], ["Calls", "closed"]);
+    await click(ivan, "Hang up");
+    await reaches(judy, "ended");
+    await dial(ivan, "judy", false);
+    await click(judy, "Accept");
+    await reaches(ivan, "connected");
+    await click(ivan, "Mute");
+    await click(ivan, "Devices");
+    await hasOpen(ivan, 1); // the analysis would have a copy of the track
+    await checkbox.check();
+    await holds(ivan, () => document.title === "You are muted.");
+  });
+
   test("a silenced call can be answered, other tabs follow, and the next call rings", async (t) => {
     const [page, grace, heidi] = await Promise.all([
       open(t, "frank", { callWaiting: true }),

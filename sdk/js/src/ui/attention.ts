@@ -1,5 +1,5 @@
 /**
- * Shows a call that rings in a hidden tab in the tab's title and as a notification.
+ * Shows a ring or a mute reminder of a hidden tab in the tab's title and as a notification.
  *
  * @module
  */
@@ -40,19 +40,20 @@ function serviceWorkers(): ServiceWorkerContainer | undefined {
 }
 
 /** It never asks for the permission, because the app knows the right moment for that. */
-function notify(line: Line, body: string) {
-  const { call, silenced } = line;
+function notify(line: Line, t: Translate) {
+  const { call, silenced, rings } = line;
   try {
     if (Notification.permission !== "granted") return undefined;
+    const title = rings ? ringTitle(call, titleOf(line)) : t("speakingMuted");
     // With a tag, several tabs show one notification.
     const options = {
-      body,
+      body: rings ? statusText(line, t) : t("call", titleOf(line)),
       icon: call.peerPicture || undefined,
       tag: `ringfleet:${call.id}`,
-      requireInteraction: true,
+      requireInteraction: rings,
       silent: silenced || undefined,
     };
-    const notification = new Notification(ringTitle(call, titleOf(line)), options);
+    const notification = new Notification(title, options);
     notification.onclick = () => window.focus();
     return notification;
   } catch {
@@ -60,23 +61,23 @@ function notify(line: Line, body: string) {
   }
 }
 
-/** Returns the function to call with the calls that ring. */
+/** Returns the function to call with the calls that ring, or whose user speaks while muted. */
 export function newAttention(changed: () => void) {
   const notifications = new Map<Line, Notification | undefined>();
   serviceWorkers()?.addEventListener("message", notePush);
-  return (ringing: Line[], t: Translate): void => {
-    const listen = ringing.length ? "addEventListener" : "removeEventListener";
+  return (urgent: Line[], t: Translate): void => {
+    const listen = urgent.length ? "addEventListener" : "removeEventListener";
     document[listen]("visibilitychange", changed);
     serviceWorkers()?.[listen]("message", changed);
-    const unseen = document.hidden ? ringing : [];
-    const wanted = unseen.filter(({ call }) => !pushed.includes(call.id));
+    const unseen = document.hidden ? urgent : [];
+    const wanted = unseen.filter(({ call, rings }) => !rings || !pushed.includes(call.id));
     for (const [line, notification] of notifications) {
       if (wanted.includes(line)) continue;
       notification?.close();
       notifications.delete(line);
     }
-    for (const line of wanted) if (!notifications.has(line)) notifications.set(line, notify(line, statusText(line, t)));
-    if (unseen[0]) titles.set(notifications, summaryOf(unseen[0], t));
+    for (const line of wanted) if (!notifications.has(line)) notifications.set(line, notify(line, t));
+    if (unseen[0]) titles.set(notifications, unseen[0].rings ? summaryOf(unseen[0], t) : t("speakingMuted"));
     else titles.delete(notifications);
     showTitle();
   };

@@ -1,5 +1,5 @@
 /**
- * Remembers the user's devices in the browser, and the camera of each call for the next page in the tab.
+ * Remembers the user's settings in the browser, and the camera of each call for the next page in the tab.
  *
  * @module
  */
@@ -8,6 +8,7 @@ import type { Call } from "../calls/call.js";
 
 export const deviceKinds = { microphone: "audioinput", speaker: "audiooutput", camera: "videoinput" } as const;
 export type DeviceKind = keyof typeof deviceKinds;
+type Setting = DeviceKind | "reminder";
 
 /** The seat cannot replace this, because it says only that a camera was turned off, and not which camera was on. */
 export interface CameraChoice {
@@ -44,8 +45,8 @@ export function saveChoice(call: Call, choice: CameraChoice): void {
   }
 }
 
-/** Returns the id of the device that the user has last chosen. It is empty for the default device. */
-export function savedDevice(kind: DeviceKind): string {
+/** Returns what the user has last chosen. For a device that is its id. It is empty for the default. */
+export function savedSetting(kind: Setting): string {
   try {
     return localStorage.getItem(`ringfleet:${kind}`) ?? "";
   } catch {
@@ -53,9 +54,9 @@ export function savedDevice(kind: DeviceKind): string {
   }
 }
 
-export function saveDevice(kind: DeviceKind, id: string): void {
+export function saveSetting(kind: Setting, value: string): void {
   try {
-    localStorage.setItem(`ringfleet:${kind}`, id);
+    localStorage.setItem(`ringfleet:${kind}`, value);
   } catch {
     // Without storage the choice lasts until the end of the call.
   }

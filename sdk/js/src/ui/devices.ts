@@ -7,7 +7,7 @@
 import type { MicrophoneState } from "../calls/call.js";
 import { capture, captureScreen, failureOf, inputs, mayEcho, permissionOf } from "./capture.js";
 import type { Failure, Input, InputIds, MediaSources } from "./capture.js";
-import { deviceKinds, savedDevice, saveDevice } from "./choices.js";
+import { deviceKinds, savedSetting, saveSetting } from "./choices.js";
 import type { CameraChoice, DeviceKind } from "./choices.js";
 import { Mixer } from "./mixer.js";
 import type { TextKey } from "./texts.js";
@@ -55,7 +55,7 @@ export class Devices {
   ) {
     systemDevices()?.addEventListener?.("devicechange", this.onDeviceChange);
     if (!media?.enumerateDevices) return;
-    for (const kind of [...inputs, "speaker"] as const) this.chosen[kind] = savedDevice(kind);
+    for (const kind of [...inputs, "speaker"] as const) this.chosen[kind] = savedSetting(kind);
   }
 
   get canShare(): boolean {
@@ -113,7 +113,7 @@ export class Devices {
 
   /** Switches to a device, and remembers it. A camera that is off stays off. */
   async choose(kind: DeviceKind, id: string): Promise<void> {
-    saveDevice(kind, (this.chosen[kind] = id));
+    saveSetting(kind, (this.chosen[kind] = id));
     this.problems.delete(kind);
     if (kind === "camera") this.facingMode = undefined;
     // Nothing is awaited for a speaker, because Safari lets the players change it only during the user's gesture.

@@ -1,5 +1,5 @@
 /**
- * The menu that chooses the microphone, the speaker and the camera.
+ * The menu that chooses the microphone, the speaker and the camera, and has the switch for the mute reminder.
  *
  * @module
  */
@@ -44,6 +44,8 @@ export function newMenu(line: Line): Controls {
   const devices = line.devices!;
   const meter = newMeter(() => devices.tracks.microphone);
   const rows = [newRow(devices, "microphone", meter), newRow(devices, "speaker"), newRow(devices, "camera")];
+  const [reminder, reminderLabel] = [h("input", { type: "checkbox" }), h("span")];
+  reminder.addEventListener("change", () => line.reminder.enable(reminder.checked));
   const leave = () => {
     element.closest(".panel")?.querySelector<HTMLElement>("button.devices")?.focus();
     line.show(undefined);
@@ -54,6 +56,7 @@ export function newMenu(line: Line): Controls {
     { class: "menu", part: "menu", role: "group", "aria-labelledby": "menu" },
     h("div", { class: "heading" }, title, close.element),
     ...rows.map((row) => row.element),
+    h("label", { class: "check" }, reminder, reminderLabel),
   );
   element.addEventListener("keydown", (event) => {
     if (event.key !== "Escape") return;
@@ -68,6 +71,8 @@ export function newMenu(line: Line): Controls {
       setText(title, t("devices"));
       meter.setAttribute("aria-label", t("level"));
       close.update(true, t("close"), "close");
+      setText(reminderLabel, t("remindMuted"));
+      reminder.checked = line.reminder.enabled;
       for (const row of rows) row.update(t);
     },
   };

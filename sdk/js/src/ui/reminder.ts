@@ -4,10 +4,27 @@
  * @module
  */
 
+import { savedSetting, saveSetting } from "./choices.js";
 import { frameMs, speechDetector } from "./speech.js";
 
 /** The reminder stays for this long after the last speech, so that it does not flicker between sentences. */
 const lingerFrames = 3_000 / frameMs;
+
+/** Calls `run` for each frame until the context is closed. A hidden tab's timers would fire only once a second. */
+function eachFrame(context: AudioContext, run: () => void, lastTime = 0) {
+  // The event comes late, so the next frame counts from the time that was planned. Lost frames are not made up for.
+  const time = Math.max(lastTime + frameMs / 1_000, context.currentTime + frameMs / 2_000);
+  const silence = new ConstantSourceNode(context, { offset: 0 });
+  silence.connect(context.destination);
+  silence.start();
+  silence.stop(time);
+  silence.onended = () => {
+    silence.disconnect();
+    if (context.state === "closed") return;
+    eachFrame(context, run, time);
+    run();
+  };
+}
 
 /** Calls `heard` for each frame. Returns the function that stops listening. */
 function listen(microphone: MediaStreamTrack, heard: (speech: boolean) => void) {
@@ -20,12 +37,14 @@ function listen(microphone: MediaStreamTrack, heard: (speech: boolean) => void) 
   source.connect(analyser);
   const frame = new Float32Array(analyser.fftSize);
   const isSpeech = speechDetector(context.sampleRate);
-  const timer = setInterval(() => {
+  let stopped = false;
+  eachFrame(context, () => {
+    if (stopped) return;
     analyser.getFloatTimeDomainData(frame);
     heard(isSpeech(frame));
-  }, frameMs);
+  });
   return () => {
-    clearInterval(timer);
+    stopped = true;
     copy.stop();
     source.disconnect();
     context.close().catch(() => undefined);
@@ -35,6 +54,8 @@ function listen(microphone: MediaStreamTrack, heard: (speech: boolean) => void) 
 export class MuteReminder {
   /** Whether the reminder has appeared during this mute. */
   appeared = false;
+  /** Whether the user wants reminders. */
+  enabled = savedSetting("reminder") !== "off";
   private framesLeft = 0;
   private microphone: MediaStreamTrack | undefined;
   private stop: (() => void) | undefined;
@@ -49,9 +70,15 @@ export class MuteReminder {
   follow(microphone: MediaStreamTrack | undefined): void {
     if (microphone === this.microphone) return;
     this.microphone = microphone;
-    this.reset();
-    if (microphone && typeof AudioContext !== "undefined")
-      this.stop = listen(microphone, (speech) => this.hear(speech));
+    this.restart();
+  }
+
+  /** Turns the reminder on or off, also for later calls. */
+  enable(enabled: boolean): void {
+    this.enabled = enabled;
+    saveSetting("reminder", enabled ? "" : "off");
+    this.restart();
+    this.changed();
   }
 
   /** Hides the reminder until the next mute. */
@@ -65,6 +92,12 @@ export class MuteReminder {
     this.framesLeft = speech ? lingerFrames : this.framesLeft - 1;
     this.appeared ||= speech;
     if (this.visible !== wasVisible) this.changed();
+  }
+
+  private restart() {
+    this.reset();
+    if (!this.microphone || !this.enabled || typeof AudioContext === "undefined") return;
+    this.stop = listen(this.microphone, (speech) => this.hear(speech));
   }
 
   private reset() {

@@ -241,6 +241,8 @@ button:focus-visible:not(.allow-sound) .face, .allow-sound:focus-visible {
   appearance: none; border: 1px solid color-mix(in srgb, var(--_text) 45%, var(--_background)); border-radius: .7em;
   background: var(--_background); color: inherit; font: inherit; text-overflow: ellipsis;
 }
+.check { display: flex; align-items: center; gap: .6em; color: var(--_dim); font-size: .875em; cursor: pointer; }
+.check input { flex: none; width: 1.4em; height: 1.4em; margin: 0; accent-color: var(--_accent); font: inherit; }
 .meter {
   justify-self: end; width: min(100%, 7.5em); height: .6em; forced-color-adjust: none;
   background: linear-gradient(to right, var(--ringfleet-accept, #3ecf7f) var(--_level, 0%), #8886 0);
@@ -261,7 +263,7 @@ button:focus-visible:not(.allow-sound) .face, .allow-sound:focus-visible {
 .banner .action { flex: none; }
 @container (max-height: 9em) { .gallery .tile:has(.cancel-add:not([hidden])) .avatar { display: none; } }
 .cancel-add { margin: .4em 0 .3em; padding: .35em 1em; }
-:is(.action, select):focus-visible { outline: 2px solid var(--_text); outline-offset: 2px; }
+:is(.action, select, .check input):focus-visible { outline: 2px solid var(--_text); outline-offset: 2px; }
 
 :host([small]) .panel { container-type: normal; flex-flow: wrap; align-items: center; gap: .5em; padding: .6em; }
 :host([small]) :is(.avatar, video, .gallery, .banners, .team, .message, .cancel-add, .tools > :not(.resize)),

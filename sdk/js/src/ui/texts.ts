@@ -149,6 +149,7 @@ const deviceTexts = {
   microphoneSystemMuted: "Your device has muted the microphone. Check its mute key or sound settings.",
   microphoneNoSignal: "Your microphone gives no sound. Check its mute switch, or choose another one.",
   speakingMuted: "You are muted.",
+  remindMuted: "Tell me if I speak while muted",
   speakerReset: "Your browser has switched to the default speaker.",
   restoreSpeaker: "Switch back",
   sharingSound: "Its sound is shared, even if you mute.",

@@ -287,7 +287,8 @@ export function newView(host: HTMLElement & { pickUser?: UserPicker }, changed: 
     const silenced = drawTone(host.matches("[muted], [no-tone]") ? undefined : board, t);
     drawForms(board, t);
     showBanners(lines.filter((line) => line !== front).slice(0, maxBanners), board, t);
-    showAttention(host.hasAttribute("no-notification") ? [] : ringing, t);
+    const reminded = lines.filter((line) => line.reminder.visible);
+    showAttention(host.hasAttribute("no-notification") ? [] : [...ringing, ...reminded], t);
     const noticed = [...drawNotices(board, t), silenced];
     const moved = drawLayer(front ? isNew || ringing.length > 0 : !!board?.handover.offer);
 
