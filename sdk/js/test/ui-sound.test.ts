@@ -252,6 +252,61 @@ describe("the element's sound", { concurrency: inFirefox ? 1 : 2, timeout: 600_0
     await holds(ivan, () => document.title === "You are muted.");
   });
 
+  test("the ring has its own speaker, and the default replaces one that is gone", { skip: inFirefox }, async (t) => {
+    const [kim, leo] = await talking(t, "kim", "leo");
+    await click(leo, "Devices");
+    const [headset] = await leo.getByRole("combobox", { name: "Speaker" }).selectOption({ index: 1 });
+    const [loudspeaker] = await leo.getByRole("combobox", { name: "Ring on" }).selectOption({ index: 2 });
+    await inspect(leo, "connected", "Ring on", "ringer");
+    await playsOn(leo, headset!);
+
+    const outputs = await leo.evaluateHandle(() => {
+      const players: HTMLAudioElement[] = [];
+      const direct: BaseAudioContext[] = [];
+      window.Audio = new Proxy(Audio, { construct: () => players[players.push(document.createElement("audio")) - 1]! });
+      const connect = Reflect.get(AudioNode.prototype, "connect") as (to: AudioNode) => AudioNode;
+      Reflect.set(AudioBufferSourceNode.prototype, "connect", function (this: AudioNode, to: AudioNode) {
+        if (to === this.context.destination) direct.push(this.context);
+        return connect.call(this, to);
+      });
+      const context = new AudioContext();
+      const analyser = new AnalyserNode(context);
+      const samples = new Float32Array(analyser.fftSize);
+      const isLoud = async ({ srcObject }: HTMLAudioElement) => {
+        const source = context.createMediaStreamSource(srcObject as MediaStream);
+        source.connect(analyser);
+        await new Promise((resolve) => setTimeout(resolve, 300));
+        analyser.getFloatTimeDomainData(samples);
+        source.disconnect();
+        return samples.some((sample) => sample > 0.01);
+      };
+      return async () => {
+        const used: string[] = direct.flatMap(({ state }) => (state === "running" ? "default" : []));
+        for (const player of players) if (!player.paused && (await isLoud(player))) used.push(player.sinkId);
+        return used.join();
+      };
+    });
+    const toneIsOn = (speaker: string) =>
+      until(async () => (await outputs.evaluate((list) => list())) === speaker, `the tone is on "${speaker}"`);
+    const callAgain = async (from: Page, to: string) => {
+      await click(kim, "Hang up");
+      await reaches(leo, "ended");
+      await dial(from, to, false);
+    };
+    await callAgain(kim, "leo");
+    await toneIsOn(loudspeaker!);
+    await click(leo, "Accept");
+    await playsOn(leo, headset!);
+    await toneIsOn("");
+
+    await callAgain(leo, "kim");
+    await toneIsOn(headset!);
+    await click(kim, "Accept");
+    await leo.evaluate(() => localStorage.setItem("ringfleet:ringer", "unplugged"));
+    await callAgain(kim, "leo");
+    await toneIsOn("default");
+  });
+
   test("a silenced call can be answered, other tabs follow, and the next call rings", async (t) => {
     const [page, grace, heidi] = await Promise.all([
       open(t, "frank", { callWaiting: true }),

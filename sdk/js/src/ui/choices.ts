@@ -6,7 +6,13 @@
 
 import type { Call } from "../calls/call.js";
 
-export const deviceKinds = { microphone: "audioinput", speaker: "audiooutput", camera: "videoinput" } as const;
+/** The ringer plays the tone of an incoming call, and the speaker plays all other sound. */
+export const deviceKinds = {
+  microphone: "audioinput",
+  speaker: "audiooutput",
+  ringer: "audiooutput",
+  camera: "videoinput",
+} as const;
 export type DeviceKind = keyof typeof deviceKinds;
 type Setting = DeviceKind | "reminder";
 

@@ -1,5 +1,5 @@
 /**
- * The microphone, the speaker, the camera and the shared screen of one call.
+ * The microphone, the speakers, the camera and the shared screen of one call.
  *
  * @module
  */
@@ -55,7 +55,7 @@ export class Devices {
   ) {
     systemDevices()?.addEventListener?.("devicechange", this.onDeviceChange);
     if (!media?.enumerateDevices) return;
-    for (const kind of [...inputs, "speaker"] as const) this.chosen[kind] = savedSetting(kind);
+    for (const kind of [...inputs, "speaker", "ringer"] as const) this.chosen[kind] = savedSetting(kind);
   }
 
   get canShare(): boolean {
@@ -79,14 +79,15 @@ export class Devices {
 
   /** Returns the devices that the user can choose besides the default device. */
   list(kind: DeviceKind): MediaDeviceInfo[] {
-    if (kind === "speaker" && !("setSinkId" in HTMLMediaElement.prototype)) return [];
+    if (deviceKinds[kind] === "audiooutput" && !("setSinkId" in HTMLMediaElement.prototype)) return [];
     return this.present.filter((each) => each.kind === deviceKinds[kind] && !["", "default"].includes(each.deviceId));
   }
 
   /** Returns the id of the device that is in use, or that would be used. It is empty for the default device. */
   current(kind: DeviceKind): string {
     if (kind === "camera" && this.facingMode) return this.ifPresent(kind, this.tracks.camera?.getSettings().deviceId);
-    return this.ifPresent(kind, kind !== "speaker" && this.tracks[kind] ? this.opened[kind] : this.chosen[kind]);
+    const isInput = kind === "microphone" || kind === "camera";
+    return this.ifPresent(kind, isInput && this.tracks[kind] ? this.opened[kind] : this.chosen[kind]);
   }
 
   /** Opens the devices with one prompt. If that fails, it opens the device that works. It never rejects. */

@@ -6,6 +6,7 @@
 
 const microphone = "M9 6a3 3 0 0 1 6 0v5a3 3 0 0 1-6 0zM5.5 11a6.5 6.5 0 0 0 13 0M12 17.5V21";
 const camera = "M5 6h8q2.5 0 2.5 2.5v7Q15.5 18 13 18H5q-2.5 0-2.5-2.5v-7Q2.5 6 5 6zM15.5 10.5l6-3v9l-6-3";
+const bell = "M4.5 17.5Q6.5 15 6.5 10a5.5 6 0 0 1 11 0q0 5 2 7.5zM10 20.5q2 1.3 4 0";
 const slash = "M3.5 3l17 18";
 const handset = "M2 12Q12 4 22 12v2.5q0 1-1 .8l-3.5-.8q-.8-.2-.8-1v-2Q12 9.8 7.3 11.5v2q0 .8-.8 1L3 15.3q-1 .2-1-.8z";
 
@@ -24,7 +25,8 @@ const paths = {
   expand: "M4 9V4h5M15 4h5v5M20 15v5h-5M9 20H4v-5",
   shrink: "M4 9h5V4M15 4v5h5M20 15h-5v5M9 20v-5H4",
   sound: "M3 9.5h4L12 5v14l-5-4.5H3zM16 9q2 3 0 6M19 6q4 6 0 12",
-  bellOff: "M4.5 17.5Q6.5 15 6.5 10a5.5 6 0 0 1 11 0q0 5 2 7.5zM10 20.5q2 1.3 4 0" + slash,
+  bell,
+  bellOff: bell + slash,
   add: "M6 8a3.5 3.5 0 0 1 7 0 3.5 3.5 0 0 1-7 0M2.5 20c1-7 13-7 14 0M19 7v6M16 10h6",
   transfer: "M5 8a3.5 3.5 0 0 1 7 0 3.5 3.5 0 0 1-7 0M1.5 20c1-7 13-7 14 0M15.5 10H22M19 7l3 3-3 3",
   takeBack: "M9 4.5 4 9.5l5 5M4 9.5h11a5 5 0 0 1 0 10h-4",

@@ -1,5 +1,5 @@
 /**
- * The menu that chooses the microphone, the speaker and the camera, and has the switch for the mute reminder.
+ * The menu that chooses the microphone, the speakers and the camera, and has the switch for the mute reminder.
  *
  * @module
  */
@@ -13,9 +13,11 @@ import type { Line } from "./line.js";
 import { newMeter } from "./meter.js";
 import type { Translate } from "./texts.js";
 
+const icons = { microphone: "microphone", speaker: "sound", ringer: "bell", camera: "camera" } as const;
+
 function newRow(devices: Devices, kind: DeviceKind, ...more: Node[]) {
   const [name, select] = [h("span"), h("select", { id: kind })];
-  const label = h("label", { for: kind }, icon(kind === "speaker" ? "sound" : kind), name);
+  const label = h("label", { for: kind }, icon(icons[kind]), name);
   const element = h("div", { class: "row" }, label, ...more, select, icon("down"));
   let shown = "";
   select.addEventListener("change", () => {
@@ -43,7 +45,10 @@ function newRow(devices: Devices, kind: DeviceKind, ...more: Node[]) {
 export function newMenu(line: Line): Controls {
   const devices = line.devices!;
   const meter = newMeter(() => devices.tracks.microphone);
-  const rows = [newRow(devices, "microphone", meter), newRow(devices, "speaker"), newRow(devices, "camera")];
+  const rows = [
+    newRow(devices, "microphone", meter),
+    ...(["speaker", "ringer", "camera"] as const).map((kind) => newRow(devices, kind)),
+  ];
   const [reminder, reminderLabel] = [h("input", { type: "checkbox" }), h("span")];
   reminder.addEventListener("change", () => line.reminder.enable(reminder.checked));
   const leave = () => {

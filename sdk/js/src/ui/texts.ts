@@ -134,6 +134,7 @@ const deviceTexts = {
   devices: "Devices",
   microphone: "Microphone",
   speaker: "Speaker",
+  ringer: "Ring on",
   camera: "Camera",
   defaultDevice: "System default",
   level: "Microphone level",

@@ -43,30 +43,55 @@ function synthesize(pattern: Pattern) {
 
 export class Tone {
   private pattern: Pattern | undefined;
+  private speaker = "";
+  /** Present if the tone goes to a chosen speaker. Only Chromium lets a context itself choose one. */
+  private player: HTMLAudioElement | undefined;
   private context: AudioContext | undefined;
   private startedAt = 0;
 
   get blocked(): boolean {
-    return this.context?.state === "suspended" && performance.now() - this.startedAt > startMs;
+    const waits = this.context?.state === "suspended" || !!this.player?.paused;
+    return waits && performance.now() - this.startedAt > startMs;
   }
 
-  /** Repeats a pattern until the next call. Undefined is silence. */
-  play(pattern: Pattern | undefined): void {
-    if (pattern === this.pattern) return;
+  /** Repeats a pattern until the next call. Undefined is silence. An empty `speaker` is the default device. */
+  play(pattern: Pattern | undefined, speaker: string): void {
+    if (pattern === this.pattern && speaker === this.speaker) return;
     this.pattern = pattern;
+    this.speaker = speaker;
+    this.player?.pause();
+    this.player = undefined;
     this.context?.close().catch(() => undefined);
     this.context = undefined;
     if (!pattern || typeof AudioContext === "undefined") return;
     this.context = new AudioContext();
     this.startedAt = performance.now();
     const source = new AudioBufferSourceNode(this.context, { buffer: synthesize(pattern), loop: true });
-    source.connect(this.context.destination);
     source.start();
+    if (speaker) void this.sendTo(speaker, source, this.context);
+    else source.connect(this.context.destination);
   }
 
   /** Call it during a click. */
   unblock(): void {
     this.startedAt = performance.now();
     this.context?.resume().catch(() => undefined);
+    this.player?.play().catch(() => undefined);
+  }
+
+  /** The default device replaces a speaker that is gone or not allowed, because the user must not miss a ring. */
+  private async sendTo(speaker: string, source: AudioNode, context: AudioContext) {
+    const output = context.createMediaStreamDestination();
+    const player = Object.assign(new Audio(), { srcObject: output.stream });
+    try {
+      await player.setSinkId(speaker);
+    } catch {
+      if (context === this.context) source.connect(context.destination);
+      return;
+    }
+    if (context !== this.context) return;
+    source.connect(output);
+    this.player = player;
+    this.unblock();
   }
 }

@@ -8,6 +8,7 @@ import type { Call } from "../calls/call.js";
 import { isGroup } from "../calls/members.js";
 import { newAdder, newTransferForm } from "./adder.js";
 import { newAttention } from "./attention.js";
+import { savedSetting } from "./choices.js";
 import { newBanner, newCancelAdd, newControls } from "./controls.js";
 import type { Controls } from "./controls.js";
 import { h, newButton, setParagraphs, setText } from "./dom.js";
@@ -256,7 +257,9 @@ export function newView(host: HTMLElement & { pickUser?: UserPicker }, changed: 
 
   /** Returns the text for a screen reader. */
   const drawTone = (board: Switchboard | undefined, t: Translate) => {
-    tone.play(board && patternOf(board));
+    const pattern = board && patternOf(board);
+    // During a call the user listens to the call's speaker, so the other tones go there.
+    tone.play(pattern, pattern === "incoming" ? savedSetting("ringer") : (front?.devices?.current("speaker") ?? ""));
     return silencer.update(board, t);
   };
 
