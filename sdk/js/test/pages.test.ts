@@ -106,6 +106,10 @@ describe("pages", { concurrency: inFirefox ? 1 : 2, timeout: 600_000 }, () => {
       await click(bob, "Accept");
       for (const side of [alice, bob]) await plays(side); // this browser has no camera, so the pictures are generated
       assert.ok(await fits(page), `a call is wider than ${width}`);
+      await alice.getByRole("button", { name: "Transfer" }).waitFor();
+      const tools = alice.locator(".tools .face").filter({ visible: true });
+      const widths = await tools.evaluateAll((all) => all.map(({ clientWidth }) => clientWidth));
+      assert.equal(new Set(widths).size, 1, `the buttons beside the picture have the widths ${widths.join()}`);
       await hangUp(alice, bob);
 
       await click(bob, "Call alice");
