@@ -107,6 +107,9 @@ func (l *leg) roster(now Time) *invitation.Roster {
 				shown.LegID, shown.Leads = l.linkID(p, p.LegID), !l.before(p)
 			}
 		}
+		if m.Rings && shown.Profile.Name == "" {
+			shown.Profile.Name = l.ringingName(m.User)
+		}
 		shown.Cancelable = m.Rings && shown.State == invitation.MemberRinging && l.hasAdded(now, m.User)
 		if shown.State != 0 {
 			r.Members = append(r.Members, shown)

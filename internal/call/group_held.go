@@ -1,6 +1,7 @@
 package call
 
 import (
+	"cmp"
 	"slices"
 	"time"
 
@@ -25,6 +26,7 @@ type Ring struct {
 	Record string        // only the agent reads it
 	Short  string        // Record without the content
 	For    time.Duration // how long the members hold it; 0: it has ended
+	Name   string        // of the callee; empty until a connected device of the callee rings
 }
 
 // Reminder tells the owner of an invitation that a member waits for its callee.
@@ -40,6 +42,7 @@ type Reminder struct {
 type heldRing struct {
 	record    string
 	short     string
+	name      string
 	expiresAt Time
 	remindAt  Time
 	members   []invitation.User // as of the last renewal or reminder
@@ -54,8 +57,19 @@ func (l *leg) hold(now Time, g *guest, r Ring) {
 		l.link.viewDue = true // for its ticket
 	}
 	g.ring.record, g.ring.short = r.Record, r.Short
+	g.ring.name = cmp.Or(r.Name, g.ring.name)
 	g.ring.expiresAt = now.Add(r.For)
 	g.ring.remindAt, g.ring.members = now.Add(renewalOverdue), l.seatedUsers()
+}
+
+// ringingName returns the name of a user who rings for the call, or "" if no renewal has brought it.
+func (l *leg) ringingName(user invitation.User) string {
+	for _, g := range l.home.guests() {
+		if g.user == user && g.charter.ID == l.group.ID && g.ring.name != "" {
+			return g.ring.name
+		}
+	}
+	return ""
 }
 
 // endedRing is a ring that has ended early. The old ticket of another member could still resume it.

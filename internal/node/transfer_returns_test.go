@@ -231,3 +231,19 @@ func TestTheAPICannotAcceptARingIntoACall(t *testing.T) {
 		o.same("rings of the desk", len(o.desk.rings), 0)
 	})
 }
+
+func TestTheMembersLearnTheNameOfAUserWhoRings(t *testing.T) {
+	runOffice(t, "a transfer", nil, func(o *office) {
+		nurse := o.plugIn(0, client.Options{User: "u_8f3a2c", Device: "phone", Profile: invitation.Profile{Name: "Kim"}})
+		o.must(o.atDesk.Transfer(o.t.Context(), nurse.User(), client.CallOptions{}))
+		o.ringing(nurse)
+		o.wait(100 * time.Millisecond)
+		var names []string
+		for _, m := range o.atPatient.Members() {
+			if m.State == invitation.MemberRinging {
+				names = append(names, m.Profile.Name)
+			}
+		}
+		o.same("who rings", fmt.Sprint(names), "[Kim]")
+	})
+}

@@ -7729,8 +7729,10 @@ type DeviceCallsRequest struct {
 	// With a hang-up: a group call ends for all its members.
 	Everybody bool `protobuf:"varint,13,opt,name=everybody,proto3" json:"everybody,omitempty"`
 	// For ExpectGuest and ExpectGuestHere: the encoded AgentCall of the invitation, and the time until it expires.
-	Ring          []byte `protobuf:"bytes,14,opt,name=ring,proto3" json:"ring,omitempty"`
-	RingMs        uint32 `protobuf:"varint,15,opt,name=ring_ms,json=ringMs,proto3" json:"ring_ms,omitempty"`
+	Ring   []byte `protobuf:"bytes,14,opt,name=ring,proto3" json:"ring,omitempty"`
+	RingMs uint32 `protobuf:"varint,15,opt,name=ring_ms,json=ringMs,proto3" json:"ring_ms,omitempty"`
+	// With ring: the name of the user who rings. It is empty until a connected device of that user rings.
+	MemberName    string `protobuf:"bytes,16,opt,name=member_name,json=memberName,proto3" json:"member_name,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -7868,6 +7870,13 @@ func (x *DeviceCallsRequest) GetRingMs() uint32 {
 		return x.RingMs
 	}
 	return 0
+}
+
+func (x *DeviceCallsRequest) GetMemberName() string {
+	if x != nil {
+		return x.MemberName
+	}
+	return ""
 }
 
 // RingReminder is the request of the method RemindOfRing. The home of a call's member sends it to the node that should
@@ -10220,7 +10229,7 @@ const file_ringfleet_peer_v1_peer_proto_rawDesc = "" +
 	"\x0fPeerTextReceipt\x12\x16\n" +
 	"\x06stream\x18\x01 \x01(\rR\x06stream\x12\x10\n" +
 	"\x03seq\x18\x02 \x01(\rR\x03seq\x12\x18\n" +
-	"\aoffline\x18\x03 \x01(\bR\aoffline\"\x86\x04\n" +
+	"\aoffline\x18\x03 \x01(\bR\aoffline\"\xa7\x04\n" +
 	"\x12DeviceCallsRequest\x125\n" +
 	"\x06device\x18\x01 \x01(\v2\x1d.ringfleet.peer.v1.DeviceNameR\x06device\x12#\n" +
 	"\rinvitation_id\x18\x02 \x01(\fR\finvitationId\x12\x12\n" +
@@ -10239,7 +10248,9 @@ const file_ringfleet_peer_v1_peer_proto_rawDesc = "" +
 	"\x05adder\x18\f \x01(\v2\x18.ringfleet.peer.v1.AdderR\x05adder\x12\x1c\n" +
 	"\teverybody\x18\r \x01(\bR\teverybody\x12\x12\n" +
 	"\x04ring\x18\x0e \x01(\fR\x04ring\x12\x17\n" +
-	"\aring_ms\x18\x0f \x01(\rR\x06ringMs\"m\n" +
+	"\aring_ms\x18\x0f \x01(\rR\x06ringMs\x12\x1f\n" +
+	"\vmember_name\x18\x10 \x01(\tR\n" +
+	"memberName\"m\n" +
 	"\fRingReminder\x12\x12\n" +
 	"\x04ring\x18\x01 \x01(\fR\x04ring\x12\x17\n" +
 	"\aring_ms\x18\x02 \x01(\rR\x06ringMs\x12\x18\n" +
