@@ -241,6 +241,11 @@ button:focus-visible:not(.allow-sound) .face, .allow-sound:focus-visible {
   appearance: none; border: 1px solid color-mix(in srgb, var(--_text) 45%, var(--_background)); border-radius: .7em;
   background: var(--_background); color: inherit; font: inherit; text-overflow: ellipsis;
 }
+@container (max-height: 32em) {
+  .menu { gap: .5em; }
+  .row { row-gap: .2em; }
+  .row select { padding-block: .35em; }
+}
 .check { display: flex; align-items: center; gap: .6em; color: var(--_dim); font-size: .875em; cursor: pointer; }
 .check input { flex: none; width: 1.4em; height: 1.4em; margin: 0; accent-color: var(--_accent); font: inherit; }
 .meter {
