@@ -154,8 +154,13 @@ js-long-call: sdk/js/node_modules/.package-lock.json ## Let Chromium and Firefox
 	cd sdk/js && npm run build && npm run test:long-call
 
 .PHONY: js-sound
-js-sound: sdk/js/node_modules/.package-lock.json ## Check the quality warnings with speech in Chromium and Firefox (needs pulseaudio and espeak-ng; MINUTES=10)
+js-sound: sdk/js/node_modules/.package-lock.json ## Check the quality warnings with speech in Chromium and Firefox, and the sound of a shared tab (needs pulseaudio and espeak-ng; MINUTES=10)
 	cd sdk/js && npm run test:sound && TEST_BROWSER=firefox npm run test:sound -- microphone
+	cd sdk/js && npm run build && npm run test:shared-tab
+
+.PHONY: screen-search
+screen-search: sdk/js/node_modules/.package-lock.json ## Press random buttons in four pages, and compare each screen with the tones that it plays (SEED=1 SESSIONS=20 STEPS=80)
+	cd sdk/js && npm run build && SESSIONS=$${SESSIONS:-20} STEPS=$${STEPS:-80} npm run test:screen-search
 
 .PHONY: livekit-test
 livekit-test: sdk/js/node_modules/.package-lock.json ## Let three browsers talk through a real LiveKit server, and evict a removed user (builds that server once)
@@ -527,7 +532,7 @@ ci: ## Run everything that CI runs
 NIGHTLY := test platforms install-check deploy-test js-node22 js-load bench-smoke race explore-smoke sim stories fuzz cluster-test compat \
 	network-test rolling-test k8s-test helm-upgrades overload-smoke overload largest hold chaos-broken chaos swift-sanitize js-install \
 	dist-test js-firefox js-random js-long-call livekit-test media-test server-test swift kotlin conformance-mixed \
-	conformance-attach zones moves deliveries platform-search js-sound js-hidden-tab \
+	conformance-attach zones moves deliveries platform-search js-sound js-hidden-tab screen-search \
 	crowd-changes crowd-overload crowd-loss million million-history million-ringing million-rollout crowd-upgrade
 
 .PHONY: nightly

@@ -49,6 +49,8 @@ interface LaunchOptions {
   /** How long these devices take to open. */
   openMs?: number;
   autoplay?: boolean;
+  /** The title of the tab that `getDisplayMedia` really captures, with its sound. It does not work with `camera`. */
+  sharedTab?: string;
 }
 
 /** With these flags Chromium reaches this machine only. */
@@ -60,7 +62,7 @@ export const localOnly = [
 
 /** Starts the system's Chromium. */
 export async function launchChromium(options: LaunchOptions = {}): Promise<Browser> {
-  const { backForwardCache, camera, openMs, autoplay = true } = options;
+  const { backForwardCache, camera, openMs, autoplay = true, sharedTab } = options;
   const browser = await chromium.launch({
     executablePath: pathOf("chromium"),
     chromiumSandbox: false, // root cannot have it, nor can most containers
@@ -70,8 +72,13 @@ export async function launchChromium(options: LaunchOptions = {}): Promise<Brows
       `--autoplay-policy=${autoplay ? "no-user-gesture-required" : "document-user-activation-required"}`,
       "--disable-features=WebRtcHideLocalIpsWithMdns", // mDNS would send multicast packets
       ...(camera ? ["--use-fake-device-for-media-stream=fps=5", "--use-fake-ui-for-media-stream"] : []),
+      ...(sharedTab ? [`--auto-select-tab-capture-source-by-title=${sharedTab}`] : []),
     ],
-    ignoreDefaultArgs: backForwardCache ? ["--disable-back-forward-cache"] : [], // Playwright turns it off
+    // Playwright sets these flags. With the second, a captured tab delivers only zeros.
+    ignoreDefaultArgs: [
+      ...(backForwardCache ? ["--disable-back-forward-cache"] : []),
+      ...(sharedTab ? ["--mute-audio"] : []),
+    ],
     timeout: 120_000,
   });
   return withSlowDevices(browser, openMs);

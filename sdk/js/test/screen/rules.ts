@@ -1,0 +1,93 @@
+/** The rules of the search: a screen says what its person hears, and no button ends a call unless it says so. */
+
+import type { SeenCall, Sight } from "./seat.js";
+
+export interface Person {
+  name: string;
+  id: string;
+  deadMicrophone: boolean;
+  /** Whether the manual promises no warning about the dead microphone in the present call. */
+  mayGoUnnoticed: boolean;
+  /** The names that this person's screen has shown. */
+  knows: Set<string>;
+  sight: Sight;
+}
+
+export interface Step {
+  who: string;
+  label: string;
+  whom?: string;
+}
+
+export interface Fault {
+  rule: string;
+  text: string;
+}
+
+function* soundFaults(listener: Person, speaker: Person): Generator<Fault> {
+  const hears = listener.sight.hears.includes(speaker.name);
+  const isExcused = speaker.deadMicrophone && speaker.mayGoUnnoticed;
+  if (isExcused && !hears) return;
+  const claims = [
+    [listener, listener.sight.connected[speaker.name] === ""],
+    [speaker, listener.name in speaker.sight.connected && !speaker.sight.ownRemark],
+  ] as const;
+  const fact = `${listener.name} ${hears ? "hears" : "does not hear"} ${speaker.name}`;
+  const rule = speaker.deadMicrophone ? "dead microphone" : "sound";
+  for (const [{ name }, claim] of claims)
+    if (claim !== hears) yield { rule, text: `${fact}, but the screen of ${name} says otherwise` };
+}
+
+function* textFaults({ name, knows, sight }: Person, people: Person[]): Generator<Fault> {
+  const { state, texts, names, calls, hearsRing } = sight;
+  const ringsFor = (id: string) => calls.some(({ invited }) => invited.includes(id));
+  if (state === "own screen") return;
+  for (const other of people) {
+    // A device learns a name at the latest when that user's phone rings.
+    const couldName = (text: string) => knows.has(other.name) || text.includes("declined");
+    const text = texts.find((each) => each.includes(other.id) && couldName(each));
+    if (text) yield { rule: "names", text: `${name} reads "${text}"` };
+  }
+  const unnamed = people.find(
+    ({ id, sight: own }) => names.includes(id) && ringsFor(id) && own.calls.some(({ rings }) => rings),
+  );
+  if (unnamed) yield { rule: "names", text: `${name} reads the id of ${unnamed.name}, whose phone rings` };
+  const front = calls.find(({ isFront }) => isFront);
+  const isAlone = front?.state === "active" && !front.seated.length;
+  const isTransferred = isAlone && front.invited.length > 0 && !front.adds;
+  if (isTransferred && !texts.some((text) => /transfer/i.test(text)))
+    yield { rule: "transfer", text: `${name} is not told of the transfer` };
+  const rings = calls.some((call) => call.rings);
+  const waits = state === "calling" || isAlone;
+  if (hearsRing ? !rings && !waits : rings)
+    yield { rule: "ring", text: `${name} hears ${hearsRing ? "a" : "no"} ring tone` };
+}
+
+/** Returns what is wrong with the screens now. It may come right a moment later. */
+export const screenFaults = (people: Person[]): Fault[] =>
+  people.flatMap((person) => [
+    ...people.flatMap((speaker) => Array.from(soundFaults(person, speaker))),
+    ...textFaults(person, people),
+  ]);
+
+const endsFrontCall = /^(Hang up|Transfer now)/;
+const endsAnyCall = /^(End and|Connect with)/;
+
+/** Judges the calls that a step has ended. `before` has the calls of each person before the step. */
+export function endFaults({ who, label }: Step, before: Map<Person, SeenCall[]>): Fault[] {
+  const actor = Array.from(before.keys()).find(({ name }) => name === who)!;
+  const endedOf = (person: Person) =>
+    before.get(person)!.filter(({ key, rings }) => !rings && !person.sight.calls.some((call) => call.key === key));
+  const mayEnd = (person: Person, call: SeenCall) => {
+    if (person === actor && endsFrontCall.test(label)) return call.isFront;
+    if (person === actor) return endsAnyCall.test(label);
+    const isTalking = call.state === "active" && call.seated.length > 0;
+    if (!isTalking) return true; // a ring may be declined, or meet a busy user
+    return call.seated.includes(actor.id) && endedOf(actor).length > 0;
+  };
+  const faults = Array.from(before.keys()).flatMap((person) =>
+    endedOf(person).flatMap((call) => (mayEnd(person, call) ? [] : `"${label}" has ended a call of ${person.name}`)),
+  );
+  if (label.startsWith("End and") && !endedOf(actor).length) faults.push(`"${label}" has ended no call`);
+  return faults.map((text) => ({ rule: "ends", text }));
+}
