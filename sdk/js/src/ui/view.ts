@@ -50,10 +50,10 @@ const maxBanners = 3;
 const maxListed = 4;
 
 /** A user's id, or the id with the name that the element shows until the node has told it a name. */
-type Picked = string | { user: string; name?: string } | null | undefined;
+export type PickedUser = string | { user: string; name?: string } | null | undefined;
 
 /** Resolves to the user whom the person wants to add, or to nothing. `purpose` is "transfer" for a transfer. */
-export type UserPicker = (call: Call, purpose?: "transfer") => Picked | Promise<Picked>;
+export type UserPicker = (call: Call, purpose?: "transfer") => PickedUser | Promise<PickedUser>;
 
 /** Returns a sentence about each member of a group. The caller of a ringing call is named elsewhere. */
 function presenceOf({ call, names, rings, over }: Line, t: Translate) {
