@@ -91,16 +91,30 @@ async function play(callWaiting: string[], waitMs: number, next: (people: Person
 
 type Result = Awaited<ReturnType<typeof play>>;
 
-/** Leaves out ever smaller runs of steps, for as long as the same rule is broken. */
+/** Returns the step with which a shorter session goes on. A person who is in no call dials instead of asking first. */
+function adapt(step: Step | undefined, people: Person[]): Step | undefined {
+  const isIdle = people.some(({ name, sight }) => name === step?.who && !sight.calls.length);
+  return step?.label === "Ask first" && isIdle ? { ...step, label: "Call" } : step;
+}
+
+/** Leaves out each person, and then ever smaller runs of steps, for as long as the same fault appears. */
 async function shorten(callWaiting: string[], failure: Result): Promise<Result> {
   const deadline = Date.now() + setting("SHORTEN_S", 120) * 1_000;
+  const faultOf = ({ faults }: Result) => faults[0]?.text.replace(/u_\d+/g, ""); // an id has its session's number
+  const failsWith = async (steps: Step[]) => {
+    if (Date.now() > deadline) return false;
+    const result = await play(callWaiting, repeatMs, (people) => adapt(steps.shift(), people));
+    const isSame = faultOf(result) === faultOf(failure);
+    if (isSame) failure = result;
+    return isSame;
+  };
+  for (const name of new Set(failure.steps.map(({ who }) => who))) {
+    const others = failure.steps.filter(({ who, whom }) => who !== name && whom !== name);
+    if (!faultOf(failure)!.includes(name)) await failsWith(others);
+  }
   for (let size = failure.steps.length >> 1; size > 0; size >>= 1)
-    for (let at = 0; at + size < failure.steps.length && Date.now() < deadline;) {
-      const rest = failure.steps.filter((_, i) => i < at || i >= at + size);
-      const result = await play(callWaiting, repeatMs, () => rest.shift());
-      if (result.faults[0]?.rule === failure.faults[0]!.rule) failure = result;
-      else at += size;
-    }
+    for (let at = 0; at + size < failure.steps.length;)
+      if (!(await failsWith(failure.steps.filter((_, i) => i < at || i >= at + size)))) at += size;
   return failure;
 }
 
