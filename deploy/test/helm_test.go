@@ -166,6 +166,9 @@ var (
 		"PEER_CA_", "PEER_TLS_CA_", "ADMIN_TOKEN_", "ADMIN_TOKENS_", "TOKEN_PUBLIC_KEYS", "TOKEN_PUBLIC_KEYS_FILE")
 )
 
+// emptyRollingUpdate is only in the chart, where it lets Helm remove the field later. It would break an overlay's OnDelete.
+const emptyRollingUpdate = ".rollingUpdate: map[]"
+
 // TestChartMatchesManifests compares every field, for the base, for each component, and for all components together.
 func TestChartMatchesManifests(t *testing.T) {
 	cases := map[string][]string{"base": nil, "all": componentNames(t)}
@@ -177,7 +180,7 @@ func TestChartMatchesManifests(t *testing.T) {
 			surplus := map[string]int{}
 			for _, line := range fields(t, renderChart(t, "ringfleet", "", enable(components...)...)) {
 				if !onlyInChart.MatchString(line) {
-					surplus[line]++
+					surplus[strings.Replace(line, emptyRollingUpdate, ": map[]", 1)]++
 				}
 			}
 			for _, line := range fields(t, renderBase(t, components)) {

@@ -51,13 +51,17 @@ type Confirmations string
 // delimiters separate the confirmations. The quotes are those of [Argument], which a file of settings may keep.
 const delimiters = ", \t\r\n'\""
 
+// endsConfirmation matches the text before a confirmation. A space follows only a whole confirmation, which has a colon
+// or an equals sign. After another word it is a part of a cluster's name.
+var endsConfirmation = regexp.MustCompile(`(^|,|[:=][^\s,]*\s)[\s'"]*$`)
+
 // After returns the rest of each confirmation that begins with a prefix. The prefix may have delimiters, because it
 // has the name of a cluster.
 func (c Confirmations) After(prefix string) (rests []string) {
 	isDelimiter := func(r rune) bool { return strings.ContainsRune(delimiters, r) }
 	for i := range c {
 		rest, found := strings.CutPrefix(string(c[i:]), prefix)
-		if !found || (i > 0 && !isDelimiter(rune(c[i-1]))) {
+		if !found || !endsConfirmation.MatchString(string(c[:i])) {
 			continue
 		}
 		if end := strings.IndexFunc(rest, isDelimiter); end >= 0 {

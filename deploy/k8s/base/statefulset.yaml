@@ -10,9 +10,6 @@ spec:
   replicas: 3
   # Nodes can start in any order. Updates still replace one pod at a time; overlays/large replaces several.
   podManagementPolicy: Parallel
-  # An apply removes only a field that it has written before. So a later OnDelete can remove the defaults of this field.
-  updateStrategy:
-    rollingUpdate: {}
   minReadySeconds: 10 # gives the clients of the previous node time to reconnect elsewhere
   revisionHistoryLimit: 5
   selector:

@@ -8,17 +8,17 @@ import (
 	"strings"
 )
 
-// These patterns match the name of a column, as columnName returns it. The second pattern of each list is used only if
-// no column matches the first.
+// These patterns match the name of a column, as columnName returns it.
 var (
-	userNames = []*regexp.Regexp{
-		regexp.MustCompile(`^(users?|user ?id)$`),
-		regexp.MustCompile(`^((\w+ )?id|uid|uuid|sub|login|(user ?)?name|e ?mail( address)?|(phone|mobile)( ?number)?|msisdn)$`),
-	}
-	tokenNames = []*regexp.Regexp{
-		regexp.MustCompile(`^tokens?$`),
-		regexp.MustCompile(`^((\w+ |access|auth|id)?token|(\w+ )?(jwt|cookie)|session)$`),
-	}
+	exactUser = regexp.MustCompile(`^(users?|user ?id)$`)
+	clearUser = regexp.MustCompile(`^(user ?name|uid|id|login|sub)$`)
+	weakUser  = regexp.MustCompile(`^(name|e ?mail)$`)
+	// A user can have a name like these, so they count only in a line that also names a token.
+	otherUser = regexp.MustCompile(`^(\w+ id|uuid|e ?mail address|(phone|mobile)( ?number)?|msisdn)$`)
+
+	exactToken = regexp.MustCompile(`^tokens?$`)
+	clearToken = regexp.MustCompile(`^((access|auth|id) ?token|jwt|cookie|session)$`)
+	otherToken = regexp.MustCompile(`^(jwt|api|bearer|login|session) ?(token|jwt|cookie)$`)
 )
 
 var (
@@ -34,14 +34,31 @@ func columnName(cell string) string {
 	return strings.Join(strings.Fields(strings.ToLower(words)), " ")
 }
 
-func columnsNamed(cells []string, patterns []*regexp.Regexp) (columns []int) {
-	for _, pattern := range patterns {
-		for i, cell := range cells {
-			if pattern.MatchString(columnName(cell)) {
-				columns = append(columns, i)
-			}
+func columnsNamed(cells []string, name *regexp.Regexp) (columns []int) {
+	for i, cell := range cells {
+		if name.MatchString(columnName(cell)) {
+			columns = append(columns, i)
 		}
-		if len(columns) > 0 {
+	}
+	return columns
+}
+
+// userColumns returns the columns that may have the user. A name or an address does not win against another kind of id.
+func userColumns(cells []string, hasToken bool) []int {
+	if exact := columnsNamed(cells, exactUser); len(exact) > 0 {
+		return exact
+	}
+	columns := columnsNamed(cells, clearUser)
+	if len(columns) == 0 && hasToken {
+		columns = columnsNamed(cells, otherUser)
+	}
+	return append(columns, columnsNamed(cells, weakUser)...)
+}
+
+// tokenColumns returns the columns with the most usual name for a token.
+func tokenColumns(cells []string) (columns []int) {
+	for _, name := range []*regexp.Regexp{exactToken, clearToken, otherToken} {
+		if columns = columnsNamed(cells, name); len(columns) > 0 {
 			break
 		}
 	}
@@ -84,7 +101,8 @@ func (l layout) mayBeRow(line string) bool {
 func layoutOfHeader(line string, both bool) (layout, error) {
 	for _, separator := range separators + "| " {
 		cells := split(line, separator)
-		users, tokens := columnsNamed(cells, userNames), columnsNamed(cells, tokenNames)
+		tokens := tokenColumns(cells)
+		users := userColumns(cells, len(tokens) > 0)
 		namesBoth := len(users) > 0 && len(tokens) > 0
 		onlyLabels := !slices.ContainsFunc(cells, func(cell string) bool { return !label.MatchString(cell) })
 		namesOne := !both && onlyLabels && len(users)+len(tokens) > 0

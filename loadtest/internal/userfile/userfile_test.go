@@ -27,9 +27,14 @@ func TestForms(t *testing.T) {
 			"Users\nuser,token\nann,A\n007,B", "sep=;\nann;A\n007;B", "Users and tokens,\n\nuser,token\nann,A\nuser,token\n007,B",
 			"id\ttoken\tnote\tuser\n\tA\t\"two\nlines\"\tann\n2\tB\t\t007\n",
 		},
-		"Lee, Ann=a=1; b=2": {`"Lee, Ann","a=1; b=2"`, "user\ttoken\nLee, Ann\ta=1; b=2"},
-		"ann=A|phone=B":     {"ann,A\nphone,B"},
-		"ann=|Bo Li=":       {"ann\nBo Li", "User\nann\nBo Li"},
+		"Lee, Ann=a=1; b=2":             {`"Lee, Ann","a=1; b=2"`, "user\ttoken\nLee, Ann\ta=1; b=2"},
+		"mobile=|desktop=|phone=":       {"mobile\ndesktop\nphone"},
+		"test-id=|bob=":                 {"test-id\nbob"},
+		"user=user-token|ann=ann-token": {"user,token\nuser,user-token\nann,ann-token"},
+		"ann=ann-token|bob=bob-token":   {"ann,ann-token\nbob,bob-token"},
+		"mobile=secret|desktop=other":   {"mobile,secret\ndesktop,other"},
+		"ann=A|phone=B":                 {"ann,A\nphone,B"},
+		"ann=|Bo Li=":                   {"ann\nBo Li", "User\nann\nBo Li"},
 	} {
 		for _, text := range texts {
 			accounts, err := read(t, text)
@@ -77,9 +82,10 @@ func TestErrorsNameTheLineAndNoToken(t *testing.T) {
 func TestExports(t *testing.T) {
 	for header, want := range map[string]string{
 		"user,token": "", "token,user": "", "phone,token": "", "user,jwt_token": "", "User ID,Access Token,created_at": "",
+		"id,phone,token": "", "username,org_id,token": "", "user,access_token,refresh_token": "",
 		"customerId,apiToken": "", "user,email,token": "", "Phone Number,Session Cookie": "",
 		"user": "no tokens", "user,name": "no tokens", "email,created_at": "no tokens",
-		"customer_id,email,token": "ambiguous", "user,access_token,refresh_token": "ambiguous", "id,name": "ambiguous",
+		"customer_id,email,token": "ambiguous", "user,auth_token,id_token": "ambiguous", "id,name": "ambiguous",
 		"patient,token": `no column "user"`,
 	} {
 		for _, text := range exports(strings.Split(header, ",")) {

@@ -35,8 +35,14 @@ for (const arrivesEnabled of [true, false])
   });
 
 /** Returns a call whose connection sends the tracks, with its mute and camera-off applied. */
-function mutedCall(tracks: object[]) {
-  const call = { state: "active", muted: true, cameraOff: true, mute: (muted: boolean) => (call.muted = muted) };
+function mutedCall(tracks: object[], off = true) {
+  const call = {
+    state: "active",
+    muted: off,
+    cameraOff: off,
+    mute: (muted: boolean) => (call.muted = muted),
+    setCameraOff: (cameraOff: boolean) => (call.cameraOff = cameraOff),
+  };
   const connection = { signalingState: "stable", getSenders: () => tracks.map((track) => ({ track })) };
   const check = followInputs(call as never, () => [connection as never]);
   check();
@@ -54,6 +60,20 @@ test("kept tracks are enabled when the last call that has muted them has closed 
     check();
   }
   assert.deepEqual([music.enabled, ...tracks.map(({ enabled }) => enabled)], [false, true, true]);
+});
+
+test("the end of a muted call does not open its tracks in another call", () => {
+  const tracks = ["audio", "video"].map((kind) => ({ kind, enabled: true, getSettings: () => ({}) }));
+  const enabled = () => tracks.map((track) => track.enabled);
+  const [other, ending] = [mutedCall(tracks, false), mutedCall(tracks)];
+  ending.call.state = "ended";
+  ending.connection.signalingState = "closed";
+  ending.check();
+  other.check();
+  assert.deepEqual([other.call.muted, other.call.cameraOff, ...enabled()], [true, true, false, false]);
+  other.call.mute(false);
+  other.check();
+  assert.deepEqual(enabled(), [true, false]);
 });
 
 test("a screen is shared without sound if the app's options contradict the element's", async (t) => {

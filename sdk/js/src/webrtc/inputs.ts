@@ -10,8 +10,25 @@ import type { Sounds } from "./microphone.js";
 import { isReplacing } from "./senders.js";
 import { trackOf } from "./silence.js";
 
-/** The switches that keep each track disabled. A track that the app has disabled has none, and outlasts an unmute. */
-const switchesOf = new WeakMap<MediaStreamTrack, Set<object>>();
+/** The tracks that any call has disabled. A track that the app has disabled stays that way after an unmute. */
+const switched = new WeakSet<MediaStreamTrack>();
+
+/** The calls that have sent each track. Each has a function that says whether it still sends the track. */
+const sendersOf = new WeakMap<MediaStreamTrack, Map<Call, () => boolean>>();
+
+/** Makes the other calls that send a track turn it off, and returns whether there are any. */
+function handOver(track: MediaStreamTrack, ended: Call): boolean {
+  const senders = sendersOf.get(track);
+  senders?.delete(ended);
+  let found = false;
+  for (const [other, sends] of senders ?? []) {
+    if (isOver(other) || !sends()) continue;
+    found = true;
+    if (track.kind === "audio") other.mute(true);
+    else other.setCameraOff(true);
+  }
+  return found;
+}
 
 /**
  * Returns a switch, which keeps tracks disabled while it is off. If the app enables such a track itself, the
@@ -28,17 +45,15 @@ function trackSwitch(turnOn: () => void) {
   const enableAll = () => {
     for (const track of disabled) {
       track.enabled = true;
-      switchesOf.delete(track);
+      switched.delete(track);
     }
     disabled.clear();
   };
 
-  /** A track stays disabled if another call is muted, because that call would take it for the app's unmute. */
-  const release = () => {
+  /** A track stays disabled if another call sends it, because only the user may let that call hear or see. */
+  const release = (ended: Call) => {
     for (const track of disabled) {
-      const switches = switchesOf.get(track);
-      switches?.delete(disabled);
-      if (switches?.size) disabled.delete(track);
+      if (handOver(track, ended)) disabled.delete(track);
     }
     enableAll();
   };
@@ -47,9 +62,9 @@ function trackSwitch(turnOn: () => void) {
     const oneWasReplaced = settled.some((track) => disabled.has(track) && !tracks.includes(track));
     for (const track of tracks) {
       const isReplacement = oneWasReplaced && !settled.includes(track);
-      if (!track.enabled && !switchesOf.has(track) && !isReplacement) continue;
+      if (!track.enabled && !switched.has(track) && !isReplacement) continue;
       track.enabled = false;
-      switchesOf.set(track, (switchesOf.get(track) ?? new Set<object>()).add(disabled));
+      switched.add(track);
       disabled.add(track);
     }
   };
@@ -116,14 +131,22 @@ export function followInputs(call: Call, connections: () => RTCPeerConnection[])
       });
   };
 
+  const noteSender = (track: MediaStreamTrack) => {
+    const senders = sendersOf.get(track) ?? new Map<Call, () => boolean>();
+    for (const other of senders.keys()) if (isOver(other)) senders.delete(other);
+    const sends = () => connections().some((each) => each.getSenders().some((sender) => trackOf(sender) === track));
+    sendersOf.set(track, senders.set(call, sends));
+  };
+
   return (changing = false) => {
     const open = connections().filter(({ signalingState }) => signalingState !== "closed");
     if (isOver(call) && !open.length) {
-      microphoneSwitch.release();
-      cameraSwitch.release();
+      microphoneSwitch.release(call);
+      cameraSwitch.release(call);
       return;
     }
     const sent = open.map((connection) => connection.getSenders().flatMap((sender) => trackOf(sender) ?? []));
+    sent.flat().forEach(noteSender);
     const audio = sent.flat().filter(({ kind }) => kind === "audio");
     changing ||= open.some((connection) => connection.getSenders().some(isReplacing));
     microphoneSwitch.apply(call.muted, audio, changing);
