@@ -334,7 +334,7 @@ deliveries: ## Deliver events to a receiver with faults in 500 random plans (min
 
 .PHONY: platform-search
 platform-search: ## Play 300 random days of the example platform (minutes); PLATFORMFLAGS='-search.from N -search.count 1'
-	go test -count=1 -timeout 1h ./examples/platform -run '^TestSearch$$' -search.count 300 $(PLATFORMFLAGS)
+	go test -count=1 -timeout 1h ./examples/platform -run '^TestSearch$$' -search.faults -search.count 300 $(PLATFORMFLAGS)
 
 # GOGC=200 is the default of the node's command.
 .PHONY: million

@@ -251,6 +251,8 @@ func TestAQueueForPlacesAllowsNoCall(t *testing.T) {
 		if _, err := o.user().Call(ctx, "nobody", client.CallOptions{}); err == nil {
 			t.Error("the call rings")
 		}
+		o.KillAll()
+		pass(10 * time.Second) // for the last question
 	})
 }
 

@@ -79,6 +79,11 @@ func (b *browser) keep(c *client.Call) {
 	defer b.mu.Unlock()
 	if !slices.Contains(b.calls, c) { // a join or a crossing call can return a call that the browser has
 		b.calls = append(b.calls, c)
+		b.w.running.Go(func() {
+			if end, err := c.Ended(b.w.ctx()); err == nil && end.Reason != invitation.CallNotAccepted {
+				b.w.note("%s sees the end of %s: %+v", b.name, idOf(c), end)
+			}
+		})
 	}
 }
 

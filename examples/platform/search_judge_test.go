@@ -53,21 +53,39 @@ func (w *world) judgeSessions() {
 	}
 }
 
-// judgeEnds checks that only a user's own step has ended an answered call.
+// judgeEnds checks that no call was lost while another of its members wanted to go on. A member's hang-up can be lost
+// with a node, and the others then see the end as lost, too.
 func (w *world) judgeEnds() {
-	abandoned := map[invitation.ID]bool{} // by a browser that has signed out
-	for _, b := range w.browsers {
-		for _, c := range b.allCalls() {
-			abandoned[idOf(c)] = abandoned[idOf(c)] || b.signedOut
-		}
-	}
 	for _, l := range w.legs(client.CallEnded) {
 		end, _ := l.Ended(w.ctx())
-		unwanted := end.Reason == invitation.CallLost || end.Reason == invitation.CallLoggedOut
-		if unwanted && !abandoned[idOf(l.Call)] {
-			w.t.Errorf("ends: the call %s of %s has ended with %+v", idOf(l.Call), l.in.name, end)
+		if end.Reason != invitation.CallLost && end.Reason != invitation.CallLoggedOut {
+			continue
+		}
+		for _, b := range w.signedIn() {
+			for _, c := range b.allCalls() {
+				if c != l.Call && idOf(c) == idOf(l.Call) && w.wantsToTalk(c) && !w.hasSignedOut(idOf(c)) {
+					w.t.Errorf("ends: the call %s of %s has ended with %+v", idOf(c), l.in.name, end)
+					w.noteLegs(idOf(c))
+				}
+			}
 		}
 	}
+}
+
+// wantsToTalk reports whether a call goes on, or has ended without any user's step.
+func (w *world) wantsToTalk(c *client.Call) bool {
+	if c.State() != client.CallEnded {
+		return c.State() == client.CallActive
+	}
+	end, _ := c.Ended(w.ctx())
+	return end.Reason == invitation.CallLost || end.Reason == invitation.CallLoggedOut
+}
+
+// hasSignedOut reports whether a browser that had a call has signed out.
+func (w *world) hasSignedOut(id invitation.ID) bool {
+	return slices.ContainsFunc(w.browsers, func(b *browser) bool {
+		return b.signedOut && slices.ContainsFunc(b.allCalls(), func(c *client.Call) bool { return idOf(c) == id })
+	})
 }
 
 // judgeTalk lets each user in a call send a text, and checks who receives it.

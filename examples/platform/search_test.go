@@ -29,7 +29,8 @@ import (
 
 var (
 	firstSeed = flag.Int("search.from", 1, "the first seed of TestSearch")
-	seeds     = flag.Int("search.count", 6, "the number of seeds of TestSearch")
+	seeds     = flag.Int("search.count", 3, "the number of seeds of TestSearch")
+	faults    = flag.Bool("search.faults", false, "let TestSearch replace processes, and lose messages")
 )
 
 var (
@@ -55,6 +56,7 @@ type world struct {
 	running    sync.WaitGroup
 	stormUntil atomic.Int64
 	browsers   []*browser
+	noting     sync.Mutex // guards steps
 	steps      []string
 	probes     int
 }
@@ -106,10 +108,16 @@ func (w *world) wait(d time.Duration) bool {
 }
 
 func (w *world) note(format string, args ...any) {
+	w.noting.Lock()
+	defer w.noting.Unlock()
 	w.steps = append(w.steps, time.Now().Format("15:04:05.000 ")+fmt.Sprintf(format, args...))
 }
 
 func pick[T any](w *world, list []T) T { return list[w.rand.IntN(len(list))] }
+
+// calmTime is the time after a round. It has the call grace, after which a member whose hang-up was lost with a node has
+// left, and the time in which devices return and the nodes notice a loss.
+const calmTime = invitation.DefaultCallGrace + 30*time.Second
 
 func (w *world) play() {
 	for _, brand := range brands {
@@ -122,7 +130,7 @@ func (w *world) play() {
 	w.wait(15 * time.Second)
 	for range 6 {
 		w.round()
-		w.wait(45 * time.Second) // all devices return, and an outage does not add to the next round's
+		w.wait(calmTime)
 		w.judge()
 	}
 	w.judgeIdleBrands()
@@ -130,14 +138,14 @@ func (w *world) play() {
 
 // round plays some seconds of the users' steps, with at most one fault of a process.
 func (w *world) round() {
-	if w.rand.IntN(2) == 0 {
+	if w.rand.IntN(2) == 0 && *faults {
 		w.note("a storm begins")
 		w.stormUntil.Store(time.Now().Add(15 * time.Second).UnixNano())
 	}
 	const steps = 20
 	faultAt := w.rand.IntN(2 * steps)
 	for step := range steps {
-		if step == faultAt {
+		if step == faultAt && *faults {
 			w.replaceProcess()
 		}
 		w.step()
@@ -256,7 +264,7 @@ func (w *world) stepInCall(l leg) {
 		w.running.Go(func() { _, _ = l.Add(w.ctx(), user, client.CallOptions{}) })
 	case 1:
 		w.note("%s transfers %s to %s", l.in.name, l.ID(), user)
-		w.running.Go(func() { _ = l.Transfer(w.ctx(), user, options) })
+		w.running.Go(func() { w.note("the transfer of %s by %s: %v", l.ID(), l.in.name, l.Transfer(w.ctx(), user, options)) })
 	default:
 		w.note("%s hangs up %s", l.in.name, l.ID())
 		l.HangUp("")
