@@ -2,8 +2,10 @@ package visibility
 
 import (
 	"context"
+	"flag"
 	"fmt"
 	"hash/crc32"
+	"math"
 	"math/rand/v2"
 	"slices"
 	"sync"
@@ -36,23 +38,97 @@ func cached(share float64) func(*rand.Rand) float64 {
 	}
 }
 
+// A model runs windows against one back end. It has no goroutines, so a seed always gives the same result.
+type model struct {
+	rand   *rand.Rand
+	shape  func(*rand.Rand) float64
+	mean   time.Duration // of the back end's work for one question
+	freeAt []time.Time   // of each worker
+	busy   time.Duration // the sum of all work
+	now    time.Time
+	nodes  []*modelNode
+}
+
+type modelNode struct {
+	window
+	waiting, answered int
+	running           []modelQuestion
+}
+
+type modelQuestion struct {
+	*measurement
+	end time.Time
+}
+
+var seeds = flag.Int("seeds", 3, "the number of random back ends of each shape")
+
 // forRandomBackEnds runs a test for several seeds of each shape. The back end has no workers yet.
-func forRandomBackEnds(t *testing.T, test func(t *testing.T, r *rand.Rand, b *backEnd, mean *atomic.Int64)) {
+func forRandomBackEnds(t *testing.T, test func(*testing.T, *model)) {
 	t.Helper()
 	for name, shape := range shapes {
-		for seed := range uint64(3) {
+		for seed := range uint64(*seeds) {
 			t.Run(fmt.Sprint(name, ",seed=", seed), func(t *testing.T) {
-				synctest.Test(t, func(t *testing.T) {
-					r := rand.New(rand.NewPCG(seed, uint64(crc32.ChecksumIEEE([]byte(name)))))
-					var mean atomic.Int64
-					mean.Store(int64(between(r, 20, 300)) * int64(time.Millisecond))
-					costs := rand.New(rand.NewPCG(r.Uint64(), 0))
-					cost := func() time.Duration { return time.Duration(shape(costs) * float64(mean.Load())) }
-					test(t, r, &backEnd{cost: cost}, &mean)
-				})
+				r := rand.New(rand.NewPCG(seed, uint64(crc32.ChecksumIEEE([]byte(name)))))
+				test(t, &model{rand: r, shape: shape, mean: millisBetween(r, 20, 300), now: time.Unix(1, 0)})
 			})
 		}
 	}
+}
+
+func (m *model) addNode() *modelNode {
+	m.nodes = append(m.nodes, &modelNode{window: window{patience: time.Second, size: initialWindow}})
+	return m.nodes[len(m.nodes)-1]
+}
+
+// run lets time pass, in which the nodes ask their waiting questions.
+func (m *model) run(d time.Duration) {
+	for end := m.now.Add(d); m.now.Before(end); {
+		next := end
+		for _, n := range m.nodes {
+			m.step(n)
+			if n.resumeAt.After(m.now) && n.resumeAt.Before(next) {
+				next = n.resumeAt
+			}
+			for _, q := range n.running {
+				if q.end.Before(next) {
+					next = q.end
+				}
+			}
+		}
+		m.now = next
+	}
+}
+
+// step does what Checker.ask and Checker.dispatch do with a window.
+func (m *model) step(n *modelNode) {
+	n.running = slices.DeleteFunc(n.running, func(q modelQuestion) bool {
+		if q.end.After(m.now) {
+			return false
+		}
+		n.finish(m.now, q.measurement, q.end.Sub(q.start), false)
+		n.answered++
+		return true
+	})
+	for ; n.waiting > 0 && !n.resumeAt.After(m.now); n.waiting-- {
+		if len(n.running) >= n.slots() {
+			n.round.full = true
+			return
+		}
+		work := time.Duration(m.shape(m.rand) * float64(m.mean))
+		end := m.now.Add(m.queue() + work)
+		m.freeAt[slices.Index(m.freeAt, slices.MinFunc(m.freeAt, time.Time.Compare))] = end
+		m.busy += work
+		n.running = append(n.running, modelQuestion{n.begin(m.now), end})
+	}
+}
+
+// queue returns how long a question would wait for a worker.
+func (m *model) queue() time.Duration {
+	return max(slices.MinFunc(m.freeAt, time.Time.Compare).Sub(m.now), 0)
+}
+
+func millisBetween(r *rand.Rand, low, high int) time.Duration {
+	return time.Duration(between(r, low, high)) * time.Millisecond
 }
 
 func between(r *rand.Rand, low, high int) int { return low + r.IntN(high-low+1) }
@@ -84,62 +160,48 @@ func poll(ctx context.Context, c *Checker, duration time.Duration) (known [10]fl
 // TestSpareCapacityAnswersNearlyEverything: the latency varies, but no question waits for a worker. Later the back end
 // changes its speed for good.
 func TestSpareCapacityAnswersNearlyEverything(t *testing.T) {
-	forRandomBackEnds(t, func(t *testing.T, r *rand.Rand, b *backEnd, mean *atomic.Int64) {
-		b.freeAt = make([]time.Time, between(r, 64, 128))
-		c := newChecker(t, b.ask)
-		expect := func(settle time.Duration) {
-			poll(t.Context(), c, settle)
-			var share float64
-			known := poll(t.Context(), c, time.Minute)
-			for _, ofApp := range known {
-				share += ofApp / float64(len(known))
+	forRandomBackEnds(t, func(t *testing.T, m *model) {
+		m.freeAt = make([]time.Time, between(m.rand, 64, 128))
+		n := m.addNode()
+		// Ten apps ask about 20 contacts every 5 s. A question that has waited for that long is given up.
+		poll := func(d time.Duration) (share float64) {
+			n.answered = 0
+			queries := int(d / (500 * time.Millisecond))
+			for range queries {
+				n.waiting = min(n.waiting+20, 200)
+				m.run(500 * time.Millisecond)
 			}
-			t.Logf("mean latency %v: %.2f of the answers", time.Duration(mean.Load()), share)
-			if share < 0.9 {
-				t.Errorf("want 0.9 of the answers after %v", settle)
-			}
+			return float64(n.answered) / float64(20*queries)
 		}
-		expect(15 * time.Second)
-		mean.Store(int64(between(r, 250, 330)) * int64(time.Millisecond))
-		expect(3 * time.Minute)
+		for _, settle := range []time.Duration{15 * time.Second, 3 * time.Minute} {
+			poll(settle)
+			if share := poll(time.Minute); share < 0.9 {
+				t.Errorf("mean latency %v: %.2f of the answers after %v, want 0.9", m.mean, share, settle)
+			}
+			m.mean = millisBetween(m.rand, 250, 330)
+		}
 	})
 }
 
-// TestSaturationKeepsTheQueueShort: the users of a few nodes ask far more than the back end can answer. The test
-// measures how long a call's question would wait for a worker.
 func TestSaturationKeepsTheQueueShort(t *testing.T) {
-	forRandomBackEnds(t, func(t *testing.T, r *rand.Rand, b *backEnd, mean *atomic.Int64) {
-		const duration = 2 * time.Minute
-		nodes, workers := between(r, 1, 5), between(r, 6, 16)
-		b.freeAt = make([]time.Time, workers)
-		ctx, cancel := context.WithTimeout(t.Context(), duration)
-		defer cancel()
-		for range nodes {
-			c := newChecker(t, b.ask)
-			for _, user := range contacts(4) {
-				go func() {
-					for list := contacts(50); ctx.Err() == nil; {
-						check(ctx, c, user, list)
-					}
-				}()
-			}
-			time.Sleep(1003 * time.Millisecond)
+	forRandomBackEnds(t, func(t *testing.T, m *model) {
+		start := m.now
+		m.freeAt = make([]time.Time, between(m.rand, 6, 16))
+		for range between(m.rand, 1, 5) {
+			m.addNode().waiting = math.MaxInt
+			m.run(time.Second)
 		}
-		var waits []time.Duration
-		for sleep(ctx, 100*time.Millisecond) == nil {
-			b.mu.Lock()
-			waits = append(waits, max(time.Until(slices.MinFunc(b.freeAt, time.Time.Compare)), 0))
-			b.mu.Unlock()
+		waits := make([]time.Duration, 1_200)
+		for i := range waits {
+			m.run(100 * time.Millisecond)
+			waits[i] = m.queue()
 		}
 		slices.Sort(waits)
 		median, high := waits[len(waits)/2], waits[len(waits)*9/10]
-		b.mu.Lock()
-		defer b.mu.Unlock()
-		used := float64(b.busy) / float64(duration) / float64(workers)
-		t.Logf("%d nodes, %d workers of %v: median wait %v, 90th percentile %v, workers used %.2f",
-			nodes, workers, time.Duration(mean.Load()), median, high, used)
+		used := float64(m.busy) / float64(m.now.Sub(start)) / float64(len(m.freeAt))
 		if median > 450*time.Millisecond || high > 900*time.Millisecond || used < 0.5 {
-			t.Error("want waits of at most 450 ms and 900 ms, and a use of 0.5")
+			t.Errorf("%d nodes, %d workers of %v: median wait %v, 90th percentile %v, workers used %.2f; "+
+				"want at most 450 ms and 900 ms, and 0.5", len(m.nodes), len(m.freeAt), m.mean, median, high, used)
 		}
 	})
 }
