@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"math/rand/v2"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -49,86 +48,18 @@ func sleep(ctx context.Context, d time.Duration) error {
 
 // backEnd has workers that take the requests in order, and that also work on abandoned requests.
 type backEnd struct {
-	mu      sync.Mutex
-	freeAt  []time.Time // for each worker
-	cost    func() time.Duration
-	busy    time.Duration // of all workers
-	longest time.Duration // the longest wait for a worker
+	mu     sync.Mutex
+	freeAt []time.Time // for each worker
+	cost   time.Duration
 }
 
 func (b *backEnd) ask(ctx context.Context, _ invitation.User, others []invitation.User) (invitation.Visibility, error) {
 	b.mu.Lock()
 	worker := slices.Index(b.freeAt, slices.MinFunc(b.freeAt, time.Time.Compare))
-	wait, cost := max(time.Until(b.freeAt[worker]), 0), b.cost()
-	b.freeAt[worker] = time.Now().Add(wait + cost)
-	b.busy += cost
-	b.longest = max(b.longest, wait)
+	wait := max(time.Until(b.freeAt[worker]), 0) + b.cost
+	b.freeAt[worker] = time.Now().Add(wait)
 	b.mu.Unlock()
-	return invitation.Visibility{Allowed: others}, sleep(ctx, wait+cost)
-}
-
-// TestSharedBackEnd: nodes start one after the other, and their users ask far more than the back end can answer. For
-// ten minutes its queue stays short, its workers are used, and each node gets a share.
-func TestSharedBackEnd(t *testing.T) {
-	const ms = time.Millisecond
-	steady := func(d time.Duration) func(time.Duration) time.Duration {
-		return func(time.Duration) time.Duration { return d }
-	}
-	for name, c := range map[string]struct {
-		nodes, workers int
-		cost           func(elapsed time.Duration) time.Duration
-	}{
-		"one node":    {1, 4, steady(50 * ms)},
-		"three nodes": {3, 4, steady(50 * ms)},
-		"30 nodes":    {30, 4, steady(50 * ms)},
-		"one worker":  {3, 1, steady(50 * ms)},
-		"slow":        {3, 32, steady(400 * ms)},
-		"uneven": {3, 8, func(time.Duration) time.Duration {
-			return 5*ms + rand.N(100*ms)
-		}},
-		"becomes slower": {3, 16, func(elapsed time.Duration) time.Duration {
-			return 100*ms + min(elapsed/1000, 200*ms)
-		}},
-	} {
-		t.Run(name, func(t *testing.T) {
-			synctest.Test(t, func(t *testing.T) {
-				const duration = 10 * time.Minute
-				start := time.Now()
-				ctx, cancel := context.WithTimeout(t.Context(), duration)
-				defer cancel()
-				b := &backEnd{
-					freeAt: make([]time.Time, c.workers), cost: func() time.Duration { return c.cost(time.Since(start)) },
-				}
-				answers := make([]atomic.Int64, c.nodes)
-				var users sync.WaitGroup
-				for node := range c.nodes {
-					checker := newChecker(t, b.ask)
-					for user := range 4 {
-						users.Go(func() {
-							for list := contacts(50); ctx.Err() == nil; {
-								answers[node].Add(int64(len(check(ctx, checker, invitation.User(fmt.Sprint(user)), list))))
-							}
-						})
-					}
-					time.Sleep(1003 * ms)
-				}
-				users.Wait()
-				b.mu.Lock()
-				defer b.mu.Unlock()
-				var total, least int64 = 0, answers[0].Load()
-				for i := range answers {
-					total += answers[i].Load()
-					least = min(least, answers[i].Load())
-				}
-				used := float64(b.busy) / float64(duration) / float64(c.workers)
-				share := float64(least) / float64(total) * float64(c.nodes)
-				t.Logf(name+" longest wait %v, workers used %.2f, smallest share of a node %.2f", b.longest, used, share)
-				if b.longest > 900*ms || used < 0.6 || share < 0.1 {
-					t.Error("want a wait of at most 900 ms, a use of 0.6, and a tenth of an even share")
-				}
-			})
-		})
-	}
+	return invitation.Visibility{Allowed: others}, sleep(ctx, wait)
 }
 
 // TestALateAnswerFillsTheCache: the question outlives its query, and no later query repeats it.
@@ -175,7 +106,7 @@ func TestAFailureIsNotAnAnswer(t *testing.T) {
 func TestOneUserDoesNotStarveAnother(t *testing.T) {
 	for _, hangs := range []bool{false, true} {
 		synctest.Test(t, func(t *testing.T) {
-			b := &backEnd{freeAt: make([]time.Time, 4), cost: func() time.Duration { return 50 * time.Millisecond }}
+			b := &backEnd{freeAt: make([]time.Time, 4), cost: 50 * time.Millisecond}
 			c := newChecker(t, func(
 				ctx context.Context, u invitation.User, all []invitation.User,
 			) (invitation.Visibility, error) {

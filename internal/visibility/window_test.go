@@ -40,13 +40,14 @@ func cached(share float64) func(*rand.Rand) float64 {
 
 // A model runs windows against one back end. It has no goroutines, so a seed always gives the same result.
 type model struct {
-	rand   *rand.Rand
-	shape  func(*rand.Rand) float64
-	mean   time.Duration // of the back end's work for one question
-	freeAt []time.Time   // of each worker
-	busy   time.Duration // the sum of all work
-	now    time.Time
-	nodes  []*modelNode
+	rand    *rand.Rand
+	shape   func(*rand.Rand) float64
+	mean    time.Duration // of the back end's work for one question
+	freeAt  []time.Time   // of each worker
+	busy    time.Duration // the sum of all work
+	longest time.Duration // the longest wait for a worker
+	now     time.Time
+	nodes   []*modelNode
 }
 
 type modelNode struct {
@@ -118,6 +119,7 @@ func (m *model) step(n *modelNode) {
 		end := m.now.Add(m.queue() + work)
 		m.freeAt[slices.Index(m.freeAt, slices.MinFunc(m.freeAt, time.Time.Compare))] = end
 		m.busy += work
+		m.longest = max(m.longest, end.Sub(m.now)-work)
 		n.running = append(n.running, modelQuestion{n.begin(m.now), end})
 	}
 }
@@ -181,6 +183,51 @@ func TestSpareCapacityAnswersNearlyEverything(t *testing.T) {
 			m.mean = millisBetween(m.rand, 250, 330)
 		}
 	})
+}
+
+// TestSharedBackEnd: nodes start one after the other, and their users ask far more than the back end can answer. For
+// ten minutes its queue stays short, its workers are used, and each node gets a share.
+func TestSharedBackEnd(t *testing.T) {
+	const ms = time.Millisecond
+	for name, c := range map[string]struct {
+		nodes, workers int
+		shape          string
+		first, last    time.Duration // the mean work for a question
+	}{
+		"one node":       {1, 4, "steady", 50 * ms, 50 * ms},
+		"three nodes":    {3, 4, "steady", 50 * ms, 50 * ms},
+		"30 nodes":       {30, 4, "steady", 50 * ms, 50 * ms},
+		"one worker":     {3, 1, "steady", 50 * ms, 50 * ms},
+		"slow":           {3, 32, "steady", 400 * ms, 400 * ms},
+		"uneven":         {3, 8, "uniform", 55 * ms, 55 * ms},
+		"becomes slower": {3, 16, "steady", 100 * ms, 300 * ms},
+	} {
+		t.Run(name, func(t *testing.T) {
+			const seconds = 600
+			m := &model{
+				rand: rand.New(rand.NewPCG(1, 0)), shape: shapes[c.shape], freeAt: make([]time.Time, c.workers),
+				now: time.Unix(1, 0),
+			}
+			for second := range seconds {
+				if second < c.nodes {
+					m.addNode().waiting = math.MaxInt
+				}
+				m.mean = min(c.first+time.Duration(second)*ms, c.last)
+				m.run(1003 * ms)
+			}
+			total, least := 0, math.MaxInt
+			for _, n := range m.nodes {
+				total += n.answered
+				least = min(least, n.answered)
+			}
+			used := m.busy.Seconds() / seconds / float64(c.workers)
+			share := float64(least) / float64(total) * float64(c.nodes)
+			t.Logf("longest wait %v, workers used %.2f, smallest share of a node %.2f", m.longest, used, share)
+			if m.longest > 900*ms || used < 0.6 || share < 0.1 {
+				t.Error("want a wait of at most 900 ms, a use of 0.6, and a tenth of an even share")
+			}
+		})
+	}
 }
 
 func TestSaturationKeepsTheQueueShort(t *testing.T) {
