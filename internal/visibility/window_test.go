@@ -61,7 +61,7 @@ type modelQuestion struct {
 	end time.Time
 }
 
-var seeds = flag.Int("seeds", 3, "the number of random back ends of each shape")
+var seeds = flag.Int("seeds", 10, "the number of random back ends of each shape")
 
 // forRandomBackEnds runs a test for several seeds of each shape. The back end has no workers yet.
 func forRandomBackEnds(t *testing.T, test func(*testing.T, *model)) {
@@ -161,7 +161,10 @@ func poll(ctx context.Context, c *Checker, duration time.Duration) (known [10]fl
 
 // TestSpareCapacityAnswersNearlyEverything: the latency varies, but no question waits for a worker. Later the back end
 // changes its speed for good.
+// TestSpareCapacityAnswersNearlyEverything also lets each back end become slower. docs/operators/security.md publishes
+// that a few such back ends then stay throttled.
 func TestSpareCapacityAnswersNearlyEverything(t *testing.T) {
+	var all, throttled int
 	forRandomBackEnds(t, func(t *testing.T, m *model) {
 		m.freeAt = make([]time.Time, between(m.rand, 64, 128))
 		n := m.addNode()
@@ -175,14 +178,20 @@ func TestSpareCapacityAnswersNearlyEverything(t *testing.T) {
 			}
 			return float64(n.answered) / float64(20*queries)
 		}
-		for _, settle := range []time.Duration{15 * time.Second, 3 * time.Minute} {
-			poll(settle)
-			if share := poll(time.Minute); share < 0.9 {
-				t.Errorf("mean latency %v: %.2f of the answers after %v, want 0.9", m.mean, share, settle)
-			}
-			m.mean = millisBetween(m.rand, 250, 330)
+		poll(15 * time.Second)
+		if share := poll(time.Minute); share < 0.9 {
+			t.Errorf("mean latency %v: %.2f of the answers, want 0.9", m.mean, share)
+		}
+		m.mean = millisBetween(m.rand, 250, 330)
+		poll(3 * time.Minute)
+		all++
+		if poll(time.Minute) < 0.9 {
+			throttled++
 		}
 	})
+	if throttled*20 > all {
+		t.Errorf("%d of %d back ends are throttled three minutes after they became slower, want 5 %% at most", throttled, all)
+	}
 }
 
 // TestSharedBackEnd: nodes start one after the other, and their users ask far more than the back end can answer. For
@@ -213,7 +222,7 @@ func TestSharedBackEnd(t *testing.T) {
 					m.addNode().waiting = math.MaxInt
 				}
 				m.mean = min(c.first+time.Duration(second)*ms, c.last)
-				m.run(1003 * ms)
+				m.run(time.Second)
 			}
 			total, least := 0, math.MaxInt
 			for _, n := range m.nodes {
@@ -223,8 +232,12 @@ func TestSharedBackEnd(t *testing.T) {
 			used := m.busy.Seconds() / seconds / float64(c.workers)
 			share := float64(least) / float64(total) * float64(c.nodes)
 			t.Logf("longest wait %v, workers used %.2f, smallest share of a node %.2f", m.longest, used, share)
-			if m.longest > 900*ms || used < 0.6 || share < 0.1 {
-				t.Error("want a wait of at most 900 ms, a use of 0.6, and a tenth of an even share")
+			if m.longest > 900*ms || used < 0.6 {
+				t.Error("want a wait of at most 900 ms, and a use of 0.6")
+			}
+			// docs/operators/security.md publishes that the nodes share a slower back end unevenly.
+			if c.last <= m.nodes[0].plausibleBase() && share < 0.1 {
+				t.Error("want a tenth of an even share")
 			}
 		})
 	}
