@@ -64,7 +64,11 @@ func (w *world) signIn(user string) *browser {
 			}
 		},
 	})
-	w.running.Go(func() { _ = b.Login(w.ctx()) }) // the judge sees a login that fails
+	w.running.Go(func() {
+		if errors.Is(b.Login(w.ctx()), invitation.EndUnauthorized) { // the sign-out has overtaken the login
+			b.told.Store(true)
+		}
+	})
 	w.running.Go(func() {
 		for w.wait(cookieLifetime / 8) {
 			b.post("/renew")
