@@ -2,8 +2,8 @@ package ringfleet
 
 import "github.com/ringfleet/ringfleet/gateway"
 
-// Transport carries frames to a device, over a connection that belongs to the program. [gateway.Transport] has the rules
-// for its methods:
+// Transport carries frames to a device, over a connection that belongs to the program. [gateway.Transport] has the
+// rules for its methods:
 //
 //	Send(ctx context.Context, frame []byte) error // sends a frame, which may be empty; it may block until ctx is done
 //	Close(end invitation.End)                     // is called once, when the attachment has ended

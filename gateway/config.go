@@ -51,10 +51,10 @@ type Config struct {
 	// Authenticator decides which user a connection belongs to. Required.
 	Authenticator Authenticator
 	// MayInvite, if set, decides whether caller may invite callee. It is called for every Send, including repeated ones.
-	// If it returns false, the caller receives FORBIDDEN. It may block until ctx is done, which happens after HookTimeout.
-	// The device's other requests do not wait for it. An error that is or wraps an [*invitation.Refusal] also rejects the
-	// Send, and the caller receives its cause and message. For any other error the caller receives UNAVAILABLE, unless
-	// AllowUndecided is set.
+	// If it returns false, the caller receives FORBIDDEN. It may block until ctx is done, which happens after
+	// HookTimeout. The device's other requests do not wait for it. An error that is or wraps an [*invitation.Refusal]
+	// also rejects the Send, and the caller receives its cause and message. For any other error the caller receives
+	// UNAVAILABLE, unless AllowUndecided is set.
 	//
 	// Without MaySee it is also called for each user of a presence query, because a caller may only see the presence of
 	// users that it may invite. Then ctx is done after 30 s, and fewer calls run at once the slower they return.

@@ -10,9 +10,10 @@ import (
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
-// Each invitation that was allowed with [invitation.Places] has a row in ringfleet_places. The rows of one call have the
-// same value in the column "place". No event changes these rows. Instead the history and the drafts show which calls are
-// over, and a request reads them only if its key seems full. So the number in ringfleet_place_keys is an upper bound.
+// Each invitation that was allowed with [invitation.Places] has a row in ringfleet_places. The rows of one call have
+// the same value in the column "place". No event changes these rows. Instead the history and the drafts show which
+// calls are over, and a request reads them only if its key seems full. So the number in ringfleet_place_keys is an
+// upper bound.
 
 const (
 	placeKey = "key_hash, invitation"
@@ -77,8 +78,8 @@ var (
 )
 
 // TakePlace gives the call of a question one of the decision's places, unless the call has one already. It reports
-// whether the call has a place now. If it has none, unknown lists invitations that hold a place although the store knows
-// nothing else about them. They may be ringing, or may never have begun. Only nodes use it.
+// whether the call has a place now. If it has none, unknown lists invitations that hold a place although the store
+// knows nothing else about them. They may be ringing, or may never have begun. Only nodes use it.
 func (s *Store) TakePlace(
 	ctx context.Context, q *invitation.Question, d *invitation.Decision, now time.Time,
 ) (ok bool, unknown []invitation.ID, err error) {

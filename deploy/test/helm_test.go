@@ -166,7 +166,8 @@ var (
 		"PEER_CA_", "PEER_TLS_CA_", "ADMIN_TOKEN_", "ADMIN_TOKENS_", "TOKEN_PUBLIC_KEYS", "TOKEN_PUBLIC_KEYS_FILE")
 )
 
-// emptyRollingUpdate is only in the chart, where it lets Helm remove the field later. It would break an overlay's OnDelete.
+// emptyRollingUpdate is only in the chart, where it lets Helm remove the field later. It would break an overlay's
+// OnDelete.
 const emptyRollingUpdate = ".rollingUpdate: map[]"
 
 // TestChartMatchesManifests compares every field, for the base, for each component, and for all components together.

@@ -181,18 +181,19 @@ func TestChartRejectsMistakes(t *testing.T) {
 
 func TestChartWarnsOfMissingComponents(t *testing.T) {
 	const store = "store: {enabled: true, secret: db}"
+	const larger = "{requests: {memory: 10.5G}, limits: {memory: 12Gi}}"
 	for values, want := range map[string]string{
 		"enabled: true":                      "", // from the condition of a parent chart
 		"settings: {history-retention: 30d}": "history-retention needs a database",
-		"{settings: {history-retention: 30d}, components: {" + store + "}}":                                      "",
-		"components: {push: {enabled: true, secret: push}}":                                                      "push-apps-file needs a database",
-		"settings: {webhook-url: 'https://a.example'}":                                                           "webhook-url needs an egress rule",
-		"{settings: {nats-url: 'nats://a'}, components: {events: {enabled: true}}}":                              "",
-		"settings: {max-connections: 1000000}":                                                                   "max-connections needs 10000Mi, but a pod requests 1536Mi",
-		"{settings: {max-connections: 1000000}, resources: {requests: {memory: 10.5G}, limits: {memory: 12Gi}}}": "",
-		"components: {hpa: {enabled: true, averageMemory: 2Gi}}":                                                 "target of 2Gi is not below",
-		"settings: {store: 'postgres://db/calls'}":                                                               "enable components.store",
-		"extraEnv: [{name: RINGFLEET_TRACE_ENDPOINT, value: 'http://collector:4318'}]":                           "enable components.traces",
+		"{settings: {history-retention: 30d}, components: {" + store + "}}":            "",
+		"components: {push: {enabled: true, secret: push}}":                            "push-apps-file needs a database",
+		"settings: {webhook-url: 'https://a.example'}":                                 "webhook-url needs an egress rule",
+		"{settings: {nats-url: 'nats://a'}, components: {events: {enabled: true}}}":    "",
+		"settings: {max-connections: 1000000}":                                         "max-connections needs 10000Mi",
+		"{settings: {max-connections: 1000000}, resources: " + larger + "}":            "",
+		"components: {hpa: {enabled: true, averageMemory: 2Gi}}":                       "target of 2Gi is not below",
+		"settings: {store: 'postgres://db/calls'}":                                     "enable components.store",
+		"extraEnv: [{name: RINGFLEET_TRACE_ENDPOINT, value: 'http://collector:4318'}]": "enable components.traces",
 	} {
 		out, err := helm(t, values, "template", baseSecrets)
 		warning := regexp.MustCompile(`# WARNING: .*`).FindString(out)

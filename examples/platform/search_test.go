@@ -115,8 +115,8 @@ func (w *world) note(format string, args ...any) {
 
 func pick[T any](w *world, list []T) T { return list[w.rand.IntN(len(list))] }
 
-// calmTime is the time after a round. It has the call grace, after which a member whose hang-up was lost with a node has
-// left, and the time in which devices return and the nodes notice a loss.
+// calmTime is the time after a round. It has the call grace, after which a member whose hang-up was lost with a node
+// has left, and the time in which devices return and the nodes notice a loss.
 const calmTime = invitation.DefaultCallGrace + 30*time.Second
 
 func (w *world) play() {
@@ -264,7 +264,10 @@ func (w *world) stepInCall(l leg) {
 		w.running.Go(func() { _, _ = l.Add(w.ctx(), user, client.CallOptions{}) })
 	case 1:
 		w.note("%s transfers %s to %s", l.in.name, l.ID(), user)
-		w.running.Go(func() { w.note("the transfer of %s by %s: %v", l.ID(), l.in.name, l.Transfer(w.ctx(), user, options)) })
+		w.running.Go(func() {
+			err := l.Transfer(w.ctx(), user, options)
+			w.note("the transfer of %s by %s: %v", l.ID(), l.in.name, err)
+		})
 	default:
 		w.note("%s hangs up %s", l.in.name, l.ID())
 		l.HangUp("")

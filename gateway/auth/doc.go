@@ -60,8 +60,8 @@ type Identity struct {
 	// Limits replace the node's limits for this connection.
 	Limits invitation.Limits
 	// Session names the user's session on your platform, so that you can end its connections and keep the others. It is
-	// optional; see [CheckSession]. It must stay the same when a cookie or a token is renewed. Do not use a secret such as
-	// the cookie, because hooks and other nodes receive it.
+	// optional; see [CheckSession]. It must stay the same when a cookie or a token is renewed. Do not use a secret such
+	// as the cookie, because hooks and other nodes receive it.
 	Session string
 }
 

@@ -77,8 +77,8 @@ func (w *window) target() time.Duration {
 	return max(w.patience/4, w.base+min(allowedQueue, (w.patience-w.base)/2))
 }
 
-// plausibleBase is the highest base that a node takes from a mean without proof. The mean may include the queue of other
-// nodes, so without this limit each new node would lengthen that queue.
+// plausibleBase is the highest base that a node takes from a mean without proof. The mean may include the queue of
+// other nodes, so without this limit each new node would lengthen that queue.
 func (w *window) plausibleBase() time.Duration { return w.patience / 3 }
 
 // begin notes that a question is sent.

@@ -190,7 +190,7 @@ func TestSpareCapacityAnswersNearlyEverything(t *testing.T) {
 		}
 	})
 	if throttled*20 > all {
-		t.Errorf("%d of %d back ends are throttled three minutes after they became slower, want 5 %% at most", throttled, all)
+		t.Errorf("%d of %d back ends stay throttled, want 5 %% at most", throttled, all)
 	}
 }
 

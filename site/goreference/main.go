@@ -116,7 +116,8 @@ func (r *reference) page(p *doc.Package) []byte {
 	text.HeadingLevel, text.HeadingID = 2, func(*comment.Heading) string { return "" }
 	text.DocLinkURL = func(link *comment.DocLink) string { return r.urlOf(p, link) }
 	var out bytes.Buffer
-	fmt.Fprintf(&out, "# %s\n\n```go\nimport %q\n```\n\n%s\n", p.Name, p.ImportPath, text.Markdown(p.Parser().Parse(p.Doc)))
+	overview := text.Markdown(p.Parser().Parse(p.Doc))
+	fmt.Fprintf(&out, "# %s\n\n```go\nimport %q\n```\n\n%s\n", p.Name, p.ImportPath, overview)
 	for _, e := range entriesOf(p) {
 		for _, anchor := range e.anchors {
 			fmt.Fprintf(&out, `<a id=%q></a>`, anchor)

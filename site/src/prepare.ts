@@ -1,4 +1,6 @@
-/** Fills `pagesDir` with unchanged copies of the repository's Markdown and images, the home page and the API references. */
+/**
+ * Fills `pagesDir` with unchanged copies of the repository's Markdown and images, the home page and the API references.
+ */
 
 import { execFileSync } from "node:child_process";
 import { cpSync, existsSync, readdirSync, rmSync, writeFileSync } from "node:fs";

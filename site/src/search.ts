@@ -16,7 +16,9 @@ function processTerm(term: string): string {
   return term.toLowerCase().replace(/(\w\w[^s])s$/, "$1");
 }
 
-/** Returns a field of a section. The field "keywords" has the words that people search for, but the manual does not use. */
+/**
+ * Returns a field of a section. The field "keywords" has the words that people search for, but the manual does not use.
+ */
 function extractField(section: Record<string, string>, field: string): string {
   if (field !== "keywords") return section[field]!;
   const keywords: Record<string, string> = {

@@ -7,7 +7,8 @@ import (
 )
 
 const (
-	// maxPosted limits the messages that wait for a blocked socket. The oldest is dropped, which is a loss like any other.
+	// maxPosted limits the messages that wait for a blocked socket. The oldest is dropped, which is a loss like any
+	// other.
 	maxPosted = 8
 	// postTimeout limits the time for which a posted message waits for the socket.
 	postTimeout = 10 * time.Second

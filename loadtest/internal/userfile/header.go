@@ -97,7 +97,8 @@ func (l layout) mayBeRow(line string) bool {
 	return !isIgnored(line) && len(split(line, l.separator)) > 1
 }
 
-// layoutOfHeader returns the zero layout unless the line is a header. With both, the header must name a user and a token.
+// layoutOfHeader returns the zero layout unless the line is a header. With both, the header must name a user and a
+// token.
 func layoutOfHeader(line string, both bool) (layout, error) {
 	for _, separator := range separators + "| " {
 		cells := split(line, separator)

@@ -31,7 +31,8 @@ var (
 	decoration = regexp.MustCompile(`^([+|]?-{3,}[-+| ]*|\(\d+( \pL+)+\)|\d+ rows? in set.*)$`)
 )
 
-// isIgnored reports whether a line is an empty row, a comment, a decoration, or the line that tells Excel the separator.
+// isIgnored reports whether a line is an empty row, a comment, a decoration, or the line that tells Excel the
+// separator.
 func isIgnored(line string) bool {
 	line = textfile.Trim(line)
 	content := strings.Trim(line, separators+`" `)

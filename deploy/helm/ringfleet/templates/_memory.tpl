@@ -4,7 +4,7 @@
   {{- div (mul (ternary 640 300 .Values.components.tls.enabled) $limit) 50000 | max 100 -}}
 {{- end -}}
 
-{{/* The autoscaler's target for memory, as a quantity. */}}
+{{/* The quantity of memory that the autoscaler aims for. */}}
 {{- define "ringfleet.memoryTarget" -}}
   {{- .Values.components.hpa.averageMemory | default (print (include "ringfleet.usualMemory" .) "Mi") -}}
 {{- end -}}

@@ -235,8 +235,8 @@ export interface Client {
    */
   online(...users: string[]): Promise<Map<string, boolean | undefined>>;
   /**
-   * Like `online`, and also says who is in a call or has do-not-disturb. A user whom this user may not invite is missing
-   * from the result.
+   * Like `online`, and also says who is in a call or has do-not-disturb. A user whom this user may not invite is
+   * missing from the result.
    */
   presence(...users: string[]): Promise<Map<string, PresenceDetails>>;
   /**

@@ -34,7 +34,9 @@ export interface MayInviteQuestion {
   caller: string;
   /** It is missing if the question has `callees`. */
   callee: string;
-  /** The users of a presence query, with `--may-invite-batch`. Answer with those that you allow: `{ allowed: [...] }`. */
+  /**
+   * The users of a presence query, with `--may-invite-batch`. Answer with those that you allow: `{ allowed: [...] }`.
+   */
   callees?: string[];
   /** All users who would meet, with each pair in both orders. A block list is one loop over them. */
   pairs?: [string, string][];
