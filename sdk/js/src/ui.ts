@@ -7,11 +7,11 @@
 import type { Client } from "./api/client.js";
 import { RingfleetCallElement } from "./ui/element.js";
 import type { CallTexts } from "./ui/texts.js";
-import type { PickedUser, UserPicker } from "./ui/view.js";
+import type { UserPicker } from "./ui/view.js";
 
 export { RingfleetCallElement };
 export { defaultTexts } from "./ui/texts.js";
-export type { CallTexts, PickedUser, UserPicker };
+export type { CallTexts, UserPicker };
 export type { MediaSources } from "./ui/capture.js";
 export type { ScreenState } from "./ui/status.js";
 

@@ -264,13 +264,12 @@ describe("the element in trouble", { concurrency: inFirefox ? 1 : 2, timeout: 60
     await reaches(desk, "incoming");
     await press(desk, "Accept");
     await reaches(desk, "connected");
-    await desk.evaluate(() => void (element.pickUser = () => ({ user: "u_3", name: "Cardiology" })));
+    await desk.evaluate(() => void (element.pickUser = () => "u_3"));
     await press(desk, "Transfer");
-    assert.equal(await desk.getByRole("textbox", { name: "Transfer to" }).inputValue(), "Cardiology");
     await press(desk, "Transfer now");
     await inspect(patient, "connecting", "You are being transferred", "being-transferred");
     await desk
-      .getByText(/Transferred to (Cardiology|Dr. Lee)/)
+      .getByText(/Transferred to (u_3|Dr. Lee)/)
       .first()
       .waitFor();
     await desk.evaluate(async () => {

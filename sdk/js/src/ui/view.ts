@@ -49,11 +49,11 @@ const maxBanners = 3;
 /** How many other members a ringing call names. */
 const maxListed = 4;
 
-/** A user's id, or the id with the name that the element shows until the node has told it a name. */
-export type PickedUser = string | { user: string; name?: string } | null | undefined;
-
 /** Resolves to the user whom the person wants to add, or to nothing. `purpose` is "transfer" for a transfer. */
-export type UserPicker = (call: Call, purpose?: "transfer") => PickedUser | Promise<PickedUser>;
+export type UserPicker = (
+  call: Call,
+  purpose?: "transfer",
+) => string | null | undefined | Promise<string | null | undefined>;
 
 /** Returns a sentence about each member of a group. The caller of a ringing call is named elsewhere. */
 function presenceOf({ call, names, rings, over }: Line, t: Translate) {
@@ -102,10 +102,8 @@ export function newView(host: HTMLElement & { pickUser?: UserPicker }, changed: 
     if (isFullScreen()) void toggleFullScreen();
     line.show("picker");
     try {
-      const picked = await host.pickUser?.(line.call, purpose);
-      if (!picked) return;
-      const { user, name } = typeof picked === "string" ? { user: picked, name: "" } : picked;
-      line.names.note(user, name);
+      const user = await host.pickUser?.(line.call, purpose);
+      if (!user) return;
       if (purpose) line.show("transfer", user);
       else void line.add(user);
     } finally {
