@@ -111,6 +111,7 @@ export function installProbe({ node, width }: { node: string; width: number }): 
     }
     return stream;
   };
+  const realFetch = fetch.bind(window);
   const recorded = <T extends object>(Class: new () => T, list: T[]) =>
     new Proxy(Class, { construct: (_, args: []) => list[list.push(new Class(...args)) - 1]! });
   Object.assign(window, {
@@ -123,6 +124,11 @@ export function installProbe({ node, width }: { node: string; width: number }): 
         if (options?.latencyHint !== "playback") probe.tones.push(this);
       }
     },
+    // After a failed connection the SDK asks for the status, and the pages' address of the node has no server here.
+    fetch: (url: RequestInfo | URL, options?: RequestInit) =>
+      typeof url === "string" && url.startsWith("http://localhost:8080")
+        ? Promise.resolve(new Response("", { status: 502 }))
+        : realFetch(url, options),
     WebSocket: class extends WebSocket {
       constructor(url: string, protocol: string) {
         // With this item, the next connection goes to the site, which answers as a proxy without a node does.

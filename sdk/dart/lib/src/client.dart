@@ -303,27 +303,6 @@ interface class Client {
     return {for (final id in ids) id: details[id]?.online};
   }
 
-  /// Like [online], and also says who is in a call or has do-not-disturb, unless [withActivity] is false.
-  ///
-  /// A user whom this user may not invite is missing from the result.
-  Future<Map<String, PresenceDetails>> presence(Iterable<String> users, {bool withActivity = true}) async {
-    final ids = users.toList();
-    for (final id in ids) {
-      checkUser('user', id);
-    }
-    final answer = await _queries.ask(QueryKind.presence, () => {'users': ids, if (withActivity) 'withActivity': true});
-    final activities = {for (final activity in answer.objects('activities')) activity.string('user'): activity};
-    return {
-      for (final (list, online) in const [('online', true), ('offline', false), ('unknown', null)])
-        for (final user in answer.strings(list))
-          user: PresenceDetails(
-            online: online,
-            inCall: activities[user]?.flag('inCall'),
-            doNotDisturb: activities[user]?.flag('doNotDisturb'),
-          ),
-    };
-  }
-
   /// Returns the last calls that the user has not answered on any device, the newest first.
   Future<List<MissedCall>> missedCalls() async => [
     for (final PastCall(:id, :peer, :channelId, :reason, :endedAt) in await missedCallDetails())
@@ -435,5 +414,29 @@ extension CallLogDeletion on Client {
   Future<void> clearCallLog(DateTime until) async {
     final ms = until.millisecondsSinceEpoch;
     if (ms > 0) await _queries.ask(QueryKind.delete, () => {'clearUntilMs': '$ms'});
+  }
+}
+
+/// The presence of users, with their activity.
+extension ClientPresence on Client {
+  /// Like [Client.online], and also says who is in a call or has do-not-disturb, unless [withActivity] is false.
+  ///
+  /// A user whom this user may not invite is missing from the result.
+  Future<Map<String, PresenceDetails>> presence(Iterable<String> users, {bool withActivity = true}) async {
+    final ids = users.toList();
+    for (final id in ids) {
+      checkUser('user', id);
+    }
+    final answer = await _queries.ask(QueryKind.presence, () => {'users': ids, if (withActivity) 'withActivity': true});
+    final activities = {for (final activity in answer.objects('activities')) activity.string('user'): activity};
+    return {
+      for (final (list, online) in const [('online', true), ('offline', false), ('unknown', null)])
+        for (final user in answer.strings(list))
+          user: PresenceDetails(
+            online: online,
+            inCall: activities[user]?.flag('inCall'),
+            doNotDisturb: activities[user]?.flag('doNotDisturb'),
+          ),
+    };
   }
 }
