@@ -228,16 +228,28 @@ func TestAnIdentityExpiresIfRefreshKeepsFailing(t *testing.T) {
 	})
 }
 
+// The spread needs a quick hook, because the limit of concurrent calls shifts the starts of a slow hook.
 func TestIdentitiesThatExpireTogetherAreRefreshedOverTime(t *testing.T) {
+	if _, seconds := refreshTogether(t, 0); seconds < 15 {
+		t.Errorf("the calls of a quick hook began in %d different seconds", seconds)
+	}
+	if most, _ := refreshTogether(t, 4*time.Second); most != 128 {
+		t.Errorf("%d calls of a slow hook ran at once", most)
+	}
+}
+
+// refreshTogether returns how many calls of the hook ran at once, and in how many different seconds they began.
+func refreshTogether(t *testing.T, hookTime time.Duration) (most, seconds int) {
+	t.Helper()
 	var mu sync.Mutex
-	running, most, perSecond := 0, 0, map[int64]int{}
+	running, perSecond := 0, map[int64]int{}
 	config := ringfleet.Config{Refresh: func(_ context.Context, who auth.Identity) (auth.Identity, error) {
 		mu.Lock()
 		running++
 		most = max(most, running)
 		perSecond[time.Now().Unix()]++
 		mu.Unlock()
-		<-time.After(4 * time.Second)
+		<-time.After(hookTime)
 		mu.Lock()
 		defer mu.Unlock()
 		running--
@@ -253,10 +265,8 @@ func TestIdentitiesThatExpireTogetherAreRefreshedOverTime(t *testing.T) {
 		if slices.ContainsFunc(all, func(b *browser) bool { return b.tunnels.Load() != 1 }) {
 			t.Error("a device has reconnected")
 		}
-		if most != 128 || len(perSecond) < 15 {
-			t.Errorf("%d calls of the hook ran at once, and they began in %d different seconds", most, len(perSecond))
-		}
 	})
+	return most, len(perSecond)
 }
 
 func TestALoginThatExpiresInTheYear9999Lasts(t *testing.T) {
