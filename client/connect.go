@@ -442,7 +442,8 @@ func (c *Client) survivesRefusal(ctx context.Context, a *attempt, err error) boo
 	otherUser := end.Refusal != nil && end.Refusal.Cause == invitation.TokenOtherUser
 	// An HTTP status may come from a proxy's passing fault.
 	_, mayPass := errors.AsType[upgradeError](err)
-	retryMayHelp := mayPass || a.newToken && !otherUser
+	newTokenMayHelp := a.newToken && !otherUser
+	retryMayHelp := mayPass || newTokenMayHelp
 	if r := c.writeLazy(); end.End == invitation.EndUnauthorized && retryMayHelp {
 		inCall := c.invitationGraceLeft() > 0 || r.phone.graceLeft() > 0
 		if mayPass && inCall {

@@ -104,7 +104,8 @@ func (u *Users) getActivity(_ context.Context, r *peerpb.ActivityList) (*peerpb.
 			node := p.Place.Node.Name()
 			_, isBusy := busy[p.Name]
 			// A device on a lost node matters only while it makes the user busy. The activity is unknown then.
-			if lost := node != u.Self && !u.Peers.Has(node); isBusy || !lost {
+			lost := node != u.Self && !u.Peers.Has(node)
+			if isBusy || !lost {
 				a.Devices = append(a.Devices, &peerpb.ActivityDevice{Name: string(p.Name), Node: node, Busy: isBusy})
 			}
 		}
@@ -128,7 +129,8 @@ func (u *Users) getActivityHere(ctx context.Context, r *peerpb.ActivityList) (*p
 				return nil, err
 			}
 			// A device's own Busy outlasts its home, but a call does not.
-			saysBusy := d.GetBusy() && (home == nil || u.Homes.Now() < home.BusyUntil)
+			busyLasts := home == nil || u.Homes.Now() < home.BusyUntil
+			saysBusy := d.GetBusy() && busyLasts
 			a.DoNotDisturb = a.GetDoNotDisturb() || saysBusy
 			if home != nil && home.InCall {
 				a.InCall = true

@@ -1,4 +1,4 @@
-/// What the node tells about a user.
+/// The presence and activity of a user.
 ///
 /// A property is null if the node could not find out. [inCall] and [doNotDisturb] are always null unless the nodes run
 /// with `--presence-activity`.

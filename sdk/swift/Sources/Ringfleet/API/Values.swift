@@ -47,7 +47,7 @@ public struct Crossing: Sendable, Hashable {
     public let own: Invitation
 }
 
-/// What the node tells about a user. A property is nil if the node could not find out. ``isInCall`` and
+/// The presence and activity of a user. A property is nil if the node could not find out. ``isInCall`` and
 /// ``hasDoNotDisturb`` are always nil unless the nodes run with `--presence-activity`.
 public struct PresenceDetails: Sendable, Hashable {
     public let isOnline: Bool?
