@@ -20,6 +20,7 @@ func (p *platform) nodeConfig(s settings, db *store.Store) ringfleet.Config {
 		Refresh:          p.refresh,
 		MultiDevice:      true,
 		Decide:           decide,
+		TicketKeys:       [][]byte{s.secret},
 		TURN:             s.turn,
 		Store:            db,
 		HistoryRetention: 30 * 24 * time.Hour,

@@ -3,7 +3,7 @@
 //
 //	go run ./examples/platform
 //
-// chat.go and sessions.go stand for your own code, and calls.go is all that ringfleet adds to it.
+// chat.go, sessions.go and secret.go stand for your own code, and calls.go is all that ringfleet adds to it.
 package main
 
 import (
@@ -33,6 +33,7 @@ type settings struct {
 	name, address, gossip string
 	join                  []string
 	data                  string
+	secret                []byte // the same in all processes
 	cookieLifetime        time.Duration
 	turn                  ice.Config
 }
@@ -73,6 +74,10 @@ func run(s settings) error {
 		return fmt.Errorf("--cookie-lifetime %v: want 1s or more", s.cookieLifetime)
 	}
 	if err := os.MkdirAll(s.data, 0o700); err != nil {
+		return fmt.Errorf("--data: %w", err)
+	}
+	var err error
+	if s.secret, err = sharedSecret(s.data); err != nil {
 		return fmt.Errorf("--data: %w", err)
 	}
 	db, err := sqlite.Open(filepath.Join(s.data, "ringfleet.db")) // for several machines use package postgres

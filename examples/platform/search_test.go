@@ -72,11 +72,12 @@ func newWorld(t *testing.T, seed uint64) *world {
 	w.Adjust = func(c *ringfleet.Config) {
 		p = &platform{sessions: sessions{dir: dir, lifetime: cookieLifetime}}
 		cluster := c.Cluster
-		*c = p.nodeConfig(settings{name: c.Name}, db)
-		c.Cluster, c.Logger = cluster, nil
-		if seed%2 == 0 { // a deployment with gossip keys has ticket keys, too
-			c.TicketKeys = [][]byte{[]byte("the same key on all nodes")}
+		secret, err := sharedSecret(dir)
+		if err != nil {
+			t.Fatal(err)
 		}
+		*c = p.nodeConfig(settings{name: c.Name, secret: secret}, db)
+		c.Cluster, c.Logger = cluster, nil
 	}
 	w.Handler = func(node *ringfleet.Node) http.Handler {
 		p.node = node
