@@ -26,6 +26,9 @@ type Authenticator = auth.Authenticator
 // A backend may have a method Delay(callee invitation.User) time.Duration, which returns how long a round trip for a
 // new call would wait in the queues of other nodes. callee may be "". Above twice Config.MaxDelay the send is rejected.
 //
+// A backend may have a method Nodes() int, which returns how many nodes share the back end that the hooks ask. It must
+// not block.
+//
 // A backend may have a method Silent(user invitation.User, device invitation.Device). It is called, maybe several
 // times, for a connection whose pong is 10 s overdue; see [Gateway.Silence].
 //

@@ -132,8 +132,12 @@ func (g *Gateway) newVisibility() *visibility.Checker {
 		}
 		return v, err
 	}
+	nodes := func() int { return 1 }
+	if b, ok := g.backend.(interface{ Nodes() int }); ok {
+		nodes = b.Nodes
+	}
 	return visibility.New(visibility.Config{
-		Ask: ask, PerQuestion: perQuestion, Patience: min(g.config.HookTimeout, hookPatience),
+		Ask: ask, PerQuestion: perQuestion, Patience: min(g.config.HookTimeout, hookPatience), Nodes: nodes,
 	})
 }
 

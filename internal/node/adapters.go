@@ -83,6 +83,9 @@ func (b backend) Ready() error { return b.node.Ready() }
 // Delay is the optional method of gateway.Backend.
 func (b backend) Delay(callee invitation.User) time.Duration { return b.node.homes.Delay(callee) }
 
+// Nodes is the optional method of gateway.Backend.
+func (b backend) Nodes() int { return len(b.node.peers.View().Members) }
+
 // Attach implements gateway.Backend.
 func (b backend) Attach(conn uint64, login invitation.Login) error {
 	if !b.node.peers.Joined() {

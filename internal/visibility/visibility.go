@@ -35,6 +35,8 @@ type Config struct {
 	// Patience is how long a query waits while none of its questions is sent or answered. The checker also keeps the
 	// latency of the back end below it.
 	Patience time.Duration
+	// Nodes returns the number of nodes that share the back end. It must not block.
+	Nodes func() int
 }
 
 // Checker schedules the questions of one node. Create it with [New]. It is safe for concurrent use.
@@ -46,12 +48,13 @@ type Checker struct {
 
 	mu      sync.Mutex
 	window  window
+	blame   blame
 	askers  map[invitation.User]*asker
 	turns   list.List            // of *asker; the first one asks next
 	waiting int                  // queries
-	running int                  // questions
 	asking  map[*asker]time.Time // the askers with running questions, and since when each has had no answer
 	wake    *time.Timer          // see sleepsUntil
+	wakeAt  time.Time
 }
 
 type pair struct{ user, other invitation.User }
@@ -181,7 +184,7 @@ func (c *Checker) dequeue(a *asker) {
 
 // dispatch starts as many questions as the window allows.
 func (c *Checker) dispatch() {
-	if c.open.Err() != nil || c.sleepsUntil(c.window.resumeAt) {
+	if c.open.Err() != nil {
 		return
 	}
 	for turn := c.turns.Front(); turn != nil; turn = c.turns.Front() {
@@ -191,8 +194,11 @@ func (c *Checker) dispatch() {
 			c.dequeue(a) // until the next query or answer
 			continue
 		}
-		if c.running >= c.window.slots() {
-			c.window.round.full = true
+		paused := c.sleepsUntil(c.window.resumeAt)
+		if paused && c.blame.culprit() == "" {
+			return
+		}
+		if paused || !c.window.admits(max(c.config.Nodes(), 1)) {
 			if a = c.overtaker(); a == nil {
 				return
 			}
@@ -203,30 +209,34 @@ func (c *Checker) dispatch() {
 }
 
 // overtaker returns a user who may ask one question although the window is full, or nil. That is allowed if all running
-// questions belong to a few other users and are overdue, because they may hang for reasons that concern only them.
+// questions belong to a few other users and are overdue, because they may hang for reasons that concern only them. The
+// questions of a user who alone gets slow answers count as overdue.
 func (c *Checker) overtaker() *asker {
 	if len(c.asking) >= maxOverdue {
 		return nil
 	}
-	for _, since := range c.asking {
-		if c.sleepsUntil(since.Add(c.config.Patience / 2)) {
+	culprit := c.blame.culprit()
+	for a, since := range c.asking {
+		if a.user != culprit && c.sleepsUntil(since.Add(c.config.Patience/2)) {
 			return nil
 		}
 	}
 	for turn := c.turns.Front(); turn != nil; turn = turn.Next() {
-		if a := turn.Value.(*asker); a.running == 0 && len(a.unasked(1)) > 0 {
+		if a := turn.Value.(*asker); a.user != culprit && a.running == 0 && len(a.unasked(1)) > 0 {
 			return a
 		}
 	}
 	return nil
 }
 
-// sleepsUntil reports whether a time lies ahead. If so, a timer calls dispatch at that time.
+// sleepsUntil reports whether a time lies ahead. If so, a timer calls dispatch at that time, or earlier.
 func (c *Checker) sleepsUntil(at time.Time) bool {
 	wait := time.Until(at)
 	switch {
 	case wait <= 0:
 		return false
+	case time.Until(c.wakeAt) > 0 && !c.wakeAt.After(at):
+		return true
 	case c.wake == nil:
 		c.wake = time.AfterFunc(wait, func() {
 			c.mu.Lock()
@@ -236,6 +246,7 @@ func (c *Checker) sleepsUntil(at time.Time) bool {
 	default:
 		c.wake.Reset(wait)
 	}
+	c.wakeAt = at
 	return true
 }
 
@@ -256,7 +267,6 @@ func (a *asker) unasked(limit int) (others []invitation.User) {
 }
 
 func (c *Checker) start(a *asker, others []invitation.User) {
-	c.running++
 	if a.running++; a.running == 1 {
 		c.asking[a] = time.Now()
 	}
@@ -291,7 +301,7 @@ func (c *Checker) ask(a *asker, others []invitation.User, m *measurement) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.window.finish(time.Now(), m, latency, failed)
-	c.running--
+	c.assignBlame(a.user, m)
 	c.asking[a] = time.Now()
 	if a.running--; a.running == 0 {
 		delete(c.asking, a)
@@ -305,6 +315,19 @@ func (c *Checker) ask(a *asker, others []invitation.User, m *measurement) {
 	c.enqueue(a)
 	c.forgetIfIdle(a)
 	c.dispatch()
+}
+
+// assignBlame notes whose question was slow or has failed.
+func (c *Checker) assignBlame(user invitation.User, m *measurement) {
+	if !m.failed {
+		c.blame.noteAnswer()
+	}
+	switch {
+	case m.latency > c.window.target():
+		c.blame.noteSlow(user)
+	case m.failed && c.blame.noteError(user):
+		c.window.backOff(time.Now(), m)
+	}
 }
 
 // receive notes that the question about others has returned. answers is empty if it has failed.

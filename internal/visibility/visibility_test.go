@@ -18,7 +18,7 @@ type hook = func(context.Context, invitation.User, []invitation.User) (invitatio
 
 func newChecker(t *testing.T, ask hook) *Checker {
 	t.Helper()
-	c := New(Config{Ask: ask, PerQuestion: 1, Patience: time.Second})
+	c := New(Config{Ask: ask, PerQuestion: 1, Patience: time.Second, Nodes: func() int { return 3 }})
 	t.Cleanup(c.Close)
 	return c
 }
@@ -151,7 +151,7 @@ func TestWaitingQueriesAreBounded(t *testing.T) {
 		time.Sleep(2 * QuestionTimeout)
 		c.mu.Lock()
 		defer c.mu.Unlock()
-		if n := len(c.askers) + c.turns.Len() + c.waiting + c.running + len(c.asking); n != 0 {
+		if n := len(c.askers) + c.turns.Len() + c.waiting + c.window.running + len(c.asking); n != 0 {
 			t.Errorf("%d things are left", n)
 		}
 	})

@@ -26,6 +26,10 @@ const (
 	relearnAfter = 30 * time.Second
 	// confirmAfter replaces relearnAfter above the plausible base. One node that is wrong there would mislead all others.
 	confirmAfter = time.Minute
+	// errorPause is the time without questions after the back end has rejected many of them.
+	errorPause = 500 * time.Millisecond
+	// errorHold is how long the size then stays below the level that has caused the errors.
+	errorHold = 10 * time.Second
 )
 
 // A window decides how many questions may be at the back end at once. Like a delay-based congestion control, it treats
@@ -37,11 +41,16 @@ const (
 type window struct {
 	patience time.Duration // the time within which a call's question should be answered
 	// size is the number of concurrent questions. Below 1 it is the share of the time in which one question runs.
-	size     float64
-	resumeAt time.Time     // the end of the pause that a size below 1 causes
-	base     time.Duration // the mean latency without a queue; 0: unknown
-	history  history
-	fastest  time.Duration // of all answers
+	size    float64
+	running int // questions
+	// ramp is how many questions may run beyond the node's share of the size; see admits. It grows with each quick
+	// answer, and falls with the use of the window.
+	ramp      int
+	holdUntil time.Time     // until then a size of 1 or more does not grow
+	resumeAt  time.Time     // the end of the pause that errors or a size below 1 cause
+	base      time.Duration // the mean latency without a queue; 0: unknown
+	history   history
+	fastest   time.Duration // of all answers
 	// confirmed is true once a small window has shown that the back end is slower than plausibleBase.
 	confirmed bool
 	// pending holds the measurements in the order of their questions. In the order of the answers, the quick answers
@@ -71,6 +80,16 @@ type measurement struct {
 
 func (w *window) slots() int { return max(int(w.size), 1) }
 
+// admits reports whether a further question may run, and notes if the size is the obstacle. The size may have been
+// safe only because the other nodes were quiet. So each of the nodes fills only its share at once.
+func (w *window) admits(nodes int) bool {
+	if w.running >= w.slots() {
+		w.round.full = true
+		return false
+	}
+	return w.running < max(w.slots()/nodes, initialWindow)+w.ramp
+}
+
 // target returns the highest acceptable latency. For a fast back end it does not depend on the base, because a node
 // with a higher estimate of the base would crowd the other nodes out.
 func (w *window) target() time.Duration {
@@ -83,6 +102,7 @@ func (w *window) plausibleBase() time.Duration { return w.patience / 3 }
 
 // begin notes that a question is sent.
 func (w *window) begin(now time.Time) *measurement {
+	w.running++
 	m := &measurement{start: now, round: w.round.number}
 	w.pending = append(w.pending, m)
 	return m
@@ -106,6 +126,23 @@ func (w *window) finish(now time.Time, m *measurement, latency time.Duration, fa
 	if w.size < 1 && w.showsQueue(m) {
 		w.resumeAt = now.Add(min(time.Duration(float64(latency)*(1/w.size-1)), maxPause))
 	}
+	w.running--
+	if !failed && latency <= w.target() {
+		w.ramp++
+	}
+	w.ramp = min(w.ramp, 2*w.running)
+}
+
+// backOff leaves room for calls at a back end that rejects questions instead of queueing them.
+func (w *window) backOff(now time.Time, rejected *measurement) {
+	accepted := 0.0 // an older question that still runs has not been rejected
+	for _, m := range w.pending {
+		if !m.done && m.start.Before(rejected.start) {
+			accepted++
+		}
+	}
+	w.size = min(w.size, max(accepted/2, 1))
+	w.resumeAt, w.holdUntil = now.Add(errorPause), now.Add(errorHold)
 }
 
 // showsQueue reports whether a measurement says anything about the queue. A quick error and a cache do not.
@@ -161,8 +198,8 @@ func (w *window) judgeRound(now time.Time) {
 	if undecided || w.round.answers < w.slots() {
 		return
 	}
-	// Below the plausible base a mistake is harmless, so a lucky round of a small window does not delay relearning.
-	recovered := w.size > smallWindow || w.base >= w.plausibleBase()
+	// Below the plausible base a mistake is harmless, so a lucky round does not delay relearning.
+	recovered := w.base >= w.plausibleBase()
 	if excess <= -margin && recovered {
 		w.slowSince = time.Time{}
 	} else if w.size <= smallWindow {
@@ -170,9 +207,9 @@ func (w *window) judgeRound(now time.Time) {
 	}
 	switch {
 	case excess <= -margin, excess <= 0 && w.size < 1:
-		w.grow(mean)
+		w.grow(now, mean)
 	case excess <= margin && w.size >= 1: // chance alone must not keep the window small
-		w.grow(max(mean-margin, instant))
+		w.grow(now, max(mean-margin, instant))
 	default:
 		w.shrink(mean)
 	}
@@ -190,7 +227,10 @@ func (w *window) shrink(mean time.Duration) {
 }
 
 // grow chooses the size that would reach the target if all workers of the back end were busy already.
-func (w *window) grow(mean time.Duration) {
+func (w *window) grow(now time.Time, mean time.Duration) {
+	if w.size >= 1 && now.Before(w.holdUntil) {
+		return
+	}
 	if w.round.full || w.size < initialWindow {
 		w.size = min(w.size*min(float64(w.target())/float64(mean), 2)+step, maxWindow)
 	}

@@ -53,7 +53,7 @@ type model struct {
 type modelNode struct {
 	window
 	waiting, answered int
-	running           []modelQuestion
+	questions         []modelQuestion
 }
 
 type modelQuestion struct {
@@ -90,7 +90,7 @@ func (m *model) run(d time.Duration) {
 			if n.resumeAt.After(m.now) && n.resumeAt.Before(next) {
 				next = n.resumeAt
 			}
-			for _, q := range n.running {
+			for _, q := range n.questions {
 				if q.end.Before(next) {
 					next = q.end
 				}
@@ -102,25 +102,27 @@ func (m *model) run(d time.Duration) {
 
 // step does what Checker.ask and Checker.dispatch do with a window.
 func (m *model) step(n *modelNode) {
-	n.running = slices.DeleteFunc(n.running, func(q modelQuestion) bool {
-		if q.end.After(m.now) {
-			return false
-		}
-		n.finish(m.now, q.measurement, q.end.Sub(q.start), false)
-		n.answered++
-		return true
-	})
-	for ; n.waiting > 0 && !n.resumeAt.After(m.now); n.waiting-- {
-		if len(n.running) >= n.slots() {
-			n.round.full = true
+	for {
+		m.dispatch(n)
+		i := slices.IndexFunc(n.questions, func(q modelQuestion) bool { return !q.end.After(m.now) })
+		if i < 0 {
 			return
 		}
+		q := n.questions[i]
+		n.questions = slices.Delete(n.questions, i, i+1)
+		n.finish(m.now, q.measurement, q.end.Sub(q.start), false)
+		n.answered++
+	}
+}
+
+func (m *model) dispatch(n *modelNode) {
+	for ; n.waiting > 0 && !n.resumeAt.After(m.now) && n.admits(len(m.nodes)); n.waiting-- {
 		work := time.Duration(m.shape(m.rand) * float64(m.mean))
 		end := m.now.Add(m.queue() + work)
 		m.freeAt[slices.Index(m.freeAt, slices.MinFunc(m.freeAt, time.Time.Compare))] = end
 		m.busy += work
 		m.longest = max(m.longest, end.Sub(m.now)-work)
-		n.running = append(n.running, modelQuestion{n.begin(m.now), end})
+		n.questions = append(n.questions, modelQuestion{n.begin(m.now), end})
 	}
 }
 
@@ -160,9 +162,7 @@ func poll(ctx context.Context, c *Checker, duration time.Duration) (known [10]fl
 }
 
 // TestSpareCapacityAnswersNearlyEverything: the latency varies, but no question waits for a worker. Later the back end
-// changes its speed for good.
-// TestSpareCapacityAnswersNearlyEverything also lets each back end become slower. docs/operators/security.md publishes
-// that a few such back ends then stay throttled.
+// becomes slower for good. docs/operators/security.md publishes that a few nodes need longer to accept that.
 func TestSpareCapacityAnswersNearlyEverything(t *testing.T) {
 	var all, throttled int
 	forRandomBackEnds(t, func(t *testing.T, m *model) {
@@ -189,8 +189,9 @@ func TestSpareCapacityAnswersNearlyEverything(t *testing.T) {
 			throttled++
 		}
 	})
-	if throttled*20 > all {
-		t.Errorf("%d of %d back ends stay throttled, want 5 %% at most", throttled, all)
+	t.Logf("%d of %d back ends stay throttled", throttled, all)
+	if throttled*100 > all {
+		t.Errorf("%d of %d back ends stay throttled, want 1 %% at most", throttled, all)
 	}
 }
 
@@ -240,6 +241,33 @@ func TestSharedBackEnd(t *testing.T) {
 				t.Error("want a tenth of an even share")
 			}
 		})
+	}
+}
+
+// TestSurgeAfterQuietTime: each node has learned a large window while it had the back end to itself.
+func TestSurgeAfterQuietTime(t *testing.T) {
+	m := &model{
+		rand: rand.New(rand.NewPCG(1, 0)), shape: shapes["steady"], mean: 50 * time.Millisecond,
+		freeAt: make([]time.Time, 4), now: time.Unix(1, 0),
+	}
+	for range 10 {
+		m.addNode()
+	}
+	for _, n := range m.nodes {
+		for range 5 {
+			n.waiting = 18
+			m.run(time.Second)
+		}
+		if n.slots() < 10 {
+			t.Fatalf("the window has only %d slots", n.slots())
+		}
+	}
+	for _, n := range m.nodes {
+		n.waiting = math.MaxInt
+	}
+	m.run(time.Minute)
+	if m.longest > 900*time.Millisecond {
+		t.Errorf("a question has waited for %v, want at most 900 ms", m.longest)
 	}
 }
 

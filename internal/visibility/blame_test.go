@@ -1,0 +1,98 @@
+package visibility
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"sync/atomic"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/ringfleet/ringfleet/invitation"
+)
+
+// TestSheddingBackEndKeepsRoomForCalls: the back end rejects each request that finds its four workers busy.
+func TestSheddingBackEndKeepsRoomForCalls(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		const workers = 4
+		var busy, answered atomic.Int32
+		c := newChecker(t, func(ctx context.Context, _ invitation.User, all []invitation.User) (invitation.Visibility, error) {
+			if busy.Add(1) > workers {
+				busy.Add(-1)
+				time.Sleep(time.Millisecond)
+				return invitation.Visibility{}, errors.New("503")
+			}
+			defer busy.Add(-1)
+			answered.Add(1)
+			return invitation.Visibility{Allowed: all}, sleep(ctx, 50*time.Millisecond)
+		})
+		ctx, cancel := context.WithCancel(t.Context())
+		defer cancel()
+		for _, user := range contacts(10) {
+			go func() {
+				for sleep(ctx, 10*time.Millisecond) == nil {
+					check(ctx, c, user, contacts(50))
+				}
+			}()
+		}
+		const calls = 600
+		rejected := 0
+		time.Sleep(time.Millisecond / 2) // so that no call meets a question in the same instant
+		for range calls {
+			time.Sleep(101 * time.Millisecond)
+			if busy.Load() >= workers {
+				rejected++
+			}
+		}
+		if rejected > calls/20 || answered.Load() < 1_000 {
+			t.Errorf("%d of %d calls are rejected, and %d questions answered", rejected, calls, answered.Load())
+		}
+		cancel()
+		c.Close()
+		time.Sleep(time.Millisecond)
+	})
+}
+
+// TestErrorsOfSingleUsersSlowNobodyDown: all questions of the first app fail at once, and so do those about one contact.
+func TestErrorsOfSingleUsersSlowNobodyDown(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := newChecker(t, func(ctx context.Context, u invitation.User, all []invitation.User) (invitation.Visibility, error) {
+			if u == "0" || all[0] == "contact0" {
+				return invitation.Visibility{}, errors.New("no such user")
+			}
+			return invitation.Visibility{Allowed: all}, sleep(ctx, 200*time.Millisecond)
+		})
+		if known := poll(t.Context(), c, time.Minute); slices.Min(known[1:]) < 0.95 {
+			t.Errorf("the other apps get %.2f of their answers, want 0.95", known[1:])
+		}
+	})
+}
+
+// TestOneSlowUserSlowsNobodyDown: mallory makes a query each second, and only her questions are slow.
+func TestOneSlowUserSlowsNobodyDown(t *testing.T) {
+	for _, slow := range []time.Duration{600 * time.Millisecond, 1500 * time.Millisecond, 3 * time.Second} {
+		synctest.Test(t, func(t *testing.T) {
+			c := newChecker(t, func(
+				ctx context.Context, u invitation.User, all []invitation.User,
+			) (invitation.Visibility, error) {
+				if u == "mallory" {
+					return invitation.Visibility{Allowed: all}, sleep(ctx, slow)
+				}
+				return invitation.Visibility{Allowed: all}, sleep(ctx, 20*time.Millisecond)
+			})
+			check(t.Context(), c, "alice", contacts(20))
+			go func() {
+				for sleep(t.Context(), time.Second) == nil {
+					go check(t.Context(), c, "mallory", contacts(50))
+				}
+			}()
+			for i := range 30 {
+				time.Sleep(5130 * time.Millisecond)
+				if found := check(t.Context(), c, "alice", contacts(20)); len(found) != 20 {
+					t.Errorf("beside questions of %v: query %d has %d of 20 answers", slow, i, len(found))
+				}
+			}
+		})
+	}
+}
