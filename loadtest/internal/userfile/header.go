@@ -19,6 +19,9 @@ var (
 	exactToken = regexp.MustCompile(`^tokens?$`)
 	clearToken = regexp.MustCompile(`^((access|auth|id) ?token|jwt|cookie|session)$`)
 	otherToken = regexp.MustCompile(`^(jwt|api|bearer|login|session) ?(token|jwt|cookie)$`)
+	// A token for tests can look like this, so it counts only beside the name of a user's column or of an id.
+	anyToken = regexp.MustCompile(`^\w+ (token|jwt|cookie)$`)
+	anyID    = regexp.MustCompile(`^\w+ id$`)
 )
 
 var (
@@ -103,6 +106,10 @@ func layoutOfHeader(line string, both bool) (layout, error) {
 	for _, separator := range separators + "| " {
 		cells := split(line, separator)
 		tokens := tokenColumns(cells)
+		namesUser := len(userColumns(cells, false))+len(columnsNamed(cells, anyID)) > 0
+		if len(tokens) == 0 && !both && namesUser {
+			tokens = columnsNamed(cells, anyToken)
+		}
 		users := userColumns(cells, len(tokens) > 0)
 		namesBoth := len(users) > 0 && len(tokens) > 0
 		onlyLabels := !slices.ContainsFunc(cells, func(cell string) bool { return !label.MatchString(cell) })
