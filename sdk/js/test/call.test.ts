@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { afterEach, beforeEach, mock, test } from "node:test";
 import type { LegFrame, LegView } from "../src/wire/frames.js";
-import type { ClientOptions, IncomingCall, ServerFrame } from "../src/index.js";
+import type { Call, ClientOptions, IncomingCall, ServerFrame } from "../src/index.js";
 import { connect } from "../src/webrtc.js";
 import { moveWallClock, offer, settled, stopClock, world } from "./fake.js";
 import { Connection } from "./react-native/device.js";
@@ -553,4 +553,61 @@ test("a call needs valid arguments and a login, and a signal hangs up", async ()
   assert.equal(d.client.call(["carol", "bob", "alice"]), call);
   abort.abort();
   assert.deepEqual([(await call.ended).by, d.socket().take()], ["self", []]);
+});
+
+/** Returns a connection that sends one track. */
+function sending(track: object) {
+  const sender = { track, getParameters: () => ({ encodings: [] }), replaceTrack: () => Promise.resolve() };
+  return Object.assign(new Connection(), { getSenders: () => [sender], getStats: () => Promise.resolve(new Map()) });
+}
+
+/** Returns a muted call that keeps its track, and another call. `send` connects a call to that track. */
+async function mutedAndNext() {
+  const track = { kind: "audio", enabled: true, readyState: "live", getSettings: () => ({}) };
+  const send = (call: Call) => connect(call, sending(track), { keepTracks: true });
+  const [{ call: first }, { call: next }] = [await talking(), await talking()];
+  send(first);
+  first.mute(true);
+  await settled();
+  assert.equal(track.enabled, false);
+  return { track, send, first, next };
+}
+
+test("a call that gets a kept track just after the end of a muted call has sound", async () => {
+  const { track, send, first, next } = await mutedAndNext();
+  void first.hangUp();
+  send(next);
+  await pass(5000);
+  assert.deepEqual([next.muted, track.enabled], [false, true]);
+});
+
+test("the app can unmute a call in the instant in which it inherits a mute", async () => {
+  const { track, send, first, next } = await mutedAndNext();
+  send(next);
+  first.on("change", (state) => state !== "active" && next.mute(false));
+  void first.hangUp();
+  await pass(5000);
+  assert.deepEqual([next.muted, track.enabled], [false, true]);
+});
+
+test("a shared track is enabled if both of its calls end together", async () => {
+  const { track, send, first, next } = await mutedAndNext();
+  send(next);
+  first.on("change", (state) => state !== "active" && void next.hangUp());
+  void first.hangUp();
+  await pass(5000);
+  assert.equal(track.enabled, true);
+});
+
+test("a shared track stays disabled until all of its calls are unmuted", async () => {
+  const { track, send, first, next } = await mutedAndNext();
+  send(next);
+  next.mute(true);
+  await settled();
+  next.mute(false);
+  await pass(5000);
+  assert.deepEqual([first.muted, track.enabled], [true, false]);
+  first.mute(false);
+  await settled();
+  assert.equal(track.enabled, true);
 });

@@ -10,24 +10,39 @@ import type { Sounds } from "./microphone.js";
 import { isReplacing } from "./senders.js";
 import { trackOf } from "./silence.js";
 
-/** The tracks that any call has disabled. A track that the app has disabled stays that way after an unmute. */
-const switched = new WeakSet<MediaStreamTrack>();
+/** The switches that keep each track disabled. A track that the app has disabled stays that way after an unmute. */
+const switchesOf = new WeakMap<MediaStreamTrack, Set<object>>();
 
-/** The calls that have sent each track. Each has a function that says whether it still sends the track. */
-const sendersOf = new WeakMap<MediaStreamTrack, Map<Call, () => boolean>>();
+/** A call that has sent a track. */
+interface Sender {
+  /** The calls that have sent the track at the same time. */
+  beside: WeakSet<Call>;
+  /** Turns the track off in this call, if it still sends the track. */
+  takeOver(): void;
+}
 
-/** Makes the other calls that send a track turn it off, and returns whether there are any. */
-function handOver(track: MediaStreamTrack, ended: Call): boolean {
-  const senders = sendersOf.get(track);
-  senders?.delete(ended);
-  let found = false;
-  for (const [other, sends] of senders ?? []) {
-    if (isOver(other) || !sends()) continue;
-    found = true;
-    if (track.kind === "audio") other.mute(true);
-    else other.setCameraOff(true);
+const sendersOf = new WeakMap<MediaStreamTrack, Map<Call, Sender>>();
+
+function noteSender(track: MediaStreamTrack, call: Call, takeOver: () => void): void {
+  const senders = sendersOf.get(track) ?? new Map<Call, Sender>();
+  if (isOver(call) || senders.has(call)) return;
+  const beside = new WeakSet<Call>();
+  for (const [other, sender] of senders) {
+    if (isOver(other)) {
+      senders.delete(other);
+      continue;
+    }
+    beside.add(other);
+    sender.beside.add(call);
   }
-  return found;
+  sendersOf.set(track, senders.set(call, { beside, takeOver }));
+}
+
+/** Makes the calls that have shared a track with an ended call turn it off. A later call is not concerned. */
+function handOver(track: MediaStreamTrack, ended: Call): void {
+  for (const [other, sender] of sendersOf.get(track) ?? []) {
+    if (!isOver(other) && sender.beside.has(ended)) sender.takeOver();
+  }
 }
 
 /**
@@ -42,19 +57,25 @@ function trackSwitch(turnOn: () => void) {
   /** The tracks of the last check that was no part of a change of tracks. */
   let settled: MediaStreamTrack[] = [];
 
+  const hold = (track: MediaStreamTrack) => {
+    track.enabled = false;
+    switchesOf.set(track, (switchesOf.get(track) ?? new Set()).add(disabled));
+    disabled.add(track);
+  };
+
+  /** A track stays disabled while another call has turned it off, too. */
   const enableAll = () => {
     for (const track of disabled) {
-      track.enabled = true;
-      switched.delete(track);
+      const switches = switchesOf.get(track);
+      switches?.delete(disabled);
+      if (!switches?.size) track.enabled = true;
     }
     disabled.clear();
   };
 
   /** A track stays disabled if another call sends it, because only the user may let that call hear or see. */
   const release = (ended: Call) => {
-    for (const track of disabled) {
-      if (handOver(track, ended)) disabled.delete(track);
-    }
+    for (const track of disabled) handOver(track, ended);
     enableAll();
   };
 
@@ -62,10 +83,8 @@ function trackSwitch(turnOn: () => void) {
     const oneWasReplaced = settled.some((track) => disabled.has(track) && !tracks.includes(track));
     for (const track of tracks) {
       const isReplacement = oneWasReplaced && !settled.includes(track);
-      if (!track.enabled && !switched.has(track) && !isReplacement) continue;
-      track.enabled = false;
-      switched.add(track);
-      disabled.add(track);
+      const disabledByApp = !track.enabled && !switchesOf.get(track)?.size;
+      if (!disabledByApp || isReplacement) hold(track);
     }
   };
 
@@ -78,7 +97,7 @@ function trackSwitch(turnOn: () => void) {
     if (!changing) settled = tracks;
   };
 
-  return { apply, release };
+  return { apply, hold, release };
 }
 
 /** Returns why there is no live microphone. A side that never had one may only want to listen, which is no trouble. */
@@ -131,11 +150,15 @@ export function followInputs(call: Call, connections: () => RTCPeerConnection[])
       });
   };
 
-  const noteSender = (track: MediaStreamTrack) => {
-    const senders = sendersOf.get(track) ?? new Map<Call, () => boolean>();
-    for (const other of senders.keys()) if (isOver(other)) senders.delete(other);
-    const sends = () => connections().some((each) => each.getSenders().some((sender) => trackOf(sender) === track));
-    sendersOf.set(track, senders.set(call, sends));
+  const takeOver = (track: MediaStreamTrack) => {
+    if (!connections().some((each) => each.getSenders().some((sender) => trackOf(sender) === track))) return;
+    if (track.kind === "audio") {
+      microphoneSwitch.hold(track);
+      call.mute(true);
+    } else {
+      cameraSwitch.hold(track);
+      call.setCameraOff(true);
+    }
   };
 
   return (changing = false) => {
@@ -146,7 +169,7 @@ export function followInputs(call: Call, connections: () => RTCPeerConnection[])
       return;
     }
     const sent = open.map((connection) => connection.getSenders().flatMap((sender) => trackOf(sender) ?? []));
-    sent.flat().forEach(noteSender);
+    for (const track of sent.flat()) noteSender(track, call, () => takeOver(track));
     const audio = sent.flat().filter(({ kind }) => kind === "audio");
     changing ||= open.some((connection) => connection.getSenders().some(isReplacing));
     microphoneSwitch.apply(call.muted, audio, changing);
