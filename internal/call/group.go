@@ -39,6 +39,8 @@ type group struct {
 	listAt     Time // when to renew the listings
 	rollCallAt Time // see callRoll; 0: never
 
+	addedAgainUntil Time // see keepAddedAgain
+
 	admitted      bool // an invitation, a ticket or a member has shown that the leg has a seat
 	arrived       bool // another member has known this stay, perhaps before the leg came to this home
 	accepted      bool // another member has answered this home, and has not denied the seat
@@ -301,7 +303,7 @@ func (l *leg) groupDeadlines(s *Step, consider func(...Time)) {
 	g := l.group
 	consider(g.notifyAt, g.listAt, l.entryFailsAt(s), l.looksForOthersUntil(), l.consentAt(), g.claiming.renewAt)
 	consider(l.awaitsLostUntil(s), g.claiming.waitUntil, l.awakeAt())
-	consider(g.succession.tellAt, g.rollCallAt, l.givenUpAt(), l.mayArriveUntil())
+	consider(g.succession.tellAt, g.rollCallAt, l.givenUpAt(), l.mayArriveUntil(), g.addedAgainUntil)
 	for _, guest := range g.succession.guests {
 		consider(guest.until)
 	}

@@ -1,6 +1,9 @@
 package stories_test
 
-import "testing"
+import (
+	"fmt"
+	"testing"
+)
 
 // In these stories ben waits alone for a transfer's ring, so no other home knows his seat.
 
@@ -80,5 +83,27 @@ func TestTheOneWhoWaitsRestartsAfterAReload(t *testing.T) {
 				40s ann hangs-up
 			`).wantTogether("ann", "ben", 32)
 		})
+	}
+}
+
+// Ben's crashed app keeps him busy, except for the rings into his call. Cat's new page knows no ring at first.
+func TestAPushedTransferToACrashedMemberOutlastsAReload(t *testing.T) {
+	t.Parallel()
+	for _, nodes := range []string{"nodes=1", "nodes=3"} {
+		for _, at := range sweep([]int{24, 25, 26}, 24) {
+			t.Run(fmt.Sprint(nodes, ", a join at ", at), func(t *testing.T) {
+				script(t, nodes+" devices=multi"+annTalksToBen+fmt.Sprintf(`
+					 3s ann adds cat
+					 4s cat answers ann
+					 9s ben crashes
+					10s ann transfers ben
+					22s cat reloads
+					%d.5s cat joins
+					31s ben starts
+					33s ben answers ann
+					50s cat hangs-up
+				`, at)).wantTogether("ben", "cat", 50)
+			})
+		}
 	}
 }
