@@ -71,7 +71,8 @@ func (l *leg) endIfGivenUp(s *Step) {
 		l.sighting.live = false // so that such a home does not count the absence as talk time
 		l.endCall(s, invitation.CallEnd{Reason: invitation.CallLost, By: l.side}, endedBefore)
 		if end := l.finale.end; end != nil && !l.own.hadMedia() {
-			end.Talk = max(end.Talk, l.own.clock(l.link.openedAt)) // the ticket knows the others only until it was issued
+			// The ticket knows the others only until it was issued.
+			end.Talk = max(end.Talk, l.talkIfPresent(s.Now, l.link.openedAt))
 		}
 		l.closeClaim(s)
 		l.dismiss(s)

@@ -178,3 +178,20 @@ func TestALateReturnLengthensNoRecordAtAnotherLateHome(t *testing.T) {
 		252s cat reconnects
 	`).wantCallEnded("LOST 47 s estimated")
 }
+
+// Ann has waited alone from 10 s to 60 s, which is no talk time.
+func TestAMemberWhoReturnsTooLateIsNotShownTheWaitAsTalk(t *testing.T) {
+	t.Parallel()
+	script(t, "nodes=1 media=unreported"+annTalksToBen+`
+		 10s ben transfers cat
+		 60s cat answers ben
+		 63s cat adds dan
+		 64s dan answers cat
+		 69s ann holds
+		 70s ann falls-silent
+		 70s cat disconnects
+		 70s dan disconnects
+		205s ann reconnects
+		300s ben holds
+	`).wantEnds("ann", "LOST by self after 154 s")
+}
