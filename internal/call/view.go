@@ -113,7 +113,9 @@ func (l *leg) showsEnd(now Time, settled bool) bool {
 	}
 	unaware := func(p *peer) bool {
 		// A user who had gone before the end is not busy, and after a restart no home may have that user's leg.
-		goneBefore := !p.seatKept() && p.goneAt < l.finale.at && p.missingSince(now) != 0
+		// The device does not wait long enough for such a home to count as silent.
+		mayLackLeg := !p.heard() || p.missingSince(now) != 0
+		goneBefore := !p.seatKept() && p.goneAt < l.finale.at && mayLackLeg
 		return !p.acked && !p.done && !l.former(p) && !goneBefore
 	}
 	return l.link.endShown || settled || !l.anyPeer(unaware)
