@@ -51,6 +51,7 @@ type guest struct {
 	asked      *invitation.Roster // the members in the question to may-invite
 	maxStay    time.Duration      // from its answer
 	briefAt    Time
+	briefed    []invitation.Member // see briefChanges
 	ring       heldRing
 	// keepUntil keeps a callee of an open call who has refused at once, because the other sends may not have arrived yet.
 	keepUntil Time
@@ -247,6 +248,7 @@ func (h *Home) HoldRing(
 		g.until = s.Now
 		if l := h.inCall(g.charter.ID); l != nil {
 			l.changed() // an ended leg that is due now is forgotten before updateGuest can tell the other homes
+			l.dropFromLost(g.user)
 		}
 		h.noteEnded(g)
 	}
@@ -274,6 +276,16 @@ func (h *Home) HoldRing(
 			h.expect(s, g, a)
 		}
 	})
+}
+
+// dropFromLost removes a user whose ring has ended from the guests of the lost members. Their homes may have dropped
+// their legs, and then never say that the ring is over.
+func (l *leg) dropFromLost(user invitation.User) {
+	for i := range l.peers {
+		if p := &l.peers[i]; p.status == ticket.Lost && p.membership != nil {
+			p.guests = slices.DeleteFunc(p.guests, func(a awaited) bool { return a.user == user && !a.joins })
+		}
+	}
 }
 
 func (h *Home) guestOf(id invitation.ID) *guest {
@@ -392,6 +404,9 @@ func (h *Home) updateGuest(s *Step, g *guest) {
 			l.changed()
 			h.update(s, l)
 		}
+	}
+	if l != nil && l.ringsOn(g) {
+		h.briefChanges(s, l, g)
 	}
 	h.groups.due = invitation.Earliest(h.groups.due, g.briefAt)
 	if !g.rings {

@@ -47,6 +47,15 @@ func (h *Home) brief(s *Step, l *leg, g *guest) {
 	}
 }
 
+// briefChanges briefs a guest at once if the members have changed. A host who has left learns of changes only by asking,
+// right after each regular listing. So the next regular listing would show a change up to two intervals late.
+func (h *Home) briefChanges(s *Step, l *leg, g *guest) {
+	if members := l.describeGroup(s.Now).Roster(g.user).Members; !slices.Equal(members, g.briefed) {
+		g.briefed = members
+		h.brief(s, l, g)
+	}
+}
+
 // receiveListing shows a ringing device who is in the call now.
 func (h *Home) receiveListing(s *Step, m *Listing) {
 	l := h.find(m.Invitation)
