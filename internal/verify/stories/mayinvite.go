@@ -80,6 +80,9 @@ func (w *world) decide(q judge.Question) map[string]any {
 
 func (w *world) noteUnanswered(q judge.Question) {
 	w.trace("may-invite does not answer about a ring from %s to %s", q.Caller, q.Callee)
+	if _, repeats := w.returnsAsked[q.Invitation]; q.Returned && !repeats {
+		w.returnsAsked[q.Invitation] = w.now()
+	}
 	if r := w.ringAskedAbout(q); r != nil {
 		r.asked, r.Undecided = q.Invitation, true
 	}

@@ -184,3 +184,48 @@ func TestAnAcceptOvertakesATakeBack(t *testing.T) {
 		21s dan hangs-up
 	`)
 }
+
+// The restart has lost ann's ended leg, so no home confirms ben's hang-up. His app must still get the node's time.
+func TestTheOneWhoWaitsHangsUpJustAfterARestart(t *testing.T) {
+	t.Parallel()
+	script(t, "nodes=1 media=unreported"+annTalksToBen+`
+		 5s ann transfers cat
+		30s ben disconnects
+		31s a dies
+		32s a recovers
+		50s ben reconnects
+		51s ben hangs-up
+	`).wantEnds("ben", "HUNG_UP by self after 4 s")
+}
+
+// Ann's app never learns that her transfer has begun.
+func TestATransferReturnsToADeskThatHasCrashedDuringIt(t *testing.T) {
+	t.Parallel()
+	script(t, "nodes=1"+annTalksToBen+`
+		   9s may-invite goes-down
+		  10s ann transfers-returning cat
+		13.5s may-invite comes-up
+		  14s ann crashes
+		  30s ann starts
+		  50s cat declines ann
+		  55s ann answers ben
+		  70s ben hangs-up
+	`).wantTogether("ann", "ben", 70)
+}
+
+// The offer of the return has the members from 17 s, when ben was away. The judge checks what the ring shows.
+func TestAReturnThatWaitsForMayInviteBeginsWithTheMembersOfItsRequest(t *testing.T) {
+	t.Parallel()
+	p := script(t, "nodes=1"+annTalksToBen+`
+		10s ann transfers-returning cat
+		11s may-invite hangs
+		14s ben disconnects
+		17s cat declines ann
+		19s ben reconnects
+		28s may-invite comes-up
+		45s ann answers ben
+		60s ben hangs-up
+	`)
+	p.want("the return is requested at", []string{seconds(p.Rings[2].Requested)}, "17 s")
+	p.wantTogether("ann", "ben", 60)
+}

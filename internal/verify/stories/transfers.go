@@ -50,6 +50,9 @@ func (w *world) noteReturn(id, waiting, desk string) {
 	r.from, r.ReturnOf = w.people[waiting].lastCall, transfer
 	r.Invitation, r.asked = id, id
 	r.adds, r.ByBackEnd = true, true
+	if at, waited := w.returnsAsked[id]; waited {
+		r.Requested = at
+	}
 }
 
 func (a *app) transferWith(s Step, options client.CallOptions) {
@@ -76,6 +79,7 @@ func (a *app) transferWith(s Step, options client.CallOptions) {
 				r.HandedOver = true
 				c.noteHangUp()
 			})
+		case client.ErrClosed.Error(): // a node may have the transfer, which then outlasts the app
 		default:
 			if errors.Is(err, context.DeadlineExceeded) { // the SDK has given up, and cancels the ring
 				w.post(func() { r.Canceled = min(r.Canceled, w.now()) })

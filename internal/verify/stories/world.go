@@ -38,6 +38,9 @@ type world struct {
 	lastStep  judge.Time
 	flows     map[[2]*call]*judge.Flow // the media that is connected now
 
+	// returnsAsked has the first unanswered question to may-invite about each return, by its invitation.
+	returnsAsked map[string]judge.Time
+
 	webhookDown atomic.Bool // the receiver of events answers 502
 	storeOutage *judge.Span // nil: the store works
 	caughtUpAt  judge.Time  // by then the events of the last outage of either must have arrived
@@ -76,6 +79,8 @@ func Play(t *testing.T, story Story, trace bool) *judge.Chronicle {
 			wake:     make(chan struct{}, 1),
 			changed:  make(chan struct{}),
 			arrivals: map[[2]string]time.Time{},
+
+			returnsAsked: map[string]judge.Time{},
 		}
 		w.openStore()
 		defer w.close(cancel)

@@ -229,11 +229,22 @@ func (c *Chronicle) calm(call string) bool {
 func (c *Chronicle) ringing(call string) (all spans) {
 	for _, r := range c.Rings {
 		if r.Call == call && !r.Undecided && !r.Replayed {
-			all = append(all, r.span())
+			all = append(all, Span{r.At, c.ringsUntil(r)})
 			all = append(all, c.returnDelays(r)...)
 		}
 	}
 	return all
+}
+
+// ringsUntil returns when a ring into a call was over. A first ring of an open call outlasts a crash of the host's app,
+// so only the callee's app can show its end.
+func (c *Chronicle) ringsUntil(r *Ring) Time {
+	over := r.span().To
+	hostCrashed := func(a *App) bool { return a.User == r.Caller && a.Crashed <= over && over <= a.Crashed+atOnce }
+	if !r.Open || r.Rang == Never || !slices.ContainsFunc(c.Apps, hostCrashed) {
+		return over
+	}
+	return max(over, min(r.Accepted, r.Declined, cmp.Or(r.Stopped, Never), r.At+longestRing))
 }
 
 func (r *Ring) span() Span { return Span{r.At, min(r.Over, r.At+longestRing)} }

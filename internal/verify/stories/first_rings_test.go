@@ -1,0 +1,45 @@
+package stories_test
+
+import (
+	"fmt"
+	"testing"
+)
+
+// In these stories ann has left her open call, in which ben and cat talk, while her first ring of dan goes on.
+
+const annLeavesDanRinging = `
+	0s ann opens ben cat dan
+	1s ben answers ann
+	2s cat answers ann
+	6s ann hangs-up
+`
+
+// The judge checks that dan's ring shows cat as connected within 3 s.
+func TestAFirstRingShowsAMemberWhoIsBack(t *testing.T) {
+	t.Parallel()
+	for _, nodes := range []string{"nodes=1", "nodes=3"} {
+		for _, at := range sweep([]int{22, 23, 24}, 22) {
+			t.Run(fmt.Sprint(nodes, ", back at ", at), func(t *testing.T) {
+				script(t, nodes+annLeavesDanRinging+fmt.Sprintf(`
+					16s cat crashes
+					21s cat starts
+					%ds cat joins
+					%ds dan answers ann
+					40s dan hangs-up
+				`, at, at+4)).wantTogether("cat", "dan", 40)
+			})
+		}
+	}
+}
+
+// The nodes cannot tell a crash from a lost network, so the ring has the caller's grace.
+func TestTheLastMemberWaitsForTheFirstRingOfAHostWhoHasCrashed(t *testing.T) {
+	t.Parallel()
+	p := script(t, "nodes=1"+annLeavesDanRinging+`
+		19s ann crashes
+		25s ben hangs-up
+		60s ben holds
+	`)
+	p.wantStopped("dan", "49 s")
+	p.wantLeg("cat", "2 s to 49 s nobody came")
+}
