@@ -65,18 +65,16 @@ func (h *Home) mayCallBack(s *Step) invitation.User {
 
 // isAddedAgain reports whether another member waits for a ring of this leg's own user.
 func (l *leg) isAddedAgain(now Time) bool {
-	if l.group != nil && now < l.group.addedAgainUntil {
-		return true
-	}
 	ownRing := func(a awaited) bool { return a.user == l.user() && a.after >= l.own.Stay && now < a.until && !a.joins }
-	return l.anyPeer(func(p *peer) bool { return p.seatKept() && slices.ContainsFunc(p.known().guests, ownRing) })
+	waits := func(m *membership) bool { return now < m.addedAgainUntil || slices.ContainsFunc(m.guests, ownRing) }
+	return l.anyPeer(func(p *peer) bool { return p.seatKept() && waits(p.known()) })
 }
 
 // keepAddedAgain is called before the first Sync from a member's new home is merged. After a reload that home knows no
 // ring until the agent renews it. The directory would meanwhile refuse a ring of this leg's user as busy.
-func (l *leg) keepAddedAgain(now Time) {
-	if l.group != nil && l.isAddedAgain(now) {
-		l.group.addedAgainUntil = now.Add(renewalOverdue)
+func (l *leg) keepAddedAgain(now Time, p *peer) {
+	if l.isAddedAgain(now) {
+		p.addedAgainUntil = now.Add(renewalOverdue)
 	}
 }
 

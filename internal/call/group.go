@@ -39,8 +39,6 @@ type group struct {
 	listAt     Time // when to renew the listings
 	rollCallAt Time // see callRoll; 0: never
 
-	addedAgainUntil Time // see keepAddedAgain
-
 	admitted      bool // an invitation, a ticket or a member has shown that the leg has a seat
 	arrived       bool // another member has known this stay, perhaps before the leg came to this home
 	accepted      bool // another member has answered this home, and has not denied the seat
@@ -73,6 +71,8 @@ type membership struct {
 	mediaAt    Time // until when this device has had media from the member; 0: never
 	mutedAt    Time // when this device stopped having media from the member, and went on with others
 	joinsUntil Time // until when the members wait for this user, who has asked for a seat
+
+	addedAgainUntil Time // see keepAddedAgain
 
 	unheard bool // this device has had media from others, but none from the member
 	listed  bool // this home has listed the call for the user
@@ -303,7 +303,7 @@ func (l *leg) groupDeadlines(s *Step, consider func(...Time)) {
 	g := l.group
 	consider(g.notifyAt, g.listAt, l.entryFailsAt(s), l.looksForOthersUntil(), l.consentAt(), g.claiming.renewAt)
 	consider(l.awaitsLostUntil(s), g.claiming.waitUntil, l.awakeAt())
-	consider(g.succession.tellAt, g.rollCallAt, l.givenUpAt(), l.mayArriveUntil(), g.addedAgainUntil)
+	consider(g.succession.tellAt, g.rollCallAt, l.givenUpAt(), l.mayArriveUntil())
 	for _, guest := range g.succession.guests {
 		consider(guest.until)
 	}
@@ -313,7 +313,7 @@ func (l *leg) groupDeadlines(s *Step, consider func(...Time)) {
 	l.eachStayEventAt(s.Now, func(at Time) { consider(at) })
 	for i := range l.peers {
 		p := &l.peers[i]
-		consider(p.joinsUntil, l.stayEndsAt(p))
+		consider(p.joinsUntil, p.addedAgainUntil, l.stayEndsAt(p))
 		for _, guest := range p.guests {
 			consider(guest.until)
 		}

@@ -165,7 +165,7 @@ func (l *leg) learnStay(now Time, p *peer, m *ticket.Member) {
 // replace gives a user's entry to a later stay, a later leg or a comeback.
 func (l *leg) replace(s *Step, p *peer, m *ticket.Member) {
 	var next peer
-	kept := membership{listed: p.listed, guests: p.guests}
+	kept := membership{listed: p.listed, guests: p.guests, addedAgainUntil: p.addedAgainUntil}
 	if m.Stay == p.Stay && p.answered() {
 		next = p.successor(s.Now, occupantOf(m))
 		next.startInquiries(s.Now) // the back end may have removed the user while the nodes were separated

@@ -95,7 +95,7 @@ func (l *leg) merge(s *Step, p *peer, e *Envelope) {
 	l.followRelocation(s, p, in)
 	sameHome := e.From.Node == p.node && in.Version.Number == p.version.Number
 	if !sameHome {
-		l.keepAddedAgain(s.Now)
+		l.keepAddedAgain(s.Now, p)
 	}
 	p.ackComing = p.ackComing && sameHome && seen != l.version
 	joinableChanges := (in.Own.Details == nil) != (p.Details == nil)

@@ -87,17 +87,18 @@ func TestTheOneWhoWaitsRestartsAfterAReload(t *testing.T) {
 }
 
 // Ben's crashed app keeps him busy, except for the rings into his call. Cat's new page knows no ring at first.
+// The directory checks the ring again at 30 s.
 func TestAPushedTransferToACrashedMemberOutlastsAReload(t *testing.T) {
 	t.Parallel()
 	for _, nodes := range []string{"nodes=1", "nodes=3"} {
-		for _, at := range sweep([]int{24, 25, 26}, 24) {
+		for _, at := range sweep([]int{27, 28, 29}, 29) {
 			t.Run(fmt.Sprint(nodes, ", a join at ", at), func(t *testing.T) {
 				script(t, nodes+" devices=multi"+annTalksToBen+fmt.Sprintf(`
 					 3s ann adds cat
 					 4s cat answers ann
 					 9s ben crashes
 					10s ann transfers ben
-					22s cat reloads
+					26s cat reloads
 					%d.5s cat joins
 					31s ben starts
 					33s ben answers ann
