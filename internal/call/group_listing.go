@@ -47,8 +47,8 @@ func (h *Home) brief(s *Step, l *leg, g *guest) {
 	}
 }
 
-// briefChanges briefs a guest at once if the members have changed. A host who has left learns of changes only by asking,
-// right after each regular listing. So the next regular listing would show a change up to two intervals late.
+// briefChanges briefs a guest at once if the members have changed. A host who has left learns of changes only by
+// asking, right after each regular listing. So the next regular listing would show a change up to two intervals late.
 func (h *Home) briefChanges(s *Step, l *leg, g *guest) {
 	if members := l.describeGroup(s.Now).Roster(g.user).Members; !slices.Equal(members, g.briefed) {
 		g.briefed = members
