@@ -30,14 +30,21 @@ func (p played) wantStopped(user string, want ...string) {
 // wantLeg checks when a user's first app in the call entered and left it.
 func (p played) wantLeg(user, want string) {
 	p.t.Helper()
+	l := p.legOf(user)
+	got := fmt.Sprint(seconds(l.From), " to ", seconds(l.Ended), flagged(l.End.NobodyCame, "nobody came"))
+	p.want(user+"'s leg", []string{got}, want)
+}
+
+// legOf returns a user's first leg in the first call.
+func (p played) legOf(user string) *judge.Leg {
+	p.t.Helper()
 	for _, l := range p.Legs {
 		if l.App.User == user && l.Call == p.Calls()[0] {
-			got := fmt.Sprint(seconds(l.From), " to ", seconds(l.Ended), flagged(l.End.NobodyCame, "nobody came"))
-			p.want(user+"'s leg", []string{got}, want)
-			return
+			return l
 		}
 	}
-	p.t.Errorf("%s has not been in the call", user)
+	p.t.Fatalf("%s has not been in the call", user)
+	return nil
 }
 
 func TestARingOutlastsTheAppOfItsAdder(t *testing.T) {

@@ -1,6 +1,9 @@
 package stories_test
 
-import "testing"
+import (
+	"testing"
+	"time"
+)
 
 // In these stories a user is left alone, and the call must end as soon as nobody can come.
 
@@ -21,12 +24,20 @@ func TestADeclinedTransferEndsTheCallAtOnce(t *testing.T) {
 // Ann's new device cannot join, because a node is slow. Her seat is kept for as long as the nodes remember that lag.
 func TestAVacantSeatIsFreedWhenTheLagIsOver(t *testing.T) {
 	t.Parallel()
-	script(t, `nodes=3 latency=1ms devices=single
+	p := script(t, `nodes=3 latency=1ms devices=single
 		 7s cat dials ann
 		10s ann answers cat
 		27s a is-slow 48s
 		61s ann moves
-	`).wantLeg("cat", "10 s to 84 s")
+	`)
+	// The story does not fix the times of the marks. The last slow one is sent in the second before the node recovers,
+	// and takes up to 1.2 s. Its lag is remembered for 9 s, and the home looks at it once a second.
+	const recovers, remembered = 75 * time.Second, 9 * time.Second
+	earliest := recovers - time.Second + remembered
+	latest := recovers + 1200*time.Millisecond + remembered + time.Second
+	if ended := p.legOf("cat").Ended; ended < earliest || ended > latest {
+		t.Errorf("cat's call ends at %v, want %v to %v", ended, earliest, latest)
+	}
 }
 
 // Only ben's app knows of the call when the node is back. Without a history, no other event would ever come.
