@@ -1,11 +1,18 @@
 package visibility
 
-import "github.com/ringfleet/ringfleet/invitation"
+import (
+	"slices"
+
+	"github.com/ringfleet/ringfleet/invitation"
+)
 
 const (
 	// slowStreak is the number of slow answers in a row that make their user the likely cause.
 	slowStreak = 3
-	// errorStreak is the number of quick errors in a row that show a back end which sheds load or is down. Errors that
+	// failingUsers is the number of users whose quick errors show a back end that sheds load or is down, if there is no
+	// answer between those errors.
+	failingUsers = 4
+	// errorStreak is the number of quick errors in a row after which a user asks one question at a time. Errors that
 	// concern single contacts are too rare for that.
 	errorStreak = 8
 )
@@ -16,8 +23,7 @@ type blame struct {
 	slowUser    invitation.User // of the latest slow answer
 	slowAnswers int             // how many of the latest slow answers belong to slowUser
 
-	failedUser invitation.User // of the latest quick error
-	errors     int             // since the latest answer, but without the repeats of one user
+	failed []invitation.User // the users with quick errors since the latest answer
 }
 
 func (b *blame) noteSlow(user invitation.User) {
@@ -35,15 +41,14 @@ func (b *blame) culprit() invitation.User {
 	return b.slowUser
 }
 
-func (b *blame) noteAnswer() { b.errors = 0 }
+func (b *blame) noteAnswer() { b.failed = b.failed[:0] }
 
 // noteError notes a quick error, and reports whether the back end is overloaded.
 func (b *blame) noteError(user invitation.User) (overloaded bool) {
-	if user != b.failedUser {
-		b.failedUser = user
-		b.errors++
+	if !slices.Contains(b.failed, user) {
+		b.failed = append(b.failed, user)
 	}
-	if b.errors < errorStreak {
+	if len(b.failed) < failingUsers {
 		return false
 	}
 	*b = blame{} // no single user is the cause, so nobody may overtake the pause

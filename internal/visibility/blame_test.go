@@ -3,6 +3,7 @@ package visibility
 import (
 	"context"
 	"errors"
+	"fmt"
 	"slices"
 	"sync/atomic"
 	"testing"
@@ -14,6 +15,13 @@ import (
 
 // TestSheddingBackEndKeepsRoomForCalls: the back end rejects each request that finds its four workers busy.
 func TestSheddingBackEndKeepsRoomForCalls(t *testing.T) {
+	for _, users := range []int{1, 2, 3, 5, 10} {
+		t.Run(fmt.Sprint(users, " users"), func(t *testing.T) { testShedding(t, users) })
+	}
+}
+
+func testShedding(t *testing.T, users int) {
+	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
 		const workers = 4
 		var busy, answered atomic.Int32
@@ -29,7 +37,7 @@ func TestSheddingBackEndKeepsRoomForCalls(t *testing.T) {
 		})
 		ctx, cancel := context.WithCancel(t.Context())
 		defer cancel()
-		for _, user := range contacts(10) {
+		for _, user := range contacts(users) {
 			go func() {
 				for sleep(ctx, 10*time.Millisecond) == nil {
 					check(ctx, c, user, contacts(50))
@@ -45,7 +53,7 @@ func TestSheddingBackEndKeepsRoomForCalls(t *testing.T) {
 				rejected++
 			}
 		}
-		if rejected > calls/20 || answered.Load() < 1_000 {
+		if rejected > calls/20 || answered.Load() < 600 {
 			t.Errorf("%d of %d calls are rejected, and %d questions answered", rejected, calls, answered.Load())
 		}
 		cancel()
@@ -54,17 +62,25 @@ func TestSheddingBackEndKeepsRoomForCalls(t *testing.T) {
 	})
 }
 
-// TestErrorsOfSingleUsersSlowNobodyDown: all questions of the first app fail at once, and so do those about one contact.
+// TestErrorsOfSingleUsersSlowNobodyDown: all questions of two users fail, and so do those about one contact.
 func TestErrorsOfSingleUsersSlowNobodyDown(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newChecker(t, func(ctx context.Context, u invitation.User, all []invitation.User) (invitation.Visibility, error) {
-			if u == "0" || all[0] == "contact0" {
+			if u == "mallory" || u == "mike" || all[0] == "contact0" {
+				time.Sleep(3 * time.Millisecond)
 				return invitation.Visibility{}, errors.New("no such user")
 			}
 			return invitation.Visibility{Allowed: all}, sleep(ctx, 200*time.Millisecond)
 		})
-		if known := poll(t.Context(), c, time.Minute); slices.Min(known[1:]) < 0.95 {
-			t.Errorf("the other apps get %.2f of their answers, want 0.95", known[1:])
+		go func() {
+			for range 10 {
+				time.Sleep(5 * time.Second)
+				go check(t.Context(), c, "mallory", contacts(20))
+				go check(t.Context(), c, "mike", contacts(20))
+			}
+		}()
+		if known := poll(t.Context(), c, time.Minute); slices.Min(known[:]) < 0.95 {
+			t.Errorf("the other apps get %.2f of their answers, want 0.95", known)
 		}
 	})
 }

@@ -43,7 +43,8 @@ type Config struct {
 type Checker struct {
 	config  Config
 	answers cache.Cache[pair, bool]
-	open    context.Context //nolint:containedctx // the parent of all questions, which outlive their queries
+	failing cache.Cache[invitation.User, bool] // the users who have had a streak of errors
+	open    context.Context                    //nolint:containedctx // the parent of all questions, which outlive their queries
 	close   context.CancelFunc
 
 	mu      sync.Mutex
@@ -65,6 +66,7 @@ type asker struct {
 	queries []*query
 	asked   map[invitation.User]bool // the other users in the running questions
 	running int
+	errors  int           // quick ones in a row
 	turn    *list.Element // the place in Checker.turns; nil: the asker has nothing to ask
 }
 
@@ -79,6 +81,7 @@ func New(config Config) *Checker {
 	c := &Checker{
 		config: config, answers: cache.Cache[pair, bool]{Limit: maxCached}, askers: map[invitation.User]*asker{},
 		asking: map[*asker]time.Time{}, window: window{patience: config.Patience, size: initialWindow},
+		failing: cache.Cache[invitation.User, bool]{Limit: maxWaiting},
 	}
 	c.open, c.close = context.WithCancel(context.Background())
 	return c
@@ -190,7 +193,7 @@ func (c *Checker) dispatch() {
 	for turn := c.turns.Front(); turn != nil; turn = c.turns.Front() {
 		a := turn.Value.(*asker)
 		others := a.unasked(c.config.PerQuestion)
-		if len(others) == 0 || a.running >= maxPerUser {
+		if len(others) == 0 || a.running >= c.limitOf(a) {
 			c.dequeue(a) // until the next query or answer
 			continue
 		}
@@ -301,7 +304,7 @@ func (c *Checker) ask(a *asker, others []invitation.User, m *measurement) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.window.finish(time.Now(), m, latency, failed)
-	c.assignBlame(a.user, m)
+	c.assignBlame(a, m)
 	c.asking[a] = time.Now()
 	if a.running--; a.running == 0 {
 		delete(c.asking, a)
@@ -318,16 +321,32 @@ func (c *Checker) ask(a *asker, others []invitation.User, m *measurement) {
 }
 
 // assignBlame notes whose question was slow or has failed.
-func (c *Checker) assignBlame(user invitation.User, m *measurement) {
-	if !m.failed {
+func (c *Checker) assignBlame(a *asker, m *measurement) {
+	if !m.failed && m.latency >= instant {
+		a.errors = 0
 		c.blame.noteAnswer()
 	}
-	switch {
-	case m.latency > c.window.target():
-		c.blame.noteSlow(user)
-	case m.failed && c.blame.noteError(user):
+	if m.latency > c.window.target() {
+		c.blame.noteSlow(a.user)
+		return
+	}
+	if !m.failed {
+		return
+	}
+	if a.errors++; a.errors >= errorStreak {
+		c.failing.Put(a.user, true, errorHold)
+	}
+	if c.blame.noteError(a.user) {
 		c.window.backOff(time.Now(), m)
 	}
+}
+
+// limitOf returns how many questions of one user may run at once.
+func (c *Checker) limitOf(a *asker) int {
+	if _, left := c.failing.Get(a.user); left > 0 {
+		return 1
+	}
+	return maxPerUser
 }
 
 // receive notes that the question about others has returned. answers is empty if it has failed.
