@@ -18,10 +18,7 @@ var (
 
 	exactToken = regexp.MustCompile(`^tokens?$`)
 	clearToken = regexp.MustCompile(`^((access|auth|id) ?token|jwt|cookie|session)$`)
-	otherToken = regexp.MustCompile(`^(jwt|api|bearer|login|session) ?(token|jwt|cookie)$`)
-	// A token for tests can look like this, so it counts only beside the name of a user's column or of an id.
-	anyToken = regexp.MustCompile(`^\w+ (token|jwt|cookie)$`)
-	anyID    = regexp.MustCompile(`^\w+ id$`)
+	otherToken = regexp.MustCompile(`^(jwt|api|app|access|auth|bearer|login|session|user|ringfleet) ?(token|jwt|cookie)$`)
 )
 
 var (
@@ -106,10 +103,6 @@ func layoutOfHeader(line string, both bool) (layout, error) {
 	for _, separator := range separators + "| " {
 		cells := split(line, separator)
 		tokens := tokenColumns(cells)
-		namesUser := len(userColumns(cells, false))+len(columnsNamed(cells, anyID)) > 0
-		if len(tokens) == 0 && !both && namesUser {
-			tokens = columnsNamed(cells, anyToken)
-		}
 		users := userColumns(cells, len(tokens) > 0)
 		namesBoth := len(users) > 0 && len(tokens) > 0
 		onlyLabels := !slices.ContainsFunc(cells, func(cell string) bool { return !label.MatchString(cell) })

@@ -85,7 +85,7 @@ func TestExports(t *testing.T) {
 		"id,phone,token": "", "username,org_id,token": "", "user,access_token,refresh_token": "",
 		"user,user_token": "", "user,auth_cookie": "", "customer_id,app_token": "",
 		"customerId,apiToken": "", "user,email,token": "", "Phone Number,Session Cookie": "",
-		"user": "no tokens", "user,name": "no tokens", "email,created_at": "no tokens",
+		"user,push_token": "no tokens", "user": "no tokens", "user,name": "no tokens", "email,created_at": "no tokens",
 		"customer_id,email,token": "ambiguous", "user,auth_token,id_token": "ambiguous", "id,name": "ambiguous",
 		"patient,token": `no column "user"`,
 	} {
