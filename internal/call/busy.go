@@ -65,15 +65,20 @@ func (h *Home) mayCallBack(s *Step) invitation.User {
 
 // isAddedAgain reports whether another member waits for a ring of this leg's own user.
 func (l *leg) isAddedAgain(now Time) bool {
+	return l.anyPeer(func(p *peer) bool {
+		return p.seatKept() && (now < p.known().addedAgainUntil || l.isAwaitedBy(now, p))
+	})
+}
+
+func (l *leg) isAwaitedBy(now Time, p *peer) bool {
 	ownRing := func(a awaited) bool { return a.user == l.user() && a.after >= l.own.Stay && now < a.until && !a.joins }
-	waits := func(m *membership) bool { return now < m.addedAgainUntil || slices.ContainsFunc(m.guests, ownRing) }
-	return l.anyPeer(func(p *peer) bool { return p.seatKept() && waits(p.known()) })
+	return slices.ContainsFunc(p.known().guests, ownRing)
 }
 
 // keepAddedAgain is called before the first Sync from a member's new home is merged. After a reload that home knows no
 // ring until the agent renews it. The directory would meanwhile refuse a ring of this leg's user as busy.
 func (l *leg) keepAddedAgain(now Time, p *peer) {
-	if l.isAddedAgain(now) {
+	if l.isAwaitedBy(now, p) {
 		p.addedAgainUntil = now.Add(renewalOverdue)
 	}
 }
