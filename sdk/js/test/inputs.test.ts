@@ -76,6 +76,19 @@ test("the end of a muted call does not open its tracks in another call", () => {
   assert.deepEqual(enabled(), [true, false]);
 });
 
+test("a track that a muted call has replaced is left to the other call that sends it", () => {
+  const microphone = () => ({ kind: "audio", enabled: true, getSettings: () => ({}) });
+  const shared = microphone();
+  const tracks = [shared];
+  const [other, changing] = [mutedCall([shared], false), mutedCall(tracks)];
+  tracks[0] = microphone();
+  changing.check();
+  assert.deepEqual([other.call.muted, shared.enabled], [true, false]);
+  other.call.mute(false);
+  other.check();
+  assert.deepEqual([shared.enabled, tracks[0].enabled], [true, false]);
+});
+
 test("a screen is shared without sound if the app's options contradict the element's", async (t) => {
   if (!("navigator" in globalThis)) Object.assign(globalThis, { navigator: {} });
   const getDisplayMedia = t.mock.fn((options: object) =>

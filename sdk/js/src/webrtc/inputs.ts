@@ -17,13 +17,13 @@ const switchesOf = new WeakMap<MediaStreamTrack, Set<object>>();
 interface Sender {
   /** The calls that have sent the track at the same time. */
   beside: WeakSet<Call>;
-  /** Turns the track off in this call, if it still sends the track. */
-  takeOver(): void;
+  /** Turns the track off in this call, and returns true, if the call still sends the track. */
+  takeOver(): boolean;
 }
 
 const sendersOf = new WeakMap<MediaStreamTrack, Map<Call, Sender>>();
 
-function noteSender(track: MediaStreamTrack, call: Call, takeOver: () => void): void {
+function noteSender(track: MediaStreamTrack, call: Call, takeOver: () => boolean): void {
   const senders = sendersOf.get(track) ?? new Map<Call, Sender>();
   if (isOver(call) || senders.has(call)) return;
   const beside = new WeakSet<Call>();
@@ -38,11 +38,13 @@ function noteSender(track: MediaStreamTrack, call: Call, takeOver: () => void): 
   sendersOf.set(track, senders.set(call, { beside, takeOver }));
 }
 
-/** Makes the calls that have shared a track with an ended call turn it off. A later call is not concerned. */
-function handOver(track: MediaStreamTrack, ended: Call): void {
+/** Makes the calls that have shared a track with a call turn it off, and returns whether any has done so. */
+function handOver(track: MediaStreamTrack, from: Call): boolean {
+  let taken = false;
   for (const [other, sender] of sendersOf.get(track) ?? []) {
-    if (!isOver(other) && sender.beside.has(ended)) sender.takeOver();
+    if (!isOver(other) && sender.beside.has(from) && sender.takeOver()) taken = true;
   }
+  return taken;
 }
 
 /**
@@ -52,7 +54,7 @@ function handOver(track: MediaStreamTrack, ended: Call): void {
  * An app may also set `enabled` as a part of changing its device. That neither turns the switch on, nor keeps the new
  * track disabled for good.
  */
-function trackSwitch(turnOn: () => void) {
+function trackSwitch(call: Call, turnOn: () => void) {
   const disabled = new Set<MediaStreamTrack>();
   /** The tracks of the last check that was no part of a change of tracks. */
   let settled: MediaStreamTrack[] = [];
@@ -74,9 +76,18 @@ function trackSwitch(turnOn: () => void) {
   };
 
   /** A track stays disabled if another call sends it, because only the user may let that call hear or see. */
-  const release = (ended: Call) => {
-    for (const track of disabled) handOver(track, ended);
+  const release = () => {
+    for (const track of disabled) handOver(track, call);
     enableAll();
+  };
+
+  /** Leaves the tracks that this call has replaced to the other calls that send them. */
+  const handOverReplaced = (sent: MediaStreamTrack[]) => {
+    for (const track of disabled) {
+      if (sent.includes(track) || !handOver(track, call)) continue;
+      switchesOf.get(track)?.delete(disabled);
+      disabled.delete(track);
+    }
   };
 
   const disable = (tracks: MediaStreamTrack[]) => {
@@ -94,7 +105,9 @@ function trackSwitch(turnOn: () => void) {
     if (!off) enableAll();
     else if (tracks.some(wasEnabledByApp)) turnOn();
     else disable(tracks);
-    if (!changing) settled = tracks;
+    if (changing) return;
+    settled = tracks;
+    if (tracks.length > 0) handOverReplaced(tracks);
   };
 
   return { apply, hold, release };
@@ -132,8 +145,8 @@ export function soundsOf(connections: () => RTCPeerConnection[], mixed?: () => M
  * function enables the tracks again, because the app may keep them for its next call.
  */
 export function followInputs(call: Call, connections: () => RTCPeerConnection[]): (changing?: boolean) => void {
-  const microphoneSwitch = trackSwitch(() => call.mute(false));
-  const cameraSwitch = trackSwitch(() => call.setCameraOff(false));
+  const microphoneSwitch = trackSwitch(call, () => call.mute(false));
+  const cameraSwitch = trackSwitch(call, () => call.setCameraOff(false));
   /** Only a change is reported, so that the app's own reports stay. */
   let hadMicrophone = true;
 
@@ -151,7 +164,7 @@ export function followInputs(call: Call, connections: () => RTCPeerConnection[])
   };
 
   const takeOver = (track: MediaStreamTrack) => {
-    if (!connections().some((each) => each.getSenders().some((sender) => trackOf(sender) === track))) return;
+    if (!connections().some((each) => each.getSenders().some((sender) => trackOf(sender) === track))) return false;
     if (track.kind === "audio") {
       microphoneSwitch.hold(track);
       call.mute(true);
@@ -159,13 +172,14 @@ export function followInputs(call: Call, connections: () => RTCPeerConnection[])
       cameraSwitch.hold(track);
       call.setCameraOff(true);
     }
+    return true;
   };
 
   return (changing = false) => {
     const open = connections().filter(({ signalingState }) => signalingState !== "closed");
     if (isOver(call) && !open.length) {
-      microphoneSwitch.release(call);
-      cameraSwitch.release(call);
+      microphoneSwitch.release();
+      cameraSwitch.release();
       return;
     }
     const sent = open.map((connection) => connection.getSenders().flatMap((sender) => trackOf(sender) ?? []));
