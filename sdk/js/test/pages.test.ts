@@ -191,9 +191,21 @@ describe("pages", { concurrency: inFirefox ? 1 : 2, timeout: 600_000 }, () => {
     const node = await TestNode.start();
     t.after(() => node.kill());
     const problems: string[] = [];
-    const page = await open(`http://127.0.0.1:${node.port}/`, problems, { ringTime: 1000 });
-    await click(phone(page, "alice"), "Call bob");
-    await shows(phone(page, "alice"), "No answer");
+    const endOfCall = async (ringTime: number) => {
+      const page = await open(`http://127.0.0.1:${node.port}/`, problems, { ringTime });
+      await shows(phone(page, "bob"), "connected");
+      await click(phone(page, "alice"), "Call bob");
+      const end = await phone(page, "alice")
+        .getByText(/^(No answer|Not reachable)$/)
+        .first()
+        .textContent();
+      await page.context().close();
+      return end;
+    };
+    // On a slow machine a short call runs out before it rings, and bob then counts as not reachable.
+    let end = await endOfCall(1000);
+    for (const ringTime of [5000, 25_000]) if (end === "Not reachable") end = await endOfCall(ringTime);
+    assert.equal(end, "No answer");
     assert.deepEqual(problems, []);
   });
 

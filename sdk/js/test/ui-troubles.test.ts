@@ -262,11 +262,11 @@ describe("the element in trouble", { concurrency: inFirefox ? 1 : 2, timeout: 60
     ]);
     await dial(patient, "u_1", false);
     await reaches(desk, "incoming");
-    await press(desk, "Accept");
+    await click(desk, "Accept");
     await reaches(desk, "connected");
     await desk.evaluate(() => void (element.pickUser = () => "u_3"));
-    await press(desk, "Transfer");
-    await press(desk, "Transfer now");
+    await click(desk, "Transfer");
+    await click(desk, "Transfer now");
     await inspect(patient, "connecting", "You are being transferred", "being-transferred");
     await desk
       .getByText(/Transferred to (u_3|Dr. Lee)/)
@@ -279,7 +279,7 @@ describe("the element in trouble", { concurrency: inFirefox ? 1 : 2, timeout: 60
       element.client = client;
     });
     await shows(patient, "Dr. Lee");
-    await press(doctor, "Decline");
+    await click(doctor, "Decline");
     await inspect(desk, "incoming", "Still waiting: Dr. Lee declined", "returned-name");
   });
 
