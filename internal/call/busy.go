@@ -36,6 +36,9 @@ func (h *Home) updateBusy(s *Step) {
 		s.Home.AllowTransfer(s.Step, h.mayTransfer(s))
 	}
 	s.Home.SetCalls(s.Step, len(h.legs) > 0, h.counts.Accepting > 0, h.busyUntil)
+	if h.busyUntil == 0 {
+		s.Home.AllowTransfer(s.Step, h.latestPartner(s.Now))
+	}
 	s.Home.AllowCallBack(s.Step, h.mayCallBack(s))
 	h.busyLeased = s.Home.BusyLeased()
 }
@@ -90,6 +93,21 @@ func (h *Home) mayTransfer(s *Step) invitation.User {
 		return l.last().user
 	}
 	return ""
+}
+
+// latestPartner returns the other user of the latest call of two, or "". With call waiting any transfer rings, but the
+// device still has to know when its accept ends the call in which that user has asked first.
+func (h *Home) latestPartner(now Time) (user invitation.User) {
+	if h.counts.Seats() == 0 {
+		return ""
+	}
+	var latest Time
+	for _, l := range h.legs {
+		if l.stage == talking && l.own.answeredAt >= latest && l.hasOnly(now, l.last()) {
+			user, latest = l.last().user, l.own.answeredAt
+		}
+	}
+	return user
 }
 
 // onlyBusyLeg returns the leg that makes the user busy, or nil unless there is exactly one.

@@ -117,7 +117,10 @@ func (h *Home) SetCalls(s *Step, hasCalls, accepting bool, busyUntil Time) {
 	before := h.readLazy().calls
 	now := calls{hasCalls, accepting, busyUntil, before.callBackFrom, before.transferFrom}
 	if busyUntil == 0 {
-		now.callBackFrom, now.transferFrom = "", ""
+		now.callBackFrom = ""
+	}
+	if !hasCalls {
+		now.transferFrom = ""
 	}
 	if now == before {
 		return
@@ -154,6 +157,7 @@ func (h *Home) AllowCallBack(s *Step, peer invitation.User) {
 
 // AllowTransfer lets a transfer from peer ring although a call makes the user busy. peer is the only other user in the
 // device's only call, or "". Call it before the SetCalls that makes the user busy, so that one registration has both.
+// For a user who is not busy it only decides which transfer is offered as one that interrupts a call.
 func (h *Home) AllowTransfer(s *Step, peer invitation.User) {
 	if peer == h.readLazy().calls.transferFrom {
 		return

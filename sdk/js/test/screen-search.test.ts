@@ -136,3 +136,17 @@ for (let seed = firstSeed; seed < firstSeed + setting("SESSIONS", 1); seed++)
       [heading, ...steps.map(show), ...faults.map(({ rule, text }) => `${rule}: ${text}`), ...screens].join("\n"),
     );
   });
+
+test("with call waiting, the accept of a transfer says that it ends the call in which the desk has asked", async () => {
+  const script: Step[] = [
+    { who: "Dee", label: "Call", whom: "Ann" },
+    { who: "Ann", label: "Accept" },
+    { who: "Ann", label: "Call", whom: "Ben" },
+    { who: "Ben", label: "Accept" },
+    { who: "Ann", label: "Connect with Ben" },
+    { who: "Ben", label: "End and accept" },
+  ];
+  const left = [...script];
+  const { steps, faults } = await play(["Ben"], patienceMs, () => left.shift());
+  assert.deepEqual({ steps, faults }, { steps: script, faults: [] });
+});
