@@ -74,6 +74,10 @@ func (h *Home) OpenCall(id invitation.ID, side invitation.Side, peer invitation.
 		h.outgoing[i].callee = ""
 		return true
 	}
+	if kept := h.unopenedTerms(id); kept != nil && kept.Caller == peer {
+		h.dropUnopened(func(u unopenedCall) bool { return u.id == id })
+		return true
+	}
 	c := h.find(id)
 	if c == nil || c.callOpened || c.facts.Invite == nil || c.facts.Invite.Caller != peer {
 		return false

@@ -23,11 +23,19 @@ func (h *Home) welcome() *invitation.Welcome {
 // such invitation. confirmed is set if the caller has confirmed the accept of this device, and no other
 // outcome was sent on this connection.
 func (h *Home) Addition(id invitation.ID) (terms *invitation.Terms, confirmed bool) {
+	if kept := h.unopenedTerms(id); kept != nil {
+		return kept, true
+	}
 	c := h.find(id)
 	if c == nil || c.facts.Invite == nil || c.facts.Invite.Adds == nil {
 		return nil, false
 	}
-	return c.facts.Invite, c.remoteState() == invitation.RemoteAccepted && !c.sentOtherOutcome()
+	return c.facts.Invite, c.confirmed()
+}
+
+// confirmed is the second result of [Home.Addition].
+func (c *incoming) confirmed() bool {
+	return c.remoteState() == invitation.RemoteAccepted && !c.sentOtherOutcome()
 }
 
 // Rings reports whether an invitation that the device has sent has not ended.

@@ -318,6 +318,7 @@ func (h *Home) finish(s *Step) {
 	if len(h.readLazy().held) > 0 {
 		h.releaseHeld(s)
 	}
+	h.dropUnopened(func(u unopenedCall) bool { return u.until <= s.Now })
 	if h.queued && h.unanswered <= maxUnanswered/2 {
 		h.showQueued(s)
 	}
@@ -404,6 +405,7 @@ func (h *Home) UrgentDeadline() Time {
 		d = invitation.Earliest(d, h.registration.retry.at)
 	}
 	d = invitation.Earliest(d, h.heldDeadline())
+	d = invitation.Earliest(d, h.unopenedDeadline())
 	switch {
 	case h.lingers():
 		d = invitation.Earliest(d, h.since.Add(h.config.Timers.Linger))
@@ -426,8 +428,8 @@ func (h *Home) Done(now Time) bool {
 	return unregistered || lingerOver
 }
 
-// Idle reports whether the device has neither invitations nor calls.
-func (h *Home) Idle() bool { return h.Invitations() == 0 && !h.hasCalls() }
+// Idle reports whether the device has neither invitations nor calls, including a call whose leg it has yet to report.
+func (h *Home) Idle() bool { return h.Invitations() == 0 && !h.hasCalls() && h.unopenedDeadline() == 0 }
 
 // lingers reports whether the device is disconnected, and no outgoing invitation or call needs its home any longer.
 func (h *Home) lingers() bool { return h.place.Lost && len(h.outgoing) == 0 && !h.hasCalls() }

@@ -243,6 +243,7 @@ func (c *incoming) closeIfOver(s *Step) {
 	if c.settled || lingerOver {
 		c.closed = true
 		c.reportAccepted(s)
+		c.keepUnopened(s.Now)
 	}
 }
 

@@ -15,6 +15,7 @@ type lazyState struct {
 	reportsUntil Time
 	awaitedCalls []invitation.ID // invitations to the user that the directory has listed and that have not arrived
 	held         []heldRequest   // the oldest first
+	unopened     []unopenedCall  // the oldest first
 	calls        calls
 	lease        busyLease
 
@@ -58,6 +59,7 @@ func (l *lazyState) unused(now Time) bool {
 		l.reportsUntil <= now &&
 		len(l.awaitedCalls) == 0 &&
 		len(l.held) == 0 &&
+		len(l.unopened) == 0 &&
 		len(l.lease.holders) == 0 &&
 		l.calls == (calls{})
 }

@@ -1,0 +1,83 @@
+package call_test
+
+import (
+	"testing"
+	"time"
+
+	"github.com/ringfleet/ringfleet/internal/call/ticket"
+	"github.com/ringfleet/ringfleet/invitation"
+	"github.com/ringfleet/ringfleet/invitation/facts"
+	"github.com/ringfleet/ringfleet/invitation/session"
+)
+
+// settleAdd lets alice add carol to her call with bob. Carol's device has got the outcome on a connection that broke
+// before the home had her leg, so it has no ticket. Her invitation is settled, and she has yet to report the leg.
+func settleAdd(t *testing.T) (alice, carol *device) {
+	c := newCluster(t)
+	c.groups = true
+	c.loseHome = func(m *facts.Message) bool { return m.Sync != nil } // the test plays the invitation
+	alice, bob := c.online("alice", "phone", 0), c.online("bob", "phone", 1)
+	alice.resumeGroup("alice", 0, bob)
+	bob.resumeGroup("alice", 0, alice)
+	c.wait(10 * time.Second)
+
+	known := &ticket.Group{Charter: ticket.Charter{ID: callID, Caller: "alice", Callee: "bob"}}
+	for _, d := range []*device{alice, bob} {
+		seat := ticket.Member{User: d.User, Device: d.Name, LegID: d.leg.LegID, Status: ticket.Seated}
+		known.Members = append(known.Members, seat)
+	}
+	id := invitation.NewID("alice", "phone", "add")
+	f := facts.Facts{Confirmed: "phone", Decision: facts.Decision{Answerer: "phone"}}
+	f.Caller = facts.Place{Number: facts.LoginNumber(1), Node: alice.node.View.Self}
+	f.Invite = &invitation.Terms{
+		ID: id, Caller: "alice", Device: "phone", Callee: "carol", Timers: session.Config{}.WithDefaults().Timers,
+		Adds: known.Addition("carol"),
+	}
+
+	carol = c.online("carol", "phone", 2)
+	carol.leg.ID, carol.leg.Joinable = id, true
+	carol.leg.Group = &invitation.LegGroup{ID: callID, Users: []invitation.User{"alice", "bob"}}
+	n := carol.node
+	done := &invitation.Word{ID: id, Side: invitation.Callee, Kind: invitation.WordDone, Remote: invitation.RemoteAccepted}
+	n.do(func() { n.FromDevice(carol.Device, carol.conn, &invitation.Up{Word: done}) })
+	for _, settled := range []bool{false, true} {
+		n.do(func() {
+			n.Receive(&facts.Message{
+				SentAt: c.now, From: facts.Address{Node: f.Caller.Node, Device: alice.Device},
+				To:   facts.Address{Node: n.View.Self, Device: carol.Device},
+				Sync: &facts.Sync{ID: id, Side: invitation.Callee, Facts: f, Settled: settled},
+			})
+		})
+	}
+	return alice, carol
+}
+
+func TestAGuestReportsItsLegAfterTheInvitationIsSettled(t *testing.T) {
+	for name, test := range map[string]struct {
+		before func(carol *device)
+		enters bool
+	}{
+		"at once": {func(*device) {}, true},
+		"on its next connection": {func(carol *device) {
+			carol.disconnect()
+			carol.cluster.wait(10 * time.Second)
+			carol.connect(2)
+		}, true},
+		"after the grace": {func(carol *device) { carol.cluster.wait(session.Config{}.WithDefaults().Timers.Grace) }, false},
+		"with a new login": {func(carol *device) {
+			carol.cluster.wait(time.Second)
+			carol.stamp = 0
+			carol.connect(2)
+		}, false},
+	} {
+		t.Run(name, func(t *testing.T) {
+			alice, carol := settleAdd(t)
+			test.before(carol)
+			carol.answer()
+			carol.cluster.wait(time.Second)
+			if enters := alice.state("carol") == invitation.MemberConnected; enters != test.enters {
+				t.Errorf("alice shows carol as connected: %t, want %t", enters, test.enters)
+			}
+		})
+	}
+}

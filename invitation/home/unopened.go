@@ -1,0 +1,56 @@
+package home
+
+import (
+	"slices"
+
+	"github.com/ringfleet/ringfleet/invitation"
+	"github.com/ringfleet/ringfleet/invitation/facts"
+)
+
+// A guest gets a seat in a group call from the terms of its invitation, when its device reports the leg. A device that
+// reconnects has the invitation's outcome in its Login, but reports the leg only after the Welcome. The invitation can
+// be settled in between. So the home keeps the terms of an accepted invitation until the leg has used them.
+
+// unopenedCall is a settled invitation to a group call that the device has accepted, and that no leg has used.
+type unopenedCall struct {
+	id    invitation.ID
+	terms *invitation.Terms
+	place facts.Place // only the login that has accepted may use the terms
+	until Time
+}
+
+// keepUnopened keeps the terms of a copy that has just closed, if a leg may still need them.
+func (c *incoming) keepUnopened(now Time) {
+	h := c.home
+	full := len(h.readLazy().unopened) >= h.config.MaxIncoming
+	if c.callOpened || c.facts.Invite.Adds == nil || !c.confirmed() || full {
+		return
+	}
+	l := h.writeLazy()
+	l.unopened = append(l.unopened, unopenedCall{c.id, c.facts.Invite, h.place, now.Add(h.config.Timers.Grace)})
+}
+
+// unopenedTerms returns the terms that keepUnopened has kept for an invitation, or nil.
+func (h *Home) unopenedTerms(id invitation.ID) *invitation.Terms {
+	for _, u := range h.readLazy().unopened {
+		if u.id == id && u.place.Login() == h.place.Login() {
+			return u.terms
+		}
+	}
+	return nil
+}
+
+// dropUnopened forgets the kept terms that a predicate selects.
+func (h *Home) dropUnopened(selects func(unopenedCall) bool) {
+	if l := h.lazy; l != nil {
+		l.unopened = slices.DeleteFunc(l.unopened, selects)
+	}
+}
+
+// unopenedDeadline returns when the oldest kept terms expire; 0: there are none.
+func (h *Home) unopenedDeadline() Time {
+	if all := h.readLazy().unopened; len(all) > 0 {
+		return all[0].until
+	}
+	return 0
+}
