@@ -171,6 +171,8 @@ func (h *Home) receiveClaim(s *Step, c *Claim) {
 		}
 	case l.stage.seated() && c.outlasts(user, own):
 		l.disown(s, c)
+	case l.continues(c):
+		l.adoptStart(s, c)
 	case l.stage.seated():
 		l.contest(s, c)
 	case !l.awaitsGrant(): // the leg has ended, and has had its rights until then
@@ -180,6 +182,31 @@ func (h *Home) receiveClaim(s *Step, c *Claim) {
 		l.contest(s, c)
 	}
 	h.update(s, l)
+}
+
+// continues reports whether the leg of an open call's host is in the claimed call, although it knows a later start.
+// That happens if the device has come to this home without a ticket, and another callee has answered since. The members
+// who knew the first start may have left, so only the claim can connect the two parts of the call.
+func (l *leg) continues(c *Claim) bool {
+	g := l.group
+	isHost := g.Open() && l.isCaller() && l.own.Stay == 0
+	startsEarlier := c.Group.Started != 0 && c.Group.Started < g.Started
+	return isHost && startsEarlier && c.Group.Rebuilt == g.rebuilt && c.seats(l.user(), &l.own.Occupant)
+}
+
+// adoptStart takes the start of the call from a claim, and the stays that are over. The other homes learn both from
+// this leg, and then repeat their claims.
+func (l *leg) adoptStart(s *Step, c *Claim) {
+	known := new(*c.Group)
+	known.Members = nil
+	for _, m := range c.Group.Members {
+		if m.User == l.user() || m.Status >= ticket.Left {
+			m.Covered = 0 // it names members by their positions in the claim
+			known.Members = append(known.Members, m)
+		}
+	}
+	l.learn(s, known)
+	l.changed()
 }
 
 // contest handles the claim of a call that has this leg's charter and another start. That may be this leg's own call,
