@@ -14,6 +14,7 @@ import (
 // these ways:
 //
 //   - Its call of two becomes a group (group.go), or its device begins an open call.
+//   - A callee of its open call finds it.
 //   - Its home has an invitation to the call whose accept was confirmed.
 //   - Its ticket proves the seat (ticket.go).
 //   - It asks the members that its device names. That is how a leg joins (join.go), or recovers without a valid ticket
@@ -35,7 +36,7 @@ func (l *leg) reportGroup(s *Step, r *invitation.Leg) {
 		return
 	}
 	if r.Group.ID.IsZero() {
-		if l.stage != joining && l.own.clock(s.Now) <= 2*s.Config.Grace {
+		if l.mayBeginOpenCall(s) {
 			l.enter(s, l.home.openCall(r.Group.Name, r.Video, r.ChannelID))
 			l.trust.proof = matched
 		}
@@ -45,6 +46,22 @@ func (l *leg) reportGroup(s *Step, r *invitation.Leg) {
 	for _, user := range r.Group.Users {
 		l.ask(s.Now, user)
 	}
+}
+
+// mayBeginOpenCall reports whether the leg is young enough to begin an open call without a ticket.
+func (l *leg) mayBeginOpenCall(s *Step) bool {
+	return l.stage != joining && l.own.clock(s.Now) <= 2*s.Config.Grace
+}
+
+// meetsOwnGuest reports whether a Sync is from a callee who has answered one of the first invitations of this device's
+// open call, and so knows no leg of the host. mine is the host's entry in that Sync. A device gets the id of its open
+// call a moment before its ticket. If it changes its node in between, the members whom it names may all have left.
+func (l *leg) meetsOwnGuest(s *Step, mine *ticket.Member, in *Sync) bool {
+	if in.Group == nil || !l.mayBeginOpenCall(s) || l.group.unproven != nil {
+		return false
+	}
+	isHost := in.Group.Open() && in.Group.Caller == l.user() && mine.Device == l.own.Device
+	return isHost && mine.Status == ticket.Seated && mine.LegID == 0
 }
 
 // ask makes a leg without a seat ask a user's home for it.

@@ -168,6 +168,10 @@ func (l *leg) receiveAnswer(s *Step, e *Envelope) {
 	mine := in.entryOf(l.user())
 	switch {
 	case mine == nil:
+	case l.meetsOwnGuest(s, mine, in):
+		l.trust.proof = max(l.trust.proof, matched)
+		l.enter(s, withDetails(&in.Group.Group, in.Own.Talk))
+		l.receiveState(s, e)
 	case l.stage != joining:
 		if mine.Status != ticket.Invited {
 			l.recoverSeat(s, mine, e)

@@ -44,28 +44,33 @@ func TestTheLastMemberWaitsForTheFirstRingOfAHostWhoHasCrashed(t *testing.T) {
 	p.wantLeg("cat", "2 s to 49 s nobody came")
 }
 
-// Ben's home gets his report of the first answer, but he gets neither a roster nor a ticket. When ann answers, only the
-// claim in the directory still knows that the call has begun with cat.
+// Ben's home gets his report of the first answer, but he gets no ticket. When ann answers, only the claim in the
+// directory still knows that the call has begun with cat.
 func TestAHostWithoutATicketContinuesAnOpenCall(t *testing.T) {
 	t.Parallel()
-	for end, want := range map[string]string{
-		"9.070s ben hangs-up": "HUNG_UP 2 s",
-		"12s ben logs-out":    "LOGGED_OUT 5 s",
-		"30s ann hangs-up":    "HUNG_UP 23 s",
+	for name, silence := range map[string]string{
+		"with a roster": "1.100s ben falls-silent",
+		"without a roster": `
+			1.059s network lags 10ms
+			1.065s network lags 10ms
+			1.072s ben falls-silent`,
 	} {
-		t.Run(end, func(t *testing.T) {
-			p := script(t, `nodes=3 latency=20ms media=unreported
-				0s ben opens cat ann
-				1s cat answers ben
-				1.059s network lags 10ms
-				1.065s network lags 10ms
-				1.072s ben falls-silent
-				3s cat hangs-up
-				4s b dies
-				4.5s ben reconnects
-				9s ann answers ben
-			`+end)
-			p.wantCallEnded(want)
-		})
+		for end, want := range map[string]string{
+			"9.100s ben hangs-up": "HUNG_UP 2 s",
+			"12s ben logs-out":    "LOGGED_OUT 5 s",
+			"30s ann hangs-up":    "HUNG_UP 23 s",
+		} {
+			t.Run(name+", "+end, func(t *testing.T) {
+				script(t, `nodes=3 latency=20ms media=unreported
+					0s ben opens cat ann
+					1s cat answers ben
+					`+silence+`
+					3s cat hangs-up
+					4s b dies
+					4.5s ben reconnects
+					9s ann answers ben
+				`+end).wantCallEnded(want)
+			})
+		}
 	}
 }
