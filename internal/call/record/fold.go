@@ -66,6 +66,9 @@ func (g *Log) Fold(q Question) Record {
 	if earlier := g.earlier(q.Subject); earlier.Talk > t.talk(q.Subject, earliest, latest) && end.until < earlier.Until {
 		r.Reported, r.Exact = r.Talk, !sum.Rough // the last talk was with a stay that only the sum knows
 	}
+	if r.Exact && t.rough(q.Subject, own.until, latest) { // the user may have met a guest after its last sign of life
+		r.Exact = false
+	}
 	if len(t) > 2 {
 		g.allowForMissing(&r, t, q.Subject, own.until)
 	}

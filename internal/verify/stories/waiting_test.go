@@ -115,3 +115,21 @@ func TestTheLastRingIsDeclinedAsAMemberHangsUpAfterAJoin(t *testing.T) {
 		10s ann declines cat
 	`).wantEnds("cat", "HUNG_UP by peer after 8 s")
 }
+
+// Ann's last sign of life is from before cat's answer, so no home knows whether the two have talked.
+func TestAMemberFallsSilentSoonAfterTheGuestHasAnswered(t *testing.T) {
+	t.Parallel()
+	script(t, `nodes=1 media=unreported
+		  0s ann dials ben
+		  1s ben answers ann
+		 10s ben transfers cat
+		 60s cat answers ben
+		 63s cat adds dan
+		 64s dan answers cat
+		 70s ann falls-silent
+		 70s cat disconnects
+		 70s dan disconnects
+		205s ann reconnects
+		300s ben holds
+	`).wantHistory("ann", "9 s estimated")
+}
